@@ -82,11 +82,11 @@ test-all: $(STAMPS)/system s3-servers build $(TOOLS)/runner $(TOOLS)/nfpm
 
 ## soak: the simulation, for TIME=30m, for SEED=7 [SEEDS=20], or for STEPS='…'; needs root
 soak:
-	@GOGC=400 $(GO) build -tags simulation -ldflags '-s -w -checklinkname=0' -o $(STAMPS)/simulation/ ./cmd/bcm ./cmd/sesamsim ./testenv/soak
+	@GOGC=400 $(GO) build -tags simulation -ldflags '-s -w -checklinkname=0' -o $(STAMPS)/simulation/ ./cmd/bcm ./cmd/sesamsim ./internal/soak
 	@$(STAMPS)/simulation/soak $(if $(TIME),-time $(TIME)) $(if $(SEED),-seed $(SEED)) $(if $(SEEDS),-seeds $(SEEDS)) -steps '$(STEPS)'
 
-$(TOOLS)/runner: $(wildcard testenv/*.go testenv/runner/*.go)
-	@$(BUILD) -o $@ ./testenv/runner
+$(TOOLS)/runner: $(wildcard internal/testenv/*.go internal/testenv/runner/*.go)
+	@$(BUILD) -o $@ ./internal/testenv/runner
 	@touch $@
 
 ## check: what a change must pass before it is looked at
@@ -97,7 +97,7 @@ check: $(LINT)
 	$(GO) -C deploy/dist test ./...
 	$(GO) tool staticcheck ./...
 	$(LINT) run
-	$(GO) test -count=1 .
+	$(GO) test -count=1 ./internal/structure
 ifeq ($(HAVE_NPM),yes)
 	@$(MAKE) --no-print-directory $(STAMPS)/npm
 	cd ui && npm run --silent typecheck && npm run --silent lint
@@ -162,15 +162,18 @@ gen: $(STAMPS)/npm
 	$(GO) test ./api -run Descriptions -update # the comments of JSON fields, for the document
 	$(GO) test ./api -run Document -update # without the command line, which needs the client
 	$(GO) generate ./api/client
-	$(GO) test . -run MapOfPackages -update
+	$(GO) test ./internal/structure -run MapOfPackages -update
 	cd ui && npm run --silent gen
 
+bin/bcmbench: $(GO_SOURCE) go.mod
+	@$(BUILD) -o bin/ ./internal/bcmbench
+
 ## bench-proxy: the proxy to SEP sesam servers beside nginx
-bench-proxy: build
+bench-proxy: build bin/bcmbench
 	@bin/bcmbench -only proxy -rounds 9 -length 2s -mib 512
 
 ## bench: figures beside the goals; takes some minutes
-bench: build
+bench: build bin/bcmbench
 	@bin/bcmbench
 
 ## clean: all that was built, and the grid that make run left

@@ -15,10 +15,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sync/errgroup"
 
-	"bcm/backoff"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/run"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+	"bcm/internal/backoff"
 )
 
 // Causes for which the context of [Role.Do] is cancelled.
@@ -28,9 +28,9 @@ var (
 	// ErrWithdrawn means that the run is no longer assigned to this node.
 	ErrWithdrawn = errors.New("the order was withdrawn")
 	// ErrStalled means that the run makes no progress here, and another node should try.
-	ErrStalled = errors.New(run.StalledReason)
+	ErrStalled = errors.New(fsm.StalledReason)
 	// ErrStopping means that the agent is shutting down.
-	ErrStopping = errors.New(run.AgentStopped)
+	ErrStopping = errors.New(fsm.AgentStopped)
 )
 
 // ErrJournal is wrapped by the error of an agent that has stopped because it couldn't write its journal.
@@ -46,7 +46,7 @@ type Config struct {
 
 	// Facts, when set, returns the node's current version, capacity and so on. The agent
 	// reports them when they change.
-	Facts func() gridcmd.ReportNode
+	Facts func() command.ReportNode
 	// ListFolder, when set, lists a folder of this host for people who choose what to back up.
 	// It must return soon after ctx ends.
 	ListFolder func(ctx context.Context, path string) fsm.FolderListing
@@ -132,7 +132,7 @@ func New(cfg Config) (*Agent, error) {
 		a.log.Warn("run interrupted by the end of the agent", "run", leftover.ID, "attempt", leftover.Number)
 		err := j.write(record{
 			Event:   eventInterrupted,
-			At:      fsm.At(time.Now()),
+			At:      table.At(time.Now()),
 			ID:      leftover.ID,
 			Attempt: leftover.Number,
 			Reason:  errAgentEnded.Error(),
@@ -279,7 +279,7 @@ func (a *Agent) writeJournal(records ...record) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	now := fsm.At(time.Now())
+	now := table.At(time.Now())
 	for i := range records {
 		records[i].At = now
 	}
@@ -331,7 +331,7 @@ func (a *Agent) sendLastReports(ctx context.Context) {
 	if !a.cfg.Leave {
 		return
 	}
-	if err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &gridcmd.LeaveNode{ID: a.cfg.Node}); err != nil {
+	if err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &command.LeaveNode{ID: a.cfg.Node}); err != nil {
 		a.log.Warn("could not report that the node is leaving", "error", err)
 	}
 }

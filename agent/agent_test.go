@@ -11,8 +11,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
 )
 
 func TestBackupRunsOnceAndIsReported(t *testing.T) {
@@ -299,7 +298,7 @@ func TestUnreadableResultFailsTheRun(t *testing.T) {
 		w.set(func() { w.reportErr = nil })
 		advance(time.Minute) // the order is still open
 
-		simple := func(f *catalogcmd.FinishBackup) bool {
+		simple := func(f *command.FinishBackup) bool {
 			return f.Outcome.Status == fsm.Failed && strings.Contains(f.Outcome.Error, "upgrade")
 		}
 		if ends := w.finishes("b1"); !slices.ContainsFunc(ends, simple) {
@@ -356,9 +355,9 @@ func TestStopping(t *testing.T) {
 		var interrupted, left bool
 		for _, cmd := range w.reported() {
 			switch c := cmd.(type) {
-			case *catalogcmd.InterruptBackup:
+			case *command.InterruptBackup:
 				interrupted = c.ID == "b1" && c.Attempt == 1
-			case *gridcmd.LeaveNode:
+			case *command.LeaveNode:
 				left = interrupted
 			}
 		}

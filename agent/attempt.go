@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"bcm/agent/panics"
 	"bcm/agent/stall"
 	"bcm/fsm"
+	"bcm/internal/panics"
 )
 
 // job is a running attempt.

@@ -5,8 +5,7 @@ import (
 	"errors"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/result"
+	"bcm/fsm/command"
 )
 
 // Cleaner is a role whose attempts may leave something that must be undone, such as a stopped
@@ -18,11 +17,11 @@ type Cleaner interface {
 	// undo. They are written to disk, so they must not contain secrets.
 	CleanupOf(o fsm.Order) *fsm.Order
 	// CleanUp cleans up after an attempt of an earlier process.
-	CleanUp(ctx context.Context, o fsm.Order) *result.Cleanup
+	CleanUp(ctx context.Context, o fsm.Order) *fsm.Cleanup
 }
 
 // cleanupFormatVersion is the version of the stored formats that introduced
-// [catalogcmd.ReportCleanup].
+// [command.ReportCleanup].
 const cleanupFormatVersion = 6
 
 // errAgentEnded is the reason for attempts that an earlier process left unfinished.
@@ -78,7 +77,7 @@ func (a *Agent) pendingCleanup(task string) *job {
 // reportCleanup reports the cleanup of an attempt, before its result. The managers may refuse the
 // result, but people must still learn of a failed cleanup. An error means to try again.
 func (a *Agent) reportCleanup(ctx context.Context, p pendingReport) error {
-	var cleaned *result.Cleanup
+	var cleaned *fsm.Cleanup
 
 	a.mu.Lock()
 	at := a.journal.get(p.ID, p.Attempt)
@@ -93,7 +92,7 @@ func (a *Agent) reportCleanup(ctx context.Context, p pendingReport) error {
 		return nil
 	}
 
-	err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &catalogcmd.ReportCleanup{
+	err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &command.ReportCleanup{
 		ID:      p.ID,
 		Attempt: p.Attempt,
 		Error:   cleaned.Error,
@@ -114,7 +113,7 @@ func (a *Agent) reportUnfinishedCleanups(ctx context.Context) {
 			continue
 		}
 
-		err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &catalogcmd.ReportCleanup{
+		err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &command.ReportCleanup{
 			ID:      j.order.ID,
 			Attempt: j.order.Attempt,
 			Error:   "the command after the backup was killed when the agent stopped; it runs again at the next start",

@@ -11,7 +11,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/machine"
-	"bcm/fsm/result"
 )
 
 // slowCleaner works until it is stopped. Its cleanup takes a while and fails.
@@ -33,11 +32,11 @@ func newSlowCleaner(takes time.Duration) *slowCleaner {
 
 func (c *slowCleaner) CleanupOf(o fsm.Order) *fsm.Order { return &o }
 
-func (c *slowCleaner) CleanUp(context.Context, fsm.Order) *result.Cleanup {
+func (c *slowCleaner) CleanUp(context.Context, fsm.Order) *fsm.Cleanup {
 	time.Sleep(c.takes)
 	c.cleaned.Add(1)
 
-	return &result.Cleanup{Error: "exit status 1"}
+	return &fsm.Cleanup{Error: "exit status 1"}
 }
 
 func wantReports(t *testing.T, w *fakeCluster, want ...string) {

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"bcm/jsonfile"
+	"bcm/internal/jsonfile"
 )
 
 // WriteFile atomically and durably replaces the file at path. Readers, also after a crash, see

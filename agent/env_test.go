@@ -10,8 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // fakeCluster is a fake cluster.
@@ -121,9 +120,9 @@ func (w *fakeCluster) reported() []fsm.Command {
 }
 
 // finishes returns the results reported for a run.
-func (w *fakeCluster) finishes(id string) (list []*catalogcmd.FinishBackup) {
+func (w *fakeCluster) finishes(id string) (list []*command.FinishBackup) {
 	for _, cmd := range w.reported() {
-		f, ok := cmd.(*catalogcmd.FinishBackup)
+		f, ok := cmd.(*command.FinishBackup)
 		if ok && f.ID == id {
 			list = append(list, f)
 		}
@@ -141,7 +140,7 @@ type fakeRole struct {
 	do    func(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error)
 }
 
-func (s *fakeRole) Name() string { return grid.RoleBackupManager }
+func (s *fakeRole) Name() string { return fsm.RoleBackupManager }
 
 func (s *fakeRole) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
 	s.mu.Lock()
@@ -210,7 +209,7 @@ func backup(id string, attempt int32) fsm.Order {
 	return fsm.Order{
 		ID:      id,
 		Kind:    fsm.BackupOrder,
-		Role:    grid.RoleBackupManager,
+		Role:    fsm.RoleBackupManager,
 		Attempt: attempt,
 		Fence:   fsm.Fence{Index: uint64(100 + attempt)},
 	}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"bcm/backoff"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
+	"bcm/internal/backoff"
 )
 
 const (
@@ -21,7 +21,7 @@ func (a *Agent) reportFacts(ctx context.Context) error {
 		return nil
 	}
 
-	var reported gridcmd.ReportNode
+	var reported command.ReportNode
 	var reportedAt time.Time
 	var reportedEpoch uint64
 	for {
@@ -56,7 +56,7 @@ func (a *Agent) epoch() uint64 {
 
 // worthReporting reports whether the facts have changed enough for a report. Each one is an entry
 // in the replicated log, so a disk that fills slowly must not cause one for every byte.
-func worthReporting(reported, current gridcmd.ReportNode, age time.Duration) bool {
+func worthReporting(reported, current command.ReportNode, age time.Duration) bool {
 	before, after := reported.Capacity, current.Capacity
 	reported.Capacity = fsm.Capacity{}
 	current.Capacity = fsm.Capacity{}

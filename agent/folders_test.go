@@ -7,9 +7,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bcm/fsm"
-
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/fsm"
 )
 
 // Each request for a folder is answered once, even if a manager repeats it.

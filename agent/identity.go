@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/jsonfile"
+	"bcm/internal/jsonfile"
 	"bcm/pki"
 )
 

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/pki"
 )
 
@@ -47,7 +46,7 @@ func (a *authority) Renew(_ context.Context, csr []byte) (cert, ca []byte, err e
 		Cluster: a.Cluster(),
 		Kind:    pki.Agent,
 		ID:      a.id,
-		Roles:   []string{grid.RoleStorage},
+		Roles:   []string{fsm.RoleStorage},
 	}
 
 	cert, err = a.Sign(csr, id, nil, time.Now(), a.life)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/result"
+	"bcm/fsm/table"
 )
 
 // journalRetention is how long a reported run stays in the journal. If the cluster is restored from
@@ -29,13 +29,13 @@ type attempt struct {
 	Kind    fsm.OrderKind
 	Fence   fsm.Fence
 	Event   event        // the latest event
-	At      fsm.Time     // of the latest event
+	At      table.Time   // of the latest event
 	Outcome *fsm.Outcome // if finished
 	Reason  string       // if interrupted
 	Refused fsm.Code     // if a manager refused the result
 
-	Cleanup       *fsm.Order      // while its cleanup is pending
-	CleanupResult *result.Cleanup // until the result is acknowledged
+	Cleanup       *fsm.Order   // while its cleanup is pending
+	CleanupResult *fsm.Cleanup // until the result is acknowledged
 }
 
 // hasResult reports whether the attempt has a result.
@@ -250,7 +250,7 @@ func (j *journal) dropExpired(now time.Time) int {
 	n := 0
 	for id, attempts := range j.runs {
 		old := !slices.ContainsFunc(attempts, func(a *attempt) bool {
-			return a.Event != eventAcknowledged || fsm.At(now).Sub(a.At) < journalRetention
+			return a.Event != eventAcknowledged || table.At(now).Sub(a.At) < journalRetention
 		})
 		if old {
 			n += len(attempts)
@@ -291,7 +291,7 @@ func (j *journal) rewrite() error {
 		var r struct {
 			ID string `cbor:"id"`
 		}
-		if err := fsm.Decode(payload, &r); err != nil {
+		if err := table.Decode(payload, &r); err != nil {
 			return fmt.Errorf("journal: %w", err)
 		}
 		if len(j.runs[r.ID]) > 0 {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/warninglist"
+	"bcm/fsm/table"
 )
 
 func testJournal(t testing.TB) []byte {
@@ -145,7 +145,7 @@ func TestWritingAfterATornTail(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	now := fsm.Time(4).Time()
+	now := table.Time(4).Time()
 	j, err := openJournal(dir, now)
 	if err != nil {
 		t.Fatal(err)
@@ -217,7 +217,7 @@ func TestRecordsOfNewerVersions(t *testing.T) {
 	path := filepath.Join(dir, "journal")
 	data := testJournal(t)
 	add := func(r map[string]any) {
-		payload, err := fsm.Encode(r)
+		payload, err := table.Encode(r)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -310,13 +310,16 @@ func FuzzReadJournal(f *testing.F) {
 
 // The full list of warnings stays in memory until it is reported, and is never written to disk.
 func TestJournalOmitsWarningLists(t *testing.T) {
-	dir, now := t.TempDir(), fsm.At(time.Now())
+	dir, now := t.TempDir(), table.At(time.Now())
 	j, err := openJournal(dir, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	out := fsm.Outcome{Status: fsm.Warning, AllWarnings: &warninglist.List{Count: 1, Packed: make([]byte, maxPayload)}}
+	out := fsm.Outcome{
+		Status:      fsm.Warning,
+		AllWarnings: &fsm.PackedWarnings{Count: 1, Packed: make([]byte, maxPayload)},
+	}
 	if err := j.write(
 		record{
 			Event:   eventAccepted,

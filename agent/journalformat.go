@@ -7,7 +7,7 @@ import (
 	"hash/crc32"
 
 	"bcm/fsm"
-	"bcm/fsm/result"
+	"bcm/fsm/table"
 )
 
 // event is the kind of a journal record.
@@ -27,7 +27,7 @@ var knownEvents = []event{eventAccepted, eventStarted, eventFinished, eventInter
 // record is one record of the journal. It never contains the secrets of an order.
 type record struct {
 	Event   event         `cbor:"event"`
-	At      fsm.Time      `cbor:"at"`
+	At      table.Time    `cbor:"at"`
 	ID      string        `cbor:"id"`
 	Attempt int32         `cbor:"attempt"`
 	Kind    fsm.OrderKind `cbor:"kind,omitempty"`    // accepted only
@@ -36,8 +36,8 @@ type record struct {
 	Reason  string        `cbor:"reason,omitempty"`  // interrupted only
 	Refused fsm.Code      `cbor:"refused,omitempty"` // acknowledged only
 
-	Cleanup       *fsm.Order      `cbor:"cleanup,omitempty"` // started only, see [Cleaner]
-	CleanupResult *result.Cleanup `cbor:"cleaned,omitempty"` // finished and interrupted only
+	Cleanup       *fsm.Order   `cbor:"cleanup,omitempty"` // started only, see [Cleaner]
+	CleanupResult *fsm.Cleanup `cbor:"cleaned,omitempty"` // finished and interrupted only
 }
 
 // forDisk returns the record as it is written to disk.
@@ -72,7 +72,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // appendFrame appends the frame of one record to b.
 func appendFrame(b []byte, r record) ([]byte, error) {
-	payload, err := fsm.Encode(r)
+	payload, err := table.Encode(r)
 	if err != nil {
 		return nil, fmt.Errorf("journal record: %w", err)
 	}
@@ -154,7 +154,7 @@ func readJournal(data []byte) (records []record, validSize int, err error) {
 		}
 
 		var r record
-		if err := fsm.Decode(payload, &r); err != nil {
+		if err := table.Decode(payload, &r); err != nil {
 			return nil, validSize, &damageError{validSize, fmt.Sprintf("a whole record of unknown form (%v)", err)}
 		}
 

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"bcm/backoff"
 	"bcm/fsm"
+	"bcm/internal/backoff"
 )
 
 // LinkedRole is a role whose attempts exchange messages with the managers while they run.

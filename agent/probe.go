@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/pki"
 )
 
@@ -22,7 +21,7 @@ const (
 // can connect to its storage.
 type Prober struct {
 	Dial   func(ctx context.Context, storage fsm.Peer) error
-	Report func(ctx context.Context, p grid.Probe) error
+	Report func(ctx context.Context, p fsm.AddressProbe) error
 
 	nextAt map[fsm.Peer]time.Time // earliest time of the next probe; only pollOrders uses it
 }
@@ -72,7 +71,7 @@ func (a *Agent) probe(ctx context.Context, storage fsm.Peer) {
 	dialCtx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 
-	result := grid.Probe{Storage: storage.ID, Address: storage.Address}
+	result := fsm.AddressProbe{Storage: storage.ID, Address: storage.Address}
 	err := a.cfg.Prober.Dial(dialCtx, storage)
 	if err != nil && dialCtx.Err() != nil {
 		result.Error = "no answer within " + probeTimeout.String()

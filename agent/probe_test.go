@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/internal/testenv"
 	"bcm/pki"
 	"bcm/pki/pkitest"
-	"bcm/testenv"
 )
 
 // A storage whose clock is behind refuses all certificates, although its own still looks valid to others.

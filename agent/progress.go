@@ -7,12 +7,11 @@ import (
 	"sync"
 	"time"
 
-	"bcm/agent/stall"
-	"bcm/backoff"
-	"bcm/fsm"
-	"bcm/fsm/run"
-
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/agent/stall"
+	"bcm/fsm"
+	"bcm/internal/backoff"
 )
 
 const (
@@ -161,7 +160,7 @@ func (r *runProgress) shown() fsm.Progress {
 		return p
 	}
 
-	p.Phase = run.WaitingPhase
+	p.Phase = fsm.WaitingPhase
 	p.Item, p.Storage = r.wait.Text, r.wait.Storage
 	p.Rate, p.ETA = 0, 0
 	if !r.wait.Planned {

@@ -6,11 +6,11 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"bcm/backoff"
-	"bcm/fsm"
-	"bcm/pki"
-
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/fsm"
+	"bcm/internal/backoff"
+	"bcm/pki"
 )
 
 // Renewer renews the certificate of a node.

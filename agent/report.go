@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"bcm/backoff"
-	"bcm/fsm"
-
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/fsm"
+	"bcm/internal/backoff"
 )
 
 // Waits between attempts to report.

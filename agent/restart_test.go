@@ -11,9 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 func quiet() hclog.Logger { return hclog.NewNullLogger() }
@@ -54,7 +52,7 @@ func TestCrashDuringRun(t *testing.T) {
 
 		found := false
 		for _, cmd := range w.reported() {
-			i, ok := cmd.(*catalogcmd.InterruptBackup)
+			i, ok := cmd.(*command.InterruptBackup)
 			found = found || ok && i.ID == "b1" && i.Attempt == 1
 		}
 
@@ -91,9 +89,9 @@ func TestRepeatedOrder(t *testing.T) {
 			var finished, interrupted bool
 			for _, cmd := range w.reported() {
 				switch cmd.(type) {
-				case *catalogcmd.FinishBackup:
+				case *command.FinishBackup:
 					finished = true
-				case *catalogcmd.InterruptBackup:
+				case *command.InterruptBackup:
 					interrupted = true
 				}
 			}
@@ -199,7 +197,7 @@ type keeper struct {
 	got []fsm.Order
 }
 
-func (k *keeper) Name() string { return grid.RoleStorage }
+func (k *keeper) Name() string { return fsm.RoleStorage }
 func (k *keeper) Keep(o fsm.Order, _ fsm.Fence) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -215,7 +213,7 @@ func TestStandingOrders(t *testing.T) {
 		w.order(fsm.Order{
 			ID:     "store",
 			Kind:   fsm.StoreOrder,
-			Role:   grid.RoleStorage,
+			Role:   fsm.RoleStorage,
 			Grants: []fsm.Grant{{Peer: "n2"}},
 		})
 
@@ -288,13 +286,13 @@ func TestFactsAreReportedWhenTheyChange(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		w := newFakeCluster()
-		now := gridcmd.ReportNode{Version: "1", Capacity: fsm.Capacity{Total: 1000, Used: 1}}
+		now := command.ReportNode{Version: "1", Capacity: fsm.Capacity{Total: 1000, Used: 1}}
 		a, err := New(Config{
 			Node:    "n1",
 			Dir:     dir,
 			Cluster: w,
 			Log:     quiet(),
-			Facts: func() gridcmd.ReportNode {
+			Facts: func() command.ReportNode {
 				w.mu.Lock()
 				defer w.mu.Unlock()
 				return now

@@ -5,8 +5,7 @@ import (
 	"sync"
 
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // witness remembers the newest state of the cluster that a storage has seen, so that the cluster can
@@ -17,7 +16,7 @@ type witness struct {
 	reporting sync.WaitGroup
 }
 
-func (w *witness) active() bool { return w.agent.roles[grid.RoleStorage] != nil }
+func (w *witness) active() bool { return w.agent.roles[fsm.RoleStorage] != nil }
 
 // observe takes note of an answer. It has the cluster check the earlier one if the managers were away
 // in between, or if this one is older.
@@ -26,13 +25,13 @@ func (w *witness) observe(ctx context.Context, orders *fsm.Orders, wereAway bool
 	w.seen = now
 
 	older := now.Epoch < before.Epoch || now.Epoch == before.Epoch && now.Event < before.Event
-	if !w.active() || orders.Formats < gridcmd.RewindSince || before.Event == "" || !older && !wereAway {
+	if !w.active() || orders.Formats < command.RewindSince || before.Event == "" || !older && !wereAway {
 		return
 	}
 
 	w.reporting.Go(func() {
 		link := newOrderLink(w.agent.cfg.Cluster, w.agent.cfg.Node, fsm.Order{})
-		if err := link.Report(ctx, &gridcmd.ReportRewind{Seen: before}); err != nil {
+		if err := link.Report(ctx, &command.ReportRewind{Seen: before}); err != nil {
 			w.agent.log.Debug("could not report the newest state that this node has seen", "error", err)
 		}
 	})

@@ -5,9 +5,7 @@ import (
 	"context"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/partcmd"
+	"bcm/fsm/command"
 )
 
 // Cluster connects an agent to the managers. A manager's own agent reads the state in the same
@@ -80,16 +78,16 @@ func reportCommandsFor(kind fsm.OrderKind) reportCommands {
 
 	if kind == fsm.BackupOrder {
 		return reportCommands{
-			start: func(id string, n int32) fsm.Command { return &catalogcmd.StartBackup{ID: id, Attempt: n} },
+			start: func(id string, n int32) fsm.Command { return &command.StartBackup{ID: id, Attempt: n} },
 			finish: func(id string, n int32, o fsm.Outcome) fsm.Command {
-				return &catalogcmd.FinishBackup{
+				return &command.FinishBackup{
 					ID:      id,
 					Attempt: n,
 					Outcome: o,
 				}
 			},
 			interrupt: func(id string, n int32, why string) fsm.Command {
-				return &catalogcmd.InterruptBackup{
+				return &command.InterruptBackup{
 					ID:      id,
 					Attempt: n,
 					Reason:  why,
@@ -99,16 +97,16 @@ func reportCommandsFor(kind fsm.OrderKind) reportCommands {
 	}
 
 	return reportCommands{
-		start: func(id string, n int32) fsm.Command { return &jobcmd.StartJob{ID: id, Attempt: n} },
+		start: func(id string, n int32) fsm.Command { return &command.StartJob{ID: id, Attempt: n} },
 		finish: func(id string, n int32, o fsm.Outcome) fsm.Command {
-			return &jobcmd.FinishJob{
+			return &command.FinishJob{
 				ID:      id,
 				Attempt: n,
 				Outcome: o,
 			}
 		},
 		interrupt: func(id string, n int32, why string) fsm.Command {
-			return &jobcmd.InterruptJob{
+			return &command.InterruptJob{
 				ID:      id,
 				Attempt: n,
 				Reason:  why,
@@ -121,13 +119,13 @@ func reportCommandsFor(kind fsm.OrderKind) reportCommands {
 // the node does, and ignores the report of its end.
 var readerReports = reportCommands{
 	start: func(id string, n int32) fsm.Command {
-		return &partcmd.StartReader{ReaderOrder: partcmd.ReaderOrder{ID: id, Attempt: n}}
+		return &command.StartReader{ReaderOrder: command.ReaderOrder{ID: id, Attempt: n}}
 	},
 	finish:    func(id string, n int32, o fsm.Outcome) fsm.Command { return endReader(id, n, o.Error) },
 	interrupt: endReader,
 }
 
 func endReader(id string, attempt int32, reason string) fsm.Command {
-	order := partcmd.ReaderOrder{ID: id, Attempt: attempt}
-	return &partcmd.EndReader{ReaderOrder: order, Fault: cmp.Or(reason, "the node has stopped reading")}
+	order := command.ReaderOrder{ID: id, Attempt: attempt}
+	return &command.EndReader{ReaderOrder: order, Fault: cmp.Or(reason, "the node has stopped reading")}
 }

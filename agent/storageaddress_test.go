@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/order"
 )
 
 func TestRunIsInterruptedWhenItsStorageGetsANewAddress(t *testing.T) {
@@ -51,7 +50,7 @@ func TestVolumeMoved(t *testing.T) {
 	orderWith := func(kind fsm.OrderKind, storages ...fsm.Peer) fsm.Order {
 		access := &fsm.RepositoryAccess{}
 		for _, s := range storages {
-			access.Volumes = append(access.Volumes, order.VolumeAccess{Storage: s})
+			access.Volumes = append(access.Volumes, fsm.VolumeAccess{Storage: s})
 		}
 
 		return fsm.Order{Kind: kind, Repository: access}

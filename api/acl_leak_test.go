@@ -9,15 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bcm/api/stats"
+	"bcm/api/health"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 )
 
 // hiddenWords matches the names and ids of the client c1 and of everything that belongs to it.
@@ -62,12 +56,12 @@ func newACLEnv(t *testing.T) (w *testEnv, eve string) {
 	w.Must(
 		t,
 		"node:n1",
-		&catalogcmd.FinishBackup{
+		&command.FinishBackup{
 			ID:      "b2",
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "c1 is not there"},
 		},
-		&jobcmd.FinishJob{
+		&command.FinishJob{
 			ID:      "j3",
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "/srv/data of c1 differs"},
@@ -77,27 +71,27 @@ func newACLEnv(t *testing.T) (w *testEnv, eve string) {
 	w.Must(
 		t,
 		"user:root",
-		&accesscmd.CreateGroup{
+		&command.CreateGroup{
 			ID:     "g-eve",
 			Name:   "Nearly all",
-			Rank:   access.ACLExemptRank - 1,
-			Rights: []access.Right{access.All},
+			Rank:   fsm.ACLExemptRank - 1,
+			Rights: []fsm.Right{fsm.AllRights},
 		},
-		&accesscmd.CreateUser{
+		&command.CreateUser{
 			ID:       "u-eve",
 			Name:     "eve",
 			Groups:   []string{"Nearly all"},
 			Password: adminHash(),
 		},
-		&accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}},
+		&command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}},
 	)
 
 	w.want(t, 404, "POST", "/v1/backups", `{"task":"none of files"}`)
 	w.Must(
 		t,
 		"node:"+carrierOf(t, w, "v1"),
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "c1"}}},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "c1"}}},
+		&command.ObserveObjects{
 			Server: "v1",
 			Kind:   fsm.ServerTask,
 			Objects: []fsm.Observed{{
@@ -108,9 +102,9 @@ func newACLEnv(t *testing.T) (w *testEnv, eve string) {
 				Facts:     fsm.Facts{Enabled: true},
 			}},
 		},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "LATE"}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerACL, Objects: []fsm.Observed{{Name: "clients/c1"}}},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "LATE"}}},
+		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerACL, Objects: []fsm.Observed{{Name: "clients/c1"}}},
+		&command.ObserveObjects{
 			Server: "v1",
 			Kind:   fsm.ServerResult,
 			Objects: []fsm.Observed{
@@ -186,16 +180,16 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 func TestHiddenServerObjects(t *testing.T) {
 	w, eve := newACLEnv(t)
 	for path, id := range map[string]string{
-		"clients": sesamstate.RemoteObjectID("v1", fsm.ServerClient, "c1"),
-		"tasks":   sesamstate.RemoteObjectID("v1", fsm.ServerTask, "files"),
-		"backups": sesamstate.RemoteObjectID("v1", fsm.ServerResult, "SF1"),
+		"clients": fsm.RemoteObjectID("v1", fsm.ServerClient, "c1"),
+		"tasks":   fsm.RemoteObjectID("v1", fsm.ServerTask, "files"),
+		"backups": fsm.RemoteObjectID("v1", fsm.ServerResult, "SF1"),
 	} {
 		w.want(t, 200, "GET", "/v1/"+path+"/"+id, "")
 		w.want(t, 403, "GET", "/v1/"+path+"/"+id, "", "Authorization", eve)
 	}
 
 	w.want(t, 403, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`, "Authorization", eve)
-	late := "/v1/schedules/" + sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, "LATE")
+	late := "/v1/schedules/" + fsm.RemoteObjectID("v1", fsm.ServerSchedule, "LATE")
 	all, hers := w.want(t, 200, "GET", late, "")["tasks"],
 		w.want(t, 200, "GET", late, "", "Authorization", eve)["tasks"]
 	if all != 1.0 || hers != 0.0 {
@@ -209,16 +203,16 @@ func TestStatsOmitHiddenObjects(t *testing.T) {
 	w.Must(
 		t,
 		"user:admin",
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:         "cl9",
 			Name:       "open",
-			Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")},
+			Repository: fsm.NewRepository{ID: "r9", Password: []byte("sealed")},
 		},
-		&catalogcmd.CreateBackup{ID: "b8", Client: "open", Source: &fsm.Source{Paths: []string{"/srv"}}},
+		&command.CreateBackup{ID: "b8", Client: "open", Source: &fsm.Source{Paths: []string{"/srv"}}},
 	)
 
-	var all, hers stats.GridStats
-	for token, to := range map[string]*stats.GridStats{"Bearer " + w.token: &all, eve: &hers} {
+	var all, hers health.GridStats
+	for token, to := range map[string]*health.GridStats{"Bearer " + w.token: &all, eve: &hers} {
 		err := json.Unmarshal(w.ask(t, "GET", "/v1/stats", "", "Authorization", token).Body.Bytes(), to)
 		if err != nil {
 			t.Fatal(err)
@@ -235,7 +229,7 @@ func TestStatsOmitHiddenObjects(t *testing.T) {
 		b.Total != 1 ||
 		b.Queued != 1 ||
 		len(b.ByStatus) != 1 ||
-		b.LastDay != (stats.DayStats{}) {
+		b.LastDay != (health.DayStats{}) {
 		t.Errorf("stats for eve count hidden objects: %+v", hers)
 	}
 
@@ -263,23 +257,23 @@ func TestStreamOmitsHiddenObjects(t *testing.T) {
 		}})
 
 		time.Sleep(time.Second)
-		w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+		w.Must(t, "node:n1", &command.FinishBackup{
 			ID:      "b7",
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-7"},
 		})
 
-		w.Must(t, "user:admin", &catalogcmd.CreateClient{
+		w.Must(t, "user:admin", &command.CreateClient{
 			ID:         "cl9",
 			Name:       "open",
-			Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")},
+			Repository: fsm.NewRepository{ID: "r9", Password: []byte("sealed")},
 		})
 
 		w.Must(
 			t,
 			"user:admin",
-			&accesscmd.PutACL{Noun: "clients", Object: "open"},
-			&catalogcmd.UpdateRepository{ID: "r9", Quota: new(int64)},
+			&command.PutACL{Noun: "clients", Object: "open"},
+			&command.UpdateRepository{ID: "r9", Quota: new(int64)},
 		)
 
 		time.Sleep(time.Second)

@@ -5,10 +5,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 )
 
 // An access list hides objects from users who are not on it: they can't list, read or restore
@@ -18,18 +15,18 @@ func TestAccessListsHideObjects(t *testing.T) {
 	w.Must(
 		t,
 		"user:admin",
-		&accesscmd.CreateUser{
+		&command.CreateUser{
 			ID:       "u-re",
 			Name:     "re",
-			Groups:   []string{access.RestoreUsers},
+			Groups:   []string{fsm.RestoreUsers},
 			Password: adminHash(),
 		},
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:         "cl9",
 			Name:       "open",
-			Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")},
+			Repository: fsm.NewRepository{ID: "r9", Password: []byte("sealed")},
 		},
-		&accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}},
+		&command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}},
 	)
 
 	re := "Bearer " + w.speaksFor(t, "u-re")
@@ -91,7 +88,7 @@ func TestAccessListsHideObjects(t *testing.T) {
 
 func TestExplainAppliesAccessLists(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.Must(t, "user:admin", &accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"bob"}})
+	w.Must(t, "user:admin", &command.PutACL{Noun: "clients", Object: "c1", Users: []string{"bob"}})
 
 	for object, allowed := range map[string]bool{
 		"clients/c1":      false,

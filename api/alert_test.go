@@ -8,24 +8,18 @@ import (
 	"testing"
 	"time"
 
-	"bcm/api/alerts"
 	"bcm/api/backend"
 	"bcm/api/backupapi"
+	"bcm/api/health"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/warninglist"
+	"bcm/fsm/command"
 )
 
 // alarms returns the current alerts, each as severity, kind and name.
 func (w *testEnv) alarms(t *testing.T, headers ...string) (says []string) {
 	t.Helper()
 	rec := w.ask(t, "GET", "/v1/alerts", "", headers...)
-	var out alerts.Alerts
+	var out health.Alerts
 	err := json.Unmarshal(rec.Body.Bytes(), &out)
 	if err != nil || rec.Code != 200 || out.Total != len(out.Items) {
 		t.Fatalf("%d %s", rec.Code, rec.Body)
@@ -58,8 +52,8 @@ func (w *testEnv) three(tolerance int) {
 func TestAlerts(t *testing.T) {
 	w := newTestEnv(t)
 	w.three(1)
-	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
-	w.Admit(t, "n2", "storage-1", grid.RoleStorage)
+	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
+	w.Admit(t, "n2", "storage-1", fsm.RoleStorage)
 
 	expect := func(what string, want ...string) {
 		t.Helper()
@@ -109,7 +103,7 @@ func TestAlerts(t *testing.T) {
 	expect("one manager", "warning single_manager")
 	w.three(1)
 
-	w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: "n1", From: grid.Online, To: grid.Offline})
+	w.Must(t, "plan:fail", &command.MarkNode{ID: "n1", From: fsm.Online, To: fsm.Offline})
 	expect("a node is offline", "critical node_offline backup-1")
 	w.want(t, 200, "PATCH", "/v1/nodes/n1", `{"mode":"maintenance"}`)
 	expect("a node in maintenance")
@@ -117,14 +111,14 @@ func TestAlerts(t *testing.T) {
 	expect("the state has a time in the future", "critical clock_ahead")
 	w.Tick(time.Hour)
 
-	w.Must(t, "plan:fail", &gridcmd.MarkNode{
+	w.Must(t, "plan:fail", &command.MarkNode{
 		ID:     "n2",
-		From:   grid.Online,
-		To:     grid.Degraded,
+		From:   fsm.Online,
+		To:     fsm.Degraded,
 		Reason: "disk",
 	})
 
-	w.Must(t, "node:n2", &gridcmd.ReportNode{
+	w.Must(t, "node:n2", &command.ReportNode{
 		ID:          "n2",
 		Version:     "test",
 		Understands: fsm.Version,
@@ -141,7 +135,7 @@ func TestAlerts(t *testing.T) {
 		t.Errorf("no alert for few free inodes: %s", said)
 	}
 
-	w.Must(t, "node:n2", &gridcmd.ReportNode{
+	w.Must(t, "node:n2", &command.ReportNode{
 		ID:          "n2",
 		Version:     "test",
 		Understands: fsm.Version,
@@ -169,9 +163,9 @@ func TestAlertsOfTasks(t *testing.T) {
 
 	run := func(id string, status fsm.Status) {
 		t.Helper()
-		w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: id, Task: "web"})
-		w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
-		w.Must(t, "node:m1", &catalogcmd.FinishBackup{
+		w.Must(t, "user:admin", &command.CreateBackup{ID: id, Task: "web"})
+		w.Must(t, "plan:place", &command.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
+		w.Must(t, "node:m1", &command.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{
@@ -203,17 +197,17 @@ func TestAlertsOfTasks(t *testing.T) {
 	run("half", fsm.Warning)
 	expect("a source path was missing", "warning source_missing web")
 	missing = 0
-	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: "unread", Task: "web"})
-	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: "unread", From: fsm.Queued, Node: "m1"})
+	w.Must(t, "user:admin", &command.CreateBackup{ID: "unread", Task: "web"})
+	w.Must(t, "plan:place", &command.AssignBackup{ID: "unread", From: fsm.Queued, Node: "m1"})
 
-	w.Must(t, "node:m1", &catalogcmd.FinishBackup{
+	w.Must(t, "node:m1", &command.FinishBackup{
 		ID:      "unread",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
 			Status:      fsm.Warning,
 			Snapshot:    "s",
 			Stats:       fsm.Stats{Files: 9},
-			AllWarnings: &warninglist.List{Missing: 7, Paths: []string{"home/ada", "home/bob"}},
+			AllWarnings: &fsm.PackedWarnings{Missing: 7, Paths: []string{"home/ada", "home/bob"}},
 		},
 	})
 
@@ -231,8 +225,8 @@ func TestAlertsOfTasks(t *testing.T) {
 	w.want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":false}`)
 	expect("a disabled task", "warning task_stopped web")
 
-	w.Must(t, "user:admin", &accesscmd.CreateGroup{ID: "g", Name: "blind"},
-		&accesscmd.CreateUser{
+	w.Must(t, "user:admin", &command.CreateGroup{ID: "g", Name: "blind"},
+		&command.CreateUser{
 			ID:       "u-blind",
 			Name:     "blind",
 			Groups:   []string{"blind"},
@@ -272,9 +266,9 @@ func TestAlertsOfDamage(t *testing.T) {
 	w := newPopulatedEnv(t)
 	verify := func(id string, status fsm.Status, hit ...string) {
 		t.Helper()
-		w.Must(t, "user:admin", &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Repository: "r1"})
-		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "n1"})
-		w.Must(t, "node:n1", &jobcmd.FinishJob{
+		w.Must(t, "user:admin", &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Repository: "r1"})
+		w.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "n1"})
+		w.Must(t, "node:n1", &command.FinishJob{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: status, Error: "damaged", DamagedSnapshots: hit},
@@ -300,7 +294,7 @@ func TestAlertsOfDamage(t *testing.T) {
 	expect("a later verification succeeded", false)
 	verify("v3", fsm.Failed, "snap-1")
 	expect("damage again", true)
-	w.Must(t, "user:admin", &catalogcmd.DeleteBackup{ID: "b1", Job: "d1"})
+	w.Must(t, "user:admin", &command.DeleteBackup{ID: "b1", Job: "d1"})
 	expect("the damaged backup was deleted", false)
 }
 
@@ -308,32 +302,32 @@ func TestAlertsOfDamage(t *testing.T) {
 // repaired.
 func TestAlertsOfCopies(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
+	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
 	a, _ := w.State.Now().Assignments.Get("cl1")
 	r, _ := w.State.Now().Repositories.Get("r1")
 
-	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{
+	w.Must(t, "plan:assign", &command.PutAssignment{
 		Client:   "cl1",
 		From:     a.Index,
 		Managers: a.Managers,
 		Storages: append(slices.Clone(r.Storages), "s9"),
 	})
 
-	finish := func(id string, kind catalog.JobKind, out fsm.Outcome) {
+	finish := func(id string, kind fsm.JobKind, out fsm.Outcome) {
 		t.Helper()
-		job := jobcmd.CreateJob{
+		job := command.CreateJob{
 			ID:         id,
 			Kind:       kind,
 			Repository: "r1",
 			Node:       "s9",
 		}
-		if kind == catalog.CopyJob {
-			job.Storage, job.Trim = r.Storages[0], catalog.TrimBounded
+		if kind == fsm.CopyJob {
+			job.Storage, job.Trim = r.Storages[0], fsm.TrimBounded
 		}
 
 		w.Must(t, "plan:copy", &job)
-		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
-		w.Must(t, "node:s9", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: out})
+		w.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
+		w.Must(t, "node:s9", &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
 	}
 
 	wrong := func() (kinds []string) {
@@ -356,30 +350,30 @@ func TestAlertsOfCopies(t *testing.T) {
 	}
 
 	two := 2
-	w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
+	w.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
 	expect("a pending copy")
 	w.Tick(25 * time.Hour)
 	expect("an overdue copy", "warning copy_missing")
 	two = 3
-	w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
+	w.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
 	expect("a copy without a suitable storage", "warning copy_missing")
 	two = 2
-	w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
+	w.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
 
 	for i := range 3 {
-		finish(fmt.Sprint("f", i), catalog.CopyJob, fsm.Outcome{Status: fsm.Failed, Error: "no room"})
+		finish(fmt.Sprint("f", i), fsm.CopyJob, fsm.Outcome{Status: fsm.Failed, Error: "no room"})
 	}
 
 	expect("three failures", "warning copy_failed", "warning copy_missing")
-	finish("good", catalog.CopyJob, fsm.Outcome{
+	finish("good", fsm.CopyJob, fsm.Outcome{
 		Status: fsm.Succeeded,
 		Copy:   &fsm.CopyReport{Blobs: 3, Extra: 9, Differing: 1},
 	})
 
 	expect("the source differs from its copy", "critical copy_differs", "warning copy_untrimmed")
-	finish("better", catalog.CopyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
+	finish("better", fsm.CopyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
 	expect("a successful copy")
-	w.Must(t, "node:s9", &gridcmd.ReportNode{
+	w.Must(t, "node:s9", &command.ReportNode{
 		ID: "s9",
 		Capacity: fsm.Capacity{
 			Total:       100,

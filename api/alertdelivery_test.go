@@ -7,13 +7,10 @@ import (
 	"time"
 
 	"bcm/api/notificationapi"
-	"bcm/fsm/alerting"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/notifycmd"
+	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/notify"
-	"bcm/notify/alerttype"
+	"bcm/internal/notify"
 )
 
 // mentions checks whether the answer to a GET request contains a text.
@@ -32,9 +29,9 @@ func TestStorageThatLeftIsMissed(t *testing.T) {
 		w.mentions(t, "/v1/protection", "can't be restored now", true)
 	}
 
-	w.Must(t, "node:n2", &gridcmd.LeaveNode{ID: "n2"})
+	w.Must(t, "node:n2", &command.LeaveNode{ID: "n2"})
 	missed(false)
-	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n2", From: grid.Left, To: grid.Offline})
+	w.Must(t, "plan:members", &command.MarkNode{ID: "n2", From: fsm.Left, To: fsm.Offline})
 	missed(true)
 
 	w.want(t, 200, "PATCH", "/v1/nodes/n2", `{"site":"cellar"}`)
@@ -48,7 +45,7 @@ func TestRestartOfManagerRaisesNoAlert(t *testing.T) {
 	w.three(0)
 	w.status.Members[1].Healthy = true
 	w.status.Members[2].Healthy = true
-	w.Must(t, "node:m1", &gridcmd.LeaveNode{ID: "m1"})
+	w.Must(t, "node:m1", &command.LeaveNode{ID: "m1"})
 
 	missed := func(want bool) {
 		t.Helper()
@@ -57,7 +54,7 @@ func TestRestartOfManagerRaisesNoAlert(t *testing.T) {
 	}
 
 	missed(false)
-	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.Left, To: grid.Offline})
+	w.Must(t, "plan:members", &command.MarkNode{ID: "m1", From: fsm.Left, To: fsm.Offline})
 	missed(true)
 	w.want(t, 200, "PATCH", "/v1/nodes/m1", `{"mode":"maintenance"}`)
 	missed(false)
@@ -69,9 +66,9 @@ func TestManagerThatCatchesUpCountsAsRebooting(t *testing.T) {
 	w.three(0)
 	w.status.Members[1].Healthy = true
 	w.status.Members[2].Healthy = true
-	w.Must(t, "node:m1", &gridcmd.LeaveNode{ID: "m1"})
-	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.Left, To: grid.Offline})
-	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.Offline, To: grid.Online})
+	w.Must(t, "node:m1", &command.LeaveNode{ID: "m1"})
+	w.Must(t, "plan:members", &command.MarkNode{ID: "m1", From: fsm.Left, To: fsm.Offline})
+	w.Must(t, "plan:members", &command.MarkNode{ID: "m1", From: fsm.Offline, To: fsm.Online})
 
 	for _, wantOutage := range []bool{true, false} {
 		alerts, err := notificationapi.CurrentAlerts(w.api, w.view())
@@ -91,7 +88,7 @@ func TestManagerThatCatchesUpCountsAsRebooting(t *testing.T) {
 func TestEmptyStorageIsNotRead(t *testing.T) {
 	w, _ := newNotifyEnv(t)
 	twoStorages(t, w)
-	w.Must(t, "node:n2", &gridcmd.LeaveNode{ID: "n2"})
+	w.Must(t, "node:n2", &command.LeaveNode{ID: "n2"})
 
 	w.mentions(t, "/v1/files?name=a.txt", `"unavailable":["storage-1"]`, true)
 	got := dispatch.RepositoryAccess(w.view(), "r1", "").Storages
@@ -102,11 +99,11 @@ func TestEmptyStorageIsNotRead(t *testing.T) {
 
 func TestHarmOfOfflineNodes(t *testing.T) {
 	w, _ := newNotifyEnv(t)
-	w.Admit(t, "b8", "backup-8", grid.RoleBackupManager)
-	w.Admit(t, "s8", "storage-8", grid.RoleStorage)
+	w.Admit(t, "b8", "backup-8", fsm.RoleBackupManager)
+	w.Admit(t, "s8", "storage-8", fsm.RoleStorage)
 
 	for _, id := range []string{"b8", "s8"} {
-		w.Must(t, "plan:members", &gridcmd.MarkNode{ID: id, From: grid.Online, To: grid.Offline})
+		w.Must(t, "plan:members", &command.MarkNode{ID: id, From: fsm.Online, To: fsm.Offline})
 	}
 
 	w.mentions(t, "/v1/alerts", "Other storages take the backups instead of storage-8", true)
@@ -154,12 +151,12 @@ func TestDeadAddressIsNamed(t *testing.T) {
 	made := w.want(t, 201, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["ada@x","gone@x"]}`)
 	id, _ := made["id"].(string)
 
-	report := alerting.NewNotification{ID: "n1", Receiver: id, Type: alerting.ReportNotification}
-	w.Must(t, "system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{report}})
+	report := fsm.NewNotification{ID: "n1", Receiver: id, Type: fsm.ReportNotification}
+	w.Must(t, "system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{report}})
 
 	for _, answer := range []string{"450 greylisted", "550 unknown"} {
 		text := "delivered to all except gone@x: recipient gone@x: " + answer
-		w.Must(t, "system:notify", &notifycmd.RecordNotification{ID: "n1", Error: text})
+		w.Must(t, "system:notify", &command.RecordNotification{ID: "n1", Error: text})
 		w.mentions(t, "/v1/alerts", "reach gone@x", answer[0] == '5')
 	}
 
@@ -169,7 +166,7 @@ func TestDeadAddressIsNamed(t *testing.T) {
 
 func TestAlertTypes(t *testing.T) {
 	var listed []string
-	for _, one := range alerttype.All() {
+	for _, one := range notify.AlertTypes() {
 		listed = append(listed, one.Name)
 	}
 

@@ -6,20 +6,7 @@ import (
 
 	"bcm/api/backend"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/alerting"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/notifycmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/receiver"
-	"bcm/fsm/run"
-	"bcm/fsm/warninglist"
+	"bcm/fsm/command"
 )
 
 func managerScenes() []scene {
@@ -70,7 +57,7 @@ func managerScenes() []scene {
 			do:    func(_ *testing.T, w *testEnv) { w.Tick(-26 * time.Minute) },
 		},
 		{"the time has jumped", []string{"clock_unconfirmed"}, func(t *testing.T, w *testEnv) {
-			w.Must(t, "plan:clock", &clustercmd.SkipTime{Step: 3 * time.Hour})
+			w.Must(t, "plan:clock", &command.SkipTime{Step: 3 * time.Hour})
 		}},
 		{"the clock of a node is behind", []string{"node_clock"}, func(_ *testing.T, w *testEnv) {
 			w.wrongClocks = map[string]time.Duration{"n1": -10 * time.Minute}
@@ -79,42 +66,42 @@ func managerScenes() []scene {
 			member(backend.Member{Address: "10.0.0.3:7444", OtherCluster: true})},
 		{"an external authority refuses a certificate", []string{"acme_failing"}, func(t *testing.T, w *testEnv) {
 			w.api.ACME = true
-			w.Must(t, "system:acme", &certcmd.RecordACME{
+			w.Must(t, "system:acme", &command.RecordACME{
 				Directory: "https://ca.example/dir",
 				Domains:   []string{"backup.example.org"},
 				Error:     "the domain has no address",
 			})
 		}},
 		{"the mail server is down", []string{"notifications_failing"}, func(t *testing.T, w *testEnv) {
-			w.Must(t, "user:admin", &notifycmd.PutReceiver{
+			w.Must(t, "user:admin", &command.PutReceiver{
 				ID:      "r1",
 				New:     true,
 				Name:    "ops",
 				Enabled: true,
-				Type:    receiver.Email,
+				Type:    fsm.EmailReceiver,
 				To:      []string{"ops@example.org"},
-				Rule:    receiver.Rule{Severity: receiver.Warning, Report: -1},
+				Rule:    fsm.ReceiverRule{Severity: fsm.SeverityWarning, Report: -1},
 			})
 
-			w.Must(t, "system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{{
+			w.Must(t, "system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{{
 				ID:       "n1",
 				Receiver: "r1",
-				Type:     alerting.ReportNotification,
+				Type:     fsm.ReportNotification,
 				Report:   "all is well",
 			}}})
 
 			for range 5 {
-				w.Must(t, "system:notify", &notifycmd.RecordNotification{
+				w.Must(t, "system:notify", &command.RecordNotification{
 					ID:    "n1",
 					Error: "mail.example.org:587: connection refused",
 				})
 			}
 		}},
 		{"a deletion needs a second person", []string{"approval_pending"}, func(t *testing.T, w *testEnv) {
-			w.Must(t, "user:admin", &accesscmd.CreateUser{
+			w.Must(t, "user:admin", &command.CreateUser{
 				ID:       "u-eve",
 				Name:     "eve",
-				Groups:   []string{access.Superusers},
+				Groups:   []string{fsm.Superusers},
 				Password: adminHash(),
 			})
 
@@ -127,35 +114,35 @@ func managerScenes() []scene {
 func nodeScenes() []scene {
 	offline := func(id string) func(*testing.T, *testEnv) {
 		return func(t *testing.T, w *testEnv) {
-			w.Must(t, "plan:fail", &gridcmd.MarkNode{
+			w.Must(t, "plan:fail", &command.MarkNode{
 				ID:     id,
-				From:   grid.Online,
-				To:     grid.Offline,
+				From:   fsm.Online,
+				To:     fsm.Offline,
 				Reason: "it has not called for 9s",
 			})
 		}
 	}
 
 	full := func(c fsm.Capacity) func(*testing.T, *testEnv) {
-		return func(t *testing.T, w *testEnv) { w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Capacity: c}) }
+		return func(t *testing.T, w *testEnv) { w.Must(t, "node:n2", &command.ReportNode{ID: "n2", Capacity: c}) }
 	}
 
 	return []scene{
 		{"the storage with the only copy is offline", []string{"node_offline"}, offline("n2")},
 		{"the only backup manager is offline", []string{"node_offline"}, offline("n1")},
 		{"a node has a problem", []string{"node_degraded"}, func(t *testing.T, w *testEnv) {
-			w.Must(t, "plan:fail", &gridcmd.MarkNode{
+			w.Must(t, "plan:fail", &command.MarkNode{
 				ID:     "n1",
-				From:   grid.Online,
-				To:     grid.Degraded,
+				From:   fsm.Online,
+				To:     fsm.Degraded,
 				Reason: "its clock is off by 3m",
 			})
 		}},
 		{"the disk of a storage is read-only", []string{"node_degraded"}, func(t *testing.T, w *testEnv) {
-			w.Must(t, "plan:members", &gridcmd.MarkNode{
+			w.Must(t, "plan:members", &command.MarkNode{
 				ID:     "n2",
-				From:   grid.Online,
-				To:     grid.Degraded,
+				From:   fsm.Online,
+				To:     fsm.Degraded,
 				Reason: "the disk of /srv/bcm is read-only",
 				Sick:   true,
 			})
@@ -214,7 +201,7 @@ func nodeScenes() []scene {
 func taskScenes() []scene {
 	finish := func(out fsm.Outcome) func(*testing.T, *testEnv) {
 		return func(t *testing.T, w *testEnv) {
-			w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: out})
+			w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: out})
 		}
 	}
 
@@ -234,7 +221,7 @@ func taskScenes() []scene {
 				Run:     "b2",
 				Node:    "n1",
 				Attempt: 1,
-				Phase:   run.WaitingPhase,
+				Phase:   fsm.WaitingPhase,
 				Item:    "the file system of /srv/data does not respond",
 				Stalled: 12 * time.Minute,
 			}})
@@ -262,15 +249,15 @@ func taskScenes() []scene {
 				Status:      fsm.Warning,
 				Snapshot:    "snap-2",
 				Stats:       fsm.Stats{Files: 19, Bytes: 1900},
-				AllWarnings: &warninglist.List{Missing: 7, Paths: []string{"home/ada", "home/bob"}},
+				AllWarnings: &fsm.PackedWarnings{Missing: 7, Paths: []string{"home/ada", "home/bob"}},
 			}),
 		},
 		{"all backups of a client were deleted", []string{"client_without_backup"}, func(t *testing.T, w *testEnv) {
 			w.Must(
 				t,
 				"user:admin",
-				&catalogcmd.CancelBackup{ID: "b2"},
-				&catalogcmd.DeleteBackup{ID: "b1", Job: "forget"},
+				&command.CancelBackup{ID: "b2"},
+				&command.DeleteBackup{ID: "b1", Job: "forget"},
 			)
 		}},
 		{"a client has no task", []string{"client_without_task"}, func(t *testing.T, w *testEnv) {
@@ -284,24 +271,24 @@ func taskScenes() []scene {
 		{"a service was not started again", []string{"post_command_failed"}, func(t *testing.T, w *testEnv) {
 			const failure = "the command after the backup, systemctl: exit status 1: Job for shop.service failed"
 			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"post":["systemctl","start","shop"]}`)
-			w.Must(t, "node:n1", &catalogcmd.ReportCleanup{ID: "b2", Attempt: 1, Error: failure})
+			w.Must(t, "node:n1", &command.ReportCleanup{ID: "b2", Attempt: 1, Error: failure})
 		}},
 		{"the only node of a task was removed", []string{"task_without_node"}, func(t *testing.T, w *testEnv) {
 			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"nodes":["n1"]}`)
-			w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n1", Force: true})
+			w.Must(t, "user:admin", &command.RemoveNode{ID: "n1", Force: true})
 		}},
 		{"a restore drill failed", []string{"restore_drill_failed"}, func(t *testing.T, w *testEnv) {
-			w.job(t, "d1", &jobcmd.CreateJob{Kind: catalog.DrillJob})
-			w.Must(t, "node:n1", &jobcmd.FinishJob{
+			w.job(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
+			w.Must(t, "node:n1", &command.FinishJob{
 				ID:      "d1",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "3 of 20 files differ"},
 			})
 		}},
 		{"a verification found damage", []string{"backups_damaged"}, func(t *testing.T, w *testEnv) {
-			w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r1"})
-			w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
-			w.Must(t, "node:n1", &jobcmd.FinishJob{
+			w.Must(t, "user:admin", &command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
+			w.Must(t, "plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
+			w.Must(t, "node:n1", &command.FinishJob{
 				ID:      "v1",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", DamagedSnapshots: []string{"snap-1"}},

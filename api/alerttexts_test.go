@@ -11,18 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"bcm/api/alerts"
+	"bcm/api/health"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
 )
 
 // scene is a situation with problems. Only alerts of the given kinds belong to it.
@@ -40,11 +33,11 @@ func TestAlertTexts(t *testing.T) {
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
 		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes()) {
 		w := newPopulatedEnv(t)
-		w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+		w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 		w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 		w.three(1)
 		s.do(t, w)
-		var all alerts.Alerts
+		var all health.Alerts
 
 		rec := w.ask(t, "GET", "/v1/alerts", "")
 		if json.Unmarshal(rec.Body.Bytes(), &all) != nil || rec.Code != 200 {
@@ -53,7 +46,7 @@ func TestAlertTexts(t *testing.T) {
 
 		fmt.Fprintf(&out, "=== %s\n\n", s.name)
 		for _, kind := range s.kinds {
-			i := slices.IndexFunc(all.Items, func(a alerts.Alert) bool { return a.Kind == kind })
+			i := slices.IndexFunc(all.Items, func(a health.Alert) bool { return a.Kind == kind })
 			if i < 0 {
 				t.Errorf("%s: no alert %s", s.name, kind)
 				continue
@@ -84,7 +77,7 @@ func TestAlertTexts(t *testing.T) {
 	}
 }
 
-func writeAlert(out *strings.Builder, a *alerts.Alert) {
+func writeAlert(out *strings.Builder, a *health.Alert) {
 	fmt.Fprintf(out, "%s (%s, %s)\n  %s\n", a.Kind, a.Severity, a.Impact, a.Harm)
 	for _, line := range []string{a.Cause, a.NextStep} {
 		if line != "" {
@@ -105,7 +98,7 @@ func writeAlert(out *strings.Builder, a *alerts.Alert) {
 // kindsOfAlerts returns the kinds that the sources of the package alerts contain.
 func kindsOfAlerts(t *testing.T) (kinds []string) {
 	t.Helper()
-	files, err := filepath.Glob("alerts/*.go")
+	files, err := filepath.Glob("health/alert*.go")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}
@@ -135,11 +128,11 @@ func kindsOfAlerts(t *testing.T) (kinds []string) {
 func twoStorages(t *testing.T, w *testEnv, results ...fsm.Outcome) {
 	t.Helper()
 	two := 2
-	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
-	w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
+	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	w.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
 	a, _ := w.view().Assignments.Get("cl1")
 
-	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{
+	w.Must(t, "plan:assign", &command.PutAssignment{
 		Client:   "cl1",
 		From:     a.Index,
 		Managers: a.Managers,
@@ -148,17 +141,17 @@ func twoStorages(t *testing.T, w *testEnv, results ...fsm.Outcome) {
 
 	for i, out := range results {
 		id := fmt.Sprint("copy", i)
-		w.Must(t, "plan:copy", &jobcmd.CreateJob{
+		w.Must(t, "plan:copy", &command.CreateJob{
 			ID:         id,
-			Kind:       catalog.CopyJob,
+			Kind:       fsm.CopyJob,
 			Repository: "r1",
 			Node:       "s9",
 			Storage:    "n2",
-			Trim:       catalog.TrimBounded,
+			Trim:       fsm.TrimBounded,
 		})
 
-		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
-		w.Must(t, "node:s9", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: out})
+		w.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
+		w.Must(t, "node:s9", &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
 	}
 }
 
@@ -166,7 +159,7 @@ func copyScenes() []scene {
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}}
 	failed := fsm.Outcome{Status: fsm.Failed, Error: "storage-9 refused a blob: its disk is full"}
 	another := func(t *testing.T, w *testEnv) {
-		w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+		w.Must(t, "node:n1", &command.FinishBackup{
 			ID:      "b2",
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2", Stats: fsm.Stats{Files: 20, Bytes: 2000}},
@@ -175,9 +168,9 @@ func copyScenes() []scene {
 
 	// image puts the disk of the primary storage back to an image from before the backup b2.
 	image := func(t *testing.T, w *testEnv) {
-		began := fsm.At(w.Clock())
-		report := func(found, began, mark fsm.Time) {
-			w.Must(t, "node:n2", &gridcmd.ReportNode{
+		began := table.At(w.Clock())
+		report := func(found, began, mark table.Time) {
+			w.Must(t, "node:n2", &command.ReportNode{
 				ID: "n2",
 				Capacity: fsm.Capacity{
 					Total: 100,
@@ -192,15 +185,15 @@ func copyScenes() []scene {
 		report(0, began, began.Add(time.Second))
 		w.Tick(time.Minute)
 		another(t, w)
-		report(0, began, fsm.At(w.Clock()))
+		report(0, began, table.At(w.Clock()))
 		w.Tick(time.Minute)
-		report(began.Add(time.Second), fsm.At(w.Clock()), fsm.At(w.Clock()))
+		report(began.Add(time.Second), table.At(w.Clock()), table.At(w.Clock()))
 	}
 
 	return []scene{
 		{"no storage is suitable for a second copy", []string{"copy_missing"}, func(t *testing.T, w *testEnv) {
 			two := 2
-			w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
+			w.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
 		}},
 		{
 			name:  "a copy was never made",
@@ -237,38 +230,38 @@ func copyScenes() []scene {
 		},
 		{"a storage was restored from an image, and there is no copy", []string{"backups_lost"}, image},
 		{"the only storage was removed", []string{"backups_lost"}, func(t *testing.T, w *testEnv) {
-			w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n2", Force: true})
+			w.Must(t, "user:admin", &command.RemoveNode{ID: "n2", Force: true})
 		}},
 		{"the disk of a storage is not mounted", []string{"storage_disk_missing"}, func(t *testing.T, w *testEnv) {
-			missing := grid.MissingDisk{Dir: "/srv/bcm", ConfirmFile: "/var/lib/bcm-agent/confirm-new-disk"}
-			w.Must(t, "node:n2", &gridcmd.LeaveNode{ID: "n2", MissingDisk: missing})
+			missing := fsm.MissingDisk{Dir: "/srv/bcm", ConfirmFile: "/var/lib/bcm-agent/confirm-new-disk"}
+			w.Must(t, "node:n2", &command.LeaveNode{ID: "n2", MissingDisk: missing})
 		}},
 	}
 }
 
 func serverScenes() []scene {
 	managed := func(t *testing.T, w *testEnv) {
-		mode, report := sesamstate.Managed, sesamstate.ReportOnly
+		mode, report := fsm.Managed, fsm.ReportDrift
 		w.serve(t, "v1", "sesam-1")
-		w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", Mode: &mode, Policy: &report})
+		w.Must(t, "user:admin", &command.UpdateServer{ID: "v1", Mode: &mode, Policy: &report})
 	}
 
 	return []scene{
 		{"a SEP sesam server is offline", []string{"node_offline"}, func(t *testing.T, w *testEnv) {
 			w.serve(t, "v1", "sesam-1")
-			w.Must(t, "node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route to host"})
+			w.Must(t, "node:m1", &command.ObserveServer{ID: "v1", Error: "no route to host"})
 		}},
 		{"a server can't be synchronised", []string{"sync_failing"}, func(t *testing.T, w *testEnv) {
 			managed(t, w)
-			w.Must(t, "plan:sync", &sesamcmd.CreateSync{
+			w.Must(t, "plan:sync", &command.CreateSync{
 				ID:       "sync",
 				Server:   "v1",
 				Revision: sesamsync.Revision(w.view().Tables),
 				Steps:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
 			})
 
-			w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "sync", From: fsm.Queued, Node: "m1"})
-			w.Must(t, "node:m1", &jobcmd.FinishJob{
+			w.Must(t, "plan:place", &command.AssignJob{ID: "sync", From: fsm.Queued, Node: "m1"})
+			w.Must(t, "node:m1", &command.FinishJob{
 				ID:      "sync",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "the account bcm may not change users"},
@@ -278,11 +271,11 @@ func serverScenes() []scene {
 			managed(t, w)
 			hash := "set on a manager's console"
 			admin, _ := w.view().Users.Named("admin")
-			w.Must(t, "system:reset", &accesscmd.UpdateUser{ID: admin.ID, Password: &hash})
+			w.Must(t, "system:reset", &command.UpdateUser{ID: admin.ID, Password: &hash})
 		}},
 		{"somebody changed users on a managed server", []string{"sync_drift"}, func(t *testing.T, w *testEnv) {
 			managed(t, w)
-			w.Must(t, "plan:sync", &sesamcmd.RecordDrift{
+			w.Must(t, "plan:sync", &command.RecordDrift{
 				ID:       "v1",
 				Revision: sesamsync.Revision(w.view().Tables),
 				Drift:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
@@ -296,20 +289,20 @@ func serverScenes() []scene {
 		{"a port is in use", []string{"entrance_closed"}, func(t *testing.T, w *testEnv) {
 			on := true
 			w.serve(t, "v1", "sesam-1")
-			w.Must(t, "user:admin", &sesamcmd.UpdateServer{
+			w.Must(t, "user:admin", &command.UpdateServer{
 				ID:          "v1",
 				PassThrough: &on,
 				Entrances:   &[]fsm.Entrance{{Listen: 18401}},
 			})
 
-			w.Must(t, "node:m1", &sesamcmd.ReportEntrances{
+			w.Must(t, "node:m1", &command.ReportEntrances{
 				ID:     "m1",
 				Closed: map[int]string{18401: "address already in use"},
 			})
 		}},
 		{"a task of a SEP sesam server failed", []string{"backup_failed"}, func(t *testing.T, w *testEnv) {
 			w.serve(t, "v1", "sesam-1")
-			w.Must(t, "node:m1", &sesamcmd.ObserveObjects{
+			w.Must(t, "node:m1", &command.ObserveObjects{
 				Server:   "v1",
 				Kind:     fsm.ServerTask,
 				Complete: true,
@@ -332,20 +325,20 @@ func serverScenes() []scene {
 
 func stateCopyScenes() []scene {
 	with := func(
-		do func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal),
+		do func(t *testing.T, w *testEnv, copied command.RecordStateCopy, rehearsed command.RecordRehearsal),
 	) func(*testing.T, *testEnv) {
 		return func(t *testing.T, w *testEnv) {
-			w.Must(t, "user:admin", &clustercmd.ChangeStateCopies{
+			w.Must(t, "user:admin", &command.ChangeStateCopies{
 				Key: &fsm.StateKey{Recipient: "key", Identity: []byte("x"), Secret: []byte("x")},
 			})
 			do(
 				t,
 				w,
-				clustercmd.RecordStateCopy{
+				command.RecordStateCopy{
 					Recipient: "key",
 					Copy:      &fsm.StateCopy{Name: "c1", Bytes: 5, Storages: []string{"n2"}},
 				},
-				clustercmd.RecordRehearsal{Recipient: "key", Rehearsal: fsm.StateRehearsal{Copy: "c1"}},
+				command.RecordRehearsal{Recipient: "key", Rehearsal: fsm.StateRehearsal{Copy: "c1"}},
 			)
 		}
 	}
@@ -355,7 +348,7 @@ func stateCopyScenes() []scene {
 		{
 			name:  "a storage misses copies of the state",
 			kinds: []string{"state_copy_failed"},
-			do: with(func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
+			do: with(func(t *testing.T, w *testEnv, copied command.RecordStateCopy, _ command.RecordRehearsal) {
 				copied.Error = "storage-9 is offline"
 				w.Must(t, "system:state", &copied)
 			}),
@@ -363,7 +356,7 @@ func stateCopyScenes() []scene {
 		{
 			name:  "the state was not copied for long",
 			kinds: []string{"state_copy_overdue"},
-			do: with(func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
+			do: with(func(t *testing.T, w *testEnv, copied command.RecordStateCopy, _ command.RecordRehearsal) {
 				w.Must(t, "system:state", &copied)
 				w.Tick(100 * time.Hour)
 			}),
@@ -372,8 +365,8 @@ func stateCopyScenes() []scene {
 			name:  "a rehearsal failed",
 			kinds: []string{"rehearsal_failed"},
 			do: with(
-				func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy,
-					rehearsed clustercmd.RecordRehearsal) {
+				func(t *testing.T, w *testEnv, copied command.RecordStateCopy,
+					rehearsed command.RecordRehearsal) {
 					rehearsed.Rehearsal.Error = "the copy c1 can't be decrypted"
 					w.Must(t, "system:state", &copied, &rehearsed)
 				},
@@ -383,8 +376,8 @@ func stateCopyScenes() []scene {
 			name:  "no recovery was rehearsed for long",
 			kinds: []string{"rehearsal_overdue"},
 			do: with(
-				func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy,
-					rehearsed clustercmd.RecordRehearsal) {
+				func(t *testing.T, w *testEnv, copied command.RecordStateCopy,
+					rehearsed command.RecordRehearsal) {
 					w.Must(t, "system:state", &copied, &rehearsed)
 					w.Tick(40 * 24 * time.Hour)
 				},

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"bcm/api/problem"
-	"bcm/api/rest"
 )
 
 // ask sends a request as the administrator and returns the response. Headers are pairs of name
@@ -66,7 +65,7 @@ func problemIn(t testing.TB, rec *httptest.ResponseRecorder) problem.Problem {
 		p.Title == "" ||
 		p.Detail == "" ||
 		p.RequestID == "" ||
-		p.RequestID != rec.Header().Get(rest.RequestHeader) {
+		p.RequestID != rec.Header().Get(problem.RequestHeader) {
 		t.Errorf("the JSON problem is incomplete: %s", rec.Body)
 	}
 

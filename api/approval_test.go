@@ -5,26 +5,25 @@ import (
 	"testing"
 	"time"
 
+	"bcm/api/problem"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 )
 
 // newApprovalEnv returns a populated env in which destructive changes need the approval of a
 // second administrator, and that administrator's token.
 func newApprovalEnv(t testing.TB) (w *testEnv, second string) {
 	w = newPopulatedEnv(t)
-	w.Must(t, "system:test", &accesscmd.CreateUser{
+	w.Must(t, "system:test", &command.CreateUser{
 		ID:       "u-eve",
 		Name:     "eve",
-		Groups:   []string{access.Superusers},
+		Groups:   []string{fsm.Superusers},
 		Password: adminHash(),
 	})
 
 	required := true
-	w.Must(t, "user:admin", &clustercmd.ChangeSettings{Approval: &required})
+	w.Must(t, "user:admin", &command.ChangeSettings{Approval: &required})
 	return w, "Bearer " + w.speaksFor(t, "u-eve")
 }
 
@@ -39,13 +38,13 @@ func TestChangeNeedsApproval(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w, second := newApprovalEnv(t)
-			rec := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine")
+			rec := w.ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
 			id := rec.Header().Get(rest.ApprovalHeader)
 			if rec.Code != 202 || id == "" || rec.Header().Get("Location") != "/v1/approvals/"+id {
 				t.Fatalf("%d %v %s", rec.Code, rec.Header(), rec.Body)
 			}
 
-			again := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine")
+			again := w.ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
 			if again.Code != 202 || again.Header().Get(rest.ApprovalHeader) != id {
 				t.Errorf("repeated request: %d %s", again.Code, again.Body)
 			}

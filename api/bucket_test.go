@@ -9,22 +9,17 @@ import (
 	"testing"
 	"time"
 
-	"bcm/api/alerts"
+	"bcm/api/health"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/bucket"
-	"bcm/fsm/command/bucketcmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/usage"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 func newBucketEnv(t *testing.T) *testEnv {
 	t.Helper()
 
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
 	return w
@@ -49,12 +44,12 @@ func (w *testEnv) checkSteps(t *testing.T, headers []string, steps ...bucketStep
 	}
 }
 
-func monthStart(month time.Month) fsm.Time {
-	return fsm.At(time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC))
+func monthStart(month time.Month) table.Time {
+	return table.At(time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC))
 }
 
-func withPrices(r *bucket.Report) {
-	r.Prices = bucket.Prices{
+func withPrices(r *fsm.BucketReport) {
+	r.Prices = fsm.BucketPrices{
 		Currency: "USD",
 		Storage:  20,
 		Download: 90,
@@ -62,7 +57,7 @@ func withPrices(r *bucket.Report) {
 		Reads:    0.0004,
 	}
 
-	r.Overhead.Current = bucket.Month{Start: monthStart(time.March), Use: bucket.Use{Lists: 2000}}
+	r.Overhead.Current = fsm.BucketMonth{Start: monthStart(time.March), BucketUse: fsm.BucketUse{Lists: 2000}}
 }
 
 // reportCosts reports 2 TB of a repository in the bucket of storage-9, with its use in March and
@@ -70,7 +65,7 @@ func withPrices(r *bucket.Report) {
 func (w *testEnv) reportCosts(t *testing.T, repository string) {
 	t.Helper()
 
-	use := bucket.Use{
+	use := fsm.BucketUse{
 		Writes:     9000,
 		Lists:      1000,
 		Reads:      50_000,
@@ -79,17 +74,17 @@ func (w *testEnv) reportCosts(t *testing.T, repository string) {
 		Downloaded: 1e11,
 	}
 
-	w.Must(t, "node:s9", &catalogcmd.ReportUsage{Reports: []usage.Report{{
+	w.Must(t, "node:s9", &command.ReportUsage{Reports: []fsm.UsageReport{{
 		Repository: repository,
 		Blobs:      100_000,
 		Bytes:      2e12,
 		Deleted:    1e12,
-		Bucket: bucket.Share{
+		Bucket: fsm.BucketShare{
 			Locked:      5e11,
 			LockedUntil: monthStart(time.April),
-			Months: bucket.Months{
-				Current:  bucket.Month{Start: monthStart(time.March), Use: use, AverageStored: 2e12},
-				Previous: bucket.Month{Start: monthStart(time.February), AverageStored: 1e12},
+			BucketMonths: fsm.BucketMonths{
+				Current:  fsm.BucketMonth{Start: monthStart(time.March), BucketUse: use, AverageStored: 2e12},
+				Previous: fsm.BucketMonth{Start: monthStart(time.February), AverageStored: 1e12},
 			},
 		},
 	}}})
@@ -144,11 +139,11 @@ func TestBucketWithoutPricesShowsNoMoney(t *testing.T) {
 
 func TestBucketHasNoLimit(t *testing.T) {
 	w := newBucketEnv(t)
-	w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
+	w.Must(t, "node:n2", &command.ReportNode{ID: "n2", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
 	copyInBucket(t, w, healthy)
 
-	w.Admit(t, "s10", "storage-10", grid.RoleStorage)
-	w.Must(t, "node:s10", &gridcmd.ReportNode{ID: "s10", Capacity: grid.PendingBucket})
+	w.Admit(t, "s10", "storage-10", fsm.RoleStorage)
+	w.Must(t, "node:s10", &command.ReportNode{ID: "s10", Capacity: fsm.PendingBucket})
 
 	w.checkSteps(t, nil, []bucketStep{
 		{"GET /v1/nodes/s9", 200, `"capacity":{"total":0,"used":3000000000000,"free":0,"unlimited":true}`},
@@ -170,7 +165,7 @@ func TestBucketHasNoLimit(t *testing.T) {
 func (w *testEnv) bucketAlerts(t *testing.T) string {
 	t.Helper()
 
-	var all alerts.Alerts
+	var all health.Alerts
 	if err := json.Unmarshal(w.ask(t, "GET", "/v1/alerts", "").Body.Bytes(), &all); err != nil {
 		t.Fatal(err)
 	}
@@ -224,7 +219,7 @@ func TestAlertAboutShortRetention(t *testing.T) {
 	const notice = "retention_short notice"
 
 	w := newBucketEnv(t)
-	copyInBucket(t, w, func(r *bucket.Report) { r.Prices.MinimumDuration = 90 * day })
+	copyInBucket(t, w, func(r *fsm.BucketReport) { r.Prices.MinimumDuration = 90 * day })
 	w.want(t, 201, "POST", "/v1/schedules", `{"name":"weekly","cron":"0 3 * * 0"}`)
 
 	for _, c := range []struct{ schedule, retention, want string }{
@@ -266,8 +261,8 @@ func TestAcknowledgeAndGiveUpBucket(t *testing.T) {
 
 	other := w.bucketReport()
 	other.StoreID, other.Location.Prefix = "store-2", "other/"
-	w.Admit(t, "s10", "storage-10", grid.RoleStorage)
-	w.Must(t, "node:s10", &bucketcmd.ReportBucket{Report: other})
+	w.Admit(t, "s10", "storage-10", fsm.RoleStorage)
+	w.Must(t, "node:s10", &command.ReportBucket{Report: other})
 	removeStorage9(t, w)
 
 	if got := w.ask(t, "GET", "/v1/alerts", "").Body.String(); strings.Contains(got, "copy_missing") {
@@ -284,7 +279,7 @@ func TestAcknowledgeAndGiveUpBucket(t *testing.T) {
 
 func TestBucketsRespectAccessLists(t *testing.T) {
 	w := newHiddenEnv(t)
-	copyInBucket(t, w.testEnv, func(r *bucket.Report) {
+	copyInBucket(t, w.testEnv, func(r *fsm.BucketReport) {
 		withPrices(r)
 		tamper(r)
 		r.Prices.MinimumDuration = 90 * day
@@ -320,11 +315,11 @@ func (m *matrix) furnishBucket(t *testing.T) {
 
 	report := m.bucketReport()
 	tamper(&report)
-	m.Admit(t, "s9", "storage-9", grid.RoleStorage)
+	m.Admit(t, "s9", "storage-9", fsm.RoleStorage)
 	m.ownBucket(t, "s9", report)
 
 	a, _ := m.view().Assignments.Get("cl1")
-	m.Must(t, "plan:assign", &catalogcmd.PutAssignment{
+	m.Must(t, "plan:assign", &command.PutAssignment{
 		Client:   a.ID,
 		From:     a.Index,
 		Managers: a.Managers,
@@ -336,8 +331,8 @@ func (m *matrix) furnishBucket(t *testing.T) {
 
 func bucketWays() []way {
 	return []way{
-		newWay("acknowledgeTampering", "changes", "POST /v1/buckets/vault/acknowledge", access.NodesWrite),
-		newWay("removeBucket", "with backups", "DELETE /v1/buckets/vault", access.NodesWrite, access.BackupsDelete),
+		newWay("acknowledgeTampering", "changes", "POST /v1/buckets/vault/acknowledge", fsm.NodesWrite),
+		newWay("removeBucket", "with backups", "DELETE /v1/buckets/vault", fsm.NodesWrite, fsm.BackupsDelete),
 	}
 }
 
@@ -367,11 +362,11 @@ func TestBucketMetricsOfRules(t *testing.T) {
 func TestBackupsNameTheStorageThatHasTakenOver(t *testing.T) {
 	w := newBucketEnv(t)
 	w.ownBucket(t, "n2", w.bucketReport())
-	w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: "n2", From: grid.Online, To: grid.Offline})
-	w.Admit(t, "s10", "storage-10", grid.RoleStorage)
-	w.Must(t, "node:s10", &bucketcmd.ReportBucket{Report: w.bucketReport()})
+	w.Must(t, "plan:fail", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
+	w.Admit(t, "s10", "storage-10", fsm.RoleStorage)
+	w.Must(t, "node:s10", &command.ReportBucket{Report: w.bucketReport()})
 
 	b, _ := w.view().BucketOf("n2")
-	w.Must(t, "plan:elect", &bucketcmd.ElectOwner{ID: b.ID, Node: "s10", From: b.Fence})
+	w.Must(t, "plan:elect", &command.ElectOwner{ID: b.ID, Node: "s10", From: b.Fence})
 	w.checkSteps(t, nil, bucketStep{"GET /v1/backups", 200, `"storages":["storage-10"]`})
 }

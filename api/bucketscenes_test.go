@@ -5,42 +5,40 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/command/bucketcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 )
 
 const day = 24 * time.Hour
 
 // bucketReport returns the report of a healthy bucket whose first lock ends in 20 days.
-func (w *testEnv) bucketReport() bucket.Report {
-	now := fsm.At(w.Clock())
+func (w *testEnv) bucketReport() fsm.BucketReport {
+	now := table.At(w.Clock())
 
-	return bucket.Report{
+	return fsm.BucketReport{
 		StoreID:  "store-1",
-		Location: bucket.Location{Endpoint: "https://s3.example.org", Name: "vault", Prefix: "bcm/"},
-		Check:    bucket.Check{At: now, Capabilities: bucket.Capabilities{Versions: true, ObjectLock: true}},
-		Locks:    bucket.Locks{Mode: bucket.Compliance, Period: 30 * day, FirstEnd: now.Add(20 * day)},
+		Location: fsm.BucketLocation{Endpoint: "https://s3.example.org", Name: "vault", Prefix: "bcm/"},
+		Check:    fsm.BucketCheck{At: now, Capabilities: fsm.BucketCapabilities{Versions: true, ObjectLock: true}},
+		Locks:    fsm.BucketLocks{Mode: fsm.ComplianceLock, Period: 30 * day, FirstEnd: now.Add(20 * day)},
 	}
 }
 
 // ownBucket lets a storage report a bucket without a limit, and makes it the owner.
-func (w *testEnv) ownBucket(t *testing.T, storage string, report bucket.Report) {
+func (w *testEnv) ownBucket(t *testing.T, storage string, report fsm.BucketReport) {
 	t.Helper()
 
-	w.Must(t, "node:"+storage, &bucketcmd.ReportBucket{Report: report})
-	w.Must(t, "plan:elect", &bucketcmd.ElectOwner{ID: report.StoreID, Node: storage})
-	w.Must(t, "node:"+storage, &gridcmd.ReportNode{
+	w.Must(t, "node:"+storage, &command.ReportBucket{Report: report})
+	w.Must(t, "plan:elect", &command.ElectOwner{ID: report.StoreID, Node: storage})
+	w.Must(t, "node:"+storage, &command.ReportNode{
 		ID:          storage,
 		Understands: fsm.Version,
-		Capacity:    fsm.Capacity{Total: bucket.Unlimited, Free: bucket.Unlimited - 3e12, Used: 3e12},
+		Capacity:    fsm.Capacity{Total: fsm.UnlimitedBucket, Free: fsm.UnlimitedBucket - 3e12, Used: 3e12},
 	})
 }
 
 // copyInBucket gives c1 a copy on storage-9, in the bucket vault/bcm. change adjusts its report.
-func copyInBucket(t *testing.T, w *testEnv, change func(r *bucket.Report)) {
+func copyInBucket(t *testing.T, w *testEnv, change func(r *fsm.BucketReport)) {
 	t.Helper()
 
 	report := w.bucketReport()
@@ -49,10 +47,10 @@ func copyInBucket(t *testing.T, w *testEnv, change func(r *bucket.Report)) {
 	w.ownBucket(t, "s9", report)
 }
 
-func healthy(*bucket.Report) {}
+func healthy(*fsm.BucketReport) {}
 
-func tamper(r *bucket.Report) {
-	r.Tampering = bucket.Tampering{
+func tamper(r *fsm.BucketReport) {
+	r.Tampering = fsm.Tampering{
 		LastSeen: r.Check.At,
 		Objects:  2,
 		Examples: []string{"blobs/r1/p01: a delete marker hides it"},
@@ -63,7 +61,7 @@ func tamper(r *bucket.Report) {
 func removeStorage9(t *testing.T, w *testEnv) {
 	t.Helper()
 
-	remove := &gridcmd.RemoveNode{ID: "s9", Force: true}
+	remove := &command.RemoveNode{ID: "s9", Force: true}
 	if _, err := w.Apply(t.Context(), "user:admin", remove); err == nil {
 		return
 	}
@@ -79,11 +77,11 @@ func removeStorage9(t *testing.T, w *testEnv) {
 
 func stopStorage9(t *testing.T, w *testEnv) {
 	t.Helper()
-	w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: "s9", From: grid.Online, To: grid.Offline})
+	w.Must(t, "plan:fail", &command.MarkNode{ID: "s9", From: fsm.Online, To: fsm.Offline})
 }
 
 func bucketScenes() []scene {
-	reported := func(change func(r *bucket.Report)) func(*testing.T, *testEnv) {
+	reported := func(change func(r *fsm.BucketReport)) func(*testing.T, *testEnv) {
 		return func(t *testing.T, w *testEnv) { copyInBucket(t, w, change) }
 	}
 
@@ -98,16 +96,16 @@ func bucketScenes() []scene {
 	ending := []string{"bucket_locks_ending"}
 
 	return []scene{
-		{"a bucket doesn't answer", []string{"bucket_unreachable"}, reported(func(r *bucket.Report) {
-			r.Outage = bucket.Outage{Since: r.Check.At, Reason: "the server is unavailable: connection refused"}
+		{"a bucket doesn't answer", []string{"bucket_unreachable"}, reported(func(r *fsm.BucketReport) {
+			r.Outage = fsm.BucketOutage{Since: r.Check.At, Reason: "the server is unavailable: connection refused"}
 		})},
-		{"a bucket got a lifecycle rule", []string{"bucket_check_failed"}, reported(func(r *bucket.Report) {
+		{"a bucket got a lifecycle rule", []string{"bucket_check_failed"}, reported(func(r *fsm.BucketReport) {
 			r.Check.Problems = []string{"the rule cold archives objects; remove it", "versions are off; enable them"}
 		})},
 		{
 			name:  "the keys may not set locks",
 			kinds: []string{"bucket_locks_ending", "bucket_locks_missing"},
-			do: reported(func(r *bucket.Report) {
+			do: reported(func(r *fsm.BucketReport) {
 				r.Locks.FirstEnd = r.Check.At.Add(7 * day)
 				r.Locks.Unlocked, r.Locks.Failure = 3, "access denied"
 			}),
@@ -123,22 +121,22 @@ func bucketScenes() []scene {
 			kinds: []string{"bucket_locks_ending", "bucket_locks_weakened"},
 			do: later(14*day, func(t *testing.T, w *testEnv) {
 				report := w.bucketReport()
-				report.Locks = bucket.Locks{}
-				w.Must(t, "node:s9", &bucketcmd.ReportBucket{Report: report})
+				report.Locks = fsm.BucketLocks{}
+				w.Must(t, "node:s9", &command.ReportBucket{Report: report})
 			}),
 		},
 		{"somebody has changed objects", []string{"bucket_tampered"}, reported(tamper)},
 		{"two storages have the same bucket", []string{"bucket_not_owned"}, func(t *testing.T, w *testEnv) {
 			copyInBucket(t, w, healthy)
-			w.Admit(t, "s10", "storage-10", grid.RoleStorage)
-			w.Must(t, "node:s10", &bucketcmd.ReportBucket{Report: w.bucketReport()})
+			w.Admit(t, "s10", "storage-10", fsm.RoleStorage)
+			w.Must(t, "node:s10", &command.ReportBucket{Report: w.bucketReport()})
 		}},
-		{"a week of backups at Wasabi", []string{"bucket_retention_short"}, reported(func(r *bucket.Report) {
+		{"a week of backups at Wasabi", []string{"bucket_retention_short"}, reported(func(r *fsm.BucketReport) {
 			r.Location.Endpoint = "https://s3.eu-central-2.wasabisys.com"
 		})},
 		{"a storage has used its share of a bucket", []string{"storage_nearly_full"}, func(t *testing.T, w *testEnv) {
 			copyInBucket(t, w, healthy)
-			w.Must(t, "node:s9", &gridcmd.ReportNode{ID: "s9", Capacity: fsm.Capacity{Total: 100, Used: 95, Free: 5}})
+			w.Must(t, "node:s9", &command.ReportNode{ID: "s9", Capacity: fsm.Capacity{Total: 100, Used: 95, Free: 5}})
 		}},
 	}
 }

@@ -7,18 +7,18 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 // BenchmarkCall measures the CPU cost of a request inside the API, without network and other
 // managers.
 func BenchmarkCall(b *testing.B) {
 	w := newTestEnv(b)
-	w.Must(b, "user:admin", &catalogcmd.CreateClient{
+	w.Must(b, "user:admin", &command.CreateClient{
 		ID:         "c1",
 		Name:       "load",
-		Repository: catalog.NewRepository{ID: "r1", Password: []byte("x")},
+		Repository: fsm.NewRepository{ID: "r1", Password: []byte("x")},
 	})
 
 	for _, of := range []struct{ name, method, path, body string }{

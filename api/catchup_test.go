@@ -6,8 +6,7 @@ import (
 
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -69,12 +68,12 @@ func TestExtendToNewStorageAtLaggingFollower(t *testing.T) {
 	const extend, body = "/v1/repositories/c1/extend", `{"storage":"storage-9"}`
 
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	w.updateBackupManagers(t)
 
 	before := w.State.Now()
-	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
+	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
 	follower := w.fallBehind(t, before)
 
 	w.want(t, 503, "POST", extend, body)
@@ -87,14 +86,14 @@ func TestExtendToNewStorageAtLaggingFollower(t *testing.T) {
 func TestJoinAtLaggingFollower(t *testing.T) {
 	w := newTestEnv(t)
 	before := w.State.Now()
-	valid := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n8", grid.RoleStorage)
+	valid := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n8", fsm.RoleStorage)
 
 	token, err := pki.ParseToken(valid.Token)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	unknown := newNewcomer(t, pki.NewToken(false, token.Pin).String(), "n9", grid.RoleStorage)
+	unknown := newNewcomer(t, pki.NewToken(false, token.Pin).String(), "n9", fsm.RoleStorage)
 	follower := w.fallBehind(t, before)
 
 	w.want(t, 503, "POST", "/v1/join", valid.body(t), "Authorization", "")
@@ -108,7 +107,7 @@ func TestJoinAtLaggingFollower(t *testing.T) {
 func TestManyJoinsAtLaggingFollower(t *testing.T) {
 	w := newTestEnv(t)
 	before := w.State.Now()
-	node := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", grid.RoleStorage)
+	node := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
 	w.fallBehind(t, before)
 
 	statuses := map[int]int{}

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 )
 
 // Managers export every metric that the dashboard uses.
@@ -34,7 +34,7 @@ func TestDashboard(t *testing.T) {
 	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
 	copyInBucket(t, w, withPrices)
 	w.ask(t, "GET", "/metrics", "") // results are counted from the first scrape on
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+	w.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "disk"},

@@ -8,25 +8,19 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bcm/api/divisionapi"
+	"bcm/api/backupapi"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/partcmd"
-	"bcm/fsm/division"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // newDividingEnv returns a populated env with the backup managers n1, n3 and n4 and no running backup.
 func newDividingEnv(t *testing.T) *testEnv {
 	t.Helper()
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.Admit(t, "n3", "backup-3", grid.RoleBackupManager)
-	w.Admit(t, "n4", "backup-4", grid.RoleBackupManager)
+	w.Admit(t, "n3", "backup-3", fsm.RoleBackupManager)
+	w.Admit(t, "n4", "backup-4", fsm.RoleBackupManager)
 	w.succeed(t, "b2")
 
 	return w
@@ -34,7 +28,7 @@ func newDividingEnv(t *testing.T) *testEnv {
 
 func (w *testEnv) succeed(t *testing.T, backup string) {
 	t.Helper()
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+	w.Must(t, "node:n1", &command.FinishBackup{
 		ID:      backup,
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -48,41 +42,41 @@ func (w *testEnv) succeed(t *testing.T, backup string) {
 // addParts lets n1 divide a run into parts of 1,000 bytes.
 func (w *testEnv) addParts(t *testing.T, run string, names ...string) {
 	t.Helper()
-	coordinator := partcmd.Coordinator{Run: run, Attempt: 1, Session: "s"}
-	add := &partcmd.AddParts{Coordinator: coordinator, Storage: "n2", Epoch: w.view().Epoch()}
+	coordinator := command.Coordinator{Run: run, Attempt: 1, Session: "s"}
+	add := &command.AddParts{Coordinator: coordinator, Storage: "n2", Epoch: w.view().Epoch()}
 	for i, name := range names {
-		add.Parts = append(add.Parts, division.Work{Number: i + 1, Name: name, Bytes: 1000})
+		add.Parts = append(add.Parts, fsm.PartWork{Number: i + 1, Name: name, Bytes: 1000})
 	}
 
-	w.Must(t, "node:n1", &partcmd.ExplainDivision{Coordinator: coordinator, Text: "it is large"}, add)
+	w.Must(t, "node:n1", &command.ExplainDivision{Coordinator: coordinator, Text: "it is large"}, add)
 }
 
 // givePart assigns a queued part of the backup d1 to a node.
 func (w *testEnv) givePart(t *testing.T, number int, node string) {
 	t.Helper()
-	part, _ := w.view().Parts.Get(division.PartID("d1", number))
-	seen := partcmd.SeenPart{
+	part, _ := w.view().Parts.Get(fsm.PartID("d1", number))
+	seen := command.SeenPart{
 		Run:     "d1",
 		Session: "s",
 		Number:  number,
 		Try:     part.Try,
 	}
 
-	w.Must(t, "plan:parts", &partcmd.AssignPart{SeenPart: seen, Node: node})
+	w.Must(t, "plan:parts", &command.AssignPart{SeenPart: seen, Node: node})
 }
 
 // readerOrder returns a node's order to work on the parts of the backup d1.
-func (w *testEnv) readerOrder(node string) partcmd.ReaderOrder {
+func (w *testEnv) readerOrder(node string) command.ReaderOrder {
 	d, _ := w.view().Divisions.Get("d1")
-	return partcmd.ReaderOrder{ID: d.ReaderID(node), Attempt: d.Reader(node).Attempt}
+	return command.ReaderOrder{ID: d.ReaderID(node), Attempt: d.Reader(node).Attempt}
 }
 
 // endPart reports the result of a part of the backup d1.
-func (w *testEnv) endPart(t *testing.T, number int, result division.Result) {
+func (w *testEnv) endPart(t *testing.T, number int, result fsm.PartResult) {
 	t.Helper()
-	part, _ := w.view().Parts.Get(division.PartID("d1", number))
+	part, _ := w.view().Parts.Get(fsm.PartID("d1", number))
 
-	w.Must(t, "node:"+part.Node, &partcmd.FinishPart{
+	w.Must(t, "node:"+part.Node, &command.FinishPart{
 		ReaderOrder: w.readerOrder(part.Node),
 		Number:      number,
 		Try:         part.Try,
@@ -90,15 +84,15 @@ func (w *testEnv) endPart(t *testing.T, number int, result division.Result) {
 	})
 }
 
-func completePart(took time.Duration) division.Result {
-	return division.Result{
-		End:    division.Complete,
+func completePart(took time.Duration) fsm.PartResult {
+	return fsm.PartResult{
+		End:    fsm.EndComplete,
 		Took:   took,
-		Amount: division.Amount{Files: 10, Bytes: 1000, NewBytes: 1 << 30},
+		Amount: fsm.Amount{Files: 10, Bytes: 1000, NewBytes: 1 << 30},
 	}
 }
 
-func (w *testEnv) division(t *testing.T, path string) (out divisionapi.Division) {
+func (w *testEnv) division(t *testing.T, path string) (out backupapi.Division) {
 	t.Helper()
 	rec := w.ask(t, "GET", path+"/division", "")
 	err := json.Unmarshal(rec.Body.Bytes(), &out)
@@ -116,11 +110,11 @@ func TestDivisionOfRunningBackup(t *testing.T) {
 	w.addParts(t, "d1", "home", "projects", "video", "mail")
 
 	w.givePart(t, 1, "n4")
-	w.endPart(t, 1, division.Result{End: division.OtherFiles, Failure: "the folder is empty"})
+	w.endPart(t, 1, fsm.PartResult{End: fsm.EndOtherFiles, Failure: "the folder is empty"})
 	w.givePart(t, 1, "n3")
 	w.endPart(t, 1, completePart(10*time.Second))
 	w.givePart(t, 2, "n3")
-	w.endPart(t, 2, division.Result{End: division.Failed, Failure: "stale file handle"})
+	w.endPart(t, 2, fsm.PartResult{End: fsm.EndFailed, Failure: "stale file handle"})
 	w.givePart(t, 2, "n1")
 
 	w.SetProgress([]fsm.Progress{{
@@ -167,7 +161,7 @@ func TestStreamCountsParts(t *testing.T) {
 		w.backup(t, "d1", "t1")
 		w.addParts(t, "d1", "home", "projects")
 		w.givePart(t, 1, "n3")
-		w.SetProgress([]fsm.Progress{{Run: "d1", Attempt: 1, Phase: division.PhaseParts}})
+		w.SetProgress([]fsm.Progress{{Run: "d1", Attempt: 1, Phase: fsm.PhaseParts}})
 
 		l := w.listen(t, "?topics=backups")
 		l.all()
@@ -282,7 +276,7 @@ func TestFurtherReaderOfDividedBackup(t *testing.T) {
 func TestFurtherReaderOfUndividedBackup(t *testing.T) {
 	const share = "3 backup managers could share this source, if each has it mounted at the same path."
 
-	for took, want := range map[time.Duration]divisionapi.FurtherReader{
+	for took, want := range map[time.Duration]backupapi.FurtherReader{
 		20 * time.Second: {
 			Text:    share + " This backup took only 20s, so the gain would be small.",
 			Command: "bcm task update files --readers auto",
@@ -345,7 +339,7 @@ func TestReadersInRequests(t *testing.T) {
 
 func TestReadersAreRefusedWhereTheyCannotApply(t *testing.T) {
 	w := newDividingEnv(t)
-	joining := newNewcomer(t, w.enrol(t, "laptop", "{}")["token"].(string), "n9", grid.RoleClient)
+	joining := newNewcomer(t, w.enrol(t, "laptop", "{}")["token"].(string), "n9", fsm.RoleClient)
 	w.want(t, 200, "POST", "/v1/join", joining.body(t), "Authorization", "")
 
 	const dump = `"source":{"command":["pg_dump"],"name":"db.sql"}`
@@ -371,15 +365,15 @@ func TestReadersAreRefusedWhereTheyCannotApply(t *testing.T) {
 // The parts of a repository's verification may be named after files of any task in the repository.
 func TestDivisionOfSharedRepositoryIsHidden(t *testing.T) {
 	w := newHiddenEnv(t)
-	w.Admit(t, "reader", "reader", grid.RoleBackupManager)
+	w.Admit(t, "reader", "reader", fsm.RoleBackupManager)
 
-	w.Must(t, "user:admin", &jobcmd.CreateJob{
+	w.Must(t, "user:admin", &command.CreateJob{
 		ID:         "divided",
-		Kind:       catalog.VerifyJob,
+		Kind:       fsm.VerifyJob,
 		Repository: "open",
 		Readers:    2,
 	})
-	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "divided", From: fsm.Queued, Node: "n1"})
+	w.Must(t, "plan:place", &command.AssignJob{ID: "divided", From: fsm.Queued, Node: "n1"})
 	w.addParts(t, "divided", "srv/"+hush)
 
 	if got := w.division(t, "/v1/jobs/divided"); got.Parts != 1 {

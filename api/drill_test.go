@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )
@@ -15,8 +15,8 @@ import (
 // drilled finishes a restore drill of b1 with a report signed by the node n1.
 func (w *testEnv) drilled(t *testing.T, id string, change func(r *fsm.Report)) {
 	t.Helper()
-	w.job(t, id, &jobcmd.CreateJob{Kind: catalog.DrillJob})
-	w.Must(t, "node:n1", &jobcmd.FinishJob{
+	w.job(t, id, &command.CreateJob{Kind: fsm.DrillJob})
+	w.Must(t, "node:n1", &command.FinishJob{
 		ID:      id,
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Report: w.report(t, id, change)},
@@ -30,7 +30,7 @@ func (w *testEnv) report(t *testing.T, job string, change func(r *fsm.Report)) *
 		Backup:   "b1",
 		Snapshot: "snap-1",
 		Node:     "n1",
-		At:       fsm.At(w.Clock()),
+		At:       table.At(w.Clock()),
 		Took:     3 * time.Second,
 		Files:    20,
 		Bytes:    2000,
@@ -95,8 +95,8 @@ func TestForgedReport(t *testing.T) {
 
 func TestFailedDrillRaisesAlert(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.job(t, "d1", &jobcmd.CreateJob{Kind: catalog.DrillJob})
-	w.Must(t, "node:n1", &jobcmd.FinishJob{
+	w.job(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
+	w.Must(t, "node:n1", &command.FinishJob{
 		ID:      "d1",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "2 of 20 files"},

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/pki"
 )
 
@@ -27,7 +26,7 @@ func TestEnrolClient(t *testing.T) {
 		t.Errorf("%v", made)
 	}
 
-	n := newNewcomer(t, token, "n9", grid.RoleClient)
+	n := newNewcomer(t, token, "n9", fsm.RoleClient)
 	joined := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
 	if joined["gossip_key"] != nil || joined["cluster_key"] != nil {
 		t.Error("the agent of a client got a key of the cluster")
@@ -105,7 +104,7 @@ func TestEnrolmentChoices(t *testing.T) {
 // A node whose clock is wrong is refused before anything is saved.
 func TestJoinWithWrongClock(t *testing.T) {
 	w := newTestEnv(t)
-	n := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", grid.RoleStorage)
+	n := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
 		at := w.Clock().Add(off)
 		n.Node.Clock = &at

@@ -13,10 +13,8 @@ import (
 	"bcm/api/backend"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 	"bcm/pki"
 )
 
@@ -100,7 +98,7 @@ func (s *soloCluster) AnswerFolder(context.Context, string, fsm.FolderAnswer) er
 
 func (s *soloCluster) RecordDiskFault(_, _ string) {}
 
-func (s *soloCluster) RecordProbe(string, grid.Probe) {}
+func (s *soloCluster) RecordProbe(string, fsm.AddressProbe) {}
 
 func (s *soloCluster) HasReached(storage string) bool { return storage != s.untried }
 
@@ -251,9 +249,9 @@ func (w *testEnv) setServers(t testing.TB, s backend.Servers) {
 func (w *testEnv) speaksFor(t testing.TB, user string) string {
 	t.Helper()
 	token := pki.NewBearer(pki.BearerAPI)
-	w.Must(t, "system:test", &tokencmd.CreateToken{
+	w.Must(t, "system:test", &command.CreateToken{
 		ID:   pki.NewID(),
-		Kind: access.APIToken,
+		Kind: fsm.APIToken,
 		Hash: pki.HashSecret(token),
 		User: user,
 	})

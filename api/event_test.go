@@ -3,15 +3,15 @@ package api
 import (
 	"testing"
 
-	"bcm/fsm/audit"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 // Entries about refused logins count as refused, although recording them succeeded.
 func TestRefusedLoginsAreFiltered(t *testing.T) {
 	w := newTestEnv(t)
-	w.Must(t, "system:login", &clustercmd.RefuseLogins{
-		Tries: []audit.RefusedLogins{{From: "10.0.0.9", WrongPasswords: 1}},
+	w.Must(t, "system:login", &command.RefuseLogins{
+		Tries: []fsm.RefusedLogins{{From: "10.0.0.9", WrongPasswords: 1}},
 	})
 
 	for result, want := range map[string]float64{"unauthorized": 1, "ok": 0} {

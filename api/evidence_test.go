@@ -9,8 +9,7 @@ import (
 	"bcm/api/backend"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // damagedFiles has backups whose files can't be opened.
@@ -50,8 +49,8 @@ func TestNothingIsOnlineWithoutLeader(t *testing.T) {
 func TestSharedDiskCountsOnce(t *testing.T) {
 	w := newProvedEnv(t)
 	for id, disk := range map[string]uint64{"s3": 7, "s4": 7, "s5": 0, "s6": 0} {
-		w.Admit(t, id, id, grid.RoleStorage)
-		w.Must(t, "node:"+id, &gridcmd.ReportNode{ID: id, Capacity: fsm.Capacity{
+		w.Admit(t, id, id, fsm.RoleStorage)
+		w.Must(t, "node:"+id, &command.ReportNode{ID: id, Capacity: fsm.Capacity{
 			Total:  100,
 			Used:   10,
 			Free:   5,

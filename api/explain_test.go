@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 func TestExplainAccess(t *testing.T) {
@@ -32,10 +32,10 @@ func TestExplainAccess(t *testing.T) {
 		w.want(t, status, "GET", "/v1/access/explain?"+query, "")
 	}
 
-	w.Must(t, "user:admin", &accesscmd.CreateUser{
+	w.Must(t, "user:admin", &command.CreateUser{
 		ID:       "u-ru",
 		Name:     "ru",
-		Groups:   []string{access.RestoreUsers},
+		Groups:   []string{fsm.RestoreUsers},
 		Password: adminHash(),
 	})
 

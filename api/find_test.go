@@ -9,7 +9,7 @@ import (
 
 	"bcm/api/backupapi"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 )
 
 // stock returns a test environment in which the client c1 has three searchable backups: b1, and two
@@ -18,21 +18,21 @@ func stock(t *testing.T) *testEnv {
 	w := newPopulatedEnv(t)
 	for i := range 2 {
 		id := fmt.Sprintf("later-%d", i)
-		w.Must(t, "user:admin", &catalogcmd.CreateBackup{
+		w.Must(t, "user:admin", &command.CreateBackup{
 			ID:     id,
 			Client: "c1",
 			Source: &fsm.Source{Paths: []string{"/etc"}},
 		})
 
-		w.Must(t, "plan:place", &catalogcmd.AssignBackup{
+		w.Must(t, "plan:place", &command.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,
 			Node:     "n1",
 			Storages: []string{"n2"},
 		})
 
-		w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: id, Attempt: 1},
-			&catalogcmd.FinishBackup{
+		w.Must(t, "node:n1", &command.StartBackup{ID: id, Attempt: 1},
+			&command.FinishBackup{
 				ID:      id,
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id},

@@ -5,10 +5,8 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -17,23 +15,23 @@ func (w *testEnv) store(t testing.TB, client, storage string) {
 	t.Helper()
 	id := "of-" + client
 	w.Must(t, "user:admin",
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:   client,
 			Name: client,
-			Repository: catalog.NewRepository{
+			Repository: fsm.NewRepository{
 				ID:       "r-" + client,
 				Password: pki.Seal(w.key, "repository/r-"+client, []byte("open sesame")),
 			},
 		},
-		&catalogcmd.CreateBackup{ID: id, Client: client, Source: &fsm.Source{Paths: []string{"/"}}})
+		&command.CreateBackup{ID: id, Client: client, Source: &fsm.Source{Paths: []string{"/"}}})
 
-	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{
+	w.Must(t, "plan:assign", &command.PutAssignment{
 		Client:   client,
 		Managers: []string{"n1"},
 		Storages: []string{storage},
 	})
 
-	w.Must(t, "plan:place", &catalogcmd.AssignBackup{
+	w.Must(t, "plan:place", &command.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
 		Node:     "n1",
@@ -43,8 +41,8 @@ func (w *testEnv) store(t testing.TB, client, storage string) {
 	w.Must(
 		t,
 		"node:n1",
-		&catalogcmd.StartBackup{ID: id, Attempt: 1},
-		&catalogcmd.FinishBackup{
+		&command.StartBackup{ID: id, Attempt: 1},
+		&command.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + client},
@@ -103,13 +101,13 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 // A client whose storage is offline is reported, and doesn't delay the search.
 func TestFindAnywhereNamesMissedClients(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.Admit(t, "n3", "storage-2", grid.RoleStorage)
+	w.Admit(t, "n3", "storage-2", fsm.RoleStorage)
 	w.store(t, "web-1", "n3")
-	w.Must(t, "plan:members", &gridcmd.MarkNode{
+	w.Must(t, "plan:members", &command.MarkNode{
 		ID:       "n3",
-		From:     grid.Online,
-		To:       grid.Offline,
-		LastSeen: fsm.At(w.Clock()),
+		From:     fsm.Online,
+		To:       fsm.Offline,
+		LastSeen: table.At(w.Clock()),
 	})
 
 	part := w.want(t, 200, "GET", "/v1/files?name=a.txt", "")
@@ -120,7 +118,7 @@ func TestFindAnywhereNamesMissedClients(t *testing.T) {
 		t.Errorf("got %v, want one item, two searched clients and %s", part, want)
 	}
 
-	w.Must(t, "user:admin", &catalogcmd.CreateBackup{
+	w.Must(t, "user:admin", &command.CreateBackup{
 		ID:     "waits",
 		Client: "web-1",
 		Source: &fsm.Source{Paths: []string{"/"}},

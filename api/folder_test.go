@@ -11,9 +11,7 @@ import (
 	"bcm/api/model"
 	"bcm/api/taskapi"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/folder"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 func TestListFolder(t *testing.T) {
@@ -24,14 +22,14 @@ func TestListFolder(t *testing.T) {
 		}
 
 		return fsm.FolderListing{
-			Self:  fsm.FolderEntry{Type: folder.Directory, Target: "/real"},
+			Self:  fsm.FolderEntry{Type: fsm.DirectoryEntry, Target: "/real"},
 			Total: 5000,
 			Entries: []fsm.FolderEntry{
-				{Name: "web", Type: folder.Directory, Problem: "permission denied"},
+				{Name: "web", Type: fsm.DirectoryEntry, Problem: "permission denied"},
 				{
 					Name:    "caf\uFFFD",
 					Garbled: true,
-					Type:    folder.File,
+					Type:    fsm.FileEntry,
 					Size:    7,
 				},
 			},
@@ -98,7 +96,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 		}
 
 		report := func(node string, understands int) {
-			w.Must(t, "node:"+node, &gridcmd.ReportNode{ID: node, Version: "1.2", Understands: understands})
+			w.Must(t, "node:"+node, &command.ReportNode{ID: node, Version: "1.2", Understands: understands})
 		}
 		for _, c := range []struct {
 			name   string
@@ -108,7 +106,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 		}{
 			{
 				name:   "an old agent",
-				do:     func() { report("n1", folder.Since-1) },
+				do:     func() { report("n1", fsm.FoldersSince-1) },
 				status: 409,
 				says:   "runs version 1.2, which can't list folders yet: upgrade it",
 			},
@@ -116,7 +114,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 				name: "an old manager",
 				do: func() {
 					report("n1", fsm.Version)
-					report("m1", folder.Since-1)
+					report("m1", fsm.FoldersSince-1)
 				},
 				status: 504,
 				says:   "manager manager-1, whose version 1.2 can't",
@@ -130,7 +128,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 			{
 				name: "an offline node",
 				do: func() {
-					w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n1", From: grid.Online, To: grid.Offline})
+					w.Must(t, "plan:members", &command.MarkNode{ID: "n1", From: fsm.Online, To: fsm.Offline})
 				},
 				status: 409,
 				says:   "backup-1 is offline",

@@ -9,7 +9,7 @@ import (
 	"bcm/api/proxy"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/testenv"
+	"bcm/internal/testenv"
 )
 
 // A follower redirects requests for servers to the leader, and forwards those of the console.

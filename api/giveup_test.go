@@ -6,10 +6,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 )
 
 // A user who may write data can give up data that a storage has lost, but only after a
@@ -17,15 +14,15 @@ import (
 func TestGiveUpLostData(t *testing.T) {
 	w := newPopulatedEnv(t)
 	const at = "n2"
-	w.Must(t, "user:admin", &jobcmd.CreateJob{
+	w.Must(t, "user:admin", &command.CreateJob{
 		ID:         "scrub",
-		Kind:       catalog.ScrubJob,
+		Kind:       fsm.ScrubJob,
 		Repository: "r1",
 		Node:       at,
 	})
 
-	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "scrub", From: fsm.Queued, Node: at})
-	w.Must(t, "node:"+at, &jobcmd.FinishJob{
+	w.Must(t, "plan:place", &command.AssignJob{ID: "scrub", From: fsm.Queued, Node: at})
+	w.Must(t, "node:"+at, &command.FinishJob{
 		ID:      "scrub",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Lost: 2}},
@@ -36,18 +33,18 @@ func TestGiveUpLostData(t *testing.T) {
 		t.Errorf("given up before a verification: %s", got)
 	}
 
-	w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r1"})
-	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &jobcmd.FinishJob{
+	w.Must(t, "user:admin", &command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
+	w.Must(t, "plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
+	w.Must(t, "node:n1", &command.FinishJob{
 		ID:      "v1",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", DamagedSnapshots: []string{"snap-1"}},
 	})
 
-	w.Must(t, "user:admin", &accesscmd.CreateUser{
+	w.Must(t, "user:admin", &command.CreateUser{
 		ID:       "u-ru",
 		Name:     "ru",
-		Groups:   []string{access.RestoreUsers},
+		Groups:   []string{fsm.RestoreUsers},
 		Password: adminHash(),
 	})
 

@@ -15,17 +15,10 @@ import (
 
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
-	"bcm/notify"
+	"bcm/fsm/table"
+	"bcm/internal/notify"
 	"bcm/pki"
 )
 
@@ -378,7 +371,7 @@ func TestGolden(t *testing.T) {
 // newGoldenEnv returns a populated env with the other objects that the golden requests need.
 func newGoldenEnv(t testing.TB) *testEnv {
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	w.folders = func(context.Context, string, string) (fsm.FolderListing, error) {
 		return fsm.FolderListing{
@@ -388,16 +381,16 @@ func newGoldenEnv(t testing.TB) *testEnv {
 				Name:     "www",
 				Type:     "file",
 				Size:     5,
-				Modified: fsm.At(w.Clock()),
+				Modified: table.At(w.Clock()),
 			}},
 		}, nil
 	}
 
 	w.api.Notify = func(context.Context, notify.Target, notify.Message) error { return nil }
-	w.Admit(t, "n3", "storage-2", grid.RoleStorage)
-	w.Must(t, "system:test", &tokencmd.CreateToken{
+	w.Admit(t, "n3", "storage-2", fsm.RoleStorage)
+	w.Must(t, "system:test", &command.CreateToken{
 		ID:   "api-ada",
-		Kind: access.APIToken,
+		Kind: fsm.APIToken,
 		Hash: pki.HashSecret("ada's"),
 		User: "u-ada",
 		Name: "scripts",
@@ -409,37 +402,37 @@ func newGoldenEnv(t testing.TB) *testEnv {
 	w.pair(t, "v1", "pair-1")
 	w.host(t, "v3")
 
-	w.job(t, "j1", &jobcmd.CreateJob{
-		Kind:    catalog.RestoreJob,
+	w.job(t, "j1", &command.CreateJob{
+		Kind:    fsm.RestoreJob,
 		Node:    "backup-1",
 		Restore: fsm.Restore{Path: "/", Target: "/srv/restore"},
 	})
 
-	w.job(t, "j3", &jobcmd.CreateJob{Kind: catalog.DrillJob})
-	w.Must(t, "system:test", &accesscmd.CreateUser{
+	w.job(t, "j3", &command.CreateJob{Kind: fsm.DrillJob})
+	w.Must(t, "system:test", &command.CreateUser{
 		ID:       "u-root",
 		Name:     "root",
-		Groups:   []string{access.Superusers},
+		Groups:   []string{fsm.Superusers},
 		Password: adminHash(),
 	})
 
 	required := true
-	w.Must(t, "user:admin", &clustercmd.ChangeSettings{Approval: &required})
+	w.Must(t, "user:admin", &command.ChangeSettings{Approval: &required})
 
 	for _, id := range []string{"a1", "a2"} {
-		ask, err := machine.NewApproval(id, &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 3}})
+		ask, err := machine.NewApproval(id, &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 3}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		w.Must(t, "user:ada", ask)
 	}
 
-	w.job(t, "j2", &jobcmd.CreateJob{Kind: catalog.VerifyJob, Percent: 10})
+	w.job(t, "j2", &command.CreateJob{Kind: fsm.VerifyJob, Percent: 10})
 	w.Must(
 		t,
 		"user:admin",
-		&catalogcmd.CreateBackup{ID: "b3", Client: "c1", Source: &fsm.Source{Paths: []string{"/etc"}}},
-		&catalogcmd.CancelBackup{ID: "b3"},
+		&command.CreateBackup{ID: "b3", Client: "c1", Source: &fsm.Source{Paths: []string{"/etc"}}},
+		&command.CancelBackup{ID: "b3"},
 	)
 
 	return w

@@ -8,16 +8,16 @@ import (
 	"testing"
 
 	"bcm/api/rest"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 func TestProxyUsesAccountOfGroup(t *testing.T) {
 	w, c := newSesamEnv(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
-	w.Must(t, "system:test", &accesscmd.CreateUser{
+	w.Must(t, "system:test", &command.CreateUser{
 		ID:       "low",
 		Name:     "low",
-		Groups:   []string{access.BackupUsers},
+		Groups:   []string{fsm.BackupUsers},
 		Password: adminHash(),
 	})
 
@@ -49,8 +49,8 @@ func TestGroupsWithSameAccountSharePassword(t *testing.T) {
 		w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"accounts":[`+accounts+`]}`)
 	}
 
-	for name, group := range map[string]string{"low": access.BackupUsers, "lower": access.RestoreUsers} {
-		w.Must(t, "system:test", &accesscmd.CreateUser{
+	for name, group := range map[string]string{"low": fsm.BackupUsers, "lower": fsm.RestoreUsers} {
+		w.Must(t, "system:test", &command.CreateUser{
 			ID:       name,
 			Name:     name,
 			Groups:   []string{group},
@@ -73,10 +73,10 @@ func TestGroupsWithSameAccountSharePassword(t *testing.T) {
 // and cross-origin checks as other changes.
 func TestChangesByGET(t *testing.T) {
 	w, c := newSesamEnv(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
-	w.Must(t, "system:test", &accesscmd.CreateUser{
+	w.Must(t, "system:test", &command.CreateUser{
 		ID:       "aud",
 		Name:     "aud",
-		Groups:   []string{access.Auditors},
+		Groups:   []string{fsm.Auditors},
 		Password: adminHash(),
 	})
 

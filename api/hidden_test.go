@@ -6,7 +6,7 @@ import (
 
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 )
 
 func TestWaysRoundAccessListsAreRefused(t *testing.T) {
@@ -41,7 +41,7 @@ func TestAccessListsLeaveOtherWorkAlone(t *testing.T) {
 	w := newHiddenEnv(t)
 	eve := w.outsiders["eve"]
 	lena := "Bearer " + w.speaksFor(t, "u-lena")
-	w.Must(t, "user:admin", &catalogcmd.CreateTask{
+	w.Must(t, "user:admin", &command.CreateTask{
 		ID:       "scheduled",
 		Name:     "scheduled",
 		Client:   "c1",

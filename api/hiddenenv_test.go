@@ -9,18 +9,8 @@ import (
 	"bcm/api/backend"
 	"bcm/api/notificationapi"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/alerting"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/notifycmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -50,30 +40,30 @@ func newOutsiders(t *testing.T) *hiddenEnv {
 	w.Must(
 		t,
 		"user:root",
-		&accesscmd.CreateGroup{
+		&command.CreateGroup{
 			ID:     "g-eve",
 			Name:   "Nearly all",
-			Rank:   access.ACLExemptRank - 1,
-			Rights: []access.Right{access.All},
+			Rank:   fsm.ACLExemptRank - 1,
+			Rights: []fsm.Right{fsm.AllRights},
 		},
-		&accesscmd.CreateGroup{
+		&command.CreateGroup{
 			ID:     "g-insiders",
 			Name:   "Insiders",
 			Rank:   10,
-			Rights: []access.Right{access.DataRead},
+			Rights: []fsm.Right{fsm.DataRead},
 		},
 	)
 
 	for name, group := range map[string]string{
 		"eve":  "Nearly all",
-		"olga": access.Operators,
-		"bert": access.BackupUsers,
-		"rita": access.RestoreUsers,
-		"audi": access.Auditors,
-		"lena": access.Operators,
+		"olga": fsm.Operators,
+		"bert": fsm.BackupUsers,
+		"rita": fsm.RestoreUsers,
+		"audi": fsm.Auditors,
+		"lena": fsm.Operators,
 	} {
 		w.Must(t, "user:root",
-			&accesscmd.CreateUser{
+			&command.CreateUser{
 				ID:       "u-" + name,
 				Name:     name,
 				Groups:   []string{group},
@@ -107,7 +97,7 @@ func (w *hiddenEnv) addHiddenObjects(t *testing.T) {
 
 func (w *hiddenEnv) hide(t *testing.T, noun, id string) {
 	t.Helper()
-	w.Must(t, "user:admin", &accesscmd.PutACL{
+	w.Must(t, "user:admin", &command.PutACL{
 		Noun:   noun,
 		Object: id,
 		Users:  []string{"lena"},
@@ -115,14 +105,14 @@ func (w *hiddenEnv) hide(t *testing.T, noun, id string) {
 	})
 }
 
-func (w *hiddenEnv) clientWithRepository(id, name string) *catalogcmd.CreateClient {
+func (w *hiddenEnv) clientWithRepository(id, name string) *command.CreateClient {
 	repository := id + "-repository"
 	password := pki.Seal(w.key, "repository/"+repository, []byte("open sesame"))
 
-	return &catalogcmd.CreateClient{
+	return &command.CreateClient{
 		ID:         id,
 		Name:       name,
-		Repository: catalog.NewRepository{ID: repository, Password: password},
+		Repository: fsm.NewRepository{ID: repository, Password: password},
 	}
 }
 
@@ -135,8 +125,8 @@ func (w *hiddenEnv) addHiddenData(t *testing.T) {
 		w.clientWithRepository("h-client", "hush-client"),
 		w.clientWithRepository("h-inside", "hush-inside"),
 		w.clientWithRepository("open", "open"),
-		&catalogcmd.CreateClient{ID: "h-sharer", Name: "hush-sharer", SharedRepository: "open"},
-		&catalogcmd.CreateSchedule{
+		&command.CreateClient{ID: "h-sharer", Name: "hush-sharer", SharedRepository: "open"},
+		&command.CreateSchedule{
 			ID:   "h-schedule",
 			Name: "hush-schedule",
 			Cron: "30 2 * * *",
@@ -147,7 +137,7 @@ func (w *hiddenEnv) addHiddenData(t *testing.T) {
 		task := "h-task-" + client
 		good := "h-good-" + client
 		bad := "h-bad-" + client
-		w.Must(t, "user:admin", &catalogcmd.CreateTask{
+		w.Must(t, "user:admin", &command.CreateTask{
 			ID:        task,
 			Name:      "hush-task-" + client,
 			Client:    client,
@@ -158,19 +148,19 @@ func (w *hiddenEnv) addHiddenData(t *testing.T) {
 
 		if !w.view().Assignments.Has(client) {
 			w.Must(t, "plan:assign",
-				&catalogcmd.PutAssignment{Client: client, Managers: []string{"n1"}, Storages: []string{"n2"}})
+				&command.PutAssignment{Client: client, Managers: []string{"n1"}, Storages: []string{"n2"}})
 		}
 
 		w.backup(t, good, task)
 		w.finish(t, good, fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + good})
 		w.backup(t, bad, task)
 		w.finish(t, bad, fsm.Outcome{Status: fsm.Failed, Error: "/srv/hush is missing"})
-		w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "h-job-" + client, Kind: catalog.VerifyJob, Backup: good})
+		w.Must(t, "user:admin", &command.CreateJob{ID: "h-job-" + client, Kind: fsm.VerifyJob, Backup: good})
 	}
 
-	w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "shared-job", Kind: catalog.VerifyJob, Repository: "open"})
-	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "shared-job", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &jobcmd.StartJob{ID: "shared-job", Attempt: 1}, &jobcmd.FinishJob{
+	w.Must(t, "user:admin", &command.CreateJob{ID: "shared-job", Kind: fsm.VerifyJob, Repository: "open"})
+	w.Must(t, "plan:place", &command.AssignJob{ID: "shared-job", From: fsm.Queued, Node: "n1"})
+	w.Must(t, "node:n1", &command.StartJob{ID: "shared-job", Attempt: 1}, &command.FinishJob{
 		ID:      "shared-job",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Warning, Warnings: []string{"/srv/hush is damaged"}},
@@ -185,7 +175,7 @@ func (w *hiddenEnv) addHiddenData(t *testing.T) {
 
 func (w *hiddenEnv) finish(t *testing.T, backup string, outcome fsm.Outcome) {
 	t.Helper()
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: backup, Attempt: 1, Outcome: outcome})
+	w.Must(t, "node:n1", &command.FinishBackup{ID: backup, Attempt: 1, Outcome: outcome})
 }
 
 // addHiddenAgents hides a client with a replaced agent, an offline agent and an unused enrolment.
@@ -193,46 +183,46 @@ func (w *hiddenEnv) addHiddenAgents(t *testing.T) {
 	t.Helper()
 
 	for i, node := range []string{"h-old-agent", "h-agent"} {
-		enrols := &catalog.Enrolment{Client: "h-laptop"}
+		enrols := &fsm.Enrolment{Client: "h-laptop"}
 		if i == 0 {
-			enrols = &catalog.Enrolment{New: (*catalog.NewClient)(w.clientWithRepository("h-laptop", "hush-laptop"))}
+			enrols = &fsm.Enrolment{New: (*fsm.NewClient)(w.clientWithRepository("h-laptop", "hush-laptop"))}
 		}
 
 		token := laptopToken(node+"-token", enrols)
 		w.Must(t, "user:admin", token)
-		w.Must(t, "system:join", &gridcmd.JoinNode{
+		w.Must(t, "system:join", &command.JoinNode{
 			Token:  token.ID,
 			Secret: token.Hash,
 			Key:    []byte(node),
-			Node: grid.NewNode{
+			Node: fsm.NewNode{
 				ID:          node,
 				Name:        fmt.Sprint("hush-node-", i),
 				Roles:       token.Roles,
 				Site:        "hush-site",
 				Understands: fsm.Version,
 			},
-			Certificate: grid.Certificate{
-				Meta:     fsm.Meta{ID: node + "-certificate"},
+			Certificate: fsm.Certificate{
+				Meta:     table.Meta{ID: node + "-certificate"},
 				Roles:    token.Roles,
-				NotAfter: fsm.At(w.Clock().Add(time.Hour)),
+				NotAfter: table.At(w.Clock().Add(time.Hour)),
 			},
 		})
 
 		w.Must(t, "node:"+node, &fsm.ClaimNode{ID: node, Instance: "first", Place: "hush-host"})
-		w.Must(t, "plan:members", &gridcmd.MarkNode{ID: node, From: grid.Joining, To: grid.Offline})
+		w.Must(t, "plan:members", &command.MarkNode{ID: node, From: fsm.Joining, To: fsm.Offline})
 	}
 
-	w.Must(t, "user:admin", laptopToken("h-token", &catalog.Enrolment{Client: "h-laptop"}))
+	w.Must(t, "user:admin", laptopToken("h-token", &fsm.Enrolment{Client: "h-laptop"}))
 	w.hide(t, "clients", "h-laptop")
 }
 
-func laptopToken(id string, enrols *catalog.Enrolment) *tokencmd.CreateToken {
-	return &tokencmd.CreateToken{
+func laptopToken(id string, enrols *fsm.Enrolment) *command.CreateToken {
+	return &command.CreateToken{
 		ID:        id,
-		Kind:      access.JoinToken,
+		Kind:      fsm.JoinToken,
 		Name:      "agent of hush-laptop",
 		Hash:      pki.HashSecret(id),
-		Roles:     []string{grid.RoleClient},
+		Roles:     []string{fsm.RoleClient},
 		Uses:      1,
 		TTL:       time.Hour,
 		Enrolment: enrols,
@@ -249,27 +239,27 @@ func (w *hiddenEnv) addHiddenRecords(t *testing.T) {
 	w.want(t, 403, "POST", "/v1/clients/h-laptop/enroll", "{}", "Authorization", w.outsiders["eve"])
 	w.want(t, 403, "POST", "/v1/backups", `{"task":"h-task-cl1"}`, "Authorization", w.outsiders["olga"])
 
-	w.Must(t, "user:admin", &clustercmd.CallServer{
+	w.Must(t, "user:admin", &command.CallServer{
 		ID:     "v1",
 		Method: "POST",
 		Path:   "/sep/api/v2/clients/hush-client/update",
 	})
 
 	w.Must(t, "node:"+carrierOf(t, w.testEnv, "v1"),
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "hush-client"}}},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "hush-client"}}},
+		&command.ObserveObjects{
 			Server:  "v1",
 			Kind:    fsm.ServerACL,
 			Objects: []fsm.Observed{{Name: "clients/hush-client"}},
 		})
 
-	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n2", From: grid.Online, To: grid.Offline})
+	w.Must(t, "plan:members", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
 	w.want(t, 409, "DELETE", "/v1/nodes/storage-1", "")
 	w.queueAllAlerts(t)
-	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n2", From: grid.Offline, To: grid.Online})
+	w.Must(t, "plan:members", &command.MarkNode{ID: "n2", From: fsm.Offline, To: fsm.Online})
 
-	w.Must(t, "user:admin", &notifycmd.SilenceAlert{
-		Alert:  alerting.AlertID("node_offline", "nodes", "h-agent"),
+	w.Must(t, "user:admin", &command.SilenceAlert{
+		Alert:  fsm.AlertID("node_offline", "nodes", "h-agent"),
 		Reason: "hush",
 	})
 }
@@ -286,11 +276,11 @@ func (w *hiddenEnv) queueAllAlerts(t *testing.T) {
 	}
 
 	for i, a := range alerts {
-		w.Must(t, "system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{{
+		w.Must(t, "system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{{
 			ID:       fmt.Sprint("notification-", i),
 			Receiver: fmt.Sprint(receiver["id"]),
-			Type:     alerting.AlertNotification,
-			Alerts:   []alerting.NotifiedAlert{{ID: a.ID, Severity: a.Severity, Text: a.Text}},
+			Type:     fsm.AlertNotification,
+			Alerts:   []fsm.NotifiedAlert{{ID: a.ID, Severity: a.Severity, Text: a.Text}},
 		}}})
 	}
 }

@@ -17,9 +17,8 @@ import (
 	"bcm/api/openapi"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // The tests in this file build their requests from the table of routes, so they cover new routes,
@@ -38,7 +37,7 @@ var exceptions = map[string]string{
 	"passClient":      "requests that are forwarded to a SEP sesam server",
 }
 
-func idsIn[T any](t fsm.Table[T]) (ids []string) {
+func idsIn[T any](t table.Table[T]) (ids []string) {
 	for row := range t.All() {
 		ids = append(ids, t.Meta(row).ID)
 	}
@@ -64,7 +63,7 @@ func (w *hiddenEnv) pathValues(t *testing.T) map[string][]string {
 		"{event}":       idsIn(v.Events),
 		"{group}":       {"g1", "g-insiders"},
 		"{job}":         idsIn(v.Jobs),
-		"{kind}":        access.ACLNouns(),
+		"{kind}":        fsm.ACLNouns(),
 		"{node}":        idsIn(v.Nodes),
 		"{object}":      slices.Concat(idsIn(v.Clients), idsIn(v.Tasks), idsIn(v.Schedules), idsIn(v.Repositories)),
 		"{receiver}":    idsIn(v.Receivers),
@@ -251,7 +250,7 @@ func TestNoSearchFindsHiddenNames(t *testing.T) {
 // hiddenRows returns the index of each row that belongs to a hidden object.
 func hiddenRows(v *fsm.View) map[string]uint64 {
 	rows := make(map[string]uint64)
-	add := func(m fsm.Meta, owners ...string) {
+	add := func(m table.Meta, owners ...string) {
 		if slices.ContainsFunc(append(owners, m.ID), func(id string) bool { return strings.Contains(id, hiddenID) }) {
 			rows[m.ID] += m.Index
 		}
@@ -268,7 +267,7 @@ func hiddenRows(v *fsm.View) map[string]uint64 {
 
 	for a := range v.KnownAlerts.All() {
 		if a.Silence != nil {
-			add(fsm.Meta{ID: a.ID, Index: 1}) // the rest of the row belongs to the receivers
+			add(table.Meta{ID: a.ID, Index: 1}) // the rest of the row belongs to the receivers
 		}
 	}
 
@@ -287,7 +286,7 @@ func hiddenRows(v *fsm.View) map[string]uint64 {
 	return rows
 }
 
-func eachMeta[T any](t fsm.Table[T], visit func(m fsm.Meta, owners ...string)) {
+func eachMeta[T any](t table.Table[T], visit func(m table.Meta, owners ...string)) {
 	for row := range t.All() {
 		visit(*t.Meta(row))
 	}
@@ -383,9 +382,9 @@ func TestNoStreamRevealsHiddenObjects(t *testing.T) {
 
 		index := w.view().Index
 		w.Must(t, "user:admin",
-			&gridcmd.RemoveNode{ID: "h-agent"},
-			&catalogcmd.RemoveClient{ID: "h-brief"},
-			&catalogcmd.RemoveClient{ID: "brief"})
+			&command.RemoveNode{ID: "h-agent"},
+			&command.RemoveClient{ID: "h-brief"},
+			&command.RemoveClient{ID: "brief"})
 
 		check("removing", "removed map[id:brief")
 

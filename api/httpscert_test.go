@@ -11,12 +11,10 @@ import (
 	"time"
 
 	"bcm/api/clusterapi"
-	"bcm/api/httpscert"
+	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -29,7 +27,7 @@ func (w *testEnv) host(t testing.TB, id string) {
 	}
 
 	s, _ := v.Servers.Get(id)
-	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: id, Via: &s.Monitor})
+	w.Must(t, "user:admin", &command.UpdateServer{ID: id, Via: &s.Monitor})
 }
 
 // pair issues a certificate for a server and installs it.
@@ -45,12 +43,12 @@ func (w *testEnv) pair(t testing.TB, server, id string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := grid.Certificate{Meta: fsm.Meta{ID: id}, Node: server}
-	if err := w.api.HTTPSIssuer.Issue(v, &row, []string{httpscert.Host(h), "also.example.org"}); err != nil {
+	row := fsm.Certificate{Meta: table.Meta{ID: id}, Node: server}
+	if err := w.api.HTTPSIssuer.Issue(v, &row, []string{rest.CertificateHost(h), "also.example.org"}); err != nil {
 		t.Fatal(err)
 	}
 
-	w.Must(t, "user:admin", &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: row})
+	w.Must(t, "user:admin", &command.InstallKeyPair{Job: "job-" + id, Certificate: row})
 	w.end(t, server, fsm.Outcome{Status: fsm.Succeeded})
 }
 
@@ -68,14 +66,14 @@ func (w *testEnv) end(t testing.TB, server string, out fsm.Outcome) {
 	}
 
 	for j := range v.Jobs.By("certify", server) {
-		w.Must(t, "plan:certify", &jobcmd.AssignJob{
+		w.Must(t, "plan:certify", &command.AssignJob{
 			ID:      j.ID,
 			From:    j.Status,
 			Attempt: j.Attempt,
 			Node:    h.Via(),
 		})
 
-		w.Must(t, "node:"+h.Via(), &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt + 1, Outcome: out})
+		w.Must(t, "node:"+h.Via(), &command.FinishJob{ID: j.ID, Attempt: j.Attempt + 1, Outcome: out})
 	}
 }
 
@@ -162,20 +160,20 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 	w.serve(t, "v1", "sesam-1")
 	w.pair(t, "v1", "pair-1")
 	renewed := func(address string) fsm.Command {
-		w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", Address: &address})
+		w.Must(t, "user:admin", &command.UpdateServer{ID: "v1", Address: &address})
 		v, err := w.View(t.Context(), fsm.Local())
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		return clusterapi.RenewHTTPSCertificate(w.api, v, &certcmd.InstallKeyPair{
+		return clusterapi.RenewHTTPSCertificate(w.api, v, &command.InstallKeyPair{
 			Job:         "job",
 			RenewedID:   "pair-1",
-			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "pair-2"}, Node: "v1"},
+			Certificate: fsm.Certificate{Meta: table.Meta{ID: "pair-2"}, Node: "v1"},
 		})
 	}
 
-	dotted, ok := renewed("https://moved.example.org.:11401").(*certcmd.InstallKeyPair)
+	dotted, ok := renewed("https://moved.example.org.:11401").(*command.InstallKeyPair)
 	if !ok {
 		t.Fatal("no certificate for a name with a trailing dot")
 	}
@@ -376,21 +374,21 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	record := func(cmd certcmd.RecordACME) {
+	record := func(cmd command.RecordACME) {
 		cmd.Directory, cmd.Domains = "https://ca.example/dir", []string{"backup.example.org"}
 		w.Must(t, "system:acme", &cmd)
 	}
 
-	record(certcmd.RecordACME{Certificate: &grid.Certificate{
-		Meta:        fsm.Meta{ID: "shared"},
+	record(command.RecordACME{Certificate: &fsm.Certificate{
+		Meta:        table.Meta{ID: "shared"},
 		PEM:         p.CertPEM,
 		Sealed:      pki.Seal(w.key, "acme/shared", p.KeyPEM()),
 		Fingerprint: p.Fingerprint(),
-		NotBefore:   fsm.At(p.Leaf.NotBefore),
-		NotAfter:    fsm.At(p.Leaf.NotAfter),
+		NotBefore:   table.At(p.Leaf.NotBefore),
+		NotAfter:    table.At(p.Leaf.NotAfter),
 	}})
 
-	record(certcmd.RecordACME{Error: "it is down"})
+	record(command.RecordACME{Error: "it is down"})
 	if got := w.alarms(t); slices.Contains(got, "warning acme_failing") {
 		t.Errorf("an alert for an authority that is no longer configured: %q", got)
 	}
@@ -407,9 +405,9 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	cmd := &certcmd.InstallKeyPair{
+	cmd := &command.InstallKeyPair{
 		Job:         "job",
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "mine"}, Node: "m1", Directory: "https://ca.example/dir"},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "mine"}, Node: "m1", Directory: "https://ca.example/dir"},
 	}
 	if got := clusterapi.RenewHTTPSCertificate(w.api, v, cmd); got != fsm.Command(cmd) {
 		t.Fatalf("%+v", got)

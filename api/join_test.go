@@ -9,7 +9,6 @@ import (
 
 	"bcm/api/clusterapi"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )
@@ -57,7 +56,7 @@ func (w *testEnv) joinToken(t testing.TB, uses string, roles string) string {
 
 func TestNodeJoins(t *testing.T) {
 	w := newTestEnv(t)
-	n := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", grid.RoleStorage)
+	n := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
 	first := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
 	again := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
 	if first["certificate"] != again["certificate"] {
@@ -65,7 +64,7 @@ func TestNodeJoins(t *testing.T) {
 	}
 
 	id, err := pki.IdentityOf(pkitest.Leaf(t, []byte(first["certificate"].(string))))
-	if err != nil || id.ID != "n9" || id.Kind != pki.Agent || id.Cluster != "grid" || !id.HasRole(grid.RoleStorage) {
+	if err != nil || id.ID != "n9" || id.Kind != pki.Agent || id.Cluster != "grid" || !id.HasRole(fsm.RoleStorage) {
 		t.Errorf("the identity is %+v, %v", id, err)
 	}
 
@@ -77,10 +76,10 @@ func TestNodeJoins(t *testing.T) {
 	}
 
 	node, ok := w.State.Now().Nodes.Get("n9")
-	if !ok || node.Status != grid.Joining || node.Addresses.Storage != "127.0.0.1:7446" {
+	if !ok || node.Status != fsm.Joining || node.Addresses.Storage != "127.0.0.1:7446" {
 		t.Errorf("the node is %+v", node)
 	}
-	other := newNewcomer(t, n.Token, "n10", grid.RoleStorage)
+	other := newNewcomer(t, n.Token, "n10", fsm.RoleStorage)
 	if p := problemIn(t, w.ask(t, "POST", "/v1/join", other.body(t), "Authorization", "")); p.Status != 401 {
 		t.Errorf("a second node joined with a token for one node: %+v", p)
 	}
@@ -90,7 +89,7 @@ func TestNodeJoins(t *testing.T) {
 // it.
 func TestManagerJoins(t *testing.T) {
 	w := newTestEnv(t)
-	n := newNewcomer(t, w.joinToken(t, "1", `["cluster-manager"]`), "m2", grid.RoleManager)
+	n := newNewcomer(t, w.joinToken(t, "1", `["cluster-manager"]`), "m2", fsm.RoleManager)
 	out := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
 	if out["cluster_key"] == nil {
 		t.Error("the response contains no cluster key")
@@ -127,12 +126,12 @@ func TestRefusedJoins(t *testing.T) {
 		"as a manager": {
 			change: func(n *newcomer) {
 				n.Token = raised.String()
-				n.Node.Roles = []string{grid.RoleManager}
+				n.Node.Roles = []string{fsm.RoleManager}
 			},
 			status: 403,
 		},
-		"another role":     {func(n *newcomer) { n.Node.Roles = []string{grid.RoleBackupManager} }, 403},
-		"a manager's role": {func(n *newcomer) { n.Node.Roles = []string{grid.RoleStorage, grid.RoleManager} }, 403},
+		"another role":     {func(n *newcomer) { n.Node.Roles = []string{fsm.RoleBackupManager} }, 403},
+		"a manager's role": {func(n *newcomer) { n.Node.Roles = []string{fsm.RoleStorage, fsm.RoleManager} }, 403},
 		"no role": {func(n *newcomer) {
 			n.Node.Roles = nil
 			n.Node.Roles = []string{}
@@ -144,7 +143,7 @@ func TestRefusedJoins(t *testing.T) {
 		"another's name":      {func(n *newcomer) { n.Node.Name = "manager-1" }, 409},
 		"an id with a slash":  {func(n *newcomer) { n.Node.ID = "a/b" }, 422},
 	} {
-		n := newNewcomer(t, token, "n9", grid.RoleStorage)
+		n := newNewcomer(t, token, "n9", fsm.RoleStorage)
 		c.change(n)
 		if p := problemIn(t, w.ask(t, "POST", "/v1/join", n.body(t), "Authorization", "")); p.Status != c.status {
 			t.Errorf("%s: status %d, want %d: %s", name, p.Status, c.status, p.Detail)
@@ -156,14 +155,14 @@ func TestRefusedJoins(t *testing.T) {
 	}
 
 	w.want(t, 204, "DELETE", "/v1/join-tokens/"+parsed.ID, "")
-	p := problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, token, "n9", grid.RoleStorage).body(t)))
+	p := problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, token, "n9", fsm.RoleStorage).body(t)))
 	if p.Status != 401 {
 		t.Errorf("a revoked token: %+v", p)
 	}
 
 	late := w.joinToken(t, "1", `["backup-storage"]`)
 	w.Tick(2 * time.Hour)
-	p = problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, late, "n9", grid.RoleStorage).body(t)))
+	p = problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, late, "n9", fsm.RoleStorage).body(t)))
 	if p.Status != 401 {
 		t.Errorf("an expired token: %+v", p)
 	}
@@ -172,7 +171,7 @@ func TestRefusedJoins(t *testing.T) {
 // A manager's certificate contains the names in its CSR. An agent's certificate contains none.
 func TestRequestedNames(t *testing.T) {
 	w := newPopulatedEnv(t)
-	for role, want := range map[string]bool{grid.RoleManager: true, grid.RoleBackupManager: false} {
+	for role, want := range map[string]bool{fsm.RoleManager: true, fsm.RoleBackupManager: false} {
 		n := newNewcomer(t, w.joinToken(t, "1", `["`+role+`"]`), "n-"+role, role)
 		csr, err := pki.NewCSR(n.key, "Manager-9.example.org", "2001:db8::9")
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 )
 
 // page requests one page of a list and returns the ids of its rows.
@@ -81,7 +82,7 @@ func (w *testEnv) many(t testing.TB, cmds []fsm.Command) {
 			t.Fatal(err)
 		}
 
-		e.At = fsm.At(w.Clock().Add(time.Duration(i/40) * time.Second))
+		e.At = table.At(w.Clock().Add(time.Duration(i/40) * time.Second))
 		entries[i] = e
 	}
 

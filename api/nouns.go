@@ -5,7 +5,6 @@ import (
 	"bcm/api/backupapi"
 	"bcm/api/bucketapi"
 	"bcm/api/clusterapi"
-	"bcm/api/divisionapi"
 	"bcm/api/notificationapi"
 	"bcm/api/rest"
 	"bcm/api/sesamapi"
@@ -47,7 +46,7 @@ func nouns(a *rest.API) []rest.Definition {
 		backupapi.RestoreNoun(),
 		backupapi.VerificationNoun(),
 		backupapi.DrillNoun(),
-		divisionapi.Area(),
+		backupapi.DivisionArea(),
 		accessapi.ApprovalNoun(a.Now),
 		clusterapi.EventNoun(),
 		notificationapi.ReceiverNoun(),

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/calendar"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // Lists contain the objects of servers in addition to the cluster's own. A user who exists in
@@ -27,13 +27,13 @@ func TestListsIncludeServerObjects(t *testing.T) {
 	w.Must(
 		t,
 		by,
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerClient,
 			Complete: true,
 			Objects:  []fsm.Observed{{Name: "far-away", Remote: "3"}},
 		},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerTask,
 			Complete: true,
@@ -45,7 +45,7 @@ func TestListsIncludeServerObjects(t *testing.T) {
 				Facts:     fsm.Facts{Enabled: true},
 			}},
 		},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerSchedule,
 			Complete: true,
@@ -53,18 +53,18 @@ func TestListsIncludeServerObjects(t *testing.T) {
 				{
 					Name:     "EVENING",
 					Zone:     "Europe/Berlin",
-					Calendar: []fsm.Rule{{Weekdays: []string{"sat"}, At: []string{"22:00"}}},
+					Calendar: []calendar.Rule{{Weekdays: []string{"sat"}, At: []string{"22:00"}}},
 					Facts:    fsm.Facts{Enabled: true},
 				},
 				{
 					Name:     "LATER",
 					Zone:     "Europe/Berlin",
-					Calendar: []fsm.Rule{{Weekdays: []string{"sat"}, At: []string{"23:00"}}},
+					Calendar: []calendar.Rule{{Weekdays: []string{"sat"}, At: []string{"23:00"}}},
 				},
-				{Name: "ODD", Calendar: []fsm.Rule{{At: []string{"late"}}}, Facts: fsm.Facts{Enabled: true}},
+				{Name: "ODD", Calendar: []calendar.Rule{{At: []string{"late"}}}, Facts: fsm.Facts{Enabled: true}},
 			},
 		},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerGroup,
 			Complete: true,
@@ -115,16 +115,16 @@ func TestListsIncludeServerObjects(t *testing.T) {
 		t.Errorf("unknown origin: %+v", p)
 	}
 
-	id := sesamstate.RemoteObjectID("v1", fsm.ServerClient, "far-away")
+	id := fsm.RemoteObjectID("v1", fsm.ServerClient, "far-away")
 	row := w.want(t, 200, "GET", "/v1/clients/"+id, "")
 	if row["origin"] != "sesam-1" || row["stale"] != nil || row["seen_at"] == nil {
 		t.Errorf("%v", row)
 	}
 
 	for path, name := range map[string]string{
-		"tasks/" + sesamstate.RemoteObjectID("v1", fsm.ServerTask, "Backup of it"):    "Backup of it",
-		"schedules/" + sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, "EVENING"): "EVENING",
-		"groups/" + sesamstate.RemoteObjectID("v1", fsm.ServerGroup, "Tape"):          "Tape",
+		"tasks/" + fsm.RemoteObjectID("v1", fsm.ServerTask, "Backup of it"):    "Backup of it",
+		"schedules/" + fsm.RemoteObjectID("v1", fsm.ServerSchedule, "EVENING"): "EVENING",
+		"groups/" + fsm.RemoteObjectID("v1", fsm.ServerGroup, "Tape"):          "Tape",
 		"groups/Tape": "Tape",
 		"users/local": "local",
 	} {
@@ -135,7 +135,7 @@ func TestListsIncludeServerObjects(t *testing.T) {
 	}
 
 	for name, when := range map[string]string{"EVENING": "[map[at:[22:00] weekdays:[sat]]]", "ODD": "[]"} {
-		row := w.want(t, 200, "GET", "/v1/schedules/"+sesamstate.RemoteObjectID("v1", fsm.ServerSchedule, name), "")
+		row := w.want(t, 200, "GET", "/v1/schedules/"+fsm.RemoteObjectID("v1", fsm.ServerSchedule, name), "")
 		known := when != "[]"
 		if fmt.Sprint(row["calendar"]) != when || (row["next_at"] != nil) != known {
 			t.Errorf("schedule %s: calendar %v, next start %v", name, row["calendar"], row["next_at"])
@@ -150,7 +150,7 @@ func TestListsIncludeServerObjects(t *testing.T) {
 		t.Errorf("a user of the cluster and of servers: %v", ada)
 	}
 
-	w.Must(t, by, &sesamcmd.ObserveServer{ID: "v1", Error: "no route to host"})
+	w.Must(t, by, &command.ObserveServer{ID: "v1", Error: "no route to host"})
 	if row := w.want(t, 200, "GET", "/v1/clients/"+id, ""); row["stale"] != true {
 		t.Errorf("a client of an unreachable server is not stale: %v", row)
 	}
@@ -185,7 +185,7 @@ func TestFilterUsersBySyncState(t *testing.T) {
 		return fsm.Observed{Name: name, Facts: fsm.Facts{Enabled: enabled, Comment: fullName, Groups: groups}}
 	}
 
-	w.Must(t, "node:"+carrierOf(t, w, "v1"), &sesamcmd.ObserveObjects{
+	w.Must(t, "node:"+carrierOf(t, w, "v1"), &command.ObserveObjects{
 		Server:   "v1",
 		Kind:     fsm.ServerUser,
 		Complete: true,
@@ -222,7 +222,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 
 	s, _ := v.Servers.Get("v1")
 	by := "node:" + s.Monitor
-	at := func(minute int) fsm.Time { return fsm.At(time.Date(2026, 1, 1, 0, minute, 0, 0, time.UTC)) }
+	at := func(minute int) table.Time { return table.At(time.Date(2026, 1, 1, 0, minute, 0, 0, time.UTC)) }
 	result := func(id, state string, minute int) fsm.Observed {
 		return fsm.Observed{
 			Name:   id,
@@ -238,26 +238,26 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	w.Must(
 		t,
 		by,
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerClient,
 			Complete: true,
 			Objects:  []fsm.Observed{{Name: "far-away"}, {Name: "c1"}},
 		},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerTask,
 			Complete: true,
 			Objects: []fsm.Observed{{Name: "far", Parent: "far-away", Facts: fsm.Facts{Enabled: true}},
 				{Name: "near", Parent: "c1"}, {Name: "files", Parent: "c1"}, {Name: "both"}},
 		},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerDatastore,
 			Complete: true,
 			Objects:  []fsm.Observed{{Name: "Disk"}},
 		},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerResult,
 			Complete: true,
@@ -265,7 +265,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		},
 	)
 
-	w.Must(t, "node:"+carrierOf(t, w, "v2"), &sesamcmd.ObserveObjects{
+	w.Must(t, "node:"+carrierOf(t, w, "v2"), &command.ObserveObjects{
 		Server:   "v2",
 		Kind:     fsm.ServerTask,
 		Complete: true,
@@ -298,9 +298,9 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		t.Errorf("a task that the cluster has, too: %+v", p)
 	}
 
-	w.Must(t, "plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: s.Monitor})
-	w.Must(t, by, &jobcmd.StartJob{ID: id, Attempt: 1},
-		&sesamcmd.ObserveObjects{
+	w.Must(t, "plan:sync", &command.AssignJob{ID: id, From: fsm.Queued, Node: s.Monitor})
+	w.Must(t, by, &command.StartJob{ID: id, Attempt: 1},
+		&command.ObserveObjects{
 			Server:  "v1",
 			Kind:    fsm.ServerResult,
 			Objects: []fsm.Observed{result("SV3", "running", 3)},
@@ -335,7 +335,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	w.Must(
 		t,
 		by,
-		&jobcmd.FinishJob{
+		&command.FinishJob{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{
@@ -345,7 +345,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 				Stats:    fsm.Stats{Bytes: 7},
 			},
 		},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:  "v1",
 			Kind:    fsm.ServerResult,
 			Objects: []fsm.Observed{result("SV3", "succeeded", 3)},
@@ -369,7 +369,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		t.Errorf("the job of the backup: %v", job)
 	}
 
-	row = w.want(t, 200, "GET", "/v1/backups/"+sesamstate.RemoteObjectID("v1", fsm.ServerResult, "SV2"), "")
+	row = w.want(t, 200, "GET", "/v1/backups/"+fsm.RemoteObjectID("v1", fsm.ServerResult, "SV2"), "")
 	stats, _ := row["stats"].(map[string]any)
 	if stats["bytes"] != 4096.0 || row["error"] != "the message" || row["finished_at"] != "2026-01-01T00:05:00Z" {
 		t.Errorf("a backup of the server: %v", row)
@@ -411,13 +411,13 @@ func TestOriginsOfUsersAndGroups(t *testing.T) {
 		w.Must(
 			t,
 			"node:"+s.Monitor,
-			&sesamcmd.ObserveObjects{
+			&command.ObserveObjects{
 				Server:   server,
 				Kind:     fsm.ServerGroup,
 				Complete: true,
 				Objects:  []fsm.Observed{{Name: "Both"}},
 			},
-			&sesamcmd.ObserveObjects{
+			&command.ObserveObjects{
 				Server:   server,
 				Kind:     fsm.ServerUser,
 				Complete: true,

@@ -7,8 +7,7 @@ import (
 
 	"bcm/api/listing"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 )
 
 // Pages with many objects of the cluster and some of servers follow each other without gaps,
@@ -17,11 +16,11 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 	w := newPopulatedEnv(t)
 	w.serve(t, "v1", "sesam-1")
 	const own, seen = listing.MaxRowsToSort + 10, 25
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 
 	cmds := make([]fsm.Command, own)
 	for i := range cmds {
-		cmds[i] = &catalogcmd.CreateBackup{
+		cmds[i] = &command.CreateBackup{
 			ID:     fmt.Sprintf("own-%05d", i),
 			Client: "c1",
 			Source: &fsm.Source{Paths: []string{"/srv"}},
@@ -44,7 +43,7 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 		})
 	}
 
-	w.Must(t, "node:"+carrierOf(t, w, "v1"), &sesamcmd.ObserveObjects{
+	w.Must(t, "node:"+carrierOf(t, w, "v1"), &command.ObserveObjects{
 		Server:   "v1",
 		Kind:     fsm.ServerResult,
 		Complete: true,

@@ -7,29 +7,27 @@ import (
 	"testing"
 	"time"
 
-	"bcm/api/stats"
+	"bcm/api/health"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // run creates a backup of the client and finishes it with the given status.
 func (w *testEnv) run(t *testing.T, id string, status fsm.Status) {
 	t.Helper()
-	w.Must(t, "user:admin", &catalogcmd.CreateBackup{
+	w.Must(t, "user:admin", &command.CreateBackup{
 		ID:     id,
 		Client: "c1",
 		Source: &fsm.Source{Paths: []string{"/srv"}},
 	})
 
-	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
-	w.Must(t, "node:m1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
-	w.Must(t, "node:m1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
+	w.Must(t, "plan:place", &command.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
+	w.Must(t, "node:m1", &command.StartBackup{ID: id, Attempt: 1})
+	w.Must(t, "node:m1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
 }
 
-func (w *testEnv) stats(t *testing.T) (out stats.GridStats) {
+func (w *testEnv) stats(t *testing.T) (out health.GridStats) {
 	t.Helper()
 	rec := w.ask(t, "GET", "/v1/stats", "")
 	if err := json.Unmarshal(rec.Body.Bytes(), &out); err != nil {
@@ -50,7 +48,7 @@ func TestTimelineCoversLastDay(t *testing.T) {
 	w.run(t, "b3", fsm.Warning)
 
 	got := w.stats(t).Backups
-	if want := (stats.DayStats{Succeeded: 1, Warning: 1, Failed: 1}); got.LastDay != want {
+	if want := (health.DayStats{Succeeded: 1, Warning: 1, Failed: 1}); got.LastDay != want {
 		t.Errorf("the last day is %+v, want %+v", got.LastDay, want)
 	}
 	spans := got.Timeline
@@ -61,7 +59,7 @@ func TestTimelineCoversLastDay(t *testing.T) {
 	for i, span := range spans {
 		if span.From.Minute()%30 != 0 ||
 			span.From.Second() != 0 ||
-			i > 0 && span.From.Sub(spans[i-1].From) != stats.SpanLength {
+			i > 0 && span.From.Sub(spans[i-1].From) != health.SpanLength {
 			t.Fatalf("span %d begins at %v", i, span.From)
 		}
 	}
@@ -85,7 +83,7 @@ func TestStatsMatchLists(t *testing.T) {
 			Name:   id,
 			Parent: "far",
 			State:  state,
-			At:     fsm.At(w.Clock().Add(-time.Hour)),
+			At:     table.At(w.Clock().Add(-time.Hour)),
 		}
 		if id == "SV0" {
 			r.At = r.At.Add(-24 * time.Hour)
@@ -107,7 +105,7 @@ func TestStatsMatchLists(t *testing.T) {
 		fsm.ServerUser:   {{Name: "otto"}, {Name: "admin"}},
 		fsm.ServerResult: results,
 	} {
-		w.Must(t, by, &sesamcmd.ObserveObjects{
+		w.Must(t, by, &command.ObserveObjects{
 			Server:   "v1",
 			Kind:     kind,
 			Complete: true,
@@ -143,22 +141,22 @@ func TestStatsMatchLists(t *testing.T) {
 
 func TestCellsAndSites(t *testing.T) {
 	w := newTestEnv(t)
-	site, mode := "fra1", grid.Draining
-	w.Must(t, "user:admin", &gridcmd.UpdateNode{ID: "m1", Site: &site, Mode: &mode})
+	site, mode := "fra1", fsm.Draining
+	w.Must(t, "user:admin", &command.UpdateNode{ID: "m1", Site: &site, Mode: &mode})
 	before := w.stats(t)
 
-	w.Must(t, "plan:members", &gridcmd.MarkNode{
+	w.Must(t, "plan:members", &command.MarkNode{
 		ID:   "m1",
-		From: grid.NodeStatus(only1(t, before.Nodes.ByStatus)),
-		To:   grid.Online,
+		From: fsm.NodeStatus(only1(t, before.Nodes.ByStatus)),
+		To:   fsm.Online,
 	})
 
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
 
 	got := w.stats(t)
-	want := []stats.NodeCell{{
+	want := []health.NodeCell{{
 		Site:   "fra1",
-		Role:   grid.RoleManager,
+		Role:   fsm.RoleManager,
 		Status: "draining",
 		Nodes:  1,
 	}}
@@ -166,7 +164,7 @@ func TestCellsAndSites(t *testing.T) {
 		t.Errorf("cells: %+v, want %+v", got.Nodes.Cells, want)
 	}
 
-	if want := []stats.SiteStorage{
+	if want := []health.SiteStorage{
 		{
 			Site:     "fra1",
 			Used:     40,
@@ -201,7 +199,7 @@ func TestDeletedBackupsCount(t *testing.T) {
 
 	for _, id := range []string{"good", "bad"} {
 		w.Tick(time.Minute)
-		w.Must(t, "plan:retain", &catalogcmd.DeleteBackup{ID: id, Job: "forget-" + id})
+		w.Must(t, "plan:retain", &command.DeleteBackup{ID: id, Job: "forget-" + id})
 	}
 
 	got := w.stats(t).Backups.LastDay

@@ -9,12 +9,7 @@ import (
 
 	"bcm/api/backend"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -217,32 +212,32 @@ func (fakeFiles) History(_ context.Context, in []backend.Stored, path string) ([
 func newPopulatedEnv(t testing.TB) *testEnv {
 	t.Helper()
 	w := newTestEnv(t)
-	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
-	w.Admit(t, "n2", "storage-1", grid.RoleStorage)
+	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
+	w.Admit(t, "n2", "storage-1", fsm.RoleStorage)
 
 	w.Must(
 		t,
 		"system:test",
-		&accesscmd.CreateUser{
+		&command.CreateUser{
 			ID:       "u-ada",
 			Name:     "ada",
 			FullName: "Ada Lovelace",
 			Email:    "ada@example.org",
-			Groups:   []string{access.Operators},
+			Groups:   []string{fsm.Operators},
 			Password: adminHash(),
 		},
-		&accesscmd.CreateUser{
+		&command.CreateUser{
 			ID:       "u-bob",
 			Name:     "bob",
-			Groups:   []string{access.Auditors},
+			Groups:   []string{fsm.Auditors},
 			Disabled: true,
 			Password: adminHash(),
 		},
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:      "cl1",
 			Name:    "c1",
 			Address: "c1.example.org",
-			Repository: catalog.NewRepository{
+			Repository: fsm.NewRepository{
 				ID:       "r1",
 				Password: pki.Seal(w.key, "repository/r1", []byte("open sesame")),
 			},
@@ -252,20 +247,20 @@ func newPopulatedEnv(t testing.TB) *testEnv {
 	w.Must(
 		t,
 		"user:admin",
-		&accesscmd.CreateGroup{
+		&command.CreateGroup{
 			ID:          "g1",
 			Name:        "Helpdesk",
 			Description: "Find and restore",
 			Rank:        30,
-			Rights:      []access.Right{access.BackupsRead, access.BackupsRestore},
+			Rights:      []fsm.Right{fsm.BackupsRead, fsm.BackupsRestore},
 		},
-		&catalogcmd.CreateSchedule{
+		&command.CreateSchedule{
 			ID:   "s1",
 			Name: "nightly",
 			Cron: "30 2 * * *",
 			Zone: "Europe/Berlin",
 		},
-		&catalogcmd.CreateTask{
+		&command.CreateTask{
 			ID:        "t1",
 			Name:      "files",
 			Client:    "c1",
@@ -275,14 +270,14 @@ func newPopulatedEnv(t testing.TB) *testEnv {
 		},
 	)
 
-	w.Must(t, "plan:assign", &catalogcmd.PutAssignment{
+	w.Must(t, "plan:assign", &command.PutAssignment{
 		Client:   "cl1",
 		Managers: []string{"n1"},
 		Storages: []string{"n2"},
 	})
 
 	w.backup(t, "b1", "t1")
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+	w.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b1",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -317,22 +312,22 @@ func newPopulatedEnv(t testing.TB) *testEnv {
 // backup creates a backup of the task that the node n1 has started.
 func (w *testEnv) backup(t testing.TB, id, task string) {
 	t.Helper()
-	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: id, Task: task})
-	w.Must(t, "plan:place", &catalogcmd.AssignBackup{
+	w.Must(t, "user:admin", &command.CreateBackup{ID: id, Task: task})
+	w.Must(t, "plan:place", &command.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
 		Node:     "n1",
 		Storages: []string{"n2"},
 	})
 
-	w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
+	w.Must(t, "node:n1", &command.StartBackup{ID: id, Attempt: 1})
 }
 
 // job creates a job for the backup b1 that the node n1 has started.
-func (w *testEnv) job(t testing.TB, id string, cmd *jobcmd.CreateJob) {
+func (w *testEnv) job(t testing.TB, id string, cmd *command.CreateJob) {
 	t.Helper()
 	cmd.ID, cmd.Backup = id, "b1"
 	w.Must(t, "user:admin", cmd)
-	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &jobcmd.StartJob{ID: id, Attempt: 1})
+	w.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "n1"})
+	w.Must(t, "node:n1", &command.StartJob{ID: id, Attempt: 1})
 }

@@ -10,13 +10,7 @@ import (
 
 	"bcm/api/taskapi"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/usage"
+	"bcm/fsm/command"
 )
 
 // step changes the grid of a test.
@@ -27,15 +21,15 @@ func applies(by string, cmd fsm.Command) step {
 }
 
 func restoresState(t *testing.T, w *testEnv) {
-	w.Must(t, "user:admin", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+	w.Must(t, "user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 }
 
 func waits(d time.Duration) step { return func(_ *testing.T, w *testEnv) { w.Tick(d) } }
 
-func marks(node string, to grid.NodeStatus, reason string) step {
-	return applies("plan:fail", &gridcmd.MarkNode{
+func marks(node string, to fsm.NodeStatus, reason string) step {
+	return applies("plan:fail", &command.MarkNode{
 		ID:     node,
-		From:   grid.Online,
+		From:   fsm.Online,
 		To:     to,
 		Reason: reason,
 	})
@@ -45,7 +39,7 @@ func marks(node string, to grid.NodeStatus, reason string) step {
 func backsUp(id string, files int64, proved bool) step {
 	return func(t *testing.T, w *testEnv) {
 		w.backup(t, id, "t1")
-		w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{
+		w.Must(t, "node:n1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{
 			Status:   fsm.Succeeded,
 			Snapshot: "snap-" + id,
 			Stats:    fsm.Stats{Files: files},
@@ -55,23 +49,23 @@ func backsUp(id string, files int64, proved bool) step {
 }
 
 // sample stands for a verification that reads only some files.
-const sample catalog.JobKind = "sample"
+const sample fsm.JobKind = "sample"
 
 // reads runs a job for a backup, or for the whole repository if backup is "". It fails with an error
 // unless that is empty.
-func reads(kind catalog.JobKind, backup, failure string, damaged ...string) step {
+func reads(kind fsm.JobKind, backup, failure string, damaged ...string) step {
 	return func(t *testing.T, w *testEnv) {
-		job := &jobcmd.CreateJob{ID: fmt.Sprint("job", w.view().Index), Kind: kind, Backup: backup}
+		job := &command.CreateJob{ID: fmt.Sprint("job", w.view().Index), Kind: kind, Backup: backup}
 		if backup == "" {
 			job.Repository = "r1"
 		}
-		if kind == catalog.VerifyJob {
+		if kind == fsm.VerifyJob {
 			job.Percent = 100
 		}
 		if kind == sample {
-			job.Kind, job.Percent = catalog.VerifyJob, 10
+			job.Kind, job.Percent = fsm.VerifyJob, 10
 		}
-		if kind == catalog.RestoreJob {
+		if kind == fsm.RestoreJob {
 			job.Node, job.Restore.Target = "n1", "/srv/restored"
 		}
 
@@ -81,24 +75,24 @@ func reads(kind catalog.JobKind, backup, failure string, damaged ...string) step
 		}
 
 		w.Must(t, "user:admin", job)
-		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: job.ID, From: fsm.Queued, Node: "n1"})
-		w.Must(t, "node:n1", &jobcmd.FinishJob{ID: job.ID, Attempt: 1, Outcome: out})
+		w.Must(t, "plan:place", &command.AssignJob{ID: job.ID, From: fsm.Queued, Node: "n1"})
+		w.Must(t, "node:n1", &command.FinishJob{ID: job.ID, Attempt: 1, Outcome: out})
 		scrubs(t, w, "scrub-"+job.ID)
 	}
 }
 
 // scrubs lets the primary storage find nothing wrong with its blobs, which ends a suspicion of it.
 func scrubs(t *testing.T, w *testEnv, id string) {
-	w.Must(t, "plan:scrub", &jobcmd.CreateJob{
+	w.Must(t, "plan:scrub", &command.CreateJob{
 		ID:         id,
-		Kind:       catalog.ScrubJob,
+		Kind:       fsm.ScrubJob,
 		Repository: "r1",
 		Node:       "n2",
 	})
 
 	out := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}}
-	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "n2"})
-	w.Must(t, "node:n2", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: out})
+	w.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "n2"})
+	w.Must(t, "node:n2", &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
 }
 
 func copiesTo(results ...fsm.Outcome) step {
@@ -106,16 +100,16 @@ func copiesTo(results ...fsm.Outcome) step {
 }
 
 func loses(storage string, blobs int64) step {
-	reports := []usage.Report{{Repository: "r1", Blobs: 9, Lost: blobs}}
-	return applies("node:"+storage, &catalogcmd.ReportUsage{Reports: reports})
+	reports := []fsm.UsageReport{{Repository: "r1", Blobs: 9, Lost: blobs}}
+	return applies("node:"+storage, &command.ReportUsage{Reports: reports})
 }
 
 // findsKey lets a verification report a problem with the key on the storage n2.
-func findsKey(problem catalog.KeyProblem) step {
+func findsKey(problem fsm.KeyProblem) step {
 	return func(t *testing.T, w *testEnv) {
-		w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "key", Kind: catalog.VerifyJob, Repository: "r1"})
-		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "key", From: fsm.Queued, Node: "n1"})
-		w.Must(t, "node:n1", &catalogcmd.ReportKey{Run: "key", Storage: "n2", Problem: problem})
+		w.Must(t, "user:admin", &command.CreateJob{ID: "key", Kind: fsm.VerifyJob, Repository: "r1"})
+		w.Must(t, "plan:place", &command.AssignJob{ID: "key", From: fsm.Queued, Node: "n1"})
+		w.Must(t, "node:n1", &command.ReportKey{Run: "key", Storage: "n2", Problem: problem})
 	}
 }
 
@@ -123,9 +117,9 @@ func findsKey(problem catalog.KeyProblem) step {
 func newProvedEnv(t *testing.T) *testEnv {
 	t.Helper()
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 	backsUp("b3", 20, true)(t, w)
 
 	return w
@@ -134,10 +128,10 @@ func newProvedEnv(t *testing.T) *testEnv {
 // Each piece of evidence is taken away, and comes back. The metrics and the daily report agree.
 func TestProtectionNeedsEvidence(t *testing.T) {
 	const damaged = "repository damaged: pack p1 is missing"
-	const restore, verify = catalog.RestoreJob, catalog.VerifyJob
+	const restore, verify = fsm.RestoreJob, fsm.VerifyJob
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}}
 	refused := fsm.Outcome{Status: fsm.Failed, Error: "no room"}
-	maintenance := applies("user:admin", &gridcmd.UpdateNode{ID: "n2", Mode: new(grid.Maintenance)})
+	maintenance := applies("user:admin", &command.UpdateNode{ID: "n2", Mode: new(fsm.Maintenance)})
 	untried := func(id string) step { return func(_ *testing.T, w *testEnv) { w.untried = id } }
 	pause := func(d time.Duration) step {
 		return func(t *testing.T, w *testEnv) {
@@ -146,14 +140,14 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 		}
 	}
 
-	secondTask := applies("user:admin", &catalogcmd.CreateTask{
+	secondTask := applies("user:admin", &command.CreateTask{
 		ID:       "t2",
 		Name:     "more",
 		Client:   "c1",
 		Source:   fsm.Source{Paths: []string{"/more"}},
 		Schedule: "nightly",
 	})
-	disable := applies("user:admin", &catalogcmd.UpdateTask{ID: "t1", Enabled: new(false)})
+	disable := applies("user:admin", &command.UpdateTask{ID: "t1", Enabled: new(false)})
 	const days2 = 48 * time.Hour
 
 	for want, cases := range map[string]map[string][]step{
@@ -162,7 +156,7 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 			"an unproved after a proved one": {backsUp("b4", 20, false)},
 			"proved by a verification":       {waits(days2), backsUp("b4", 20, false), reads(verify, "b4", "")},
 			"accepted": {
-				backsUp("b4", 0, true), applies("user:admin", &catalogcmd.AcceptBackup{ID: "b4"}),
+				backsUp("b4", 0, true), applies("user:admin", &command.AcceptBackup{ID: "b4"}),
 			},
 			"a running storage in maintenance": {maintenance},
 			"a short pause":                    {pause(time.Hour)},
@@ -173,7 +167,7 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 			"a copy is on its way":             {copiesTo(copied), backsUp("b4", 20, true)},
 			"the damaged backup was deleted": {
 				reads(verify, "", damaged, "snap-1"),
-				applies("user:admin", &catalogcmd.DeleteBackup{ID: "b1", Job: "forget"}),
+				applies("user:admin", &command.DeleteBackup{ID: "b1", Job: "forget"}),
 			},
 		},
 		"protected 2": {"two copies": {copiesTo(copied)}},
@@ -199,22 +193,22 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 		"at_risk 1 intact proof": {
 			"a restore has failed": {reads(restore, "b3", damaged)},
 		},
-		"at_risk 0 reachable_copy intact": {"lost blobs": {loses("n2", 2)}, "two keys": {findsKey(catalog.KeyForeign)}},
+		"at_risk 0 reachable_copy intact": {"lost blobs": {loses("n2", 2)}, "two keys": {findsKey(fsm.KeyForeign)}},
 		"at_risk 1 intact all_copies":     {"lost blobs in one of two": {copiesTo(copied), loses("n2", 2)}},
 		"at_risk 0 reachable_copy": {
 			"nobody has tried the storage": {untried("n2")},
-			"only an older backup is left": {copiesTo(copied), backsUp("b4", 20, true), marks("n2", grid.Offline, "")},
+			"only an older backup is left": {copiesTo(copied), backsUp("b4", 20, true), marks("n2", fsm.Offline, "")},
 		},
 		"at_risk 1 all_copies": {
 			"a copy is refused":        {copiesTo(refused)},
 			"nobody has tried a copy":  {copiesTo(copied), untried("s9")},
-			"a copy has a closed port": {copiesTo(copied), marks("s9", grid.Degraded, grid.UnreachableReason)},
+			"a copy has a closed port": {copiesTo(copied), marks("s9", fsm.Degraded, fsm.UnreachableReason)},
 		},
 		"unprotected 0 reachable_copy": {
-			"offline":             {marks("n2", grid.Offline, "")},
-			"shut down":           {marks("n2", grid.Left, "")},
-			"a closed port":       {marks("n2", grid.Degraded, grid.UnreachableReason)},
-			"dead in maintenance": {maintenance, marks("n2", grid.Offline, "")},
+			"offline":             {marks("n2", fsm.Offline, "")},
+			"shut down":           {marks("n2", fsm.Left, "")},
+			"a closed port":       {marks("n2", fsm.Degraded, fsm.UnreachableReason)},
+			"dead in maintenance": {maintenance, marks("n2", fsm.Offline, "")},
 		},
 		"unprotected 0 backup":   {"all are damaged": {reads(verify, "", damaged, "snap-1", "snap-b3")}},
 		"unscheduled 1 schedule": {"disabled": {disable}, "a long pause": {pause(300 * 24 * time.Hour)}},
@@ -238,7 +232,7 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 
 func TestEmptyRepositoryIsDamagedOnlyIfItHasBackups(t *testing.T) {
 	w := newProvedEnv(t)
-	reads(catalog.VerifyJob, "", "no repository in the namespace: r1")(t, w)
+	reads(fsm.VerifyJob, "", "no repository in the namespace: r1")(t, w)
 
 	for _, hasBackups := range []bool{true, false} {
 		if !hasBackups {
@@ -287,8 +281,8 @@ func (w *testEnv) expectProtection(t *testing.T, want string) {
 // The only storage is removed, and an empty one takes its place.
 func TestProtectionAfterLossOfOnlyStorage(t *testing.T) {
 	w := newProvedEnv(t)
-	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
-	w.Must(t, "node:s9", &gridcmd.ReportNode{ID: "s9", Understands: fsm.Version})
+	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	w.Must(t, "node:s9", &command.ReportNode{ID: "s9", Understands: fsm.Version})
 	expect := func() {
 		t.Helper()
 		if got, _ := w.protected(t, ""); !strings.HasPrefix(got[0], "c1 unprotected") {
@@ -296,10 +290,10 @@ func TestProtectionAfterLossOfOnlyStorage(t *testing.T) {
 		}
 	}
 
-	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n2", Force: true})
+	w.Must(t, "user:admin", &command.RemoveNode{ID: "n2", Force: true})
 	expect()
 
-	move := &catalogcmd.PutAssignment{Client: "cl1", Managers: []string{"n1"}, Storages: []string{"s9"}}
+	move := &command.PutAssignment{Client: "cl1", Managers: []string{"n1"}, Storages: []string{"s9"}}
 	if a, ok := w.view().Assignments.Get("cl1"); ok {
 		move.From = a.Index
 	}
@@ -317,31 +311,31 @@ func evidenceScenes() []scene {
 		}
 	}
 
-	maintenance := applies("user:admin", &gridcmd.UpdateNode{ID: "n2", Mode: new(grid.Maintenance)})
-	disable := applies("user:admin", &catalogcmd.UpdateTask{ID: "t1", Enabled: new(false)})
+	maintenance := applies("user:admin", &command.UpdateNode{ID: "n2", Mode: new(fsm.Maintenance)})
+	disable := applies("user:admin", &command.UpdateTask{ID: "t1", Enabled: new(false)})
 	manager := func(id, site string) step {
 		return func(t *testing.T, w *testEnv) {
-			w.Admit(t, id, "manager-"+id[1:], grid.RoleManager)
-			w.Must(t, "user:admin", &gridcmd.UpdateNode{ID: id, Site: &site})
+			w.Admit(t, id, "manager-"+id[1:], fsm.RoleManager)
+			w.Must(t, "user:admin", &command.UpdateNode{ID: id, Site: &site})
 		}
 	}
 
 	return []scene{
-		{"the port of a storage is closed", []string{"storage_unreachable"}, marks("n2", grid.Degraded,
+		{"the port of a storage is closed", []string{"storage_unreachable"}, marks("n2", fsm.Degraded,
 			"no other node reaches it at 10.0.0.2:7446; backup-1 says: connection refused")},
 		{"a restore meets damaged data", []string{"backup_unreadable"},
-			reads(catalog.RestoreJob, "b1", "repository damaged: 1 of 20 were not restored")},
-		{"a key file is missing", []string{"repository_key"}, findsKey(catalog.KeyMissing)},
-		{"a key file is bypassed", []string{"repository_key"}, findsKey(catalog.KeyBypassed)},
-		{"a repository has two keys", []string{"repository_key"}, findsKey(catalog.KeyForeign)},
+			reads(fsm.RestoreJob, "b1", "repository damaged: 1 of 20 were not restored")},
+		{"a key file is missing", []string{"repository_key"}, findsKey(fsm.KeyMissing)},
+		{"a key file is bypassed", []string{"repository_key"}, findsKey(fsm.KeyBypassed)},
+		{"a repository has two keys", []string{"repository_key"}, findsKey(fsm.KeyForeign)},
 		{"maintenance is forgotten", []string{"node_in_maintenance"}, all(maintenance, waits(25*time.Hour))},
 		{"the only storage is down for maintenance", []string{"node_in_maintenance"},
-			all(maintenance, marks("n2", grid.Offline, ""))},
+			all(maintenance, marks("n2", fsm.Offline, ""))},
 		{"a task stays disabled", []string{"task_stopped"}, all(disable, waits(48*time.Hour))},
 		{"a schedule is paused for months", []string{"task_stopped"}, func(t *testing.T, w *testEnv) {
 			w.want(t, 200, "PATCH", "/v1/schedules/nightly", `{"paused":true,"paused_until":"2026-12-01T00:00:00Z"}`)
 		}},
 		{"two of three managers share a site", []string{"managers_at_one_site"}, all(manager("m2", "north"),
-			manager("m3", "south"), applies("user:admin", &gridcmd.UpdateNode{ID: "m1", Site: new("north")}))},
+			manager("m3", "south"), applies("user:admin", &command.UpdateNode{ID: "m1", Site: new("north")}))},
 	}
 }

@@ -6,8 +6,7 @@ import (
 
 	"bcm/api/notificationapi"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 )
 
 // BenchmarkIdleAlerts measures what the leader of an idle grid with a receiver does every ten
@@ -17,9 +16,9 @@ func BenchmarkIdleAlerts(b *testing.B) {
 	storages := []string{"n2"}
 	for i := range 10_000 {
 		id := fmt.Sprintf("web-%05d", i)
-		repository := catalog.NewRepository{ID: id, Password: []byte("x")}
-		w.Must(b, "user:admin", &catalogcmd.CreateClient{ID: id, Name: id, Repository: repository},
-			&catalogcmd.CreateTask{
+		repository := fsm.NewRepository{ID: id, Password: []byte("x")}
+		w.Must(b, "user:admin", &command.CreateClient{ID: id, Name: id, Repository: repository},
+			&command.CreateTask{
 				ID:       id,
 				Name:     id,
 				Client:   id,
@@ -27,9 +26,9 @@ func BenchmarkIdleAlerts(b *testing.B) {
 				Schedule: "nightly",
 			})
 
-		w.Must(b, "plan:assign", &catalogcmd.PutAssignment{Client: id, Managers: []string{"n1"}, Storages: storages})
+		w.Must(b, "plan:assign", &command.PutAssignment{Client: id, Managers: []string{"n1"}, Storages: storages})
 		w.backup(b, id, id)
-		w.Must(b, "node:n1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{
+		w.Must(b, "node:n1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{
 			Status:   fsm.Succeeded,
 			Snapshot: id,
 			Stats:    fsm.Stats{Files: 1},

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 )
 
 // The populated env has a client c1 with the task "files", its good backup b1 and its running
@@ -17,7 +17,7 @@ func TestProtectionNamesNewestBackupAndFailure(t *testing.T) {
 	}{
 		"an older backup of the task": {want: "2026-03-01T12:00:00 files b2"},
 		"another task without a backup": {
-			change: []fsm.Command{&catalogcmd.CreateTask{
+			change: []fsm.Command{&command.CreateTask{
 				ID:     "t9",
 				Name:   "dump",
 				Client: "cl1",
@@ -26,18 +26,18 @@ func TestProtectionNamesNewestBackupAndFailure(t *testing.T) {
 			want: "2026-03-01T12:00:00 files b2",
 		},
 		"a backup of a disabled task": {
-			change: []fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Enabled: new(false)}},
+			change: []fsm.Command{&command.UpdateTask{ID: "t1", Enabled: new(false)}},
 			want:   "2026-03-01T12:00:00 <nil> <nil>",
 		},
 		"no good backup": {
-			change: []fsm.Command{&catalogcmd.DeleteBackup{ID: "b1", Job: "forget"}},
+			change: []fsm.Command{&command.DeleteBackup{ID: "b1", Job: "forget"}},
 			want:   "<nil> files b2",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newPopulatedEnv(t)
 			failed := fsm.Outcome{Status: fsm.Failed, Error: "no route to host"}
-			w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: failed})
+			w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: failed})
 			w.Must(t, "user:admin", c.change...)
 
 			items, _ := w.want(t, 200, "GET", "/v1/protection?sort=newest_backup_at", "")["items"].([]any)

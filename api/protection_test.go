@@ -7,11 +7,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // protected returns the protection of each client as status and reason, worst first.
@@ -29,8 +25,8 @@ func (w *testEnv) protected(t testing.TB, query string) (says []string, counts m
 
 // The populated env has a client c1 with a nightly task and one good backup, made at noon.
 func TestProtection(t *testing.T) {
-	age := func(d time.Duration) *catalogcmd.UpdateTask {
-		return &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &d}}
+	age := func(d time.Duration) *command.UpdateTask {
+		return &command.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &d}}
 	}
 	none := ""
 	for name, c := range map[string]struct {
@@ -54,42 +50,42 @@ func TestProtection(t *testing.T) {
 				"2026-03-01 12:00 UTC. A newer one was due by 2026-03-01 13:00 UTC.",
 		},
 		"no schedule": {
-			do:   []fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Schedule: &none}},
+			do:   []fsm.Command{&command.UpdateTask{ID: "t1", Schedule: &none}},
 			then: 0,
 			want: "unscheduled: No schedule starts files.",
 		},
 		"no schedule, but a maximum age": {
-			do:   []fsm.Command{age(time.Hour), &catalogcmd.UpdateTask{ID: "t1", Schedule: &none}},
+			do:   []fsm.Command{age(time.Hour), &command.UpdateTask{ID: "t1", Schedule: &none}},
 			then: 0,
 			want: "protected:",
 		},
 		"a paused schedule": {
-			do:   []fsm.Command{&catalogcmd.UpdateSchedule{ID: "s1", Paused: new(true)}},
+			do:   []fsm.Command{&command.UpdateSchedule{ID: "s1", Paused: new(true)}},
 			then: 0,
 			want: "unscheduled: Nothing starts files, because its schedule nightly is paused.",
 		},
 		"a disabled task": {
-			do:   []fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Enabled: new(bool)}},
+			do:   []fsm.Command{&command.UpdateTask{ID: "t1", Enabled: new(bool)}},
 			then: 0,
 			want: "unscheduled: Nothing starts files, because it is disabled.",
 		},
 		"the only backup was deleted": {
-			do:   []fsm.Command{&catalogcmd.DeleteBackup{ID: "b1", Job: "forget"}},
+			do:   []fsm.Command{&command.DeleteBackup{ID: "b1", Job: "forget"}},
 			then: 0,
 			want: "unprotected: All its backups were deleted.",
 		},
 		"no second copy": {
-			do:   []fsm.Command{&catalogcmd.UpdateClient{ID: "cl1", Copies: new(2)}},
+			do:   []fsm.Command{&command.UpdateClient{ID: "cl1", Copies: new(2)}},
 			then: 0,
 			want: "at_risk: Only 1 of 2 copies can be used.",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newPopulatedEnv(t)
-			w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+			w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 			w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-			w.Must(t, "user:admin", &catalogcmd.CancelBackup{ID: "b2"})
-			reads(catalog.VerifyJob, "b1", "")(t, w) // proves the backup of the older version
+			w.Must(t, "user:admin", &command.CancelBackup{ID: "b2"})
+			reads(fsm.VerifyJob, "b1", "")(t, w) // proves the backup of the older version
 			w.Must(t, "user:admin", c.do...)
 			w.Tick(c.then)
 
@@ -115,9 +111,9 @@ func TestProtectionWithoutTask(t *testing.T) {
 	}
 
 	expect("unscheduled", "2026-03-01T12:00:00")
-	w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r1"})
-	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &jobcmd.FinishJob{
+	w.Must(t, "user:admin", &command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
+	w.Must(t, "plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
+	w.Must(t, "node:n1", &command.FinishJob{
 		ID:      "v1",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", DamagedSnapshots: []string{"snap-1"}},
@@ -135,8 +131,8 @@ func TestProtectionFollowsStorageAndDrills(t *testing.T) {
 		}
 	}
 
-	w.job(t, "d1", &jobcmd.CreateJob{Kind: catalog.DrillJob})
-	w.Must(t, "node:n1", &jobcmd.FinishJob{
+	w.job(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
+	w.Must(t, "node:n1", &command.FinishJob{
 		ID:      "d1",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "differs"},
@@ -145,7 +141,7 @@ func TestProtectionFollowsStorageAndDrills(t *testing.T) {
 	expect("at_risk: The last restore drill of files failed.")
 	w.drilled(t, "d2", nil)
 	expect("protected:")
-	w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: "n2", From: grid.Online, To: grid.Offline})
+	w.Must(t, "plan:fail", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
 	expect("unprotected: Its data can't be restored now, because storage-1 is offline.")
 }
 
@@ -162,7 +158,7 @@ func TestProtectionOfNewTasks(t *testing.T) {
 	}
 
 	w.backup(t, "first", "dump")
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+	w.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "first",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"},
@@ -214,12 +210,12 @@ func BenchmarkProtection(b *testing.B) {
 		name := fmt.Sprintf("web-%05d", i)
 		cmds = append(
 			cmds,
-			&catalogcmd.CreateClient{
+			&command.CreateClient{
 				ID:         name,
 				Name:       name,
-				Repository: catalog.NewRepository{ID: "r-" + name, Password: []byte("x")},
+				Repository: fsm.NewRepository{ID: "r-" + name, Password: []byte("x")},
 			},
-			&catalogcmd.CreateTask{
+			&command.CreateTask{
 				ID:       "t-" + name,
 				Name:     name,
 				Client:   name,

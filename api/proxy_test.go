@@ -14,12 +14,8 @@ import (
 	"bcm/api/apitest"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -108,9 +104,9 @@ func TestRightsToTheProxy(t *testing.T) {
 	w, _ := newSesamEnv(t, func(http.ResponseWriter, *http.Request) {
 		t.Error("a request without the right reached the server")
 	})
-	for group, right := range map[string]string{access.Auditors: "nodes:write", access.Operators: "users:write"} {
+	for group, right := range map[string]string{fsm.Auditors: "nodes:write", fsm.Operators: "users:write"} {
 		name := "of-" + strings.ToLower(group)
-		w.Must(t, "system:test", &accesscmd.CreateUser{
+		w.Must(t, "system:test", &command.CreateUser{
 			ID:       name,
 			Name:     name,
 			Groups:   []string{group},
@@ -170,19 +166,19 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 
 	ended := make(map[string]*apitest.Socket)
 	for who, end := range map[string]func(token string) fsm.Command{
-		"removed":  func(string) fsm.Command { return &accesscmd.RemoveUser{ID: "removed"} },
-		"disabled": func(string) fsm.Command { return &accesscmd.UpdateUser{ID: "disabled", Enabled: new(bool)} },
-		"no-group": func(string) fsm.Command { return &accesscmd.UpdateUser{ID: "no-group", Groups: &[]string{}} },
+		"removed":  func(string) fsm.Command { return &command.RemoveUser{ID: "removed"} },
+		"disabled": func(string) fsm.Command { return &command.UpdateUser{ID: "disabled", Enabled: new(bool)} },
+		"no-group": func(string) fsm.Command { return &command.UpdateUser{ID: "no-group", Groups: &[]string{}} },
 		"lower": func(string) fsm.Command {
-			return &accesscmd.UpdateUser{ID: "lower", Groups: &[]string{access.BackupUsers}}
+			return &command.UpdateUser{ID: "lower", Groups: &[]string{fsm.BackupUsers}}
 		}, // the new group uses another account
-		"revoked":    func(token string) fsm.Command { return &tokencmd.RevokeToken{ID: token} },
-		"logged-out": func(token string) fsm.Command { return &tokencmd.EndSession{ID: token} },
+		"revoked":    func(token string) fsm.Command { return &command.RevokeToken{ID: token} },
+		"logged-out": func(token string) fsm.Command { return &command.EndSession{ID: token} },
 	} {
-		w.Must(t, "system:test", &accesscmd.CreateUser{
+		w.Must(t, "system:test", &command.CreateUser{
 			ID:       who,
 			Name:     who,
-			Groups:   []string{access.Administrators},
+			Groups:   []string{fsm.Administrators},
 			Password: adminHash(),
 		})
 
@@ -190,7 +186,7 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 		if who == "logged-out" {
 			secret, by = w.login(t, who, adminPassword), "user:"+who
 		}
-		token, _, err := tokencmd.Authenticate(w.State.Now(), pki.HashSecret(secret), fsm.At(w.Clock()))
+		token, _, err := command.Authenticate(w.State.Now(), pki.HashSecret(secret), table.At(w.Clock()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -205,7 +201,7 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 	}
 
 	mine.AssertEchoes(t, "a user who keeps the right")
-	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "v1"})
+	w.Must(t, "user:admin", &command.RemoveNode{ID: "v1"})
 	mine.AssertClosed(t, "the server is removed")
 }
 
@@ -213,7 +209,7 @@ func TestUpgradedConnectionsEndWithTheSession(t *testing.T) {
 	w, _ := newSesamEnv(t, apitest.Echo)
 	s := w.sockets(t)(proxied, w.login(t, "admin", adminPassword))
 	s.AssertEchoes(t, "at first")
-	w.Tick(access.SessionIdle)
+	w.Tick(fsm.SessionIdle)
 	s.AssertClosed(t, "half an hour later")
 }
 
@@ -238,7 +234,7 @@ func TestBaseAddressIsValidURL(t *testing.T) {
 // A port that a manager could not open is shown by the server and by an alert.
 func TestClosedPortsAreShown(t *testing.T) {
 	w, _ := newSesamEnv(t, nil)
-	w.Must(t, "user:admin", &sesamcmd.UpdateServer{
+	w.Must(t, "user:admin", &command.UpdateServer{
 		ID:        "v1",
 		Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}},
 	})
@@ -248,7 +244,7 @@ func TestClosedPortsAreShown(t *testing.T) {
 		return fmt.Sprint(out["server"].(map[string]any)["ways"], w.ask(t, "GET", "/v1/alerts", "").Body)
 	}
 
-	w.Must(t, "node:m1", &sesamcmd.ReportEntrances{
+	w.Must(t, "node:m1", &command.ReportEntrances{
 		ID:     "m1",
 		Closed: map[int]string{18401: "another program listens at it"},
 	})
@@ -262,7 +258,7 @@ func TestClosedPortsAreShown(t *testing.T) {
 		}
 	}
 
-	w.Must(t, "node:m1", &sesamcmd.ReportEntrances{ID: "m1"})
+	w.Must(t, "node:m1", &command.ReportEntrances{ID: "m1"})
 	for _, address := range []string{
 		"https://127.0.0.1:7443/sesam/sesam-1",
 		"https://127.0.0.1:18401",
@@ -277,7 +273,7 @@ func TestClosedPortsAreShown(t *testing.T) {
 
 func TestTunnelsAreShown(t *testing.T) {
 	w, _ := newSesamEnv(t, nil)
-	w.Admit(t, "n7", "near-1", grid.RoleSesam)
+	w.Admit(t, "n7", "near-1", fsm.RoleSesam)
 	w.tunnels = map[string][]string{"n7": {"n1"}}
 	if n := w.want(t, 200, "GET", "/v1/nodes/near-1", ""); fmt.Sprint(n["tunnels"]) != "[backup-1]" {
 		t.Errorf("the node's tunnels: %v", n["tunnels"])

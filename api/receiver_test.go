@@ -8,15 +8,15 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/notify"
+	"bcm/fsm/command"
+	"bcm/internal/notify"
 )
 
 // newNotifyEnv returns a test environment with notifications, and the addresses that got a test
 // message.
 func newNotifyEnv(t *testing.T) (w *testEnv, sent func() []string) {
 	w = newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	var got []string
 

@@ -6,39 +6,35 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/usage"
+	"bcm/fsm/command"
 )
 
-func reportUsage(t *testing.T, w *testEnv, storage string, r usage.Report) {
+func reportUsage(t *testing.T, w *testEnv, storage string, r fsm.UsageReport) {
 	t.Helper()
 
 	r.Repository, r.Blobs = "r1", 3
-	w.Must(t, "node:"+storage, &catalogcmd.ReportUsage{Reports: []usage.Report{r}})
+	w.Must(t, "node:"+storage, &command.ReportUsage{Reports: []fsm.UsageReport{r}})
 }
 
 // leaveOldCopy adds a full storage with an old copy that the cluster knows nothing about.
 func leaveOldCopy(t *testing.T, w *testEnv) {
 	t.Helper()
 
-	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
-	w.Must(t, "node:s9", &gridcmd.ReportNode{
+	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	w.Must(t, "node:s9", &command.ReportNode{
 		ID:          "s9",
 		Understands: fsm.Version,
 		Capacity:    fsm.Capacity{Total: 100, Free: 4},
 	})
 
-	reportUsage(t, w, "s9", usage.Report{Bytes: 62e6})
-	reportUsage(t, w, "n2", usage.Report{Bytes: 62e6})
+	reportUsage(t, w, "s9", fsm.UsageReport{Bytes: 62e6})
+	reportUsage(t, w, "n2", fsm.UsageReport{Bytes: 62e6})
 }
 
 func spaceScenes() []scene {
-	quota := func(daily ...usage.Report) func(*testing.T, *testEnv) {
+	quota := func(daily ...fsm.UsageReport) func(*testing.T, *testEnv) {
 		return func(t *testing.T, w *testEnv) {
-			w.Must(t, "user:admin", &catalogcmd.UpdateRepository{ID: "r1", Quota: new(int64(600e3))})
+			w.Must(t, "user:admin", &command.UpdateRepository{ID: "r1", Quota: new(int64(600e3))})
 			for i, r := range daily {
 				w.Tick(time.Duration(i) * 24 * time.Hour)
 				r.Refusal.At = w.view().At
@@ -49,11 +45,11 @@ func spaceScenes() []scene {
 
 	released := func(t *testing.T, w *testEnv) {
 		leaveOldCopy(t, w)
-		w.Must(t, "user:admin", &catalogcmd.ReleaseCopies{Storage: "s9", Repositories: []string{"r1"}})
+		w.Must(t, "user:admin", &command.ReleaseCopies{Storage: "s9", Repositories: []string{"r1"}})
 
 		v := w.view()
-		countdown := usage.Countdown{Release: v.UsageOf("r1", "s9").Release, Until: v.At.Add(72 * time.Hour)}
-		reportUsage(t, w, "s9", usage.Report{Bytes: 62e6, Countdown: countdown})
+		countdown := fsm.ReleaseCountdown{Release: v.UsageOf("r1", "s9").Release, Until: v.At.Add(72 * time.Hour)}
+		reportUsage(t, w, "s9", fsm.UsageReport{Bytes: 62e6, Countdown: countdown})
 	}
 
 	full := []string{"quota_full"}
@@ -63,28 +59,32 @@ func spaceScenes() []scene {
 		{"a full storage keeps an old copy", []string{"old_copies_kept", "storage_nearly_full"}, leaveOldCopy},
 		{"a full storage will delete an old copy", []string{"storage_nearly_full"}, released},
 		{"the state is older than a move", []string{"data_moved"}, func(t *testing.T, w *testEnv) {
-			w.Must(t, "user:admin", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
-			w.Must(t, "node:n2", &catalogcmd.ReportUsage{
-				Reports: []usage.Report{{Repository: "r1", Purged: fsm.Fence{Index: 900}}},
+			w.Must(t, "user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+			w.Must(t, "node:n2", &command.ReportUsage{
+				Reports: []fsm.UsageReport{{Repository: "r1", Purged: fsm.Fence{Index: 900}}},
 			})
 		}},
 		{"the only locked bucket is nearly full", []string{"volume_not_added"}, func(t *testing.T, w *testEnv) {
 			copyInBucket(t, w, healthy)
 			for id, free := range map[string]int64{"n1": 50, "n2": 50, "s9": 14} {
 				capacity := fsm.Capacity{Total: 100, Used: 100 - free, Free: free}
-				w.Must(t, "node:"+id, &gridcmd.ReportNode{ID: id, Understands: fsm.Version, Capacity: capacity})
+				w.Must(t, "node:"+id, &command.ReportNode{ID: id, Understands: fsm.Version, Capacity: capacity})
 			}
 		}},
-		{"a quota is exceeded", full, quota(usage.Report{Bytes: 550e3, Deleted: 100e3})},
-		{"a blob did not fit", full, quota(usage.Report{Bytes: 4e3, Refusal: usage.Refusal{Quota: 600e3}})},
-		{"a quota is nearly used up", nearly, quota(usage.Report{Bytes: 570e3, Refusal: usage.Refusal{Quota: 500e3}})},
-		{"a quota fills up", nearly, quota(usage.Report{Bytes: 100e3}, usage.Report{Bytes: 190e3})},
+		{"a quota is exceeded", full, quota(fsm.UsageReport{Bytes: 550e3, Deleted: 100e3})},
+		{"a blob did not fit", full, quota(fsm.UsageReport{Bytes: 4e3, Refusal: fsm.WriteRefusal{Quota: 600e3}})},
+		{
+			"a quota is nearly used up",
+			nearly,
+			quota(fsm.UsageReport{Bytes: 570e3, Refusal: fsm.WriteRefusal{Quota: 500e3}}),
+		},
+		{"a quota fills up", nearly, quota(fsm.UsageReport{Bytes: 100e3}, fsm.UsageReport{Bytes: 190e3})},
 	}
 }
 
 func TestReclaim(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	leaveOldCopy(t, w)
 

@@ -5,15 +5,14 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
 )
 
 func TestListsKeepNamesOfRemovedObjects(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 
 	type names struct{ Task, Client, Node string }
 	node, _ := w.view().Nodes.Get("n1")
@@ -30,7 +29,7 @@ func TestListsKeepNamesOfRemovedObjects(t *testing.T) {
 	}
 
 	w.want(t, 204, "DELETE", "/v1/tasks/files", "")
-	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n1", Force: true})
+	w.Must(t, "user:admin", &command.RemoveNode{ID: "n1", Force: true})
 	check("without task and node")
 
 	w.want(t, 201, "POST", "/v1/tasks", `{"name":"files","client":"c1","source":{"paths":["/srv"]}}`)
@@ -40,8 +39,8 @@ func TestListsKeepNamesOfRemovedObjects(t *testing.T) {
 	w.Must(
 		t,
 		"user:admin",
-		&catalogcmd.DeleteBackup{ID: "b1", Job: "f1"},
-		&catalogcmd.DeleteBackup{ID: "b2", Job: "f2"},
+		&command.DeleteBackup{ID: "b1", Job: "f1"},
+		&command.DeleteBackup{ID: "b2", Job: "f2"},
 	)
 
 	w.want(t, 204, "DELETE", "/v1/clients/c1", "")

@@ -7,7 +7,7 @@ import (
 
 	"bcm/api/backupapi"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
 )
 
 func TestRestoreOfSeveralPaths(t *testing.T) {
@@ -56,7 +56,7 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 // Restores from backups and those from repositories can find owners by name.
 func TestRestoreOwners(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
 	for path, what := range map[string]string{
@@ -108,7 +108,7 @@ func TestBadRestores(t *testing.T) {
 func TestExactRestoresAndLongPaths(t *testing.T) {
 	const route = "/v1/backups/b1/restore"
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
 	got := w.want(t, 202, "POST", route, `{"origin":true,"exact":true}`)
@@ -120,6 +120,6 @@ func TestExactRestoresAndLongPaths(t *testing.T) {
 	w.want(t, 422, "POST", route, `{"node":"backup-1","target":"/srv/..","exact":true}`)
 	w.want(t, 202, "POST", route, `{"origin":true,"path":"`+strings.Repeat("/long", 1100)+`"}`)
 
-	w.Must(t, "node:n1", &gridcmd.ReportNode{ID: "n1", Version: "old", Understands: 5})
+	w.Must(t, "node:n1", &command.ReportNode{ID: "n1", Version: "old", Understands: 5})
 	w.want(t, 409, "POST", route, `{"origin":true,"exact":true}`)
 }

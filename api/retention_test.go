@@ -4,14 +4,14 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 )
 
 // The preview shows which backups a retention policy keeps and why, for the task's own policy
 // or another. It changes nothing.
 func TestPreviewRetention(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+	w.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2"},

@@ -12,33 +12,33 @@ import (
 	"testing"
 
 	"bcm/api/apitest"
-	"bcm/api/rest"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/notify"
+	"bcm/api/openapi"
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/internal/notify"
 )
 
 // identity is a caller in the matrix of rights.
 type identity struct {
 	name   string
 	header string // Authorization; "" for an anonymous caller
-	access access.Access
+	access fsm.AccessRights
 }
 
 // matrix sends each request in the name of many identities, always to the same state.
 type matrix struct {
 	*testEnv
-	everybody []identity                // anonymous, without groups, each predefined group and each single right
-	allBut    map[access.Right]identity // they have all other rights
-	exact     map[string]identity       // by the only rights that they have
-	users     int                       // that it has created
-	calls     int                       // to receivers of notifications and SEP sesam servers
+	everybody []identity             // anonymous, without groups, each predefined group and each single right
+	allBut    map[fsm.Right]identity // they have all other rights
+	exact     map[string]identity    // by the only rights that they have
+	users     int                    // that it has created
+	calls     int                    // to receivers of notifications and SEP sesam servers
 }
 
 func newMatrix(t *testing.T) *matrix {
 	t.Helper()
 
-	m := &matrix{testEnv: newGoldenEnv(t), allBut: make(map[access.Right]identity), exact: make(map[string]identity)}
+	m := &matrix{testEnv: newGoldenEnv(t), allBut: make(map[fsm.Right]identity), exact: make(map[string]identity)}
 	m.api.Notify = func(context.Context, notify.Target, notify.Message) error {
 		m.calls++
 		return nil
@@ -51,10 +51,10 @@ func newMatrix(t *testing.T) *matrix {
 		}
 	}
 
-	for _, right := range access.Rights() {
-		others := slices.DeleteFunc(access.Rights(), func(r access.Right) bool { return r == right })
+	for _, right := range fsm.Rights() {
+		others := slices.DeleteFunc(fsm.Rights(), func(r fsm.Right) bool { return r == right })
 		m.allBut[right] = m.holder(t, "all but "+string(right), others)
-		m.everybody = append(m.everybody, m.holder(t, "only "+string(right), []access.Right{right}))
+		m.everybody = append(m.everybody, m.holder(t, "only "+string(right), []fsm.Right{right}))
 	}
 
 	return m
@@ -66,7 +66,7 @@ func (m *matrix) member(t *testing.T, name string, groups ...string) identity {
 
 	m.users++
 	id := fmt.Sprint("caller-", m.users)
-	m.Must(t, "system:test", &accesscmd.CreateUser{
+	m.Must(t, "system:test", &command.CreateUser{
 		ID:       id,
 		Name:     id,
 		Groups:   groups,
@@ -79,11 +79,11 @@ func (m *matrix) member(t *testing.T, name string, groups ...string) identity {
 }
 
 // holder creates a user with rights. The user has the highest rank, so that only the rights decide.
-func (m *matrix) holder(t *testing.T, name string, rights []access.Right) identity {
+func (m *matrix) holder(t *testing.T, name string, rights []fsm.Right) identity {
 	t.Helper()
 
 	id := fmt.Sprint("rights-", m.users)
-	m.Must(t, "user:admin", &accesscmd.CreateGroup{
+	m.Must(t, "user:admin", &command.CreateGroup{
 		ID:     id,
 		Name:   id,
 		Rights: rights,
@@ -94,7 +94,7 @@ func (m *matrix) holder(t *testing.T, name string, rights []access.Right) identi
 }
 
 // exactly returns a user who has these rights and no others.
-func (m *matrix) exactly(t *testing.T, rights []access.Right) identity {
+func (m *matrix) exactly(t *testing.T, rights []fsm.Right) identity {
 	t.Helper()
 
 	name := fmt.Sprint("exactly ", rights)
@@ -131,7 +131,7 @@ func (m *matrix) send(t *testing.T, who identity, q goldenRequest) (rec *httptes
 }
 
 // checkRefused checks that a request is refused with one of the missing rights, and has no effect.
-func (m *matrix) checkRefused(t *testing.T, who identity, q goldenRequest, missing []access.Right) {
+func (m *matrix) checkRefused(t *testing.T, who identity, q goldenRequest, missing []fsm.Right) {
 	t.Helper()
 
 	rec, effects := m.send(t, who, q)
@@ -139,11 +139,11 @@ func (m *matrix) checkRefused(t *testing.T, who identity, q goldenRequest, missi
 		t.Errorf("%s: got the effects %q, want none without %v", who.name, effects, missing)
 	}
 
-	named := slices.ContainsFunc(missing, func(r access.Right) bool {
+	named := slices.ContainsFunc(missing, func(r fsm.Right) bool {
 		return strings.Contains(rec.Body.String(), "the right "+string(r))
 	})
 
-	onlyReads := !slices.ContainsFunc(missing, func(r access.Right) bool {
+	onlyReads := !slices.ContainsFunc(missing, func(r fsm.Right) bool {
 		return !strings.HasSuffix(string(r), ":read")
 	})
 
@@ -158,7 +158,7 @@ func (m *matrix) checkRefused(t *testing.T, who identity, q goldenRequest, missi
 
 // check shows that a request needs each of the rights and no other, and returns the status that
 // callers with these rights get. It leaves the state as it was.
-func (m *matrix) check(t *testing.T, q goldenRequest, needs []access.Right) (status int) {
+func (m *matrix) check(t *testing.T, q goldenRequest, needs []fsm.Right) (status int) {
 	t.Helper()
 
 	callers := append(slices.Clone(m.everybody), m.exactly(t, needs))
@@ -204,9 +204,9 @@ func TestRightsOfOrdinaryRequests(t *testing.T) {
 
 	for _, q := range goldenRequests() {
 		right, ok := listed[q.id]
-		if ok && right != access.Self {
+		if ok && right != fsm.SelfRight {
 			t.Run(q.id, func(t *testing.T) {
-				got := m.check(t, q, append([]access.Right{right}, more[q.id]...))
+				got := m.check(t, q, append([]fsm.Right{right}, more[q.id]...))
 				if got >= 300 && !slices.ContainsFunc(backupWays(), func(w way) bool { return w.id == q.id }) {
 					t.Errorf("got status %d, want a success here or in a way", got)
 				}
@@ -259,8 +259,8 @@ func TestRightsOfAllRoutes(t *testing.T) {
 		q := goldenRequest{r.ID, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), ""}
 		t.Run(r.ID, func(t *testing.T) {
 			for _, who := range m.everybody {
-				if r.Right != rest.Anyone && !who.access.May(r.Right) {
-					m.checkRefused(t, who, q, []access.Right{r.Right})
+				if r.Right != openapi.Anyone && !who.access.May(r.Right) {
+					m.checkRefused(t, who, q, []fsm.Right{r.Right})
 				}
 			}
 		})
@@ -274,7 +274,7 @@ func TestRightsCoverAllRoutes(t *testing.T) {
 
 	tried := make(map[string]bool)
 	for _, q := range goldenRequests() {
-		tried[q.id] = listed[q.id] != access.Self
+		tried[q.id] = listed[q.id] != fsm.SelfRight
 	}
 
 	for _, way := range allWays(t, w.view()) {
@@ -287,7 +287,7 @@ func TestRightsCoverAllRoutes(t *testing.T) {
 		switch {
 		case r.Method == http.MethodGet:
 		case slices.Contains(operationsWithoutRights(), r.ID):
-			if r.Right != rest.Anyone && r.Right != access.Self {
+			if r.Right != openapi.Anyone && r.Right != fsm.SelfRight {
 				t.Errorf("%s: got the right %s, want none; move it to rightsOfOperations", r.ID, r.Right)
 			}
 		case !ok || right != r.Right:

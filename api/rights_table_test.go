@@ -10,38 +10,36 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/options"
 )
 
 // rightsOfOperations returns the right of each route with another method than GET. It repeats the
 // routes on purpose. Before you add one, consider what else its requests can cause, and add such
 // requests to the ways in rights_ways_test.go.
-func rightsOfOperations() map[string]access.Right {
-	all := make(map[string]access.Right)
-	for right, operations := range map[access.Right]string{
-		access.Self:        "grantApproval denyApproval",
-		access.NodesRead:   "proxyNode",
-		access.NodesWrite:  "addNode probeServer updateNode drainNode removeNode removeBucket acknowledgeTampering",
-		access.GroupsWrite: "createGroup updateGroup removeGroup putACL removeACL",
-		access.TokensWrite: "createJoinToken revokeJoinToken createAPIToken revokeAPIToken enrollClient",
-		access.UsersWrite: `createUser updateUser removeUser createCredential updateCredential removeCredential
+func rightsOfOperations() map[string]fsm.Right {
+	all := make(map[string]fsm.Right)
+	for right, operations := range map[fsm.Right]string{
+		fsm.SelfRight:   "grantApproval denyApproval",
+		fsm.NodesRead:   "proxyNode",
+		fsm.NodesWrite:  "addNode probeServer updateNode drainNode removeNode removeBucket acknowledgeTampering",
+		fsm.GroupsWrite: "createGroup updateGroup removeGroup putACL removeACL",
+		fsm.TokensWrite: "createJoinToken revokeJoinToken createAPIToken revokeAPIToken enrollClient",
+		fsm.UsersWrite: `createUser updateUser removeUser createCredential updateCredential removeCredential
 			runSync resolveConflict`,
 
-		access.CertificatesWrite: "createCertificate rotateCertificate revokeCertificate",
+		fsm.CertificatesWrite: "createCertificate rotateCertificate revokeCertificate",
 
-		access.DataRead: "explainAssignment previewSchedule previewRetention",
-		access.DataWrite: `createClient updateClient removeClient createTask updateTask removeTask createSchedule
+		fsm.DataRead: "explainAssignment previewSchedule previewRetention",
+		fsm.DataWrite: `createClient updateClient removeClient createTask updateTask removeTask createSchedule
 			updateSchedule removeSchedule updateRepository extendRepository scrubRepository copyRepository reclaimNode
 			adoptRepository assignServer protectBackup acceptBackup`,
 
-		access.BackupsRead:    "cancelJob",
-		access.BackupsDelete:  "deleteBackup removeRepository",
-		access.BackupsRestore: "restoreBackup restoreRepository cancelRestore",
-		access.BackupsRun: `createBackup cancelBackup rerunBackup startTask verifyBackup verifyRepository
+		fsm.BackupsRead:    "cancelJob",
+		fsm.BackupsDelete:  "deleteBackup removeRepository",
+		fsm.BackupsRestore: "restoreBackup restoreRepository cancelRestore",
+		fsm.BackupsRun: `createBackup cancelBackup rerunBackup startTask verifyBackup verifyRepository
 			cancelVerification drillBackup cancelDrill silenceAlert endSilence`,
 
-		access.ClusterWrite: `transferLeadership removeMember restoreSnapshot rotateGossip changeSettings confirmClock
+		fsm.ClusterWrite: `transferLeadership removeMember restoreSnapshot rotateGossip changeSettings confirmClock
 			saveRecoveryKit changeStateCopies setMailServer removeMailServer createReceiver updateReceiver
 			removeReceiver testReceiver`,
 	} {
@@ -60,29 +58,29 @@ func operationsWithoutRights() []string {
 }
 
 // furtherRights returns what golden requests need in addition to the right of their route.
-func furtherRights(v *fsm.View) map[string][]access.Right {
-	helpdesk := []access.Right{access.BackupsRead, access.BackupsRestore}
-	nightShift := []access.Right{access.BackupsRead, access.BackupsRun}
+func furtherRights(v *fsm.View) map[string][]fsm.Right {
+	helpdesk := []fsm.Right{fsm.BackupsRead, fsm.BackupsRestore}
+	nightShift := []fsm.Right{fsm.BackupsRead, fsm.BackupsRun}
 
-	return map[string][]access.Right{
+	return map[string][]fsm.Right{
 		"createUser":        helpdesk,
 		"removeUser":        helpdesk,
-		"updateUser":        append(rightsOfGroup(v, access.Operators), access.TokensRead),
+		"updateUser":        append(rightsOfGroup(v, fsm.Operators), fsm.TokensRead),
 		"createGroup":       nightShift,
 		"updateGroup":       nightShift,
 		"removeGroup":       nightShift,
-		"createAPIToken":    rightsOfGroup(v, access.Operators),
-		"revokeAPIToken":    rightsOfGroup(v, access.Operators),
-		"enrollClient":      {access.DataWrite},
-		"createBackup":      {access.DataWrite},
-		"rerunBackup":       {access.DataWrite},
-		"restoreRepository": {access.DataWrite},
-		"cancelJob":         {access.BackupsRun},
-		"silenceAlert":      {access.ClusterRead}, // to see the alert
+		"createAPIToken":    rightsOfGroup(v, fsm.Operators),
+		"revokeAPIToken":    rightsOfGroup(v, fsm.Operators),
+		"enrollClient":      {fsm.DataWrite},
+		"createBackup":      {fsm.DataWrite},
+		"rerunBackup":       {fsm.DataWrite},
+		"restoreRepository": {fsm.DataWrite},
+		"cancelJob":         {fsm.BackupsRun},
+		"silenceAlert":      {fsm.ClusterRead}, // to see the alert
 	}
 }
 
-func rightsOfGroup(v *fsm.View, name string) []access.Right {
+func rightsOfGroup(v *fsm.View, name string) []fsm.Right {
 	g, _ := v.Groups.Named(name)
 
 	return slices.Clone(g.Rights)
@@ -95,7 +93,7 @@ func TestRightsInManual(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	groups := slices.SortedFunc(newTestEnv(t).view().Groups.All(), func(a, b *access.Group) int {
+	groups := slices.SortedFunc(newTestEnv(t).view().Groups.All(), func(a, b *fsm.Group) int {
 		return cmp.Compare(b.Rank, a.Rank)
 	})
 
@@ -104,7 +102,7 @@ func TestRightsInManual(t *testing.T) {
 		table += fmt.Sprintf("| %s | %d | %s |\n", g.Name, g.Rank, describeRights(g.Rights))
 	}
 
-	for _, want := range []string{table + "\n", quoted(options.SystemFolders())} {
+	for _, want := range []string{table + "\n", quoted(fsm.SystemFolders())} {
 		if !bytes.Contains(page, []byte(want)) {
 			t.Errorf("got a manual without this text, want it there:\n%s", want)
 		}
@@ -112,8 +110,8 @@ func TestRightsInManual(t *testing.T) {
 }
 
 // describeRights returns rights as the manual writes them.
-func describeRights(rights []access.Right) string {
-	missing := slices.DeleteFunc(access.Rights(), access.Access{Rights: rights}.May)
+func describeRights(rights []fsm.Right) string {
+	missing := slices.DeleteFunc(fsm.Rights(), fsm.AccessRights{Rights: rights}.May)
 
 	switch len(missing) {
 	case 0:

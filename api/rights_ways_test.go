@@ -11,24 +11,20 @@ import (
 	"bcm/api/backend"
 	"bcm/api/clusterapi"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
-	"bcm/kit"
+	"bcm/internal/kit"
 )
 
 // way is a request with the rights that its effects need.
 type way struct {
 	goldenRequest
 	name  string
-	needs []access.Right
+	needs []fsm.Right
 }
 
 // newWay returns a way. request is the method, the path and the body, separated by spaces.
-func newWay(operation, name, request string, needs ...access.Right) way {
+func newWay(operation, name, request string, needs ...fsm.Right) way {
 	method, rest, _ := strings.Cut(request, " ")
 	path, body, _ := strings.Cut(rest, " ")
 
@@ -39,8 +35,8 @@ func newWay(operation, name, request string, needs ...access.Right) way {
 func (w *testEnv) addManagers(t *testing.T) {
 	t.Helper()
 
-	if m, _ := w.view().Nodes.Get("m1"); m.Status != grid.Online {
-		w.Must(t, "plan:members", &gridcmd.MarkNode{ID: m.ID, From: m.Status, To: grid.Online})
+	if m, _ := w.view().Nodes.Get("m1"); m.Status != fsm.Online {
+		w.Must(t, "plan:members", &command.MarkNode{ID: m.ID, From: m.Status, To: fsm.Online})
 	}
 
 	for _, n := range []string{"2", "3"} {
@@ -51,7 +47,7 @@ func (w *testEnv) addManagers(t *testing.T) {
 			Healthy: true,
 		}
 
-		w.Admit(t, member.ID, member.Name, grid.RoleManager)
+		w.Admit(t, member.ID, member.Name, fsm.RoleManager)
 		w.status.Members = append(w.status.Members, member)
 	}
 }
@@ -65,15 +61,15 @@ func (m *matrix) furnish(t *testing.T) {
 	m.api.RecoveryKitContents = func(*fsm.View) (kit.Contents, error) { return kit.Contents{}, nil }
 
 	m.addManagers(t)
-	m.Must(t, "node:m1", &gridcmd.ReportNode{
+	m.Must(t, "node:m1", &command.ReportNode{
 		ID:          "m1",
 		Understands: fsm.Version,
-		Addresses:   grid.Addresses{API: "m1:7443"},
+		Addresses:   fsm.Addresses{API: "m1:7443"},
 	})
 
-	m.Admit(t, "n4", "backup-2", grid.RoleBackupManager)
+	m.Admit(t, "n4", "backup-2", fsm.RoleBackupManager)
 	a, _ := m.view().Assignments.Get("cl1")
-	m.Must(t, "plan:assign", &catalogcmd.PutAssignment{
+	m.Must(t, "plan:assign", &command.PutAssignment{
 		Client:   a.ID,
 		From:     a.Index,
 		Managers: a.Managers,
@@ -86,7 +82,7 @@ func (m *matrix) furnish(t *testing.T) {
 	m.updateBackupManagers(t)
 
 	stats := fsm.Stats{Files: 1, Bytes: 1} // suspicious
-	m.Must(t, "node:n1", &catalogcmd.FinishBackup{
+	m.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -97,13 +93,13 @@ func (m *matrix) furnish(t *testing.T) {
 	})
 
 	m.Must(t, "user:admin",
-		&catalogcmd.ProtectBackup{ID: "b1", Pinned: new(true)},
-		&catalogcmd.CreateBackup{ID: "b4", Task: "files"},
-		&catalogcmd.CancelBackup{ID: "b4"})
+		&command.ProtectBackup{ID: "b1", Pinned: new(true)},
+		&command.CreateBackup{ID: "b4", Task: "files"},
+		&command.CancelBackup{ID: "b4"})
 
 	for id, cmd := range map[string]fsm.Command{
-		"storage": &gridcmd.RemoveNode{ID: "n2", Force: true},
-		"off":     &clustercmd.ChangeSettings{Approval: new(false)},
+		"storage": &command.RemoveNode{ID: "n2", Force: true},
+		"off":     &command.ChangeSettings{Approval: new(false)},
 	} {
 		ask, err := machine.NewApproval(id, cmd)
 		if err != nil {
@@ -125,50 +121,50 @@ func backupWays() []way {
 		source = run + `{"client":"c1","source":`
 	)
 
-	write := []access.Right{access.BackupsRun, access.DataWrite}
+	write := []fsm.Right{fsm.BackupsRun, fsm.DataWrite}
 
 	return []way{
-		newWay("createBackup", "task", run+`{"task":"files","level":"full"}`, access.BackupsRun),
+		newWay("createBackup", "task", run+`{"task":"files","level":"full"}`, fsm.BackupsRun),
 		newWay("createBackup", "paths", source+`{"paths":["/etc"]}}`, write...),
 		newWay("createBackup", "command", source+`{"command":["id"],"name":"x"}}`, write...),
 		newWay("createBackup", "script", source+`{"command":["id"],"name":"x","shell":true}}`, write...),
-		newWay("rerunBackup", "task", "POST /v1/backups/b4/rerun", access.BackupsRun),
+		newWay("rerunBackup", "task", "POST /v1/backups/b4/rerun", fsm.BackupsRun),
 		newWay("rerunBackup", "source", "POST /v1/backups/b3/rerun", write...),
-		newWay("acceptBackup", "suspicious", "POST /v1/backups/b2/accept", access.DataWrite),
-		newWay("protectBackup", "unpin", `PATCH /v1/backups/b1 {"pinned":false}`, access.DataWrite,
-			access.BackupsDelete),
-		newWay("copyRepository", "trim", `POST /v1/repositories/c1/copy {"to":"n3","trim":true}`, access.DataWrite),
-		newWay("adoptRepository", "unknown", "POST /v1/repositories/x1/adopt", access.DataWrite),
-		newWay("removeRepository", "unknown", "DELETE /v1/repositories/x2", access.BackupsDelete),
-		newWay("extendRepository", "by plan", `POST /v1/repositories/c1/extend {"storage":"n3"}`, access.DataWrite),
-		newWay("cancelJob", "restore", "POST /v1/jobs/j1/cancel", access.BackupsRead, access.BackupsRestore),
+		newWay("acceptBackup", "suspicious", "POST /v1/backups/b2/accept", fsm.DataWrite),
+		newWay("protectBackup", "unpin", `PATCH /v1/backups/b1 {"pinned":false}`, fsm.DataWrite,
+			fsm.BackupsDelete),
+		newWay("copyRepository", "trim", `POST /v1/repositories/c1/copy {"to":"n3","trim":true}`, fsm.DataWrite),
+		newWay("adoptRepository", "unknown", "POST /v1/repositories/x1/adopt", fsm.DataWrite),
+		newWay("removeRepository", "unknown", "DELETE /v1/repositories/x2", fsm.BackupsDelete),
+		newWay("extendRepository", "by plan", `POST /v1/repositories/c1/extend {"storage":"n3"}`, fsm.DataWrite),
+		newWay("cancelJob", "restore", "POST /v1/jobs/j1/cancel", fsm.BackupsRead, fsm.BackupsRestore),
 	}
 }
 
 func restoreWays() []way {
-	restore := func(name, body string, more ...access.Right) way {
+	restore := func(name, body string, more ...fsm.Right) way {
 		return newWay("restoreBackup", name, "POST /v1/backups/b1/restore "+body,
-			append(more, access.BackupsRestore)...)
+			append(more, fsm.BackupsRestore)...)
 	}
 
 	return []way{
 		restore("folder", `{"node":"backup-2","target":"/srv/restore","overwrite":"always"}`),
 		restore("origin", `{"origin":true,"overwrite":"always"}`),
 		restore("exact origin", `{"origin":true,"node":"backup-1","exact":true}`),
-		restore("origin on another node", `{"origin":true,"node":"backup-2"}`, access.DataWrite),
-		restore("exact folder", `{"node":"backup-1","target":"/home","exact":true}`, access.DataWrite),
-		restore("system folder", `{"node":"backup-1","target":"/etc/cron.d"}`, access.DataWrite),
-		restore("system folder with dots", `{"node":"backup-1","target":"/srv/..//usr/bin/"}`, access.DataWrite),
-		restore("above system folders", `{"node":"backup-1","target":"/"}`, access.DataWrite),
-		restore("data of a node", `{"node":"backup-1","target":"/var/lib/bcm-agent/identity"}`, access.DataWrite),
+		restore("origin on another node", `{"origin":true,"node":"backup-2"}`, fsm.DataWrite),
+		restore("exact folder", `{"node":"backup-1","target":"/home","exact":true}`, fsm.DataWrite),
+		restore("system folder", `{"node":"backup-1","target":"/etc/cron.d"}`, fsm.DataWrite),
+		restore("system folder with dots", `{"node":"backup-1","target":"/srv/..//usr/bin/"}`, fsm.DataWrite),
+		restore("above system folders", `{"node":"backup-1","target":"/"}`, fsm.DataWrite),
+		restore("data of a node", `{"node":"backup-1","target":"/var/lib/bcm-agent/identity"}`, fsm.DataWrite),
 	}
 }
 
 func nodeWays() []way {
 	const manager = "/v1/nodes/manager-3"
-	nodes := []access.Right{access.NodesWrite, access.ClusterWrite}
-	certificates := []access.Right{access.CertificatesWrite, access.ClusterWrite}
-	account := []access.Right{access.NodesWrite, access.UsersWrite}
+	nodes := []fsm.Right{fsm.NodesWrite, fsm.ClusterWrite}
+	certificates := []fsm.Right{fsm.CertificatesWrite, fsm.ClusterWrite}
+	account := []fsm.Right{fsm.NodesWrite, fsm.UsersWrite}
 
 	return []way{
 		newWay("updateNode", "mode of a manager", "PATCH "+manager+` {"mode":"maintenance"}`, nodes...),
@@ -176,16 +172,16 @@ func nodeWays() []way {
 		newWay("updateNode", "roles of a manager", "PATCH "+manager+` {"roles":["cluster-manager"]}`, nodes...),
 		newWay("drainNode", "manager", "POST "+manager+"/drain", nodes...),
 		newWay("removeNode", "manager", "DELETE "+manager+"?force", nodes...),
-		newWay("removeNode", "only copy", "DELETE /v1/nodes/storage-1?force", access.NodesWrite, access.BackupsDelete),
+		newWay("removeNode", "only copy", "DELETE /v1/nodes/storage-1?force", fsm.NodesWrite, fsm.BackupsDelete),
 		newWay("revokeCertificate", "manager", "POST /v1/certificates/cert-m3/revoke", certificates...),
 		newWay("createCertificate", "manager", `POST /v1/certificates {"node":"manager-1"}`, certificates...),
 		newWay("createJoinToken", "manager", `POST /v1/join-tokens {"roles":["cluster-manager"]}`,
-			access.TokensWrite, access.ClusterWrite),
-		newWay("revokeJoinToken", "manager", "DELETE /v1/join-tokens/join-m3", access.TokensWrite, access.ClusterWrite),
+			fsm.TokensWrite, fsm.ClusterWrite),
+		newWay("revokeJoinToken", "manager", "DELETE /v1/join-tokens/join-m3", fsm.TokensWrite, fsm.ClusterWrite),
 		newWay("updateNode", "account of a server", `PATCH /v1/nodes/sesam-1 {"user":"other"}`, account...),
 		newWay("updateNode", "managed server", `PATCH /v1/nodes/sesam-1 {"cluster_mode":"managed"}`, account...),
 		newWay("proxyNode", "change", "POST /v1/nodes/sesam-9/proxy/sep/api/v2/users/create {}",
-			append(account, access.NodesRead)...),
+			append(account, fsm.NodesRead)...),
 	}
 }
 
@@ -198,19 +194,19 @@ func accessWays(t *testing.T, v *fsm.View) []way {
 	}
 
 	lock := jsonOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: key.Identity, Proof: key.Proof()})
-	operator := rightsOfGroup(v, access.Operators)
+	operator := rightsOfGroup(v, fsm.Operators)
 
 	return []way{
-		newWay("grantApproval", "only copy", "POST /v1/approvals/storage/grant", access.NodesWrite,
-			access.BackupsDelete),
-		newWay("grantApproval", "setting", "POST /v1/approvals/off/grant", access.ClusterWrite),
-		newWay("denyApproval", "setting", "POST /v1/approvals/off/deny", access.ClusterWrite),
+		newWay("grantApproval", "only copy", "POST /v1/approvals/storage/grant", fsm.NodesWrite,
+			fsm.BackupsDelete),
+		newWay("grantApproval", "setting", "POST /v1/approvals/off/grant", fsm.ClusterWrite),
+		newWay("denyApproval", "setting", "POST /v1/approvals/off/deny", fsm.ClusterWrite),
 		newWay("updateUser", "disable", `PATCH /v1/users/ada {"enabled":false}`,
-			append(operator, access.UsersWrite)...),
+			append(operator, fsm.UsersWrite)...),
 		newWay("updateGroup", "more rights", `PATCH /v1/groups/Helpdesk {"rights":["data:write"]}`,
-			access.GroupsWrite, access.DataWrite, access.BackupsRead, access.BackupsRestore),
-		newWay("saveRecoveryKit", "kit", "POST /v1/cluster/recovery-kit "+lock, access.ClusterWrite),
-		newWay("changeStateCopies", "number", `PATCH /v1/cluster/state-copies {"keep_last":2}`, access.ClusterWrite),
+			fsm.GroupsWrite, fsm.DataWrite, fsm.BackupsRead, fsm.BackupsRestore),
+		newWay("saveRecoveryKit", "kit", "POST /v1/cluster/recovery-kit "+lock, fsm.ClusterWrite),
+		newWay("changeStateCopies", "number", `PATCH /v1/cluster/state-copies {"keep_last":2}`, fsm.ClusterWrite),
 	}
 }
 

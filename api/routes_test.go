@@ -10,17 +10,15 @@ import (
 	"bcm/api/proxy"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
 // Every route that the router serves is in the table and needs a right.
 func TestEveryRouteHasARight(t *testing.T) {
 	w := newTestEnv(t)
-	known := append(access.Rights(), access.Self, rest.Anyone)
-	rights := make(map[string]access.Right)
+	known := append(fsm.Rights(), fsm.SelfRight, openapi.Anyone)
+	rights := make(map[string]fsm.Right)
 	ids := make(map[string]bool)
 	for _, r := range w.api.Routes {
 		methods := r.Methods()
@@ -96,21 +94,21 @@ func strangers(t *testing.T, w *testEnv) []stranger {
 	w.Must(
 		t,
 		"system:test",
-		&tokencmd.CreateToken{
+		&command.CreateToken{
 			ID:   "ended",
-			Kind: access.APIToken,
+			Kind: fsm.APIToken,
 			Hash: pki.HashSecret(ended),
 			User: "u-ada",
 			TTL:  time.Minute,
 		},
-		&tokencmd.CreateToken{
+		&command.CreateToken{
 			ID:   "revoked",
-			Kind: access.APIToken,
+			Kind: fsm.APIToken,
 			Hash: pki.HashSecret(revoked),
 			User: "u-ada",
 		},
-		&tokencmd.RevokeToken{ID: "revoked"},
-		&accesscmd.CreateUser{ID: "u-nil", Name: "nil", Password: adminHash()},
+		&command.RevokeToken{ID: "revoked"},
+		&command.CreateUser{ID: "u-nil", Name: "nil", Password: adminHash()},
 	)
 
 	all := []stranger{
@@ -138,7 +136,7 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 			"c1", "{task}", "files").Replace(
 			r.Path)
 		for _, s := range unwanted {
-			if r.Right == rest.Anyone || r.Right == access.Self && s.status == 403 {
+			if r.Right == openapi.Anyone || r.Right == fsm.SelfRight && s.status == 403 {
 				continue
 			}
 			authorization := ""
@@ -168,19 +166,19 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 // The right of a route is sufficient: a user with only this right gets through.
 func TestRightOfRouteIsSufficient(t *testing.T) {
 	w := newPopulatedEnv(t)
-	tokens := make(map[access.Right]string)
-	for i, right := range access.Rights() {
+	tokens := make(map[fsm.Right]string)
+	for i, right := range fsm.Rights() {
 		name := "only-" + strings.ReplaceAll(string(right), ":", "-")
 		w.Must(
 			t,
 			"user:admin",
-			&accesscmd.CreateGroup{
+			&command.CreateGroup{
 				ID:     name,
 				Name:   name,
-				Rights: []access.Right{right},
+				Rights: []fsm.Right{right},
 				Rank:   i,
 			},
-			&accesscmd.CreateUser{
+			&command.CreateUser{
 				ID:       name,
 				Name:     name,
 				Groups:   []string{name},

@@ -6,34 +6,33 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // The log of a backup contains its attempts with node and reason, its result, and its
 // warnings.
 func TestBackupLog(t *testing.T) {
 	w := newTestEnv(t)
-	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
+	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	w.Must(t, "user:admin", &catalogcmd.CreateBackup{
+	w.Must(t, "user:admin", &command.CreateBackup{
 		ID:     "b1",
 		Client: "c1",
 		Source: &fsm.Source{Paths: []string{"/srv"}},
 	})
 
-	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: "b1", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1})
-	w.Must(t, "plan:fail", &catalogcmd.InterruptBackup{ID: "b1", Attempt: 1, Reason: "node backup-1 is offline"})
-	w.Must(t, "plan:place", &catalogcmd.AssignBackup{
+	w.Must(t, "plan:place", &command.AssignBackup{ID: "b1", From: fsm.Queued, Node: "n1"})
+	w.Must(t, "node:n1", &command.StartBackup{ID: "b1", Attempt: 1})
+	w.Must(t, "plan:fail", &command.InterruptBackup{ID: "b1", Attempt: 1, Reason: "node backup-1 is offline"})
+	w.Must(t, "plan:place", &command.AssignBackup{
 		ID:      "b1",
 		From:    fsm.Interrupted,
 		Attempt: 1,
 		Node:    "m1",
 	})
 
-	w.Must(t, "node:m1", &catalogcmd.StartBackup{ID: "b1", Attempt: 2})
-	w.Must(t, "node:m1", &catalogcmd.FinishBackup{
+	w.Must(t, "node:m1", &command.StartBackup{ID: "b1", Attempt: 2})
+	w.Must(t, "node:m1", &command.FinishBackup{
 		ID:      "b1",
 		Attempt: 2,
 		Outcome: fsm.Outcome{

@@ -11,9 +11,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"bcm/api/backend"
+	"bcm/api/problem"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 )
 
 func TestMetrics(t *testing.T) {
@@ -32,7 +33,7 @@ func TestMetrics(t *testing.T) {
 		}
 	}
 
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+	w.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "disk"},
@@ -206,7 +207,7 @@ func TestResponseHeaders(t *testing.T) {
 		if h.Get("X-Content-Type-Options") != "nosniff" ||
 			h.Get("Strict-Transport-Security") == "" ||
 			h.Get(rest.ServedByHeader) != "manager-1" ||
-			h.Get(rest.RequestHeader) == "" ||
+			h.Get(problem.RequestHeader) == "" ||
 			h.Get("Access-Control-Allow-Origin") != "" {
 			t.Errorf("%s: wrong headers: %v", path, h)
 		}

@@ -14,9 +14,7 @@ import (
 	"bcm/api/backend"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 	"bcm/pki"
 )
@@ -31,12 +29,12 @@ func (w *testEnv) serve(t testing.TB, id, name string) {
 		t.Fatal(err)
 	}
 
-	var manager *grid.Node
-	for m := range v.Nodes.By("role", grid.RoleManager) {
+	var manager *fsm.Node
+	for m := range v.Nodes.By("role", fsm.RoleManager) {
 		manager = m
 	}
 
-	w.Must(t, "user:admin", &sesamcmd.AddServer{
+	w.Must(t, "user:admin", &command.AddServer{
 		ID:          id,
 		Name:        name,
 		Address:     "https://" + name + ":11401",
@@ -45,16 +43,16 @@ func (w *testEnv) serve(t testing.TB, id, name string) {
 		Fingerprint: aFingerprint,
 	})
 
-	w.Must(t, "plan:sync", &sesamcmd.AssignMonitor{ID: id, To: manager.ID})
+	w.Must(t, "plan:sync", &command.AssignMonitor{ID: id, To: manager.ID})
 	w.Must(
 		t,
 		"node:"+manager.ID,
-		&sesamcmd.ObserveServer{
+		&command.ObserveServer{
 			ID:                  id,
 			Release:             "5.2.0.3",
-			MissingCapabilities: map[string]string{sesamstate.CanClusterMode: "not offered"},
+			MissingCapabilities: map[string]string{fsm.CanClusterMode: "not offered"},
 		},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   id,
 			Kind:     fsm.ServerUser,
 			Complete: true,
@@ -73,7 +71,7 @@ func (w *testEnv) serve(t testing.TB, id, name string) {
 				},
 			},
 		},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   id,
 			Kind:     fsm.ServerTask,
 			Complete: true,
@@ -245,16 +243,16 @@ func TestServersInMaintenanceAreQuiet(t *testing.T) {
 	w := newTestEnv(t)
 	w.three(1)
 	w.serve(t, "v1", "sesam-1")
-	managed := sesamstate.Managed
-	report := sesamstate.ReportOnly
-	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed, Policy: &report})
+	managed := fsm.Managed
+	report := fsm.ReportDrift
+	w.Must(t, "user:admin", &command.UpdateServer{ID: "v1", Mode: &managed, Policy: &report})
 
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	w.Must(t, "plan:sync", &sesamcmd.RecordDrift{
+	w.Must(t, "plan:sync", &command.RecordDrift{
 		ID:       "v1",
 		Revision: sesamsync.Revision(v.Tables),
 		Drift:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 )
 
 // A result in an unknown state is listed, raises an alert, and is no success in the statistics.
@@ -30,8 +30,8 @@ func TestUnknownResultsOfServers(t *testing.T) {
 	}
 
 	w.Must(t, "node:"+carrierOf(t, w, "v1"),
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{task}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result}})
+		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{task}},
+		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result}})
 
 	w.want(t, 201, "POST", "/v1/backups", `{"task":"far"}`) // a new run must not hide the result
 

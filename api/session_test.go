@@ -10,8 +10,7 @@ import (
 	"bcm/api/accessapi"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command"
 )
 
 func loginBody(name, password string) string {
@@ -138,10 +137,10 @@ func TestChangingTheOwnPassword(t *testing.T) {
 // Changes that remove rights from a user apply to open sessions immediately.
 func TestLostRightsApplyImmediately(t *testing.T) {
 	for name, change := range map[string]fsm.Command{
-		"disabled":         &accesscmd.UpdateUser{ID: "u-ada", Enabled: new(bool)},
-		"removed":          &accesscmd.RemoveUser{ID: "u-ada"},
-		"without a group":  &accesscmd.UpdateUser{ID: "u-ada", Groups: &[]string{}},
-		"another password": &accesscmd.UpdateUser{ID: "u-ada", Password: new(string)},
+		"disabled":         &command.UpdateUser{ID: "u-ada", Enabled: new(bool)},
+		"removed":          &command.RemoveUser{ID: "u-ada"},
+		"without a group":  &command.UpdateUser{ID: "u-ada", Groups: &[]string{}},
+		"another password": &command.UpdateUser{ID: "u-ada", Password: new(string)},
 	} {
 		w := newPopulatedEnv(t)
 		token := w.login(t, "ada", adminPassword)
@@ -158,10 +157,10 @@ func TestLostRightsApplyImmediately(t *testing.T) {
 // The API enforces ranks: users can't grant more rights than they have.
 func TestRanks(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.Must(t, "user:admin", &accesscmd.CreateUser{
+	w.Must(t, "user:admin", &command.CreateUser{
 		ID:       "u-deputy",
 		Name:     "deputy",
-		Groups:   []string{access.Administrators},
+		Groups:   []string{fsm.Administrators},
 		Password: adminHash(),
 	})
 
@@ -223,7 +222,7 @@ func TestIdleSessionsEnd(t *testing.T) {
 	}
 
 	seen := func() (n int) {
-		for s := range w.State.Now().Tokens.By("kind", string(access.Session)) {
+		for s := range w.State.Now().Tokens.By("kind", string(fsm.Session)) {
 			if s.SeenAt != 0 {
 				n++
 			}
@@ -232,7 +231,7 @@ func TestIdleSessionsEnd(t *testing.T) {
 		return n
 	}
 
-	w.Tick(access.SessionTouchInterval - time.Minute)
+	w.Tick(fsm.SessionTouchInterval - time.Minute)
 	me(used, 200)
 	if seen() != 0 {
 		t.Error("every request is stored as the last use")
@@ -259,7 +258,7 @@ func TestIdleSessionsEnd(t *testing.T) {
 
 	for range 5 {
 		me(used, 200) // the session continues even if its use can't be stored
-		w.Tick(access.SessionIdle - time.Minute)
+		w.Tick(fsm.SessionIdle - time.Minute)
 	}
 
 	w.Tick(2 * time.Minute)

@@ -10,10 +10,8 @@ import (
 	"bcm/api/clusterapi"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/kit"
+	"bcm/fsm/command"
+	"bcm/internal/kit"
 )
 
 const kitPhrase = "four words make sense"
@@ -85,10 +83,10 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 		t.Errorf("the audit trail does not name the user: %s", said)
 	}
 
-	w.Must(t, "system:test", &accesscmd.CreateUser{
+	w.Must(t, "system:test", &command.CreateUser{
 		ID:       "u-ada",
 		Name:     "ada",
-		Groups:   []string{access.Administrators},
+		Groups:   []string{fsm.Administrators},
 		Password: adminHash(),
 	})
 
@@ -152,18 +150,18 @@ func TestStateCopiesAreShown(t *testing.T) {
 		t.Error("the private key is stored unencrypted")
 	}
 
-	w.Must(t, "system:state", &clustercmd.RecordStateCopy{
+	w.Must(t, "system:state", &command.RecordStateCopy{
 		Recipient: key.Recipient,
 		Copy:      &fsm.StateCopy{Name: "c1", Bytes: 5, Storages: []string{"m1"}},
 	})
 
-	w.Must(t, "system:state", &clustercmd.RecordRehearsal{
+	w.Must(t, "system:state", &command.RecordRehearsal{
 		Recipient: key.Recipient,
 		Rehearsal: fsm.StateRehearsal{Copy: "c1"},
 	})
 
 	status("good")
-	w.Must(t, "system:state", &clustercmd.RecordRehearsal{
+	w.Must(t, "system:state", &command.RecordRehearsal{
 		Recipient: key.Recipient,
 		Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: "it is broken"},
 	})

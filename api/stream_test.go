@@ -15,10 +15,8 @@ import (
 
 	"bcm/api/clusterapi"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
-	"bcm/fsm/sesamstate"
 )
 
 // streamEvent is an event of a stream.
@@ -201,7 +199,7 @@ func TestStreamSendsServerBackups(t *testing.T) {
 		l := w.listen(t, "?topics=backups")
 		l.all()
 		made := w.want(t, 201, "POST", "/v1/backups",
-			mustJSON(t, map[string]string{"task": sesamstate.RemoteObjectID("v1", fsm.ServerTask, "nightly")}))
+			mustJSON(t, map[string]string{"task": fsm.RemoteObjectID("v1", fsm.ServerTask, "nightly")}))
 		id, _ := made["id"].(string)
 
 		events, got := l.all()
@@ -237,7 +235,7 @@ func TestStreamResumes(t *testing.T) {
 		// Create three users at one index, then one more.
 		var entries []fsm.Entry
 		for _, name := range []string{"x1", "x2", "x3"} {
-			e, err := machine.NewEntry(t.Context(), "system:test", &accesscmd.CreateUser{
+			e, err := machine.NewEntry(t.Context(), "system:test", &command.CreateUser{
 				ID:       name,
 				Name:     name,
 				Password: adminHash(),
@@ -250,7 +248,7 @@ func TestStreamResumes(t *testing.T) {
 		}
 
 		w.Replay(t, entries...)
-		w.Must(t, "system:test", &accesscmd.CreateUser{ID: "x4", Name: "x4", Password: adminHash()})
+		w.Must(t, "system:test", &command.CreateUser{ID: "x4", Name: "x4", Password: adminHash()})
 		w.want(t, 204, "DELETE", "/v1/users/x1", "")
 
 		whole := w.listen(t, "?topics=users", "Last-Event-ID", from)
@@ -322,10 +320,10 @@ func TestStreamSendsClusterStatus(t *testing.T) {
 func TestStreamEnds(t *testing.T) {
 	for name, end := range map[string]func(w *testEnv){
 		"disabled": func(w *testEnv) {
-			w.Must(t, "user:admin", &accesscmd.UpdateUser{ID: "u-ada", Enabled: new(bool)})
+			w.Must(t, "user:admin", &command.UpdateUser{ID: "u-ada", Enabled: new(bool)})
 		},
 		"less rights": func(w *testEnv) {
-			w.Must(t, "user:admin", &accesscmd.UpdateUser{ID: "u-ada", Groups: &[]string{access.BackupUsers}})
+			w.Must(t, "user:admin", &command.UpdateUser{ID: "u-ada", Groups: &[]string{fsm.BackupUsers}})
 		},
 		"shutdown": func(w *testEnv) {
 			w.api.Close()
@@ -355,10 +353,10 @@ func TestStreamEnds(t *testing.T) {
 // refused. Without named topics, the others are left out.
 func TestTopicsNeedTheirRights(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.Must(t, "user:admin", &accesscmd.CreateUser{
+	w.Must(t, "user:admin", &command.CreateUser{
 		ID:       "u-run",
 		Name:     "run",
-		Groups:   []string{access.BackupUsers},
+		Groups:   []string{fsm.BackupUsers},
 		Password: adminHash(),
 	})
 
@@ -370,10 +368,10 @@ func TestTopicsNeedTheirRights(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		w := newPopulatedEnv(t)
-		w.Must(t, "user:admin", &accesscmd.CreateUser{
+		w.Must(t, "user:admin", &command.CreateUser{
 			ID:       "u-run",
 			Name:     "run",
-			Groups:   []string{access.BackupUsers},
+			Groups:   []string{fsm.BackupUsers},
 			Password: adminHash(),
 		})
 

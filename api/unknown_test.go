@@ -4,18 +4,14 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/usage"
+	"bcm/fsm/command"
 )
 
 // findRepository lets storage-9 report a repository. Without a name, it has no description.
 func (w *testEnv) findRepository(t *testing.T, id, name string) {
 	t.Helper()
 	if !w.view().Nodes.Has("s9") {
-		w.Admit(t, "s9", "storage-9", grid.RoleStorage)
+		w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
 	}
 
 	w.findRepositoryOn(t, "s9", id, name)
@@ -23,14 +19,14 @@ func (w *testEnv) findRepository(t *testing.T, id, name string) {
 
 func (w *testEnv) findRepositoryOn(t *testing.T, storage, id, name string) {
 	t.Helper()
-	read := &catalogcmd.DescribeRepository{ID: id, Obstacle: catalog.Undescribed}
+	read := &command.DescribeRepository{ID: id, Obstacle: fsm.UndescribedRepository}
 	if name != "" {
 		read.Obstacle = ""
-		read.Description = catalog.Description{Name: name, Password: []byte("sealed"), Clients: []string{name}}
+		read.Description = fsm.RepositoryDescription{Name: name, Password: []byte("sealed"), Clients: []string{name}}
 	}
 
-	report := usage.Report{Repository: id, Blobs: 9, Bytes: 3 << 30}
-	w.Must(t, "node:"+storage, &catalogcmd.ReportUsage{Reports: []usage.Report{report}})
+	report := fsm.UsageReport{Repository: id, Blobs: 9, Bytes: 3 << 30}
+	w.Must(t, "node:"+storage, &command.ReportUsage{Reports: []fsm.UsageReport{report}})
 	w.Must(t, "system:adopt", read)
 }
 
@@ -39,14 +35,14 @@ func olderStateScenes() []scene {
 
 	return []scene{
 		{"the only manager was reverted to an image", []string{"state_went_back"}, func(t *testing.T, w *testEnv) {
-			w.Admit(t, "s9", "storage-9", grid.RoleStorage)
+			w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
 			seen := w.view().Witness()
 			seen.Event += "later"
-			w.Must(t, "node:s9", &gridcmd.ReportRewind{Seen: seen})
+			w.Must(t, "node:s9", &command.ReportRewind{Seen: seen})
 		}},
 		{"a repository is newer than the state", []string{"repository_adopted"}, func(t *testing.T, w *testEnv) {
 			w.findRepository(t, "x1", "db-1")
-			w.Must(t, "system:adopt", &catalogcmd.AdoptRepository{ID: "x1"})
+			w.Must(t, "system:adopt", &command.AdoptRepository{ID: "x1"})
 		}},
 		{"its name is taken", unknown, func(t *testing.T, w *testEnv) { w.findRepository(t, "x1", "c1") }},
 		{"it has no description", unknown, func(t *testing.T, w *testEnv) { w.findRepository(t, "x1", "") }},
@@ -57,7 +53,7 @@ func TestUnknownRepositories(t *testing.T) {
 	const list = "/v1/unknown-repositories"
 
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	w.findRepository(t, "x1", "c1")
 	w.findRepository(t, "x2", "c1")

@@ -4,12 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/api/rest"
+	"bcm/api/problem"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/usage"
+	"bcm/fsm/command"
 )
 
 // volumeStep is a request and a text that its response must have, or must lack if it begins with "!".
@@ -36,8 +33,8 @@ func (w *testEnv) runVolumeSteps(t *testing.T, steps ...volumeStep) {
 func (w *testEnv) updateBackupManagers(t *testing.T) {
 	t.Helper()
 
-	for n := range w.view().Nodes.By("role", grid.RoleBackupManager) {
-		w.Must(t, "node:"+n.ID, &gridcmd.ReportNode{ID: n.ID, Addresses: n.Addresses, Understands: fsm.Version})
+	for n := range w.view().Nodes.By("role", fsm.RoleBackupManager) {
+		w.Must(t, "node:"+n.ID, &command.ReportNode{ID: n.ID, Addresses: n.Addresses, Understands: fsm.Version})
 	}
 }
 
@@ -45,11 +42,11 @@ func TestVolumes(t *testing.T) {
 	const extend = "/v1/repositories/c1/extend"
 
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
+	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
 
-	w.Must(t, "node:n1", &gridcmd.ReportNode{ID: "n1", Understands: 7})
+	w.Must(t, "node:n1", &command.ReportNode{ID: "n1", Understands: 7})
 	w.runVolumeSteps(t, volumeStep{"POST", extend, `{"storage":"storage-9"}`, 409, "update it first"})
 	w.updateBackupManagers(t)
 
@@ -63,15 +60,15 @@ func TestVolumes(t *testing.T) {
 	}...)
 
 	for range 2 { // a repeated request gets the same answer
-		got := w.ask(t, "POST", extend, `{"storage":"storage-9"}`, rest.RequestHeader, "extend-once")
+		got := w.ask(t, "POST", extend, `{"storage":"storage-9"}`, problem.RequestHeader, "extend-once")
 		if got.Code != 200 || strings.Count(got.Body.String(), `"name":"c1.vol`) != 1 {
 			t.Fatalf("got %d %s, want one further volume", got.Code, got.Body)
 		}
 	}
 
 	volume, _ := w.view().Repositories.Find("c1.vol2")
-	reportUsage(t, w, "n2", usage.Report{Bytes: 600})
-	w.Must(t, "node:s9", &catalogcmd.ReportUsage{Reports: []usage.Report{
+	reportUsage(t, w, "n2", fsm.UsageReport{Bytes: 600})
+	w.Must(t, "node:s9", &command.ReportUsage{Reports: []fsm.UsageReport{
 		{Repository: volume.ID, Blobs: 1, Bytes: 400},
 	}})
 
@@ -88,7 +85,7 @@ func TestVolumes(t *testing.T) {
 		{"PATCH", "/v1/settings", `{"maintenance":{"auto_extend":false}}`, 200, `"auto_extend":false`},
 	}...)
 
-	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "s9", From: grid.Online, To: grid.Offline})
+	w.Must(t, "plan:members", &command.MarkNode{ID: "s9", From: fsm.Online, To: fsm.Offline})
 	w.runVolumeSteps(t, []volumeStep{
 		{"GET", "/v1/protection", "", 200, "can't be restored now, because storage-9 is offline"},
 		{"GET", "/v1/alerts", "", 200, "The only copy for c1 is on storage-9"},

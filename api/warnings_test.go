@@ -9,35 +9,31 @@ import (
 
 	"bcm/api/backupapi"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/warninglist"
+	"bcm/fsm/command"
 )
 
 // warned finishes a restore with warnings, some of which are stored in the list.
 func (w *testEnv) warned(t *testing.T, id string, listed, more int) (texts []string) {
 	t.Helper()
-	var all []warninglist.Warning
+	var all []fsm.ListedWarning
 	for i := range listed {
-		all = append(all, warninglist.Warning{Path: fmt.Sprintf("srv/%04d", i), Reason: "no room: quota"})
+		all = append(all, fsm.ListedWarning{Path: fmt.Sprintf("srv/%04d", i), Reason: "no room: quota"})
 		texts = append(texts, all[i].Path+": "+all[i].Reason)
 	}
 
-	list, err := warninglist.Pack(all)
+	list, err := fsm.PackWarnings(all)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	list.Omitted = int64(more)
-	w.job(t, id, &jobcmd.CreateJob{
-		Kind:    catalog.RestoreJob,
+	w.job(t, id, &command.CreateJob{
+		Kind:    fsm.RestoreJob,
 		Node:    "backup-1",
 		Restore: fsm.Restore{Path: "/", Target: "/srv/restore"},
 	})
 
-	w.Must(t, "node:n1", &jobcmd.FinishJob{
+	w.Must(t, "node:n1", &command.FinishJob{
 		ID:      id,
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -55,7 +51,7 @@ func (w *testEnv) warned(t *testing.T, id string, listed, more int) (texts []str
 // All files that could not be restored are listed, page by page, and appear in the job's log.
 func TestAllWarningsOfAJob(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	want := w.warned(t, "r", 301, 7)
 
@@ -104,7 +100,7 @@ func TestAllWarningsOfAJob(t *testing.T) {
 // Runs of older versions have no stored list. The API returns their first warnings.
 func TestWarningsWithoutAList(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+	w.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,
 		Outcome: fsm.Outcome{

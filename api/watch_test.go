@@ -17,11 +17,9 @@ import (
 	"bcm/api/apitest"
 	"bcm/api/backend"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
+	"bcm/internal/testenv"
 	"bcm/pki"
-	"bcm/testenv"
 )
 
 // hugeFiles is a [fakeFiles] whose files are too large to arrive during a test.
@@ -113,11 +111,11 @@ func newRevocationEnv(t *testing.T) *testEnv {
 	w.api.Files = hugeFiles{}
 	w.api.Log = hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard})
 	w.Must(t, "user:admin",
-		&accesscmd.CreateGroup{
+		&command.CreateGroup{
 			ID:     "all",
 			Name:   "all",
-			Rank:   access.ACLExemptRank - 1,
-			Rights: []access.Right{access.All},
+			Rank:   fsm.ACLExemptRank - 1,
+			Rights: []fsm.Right{fsm.AllRights},
 		})
 
 	return w
@@ -131,13 +129,13 @@ func (w *testEnv) newSession(t *testing.T, id string) string {
 	w.Must(
 		t,
 		"system:test",
-		&accesscmd.CreateUser{
+		&command.CreateUser{
 			ID:       id,
 			Name:     id,
 			Groups:   []string{"all"},
 			Password: adminHash(),
 		},
-		&tokencmd.CreateSession{
+		&command.CreateSession{
 			ID:   id,
 			User: id,
 			Hash: pki.HashSecret(token),
@@ -173,17 +171,17 @@ func TestOpenRequestsEndWithTheRight(t *testing.T) {
 			user string
 			lose func()
 		}{
-			{"logout", func() { w.Must(t, "user:logout", &tokencmd.EndSession{ID: "logout"}) }},
-			{"password", change(&accesscmd.UpdateUser{ID: "password", Password: new(adminHash())})},
-			{"groups", change(&accesscmd.UpdateUser{ID: "groups", Groups: &[]string{}})},
-			{"disabled", change(&accesscmd.UpdateUser{ID: "disabled", Enabled: new(false)})},
-			{"removed", change(&accesscmd.RemoveUser{ID: "removed"})},
-			{"revoked", change(&tokencmd.RevokeToken{ID: "revoked"})},
+			{"logout", func() { w.Must(t, "user:logout", &command.EndSession{ID: "logout"}) }},
+			{"password", change(&command.UpdateUser{ID: "password", Password: new(adminHash())})},
+			{"groups", change(&command.UpdateUser{ID: "groups", Groups: &[]string{}})},
+			{"disabled", change(&command.UpdateUser{ID: "disabled", Enabled: new(false)})},
+			{"removed", change(&command.RemoveUser{ID: "removed"})},
+			{"revoked", change(&command.RevokeToken{ID: "revoked"})},
 			{"expired", func() { w.Tick(time.Hour) }},
-			{"rights", change(&accesscmd.UpdateGroup{ID: "all", Rights: &[]access.Right{access.UsersRead}})},
-			{"list", change(&accesscmd.PutACL{Noun: "clients", Object: "c1"})},
+			{"rights", change(&command.UpdateGroup{ID: "all", Rights: &[]fsm.Right{fsm.UsersRead}})},
+			{"list", change(&command.PutACL{Noun: "clients", Object: "c1"})},
 		} {
-			w.Must(t, "user:admin", &accesscmd.UpdateGroup{ID: "all", Rights: &[]access.Right{access.All}})
+			w.Must(t, "user:admin", &command.UpdateGroup{ID: "all", Rights: &[]fsm.Right{fsm.AllRights}})
 			token := w.newSession(t, loss.user)
 
 			var open []<-chan struct{}
@@ -223,7 +221,7 @@ func TestWaitDoesNotAnswerAfterTheRightIsGone(t *testing.T) {
 			done := w.begin(t, rec, httptest.NewRequestWithContext(t.Context(), "GET", path, nil), token)
 
 			synctest.Wait()
-			w.Must(t, "user:admin", &accesscmd.RemoveUser{ID: user})
+			w.Must(t, "user:admin", &command.RemoveUser{ID: user})
 			<-done
 
 			if got := problemIn(t, rec); got.Status != 401 {
@@ -244,7 +242,7 @@ func TestSlowBodyDoesNotOutlastTheSession(t *testing.T) {
 			done := w.begin(t, rec, r, w.newSession(t, user))
 
 			synctest.Wait()
-			w.Must(t, "user:admin", &tokencmd.RevokeToken{ID: user})
+			w.Must(t, "user:admin", &command.RevokeToken{ID: user})
 			time.Sleep(time.Second)
 			_, _ = io.WriteString(sender, `{"name":"late"}`)
 			sender.Close()
@@ -290,7 +288,7 @@ func TestStalledConnectionsEndWithTheRight(t *testing.T) {
 				})
 
 				resp, done := w.download(t, protocol, path, w.newSession(t, "slow"))
-				w.Must(t, "user:admin", &accesscmd.RemoveUser{ID: "slow"})
+				w.Must(t, "user:admin", &command.RemoveUser{ID: "slow"})
 
 				select {
 				case <-done:

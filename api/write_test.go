@@ -7,9 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"bcm/api/problem"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command"
 )
 
 // A repeated request with the same request id has one effect and returns the same response,
@@ -27,9 +28,9 @@ func TestRepeatedRequest(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newPopulatedEnv(t)
-			first := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine-1")
+			first := w.ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine-1")
 			rows := rowsOf(w.State.Now())
-			again := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine-1")
+			again := w.ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine-1")
 			if first.Code != again.Code ||
 				first.Body.String() != again.Body.String() ||
 				first.Header().Get("Location") != again.Header().Get("Location") {
@@ -40,8 +41,8 @@ func TestRepeatedRequest(t *testing.T) {
 			if got := rowsOf(w.State.Now()); got != rows {
 				t.Errorf("the repeated request changed the state from %v to %v", rows, got)
 			}
-			if again.Header().Get(rest.RequestHeader) != "mine-1" {
-				t.Errorf("the response has the request id %s", again.Header().Get(rest.RequestHeader))
+			if again.Header().Get(problem.RequestHeader) != "mine-1" {
+				t.Errorf("the response has the request id %s", again.Header().Get(problem.RequestHeader))
 			}
 		})
 	}
@@ -49,21 +50,29 @@ func TestRepeatedRequest(t *testing.T) {
 
 func TestReusedRequestID(t *testing.T) {
 	w := newPopulatedEnv(t)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c8","labels":{"a":"1","b":"2"}}`, rest.RequestHeader, "mine")
+	w.want(t, 201, "POST", "/v1/clients", `{"name":"c8","labels":{"a":"1","b":"2"}}`, problem.RequestHeader, "mine")
 
 	// The same request in another notation.
-	w.want(t, 201, "POST", "/v1/clients", `{ "labels": {"b":"2", "a":"1"}, "name":"c8" }`, rest.RequestHeader, "mine")
+	w.want(
+		t,
+		201,
+		"POST",
+		"/v1/clients",
+		`{ "labels": {"b":"2", "a":"1"}, "name":"c8" }`,
+		problem.RequestHeader,
+		"mine",
+	)
 	for name, path := range map[string]string{"c9": "/v1/clients", "c8": "/v1/groups"} {
-		p := problemIn(t, w.ask(t, "POST", path, `{"name":"`+name+`"}`, rest.RequestHeader, "mine"))
+		p := problemIn(t, w.ask(t, "POST", path, `{"name":"`+name+`"}`, problem.RequestHeader, "mine"))
 		if p.Status != 422 || p.Code != fsm.Mismatch {
 			t.Errorf("%s at %s: %d %s %s", name, path, p.Status, p.Code, p.Detail)
 		}
 	}
 
 	// Request ids of different users are independent.
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`, rest.RequestHeader, "mine",
+	w.want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`, problem.RequestHeader, "mine",
 		"Authorization", "Bearer "+w.speaksFor(t, "u-ada"))
-	p := problemIn(t, w.ask(t, "GET", "/v1/me", "", rest.RequestHeader, "two words"))
+	p := problemIn(t, w.ask(t, "GET", "/v1/me", "", problem.RequestHeader, "two words"))
 	if p.Code != fsm.Invalid || strings.Contains(p.RequestID, " ") {
 		t.Errorf("a request id with a space: %+v", p)
 	}
@@ -72,8 +81,8 @@ func TestReusedRequestID(t *testing.T) {
 // A token in a repeated response is valid.
 func TestReplayedTokenIsValid(t *testing.T) {
 	w := newTestEnv(t)
-	w.want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, rest.RequestHeader, "mine")
-	token := w.want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, rest.RequestHeader, "mine")["token"].(string)
+	w.want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, problem.RequestHeader, "mine")
+	token := w.want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, problem.RequestHeader, "mine")["token"].(string)
 	me := w.want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 	if me["user"].(map[string]any)["name"] != "admin" {
 		t.Errorf("the token belongs to %v", me["user"])
@@ -113,7 +122,7 @@ func TestWaitForNewerIndex(t *testing.T) {
 		begin = time.Now()
 		go func() {
 			time.Sleep(time.Second)
-			w.Must(t, "system:test", &accesscmd.CreateUser{ID: "u9", Name: "nine", Password: adminHash()})
+			w.Must(t, "system:test", &command.CreateUser{ID: "u9", Name: "nine", Password: adminHash()})
 		}()
 
 		rec := w.ask(t, "GET", "/v1/users?wait=30s&index="+at, "")

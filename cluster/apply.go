@@ -9,13 +9,12 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"bcm/backoff"
-	"bcm/cluster/batching"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/placement"
+	"bcm/internal/backoff"
 	"bcm/pki"
 )
 
@@ -151,7 +150,7 @@ func (n *Node) propose(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 }
 
 // enqueue queues an entry for the log, as the leader.
-func (n *Node) enqueue(ctx context.Context, e fsm.Entry) (*batching.Proposal, error) {
+func (n *Node) enqueue(ctx context.Context, e fsm.Entry) (*proposal, error) {
 	if err := n.checkEntry(e); err != nil {
 		return nil, err
 	}
@@ -159,7 +158,7 @@ func (n *Node) enqueue(ctx context.Context, e fsm.Entry) (*batching.Proposal, er
 }
 
 // proposeBatch writes a batch as one record of the log and delivers the results.
-func (n *Node) proposeBatch(_ context.Context, batch []*batching.Proposal) {
+func (n *Node) proposeBatch(_ context.Context, batch []*proposal) {
 	entries := make([]fsm.Entry, len(batch))
 	for i, p := range batch {
 		entries[i] = p.Entry
@@ -168,7 +167,7 @@ func (n *Node) proposeBatch(_ context.Context, batch []*batching.Proposal) {
 	entries, done, err := n.stamp(entries)
 	if err != nil {
 		n.proposals.ReleaseSlot()
-		batching.FailAll(batch, err)
+		failProposals(batch, err)
 		return
 	}
 
@@ -176,7 +175,7 @@ func (n *Node) proposeBatch(_ context.Context, batch []*batching.Proposal) {
 	if err != nil {
 		done(false)
 		n.proposals.ReleaseSlot()
-		batching.FailAll(batch, fsm.Errorf(fsm.Internal, "entries cannot be encoded: %v", err))
+		failProposals(batch, fsm.Errorf(fsm.Internal, "entries cannot be encoded: %v", err))
 		return
 	}
 
@@ -186,7 +185,7 @@ func (n *Node) proposeBatch(_ context.Context, batch []*batching.Proposal) {
 		done(err == nil)
 		n.proposals.ReleaseSlot()
 		if err != nil {
-			batching.FailAll(batch, applyError(err))
+			failProposals(batch, applyError(err))
 			return
 		}
 
@@ -196,9 +195,9 @@ func (n *Node) proposeBatch(_ context.Context, batch []*batching.Proposal) {
 				p.Resolve(r.At(len(entries) - len(batch) + i))
 			}
 		case error:
-			batching.FailAll(batch, fsm.Errorf(fsm.Internal, "%v", r))
+			failProposals(batch, fsm.Errorf(fsm.Internal, "%v", r))
 		default:
-			batching.FailAll(batch, fsm.Errorf(fsm.Internal, "the state answered with a %T", r))
+			failProposals(batch, fsm.Errorf(fsm.Internal, "the state answered with a %T", r))
 		}
 	}()
 }
@@ -240,7 +239,7 @@ func (n *Node) checkEntry(e fsm.Entry) error {
 		return err
 	}
 
-	if c, ok := cmd.(*catalogcmd.RequestVolume); ok {
+	if c, ok := cmd.(*command.RequestVolume); ok {
 		return placement.CheckVolumeRequest(v, c.Backup, c.Full)
 	}
 

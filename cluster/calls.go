@@ -9,11 +9,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"bcm/backoff"
-	"bcm/cluster/admission"
-	"bcm/cluster/passwordreset"
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
+	"bcm/internal/backoff"
 )
 
 // Paths of the calls between managers. All use POST, since net/http may repeat a GET by
@@ -119,7 +117,7 @@ func (n *Node) handler() http.Handler {
 	mux.HandleFunc("POST "+pathFolder, rpc.Handle(n.log, n.handleFolder))
 	mux.HandleFunc("POST "+pathProbe, rpc.Handle(n.log, n.handleProbe))
 	mux.HandleFunc("POST "+pathUnlock, rpc.Handle(n.log, n.handleUnlock))
-	mux.HandleFunc("POST "+passwordreset.Path, rpc.Handle(n.log, n.handlePasswordReset))
+	mux.HandleFunc("POST "+passwordResetPath, rpc.Handle(n.log, n.handlePasswordReset))
 
 	return mux
 }
@@ -131,7 +129,7 @@ func (n *Node) requireLeader(from rpc.Peer) error {
 		return &rpc.LeaderError{Cause: raft.ErrNotLeader}
 	}
 
-	err := admission.CheckKnownManager(n.state.Now(), from.Identity, from.Certificate)
+	err := checkKnownManager(n.state.Now(), from.Identity, from.Certificate)
 	if err != nil && n.leader.ReadyTerm.Load() != n.raft.CurrentTerm() {
 		return &rpc.LeaderError{Cause: raft.ErrNotLeader} // the state here may not contain the peer yet
 	}

@@ -11,9 +11,9 @@ import (
 	"bcm/cluster/heartbeat"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -22,12 +22,12 @@ import (
 func FuzzCalls(f *testing.F) {
 	w := newTestCluster(f)
 	n, _ := w.startSingle(f)
-	h, _ := w.holder(f, pki.Manager, n.cfg.ID, grid.RoleManager)
+	h, _ := w.holder(f, pki.Manager, n.cfg.ID, fsm.RoleManager)
 	state := &tls.ConnectionState{PeerCertificates: []*x509.Certificate{h.Certificate()}}
 	handler := n.handler()
 	paths := []string{pathApply, pathIndex, pathHeartbeat, pathTransfer, pathRemove, pathRestore}
 
-	entry, err := machine.NewEntry(f.Context(), "system:test", &clustercmd.PutSetting{Name: "k", Value: []byte("v")})
+	entry, err := machine.NewEntry(f.Context(), "system:test", &command.PutSetting{Name: "k", Value: []byte("v")})
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -38,7 +38,7 @@ func FuzzCalls(f *testing.F) {
 		heartbeat.Message{Contacts: []heartbeat.Contact{{ID: "n", AgeMillis: 3}}, Progress: []fsm.Progress{{Run: "r"}}},
 		memberRequest{"x"},
 	} {
-		data, err := fsm.Encode(in)
+		data, err := table.Encode(in)
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -47,7 +47,7 @@ func FuzzCalls(f *testing.F) {
 
 	f.Add(uint8(5), []byte("bcm-snapshot-1\n"))
 	entry.Body = []byte{0xa1, 0x64, 'n', 'a', 'm', 'e', 0x07} // {"name": 7}
-	poison, err := fsm.Encode(entry)
+	poison, err := table.Encode(entry)
 	if err != nil {
 		f.Fatal(err)
 	}

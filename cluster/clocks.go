@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"bcm/backoff"
 	"bcm/cluster/clock"
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
 	"bcm/fsm"
+	"bcm/internal/backoff"
 	"bcm/pki"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"bcm/cluster/clock"
-	"bcm/cluster/network"
 	"bcm/cluster/raftstore"
+	"bcm/cluster/transport"
 	"bcm/fsm"
 	"bcm/pki"
 )
@@ -62,7 +62,7 @@ type Config struct {
 	// Probe tests a server outside the grid for another manager, see [Node.Probe]. It may be nil.
 	Probe func(ctx context.Context, body []byte) error
 
-	Network network.Network // zero value: the network of the operating system
+	Network transport.Network // zero value: the network of the operating system
 
 	// Now is the clock that stamps the log and drives the plans, and Machine says whose clock that
 	// is; see [clock.Machine]. Tests replace them.

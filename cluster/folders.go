@@ -6,7 +6,6 @@ import (
 
 	"bcm/cluster/rpc"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/pki"
 )
 
@@ -47,7 +46,7 @@ func (n *Node) AnswerFolder(ctx context.Context, node string, a fsm.FolderAnswer
 	}
 
 	m, ok := n.state.Now().Nodes.Get(a.Manager)
-	if !ok || !m.Has(grid.RoleManager) {
+	if !ok || !m.Has(fsm.RoleManager) {
 		return fsm.Errorf(fsm.NotFound, "no manager %q waits for a folder", a.Manager)
 	}
 

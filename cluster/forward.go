@@ -10,9 +10,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"bcm/cluster/batching"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // applyResponse is the leader's answer to a forwarded entry.
@@ -36,12 +36,12 @@ type entryOutcome struct {
 
 // forward sends the entries of this member's callers to the leader in one call. Each caller is
 // answered once the state here contains the change.
-func (n *Node) forward(ctx context.Context, batch []*batching.Proposal) {
+func (n *Node) forward(ctx context.Context, batch []*proposal) {
 	go func() {
 		defer n.forwards.ReleaseSlot()
 		leader := n.leaderID()
 		if leader == "" || leader == n.cfg.ID {
-			batching.FailAll(batch, &rpc.LeaderError{Cause: raft.ErrNotLeader})
+			failProposals(batch, &rpc.LeaderError{Cause: raft.ErrNotLeader})
 			return
 		}
 
@@ -51,7 +51,7 @@ func (n *Node) forward(ctx context.Context, batch []*batching.Proposal) {
 
 // forwardTo sends a batch to the leader and delivers its answers. A change that the leader has
 // applied also reaches this manager, even if another manager leads by then.
-func (n *Node) forwardTo(ctx context.Context, leader string, batch []*batching.Proposal) {
+func (n *Node) forwardTo(ctx context.Context, leader string, batch []*proposal) {
 	callCtx, stop := n.withDefaultTimeout(ctx)
 	defer stop()
 
@@ -64,7 +64,7 @@ func (n *Node) forwardTo(ctx context.Context, leader string, batch []*batching.P
 	case isLeaderErr && errors.Is(leaderErr.Cause, rpc.ErrUnknownCall):
 		n.sendSeparately(ctx, callCtx, leader, batch)
 	case err != nil:
-		batching.FailAll(batch, err)
+		failProposals(batch, err)
 	default:
 		n.answerWhenVisible(ctx, leader, batch, response)
 	}
@@ -74,11 +74,11 @@ func (n *Node) forwardTo(ctx context.Context, leader string, batch []*batching.P
 func (n *Node) sendBatch(
 	ctx context.Context,
 	leader string,
-	batch []*batching.Proposal,
+	batch []*proposal,
 ) (response entriesResponse, err error) {
 	entries := make([][]byte, len(batch))
 	for i, p := range batch {
-		if entries[i], err = fsm.Encode(p.Entry); err != nil {
+		if entries[i], err = table.Encode(p.Entry); err != nil {
 			return response, fsm.Errorf(fsm.Internal, "entries cannot be encoded: %v", err)
 		}
 	}
@@ -97,7 +97,7 @@ func (n *Node) sendBatch(
 
 // sendSeparately sends each entry in a separate call, for a leader of an older version. The calls
 // end with callCtx; ctx also covers the wait until the changes are visible here.
-func (n *Node) sendSeparately(ctx, callCtx context.Context, leader string, batch []*batching.Proposal) {
+func (n *Node) sendSeparately(ctx, callCtx context.Context, leader string, batch []*proposal) {
 	var wg sync.WaitGroup
 	for _, p := range batch {
 		wg.Go(func() {
@@ -109,7 +109,7 @@ func (n *Node) sendSeparately(ctx, callCtx context.Context, leader string, batch
 
 			outcome := entryOutcome{Status: http.StatusOK, Result: response.Result}
 			single := entriesResponse{Outcomes: []entryOutcome{outcome}, Commit: response.Commit}
-			n.answerWhenVisible(ctx, leader, []*batching.Proposal{p}, single)
+			n.answerWhenVisible(ctx, leader, []*proposal{p}, single)
 		})
 	}
 
@@ -120,7 +120,7 @@ func (n *Node) sendSeparately(ctx, callCtx context.Context, leader string, batch
 func (n *Node) answerWhenVisible(
 	ctx context.Context,
 	leader string,
-	batch []*batching.Proposal,
+	batch []*proposal,
 	response entriesResponse,
 ) {
 	var newest uint64
@@ -151,7 +151,7 @@ func (n *Node) answerWhenVisible(
 const visibilityTimeout = time.Minute
 
 // answerAll delivers the leader's answers. waitErr says why the changes are not visible here.
-func answerAll(leader string, batch []*batching.Proposal, response entriesResponse, waitErr error) {
+func answerAll(leader string, batch []*proposal, response entriesResponse, waitErr error) {
 	for i, p := range batch {
 		o := response.Outcomes[i]
 		err := rpc.ErrorOf(leader, o.Status, o.Refusal)
@@ -187,11 +187,11 @@ func (n *Node) handleEntries(ctx context.Context, from rpc.Peer, entries [][]byt
 	ctx, cancel := n.withDefaultTimeout(ctx)
 	defer cancel()
 
-	proposals := make([]*batching.Proposal, len(entries))
+	proposals := make([]*proposal, len(entries))
 	errs := make([]error, len(entries))
 	for i, data := range entries {
 		var e fsm.Entry
-		if err := fsm.Decode(data, &e); err != nil {
+		if err := table.Decode(data, &e); err != nil {
 			errs[i] = fsm.Errorf(fsm.Invalid, "the entry cannot be read: %v", err)
 			continue
 		}

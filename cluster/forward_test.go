@@ -8,9 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/cluster/batching"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 )
 
@@ -39,7 +38,7 @@ func TestForwardedEntriesAreAnsweredSeparately(t *testing.T) {
 			client := n.calls.changes.HTTP
 			client.Transport = oldMember{client.Transport, unknown}
 			entry := func(name string) fsm.Entry {
-				e, err := machine.NewEntry(t.Context(), "system:test", &clustercmd.PutSetting{
+				e, err := machine.NewEntry(t.Context(), "system:test", &command.PutSetting{
 					Name:  name,
 					Value: []byte("v"),
 				})
@@ -55,9 +54,9 @@ func TestForwardedEntriesAreAnsweredSeparately(t *testing.T) {
 			poison.Body = []byte{0xa1, 0x64, 'n', 'a', 'm', 'e', 0x07} // {"name": 7}
 			want := []fsm.Code{"", fsm.Invalid, "", fsm.Invalid, ""}
 
-			var batch []*batching.Proposal
+			var batch []*proposal
 			for _, e := range []fsm.Entry{entry("a"), newer, entry("b"), poison, entry("c")} {
-				batch = append(batch, batching.NewProposal(e))
+				batch = append(batch, newProposal(e))
 			}
 
 			n.forwardTo(t.Context(), n.cfg.ID, batch)
@@ -80,10 +79,10 @@ func TestForwardedEntriesAreAnsweredSeparately(t *testing.T) {
 // A full batch fits into one call.
 func TestForwardedEntriesFit(t *testing.T) {
 	n, _ := newTestCluster(t).startSingle(t)
-	var batch []*batching.Proposal
+	var batch []*proposal
 	size := 0
-	for i := 0; size < batching.MaxBytes+maxEntryBytes-4096; i++ { // the maximum size of a batch
-		e, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.PutSetting{
+	for i := 0; size < maxBatchBytes+maxEntryBytes-4096; i++ { // the maximum size of a batch
+		e, err := machine.NewEntry(context.Background(), "system:test", &command.PutSetting{
 			Name:  fmt.Sprint("k", i),
 			Value: make([]byte, 60<<10),
 		})
@@ -91,7 +90,7 @@ func TestForwardedEntriesFit(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		p := batching.NewProposal(e)
+		p := newProposal(e)
 		batch, size = append(batch, p), size+p.Size()
 	}
 

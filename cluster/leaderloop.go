@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"bcm/backoff"
+	"bcm/internal/backoff"
 )
 
 // leaderPollInterval limits for how long a missed notification goes unnoticed.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"bcm/cluster/loginlimit"
-	"bcm/cluster/passwordreset"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 )
@@ -108,15 +107,15 @@ func (n *Node) recordRefusedLogins(ctx context.Context) {
 	}
 }
 
-// handlePasswordReset serves [passwordreset.Call].
+// handlePasswordReset serves [RequestPasswordReset].
 func (n *Node) handlePasswordReset(
-	ctx context.Context, from rpc.Peer, in passwordreset.Request,
-) (done passwordreset.Result, err error) {
+	ctx context.Context, from rpc.Peer, in PasswordReset,
+) (done ResetResult, err error) {
 	if from.ID != n.cfg.ID {
 		return done, fsm.Errorf(fsm.Denied, "resetting a password needs the key of manager %s", n.cfg.Name)
 	}
 
-	if done, err = passwordreset.Apply(ctx, n, n.cfg.Key, n.cfg.Name, in); err != nil {
+	if done, err = applyPasswordReset(ctx, n, n.cfg.Key, n.cfg.Name, in); err != nil {
 		return done, err
 	}
 

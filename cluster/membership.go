@@ -10,11 +10,9 @@ import (
 	"net"
 	"time"
 
-	"bcm/cluster/admission"
-	"bcm/cluster/members"
 	"bcm/cluster/transport"
 	"bcm/fsm"
-	"bcm/fsm/grid"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -76,7 +74,7 @@ func (n *Node) answerMembership(ctx context.Context, conn net.Conn) error {
 		return err
 	}
 
-	answer, err := fsm.Encode(membershipResponse{admission.IsMember(v, peer.ID, key), v.Generation()})
+	answer, err := table.Encode(membershipResponse{isMember(v, peer.ID, key), v.Generation()})
 	if err != nil {
 		return err
 	}
@@ -155,7 +153,7 @@ func (n *Node) askMembership(ctx context.Context, id string) (membershipResponse
 	}
 
 	var answer membershipResponse
-	return answer, fsm.Decode(data, &answer)
+	return answer, table.Decode(data, &answer)
 }
 
 // checkMembership returns an error if this manager has to stop. While it has a leader, only a
@@ -170,7 +168,7 @@ func (n *Node) checkMembership(answer membershipResponse) error {
 			"%w: the cluster was recovered without it at %s; "+
 				"empty %s and join again (bcm token create --roles %s prints the command)",
 			ErrRemoved, time.Unix(int64(answer.Generation), 0).UTC().Format(time.DateTime+" MST"),
-			n.cfg.DataDir, grid.RoleManager)
+			n.cfg.DataDir, fsm.RoleManager)
 	default:
 		return fmt.Errorf("%w; remove %s to join again", ErrRemoved, n.cfg.DataDir)
 	}
@@ -178,12 +176,12 @@ func (n *Node) checkMembership(answer membershipResponse) error {
 
 // checkAdmission returns an error if a peer may not use a protocol of the members' port now.
 func (n *Node) checkAdmission(peer pki.Identity, cert *x509.Certificate, alpn string) error {
-	return admission.Check(n.state.Now(), peer, cert, alpn)
+	return checkAdmission(n.state.Now(), peer, cert, alpn)
 }
 
 // awaitsRemoval reports whether raft still calls a removed manager. That manager cannot call
 // others any more, and stays in the group until it knows of its removal (see
-// [members.RemovalLimit]). Only the leader can tell it.
+// [removalLimit]). Only the leader can tell it.
 func (n *Node) awaitsRemoval(id string) bool {
 	v := n.state.Now()
 	if _, ok := v.Nodes.Get(id); ok {
@@ -191,7 +189,7 @@ func (n *Node) awaitsRemoval(id string) bool {
 	}
 
 	for c := range v.Certificates.By("node", id) {
-		if c.RevokedAt != 0 && time.Since(c.RevokedAt.Time()) < members.RemovalLimit {
+		if c.RevokedAt != 0 && time.Since(c.RevokedAt.Time()) < removalLimit {
 			return true
 		}
 	}
@@ -205,5 +203,5 @@ func (n *Node) awaitsRemoval(id string) bool {
 func (n *Node) removalReported(now time.Time) bool {
 	since := n.leader.MissingSince()
 	noticed := n.port.RemovalNoticeAt()
-	return !since.IsZero() && now.Sub(since) >= members.RemovalLimit && now.Sub(noticed) < members.RemovalLimit
+	return !since.IsZero() && now.Sub(since) >= removalLimit && now.Sub(noticed) < removalLimit
 }

@@ -14,19 +14,11 @@ import (
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/errgroup"
 
-	"bcm/cluster/admission"
-	"bcm/cluster/batching"
 	"bcm/cluster/clock"
 	"bcm/cluster/gossip"
 	"bcm/cluster/heartbeat"
-	"bcm/cluster/leadership"
 	"bcm/cluster/loginlimit"
-	"bcm/cluster/members"
-	"bcm/cluster/network"
-	"bcm/cluster/orders"
 	"bcm/cluster/raftstore"
-	"bcm/cluster/readindex"
-	"bcm/cluster/replay"
 	"bcm/cluster/transport"
 	"bcm/fsm"
 	"bcm/fsm/machine"
@@ -41,7 +33,7 @@ type Node struct {
 	// Open sets these fields, and they never change afterwards. Each part has its own locks.
 	cfg           Config
 	state         *machine.FSM
-	raftFSM       *replay.FSM            // wraps state for raft
+	raftFSM       *replayFSM             // wraps state for raft
 	plans         func() map[string]Plan // called for each term
 	log           hclog.Logger
 	store         *raftstore.Store
@@ -51,14 +43,14 @@ type Node struct {
 	gossip        *gossip.Ring
 	addressBook   *transport.AddressBook
 	calls         *callClients
-	leader        *leadership.Tracker
-	proposals     *batching.Queue // entries for the log, while this node leads
-	forwards      *batching.Queue // entries for the leader, while this node follows
-	readRounds    *readindex.Rounds
-	verifications *readindex.Verifications
-	followers     *readindex.Followers
+	leader        *leaderTracker
+	proposals     *proposalQueue // entries for the log, while this node leads
+	forwards      *proposalQueue // entries for the leader, while this node follows
+	readRounds    *readRounds
+	verifications *leaderChecks
+	followers     *followerReads
 	heartbeats    *heartbeat.State
-	orders        *orders.Watcher
+	orders        *orderWatcher
 	logins        *loginlimit.Limiter
 	witnesses     *clock.Witnesses
 
@@ -101,14 +93,14 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 		state:        state,
 		plans:        plans,
 		log:          log,
-		leader:       leadership.NewTracker(),
+		leader:       newLeaderTracker(),
 		witnesses:    clock.NewWitnesses(cfg.ID, cfg.Machine, cfg.Now),
 		reconcileNow: make(chan struct{}, 1),
 		done:         make(chan struct{}),
 		stopped:      make(chan struct{}),
 	}
 
-	n.raftFSM = &replay.FSM{FSM: state}
+	n.raftFSM = &replayFSM{FSM: state}
 	n.heartbeats = heartbeat.New(heartbeat.Config{
 		ID:           cfg.ID,
 		CurrentView:  state.Now,
@@ -118,14 +110,14 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 		Disk:         func() raftstore.DiskState { return n.store.DiskState() },
 	})
 
-	n.orders = orders.NewWatcher(state.Now)
+	n.orders = newOrderWatcher(state.Now)
 	n.logins = loginlimit.New()
-	n.proposals = batching.New(n.done, maxUncommitted, n.proposeBatch)
-	n.forwards = batching.New(n.done, maxForwardCalls, n.forward)
-	n.readRounds = readindex.NewRounds(n.readIndex)
-	n.verifications = readindex.NewVerifications()
+	n.proposals = newProposalQueue(n.done, maxUncommitted, n.proposeBatch)
+	n.forwards = newProposalQueue(n.done, maxForwardCalls, n.forward)
+	n.readRounds = newReadRounds(n.readIndex)
+	n.verifications = newLeaderChecks()
 
-	n.followers = readindex.NewFollowers(n.followerTerm)
+	n.followers = newFollowerReads(n.followerTerm)
 
 	if err := n.open(); err != nil {
 		return nil, errors.Join(err, n.Close())
@@ -153,7 +145,7 @@ func (n *Node) open() (err error) {
 	if err != nil {
 		return fmt.Errorf("members' port: %w", err)
 	}
-	if n.cfg.Advertise, err = network.Advertised(n.cfg.Advertise, ln.Addr()); err != nil {
+	if n.cfg.Advertise, err = transport.Advertised(n.cfg.Advertise, ln.Addr()); err != nil {
 		return errors.Join(fmt.Errorf("members' port: %w", err), ln.Close())
 	}
 
@@ -163,7 +155,7 @@ func (n *Node) open() (err error) {
 		Network:        n.cfg.Network,
 		CheckAdmission: n.checkAdmission,
 		AwaitsRemoval:  n.awaitsRemoval,
-		WasRemoved:     func(id string) bool { return admission.WasRemoved(n.state.Now(), id) },
+		WasRemoved:     func(id string) bool { return wasRemoved(n.state.Now(), id) },
 		Addresses:      n.addresses,
 		OnReached:      n.addressBook.SetReached,
 	}, ln, n.log.Named("port"))
@@ -265,7 +257,7 @@ func (n *Node) supervise(ctx context.Context) error {
 			// Which connections are allowed depends on the state, and for removed managers on the
 			// time.
 			v := n.state.Now()
-			if v != swept || time.Since(sweptAt) > members.RemovalLimit {
+			if v != swept || time.Since(sweptAt) > removalLimit {
 				n.port.CloseDisallowed()
 				swept, sweptAt = v, time.Now()
 			}
@@ -276,7 +268,7 @@ func (n *Node) supervise(ctx context.Context) error {
 			}
 
 			n.saveAppliedIndex()
-			if admission.WasRemoved(n.state.Now(), n.cfg.ID) || n.removalReported(time.Now()) {
+			if wasRemoved(n.state.Now(), n.cfg.ID) || n.removalReported(time.Now()) {
 				return fmt.Errorf("%w; remove %s to join again", ErrRemoved, n.cfg.DataDir)
 			}
 		case <-ctx.Done():

@@ -9,13 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cluster/orders"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -30,7 +28,7 @@ func TestEntriesAreCoalesced(t *testing.T) {
 	for i := range writers {
 		all.Go(func() {
 			for j := range each {
-				_, err := n.Apply(context.Background(), "system:test", &clustercmd.PutSetting{
+				_, err := n.Apply(context.Background(), "system:test", &command.PutSetting{
 					Name:  fmt.Sprintf("k.%d.%d", i, j),
 					Value: []byte("v"),
 				})
@@ -57,13 +55,13 @@ func TestEntriesAreCoalesced(t *testing.T) {
 // clock that was an hour ahead.
 func TestTimeNeverGoesBack(t *testing.T) {
 	n, _ := newTestCluster(t).startSingle(t)
-	put := &clustercmd.PutSetting{Name: "k", Value: []byte("v")}
+	put := &command.PutSetting{Name: "k", Value: []byte("v")}
 	e, err := machine.NewEntry(context.Background(), "system:test", put)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	e.At = fsm.At(time.Now().Add(time.Hour))
+	e.At = table.At(time.Now().Add(time.Hour))
 	data, err := fsm.EncodeBatch([]fsm.Entry{e})
 	if err != nil {
 		t.Fatal(err)
@@ -85,7 +83,7 @@ func TestTimeNeverGoesBack(t *testing.T) {
 
 func TestApplyRefusesInvalidEntries(t *testing.T) {
 	n, _ := newTestCluster(t).startSingle(t)
-	_, err := n.Apply(context.Background(), "system:test", &clustercmd.PutSetting{
+	_, err := n.Apply(context.Background(), "system:test", &command.PutSetting{
 		Name:  "large",
 		Value: make([]byte, maxEntryBytes+1),
 	})
@@ -114,7 +112,7 @@ func TestApplyRefusesInvalidEntries(t *testing.T) {
 		t.Errorf("a body that is nested too deeply: %v", err)
 	}
 
-	_, err = n.Apply(context.Background(), "system:test", &catalogcmd.CreateSchedule{
+	_, err = n.Apply(context.Background(), "system:test", &command.CreateSchedule{
 		ID:   "s1",
 		Name: "nightly",
 		Cron: "0 1 * * *",
@@ -123,7 +121,7 @@ func TestApplyRefusesInvalidEntries(t *testing.T) {
 		t.Errorf("afterwards: %v", err)
 	}
 
-	_, err = n.Apply(context.Background(), "system:test", &catalogcmd.CreateSchedule{
+	_, err = n.Apply(context.Background(), "system:test", &command.CreateSchedule{
 		ID:   "s2",
 		Name: "Nightly",
 		Cron: "0 1 * * *",
@@ -146,7 +144,7 @@ func TestOrdersOpenPasswords(t *testing.T) {
 	o := fsm.Orders{
 		Items: []fsm.Order{{ID: "a"}, {ID: "b", Repository: &fsm.RepositoryAccess{Namespace: "r1", Sealed: sealed}}},
 	}
-	if err := orders.Unseal(n.cfg.Key, o); err != nil {
+	if err := unsealOrders(n.cfg.Key, o); err != nil {
 		t.Fatal(err)
 	}
 
@@ -157,13 +155,13 @@ func TestOrdersOpenPasswords(t *testing.T) {
 
 	secret := fsm.OpenSecret{Name: "PGPASSWORD", ID: "s1", Sealed: pki.Seal(w.key, "command/s1", []byte("word"))}
 	o.Items[0].Commands = &fsm.CommandAccess{Secrets: []fsm.OpenSecret{secret}}
-	err := orders.Unseal(n.cfg.Key, o)
+	err := unsealOrders(n.cfg.Key, o)
 	if err != nil || o.Items[0].Commands.Secrets[0].Value != "word" {
 		t.Errorf("%+v, %v", o.Items[0].Commands, err)
 	}
 
 	o.Items[1].Repository = &fsm.RepositoryAccess{Namespace: "r2", Sealed: sealed}
-	if err := orders.Unseal(n.cfg.Key, o); !errors.Is(err, pki.ErrSealed) {
+	if err := unsealOrders(n.cfg.Key, o); !errors.Is(err, pki.ErrSealed) {
 		t.Errorf("a password of another repository: %v", err)
 	}
 }
@@ -200,7 +198,7 @@ func TestAddRequestID(t *testing.T) {
 func TestNewLeaderRefusesNobodyForGood(t *testing.T) {
 	w := newTestCluster(t)
 	n, _ := w.startSingle(t)
-	h, _ := w.holder(t, pki.Manager, "m2", grid.RoleManager) // has a certificate, but never joined
+	h, _ := w.holder(t, pki.Manager, "m2", fsm.RoleManager) // has a certificate, but never joined
 	stranger := rpc.Peer{Identity: h.Identity(), Certificate: h.Certificate()}
 	eventually(t, "it has read its log", func() bool { return fsm.CodeOf(n.requireLeader(stranger)) == fsm.Denied })
 	term := n.leader.ReadyTerm.Swap(0)

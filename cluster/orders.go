@@ -3,16 +3,14 @@ package cluster
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"bcm/cluster/heartbeat"
-	"bcm/cluster/orders"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/division"
-	"bcm/fsm/grid"
-	"bcm/fsm/readers"
+	"bcm/internal/backoff"
 )
 
 // Orders returns the current orders of a node as soon as their version differs from after, and at
@@ -50,13 +48,13 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 		}
 
 		o.Version = version
-		orders.AddTunnels(&o, v, n.heartbeats.TunnelsWanted(node))
-		orders.AddFolders(&o, n.heartbeats.FolderRequests(node))
+		addTunnels(&o, v, n.heartbeats.TunnelsWanted(node))
+		addFolders(&o, n.heartbeats.FolderRequests(node))
 
 		if o.Version != after || timedOut || n.closed() {
 			o.Probes = n.heartbeats.ProbesFor(node)
-			orders.AddDescriptions(n.cfg.Key, o, v)
-			return o, orders.Unseal(n.cfg.Key, o)
+			addDescriptions(n.cfg.Key, o, v)
+			return o, unsealOrders(n.cfg.Key, o)
 		}
 
 		select {
@@ -75,7 +73,7 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 func (n *Node) Seen(node string) { n.heartbeats.Seen(node) }
 
 // RecordProbe records whether a node could connect to a storage.
-func (n *Node) RecordProbe(node string, p grid.Probe) { n.heartbeats.RecordProbe(node, p) }
+func (n *Node) RecordProbe(node string, p fsm.AddressProbe) { n.heartbeats.RecordProbe(node, p) }
 
 // HasReached reports whether another node has lately connected to a storage.
 func (n *Node) HasReached(storage string) bool {
@@ -90,7 +88,7 @@ func (n *Node) SetProgress(all []fsm.Progress) { n.heartbeats.SetProgress(all) }
 // Progress returns the progress of a run, if its node has reported it within the last minute. That
 // of a divided run includes its parts.
 func (n *Node) Progress(run string) (fsm.Progress, bool) {
-	return readers.Progress(n.state.Now(), run, n.heartbeats.Progress)
+	return fsm.DividedProgress(n.state.Now(), run, n.heartbeats.Progress)
 }
 
 // Progresses returns the known progress of all runs, in no order.
@@ -98,17 +96,17 @@ func (n *Node) Progresses() []fsm.Progress {
 	v := n.state.Now()
 	all := slices.DeleteFunc(n.heartbeats.AllProgress(), func(p fsm.Progress) bool {
 		d, divided := v.Divisions.Get(p.Run)
-		isReader := division.RunOf(p.Run) != p.Run
+		isReader := fsm.RunOfDivision(p.Run) != p.Run
 
 		return isReader || divided && d.Open
 	})
 
 	for i, p := range all {
-		all[i] = readers.NameNodes(v, p)
+		all[i] = fsm.NameNodes(v, p)
 	}
 
 	for _, d := range v.Divisions.Walk("open", false, nil) {
-		if p, ok := readers.Progress(v, d.ID, n.heartbeats.Progress); ok {
+		if p, ok := fsm.DividedProgress(v, d.ID, n.heartbeats.Progress); ok {
 			all = append(all, p)
 		}
 	}
@@ -132,4 +130,81 @@ func (n *Node) sendHeartbeat(ctx context.Context, id string, m heartbeat.Message
 
 func (n *Node) handleHeartbeat(_ context.Context, from rpc.Peer, m heartbeat.Message) (emptyBody, error) {
 	return emptyBody{}, n.heartbeats.Receive(from.ID, m)
+}
+
+// examinePause is the minimum pause between two examinations of the state for new orders, however
+// busy the log is.
+const examinePause = 25 * time.Millisecond
+
+// orderWatcher wakes nodes that wait for orders. It examines each change of the state once, and wakes
+// only the nodes whose orders may have changed. Thousands of idle nodes wait at a manager: if each
+// examined every change, a busy grid would do little else.
+type orderWatcher struct {
+	currentView func() *fsm.View
+
+	// mu makes replacing examined and closing the channels one step, so a caller of Watch never
+	// gets a new state with a channel that misses a change. Only the goroutine of Run writes
+	// examined, and reads it without the lock.
+	mu       sync.Mutex
+	examined *fsm.View
+	waiting  map[string]chan struct{} // by node; closed when its orders may differ from those in examined
+}
+
+// newOrderWatcher returns a watcher of the state that currentView returns.
+func newOrderWatcher(currentView func() *fsm.View) *orderWatcher {
+	return &orderWatcher{
+		currentView: currentView,
+		examined:    currentView(),
+		waiting:     make(map[string]chan struct{}),
+	}
+}
+
+// Watch returns the last examined state, and a channel that is closed when the orders of a node may
+// differ from those in it. The channel stays the same until then.
+func (w *orderWatcher) Watch(node string) (examined *fsm.View, changed <-chan struct{}) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	c := w.waiting[node]
+	if c == nil {
+		c = make(chan struct{})
+		w.waiting[node] = c
+	}
+
+	return w.examined, c
+}
+
+// Run examines the state whenever it changes, until ctx ends.
+func (w *orderWatcher) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		w.examine(w.currentView())
+		_ = backoff.Sleep(ctx, examinePause)
+
+		select {
+		case <-w.examined.Stale():
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (w *orderWatcher) examine(v *fsm.View) {
+	changed, all := dispatch.NodesWithChangedOrders(w.examined, v)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	w.examined = v
+	if all {
+		for _, c := range w.waiting {
+			close(c)
+		}
+		clear(w.waiting)
+		return
+	}
+
+	for node := range changed {
+		if c := w.waiting[node]; c != nil {
+			close(c)
+			delete(w.waiting, node)
+		}
+	}
 }

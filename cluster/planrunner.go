@@ -6,10 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"bcm/backoff"
-	"bcm/cluster/batching"
 	"bcm/fsm"
 	"bcm/fsm/machine"
+	"bcm/internal/backoff"
 )
 
 const (
@@ -60,12 +59,12 @@ func (n *Node) runPlan(term context.Context, name string, plan Plan) {
 
 // applyCommands applies commands in their order, as the leader, and waits for all of them.
 func (n *Node) applyCommands(ctx context.Context, by string, cmds []fsm.Command) error {
-	var pending []*batching.Proposal
+	var pending []*proposal
 	var errs []error
 	for _, cmd := range cmds {
 		e, err := machine.NewEntry(ctx, by, cmd)
 		if err == nil {
-			var p *batching.Proposal
+			var p *proposal
 			if p, err = n.enqueue(ctx, e); err == nil {
 				pending = append(pending, p)
 			}

@@ -14,11 +14,7 @@ import (
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
 	"bcm/fsm"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/pki"
 )
@@ -56,13 +52,13 @@ func TestPortAdmits(t *testing.T) {
 	w := newTestCluster(t)
 	n, _ := w.startSingle(t)
 	manager, agent := pki.NewID(), pki.NewID()
-	managerHolder := w.admit(t, n, manager, grid.RoleManager)
-	agentHolder := w.admit(t, n, agent, grid.RoleStorage)
+	managerHolder := w.admit(t, n, manager, fsm.RoleManager)
+	agentHolder := w.admit(t, n, agent, fsm.RoleStorage)
 	near, idle := pki.NewID(), pki.NewID()
-	nearHolder := w.admit(t, n, near, grid.RoleSesam)
-	idleHolder := w.admit(t, n, idle, grid.RoleSesam)
+	nearHolder := w.admit(t, n, near, fsm.RoleSesam)
+	idleHolder := w.admit(t, n, idle, fsm.RoleSesam)
 
-	_, err := n.Apply(t.Context(), "user:admin", &sesamcmd.AddServer{
+	_, err := n.Apply(t.Context(), "user:admin", &command.AddServer{
 		ID:          "v1",
 		Name:        "sesam-1",
 		Address:     "https://sesam-1:11401",
@@ -75,15 +71,15 @@ func TestPortAdmits(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	uncertain, _ := w.holder(t, pki.Agent, pki.NewID(), grid.RoleSesam) // has a certificate, but never joined
-	foreign := newTestCluster(t)                                        // another authority, but the same cluster ID
+	uncertain, _ := w.holder(t, pki.Agent, pki.NewID(), fsm.RoleSesam) // has a certificate, but never joined
+	foreign := newTestCluster(t)                                       // another authority, but the same cluster ID
 	if foreign.ca, err = pki.NewCA(w.id, time.Now()); err != nil {
 		t.Fatal(err)
 	}
 
 	foreign.id = w.id
-	stranger, _ := foreign.holder(t, pki.Manager, manager, grid.RoleManager)
-	noRole, _ := w.holder(t, pki.Manager, pki.NewID(), grid.RoleStorage)
+	stranger, _ := foreign.holder(t, pki.Manager, manager, fsm.RoleManager)
+	noRole, _ := w.holder(t, pki.Manager, pki.NewID(), fsm.RoleStorage)
 	tests := []struct {
 		name string
 		h    *pki.Holder
@@ -124,8 +120,8 @@ func TestPortAdmits(t *testing.T) {
 // A removed node is refused, and its open connections are closed.
 func TestRemovedNodeIsRefused(t *testing.T) {
 	for role, alpn := range map[string]string{
-		grid.RoleStorage: transport.ALPNAgent,
-		grid.RoleManager: transport.ALPNRaft,
+		fsm.RoleStorage: transport.ALPNAgent,
+		fsm.RoleManager: transport.ALPNRaft,
 	} {
 		t.Run(role, func(t *testing.T) {
 			w := newTestCluster(t)
@@ -143,7 +139,7 @@ func TestRemovedNodeIsRefused(t *testing.T) {
 			if err := open.Handshake(); err != nil {
 				t.Fatal(err)
 			}
-			_, err = n.Apply(context.Background(), "user:admin", &gridcmd.RemoveNode{ID: id, Force: true})
+			_, err = n.Apply(context.Background(), "user:admin", &command.RemoveNode{ID: id, Force: true})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -165,10 +161,10 @@ func TestRevokedCertificateIsRefused(t *testing.T) {
 	w := newTestCluster(t)
 	n, _ := w.startSingle(t)
 	id := pki.NewID()
-	holder := w.admit(t, n, id, grid.RoleStorage)
+	holder := w.admit(t, n, id, fsm.RoleStorage)
 
 	for c := range n.state.Now().Certificates.By("node", id) {
-		if _, err := n.Apply(t.Context(), "user:admin", &certcmd.RevokeCertificate{ID: c.ID}); err != nil {
+		if _, err := n.Apply(t.Context(), "user:admin", &command.RevokeCertificate{ID: c.ID}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -182,7 +178,7 @@ func TestRevokedCertificateIsRefused(t *testing.T) {
 func TestUnknownManagerMayNotForward(t *testing.T) {
 	w := newTestCluster(t)
 	n, _ := w.startSingle(t)
-	h, _ := w.holder(t, pki.Manager, pki.NewID(), grid.RoleManager) // has a certificate, but never joined
+	h, _ := w.holder(t, pki.Manager, pki.NewID(), fsm.RoleManager) // has a certificate, but never joined
 	client := &http.Client{
 		Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			d := tls.Dialer{Config: h.ClientTLS(transport.ALPNRPC, n.cfg.ID)}
@@ -192,7 +188,7 @@ func TestUnknownManagerMayNotForward(t *testing.T) {
 	defer client.CloseIdleConnections()
 
 	c := &rpc.Client{HTTP: client}
-	e, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.PutSetting{
+	e, err := machine.NewEntry(context.Background(), "system:test", &command.PutSetting{
 		Name:  "k",
 		Value: []byte("v"),
 	})

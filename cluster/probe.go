@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"bcm/cluster/admission"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 )
@@ -20,7 +19,7 @@ func (n *Node) Probe(ctx context.Context, manager string, body []byte) error {
 }
 
 func (n *Node) handleProbe(ctx context.Context, from rpc.Peer, in probeRequest) (emptyBody, error) {
-	if err := admission.CheckKnownManager(n.state.Now(), from.Identity, from.Certificate); err != nil {
+	if err := checkKnownManager(n.state.Now(), from.Identity, from.Certificate); err != nil {
 		return emptyBody{}, err
 	}
 	if n.cfg.Probe == nil {

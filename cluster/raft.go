@@ -8,13 +8,13 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"bcm/backoff"
-	"bcm/cluster/logdedup"
 	"bcm/cluster/raftstore"
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
+	"bcm/internal/backoff"
+	"bcm/internal/logdedup"
 )
 
 const (
@@ -165,7 +165,7 @@ func (n *Node) saveAppliedIndex() {
 // cluster, and only on request: a member with an empty log may have lost it. The error has code
 // Conflict if there is a log already. A log without the cluster's identity does not count, since
 // the first attempt may have been interrupted. The node must be running.
-func (n *Node) Bootstrap(ctx context.Context, first clustercmd.InitCluster) error {
+func (n *Node) Bootstrap(ctx context.Context, first command.InitCluster) error {
 	if first.Cluster != n.cfg.Cluster || first.Manager.ID != n.cfg.ID {
 		return fsm.Errorf(fsm.Invalid,
 			"cannot create cluster %s with manager %s here: this is manager %s of cluster %s",

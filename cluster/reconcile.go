@@ -7,10 +7,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"bcm/backoff"
-	"bcm/cluster/members"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/internal/backoff"
 )
 
 const (
@@ -23,7 +22,7 @@ const (
 // reconcileMembers updates the status of nodes and raft's configuration until the term ends. It
 // runs when it is woken, when the state changes, and every second.
 func (n *Node) reconcileMembers(term context.Context) {
-	r := members.NewReconciler(members.Config{
+	r := newMemberReconciler(ReconcilerConfig{
 		ID:          n.cfg.ID,
 		NodeTimeout: n.cfg.NodeTimeout,
 		StableFor:   n.cfg.StableFor,
@@ -57,7 +56,7 @@ func (n *Node) reconcileMembers(term context.Context) {
 }
 
 // changeGroup makes at most one change to raft's configuration.
-func (n *Node) changeGroup(term context.Context, r *members.Reconciler, v *fsm.View) (changed bool, err error) {
+func (n *Node) changeGroup(term context.Context, r *memberReconciler, v *fsm.View) (changed bool, err error) {
 	if v.Nodes.Len() == 0 {
 		return false, nil // a new cluster without nodes yet
 	}
@@ -77,17 +76,17 @@ func (n *Node) changeGroup(term context.Context, r *members.Reconciler, v *fsm.V
 }
 
 // executeChange makes a change and waits until it is committed.
-func (n *Node) executeChange(term context.Context, c *members.Change) error {
+func (n *Node) executeChange(term context.Context, c *groupChange) error {
 	id, addr := raft.ServerID(c.ID), raft.ServerAddress(c.ID)
 	switch c.Action {
-	case members.Remove:
+	case removeManager:
 		return n.await(n.raft.RemoveServer(id, 0, changeTimeout))
-	case members.AddNonvoter:
+	case addNonvoter:
 		return n.await(n.raft.AddNonvoter(id, addr, 0, changeTimeout))
-	case members.AddVoter:
+	case addVoter:
 		return n.await(n.raft.AddVoter(id, addr, 0, changeTimeout))
 	default: // this leader was removed, or cannot write any more
-		anyClock := members.Successor(n.heartbeats, n.cfg.ID, n.servers(), time.Now())
+		anyClock := chooseSuccessor(n.heartbeats, n.cfg.ID, n.servers(), time.Now())
 		if anyClock != "" && n.successor() == "" { // a wrong clock is the lesser harm
 			return handOverError(n.handOver(term, anyClock))
 		}
@@ -101,7 +100,7 @@ func (n *Node) checkCanLead(id string, servers []raft.Server) error {
 	if m, ok := n.state.Now().Nodes.Get(id); ok {
 		name = m.Name
 	}
-	if members.Damaged(n.heartbeats, servers)[id] {
+	if damagedManagers(n.heartbeats, servers)[id] {
 		return fsm.Errorf(fsm.Conflict, "%s cannot lead: its state differs from that of the other managers; %s",
 			name, raftstore.RejoinAdvice)
 	}

@@ -16,9 +16,9 @@ import (
 
 	"bcm/cluster/rpc"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -138,13 +138,13 @@ func (n *Node) checkManagers(v *fsm.View) error {
 		managers = append(managers, string(s.ID))
 	}
 
-	for m := range n.state.Now().Nodes.By("role", grid.RoleManager) { // also those that are about to join the group
+	for m := range n.state.Now().Nodes.By("role", fsm.RoleManager) { // also those that are about to join the group
 		managers = append(managers, m.ID)
 	}
 
 	for _, id := range managers {
 		m, ok := v.Nodes.Get(id)
-		if !ok || !m.Has(grid.RoleManager) {
+		if !ok || !m.Has(fsm.RoleManager) {
 			return fsm.Errorf(fsm.Conflict,
 				"the snapshot does not contain manager %s, which joined later; remove that manager first",
 				id)
@@ -159,7 +159,7 @@ func (n *Node) checkManagers(v *fsm.View) error {
 func (n *Node) raiseEpoch(data []byte, v *fsm.View) (*fsm.View, error) {
 	now := n.state.Now()
 	epoch := max(v.Epoch(), now.Epoch()) + 1
-	e, err := machine.NewEntry(context.Background(), restoreActor, &clustercmd.PutSetting{
+	e, err := machine.NewEntry(context.Background(), restoreActor, &command.PutSetting{
 		Name:  fsm.RecoveryEpoch,
 		Value: strconv.AppendUint(nil, epoch, 10),
 	})
@@ -167,7 +167,7 @@ func (n *Node) raiseEpoch(data []byte, v *fsm.View) (*fsm.View, error) {
 		return nil, err
 	}
 
-	e.At = max(now.At, v.At, fsm.At(time.Now()))
+	e.At = max(now.At, v.At, table.At(time.Now()))
 	record, err := fsm.EncodeBatch([]fsm.Entry{e})
 	if err != nil {
 		return nil, err
@@ -240,7 +240,7 @@ func (n *Node) replaceState(ctx context.Context, from io.Reader) error {
 		return fsm.Errorf(fsm.Invalid, "%v", err)
 	}
 
-	if err := n.applyOnce(ctx, &clustercmd.ReplaceState{Upload: upload, Sum: sum[:]}); err != nil {
+	if err := n.applyOnce(ctx, &command.ReplaceState{Upload: upload, Sum: sum[:]}); err != nil {
 		n.dropPieces(ctx, upload)
 		return err
 	}
@@ -284,7 +284,7 @@ func (n *Node) stagePieces(ctx context.Context, upload string, data []byte) erro
 	for i := 0; len(data) > 0; i++ {
 		part := data[:min(len(data), fsm.MaxPiece)]
 		data = data[len(part):]
-		err := n.applyOnce(ctx, &clustercmd.StagePiece{
+		err := n.applyOnce(ctx, &command.StagePiece{
 			Upload: upload,
 			Number: i,
 			Last:   len(data) == 0,
@@ -310,7 +310,7 @@ func (n *Node) applyOnce(ctx context.Context, cmd fsm.Command) error {
 func (n *Node) dropPieces(ctx context.Context, upload string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), n.cfg.Timeout)
 	defer cancel()
-	err := n.applyOnce(ctx, &clustercmd.DropPieces{Upload: upload})
+	err := n.applyOnce(ctx, &command.DropPieces{Upload: upload})
 	if err != nil && fsm.CodeOf(err) != fsm.NotFound {
 		n.log.Warn("cannot delete the pieces of a snapshot yet", "error", err)
 	}
@@ -329,5 +329,5 @@ func dropAbandonedPieces(v *fsm.View, now time.Time) []fsm.Command {
 		return nil
 	}
 
-	return []fsm.Command{&clustercmd.DropPieces{Upload: newest.Upload()}}
+	return []fsm.Command{&command.DropPieces{Upload: newest.Upload()}}
 }

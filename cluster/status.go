@@ -6,7 +6,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"bcm/cluster/members"
 	"bcm/fsm"
 )
 
@@ -114,7 +113,7 @@ func (n *Node) memberStatuses(v *fsm.View) []Member {
 	}
 
 	now := time.Now()
-	damaged := members.Damaged(n.heartbeats, f.Configuration().Servers)
+	damaged := damagedManagers(n.heartbeats, f.Configuration().Servers)
 	var all []Member
 	for _, s := range f.Configuration().Servers {
 		peer, alive := n.heartbeats.Alive(string(s.ID), now)

@@ -8,16 +8,11 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/cluster/admission"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )
@@ -42,23 +37,23 @@ func newTestCluster(t testing.TB) *testCluster {
 }
 
 // holder returns an identity, and its certificate as stored in the state.
-func (w *testCluster) holder(t testing.TB, kind pki.Kind, id string, roles ...string) (*pki.Holder, grid.Certificate) {
+func (w *testCluster) holder(t testing.TB, kind pki.Kind, id string, roles ...string) (*pki.Holder, fsm.Certificate) {
 	t.Helper()
 	h := pkitest.Holder(t, w.ca, time.Now(), kind, id, roles...)
 	cert := h.Certificate()
 
-	return h, grid.Certificate{
-		Meta:      fsm.Meta{ID: admission.CertificateID(cert)},
+	return h, fsm.Certificate{
+		Meta:      table.Meta{ID: certificateID(cert)},
 		Node:      id,
 		Roles:     roles,
-		NotBefore: fsm.At(cert.NotBefore),
-		NotAfter:  fsm.At(cert.NotAfter),
+		NotBefore: table.At(cert.NotBefore),
+		NotAfter:  table.At(cert.NotAfter),
 		Key:       pki.KeyDigest(cert.RawSubjectPublicKeyInfo),
 	}
 }
 
 // config returns the configuration of a new member on loopback, with short election timeouts.
-func (w *testCluster) config(t testing.TB) (Config, grid.Certificate) {
+func (w *testCluster) config(t testing.TB) (Config, fsm.Certificate) {
 	t.Helper()
 	cfg := DefaultConfig()
 	cfg.DataDir = t.TempDir()
@@ -73,9 +68,9 @@ func (w *testCluster) config(t testing.TB) (Config, grid.Certificate) {
 	cfg.ElectionTimeout = 50 * time.Millisecond
 	cfg.LeaderLease = 50 * time.Millisecond
 	cfg.DiskReserve = 0
-	var cert grid.Certificate
+	var cert fsm.Certificate
 
-	cfg.Identity, cert = w.holder(t, pki.Manager, cfg.ID, grid.RoleManager)
+	cfg.Identity, cert = w.holder(t, pki.Manager, cfg.ID, fsm.RoleManager)
 	if err := raftstore.Create(cfg.DataDir, raftstore.Metadata{Cluster: w.id, ID: cfg.ID, Name: cfg.Name}); err != nil {
 		t.Fatal(err)
 	}
@@ -83,31 +78,31 @@ func (w *testCluster) config(t testing.TB) (Config, grid.Certificate) {
 	return cfg, cert
 }
 
-func (w *testCluster) initCommand(n *Node, cert grid.Certificate) clustercmd.InitCluster {
-	return clustercmd.InitCluster{
+func (w *testCluster) initCommand(n *Node, cert fsm.Certificate) command.InitCluster {
+	return command.InitCluster{
 		Cluster:       w.id,
 		CACertificate: w.ca.CertPEM(),
 		CAKey:         pki.Seal(w.key, "setting/ca.key", w.ca.KeyPEM()),
-		Admin: accesscmd.CreateUser{
+		Admin: command.CreateUser{
 			ID:       pki.NewID(),
 			Name:     "admin",
 			Groups:   []string{"Superusers"},
 			Password: "none",
 		},
-		Manager: grid.NewNode{
+		Manager: fsm.NewNode{
 			ID:          n.cfg.ID,
 			Name:        n.cfg.Name,
-			Roles:       []string{grid.RoleManager},
+			Roles:       []string{fsm.RoleManager},
 			Version:     "test",
 			Understands: fsm.Version,
-			Addresses:   grid.Addresses{Member: n.Address(), Gossip: n.GossipAddress()},
+			Addresses:   fsm.Addresses{Member: n.Address(), Gossip: n.GossipAddress()},
 		},
 		Certificate: cert,
 	}
 }
 
 // startSingle starts a cluster with one member, which runs until the test ends.
-func (w *testCluster) startSingle(t testing.TB) (*Node, grid.Certificate) {
+func (w *testCluster) startSingle(t testing.TB) (*Node, fsm.Certificate) {
 	t.Helper()
 	cfg, cert := w.config(t)
 	n := start(t, cfg)
@@ -117,7 +112,7 @@ func (w *testCluster) startSingle(t testing.TB) (*Node, grid.Certificate) {
 
 	eventually(t, "it is online", func() bool {
 		m, ok := n.state.Now().Nodes.Get(cfg.ID)
-		return ok && m.Status == grid.Online
+		return ok && m.Status == fsm.Online
 	})
 
 	return n, cert
@@ -165,18 +160,18 @@ func eventually(t testing.TB, what string, ok func() bool) {
 func (w *testCluster) admit(t testing.TB, n *Node, id, role string) *pki.Holder {
 	t.Helper()
 	kind := pki.Agent
-	if role == grid.RoleManager {
+	if role == fsm.RoleManager {
 		kind = pki.Manager
 	}
 
 	h, cert := w.holder(t, kind, id, role)
 	token, secret := pki.NewID(), sha256.Sum256([]byte(id))
 	ctx := context.Background()
-	_, err := n.Apply(ctx, "system:test", &tokencmd.CreateToken{
+	_, err := n.Apply(ctx, "system:test", &command.CreateToken{
 		ID:    token,
-		Kind:  access.JoinToken,
+		Kind:  fsm.JoinToken,
 		Hash:  secret[:],
-		Roles: []string{grid.RoleManager, grid.RoleBackupManager, grid.RoleStorage, grid.RoleSesam},
+		Roles: []string{fsm.RoleManager, fsm.RoleBackupManager, fsm.RoleStorage, fsm.RoleSesam},
 		Uses:  1,
 		TTL:   time.Hour,
 	})
@@ -184,12 +179,12 @@ func (w *testCluster) admit(t testing.TB, n *Node, id, role string) *pki.Holder 
 		t.Fatal(err)
 	}
 
-	_, err = n.Apply(ctx, "system:join", &gridcmd.JoinNode{
+	_, err = n.Apply(ctx, "system:join", &command.JoinNode{
 		Token:       token,
 		Secret:      secret[:],
 		Key:         cert.Key,
 		Certificate: cert,
-		Node: grid.NewNode{
+		Node: fsm.NewNode{
 			ID:          id,
 			Name:        "node-" + id[:6],
 			Roles:       []string{role},

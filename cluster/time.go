@@ -7,13 +7,13 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"bcm/backoff"
 	"bcm/cluster/clock"
 	"bcm/cluster/heartbeat"
-	"bcm/cluster/members"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
+	"bcm/internal/backoff"
 )
 
 const (
@@ -32,7 +32,7 @@ const (
 func (n *Node) checkClockForTerm(term context.Context) {
 	v := n.state.Now()
 	n.steps.Follow(v.At)
-	if v.At != 0 && clock.Differs(fsm.At(n.cfg.Now()).Sub(v.At)) {
+	if v.At != 0 && clock.Differs(table.At(n.cfg.Now()).Sub(v.At)) {
 		n.exchangeClocks(term, false)
 	}
 
@@ -62,7 +62,7 @@ func (n *Node) successor() string {
 		}
 	}
 
-	return members.Successor(n.heartbeats, n.cfg.ID, servers, time.Now())
+	return chooseSuccessor(n.heartbeats, n.cfg.ID, servers, time.Now())
 }
 
 // stamp sets the time of entries for the log. If time was skipped, it appends them to an entry that
@@ -81,7 +81,7 @@ func (n *Node) stamp(entries []fsm.Entry) (stamped []fsm.Entry, done func(commit
 	}
 
 	if step > 0 {
-		skip, err := machine.NewEntry(context.Background(), clockActor, &clustercmd.SkipTime{Step: step})
+		skip, err := machine.NewEntry(context.Background(), clockActor, &command.SkipTime{Step: step})
 		if err != nil {
 			done(false)
 			return nil, nil, err
@@ -142,12 +142,12 @@ func (n *Node) timeChanges(witnessed bool) []fsm.Command {
 
 	switch {
 	case v.Version() < fsm.ClockSince:
-	case clustercmd.CanUnskip(v.Clock(), v.At, now) && !n.hasWrongClock():
-		return []fsm.Command{&clustercmd.UnskipTime{}}
+	case command.CanUnskip(v.Clock(), v.At, now) && !n.hasWrongClock():
+		return []fsm.Command{&command.UnskipTime{}}
 	case witnessed:
-		return []fsm.Command{&clustercmd.ConfirmTime{Time: now}}
+		return []fsm.Command{&command.ConfirmTime{Time: now}}
 	case n.steps.Due() || now.Sub(v.At) > tickEvery:
-		return []fsm.Command{&clustercmd.Tick{}}
+		return []fsm.Command{&command.Tick{}}
 	}
 
 	return nil

@@ -9,12 +9,12 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"bcm/backoff"
 	"bcm/cluster/heartbeat"
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
+	"bcm/internal/backoff"
 )
 
 // TransferLeadership makes another manager the leader: the one with id to or, if that is
@@ -123,7 +123,7 @@ func (n *Node) leave() {
 	}
 
 	if _, ok := n.state.Now().Nodes.Get(n.cfg.ID); ok {
-		if _, err := n.Apply(ctx, "node:"+n.cfg.ID, &gridcmd.LeaveNode{ID: n.cfg.ID}); err != nil {
+		if _, err := n.Apply(ctx, "node:"+n.cfg.ID, &command.LeaveNode{ID: n.cfg.ID}); err != nil {
 			n.log.Info("leaving without recording it in the state", "reason", err)
 		}
 	}

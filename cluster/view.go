@@ -8,9 +8,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"bcm/backoff"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/internal/backoff"
 )
 
 // View returns a state that is at least as fresh as requested. The error is an [*fsm.Error]

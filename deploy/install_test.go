@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"bcm/testenv"
+	"bcm/internal/testenv"
 )
 
 // buildPackage returns the path of the Debian package for this machine.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/testenv"
+	"bcm/internal/testenv"
 )
 
 // boot prepares the file system of a host like setUp, and starts systemd there. Of the services of

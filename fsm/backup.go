@@ -1,185 +1,216 @@
 package fsm
 
 import (
-	"cmp"
-	"slices"
+	"fmt"
+	"time"
 
-	"bcm/fsm/catalog"
-	"bcm/fsm/usage"
+	"bcm/fsm/table"
 )
 
-// LastBackupDeletedAt returns when the last good backup of a client was deleted, 0 when the client
-// has one or never had one.
-func (v *View) LastBackupDeletedAt(client string) (at Time) {
-	for range v.Backups.By("restorable", client) {
-		return 0
-	}
-
-	for b := range v.Backups.By("deleted", client) {
-		if b.StatusBeforeDeletion == Succeeded || b.StatusBeforeDeletion == Warning {
-			at = max(at, b.UpdatedAt)
-		}
-	}
-
-	return at
+// Backup is one run of one task, and the result that it stored.
+type Backup struct {
+	table.Meta
+	Run
+	Task          string          `cbor:"task,omitempty"` // id; "" for a backup without a task
+	Client        string          `cbor:"client"`
+	Repository    string          `cbor:"repository"`
+	Storages      []string        `cbor:"storages,omitempty"`
+	Source        *Source         `cbor:"source,omitempty"`             // of a backup without a task
+	Commands      *CommandOptions `cbor:"commands,omitempty" since:"2"` // of a backup without a task
+	Level         Level           `cbor:"level"`
+	Slot          table.Time      `cbor:"slot"`            // the scheduled time; 0 for a manual backup
+	StartDeadline table.Time      `cbor:"until,omitempty"` // latest start of an attempt; 0 means no limit
+	Snapshot      string          `cbor:"snapshot,omitempty"`
+	Stats         Stats           `cbor:"stats"`
+	// paths of the source that were missing or not accessible
+	Missing int `cbor:"missing,omitempty"`
+	// what is suspicious about the result, until a person accepts it
+	Anomaly string `cbor:"anomaly,omitempty" since:"2"`
+	// of each path; only the newest backup of a task that is not suspicious keeps them, and later ones
+	Sizes *Sizes `cbor:"sizes,omitempty" since:"9"`
+	// when a node last saw that the storage has all that a restore needs; 0 if none has
+	ProvedAt table.Time `cbor:"proved_at,omitempty" since:"9"`
+	// when a verification found it damaged; a later proof counts instead
+	DamagedAt table.Time `cbor:"damaged_at,omitempty" since:"9"`
+	// status of a deleted backup before its deletion
+	StatusBeforeDeletion Status `cbor:"was,omitempty" since:"2"`
+	BackupProtection
 }
 
-// SuccessorStorage returns a storage that can replace the lost primary of a repository because it
-// has a copy, "" when there is none and all data is lost.
-func (t *Tables) SuccessorStorage(r *catalog.Repository) string {
-	for _, id := range r.Storages {
-		_, exists := t.StorageNode(id)
-		if exists && t.HasCopy(r, id) {
-			return id
-		}
+// Result is how the run ended, also when the backup was deleted since. Until it ends, it is the
+// status.
+func (b *Backup) Result() Status {
+	if b.Status == Deleted && b.StatusBeforeDeletion != "" {
+		return b.StatusBeforeDeletion
+	}
+	return b.Status
+}
+
+// BackupSchema describes the table and its indexes.
+var BackupSchema = table.Define(table.Schema[Backup]{
+	Name: "backups",
+	Meta: func(b *Backup) *table.Meta { return &b.Meta },
+	Indexes: []table.Index[Backup]{
+		table.ByNumber(table.CreatedIndex, func(b *Backup) *table.Time { return &b.CreatedAt }, nil),
+		table.ByText("status", func(b *Backup) *string { return (*string)(&b.Status) }, nil),
+		table.ByText("client", func(b *Backup) *string { return &b.Client }, nil),
+		table.ByText("task", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool { return b.Task != "" }),
+		table.ByText("node", func(b *Backup) *string { return &b.Node }, func(b *Backup) bool { return b.Node != "" }),
+		// active runs by node
+		table.ByText("active", func(b *Backup) *string { return &b.Node }, func(b *Backup) bool {
+			return b.Status.Live()
+		}),
+		// backups that can be restored, by task
+		table.ByText("good", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool {
+			return b.Task != "" && b.IsGood()
+		}),
+		// backups that can be restored, and deleted backups, by client
+		table.ByText("restorable", func(b *Backup) *string { return &b.Client }, (*Backup).IsGood),
+		table.ByText("deleted", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {
+			return b.Status == Deleted && b.StatusBeforeDeletion != ""
+		}),
+		// unfinished runs by task
+		table.ByText("open", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool {
+			return b.Task != "" && !b.Status.Ended()
+		}),
+		// waiting runs in the order in which nodes get them, and by the latest time to
+		// start them
+		table.ByPriority("waiting", func(b *Backup) uint8 { return uint8(127 - int16(b.Priority)) },
+			func(b *Backup, rank uint8) { b.Priority = int8(127 - int16(rank)) },
+			func(b *Backup) *table.Time { return &b.CreatedAt }, func(b *Backup) bool { return b.Status.Waits() }),
+		table.ByNumber("until", func(b *Backup) *table.Time { return &b.StartDeadline }, func(b *Backup) bool {
+			return b.StartDeadline != 0 && b.Status.Waits()
+		}),
+		// active runs by client, repository and storage
+		table.ByText("busy", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {
+			return b.Status.Live()
+		}),
+		table.ByText("written", func(b *Backup) *string { return &b.Repository }, func(b *Backup) bool {
+			return b.Status.Live()
+		}),
+		table.ByEach("writing", func(b *Backup, emit func(string)) {
+			if b.Status.Live() {
+				for _, s := range b.Storages {
+					emit(s)
+				}
+			}
+		}),
+		// deleted backups whose snapshot is gone, by the time when it was removed
+		table.ByNumber("gone", func(b *Backup) *table.Time { return &b.UpdatedAt }, func(b *Backup) bool {
+			return b.Status == Deleted && b.Snapshot == ""
+		}),
+	},
+	Texts: func(b *Backup, emit func(string)) {
+		emit(b.Snapshot)
+		emit(b.Error)
+	},
+	SearchIndex: true,
+	Intern: func(b *Backup, p *table.Interner) {
+		b.Run.Intern(p)
+		p.Text(&b.Task, &b.Client, &b.Repository, (*string)(&b.Level))
+		p.List(&b.Storages)
+	},
+})
+
+// NewTable returns an empty table for these rows.
+func (*Backup) NewTable() table.Any { return table.New(BackupSchema) }
+
+// KeepDeleted is how long the rows of deleted backups and of ended jobs are kept.
+const KeepDeleted = 90 * 24 * time.Hour
+
+// IsGood reports whether the backup has stored data and was not deleted.
+func (b *Backup) IsGood() bool {
+	return b.Snapshot != "" && (b.Status == Succeeded || b.Status == Warning)
+}
+
+// BackupProtection keeps a backup from being deleted, automatically or by people.
+type BackupProtection struct {
+	Pinned bool  `cbor:"pinned,omitempty"` // it never expires
+	Hold   *Hold `cbor:"hold,omitempty"`   // it stays until a given time
+}
+
+// Hold keeps a backup until a given time, for a reason.
+type Hold struct {
+	Until  table.Time `cbor:"until"`
+	Reason string     `cbor:"reason"`
+	By     string     `cbor:"by"` // who set it
+}
+
+// ProtectionReason returns what protects the backup at a moment, "" when nothing does.
+func (p *BackupProtection) ProtectionReason(at table.Time) string {
+	switch {
+	case p.Pinned:
+		return "pinned"
+	case p.Hold != nil && p.Hold.Until > at:
+		return fmt.Sprintf("on hold until %s by %s (%s)", p.Hold.Until, p.Hold.By, p.Hold.Reason)
 	}
 
 	return ""
 }
 
-// HasCompleteCopy reports whether a storage has all data of a repository: the primary always does,
-// another one if its last copy began after the last change.
-func (t *Tables) HasCompleteCopy(r *catalog.Repository, storage string) bool {
-	_, exists := t.Nodes.Get(storage)
-	if !exists || len(r.Storages) == 0 {
+// IsWeaker reports whether p protects a backup less than before does, at a moment.
+func (p *BackupProtection) IsWeaker(before *BackupProtection, at table.Time) bool {
+	if p.Pinned {
 		return false
 	}
-	if r.Storages[0] == storage {
+	if before.Pinned {
 		return true
 	}
 
-	primary, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
-	if !ok || primary.ChangedAt == 0 {
-		return slices.Contains(r.Storages, storage) // nothing is stored yet
-	}
-
-	replica, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
-	return ok && replica.AsOf > primary.ChangedAt && replica.Lost == 0
+	return before.Hold != nil && before.Hold.Until > at && (p.Hold == nil || p.Hold.Until < before.Hold.Until)
 }
 
-// WholeRepository returns the id of the repository of which a namespace is a volume. For a first
-// volume, this is the namespace itself.
-func (t *Tables) WholeRepository(namespace string) string {
-	r, ok := t.Repositories.Get(namespace)
-	if ok && r.Parent != "" {
-		return r.Parent
-	}
+// A backup is suspicious if it has shrunk by more than these ratios since the last one.
+const (
+	maxFileRatio     = 2   // number of files
+	maxByteRatio     = 4   // size of the files
+	maxDumpRatio     = 20  // size of the output of a command
+	minFilesCompared = 10  // files; smaller sources are not compared
+	minDumpBytes     = 64  // bytes; gzip writes less for an empty input
+	minBytesCompared = 1e6 // smaller sources are not compared
+)
 
-	return namespace
-}
-
-// WantedCopies returns on how many storages a repository should be. The greatest number
-// among its clients counts.
-func (t *Tables) WantedCopies(repository string) int {
-	wanted := 1
-	for c := range t.Clients.By("repository", t.WholeRepository(repository)) {
-		wanted = max(wanted, c.WantedCopies())
-	}
-	return wanted
-}
-
-// EnrolledClient returns the client of a repository that has an agent of its own, nil when there is
-// none. A former repository that the client has shared doesn't count: its agent must not read that.
-func (t *Tables) EnrolledClient(repository string) *catalog.Client {
-	for c := range t.Clients.By("repository", repository) {
-		if c.Node != "" && (c.Repository == repository || t.Clients.Count("repository", repository) == 1) {
-			return c
-		}
-	}
-
-	return nil
-}
-
-// WhyOldCopiesNeeded returns why the old copies of a repository must not be deleted now, "" when
-// all wanted copies are complete and undamaged.
-func (t *Tables) WhyOldCopiesNeeded(repository string) string {
-	if t.Clock().Unconfirmed() {
-		return "the cluster's time is not confirmed"
-	}
-
-	r, ok := t.Repositories.Get(repository)
-	if !ok && t.IsRemoved(repository) {
-		return ""
-	}
-	if !ok || len(r.Storages) < t.WantedCopies(repository) {
-		return "the repository has fewer copies than it should"
-	}
-	if storage := t.StorageWithLostData(r); storage != "" {
-		return t.NodeName(storage) + " may have data that the repository has lost"
-	}
-
-	for _, id := range r.Storages {
-		n, known := t.Nodes.Get(id)
-		c, copied := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
-		u := t.UsageOf(r.ID, id)
-
-		switch {
-		case !known || !n.Up():
-			return t.NodeName(id) + " is not online"
-		case n.WhyBucketUnusable() != "":
-			return n.Name + " can't use its bucket"
-		case !copied || !t.HasCompleteCopy(r, id) || c.RefillFrom != "":
-			return "the copy on " + n.Name + " is not complete"
-		case c.Lost > 0 || c.DifferingBlobs > 0 || c.Suspect || u.Lost > 0:
-			return "the copy on " + n.Name + " is damaged"
-		case u.Blobs == 0 || u.ReportIndex <= t.ReplacedAtIndex():
-			return n.Name + " has not reported data of the repository yet"
-		}
+// DumpAnomaly says what is suspicious about the output of a command, "" if nothing. last is nil for
+// the first backup.
+func DumpAnomaly(current, last *Stats) string {
+	switch {
+	case current.Bytes == 0:
+		return "the command wrote nothing"
+	case last != nil && current.Bytes*maxDumpRatio < last.Bytes:
+		return fmt.Sprintf("the command wrote %d bytes, and %d the last time", current.Bytes, last.Bytes)
+	case last == nil && current.Bytes < minDumpBytes:
+		return fmt.Sprintf("the command wrote only %d bytes", current.Bytes)
 	}
 
 	return ""
 }
 
-// GoodBackups returns the backups of a task that are neither lost nor damaged, the newest first.
-func (v *View) GoodBackups(task string) []*catalog.Backup {
-	good := slices.DeleteFunc(slices.Collect(v.Backups.By("good", task)), func(b *catalog.Backup) bool {
-		return b.DamagedAt > b.ProvedAt || v.IsBackupLost(b)
-	})
-
-	slices.SortFunc(good, func(a, b *catalog.Backup) int {
-		return cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(b.ID, a.ID))
-	})
-	return good
-}
-
-// TaskZone returns the name of the time zone in which the days of a task begin and end.
-func (t *Tables) TaskZone(task *catalog.Task) string {
-	if s, ok := t.Schedules.Get(task.Schedule); ok {
-		return s.Zone
-	}
-	return "UTC"
-}
-
-// HasWriter reports whether a backup, or a job that needs no lease, is writing to the repository.
-func (t *Tables) HasWriter(r *catalog.Repository) bool {
-	whole := cmp.Or(r.Parent, r.ID)
-	for j := range t.Jobs.By("open", whole) {
-		if j.Kind.Writes() && !j.Kind.NeedsLease() && j.Status.Live() {
-			return true
-		}
+// FilesAnomaly says what is suspicious about a backup of files, "" if nothing. last is nil for the
+// first backup.
+func FilesAnomaly(current, last *Stats) string {
+	switch {
+	case current.Files == 0 && (last == nil || last.Files > 0):
+		return "there was no file to back up"
+	case last == nil:
+		return ""
+	case last.Files >= minFilesCompared && current.Files*maxFileRatio < last.Files:
+		return fmt.Sprintf("only %d files were there, and %d the last time", current.Files, last.Files)
+	case last.Bytes >= minBytesCompared && current.Bytes*maxByteRatio < last.Bytes:
+		return fmt.Sprintf("only %d bytes were there, and %d the last time", current.Bytes, last.Bytes)
 	}
 
-	return t.Backups.Count("written", whole) > 0
+	return ""
 }
 
-// HasCopy reports whether a storage has a copy of a repository that was complete at some
-// time.
-func (t *Tables) HasCopy(r *catalog.Repository, storage string) bool {
-	replica, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
-	return ok && replica.AsOf != 0
-}
-
-// IsBeingChanged reports whether an active run changes the data of a repository, or may do so. No
-// other storage can become the primary until it has ended.
-func (t *Tables) IsBeingChanged(r *catalog.Repository) bool {
-	return t.Jobs.Count("lease", cmp.Or(r.Parent, r.ID)) > 0 || t.HasWriter(r)
-}
-
-// UsageOf returns what is known about the space of a repository on a storage.
-func (t *Tables) UsageOf(repository, storage string) *usage.Copy {
-	if u, ok := t.Usages.Get(catalog.RepositoryCopyID(repository, storage)); ok {
-		return &u.Copy
+// AddRemark adds a text of the managers to an outcome: as a warning, or as a line of its log.
+func (o *Outcome) AddRemark(text string, warning bool) {
+	if !warning {
+		o.Log = append([]string{text}, o.Log...)
+		return
 	}
 
-	return &usage.Copy{Report: usage.Report{Repository: repository}, Storage: storage}
+	o.Warnings = append([]string{text}, o.Warnings...)
+	if o.Status == Succeeded {
+		o.Status = Warning
+	}
 }

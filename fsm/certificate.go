@@ -1,120 +1,176 @@
 package fsm
 
 import (
-	"bytes"
-	"iter"
+	"slices"
+	"time"
 
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/table"
+	"bcm/internal/backoff"
 )
 
-// rejoinHint says how a rejected node can join again.
-const rejoinHint = "start it with --join and a new token: bcm token create"
+// CertificateKind is the purpose of a certificate.
+type CertificateKind string
 
-// CheckNodeCertificate returns why the holder of a certificate may not act as a node, nil when it
-// may.
-func (v *View) CheckNodeCertificate(node, serial string) error {
-	if _, ok := v.Nodes.Get(node); !ok {
-		return Errorf(Denied, "node %s does not belong to the grid, or was removed from it; %s", node, rejoinHint)
-	}
+// The kinds of certificates.
+const (
+	MemberCertificate CertificateKind = "" // of a node; the key never leaves the node
+	// of a SEP sesam server or a manager, for people and programs; see [command.InstallKeyPair]
+	HTTPSCertificate CertificateKind = "https"
+)
 
-	c, ok := v.Certificates.Get(serial)
-	if ok && c.RevokedAt != 0 {
-		return Errorf(Denied, "certificate %s of node %s was revoked; %s", serial, node, rejoinHint)
-	}
+// Certificate is a certificate that the cluster's CA issued to a node, or one with which
+// a SEP sesam server or a manager serves HTTPS.
+type Certificate struct {
+	table.Meta            // ID of a node's certificate is its serial number in hexadecimal
+	Node       string     `cbor:"node"`
+	Roles      []string   `cbor:"roles"`
+	NotBefore  table.Time `cbor:"not_before"`
+	NotAfter   table.Time `cbor:"not_after"`
+	Key        []byte     `cbor:"key"`             // SHA-256 of the public key
+	Token      string     `cbor:"token,omitempty"` // join token with which a node got its first certificate
+	PEM        []byte     `cbor:"pem"`
+	RevokedAt  table.Time `cbor:"revoked_at"`
 
-	return nil
+	// Only of HTTPS certificates:
+	Kind CertificateKind `cbor:"kind,omitempty"`
+	// the private key, sealed under "pair/ID", until it is installed
+	Sealed      []byte     `cbor:"sealed,omitempty"`
+	Imported    bool       `cbor:"imported,omitempty"`  // provided by a user, not issued by the cluster's CA
+	Directory   string     `cbor:"directory,omitempty"` // of the external authority that signed it; see [ACME]
+	Fingerprint string     `cbor:"fingerprint,omitempty"`
+	InstalledAt table.Time `cbor:"installed_at,omitempty"`
+	Error       string     `cbor:"error,omitempty"` // why it could not be installed
 }
 
-// CheckLateRenewal returns why a node may not renew an expired certificate, nil when it may.
-// The node must still belong to the grid, and neither that certificate nor its newest one may be
-// revoked. key is the digest of the node's public key, which must be the one of its newest
-// certificate.
-func (v *View) CheckLateRenewal(node, serial string, key []byte) error {
-	if err := v.CheckNodeCertificate(node, serial); err != nil {
-		return err
-	}
+// CertificateSchema describes the table and its indexes.
+var CertificateSchema = table.Define(table.Schema[Certificate]{
+	Name: "certificates",
+	Meta: func(c *Certificate) *table.Meta { return &c.Meta },
+	Indexes: []table.Index[Certificate]{
+		table.ByText("node", func(c *Certificate) *string { return &c.Node }, nil),
+		table.ByEach("key", func(c *Certificate, emit func(string)) { emit(string(c.Key)) }),
+		table.ByNumber("not_after", func(c *Certificate) *table.Time { return &c.NotAfter }, nil),
+	},
+	Texts: func(c *Certificate, emit func(string)) { emit(c.Node) },
+})
 
-	n, _ := v.Nodes.Get(node)
-	last, ok := v.Certificates.Get(n.Certificate)
-	switch {
-	case !ok || !bytes.Equal(last.Key, key):
-		return Errorf(Denied, "node %s has another key by now; %s", n.Name, rejoinHint)
-	case last.RevokedAt != 0:
-		return Errorf(Denied, "certificate %s of node %s was revoked; %s", last.ID, n.Name, rejoinHint)
-	}
+// NewTable returns an empty table for these rows.
+func (*Certificate) NewTable() table.Any { return table.New(CertificateSchema) }
 
-	return nil
+// ACME is the state of the managers' HTTPS certificate from an external authority (RFC
+// 8555). All managers share the account and the certificate, so that any of them can answer
+// the challenges of the authority. Secrets are sealed.
+type ACME struct {
+	Directory   string            `cbor:"directory"`
+	Domains     []string          `cbor:"domains"`
+	Account     []byte            `cbor:"account,omitempty"`     // private key, sealed under "acme/account"
+	Tokens      map[string]string `cbor:"tokens,omitempty"`      // of the current challenges, by domain
+	Certificate *Certificate      `cbor:"certificate,omitempty"` // the newest; its key is sealed under "acme/ID"
+	Failures    int               `cbor:"failures,omitempty"`    // consecutive failures to get the next certificate
+	RetryAt     table.Time        `cbor:"retry_at,omitempty"`
+	Error       string            `cbor:"error,omitempty"` // of the last attempt
 }
 
-// ACME returns the state of the certificate from an external authority, the zero value when
-// there is none.
-func (t *Tables) ACME() grid.ACME {
-	var a grid.ACME
-	t.readSetting(ACMESetting, &a)
-	return a
+// Matches reports whether the state is for that authority and those domains.
+func (a *ACME) Matches(directory string, domains []string) bool {
+	return a.Directory == directory && slices.Equal(a.Domains, domains)
 }
 
-// CertificateTarget finds the server or manager by the id of its node.
-func (t *Tables) CertificateTarget(id string) (sesamstate.CertificateTarget, error) {
-	n, ok := t.Nodes.Get(id)
-	if !ok {
-		return sesamstate.CertificateTarget{}, notFound("node", id)
+// DueAt returns when to request a certificate: at once without one, otherwise after two
+// thirds of its lifetime. After a failure it waits, because authorities count failures and
+// block clients that retry at once.
+func (a *ACME) DueAt() table.Time {
+	if a.Certificate == nil {
+		return a.RetryAt
 	}
-
-	s, ok := t.Servers.Get(id)
-	if !ok && !n.Has(grid.RoleManager) {
-		return sesamstate.CertificateTarget{}, Errorf(Conflict,
-			"node %s is neither a SEP sesam server that was added to the grid nor a manager; "+
-				"it creates its own key and renews its certificate automatically",
-			n.Name)
-	}
-
-	return sesamstate.CertificateTarget{Node: n, Server: s}, nil
+	return max(a.Certificate.RenewAt(), a.RetryAt)
 }
 
-// CertificateTargets yields the nodes whose certificates are renewed as one group, a wave. A role
-// names the wave: the servers for [grid.RoleSesam], the managers for [grid.RoleManager].
-func (t *Tables) CertificateTargets(wave string) iter.Seq[sesamstate.CertificateTarget] {
-	return func(yield func(sesamstate.CertificateTarget) bool) {
-		if wave == grid.RoleManager {
-			for n := range t.Nodes.By("role", grid.RoleManager) {
-				if !yield(sesamstate.CertificateTarget{Node: n}) {
-					return
-				}
-			}
-
-			return
-		}
-
-		for s := range t.Servers.All() {
-			n, ok := t.Nodes.Get(s.ID)
-			if ok && !yield(sesamstate.CertificateTarget{Node: n, Server: s}) {
-				return
-			}
-		}
-	}
+// KeyPairState is the state of the HTTPS certificate that the cluster has given a server or a
+// manager.
+type KeyPairState struct {
+	Certificate string     `cbor:"certificate,omitempty"` // id of the certificate in use
+	Failures    int        `cbor:"failures,omitempty"`    // consecutive failures to install the next certificate
+	RetryAt     table.Time `cbor:"retry_at,omitempty"`    // earliest time of the next automatic renewal
+	Error       string     `cbor:"error,omitempty"`       // of the last attempt
 }
 
-// RenewalLimit returns how many certificates of a wave may be renewed at the same time. For wave,
-// see [Tables.CertificateTargets].
-func (t *Tables) RenewalLimit(wave string) int {
-	n := t.Servers.Len()
-	if wave == grid.RoleManager {
-		n = t.Nodes.Count("role", grid.RoleManager)
+// RenewAt returns when an HTTPS certificate should be replaced: after two thirds of its
+// lifetime. It returns 0 for certificates that are not renewed automatically.
+func (c *Certificate) RenewAt() table.Time {
+	if c.Kind != HTTPSCertificate || c.Imported {
+		return 0
 	}
-	return max(1, n*t.RenewalRule().Percent/100)
+	return c.NotBefore + (c.NotAfter-c.NotBefore)/3*2
 }
 
-// CountInstallations returns how many certificates of a wave are being installed. Those that still
-// wait for their node do not count.
-func (t *Tables) CountInstallations(wave string) (n int) {
-	for _, j := range t.Jobs.Walk("certify", false, nil) {
-		h, err := t.CertificateTarget(j.Server)
-		if j.Status.Live() && err == nil && h.InstallerRole() == wave {
-			n++
-		}
-	}
+// Fail records that the next certificate could not be installed, and when it may be tried
+// again automatically.
+func (p *KeyPairState) Fail(at table.Time, why string) {
+	p.Failures++
+	p.RetryAt = at.Add(InstallRetryDelay(p.Failures))
+	p.Error = why
+}
 
-	return n
+// InstallRetryDelay returns the pause before the next installation, after consecutive failures.
+func InstallRetryDelay(failures int) time.Duration {
+	return backoff.Delay(time.Hour, Day, failures)
+}
+
+// CertificateTarget is a SEP sesam server or a manager whose HTTPS certificate comes from the
+// cluster.
+type CertificateTarget struct {
+	Node   *Node
+	Server *SesamServer // nil for a manager
+}
+
+// InstallerRole returns the role for which [Tables.CertificateTargets] yields the target. Nodes
+// with that role carry out its orders.
+func (t CertificateTarget) InstallerRole() string {
+	if t.Server == nil {
+		return RoleManager
+	}
+	return RoleSesam
+}
+
+// KeyPair returns the state of the target's certificate.
+func (t CertificateTarget) KeyPair() KeyPairState {
+	if t.Server == nil {
+		return t.Node.KeyPair
+	}
+	return t.Server.KeyPair
+}
+
+// Via returns the node that installs the target's certificates, "" when there is none.
+func (t CertificateTarget) Via() string {
+	if t.Server == nil {
+		return t.Node.ID
+	}
+	return t.Server.Via
+}
+
+// Description returns the kind and the name of the target, for messages.
+func (t CertificateTarget) Description() string {
+	if t.Server == nil {
+		return "manager " + t.Node.Name
+	}
+	return "server " + t.Node.Name
+}
+
+// WhyUncertifiable returns why the target cannot get another certificate, "" when it can.
+func (t CertificateTarget) WhyUncertifiable() string {
+	if t.Server == nil {
+		return ""
+	}
+	return t.Server.WhyUncertifiable()
+}
+
+// WhyUncertifiable returns why the server cannot get another HTTPS certificate, "" when it
+// can.
+func (s *SesamServer) WhyUncertifiable() string {
+	if s.Via == "" {
+		return "no agent on its host is known; run one there with the role " + RoleSesam +
+			", and set it as the node that connects to the server (via)"
+	}
+	return s.MissingCapabilities[CanCertificates]
 }

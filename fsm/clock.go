@@ -1,6 +1,10 @@
 package fsm
 
-import "time"
+import (
+	"time"
+
+	"bcm/fsm/table"
+)
 
 const (
 	// ClockSetting is the name of the setting that holds a [Clock].
@@ -39,8 +43,8 @@ func RoughDuration(d time.Duration) string {
 // forward and a time in which the managers were off look the same.
 type Clock struct {
 	Skipped time.Duration `cbor:"skipped"`
-	Before  Time          `cbor:"before"`  // the cluster's time before the step that exceeded [MaxSkipped]
-	StepAt  Time          `cbor:"step_at"` // the cluster's time after the last step
+	Before  table.Time    `cbor:"before"`  // the cluster's time before the step that exceeded [MaxSkipped]
+	StepAt  table.Time    `cbor:"step_at"` // the cluster's time after the last step
 }
 
 // Unconfirmed reports whether so much time was skipped that the new time needs a confirmation.
@@ -48,7 +52,7 @@ func (c Clock) Unconfirmed() bool { return c.Skipped > MaxSkipped }
 
 // AfterStep returns the clock after a step that has led to a time. Small steps add up. Each day
 // without a step forgives an hour of them, so that ordinary restarts never need a confirmation.
-func (c Clock) AfterStep(step time.Duration, to Time) Clock {
+func (c Clock) AfterStep(step time.Duration, to table.Time) Clock {
 	if !c.Unconfirmed() {
 		c.Before = to.Add(-step)
 		c.Skipped = max(0, c.Skipped-max(0, c.Before.Sub(c.StepAt))/24)
@@ -67,17 +71,19 @@ func (t *Tables) Clock() Clock {
 }
 
 // PutClock stores how much time the cluster has skipped.
-func (tx *Tx) PutClock(c Clock) { Put(tx, tx.Settings, &Setting{Meta{ID: ClockSetting}, encode(c)}) }
+func (tx *Tx) PutClock(c Clock) {
+	Put(tx, tx.Settings, &Setting{table.Meta{ID: ClockSetting}, table.MustEncode(c)})
+}
 
 // IsAheadOf reports whether the cluster's time is in the future of a clock.
-func (v *View) IsAheadOf(now Time) bool { return v.At.Sub(now) > MaxClockSkew }
+func (v *View) IsAheadOf(now table.Time) bool { return v.At.Sub(now) > MaxClockSkew }
 
 // TimeIsSure reports whether things may be deleted or ended because of the time on a clock.
-func (v *View) TimeIsSure(now Time) bool { return !v.IsAheadOf(now) && !v.Clock().Unconfirmed() }
+func (v *View) TimeIsSure(now table.Time) bool { return !v.IsAheadOf(now) && !v.Clock().Unconfirmed() }
 
 // SureTime returns the latest time that has certainly come. Commands use it instead of At whenever
 // a time lets them delete something or end a protection.
-func (tx *Tx) SureTime() Time {
+func (tx *Tx) SureTime() table.Time {
 	sure := tx.At
 	if tx.IsAhead() && tx.Version() >= ClockSince {
 		sure = tx.LeaderTime

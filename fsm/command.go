@@ -7,7 +7,6 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"bcm/fsm/access"
 	"bcm/fsm/table"
 )
 
@@ -21,7 +20,7 @@ type Command interface {
 // Entry is a command as the log stores it.
 type Entry struct {
 	Kind string          `cbor:"kind"`          // "backup.create"
-	At   Time            `cbor:"at"`            // set by the leader; never decreases
+	At   table.Time      `cbor:"at"`            // set by the leader; never decreases
 	By   string          `cbor:"by"`            // "user:ada", "node:ID", "plan:place", "system:join"
 	ID   string          `cbor:"id,omitempty"`  // of the request; repeating it has no further effect
 	Sum  []byte          `cbor:"sum,omitempty"` // fingerprint of the request
@@ -38,9 +37,9 @@ type Result struct {
 // CommandKind describes one command.
 type CommandKind struct {
 	Name      string
-	Since     int          // version of the stored formats that introduced it
-	Right     access.Right // the right that a user needs; "" when users may not use it
-	Authors   string       // other authors that may use it: any of "node plan system"
+	Since     int    // version of the stored formats that introduced it
+	Right     Right  // the right that a user needs; "" when users may not use it
+	Authors   string // other authors that may use it: any of "node plan system"
 	New       func() Command
 	Unaudited bool // a successful command writes no audit row
 }
@@ -49,7 +48,7 @@ type CommandKind struct {
 func DefineCommand[C any, P interface {
 	*C
 	Command
-}](name string, since int, right access.Right, by string) CommandKind {
+}](name string, since int, right Right, by string) CommandKind {
 	return CommandKind{
 		Name:    name,
 		Since:   since,

@@ -1,14 +1,10 @@
 package fsm
 
-import (
-	"iter"
-
-	"bcm/fsm/catalog"
-)
+import "iter"
 
 // BackupsIn returns the good backups that the clients of a repository have in it, lost ones included.
-func (t *Tables) BackupsIn(repository string) iter.Seq[*catalog.Backup] {
-	return func(yield func(*catalog.Backup) bool) {
+func (t *Tables) BackupsIn(repository string) iter.Seq[*Backup] {
+	return func(yield func(*Backup) bool) {
 		for c := range t.Clients.By("repository", repository) {
 			for b := range t.Backups.By("restorable", c.ID) {
 				if b.Repository == repository && !yield(b) {

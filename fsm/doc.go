@@ -1,9 +1,8 @@
-// Package fsm is the replicated state of a grid: its tables, the views that read them, and the
+// Package fsm is the replicated state of a grid: its rows and tables, the views that read them, and the
 // transaction [Tx] in which a command changes them.
 //
-// The rows are defined below it, in a package for each area: audit, grid, catalog, access,
-// sesamstate and alerting. The commands are above it, in fsm/command, because one command may
-// change tables of any area. Package machine applies them.
+// Each noun has a file, such as user.go. The commands that change it are in the file of the same name
+// in package command, and package machine applies them.
 //
 // The package gives two guarantees:
 //

@@ -1,146 +1,71 @@
 package fsm
 
-import (
-	"cmp"
-	"iter"
-	"slices"
-	"strings"
+import "bcm/fsm/table"
 
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
+// FoundSince is the first version of the stored formats that records unknown repositories.
+const FoundSince = 9
+
+// RepositoryDescription has what a state needs to use a repository that it doesn't know. Each backup stores it
+// beside the repository, encrypted with the cluster key.
+type RepositoryDescription struct {
+	Name       string   `cbor:"name,omitempty"`
+	Password   []byte   `cbor:"password,omitempty"` // sealed, as in the state
+	Quota      int64    `cbor:"quota,omitempty"`
+	Clients    []string `cbor:"clients,omitempty"`    // names of the first clients that write to it
+	Copies     int      `cbor:"copies,omitempty"`     // the number that they want
+	Restricted bool     `cbor:"restricted,omitempty"` // an access list protects data in it
+}
+
+// DescriptionContext returns the context for which the description of a repository is sealed.
+func DescriptionContext(repository string) string { return "description/" + repository }
+
+// AdoptionObstacle says why the cluster can't open a repository that a storage has.
+type AdoptionObstacle string
+
+// The obstacles.
+const (
+	UndescribedRepository AdoptionObstacle = "undescribed" // no storage has a description
+	ForeignRepository     AdoptionObstacle = "foreign"     // the cluster key opens none of its descriptions
 )
 
-// maxDescribedClients bounds the size of a description.
-const maxDescribedClients = 8
+// FoundRepository is a repository whose data the state did not expect on a storage, usually because
+// the state is older than the repository. Its rows of [RepositoryUsage] say where the data is. The row stays
+// when the repository is adopted, and is also the record of one that a user has removed.
+type FoundRepository struct {
+	table.Meta                        // ID is the namespace of the first volume
+	Description RepositoryDescription `cbor:"description,omitzero"` // zero until the leader has read it
+	Obstacle    AdoptionObstacle      `cbor:"obstacle,omitempty"`
+	Volumes     []string              `cbor:"volumes,omitempty"` // ids of the further volumes, the oldest first
 
-// Describe returns the description of a repository.
-func (t *Tables) Describe(r *catalog.Repository) catalog.Description {
-	d := catalog.Description{Name: r.Name, Password: r.Password, Quota: r.Quota}
-	for c := range t.Clients.By("repository", r.ID) {
-		if c.Repository == r.ID {
-			d.Clients, d.Copies = append(d.Clients, c.Name), max(d.Copies, c.Copies)
-		}
-		if len(d.Clients) == maxDescribedClients {
-			break
-		}
+	AdoptedAt table.Time `cbor:"adopted_at,omitempty"`
+	RemovedAt table.Time `cbor:"removed_at,omitempty"` // if set, only a user adopts it
+}
+
+// IsDescribed reports whether the cluster has the password of the repository.
+func (f *FoundRepository) IsDescribed() bool { return len(f.Description.Password) > 0 }
+
+// Namespaces returns the ids of all volumes.
+func (f *FoundRepository) Namespaces() []string { return append([]string{f.ID}, f.Volumes...) }
+
+// Label returns the name of the repository if it is known, otherwise its id.
+func (f *FoundRepository) Label() string {
+	if f.Description.Name == "" {
+		return f.ID
 	}
-
-	d.Restricted = t.ACLs.Len() > 0 && t.hasRestrictedData(r.ID)
-	return d
+	return f.Description.Name
 }
 
-// hasRestrictedData reports whether an access list applies to some data in a repository.
-func (t *Tables) hasRestrictedData(repository string) bool {
-	guards := t.GuardsOfAllData(repository)
-	for c := range t.Clients.By("repository", repository) {
-		for task := range t.Tasks.By("client", c.ID) {
-			guards = append(guards, audit.Object{Noun: catalog.TaskSchema.Name, ID: task.ID})
-		}
-	}
+// FoundRepositorySchema describes the table and its indexes.
+var FoundRepositorySchema = table.Define(table.Schema[FoundRepository]{
+	Name:  "found_repositories",
+	Meta:  func(f *FoundRepository) *table.Meta { return &f.Meta },
+	Since: FoundSince,
+	Indexes: []table.Index[FoundRepository]{
+		// repositories that are not adopted, by their described name
+		table.ByText("unknown", func(f *FoundRepository) *string { return &f.Description.Name },
+			func(f *FoundRepository) bool { return f.AdoptedAt == 0 }),
+	},
+})
 
-	return slices.ContainsFunc(guards, func(o audit.Object) bool {
-		_, ok := t.ACL(o)
-		return ok
-	})
-}
-
-// CopiesFound returns the rows of the storages that have blobs of a namespace. The largest copy comes
-// first, and a disk before a bucket with as much data.
-func (t *Tables) CopiesFound(namespace string) []*catalog.Usage {
-	inBucket := func(u *catalog.Usage) int {
-		if _, ok := t.BucketOf(u.Storage); ok {
-			return 1
-		}
-		return 0
-	}
-
-	all := slices.DeleteFunc(slices.Collect(t.Usages.By("repository", namespace)), func(u *catalog.Usage) bool {
-		return u.Blobs == 0
-	})
-	slices.SortStableFunc(all, func(a, b *catalog.Usage) int {
-		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(inBucket(a), inBucket(b)))
-	})
-
-	return all
-}
-
-// UnknownCopies returns the copies of all volumes of a repository that is not adopted.
-func (t *Tables) UnknownCopies(f *catalog.FoundRepository) (all []*catalog.Usage) {
-	if f.AdoptedAt == 0 {
-		for _, namespace := range f.Namespaces() {
-			all = append(all, t.CopiesFound(namespace)...)
-		}
-	}
-
-	return all
-}
-
-// AwaitsDecision reports whether a repository is not adopted, and has data that no storage is about
-// to delete.
-func (t *Tables) AwaitsDecision(f *catalog.FoundRepository) bool {
-	return slices.ContainsFunc(t.UnknownCopies(f), func(u *catalog.Usage) bool { return !u.Released(t.Epoch()) })
-}
-
-// UnknownRepositories yields the repositories that storages have, but the state doesn't.
-func (t *Tables) UnknownRepositories() iter.Seq[*catalog.FoundRepository] {
-	return func(yield func(*catalog.FoundRepository) bool) {
-		for _, f := range t.FoundRepositories.Walk("unknown", false, nil) {
-			if len(t.UnknownCopies(f)) > 0 && !yield(f) {
-				return
-			}
-		}
-	}
-}
-
-// WhyNotAdopted returns why the cluster doesn't adopt an unknown repository by itself, "" if it does.
-func (t *Tables) WhyNotAdopted(f *catalog.FoundRepository) string {
-	name := f.Description.Name
-	switch {
-	case f.RemovedAt != 0:
-		return "a user has removed it"
-	case len(t.CopiesFound(f.ID)) == 0:
-		return "no storage has reported its first volume"
-	case f.Obstacle == catalog.Foreign:
-		return "it belongs to another cluster, or its description is damaged"
-	case f.Obstacle == catalog.Undescribed:
-		return "its password is not stored with it, so only a state that knows the repository can open it"
-	case !f.IsDescribed():
-		return "the leader has not read its description from a storage yet"
-	case CheckNameFree(t.Repositories, "repository", f.ID, name) != nil:
-		return "another repository has the name " + name
-	}
-
-	for other := range t.FoundRepositories.By("unknown", name) {
-		if other.ID != f.ID && other.RemovedAt == 0 && t.AwaitsDecision(other) {
-			return "several unknown repositories have the name " + name
-		}
-	}
-
-	return ""
-}
-
-// IsRemoved reports whether a user has removed the repository to which a namespace belongs.
-func (t *Tables) IsRemoved(namespace string) bool {
-	id, _, _ := strings.Cut(namespace, "-v") // the id of a further volume begins with that of the first
-	f, ok := t.FoundRepositories.Get(id)
-
-	return ok && f.RemovedAt != 0 && f.AdoptedAt == 0
-}
-
-// LostClients returns the names of the clients that an adopted repository had, as long as no client
-// has used it since.
-func (t *Tables) LostClients(repository string) []string {
-	f, ok := t.FoundRepositories.Get(repository)
-	if !ok || f.AdoptedAt == 0 || t.Clients.Count("repository", repository) > 0 {
-		return nil
-	}
-
-	return f.Description.Clients
-}
-
-// MaySeeFound reports whether a user with some access may know of an unknown repository. Its access
-// lists are lost, so only those to whom lists don't apply may see a restricted one.
-func MaySeeFound(a access.Access, f *catalog.FoundRepository) bool {
-	return !f.Description.Restricted || a.Rank >= access.ACLExemptRank
-}
+// NewTable returns an empty table for these rows.
+func (*FoundRepository) NewTable() table.Any { return table.New(FoundRepositorySchema) }

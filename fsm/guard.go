@@ -3,36 +3,30 @@ package fsm
 import (
 	"slices"
 	"strings"
-
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
-	"bcm/fsm/errcode"
-	"bcm/fsm/sesamstate"
 )
 
 // NamedObject finds an object that may have an access list by its id or name.
-func (t *Tables) NamedObject(noun, ref string) (audit.Object, error) {
-	if !slices.Contains(access.ACLNouns(), noun) {
-		return audit.Object{Noun: noun}, errcode.NotOneOf("kind", noun, access.ACLNouns())
+func (t *Tables) NamedObject(noun, ref string) (ObjectRef, error) {
+	if !slices.Contains(ACLNouns(), noun) {
+		return ObjectRef{Noun: noun}, NotOneOf("kind", noun, ACLNouns())
 	}
 
-	o, ok := audit.ObjectIn(t.TableNamed(noun), ref)
-	isVolume := noun == catalog.RepositorySchema.Name && t.WholeRepository(o.ID) != o.ID
+	o, ok := ObjectIn(t.TableNamed(noun), ref)
+	isVolume := noun == RepositorySchema.Name && t.WholeRepository(o.ID) != o.ID
 	if ok && !isVolume { // the lists of a repository apply to its volumes
 		return o, nil
 	}
 
-	return audit.Object{Noun: noun}, notFound(noun[:len(noun)-1], ref)
+	return ObjectRef{Noun: noun}, MissingObject(noun[:len(noun)-1], ref)
 }
 
 // ACL returns the access list of an object, if it has one.
-func (t *Tables) ACL(o audit.Object) (*access.ACL, bool) { return t.ACLs.Get(o.Noun + "/" + o.ID) }
+func (t *Tables) ACL(o ObjectRef) (*ACL, bool) { return t.ACLs.Get(o.Noun + "/" + o.ID) }
 
 // BlockingACL returns the first access list of the objects that doesn't include the user, nil when
 // there is none.
-func (t *Tables) BlockingACL(u *access.User, objects ...audit.Object) *access.ACL {
-	if t.ACLs.Len() == 0 || t.Access(u).Rank >= access.ACLExemptRank {
+func (t *Tables) BlockingACL(u *User, objects ...ObjectRef) *ACL {
+	if t.ACLs.Len() == 0 || t.Access(u).Rank >= ACLExemptRank {
 		return nil
 	}
 
@@ -47,7 +41,7 @@ func (t *Tables) BlockingACL(u *access.User, objects ...audit.Object) *access.AC
 }
 
 // DeniedBy returns the error for a user who is not on an access list.
-func (t *Tables) DeniedBy(u *access.User, a *access.ACL) error {
+func (t *Tables) DeniedBy(u *User, a *ACL) error {
 	name := a.Object
 	if o, err := t.NamedObject(a.Noun, a.Object); err == nil {
 		name = o.Name
@@ -57,7 +51,7 @@ func (t *Tables) DeniedBy(u *access.User, a *access.ACL) error {
 
 // CheckAccess returns an error when an access list of the objects doesn't include the
 // author of the entry.
-func (tx *Tx) CheckAccess(objects ...audit.Object) error {
+func (tx *Tx) CheckAccess(objects ...ObjectRef) error {
 	if by := tx.AuthorUser(); by != nil {
 		if a := tx.BlockingACL(by, objects...); a != nil {
 			return tx.DeniedBy(by, a)
@@ -68,49 +62,49 @@ func (tx *Tx) CheckAccess(objects ...audit.Object) error {
 }
 
 // DropACL drops the access list of an object that is removed.
-func (tx *Tx) DropACL(o audit.Object) { Drop(tx, tx.ACLs, o.Noun+"/"+o.ID) }
+func (tx *Tx) DropACL(o ObjectRef) { Drop(tx, tx.ACLs, o.Noun+"/"+o.ID) }
 
 // GuardsOf returns the objects whose access lists apply to a row of any table; for a
 // backup, those are its task, its client and its repository. An access list hides
 // everything that reveals something about its object: its jobs, its approvals, its audit
 // rows, and what SEP sesam servers have under its name.
-func (t *Tables) GuardsOf(row any) []audit.Object {
+func (t *Tables) GuardsOf(row any) []ObjectRef {
 	if m, ok := t.remoteObjectOf(row); ok {
 		return t.guardsOfRemote(m)
 	}
 
 	switch r := row.(type) {
-	case *catalog.Repository:
+	case *Repository:
 		return t.guardsOfRepository(r.ID)
-	case *catalog.Client:
-		return []audit.Object{
-			{Noun: catalog.ClientSchema.Name, ID: r.ID},
-			{Noun: catalog.RepositorySchema.Name, ID: r.Repository},
+	case *Client:
+		return []ObjectRef{
+			{Noun: ClientSchema.Name, ID: r.ID},
+			{Noun: RepositorySchema.Name, ID: r.Repository},
 		}
-	case *catalog.Task:
-		return append([]audit.Object{{Noun: catalog.TaskSchema.Name, ID: r.ID}}, t.guardsOfClient(r.Client)...)
-	case *catalog.Schedule:
-		return []audit.Object{{Noun: catalog.ScheduleSchema.Name, ID: r.ID}}
-	case *catalog.Backup:
+	case *Task:
+		return append([]ObjectRef{{Noun: TaskSchema.Name, ID: r.ID}}, t.guardsOfClient(r.Client)...)
+	case *Schedule:
+		return []ObjectRef{{Noun: ScheduleSchema.Name, ID: r.ID}}
+	case *Backup:
 		if r.Repository == "" { // a SEP sesam server made the backup
 			return t.guardsOfServerRun(r.Node, r.Task)
 		}
 
-		all := append(t.guardsOfClient(r.Client), audit.Object{Noun: catalog.RepositorySchema.Name, ID: r.Repository})
+		all := append(t.guardsOfClient(r.Client), ObjectRef{Noun: RepositorySchema.Name, ID: r.Repository})
 		if r.Task != "" {
-			all = append(all, audit.Object{Noun: catalog.TaskSchema.Name, ID: r.Task})
+			all = append(all, ObjectRef{Noun: TaskSchema.Name, ID: r.Task})
 		}
 
 		return all
-	case *catalog.Job:
+	case *Job:
 		return t.guardsOfJob(r)
-	case *catalog.Assignment:
+	case *Assignment:
 		return t.guardsOfClient(r.ID)
-	case *access.ACL:
-		return t.GuardsOfObject(audit.Object{Noun: r.Noun, ID: r.Object})
-	case *access.Approval:
+	case *ACL:
+		return t.GuardsOfObject(ObjectRef{Noun: r.Noun, ID: r.Object})
+	case *Approval:
 		return t.guardsOfMentioned(r.Object)
-	case *audit.Event:
+	case *Event:
 		noun, _, _ := strings.Cut(r.Action, ".")
 		refusedGuarded := r.Result != "" && slices.Contains(guardedNouns(), noun)
 		if r.Action == "server.launch" || refusedGuarded {
@@ -124,15 +118,15 @@ func (t *Tables) GuardsOf(row any) []audit.Object {
 
 // remoteObjectOf returns the server's object that a row was made from. Lists show such rows among
 // the cluster's own.
-func (t *Tables) remoteObjectOf(row any) (*sesamstate.RemoteObject, bool) {
+func (t *Tables) remoteObjectOf(row any) (*RemoteObject, bool) {
 	switch r := row.(type) {
-	case *sesamstate.RemoteObject:
+	case *RemoteObject:
 		return r, true
-	case *catalog.Client:
+	case *Client:
 		return t.RemoteObjects.Get(r.ID)
-	case *catalog.Task:
+	case *Task:
 		return t.RemoteObjects.Get(r.ID)
-	case *catalog.Schedule:
+	case *Schedule:
 		return t.RemoteObjects.Get(r.ID)
 	}
 
@@ -141,8 +135,8 @@ func (t *Tables) remoteObjectOf(row any) (*sesamstate.RemoteObject, bool) {
 
 // guardsOfRemote returns the guards of the cluster's object with the same name, because
 // both are the same to people.
-func (t *Tables) guardsOfRemote(m *sesamstate.RemoteObject) []audit.Object {
-	named := func(name string) []audit.Object {
+func (t *Tables) guardsOfRemote(m *RemoteObject) []ObjectRef {
+	named := func(name string) []ObjectRef {
 		if o, err := t.ObjectOfServerACL(name); err == nil {
 			return t.GuardsOfObject(o)
 		}
@@ -153,13 +147,13 @@ func (t *Tables) guardsOfRemote(m *sesamstate.RemoteObject) []audit.Object {
 	case ServerACL:
 		return named(m.Name)
 	case ServerClient:
-		return named(catalog.ClientSchema.Name + "/" + m.Name)
+		return named(ClientSchema.Name + "/" + m.Name)
 	case ServerSchedule:
-		return named(catalog.ScheduleSchema.Name + "/" + m.Name)
+		return named(ScheduleSchema.Name + "/" + m.Name)
 	case ServerTask:
-		all := named(catalog.ClientSchema.Name + "/" + m.Parent)
+		all := named(ClientSchema.Name + "/" + m.Parent)
 		if own, ok := t.Tasks.Find(m.Name); ok { // its client doesn't count, as it may be another one
-			all = append(all, audit.Object{Noun: catalog.TaskSchema.Name, ID: own.ID})
+			all = append(all, ObjectRef{Noun: TaskSchema.Name, ID: own.ID})
 		}
 		return all
 	case ServerResult:
@@ -171,7 +165,7 @@ func (t *Tables) guardsOfRemote(m *sesamstate.RemoteObject) []audit.Object {
 
 // guardsOfServerRun returns the guards of a run of a server. When its task is gone, the client is
 // not known, and all access lists apply.
-func (t *Tables) guardsOfServerRun(server, task string) []audit.Object {
+func (t *Tables) guardsOfServerRun(server, task string) []ObjectRef {
 	if m, ok := t.RemoteObject(server, ServerTask, task); ok {
 		return t.guardsOfRemote(m)
 	}
@@ -186,34 +180,34 @@ func guardedNouns() []string {
 
 // GuardsOfObject returns the objects whose access lists apply to an object that may have one
 // itself.
-func (t *Tables) GuardsOfObject(o audit.Object) []audit.Object {
+func (t *Tables) GuardsOfObject(o ObjectRef) []ObjectRef {
 	switch o.Noun {
-	case catalog.ClientSchema.Name:
+	case ClientSchema.Name:
 		return t.guardsOfClient(o.ID)
-	case catalog.RepositorySchema.Name:
+	case RepositorySchema.Name:
 		return t.guardsOfRepository(o.ID)
-	case catalog.TaskSchema.Name:
+	case TaskSchema.Name:
 		if row, ok := t.Tasks.Get(o.ID); ok {
 			return t.GuardsOf(row)
 		}
 	}
 
-	return []audit.Object{o}
+	return []ObjectRef{o}
 }
 
-func (t *Tables) guardsOfClient(id string) []audit.Object {
+func (t *Tables) guardsOfClient(id string) []ObjectRef {
 	if c, ok := t.Clients.Get(id); ok {
 		return t.GuardsOf(c)
 	}
-	return []audit.Object{{Noun: catalog.ClientSchema.Name, ID: id}}
+	return []ObjectRef{{Noun: ClientSchema.Name, ID: id}}
 }
 
 // guardsOfRepository returns the guards of a repository. A repository with a single client
 // is that client's data and has its name, so that the client's list applies, too. A shared
 // one is visible to the users of each of its clients.
-func (t *Tables) guardsOfRepository(id string) []audit.Object {
+func (t *Tables) guardsOfRepository(id string) []ObjectRef {
 	id = t.WholeRepository(id)
-	all := []audit.Object{{Noun: catalog.RepositorySchema.Name, ID: id}}
+	all := []ObjectRef{{Noun: RepositorySchema.Name, ID: id}}
 	if t.Clients.Count("repository", id) == 1 {
 		all = append(all, t.clientsOfRepository(id)...)
 	}
@@ -222,20 +216,20 @@ func (t *Tables) guardsOfRepository(id string) []audit.Object {
 
 // clientsOfRepository returns the clients whose data a repository has. Reading all of the data
 // requires access to each of them.
-func (t *Tables) clientsOfRepository(repository string) (all []audit.Object) {
+func (t *Tables) clientsOfRepository(repository string) (all []ObjectRef) {
 	for c := range t.Clients.By("repository", repository) {
-		all = append(all, audit.Object{Noun: catalog.ClientSchema.Name, ID: c.ID})
+		all = append(all, ObjectRef{Noun: ClientSchema.Name, ID: c.ID})
 	}
 	return all
 }
 
 // GuardsOfAllData returns the objects whose access lists apply to all data in a repository.
-func (t *Tables) GuardsOfAllData(repository string) []audit.Object {
+func (t *Tables) GuardsOfAllData(repository string) []ObjectRef {
 	repository = t.WholeRepository(repository)
-	return append(t.clientsOfRepository(repository), audit.Object{Noun: catalog.RepositorySchema.Name, ID: repository})
+	return append(t.clientsOfRepository(repository), ObjectRef{Noun: RepositorySchema.Name, ID: repository})
 }
 
-func (t *Tables) guardsOfJob(j *catalog.Job) []audit.Object {
+func (t *Tables) guardsOfJob(j *Job) []ObjectRef {
 	if j.Launch != nil {
 		return t.guardsOfServerRun(j.Server, j.Launch.Task)
 	}
@@ -251,34 +245,34 @@ func (t *Tables) guardsOfJob(j *catalog.Job) []audit.Object {
 
 // guardsOfMentioned returns the guards of an object that a row mentions. When the object is
 // gone, nobody knows whether a list would hide it, and all lists apply.
-func (t *Tables) guardsOfMentioned(o audit.Object) []audit.Object {
-	if o.Noun == catalog.RepositorySchema.Name {
+func (t *Tables) guardsOfMentioned(o ObjectRef) []ObjectRef {
+	if o.Noun == RepositorySchema.Name {
 		o.ID = t.WholeRepository(o.ID)
 	}
 
 	switch o.Noun {
-	case catalog.ClientSchema.Name, catalog.TaskSchema.Name, catalog.ScheduleSchema.Name, catalog.RepositorySchema.Name:
+	case ClientSchema.Name, TaskSchema.Name, ScheduleSchema.Name, RepositorySchema.Name:
 		found, err := t.NamedObject(o.Noun, o.ID)
 		if err == nil && found.ID == o.ID {
 			return t.GuardsOfObject(o)
 		}
-	case catalog.BackupSchema.Name:
+	case BackupSchema.Name:
 		if b, ok := t.Backups.Get(o.ID); ok {
 			return t.GuardsOf(b)
 		}
-	case catalog.JobSchema.Name:
+	case JobSchema.Name:
 		if j, ok := t.Jobs.Get(o.ID); ok {
 			return t.GuardsOf(j)
 		}
-	case access.ApprovalSchema.Name:
+	case ApprovalSchema.Name:
 		if a, ok := t.Approvals.Get(o.ID); ok {
 			return t.GuardsOf(a)
 		}
-	case catalog.AssignmentSchema.Name:
+	case AssignmentSchema.Name:
 		return t.guardsOfClient(o.ID)
-	case access.ACLSchema.Name:
+	case ACLSchema.Name:
 		noun, id, _ := strings.Cut(o.ID, "/")
-		return t.guardsOfMentioned(audit.Object{Noun: noun, ID: id})
+		return t.guardsOfMentioned(ObjectRef{Noun: noun, ID: id})
 	default:
 		return nil
 	}
@@ -287,9 +281,9 @@ func (t *Tables) guardsOfMentioned(o audit.Object) []audit.Object {
 }
 
 // allGuards returns all objects that have an access list.
-func (t *Tables) allGuards() (all []audit.Object) {
+func (t *Tables) allGuards() (all []ObjectRef) {
 	for a := range t.ACLs.All() {
-		all = append(all, audit.Object{Noun: a.Noun, ID: a.Object})
+		all = append(all, ObjectRef{Noun: a.Noun, ID: a.Object})
 	}
 	return all
 }

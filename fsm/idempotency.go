@@ -9,16 +9,16 @@ import (
 // StoredAnswer is the answer to a request. When the request is repeated, it has no further
 // effect and gets the same answer.
 type StoredAnswer struct {
-	Meta          // ID is the author, a slash and the request id
-	Sum    []byte `cbor:"sum"`
-	Result Result `cbor:"result"`
-	Err    *Error `cbor:"err,omitempty"`
+	table.Meta        // ID is the author, a slash and the request id
+	Sum        []byte `cbor:"sum"`
+	Result     Result `cbor:"result"`
+	Err        *Error `cbor:"err,omitempty"`
 }
 
 // StoredAnswerSchema describes the table and its indexes.
 var StoredAnswerSchema = table.Define(table.Schema[StoredAnswer]{
 	Name: "requests",
-	Meta: func(a *StoredAnswer) *Meta { return &a.Meta },
+	Meta: func(a *StoredAnswer) *table.Meta { return &a.Meta },
 	Canonical: func(a *StoredAnswer) *StoredAnswer {
 		if a.Err == nil {
 			return a

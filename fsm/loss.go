@@ -3,19 +3,18 @@ package fsm
 import (
 	"slices"
 
-	"bcm/fsm/catalog"
-	"bcm/fsm/usage"
+	"bcm/fsm/table"
 )
 
 // IsBackupLost reports whether no storage of its repository is known to have the data of a backup,
 // because the primary was removed, emptied or rolled back to an older image. A later proof ends that.
-func (v *View) IsBackupLost(b *catalog.Backup) bool {
+func (v *View) IsBackupLost(b *Backup) bool {
 	r, ok := v.Repositories.Get(b.Repository)
 	if !ok || b.Status == Deleted || b.Snapshot == "" {
 		return false
 	}
 
-	lostIn := func(from, to Time) bool {
+	lostIn := func(from, to table.Time) bool {
 		return b.FinishedAt > from && b.FinishedAt <= to && b.ProvedAt <= max(to, r.LostAt)
 	}
 
@@ -30,31 +29,31 @@ func (v *View) IsBackupLost(b *catalog.Backup) bool {
 
 // IsProved reports whether a node has seen all data of a backup on its storage, since the state was
 // last replaced.
-func (t *Tables) IsProved(b *catalog.Backup) bool {
+func (t *Tables) IsProved(b *Backup) bool {
 	return b.ProvedAt != 0 && b.ProvedAt >= t.ReplacedAt()
 }
 
 // MayHaveMore reports whether a storage may have data of a repository that the primary lacks, and has
 // not fetched from it since the last loss.
-func MayHaveMore(r *catalog.Repository, u *usage.Copy) bool {
+func MayHaveMore(r *Repository, u *CopyUsage) bool {
 	isPrimary := len(r.Storages) > 0 && r.Storages[0] == u.Storage
 
 	return !isPrimary && u.Blobs > 0 && (u.Old || u.KeepReason != "") && u.FetchedAt <= r.LostAt
 }
 
 // MayHaveLostData is like [MayHaveMore], but only while the repository has a loss.
-func (t *Tables) MayHaveLostData(r *catalog.Repository, u *usage.Copy) bool {
+func (t *Tables) MayHaveLostData(r *Repository, u *CopyUsage) bool {
 	return r.LostAt != 0 && MayHaveMore(r, u)
 }
 
 // StorageWithLostData returns a storage for which [Tables.MayHaveLostData] is true, "" if there is none.
-func (t *Tables) StorageWithLostData(r *catalog.Repository) string {
+func (t *Tables) StorageWithLostData(r *Repository) string {
 	if r.LostAt == 0 {
 		return ""
 	}
 
 	for u := range t.Usages.By("repository", r.ID) {
-		if t.MayHaveLostData(r, &u.Copy) {
+		if t.MayHaveLostData(r, &u.CopyUsage) {
 			return u.Storage
 		}
 	}
@@ -63,14 +62,14 @@ func (t *Tables) StorageWithLostData(r *catalog.Repository) string {
 }
 
 // HasDataOf reports whether a storage has a present or an old copy of a repository.
-func (t *Tables) HasDataOf(r *catalog.Repository, storage string) bool {
+func (t *Tables) HasDataOf(r *Repository, storage string) bool {
 	return slices.Contains(r.Storages, storage) || t.UsageOf(r.ID, storage).Old
 }
 
 // RefillFrom returns the storage from which another is getting a repository back, "" if there is none.
 // Nothing waits for an old copy whose storage is down, which may be for good.
-func (t *Tables) RefillFrom(r *catalog.Repository, storage string) string {
-	c, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
+func (t *Tables) RefillFrom(r *Repository, storage string) string {
+	c, ok := t.RepositoryCopies.Get(RepositoryCopyID(r.ID, storage))
 	if !ok || c.RefillFrom == "" {
 		return ""
 	}

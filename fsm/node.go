@@ -1,188 +1,219 @@
 package fsm
 
 import (
-	"slices"
+	"strings"
 
-	"bcm/fsm/audit"
-	"bcm/fsm/bucket"
-	"bcm/fsm/catalog"
-	"bcm/fsm/division"
-	"bcm/fsm/grid"
+	"bcm/fsm/table"
 )
 
-// NodeName returns the name of a node, also of a removed one.
-func (t *Tables) NodeName(id string) string { return audit.NameOf(t.Tombstones, t.Nodes, id) }
+// NodeStatus is the observed state of a node.
+type NodeStatus string
 
-// RepositoriesOnlyOn returns the repositories with data of which no other online storage has a
-// complete copy.
-func (t *Tables) RepositoriesOnlyOn(n *grid.Node) (only []*catalog.Repository) {
-	for r := range t.Repositories.By("storage", n.ID) {
-		if !r.HasData {
-			continue
+// The states of a node.
+const (
+	Joining  NodeStatus = "joining" // admitted, but not heard of yet
+	Online   NodeStatus = "online"
+	Degraded NodeStatus = "degraded" // online, but something is wrong with it
+	Offline  NodeStatus = "offline"
+	Left     NodeStatus = "left" // it has signed off
+)
+
+// NodeMode is the desired state of a node.
+type NodeMode string
+
+// The modes of a node.
+const (
+	Active      NodeMode = "active"
+	Draining    NodeMode = "draining"    // finishes its runs and gets no new ones
+	Maintenance NodeMode = "maintenance" // runs nothing and raises no alerts
+)
+
+// ModeTimeSince is the first version of the stored formats with [Node.ModeChangedAt].
+const ModeTimeSince = 9
+
+// SickSince is the first version of the stored formats with [Node.Sick].
+const SickSince = 9
+
+// Node is a machine or process that belongs to the grid.
+type Node struct {
+	table.Meta
+	Name      string            `cbor:"name"`
+	Roles     []string          `cbor:"roles"`   // what it does
+	Allowed   []string          `cbor:"allowed"` // roles that its certificate permits
+	Status    NodeStatus        `cbor:"status"`
+	Reason    string            `cbor:"reason,omitempty"` // why it is degraded
+	Mode      NodeMode          `cbor:"mode"`
+	Drained   bool              `cbor:"drained,omitempty"` // it is draining and has no runs, clients or data left
+	Site      string            `cbor:"site,omitempty"`
+	Labels    map[string]string `cbor:"labels,omitempty"`
+	Addresses Addresses         `cbor:"addresses"`
+	Version   string            `cbor:"version"`
+	// newest version of the stored formats that its program understands
+	Understands int          `cbor:"understands"`
+	LastSeen    table.Time   `cbor:"last_seen"`
+	Capacity    Capacity     `cbor:"capacity"`
+	Slots       int          `cbor:"slots"`              // how many runs it can carry out at once
+	Parallel    int          `cbor:"parallel,omitempty"` // backups that may write to it at once; 0 means no limit
+	Certificate string       `cbor:"certificate"`
+	NotAfter    table.Time   `cbor:"not_after"`     // when its certificate expires
+	KeyPair     KeyPairState `cbor:"pair,omitzero"` // of a manager: the state of its HTTPS certificate
+	// of a manager: the entrances that it could not open, with the reasons
+	FailedEntrances map[int]string `cbor:"closed,omitempty"`
+
+	ModeChangedAt table.Time `cbor:"mode_changed_at,omitempty" since:"9"` // 0 if it is not known
+
+	Bucket BucketAttachment `cbor:"bucket,omitzero" since:"8"` // of a storage in a bucket
+
+	MissingDisk MissingDisk `cbor:"missing_disk,omitzero" since:"9"` // why a storage has stopped
+
+	// Sick says that the node is degraded because it can't write to a disk. It gets no work.
+	Sick bool `cbor:"sick,omitempty" since:"9"`
+
+	Instances // the processes that act for it, or have tried to
+}
+
+// MissingDisk says that a storage doesn't run because its directory is not the one with its data.
+type MissingDisk struct {
+	Dir         string `cbor:"dir"`
+	ConfirmFile string `cbor:"confirm_file"` // a person creates this file to confirm the directory
+}
+
+// Addresses are where the parts of a node listen, as host:port; "" for parts that it does
+// not have.
+type Addresses struct {
+	API     string `cbor:"api,omitempty"`    // HTTPS API and console
+	Member  string `cbor:"member,omitempty"` // mTLS, for managers and nodes
+	Gossip  string `cbor:"gossip,omitempty"`
+	Storage string `cbor:"storage,omitempty"` // blob service
+	Metrics string `cbor:"metrics,omitempty"` // of an agent
+	// for clients of SEP sesam servers, which are told apart by the host name in TLS (SNI)
+	Sesam string `cbor:"sesam,omitempty"`
+}
+
+// NodeSchema describes the table and its indexes.
+var NodeSchema = table.Define(table.Schema[Node]{
+	Name:  "nodes",
+	Meta:  func(n *Node) *table.Meta { return &n.Meta },
+	Label: func(n *Node) *string { return &n.Name },
+	Indexes: []table.Index[Node]{
+		table.ByEach("role", func(n *Node, emit func(string)) {
+			for _, r := range n.Roles {
+				emit(r)
+			}
+		}),
+		table.ByText("status", func(n *Node) *string { return (*string)(&n.Status) }, nil),
+		table.ByText("bucket", func(n *Node) *string { return &n.Bucket.StoreID }, func(n *Node) bool {
+			return n.Bucket.StoreID != ""
+		}),
+	},
+	Texts: func(n *Node, emit func(string)) {
+		emit(n.Site)
+		emit(n.Addresses.API)
+		emit(n.Addresses.Member)
+		emit(n.Addresses.Storage)
+		emit(n.Version)
+
+		for k, v := range n.Labels {
+			emit(k)
+			emit(v)
 		}
-		if !t.HasCompleteCopy(r, n.ID) && !t.HasCopy(r, n.ID) {
-			continue
-		}
+	},
+})
 
-		elsewhere := slices.ContainsFunc(r.Storages, func(id string) bool {
-			other, ok := t.Nodes.Get(id)
-			return ok && id != n.ID && other.Up() && t.HasCompleteCopy(r, id)
-		})
-		if !elsewhere {
-			only = append(only, r)
-		}
+// NewTable returns an empty table for these rows.
+func (*Node) NewTable() table.Any { return table.New(NodeSchema) }
+
+// NearlyFull reports whether a storage has so little free space that it should get no new
+// repository.
+func (n *Node) NearlyFull() bool {
+	if n.Capacity == PendingBucket {
+		return false
 	}
 
-	return only
+	return n.Capacity.Free*20 < n.Capacity.Total || n.Capacity.FreeFiles*20 < n.Capacity.Files
 }
 
-// RepositoryWithDataOn returns one of the repositories that have data on a storage, nil if there is
-// none.
-func (t *Tables) RepositoryWithDataOn(storage string) *catalog.Repository {
-	for r := range t.Repositories.By("storage", storage) {
-		if r.HasData {
-			return r
-		}
-	}
+// WhyUnfit returns why the node does not meet a constraint, "" when it does.
+func (n *Node) WhyUnfit(c *Constraint) string { return c.Unmet(n.Site, n.Labels) }
 
-	return nil
-}
+// Up reports whether the node is online.
+func (n *Node) Up() bool { return n.Status == Online || n.Status == Degraded }
 
-// BucketOf returns the bucket that a storage owns. The storage may have been removed.
-func (t *Tables) BucketOf(storage string) (*bucket.Bucket, bool) {
-	for b := range t.Buckets.By("owner", storage) {
-		return b, true
-	}
+// Works reports whether the node is online and can write to its disks.
+func (n *Node) Works() bool { return n.Up() && !n.Sick }
 
-	return nil, false
-}
+// OfflineSince returns when the managers marked the node as offline, or a later time. Grace periods
+// begin then, and not at LastSeen: the managers themselves may have been off in between.
+func (n *Node) OfflineSince() table.Time { return max(n.LastSeen, n.UpdatedAt) }
 
-// AwaitsReplacement reports whether a storage was removed, but its data is still in a bucket and
-// waits for another node.
-func (t *Tables) AwaitsReplacement(storage string) bool {
-	b, ok := t.BucketOf(storage)
-	return ok && b.Removed != nil
-}
-
-// StorageNode finds a node by its id. For a removed storage that awaits its replacement, it returns
-// an offline node with the same settings.
-func (t *Tables) StorageNode(id string) (*grid.Node, bool) {
-	if n, ok := t.Nodes.Get(id); ok {
-		return n, true
-	}
-
-	b, ok := t.BucketOf(id)
-	if !ok || b.Removed == nil {
-		return nil, false
-	}
-
-	n := &grid.Node{
-		Meta:     Meta{ID: id},
-		Name:     b.Removed.Name,
-		Roles:    []string{grid.RoleStorage},
-		Status:   grid.Offline,
-		Mode:     grid.Active,
-		Site:     b.Removed.Site,
-		Labels:   b.Removed.Labels,
-		LastSeen: b.Removed.LastSeen,
-		Parallel: b.Removed.Parallel,
-		Bucket:   bucket.Attachment{StoreID: b.ID, Location: b.Report.Location, Owner: true},
-	}
-	if b.Removed.Draining {
-		n.Mode = grid.Draining
-	}
-
-	return n, true
-}
-
-// CurrentStorage returns the storage that now serves the data that was written to a storage: the
-// owner of its bucket if it was replaced, otherwise the storage itself.
-func (t *Tables) CurrentStorage(id string) string {
-	replaced := func(f bucket.FormerOwner) bool { return f.Node == id && f.Replaced }
-	for b := range t.Buckets.All() {
-		if b.Owner != "" && slices.ContainsFunc(b.Former, replaced) {
-			return b.Owner
-		}
-	}
-
-	return id
-}
-
-// Drained reports whether a draining node has nothing left: no active run, no client and no
-// data.
-func (t *Tables) Drained(n *grid.Node) bool {
-	return n.Mode == grid.Draining && t.Backups.Count("active", n.ID) == 0 && t.Jobs.Count("active", n.ID) == 0 &&
-		t.Divisions.Count("reader", n.ID) == 0 && t.Assignments.Count("node", n.ID) == 0 &&
-		t.Repositories.Count("storage", n.ID) == 0
-}
-
-// ReportingNode finds a node by its id, and returns an error when the command comes from
-// another node.
-func (tx *Tx) ReportingNode(id string) (*grid.Node, error) {
-	n, ok := tx.Nodes.Get(id)
-	if !ok {
-		return nil, notFound("node", id)
-	}
-
-	by := tx.AuthorNode()
-	if by != "" && by != id {
-		return nil, Errorf(Denied, "node %s may not act for node %s", by, id)
-	}
-
-	return n, nil
-}
-
-// IsAssignedTo reports whether a backup, a job or an order for parts was assigned to a node last.
-func (v *View) IsAssignedTo(node, id string) bool {
-	d, ok := v.Divisions.Get(division.RunOf(id))
-	if ok && d.ReaderID(node) == id {
-		return d.Reader(node) != nil
-	}
-
-	b, j := v.BackupRun(id), v.JobRun(id)
-	return (b != nil && b.Node == node) || (j != nil && j.Node == node)
-}
-
-// BackupRun returns the run of a backup, nil when there is no backup with that id.
-func (v *View) BackupRun(id string) *Run {
-	if b, ok := v.Backups.Get(id); ok {
-		return &b.Run
-	}
-	return nil
-}
-
-// JobRun returns the run of a job, nil when there is no job with that id.
-func (v *View) JobRun(id string) *Run {
-	if j, ok := v.Jobs.Get(id); ok {
-		return &j.Run
-	}
-	return nil
-}
-
-// Voters maps the id of each voting manager to whether that manager works.
-type Voters map[string]bool
-
-// DiskInsteadOf returns a secondary storage on a disk that can be read in place of a storage in a
-// bucket, whose downloads cost money. It is online and has a complete and undamaged copy of the
-// repository. The result is "" if there is none, or if the given storage is not in a bucket.
-func (t *Tables) DiskInsteadOf(r *catalog.Repository, storage string) string {
-	_, inBucket := t.BucketOf(storage)
-	if !inBucket || len(r.Storages) == 0 {
-		return ""
-	}
-
-	for _, id := range r.Storages[1:] {
-		n, exists := t.Nodes.Get(id)
-		c, copied := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
-		if !exists || !copied || n.InBucket() || !n.Serves() || n.IsUnreachable() {
-			continue
-		}
-
-		damaged := c.Suspect || c.DifferingBlobs > 0 || t.UsageOf(r.ID, id).Lost > 0
-		if !damaged && c.AsOf != 0 && t.HasCompleteCopy(r, id) {
-			return id
+// Address returns the address that people see: the first one that the node has.
+func (n *Node) Address() string {
+	for _, a := range []string{n.Addresses.API, n.Addresses.Storage, n.Addresses.Member, n.Addresses.Metrics} {
+		if a != "" {
+			return a
 		}
 	}
 
 	return ""
+}
+
+// NewNode is what a node reports about itself when it joins.
+type NewNode struct {
+	ID          string            `cbor:"id"`
+	Name        string            `cbor:"name"`
+	Roles       []string          `cbor:"roles"`
+	Site        string            `cbor:"site,omitempty"`
+	Labels      map[string]string `cbor:"labels,omitempty"`
+	Addresses   Addresses         `cbor:"addresses"`
+	Version     string            `cbor:"version"`
+	Understands int               `cbor:"understands"`
+	Slots       int               `cbor:"slots"`
+}
+
+// Since returns the version of the stored formats that introduced the newest of its roles.
+func (n NewNode) Since() int { return RoleNames(n.Roles).Since() }
+
+// Check validates what a node reports about itself.
+func (n *NewNode) Check() error {
+	if err := CheckName(n.Name); err != nil {
+		return err
+	}
+	if err := CheckRoles(n.Roles, Roles()); err != nil {
+		return err
+	}
+	if n.Slots < 0 || n.Slots > 1024 {
+		return InvalidField("slots", "must lie between 0 (the default) and 1024")
+	}
+
+	return CheckLabels(n.Labels)
+}
+
+// DefaultSlots is how many runs a node does at once when it does not report a number.
+const DefaultSlots = 2
+
+// ProbesSince is the first version whose agents try the addresses of storages when asked.
+const ProbesSince = 9
+
+// AddressProbe is the result of an attempt to connect to a storage. Managers keep it in memory; it is not
+// part of the state.
+type AddressProbe struct {
+	Storage string `cbor:"storage"` // id
+	Address string `cbor:"address"`
+	Node    string `cbor:"node,omitempty"`  // id of the node that has tried; set by the manager
+	Error   string `cbor:"error,omitempty"` // "" if the storage has answered with its certificate
+}
+
+// MayProbe reports whether a node is asked to try the addresses of storages. Clients are not: there
+// are too many of them, and they are not trusted.
+func (n *Node) MayProbe() bool {
+	return n.Understands >= ProbesSince && (n.Has(RoleManager) || n.Has(RoleBackupManager) || n.Has(RoleStorage))
+}
+
+// UnreachableReason begins the reason of a storage that is degraded because all probes fail.
+const UnreachableReason = "no other node reaches it"
+
+// IsUnreachable reports whether the leader has found that no other node can connect to a storage
+// that is online. Reason has the cause. Runs still try it if they have no other storage.
+func (n *Node) IsUnreachable() bool {
+	return n.Status == Degraded && strings.HasPrefix(n.Reason, UnreachableReason)
 }

@@ -2,25 +2,20 @@ package fsm
 
 import (
 	"slices"
+	"time"
 
-	"bcm/fsm/bucket"
-	"bcm/fsm/catalog"
-	"bcm/fsm/division"
-	"bcm/fsm/grant"
-	"bcm/fsm/grid"
-	"bcm/fsm/order"
-	"bcm/fsm/usage"
+	"bcm/fsm/table"
 )
 
 // OrderKinds returns the kinds of orders with an end that a node with the role gets.
 func OrderKinds(role string) []OrderKind {
 	var kinds []OrderKind
-	if role == grid.RoleBackupManager || role == grid.RoleClient {
+	if role == RoleBackupManager || role == RoleClient {
 		kinds = append(kinds, BackupOrder)
 	}
 
-	for _, r := range catalog.JobKinds {
-		forAgent := role == grid.RoleClient && r.AgentMayRun
+	for _, r := range JobKinds {
+		forAgent := role == RoleClient && r.AgentMayRun
 		if r.Role == role || forAgent {
 			kinds = append(kinds, OrderKind(r.Kind))
 		}
@@ -29,19 +24,6 @@ func OrderKinds(role string) []OrderKind {
 	slices.Sort(kinds)
 	return kinds
 }
-
-// Grant allows one node to use one namespace of a storage node.
-type Grant = grant.Grant
-
-// Permission is what a grant allows in a namespace.
-type Permission = grant.Permission
-
-// The permissions.
-const (
-	MayRead   = grant.MayRead
-	MayWrite  = grant.MayWrite
-	MayDelete = grant.MayDelete
-)
 
 // AnyNamespace in a grant stands for all namespaces of a storage.
 const AnyNamespace = "*"
@@ -100,12 +82,12 @@ type Order struct {
 	Files      int               `cbor:"files,omitempty"`  // of a drill
 	Trim       Trim              `cbor:"trim,omitempty"`
 	Repair     bool              `cbor:"repair,omitempty"`
-	Doubted    bool              `cbor:"doubted,omitempty"` // of a copy: see [usage.Copy.MayBeFromOlderRepository]
+	Doubted    bool              `cbor:"doubted,omitempty"` // of a copy: see [CopyUsage.MayBeFromOlderRepository]
 	GiveUp     bool              `cbor:"give_up,omitempty"` // of a scrub
 	Full       bool              `cbor:"full,omitempty"`    // of a scrub in a bucket: read all blobs
 	Repository *RepositoryAccess `cbor:"repository,omitempty"`
 	Grants     []Grant           `cbor:"grants,omitempty"`
-	Releases   []usage.Release   `cbor:"releases,omitempty"`
+	Releases   []Release         `cbor:"releases,omitempty"`
 	Conduct    *TaskOptions      `cbor:"conduct,omitempty"`  // of a backup
 	Commands   *CommandAccess    `cbor:"commands,omitempty"` // of a backup
 	Level      Level             `cbor:"level,omitempty"`    // of a backup that reads all files: full
@@ -117,15 +99,15 @@ type Order struct {
 	// of a watch: managers that want a tunnel; added by the manager that sends the order
 	Tunnels []Peer `cbor:"tunnels,omitempty"`
 
-	// of a backup: the sealed [catalog.Description]; added by the manager that sends the order
+	// of a backup: the sealed [RepositoryDescription]; added by the manager that sends the order
 	Description []byte `cbor:"description,omitempty"`
 
-	Known []order.KnownBackup `cbor:"known,omitempty"` // of a prune
+	Known []KnownBackup `cbor:"known,omitempty"` // of a prune
 
-	Bucket *bucket.Ownership `cbor:"bucket,omitempty"` // of the standing order of a bucket's owner
+	Bucket *BucketOwnership `cbor:"bucket,omitempty"` // of the standing order of a bucket's owner
 
-	Division *division.Coordination `cbor:"division,omitempty"` // of a run that its node may divide
-	Reading  *division.Reading      `cbor:"reading,omitempty"`  // of an order for parts
+	Division *Coordination `cbor:"division,omitempty"` // of a run that its node may divide
+	Reading  *Reading      `cbor:"reading,omitempty"`  // of an order for parts
 }
 
 // KeyPair is a certificate with its private key, for the host that serves it.
@@ -136,17 +118,6 @@ type KeyPair struct {
 	Sealed      []byte `cbor:"sealed,omitempty"` // the key, as stored in the state
 	Key         string `cbor:"key,omitempty"`    // PEM; decrypted by the manager that sends the order
 }
-
-type (
-	// ServerAccess lets a node log in to a SEP sesam server.
-	ServerAccess = order.ServerAccess
-	// RepositoryAccess lets a node open a repository.
-	RepositoryAccess = order.RepositoryAccess
-	// Peer is another node with its address.
-	Peer = order.Peer
-	// NodeSettings are the settings that a node gets with its orders.
-	NodeSettings = order.NodeSettings
-)
 
 // Orders is the answer to a node that asks for its orders.
 type Orders struct {
@@ -171,3 +142,96 @@ type Orders struct {
 // that the state was restored from an older one, and the cluster may have forgotten
 // reports.
 func (o *Orders) At() Fence { return Fence{Epoch: o.Epoch, Index: o.Index} }
+
+// ServerAccess is what a node needs to log in to a SEP sesam server.
+type ServerAccess struct {
+	ID          string `cbor:"id"`
+	Name        string `cbor:"name"`
+	Address     string `cbor:"address"` // https://host:port
+	Account     string `cbor:"account"`
+	Sealed      []byte `cbor:"sealed,omitempty"`   // the password, as stored in the state
+	Password    string `cbor:"password,omitempty"` // decrypted by the manager that sends the order
+	Fingerprint string `cbor:"fingerprint"`
+	Via         string `cbor:"via,omitempty"` // id of the only node that can connect to it; "" means any manager
+
+	// Said is the index at which the password was last set. A node that was refused tries again
+	// when it changes, even with the same password.
+	Said uint64 `cbor:"said,omitempty"`
+}
+
+// RepositoryAccess is what a node needs to open a repository.
+type RepositoryAccess struct {
+	Namespace string     `cbor:"namespace"`
+	Sealed    []byte     `cbor:"sealed,omitempty"`   // the password, as stored in the state
+	Password  string     `cbor:"password,omitempty"` // decrypted by the manager that sends it; never on a disk
+	Storages  []Peer     `cbor:"storages"`           // in the order of preference
+	AsOf      table.Time `cbor:"as_of,omitempty"`    // the repository is read as it was then; 0 means as it is now
+
+	// Refilling says that the storage is getting the repository back from a copy. If a backup finds no
+	// repository there, it must not create one, whose keys would not open the older backups.
+	Refilling bool `cbor:"refilling,omitempty"`
+
+	Key        []byte `cbor:"key,omitempty"`         // the key file that the cluster remembers
+	KeyFault   string `cbor:"key_fault,omitempty"`   // what was last reported about the key on the first storage
+	KeepsKeys  bool   `cbor:"keeps_keys,omitempty"`  // the cluster accepts reports about keys
+	HasBackups bool   `cbor:"has_backups,omitempty"` // the cluster knows backups in the repository
+
+	Volumes []VolumeAccess `cbor:"volumes,omitempty"` // the further volumes, the oldest first
+}
+
+// VolumeAccess says where a node finds a further volume of a repository.
+type VolumeAccess struct {
+	Namespace  string `cbor:"namespace"`
+	Storage    Peer   `cbor:"storage"`              // zero if no storage has what the run needs
+	Incomplete bool   `cbor:"incomplete,omitempty"` // the storage may lack data that is not lost
+
+	// Epoch and Index are the fence of the volume's last change. A volume may be newer than the order,
+	// and its storage must not refuse the node before it has heard of the volume.
+	Epoch uint64 `cbor:"epoch,omitempty"`
+	Index uint64 `cbor:"index"`
+}
+
+// Peer is a node to connect to.
+type Peer struct {
+	ID      string `cbor:"id"`
+	Address string `cbor:"address"`
+}
+
+// KnownBackupsSince is the version from which on the program of a node heeds a [KnownBackup].
+const KnownBackupsSince = 9
+
+// KnownBackup tells a prune what the cluster knows about one backup of the repository. A prune keeps
+// all snapshots of the backups that it isn't told about, because the state may be older than they are.
+type KnownBackup struct {
+	ID       string      `cbor:"id"`
+	State    BackupState `cbor:"state"`
+	Snapshot string      `cbor:"snapshot,omitempty"` // if it is missing, the prune deletes nothing
+
+	// Only if it is resumable: the names under which the next backup looks for its snapshots.
+	Client string `cbor:"client,omitempty"`
+	Task   string `cbor:"task,omitempty"`
+
+	// Only if it is unfinished: when it was created, and how long that was before the prune's attempt.
+	// The age holds even if the clock of the node is behind that of the cluster.
+	Created table.Time    `cbor:"created,omitempty"`
+	Age     time.Duration `cbor:"age,omitempty"`
+}
+
+// BackupState says which data of a backup is still needed.
+type BackupState string
+
+// The states of a [KnownBackup].
+const (
+	UnfinishedBackup BackupState = "unfinished" // it may need any data that existed since it was created
+	ResumableBackup  BackupState = "resumable"  // the next backup continues from its incomplete snapshots
+	EndedBackup      BackupState = "ended"      // nothing needs its incomplete snapshots
+	ErasedBackup     BackupState = "erased"     // its result was deleted, so nothing needs any of its snapshots
+)
+
+// NodeSettings are the settings that a node reports when it joins, and that people can change
+// afterwards.
+type NodeSettings struct {
+	Roles  []string          `cbor:"roles"`
+	Site   string            `cbor:"site,omitempty"`
+	Labels map[string]string `cbor:"labels,omitempty"`
+}

@@ -1,151 +1,177 @@
 package fsm
 
 import (
-	"bytes"
-	"compress/gzip"
-	"context"
-	"fmt"
-	"io"
+	"path"
+	"slices"
 	"strings"
 
 	"bcm/fsm/table"
 )
 
-// A snapshot is restored through the log. Its pieces come first and are stored as rows; the
-// last entry replaces the state by the snapshot that they form. So all managers switch at
-// the same index, and one that was away catches up as usual.
+// Restore says what to restore, where to and how.
+type Restore struct {
+	Path      string    `cbor:"path,omitempty"`   // within the backup; "/" means all
+	Only      []string  `cbor:"only,omitempty"`   // relative to Path: only these files and folders; all when empty
+	Target    string    `cbor:"target,omitempty"` // a directory
+	Origin    bool      `cbor:"origin,omitempty"` // restore to where the source was, instead of a target
+	Overwrite Overwrite `cbor:"overwrite,omitempty"`
+	DryRun    bool      `cbor:"dry_run,omitempty"` // only report what would change
+	// when a restore with [Beside] was requested; it is part of the new names
+	At     table.Time `cbor:"at,omitempty"`
+	Owners Owners     `cbor:"owners,omitempty" since:"3"`
 
-// Piece is a part of a snapshot that is being restored.
-type Piece struct {
-	Meta        // ID is that of the upload, a slash, and the number of the piece
-	Data []byte `cbor:"data"` // of a snapshot compressed by gzip
+	// Exact also removes what was added to the restored folders after the backup.
+	Exact bool `cbor:"exact,omitempty" since:"6"`
+
+	// Confined keeps the restore out of the [SystemFolders], and within the folders that its node
+	// permits. The cluster sets it for users without the right data:write.
+	Confined bool `cbor:"confined,omitempty" since:"7"`
 }
 
-// MaxPiece is the greatest size of a piece, in bytes.
-const MaxPiece = 512 << 10
+// Versions of the stored formats that changed restores.
+const (
+	ExactSince     = 6 // older nodes would ignore the option
+	longPathsSince = 6 // a path within a backup may be longer than maxPath
+)
 
-// PieceSchema describes the table and its indexes.
-var PieceSchema = table.Define(table.Schema[Piece]{
-	Name:  "pieces",
-	Meta:  func(p *Piece) *Meta { return &p.Meta },
-	Since: 2,
-})
+// Overwrite is what happens to existing files that are different.
+type Overwrite string
 
-// NewTable returns an empty table for these rows.
-func (*Piece) NewTable() table.Any { return table.New(PieceSchema) }
+// The overwrite rules.
+const (
+	Never   Overwrite = "never"
+	Always  Overwrite = "always"
+	IfNewer Overwrite = "if-newer" // when the one in the backup is newer
+	Beside  Overwrite = "beside"   // the one in the backup is restored next to it, under another name
+)
 
-// Upload returns the id of the snapshot that the piece belongs to.
-func (p *Piece) Upload() string {
-	upload, _, _ := strings.Cut(p.ID, "/")
-	return upload
-}
+// Overwrites returns the overwrite rules.
+func Overwrites() []Overwrite { return []Overwrite{Never, Always, IfNewer, Beside} }
 
-// ReplacedAtIndex returns the index at which the state was last replaced as a whole, such as by a
-// restored snapshot; 0 when it never was. Caches that are older than this index may be
-// wrong, even for rows that have not changed since.
-func (t *Tables) ReplacedAtIndex() uint64 {
-	if s, ok := t.Settings.Get(RecoveryEpoch); ok {
-		return s.Index
-	}
-	return 0
-}
+// Owners says to whom restored files belong.
+type Owners string
 
-// ReplacedAt returns the time of [Tables.ReplacedAtIndex]. Proofs from before that time don't count: a
-// restored state doesn't know what was deleted after it was saved.
-func (t *Tables) ReplacedAt() Time {
-	if s, ok := t.Settings.Get(RecoveryEpoch); ok {
-		return s.UpdatedAt
-	}
-	return 0
-}
+// The ways to find the owners of restored files.
+const (
+	OwnersByNumber Owners = ""     // users and groups with the same numbers as on the client
+	OwnersByName   Owners = "name" // users and groups with the same names as on the client
+)
 
-// prefetch is a snapshot that is decoded while the log goes on, so that replacing the state
-// takes only a moment.
-type prefetch struct {
-	upload string
-	pieces int
-	done   chan struct{} // closed when view and err are set
-	view   *View
-	err    error
-}
+// Limits on the paths that a restore may name.
+const (
+	MaxOnlyPaths      = 1000
+	maxPath           = 4 << 10
+	maxTotalPathBytes = 64 << 10 // bytes
+	maxQuotedBytes    = 1 << 9   // how much of a bad value an error message quotes
+)
 
-func startPrefetch(upload string, all [][]byte) *prefetch {
-	r := &prefetch{
-		upload: upload,
-		pieces: len(all),
-		done:   make(chan struct{}),
-	}
-
-	parts := make([]io.Reader, len(all))
-	for i, data := range all {
-		parts[i] = bytes.NewReader(data)
+// CommonFolder returns the deepest folder that contains all paths, and the paths relative to it.
+// only is empty when the whole folder is chosen. A path within another one is redundant and
+// left out.
+func CommonFolder(paths []string) (folder string, only []string) {
+	clean := make([]string, len(paths))
+	for i, p := range paths {
+		clean[i] = path.Clean("/" + p)
 	}
 
-	go func() {
-		defer close(r.done)
-		unzipped, err := gzip.NewReader(io.MultiReader(parts...))
-		if err != nil {
-			r.err = fmt.Errorf("the snapshot is damaged: %w", err)
-			return
+	slices.Sort(clean)
+	var chosen []string
+	for _, p := range clean {
+		if !slices.ContainsFunc(chosen, func(c string) bool { return isWithin(p, c) }) {
+			chosen = append(chosen, p)
+		}
+	}
+
+	if len(chosen) == 0 {
+		return "/", nil
+	}
+	if len(chosen) == 1 {
+		return chosen[0], nil
+	}
+
+	folder = path.Dir(chosen[0])
+	for _, p := range chosen[1:] {
+		for !isWithin(p, folder) {
+			folder = path.Dir(folder)
+		}
+	}
+
+	for _, p := range chosen {
+		only = append(only, strings.TrimPrefix(strings.TrimPrefix(p, folder), "/"))
+	}
+
+	return folder, only
+}
+
+// isWithin reports whether a clean path is folder itself or within it.
+func isWithin(p, folder string) bool {
+	return folder == "/" || p == folder || strings.HasPrefix(p, folder+"/")
+}
+
+// Check sets the defaults of a restore and validates it.
+func (r *Restore) Check() error { return r.CheckFor(longPathsSince) }
+
+// CheckFor is like Check, with the limits of a version of the stored formats.
+func (r *Restore) CheckFor(version int) error {
+	validTarget := strings.HasPrefix(r.Target, "/") && !strings.ContainsRune(r.Target, 0) && len(r.Target) <= maxPath
+
+	switch {
+	case r.Origin && r.Target != "":
+		return InvalidField("target", "a restore to the origin has no other target")
+	case !r.Origin && !validTarget:
+		return InvalidField("target", "%q is not an absolute path", Truncate(r.Target, maxQuotedBytes))
+	}
+
+	if r.Owners == "number" {
+		r.Owners = OwnersByNumber
+	}
+	if r.Owners != OwnersByNumber && r.Owners != OwnersByName {
+		return InvalidField("owners", "%q is neither name nor number",
+			Truncate(string(r.Owners), maxQuotedBytes))
+	}
+
+	size := 0
+	for _, p := range append([]string{r.Path}, r.Only...) {
+		if slices.Contains(strings.Split(p, "/"), "..") || strings.ContainsRune(p, 0) {
+			return InvalidField("path", "must not contain ..")
 		}
 
-		r.view, r.err = ReadSnapshot(unzipped)
-	}()
-
-	return r
-}
-
-// takePrefetch returns the decoded snapshot of an upload, once; nil when there is none.
-func (tx *Tx) takePrefetch(upload string) *prefetch {
-	r := tx.prefetch.Swap(nil)
-	if r == nil || r.upload != upload {
-		return nil
-	}
-	return r
-}
-
-// WaitStaged waits until a staged snapshot is decoded and can replace the state at once.
-func (s *State) WaitStaged(ctx context.Context, upload string) error {
-	r := s.prefetch.Load()
-	if r == nil || r.upload != upload {
-		return nil
+		tooLong := len(p) > maxPath && version < longPathsSince
+		size += len(p)
+		if tooLong || size > maxTotalPathBytes || len(r.Only) > MaxOnlyPaths {
+			return InvalidField("paths",
+				"are too many or too long: at most %d, with %d bytes together; restore their common folder instead",
+				MaxOnlyPaths, maxTotalPathBytes)
+		}
 	}
 
-	select {
-	case <-r.done:
-		return r.err
-	case <-ctx.Done():
-		return ctx.Err()
+	if r.Path == "" {
+		r.Path = "/"
 	}
-}
-
-// ReplaceTables replaces all tables by those of a snapshot, and returns the former ones.
-func (tx *Tx) ReplaceTables(v *View) *Tables {
-	previous := *tx.Tables
-	*tx.Tables = *v.Tables
-	tx.undo = append(tx.undo, func() { *tx.Tables = previous })
-	tx.Pieces = table.New(PieceSchema)
-	for _, t := range tx.List() {
-		t.Touch()
+	if r.Exact {
+		return r.checkExact()
+	}
+	if r.Overwrite == "" {
+		r.Overwrite = Never
+	}
+	if !slices.Contains(Overwrites(), r.Overwrite) {
+		return NotOneOf("overwrite", r.Overwrite, Overwrites())
 	}
 
-	tx.At = max(tx.At, v.At)
-	return &previous
+	return nil
 }
 
-// Prefetch begins to decode an uploaded snapshot in the background.
-func (tx *Tx) Prefetch(upload string, pieces [][]byte) {
-	tx.prefetch.Store(startPrefetch(upload, pieces))
-}
-
-// DecodeStaged returns the state in an uploaded snapshot. It uses the result of [Tx.Prefetch]
-// if there is one.
-func (tx *Tx) DecodeStaged(upload string, pieces [][]byte) (*View, error) {
-	r := tx.takePrefetch(upload)
-	if r == nil || r.pieces != len(pieces) {
-		r = startPrefetch(upload, pieces)
+// checkExact sets the overwrite rule of an exact restore and validates it.
+func (r *Restore) checkExact() error {
+	if r.Overwrite != "" && r.Overwrite != Always {
+		return InvalidField("overwrite",
+			"an exact restore replaces all files that differ; leave this out or choose always")
+	}
+	if path.Clean(r.Target) == "/" {
+		return InvalidField("target",
+			"an exact restore to / would remove all other files of the node; choose a folder, or the origin")
 	}
 
-	<-r.done
-	return r.view, r.err
+	r.Overwrite = Always
+	return nil
 }

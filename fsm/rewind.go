@@ -1,6 +1,6 @@
 package fsm
 
-import "bcm/fsm/audit"
+import "bcm/fsm/table"
 
 // RewindSetting is the name of the setting with the [Witness] that showed last that the state went back.
 const RewindSetting = "recovery.rewind"
@@ -9,10 +9,10 @@ const RewindSetting = "recovery.rewind"
 // gone back, for example with the image of a virtual machine. Its index can't show that, because it
 // grows again.
 type Witness struct {
-	Epoch uint64      `cbor:"epoch,omitempty"`
-	Event string      `cbor:"event"` // id
-	Trail audit.Trail `cbor:"trail,omitempty"`
-	At    Time        `cbor:"at"`
+	Epoch uint64     `cbor:"epoch,omitempty"`
+	Event string     `cbor:"event"` // id
+	Trail Trail      `cbor:"trail,omitempty"`
+	At    table.Time `cbor:"at"`
 }
 
 // Witness returns the witness of this state.
@@ -46,7 +46,7 @@ func (t *Tables) WentBack(seen Witness) bool {
 
 // LastRewind returns when the cluster last noticed that its state had gone back, 0 if never, and a time
 // up to which changes were lost.
-func (t *Tables) LastRewind() (noticed, lostUntil Time) {
+func (t *Tables) LastRewind() (noticed, lostUntil table.Time) {
 	s, ok := t.Settings.Get(RewindSetting)
 	if !ok {
 		return 0, 0

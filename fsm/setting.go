@@ -3,14 +3,13 @@ package fsm
 import (
 	"strconv"
 
-	"bcm/fsm/setting"
 	"bcm/fsm/table"
 )
 
 // Setting is a named setting of the cluster.
 type Setting struct {
-	Meta         // ID is the name
-	Value []byte `cbor:"value"` // sealed when it is a secret
+	table.Meta        // ID is the name
+	Value      []byte `cbor:"value"` // sealed when it is a secret
 }
 
 // Names of settings.
@@ -23,16 +22,16 @@ const (
 	MaintenanceSetting = "maintenance"    // a [MaintenanceSettings]
 	ApprovalSetting    = "approval"       // an [ApprovalRule]
 	RenewalSetting     = "renewal"        // a [RenewalRule]
-	ACMESetting        = "acme"           // a [grid.ACME]
+	ACMESetting        = "acme"           // a [ACME]
 	GossipSetting      = "gossip"         // a [GossipRing]
-	AuditSetting       = "audit"          // a [setting.AuditRule]
+	AuditSetting       = "audit"          // a [AuditRule]
 	VersionSetting     = "format.version" // a number in decimal; see [View.Version]
 )
 
 // SettingSchema describes the table and its indexes.
 var SettingSchema = table.Define(table.Schema[Setting]{
 	Name: "settings",
-	Meta: func(s *Setting) *Meta { return &s.Meta },
+	Meta: func(s *Setting) *table.Meta { return &s.Meta },
 })
 
 // Setting returns the value of a setting, nil when it has none.
@@ -48,7 +47,7 @@ func (*Setting) NewTable() table.Any { return table.New(SettingSchema) }
 
 // Maintenance returns how often stored data is maintained and checked.
 func (t *Tables) Maintenance() MaintenanceSettings {
-	m := setting.DefaultMaintenance()
+	m := DefaultMaintenance()
 	t.readSetting(MaintenanceSetting, &m)
 	return m
 }
@@ -86,7 +85,7 @@ func (t *Tables) readSetting(name string, to any) {
 	if !ok {
 		return
 	}
-	if err := Decode(s.Value, to); err != nil {
+	if err := table.Decode(s.Value, to); err != nil {
 		panic("fsm: setting " + name + ": " + err.Error()) // the state itself has encoded it
 	}
 }
@@ -123,7 +122,7 @@ const StateKeyContext = "state/key"
 
 // StateCopies returns how the cluster keeps copies of its own state.
 func (t *Tables) StateCopies() StateCopies {
-	s := setting.DefaultStateCopies()
+	s := DefaultStateCopies()
 	t.readSetting(StateCopiesSetting, &s)
 	return s
 }
@@ -137,7 +136,7 @@ func (t *Tables) GossipRing() GossipRing {
 
 // PutGossipRing stores the keys of the managers' gossip.
 func (tx *Tx) PutGossipRing(r GossipRing) {
-	Put(tx, tx.Settings, &Setting{Meta{ID: GossipSetting}, encode(r)})
+	Put(tx, tx.Settings, &Setting{table.Meta{ID: GossipSetting}, table.MustEncode(r)})
 }
 
 // GenerationSetting is the name of the setting with the cluster's generation, a decimal

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+
+	"bcm/fsm/table"
 )
 
 // State has the tables that commands change, and publishes views of them. Only one goroutine may
@@ -65,7 +67,7 @@ func (s *State) View(ctx context.Context, index uint64) (*View, error) {
 
 // Begin starts the changes of one entry. seq is its position in the record of the log at index.
 // Views show the changes after [State.Publish].
-func (s *State) Begin(index uint64, seq int, at Time, by string) *Tx {
+func (s *State) Begin(index uint64, seq int, at table.Time, by string) *Tx {
 	return &Tx{
 		Tables:        s.Writable,
 		Index:         index,
@@ -78,7 +80,7 @@ func (s *State) Begin(index uint64, seq int, at Time, by string) *Tx {
 }
 
 // Publish makes the state after the record at index visible, and wakes all who wait for it.
-func (s *State) Publish(index, term uint64, at Time) {
+func (s *State) Publish(index, term uint64, at table.Time) {
 	old := s.Now()
 	v := &View{
 		Index:  index,

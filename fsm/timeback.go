@@ -45,16 +45,16 @@ func (tx *Tx) TakeTimeBack() {
 	tx.At = latest
 	tx.undo = append(tx.undo, func() { tx.At = at })
 	if tx.Settings.Has(StateCopiesSetting) {
-		Put(tx, tx.Settings, &Setting{Meta{ID: StateCopiesSetting}, encode(copies)})
+		Put(tx, tx.Settings, &Setting{table.Meta{ID: StateCopiesSetting}, table.MustEncode(copies)})
 	}
 }
 
 // timeMover collects the times that lie in the future, in copies of their rows.
 type timeMover struct {
-	to      Time
-	last    Time    // the latest time that stays as it is
-	future  []*Time // times that keep their order
-	expires []*Time // ends of lifetimes that began in the future
+	to      table.Time
+	last    table.Time    // the latest time that stays as it is
+	future  []*table.Time // times that keep their order
+	expires []*table.Time // ends of lifetimes that began in the future
 	rows    []movedRow
 }
 
@@ -63,8 +63,8 @@ type movedRow struct {
 	row   any
 }
 
-func metaOf(row any) *Meta {
-	return reflect.ValueOf(row).Elem().FieldByName("Meta").Addr().Interface().(*Meta)
+func metaOf(row any) *table.Meta {
+	return reflect.ValueOf(row).Elem().FieldByName("Meta").Addr().Interface().(*table.Meta)
 }
 
 // collect copies the rows that were changed in the future. Other rows have no wrong times.
@@ -77,7 +77,7 @@ func (r *timeMover) collect(t table.Any) {
 		}
 
 		clone := reflect.New(reflect.TypeOf(row).Elem())
-		if err := Decode(encode(row), clone.Interface()); err != nil {
+		if err := table.Decode(table.MustEncode(row), clone.Interface()); err != nil {
 			panic("fsm: a row of " + t.Name() + ": " + err.Error()) // the state itself has encoded it
 		}
 
@@ -91,7 +91,7 @@ func (r *timeMover) collect(t table.Any) {
 func (r *timeMover) collectTimes(v reflect.Value, isNew bool) {
 	switch v.Kind() {
 	case reflect.Int64:
-		t, ok := v.Addr().Interface().(*Time)
+		t, ok := v.Addr().Interface().(*table.Time)
 		if ok && *t > r.to {
 			r.future = append(r.future, t)
 		} else if ok {
@@ -114,7 +114,7 @@ func (r *timeMover) collectTimes(v reflect.Value, isNew bool) {
 			case !isLifetime:
 				r.collectTimes(value, isNew)
 			case isNew && value.Int() != 0:
-				r.expires = append(r.expires, value.Addr().Interface().(*Time))
+				r.expires = append(r.expires, value.Addr().Interface().(*table.Time))
 			}
 		}
 	}
@@ -122,16 +122,16 @@ func (r *timeMover) collectTimes(v reflect.Value, isNew bool) {
 
 // move subtracts the distance between the cluster's time and the right one from the collected
 // times, but keeps each behind the one before it. It returns the cluster's new time.
-func (r *timeMover) move(at Time) Time {
+func (r *timeMover) move(at table.Time) table.Time {
 	distance := at.Sub(r.to)
 	for _, t := range r.expires {
 		*t = t.Add(-distance)
 	}
 
 	r.future = append(r.future, &at)
-	slices.SortFunc(r.future, func(a, b *Time) int { return cmp.Compare(*a, *b) })
+	slices.SortFunc(r.future, func(a, b *table.Time) int { return cmp.Compare(*a, *b) })
 
-	var previous Time
+	var previous table.Time
 	for _, t := range r.future {
 		if *t != previous {
 			previous, r.last = *t, max(t.Add(-distance), r.last+1)

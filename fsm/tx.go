@@ -5,8 +5,6 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
 	"bcm/fsm/table"
 )
 
@@ -14,33 +12,33 @@ import (
 type Tx struct {
 	*Tables
 	Index uint64
-	At    Time
+	At    table.Time
 	By    string // author, as in [Entry]
 
-	LeaderTime Time // what the leader's clock showed; earlier than At if a clock was set back
+	LeaderTime table.Time // what the leader's clock showed; earlier than At if a clock was set back
 
 	prefetch        *atomic.Pointer[prefetch] // a snapshot that is decoded before it is needed
 	EntryInRecord   int                       // position of the entry in its log record, from 0
 	undo            []func()
-	Object          audit.Object    // object of the audit row
+	Object          ObjectRef       // object of the audit row
 	Detail          string          // detail of the audit row
-	GrantedAuditRow *audit.Event    // audit row of an approved change, in the name of its author
+	GrantedAuditRow *Event          // audit row of an approved change, in the name of its author
 	ExtraAuditRows  []extraAuditRow // further audit rows, for other objects
 }
 
 // extraAuditRow is a further audit row of an entry, for one of several objects.
 type extraAuditRow struct {
-	object audit.Object
+	object ObjectRef
 	detail string
 }
 
 // AddAuditRow adds an audit row for another object that the entry has changed.
-func (tx *Tx) AddAuditRow(o audit.Object, detail string) {
+func (tx *Tx) AddAuditRow(o ObjectRef, detail string) {
 	tx.ExtraAuditRows = append(tx.ExtraAuditRows, extraAuditRow{o, detail})
 }
 
 // Put stores a row, in place of the one with its id if there is one, and sets its Meta.
-func Put[T any](tx *Tx, t Table[T], row *T) {
+func Put[T any](tx *Tx, t table.Table[T], row *T) {
 	m := t.Meta(row)
 	m.Index, m.UpdatedAt = tx.Index, tx.At
 	old, existed := t.Get(m.ID)
@@ -63,7 +61,7 @@ func Put[T any](tx *Tx, t Table[T], row *T) {
 }
 
 // Drop removes the row with that id, if there is one.
-func Drop[T any](tx *Tx, t Table[T], id string) {
+func Drop[T any](tx *Tx, t table.Table[T], id string) {
 	old := t.Delete(id)
 	if old == nil {
 		return
@@ -76,7 +74,7 @@ func Drop[T any](tx *Tx, t Table[T], id string) {
 // SetObject sets the object of the audit row. The first object that a command touches counts.
 func (tx *Tx) SetObject(noun, id, name string) {
 	if tx.Object.ID == "" {
-		tx.Object = audit.Object{
+		tx.Object = ObjectRef{
 			Noun: noun,
 			ID:   id,
 			Name: name,
@@ -91,13 +89,13 @@ func (tx *Tx) Rollback() {
 	}
 
 	tx.undo = nil
-	tx.Object = audit.Object{}
+	tx.Object = ObjectRef{}
 	tx.Detail = ""
 	tx.ExtraAuditRows = nil
 }
 
 // AuthorUser returns the author if it is a user, nil if it is a node, a plan or the system.
-func (tx *Tx) AuthorUser() *access.User {
+func (tx *Tx) AuthorUser() *User {
 	class, name := SplitAuthor(tx.By)
 	if class != "user" {
 		return nil
@@ -117,10 +115,10 @@ func (tx *Tx) AuthorNode() string {
 
 // FindEditable finds a row that the author wants to change. It returns an error when an access list
 // hides the row from them, or when the row has changed since they read it; see [CheckUnchanged].
-func FindEditable[T any](tx *Tx, t Table[T], noun, id string, ifIndex uint64) (*T, error) {
+func FindEditable[T any](tx *Tx, t table.Table[T], noun, id string, ifIndex uint64) (*T, error) {
 	row, ok := t.Get(id)
 	if !ok {
-		return nil, notFound(noun, id)
+		return nil, MissingObject(noun, id)
 	}
 	if err := tx.CheckAccess(tx.GuardsOf(row)...); err != nil {
 		return nil, err
@@ -131,7 +129,7 @@ func FindEditable[T any](tx *Tx, t Table[T], noun, id string, ifIndex uint64) (*
 
 // CheckUnchanged returns an error when an object has changed since the author read it at
 // index want; 0 skips the check.
-func CheckUnchanged(m *Meta, want uint64) error {
+func CheckUnchanged(m *table.Meta, want uint64) error {
 	if want != 0 && m.Index != want {
 		return Errorf(Precondition, "the object has changed: it is at index %d, not %d; read it again", m.Index, want)
 	}
@@ -139,7 +137,7 @@ func CheckUnchanged(m *Meta, want uint64) error {
 }
 
 // CheckNameFree returns an error when another row of the table has the name.
-func CheckNameFree[T any](t Table[T], noun, id, name string) error {
+func CheckNameFree[T any](t table.Table[T], noun, id, name string) error {
 	for row := range t.By(table.NameIndex, name) {
 		if t.Meta(row).ID != id {
 			return &Error{
@@ -154,10 +152,10 @@ func CheckNameFree[T any](t Table[T], noun, id, name string) error {
 }
 
 // CheckNewID returns an error when an id is missing, in use, or cannot be part of a path.
-func CheckNewID[T any](t Table[T], noun, id string) error {
+func CheckNewID[T any](t table.Table[T], noun, id string) error {
 	isForbidden := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`/\?#%`, r) }
 	if id == "" || len(id) > 128 || strings.ContainsFunc(id, isForbidden) {
-		return invalidField("id", `must have 1 to 128 printable ASCII characters other than / \ ? # %%`)
+		return InvalidField("id", `must have 1 to 128 printable ASCII characters other than / \ ? # %%`)
 	}
 	if _, ok := t.Get(id); ok {
 		return Errorf(Conflict, "%s %s exists already", noun, id)

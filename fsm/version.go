@@ -3,7 +3,7 @@ package fsm
 import (
 	"strconv"
 
-	"bcm/fsm/grid"
+	"bcm/fsm/table"
 )
 
 // Version is the newest version of the stored formats that this program understands. The
@@ -48,14 +48,14 @@ func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 			m.Name, m.Understands, c.To)
 	}
 
-	Put(tx, tx.Settings, &Setting{Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(c.To), 10)})
+	Put(tx, tx.Settings, &Setting{table.Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(c.To), 10)})
 	tx.backfillTombstones()
 	return VersionSetting, nil
 }
 
 // OutdatedManager returns a manager that does not understand a version, nil when all do.
-func (t *Tables) OutdatedManager(version int) *grid.Node {
-	for m := range t.Nodes.By("role", grid.RoleManager) {
+func (t *Tables) OutdatedManager(version int) *Node {
+	for m := range t.Nodes.By("role", RoleManager) {
 		if m.Understands < version {
 			return m
 		}
@@ -68,7 +68,7 @@ func (t *Tables) OutdatedManager(version int) *grid.Node {
 // program understand it; 0 when there is none.
 func (v *View) NextVersion() int {
 	next := Version
-	for m := range v.Nodes.By("role", grid.RoleManager) {
+	for m := range v.Nodes.By("role", RoleManager) {
 		next = min(next, m.Understands)
 	}
 

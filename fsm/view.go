@@ -8,56 +8,48 @@ import (
 	"slices"
 	"sync"
 
-	"bcm/fsm/access"
-	"bcm/fsm/alerting"
-	"bcm/fsm/audit"
-	"bcm/fsm/bucket"
-	"bcm/fsm/catalog"
-	"bcm/fsm/division"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
 	"bcm/fsm/table"
 )
 
 // Tables is the whole state, and the list of all nouns. The order of its fields is that of
 // snapshots and digests: a new table comes last.
 type Tables struct {
-	Settings         Table[Setting]
-	Nodes            Table[grid.Node]
-	Groups           Table[access.Group]
-	Users            Table[access.User]
-	Tokens           Table[access.Token]
-	Certificates     Table[grid.Certificate]
-	Repositories     Table[catalog.Repository]
-	Clients          Table[catalog.Client]
-	Schedules        Table[catalog.Schedule]
-	Tasks            Table[catalog.Task]
-	Assignments      Table[catalog.Assignment]
-	Backups          Table[catalog.Backup]
-	Jobs             Table[catalog.Job]
-	RepositoryCopies Table[catalog.RepositoryCopy]
-	Warnings         Table[catalog.Warnings]
-	ACLs             Table[access.ACL]
-	Credentials      Table[sesamstate.Credential]
-	Resolutions      Table[sesamstate.Resolution]
-	Approvals        Table[access.Approval]
-	Servers          Table[sesamstate.SesamServer]
-	RemoteObjects    Table[sesamstate.RemoteObject]
-	Passwords        Table[sesamstate.Password]
-	Events           Table[audit.Event]
-	Requests         Table[StoredAnswer]
-	Pieces           Table[Piece]
-	WarningLists     Table[catalog.WarningList]
-	Receivers        Table[alerting.Receiver]
-	Notifications    Table[alerting.Notification]
-	KnownAlerts      Table[alerting.KnownAlert]
-	Usages           Table[catalog.Usage]
-	Tombstones       Table[audit.Tombstone]
-	Divisions        Table[division.Division]
-	Parts            Table[division.Part]
-	Buckets          Table[bucket.Bucket]
+	Settings         table.Table[Setting]
+	Nodes            table.Table[Node]
+	Groups           table.Table[Group]
+	Users            table.Table[User]
+	Tokens           table.Table[Token]
+	Certificates     table.Table[Certificate]
+	Repositories     table.Table[Repository]
+	Clients          table.Table[Client]
+	Schedules        table.Table[Schedule]
+	Tasks            table.Table[Task]
+	Assignments      table.Table[Assignment]
+	Backups          table.Table[Backup]
+	Jobs             table.Table[Job]
+	RepositoryCopies table.Table[RepositoryCopy]
+	Warnings         table.Table[RunWarnings]
+	ACLs             table.Table[ACL]
+	Credentials      table.Table[Credential]
+	Resolutions      table.Table[Resolution]
+	Approvals        table.Table[Approval]
+	Servers          table.Table[SesamServer]
+	RemoteObjects    table.Table[RemoteObject]
+	Passwords        table.Table[ServerPassword]
+	Events           table.Table[Event]
+	Requests         table.Table[StoredAnswer]
+	Pieces           table.Table[Piece]
+	WarningLists     table.Table[WarningList]
+	Receivers        table.Table[Receiver]
+	Notifications    table.Table[Notification]
+	KnownAlerts      table.Table[KnownAlert]
+	Usages           table.Table[RepositoryUsage]
+	Tombstones       table.Table[Tombstone]
+	Divisions        table.Table[Division]
+	Parts            table.Table[Part]
+	Buckets          table.Table[Bucket]
 
-	FoundRepositories Table[catalog.FoundRepository]
+	FoundRepositories table.Table[FoundRepository]
 }
 
 // rowType is implemented by a pointer to each type of row.
@@ -133,9 +125,9 @@ func (t *Tables) snapshot(last *Tables) *Tables {
 // View is the state at one index. It never changes. It may be kept for any time, but keeps
 // the memory of its rows in use.
 type View struct {
-	Index uint64 // the last entry it contains
-	Term  uint64 // raft's term of that entry, 0 when it came from a snapshot
-	At    Time   // the time of that entry
+	Index uint64     // the last entry it contains
+	Term  uint64     // raft's term of that entry, 0 when it came from a snapshot
+	At    table.Time // the time of that entry
 	*Tables
 	stale  chan struct{}
 	caches *sync.Map // see [Cache]; nil in a view that was read from a file

@@ -6,7 +6,6 @@ import (
 
 	"bcm/agent"
 	"bcm/fsm"
-	"bcm/fsm/result"
 )
 
 var _ agent.Cleaner = (*Role)(nil)
@@ -37,7 +36,7 @@ func (r *Role) CleanupOf(o fsm.Order) *fsm.Order {
 }
 
 // CleanUp runs the command after a backup that the end of the agent has interrupted.
-func (r *Role) CleanUp(ctx context.Context, o fsm.Order) *result.Cleanup {
+func (r *Role) CleanUp(ctx context.Context, o fsm.Order) *fsm.Cleanup {
 	h := hooksOf(o)
 
 	var missing []string

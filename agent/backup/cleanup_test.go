@@ -8,12 +8,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/agent/backup"
 	"bcm/fsm"
+	"bcm/fsm/table"
 	"bcm/pki"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 // scriptedEngine is an engine whose backups call a function.
@@ -23,7 +24,7 @@ type scriptedEngine struct {
 }
 
 func (e scriptedEngine) Backup(
-	ctx context.Context, _ backup.Repo, _ backup.Source, _ backup.BackupOptions, _ backup.Events,
+	ctx context.Context, _ backup.Repo, _ fsm.Source, _ backup.BackupOptions, _ backup.Events,
 ) (backup.Snapshot, error) {
 	return backup.Snapshot{}, e.do(ctx)
 }
@@ -104,7 +105,7 @@ func TestCleanupAfterRestartHasNoSecrets(t *testing.T) {
 		Repository: &fsm.RepositoryAccess{Password: "sesame"},
 	})
 
-	data, err := fsm.Encode(kept)
+	data, err := table.Encode(kept)
 	if err != nil || bytes.Contains(data, []byte("sesame")) {
 		t.Errorf("got %q (%v), want no secret", data, err)
 	}

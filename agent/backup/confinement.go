@@ -8,8 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"bcm/fsm/access"
-	"bcm/fsm/options"
+	"bcm/fsm"
 )
 
 // Confinement limits where the restores of users without the right data:write may write.
@@ -23,7 +22,7 @@ func (c *Confinement) Check(dir string, origin bool) error {
 	if c == nil {
 		return nil
 	}
-	if origin && options.SystemFolder(dir) != "" {
+	if origin && fsm.SystemFolder(dir) != "" {
 		return nil
 	}
 
@@ -32,9 +31,9 @@ func (c *Confinement) Check(dir string, origin bool) error {
 		return err
 	}
 
-	if folder := options.SystemFolder(resolved); folder != "" {
+	if folder := fsm.SystemFolder(resolved); folder != "" {
 		return fmt.Errorf("%s leads to %s, which overlaps the system folder %s; a restore there needs the right %s",
-			dir, resolved, folder, access.DataWrite)
+			dir, resolved, folder, fsm.DataWrite)
 	}
 	if origin || len(c.Folders) == 0 {
 		return nil
@@ -42,13 +41,13 @@ func (c *Confinement) Check(dir string, origin bool) error {
 
 	for _, folder := range c.Folders {
 		permitted, err := resolveLinks(folder)
-		if err == nil && options.IsWithinAny(resolved, []string{permitted}) {
+		if err == nil && fsm.IsWithinAny(resolved, []string{permitted}) {
 			return nil
 		}
 	}
 
 	return fmt.Errorf("a restore to %s needs the right %s; without it, this node only restores below %s",
-		resolved, access.DataWrite, strings.Join(c.Folders, ", "))
+		resolved, fsm.DataWrite, strings.Join(c.Folders, ", "))
 }
 
 // resolveLinks follows the links in the part of a path that exists.

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/fsm/options"
+	"bcm/fsm"
 )
 
 func TestConfinement(t *testing.T) {
 	dir := t.TempDir()
-	if options.SystemFolder(dir) != "" {
+	if fsm.SystemFolder(dir) != "" {
 		t.Skipf("SKIPPED: the temporary directory %s is in a system folder", dir)
 	}
 

@@ -9,7 +9,7 @@ import (
 	"bcm/agent"
 	"bcm/agent/backup/volume"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -88,7 +88,7 @@ func (r Connector) linkedVolumes(link agent.Link, o fsm.Order) volume.Set {
 
 	if kind == fsm.BackupOrder {
 		set.Request = func(ctx context.Context, full string) error {
-			return link.Report(ctx, &catalogcmd.RequestVolume{Backup: run, Full: full})
+			return link.Report(ctx, &command.RequestVolume{Backup: run, Full: full})
 		}
 	}
 

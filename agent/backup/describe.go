@@ -1,12 +1,18 @@
 package backup
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
+	"errors"
 	"fmt"
+	"io"
+	"slices"
 
-	"bcm/agent/description"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
+	"bcm/fsm/table"
+	"bcm/pki"
 )
 
 // describe stores the description in the order beside the repository of a backup that has a snapshot.
@@ -18,7 +24,7 @@ func (r *Role) describe(ctx context.Context, repo Repo, o fsm.Order, out *fsm.Ou
 
 	c, err := blob.NewClient(repo.HTTP, repo.URLs, repo.Namespace, blob.Options{Log: r.log.With("run", o.ID)})
 	if err == nil {
-		err = description.Store(blob.WithFence(ctx, blob.Fence(o.Fence)), c, o.Description)
+		err = storeDescription(blob.WithFence(ctx, blob.Fence(o.Fence)), c, o.Description)
 	}
 	if err == nil {
 		return nil
@@ -34,3 +40,71 @@ func (r *Role) describe(ctx context.Context, repo Repo, o fsm.Order, out *fsm.Ou
 
 	return &failure
 }
+
+const maxSize = 64 << 10
+
+// storeDescription stores a sealed description in the client's namespace, unless it is there already.
+func storeDescription(ctx context.Context, c *blob.Client, sealed []byte) error {
+	sum := sha256.Sum256(sealed)
+	name := fmt.Sprintf("%s%x", blob.DescriptionPrefix, sum[:8])
+
+	stored, err := c.Stat(ctx, name)
+	if err == nil && stored.Sum == sum {
+		return nil
+	}
+
+	_, err = c.Put(ctx, name, body(sealed), false)
+	return err
+}
+
+// read returns the newest description of a repository that the key opens, or else the obstacle.
+func read(
+	ctx context.Context,
+	c *blob.Client,
+	key pki.Key,
+	id string,
+) (fsm.RepositoryDescription, fsm.AdoptionObstacle, error) {
+	var all []blob.Info
+	err := c.List(ctx, blob.DescriptionPrefix, func(info blob.Info) error {
+		if info.Size <= maxSize {
+			all = append(all, info)
+		}
+		return nil
+	})
+	if err != nil {
+		return fsm.RepositoryDescription{}, "", err
+	}
+
+	slices.SortStableFunc(all, func(a, b blob.Info) int { return b.Created.Compare(a.Created) })
+	obstacle := fsm.UndescribedRepository
+
+	for _, info := range all {
+		var sealed []byte
+		err := c.Fetch(ctx, info.Name, func(_ blob.Info, content io.Reader) (err error) {
+			sealed, err = io.ReadAll(io.LimitReader(content, maxSize))
+			return err
+		})
+		if errors.Is(err, blob.ErrMissing) || errors.Is(err, blob.ErrDamaged) {
+			continue
+		}
+		if err != nil {
+			return fsm.RepositoryDescription{}, "", err
+		}
+
+		var d fsm.RepositoryDescription
+		plain, err := pki.Open(key, fsm.DescriptionContext(id), sealed)
+		if err == nil && table.Decode(plain, &d) == nil {
+			return d, "", nil
+		}
+
+		obstacle = fsm.ForeignRepository
+	}
+
+	return fsm.RepositoryDescription{}, obstacle, nil
+}
+
+// body is a [blob.Body] in memory.
+type body []byte
+
+func (b body) Length() int         { return len(b) }
+func (b body) Open() io.ReadCloser { return io.NopCloser(bytes.NewReader(b)) }

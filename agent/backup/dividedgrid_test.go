@@ -16,11 +16,7 @@ import (
 	"bcm/cluster/clustertest"
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/division"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // dividedGrid is a cluster with real agents and roles, whose engines only let time pass.
@@ -59,12 +55,12 @@ func runDivided(t *testing.T, managers, nodes int, options fsm.TaskOptions, test
 
 		g.Await("the newest version is active", func() bool { return g.view().Version() == fsm.Version })
 
-		storage := g.addNode("storage", grid.RoleStorage)
-		addresses := grid.Addresses{Storage: "storage.invalid:7446"}
-		g.apply("node:"+storage.id, &gridcmd.ReportNode{ID: storage.id, Addresses: addresses})
+		storage := g.addNode("storage", fsm.RoleStorage)
+		addresses := fsm.Addresses{Storage: "storage.invalid:7446"}
+		g.apply("node:"+storage.id, &command.ReportNode{ID: storage.id, Addresses: addresses})
 
 		for i := range nodes {
-			n := g.addNode(fmt.Sprint("backup-", i), grid.RoleBackupManager)
+			n := g.addNode(fmt.Sprint("backup-", i), fsm.RoleBackupManager)
 			g.nodes[n.id] = n
 		}
 
@@ -72,9 +68,9 @@ func runDivided(t *testing.T, managers, nodes int, options fsm.TaskOptions, test
 			return g.view().Nodes.Count("status", "online") == managers+nodes+1
 		})
 
-		repository := catalog.NewRepository{ID: "repo", Password: g.Seal("repository/repo", []byte("secret"))}
-		g.apply("user:admin", &catalogcmd.CreateClient{ID: "nas", Name: "nas", Repository: repository})
-		g.apply("user:admin", &catalogcmd.CreateTask{
+		repository := fsm.NewRepository{ID: "repo", Password: g.Seal("repository/repo", []byte("secret"))}
+		g.apply("user:admin", &command.CreateClient{ID: "nas", Name: "nas", Repository: repository})
+		g.apply("user:admin", &command.CreateTask{
 			ID:          "nas",
 			Name:        "nas",
 			Client:      "nas",
@@ -96,17 +92,17 @@ func (g *dividedGrid) apply(by string, cmd fsm.Command) {
 }
 
 // division returns the division of a run, an empty one if there is none yet.
-func (g *dividedGrid) division(run string) *division.Division {
+func (g *dividedGrid) division(run string) *fsm.Division {
 	if d, ok := g.view().Divisions.Get(run); ok {
 		return d
 	}
-	return &division.Division{}
+	return &fsm.Division{}
 }
 
 // startBackup starts the backup "big" and waits until some parts are done.
 func (g *dividedGrid) startBackup(done int) {
 	g.t.Helper()
-	g.apply("user:admin", &catalogcmd.CreateBackup{ID: "big", Task: "nas"})
+	g.apply("user:admin", &command.CreateBackup{ID: "big", Task: "nas"})
 	g.Await("parts are done", func() bool { return g.division("big").Done >= done })
 }
 
@@ -237,7 +233,7 @@ func (n *gridNode) Progress(_ context.Context, _ string, all []fsm.Progress) err
 func (n *gridNode) AnswerFolder(context.Context, string, fsm.FolderAnswer) error { return nil }
 
 func (n *gridNode) Backup(
-	ctx context.Context, _ backup.Repo, _ backup.Source, o backup.BackupOptions, _ backup.Events,
+	ctx context.Context, _ backup.Repo, _ fsm.Source, o backup.BackupOptions, _ backup.Events,
 ) (backup.Snapshot, error) {
 	return backup.Snapshot{ID: "snapshot", Files: 400, Bytes: 4000}, n.g.coordinate(ctx, o.Division)
 }
@@ -255,7 +251,7 @@ func (n *gridNode) Verify(
 }
 
 func (n *gridNode) BackupPart(
-	ctx context.Context, _ backup.Repo, s backup.Source, p backup.Part, o backup.BackupOptions, ev backup.Events,
+	ctx context.Context, _ backup.Repo, s fsm.Source, p backup.Part, o backup.BackupOptions, ev backup.Events,
 ) (backup.PartResult, error) {
 	if got, want := fmt.Sprint(o.Run, o.Task, s.Paths), "bignas[/mnt/nas]"; got != want {
 		n.g.t.Errorf("got a part of %s, want one of %s", got, want)

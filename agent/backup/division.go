@@ -3,22 +3,7 @@ package backup
 import (
 	"context"
 	"errors"
-
-	"bcm/fsm/division"
 )
-
-// Limits of the parts of one attempt. Parts are rows of the cluster's state, so they must be few
-// and small.
-const (
-	// MaxParts includes the parts that repeat others.
-	MaxParts = division.MaxParts
-	// MaxPartData is the greatest size in bytes of [Part.Spec] and of [PartResult.Data].
-	MaxPartData = division.MaxData
-)
-
-// PhaseParts is the phase of a run that waits for its parts. In this phase, the managers add the
-// progress of the parts to that of the run. In later phases, the run counts the parts itself.
-const PhaseParts = division.PhaseParts
 
 // ErrOtherFiles is the error of a reader that doesn't see the same source or target as the node
 // that divided the run. The part goes to another reader, and this one gets no more parts of the run.
@@ -72,5 +57,5 @@ type PartResult struct {
 	Files, Bytes       int64
 	NewFiles, NewBytes int64 // of a backup
 
-	Data []byte // from the reader's engine to that of the run, at most [MaxPartData] bytes
+	Data []byte // from the reader's engine to that of the run, at most [fsm.MaxPartData] bytes
 }

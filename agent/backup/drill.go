@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // maxDrillBytes limits the data that a drill restores, in bytes, so that it doesn't fill the node's
@@ -64,7 +65,7 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 		Backup:     o.Backup,
 		Snapshot:   o.Snapshot,
 		Node:       r.identity.Identity().ID,
-		At:         fsm.At(time.Now()),
+		At:         table.At(time.Now()),
 		Took:       time.Since(begun),
 		Files:      d.files,
 		Bytes:      d.bytes,

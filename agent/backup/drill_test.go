@@ -11,11 +11,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent/backup"
 	"bcm/fsm"
 	"bcm/pki"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 // makeTree creates a directory with files at several depths, an empty directory and a link.

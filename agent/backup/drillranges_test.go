@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent/backup"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 // imageEngine claims that the files of a real snapshot have a terabyte each.

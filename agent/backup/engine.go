@@ -10,22 +10,6 @@ import (
 
 	"bcm/agent/backup/volume"
 	"bcm/fsm"
-	"bcm/fsm/order"
-	"bcm/fsm/result"
-)
-
-// Types of the cluster state that engines use unchanged.
-type (
-	// Source is what to back up.
-	Source = fsm.Source
-	// Retention says how many snapshots of a task are kept.
-	Retention = fsm.Retention
-	// Fence orders the attempts of runs without relying on clocks.
-	Fence = fsm.Fence
-	// Overwrite says what a restore does with existing files.
-	Overwrite = fsm.Overwrite
-	// Change counts what a restore does to the files and links of one kind.
-	Change = fsm.Change
 )
 
 // Engine makes and reads snapshots in repositories. Its methods are safe for concurrent use,
@@ -45,13 +29,13 @@ type Engine interface {
 	// If ctx ends, Backup returns [ErrCanceled] and keeps what it has stored as an
 	// incomplete snapshot, from which the next backup of the same client and task continues.
 	// The returned snapshot has no ID if there was no time left for that.
-	Backup(ctx context.Context, r Repo, s Source, o BackupOptions, ev Events) (Snapshot, error)
+	Backup(ctx context.Context, r Repo, s fsm.Source, o BackupOptions, ev Events) (Snapshot, error)
 
 	// BackupPart stores a part of a divided backup as an incomplete snapshot; the other arguments
 	// are those of the whole run. It returns [ErrOtherFiles] if this node doesn't see the same source
 	// as the run's own node, before or after the part. If ctx ends, it returns [ErrCanceled] with a
 	// result from which other parts can continue.
-	BackupPart(ctx context.Context, r Repo, s Source, p Part, o BackupOptions, ev Events) (PartResult, error)
+	BackupPart(ctx context.Context, r Repo, s fsm.Source, p Part, o BackupOptions, ev Events) (PartResult, error)
 
 	// Snapshots returns the complete snapshots that match the filter, oldest first.
 	Snapshots(ctx context.Context, r Repo, f Filter) ([]Snapshot, error)
@@ -100,14 +84,14 @@ type Engine interface {
 	// Forget deletes snapshots: those listed in ids and, unless keep is zero, those of each
 	// client and task that the retention doesn't keep. It returns the deleted ones. Snapshots
 	// that are gone already are ignored.
-	Forget(ctx context.Context, r Repo, keep Retention, ids ...SnapshotID) ([]SnapshotID, error)
+	Forget(ctx context.Context, r Repo, keep fsm.Retention, ids ...SnapshotID) ([]SnapshotID, error)
 
 	// Prune deletes data that no snapshot uses any more. Only the holder of the lease may
 	// delete. The engine waits for at least a day between finding unused data and deleting it,
 	// and for as long as an unfinished backup may use it. So the space is freed by a later Prune.
 	// It first forgets the snapshots that the known backups don't need. If the snapshot of one of
 	// them or a part of the index is missing, the error is [ErrCorrupt], and Prune deletes nothing.
-	Prune(ctx context.Context, r Repo, l Lease, ev Events, known ...order.KnownBackup) (PruneStats, error)
+	Prune(ctx context.Context, r Repo, l Lease, ev Events, known ...fsm.KnownBackup) (PruneStats, error)
 
 	// Close closes the engine. No other method may be running.
 	Close() error
@@ -124,7 +108,7 @@ type Repo struct {
 	Password string
 	Key      Key
 	CacheDir string    // cache directory shared by all repositories; empty disables the cache
-	Fence    Fence     // of the order being executed; zero if there is none
+	Fence    fsm.Fence // of the order being executed; zero if there is none
 	AsOf     time.Time // if set, the repository is read as it was at this time
 
 	Volumes volume.Set // the further volumes; Namespace and URLs are those of the first
@@ -149,7 +133,7 @@ type BackupOptions struct { //nolint:revive // the package has options of other 
 	// replaced. Run may be empty.
 	Run     string
 	Attempt int32
-	Fence   Fence
+	Fence   fsm.Fence
 	// Throttle limits the upload rate; nil doesn't.
 	Throttle *Throttle
 	// MaxReads is the most operations at once on the source by this node; 0 is automatic.
@@ -173,7 +157,7 @@ type Snapshot struct {
 	Client, Task string
 	Run          string
 	Attempt      int32
-	Fence        Fence
+	Fence        fsm.Fence
 	Started      time.Time
 	Ended        time.Time
 	Incomplete   bool // only for the next backup to continue from, not for restores
@@ -183,8 +167,8 @@ type Snapshot struct {
 	NewFiles           int64 // not in the previous snapshot
 	NewBytes           int64 // uploaded; set only in the result of Backup
 
-	MissingPaths int           // source paths that didn't exist; set only in the result of Backup
-	Sizes        *result.Sizes // of each source path; set only in the result of Backup
+	MissingPaths int        // source paths that didn't exist; set only in the result of Backup
+	Sizes        *fsm.Sizes // of each source path; set only in the result of Backup
 	WarningCount int64
 	Warnings     []Warning // limited in number
 	// files left out on purpose, and what a command wrote to stderr; set only in the result of

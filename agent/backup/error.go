@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"bcm/fsm/result"
+	"bcm/fsm"
 )
 
 // WithNodeName adds the node's name to an error about the node's own disk.
@@ -42,7 +42,7 @@ var (
 	// ErrWrongKey: this is not the repository's password.
 	ErrWrongKey = errors.New("wrong repository password")
 	// ErrCorrupt: data of the repository is missing or damaged.
-	ErrCorrupt = result.ErrDamaged
+	ErrCorrupt = fsm.ErrDamaged
 	// ErrLeaseLost: this node no longer holds the lease.
 	ErrLeaseLost = errors.New("maintenance lease lost")
 	// ErrFenced: a later attempt of the run has stored its snapshot.

@@ -11,7 +11,6 @@ import (
 	"bcm/agent"
 	"bcm/agent/stall"
 	"bcm/fsm"
-	"bcm/fsm/result"
 )
 
 // hooks runs the commands before and after one backup.
@@ -71,12 +70,12 @@ func (h *hooks) after(ctx context.Context, out *fsm.Outcome, failure error) (fai
 
 // cleanUp runs the command after the backup. It gets its full time even if ctx has ended: a service
 // doesn't start faster because its backup was cancelled.
-func (h *hooks) cleanUp(ctx context.Context, status fsm.Status) *result.Cleanup {
+func (h *hooks) cleanUp(ctx context.Context, status fsm.Status) *fsm.Cleanup {
 	if err := h.run(context.WithoutCancel(ctx), "the command after the backup", h.options.Post, status); err != nil {
-		return &result.Cleanup{Error: strings.ToValidUTF8(err.Error(), "\uFFFD")}
+		return &fsm.Cleanup{Error: strings.ToValidUTF8(err.Error(), "\uFFFD")}
 	}
 
-	return &result.Cleanup{}
+	return &fsm.Cleanup{}
 }
 
 // run runs a command and logs its output. The command and its child processes are killed when

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 )
 
 // Key is what the cluster knows about the key of a repository, and the way to tell it more. With
@@ -25,7 +24,7 @@ type Key struct {
 	Propose func(ctx context.Context, file []byte) ([]byte, error)
 	// Report gets the storage's key file if that opens the repository, and otherwise the problem. It
 	// may be nil.
-	Report func(ctx context.Context, file []byte, problem catalog.KeyProblem)
+	Report func(ctx context.Context, file []byte, problem fsm.KeyProblem)
 }
 
 const (
@@ -36,12 +35,12 @@ const (
 )
 
 // keyReporter returns [Key.Report] for an order, nil if the cluster can't take reports.
-func (r linkedRole) keyReporter(o fsm.Order) func(context.Context, []byte, catalog.KeyProblem) {
+func (r linkedRole) keyReporter(o fsm.Order) func(context.Context, []byte, fsm.KeyProblem) {
 	if r.link == nil || !o.Repository.KeepsKeys {
 		return nil
 	}
 
-	return func(ctx context.Context, file []byte, problem catalog.KeyProblem) {
+	return func(ctx context.Context, file []byte, problem fsm.KeyProblem) {
 		newest, _ := r.link.Order()
 		known := cmp.Or(newest.Repository, o.Repository)
 		if string(problem) == known.KeyFault && (file == nil || bytes.Equal(file, known.Key)) {
@@ -51,7 +50,7 @@ func (r linkedRole) keyReporter(o fsm.Order) func(context.Context, []byte, catal
 		ctx, cancel := context.WithTimeout(ctx, keyReportTimeout)
 		defer cancel()
 
-		report := &catalogcmd.ReportKey{Run: o.ID, Storage: o.Repository.Storages[0].ID}
+		report := &command.ReportKey{Run: o.ID, Storage: o.Repository.Storages[0].ID}
 		report.Key, report.Problem = file, problem
 
 		if err := r.link.Report(ctx, report); err != nil {
@@ -85,7 +84,7 @@ func (r linkedRole) proposeKey(ctx context.Context, backup string, file []byte) 
 	waiting, cancel := context.WithTimeout(ctx, keyDecisionTimeout)
 	defer cancel()
 
-	err := r.link.Report(waiting, &catalogcmd.ProposeKey{Backup: backup, Key: file})
+	err := r.link.Report(waiting, &command.ProposeKey{Backup: backup, Key: file})
 	for err == nil {
 		newest, changed := r.link.Order()
 		if newest.Repository != nil && newest.Repository.Key != nil {

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/agent/panics"
+	"bcm/internal/panics"
 )
 
 // meterPeriod is the interval between progress reports.

@@ -11,7 +11,6 @@ import (
 	"bcm/agent/parts"
 	"bcm/agent/stall"
 	"bcm/fsm"
-	"bcm/fsm/division"
 )
 
 // linkedRole is the role during an attempt that other nodes may share.
@@ -42,9 +41,9 @@ func (r linkedRole) divide(ctx context.Context, o fsm.Order) (d *Division, end f
 type clusterParts struct{ coordinator *parts.Coordinator }
 
 func (c clusterParts) Add(ctx context.Context, added ...Part) error {
-	work := make([]division.Work, len(added))
+	work := make([]fsm.PartWork, len(added))
 	for i, p := range added {
-		work[i] = division.Work(p)
+		work[i] = fsm.PartWork(p)
 	}
 
 	return c.coordinator.Add(ctx, work)
@@ -104,8 +103,8 @@ type partWorker struct {
 	order    fsm.Order // of the whole run
 	progress Events
 
-	done    division.Amount // of the earlier parts
-	endHang func()          // see [partWorker.watch]
+	done    fsm.Amount // of the earlier parts
+	endHang func()     // see [partWorker.watch]
 
 	// Parts share the throttle, since a new one would allow a burst at the start of each part.
 	throttle *Throttle
@@ -113,7 +112,7 @@ type partWorker struct {
 }
 
 // work implements [parts.Worker]. It reports progress as the sum of all parts so far.
-func (w *partWorker) work(ctx context.Context, part division.Work, shares int) division.Result {
+func (w *partWorker) work(ctx context.Context, part fsm.PartWork, shares int) fsm.PartResult {
 	out, err := w.callEngine(ctx, Part(part), max(shares, 1), func(e Event) {
 		e.Files += w.done.Files
 		e.Bytes += w.done.Bytes
@@ -123,11 +122,11 @@ func (w *partWorker) work(ctx context.Context, part division.Work, shares int) d
 		w.progress(e)
 	})
 
-	result := division.Result{
+	result := fsm.PartResult{
 		End:     endOf(ctx, out, err),
 		Failure: out.Failure,
 		Data:    out.Data,
-		Amount: division.Amount{
+		Amount: fsm.Amount{
 			Files:    out.Files,
 			Bytes:    out.Bytes,
 			NewFiles: out.NewFiles,
@@ -215,19 +214,19 @@ func (w *partWorker) shareLimits(opt *BackupOptions, shares int) error {
 var hopelessErrors = []error{ErrCorrupt, ErrNotFound, ErrFenced, ErrQuota, ErrWrongKey}
 
 // endOf classifies what the engine has returned for a part.
-func endOf(ctx context.Context, out PartResult, err error) division.End {
+func endOf(ctx context.Context, out PartResult, err error) fsm.PartEnd {
 	switch {
 	case err == nil && out.Failure == "":
-		return division.Complete
+		return fsm.EndComplete
 	case errors.Is(err, ErrOtherFiles):
-		return division.OtherFiles
+		return fsm.EndOtherFiles
 	case ctx.Err() != nil:
-		return division.Stopped
+		return fsm.EndStopped
 	case err == nil, slices.ContainsFunc(hopelessErrors, func(target error) bool { return errors.Is(err, target) }):
-		return division.Hopeless
+		return fsm.EndHopeless
 	}
 
-	return division.Failed
+	return fsm.EndFailed
 }
 
 // backupOptions returns the options that a backup and its parts have in common.

@@ -11,10 +11,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/parts"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 )
 
 // readingTime returns the time from the first part of a run to the end of its last one.
@@ -48,8 +45,8 @@ func TestDividedRestoreAndVerification(t *testing.T) {
 		g.startBackup(0)
 		node := g.awaitEnd("big", fsm.Succeeded).Node
 
-		for _, kind := range []catalog.JobKind{catalog.RestoreJob, catalog.VerifyJob} {
-			g.apply("user:admin", &jobcmd.CreateJob{
+		for _, kind := range []fsm.JobKind{fsm.RestoreJob, fsm.VerifyJob} {
+			g.apply("user:admin", &command.CreateJob{
 				ID:      string(kind),
 				Kind:    kind,
 				Backup:  "big",
@@ -131,13 +128,13 @@ func TestCancelledBackupWaitsForItsReaders(t *testing.T) {
 			return p.Files == 3 && p.TotalFiles == 400
 		})
 
-		g.apply("user:admin", &catalogcmd.CancelBackup{ID: "big"})
+		g.apply("user:admin", &command.CancelBackup{ID: "big"})
 		g.awaitEnd("big", fsm.Cancelled)
 
 		// Only a reader that has reported before the end of the run counts as done.
 		d := g.division("big")
 		if d.Done != 3 || d.Pending() != 0 {
-			t.Errorf("got %+v, want 3 stopped parts and none pending", d.Summary)
+			t.Errorf("got %+v, want 3 stopped parts and none pending", d.DivisionSummary)
 		}
 	})
 }
@@ -180,7 +177,7 @@ func TestReadersShareLimitsAndRunNoCommands(t *testing.T) {
 func TestCoordinatorLearnsThatTheStateWasRestored(t *testing.T) {
 	runDivided(t, 1, 2, fsm.TaskOptions{Readers: 2}, func(g *dividedGrid) {
 		g.startBackup(2)
-		g.apply("user:admin", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+		g.apply("user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 
 		if got, want := g.awaitEnd("big", fsm.Failed).Error, parts.ErrLost.Error(); got != want {
 			t.Errorf("got the error %q, want %q", got, want)

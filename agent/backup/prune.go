@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/order"
 )
 
 // reportedHold is the age from which a prune warns that an unfinished backup holds it back. Shorter
@@ -14,10 +13,10 @@ import (
 const reportedHold = 24 * time.Hour
 
 // knownBackups returns what the order of a prune says about backups. Older managers only name snapshots.
-func knownBackups(o fsm.Order) []order.KnownBackup {
+func knownBackups(o fsm.Order) []fsm.KnownBackup {
 	known := slices.Clone(o.Known)
 	for _, id := range o.Expected {
-		known = append(known, order.KnownBackup{Snapshot: id})
+		known = append(known, fsm.KnownBackup{Snapshot: id})
 	}
 
 	return known

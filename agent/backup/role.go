@@ -12,10 +12,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent"
-	"bcm/agent/panics"
 	"bcm/agent/stall"
 	"bcm/fsm"
-	"bcm/fsm/grid"
+	"bcm/internal/panics"
 	"bcm/pki"
 )
 
@@ -57,7 +56,7 @@ var _ agent.LinkedRole = (*Role)(nil)
 // New returns the role and removes what an earlier process left in the scratch directory.
 func New(cfg Config) *Role {
 	r := &Role{
-		name:           cmp.Or(cfg.Role, grid.RoleBackupManager),
+		name:           cmp.Or(cfg.Role, fsm.RoleBackupManager),
 		node:           cfg.Node,
 		engine:         cfg.Engine,
 		identity:       cfg.Identity,
@@ -304,7 +303,7 @@ func (r *Role) forget(ctx context.Context, repo Repo, o fsm.Order, _ Events) (fs
 		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to forget", errIncompleteOrder)
 	}
 
-	_, err := r.engine.Forget(ctx, repo, Retention{}, SnapshotID(o.Snapshot))
+	_, err := r.engine.Forget(ctx, repo, fsm.Retention{}, SnapshotID(o.Snapshot))
 	if errors.Is(err, ErrNoRepository) && !repo.Key.HasBackups {
 		r.log.Warn("nothing to forget: there is no repository", "namespace", repo.Namespace, "run", o.ID)
 		return fsm.Outcome{}, nil

@@ -21,7 +21,6 @@ import (
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 // testEnv is a storage and the role on node n1 with the real engine.
@@ -58,7 +57,7 @@ func (r *testEnv) order(kind fsm.OrderKind, id string) fsm.Order {
 	return fsm.Order{
 		ID:      id,
 		Kind:    kind,
-		Role:    grid.RoleBackupManager,
+		Role:    fsm.RoleBackupManager,
 		Attempt: 1,
 		Fence:   fsm.Fence{Index: 1},
 		Client:  "c1",

@@ -9,7 +9,6 @@ import (
 	"bcm/agent"
 	"bcm/agent/stall"
 	"bcm/fsm"
-	"bcm/fsm/run"
 )
 
 // ErrHung is wrapped by the error of work that was left behind, because it was blocked in a system call
@@ -26,7 +25,7 @@ func engineCause(kind fsm.OrderKind) stall.Cause {
 }
 
 // sourceCause returns the cause of a stall for which a source is to blame.
-func sourceCause(s *Source) stall.Cause {
+func sourceCause(s *fsm.Source) stall.Cause {
 	if len(s.Command) > 0 {
 		return stall.Cause{Text: "the task's command gives no output"}
 	}
@@ -47,7 +46,7 @@ func targetCause(t Target) stall.Cause {
 // leaveIfSourceHangs returns a context that ends if the source hangs while another node may reach it.
 func leaveIfSourceHangs(ctx context.Context, o fsm.Order) (_ context.Context, release func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	if o.Division != nil && o.Division.Readers > 1 && o.Attempt <= run.MaxMoves {
+	if o.Division != nil && o.Division.Readers > 1 && o.Attempt <= fsm.MaxMoves {
 		go stall.Of(ctx).WatchLocal(ctx, func(cause string) { cancel(fmt.Errorf("%w: %s", agent.ErrStalled, cause)) })
 	}
 

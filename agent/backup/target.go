@@ -1,5 +1,7 @@
 package backup
 
+import "bcm/fsm"
+
 // Target says where and how to restore.
 type Target struct {
 	Dir string // absolute; created if missing
@@ -14,7 +16,7 @@ type Target struct {
 	//   - always: it is replaced
 	//   - if-newer: it is replaced if the one in the snapshot was modified later
 	//   - beside: it stays, and the restored file is stored next to it
-	Overwrite Overwrite
+	Overwrite fsm.Overwrite
 	// Stamp is part of the names of files stored beside existing ones: NAME.restored-STAMP. It
 	// must stay the same when a restore is repeated.
 	Stamp string
@@ -45,7 +47,7 @@ type RestoreStats struct {
 	Skipped            int64 // existing files that differ from the backup and were kept
 	Unchanged          int64 // existing files that equal those in the backup
 	Failed             int64
-	Changes            []Change  // by kind, without empty ones
-	Problems           []Warning // what failed or couldn't be restored exactly; limited in number
+	Changes            []fsm.Change // by kind, without empty ones
+	Problems           []Warning    // what failed or couldn't be restored exactly; limited in number
 	ProblemCount       int64
 }

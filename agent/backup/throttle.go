@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"bcm/fsm"
 	"bcm/fsm/calendar"
-
-	"golang.org/x/time/rate"
 )
 
 // Throttle limits the rate of a transfer. The limits may depend on the time of day, so the rate

@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/warninglist"
 )
 
 const (
@@ -51,10 +50,10 @@ func (r *Role) attachWarnings(out *fsm.Outcome, all []Warning) {
 		return
 	}
 
-	paths := make([]warninglist.Warning, len(all))
+	paths := make([]fsm.ListedWarning, len(all))
 	var missing []string
 	for i, w := range all {
-		paths[i] = warninglist.Warning{Path: w.Path, Reason: w.Reason}
+		paths[i] = fsm.ListedWarning{Path: w.Path, Reason: w.Reason}
 		if w.Missing {
 			missing = append(missing, truncateWarning(w.Path))
 		} else if w.Partial {
@@ -62,7 +61,7 @@ func (r *Role) attachWarnings(out *fsm.Outcome, all []Warning) {
 		}
 	}
 
-	packed, err := warninglist.Pack(paths)
+	packed, err := fsm.PackWarnings(paths)
 	if err != nil {
 		r.log.Error("the list of warnings can't be compressed", "error", err)
 		return

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent/backup"
 	"bcm/fsm"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 // The outcome and the node's log contain all files that a restore couldn't restore, and all

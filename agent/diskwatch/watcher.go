@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/backoff"
+	"bcm/internal/backoff"
 )
 
 const (

@@ -5,10 +5,10 @@ import (
 	"os"
 	"strings"
 
-	"bcm/fsm"
-	"bcm/fsm/folder"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // maxLinkTargetBytes is the length up to which targets of links are listed.
@@ -22,7 +22,7 @@ func describe(dir *os.File, name string) (e fsm.FolderEntry) {
 		err = raw.Control(func(fd uintptr) { e = describeAt(int(fd), name) }) // dir.Close waits for this call
 	}
 	if err != nil {
-		e.Type, e.Problem = folder.Other, reasonOf(err)
+		e.Type, e.Problem = fsm.OtherEntry, reasonOf(err)
 	}
 
 	return e
@@ -35,28 +35,28 @@ func describeAt(dir int, name string) (e fsm.FolderEntry) {
 		return e
 	}
 	if err != nil {
-		return fsm.FolderEntry{Type: folder.Other, Problem: reasonOf(err)}
+		return fsm.FolderEntry{Type: fsm.OtherEntry, Problem: reasonOf(err)}
 	}
 
-	e.Modified = fsm.Time(unix.TimespecToNsec(st.Mtim))
+	e.Modified = table.Time(unix.TimespecToNsec(st.Mtim))
 	access := uint32(unix.R_OK)
 	switch st.Mode & unix.S_IFMT {
 	case unix.S_IFDIR:
-		e.Type = folder.Directory
+		e.Type = fsm.DirectoryEntry
 		access |= unix.X_OK
 	case unix.S_IFREG:
-		e.Type, e.Size = folder.File, st.Size
+		e.Type, e.Size = fsm.FileEntry, st.Size
 	case unix.S_IFLNK:
-		e.Type, e.Target = folder.Symlink, targetOf(dir, name)
+		e.Type, e.Target = fsm.SymlinkEntry, targetOf(dir, name)
 		return e
 	default:
-		e.Type = folder.Other
+		e.Type = fsm.OtherEntry
 		return e
 	}
 
 	if err := unix.Faccessat(dir, name, access, unix.AT_EACCESS|unix.AT_SYMLINK_NOFOLLOW); err != nil {
 		e.Problem = reasonOf(err)
-	} else if e.Type == folder.Directory && isGridData(dir, name) {
+	} else if e.Type == fsm.DirectoryEntry && isGridData(dir, name) {
 		e.Problem = reasonGridData
 	}
 

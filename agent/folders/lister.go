@@ -10,7 +10,6 @@ import (
 	"unicode/utf8"
 
 	"bcm/fsm"
-	"bcm/fsm/folder"
 )
 
 // Limits of a listing.
@@ -87,7 +86,7 @@ func (l *Lister) describeEntry(ctx context.Context, dir *os.File, name os.DirEnt
 
 	e, err := runWithTimeout(ctx, l, func() fsm.FolderEntry { return describe(dir, name.Name()) })
 	if err != nil { // something is mounted here
-		e = fsm.FolderEntry{Type: folder.Directory, Problem: err.Error()}
+		e = fsm.FolderEntry{Type: fsm.DirectoryEntry, Problem: err.Error()}
 	}
 
 	e.Name = strings.ToValidUTF8(name.Name(), "\uFFFD")

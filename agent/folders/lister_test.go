@@ -10,10 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"bcm/fsm"
-	"bcm/fsm/folder"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/fsm"
 )
 
 // must fails the test if a step of its preparation failed.
@@ -105,7 +104,7 @@ file "secret" 5 (permission denied)
 symlink "www" -> web`
 
 		got := l.List(ctx, dir+"/")
-		if summaries(got) != want || got.Total != 9 || got.Self.Type != folder.Directory || got.Self.Modified == 0 {
+		if summaries(got) != want || got.Total != 9 || got.Self.Type != fsm.DirectoryEntry || got.Self.Modified == 0 {
 			t.Errorf("%+v\n%s", got.Self, summaries(got))
 		}
 
@@ -139,7 +138,7 @@ symlink "www" -> web`
 	})
 
 	got := l.List(ctx, "/")
-	if got.Self.Type != folder.Directory || got.Self.Problem != "" || len(got.Entries) == 0 {
+	if got.Self.Type != fsm.DirectoryEntry || got.Self.Problem != "" || len(got.Entries) == 0 {
 		t.Errorf("/: %+v", got)
 	}
 }

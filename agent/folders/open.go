@@ -11,10 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"bcm/fsm"
-	"bcm/fsm/folder"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/fsm"
 )
 
 // openedPath is the result of opening a path. If the path is a readable folder, dir is open, and
@@ -55,7 +54,7 @@ func open(path string) (o openedPath) {
 		o.Self.Target = strings.ToValidUTF8(resolved, "\uFFFD")
 	}
 
-	if o.Self.Type != folder.Directory || o.Self.Problem != "" {
+	if o.Self.Type != fsm.DirectoryEntry || o.Self.Problem != "" {
 		o.Missing = o.Self.Type == ""
 		return o
 	}

@@ -17,10 +17,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/crypto/acme"
 
-	"bcm/backoff"
 	"bcm/fsm"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+	"bcm/internal/backoff"
 	"bcm/pki"
 )
 
@@ -127,8 +127,8 @@ func (a *Authority) Run(term context.Context) error {
 
 // requestCertificate makes one attempt and records its result. The start is recorded as well, so
 // that interrupted attempts count.
-func (a *Authority) requestCertificate(term context.Context, state grid.ACME) error {
-	if err := a.record(term, &certcmd.RecordACME{RequestStarted: true}); err != nil {
+func (a *Authority) requestCertificate(term context.Context, state fsm.ACME) error {
+	if err := a.record(term, &command.RecordACME{RequestStarted: true}); err != nil {
 		return err
 	}
 
@@ -137,27 +137,27 @@ func (a *Authority) requestCertificate(term context.Context, state grid.ACME) er
 
 	cert, err := a.obtain(ctx, state)
 	if err == nil {
-		return a.record(term, &certcmd.RecordACME{Certificate: cert})
+		return a.record(term, &command.RecordACME{Certificate: cert})
 	}
 
-	failed := &certcmd.RecordACME{Error: err.Error()}
+	failed := &command.RecordACME{Error: err.Error()}
 	if e, ok := errors.AsType[*acme.Error](err); ok {
 		if pause, limited := acme.RateLimit(e); limited {
-			failed.NotBefore = fsm.At(a.cfg.Now().Add(pause))
+			failed.NotBefore = table.At(a.cfg.Now().Add(pause))
 		}
 	}
 
 	return errors.Join(err, a.record(term, failed))
 }
 
-func (a *Authority) record(ctx context.Context, cmd *certcmd.RecordACME) error {
+func (a *Authority) record(ctx context.Context, cmd *command.RecordACME) error {
 	cmd.Directory, cmd.Domains = a.cfg.Directory, a.cfg.Domains
 	_, err := a.cfg.Cluster.Apply(ctx, "system:acme", cmd)
 	return err
 }
 
 // account returns a client for the managers' account and registers the account if needed.
-func (a *Authority) account(ctx context.Context, state grid.ACME) (*acme.Client, error) {
+func (a *Authority) account(ctx context.Context, state fsm.ACME) (*acme.Client, error) {
 	key, err := a.accountKey(state)
 	if err != nil {
 		return nil, err
@@ -173,7 +173,7 @@ func (a *Authority) account(ctx context.Context, state grid.ACME) (*acme.Client,
 			return nil, err
 		}
 
-		if err := a.record(ctx, &certcmd.RecordACME{
+		if err := a.record(ctx, &command.RecordACME{
 			Account: pki.Seal(a.cfg.Key, accountSealContext, der),
 		}); err != nil {
 			return nil, err
@@ -199,7 +199,7 @@ const accountSealContext = "acme/account"
 
 // accountKey decrypts the account's key. It returns nil if there is no account with this
 // authority.
-func (a *Authority) accountKey(state grid.ACME) (crypto.Signer, error) {
+func (a *Authority) accountKey(state fsm.ACME) (crypto.Signer, error) {
 	if state.Directory != a.cfg.Directory || len(state.Account) == 0 {
 		return nil, nil
 	}

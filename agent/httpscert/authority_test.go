@@ -27,7 +27,7 @@ import (
 	"bcm/agent/httpscert"
 	"bcm/api/apitest"
 	"bcm/fsm"
-	"bcm/fsm/grid"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -128,7 +128,7 @@ func newManagers(t *testing.T) *managers {
 }
 
 // until waits until the state satisfies is.
-func (c *managers) until(what string, is func(grid.ACME) bool) grid.ACME {
+func (c *managers) until(what string, is func(fsm.ACME) bool) fsm.ACME {
 	c.t.Helper()
 	limit := time.NewTimer(time.Minute)
 	defer limit.Stop()
@@ -162,7 +162,7 @@ func lead(a *httpscert.Authority) (end func()) {
 	}
 }
 
-func signed(a grid.ACME) bool { return a.Certificate != nil }
+func signed(a fsm.ACME) bool { return a.Certificate != nil }
 
 var domains = []string{"backup.example.org", "grid.example.org"}
 
@@ -258,7 +258,7 @@ func TestAuthorityIssuesCertificate(t *testing.T) {
 				t.Errorf("state after the order: %+v", is)
 			}
 			if pki.Fingerprint(pair.Leaf) != is.Certificate.Fingerprint ||
-				is.Certificate.NotAfter != fsm.At(pair.Leaf.NotAfter) {
+				is.Certificate.NotAfter != table.At(pair.Leaf.NotAfter) {
 				t.Errorf("recorded as %+v", is.Certificate)
 			}
 
@@ -277,7 +277,7 @@ func TestAuthorityIssuesCertificate(t *testing.T) {
 
 			c.Tick(61 * 24 * time.Hour)
 			end = lead(newAuthority(pki.Key{7}))
-			next := c.until("it is renewed", func(a grid.ACME) bool { return a.Certificate.ID != is.Certificate.ID })
+			next := c.until("it is renewed", func(a fsm.ACME) bool { return a.Certificate.ID != is.Certificate.ID })
 			end()
 
 			if string(next.Account) != string(is.Account) || next.Failures != 0 {
@@ -299,7 +299,7 @@ func TestAuthorityIsDown(t *testing.T) {
 	c.Tick(61 * 24 * time.Hour)
 	asked := e.asked.Load()
 	end = lead(newAuthority(pki.Key{7}))
-	is := c.until("it fails", func(a grid.ACME) bool { return a.Failures == 1 })
+	is := c.until("it fails", func(a fsm.ACME) bool { return a.Failures == 1 })
 	end()
 
 	if is.Certificate.ID != first.Certificate.ID ||
@@ -318,12 +318,12 @@ func TestAuthorityIsDown(t *testing.T) {
 
 	c.Tick(time.Hour)
 	end = lead(newAuthority(pki.Key{7}))
-	c.until("it fails again", func(a grid.ACME) bool { return a.Failures == 2 })
+	c.until("it fails again", func(a fsm.ACME) bool { return a.Failures == 2 })
 	end()
 	e.down.Store(false)
 	c.Tick(24 * time.Hour)
 	end = lead(newAuthority(pki.Key{7}))
-	is = c.until("it is up again", func(a grid.ACME) bool {
+	is = c.until("it is up again", func(a fsm.ACME) bool {
 		return a.Failures == 0 && a.Certificate.ID != first.Certificate.ID
 	})
 	end()
@@ -339,7 +339,7 @@ func TestAuthorityGetsNoAnswer(t *testing.T) {
 
 	c, _, newAuthority := testAuthority(t, httpscert.TLSALPN01)
 	end := lead(newAuthority(pki.Key{8})) // the answering manager has another key and can't decrypt the account's
-	is := c.until("it fails", func(a grid.ACME) bool { return a.Failures == 1 })
+	is := c.until("it fails", func(a fsm.ACME) bool { return a.Failures == 1 })
 	end()
 
 	if is.Certificate != nil || is.Error == "" {

@@ -13,7 +13,6 @@ import (
 	"golang.org/x/crypto/acme"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 // tokenTimeout is how long a manager waits for a token that it doesn't know yet, as it may lag
@@ -29,7 +28,7 @@ func (a *Authority) ChallengeCertificate(hello *tls.ClientHelloInfo) *tls.Certif
 	}
 
 	domain := strings.ToLower(hello.ServerName)
-	state, token := a.awaitToken(hello.Context(), func(state grid.ACME) string { return state.Tokens[domain] })
+	state, token := a.awaitToken(hello.Context(), func(state fsm.ACME) string { return state.Tokens[domain] })
 	if token == "" {
 		return nil
 	}
@@ -50,13 +49,13 @@ func (a *Authority) ChallengeCertificate(hello *tls.ClientHelloInfo) *tls.Certif
 }
 
 // awaitToken waits for a token that find accepts.
-func (a *Authority) awaitToken(ctx context.Context, find func(grid.ACME) string) (grid.ACME, string) {
+func (a *Authority) awaitToken(ctx context.Context, find func(fsm.ACME) string) (fsm.ACME, string) {
 	ctx, cancel := context.WithTimeout(ctx, tokenTimeout)
 	defer cancel()
 	for {
 		v, err := a.cfg.Cluster.View(ctx, fsm.Local())
 		if err != nil {
-			return grid.ACME{}, ""
+			return fsm.ACME{}, ""
 		}
 
 		state := v.ACME()
@@ -68,7 +67,7 @@ func (a *Authority) awaitToken(ctx context.Context, find func(grid.ACME) string)
 		select {
 		case <-v.Stale():
 		case <-ctx.Done():
-			return grid.ACME{}, ""
+			return fsm.ACME{}, ""
 		}
 	}
 }
@@ -79,7 +78,7 @@ func (a *Authority) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+at+"{token}", func(w http.ResponseWriter, r *http.Request) {
 		wanted := r.PathValue("token")
-		state, token := a.awaitToken(r.Context(), func(state grid.ACME) string {
+		state, token := a.awaitToken(r.Context(), func(state fsm.ACME) string {
 			for _, token := range state.Tokens {
 				if token == wanted {
 					return token

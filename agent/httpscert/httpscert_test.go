@@ -22,7 +22,6 @@ import (
 	"bcm/agent/httpscert"
 	"bcm/agent/roletest"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )
@@ -292,7 +291,7 @@ func TestRole(t *testing.T) {
 				return fsm.Order{
 					ID:      id,
 					Kind:    fsm.CertifyOrder,
-					Role:    grid.RoleManager,
+					Role:    fsm.RoleManager,
 					Attempt: 1,
 					Pair:    p.issued(time.Hour, host),
 				}

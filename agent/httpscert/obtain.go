@@ -13,13 +13,13 @@ import (
 	"golang.org/x/crypto/acme"
 
 	"bcm/fsm"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
 // obtain requests a certificate for a new key.
-func (a *Authority) obtain(ctx context.Context, state grid.ACME) (*grid.Certificate, error) {
+func (a *Authority) obtain(ctx context.Context, state fsm.ACME) (*fsm.Certificate, error) {
 	c, err := a.account(ctx, state)
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func (a *Authority) completeChallenges(ctx context.Context, c *acme.Client, orde
 	if len(challenges) == 0 {
 		return nil
 	}
-	if err := a.record(ctx, &certcmd.RecordACME{Tokens: tokens}); err != nil {
+	if err := a.record(ctx, &command.RecordACME{Tokens: tokens}); err != nil {
 		return err
 	}
 
@@ -107,7 +107,7 @@ const clockSkew = 5 * time.Minute
 
 // sealCertificate validates the issued certificate like an uploaded one and returns it as stored in
 // the replicated state, with an encrypted key.
-func (a *Authority) sealCertificate(chain [][]byte, key *ecdsa.PrivateKey) (*grid.Certificate, error) {
+func (a *Authority) sealCertificate(chain [][]byte, key *ecdsa.PrivateKey) (*fsm.Certificate, error) {
 	var chainPEM []byte
 	for _, der := range chain {
 		chainPEM = append(chainPEM, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
@@ -129,13 +129,13 @@ func (a *Authority) sealCertificate(chain [][]byte, key *ecdsa.PrivateKey) (*gri
 	}
 
 	id := pki.NewID()
-	return &grid.Certificate{
-		Meta:        fsm.Meta{ID: id},
+	return &fsm.Certificate{
+		Meta:        table.Meta{ID: id},
 		PEM:         p.CertPEM,
 		Sealed:      pki.Seal(a.cfg.Key, "acme/"+id, p.KeyPEM()),
 		Key:         pki.KeyDigest(p.Leaf.RawSubjectPublicKeyInfo),
 		Fingerprint: p.Fingerprint(),
-		NotBefore:   fsm.At(p.Leaf.NotBefore),
-		NotAfter:    fsm.At(p.Leaf.NotAfter),
+		NotBefore:   table.At(p.Leaf.NotBefore),
+		NotAfter:    table.At(p.Leaf.NotAfter),
 	}, nil
 }

@@ -6,7 +6,6 @@ import (
 
 	"bcm/agent"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 // Role installs HTTPS certificates on a manager.
@@ -18,7 +17,7 @@ var _ agent.Role = (*Role)(nil)
 func NewRole(f *Selector) *Role { return &Role{f} }
 
 // Name returns the role's name.
-func (r *Role) Name() string { return grid.RoleManager }
+func (r *Role) Name() string { return fsm.RoleManager }
 
 // Do installs a certificate.
 func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {

@@ -13,8 +13,7 @@ import (
 
 	"bcm/agent"
 	"bcm/fsm"
-	"bcm/fsm/command/partcmd"
-	"bcm/fsm/division"
+	"bcm/fsm/command"
 )
 
 const (
@@ -23,7 +22,7 @@ const (
 	// bytesPerReport is the size of specifications from which no further part joins a report.
 	bytesPerReport = 256 << 10
 	// collectAfter is how many results the coordinator confirms together.
-	collectAfter = division.MaxResultsInOrder / 4
+	collectAfter = fsm.MaxResultsInOrder / 4
 	// stopGrace is how long a run that ends waits for its readers to stop.
 	stopGrace = 30 * time.Second
 )
@@ -46,7 +45,7 @@ type Coordinator struct {
 	link   agent.Link
 	outbox *outbox
 	log    hclog.Logger
-	add    partcmd.AddParts // without parts
+	add    command.AddParts // without parts
 
 	mu          sync.Mutex
 	parts       map[int]progress // by number
@@ -61,8 +60,8 @@ func NewCoordinator(ctx context.Context, link agent.Link, o fsm.Order, log hclog
 		outbox: newOutbox(ctx, link, func(err error) { log.Info("report refused", "reason", err) }),
 		log:    log,
 		parts:  make(map[int]progress),
-		add: partcmd.AddParts{
-			Coordinator: partcmd.Coordinator{Run: o.ID, Attempt: o.Attempt, Session: rand.Text()},
+		add: command.AddParts{
+			Coordinator: command.Coordinator{Run: o.ID, Attempt: o.Attempt, Session: rand.Text()},
 			Replaces:    o.Division.Session,
 			Epoch:       o.Division.Epoch,
 			Storage:     o.Repository.Storages[0].ID,
@@ -73,11 +72,11 @@ func NewCoordinator(ctx context.Context, link agent.Link, o fsm.Order, log hclog
 // Explain records why the run is divided, or why it isn't. It returns at once.
 func (c *Coordinator) Explain(reason string) {
 	c.log.Info("division decided", "reason", reason)
-	c.outbox.send(&partcmd.ExplainDivision{Coordinator: c.add.Coordinator, Text: reason})
+	c.outbox.send(&command.ExplainDivision{Coordinator: c.add.Coordinator, Text: reason})
 }
 
 // Add returns when the cluster has queued the parts. It waits while the cluster has no leader.
-func (c *Coordinator) Add(ctx context.Context, parts []division.Work) error {
+func (c *Coordinator) Add(ctx context.Context, parts []fsm.PartWork) error {
 	if err := c.reserve(parts); err != nil {
 		return err
 	}
@@ -99,17 +98,17 @@ func (c *Coordinator) Add(ctx context.Context, parts []division.Work) error {
 
 // reserve validates new parts and records their numbers. The cluster would take a number that is used
 // twice for a repeated report, and the second part would never run.
-func (c *Coordinator) reserve(parts []division.Work) error {
+func (c *Coordinator) reserve(parts []fsm.PartWork) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	numbers := make(map[int]bool)
 	for _, p := range parts {
 		switch {
-		case p.Number < 1 || p.Number > division.MaxParts:
-			return fmt.Errorf("part %d: a run can have at most %d parts", p.Number, division.MaxParts)
-		case len(p.Spec) > division.MaxData:
-			return fmt.Errorf("part %d is described in more than %d bytes", p.Number, division.MaxData)
+		case p.Number < 1 || p.Number > fsm.MaxParts:
+			return fmt.Errorf("part %d: a run can have at most %d parts", p.Number, fsm.MaxParts)
+		case len(p.Spec) > fsm.MaxPartData:
+			return fmt.Errorf("part %d is described in more than %d bytes", p.Number, fsm.MaxPartData)
 		case numbers[p.Number] || c.parts[p.Number] != unknown:
 			return fmt.Errorf("part %d exists already", p.Number)
 		}
@@ -124,7 +123,7 @@ func (c *Coordinator) reserve(parts []division.Work) error {
 	return nil
 }
 
-func (c *Coordinator) confirm(parts []division.Work) {
+func (c *Coordinator) confirm(parts []fsm.PartWork) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -134,7 +133,7 @@ func (c *Coordinator) confirm(parts []division.Work) {
 }
 
 // firstReport returns as many of the first parts as fit into one report.
-func firstReport(parts []division.Work) []division.Work {
+func firstReport(parts []fsm.PartWork) []fsm.PartWork {
 	count, size := 0, 0
 	for count < min(len(parts), partsPerReport) && size < bytesPerReport {
 		size += len(parts[count].Spec)
@@ -146,15 +145,15 @@ func firstReport(parts []division.Work) []division.Work {
 
 // Stop asks for parts to end early.
 func (c *Coordinator) Stop(ctx context.Context, numbers ...int) error {
-	return c.link.Report(ctx, &partcmd.StopParts{Coordinator: c.add.Coordinator, Numbers: numbers})
+	return c.link.Report(ctx, &command.StopParts{Coordinator: c.add.Coordinator, Numbers: numbers})
 }
 
 // Next waits until another part has ended. It returns each part once.
-func (c *Coordinator) Next(ctx context.Context) (division.EndedPart, error) {
+func (c *Coordinator) Next(ctx context.Context) (fsm.EndedPart, error) {
 	for {
 		o, changed := c.link.Order()
 		if o.Division == nil || o.Division.Epoch != c.add.Epoch {
-			return division.EndedPart{}, ErrLost
+			return fsm.EndedPart{}, ErrLost
 		}
 		if ended, ok := c.take(o.Division); ok {
 			return ended, nil
@@ -163,19 +162,19 @@ func (c *Coordinator) Next(ctx context.Context) (division.EndedPart, error) {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return division.EndedPart{}, ctx.Err()
+			return fsm.EndedPart{}, ctx.Err()
 		}
 	}
 }
 
 // take returns a result of the order that was not returned before.
-func (c *Coordinator) take(d *division.Coordination) (division.EndedPart, bool) {
+func (c *Coordinator) take(d *fsm.Coordination) (fsm.EndedPart, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	i := slices.IndexFunc(d.Results, func(p division.EndedPart) bool { return c.parts[p.Number] != returned })
+	i := slices.IndexFunc(d.Results, func(p fsm.EndedPart) bool { return c.parts[p.Number] != returned })
 	if i < 0 || d.Session != c.add.Session {
-		return division.EndedPart{}, false
+		return fsm.EndedPart{}, false
 	}
 
 	ended := d.Results[i]
@@ -183,7 +182,7 @@ func (c *Coordinator) take(d *division.Coordination) (division.EndedPart, bool) 
 
 	c.uncollected = append(c.uncollected, ended.Number)
 	if len(c.uncollected) >= collectAfter {
-		c.outbox.send(&partcmd.CollectParts{Coordinator: c.add.Coordinator, Numbers: c.uncollected})
+		c.outbox.send(&command.CollectParts{Coordinator: c.add.Coordinator, Numbers: c.uncollected})
 		c.uncollected = nil
 	}
 

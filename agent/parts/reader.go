@@ -9,15 +9,15 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent"
-	"bcm/agent/panics"
 	"bcm/agent/stall"
-	"bcm/fsm/command/partcmd"
-	"bcm/fsm/division"
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/internal/panics"
 )
 
 // Worker does the work of one part. shares is the number by which it must divide the limits of the
-// source. It returns soon after ctx ends, with [division.Stopped] unless the part is complete.
-type Worker func(ctx context.Context, part division.Work, shares int) division.Result
+// source. It returns soon after ctx ends, with [fsm.EndStopped] unless the part is complete.
+type Worker func(ctx context.Context, part fsm.PartWork, shares int) fsm.PartResult
 
 // tryID identifies a part that a reader was given. It may get the same part again after it has
 // returned it.
@@ -28,14 +28,14 @@ type tryID struct {
 
 // reader works on the parts of one order.
 type reader struct {
-	order  partcmd.ReaderOrder
+	order  command.ReaderOrder
 	work   Worker
 	outbox *outbox
 	log    hclog.Logger
 
 	current tryID              // zero while the reader is idle
 	stop    context.CancelFunc // of the current part
-	results chan division.Result
+	results chan fsm.PartResult
 
 	reported map[tryID]bool
 	// failed is the last part if it has failed. While it is in the order, the managers have not
@@ -52,18 +52,18 @@ func Read(ctx context.Context, link agent.Link, work Worker, log hclog.Logger) e
 
 	o, changed := link.Order()
 	r := &reader{
-		order:    partcmd.ReaderOrder{ID: o.ID, Attempt: o.Attempt},
+		order:    command.ReaderOrder{ID: o.ID, Attempt: o.Attempt},
 		work:     work,
 		outbox:   newOutbox(ctx, link, abort),
 		log:      log,
-		results:  make(chan division.Result, 1),
+		results:  make(chan fsm.PartResult, 1),
 		reported: make(map[tryID]bool),
 	}
 
 	defer r.outbox.close()
 
 	go stall.Of(ctx).WatchLocal(ctx, func(cause string) {
-		r.outbox.send(&partcmd.StallReader{ReaderOrder: r.order, Cause: cause})
+		r.outbox.send(&command.StallReader{ReaderOrder: r.order, Cause: cause})
 	})
 
 	for ; ctx.Err() == nil; o, changed = link.Order() {
@@ -90,7 +90,7 @@ func Read(ctx context.Context, link agent.Link, work Worker, log hclog.Logger) e
 }
 
 // follow starts, stops and returns parts as the order says.
-func (r *reader) follow(ctx context.Context, reading *division.Reading) {
+func (r *reader) follow(ctx context.Context, reading *fsm.Reading) {
 	mayStart := r.current == tryID{}
 	for _, p := range reading.Parts {
 		switch id := (tryID{p.Number, p.Try}); {
@@ -102,7 +102,7 @@ func (r *reader) follow(ctx context.Context, reading *division.Reading) {
 			mayStart = false
 		case r.reported[id]:
 		case p.Stop || p.Recalled:
-			r.report(id, division.Result{End: division.Returned})
+			r.report(id, fsm.PartResult{End: fsm.EndReturned})
 		case mayStart:
 			mayStart = false
 			r.start(ctx, p, reading.Shares)
@@ -110,23 +110,23 @@ func (r *reader) follow(ctx context.Context, reading *division.Reading) {
 	}
 }
 
-func (r *reader) start(ctx context.Context, p division.HeldPart, shares int) {
+func (r *reader) start(ctx context.Context, p fsm.HeldPart, shares int) {
 	ctx, r.stop = context.WithCancel(ctx)
 	r.current = tryID{p.Number, p.Try}
 	r.log.Debug("part started", "part", p.Number, "name", p.Name)
 
 	go func() {
 		begin := time.Now()
-		result, err := panics.Catch(func() (division.Result, error) { return r.work(ctx, p.Work, shares), nil })
+		result, err := panics.Catch(func() (fsm.PartResult, error) { return r.work(ctx, p.PartWork, shares), nil })
 
 		if caught, ok := errors.AsType[*panics.Error](err); ok {
 			r.log.Error("part panicked", "part", p.Number, "panic", caught.Value, "stack", caught.Stack)
-			result = division.Result{End: division.Failed, Failure: err.Error()}
+			result = fsm.PartResult{End: fsm.EndFailed, Failure: err.Error()}
 		}
 
-		if len(result.Data) > division.MaxData {
-			failure := fmt.Sprintf("its result is larger than %d bytes", division.MaxData)
-			result = division.Result{End: division.Hopeless, Failure: failure}
+		if len(result.Data) > fsm.MaxPartData {
+			failure := fmt.Sprintf("its result is larger than %d bytes", fsm.MaxPartData)
+			result = fsm.PartResult{End: fsm.EndHopeless, Failure: failure}
 		}
 
 		result.Took = time.Since(begin)
@@ -136,12 +136,12 @@ func (r *reader) start(ctx context.Context, p division.HeldPart, shares int) {
 
 // finish reports the result of the current part. If the end of the order has interrupted the part,
 // the cluster gives it to another reader instead.
-func (r *reader) finish(ctx context.Context, result division.Result) {
+func (r *reader) finish(ctx context.Context, result fsm.PartResult) {
 	id := r.current
 	r.current = tryID{}
 	r.stop()
 
-	if ctx.Err() != nil && result.End != division.Complete {
+	if ctx.Err() != nil && result.End != fsm.EndComplete {
 		return
 	}
 
@@ -155,9 +155,9 @@ func (r *reader) finish(ctx context.Context, result division.Result) {
 	r.report(id, result)
 }
 
-func (r *reader) report(id tryID, result division.Result) {
+func (r *reader) report(id tryID, result fsm.PartResult) {
 	r.reported[id] = true
-	r.outbox.send(&partcmd.FinishPart{
+	r.outbox.send(&command.FinishPart{
 		ReaderOrder: r.order,
 		Number:      id.number,
 		Try:         id.try,

@@ -10,7 +10,6 @@ import (
 
 	"bcm/agent"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 // Subject is a role to test.
@@ -45,8 +44,8 @@ func Run(t *testing.T, subject func(t *testing.T) Subject) {
 }
 
 func testName(t *testing.T, s Subject) {
-	if !slices.Contains(grid.Roles(), s.Role.Name()) {
-		t.Errorf("%q is not one of %v", s.Role.Name(), grid.Roles())
+	if !slices.Contains(fsm.Roles(), s.Role.Name()) {
+		t.Errorf("%q is not one of %v", s.Role.Name(), fsm.Roles())
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
-	"bcm/fsm/sesamstate"
 )
 
 // aclKinds lists the kinds of objects whose access lists the cluster manages, with the cluster's
@@ -68,11 +67,11 @@ func readAccessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm
 		switch {
 		case noun == "" || len(noun) > maxNounLength:
 		case names[noun] == nil && len(s.missingCapabilities) < maxMissingCapabilities:
-			s.missingCapabilities[sesamstate.ACLCapability(noun)] = fmt.Sprintf(
+			s.missingCapabilities[fsm.ACLCapability(noun)] = fmt.Sprintf(
 				"the cluster does not manage access lists of %s: those on the server stay unchanged",
 				strings.ReplaceAll(noun, "-", " "))
 		case o.Text("object") == allObjects:
-			s.missingCapabilities[sesamstate.ACLCapability("defaults")] = "the cluster does not " +
+			s.missingCapabilities[fsm.ACLCapability("defaults")] = "the cluster does not " +
 				"manage default access " +
 				"lists: those on the server stay unchanged"
 		case name != "":
@@ -110,7 +109,7 @@ func (s *serverState) noteUnsupportedACLs() {
 	}
 
 	for _, noun := range []string{"tasks", "schedules"} {
-		s.missingCapabilities[sesamstate.ACLCapability(noun)] = "release " + s.release +
+		s.missingCapabilities[fsm.ACLCapability(noun)] = "release " + s.release +
 			" has access lists of clients and locations only"
 	}
 }

@@ -12,11 +12,9 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
-	"bcm/testenv"
+	"bcm/internal/testenv"
 )
 
 // fakeServer is a server with unusual responses after the login.
@@ -49,7 +47,7 @@ func letIn(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"sessionId"
 func (o *fakeServer) add(c *cluster) {
 	c.t.Helper()
 	sum := sha256.Sum256(o.Certificate().Raw)
-	c.do("user:chief", &sesamcmd.AddServer{
+	c.do("user:chief", &command.AddServer{
 		ID:          "v1",
 		Name:        "v1",
 		Address:     o.URL,
@@ -69,7 +67,7 @@ func (c *cluster) failing() (reason string) {
 	})
 
 	n, _ := c.view().Nodes.Get("v1")
-	if n.Status != grid.Offline || n.Reason != reason {
+	if n.Status != fsm.Offline || n.Reason != reason {
 		c.t.Errorf("the node is %s, %q", n.Status, n.Reason)
 	}
 
@@ -163,7 +161,7 @@ func TestRefusedLoginIsNotRepeated(t *testing.T) {
 			// may have been fixed on the server. This also gives the watch time for a wrong
 			// extra login.
 			same := c.seal("sesam")
-			c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Password: &same})
+			c.do("user:chief", &command.UpdateServer{ID: "v1", Password: &same})
 			c.until("the password is tried again", func(*fsm.View) bool { return o.logins.Load() > before })
 
 			if got := o.logins.Load(); got > before+2 {
@@ -178,7 +176,7 @@ func TestChangedCertificateIsNotTrusted(t *testing.T) {
 
 	c := newCluster(t)
 	o := newFakeServer(t, letIn, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "[]") })
-	c.do("user:chief", &sesamcmd.AddServer{
+	c.do("user:chief", &command.AddServer{
 		ID:          "v1",
 		Name:        "v1",
 		Address:     o.URL,
@@ -212,7 +210,7 @@ func TestUnknownReleasesAndNames(t *testing.T) {
 
 	c.until("it is online", func(v *fsm.View) bool {
 		n, _ := v.Nodes.Get("v1")
-		return n.Status == grid.Online
+		return n.Status == fsm.Online
 	})
 
 	n, _ := c.view().Nodes.Get("v1")
@@ -249,15 +247,15 @@ func TestOldServersAndAuthors(t *testing.T) {
 
 	c.until("it is online", func(v *fsm.View) bool {
 		n, _ := v.Nodes.Get("v1")
-		return n.Status == grid.Online
+		return n.Status == fsm.Online
 	})
 
 	sv, _ := c.view().Servers.Get("v1")
 	for _, what := range []string{
-		sesamstate.CanExternalGroups,
-		sesamstate.CanCredentials,
-		sesamstate.ACLCapability("tasks"),
-		sesamstate.ACLCapability("schedules"),
+		fsm.CanExternalGroups,
+		fsm.CanCredentials,
+		fsm.ACLCapability("tasks"),
+		fsm.ACLCapability("schedules"),
 	} {
 		if sv.MissingCapabilities[what] == "" {
 			t.Errorf("the missing capability %s is not reported: %v", what, sv.MissingCapabilities)

@@ -14,10 +14,8 @@ import (
 
 	"bcm/agent/sesam"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -41,33 +39,33 @@ func startOnHost(t *testing.T, change func(*sesam.Host)) (*cluster, *server, ses
 	c := newClusterOn(t, host)
 	c.add("v1", s)
 	via := "m1"
-	c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Via: &via})
+	c.do("user:chief", &command.UpdateServer{ID: "v1", Via: &via})
 
 	return c, s, host
 }
 
 // issue orders a new certificate for the server and waits until the job has ended.
-func (c *cluster) issue(ca *pki.CA, id string) (pki.Pair, *catalog.Job) {
+func (c *cluster) issue(ca *pki.CA, id string) (pki.Pair, *fsm.Job) {
 	c.t.Helper()
 	p, err := ca.NewPair([]string{"127.0.0.1"}, time.Now(), pki.HTTPSLifetime)
 	if err != nil {
 		c.t.Fatal(err)
 	}
 
-	c.do("user:chief", &certcmd.InstallKeyPair{
+	c.do("user:chief", &command.InstallKeyPair{
 		Job: "job-" + id,
-		Certificate: grid.Certificate{
-			Meta:        fsm.Meta{ID: id},
+		Certificate: fsm.Certificate{
+			Meta:        table.Meta{ID: id},
 			Node:        "v1",
-			NotBefore:   fsm.At(p.Leaf.NotBefore),
-			NotAfter:    fsm.At(p.Leaf.NotAfter),
+			NotBefore:   table.At(p.Leaf.NotBefore),
+			NotAfter:    table.At(p.Leaf.NotAfter),
 			PEM:         p.CertPEM,
 			Sealed:      c.seal(string(p.KeyPEM())),
 			Fingerprint: p.Fingerprint(),
 		},
 	})
 
-	var job *catalog.Job
+	var job *fsm.Job
 	c.until("the order for "+id+" ends", func(v *fsm.View) bool {
 		job, _ = v.Jobs.Get("job-" + id)
 		return job.Status.Ended()
@@ -94,7 +92,7 @@ func (c *cluster) offline(stop <-chan struct{}) <-chan int {
 		for {
 			v := c.view()
 			node, ok := v.Nodes.Get("v1")
-			if ok && node.Status == grid.Offline {
+			if ok && node.Status == fsm.Offline {
 				n++
 			}
 

@@ -7,7 +7,7 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
-	"bcm/testenv"
+	"bcm/internal/testenv"
 )
 
 func TestCheckLogin(t *testing.T) {

@@ -9,12 +9,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
@@ -77,9 +72,9 @@ func TestExternalGroupsAreSynced(t *testing.T) {
 			)
 
 			c.add("v1", s)
-			c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift", External: []string{"CN=Ops,DC=x"}})
-			c.do("user:chief", &accesscmd.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x"}})
-			c.manage("v1", func(u *sesamcmd.UpdateServer) { u.TakeOver = true })
+			c.do("user:chief", &command.CreateGroup{ID: "g1", Name: "Night shift", External: []string{"CN=Ops,DC=x"}})
+			c.do("user:chief", &command.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x"}})
+			c.manage("v1", func(u *command.UpdateServer) { u.TakeOver = true })
 			c.inSync("v1")
 
 			ops, gives := s.external("CN=Ops,DC=x")
@@ -109,8 +104,8 @@ func TestExternalGroupsAreSynced(t *testing.T) {
 				return g != nil && !g.Enabled
 			})
 
-			c.do("user:chief", &accesscmd.UpdateGroup{ID: "operators", External: &[]string{}})
-			c.do("user:chief", &accesscmd.UpdateGroup{ID: "g1", External: &[]string{}})
+			c.do("user:chief", &command.UpdateGroup{ID: "operators", External: &[]string{}})
+			c.do("user:chief", &command.UpdateGroup{ID: "g1", External: &[]string{}})
 			c.until("a removed group is removed there", func(*fsm.View) bool {
 				g, _ := s.external("CN=Ops,DC=x")
 				return g == nil
@@ -154,7 +149,7 @@ func TestCredentialsAreSynced(t *testing.T) {
 			c.manage("v1", nil)
 			c.inSync("v1")
 
-			c.do("user:chief", &sesamcmd.CreateCredential{
+			c.do("user:chief", &command.CreateCredential{
 				ID:     "cr1",
 				Name:   "ldap",
 				Sealed: c.seal("open sesame"),
@@ -173,7 +168,7 @@ func TestCredentialsAreSynced(t *testing.T) {
 				t.Fatal("it was written to a server that should not have it")
 			}
 
-			c.do("user:chief", &sesamcmd.UpdateCredential{ID: "cr1", Servers: &[]string{"*"}})
+			c.do("user:chief", &command.UpdateCredential{ID: "cr1", Servers: &[]string{"*"}})
 			c.inSync("v1")
 			got := s.credential("ldap")
 			if got == nil ||
@@ -201,7 +196,7 @@ func TestCredentialsAreSynced(t *testing.T) {
 				t.Error("a member unknown to the cluster was changed")
 			}
 
-			c.do("user:chief", &sesamcmd.UpdateCredential{ID: "cr1", Sealed: c.seal("another")})
+			c.do("user:chief", &command.UpdateCredential{ID: "cr1", Sealed: c.seal("another")})
 			c.until("a new secret is written", func(v *fsm.View) bool {
 				row, _ := v.Credentials.Get("cr1")
 				sv, _ := v.Servers.Get("v1")
@@ -210,14 +205,14 @@ func TestCredentialsAreSynced(t *testing.T) {
 
 			c.inSync("v1")
 			mtime := s.credential("ldap").Mtime
-			c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Other"}) // triggers a comparison
+			c.do("user:chief", &command.CreateGroup{ID: "g1", Name: "Other"}) // triggers a comparison
 			c.inSync("v1")
 
 			if s.credential("ldap").Mtime != mtime {
 				t.Error("it was written again without a change")
 			}
 
-			c.do("user:chief", &sesamcmd.RemoveCredential{ID: "cr1"})
+			c.do("user:chief", &command.RemoveCredential{ID: "cr1"})
 			c.until("it is removed there", func(*fsm.View) bool { return s.credential("ldap") == nil })
 			if s.credential("store") == nil {
 				t.Error("a credential of another type was removed")
@@ -259,35 +254,35 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 
 			c.add("v1", s)
 			sv, _ := c.view().Servers.Get("v1")
-			if !strings.Contains(sv.MissingCapabilities[sesamstate.ACLCapability("locations")], "stay unchanged") {
+			if !strings.Contains(sv.MissingCapabilities[fsm.ACLCapability("locations")], "stay unchanged") {
 				t.Errorf("the missing capability is not reported: %v", sv.MissingCapabilities)
 			}
 
-			c.do("user:chief", &catalogcmd.CreateClient{
+			c.do("user:chief", &command.CreateClient{
 				ID:         "c1",
 				Name:       "web",
-				Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+				Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")},
 			})
 
-			c.do("user:chief", &catalogcmd.CreateSchedule{ID: "s1", Name: "nightly", Cron: "@daily"})
-			c.do("user:chief", &catalogcmd.CreateTask{
+			c.do("user:chief", &command.CreateSchedule{ID: "s1", Name: "nightly", Cron: "@daily"})
+			c.do("user:chief", &command.CreateTask{
 				ID:     "t1",
 				Name:   "files",
 				Client: "web",
 				Source: fsm.Source{Paths: []string{"/srv"}},
 			})
 
-			c.user("ada", horse, access.RestoreUsers)
-			c.do("user:chief", &accesscmd.PutACL{
+			c.user("ada", horse, fsm.RestoreUsers)
+			c.do("user:chief", &command.PutACL{
 				Noun:   "clients",
 				Object: "web",
 				Users:  []string{"ada"},
-				Groups: []string{access.Operators},
+				Groups: []string{fsm.Operators},
 			})
 
-			c.do("user:chief", &accesscmd.PutACL{Noun: "tasks", Object: "files", Groups: []string{access.BackupUsers}})
-			c.do("user:chief", &accesscmd.PutACL{Noun: "schedules", Object: "nightly", Users: []string{"ada"}})
-			c.do("user:chief", &accesscmd.PutACL{Noun: "repositories", Object: "r1"})
+			c.do("user:chief", &command.PutACL{Noun: "tasks", Object: "files", Groups: []string{fsm.BackupUsers}})
+			c.do("user:chief", &command.PutACL{Noun: "schedules", Object: "nightly", Users: []string{"ada"}})
+			c.do("user:chief", &command.PutACL{Noun: "repositories", Object: "r1"})
 			c.manage("v1", nil)
 			c.inSync("v1")
 
@@ -315,7 +310,7 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 				}
 			}
 
-			c.do("user:chief", &accesscmd.RemoveACL{Noun: "tasks", Object: "files"})
+			c.do("user:chief", &command.RemoveACL{Noun: "tasks", Object: "files"})
 			c.until("it is removed there", func(*fsm.View) bool { return len(s.lists()) == 3 })
 		})
 	}
@@ -327,14 +322,14 @@ func TestConflictShowsTimeOfChange(t *testing.T) {
 	t.Parallel()
 
 	c, s := newCluster(t), startServer(t)
-	c.user("ada", horse, access.Operators)
+	c.user("ada", horse, fsm.Operators)
 	c.add("v1", s)
-	only := sesamstate.ReportOnly
-	c.manage("v1", func(u *sesamcmd.UpdateServer) { u.Policy = &only })
+	only := fsm.ReportDrift
+	c.manage("v1", func(u *command.UpdateServer) { u.Policy = &only })
 	c.inSync("v1")
 
 	before, _ := c.view().RemoteObject("v1", fsm.ServerUser, "ada")
-	if before.ChangedBy != access.OriginCluster {
+	if before.ChangedBy != fsm.OriginCluster {
 		t.Errorf("an object written by the cluster was changed by %q", before.ChangedBy)
 	}
 
@@ -348,14 +343,14 @@ func TestConflictShowsTimeOfChange(t *testing.T) {
 		t.Errorf("changed at %v by %q, before at %v", side.Changed, side.ChangedBy, before.Changed)
 	}
 
-	c.do("user:chief", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Winner: access.OriginCluster})
+	c.do("user:chief", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Winner: fsm.OriginCluster})
 	c.until("the one object is repaired", func(*fsm.View) bool { return s.user("ada").Enabled })
 	c.inSync("v1")
 	s.call(http.MethodPost, "/sep/api/v2/users/update", map[string]any{"id": s.user("ada").ID, "enabled": false}, nil)
 	c.until("it differs again", func(v *fsm.View) bool {
 		return sesamsync.SyncConflict(v.Tables, fsm.ServerUser, "ada") != nil
 	})
-	c.do("user:chief", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Winner: "v1"})
+	c.do("user:chief", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Winner: "v1"})
 	c.inSync("v1")
 
 	u, _ := c.view().Users.Get("u-ada")

@@ -9,18 +9,18 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
+	"bcm/fsm/table"
 )
 
 // lastChange returns when and by whom an object was last changed, as far as the server says. Some
 // kinds of objects have a time in milliseconds. No member for the user's name is documented, so
 // the likely ones are tried.
-func lastChange(o rest.Object) (at fsm.Time, by string) {
+func lastChange(o rest.Object) (at table.Time, by string) {
 	ms := o.Number("mtime")
 	if ms > 0 && ms < math.MaxInt64/1_000_000 {
-		at = fsm.Time(ms) * 1_000_000
+		at = table.Time(ms) * 1_000_000
 	} else if t, err := time.Parse(time.RFC3339, o.Text("mtime")); err == nil {
-		at = fsm.At(t)
+		at = table.At(t)
 	}
 
 	for _, name := range []string{"modifiedBy", "lastModifiedBy", "changedBy", "muser"} {
@@ -52,7 +52,7 @@ var secretNames = []string{"password", "secret", "privatekey", "hash", "token"}
 // cluster's state.
 func documentOf(o rest.Object) []byte {
 	data, err := json.Marshal(withoutSecrets(map[string]any(o)))
-	if err != nil || len(data) > access.MaxRemoteDoc { // it was decoded from JSON, so encoding can't fail
+	if err != nil || len(data) > fsm.MaxRemoteDoc { // it was decoded from JSON, so encoding can't fail
 		return nil
 	}
 	return data

@@ -16,17 +16,11 @@ import (
 	"bcm/agent/sesam/rest"
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 	"bcm/fsm/machine"
-	"bcm/fsm/sesamstate"
 	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
 )
 
 // cluster is a cluster's state with the plan for SEP sesam servers and the role sesam-server,
@@ -68,19 +62,19 @@ func newClusterOn(t *testing.T, host sesam.Host) *cluster {
 		},
 	})
 
-	c.do("system:init", &clustercmd.InitCluster{
+	c.do("system:init", &command.InitCluster{
 		Cluster: "cl",
-		Admin: accesscmd.CreateUser{
+		Admin: command.CreateUser{
 			ID:       "u-root",
 			Name:     "chief",
-			Groups:   []string{access.Superusers},
+			Groups:   []string{fsm.Superusers},
 			Password: "hash",
 		},
-		Manager:     grid.NewNode{ID: "m1", Name: "manager-1", Roles: []string{grid.RoleManager}},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}},
+		Manager:     fsm.NewNode{ID: "m1", Name: "manager-1", Roles: []string{fsm.RoleManager}},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}},
 	})
 
-	c.do("plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.Joining, To: grid.Online})
+	c.do("plan:members", &command.MarkNode{ID: "m1", From: fsm.Joining, To: fsm.Online})
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go c.lead(ctx, done)
@@ -107,7 +101,7 @@ func (c *cluster) try(by string, cmd fsm.Command) (fsm.Result, error) {
 	defer c.mu.Unlock()
 
 	c.index++
-	e.At = fsm.At(time.Now())
+	e.At = table.At(time.Now())
 	answers, err := c.state.Replay(c.index, e)
 	if err != nil {
 		return fsm.Result{}, err
@@ -134,7 +128,7 @@ func (c *cluster) restore(old io.Reader) {
 		c.t.Fatal(err)
 	}
 
-	c.do("system:restore", &clustercmd.PutSetting{
+	c.do("system:restore", &command.PutSetting{
 		Name:  fsm.RecoveryEpoch,
 		Value: strconv.AppendUint(nil, c.view().Epoch()+1, 10),
 	})
@@ -203,7 +197,7 @@ func (c *cluster) hand(ctx context.Context, o fsm.Orders) {
 				out.Status = fsm.Succeeded
 			}
 
-			_, _ = c.try("node:m1", &jobcmd.FinishJob{ID: order.ID, Attempt: order.Attempt, Outcome: out})
+			_, _ = c.try("node:m1", &command.FinishJob{ID: order.ID, Attempt: order.Attempt, Outcome: out})
 		})
 	}
 }
@@ -264,7 +258,7 @@ func (c *cluster) fingerprint(s *server) string {
 // add registers a server and waits until it has been read.
 func (c *cluster) add(id string, s *server) {
 	c.t.Helper()
-	c.do("user:chief", &sesamcmd.AddServer{
+	c.do("user:chief", &command.AddServer{
 		ID:          id,
 		Name:        id,
 		Address:     s.URL,
@@ -275,15 +269,15 @@ func (c *cluster) add(id string, s *server) {
 
 	c.until(id+" is seen", func(v *fsm.View) bool {
 		n, ok := v.Nodes.Get(id)
-		return ok && n.Status == grid.Online
+		return ok && n.Status == fsm.Online
 	})
 }
 
 // manage makes the cluster manage a server.
-func (c *cluster) manage(id string, change func(*sesamcmd.UpdateServer)) {
+func (c *cluster) manage(id string, change func(*command.UpdateServer)) {
 	c.t.Helper()
-	mode := sesamstate.Managed
-	cmd := &sesamcmd.UpdateServer{ID: id, Mode: &mode}
+	mode := fsm.Managed
+	cmd := &command.UpdateServer{ID: id, Mode: &mode}
 	if change != nil {
 		change(cmd)
 	}
@@ -306,7 +300,7 @@ func (c *cluster) inSync(id string) {
 
 func (c *cluster) user(name, password string, groups ...string) {
 	c.t.Helper()
-	c.do("user:chief", &accesscmd.CreateUser{
+	c.do("user:chief", &command.CreateUser{
 		ID:       "u-" + name,
 		Name:     name,
 		Groups:   groups,

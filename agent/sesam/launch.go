@@ -9,9 +9,8 @@ import (
 	"time"
 
 	"bcm/agent/sesam/rest"
-	"bcm/backoff"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
+	"bcm/internal/backoff"
 )
 
 // levels maps backup levels to the server's names.
@@ -54,7 +53,7 @@ type startedBackup struct {
 
 // startBackup starts a task. If the response is lost, the start isn't repeated, because the server
 // may have received it.
-func startBackup(ctx context.Context, c *rest.Client, l *catalog.Launch) (*startedBackup, error) {
+func startBackup(ctx context.Context, c *rest.Client, l *fsm.Launch) (*startedBackup, error) {
 	before, err := taskResults(ctx, c, l.Task)
 	if err != nil {
 		return nil, err

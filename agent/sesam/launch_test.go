@@ -9,7 +9,6 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 )
 
 func TestOnlyKnownStatesSucceed(t *testing.T) {
@@ -74,7 +73,7 @@ func TestFollowEnds(t *testing.T) {
 				server := &answers{of: map[string]string{"backups/find": "[]", "backups/start": c.started}}
 				client := server.client()
 
-				backup, err := startBackup(t.Context(), client, &catalog.Launch{Task: "mail", Level: fsm.Full})
+				backup, err := startBackup(t.Context(), client, &fsm.Launch{Task: "mail", Level: fsm.Full})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -9,7 +9,6 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
-	"bcm/fsm/sesamstate"
 )
 
 // serverState is the result of reading a server's state.
@@ -32,7 +31,7 @@ func readState(ctx context.Context, c *rest.Client) (*serverState, error) {
 	s.release = info.Object().Text("release")
 	s.zone = info.Object().Text("timezone")
 	if _, err := c.Get(ctx, rest.PathExtension+"cluster-mode"); err != nil {
-		s.missingCapabilities[sesamstate.CanClusterMode] = "the server has no cluster mode: " +
+		s.missingCapabilities[fsm.CanClusterMode] = "the server has no cluster mode: " +
 			"only the cluster records that it is managed"
 	}
 
@@ -78,11 +77,11 @@ func readKind(ctx context.Context, c *rest.Client, s *serverState, k fsm.RemoteK
 // capabilityByKind maps a kind of object to the capability that is missing if a server doesn't list
 // it.
 var capabilityByKind = map[fsm.RemoteKind]string{
-	fsm.ServerUser:       sesamstate.CanUsers,
-	fsm.ServerGroup:      sesamstate.CanGroups,
-	fsm.ServerACL:        sesamstate.CanACLs,
-	fsm.ServerExternal:   sesamstate.CanExternalGroups,
-	fsm.ServerCredential: sesamstate.CanCredentials,
+	fsm.ServerUser:       fsm.CanUsers,
+	fsm.ServerGroup:      fsm.CanGroups,
+	fsm.ServerACL:        fsm.CanACLs,
+	fsm.ServerExternal:   fsm.CanExternalGroups,
+	fsm.ServerCredential: fsm.CanCredentials,
 }
 
 // reader reads the objects of one kind.

@@ -7,10 +7,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 )
 
 // refuses makes the server refuse all calls to a path.
@@ -63,25 +60,25 @@ func TestRevocationDespiteRefusal(t *testing.T) {
 	}{
 		"disabled, with a weak password": {"", func(c *cluster) {
 			hash := "other"
-			c.do("user:chief", &accesscmd.UpdateUser{ID: "u-eve", Password: &hash, Secret: c.seal("simple")})
+			c.do("user:chief", &command.UpdateUser{ID: "u-eve", Password: &hash, Secret: c.seal("simple")})
 			c.refusedOf("eve")
-			c.do("user:chief", &accesscmd.UpdateUser{ID: "u-eve", Enabled: &no})
+			c.do("user:chief", &command.UpdateUser{ID: "u-eve", Enabled: &no})
 		}, func(s *server) bool { return !s.user("eve").Enabled && !s.letsIn("eve", horse) }},
 		"fewer rights, with a weak password": {"", func(c *cluster) {
 			hash := "other"
-			c.do("user:chief", &accesscmd.UpdateUser{
+			c.do("user:chief", &command.UpdateUser{
 				ID:       "u-eve",
 				Password: &hash,
 				Secret:   c.seal("simple"),
-				Groups:   &[]string{access.BackupUsers, access.RestoreUsers},
+				Groups:   &[]string{fsm.BackupUsers, fsm.RestoreUsers},
 			})
 		}, func(s *server) bool { return s.in("eve", "BACKUP") }},
 		"disabled, in a refused group": {"groups/create", func(c *cluster) {
-			c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift"})
-			c.do("user:chief", &accesscmd.UpdateUser{ID: "u-eve", Enabled: &no, Groups: &[]string{"Night shift"}})
+			c.do("user:chief", &command.CreateGroup{ID: "g1", Name: "Night shift"})
+			c.do("user:chief", &command.UpdateUser{ID: "u-eve", Enabled: &no, Groups: &[]string{"Night shift"}})
 		}, func(s *server) bool { return !s.user("eve").Enabled }},
 		"refused removal": {"users/delete", func(c *cluster) {
-			c.do("user:chief", &accesscmd.RemoveUser{ID: "u-eve"})
+			c.do("user:chief", &command.RemoveUser{ID: "u-eve"})
 		}, func(s *server) bool { return !s.user("eve").Enabled }},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -89,7 +86,7 @@ func TestRevocationDespiteRefusal(t *testing.T) {
 
 			c := newCluster(t)
 			s := startServer(t, "--password-policy=complex")
-			c.user("eve", horse, access.Operators, access.BackupUsers)
+			c.user("eve", horse, fsm.Operators, fsm.BackupUsers)
 			c.add("v1", s)
 			c.manage("v1", nil)
 			c.inSync("v1")
@@ -115,17 +112,17 @@ func TestRefusedGroupIsSkipped(t *testing.T) {
 	c.manage("v1", nil)
 	c.inSync("v1")
 	s.refuses("groups/create")
-	c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift", External: []string{"CN=Night,DC=x"}})
-	c.do("user:chief", &accesscmd.UpdateGroup{ID: "operators", External: &[]string{"CN=Night,DC=x"}})
+	c.do("user:chief", &command.CreateGroup{ID: "g1", Name: "Night shift", External: []string{"CN=Night,DC=x"}})
+	c.do("user:chief", &command.UpdateGroup{ID: "operators", External: &[]string{"CN=Night,DC=x"}})
 
-	c.do("user:chief", &catalogcmd.CreateClient{
+	c.do("user:chief", &command.CreateClient{
 		ID:         "c1",
 		Name:       "web",
-		Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+		Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")},
 	})
 
-	c.user("eve", horse, access.Operators, "Night shift")
-	c.do("user:chief", &accesscmd.PutACL{
+	c.user("eve", horse, fsm.Operators, "Night shift")
+	c.do("user:chief", &command.PutACL{
 		Noun:   "clients",
 		Object: "web",
 		Users:  []string{"eve"},

@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 const (
@@ -36,7 +37,7 @@ func readResults(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Obs
 	}
 
 	var all []fsm.Observed
-	var cutoff fsm.Time // older results can't be among the newest
+	var cutoff table.Time // older results can't be among the newest
 	err := c.ForEach(ctx, rest.PathV2+"backups", nil, func(o rest.Object) {
 		r := observedResult(o)
 		if r.Name == "" || r.At < cutoff {
@@ -64,7 +65,7 @@ func observedResult(o rest.Object) fsm.Observed {
 		Name:   o.Text("savesetId"),
 		Remote: o.Text("savesetId"),
 		Parent: o.Name("task"),
-		At:     fsm.Time(o.Number("startTime")) * 1_000_000, // milliseconds
+		At:     table.Time(o.Number("startTime")) * 1_000_000, // milliseconds
 		State:  string(statusOf(o)),
 		Facts:  fsm.Facts{Enabled: true, Comment: o.Text("msg")},
 	}

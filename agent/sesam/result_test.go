@@ -12,6 +12,7 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // answers is a fake server with fixed responses by path and a delay.
@@ -63,7 +64,7 @@ func TestManyResults(t *testing.T) {
 		}
 
 		for i, r := range found {
-			if want := fsm.Time(1_700_000_000_000+many-1-i) * 1_000_000; r.At != want {
+			if want := table.Time(1_700_000_000_000+many-1-i) * 1_000_000; r.At != want {
 				t.Fatalf("result %d is of %d, want %d", i, r.At, want)
 			}
 		}

@@ -14,7 +14,6 @@ import (
 	"bcm/agent/sesam/rest"
 	"bcm/agent/tunnel"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 // Role implements the role sesam-server.
@@ -78,7 +77,7 @@ func New(cfg Config) *Role {
 }
 
 // Name returns the role's name.
-func (r *Role) Name() string { return grid.RoleSesam }
+func (r *Role) Name() string { return fsm.RoleSesam }
 
 // Keep monitors exactly the servers in the order and keeps tunnels open to the managers that
 // need one. In a new epoch it reports all servers again, because a restored cluster may know an

@@ -9,6 +9,7 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/fsm/calendar"
 )
 
 // readSchedules reads the server's schedules.
@@ -74,7 +75,7 @@ var weekdays = []struct{ member, day string }{
 
 // calendarOf returns the weekdays and the time at which a schedule starts. It returns nil for
 // schedules with other or several periods, because too little is known about them.
-func calendarOf(o rest.Object) []fsm.Rule {
+func calendarOf(o rest.Object) []calendar.Rule {
 	base := o.Text("pBase")
 	at := time.Duration(o.Number("startTime")) * time.Millisecond
 	knownBase := base == "DAILY" || base == "WEEKLY"
@@ -98,5 +99,5 @@ func calendarOf(o rest.Object) []fsm.Rule {
 	}
 
 	timeOfDay := fmt.Sprintf("%02d:%02d", int(at.Hours()), int(at.Minutes())%60)
-	return []fsm.Rule{{Weekdays: days, At: []string{timeOfDay}}}
+	return []calendar.Rule{{Weekdays: days, At: []string{timeOfDay}}}
 }

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"bcm/testenv"
+	"bcm/internal/testenv"
 )
 
 // server is a simulated SEP sesam server in its own process.

@@ -10,13 +10,8 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/calendar"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
@@ -59,7 +54,7 @@ func TestServerIsMonitored(t *testing.T) {
 
 			m, _ := v.RemoteObject("v1", fsm.ServerSchedule, "WEEKLY-FULL")
 			if m == nil || m.Zone != "Europe/Berlin" ||
-				!reflect.DeepEqual(m.Calendar, []fsm.Rule{{Weekdays: []string{"sat"}, At: []string{"17:00"}}}) {
+				!reflect.DeepEqual(m.Calendar, []calendar.Rule{{Weekdays: []string{"sat"}, At: []string{"17:00"}}}) {
 				t.Errorf("start times: %+v", m)
 			}
 
@@ -80,7 +75,7 @@ func TestServerIsMonitored(t *testing.T) {
 
 			c.until("the server is offline", func(v *fsm.View) bool {
 				n, _ := v.Nodes.Get("v1")
-				return n.Status == grid.Offline
+				return n.Status == fsm.Offline
 			})
 
 			if len(sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerClient)) != before+1 {
@@ -97,7 +92,7 @@ func TestManagedServerFollows(t *testing.T) {
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
-	c.user("ada", horse, access.Operators)
+	c.user("ada", horse, fsm.Operators)
 	c.inSync("v1")
 
 	u := s.user("ada")
@@ -109,7 +104,7 @@ func TestManagedServerFollows(t *testing.T) {
 	}
 
 	hash := "other"
-	c.do("user:chief", &accesscmd.UpdateUser{ID: "u-ada", Password: &hash, Secret: c.seal(staple)})
+	c.do("user:chief", &command.UpdateUser{ID: "u-ada", Password: &hash, Secret: c.seal(staple)})
 	c.until("the new password is there", func(v *fsm.View) bool { return v.Passwords.Len() == 0 })
 
 	if s.letsIn("ada", horse) || !s.letsIn("ada", staple) {
@@ -126,7 +121,7 @@ func TestManagedServerFollows(t *testing.T) {
 		return u != nil && !u.Enabled
 	})
 
-	c.do("user:chief", &accesscmd.RemoveUser{ID: "u-ada"})
+	c.do("user:chief", &command.RemoveUser{ID: "u-ada"})
 	c.until("a removed user is removed there", func(*fsm.View) bool { return s.user("ada") == nil })
 	u = s.user("Administrator")
 	if u == nil || !u.Enabled {
@@ -141,9 +136,9 @@ func TestStandaloneServerIsLeftAlone(t *testing.T) {
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
-	alone := sesamstate.Standalone
-	c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Mode: &alone})
-	c.user("bob", horse, access.Operators)
+	alone := fsm.Standalone
+	c.do("user:chief", &command.UpdateServer{ID: "v1", Mode: &alone})
+	c.user("bob", horse, fsm.Operators)
 	s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": "later"}, nil)
 
 	c.until("it is still monitored", func(v *fsm.View) bool {
@@ -167,9 +162,9 @@ func TestDriftIsReported(t *testing.T) {
 
 	c, s := newCluster(t), startServer(t)
 	c.add("v1", s)
-	only := sesamstate.ReportOnly
-	c.user("ada", horse, access.Operators)
-	c.manage("v1", func(u *sesamcmd.UpdateServer) { u.Policy = &only })
+	only := fsm.ReportDrift
+	c.user("ada", horse, fsm.Operators)
+	c.manage("v1", func(u *command.UpdateServer) { u.Policy = &only })
 	c.inSync("v1")
 	s.call(http.MethodPost, "/sep/api/v2/users/update", map[string]any{"id": s.user("ada").ID, "enabled": false}, nil)
 
@@ -178,13 +173,13 @@ func TestDriftIsReported(t *testing.T) {
 		return len(sv.Sync.Drift) == 1
 	})
 
-	c.user("bob", horse, access.Operators)
+	c.user("bob", horse, fsm.Operators)
 	c.until("the cluster's own changes arrive", func(*fsm.View) bool { return s.user("bob") != nil })
 	if s.user("ada").Enabled {
 		t.Error("drift was repaired although it should only be reported")
 	}
 
-	c.do("user:chief", &sesamcmd.RetrySync{IDs: []string{"v1"}})
+	c.do("user:chief", &command.RetrySync{IDs: []string{"v1"}})
 	c.until("it is repaired when a user asks for it", func(*fsm.View) bool { return s.user("ada").Enabled })
 }
 
@@ -194,7 +189,7 @@ func TestServerFollowsARestoredState(t *testing.T) {
 	t.Parallel()
 
 	c, s := newCluster(t), startServer(t)
-	c.user("ada", horse, access.Operators)
+	c.user("ada", horse, fsm.Operators)
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
@@ -204,7 +199,7 @@ func TestServerFollowsARestoredState(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c.user("late", horse, access.Operators)
+	c.user("late", horse, fsm.Operators)
 	c.inSync("v1")
 	if !s.letsIn("late", horse) {
 		t.Fatal("the server does not know a new user")
@@ -228,8 +223,8 @@ func TestRefusedPasswordBlocksNoOther(t *testing.T) {
 	c.add("v1", s)
 	c.manage("v1", nil)
 	c.inSync("v1")
-	c.user("weak", "simple", access.Operators)
-	c.user("strong", horse, access.Operators)
+	c.user("weak", "simple", fsm.Operators)
+	c.user("strong", horse, fsm.Operators)
 
 	c.until("one password waits", func(v *fsm.View) bool {
 		sv, _ := v.Servers.Get("v1")
@@ -256,7 +251,7 @@ func TestFailingCallBlocksNoOther(t *testing.T) {
 			t.Parallel()
 
 			c, s := newCluster(t), startServer(t)
-			c.user("leaver", horse, access.Operators)
+			c.user("leaver", horse, fsm.Operators)
 			c.add("v1", s)
 			c.manage("v1", nil)
 			c.inSync("v1")
@@ -266,8 +261,8 @@ func TestFailingCallBlocksNoOther(t *testing.T) {
 				t.Fatalf("faults: %d", code)
 			}
 
-			c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift"})
-			c.do("user:chief", &accesscmd.RemoveUser{ID: "u-leaver"})
+			c.do("user:chief", &command.CreateGroup{ID: "g1", Name: "Night shift"})
+			c.do("user:chief", &command.RemoveUser{ID: "u-leaver"})
 			c.until("the removed user is gone", func(*fsm.View) bool { return s.user("leaver") == nil })
 			c.until("the failure is reported", func(v *fsm.View) bool {
 				sv, _ := v.Servers.Get("v1")
@@ -283,18 +278,18 @@ func TestAccessListsAreSynced(t *testing.T) {
 	c, s := newCluster(t), startServer(t)
 	s.call(http.MethodPost, "/sep/api/v2/clients/create", map[string]any{"name": "web"}, nil)
 	c.add("v1", s)
-	c.do("user:chief", &catalogcmd.CreateClient{
+	c.do("user:chief", &command.CreateClient{
 		ID:         "c1",
 		Name:       "web",
-		Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+		Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")},
 	})
 
-	c.user("ada", horse, access.RestoreUsers)
-	c.do("user:chief", &accesscmd.PutACL{
+	c.user("ada", horse, fsm.RestoreUsers)
+	c.do("user:chief", &command.PutACL{
 		Noun:   "clients",
 		Object: "web",
 		Users:  []string{"ada"},
-		Groups: []string{access.Operators},
+		Groups: []string{fsm.Operators},
 	})
 
 	c.manage("v1", nil)
@@ -320,7 +315,7 @@ func TestAccessListsAreSynced(t *testing.T) {
 		return len(all) == 1 && strings.Contains(all[0].Value, `"f---"`)
 	})
 
-	c.do("user:chief", &accesscmd.RemoveACL{Noun: "clients", Object: "web"})
+	c.do("user:chief", &command.RemoveACL{Noun: "clients", Object: "web"})
 	c.until("it is gone", func(*fsm.View) bool { return len(lists()) == 0 })
 }
 
@@ -330,11 +325,11 @@ func TestMissingCapabilities(t *testing.T) {
 	c, s := newCluster(t), startServer(t, "--users=false")
 	c.add("v1", s)
 	sv, _ := c.view().Servers.Get("v1")
-	if sv.MissingCapabilities[sesamstate.CanUsers] == "" || sv.MissingCapabilities[sesamstate.CanGroups] != "" {
+	if sv.MissingCapabilities[fsm.CanUsers] == "" || sv.MissingCapabilities[fsm.CanGroups] != "" {
 		t.Errorf("lacks %v", sv.MissingCapabilities)
 	}
 
-	c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift"})
+	c.do("user:chief", &command.CreateGroup{ID: "g1", Name: "Night shift"})
 	c.user("ada", horse, "Night shift")
 	c.manage("v1", nil)
 	c.inSync("v1")
@@ -361,13 +356,13 @@ func TestFaultyServerComesInStep(t *testing.T) {
 	}
 
 	for i := range 8 {
-		c.user(fmt.Sprint("a", i), horse, access.BackupUsers)
+		c.user(fmt.Sprint("a", i), horse, fsm.BackupUsers)
 	}
 
 	s.kill()
 	s.start()
 	cert := c.fingerprint(s)
-	c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: &cert}) // it generated a new one when it started
+	c.do("user:chief", &command.UpdateServer{ID: "v1", Fingerprint: &cert}) // it generated a new one when it started
 	c.inSync("v1")
 
 	seen := make(map[string]int)
@@ -394,7 +389,7 @@ func TestLaunch(t *testing.T) {
 
 	for i, end := range []fsm.Status{fsm.Succeeded, fsm.Failed} {
 		id := fmt.Sprint("l", i)
-		c.do("user:chief", &sesamcmd.CreateLaunch{ID: id, Server: "v1", Task: tasks[0].Name})
+		c.do("user:chief", &command.CreateLaunch{ID: id, Server: "v1", Task: tasks[0].Name})
 		c.until("it has ended", func(v *fsm.View) bool {
 			j, _ := v.Jobs.Get(id)
 			return j.Status.Ended()
@@ -436,7 +431,7 @@ func TestLargeReportsAreSplit(t *testing.T) {
 		t.Fatalf("%d of %d were read", all, many)
 	}
 
-	c.do("node:m1", &sesamcmd.ObserveObjects{
+	c.do("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerClient,
 		Objects: []fsm.Observed{{Name: "ghost"}},
@@ -444,7 +439,7 @@ func TestLargeReportsAreSplit(t *testing.T) {
 
 	// with changed access settings it is read again from scratch
 	address := strings.Replace(s.URL, "127.0.0.1", "localhost", 1)
-	c.do("user:chief", &sesamcmd.UpdateServer{ID: "v1", Address: &address})
+	c.do("user:chief", &command.UpdateServer{ID: "v1", Address: &address})
 	c.until("only the object that no longer exists is dropped", func(v *fsm.View) bool {
 		_, ghost := v.RemoteObject("v1", fsm.ServerClient, "ghost")
 		return !ghost && clients(v) == all
@@ -460,7 +455,7 @@ func TestTakeOverIncludesNewUsers(t *testing.T) {
 	c.add("v1", s)
 	s.call(http.MethodPost, "/sep/api/v2/users/create",
 		map[string]any{"name": "late", "enabled": true, "password": horse}, nil)
-	c.manage("v1", func(u *sesamcmd.UpdateServer) { u.TakeOver = true })
+	c.manage("v1", func(u *command.UpdateServer) { u.TakeOver = true })
 	c.inSync("v1")
 
 	late, ok := c.view().Users.Named("late")

@@ -9,9 +9,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"bcm/agent/panics"
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/internal/panics"
 )
 
 // checkTimeout is the time limit of the check whether a server still responds.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"bcm/agent/sesam/rest"
-	"bcm/fsm/remote"
+	"bcm/fsm"
 )
 
 // dialForManager connects to a port of a server on behalf of a manager that can't. The address
@@ -26,7 +26,7 @@ func (r *Role) dialForManager(ctx context.Context, server string, port uint16) (
 	if err != nil {
 		return nil, err
 	}
-	if port != own && !slices.Contains(remote.DataPorts(), int(port)) {
+	if port != own && !slices.Contains(fsm.DataPorts(), int(port)) {
 		return nil, fmt.Errorf("port %d does not belong to server %s", port, w.Access.Name)
 	}
 

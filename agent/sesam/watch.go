@@ -8,11 +8,10 @@ import (
 	"time"
 
 	"bcm/agent/sesam/rest"
-	"bcm/backoff"
 	"bcm/fsm"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/remote"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+	"bcm/internal/backoff"
 )
 
 // Intervals of a watch.
@@ -30,7 +29,7 @@ type watch struct {
 	done         chan struct{}
 
 	// Used only by the watch's own goroutine:
-	reported  *sesamcmd.ObserveServer                     // last reported state; nil before the first report
+	reported  *command.ObserveServer                      // last reported state; nil before the first report
 	objects   map[fsm.RemoteKind]map[string]*fsm.Observed // objects as last reported
 	confirmed time.Time                                   // when a read was last confirmed
 }
@@ -110,13 +109,13 @@ func (w *watch) refresh(ctx context.Context) {
 // report reports what has changed since the last report. It returns the error of the read or of
 // the report. After a failed report everything is reported again.
 func (w *watch) report(ctx context.Context, s *serverState, failure error) error {
-	state := &sesamcmd.ObserveServer{ID: w.Access.ID}
+	state := &command.ObserveServer{ID: w.Access.ID}
 	if failure != nil {
 		state.Error = failure.Error()
 	} else {
 		state.Release, state.MissingCapabilities = s.release, s.missingCapabilities
 		if why := w.cfg.Host.whyCannotInstall(); why != "" {
-			state.MissingCapabilities[sesamstate.CanCertificates] = why
+			state.MissingCapabilities[fsm.CanCertificates] = why
 		}
 
 		if err := w.reportObjects(ctx, s); err != nil {
@@ -133,7 +132,7 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 		w.reported, w.confirmed = state, time.Time{}
 	}
 
-	if failure == nil && time.Since(w.confirmed) >= sesamstate.ConfirmInterval {
+	if failure == nil && time.Since(w.confirmed) >= fsm.ConfirmInterval {
 		w.confirmRead(ctx)
 	}
 
@@ -143,7 +142,7 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 // confirmRead tells the cluster that its knowledge of the server is current. Older managers refuse
 // that, so other errors are ignored.
 func (w *watch) confirmRead(ctx context.Context) {
-	err := w.cfg.Report(ctx, &sesamcmd.ConfirmRead{ID: w.Access.ID})
+	err := w.cfg.Report(ctx, &command.ConfirmRead{ID: w.Access.ID})
 	if fsm.CodeOf(err) == fsm.Conflict { // the cluster has given the server up meanwhile
 		w.reported = nil
 	}
@@ -165,7 +164,7 @@ const (
 )
 
 func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
-	for _, k := range remote.ObjectKinds() {
+	for _, k := range fsm.RemoteKinds() {
 		found, ok := s.objects[k]
 		if !ok {
 			continue
@@ -173,7 +172,7 @@ func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
 
 		previous, first := w.objects[k], w.objects[k] == nil
 		current := make(map[string]*fsm.Observed, len(found))
-		cmd := sesamcmd.ObserveObjects{Server: w.Access.ID, Kind: k}
+		cmd := command.ObserveObjects{Server: w.Access.ID, Kind: k}
 		for i := range found {
 			o := &found[i]
 			current[o.Name] = o
@@ -201,7 +200,7 @@ func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
 // sendChanges reports changes in parts. The first part of a complete report lists the names of all
 // objects, so that the cluster drops all others. Names that don't fit are dropped as well,
 // until their own part arrives.
-func (w *watch) sendChanges(ctx context.Context, cmd sesamcmd.ObserveObjects, first bool) error {
+func (w *watch) sendChanges(ctx context.Context, cmd command.ObserveObjects, first bool) error {
 	if !first && len(cmd.Objects)+len(cmd.Gone) == 0 {
 		return nil
 	}
@@ -232,7 +231,7 @@ func (w *watch) sendChanges(ctx context.Context, cmd sesamcmd.ObserveObjects, fi
 func takeFitting[T any](all []T, room int) (part, rest []T) {
 	left := room
 	for i := range all {
-		data, err := fsm.Encode(&all[i])
+		data, err := table.Encode(&all[i])
 		if err != nil || len(data) > room {
 			continue
 		}
@@ -247,14 +246,14 @@ func takeFitting[T any](all []T, room int) (part, rest []T) {
 }
 
 func sameObject(a, b *fsm.Observed) bool {
-	x, errX := fsm.Encode(a)
-	y, errY := fsm.Encode(b)
+	x, errX := table.Encode(a)
+	y, errY := table.Encode(b)
 	return errX == nil && errY == nil && bytes.Equal(x, y)
 }
 
 // differsFromReported reports whether the cluster must learn of the state. After a failed read only
 // the error counts.
-func (w *watch) differsFromReported(state *sesamcmd.ObserveServer, readFailed bool) bool {
+func (w *watch) differsFromReported(state *command.ObserveServer, readFailed bool) bool {
 	if w.reported == nil || w.reported.Error != state.Error {
 		return true
 	}

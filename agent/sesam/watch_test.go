@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 )
 
@@ -28,7 +28,7 @@ func TestReportsFitIntoLogEntries(t *testing.T) {
 				if err != nil || len(e.Body) > maxEntry {
 					t.Fatalf("a report of %d bytes: %v", len(e.Body), err)
 				}
-				o := cmd.(*sesamcmd.ObserveObjects)
+				o := cmd.(*command.ObserveObjects)
 				if o.Complete {
 					clear(known)
 				}

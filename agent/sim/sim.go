@@ -9,9 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"bcm/backoff"
 	"bcm/fsm"
-	"bcm/fsm/grid"
+	"bcm/internal/backoff"
 )
 
 // Config sets the parameters of the simulation.
@@ -202,7 +201,7 @@ type Storage struct {
 func NewStorage(cfg Config) *Storage { return &Storage{cfg: cfg, updatedAt: time.Now()} }
 
 // Name returns the role's name.
-func (s *Storage) Name() string { return grid.RoleStorage }
+func (s *Storage) Name() string { return fsm.RoleStorage }
 
 // Do simulates copies and scrubs, which succeed at once.
 func (s *Storage) Do(_ context.Context, o fsm.Order, _ func(fsm.Progress)) (fsm.Outcome, error) {

@@ -9,14 +9,13 @@ import (
 	"bcm/agent"
 	"bcm/agent/roletest"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 func order(_ *testing.T, id string) fsm.Order {
 	return fsm.Order{
 		ID:         id,
 		Kind:       fsm.BackupOrder,
-		Role:       grid.RoleBackupManager,
+		Role:       fsm.RoleBackupManager,
 		Attempt:    1,
 		Source:     &fsm.Source{Paths: []string{"/srv"}},
 		Repository: &fsm.RepositoryAccess{Namespace: "r1", Storages: []fsm.Peer{{ID: "s1", Address: "s1:7446"}}},
@@ -39,7 +38,7 @@ func TestContract(t *testing.T) {
 		}
 
 		return roletest.Subject{
-			Role:            NewBackup(grid.RoleBackupManager, cfg),
+			Role:            NewBackup(fsm.RoleBackupManager, cfg),
 			Order:           order,
 			LongOrder:       long,
 			ReportsProgress: true,
@@ -55,7 +54,7 @@ func TestDeterministic(t *testing.T) {
 			cfg := DefaultConfig()
 			cfg.Seed, cfg.FailureRate = seed, 0.3
 			var err error
-			out, err = NewBackup(grid.RoleBackupManager, cfg).Do(t.Context(), order(t, id), func(fsm.Progress) {})
+			out, err = NewBackup(fsm.RoleBackupManager, cfg).Do(t.Context(), order(t, id), func(fsm.Progress) {})
 			failed = err != nil
 		})
 
@@ -91,7 +90,7 @@ func TestSpeed(t *testing.T) {
 		cfg := DefaultConfig()
 		cfg.FailureRate = 0
 		begin := time.Now()
-		out, err := NewBackup(grid.RoleBackupManager, cfg).Do(t.Context(), order(t, "b1"), func(fsm.Progress) {})
+		out, err := NewBackup(fsm.RoleBackupManager, cfg).Do(t.Context(), order(t, "b1"), func(fsm.Progress) {})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -109,7 +108,7 @@ func TestSpread(t *testing.T) {
 	cfg := DefaultConfig()
 	for _, spread := range []float64{0, 0.2, 1} {
 		cfg.SizeSpread = spread
-		b := NewBackup(grid.RoleBackupManager, cfg)
+		b := NewBackup(fsm.RoleBackupManager, cfg)
 		least, most := int64(1)<<62, int64(0)
 		for i := range 200 {
 			o := fsm.Order{ID: string(rune('a' + i)), Attempt: 1, Kind: fsm.BackupOrder}

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/backoff"
+	"bcm/internal/backoff"
 )
 
 const (

@@ -9,35 +9,33 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/command/bucketcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
-	"bcm/kit"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+	"bcm/internal/kit"
 )
 
 // reportBucket makes a storage report a bucket. The first one to report it becomes its owner.
-func (w *testEnv) reportBucket(node, name string, outage bucket.Outage) {
+func (w *testEnv) reportBucket(node, name string, outage fsm.BucketOutage) {
 	w.t.Helper()
 
-	w.do("node:"+node, &bucketcmd.ReportBucket{Report: bucket.Report{
+	w.do("node:"+node, &command.ReportBucket{Report: fsm.BucketReport{
 		StoreID:  name,
-		Location: bucket.Location{Endpoint: "https://s3.example.org", Name: name},
+		Location: fsm.BucketLocation{Endpoint: "https://s3.example.org", Name: name},
 		Outage:   outage,
 	}})
 
 	if b, _ := w.state.Now().Buckets.Get(name); b.Owner == "" {
-		w.do("plan:buckets", &bucketcmd.ElectOwner{ID: name, Node: node})
+		w.do("plan:buckets", &command.ElectOwner{ID: name, Node: node})
 	}
 }
 
 func TestCopyGoesToEveryBucket(t *testing.T) {
-	down := bucket.Outage{Since: fsm.At(time.Now()), Reason: "no answer"}
+	down := fsm.BucketOutage{Since: table.At(time.Now()), Reason: "no answer"}
 
 	for _, c := range []struct {
 		name      string
 		buckets   []string // of the storages s2, s3 and s4
-		outage    bucket.Outage
+		outage    fsm.BucketOutage
 		want      []string
 		wantError string
 	}{
@@ -88,7 +86,7 @@ func TestCopyGoesToEveryBucket(t *testing.T) {
 // Every rehearsal reads from the bucket, and fails without it although a disk has the copy.
 func TestRehearsalReadsFromTheBucket(t *testing.T) {
 	w := newTestEnv(t, "", "")
-	w.reportBucket("s2", "first", bucket.Outage{})
+	w.reportBucket("s2", "first", fsm.BucketOutage{})
 	w.setPassphrase()
 	w.recover = func(context.Context, string, *kit.Key, string) error { return nil }
 
@@ -120,11 +118,11 @@ func TestCopyGivesUpOnALostStorage(t *testing.T) {
 	recovered := w.state.Now()
 
 	w.storages[1].Kill()
-	w.do("plan:members", &gridcmd.MarkNode{
+	w.do("plan:members", &command.MarkNode{
 		ID:       "s2",
-		From:     grid.Online,
-		To:       grid.Offline,
-		LastSeen: fsm.At(w.now),
+		From:     fsm.Online,
+		To:       fsm.Offline,
+		LastSeen: table.At(w.now),
 	})
 
 	if _, err := w.keeper.copyState(t.Context(), recovered, recovered.StateCopies()); !errors.Is(err, errNotServing) {

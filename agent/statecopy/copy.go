@@ -13,11 +13,10 @@ import (
 	"time"
 
 	"bcm/agent/storage/blob"
-	"bcm/backoff"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/grid"
-	"bcm/kit"
+	"bcm/fsm/command"
+	"bcm/internal/backoff"
+	"bcm/internal/kit"
 	"bcm/pki"
 )
 
@@ -30,7 +29,7 @@ func (k *Keeper) copyState(term context.Context, v *fsm.View, s fsm.StateCopies)
 	ctx, cancel := context.WithTimeout(term, copyTimeout)
 	defer cancel()
 
-	cmd := &clustercmd.RecordStateCopy{Recipient: s.Key.Recipient}
+	cmd := &command.RecordStateCopy{Recipient: s.Key.Recipient}
 	file, stateCopy, err := k.writeCopy(v, s)
 	if err == nil {
 		defer k.remove(file.path)
@@ -145,7 +144,7 @@ var errNotServing = errors.New("the storage is no longer online")
 
 // put stores a copy on one storage. It gives up as soon as the cluster knows that the storage is
 // gone: a recovered state takes all lost storages for online at first.
-func (k *Keeper) put(ctx context.Context, v *fsm.View, n *grid.Node, name string, file fileBody) error {
+func (k *Keeper) put(ctx context.Context, v *fsm.View, n *fsm.Node, name string, file fileBody) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
@@ -183,7 +182,7 @@ func (k *Keeper) awaitLoss(ctx context.Context, id string) error {
 }
 
 // checkReached returns an error unless enough storages and all buckets have a copy.
-func checkReached(all, online []*grid.Node, storageIDs []string) error {
+func checkReached(all, online []*fsm.Node, storageIDs []string) error {
 	if want := min(copiesWanted, len(all)); len(storageIDs) < want {
 		return fmt.Errorf("%d of %d storages have the copy; %d are online", len(storageIDs), want, len(online))
 	}
@@ -198,9 +197,9 @@ func checkReached(all, online []*grid.Node, storageIDs []string) error {
 }
 
 // storagesOf returns the storages in active use, and those of them that can take a copy now.
-func storagesOf(v *fsm.View) (all, online []*grid.Node) {
-	for n := range v.Nodes.By("role", grid.RoleStorage) {
-		if n.Mode != grid.Active || n.Status == grid.Left || n.Addresses.Storage == "" {
+func storagesOf(v *fsm.View) (all, online []*fsm.Node) {
+	for n := range v.Nodes.By("role", fsm.RoleStorage) {
+		if n.Mode != fsm.Active || n.Status == fsm.Left || n.Addresses.Storage == "" {
 			continue
 		}
 		if n.InBucket() && !n.Bucket.Owner {
@@ -219,13 +218,13 @@ func storagesOf(v *fsm.View) (all, online []*grid.Node) {
 // rankStorages orders storages by how suitable they are for a copy. Buckets come first, then
 // storages with enough free space, then those on a site without a copy, then those that have the
 // last copy.
-func rankStorages(nodes []*grid.Node, last []string) []*grid.Node {
+func rankStorages(nodes []*fsm.Node, last []string) []*fsm.Node {
 	const nearlyFull = 20 // a storage is nearly full with less than 1/20 of its space free
 	rest := slices.Clone(nodes)
-	ranked := make([]*grid.Node, 0, len(nodes))
+	ranked := make([]*fsm.Node, 0, len(nodes))
 	sites := make(map[string]bool)
 
-	points := func(n *grid.Node) (p int) {
+	points := func(n *fsm.Node) (p int) {
 		if n.InBucket() {
 			p += 8
 		}
@@ -243,10 +242,10 @@ func rankStorages(nodes []*grid.Node, last []string) []*grid.Node {
 	}
 
 	for len(rest) > 0 {
-		best := slices.MaxFunc(rest, func(a, b *grid.Node) int { return points(a) - points(b) }) // the first of equals
+		best := slices.MaxFunc(rest, func(a, b *fsm.Node) int { return points(a) - points(b) }) // the first of equals
 		sites[best.Site] = true
 		ranked = append(ranked, best)
-		rest = slices.DeleteFunc(rest, func(n *grid.Node) bool { return n == best })
+		rest = slices.DeleteFunc(rest, func(n *fsm.Node) bool { return n == best })
 	}
 
 	return ranked

@@ -14,14 +14,10 @@ import (
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
-	"bcm/kit"
+	"bcm/fsm/table"
+	"bcm/internal/kit"
 	"bcm/pki"
 )
 
@@ -59,23 +55,23 @@ func newTestEnv(t *testing.T, sites ...string) *testEnv {
 		free:  1 << 40,
 	}
 
-	w.do("system:init", &clustercmd.InitCluster{
+	w.do("system:init", &command.InitCluster{
 		Cluster:       "cl",
 		CACertificate: []byte("ca"),
 		CAKey:         []byte("sealed"),
-		Admin: accesscmd.CreateUser{
+		Admin: command.CreateUser{
 			ID:       "root",
 			Name:     "root",
-			Groups:   []string{access.Superusers},
+			Groups:   []string{fsm.Superusers},
 			Password: "hash",
 		},
-		Manager: grid.NewNode{
+		Manager: fsm.NewNode{
 			ID:          "m1",
 			Name:        "m1",
-			Roles:       []string{grid.RoleManager},
+			Roles:       []string{fsm.RoleManager},
 			Understands: fsm.Version,
 		},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}, NotAfter: fsm.At(w.now.Add(time.Hour))},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}, NotAfter: table.At(w.now.Add(time.Hour))},
 	})
 
 	if next := w.state.Now().NextVersion(); next != 0 {
@@ -94,35 +90,35 @@ func newTestEnv(t *testing.T, sites ...string) *testEnv {
 
 		s.Allow("m1", fsm.StateNamespace, storage.Read|storage.Write|storage.Delete)
 		w.storages = append(w.storages, s)
-		w.do("system:test", &tokencmd.CreateToken{
+		w.do("system:test", &command.CreateToken{
 			ID:    "t-" + id,
-			Kind:  access.JoinToken,
+			Kind:  fsm.JoinToken,
 			Hash:  []byte(id),
-			Roles: []string{grid.RoleStorage},
+			Roles: []string{fsm.RoleStorage},
 			Uses:  1,
 			TTL:   time.Hour,
 		})
 
-		w.do("system:join", &gridcmd.JoinNode{
+		w.do("system:join", &command.JoinNode{
 			Token:  "t-" + id,
 			Secret: []byte(id),
 			Key:    []byte("key of " + id),
-			Node: grid.NewNode{
+			Node: fsm.NewNode{
 				ID:          id,
 				Name:        id,
 				Site:        site,
-				Roles:       []string{grid.RoleStorage},
+				Roles:       []string{fsm.RoleStorage},
 				Understands: fsm.Version,
-				Addresses:   grid.Addresses{Storage: strings.TrimPrefix(s.URL, "https://")},
+				Addresses:   fsm.Addresses{Storage: strings.TrimPrefix(s.URL, "https://")},
 			},
-			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}, NotAfter: fsm.At(w.now.Add(time.Hour))},
+			Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}, NotAfter: table.At(w.now.Add(time.Hour))},
 		})
 
-		w.do("plan:members", &gridcmd.MarkNode{
+		w.do("plan:members", &command.MarkNode{
 			ID:       id,
-			From:     grid.Joining,
-			To:       grid.Online,
-			LastSeen: fsm.At(w.now),
+			From:     fsm.Joining,
+			To:       fsm.Online,
+			LastSeen: table.At(w.now),
 		})
 	}
 
@@ -168,7 +164,7 @@ func (w *testEnv) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Re
 		return fsm.Result{}, err
 	}
 
-	e.At = fsm.At(w.now)
+	e.At = table.At(w.now)
 	w.index++
 	answers, err := w.state.Replay(w.index, e)
 	if err != nil {
@@ -188,7 +184,7 @@ func (w *testEnv) do(by string, cmd fsm.Command) {
 // setPassphrase sets the passphrase.
 func (w *testEnv) setPassphrase() {
 	w.t.Helper()
-	w.do("user:root", &clustercmd.ChangeStateCopies{Key: &fsm.StateKey{
+	w.do("user:root", &command.ChangeStateCopies{Key: &fsm.StateKey{
 		Recipient: w.kit.Recipient,
 		Identity:  w.kit.Identity,
 		Secret:    pki.Seal(pki.Key{1}, fsm.StateKeyContext, []byte(w.kit.Secret())),

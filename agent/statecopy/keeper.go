@@ -10,10 +10,10 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/storage/blob"
-	"bcm/backoff"
 	"bcm/fsm"
-	"bcm/fsm/grid"
-	"bcm/kit"
+	"bcm/fsm/table"
+	"bcm/internal/backoff"
+	"bcm/internal/kit"
 	"bcm/pki"
 )
 
@@ -94,7 +94,7 @@ func (k *Keeper) Run(term context.Context) error {
 func (k *Keeper) runDueTask(term context.Context, v *fsm.View, now time.Time) time.Duration {
 	s, next := v.StateCopies(), maxInterval
 	tasks := []struct {
-		due     func() (fsm.Time, bool)
+		due     func() (table.Time, bool)
 		run     func(context.Context, *fsm.View, fsm.StateCopies) (fsm.Command, error)
 		failure string // log message
 	}{
@@ -183,7 +183,7 @@ func (k *Keeper) checkSpace(need int64) error {
 
 // client returns a client for the copies on a storage. With the fence, a storage that doesn't
 // know the leader's rights yet answers "try again" instead of refusing.
-func (k *Keeper) client(ctx context.Context, v *fsm.View, n *grid.Node) (context.Context, *blob.Client, error) {
+func (k *Keeper) client(ctx context.Context, v *fsm.View, n *fsm.Node) (context.Context, *blob.Client, error) {
 	c, err := blob.NewClient(k.cfg.Peers.Client(n.ID), []string{"https://" + n.Addresses.Storage}, fsm.StateNamespace,
 		blob.Options{OutageTimeout: k.cfg.StorageTimeout, Log: k.cfg.Log.With("storage", n.Name)})
 	fence := blob.Fence{Epoch: v.Epoch()}

@@ -16,9 +16,8 @@ import (
 
 	"bcm/agent/storage/disk"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/setting"
-	"bcm/kit"
+	"bcm/fsm/command"
+	"bcm/internal/kit"
 )
 
 // openCopy opens a copy with only the passphrase, like a user after a disaster.
@@ -102,7 +101,7 @@ func TestTemporaryFilesAreDeletedAtStart(t *testing.T) {
 func TestCopyWithFailedStorages(t *testing.T) {
 	w := newTestEnv(t, "", "")
 	w.setPassphrase()
-	w.do("user:root", &clustercmd.ChangeStateCopies{RehearseEvery: new(time.Duration)})
+	w.do("user:root", &command.ChangeStateCopies{RehearseEvery: new(time.Duration)})
 	w.storages[0].Kill()
 
 	s := w.step()
@@ -127,7 +126,7 @@ func TestCopyWithFailedStorages(t *testing.T) {
 
 	w.advance(time.Minute)
 	s = w.step()
-	if len(s.Copy.Storages) != 2 || s.Copying != (setting.Attempts{}) {
+	if len(s.Copy.Storages) != 2 || s.Copying != (fsm.StateCopyAttempts{}) {
 		t.Errorf("with both again: %+v", s)
 	}
 }

@@ -12,8 +12,8 @@ import (
 
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
-	"bcm/kit"
+	"bcm/fsm/command"
+	"bcm/internal/kit"
 )
 
 // rehearse recovers a manager from the newest copy, in a temporary directory. It returns the
@@ -22,7 +22,7 @@ func (k *Keeper) rehearse(term context.Context, v *fsm.View, s fsm.StateCopies) 
 	ctx, cancel := context.WithTimeout(term, rehearsalTimeout)
 	defer cancel()
 
-	cmd := &clustercmd.RecordRehearsal{
+	cmd := &command.RecordRehearsal{
 		Recipient: s.Key.Recipient,
 		Rehearsal: fsm.StateRehearsal{Copy: s.Copy.Name, CopyAt: s.Copy.At},
 	}

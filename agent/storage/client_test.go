@@ -13,7 +13,7 @@ import (
 
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
-	"bcm/testenv"
+	"bcm/internal/testenv"
 )
 
 func TestClientAgainstServer(t *testing.T) {

@@ -13,11 +13,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"bcm/agent/panics"
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
+	"bcm/internal/panics"
 )
 
 // stat returns the properties of a blob.
@@ -45,7 +44,7 @@ type copyRun struct {
 	ns              string
 	repairOnly      bool
 	mayHaveDiverged bool // backups may have been written here while the source was away
-	trim            catalog.Trim
+	trim            fsm.Trim
 	quota           int64
 	throttle        backend.Throttle
 	progress        func(fsm.Progress)

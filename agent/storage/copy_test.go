@@ -20,7 +20,6 @@ import (
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 )
 
 const ns = "ns"
@@ -257,7 +256,7 @@ func TestCopyFromDamagedSource(t *testing.T) {
 	}
 
 	put(t, a, "x1", []byte("another index"))
-	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimAll })
+	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimAll })
 	if err != nil || out.Copy.Differing != 1 || len(out.Warnings) != 1 {
 		t.Errorf("a source with other bytes: %+v %v", out.Copy, err)
 	}
@@ -276,7 +275,7 @@ func copyTrim(t *testing.T, start startTwo) {
 	whole := all(t, b, time.Time{})
 	before := time.Now()
 
-	for i, trim := range []catalog.Trim{catalog.TrimNone, catalog.TrimBounded} {
+	for i, trim := range []fsm.Trim{fsm.TrimNone, fsm.TrimBounded} {
 		err := a.Backend.Delete(ns, "p0", false)
 		if i == 0 && err != nil {
 			t.Fatal(err)
@@ -293,11 +292,11 @@ func copyTrim(t *testing.T, start startTwo) {
 		}
 	}
 
-	out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimBounded })
+	out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimBounded })
 	if err != nil || out.Copy.Trimmed != 0 || out.Copy.Extra != 5 || len(out.Warnings) != 1 {
 		t.Errorf("a source that lost most: %+v %v", out.Copy, err)
 	}
-	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimAll })
+	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimAll })
 	if err != nil || out.Copy.Trimmed != 5 {
 		t.Errorf("confirmed by a user: %+v %v", out.Copy, err)
 	}
@@ -325,7 +324,7 @@ func copyKeepsSomeOfEachKind(t *testing.T, start startTwo) {
 			}
 		}
 
-		bounded := func(o *fsm.Order) { o.Trim = catalog.TrimBounded }
+		bounded := func(o *fsm.Order) { o.Trim = fsm.TrimBounded }
 		out, err := b.Copy(t.Context(), a, ns, bounded)
 		if err != nil ||
 			out.Copy.Trimmed != 0 ||

@@ -6,8 +6,8 @@ import (
 
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
-	"bcm/fsm/bucket"
-	"bcm/testenv/s3server"
+	"bcm/fsm"
+	"bcm/internal/testenv/s3server"
 )
 
 // startTwo starts two storages of one cluster; the first has some blobs.
@@ -21,8 +21,8 @@ func onEachBackend(t *testing.T, test func(*testing.T, startTwo)) {
 
 func twoBuckets(t *testing.T, opt disk.Options) (a, b *storagetest.Storage) {
 	t.Helper()
-	source := storagetest.BucketOptions(s3server.NewBucket(t, s3server.Plain), bucket.NoLock)
-	target := storagetest.BucketOptions(s3server.NewBucket(t, s3server.Locking), bucket.Compliance)
+	source := storagetest.BucketOptions(s3server.NewBucket(t, s3server.Plain), fsm.NoLock)
+	target := storagetest.BucketOptions(s3server.NewBucket(t, s3server.Locking), fsm.ComplianceLock)
 	source.KeepDeleted, target.KeepDeleted = opt.KeepDeleted, opt.KeepDeleted
 
 	a = storagetest.StartOnBucket(t, source)
@@ -34,7 +34,7 @@ func twoBuckets(t *testing.T, opt disk.Options) (a, b *storagetest.Storage) {
 
 func TestChangedDownloadsDontReachACopy(t *testing.T) {
 	proxy := s3server.NewBucket(t, s3server.Plain).Proxy(t)
-	a := storagetest.StartOnBucket(t, storagetest.BucketOptions(proxy.Bucket, bucket.NoLock))
+	a := storagetest.StartOnBucket(t, storagetest.BucketOptions(proxy.Bucket, fsm.NoLock))
 	b := a.StartAnother("storage2", disk.Options{})
 	putSome(t, a)
 

@@ -14,9 +14,9 @@ import (
 
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
+	"bcm/internal/testenv"
 	"bcm/pki"
 	"bcm/pki/pkitest"
-	"bcm/testenv"
 )
 
 // testEnv is one storage and a CA that signs certificates for its clients.

@@ -13,8 +13,6 @@ import (
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/grid"
 )
 
 // checkLost checks which blobs a storage has lost, before and after a restart.
@@ -48,7 +46,7 @@ func TestGiveUp(t *testing.T) {
 
 	a.Reopen()
 	b.Reopen()
-	trim := func(o *fsm.Order) { o.Trim = catalog.TrimBounded }
+	trim := func(o *fsm.Order) { o.Trim = fsm.TrimBounded }
 	if _, err := b.Copy(t.Context(), a, ns, trim); err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +59,7 @@ func TestGiveUp(t *testing.T) {
 	out, err := a.Do(t.Context(), fsm.Order{
 		ID:         "one",
 		Kind:       fsm.ScrubOrder,
-		Role:       grid.RoleStorage,
+		Role:       fsm.RoleStorage,
 		GiveUp:     true,
 		Repository: &fsm.RepositoryAccess{Namespace: ns},
 	})

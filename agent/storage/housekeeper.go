@@ -11,9 +11,7 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/usage"
+	"bcm/fsm/command"
 )
 
 const (
@@ -37,7 +35,7 @@ type Housekeeper struct {
 
 	// Only Run uses these.
 	reportedUnder mandate
-	reported      map[string]usage.Report
+	reported      map[string]fsm.UsageReport
 	reportedAt    time.Time
 	completeAt    time.Time            // of the last report that left out no change
 	failedAt      map[string]time.Time // of purges, by namespace
@@ -46,7 +44,7 @@ type Housekeeper struct {
 // releases lists the copies that the cluster allows the storage to delete.
 type releases struct {
 	epoch uint64
-	items []usage.Release
+	items []fsm.Release
 }
 
 // NewHousekeeper returns a housekeeper. send must return nil only if the cluster has applied the
@@ -61,7 +59,7 @@ func NewHousekeeper(
 		log:      log,
 		send:     send,
 		wake:     make(chan struct{}, 1),
-		reported: map[string]usage.Report{},
+		reported: map[string]fsm.UsageReport{},
 		failedAt: map[string]time.Time{},
 	}
 
@@ -81,7 +79,7 @@ func NewHousekeeper(
 // no space until it is the owner, so that the cluster never takes it for a disk.
 func (h *Housekeeper) Capacity(ofStore fsm.Capacity) fsm.Capacity {
 	if h.bucket != nil && !h.bucket.mandate.Load().isOwner() {
-		return grid.PendingBucket
+		return fsm.PendingBucket
 	}
 
 	return ofStore
@@ -119,7 +117,7 @@ func (h *Housekeeper) mandateIn(epoch uint64) (mandate, bool) {
 }
 
 // setReleases replaces the releases.
-func (h *Housekeeper) setReleases(items []usage.Release, epoch uint64) {
+func (h *Housekeeper) setReleases(items []fsm.Release, epoch uint64) {
 	before := h.released.Swap(&releases{epoch, items})
 	if before != nil && before.epoch == epoch && slices.Equal(before.items, items) {
 		return
@@ -177,7 +175,7 @@ func (h *Housekeeper) check(ctx context.Context) error {
 }
 
 // updateCountdowns starts the countdowns of released copies and stops all others.
-func (h *Housekeeper) updateCountdowns(items []usage.Release) {
+func (h *Housekeeper) updateCountdowns(items []fsm.Release) {
 	released := make(map[string]bool, len(items))
 	for _, r := range items {
 		released[r.Repository] = true
@@ -186,7 +184,9 @@ func (h *Housekeeper) updateCountdowns(items []usage.Release) {
 		}
 	}
 
-	withdrawn := func(r usage.Report) bool { return r.Countdown != usage.Countdown{} && !released[r.Repository] }
+	withdrawn := func(r fsm.UsageReport) bool {
+		return r.Countdown != fsm.ReleaseCountdown{} && !released[r.Repository]
+	}
 	for _, r := range h.store.Reports(withdrawn) {
 		if err := h.store.Retain(r.Repository); err != nil {
 			h.log.Error("could not take back a release", "namespace", r.Repository, "error", err)
@@ -195,7 +195,7 @@ func (h *Housekeeper) updateCountdowns(items []usage.Release) {
 }
 
 // purgeDue deletes the copies that both the cluster and the store's own clock allow to be deleted.
-func (h *Housekeeper) purgeDue(ctx context.Context, items []usage.Release) {
+func (h *Housekeeper) purgeDue(ctx context.Context, items []fsm.Release) {
 	var trash int64
 	for _, r := range items {
 		ns := r.Repository
@@ -209,7 +209,7 @@ func (h *Housekeeper) purgeDue(ctx context.Context, items []usage.Release) {
 			continue
 		}
 
-		err := h.sendWithTimeout(ctx, &catalogcmd.PurgeCopy{Repository: ns, Release: r.Fence})
+		err := h.sendWithTimeout(ctx, &command.PurgeCopy{Repository: ns, Release: r.Fence})
 		if err == nil {
 			err = h.store.Purge(ns)
 		}
@@ -239,7 +239,7 @@ func (h *Housekeeper) report(ctx context.Context, under mandate) error {
 	}
 
 	complete := time.Since(h.completeAt) >= countersEvery
-	changed := h.store.Reports(func(r usage.Report) bool {
+	changed := h.store.Reports(func(r fsm.UsageReport) bool {
 		reported := h.reported[r.Repository]
 		return r != reported && (complete || differsBeyondUpkeep(r, reported))
 	})
@@ -247,8 +247,8 @@ func (h *Housekeeper) report(ctx context.Context, under mandate) error {
 		return nil
 	}
 
-	for batch := range slices.Chunk(changed, usage.MaxReports) {
-		if err := h.sendWithTimeout(ctx, &catalogcmd.ReportUsage{Reports: batch}); err != nil {
+	for batch := range slices.Chunk(changed, fsm.MaxUsageReports) {
+		if err := h.sendWithTimeout(ctx, &command.ReportUsage{Reports: batch}); err != nil {
 			return err
 		}
 
@@ -268,7 +268,7 @@ func (h *Housekeeper) report(ctx context.Context, under mandate) error {
 }
 
 // isUrgent reports whether a repository's report has changed in anything but its size.
-func (h *Housekeeper) isUrgent(now usage.Report) bool {
+func (h *Housekeeper) isUrgent(now fsm.UsageReport) bool {
 	reported := h.reported[now.Repository]
 
 	return reported.Empty() != now.Empty() ||

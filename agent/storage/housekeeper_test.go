@@ -15,8 +15,7 @@ import (
 
 	"bcm/agent/storage/disk"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/usage"
+	"bcm/fsm/command"
 )
 
 // housekeeperEnv is a store with a running housekeeper, and the cluster that it reports to.
@@ -31,7 +30,7 @@ type housekeeperEnv struct {
 	mu      sync.Mutex
 	refuse  bool
 	entries int
-	known   map[string]usage.Report
+	known   map[string]fsm.UsageReport
 }
 
 func newHousekeeperEnv(t *testing.T, opt disk.Options) *housekeeperEnv {
@@ -40,7 +39,7 @@ func newHousekeeperEnv(t *testing.T, opt disk.Options) *housekeeperEnv {
 		t:     t,
 		dir:   t.TempDir(),
 		opt:   opt,
-		known: map[string]usage.Report{},
+		known: map[string]fsm.UsageReport{},
 	}
 
 	k.start()
@@ -79,7 +78,7 @@ func (k *housekeeperEnv) apply(_ context.Context, cmd fsm.Command) error {
 		return errors.New("refused")
 	}
 
-	if c, ok := cmd.(*catalogcmd.ReportUsage); ok {
+	if c, ok := cmd.(*command.ReportUsage); ok {
 		k.entries++
 		for _, r := range c.Reports {
 			k.known[r.Repository] = r
@@ -91,7 +90,7 @@ func (k *housekeeperEnv) apply(_ context.Context, cmd fsm.Command) error {
 
 // order releases the namespace "old" at an index.
 func (k *housekeeperEnv) order(index uint64, remove bool) {
-	k.keeper.setReleases([]usage.Release{{Repository: "old", Fence: fsm.Fence{Index: index}, Delete: remove}}, 0)
+	k.keeper.setReleases([]fsm.Release{{Repository: "old", Fence: fsm.Fence{Index: index}, Delete: remove}}, 0)
 	synctest.Wait()
 }
 

@@ -11,9 +11,7 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/command/bucketcmd"
-	"bcm/fsm/usage"
+	"bcm/fsm/command"
 )
 
 const (
@@ -38,7 +36,7 @@ type bucketReporter struct {
 	wake    chan struct{}
 
 	// Only run uses these.
-	reported      bucket.Report
+	reported      fsm.BucketReport
 	reportedUnder mandate
 	reportedAt    time.Time
 	failingSince  time.Time
@@ -49,14 +47,14 @@ type bucketReporter struct {
 // earlier reports.
 type mandate struct {
 	epoch     uint64
-	ownership bucket.Ownership // zero if the storage is not the owner
+	ownership fsm.BucketOwnership // zero if the storage is not the owner
 }
 
 func (m *mandate) isOwner() bool { return m != nil && m.ownership.StoreID != "" }
 
 // setOwnership sets or confirms the ownership. One for another bucket doesn't count: the cluster
 // doesn't know yet that the configuration has changed.
-func (r *bucketReporter) setOwnership(o *bucket.Ownership, epoch uint64) {
+func (r *bucketReporter) setOwnership(o *fsm.BucketOwnership, epoch uint64) {
 	next := mandate{epoch: epoch}
 	if o != nil && o.StoreID == r.store.Report().StoreID {
 		next.ownership = *o
@@ -125,7 +123,7 @@ func (r *bucketReporter) report(ctx context.Context) error {
 	}
 
 	r.hadWork.Store(false)
-	if err := r.send(ctx, &bucketcmd.ReportBucket{Report: current}); err != nil {
+	if err := r.send(ctx, &command.ReportBucket{Report: current}); err != nil {
 		r.reportedAt = time.Time{} // the cluster may have applied it nevertheless
 		return err
 	}
@@ -138,7 +136,7 @@ func (r *bucketReporter) report(ctx context.Context) error {
 }
 
 // isDue reports whether a report differs enough from the last one for an entry in the replicated log.
-func (r *bucketReporter) isDue(current *bucket.Report) bool {
+func (r *bucketReporter) isDue(current *fsm.BucketReport) bool {
 	last, age := &r.reported, time.Since(r.reportedAt)
 
 	switch {
@@ -159,8 +157,8 @@ func (r *bucketReporter) isDue(current *bucket.Report) bool {
 
 // condition has the facts of a report whose change the cluster must hear of at once.
 type condition struct {
-	location     bucket.Location
-	capabilities bucket.Capabilities
+	location     fsm.BucketLocation
+	capabilities fsm.BucketCapabilities
 	lockSettings string
 	outage       bool
 	tampering    bool
@@ -169,7 +167,7 @@ type condition struct {
 	renewalFails bool
 }
 
-func conditionOf(r *bucket.Report) condition {
+func conditionOf(r *fsm.BucketReport) condition {
 	return condition{
 		location:     r.Location,
 		capabilities: r.Check.Capabilities,
@@ -185,7 +183,7 @@ func conditionOf(r *bucket.Report) condition {
 // lockReportDelay returns how long a new end of the first lock may stay unreported. Locks are renewed
 // when half of their period is left, and the cluster raises an alert at a quarter. It must hear of a
 // renewal well before that, and soon after one that ends an alert.
-func lockReportDelay(last, current bucket.Locks) time.Duration {
+func lockReportDelay(last, current fsm.BucketLocks) time.Duration {
 	left := time.Until(min(last.FirstEnd, current.FirstEnd).Time())
 	if left < current.Period/3 {
 		return min(current.Period/16, checkEvery)
@@ -208,8 +206,8 @@ func (r *bucketReporter) noteFailure(err error) {
 
 // differsBeyondUpkeep reports whether two reports of a repository differ in more than the costs that
 // arise without any run: those of renewing locks, and of keeping the data.
-func differsBeyondUpkeep(a, b usage.Report) bool {
-	for _, r := range []*usage.Report{&a, &b} {
+func differsBeyondUpkeep(a, b fsm.UsageReport) bool {
+	for _, r := range []*fsm.UsageReport{&a, &b} {
 		r.Bucket.Current.Writes = 0
 		r.Bucket.Current.AverageStored = 0
 	}

@@ -12,11 +12,8 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/command/bucketcmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/usage"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // reporterEnv is a store in a bucket whose reports the test sets, and the cluster that gets them.
@@ -26,25 +23,25 @@ type reporterEnv struct {
 	role *Role
 
 	mu        sync.Mutex
-	report    bucket.Report
-	usage     usage.Report
-	ownership *bucket.Ownership
+	report    fsm.BucketReport
+	usage     fsm.UsageReport
+	ownership *fsm.BucketOwnership
 	refuse    bool
 	buckets   int // accepted reports of the bucket
 	usages    int // accepted reports of the repository
 }
 
-var ownership = &bucket.Ownership{StoreID: "store", Fence: fsm.Fence{Index: 5}}
+var ownership = &fsm.BucketOwnership{StoreID: "store", Fence: fsm.Fence{Index: 5}}
 
 func newReporterEnv(t *testing.T) *reporterEnv {
 	const period = 32 * time.Hour
 
 	e := &reporterEnv{
-		report: bucket.Report{
+		report: fsm.BucketReport{
 			StoreID: "store",
-			Locks:   bucket.Locks{Period: period, FirstEnd: fsm.At(time.Now().Add(period))},
+			Locks:   fsm.BucketLocks{Period: period, FirstEnd: table.At(time.Now().Add(period))},
 		},
-		usage: usage.Report{Repository: "r", Blobs: 1},
+		usage: fsm.UsageReport{Repository: "r", Blobs: 1},
 	}
 
 	keeper := NewHousekeeper(e, e.apply, hclog.NewNullLogger())
@@ -64,14 +61,14 @@ func (e *reporterEnv) locked(do func()) {
 	do()
 }
 
-func (e *reporterEnv) Report() (r bucket.Report) {
+func (e *reporterEnv) Report() (r fsm.BucketReport) {
 	e.locked(func() { r = e.report })
 	return r
 }
 
-func (e *reporterEnv) SetOwnership(o *bucket.Ownership) { e.locked(func() { e.ownership = o }) }
+func (e *reporterEnv) SetOwnership(o *fsm.BucketOwnership) { e.locked(func() { e.ownership = o }) }
 
-func (e *reporterEnv) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
+func (e *reporterEnv) Reports(wanted func(fsm.UsageReport) bool) (all []fsm.UsageReport) {
 	e.locked(func() {
 		if wanted(e.usage) {
 			all = append(all, e.usage)
@@ -90,9 +87,9 @@ func (e *reporterEnv) apply(_ context.Context, cmd fsm.Command) error {
 	}
 
 	switch cmd.(type) {
-	case *bucketcmd.ReportBucket:
+	case *command.ReportBucket:
 		e.buckets++
-	case *catalogcmd.ReportUsage:
+	case *command.ReportUsage:
 		e.usages++
 	}
 
@@ -115,11 +112,11 @@ func (e *reporterEnv) entriesWithin(d time.Duration) (entries [2]int) {
 func TestOnlyTheOwnerReportsSpace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newReporterEnv(t)
-		other := &bucket.Ownership{StoreID: "other", Fence: ownership.Fence}
+		other := &fsm.BucketOwnership{StoreID: "other", Fence: ownership.Fence}
 
 		for _, step := range []struct {
 			name  string
-			order *bucket.Ownership
+			order *fsm.BucketOwnership
 			epoch uint64
 			owner bool
 			want  [2]int
@@ -136,7 +133,7 @@ func TestOnlyTheOwnerReportsSpace(t *testing.T) {
 				t.Errorf("%s: got %v reports, want %v", step.name, got, step.want)
 			}
 
-			offersSpace := e.role.cfg.Housekeeper.Capacity(fsm.Capacity{Total: 100}) != grid.PendingBucket
+			offersSpace := e.role.cfg.Housekeeper.Capacity(fsm.Capacity{Total: 100}) != fsm.PendingBucket
 			if offersSpace != step.owner || (e.ownership != nil) != step.owner {
 				t.Errorf("%s: got space %v and ownership %v, want both: %v",
 					step.name, offersSpace, e.ownership, step.owner)
@@ -157,7 +154,7 @@ func TestBucketReportsAreTimely(t *testing.T) {
 		"failed check":  {func(e *reporterEnv) { e.report.Check.Problems = []string{"no locks"} }, atOnce},
 		"renewal fails": {func(e *reporterEnv) { e.report.Locks.Failure = "refused" }, atOnce},
 		"missing lock":  {func(e *reporterEnv) { e.report.Locks.Unlocked = 1 }, atOnce},
-		"lock ends":     {func(e *reporterEnv) { e.report.Locks.FirstEnd = fsm.At(time.Now()) }, atOnce},
+		"lock ends":     {func(e *reporterEnv) { e.report.Locks.FirstEnd = table.At(time.Now()) }, atOnce},
 		"restore":       {func(e *reporterEnv) { e.usage.Bucket.Current.Reads++ }, soon},
 		"locks renewed": {func(e *reporterEnv) { e.report.Locks.FirstEnd++ }, seldom},
 		"listing":       {func(e *reporterEnv) { e.report.Overhead.Current.Lists++ }, seldom},

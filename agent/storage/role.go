@@ -13,7 +13,6 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 var (
@@ -63,7 +62,7 @@ func New(cfg RoleConfig) *Role {
 }
 
 // Name returns the role's name.
-func (r *Role) Name() string { return grid.RoleStorage }
+func (r *Role) Name() string { return fsm.RoleStorage }
 
 // Do carries out a copy or a scrub.
 func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {

@@ -6,7 +6,6 @@ import (
 
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 func TestRoleGrants(t *testing.T) {
@@ -74,7 +73,7 @@ func TestRoleGrants(t *testing.T) {
 	}
 
 	_, err := role.Do(t.Context(), fsm.Order{Kind: fsm.BackupOrder}, nil)
-	if err == nil || role.Name() != grid.RoleStorage {
+	if err == nil || role.Name() != fsm.RoleStorage {
 		t.Error("a storage accepted the order of a backup")
 	}
 }

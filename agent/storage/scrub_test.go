@@ -19,7 +19,6 @@ import (
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 )
 
 func quiet() hclog.Logger { return hclog.NewNullLogger() }
@@ -93,7 +92,7 @@ func TestRepairIgnoresPrunedBlobs(t *testing.T) {
 	a.Reopen()
 
 	// Blobs that the source has lost aren't trimmed from the copy.
-	out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimAll })
+	out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimAll })
 	if err != nil || out.Copy.Trimmed != 1 {
 		t.Errorf("trimmed %+v %v", out.Copy, err)
 	}

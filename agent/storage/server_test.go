@@ -18,7 +18,7 @@ import (
 
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
-	"bcm/testenv"
+	"bcm/internal/testenv"
 )
 
 func sumOf(data string) string {

@@ -6,10 +6,10 @@ import (
 	"io"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/disk"
-
-	"github.com/hashicorp/go-hclog"
 )
 
 func openStore(t testing.TB, dir string, opt disk.Options) *disk.Store {

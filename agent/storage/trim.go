@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"bcm/agent/storage/blob"
-	"bcm/fsm/catalog"
+	"bcm/fsm"
 )
 
 const (
@@ -35,7 +35,7 @@ func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
 		return err
 	}
 
-	if c.trim != catalog.TrimNone && len(theirs) > 0 {
+	if c.trim != fsm.TrimNone && len(theirs) > 0 {
 		// If the source lists a lost blob neither as stored nor as lost, it has pruned it or given
 		// it up.
 		gone := slices.DeleteFunc(c.store.Lost(c.ns), func(name string) bool { return atSource[name] })
@@ -55,17 +55,17 @@ func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
 	}
 
 	c.report.Extra = int64(len(extra))
-	if c.trim == catalog.TrimNone || len(extra) == 0 {
+	if c.trim == fsm.TrimNone || len(extra) == 0 {
 		return nil
 	}
 
 	why := whyListIsShort(mine, theirs, extra)
-	if c.trim == catalog.TrimBounded && why != "" {
+	if c.trim == fsm.TrimBounded && why != "" {
 		c.addProblem(c.ns, fmt.Sprintf("the source %s, so the %d blobs that it lacks are kept here", why, len(extra)))
 		return nil
 	}
 
-	if c.trim == catalog.TrimBounded && (bytes > all/maxTrimDivisor || len(theirs) == 0) {
+	if c.trim == fsm.TrimBounded && (bytes > all/maxTrimDivisor || len(theirs) == 0) {
 		c.addProblem(c.ns, fmt.Sprintf(
 			"the source has lost or pruned %d blobs with %d of %d bytes; "+
 				"they are kept here until a user confirms their removal",
@@ -74,7 +74,7 @@ func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
 	}
 
 	kind, left := depletedKind(mine, extra)
-	if c.trim == catalog.TrimBounded && kind != "" {
+	if c.trim == fsm.TrimBounded && kind != "" {
 		c.addProblem(c.ns, fmt.Sprintf(
 			"the source has lost or pruned nearly all %s blobs, %d bytes would be left; "+
 				"they are kept here until a user confirms their removal",

@@ -11,7 +11,6 @@ import (
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 )
 
 func TestShortListOfTheSourceTrimsNothing(t *testing.T) {
@@ -47,7 +46,7 @@ func TestShortListOfTheSourceTrimsNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimBounded })
+		out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimBounded })
 		if err != nil || out.Copy.Trimmed != c.trimmed || (len(out.Warnings) == 0) != (c.trimmed > 0) {
 			t.Errorf("%s: %+v %q %v", name, out.Copy, out.Warnings, err)
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )
@@ -64,7 +63,7 @@ func newTestEnv(t testing.TB, idle time.Duration, ln net.Listener) *testEnv {
 	})
 
 	served := make(chan error, 1)
-	config := w.holder(pki.Manager, w.peer.ID, grid.RoleManager).ServerTLS(protocol)
+	config := w.holder(pki.Manager, w.peer.ID, fsm.RoleManager).ServerTLS(protocol)
 	go func() { served <- w.hub.Serve(handshakeListener{ln, config}) }()
 	t.Cleanup(func() {
 		w.hub.Close()
@@ -120,7 +119,7 @@ func (w *testEnv) holder(kind pki.Kind, id string, roles ...string) *pki.Holder 
 // node starts the Opener of a node that can reach the given servers.
 func (w *testEnv) node(id string, servers map[string]string) *Opener {
 	w.t.Helper()
-	identity := w.holder(pki.Agent, id, grid.RoleSesam)
+	identity := w.holder(pki.Agent, id, fsm.RoleSesam)
 	o := NewOpener(OpenerConfig{
 		Log: hclog.NewNullLogger(),
 		DialManager: func(ctx context.Context, m fsm.Peer) (net.Conn, error) {

@@ -12,8 +12,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/libp2p/go-yamux/v5"
 
-	"bcm/backoff"
 	"bcm/fsm"
+	"bcm/internal/backoff"
 )
 
 // Waits between connections to the same manager.

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/libp2p/go-yamux/v5"
 
-	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // Limits for both ends.
@@ -40,7 +40,7 @@ var errTooLong = errors.New("the message is longer than allowed")
 
 // writeMessage writes a message with its length as a two-byte prefix.
 func writeMessage(w io.Writer, message any) error {
-	data, err := fsm.Encode(message)
+	data, err := table.Encode(message)
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func readMessage(r io.Reader, message any) error {
 	if _, err := io.ReadFull(r, data); err != nil {
 		return err
 	}
-	if err := fsm.Decode(data, message); err != nil {
+	if err := table.Decode(data, message); err != nil {
 		return fmt.Errorf("the message cannot be read: %w", err)
 	}
 

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/testenv"
+	"bcm/internal/testenv"
 )
 
 // echo sends back what it receives.

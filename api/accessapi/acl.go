@@ -4,8 +4,8 @@ import (
 	"bcm/api/listing"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // ACL is the access list of one object.
@@ -34,10 +34,10 @@ type ACLInput struct {
 	Groups []string `json:"groups,omitempty"`
 }
 
-func aclTable(v *fsm.View) fsm.Table[access.ACL] { return v.ACLs }
-func aclMeta(a *access.ACL) *fsm.Meta            { return &a.Meta }
+func aclTable(v *fsm.View) table.Table[fsm.ACL] { return v.ACLs }
+func aclMeta(a *fsm.ACL) *table.Meta            { return &a.Meta }
 
-func showACL(_ *rest.API, v *fsm.View, a *access.ACL) ACL {
+func showACL(_ *rest.API, v *fsm.View, a *fsm.ACL) ACL {
 	out := ACL{
 		Meta:   rest.MetaOf(&a.Meta),
 		Kind:   a.Noun,
@@ -67,44 +67,44 @@ func showACL(_ *rest.API, v *fsm.View, a *access.ACL) ACL {
 }
 
 // ACLNoun defines access lists.
-func ACLNoun() rest.Noun[access.ACL, ACL] {
-	return rest.Noun[access.ACL, ACL]{
+func ACLNoun() rest.Noun[fsm.ACL, ACL] {
+	return rest.Noun[fsm.ACL, ACL]{
 		Name:        "acls",
-		Right:       access.GroupsRead,
+		Right:       fsm.GroupsRead,
 		OperationID: "listACLs",
 		Summary:     "List access lists",
 		Table:       aclTable,
 		Meta:        aclMeta,
 		Show:        showACL,
 		DefaultSort: "object",
-		Filters: []listing.Filter[access.ACL]{
+		Filters: []listing.Filter[fsm.ACL]{
 			{
 				Name:          "kind",
 				Summary:       "Kind of object",
-				AllowedValues: access.ACLNouns(),
-				Has:           func(a *access.ACL, key string) bool { return a.Noun == key },
+				AllowedValues: fsm.ACLNouns(),
+				Has:           func(a *fsm.ACL, key string) bool { return a.Noun == key },
 			},
 		},
-		Orders: []listing.Order[access.ACL]{
-			listing.ByComputedText("object", func(v *fsm.View, a *access.ACL) string {
+		Orders: []listing.Order[fsm.ACL]{
+			listing.ByComputedText("object", func(v *fsm.View, a *fsm.ACL) string {
 				return showACL(nil, v, a).Object
 			}),
 			listing.ByCreation("", aclMeta),
 			listing.ByChange(aclMeta),
 		},
 		Routes: []rest.Route{
-			rest.Get("/v1/acls/{kind}/{object}", access.GroupsRead, "getACL",
+			rest.Get("/v1/acls/{kind}/{object}", fsm.GroupsRead, "getACL",
 				"Get the access list of an object", rest.Handle(getACL)),
-			rest.Put("/v1/acls/{kind}/{object}", access.GroupsWrite, "putACL",
+			rest.Put("/v1/acls/{kind}/{object}", fsm.GroupsWrite, "putACL",
 				"Set the access list of an object", rest.HandleJSON(putACL)),
-			rest.Delete("/v1/acls/{kind}/{object}", access.GroupsWrite, "removeACL",
+			rest.Delete("/v1/acls/{kind}/{object}", fsm.GroupsWrite, "removeACL",
 				"Delete the access list of an object; group rights alone then apply to it", rest.NoContent(removeACL)),
 		},
 	}
 }
 
 // aclInPath returns the access list of the object in the request path.
-func aclInPath(c *rest.Call) (*access.ACL, error) {
+func aclInPath(c *rest.Call) (*fsm.ACL, error) {
 	o, err := c.View.NamedObject(c.PathParam("kind"), c.PathParam("object"))
 	if err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func putACL(c *rest.Call, in *ACLInput) (ACL, error) {
 		return ACL{}, err
 	}
 
-	a, err := rest.ApplyAndGet(c, &accesscmd.PutACL{
+	a, err := rest.ApplyAndGet(c, &command.PutACL{
 		Noun:    c.PathParam("kind"),
 		Object:  c.PathParam("object"),
 		IfIndex: index,
@@ -155,7 +155,7 @@ func removeACL(c *rest.Call) error {
 		return err
 	}
 
-	_, err = c.Apply(&accesscmd.RemoveACL{
+	_, err = c.Apply(&command.RemoveACL{
 		Noun:    c.PathParam("kind"),
 		Object:  c.PathParam("object"),
 		IfIndex: index,

@@ -6,23 +6,22 @@ import (
 	"bcm/api/listing"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
-func approvalTable(v *fsm.View) fsm.Table[access.Approval] { return v.Approvals }
-func approvalMeta(a *access.Approval) *fsm.Meta            { return &a.Meta }
+func approvalTable(v *fsm.View) table.Table[fsm.Approval] { return v.Approvals }
+func approvalMeta(a *fsm.Approval) *table.Meta            { return &a.Meta }
 
-func approvalStatuses() []access.Decision {
-	return []access.Decision{access.Pending, access.Granted, access.Refused, access.Expired}
+func approvalStatuses() []fsm.ApprovalDecision {
+	return []fsm.ApprovalDecision{fsm.ApprovalPending, fsm.ApprovalGranted, fsm.ApprovalRefused, fsm.ApprovalExpired}
 }
 
 // ApprovalNoun defines approval requests.
-func ApprovalNoun(now func() time.Time) rest.Noun[access.Approval, rest.Approval] {
-	return rest.Noun[access.Approval, rest.Approval]{
+func ApprovalNoun(now func() time.Time) rest.Noun[fsm.Approval, rest.Approval] {
+	return rest.Noun[fsm.Approval, rest.Approval]{
 		Name:        "approvals",
-		Right:       access.DataRead,
+		Right:       fsm.DataRead,
 		OperationID: "listApprovals",
 		Summary:     "List approval requests",
 		HasTopic:    true,
@@ -30,38 +29,38 @@ func ApprovalNoun(now func() time.Time) rest.Noun[access.Approval, rest.Approval
 		Meta:        approvalMeta,
 		Show:        rest.ShowApproval,
 		DefaultSort: "-created_at",
-		Filters: []listing.Filter[access.Approval]{
+		Filters: []listing.Filter[fsm.Approval]{
 			{
 				Name:          "status",
 				Summary:       "Status of the request",
 				AllowedValues: rest.Strings(approvalStatuses()),
-				Has: func(a *access.Approval, key string) bool {
-					return string(a.StatusAt(fsm.At(now()))) == key
+				Has: func(a *fsm.Approval, key string) bool {
+					return string(a.StatusAt(table.At(now()))) == key
 				},
 			},
 			{
 				Name:    "by",
 				Summary: "Requester, such as user:ada",
-				Has:     func(a *access.Approval, key string) bool { return a.By == key },
+				Has:     func(a *fsm.Approval, key string) bool { return a.By == key },
 			},
 		},
-		Orders: []listing.Order[access.Approval]{
+		Orders: []listing.Order[fsm.Approval]{
 			listing.ByCreation(table.CreatedIndex, approvalMeta),
 			listing.ByChange(approvalMeta),
-			listing.ByName("by", func(a *access.Approval) string { return a.By }),
-			listing.ByName("action", func(a *access.Approval) string { return a.Kind }),
-			listing.ByNumber("status", func(a *access.Approval) int64 {
-				return rest.SeverityRank(approvalStatuses(), a.StatusAt(fsm.At(now())))
+			listing.ByName("by", func(a *fsm.Approval) string { return a.By }),
+			listing.ByName("action", func(a *fsm.Approval) string { return a.Kind }),
+			listing.ByNumber("status", func(a *fsm.Approval) int64 {
+				return rest.SeverityRank(approvalStatuses(), a.StatusAt(table.At(now())))
 			}),
-			listing.ByTime("expires_at", "", func(a *access.Approval) fsm.Time { return a.ExpiresAt }),
+			listing.ByTime("expires_at", "", func(a *fsm.Approval) table.Time { return a.ExpiresAt }),
 		},
 		Routes: []rest.Route{
-			rest.Get("/v1/approvals/{approval}", access.DataRead, "getApproval",
+			rest.Get("/v1/approvals/{approval}", fsm.DataRead, "getApproval",
 				"Get an approval request", rest.Handle(getApproval)),
-			rest.Post("/v1/approvals/{approval}/grant", access.Self, "grantApproval",
+			rest.Post("/v1/approvals/{approval}/grant", fsm.SelfRight, "grantApproval",
 				"Grant a change requested by another user; needs the right to make the change",
 				rest.Handle(decideApproval(grantApproval))),
-			rest.Post("/v1/approvals/{approval}/deny", access.Self, "denyApproval",
+			rest.Post("/v1/approvals/{approval}/deny", fsm.SelfRight, "denyApproval",
 				"Deny a requested change", rest.Handle(decideApproval(denyApproval))),
 		},
 	}

@@ -7,8 +7,6 @@ import (
 
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
 )
 
 // Explanation says whether a user has a right, and which groups grant it.
@@ -55,7 +53,7 @@ func AccessArea() rest.Area {
 	}
 
 	return rest.Area{
-		rest.Get("/v1/access/explain", access.Self, "explainAccess",
+		rest.Get("/v1/access/explain", fsm.SelfRight, "explainAccess",
 			"Explain why a user may or may not do something", rest.Handle(explainAccess), about...).
 			Requires("right"),
 	}
@@ -66,7 +64,7 @@ func explainAccess(c *rest.Call) (Explanation, error) {
 	user := c.User
 	ref := c.Query.Get("user")
 	if ref != "" && ref != user.Name && ref != user.ID {
-		if err := c.Access.Need(access.UsersRead, "user "+ref); err != nil {
+		if err := c.Access.Need(fsm.UsersRead, "user "+ref); err != nil {
 			return Explanation{}, err
 		}
 
@@ -76,11 +74,11 @@ func explainAccess(c *rest.Call) (Explanation, error) {
 		}
 	}
 
-	right := access.Right(c.Query.Get("right"))
+	right := fsm.Right(c.Query.Get("right"))
 	object := c.Query.Get("object")
-	if right != access.Self && !slices.Contains(access.Rights(), right) {
+	if right != fsm.SelfRight && !slices.Contains(fsm.Rights(), right) {
 		return Explanation{}, rest.Invalid("right", "%q is not one of %s",
-			right, strings.Join(rest.Strings(access.Rights()), ", "))
+			right, strings.Join(rest.Strings(fsm.Rights()), ", "))
 	}
 	if len(object) > maxObjectName {
 		return Explanation{}, rest.Invalid("object", "must have at most %d bytes", maxObjectName)
@@ -93,9 +91,9 @@ func explainAccess(c *rest.Call) (Explanation, error) {
 }
 
 // withAccessLists applies the access lists of the object to the explanation.
-func (x Explanation) withAccessLists(v *fsm.View, u *access.User) Explanation {
+func (x Explanation) withAccessLists(v *fsm.View, u *fsm.User) Explanation {
 	noun, ref, _ := strings.Cut(x.Object, "/")
-	var guards []audit.Object
+	var guards []fsm.ObjectRef
 	b, ok := v.Backups.Get(ref)
 	if ok && noun == "backups" {
 		guards = v.GuardsOf(b)
@@ -112,7 +110,7 @@ func (x Explanation) withAccessLists(v *fsm.View, u *access.User) Explanation {
 	return x
 }
 
-func explainRight(v *fsm.View, u *access.User, right access.Right, object string) Explanation {
+func explainRight(v *fsm.View, u *fsm.User, right fsm.Right, object string) Explanation {
 	x := Explanation{
 		User:    u.Name,
 		Right:   string(right),
@@ -123,7 +121,7 @@ func explainRight(v *fsm.View, u *access.User, right access.Right, object string
 	}
 
 	for g := range v.Groups.All() {
-		switch gives := slices.Contains(g.Rights, access.All) || slices.Contains(g.Rights, right); {
+		switch gives := slices.Contains(g.Rights, fsm.AllRights) || slices.Contains(g.Rights, right); {
 		case gives && slices.Contains(u.Groups, g.ID):
 			x.Groups = append(x.Groups, g.Name)
 		case gives:
@@ -139,7 +137,7 @@ func explainRight(v *fsm.View, u *access.User, right access.Right, object string
 	switch {
 	case !u.Enabled:
 		x.Text = fmt.Sprintf("%s may not: the user is disabled", u.Name)
-	case right == access.Self:
+	case right == fsm.SelfRight:
 		x.Text = fmt.Sprintf("%s may: everybody who is logged in has the right %s", u.Name, what)
 	case x.Allowed:
 		x.Text = fmt.Sprintf("%s has the right %s from %s", u.Name, what, strings.Join(x.Groups, ", "))

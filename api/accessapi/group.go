@@ -1,13 +1,11 @@
 package accessapi
 
 import (
-	"bcm/api/foreign"
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 	"bcm/pki"
 )
@@ -63,11 +61,11 @@ type GroupChange struct {
 	External *[]string `json:"external,omitempty"`
 }
 
-func groupTable(v *fsm.View) fsm.Table[access.Group] { return v.Groups }
-func groupMeta(g *access.Group) *fsm.Meta            { return &g.Meta }
-func groupID(g *access.Group) string                 { return g.ID }
+func groupTable(v *fsm.View) table.Table[fsm.Group] { return v.Groups }
+func groupMeta(g *fsm.Group) *table.Meta            { return &g.Meta }
+func groupID(g *fsm.Group) string                   { return g.ID }
 
-func showGroup(_ *rest.API, v *fsm.View, g *access.Group) Group {
+func showGroup(_ *rest.API, v *fsm.View, g *fsm.Group) Group {
 	_, own := v.Groups.Get(g.ID)
 	return Group{
 		Meta:        rest.MetaOf(&g.Meta),
@@ -78,12 +76,12 @@ func showGroup(_ *rest.API, v *fsm.View, g *access.Group) Group {
 		Members:     v.Users.Count("group", g.ID),
 		Predefined:  g.Predefined,
 		External:    model.List(g.External),
-		Origins:     foreign.Origins(v, fsm.ServerGroup, g.Name, own),
+		Origins:     model.Origins(v, fsm.ServerGroup, g.Name, own),
 		Origin:      groupOrigin(v, g),
 	}
 }
 
-func groupOrigin(v *fsm.View, g *access.Group) rest.Origin {
+func groupOrigin(v *fsm.View, g *fsm.Group) rest.Origin {
 	if _, own := v.Groups.Get(g.ID); own {
 		return rest.Origin{Origin: g.Origin}
 	}
@@ -91,43 +89,43 @@ func groupOrigin(v *fsm.View, g *access.Group) rest.Origin {
 }
 
 // GroupNoun defines groups.
-func GroupNoun() rest.Noun[access.Group, Group] {
-	return rest.Noun[access.Group, Group]{
+func GroupNoun() rest.Noun[fsm.Group, Group] {
+	return rest.Noun[fsm.Group, Group]{
 		Name:        "groups",
-		Right:       access.GroupsRead,
+		Right:       fsm.GroupsRead,
 		OperationID: "listGroups",
 		Summary:     "List groups",
 		HasTopic:    true,
 		Table:       groupTable,
 		Meta:        groupMeta,
 		Show:        showGroup,
-		RemoteRows:  foreign.All(fsm.ServerGroup, foreign.Group),
+		RemoteRows:  model.AllForeign(fsm.ServerGroup, model.ForeignGroup),
 		DefaultSort: "-rank,name",
-		Filters: []listing.Filter[access.Group]{
-			listing.Bool("predefined", "Only predefined or only custom groups", func(g *access.Group) bool {
+		Filters: []listing.Filter[fsm.Group]{
+			listing.Bool("predefined", "Only predefined or only custom groups", func(g *fsm.Group) bool {
 				return g.Predefined
 			}),
-			rest.ByAnyOrigin(fsm.ServerGroup, func(g *access.Group) (string, string) { return g.ID, g.Name }),
+			rest.ByAnyOrigin(fsm.ServerGroup, func(g *fsm.Group) (string, string) { return g.ID, g.Name }),
 		},
-		Orders: []listing.Order[access.Group]{
-			listing.ByName("name", func(g *access.Group) string { return g.Name }),
-			listing.ByNumber("rank", func(g *access.Group) int64 { return int64(g.Rank) }),
+		Orders: []listing.Order[fsm.Group]{
+			listing.ByName("name", func(g *fsm.Group) string { return g.Name }),
+			listing.ByNumber("rank", func(g *fsm.Group) int64 { return int64(g.Rank) }),
 			{
 				Name: "members",
-				Key: func(v *fsm.View, g *access.Group) string {
-					return table.TimeKey(fsm.Time(v.Users.Count("group", g.ID)))
+				Key: func(v *fsm.View, g *fsm.Group) string {
+					return table.TimeKey(table.Time(v.Users.Count("group", g.ID)))
 				},
 			},
 			listing.ByCreation("", groupMeta),
 			listing.ByChange(groupMeta),
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/groups", access.GroupsWrite, "createGroup", "Create a group",
+			rest.Post("/v1/groups", fsm.GroupsWrite, "createGroup", "Create a group",
 				rest.Create("/v1/groups/", createGroup)),
-			rest.Get("/v1/groups/{group}", access.GroupsRead, "getGroup", "Get a group", rest.Handle(getGroup)),
-			rest.Patch("/v1/groups/{group}", access.GroupsWrite, "updateGroup", "Update a group",
+			rest.Get("/v1/groups/{group}", fsm.GroupsRead, "getGroup", "Get a group", rest.Handle(getGroup)),
+			rest.Patch("/v1/groups/{group}", fsm.GroupsWrite, "updateGroup", "Update a group",
 				rest.HandleJSON(updateGroup)),
-			rest.Delete("/v1/groups/{group}", access.GroupsWrite, "removeGroup",
+			rest.Delete("/v1/groups/{group}", fsm.GroupsWrite, "removeGroup",
 				"Delete a group without members", rest.NoContent(removeGroup)),
 		},
 	}
@@ -142,7 +140,7 @@ func applyGroupCommand(c *rest.Call, cmd fsm.Command) (Group, error) {
 }
 
 func getGroup(c *rest.Call) (Group, error) {
-	if row := rest.FindRemote(c, "group", fsm.ServerGroup, foreign.Group); row != nil {
+	if row := rest.FindRemote(c, "group", fsm.ServerGroup, model.ForeignGroup); row != nil {
 		return showGroup(c.API, c.View, row), nil
 	}
 
@@ -155,7 +153,7 @@ func getGroup(c *rest.Call) (Group, error) {
 }
 
 func createGroup(c *rest.Call, in *GroupInput) (Group, error) {
-	return applyGroupCommand(c, &accesscmd.CreateGroup{
+	return applyGroupCommand(c, &command.CreateGroup{
 		ID:          pki.NewID(),
 		Name:        in.Name,
 		Description: in.Description,
@@ -171,7 +169,7 @@ func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
 		return Group{}, err
 	}
 
-	cmd := &accesscmd.UpdateGroup{
+	cmd := &command.UpdateGroup{
 		ID:          id,
 		IfIndex:     index,
 		Name:        in.Name,
@@ -194,14 +192,14 @@ func removeGroup(c *rest.Call) error {
 		return err
 	}
 
-	_, err = c.Apply(&accesscmd.RemoveGroup{ID: id, IfIndex: index})
+	_, err = c.Apply(&command.RemoveGroup{ID: id, IfIndex: index})
 	return err
 }
 
-func toRights(names []string) []access.Right {
-	list := make([]access.Right, 0, len(names))
+func toRights(names []string) []fsm.Right {
+	list := make([]fsm.Right, 0, len(names))
 	for _, n := range names {
-		list = append(list, access.Right(n))
+		list = append(list, fsm.Right(n))
 	}
 	return list
 }

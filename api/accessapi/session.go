@@ -8,13 +8,11 @@ import (
 	"time"
 
 	"bcm/api/model"
-	"bcm/api/naming"
+	"bcm/api/openapi"
 	"bcm/api/ratelimit"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 	"bcm/pki"
 )
@@ -70,10 +68,10 @@ type PasswordChange struct {
 // SessionArea defines the routes for login, logout and the user's own account.
 func SessionArea() rest.Area {
 	return rest.Area{
-		rest.Post("/v1/login", rest.Anyone, "login", "Log in", rest.HandleJSON(login)),
-		rest.Post("/v1/logout", access.Self, "logout", "Log out", rest.NoContent(logout)),
-		rest.Get("/v1/me", access.Self, "getMe", "Get the current user and their rights", rest.Handle(getMe)),
-		rest.Post("/v1/me/password", access.Self, "changePassword",
+		rest.Post("/v1/login", openapi.Anyone, "login", "Log in", rest.HandleJSON(login)),
+		rest.Post("/v1/logout", fsm.SelfRight, "logout", "Log out", rest.NoContent(logout)),
+		rest.Get("/v1/me", fsm.SelfRight, "getMe", "Get the current user and their rights", rest.Handle(getMe)),
+		rest.Post("/v1/me/password", fsm.SelfRight, "changePassword",
 			"Change your password and end your other sessions", rest.NoContentJSON(changePassword)),
 	}
 }
@@ -104,7 +102,7 @@ func login(c *rest.Call, in *Login) (LoggedIn, error) {
 
 // attemptLogin returns the user if the name and password are correct, or else nil. It limits the
 // number of attempts.
-func attemptLogin(c *rest.Call, in *Login) (*access.User, error) {
+func attemptLogin(c *rest.Call, in *Login) (*fsm.User, error) {
 	from := ratelimit.Network(c.ClientIP())
 	if wait := c.Cluster.TryLogin(c.Context(), in.Name, from); wait > 0 {
 		c.SetHeader("Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds()))))
@@ -136,8 +134,8 @@ func wrongLoginError() error {
 }
 
 // checkCredentials returns the user if the name and password are correct, or else nil.
-func checkCredentials(c *rest.Call, view *fsm.View, in *Login) (*access.User, error) {
-	var user *access.User
+func checkCredentials(c *rest.Call, view *fsm.View, in *Login) (*fsm.User, error) {
+	var user *fsm.User
 	hash := dummyPasswordHash()
 
 	for u := range view.Users.By(table.NameIndex, in.Name) {
@@ -166,9 +164,9 @@ func checkCredentials(c *rest.Call, view *fsm.View, in *Login) (*access.User, er
 	return user, nil
 }
 
-func beginSession(c *rest.Call, user *access.User, address string) (LoggedIn, error) {
+func beginSession(c *rest.Call, user *fsm.User, address string) (LoggedIn, error) {
 	token := pki.NewBearer(pki.BearerSession)
-	result, err := c.ApplyAsSystem("login", &tokencmd.CreateSession{
+	result, err := c.ApplyAsSystem("login", &command.CreateSession{
 		ID:   pki.NewID(),
 		User: user.ID,
 		Hash: pki.HashSecret(token),
@@ -206,21 +204,21 @@ func setCookie(c *rest.Call, value string, seconds int) {
 
 // logout ends the current session.
 func logout(c *rest.Call) error {
-	if c.Token.Kind != access.Session {
+	if c.Token.Kind != fsm.Session {
 		return fsm.Errorf(fsm.Conflict,
 			"an API token has no session to log out of; to revoke the token, use DELETE /v1/api-tokens/%s",
 			c.Token.ID)
 	}
 
 	setCookie(c, "", -1)
-	_, err := c.Apply(&tokencmd.EndSession{ID: c.Token.ID})
+	_, err := c.Apply(&command.EndSession{ID: c.Token.ID})
 	return err
 }
 
 func getMe(c *rest.Call) (Me, error) {
 	return Me{
 		User:      showUser(c.API, c.View, c.User),
-		Groups:    naming.Groups(c.View, c.Access.Groups),
+		Groups:    model.GroupNames(c.View, c.Access.Groups),
 		Rights:    rest.Strings(c.Access.Rights),
 		Rank:      c.Access.Rank,
 		ExpiresAt: model.TimeOrNil(c.Token.ExpiresAt),
@@ -244,7 +242,7 @@ func changePassword(c *rest.Call, in *PasswordChange) error {
 		return err
 	}
 
-	_, err = c.Apply(&accesscmd.ChangePassword{
+	_, err = c.Apply(&command.ChangePassword{
 		ID:       c.User.ID,
 		Password: hash,
 		Session:  c.Token.ID,

@@ -10,12 +10,10 @@ import (
 
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -109,15 +107,15 @@ type MadeAPIToken struct {
 	Token string `json:"token"`
 }
 
-func tokenMeta(t *access.Token) *fsm.Meta { return &t.Meta }
+func tokenMeta(t *fsm.Token) *table.Meta { return &t.Meta }
 
-func showJoinToken(_ *rest.API, v *fsm.View, t *access.Token) JoinToken {
+func showJoinToken(_ *rest.API, v *fsm.View, t *fsm.Token) JoinToken {
 	client := ""
 	e := t.Enrolment
 	if e != nil && e.New != nil {
 		client = e.New.Name
 	} else if e != nil {
-		client = naming.Client(v, e.Client)
+		client = model.ClientName(v, e.Client)
 	}
 
 	return JoinToken{
@@ -132,87 +130,87 @@ func showJoinToken(_ *rest.API, v *fsm.View, t *access.Token) JoinToken {
 	}
 }
 
-func showAPIToken(_ *rest.API, v *fsm.View, t *access.Token) APIToken {
+func showAPIToken(_ *rest.API, v *fsm.View, t *fsm.Token) APIToken {
 	return APIToken{
 		Meta:      rest.MetaOf(&t.Meta),
 		Name:      t.Name,
-		User:      naming.User(v, t.User),
+		User:      model.UserName(v, t.User),
 		ExpiresAt: model.TimeOrNil(t.ExpiresAt),
 		Revoked:   t.Revoked,
 	}
 }
 
-func onlyTokensOfKind(kind access.TokenKind) func(*rest.Call) ([]listing.Condition[access.Token], error) {
-	return func(*rest.Call) ([]listing.Condition[access.Token], error) {
-		byKind := listing.Filter[access.Token]{
+func onlyTokensOfKind(kind fsm.TokenKind) func(*rest.Call) ([]listing.Condition[fsm.Token], error) {
+	return func(*rest.Call) ([]listing.Condition[fsm.Token], error) {
+		byKind := listing.Filter[fsm.Token]{
 			Index: "kind",
-			Has:   func(t *access.Token, key string) bool { return string(t.Kind) == key },
+			Has:   func(t *fsm.Token, key string) bool { return string(t.Kind) == key },
 		}
 
 		return listing.FixedCondition(byKind, string(kind)), nil
 	}
 }
 
-func tokenOrders() []listing.Order[access.Token] {
-	return []listing.Order[access.Token]{
-		listing.ByName("name", func(t *access.Token) string { return t.Name }),
-		listing.ByTime("expires_at", "", func(t *access.Token) fsm.Time { return t.ExpiresAt }),
+func tokenOrders() []listing.Order[fsm.Token] {
+	return []listing.Order[fsm.Token]{
+		listing.ByName("name", func(t *fsm.Token) string { return t.Name }),
+		listing.ByTime("expires_at", "", func(t *fsm.Token) table.Time { return t.ExpiresAt }),
 		listing.ByCreation("", tokenMeta),
 		listing.ByChange(tokenMeta),
 	}
 }
 
-func tokenTable(v *fsm.View) fsm.Table[access.Token] { return v.Tokens }
+func tokenTable(v *fsm.View) table.Table[fsm.Token] { return v.Tokens }
 
-func revokedFilter() listing.Filter[access.Token] {
-	return listing.Bool("revoked", "Only revoked tokens, or only the others", func(t *access.Token) bool {
+func revokedFilter() listing.Filter[fsm.Token] {
+	return listing.Bool("revoked", "Only revoked tokens, or only the others", func(t *fsm.Token) bool {
 		return t.Revoked
 	})
 }
 
 // JoinTokenNoun defines join tokens.
-func JoinTokenNoun() rest.Noun[access.Token, JoinToken] {
-	return rest.Noun[access.Token, JoinToken]{
+func JoinTokenNoun() rest.Noun[fsm.Token, JoinToken] {
+	return rest.Noun[fsm.Token, JoinToken]{
 		Name:        "join-tokens",
-		Right:       access.TokensRead,
+		Right:       fsm.TokensRead,
 		OperationID: "listJoinTokens",
 		Summary:     "List join tokens",
 		Table:       tokenTable,
 		Meta:        tokenMeta,
 		Show:        showJoinToken,
 		DefaultSort: "-created_at",
-		Filters: []listing.Filter[access.Token]{
+		Filters: []listing.Filter[fsm.Token]{
 			{
 				Name:          "role",
 				Summary:       "Only tokens that admit nodes with this role",
-				AllowedValues: grid.Roles(),
-				Has:           func(t *access.Token, key string) bool { return slices.Contains(t.Roles, key) },
+				AllowedValues: fsm.Roles(),
+				Has:           func(t *fsm.Token, key string) bool { return slices.Contains(t.Roles, key) },
 			},
 			revokedFilter(),
 		},
 		Orders: tokenOrders(),
-		Scope:  onlyTokensOfKind(access.JoinToken),
+		Scope:  onlyTokensOfKind(fsm.JoinToken),
 		Routes: []rest.Route{
-			rest.Post("/v1/join-tokens", access.TokensWrite, "createJoinToken",
+			rest.Post("/v1/join-tokens", fsm.TokensWrite, "createJoinToken",
 				"Create a join token", rest.Create("/v1/join-tokens/", createJoinToken)),
-			rest.Delete("/v1/join-tokens/{token}", access.TokensWrite, "revokeJoinToken",
-				"Revoke a join token", rest.NoContent(revokeToken(access.JoinToken))),
+			rest.Delete("/v1/join-tokens/{token}", fsm.TokensWrite, "revokeJoinToken",
+				"Revoke a join token", rest.NoContent(revokeToken(fsm.JoinToken))),
 		},
 	}
 }
 
 // APITokenNoun defines API tokens.
-func APITokenNoun() rest.Noun[access.Token, APIToken] {
-	return rest.Noun[access.Token, APIToken]{
+func APITokenNoun() rest.Noun[fsm.Token, APIToken] {
+	return rest.Noun[fsm.Token, APIToken]{
 		Name:        "api-tokens",
-		Right:       access.TokensRead,
+		Right:       fsm.TokensRead,
 		OperationID: "listAPITokens",
 		Summary:     "List API tokens",
 		Table:       tokenTable,
 		Meta:        tokenMeta,
 		Show:        showAPIToken,
 		DefaultSort: "-created_at",
-		Filters: []listing.Filter[access.Token]{
+		Filters: []listing.Filter[fsm.Token]{
 			{
 				Name:    "user",
 				Summary: "Id or name of the token's user",
@@ -224,30 +222,30 @@ func APITokenNoun() rest.Noun[access.Token, APIToken] {
 					}
 					return u.ID, nil
 				},
-				Has: func(t *access.Token, key string) bool { return t.User == key },
+				Has: func(t *fsm.Token, key string) bool { return t.User == key },
 			},
 			revokedFilter(),
 		},
-		Orders: append(tokenOrders(), listing.ByComputedText("user", func(v *fsm.View, t *access.Token) string {
-			return naming.User(v, t.User)
+		Orders: append(tokenOrders(), listing.ByComputedText("user", func(v *fsm.View, t *fsm.Token) string {
+			return model.UserName(v, t.User)
 		})),
-		Scope: onlyTokensOfKind(access.APIToken),
-		MatchRelated: func(v *fsm.View, q string) func(t *access.Token) bool {
-			users := naming.Matching(v.Users, q, userID, func(u *access.User) string { return u.Name })
-			return func(t *access.Token) bool { return users[t.User] }
+		Scope: onlyTokensOfKind(fsm.APIToken),
+		MatchRelated: func(v *fsm.View, q string) func(t *fsm.Token) bool {
+			users := model.IDsMatching(v.Users, q, userID, func(u *fsm.User) string { return u.Name })
+			return func(t *fsm.Token) bool { return users[t.User] }
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/api-tokens", access.TokensWrite, "createAPIToken",
+			rest.Post("/v1/api-tokens", fsm.TokensWrite, "createAPIToken",
 				"Create an API token for a user", rest.Create("/v1/api-tokens/", createAPIToken)),
-			rest.Delete("/v1/api-tokens/{token}", access.TokensWrite, "revokeAPIToken",
-				"Revoke an API token", rest.NoContent(revokeToken(access.APIToken))),
+			rest.Delete("/v1/api-tokens/{token}", fsm.TokensWrite, "revokeAPIToken",
+				"Revoke an API token", rest.NoContent(revokeToken(fsm.APIToken))),
 		},
 	}
 }
 
 // deriveSecret derives the secret of a token from its id and the cluster key. A retried request
 // therefore returns the same secret, although the state has only its hash.
-func deriveSecret(a *rest.API, kind access.TokenKind, id string) string {
+func deriveSecret(a *rest.API, kind fsm.TokenKind, id string) string {
 	mac := hmac.New(sha256.New, a.Key[:])
 	mac.Write([]byte("token/" + string(kind) + "/" + id))
 	return strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(mac.Sum(nil)))
@@ -264,7 +262,7 @@ func createJoinToken(c *rest.Call, in *JoinTokenInput) (MadeJoinToken, error) {
 		uses = *in.Uses
 	}
 
-	return IssueJoinToken(c, &tokencmd.CreateToken{
+	return IssueJoinToken(c, &command.CreateToken{
 		Name:  in.Name,
 		Roles: in.Roles,
 		Uses:  uses,
@@ -274,9 +272,9 @@ func createJoinToken(c *rest.Call, in *JoinTokenInput) (MadeJoinToken, error) {
 
 // IssueJoinToken creates a join token. The commands for the new node contain its name, if there is
 // one.
-func IssueJoinToken(c *rest.Call, cmd *tokencmd.CreateToken, node string) (MadeJoinToken, error) {
-	cmd.ID, cmd.Kind = pki.NewID(), access.JoinToken
-	cmd.Hash = pki.HashSecret(deriveSecret(c.API, access.JoinToken, cmd.ID))
+func IssueJoinToken(c *rest.Call, cmd *command.CreateToken, node string) (MadeJoinToken, error) {
+	cmd.ID, cmd.Kind = pki.NewID(), fsm.JoinToken
+	cmd.Hash = pki.HashSecret(deriveSecret(c.API, fsm.JoinToken, cmd.ID))
 	row, err := rest.ApplyAndGet(c, cmd, "token", tokenTable)
 	if err != nil {
 		return MadeJoinToken{}, err
@@ -288,9 +286,9 @@ func IssueJoinToken(c *rest.Call, cmd *tokencmd.CreateToken, node string) (MadeJ
 	}
 
 	token := pki.Token{
-		Manager: slices.Contains(row.Roles, grid.RoleManager),
+		Manager: slices.Contains(row.Roles, fsm.RoleManager),
 		ID:      row.ID,
-		Secret:  deriveSecret(c.API, access.JoinToken, row.ID),
+		Secret:  deriveSecret(c.API, fsm.JoinToken, row.ID),
 		Pin:     pin,
 	}
 
@@ -303,7 +301,7 @@ func IssueJoinToken(c *rest.Call, cmd *tokencmd.CreateToken, node string) (MadeJ
 // one for the installed service.
 func joinCommands(c *rest.Call, roles []string, token pki.Token, node string) (command, service string) {
 	joinArgs := []string{token.String()}
-	for n := range c.View.Nodes.By("role", grid.RoleManager) {
+	for n := range c.View.Nodes.By("role", fsm.RoleManager) {
 		if n.Addresses.API != "" && len(joinArgs) <= 3 {
 			joinArgs = append(joinArgs, n.Addresses.API)
 		}
@@ -343,13 +341,13 @@ func createAPIToken(c *rest.Call, in *APITokenInput) (MadeAPIToken, error) {
 	}
 
 	id := pki.NewID()
-	row, err := rest.ApplyAndGet(c, &tokencmd.CreateToken{
+	row, err := rest.ApplyAndGet(c, &command.CreateToken{
 		ID:   id,
-		Kind: access.APIToken,
+		Kind: fsm.APIToken,
 		Name: in.Name,
 		User: user,
 		TTL:  ttl,
-		Hash: pki.HashSecret(pki.BearerAPI + deriveSecret(c.API, access.APIToken, id)),
+		Hash: pki.HashSecret(pki.BearerAPI + deriveSecret(c.API, fsm.APIToken, id)),
 	}, "token", tokenTable)
 	if err != nil {
 		return MadeAPIToken{}, err
@@ -357,12 +355,12 @@ func createAPIToken(c *rest.Call, in *APITokenInput) (MadeAPIToken, error) {
 
 	return MadeAPIToken{
 		APIToken: showAPIToken(c.API, c.View, row),
-		Token:    pki.BearerAPI + deriveSecret(c.API, access.APIToken, row.ID),
+		Token:    pki.BearerAPI + deriveSecret(c.API, fsm.APIToken, row.ID),
 	}, nil
 }
 
 // revokeToken returns a handler that revokes a token of one of the kinds.
-func revokeToken(kinds ...access.TokenKind) func(*rest.Call) error {
+func revokeToken(kinds ...fsm.TokenKind) func(*rest.Call) error {
 	return func(c *rest.Call) error {
 		id := c.PathParam("token")
 		t, ok := c.View.Tokens.Get(id)
@@ -370,7 +368,7 @@ func revokeToken(kinds ...access.TokenKind) func(*rest.Call) error {
 			return fsm.Errorf(fsm.NotFound, "no token %q", id)
 		}
 
-		_, err := c.Apply(&tokencmd.RevokeToken{ID: id})
+		_, err := c.Apply(&command.RevokeToken{ID: id})
 		return err
 	}
 }

@@ -4,15 +4,13 @@ import (
 	"slices"
 	"time"
 
-	"bcm/api/foreign"
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -78,29 +76,29 @@ type UserChange struct {
 	Enabled *bool `json:"enabled,omitempty"`
 }
 
-func userTable(v *fsm.View) fsm.Table[access.User] { return v.Users }
-func userMeta(u *access.User) *fsm.Meta            { return &u.Meta }
-func userID(u *access.User) string                 { return u.ID }
+func userTable(v *fsm.View) table.Table[fsm.User] { return v.Users }
+func userMeta(u *fsm.User) *table.Meta            { return &u.Meta }
+func userID(u *fsm.User) string                   { return u.ID }
 
-func showUser(_ *rest.API, v *fsm.View, u *access.User) User {
+func showUser(_ *rest.API, v *fsm.View, u *fsm.User) User {
 	out := User{
 		Meta:     rest.MetaOf(&u.Meta),
 		Name:     u.Name,
 		FullName: u.FullName,
 		Email:    u.Email,
-		Groups:   naming.Groups(v, u.Groups),
+		Groups:   model.GroupNames(v, u.Groups),
 		Enabled:  u.Enabled,
-		Origins:  foreign.Origins(v, fsm.ServerUser, u.Name, isClusterUser(v, u.ID)),
+		Origins:  model.Origins(v, fsm.ServerUser, u.Name, isClusterUser(v, u.ID)),
 		Origin:   userOrigin(v, u),
 	}
 
 	var pending []string
 	if out.Sync, pending = userSync(v, u); len(pending) > 0 {
-		out.Pending = naming.Nodes(v, pending)
+		out.Pending = model.NodeNames(v, pending)
 	}
 
 	if servers, until := sesamsync.ServersLackingPassword(v.Tables, u.ID); len(servers) > 0 {
-		out.Waiting = naming.Nodes(v, servers)
+		out.Waiting = model.NodeNames(v, servers)
 		out.Until = model.TimeOrNil(until)
 	}
 
@@ -108,20 +106,20 @@ func showUser(_ *rest.API, v *fsm.View, u *access.User) User {
 }
 
 // UserNoun defines users.
-func UserNoun() rest.Noun[access.User, User] {
-	return rest.Noun[access.User, User]{
+func UserNoun() rest.Noun[fsm.User, User] {
+	return rest.Noun[fsm.User, User]{
 		Name:        "users",
-		Right:       access.UsersRead,
+		Right:       fsm.UsersRead,
 		OperationID: "listUsers",
 		Summary:     "List users",
 		HasTopic:    true,
 		Table:       userTable,
 		Meta:        userMeta,
 		Show:        showUser,
-		RemoteRows:  foreign.All(fsm.ServerUser, foreign.User),
+		RemoteRows:  model.AllForeign(fsm.ServerUser, model.ForeignUser),
 		DefaultSort: "name",
-		Filters: []listing.Filter[access.User]{
-			listing.Bool("enabled", "Only enabled or only disabled users", func(u *access.User) bool {
+		Filters: []listing.Filter[fsm.User]{
+			listing.Bool("enabled", "Only enabled or only disabled users", func(u *fsm.User) bool {
 				return u.Enabled
 			}),
 			{
@@ -133,15 +131,15 @@ func UserNoun() rest.Noun[access.User, User] {
 					if g, ok := v.Groups.Find(value); ok {
 						return g.ID, nil
 					}
-					if foreign.Has(v, fsm.ServerGroup, value) {
+					if model.HasForeign(v, fsm.ServerGroup, value) {
 						return value, nil
 					}
 
 					return "", rest.Unknown("group", "group", value)
 				},
-				Has: func(u *access.User, key string) bool { return slices.Contains(u.Groups, key) },
+				Has: func(u *fsm.User, key string) bool { return slices.Contains(u.Groups, key) },
 			},
-			rest.ByAnyOrigin(fsm.ServerUser, func(u *access.User) (string, string) { return u.ID, u.Name }),
+			rest.ByAnyOrigin(fsm.ServerUser, func(u *fsm.User) (string, string) { return u.ID, u.Name }),
 			{
 				Name:    "sync",
 				Summary: "Sync status of the user on managed SEP sesam servers",
@@ -149,30 +147,30 @@ func UserNoun() rest.Noun[access.User, User] {
 					rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncStandalone,
 					rest.SyncUnreachable, syncReserved,
 				},
-				HasInView: func(v *fsm.View, u *access.User, key string) bool {
+				HasInView: func(v *fsm.View, u *fsm.User, key string) bool {
 					status, _ := userSync(v, u)
 					return status == key
 				},
 			},
 		},
-		Orders: []listing.Order[access.User]{
-			listing.ByIndexedName("name", func(u *access.User) string { return u.Name }),
-			listing.ByName("full_name", func(u *access.User) string { return u.FullName }),
-			listing.ByName("email", func(u *access.User) string { return u.Email }),
-			listing.ByNumber("enabled", func(u *access.User) int64 { return rest.BoolOrder(u.Enabled) }),
-			listing.ByName("origin", func(u *access.User) string { return u.Origin }),
+		Orders: []listing.Order[fsm.User]{
+			listing.ByIndexedName("name", func(u *fsm.User) string { return u.Name }),
+			listing.ByName("full_name", func(u *fsm.User) string { return u.FullName }),
+			listing.ByName("email", func(u *fsm.User) string { return u.Email }),
+			listing.ByNumber("enabled", func(u *fsm.User) int64 { return rest.BoolOrder(u.Enabled) }),
+			listing.ByName("origin", func(u *fsm.User) string { return u.Origin }),
 			listing.ByCreation("", userMeta),
 			listing.ByChange(userMeta),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(u *access.User) bool {
-			groups := naming.Matching(
+		MatchRelated: func(v *fsm.View, q string) func(u *fsm.User) bool {
+			groups := model.IDsMatching(
 				v.Groups,
 				q,
-				func(g *access.Group) string { return g.ID },
-				func(g *access.Group) string { return g.Name },
+				func(g *fsm.Group) string { return g.ID },
+				func(g *fsm.Group) string { return g.Name },
 			)
 
-			return func(u *access.User) bool {
+			return func(u *fsm.User) bool {
 				for _, g := range u.Groups {
 					if groups[g] {
 						return true
@@ -183,12 +181,12 @@ func UserNoun() rest.Noun[access.User, User] {
 			}
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/users", access.UsersWrite, "createUser", "Create a user",
+			rest.Post("/v1/users", fsm.UsersWrite, "createUser", "Create a user",
 				rest.Create("/v1/users/", createUser)),
-			rest.Get("/v1/users/{user}", access.UsersRead, "getUser", "Get a user", rest.Handle(getUser)),
-			rest.Patch("/v1/users/{user}", access.UsersWrite, "updateUser", "Update a user",
+			rest.Get("/v1/users/{user}", fsm.UsersRead, "getUser", "Get a user", rest.Handle(getUser)),
+			rest.Patch("/v1/users/{user}", fsm.UsersWrite, "updateUser", "Update a user",
 				rest.HandleJSON(updateUser)),
-			rest.Delete("/v1/users/{user}", access.UsersWrite, "removeUser",
+			rest.Delete("/v1/users/{user}", fsm.UsersWrite, "removeUser",
 				"Delete a user with all sessions and tokens", rest.NoContent(removeUser)),
 		},
 	}
@@ -202,7 +200,7 @@ func isClusterUser(v *fsm.View, id string) bool {
 
 // userOrigin returns the origin of a user. A user that was taken over from a server belongs to
 // the cluster.
-func userOrigin(v *fsm.View, u *access.User) rest.Origin {
+func userOrigin(v *fsm.View, u *fsm.User) rest.Origin {
 	if isClusterUser(v, u.ID) {
 		return rest.Origin{Origin: u.Origin}
 	}
@@ -219,7 +217,7 @@ func applyUserCommand(c *rest.Call, cmd fsm.Command) (User, error) {
 
 func getUser(c *rest.Call) (User, error) {
 	if _, own := c.View.Users.Get(c.PathParam("user")); !own {
-		if u := rest.FindRemote(c, "user", fsm.ServerUser, foreign.User); u != nil {
+		if u := rest.FindRemote(c, "user", fsm.ServerUser, model.ForeignUser); u != nil {
 			return showUser(c.API, c.View, u), nil
 		}
 	}
@@ -239,7 +237,7 @@ func createUser(c *rest.Call, in *UserInput) (User, error) {
 	}
 
 	id := pki.NewID()
-	return applyUserCommand(c, &accesscmd.CreateUser{
+	return applyUserCommand(c, &command.CreateUser{
 		ID:       id,
 		Name:     in.Name,
 		FullName: in.FullName,
@@ -257,7 +255,7 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 		return User{}, err
 	}
 
-	cmd := &accesscmd.UpdateUser{
+	cmd := &command.UpdateUser{
 		ID:       id,
 		IfIndex:  index,
 		FullName: in.FullName,
@@ -267,7 +265,7 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 	}
 
 	if in.Password != nil {
-		hash, err := hashPassword(c, *in.Password, naming.User(c.View, id))
+		hash, err := hashPassword(c, *in.Password, model.UserName(c.View, id))
 		if err != nil {
 			return User{}, err
 		}
@@ -285,7 +283,7 @@ func removeUser(c *rest.Call) error {
 		return err
 	}
 
-	_, err = c.Apply(&accesscmd.RemoveUser{ID: id, IfIndex: index})
+	_, err = c.Apply(&command.RemoveUser{ID: id, IfIndex: index})
 	return err
 }
 

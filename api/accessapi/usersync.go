@@ -5,8 +5,6 @@ import (
 
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/sesamstate"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 )
@@ -19,10 +17,10 @@ const (
 
 // userSync returns the synchronisation status of a user, and the ids of the managed servers on which the
 // user is not known to be as the cluster wants.
-func userSync(v *fsm.View, u *access.User) (status string, pending []string) {
+func userSync(v *fsm.View, u *fsm.User) (status string, pending []string) {
 	isStandalone := func(id string) bool {
 		s, ok := v.Servers.Get(id)
-		return !ok || s.Mode != sesamstate.Managed
+		return !ok || s.Mode != fsm.Managed
 	}
 
 	var having, reserving []string

@@ -11,8 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 )
 
@@ -43,7 +42,7 @@ type Cluster interface {
 	// RecordDiskFault records what a node reports about its disks.
 	RecordDiskFault(node, fault string)
 	// RecordProbe records whether a node could connect to a storage.
-	RecordProbe(node string, p grid.Probe)
+	RecordProbe(node string, p fsm.AddressProbe)
 	// AnswerFolder delivers a node's answer to the manager that waits for it.
 	AnswerFolder(ctx context.Context, node string, a fsm.FolderAnswer) error
 }
@@ -113,7 +112,7 @@ func (a *API) report(ctx context.Context, node string, in reportRequest) (fsm.Re
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	if _, issues := cmd.(*certcmd.IssueCertificate); issues {
+	if _, issues := cmd.(*command.IssueCertificate); issues {
 		return fsm.Result{}, fsm.Errorf(fsm.Denied, "only managers issue certificates; ask for one at %s", renewPath)
 	}
 
@@ -162,7 +161,7 @@ func (a *API) answerFolder(ctx context.Context, node string, in fsm.FolderAnswer
 }
 
 // probe receives the result of a probe that a manager has requested with the node's orders.
-func (a *API) probe(_ context.Context, node string, in grid.Probe) (*noContent, error) {
+func (a *API) probe(_ context.Context, node string, in fsm.AddressProbe) (*noContent, error) {
 	a.Cluster.RecordProbe(node, in)
 	return nil, nil
 }

@@ -6,13 +6,9 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )
@@ -20,24 +16,24 @@ import (
 func TestCalls(t *testing.T) {
 	w := newTestEnv(t)
 	h := w.api.Handler()
-	n := w.join(t, "n9", grid.RoleBackupManager)
-	other := w.join(t, "n1", grid.RoleBackupManager)
-	w.join(t, "n2", grid.RoleStorage)
+	n := w.join(t, "n9", fsm.RoleBackupManager)
+	other := w.join(t, "n1", fsm.RoleBackupManager)
+	w.join(t, "n2", fsm.RoleStorage)
 
-	w.Must(t, "user:admin", &catalogcmd.CreateClient{
+	w.Must(t, "user:admin", &command.CreateClient{
 		ID:         "cl1",
 		Name:       "c1",
-		Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+		Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")},
 	})
 
 	for run, node := range map[string]string{"b9": "n9", "b1": "n1"} {
-		w.Must(t, "user:admin", &catalogcmd.CreateBackup{
+		w.Must(t, "user:admin", &command.CreateBackup{
 			ID:     run,
 			Client: "c1",
 			Source: &fsm.Source{Paths: []string{"/" + run}},
 		})
 
-		w.Must(t, "plan:place", &catalogcmd.AssignBackup{
+		w.Must(t, "plan:place", &command.AssignBackup{
 			ID:       run,
 			From:     fsm.Queued,
 			Node:     node,
@@ -60,28 +56,28 @@ func TestCalls(t *testing.T) {
 	}
 
 	var result fsm.Result
-	_, err = w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b9", Attempt: 1}), &result)
+	_, err = w.call(t, h, n.cert, "report", report(&command.StartBackup{ID: "b9", Attempt: 1}), &result)
 	if err != nil || result.ID != "b9" {
 		t.Errorf("report: %+v %v", result, err)
 	}
 
 	events := w.State.Now().Events.Len()
-	_, err = w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b9", Attempt: 1}), &result)
+	_, err = w.call(t, h, n.cert, "report", report(&command.StartBackup{ID: "b9", Attempt: 1}), &result)
 	if err != nil || w.State.Now().Events.Len() != events {
 		t.Errorf("the same report again: %v, %d events after %d", err, w.State.Now().Events.Len(), events)
 	}
 
-	_, err = w.call(t, h, n.cert, "report", report(&catalogcmd.StartBackup{ID: "b1", Attempt: 1}), nil)
+	_, err = w.call(t, h, n.cert, "report", report(&command.StartBackup{ID: "b1", Attempt: 1}), nil)
 	if err == nil || err.Code != fsm.Conflict {
 		t.Errorf("a report on the run of another node: %v", err)
 	}
-	status, err := w.call(t, h, n.cert, "report", report(&accesscmd.UpdateUser{ID: "u-admin"}), nil)
+	status, err := w.call(t, h, n.cert, "report", report(&command.UpdateUser{ID: "u-admin"}), nil)
 	if err == nil || err.Code != fsm.Denied || status != 403 {
 		t.Errorf("a node that changes a user: %v", err)
 	}
 
-	forged := grid.Certificate{Meta: fsm.Meta{ID: "forged"}, Node: "n9", Roles: []string{grid.RoleManager}}
-	status, err = w.call(t, h, n.cert, "report", report(&certcmd.IssueCertificate{Certificate: forged}), nil)
+	forged := fsm.Certificate{Meta: table.Meta{ID: "forged"}, Node: "n9", Roles: []string{fsm.RoleManager}}
+	status, err = w.call(t, h, n.cert, "report", report(&command.IssueCertificate{Certificate: forged}), nil)
 	if status != 403 {
 		t.Errorf("a node that issues itself a certificate: %v", err)
 	}
@@ -126,7 +122,7 @@ func TestCalls(t *testing.T) {
 func TestRefusedCalls(t *testing.T) {
 	w := newTestEnv(t)
 	h := w.api.Handler()
-	n := w.join(t, "n9", grid.RoleBackupManager)
+	n := w.join(t, "n9", fsm.RoleBackupManager)
 
 	if status, err := w.call(t, h, nil, "orders", ordersRequest{}, nil); status != 401 {
 		t.Errorf("without a certificate: %d %v", status, err)
@@ -156,12 +152,12 @@ func TestRefusedCalls(t *testing.T) {
 		t.Errorf("an unknown kind: %d %v", status, err)
 	}
 
-	w.Must(t, "user:admin", &certcmd.RevokeCertificate{ID: n.cert.SerialNumber.Text(16)})
+	w.Must(t, "user:admin", &command.RevokeCertificate{ID: n.cert.SerialNumber.Text(16)})
 	if status, err := w.call(t, h, n.cert, "orders", ordersRequest{}, nil); status != 403 {
 		t.Errorf("with a revoked certificate: %d %v", status, err)
 	}
 
-	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n9", Force: true})
+	w.Must(t, "user:admin", &command.RemoveNode{ID: "n9", Force: true})
 	if status, err := w.call(t, h, n.cert, "orders", ordersRequest{}, nil); status != 403 {
 		t.Errorf("of a removed node: %d %v", status, err)
 	}
@@ -170,7 +166,7 @@ func TestRefusedCalls(t *testing.T) {
 // A request for orders is held for three seconds, or longer if the node says that it can wait.
 func TestWaitForOrders(t *testing.T) {
 	w := newTestEnv(t)
-	n := w.join(t, "n9", grid.RoleBackupManager)
+	n := w.join(t, "n9", fsm.RoleBackupManager)
 	for _, tt := range []struct {
 		prefer string
 		want   time.Duration

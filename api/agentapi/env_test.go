@@ -15,7 +15,7 @@ import (
 	"bcm/api/apitest"
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
+	"bcm/fsm/table"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )
@@ -56,8 +56,8 @@ func (w *testEnv) Orders(_ context.Context, node string, _ uint64, wait time.Dur
 func (w *testEnv) Seen(node string)            { w.seen = append(w.seen, node) }
 func (w *testEnv) RecordDiskFault(_, _ string) {}
 
-func (w *testEnv) RecordProbe(string, grid.Probe) {}
-func (w *testEnv) SetProgress(all []fsm.Progress) { w.runs = all }
+func (w *testEnv) RecordProbe(string, fsm.AddressProbe) {}
+func (w *testEnv) SetProgress(all []fsm.Progress)       { w.runs = all }
 
 func (w *testEnv) AnswerFolder(_ context.Context, node string, a fsm.FolderAnswer) error {
 	w.folders = append(w.folders, node+" "+a.Request)
@@ -79,7 +79,7 @@ func (w *testEnv) join(t testing.TB, id string, roles ...string) node {
 		t.Fatal(err)
 	}
 
-	w.Join(t, grid.NewNode{
+	w.Join(t, fsm.NewNode{
 		ID:          id,
 		Name:        "name of " + id,
 		Roles:       roles,
@@ -100,7 +100,7 @@ func (w *testEnv) call(
 	in, out any,
 ) (int, *fsm.Error) {
 	t.Helper()
-	data, err := fsm.Encode(in)
+	data, err := table.Encode(in)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,14 +115,14 @@ func (w *testEnv) call(
 	h.ServeHTTP(rec, r)
 	if rec.Code >= 300 {
 		e := new(fsm.Error)
-		if err := fsm.Decode(rec.Body.Bytes(), e); err != nil {
+		if err := table.Decode(rec.Body.Bytes(), e); err != nil {
 			t.Fatalf("%s: %d %q", path, rec.Code, rec.Body)
 		}
 		return rec.Code, e
 	}
 
 	if out != nil {
-		if err := fsm.Decode(rec.Body.Bytes(), out); err != nil {
+		if err := table.Decode(rec.Body.Bytes(), out); err != nil {
 			t.Fatal(err)
 		}
 	}

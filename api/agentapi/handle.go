@@ -9,8 +9,8 @@ import (
 
 	"bcm/api/problem"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -52,7 +52,7 @@ func handleWithin[I, O any](
 			if err != nil {
 				return out, fsm.Errorf(fsm.Invalid, "the body cannot be read, or is larger than %d bytes", maxRequest)
 			}
-			if err := fsm.Decode(data, &in); err != nil {
+			if err := table.Decode(data, &in); err != nil {
 				return out, fsm.Errorf(fsm.Invalid, "the body cannot be read: %v", err)
 			}
 
@@ -86,7 +86,7 @@ func (a *API) writeResponse(w http.ResponseWriter, out any, err error) {
 		return
 	}
 
-	data, err := fsm.Encode(out)
+	data, err := table.Encode(out)
 	if err != nil {
 		a.Log.Error("answer to agent not encoded", "error", err)
 		w.WriteHeader(http.StatusInternalServerError)
@@ -151,7 +151,7 @@ func checkAdmitted(v *fsm.View, id pki.Identity, serial string) error {
 // checkInstance refuses a second process with the identity of a node: it runs with a copy of the
 // node's directory. Older programs don't say which process they are, and are accepted.
 func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) error {
-	claim := gridcmd.ReadClaim(node, r.Header.Get(grid.InstanceHeader))
+	claim := command.ReadClaim(node, r.Header.Get(fsm.InstanceHeader))
 	if claim.Instance == "" {
 		return nil
 	}
@@ -166,7 +166,7 @@ func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) e
 		return nil
 	}
 
-	if gridcmd.ClaimChangesState(n, claim, fsm.At(a.Issuer.Now())) {
+	if command.ClaimChangesState(n, claim, table.At(a.Issuer.Now())) {
 		result, err := a.Cluster.Apply(ctx, "node:"+node, claim)
 		if err != nil {
 			return err

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -38,10 +38,10 @@ func (i Issuer) Authority(v *fsm.View) (*pki.CA, error) {
 
 // Sign signs a certificate for the key in a CSR. It returns the row for the state, which has the
 // certificate. The certificate of a manager also has the hosts that the CSR lists.
-func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (grid.Certificate, error) {
+func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (fsm.Certificate, error) {
 	ca, err := i.Authority(v)
 	if err != nil {
-		return grid.Certificate{}, err
+		return fsm.Certificate{}, err
 	}
 
 	id := pki.Identity{
@@ -52,10 +52,10 @@ func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (grid.Certificate, erro
 	}
 
 	hosts, life := s.Hosts, pki.AgentLifetime
-	if slices.Contains(s.Roles, grid.RoleManager) {
+	if slices.Contains(s.Roles, fsm.RoleManager) {
 		requested, err := pki.RequestedHosts(csr)
 		if err != nil {
-			return grid.Certificate{}, fsm.Errorf(fsm.Invalid, "no certificate can be made of this: %v", err)
+			return fsm.Certificate{}, fsm.Errorf(fsm.Invalid, "no certificate can be made of this: %v", err)
 		}
 
 		id.Kind = pki.Manager
@@ -65,7 +65,7 @@ func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (grid.Certificate, erro
 
 	signed, err := ca.Sign(csr, id, hosts, i.Now(), life)
 	if err != nil {
-		return grid.Certificate{}, fsm.Errorf(fsm.Invalid, "no certificate can be made of this: %v", err)
+		return fsm.Certificate{}, fsm.Errorf(fsm.Invalid, "no certificate can be made of this: %v", err)
 	}
 
 	return CertificateRow(signed, id.ID, id.Roles)
@@ -73,8 +73,8 @@ func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (grid.Certificate, erro
 
 // Hosts returns the names and addresses for the certificate of a node with these roles. Only
 // managers need them, because people and their browsers connect to them.
-func Hosts(roles []string, at grid.Addresses) []string {
-	if !slices.Contains(roles, grid.RoleManager) {
+func Hosts(roles []string, at fsm.Addresses) []string {
+	if !slices.Contains(roles, fsm.RoleManager) {
 		return nil
 	}
 
@@ -105,23 +105,23 @@ func KeyDigest(csr []byte) ([]byte, error) {
 }
 
 // CertificateRow returns the row of the state for the certificate of a node, which is PEM.
-func CertificateRow(signed []byte, node string, roles []string) (grid.Certificate, error) {
+func CertificateRow(signed []byte, node string, roles []string) (fsm.Certificate, error) {
 	block, _ := pem.Decode(signed)
 	if block == nil {
-		return grid.Certificate{}, errors.New("the signed certificate is not PEM")
+		return fsm.Certificate{}, errors.New("the signed certificate is not PEM")
 	}
 
 	cert, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
-		return grid.Certificate{}, err
+		return fsm.Certificate{}, err
 	}
 
-	return grid.Certificate{
-		Meta:      fsm.Meta{ID: cert.SerialNumber.Text(16)},
+	return fsm.Certificate{
+		Meta:      table.Meta{ID: cert.SerialNumber.Text(16)},
 		Node:      node,
 		Roles:     roles,
-		NotBefore: fsm.At(cert.NotBefore),
-		NotAfter:  fsm.At(cert.NotAfter),
+		NotBefore: table.At(cert.NotBefore),
+		NotAfter:  table.At(cert.NotAfter),
 		Key:       pki.KeyDigest(cert.RawSubjectPublicKeyInfo),
 		PEM:       signed,
 	}, nil

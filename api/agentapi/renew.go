@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -48,7 +48,7 @@ func (a *API) issue(ctx context.Context, v *fsm.View, by, node string, csr []byt
 	if err != nil {
 		return renewResponse{}, err
 	}
-	if _, err := a.Cluster.Apply(ctx, by, &certcmd.IssueCertificate{Certificate: row}); err != nil {
+	if _, err := a.Cluster.Apply(ctx, by, &command.IssueCertificate{Certificate: row}); err != nil {
 		return renewResponse{}, err
 	}
 

@@ -7,10 +7,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/audit"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )
@@ -19,7 +16,7 @@ import (
 // long as it is a member and its certificate was not revoked.
 func TestLateRenewal(t *testing.T) {
 	w := newTestEnv(t)
-	n := w.join(t, "n9", grid.RoleBackupManager)
+	n := w.join(t, "n9", fsm.RoleBackupManager)
 	renew := func(csr []byte) (out renewResponse, refused *fsm.Error) {
 		t.Helper()
 		_, refused = w.call(t, w.api.LateRenewals(), n.cert, "renew", renewRequest{csr}, &out)
@@ -38,7 +35,7 @@ func TestLateRenewal(t *testing.T) {
 		t.Errorf("renewed as %+v until %v, %v", id, next.NotAfter, err)
 	}
 
-	recorded := func(e *audit.Event) bool { return e.Action == "certificate.issue" && e.By == lateRenewalActor }
+	recorded := func(e *fsm.Event) bool { return e.Action == "certificate.issue" && e.By == lateRenewalActor }
 	if !slices.ContainsFunc(slices.Collect(w.State.Now().Events.All()), recorded) {
 		t.Error("the audit trail does not have it")
 	}
@@ -60,8 +57,8 @@ func TestLateRenewal(t *testing.T) {
 	denied("after the configured time", n.csr, "168h0m0s after its end")
 	w.api.LateRenewalLimit = 0
 	row, _ := w.State.Now().Nodes.Get("n9")
-	w.Must(t, "user:admin", &certcmd.RevokeCertificate{ID: row.Certificate})
+	w.Must(t, "user:admin", &command.RevokeCertificate{ID: row.Certificate})
 	denied("after its newest certificate was revoked", n.csr, "bcm token create")
-	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n9", Force: true})
+	w.Must(t, "user:admin", &command.RemoveNode{ID: "n9", Force: true})
 	denied("of a removed node", n.csr, "bcm token create")
 }

@@ -9,13 +9,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -58,7 +54,7 @@ func (c *Cluster) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Re
 	}
 
 	c.now = c.now.Add(time.Millisecond)
-	e.At = fsm.At(c.now)
+	e.At = table.At(c.now)
 	outcomes, err := c.State.Replay(c.State.Now().Index+1, e)
 	if err != nil {
 		return fsm.Result{}, err
@@ -111,28 +107,28 @@ func (c *Cluster) Init(t testing.TB, key pki.Key) *pki.CA {
 		t.Fatal(err)
 	}
 
-	c.Must(t, "system:bootstrap", &clustercmd.InitCluster{
+	c.Must(t, "system:bootstrap", &command.InitCluster{
 		Cluster:       "grid",
 		CACertificate: ca.CertPEM(),
 		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),
-		Admin: accesscmd.CreateUser{
+		Admin: command.CreateUser{
 			ID:       "u-admin",
 			Name:     "admin",
-			Groups:   []string{access.Superusers},
+			Groups:   []string{fsm.Superusers},
 			Password: AdminHash(),
 		},
-		Manager: grid.NewNode{
+		Manager: fsm.NewNode{
 			ID:          "m1",
 			Name:        "manager-1",
-			Roles:       []string{grid.RoleManager},
-			Addresses:   grid.Addresses{API: "127.0.0.1:7443", Member: "127.0.0.1:7444"},
+			Roles:       []string{fsm.RoleManager},
+			Addresses:   fsm.Addresses{API: "127.0.0.1:7443", Member: "127.0.0.1:7444"},
 			Version:     "test",
 			Understands: fsm.Version,
 		},
-		Certificate: grid.Certificate{
-			Meta:     fsm.Meta{ID: "c1"},
-			Roles:    []string{grid.RoleManager},
-			NotAfter: fsm.At(c.Clock().Add(pki.ManagerLifetime)),
+		Certificate: fsm.Certificate{
+			Meta:     table.Meta{ID: "c1"},
+			Roles:    []string{fsm.RoleManager},
+			NotAfter: table.At(c.Clock().Add(pki.ManagerLifetime)),
 		},
 	})
 
@@ -144,7 +140,7 @@ func (c *Cluster) Admit(t testing.TB, id, name string, roles ...string) {
 	t.Helper()
 	c.Join(
 		t,
-		grid.NewNode{
+		fsm.NewNode{
 			ID:          id,
 			Name:        name,
 			Roles:       roles,
@@ -152,33 +148,33 @@ func (c *Cluster) Admit(t testing.TB, id, name string, roles ...string) {
 			Labels:      map[string]string{"rack": "7"},
 			Version:     "test",
 			Understands: fsm.Version,
-			Addresses:   grid.Addresses{Storage: "127.0.0.1:7446"},
+			Addresses:   fsm.Addresses{Storage: "127.0.0.1:7446"},
 		},
-		grid.Certificate{
-			Meta:     fsm.Meta{ID: "cert-" + id},
+		fsm.Certificate{
+			Meta:     table.Meta{ID: "cert-" + id},
 			Roles:    roles,
 			Key:      []byte(id),
-			NotAfter: fsm.At(c.Clock().Add(pki.AgentLifetime)),
+			NotAfter: table.At(c.Clock().Add(pki.AgentLifetime)),
 		},
 	)
 }
 
 // Join adds a node that is online, with its certificate.
-func (c *Cluster) Join(t testing.TB, n grid.NewNode, cert grid.Certificate) {
+func (c *Cluster) Join(t testing.TB, n fsm.NewNode, cert fsm.Certificate) {
 	t.Helper()
 	secret := pki.HashSecret("join " + n.ID)
 	c.Must(
 		t,
 		"system:test",
-		&tokencmd.CreateToken{
+		&command.CreateToken{
 			ID:    "join-" + n.ID,
-			Kind:  access.JoinToken,
+			Kind:  fsm.JoinToken,
 			Hash:  secret,
 			Roles: n.Roles,
 			Uses:  1,
 			TTL:   time.Hour,
 		},
-		&gridcmd.JoinNode{
+		&command.JoinNode{
 			Token:       "join-" + n.ID,
 			Secret:      secret,
 			Key:         cert.Key,
@@ -187,10 +183,10 @@ func (c *Cluster) Join(t testing.TB, n grid.NewNode, cert grid.Certificate) {
 		},
 	)
 
-	c.Must(t, "plan:members", &gridcmd.MarkNode{
+	c.Must(t, "plan:members", &command.MarkNode{
 		ID:       n.ID,
-		From:     grid.Joining,
-		To:       grid.Online,
-		LastSeen: fsm.At(c.Clock()),
+		From:     fsm.Joining,
+		To:       fsm.Online,
+		LastSeen: table.At(c.Clock()),
 	})
 }

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
+	"bcm/internal/testenv"
 	"bcm/pki"
-	"bcm/testenv"
 )
 
 // Fingerprint is the fingerprint with which [Cluster.AddSesam] registers servers.
@@ -72,7 +72,7 @@ func (c *Cluster) AddSesam(t testing.TB, key pki.Key, id, name string, handler h
 	server.StartTLS()
 	t.Cleanup(server.Close)
 
-	c.Must(t, "user:admin", &sesamcmd.AddServer{
+	c.Must(t, "user:admin", &command.AddServer{
 		ID:          id,
 		Name:        name,
 		Address:     server.URL,

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 // Observer tells what a manager has observed itself, apart from the state. Its calls are cheap.
@@ -38,7 +37,7 @@ type Cluster interface {
 	// RecordDiskFault records what a node reports about its disks.
 	RecordDiskFault(node, fault string)
 	// RecordProbe records whether a node could connect to a storage.
-	RecordProbe(node string, p grid.Probe)
+	RecordProbe(node string, p fsm.AddressProbe)
 	// SetProgress records the progress of runs.
 	SetProgress(progress []fsm.Progress)
 	// Progress returns the progress of a run, if it is known.

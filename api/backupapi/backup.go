@@ -6,16 +6,12 @@ import (
 	"strconv"
 	"time"
 
-	"bcm/api/foreign"
+	"bcm/api/health"
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
-	"bcm/api/stats"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
 	"bcm/fsm/table"
 	"bcm/pki"
@@ -93,17 +89,17 @@ type BackupInput struct {
 	CommandInput
 }
 
-func backupTable(v *fsm.View) fsm.Table[catalog.Backup] { return v.Backups }
-func backupMeta(b *catalog.Backup) *fsm.Meta            { return &b.Meta }
-func backupID(b *catalog.Backup) string                 { return b.ID }
+func backupTable(v *fsm.View) table.Table[fsm.Backup] { return v.Backups }
+func backupMeta(b *fsm.Backup) *table.Meta            { return &b.Meta }
+func backupID(b *fsm.Backup) string                   { return b.ID }
 
-func showBackup(a *rest.API, v *fsm.View, b *catalog.Backup) Backup {
+func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 	out := Backup{
 		Meta:       rest.MetaOf(&b.Meta),
 		Run:        showRun(a, v, b.ID, &b.Run, b.Stats),
-		Client:     naming.Client(v, b.Client),
-		Repository: naming.Repository(v, b.Repository),
-		Storages:   naming.CurrentStorages(v, b.Storages),
+		Client:     model.ClientName(v, b.Client),
+		Repository: model.RepositoryName(v, b.Repository),
+		Storages:   model.CurrentStorageNames(v, b.Storages),
 		Level:      string(b.Level),
 		Snapshot:   b.Snapshot,
 		Until:      model.TimeOrNil(b.StartDeadline),
@@ -114,17 +110,17 @@ func showBackup(a *rest.API, v *fsm.View, b *catalog.Backup) Backup {
 		TestedAt:   lastSuccessfulDrill(v, b),
 		Lost:       v.IsBackupLost(b),
 		Anomaly:    b.Anomaly,
-		Origin:     rest.Origin{Origin: access.OriginCluster},
+		Origin:     rest.Origin{Origin: fsm.OriginCluster},
 	}
 
-	if foreign.ServerOfBackup(b) != "" {
+	if model.ServerOfBackup(b) != "" {
 		showForeignBackup(v, b, &out)
 	} else if b.Status.Waits() {
 		out.WaitsFor = showWait(v, placement.BackupWait(v, b))
 	}
 
 	if b.Task != "" {
-		out.Task = naming.Task(v, b.Task)
+		out.Task = model.TaskName(v, b.Task)
 	}
 	if b.Slot != 0 {
 		out.Slot = rest.NullIfEmpty(b.Slot.String())
@@ -134,7 +130,7 @@ func showBackup(a *rest.API, v *fsm.View, b *catalog.Backup) Backup {
 }
 
 // showForeignBackup adds the server's own data about a backup.
-func showForeignBackup(v *fsm.View, b *catalog.Backup, out *Backup) {
+func showForeignBackup(v *fsm.View, b *fsm.Backup, out *Backup) {
 	out.Origin = rest.RemoteOrigin(v, b.Node, b.UpdatedAt)
 	m, ok := v.RemoteObject(b.Node, fsm.ServerResult, b.Snapshot)
 	if !ok {
@@ -149,15 +145,15 @@ func showForeignBackup(v *fsm.View, b *catalog.Backup, out *Backup) {
 
 	ms, ok := shown["stopTime"].(float64)
 	if ok && ms > 0 && out.FinishedAt == nil {
-		out.FinishedAt = model.TimeOrNil(fsm.At(time.UnixMilli(int64(ms))))
+		out.FinishedAt = model.TimeOrNil(table.At(time.UnixMilli(int64(ms))))
 	}
 }
 
 // BackupNoun defines backups, including those that SEP sesam servers make for the cluster.
-func BackupNoun() rest.Noun[catalog.Backup, Backup] {
-	return rest.Noun[catalog.Backup, Backup]{
+func BackupNoun() rest.Noun[fsm.Backup, Backup] {
+	return rest.Noun[fsm.Backup, Backup]{
 		Name:        "backups",
-		Right:       access.BackupsRead,
+		Right:       fsm.BackupsRead,
 		OperationID: "listBackups",
 		Summary:     "List backups",
 		HasTopic:    true,
@@ -165,99 +161,99 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 		Meta:        backupMeta,
 		Show:        showBackup,
 		DefaultSort: "-created_at",
-		RemoteRows:  foreign.Backups,
-		Filters: []listing.Filter[catalog.Backup]{
+		RemoteRows:  model.ForeignBackups,
+		Filters: []listing.Filter[fsm.Backup]{
 			{
 				Name:          "status",
 				Summary:       "Status of the backup",
-				AllowedValues: append(runStatuses(), string(foreign.Unknown)),
+				AllowedValues: append(runStatuses(), string(model.UnknownOnServer)),
 				Index:         "status",
-				Has:           func(b *catalog.Backup, key string) bool { return string(b.Status) == key },
+				Has:           func(b *fsm.Backup, key string) bool { return string(b.Status) == key },
 			},
-			rest.ByClient("client", func(b *catalog.Backup, key string) bool { return b.Client == key }),
-			rest.ByTask("task", func(b *catalog.Backup, key string) bool { return b.Task == key }),
-			rest.ByNode("node", func(b *catalog.Backup, key string) bool { return b.Node == key }),
-			rest.ByServer(foreign.ServerOfBackup),
-			listing.Bool("pinned", "Only pinned or only unpinned backups", func(b *catalog.Backup) bool {
+			rest.ByClient("client", func(b *fsm.Backup, key string) bool { return b.Client == key }),
+			rest.ByTask("task", func(b *fsm.Backup, key string) bool { return b.Task == key }),
+			rest.ByNode("node", func(b *fsm.Backup, key string) bool { return b.Node == key }),
+			rest.ByServer(model.ServerOfBackup),
+			listing.Bool("pinned", "Only pinned or only unpinned backups", func(b *fsm.Backup) bool {
 				return b.Pinned
 			}),
 			{
 				Name:          "lost",
 				Summary:       "Only backups missing from every storage, or only the others",
 				AllowedValues: []string{"true", "false"},
-				HasInView: func(v *fsm.View, b *catalog.Backup, key string) bool {
+				HasInView: func(v *fsm.View, b *fsm.Backup, key string) bool {
 					return strconv.FormatBool(v.IsBackupLost(b)) == key
 				},
 			},
-			listing.Since("from", "Only backups created at or after this time", func(b *catalog.Backup) fsm.Time {
+			listing.Since("from", "Only backups created at or after this time", func(b *fsm.Backup) table.Time {
 				return b.CreatedAt
 			}),
-			listing.Before("to", "Only backups created before this time", func(b *catalog.Backup) fsm.Time {
+			listing.Before("to", "Only backups created before this time", func(b *fsm.Backup) table.Time {
 				return b.CreatedAt
 			}),
 		},
-		Orders: []listing.Order[catalog.Backup]{
+		Orders: []listing.Order[fsm.Backup]{
 			listing.ByCreation(table.CreatedIndex, backupMeta),
 			listing.ByChange(backupMeta),
-			listing.ByTime("started_at", "", func(b *catalog.Backup) fsm.Time { return b.StartedAt }),
-			listing.ByTime("finished_at", "", func(b *catalog.Backup) fsm.Time { return b.FinishedAt }),
-			listing.ByNumber("status", func(b *catalog.Backup) int64 {
-				return rest.SeverityRank(stats.RunStatuses(), b.Status)
+			listing.ByTime("started_at", "", func(b *fsm.Backup) table.Time { return b.StartedAt }),
+			listing.ByTime("finished_at", "", func(b *fsm.Backup) table.Time { return b.FinishedAt }),
+			listing.ByNumber("status", func(b *fsm.Backup) int64 {
+				return rest.SeverityRank(health.RunStatuses(), b.Status)
 			}),
-			listing.ByComputedText("task", func(v *fsm.View, b *catalog.Backup) string {
-				return naming.Task(v, b.Task)
+			listing.ByComputedText("task", func(v *fsm.View, b *fsm.Backup) string {
+				return model.TaskName(v, b.Task)
 			}),
-			listing.ByComputedText("client", func(v *fsm.View, b *catalog.Backup) string {
-				return naming.Client(v, b.Client)
+			listing.ByComputedText("client", func(v *fsm.View, b *fsm.Backup) string {
+				return model.ClientName(v, b.Client)
 			}),
-			listing.ByComputedText("node", func(v *fsm.View, b *catalog.Backup) string {
-				return naming.Node(v, b.Node)
+			listing.ByComputedText("node", func(v *fsm.View, b *fsm.Backup) string {
+				return model.NodeName(v, b.Node)
 			}),
-			listing.ByNumber("bytes", func(b *catalog.Backup) int64 { return b.Stats.Bytes }),
-			listing.ByNumber("files", func(b *catalog.Backup) int64 { return b.Stats.Files }),
+			listing.ByNumber("bytes", func(b *fsm.Backup) int64 { return b.Stats.Bytes }),
+			listing.ByNumber("files", func(b *fsm.Backup) int64 { return b.Stats.Files }),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(b *catalog.Backup) bool {
-			clients := naming.ClientsLike(v, q)
-			tasks := naming.TasksLike(v, q)
-			nodes := naming.NodesLike(v, q)
+		MatchRelated: func(v *fsm.View, q string) func(b *fsm.Backup) bool {
+			clients := model.ClientsLike(v, q)
+			tasks := model.TasksLike(v, q)
+			nodes := model.NodesLike(v, q)
 
-			return func(b *catalog.Backup) bool {
+			return func(b *fsm.Backup) bool {
 				if clients[b.Client] || tasks[b.Task] || nodes[b.Node] {
 					return true
 				}
 
-				return foreign.ServerOfBackup(b) != "" && naming.AnyContains(q, b.Task, b.Client)
+				return model.ServerOfBackup(b) != "" && model.AnyContains(q, b.Task, b.Client)
 			}
 		},
 		RelatedKeys: func(v *fsm.View, q string) map[string]map[string]bool {
 			return map[string]map[string]bool{
-				"client": naming.ClientsLike(v, q),
-				"task":   naming.TasksLike(v, q),
-				"node":   naming.NodesLike(v, q),
+				"client": model.ClientsLike(v, q),
+				"task":   model.TasksLike(v, q),
+				"node":   model.NodesLike(v, q),
 			}
 		},
-		ChangedSince: func(v *fsm.View, index uint64) iter.Seq[*catalog.Backup] {
-			return listing.Chain(v.Backups.Since(index), foreign.LaunchedSince(v, index))
+		ChangedSince: func(v *fsm.View, index uint64) iter.Seq[*fsm.Backup] {
+			return listing.Chain(v.Backups.Since(index), model.LaunchedSince(v, index))
 		},
-		IsRunning: func(b *catalog.Backup) bool { return b.Status.Live() },
+		IsRunning: func(b *fsm.Backup) bool { return b.Status.Live() },
 		Routes: []rest.Route{
-			rest.Post("/v1/backups", access.BackupsRun, "createBackup",
+			rest.Post("/v1/backups", fsm.BackupsRun, "createBackup",
 				"Run a task, or back up a source without a task", rest.Create("/v1/backups/", createBackup)),
-			rest.Get("/v1/backups/{backup}", access.BackupsRead, "getBackup", "Get a backup", rest.Handle(getBackup)),
-			rest.Get("/v1/backups/{backup}/log", access.BackupsRead, "getBackupLog",
+			rest.Get("/v1/backups/{backup}", fsm.BackupsRead, "getBackup", "Get a backup", rest.Handle(getBackup)),
+			rest.Get("/v1/backups/{backup}/log", fsm.BackupsRead, "getBackupLog",
 				"Get the log of a backup", rest.Handle(backupLog), logParams()...),
-			rest.Get("/v1/backups/{backup}/warnings", access.BackupsRead, "listBackupWarnings",
+			rest.Get("/v1/backups/{backup}/warnings", fsm.BackupsRead, "listBackupWarnings",
 				"List the warnings of a backup", rest.Handle(backupWarnings), rest.PageParams()...),
-			rest.Patch("/v1/backups/{backup}", access.DataWrite, "protectBackup",
+			rest.Patch("/v1/backups/{backup}", fsm.DataWrite, "protectBackup",
 				"Change the pin or hold of a backup; releasing it needs backups:delete",
 				rest.HandleJSON(protectBackup)).Approvable(),
-			rest.Delete("/v1/backups/{backup}", access.BackupsDelete, "deleteBackup",
+			rest.Delete("/v1/backups/{backup}", fsm.BackupsDelete, "deleteBackup",
 				"Delete a backup", rest.NoContent(deleteBackup)).Approvable(),
-			rest.Post("/v1/backups/{backup}/accept", access.DataWrite, "acceptBackup",
+			rest.Post("/v1/backups/{backup}/accept", fsm.DataWrite, "acceptBackup",
 				"Accept a suspicious backup and resume retention", rest.Handle(acceptBackup)),
-			rest.Post("/v1/backups/{backup}/cancel", access.BackupsRun, "cancelBackup",
+			rest.Post("/v1/backups/{backup}/cancel", fsm.BackupsRun, "cancelBackup",
 				"Cancel a backup", rest.Handle(cancelBackup)),
-			rest.Post("/v1/backups/{backup}/rerun", access.BackupsRun, "rerunBackup",
+			rest.Post("/v1/backups/{backup}/rerun", fsm.BackupsRun, "rerunBackup",
 				"Repeat a backup that did not succeed", rest.CreateNoBody("/v1/backups/", rerunBackup)),
 		},
 	}
@@ -272,7 +268,7 @@ func applyBackupCommand(c *rest.Call, cmd fsm.Command) (Backup, error) {
 }
 
 func getBackup(c *rest.Call) (Backup, error) {
-	if b := foreign.Backup(c.View, c.PathParam("backup")); b != nil {
+	if b := model.ForeignBackup(c.View, c.PathParam("backup")); b != nil {
 		return showBackup(c.API, c.View, b), c.MustSee(c.View.GuardsOf(b))
 	}
 
@@ -291,7 +287,7 @@ func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
 		return Backup{}, err
 	}
 
-	m, err := foreign.FindTask(c.View, in.Task)
+	m, err := model.FindForeignTask(c.View, in.Task)
 	if err != nil {
 		return Backup{}, err
 	}
@@ -301,7 +297,7 @@ func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
 		if err != nil {
 			return Backup{}, err
 		}
-		return showBackup(c.API, c.View, foreign.BackupOfLaunch(c.View, j)), nil
+		return showBackup(c.API, c.View, model.BackupOfLaunch(c.View, j)), nil
 	}
 
 	commands, err := in.commandOptions(c)
@@ -309,7 +305,7 @@ func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
 		return Backup{}, err
 	}
 
-	return applyBackupCommand(c, &catalogcmd.CreateBackup{
+	return applyBackupCommand(c, &command.CreateBackup{
 		ID:       pki.NewID(),
 		Task:     in.Task,
 		Client:   in.Client,
@@ -332,7 +328,7 @@ func rerunBackup(c *rest.Call) (Backup, error) {
 			b.ID, b.Status)
 	}
 
-	cmd := &catalogcmd.CreateBackup{
+	cmd := &command.CreateBackup{
 		ID:    pki.NewID(),
 		Task:  b.Task,
 		Level: b.Level,
@@ -353,7 +349,7 @@ func acceptBackup(c *rest.Call) (Backup, error) {
 	if err != nil {
 		return Backup{}, err
 	}
-	return applyBackupCommand(c, &catalogcmd.AcceptBackup{ID: id, IfIndex: index})
+	return applyBackupCommand(c, &command.AcceptBackup{ID: id, IfIndex: index})
 }
 
 func cancelBackup(c *rest.Call) (Backup, error) {
@@ -361,7 +357,7 @@ func cancelBackup(c *rest.Call) (Backup, error) {
 	if err != nil {
 		return Backup{}, err
 	}
-	return applyBackupCommand(c, &catalogcmd.CancelBackup{ID: id, IfIndex: index})
+	return applyBackupCommand(c, &command.CancelBackup{ID: id, IfIndex: index})
 }
 
 // deleteBackup deletes the stored data. The row remains, with the status deleted.
@@ -371,7 +367,7 @@ func deleteBackup(c *rest.Call) error {
 		return err
 	}
 
-	_, err = c.Apply(&catalogcmd.DeleteBackup{
+	_, err = c.Apply(&command.DeleteBackup{
 		ID:      id,
 		IfIndex: index,
 		Job:     pki.NewID(),

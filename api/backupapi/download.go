@@ -6,10 +6,9 @@ import (
 	"net/http"
 
 	"bcm/api/backend"
-	"bcm/api/naming"
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/result"
 )
 
 // download is a response with stored data. It sends its status only with the first byte, so an error
@@ -60,10 +59,11 @@ func (d *download) end(err error) error {
 		return nil
 	}
 
-	if errors.Is(err, result.ErrDamaged) {
+	if errors.Is(err, fsm.ErrDamaged) {
 		d.call.Logger.Error("a download found damaged data", "backup", d.stored.Backup, "error", err)
 		err = fsm.Errorf(fsm.Conflict, "the stored data of backup %s is damaged; to find all affected backups, run: "+
-			"bcm repository verify %s", d.stored.Backup, naming.Repository(d.call.View, d.stored.Repository.Namespace))
+			"bcm repository verify %s", d.stored.Backup,
+			model.RepositoryName(d.call.View, d.stored.Repository.Namespace))
 	}
 
 	if d.begun {

@@ -3,14 +3,12 @@ package backupapi
 import (
 	"time"
 
+	"bcm/api/health"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
-	"bcm/api/stats"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -65,7 +63,7 @@ func showReport(v *fsm.View, r *fsm.Report) *DrillReport {
 	return &DrillReport{
 		Backup:         r.Backup,
 		Snapshot:       r.Snapshot,
-		Node:           naming.Node(v, r.Node),
+		Node:           model.NodeName(v, r.Node),
 		At:             r.At.Time(),
 		Seconds:        r.Took.Seconds(),
 		Files:          r.Files,
@@ -73,24 +71,24 @@ func showReport(v *fsm.View, r *fsm.Report) *DrillReport {
 		Mismatches:     r.Mismatches,
 		Signature:      r.Signature,
 		Certificate:    r.Certificate,
-		SignatureValid: stats.HasValidSignature(v, r),
+		SignatureValid: health.HasValidSignature(v, r),
 	}
 }
 
 // DrillNoun defines restore drills.
-func DrillNoun() rest.Noun[catalog.Job, Job] {
-	n := commonJobNoun(catalog.DrillJob)
+func DrillNoun() rest.Noun[fsm.Job, Job] {
+	n := commonJobNoun(fsm.DrillJob)
 	n.Name = "drills"
 	n.OperationID = "listDrills"
 	n.Summary = "List restore drills"
 
 	n.Routes = []rest.Route{
-		rest.Post("/v1/backups/{backup}/drill", access.BackupsRun, "drillBackup",
+		rest.Post("/v1/backups/{backup}/drill", fsm.BackupsRun, "drillBackup",
 			"Start a restore drill", rest.StartJobOptionalJSON("/v1/drills/", drillBackup)),
-		rest.Get("/v1/drills/{job}", access.BackupsRead, "getDrill", "Get a restore drill",
-			rest.Handle(getJob(catalog.DrillJob))),
-		rest.Post("/v1/drills/{job}/cancel", access.BackupsRun, "cancelDrill",
-			"Cancel a restore drill", rest.Handle(cancelJob(catalog.DrillJob))),
+		rest.Get("/v1/drills/{job}", fsm.BackupsRead, "getDrill", "Get a restore drill",
+			rest.Handle(getJob(fsm.DrillJob))),
+		rest.Post("/v1/drills/{job}/cancel", fsm.BackupsRun, "cancelDrill",
+			"Cancel a restore drill", rest.Handle(cancelJob(fsm.DrillJob))),
 	}
 
 	return n
@@ -102,9 +100,9 @@ func drillBackup(c *rest.Call, in *DrillInput) (Job, error) {
 		return Job{}, err
 	}
 
-	return applyJobCommand(c, &jobcmd.CreateJob{
+	return applyJobCommand(c, &command.CreateJob{
 		ID:     pki.NewID(),
-		Kind:   catalog.DrillJob,
+		Kind:   fsm.DrillJob,
 		Backup: b.ID,
 		Node:   in.Node,
 		Files:  in.Files,
@@ -112,10 +110,10 @@ func drillBackup(c *rest.Call, in *DrillInput) (Job, error) {
 }
 
 // lastSuccessfulDrill returns when a restore drill of a backup last succeeded, or nil if none did.
-func lastSuccessfulDrill(v *fsm.View, b *catalog.Backup) *time.Time {
-	var last fsm.Time
+func lastSuccessfulDrill(v *fsm.View, b *fsm.Backup) *time.Time {
+	var last table.Time
 	for j := range v.Jobs.By("backup", b.ID) {
-		if j.Kind == catalog.DrillJob && j.Status == fsm.Succeeded && j.Report.Proves() {
+		if j.Kind == fsm.DrillJob && j.Status == fsm.Succeeded && j.Report.Proves() {
 			last = max(last, j.FinishedAt)
 		}
 	}

@@ -10,12 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"bcm/api/archive"
 	"bcm/api/backend"
 	"bcm/api/rest"
+	"bcm/api/storedfiles"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
 	"bcm/fsm/dispatch"
 	"bcm/pki"
 )
@@ -38,12 +36,12 @@ func BackupFileArea() rest.Area {
 	})
 
 	return rest.Area{
-		rest.Get("/v1/backups/{backup}/files", access.BackupsRestore, "listFiles",
+		rest.Get("/v1/backups/{backup}/files", fsm.BackupsRestore, "listFiles",
 			"List a directory in a backup",
 			rest.HandleLongList(listFiles), append(pathParams[:1:1], directoryParams()...)...),
-		rest.Get("/v1/backups/{backup}/files/content", access.BackupsRestore, "getFile",
+		rest.Get("/v1/backups/{backup}/files/content", fsm.BackupsRestore, "getFile",
 			"Download a file from a backup", rest.Raw(rest.BinaryType, sendFile), pathParams...).Streaming(),
-		rest.Get("/v1/backups/{backup}/files/archive", access.BackupsRestore, "getArchive",
+		rest.Get("/v1/backups/{backup}/files/archive", fsm.BackupsRestore, "getArchive",
 			"Download a file or folder from a backup as an archive",
 			rest.Raw("application/gzip, application/zip", sendArchive), archiveParams...).Streaming(),
 	}
@@ -60,7 +58,7 @@ func storedBackup(c *rest.Call) (backend.Stored, error) {
 
 // repositoryAccess returns a backup with the access to its repository, including the decrypted
 // password.
-func repositoryAccess(c *rest.Call, b *catalog.Backup) (backend.Stored, error) {
+func repositoryAccess(c *rest.Call, b *fsm.Backup) (backend.Stored, error) {
 	c.EndWhenHidden(b)
 	if b.Snapshot == "" || b.Status == fsm.Deleted {
 		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "backup %s is %s and has no stored files", b.ID, b.Status)
@@ -158,7 +156,7 @@ func sendArchive(c *rest.Call) error {
 	if format == "" {
 		format = "tar.gz"
 	}
-	if archive.MediaTypes[format] == "" {
+	if storedfiles.ArchiveMediaTypes[format] == "" {
 		return rest.Invalid("format", "%q is not one of tar.gz, zip", format)
 	}
 
@@ -172,13 +170,13 @@ func sendArchive(c *rest.Call) error {
 		top = ""
 	}
 
-	var out *archive.Writer
+	var out *storedfiles.ArchiveWriter
 	response := newDownload(c, s)
 	add := func(rel string, f backend.File, open func() (io.ReadCloser, error)) error {
 		if out == nil { // the path exists, so the response can begin
 			beginArchive(c, s, top, format)
 			response.begin()
-			out = archive.New(format, response)
+			out = storedfiles.NewArchiveWriter(format, response)
 		}
 		return out.Add(path.Join(top, rel), f, open)
 	}
@@ -196,7 +194,7 @@ func beginArchive(c *rest.Call, s backend.Stored, top, format string) {
 		top = s.Backup
 	}
 
-	c.SetHeader("Content-Type", archive.MediaTypes[format])
+	c.SetHeader("Content-Type", storedfiles.ArchiveMediaTypes[format])
 	c.SetHeader("Content-Disposition",
 		mime.FormatMediaType("attachment", map[string]string{"filename": top + "." + format}))
 }

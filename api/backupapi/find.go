@@ -11,11 +11,9 @@ import (
 	"bcm/api/backend"
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
+	"bcm/fsm/table"
 )
 
 // Limits of a search in the backups of a client.
@@ -94,14 +92,14 @@ func FileSearchArea() rest.Area {
 	}
 
 	return rest.Area{
-		rest.Get("/v1/files", access.BackupsRestore, "findFilesAnywhere",
+		rest.Get("/v1/files", fsm.BackupsRestore, "findFilesAnywhere",
 			"Search the backups of all clients by file name. Answers after a few seconds with a part of the clients",
 			rest.Handle(findAnywhere), gridSearchParams...).
 			Requires("name"),
-		rest.Get("/v1/clients/{client}/files", access.BackupsRestore, "findFiles",
+		rest.Get("/v1/clients/{client}/files", fsm.BackupsRestore, "findFiles",
 			"Search the backups of a client by file name", rest.Handle(findFiles), searchParams...).
 			Requires("name"),
-		rest.Get("/v1/clients/{client}/history", access.BackupsRestore, "getFileHistory",
+		rest.Get("/v1/clients/{client}/history", fsm.BackupsRestore, "getFileHistory",
 			"List the versions of a file in the backups of a client", rest.Handle(fileHistory), historyParams...).
 			Requires("path"),
 	}
@@ -109,7 +107,7 @@ func FileSearchArea() rest.Area {
 
 // backupsToSearch returns the readable backups of the client in the path, newest first. The query
 // parameters task, from and to restrict them.
-func backupsToSearch(c *rest.Call) ([]*catalog.Backup, error) {
+func backupsToSearch(c *rest.Call) ([]*fsm.Backup, error) {
 	client, err := rest.FindVisible(c, c.View.Clients, "client")
 	if err != nil {
 		return nil, err
@@ -125,9 +123,9 @@ func backupsToSearch(c *rest.Call) ([]*catalog.Backup, error) {
 
 // readableBackups returns the readable backups of a client that began in a time range, newest
 // first. Without a task, it returns those of all tasks.
-func readableBackups(c *rest.Call, client *catalog.Client, from, to fsm.Time, task string) []*catalog.Backup {
-	var all []*catalog.Backup
-	tasks := append(naming.IDs(c.View, c.View.Tasks, task), task)
+func readableBackups(c *rest.Call, client *fsm.Client, from, to table.Time, task string) []*fsm.Backup {
+	var all []*fsm.Backup
+	tasks := append(model.MatchedIDs(c.View, c.View.Tasks, task), task)
 	for b := range c.View.Backups.By("client", client.ID) {
 		stored := b.Snapshot != "" && b.Status != fsm.Deleted &&
 			(b.Repository == client.Repository || !c.View.IsBackupLost(b))
@@ -138,7 +136,7 @@ func readableBackups(c *rest.Call, client *catalog.Client, from, to fsm.Time, ta
 		}
 	}
 
-	slices.SortFunc(all, func(a, b *catalog.Backup) int {
+	slices.SortFunc(all, func(a, b *fsm.Backup) int {
 		return cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(b.ID, a.ID))
 	})
 
@@ -146,8 +144,8 @@ func readableBackups(c *rest.Call, client *catalog.Client, from, to fsm.Time, ta
 }
 
 // timeRange returns the time range of the query parameters from and to.
-func timeRange(c *rest.Call) (from, to fsm.Time, err error) {
-	for name, at := range map[string]*fsm.Time{"from": &from, "to": &to} {
+func timeRange(c *rest.Call) (from, to table.Time, err error) {
+	for name, at := range map[string]*table.Time{"from": &from, "to": &to} {
 		value := c.Query.Get(name)
 		if value == "" {
 			continue
@@ -158,14 +156,14 @@ func timeRange(c *rest.Call) (from, to fsm.Time, err error) {
 			return 0, 0, rest.Invalid(name, "%q is not a time as in 2006-01-02T15:04:05Z", value)
 		}
 
-		*at = fsm.At(t)
+		*at = table.At(t)
 	}
 
 	return from, to, nil
 }
 
 // openBackups opens the backups of a client for reading.
-func openBackups(c *rest.Call, backups []*catalog.Backup) ([]backend.Stored, error) {
+func openBackups(c *rest.Call, backups []*fsm.Backup) ([]backend.Stored, error) {
 	in := make([]backend.Stored, 0, len(backups))
 	for i, b := range backups {
 		if i > 0 && b.Repository == backups[i-1].Repository { // its access is worked out once
@@ -233,7 +231,7 @@ func findFiles(c *rest.Call) (FoundFiles, error) {
 // path, so that pages stay stable when backups are added or deleted.
 func searchResultPage(
 	c *rest.Call,
-	backups []*catalog.Backup,
+	backups []*fsm.Backup,
 	found backend.FileFindings,
 	limit int,
 ) (FoundFiles, error) {
@@ -271,7 +269,7 @@ func searchResultPage(
 		b := backups[order[f.Backup]]
 		f.StartedAt = b.StartedAt.Time()
 		if b.Task != "" {
-			f.Task = naming.Task(c.View, b.Task)
+			f.Task = model.TaskName(c.View, b.Task)
 		}
 
 		out.Items = append(out.Items, f)

@@ -11,7 +11,7 @@ import (
 	"bcm/api/rest"
 	"bcm/api/storedfiles"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
+	"bcm/fsm/table"
 )
 
 // searchTimeout is how long a search in all clients looks for files before it answers with those
@@ -49,7 +49,7 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 		return FoundAnywhere{}, err
 	}
 
-	now, last, id, err := parseSearchCursor(c.Query.Get("next"), fsm.At(c.Now()))
+	now, last, id, err := parseSearchCursor(c.Query.Get("next"), table.At(c.Now()))
 	if err != nil {
 		return FoundAnywhere{}, err
 	}
@@ -72,7 +72,7 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 	}
 
 	slices.SortFunc(remaining, func(a, b storedfiles.Client) int { return a.Compare(b.Backups[0].StartedAt, b.ID) })
-	open := func(backups []*catalog.Backup) ([]backend.Stored, error) { return openBackups(c, backups) }
+	open := func(backups []*fsm.Backup) ([]backend.Stored, error) { return openBackups(c, backups) }
 	search := storedfiles.Search{
 		Files:       c.Files,
 		View:        c.View,
@@ -98,7 +98,7 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 
 // parseSearchCursor returns the contents of a cursor: the time of the first request, and the
 // previous part's last client with the time of its newest backup.
-func parseSearchCursor(text string, now fsm.Time) (first, last fsm.Time, client string, err error) {
+func parseSearchCursor(text string, now table.Time) (first, last table.Time, client string, err error) {
 	if text == "" {
 		return now, 0, "", nil
 	}

@@ -5,8 +5,8 @@ import (
 
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // Hold protects a backup from deletion until a given time.
@@ -34,7 +34,7 @@ type HoldChange struct {
 	Reason string     `json:"reason,omitempty"`
 }
 
-func showHold(h *catalog.Hold) *Hold {
+func showHold(h *fsm.Hold) *Hold {
 	if h == nil {
 		return nil
 	}
@@ -52,17 +52,17 @@ func protectBackup(c *rest.Call, in *BackupChange) (Backup, error) {
 		return Backup{}, err
 	}
 
-	cmd := &catalogcmd.ProtectBackup{
+	cmd := &command.ProtectBackup{
 		ID:      id,
 		IfIndex: index,
 		Pinned:  in.Pinned,
 	}
 
 	if h := in.Hold; h != nil {
-		cmd.Hold = &catalog.Hold{Reason: h.Reason}
+		cmd.Hold = &fsm.Hold{Reason: h.Reason}
 		switch {
 		case h.Until != nil:
-			cmd.Hold.Until = fsm.At(*h.Until)
+			cmd.Hold.Until = table.At(*h.Until)
 		case h.Reason != "":
 			return Backup{}, rest.Invalid("hold.until", "is required: the time when the hold ends")
 		}

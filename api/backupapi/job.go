@@ -4,17 +4,13 @@ import (
 	"iter"
 	"time"
 
-	"bcm/api/foreign"
+	"bcm/api/health"
 	"bcm/api/hiding"
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
-	"bcm/api/stats"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
 	"bcm/fsm/table"
 )
@@ -67,7 +63,7 @@ type Job struct {
 	DryRun bool `json:"dry_run,omitempty"`
 
 	// For a finished restore: what changed, or would change
-	Changes []Change `json:"changes,omitempty"`
+	Changes []model.Change `json:"changes,omitempty"`
 
 	// For a dry run: a reminder that nothing is written
 	Note string `json:"note,omitempty"`
@@ -116,17 +112,17 @@ type Job struct {
 	Damaged []string `json:"damaged_backups,omitempty"`
 }
 
-func jobTable(v *fsm.View) fsm.Table[catalog.Job] { return v.Jobs }
-func jobMeta(j *catalog.Job) *fsm.Meta            { return &j.Meta }
+func jobTable(v *fsm.View) table.Table[fsm.Job] { return v.Jobs }
+func jobMeta(j *fsm.Job) *table.Meta            { return &j.Meta }
 
 // ShowJob converts a job to its JSON type, without regard to access lists.
-func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
+func ShowJob(a *rest.API, v *fsm.View, j *fsm.Job) Job {
 	out := Job{
 		Meta:       rest.MetaOf(&j.Meta),
-		Run:        showRun(a, v, j.ID, foreign.RunOf(j), j.Stats),
+		Run:        showRun(a, v, j.ID, model.ForeignRunOf(j), j.Stats),
 		Kind:       string(j.Kind),
 		Backup:     j.Backup,
-		Repository: naming.Repository(v, j.Repository),
+		Repository: model.RepositoryName(v, j.Repository),
 		By:         j.By,
 		Percent:    j.Percent,
 		Files:      j.Files,
@@ -141,29 +137,29 @@ func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
 	if j.Status.Waits() {
 		out.WaitsFor = showWait(v, placement.JobWait(v, j))
 	}
-	if j.Kind == catalog.RestoreJob {
+	if j.Kind == fsm.RestoreJob {
 		out.showRestore(j)
 	}
 	if j.Readers.Limit() > 1 {
 		out.Readers = new(model.ShowReaders(j.Readers))
 	}
 	if b, ok := v.Backups.Get(j.Backup); ok {
-		out.Client = naming.Client(v, b.Client)
+		out.Client = model.ClientName(v, b.Client)
 	}
 	if j.Server != "" {
-		out.Server = naming.Node(v, j.Server)
+		out.Server = model.NodeName(v, j.Server)
 	}
 	if j.Launch != nil {
 		out.Task = j.Launch.Task
 	}
 	if j.Storage != "" {
-		out.Storage = naming.Node(v, j.Storage)
+		out.Storage = model.NodeName(v, j.Storage)
 	}
 	if j.RequestedNode != "" {
-		out.Wanted = naming.Node(v, j.RequestedNode)
+		out.Wanted = model.NodeName(v, j.RequestedNode)
 	}
 
-	for _, b := range stats.DamagedBackups(v, j) {
+	for _, b := range health.DamagedBackups(v, j) {
 		out.Damaged = append(out.Damaged, b.ID)
 	}
 
@@ -172,41 +168,41 @@ func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
 
 // redactJob removes the damaged backups that access lists hide from the user, and an error that may
 // be about them.
-func redactJob(c *rest.Call, j *catalog.Job, shown *Job) {
+func redactJob(c *rest.Call, j *fsm.Job, shown *Job) {
 	if shown.Error != nil && !c.Sees(hiding.JobLogGuards(c.View, j)) {
 		shown.Error = rest.NullIfEmpty(
 			"the details are hidden, because an access list restricts some data in this repository")
 	}
 
 	shown.Damaged = nil
-	for _, b := range stats.DamagedBackups(c.View, j) {
+	for _, b := range health.DamagedBackups(c.View, j) {
 		if c.Sees(b) {
 			shown.Damaged = append(shown.Damaged, b.ID)
 		}
 	}
 }
 
-func showVisibleJob(c *rest.Call, j *catalog.Job) Job { return rest.ShowTo(c, j, ShowJob, redactJob) }
+func showVisibleJob(c *rest.Call, j *fsm.Job) Job { return rest.ShowTo(c, j, ShowJob, redactJob) }
 
 // jobKinds lists the kinds of jobs that users can filter by.
 func jobKinds() []string {
-	return rest.Strings([]catalog.JobKind{
-		catalog.RestoreJob,
-		catalog.VerifyJob,
-		catalog.ForgetJob,
-		catalog.PruneJob,
-		catalog.CopyJob,
-		catalog.ScrubJob,
-		catalog.SyncJob,
-		catalog.CertifyJob,
-		catalog.LaunchJob,
+	return rest.Strings([]fsm.JobKind{
+		fsm.RestoreJob,
+		fsm.VerifyJob,
+		fsm.ForgetJob,
+		fsm.PruneJob,
+		fsm.CopyJob,
+		fsm.ScrubJob,
+		fsm.SyncJob,
+		fsm.CertifyJob,
+		fsm.LaunchJob,
 	})
 }
 
-func jobHasKind(j *catalog.Job, key string) bool { return string(j.Kind) == key }
+func jobHasKind(j *fsm.Job, key string) bool { return string(j.Kind) == key }
 
 // JobNoun defines jobs of all kinds.
-func JobNoun() rest.Noun[catalog.Job, Job] {
+func JobNoun() rest.Noun[fsm.Job, Job] {
 	n := commonJobNoun("")
 	n.Name = "jobs"
 	n.OperationID = "listJobs"
@@ -215,25 +211,25 @@ func JobNoun() rest.Noun[catalog.Job, Job] {
 	n.Scope = nil
 
 	n.Routes = []rest.Route{
-		rest.Get("/v1/jobs/{job}", access.BackupsRead, "getJob", "Get a job", rest.Handle(getJob(""))),
-		rest.Get("/v1/jobs/{job}/log", access.BackupsRead, "getJobLog", "Get the log of a job",
+		rest.Get("/v1/jobs/{job}", fsm.BackupsRead, "getJob", "Get a job", rest.Handle(getJob(""))),
+		rest.Get("/v1/jobs/{job}/log", fsm.BackupsRead, "getJobLog", "Get the log of a job",
 			rest.Handle(jobLog), logParams()...),
-		rest.Get("/v1/jobs/{job}/warnings", access.BackupsRead, "listJobWarnings",
+		rest.Get("/v1/jobs/{job}/warnings", fsm.BackupsRead, "listJobWarnings",
 			"List the warnings of a job", rest.Handle(jobWarnings), rest.PageParams()...),
-		rest.Post("/v1/jobs/{job}/cancel", access.BackupsRead, "cancelJob",
+		rest.Post("/v1/jobs/{job}/cancel", fsm.BackupsRead, "cancelJob",
 			"Cancel a job; needs the right to start it", rest.Handle(cancelJob(""))),
 	}
 
 	n.Filters = append(
 		n.Filters,
-		listing.Filter[catalog.Job]{
+		listing.Filter[fsm.Job]{
 			Name:          "kind",
 			Summary:       "Kind of job",
 			AllowedValues: jobKinds(),
 			Index:         "kind",
 			Has:           jobHasKind,
 		},
-		listing.Filter[catalog.Job]{
+		listing.Filter[fsm.Job]{
 			Name:    "repository",
 			Summary: "Id or name of the repository",
 			Index:   "repository",
@@ -244,15 +240,15 @@ func JobNoun() rest.Noun[catalog.Job, Job] {
 				}
 				return r.ID, nil
 			},
-			Has: func(j *catalog.Job, key string) bool { return j.Repository == key },
+			Has: func(j *fsm.Job, key string) bool { return j.Repository == key },
 		},
 	)
 
 	n.Orders = append(
 		n.Orders,
-		listing.ByComputedText("kind", func(_ *fsm.View, j *catalog.Job) string { return string(j.Kind) }),
-		listing.ByComputedText("repository", func(v *fsm.View, j *catalog.Job) string {
-			return naming.Repository(v, j.Repository)
+		listing.ByComputedText("kind", func(_ *fsm.View, j *fsm.Job) string { return string(j.Kind) }),
+		listing.ByComputedText("repository", func(v *fsm.View, j *fsm.Job) string {
+			return model.RepositoryName(v, j.Repository)
 		}),
 	)
 
@@ -260,22 +256,22 @@ func JobNoun() rest.Noun[catalog.Job, Job] {
 }
 
 // commonJobNoun returns the part of the definition that all kinds of jobs share.
-func commonJobNoun(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
-	return rest.Noun[catalog.Job, Job]{
-		Right:       access.BackupsRead,
+func commonJobNoun(kind fsm.JobKind) rest.Noun[fsm.Job, Job] {
+	return rest.Noun[fsm.Job, Job]{
+		Right:       fsm.BackupsRead,
 		HasTopic:    true,
 		Table:       jobTable,
 		Meta:        jobMeta,
 		Show:        ShowJob,
 		Redact:      redactJob,
 		DefaultSort: "-created_at",
-		Filters: []listing.Filter[catalog.Job]{
+		Filters: []listing.Filter[fsm.Job]{
 			{
 				Name:          "status",
 				Summary:       "Status of the job",
 				AllowedValues: runStatuses(),
 				Index:         "status",
-				Has:           func(j *catalog.Job, key string) bool { return string(j.Status) == key },
+				Has:           func(j *fsm.Job, key string) bool { return string(j.Status) == key },
 			},
 			{
 				Name:    "backup",
@@ -287,37 +283,37 @@ func commonJobNoun(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
 					}
 					return value, nil
 				},
-				Has: func(j *catalog.Job, key string) bool { return j.Backup == key },
+				Has: func(j *fsm.Job, key string) bool { return j.Backup == key },
 			},
-			rest.ByNode("", func(j *catalog.Job, key string) bool { return j.Node == key || j.RequestedNode == key }),
-			listing.Since("from", "Only jobs created at or after this time", func(j *catalog.Job) fsm.Time {
+			rest.ByNode("", func(j *fsm.Job, key string) bool { return j.Node == key || j.RequestedNode == key }),
+			listing.Since("from", "Only jobs created at or after this time", func(j *fsm.Job) table.Time {
 				return j.CreatedAt
 			}),
-			listing.Before("to", "Only jobs created before this time", func(j *catalog.Job) fsm.Time {
+			listing.Before("to", "Only jobs created before this time", func(j *fsm.Job) table.Time {
 				return j.CreatedAt
 			}),
 		},
-		Orders: []listing.Order[catalog.Job]{
+		Orders: []listing.Order[fsm.Job]{
 			listing.ByCreation(table.CreatedIndex, jobMeta),
 			listing.ByChange(jobMeta),
-			listing.ByTime("finished_at", "", func(j *catalog.Job) fsm.Time { return j.FinishedAt }),
-			listing.ByNumber("status", func(j *catalog.Job) int64 {
-				return rest.SeverityRank(stats.RunStatuses(), j.Status)
+			listing.ByTime("finished_at", "", func(j *fsm.Job) table.Time { return j.FinishedAt }),
+			listing.ByNumber("status", func(j *fsm.Job) int64 {
+				return rest.SeverityRank(health.RunStatuses(), j.Status)
 			}),
-			listing.ByComputedText("node", func(v *fsm.View, j *catalog.Job) string { return naming.Node(v, j.Node) }),
+			listing.ByComputedText("node", func(v *fsm.View, j *fsm.Job) string { return model.NodeName(v, j.Node) }),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(j *catalog.Job) bool {
-			nodes := naming.NodesLike(v, q)
-			return func(j *catalog.Job) bool { return nodes[j.Node] || nodes[j.RequestedNode] }
+		MatchRelated: func(v *fsm.View, q string) func(j *fsm.Job) bool {
+			nodes := model.NodesLike(v, q)
+			return func(j *fsm.Job) bool { return nodes[j.Node] || nodes[j.RequestedNode] }
 		},
-		Scope: func(*rest.Call) ([]listing.Condition[catalog.Job], error) {
+		Scope: func(*rest.Call) ([]listing.Condition[fsm.Job], error) {
 			return listing.FixedCondition(
-				listing.Filter[catalog.Job]{Index: "kind", Has: jobHasKind},
+				listing.Filter[fsm.Job]{Index: "kind", Has: jobHasKind},
 				string(kind),
 			), nil
 		},
-		ChangedSince: func(v *fsm.View, index uint64) iter.Seq[*catalog.Job] {
-			return func(yield func(*catalog.Job) bool) {
+		ChangedSince: func(v *fsm.View, index uint64) iter.Seq[*fsm.Job] {
+			return func(yield func(*fsm.Job) bool) {
 				for j := range v.Jobs.Since(index) {
 					if j.Kind == kind && !yield(j) {
 						return
@@ -325,12 +321,12 @@ func commonJobNoun(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
 				}
 			}
 		},
-		IsRunning: func(j *catalog.Job) bool { return j.Kind == kind && j.Status.Live() },
+		IsRunning: func(j *fsm.Job) bool { return j.Kind == kind && j.Status.Live() },
 	}
 }
 
 // jobInPath returns the job in the path if it has the kind; "" stands for any kind.
-func jobInPath(c *rest.Call, kind catalog.JobKind) (*catalog.Job, error) {
+func jobInPath(c *rest.Call, kind fsm.JobKind) (*fsm.Job, error) {
 	id := c.PathParam("job")
 	j, ok := c.View.Jobs.Get(id)
 	found := ok && (kind == "" || j.Kind == kind)
@@ -344,7 +340,7 @@ func jobInPath(c *rest.Call, kind catalog.JobKind) (*catalog.Job, error) {
 	return j, c.MustSee(c.View.GuardsOf(j))
 }
 
-func getJob(kind catalog.JobKind) func(*rest.Call) (Job, error) {
+func getJob(kind fsm.JobKind) func(*rest.Call) (Job, error) {
 	return func(c *rest.Call) (Job, error) {
 		j, err := jobInPath(c, kind)
 		if err != nil {
@@ -354,7 +350,7 @@ func getJob(kind catalog.JobKind) func(*rest.Call) (Job, error) {
 	}
 }
 
-func cancelJob(kind catalog.JobKind) func(*rest.Call) (Job, error) {
+func cancelJob(kind fsm.JobKind) func(*rest.Call) (Job, error) {
 	return func(c *rest.Call) (Job, error) {
 		j, err := jobInPath(c, kind)
 		if err != nil {
@@ -366,7 +362,7 @@ func cancelJob(kind catalog.JobKind) func(*rest.Call) (Job, error) {
 			return Job{}, err
 		}
 
-		return applyJobCommand(c, &jobcmd.CancelJob{ID: j.ID, IfIndex: index})
+		return applyJobCommand(c, &command.CancelJob{ID: j.ID, IfIndex: index})
 	}
 }
 

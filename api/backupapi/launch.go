@@ -3,14 +3,13 @@ package backupapi
 import (
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
 // Launch creates a job that starts a task on a SEP sesam server.
-func Launch(c *rest.Call, server, task, level string) (*catalog.Job, error) {
-	cmd := &sesamcmd.CreateLaunch{
+func Launch(c *rest.Call, server, task, level string) (*fsm.Job, error) {
+	cmd := &command.CreateLaunch{
 		ID:     pki.NewID(),
 		Server: server,
 		Task:   task,

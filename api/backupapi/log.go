@@ -7,15 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"bcm/api/foreign"
 	"bcm/api/hiding"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
-	"bcm/fsm/run"
+	"bcm/fsm/table"
 )
 
 // Lines is the log of a run.
@@ -65,12 +61,12 @@ func jobLog(c *rest.Call) (Lines, error) {
 	if err != nil {
 		return Lines{}, err
 	}
-	return buildLog(c, c.View.Jobs.Name(), &j.Meta, foreign.RunOf(j), j.Stats)
+	return buildLog(c, c.View.Jobs.Name(), &j.Meta, model.ForeignRunOf(j), j.Stats)
 }
 
 // buildLog returns the log of a run, as far as the managers know it: events of the audit trail, and
 // warnings of the node. If the audit trail no longer has an event, it uses the row instead.
-func buildLog(c *rest.Call, noun string, m *fsm.Meta, r *fsm.Run, stats fsm.Stats) (Lines, error) {
+func buildLog(c *rest.Call, noun string, m *table.Meta, r *fsm.Run, stats fsm.Stats) (Lines, error) {
 	includeAll, err := c.BoolParam("all")
 	if err != nil {
 		return Lines{}, err
@@ -89,8 +85,8 @@ func buildLog(c *rest.Call, noun string, m *fsm.Meta, r *fsm.Run, stats fsm.Stat
 	}
 
 	p, ok := c.Cluster.Progress(m.ID)
-	if ok && r.Status.Live() && p.Attempt == r.Attempt && p.Phase == run.WaitingPhase {
-		l.add(fsm.At(c.Now()), levelWarning, "waiting: %s", p.Item)
+	if ok && r.Status.Live() && p.Attempt == r.Attempt && p.Phase == fsm.WaitingPhase {
+		l.add(table.At(c.Now()), levelWarning, "waiting: %s", p.Item)
 	}
 
 	slices.SortStableFunc(l.lines, func(a, b Line) int { return a.At.Compare(b.At) })
@@ -104,12 +100,12 @@ type runLog struct {
 	lines     []Line
 }
 
-func (l *runLog) add(at fsm.Time, level, format string, args ...any) {
+func (l *runLog) add(at table.Time, level, format string, args ...any) {
 	l.lines = append(l.lines, Line{at.Time(), level, fmt.Sprintf(format, args...)})
 }
 
 // addEvent adds an event of the audit trail.
-func (l *runLog) addEvent(e *audit.Event) {
+func (l *runLog) addEvent(e *fsm.Event) {
 	who := rest.Actor(l.view, e.By)
 	if e.Result != "" {
 		l.add(e.CreatedAt, levelWarning, "%s by %s was refused: %s", e.Action, who, e.Detail)
@@ -131,7 +127,7 @@ func (l *runLog) addEvent(e *audit.Event) {
 		l.add(e.CreatedAt, levelOf(fsm.Status(e.Detail)), "%s, reported by %s", cmp.Or(e.Detail, "ended"), who)
 	case "cleanup":
 		level := levelError
-		if strings.HasSuffix(e.Detail, run.CleanedUp) {
+		if strings.HasSuffix(e.Detail, fsm.CleanedUp) {
 			level = levelInfo
 		}
 		l.add(e.CreatedAt, level, "%s", e.Detail)
@@ -147,12 +143,12 @@ func (l *runLog) addEvent(e *audit.Event) {
 }
 
 // addFromRow adds the events that the audit trail no longer has.
-func (l *runLog) addFromRow(m *fsm.Meta, r *fsm.Run) {
+func (l *runLog) addFromRow(m *table.Meta, r *fsm.Run) {
 	if !l.hasAction["create"] {
 		l.add(m.CreatedAt, levelInfo, "queued")
 	}
 	if r.StartedAt != 0 && !l.hasAction["start"] {
-		l.add(r.StartedAt, levelInfo, "started by %s", naming.Node(l.view, r.Node))
+		l.add(r.StartedAt, levelInfo, "started by %s", model.NodeName(l.view, r.Node))
 	}
 	if r.FinishedAt != 0 && !l.hasAction["finish"] {
 		l.add(r.FinishedAt, levelOf(r.Status), "%s", r.Status)
@@ -195,7 +191,7 @@ func (l *runLog) addWarnings(id string, r *fsm.Run, stats fsm.Stats, includeAll 
 		l.add(r.FinishedAt, levelWarning, "%d more warnings are in the list of all", more)
 	default:
 		l.add(r.FinishedAt, levelWarning, "%d warnings are not kept here; the log of node %s has them",
-			more, naming.Node(l.view, r.Node))
+			more, model.NodeName(l.view, r.Node))
 	}
 
 	return nil
@@ -213,7 +209,7 @@ func levelOf(s fsm.Status) string {
 }
 
 // jobWithVisibleLog returns the job in the path, if the user may read its log.
-func jobWithVisibleLog(c *rest.Call) (*catalog.Job, error) {
+func jobWithVisibleLog(c *rest.Call) (*fsm.Job, error) {
 	j, err := jobInPath(c, "")
 	if err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/fsm"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -14,7 +15,7 @@ func TestBackupLogFromTheRow(t *testing.T) {
 	cluster := apitest.NewCluster()
 	cluster.Init(t, pki.Key{1, 2, 3})
 
-	now := fsm.At(cluster.Clock())
+	now := table.At(cluster.Clock())
 	run := &fsm.Run{
 		Status:     fsm.Succeeded,
 		Node:       "m1",
@@ -23,7 +24,7 @@ func TestBackupLogFromTheRow(t *testing.T) {
 	}
 
 	log := runLog{view: cluster.State.Now()}
-	log.addFromRow(&fsm.Meta{CreatedAt: now}, run)
+	log.addFromRow(&table.Meta{CreatedAt: now}, run)
 
 	var got []string
 	for _, line := range log.lines {

@@ -3,12 +3,10 @@ package backupapi
 import (
 	"slices"
 
-	"bcm/api/copies"
+	"bcm/api/health"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/volumes"
+	"bcm/fsm/command"
 )
 
 // ReclaimInput selects the old copies to delete on a storage.
@@ -31,7 +29,7 @@ func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
 		return Reclaimed{}, err
 	}
 
-	chosen := rest.Visible(c, c.View.Repositories, copies.KeptRepositories(c.View, n.ID))
+	chosen := rest.Visible(c, c.View.Repositories, health.KeptRepositories(c.View, n.ID))
 	if in.Repository != "" {
 		f, found := c.View.FoundRepositories.Get(in.Repository)
 		if found && isListed(c, f) {
@@ -48,7 +46,7 @@ func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
 	}
 
 	out := Reclaimed{Repositories: []string{}}
-	cmd := &catalogcmd.ReleaseCopies{Storage: n.ID}
+	cmd := &command.ReleaseCopies{Storage: n.ID}
 	for _, r := range chosen {
 		out.Repositories = append(out.Repositories, r.Name)
 		cmd.Repositories = append(cmd.Repositories, r.ID)
@@ -63,12 +61,12 @@ func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
 
 // volumesToReclaim returns the volumes of a repository that have an old copy on a storage. If there
 // are none, it returns the repository, so that the command is refused with its name.
-func volumesToReclaim(v *fsm.View, r *catalog.Repository, storage string) []*catalog.Repository {
-	old := slices.DeleteFunc(volumes.All(v.Tables, r), func(volume *catalog.Repository) bool {
+func volumesToReclaim(v *fsm.View, r *fsm.Repository, storage string) []*fsm.Repository {
+	old := slices.DeleteFunc(fsm.AllVolumes(v.Tables, r), func(volume *fsm.Repository) bool {
 		return !v.UsageOf(volume.ID, storage).Old
 	})
 	if len(old) == 0 {
-		return []*catalog.Repository{r}
+		return []*fsm.Repository{r}
 	}
 
 	return old

@@ -3,16 +3,13 @@ package backupapi
 import (
 	"slices"
 
-	"bcm/api/copies"
-	"bcm/api/foreign"
+	"bcm/api/health"
 	"bcm/api/listing"
-	"bcm/api/naming"
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -35,7 +32,7 @@ type Repository struct {
 	Filled bool `json:"filled"`
 
 	// Copy on each storage, in the order of storages
-	Copies []copies.Copy `json:"copies"`
+	Copies []health.Copy `json:"copies"`
 
 	// Bytes of the largest copy of each volume, with deleted data that is still kept
 	Used int64 `json:"used"`
@@ -44,10 +41,10 @@ type Repository struct {
 	QuotaFullIn *int64 `json:"quota_full_in_days,omitempty"`
 
 	// Data on storages that the repository has left
-	OldCopies []copies.OldCopies `json:"old_copies,omitempty"`
+	OldCopies []health.OldCopies `json:"old_copies,omitempty"`
 
 	// All volumes, the oldest first; absent if there is only one
-	Volumes []copies.Volume `json:"volumes,omitempty"`
+	Volumes []health.Volume `json:"volumes,omitempty"`
 
 	// Whether it continues on another storage when one is full, if the cluster's settings allow that
 	AutoExtend *bool `json:"auto_extend,omitempty"`
@@ -67,29 +64,29 @@ type RepositoryChange struct {
 	AutoExtend *bool `json:"auto_extend,omitempty"`
 }
 
-func repositoryTable(v *fsm.View) fsm.Table[catalog.Repository] { return v.Repositories }
-func repositoryMeta(r *catalog.Repository) *fsm.Meta            { return &r.Meta }
-func repositoryID(r *catalog.Repository) string                 { return r.ID }
+func repositoryTable(v *fsm.View) table.Table[fsm.Repository] { return v.Repositories }
+func repositoryMeta(r *fsm.Repository) *table.Meta            { return &r.Meta }
+func repositoryID(r *fsm.Repository) string                   { return r.ID }
 
-func showRepository(_ *rest.API, v *fsm.View, r *catalog.Repository) Repository {
+func showRepository(_ *rest.API, v *fsm.View, r *fsm.Repository) Repository {
 	out := Repository{
 		Meta:     rest.MetaOf(&r.Meta),
 		Name:     r.Name,
 		Quota:    r.Quota,
-		Storages: naming.Nodes(v, r.Storages),
+		Storages: model.NodeNames(v, r.Storages),
 		Clients:  []string{},
 		Filled:   r.HasData,
-		Copies:   []copies.Copy{},
+		Copies:   []health.Copy{},
 		Origin:   rest.OriginOf(v, r.ID),
 	}
 
-	out.Used = copies.UsedBytes(v, r)
-	out.QuotaFullIn = copies.DaysUntilQuotaFull(v, r)
-	out.OldCopies = copies.OldOfRepository(v, r)
-	out.Volumes = copies.VolumesOf(v, r)
+	out.Used = health.UsedBytes(v, r)
+	out.QuotaFullIn = health.DaysUntilQuotaFull(v, r)
+	out.OldCopies = health.OldCopiesOfRepository(v, r)
+	out.Volumes = health.VolumesOf(v, r)
 
 	if r.Parent != "" {
-		out.VolumeOf = naming.Repository(v, r.Parent)
+		out.VolumeOf = model.RepositoryName(v, r.Parent)
 	} else if v.Repositories.Has(r.ID) { // not a data store of a SEP sesam server
 		out.AutoExtend = new(!r.NoAutoExtend)
 	}
@@ -99,17 +96,17 @@ func showRepository(_ *rest.API, v *fsm.View, r *catalog.Repository) Repository 
 	}
 
 	for _, id := range r.Storages {
-		out.Copies = append(out.Copies, copies.Of(v, r, id))
+		out.Copies = append(out.Copies, health.CopiesOf(v, r, id))
 	}
 
 	return out
 }
 
 // RepositoryNoun defines repositories.
-func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
-	return rest.Noun[catalog.Repository, Repository]{
+func RepositoryNoun() rest.Noun[fsm.Repository, Repository] {
+	return rest.Noun[fsm.Repository, Repository]{
 		Name:         "repositories",
-		Right:        access.DataRead,
+		Right:        fsm.DataRead,
 		OperationID:  "listRepositories",
 		Summary:      "List repositories",
 		HasTopic:     true,
@@ -120,23 +117,23 @@ func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 		DefaultSort:  "name",
 		Scope:        withoutVolumes,
 		ChangedSince: changedRepositories,
-		RemoteRows:   foreign.All(fsm.ServerDatastore, foreign.Repository),
-		Filters: []listing.Filter[catalog.Repository]{
+		RemoteRows:   model.AllForeign(fsm.ServerDatastore, model.ForeignRepository),
+		Filters: []listing.Filter[fsm.Repository]{
 			rest.ByOrigin(repositoryMeta),
-			rest.ByNode("storage", func(r *catalog.Repository, key string) bool {
+			rest.ByNode("storage", func(r *fsm.Repository, key string) bool {
 				return slices.Contains(r.Storages, key)
 			}),
 		},
-		Orders: []listing.Order[catalog.Repository]{
-			listing.ByIndexedName("name", func(r *catalog.Repository) string { return r.Name }),
-			listing.ByNumber("quota", func(r *catalog.Repository) int64 { return r.Quota }),
-			listing.ByComputedNumber("used", copies.UsedBytes),
+		Orders: []listing.Order[fsm.Repository]{
+			listing.ByIndexedName("name", func(r *fsm.Repository) string { return r.Name }),
+			listing.ByNumber("quota", func(r *fsm.Repository) int64 { return r.Quota }),
+			listing.ByComputedNumber("used", health.UsedBytes),
 			listing.ByCreation("", repositoryMeta),
 			listing.ByChange(repositoryMeta),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(r *catalog.Repository) bool {
-			nodes := naming.NodesLike(v, q)
-			return func(r *catalog.Repository) bool {
+		MatchRelated: func(v *fsm.View, q string) func(r *fsm.Repository) bool {
+			nodes := model.NodesLike(v, q)
+			return func(r *fsm.Repository) bool {
 				for _, id := range r.Storages {
 					if nodes[id] {
 						return true
@@ -147,25 +144,25 @@ func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 			}
 		},
 		Routes: []rest.Route{
-			rest.Get("/v1/repositories/{repository}", access.DataRead, "getRepository",
+			rest.Get("/v1/repositories/{repository}", fsm.DataRead, "getRepository",
 				"Get a repository", rest.Handle(getRepository)),
-			rest.Patch("/v1/repositories/{repository}", access.DataWrite, "updateRepository",
+			rest.Patch("/v1/repositories/{repository}", fsm.DataWrite, "updateRepository",
 				"Update a repository", rest.HandleJSON(updateRepository)),
-			rest.Post("/v1/repositories/{repository}/extend", access.DataWrite, "extendRepository",
+			rest.Post("/v1/repositories/{repository}/extend", fsm.DataWrite, "extendRepository",
 				"Continue a repository on a further storage", rest.HandleOptionalJSON(extendRepository)),
-			rest.Post("/v1/repositories/{repository}/verify", access.BackupsRun, "verifyRepository",
+			rest.Post("/v1/repositories/{repository}/verify", fsm.BackupsRun, "verifyRepository",
 				"Verify all backups in a repository",
 				rest.StartJobOptionalJSON("/v1/verifications/", verifyRepository)),
-			rest.Post("/v1/repositories/{repository}/scrub", access.DataWrite, "scrubRepository",
+			rest.Post("/v1/repositories/{repository}/scrub", fsm.DataWrite, "scrubRepository",
 				"Scrub a storage's copy of a repository", rest.StartJobOptionalJSON("/v1/jobs/", scrubRepository)),
-			rest.Post("/v1/repositories/{repository}/copy", access.DataWrite, "copyRepository",
+			rest.Post("/v1/repositories/{repository}/copy", fsm.DataWrite, "copyRepository",
 				"Copy a repository to another storage", rest.StartJobOptionalJSON("/v1/jobs/", copyRepository)),
 		},
 	}
 }
 
 // redactRepository removes the clients that access lists hide from the user.
-func redactRepository(c *rest.Call, r *catalog.Repository, shown *Repository) {
+func redactRepository(c *rest.Call, r *fsm.Repository, shown *Repository) {
 	shown.Clients = []string{}
 	for client := range c.View.Clients.By("repository", c.View.WholeRepository(r.ID)) {
 		if c.Sees(client) {
@@ -175,12 +172,12 @@ func redactRepository(c *rest.Call, r *catalog.Repository, shown *Repository) {
 }
 
 // ShowRepository converts a repository to its JSON type, as the user may see it.
-func ShowRepository(c *rest.Call, r *catalog.Repository) Repository {
+func ShowRepository(c *rest.Call, r *fsm.Repository) Repository {
 	return rest.ShowTo(c, r, showRepository, redactRepository)
 }
 
 func getRepository(c *rest.Call) (Repository, error) {
-	if row := rest.FindRemote(c, "repository", fsm.ServerDatastore, foreign.Repository); row != nil {
+	if row := rest.FindRemote(c, "repository", fsm.ServerDatastore, model.ForeignRepository); row != nil {
 		return ShowRepository(c, row), nil
 	}
 
@@ -198,7 +195,7 @@ func updateRepository(c *rest.Call, in *RepositoryChange) (Repository, error) {
 		return Repository{}, err
 	}
 
-	cmd := &catalogcmd.UpdateRepository{
+	cmd := &command.UpdateRepository{
 		ID:      id,
 		IfIndex: index,
 		Name:    in.Name,
@@ -253,9 +250,9 @@ func scrubRepository(c *rest.Call, in *ScrubInput) (Job, error) {
 		storage = r.Storages[0]
 	}
 
-	return applyJobCommand(c, &jobcmd.CreateJob{
+	return applyJobCommand(c, &command.CreateJob{
 		ID:         pki.NewID(),
-		Kind:       catalog.ScrubJob,
+		Kind:       fsm.ScrubJob,
 		Repository: r.ID,
 		Node:       storage,
 		GiveUp:     in.GiveUp,
@@ -282,16 +279,16 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 			"repository %s is on only one storage; increase the number of copies of its client first",
 			r.Name)
 	case to == "":
-		return Job{}, rest.Invalid("to", "must be one of %v", naming.Nodes(c.View, r.Storages[1:]))
+		return Job{}, rest.Invalid("to", "must be one of %v", model.NodeNames(c.View, r.Storages[1:]))
 	}
 
 	if from == "" && len(r.Storages) > 0 {
 		from = r.Storages[0]
 	}
 
-	job := &jobcmd.CreateJob{
+	job := &command.CreateJob{
 		ID:         pki.NewID(),
-		Kind:       catalog.CopyJob,
+		Kind:       fsm.CopyJob,
 		Repository: r.ID,
 		Node:       to,
 		Storage:    from,
@@ -302,7 +299,7 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 		job.Repair = in.Trim || !mayHaveMore // then it only gets back the blobs that it knows to be lost
 	}
 	if in.Trim {
-		job.Trim = catalog.TrimAll
+		job.Trim = fsm.TrimAll
 	}
 
 	return applyJobCommand(c, job)
@@ -310,9 +307,9 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 
 // hasMoreThanPrimary reports whether a storage may have blobs of a repository that the primary doesn't
 // know to be missing.
-func hasMoreThanPrimary(v *fsm.View, r *catalog.Repository, storage string) bool {
+func hasMoreThanPrimary(v *fsm.View, r *fsm.Repository, storage string) bool {
 	n, ok := v.Nodes.Find(storage)
-	if !ok || len(r.Storages) == 0 || n.ID == r.Storages[0] || v.Version() < catalog.LossSince {
+	if !ok || len(r.Storages) == 0 || n.ID == r.Storages[0] || v.Version() < fsm.LossSince {
 		return false
 	}
 

@@ -3,21 +3,15 @@ package backupapi
 import (
 	"path"
 
-	"bcm/api/divisionapi"
 	"bcm/api/model"
 	"bcm/api/rest"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/options"
+	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
 	"bcm/pki"
 )
 
-// Change counts the files that a restore treated in the same way.
-type Change = model.Change
-
-func (out *Job) showRestore(j *catalog.Job) {
+func (out *Job) showRestore(j *fsm.Job) {
 	r := &j.Restore
 	out.Path = r.Path
 	out.Target = r.Target
@@ -32,7 +26,7 @@ func (out *Job) showRestore(j *catalog.Job) {
 	}
 
 	for _, c := range j.Changes {
-		out.Changes = append(out.Changes, Change{
+		out.Changes = append(out.Changes, model.Change{
 			Kind:  string(c.Kind),
 			Count: c.Count,
 			Paths: model.List(c.Paths),
@@ -41,19 +35,19 @@ func (out *Job) showRestore(j *catalog.Job) {
 }
 
 // RestoreNoun defines restores.
-func RestoreNoun() rest.Noun[catalog.Job, Job] {
-	n := commonJobNoun(catalog.RestoreJob)
+func RestoreNoun() rest.Noun[fsm.Job, Job] {
+	n := commonJobNoun(fsm.RestoreJob)
 	n.Name = "restores"
 	n.OperationID = "listRestores"
 	n.Summary = "List restores"
 
 	n.Routes = []rest.Route{
-		rest.Post("/v1/backups/{backup}/restore", access.BackupsRestore, "restoreBackup",
+		rest.Post("/v1/backups/{backup}/restore", fsm.BackupsRestore, "restoreBackup",
 			"Restore a backup", rest.StartJob("/v1/restores/", restoreBackup)),
-		rest.Get("/v1/restores/{job}", access.BackupsRead, "getRestore", "Get a restore",
-			rest.Handle(getJob(catalog.RestoreJob))),
-		rest.Post("/v1/restores/{job}/cancel", access.BackupsRestore, "cancelRestore",
-			"Cancel a restore", rest.Handle(cancelJob(catalog.RestoreJob))),
+		rest.Get("/v1/restores/{job}", fsm.BackupsRead, "getRestore", "Get a restore",
+			rest.Handle(getJob(fsm.RestoreJob))),
+		rest.Post("/v1/restores/{job}/cancel", fsm.BackupsRestore, "cancelRestore",
+			"Cancel a restore", rest.Handle(cancelJob(fsm.RestoreJob))),
 	}
 
 	return n
@@ -81,14 +75,14 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		}
 	}
 
-	readers, err := divisionapi.RestoreReaders(c, in.Readers, in.Node)
+	readers, err := restoreReaders(c, in.Readers, in.Node)
 	if err != nil {
 		return Job{}, err
 	}
 
-	return applyJobCommand(c, &jobcmd.CreateJob{
+	return applyJobCommand(c, &command.CreateJob{
 		ID:      pki.NewID(),
-		Kind:    catalog.RestoreJob,
+		Kind:    fsm.RestoreJob,
 		Backup:  b.ID,
 		Node:    in.Node,
 		Restore: r,
@@ -108,6 +102,6 @@ func splitRestorePaths(paths []string) (folder string, only []string, err error)
 		}
 	}
 
-	folder, only = options.CommonFolder(paths)
+	folder, only = fsm.CommonFolder(paths)
 	return folder, only, nil
 }

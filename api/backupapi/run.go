@@ -3,13 +3,10 @@ package backupapi
 import (
 	"time"
 
-	"bcm/api/divisionapi"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/placement"
-	"bcm/fsm/run"
 )
 
 // Run has the fields that backups, restores and verifications share.
@@ -42,7 +39,7 @@ type Run struct {
 	WaitsFor *Wait `json:"waits_for,omitempty"`
 
 	// Parts and readers; only if it is divided
-	Division *divisionapi.DivisionSummary `json:"division,omitempty"`
+	Division *DivisionSummary `json:"division,omitempty"`
 }
 
 // Wait says what a run waits for.
@@ -64,7 +61,7 @@ func showWait(v *fsm.View, w placement.Wait) *Wait {
 
 	out := &Wait{Text: w.Text, Since: model.TimeOrNil(w.Since)}
 	if w.Node != "" {
-		out.Node = naming.Node(v, w.Node)
+		out.Node = model.NodeName(v, w.Node)
 	}
 
 	return out
@@ -155,17 +152,17 @@ func showRun(a *rest.API, v *fsm.View, id string, r *fsm.Run, stats fsm.Stats) R
 		RetryAt:    model.TimeOrNil(r.RetryAt),
 		Error:      rest.NullIfEmpty(r.Error),
 		Stats:      Stats(stats),
-		Division:   divisionapi.Summary(v, id),
+		Division:   SummariseDivision(v, id),
 	}
 	if r.Node != "" {
-		out.Node = naming.Node(v, r.Node)
+		out.Node = model.NodeName(v, r.Node)
 	}
 
 	if r.Status.Live() {
 		p, ok := a.Cluster.Progress(id)
 		if ok && p.Attempt == r.Attempt {
 			out.Progress = ShowProgress(p)
-			if p.Phase == run.WaitingPhase {
+			if p.Phase == fsm.WaitingPhase {
 				out.WaitsFor = &Wait{Text: p.Item}
 			}
 			if p.Stalled > 0 && out.WaitsFor != nil {

@@ -6,15 +6,12 @@ import (
 	"time"
 
 	"bcm/api/backend"
-	"bcm/api/divisionapi"
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/volumes"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -73,12 +70,12 @@ func SnapshotArea() rest.Area {
 	})
 
 	return rest.Area{
-		rest.Get("/v1/repositories/{repository}/snapshots", access.BackupsRead, "listSnapshots",
+		rest.Get("/v1/repositories/{repository}/snapshots", fsm.BackupsRead, "listSnapshots",
 			"List the snapshots in a repository", rest.Handle(listSnapshots), sourceParams...),
-		rest.Get("/v1/repositories/{repository}/snapshots/{snapshot}/files", access.DataWrite,
+		rest.Get("/v1/repositories/{repository}/snapshots/{snapshot}/files", fsm.DataWrite,
 			"listSnapshotFiles", "List a directory in a snapshot", rest.HandleLongList(listSnapshotFiles),
 			append(fileParams, directoryParams()...)...),
-		rest.Post("/v1/repositories/{repository}/restore", access.BackupsRestore,
+		rest.Post("/v1/repositories/{repository}/restore", fsm.BackupsRestore,
 			"restoreRepository", "Restore a snapshot from a repository",
 			rest.StartJob("/v1/restores/", restoreRepository)),
 	}
@@ -94,7 +91,7 @@ func storedRepository(c *rest.Call) (backend.Stored, error) {
 	if err := c.MustSee(c.View.GuardsOfAllData(r.ID)); err != nil {
 		return backend.Stored{}, err
 	}
-	if err := volumes.CheckWhole(c.View.Tables, r); err != nil {
+	if err := fsm.CheckWholeRepository(c.View.Tables, r); err != nil {
 		return backend.Stored{}, err
 	}
 	if c.Files == nil {
@@ -123,7 +120,7 @@ func storedRepository(c *rest.Call) (backend.Stored, error) {
 				ref)
 		}
 
-		access.AsOf = fsm.At(at)
+		access.AsOf = table.At(at)
 	}
 
 	password, err := pki.Open(c.Key, "repository/"+r.ID, access.Sealed)
@@ -180,14 +177,14 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 		return Job{}, err
 	}
 
-	readers, err := divisionapi.RestoreReaders(c, in.Readers, in.Node)
+	readers, err := restoreReaders(c, in.Readers, in.Node)
 	if err != nil {
 		return Job{}, err
 	}
 
-	job := &jobcmd.CreateJob{
+	job := &command.CreateJob{
 		ID:         pki.NewID(),
-		Kind:       catalog.RestoreJob,
+		Kind:       fsm.RestoreJob,
 		Repository: r.ID,
 		Snapshot:   in.Snapshot,
 		Storage:    in.Storage,
@@ -201,7 +198,7 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 		},
 	}
 	if in.AsOf != nil {
-		job.AsOf = fsm.At(*in.AsOf)
+		job.AsOf = table.At(*in.AsOf)
 	}
 
 	return applyJobCommand(c, job)

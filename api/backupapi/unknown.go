@@ -4,15 +4,13 @@ import (
 	"slices"
 	"time"
 
-	"bcm/api/copies"
+	"bcm/api/health"
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // UnknownRepository is a repository that storages have, but the cluster's state doesn't: the state
@@ -42,7 +40,7 @@ type UnknownRepository struct {
 	RemovedAt *time.Time `json:"removed_at"`
 
 	// When the storages delete the copies of a removed repository
-	OldCopies []copies.OldCopies `json:"old_copies,omitempty"`
+	OldCopies []health.OldCopies `json:"old_copies,omitempty"`
 }
 
 // AdoptInput names an adopted repository.
@@ -51,9 +49,9 @@ type AdoptInput struct {
 	Name string `json:"name,omitempty"`
 }
 
-func foundMeta(f *catalog.FoundRepository) *fsm.Meta { return &f.Meta }
+func foundMeta(f *fsm.FoundRepository) *table.Meta { return &f.Meta }
 
-func showUnknown(_ *rest.API, v *fsm.View, f *catalog.FoundRepository) UnknownRepository {
+func showUnknown(_ *rest.API, v *fsm.View, f *fsm.FoundRepository) UnknownRepository {
 	out := UnknownRepository{
 		Meta:      rest.MetaOf(&f.Meta),
 		Name:      f.Description.Name,
@@ -66,64 +64,67 @@ func showUnknown(_ *rest.API, v *fsm.View, f *catalog.FoundRepository) UnknownRe
 
 	for _, u := range v.UnknownCopies(f) {
 		out.Bytes += u.Used()
-		if name := naming.Node(v, u.Storage); !slices.Contains(out.Storages, name) {
+		if name := model.NodeName(v, u.Storage); !slices.Contains(out.Storages, name) {
 			out.Storages = append(out.Storages, name)
 		}
 	}
 
 	for _, namespace := range f.Namespaces() {
-		volume := &catalog.Repository{Meta: fsm.Meta{ID: namespace}}
-		out.OldCopies = append(out.OldCopies, copies.OldOfRepository(v, volume)...)
+		volume := &fsm.Repository{Meta: table.Meta{ID: namespace}}
+		out.OldCopies = append(out.OldCopies, health.OldCopiesOfRepository(v, volume)...)
 	}
 
-	out.OldCopies = slices.DeleteFunc(out.OldCopies, func(o copies.OldCopies) bool { return o.State == copies.Kept })
+	out.OldCopies = slices.DeleteFunc(
+		out.OldCopies,
+		func(o health.OldCopies) bool { return o.State == health.OldCopyKept },
+	)
 
 	return out
 }
 
 // UnknownRepositoryNoun defines the repositories that only storages have.
-func UnknownRepositoryNoun() rest.Noun[catalog.FoundRepository, UnknownRepository] {
-	return rest.Noun[catalog.FoundRepository, UnknownRepository]{
+func UnknownRepositoryNoun() rest.Noun[fsm.FoundRepository, UnknownRepository] {
+	return rest.Noun[fsm.FoundRepository, UnknownRepository]{
 		Name:        "unknown-repositories",
-		Right:       access.DataRead,
+		Right:       fsm.DataRead,
 		OperationID: "listUnknownRepositories",
 		Summary:     "List the repositories that storages have, but the cluster's state doesn't",
-		Table:       func(v *fsm.View) fsm.Table[catalog.FoundRepository] { return v.FoundRepositories },
+		Table:       func(v *fsm.View) table.Table[fsm.FoundRepository] { return v.FoundRepositories },
 		Meta:        foundMeta,
 		Show:        showUnknown,
 		DefaultSort: "name",
-		Scope: func(c *rest.Call) ([]listing.Condition[catalog.FoundRepository], error) {
-			return listing.FixedCondition(listing.Filter[catalog.FoundRepository]{
-				Has: func(f *catalog.FoundRepository, _ string) bool { return isListed(c, f) },
+		Scope: func(c *rest.Call) ([]listing.Condition[fsm.FoundRepository], error) {
+			return listing.FixedCondition(listing.Filter[fsm.FoundRepository]{
+				Has: func(f *fsm.FoundRepository, _ string) bool { return isListed(c, f) },
 			}, ""), nil
 		},
-		Orders: []listing.Order[catalog.FoundRepository]{
-			listing.ByName("name", (*catalog.FoundRepository).Label),
+		Orders: []listing.Order[fsm.FoundRepository]{
+			listing.ByName("name", (*fsm.FoundRepository).Label),
 			listing.ByCreation("", foundMeta),
 		},
-		MatchRelated: func(_ *fsm.View, q string) func(f *catalog.FoundRepository) bool {
-			return func(f *catalog.FoundRepository) bool { return naming.AnyContains(q, f.Description.Name) }
+		MatchRelated: func(_ *fsm.View, q string) func(f *fsm.FoundRepository) bool {
+			return func(f *fsm.FoundRepository) bool { return model.AnyContains(q, f.Description.Name) }
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/repositories/{repository}/adopt", access.DataWrite, "adoptRepository",
+			rest.Post("/v1/repositories/{repository}/adopt", fsm.DataWrite, "adoptRepository",
 				"Add an unknown repository to the cluster's state", rest.HandleOptionalJSON(adoptRepository)),
-			rest.Delete("/v1/repositories/{repository}", access.BackupsDelete, "removeRepository",
+			rest.Delete("/v1/repositories/{repository}", fsm.BackupsDelete, "removeRepository",
 				"Delete an unknown repository, or one without clients and backups, on all storages",
 				rest.NoContent(removeRepository)).Approvable(),
 		},
 	}
 }
 
-func isListed(c *rest.Call, f *catalog.FoundRepository) bool {
+func isListed(c *rest.Call, f *fsm.FoundRepository) bool {
 	return len(c.View.UnknownCopies(f)) > 0 && fsm.MaySeeFound(c.View.Access(c.User), f)
 }
 
 // findUnknown returns the unknown repository with the id or the former name in the path, nil if there
 // is none.
-func findUnknown(c *rest.Call) (*catalog.FoundRepository, error) {
+func findUnknown(c *rest.Call) (*fsm.FoundRepository, error) {
 	ref := c.PathParam("repository")
 
-	var named []*catalog.FoundRepository
+	var named []*fsm.FoundRepository
 	for f := range c.View.UnknownRepositories() {
 		if f.ID == ref && isListed(c, f) {
 			return f, nil
@@ -159,7 +160,7 @@ func adoptRepository(c *rest.Call, in *AdoptInput) (Repository, error) {
 		return Repository{}, fsm.Errorf(fsm.Conflict, "the cluster has repository %s already", r.Name)
 	}
 
-	r, err := rest.ApplyAndGet(c, &catalogcmd.AdoptRepository{ID: f.ID, Name: in.Name}, "repository", repositoryTable)
+	r, err := rest.ApplyAndGet(c, &command.AdoptRepository{ID: f.ID, Name: in.Name}, "repository", repositoryTable)
 	if err != nil {
 		return Repository{}, err
 	}
@@ -169,7 +170,7 @@ func adoptRepository(c *rest.Call, in *AdoptInput) (Repository, error) {
 
 // removeRepository needs the id of an unknown repository, so that a name never selects the wrong one.
 func removeRepository(c *rest.Call) (err error) {
-	cmd := &catalogcmd.RemoveRepository{ID: c.PathParam("repository")}
+	cmd := &command.RemoveRepository{ID: c.PathParam("repository")}
 	f, found := c.View.FoundRepositories.Get(cmd.ID)
 	if !found || !isListed(c, f) {
 		cmd.ID, cmd.IfIndex, err = rest.ChangeTarget(c, c.View.Repositories, "repository", repositoryID)

@@ -3,9 +3,8 @@ package backupapi
 import (
 	"bcm/api/model"
 	"bcm/api/rest"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -22,19 +21,19 @@ type VerificationInput struct {
 }
 
 // VerificationNoun defines verifications.
-func VerificationNoun() rest.Noun[catalog.Job, Job] {
-	n := commonJobNoun(catalog.VerifyJob)
+func VerificationNoun() rest.Noun[fsm.Job, Job] {
+	n := commonJobNoun(fsm.VerifyJob)
 	n.Name = "verifications"
 	n.OperationID = "listVerifications"
 	n.Summary = "List verifications"
 
 	n.Routes = []rest.Route{
-		rest.Post("/v1/backups/{backup}/verify", access.BackupsRun, "verifyBackup",
+		rest.Post("/v1/backups/{backup}/verify", fsm.BackupsRun, "verifyBackup",
 			"Verify a backup", rest.StartJobOptionalJSON("/v1/verifications/", verifyBackup)),
-		rest.Get("/v1/verifications/{job}", access.BackupsRead, "getVerification",
-			"Get a verification", rest.Handle(getJob(catalog.VerifyJob))),
-		rest.Post("/v1/verifications/{job}/cancel", access.BackupsRun, "cancelVerification",
-			"Cancel a verification", rest.Handle(cancelJob(catalog.VerifyJob))),
+		rest.Get("/v1/verifications/{job}", fsm.BackupsRead, "getVerification",
+			"Get a verification", rest.Handle(getJob(fsm.VerifyJob))),
+		rest.Post("/v1/verifications/{job}/cancel", fsm.BackupsRun, "cancelVerification",
+			"Cancel a verification", rest.Handle(cancelJob(fsm.VerifyJob))),
 	}
 
 	return n
@@ -56,9 +55,9 @@ func verifyBackup(c *rest.Call, in *VerificationInput) (Job, error) {
 		percent = *in.Percent
 	}
 
-	return applyJobCommand(c, &jobcmd.CreateJob{
+	return applyJobCommand(c, &command.CreateJob{
 		ID:      pki.NewID(),
-		Kind:    catalog.VerifyJob,
+		Kind:    fsm.VerifyJob,
 		Backup:  b.ID,
 		Node:    in.Node,
 		Percent: percent,
@@ -79,9 +78,9 @@ func verifyRepository(c *rest.Call, in *VerificationInput) (Job, error) {
 		return Job{}, err
 	}
 
-	job := &jobcmd.CreateJob{
+	job := &command.CreateJob{
 		ID:         pki.NewID(),
-		Kind:       catalog.VerifyJob,
+		Kind:       fsm.VerifyJob,
 		Repository: r.ID,
 		Node:       in.Node,
 		Percent:    100,

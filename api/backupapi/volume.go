@@ -6,10 +6,8 @@ import (
 	"bcm/api/listing"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
-	"bcm/fsm/volumes"
 )
 
 // ExtendInput says where a repository continues.
@@ -37,7 +35,7 @@ func extendRepository(c *rest.Call, in *ExtendInput) (Repository, error) {
 		return Repository{}, err
 	}
 
-	r, err = rest.ApplyAndGet(c, &catalogcmd.ExtendRepository{
+	r, err = rest.ApplyAndGet(c, &command.ExtendRepository{
 		ID:       id,
 		IfIndex:  index,
 		Storages: storages,
@@ -51,7 +49,7 @@ func extendRepository(c *rest.Call, in *ExtendInput) (Repository, error) {
 }
 
 // storagesOfVolume chooses the storages of the volume that a request adds.
-func storagesOfVolume(c *rest.Call, r *catalog.Repository, in *ExtendInput) ([]string, error) {
+func storagesOfVolume(c *rest.Call, r *fsm.Repository, in *ExtendInput) ([]string, error) {
 	if in.Volume != "" && in.Storage == "" {
 		return nil, rest.Invalid("storage", "name the storage that has the volume, or any if it is lost")
 	}
@@ -65,7 +63,7 @@ func storagesOfVolume(c *rest.Call, r *catalog.Repository, in *ExtendInput) ([]s
 	if err != nil {
 		return nil, err
 	}
-	if in.Volume == "" && storages[0] == volumes.Newest(c.View.Tables, r).Storages[0] {
+	if in.Volume == "" && storages[0] == fsm.NewestVolume(c.View.Tables, r).Storages[0] {
 		return nil, fsm.Errorf(fsm.Conflict, "the new data of repository %s goes to %s already",
 			r.Name, c.View.NodeName(storages[0]))
 	}
@@ -75,19 +73,19 @@ func storagesOfVolume(c *rest.Call, r *catalog.Repository, in *ExtendInput) ([]s
 
 // withoutVolumes keeps further volumes out of the list of repositories, unless it shows what a
 // storage has. A condition makes a list read every row, so there is none without need.
-func withoutVolumes(c *rest.Call) ([]listing.Condition[catalog.Repository], error) {
-	if c.Query.Has("node") || !volumes.Exist(c.View.Tables) {
+func withoutVolumes(c *rest.Call) ([]listing.Condition[fsm.Repository], error) {
+	if c.Query.Has("node") || !fsm.VolumesExist(c.View.Tables) {
 		return nil, nil
 	}
 
-	isWhole := func(r *catalog.Repository, _ string) bool { return r.Parent == "" }
-	return listing.FixedCondition(listing.Filter[catalog.Repository]{Has: isWhole}, ""), nil
+	isWhole := func(r *fsm.Repository, _ string) bool { return r.Parent == "" }
+	return listing.FixedCondition(listing.Filter[fsm.Repository]{Has: isWhole}, ""), nil
 }
 
 // changedRepositories returns the repositories that have changed after an index, without further
 // volumes.
-func changedRepositories(v *fsm.View, index uint64) iter.Seq[*catalog.Repository] {
-	return func(yield func(*catalog.Repository) bool) {
+func changedRepositories(v *fsm.View, index uint64) iter.Seq[*fsm.Repository] {
+	return func(yield func(*fsm.Repository) bool) {
 		for r := range v.Repositories.Since(index) {
 			if r.Parent == "" && !yield(r) {
 				return

@@ -6,12 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"bcm/api/foreign"
 	"bcm/api/listing"
-	"bcm/api/naming"
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/warninglist"
 )
 
 // PathWarning is a warning of a run about a path, for example one that was skipped.
@@ -46,7 +44,7 @@ func jobWarnings(c *rest.Call) (RunWarnings, error) {
 	if err != nil {
 		return RunWarnings{}, err
 	}
-	return warningsPage(c, j.ID, foreign.RunOf(j), j.Stats)
+	return warningsPage(c, j.ID, model.ForeignRunOf(j), j.Stats)
 }
 
 // warningsPage returns the requested page of a run's warnings.
@@ -81,7 +79,7 @@ func warningsPage(c *rest.Call, id string, r *fsm.Run, stats fsm.Stats) (RunWarn
 		out.Next = base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "%d/%d", r.Attempt, end))
 	}
 	if r.Node != "" {
-		out.Node = naming.Node(c.View, r.Node)
+		out.Node = model.NodeName(c.View, r.Node)
 	}
 
 	return out, nil
@@ -89,16 +87,16 @@ func warningsPage(c *rest.Call, id string, r *fsm.Run, stats fsm.Stats) (RunWarn
 
 // allWarnings returns the stored warnings of a run and the number of those that were not
 // stored. Older runs have no list, only their first warnings.
-func allWarnings(v *fsm.View, id string, stats fsm.Stats) (all []warninglist.Warning, more int64, err error) {
+func allWarnings(v *fsm.View, id string, stats fsm.Stats) (all []fsm.ListedWarning, more int64, err error) {
 	list, listed := v.WarningLists.Get(id)
 	listed = listed && list.Count > 0
 	if w, ok := v.Warnings.Get(id); ok {
 		for _, text := range w.Texts {
 			path, reason, hasPath := strings.Cut(text, ": ")
 			if !hasPath { // a warning of the managers, not about a path
-				all = append(all, warninglist.Warning{Reason: text})
+				all = append(all, fsm.ListedWarning{Reason: text})
 			} else if !listed {
-				all = append(all, warninglist.Warning{Path: path, Reason: reason})
+				all = append(all, fsm.ListedWarning{Path: path, Reason: reason})
 			}
 		}
 	}

@@ -4,15 +4,13 @@ import (
 	"slices"
 	"time"
 
-	"bcm/api/buckets"
+	"bcm/api/health"
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/bucket"
-	"bcm/fsm/command/bucketcmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // Bucket is the data that a storage keeps below one prefix of an S3 bucket. Its settings are in the
@@ -58,7 +56,7 @@ type Bucket struct {
 	LockedUntil *time.Time `json:"locked_until"`
 
 	// Price of a full scrub of all repositories in the bucket
-	FullScrub buckets.FullScrub `json:"full_scrub"`
+	FullScrub health.FullScrub `json:"full_scrub"`
 
 	// Time for which the provider charges even if an object is deleted sooner; absent if unknown
 	MinimumDuration string `json:"minimum_duration,omitempty"`
@@ -82,12 +80,12 @@ type Bucket struct {
 	Prices *BucketPrices `json:"prices,omitempty"`
 }
 
-func bucketTable(v *fsm.View) fsm.Table[bucket.Bucket] { return v.Buckets }
-func bucketMeta(b *bucket.Bucket) *fsm.Meta            { return &b.Meta }
+func bucketTable(v *fsm.View) table.Table[fsm.Bucket] { return v.Buckets }
+func bucketMeta(b *fsm.Bucket) *table.Meta            { return &b.Meta }
 
-func showBucket(a *rest.API, v *fsm.View, b *bucket.Bucket) Bucket {
-	status, reason := buckets.StatusOf(v, b, a.Now())
-	space := buckets.SpaceOf(v, b)
+func showBucket(a *rest.API, v *fsm.View, b *fsm.Bucket) Bucket {
+	status, reason := health.BucketStatusOf(v, b, a.Now())
+	space := health.BucketSpaceOf(v, b)
 
 	out := Bucket{
 		Meta:            rest.MetaOf(&b.Meta),
@@ -95,15 +93,15 @@ func showBucket(a *rest.API, v *fsm.View, b *bucket.Bucket) Bucket {
 		Status:          string(status),
 		Reason:          reason,
 		Location:        BucketLocation(b.Report.Location),
-		Storage:         buckets.OwnerName(v, b),
+		Storage:         health.BucketOwnerName(v, b),
 		HasStorage:      v.Nodes.Has(b.Owner),
 		OtherStorages:   []string{},
 		ReportedAt:      b.ReportedAt.Time(),
 		Used:            space.Used,
 		Locked:          space.Locked,
 		LockedUntil:     model.TimeOrNil(space.LockedUntil),
-		FullScrub:       buckets.FullScrubOf(b, space.LiveBlobs, space.Live),
-		MinimumDuration: model.FormatDuration(buckets.MinimumDuration(&b.Report)),
+		FullScrub:       health.FullScrubOf(b, space.LiveBlobs, space.Live),
+		MinimumDuration: model.FormatDuration(health.MinimumDuration(&b.Report)),
 		Locks:           showLocks(&b.Report.Locks),
 		Weakened:        b.WeakeningText(),
 		Check:           showCheck(&b.Report.Check),
@@ -126,17 +124,17 @@ func showBucket(a *rest.API, v *fsm.View, b *bucket.Bucket) Bucket {
 }
 
 // redactBucket removes the names of changed objects, which may belong to hidden repositories.
-func redactBucket(c *rest.Call, _ *bucket.Bucket, shown *Bucket) {
+func redactBucket(c *rest.Call, _ *fsm.Bucket, shown *Bucket) {
 	if shown.Tampering != nil && c.Filter().HidesAnything() {
 		shown.Tampering.Examples = []string{}
 	}
 }
 
 // BucketNoun defines buckets.
-func BucketNoun(now func() time.Time) rest.Noun[bucket.Bucket, Bucket] {
-	return rest.Noun[bucket.Bucket, Bucket]{
+func BucketNoun(now func() time.Time) rest.Noun[fsm.Bucket, Bucket] {
+	return rest.Noun[fsm.Bucket, Bucket]{
 		Name:        "buckets",
-		Right:       access.NodesRead,
+		Right:       fsm.NodesRead,
 		OperationID: "listBuckets",
 		Summary:     "List the buckets in which storages keep their data",
 		Table:       bucketTable,
@@ -144,34 +142,34 @@ func BucketNoun(now func() time.Time) rest.Noun[bucket.Bucket, Bucket] {
 		Show:        showBucket,
 		Redact:      redactBucket,
 		DefaultSort: "name",
-		Filters: []listing.Filter[bucket.Bucket]{{
+		Filters: []listing.Filter[fsm.Bucket]{{
 			Name:          "status",
 			Summary:       "Status of the bucket",
-			AllowedValues: rest.Strings(buckets.Statuses()),
-			HasInView: func(v *fsm.View, b *bucket.Bucket, key string) bool {
-				status, _ := buckets.StatusOf(v, b, now())
+			AllowedValues: rest.Strings(health.BucketStatuses()),
+			HasInView: func(v *fsm.View, b *fsm.Bucket, key string) bool {
+				status, _ := health.BucketStatusOf(v, b, now())
 				return string(status) == key
 			},
 		}},
-		Orders: []listing.Order[bucket.Bucket]{
-			listing.ByName("name", func(b *bucket.Bucket) string { return b.Name }),
-			listing.ByComputedNumber("used", func(v *fsm.View, b *bucket.Bucket) int64 {
-				return buckets.SpaceOf(v, b).Used
+		Orders: []listing.Order[fsm.Bucket]{
+			listing.ByName("name", func(b *fsm.Bucket) string { return b.Name }),
+			listing.ByComputedNumber("used", func(v *fsm.View, b *fsm.Bucket) int64 {
+				return health.BucketSpaceOf(v, b).Used
 			}),
 			listing.ByCreation("", bucketMeta),
 			listing.ByChange(bucketMeta),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(b *bucket.Bucket) bool {
-			return func(b *bucket.Bucket) bool { return naming.AnyContains(q, buckets.OwnerName(v, b)) }
+		MatchRelated: func(v *fsm.View, q string) func(b *fsm.Bucket) bool {
+			return func(b *fsm.Bucket) bool { return model.AnyContains(q, health.BucketOwnerName(v, b)) }
 		},
 		Routes: []rest.Route{
-			rest.Get("/v1/buckets/{bucket}", access.NodesRead, "getBucket",
+			rest.Get("/v1/buckets/{bucket}", fsm.NodesRead, "getBucket",
 				"Get a bucket by its id, its name without the prefix, or the name of its storage",
 				rest.Handle(getBucket)),
-			rest.Delete("/v1/buckets/{bucket}", access.NodesWrite, "removeBucket",
+			rest.Delete("/v1/buckets/{bucket}", fsm.NodesWrite, "removeBucket",
 				"Give up a bucket that has no storage; nothing in it is deleted",
 				rest.NoContent(removeBucket)).Approvable(),
-			rest.Post("/v1/buckets/{bucket}/acknowledge", access.NodesWrite, "acknowledgeTampering",
+			rest.Post("/v1/buckets/{bucket}/acknowledge", fsm.NodesWrite, "acknowledgeTampering",
 				"End the alerts about weakened locks, and about the foreign changes found in a bucket so far",
 				rest.Handle(acknowledgeTampering)),
 			costRoute(),
@@ -180,7 +178,7 @@ func BucketNoun(now func() time.Time) rest.Noun[bucket.Bucket, Bucket] {
 }
 
 func getBucket(c *rest.Call) (Bucket, error) {
-	b, err := buckets.Find(c.View, c.PathParam("bucket"))
+	b, err := health.FindBucket(c.View, c.PathParam("bucket"))
 	if err != nil {
 		return Bucket{}, err
 	}
@@ -197,7 +195,7 @@ func removeBucket(c *rest.Call) error {
 	// A repeated request gets the remembered result, although its first attempt has removed the
 	// bucket.
 	id := c.PathParam("bucket")
-	b, err := buckets.Find(c.View, id)
+	b, err := health.FindBucket(c.View, id)
 
 	switch {
 	case err == nil:
@@ -206,18 +204,18 @@ func removeBucket(c *rest.Call) error {
 		return err
 	}
 
-	_, err = c.Apply(&bucketcmd.RemoveBucket{ID: id, IfIndex: index})
+	_, err = c.Apply(&command.RemoveBucket{ID: id, IfIndex: index})
 
 	return err
 }
 
 func acknowledgeTampering(c *rest.Call) (Bucket, error) {
-	b, err := buckets.Find(c.View, c.PathParam("bucket"))
+	b, err := health.FindBucket(c.View, c.PathParam("bucket"))
 	if err != nil {
 		return Bucket{}, err
 	}
 
-	b, err = rest.ApplyAndGet(c, &bucketcmd.AcknowledgeTampering{ID: b.ID}, "bucket", bucketTable)
+	b, err = rest.ApplyAndGet(c, &command.AcknowledgeTampering{ID: b.ID}, "bucket", bucketTable)
 	if err != nil {
 		return Bucket{}, err
 	}

@@ -5,14 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"bcm/api/buckets"
+	"bcm/api/health"
 	"bcm/api/listing"
-	"bcm/api/naming"
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/bucket"
-	"bcm/fsm/catalog"
+	"bcm/fsm/table"
 )
 
 // BucketCosts is the use of buckets in one month: a page of repositories, and the totals.
@@ -33,7 +31,7 @@ type BucketCosts struct {
 	Buckets []BucketTotal `json:"buckets"`
 
 	// Cost of the selected buckets together, for each currency
-	Sums []buckets.Money `json:"sums"`
+	Sums []health.Money `json:"sums"`
 
 	// Whether the totals leave out repositories that an access list hides from the user
 	Partial bool `json:"partial"`
@@ -49,7 +47,7 @@ type RepositoryCost struct {
 	// Name of the bucket with its prefix
 	Bucket string `json:"bucket"`
 
-	Use buckets.BucketUse `json:"use"`
+	Use health.BucketUse `json:"use"`
 }
 
 // BucketTotal is the whole use of one bucket.
@@ -61,10 +59,10 @@ type BucketTotal struct {
 	Name string `json:"name"`
 
 	// Use that belongs to no repository, such as checks, lists and copies of the cluster's state
-	Overhead buckets.BucketUse `json:"overhead"`
+	Overhead health.BucketUse `json:"overhead"`
 
 	// Use by all repositories, with the overhead
-	Total buckets.BucketUse `json:"total"`
+	Total health.BucketUse `json:"total"`
 }
 
 func costRoute() rest.Route {
@@ -81,32 +79,32 @@ func costRoute() rest.Route {
 		},
 	}
 
-	for _, p := range costListing(buckets.Month{}).Params() {
+	for _, p := range costListing(health.Month{}).Params() {
 		params = append(params, rest.Param(p))
 	}
 
-	return rest.Get("/v1/bucket-costs", access.DataRead, "listBucketCosts",
+	return rest.Get("/v1/bucket-costs", fsm.DataRead, "listBucketCosts",
 		"List the requests, traffic, stored bytes and costs of a month, by repository",
 		rest.Handle(listCosts), params...)
 }
 
 // costListing declares the filters and orders of the repositories' use in a month.
-func costListing(month buckets.Month) *listing.Listing[catalog.Usage] {
-	byUse := func(field string, number func(use buckets.BucketUse) int64) listing.Order[catalog.Usage] {
-		return listing.ByComputedNumber(field, func(v *fsm.View, u *catalog.Usage) int64 {
+func costListing(month health.Month) *listing.Listing[fsm.RepositoryUsage] {
+	byUse := func(field string, number func(use health.BucketUse) int64) listing.Order[fsm.RepositoryUsage] {
+		return listing.ByComputedNumber(field, func(v *fsm.View, u *fsm.RepositoryUsage) int64 {
 			b, _ := v.BucketOf(u.Storage)
 			return number(month.UseOf(b, u))
 		})
 	}
 
-	return &listing.Listing[catalog.Usage]{
-		Table:       func(v *fsm.View) fsm.Table[catalog.Usage] { return v.Usages },
-		Meta:        func(u *catalog.Usage) *fsm.Meta { return &u.Meta },
+	return &listing.Listing[fsm.RepositoryUsage]{
+		Table:       func(v *fsm.View) table.Table[fsm.RepositoryUsage] { return v.Usages },
+		Meta:        func(u *fsm.RepositoryUsage) *table.Meta { return &u.Meta },
 		DefaultSort: "-cost,-stored,repository",
-		Filters: []listing.Filter[catalog.Usage]{{
+		Filters: []listing.Filter[fsm.RepositoryUsage]{{
 			Name:    "repository",
 			Summary: "Id or name of the repository; its further volumes match too",
-			HasInView: func(v *fsm.View, u *catalog.Usage, key string) bool {
+			HasInView: func(v *fsm.View, u *fsm.RepositoryUsage, key string) bool {
 				return u.Repository == key || v.WholeRepository(u.Repository) == key
 			},
 			Key: func(v *fsm.View, value string) (string, error) {
@@ -118,24 +116,26 @@ func costListing(month buckets.Month) *listing.Listing[catalog.Usage] {
 				return r.ID, nil
 			},
 		}},
-		Orders: []listing.Order[catalog.Usage]{
+		Orders: []listing.Order[fsm.RepositoryUsage]{
 			listing.ByComputedText("repository", repositoryName),
 			byUse("cost", costInMillionths),
-			byUse("stored", func(use buckets.BucketUse) int64 { return use.Stored }),
-			byUse("downloaded", func(use buckets.BucketUse) int64 { return use.Downloaded }),
-			byUse("requests", func(use buckets.BucketUse) int64 {
+			byUse("stored", func(use health.BucketUse) int64 { return use.Stored }),
+			byUse("downloaded", func(use health.BucketUse) int64 { return use.Downloaded }),
+			byUse("requests", func(use health.BucketUse) int64 {
 				return use.Writes + use.Lists + use.Reads + use.Deletes
 			}),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(u *catalog.Usage) bool {
-			return func(u *catalog.Usage) bool { return naming.AnyContains(q, repositoryName(v, u)) }
+		MatchRelated: func(v *fsm.View, q string) func(u *fsm.RepositoryUsage) bool {
+			return func(u *fsm.RepositoryUsage) bool { return model.AnyContains(q, repositoryName(v, u)) }
 		},
 	}
 }
 
-func repositoryName(v *fsm.View, u *catalog.Usage) string { return naming.Repository(v, u.Repository) }
+func repositoryName(v *fsm.View, u *fsm.RepositoryUsage) string {
+	return model.RepositoryName(v, u.Repository)
+}
 
-func costInMillionths(use buckets.BucketUse) int64 {
+func costInMillionths(use health.BucketUse) int64 {
 	if use.Cost == nil {
 		return 0
 	}
@@ -166,7 +166,7 @@ func listCosts(c *rest.Call) (BucketCosts, error) {
 		Total:   total,
 		Next:    next,
 		Buckets: []BucketTotal{},
-		Sums:    []buckets.Money{},
+		Sums:    []health.Money{},
 	}
 
 	for _, u := range rows {
@@ -187,8 +187,8 @@ func listCosts(c *rest.Call) (BucketCosts, error) {
 }
 
 // addBucket adds the totals of a bucket, as far as the user may see its repositories.
-func (costs *BucketCosts) addBucket(c *rest.Call, month buckets.Month, b *bucket.Bucket) {
-	total := month.Total(c.View, b, func(u *catalog.Usage) bool {
+func (costs *BucketCosts) addBucket(c *rest.Call, month health.Month, b *fsm.Bucket) {
+	total := month.Total(c.View, b, func(u *fsm.RepositoryUsage) bool {
 		visible := seesUsage(c, u)
 		costs.Partial = costs.Partial || !visible
 
@@ -206,34 +206,34 @@ func (costs *BucketCosts) addBucket(c *rest.Call, month buckets.Month, b *bucket
 		return
 	}
 
-	i := slices.IndexFunc(costs.Sums, func(sum buckets.Money) bool { return sum.Currency == total.Cost.Currency })
+	i := slices.IndexFunc(costs.Sums, func(sum health.Money) bool { return sum.Currency == total.Cost.Currency })
 	if i < 0 {
 		costs.Sums = append(costs.Sums, total.Cost.Money)
 	} else {
-		costs.Sums[i].Amount = buckets.Round(costs.Sums[i].Amount + total.Cost.Amount)
+		costs.Sums[i].Amount = health.RoundMoney(costs.Sums[i].Amount + total.Cost.Amount)
 	}
 }
 
 // seesUsage reports whether the user may see the repository of a row.
-func seesUsage(c *rest.Call, u *catalog.Usage) bool {
+func seesUsage(c *rest.Call, u *fsm.RepositoryUsage) bool {
 	return c.Filter().SeesObject(c.View.Repositories.Name(), u.Repository)
 }
 
 // visibleIn returns the condition for the repositories in some buckets that the user may see.
-func visibleIn(c *rest.Call, selected []*bucket.Bucket) []listing.Condition[catalog.Usage] {
+func visibleIn(c *rest.Call, selected []*fsm.Bucket) []listing.Condition[fsm.RepositoryUsage] {
 	var owners []string
 	for _, b := range selected {
 		owners = append(owners, b.Owner)
 	}
 
-	return listing.FixedCondition(listing.Filter[catalog.Usage]{
+	return listing.FixedCondition(listing.Filter[fsm.RepositoryUsage]{
 		Index: "storage",
-		Has:   func(u *catalog.Usage, owner string) bool { return u.Storage == owner && seesUsage(c, u) },
+		Has:   func(u *fsm.RepositoryUsage, owner string) bool { return u.Storage == owner && seesUsage(c, u) },
 	}, owners...)
 }
 
-func requestedMonth(c *rest.Call) (buckets.Month, error) {
-	current := buckets.CurrentMonth(c.Now())
+func requestedMonth(c *rest.Call) (health.Month, error) {
+	current := health.CurrentMonth(c.Now())
 	previous := current.Previous()
 
 	switch month := c.Query.Get("month"); month {
@@ -249,9 +249,9 @@ func requestedMonth(c *rest.Call) (buckets.Month, error) {
 
 // requestedBuckets returns the buckets that the request names, or else all that have an owner,
 // sorted by name.
-func requestedBuckets(c *rest.Call) (selected []*bucket.Bucket, err error) {
+func requestedBuckets(c *rest.Call) (selected []*fsm.Bucket, err error) {
 	for _, ref := range c.Query["bucket"] {
-		b, err := buckets.Find(c.View, ref)
+		b, err := health.FindBucket(c.View, ref)
 		if err != nil {
 			return nil, rest.Invalid("bucket", "%v", err)
 		}
@@ -260,12 +260,12 @@ func requestedBuckets(c *rest.Call) (selected []*bucket.Bucket, err error) {
 	}
 
 	if len(selected) == 0 {
-		selected = slices.DeleteFunc(slices.Collect(c.View.Buckets.All()), func(b *bucket.Bucket) bool {
+		selected = slices.DeleteFunc(slices.Collect(c.View.Buckets.All()), func(b *fsm.Bucket) bool {
 			return b.Owner == ""
 		})
 	}
 
-	slices.SortFunc(selected, func(a, b *bucket.Bucket) int {
+	slices.SortFunc(selected, func(a, b *fsm.Bucket) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.ID, b.ID))
 	})
 

@@ -3,9 +3,9 @@ package bucketapi
 import (
 	"time"
 
-	"bcm/api/buckets"
+	"bcm/api/health"
 	"bcm/api/model"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // BucketLocation is the address of a bucket.
@@ -112,8 +112,8 @@ type BucketPrices struct {
 	Reads float64 `json:"reads"`
 }
 
-func showLocks(l *bucket.Locks) *BucketLocks {
-	if l.Mode == bucket.NoLock {
+func showLocks(l *fsm.BucketLocks) *BucketLocks {
+	if l.Mode == fsm.NoLock {
 		return nil
 	}
 
@@ -127,7 +127,7 @@ func showLocks(l *bucket.Locks) *BucketLocks {
 	}
 }
 
-func showCheck(c *bucket.Check) *BucketCheck {
+func showCheck(c *fsm.BucketCheck) *BucketCheck {
 	if c.At == 0 && len(c.Problems) == 0 {
 		return nil
 	}
@@ -146,7 +146,7 @@ func showCheck(c *bucket.Check) *BucketCheck {
 	}
 }
 
-func showOutage(o *bucket.Outage) *BucketOutage {
+func showOutage(o *fsm.BucketOutage) *BucketOutage {
 	if o.Since == 0 {
 		return nil
 	}
@@ -154,7 +154,7 @@ func showOutage(o *bucket.Outage) *BucketOutage {
 	return &BucketOutage{Since: o.Since.Time(), Reason: o.Reason}
 }
 
-func showTampering(b *bucket.Bucket) *BucketTampering {
+func showTampering(b *fsm.Bucket) *BucketTampering {
 	t := &b.Report.Tampering
 	if t.LastSeen == 0 {
 		return nil
@@ -168,8 +168,8 @@ func showTampering(b *bucket.Bucket) *BucketTampering {
 	}
 }
 
-func showPrices(p *bucket.Prices) *BucketPrices {
-	if !buckets.HasPrices(p) {
+func showPrices(p *fsm.BucketPrices) *BucketPrices {
+	if !health.HasPrices(p) {
 		return nil
 	}
 

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -205,7 +205,7 @@ func (c *AgentClient) AnswerFolder(ctx context.Context, _ string, a fsm.FolderAn
 }
 
 // ReportProbe tells the managers whether this node could connect to a storage.
-func (c *AgentClient) ReportProbe(ctx context.Context, p grid.Probe) error {
+func (c *AgentClient) ReportProbe(ctx context.Context, p fsm.AddressProbe) error {
 	return c.call(ctx, agentCallTimeout, "probe", p, nil)
 }
 
@@ -227,7 +227,7 @@ func (c *AgentClient) callWith(
 	in, out any,
 	clientFor func(*managerConn) *http.Client,
 ) error {
-	body, err := fsm.Encode(in)
+	body, err := table.Encode(in)
 	if err != nil {
 		return err
 	}
@@ -275,7 +275,7 @@ func isFinalRefusal(path string, code fsm.Code) bool {
 func (c *AgentClient) headers(path string) http.Header {
 	h := http.Header{"Content-Type": {"application/cbor"}}
 	if c.instance != "" {
-		h.Set(grid.InstanceHeader, c.instance)
+		h.Set(fsm.InstanceHeader, c.instance)
 	}
 	if c.clock != nil {
 		c.clock(h)

@@ -17,11 +17,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+	"bcm/internal/testenv"
 	"bcm/pki"
 	"bcm/pki/pkitest"
-	"bcm/testenv"
 )
 
 // testGrid is a certificate authority with managers that have its certificates.
@@ -63,7 +63,7 @@ func (m *manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	status, out := answer(r.URL.Path, body)
-	data, err := fsm.Encode(out)
+	data, err := table.Encode(out)
 	if err != nil {
 		status = http.StatusInternalServerError
 	}
@@ -204,7 +204,7 @@ func TestAgentClientFailsOver(t *testing.T) {
 
 	g.managers[1].say(http.StatusServiceUnavailable, fsm.Errorf(fsm.Unavailable, "no leader"))
 	for range 4 {
-		if err := d.Report(t.Context(), "n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1}); err != nil {
+		if err := d.Report(t.Context(), "n1", &command.StartBackup{ID: "b1", Attempt: 1}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -226,7 +226,7 @@ func TestAgentClientRefusal(t *testing.T) {
 		m.say(http.StatusConflict, fsm.Errorf(fsm.Conflict, "attempt 1 is over"))
 	}
 
-	err := d.Report(t.Context(), "n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1})
+	err := d.Report(t.Context(), "n1", &command.StartBackup{ID: "b1", Attempt: 1})
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "attempt 1 is over") {
 		t.Errorf("%v", err)
 	}
@@ -241,7 +241,7 @@ func TestAgentClientSpeaksToOlderManagers(t *testing.T) {
 	for formats, files := range map[int]int64{0: 0, 2: 5} {
 		g := newGrid(t, "m1")
 		d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
-		var told gridcmd.ReportNode
+		var told command.ReportNode
 		g.managers[0].mu.Lock()
 
 		g.managers[0].answer = func(path string, body []byte) (int, any) {
@@ -252,9 +252,9 @@ func TestAgentClientSpeaksToOlderManagers(t *testing.T) {
 			var in struct {
 				Entry fsm.Entry `cbor:"entry"`
 			}
-			err := fsm.Decode(body, &in)
+			err := table.Decode(body, &in)
 			if err == nil {
-				err = fsm.Decode(in.Entry.Body, &told)
+				err = table.Decode(in.Entry.Body, &told)
 			}
 			if err != nil {
 				t.Error(err)
@@ -264,7 +264,7 @@ func TestAgentClientSpeaksToOlderManagers(t *testing.T) {
 		}
 
 		g.managers[0].mu.Unlock()
-		cmd := &gridcmd.ReportNode{ID: "n1", Capacity: fsm.Capacity{Total: 9, Files: 5}}
+		cmd := &command.ReportNode{ID: "n1", Capacity: fsm.Capacity{Total: 9, Files: 5}}
 		if err := d.Report(t.Context(), "n1", cmd); err != nil {
 			t.Fatal(err)
 		}
@@ -292,7 +292,7 @@ func TestAgentClientConnections(t *testing.T) {
 	var all sync.WaitGroup
 	for range 8 {
 		all.Go(func() {
-			if err := d.Report(t.Context(), "n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1}); err != nil {
+			if err := d.Report(t.Context(), "n1", &command.StartBackup{ID: "b1", Attempt: 1}); err != nil {
 				t.Error(err)
 			}
 		})

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"bcm/backoff"
 	"bcm/fsm"
+	"bcm/internal/backoff"
 	"bcm/pki"
 )
 

@@ -14,10 +14,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
+	"bcm/internal/testenv"
 	"bcm/pki"
 	"bcm/pki/pkitest"
-	"bcm/testenv"
 )
 
 // joinServer starts a test server for POST /v1/join with a certificate of the grid.
@@ -82,7 +81,7 @@ func (g *testGrid) admit(t *testing.T) func(int64, joinRequest) (int, any) {
 	}
 }
 
-var newcomer = grid.NewNode{ID: "n1", Name: "backup-1", Roles: []string{grid.RoleBackupManager}}
+var newcomer = fsm.NewNode{ID: "n1", Name: "backup-1", Roles: []string{fsm.RoleBackupManager}}
 
 func TestJoin(t *testing.T) {
 	g := newGrid(t)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // managerConn is the connection to one manager.
@@ -54,13 +55,13 @@ func (conn *managerConn) call(
 		return nil
 	}
 
-	return fsm.Decode(answer, out)
+	return table.Decode(answer, out)
 }
 
 // decodeAgentError decodes the error in a manager's answer.
 func decodeAgentError(resp *http.Response, body []byte) error {
 	e := new(fsm.Error)
-	err := fsm.Decode(body, e)
+	err := table.Decode(body, e)
 	if err != nil || e.Code == "" {
 		return fmt.Errorf("answered %s", resp.Status)
 	}

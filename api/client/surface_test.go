@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"flag"
-	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/printer"
@@ -56,11 +55,15 @@ func TestLostNamesAreReported(t *testing.T) {
 func lostNames(before, now []string) (losses []string) {
 	have := map[string]bool{}
 	for _, name := range now {
-		have[withoutSubpackages(name)] = true
+		have[inTodaysNames(name)] = true
 	}
 
 	for _, name := range before {
-		if !have[withoutSubpackages(name)] {
+		name := inTodaysNames(name)
+		alias, of, _ := strings.Cut(name, " ")
+		isTypeItself := have[alias] && strings.HasPrefix(of, alias) // a former alias has become the type
+
+		if !have[name] && !isTypeItself {
 			losses = append(losses, "lost or changed: "+name)
 		}
 	}
@@ -68,20 +71,15 @@ func lostNames(before, now []string) (losses []string) {
 	return losses
 }
 
-// withoutSubpackages removes the name of package options from a type. Package fsm has aliases for
-// its types, so it doesn't matter in which package a field is declared.
-func withoutSubpackages(line string) string { return strings.Replace(line, " options.", " ", 1) }
-
 // surfaceReader collects exported declarations as text, one line each.
 type surfaceReader struct {
 	t     *testing.T
 	root  string
 	fset  *token.FileSet
 	lines map[string]bool
-	files map[string][]*ast.File       // by package name
-	seen  map[string]bool              // types of other packages that are already listed
-	old   map[string]string            // current type name -> deprecated alias that programs may use
-	moved map[string]*ast.SelectorExpr // alias -> type of another package that it stands for
+	files map[string][]*ast.File // by package name
+	seen  map[string]bool        // types of other packages that are already listed
+	old   map[string]string      // current type name -> deprecated alias that programs may use
 }
 
 // goSurface returns the exported declarations of api/client, and of the types from other
@@ -96,7 +94,6 @@ func goSurface(t *testing.T, root ...string) []string {
 		files: map[string][]*ast.File{},
 		seen:  map[string]bool{},
 		old:   map[string]string{},
-		moved: map[string]*ast.SelectorExpr{},
 	}
 
 	for _, file := range r.parse("client", "api/client") {
@@ -129,34 +126,11 @@ func (r *surfaceReader) parse(name, dir string) []*ast.File {
 		r.files[name] = append(r.files[name], file)
 	}
 
-	for _, file := range r.files[name] {
-		ast.Inspect(file, func(n ast.Node) bool {
-			s, ok := n.(*ast.TypeSpec)
-			if ok && s.Assign.IsValid() && name != "client" { // in package client, aliases are request bodies
-				switch of := s.Type.(type) {
-				case *ast.Ident:
-					r.old[name+"."+of.Name] = s.Name.Name
-				case *ast.SelectorExpr:
-					r.moved[name+"."+s.Name.Name] = of
-				}
-			}
-
-			return true
-		})
-	}
-
 	if name == "client" {
 		r.readDeprecated(filepath.Join(r.root, dir, "deprecated.go"))
-	}
-
-	for alias, of := range r.moved {
-		if old, ok := r.old[alias]; ok {
-			r.old[fmt.Sprint(of.X)+"."+of.Sel.Name] = old
+		for _, file := range r.files[name] {
+			r.restoreNames(name, file)
 		}
-	}
-
-	for _, file := range r.files[name] {
-		r.restoreNames(name, file)
 	}
 
 	return r.files[name]
@@ -311,25 +285,14 @@ func oneLine(declaration string) string {
 
 // sources are the packages of this module whose types api/client exposes.
 var sources = map[string]string{
-	"fsm":     "fsm",
-	"table":   "fsm/table",
-	"errcode": "fsm/errcode",
-	"options": "fsm/options",
-	"remote":  "fsm/remote",
-	"grant":   "fsm/grant",
-	"grid":    "fsm/grid",
-	"catalog": "fsm/catalog",
-	"run":     "fsm/run",
-	"order":   "fsm/order",
-	"pki":     "pki",
+	"fsm":   "fsm",
+	"table": "fsm/table",
+	"pki":   "pki",
 }
 
 // addAlias lists a type of another package under the name of its alias.
 func (r *surfaceReader) addAlias(pkg string, s *ast.TypeSpec) bool {
 	of, ok := s.Type.(*ast.SelectorExpr)
-	if current, renamed := s.Type.(*ast.Ident); renamed { // the alias of an alias
-		of, ok = r.moved[pkg+"."+current.Name]
-	}
 	if !ok || !s.Assign.IsValid() {
 		return false
 	}

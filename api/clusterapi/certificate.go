@@ -3,18 +3,15 @@ package clusterapi
 import (
 	"time"
 
-	"bcm/api/httpscert"
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
+	"bcm/api/openapi"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+	"bcm/internal/textfile"
 	"bcm/pki"
-	"bcm/textfile"
 )
 
 // Certificate is the certificate of a node, or the HTTPS certificate of a manager or
@@ -93,14 +90,14 @@ type CA struct {
 	Pin string `json:"pin"`
 }
 
-func certificateTable(v *fsm.View) fsm.Table[grid.Certificate] { return v.Certificates }
-func certificateMeta(c *grid.Certificate) *fsm.Meta            { return &c.Meta }
+func certificateTable(v *fsm.View) table.Table[fsm.Certificate] { return v.Certificates }
+func certificateMeta(c *fsm.Certificate) *table.Meta            { return &c.Meta }
 
-func showCertificate(a *rest.API, v *fsm.View, c *grid.Certificate) Certificate {
+func showCertificate(a *rest.API, v *fsm.View, c *fsm.Certificate) Certificate {
 	out := Certificate{
 		Meta:        rest.MetaOf(&c.Meta),
 		Kind:        certificateKind(c),
-		Node:        naming.Node(v, c.Node),
+		Node:        model.NodeName(v, c.Node),
 		Roles:       model.List(c.Roles),
 		NotBefore:   c.NotBefore.Time(),
 		NotAfter:    c.NotAfter.Time(),
@@ -115,14 +112,14 @@ func showCertificate(a *rest.API, v *fsm.View, c *grid.Certificate) Certificate 
 		Error:       c.Error,
 	}
 
-	out.Warning = httpscert.Warning(v, c)
+	out.Warning = rest.CertificateWarning(v, c)
 
 	switch {
 	case c.RevokedAt != 0:
 		out.Status = "revoked"
 	case c.Error != "":
 		out.Status = "failed"
-	case c.Kind == grid.HTTPSCertificate && c.InstalledAt == 0:
+	case c.Kind == fsm.HTTPSCertificate && c.InstalledAt == 0:
 		out.Status = "installing"
 	case c.NotAfter.Time().Before(a.Now()):
 		out.Status = "expired"
@@ -135,16 +132,16 @@ func showCertificate(a *rest.API, v *fsm.View, c *grid.Certificate) Certificate 
 	return out
 }
 
-func certificateKind(c *grid.Certificate) string {
-	if c.Kind == grid.MemberCertificate {
+func certificateKind(c *fsm.Certificate) string {
+	if c.Kind == fsm.MemberCertificate {
 		return "member"
 	}
 	return string(c.Kind)
 }
 
 // isCurrent reports whether a certificate is in use.
-func isCurrent(v *fsm.View, c *grid.Certificate) bool {
-	if c.Kind == grid.HTTPSCertificate {
+func isCurrent(v *fsm.View, c *fsm.Certificate) bool {
+	if c.Kind == fsm.HTTPSCertificate {
 		target, err := v.CertificateTarget(c.Node)
 		return err == nil && target.KeyPair().Certificate == c.ID
 	}
@@ -154,10 +151,10 @@ func isCurrent(v *fsm.View, c *grid.Certificate) bool {
 }
 
 // CertificateNoun defines certificates.
-func CertificateNoun() rest.Noun[grid.Certificate, Certificate] {
-	return rest.Noun[grid.Certificate, Certificate]{
+func CertificateNoun() rest.Noun[fsm.Certificate, Certificate] {
+	return rest.Noun[fsm.Certificate, Certificate]{
 		Name:        "certificates",
-		Right:       access.CertificatesRead,
+		Right:       fsm.CertificatesRead,
 		OperationID: "listCertificates",
 		Summary:     "List certificates",
 		HasTopic:    true,
@@ -165,43 +162,43 @@ func CertificateNoun() rest.Noun[grid.Certificate, Certificate] {
 		Meta:        certificateMeta,
 		Show:        showCertificate,
 		DefaultSort: "not_after",
-		Filters: []listing.Filter[grid.Certificate]{
-			rest.ByNode("node", func(c *grid.Certificate, key string) bool { return c.Node == key }),
+		Filters: []listing.Filter[fsm.Certificate]{
+			rest.ByNode("node", func(c *fsm.Certificate, key string) bool { return c.Node == key }),
 			{
 				Name:          "kind",
 				Summary:       "Purpose of the certificate",
 				AllowedValues: []string{"member", "https"},
-				Has:           func(c *grid.Certificate, key string) bool { return certificateKind(c) == key },
+				Has:           func(c *fsm.Certificate, key string) bool { return certificateKind(c) == key },
 			},
-			listing.Bool("revoked", "Only revoked certificates, or only the others", func(c *grid.Certificate) bool {
+			listing.Bool("revoked", "Only revoked certificates, or only the others", func(c *fsm.Certificate) bool {
 				return c.RevokedAt != 0
 			}),
 		},
-		Orders: []listing.Order[grid.Certificate]{
-			listing.ByTime("not_after", "not_after", func(c *grid.Certificate) fsm.Time { return c.NotAfter }),
-			listing.ByComputedText("node", func(v *fsm.View, c *grid.Certificate) string {
-				return naming.Node(v, c.Node)
+		Orders: []listing.Order[fsm.Certificate]{
+			listing.ByTime("not_after", "not_after", func(c *fsm.Certificate) table.Time { return c.NotAfter }),
+			listing.ByComputedText("node", func(v *fsm.View, c *fsm.Certificate) string {
+				return model.NodeName(v, c.Node)
 			}),
-			listing.ByComputedText("kind", func(_ *fsm.View, c *grid.Certificate) string { return certificateKind(c) }),
+			listing.ByComputedText("kind", func(_ *fsm.View, c *fsm.Certificate) string { return certificateKind(c) }),
 			listing.ByCreation("", certificateMeta),
 			listing.ByChange(certificateMeta),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(c *grid.Certificate) bool {
-			nodes := naming.NodesLike(v, q)
-			return func(c *grid.Certificate) bool { return nodes[c.Node] }
+		MatchRelated: func(v *fsm.View, q string) func(c *fsm.Certificate) bool {
+			nodes := model.NodesLike(v, q)
+			return func(c *fsm.Certificate) bool { return nodes[c.Node] }
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/certificates", access.CertificatesWrite, "createCertificate",
+			rest.Post("/v1/certificates", fsm.CertificatesWrite, "createCertificate",
 				"Issue or upload an HTTPS certificate for a SEP sesam server or a manager",
 				rest.Create("/v1/certificates/", createCertificate)),
-			rest.Get("/v1/certificates/{certificate}", access.CertificatesRead, "getCertificate",
+			rest.Get("/v1/certificates/{certificate}", fsm.CertificatesRead, "getCertificate",
 				"Get a certificate", rest.Handle(getCertificate)),
-			rest.Post("/v1/certificates/{certificate}/rotate", access.CertificatesWrite,
+			rest.Post("/v1/certificates/{certificate}/rotate", fsm.CertificatesWrite,
 				"rotateCertificate", "Replace an HTTPS certificate issued by the cluster's CA",
 				rest.CreateNoBody("/v1/certificates/", rotateCertificate)),
-			rest.Post("/v1/certificates/{certificate}/revoke", access.CertificatesWrite,
+			rest.Post("/v1/certificates/{certificate}/revoke", fsm.CertificatesWrite,
 				"revokeCertificate", "Revoke a certificate", rest.Handle(revokeCertificate)),
-			rest.Get("/v1/ca", rest.Anyone, "getCA", "Get the cluster's CA certificate", rest.Handle(getCA)),
+			rest.Get("/v1/ca", openapi.Anyone, "getCA", "Get the cluster's CA certificate", rest.Handle(getCA)),
 		},
 	}
 }
@@ -220,7 +217,7 @@ func revokeCertificate(c *rest.Call) (Certificate, error) {
 		return Certificate{}, err
 	}
 
-	cmd := &certcmd.RevokeCertificate{ID: row.ID}
+	cmd := &command.RevokeCertificate{ID: row.ID}
 	if err := c.CheckMajority(cmd); err != nil {
 		return Certificate{}, err
 	}
@@ -241,13 +238,13 @@ func createCertificate(c *rest.Call, in *PairInput) (Certificate, error) {
 		return Certificate{}, err
 	}
 
-	row := grid.Certificate{Meta: fsm.Meta{ID: pki.NewID()}, Node: target.Node.ID}
+	row := fsm.Certificate{Meta: table.Meta{ID: pki.NewID()}, Node: target.Node.ID}
 	switch {
 	case (in.Certificate == "") != (in.Key == ""):
 		return Certificate{}, rest.Invalid("key",
 			"your own certificate needs its private key; omit both to have the cluster's CA issue one")
 	case in.Certificate == "":
-		err = c.HTTPSIssuer.Issue(c.View, &row, append([]string{httpscert.Host(target)}, in.Hosts...))
+		err = c.HTTPSIssuer.Issue(c.View, &row, append([]string{rest.CertificateHost(target)}, in.Hosts...))
 	case len(in.Hosts) > 0:
 		err = rest.Invalid("hosts", "can't be set for your own certificate, which already contains its host names")
 	default:
@@ -269,19 +266,19 @@ func rotateCertificate(c *rest.Call) (Certificate, error) {
 	switch {
 	case err != nil:
 		return Certificate{}, err
-	case old.Kind != grid.HTTPSCertificate:
+	case old.Kind != fsm.HTTPSCertificate:
 		return Certificate{}, fsm.Errorf(fsm.Conflict,
 			"node %s renews its own certificate automatically; to block the node, revoke the certificate",
-			naming.Node(c.View, old.Node))
+			model.NodeName(c.View, old.Node))
 	case old.Directory != "":
 		return Certificate{}, errManagedByACME
 	case old.Imported:
 		return Certificate{}, fsm.Errorf(fsm.Conflict,
 			"this certificate of %s was imported and can't be rotated; import a new one, or have one issued",
-			naming.Node(c.View, old.Node))
+			model.NodeName(c.View, old.Node))
 	}
 
-	row := grid.Certificate{Meta: fsm.Meta{ID: pki.NewID()}, Node: old.Node}
+	row := fsm.Certificate{Meta: table.Meta{ID: pki.NewID()}, Node: old.Node}
 	if err := c.HTTPSIssuer.Next(c.View, &row, old); err != nil {
 		return Certificate{}, err
 	}
@@ -289,8 +286,8 @@ func rotateCertificate(c *rest.Call) (Certificate, error) {
 	return installCertificate(c, row)
 }
 
-func installCertificate(c *rest.Call, row grid.Certificate) (Certificate, error) {
-	installed, err := rest.ApplyAndGet(c, &certcmd.InstallKeyPair{Job: pki.NewID(), Certificate: row},
+func installCertificate(c *rest.Call, row fsm.Certificate) (Certificate, error) {
+	installed, err := rest.ApplyAndGet(c, &command.InstallKeyPair{Job: pki.NewID(), Certificate: row},
 		"certificate", certificateTable)
 	if err != nil {
 		return Certificate{}, err
@@ -304,10 +301,10 @@ var errManagedByACME = fsm.Errorf(fsm.Conflict,
 	"the managers use a certificate from an external authority; remove https.acme from their configuration first")
 
 // findCertificateTarget returns the SEP sesam server or manager with that id or name.
-func findCertificateTarget(c *rest.Call, ref string) (sesamstate.CertificateTarget, error) {
+func findCertificateTarget(c *rest.Call, ref string) (fsm.CertificateTarget, error) {
 	n, ok := c.View.Nodes.Find(ref)
 	if !ok {
-		return sesamstate.CertificateTarget{}, rest.Unknown("node", "node", ref)
+		return fsm.CertificateTarget{}, rest.Unknown("node", "node", ref)
 	}
 
 	target, err := c.View.CertificateTarget(n.ID)
@@ -340,7 +337,7 @@ func getCA(c *rest.Call) (CA, error) {
 }
 
 // RenewHTTPSCertificate completes the command that renews an HTTPS certificate; see
-// [httpscert.Issuer.Renew].
-func RenewHTTPSCertificate(a *rest.API, v *fsm.View, cmd *certcmd.InstallKeyPair) fsm.Command {
+// [rest.CertificateIssuer.Renew].
+func RenewHTTPSCertificate(a *rest.API, v *fsm.View, cmd *command.InstallKeyPair) fsm.Command {
 	return a.HTTPSIssuer.Renew(v, cmd)
 }

@@ -5,10 +5,11 @@ import (
 	"strings"
 	"time"
 
-	"bcm/api/naming"
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // ClusterClock is the cluster's time, and the clocks that disagree with the others.
@@ -58,12 +59,12 @@ func showClock(a *rest.API, v *fsm.View) ClusterClock {
 	if clock := v.Clock(); clock.Unconfirmed() {
 		out.Status, out.Before = "unconfirmed", new(clock.Before.Time())
 	}
-	if v.IsAheadOf(fsm.At(out.Now)) {
+	if v.IsAheadOf(table.At(out.Now)) {
 		out.Status = "ahead"
 	}
 
 	for id, offset := range a.Cluster.WrongClocks() {
-		out.WrongClocks = append(out.WrongClocks, WrongClock{naming.Node(v, id), int64(offset / time.Second)})
+		out.WrongClocks = append(out.WrongClocks, WrongClock{model.NodeName(v, id), int64(offset / time.Second)})
 	}
 
 	slices.SortFunc(out.WrongClocks, func(a, b WrongClock) int { return strings.Compare(a.Node, b.Node) })
@@ -75,7 +76,7 @@ func confirmClock(c *rest.Call, in *ClockInput) (ClusterClock, error) {
 	if in.Time != nil {
 		now = *in.Time
 	}
-	if _, err := c.Apply(&clustercmd.ConfirmTime{Time: fsm.At(now)}); err != nil {
+	if _, err := c.Apply(&command.ConfirmTime{Time: table.At(now)}); err != nil {
 		return ClusterClock{}, err
 	}
 

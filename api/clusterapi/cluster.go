@@ -8,8 +8,7 @@ import (
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 )
 
 // ClusterState is the state of the raft group, as seen by the manager that answers.
@@ -59,26 +58,26 @@ type ClusterArea struct{}
 
 // Topics returns the topic for the status of the managers.
 func (ClusterArea) Topics() []rest.Topic {
-	return []rest.Topic{{Name: clusterTopic, Right: access.ClusterRead}}
+	return []rest.Topic{{Name: clusterTopic, Right: fsm.ClusterRead}}
 }
 
 // Operations returns the routes for the managers, snapshots of the state, and the gossip key.
 func (ClusterArea) Operations() []rest.Route {
 	return []rest.Route{
-		rest.Get("/v1/cluster", access.ClusterRead, "getCluster", "Get the cluster status", rest.Handle(getCluster)),
-		rest.Post("/v1/cluster/transfer-leadership", access.ClusterWrite, "transferLeadership",
+		rest.Get("/v1/cluster", fsm.ClusterRead, "getCluster", "Get the cluster status", rest.Handle(getCluster)),
+		rest.Post("/v1/cluster/transfer-leadership", fsm.ClusterWrite, "transferLeadership",
 			"Transfer leadership to another manager", rest.HandleOptionalJSON(transferLeadership)),
-		rest.Delete("/v1/cluster/members/{member}", access.ClusterWrite, "removeMember",
+		rest.Delete("/v1/cluster/members/{member}", fsm.ClusterWrite, "removeMember",
 			"Remove a manager from the cluster", rest.NoContent(removeMember)),
-		rest.Get("/v1/cluster/snapshot", access.ClusterWrite, "saveSnapshot",
+		rest.Get("/v1/cluster/snapshot", fsm.ClusterWrite, "saveSnapshot",
 			"Download a snapshot of the cluster state", rest.Raw(rest.BinaryType, saveSnapshot)).Streaming(),
-		rest.Post("/v1/cluster/snapshot", access.ClusterWrite, "restoreSnapshot",
+		rest.Post("/v1/cluster/snapshot", fsm.ClusterWrite, "restoreSnapshot",
 			"Replace the cluster state with a snapshot", rest.Raw("", restoreSnapshot)).Streaming(),
-		rest.Get("/v1/cluster/clock", access.ClusterRead, "getClock", "Get the cluster's time", rest.Handle(getClock)),
-		rest.Post("/v1/cluster/clock/confirm", access.ClusterWrite, "confirmClock",
+		rest.Get("/v1/cluster/clock", fsm.ClusterRead, "getClock", "Get the cluster's time", rest.Handle(getClock)),
+		rest.Post("/v1/cluster/clock/confirm", fsm.ClusterWrite, "confirmClock",
 			"Confirm the leader's time, or take the cluster's time back to it", rest.HandleOptionalJSON(confirmClock)),
-		rest.Get("/v1/cluster/gossip", access.ClusterWrite, "getGossip", "Get the gossip key", rest.Handle(getGossip)),
-		rest.Post("/v1/cluster/gossip/rotate", access.ClusterWrite, "rotateGossip",
+		rest.Get("/v1/cluster/gossip", fsm.ClusterWrite, "getGossip", "Get the gossip key", rest.Handle(getGossip)),
+		rest.Post("/v1/cluster/gossip/rotate", fsm.ClusterWrite, "rotateGossip",
 			"Rotate the gossip key", rest.Handle(rotateGossip)),
 	}
 }
@@ -132,7 +131,7 @@ func transferLeadership(c *rest.Call, in *LeaderInput) (ClusterState, error) {
 	if err := c.Cluster.TransferLeadership(c.Context(), to); err != nil {
 		return ClusterState{}, err
 	}
-	if _, err := c.Apply(&clustercmd.TransferLeadership{To: to}); err != nil {
+	if _, err := c.Apply(&command.TransferLeadership{To: to}); err != nil {
 		return ClusterState{}, notAuditedError(err, "leadership was transferred")
 	}
 
@@ -147,7 +146,7 @@ func removeMember(c *rest.Call) error {
 	if err := c.Cluster.RemoveMember(c.Context(), m.ID); err != nil {
 		return err
 	}
-	if _, err := c.Apply(&clustercmd.RemoveMember{ID: m.ID}); err != nil {
+	if _, err := c.Apply(&command.RemoveMember{ID: m.ID}); err != nil {
 		return notAuditedError(err, "the manager was removed from the cluster")
 	}
 

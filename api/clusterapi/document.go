@@ -3,15 +3,16 @@ package clusterapi
 import (
 	"strconv"
 
+	"bcm/api/openapi"
 	"bcm/api/rest"
 )
 
 // DocumentArea defines the documentation of the API.
 func DocumentArea() rest.Area {
 	return rest.Area{
-		rest.Get("/openapi.json", rest.Anyone, "openapi", "Get the OpenAPI document",
+		rest.Get("/openapi.json", openapi.Anyone, "openapi", "Get the OpenAPI document",
 			rest.Raw("application/openapi+json", sendDocument)),
-		rest.Get("/docs", rest.Anyone, "docs", "Show the API documentation", rest.Raw("text/html", sendPage)),
+		rest.Get("/docs", openapi.Anyone, "docs", "Show the API documentation", rest.Raw("text/html", sendPage)),
 	}
 }
 

@@ -5,12 +5,9 @@ import (
 
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
@@ -30,7 +27,7 @@ type Event struct {
 	Action string `json:"action"`
 
 	// The affected object
-	Object naming.Object `json:"object"`
+	Object model.Object `json:"object"`
 
 	// ok, or an error code
 	Result string `json:"result"`
@@ -73,15 +70,15 @@ type TrailReach struct {
 // resultOK is the result of an action that succeeded.
 const resultOK = "ok"
 
-func eventMeta(e *audit.Event) *fsm.Meta { return &e.Meta }
+func eventMeta(e *fsm.Event) *table.Meta { return &e.Meta }
 
-func showEvent(_ *rest.API, v *fsm.View, e *audit.Event) Event {
+func showEvent(_ *rest.API, v *fsm.View, e *fsm.Event) Event {
 	return Event{
 		Meta:    rest.MetaOf(&e.Meta),
 		By:      e.By,
 		Actor:   rest.Actor(v, e.By),
 		Action:  e.Action,
-		Object:  naming.ObjectOf(e.Object.Noun, e.Object.ID, e.Object.Name),
+		Object:  model.ObjectOf(e.Object.Noun, e.Object.ID, e.Object.Name),
 		Result:  resultOf(e),
 		Detail:  e.Detail,
 		Request: e.Request,
@@ -90,9 +87,9 @@ func showEvent(_ *rest.API, v *fsm.View, e *audit.Event) Event {
 
 // refusedLoginAction is the action of entries about refused logins. Recording them succeeds, but
 // for people the result is that of the login.
-var refusedLoginAction = machine.KindOf(&clustercmd.RefuseLogins{})
+var refusedLoginAction = machine.KindOf(&command.RefuseLogins{})
 
-func resultOf(e *audit.Event) string {
+func resultOf(e *fsm.Event) string {
 	switch {
 	case e.Result != "":
 		return string(e.Result)
@@ -104,67 +101,67 @@ func resultOf(e *audit.Event) string {
 }
 
 // EventNoun defines events of the audit trail.
-func EventNoun() rest.Noun[audit.Event, Event] {
-	equals := func(name, summary string, field func(e *audit.Event) string) listing.Filter[audit.Event] {
-		return listing.Filter[audit.Event]{
+func EventNoun() rest.Noun[fsm.Event, Event] {
+	equals := func(name, summary string, field func(e *fsm.Event) string) listing.Filter[fsm.Event] {
+		return listing.Filter[fsm.Event]{
 			Name:    name,
 			Summary: summary,
-			Has:     func(e *audit.Event, key string) bool { return field(e) == key },
+			Has:     func(e *fsm.Event, key string) bool { return field(e) == key },
 		}
 	}
 
-	return rest.Noun[audit.Event, Event]{
+	return rest.Noun[fsm.Event, Event]{
 		Name:        "events",
-		Right:       access.EventsRead,
+		Right:       fsm.EventsRead,
 		OperationID: "listEvents",
 		Summary:     "List audit events",
 		HasTopic:    true,
-		Table:       func(v *fsm.View) fsm.Table[audit.Event] { return v.Events },
+		Table:       func(v *fsm.View) table.Table[fsm.Event] { return v.Events },
 		Meta:        eventMeta,
 		Show:        showEvent,
 		DefaultSort: "-created_at",
-		Filters: []listing.Filter[audit.Event]{
-			equals("by", "Author of the change, such as user:ada", func(e *audit.Event) string { return e.By }),
-			equals("action", "Action, such as user.create", func(e *audit.Event) string { return e.Action }),
-			equals("kind", "Kind of object, such as users", func(e *audit.Event) string { return e.Object.Noun }),
+		Filters: []listing.Filter[fsm.Event]{
+			equals("by", "Author of the change, such as user:ada", func(e *fsm.Event) string { return e.By }),
+			equals("action", "Action, such as user.create", func(e *fsm.Event) string { return e.Action }),
+			equals("kind", "Kind of object, such as users", func(e *fsm.Event) string { return e.Object.Noun }),
 			{
 				Name:    "object",
 				Summary: "Id of the object",
 				Index:   "object",
-				Has:     func(e *audit.Event, key string) bool { return e.Object.ID == key },
+				Has:     func(e *fsm.Event, key string) bool { return e.Object.ID == key },
 			},
 			{
 				Name:          "result",
 				Summary:       "ok or an error code",
 				AllowedValues: resultCodes(),
-				Has:           func(e *audit.Event, key string) bool { return resultOf(e) == key },
+				Has:           func(e *fsm.Event, key string) bool { return resultOf(e) == key },
 			},
-			listing.Since("from", "Only events at or after this time", func(e *audit.Event) fsm.Time {
+			listing.Since("from", "Only events at or after this time", func(e *fsm.Event) table.Time {
 				return e.CreatedAt
 			}),
-			listing.Before("to", "Only events before this time", func(e *audit.Event) fsm.Time { return e.CreatedAt }),
+			listing.Before("to", "Only events before this time", func(e *fsm.Event) table.Time { return e.CreatedAt }),
 		},
-		Orders: []listing.Order[audit.Event]{
+		Orders: []listing.Order[fsm.Event]{
 			{
 				Name:  "created_at",
 				Index: table.ChangedIndex, // events never change, so their index has the order of creation
-				Key:   func(_ *fsm.View, e *audit.Event) string { return table.TimeKey(fsm.Time(e.Index)) },
+				Key:   func(_ *fsm.View, e *fsm.Event) string { return table.TimeKey(table.Time(e.Index)) },
 			},
-			listing.ByName("by", func(e *audit.Event) string { return e.By }),
-			listing.ByName("action", func(e *audit.Event) string { return e.Action }),
+			listing.ByName("by", func(e *fsm.Event) string { return e.By }),
+			listing.ByName("action", func(e *fsm.Event) string { return e.Action }),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(e *audit.Event) bool {
-			nodes := naming.NodesLike(v, q)
-			return func(e *audit.Event) bool {
+		MatchRelated: func(v *fsm.View, q string) func(e *fsm.Event) bool {
+			nodes := model.NodesLike(v, q)
+			return func(e *fsm.Event) bool {
 				id, ok := rest.CutActorKind(e.By, "node")
 				return ok && nodes[id]
 			}
 		},
 		Routes: []rest.Route{
-			rest.Get("/v1/events/{event}", access.EventsRead, "getEvent", "Get an audit event", rest.Handle(getEvent)),
-			rest.Get("/v1/events/verify", access.EventsRead, "verifyEvents",
+			rest.Get("/v1/events/{event}", fsm.EventsRead, "getEvent", "Get an audit event", rest.Handle(getEvent)),
+			rest.Get("/v1/events/verify", fsm.EventsRead, "verifyEvents",
 				"Verify the integrity of the audit trail", rest.Handle(verifyEvents)),
-			rest.Get("/v1/events/reach", access.EventsRead, "getAuditReach",
+			rest.Get("/v1/events/reach", fsm.EventsRead, "getAuditReach",
 				"Get the time range of the audit trail", rest.Handle(auditReach)),
 		},
 	}
@@ -179,20 +176,20 @@ func resultCodes() []string {
 }
 
 // NodeEventNoun defines the list of events that a node caused or that affected it.
-func NodeEventNoun() rest.Noun[audit.Event, Event] {
+func NodeEventNoun() rest.Noun[fsm.Event, Event] {
 	n := EventNoun()
 	n.Name = "nodes/{node}/events"
 	n.OperationID = "listNodeEvents"
 	n.Summary = "List the audit events of a node"
 	n.HasTopic, n.Routes = false, nil
 
-	n.Scope = func(c *rest.Call) ([]listing.Condition[audit.Event], error) {
+	n.Scope = func(c *rest.Call) ([]listing.Condition[fsm.Event], error) {
 		node, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
 		if err != nil {
 			return nil, err
 		}
 
-		return listing.FixedCondition(listing.Filter[audit.Event]{Has: func(e *audit.Event, id string) bool {
+		return listing.FixedCondition(listing.Filter[fsm.Event]{Has: func(e *fsm.Event, id string) bool {
 			return e.Object.ID == id || e.By == "node:"+id
 		}}, node.ID), nil
 	}
@@ -219,6 +216,6 @@ func verifyEvents(c *rest.Call) (Verified, error) {
 
 func auditReach(c *rest.Call) (AuditReach, error) {
 	people, grid := c.View.AuditReach()
-	show := func(r audit.Reach) TrailReach { return TrailReach{model.TimeOrNil(r.Since), r.Full} }
+	show := func(r fsm.TrailReach) TrailReach { return TrailReach{model.TimeOrNil(r.Since), r.Full} }
 	return AuditReach{show(people), show(grid)}, nil
 }

@@ -3,7 +3,7 @@ package clusterapi
 import (
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -60,14 +60,14 @@ func OpenGossipKey(key pki.Key, k fsm.GossipKey) ([]byte, error) {
 }
 
 // NewGossipRotation returns the command that starts the change to a new gossip key.
-func NewGossipRotation(a *rest.API, v *fsm.View) *clustercmd.RotateGossip {
+func NewGossipRotation(a *rest.API, v *fsm.View) *command.RotateGossip {
 	seal := func(key []byte) fsm.GossipKey {
 		id := pki.NewID()
 		return fsm.GossipKey{ID: id, Sealed: pki.Seal(a.Key, "gossip/"+id, key)}
 	}
 
 	next := pki.NewSecret()
-	cmd := &clustercmd.RotateGossip{Key: seal(next[:])}
+	cmd := &command.RotateGossip{Key: seal(next[:])}
 	if len(v.GossipRing().Keys) == 0 {
 		cmd.Old = seal(a.Cluster.GossipKey())
 	}

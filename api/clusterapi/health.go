@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"bcm/api/backend"
+	"bcm/api/openapi"
 	"bcm/api/problem"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
 )
 
 // maxLeaderSilence is the time without contact to the leader after which a manager is no longer
@@ -27,14 +27,20 @@ func HealthArea() rest.Area {
 	}}
 
 	return rest.Area{
-		rest.Get("/v1/status/leader", access.ClusterRead, "getLeader", "Get the leader's address",
+		rest.Get("/v1/status/leader", fsm.ClusterRead, "getLeader", "Get the leader's address",
 			rest.Handle(statusLeader)),
-		rest.Get("/v1/status/peers", access.ClusterRead, "getPeers",
+		rest.Get("/v1/status/peers", fsm.ClusterRead, "getPeers",
 			"List the addresses of all managers", rest.Handle(statusPeers)),
-		rest.Get("/livez", rest.Anyone, "livez", "Check whether the manager is running", rest.Raw("text/plain", livez)),
-		rest.Get("/readyz", rest.Anyone, "readyz", "Check whether the manager is ready",
+		rest.Get(
+			"/livez",
+			openapi.Anyone,
+			"livez",
+			"Check whether the manager is running",
+			rest.Raw("text/plain", livez),
+		),
+		rest.Get("/readyz", openapi.Anyone, "readyz", "Check whether the manager is ready",
 			rest.Raw("text/plain", readyz), verbose...),
-		rest.Get("/metrics", access.ClusterRead, "metrics", "Get Prometheus metrics", rest.Raw("text/plain", scrape)),
+		rest.Get("/metrics", fsm.ClusterRead, "metrics", "Get Prometheus metrics", rest.Raw("text/plain", scrape)),
 	}
 }
 

@@ -2,7 +2,7 @@ package clusterapi
 
 import (
 	"bcm/api/backupapi"
-	"bcm/api/naming"
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm/placement"
 )
@@ -93,7 +93,7 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 	}
 
 	for _, id := range i.Servers {
-		out.Servers = append(out.Servers, naming.Node(c.View, id))
+		out.Servers = append(out.Servers, model.NodeName(c.View, id))
 	}
 
 	return out, nil

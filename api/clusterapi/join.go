@@ -7,11 +7,10 @@ import (
 
 	"bcm/api/agentapi"
 	"bcm/api/backend"
+	"bcm/api/openapi"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 	"bcm/pki"
 )
@@ -79,7 +78,7 @@ type Manager struct {
 // JoinArea defines how new nodes join.
 func JoinArea() rest.Area {
 	return rest.Area{
-		rest.Post("/v1/join", rest.Anyone, "join", "Join the grid with a join token", rest.HandleJSON(join)),
+		rest.Post("/v1/join", openapi.Anyone, "join", "Join the grid with a join token", rest.HandleJSON(join)),
 	}
 }
 
@@ -116,26 +115,26 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 	cert, err := c.Issuer.Sign(v, []byte(in.CSR), agentapi.Subject{
 		ID:    in.Node.ID,
 		Roles: in.Node.Roles,
-		Hosts: agentapi.Hosts(in.Node.Roles, grid.Addresses(in.Node.Addresses)),
+		Hosts: agentapi.Hosts(in.Node.Roles, fsm.Addresses(in.Node.Addresses)),
 	})
 	if err != nil {
 		return Joined{}, err
 	}
 
 	n := in.Node
-	result, err := c.ApplyAsSystem("join", &gridcmd.JoinNode{
+	result, err := c.ApplyAsSystem("join", &command.JoinNode{
 		Token:       token.ID,
 		Secret:      token.Hash(),
 		Key:         key,
 		Certificate: cert,
 		Replaces:    lost,
-		Node: grid.NewNode{
+		Node: fsm.NewNode{
 			ID:          n.ID,
 			Name:        n.Name,
 			Roles:       n.Roles,
 			Site:        n.Site,
 			Labels:      n.Labels,
-			Addresses:   grid.Addresses(n.Addresses),
+			Addresses:   fsm.Addresses(n.Addresses),
 			Version:     n.Version,
 			Understands: n.Understands,
 			Slots:       n.Slots,
@@ -161,7 +160,7 @@ func (n *JoinNode) check(token pki.Token, now time.Time) error {
 			n.Clock.UTC().Format(time.DateTime), now.UTC().Format(time.DateTime))
 	}
 
-	if slices.Contains(n.Roles, grid.RoleManager) != token.Manager {
+	if slices.Contains(n.Roles, fsm.RoleManager) != token.Manager {
 		return fsm.Errorf(fsm.Denied, "the join token does not allow the roles %v", n.Roles)
 	}
 
@@ -192,7 +191,7 @@ func (n *JoinNode) check(token pki.Token, now time.Time) error {
 func viewWithToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
 	known := func(v *fsm.View) bool {
 		t, ok := v.Tokens.Get(token.ID)
-		return ok && t.Kind == access.JoinToken && pki.EqualHash(t.Hash, token.Hash())
+		return ok && t.Kind == fsm.JoinToken && pki.EqualHash(t.Hash, token.Hash())
 	}
 	if known(c.View) {
 		return c.View, nil
@@ -225,7 +224,7 @@ func joinResponse(c *rest.Call, serial string) (Joined, error) {
 	if err != nil {
 		return Joined{}, err
 	}
-	if slices.Contains(cert.Roles, grid.RoleClient) {
+	if slices.Contains(cert.Roles, fsm.RoleClient) {
 		gossip = nil // the agent of a client learns nothing about others
 	}
 
@@ -238,7 +237,7 @@ func joinResponse(c *rest.Call, serial string) (Joined, error) {
 		GossipKey:   gossip,
 	}
 
-	for n := range c.View.Nodes.By("role", grid.RoleManager) {
+	for n := range c.View.Nodes.By("role", fsm.RoleManager) {
 		if n.ID != cert.Node {
 			out.Managers = append(out.Managers, Manager{
 				ID:     n.ID,
@@ -249,7 +248,7 @@ func joinResponse(c *rest.Call, serial string) (Joined, error) {
 		}
 	}
 
-	if slices.Contains(cert.Roles, grid.RoleManager) {
+	if slices.Contains(cert.Roles, fsm.RoleManager) {
 		out.ClusterKey = c.Key[:]
 	}
 
@@ -260,7 +259,7 @@ func joinResponse(c *rest.Call, serial string) (Joined, error) {
 // name is free. That needs a manager that is offline and no longer in the raft group; otherwise the
 // error says what to do.
 func managerToReplace(c *rest.Call, v *fsm.View, n *JoinNode) (id string, err error) {
-	if !slices.Contains(n.Roles, grid.RoleManager) {
+	if !slices.Contains(n.Roles, fsm.RoleManager) {
 		return "", nil
 	}
 
@@ -270,7 +269,7 @@ func managerToReplace(c *rest.Call, v *fsm.View, n *JoinNode) (id string, err er
 		})
 		switch {
 		case old.ID == n.ID:
-		case !old.Has(grid.RoleManager):
+		case !old.Has(fsm.RoleManager):
 			return "", fsm.Errorf(fsm.Conflict, "node %s already exists and is not a manager; join with another --name",
 				old.Name)
 		case old.Up():

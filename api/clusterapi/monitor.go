@@ -13,7 +13,6 @@ import (
 
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
 )
 
 // Limits for logs and profiles.
@@ -44,9 +43,9 @@ func MonitorArea() rest.Area {
 	}
 
 	return rest.Area{
-		rest.Get("/v1/cluster/log", access.ClusterWrite, "followLog",
+		rest.Get("/v1/cluster/log", fsm.ClusterWrite, "followLog",
 			"Follow the log of the responding manager", rest.Raw("text/plain", followLog), level...).Streaming(),
-		rest.Get("/v1/cluster/profile", access.ClusterWrite, "getProfile",
+		rest.Get("/v1/cluster/profile", fsm.ClusterWrite, "getProfile",
 			"Download a pprof profile of the responding manager", rest.Raw(rest.BinaryType, sendProfile),
 			sample...).Streaming().
 			Requires("of"),

@@ -5,20 +5,16 @@ import (
 	"time"
 
 	"bcm/api/backupapi"
-	"bcm/api/buckets"
-	"bcm/api/copies"
+	"bcm/api/health"
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/api/sesamapi"
-	"bcm/api/stats"
 	"bcm/api/taskapi"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
+	"bcm/fsm/table"
 )
 
 // Node is a machine or process that belongs to the grid.
@@ -82,13 +78,13 @@ type Node struct {
 	Tunnels []string `json:"tunnels,omitempty"`
 
 	// Storages only: data that has moved away, by state
-	OldCopies []copies.OldCopies `json:"old_copies,omitempty"`
+	OldCopies []health.OldCopies `json:"old_copies,omitempty"`
 
 	// Storages only: repositories that the cluster's state doesn't know; absent if there are none
-	Unknown *copies.UnknownData `json:"unknown_repositories,omitempty"`
+	Unknown *health.UnknownData `json:"unknown_repositories,omitempty"`
 
 	// Storages only: the bucket in which it keeps its data; absent for a disk
-	Bucket *naming.Object `json:"bucket,omitempty"`
+	Bucket *model.Object `json:"bucket,omitempty"`
 }
 
 // Addresses has the addresses at which the services of a node listen, as host:port.
@@ -119,17 +115,17 @@ type NodeChange struct {
 	ServerChange
 }
 
-func nodeTable(v *fsm.View) fsm.Table[grid.Node] { return v.Nodes }
-func nodeMeta(n *grid.Node) *fsm.Meta            { return &n.Meta }
-func nodeID(n *grid.Node) string                 { return n.ID }
+func nodeTable(v *fsm.View) table.Table[fsm.Node] { return v.Nodes }
+func nodeMeta(n *fsm.Node) *table.Meta            { return &n.Meta }
+func nodeID(n *fsm.Node) string                   { return n.ID }
 
-func showNode(a *rest.API, v *fsm.View, n *grid.Node) Node {
-	n = stats.AsKnown(n, a.Cluster.Leadership(), a.Now())
+func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
+	n = health.AsKnown(n, a.Cluster.Leadership(), a.Now())
 	mode, server := sesamapi.ShowServer(v, n.ID)
 	return Node{
 		ClusterMode: mode,
 		Server:      server,
-		Tunnels:     naming.Nodes(v, a.Cluster.Tunnels(n.ID)),
+		Tunnels:     model.NodeNames(v, a.Cluster.Tunnels(n.ID)),
 		Meta:        rest.MetaOf(&n.Meta),
 		Name:        n.Name,
 		Roles:       model.List(n.Roles),
@@ -149,18 +145,18 @@ func showNode(a *rest.API, v *fsm.View, n *grid.Node) Node {
 		Parallel:    n.Parallel,
 		Running:     v.Backups.Count("active", n.ID) + v.Jobs.Count("active", n.ID),
 		NotAfter:    model.TimeOrNil(n.NotAfter),
-		OldCopies:   copies.OldOnStorage(v, n.ID),
-		Bucket:      buckets.OfNode(n),
-		Unknown:     copies.UnknownOnStorage(v, n.ID),
+		OldCopies:   health.OldCopiesOnStorage(v, n.ID),
+		Bucket:      health.BucketOfNode(n),
+		Unknown:     health.UnknownDataOnStorage(v, n.ID),
 	}
 }
 
 func nodeStatuses() []string {
-	return rest.Strings([]grid.NodeStatus{grid.Joining, grid.Online, grid.Degraded, grid.Offline, grid.Left})
+	return rest.Strings([]fsm.NodeStatus{fsm.Joining, fsm.Online, fsm.Degraded, fsm.Offline, fsm.Left})
 }
 
 // NodeNoun defines nodes.
-func NodeNoun() rest.Noun[grid.Node, Node] {
+func NodeNoun() rest.Noun[fsm.Node, Node] {
 	force := rest.Param{
 		Name: "force",
 		Kind: "boolean",
@@ -168,9 +164,9 @@ func NodeNoun() rest.Noun[grid.Node, Node] {
 			"or is the only connection to a SEP sesam server",
 	}
 
-	return rest.Noun[grid.Node, Node]{
+	return rest.Noun[fsm.Node, Node]{
 		Name:        "nodes",
-		Right:       access.NodesRead,
+		Right:       fsm.NodesRead,
 		OperationID: "listNodes",
 		Summary:     "List nodes",
 		HasTopic:    true,
@@ -178,62 +174,62 @@ func NodeNoun() rest.Noun[grid.Node, Node] {
 		Meta:        nodeMeta,
 		Show:        showNode,
 		DefaultSort: "name",
-		Filters: []listing.Filter[grid.Node]{
+		Filters: []listing.Filter[fsm.Node]{
 			{
 				Name:          "status",
 				Summary:       "Observed status of the node",
 				AllowedValues: nodeStatuses(),
 				Index:         "status",
-				Has:           func(n *grid.Node, key string) bool { return string(n.Status) == key },
+				Has:           func(n *fsm.Node, key string) bool { return string(n.Status) == key },
 			},
 			{
 				Name:          "role",
 				Summary:       "Role of the node",
-				AllowedValues: grid.Roles(),
+				AllowedValues: fsm.Roles(),
 				Index:         "role",
-				Has:           func(n *grid.Node, key string) bool { return n.Has(key) },
+				Has:           func(n *fsm.Node, key string) bool { return n.Has(key) },
 			},
 			{
 				Name:          "mode",
 				Summary:       "Requested mode of the node",
-				AllowedValues: rest.Strings([]grid.NodeMode{grid.Active, grid.Draining, grid.Maintenance}),
-				Has:           func(n *grid.Node, key string) bool { return string(n.Mode) == key },
+				AllowedValues: rest.Strings([]fsm.NodeMode{fsm.Active, fsm.Draining, fsm.Maintenance}),
+				Has:           func(n *fsm.Node, key string) bool { return string(n.Mode) == key },
 			},
 			{
 				Name:    "site",
 				Summary: "Site of the node",
-				Has:     func(n *grid.Node, key string) bool { return n.Site == key },
+				Has:     func(n *fsm.Node, key string) bool { return n.Site == key },
 			},
 		},
-		Orders: []listing.Order[grid.Node]{
-			listing.ByName("name", func(n *grid.Node) string { return n.Name }),
-			listing.ByNumber("status", func(n *grid.Node) int64 {
-				return rest.SeverityRank(stats.NodeStatuses(), n.Status)
+		Orders: []listing.Order[fsm.Node]{
+			listing.ByName("name", func(n *fsm.Node) string { return n.Name }),
+			listing.ByNumber("status", func(n *fsm.Node) int64 {
+				return rest.SeverityRank(health.NodeStatuses(), n.Status)
 			}),
-			listing.ByName("mode", func(n *grid.Node) string { return string(n.Mode) }),
-			listing.ByName("site", func(n *grid.Node) string { return n.Site }),
-			listing.ByName("address", func(n *grid.Node) string { return n.Address() }),
-			listing.ByName("version", func(n *grid.Node) string { return n.Version }),
-			listing.ByNumber("used", func(n *grid.Node) int64 { return n.Capacity.Used }),
-			listing.ByTime("last_seen", "", func(n *grid.Node) fsm.Time { return n.LastSeen }),
-			listing.ByTime("certificate_not_after", "", func(n *grid.Node) fsm.Time { return n.NotAfter }),
+			listing.ByName("mode", func(n *fsm.Node) string { return string(n.Mode) }),
+			listing.ByName("site", func(n *fsm.Node) string { return n.Site }),
+			listing.ByName("address", func(n *fsm.Node) string { return n.Address() }),
+			listing.ByName("version", func(n *fsm.Node) string { return n.Version }),
+			listing.ByNumber("used", func(n *fsm.Node) int64 { return n.Capacity.Used }),
+			listing.ByTime("last_seen", "", func(n *fsm.Node) table.Time { return n.LastSeen }),
+			listing.ByTime("certificate_not_after", "", func(n *fsm.Node) table.Time { return n.NotAfter }),
 			listing.ByCreation("", nodeMeta),
 			listing.ByChange(nodeMeta),
 		},
 		Routes: []rest.Route{
-			rest.Get("/v1/nodes/{node}", access.NodesRead, "getNode", "Get a node", rest.Handle(getNode)),
-			rest.Patch("/v1/nodes/{node}", access.NodesWrite, "updateNode", "Update a node",
+			rest.Get("/v1/nodes/{node}", fsm.NodesRead, "getNode", "Get a node", rest.Handle(getNode)),
+			rest.Patch("/v1/nodes/{node}", fsm.NodesWrite, "updateNode", "Update a node",
 				rest.HandleJSON(updateNode)),
-			rest.Delete("/v1/nodes/{node}", access.NodesWrite, "removeNode",
+			rest.Delete("/v1/nodes/{node}", fsm.NodesWrite, "removeNode",
 				"Remove a node permanently", rest.NoContent(removeNode), force).Approvable(),
-			rest.Post("/v1/nodes/{node}/drain", access.NodesWrite, "drainNode", "Drain a node", rest.Handle(drainNode)),
-			rest.Post("/v1/nodes/{node}/reclaim", access.DataWrite, "reclaimNode",
+			rest.Post("/v1/nodes/{node}/drain", fsm.NodesWrite, "drainNode", "Drain a node", rest.Handle(drainNode)),
+			rest.Post("/v1/nodes/{node}/reclaim", fsm.DataWrite, "reclaimNode",
 				"Delete the old copies that a storage keeps",
 				rest.HandleJSON(backupapi.ReclaimNode)).Approvable(),
-			rest.Get("/v1/nodes/{node}/files", access.DataWrite, "listNodeFiles",
+			rest.Get("/v1/nodes/{node}/files", fsm.DataWrite, "listNodeFiles",
 				"List a folder on a node, as its agent sees it now", rest.Handle(taskapi.ListNodeFolder),
 				taskapi.FolderParam()),
-			rest.Get("/v1/nodes/{node}/impact", access.DataRead, "getNodeImpact",
+			rest.Get("/v1/nodes/{node}/impact", fsm.DataRead, "getNodeImpact",
 				"Show what would fail or be lost without a node", rest.Handle(nodeImpact)),
 		},
 	}
@@ -266,9 +262,9 @@ func updateNode(c *rest.Call, in *NodeChange) (Node, error) {
 		return updateServer(c, &in.ServerChange)
 	}
 
-	return changeNode(c, &gridcmd.UpdateNode{
-		Mode:     rest.Cast[grid.NodeMode](in.Mode),
-		Roles:    (*grid.RoleNames)(in.Roles),
+	return changeNode(c, &command.UpdateNode{
+		Mode:     rest.Cast[fsm.NodeMode](in.Mode),
+		Roles:    (*fsm.RoleNames)(in.Roles),
 		Site:     in.Site,
 		Labels:   in.Labels,
 		Parallel: in.Parallel,
@@ -277,11 +273,11 @@ func updateNode(c *rest.Call, in *NodeChange) (Node, error) {
 
 // drainNode drains a node: it finishes its current runs and gets no new ones.
 func drainNode(c *rest.Call) (Node, error) {
-	mode := grid.Draining
-	return changeNode(c, &gridcmd.UpdateNode{Mode: &mode})
+	mode := fsm.Draining
+	return changeNode(c, &command.UpdateNode{Mode: &mode})
 }
 
-func changeNode(c *rest.Call, cmd *gridcmd.UpdateNode) (Node, error) {
+func changeNode(c *rest.Call, cmd *command.UpdateNode) (Node, error) {
 	id, index, err := rest.ChangeTarget(c, c.View.Nodes, "node", nodeID)
 	if err != nil {
 		return Node{}, err
@@ -302,7 +298,7 @@ func removeNode(c *rest.Call) error {
 		return err
 	}
 
-	cmd := &gridcmd.RemoveNode{
+	cmd := &command.RemoveNode{
 		ID:      id,
 		IfIndex: index,
 		Force:   force,

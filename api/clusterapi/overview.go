@@ -3,26 +3,25 @@ package clusterapi
 import (
 	"slices"
 
-	"bcm/api/alerts"
+	"bcm/api/health"
 	"bcm/api/hiding"
 	"bcm/api/rest"
-	"bcm/api/stats"
 	"bcm/api/taskapi"
-	"bcm/fsm/access"
+	"bcm/fsm"
 )
 
 // OverviewArea defines the statistics and the alerts.
 func OverviewArea() rest.Area {
 	return rest.Area{
-		rest.Get("/v1/stats", access.ClusterRead, "getStats", "Get the overview statistics", rest.Handle(getStats)),
-		rest.Get("/v1/protection", access.BackupsRead, "listProtection",
+		rest.Get("/v1/stats", fsm.ClusterRead, "getStats", "Get the overview statistics", rest.Handle(getStats)),
+		rest.Get("/v1/protection", fsm.BackupsRead, "listProtection",
 			"List how well each client is protected, worst first", taskapi.ListProtection),
-		rest.Get("/v1/alerts", access.Self, "listAlerts", "List current alerts", rest.Handle(ListAlerts)),
+		rest.Get("/v1/alerts", fsm.SelfRight, "listAlerts", "List current alerts", rest.Handle(ListAlerts)),
 	}
 }
 
-func getStats(c *rest.Call) (stats.GridStats, error) {
-	in := stats.Input{
+func getStats(c *rest.Call) (health.GridStats, error) {
+	in := health.OverviewInput{
 		View:   c.View,
 		Status: c.Cluster.Status(),
 		Now:    c.Now(),
@@ -31,12 +30,12 @@ func getStats(c *rest.Call) (stats.GridStats, error) {
 		in.Sees = c.Sees
 	}
 
-	return stats.Of(in), nil
+	return health.Overview(in), nil
 }
 
 // ListAlerts returns the current problems that the user may see.
-func ListAlerts(c *rest.Call) (alerts.Alerts, error) {
-	all, err := alerts.Of(alerts.Input{
+func ListAlerts(c *rest.Call) (health.Alerts, error) {
+	all, err := health.FindAlerts(health.AlertInput{
 		View:    c.View,
 		Now:     c.Now(),
 		Manager: c.Name,
@@ -48,7 +47,7 @@ func ListAlerts(c *rest.Call) (alerts.Alerts, error) {
 		Sees:    c.Sees,
 	})
 
-	all.Items = slices.DeleteFunc(all.Items, func(a alerts.Alert) bool {
+	all.Items = slices.DeleteFunc(all.Items, func(a health.Alert) bool {
 		return !c.Sees(hiding.Find(c.View, a.Object.Kind, a.Object.ID))
 	})
 	all.Total = len(all.Items)

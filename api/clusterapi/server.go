@@ -8,10 +8,7 @@ import (
 	"bcm/api/rest"
 	"bcm/api/sesamapi"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -92,11 +89,11 @@ func (s *ServerChange) hasFields() bool { return *s != ServerChange{} }
 // ServerArea defines the routes that only apply to SEP sesam servers.
 func ServerArea() rest.Area {
 	return rest.Area{
-		rest.Post("/v1/nodes", access.NodesWrite, "addNode", "Add a SEP sesam server",
+		rest.Post("/v1/nodes", fsm.NodesWrite, "addNode", "Add a SEP sesam server",
 			rest.Create("/v1/nodes/", addNode)),
-		rest.Post("/v1/nodes/probe", access.NodesWrite, "probeServer",
+		rest.Post("/v1/nodes/probe", fsm.NodesWrite, "probeServer",
 			"Get the certificate that a SEP sesam server presents", rest.HandleJSON(probeServer)),
-		rest.Post("/v1/nodes/{node}/start", access.BackupsRun, "startTask",
+		rest.Post("/v1/nodes/{node}/start", fsm.BackupsRun, "startTask",
 			"Start a task on a SEP sesam server", rest.StartJob("/v1/jobs/", sesamapi.StartTask)),
 	}
 }
@@ -104,9 +101,9 @@ func ServerArea() rest.Area {
 // addNode adds a SEP sesam server to the grid, if the login works. A person must trust its
 // certificate first: without a fingerprint, the error contains the one of the server.
 func addNode(c *rest.Call, in *ServerInput) (Node, error) {
-	if !slices.Equal(in.Roles, []string{grid.RoleSesam}) {
+	if !slices.Equal(in.Roles, []string{fsm.RoleSesam}) {
 		return Node{}, rest.Invalid("roles", "only nodes with the role %s can be added; other nodes join with a token",
-			grid.RoleSesam)
+			fsm.RoleSesam)
 	}
 	if in.Fingerprint == "" {
 		return Node{}, untrustedServerError(c, in.Address)
@@ -128,7 +125,7 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 	}
 
 	id := pki.NewID()
-	return applyNodeCommand(c, &sesamcmd.AddServer{
+	return applyNodeCommand(c, &command.AddServer{
 		ID:          id,
 		Name:        in.Name,
 		Address:     in.Address,
@@ -184,15 +181,15 @@ func updateServer(c *rest.Call, in *ServerChange) (Node, error) {
 		return Node{}, err
 	}
 
-	cmd := &sesamcmd.UpdateServer{
+	cmd := &command.UpdateServer{
 		ID:          id,
 		IfIndex:     index,
 		Address:     in.Address,
 		Account:     in.User,
 		Fingerprint: in.Fingerprint,
 		Via:         in.Via,
-		Mode:        rest.Cast[sesamstate.ClusterMode](in.ClusterMode),
-		Policy:      rest.Cast[sesamstate.DriftPolicy](in.DriftPolicy),
+		Mode:        rest.Cast[fsm.ClusterMode](in.ClusterMode),
+		Policy:      rest.Cast[fsm.DriftPolicy](in.DriftPolicy),
 		PassThrough: in.PassThrough,
 		TakeOver:    in.TakeOver != nil && *in.TakeOver,
 		SNI:         in.SNI,

@@ -5,8 +5,7 @@ import (
 
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 )
 
 // Settings has the settings of the cluster.
@@ -102,9 +101,9 @@ type AuditChange struct {
 // SettingArea defines the settings of the cluster.
 func SettingArea() rest.Area {
 	return rest.Area{
-		rest.Get("/v1/settings", access.ClusterRead, "getSettings", "Get the cluster settings",
+		rest.Get("/v1/settings", fsm.ClusterRead, "getSettings", "Get the cluster settings",
 			rest.Handle(getSettings)),
-		rest.Patch("/v1/settings", access.ClusterWrite, "changeSettings",
+		rest.Patch("/v1/settings", fsm.ClusterWrite, "changeSettings",
 			"Update the cluster settings", rest.HandleJSON(changeSettings)).Approvable(),
 	}
 }
@@ -155,7 +154,7 @@ func parseIntervals(fields []intervalField, example string) error {
 }
 
 func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
-	var cmd clustercmd.ChangeSettings
+	var cmd command.ChangeSettings
 	if m := in.Maintenance; m != nil {
 		cmd.Maintenance.VerifyPercent = m.VerifyPercent
 		cmd.Maintenance.DrillFiles = m.DrillFiles

@@ -9,7 +9,7 @@ import (
 	"bcm/api/problem"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 )
 
 // saveSnapshot sends the whole state, in which secrets stay encrypted. Without a leader, it
@@ -61,7 +61,7 @@ func restoreSnapshot(c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	if _, err := c.ApplyAsSystem("restore", &clustercmd.RestoreSnapshot{User: c.User.Name}); err != nil {
+	if _, err := c.ApplyAsSystem("restore", &command.RestoreSnapshot{User: c.User.Name}); err != nil {
 		return notAuditedError(err, "the cluster state was replaced")
 	}
 

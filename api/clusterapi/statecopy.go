@@ -4,14 +4,12 @@ import (
 	"io"
 	"time"
 
-	"bcm/api/alerts"
+	"bcm/api/health"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/clustercmd"
-	"bcm/kit"
+	"bcm/fsm/command"
+	"bcm/internal/kit"
 	"bcm/pki"
 )
 
@@ -149,11 +147,11 @@ type RecoveryKitInput struct {
 // StateCopyArea defines the routes for recovery kits and for copies of the state.
 func StateCopyArea() rest.Area {
 	return rest.Area{
-		rest.Post("/v1/cluster/recovery-kit", access.ClusterWrite, "saveRecoveryKit",
+		rest.Post("/v1/cluster/recovery-kit", fsm.ClusterWrite, "saveRecoveryKit",
 			"Create an encrypted recovery kit", rest.Download("bcm.kit", saveRecoveryKit)),
-		rest.Get("/v1/cluster/state-copies", access.ClusterRead, "getStateCopies",
+		rest.Get("/v1/cluster/state-copies", fsm.ClusterRead, "getStateCopies",
 			"Get the settings and status of state copies", rest.Handle(getStateCopies)),
-		rest.Patch("/v1/cluster/state-copies", access.ClusterWrite, "changeStateCopies",
+		rest.Patch("/v1/cluster/state-copies", fsm.ClusterWrite, "changeStateCopies",
 			"Update the settings of state copies", rest.HandleJSON(changeStateCopies)),
 	}
 }
@@ -189,7 +187,7 @@ func showStateCopies(v *fsm.View, now time.Time) StateCopies {
 		}
 
 		for _, id := range c.Storages {
-			out.Newest.Storages = append(out.Newest.Storages, naming.Node(v, id))
+			out.Newest.Storages = append(out.Newest.Storages, model.NodeName(v, id))
 		}
 	}
 
@@ -202,7 +200,7 @@ func showStateCopies(v *fsm.View, now time.Time) StateCopies {
 			Error:    r.Error,
 		}
 		if r.Storage != "" {
-			out.Rehearsal.Storage = naming.Node(v, r.Storage)
+			out.Rehearsal.Storage = model.NodeName(v, r.Storage)
 		}
 	}
 
@@ -220,7 +218,7 @@ func showStateCopies(v *fsm.View, now time.Time) StateCopies {
 	}
 
 	awaitsRehearsal := s.Rehearsed == 0 && s.RehearseEvery != 0
-	if problems := alerts.StateCopies(s, now); len(problems) > 0 {
+	if problems := health.StateCopyAlerts(s, now); len(problems) > 0 {
 		out.Status, out.Problem = copiesFailing, problems[0].Text
 	} else if s.Copy.At < s.Key.Since || awaitsRehearsal {
 		out.Status = copiesWaiting
@@ -232,7 +230,7 @@ func showStateCopies(v *fsm.View, now time.Time) StateCopies {
 func getStateCopies(c *rest.Call) (StateCopies, error) { return showStateCopies(c.View, c.Now()), nil }
 
 func changeStateCopies(c *rest.Call, in *StateCopiesChange) (StateCopies, error) {
-	cmd := clustercmd.ChangeStateCopies{
+	cmd := command.ChangeStateCopies{
 		Off:       in.Off,
 		KeepLast:  in.KeepLast,
 		KeepDaily: in.KeepDaily,
@@ -294,7 +292,7 @@ func saveRecoveryKit(c *rest.Call, in *RecoveryKitInput) (func(io.Writer) error,
 	}
 
 	contents.Proof = in.Proof
-	if _, err := c.Apply(&clustercmd.SaveRecoveryKit{Index: v.Index}); err != nil {
+	if _, err := c.Apply(&command.SaveRecoveryKit{Index: v.Index}); err != nil {
 		return nil, err
 	}
 

@@ -11,10 +11,8 @@ import (
 	"time"
 
 	"bcm/api/backupapi"
-	"bcm/api/divisionapi"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
 )
 
 // These are the intervals and timeouts of a stream.
@@ -49,13 +47,13 @@ type RunProgress struct {
 	Progress *backupapi.Progress `json:"progress"`
 
 	// Parts and readers; only if the run is divided
-	Division *divisionapi.DivisionSummary `json:"division,omitempty"`
+	Division *backupapi.DivisionSummary `json:"division,omitempty"`
 }
 
 // progressState is the content of a [RunProgress] in a form that can be compared.
 type progressState struct {
 	progress fsm.Progress
-	division divisionapi.DivisionSummary
+	division backupapi.DivisionSummary
 }
 
 // Position is the first event of a stream. It is also sent when a stream can't resume: then the
@@ -67,7 +65,7 @@ type Position struct {
 // StreamArea defines the event stream.
 func StreamArea() rest.Area {
 	return rest.Area{
-		rest.Get(rest.StreamPath, access.Self, "stream",
+		rest.Get(rest.StreamPath, fsm.SelfRight, "stream",
 			"Stream changes as server-sent events; Last-Event-ID resumes the stream",
 			bindStream).Streaming(),
 	}

@@ -7,11 +7,9 @@ import (
 	"strings"
 
 	"bcm/api/backupapi"
-	"bcm/api/divisionapi"
 	"bcm/api/hiding"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/audit"
 )
 
 // addChanges adds the changes of the state. Of several changes at one index only the last has the
@@ -68,7 +66,7 @@ func (es *eventStream) removals(before *fsm.View) []rest.Change {
 }
 
 // removedSince returns the events of the audit trail about objects that were removed after index.
-func (es *eventStream) removedSince(index uint64) (all []*audit.Event) {
+func (es *eventStream) removedSince(index uint64) (all []*fsm.Event) {
 	for e := range es.View.Events.Since(index) {
 		if e.Result != "" || !strings.HasSuffix(e.Action, ".remove") {
 			continue
@@ -91,7 +89,7 @@ func (es *eventStream) addProgress() {
 		}
 
 		state := progressState{progress: p}
-		division := divisionapi.Summary(es.View, p.Run)
+		division := backupapi.SummariseDivision(es.View, p.Run)
 		if division != nil {
 			state.division = *division
 		}

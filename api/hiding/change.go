@@ -4,19 +4,8 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/bucketcmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/notifycmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
-	"bcm/fsm/sesamstate"
 )
 
 // CheckChange returns an error if a command would change or use a hidden object indirectly, or
@@ -29,37 +18,37 @@ func (f *Filter) CheckChange(cmd fsm.Command) error {
 
 	v := f.view
 	switch c := cmd.(type) {
-	case *gridcmd.UpdateNode:
+	case *command.UpdateNode:
 		return f.Check(find(v.Nodes, c.ID))
-	case *gridcmd.RemoveNode:
+	case *command.RemoveNode:
 		return f.checkNodeRemoval(c.ID)
-	case *bucketcmd.RemoveBucket:
+	case *command.RemoveBucket:
 		return f.checkBucketRemoval(c.ID)
-	case *certcmd.RevokeCertificate:
+	case *command.RevokeCertificate:
 		return f.Check(find(v.Certificates, c.ID))
-	case *tokencmd.RevokeToken:
+	case *command.RevokeToken:
 		return f.Check(find(v.Tokens, c.ID))
-	case *accesscmd.PutACL:
+	case *command.PutACL:
 		return f.checkACLChange(c.Noun, c.Object)
-	case *accesscmd.RemoveACL:
+	case *command.RemoveACL:
 		return f.checkACLChange(c.Noun, c.Object)
-	case *notifycmd.SilenceAlert:
+	case *command.SilenceAlert:
 		return f.checkAlert(c.Alert)
 	case *machine.GrantApproval:
 		return f.checkGrant(c.ID)
-	case *sesamcmd.ResolveConflict:
-		return f.Check(&sesamstate.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}})
-	case *catalogcmd.CreateTask:
+	case *command.ResolveConflict:
+		return f.Check(&fsm.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}})
+	case *command.CreateTask:
 		return f.checkSchedule("", &c.Schedule)
-	case *catalogcmd.UpdateTask:
+	case *command.UpdateTask:
 		return f.checkSchedule(c.ID, c.Schedule)
-	case *jobcmd.CreateJob:
+	case *command.CreateJob:
 		return f.checkJob(c)
-	case *tokencmd.CreateToken:
+	case *command.CreateToken:
 		return f.checkToken(c)
-	case *accesscmd.CreateUser:
+	case *command.CreateUser:
 		return f.checkNewGroups(c.Groups, nil)
-	case *accesscmd.UpdateUser:
+	case *command.UpdateUser:
 		return f.checkUser(c)
 	}
 
@@ -154,7 +143,7 @@ func (f *Filter) checkSchedule(task string, schedule *string) error {
 	return f.Check(s)
 }
 
-func (f *Filter) checkJob(c *jobcmd.CreateJob) error {
+func (f *Filter) checkJob(c *command.CreateJob) error {
 	r, ok := f.view.Repositories.Find(c.Repository)
 	if !ok || c.Snapshot == "" || !f.Sees(Guards(f.view.GuardsOfAllData(r.ID))) {
 		return nil // the state checks the lists of the repository and its clients
@@ -163,7 +152,7 @@ func (f *Filter) checkJob(c *jobcmd.CreateJob) error {
 	return f.CheckSnapshot(r.ID, c.Snapshot)
 }
 
-func (f *Filter) checkToken(c *tokencmd.CreateToken) error {
+func (f *Filter) checkToken(c *command.CreateToken) error {
 	if u, ok := f.view.Users.Get(c.User); ok {
 		return f.checkActingAs(u, "create a token for")
 	}
@@ -174,7 +163,7 @@ func (f *Filter) checkToken(c *tokencmd.CreateToken) error {
 	return nil
 }
 
-func (f *Filter) checkUser(c *accesscmd.UpdateUser) error {
+func (f *Filter) checkUser(c *command.UpdateUser) error {
 	u, ok := f.view.Users.Get(c.ID)
 	if !ok {
 		return nil
@@ -194,9 +183,9 @@ func (f *Filter) checkUser(c *accesscmd.UpdateUser) error {
 }
 
 // checkActingAs refuses to get the credentials of a user who is on more access lists.
-func (f *Filter) checkActingAs(u *access.User, action string) error {
+func (f *Filter) checkActingAs(u *fsm.User, action string) error {
 	for _, list := range f.hidden().lists {
-		if f.view.BlockingACL(u, audit.Object{Noun: list.Noun, ID: list.Object}) == nil {
+		if f.view.BlockingACL(u, fsm.ObjectRef{Noun: list.Noun, ID: list.Object}) == nil {
 			return fsm.Errorf(fsm.Denied, "user %s may not %s user %s, who has access to objects that an access "+
 				"list hides from %[1]s; ask an administrator", f.user.Name, action, u.Name)
 		}
@@ -213,7 +202,7 @@ func (f *Filter) checkNewGroups(refs, oldIDs []string) error {
 			continue
 		}
 
-		listed := func(list *access.ACL) bool { return slices.Contains(list.GroupIDs, g.ID) }
+		listed := func(list *fsm.ACL) bool { return slices.Contains(list.GroupIDs, g.ID) }
 		if slices.ContainsFunc(f.hidden().lists, listed) {
 			return fsm.Errorf(fsm.Denied, "user %s may not add members to group %s, which has access to objects that "+
 				"an access list hides from %[1]s; ask an administrator", f.user.Name, g.Name)

@@ -1,17 +1,13 @@
 package hiding
 
-import (
-	"bcm/fsm"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
-)
+import "bcm/fsm"
 
 // RepositoryGuards returns the guards of everything in a repository: its clients, and their tasks.
 func RepositoryGuards(v *fsm.View, repository string) Guards {
 	guards := v.GuardsOfAllData(repository)
 	for c := range v.Clients.By("repository", v.WholeRepository(repository)) {
 		for t := range v.Tasks.By("client", c.ID) {
-			guards = append(guards, audit.Object{Noun: v.Tasks.Name(), ID: t.ID})
+			guards = append(guards, fsm.ObjectRef{Noun: v.Tasks.Name(), ID: t.ID})
 		}
 	}
 
@@ -20,8 +16,8 @@ func RepositoryGuards(v *fsm.View, repository string) Guards {
 
 // JobLogGuards returns the guards of a job's log and error, in addition to those of the job. The
 // verification of a whole repository reports on the files of all tasks in it.
-func JobLogGuards(v *fsm.View, j *catalog.Job) Guards {
-	if j.Kind != catalog.VerifyJob || j.Backup != "" {
+func JobLogGuards(v *fsm.View, j *fsm.Job) Guards {
+	if j.Kind != fsm.VerifyJob || j.Backup != "" {
 		return nil
 	}
 
@@ -31,7 +27,7 @@ func JobLogGuards(v *fsm.View, j *catalog.Job) Guards {
 // SeesInSearch reports whether a search may return a row. A search must not match a text that the
 // user can't read.
 func (f *Filter) SeesInSearch(row any) bool {
-	j, ok := row.(*catalog.Job)
+	j, ok := row.(*fsm.Job)
 	if ok && j.Error != "" {
 		return f.Sees(j) && f.Sees(JobLogGuards(f.view, j))
 	}

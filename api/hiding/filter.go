@@ -5,34 +5,31 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/alerting"
-	"bcm/fsm/audit"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 )
 
 // Filter applies the access lists of one state to one user. It is not safe for concurrent use.
 type Filter struct {
 	view   *fsm.View
-	user   *access.User
+	user   *fsm.User
 	exempt bool // no access list applies to the user
 
 	index *hiddenIndex // built when it is first needed
 }
 
 // For returns the filter for a user.
-func For(v *fsm.View, u *access.User) *Filter {
+func For(v *fsm.View, u *fsm.User) *Filter {
 	return &Filter{
 		view:   v,
 		user:   u,
-		exempt: v.ACLs.Len() == 0 || v.Access(u).Rank >= access.ACLExemptRank,
+		exempt: v.ACLs.Len() == 0 || v.Access(u).Rank >= fsm.ACLExemptRank,
 	}
 }
 
 // IsFor reports whether the filter is the one for this state and user.
-func (f *Filter) IsFor(v *fsm.View, u *access.User) bool {
+func (f *Filter) IsFor(v *fsm.View, u *fsm.User) bool {
 	return f != nil && f.view == v && f.user == u
 }
 
@@ -41,7 +38,7 @@ func (f *Filter) HidesAnything() bool { return !f.exempt && len(f.hidden().lists
 
 // Guards lists the objects whose access lists protect some data. A user must be on all of these
 // lists to see the data.
-type Guards []audit.Object
+type Guards []fsm.ObjectRef
 
 // Sees reports whether the user may see a row of any table, or the data behind [Guards].
 func (f *Filter) Sees(row any) bool {
@@ -53,17 +50,17 @@ func (f *Filter) Sees(row any) bool {
 	}
 
 	switch r := row.(type) {
-	case *grid.Node:
+	case *fsm.Node:
 		return f.seesNode(r.ID)
-	case *grid.Certificate:
+	case *fsm.Certificate:
 		return f.seesNode(r.Node)
-	case *access.Token:
+	case *fsm.Token:
 		return f.seesToken(r)
-	case *access.Approval:
+	case *fsm.Approval:
 		return f.seesApproval(r)
-	case *alerting.Notification:
+	case *fsm.Notification:
 		return f.seesNotification(r)
-	case *audit.Event:
+	case *fsm.Event:
 		return f.seesEvent(r)
 	}
 
@@ -84,7 +81,7 @@ func (f *Filter) Check(row any) error {
 		f.user.Name)
 }
 
-func (f *Filter) blockingACL(row any) *access.ACL {
+func (f *Filter) blockingACL(row any) *fsm.ACL {
 	guards, ok := row.(Guards)
 	if !ok {
 		guards = f.view.GuardsOf(row)
@@ -117,11 +114,11 @@ func (f *Filter) SeesObject(noun, id string) bool {
 
 	others := []string{v.ACLs.Name(), v.Assignments.Name(), v.Backups.Name(), v.Jobs.Name(), v.Approvals.Name()}
 
-	return !slices.Contains(access.ACLNouns(), noun) && !slices.Contains(others, noun)
+	return !slices.Contains(fsm.ACLNouns(), noun) && !slices.Contains(others, noun)
 }
 
 // SeesAlert reports whether the user may see the object of the alert with an id; see
-// [alerting.AlertID].
+// [fsm.AlertID].
 func (f *Filter) SeesAlert(id string) bool { return f.SeesObject(objectOfAlert(id)) }
 
 func objectOfAlert(alert string) (noun, id string) {
@@ -153,14 +150,14 @@ func (f *Filter) seesNode(id string) bool {
 // wasAgent reports whether a removed node was the agent of a client.
 func wasAgent(v *fsm.View, node string) bool {
 	for c := range v.Certificates.By("node", node) {
-		if slices.Contains(c.Roles, grid.RoleClient) {
+		if slices.Contains(c.Roles, fsm.RoleClient) {
 			return true
 		}
 	}
 
-	join := machine.KindOf(&gridcmd.JoinNode{})
+	join := machine.KindOf(&command.JoinNode{})
 	for e := range v.Events.By("object", node) { // the audit trail outlasts the certificates
-		if e.Action == join && strings.Contains(e.Detail, grid.RoleClient) {
+		if e.Action == join && strings.Contains(e.Detail, fsm.RoleClient) {
 			return true
 		}
 	}
@@ -169,7 +166,7 @@ func wasAgent(v *fsm.View, node string) bool {
 }
 
 // seesToken reports whether the user may see a token. An enrolment is hidden with its client.
-func (f *Filter) seesToken(t *access.Token) bool {
+func (f *Filter) seesToken(t *fsm.Token) bool {
 	clients := f.view.Clients
 	switch e := t.Enrolment; {
 	case e == nil:
@@ -221,7 +218,7 @@ func Find(v *fsm.View, noun, ref string) any {
 	return nil
 }
 
-func find[T any](t fsm.Table[T], ref string) any {
+func find[T any](t table.Table[T], ref string) any {
 	if row, ok := t.Find(ref); ok {
 		return row
 	}

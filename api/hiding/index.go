@@ -1,15 +1,10 @@
 package hiding
 
-import (
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
-	"bcm/fsm/volumes"
-)
+import "bcm/fsm"
 
 // hiddenIndex has the objects that are hidden from a user.
 type hiddenIndex struct {
-	lists         []*access.ACL   // access lists that don't include the user
+	lists         []*fsm.ACL      // access lists that don't include the user
 	agents        map[string]bool // ids of the nodes of hidden clients
 	removedAgents map[string]bool // whether a removed node was an agent, as far as it has been looked up
 	names         map[objectName]bool
@@ -33,7 +28,7 @@ func (f *Filter) hidden() *hiddenIndex {
 	}
 
 	for list := range f.view.ACLs.All() {
-		if f.view.BlockingACL(f.user, audit.Object{Noun: list.Noun, ID: list.Object}) != nil {
+		if f.view.BlockingACL(f.user, fsm.ObjectRef{Noun: list.Noun, ID: list.Object}) != nil {
 			f.index.lists = append(f.index.lists, list)
 			f.addObject(list.Noun, list.Object)
 		}
@@ -46,13 +41,13 @@ func (f *Filter) hidden() *hiddenIndex {
 func (f *Filter) addObject(noun, id string) {
 	v := f.view
 	switch row := Find(v, noun, id).(type) {
-	case *catalog.Client:
+	case *fsm.Client:
 		f.addClient(row)
-	case *catalog.Task:
+	case *fsm.Task:
 		f.index.add(noun, row.Name)
-	case *catalog.Schedule:
+	case *fsm.Schedule:
 		f.index.add(noun, row.Name)
-	case *catalog.Repository:
+	case *fsm.Repository:
 		f.addRepository(row)
 		for c := range v.Clients.By("repository", id) {
 			if c.Repository == id {
@@ -62,7 +57,7 @@ func (f *Filter) addObject(noun, id string) {
 	}
 }
 
-func (f *Filter) addClient(c *catalog.Client) {
+func (f *Filter) addClient(c *fsm.Client) {
 	v := f.view
 	f.index.add(v.Clients.Name(), c.Name)
 
@@ -79,12 +74,12 @@ func (f *Filter) addClient(c *catalog.Client) {
 
 	if c.Node != "" {
 		f.index.agents[c.Node] = true
-		f.index.add(v.Nodes.Name(), audit.NameOf(v.Tombstones, v.Nodes, c.Node))
+		f.index.add(v.Nodes.Name(), fsm.NameOf(v.Tombstones, v.Nodes, c.Node))
 	}
 }
 
-func (f *Filter) addRepository(r *catalog.Repository) {
-	for _, volume := range volumes.All(f.view.Tables, r) {
+func (f *Filter) addRepository(r *fsm.Repository) {
+	for _, volume := range fsm.AllVolumes(f.view.Tables, r) {
 		f.index.add(f.view.Repositories.Name(), volume.Name)
 	}
 }

@@ -3,10 +3,8 @@ package hiding
 import (
 	"strings"
 
-	"bcm/fsm/access"
-	"bcm/fsm/alerting"
-	"bcm/fsm/audit"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 )
 
@@ -19,9 +17,9 @@ const (
 	enrolmentPrefix  = "agent of "               // in the name of a token
 )
 
-var removeNodeAction = machine.KindOf(&gridcmd.RemoveNode{})
+var removeNodeAction = machine.KindOf(&command.RemoveNode{})
 
-func (f *Filter) seesApproval(a *access.Approval) bool {
+func (f *Filter) seesApproval(a *fsm.Approval) bool {
 	v := f.view
 	if a.Object.Noun == v.Nodes.Name() && !f.seesNode(a.Object.ID) {
 		return false
@@ -35,7 +33,7 @@ func (f *Filter) seesApproval(a *access.Approval) bool {
 
 // seesNotification reports whether the user may see the subject of a notification, which quotes its
 // first alert. The subject of a report has only numbers.
-func (f *Filter) seesNotification(n *alerting.Notification) bool {
+func (f *Filter) seesNotification(n *fsm.Notification) bool {
 	if f.mentions(n.Error) { // a server may quote what it refuses
 		return false
 	}
@@ -47,7 +45,7 @@ func (f *Filter) seesNotification(n *alerting.Notification) bool {
 	return f.SeesAlert(n.Alerts[0].ID) && !f.mentions(n.Alerts[0].Text)
 }
 
-func (f *Filter) seesEvent(e *audit.Event) bool {
+func (f *Filter) seesEvent(e *fsm.Event) bool {
 	if !f.HidesAnything() {
 		return true
 	}

@@ -6,7 +6,7 @@ import (
 	"encoding/base64"
 
 	"bcm/api/problem"
-	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // cursor is the position of a row in a sorted list. It consists of the row's keys instead of its
@@ -23,7 +23,7 @@ type cursor struct {
 
 // String returns the cursor as clients get it.
 func (c *cursor) String() string {
-	data, err := fsm.Encode(c)
+	data, err := table.Encode(c)
 	if err != nil {
 		return "" // impossible: only texts and a number
 	}
@@ -35,7 +35,7 @@ func (c *cursor) String() string {
 func parseCursor(s, sort string, fields int) (*cursor, error) {
 	var c cursor
 	data, err := base64.RawURLEncoding.DecodeString(s)
-	if err != nil || fsm.Decode(data, &c) != nil || c.ID == "" || len(c.Keys) == 0 {
+	if err != nil || table.Decode(data, &c) != nil || c.ID == "" || len(c.Keys) == 0 {
 		return nil, problem.Invalid("next", "this is no cursor; take next of the page before")
 	}
 	if c.Sort != sort || len(c.Keys) != fields {

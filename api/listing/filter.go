@@ -71,7 +71,7 @@ func (f *Filter[T]) parseKey(v *fsm.View, value string) (string, error) {
 }
 
 // Since returns a filter for rows at or after a time.
-func Since[T any](name, summary string, at func(*T) fsm.Time) Filter[T] {
+func Since[T any](name, summary string, at func(*T) table.Time) Filter[T] {
 	return Filter[T]{
 		Name:    name,
 		Summary: summary,
@@ -81,7 +81,7 @@ func Since[T any](name, summary string, at func(*T) fsm.Time) Filter[T] {
 }
 
 // Before returns a filter for rows before a time.
-func Before[T any](name, summary string, at func(*T) fsm.Time) Filter[T] {
+func Before[T any](name, summary string, at func(*T) table.Time) Filter[T] {
 	return Filter[T]{
 		Name:    name,
 		Summary: summary,
@@ -96,7 +96,7 @@ func timeKeyParser(name string) func(*fsm.View, string) (string, error) {
 		if err != nil || at.Year() < 1970 || at.Year() > 2261 {
 			return "", problem.Invalid(name, "%q is not a time as in 2006-01-02T15:04:05Z", value)
 		}
-		return table.TimeKey(fsm.At(at)), nil
+		return table.TimeKey(table.At(at)), nil
 	}
 }
 

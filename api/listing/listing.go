@@ -10,6 +10,7 @@ import (
 
 	"bcm/api/problem"
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // The default and the maximum number of rows on a page.
@@ -21,8 +22,8 @@ const (
 // Listing declares how the rows of one table can be filtered, sorted and searched. Table returns
 // that table, and Meta the id and the timestamps of a row.
 type Listing[T any] struct {
-	Table       func(v *fsm.View) fsm.Table[T]
-	Meta        func(row *T) *fsm.Meta
+	Table       func(v *fsm.View) table.Table[T]
+	Meta        func(row *T) *table.Meta
 	Filters     []Filter[T]
 	Orders      []Order[T]
 	DefaultSort string // the default order

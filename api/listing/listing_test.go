@@ -11,16 +11,15 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
 	"bcm/pki"
 )
 
 // backups lists backups, with a filter and an order of each kind.
-func backups() *Listing[catalog.Backup] {
-	meta := func(b *catalog.Backup) *fsm.Meta { return &b.Meta }
+func backups() *Listing[fsm.Backup] {
+	meta := func(b *fsm.Backup) *table.Meta { return &b.Meta }
 	clients := func(v *fsm.View, q string) map[string]bool {
 		ids := make(map[string]bool)
 		for c := range v.Clients.All() {
@@ -32,31 +31,31 @@ func backups() *Listing[catalog.Backup] {
 		return ids
 	}
 
-	return &Listing[catalog.Backup]{
-		Table:       func(v *fsm.View) fsm.Table[catalog.Backup] { return v.Backups },
+	return &Listing[fsm.Backup]{
+		Table:       func(v *fsm.View) table.Table[fsm.Backup] { return v.Backups },
 		Meta:        meta,
 		DefaultSort: "-created_at",
-		Filters: []Filter[catalog.Backup]{
+		Filters: []Filter[fsm.Backup]{
 			{
 				Name:          "status",
 				AllowedValues: []string{"queued", "cancelled"},
 				Index:         "status",
-				Has:           func(b *catalog.Backup, key string) bool { return string(b.Status) == key },
+				Has:           func(b *fsm.Backup, key string) bool { return string(b.Status) == key },
 			},
-			{Name: "client", Index: "client", Has: func(b *catalog.Backup, key string) bool { return b.Client == key }},
-			Since("from", "", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
-			Before("to", "", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
-			Bool("pinned", "", func(b *catalog.Backup) bool { return b.Pinned }),
+			{Name: "client", Index: "client", Has: func(b *fsm.Backup, key string) bool { return b.Client == key }},
+			Since("from", "", func(b *fsm.Backup) table.Time { return b.CreatedAt }),
+			Before("to", "", func(b *fsm.Backup) table.Time { return b.CreatedAt }),
+			Bool("pinned", "", func(b *fsm.Backup) bool { return b.Pinned }),
 		},
-		Orders: []Order[catalog.Backup]{
+		Orders: []Order[fsm.Backup]{
 			ByCreation(table.CreatedIndex, meta),
 			ByChange(meta),
-			ByComputedText("client", func(_ *fsm.View, b *catalog.Backup) string { return b.Client }),
-			ByName("status", func(b *catalog.Backup) string { return string(b.Status) }),
+			ByComputedText("client", func(_ *fsm.View, b *fsm.Backup) string { return b.Client }),
+			ByName("status", func(b *fsm.Backup) string { return string(b.Status) }),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(*catalog.Backup) bool {
+		MatchRelated: func(v *fsm.View, q string) func(*fsm.Backup) bool {
 			found := clients(v, q)
-			return func(b *catalog.Backup) bool { return found[b.Client] }
+			return func(b *fsm.Backup) bool { return found[b.Client] }
 		},
 		RelatedKeys: func(v *fsm.View, q string) map[string]map[string]bool {
 			return map[string]map[string]bool{"client": clients(v, q)}
@@ -72,10 +71,10 @@ func full(t testing.TB, n int) *apitest.Cluster {
 
 	for i := range 4 {
 		id := fmt.Sprintf("cl%d", i)
-		c.Must(t, "system:test", &catalogcmd.CreateClient{
+		c.Must(t, "system:test", &command.CreateClient{
 			ID:         id,
 			Name:       "client " + id,
-			Repository: catalog.NewRepository{ID: "r" + id, Password: []byte("x")},
+			Repository: fsm.NewRepository{ID: "r" + id, Password: []byte("x")},
 		})
 	}
 
@@ -86,20 +85,20 @@ func full(t testing.TB, n int) *apitest.Cluster {
 			t.Fatal(err)
 		}
 
-		e.At = fsm.At(c.Clock().Add(time.Duration(len(entries)/40) * time.Second))
+		e.At = table.At(c.Clock().Add(time.Duration(len(entries)/40) * time.Second))
 		entries = append(entries, e)
 	}
 
 	for i := range n {
 		id := fmt.Sprintf("b%06d", (i*7919)%1_000_003)
-		add(&catalogcmd.CreateBackup{
+		add(&command.CreateBackup{
 			ID:     id,
 			Client: fmt.Sprintf("cl%d", i%4),
 			Source: &fsm.Source{Paths: []string{"/srv"}},
 		})
 
 		if i%3 == 0 {
-			add(&catalogcmd.CancelBackup{ID: id})
+			add(&command.CancelBackup{ID: id})
 		}
 	}
 
@@ -146,17 +145,17 @@ func TestPagesAgreeWithAPlainLoop(t *testing.T) {
 	large, small := full(t, MaxRowsToSort+100), full(t, 300)
 	for _, c := range []struct {
 		query string
-		keep  func(b *catalog.Backup) bool
+		keep  func(b *fsm.Backup) bool
 	}{
-		{"", func(*catalog.Backup) bool { return true }},
-		{"status=queued", func(b *catalog.Backup) bool { return b.Status == fsm.Queued }},
-		{"status=queued&status=cancelled&client=cl1", func(b *catalog.Backup) bool { return b.Client == "cl1" }},
-		{"client=cl1&client=cl2&status=cancelled", func(b *catalog.Backup) bool {
+		{"", func(*fsm.Backup) bool { return true }},
+		{"status=queued", func(b *fsm.Backup) bool { return b.Status == fsm.Queued }},
+		{"status=queued&status=cancelled&client=cl1", func(b *fsm.Backup) bool { return b.Client == "cl1" }},
+		{"client=cl1&client=cl2&status=cancelled", func(b *fsm.Backup) bool {
 			return b.Status == fsm.Cancelled && (b.Client == "cl1" || b.Client == "cl2")
 		}},
-		{"q=B00123", func(b *catalog.Backup) bool { return strings.Contains(b.ID, "b00123") }},
-		{"q=client+cl3", func(b *catalog.Backup) bool { return b.Client == "cl3" }},
-		{"pinned=true", func(*catalog.Backup) bool { return false }},
+		{"q=B00123", func(b *fsm.Backup) bool { return strings.Contains(b.ID, "b00123") }},
+		{"q=client+cl3", func(b *fsm.Backup) bool { return b.Client == "cl3" }},
+		{"pinned=true", func(*fsm.Backup) bool { return false }},
 	} {
 		cluster, limit := large, "1000"
 		if strings.Contains(c.query, "status") {
@@ -205,7 +204,7 @@ func inOrder(v *fsm.View, ids []string, sort string) bool {
 		case "created_at":
 			return table.TimeKey(b.CreatedAt)
 		case "updated_at":
-			return table.TimeKey(fsm.Time(b.Index))
+			return table.TimeKey(table.Time(b.Index))
 		default:
 			return b.Client
 		}
@@ -234,7 +233,7 @@ func TestCursorsWhileRowsAreAdded(t *testing.T) {
 			got := all(t, c, query, func() {
 				for range 5 {
 					added++
-					c.Must(t, "user:admin", &catalogcmd.CreateBackup{
+					c.Must(t, "user:admin", &command.CreateBackup{
 						ID:     fmt.Sprintf("a-new-%d", added),
 						Client: fmt.Sprintf("cl%d", rand.N(4)),
 						Source: &fsm.Source{Paths: []string{"/srv"}},

@@ -25,7 +25,7 @@ func ByIndexedName[T any](field string, name func(*T) string) Order[T] {
 }
 
 // ByTime sorts by a time. index is an index of the table, or "".
-func ByTime[T any](field, index string, at func(*T) fsm.Time) Order[T] {
+func ByTime[T any](field, index string, at func(*T) table.Time) Order[T] {
 	return Order[T]{
 		Name:  field,
 		Index: index,
@@ -35,12 +35,12 @@ func ByTime[T any](field, index string, at func(*T) fsm.Time) Order[T] {
 
 // ByNumber sorts by a number, which must not be negative.
 func ByNumber[T any](field string, n func(*T) int64) Order[T] {
-	return Order[T]{Name: field, Key: func(_ *fsm.View, row *T) string { return table.TimeKey(fsm.Time(n(row))) }}
+	return Order[T]{Name: field, Key: func(_ *fsm.View, row *T) string { return table.TimeKey(table.Time(n(row))) }}
 }
 
 // ByComputedNumber sorts by a number that depends on other rows.
 func ByComputedNumber[T any](field string, n func(v *fsm.View, row *T) int64) Order[T] {
-	return Order[T]{Name: field, Key: func(v *fsm.View, row *T) string { return table.TimeKey(fsm.Time(n(v, row))) }}
+	return Order[T]{Name: field, Key: func(v *fsm.View, row *T) string { return table.TimeKey(table.Time(n(v, row))) }}
 }
 
 // ByComputedText sorts by a text that depends on other rows, such as the name of another object.
@@ -49,15 +49,15 @@ func ByComputedText[T any](field string, text func(v *fsm.View, row *T) string) 
 }
 
 // ByCreation sorts by the time of creation. index is an index of the table, or "".
-func ByCreation[T any](index string, meta func(*T) *fsm.Meta) Order[T] {
-	return ByTime("created_at", index, func(row *T) fsm.Time { return meta(row).CreatedAt })
+func ByCreation[T any](index string, meta func(*T) *table.Meta) Order[T] {
+	return ByTime("created_at", index, func(row *T) table.Time { return meta(row).CreatedAt })
 }
 
 // ByChange sorts by the last change.
-func ByChange[T any](meta func(*T) *fsm.Meta) Order[T] {
+func ByChange[T any](meta func(*T) *table.Meta) Order[T] {
 	return Order[T]{
 		Name:  "updated_at",
 		Index: table.ChangedIndex,
-		Key:   func(_ *fsm.View, row *T) string { return table.TimeKey(fsm.Time(meta(row).Index)) },
+		Key:   func(_ *fsm.View, row *T) string { return table.TimeKey(table.Time(meta(row).Index)) },
 	}
 }

@@ -16,8 +16,8 @@ const MaxRowsToSort = 4096
 // Query is one request for a page.
 type Query[T any] struct {
 	view           *fsm.View
-	table          fsm.Table[T]
-	meta           func(*T) *fsm.Meta
+	table          table.Table[T]
+	meta           func(*T) *table.Meta
 	conditions     []Condition[T]
 	searchText     string // in lower case
 	matchesRelated func(row *T) bool

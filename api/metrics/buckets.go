@@ -1,11 +1,9 @@
 package metrics
 
 import (
-	"bcm/api/buckets"
-	"bcm/api/naming"
+	"bcm/api/health"
+	"bcm/api/model"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/catalog"
 )
 
 // maxCostedRepositories is the number of repositories in a bucket up to which each has metrics of
@@ -14,23 +12,28 @@ const maxCostedRepositories = 2000
 
 // collectBuckets sends the metrics of all buckets that have an owner, also a removed one.
 func (s *stateCollector) collectBuckets(put emitFunc, v *fsm.View) {
-	month := buckets.CurrentMonth(s.Now())
+	month := health.CurrentMonth(s.Now())
 	for b := range v.Buckets.All() {
 		if b.Owner == "" {
 			continue
 		}
 
-		put := withLabels(put, "bucket", buckets.UniqueName(v, b), "node", buckets.OwnerName(v, b))
+		put := withLabels(put, "bucket", health.UniqueBucketName(v, b), "node", health.BucketOwnerName(v, b))
 		collectBucketState(put, v, b)
 		collectLocks(put, v, b)
-		collectUse(put, "bcm_bucket_month_", "a bucket", month.Total(v, b, func(*catalog.Usage) bool { return true }))
+		collectUse(
+			put,
+			"bcm_bucket_month_",
+			"a bucket",
+			month.Total(v, b, func(*fsm.RepositoryUsage) bool { return true }),
+		)
 
 		if v.Usages.Count("storage", b.Owner) > maxCostedRepositories {
 			continue
 		}
 
 		for u := range v.Usages.By("storage", b.Owner) {
-			collectUse(withLabels(put, "repository", naming.Repository(v, u.Repository)),
+			collectUse(withLabels(put, "repository", model.RepositoryName(v, u.Repository)),
 				"bcm_repository_month_", "a repository in a bucket", month.UseOf(b, u))
 		}
 	}
@@ -43,7 +46,7 @@ func withLabels(put emitFunc, common ...string) emitFunc {
 	}
 }
 
-func collectBucketState(put emitFunc, v *fsm.View, b *bucket.Bucket) {
+func collectBucketState(put emitFunc, v *fsm.View, b *fsm.Bucket) {
 	put("bcm_bucket_has_storage", "0 for a bucket whose storage was removed and not replaced yet.",
 		boolValue(v.Nodes.Has(b.Owner)))
 	put("bcm_bucket_reachable", "0 if the storage last reported that its bucket is unavailable.",
@@ -54,12 +57,12 @@ func collectBucketState(put emitFunc, v *fsm.View, b *bucket.Bucket) {
 		boolValue(b.IsTamperedWith()))
 }
 
-func collectLocks(put emitFunc, v *fsm.View, b *bucket.Bucket) {
+func collectLocks(put emitFunc, v *fsm.View, b *fsm.Bucket) {
 	put("bcm_bucket_locked_deleted_bytes", "Deleted data that can't be removed before its lock ends.",
-		float64(buckets.SpaceOf(v, b).Locked))
+		float64(health.BucketSpaceOf(v, b).Locked))
 
 	locks := &b.Report.Locks
-	if locks.Mode == bucket.NoLock {
+	if locks.Mode == fsm.NoLock {
 		return
 	}
 
@@ -73,7 +76,7 @@ func collectLocks(put emitFunc, v *fsm.View, b *bucket.Bucket) {
 }
 
 // collectUse sends the figures of the current month. They begin at 0 in each month, in UTC.
-func collectUse(put emitFunc, prefix, subject string, use buckets.BucketUse) {
+func collectUse(put emitFunc, prefix, subject string, use health.BucketUse) {
 	for kind, n := range map[string]int64{
 		"write":  use.Writes,
 		"list":   use.Lists,

@@ -1,7 +1,7 @@
 package metrics
 
 import (
-	"bcm/api/naming"
+	"bcm/api/model"
 	"bcm/fsm"
 )
 
@@ -14,6 +14,6 @@ func (s *stateCollector) collectClocks(put emitFunc, v *fsm.View) {
 
 	for id, offset := range s.Cluster.WrongClocks() {
 		put("bcm_node_clock_offset_seconds", "How far a node's clock is ahead; only for clocks that are wrong.",
-			offset.Seconds(), "node", naming.Node(v, id))
+			offset.Seconds(), "node", model.NodeName(v, id))
 	}
 }

@@ -4,11 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"bcm/api/copies"
-	"bcm/api/naming"
+	"bcm/api/health"
+	"bcm/api/model"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/volumes"
+	"bcm/fsm/table"
 )
 
 // maxDetailedRepositories is the maximum number of repositories for which a scrape returns all
@@ -21,10 +20,10 @@ const recentScrubAge = 14 * 24 * time.Hour
 
 // isHealthyCopy reports whether a storage's copy of a repository is complete, undamaged and
 // recently scrubbed.
-func isHealthyCopy(v *fsm.View, r *catalog.Repository, replica *catalog.RepositoryCopy) bool {
+func isHealthyCopy(v *fsm.View, r *fsm.Repository, replica *fsm.RepositoryCopy) bool {
 	return replica.Lost == 0 &&
 		replica.Failures == 0 &&
-		volumes.IsWhole(v.Tables, r, replica.Storage) &&
+		fsm.HasWholeVolumes(v.Tables, r, replica.Storage) &&
 		(replica.ScrubbedAt == 0 || v.At.Sub(replica.ScrubbedAt) < recentScrubAge)
 }
 
@@ -32,13 +31,13 @@ func isHealthyCopy(v *fsm.View, r *catalog.Repository, replica *catalog.Reposito
 func (s *stateCollector) collectCopies(put emitFunc, v *fsm.View) {
 	all := v.Repositories.Len() <= maxDetailedRepositories
 	for r := range v.Repositories.All() {
-		if r.HasData && r.Parent == "" && (all || copies.CountComplete(v, r) < v.WantedCopies(r.ID)) {
+		if r.HasData && r.Parent == "" && (all || health.CountCompleteCopies(v, r) < v.WantedCopies(r.ID)) {
 			put("bcm_repository_copies_wanted",
 				"Number of storages that should have a copy of a repository.",
 				float64(v.WantedCopies(r.ID)), "repository", r.Name)
 			put("bcm_repository_copies_whole",
 				"Number of storages with a complete copy of a repository.",
-				float64(copies.CountComplete(v, r)), "repository", r.Name)
+				float64(health.CountCompleteCopies(v, r)), "repository", r.Name)
 		}
 	}
 
@@ -51,9 +50,9 @@ func (s *stateCollector) collectCopies(put emitFunc, v *fsm.View) {
 			continue
 		}
 
-		labels := []string{"repository", r.Name, "node", naming.Node(v, replica.Storage)}
+		labels := []string{"repository", r.Name, "node", model.NodeName(v, replica.Storage)}
 		put("bcm_copy_whole", "1 if a storage has a complete copy of a repository.",
-			boolValue(volumes.IsWhole(v.Tables, r, replica.Storage)), labels...)
+			boolValue(fsm.HasWholeVolumes(v.Tables, r, replica.Storage)), labels...)
 		put("bcm_copy_lost_blobs", "Blobs of a repository that a storage has lost.", float64(replica.Lost), labels...)
 		put("bcm_copy_failures", "Consecutive failures of copies and scrubs.", float64(replica.Failures), labels...)
 
@@ -80,7 +79,7 @@ func (s *stateCollector) collectStateCopies(put emitFunc, v *fsm.View) {
 		return
 	}
 
-	seconds := func(t fsm.Time) float64 { return float64(t.Time().UnixMilli()) / 1000 }
+	seconds := func(t table.Time) float64 { return float64(t.Time().UnixMilli()) / 1000 }
 	if c.Copy.At != 0 {
 		put("bcm_state_copy_timestamp_seconds",
 			"When the cluster's state was last copied to a storage.", seconds(c.Copy.At))

@@ -12,10 +12,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"bcm/api/backend"
-	"bcm/api/naming"
-	"bcm/api/stats"
+	"bcm/api/health"
+	"bcm/api/model"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 	"bcm/fsm/machine"
 )
 
@@ -31,7 +30,7 @@ type Config struct {
 // Metrics are the metrics of one manager. They are safe for concurrent use.
 type Metrics struct {
 	Registry *prometheus.Registry
-	Results  *stats.Results // of tasks; the metrics of backups count them
+	Results  *health.RecentResults // of tasks; the metrics of backups count them
 
 	requests *prometheus.CounterVec
 	duration *prometheus.HistogramVec
@@ -46,7 +45,7 @@ func New(cfg Config) *Metrics {
 	ended := newBackupMetrics()
 	m := &Metrics{
 		Registry: prometheus.NewRegistry(),
-		Results:  stats.NewResults(cfg.Cluster, ended.count),
+		Results:  health.NewRecentResults(cfg.Cluster, ended.count),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "bcm_http_requests_total",
 			Help: "Finished HTTP requests.",
@@ -181,14 +180,14 @@ func startAtZero(counters *prometheus.CounterVec, labels ...string) {
 	}
 }
 
-func (e *backupMetrics) count(v *fsm.View, b *catalog.Backup) {
+func (e *backupMetrics) count(v *fsm.View, b *fsm.Backup) {
 	result := string(b.Result())
 	e.finished.WithLabelValues(result).Inc()
 	if b.StartedAt != 0 {
 		e.duration.WithLabelValues(result).Observe(b.FinishedAt.Sub(b.StartedAt).Seconds())
 	}
 
-	client := naming.Client(v, b.Client)
+	client := model.ClientName(v, b.Client)
 	e.read.WithLabelValues(client).Add(float64(b.Stats.Bytes))
 	e.written.WithLabelValues(client).Add(float64(b.Stats.NewBytes))
 }

@@ -6,20 +6,17 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"bcm/api/health"
 	"bcm/api/model"
-	"bcm/api/naming"
-	"bcm/api/protection"
-	"bcm/api/stats"
 	"bcm/fsm"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
 	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
 )
 
 // stateCollector reads the metrics of the state and of the group of managers at each scrape.
 type stateCollector struct {
 	Config
-	results  *stats.Results
+	results  *health.RecentResults
 	finished *backupMetrics
 }
 
@@ -104,7 +101,7 @@ func (s *stateCollector) collectManagers(put emitFunc, v *fsm.View) {
 	put("bcm_raft_voters", "Number of voting managers.", float64(voters))
 	put("bcm_format_version", "Version of the stored formats that is in use.", float64(v.Version()))
 
-	for m := range v.Nodes.By("role", grid.RoleManager) {
+	for m := range v.Nodes.By("role", fsm.RoleManager) {
 		put("bcm_format_version_understood",
 			"Newest version of the stored formats that a manager supports.", float64(m.Understands), "manager", m.Name)
 	}
@@ -123,15 +120,15 @@ func (s *stateCollector) collectACME(put emitFunc, v *fsm.View) {
 func (s *stateCollector) collectNodes(put emitFunc, v *fsm.View) {
 	type key struct{ role, status string }
 	count := make(map[key]int)
-	for _, role := range grid.Roles() {
-		for _, status := range stats.NodeStatuses() {
+	for _, role := range fsm.Roles() {
+		for _, status := range health.NodeStatuses() {
 			count[key{role, string(status)}] = 0
 		}
 	}
 
 	leadership, now := s.Cluster.Leadership(), s.Now()
 	for n := range v.Nodes.All() {
-		n = stats.AsKnown(n, leadership, now)
+		n = health.AsKnown(n, leadership, now)
 		for _, role := range n.Roles {
 			count[key{role, string(n.Status)}]++
 		}
@@ -140,7 +137,7 @@ func (s *stateCollector) collectNodes(put emitFunc, v *fsm.View) {
 		put("bcm_node_up", "1 for a node that is online; 0 for all while there is no leader.",
 			boolValue(n.Up()), "node", n.Name, "mode", string(n.Mode))
 
-		if n.Has(grid.RoleStorage) {
+		if n.Has(fsm.RoleStorage) {
 			collectStorage(put, n)
 		}
 	}
@@ -149,8 +146,8 @@ func (s *stateCollector) collectNodes(put emitFunc, v *fsm.View) {
 		put("bcm_nodes", "Nodes by role and status.", float64(n), "role", k.role, "status", k.status)
 	}
 
-	for srv := range v.Servers.By("mode", string(sesamstate.Managed)) {
-		name := naming.Node(v, srv.ID)
+	for srv := range v.Servers.By("mode", string(fsm.Managed)) {
+		name := model.NodeName(v, srv.ID)
 		put("bcm_sync_drift",
 			"Objects of a managed SEP sesam server that differ from the cluster's configuration.",
 			float64(len(sesamsync.Differences(v, srv))), "node", name)
@@ -167,11 +164,11 @@ func (s *stateCollector) collectNodes(put emitFunc, v *fsm.View) {
 }
 
 // collectCertificates sends the metrics of the certificates of a node.
-func collectCertificates(put emitFunc, v *fsm.View, n *grid.Node) {
+func collectCertificates(put emitFunc, v *fsm.View, n *fsm.Node) {
 	if n.NotAfter != 0 {
 		kind := "member"
 		if _, ok := v.Servers.Get(n.ID); ok {
-			kind = string(grid.HTTPSCertificate)
+			kind = string(fsm.HTTPSCertificate)
 		}
 
 		put("bcm_certificate_not_after_timestamp_seconds",
@@ -186,19 +183,19 @@ func collectCertificates(put emitFunc, v *fsm.View, n *grid.Node) {
 		if ok {
 			put("bcm_certificate_not_before_timestamp_seconds",
 				"When the HTTPS certificate of a node became valid.",
-				unixSeconds(c.NotBefore), "node", n.Name, "kind", string(grid.HTTPSCertificate))
+				unixSeconds(c.NotBefore), "node", n.Name, "kind", string(fsm.HTTPSCertificate))
 		}
 
 		if ok && target.Server == nil {
 			put("bcm_certificate_not_after_timestamp_seconds",
 				"When a certificate of a node expires.", unixSeconds(c.NotAfter), "node", n.Name,
-				"kind", string(grid.HTTPSCertificate))
+				"kind", string(fsm.HTTPSCertificate))
 		}
 	}
 }
 
 // collectStorage sends the metrics of a storage node.
-func collectStorage(put emitFunc, n *grid.Node) {
+func collectStorage(put emitFunc, n *fsm.Node) {
 	put("bcm_storage_used_bytes", "Size of all data on a storage.", float64(n.Capacity.Used), "node", n.Name)
 
 	if !n.InBucket() || model.CapacityOf(n).Total > 0 {
@@ -223,7 +220,7 @@ func collectStorage(put emitFunc, n *grid.Node) {
 
 // collectBackups sends the metrics of runs, and the size of the state.
 func (s *stateCollector) collectBackups(put emitFunc, v *fsm.View) {
-	for _, known := range stats.RunStatuses() {
+	for _, known := range health.RunStatuses() {
 		status := string(known)
 		put("bcm_backups", "Backups by status.", float64(v.Backups.Count("status", status)), "status", status)
 		put("bcm_jobs", "Jobs, such as restores and verifications, by status.",
@@ -256,28 +253,28 @@ func (s *stateCollector) collectTasks(put emitFunc) {
 		return
 	}
 
-	labels := func(k stats.Task) []string {
-		return []string{"client", naming.Client(last.View, k.Client), "task", naming.Task(last.View, k.ID)}
+	labels := func(k health.TaskResults) []string {
+		return []string{"client", model.ClientName(last.View, k.Client), "task", model.TaskName(last.View, k.ID)}
 	}
 	for k, at := range last.Succeeded {
 		put("bcm_backup_last_success_timestamp_seconds", "When a backup of a task last succeeded.",
 			unixSeconds(at), labels(k)...)
 	}
 
-	clients := protection.Of(protection.Input{
+	clients := health.JudgeProtection(health.ProtectionInput{
 		View:    last.View,
 		Cluster: s.Cluster,
 		Now:     s.Now(),
 		Last:    last,
 	})
 
-	for status, n := range protection.Count(clients) {
+	for status, n := range health.CountProtection(clients) {
 		put("bcm_clients", "Clients by the status of their protection.", float64(n), "status", string(status))
 	}
 
 	for _, c := range clients {
 		put("bcm_client_protected", "1 for a client whose status is protected.",
-			boolValue(c.Status == protection.Protected), "client", c.Client.Name)
+			boolValue(c.Status == health.Protected), "client", c.Client.Name)
 		for _, t := range c.Tasks {
 			if t.TooOldAt != 0 {
 				put("bcm_backup_overdue_timestamp_seconds",
@@ -293,7 +290,7 @@ func (s *stateCollector) collectTasks(put emitFunc) {
 	}
 }
 
-func unixSeconds(t fsm.Time) float64 { return float64(t) / 1e9 }
+func unixSeconds(t table.Time) float64 { return float64(t) / 1e9 }
 
 // boolValue returns 1 for true.
 func boolValue(b bool) float64 {
@@ -310,7 +307,7 @@ func (s *stateCollector) collectTunnels(put, count emitFunc, v *fsm.View) {
 	}
 
 	for _, t := range s.Servers.Tunnels() {
-		node := naming.Node(v, t.Node)
+		node := model.NodeName(v, t.Node)
 		put("bcm_tunnel_open", "1 while the node has a tunnel to this manager.", boolValue(t.Open), "node", node)
 		put("bcm_tunnel_streams", "Connections through the tunnel, including waiting ones.",
 			float64(t.Streams), "node", node)

@@ -1,6 +1,6 @@
 package model
 
-import "bcm/fsm/grid"
+import "bcm/fsm"
 
 // Capacity is the space of a storage node, in bytes.
 type Capacity struct {
@@ -31,9 +31,9 @@ type Capacity struct {
 }
 
 // CapacityOf converts the capacity that a node has reported.
-func CapacityOf(n *grid.Node) Capacity {
+func CapacityOf(n *fsm.Node) Capacity {
 	c := n.Capacity
-	if c == grid.PendingBucket {
+	if c == fsm.PendingBucket {
 		return Capacity{}
 	}
 

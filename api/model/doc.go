@@ -1,3 +1,4 @@
-// Package model has JSON types of the API that several routes share or that need no access to the
-// cluster, and converts them to and from those of the state.
+// Package model has what the areas of the API share about its objects: JSON types and their conversion
+// to those of the state, names for ids, the slots of schedules, and the objects of SEP sesam servers as
+// rows of the cluster.
 package model

@@ -5,10 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"bcm/api/timetable"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/options"
 	"bcm/pki"
 )
 
@@ -84,15 +81,15 @@ func defaultExcludes() []string {
 
 // AddTask adds the task to the enrolment of a client, with the defaults for absent fields. version
 // is the active version of the stored formats.
-func (in *EnrolmentInput) AddTask(e *catalog.Enrolment, client string, version int) error {
+func (in *EnrolmentInput) AddTask(e *fsm.Enrolment, client string, version int) error {
 	t := cmp.Or(in.Task, &EnrolmentTask{})
 	source := t.source(version)
-	if err := cmp.Or(source.Check(), timetable.CheckZone(in.Zone)); err != nil {
+	if err := cmp.Or(source.Check(), CheckZone(in.Zone)); err != nil {
 		return err
 	}
 
 	if t.Schedule == "" {
-		e.Schedule = &catalog.NewSchedule{
+		e.Schedule = &fsm.NewSchedule{
 			ID:     pki.NewID(),
 			Name:   nightly,
 			Cron:   nightlyCron,
@@ -101,7 +98,7 @@ func (in *EnrolmentInput) AddTask(e *catalog.Enrolment, client string, version i
 		}
 	}
 
-	e.Task = &catalog.NewTask{
+	e.Task = &fsm.NewTask{
 		ID:       pki.NewID(),
 		Name:     cmp.Or(t.Name, client),
 		Client:   e.Client,
@@ -133,7 +130,7 @@ func (t *EnrolmentTask) source(version int) Source {
 		s.Exclude = append(defaultExcludes(), s.Exclude...)
 	}
 
-	s.ExcludeSnapshots = slices.Contains(s.Paths, "/") && version >= options.SourceOptionsSince
+	s.ExcludeSnapshots = slices.Contains(s.Paths, "/") && version >= fsm.SourceOptionsSince
 	if t.ExcludeSnapshots != nil {
 		s.ExcludeSnapshots = *t.ExcludeSnapshots
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"bcm/api/problem"
-	"bcm/fsm/options"
+	"bcm/fsm"
 )
 
 // Readers is how many backup managers may work on a run at once. In JSON, it is a number or "auto".
@@ -16,31 +16,31 @@ type Readers struct{ text string }
 const autoReaders = "auto"
 
 // ShowReaders converts a stored number of readers to its JSON type.
-func ShowReaders(r options.Readers) Readers {
-	if r == options.AutoReaders {
+func ShowReaders(r fsm.Readers) Readers {
+	if r == fsm.AutoReaders {
 		return Readers{autoReaders}
 	}
 	return Readers{strconv.Itoa(r.Limit())}
 }
 
 // Parse returns the number of readers as it is stored. A nil r means one reader.
-func (r *Readers) Parse() (options.Readers, error) {
+func (r *Readers) Parse() (fsm.Readers, error) {
 	switch {
 	case r == nil:
 		return 0, nil
 	case r.text == autoReaders:
-		return options.AutoReaders, nil
+		return fsm.AutoReaders, nil
 	}
 
 	count, err := strconv.Atoi(r.text)
 	switch {
-	case err != nil || count < 1 || count > options.MaxReaders:
-		return 0, problem.Invalid("readers", `must be a whole number from 1 to %d, or "auto"`, options.MaxReaders)
+	case err != nil || count < 1 || count > fsm.MaxReaders:
+		return 0, problem.Invalid("readers", `must be a whole number from 1 to %d, or "auto"`, fsm.MaxReaders)
 	case count == 1:
 		return 0, nil // the unset value, which older managers also accept
 	}
 
-	return options.Readers(count), nil
+	return fsm.Readers(count), nil
 }
 
 // MarshalJSON implements [json.Marshaler].
@@ -63,7 +63,7 @@ func (r *Readers) UnmarshalJSON(data []byte) error {
 // but not validated: huma's message for it doesn't say which values are valid.
 func (Readers) TransformSchema(huma.Registry, *huma.Schema) *huma.Schema {
 	forms := []map[string]any{
-		{"type": huma.TypeInteger, "minimum": 1, "maximum": options.MaxReaders},
+		{"type": huma.TypeInteger, "minimum": 1, "maximum": fsm.MaxReaders},
 		{"type": huma.TypeString, "enum": []string{autoReaders}, "x-enum-varnames": []string{"ReadersAuto"}},
 	}
 

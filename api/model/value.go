@@ -3,11 +3,11 @@ package model
 import (
 	"time"
 
-	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // TimeOrNil converts a time for JSON; the zero time becomes null.
-func TimeOrNil(t fsm.Time) *time.Time {
+func TimeOrNil(t table.Time) *time.Time {
 	if t.IsZero() {
 		return nil
 	}

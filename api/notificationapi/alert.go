@@ -3,25 +3,23 @@ package notificationapi
 import (
 	"time"
 
-	"bcm/api/alerts"
 	"bcm/api/clusterapi"
+	"bcm/api/health"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/notifycmd"
-	"bcm/fsm/receiver"
-	"bcm/notify"
-	"bcm/notify/alerttype"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+	"bcm/internal/notify"
 )
 
 // AlertArea defines the types of alerts, and silences.
 func AlertArea() rest.Area {
 	return rest.Area{
-		rest.Get("/v1/alert-types", access.Self, "listAlertTypes", "List the types of alerts",
+		rest.Get("/v1/alert-types", fsm.SelfRight, "listAlertTypes", "List the types of alerts",
 			rest.Handle(listAlertTypes)),
-		rest.Put("/v1/alerts/{alert}/silence", access.BackupsRun, "silenceAlert",
+		rest.Put("/v1/alerts/{alert}/silence", fsm.BackupsRun, "silenceAlert",
 			"Stop notifications about an alert", rest.HandleJSON(silenceAlert)),
-		rest.Delete("/v1/alerts/{alert}/silence", access.BackupsRun, "endSilence",
+		rest.Delete("/v1/alerts/{alert}/silence", fsm.BackupsRun, "endSilence",
 			"Start notifications about an alert again", rest.NoContent(endSilence)),
 	}
 }
@@ -43,7 +41,7 @@ type AlertType struct {
 
 func listAlertTypes(*rest.Call) (AlertTypes, error) {
 	var items []AlertType
-	for _, t := range alerttype.All() {
+	for _, t := range notify.AlertTypes() {
 		items = append(items, AlertType{
 			Name:    t.Name,
 			Meaning: t.Meaning,
@@ -62,16 +60,16 @@ type SilenceInput struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-func silenceAlert(c *rest.Call, in *SilenceInput) (alerts.Alert, error) {
-	cmd := &notifycmd.SilenceAlert{Alert: c.PathParam("alert"), Reason: in.Reason}
+func silenceAlert(c *rest.Call, in *SilenceInput) (health.Alert, error) {
+	cmd := &command.SilenceAlert{Alert: c.PathParam("alert"), Reason: in.Reason}
 	if in.Until != nil {
-		cmd.Until = fsm.At(*in.Until)
+		cmd.Until = table.At(*in.Until)
 	}
 	if _, err := currentAlert(c, cmd.Alert); err != nil {
-		return alerts.Alert{}, err
+		return health.Alert{}, err
 	}
 	if _, err := c.Apply(cmd); err != nil {
-		return alerts.Alert{}, err
+		return health.Alert{}, err
 	}
 
 	return currentAlert(c, cmd.Alert)
@@ -84,15 +82,15 @@ func endSilence(c *rest.Call) error {
 		return fsm.Errorf(fsm.NotFound, "alert %q is not silenced", id)
 	}
 
-	_, err := c.Apply(&notifycmd.SilenceAlert{Alert: id, End: true})
+	_, err := c.Apply(&command.SilenceAlert{Alert: id, End: true})
 	return err
 }
 
 // currentAlert returns an alert that the user may see.
-func currentAlert(c *rest.Call, id string) (alerts.Alert, error) {
+func currentAlert(c *rest.Call, id string) (health.Alert, error) {
 	all, err := clusterapi.ListAlerts(c)
 	if err != nil {
-		return alerts.Alert{}, err
+		return health.Alert{}, err
 	}
 
 	for _, a := range all.Items {
@@ -101,12 +99,12 @@ func currentAlert(c *rest.Call, id string) (alerts.Alert, error) {
 		}
 	}
 
-	return alerts.Alert{}, fsm.Errorf(fsm.NotFound, "no alert %q; GET /v1/alerts lists the current ones", id)
+	return health.Alert{}, fsm.Errorf(fsm.NotFound, "no alert %q; GET /v1/alerts lists the current ones", id)
 }
 
 // CurrentAlerts returns all current alerts, for notifications.
 func CurrentAlerts(a *rest.API, v *fsm.View) ([]notify.Alert, error) {
-	all, err := alerts.Of(alerts.Input{
+	all, err := health.FindAlerts(health.AlertInput{
 		View:    v,
 		Now:     a.Now(),
 		Manager: a.Name,
@@ -114,7 +112,7 @@ func CurrentAlerts(a *rest.API, v *fsm.View) ([]notify.Alert, error) {
 		Cluster: a.Cluster,
 		Status:  a.Cluster.Status,
 		Results: a.Metrics.Results.Read,
-		Access:  access.Access{Rights: []access.Right{access.All}},
+		Access:  fsm.AccessRights{Rights: []fsm.Right{fsm.AllRights}},
 		Sees:    func(any) bool { return true },
 	})
 	if err != nil {
@@ -126,13 +124,13 @@ func CurrentAlerts(a *rest.API, v *fsm.View) ([]notify.Alert, error) {
 		alert := notify.Alert{
 			ID:       one.ID,
 			Kind:     one.Kind,
-			Severity: receiver.Severity(one.Severity),
+			Severity: fsm.Severity(one.Severity),
 			Text:     one.Text,
 		}
 
 		alert.Outage = one.Outage()
 		if one.Since != nil {
-			alert.Since = fsm.At(*one.Since)
+			alert.Since = table.At(*one.Since)
 		}
 
 		out = append(out, alert)

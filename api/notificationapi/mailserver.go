@@ -6,11 +6,8 @@ import (
 
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/alerting"
-	"bcm/fsm/command/notifycmd"
-	"bcm/fsm/receiver"
-	"bcm/notify"
+	"bcm/fsm/command"
+	"bcm/internal/notify"
 )
 
 // MailServer is the SMTP server that sends the e-mails of the cluster.
@@ -51,12 +48,12 @@ func MailServerArea() rest.Area {
 	}
 
 	return rest.Area{
-		rest.Get("/v1/mail-server", access.ClusterRead, "getMailServer", "Get the mail server",
+		rest.Get("/v1/mail-server", fsm.ClusterRead, "getMailServer", "Get the mail server",
 			rest.Handle(getMailServer)),
-		rest.Put("/v1/mail-server", access.ClusterWrite, "setMailServer",
+		rest.Put("/v1/mail-server", fsm.ClusterWrite, "setMailServer",
 			"Set the mail server, after connecting to it", rest.HandleJSON(setMailServer)).
 			With(untested),
-		rest.Delete("/v1/mail-server", access.ClusterWrite, "removeMailServer",
+		rest.Delete("/v1/mail-server", fsm.ClusterWrite, "removeMailServer",
 			"Remove the mail server", rest.NoContent(removeMailServer)),
 	}
 }
@@ -92,9 +89,9 @@ func setMailServer(c *rest.Call, in *MailServerInput) (MailServer, error) {
 		return MailServer{}, err
 	}
 
-	server.MailServer = receiver.MailServer{
+	server.MailServer = fsm.MailServer{
 		Address:  in.Address,
-		Security: receiver.Security(in.Security),
+		Security: fsm.MailSecurity(in.Security),
 		User:     in.User,
 		From:     in.From,
 		CA:       []byte(in.CA),
@@ -113,8 +110,8 @@ func setMailServer(c *rest.Call, in *MailServerInput) (MailServer, error) {
 		}
 	}
 
-	server.Sealed = c.Seal(alerting.MailServerSetting, server.Password)
-	if _, err := c.Apply(&notifycmd.SetMailServer{Server: server.MailServer}); err != nil {
+	server.Sealed = c.Seal(fsm.MailServerSetting, server.Password)
+	if _, err := c.Apply(&command.SetMailServer{Server: server.MailServer}); err != nil {
 		return MailServer{}, err
 	}
 
@@ -149,6 +146,6 @@ func parseSender(v *fsm.View, text string) (string, error) {
 }
 
 func removeMailServer(c *rest.Call) error {
-	_, err := c.Apply(&notifycmd.SetMailServer{})
+	_, err := c.Apply(&command.SetMailServer{})
 	return err
 }

@@ -7,9 +7,8 @@ import (
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/alerting"
-	"bcm/notify"
+	"bcm/fsm/table"
+	"bcm/internal/notify"
 )
 
 // Notification is a message to a receiver.
@@ -40,31 +39,31 @@ type Notification struct {
 	ArrivedAt *time.Time `json:"arrived_at"`
 }
 
-func notificationMeta(n *alerting.Notification) *fsm.Meta { return &n.Meta }
+func notificationMeta(n *fsm.Notification) *table.Meta { return &n.Meta }
 
 // NotificationNoun defines the notifications that were queued for receivers.
-func NotificationNoun() rest.Noun[alerting.Notification, Notification] {
-	return rest.Noun[alerting.Notification, Notification]{
+func NotificationNoun() rest.Noun[fsm.Notification, Notification] {
+	return rest.Noun[fsm.Notification, Notification]{
 		Name:        "notifications",
-		Right:       access.ClusterRead,
+		Right:       fsm.ClusterRead,
 		OperationID: "listNotifications",
 		Summary:     "List the notifications of the last weeks with their delivery",
-		Table:       func(v *fsm.View) fsm.Table[alerting.Notification] { return v.Notifications },
+		Table:       func(v *fsm.View) table.Table[fsm.Notification] { return v.Notifications },
 		Meta:        notificationMeta,
 		Show:        showNotification,
 		DefaultSort: "-created_at",
-		Filters: []listing.Filter[alerting.Notification]{
+		Filters: []listing.Filter[fsm.Notification]{
 			{
 				Name:          "status",
 				Summary:       "Status of the delivery",
-				AllowedValues: rest.Strings(alerting.NotificationStatuses()),
-				Has:           func(n *alerting.Notification, key string) bool { return string(n.Status) == key },
+				AllowedValues: rest.Strings(fsm.NotificationStatuses()),
+				Has:           func(n *fsm.Notification, key string) bool { return string(n.Status) == key },
 			},
 			{
 				Name:    "receiver",
 				Summary: "Id or name of the receiver",
 				Index:   "receiver",
-				Has:     func(n *alerting.Notification, key string) bool { return n.Receiver == key },
+				Has:     func(n *fsm.Notification, key string) bool { return n.Receiver == key },
 				Key: func(v *fsm.View, value string) (string, error) {
 					if r, ok := v.Receivers.Find(value); ok {
 						return r.ID, nil
@@ -73,11 +72,11 @@ func NotificationNoun() rest.Noun[alerting.Notification, Notification] {
 				},
 			},
 		},
-		Orders: []listing.Order[alerting.Notification]{listing.ByCreation("created", notificationMeta)},
+		Orders: []listing.Order[fsm.Notification]{listing.ByCreation("created", notificationMeta)},
 	}
 }
 
-func showNotification(_ *rest.API, v *fsm.View, n *alerting.Notification) Notification {
+func showNotification(_ *rest.API, v *fsm.View, n *fsm.Notification) Notification {
 	out := Notification{
 		Meta:     rest.MetaOf(&n.Meta),
 		Receiver: n.Receiver,
@@ -92,11 +91,11 @@ func showNotification(_ *rest.API, v *fsm.View, n *alerting.Notification) Notifi
 	}
 
 	switch n.Status {
-	case alerting.NotificationQueued:
+	case fsm.NotificationQueued:
 		out.RetryAt = model.TimeOrNil(n.RetryAt)
-	case alerting.NotificationDelivered:
+	case fsm.NotificationDelivered:
 		out.ArrivedAt = model.TimeOrNil(n.EndedAt)
-	case alerting.NotificationFailed, alerting.NotificationWithdrawn:
+	case fsm.NotificationFailed, fsm.NotificationWithdrawn:
 	}
 
 	return out

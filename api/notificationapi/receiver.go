@@ -7,13 +7,9 @@ import (
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/alerting"
-	"bcm/fsm/command/notifycmd"
-	"bcm/fsm/receiver"
-	"bcm/notify"
-	"bcm/notify/alerttype"
-	"bcm/notify/probe"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+	"bcm/internal/notify"
 	"bcm/pki"
 )
 
@@ -100,61 +96,61 @@ type ReceiverChange struct {
 	Zone *string `json:"zone,omitempty"`
 }
 
-func receiverTable(v *fsm.View) fsm.Table[alerting.Receiver] { return v.Receivers }
-func receiverMeta(r *alerting.Receiver) *fsm.Meta            { return &r.Meta }
-func receiverID(r *alerting.Receiver) string                 { return r.ID }
+func receiverTable(v *fsm.View) table.Table[fsm.Receiver] { return v.Receivers }
+func receiverMeta(r *fsm.Receiver) *table.Meta            { return &r.Meta }
+func receiverID(r *fsm.Receiver) string                   { return r.ID }
 
 // ReceiverNoun defines the receivers of notifications.
-func ReceiverNoun() rest.Noun[alerting.Receiver, Receiver] {
+func ReceiverNoun() rest.Noun[fsm.Receiver, Receiver] {
 	untested := rest.Param{
 		Name:    "untested",
 		Kind:    "boolean",
 		Summary: "Save the receiver without sending a test message first",
 	}
 
-	return rest.Noun[alerting.Receiver, Receiver]{
+	return rest.Noun[fsm.Receiver, Receiver]{
 		Name:        "receivers",
-		Right:       access.ClusterRead,
+		Right:       fsm.ClusterRead,
 		OperationID: "listReceivers",
 		Summary:     "List the receivers of notifications",
 		Table:       receiverTable,
 		Meta:        receiverMeta,
 		Show:        showReceiver,
 		DefaultSort: "name",
-		Filters: []listing.Filter[alerting.Receiver]{
+		Filters: []listing.Filter[fsm.Receiver]{
 			{
 				Name:          "type",
 				Summary:       "Type of receiver",
-				AllowedValues: rest.Strings(receiver.Types()),
-				Has:           func(r *alerting.Receiver, key string) bool { return string(r.Type) == key },
+				AllowedValues: rest.Strings(fsm.ReceiverTypes()),
+				Has:           func(r *fsm.Receiver, key string) bool { return string(r.Type) == key },
 			},
-			listing.Bool("enabled", "Only enabled or only disabled receivers", func(r *alerting.Receiver) bool {
+			listing.Bool("enabled", "Only enabled or only disabled receivers", func(r *fsm.Receiver) bool {
 				return r.Enabled
 			}),
 		},
-		Orders: []listing.Order[alerting.Receiver]{
-			listing.ByName("name", func(r *alerting.Receiver) string { return r.Name }),
+		Orders: []listing.Order[fsm.Receiver]{
+			listing.ByName("name", func(r *fsm.Receiver) string { return r.Name }),
 			listing.ByCreation("", receiverMeta),
 			listing.ByChange(receiverMeta),
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/receivers", access.ClusterWrite, "createReceiver",
+			rest.Post("/v1/receivers", fsm.ClusterWrite, "createReceiver",
 				"Create a receiver, after sending it a test message",
 				rest.Create("/v1/receivers/", createReceiver), untested),
-			rest.Get("/v1/receivers/{receiver}", access.ClusterRead, "getReceiver", "Get a receiver",
+			rest.Get("/v1/receivers/{receiver}", fsm.ClusterRead, "getReceiver", "Get a receiver",
 				rest.Handle(getReceiver)),
-			rest.Patch("/v1/receivers/{receiver}", access.ClusterWrite, "updateReceiver",
+			rest.Patch("/v1/receivers/{receiver}", fsm.ClusterWrite, "updateReceiver",
 				"Update a receiver, after sending a test message to a new address", rest.HandleJSON(updateReceiver)).
 				With(untested),
-			rest.Delete("/v1/receivers/{receiver}", access.ClusterWrite, "removeReceiver",
+			rest.Delete("/v1/receivers/{receiver}", fsm.ClusterWrite, "removeReceiver",
 				"Delete a receiver", rest.NoContent(removeReceiver)),
-			rest.Post("/v1/receivers/{receiver}/test", access.ClusterWrite, "testReceiver",
+			rest.Post("/v1/receivers/{receiver}/test", fsm.ClusterWrite, "testReceiver",
 				"Send a test message to a receiver", rest.NoContent(testReceiver)),
 		},
 	}
 }
 
-func showReceiver(_ *rest.API, _ *fsm.View, r *alerting.Receiver) Receiver {
+func showReceiver(_ *rest.API, _ *fsm.View, r *fsm.Receiver) Receiver {
 	return Receiver{
 		Meta:         rest.MetaOf(&r.Meta),
 		Name:         r.Name,
@@ -184,19 +180,19 @@ func createReceiver(c *rest.Call, in *ReceiverInput) (Receiver, error) {
 		Zone:     in.Zone,
 	}
 	if rule.Severity == "" {
-		rule.Severity = string(receiver.Warning)
+		rule.Severity = string(fsm.SeverityWarning)
 	}
 	if rule.Zone == "" {
 		rule.Zone = "UTC"
 	}
 
 	in.To = notify.ParseAddresses(in.To)
-	cmd := &notifycmd.PutReceiver{
+	cmd := &command.PutReceiver{
 		ID:      pki.NewID(),
 		New:     true,
 		Name:    in.Name,
 		Enabled: in.Enabled == nil || *in.Enabled,
-		Type:    receiver.Type(in.Type),
+		Type:    fsm.ReceiverType(in.Type),
 		To:      in.To,
 	}
 
@@ -205,7 +201,7 @@ func createReceiver(c *rest.Call, in *ReceiverInput) (Receiver, error) {
 		To:   in.To,
 		URL:  in.URL,
 	}
-	if cmd.Type == receiver.Webhook {
+	if cmd.Type == fsm.WebhookReceiver {
 		target.Key = notify.NewKey()
 	}
 
@@ -230,7 +226,7 @@ func updateReceiver(c *rest.Call, in *ReceiverChange) (Receiver, error) {
 		return Receiver{}, err
 	}
 
-	cmd := &notifycmd.PutReceiver{
+	cmd := &command.PutReceiver{
 		ID:      id,
 		IfIndex: index,
 		Name:    old.Name,
@@ -266,7 +262,7 @@ func setIfPresent[T any](to, from *T) {
 // message has been delivered.
 func putReceiver(
 	c *rest.Call,
-	cmd *notifycmd.PutReceiver,
+	cmd *command.PutReceiver,
 	rule ReceiverRule,
 	to notify.Target,
 	test bool,
@@ -276,7 +272,7 @@ func putReceiver(
 		stored = old.Rule.Alerts
 	}
 
-	err := alerttype.Check(rule.Alerts, stored)
+	err := notify.CheckAlertTypes(rule.Alerts, stored)
 	if err != nil {
 		return Receiver{}, rest.Invalid("alerts", "%v", err)
 	}
@@ -288,7 +284,7 @@ func putReceiver(
 		return Receiver{}, err
 	}
 
-	if test && to.Type == receiver.Chat && to.URL != "" {
+	if test && to.Type == fsm.ChatReceiver && to.URL != "" {
 		if err := notify.CheckChatURL(to.URL); err != nil {
 			return Receiver{}, err
 		}
@@ -321,7 +317,7 @@ func putReceiver(
 
 // sendTest sends a test message from the leader.
 func sendTest(c *rest.Call, to notify.Target) (warnings []string, err error) {
-	if to.Type == receiver.Email && to.Mail.Address == "" {
+	if to.Type == fsm.EmailReceiver && to.Mail.Address == "" {
 		server, err := notify.MailServerOf(c.View, c.Open)
 		if err != nil {
 			return nil, err
@@ -340,7 +336,7 @@ func sendTest(c *rest.Call, to notify.Target) (warnings []string, err error) {
 	}
 
 	field := "url"
-	if to.Type == receiver.Email {
+	if to.Type == fsm.EmailReceiver {
 		field = "to"
 	}
 
@@ -369,19 +365,19 @@ func removeReceiver(c *rest.Call) error {
 		return err
 	}
 
-	_, err = c.Apply(&notifycmd.RemoveReceiver{ID: id, IfIndex: index})
+	_, err = c.Apply(&command.RemoveReceiver{ID: id, IfIndex: index})
 	return err
 }
 
 // newProber returns a prober, which tests receivers and the mail server from the managers.
-func newProber(c *rest.Call) probe.Prober {
-	remote, _ := c.Cluster.(probe.Remote)
+func newProber(c *rest.Call) notify.Prober {
+	remote, _ := c.Cluster.(notify.RemoteProbe)
 
-	return probe.Prober{
+	return notify.Prober{
 		View:   c.View,
 		Self:   c.Name,
 		Leader: c.Cluster.Leadership().LeaderName,
-		Send:   probe.Send(c.Notify),
+		Send:   notify.SendProbe(c.Notify),
 		Remote: remote,
 	}
 }

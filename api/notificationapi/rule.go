@@ -8,9 +8,8 @@ import (
 
 	"bcm/api/model"
 	"bcm/api/rest"
-	"bcm/api/timetable"
+	"bcm/fsm"
 	"bcm/fsm/calendar"
-	"bcm/fsm/receiver"
 )
 
 // ReceiverRule says which alerts a receiver gets, and when.
@@ -35,7 +34,7 @@ type ReceiverRule struct {
 	Zone string `json:"zone"`
 }
 
-func showReceiverRule(r *receiver.Rule) ReceiverRule {
+func showReceiverRule(r *fsm.ReceiverRule) ReceiverRule {
 	out := ReceiverRule{
 		Severity: string(r.Severity),
 		Alerts:   model.List(r.Alerts),
@@ -62,7 +61,7 @@ func timeOfDay(minute int) string { return fmt.Sprintf("%02d:%02d", minute/60, m
 // minuteOfDay parses a time of day from 00:00 to 24:00.
 func minuteOfDay(field, text string) (int, error) {
 	if text = strings.TrimSpace(text); text == "24:00" {
-		return receiver.MinutesOfDay, nil
+		return fsm.MinutesOfDay, nil
 	}
 
 	at, err := time.Parse("15:04", text)
@@ -74,9 +73,9 @@ func minuteOfDay(field, text string) (int, error) {
 }
 
 // toStored checks a rule and converts it to its stored form.
-func (r *ReceiverRule) toStored() (receiver.Rule, error) {
-	out := receiver.Rule{
-		Severity: receiver.Severity(r.Severity),
+func (r *ReceiverRule) toStored() (fsm.ReceiverRule, error) {
+	out := fsm.ReceiverRule{
+		Severity: fsm.Severity(r.Severity),
 		Alerts:   r.Alerts,
 		Report:   -1,
 		Zone:     r.Zone,
@@ -111,7 +110,7 @@ func (r *ReceiverRule) toStored() (receiver.Rule, error) {
 		}
 	}
 
-	if err := timetable.CheckZone(r.Zone); err != nil {
+	if err := model.CheckZone(r.Zone); err != nil {
 		return out, err
 	}
 

@@ -116,42 +116,6 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.UserInput.Password": "At least 12 characters",
 
-	"bcm/api/alerts.Action.Label": "Text for a button, such as Run task",
-
-	"bcm/api/alerts.Action.Right": "Right that the request needs",
-
-	"bcm/api/alerts.Alert.Action": "Request that carries out the next step; null if no single request can",
-
-	"bcm/api/alerts.Alert.Cause": "Cause of the problem; may be empty",
-
-	"bcm/api/alerts.Alert.Command": "Command for the next step; empty if there is none",
-
-	"bcm/api/alerts.Alert.Harm": "Consequence of the problem, in one sentence",
-
-	"bcm/api/alerts.Alert.ID": "Identifies the alert as long as its problem exists",
-
-	"bcm/api/alerts.Alert.Impact": "lost: data is lost. at_risk: data may get lost, or is not being backed up. other: backed up data is safe",
-
-	"bcm/api/alerts.Alert.Kind": "Type of the alert, such as node_offline",
-
-	"bcm/api/alerts.Alert.NextStep": "Recommended next step",
-
-	"bcm/api/alerts.Alert.Object": "The affected object",
-
-	"bcm/api/alerts.Alert.Related": "Another object that shows more, such as the failed backup; null if there is none",
-
-	"bcm/api/alerts.Alert.Severity": "critical, warning, or notice for a hint",
-
-	"bcm/api/alerts.Alert.Silence": "Set while the alert is silenced, so that no notifications are sent about it",
-
-	"bcm/api/alerts.Alert.Since": "Start of the problem; null if unknown",
-
-	"bcm/api/alerts.Alert.Text": "Harm, cause and next step in one text",
-
-	"bcm/api/alerts.Alerts.Items": "Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first",
-
-	"bcm/api/alerts.Silence.Until": "null until the problem is solved",
-
 	"bcm/api/backend.ClientFile.Client": "Name of the client",
 
 	"bcm/api/backend.File.Mode": "Permission bits in octal",
@@ -270,6 +234,38 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.CopyInput.Trim": "Delete all blobs that the source no longer has, however many there are",
 
+	"bcm/api/backupapi.CurrentPart.Percent": "Estimated percentage done; absent if the size of the part is unknown",
+
+	"bcm/api/backupapi.Division.Node": "Name of the run's own node, which cuts the parts and joins them",
+
+	"bcm/api/backupapi.Division.Parts": "Number of all parts; it grows if parts are split or repeated",
+
+	"bcm/api/backupapi.Division.PartsFailed": "Number of parts that no reader could complete; the run's own node does their work",
+
+	"bcm/api/backupapi.Division.PartsRepeated": "Number of times that the work of a part was repeated",
+
+	"bcm/api/backupapi.Division.Readers": "Nodes that have worked on parts, by name",
+
+	"bcm/api/backupapi.Division.Reason": "Reason why the run is divided, or why it isn't",
+
+	"bcm/api/backupapi.Division.Refused": "Nodes that get no more parts of the run, by name",
+
+	"bcm/api/backupapi.Division.Repeated": "The first repeated parts, oldest first",
+
+	"bcm/api/backupapi.Division.RequestedReaders": "Readers that the task or the request allows",
+
+	"bcm/api/backupapi.Division.Times": "Durations of the steps so far; only if the run is divided",
+
+	"bcm/api/backupapi.DivisionSummary.Parts": "Number of all parts; it grows if parts are split or repeated",
+
+	"bcm/api/backupapi.DivisionSummary.Readers": "Number of nodes that have worked on parts",
+
+	"bcm/api/backupapi.DivisionTimes.LongestPart": "Name of the part that took longest; empty until one is done",
+
+	"bcm/api/backupapi.DivisionTimes.PartsSeconds": "Time from the start of the first part to the end of the last one",
+
+	"bcm/api/backupapi.DivisionTimes.SerialSeconds": "Time before and after the parts, in which the run's own node worked alone",
+
 	"bcm/api/backupapi.DrillInput.Files": "Number of files to restore; default from the settings",
 
 	"bcm/api/backupapi.DrillInput.Node": "Id or name of the backup manager to restore on; default any",
@@ -315,6 +311,12 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.FoundFiles.Searched": "Number of completely searched backups, newest first",
 
 	"bcm/api/backupapi.FoundFiles.Total": "Number of files found",
+
+	"bcm/api/backupapi.FurtherReader.Command": "Command that gives the task more readers",
+
+	"bcm/api/backupapi.FurtherReader.Recommended": "Whether more readers are available and promise a clear gain",
+
+	"bcm/api/backupapi.FurtherReader.Text": "The estimate in sentences; empty if no number of readers would divide the run",
 
 	"bcm/api/backupapi.Hold.By": "User who placed the hold",
 
@@ -398,9 +400,27 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Progress.Uploaded": "Bytes written to storage",
 
+	"bcm/api/backupapi.Reader.BusySeconds": "Time that it has spent on parts",
+
+	"bcm/api/backupapi.Reader.Bytes": "Bytes so far, including those of the current part",
+
+	"bcm/api/backupapi.Reader.CurrentPart": "Only while it has a part",
+
+	"bcm/api/backupapi.Reader.Files": "Files so far, including those of the current part",
+
+	"bcm/api/backupapi.Reader.Node": "Name of the node",
+
+	"bcm/api/backupapi.Reader.Parts": "Number of parts that it has done",
+
+	"bcm/api/backupapi.Reader.Rate": "Bytes per second: the current rate while it has a part, otherwise the average",
+
 	"bcm/api/backupapi.ReclaimInput.Repository": "Id or name; defaults to all whose old copies are kept",
 
 	"bcm/api/backupapi.Reclaimed.Repositories": "Names of the repositories whose old copies were released",
+
+	"bcm/api/backupapi.RefusedReader.Node": "Name of the node",
+
+	"bcm/api/backupapi.RepeatedPart.Node": "Name of the earlier reader; empty if it is unknown",
 
 	"bcm/api/backupapi.Repository.AutoExtend": "Whether it continues on another storage when one is full, if the cluster's settings allow that",
 
@@ -617,38 +637,6 @@ var descriptions = map[string]string{
 	"bcm/api/bucketapi.RepositoryCost.Bucket": "Name of the bucket with its prefix",
 
 	"bcm/api/bucketapi.RepositoryCost.Repository": "Name of the repository",
-
-	"bcm/api/buckets.BucketCost.Download": "Part for downloaded bytes",
-
-	"bcm/api/buckets.BucketCost.Requests": "Part for requests",
-
-	"bcm/api/buckets.BucketCost.Storage": "Part for stored bytes",
-
-	"bcm/api/buckets.BucketUse.Cost": "Cost up to now; absent if the storage has no prices",
-
-	"bcm/api/buckets.BucketUse.Deletes": "Requests that delete an object",
-
-	"bcm/api/buckets.BucketUse.Lists": "Requests that list objects",
-
-	"bcm/api/buckets.BucketUse.Reads": "Requests that read an object or its metadata",
-
-	"bcm/api/buckets.BucketUse.Stored": "Average over the part of the month that has passed",
-
-	"bcm/api/buckets.BucketUse.Writes": "Requests that store an object or renew a lock",
-
-	"bcm/api/buckets.CopyInBucket.ID": "Id of the bucket",
-
-	"bcm/api/buckets.CopyInBucket.Locked": "Deleted data that can't be removed before its lock ends",
-
-	"bcm/api/buckets.CopyInBucket.LockedUntil": "End of the last lock of deleted data",
-
-	"bcm/api/buckets.CopyInBucket.Name": "Name of the bucket with its prefix",
-
-	"bcm/api/buckets.FullScrub.Bytes": "Bytes to download",
-
-	"bcm/api/buckets.FullScrub.Cost": "Cost of the download; absent if the storage has no prices",
-
-	"bcm/api/buckets.Money.Currency": "Currency of the prices; empty if the configuration names none",
 
 	"bcm/api/clusterapi.Addresses.Sesam": "Managers only: address of the port that SEP sesam servers share; the host name that a client asks for (SNI) selects the server",
 
@@ -962,111 +950,191 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.WrongClock.Node": "Name of the node",
 
-	"bcm/api/copies.Copy.AsOf": "The copy has all data stored up to this time",
+	"bcm/api/health.Action.Label": "Text for a button, such as Run task",
 
-	"bcm/api/copies.Copy.Blobs": "Number of blobs",
+	"bcm/api/health.Action.Right": "Right that the request needs",
 
-	"bcm/api/copies.Copy.Bucket": "Absent for a copy on a disk",
+	"bcm/api/health.Alert.Action": "Request that carries out the next step; null if no single request can",
 
-	"bcm/api/copies.Copy.Deleted": "Deleted data that is kept for storage.keep_deleted",
+	"bcm/api/health.Alert.Cause": "Cause of the problem; may be empty",
 
-	"bcm/api/copies.Copy.Differ": "Blobs whose content differs from the source; they are kept unchanged",
+	"bcm/api/health.Alert.Command": "Command for the next step; empty if there is none",
 
-	"bcm/api/copies.Copy.Error": "Error of the last copy or scrub",
+	"bcm/api/health.Alert.Harm": "Consequence of the problem, in one sentence",
 
-	"bcm/api/copies.Copy.Extra": "Blobs that the source no longer has",
+	"bcm/api/health.Alert.ID": "Identifies the alert as long as its problem exists",
 
-	"bcm/api/copies.Copy.Lost": "Damaged or missing blobs",
+	"bcm/api/health.Alert.Impact": "lost: data is lost. at_risk: data may get lost, or is not being backed up. other: backed up data is safe",
 
-	"bcm/api/copies.Copy.ScrubbedAt": "End of the last full scrub",
+	"bcm/api/health.Alert.Kind": "Type of the alert, such as node_offline",
 
-	"bcm/api/copies.Copy.State": "written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid",
+	"bcm/api/health.Alert.NextStep": "Recommended next step",
 
-	"bcm/api/copies.Copy.Storage": "Name of the storage",
+	"bcm/api/health.Alert.Object": "The affected object",
 
-	"bcm/api/copies.OldCopies.Bytes": "Space that comes back; 0 until the storage has reported it",
+	"bcm/api/health.Alert.Related": "Another object that shows more, such as the failed backup; null if there is none",
 
-	"bcm/api/copies.OldCopies.Count": "Number of repositories",
+	"bcm/api/health.Alert.Severity": "critical, warning, or notice for a hint",
 
-	"bcm/api/copies.OldCopies.FreedAt": "Time by which all of the space is free again; null unless scheduled",
+	"bcm/api/health.Alert.Silence": "Set while the alert is silenced, so that no notifications are sent about it",
 
-	"bcm/api/copies.OldCopies.Reason": "Reason why the data is waiting or kept",
+	"bcm/api/health.Alert.Since": "Start of the problem; null if unknown",
 
-	"bcm/api/copies.OldCopies.State": "scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space",
+	"bcm/api/health.Alert.Text": "Harm, cause and next step in one text",
 
-	"bcm/api/copies.OldCopies.Storage": "Name of the storage",
+	"bcm/api/health.Alerts.Items": "Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first",
 
-	"bcm/api/copies.UnknownData.Count": "Number of repositories",
+	"bcm/api/health.BackupFailure.At": "End of the backup",
 
-	"bcm/api/copies.Volume.Copies": "Copy on each storage, in the order of storages",
+	"bcm/api/health.BackupFailure.Backup": "Id of the backup",
 
-	"bcm/api/copies.Volume.ID": "Namespace on the storages; for the first volume, the id of the repository",
+	"bcm/api/health.BackupFailure.Task": "Name of the task",
 
-	"bcm/api/copies.Volume.Name": "Use it in place of the repository's name to scrub or copy this volume",
+	"bcm/api/health.BackupStats.Timeline": "The last 24 hours, oldest first",
 
-	"bcm/api/copies.Volume.OldCopies": "Data on storages that the volume has left",
+	"bcm/api/health.BucketCost.Download": "Part for downloaded bytes",
 
-	"bcm/api/copies.Volume.Storages": "Names of the storages; the first one is written to",
+	"bcm/api/health.BucketCost.Requests": "Part for requests",
 
-	"bcm/api/copies.Volume.Used": "Bytes of the largest copy, with deleted data that is still kept",
+	"bcm/api/health.BucketCost.Storage": "Part for stored bytes",
 
-	"bcm/api/copies.Volume.Weaker": "Reason why the volume is less protected than an earlier one, such as \"no copy in a bucket\"",
+	"bcm/api/health.BucketUse.Cost": "Cost up to now; absent if the storage has no prices",
 
-	"bcm/api/divisionapi.CurrentPart.Percent": "Estimated percentage done; absent if the size of the part is unknown",
+	"bcm/api/health.BucketUse.Deletes": "Requests that delete an object",
 
-	"bcm/api/divisionapi.Division.Node": "Name of the run's own node, which cuts the parts and joins them",
+	"bcm/api/health.BucketUse.Lists": "Requests that list objects",
 
-	"bcm/api/divisionapi.Division.Parts": "Number of all parts; it grows if parts are split or repeated",
+	"bcm/api/health.BucketUse.Reads": "Requests that read an object or its metadata",
 
-	"bcm/api/divisionapi.Division.PartsFailed": "Number of parts that no reader could complete; the run's own node does their work",
+	"bcm/api/health.BucketUse.Stored": "Average over the part of the month that has passed",
 
-	"bcm/api/divisionapi.Division.PartsRepeated": "Number of times that the work of a part was repeated",
+	"bcm/api/health.BucketUse.Writes": "Requests that store an object or renew a lock",
 
-	"bcm/api/divisionapi.Division.Readers": "Nodes that have worked on parts, by name",
+	"bcm/api/health.ClientProtection.BackedUpAt": "End of the newest good backup. With several tasks, the one that is furthest behind counts. Null if a task has none",
 
-	"bcm/api/divisionapi.Division.Reason": "Reason why the run is divided, or why it isn't",
+	"bcm/api/health.ClientProtection.Client": "Name of the client",
 
-	"bcm/api/divisionapi.Division.Refused": "Nodes that get no more parts of the run, by name",
+	"bcm/api/health.ClientProtection.Copies": "Number of storages from which the newest backups could be restored now",
 
-	"bcm/api/divisionapi.Division.Repeated": "The first repeated parts, oldest first",
+	"bcm/api/health.ClientProtection.CopiesWanted": "Number of storages that should hold the data",
 
-	"bcm/api/divisionapi.Division.RequestedReaders": "Readers that the task or the request allows",
+	"bcm/api/health.ClientProtection.DrilledAt": "End of the last successful restore drill. With several tasks, the oldest counts. Null if a task has none",
 
-	"bcm/api/divisionapi.Division.Times": "Durations of the steps so far; only if the run is divided",
+	"bcm/api/health.ClientProtection.Failure": "Set if the last backup of a task failed; the newest one",
 
-	"bcm/api/divisionapi.DivisionSummary.Parts": "Number of all parts; it grows if parts are split or repeated",
+	"bcm/api/health.ClientProtection.ID": "Id of the client",
 
-	"bcm/api/divisionapi.DivisionSummary.Readers": "Number of nodes that have worked on parts",
+	"bcm/api/health.ClientProtection.Missing": "All evidence that is missing; absent if the client is protected",
 
-	"bcm/api/divisionapi.DivisionTimes.LongestPart": "Name of the part that took longest; empty until one is done",
+	"bcm/api/health.ClientProtection.NewestBackupAt": "End of the newest good backup of any task",
 
-	"bcm/api/divisionapi.DivisionTimes.PartsSeconds": "Time from the start of the first part to the end of the last one",
+	"bcm/api/health.ClientProtection.OverQuota": "Id of the client's repository, if its quota is too small",
 
-	"bcm/api/divisionapi.DivisionTimes.SerialSeconds": "Time before and after the parts, in which the run's own node worked alone",
+	"bcm/api/health.ClientProtection.Reason": "Description of the problem, as a sentence; empty if the client is protected",
 
-	"bcm/api/divisionapi.FurtherReader.Command": "Command that gives the task more readers",
+	"bcm/api/health.ClientProtection.Status": "unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup. new: there never was a backup, and the first is not due yet. protected",
 
-	"bcm/api/divisionapi.FurtherReader.Recommended": "Whether more readers are available and promise a clear gain",
+	"bcm/api/health.ClientProtection.Tasks": "The tasks of the client, also disabled ones",
 
-	"bcm/api/divisionapi.FurtherReader.Text": "The estimate in sentences; empty if no number of readers would divide the run",
+	"bcm/api/health.ClientProtection.TooOldAt": "Time by which the next good backup must have ended; null without a limit",
 
-	"bcm/api/divisionapi.Reader.BusySeconds": "Time that it has spent on parts",
+	"bcm/api/health.Copy.AsOf": "The copy has all data stored up to this time",
 
-	"bcm/api/divisionapi.Reader.Bytes": "Bytes so far, including those of the current part",
+	"bcm/api/health.Copy.Blobs": "Number of blobs",
 
-	"bcm/api/divisionapi.Reader.CurrentPart": "Only while it has a part",
+	"bcm/api/health.Copy.Bucket": "Absent for a copy on a disk",
 
-	"bcm/api/divisionapi.Reader.Files": "Files so far, including those of the current part",
+	"bcm/api/health.Copy.Deleted": "Deleted data that is kept for storage.keep_deleted",
 
-	"bcm/api/divisionapi.Reader.Node": "Name of the node",
+	"bcm/api/health.Copy.Differ": "Blobs whose content differs from the source; they are kept unchanged",
 
-	"bcm/api/divisionapi.Reader.Parts": "Number of parts that it has done",
+	"bcm/api/health.Copy.Error": "Error of the last copy or scrub",
 
-	"bcm/api/divisionapi.Reader.Rate": "Bytes per second: the current rate while it has a part, otherwise the average",
+	"bcm/api/health.Copy.Extra": "Blobs that the source no longer has",
 
-	"bcm/api/divisionapi.RefusedReader.Node": "Name of the node",
+	"bcm/api/health.Copy.Lost": "Damaged or missing blobs",
 
-	"bcm/api/divisionapi.RepeatedPart.Node": "Name of the earlier reader; empty if it is unknown",
+	"bcm/api/health.Copy.ScrubbedAt": "End of the last full scrub",
+
+	"bcm/api/health.Copy.State": "written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid",
+
+	"bcm/api/health.Copy.Storage": "Name of the storage",
+
+	"bcm/api/health.CopyInBucket.ID": "Id of the bucket",
+
+	"bcm/api/health.CopyInBucket.Locked": "Deleted data that can't be removed before its lock ends",
+
+	"bcm/api/health.CopyInBucket.LockedUntil": "End of the last lock of deleted data",
+
+	"bcm/api/health.CopyInBucket.Name": "Name of the bucket with its prefix",
+
+	"bcm/api/health.FullScrub.Bytes": "Bytes to download",
+
+	"bcm/api/health.FullScrub.Cost": "Cost of the download; absent if the storage has no prices",
+
+	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes",
+
+	"bcm/api/health.Gap.Reason": "Description, as a sentence",
+
+	"bcm/api/health.Gap.Task": "Name of the task; absent if the gap concerns the whole client",
+
+	"bcm/api/health.Money.Currency": "Currency of the prices; empty if the configuration names none",
+
+	"bcm/api/health.NodeCell.Status": "Status of the nodes; draining for online nodes that are being drained",
+
+	"bcm/api/health.NodeStats.Cells": "Nodes by site, role and status",
+
+	"bcm/api/health.OldCopies.Bytes": "Space that comes back; 0 until the storage has reported it",
+
+	"bcm/api/health.OldCopies.Count": "Number of repositories",
+
+	"bcm/api/health.OldCopies.FreedAt": "Time by which all of the space is free again; null unless scheduled",
+
+	"bcm/api/health.OldCopies.Reason": "Reason why the data is waiting or kept",
+
+	"bcm/api/health.OldCopies.State": "scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space",
+
+	"bcm/api/health.OldCopies.Storage": "Name of the storage",
+
+	"bcm/api/health.Silence.Until": "null until the problem is solved",
+
+	"bcm/api/health.SiteStorage.Free": "Free space; less than capacity minus used if the disks have other data",
+
+	"bcm/api/health.SpanStats.From": "Start of the span, which lasts half an hour",
+
+	"bcm/api/health.StorageStats.Sites": "Sites that have such storages",
+
+	"bcm/api/health.StorageStats.Unlimited": "Buckets without a limit, which the other fields leave out; absent if there are none",
+
+	"bcm/api/health.TaskProtection.BackedUpAt": "End of the newest good backup; null if there is none",
+
+	"bcm/api/health.TaskProtection.DrilledAt": "End of the last successful restore drill; null if there is none",
+
+	"bcm/api/health.TaskProtection.Status": "As for clients",
+
+	"bcm/api/health.TaskProtection.Task": "Name of the task",
+
+	"bcm/api/health.TaskProtection.TooOldAt": "Time at which this backup becomes too old; null without a limit",
+
+	"bcm/api/health.UnknownData.Count": "Number of repositories",
+
+	"bcm/api/health.UnlimitedStorage.Buckets": "Number of buckets",
+
+	"bcm/api/health.UnlimitedStorage.Used": "Bytes in all of them",
+
+	"bcm/api/health.Volume.Copies": "Copy on each storage, in the order of storages",
+
+	"bcm/api/health.Volume.ID": "Namespace on the storages; for the first volume, the id of the repository",
+
+	"bcm/api/health.Volume.Name": "Use it in place of the repository's name to scrub or copy this volume",
+
+	"bcm/api/health.Volume.OldCopies": "Data on storages that the volume has left",
+
+	"bcm/api/health.Volume.Storages": "Names of the storages; the first one is written to",
+
+	"bcm/api/health.Volume.Used": "Bytes of the largest copy, with deleted data that is still kept",
+
+	"bcm/api/health.Volume.Weaker": "Reason why the volume is less protected than an earlier one, such as \"no copy in a bucket\"",
 
 	"bcm/api/model.Bandwidth.From": "Start of the period, as a time of day; without from and to, the limit always applies",
 
@@ -1152,6 +1220,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.FolderEntry.Type": "file, directory, symlink or other; empty if unknown",
 
+	"bcm/api/model.Object.Kind": "Plural noun as in API paths, such as users",
+
 	"bcm/api/model.Placement.Managers": "Backup managers that may run the client's backups",
 
 	"bcm/api/model.Placement.Spread": "Property in which the nodes of the copies must differ: site, or label:KEY; by default copies are on different nodes, and on different sites if possible",
@@ -1219,8 +1289,6 @@ var descriptions = map[string]string{
 	"bcm/api/model.TaskOptions.Readers": "Number of backup managers that read the source together, or auto",
 
 	"bcm/api/model.TaskOptions.Secrets": "Names of the secret environment variables of the commands; their values cannot be read",
-
-	"bcm/api/naming.Object.Kind": "Plural noun as in API paths, such as users",
 
 	"bcm/api/notificationapi.AlertType.Name": "As in the kind of an alert and in the alerts of a receiver",
 
@@ -1311,56 +1379,6 @@ var descriptions = map[string]string{
 	"bcm/api/problem.Problem.Title": "The status in words",
 
 	"bcm/api/problem.Problem.Type": "urn:bcm:problem: and the code",
-
-	"bcm/api/protection.BackupFailure.At": "End of the backup",
-
-	"bcm/api/protection.BackupFailure.Backup": "Id of the backup",
-
-	"bcm/api/protection.BackupFailure.Task": "Name of the task",
-
-	"bcm/api/protection.ClientProtection.BackedUpAt": "End of the newest good backup. With several tasks, the one that is furthest behind counts. Null if a task has none",
-
-	"bcm/api/protection.ClientProtection.Client": "Name of the client",
-
-	"bcm/api/protection.ClientProtection.Copies": "Number of storages from which the newest backups could be restored now",
-
-	"bcm/api/protection.ClientProtection.CopiesWanted": "Number of storages that should hold the data",
-
-	"bcm/api/protection.ClientProtection.DrilledAt": "End of the last successful restore drill. With several tasks, the oldest counts. Null if a task has none",
-
-	"bcm/api/protection.ClientProtection.Failure": "Set if the last backup of a task failed; the newest one",
-
-	"bcm/api/protection.ClientProtection.ID": "Id of the client",
-
-	"bcm/api/protection.ClientProtection.Missing": "All evidence that is missing; absent if the client is protected",
-
-	"bcm/api/protection.ClientProtection.NewestBackupAt": "End of the newest good backup of any task",
-
-	"bcm/api/protection.ClientProtection.OverQuota": "Id of the client's repository, if its quota is too small",
-
-	"bcm/api/protection.ClientProtection.Reason": "Description of the problem, as a sentence; empty if the client is protected",
-
-	"bcm/api/protection.ClientProtection.Status": "unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup. new: there never was a backup, and the first is not due yet. protected",
-
-	"bcm/api/protection.ClientProtection.Tasks": "The tasks of the client, also disabled ones",
-
-	"bcm/api/protection.ClientProtection.TooOldAt": "Time by which the next good backup must have ended; null without a limit",
-
-	"bcm/api/protection.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes",
-
-	"bcm/api/protection.Gap.Reason": "Description, as a sentence",
-
-	"bcm/api/protection.Gap.Task": "Name of the task; absent if the gap concerns the whole client",
-
-	"bcm/api/protection.TaskProtection.BackedUpAt": "End of the newest good backup; null if there is none",
-
-	"bcm/api/protection.TaskProtection.DrilledAt": "End of the last successful restore drill; null if there is none",
-
-	"bcm/api/protection.TaskProtection.Status": "As for clients",
-
-	"bcm/api/protection.TaskProtection.Task": "Name of the task",
-
-	"bcm/api/protection.TaskProtection.TooOldAt": "Time at which this backup becomes too old; null without a limit",
 
 	"bcm/api/proxy.Way.At": "Addresses for the client's configuration, one per manager: a base URL, or host:port for data",
 
@@ -1547,24 +1565,6 @@ var descriptions = map[string]string{
 	"bcm/api/sesamapi.SyncStep.Refused": "Whether the server refused the change or did not apply it; it is retried at retry_at",
 
 	"bcm/api/sesamapi.SyncStep.Wanted": "Desired state; null if the object is to be removed",
-
-	"bcm/api/stats.BackupStats.Timeline": "The last 24 hours, oldest first",
-
-	"bcm/api/stats.NodeCell.Status": "Status of the nodes; draining for online nodes that are being drained",
-
-	"bcm/api/stats.NodeStats.Cells": "Nodes by site, role and status",
-
-	"bcm/api/stats.SiteStorage.Free": "Free space; less than capacity minus used if the disks have other data",
-
-	"bcm/api/stats.SpanStats.From": "Start of the span, which lasts half an hour",
-
-	"bcm/api/stats.StorageStats.Sites": "Sites that have such storages",
-
-	"bcm/api/stats.StorageStats.Unlimited": "Buckets without a limit, which the other fields leave out; absent if there are none",
-
-	"bcm/api/stats.UnlimitedStorage.Buckets": "Number of buckets",
-
-	"bcm/api/stats.UnlimitedStorage.Used": "Bytes in all of them",
 
 	"bcm/api/taskapi.AssignedNode.As": "preferred or stand-in for a backup manager; primary or copy for a storage",
 

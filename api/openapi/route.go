@@ -5,25 +5,25 @@ import (
 	"slices"
 	"strings"
 
-	"bcm/fsm/access"
+	"bcm/fsm"
 )
 
 // Anyone is the right of routes that need no login.
-const Anyone access.Right = "anyone"
+const Anyone fsm.Right = "anyone"
 
 // AnyMethod is the method of routes that accept all methods.
 const AnyMethod = "ANY"
 
 // Route describes a route of the API.
 type Route struct {
-	Method        string       // of HTTP, or [AnyMethod]
-	Path          string       // with parts in braces: /v1/users/{user}
-	Right         access.Right // that users need, or [Anyone]
-	ID            string       // of the operation in the document
-	Summary       string       // what it does, in a line
-	Params        []Param      // of the query
-	RequiredParam string       // name of the required query parameter; "" if there is none
-	Stream        bool         // whether the request or the answer is not JSON, and may be large or take long
+	Method        string    // of HTTP, or [AnyMethod]
+	Path          string    // with parts in braces: /v1/users/{user}
+	Right         fsm.Right // that users need, or [Anyone]
+	ID            string    // of the operation in the document
+	Summary       string    // what it does, in a line
+	Params        []Param   // of the query
+	RequiredParam string    // name of the required query parameter; "" if there is none
+	Stream        bool      // whether the request or the answer is not JSON, and may be large or take long
 }
 
 // Param is a query parameter.

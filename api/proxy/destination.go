@@ -8,13 +8,11 @@ import (
 	"bcm/api/problem"
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
 )
 
 // destination is a SEP sesam server that requests can name.
 type destination struct {
-	node        *grid.Node
+	node        *fsm.Node
 	access      fsm.ServerAccess
 	host        string            // with its port
 	passThrough bool              // the server's own clients may use the proxy
@@ -84,7 +82,7 @@ func (p *Proxy) destination(v *fsm.View, name string) (*destination, error) {
 
 // checkReachable returns an error if this manager can't connect to a server now. through is for
 // messages: " through node NAME" if only that node reaches the server.
-func (p *Proxy) checkReachable(v *fsm.View, n *grid.Node, s *sesamstate.SesamServer) (through string, err error) {
+func (p *Proxy) checkReachable(v *fsm.View, n *fsm.Node, s *fsm.SesamServer) (through string, err error) {
 	if p.Servers == nil {
 		return "", fsm.Errorf(fsm.Unavailable, "this manager does not forward requests to servers; ask another one")
 	}

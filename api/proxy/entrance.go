@@ -14,9 +14,9 @@ import (
 	"golang.org/x/time/rate"
 
 	"bcm/api/ratelimit"
-	"bcm/backoff"
 	"bcm/fsm"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
+	"bcm/internal/backoff"
 )
 
 // EntranceConfig is what a manager needs to open the entrances of servers.
@@ -239,7 +239,7 @@ func (l *listeners) reportClosedPorts(ctx context.Context, v *fsm.View, closed m
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 
-	_, err := l.Cluster.Apply(ctx, "node:"+l.cfg.ID, &sesamcmd.ReportEntrances{ID: l.cfg.ID, Closed: closed})
+	_, err := l.Cluster.Apply(ctx, "node:"+l.cfg.ID, &command.ReportEntrances{ID: l.cfg.ID, Closed: closed})
 	if err != nil {
 		l.log.Debug("closed ports not reported", "ports", closed, "error", err)
 	}

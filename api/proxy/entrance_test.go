@@ -13,8 +13,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 )
 
 // ports are the ports of a manager. Each number stands for a free port of this machine.
@@ -199,7 +198,7 @@ func TestEntrancesFollowTheState(t *testing.T) {
 		return err
 	}
 
-	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 1, To: 11000}, {Listen: 2, To: 11001}}})
+	w.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 1, To: 11000}, {Listen: 2, To: 11001}}})
 	one, oneConn := dial(1)
 	two, twoConn := dial(2)
 
@@ -210,7 +209,7 @@ func TestEntrancesFollowTheState(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2, To: 11001}, {Listen: 3}}})
+	w.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2, To: 11001}, {Listen: 3}}})
 	three, threeConn := dial(3)
 	if err := says(three, threeConn); err != nil {
 		t.Fatal(err)
@@ -224,21 +223,21 @@ func TestEntrancesFollowTheState(t *testing.T) {
 		t.Errorf("a connection of another port: %v", err)
 	}
 
-	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(false)})
+	w.update(t, &command.UpdateServer{PassThrough: new(false)})
 	if _, err := two.ReadByte(); err == nil {
 		t.Error("the connection stays open without passthrough")
 	}
 
 	p.becomes(t, "all are closed", func() bool { return p.at(2)+p.at(3) == "" })
-	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(true)})
+	w.update(t, &command.UpdateServer{PassThrough: new(true)})
 	p.becomes(t, "all are open again", func() bool { return p.at(2) != "" && p.at(3) != "" })
-	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "v1"})
+	w.Must(t, "user:admin", &command.RemoveNode{ID: "v1"})
 	p.becomes(t, "a server that is gone has none", func() bool { return p.at(2)+p.at(3) == "" })
 }
 
 func TestPortsThatAreTaken(t *testing.T) {
 	w, _ := newTestEnv(t, nil)
-	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}}})
+	w.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}}})
 	p, _ := w.open(t, 18401)
 	p.becomes(t, "the other port is open", func() bool { return p.at(21000) != "" })
 

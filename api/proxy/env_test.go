@@ -14,8 +14,7 @@ import (
 	"bcm/api/apitest"
 	"bcm/api/problem"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -72,16 +71,16 @@ func (w *testEnv) redirect(rw http.ResponseWriter, r *http.Request) (bool, error
 // user is a user whom the manager lets in by name alone.
 type user struct {
 	name   string
-	access access.Access
+	access fsm.AccessRights
 }
 
-func (u user) Name() string          { return u.name }
-func (u user) Access() access.Access { return u.access }
+func (u user) Name() string             { return u.name }
+func (u user) Access() fsm.AccessRights { return u.access }
 
-func (u user) Recheck(v *fsm.View) (access.Access, error) {
+func (u user) Recheck(v *fsm.View) (fsm.AccessRights, error) {
 	known, ok := v.Users.Find(u.name)
 	if !ok {
-		return access.Access{}, fsm.Errorf(fsm.Unauthorized, "no user %s", u.name)
+		return fsm.AccessRights{}, fsm.Errorf(fsm.Unauthorized, "no user %s", u.name)
 	}
 	return v.Access(known), nil
 }
@@ -152,7 +151,7 @@ func (w *testEnv) counted(t testing.TB, lines ...string) {
 }
 
 // update changes the server.
-func (w *testEnv) update(t testing.TB, change *sesamcmd.UpdateServer) {
+func (w *testEnv) update(t testing.TB, change *command.UpdateServer) {
 	t.Helper()
 	change.ID = "v1"
 	w.Must(t, "user:admin", change)

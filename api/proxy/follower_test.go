@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 )
 
 func TestPassThroughAtFollower(t *testing.T) {
@@ -76,9 +76,9 @@ func TestPassThroughAtLaggingFollower(t *testing.T) {
 	w.leader = "leader:7443"
 
 	off, on := false, true
-	w.update(t, &sesamcmd.UpdateServer{PassThrough: &off})
+	w.update(t, &command.UpdateServer{PassThrough: &off})
 	closed := w.State.Now()
-	w.update(t, &sesamcmd.UpdateServer{PassThrough: &on})
+	w.update(t, &command.UpdateServer{PassThrough: &on})
 
 	for name, c := range map[string]struct {
 		cluster laggingCluster

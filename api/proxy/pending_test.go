@@ -6,7 +6,7 @@ import (
 	"net"
 	"testing"
 
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 )
 
 func TestPending(t *testing.T) {
@@ -39,7 +39,7 @@ func TestPending(t *testing.T) {
 
 func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 	w, _ := newTestEnv(t, nil)
-	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1")})
+	w.update(t, &command.UpdateServer{SNI: new("sesam-1")})
 	w.proxy.pending.capacity = 1
 	silent, _ := w.proxy.pending.enter(t.Context(), "127.0.0.1")
 	p, shared := w.open(t)

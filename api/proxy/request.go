@@ -10,7 +10,6 @@ import (
 
 	"bcm/api/problem"
 	"bcm/fsm"
-	"bcm/fsm/sesamstate"
 )
 
 // Request is one HTTP request on its way to a server.
@@ -27,8 +26,8 @@ type Request struct {
 	user     User   // nil for the server's own clients
 
 	*destination
-	account *sesamstate.GroupAccount // under which a user acts on the server
-	status  int                      // of the answer
+	account *fsm.GroupAccount // under which a user acts on the server
+	status  int               // of the answer
 	body    *streamBody
 }
 

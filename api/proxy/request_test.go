@@ -10,9 +10,8 @@ import (
 	"time"
 
 	"bcm/api/problem"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -76,7 +75,7 @@ func TestPassThroughChangesNothing(t *testing.T) {
 
 func TestPassThroughIsOffByDefault(t *testing.T) {
 	w, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) { t.Error("the server was asked") })
-	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(false)})
+	w.update(t, &command.UpdateServer{PassThrough: new(false)})
 	texts := make(map[string]bool)
 	for _, node := range []string{"sesam-1", "sesam-9", "manager-1"} {
 		p := refusal(t, w.ask(t, "GET", "/sesam/"+node+"/sep/api/", ""))
@@ -117,14 +116,14 @@ func TestDestinationsFollowTheState(t *testing.T) {
 	defer other.Close()
 
 	for _, c := range []struct {
-		change sesamcmd.UpdateServer
+		change command.UpdateServer
 		status int
 		asked  string
 	}{
-		{sesamcmd.UpdateServer{}, 200, "the old one"},
-		{sesamcmd.UpdateServer{PassThrough: new(false)}, 404, ""},
-		{sesamcmd.UpdateServer{PassThrough: new(true), Address: &other.URL}, 200, "the new one"},
-		{sesamcmd.UpdateServer{Address: &server.URL}, 200, "the old one"},
+		{command.UpdateServer{}, 200, "the old one"},
+		{command.UpdateServer{PassThrough: new(false)}, 404, ""},
+		{command.UpdateServer{PassThrough: new(true), Address: &other.URL}, 200, "the new one"},
+		{command.UpdateServer{Address: &server.URL}, 200, "the old one"},
 	} {
 		w.update(t, &c.change)
 		for range 2 {
@@ -201,9 +200,9 @@ func TestFailuresOfTheServer(t *testing.T) {
 func TestServersBehindANode(t *testing.T) {
 	asked := 0
 	w, server := newTestEnv(t, func(http.ResponseWriter, *http.Request) { asked++ })
-	w.Admit(t, "n7", "near-1", grid.RoleSesam)
-	w.update(t, &sesamcmd.UpdateServer{Via: new("near-1")})
-	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n7", From: grid.Online, To: grid.Offline})
+	w.Admit(t, "n7", "near-1", fsm.RoleSesam)
+	w.update(t, &command.UpdateServer{Via: new("near-1")})
+	w.Must(t, "plan:members", &command.MarkNode{ID: "n7", From: fsm.Online, To: fsm.Offline})
 
 	for _, path := range paths {
 		p := refusal(t, w.ask(t, "GET", path+"/", ""))
@@ -213,7 +212,7 @@ func TestServersBehindANode(t *testing.T) {
 		}
 	}
 
-	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n7", From: grid.Offline, To: grid.Online})
+	w.Must(t, "plan:members", &command.MarkNode{ID: "n7", From: fsm.Offline, To: fsm.Online})
 	rec := w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/", "")
 	if rec.Code != 200 || asked != 1 || len(w.servers.Accounts) != 1 || w.servers.Accounts[0].Via != "n7" {
 		t.Errorf("%d, asked %d times, by %+v", rec.Code, asked, w.servers.Accounts)

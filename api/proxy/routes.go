@@ -6,10 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"bcm/api/naming"
+	"bcm/api/model"
 	"bcm/fsm"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
 )
 
 // Way is a route by which the clients of a SEP sesam server reach it through the cluster.
@@ -28,20 +26,20 @@ type Way struct {
 }
 
 // Routes returns the routes to a server. There are none if pass-through is off.
-func Routes(v *fsm.View, s *sesamstate.SesamServer) []Way {
+func Routes(v *fsm.View, s *fsm.SesamServer) []Way {
 	ways := []Way{}
 	if !s.PassThrough {
 		return ways
 	}
 
-	var managers []*grid.Node
-	for m := range v.Nodes.By("role", grid.RoleManager) {
-		if m.Status != grid.Left {
+	var managers []*fsm.Node
+	for m := range v.Nodes.By("role", fsm.RoleManager) {
+		if m.Status != fsm.Left {
 			managers = append(managers, m)
 		}
 	}
 
-	add := func(way string, listen int, at func(m *grid.Node) (address, closed string)) {
+	add := func(way string, listen int, at func(m *fsm.Node) (address, closed string)) {
 		w := Way{
 			Way:    way,
 			Listen: listen,
@@ -61,12 +59,12 @@ func Routes(v *fsm.View, s *sesamstate.SesamServer) []Way {
 		ways = append(ways, w)
 	}
 
-	add(KindPassThrough, 0, func(m *grid.Node) (string, string) {
-		return "https://" + m.Addresses.API + Root + url.PathEscape(naming.Node(v, s.ID)), ""
+	add(KindPassThrough, 0, func(m *fsm.Node) (string, string) {
+		return "https://" + m.Addresses.API + Root + url.PathEscape(model.NodeName(v, s.ID)), ""
 	})
 
 	if s.SNI != "" {
-		add(KindSNI, 0, func(m *grid.Node) (string, string) {
+		add(KindSNI, 0, func(m *fsm.Node) (string, string) {
 			_, port, err := net.SplitHostPort(m.Addresses.Sesam)
 			if err != nil {
 				return "", "the manager does not listen for server names; set listen.sesam in its configuration"
@@ -81,7 +79,7 @@ func Routes(v *fsm.View, s *sesamstate.SesamServer) []Way {
 			scheme = "https://"
 		}
 
-		add(way, e.Listen, func(m *grid.Node) (string, string) {
+		add(way, e.Listen, func(m *fsm.Node) (string, string) {
 			host, _, err := net.SplitHostPort(m.Addresses.API)
 			if err != nil {
 				host = m.Name

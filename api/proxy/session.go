@@ -10,11 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hashicorp/golang-lru/v2"
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"bcm/fsm"
 	"bcm/fsm/placement"
-	"bcm/fsm/sesamstate"
 )
 
 // A SEP sesam client can be configured with the cluster's address instead of a server's. Its
@@ -78,7 +77,7 @@ func (s *sessions) remember(client, id, server string) {
 // responsibleServer returns the server for a client's request: the one that opened its session, or
 // else the one that is responsible for the client. Only servers with passthrough count, since
 // the client is not authenticated yet and must not learn about others.
-func (q *Request) responsibleServer() (*sesamstate.SesamServer, error) {
+func (q *Request) responsibleServer() (*fsm.SesamServer, error) {
 	client := q.name
 	if id := q.sessions.server(client, q.r.Header.Get(sessionHeader)); id != "" {
 		s, ok := q.view.Servers.Get(id)

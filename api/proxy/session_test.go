@@ -9,10 +9,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // sesam plays a server with sessions of its own.
@@ -46,7 +43,7 @@ func newPair(t *testing.T, clients [2][]string) *testEnv {
 	t.Helper()
 	w, _ := newTestEnv(t, sesam("sesam-1"))
 	w.AddSesam(t, w.key, "v2", "sesam-2", sesam("sesam-2"))
-	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
+	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
 
 	for i, names := range clients {
 		id := fmt.Sprint("v", i+1)
@@ -55,8 +52,8 @@ func newPair(t *testing.T, clients [2][]string) *testEnv {
 			all = append(all, fsm.Observed{Name: name})
 		}
 
-		w.Must(t, "plan:sync", &sesamcmd.AssignMonitor{ID: id, To: "n1"})
-		w.Must(t, "node:n1", &sesamcmd.ObserveObjects{
+		w.Must(t, "plan:sync", &command.AssignMonitor{ID: id, To: "n1"})
+		w.Must(t, "node:n1", &command.ObserveObjects{
 			Server:   id,
 			Kind:     fsm.ServerClient,
 			Complete: true,
@@ -107,12 +104,12 @@ func TestClientsReachTheResponsibleServer(t *testing.T) {
 	w.Must(
 		t,
 		"user:admin",
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:         "cl1",
 			Name:       "c1",
-			Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+			Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")},
 		},
-		&catalogcmd.AssignServer{Client: "cl1", Server: "sesam-2"},
+		&command.AssignServer{Client: "cl1", Server: "sesam-2"},
 	)
 
 	for session, want := range map[string]string{
@@ -133,7 +130,7 @@ func TestClientsReachTheResponsibleServer(t *testing.T) {
 		t.Errorf("a forgotten session: %s", got)
 	}
 
-	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v2", PassThrough: new(false)})
+	w.Must(t, "user:admin", &command.UpdateServer{ID: "v2", PassThrough: new(false)})
 	if got := answer("c1", "x"); !strings.HasPrefix(got, "404") {
 		t.Errorf("a server without passthrough: %s", got)
 	}

@@ -18,7 +18,7 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/fsm"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 )
 
 // A client of a port or of a name does its TLS handshake with the server itself.
@@ -36,7 +36,7 @@ func TestBytesAreRelayedUnchanged(t *testing.T) {
 		}
 	})
 
-	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1.example.org"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
+	w.update(t, &command.UpdateServer{SNI: new("sesam-1.example.org"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
 	p, shared := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
 
@@ -109,7 +109,7 @@ func TestNewNamesWorkAtOnce(t *testing.T) {
 	_, shared := w.open(t)
 	for i := range 2 * updatesPerSecond {
 		name := fmt.Sprintf("name-%d.example.org", i)
-		w.update(t, &sesamcmd.UpdateServer{SNI: &name})
+		w.update(t, &command.UpdateServer{SNI: &name})
 		conn, err := tls.Dial("tcp", shared, &tls.Config{
 			InsecureSkipVerify: true,
 			ServerName:         name,
@@ -130,7 +130,7 @@ func TestPortsRelayPlainHTTP(t *testing.T) {
 
 	w, server := newTestEnv(t, nil)
 	w.servers.Moved = map[string]string{strings.TrimPrefix(server.URL, "https://"): plain.Listener.Addr().String()}
-	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}})
+	w.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}})
 	p, _ := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
 
@@ -175,7 +175,7 @@ func TestDataPorts(t *testing.T) {
 
 	w, _ := newTestEnv(t, nil)
 	w.servers.Moved = map[string]string{"127.0.0.1:11000": data.Addr().String()}
-	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 21000, To: 11000}}})
+	w.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 21000, To: 11000}}})
 	p, _ := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(21000) != "" })
 
@@ -200,7 +200,7 @@ func TestDataPorts(t *testing.T) {
 
 func TestRefusedConnectionsAreClosed(t *testing.T) {
 	w, server := newTestEnv(t, nil)
-	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
+	w.update(t, &command.UpdateServer{SNI: new("sesam-1"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
 	p, shared := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
 

@@ -6,8 +6,7 @@ import (
 	"testing"
 
 	"bcm/api/apitest"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 )
 
 func TestUpgradedConnections(t *testing.T) {
@@ -24,7 +23,7 @@ func TestUpgradedConnections(t *testing.T) {
 		s.AssertEchoes(t, "two")
 	}
 
-	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(false)})
+	w.update(t, &command.UpdateServer{PassThrough: new(false)})
 	ofClient.AssertClosed(t, "passthrough is turned off")
 	ofUser.AssertEchoes(t, "a user doesn't need passthrough")
 	close(w.closed)
@@ -33,12 +32,12 @@ func TestUpgradedConnections(t *testing.T) {
 
 func TestConnectionsByNameEndWithTheServer(t *testing.T) {
 	w, _ := newTestEnv(t, apitest.Echo)
-	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1.example.org")})
+	w.update(t, &command.UpdateServer{SNI: new("sesam-1.example.org")})
 	_, shared := w.open(t)
 	s := apitest.OpenSocket(t, shared,
 		&tls.Config{InsecureSkipVerify: true, ServerName: "sesam-1.example.org"}, "/ws",
 		"") //nolint:gosec // a test's own server
 	s.AssertEchoes(t, "at first")
-	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "v1"})
+	w.Must(t, "user:admin", &command.RemoveNode{ID: "v1"})
 	s.AssertClosed(t, "the server is removed")
 }

@@ -5,8 +5,7 @@ import (
 	"regexp"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 	"bcm/pki"
 )
@@ -16,10 +15,10 @@ type User interface {
 	// Name is the user's name.
 	Name() string
 	// Access is what the user may do.
-	Access() access.Access
+	Access() fsm.AccessRights
 	// Recheck returns what the user may do in a newer state. It returns an error if the
 	// user would not be let in with the same credentials any more.
-	Recheck(v *fsm.View) (access.Access, error)
+	Recheck(v *fsm.View) (fsm.AccessRights, error)
 }
 
 // Prepare finds the server and the account for a request of a user. route is the pattern
@@ -63,7 +62,7 @@ func (p *Proxy) Prepare(
 
 // AuditCommand returns the command that records the request in the audit trail.
 func (q *Request) AuditCommand() fsm.Command {
-	return &clustercmd.CallServer{
+	return &command.CallServer{
 		ID:     q.node.ID,
 		Method: q.r.Method,
 		Path:   q.path,

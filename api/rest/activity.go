@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // sessionActivity remembers when sessions were last used at this manager. The state is updated only
@@ -17,8 +17,8 @@ type sessionActivity struct {
 }
 
 type sessionUse struct {
-	at       fsm.Time // last use
-	recorded fsm.Time // last use that the state has
+	at       table.Time // last use
+	recorded table.Time // last use that the state has
 }
 
 func newSessionActivity() *sessionActivity {
@@ -26,19 +26,19 @@ func newSessionActivity() *sessionActivity {
 }
 
 // lastUse returns when the session was last used, as far as this manager knows.
-func (p *sessionActivity) lastUse(t *access.Token) fsm.Time {
+func (p *sessionActivity) lastUse(t *fsm.Token) table.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return max(t.LastUse(), p.used[t.ID].at)
 }
 
 // noteUse notes that a session is used now. It returns true if the state should be updated.
-func (p *sessionActivity) noteUse(t *access.Token, now fsm.Time) (record bool) {
+func (p *sessionActivity) noteUse(t *fsm.Token, now table.Time) (record bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
 	u, known := p.used[t.ID]
-	record = now.Sub(max(t.LastUse(), u.recorded)) >= access.SessionTouchInterval
+	record = now.Sub(max(t.LastUse(), u.recorded)) >= fsm.SessionTouchInterval
 	u.at = now
 	if record {
 		u.recorded = now
@@ -47,7 +47,7 @@ func (p *sessionActivity) noteUse(t *access.Token, now fsm.Time) (record bool) {
 	p.used[t.ID] = u
 	if !known && len(p.used)%256 == 0 {
 		for id, u := range p.used {
-			if now.Sub(u.at) >= access.SessionIdle {
+			if now.Sub(u.at) >= fsm.SessionIdle {
 				delete(p.used, id)
 			}
 		}
@@ -57,15 +57,15 @@ func (p *sessionActivity) noteUse(t *access.Token, now fsm.Time) (record bool) {
 }
 
 // markUsed notes that a session is in use. It updates the state in the background.
-func (a *API) markUsed(t *access.Token) {
-	if t.Kind != access.Session || !a.activity.noteUse(t, fsm.At(a.Now())) {
+func (a *API) markUsed(t *fsm.Token) {
+	if t.Kind != fsm.Session || !a.activity.noteUse(t, table.At(a.Now())) {
 		return
 	}
 
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), CallTimeout)
 		defer cancel()
-		if _, err := a.Cluster.Apply(ctx, "system:session", &tokencmd.TouchSession{ID: t.ID}); err != nil {
+		if _, err := a.Cluster.Apply(ctx, "system:session", &command.TouchSession{ID: t.ID}); err != nil {
 			a.Logger.Debug("session activity not recorded", "error", err)
 		}
 	}()

@@ -15,18 +15,16 @@ import (
 
 	"bcm/api/agentapi"
 	"bcm/api/backend"
-	"bcm/api/httpscert"
+	"bcm/api/forwarded"
 	"bcm/api/metrics"
 	"bcm/api/openapi"
 	"bcm/api/problem"
 	"bcm/api/proxy"
 	"bcm/api/ratelimit"
-	"bcm/api/reverseproxy"
 	"bcm/api/storedfiles"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/kit"
-	"bcm/notify"
+	"bcm/internal/kit"
+	"bcm/internal/notify"
 	"bcm/pki"
 )
 
@@ -42,7 +40,7 @@ type Config struct {
 	ACME                bool            // an external authority signs the managers' HTTPS certificates
 	Console             http.Handler    // serves all paths outside the API; if nil, they return 404
 	// reverse proxies that may name the client and the public address; nil for none
-	Proxies          *reverseproxy.Trust
+	Proxies          *forwarded.Trust
 	LateRenewalLimit time.Duration    // how long after its expiry a node may renew its certificate; 0 means no limit
 	Name             string           // of this manager, for the header Bcm-Served-By
 	Version          string           // of this program
@@ -73,7 +71,7 @@ type API struct {
 	OpenStreams chan struct{} // one entry for each open stream
 	SesamProxy  *proxy.Proxy
 	Issuer      agentapi.Issuer
-	HTTPSIssuer httpscert.Issuer
+	HTTPSIssuer CertificateIssuer
 	agents      *agentapi.API
 	Closed      chan struct{} // closed when the manager shuts down
 	closeOnce   func()
@@ -120,7 +118,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 	})
 
 	a.Issuer = agentapi.Issuer{Key: cfg.Key, Now: cfg.Now}
-	a.HTTPSIssuer = httpscert.Issuer{Issuer: a.Issuer}
+	a.HTTPSIssuer = CertificateIssuer{Issuer: a.Issuer}
 	a.agents = agentapi.New(agentapi.Config{
 		Cluster:          cfg.Cluster,
 		Issuer:           a.Issuer,
@@ -155,7 +153,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 // CheckRouteRights returns an error if a route declares no right.
 func CheckRouteRights(table []Route) error {
 	for _, r := range table {
-		if r.Right != Anyone && r.Right != access.Self && !slices.Contains(access.Rights(), r.Right) {
+		if r.Right != openapi.Anyone && r.Right != fsm.SelfRight && !slices.Contains(fsm.Rights(), r.Right) {
 			return fmt.Errorf("api: route %s %s has no right declared", r.Method, r.Path)
 		}
 	}

@@ -7,10 +7,9 @@ import (
 	"time"
 
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/fsm"
-	"bcm/fsm/access"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -25,7 +24,7 @@ type Approval struct {
 	Action string `json:"action"`
 
 	// The object to change
-	Object naming.Object `json:"object"`
+	Object model.Object `json:"object"`
 
 	// Description of the data or protection that would be lost
 	Reason string `json:"reason"`
@@ -83,14 +82,14 @@ func (c *Call) askApproval(cmd fsm.Command) error {
 }
 
 // ShowApproval converts an approval request to its JSON type.
-func ShowApproval(api *API, _ *fsm.View, a *access.Approval) Approval {
+func ShowApproval(api *API, _ *fsm.View, a *fsm.Approval) Approval {
 	return Approval{
 		Meta:      MetaOf(&a.Meta),
 		By:        a.By,
 		Action:    a.Kind,
-		Object:    naming.ObjectOf(a.Object.Noun, a.Object.ID, a.Object.Name),
+		Object:    model.ObjectOf(a.Object.Noun, a.Object.ID, a.Object.Name),
 		Reason:    a.Reason,
-		Status:    string(a.StatusAt(fsm.At(api.Now()))),
+		Status:    string(a.StatusAt(table.At(api.Now()))),
 		ExpiresAt: a.ExpiresAt.Time(),
 		DecidedBy: a.DecidedBy,
 		DecidedAt: model.TimeOrNil(a.DecidedAt),

@@ -4,15 +4,16 @@ import (
 	"net/http"
 	"strings"
 
+	"bcm/api/openapi"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
 // authenticate identifies the user by the token, and checks the user's right to the route.
 func (c *Call) authenticate() error {
-	if c.Route.Right == Anyone {
+	if c.Route.Right == openapi.Anyone {
 		return nil
 	}
 
@@ -60,10 +61,10 @@ func (c *Call) authenticate() error {
 
 // Recheck authenticates the client again in a newer state, and checks the right to the route. A
 // request can outlast the session or the right.
-func (c *Call) Recheck(v *fsm.View) (*access.User, access.Access, error) {
+func (c *Call) Recheck(v *fsm.View) (*fsm.User, fsm.AccessRights, error) {
 	_, user, err := c.findToken(v, c.Token.Hash)
 	if err != nil {
-		return nil, access.Access{}, err
+		return nil, fsm.AccessRights{}, err
 	}
 
 	access := v.Access(user)
@@ -90,17 +91,17 @@ func requestToken(r *http.Request) (string, error) {
 
 // findToken returns the token with a hash, and its user. It returns an error for a session that was
 // not used for too long.
-func (a *API) findToken(v *fsm.View, hash []byte) (*access.Token, *access.User, error) {
-	now := fsm.At(a.Now())
-	t, u, err := tokencmd.Authenticate(v, hash, now)
+func (a *API) findToken(v *fsm.View, hash []byte) (*fsm.Token, *fsm.User, error) {
+	now := table.At(a.Now())
+	t, u, err := command.Authenticate(v, hash, now)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	if t.Kind == access.Session && now.Sub(a.activity.lastUse(t)) >= access.SessionIdle {
+	if t.Kind == fsm.Session && now.Sub(a.activity.lastUse(t)) >= fsm.SessionIdle {
 		return nil, nil, fsm.Errorf(fsm.Unauthorized,
 			"the session expired after %.0f minutes without activity; log in again",
-			access.SessionIdle.Minutes())
+			fsm.SessionIdle.Minutes())
 	}
 
 	return t, u, nil

@@ -14,7 +14,7 @@ import (
 
 	"bcm/api/hiding"
 	"bcm/fsm"
-	"bcm/fsm/access"
+	"bcm/fsm/table"
 )
 
 // Call is a request and its response. A handler gets it after the middleware has authorised it.
@@ -25,9 +25,9 @@ type Call struct {
 	Route    Route
 	Query    url.Values
 	body     []byte
-	User     *access.User // nil on routes without authentication
-	Token    *access.Token
-	Access   access.Access
+	User     *fsm.User // nil on routes without authentication
+	Token    *fsm.Token
+	Access   fsm.AccessRights
 	View     *fsm.View // the state that the handler reads
 	minIndex uint64    // index of the state that authorised the user; reads must not use an older one
 
@@ -143,7 +143,7 @@ func (c *Call) IfMatch() (uint64, error) {
 }
 
 // Find returns the row with an id or a name.
-func Find[T any](t fsm.Table[T], noun, ref string) (*T, error) {
+func Find[T any](t table.Table[T], noun, ref string) (*T, error) {
 	row, ok := t.Find(ref)
 	if !ok {
 		return nil, fsm.Errorf(fsm.NotFound, "no %s %q", noun, ref)
@@ -154,7 +154,7 @@ func Find[T any](t fsm.Table[T], noun, ref string) (*T, error) {
 // ChangeTarget returns the id and the expected index of the object that a request changes. A
 // retried request may name an object that its first attempt has removed; then ChangeTarget returns
 // the name, and the cluster returns the remembered result.
-func ChangeTarget[T any](c *Call, t fsm.Table[T], noun string, id func(*T) string) (string, uint64, error) {
+func ChangeTarget[T any](c *Call, t table.Table[T], noun string, id func(*T) string) (string, uint64, error) {
 	ref := c.PathParam(noun)
 	index, err := c.IfMatch()
 	if err != nil {
@@ -173,7 +173,7 @@ func ChangeTarget[T any](c *Call, t fsm.Table[T], noun string, id func(*T) strin
 }
 
 // ApplyAndGet makes a change and returns the object after it.
-func ApplyAndGet[T any](c *Call, cmd fsm.Command, noun string, table func(v *fsm.View) fsm.Table[T]) (*T, error) {
+func ApplyAndGet[T any](c *Call, cmd fsm.Command, noun string, table func(v *fsm.View) table.Table[T]) (*T, error) {
 	result, err := c.Apply(cmd)
 	if err != nil {
 		return nil, err
@@ -182,7 +182,7 @@ func ApplyAndGet[T any](c *Call, cmd fsm.Command, noun string, table func(v *fsm
 }
 
 // ChangedObject returns an object after it was changed.
-func ChangedObject[T any](t fsm.Table[T], noun, id string) (*T, error) {
+func ChangedObject[T any](t table.Table[T], noun, id string) (*T, error) {
 	row, ok := t.Get(id)
 	if !ok {
 		return nil, fsm.Errorf(fsm.NotFound, "%s %s was changed by this request, but has been deleted since", noun, id)

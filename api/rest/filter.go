@@ -3,11 +3,10 @@ package rest
 import (
 	"slices"
 
-	"bcm/api/foreign"
 	"bcm/api/listing"
-	"bcm/api/naming"
+	"bcm/api/model"
 	"bcm/fsm"
-	"bcm/fsm/access"
+	"bcm/fsm/table"
 )
 
 // ByNode returns a filter by the id or name of a node. It also finds rows that refer to a removed
@@ -18,7 +17,7 @@ func ByNode[T any](index string, has func(row *T, key string) bool) listing.Filt
 		Summary: "Id or name of the node",
 		Index:   index,
 		Has:     has,
-		IDs:     func(v *fsm.View, value string) []string { return naming.IDs(v, v.Nodes, value) },
+		IDs:     func(v *fsm.View, value string) []string { return model.MatchedIDs(v, v.Nodes, value) },
 		Key: func(_ *fsm.View, value string) (string, error) {
 			return "", Unknown("node", "node", value)
 		},
@@ -34,9 +33,9 @@ func ByClient[T any](index string, has func(row *T, key string) bool) listing.Fi
 		Index:       index,
 		KeyedByName: true,
 		Has:         has,
-		IDs:         func(v *fsm.View, value string) []string { return naming.IDs(v, v.Clients, value) },
+		IDs:         func(v *fsm.View, value string) []string { return model.MatchedIDs(v, v.Clients, value) },
 		Key: func(v *fsm.View, value string) (string, error) {
-			if v.Backups.Count("client", value) > 0 || foreign.Has(v, fsm.ServerClient, value) {
+			if v.Backups.Count("client", value) > 0 || model.HasForeign(v, fsm.ServerClient, value) {
 				return value, nil
 			}
 			return "", Unknown("client", "client", value)
@@ -53,9 +52,9 @@ func ByTask[T any](index string, has func(row *T, key string) bool) listing.Filt
 		Index:       index,
 		KeyedByName: true,
 		Has:         has,
-		IDs:         func(v *fsm.View, value string) []string { return naming.IDs(v, v.Tasks, value) },
+		IDs:         func(v *fsm.View, value string) []string { return model.MatchedIDs(v, v.Tasks, value) },
 		Key: func(v *fsm.View, value string) (string, error) {
-			if v.Backups.Count("task", value) > 0 || foreign.Has(v, fsm.ServerTask, value) {
+			if v.Backups.Count("task", value) > 0 || model.HasForeign(v, fsm.ServerTask, value) {
 				return value, nil
 			}
 			return "", Unknown("task", "task", value)
@@ -73,8 +72,8 @@ func SeverityRank[S ~string](order []S, state S) int64 {
 }
 
 // ByOrigin returns the filter for the origin of rows.
-func ByOrigin[T any](meta func(*T) *fsm.Meta) listing.Filter[T] {
-	return ByServer(func(row *T) string { return foreign.ServerOf(meta(row).ID) })
+func ByOrigin[T any](meta func(*T) *table.Meta) listing.Filter[T] {
+	return ByServer(func(row *T) string { return model.ServerOf(meta(row).ID) })
 }
 
 // ByAnyOrigin is [ByOrigin] for users and groups. Lists show one row for each name, which matches
@@ -86,8 +85,8 @@ func ByAnyOrigin[T any](kind fsm.RemoteKind, identify func(*T) (id, name string)
 		Key:     originKey,
 		HasInView: func(v *fsm.View, row *T, key string) bool {
 			id, name := identify(row)
-			if key == "" || foreign.ServerOf(id) == "" {
-				return key == foreign.ServerOf(id)
+			if key == "" || model.ServerOf(id) == "" {
+				return key == model.ServerOf(id)
 			}
 
 			_, ok := v.RemoteObject(key, kind, name)
@@ -111,7 +110,7 @@ const originSummary = "Origin: cluster, or the id or name of a SEP sesam server"
 
 // originKey returns the id of the server that an origin names, or "" for the cluster.
 func originKey(v *fsm.View, value string) (string, error) {
-	if value == access.OriginCluster {
+	if value == fsm.OriginCluster {
 		return "", nil
 	}
 

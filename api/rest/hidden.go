@@ -7,8 +7,7 @@ import (
 	"bcm/api/hiding"
 	"bcm/api/listing"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
+	"bcm/fsm/table"
 )
 
 // Filter returns what access lists hide from the user in the view of the call.
@@ -25,11 +24,11 @@ func (c *Call) Sees(row any) bool { return c.Filter().Sees(row) }
 
 // IsSubjectToACLs reports whether an access list could hide anything from the user.
 func (c *Call) IsSubjectToACLs() bool {
-	return c.View.ACLs.Len() > 0 && c.Access.Rank < access.ACLExemptRank
+	return c.View.ACLs.Len() > 0 && c.Access.Rank < fsm.ACLExemptRank
 }
 
 // MustSee returns an error if an access list of one of the objects doesn't include the user.
-func (c *Call) MustSee(guards []audit.Object) error { return c.MustSeeRow(hiding.Guards(guards)) }
+func (c *Call) MustSee(guards []fsm.ObjectRef) error { return c.MustSeeRow(hiding.Guards(guards)) }
 
 // MustSeeRow returns an error if an access list hides a row from the user. If that happens later,
 // while the call is still open, the call ends.
@@ -99,7 +98,7 @@ func (c *Call) RequestText() string {
 
 // FindVisible returns the row that the request path names. It returns an error if an access list
 // hides the row from the user.
-func FindVisible[T any](c *Call, t fsm.Table[T], noun string) (*T, error) {
+func FindVisible[T any](c *Call, t table.Table[T], noun string) (*T, error) {
 	row, err := Find(t, noun, c.PathParam(noun))
 	if err != nil {
 		return nil, err
@@ -110,7 +109,7 @@ func FindVisible[T any](c *Call, t fsm.Table[T], noun string) (*T, error) {
 
 // Visible returns the rows with the given ids, except those that access lists hide from the
 // user.
-func Visible[T any](c *Call, t fsm.Table[T], ids []string) (rows []*T) {
+func Visible[T any](c *Call, t table.Table[T], ids []string) (rows []*T) {
 	for _, id := range ids {
 		row, ok := t.Get(id)
 		if ok && c.Sees(row) {

@@ -5,10 +5,12 @@ import (
 	"encoding/json"
 	"net/url"
 	"strings"
+
+	"bcm/api/problem"
 )
 
 // requestID returns the id that the client sent, or else the one that the manager made.
-func (c *Call) requestID() string { return c.Request.Header.Get(RequestHeader) }
+func (c *Call) requestID() string { return c.Request.Header.Get(problem.RequestHeader) }
 
 // HasClientRequestID reports whether the client chose the request id, and so may retry with it.
 func (c *Call) HasClientRequestID() bool { return c.hasClientRequestID }

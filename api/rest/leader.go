@@ -6,8 +6,7 @@ import (
 	"bcm/api/backend"
 	"bcm/api/proxy"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 )
 
 // initSesamProxy makes the proxy to SEP sesam servers.
@@ -110,7 +109,7 @@ func (c *Call) handleRedirectParam() bool {
 // CheckMajority returns an error if a command would cost the cluster its majority. The command
 // checks the same, but the state learns of a failed manager later than the raft group does.
 func (c *Call) CheckMajority(cmd fsm.Command) error {
-	if !c.Access.May(access.ClusterWrite) {
+	if !c.Access.May(fsm.ClusterWrite) {
 		return nil // the command is refused with the missing right
 	}
 
@@ -121,5 +120,5 @@ func (c *Call) CheckMajority(cmd fsm.Command) error {
 		}
 	}
 
-	return clustercmd.CheckMajority(c.View.Tables, cmd, voters)
+	return command.CheckMajority(c.View.Tables, cmd, voters)
 }

@@ -24,7 +24,6 @@ import (
 
 // These are the names of the API's own headers.
 const (
-	RequestHeader     = problem.RequestHeader
 	IndexHeader       = "Bcm-Index"
 	ServedByHeader    = "Bcm-Served-By"
 	LeaderHeader      = "Bcm-Leader"
@@ -47,9 +46,6 @@ const (
 	CallTimeout   = 15 * time.Second // of requests other than long polls
 	LookupTimeout = 2 * time.Second  // to ask the leader about an unknown token
 )
-
-// Anyone is the right of routes that need no login.
-const Anyone = openapi.Anyone
 
 // measure counts the request in the metrics, under the path of its route.
 func (a *API) measure(g *gin.Context) {
@@ -110,12 +106,12 @@ func (c *Call) assignRequestID() error {
 	sent := c.requestID()
 	c.hasClientRequestID = isValidRequestID(sent)
 	if !c.hasClientRequestID {
-		c.Request.Header.Set(RequestHeader, pki.NewID())
+		c.Request.Header.Set(problem.RequestHeader, pki.NewID())
 	}
 
-	c.SetHeader(RequestHeader, c.requestID())
+	c.SetHeader(problem.RequestHeader, c.requestID())
 	if sent != "" && !c.hasClientRequestID {
-		return Invalid(RequestHeader, "must have 1 to %d printable characters without spaces", maxRequestID)
+		return Invalid(problem.RequestHeader, "must have 1 to %d printable characters without spaces", maxRequestID)
 	}
 
 	return nil

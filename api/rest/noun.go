@@ -7,7 +7,7 @@ import (
 
 	"bcm/api/listing"
 	"bcm/fsm"
-	"bcm/fsm/access"
+	"bcm/fsm/table"
 )
 
 // Definition is an entry in the list of nouns: a [Noun], or an [Area] that has no list of objects.
@@ -28,16 +28,16 @@ func (Area) Topics() []Topic { return nil }
 // Noun defines one kind of object: its list with filters, orders and search, its other routes, and
 // its topic of the event stream. The rows T of the state are shown as D.
 type Noun[T, D any] struct {
-	Name        string       // plural: the path of the list below /v1/, and the name of the topic
-	Right       access.Right // to read the objects
-	OperationID string       // operation id of the list
-	Summary     string       // what the list does, in a line
-	HasTopic    bool         // whether the event stream has a topic for these objects
-	Routes      []Route      // all routes except the list
+	Name        string    // plural: the path of the list below /v1/, and the name of the topic
+	Right       fsm.Right // to read the objects
+	OperationID string    // operation id of the list
+	Summary     string    // what the list does, in a line
+	HasTopic    bool      // whether the event stream has a topic for these objects
+	Routes      []Route   // all routes except the list
 
 	// These fields are those of [listing.Listing].
-	Table        func(v *fsm.View) fsm.Table[T]
-	Meta         func(row *T) *fsm.Meta
+	Table        func(v *fsm.View) table.Table[T]
+	Meta         func(row *T) *table.Meta
 	Filters      []listing.Filter[T]
 	Orders       []listing.Order[T]
 	DefaultSort  string
@@ -136,7 +136,7 @@ func ShowTo[T, D any](c *Call, row *T, show func(*API, *fsm.View, *T) D, redact 
 // Topic is one kind of object whose changes can be streamed.
 type Topic struct {
 	Name  string // also the noun of removals in the audit trail
-	Right access.Right
+	Right fsm.Right
 	// Changes returns the objects that have changed after index and that the user may see, in the
 	// order of their changes.
 	Changes func(c *Call, index uint64) []Change

@@ -7,17 +7,15 @@ import (
 	"time"
 
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/sesamstate"
 	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
 )
 
 // Actor returns who did something, with the name of a node instead of its id.
 func Actor(v *fsm.View, by string) string {
 	if id, ok := CutActorKind(by, "node"); ok {
-		return "node:" + naming.Node(v, id)
+		return "node:" + model.NodeName(v, id)
 	}
 	return by
 }
@@ -47,7 +45,7 @@ func (m Meta) meta() Meta   { return m }
 func (m Meta) etag() string { return `"` + strconv.FormatUint(m.Index, 10) + `"` }
 
 // MetaOf converts the fields that all rows share to their JSON type.
-func MetaOf(m *fsm.Meta) Meta {
+func MetaOf(m *table.Meta) Meta {
 	return Meta{
 		ID:        m.ID,
 		CreatedAt: m.CreatedAt.Time(),
@@ -99,15 +97,15 @@ type Origin struct {
 func OriginOf(v *fsm.View, id string) Origin {
 	m, ok := v.RemoteObjects.Get(id)
 	if !ok {
-		return Origin{Origin: access.OriginCluster}
+		return Origin{Origin: fsm.OriginCluster}
 	}
 	return RemoteOrigin(v, m.Server, m.UpdatedAt)
 }
 
 // RemoteOrigin returns the origin of an object that was found on a server.
-func RemoteOrigin(v *fsm.View, server string, at fsm.Time) Origin {
+func RemoteOrigin(v *fsm.View, server string, at table.Time) Origin {
 	return Origin{
-		Origin: naming.Node(v, server),
+		Origin: model.NodeName(v, server),
 		SeenAt: model.TimeOrNil(at),
 		Stale:  IsStale(v, server),
 	}
@@ -119,7 +117,7 @@ func FindRemote[T any](
 	c *Call,
 	param string,
 	kind fsm.RemoteKind,
-	row func(v *fsm.View, m *sesamstate.RemoteObject) *T,
+	row func(v *fsm.View, m *fsm.RemoteObject) *T,
 ) *T {
 	ref := c.PathParam(param)
 	m, ok := c.View.RemoteObjects.Get(ref)

@@ -54,7 +54,7 @@ func (a *API) convertError(ctx huma.Context, _ string, v any) (any, error) {
 		e.Message += ": " + strings.Join(details, "; ")
 	}
 
-	return problem.Of(a.Logger, ctx.Header(RequestHeader), e), nil
+	return problem.Of(a.Logger, ctx.Header(problem.RequestHeader), e), nil
 }
 
 // HumaError converts an error to one that huma writes unchanged.

@@ -10,7 +10,7 @@ import (
 
 	"bcm/api/openapi"
 	"bcm/api/proxy"
-	"bcm/fsm/access"
+	"bcm/fsm"
 )
 
 // PageParams returns the parameters of lists with a fixed order.
@@ -38,7 +38,7 @@ type Param struct{ Name, Kind, Summary string }
 
 func newRoute(
 	method, path string,
-	right access.Right,
+	right fsm.Right,
 	id, summary string,
 	bind Binder,
 	params []Param,
@@ -58,33 +58,33 @@ func newRoute(
 }
 
 // Get returns a route for GET requests.
-func Get(path string, right access.Right, id, summary string, bind Binder, params ...Param) Route {
+func Get(path string, right fsm.Right, id, summary string, bind Binder, params ...Param) Route {
 	return newRoute(http.MethodGet, path, right, id, summary, bind, params)
 }
 
 // Post returns a route for POST requests.
-func Post(path string, right access.Right, id, summary string, bind Binder, params ...Param) Route {
+func Post(path string, right fsm.Right, id, summary string, bind Binder, params ...Param) Route {
 	return newRoute(http.MethodPost, path, right, id, summary, bind, params)
 }
 
 // Put returns a route for PUT requests.
-func Put(path string, right access.Right, id, summary string, bind Binder) Route {
+func Put(path string, right fsm.Right, id, summary string, bind Binder) Route {
 	return newRoute(http.MethodPut, path, right, id, summary, bind, nil)
 }
 
 // Patch returns a route for PATCH requests.
-func Patch(path string, right access.Right, id, summary string, bind Binder) Route {
+func Patch(path string, right fsm.Right, id, summary string, bind Binder) Route {
 	return newRoute(http.MethodPatch, path, right, id, summary, bind, nil)
 }
 
 // Delete returns a route for DELETE requests.
-func Delete(path string, right access.Right, id, summary string, bind Binder, params ...Param) Route {
+func Delete(path string, right fsm.Right, id, summary string, bind Binder, params ...Param) Route {
 	return newRoute(http.MethodDelete, path, right, id, summary, bind, params)
 }
 
 // ProxyRoute returns a route that forwards all methods to a SEP sesam server, with their query and
 // body. Its path ends in {path}, which matches all paths below.
-func ProxyRoute(path string, right access.Right, id, summary string, bind Binder) Route {
+func ProxyRoute(path string, right fsm.Right, id, summary string, bind Binder) Route {
 	return newRoute(openapi.AnyMethod, path, right, id, summary, bind, nil).Streaming()
 }
 

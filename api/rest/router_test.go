@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/gin-gonic/gin"
+
+	"bcm/api/openapi"
 )
 
 func TestRouter(t *testing.T) {
@@ -16,15 +18,15 @@ func TestRouter(t *testing.T) {
 	echo := func(g *gin.Context) { g.String(http.StatusOK, "%s %v", g.FullPath(), g.Params) }
 
 	for _, r := range []Route{
-		Get("/v1/nodes", Anyone, "", "", nil),
-		Get("/v1/nodes/{node}", Anyone, "", "", nil),
-		Delete("/v1/nodes/{node}", Anyone, "", "", nil),
-		Post("/v1/nodes/probe", Anyone, "", "", nil),
-		Post("/v1/nodes/{node}/drain", Anyone, "", "", nil),
-		Get("/v1/events/{event}", Anyone, "", "", nil),
-		Get("/v1/events/verify", Anyone, "", "", nil),
-		Get("/v1/stream", Anyone, "", "", nil).Streaming(),
-		ProxyRoute("/v1/nodes/{node}/proxy/{path}", Anyone, "", "", nil),
+		Get("/v1/nodes", openapi.Anyone, "", "", nil),
+		Get("/v1/nodes/{node}", openapi.Anyone, "", "", nil),
+		Delete("/v1/nodes/{node}", openapi.Anyone, "", "", nil),
+		Post("/v1/nodes/probe", openapi.Anyone, "", "", nil),
+		Post("/v1/nodes/{node}/drain", openapi.Anyone, "", "", nil),
+		Get("/v1/events/{event}", openapi.Anyone, "", "", nil),
+		Get("/v1/events/verify", openapi.Anyone, "", "", nil),
+		Get("/v1/stream", openapi.Anyone, "", "", nil).Streaming(),
+		ProxyRoute("/v1/nodes/{node}/proxy/{path}", openapi.Anyone, "", "", nil),
 	} {
 		router.Match(r.Methods(), routerPath(r.Path), echo)
 	}

@@ -7,9 +7,7 @@ import (
 	"sync"
 
 	"bcm/api/hiding"
-	"bcm/api/revocation"
 	"bcm/fsm"
-	"bcm/fsm/access"
 )
 
 // StreamPath is the path of the event stream.
@@ -17,7 +15,7 @@ const StreamPath = "/v1/stream"
 
 // watchedRequest is a request that ends as soon as its user would no longer be allowed to make it.
 type watchedRequest struct {
-	*revocation.Watch
+	*RevocationWatch
 
 	mu         sync.Mutex
 	rows       []any                     // that the response reveals
@@ -35,7 +33,7 @@ func (c *Call) startWatch() {
 	}
 
 	c.watch = new(watchedRequest)
-	c.watch.Watch = revocation.Start(c.Writer, c.Request, c.stillAllowed)
+	c.watch.RevocationWatch = watchRevocation(c.Writer, c.Request, c.stillAllowed)
 	c.Writer = c.watch.Writer()
 	c.Request = c.watch.Request()
 
@@ -81,7 +79,7 @@ func (c *Call) stillAllowed(active bool) error {
 	return c.watch.check(v, user)
 }
 
-func (r *watchedRequest) check(v *fsm.View, user *access.User) error {
+func (r *watchedRequest) check(v *fsm.View, user *fsm.User) error {
 	r.mu.Lock()
 	rows := slices.Clone(r.rows)
 	conditions := slices.Clone(r.conditions)
@@ -123,7 +121,7 @@ func (c *Call) RequireWhileOpen(condition func(v *fsm.View) error) {
 
 // EndWithoutRight ends the call when the user loses a right that it needs in addition to the
 // route's.
-func (c *Call) EndWithoutRight(right access.Right) {
+func (c *Call) EndWithoutRight(right fsm.Right) {
 	c.RequireWhileOpen(func(v *fsm.View) error {
 		_, access, err := c.Recheck(v)
 		if err != nil {

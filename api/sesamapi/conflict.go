@@ -2,12 +2,9 @@ package sesamapi
 
 import (
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
@@ -85,10 +82,10 @@ func visibleConflicts(c *rest.Call) []Conflict {
 // seesRemoteObject reports whether access lists let the user see the objects of this kind and name
 // on SEP sesam servers.
 func seesRemoteObject(c *rest.Call, kind fsm.RemoteKind, name string) bool {
-	return c.Sees(&sesamstate.RemoteObject{Kind: kind, Observed: fsm.Observed{Name: name}})
+	return c.Sees(&fsm.RemoteObject{Kind: kind, Observed: fsm.Observed{Name: name}})
 }
 
-func showConflict(v *fsm.View, d *sesamstate.SyncConflict) Conflict {
+func showConflict(v *fsm.View, d *fsm.SyncConflict) Conflict {
 	out := Conflict{
 		Kind:   string(d.Kind),
 		Name:   d.Name,
@@ -102,8 +99,8 @@ func showConflict(v *fsm.View, d *sesamstate.SyncConflict) Conflict {
 			Facts:        showFacts(s.Facts),
 			ChangedThere: showRemoteChange(s.Changed, s.ChangedBy),
 		}
-		if s.Origin != access.OriginCluster {
-			side.Origin = naming.Node(v, s.Origin)
+		if s.Origin != fsm.OriginCluster {
+			side.Origin = model.NodeName(v, s.Origin)
 		}
 
 		out.Sides = append(out.Sides, side)
@@ -118,7 +115,7 @@ func listConflicts(c *rest.Call) (Conflicts, error) {
 }
 
 func resolveConflict(c *rest.Call, in *ConflictDecision) (ConflictAnswer, error) {
-	_, err := c.Apply(&sesamcmd.ResolveConflict{
+	_, err := c.Apply(&command.ResolveConflict{
 		Kind:   fsm.RemoteKind(in.Kind),
 		Name:   in.Name,
 		Winner: in.Take,

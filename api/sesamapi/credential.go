@@ -4,13 +4,11 @@ import (
 	"slices"
 
 	"bcm/api/listing"
-	"bcm/api/naming"
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/remote"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -99,9 +97,9 @@ type CredentialChange struct {
 	Servers *[]string `json:"servers,omitempty"`
 }
 
-func credentialTable(v *fsm.View) fsm.Table[sesamstate.Credential] { return v.Credentials }
-func credentialMeta(r *sesamstate.Credential) *fsm.Meta            { return &r.Meta }
-func credentialID(r *sesamstate.Credential) string                 { return r.ID }
+func credentialTable(v *fsm.View) table.Table[fsm.Credential] { return v.Credentials }
+func credentialMeta(r *fsm.Credential) *table.Meta            { return &r.Meta }
+func credentialID(r *fsm.Credential) string                   { return r.ID }
 
 func showDirectory(d *fsm.Directory) Directory {
 	return Directory{
@@ -115,7 +113,7 @@ func showDirectory(d *fsm.Directory) Directory {
 	}
 }
 
-func showCredential(_ *rest.API, v *fsm.View, r *sesamstate.Credential) Credential {
+func showCredential(_ *rest.API, v *fsm.View, r *fsm.Credential) Credential {
 	out := Credential{
 		Meta:      rest.MetaOf(&r.Meta),
 		Name:      r.Name,
@@ -127,15 +125,15 @@ func showCredential(_ *rest.API, v *fsm.View, r *sesamstate.Credential) Credenti
 	}
 
 	for _, id := range r.Servers {
-		if id != sesamstate.AllServers {
-			id = naming.Node(v, id)
+		if id != fsm.AllServers {
+			id = model.NodeName(v, id)
 		}
 		out.Servers = append(out.Servers, id)
 	}
 
-	for s := range v.Servers.By("mode", string(sesamstate.Managed)) {
+	for s := range v.Servers.By("mode", string(fsm.Managed)) {
 		if r.SecretPending(s) {
-			out.Waiting = append(out.Waiting, naming.Node(v, s.ID))
+			out.Waiting = append(out.Waiting, model.NodeName(v, s.ID))
 		}
 	}
 
@@ -145,44 +143,44 @@ func showCredential(_ *rest.API, v *fsm.View, r *sesamstate.Credential) Credenti
 }
 
 // CredentialNoun defines directory credentials.
-func CredentialNoun() rest.Noun[sesamstate.Credential, Credential] {
-	return rest.Noun[sesamstate.Credential, Credential]{
+func CredentialNoun() rest.Noun[fsm.Credential, Credential] {
+	return rest.Noun[fsm.Credential, Credential]{
 		Name:        "credentials",
-		Right:       access.UsersRead,
+		Right:       fsm.UsersRead,
 		OperationID: "listCredentials",
 		Summary:     "List directory credentials",
 		Table:       credentialTable,
 		Meta:        credentialMeta,
 		Show:        showCredential,
 		DefaultSort: "rank,name",
-		Filters: []listing.Filter[sesamstate.Credential]{
+		Filters: []listing.Filter[fsm.Credential]{
 			{
 				Name:          "type",
 				Summary:       "Type of directory",
-				AllowedValues: rest.Strings(remote.DirectoryTypes()),
-				Has: func(r *sesamstate.Credential, key string) bool {
+				AllowedValues: rest.Strings(fsm.DirectoryTypes()),
+				Has: func(r *fsm.Credential, key string) bool {
 					return string(r.Directory.Type) == key
 				},
 			},
-			listing.Bool("enabled", "Only enabled or only disabled credentials", func(r *sesamstate.Credential) bool {
+			listing.Bool("enabled", "Only enabled or only disabled credentials", func(r *fsm.Credential) bool {
 				return r.Enabled
 			}),
 		},
-		Orders: []listing.Order[sesamstate.Credential]{
-			listing.ByName("name", func(r *sesamstate.Credential) string { return r.Name }),
-			listing.ByName("type", func(r *sesamstate.Credential) string { return string(r.Directory.Type) }),
-			listing.ByNumber("rank", func(r *sesamstate.Credential) int64 { return int64(r.Directory.Rank) }),
+		Orders: []listing.Order[fsm.Credential]{
+			listing.ByName("name", func(r *fsm.Credential) string { return r.Name }),
+			listing.ByName("type", func(r *fsm.Credential) string { return string(r.Directory.Type) }),
+			listing.ByNumber("rank", func(r *fsm.Credential) int64 { return int64(r.Directory.Rank) }),
 			listing.ByCreation("", credentialMeta),
 			listing.ByChange(credentialMeta),
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/credentials", access.UsersWrite, "createCredential",
+			rest.Post("/v1/credentials", fsm.UsersWrite, "createCredential",
 				"Create a directory credential", rest.Create("/v1/credentials/", createCredential)),
-			rest.Get("/v1/credentials/{credential}", access.UsersRead, "getCredential",
+			rest.Get("/v1/credentials/{credential}", fsm.UsersRead, "getCredential",
 				"Get a directory credential", rest.Handle(getCredential)),
-			rest.Patch("/v1/credentials/{credential}", access.UsersWrite, "updateCredential",
+			rest.Patch("/v1/credentials/{credential}", fsm.UsersWrite, "updateCredential",
 				"Update a directory credential", rest.HandleJSON(updateCredential)),
-			rest.Delete("/v1/credentials/{credential}", access.UsersWrite, "removeCredential",
+			rest.Delete("/v1/credentials/{credential}", fsm.UsersWrite, "removeCredential",
 				"Delete a directory credential from the cluster and its servers", rest.NoContent(removeCredential)),
 		},
 	}
@@ -219,7 +217,7 @@ func createCredential(c *rest.Call, in *CredentialInput) (Credential, error) {
 		return Credential{}, err
 	}
 
-	return applyCredentialCommand(c, &sesamcmd.CreateCredential{
+	return applyCredentialCommand(c, &command.CreateCredential{
 		ID:       id,
 		Name:     in.Name,
 		Disabled: in.Enabled != nil && !*in.Enabled,
@@ -243,7 +241,7 @@ func updateCredential(c *rest.Call, in *CredentialChange) (Credential, error) {
 		return Credential{}, err
 	}
 
-	cmd := &sesamcmd.UpdateCredential{
+	cmd := &command.UpdateCredential{
 		ID:       id,
 		IfIndex:  index,
 		Name:     in.Name,
@@ -277,6 +275,6 @@ func removeCredential(c *rest.Call) error {
 		return err
 	}
 
-	_, err = c.Apply(&sesamcmd.RemoveCredential{ID: id, IfIndex: index})
+	_, err = c.Apply(&command.RemoveCredential{ID: id, IfIndex: index})
 	return err
 }

@@ -1,22 +1,22 @@
 package sesamapi
 
 import (
+	"bcm/api/openapi"
 	"bcm/api/proxy"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
 )
 
 // ProxyArea defines the routes through which requests reach SEP sesam servers.
 func ProxyArea() rest.Area {
 	return rest.Area{
-		rest.ProxyRoute("/v1/nodes/{node}/proxy/{path}", access.NodesRead, "proxyNode",
+		rest.ProxyRoute("/v1/nodes/{node}/proxy/{path}", fsm.NodesRead, "proxyNode",
 			"Call the API of a SEP sesam server as your group's account, "+
 				"or as the cluster's account with nodes:write and users:write",
 			rest.Forward(proxyToServer)),
-		rest.ProxyRoute(proxy.NodeRoute, rest.Anyone, "passThrough",
+		rest.ProxyRoute(proxy.NodeRoute, openapi.Anyone, "passThrough",
 			"Forward requests of a SEP sesam server's own clients", rest.DocumentOnly),
-		rest.ProxyRoute(proxy.ClientRoute, rest.Anyone, "passClient",
+		rest.ProxyRoute(proxy.ClientRoute, openapi.Anyone, "passClient",
 			"Forward a SEP sesam client to its assigned server", rest.DocumentOnly),
 	}
 }
@@ -44,10 +44,10 @@ func proxyToServer(c *rest.Call) error {
 // proxyUser implements [proxy.User] for the user who sent a call.
 type proxyUser struct{ c *rest.Call }
 
-func (u proxyUser) Name() string          { return u.c.User.Name }
-func (u proxyUser) Access() access.Access { return u.c.Access }
+func (u proxyUser) Name() string             { return u.c.User.Name }
+func (u proxyUser) Access() fsm.AccessRights { return u.c.Access }
 
-func (u proxyUser) Recheck(v *fsm.View) (access.Access, error) {
+func (u proxyUser) Recheck(v *fsm.View) (fsm.AccessRights, error) {
 	_, access, err := u.c.Recheck(v)
 	return access, err
 }

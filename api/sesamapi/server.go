@@ -3,11 +3,9 @@ package sesamapi
 import (
 	"bcm/api/backupapi"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/proxy"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/sesamstate"
 )
 
 // SesamServer has the fields that only nodes with a SEP sesam server have.
@@ -75,10 +73,10 @@ func ShowServer(v *fsm.View, id string) (*string, *SesamServer) {
 		Lacks:       model.Labels(s.MissingCapabilities),
 	}
 	if s.Via != "" {
-		out.Via = naming.Node(v, s.Via)
+		out.Via = model.NodeName(v, s.Via)
 	}
 	if s.Monitor != "" {
-		out.Carrier = naming.Node(v, s.Monitor)
+		out.Carrier = model.NodeName(v, s.Monitor)
 	}
 
 	return &mode, out
@@ -125,7 +123,7 @@ type GroupAccountInput struct {
 	Password string `json:"password,omitempty"`
 }
 
-func showAccounts(v *fsm.View, s *sesamstate.SesamServer) []GroupAccount {
+func showAccounts(v *fsm.View, s *fsm.SesamServer) []GroupAccount {
 	all := []GroupAccount{}
 	for _, a := range s.Accounts {
 		if g, ok := v.Groups.Get(a.Group); ok {
@@ -139,7 +137,7 @@ func showAccounts(v *fsm.View, s *sesamstate.SesamServer) []GroupAccount {
 // SealAccounts converts a change of accounts for a command; nil means no change. Each password is
 // sealed for one group on one server. Groups that share an account get the same password, so that
 // they also share its session.
-func SealAccounts(c *rest.Call, server string, in *[]GroupAccountInput) (*[]sesamstate.GroupAccount, error) {
+func SealAccounts(c *rest.Call, server string, in *[]GroupAccountInput) (*[]fsm.GroupAccount, error) {
 	if in == nil {
 		return nil, nil
 	}
@@ -151,14 +149,14 @@ func SealAccounts(c *rest.Call, server string, in *[]GroupAccountInput) (*[]sesa
 		}
 	}
 
-	all := []sesamstate.GroupAccount{}
+	all := []fsm.GroupAccount{}
 	for _, a := range *in {
 		g, ok := c.View.Groups.Find(a.Group)
 		if !ok {
 			return nil, rest.Unknown("accounts", "group", a.Group)
 		}
 
-		account := sesamstate.GroupAccount{Group: g.ID, Account: a.User}
+		account := fsm.GroupAccount{Group: g.ID, Account: a.User}
 		account.Password = c.Seal(account.SealContext(server), passwords[a.User])
 		all = append(all, account)
 	}
@@ -176,7 +174,7 @@ type Entrance struct {
 	To int `json:"to,omitempty"`
 }
 
-func showEntrances(s *sesamstate.SesamServer) []Entrance {
+func showEntrances(s *fsm.SesamServer) []Entrance {
 	out := make([]Entrance, 0, len(s.Entrances))
 	for _, e := range s.Entrances {
 		out = append(out, Entrance(e))
@@ -198,7 +196,7 @@ func EntrancesOf(in *[]Entrance) *[]fsm.Entrance {
 	return &out
 }
 
-func findServer(c *rest.Call, ref string) (*sesamstate.SesamServer, error) {
+func findServer(c *rest.Call, ref string) (*fsm.SesamServer, error) {
 	n, err := rest.Find(c.View.Nodes, "node", ref)
 	if err != nil {
 		return nil, err

@@ -7,9 +7,7 @@ import (
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/remote"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/table"
 )
 
 // ServerObject is the last known state of an object on a SEP sesam server.
@@ -50,7 +48,7 @@ type ServerObject struct {
 	Shown map[string]any `json:"shown"`
 }
 
-func showServerObject(_ *rest.API, v *fsm.View, m *sesamstate.RemoteObject) ServerObject {
+func showServerObject(_ *rest.API, v *fsm.View, m *fsm.RemoteObject) ServerObject {
 	out := ServerObject{
 		Meta:    rest.MetaOf(&m.Meta),
 		Kind:    string(m.Kind),
@@ -71,17 +69,17 @@ func showServerObject(_ *rest.API, v *fsm.View, m *sesamstate.RemoteObject) Serv
 }
 
 // ServerObjectNoun defines the list of objects last seen on a SEP sesam server.
-func ServerObjectNoun() rest.Noun[sesamstate.RemoteObject, ServerObject] {
-	return rest.Noun[sesamstate.RemoteObject, ServerObject]{
+func ServerObjectNoun() rest.Noun[fsm.RemoteObject, ServerObject] {
+	return rest.Noun[fsm.RemoteObject, ServerObject]{
 		Name:        "nodes/{node}/objects",
-		Right:       access.DataRead,
+		Right:       fsm.DataRead,
 		OperationID: "listNodeObjects",
 		Summary:     "List the objects last seen on a SEP sesam server",
-		Table:       func(v *fsm.View) fsm.Table[sesamstate.RemoteObject] { return v.RemoteObjects },
+		Table:       func(v *fsm.View) table.Table[fsm.RemoteObject] { return v.RemoteObjects },
 		Meta:        remoteMeta,
 		Show:        showServerObject,
 		DefaultSort: "name",
-		Scope: func(c *rest.Call) ([]listing.Condition[sesamstate.RemoteObject], error) {
+		Scope: func(c *rest.Call) ([]listing.Condition[fsm.RemoteObject], error) {
 			n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
 			if err != nil {
 				return nil, err
@@ -90,39 +88,39 @@ func ServerObjectNoun() rest.Noun[sesamstate.RemoteObject, ServerObject] {
 				return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server", n.Name)
 			}
 
-			byServer := listing.Filter[sesamstate.RemoteObject]{
+			byServer := listing.Filter[fsm.RemoteObject]{
 				Index: "server",
-				Has:   func(m *sesamstate.RemoteObject, key string) bool { return m.Server == key },
+				Has:   func(m *fsm.RemoteObject, key string) bool { return m.Server == key },
 			}
 
 			return listing.FixedCondition(byServer, n.ID), nil
 		},
-		Filters: []listing.Filter[sesamstate.RemoteObject]{
+		Filters: []listing.Filter[fsm.RemoteObject]{
 			{
 				Name:          "kind",
 				Summary:       "Kind of object",
-				AllowedValues: rest.Strings(remote.ObjectKinds()),
+				AllowedValues: rest.Strings(fsm.RemoteKinds()),
 				Index:         "kind",
-				Has:           func(m *sesamstate.RemoteObject, key string) bool { return string(m.Kind) == key },
+				Has:           func(m *fsm.RemoteObject, key string) bool { return string(m.Kind) == key },
 			},
 			{
 				Name:    "status",
 				Summary: "Status of the object, with the cluster's status names",
-				Has:     func(m *sesamstate.RemoteObject, key string) bool { return m.State == key },
+				Has:     func(m *fsm.RemoteObject, key string) bool { return m.State == key },
 			},
-			listing.Bool("enabled", "Only enabled or only disabled objects", func(m *sesamstate.RemoteObject) bool {
+			listing.Bool("enabled", "Only enabled or only disabled objects", func(m *fsm.RemoteObject) bool {
 				return m.Facts.Enabled
 			}),
 		},
-		Orders: []listing.Order[sesamstate.RemoteObject]{
-			listing.ByName("name", func(m *sesamstate.RemoteObject) string { return m.Name }),
-			listing.ByName("kind", func(m *sesamstate.RemoteObject) string { return string(m.Kind) }),
-			listing.ByName("status", func(m *sesamstate.RemoteObject) string { return m.State }),
-			listing.ByName("parent", func(m *sesamstate.RemoteObject) string { return m.Parent }),
-			listing.ByTime("at", "", func(m *sesamstate.RemoteObject) fsm.Time { return m.At }),
+		Orders: []listing.Order[fsm.RemoteObject]{
+			listing.ByName("name", func(m *fsm.RemoteObject) string { return m.Name }),
+			listing.ByName("kind", func(m *fsm.RemoteObject) string { return string(m.Kind) }),
+			listing.ByName("status", func(m *fsm.RemoteObject) string { return m.State }),
+			listing.ByName("parent", func(m *fsm.RemoteObject) string { return m.Parent }),
+			listing.ByTime("at", "", func(m *fsm.RemoteObject) table.Time { return m.At }),
 			listing.ByChange(remoteMeta),
 		},
 	}
 }
 
-func remoteMeta(m *sesamstate.RemoteObject) *fsm.Meta { return &m.Meta }
+func remoteMeta(m *fsm.RemoteObject) *table.Meta { return &m.Meta }

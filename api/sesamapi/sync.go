@@ -5,14 +5,11 @@ import (
 
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
 )
 
 // SyncState is the synchronisation status of a SEP sesam server.
@@ -79,7 +76,7 @@ type ChangedThere struct {
 	ChangedBy *string `json:"changed_by"`
 }
 
-func showRemoteChange(at fsm.Time, by string) ChangedThere {
+func showRemoteChange(at table.Time, by string) ChangedThere {
 	c := ChangedThere{ChangedAt: model.TimeOrNil(at)}
 	if by != "" {
 		c.ChangedBy = &by
@@ -134,9 +131,9 @@ type SyncAnswer struct {
 	Diffs []SyncDiff `json:"diffs"`
 }
 
-func syncStatus(v *fsm.View, s *sesamstate.SesamServer) string {
+func syncStatus(v *fsm.View, s *fsm.SesamServer) string {
 	switch {
-	case s.Mode == sesamstate.Standalone:
+	case s.Mode == fsm.Standalone:
 		return rest.SyncStandalone
 	case !s.Reachable() || sesamsync.HasLostUsers(v.Tables, s):
 		return rest.SyncUnreachable
@@ -156,12 +153,12 @@ func syncStatus(v *fsm.View, s *sesamstate.SesamServer) string {
 	return rest.SyncInStep
 }
 
-func serverMeta(s *sesamstate.SesamServer) *fsm.Meta { return &s.Meta }
+func serverMeta(s *fsm.SesamServer) *table.Meta { return &s.Meta }
 
-func showSync(_ *rest.API, v *fsm.View, s *sesamstate.SesamServer) SyncState {
+func showSync(_ *rest.API, v *fsm.View, s *fsm.SesamServer) SyncState {
 	out := SyncState{
 		Meta:    rest.MetaOf(&s.Meta),
-		Node:    naming.Node(v, s.ID),
+		Node:    model.NodeName(v, s.ID),
 		Mode:    string(s.Mode),
 		Status:  syncStatus(v, s),
 		Reached: s.Sync.ReachedRevision,
@@ -172,10 +169,10 @@ func showSync(_ *rest.API, v *fsm.View, s *sesamstate.SesamServer) SyncState {
 	if s.Error != "" {
 		out.Error = s.Error
 	} else if sesamsync.HasLostUsers(v.Tables, s) {
-		out.Error = "its users can't be read: " + s.MissingCapabilities[sesamstate.CanUsers]
+		out.Error = "its users can't be read: " + s.MissingCapabilities[fsm.CanUsers]
 	}
 
-	if s.Mode == sesamstate.Managed {
+	if s.Mode == fsm.Managed {
 		out.Wanted = sesamsync.Revision(v.Tables)
 		out.Drift = len(sesamsync.Differences(v, s))
 		lacking, _ := sesamsync.UsersLackingPassword(v.Tables, s.ID)
@@ -186,55 +183,55 @@ func showSync(_ *rest.API, v *fsm.View, s *sesamstate.SesamServer) SyncState {
 }
 
 // SyncNoun defines the synchronisation of SEP sesam servers.
-func SyncNoun() rest.Noun[sesamstate.SesamServer, SyncState] {
-	return rest.Noun[sesamstate.SesamServer, SyncState]{
+func SyncNoun() rest.Noun[fsm.SesamServer, SyncState] {
+	return rest.Noun[fsm.SesamServer, SyncState]{
 		Name:        "sync",
-		Right:       access.NodesRead,
+		Right:       fsm.NodesRead,
 		OperationID: "listSync",
 		Summary:     "List the sync status of SEP sesam servers",
-		Table:       func(v *fsm.View) fsm.Table[sesamstate.SesamServer] { return v.Servers },
+		Table:       func(v *fsm.View) table.Table[fsm.SesamServer] { return v.Servers },
 		Meta:        serverMeta,
 		Show:        showSync,
 		DefaultSort: "node",
-		Filters: []listing.Filter[sesamstate.SesamServer]{
+		Filters: []listing.Filter[fsm.SesamServer]{
 			{
 				Name:          "cluster_mode",
 				Summary:       "Standalone servers keep their own configuration; the cluster configures managed ones",
-				AllowedValues: rest.Strings([]sesamstate.ClusterMode{sesamstate.Standalone, sesamstate.Managed}),
+				AllowedValues: rest.Strings([]fsm.ClusterMode{fsm.Standalone, fsm.Managed}),
 				Index:         "mode",
-				Has:           func(s *sesamstate.SesamServer, key string) bool { return string(s.Mode) == key },
+				Has:           func(s *fsm.SesamServer, key string) bool { return string(s.Mode) == key },
 			},
 		},
-		Orders: []listing.Order[sesamstate.SesamServer]{
-			listing.ByComputedText("node", func(v *fsm.View, s *sesamstate.SesamServer) string {
-				return naming.Node(v, s.ID)
+		Orders: []listing.Order[fsm.SesamServer]{
+			listing.ByComputedText("node", func(v *fsm.View, s *fsm.SesamServer) string {
+				return model.NodeName(v, s.ID)
 			}),
 			listing.ByComputedText("status", syncStatus),
 			listing.ByChange(serverMeta),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(*sesamstate.SesamServer) bool {
-			names := naming.Matching(v.Nodes, q, func(n *grid.Node) string { return n.ID }, func(n *grid.Node) string {
+		MatchRelated: func(v *fsm.View, q string) func(*fsm.SesamServer) bool {
+			names := model.IDsMatching(v.Nodes, q, func(n *fsm.Node) string { return n.ID }, func(n *fsm.Node) string {
 				return n.Name
 			})
-			return func(s *sesamstate.SesamServer) bool { return names[s.ID] }
+			return func(s *fsm.SesamServer) bool { return names[s.ID] }
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/sync", access.UsersWrite, "runSync", "Sync managed servers now", rest.HandleJSON(runSync)),
-			rest.Get("/v1/sync/{node}/diff", access.UsersRead, "getSyncDiff",
+			rest.Post("/v1/sync", fsm.UsersWrite, "runSync", "Sync managed servers now", rest.HandleJSON(runSync)),
+			rest.Get("/v1/sync/{node}/diff", fsm.UsersRead, "getSyncDiff",
 				"Compare a server with the cluster's configuration", rest.Handle(syncDiff)),
-			rest.Get("/v1/sync/conflicts", access.UsersRead, "listConflicts", "List sync conflicts",
+			rest.Get("/v1/sync/conflicts", fsm.UsersRead, "listConflicts", "List sync conflicts",
 				rest.Handle(listConflicts)),
-			rest.Post("/v1/sync/conflicts/resolve", access.UsersWrite, "resolveConflict",
+			rest.Post("/v1/sync/conflicts/resolve", fsm.UsersWrite, "resolveConflict",
 				"Resolve a sync conflict", rest.HandleJSON(resolveConflict)),
 		},
 	}
 }
 
 // visibleDiff returns the differences between a server and the cluster that the user may see.
-func visibleDiff(c *rest.Call, s *sesamstate.SesamServer) SyncDiff {
+func visibleDiff(c *rest.Call, s *fsm.SesamServer) SyncDiff {
 	v := c.View
 	out := SyncDiff{
-		Node:     naming.Node(v, s.ID),
+		Node:     model.NodeName(v, s.ID),
 		Mode:     string(s.Mode),
 		Revision: sesamsync.Revision(v.Tables),
 		Steps:    []SyncStep{},
@@ -306,22 +303,22 @@ func syncDiff(c *rest.Call) (SyncDiff, error) {
 // servers whose drift is otherwise only reported.
 func runSync(c *rest.Call, in *SyncInput) (SyncAnswer, error) {
 	out := SyncAnswer{Diffs: []SyncDiff{}}
-	var all []*sesamstate.SesamServer
+	var all []*fsm.SesamServer
 	for _, ref := range in.Nodes {
 		s, err := findServer(c, ref)
 		if err != nil {
 			return out, err
 		}
-		if s.Mode != sesamstate.Managed && !in.DryRun {
+		if s.Mode != fsm.Managed && !in.DryRun {
 			return out, fsm.Errorf(fsm.Conflict, "server %s is standalone; change its mode to managed first",
-				naming.Node(c.View, s.ID))
+				model.NodeName(c.View, s.ID))
 		}
 
 		all = append(all, s)
 	}
 
 	if len(in.Nodes) == 0 {
-		for s := range c.View.Servers.By("mode", string(sesamstate.Managed)) {
+		for s := range c.View.Servers.By("mode", string(fsm.Managed)) {
 			all = append(all, s)
 		}
 	}
@@ -343,6 +340,6 @@ func runSync(c *rest.Call, in *SyncInput) (SyncAnswer, error) {
 		return out, nil
 	}
 
-	_, err := c.Apply(&sesamcmd.RetrySync{IDs: ids})
+	_, err := c.Apply(&command.RetrySync{IDs: ids})
 	return out, err
 }

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"bcm/api/backend"
-	"bcm/api/naming"
+	"bcm/api/model"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/placement"
+	"bcm/fsm/table"
 )
 
 // maxClientsPerPart is the maximum number of clients in one part of a search.
@@ -20,13 +20,13 @@ const maxClientsPerPart = 256
 
 // Client is a client with its backups to search, newest first. There is at least one.
 type Client struct {
-	*catalog.Client
-	Backups []*catalog.Backup
+	*fsm.Client
+	Backups []*fsm.Backup
 }
 
 // Compare orders clients for a search, those with newer backups first. The other client is given by
 // the start of its newest backup and by its id.
-func (c Client) Compare(at fsm.Time, id string) int {
+func (c Client) Compare(at table.Time, id string) int {
 	return cmp.Or(cmp.Compare(at, c.Backups[0].StartedAt), cmp.Compare(c.ID, id))
 }
 
@@ -34,8 +34,8 @@ func (c Client) Compare(at fsm.Time, id string) int {
 type Search struct {
 	Files       backend.Files
 	View        *fsm.View
-	Open        func([]*catalog.Backup) ([]backend.Stored, error) // returns the access to the backups of a client
-	PartTimeout time.Duration                                     // time limit of one part
+	Open        func([]*fsm.Backup) ([]backend.Stored, error) // returns the access to the backups of a client
+	PartTimeout time.Duration                                 // time limit of one part
 
 	Found  []backend.ClientFile // newest backup first
 	Missed []backend.MissedClient
@@ -113,7 +113,7 @@ func (s *Search) unreachable(c Client) *backend.MissedClient {
 
 // add adds the result for one client.
 func (s *Search) add(c Client, r result, limit int) {
-	byID := make(map[string]*catalog.Backup, len(c.Backups))
+	byID := make(map[string]*fsm.Backup, len(c.Backups))
 	for _, b := range c.Backups {
 		byID[b.ID] = b
 	}
@@ -121,7 +121,7 @@ func (s *Search) add(c Client, r result, limit int) {
 	for _, f := range r.Found {
 		f.StartedAt = byID[f.Backup].StartedAt.Time()
 		if task := byID[f.Backup].Task; task != "" {
-			f.Task = naming.Task(s.View, task)
+			f.Task = model.TaskName(s.View, task)
 		}
 		s.Found = append(s.Found, backend.ClientFile{FoundFile: f, Client: c.Name})
 	}

@@ -7,9 +7,8 @@ import (
 	"time"
 
 	"bcm/api/backend"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/run"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 const startTimeout = 5 * time.Second
@@ -17,7 +16,7 @@ const startTimeout = 5 * time.Second
 // noteDamage returns err. If that says that a backup is damaged, it starts a verification, at most
 // one an hour: a download leaves no trace in the state, so the client would stay protected.
 func (f *Files) noteDamage(s backend.Stored, err error) error {
-	if err == nil || s.Backup == "" || s.Repository.AsOf != 0 || !run.NamesDamage(err.Error()) {
+	if err == nil || s.Backup == "" || s.Repository.AsOf != 0 || !fsm.NamesDamage(err.Error()) {
 		return err
 	}
 
@@ -25,9 +24,9 @@ func (f *Files) noteDamage(s backend.Stored, err error) error {
 	defer cancel()
 
 	id := sha256.Sum256(fmt.Append(nil, s.Backup, f.now().Unix()/3600))
-	_, _ = f.cluster.Apply(ctx, "plan:verify", &jobcmd.CreateJob{ // the user needs the first error
+	_, _ = f.cluster.Apply(ctx, "plan:verify", &command.CreateJob{ // the user needs the first error
 		ID:      fmt.Sprintf("%x", id[:13]),
-		Kind:    catalog.VerifyJob,
+		Kind:    fsm.VerifyJob,
 		Backup:  s.Backup,
 		Percent: 100,
 	})

@@ -13,10 +13,8 @@ import (
 	"bcm/api/backend"
 	"bcm/api/storedfiles"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -99,25 +97,25 @@ func TestOfflineStorages(t *testing.T) {
 					s.Repository.Storages = s.Repository.Storages[:1]
 				}
 
-				cluster.Admit(t, "s1", "storage-1", grid.RoleStorage)
-				cluster.Admit(t, "s2", "storage-2", grid.RoleStorage)
+				cluster.Admit(t, "s1", "storage-1", fsm.RoleStorage)
+				cluster.Admit(t, "s2", "storage-2", fsm.RoleStorage)
 				cluster.Must(
 					t,
 					"user:admin",
-					&catalogcmd.CreateClient{
+					&command.CreateClient{
 						ID:         "c1",
 						Name:       "web-1",
-						Repository: catalog.NewRepository{ID: "r1", Password: []byte("x")},
+						Repository: fsm.NewRepository{ID: "r1", Password: []byte("x")},
 					},
-					&catalogcmd.CreateBackup{ID: "b1", Client: "web-1", Source: &fsm.Source{Paths: []string{"/"}}},
+					&command.CreateBackup{ID: "b1", Client: "web-1", Source: &fsm.Source{Paths: []string{"/"}}},
 				)
 
 				mark := func(id string) {
-					cluster.Must(t, "plan:members", &gridcmd.MarkNode{
+					cluster.Must(t, "plan:members", &command.MarkNode{
 						ID:       id,
-						From:     grid.Online,
-						To:       grid.Offline,
-						LastSeen: fsm.At(cluster.Clock()),
+						From:     fsm.Online,
+						To:       fsm.Offline,
+						LastSeen: table.At(cluster.Clock()),
 					})
 				}
 

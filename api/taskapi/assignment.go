@@ -4,19 +4,15 @@ import (
 	"slices"
 	"time"
 
-	"bcm/api/copies"
+	"bcm/api/health"
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
 	"bcm/fsm/sesamsync"
-	"bcm/fsm/volumes"
+	"bcm/fsm/table"
 )
 
 // Assignment lists the nodes that are responsible for a client's data.
@@ -69,19 +65,19 @@ type AssignedNode struct {
 	Complete *bool `json:"complete"`
 }
 
-func assignmentMeta(a *catalog.Assignment) *fsm.Meta { return &a.Meta }
+func assignmentMeta(a *fsm.Assignment) *table.Meta { return &a.Meta }
 
-func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment {
+func showAssignment(_ *rest.API, v *fsm.View, a *fsm.Assignment) Assignment {
 	out := Assignment{
 		Meta:     rest.MetaOf(&a.Meta),
-		Client:   naming.Client(v, a.ID),
-		Managers: naming.Nodes(v, a.Managers),
-		Storages: naming.Nodes(v, a.Storages),
+		Client:   model.ClientName(v, a.ID),
+		Managers: model.NodeNames(v, a.Managers),
+		Storages: model.NodeNames(v, a.Storages),
 		Nodes:    []AssignedNode{},
 	}
 
 	for position, id := range a.Managers {
-		role := grid.RoleBackupManager
+		role := fsm.RoleBackupManager
 		if n, ok := v.Nodes.Get(id); ok {
 			role = n.EffectiveRole(role)
 		}
@@ -89,7 +85,7 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 	}
 
 	if a.Server != "" {
-		out.Server = naming.Node(v, a.Server)
+		out.Server = model.NodeName(v, a.Server)
 	}
 
 	c, ok := v.Clients.Get(a.ID)
@@ -97,12 +93,12 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 		return out
 	}
 
-	out.Repository = naming.Repository(v, c.Repository)
+	out.Repository = model.RepositoryName(v, c.Repository)
 	out.Copies = v.WantedCopies(c.Repository)
 	r, ok := v.Repositories.Get(c.Repository)
 	for position, id := range a.Storages {
-		n := assignedNode(v, id, grid.RoleStorage, position)
-		complete := ok && volumes.IsWhole(v.Tables, r, id)
+		n := assignedNode(v, id, fsm.RoleStorage, position)
+		complete := ok && fsm.HasWholeVolumes(v.Tables, r, id)
 		if n.Complete = &complete; complete {
 			out.Complete++
 		}
@@ -111,7 +107,7 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 	}
 
 	if ok && len(r.Volumes) > 0 {
-		out.Complete = copies.CountComplete(v, r)
+		out.Complete = health.CountCompleteCopies(v, r)
 	}
 
 	return out
@@ -135,34 +131,34 @@ func assignedNode(v *fsm.View, id, role string, position int) AssignedNode {
 }
 
 // AssignmentNoun defines assignments.
-func AssignmentNoun() rest.Noun[catalog.Assignment, Assignment] {
-	return rest.Noun[catalog.Assignment, Assignment]{
+func AssignmentNoun() rest.Noun[fsm.Assignment, Assignment] {
+	return rest.Noun[fsm.Assignment, Assignment]{
 		Name:        "assignments",
-		Right:       access.DataRead,
+		Right:       fsm.DataRead,
 		OperationID: "listAssignments",
 		Summary:     "List which nodes are responsible for which clients",
 		HasTopic:    true,
-		Table:       func(v *fsm.View) fsm.Table[catalog.Assignment] { return v.Assignments },
+		Table:       func(v *fsm.View) table.Table[fsm.Assignment] { return v.Assignments },
 		Meta:        assignmentMeta,
 		Show:        showAssignment,
 		DefaultSort: "client",
-		Filters: []listing.Filter[catalog.Assignment]{
-			rest.ByClient("", func(a *catalog.Assignment, key string) bool { return a.ID == key }),
-			rest.ByNode("node", func(a *catalog.Assignment, key string) bool {
+		Filters: []listing.Filter[fsm.Assignment]{
+			rest.ByClient("", func(a *fsm.Assignment, key string) bool { return a.ID == key }),
+			rest.ByNode("node", func(a *fsm.Assignment, key string) bool {
 				return slices.Contains(a.Managers, key) || slices.Contains(a.Storages, key) || a.Server == key
 			}),
 		},
-		Orders: []listing.Order[catalog.Assignment]{
-			listing.ByComputedText("client", func(v *fsm.View, a *catalog.Assignment) string {
-				return naming.Client(v, a.ID)
+		Orders: []listing.Order[fsm.Assignment]{
+			listing.ByComputedText("client", func(v *fsm.View, a *fsm.Assignment) string {
+				return model.ClientName(v, a.ID)
 			}),
 			listing.ByCreation("", assignmentMeta),
 			listing.ByChange(assignmentMeta),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(a *catalog.Assignment) bool {
-			clients := naming.ClientsLike(v, q)
-			nodes := naming.NodesLike(v, q)
-			return func(a *catalog.Assignment) bool {
+		MatchRelated: func(v *fsm.View, q string) func(a *fsm.Assignment) bool {
+			clients := model.ClientsLike(v, q)
+			nodes := model.NodesLike(v, q)
+			return func(a *fsm.Assignment) bool {
 				for _, id := range slices.Concat(a.Managers, a.Storages, []string{a.Server}) {
 					if nodes[id] {
 						return true
@@ -173,9 +169,9 @@ func AssignmentNoun() rest.Noun[catalog.Assignment, Assignment] {
 			}
 		},
 		Routes: []rest.Route{
-			rest.Put("/v1/assignments/{client}", access.DataWrite, "assignServer",
+			rest.Put("/v1/assignments/{client}", fsm.DataWrite, "assignServer",
 				"Assign a client to a SEP sesam server", rest.HandleJSON(assignServer)),
-			rest.Post("/v1/assignments/explain", access.DataRead, "explainAssignment",
+			rest.Post("/v1/assignments/explain", fsm.DataRead, "explainAssignment",
 				"Explain which nodes are responsible for a client", rest.HandleJSON(explainAssignment)),
 		},
 	}
@@ -202,13 +198,13 @@ func assignServer(c *rest.Call, in *ServerAssignment) (Assignment, error) {
 	if err != nil {
 		return Assignment{}, err
 	}
-	if _, err := c.Apply(&catalogcmd.AssignServer{Client: client.ID, Server: in.Server}); err != nil {
+	if _, err := c.Apply(&command.AssignServer{Client: client.ID, Server: in.Server}); err != nil {
 		return Assignment{}, err
 	}
 
 	a, ok := c.View.Assignments.Get(client.ID)
 	if !ok {
-		a = &catalog.Assignment{Meta: fsm.Meta{ID: client.ID}}
+		a = &fsm.Assignment{Meta: table.Meta{ID: client.ID}}
 	}
 
 	return showAssignment(c.API, c.View, a), nil
@@ -274,7 +270,7 @@ func explainAssignment(c *rest.Call, in *ExplainInput) (PlacementExplanation, er
 
 	for _, v := range placement.New(c.View, time.Now()).Explain(client) {
 		out.Nodes = append(out.Nodes, Verdict{
-			Node:   naming.Node(c.View, v.Node),
+			Node:   model.NodeName(c.View, v.Node),
 			Role:   v.Role,
 			Chosen: v.Duty != "",
 			As:     v.Duty,

@@ -3,15 +3,12 @@ package taskapi
 import (
 	"slices"
 
-	"bcm/api/foreign"
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -87,19 +84,19 @@ type ClientChange struct {
 	NewRepository bool `json:"new_repository,omitempty"`
 }
 
-func clientTable(v *fsm.View) fsm.Table[catalog.Client] { return v.Clients }
-func clientMeta(c *catalog.Client) *fsm.Meta            { return &c.Meta }
-func clientID(c *catalog.Client) string                 { return c.ID }
+func clientTable(v *fsm.View) table.Table[fsm.Client] { return v.Clients }
+func clientMeta(c *fsm.Client) *table.Meta            { return &c.Meta }
+func clientID(c *fsm.Client) string                   { return c.ID }
 
-func showClient(_ *rest.API, v *fsm.View, c *catalog.Client) Client {
+func showClient(_ *rest.API, v *fsm.View, c *fsm.Client) Client {
 	node := ""
 	if c.Node != "" {
-		node = naming.Node(v, c.Node)
+		node = model.NodeName(v, c.Node)
 	}
 
 	var former []string
 	for _, id := range c.Former {
-		former = append(former, naming.Repository(v, id))
+		former = append(former, model.RepositoryName(v, id))
 	}
 
 	return Client{
@@ -107,7 +104,7 @@ func showClient(_ *rest.API, v *fsm.View, c *catalog.Client) Client {
 		Name:       c.Name,
 		Address:    c.Address,
 		Labels:     model.Labels(c.Labels),
-		Repository: naming.Repository(v, c.Repository),
+		Repository: model.RepositoryName(v, c.Repository),
 		Copies:     c.WantedCopies(),
 		Placement:  model.ShowPlacement(&c.Placement),
 		Parallel:   c.Parallel,
@@ -119,10 +116,10 @@ func showClient(_ *rest.API, v *fsm.View, c *catalog.Client) Client {
 }
 
 // ClientNoun defines clients.
-func ClientNoun() rest.Noun[catalog.Client, Client] {
-	return rest.Noun[catalog.Client, Client]{
+func ClientNoun() rest.Noun[fsm.Client, Client] {
+	return rest.Noun[fsm.Client, Client]{
 		Name:        "clients",
-		Right:       access.DataRead,
+		Right:       fsm.DataRead,
 		OperationID: "listClients",
 		Summary:     "List clients",
 		HasTopic:    true,
@@ -130,8 +127,8 @@ func ClientNoun() rest.Noun[catalog.Client, Client] {
 		Meta:        clientMeta,
 		Show:        showClient,
 		DefaultSort: "name",
-		RemoteRows:  foreign.All(fsm.ServerClient, foreign.Client),
-		Filters: []listing.Filter[catalog.Client]{
+		RemoteRows:  model.AllForeign(fsm.ServerClient, model.ForeignClient),
+		Filters: []listing.Filter[fsm.Client]{
 			{
 				Name:    "repository",
 				Summary: "Id or name of the repository",
@@ -143,28 +140,28 @@ func ClientNoun() rest.Noun[catalog.Client, Client] {
 					}
 					return r.ID, nil
 				},
-				Has: func(c *catalog.Client, key string) bool { return slices.Contains(c.Repositories(), key) },
+				Has: func(c *fsm.Client, key string) bool { return slices.Contains(c.Repositories(), key) },
 			},
 			rest.ByOrigin(clientMeta),
 		},
-		Orders: []listing.Order[catalog.Client]{
-			listing.ByIndexedName("name", func(c *catalog.Client) string { return c.Name }),
-			listing.ByName("address", func(c *catalog.Client) string { return c.Address }),
+		Orders: []listing.Order[fsm.Client]{
+			listing.ByIndexedName("name", func(c *fsm.Client) string { return c.Name }),
+			listing.ByName("address", func(c *fsm.Client) string { return c.Address }),
 			listing.ByCreation("", clientMeta),
 			listing.ByChange(clientMeta),
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/clients", access.DataWrite, "createClient", "Create a client",
+			rest.Post("/v1/clients", fsm.DataWrite, "createClient", "Create a client",
 				rest.Create("/v1/clients/", createClient)),
-			rest.Get("/v1/clients/{client}", access.DataRead, "getClient", "Get a client", rest.Handle(getClient)),
-			rest.Get("/v1/clients/{client}/folder", access.DataWrite, "listClientFolder",
+			rest.Get("/v1/clients/{client}", fsm.DataRead, "getClient", "Get a client", rest.Handle(getClient)),
+			rest.Get("/v1/clients/{client}/folder", fsm.DataWrite, "listClientFolder",
 				"List a folder on the node that reads the client's files, as it is now",
 				rest.Handle(clientFolder), FolderParam()),
-			rest.Patch("/v1/clients/{client}", access.DataWrite, "updateClient", "Update a client",
+			rest.Patch("/v1/clients/{client}", fsm.DataWrite, "updateClient", "Update a client",
 				rest.HandleJSON(updateClient)),
-			rest.Delete("/v1/clients/{client}", access.DataWrite, "removeClient",
+			rest.Delete("/v1/clients/{client}", fsm.DataWrite, "removeClient",
 				"Delete a client without tasks and backups", rest.NoContent(removeClient)).Approvable(),
-			rest.Post("/v1/clients/{client}/enroll", access.TokensWrite, "enrollClient",
+			rest.Post("/v1/clients/{client}/enroll", fsm.TokensWrite, "enrollClient",
 				"Create a join token for the client's own agent", rest.Create("/v1/join-tokens/", enrollClient)),
 		},
 	}
@@ -179,7 +176,7 @@ func applyClientCommand(c *rest.Call, cmd fsm.Command) (Client, error) {
 }
 
 func getClient(c *rest.Call) (Client, error) {
-	if row := rest.FindRemote(c, "client", fsm.ServerClient, foreign.Client); row != nil {
+	if row := rest.FindRemote(c, "client", fsm.ServerClient, model.ForeignClient); row != nil {
 		return showClient(c.API, c.View, row), c.MustSee(c.View.GuardsOf(row))
 	}
 
@@ -196,16 +193,16 @@ func createClient(c *rest.Call, in *ClientInput) (Client, error) {
 	if err != nil {
 		return Client{}, err
 	}
-	return applyClientCommand(c, (*catalogcmd.CreateClient)(client))
+	return applyClientCommand(c, (*command.CreateClient)(client))
 }
 
 // newClient returns the command that creates a client, with a password for its repository.
-func newClient(c *rest.Call, in *ClientInput) (*catalog.NewClient, error) {
+func newClient(c *rest.Call, in *ClientInput) (*fsm.NewClient, error) {
 	if in.Repository != "" && in.Quota != 0 {
 		return nil, rest.Invalid("quota", "must be set on the repository: PATCH /v1/repositories/%s", in.Repository)
 	}
 
-	cmd := &catalog.NewClient{
+	cmd := &fsm.NewClient{
 		ID:               pki.NewID(),
 		Name:             in.Name,
 		Address:          in.Address,
@@ -226,10 +223,10 @@ func newClient(c *rest.Call, in *ClientInput) (*catalog.NewClient, error) {
 }
 
 // newRepository returns an id and a sealed password for a repository.
-func newRepository(c *rest.Call) *catalog.NewRepository {
+func newRepository(c *rest.Call) *fsm.NewRepository {
 	id := pki.NewID()
 
-	return &catalog.NewRepository{ID: id, Password: pki.Seal(c.Key, "repository/"+id, []byte(pki.NewBearer("")))}
+	return &fsm.NewRepository{ID: id, Password: pki.Seal(c.Key, "repository/"+id, []byte(pki.NewBearer("")))}
 }
 
 func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
@@ -248,7 +245,7 @@ func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
 			c.PathParam("client"))
 	}
 
-	cmd := &catalogcmd.UpdateClient{
+	cmd := &command.UpdateClient{
 		ID:        id,
 		IfIndex:   index,
 		Detach:    in.Node != nil,
@@ -272,7 +269,7 @@ func removeClient(c *rest.Call) error {
 		return err
 	}
 
-	_, err = c.Apply(&catalogcmd.RemoveClient{ID: id, IfIndex: index})
+	_, err = c.Apply(&command.RemoveClient{ID: id, IfIndex: index})
 	return err
 }
 
@@ -286,7 +283,7 @@ func checkCopies(copies *int) error {
 }
 
 // setPlacement copies the number of copies and the placement of a new client to the command.
-func (in *ClientInput) setPlacement(cmd *catalog.NewClient) error {
+func (in *ClientInput) setPlacement(cmd *fsm.NewClient) error {
 	if err := checkCopies(in.Copies); err != nil {
 		return err
 	}

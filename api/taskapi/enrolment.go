@@ -7,9 +7,7 @@ import (
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // enrollClient creates a join token for the client's own agent.
@@ -22,7 +20,7 @@ func enrollClient(c *rest.Call, in *model.EnrolmentInput) (accessapi.MadeJoinTok
 		return accessapi.MadeJoinToken{}, rest.Invalid("task", "must be absent with no_task")
 	}
 
-	name, e := c.PathParam("client"), &catalog.Enrolment{}
+	name, e := c.PathParam("client"), &fsm.Enrolment{}
 	row, exists := c.View.Clients.Find(name)
 	if exists {
 		name, e.Client = row.Name, row.ID
@@ -54,9 +52,9 @@ func enrollClient(c *rest.Call, in *model.EnrolmentInput) (accessapi.MadeJoinTok
 		}
 	}
 
-	return accessapi.IssueJoinToken(c, &tokencmd.CreateToken{
+	return accessapi.IssueJoinToken(c, &command.CreateToken{
 		Name:      "agent of " + name,
-		Roles:     []string{grid.RoleClient},
+		Roles:     []string{fsm.RoleClient},
 		Uses:      1,
 		TTL:       ttl,
 		Enrolment: e,
@@ -72,7 +70,7 @@ func agentName(c *rest.Call, wanted, client string) string {
 	}
 
 	n, taken := c.View.Nodes.Find(client)
-	if taken && !n.Has(grid.RoleClient) {
+	if taken && !n.Has(fsm.RoleClient) {
 		return client + "-agent"
 	}
 

@@ -11,8 +11,6 @@ import (
 	"bcm/api/problem"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/folder"
-	"bcm/fsm/grid"
 	"bcm/fsm/placement"
 )
 
@@ -40,7 +38,7 @@ func ListNodeFolder(c *rest.Call) (model.Folder, error) {
 		return model.Folder{}, err
 	}
 
-	if !n.Has(grid.RoleBackupManager) {
+	if !n.Has(fsm.RoleBackupManager) {
 		return model.Folder{}, fsm.Errorf(fsm.Conflict,
 			"node %s is not a backup manager; if it belongs to a client, list the folder of that client instead",
 			n.Name)
@@ -69,7 +67,7 @@ func clientFolder(c *rest.Call) (model.Folder, error) {
 }
 
 // listFolder lists the folder in the query parameter path.
-func listFolder(c *rest.Call, n *grid.Node) (model.Folder, error) {
+func listFolder(c *rest.Call, n *fsm.Node) (model.Folder, error) {
 	at := path.Clean("/" + c.Query.Get("path"))
 	switch given := c.Query.Get("path"); {
 	case given != "" && given[0] != '/':
@@ -80,7 +78,7 @@ func listFolder(c *rest.Call, n *grid.Node) (model.Folder, error) {
 		return model.Folder{}, fsm.Errorf(fsm.Conflict,
 			"node %s is %s; its folders can be listed when its agent runs again",
 			n.Name, n.Status)
-	case n.Understands < folder.Since:
+	case n.Understands < fsm.FoldersSince:
 		return model.Folder{}, fsm.Errorf(fsm.Conflict,
 			"the agent on %s runs version %s, which can't list folders yet: upgrade it",
 			n.Name, n.Version)
@@ -115,9 +113,9 @@ func listFolder(c *rest.Call, n *grid.Node) (model.Folder, error) {
 }
 
 // folderTimeoutError returns the error for a node that did not answer.
-func folderTimeoutError(c *rest.Call, n *grid.Node) error {
-	for m := range c.View.Nodes.By("role", grid.RoleManager) {
-		if m.Understands < folder.Since {
+func folderTimeoutError(c *rest.Call, n *fsm.Node) error {
+	for m := range c.View.Nodes.By("role", fsm.RoleManager) {
+		if m.Understands < fsm.FoldersSince {
 			return fsm.Errorf(problem.GatewayTimeout,
 				"node %s did not answer within %v; it may be connected to manager %s, "+
 					"whose version %s can't list folders yet: upgrade it",

@@ -6,9 +6,7 @@ import (
 	"bcm/api/backupapi"
 	"bcm/api/model"
 	"bcm/api/rest"
-	"bcm/api/timetable"
 	"bcm/fsm"
-	"bcm/fsm/options"
 )
 
 // TaskOptionsInput sets or changes the options of a task's backups.
@@ -74,7 +72,7 @@ func (in *TaskOptionsInput) optionsChange(c *rest.Call) (out fsm.TaskOptionsChan
 	}
 
 	if in.Readers != nil {
-		out.Readers = new(options.Readers)
+		out.Readers = new(fsm.Readers)
 		if *out.Readers, err = in.Readers.Parse(); err != nil {
 			return out, err
 		}
@@ -91,7 +89,7 @@ func (in *TaskOptionsInput) optionsChange(c *rest.Call) (out fsm.TaskOptionsChan
 	if in.Bandwidth != nil {
 		limits := []fsm.Bandwidth{}
 		for _, b := range *in.Bandwidth {
-			if err := timetable.CheckZone(b.Zone); err != nil {
+			if err := model.CheckZone(b.Zone); err != nil {
 				return out, rest.Invalid("bandwidth", "%v", err)
 			}
 			limits = append(limits, fsm.Bandwidth(b))

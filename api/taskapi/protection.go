@@ -1,16 +1,15 @@
 package taskapi
 
 import (
-	"bcm/api/protection"
+	"bcm/api/health"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/notify"
+	"bcm/internal/notify"
 )
 
 // ProtectionList is one page of clients with their protection, and counts over all clients.
 type ProtectionList struct {
-	rest.List[protection.ClientProtection]
+	rest.List[health.ClientProtection]
 
 	// Number of all clients that the user may see
 	Clients int `json:"clients"`
@@ -21,7 +20,7 @@ type ProtectionList struct {
 
 // ListProtection binds the list that says how well each client is protected, worst first.
 func ListProtection(a *rest.API, r rest.Route) {
-	for _, p := range protection.Listing(protection.Input{}, nil).Params() {
+	for _, p := range health.ProtectionListing(health.ProtectionInput{}, nil).Params() {
 		r = r.With(rest.Param(p))
 	}
 
@@ -34,21 +33,21 @@ func ListProtection(a *rest.API, r rest.Route) {
 			in.Sees = c.Sees
 		}
 
-		all := protection.Of(in)
-		byID := make(map[string]*protection.Client, len(all))
+		all := health.JudgeProtection(in)
+		byID := make(map[string]*health.JudgedClient, len(all))
 		for i := range all {
 			byID[all[i].Client.ID] = &all[i]
 		}
 
-		q, err := protection.Listing(in, byID).ParseQuery(c.View, c.Query, rest.VisibleOnly[catalog.Client](c))
+		q, err := health.ProtectionListing(in, byID).ParseQuery(c.View, c.Query, rest.VisibleOnly[fsm.Client](c))
 		if err != nil {
 			return ProtectionList{}, err
 		}
 
 		rows, total, next := q.Page()
 		out := ProtectionList{
-			List: rest.List[protection.ClientProtection]{
-				Items: make([]protection.ClientProtection, 0, len(rows)),
+			List: rest.List[health.ClientProtection]{
+				Items: make([]health.ClientProtection, 0, len(rows)),
 				Total: total,
 				Next:  next,
 			},
@@ -56,7 +55,7 @@ func ListProtection(a *rest.API, r rest.Route) {
 			ByStatus: make(map[string]int),
 		}
 
-		for status, n := range protection.Count(all) {
+		for status, n := range health.CountProtection(all) {
 			out.ByStatus[string(status)] = n
 		}
 
@@ -68,9 +67,9 @@ func ListProtection(a *rest.API, r rest.Route) {
 	})(a, r)
 }
 
-func protectionInput(a *rest.API, v *fsm.View) (protection.Input, error) {
+func protectionInput(a *rest.API, v *fsm.View) (health.ProtectionInput, error) {
 	last, err := a.Metrics.Results.Read()
-	return protection.Input{
+	return health.ProtectionInput{
 		View:    v,
 		Cluster: a.Cluster,
 		Now:     a.Now(),
@@ -85,9 +84,9 @@ func Protection(a *rest.API, v *fsm.View) (notify.Protection, error) {
 		return notify.Protection{}, err
 	}
 
-	all := protection.Of(in)
+	all := health.JudgeProtection(in)
 	out := notify.Protection{Clients: len(all)}
-	for _, s := range protection.Statuses() {
+	for _, s := range health.ProtectionStatuses() {
 		for i := range all {
 			if all[i].Status == s && !s.NeedsNoAction() {
 				out.Problems = append(out.Problems, all[i].Client.Name+": "+all[i].Reason)

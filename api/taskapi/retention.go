@@ -7,7 +7,7 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/calendar"
-	"bcm/fsm/catalog"
+	"bcm/fsm/table"
 )
 
 // RetentionInput selects the retention to preview.
@@ -76,7 +76,7 @@ func previewRetention(c *rest.Call, in *RetentionInput) (RetentionPreview, error
 		Items:     []KeptBackup{},
 	}
 
-	for _, k := range catalog.ApplyRetention(r, c.View.GoodBackups(t.ID), zone, fsm.At(c.Now())) {
+	for _, k := range fsm.ApplyRetention(r, c.View.GoodBackups(t.ID), zone, table.At(c.Now())) {
 		out.Items = append(out.Items, KeptBackup{
 			Backup:    k.Backup.ID,
 			StartedAt: k.Backup.StartedAt.Time(),

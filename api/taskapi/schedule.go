@@ -4,17 +4,14 @@ import (
 	"slices"
 	"time"
 
-	"bcm/api/foreign"
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/rest"
-	"bcm/api/timetable"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/calendar"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -73,10 +70,10 @@ type Rule struct {
 	At []string `json:"at"`
 }
 
-func storedRules(in []Rule) []fsm.Rule {
-	out := make([]fsm.Rule, 0, len(in))
+func storedRules(in []Rule) []calendar.Rule {
+	out := make([]calendar.Rule, 0, len(in))
 	for _, r := range in {
-		out = append(out, fsm.Rule(r))
+		out = append(out, calendar.Rule(r))
 	}
 	return out
 }
@@ -130,11 +127,11 @@ type ScheduleChange struct {
 	PausedUntil *time.Time `json:"paused_until,omitempty"`
 }
 
-func scheduleTable(v *fsm.View) fsm.Table[catalog.Schedule] { return v.Schedules }
-func scheduleMeta(s *catalog.Schedule) *fsm.Meta            { return &s.Meta }
-func scheduleID(s *catalog.Schedule) string                 { return s.ID }
+func scheduleTable(v *fsm.View) table.Table[fsm.Schedule] { return v.Schedules }
+func scheduleMeta(s *fsm.Schedule) *table.Meta            { return &s.Meta }
+func scheduleID(s *fsm.Schedule) string                   { return s.ID }
 
-func showSchedule(a *rest.API, v *fsm.View, s *catalog.Schedule) Schedule {
+func showSchedule(a *rest.API, v *fsm.View, s *fsm.Schedule) Schedule {
 	out := Schedule{
 		Meta:     rest.MetaOf(&s.Meta),
 		Name:     s.Name,
@@ -143,12 +140,12 @@ func showSchedule(a *rest.API, v *fsm.View, s *catalog.Schedule) Schedule {
 		Missed:   string(s.Missed),
 		Enabled:  s.Enabled,
 		Tasks:    v.Tasks.Count("schedule", s.ID) + len(serverTasksOf(v, s)),
-		NextAt:   timetable.Next(s, a.Now()),
+		NextAt:   model.NextSlot(s, a.Now()),
 		Origin:   rest.OriginOf(v, s.ID),
 		Calendar: []Rule{},
 		Window:   model.FormatDuration(s.Window),
 		Jitter:   model.FormatDuration(s.Jitter),
-		Paused:   s.PausedAt(fsm.At(a.Now())),
+		Paused:   s.PausedAt(table.At(a.Now())),
 	}
 
 	for _, r := range s.Calendar {
@@ -164,7 +161,7 @@ func showSchedule(a *rest.API, v *fsm.View, s *catalog.Schedule) Schedule {
 
 // serverTasksOf returns the tasks that a schedule of a SEP sesam server starts, or none for a
 // schedule of the cluster.
-func serverTasksOf(v *fsm.View, s *catalog.Schedule) []*sesamstate.RemoteObject {
+func serverTasksOf(v *fsm.View, s *fsm.Schedule) []*fsm.RemoteObject {
 	remote, ok := v.RemoteObjects.Get(s.ID)
 	if !ok {
 		return nil
@@ -172,57 +169,57 @@ func serverTasksOf(v *fsm.View, s *catalog.Schedule) []*sesamstate.RemoteObject 
 
 	return slices.DeleteFunc(
 		sesamsync.RemoteObjectsOf(v.Tables, remote.Server, fsm.ServerTask),
-		func(task *sesamstate.RemoteObject) bool { return !slices.Contains(task.Schedules, remote.Name) },
+		func(task *fsm.RemoteObject) bool { return !slices.Contains(task.Schedules, remote.Name) },
 	)
 }
 
 // ScheduleNoun defines schedules.
-func ScheduleNoun() rest.Noun[catalog.Schedule, Schedule] {
-	return rest.Noun[catalog.Schedule, Schedule]{
+func ScheduleNoun() rest.Noun[fsm.Schedule, Schedule] {
+	return rest.Noun[fsm.Schedule, Schedule]{
 		Name:        "schedules",
-		Right:       access.DataRead,
+		Right:       fsm.DataRead,
 		OperationID: "listSchedules",
 		Summary:     "List schedules",
 		HasTopic:    true,
 		Table:       scheduleTable,
 		Meta:        scheduleMeta,
 		Show:        showSchedule,
-		RemoteRows:  foreign.All(fsm.ServerSchedule, foreign.Schedule),
+		RemoteRows:  model.AllForeign(fsm.ServerSchedule, model.ForeignSchedule),
 		Redact:      redactSchedule,
 		DefaultSort: "name",
-		Filters: []listing.Filter[catalog.Schedule]{
+		Filters: []listing.Filter[fsm.Schedule]{
 			rest.ByOrigin(scheduleMeta),
-			listing.Bool("enabled", "Only enabled or only disabled schedules", func(s *catalog.Schedule) bool {
+			listing.Bool("enabled", "Only enabled or only disabled schedules", func(s *fsm.Schedule) bool {
 				return s.Enabled
 			}),
 		},
-		Orders: []listing.Order[catalog.Schedule]{
-			listing.ByName("name", func(s *catalog.Schedule) string { return s.Name }),
-			listing.ByName("cron", func(s *catalog.Schedule) string { return s.Cron }),
-			listing.ByName("zone", func(s *catalog.Schedule) string { return s.Zone }),
-			listing.ByNumber("enabled", func(s *catalog.Schedule) int64 { return rest.BoolOrder(s.Enabled) }),
+		Orders: []listing.Order[fsm.Schedule]{
+			listing.ByName("name", func(s *fsm.Schedule) string { return s.Name }),
+			listing.ByName("cron", func(s *fsm.Schedule) string { return s.Cron }),
+			listing.ByName("zone", func(s *fsm.Schedule) string { return s.Zone }),
+			listing.ByNumber("enabled", func(s *fsm.Schedule) int64 { return rest.BoolOrder(s.Enabled) }),
 			listing.ByCreation("", scheduleMeta),
 			listing.ByChange(scheduleMeta),
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/schedules", access.DataWrite, "createSchedule", "Create a schedule",
+			rest.Post("/v1/schedules", fsm.DataWrite, "createSchedule", "Create a schedule",
 				rest.Create("/v1/schedules/", createSchedule)),
-			rest.Get("/v1/schedules/{schedule}", access.DataRead, "getSchedule", "Get a schedule",
+			rest.Get("/v1/schedules/{schedule}", fsm.DataRead, "getSchedule", "Get a schedule",
 				rest.Handle(getSchedule)),
-			rest.Patch("/v1/schedules/{schedule}", access.DataWrite, "updateSchedule",
+			rest.Patch("/v1/schedules/{schedule}", fsm.DataWrite, "updateSchedule",
 				"Update a schedule", rest.HandleJSON(updateSchedule)),
-			rest.Delete("/v1/schedules/{schedule}", access.DataWrite, "removeSchedule",
+			rest.Delete("/v1/schedules/{schedule}", fsm.DataWrite, "removeSchedule",
 				"Delete an unused schedule", rest.NoContent(removeSchedule)),
-			rest.Get("/v1/schedules/{schedule}/next", access.DataRead, "nextSlots",
+			rest.Get("/v1/schedules/{schedule}/next", fsm.DataRead, "nextSlots",
 				"List the next run times of a schedule", rest.Handle(nextSlots), slotParams()...),
-			rest.Post("/v1/schedules/preview", access.DataRead, "previewSchedule",
+			rest.Post("/v1/schedules/preview", fsm.DataRead, "previewSchedule",
 				"Preview the run times of a new schedule", rest.HandleJSON(previewSchedule), slotParams()...),
 		},
 	}
 }
 
 // redactSchedule subtracts the tasks that access lists hide from the user.
-func redactSchedule(c *rest.Call, s *catalog.Schedule, shown *Schedule) {
+func redactSchedule(c *rest.Call, s *fsm.Schedule, shown *Schedule) {
 	for t := range c.View.Tasks.By("schedule", s.ID) {
 		if !c.Sees(t) {
 			shown.Tasks--
@@ -245,7 +242,7 @@ func applyScheduleCommand(c *rest.Call, cmd fsm.Command) (Schedule, error) {
 }
 
 func getSchedule(c *rest.Call) (Schedule, error) {
-	if row := rest.FindRemote(c, "schedule", fsm.ServerSchedule, foreign.Schedule); row != nil {
+	if row := rest.FindRemote(c, "schedule", fsm.ServerSchedule, model.ForeignSchedule); row != nil {
 		return rest.ShowTo(c, row, showSchedule, redactSchedule), c.MustSee(c.View.GuardsOf(row))
 	}
 
@@ -259,15 +256,15 @@ func getSchedule(c *rest.Call) (Schedule, error) {
 
 // command returns the command that creates the schedule. It checks only what the state does
 // not check itself.
-func (in *ScheduleInput) command() (*catalogcmd.CreateSchedule, error) {
+func (in *ScheduleInput) command() (*command.CreateSchedule, error) {
 	if in.Cron != "" || len(in.Calendar) == 0 {
 		var err error
-		if in.Cron, err = timetable.NormaliseCron(in.Cron); err != nil {
+		if in.Cron, err = model.NormaliseCron(in.Cron); err != nil {
 			return nil, err
 		}
 	}
 
-	if err := timetable.CheckZone(in.Zone); err != nil {
+	if err := model.CheckZone(in.Zone); err != nil {
 		return nil, err
 	}
 
@@ -281,7 +278,7 @@ func (in *ScheduleInput) command() (*catalogcmd.CreateSchedule, error) {
 		return nil, err
 	}
 
-	return &catalogcmd.CreateSchedule{
+	return &command.CreateSchedule{
 		ID:       pki.NewID(),
 		Name:     in.Name,
 		Cron:     in.Cron,
@@ -289,7 +286,7 @@ func (in *ScheduleInput) command() (*catalogcmd.CreateSchedule, error) {
 		Zone:     in.Zone,
 		Window:   window,
 		Jitter:   jitter,
-		Missed:   catalog.Missed(in.Missed),
+		Missed:   fsm.MissedRuns(in.Missed),
 		Disabled: in.Enabled != nil && !*in.Enabled,
 	}, nil
 }
@@ -303,18 +300,18 @@ func createSchedule(c *rest.Call, in *ScheduleInput) (Schedule, error) {
 }
 
 // command returns the command that changes the schedule.
-func (in *ScheduleChange) command() (*catalogcmd.UpdateSchedule, error) {
-	cmd := &catalogcmd.UpdateSchedule{
+func (in *ScheduleChange) command() (*command.UpdateSchedule, error) {
+	cmd := &command.UpdateSchedule{
 		Name:    in.Name,
 		Cron:    in.Cron,
 		Zone:    in.Zone,
-		Missed:  rest.Cast[catalog.Missed](in.Missed),
+		Missed:  rest.Cast[fsm.MissedRuns](in.Missed),
 		Enabled: in.Enabled,
 		Paused:  in.Paused,
 	}
 
 	if in.Cron != nil && *in.Cron != "" {
-		expression, err := timetable.NormaliseCron(*in.Cron)
+		expression, err := model.NormaliseCron(*in.Cron)
 		if err != nil {
 			return nil, err
 		}
@@ -322,7 +319,7 @@ func (in *ScheduleChange) command() (*catalogcmd.UpdateSchedule, error) {
 	}
 
 	if in.Zone != nil {
-		if err := timetable.CheckZone(*in.Zone); err != nil {
+		if err := model.CheckZone(*in.Zone); err != nil {
 			return nil, err
 		}
 	}
@@ -336,7 +333,7 @@ func (in *ScheduleChange) command() (*catalogcmd.UpdateSchedule, error) {
 		if in.Paused == nil || !*in.Paused {
 			return nil, rest.Invalid("paused_until", "requires paused: true")
 		}
-		until := fsm.At(*in.PausedUntil)
+		until := table.At(*in.PausedUntil)
 		cmd.PausedUntil = &until
 	}
 
@@ -376,6 +373,6 @@ func removeSchedule(c *rest.Call) error {
 		return err
 	}
 
-	_, err = c.Apply(&catalogcmd.RemoveSchedule{ID: id, IfIndex: index})
+	_, err = c.Apply(&command.RemoveSchedule{ID: id, IfIndex: index})
 	return err
 }

@@ -8,7 +8,7 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/calendar"
-	"bcm/fsm/catalog"
+	"bcm/fsm/table"
 )
 
 // Slots lists the next slots of a schedule, with the tasks that other schedules start at the
@@ -81,7 +81,7 @@ func previewSchedule(c *rest.Call, in *ScheduleInput) (Slots, error) {
 }
 
 // listSlots returns the next slots of a schedule.
-func listSlots(c *rest.Call, s *catalog.Schedule) (Slots, error) {
+func listSlots(c *rest.Call, s *fsm.Schedule) (Slots, error) {
 	count := defaultSlots
 	if text := c.Query.Get("count"); text != "" {
 		var err error
@@ -130,9 +130,9 @@ type otherSchedule struct {
 }
 
 // otherSchedules returns the other schedules that start tasks which the user may see.
-func otherSchedules(c *rest.Call, except *catalog.Schedule) (all []otherSchedule) {
+func otherSchedules(c *rest.Call, except *fsm.Schedule) (all []otherSchedule) {
 	for s := range c.View.Schedules.All() {
-		pausedForGood := s.PausedAt(fsm.At(c.Now())) && s.PausedUntil == 0
+		pausedForGood := s.PausedAt(table.At(c.Now())) && s.PausedUntil == 0
 		if s.ID == except.ID || !s.Enabled || pausedForGood {
 			continue
 		}

@@ -4,17 +4,13 @@ import (
 	"cmp"
 	"slices"
 
-	"bcm/api/divisionapi"
-	"bcm/api/foreign"
+	"bcm/api/backupapi"
 	"bcm/api/listing"
 	"bcm/api/model"
-	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/options"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -80,35 +76,35 @@ type TaskChange struct {
 	TaskOptionsInput
 }
 
-func taskTable(v *fsm.View) fsm.Table[catalog.Task] { return v.Tasks }
-func taskMeta(t *catalog.Task) *fsm.Meta            { return &t.Meta }
-func taskID(t *catalog.Task) string                 { return t.ID }
+func taskTable(v *fsm.View) table.Table[fsm.Task] { return v.Tasks }
+func taskMeta(t *fsm.Task) *table.Meta            { return &t.Meta }
+func taskID(t *fsm.Task) string                   { return t.ID }
 
-func showTask(_ *rest.API, v *fsm.View, t *catalog.Task) Task {
+func showTask(_ *rest.API, v *fsm.View, t *fsm.Task) Task {
 	task := Task{
 		Meta:        rest.MetaOf(&t.Meta),
 		Name:        t.Name,
-		Client:      naming.Client(v, t.Client),
+		Client:      model.ClientName(v, t.Client),
 		Source:      model.Source(t.Source),
 		Level:       string(t.Level),
 		Retention:   model.Retention(t.Retention),
 		Enabled:     t.Enabled,
-		Nodes:       naming.TaskNodes(v, t),
+		Nodes:       model.TaskNodeNames(v, t),
 		TaskOptions: model.ShowTaskOptions(&t.TaskOptions),
 		Origin:      rest.OriginOf(v, t.ID),
 	}
 	if t.Schedule != "" {
-		task.Schedule = rest.NullIfEmpty(naming.Schedule(v, t.Schedule))
+		task.Schedule = rest.NullIfEmpty(model.ScheduleName(v, t.Schedule))
 	}
 
 	return task
 }
 
 // TaskNoun defines tasks.
-func TaskNoun() rest.Noun[catalog.Task, Task] {
-	return rest.Noun[catalog.Task, Task]{
+func TaskNoun() rest.Noun[fsm.Task, Task] {
+	return rest.Noun[fsm.Task, Task]{
 		Name:        "tasks",
-		Right:       access.DataRead,
+		Right:       fsm.DataRead,
 		OperationID: "listTasks",
 		Summary:     "List tasks",
 		HasTopic:    true,
@@ -116,13 +112,13 @@ func TaskNoun() rest.Noun[catalog.Task, Task] {
 		Meta:        taskMeta,
 		Show:        showTask,
 		DefaultSort: "name",
-		RemoteRows:  foreign.All(fsm.ServerTask, foreign.Task),
-		Filters: []listing.Filter[catalog.Task]{
+		RemoteRows:  model.AllForeign(fsm.ServerTask, model.ForeignTask),
+		Filters: []listing.Filter[fsm.Task]{
 			rest.ByOrigin(taskMeta),
-			listing.Bool("enabled", "Only enabled or only disabled tasks", func(t *catalog.Task) bool {
+			listing.Bool("enabled", "Only enabled or only disabled tasks", func(t *fsm.Task) bool {
 				return t.Enabled
 			}),
-			rest.ByClient("client", func(t *catalog.Task, key string) bool { return t.Client == key }),
+			rest.ByClient("client", func(t *fsm.Task, key string) bool { return t.Client == key }),
 			{
 				Name:        "schedule",
 				Summary:     "Id or name of the schedule",
@@ -132,45 +128,45 @@ func TaskNoun() rest.Noun[catalog.Task, Task] {
 					if s, ok := v.Schedules.Find(value); ok {
 						return s.ID, nil
 					}
-					if foreign.Has(v, fsm.ServerSchedule, value) {
+					if model.HasForeign(v, fsm.ServerSchedule, value) {
 						return value, nil
 					}
 
 					return "", rest.Unknown("schedule", "schedule", value)
 				},
-				HasInView: func(v *fsm.View, t *catalog.Task, key string) bool {
+				HasInView: func(v *fsm.View, t *fsm.Task, key string) bool {
 					m, ok := v.RemoteObjects.Get(t.ID)
 					return t.Schedule == key || ok && slices.Contains(m.Schedules, key)
 				},
 			},
 		},
-		Orders: []listing.Order[catalog.Task]{
-			listing.ByIndexedName("name", func(t *catalog.Task) string { return t.Name }),
-			listing.ByComputedText("client", func(v *fsm.View, t *catalog.Task) string {
-				return naming.Client(v, t.Client)
+		Orders: []listing.Order[fsm.Task]{
+			listing.ByIndexedName("name", func(t *fsm.Task) string { return t.Name }),
+			listing.ByComputedText("client", func(v *fsm.View, t *fsm.Task) string {
+				return model.ClientName(v, t.Client)
 			}),
-			listing.ByComputedText("schedule", func(v *fsm.View, t *catalog.Task) string {
-				return naming.Schedule(v, t.Schedule)
+			listing.ByComputedText("schedule", func(v *fsm.View, t *fsm.Task) string {
+				return model.ScheduleName(v, t.Schedule)
 			}),
-			listing.ByName("level", func(t *catalog.Task) string { return string(t.Level) }),
-			listing.ByNumber("priority", func(t *catalog.Task) int64 { return int64(t.Priority) }),
-			listing.ByNumber("enabled", func(t *catalog.Task) int64 { return rest.BoolOrder(t.Enabled) }),
+			listing.ByName("level", func(t *fsm.Task) string { return string(t.Level) }),
+			listing.ByNumber("priority", func(t *fsm.Task) int64 { return int64(t.Priority) }),
+			listing.ByNumber("enabled", func(t *fsm.Task) int64 { return rest.BoolOrder(t.Enabled) }),
 			listing.ByCreation("", taskMeta),
 			listing.ByChange(taskMeta),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(t *catalog.Task) bool {
-			clients := naming.ClientsLike(v, q)
-			return func(t *catalog.Task) bool { return clients[t.Client] }
+		MatchRelated: func(v *fsm.View, q string) func(t *fsm.Task) bool {
+			clients := model.ClientsLike(v, q)
+			return func(t *fsm.Task) bool { return clients[t.Client] }
 		},
 		Routes: []rest.Route{
-			rest.Post("/v1/tasks", access.DataWrite, "createTask", "Create a task",
+			rest.Post("/v1/tasks", fsm.DataWrite, "createTask", "Create a task",
 				rest.Create("/v1/tasks/", createTask)),
-			rest.Get("/v1/tasks/{task}", access.DataRead, "getTask", "Get a task", rest.Handle(getTask)),
-			rest.Patch("/v1/tasks/{task}", access.DataWrite, "updateTask", "Update a task",
+			rest.Get("/v1/tasks/{task}", fsm.DataRead, "getTask", "Get a task", rest.Handle(getTask)),
+			rest.Patch("/v1/tasks/{task}", fsm.DataWrite, "updateTask", "Update a task",
 				rest.HandleJSON(updateTask)).Approvable(),
-			rest.Delete("/v1/tasks/{task}", access.DataWrite, "removeTask",
+			rest.Delete("/v1/tasks/{task}", fsm.DataWrite, "removeTask",
 				"Delete a task and keep its backups", rest.NoContent(removeTask)),
-			rest.Post("/v1/tasks/{task}/retention/preview", access.DataRead, "previewRetention",
+			rest.Post("/v1/tasks/{task}/retention/preview", fsm.DataRead, "previewRetention",
 				"Preview which backups a retention policy keeps", rest.HandleOptionalJSON(previewRetention)),
 		},
 	}
@@ -185,7 +181,7 @@ func applyTaskCommand(c *rest.Call, cmd fsm.Command) (Task, error) {
 }
 
 func getTask(c *rest.Call) (Task, error) {
-	if row := rest.FindRemote(c, "task", fsm.ServerTask, foreign.Task); row != nil {
+	if row := rest.FindRemote(c, "task", fsm.ServerTask, model.ForeignTask); row != nil {
 		return showTask(c.API, c.View, row), c.MustSee(c.View.GuardsOf(row))
 	}
 
@@ -207,11 +203,11 @@ func createTask(c *rest.Call, in *TaskInput) (Task, error) {
 		return Task{}, err
 	}
 
-	if err := divisionapi.CheckTask(c, taskOptions.Readers, in.Client, (*fsm.Source)(&in.Source)); err != nil {
+	if err := backupapi.CheckDivisible(c, taskOptions.Readers, in.Client, (*fsm.Source)(&in.Source)); err != nil {
 		return Task{}, err
 	}
 
-	return applyTaskCommand(c, &catalogcmd.CreateTask{
+	return applyTaskCommand(c, &command.CreateTask{
 		ID:          pki.NewID(),
 		Name:        in.Name,
 		Client:      in.Client,
@@ -244,7 +240,7 @@ func updateTask(c *rest.Call, in *TaskChange) (Task, error) {
 		return Task{}, err
 	}
 
-	return applyTaskCommand(c, &catalogcmd.UpdateTask{
+	return applyTaskCommand(c, &command.UpdateTask{
 		ID:                id,
 		IfIndex:           index,
 		Name:              in.Name,
@@ -260,14 +256,14 @@ func updateTask(c *rest.Call, in *TaskChange) (Task, error) {
 
 // checkChangedReaders refuses a change after which a task would have several readers for a source
 // that can't be divided. readers and source are nil if they stay.
-func checkChangedReaders(c *rest.Call, id string, readers *options.Readers, source *fsm.Source) error {
+func checkChangedReaders(c *rest.Call, id string, readers *fsm.Readers, source *fsm.Source) error {
 	t, ok := c.View.Tasks.Get(id)
 	unchanged := readers == nil && source == nil
 	if unchanged || !ok || !c.Sees(t) {
 		return nil
 	}
 
-	return divisionapi.CheckTask(c, *cmp.Or(readers, &t.Readers), t.Client, cmp.Or(source, &t.Source))
+	return backupapi.CheckDivisible(c, *cmp.Or(readers, &t.Readers), t.Client, cmp.Or(source, &t.Source))
 }
 
 func removeTask(c *rest.Call) error {
@@ -276,6 +272,6 @@ func removeTask(c *rest.Call) error {
 		return err
 	}
 
-	_, err = c.Apply(&catalogcmd.RemoveTask{ID: id, IfIndex: index})
+	_, err = c.Apply(&command.RemoveTask{ID: id, IfIndex: index})
 	return err
 }

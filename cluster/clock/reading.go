@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // Header is the header in which agents send a reading of their clock; see [Reading.String].
@@ -29,9 +30,9 @@ const (
 
 // Reading is what the clock of a node shows now.
 type Reading struct {
-	Node    string   `cbor:"node"`
-	Time    fsm.Time `cbor:"time"`
-	Machine string   `cbor:"machine"` // see [Machine]
+	Node    string     `cbor:"node"`
+	Time    table.Time `cbor:"time"`
+	Machine string     `cbor:"machine"` // see [Machine]
 }
 
 // Machine identifies the running kernel, whose clock all its processes and containers share. It
@@ -47,7 +48,7 @@ var Machine = sync.OnceValue(func() string {
 })
 
 // Read returns a reading of this host's clock.
-func Read() Reading { return Reading{Time: fsm.At(time.Now()), Machine: Machine()} }
+func Read() Reading { return Reading{Time: table.At(time.Now()), Machine: Machine()} }
 
 // String returns the time and the machine. The connection says which node sends them.
 func (r Reading) String() string { return strconv.FormatInt(int64(r.Time), 10) + "/" + r.Machine }
@@ -57,7 +58,7 @@ func Parse(node, text string) (r Reading, ok bool) {
 	number, machine, found := strings.Cut(text, "/")
 	at, err := strconv.ParseInt(number, 10, 64)
 
-	return Reading{node, fsm.Time(at), machine}, found && err == nil && at > 0 && len(machine) <= maxMachineBytes
+	return Reading{node, table.Time(at), machine}, found && err == nil && at > 0 && len(machine) <= maxMachineBytes
 }
 
 // Exchange sends a reading over a connection to a node, and returns that of the node. Both sides

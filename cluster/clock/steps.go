@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // minStep is the least skipped time that gets an entry in the log. Less waits for the next step.
@@ -14,15 +14,15 @@ const minStep = time.Minute
 // seen pass, since the last entry of the log. It is safe for concurrent use.
 type Steps struct {
 	mu        sync.Mutex
-	logTime   fsm.Time      // the cluster's time at the last call of Follow
-	last      fsm.Time      // the last reading of the manager's clock, or logTime
+	logTime   table.Time    // the cluster's time at the last call of Follow
+	last      table.Time    // the last reading of the manager's clock, or logTime
 	lastAt    time.Time     // when that was, for its monotonic reading
 	pending   time.Duration // skipped time that the state doesn't have yet
 	recording bool          // an entry with pending time is on its way
 }
 
 // Follow measures from the cluster's time, if that has changed. A manager calls it until it leads.
-func (s *Steps) Follow(logTime fsm.Time) {
+func (s *Steps) Follow(logTime table.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -34,11 +34,11 @@ func (s *Steps) Follow(logTime fsm.Time) {
 
 // Measure takes a reading of the leader's clock, and returns the skipped time that the state
 // doesn't have yet. A clock that catches up with the cluster's time skips nothing.
-func (s *Steps) Measure(clock func() time.Time, logTime fsm.Time) (now fsm.Time, pending time.Duration) {
+func (s *Steps) Measure(clock func() time.Time, logTime table.Time) (now table.Time, pending time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	now = fsm.At(clock())
+	now = table.At(clock())
 	at := time.Now()
 	if s.last != 0 {
 		s.pending = max(0, s.pending+now.Sub(max(s.last.Add(at.Sub(s.lastAt)), logTime)))

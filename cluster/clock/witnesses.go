@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
+	"bcm/fsm/table"
 )
 
 const (
@@ -40,7 +40,7 @@ type Witnesses struct {
 // witness is the clock of a node. It runs on between readings, whatever this manager's clock does.
 type witness struct {
 	node, machine    string
-	origin           fsm.Time // what it showed when the [Witnesses] began
+	origin           table.Time // what it showed when the [Witnesses] began
 	readAt, sharedAt time.Time
 }
 
@@ -57,7 +57,7 @@ func NewWitnesses(self, machine string, now func() time.Time) *Witnesses {
 }
 
 // Own returns a reading of this manager's clock.
-func (w *Witnesses) Own() Reading { return Reading{w.self, fsm.At(w.now()), w.machine} }
+func (w *Witnesses) Own() Reading { return Reading{w.self, table.At(w.now()), w.machine} }
 
 // Record stores a reading that was just taken. If share is true, [Witnesses.News] passes it on.
 func (w *Witnesses) Record(r Reading, share bool) {
@@ -126,9 +126,9 @@ func (w *Witnesses) Verdict(v *fsm.View) Verdict {
 // judge chooses the best supported time among the first, the median, the last and the managers'.
 func (w *Witnesses) judge(v *fsm.View) Verdict {
 	all := slices.SortedFunc(maps.Values(w.clocks), func(a, b *witness) int { return cmp.Compare(a.origin, b.origin) })
-	candidates := []fsm.Time{all[0].origin, all[len(all)/2].origin, all[len(all)-1].origin}
+	candidates := []table.Time{all[0].origin, all[len(all)/2].origin, all[len(all)-1].origin}
 	managers := make(map[string]bool)
-	for m := range v.Nodes.By("role", grid.RoleManager) {
+	for m := range v.Nodes.By("role", fsm.RoleManager) {
 		managers[m.ID] = true
 		if c, ok := w.clocks[m.ID]; ok {
 			candidates = append(candidates, c.origin)
@@ -167,14 +167,14 @@ func onSeveralMachines(all []*witness) bool {
 
 // group is a set of clocks that agree.
 type group struct {
-	origin    fsm.Time // of its median
+	origin    table.Time // of its median
 	witnessed bool
 	support   []int64 // compared in this order
 }
 
 // groupAround returns the clocks near origin. all is sorted. Between groups of equal size, the
 // distance from sure decides, which is the origin of the cluster's time without its steps.
-func groupAround(origin fsm.Time, all []*witness, managers map[string]bool, sure fsm.Time) group {
+func groupAround(origin table.Time, all []*witness, managers map[string]bool, sure table.Time) group {
 	var members []*witness
 	inside, outside := map[string]bool{}, map[string]bool{}
 	agreeingManagers := 0

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
+	"bcm/fsm/table"
 )
 
 // gridOf returns the witnesses of the first node, and a state with the managers. Each node is
 // written as name:machine:hours ahead. Names of managers begin with m.
 func gridOf(t *testing.T, nodes string) (*Witnesses, *fsm.View) {
-	v := &fsm.View{At: fsm.At(time.Now()), Tables: fsm.NewTables()}
+	v := &fsm.View{At: table.At(time.Now()), Tables: fsm.NewTables()}
 	var w *Witnesses
 	for node := range strings.FieldsSeq(nodes) {
 		var name, machine string
@@ -30,10 +30,10 @@ func gridOf(t *testing.T, nodes string) (*Witnesses, *fsm.View) {
 			w = NewWitnesses(name, machine, now)
 		}
 		if name[0] == 'm' {
-			v.Nodes.Set(&grid.Node{Meta: fsm.Meta{ID: name}, Roles: []string{grid.RoleManager}})
+			v.Nodes.Set(&fsm.Node{Meta: table.Meta{ID: name}, Roles: []string{fsm.RoleManager}})
 		}
 
-		w.Record(Reading{name, fsm.At(now()), machine}, true)
+		w.Record(Reading{name, table.At(now()), machine}, true)
 	}
 
 	return w, v
@@ -68,7 +68,7 @@ func TestReadingsAreSharedOnceAndExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, v := gridOf(t, "m1:a:0 s1:b:2")
 		w.News()
-		w.Record(Reading{"s1", fsm.At(time.Now().Add(2 * time.Hour)), "b"}, true)
+		w.Record(Reading{"s1", table.At(time.Now().Add(2 * time.Hour)), "b"}, true)
 		news := w.News()
 		if len(news) != 1 || len(w.Verdict(v).Wrong) != 1 {
 			t.Errorf("news %v, verdict %+v", news, w.Verdict(v))

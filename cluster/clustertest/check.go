@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 )
 
 // writeLog records the acknowledged writes.
@@ -28,7 +28,7 @@ func (c *Cluster) Write(ctx context.Context, m *Member) error {
 // Put sets a value through a member, and records it if it was acknowledged. Concurrent calls
 // must use different names.
 func (c *Cluster) Put(ctx context.Context, m *Member, name, value string) error {
-	_, err := m.Apply(ctx, "system:test", &clustercmd.PutSetting{Name: name, Value: []byte(value)})
+	_, err := m.Apply(ctx, "system:test", &command.PutSetting{Name: name, Value: []byte(value)})
 	c.writes.mu.Lock()
 	defer c.writes.mu.Unlock()
 

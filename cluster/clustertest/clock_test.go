@@ -12,10 +12,8 @@ import (
 	"bcm/cluster"
 	"bcm/cluster/clock"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 const year = 365 * 24 * time.Hour
@@ -29,7 +27,7 @@ func (e *expiry) install(c *Cluster) {
 		if time.Until(now) < 2*time.Hour {
 			return nil, now.Add(time.Second)
 		}
-		return []fsm.Command{&catalogcmd.DeleteBackup{ID: "old"}}, now.Add(time.Second)
+		return []fsm.Command{&command.DeleteBackup{ID: "old"}}, now.Add(time.Second)
 	}}
 
 	c.LogLevel, c.LogTo = hclog.Warn, e
@@ -48,7 +46,7 @@ func oneMachine(c *Cluster) { c.Configure = func(cfg *cluster.Config) { cfg.Mach
 // tellTime lets an agent call for half a minute, with a clock that is ahead.
 func tellTime(c *Cluster, node, machine string, ahead time.Duration) {
 	for range 10 {
-		c.AnyRunning().RecordClock(clock.Reading{Node: node, Machine: machine, Time: fsm.At(time.Now().Add(ahead))})
+		c.AnyRunning().RecordClock(clock.Reading{Node: node, Machine: machine, Time: table.At(time.Now().Add(ahead))})
 		time.Sleep(3 * time.Second)
 	}
 }
@@ -63,7 +61,7 @@ func mustWrite(t *testing.T, c *Cluster) {
 func awaitRightTime(c *Cluster) {
 	c.Await("the cluster's time is right", func() bool {
 		v := c.AnyRunning().State.Now()
-		return v.TimeIsSure(fsm.At(time.Now()))
+		return v.TimeIsSure(table.At(time.Now()))
 	})
 }
 
@@ -116,7 +114,7 @@ func TestWhoConfirmsTheTime(t *testing.T) {
 	}
 	wait := func(*testing.T, *Cluster) { time.Sleep(30 * time.Second) }
 	person := func(t *testing.T, c *Cluster) {
-		confirm := &clustercmd.ConfirmTime{Time: fsm.At(time.Now().Add(year))}
+		confirm := &command.ConfirmTime{Time: table.At(time.Now().Add(year))}
 		if _, err := c.AnyRunning().Apply(context.Background(), "user:admin", confirm); err != nil {
 			t.Fatal(err)
 		}
@@ -139,7 +137,7 @@ func TestWhoConfirmsTheTime(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var plan expiry
 			Run(t, tc.managers, func(t *testing.T, c *Cluster) {
-				storage = c.AddNode("s", grid.RoleStorage)
+				storage = c.AddNode("s", fsm.RoleStorage)
 				time.Sleep(2 * time.Second) // activates the newest version
 				for _, m := range c.Members {
 					m.Kill()
@@ -207,7 +205,7 @@ func TestWrongClockDoesNotLead(t *testing.T) {
 func TestOnlyManagerLeadsWithWrongClock(t *testing.T) {
 	Run(t, 1, func(t *testing.T, c *Cluster) {
 		m := c.Members[0]
-		storage := c.AddNode("s", grid.RoleStorage)
+		storage := c.AddNode("s", fsm.RoleStorage)
 		m.SetClock(2 * time.Hour)
 		tellTime(c, storage, "other", 0)
 		mustWrite(t, c)
@@ -223,19 +221,19 @@ func TestOnlyManagerLeadsWithWrongClock(t *testing.T) {
 func TestConfirmedTimeComesBack(t *testing.T) {
 	Run(t, 1, func(t *testing.T, c *Cluster) {
 		m := c.Members[0]
-		storage := c.AddNode("s", grid.RoleStorage)
+		storage := c.AddNode("s", fsm.RoleStorage)
 		m.SetClock(year)
 		tellTime(c, storage, "other", year)
 		m.SetClock(0)
 		m.Restart()
 
-		_, err := m.Apply(context.Background(), "node:"+storage, &gridcmd.LeaveNode{ID: storage})
+		_, err := m.Apply(context.Background(), "node:"+storage, &command.LeaveNode{ID: storage})
 		if err != nil {
 			t.Fatal(err)
 		}
 		c.Await("the restarted node is online", func() bool {
 			m.Seen(storage)
-			return status(c, storage) == grid.Online
+			return status(c, storage) == fsm.Online
 		})
 
 		time.Sleep(time.Minute)

@@ -15,12 +15,7 @@ import (
 
 	"bcm/cluster"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -135,11 +130,11 @@ func (c *Cluster) Add() *Member {
 func (c *Cluster) bootstrap(m *Member) {
 	c.t.Helper()
 	ctx := context.Background()
-	first := clustercmd.InitCluster{
+	first := command.InitCluster{
 		Cluster:       c.ID,
 		CACertificate: c.ca.CertPEM(),
 		CAKey:         pki.Seal(c.key, "setting/ca.key", c.ca.KeyPEM()),
-		Admin: accesscmd.CreateUser{
+		Admin: command.CreateUser{
 			ID:       pki.NewID(),
 			Name:     "admin",
 			Groups:   []string{"Superusers"},
@@ -153,13 +148,13 @@ func (c *Cluster) bootstrap(m *Member) {
 	}
 
 	hash := sha256.Sum256(c.joinSecret[:])
-	_, err := m.Apply(ctx, "system:test", &tokencmd.CreateToken{
+	_, err := m.Apply(ctx, "system:test", &command.CreateToken{
 		ID:    joinTokenID,
-		Kind:  access.JoinToken,
+		Kind:  fsm.JoinToken,
 		Hash:  hash[:],
-		Roles: []string{grid.RoleManager, grid.RoleBackupManager, grid.RoleStorage, grid.RoleSesam},
-		Uses:  access.MaxJoinUses,
-		TTL:   access.MaxJoinTTL,
+		Roles: []string{fsm.RoleManager, fsm.RoleBackupManager, fsm.RoleStorage, fsm.RoleSesam},
+		Uses:  fsm.MaxJoinUses,
+		TTL:   fsm.MaxJoinTTL,
 	})
 	if err != nil {
 		c.t.Fatalf("join token: %v", err)
@@ -167,10 +162,10 @@ func (c *Cluster) bootstrap(m *Member) {
 }
 
 // admit adds a node to the grid.
-func (c *Cluster) admit(n grid.NewNode, cert grid.Certificate) {
+func (c *Cluster) admit(n fsm.NewNode, cert fsm.Certificate) {
 	c.t.Helper()
 	hash := sha256.Sum256(c.joinSecret[:])
-	_, err := c.AnyRunning().Apply(context.Background(), "system:join", &gridcmd.JoinNode{
+	_, err := c.AnyRunning().Apply(context.Background(), "system:join", &command.JoinNode{
 		Token:       joinTokenID,
 		Secret:      hash[:],
 		Key:         cert.Key,
@@ -188,7 +183,7 @@ func (c *Cluster) AddNode(name, role string) string {
 	c.t.Helper()
 	id := pki.NewID()
 	_, cert := c.certify(pki.Agent, id, role)
-	c.admit(grid.NewNode{
+	c.admit(fsm.NewNode{
 		ID:          id,
 		Name:        name,
 		Roles:       []string{role},

@@ -14,8 +14,7 @@ import (
 	"bcm/cluster"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // eachLog runs a test with each log format. The managers take snapshots early and keep few
@@ -112,7 +111,7 @@ func TestFullDiskDuringReplacement(t *testing.T) {
 			go func() {
 				ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 				defer cancel()
-				_, _ = old.Apply(ctx, "system:test", &clustercmd.PutSetting{Name: "lost", Value: []byte("x")})
+				_, _ = old.Apply(ctx, "system:test", &command.PutSetting{Name: "lost", Value: []byte("x")})
 			}()
 		}
 
@@ -284,7 +283,7 @@ func TestStatusOfFullManager(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			Run(t, 3, func(t *testing.T, c *Cluster) {
 				full := c.Follower()
-				at := func() (cluster.Member, *grid.Node) {
+				at := func() (cluster.Member, *fsm.Node) {
 					for _, m := range c.Leader().Status().Members {
 						if m.ID == full.ID {
 							n, _ := c.Leader().State.Now().Nodes.Get(m.ID)
@@ -292,7 +291,7 @@ func TestStatusOfFullManager(t *testing.T) {
 						}
 					}
 
-					return cluster.Member{}, &grid.Node{}
+					return cluster.Member{}, &fsm.Node{}
 				}
 
 				tt.fill(full)
@@ -300,7 +299,7 @@ func TestStatusOfFullManager(t *testing.T) {
 					m, n := at()
 					return strings.Contains(m.Full, tt.says) &&
 						!m.Healthy &&
-						n.Status == grid.Degraded &&
+						n.Status == fsm.Degraded &&
 						strings.Contains(n.Reason, tt.says) &&
 						c.Leader().Status().FailureTolerance == 0
 				})
@@ -308,7 +307,7 @@ func TestStatusOfFullManager(t *testing.T) {
 				tt.free(full)
 				c.Await("the status contains the warning", func() bool {
 					m, n := at()
-					return strings.Contains(m.Low, tt.warn) && m.Full == "" && m.Healthy && n.Status == grid.Online
+					return strings.Contains(m.Low, tt.warn) && m.Full == "" && m.Healthy && n.Status == fsm.Online
 				})
 
 				full.SetFreeBytes(1 << 40)

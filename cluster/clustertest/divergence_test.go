@@ -8,7 +8,7 @@ import (
 
 	"bcm/cluster"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 )
 
@@ -50,7 +50,7 @@ func TestDamagedLeaderHandsOver(t *testing.T) {
 // corrupt changes the state of a member without an entry in the log.
 func corrupt(t *testing.T, m *Member) {
 	t.Helper()
-	e, err := machine.NewEntry(t.Context(), "system:fault", &clustercmd.PutSetting{Name: "flipped", Value: []byte{1}})
+	e, err := machine.NewEntry(t.Context(), "system:fault", &command.PutSetting{Name: "flipped", Value: []byte{1}})
 	if err != nil {
 		t.Fatal(err)
 	}

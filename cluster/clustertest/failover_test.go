@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 // writeDelay returns how long it takes until a member accepts a write.
@@ -165,7 +164,7 @@ func TestLossyGossipRaisesNoAlarm(t *testing.T) {
 		time.Sleep(30 * time.Second)
 
 		for n := range c.AnyRunning().State.Now().Nodes.All() {
-			if n.Status != grid.Online {
+			if n.Status != fsm.Online {
 				t.Errorf("%s is %s", n.Name, n.Status)
 			}
 		}

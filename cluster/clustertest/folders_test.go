@@ -7,13 +7,12 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 // A user of any manager can list a folder of a node, whichever manager the node talks to.
 func TestListFolder(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
-		node := c.AddNode("backup-1", grid.RoleBackupManager)
+		node := c.AddNode("backup-1", fsm.RoleBackupManager)
 		c.Settle()
 		leader, follower := c.Leader(), c.Follower()
 		ctx := context.Background()

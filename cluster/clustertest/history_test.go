@@ -13,7 +13,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 )
 
 // history records the operations of clients for the linearizability checker. It counts events
@@ -116,7 +116,7 @@ func (h *history) once(c *Cluster, m *Member, id int, in operation, f fsm.Freshn
 
 	call := h.clock.Add(1)
 	if in.write {
-		_, err := node.Apply(ctx, "system:test", &clustercmd.PutSetting{Name: in.key, Value: []byte(in.value)})
+		_, err := node.Apply(ctx, "system:test", &command.PutSetting{Name: in.key, Value: []byte(in.value)})
 		if err == nil || fsm.CodeOf(err) == fsm.OutcomeUnknown {
 			h.add(id, in, "", call, err != nil)
 		}

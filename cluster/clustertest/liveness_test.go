@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 // cutBetween cuts the links between two members.
@@ -154,7 +153,7 @@ func TestReadsWithOneVoterAway(t *testing.T) {
 func TestStalledDiskTakesNoNodeOffline(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		asked, leader := c.Follower(), c.Leader()
-		id := c.AddNode("n1", grid.RoleBackupManager)
+		id := c.AddNode("n1", fsm.RoleBackupManager)
 		ctx, stop := context.WithCancel(context.Background())
 		var busy sync.WaitGroup
 		defer busy.Wait()
@@ -167,7 +166,7 @@ func TestStalledDiskTakesNoNodeOffline(t *testing.T) {
 			}
 		})
 
-		c.Await("it is online", func() bool { return status(c, id) == grid.Online })
+		c.Await("it is online", func() bool { return status(c, id) == fsm.Online })
 		until := time.Now().Add(12 * time.Second)
 		leader.SetFault(func(op string) error {
 			left := time.Until(until)
@@ -189,7 +188,7 @@ func TestStalledDiskTakesNoNodeOffline(t *testing.T) {
 
 		time.Sleep(20 * time.Second)
 		for e := range c.AnyRunning().State.Now().Events.All() {
-			if e.Action == "node.mark" && strings.Contains(e.Detail, string(grid.Offline)) {
+			if e.Action == "node.mark" && strings.Contains(e.Detail, string(fsm.Offline)) {
 				t.Errorf("%s: %s", e.Object.Name, e.Detail)
 			}
 		}

@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 )
 
 // refusedLogins returns the entries about refused logins in a member's audit trail.
 func refusedLogins(m *Member) (says []string) {
 	for e := range m.State.Now().Events.All() {
-		if e.Action == machine.KindOf(&clustercmd.RefuseLogins{}) {
+		if e.Action == machine.KindOf(&command.RefuseLogins{}) {
 			says = append(says, e.Detail)
 		}
 	}

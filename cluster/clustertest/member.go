@@ -14,8 +14,8 @@ import (
 	"bcm/cluster"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )
@@ -38,7 +38,7 @@ type Member struct {
 	c          *Cluster
 	dir        string
 	identity   *pki.Holder
-	cert       grid.Certificate
+	cert       fsm.Certificate
 	cancelRun  context.CancelFunc
 	stopped    chan error // receives the result of the current run; buffered
 	up         bool
@@ -88,7 +88,7 @@ func (c *Cluster) newMember() *Member {
 
 	m.freeBytes.Store(1 << 40)
 	m.freeInodes.Store(1 << 20)
-	m.identity, m.cert = c.certify(pki.Manager, m.ID, grid.RoleManager)
+	m.identity, m.cert = c.certify(pki.Manager, m.ID, fsm.RoleManager)
 	if err := os.Mkdir(m.dir, 0o700); err != nil {
 		c.t.Fatal(err)
 	}
@@ -106,17 +106,17 @@ func (c *Cluster) newMember() *Member {
 }
 
 // certify returns the identity of a new node, and its certificate as stored in the state.
-func (c *Cluster) certify(kind pki.Kind, id, role string) (*pki.Holder, grid.Certificate) {
+func (c *Cluster) certify(kind pki.Kind, id, role string) (*pki.Holder, fsm.Certificate) {
 	c.t.Helper()
 	h := pkitest.Holder(c.t, c.ca, time.Now(), kind, id, role)
 	cert := h.Certificate()
 
-	return h, grid.Certificate{
-		Meta:      fsm.Meta{ID: cert.SerialNumber.Text(16)},
+	return h, fsm.Certificate{
+		Meta:      table.Meta{ID: cert.SerialNumber.Text(16)},
 		Node:      id,
 		Roles:     []string{role},
-		NotBefore: fsm.At(cert.NotBefore),
-		NotAfter:  fsm.At(cert.NotAfter),
+		NotBefore: table.At(cert.NotBefore),
+		NotAfter:  table.At(cert.NotAfter),
 		Key:       pki.KeyDigest(cert.RawSubjectPublicKeyInfo),
 	}
 }
@@ -254,14 +254,14 @@ func (m *Member) Restart() {
 // newNode returns what the member reports when it joins. Each member has another program
 // version: if the versions were the same, members that only support version 1 would not send
 // each other their index until the first report of the new program.
-func (m *Member) newNode() grid.NewNode {
-	return grid.NewNode{
+func (m *Member) newNode() fsm.NewNode {
+	return fsm.NewNode{
 		ID:          m.ID,
 		Name:        m.Name,
-		Roles:       []string{grid.RoleManager},
+		Roles:       []string{fsm.RoleManager},
 		Version:     "test of " + m.Name,
 		Understands: m.c.FormatVersion,
-		Addresses: grid.Addresses{
+		Addresses: fsm.Addresses{
 			Member: fmt.Sprintf("%s:%d", m.Host, memberPort),
 			Gossip: fmt.Sprintf("%s:%d", m.Host, gossipPort),
 			API:    m.Host + ":7443",

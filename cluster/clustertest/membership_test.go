@@ -8,9 +8,8 @@ import (
 
 	"bcm/cluster"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 )
 
 // voters returns which members have a vote, according to the leader.
@@ -22,7 +21,7 @@ func voters(c *Cluster) map[string]bool {
 	return all
 }
 
-func status(c *Cluster, id string) grid.NodeStatus {
+func status(c *Cluster, id string) fsm.NodeStatus {
 	n, ok := c.AnyRunning().State.Now().Nodes.Get(id)
 	if !ok {
 		return "gone"
@@ -78,7 +77,7 @@ func TestReplaceManager(t *testing.T) {
 
 		time.Sleep(3 * time.Second)
 		dead.Kill()
-		c.Await("it is offline", func() bool { return status(c, dead.ID) == grid.Offline })
+		c.Await("it is offline", func() bool { return status(c, dead.ID) == fsm.Offline })
 		remove(t, c, dead)
 
 		c.Await("the non-voter gets a vote", func() bool {
@@ -96,7 +95,7 @@ func TestReplaceManager(t *testing.T) {
 
 func remove(t *testing.T, c *Cluster, m *Member) {
 	t.Helper()
-	_, err := c.AnyRunning().Apply(context.Background(), "user:admin", &gridcmd.RemoveNode{ID: m.ID, Force: true})
+	_, err := c.AnyRunning().Apply(context.Background(), "user:admin", &command.RemoveNode{ID: m.ID, Force: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +139,7 @@ func TestRemovalIsReportedAfterPartition(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		out, leader := c.Follower(), c.Leader()
 		c.Net.Cut(leader.Host, out.Host)
-		if _, err := leader.Apply(t.Context(), "user:admin", &gridcmd.RemoveNode{ID: out.ID, Force: true}); err != nil {
+		if _, err := leader.Apply(t.Context(), "user:admin", &command.RemoveNode{ID: out.ID, Force: true}); err != nil {
 			t.Fatal(err)
 		}
 
@@ -208,7 +207,7 @@ func TestLeave(t *testing.T) {
 		}
 
 		t.Logf("leaving took %v", time.Since(begin))
-		if got := status(c, old.ID); got != grid.Left {
+		if got := status(c, old.ID); got != fsm.Left {
 			t.Errorf("it is %s", got)
 		}
 		if g := writeDelay(t, c, c.AnyRunning()); g > 50*time.Millisecond {
@@ -219,21 +218,21 @@ func TestLeave(t *testing.T) {
 		}
 
 		time.Sleep(12 * time.Second)
-		if got := status(c, old.ID); got != grid.Left {
+		if got := status(c, old.ID); got != fsm.Left {
 			t.Errorf("twelve seconds later it is %s", got)
 		}
 
 		old.Start()
-		c.Await("it is online again", func() bool { return status(c, old.ID) == grid.Online })
+		c.Await("it is online again", func() bool { return status(c, old.ID) == fsm.Online })
 	})
 }
 
 // A node's status depends on its contact with any of the managers.
 func TestNodeLiveness(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
-		id := c.AddNode("backup-1", grid.RoleBackupManager)
+		id := c.AddNode("backup-1", fsm.RoleBackupManager)
 		time.Sleep(12 * time.Second)
-		if got := status(c, id); got != grid.Joining {
+		if got := status(c, id); got != fsm.Joining {
 			t.Errorf("before any contact, it is %s", got)
 		}
 
@@ -250,14 +249,14 @@ func TestNodeLiveness(t *testing.T) {
 			}
 		}()
 
-		c.Await("it is online", func() bool { return status(c, id) == grid.Online })
+		c.Await("it is online", func() bool { return status(c, id) == fsm.Online })
 		staysOnline(t, c, id, 12*time.Second)
 		c.Leader().Kill()
 		staysOnline(t, c, id, 12*time.Second)
 		stop()
 		<-silent
 		begin := time.Now()
-		c.Await("it is offline", func() bool { return status(c, id) == grid.Offline })
+		c.Await("it is offline", func() bool { return status(c, id) == fsm.Offline })
 
 		took := time.Since(begin)
 		if took < 6*time.Second || took > 12*time.Second {
@@ -265,7 +264,7 @@ func TestNodeLiveness(t *testing.T) {
 		}
 
 		c.AnyRunning().Seen(id)
-		c.Await("it is back", func() bool { return status(c, id) == grid.Online })
+		c.Await("it is back", func() bool { return status(c, id) == fsm.Online })
 	})
 }
 
@@ -275,7 +274,7 @@ func after(m *Member, id string) uint64 { return dispatch.Orders(m.State.Now(), 
 func staysOnline(t *testing.T, c *Cluster, id string, during time.Duration) {
 	t.Helper()
 	for end := time.Now().Add(during); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		if got := status(c, id); got != grid.Online {
+		if got := status(c, id); got != fsm.Online {
 			t.Fatalf("the node is %s, although it asks for orders", got)
 		}
 	}
@@ -286,14 +285,14 @@ func TestDeadManagerIsOffline(t *testing.T) {
 		dead := c.Leader()
 		dead.Kill()
 		begin := time.Now()
-		c.Await("it is offline", func() bool { return status(c, dead.ID) == grid.Offline })
+		c.Await("it is offline", func() bool { return status(c, dead.ID) == fsm.Offline })
 
 		if took := time.Since(begin); took > 12*time.Second {
 			t.Errorf("it was marked offline after %v", took)
 		}
 
 		dead.Start()
-		c.Await("it is online", func() bool { return status(c, dead.ID) == grid.Online })
+		c.Await("it is online", func() bool { return status(c, dead.ID) == fsm.Online })
 	})
 }
 

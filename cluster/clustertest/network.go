@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"bcm/cluster/network"
+	"bcm/cluster/transport"
 )
 
 // latency is the delay between two hosts, in one direction.
@@ -141,8 +141,8 @@ func (n *Net) shouldDrop(from, to string) bool {
 }
 
 // ForHost returns the network for a host.
-func (n *Net) ForHost(host string) network.Network {
-	return network.Network{
+func (n *Net) ForHost(host string) transport.Network {
+	return transport.Network{
 		Listen:       n.listen,
 		ListenPacket: n.listenPacket,
 		Dial:         func(ctx context.Context, addr string) (net.Conn, error) { return n.dial(ctx, host, addr) },

@@ -11,19 +11,16 @@ import (
 
 	"bcm/cluster"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // client creates a client of the backup system.
 func client(t *testing.T, c *Cluster, name string) {
 	t.Helper()
-	_, err := c.AnyRunning().Apply(context.Background(), "user:admin", &catalogcmd.CreateClient{
+	_, err := c.AnyRunning().Apply(context.Background(), "user:admin", &command.CreateClient{
 		ID:         "id-" + name,
 		Name:       name,
-		Repository: catalog.NewRepository{ID: "repo-" + name, Password: []byte("sealed")},
+		Repository: fsm.NewRepository{ID: "repo-" + name, Password: []byte("sealed")},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -35,12 +32,12 @@ func TestPlansRunInEveryTerm(t *testing.T) {
 	mark := func(v *fsm.View, _ time.Time) ([]fsm.Command, time.Time) {
 		asked.Add(1)
 		var do []fsm.Command
-		for n := range v.Nodes.By("status", string(grid.Online)) {
-			if n.Has(grid.RoleStorage) {
-				do = append(do, &gridcmd.MarkNode{
+		for n := range v.Nodes.By("status", string(fsm.Online)) {
+			if n.Has(fsm.RoleStorage) {
+				do = append(do, &command.MarkNode{
 					ID:     n.ID,
-					From:   grid.Online,
-					To:     grid.Degraded,
+					From:   fsm.Online,
+					To:     fsm.Degraded,
 					Reason: "by plan",
 				})
 			}
@@ -51,9 +48,9 @@ func TestPlansRunInEveryTerm(t *testing.T) {
 
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		for _, name := range []string{"first", "second"} {
-			id := c.AddNode(name, grid.RoleStorage)
+			id := c.AddNode(name, fsm.RoleStorage)
 			c.AnyRunning().Seen(id)
-			c.Await("the plan has handled the node", func() bool { return status(c, id) == grid.Degraded })
+			c.Await("the plan has handled the node", func() bool { return status(c, id) == fsm.Degraded })
 			old := c.Leader()
 			old.Kill()
 			writeDelay(t, c, c.AnyRunning())
@@ -75,7 +72,7 @@ func TestRefusedPlanBacksOff(t *testing.T) {
 	var asked atomic.Int64
 	stubborn := func(*fsm.View, time.Time) ([]fsm.Command, time.Time) {
 		asked.Add(1)
-		return []fsm.Command{&gridcmd.MarkNode{ID: "nobody", From: grid.Online, To: grid.Offline}}, time.Time{}
+		return []fsm.Command{&command.MarkNode{ID: "nobody", From: fsm.Online, To: fsm.Offline}}, time.Time{}
 	}
 
 	Run(t, 1, func(t *testing.T, c *Cluster) {

@@ -8,17 +8,17 @@ import (
 	"testing"
 	"time"
 
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 // Only a backup manager can connect to the storage, and it talks to a follower.
 func TestAllManagersKnowWhetherAStorageIsReached(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
-		storage, worker := c.AddNode("s1", grid.RoleStorage), c.AddNode("b1", grid.RoleBackupManager)
+		storage, worker := c.AddNode("s1", fsm.RoleStorage), c.AddNode("b1", fsm.RoleBackupManager)
 		c.Settle()
 		leader, follower := c.Leader(), c.Follower()
-		report := &gridcmd.ReportNode{ID: storage, Addresses: grid.Addresses{Storage: "s1:7446"}, Understands: 9}
+		report := &command.ReportNode{ID: storage, Addresses: fsm.Addresses{Storage: "s1:7446"}, Understands: 9}
 		if _, err := leader.Apply(t.Context(), "node:"+storage, report); err != nil {
 			t.Fatal(err)
 		}
@@ -34,12 +34,12 @@ func TestAllManagersKnowWhetherAStorageIsReached(t *testing.T) {
 		nodes.Go(func() {
 			for ctx.Err() == nil { // the storage's own word doesn't count
 				leader.Seen(storage)
-				leader.RecordProbe(storage, grid.Probe{Storage: storage, Address: "s1:7446"})
+				leader.RecordProbe(storage, fsm.AddressProbe{Storage: storage, Address: "s1:7446"})
 				time.Sleep(time.Second)
 			}
 		})
 
-		expect := func(after time.Duration, reached bool, status grid.NodeStatus) {
+		expect := func(after time.Duration, reached bool, status fsm.NodeStatus) {
 			t.Helper()
 			time.Sleep(after)
 			for _, m := range c.Running() {
@@ -51,19 +51,19 @@ func TestAllManagersKnowWhetherAStorageIsReached(t *testing.T) {
 			}
 		}
 
-		expect(10*time.Second, false, grid.Online)
-		expect(15*time.Second, false, grid.Degraded)
+		expect(10*time.Second, false, fsm.Online)
+		expect(15*time.Second, false, fsm.Degraded)
 		open.Store(true)
-		expect(6*time.Second, true, grid.Online)
+		expect(6*time.Second, true, fsm.Online)
 
 		index := leader.State.Now().Nodes.LastIndex()
-		expect(time.Minute, true, grid.Online)
+		expect(time.Minute, true, fsm.Online)
 		if leader.State.Now().Nodes.LastIndex() != index {
 			t.Error("probes that change nothing were written to the log")
 		}
 
 		open.Store(false)
-		expect(35*time.Second, false, grid.Degraded)
+		expect(35*time.Second, false, fsm.Degraded)
 	})
 }
 
@@ -73,7 +73,7 @@ func answerProbes(ctx context.Context, m *Member, node string, reaches func() bo
 		o, _ := m.Orders(ctx, node, after, 3*time.Second)
 		after = o.Version
 		for _, storage := range o.Probes {
-			p := grid.Probe{Storage: storage.ID, Address: storage.Address}
+			p := fsm.AddressProbe{Storage: storage.ID, Address: storage.Address}
 			if !reaches() {
 				p.Error = "refused"
 			}

@@ -15,8 +15,8 @@ import (
 	"bcm/cluster"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 )
 
 // recoverAlone makes a stopped member the only one of its cluster.
@@ -27,7 +27,7 @@ func recoverAlone(t *testing.T, m *Member) *fsm.View {
 		t.Fatal(err)
 	}
 
-	v, err := s.Recover(machine.Recovery{At: fsm.At(time.Now())})
+	v, err := s.Recover(machine.Recovery{At: table.At(time.Now())})
 	if err := errors.Join(err, s.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -58,10 +58,10 @@ func TestRecoverFromLossOfMajority(t *testing.T) {
 				if v.Index <= index ||
 					v.Epoch() == 0 ||
 					v.Generation() != v.Epoch() ||
-					v.Nodes.Count("role", grid.RoleManager) != 1 {
+					v.Nodes.Count("role", fsm.RoleManager) != 1 {
 					t.Errorf("recovered to index %d after %d, epoch %d, generation %d, with %d managers",
 						v.Index, index, v.Epoch(),
-						v.Generation(), v.Nodes.Count("role", grid.RoleManager))
+						v.Generation(), v.Nodes.Count("role", fsm.RoleManager))
 				}
 
 				if _, broken := v.VerifyChain(); broken != "" {

@@ -10,8 +10,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/pki"
 	"bcm/testdata/released"
 )
@@ -21,7 +20,7 @@ func TestLeaderFailsDuringRestore(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		noise := make([]byte, 3*fsm.MaxPiece)
 		rand.NewChaCha8([32]byte{}).Read(noise) // never fails
-		_, err := c.AnyRunning().Apply(t.Context(), "system:test", &clustercmd.PutSetting{Name: "noise", Value: noise})
+		_, err := c.AnyRunning().Apply(t.Context(), "system:test", &command.PutSetting{Name: "noise", Value: noise})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -93,9 +92,9 @@ func testRestoreReleasedSnapshot(t *testing.T, version released.Version) {
 		v := c.AnyRunning().State.Now()
 		if v.Backups.Len() != old.Backups.Len() ||
 			v.Version() != fsm.Version ||
-			v.Nodes.Count("role", grid.RoleManager) != 3 {
+			v.Nodes.Count("role", fsm.RoleManager) != 3 {
 			t.Errorf("%d backups of %d, version %d, %d managers",
-				v.Backups.Len(), old.Backups.Len(), v.Version(), v.Nodes.Count("role", grid.RoleManager))
+				v.Backups.Len(), old.Backups.Len(), v.Version(), v.Nodes.Count("role", fsm.RoleManager))
 		}
 	}, func(c *Cluster) {
 		if c.ca, err = pki.NewCA(id, time.Now()); err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/fsm/grid"
+	"bcm/fsm"
 )
 
 const hangs = "the disk of /var/lib/bcm hangs"
@@ -33,7 +33,7 @@ func hangDisk(t *testing.T, m *Member) (repair func()) {
 
 func TestLeaderWithAHangingDiskStandsAside(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
-		worker := c.AddNode("b1", grid.RoleBackupManager)
+		worker := c.AddNode("b1", fsm.RoleBackupManager)
 		c.Settle()
 
 		sick, other := c.Leader(), c.Follower()
@@ -49,7 +49,7 @@ func TestLeaderWithAHangingDiskStandsAside(t *testing.T) {
 		}
 
 		n, _ := other.State.Now().Nodes.Get(sick.ID)
-		if n.Status != grid.Degraded || n.Reason != hangs {
+		if n.Status != fsm.Degraded || n.Reason != hangs {
 			t.Errorf("it is %s because of %q, want degraded because of %q", n.Status, n.Reason, hangs)
 		}
 		if _, err := sick.Orders(t.Context(), worker, 0, time.Second); err == nil {
@@ -64,7 +64,7 @@ func TestLeaderWithAHangingDiskStandsAside(t *testing.T) {
 		}
 
 		n, _ = other.State.Now().Nodes.Get(sick.ID)
-		if n.Status != grid.Online || n.Sick {
+		if n.Status != fsm.Online || n.Sick {
 			t.Errorf("it is %s after the repair, want online", n.Status)
 		}
 	})

@@ -8,14 +8,13 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // addServerNode adds a node, and a server that is reached through it.
 func addServerNode(t *testing.T, c *Cluster) (node string) {
 	t.Helper()
-	node = c.AddNode("near", grid.RoleSesam)
+	node = c.AddNode("near", fsm.RoleSesam)
 	c.AnyRunning().Seen(node)
 	do := func(by string, cmd fsm.Command) {
 		if _, err := c.AnyRunning().Apply(context.Background(), by, cmd); err != nil {
@@ -23,7 +22,7 @@ func addServerNode(t *testing.T, c *Cluster) (node string) {
 		}
 	}
 
-	do("user:admin", &sesamcmd.AddServer{
+	do("user:admin", &command.AddServer{
 		ID:          "v1",
 		Name:        "sesam-1",
 		Address:     "https://sesam-1:11401",
@@ -33,7 +32,7 @@ func addServerNode(t *testing.T, c *Cluster) (node string) {
 		Fingerprint: strings.Repeat("0", 64),
 	})
 
-	do("plan:sync", &sesamcmd.AssignMonitor{ID: "v1", To: node})
+	do("plan:sync", &command.AssignMonitor{ID: "v1", To: node})
 	c.Settle()
 	return node
 }

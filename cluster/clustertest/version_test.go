@@ -7,7 +7,7 @@ import (
 
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
 )
 
 // The next version becomes active when the last manager supports it. From then on, each data
@@ -20,7 +20,7 @@ func TestVersionIsRaised(t *testing.T) {
 				t.Fatalf("version %d is active, although only %d of 3 managers support the next one", active, i)
 			}
 
-			r := &gridcmd.ReportNode{
+			r := &command.ReportNode{
 				ID:          m.ID,
 				Addresses:   m.newNode().Addresses,
 				Version:     "new",

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"bcm/cluster/network"
+	"bcm/cluster/transport"
 	"bcm/fsm"
 )
 
@@ -27,7 +27,7 @@ const (
 
 // resolveAdvertised returns the address that this member announces.
 func resolveAdvertised(want string, listening net.Addr) (net.IP, int, error) {
-	addr, err := network.Advertised(want, listening)
+	addr, err := transport.Advertised(want, listening)
 	if err != nil {
 		return nil, 0, err
 	}

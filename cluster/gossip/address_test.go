@@ -12,8 +12,7 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -38,9 +37,9 @@ func TestPreferRoutable(t *testing.T) {
 func TestPeerWithLoopbackAddress(t *testing.T) {
 	c := apitest.NewCluster()
 	c.Init(t, pki.NewSecret())
-	c.Must(t, "node:m1", &gridcmd.ReportNode{
+	c.Must(t, "node:m1", &command.ReportNode{
 		ID:          "m1",
-		Addresses:   grid.Addresses{Gossip: "m1.example.org:7445"},
+		Addresses:   fsm.Addresses{Gossip: "m1.example.org:7445"},
 		Understands: fsm.Version,
 	})
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // Metadata is what a member publishes about itself. It only helps others to find the member, and
@@ -25,7 +25,7 @@ type Metadata struct {
 const maxMetadataBytes = 400
 
 func (m Metadata) encode() ([]byte, error) {
-	data, err := fsm.Encode(m)
+	data, err := table.Encode(m)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func decodeMetadata(data []byte) (Metadata, error) {
 	}
 
 	var m Metadata
-	if err := fsm.Decode(data, &m); err != nil {
+	if err := table.Decode(data, &m); err != nil {
 		return Metadata{}, fmt.Errorf("metadata cannot be decoded: %w", err)
 	}
 

@@ -11,9 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/memberlist"
 
-	"bcm/cluster/network"
+	"bcm/cluster/transport"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 const (
@@ -28,7 +27,7 @@ type Config struct {
 	Advertise   string   // address at which others reach it; Bind if empty
 	Keys        [][]byte // 32 bytes each; the first encrypts, all decrypt
 	Seeds       []string // addresses for the first contact; the state contains the others
-	Network     network.Network
+	Network     transport.Network
 
 	CurrentView func() *fsm.View // returns the state, which lists the nodes allowed in the ring
 	OnChange    func()           // called after each change of the ring; must not block
@@ -64,7 +63,7 @@ func New(cfg Config, m Metadata, log hclog.Logger) (*Ring, error) {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
 
-	net, err := newTransport(cfg, log)
+	net, err := newWire(cfg, log)
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +137,7 @@ func (g *Ring) addressesToJoin() []string {
 	}
 
 	var addrs []string
-	for n := range g.delegate.currentView().Nodes.By("role", grid.RoleManager) {
+	for n := range g.delegate.currentView().Nodes.By("role", fsm.RoleManager) {
 		if n.ID != g.delegate.id && !inRing[n.ID] && n.Addresses.Gossip != "" {
 			addrs = append(addrs, n.ID+"/"+n.Addresses.Gossip)
 		}
@@ -211,7 +210,7 @@ func (d *delegate) checkAdmission(id string, data []byte) error {
 	if !ok {
 		return fmt.Errorf("node %s does not belong to the grid", id)
 	}
-	if m.Manager && !n.Has(grid.RoleManager) {
+	if m.Manager && !n.Has(fsm.RoleManager) {
 		return fmt.Errorf("node %s claims to be a manager, but isn't one", id)
 	}
 

@@ -10,9 +10,8 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"bcm/api/apitest"
-	"bcm/cluster/network"
+	"bcm/cluster/transport"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/pki"
 )
 
@@ -28,8 +27,8 @@ func (s metaDelegate) NodeMeta(int) []byte { return s.data }
 // returns the error of joining.
 func joinRing(t *testing.T, n *Ring, label, name string, key, data []byte) error {
 	t.Helper()
-	trans, err := newTransport(
-		Config{Bind: "127.0.0.1:0", Network: network.Network{}.OrSystem()},
+	trans, err := newWire(
+		Config{Bind: "127.0.0.1:0", Network: transport.Network{}.OrSystem()},
 		hclog.NewNullLogger(),
 	)
 	if err != nil {
@@ -77,7 +76,7 @@ func newRing(t *testing.T, c *apitest.Cluster, key []byte) *Ring {
 		Cluster:     "grid",
 		Bind:        "127.0.0.1:0",
 		Keys:        [][]byte{key},
-		Network:     network.Network{}.OrSystem(),
+		Network:     transport.Network{}.OrSystem(),
 		CurrentView: c.State.Now,
 		OnChange:    func() {},
 	}, Metadata{Manager: true, Member: "127.0.0.1:7444", Version: fsm.Version}, hclog.NewNullLogger())
@@ -125,7 +124,7 @@ func TestGossipKeepsStrangersOut(t *testing.T) {
 	key := pki.NewSecret()
 	n := newRing(t, c, key[:])
 	member := pki.NewID()
-	c.Admit(t, member, "storage-1", grid.RoleStorage)
+	c.Admit(t, member, "storage-1", fsm.RoleStorage)
 	before := c.State.Now().Digest()
 
 	honest, err := Metadata{Member: "10.0.0.9:7444"}.encode()
@@ -179,7 +178,7 @@ func TestGossipKeepsStrangersOut(t *testing.T) {
 	}
 
 	next, late := pki.NewSecret(), pki.NewID()
-	c.Admit(t, late, "storage-2", grid.RoleStorage)
+	c.Admit(t, late, "storage-2", fsm.RoleStorage)
 
 	for _, keys := range [][][]byte{{key[:], next[:]}, {next[:], key[:]}, {next[:]}} {
 		if err := n.SetKeys(keys); err != nil {

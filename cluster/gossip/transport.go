@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/memberlist"
 
-	"bcm/cluster/network"
+	"bcm/cluster/transport"
 )
 
 const (
@@ -20,9 +20,9 @@ const (
 	portTries      = 20      // attempts to find a port that is free for both TCP and UDP
 )
 
-// transport carries memberlist's packets and streams over a [network.Network].
-type transport struct {
-	network network.Network
+// wire carries memberlist's packets and streams over a [transport.Network].
+type wire struct {
+	network transport.Network
 	ln      net.Listener
 	udp     net.PacketConn
 	ip      net.IP
@@ -37,13 +37,13 @@ type transport struct {
 	tasks   sync.WaitGroup
 }
 
-func newTransport(cfg Config, log hclog.Logger) (*transport, error) {
+func newWire(cfg Config, log hclog.Logger) (*wire, error) {
 	ln, udp, err := listenTCPAndUDP(cfg.Network, cfg.Bind)
 	if err != nil {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
 
-	g := &transport{
+	g := &wire{
 		network: cfg.Network,
 		ln:      ln,
 		udp:     udp,
@@ -72,7 +72,7 @@ func newTransport(cfg Config, log hclog.Logger) (*transport, error) {
 
 // listenTCPAndUDP listens for TCP and UDP on the same port. With port 0, it tries again if the
 // chosen port is taken for one of the two.
-func listenTCPAndUDP(n network.Network, addr string) (net.Listener, net.PacketConn, error) {
+func listenTCPAndUDP(n transport.Network, addr string) (net.Listener, net.PacketConn, error) {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		return nil, nil, err
@@ -101,7 +101,7 @@ func listenTCPAndUDP(n network.Network, addr string) (net.Listener, net.PacketCo
 	}
 }
 
-func (g *transport) readPackets() {
+func (g *wire) readPackets() {
 	defer g.tasks.Done()
 	for {
 		buf := make([]byte, maxPacketBytes)
@@ -127,7 +127,7 @@ func (g *transport) readPackets() {
 	}
 }
 
-func (g *transport) acceptStreams() {
+func (g *wire) acceptStreams() {
 	defer g.tasks.Done()
 	for {
 		conn, err := g.ln.Accept()
@@ -148,7 +148,7 @@ func (g *transport) acceptStreams() {
 }
 
 // shouldStop reports whether the listener was closed. After other errors it waits a little first.
-func (g *transport) shouldStop(err error) bool {
+func (g *wire) shouldStop(err error) bool {
 	if errors.Is(err, net.ErrClosed) {
 		return true
 	}
@@ -163,10 +163,10 @@ func (g *transport) shouldStop(err error) bool {
 }
 
 // FinalAdvertiseAddr implements [memberlist.Transport].
-func (g *transport) FinalAdvertiseAddr(string, int) (net.IP, int, error) { return g.ip, g.port, nil }
+func (g *wire) FinalAdvertiseAddr(string, int) (net.IP, int, error) { return g.ip, g.port, nil }
 
 // WriteTo implements [memberlist.Transport].
-func (g *transport) WriteTo(b []byte, addr string) (time.Time, error) {
+func (g *wire) WriteTo(b []byte, addr string) (time.Time, error) {
 	to, err := net.ResolveUDPAddr("udp", addr)
 	if err != nil {
 		return time.Time{}, err
@@ -177,30 +177,30 @@ func (g *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 }
 
 // WriteToAddress implements [memberlist.NodeAwareTransport].
-func (g *transport) WriteToAddress(b []byte, addr memberlist.Address) (time.Time, error) {
+func (g *wire) WriteToAddress(b []byte, addr memberlist.Address) (time.Time, error) {
 	return g.WriteTo(b, g.peers.dialAddress(addr))
 }
 
 // PacketCh implements [memberlist.Transport].
-func (g *transport) PacketCh() <-chan *memberlist.Packet { return g.packets }
+func (g *wire) PacketCh() <-chan *memberlist.Packet { return g.packets }
 
 // DialTimeout implements [memberlist.Transport].
-func (g *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
+func (g *wire) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	return g.network.Dial(ctx, addr)
 }
 
 // DialAddressTimeout implements [memberlist.NodeAwareTransport].
-func (g *transport) DialAddressTimeout(addr memberlist.Address, timeout time.Duration) (net.Conn, error) {
+func (g *wire) DialAddressTimeout(addr memberlist.Address, timeout time.Duration) (net.Conn, error) {
 	return g.DialTimeout(g.peers.dialAddress(addr), timeout)
 }
 
 // StreamCh implements [memberlist.Transport].
-func (g *transport) StreamCh() <-chan net.Conn { return g.streams }
+func (g *wire) StreamCh() <-chan net.Conn { return g.streams }
 
 // Shutdown implements [memberlist.Transport].
-func (g *transport) Shutdown() error {
+func (g *wire) Shutdown() error {
 	var err error
 	g.once.Do(func() {
 		close(g.done)

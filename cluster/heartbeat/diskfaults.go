@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"bcm/fsm/check"
+	"bcm/fsm"
 )
 
 const (
@@ -37,7 +37,7 @@ func (d *diskFaults) record(node, text string, local bool) {
 		return
 	}
 
-	d.byNode[node] = diskFault{check.Truncate(text, maxFaultBytes), time.Now(), local}
+	d.byNode[node] = diskFault{fsm.Truncate(text, maxFaultBytes), time.Now(), local}
 }
 
 // news returns the reports for a heartbeat, and forgets old ones.

@@ -5,7 +5,6 @@ import (
 
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 // digestVersion is the first version with comparable digests: they exclude human-readable texts.
@@ -36,7 +35,7 @@ func (s *State) compareState(v *fsm.View, id string, msg Message) bool {
 // refuse the state of the disk and requests for folders. They compare digests if both managers are
 // listed with the same version, and after an upgrade this manager is listed with the old one until
 // its first report. Until then they get no index, so that they compare nothing.
-func (msg Message) forPeer(v *fsm.View, self string, to *grid.Node, disk raftstore.DiskState) Message {
+func (msg Message) forPeer(v *fsm.View, self string, to *fsm.Node, disk raftstore.DiskState) Message {
 	local, ok := v.Nodes.Get(self)
 	if to.Understands < digestVersion {
 		msg.Folders, msg.Probes = nil, nil

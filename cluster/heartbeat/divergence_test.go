@@ -6,8 +6,7 @@ import (
 	"bcm/api/apitest"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/pki"
 )
 
@@ -17,12 +16,12 @@ func TestDigestsOfTwoProgramsAreNotCompared(t *testing.T) {
 	c := apitest.NewCluster()
 	c.Init(t, pki.NewSecret())
 	const self, other = "m1", "m2"
-	c.Admit(t, other, "manager-2", grid.RoleManager)
+	c.Admit(t, other, "manager-2", fsm.RoleManager)
 	n := New(Config{ID: self})
 
-	report := func(id, version string, understands int) (*fsm.View, *grid.Node) {
+	report := func(id, version string, understands int) (*fsm.View, *fsm.Node) {
 		t.Helper()
-		c.Must(t, "node:"+id, &gridcmd.ReportNode{ID: id, Version: version, Understands: understands})
+		c.Must(t, "node:"+id, &command.ReportNode{ID: id, Version: version, Understands: understands})
 		v := c.State.Now()
 		m, _ := v.Nodes.Get(other)
 		return v, m

@@ -8,7 +8,6 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 const (
@@ -32,7 +31,7 @@ type Message struct {
 	Tunnels  map[string]bool      `cbor:"tunnels,omitempty"`
 	// Programs before format version 2 refuse a heartbeat with these fields.
 	Folders    []fsm.FolderRequest `cbor:"folders,omitempty"`
-	Probes     []grid.Probe        `cbor:"probes,omitempty"`
+	Probes     []fsm.AddressProbe  `cbor:"probes,omitempty"`
 	DiskFaults map[string]string   `cbor:"disk_faults,omitempty"` // by node; "" for one that has ended
 }
 
@@ -70,7 +69,7 @@ func (s *State) Run(ctx context.Context) {
 		msg.Digest = v.Digest()
 
 		msg.DiskFull = disk.Shortage != ""
-		for m := range v.Nodes.By("role", grid.RoleManager) {
+		for m := range v.Nodes.By("role", fsm.RoleManager) {
 			if m.ID == s.cfg.ID {
 				continue
 			}

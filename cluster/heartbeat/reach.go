@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/check"
-	"bcm/fsm/grid"
 )
 
 const (
@@ -34,7 +32,7 @@ type reach struct {
 	address                string
 	reachedAt              time.Time
 	failingSince, failedAt time.Time // zero after a success
-	failure                grid.Probe
+	failure                fsm.AddressProbe
 }
 
 type probeKey struct {
@@ -43,19 +41,19 @@ type probeKey struct {
 }
 
 type probeNews struct {
-	grid.Probe
+	fsm.AddressProbe
 	at time.Time
 }
 
 // refresh finds the storages that are due, and returns the results for a heartbeat. It forgets a
 // storage that is not online or has another address.
-func (r *reachability) refresh(v *fsm.View, now time.Time) (news []grid.Probe) {
+func (r *reachability) refresh(v *fsm.View, now time.Time) (news []fsm.AddressProbe) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	online := make(map[string]*reach, len(r.storages))
 	r.due, r.asked = nil, 0
-	for n := range v.Nodes.By("role", grid.RoleStorage) {
+	for n := range v.Nodes.By("role", fsm.RoleStorage) {
 		if !n.Up() || n.Addresses.Storage == "" {
 			continue
 		}
@@ -74,14 +72,14 @@ func (r *reachability) refresh(v *fsm.View, now time.Time) (news []grid.Probe) {
 	r.storages = online
 	maps.DeleteFunc(r.news, func(_ probeKey, p probeNews) bool { return now.Sub(p.at) > repeatContactsFor })
 	for _, p := range r.news {
-		news = append(news, p.Probe)
+		news = append(news, p.AddressProbe)
 	}
 
 	return news
 }
 
 // record stores results. Local ones are passed on to the other managers.
-func (r *reachability) record(probes []grid.Probe, now time.Time, local bool) {
+func (r *reachability) record(probes []fsm.AddressProbe, now time.Time, local bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -126,17 +124,17 @@ func (s *State) ProbesFor(node string) []fsm.Peer {
 }
 
 // RecordProbe records what a node has found. It ignores nodes that are never asked.
-func (s *State) RecordProbe(node string, p grid.Probe) {
+func (s *State) RecordProbe(node string, p fsm.AddressProbe) {
 	n, ok := s.cfg.CurrentView().Nodes.Get(node)
 	if ok && n.MayProbe() {
-		p.Node, p.Error = node, check.Truncate(p.Error, maxProbeError)
-		s.reach.record([]grid.Probe{p}, time.Now(), true)
+		p.Node, p.Error = node, fsm.Truncate(p.Error, maxProbeError)
+		s.reach.record([]fsm.AddressProbe{p}, time.Now(), true)
 	}
 }
 
 // Reach says whether another node has lately connected to a storage. If all have failed for a while,
 // it returns the last failure. With neither, nothing is known yet.
-func (s *State) Reach(storage string, now time.Time) (reached bool, failure *grid.Probe) {
+func (s *State) Reach(storage string, now time.Time) (reached bool, failure *fsm.AddressProbe) {
 	s.reach.mu.Lock()
 	defer s.reach.mu.Unlock()
 

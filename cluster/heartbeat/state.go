@@ -10,14 +10,13 @@ import (
 
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 const (
 	keepProgressFor = time.Minute      // after the progress was last updated
 	keepContactsFor = 10 * time.Minute // after the last contact
 	aliveFor        = 1500 * time.Millisecond
-	longSilence     = grid.ClientPollTimeout + 5*time.Second // long enough for a node to be marked offline
+	longSilence     = fsm.ClientPollTimeout + 5*time.Second // long enough for a node to be marked offline
 )
 
 // Config connects a [State] to its manager.

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"bcm/backoff"
+	"bcm/internal/backoff"
 )
 
 // Limiter limits how often passwords can be tried. It never locks a user out for good:

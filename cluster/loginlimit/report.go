@@ -5,14 +5,13 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/audit"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
 // Report returns the refused logins since the last call for the audit trail, the highest counts
 // first, or nil if there are none. It leaves out account names that do not exist.
-func (l *Limiter) Report(v *fsm.View) *clustercmd.RefuseLogins {
+func (l *Limiter) Report(v *fsm.View) *command.RefuseLogins {
 	all, more := l.takeRefused()
 	if len(all) == 0 {
 		return nil
@@ -29,9 +28,9 @@ func (l *Limiter) Report(v *fsm.View) *clustercmd.RefuseLogins {
 		sums[key] = refusalCounts{s.wrongPassword + r.wrongPassword, s.rateLimited + r.rateLimited}
 	}
 
-	cmd := &clustercmd.RefuseLogins{Omitted: more}
+	cmd := &command.RefuseLogins{Omitted: more}
 	for key, s := range sums {
-		cmd.Tries = append(cmd.Tries, audit.RefusedLogins{
+		cmd.Tries = append(cmd.Tries, fsm.RefusedLogins{
 			User:           key.Account,
 			From:           key.Network,
 			WrongPasswords: s.wrongPassword,
@@ -39,7 +38,7 @@ func (l *Limiter) Report(v *fsm.View) *clustercmd.RefuseLogins {
 		})
 	}
 
-	slices.SortFunc(cmd.Tries, func(a, b audit.RefusedLogins) int {
+	slices.SortFunc(cmd.Tries, func(a, b fsm.RefusedLogins) int {
 		return cmp.Or(
 			cmp.Compare(b.WrongPasswords+b.RateLimited, a.WrongPasswords+a.RateLimited),
 			cmp.Compare(a.User, b.User),

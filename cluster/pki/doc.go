@@ -1,4 +1,4 @@
-// Package pki keeps the import path under which programs know the types that api/client uses.
+// Package pki only keeps an import path that programs which use api/client know.
 //
 // Deprecated: import bcm/pki.
 package pki

@@ -7,18 +7,14 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
-	"bcm/fsm/run"
 )
 
 // newLaptopGrid adds the client laptop to a grid, with its own agent lap and the task home.
 func newLaptopGrid(t *testing.T) *testGrid {
 	g := newGrid(t)
-	g.do("node:m1", &gridcmd.ReportNode{ID: "m1", Understands: fsm.Version})
+	g.do("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
 	g.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	g.client("laptop")
 	g.task("home", "laptop")
@@ -30,34 +26,34 @@ func newLaptopGrid(t *testing.T) *testGrid {
 func TestAbsencesAreNoFailures(t *testing.T) {
 	const times = 3 * fsm.MaxAttempts
 
-	report := func(reason string) func(*testGrid, *catalog.Backup) {
-		return func(g *testGrid, b *catalog.Backup) {
-			g.do("node:"+b.Node, &catalogcmd.InterruptBackup{ID: b.ID, Attempt: b.Attempt, Reason: reason})
+	report := func(reason string) func(*testGrid, *fsm.Backup) {
+		return func(g *testGrid, b *fsm.Backup) {
+			g.do("node:"+b.Node, &command.InterruptBackup{ID: b.ID, Attempt: b.Attempt, Reason: reason})
 		}
 	}
 
-	sleep := func(g *testGrid, b *catalog.Backup) {
-		g.mark(b.Node, grid.Offline)
+	sleep := func(g *testGrid, b *fsm.Backup) {
+		g.mark(b.Node, fsm.Offline)
 		g.apply(plan.Fail)
-		g.mark(b.Node, grid.Online)
+		g.mark(b.Node, fsm.Online)
 	}
 
-	wakeWithError := func(g *testGrid, b *catalog.Backup) {
+	wakeWithError := func(g *testGrid, b *fsm.Backup) {
 		sleep(g, b)
 		failure := fsm.Outcome{Status: fsm.Failed, Error: "refused by the storage"}
-		_ = g.try("node:"+b.Node, &catalogcmd.FinishBackup{ID: b.ID, Attempt: b.Attempt, Outcome: failure})
+		_ = g.try("node:"+b.Node, &command.FinishBackup{ID: b.ID, Attempt: b.Attempt, Outcome: failure})
 	}
 
 	for _, c := range []struct {
 		name, task string
-		interrupt  func(*testGrid, *catalog.Backup)
+		interrupt  func(*testGrid, *fsm.Backup)
 		pause      time.Duration
 		status     fsm.Status
 		attempts   int32
 	}{
 		{"sleep", "home", sleep, 5 * time.Second, fsm.Interrupted, times},
 		{"error after waking", "home", wakeWithError, 5 * time.Second, fsm.Interrupted, times},
-		{"shutdown", "home", report(run.AgentStopped), 5 * time.Second, fsm.Interrupted, times},
+		{"shutdown", "home", report(fsm.AgentStopped), 5 * time.Second, fsm.Interrupted, times},
 		{"crash", "home", report("the agent ended during the run"), time.Hour, fsm.Failed, fsm.MaxAttempts},
 		{"backup manager", "t1", sleep, time.Hour, fsm.Failed, fsm.MaxAttempts},
 	} {
@@ -85,14 +81,14 @@ func TestAbsencesAreNoFailures(t *testing.T) {
 func TestOneBackupForAllMissedTimes(t *testing.T) {
 	for _, c := range []struct {
 		name     string
-		schedule catalogcmd.CreateSchedule
+		schedule command.CreateSchedule
 		status   fsm.Status
 		further  int
 	}{
-		{"cron", catalogcmd.CreateSchedule{Cron: "0 * * * *"}, fsm.Succeeded, 0},
-		{"interval", catalogcmd.CreateSchedule{Cron: "@every 1h"}, fsm.Warning, 0},
-		{"jitter", catalogcmd.CreateSchedule{Cron: "0 * * * *", Jitter: 20 * time.Minute}, fsm.Succeeded, 0},
-		{"the late backup fails", catalogcmd.CreateSchedule{Cron: "0 * * * *"}, fsm.Failed, 1},
+		{"cron", command.CreateSchedule{Cron: "0 * * * *"}, fsm.Succeeded, 0},
+		{"interval", command.CreateSchedule{Cron: "@every 1h"}, fsm.Warning, 0},
+		{"jitter", command.CreateSchedule{Cron: "0 * * * *", Jitter: 20 * time.Minute}, fsm.Succeeded, 0},
+		{"the late backup fails", command.CreateSchedule{Cron: "0 * * * *"}, fsm.Failed, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			g := newGrid(t)
@@ -116,8 +112,8 @@ func TestOneBackupForAllMissedTimes(t *testing.T) {
 
 func TestTaskOfRemovedNodeSaysWhatToDo(t *testing.T) {
 	g := newLaptopGrid(t)
-	g.task("bound", "c1", func(c *catalogcmd.CreateTask) { c.Nodes = []string{"b2"} })
-	g.do("user:admin", &gridcmd.RemoveNode{ID: "b2", Force: true})
+	g.task("bound", "c1", func(c *command.CreateTask) { c.Nodes = []string{"b2"} })
+	g.do("user:admin", &command.RemoveNode{ID: "b2", Force: true})
 	g.queue("b", "bound")
 	g.apply(plan.Assign)
 

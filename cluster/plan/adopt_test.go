@@ -6,10 +6,7 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 )
 
 // Objects that the cluster has disabled on a server are only restored on request, not by the next
@@ -17,11 +14,11 @@ import (
 func TestAdoptionSkipsObjectsDisabledByCluster(t *testing.T) {
 	for _, gives := range []string{"OPERATOR", "SUPERUSER"} {
 		g := newEmptyGrid(t)
-		id := g.managedServer(sesamstate.Repair)
+		id := g.managedServer(fsm.RepairDrift)
 		g.observe(id, fsm.ServerExternal, "CN=Old", gives)
 		g.completeSync(id)
-		adopt := sesamstate.Adopt
-		g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Policy: &adopt})
+		adopt := fsm.AdoptDrift
+		g.do("user:admin", &command.UpdateServer{ID: id, Policy: &adopt})
 		g.completeSync(id)
 		g.user(id, "night", "OPERATOR") // something to adopt
 
@@ -37,15 +34,15 @@ func TestAdoptionSkipsObjectsDisabledByCluster(t *testing.T) {
 func TestAdoptionDoesNotRestoreRemovedUser(t *testing.T) {
 	g := newEmptyGrid(t)
 	g.client("web")
-	id := g.managedServer(sesamstate.Adopt)
+	id := g.managedServer(fsm.AdoptDrift)
 	g.completeSync(id)
 	g.user(id, "ada", "OPERATOR")
-	g.do("user:admin", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ada"}})
+	g.do("user:admin", &command.PutACL{Noun: "clients", Object: "web", Users: []string{"ada"}})
 	g.completeSync(id)
 	old, _ := g.view().Users.Named("ada")
-	g.do("user:admin", &accesscmd.RemoveUser{ID: old.ID})
+	g.do("user:admin", &command.RemoveUser{ID: old.ID})
 	g.completeSync(id)
-	g.do("node:h-"+id, &sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerUser, Gone: []string{"ada"}})
+	g.do("node:h-"+id, &command.ObserveObjects{Server: id, Kind: fsm.ServerUser, Gone: []string{"ada"}})
 	g.completeSync(id)
 	g.user(id, "ada", "OPERATOR")
 
@@ -62,14 +59,14 @@ func TestAdoptionDoesNotRestoreRemovedUser(t *testing.T) {
 // A user who joins a new group on a server becomes a member of both the new and the old groups.
 func TestAdoptionCreatesGroupsFirst(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("user:admin", &accesscmd.CreateUser{
+	g.do("user:admin", &command.CreateUser{
 		ID:       "ada",
 		Name:     "ada",
-		Groups:   []string{access.Operators},
+		Groups:   []string{fsm.Operators},
 		Password: "x",
 	})
 
-	id := g.managedServer(sesamstate.Adopt)
+	id := g.managedServer(fsm.AdoptDrift)
 	g.completeSync(id)
 	g.observe(id, fsm.ServerGroup, "Night shift")
 	g.user(id, "ada", "Night shift", "OPERATOR")
@@ -89,12 +86,12 @@ func TestAdoptionCreatesGroupsFirst(t *testing.T) {
 // A change that a server refuses does not affect how its drift is handled. Once nothing is
 // refused any more, the failure disappears.
 func TestRefusedChangesKeepDriftPolicy(t *testing.T) {
-	for _, policy := range []sesamstate.DriftPolicy{sesamstate.ReportOnly, sesamstate.Adopt} {
+	for _, policy := range []fsm.DriftPolicy{fsm.ReportDrift, fsm.AdoptDrift} {
 		g := newEmptyGrid(t)
-		g.do("user:admin", &accesscmd.CreateUser{
+		g.do("user:admin", &command.CreateUser{
 			ID:       "odd",
 			Name:     "odd@example.org",
-			Groups:   []string{access.Operators},
+			Groups:   []string{fsm.Operators},
 			Password: "x",
 		})
 
@@ -108,11 +105,11 @@ func TestRefusedChangesKeepDriftPolicy(t *testing.T) {
 		if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "night"); !m.Facts.Enabled {
 			t.Errorf("policy %s: a user created on the server was disabled there", policy)
 		}
-		if _, ok := g.view().Users.Named("night"); ok != (policy == sesamstate.Adopt) {
+		if _, ok := g.view().Users.Named("night"); ok != (policy == fsm.AdoptDrift) {
 			t.Errorf("policy %s: adopted: %v", policy, ok)
 		}
 
-		g.do("user:admin", &accesscmd.RemoveUser{ID: "odd"})
+		g.do("user:admin", &command.RemoveUser{ID: "odd"})
 		g.refuseSome(id)
 		s := g.server(id).Sync
 		if s.Failures > 0 || s.Error != "" || len(s.Drift) == 0 {

@@ -6,45 +6,41 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // enrol gives a client an agent of its own, which is online.
 func (g *testGrid) enrol(id, client string) {
 	g.t.Helper()
-	for n := range g.view().Nodes.By("role", grid.RoleBackupManager) {
-		g.do("node:"+n.ID, &gridcmd.ReportNode{ID: n.ID, Understands: fsm.Version})
+	for n := range g.view().Nodes.By("role", fsm.RoleBackupManager) {
+		g.do("node:"+n.ID, &command.ReportNode{ID: n.ID, Understands: fsm.Version})
 	}
 
-	g.do("user:admin", &tokencmd.CreateToken{
+	g.do("user:admin", &command.CreateToken{
 		ID:        "token-" + id,
-		Kind:      access.JoinToken,
+		Kind:      fsm.JoinToken,
 		Hash:      []byte(id),
-		Roles:     []string{grid.RoleClient},
+		Roles:     []string{fsm.RoleClient},
 		Uses:      1,
 		TTL:       time.Hour,
-		Enrolment: &catalog.Enrolment{Client: client},
+		Enrolment: &fsm.Enrolment{Client: client},
 	})
 
-	g.do("system:join", &gridcmd.JoinNode{
+	g.do("system:join", &command.JoinNode{
 		Token:  "token-" + id,
 		Secret: []byte(id),
 		Key:    []byte(id),
-		Node: grid.NewNode{
+		Node: fsm.NewNode{
 			ID:    id,
 			Name:  id,
-			Roles: []string{grid.RoleClient},
+			Roles: []string{fsm.RoleClient},
 			Slots: 1,
 		},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}},
 	})
 
-	g.mark(id, grid.Online)
+	g.mark(id, fsm.Online)
 }
 
 // Only the agent of a client backs it up, and it does nothing else. It doesn't need a free backup
@@ -70,12 +66,12 @@ func TestPlaceOnAgents(t *testing.T) {
 		}
 	}
 
-	g.mark("a1", grid.Offline)
+	g.mark("a1", fsm.Offline)
 	g.expect(plan.Fail, "backup.interrupt own/1 node a1 is offline")
 	g.now = g.now.Add(time.Hour)
 	for _, id := range []string{"b1", "b2"} { // they are free again
 		for b := range g.view().Backups.By("active", id) {
-			g.do("node:"+id, &catalogcmd.FinishBackup{
+			g.do("node:"+id, &command.FinishBackup{
 				ID:      b.ID,
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: b.ID},

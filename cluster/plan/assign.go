@@ -5,8 +5,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
 )
 
@@ -34,10 +33,10 @@ func newAssignPass(v *fsm.View, now time.Time) *assignPass {
 	return &assignPass{v, placement.New(v, now), make(map[string]bool)}
 }
 
-func (a *assignPass) assign(c *catalog.Client) fsm.Command {
+func (a *assignPass) assign(c *fsm.Client) fsm.Command {
 	have, ok := a.v.Assignments.Get(c.ID)
 	if !ok {
-		have = &catalog.Assignment{}
+		have = &fsm.Assignment{}
 	}
 	if len(have.Managers)+len(have.Storages) == 0 && !a.needsAssignment(c) {
 		return nil
@@ -58,7 +57,7 @@ func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 		return a.placeFormer(c)
 	}
 
-	return &catalogcmd.PutAssignment{
+	return &command.PutAssignment{
 		Client:   c.ID,
 		From:     have.Index,
 		Managers: managers,
@@ -67,17 +66,17 @@ func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 }
 
 // promotion returns the command that replaces a primary storage that can't stay, nil if there is none.
-func (a *assignPass) promotion(r *catalog.Repository) fsm.Command {
+func (a *assignPass) promotion(r *fsm.Repository) fsm.Command {
 	successor := a.chooser.Replacement(r)
 	if successor == "" || a.v.IsBeingChanged(r) {
 		return nil
 	}
 
-	return &catalogcmd.PromoteCopy{Repository: r.ID, From: r.Index, Storage: successor}
+	return &command.PromoteCopy{Repository: r.ID, From: r.Index, Storage: successor}
 }
 
 // once returns the command, unless another client of the repository has caused one already.
-func (a *assignPass) once(r *catalog.Repository, cmd fsm.Command) fsm.Command {
+func (a *assignPass) once(r *fsm.Repository, cmd fsm.Command) fsm.Command {
 	if a.moving[r.ID] {
 		return nil
 	}
@@ -88,7 +87,7 @@ func (a *assignPass) once(r *catalog.Repository, cmd fsm.Command) fsm.Command {
 
 // placeFormer returns the next step that brings the former repositories of a client onto the right
 // storages. Those that other clients still write to move with the assignments of those clients.
-func (a *assignPass) placeFormer(c *catalog.Client) fsm.Command {
+func (a *assignPass) placeFormer(c *fsm.Client) fsm.Command {
 	for _, id := range c.Former {
 		r, ok := a.v.Repositories.Get(id)
 		if !ok || a.v.CountWriters(id) > 0 {
@@ -103,7 +102,7 @@ func (a *assignPass) placeFormer(c *catalog.Client) fsm.Command {
 			continue
 		}
 		if slices.Index(r.Storages, storages[0]) == 0 || !a.v.IsBeingChanged(r) {
-			return a.once(r, &catalogcmd.PlaceVolume{ID: id, From: r.Index, Storages: storages})
+			return a.once(r, &command.PlaceVolume{ID: id, From: r.Index, Storages: storages})
 		}
 	}
 
@@ -111,7 +110,7 @@ func (a *assignPass) placeFormer(c *catalog.Client) fsm.Command {
 }
 
 // needsAssignment reports whether a client without an assignment should get one.
-func (a *assignPass) needsAssignment(c *catalog.Client) bool {
+func (a *assignPass) needsAssignment(c *fsm.Client) bool {
 	for range a.v.Tasks.By("client", c.ID) {
 		return true
 	}

@@ -8,9 +8,7 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 func TestAssign(t *testing.T) {
@@ -31,16 +29,16 @@ func TestAssign(t *testing.T) {
 		},
 			[]string{"assignment.put c1 [b2 b1] [s1]", "assignment.put c2 [b2 b1] [s1]"}},
 		{"nodes that are not ready", func(g *testGrid) {
-			g.mode("b1", grid.Draining)
-			g.mark("s1", grid.Offline)
+			g.mode("b1", fsm.Draining)
+			g.mark("s1", fsm.Offline)
 		}, []string{"assignment.put c1 [b2] []"}},
 		{"no node is online", func(g *testGrid) {
 			for _, id := range []string{"b1", "b2", "s1"} {
-				g.mark(id, grid.Offline)
+				g.mark(id, fsm.Offline)
 			}
 		}, nil},
 		{"a nearly full storage gets no new repository", func(g *testGrid) {
-			g.do("node:s1", &gridcmd.ReportNode{ID: "s1", Capacity: fsm.Capacity{Total: 100, Free: 4}})
+			g.do("node:s1", &command.ReportNode{ID: "s1", Capacity: fsm.Capacity{Total: 100, Free: 4}})
 		}, []string{"assignment.put c1 [b2 b1] []"}},
 	}
 
@@ -58,7 +56,7 @@ func TestAssign(t *testing.T) {
 func TestAssignPatience(t *testing.T) {
 	g := newGrid(t)
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1]")
-	g.mark("b2", grid.Offline)
+	g.mark("b2", fsm.Offline)
 	do, next := g.plan(plan.Assign)
 	if len(do) != 0 || !next.Equal(g.now.Add(5*time.Minute)) {
 		t.Fatalf("at once: %v, next in %v", describe(do), next.Sub(g.now))
@@ -66,7 +64,7 @@ func TestAssignPatience(t *testing.T) {
 
 	g.now = next
 	g.expect(plan.Assign, "assignment.put c1 [b1] [s1]")
-	g.mark("b2", grid.Online)
+	g.mark("b2", fsm.Online)
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1]")
 }
 
@@ -77,19 +75,19 @@ func TestAssignKeepsData(t *testing.T) {
 	g.apply(plan.Assign)
 	g.queue("r", "t1")
 	g.run("r", fsm.Failed) // it may have written data
-	g.node("s2", grid.RoleStorage)
+	g.node("s2", fsm.RoleStorage)
 
 	for _, id := range []string{"s3", "s4", "s5", "s6"} {
-		g.node(id, grid.RoleStorage)
+		g.node(id, fsm.RoleStorage)
 	}
 
 	g.expect(plan.Assign)
-	g.mark("s1", grid.Offline)
+	g.mark("s1", fsm.Offline)
 	g.now = g.now.Add(time.Hour)
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s6]") // a copy, since s1 may not come back
-	g.mode("s1", grid.Draining)
+	g.mode("s1", fsm.Draining)
 	g.expect(plan.Assign)
-	g.do("user:admin", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	g.do("user:admin", &command.RemoveNode{ID: "s1", Force: true})
 
 	if do := g.apply(plan.Assign); len(do) != 1 {
 		t.Fatalf("after its storage was removed: %v", do)
@@ -103,13 +101,13 @@ func TestAssignCopies(t *testing.T) {
 	g.apply(plan.Assign)
 	g.queue("r", "t1")
 	g.run("r", fsm.Succeeded)
-	g.node("s2", grid.RoleStorage)
-	g.node("s3", grid.RoleStorage)
-	copies := func(client string, n int) { g.do("user:admin", &catalogcmd.UpdateClient{ID: client, Copies: &n}) }
+	g.node("s2", fsm.RoleStorage)
+	g.node("s3", fsm.RoleStorage)
+	copies := func(client string, n int) { g.do("user:admin", &command.UpdateClient{ID: client, Copies: &n}) }
 	copies("c1", 2)
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s3]")
 
-	g.do("user:admin", &catalogcmd.CreateClient{
+	g.do("user:admin", &command.CreateClient{
 		ID:               "c2",
 		Name:             "c2",
 		SharedRepository: "c1",
@@ -121,7 +119,7 @@ func TestAssignCopies(t *testing.T) {
 	g.expect(plan.Assign) // there are no more storages
 	copies("c2", 1)
 	g.expect(plan.Assign) // no storage is dropped before another one has a complete copy
-	g.do("user:admin", &gridcmd.RemoveNode{ID: "s3", Force: true})
+	g.do("user:admin", &command.RemoveNode{ID: "s3", Force: true})
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s2]")
 }
 
@@ -131,8 +129,8 @@ func TestAssignMovesLittle(t *testing.T) {
 	const clients, managers = 200, 5
 	g := newEmptyGrid(t)
 	for i := range managers {
-		g.node(fmt.Sprint("b", i), grid.RoleBackupManager)
-		g.node(fmt.Sprint("s", i), grid.RoleStorage)
+		g.node(fmt.Sprint("b", i), fsm.RoleBackupManager)
+		g.node(fmt.Sprint("s", i), fsm.RoleStorage)
 	}
 
 	for i := range clients {
@@ -165,8 +163,8 @@ func TestAssignMovesLittle(t *testing.T) {
 		}
 	}
 
-	g.node("b9", grid.RoleBackupManager)
-	g.node("s9", grid.RoleStorage)
+	g.node("b9", fsm.RoleBackupManager)
+	g.node("s9", fsm.RoleStorage)
 	g.apply(plan.Assign)
 	m2, s2 := first(g.view())
 
@@ -188,8 +186,8 @@ func TestAssignMovesLittle(t *testing.T) {
 		t.Errorf("%d of %d clients moved", moved, clients)
 	}
 
-	g.do("node:b9", &gridcmd.LeaveNode{ID: "b9"})
-	g.do("node:s9", &gridcmd.LeaveNode{ID: "s9"})
+	g.do("node:b9", &command.LeaveNode{ID: "b9"})
+	g.do("node:s9", &command.LeaveNode{ID: "s9"})
 	g.apply(plan.Assign)
 	m3, s3 := first(g.view())
 	for c := range m1 {
@@ -203,16 +201,16 @@ func TestAssignMovesLittle(t *testing.T) {
 func TestAssignSharedRepository(t *testing.T) {
 	g := newEmptyGrid(t)
 	for i := range 8 {
-		g.node(fmt.Sprint("s", i), grid.RoleStorage)
+		g.node(fmt.Sprint("s", i), fsm.RoleStorage)
 	}
 
-	g.node("b", grid.RoleBackupManager)
+	g.node("b", fsm.RoleBackupManager)
 	g.client("c0")
 
 	for i := range 6 {
 		name := fmt.Sprint("c", i)
 		if i > 0 {
-			g.do("user:admin", &catalogcmd.CreateClient{ID: name, Name: name, SharedRepository: "c0"})
+			g.do("user:admin", &command.CreateClient{ID: name, Name: name, SharedRepository: "c0"})
 		}
 		g.task("t"+name, name)
 	}

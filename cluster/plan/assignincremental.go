@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
+	"bcm/fsm/table"
 )
 
 // incrementalAssign returns [Assign] as a plan that only considers the clients that have changed
@@ -83,32 +83,32 @@ func (l *assignState) changedClients(v *fsm.View) (map[string]bool, bool) {
 	}
 
 	ids, shared := l.withCommands, make(map[string]bool)
-	ok := eachChange(l.view.Clients, v.Clients, func(before, after *catalog.Client) {
+	ok := eachChange(l.view.Clients, v.Clients, func(before, after *fsm.Client) {
 		for c := range rowVersions(before, after) { // a client's constraints apply to its whole repository
 			for _, id := range c.Repositories() {
 				shared[id] = true
 			}
 		}
 	}) &&
-		eachChange(l.view.Repositories, v.Repositories, func(before, after *catalog.Repository) {
+		eachChange(l.view.Repositories, v.Repositories, func(before, after *fsm.Repository) {
 			shared[cmp.Or(after, before).ID] = true
 		}) &&
-		eachChange(l.view.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+		eachChange(l.view.RepositoryCopies, v.RepositoryCopies, func(before, after *fsm.RepositoryCopy) {
 			shared[cmp.Or(after, before).Repository] = true
 		}) &&
-		eachChange(l.view.Usages, v.Usages, func(before, after *catalog.Usage) {
+		eachChange(l.view.Usages, v.Usages, func(before, after *fsm.RepositoryUsage) {
 			shared[cmp.Or(after, before).Repository] = true
 		}) &&
-		eachChange(l.view.Assignments, v.Assignments, func(before, after *catalog.Assignment) {
+		eachChange(l.view.Assignments, v.Assignments, func(before, after *fsm.Assignment) {
 			ids[cmp.Or(after, before).ID] = true
 		}) &&
-		eachChange(l.view.Tasks, v.Tasks, func(before, after *catalog.Task) {
+		eachChange(l.view.Tasks, v.Tasks, func(before, after *fsm.Task) {
 			ids[cmp.Or(after, before).Client] = true
 		}) &&
-		eachChange(l.view.Backups, v.Backups, func(before, after *catalog.Backup) {
+		eachChange(l.view.Backups, v.Backups, func(before, after *fsm.Backup) {
 			ids[cmp.Or(after, before).Client] = true
 		}) &&
-		eachChange(l.view.Jobs, v.Jobs, func(before, after *catalog.Job) {
+		eachChange(l.view.Jobs, v.Jobs, func(before, after *fsm.Job) {
 			shared[cmp.Or(after, before).Repository] = true
 		})
 
@@ -122,7 +122,7 @@ func (l *assignState) changedClients(v *fsm.View) (map[string]bool, bool) {
 }
 
 // rowsByID returns the existing rows with the given ids, in order.
-func rowsByID[T any](t fsm.Table[T], ids map[string]bool) iter.Seq[*T] {
+func rowsByID[T any](t table.Table[T], ids map[string]bool) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		for _, id := range slices.Sorted(maps.Keys(ids)) {
 			row, ok := t.Get(id)

@@ -9,17 +9,11 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/bucketcmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 	"bcm/fsm/machine"
 	"bcm/fsm/placement"
-	"bcm/fsm/usage"
+	"bcm/fsm/table"
 )
 
 // losses are the ways in which k1 is lost, each with the name of the node that replaces it.
@@ -27,22 +21,22 @@ var losses = map[string]struct {
 	lose func(g *bucketGrid)
 	name string
 }{
-	"same name":             {func(g *bucketGrid) { g.mark("k1", grid.Offline) }, "cloud"},
-	"shut down":             {func(g *bucketGrid) { g.mark("k1", grid.Left) }, "cloud"},
-	"other name":            {func(g *bucketGrid) { g.mark("k1", grid.Offline) }, "sky"},
+	"same name":             {func(g *bucketGrid) { g.mark("k1", fsm.Offline) }, "cloud"},
+	"shut down":             {func(g *bucketGrid) { g.mark("k1", fsm.Left) }, "cloud"},
+	"other name":            {func(g *bucketGrid) { g.mark("k1", fsm.Offline) }, "sky"},
 	"removed":               {func(g *bucketGrid) { g.remove("k1") }, "cloud"},
 	"removed, other name":   {func(g *bucketGrid) { g.remove("k1") }, "sky"},
 	"cluster was recovered": {recoverCluster, "cloud"},
 }
 
 func recoverCluster(g *bucketGrid) {
-	v, err := g.state.Recover(machine.Recovery{Manager: "m1", At: fsm.At(g.now)})
+	v, err := g.state.Recover(machine.Recovery{Manager: "m1", At: table.At(g.now)})
 	if err != nil {
 		g.t.Fatal(err)
 	}
 
 	g.index, g.plans = v.Index, plan.All()
-	g.mark("k1", grid.Offline)
+	g.mark("k1", fsm.Offline)
 }
 
 func TestLostBucketNodeIsReplaced(t *testing.T) {
@@ -91,12 +85,12 @@ func TestLostBucketNodeIsReplaced(t *testing.T) {
 func TestReplacementGetsSettingsUsageAndJobs(t *testing.T) {
 	g := newBucketPrimary(t)
 	labels := map[string]string{"tier": "offsite"}
-	g.do("user:admin", &gridcmd.UpdateNode{ID: "k1", Labels: &labels, Site: new("cloud")})
-	g.do("node:k1", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "repo-c1", Blobs: 5}}})
+	g.do("user:admin", &command.UpdateNode{ID: "k1", Labels: &labels, Site: new("cloud")})
+	g.do("node:k1", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "repo-c1", Blobs: 5}}})
 	g.queue("running", "t1")
-	g.do("user:admin", &jobcmd.CreateJob{
+	g.do("user:admin", &command.CreateJob{
 		ID:         "scrub",
-		Kind:       catalog.ScrubJob,
+		Kind:       fsm.ScrubJob,
 		Repository: "repo-c1",
 		Node:       "k1",
 		Full:       true,
@@ -108,9 +102,9 @@ func TestReplacementGetsSettingsUsageAndJobs(t *testing.T) {
 	}
 
 	g.stores["k2"] = "A"
-	g.mark("k2", grid.Online)
-	g.report("k2", func(*bucket.Report) {})
-	g.mark("k1", grid.Offline)
+	g.mark("k2", fsm.Online)
+	g.report("k2", func(*fsm.BucketReport) {})
+	g.mark("k1", fsm.Offline)
 	g.now = g.now.Add(time.Minute)
 	g.apply(plan.Elect)
 
@@ -132,20 +126,20 @@ func TestOwnerIsNotTakenOver(t *testing.T) {
 	}
 
 	g.add("k2", "second", "A")
-	g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Copies: new(2)})
+	g.do("user:admin", &command.UpdateClient{ID: "c1", Copies: new(2)})
 	g.wait(time.Hour)
 	g.wantOwner("A", "k1")
 	g.wantStorages("k1")
 
-	g.mark("k1", grid.Offline)
+	g.mark("k1", fsm.Offline)
 	g.wait(30 * time.Second)
 	g.wantOwner("A", "k1")
 
-	g.mode("k1", grid.Maintenance)
+	g.mode("k1", fsm.Maintenance)
 	g.wait(time.Hour)
 	g.wantOwner("A", "k1")
 
-	g.mode("k1", grid.Active)
+	g.mode("k1", fsm.Active)
 	g.wait(time.Minute)
 	g.start("k1", "A")
 	g.wantOwner("A", "k2")
@@ -161,7 +155,7 @@ func TestBucketIsGivenUp(t *testing.T) {
 	g.wait(72 * time.Hour)
 	g.wantWaiting(waiting, "cloud was removed, but its bucket A still has the data of c1")
 
-	g.do("user:admin", &bucketcmd.RemoveBucket{ID: "A"})
+	g.do("user:admin", &command.RemoveBucket{ID: "A"})
 	g.settle()
 	g.wantStorages("s1")
 
@@ -173,7 +167,7 @@ func TestBucketIsGivenUp(t *testing.T) {
 func TestDrainedBucketIsForgotten(t *testing.T) {
 	g := newBucketPrimary(t)
 	g.add("s1", "s1", "")
-	g.mode("k1", grid.Draining)
+	g.mode("k1", fsm.Draining)
 	g.settle()
 	g.remove("k1")
 	g.wantIntact("s1")
@@ -186,10 +180,10 @@ func TestDrainedBucketIsForgotten(t *testing.T) {
 // The bucket has a backup that the copy on the disk lacks.
 func TestOlderCopyDoesNotReplaceBucket(t *testing.T) {
 	g := newBucketPrimary(t, "s1")
-	g.mode("s1", grid.Maintenance)
+	g.mode("s1", fsm.Maintenance)
 	g.backUp()
 	g.remove("k1")
-	g.mode("s1", grid.Active)
+	g.mode("s1", fsm.Active)
 
 	waiting := g.backUp()
 	g.wait(72 * time.Hour)
@@ -204,7 +198,7 @@ func TestBucketOutlastsAllMachines(t *testing.T) {
 		"copy": newBucketCopy,
 		"former primary": func(t *testing.T) *bucketGrid {
 			g := newBucketPrimary(t, "s1")
-			g.mark("k1", grid.Offline)
+			g.mark("k1", fsm.Offline)
 			g.wait(time.Hour)
 			g.wantStorages("s1", "k1")
 
@@ -212,9 +206,9 @@ func TestBucketOutlastsAllMachines(t *testing.T) {
 		},
 		"with an older copy on a disk": func(t *testing.T) *bucketGrid {
 			g := newBucketCopy(t)
-			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Copies: new(3)})
+			g.do("user:admin", &command.UpdateClient{ID: "c1", Copies: new(3)})
 			g.add("old", "old", "")
-			g.mode("old", grid.Maintenance)
+			g.mode("old", fsm.Maintenance)
 			g.backUp()
 
 			return g
@@ -228,11 +222,11 @@ func TestBucketOutlastsAllMachines(t *testing.T) {
 			want := []string{"k2", "s2"}
 			if g.view().Nodes.Has("old") {
 				want = []string{"k2", "old", "s2"}
-				g.mode("old", grid.Active)
+				g.mode("old", fsm.Active)
 			}
 
 			g.add("s2", "s2", "")
-			g.node("b2", grid.RoleBackupManager)
+			g.node("b2", fsm.RoleBackupManager)
 			waiting := g.backUp()
 			g.wait(72 * time.Hour)
 			g.wantWaiting(waiting, "removed")
@@ -247,7 +241,7 @@ func TestBucketOutlastsAllMachines(t *testing.T) {
 func TestOlderReplicaOfBucketCatchesUp(t *testing.T) {
 	for name, g := range map[string]*bucketGrid{"primary": newBucketPrimary(t, "s1"), "copy": newBucketCopy(t)} {
 		last := g.backUp()
-		g.report("k1", func(r *bucket.Report) { r.Location.Endpoint = "https://old.example.org" })
+		g.report("k1", func(r *fsm.BucketReport) { r.Location.Endpoint = "https://old.example.org" })
 		g.remove("k1")
 		delete(g.content["A"], last)
 
@@ -303,16 +297,16 @@ func TestStorageChangesItsStore(t *testing.T) {
 }
 
 func TestUnusableBucketGetsNoData(t *testing.T) {
-	outage := func(r *bucket.Report) { r.Outage = bucket.Outage{Since: fsm.At(noon), Reason: "no answer"} }
+	outage := func(r *fsm.BucketReport) { r.Outage = fsm.BucketOutage{Since: table.At(noon), Reason: "no answer"} }
 	for reason, spoil := range map[string]func(g *bucketGrid){
 		"no answer": func(g *bucketGrid) { g.report("k1", outage) },
 		"no locks": func(g *bucketGrid) {
-			g.report("k1", func(r *bucket.Report) { r.Check.Problems = []string{"no locks"} })
+			g.report("k1", func(r *fsm.BucketReport) { r.Check.Problems = []string{"no locks"} })
 		},
 		"version 8": func(g *bucketGrid) {
 			g.remove("k1")
-			g.node("k1b", grid.RoleStorage)
-			g.do("node:k1b", &gridcmd.ReportNode{ID: "k1b", Capacity: grid.PendingBucket})
+			g.node("k1b", fsm.RoleStorage)
+			g.do("node:k1b", &command.ReportNode{ID: "k1b", Capacity: fsm.PendingBucket})
 		},
 	} {
 		g := newBucketGrid(t, 1)
@@ -333,11 +327,14 @@ func TestUnusableBucketGetsNoData(t *testing.T) {
 
 func TestBackupsWaitDuringOutage(t *testing.T) {
 	g := newBucketPrimary(t, "s1")
-	g.report("k1", func(r *bucket.Report) { r.Outage = bucket.Outage{Since: fsm.At(g.now), Reason: "no answer"} })
+	g.report(
+		"k1",
+		func(r *fsm.BucketReport) { r.Outage = fsm.BucketOutage{Since: table.At(g.now), Reason: "no answer"} },
+	)
 	g.wantWaiting(g.backUp(), "its bucket A is unavailable: no answer")
 
 	g.wait(20 * time.Minute)
-	g.report("k1", func(*bucket.Report) {})
+	g.report("k1", func(*fsm.BucketReport) {})
 	g.settle()
 	g.wantIntact("s1", "k1")
 }
@@ -347,7 +344,7 @@ func TestVolumeInBucketAwaitsReplacement(t *testing.T) {
 	g.add("s1", "s1", "")
 	g.add("k1", "cloud", "A")
 	g.backUp()
-	g.do("user:admin", &catalogcmd.ExtendRepository{ID: "repo-c1", Storages: []string{"k1"}})
+	g.do("user:admin", &command.ExtendRepository{ID: "repo-c1", Storages: []string{"k1"}})
 	g.remove("k1")
 
 	waiting := g.backUp()
@@ -391,7 +388,7 @@ func TestBackupsAreToldOfRefill(t *testing.T) {
 	id := g.backUp()
 	b, _ := g.view().Backups.Get(id)
 
-	g.mark("s2", grid.Offline)
+	g.mark("s2", fsm.Offline)
 	clear(g.content["disk of s1"])
 	g.start("s1", "")
 
@@ -399,7 +396,7 @@ func TestBackupsAreToldOfRefill(t *testing.T) {
 		t.Error("got an ordinary order, want one that tells of the refill")
 	}
 
-	g.mark("s2", grid.Online)
+	g.mark("s2", fsm.Online)
 	g.settle()
 	g.wantIntact("s1", "s2")
 
@@ -417,7 +414,7 @@ func TestUnrecordedCopyInBucketIsUsed(t *testing.T) {
 	recoverCluster(g)
 
 	g.add("k2", "cloud", "A")
-	g.do("node:k2", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "repo-c1", Blobs: 5, Bytes: 50}}})
+	g.do("node:k2", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "repo-c1", Blobs: 5, Bytes: 50}}})
 	g.add("s2", "s2", "")
 	g.remove("s1")
 	g.wantIntact("k2")

@@ -8,12 +8,8 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 )
 
 func TestDisksComeFirstAndBucketsSecond(t *testing.T) {
@@ -26,7 +22,7 @@ func TestDisksComeFirstAndBucketsSecond(t *testing.T) {
 		name, copies := fmt.Sprint("d", i), 1+i%3
 		g.client(name)
 		g.task(name, name)
-		g.do("user:admin", &catalogcmd.UpdateClient{ID: name, Copies: &copies})
+		g.do("user:admin", &command.UpdateClient{ID: name, Copies: &copies})
 		g.apply(plan.Assign)
 
 		a, _ := g.view().Assignments.Get(name)
@@ -46,15 +42,15 @@ func TestNewCopyIsReadFromDisk(t *testing.T) {
 	// The disk falls behind while the job waits.
 	g = newBucketPrimary(t, "s1")
 	g.add("s2", "s2", "")
-	g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Copies: new(3)})
+	g.do("user:admin", &command.UpdateClient{ID: "c1", Copies: new(3)})
 	g.apply(plan.Assign)
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
 
-	g.mode("s2", grid.Maintenance)
+	g.mode("s2", fsm.Maintenance)
 	g.queue("late", "t1")
 	g.decide()
 	g.work()
-	g.mode("s2", grid.Active)
+	g.mode("s2", fsm.Active)
 	g.now = g.now.Add(time.Second)
 	g.apply(plan.Place)
 	g.work()
@@ -63,8 +59,8 @@ func TestNewCopyIsReadFromDisk(t *testing.T) {
 }
 
 func TestJobsSpareBuckets(t *testing.T) {
-	restore := jobcmd.CreateJob{
-		Kind:    catalog.RestoreJob,
+	restore := command.CreateJob{
+		Kind:    fsm.RestoreJob,
 		Backup:  "backup-1",
 		Node:    "b1",
 		Restore: fsm.Restore{Target: "/r"},
@@ -72,13 +68,13 @@ func TestJobsSpareBuckets(t *testing.T) {
 
 	fromBucket := restore
 	fromBucket.Storage = "k1"
-	verify := jobcmd.CreateJob{Kind: catalog.VerifyJob, Repository: "repo-c1", Percent: 50}
-	drill := jobcmd.CreateJob{Kind: catalog.DrillJob, Backup: "backup-1"}
-	prune := jobcmd.CreateJob{Kind: catalog.PruneJob, Repository: "repo-c1"}
+	verify := command.CreateJob{Kind: fsm.VerifyJob, Repository: "repo-c1", Percent: 50}
+	drill := command.CreateJob{Kind: fsm.DrillJob, Backup: "backup-1"}
+	prune := command.CreateJob{Kind: fsm.PruneJob, Repository: "repo-c1"}
 
 	for name, c := range map[string]struct {
 		by           string
-		job          jobcmd.CreateJob
+		job          command.CreateJob
 		want, behind string // the source and the percentage, with a complete and an older copy on the disk
 	}{
 		"restore":                {"user:admin", restore, "s1 0", "k1 0"},
@@ -99,20 +95,20 @@ func TestJobsSpareBuckets(t *testing.T) {
 				t.Errorf("%s, step %d: got %q, want %q", name, i, got, want)
 			}
 
-			g.mode("s1", grid.Maintenance)
+			g.mode("s1", fsm.Maintenance)
 			g.backUp()
-			g.mode("s1", grid.Active)
+			g.mode("s1", fsm.Active)
 		}
 	}
 }
 
 func TestScheduledVerificationOfBucketReadsSample(t *testing.T) {
 	g := newBucketPrimary(t)
-	g.do("user:admin", &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{VerifyEvery: new(time.Hour)}})
+	g.do("user:admin", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{VerifyEvery: new(time.Hour)}})
 	g.wait(time.Hour)
 
 	var got []int
-	for j := range g.view().Jobs.By("kind", string(catalog.VerifyJob)) {
+	for j := range g.view().Jobs.By("kind", string(fsm.VerifyJob)) {
 		got = append(got, j.Percent)
 	}
 

@@ -10,19 +10,10 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/bucket"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/bucketcmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/orderdiff"
 	"bcm/fsm/placement"
+	"bcm/fsm/table"
 )
 
 // bucketGrid is a grid in which all plans run, and whose nodes carry out their orders. It knows which
@@ -46,16 +37,16 @@ func newBucketGrid(t *testing.T, copies int) *bucketGrid {
 		content:  make(map[string]map[string]bool),
 	}
 
-	g.do("node:m1", &gridcmd.ReportNode{ID: "m1", Understands: fsm.Version})
+	g.do("node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
 	g.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	g.node("b1", grid.RoleBackupManager)
-	g.do("node:b1", &gridcmd.ReportNode{ID: "b1", Understands: fsm.Version})
+	g.node("b1", fsm.RoleBackupManager)
+	g.do("node:b1", &command.ReportNode{ID: "b1", Understands: fsm.Version})
 	g.client("c1")
 	g.task("t1", "c1")
-	g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Copies: &copies})
+	g.do("user:admin", &command.UpdateClient{ID: "c1", Copies: &copies})
 
 	never := time.Duration(0)
-	g.do("user:admin", &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{
+	g.do("user:admin", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{
 		PruneEvery:  &never,
 		VerifyEvery: &never,
 		DrillEvery:  &never,
@@ -67,10 +58,10 @@ func newBucketGrid(t *testing.T, copies int) *bucketGrid {
 
 // tryJoin admits a storage under a name.
 func (g *bucketGrid) tryJoin(id, name string) error {
-	roles := []string{grid.RoleStorage}
-	token := &tokencmd.CreateToken{
+	roles := []string{fsm.RoleStorage}
+	token := &command.CreateToken{
 		ID:    fmt.Sprint("token-", g.index),
-		Kind:  access.JoinToken,
+		Kind:  fsm.JoinToken,
 		Hash:  fmt.Append(nil, g.index),
 		Roles: roles,
 		Uses:  1,
@@ -78,12 +69,12 @@ func (g *bucketGrid) tryJoin(id, name string) error {
 	}
 	g.do("system:test", token)
 
-	return g.try("system:join", &gridcmd.JoinNode{
+	return g.try("system:join", &command.JoinNode{
 		Token:       token.ID,
 		Secret:      token.Hash,
 		Key:         []byte(id),
-		Node:        grid.NewNode{ID: id, Name: name, Roles: roles},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}},
+		Node:        fsm.NewNode{ID: id, Name: name, Roles: roles},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}},
 	})
 }
 
@@ -102,42 +93,42 @@ func (g *bucketGrid) add(id, name, store string) {
 func (g *bucketGrid) start(id, store string) {
 	g.t.Helper()
 	g.stores[id] = store
-	capacity := grid.PendingBucket
+	capacity := fsm.PendingBucket
 	if store == "" {
 		g.stores[id] = "disk of " + id
 		capacity = fsm.Capacity{Total: 1 << 40, Free: 1 << 39}
-		capacity.Began, capacity.Mark = fsm.At(g.now), fsm.At(g.now)
+		capacity.Began, capacity.Mark = table.At(g.now), table.At(g.now)
 	}
 
 	if g.content[g.stores[id]] == nil {
 		g.content[g.stores[id]] = make(map[string]bool)
 	}
 
-	g.do("node:"+id, &gridcmd.ReportNode{
+	g.do("node:"+id, &command.ReportNode{
 		ID:          id,
-		Addresses:   grid.Addresses{Storage: id + ":7446"},
+		Addresses:   fsm.Addresses{Storage: id + ":7446"},
 		Understands: fsm.Version,
 		Capacity:    capacity,
 	})
 
-	g.mark(id, grid.Online)
+	g.mark(id, fsm.Online)
 	if store != "" {
-		g.report(id, func(*bucket.Report) {})
+		g.report(id, func(*fsm.BucketReport) {})
 	}
 
 	g.settle()
 }
 
-func (g *bucketGrid) report(id string, change func(*bucket.Report)) {
+func (g *bucketGrid) report(id string, change func(*fsm.BucketReport)) {
 	g.t.Helper()
-	r := bucket.Report{StoreID: g.stores[id], Location: bucket.Location{Name: g.stores[id]}}
+	r := fsm.BucketReport{StoreID: g.stores[id], Location: fsm.BucketLocation{Name: g.stores[id]}}
 	change(&r)
-	g.do("node:"+id, &bucketcmd.ReportBucket{Report: r})
+	g.do("node:"+id, &command.ReportBucket{Report: r})
 }
 
 func (g *bucketGrid) remove(id string) {
 	g.t.Helper()
-	g.do("user:admin", &gridcmd.RemoveNode{ID: id, Force: true})
+	g.do("user:admin", &command.RemoveNode{ID: id, Force: true})
 	g.settle()
 }
 
@@ -172,7 +163,7 @@ func (g *bucketGrid) decide() {
 		return
 	}
 
-	told, all := orderdiff.Changed(old, v)
+	told, all := dispatch.NodesWithChangedOrders(old, v)
 	for n := range v.Nodes.All() {
 		same := reflect.DeepEqual(dispatch.Orders(old, n.ID).Items, dispatch.Orders(v, n.ID).Items)
 		if !same && !all && !told[n.ID] {
@@ -199,7 +190,7 @@ func (g *bucketGrid) work() (worked bool) {
 	v := g.view()
 	for _, b := range v.Backups.Walk("active", false, nil) {
 		g.content[g.stores[b.Storages[0]]][b.ID], worked = true, true
-		g.do("node:"+b.Node, &catalogcmd.FinishBackup{
+		g.do("node:"+b.Node, &command.FinishBackup{
 			ID:      b.ID,
 			Attempt: b.Attempt,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: b.ID},
@@ -207,7 +198,7 @@ func (g *bucketGrid) work() (worked bool) {
 	}
 
 	for _, j := range v.Jobs.Walk("active", false, nil) {
-		if j.Kind == catalog.CopyJob {
+		if j.Kind == fsm.CopyJob {
 			g.copies = append(g.copies, j.Storage+">"+j.Node)
 			for backup := range g.content[g.stores[j.Storage]] {
 				g.content[g.stores[j.Node]][backup] = true
@@ -215,13 +206,13 @@ func (g *bucketGrid) work() (worked bool) {
 		}
 
 		worked = true
-		g.do("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: copySucceeded(fsm.CopyReport{})})
+		g.do("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: copySucceeded(fsm.CopyReport{})})
 	}
 
 	return worked
 }
 
-func (g *bucketGrid) repository() *catalog.Repository {
+func (g *bucketGrid) repository() *fsm.Repository {
 	r, _ := g.view().Repositories.Get("repo-c1")
 	return r
 }

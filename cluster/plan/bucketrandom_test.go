@@ -8,9 +8,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // Machines come and go at random, but no disk or bucket loses data. Once all have a working node
@@ -28,12 +27,12 @@ func TestNoBackupIsLostWithBucketNodes(t *testing.T) {
 				g.wait([]time.Duration{time.Second, 5 * time.Minute, 2 * time.Hour}[rnd.IntN(3)])
 			}
 
-			for _, n := range slices.Collect(g.view().Nodes.By("role", grid.RoleStorage)) {
-				g.mode(n.ID, grid.Active)
-				g.mark(n.ID, grid.Online)
+			for _, n := range slices.Collect(g.view().Nodes.By("role", fsm.RoleStorage)) {
+				g.mode(n.ID, fsm.Active)
+				g.mark(n.ID, fsm.Online)
 
 				if n.InBucket() {
-					g.report(n.ID, func(*bucket.Report) {})
+					g.report(n.ID, func(*fsm.BucketReport) {})
 				}
 			}
 
@@ -51,25 +50,25 @@ func TestNoBackupIsLostWithBucketNodes(t *testing.T) {
 
 // randomBucketEvent lets something happen to a storage. A new node gets the given id.
 func (g *bucketGrid) randomBucketEvent(rnd *rand.Rand, id string) {
-	storages := slices.Collect(g.view().Nodes.By("role", grid.RoleStorage))
+	storages := slices.Collect(g.view().Nodes.By("role", fsm.RoleStorage))
 	n := storages[rnd.IntN(len(storages))]
 
 	switch event := rnd.IntN(10); {
 	case event == 0:
 		g.add(id, id, []string{"A", "B"}[rnd.IntN(2)])
 	case event == 1:
-		g.mark(n.ID, []grid.NodeStatus{grid.Online, grid.Offline}[rnd.IntN(2)])
+		g.mark(n.ID, []fsm.NodeStatus{fsm.Online, fsm.Offline}[rnd.IntN(2)])
 	case event == 2:
-		g.mode(n.ID, []grid.NodeMode{grid.Active, grid.Draining, grid.Maintenance}[rnd.IntN(3)])
+		g.mode(n.ID, []fsm.NodeMode{fsm.Active, fsm.Draining, fsm.Maintenance}[rnd.IntN(3)])
 	case event == 3:
-		g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Copies: new(1 + rnd.IntN(3))})
+		g.do("user:admin", &command.UpdateClient{ID: "c1", Copies: new(1 + rnd.IntN(3))})
 	case event == 4 && n.InBucket():
 		g.remove(n.ID)
 	case event == 5 && n.InBucket():
-		g.mark(n.ID, grid.Offline)
+		g.mark(n.ID, fsm.Offline)
 		g.add(id, n.Name, g.stores[n.ID])
 	case event == 6 && n.InBucket() && n.Up():
-		g.report(n.ID, func(r *bucket.Report) { r.Outage.Since = fsm.At(g.now) * fsm.Time(rnd.IntN(2)) })
+		g.report(n.ID, func(r *fsm.BucketReport) { r.Outage.Since = table.At(g.now) * table.Time(rnd.IntN(2)) })
 	default:
 		g.backUp()
 	}

@@ -7,11 +7,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // Certify installs and renews HTTPS certificates: those of SEP sesam servers through the agents on
@@ -24,7 +21,7 @@ import (
 // A plan cannot generate keys, so its renewals are incomplete: the leader adds the signed
 // certificate.
 func Certify(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	for _, wave := range []string{grid.RoleSesam, grid.RoleManager} {
+	for _, wave := range []string{fsm.RoleSesam, fsm.RoleManager} {
 		waveCmds, later := certifyWave(v, now, wave)
 		cmds, next = append(cmds, waveCmds...), earlier(next, later)
 	}
@@ -39,7 +36,7 @@ func certifyWave(v *fsm.View, now time.Time, wave string) (cmds []fsm.Command, n
 			return cmds, next // the plan runs again when an installation ends
 		}
 
-		cmds = append(cmds, &jobcmd.AssignJob{
+		cmds = append(cmds, &command.AssignJob{
 			ID:      j.job.ID,
 			From:    j.job.Status,
 			Attempt: j.job.Attempt,
@@ -57,13 +54,13 @@ func certifyWave(v *fsm.View, now time.Time, wave string) (cmds []fsm.Command, n
 
 // installCommand returns the command that gives a target a new certificate, which the leader still
 // has to add. variant distinguishes alternative certificates for the same target.
-func installCommand(target sesamstate.CertificateTarget, variant ...string) *certcmd.InstallKeyPair {
+func installCommand(target fsm.CertificateTarget, variant ...string) *command.InstallKeyPair {
 	installed := target.KeyPair()
 	stamp := append([]string{target.Node.ID, installed.Certificate, strconv.Itoa(installed.Failures)}, variant...)
-	return &certcmd.InstallKeyPair{
+	return &command.InstallKeyPair{
 		Job:         deriveID(append(stamp, "job")...),
 		RenewedID:   installed.Certificate,
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: deriveID(append(stamp, "pair")...)}, Node: target.Node.ID},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: deriveID(append(stamp, "pair")...)}, Node: target.Node.ID},
 	}
 }
 
@@ -76,8 +73,8 @@ func DistributeSharedCertificate(v *fsm.View, now time.Time) (cmds []fsm.Command
 		return nil, time.Time{}
 	}
 
-	freeSlots := v.RenewalLimit(grid.RoleManager) - v.CountInstallations(grid.RoleManager)
-	for target := range v.CertificateTargets(grid.RoleManager) {
+	freeSlots := v.RenewalLimit(fsm.RoleManager) - v.CountInstallations(fsm.RoleManager)
+	for target := range v.CertificateTargets(fsm.RoleManager) {
 		installed := target.KeyPair()
 		c, ok := v.Certificates.Get(installed.Certificate)
 		upToDate := ok && c.Fingerprint == shared.Fingerprint
@@ -104,7 +101,7 @@ func DistributeSharedCertificate(v *fsm.View, now time.Time) (cmds []fsm.Command
 
 // pendingInstall is a waiting job to install a certificate, and the node that can do it.
 type pendingInstall struct {
-	job         *catalog.Job
+	job         *fsm.Job
 	installerID string
 }
 
@@ -134,8 +131,8 @@ func pendingInstalls(v *fsm.View, now time.Time, wave string) (pending []pending
 
 // dueForRenewal returns the targets of a wave whose certificates are due for renewal, in order of
 // expiry, and when the next one becomes due.
-func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.CertificateTarget, next time.Time) {
-	expiries := make(map[string]fsm.Time)
+func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []fsm.CertificateTarget, next time.Time) {
+	expiries := make(map[string]table.Time)
 	for target := range v.CertificateTargets(wave) {
 		installed := target.KeyPair()
 		c, ok := v.Certificates.Get(installed.Certificate)
@@ -144,7 +141,7 @@ func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.Ce
 		}
 
 		renewAt := c.RenewAt()
-		if c.NotBefore.Sub(fsm.At(now)) > fsm.MaxClockSkew && !v.IsAheadOf(fsm.At(now)) {
+		if c.NotBefore.Sub(table.At(now)) > fsm.MaxClockSkew && !v.IsAheadOf(table.At(now)) {
 			renewAt = 0 // it was issued by a clock that was ahead
 		}
 
@@ -157,7 +154,7 @@ func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.Ce
 		due = append(due, target)
 	}
 
-	slices.SortFunc(due, func(a, b sesamstate.CertificateTarget) int {
+	slices.SortFunc(due, func(a, b fsm.CertificateTarget) int {
 		return cmp.Or(cmp.Compare(expiries[a.Node.ID], expiries[b.Node.ID]), cmp.Compare(a.Node.ID, b.Node.ID))
 	})
 
@@ -165,7 +162,7 @@ func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.Ce
 }
 
 // certifiable reports whether a target could get a new certificate now.
-func certifiable(v *fsm.View, target sesamstate.CertificateTarget) bool {
+func certifiable(v *fsm.View, target fsm.CertificateTarget) bool {
 	if target.Server != nil && !target.Server.Reachable() {
 		return false
 	}
@@ -174,8 +171,8 @@ func certifiable(v *fsm.View, target sesamstate.CertificateTarget) bool {
 
 // installer returns the node that could install a certificate now. It returns "" if there is none,
 // or if the target is in maintenance.
-func installer(v *fsm.View, target sesamstate.CertificateTarget) string {
-	if target.Node.Mode == grid.Maintenance {
+func installer(v *fsm.View, target fsm.CertificateTarget) string {
+	if target.Node.Mode == fsm.Maintenance {
 		return ""
 	}
 	return readyMonitor(v, target.Via())

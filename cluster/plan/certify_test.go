@@ -8,11 +8,8 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 const month = 30 * 24 * time.Hour
@@ -22,7 +19,7 @@ func (g *testGrid) withCertificates(p plan.Func) plan.Func {
 	return func(v *fsm.View, now time.Time) ([]fsm.Command, time.Time) {
 		do, next := p(v, now)
 		for _, cmd := range do {
-			if c, ok := cmd.(*certcmd.InstallKeyPair); ok {
+			if c, ok := cmd.(*command.InstallKeyPair); ok {
 				g.sign(&c.Certificate)
 			}
 		}
@@ -31,12 +28,12 @@ func (g *testGrid) withCertificates(p plan.Func) plan.Func {
 	}
 }
 
-func (g *testGrid) sign(c *grid.Certificate) {
+func (g *testGrid) sign(c *fsm.Certificate) {
 	c.PEM = []byte("pem")
 	c.Sealed = []byte("sealed")
 	c.Fingerprint = fmt.Sprintf("%064x", g.index+1)
-	c.NotBefore = fsm.At(g.now)
-	c.NotAfter = fsm.At(g.now.Add(month))
+	c.NotBefore = table.At(g.now)
+	c.NotAfter = table.At(g.now.Add(month))
 }
 
 // servers adds n SEP sesam servers, with an agent on each host and a certificate from the cluster.
@@ -44,8 +41,8 @@ func (g *testGrid) servers(n int) (ids []string) {
 	g.t.Helper()
 	for i := range n {
 		id := fmt.Sprintf("v%02d", i)
-		g.node("h-"+id, grid.RoleSesam)
-		g.do("user:admin", &sesamcmd.AddServer{
+		g.node("h-"+id, fsm.RoleSesam)
+		g.do("user:admin", &command.AddServer{
 			ID:          id,
 			Name:        id,
 			Address:     "https://" + id + ":11401",
@@ -55,12 +52,12 @@ func (g *testGrid) servers(n int) (ids []string) {
 			Via:         "h-" + id,
 		})
 
-		g.do("plan:sync", &sesamcmd.AssignMonitor{ID: id, To: "h-" + id})
-		g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
-		cert := grid.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
+		g.do("plan:sync", &command.AssignMonitor{ID: id, To: "h-" + id})
+		g.do("node:h-"+id, &command.ObserveServer{ID: id})
+		cert := fsm.Certificate{Meta: table.Meta{ID: "first-" + id}, Node: id}
 		g.sign(&cert)
-		g.do("user:admin", &certcmd.InstallKeyPair{Job: "install-" + id, Certificate: cert})
-		g.do("plan:certify", &jobcmd.AssignJob{ID: "install-" + id, From: fsm.Queued, Node: "h-" + id})
+		g.do("user:admin", &command.InstallKeyPair{Job: "install-" + id, Certificate: cert})
+		g.do("plan:certify", &command.AssignJob{ID: "install-" + id, From: fsm.Queued, Node: "h-" + id})
 		g.finishOn("h-"+id, fsm.Succeeded)
 		ids = append(ids, id)
 	}
@@ -72,7 +69,7 @@ func (g *testGrid) servers(n int) (ids []string) {
 func (g *testGrid) finishOn(host string, status fsm.Status) {
 	g.t.Helper()
 	for j := range g.view().Jobs.By("active", host) {
-		g.do("node:"+host, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: fsm.Outcome{Status: status}})
+		g.do("node:"+host, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: fsm.Outcome{Status: status}})
 	}
 }
 
@@ -87,7 +84,7 @@ func (g *testGrid) certifying() (hosts []string) {
 	return hosts
 }
 
-func (g *testGrid) server(id string) *sesamstate.SesamServer {
+func (g *testGrid) server(id string) *fsm.SesamServer {
 	g.t.Helper()
 	s, ok := g.view().Servers.Get(id)
 	if !ok {
@@ -128,7 +125,7 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 			case "h-" + broken:
 				g.finishOn(host, fsm.Failed)
 			case "h-" + away:
-				g.mark(host, grid.Offline)
+				g.mark(host, fsm.Offline)
 				lost = true
 			default:
 				g.finishOn(host, fsm.Succeeded)
@@ -156,11 +153,11 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 	}
 
 	s := g.server(broken)
-	if s.KeyPair.Failures != 1 || s.KeyPair.RetryAt <= fsm.At(g.now) {
+	if s.KeyPair.Failures != 1 || s.KeyPair.RetryAt <= table.At(g.now) {
 		t.Errorf("the failed renewal: %+v", s.KeyPair)
 	}
 
-	g.mark("h-"+away, grid.Online)
+	g.mark("h-"+away, fsm.Online)
 	g.now = g.now.Add(10 * time.Minute)
 	runPlans(g, plans)
 	hosts := g.certifying()
@@ -187,9 +184,9 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 func TestImportedCertificates(t *testing.T) {
 	g := newEmptyGrid(t)
 	for _, id := range g.servers(3) {
-		cert := grid.Certificate{Meta: fsm.Meta{ID: "second-" + id}, Node: id, Imported: true}
+		cert := fsm.Certificate{Meta: table.Meta{ID: "second-" + id}, Node: id, Imported: true}
 		g.sign(&cert)
-		g.do("user:admin", &certcmd.InstallKeyPair{Job: "again-" + id, Certificate: cert})
+		g.do("user:admin", &command.InstallKeyPair{Job: "again-" + id, Certificate: cert})
 	}
 
 	for _, id := range []string{"v00", "v01", "v02"} {
@@ -213,9 +210,9 @@ func TestFailedSigningBlocksNoOthers(t *testing.T) {
 	for end := g.now.Add(2 * month); g.now.Before(end); g.now = g.now.Add(time.Hour) {
 		do, _ := g.withCertificates(plan.Certify)(g.view(), g.now)
 		for _, cmd := range do {
-			c, ok := cmd.(*certcmd.InstallKeyPair)
+			c, ok := cmd.(*command.InstallKeyPair)
 			if ok && c.Certificate.Node == odd {
-				cmd = &certcmd.PostponeKeyPair{Node: odd, RenewedID: c.RenewedID, Error: "an odd name"}
+				cmd = &command.PostponeKeyPair{Node: odd, RenewedID: c.RenewedID, Error: "an odd name"}
 				tries = tries + 1
 			}
 
@@ -247,20 +244,20 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 		t.Run(fmt.Sprint("installed before that: ", installed), func(t *testing.T) {
 			g := newEmptyGrid(t)
 			id := g.servers(1)[0]
-			cert := grid.Certificate{Meta: fsm.Meta{ID: "second"}, Node: id}
+			cert := fsm.Certificate{Meta: table.Meta{ID: "second"}, Node: id}
 			g.sign(&cert)
-			g.do("user:admin", &certcmd.InstallKeyPair{Job: "job", Certificate: cert})
+			g.do("user:admin", &command.InstallKeyPair{Job: "job", Certificate: cert})
 			runPlans(g, plan.All())
 
-			if err := g.try("user:admin", &jobcmd.CancelJob{ID: "job"}); fsm.CodeOf(err) != fsm.Conflict {
+			if err := g.try("user:admin", &command.CancelJob{ID: "job"}); fsm.CodeOf(err) != fsm.Conflict {
 				t.Errorf("cancelled while it is installed: %v", err)
 			}
 
-			g.mark("h-"+id, grid.Offline)
+			g.mark("h-"+id, fsm.Offline)
 			none := ""
 			shown := strings.Repeat("ab", 32)
 			known := ""
-			g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Via: &none})
+			g.do("user:admin", &command.UpdateServer{ID: id, Via: &none})
 			g.now = g.now.Add(24 * time.Hour)
 			runPlans(g, plan.All())
 
@@ -268,13 +265,13 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 				shown, known = cert.Fingerprint, cert.ID
 			}
 
-			trust := &sesamcmd.UpdateServer{ID: id, Fingerprint: &shown}
+			trust := &command.UpdateServer{ID: id, Fingerprint: &shown}
 			err := g.try("user:admin", trust)
 			if err == nil || !strings.Contains(err.Error(), "cancel job job") {
 				t.Errorf("the error does not say what to do: %v", err)
 			}
 
-			g.do("user:admin", &jobcmd.CancelJob{ID: "job"})
+			g.do("user:admin", &command.CancelJob{ID: "job"})
 			c, _ := g.view().Certificates.Get(cert.ID)
 			if c.Error == "" || c.Sealed != nil {
 				t.Errorf("the certificate: %+v", c)
@@ -282,7 +279,7 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 
 			g.do("user:admin", trust)
 			s := g.server(id)
-			if s.Fingerprint != shown || s.KeyPair != (grid.KeyPairState{Certificate: known}) {
+			if s.Fingerprint != shown || s.KeyPair != (fsm.KeyPairState{Certificate: known}) {
 				t.Errorf("the server: %+v", s)
 			}
 		})
@@ -293,15 +290,15 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 // servers there are.
 func TestManagersAreRenewedOneByOne(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.mark("m1", grid.Online)
-	g.node("m2", grid.RoleManager)
-	g.node("m3", grid.RoleManager)
+	g.mark("m1", fsm.Online)
+	g.node("m2", fsm.RoleManager)
+	g.node("m3", fsm.RoleManager)
 	g.servers(20)
 
 	for _, id := range []string{"m1", "m2", "m3"} {
-		cert := grid.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
+		cert := fsm.Certificate{Meta: table.Meta{ID: "first-" + id}, Node: id}
 		g.sign(&cert)
-		g.do("user:admin", &certcmd.InstallKeyPair{Job: "install-" + id, Certificate: cert})
+		g.do("user:admin", &command.InstallKeyPair{Job: "install-" + id, Certificate: cert})
 		runPlans(g, map[string]plan.Func{"certify": plan.Certify})
 		g.finishOn(id, fsm.Succeeded)
 	}
@@ -345,12 +342,12 @@ func TestManagersAreRenewedOneByOne(t *testing.T) {
 // join later. The cluster does not renew it.
 func TestManagersShareACertificate(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.mark("m1", grid.Online)
-	g.node("m2", grid.RoleManager)
+	g.mark("m1", fsm.Online)
+	g.node("m2", fsm.RoleManager)
 	signs := func() string {
-		cert := grid.Certificate{Meta: fsm.Meta{ID: fmt.Sprint("acme-", g.index)}}
+		cert := fsm.Certificate{Meta: table.Meta{ID: fmt.Sprint("acme-", g.index)}}
 		g.sign(&cert)
-		g.do("system:acme", &certcmd.RecordACME{
+		g.do("system:acme", &command.RecordACME{
 			Directory:   "https://ca.example/dir",
 			Domains:     []string{"backup.example.org"},
 			Certificate: &cert,
@@ -362,7 +359,7 @@ func TestManagersShareACertificate(t *testing.T) {
 	shared := func(v *fsm.View, now time.Time) ([]fsm.Command, time.Time) {
 		do, next := plan.DistributeSharedCertificate(v, now)
 		for _, cmd := range do {
-			c := cmd.(*certcmd.InstallKeyPair)
+			c := cmd.(*command.InstallKeyPair)
 			row, is := *v.ACME().Certificate, c.Certificate
 			row.Meta, row.Node = is.Meta, is.Node
 			c.Certificate = row
@@ -397,7 +394,7 @@ func TestManagersShareACertificate(t *testing.T) {
 
 	first := signs()
 	give(first, "m1", "m2")
-	g.node("m3", grid.RoleManager)
+	g.node("m3", fsm.RoleManager)
 	give(first, "m3")
 	g.now = noon.Add(month/3*2 + time.Hour)
 	runPlans(g, plans)

@@ -8,10 +8,7 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // newSiteGrid creates a grid with storages s1, s2, … at the given sites, a backup manager next to
@@ -21,11 +18,11 @@ func newSiteGrid(t *testing.T, sites ...string) *testGrid {
 	g := newEmptyGrid(t)
 	for i, site := range sites {
 		for _, n := range []struct{ id, role string }{
-			{fmt.Sprint("s", i+1), grid.RoleStorage},
-			{fmt.Sprint("b", i+1), grid.RoleBackupManager},
+			{fmt.Sprint("s", i+1), fsm.RoleStorage},
+			{fmt.Sprint("b", i+1), fsm.RoleBackupManager},
 		} {
 			g.node(n.id, n.role)
-			g.do("user:admin", &gridcmd.UpdateNode{
+			g.do("user:admin", &command.UpdateNode{
 				ID:     n.id,
 				Site:   &site,
 				Labels: &map[string]string{"rack": fmt.Sprint(i / 2)},
@@ -40,10 +37,10 @@ func newSiteGrid(t *testing.T, sites ...string) *testGrid {
 
 func (g *testGrid) constrain(copies int, p fsm.PlacementChange) {
 	g.t.Helper()
-	g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Copies: &copies, Placement: p})
+	g.do("user:admin", &command.UpdateClient{ID: "c1", Copies: &copies, Placement: p})
 }
 
-func (g *testGrid) assigned() *catalog.Assignment {
+func (g *testGrid) assigned() *fsm.Assignment {
 	g.t.Helper()
 	a, ok := g.view().Assignments.Get("c1")
 	if !ok {
@@ -129,11 +126,11 @@ func TestChooseConstraints(t *testing.T) {
 func TestChooseByWeight(t *testing.T) {
 	g := newSiteGrid(t, "", "")
 	free := func(id string, gib int64) {
-		g.do("node:"+id, &gridcmd.ReportNode{ID: id, Capacity: fsm.Capacity{Total: 8 << 40, Free: gib << 30}})
+		g.do("node:"+id, &command.ReportNode{ID: id, Capacity: fsm.Capacity{Total: 8 << 40, Free: gib << 30}})
 	}
 	free("s1", 1<<10)
 	free("s2", 4<<10)
-	g.do("node:b2", &gridcmd.ReportNode{ID: "b2", Slots: 6})
+	g.do("node:b2", &command.ReportNode{ID: "b2", Slots: 6})
 
 	for i := range 400 {
 		name := fmt.Sprint("d", i)
@@ -167,8 +164,8 @@ func TestChooseMovesLittle(t *testing.T) {
 	const clients, nodes = 200, 20
 	g := newEmptyGrid(t)
 	join := func(i int) {
-		g.node(fmt.Sprintf("b%02d", i), grid.RoleBackupManager)
-		g.node(fmt.Sprintf("s%02d", i), grid.RoleStorage)
+		g.node(fmt.Sprintf("b%02d", i), fsm.RoleBackupManager)
+		g.node(fmt.Sprintf("s%02d", i), fsm.RoleStorage)
 	}
 	for i := range nodes {
 		join(i)
@@ -209,7 +206,7 @@ func TestChooseMovesLittle(t *testing.T) {
 		if c.ID < "c100" {
 			g.queueOf("r-"+c.ID, c.ID)
 			a, _ := g.view().Assignments.Get(c.ID)
-			g.do("plan:place", &catalogcmd.AssignBackup{
+			g.do("plan:place", &command.AssignBackup{
 				ID:       "r-" + c.ID,
 				From:     fsm.Queued,
 				Node:     a.Managers[0],
@@ -245,7 +242,7 @@ func TestChooseMovesLittle(t *testing.T) {
 		}
 	}
 
-	g.do("node:b03", &gridcmd.LeaveNode{ID: "b03"})
+	g.do("node:b03", &command.LeaveNode{ID: "b03"})
 	g.apply(plan.Assign)
 	m2, _ := places()
 	managers, wrong = moved(m1, m2, "b03")
@@ -263,18 +260,18 @@ func TestDrain(t *testing.T) {
 	g.apply(plan.Assign)
 	g.queue("r", "t1")
 	g.assign("r", "b2")
-	g.mode("b2", grid.Draining)
+	g.mode("b2", fsm.Draining)
 	g.expect(plan.Assign, "assignment.put c1 [b1] [s1]")
 	g.expect(plan.Drain) // the run has not ended
 
-	g.do("node:b2", &catalogcmd.FinishBackup{
+	g.do("node:b2", &command.FinishBackup{
 		ID:      "r",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"},
 	})
 
 	g.expect(plan.Drain, "node.drain b2")
-	g.mode("b2", grid.Active)
+	g.mode("b2", fsm.Active)
 	if n, _ := g.view().Nodes.Get("b2"); n.Drained {
 		t.Error("a node that is active again is drained")
 	}
@@ -288,16 +285,16 @@ func TestDrainStorage(t *testing.T) {
 	g.queue("r", "t1")
 	g.run("r", fsm.Succeeded)
 	g.now = g.now.Add(time.Second)
-	g.mode("s1", grid.Draining)
+	g.mode("s1", fsm.Draining)
 	g.expect(plan.Assign) // there is no other storage
-	g.node("s2", grid.RoleStorage)
+	g.node("s2", fsm.RoleStorage)
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s2]")
 	g.expect(plan.Drain)
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	g.queue("again", "t1")
 
-	g.do("plan:place", &catalogcmd.AssignBackup{
+	g.do("plan:place", &command.AssignBackup{
 		ID:       "again",
 		From:     fsm.Queued,
 		Node:     "b1",
@@ -305,7 +302,7 @@ func TestDrainStorage(t *testing.T) {
 	})
 
 	g.expect(plan.Assign) // a backup writes to s1
-	g.do("node:b1", &catalogcmd.FinishBackup{
+	g.do("node:b1", &command.FinishBackup{
 		ID:      "again",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"},
@@ -314,7 +311,7 @@ func TestDrainStorage(t *testing.T) {
 	g.now = g.now.Add(time.Second)
 	g.expect(plan.Assign) // s2 lacks the second backup
 	g.apply(plan.Copy)
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 6}))
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 6}))
 
 	if n, _ := g.view().Nodes.Get("s1"); g.view().Drained(n) {
 		t.Error("a storage that still has data counts as drained")
@@ -328,12 +325,12 @@ func TestDrainStorage(t *testing.T) {
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s2]")
 	g.expect(plan.Drain, "node.drain s1")
 
-	if err := g.try("user:admin", &gridcmd.RemoveNode{ID: "s2"}); fsm.CodeOf(err) != fsm.Conflict {
+	if err := g.try("user:admin", &command.RemoveNode{ID: "s2"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("removed the storage with the only complete copy: %v", err)
 	}
 
-	g.do("node:s1", &gridcmd.LeaveNode{ID: "s1"})
-	g.do("user:admin", &gridcmd.RemoveNode{ID: "s1"})
+	g.do("node:s1", &command.LeaveNode{ID: "s1"})
+	g.do("user:admin", &command.RemoveNode{ID: "s1"})
 }
 
 // Data moves in the same way when the constraints of a client change.
@@ -352,7 +349,7 @@ func TestChooseMovesData(t *testing.T) {
 	}
 
 	g.apply(plan.Copy)
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	do, _ := g.plan(plan.Assign)
 	g.do("plan:assign", do[0])
 	g.apply(plan.Assign)
@@ -368,7 +365,7 @@ func BenchmarkAssign(b *testing.B) {
 	const clients, nodes = 10_000, 1000
 	g := newEmptyGrid(b)
 	for i := range nodes {
-		g.node(fmt.Sprintf("n%04d", i), grid.RoleBackupManager, grid.RoleStorage)
+		g.node(fmt.Sprintf("n%04d", i), fsm.RoleBackupManager, fsm.RoleStorage)
 	}
 
 	for i := range clients {
@@ -395,7 +392,7 @@ func BenchmarkAssign(b *testing.B) {
 	b.Run("changed", func(b *testing.B) {
 		for b.Loop() {
 			b.StopTimer()
-			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c00042", Address: new(string)})
+			g.do("user:admin", &command.UpdateClient{ID: "c00042", Address: new(string)})
 			b.StartTimer()
 
 			if do, _ := all(g.view(), g.now); len(do) != 0 {

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"bcm/cluster/plan"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 // A leader that starts with a clock hours ahead cannot tell that from hours of downtime. It
@@ -15,13 +15,13 @@ import (
 // slots, no backup is created, and no slot is lost.
 func TestScheduleAfterClockWasAhead(t *testing.T) {
 	const ahead = 10*time.Hour + 30*time.Minute
-	for missed, c := range map[catalog.Missed]struct {
+	for missed, c := range map[fsm.MissedRuns]struct {
 		early []string // commands at the wrong time
 		later map[time.Duration][]string
 	}{
-		catalog.RunOnce: {[]string{"backup.create t1 2026-01-15T22:00:00Z"}, map[time.Duration][]string{
+		fsm.RunMissedOnce: {[]string{"backup.create t1 2026-01-15T22:00:00Z"}, map[time.Duration][]string{
 			time.Hour: nil, 10 * time.Hour: nil, 11 * time.Hour: {"backup.create t1 2026-01-15T23:00:00Z"}}},
-		catalog.Skip: {nil, map[time.Duration][]string{
+		fsm.SkipMissed: {nil, map[time.Duration][]string{
 			time.Hour:      {"backup.create t1 2026-01-15T13:00:00Z"},
 			10 * time.Hour: {"backup.create t1 2026-01-15T22:00:00Z"},
 			11 * time.Hour: {"backup.create t1 2026-01-15T23:00:00Z"},
@@ -33,10 +33,10 @@ func TestScheduleAfterClockWasAhead(t *testing.T) {
 			createCron(g, "0 * * * *", "", missed)
 			g.now = noon.Add(ahead)
 
-			g.do("user:admin", &catalogcmd.CreateClient{
+			g.do("user:admin", &command.CreateClient{
 				ID:         "stamp",
 				Name:       "stamp", // now the log contains the wrong time
-				Repository: catalog.NewRepository{ID: "repo-stamp", Password: []byte("sealed")},
+				Repository: fsm.NewRepository{ID: "repo-stamp", Password: []byte("sealed")},
 			})
 
 			g.expect(plan.Schedule, c.early...)

@@ -10,11 +10,8 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // fullPlans contains the plans that consider everything, for comparison with the incremental ones.
@@ -70,11 +67,11 @@ func TestPlansConverge(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 1))
 			g := newGrid(t)
 			createCron(g, "*/7 * * * *", "Europe/Berlin", "")
-			g.node("b3", grid.RoleBackupManager, grid.RoleStorage)
+			g.node("b3", fsm.RoleBackupManager, fsm.RoleStorage)
 
 			for i := range 5 {
 				g.client(fmt.Sprint("d", i))
-				g.task(fmt.Sprint("u", i), fmt.Sprint("d", i), func(c *catalogcmd.CreateTask) {
+				g.task(fmt.Sprint("u", i), fmt.Sprint("d", i), func(c *command.CreateTask) {
 					c.Schedule, c.Retention.Last = "sch", 1+i
 				})
 			}
@@ -102,31 +99,31 @@ func randomEvent(g *testGrid, rnd *rand.Rand, step int) {
 	switch rnd.IntN(9) {
 	case 7:
 		copies := 1 + rnd.IntN(3)
-		_ = g.try("user:admin", &catalogcmd.UpdateClient{ID: fmt.Sprint("d", rnd.IntN(5)), Copies: &copies})
+		_ = g.try("user:admin", &command.UpdateClient{ID: fmt.Sprint("d", rnd.IntN(5)), Copies: &copies})
 	case 8:
-		_ = g.try("node:"+node, &gridcmd.ReportNode{
+		_ = g.try("node:"+node, &command.ReportNode{
 			ID:       node,
 			Capacity: fsm.Capacity{Total: 1 << 40, Free: rnd.Int64N(1 << 40)},
 			Slots:    n.Slots,
 		})
 	case 0:
-		to := []grid.NodeStatus{grid.Online, grid.Offline, grid.Degraded}[rnd.IntN(3)]
-		_ = g.try("plan:members", &gridcmd.MarkNode{
+		to := []fsm.NodeStatus{fsm.Online, fsm.Offline, fsm.Degraded}[rnd.IntN(3)]
+		_ = g.try("plan:members", &command.MarkNode{
 			ID:       node,
 			From:     n.Status,
 			To:       to,
-			LastSeen: fsm.At(g.now),
+			LastSeen: table.At(g.now),
 		})
 	case 1:
-		mode := []grid.NodeMode{grid.Active, grid.Active, grid.Draining, grid.Maintenance}[rnd.IntN(4)]
-		_ = g.try("user:admin", &gridcmd.UpdateNode{ID: node, Mode: &mode})
+		mode := []fsm.NodeMode{fsm.Active, fsm.Active, fsm.Draining, fsm.Maintenance}[rnd.IntN(4)]
+		_ = g.try("user:admin", &command.UpdateNode{ID: node, Mode: &mode})
 	case 2:
-		_ = g.try("user:admin", &catalogcmd.CreateBackup{ID: fmt.Sprint("x", step), Task: fmt.Sprint("u", rnd.IntN(5))})
+		_ = g.try("user:admin", &command.CreateBackup{ID: fmt.Sprint("x", step), Task: fmt.Sprint("u", rnd.IntN(5))})
 	case 3:
 		for b := range g.view().Backups.By("status", string(fsm.Succeeded)) {
-			_ = g.try("user:admin", &jobcmd.CreateJob{
+			_ = g.try("user:admin", &command.CreateJob{
 				ID:      fmt.Sprint("j", step),
-				Kind:    catalog.RestoreJob,
+				Kind:    fsm.RestoreJob,
 				Backup:  b.ID,
 				Node:    "b1",
 				Restore: fsm.Restore{Target: "/r"},
@@ -136,8 +133,8 @@ func randomEvent(g *testGrid, rnd *rand.Rand, step int) {
 		}
 	default:
 		for b := range g.view().Backups.By("active", node) {
-			_ = g.try(by, &catalogcmd.StartBackup{ID: b.ID, Attempt: b.Attempt})
-			_ = g.try(by, &catalogcmd.FinishBackup{
+			_ = g.try(by, &command.StartBackup{ID: b.ID, Attempt: b.Attempt})
+			_ = g.try(by, &command.FinishBackup{
 				ID:      b.ID,
 				Attempt: b.Attempt,
 				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + b.ID},
@@ -145,7 +142,7 @@ func randomEvent(g *testGrid, rnd *rand.Rand, step int) {
 		}
 
 		for j := range g.view().Jobs.By("active", node) {
-			_ = g.try(by, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+			_ = g.try(by, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 		}
 	}
 }

@@ -8,11 +8,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/volumes"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // promoteAfter is how long the primary storage may be offline before a complete copy replaces
@@ -32,22 +29,22 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 	return &objectPlan{
 		objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 		reportChanged: func(old, v *fsm.View, touch func(string)) bool {
-			return eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
+			return eachChange(old.Repositories, v.Repositories, func(before, after *fsm.Repository) {
 				touchWithVolumes(v, cmp.Or(after, before).ID, touch)
 			}) &&
-				eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+				eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *fsm.RepositoryCopy) {
 					touchWithVolumes(v, cmp.Or(after, before).Repository, touch)
 				}) &&
-				eachChange(old.Usages, v.Usages, func(before, after *catalog.Usage) {
+				eachChange(old.Usages, v.Usages, func(before, after *fsm.RepositoryUsage) {
 					touch(cmp.Or(after, before).Repository)
 				}) &&
-				eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) {
+				eachChange(old.Jobs, v.Jobs, func(before, after *fsm.Job) {
 					touchWithVolumes(v, cmp.Or(after, before).Repository, touch)
 				}) &&
-				eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+				eachChange(old.Backups, v.Backups, func(before, after *fsm.Backup) {
 					touchWithVolumes(v, cmp.Or(after, before).Repository, touch)
 				}) &&
-				eachChange(old.Nodes, v.Nodes, func(before, after *grid.Node) {
+				eachChange(old.Nodes, v.Nodes, func(before, after *fsm.Node) {
 					stayedUp := before != nil && after != nil && before.Works() && after.Works()
 					if stayedUp && before.Mode == after.Mode && sameBucket(before, after) {
 						return // the node has only sent a routine report
@@ -90,14 +87,14 @@ type copyPass struct {
 	next     time.Time
 }
 
-func (c *copyPass) decide(r *catalog.Repository) {
+func (c *copyPass) decide(r *fsm.Repository) {
 	if promote := c.promotionCommand(r); promote != nil {
 		c.cmds = append(c.cmds, promote)
 		return
 	}
 
 	first := r.Storages[0]
-	primary, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, first))
+	primary, ok := c.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, first))
 	if !ok || primary.ChangedAt == 0 || !storageUsable(c.v, first) {
 		return
 	}
@@ -105,12 +102,12 @@ func (c *copyPass) decide(r *catalog.Repository) {
 	if c.v.RefillFrom(r, first) != "" {
 		// Restore the primary's missing data first. Until then, the other copies must not be
 		// compared with it: they would count as complete, or lose data that it lacks.
-		c.createJob(r, primary, jobcmd.CreateJob{Node: first, Storage: primary.RefillFrom}, primary)
+		c.createJob(r, primary, command.CreateJob{Node: first, Storage: primary.RefillFrom}, primary)
 		return
 	}
 
 	if source := c.repairSource(r, primary); source != "" {
-		c.createJob(r, primary, jobcmd.CreateJob{
+		c.createJob(r, primary, command.CreateJob{
 			Node:    first,
 			Storage: source,
 			Repair:  true,
@@ -118,14 +115,14 @@ func (c *copyPass) decide(r *catalog.Repository) {
 	}
 
 	for _, id := range r.Storages[1:] {
-		have, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
+		have, ok := c.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
 		if !ok {
-			have = &catalog.RepositoryCopy{Meta: fsm.Meta{ID: catalog.RepositoryCopyID(r.ID, id)}}
+			have = &fsm.RepositoryCopy{Meta: table.Meta{ID: fsm.RepositoryCopyID(r.ID, id)}}
 		}
 
 		// Data that the source has lost must not be trimmed as pruned.
 		trim := primary.PrunedAt >= have.TrimmedAt && primary.PrunedAt != 0 && primary.Lost == 0 &&
-			!c.mayHaveLostData(r, have) && volumes.MayTrim(c.v.Tables, r, id)
+			!c.mayHaveLostData(r, have) && fsm.MayTrim(c.v.Tables, r, id)
 		if have.AsOf > primary.ChangedAt && have.Lost == 0 && !trim {
 			continue
 		}
@@ -136,19 +133,19 @@ func (c *copyPass) decide(r *catalog.Repository) {
 
 // mayHaveLostData reports whether a secondary copy may have what the repository has lost. A storage
 // that is new to the repository may have it from earlier times.
-func (c *copyPass) mayHaveLostData(r *catalog.Repository, have *catalog.RepositoryCopy) bool {
+func (c *copyPass) mayHaveLostData(r *fsm.Repository, have *fsm.RepositoryCopy) bool {
 	return r.LostAt != 0 && (have.AsOf == 0 || c.v.MayHaveLostData(r, c.v.UsageOf(r.ID, have.Storage)))
 }
 
 // updateJob returns the job that brings a secondary copy up to date. If the primary is in a bucket, a
 // new or damaged copy gets its data from a disk. Only the primary shows what to trim.
 func (c *copyPass) updateJob(
-	r *catalog.Repository,
+	r *fsm.Repository,
 	storage string,
-	have *catalog.RepositoryCopy,
+	have *fsm.RepositoryCopy,
 	trim bool,
-) jobcmd.CreateJob {
-	job := jobcmd.CreateJob{Node: storage, Storage: r.Storages[0]}
+) command.CreateJob {
+	job := command.CreateJob{Node: storage, Storage: r.Storages[0]}
 	disk := c.v.DiskInsteadOf(r, job.Storage)
 	lacksMuch := have.AsOf == 0 || have.Lost > 0
 
@@ -156,22 +153,22 @@ func (c *copyPass) updateJob(
 	case lacksMuch && have.Failures == 0 && disk != "" && copyOf(c.v, r.ID, disk).Extra == 0:
 		job.Storage = disk
 	case trim:
-		job.Trim = catalog.TrimBounded
+		job.Trim = fsm.TrimBounded
 	}
 
 	return job
 }
 
 // sameBucket reports whether two rows of a node agree about its bucket.
-func sameBucket(a, b *grid.Node) bool { return a.Bucket == b.Bucket && a.InBucket() == b.InBucket() }
+func sameBucket(a, b *fsm.Node) bool { return a.Bucket == b.Bucket && a.InBucket() == b.InBucket() }
 
 // createJob creates a job that gives a storage the missing data, unless such a job is unfinished
 // or has just failed. Its id depends on the state that the plan saw.
 func (c *copyPass) createJob(
-	r *catalog.Repository,
-	have *catalog.RepositoryCopy,
-	job jobcmd.CreateJob,
-	primary *catalog.RepositoryCopy,
+	r *fsm.Repository,
+	have *fsm.RepositoryCopy,
+	job command.CreateJob,
+	primary *fsm.RepositoryCopy,
 ) {
 	if c.hasOpenCopyJob(r.ID, job.Node) || !storageWritable(c.v, job.Node) || c.v.AwaitsReplacement(job.Storage) {
 		return
@@ -183,27 +180,27 @@ func (c *copyPass) createJob(
 	}
 
 	job.ID = deriveID("copy", have.ID, fmt.Sprint(r.Index, have.Index, primary.ChangedAt, primary.PrunedAt))
-	job.Kind, job.Repository = catalog.CopyJob, r.ID
+	job.Kind, job.Repository = fsm.CopyJob, r.ID
 	c.cmds = append(c.cmds, &job)
 }
 
 // repairSource returns another storage that may have the data that the primary one has lost, or ""
 // if there is none. After each failure it returns the next one.
-func (c *copyPass) repairSource(r *catalog.Repository, primary *catalog.RepositoryCopy) string {
+func (c *copyPass) repairSource(r *fsm.Repository, primary *fsm.RepositoryCopy) string {
 	if primary.Lost == 0 {
 		return ""
 	}
 
 	var all []string
 	for _, id := range disksFirst(c.v, r.Storages[1:]) {
-		repoCopy, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
+		repoCopy, ok := c.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
 		if ok && repoCopy.AsOf != 0 && storageUsable(c.v, id) {
 			all = append(all, id)
 		}
 	}
 
 	for u := range c.v.Usages.By("repository", r.ID) {
-		if u.Old && u.Blobs > 0 && storageUsable(c.v, u.Storage) && c.v.Version() >= catalog.LossSince {
+		if u.Old && u.Blobs > 0 && storageUsable(c.v, u.Storage) && c.v.Version() >= fsm.LossSince {
 			all = append(all, u.Storage)
 		}
 	}
@@ -218,15 +215,15 @@ func (c *copyPass) repairSource(r *catalog.Repository, primary *catalog.Reposito
 // promotionCommand returns the command that makes the best copy replace a lost or draining primary
 // storage. It returns nil if the storage is neither, or if no copy is suitable. An incomplete copy
 // is suitable only if the primary storage was removed.
-func (c *copyPass) promotionCommand(r *catalog.Repository) fsm.Command {
+func (c *copyPass) promotionCommand(r *fsm.Repository) fsm.Command {
 	first, known := c.v.StorageNode(r.Storages[0])
 	if len(r.Storages) < 2 || known && !c.needsSuccessor(r, first) {
 		return nil
 	}
 
-	var best *catalog.RepositoryCopy
+	var best *fsm.RepositoryCopy
 	for _, id := range disksFirst(c.v, r.Storages[1:]) {
-		repoCopy, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
+		repoCopy, ok := c.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
 		if !ok || repoCopy.AsOf == 0 || !storageWritable(c.v, id) {
 			continue
 		}
@@ -243,7 +240,7 @@ func (c *copyPass) promotionCommand(r *catalog.Repository) fsm.Command {
 		return nil
 	}
 
-	return &catalogcmd.PromoteCopy{
+	return &command.PromoteCopy{
 		Repository: r.ID,
 		From:       r.Index,
 		Storage:    best.Storage,
@@ -251,16 +248,16 @@ func (c *copyPass) promotionCommand(r *catalog.Repository) fsm.Command {
 }
 
 // needsSuccessor reports whether a complete copy should replace the primary storage of a repository.
-func (c *copyPass) needsSuccessor(r *catalog.Repository, primary *grid.Node) bool {
+func (c *copyPass) needsSuccessor(r *fsm.Repository, primary *fsm.Node) bool {
 	since := primary.OfflineSince()
 	if primary.Works() {
 		since = primary.Bucket.Outage.Since
 	}
 
 	switch {
-	case primary.Mode == grid.Draining:
+	case primary.Mode == fsm.Draining:
 		return true
-	case primary.Mode == grid.Maintenance || since == 0:
+	case primary.Mode == fsm.Maintenance || since == 0:
 		return false
 	case (primary.Sick || c.v.AwaitsReplacement(primary.ID)) && hasWaitingBackup(c.v, r):
 		return true
@@ -274,7 +271,7 @@ func (c *copyPass) needsSuccessor(r *catalog.Repository, primary *grid.Node) boo
 	return !back.After(c.now)
 }
 
-func hasWaitingBackup(v *fsm.View, r *catalog.Repository) bool {
+func hasWaitingBackup(v *fsm.View, r *fsm.Repository) bool {
 	for _, b := range v.Backups.Walk("waiting", false, nil) {
 		if b.Repository == cmp.Or(r.Parent, r.ID) {
 			return true
@@ -285,13 +282,13 @@ func hasWaitingBackup(v *fsm.View, r *catalog.Repository) bool {
 }
 
 // sparesBucket reports whether a storage on a disk has all data, while the other one is in a bucket.
-func (c *copyPass) sparesBucket(r *catalog.Repository, storage, other string) bool {
+func (c *copyPass) sparesBucket(r *fsm.Repository, storage, other string) bool {
 	return !ownsBucket(c.v, storage) && ownsBucket(c.v, other) && c.v.HasCompleteCopy(r, storage)
 }
 
 // bucketHasMore reports whether a bucket that can't be used now has backups that a copy lacks. They
 // would be lost if that copy became the primary.
-func (c *copyPass) bucketHasMore(r *catalog.Repository, than *catalog.RepositoryCopy) bool {
+func (c *copyPass) bucketHasMore(r *fsm.Repository, than *fsm.RepositoryCopy) bool {
 	return !c.v.HasCompleteCopy(r, than.Storage) && slices.ContainsFunc(r.Storages[1:], func(id string) bool {
 		return ownsBucket(c.v, id) && copyOf(c.v, r.ID, id).AsOf > than.AsOf
 	})
@@ -331,7 +328,7 @@ func storageWritable(v *fsm.View, id string) bool {
 // hasOpenCopyJob reports whether there is an unfinished copy job to a storage.
 func (c *copyPass) hasOpenCopyJob(repository, storage string) bool {
 	for j := range c.v.Jobs.By("open", repository) {
-		if j.Kind == catalog.CopyJob && j.RequestedNode == storage {
+		if j.Kind == fsm.CopyJob && j.RequestedNode == storage {
 			return true
 		}
 	}

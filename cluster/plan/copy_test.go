@@ -7,13 +7,9 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
+	"bcm/fsm/table"
 )
 
 // newCopied creates a grid with a client whose repository is stored on s1 and s2 and contains one
@@ -21,8 +17,8 @@ import (
 func newCopied(t *testing.T) *testGrid {
 	t.Helper()
 	g := newGrid(t)
-	g.node("s2", grid.RoleStorage)
-	g.do("plan:assign", &catalogcmd.PutAssignment{
+	g.node("s2", fsm.RoleStorage)
+	g.do("plan:assign", &command.PutAssignment{
 		Client:   "c1",
 		Managers: []string{"b1"},
 		Storages: []string{"s1", "s2"},
@@ -36,7 +32,7 @@ func newCopied(t *testing.T) *testGrid {
 }
 
 // finishNext assigns the waiting job of a kind to its node and finishes it.
-func (g *testGrid) finishNext(kind catalog.JobKind, out fsm.Outcome) {
+func (g *testGrid) finishNext(kind fsm.JobKind, out fsm.Outcome) {
 	g.t.Helper()
 	for j := range g.view().Jobs.By("status", string(fsm.Queued)) {
 		if j.Kind != kind {
@@ -47,9 +43,9 @@ func (g *testGrid) finishNext(kind catalog.JobKind, out fsm.Outcome) {
 			node = "b1"
 		}
 
-		g.do("plan:place", &jobcmd.AssignJob{ID: j.ID, From: fsm.Queued, Node: node})
+		g.do("plan:place", &command.AssignJob{ID: j.ID, From: fsm.Queued, Node: node})
 		g.now = g.now.Add(time.Second)
-		g.do("node:"+node, &jobcmd.FinishJob{ID: j.ID, Attempt: 1, Outcome: out})
+		g.do("node:"+node, &command.FinishJob{ID: j.ID, Attempt: 1, Outcome: out})
 		g.now = g.now.Add(time.Second)
 
 		return
@@ -69,33 +65,33 @@ func TestCopyFollowsBackupsAndPrunes(t *testing.T) {
 	g.run("two", fsm.Succeeded)
 	g.expect(plan.Copy) // one job at a time
 	g.now = g.now.Add(time.Second)
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	g.expect(plan.Copy)
 	g.queue("three", "t1")
 	g.run("three", fsm.Succeeded)
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
 	g.now = g.now.Add(time.Second)
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 6}))
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 6}))
 
-	g.do("user:admin", &jobcmd.CreateJob{ID: "prune", Kind: catalog.PruneJob, Repository: "repo-c1"})
-	g.finishNext(catalog.PruneJob, fsm.Outcome{Status: fsm.Succeeded})
+	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "repo-c1"})
+	g.finishNext(fsm.PruneJob, fsm.Outcome{Status: fsm.Succeeded})
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1 trim bounded")
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 4}))
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 4}))
 	g.expect(plan.Copy)
 }
 
 func TestCopyWaitsForStoragesAndAfterFailures(t *testing.T) {
 	g := newCopied(t)
-	g.mark("s1", grid.Offline)
+	g.mark("s1", fsm.Offline)
 	g.expect(plan.Copy)
-	g.mark("s1", grid.Online)
-	g.mode("s2", grid.Maintenance)
+	g.mark("s1", fsm.Online)
+	g.mode("s2", fsm.Maintenance)
 	g.expect(plan.Copy)
-	g.mode("s2", grid.Active)
+	g.mode("s2", fsm.Active)
 
 	for _, wait := range []time.Duration{time.Minute, 2 * time.Minute, 4 * time.Minute} {
 		g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
-		g.finishNext(catalog.CopyJob, fsm.Outcome{Status: fsm.Failed, Error: "no room"})
+		g.finishNext(fsm.CopyJob, fsm.Outcome{Status: fsm.Failed, Error: "no room"})
 		_, next := g.plan(plan.Copy)
 		if got := next.Sub(g.now) + time.Second; got != wait {
 			t.Errorf("retries after %v instead of %v", got, wait)
@@ -111,31 +107,31 @@ func TestCopyWaitsForStoragesAndAfterFailures(t *testing.T) {
 func TestCopyRepairsLostData(t *testing.T) {
 	g := newCopied(t)
 	g.apply(plan.Copy)
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
-	g.do("user:admin", &jobcmd.CreateJob{ID: "prune", Kind: catalog.PruneJob, Repository: "repo-c1"})
-	g.finishNext(catalog.PruneJob, fsm.Outcome{Status: fsm.Succeeded})
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "repo-c1"})
+	g.finishNext(fsm.PruneJob, fsm.Outcome{Status: fsm.Succeeded})
 
-	g.do("user:admin", &jobcmd.CreateJob{
+	g.do("user:admin", &command.CreateJob{
 		ID:         "scrub",
-		Kind:       catalog.ScrubJob,
+		Kind:       fsm.ScrubJob,
 		Repository: "repo-c1",
 		Node:       "s1",
 	})
 
-	g.finishNext(catalog.ScrubJob, fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Blobs: 4, Lost: 1, Found: 1}})
+	g.finishNext(fsm.ScrubJob, fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Blobs: 4, Lost: 1, Found: 1}})
 
 	// Data that s1 has lost must not be deleted from s2 as pruned.
 	g.expect(plan.Copy, "job.create copy repo-c1 on s1 from s2 repair", "job.create copy repo-c1 on s2 from s1")
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1 trim bounded")
 }
 
 func TestCopyReplacesLostStorage(t *testing.T) {
 	g := newCopied(t)
 	g.apply(plan.Copy)
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
-	g.mark("s1", grid.Offline)
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.mark("s1", fsm.Offline)
 
 	_, next := g.plan(plan.Copy)
 	if away := next.Sub(g.now); away < 15*time.Minute {
@@ -145,18 +141,18 @@ func TestCopyReplacesLostStorage(t *testing.T) {
 	g.expect(plan.Copy)
 	g.now = next
 	g.expect(plan.Copy, "repository.promote repo-c1 to s2")
-	g.mark("s1", grid.Online)
+	g.mark("s1", fsm.Online)
 	g.expect(plan.Copy, "job.create copy repo-c1 on s1 from s2")
 
 	g = newCopied(t)
 	g.apply(plan.Copy)
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	g.queue("two", "t1")
 	g.run("two", fsm.Succeeded)
-	g.mark("s1", grid.Offline)
+	g.mark("s1", fsm.Offline)
 	g.now = g.now.Add(24 * time.Hour)
 	g.expect(plan.Copy) // s2 lacks the second backup, and s1 may come back
-	g.do("user:admin", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	g.do("user:admin", &command.RemoveNode{ID: "s1", Force: true})
 	g.expect(plan.Copy, "repository.promote repo-c1 to s2")
 }
 
@@ -165,16 +161,16 @@ func TestCopyReplacesLostStorage(t *testing.T) {
 func TestRemovedStorageInterruptsRuns(t *testing.T) {
 	g := newCopied(t)
 	g.apply(plan.Copy)
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	g.queue("two", "t1")
 	g.assign("two", "b1")
-	g.do("node:b1", &catalogcmd.StartBackup{ID: "two", Attempt: 1})
-	g.do("user:admin", &catalogcmd.DeleteBackup{ID: "one", Job: "forget"})
-	g.do("plan:place", &jobcmd.AssignJob{ID: "forget", From: fsm.Queued, Node: "b2"})
-	g.do("node:b2", &jobcmd.StartJob{ID: "forget", Attempt: 1})
-	g.mark("s1", grid.Offline)
+	g.do("node:b1", &command.StartBackup{ID: "two", Attempt: 1})
+	g.do("user:admin", &command.DeleteBackup{ID: "one", Job: "forget"})
+	g.do("plan:place", &command.AssignJob{ID: "forget", From: fsm.Queued, Node: "b2"})
+	g.do("node:b2", &command.StartJob{ID: "forget", Attempt: 1})
+	g.mark("s1", fsm.Offline)
 	g.expect(plan.Fail)
-	g.do("user:admin", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	g.do("user:admin", &command.RemoveNode{ID: "s1", Force: true})
 	g.expect(plan.Fail, "backup.interrupt two/1 storage s1 was removed from the grid",
 		"job.interrupt forget/1 storage s1 was removed from the grid")
 
@@ -201,10 +197,10 @@ func TestRemovedStorageInterruptsRuns(t *testing.T) {
 func TestNoPromotionDuringForget(t *testing.T) {
 	g := newCopied(t)
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
-	g.do("user:admin", &catalogcmd.DeleteBackup{ID: "one", Job: "forget"})
-	g.do("plan:place", &jobcmd.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
-	g.mode("s1", grid.Draining)
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.do("user:admin", &command.DeleteBackup{ID: "one", Job: "forget"})
+	g.do("plan:place", &command.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
+	g.mode("s1", fsm.Draining)
 	g.expect(plan.Copy)
 }
 
@@ -220,14 +216,14 @@ func TestScrubRegularlyAndAfterDamage(t *testing.T) {
 		t.Fatalf("after a week: %v", got)
 	}
 
-	g.finishNext(catalog.ScrubJob, copySucceeded(fsm.CopyReport{}))
-	g.finishNext(catalog.ScrubJob, copySucceeded(fsm.CopyReport{}))
+	g.finishNext(fsm.ScrubJob, copySucceeded(fsm.CopyReport{}))
+	g.finishNext(fsm.ScrubJob, copySucceeded(fsm.CopyReport{}))
 	g.expect(plan.Scrub)
-	g.do("node:s2", &gridcmd.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
+	g.do("node:s2", &command.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
 	g.expect(plan.Scrub)
 	g.now = g.now.Add(time.Hour)
 	g.expect(plan.Scrub, "job.create scrub repo-c1 on s2")
-	g.finishNext(catalog.ScrubJob, fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Lost: 2}})
+	g.finishNext(fsm.ScrubJob, fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Lost: 2}})
 	g.now = g.now.Add(time.Hour)
 	g.expect(plan.Scrub)
 
@@ -243,11 +239,11 @@ func TestPauseBetweenScrubsFollowsTheSize(t *testing.T) {
 		g := newCopied(t)
 		g.now = g.now.Add(7 * 24 * time.Hour)
 		for range g.apply(plan.Scrub) {
-			g.finishNext(catalog.ScrubJob, copySucceeded(fsm.CopyReport{Bytes: size}))
+			g.finishNext(fsm.ScrubJob, copySucceeded(fsm.CopyReport{Bytes: size}))
 		}
 
-		g.do("node:s2", &gridcmd.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
-		scrubbed, _ := g.view().RepositoryCopies.Get(catalog.RepositoryCopyID("repo-c1", "s2"))
+		g.do("node:s2", &command.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
+		scrubbed, _ := g.view().RepositoryCopies.Get(fsm.RepositoryCopyID("repo-c1", "s2"))
 		_, next := g.plan(plan.Scrub)
 		if got := next.Sub(scrubbed.ScrubbedAt.Time()); got != want {
 			t.Errorf("%d bytes: got a pause of %v, want %v", size, got, want)
@@ -259,7 +255,7 @@ func TestPauseBetweenScrubsFollowsTheSize(t *testing.T) {
 func TestScrubInterval(t *testing.T) {
 	g := newCopied(t)
 	set := func(every time.Duration) {
-		g.do("user:admin", &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{ScrubEvery: &every}})
+		g.do("user:admin", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{ScrubEvery: &every}})
 	}
 	set(24 * time.Hour)
 
@@ -274,7 +270,7 @@ func TestScrubInterval(t *testing.T) {
 		t.Errorf("without scrubs: %v, then at %v", describe(do), next)
 	}
 
-	g.do("node:s2", &gridcmd.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
+	g.do("node:s2", &command.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
 	g.now = g.now.Add(2 * time.Hour)
 	g.expect(plan.Scrub, "job.create scrub repo-c1 on s2")
 }
@@ -284,35 +280,35 @@ func TestScrubInterval(t *testing.T) {
 func TestCopyHealsStorageRestoredFromImage(t *testing.T) {
 	g := newCopied(t)
 	g.upgrade()
-	report := gridcmd.ReportNode{
+	report := command.ReportNode{
 		ID:          "s1",
-		Addresses:   grid.Addresses{Storage: "s1:7446"},
+		Addresses:   fsm.Addresses{Storage: "s1:7446"},
 		Version:     "test",
 		Understands: 2,
 	}
 
-	tell := func(found, began, mark fsm.Time) {
+	tell := func(found, began, mark table.Time) {
 		report.Capacity = fsm.Capacity{Found: found, Began: began, Mark: mark}
 		g.do("node:s1", &report)
 	}
 
-	at := fsm.At(g.now)
+	at := table.At(g.now)
 	tell(0, at, at.Add(time.Hour))
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1")
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
-	g.do("user:admin", &jobcmd.CreateJob{ID: "prune", Kind: catalog.PruneJob, Repository: "repo-c1"})
-	g.finishNext(catalog.PruneJob, fsm.Outcome{Status: fsm.Succeeded})
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "repo-c1"})
+	g.finishNext(fsm.PruneJob, fsm.Outcome{Status: fsm.Succeeded})
 	tell(at, at.Add(2*time.Hour), at.Add(2*time.Hour))
 	g.expect(plan.Copy, "job.create copy repo-c1 on s1 from s2")
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 5}))
 	g.expect(plan.Copy, "job.create copy repo-c1 on s2 from s1 trim bounded")
 }
 
 // upgrade activates the newest version of the stored formats.
 func (g *testGrid) upgrade() {
 	g.t.Helper()
-	for m := range g.view().Nodes.By("role", grid.RoleManager) {
-		g.do("node:"+m.ID, &gridcmd.ReportNode{
+	for m := range g.view().Nodes.By("role", fsm.RoleManager) {
+		g.do("node:"+m.ID, &command.ReportNode{
 			ID:          m.ID,
 			Addresses:   m.Addresses,
 			Version:     "test",

@@ -8,12 +8,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/partcmd"
-	"bcm/fsm/division"
-	"bcm/fsm/grid"
-	"bcm/fsm/readers"
-	"bcm/fsm/run"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 const (
@@ -44,7 +40,7 @@ func Divide(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 		helpersByRun:  make(map[string]int),
 	}
 
-	var started []*division.Division
+	var started []*fsm.Division
 	for _, d := range v.Divisions.Walk("open", false, nil) {
 		if d.Parts > 0 {
 			started = append(started, d)
@@ -75,7 +71,7 @@ type dividePass struct {
 	next time.Time
 }
 
-func (p *dividePass) countHelper(d *division.Division, node string, change int) {
+func (p *dividePass) countHelper(d *fsm.Division, node string, change int) {
 	if node != d.Node {
 		p.helpersByNode[node] += change
 		p.helpersByRun[d.ID] += change
@@ -83,12 +79,12 @@ func (p *dividePass) countHelper(d *division.Division, node string, change int) 
 }
 
 // freeSlots returns the unused slots of a node. It is negative if readers use the slots of runs.
-func (p *dividePass) freeSlots(n *grid.Node) int {
+func (p *dividePass) freeSlots(n *fsm.Node) int {
 	return n.Slots - p.v.Backups.Count("active", n.ID) - p.v.Jobs.Count("active", n.ID) - p.helpersByNode[n.ID]
 }
 
 // hasPassed reports whether a time has come, and asks for another pass if it hasn't.
-func (p *dividePass) hasPassed(since fsm.Time, wait time.Duration) bool {
+func (p *dividePass) hasPassed(since table.Time, wait time.Duration) bool {
 	at := since.Add(wait).Time()
 	if at.After(p.now) {
 		p.next = earlier(p.next, at)
@@ -101,10 +97,10 @@ func (p *dividePass) hasPassed(since fsm.Time, wait time.Duration) bool {
 // dividedRun decides about one run.
 type dividedRun struct {
 	*dividePass
-	d *division.Division
+	d *fsm.Division
 
-	candidates []*grid.Node     // nodes other than the coordinator that may be readers
-	queue      []*division.Part // queued parts about which nothing is decided yet
+	candidates []*fsm.Node // nodes other than the coordinator that may be readers
+	queue      []*fsm.Part // queued parts about which nothing is decided yet
 }
 
 func (r *dividedRun) decide() {
@@ -114,14 +110,14 @@ func (r *dividedRun) decide() {
 
 	r.queue = slices.Collect(r.v.Parts.By("queued", r.d.ID))
 	if r.d.Epoch != r.v.Epoch() {
-		r.failParts(stateRestored, func(*division.Part) bool { return true })
+		r.failParts(stateRestored, func(*fsm.Part) bool { return true })
 		return
 	}
 	if r.isCancelled() {
 		return // the coordinator stops the parts
 	}
 
-	r.candidates = slices.DeleteFunc(readers.OfRun(r.v.Tables, r.d.ID), func(n *grid.Node) bool {
+	r.candidates = slices.DeleteFunc(fsm.ReadersOfRun(r.v.Tables, r.d.ID), func(n *fsm.Node) bool {
 		return n.ID == r.d.Node || r.d.IsRefused(n.ID)
 	})
 
@@ -152,11 +148,11 @@ func (r *dividedRun) endLostReaders() (found bool) {
 }
 
 // faultOf returns why a reader must be given up, or "" if it may continue.
-func (r *dividedRun) faultOf(reader *division.Reader) string {
+func (r *dividedRun) faultOf(reader *fsm.Reader) string {
 	if r.d.Epoch != r.v.Epoch() {
 		return stateRestored
 	}
-	if reason := nodeUnavailable(r.v, reader.Node, grid.RoleBackupManager); reason != "" {
+	if reason := nodeUnavailable(r.v, reader.Node, fsm.RoleBackupManager); reason != "" {
 		return reason
 	}
 	if !reader.Started && r.hasPassed(reader.ChangedAt, readerStartGrace) {
@@ -164,7 +160,7 @@ func (r *dividedRun) faultOf(reader *division.Reader) string {
 	}
 
 	if reader.StalledAt != 0 && r.hasPassed(reader.StalledAt, stallGrace) && r.hasWorkingNode() {
-		return run.StalledReason + ": " + reader.Reason
+		return fsm.StalledReason + ": " + reader.Reason
 	}
 
 	for _, number := range reader.Held {
@@ -179,13 +175,13 @@ func (r *dividedRun) faultOf(reader *division.Reader) string {
 
 // moveIfOwnNodeHangs interrupts a backup whose own node has a reader that is given up as hung. That node
 // could not join the parts.
-func (r *dividedRun) moveIfOwnNodeHangs(reader *division.Reader) {
+func (r *dividedRun) moveIfOwnNodeHangs(reader *fsm.Reader) {
 	hangs := reader.Node == r.d.Node && reader.StalledAt != 0
-	if hangs && r.d.Backup != nil && r.d.Attempt <= run.MaxMoves {
-		r.cmds = append(r.cmds, &catalogcmd.InterruptBackup{
+	if hangs && r.d.Backup != nil && r.d.Attempt <= fsm.MaxMoves {
+		r.cmds = append(r.cmds, &command.InterruptBackup{
 			ID:      r.d.ID,
 			Attempt: r.d.Attempt,
-			Reason:  run.StalledReason + ": " + reader.Reason,
+			Reason:  fsm.StalledReason + ": " + reader.Reason,
 		})
 	}
 }
@@ -199,22 +195,22 @@ func (r *dividedRun) hasWorkingNode() bool {
 	}
 
 	return works(r.d.Node) ||
-		slices.ContainsFunc(readers.OfRun(r.v.Tables, r.d.ID), func(n *grid.Node) bool { return works(n.ID) })
+		slices.ContainsFunc(fsm.ReadersOfRun(r.v.Tables, r.d.ID), func(n *fsm.Node) bool { return works(n.ID) })
 }
 
-func (r *dividedRun) endReader(reader *division.Reader, fault string) {
-	order := partcmd.ReaderOrder{ID: r.d.ReaderID(reader.Node), Attempt: reader.Attempt}
-	r.cmds = append(r.cmds, &partcmd.EndReader{ReaderOrder: order, Fault: fault})
+func (r *dividedRun) endReader(reader *fsm.Reader, fault string) {
+	order := command.ReaderOrder{ID: r.d.ReaderID(reader.Node), Attempt: reader.Attempt}
+	r.cmds = append(r.cmds, &command.EndReader{ReaderOrder: order, Fault: fault})
 }
 
 // part returns a part that a reader holds.
-func (r *dividedRun) part(number int) *division.Part {
-	p, _ := r.v.Parts.Get(division.PartID(r.d.ID, number))
+func (r *dividedRun) part(number int) *fsm.Part {
+	p, _ := r.v.Parts.Get(fsm.PartID(r.d.ID, number))
 	return p
 }
 
-func (r *dividedRun) seen(p *division.Part) partcmd.SeenPart {
-	return partcmd.SeenPart{
+func (r *dividedRun) seen(p *fsm.Part) command.SeenPart {
+	return command.SeenPart{
 		Run:     r.d.ID,
 		Session: r.d.Session,
 		Number:  p.Number,
@@ -223,22 +219,22 @@ func (r *dividedRun) seen(p *division.Part) partcmd.SeenPart {
 }
 
 // isImpossible reports whether no node could take a part, even if all were idle.
-func (r *dividedRun) isImpossible(p *division.Part) bool {
+func (r *dividedRun) isImpossible(p *fsm.Part) bool {
 	if r.d.Node != p.NotOn && !r.d.IsRefused(r.d.Node) {
 		return false
 	}
 
-	return !slices.ContainsFunc(r.candidates, func(n *grid.Node) bool { return n.ID != p.NotOn })
+	return !slices.ContainsFunc(r.candidates, func(n *fsm.Node) bool { return n.ID != p.NotOn })
 }
 
 // failParts gives up the queued parts that match.
-func (r *dividedRun) failParts(reason string, matches func(*division.Part) bool) {
-	r.queue = slices.DeleteFunc(r.queue, func(p *division.Part) bool {
+func (r *dividedRun) failParts(reason string, matches func(*fsm.Part) bool) {
+	r.queue = slices.DeleteFunc(r.queue, func(p *fsm.Part) bool {
 		if !matches(p) {
 			return false
 		}
 
-		r.cmds = append(r.cmds, &partcmd.FailPart{SeenPart: r.seen(p), Reason: reason})
+		r.cmds = append(r.cmds, &command.FailPart{SeenPart: r.seen(p), Reason: reason})
 		return true
 	})
 }
@@ -267,7 +263,7 @@ func (r *dividedRun) readersOfOtherRuns() (n int) {
 }
 
 func (r *dividedRun) isCandidate(node string) bool {
-	return slices.ContainsFunc(r.candidates, func(n *grid.Node) bool { return n.ID == node })
+	return slices.ContainsFunc(r.candidates, func(n *fsm.Node) bool { return n.ID == node })
 }
 
 // pathsOverlap reports whether two sources have files in common.

@@ -8,12 +8,7 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/partcmd"
-	"bcm/fsm/division"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // dividedGrid has the backup managers b1 to b4. On b1 runs the backup "big", with three readers.
@@ -22,14 +17,14 @@ type dividedGrid struct{ *testGrid }
 func newDividedGrid(t *testing.T) dividedGrid {
 	g := dividedGrid{newGrid(t)}
 	g.upgrade()
-	g.node("b3", grid.RoleBackupManager)
-	g.node("b4", grid.RoleBackupManager)
+	g.node("b3", fsm.RoleBackupManager)
+	g.node("b4", fsm.RoleBackupManager)
 
 	for _, id := range []string{"b1", "b2", "b3", "b4"} {
-		g.do("node:"+id, &gridcmd.ReportNode{ID: id, Understands: fsm.Version})
+		g.do("node:"+id, &command.ReportNode{ID: id, Understands: fsm.Version})
 	}
 
-	g.task("nas", "c1", func(c *catalogcmd.CreateTask) { c.Readers = 3 })
+	g.task("nas", "c1", func(c *command.CreateTask) { c.Readers = 3 })
 	g.apply(plan.Assign)
 	g.queue("big", "nas")
 	g.assign("big", "b1")
@@ -37,7 +32,7 @@ func newDividedGrid(t *testing.T) dividedGrid {
 	return g
 }
 
-func (g dividedGrid) division() *division.Division {
+func (g dividedGrid) division() *fsm.Division {
 	d, _ := g.view().Divisions.Get("big")
 	return d
 }
@@ -45,17 +40,17 @@ func (g dividedGrid) division() *division.Division {
 // add adds parts that one node must not get, and lets the plan act.
 func (g dividedGrid) add(count int, notOn string) {
 	g.t.Helper()
-	cmd := &partcmd.AddParts{Coordinator: g.coordinator(), Storage: "s1"}
+	cmd := &command.AddParts{Coordinator: g.coordinator(), Storage: "s1"}
 	for i := range count {
-		cmd.Parts = append(cmd.Parts, division.Work{Number: g.division().Parts + i + 1, NotOn: notOn})
+		cmd.Parts = append(cmd.Parts, fsm.PartWork{Number: g.division().Parts + i + 1, NotOn: notOn})
 	}
 
 	g.do("node:b1", cmd)
 	g.settle()
 }
 
-func (g dividedGrid) coordinator() partcmd.Coordinator {
-	return partcmd.Coordinator{Run: "big", Attempt: 1, Session: "s"}
+func (g dividedGrid) coordinator() command.Coordinator {
+	return command.Coordinator{Run: "big", Attempt: 1, Session: "s"}
 }
 
 func (g dividedGrid) settle() {
@@ -67,27 +62,27 @@ func (g dividedGrid) settle() {
 func (g dividedGrid) wait(d time.Duration) {
 	g.t.Helper()
 	for _, r := range g.division().ActiveReaders() {
-		g.do("node:"+r.Node, &partcmd.StartReader{ReaderOrder: g.orderOf(r.Node)})
+		g.do("node:"+r.Node, &command.StartReader{ReaderOrder: g.orderOf(r.Node)})
 	}
 
 	g.now = g.now.Add(d)
 	g.settle()
 }
 
-func (g dividedGrid) orderOf(node string) partcmd.ReaderOrder {
-	return partcmd.ReaderOrder{ID: g.division().ReaderID(node), Attempt: g.division().Reader(node).Attempt}
+func (g dividedGrid) orderOf(node string) command.ReaderOrder {
+	return command.ReaderOrder{ID: g.division().ReaderID(node), Attempt: g.division().Reader(node).Attempt}
 }
 
 // end lets the readers of parts report their end, and the plan act after each.
-func (g dividedGrid) end(end division.End, numbers ...int) {
+func (g dividedGrid) end(end fsm.PartEnd, numbers ...int) {
 	g.t.Helper()
 	for _, number := range numbers {
-		p, _ := g.view().Parts.Get(division.PartID("big", number))
-		g.do("node:"+p.Node, &partcmd.FinishPart{
+		p, _ := g.view().Parts.Get(fsm.PartID("big", number))
+		g.do("node:"+p.Node, &command.FinishPart{
 			ReaderOrder: g.orderOf(p.Node),
 			Number:      number,
 			Try:         p.Try,
-			Result:      division.Result{End: end},
+			Result:      fsm.PartResult{End: end},
 		})
 
 		g.settle()
@@ -97,7 +92,7 @@ func (g dividedGrid) end(end division.End, numbers ...int) {
 // stall lets readers report why they make no progress, or with "" that they do.
 func (g dividedGrid) stall(cause string, nodes ...string) {
 	for _, node := range nodes {
-		g.do("node:"+node, &partcmd.StallReader{ReaderOrder: g.orderOf(node), Cause: cause})
+		g.do("node:"+node, &command.StallReader{ReaderOrder: g.orderOf(node), Cause: cause})
 	}
 }
 
@@ -118,7 +113,7 @@ func (g dividedGrid) describe() string {
 		var held []string
 		for _, number := range r.Held {
 			held = append(held, fmt.Sprint(number))
-			if p, _ := g.view().Parts.Get(division.PartID("big", number)); p.Recalled {
+			if p, _ := g.view().Parts.Get(fsm.PartID("big", number)); p.Recalled {
 				held[len(held)-1] += "!"
 			}
 		}
@@ -135,7 +130,7 @@ func (g dividedGrid) describe() string {
 
 func TestDivideAtTheStart(t *testing.T) {
 	overlapping := func(g dividedGrid) {
-		g.task("part", "c1", func(c *catalogcmd.CreateTask) { c.Source.Paths = []string{"/srv/www"} })
+		g.task("part", "c1", func(c *command.CreateTask) { c.Source.Paths = []string{"/srv/www"} })
 		g.queue("other", "part")
 		g.assign("other", "b4")
 	}
@@ -145,21 +140,21 @@ func TestDivideAtTheStart(t *testing.T) {
 		want   string
 	}{
 		"free nodes":   {func(dividedGrid) {}, "b1:1,6 b2:2,5 b3:3,4"},
-		"offline":      {func(g dividedGrid) { g.mark("b2", grid.Offline) }, "b1:1,6 b3:2,5 b4:3,4"},
-		"draining":     {func(g dividedGrid) { g.mode("b2", grid.Draining) }, "b1:1,6 b3:2,5 b4:3,4"},
+		"offline":      {func(g dividedGrid) { g.mark("b2", fsm.Offline) }, "b1:1,6 b3:2,5 b4:3,4"},
+		"draining":     {func(g dividedGrid) { g.mode("b2", fsm.Draining) }, "b1:1,6 b3:2,5 b4:3,4"},
 		"all are full": {func(g dividedGrid) { g.fill("b1", "b2", "b3", "b4") }, "b1:1,2"},
 		"same source":  {overlapping, "b1:1,4 b2:2,3"},
 		"old agent": {
-			func(g dividedGrid) { g.do("node:b3", &gridcmd.ReportNode{ID: "b3", Understands: 6}) },
+			func(g dividedGrid) { g.do("node:b3", &command.ReportNode{ID: "b3", Understands: 6}) },
 			"b1:1,6 b2:2,5 b4:3,4",
 		},
 		"nodes of the task": {
 			func(g dividedGrid) {
-				g.do("user:admin", &catalogcmd.UpdateTask{ID: "nas", Nodes: &[]string{"b1", "b4"}})
+				g.do("user:admin", &command.UpdateTask{ID: "nas", Nodes: &[]string{"b1", "b4"}})
 			},
 			"b1:1,4 b4:2,3",
 		},
-		"cancelled": {func(g dividedGrid) { g.do("user:admin", &catalogcmd.CancelBackup{ID: "big"}) }, ""},
+		"cancelled": {func(g dividedGrid) { g.do("user:admin", &command.CancelBackup{ID: "big"}) }, ""},
 	} {
 		g := newDividedGrid(t)
 		c.before(g)
@@ -178,43 +173,43 @@ func TestDivideWhileReading(t *testing.T) {
 		then  func(dividedGrid)
 		want  string
 	}{
-		"a fast node takes more": {9, func(g dividedGrid) { g.end(division.Complete, 3, 4) }, "b1:1,6 b2:2,5 b3:7,8"},
-		"an idle node":           {6, func(g dividedGrid) { g.end(division.Complete, 3, 4) }, "b1:1,6 b2:2,5! b3:"},
+		"a fast node takes more": {9, func(g dividedGrid) { g.end(fsm.EndComplete, 3, 4) }, "b1:1,6 b2:2,5 b3:7,8"},
+		"an idle node":           {6, func(g dividedGrid) { g.end(fsm.EndComplete, 3, 4) }, "b1:1,6 b2:2,5! b3:"},
 		"a returned part": {6, func(g dividedGrid) {
-			g.end(division.Complete, 3, 4)
-			g.end(division.Returned, 5)
+			g.end(fsm.EndComplete, 3, 4)
+			g.end(fsm.EndReturned, 5)
 		}, "b1:1,6 b2:2 b3:5"},
 		"overtaken parts": {20, func(g dividedGrid) {
-			g.end(division.Complete, 3, 4, 7, 8, 9, 10, 11)
-			g.end(division.Returned, 5)
+			g.end(fsm.EndComplete, 3, 4, 7, 8, 9, 10, 11)
+			g.end(fsm.EndReturned, 5)
 		}, "b1:1,6! b2:2 b3:12,13"},
-		"offline":     {6, func(g dividedGrid) { g.mark("b2", grid.Offline) }, "b1:1,6 b3:3,4 b4:2,5"},
-		"maintenance": {6, func(g dividedGrid) { g.mode("b2", grid.Maintenance) }, "b1:1,6 b3:3,4 b4:2,5"},
+		"offline":     {6, func(g dividedGrid) { g.mark("b2", fsm.Offline) }, "b1:1,6 b3:3,4 b4:2,5"},
+		"maintenance": {6, func(g dividedGrid) { g.mode("b2", fsm.Maintenance) }, "b1:1,6 b3:3,4 b4:2,5"},
 		"removed": {6, func(g dividedGrid) {
-			g.do("user:admin", &gridcmd.RemoveNode{ID: "b2", Force: true})
+			g.do("user:admin", &command.RemoveNode{ID: "b2", Force: true})
 		}, "b1:1,6 b3:3,4 b4:2,5"},
-		"draining": {6, func(g dividedGrid) { g.mode("b2", grid.Draining) }, "b1:1,6 b2:2,5! b3:3,4"},
+		"draining": {6, func(g dividedGrid) { g.mode("b2", fsm.Draining) }, "b1:1,6 b2:2,5! b3:3,4"},
 		"drained": {6, func(g dividedGrid) {
-			g.mode("b2", grid.Draining)
-			g.end(division.Returned, 5)
-			g.end(division.Complete, 2)
+			g.mode("b2", fsm.Draining)
+			g.end(fsm.EndReturned, 5)
+			g.end(fsm.EndComplete, 2)
 		}, "b1:1,6 b3:3,4 b4:5"},
 		"its slot is needed": {6, func(g dividedGrid) { g.fill("b2") }, "b1:1,6 b2:2,5! b3:3,4"},
-		"other files":        {6, func(g dividedGrid) { g.end(division.OtherFiles, 2) }, "b1:1,6 b3:3,4 b4:2,5"},
+		"other files":        {6, func(g dividedGrid) { g.end(fsm.EndOtherFiles, 2) }, "b1:1,6 b3:3,4 b4:2,5"},
 		"a failed part goes elsewhere": {6, func(g dividedGrid) {
-			g.end(division.Failed, 2)
-			g.end(division.Complete, 3)
+			g.end(fsm.EndFailed, 2)
+			g.end(fsm.EndComplete, 3)
 		}, "b1:1,6 b2:5 b3:4,2"},
 		"never started": {6, func(g dividedGrid) { g.now = g.now.Add(30 * time.Second) }, "b4:1,2"},
 		"never stopped": {6, func(g dividedGrid) {
-			g.do("node:b1", &partcmd.StopParts{Coordinator: g.coordinator(), Numbers: []int{2}})
+			g.do("node:b1", &command.StopParts{Coordinator: g.coordinator(), Numbers: []int{2}})
 			g.wait(5 * time.Minute)
 		}, "b1:1,6 b3:3,4 b4:5 failed:1"},
 		"sick": {6, func(g dividedGrid) { g.markSick("b2") }, "b1:1,6 b3:3,4 b4:2,5"},
 		"a mount hangs": {6, func(g dividedGrid) {
 			g.stall("no answer", "b2")
 			g.wait(10 * time.Second)
-			g.end(division.Complete, 2, 5)
+			g.end(fsm.EndComplete, 2, 5)
 			g.wait(time.Hour)
 			g.add(1, "b4") // b2 would be free
 		}, "b1:1,6 b3:3,4!"},
@@ -225,15 +220,15 @@ func TestDivideWhileReading(t *testing.T) {
 			g.wait(time.Hour)
 		}, "b1:1,6 b2:2,5 b3:3,4"},
 		"the server hangs": {6, func(g dividedGrid) {
-			g.mark("b4", grid.Offline)
+			g.mark("b4", fsm.Offline)
 			g.stall("no answer", "b1", "b2", "b3")
 			g.wait(time.Hour)
 		}, "b1:1,6 b2:2,5 b3:3,4"},
 		"restored state": {8, func(g dividedGrid) {
-			g.do("user:admin", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+			g.do("user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 		}, "failed:8"},
 		"all are done": {6, func(g dividedGrid) {
-			g.end(division.Complete, 1, 2, 3, 4, 5, 6)
+			g.end(fsm.EndComplete, 1, 2, 3, 4, 5, 6)
 			g.wait(10 * time.Second)
 		}, ""},
 	} {
@@ -259,7 +254,7 @@ func TestPartForAnotherNode(t *testing.T) {
 		"busy for long": {func(g dividedGrid) { g.fill("b2", "b3", "b4") }, time.Minute, "failed:1"},
 		"none is left": {func(g dividedGrid) {
 			for _, node := range []string{"b2", "b3", "b4"} {
-				g.mark(node, grid.Offline)
+				g.mark(node, fsm.Offline)
 			}
 		}, 0, "failed:1"},
 	} {
@@ -285,7 +280,7 @@ func TestMaintainCompactsDailyAfterDividedBackups(t *testing.T) {
 		want := 0
 		if storesPart {
 			g.wait(0)
-			g.end(division.Complete, i+1)
+			g.end(fsm.EndComplete, i+1)
 			want = 1
 		}
 

@@ -4,16 +4,15 @@ import (
 	"cmp"
 	"slices"
 
-	"bcm/fsm/command/partcmd"
-	"bcm/fsm/division"
-	"bcm/fsm/grid"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 // taker is a node that may get parts of a run in this pass.
 type taker struct {
 	node   string
-	reader *division.Reader // nil unless the node is an active reader
-	held   int              // parts, including those of this pass
+	reader *fsm.Reader // nil unless the node is an active reader
+	held   int         // parts, including those of this pass
 }
 
 // distribute gives the queued parts to idle readers first, then to new ones, and then to busy
@@ -79,7 +78,7 @@ func (r *dividedRun) keepReaders(room int) (takers []*taker) {
 			takers = append(takers, &taker{reader.Node, reader, len(reader.Held)})
 		case len(reader.Held) == 0:
 			r.endReader(reader, "")
-		case len(reader.Held) == division.MaxHeld:
+		case len(reader.Held) == fsm.MaxHeldParts:
 			r.recall(r.part(reader.Held[1]))
 		}
 	}
@@ -99,7 +98,7 @@ func (r *dividedRun) newcomers() (all []*taker) {
 		site = n.Site
 	}
 
-	rank := func(n *grid.Node) int {
+	rank := func(n *fsm.Node) int {
 		switch reader := r.d.Reader(n.ID); {
 		case reader != nil && reader.Parts > 0:
 			return 0
@@ -110,8 +109,8 @@ func (r *dividedRun) newcomers() (all []*taker) {
 		return 2
 	}
 
-	nodes := slices.DeleteFunc(slices.Clone(r.candidates), func(n *grid.Node) bool { return r.freeSlots(n) <= 0 })
-	slices.SortStableFunc(nodes, func(a, b *grid.Node) int {
+	nodes := slices.DeleteFunc(slices.Clone(r.candidates), func(n *fsm.Node) bool { return r.freeSlots(n) <= 0 })
+	slices.SortStableFunc(nodes, func(a, b *fsm.Node) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(r.freeSlots(b), r.freeSlots(a)))
 	})
 
@@ -132,10 +131,10 @@ func (r *dividedRun) newcomers() (all []*taker) {
 func (r *dividedRun) mayJoin(node string) bool {
 	reader := r.d.Reader(node)
 	switch {
-	case nodeUnavailable(r.v, node, grid.RoleBackupManager) != "":
+	case nodeUnavailable(r.v, node, fsm.RoleBackupManager) != "":
 		return false
 	case reader == nil:
-		return len(r.d.Readers) < division.MaxNodes
+		return len(r.d.Readers) < fsm.MaxDivisionNodes
 	case reader.Active || reader.Refused:
 		return false
 	}
@@ -145,12 +144,12 @@ func (r *dividedRun) mayJoin(node string) bool {
 
 // give assigns the first queued part that a node may take, and reports whether there is one.
 func (r *dividedRun) give(t *taker, takers []*taker) bool {
-	i := slices.IndexFunc(r.queue, func(p *division.Part) bool { return mayTake(t, p, takers) })
+	i := slices.IndexFunc(r.queue, func(p *fsm.Part) bool { return mayTake(t, p, takers) })
 	if i < 0 {
 		return false
 	}
 
-	r.cmds = append(r.cmds, &partcmd.AssignPart{
+	r.cmds = append(r.cmds, &command.AssignPart{
 		SeenPart: r.seen(r.queue[i]),
 		Node:     t.node,
 		Active:   t.reader != nil || t.held > 0,
@@ -164,7 +163,7 @@ func (r *dividedRun) give(t *taker, takers []*taker) bool {
 
 // mayTake reports whether a node may have a part. The node on which the part has failed gets it
 // again only if no other reader can.
-func mayTake(t *taker, p *division.Part, takers []*taker) bool {
+func mayTake(t *taker, p *fsm.Part, takers []*taker) bool {
 	isAlternative := func(other *taker) bool { return other.node != t.node && other.node != p.NotOn }
 
 	return t.node != p.NotOn && (t.node != p.FailedOn || !slices.ContainsFunc(takers, isAlternative))
@@ -175,7 +174,7 @@ func mayTake(t *taker, p *division.Part, takers []*taker) bool {
 func (r *dividedRun) giveNextParts(takers []*taker) {
 	for _, t := range slices.Backward(takers) {
 		isSlow := t.reader != nil && t.reader.Slow
-		if t.held == division.MaxHeld-1 && !isSlow {
+		if t.held == fsm.MaxHeldParts-1 && !isSlow {
 			r.give(t, takers)
 		}
 	}
@@ -184,14 +183,14 @@ func (r *dividedRun) giveNextParts(takers []*taker) {
 // recallParts takes back the parts that wait at busy readers: one for each node that has nothing to
 // do, and all that the other readers have long overtaken.
 func (r *dividedRun) recallParts(takers, unserved []*taker) {
-	var waiting []*division.Part
+	var waiting []*fsm.Part
 	for _, t := range takers {
-		if t.reader != nil && len(t.reader.Held) == division.MaxHeld {
+		if t.reader != nil && len(t.reader.Held) == fsm.MaxHeldParts {
 			waiting = append(waiting, r.part(t.reader.Held[1]))
 		}
 	}
 
-	slices.SortFunc(waiting, func(a, b *division.Part) int { return cmp.Compare(a.Number, b.Number) })
+	slices.SortFunc(waiting, func(a, b *fsm.Part) int { return cmp.Compare(a.Number, b.Number) })
 
 	for _, p := range waiting {
 		i := slices.IndexFunc(unserved, func(t *taker) bool { return mayTake(t, p, takers) })
@@ -206,9 +205,9 @@ func (r *dividedRun) recallParts(takers, unserved []*taker) {
 	}
 }
 
-func (r *dividedRun) recall(p *division.Part) {
+func (r *dividedRun) recall(p *fsm.Part) {
 	if !p.Recalled {
-		r.cmds = append(r.cmds, &partcmd.RecallPart{SeenPart: r.seen(p)})
+		r.cmds = append(r.cmds, &command.RecallPart{SeenPart: r.seen(p)})
 	}
 }
 
@@ -221,12 +220,12 @@ func (r *dividedRun) handleIdleness(takers []*taker) {
 		}
 	}
 
-	isBusy := func(reader *division.Reader) bool { return len(reader.Held) > 0 }
+	isBusy := func(reader *fsm.Reader) bool { return len(reader.Held) > 0 }
 	if len(r.queue) == 0 || slices.ContainsFunc(r.d.ActiveReaders(), isBusy) {
 		return
 	}
 
 	if r.hasPassed(r.d.UpdatedAt, partWaitLimit) {
-		r.failParts("all nodes that may read it are busy", func(*division.Part) bool { return true })
+		r.failParts("all nodes that may read it are busy", func(*fsm.Part) bool { return true })
 	}
 }

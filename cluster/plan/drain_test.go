@@ -9,11 +9,7 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
 )
 
@@ -24,7 +20,7 @@ func (g *testGrid) work(hold map[string]bool) {
 	for _, status := range []fsm.Status{fsm.Assigned, fsm.Running} {
 		for b := range v.Backups.By("status", string(status)) {
 			if !hold[b.ID] {
-				g.do("node:"+b.Node, &catalogcmd.FinishBackup{
+				g.do("node:"+b.Node, &command.FinishBackup{
 					ID:      b.ID,
 					Attempt: b.Attempt,
 					Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + b.ID},
@@ -34,10 +30,10 @@ func (g *testGrid) work(hold map[string]bool) {
 
 		for j := range v.Jobs.By("status", string(status)) {
 			out := fsm.Outcome{Status: fsm.Succeeded}
-			if j.Kind == catalog.CopyJob || j.Kind == catalog.ScrubJob {
+			if j.Kind == fsm.CopyJob || j.Kind == fsm.ScrubJob {
 				out.Copy = &fsm.CopyReport{Blobs: 5, Bytes: 5}
 			}
-			g.do("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: out})
+			g.do("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: out})
 		}
 	}
 }
@@ -65,7 +61,7 @@ func TestDrainingEnds(t *testing.T) {
 		g.now = g.now.Add(time.Minute)
 	}
 
-	g.node("s2", grid.RoleStorage)
+	g.node("s2", fsm.RoleStorage)
 	runPlans(g, plans)
 	g.queue("held", "t1")
 	g.queue("held2", "ud0")
@@ -77,9 +73,9 @@ func TestDrainingEnds(t *testing.T) {
 	}
 
 	leaving := held.Node
-	g.do("node:"+leaving, &catalogcmd.StartBackup{ID: "held", Attempt: 1})
-	g.mode(leaving, grid.Draining)
-	g.mode("s1", grid.Draining)
+	g.do("node:"+leaving, &command.StartBackup{ID: "held", Attempt: 1})
+	g.mode(leaving, fsm.Draining)
+	g.mode("s1", fsm.Draining)
 
 	for i := range 3 { // d0 has a running backup
 		g.queue(fmt.Sprint("second", i), fmt.Sprint("ud", i+1))
@@ -139,19 +135,19 @@ func TestDrainingEnds(t *testing.T) {
 func (g *testGrid) removeDrained(manager string) {
 	g.t.Helper()
 	for _, id := range []string{manager, "s1"} {
-		g.do("node:"+id, &gridcmd.LeaveNode{ID: id})
-		g.do("user:admin", &gridcmd.RemoveNode{ID: id})
+		g.do("node:"+id, &command.LeaveNode{ID: id})
+		g.do("user:admin", &command.RemoveNode{ID: id})
 	}
 
-	g.mark("s2", grid.Offline)
-	err := g.try("user:admin", &gridcmd.RemoveNode{ID: "s2"})
+	g.mark("s2", fsm.Offline)
+	err := g.try("user:admin", &command.RemoveNode{ID: "s2"})
 	if fsm.CodeOf(err) != fsm.Conflict ||
 		!strings.Contains(err.Error(), "only complete copy") ||
 		!strings.Contains(err.Error(), "d0") {
 		g.t.Errorf("removing the last copies: %v", err)
 	}
 
-	g.do("user:admin", &gridcmd.RemoveNode{ID: "s2", Force: true})
+	g.do("user:admin", &command.RemoveNode{ID: "s2", Force: true})
 }
 
 // A draining node whose data cannot be moved says so, until there is another storage.
@@ -168,12 +164,12 @@ func TestDrainingTheOnlyStorage(t *testing.T) {
 		t.Errorf("before draining: %s", why)
 	}
 
-	g.mode("s1", grid.Draining)
+	g.mode("s1", fsm.Draining)
 	if why := stuck(); !strings.Contains(why, "no other storage will do") {
 		t.Errorf("while the only storage is draining: %q", why)
 	}
 
-	g.node("s2", grid.RoleStorage)
+	g.node("s2", fsm.RoleStorage)
 	if why := stuck(); why != "" {
 		t.Errorf("with another storage: %s", why)
 	}

@@ -7,10 +7,7 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
@@ -20,7 +17,7 @@ func (g *testGrid) completeSync(server string) {
 	for runPlans(g, plan.All()); g.view().Jobs.Count("sync", server) > 0; runPlans(g, plan.All()) {
 		for j := range g.view().Jobs.By("sync", server) {
 			for _, s := range j.Steps {
-				g.do("node:"+j.Node, &sesamcmd.ObserveObjects{
+				g.do("node:"+j.Node, &command.ObserveObjects{
 					Server:  server,
 					Kind:    s.Kind,
 					Objects: []fsm.Observed{{Name: s.Name, Facts: s.Facts}},
@@ -35,7 +32,7 @@ func (g *testGrid) completeSync(server string) {
 // observe reports an enabled object on a server.
 func (g *testGrid) observe(server string, kind fsm.RemoteKind, name string, groups ...string) {
 	g.t.Helper()
-	g.do("node:h-"+server, &sesamcmd.ObserveObjects{
+	g.do("node:h-"+server, &command.ObserveObjects{
 		Server:  server,
 		Kind:    kind,
 		Objects: []fsm.Observed{{Name: name, Facts: fsm.Facts{Enabled: true, Groups: groups}}},
@@ -43,17 +40,17 @@ func (g *testGrid) observe(server string, kind fsm.RemoteKind, name string, grou
 }
 
 // managedServer adds a server that the cluster manages.
-func (g *testGrid) managedServer(policy sesamstate.DriftPolicy) (id string) {
+func (g *testGrid) managedServer(policy fsm.DriftPolicy) (id string) {
 	id = g.servers(1)[0]
-	mode := sesamstate.Managed
-	g.do("user:admin", &sesamcmd.UpdateServer{
+	mode := fsm.Managed
+	g.do("user:admin", &command.UpdateServer{
 		ID:       id,
 		Mode:     &mode,
 		Policy:   &policy,
-		TakeOver: policy == sesamstate.Adopt,
+		TakeOver: policy == fsm.AdoptDrift,
 	})
 
-	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
+	g.do("node:h-"+id, &command.ObserveServer{ID: id})
 	return id
 }
 
@@ -69,8 +66,8 @@ func (g *testGrid) user(server, name string, groups ...string) {
 func TestAdoptionLeavesConflicts(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
-	managed, adopt := sesamstate.Managed, sesamstate.Adopt
-	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed, Policy: &adopt})
+	managed, adopt := fsm.Managed, fsm.AdoptDrift
+	g.do("user:admin", &command.UpdateServer{ID: id, Mode: &managed, Policy: &adopt})
 	g.completeSync(id)
 	g.user(id, "odd/name", "OPERATOR")
 	g.user(id, "boss", "SUPERUSER")
@@ -108,12 +105,12 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 		t.Errorf("the audit trail of the user: %q", said)
 	}
 
-	g.do("user:admin", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: id})
+	g.do("user:admin", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: id})
 	if op, _ = g.view().Users.Find("op"); !slices.Equal(op.Groups, []string{"administrators"}) {
 		t.Errorf("after the conflict was resolved: %+v", op)
 	}
 
-	g.do("user:admin", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "boss", Winner: access.OriginCluster})
+	g.do("user:admin", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "boss", Winner: fsm.OriginCluster})
 	for e := range g.view().Events.Since(g.view().Index - 1) {
 		if e.Object.Name != "boss" {
 			t.Errorf("the audit trail names the wrong object: %+v", e.Object)
@@ -125,16 +122,16 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 func TestLargeDriftIsReportedOnly(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
-	managed := sesamstate.Managed
-	report := sesamstate.ReportOnly
+	managed := fsm.Managed
+	report := fsm.ReportDrift
 
 	var all []fsm.Observed
-	for i := range 2*sesamstate.MaxSteps + 1 {
+	for i := range 2*fsm.MaxSteps + 1 {
 		name := fmt.Sprintf("u%04d", i)
-		g.do("user:admin", &accesscmd.CreateUser{
+		g.do("user:admin", &command.CreateUser{
 			ID:       name,
 			Name:     name,
-			Groups:   []string{access.Operators},
+			Groups:   []string{fsm.Operators},
 			Password: "x",
 		})
 
@@ -142,15 +139,15 @@ func TestLargeDriftIsReportedOnly(t *testing.T) {
 		all = append(all, fsm.Observed{Name: name, Facts: fsm.Facts{Groups: []string{"OPERATOR"}}})
 	}
 
-	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed, Policy: &report})
+	g.do("user:admin", &command.UpdateServer{ID: id, Mode: &managed, Policy: &report})
 	g.completeSync(id)
-	g.do("node:h-"+id, &sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerUser, Objects: all})
+	g.do("node:h-"+id, &command.ObserveObjects{Server: id, Kind: fsm.ServerUser, Objects: all})
 	runPlans(g, plan.All())
 
-	g.do("user:admin", &accesscmd.CreateUser{
+	g.do("user:admin", &command.CreateUser{
 		ID:       "new",
 		Name:     "new",
-		Groups:   []string{access.Operators},
+		Groups:   []string{fsm.Operators},
 		Password: "x",
 	})
 
@@ -159,7 +156,7 @@ func TestLargeDriftIsReportedOnly(t *testing.T) {
 		t.Errorf("%d users were disabled on the server, %d still are", len(all), left)
 	}
 
-	g.do("user:admin", &sesamcmd.RetrySync{IDs: []string{id}})
+	g.do("user:admin", &command.RetrySync{IDs: []string{id}})
 	g.completeSync(id)
 	if left := len(sesamsync.Differences(g.view(), g.server(id))); left != 0 {
 		t.Errorf("after a manual retry, %d users still differ", left)
@@ -169,22 +166,22 @@ func TestLargeDriftIsReportedOnly(t *testing.T) {
 // Changes made on a server while it could not be reached count as drift, whatever has changed
 // in the cluster meanwhile.
 func TestOtherChangesKeepDrift(t *testing.T) {
-	for _, policy := range []sesamstate.DriftPolicy{sesamstate.ReportOnly, sesamstate.Adopt} {
+	for _, policy := range []fsm.DriftPolicy{fsm.ReportDrift, fsm.AdoptDrift} {
 		g := newEmptyGrid(t)
 		id := g.managedServer(policy)
 		g.completeSync(id)
-		g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id, Error: "the server cannot be reached"})
+		g.do("node:h-"+id, &command.ObserveServer{ID: id, Error: "the server cannot be reached"})
 
-		g.do("user:admin", &accesscmd.CreateUser{
+		g.do("user:admin", &command.CreateUser{
 			ID:       "ada",
 			Name:     "ada",
-			Groups:   []string{access.Operators},
+			Groups:   []string{fsm.Operators},
 			Password: "x",
 		})
 
 		runPlans(g, plan.All())
 		g.observe(id, fsm.ServerUser, "night", "OPERATOR") // created there while it was unreachable
-		g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
+		g.do("node:h-"+id, &command.ObserveServer{ID: id})
 		g.completeSync(id)
 
 		if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "night"); !m.Facts.Enabled {
@@ -197,17 +194,17 @@ func TestOtherChangesKeepDrift(t *testing.T) {
 // A new change in the cluster reaches the server, although the same object had drifted before.
 func TestChangeOverridesOlderDrift(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("user:admin", &accesscmd.CreateUser{
+	g.do("user:admin", &command.CreateUser{
 		ID:       "ada",
 		Name:     "ada",
-		Groups:   []string{access.Operators, access.BackupUsers},
+		Groups:   []string{fsm.Operators, fsm.BackupUsers},
 		Password: "x",
 	})
 
-	id := g.managedServer(sesamstate.ReportOnly)
+	id := g.managedServer(fsm.ReportDrift)
 	g.completeSync(id)
 	g.user(id, "ada", "BACKUP", "OPERATOR", "RESTORE")
-	g.do("user:admin", &accesscmd.UpdateUser{ID: "ada", Groups: &[]string{}})
+	g.do("user:admin", &command.UpdateUser{ID: "ada", Groups: &[]string{}})
 	g.completeSync(id)
 
 	if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); slices.Contains(m.Facts.Groups, "OPERATOR") {
@@ -221,28 +218,28 @@ func TestAdoptionKeepsARenamedGroup(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
 	g.observe(id, fsm.ServerGroup, "Tape")
-	mode, adopt := sesamstate.Managed, sesamstate.Adopt
+	mode, adopt := fsm.Managed, fsm.AdoptDrift
 
-	g.do("user:admin", &sesamcmd.UpdateServer{
+	g.do("user:admin", &command.UpdateServer{
 		ID:       id,
 		Mode:     &mode,
 		Policy:   &adopt,
 		TakeOver: true,
 	})
 
-	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
+	g.do("node:h-"+id, &command.ObserveServer{ID: id})
 	g.completeSync(id)
 	tape, _ := g.view().Groups.Named("Tape")
 	name, rank := "Tape keepers", 30
 
-	g.do("user:admin", &accesscmd.UpdateGroup{
+	g.do("user:admin", &command.UpdateGroup{
 		ID:     tape.ID,
 		Name:   &name,
 		Rank:   &rank,
-		Rights: &[]access.Right{access.BackupsRestore},
+		Rights: &[]fsm.Right{fsm.BackupsRestore},
 	})
 
-	g.do("user:admin", &accesscmd.CreateUser{
+	g.do("user:admin", &command.CreateUser{
 		ID:       "ada",
 		Name:     "ada",
 		Groups:   []string{name},
@@ -250,12 +247,12 @@ func TestAdoptionKeepsARenamedGroup(t *testing.T) {
 	})
 
 	g.completeSync(id)
-	g.do("node:h-"+id, &sesamcmd.ObserveObjects{Server: id, Kind: fsm.ServerGroup, Gone: []string{"Tape"}})
+	g.do("node:h-"+id, &command.ObserveObjects{Server: id, Kind: fsm.ServerGroup, Gone: []string{"Tape"}})
 	g.completeSync(id)
 	g.observe(id, fsm.ServerGroup, "Tape") // somebody creates a new group on the server
 	runPlans(g, plan.All())
 
-	if ada, _ := g.view().Users.Get("ada"); !g.view().Access(ada).May(access.BackupsRestore) {
+	if ada, _ := g.view().Users.Get("ada"); !g.view().Access(ada).May(fsm.BackupsRestore) {
 		now, _ := g.view().Groups.Get(tape.ID)
 		t.Errorf("ada may %v; her group %q is now %q of %q with the rights %v",
 			g.view().Access(ada).Rights, name, now.Name, now.Origin, now.Rights)
@@ -263,23 +260,23 @@ func TestAdoptionKeepsARenamedGroup(t *testing.T) {
 }
 
 func TestRemovedUserIsDisabledDespiteDrift(t *testing.T) {
-	for _, policy := range []sesamstate.DriftPolicy{sesamstate.ReportOnly, sesamstate.Adopt} {
+	for _, policy := range []fsm.DriftPolicy{fsm.ReportDrift, fsm.AdoptDrift} {
 		g := newEmptyGrid(t)
 		id := g.servers(1)[0]
-		managed := sesamstate.Managed
-		g.do("user:admin", &accesscmd.CreateUser{
+		managed := fsm.Managed
+		g.do("user:admin", &command.CreateUser{
 			ID:       "ada",
 			Name:     "ada",
-			Groups:   []string{access.Operators},
+			Groups:   []string{fsm.Operators},
 			Password: "x",
 		})
 
 		g.observe(id, fsm.ServerUser, "ada", "OPERATOR")
-		g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed, Policy: &policy})
+		g.do("user:admin", &command.UpdateServer{ID: id, Mode: &managed, Policy: &policy})
 		g.completeSync(id)
 		g.user(id, "boss", "SUPERUSER") // remains a conflict
 		g.user(id, "ada", "ADMIN")      // so does this
-		g.do("user:admin", &accesscmd.RemoveUser{ID: "ada"})
+		g.do("user:admin", &command.RemoveUser{ID: "ada"})
 		g.completeSync(id)
 		_, back := g.view().Users.Named("ada")
 
@@ -294,10 +291,10 @@ func TestRemovedUserIsDisabledDespiteDrift(t *testing.T) {
 // leave the drift there alone.
 func TestGroupChangesKeepDrift(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("user:admin", &accesscmd.CreateGroup{ID: "tape", Name: "Tape"})
+	g.do("user:admin", &command.CreateGroup{ID: "tape", Name: "Tape"})
 
 	for _, name := range []string{"ada", "bob"} {
-		g.do("user:admin", &accesscmd.CreateUser{
+		g.do("user:admin", &command.CreateUser{
 			ID:       name,
 			Name:     name,
 			Groups:   []string{"tape"},
@@ -305,10 +302,10 @@ func TestGroupChangesKeepDrift(t *testing.T) {
 		})
 	}
 
-	id := g.managedServer(sesamstate.ReportOnly)
+	id := g.managedServer(fsm.ReportDrift)
 	g.completeSync(id)
 	g.user(id, "ada", "OPERATOR", "Tape")
-	g.do("user:admin", &accesscmd.UpdateGroup{ID: "tape", Rights: &[]access.Right{access.BackupsRestore}})
+	g.do("user:admin", &command.UpdateGroup{ID: "tape", Rights: &[]fsm.Right{fsm.BackupsRestore}})
 	g.completeSync(id)
 
 	if ada, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); !slices.Contains(ada.Facts.Groups, "OPERATOR") {
@@ -316,7 +313,7 @@ func TestGroupChangesKeepDrift(t *testing.T) {
 	}
 
 	name := "Tapes"
-	g.do("user:admin", &accesscmd.UpdateGroup{ID: "tape", Name: &name})
+	g.do("user:admin", &command.UpdateGroup{ID: "tape", Name: &name})
 	g.completeSync(id)
 
 	if bob, _ := g.view().RemoteObject(id, fsm.ServerUser, "bob"); !slices.Equal(bob.Facts.Groups, []string{name}) {
@@ -327,26 +324,26 @@ func TestGroupChangesKeepDrift(t *testing.T) {
 // Drift is also kept for users that are older than the first server.
 func TestDriftOfUsersOlderThanTheFirstServer(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("user:admin", &accesscmd.CreateUser{
+	g.do("user:admin", &command.CreateUser{
 		ID:       "ada",
 		Name:     "ada",
-		Groups:   []string{access.Operators},
+		Groups:   []string{fsm.Operators},
 		Password: "x",
 	})
 
-	id := g.managedServer(sesamstate.ReportOnly)
+	id := g.managedServer(fsm.ReportDrift)
 	g.completeSync(id)
-	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id, Error: "the server cannot be reached"})
-	g.do("user:admin", &accesscmd.CreateUser{
+	g.do("node:h-"+id, &command.ObserveServer{ID: id, Error: "the server cannot be reached"})
+	g.do("user:admin", &command.CreateUser{
 		ID:       "bob",
 		Name:     "bob",
-		Groups:   []string{access.Operators},
+		Groups:   []string{fsm.Operators},
 		Password: "x",
 	})
 
 	runPlans(g, plan.All())
 	g.observe(id, fsm.ServerUser, "ada", "OPERATOR", "BACKUP")
-	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
+	g.do("node:h-"+id, &command.ObserveServer{ID: id})
 	g.completeSync(id)
 
 	if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); len(m.Facts.Groups) != 2 {
@@ -358,11 +355,11 @@ func TestDriftOfUsersOlderThanTheFirstServer(t *testing.T) {
 // observation.
 func TestTakeOverWaitsForNextObservation(t *testing.T) {
 	g := newEmptyGrid(t)
-	id, managed := g.servers(1)[0], sesamstate.Managed
-	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed, TakeOver: true})
+	id, managed := g.servers(1)[0], fsm.Managed
+	g.do("user:admin", &command.UpdateServer{ID: id, Mode: &managed, TakeOver: true})
 	g.observe(id, fsm.ServerUser, "late", "OPERATOR")
 	g.completeSync(id)
-	g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
+	g.do("node:h-"+id, &command.ObserveServer{ID: id})
 	g.completeSync(id)
 	late, ok := g.view().Users.Named("late")
 

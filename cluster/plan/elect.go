@@ -4,9 +4,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/command/bucketcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // takeoverAfter is how long the owner of a bucket must have been silent before another storage on the
@@ -23,8 +21,8 @@ func Elect(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 		}
 
 		owner, ok := v.Nodes.Get(b.Owner)
-		if ok && owner.Has(grid.RoleStorage) {
-			if owner.Status != grid.Offline || owner.Mode == grid.Maintenance || !isHealthyCandidate(n) {
+		if ok && owner.Has(fsm.RoleStorage) {
+			if owner.Status != fsm.Offline || owner.Mode == fsm.Maintenance || !isHealthyCandidate(n) {
 				continue
 			}
 
@@ -34,16 +32,16 @@ func Elect(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 			}
 		}
 
-		cmds = append(cmds, &bucketcmd.ElectOwner{ID: b.ID, Node: n.ID, From: b.Fence})
+		cmds = append(cmds, &command.ElectOwner{ID: b.ID, Node: n.ID, From: b.Fence})
 	}
 
 	return cmds, next
 }
 
 // bestCandidate returns the storage that would be the next owner of a bucket, nil if there is none.
-func bestCandidate(v *fsm.View, b *bucket.Bucket) (best *grid.Node) {
+func bestCandidate(v *fsm.View, b *fsm.Bucket) (best *fsm.Node) {
 	for n := range v.Nodes.By("bucket", b.ID) {
-		if n.ID == b.Owner || !n.Up() || !n.Has(grid.RoleStorage) {
+		if n.ID == b.Owner || !n.Up() || !n.Has(fsm.RoleStorage) {
 			continue
 		}
 
@@ -56,6 +54,6 @@ func bestCandidate(v *fsm.View, b *bucket.Bucket) (best *grid.Node) {
 }
 
 // isHealthyCandidate reports whether a storage could do all of an owner's work at once.
-func isHealthyCandidate(n *grid.Node) bool {
-	return n.Mode == grid.Active && n.Bucket.Outage.Since == 0 && n.Bucket.Problem == ""
+func isHealthyCandidate(n *fsm.Node) bool {
+	return n.Mode == fsm.Active && n.Bucket.Outage.Since == 0 && n.Bucket.Problem == ""
 }

@@ -9,9 +9,9 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 )
 
 // A plan is called with a view and a time. Its decisions are applied as commands, in the name
@@ -24,20 +24,20 @@ func Example() {
 		if err != nil {
 			panic(err)
 		}
-		entry.At = fsm.At(now)
+		entry.At = table.At(now)
 		if _, err := state.Replay(index, entry); err != nil {
 			panic(err)
 		}
 	}
 
-	apply(1, "system:demo", &catalogcmd.CreateSchedule{ID: "hourly", Name: "hourly", Cron: "0 * * * *"})
-	apply(2, "system:demo", &catalogcmd.CreateClient{
+	apply(1, "system:demo", &command.CreateSchedule{ID: "hourly", Name: "hourly", Cron: "0 * * * *"})
+	apply(2, "system:demo", &command.CreateClient{
 		ID:         "c",
 		Name:       "c",
-		Repository: catalog.NewRepository{ID: "r", Password: []byte("sealed")},
+		Repository: fsm.NewRepository{ID: "r", Password: []byte("sealed")},
 	})
 
-	apply(3, "system:demo", &catalogcmd.CreateTask{
+	apply(3, "system:demo", &command.CreateTask{
 		ID:       "t",
 		Name:     "t",
 		Client:   "c",
@@ -48,7 +48,7 @@ func Example() {
 	now = now.Add(90 * time.Minute)
 	do, next := plan.Schedule(state.Now(), now)
 	for i, cmd := range do {
-		fmt.Println(machine.KindOf(cmd), "for the slot", cmd.(*catalogcmd.CreateBackup).Slot)
+		fmt.Println(machine.KindOf(cmd), "for the slot", cmd.(*command.CreateBackup).Slot)
 		apply(4+uint64(i), "plan:schedule", cmd)
 	}
 

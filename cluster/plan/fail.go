@@ -6,11 +6,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // Time that a reachable node has to start an attempt, or to end a cancelled one. After that, the
@@ -36,12 +33,12 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 
 	for _, b := range v.Backups.Walk("active", false, nil) {
 		reason := cmp.Or(
-			attemptFailure(v, &b.Run, &b.Meta, grid.RoleBackupManager, due),
+			attemptFailure(v, &b.Run, &b.Meta, fsm.RoleBackupManager, due),
 			storageFault(v, b.Storages),
 			storageFault(v, volumePrimaries(v, b.Repository)),
 		)
 		if reason != "" {
-			cmds = append(cmds, &catalogcmd.InterruptBackup{
+			cmds = append(cmds, &command.InterruptBackup{
 				ID:      b.ID,
 				Attempt: b.Attempt,
 				Reason:  reason,
@@ -54,7 +51,7 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 		limited := ok && t.MaxRuntime > 0
 		running := b.Status == fsm.Running && !b.Cancel
 		if limited && running && due(b.StartedAt.Add(t.MaxRuntime).Time()) {
-			cmds = append(cmds, &catalogcmd.StopBackup{
+			cmds = append(cmds, &command.StopBackup{
 				ID:      b.ID,
 				Attempt: b.Attempt,
 				Reason:  fmt.Sprintf("stopped: it took longer than %s, the most that its task allows", t.MaxRuntime),
@@ -68,7 +65,7 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 			storageFault(v, storagesWrittenBy(v, j)),
 		)
 		if reason != "" {
-			cmds = append(cmds, &jobcmd.InterruptJob{
+			cmds = append(cmds, &command.InterruptJob{
 				ID:      j.ID,
 				Attempt: j.Attempt,
 				Reason:  reason,
@@ -81,7 +78,7 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 			break
 		}
 
-		cmds = append(cmds, &catalogcmd.StopBackup{
+		cmds = append(cmds, &command.StopBackup{
 			ID:      b.ID,
 			Attempt: b.Attempt,
 			Reason:  windowError(b),
@@ -92,7 +89,7 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 }
 
 // windowError returns the error of a backup whose window has passed.
-func windowError(b *catalog.Backup) string {
+func windowError(b *fsm.Backup) string {
 	window := fmt.Sprintf("the window of its schedule ended at %s", b.StartDeadline)
 	if b.Attempt == 0 {
 		return "not started: " + window
@@ -101,7 +98,7 @@ func windowError(b *catalog.Backup) string {
 }
 
 // attemptFailure returns why an attempt must be interrupted, or "" if it may continue.
-func attemptFailure(v *fsm.View, r *fsm.Run, m *fsm.Meta, role string, due func(time.Time) bool) string {
+func attemptFailure(v *fsm.View, r *fsm.Run, m *table.Meta, role string, due func(time.Time) bool) string {
 	if reason := nodeUnavailable(v, r.Node, role); reason != "" {
 		return reason
 	}
@@ -121,14 +118,14 @@ func nodeUnavailable(v *fsm.View, id, role string) string {
 	n, ok := v.Nodes.Get(id)
 	switch {
 	case !ok:
-		return fmt.Sprintf("node %s was removed from the grid", audit.NameOf(v.Tombstones, v.Nodes, id))
-	case n.Status == grid.Offline:
+		return fmt.Sprintf("node %s was removed from the grid", fsm.NameOf(v.Tombstones, v.Nodes, id))
+	case n.Status == fsm.Offline:
 		return fmt.Sprintf("node %s is offline", n.Name)
-	case n.Status == grid.Left:
+	case n.Status == fsm.Left:
 		return fmt.Sprintf("node %s has left the grid", n.Name)
 	case n.Sick:
 		return fmt.Sprintf("node %s can't work: %s", n.Name, n.Reason)
-	case n.Mode == grid.Maintenance:
+	case n.Mode == fsm.Maintenance:
 		return fmt.Sprintf("node %s is in maintenance", n.Name)
 	case !n.CanActAs(role):
 		return fmt.Sprintf("node %s no longer has the role %s", n.Name, role)
@@ -144,7 +141,7 @@ func storageFault(v *fsm.View, storages []string) string {
 	for _, id := range storages {
 		switch n, ok := v.Nodes.Get(id); {
 		case !ok:
-			return fmt.Sprintf("storage %s was removed from the grid", audit.NameOf(v.Tombstones, v.Nodes, id))
+			return fmt.Sprintf("storage %s was removed from the grid", fsm.NameOf(v.Tombstones, v.Nodes, id))
 		case n.Sick:
 			return fmt.Sprintf("storage %s can't work: %s", n.Name, n.Reason)
 		}
@@ -154,7 +151,7 @@ func storageFault(v *fsm.View, storages []string) string {
 }
 
 // storagesWrittenBy returns the storages to which a job of another node writes.
-func storagesWrittenBy(v *fsm.View, j *catalog.Job) []string {
+func storagesWrittenBy(v *fsm.View, j *fsm.Job) []string {
 	r, ok := v.Repositories.Get(j.Repository)
 	if ok && changesPrimary(j.Kind) && len(r.Storages) > 0 {
 		return append(volumePrimaries(v, r.ID), r.Storages[0])

@@ -5,25 +5,23 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
 )
 
 func (g *volumeGrid) newRepository(id string) {
 	g.t.Helper()
-	g.do("user:admin", &catalogcmd.UpdateClient{
+	g.do("user:admin", &command.UpdateClient{
 		ID:            "c1",
-		NewRepository: &catalog.NewRepository{ID: id, Password: []byte("sealed")},
+		NewRepository: &fsm.NewRepository{ID: id, Password: []byte("sealed")},
 	})
 }
 
 func TestWaitingBackupGoesToTheNewRepository(t *testing.T) {
 	g := newVolumeGrid(t)
 	g.extend("s2")
-	g.mark("s1", grid.Offline)
-	g.mark("s2", grid.Offline)
+	g.mark("s1", fsm.Offline)
+	g.mark("s2", fsm.Offline)
 	waiting := g.begin()
 	if waiting.Status != fsm.Queued {
 		t.Fatalf("without its storage, the backup is %s", waiting.Status)
@@ -46,7 +44,7 @@ func TestFormerRepositoryKeepsItsCopiesThroughADrain(t *testing.T) {
 	g.copyToS2()
 	g.newRepository("fresh")
 	g.backUp()
-	g.mode("s1", grid.Draining)
+	g.mode("s1", fsm.Draining)
 	g.settle()
 	g.settle()
 
@@ -68,13 +66,13 @@ func TestFormerRepositoryKeepsItsCopiesThroughADrain(t *testing.T) {
 func TestDrainNamesARepositoryWithoutClient(t *testing.T) {
 	g := newVolumeGrid(t)
 	g.reportSize("s2", "found", 10)
-	g.do("system:adopt", &catalogcmd.DescribeRepository{
+	g.do("system:adopt", &command.DescribeRepository{
 		ID:          "found",
-		Description: catalog.Description{Name: "db", Password: []byte("sealed")},
+		Description: fsm.RepositoryDescription{Name: "db", Password: []byte("sealed")},
 	})
 
-	g.do("system:adopt", &catalogcmd.AdoptRepository{ID: "found"})
-	g.mode("s2", grid.Draining)
+	g.do("system:adopt", &command.AdoptRepository{ID: "found"})
+	g.mode("s2", fsm.Draining)
 	g.settle()
 
 	n, _ := g.view().Nodes.Get("s2")

@@ -4,8 +4,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // Gossip continues a change of the managers' gossip key once all managers that are up have
@@ -17,11 +16,11 @@ func Gossip(v *fsm.View, _ time.Time) (cmds []fsm.Command, next time.Time) {
 		return nil, next
 	}
 
-	for n := range v.Nodes.By("role", grid.RoleManager) {
+	for n := range v.Nodes.By("role", fsm.RoleManager) {
 		if n.Up() && ring.VersionByManager[n.ID] < ring.Version {
 			return nil, next
 		}
 	}
 
-	return []fsm.Command{&clustercmd.AdvanceGossipRotation{From: ring.Version}}, next
+	return []fsm.Command{&command.AdvanceGossipRotation{From: ring.Version}}, next
 }

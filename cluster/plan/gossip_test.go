@@ -5,18 +5,16 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // A key is changed in steps. Each waits for all managers that are up, and for no others.
 func TestGossip(t *testing.T) {
 	g := newEmptyGrid(t)
-	g.do("plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.Joining, To: grid.Online})
-	g.node("m2", grid.RoleManager)
-	g.node("m3", grid.RoleManager)
-	g.do("plan:members", &gridcmd.MarkNode{ID: "m3", From: grid.Online, To: grid.Offline})
+	g.do("plan:members", &command.MarkNode{ID: "m1", From: fsm.Joining, To: fsm.Online})
+	g.node("m2", fsm.RoleManager)
+	g.node("m3", fsm.RoleManager)
+	g.do("plan:members", &command.MarkNode{ID: "m3", From: fsm.Online, To: fsm.Offline})
 
 	turns := func(want bool) {
 		t.Helper()
@@ -32,14 +30,14 @@ func TestGossip(t *testing.T) {
 
 	turns(false)
 	key := func(id string) fsm.GossipKey { return fsm.GossipKey{ID: id, Sealed: []byte(id)} }
-	g.do("user:admin", &clustercmd.RotateGossip{Key: key("new"), Old: key("old")})
+	g.do("user:admin", &command.RotateGossip{Key: key("new"), Old: key("old")})
 
 	for range 2 {
 		version := g.view().GossipRing().Version
 		turns(false)
-		g.do("node:m1", &clustercmd.ReportGossipVersion{Version: version})
+		g.do("node:m1", &command.ReportGossipVersion{Version: version})
 		turns(false)
-		g.do("node:m2", &clustercmd.ReportGossipVersion{Version: version})
+		g.do("node:m2", &command.ReportGossipVersion{Version: version})
 		turns(true)
 	}
 

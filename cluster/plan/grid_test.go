@@ -12,16 +12,9 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 )
 
 // noon is the initial time of test grids, a Thursday.
@@ -40,9 +33,9 @@ type testGrid struct {
 func newGrid(t *testing.T) *testGrid {
 	t.Helper()
 	g := newEmptyGrid(t)
-	g.node("b1", grid.RoleBackupManager)
-	g.node("b2", grid.RoleBackupManager)
-	g.node("s1", grid.RoleStorage)
+	g.node("b1", fsm.RoleBackupManager)
+	g.node("b2", fsm.RoleBackupManager)
+	g.node("s1", fsm.RoleStorage)
 	g.client("c1")
 	g.task("t1", "c1")
 
@@ -52,16 +45,16 @@ func newGrid(t *testing.T) *testGrid {
 func newEmptyGrid(t testing.TB) *testGrid {
 	t.Helper()
 	g := &testGrid{t: t, state: machine.New(hclog.NewNullLogger()), now: noon}
-	g.do("system:init", &clustercmd.InitCluster{
+	g.do("system:init", &command.InitCluster{
 		Cluster: "cl",
-		Admin: accesscmd.CreateUser{
+		Admin: command.CreateUser{
 			ID:       "u",
 			Name:     "admin",
-			Groups:   []string{access.Superusers},
+			Groups:   []string{fsm.Superusers},
 			Password: "x",
 		},
-		Manager:     grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}},
+		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}},
 	})
 
 	return g
@@ -75,7 +68,7 @@ func (g *testGrid) try(by string, cmd fsm.Command) error {
 		g.t.Fatal(err)
 	}
 
-	e.At = fsm.At(g.now)
+	e.At = table.At(g.now)
 	g.index++
 	answers, err := g.state.Replay(g.index, e)
 	if err != nil {
@@ -98,9 +91,9 @@ func (g *testGrid) view() *fsm.View { return g.state.Now() }
 // node adds a node and marks it online.
 func (g *testGrid) node(id string, roles ...string) {
 	g.t.Helper()
-	token := tokencmd.CreateToken{
+	token := command.CreateToken{
 		ID:    "token-" + id,
-		Kind:  access.JoinToken,
+		Kind:  fsm.JoinToken,
 		Hash:  []byte(id),
 		Roles: roles,
 		Uses:  1,
@@ -108,50 +101,50 @@ func (g *testGrid) node(id string, roles ...string) {
 	}
 
 	g.do("system:test", &token)
-	g.do("system:join", &gridcmd.JoinNode{
+	g.do("system:join", &command.JoinNode{
 		Token:  token.ID,
 		Secret: token.Hash,
 		Key:    []byte(id),
-		Node: grid.NewNode{
+		Node: fsm.NewNode{
 			ID:    id,
 			Name:  id,
 			Roles: roles,
 			Slots: 2,
 		},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}},
 	})
 
-	g.mark(id, grid.Online)
+	g.mark(id, fsm.Online)
 }
 
-func (g *testGrid) mark(id string, to grid.NodeStatus) {
+func (g *testGrid) mark(id string, to fsm.NodeStatus) {
 	g.t.Helper()
 	n, _ := g.view().Nodes.Get(id)
-	g.do("plan:members", &gridcmd.MarkNode{
+	g.do("plan:members", &command.MarkNode{
 		ID:       id,
 		From:     n.Status,
 		To:       to,
-		LastSeen: fsm.At(g.now),
+		LastSeen: table.At(g.now),
 	})
 }
 
-func (g *testGrid) mode(id string, mode grid.NodeMode) {
+func (g *testGrid) mode(id string, mode fsm.NodeMode) {
 	g.t.Helper()
-	g.do("user:admin", &gridcmd.UpdateNode{ID: id, Mode: &mode})
+	g.do("user:admin", &command.UpdateNode{ID: id, Mode: &mode})
 }
 
 func (g *testGrid) client(name string) {
 	g.t.Helper()
-	g.do("user:admin", &catalogcmd.CreateClient{
+	g.do("user:admin", &command.CreateClient{
 		ID:         name,
 		Name:       name,
-		Repository: catalog.NewRepository{ID: "repo-" + name, Password: []byte("sealed")},
+		Repository: fsm.NewRepository{ID: "repo-" + name, Password: []byte("sealed")},
 	})
 }
 
-func (g *testGrid) task(name, client string, change ...func(*catalogcmd.CreateTask)) {
+func (g *testGrid) task(name, client string, change ...func(*command.CreateTask)) {
 	g.t.Helper()
-	c := &catalogcmd.CreateTask{
+	c := &command.CreateTask{
 		ID:     name,
 		Name:   name,
 		Client: client,
@@ -168,32 +161,32 @@ func (g *testGrid) task(name, client string, change ...func(*catalogcmd.CreateTa
 // queue creates a backup of a task.
 func (g *testGrid) queue(id, task string) {
 	g.t.Helper()
-	g.do("user:admin", &catalogcmd.CreateBackup{ID: id, Task: task})
+	g.do("user:admin", &command.CreateBackup{ID: id, Task: task})
 }
 
 // queueOf creates a backup of a client without a task.
 func (g *testGrid) queueOf(id, client string) {
 	g.t.Helper()
-	g.do("user:admin", &catalogcmd.CreateBackup{ID: id, Client: client, Source: &fsm.Source{Paths: []string{"/x"}}})
+	g.do("user:admin", &command.CreateBackup{ID: id, Client: client, Source: &fsm.Source{Paths: []string{"/x"}}})
 }
 
 // run runs a queued backup on b1 and ends it with a status.
 func (g *testGrid) run(id string, status fsm.Status) {
 	g.t.Helper()
 	g.assign(id, "b1")
-	g.do("node:b1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
+	g.do("node:b1", &command.StartBackup{ID: id, Attempt: 1})
 	outcome := fsm.Outcome{Status: status}
 	if status == fsm.Succeeded || status == fsm.Warning {
 		outcome.Snapshot = "snap-" + id
 	}
 
-	g.do("node:b1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
+	g.do("node:b1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
 }
 
 func (g *testGrid) assign(id, node string) {
 	g.t.Helper()
 	b, _ := g.view().Backups.Get(id)
-	g.do("plan:place", &catalogcmd.AssignBackup{
+	g.do("plan:place", &command.AssignBackup{
 		ID:       id,
 		From:     b.Status,
 		Attempt:  b.Attempt,
@@ -244,19 +237,19 @@ func describe(do []fsm.Command) []string {
 	for _, cmd := range do {
 		line := machine.KindOf(cmd)
 		switch c := cmd.(type) {
-		case *catalogcmd.AssignBackup:
+		case *command.AssignBackup:
 			line += fmt.Sprintf(" %s %s/%d %s %v", c.ID, c.From, c.Attempt, c.Node, c.Storages)
-		case *jobcmd.AssignJob:
+		case *command.AssignJob:
 			line += fmt.Sprintf(" %s %s/%d %s", c.ID, c.From, c.Attempt, c.Node)
-		case *catalogcmd.InterruptBackup:
+		case *command.InterruptBackup:
 			line += fmt.Sprintf(" %s/%d %s", c.ID, c.Attempt, c.Reason)
-		case *jobcmd.InterruptJob:
+		case *command.InterruptJob:
 			line += fmt.Sprintf(" %s/%d %s", c.ID, c.Attempt, c.Reason)
-		case *catalogcmd.PutAssignment:
+		case *command.PutAssignment:
 			line += fmt.Sprintf(" %s %v %v", c.Client, c.Managers, c.Storages)
-		case *catalogcmd.CreateBackup:
+		case *command.CreateBackup:
 			line += fmt.Sprintf(" %s %s", c.Task, c.Slot)
-		case *jobcmd.CreateJob:
+		case *command.CreateJob:
 			line += fmt.Sprintf(" %s %s on %s", c.Kind, c.Repository, c.Node)
 			if c.Storage != "" {
 				line += " from " + c.Storage
@@ -267,17 +260,17 @@ func describe(do []fsm.Command) []string {
 			if c.Repair {
 				line += " repair"
 			}
-		case *catalogcmd.PromoteCopy:
+		case *command.PromoteCopy:
 			line += fmt.Sprintf(" %s to %s", c.Repository, c.Storage)
-		case *catalogcmd.ExtendRepository:
+		case *command.ExtendRepository:
 			line += fmt.Sprintf(" %s %v: %s", c.ID, c.Storages, c.Reason)
-		case *catalogcmd.PlaceVolume:
+		case *command.PlaceVolume:
 			line += fmt.Sprintf(" %v", c.Storages)
-		case *catalogcmd.StopBackup:
+		case *command.StopBackup:
 			line += fmt.Sprintf(" %s/%d %s", c.ID, c.Attempt, c.Reason)
-		case *gridcmd.DrainNode:
+		case *command.DrainNode:
 			line += " " + c.ID
-		case *catalogcmd.DeleteBackup:
+		case *command.DeleteBackup:
 			line += " " + c.ID
 		}
 

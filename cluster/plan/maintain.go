@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/table"
 )
 
 // pruneWindowAfterForget is how long a repository is still pruned after the last snapshot was
@@ -34,18 +34,18 @@ var maintainPlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Maintenance() == old.Maintenance() &&
-			eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
+			eachChange(old.Repositories, v.Repositories, func(before, after *fsm.Repository) {
 				touch(cmp.Or(after, before).ID)
 			}) &&
-			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *fsm.RepositoryCopy) {
 				touch(cmp.Or(after, before).Repository)
 			}) &&
-			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+			eachChange(old.Backups, v.Backups, func(before, after *fsm.Backup) {
 				if b := cmp.Or(after, before); endedWithoutResult(b) {
 					touch(b.Repository)
 				}
 			}) &&
-			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) { touch(cmp.Or(after, before).Repository) })
+			eachChange(old.Jobs, v.Jobs, func(before, after *fsm.Job) { touch(cmp.Or(after, before).Repository) })
 	},
 	newDecider: func(v *fsm.View, now time.Time) decideFunc {
 		settings := v.Maintenance()
@@ -92,11 +92,11 @@ var drillPlan = objectPlan{
 	},
 	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Maintenance() == old.Maintenance() &&
-			eachChange(old.Tasks, v.Tasks, func(before, after *catalog.Task) { touch(cmp.Or(after, before).ID) }) &&
-			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+			eachChange(old.Tasks, v.Tasks, func(before, after *fsm.Task) { touch(cmp.Or(after, before).ID) }) &&
+			eachChange(old.Backups, v.Backups, func(before, after *fsm.Backup) {
 				touch(cmp.Or(after, before).Task)
 			}) &&
-			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) {
+			eachChange(old.Jobs, v.Jobs, func(before, after *fsm.Job) {
 				touch(taskOf(old, v, cmp.Or(after, before)))
 			})
 	},
@@ -121,7 +121,7 @@ var drillPlan = objectPlan{
 }
 
 // taskOf returns the id of the task whose backup a job uses, or "".
-func taskOf(old, v *fsm.View, j *catalog.Job) string {
+func taskOf(old, v *fsm.View, j *fsm.Job) string {
 	if b, ok := v.Backups.Get(j.Backup); ok {
 		return b.Task
 	}
@@ -144,10 +144,10 @@ type maintainPass struct {
 // dueJob returns the id of the job that is due, and whether to create it. The job is not created if
 // it exists already or was due before the time since. An interval of zero means never.
 func (m *maintainPass) dueJob(
-	kind catalog.JobKind,
+	kind fsm.JobKind,
 	object string,
 	every time.Duration,
-	since fsm.Time,
+	since table.Time,
 ) (id string, due bool) {
 	if every <= 0 {
 		return "", false
@@ -161,12 +161,12 @@ func (m *maintainPass) dueJob(
 		return "", false
 	}
 
-	id = deriveID(string(kind), object, fsm.At(last).String())
+	id = deriveID(string(kind), object, table.At(last).String())
 	_, exists := m.v.Jobs.Get(id)
 	return id, !exists
 }
 
-func (m *maintainPass) prune(r *catalog.Repository) {
+func (m *maintainPass) prune(r *fsm.Repository) {
 	if len(m.v.LostClients(r.ID)) > 0 {
 		return // it stays as it was found, because a storage with newer data may still turn up
 	}
@@ -185,29 +185,29 @@ func (m *maintainPass) prune(r *catalog.Repository) {
 		since = max(r.CreatedAt, r.PrunedAt)
 	}
 
-	id, due := m.dueJob(catalog.PruneJob, r.ID, every, since)
-	if due && !m.hasOpenJob(r, catalog.PruneJob) {
-		m.cmds = append(m.cmds, &jobcmd.CreateJob{
+	id, due := m.dueJob(fsm.PruneJob, r.ID, every, since)
+	if due && !m.hasOpenJob(r, fsm.PruneJob) {
+		m.cmds = append(m.cmds, &command.CreateJob{
 			ID:         id,
-			Kind:       catalog.PruneJob,
+			Kind:       fsm.PruneJob,
 			Repository: r.ID,
 		})
 	}
 }
 
 // changedSincePrune reports whether data was stored in the repository since the last prune.
-func (m *maintainPass) changedSincePrune(r *catalog.Repository) bool {
+func (m *maintainPass) changedSincePrune(r *fsm.Repository) bool {
 	if len(r.Storages) == 0 {
 		return false
 	}
 
-	have, ok := m.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
+	have, ok := m.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, r.Storages[0]))
 	return r.DividedAt > r.PrunedAt || ok && have.ChangedAt > r.PrunedAt
 }
 
 // mayHaveIncompleteSnapshots reports whether the last prune may have kept what a failed or cancelled
 // backup has stored.
-func (m *maintainPass) mayHaveIncompleteSnapshots(r *catalog.Repository) bool {
+func (m *maintainPass) mayHaveIncompleteSnapshots(r *fsm.Repository) bool {
 	for b := range dispatch.AttemptedBackups(m.v, r.ID) {
 		if endedWithoutResult(b) && b.FinishedAt.Add(dispatch.KeepResumable) > r.PrunedAt {
 			return true
@@ -217,16 +217,16 @@ func (m *maintainPass) mayHaveIncompleteSnapshots(r *catalog.Repository) bool {
 	return false
 }
 
-func endedWithoutResult(b *catalog.Backup) bool {
+func endedWithoutResult(b *fsm.Backup) bool {
 	return b.Result() == fsm.Failed || b.Result() == fsm.Cancelled
 }
 
-func (m *maintainPass) verify(r *catalog.Repository) {
-	id, due := m.dueJob(catalog.VerifyJob, r.ID, m.settings.VerifyEvery, max(r.CreatedAt, r.VerifiedAt))
-	if due && !m.hasOpenJob(r, catalog.VerifyJob) {
-		m.cmds = append(m.cmds, &jobcmd.CreateJob{
+func (m *maintainPass) verify(r *fsm.Repository) {
+	id, due := m.dueJob(fsm.VerifyJob, r.ID, m.settings.VerifyEvery, max(r.CreatedAt, r.VerifiedAt))
+	if due && !m.hasOpenJob(r, fsm.VerifyJob) {
+		m.cmds = append(m.cmds, &command.CreateJob{
 			ID:         id,
-			Kind:       catalog.VerifyJob,
+			Kind:       fsm.VerifyJob,
 			Repository: r.ID,
 			Percent:    dispatch.PlannedPercent(m.v, r, m.settings.VerifyPercent),
 		})
@@ -234,12 +234,12 @@ func (m *maintainPass) verify(r *catalog.Repository) {
 }
 
 // drill creates a restore drill with the newest backup of the task, if there is one.
-func (m *maintainPass) drill(t *catalog.Task) {
+func (m *maintainPass) drill(t *fsm.Task) {
 	if m.v.Backups.Count("good", t.ID) == 0 {
 		return
 	}
 
-	id, due := m.dueJob(catalog.DrillJob, t.ID, m.settings.DrillEvery, t.CreatedAt)
+	id, due := m.dueJob(fsm.DrillJob, t.ID, m.settings.DrillEvery, t.CreatedAt)
 	if !due {
 		return
 	}
@@ -251,21 +251,21 @@ func (m *maintainPass) drill(t *catalog.Task) {
 
 	newest := good[0]
 	for j := range m.v.Jobs.By("backup", newest.ID) {
-		if j.Kind == catalog.DrillJob && !j.Status.Ended() {
+		if j.Kind == fsm.DrillJob && !j.Status.Ended() {
 			return
 		}
 	}
 
-	m.cmds = append(m.cmds, &jobcmd.CreateJob{
+	m.cmds = append(m.cmds, &command.CreateJob{
 		ID:     id,
-		Kind:   catalog.DrillJob,
+		Kind:   fsm.DrillJob,
 		Backup: newest.ID,
 		Files:  m.settings.DrillFiles,
 	})
 }
 
 // hasOpenJob reports whether there is an unfinished job of a kind for the whole repository.
-func (m *maintainPass) hasOpenJob(r *catalog.Repository, kind catalog.JobKind) bool {
+func (m *maintainPass) hasOpenJob(r *fsm.Repository, kind fsm.JobKind) bool {
 	for j := range m.v.Jobs.By("open", r.ID) {
 		if j.Kind == kind && j.Backup == "" {
 			return true

@@ -7,12 +7,8 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 )
 
 const repo = "repo-c1"
@@ -29,14 +25,14 @@ func newGridWithBackup(t *testing.T) *testGrid {
 // upkeep turns off all maintenance except for that in change.
 func upkeep(g *testGrid, change fsm.MaintenanceChange) {
 	never := time.Duration(0)
-	g.do("user:admin", &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{
+	g.do("user:admin", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{
 		PruneEvery:  &never,
 		VerifyEvery: &never,
 		DrillEvery:  &never,
 		ScrubEvery:  &never,
 	}})
 
-	g.do("user:admin", &clustercmd.ChangeSettings{Maintenance: change})
+	g.do("user:admin", &command.ChangeSettings{Maintenance: change})
 }
 
 // runFor runs a plan for a time whenever it is due. It returns the ids of the created jobs, and
@@ -48,7 +44,7 @@ func runFor(g *testGrid, span time.Duration, p plan.Func) (ids []string, after [
 		do, next := g.plan(p)
 		for _, cmd := range do {
 			g.do("plan:maintain", cmd)
-			ids = append(ids, cmd.(*jobcmd.CreateJob).ID)
+			ids = append(ids, cmd.(*command.CreateJob).ID)
 			after = append(after, g.now.Sub(begin))
 		}
 
@@ -65,14 +61,14 @@ func runFor(g *testGrid, span time.Duration, p plan.Func) (ids []string, after [
 func finish(g *testGrid, id string, status fsm.Status) {
 	g.t.Helper()
 	j, _ := g.view().Jobs.Get(id)
-	g.do("plan:place", &jobcmd.AssignJob{
+	g.do("plan:place", &command.AssignJob{
 		ID:      id,
 		From:    j.Status,
 		Attempt: j.Attempt,
 		Node:    "b1",
 	})
 
-	g.do("node:b1", &jobcmd.FinishJob{ID: id, Attempt: j.Attempt + 1, Outcome: fsm.Outcome{Status: status}})
+	g.do("node:b1", &command.FinishJob{ID: id, Attempt: j.Attempt + 1, Outcome: fsm.Outcome{Status: status}})
 }
 
 func TestMaintainVerifies(t *testing.T) {
@@ -85,7 +81,7 @@ func TestMaintainVerifies(t *testing.T) {
 	}
 
 	j, _ := g.view().Jobs.Get(ids[0])
-	if j.Kind != catalog.VerifyJob || j.Percent != 5 || j.Repository != repo || j.Backup != "" {
+	if j.Kind != fsm.VerifyJob || j.Percent != 5 || j.Repository != repo || j.Backup != "" {
 		t.Errorf("%+v", j)
 	}
 	// While a job is unfinished, no further one is created.
@@ -141,7 +137,7 @@ func TestMaintainPrunes(t *testing.T) {
 	g := newGridWithBackup(t)
 	day := 24 * time.Hour
 	upkeep(g, fsm.MaintenanceChange{PruneEvery: &day})
-	g.do("user:admin", &catalogcmd.DeleteBackup{ID: "done", Job: "forget"})
+	g.do("user:admin", &command.DeleteBackup{ID: "done", Job: "forget"})
 	finish(g, "forget", fsm.Succeeded)
 
 	prunes := 0
@@ -179,7 +175,7 @@ func TestMaintainDrills(t *testing.T) {
 		t.Fatalf("in the first week %v", ids)
 	}
 	j, _ := g.view().Jobs.Get(ids[0])
-	if j.Kind != catalog.DrillJob || j.Backup != "newest" || j.Files != 3 {
+	if j.Kind != fsm.DrillJob || j.Backup != "newest" || j.Files != 3 {
 		t.Errorf("%+v", j)
 	}
 	if more, _ := runFor(g, 2*week, plan.Maintain); len(more) != 0 {
@@ -220,8 +216,8 @@ func TestMaintainSpreads(t *testing.T) {
 // lease.
 func TestLeaseMovesToAnotherNode(t *testing.T) {
 	g := newGridWithBackup(t)
-	g.do("user:admin", &jobcmd.CreateJob{ID: "prune", Kind: catalog.PruneJob, Repository: repo})
-	g.do("user:admin", &jobcmd.CreateJob{ID: "verify", Kind: catalog.VerifyJob, Repository: repo})
+	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: repo})
+	g.do("user:admin", &command.CreateJob{ID: "verify", Kind: fsm.VerifyJob, Repository: repo})
 	g.expect(plan.Place, "job.assign prune queued/0 b1")
 
 	holder := func() (node string, fence fsm.Fence) {
@@ -255,14 +251,14 @@ func TestLeaseMovesToAnotherNode(t *testing.T) {
 		t.Errorf("%s has the lease, but %v may delete", first, peers)
 	}
 
-	g.mark("b1", grid.Offline)
+	g.mark("b1", fsm.Offline)
 	g.expect(plan.Fail, "job.interrupt prune/1 node b1 is offline")
 	if peers := deleters(); len(peers) != 0 {
 		t.Errorf("no node has the lease, but %v may delete", peers)
 	}
 
 	g.expect(plan.Place, "job.assign verify queued/0 b2")
-	g.do("node:b2", &jobcmd.FinishJob{ID: "verify", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	g.do("node:b2", &command.FinishJob{ID: "verify", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	g.now = g.now.Add(time.Minute)
 	g.expect(plan.Place, "job.assign prune interrupted/1 b2")
 	second, fence := holder()
@@ -272,7 +268,7 @@ func TestLeaseMovesToAnotherNode(t *testing.T) {
 		t.Errorf("%s with fence %v after %v, and %v may delete", second, fence, old, peers)
 	}
 	// Reports of the first node are refused when it returns.
-	err := g.try("node:b1", &jobcmd.FinishJob{ID: "prune", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	err := g.try("node:b1", &command.FinishJob{ID: "prune", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a pruner without its lease: %v", err)
 	}

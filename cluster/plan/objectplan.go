@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // objectPlan is a plan that decides about each object separately. [objectPlan.decideAll] considers
@@ -184,7 +185,7 @@ func (q *dueQueue) Pop() any {
 
 // eachChange calls visit for each row that differs between two tables, with its old and its new
 // version; see [fsm.Table.Changes]. It returns false if the changes are unknown.
-func eachChange[T any](old, t fsm.Table[T], visit func(before, after *T)) bool {
+func eachChange[T any](old, t table.Table[T], visit func(before, after *T)) bool {
 	all, ok := t.Changes(old)
 	if ok {
 		for before, after := range all {

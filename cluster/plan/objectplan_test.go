@@ -13,8 +13,7 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 )
 
@@ -22,16 +21,16 @@ import (
 func newLargeGrid(t testing.TB, clients int) *testGrid {
 	t.Helper()
 	g := newEmptyGrid(t)
-	g.node("b1", grid.RoleBackupManager)
-	g.node("s1", grid.RoleStorage)
-	g.node("s2", grid.RoleStorage)
-	g.do("user:admin", &catalogcmd.CreateSchedule{ID: "nightly", Name: "nightly", Cron: "0 3 * * *"})
+	g.node("b1", fsm.RoleBackupManager)
+	g.node("s1", fsm.RoleStorage)
+	g.node("s2", fsm.RoleStorage)
+	g.do("user:admin", &command.CreateSchedule{ID: "nightly", Name: "nightly", Cron: "0 3 * * *"})
 
 	for i := range clients {
 		name := fmt.Sprintf("c%06d", i)
 		g.client(name)
-		g.task("t-"+name, name, func(c *catalogcmd.CreateTask) { c.Schedule, c.Retention.Last = "nightly", 7 })
-		g.do("plan:assign", &catalogcmd.PutAssignment{Client: name, Managers: []string{"b1"}, Storages: []string{"s1"}})
+		g.task("t-"+name, name, func(c *command.CreateTask) { c.Schedule, c.Retention.Last = "nightly", 7 })
+		g.do("plan:assign", &command.PutAssignment{Client: name, Managers: []string{"b1"}, Storages: []string{"s1"}})
 		g.queue("b-"+name, "t-"+name)
 		g.run("b-"+name, fsm.Succeeded)
 	}
@@ -73,7 +72,7 @@ func TestIncrementalPlansDetectOlderState(t *testing.T) {
 
 	check(g.state, g.now)
 	older := restoredState(t, g.view())
-	g.do("user:admin", &catalogcmd.RemoveTask{ID: "t-c000001"})
+	g.do("user:admin", &command.RemoveTask{ID: "t-c000001"})
 	g.now = g.now.Add(48 * time.Hour)
 	check(g.state, g.now)
 	check(older, g.now)

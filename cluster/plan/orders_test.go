@@ -6,15 +6,9 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/table"
 )
 
 // A server that the cluster no longer manages is left as it is, even if an order is still in
@@ -23,26 +17,26 @@ func TestStandaloneServerGetsNoOldOrder(t *testing.T) {
 	for name, lost := range map[string]bool{"its node is online": false, "its node is offline": true} {
 		t.Run(name, func(t *testing.T) {
 			g := newEmptyGrid(t)
-			id := g.managedServer(sesamstate.Repair)
-			standalone := sesamstate.Standalone
+			id := g.managedServer(fsm.RepairDrift)
+			standalone := fsm.Standalone
 			g.observe(id, fsm.ServerUser, "local")
 
-			g.do("user:admin", &accesscmd.CreateUser{
+			g.do("user:admin", &command.CreateUser{
 				ID:       "ada",
 				Name:     "ada",
-				Groups:   []string{access.Operators},
+				Groups:   []string{fsm.Operators},
 				Password: "x",
 				Secret:   []byte("sealed"),
 			})
 
 			runPlans(g, plan.All())
 			if lost {
-				g.mark("h-"+id, grid.Offline)
+				g.mark("h-"+id, fsm.Offline)
 				runPlans(g, plan.All())
 			}
 
-			g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &standalone})
-			g.mark("h-"+id, grid.Online)
+			g.do("user:admin", &command.UpdateServer{ID: id, Mode: &standalone})
+			g.mark("h-"+id, fsm.Online)
 			g.now = g.now.Add(time.Minute)
 			runPlans(g, plan.All())
 
@@ -57,7 +51,7 @@ func TestStandaloneServerGetsNoOldOrder(t *testing.T) {
 				t.Errorf("the cancelled order counts as a failure: %+v", s.Sync)
 			}
 
-			for j := range g.view().Jobs.By("kind", string(catalog.SyncJob)) {
+			for j := range g.view().Jobs.By("kind", string(fsm.SyncJob)) {
 				for _, s := range j.Steps {
 					if j.Status != fsm.Cancelled || s.Sealed != nil {
 						t.Errorf("the order is %s, with the secret %q", j.Status, s.Sealed)
@@ -71,36 +65,36 @@ func TestStandaloneServerGetsNoOldOrder(t *testing.T) {
 // When a server or a manager is removed, its unfinished orders, launches and certificates end.
 func TestRemovalEndsOrders(t *testing.T) {
 	g := newEmptyGrid(t)
-	id := g.managedServer(sesamstate.Repair)
-	g.node("m7", grid.RoleManager)
-	g.do("user:admin", &accesscmd.CreateUser{
+	id := g.managedServer(fsm.RepairDrift)
+	g.node("m7", fsm.RoleManager)
+	g.do("user:admin", &command.CreateUser{
 		ID:       "ada",
 		Name:     "ada",
-		Groups:   []string{access.Operators},
+		Groups:   []string{fsm.Operators},
 		Password: "x",
 		Secret:   []byte("sealed"),
 	})
 
 	g.observe(id, fsm.ServerTask, "nightly")
 	runPlans(g, plan.All())
-	g.do("user:admin", &sesamcmd.CreateLaunch{ID: "launch", Server: id, Task: "nightly"})
+	g.do("user:admin", &command.CreateLaunch{ID: "launch", Server: id, Task: "nightly"})
 
 	for _, holder := range []string{id, "m7"} {
-		cert := grid.Certificate{Meta: fsm.Meta{ID: "next-" + holder}, Node: holder}
+		cert := fsm.Certificate{Meta: table.Meta{ID: "next-" + holder}, Node: holder}
 		g.sign(&cert)
-		g.do("user:admin", &certcmd.InstallKeyPair{Job: "certify-" + holder, Certificate: cert})
+		g.do("user:admin", &command.InstallKeyPair{Job: "certify-" + holder, Certificate: cert})
 	}
 
-	g.mark("h-"+id, grid.Offline)
-	g.mark("m7", grid.Offline)
+	g.mark("h-"+id, fsm.Offline)
+	g.mark("m7", fsm.Offline)
 	g.apply(plan.Fail)
 	waits := g.view().Jobs.Count("status", string(fsm.Queued)) + g.view().Jobs.Count("status", string(fsm.Interrupted))
 	if waits != 4 {
 		t.Fatalf("%d jobs wait for the lost nodes", waits)
 	}
 
-	g.do("user:admin", &gridcmd.RemoveNode{ID: id, Force: true})
-	g.do("user:admin", &gridcmd.RemoveNode{ID: "m7", Force: true})
+	g.do("user:admin", &command.RemoveNode{ID: id, Force: true})
+	g.do("user:admin", &command.RemoveNode{ID: "m7", Force: true})
 
 	for j := range g.view().Jobs.All() {
 		if !j.Status.Ended() {
@@ -120,15 +114,15 @@ func TestLaunchWaitsForLostNode(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
 	g.observe(id, fsm.ServerTask, "nightly")
-	g.do("user:admin", &sesamcmd.CreateLaunch{ID: "start", Server: id, Task: "nightly"})
-	g.mark("h-"+id, grid.Offline)
+	g.do("user:admin", &command.CreateLaunch{ID: "start", Server: id, Task: "nightly"})
+	g.mark("h-"+id, fsm.Offline)
 	runPlans(g, plan.All())
 
 	if j, _ := g.view().Jobs.Get("start"); j.Status != fsm.Queued {
 		t.Errorf("the launch is %s", j.Status)
 	}
 
-	g.mark("h-"+id, grid.Online)
+	g.mark("h-"+id, fsm.Online)
 	runPlans(g, plan.All())
 	if j, _ := g.view().Jobs.Get("start"); j.Node != "h-"+id {
 		t.Errorf("after the node returned, the launch is %s", j.Status)

@@ -7,15 +7,10 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 	"bcm/fsm/placement"
-	"bcm/fsm/readers"
-	"bcm/fsm/run"
-	"bcm/fsm/volumes"
+	"bcm/fsm/table"
 )
 
 // Place assigns queued and interrupted runs to backup managers with free slots. Restores come
@@ -90,7 +85,7 @@ func samePlacementInput(last, v *fsm.View) bool {
 }
 
 // onlyAdded reports whether t contains all rows of an older version of the table unchanged.
-func onlyAdded[T any](old, t fsm.Table[T]) bool {
+func onlyAdded[T any](old, t table.Table[T]) bool {
 	same := true
 	return eachChange(old, t, func(before, _ *T) { same = same && before == nil }) && same
 }
@@ -116,7 +111,7 @@ type placePass struct {
 func newPlacePass(v *fsm.View) *placePass {
 	return &placePass{
 		v:                v,
-		hasClientAgents:  v.Nodes.Count("role", grid.RoleClient) > 0,
+		hasClientAgents:  v.Nodes.Count("role", fsm.RoleClient) > 0,
 		workers:          make(map[string]*worker),
 		runningTasks:     make(map[string]bool),
 		leased:           make(map[string]bool),
@@ -135,7 +130,7 @@ func (p *placePass) place(w waitingRun) fsm.Command {
 	return p.placeBackup(p.v.NextAttempt(w.backup))
 }
 
-func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
+func (p *placePass) placeBackup(b *fsm.Backup) fsm.Command {
 	a, ok := p.v.Assignments.Get(b.Client)
 	if !ok || len(a.Storages) == 0 {
 		return nil
@@ -146,7 +141,7 @@ func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
 	if placement.RefillWait(p.v, b.Repository).Text != "" {
 		return nil
 	}
-	if placement.VolumeWait(p.v, b.Repository, volumes.Change).Text != "" {
+	if placement.VolumeWait(p.v, b.Repository, fsm.VolumesChanged).Text != "" {
 		return nil
 	}
 
@@ -160,7 +155,7 @@ func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
 	p.backupsByClient[b.Client]++
 	p.backupsByStorage[a.Storages[0]]++
 
-	return &catalogcmd.AssignBackup{
+	return &command.AssignBackup{
 		ID:       b.ID,
 		From:     b.Status,
 		Attempt:  b.Attempt,
@@ -207,7 +202,7 @@ func cached[T any](known map[string]T, key string, find func() T) T {
 	return value
 }
 
-func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
+func (p *placePass) placeJob(j *fsm.Job) fsm.Command {
 	leased := j.Kind.NeedsLease() && p.leaseTaken(j.Repository)
 	if leased || !p.dataAvailable(j) || placement.JobVolumeWait(p.v, j).Text != "" {
 		return nil
@@ -223,7 +218,7 @@ func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
 		p.leased[j.Repository] = true
 	}
 
-	return &jobcmd.AssignJob{
+	return &command.AssignJob{
 		ID:      j.ID,
 		From:    j.Status,
 		Attempt: j.Attempt,
@@ -233,9 +228,9 @@ func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
 
 // takeTurn lets only one prune or copy of a repository with volumes start in a pass. They exclude each
 // other, and the view doesn't show the decisions of this pass yet.
-func (p *placePass) takeTurn(j *catalog.Job) bool {
+func (p *placePass) takeTurn(j *fsm.Job) bool {
 	r, ok := p.v.Repositories.Get(j.Repository)
-	if !ok || len(r.Volumes) == 0 || j.Kind != catalog.PruneJob && j.Kind != catalog.CopyJob {
+	if !ok || len(r.Volumes) == 0 || j.Kind != fsm.PruneJob && j.Kind != fsm.CopyJob {
 		return true
 	}
 
@@ -250,7 +245,7 @@ func (p *placePass) leaseTaken(repository string) bool {
 }
 
 // workerForJob returns the node that the job requests or, without a request, the least busy one.
-func (p *placePass) workerForJob(j *catalog.Job) *worker {
+func (p *placePass) workerForJob(j *fsm.Job) *worker {
 	if j.RequestedNode == "" {
 		if capable, found := capableManagers(p.v, j.Repository, nil); found {
 			return p.leastBusy(capable)
@@ -262,7 +257,7 @@ func (p *placePass) workerForJob(j *catalog.Job) *worker {
 	if w == nil || !w.node.Ready(w.node.EffectiveRole(j.Kind.Role())) || w.full() {
 		return nil
 	}
-	if j.Kind.Role() != grid.RoleStorage && !volumes.CanUse(p.v.Tables, w.node, j.Repository) {
+	if j.Kind.Role() != fsm.RoleStorage && !fsm.CanUseVolumes(p.v.Tables, w.node, j.Repository) {
 		return nil
 	}
 
@@ -273,7 +268,7 @@ func (p *placePass) workerForJob(j *catalog.Job) *worker {
 // Otherwise, it is one of the managers assigned to the client, the preferred one first. If they are
 // full, it is the least busy of the other managers on which the task may run and that may process
 // the client's data.
-func (p *placePass) workerForBackup(b *catalog.Backup, a *catalog.Assignment) *worker {
+func (p *placePass) workerForBackup(b *fsm.Backup, a *fsm.Assignment) *worker {
 	c, ok := p.v.Clients.Get(b.Client)
 	if !ok {
 		return nil
@@ -281,7 +276,7 @@ func (p *placePass) workerForBackup(b *catalog.Backup, a *catalog.Assignment) *w
 
 	if c.Node != "" {
 		w := p.worker(c.Node)
-		if w != nil && !w.full() && volumes.CanUse(p.v.Tables, w.node, b.Repository) {
+		if w != nil && !w.full() && fsm.CanUseVolumes(p.v.Tables, w.node, b.Repository) {
 			return w
 		}
 		return nil
@@ -300,7 +295,7 @@ func (p *placePass) workerForBackup(b *catalog.Backup, a *catalog.Assignment) *w
 		return nil
 	}
 
-	if strings.HasPrefix(b.Error, run.StalledReason) {
+	if strings.HasPrefix(b.Error, fsm.StalledReason) {
 		if others := otherReaders(p.v, b); len(others) > 0 {
 			allowedNodes = others
 		}
@@ -329,9 +324,9 @@ func (p *placePass) workerForBackup(b *catalog.Backup, a *catalog.Assignment) *w
 }
 
 // otherReaders returns the nodes that could take over a backup whose source hangs on its last node.
-func otherReaders(v *fsm.View, b *catalog.Backup) (ids []string) {
+func otherReaders(v *fsm.View, b *fsm.Backup) (ids []string) {
 	d, divided := v.Divisions.Get(b.ID)
-	for _, n := range readers.OfRun(v.Tables, b.ID) {
+	for _, n := range fsm.ReadersOfRun(v.Tables, b.ID) {
 		if n.ID != b.Node && !(divided && d.IsRefused(n.ID)) {
 			ids = append(ids, n.ID)
 		}
@@ -342,7 +337,7 @@ func otherReaders(v *fsm.View, b *catalog.Backup) (ids []string) {
 
 // matchingManagers returns the backup managers that meet a constraint.
 func (p *placePass) matchingManagers(c *fsm.Constraint) (ids []string) {
-	for n := range p.v.Nodes.By("role", grid.RoleBackupManager) {
+	for n := range p.v.Nodes.By("role", fsm.RoleBackupManager) {
 		if n.WhyUnfit(c) == "" {
 			ids = append(ids, n.ID)
 		}
@@ -357,12 +352,12 @@ func nodeAllowed(allowedNodes []string, id string) bool {
 
 // dataAvailable reports whether a storage with the data for a job is available. Jobs that change a
 // repository need its primary storage.
-func (p *placePass) dataAvailable(j *catalog.Job) bool {
+func (p *placePass) dataAvailable(j *fsm.Job) bool {
 	r, ok := p.v.Repositories.Get(j.Repository)
 	switch {
 	case !ok || len(r.Storages) == 0:
 		return false
-	case j.Kind.Role() == grid.RoleStorage && !storageUsable(p.v, j.RequestedNode):
+	case j.Kind.Role() == fsm.RoleStorage && !storageUsable(p.v, j.RequestedNode):
 		return false
 	case j.Kind.Writes() && dispatch.BucketRefill(p.v, r) != "":
 		return false
@@ -378,6 +373,6 @@ func (p *placePass) dataAvailable(j *catalog.Job) bool {
 }
 
 // changesPrimary reports whether jobs of a kind change the primary copy of a repository.
-func changesPrimary(kind catalog.JobKind) bool {
-	return kind == catalog.ForgetJob || kind == catalog.PruneJob
+func changesPrimary(kind fsm.JobKind) bool {
+	return kind == fsm.ForgetJob || kind == fsm.PruneJob
 }

@@ -7,16 +7,13 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // prefer assigns c1 to b1 first, then to b2.
 func prefer(g *testGrid) {
-	g.do("plan:assign", &catalogcmd.PutAssignment{
+	g.do("plan:assign", &command.PutAssignment{
 		Client:   "c1",
 		Managers: []string{"b1", "b2"},
 		Storages: []string{"s1"},
@@ -25,11 +22,11 @@ func prefer(g *testGrid) {
 
 func interrupt(g *testGrid, id string) {
 	b, _ := g.view().Backups.Get(id)
-	g.do("plan:fail", &catalogcmd.InterruptBackup{ID: id, Attempt: b.Attempt, Reason: "test"})
+	g.do("plan:fail", &command.InterruptBackup{ID: id, Attempt: b.Attempt, Reason: "test"})
 }
 
-func job(g *testGrid, id string, kind catalog.JobKind, backup, node string) {
-	g.do("user:admin", &jobcmd.CreateJob{
+func job(g *testGrid, id string, kind fsm.JobKind, backup, node string) {
+	g.do("user:admin", &command.CreateJob{
 		ID:      id,
 		Kind:    kind,
 		Backup:  backup,
@@ -40,15 +37,15 @@ func job(g *testGrid, id string, kind catalog.JobKind, backup, node string) {
 
 // queueWithWindow queues "w", a backup for a slot that has just come, with a window of one hour.
 func queueWithWindow(g *testGrid) {
-	createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *", Window: time.Hour})
+	createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *", Window: time.Hour})
 	g.now = noon.Add(time.Hour)
-	g.do("plan:schedule", &catalogcmd.CreateBackup{ID: "w", Task: "t1", Slot: fsm.At(g.now)})
+	g.do("plan:schedule", &command.CreateBackup{ID: "w", Task: "t1", Slot: table.At(g.now)})
 }
 
 // failWithRetry lets "r" fail. Its task allows two attempts, with a pause of one minute.
 func failWithRetry(g *testGrid) {
 	retry := fsm.Retry{Attempts: 2, Pause: time.Minute}
-	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Retry: &retry}})
+	g.do("user:admin", &command.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Retry: &retry}})
 	g.queue("r", "t1")
 	g.run("r", fsm.Failed)
 }
@@ -68,29 +65,29 @@ func TestPlace(t *testing.T) {
 		{"no assignment yet", func(g *testGrid) { g.queue("r", "t1") }, nil},
 		{"the second manager while the first is draining", func(g *testGrid) {
 			prefer(g)
-			g.mode("b1", grid.Draining)
+			g.mode("b1", fsm.Draining)
 			g.queue("r", "t1")
 		}, []string{"backup.assign r queued/0 b2 [s1]"}},
 		{"no node in maintenance or offline", func(g *testGrid) {
 			prefer(g)
-			g.mode("b1", grid.Maintenance)
-			g.mark("b2", grid.Offline)
+			g.mode("b1", fsm.Maintenance)
+			g.mark("b2", fsm.Offline)
 			g.queue("r", "t1")
 		}, nil},
 		{"a degraded node accepts work", func(g *testGrid) {
 			prefer(g)
-			g.mark("b1", grid.Degraded)
+			g.mark("b1", fsm.Degraded)
 			g.queue("r", "t1")
 		}, []string{"backup.assign r queued/0 b1 [s1]"}},
 		{"the task names a node", func(g *testGrid) {
 			prefer(g)
-			g.task("t2", "c1", func(c *catalogcmd.CreateTask) { c.Nodes = []string{"b2"} })
+			g.task("t2", "c1", func(c *command.CreateTask) { c.Nodes = []string{"b2"} })
 			g.queue("r", "t2")
 		}, []string{"backup.assign r queued/0 b2 [s1]"}},
 		{"the task names a node that is offline", func(g *testGrid) {
 			prefer(g)
-			g.task("t2", "c1", func(c *catalogcmd.CreateTask) { c.Nodes = []string{"b2"} })
-			g.mark("b2", grid.Offline)
+			g.task("t2", "c1", func(c *command.CreateTask) { c.Nodes = []string{"b2"} })
+			g.mark("b2", fsm.Offline)
 			g.queue("r", "t2")
 		}, nil},
 		{"as many as there are slots, the oldest first", func(g *testGrid) {
@@ -110,26 +107,26 @@ func TestPlace(t *testing.T) {
 			g.assign("r0", "b1")
 			g.assign("r1", "b1")
 			g.assign("r2", "b2")
-			g.do("node:b1", &catalogcmd.StartBackup{ID: "r0", Attempt: 1})
+			g.do("node:b1", &command.StartBackup{ID: "r0", Attempt: 1})
 		}, []string{"backup.assign r3 queued/0 b2 [s1]"}},
 		{"one backup of a task at a time", func(g *testGrid) {
 			prefer(g)
 			g.queue("r1", "t1")
-			g.do("plan:schedule", &catalogcmd.CreateBackup{ID: "r2", Task: "t1", Slot: fsm.At(g.now.Add(time.Minute))})
+			g.do("plan:schedule", &command.CreateBackup{ID: "r2", Task: "t1", Slot: table.At(g.now.Add(time.Minute))})
 		}, []string{"backup.assign r1 queued/0 b1 [s1]"}},
 		{"not while its storage is down", func(g *testGrid) {
 			prefer(g)
-			g.mark("s1", grid.Offline)
+			g.mark("s1", fsm.Offline)
 			g.queue("r", "t1")
 		}, nil},
 		{"a draining storage still serves its repositories", func(g *testGrid) {
 			prefer(g)
-			g.mode("s1", grid.Draining)
+			g.mode("s1", fsm.Draining)
 			g.queue("r", "t1")
 		}, []string{"backup.assign r queued/0 b1 [s1]"}},
 		{"a storage in maintenance does not", func(g *testGrid) {
 			prefer(g)
-			g.mode("s1", grid.Maintenance)
+			g.mode("s1", fsm.Maintenance)
 			g.queue("r", "t1")
 		}, nil},
 		{"not at once after an interruption", func(g *testGrid) {
@@ -144,13 +141,13 @@ func TestPlace(t *testing.T) {
 			g.queue("r", "t1")
 			g.assign("r", "b1")
 			interrupt(g, "r")
-			g.mark("b1", grid.Offline)
+			g.mark("b1", fsm.Offline)
 			g.now = g.now.Add(5 * time.Second)
 		}, []string{"backup.assign r interrupted/1 b2 [s1]"}},
 		{"not after it was cancelled", func(g *testGrid) {
 			prefer(g)
 			g.queue("r", "t1")
-			g.do("user:admin", &catalogcmd.CancelBackup{ID: "r"})
+			g.do("user:admin", &command.CancelBackup{ID: "r"})
 		}, nil},
 		{"restores first, on the requested node", func(g *testGrid) {
 			prefer(g)
@@ -158,22 +155,22 @@ func TestPlace(t *testing.T) {
 			g.run("done", fsm.Succeeded)
 			g.queue("r", "t1")
 			g.now = g.now.Add(time.Second)
-			job(g, "j1", catalog.RestoreJob, "done", "b2")
-			job(g, "j2", catalog.VerifyJob, "done", "")
+			job(g, "j1", fsm.RestoreJob, "done", "b2")
+			job(g, "j2", fsm.VerifyJob, "done", "")
 		}, []string{"job.assign j1 queued/0 b2", "backup.assign r queued/0 b1 [s1]", "job.assign j2 queued/0 b1"}},
 		{"a restore waits for its node", func(g *testGrid) {
 			prefer(g)
 			g.queue("done", "t1")
 			g.run("done", fsm.Succeeded)
-			job(g, "j", catalog.RestoreJob, "done", "b2")
-			g.mode("b2", grid.Draining)
+			job(g, "j", fsm.RestoreJob, "done", "b2")
+			g.mode("b2", fsm.Draining)
 		}, nil},
 		{"by priority, then by age", func(g *testGrid) {
 			prefer(g)
 			for i, priority := range []int8{0, -5, 7, 7} {
 				g.now = g.now.Add(time.Second)
 				name := fmt.Sprint("p", i)
-				g.task(name, "c1", func(c *catalogcmd.CreateTask) { c.Priority = priority })
+				g.task(name, "c1", func(c *command.CreateTask) { c.Priority = priority })
 				g.queue("r"+name, name)
 			}
 		}, []string{"backup.assign rp2 queued/0 b1 [s1]", "backup.assign rp3 queued/0 b1 [s1]",
@@ -181,14 +178,14 @@ func TestPlace(t *testing.T) {
 		{"the client's limit of parallel backups", func(g *testGrid) {
 			prefer(g)
 			one := 1
-			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Parallel: &one})
+			g.do("user:admin", &command.UpdateClient{ID: "c1", Parallel: &one})
 			g.queueOf("r1", "c1")
 			g.queueOf("r2", "c1")
 		}, []string{"backup.assign r1 queued/0 b1 [s1]"}},
 		{"running backups count towards the client's limit", func(g *testGrid) {
 			prefer(g)
 			one := 1
-			g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Parallel: &one})
+			g.do("user:admin", &command.UpdateClient{ID: "c1", Parallel: &one})
 			g.queueOf("r1", "c1")
 			g.assign("r1", "b2")
 			g.queueOf("r2", "c1")
@@ -196,7 +193,7 @@ func TestPlace(t *testing.T) {
 		{"the storage's limit of parallel backups", func(g *testGrid) {
 			prefer(g)
 			two := 2
-			g.do("user:admin", &gridcmd.UpdateNode{ID: "s1", Parallel: &two})
+			g.do("user:admin", &command.UpdateNode{ID: "s1", Parallel: &two})
 
 			for i := range 4 {
 				g.queueOf(fmt.Sprint("r", i), "c1")
@@ -205,8 +202,8 @@ func TestPlace(t *testing.T) {
 			g.assign("r3", "b2")
 		}, []string{"backup.assign r0 queued/0 b1 [s1]"}},
 		{"the least busy node when the assigned ones are full", func(g *testGrid) {
-			g.node("b3", grid.RoleBackupManager)
-			g.do("plan:assign", &catalogcmd.PutAssignment{
+			g.node("b3", fsm.RoleBackupManager)
+			g.do("plan:assign", &command.PutAssignment{
 				Client:   "c1",
 				Managers: []string{"b1"},
 				Storages: []string{"s1"},
@@ -221,7 +218,7 @@ func TestPlace(t *testing.T) {
 			"backup.assign r2 queued/0 b3 [s1]", "backup.assign r3 queued/0 b2 [s1]"}},
 		{"only where the task may run", func(g *testGrid) {
 			prefer(g)
-			g.task("t9", "c1", func(c *catalogcmd.CreateTask) { c.Nodes = []string{"b2"} })
+			g.task("t9", "c1", func(c *command.CreateTask) { c.Nodes = []string{"b2"} })
 			g.queue("r", "t9")
 		}, []string{"backup.assign r queued/0 b2 [s1]"}},
 		{"not after its window", func(g *testGrid) {
@@ -243,7 +240,7 @@ func TestPlace(t *testing.T) {
 			prefer(g)
 			g.queue("done", "t1")
 			g.run("done", fsm.Succeeded)
-			g.do("user:admin", &catalogcmd.DeleteBackup{ID: "done", Job: "j"})
+			g.do("user:admin", &command.DeleteBackup{ID: "done", Job: "j"})
 		}, []string{"job.assign j queued/0 b1"}},
 	}
 
@@ -276,7 +273,7 @@ func TestPlaceBackOff(t *testing.T) {
 	}
 
 	retry := fsm.Retry{Attempts: fsm.MaxAttempts + 1}
-	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Retry: &retry}})
+	g.do("user:admin", &command.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Retry: &retry}})
 	interrupt(g, "r")
 	g.now = g.now.Add(80 * time.Second)
 	g.expect(plan.Place, "backup.assign r interrupted/5 b1 [s1]")
@@ -307,24 +304,24 @@ func TestFail(t *testing.T) {
 		want  []string
 	}{
 		{"all is well", func(*testGrid) {}, nil},
-		{"offline", func(g *testGrid) { g.mark("b1", grid.Offline) },
+		{"offline", func(g *testGrid) { g.mark("b1", fsm.Offline) },
 			[]string{"backup.interrupt r/1 node b1 is offline", "job.interrupt j/1 node b1 is offline"}},
-		{"draining does not interrupt", func(g *testGrid) { g.mode("b1", grid.Draining) }, nil},
-		{"degraded does not interrupt", func(g *testGrid) { g.mark("b1", grid.Degraded) }, nil},
-		{"maintenance", func(g *testGrid) { g.mode("b1", grid.Maintenance) },
+		{"draining does not interrupt", func(g *testGrid) { g.mode("b1", fsm.Draining) }, nil},
+		{"degraded does not interrupt", func(g *testGrid) { g.mark("b1", fsm.Degraded) }, nil},
+		{"maintenance", func(g *testGrid) { g.mode("b1", fsm.Maintenance) },
 			[]string{"backup.interrupt r/1 node b1 is in maintenance", "job.interrupt j/1 node b1 is in maintenance"}},
-		{"left", func(g *testGrid) { g.do("node:b1", &gridcmd.LeaveNode{ID: "b1"}) },
+		{"left", func(g *testGrid) { g.do("node:b1", &command.LeaveNode{ID: "b1"}) },
 			[]string{"backup.interrupt r/1 node b1 has left the grid", "job.interrupt j/1 node b1 has left the grid"}},
-		{"removed", func(g *testGrid) { g.do("user:admin", &gridcmd.RemoveNode{ID: "b1", Force: true}) },
+		{"removed", func(g *testGrid) { g.do("user:admin", &command.RemoveNode{ID: "b1", Force: true}) },
 			[]string{
 				"backup.interrupt r/1 node b1 was removed from the grid",
 				"job.interrupt j/1 node b1 was removed from the grid",
 			}},
-		{"another node", func(g *testGrid) { g.mark("b2", grid.Offline) }, nil},
+		{"another node", func(g *testGrid) { g.mark("b2", fsm.Offline) }, nil},
 		{"a run that is being cancelled", func(g *testGrid) {
-			g.do("user:admin", &catalogcmd.CancelBackup{ID: "r"})
-			g.do("user:admin", &jobcmd.CancelJob{ID: "j"})
-			g.mark("b1", grid.Offline)
+			g.do("user:admin", &command.CancelBackup{ID: "r"})
+			g.do("user:admin", &command.CancelJob{ID: "j"})
+			g.mark("b1", fsm.Offline)
 		}, []string{"backup.interrupt r/1 node b1 is offline", "job.interrupt j/1 node b1 is offline"}},
 	}
 
@@ -336,10 +333,10 @@ func TestFail(t *testing.T) {
 			g.run("done", fsm.Succeeded)
 			g.queue("r", "t1")
 			g.assign("r", "b1")
-			g.do("node:b1", &catalogcmd.StartBackup{ID: "r", Attempt: 1})
-			job(g, "j", catalog.VerifyJob, "done", "b1")
-			g.do("plan:place", &jobcmd.AssignJob{ID: "j", From: fsm.Queued, Node: "b1"})
-			g.do("node:b1", &jobcmd.StartJob{ID: "j", Attempt: 1})
+			g.do("node:b1", &command.StartBackup{ID: "r", Attempt: 1})
+			job(g, "j", fsm.VerifyJob, "done", "b1")
+			g.do("plan:place", &command.AssignJob{ID: "j", From: fsm.Queued, Node: "b1"})
+			g.do("node:b1", &command.StartJob{ID: "j", Attempt: 1})
 			c.given(g)
 			g.expect(plan.Fail, c.want...)
 		})
@@ -373,10 +370,10 @@ func TestFailTimeouts(t *testing.T) {
 				"2026-01-15T14:00:00Z; attempt 1: test",
 		},
 		{"a backup that takes too long", func(g *testGrid) {
-			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: most})
+			g.do("user:admin", &command.UpdateTask{ID: "t1", TaskOptionsChange: most})
 			g.queue("r", "t1")
 			g.assign("r", "b1")
-			g.do("node:b1", &catalogcmd.StartBackup{ID: "r", Attempt: 1})
+			g.do("node:b1", &command.StartBackup{ID: "r", Attempt: 1})
 		}, 2*time.Hour - 1, "backup.stop r/1 stopped: it took longer than 2h0m0s, the most that its task allows"},
 		{"a node that does not start it", func(g *testGrid) {
 			g.queue("r", "t1")
@@ -385,9 +382,9 @@ func TestFailTimeouts(t *testing.T) {
 		{"a node that does not stop it", func(g *testGrid) {
 			g.queue("r", "t1")
 			g.assign("r", "b1")
-			g.do("node:b1", &catalogcmd.StartBackup{ID: "r", Attempt: 1})
+			g.do("node:b1", &command.StartBackup{ID: "r", Attempt: 1})
 			g.now = g.now.Add(time.Hour)
-			g.do("user:admin", &catalogcmd.CancelBackup{ID: "r"})
+			g.do("user:admin", &command.CancelBackup{ID: "r"})
 		}, 5*time.Minute - 1, "backup.interrupt r/1 the node did not stop it within 5m0s"},
 	}
 
@@ -414,14 +411,14 @@ func ptr[T any](v T) *T { return &v }
 // busyView returns a grid of many nodes with hardly any free slots, and many waiting backups.
 func busyView(tb testing.TB, nodes, waiting int) *fsm.View {
 	g := newEmptyGrid(tb)
-	g.node("s1", grid.RoleStorage)
+	g.node("s1", fsm.RoleStorage)
 
 	for i := range nodes {
-		g.node(fmt.Sprintf("b%04d", i), grid.RoleBackupManager)
+		g.node(fmt.Sprintf("b%04d", i), fsm.RoleBackupManager)
 	}
 
 	g.client("c1")
-	g.do("plan:assign", &catalogcmd.PutAssignment{
+	g.do("plan:assign", &command.PutAssignment{
 		Client:   "c1",
 		Managers: []string{"b0000", "b0001"},
 		Storages: []string{"s1"},

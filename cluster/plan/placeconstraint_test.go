@@ -6,19 +6,17 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // restrictNodes allows only the given nodes to process the data of c1.
 func restrictNodes(g *testGrid, nodes ...string) {
 	labels := map[string]string{"trusted": "yes"}
 	for _, id := range nodes {
-		g.do("user:admin", &gridcmd.UpdateNode{ID: id, Labels: &labels})
+		g.do("user:admin", &command.UpdateNode{ID: id, Labels: &labels})
 	}
 
-	g.do("user:admin", &catalogcmd.UpdateClient{
+	g.do("user:admin", &command.UpdateClient{
 		ID:        "c1",
 		Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Labels: &labels}},
 	})
@@ -33,7 +31,7 @@ func TestPlaceConstraints(t *testing.T) {
 		want  []string
 	}{
 		{"only allowed nodes, although others are idle", func(g *testGrid) {
-			g.node("b3", grid.RoleBackupManager)
+			g.node("b3", fsm.RoleBackupManager)
 			prefer(g)
 			restrictNodes(g, "b2", "b3")
 
@@ -45,7 +43,7 @@ func TestPlaceConstraints(t *testing.T) {
 		{"not on the task's node if the client does not allow it", func(g *testGrid) {
 			prefer(g)
 			restrictNodes(g, "b2")
-			g.task("t9", "c1", func(c *catalogcmd.CreateTask) { c.Nodes = []string{"b1"} })
+			g.task("t9", "c1", func(c *command.CreateTask) { c.Nodes = []string{"b1"} })
 			g.queue("r", "t9")
 		}, nil},
 		{"on no node if none is allowed", func(g *testGrid) {

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 )
 
 const (
@@ -36,24 +35,24 @@ var provePlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Version() == old.Version() && v.Epoch() == old.Epoch() && proofPeriod(v) == proofPeriod(old) &&
-			eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
+			eachChange(old.Repositories, v.Repositories, func(before, after *fsm.Repository) {
 				touch(cmp.Or(after, before).ID)
 			}) &&
-			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *fsm.RepositoryCopy) {
 				touch(cmp.Or(after, before).Repository)
 			}) &&
-			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+			eachChange(old.Backups, v.Backups, func(before, after *fsm.Backup) {
 				if b := cmp.Or(after, before); b.Snapshot != "" {
 					touch(b.Repository)
 				}
 			}) &&
-			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) { touch(cmp.Or(after, before).Repository) })
+			eachChange(old.Jobs, v.Jobs, func(before, after *fsm.Job) { touch(cmp.Or(after, before).Repository) })
 	},
 	newDecider: func(v *fsm.View, now time.Time) decideFunc {
 		created := 0
 		return func(id string) ([]fsm.Command, time.Time) {
 			r, ok := v.Repositories.Get(id)
-			if !ok || v.Version() < catalog.ProofSince {
+			if !ok || v.Version() < fsm.ProofSince {
 				return nil, time.Time{}
 			}
 
@@ -78,7 +77,7 @@ func proofPeriod(v *fsm.View) time.Duration {
 }
 
 // proof returns the verification of a backup without a proof, nil if none is due.
-func (m *maintainPass) proof(r *catalog.Repository) *jobcmd.CreateJob {
+func (m *maintainPass) proof(r *fsm.Repository) *command.CreateJob {
 	if len(r.Storages) == 0 || m.v.RefillFrom(r, r.Storages[0]) != "" || hasOpenVerificationOn(m.v, r, "") {
 		return nil
 	}
@@ -92,15 +91,15 @@ func (m *maintainPass) proof(r *catalog.Repository) *jobcmd.CreateJob {
 
 		since := max(b.FinishedAt, neededSince)
 		for j := range m.v.Jobs.By("backup", b.ID) {
-			if j.Kind == catalog.VerifyJob && j.FinishedAt > neededSince {
+			if j.Kind == fsm.VerifyJob && j.FinishedAt > neededSince {
 				since = max(since, j.FinishedAt.Add(proofRetryPause))
 			}
 		}
 
 		if since.Time().After(m.now) {
 			m.next = earlier(m.next, since.Time())
-		} else if id, due := m.dueJob(catalog.VerifyJob, b.ID, proofPeriod(m.v), since); due {
-			return &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Backup: b.ID}
+		} else if id, due := m.dueJob(fsm.VerifyJob, b.ID, proofPeriod(m.v), since); due {
+			return &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Backup: b.ID}
 		}
 	}
 
@@ -108,11 +107,11 @@ func (m *maintainPass) proof(r *catalog.Repository) *jobcmd.CreateJob {
 }
 
 // newestOfTasks returns the newest backup of each task in a repository, suspicious ones aside.
-func newestOfTasks(v *fsm.View, r *catalog.Repository) (newest []*catalog.Backup) {
+func newestOfTasks(v *fsm.View, r *fsm.Repository) (newest []*fsm.Backup) {
 	for c := range v.Clients.By("repository", r.ID) {
 		for t := range v.Tasks.By("client", c.ID) {
 			good := v.GoodBackups(t.ID)
-			i := slices.IndexFunc(good, func(b *catalog.Backup) bool { return b.Anomaly == "" })
+			i := slices.IndexFunc(good, func(b *fsm.Backup) bool { return b.Anomaly == "" })
 			if i >= 0 && good[i].Repository == r.ID {
 				newest = append(newest, good[i])
 			}
@@ -124,7 +123,7 @@ func newestOfTasks(v *fsm.View, r *catalog.Repository) (newest []*catalog.Backup
 
 // keySearch returns a verification that reports the key on one storage, nil if none is needed. While the
 // cluster has no key, the storages without a fault may have it. Once it has one, the faults may be over.
-func (m *maintainPass) keySearch(r *catalog.Repository) *jobcmd.CreateJob {
+func (m *maintainPass) keySearch(r *fsm.Repository) *command.CreateJob {
 	if len(r.CurrentKeyFaults()) == 0 || m.v.CountWriters(r.ID) == 0 {
 		return nil
 	}
@@ -141,7 +140,7 @@ func (m *maintainPass) keySearch(r *catalog.Repository) *jobcmd.CreateJob {
 		lastJob := copyOf(m.v, r.ID, storage).TriedAt // may have repaired the key file
 		id := deriveID("key", r.ID, storage, fmt.Sprint(day.Unix(), int64(lastJob), r.Key != nil))
 		if !m.v.Jobs.Has(id) && !hasOpenVerificationOn(m.v, r, storage) {
-			job := &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Backup: b.ID}
+			job := &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Backup: b.ID}
 			job.Storage = storage
 
 			return job
@@ -152,7 +151,7 @@ func (m *maintainPass) keySearch(r *catalog.Repository) *jobcmd.CreateJob {
 }
 
 // backupOn returns the newest backup that a copy of a repository should have, nil if there is none.
-func backupOn(v *fsm.View, r *catalog.Repository, storage string) (newest *catalog.Backup) {
+func backupOn(v *fsm.View, r *fsm.Repository, storage string) (newest *fsm.Backup) {
 	have := copyOf(v, r.ID, storage)
 	for b := range v.BackupsIn(r.ID) {
 		stored := storage == r.Storages[0] || b.FinishedAt < have.AsOf
@@ -165,9 +164,9 @@ func backupOn(v *fsm.View, r *catalog.Repository, storage string) (newest *catal
 }
 
 // hasOpenVerificationOn reports whether a verification is unfinished that names a storage, or none.
-func hasOpenVerificationOn(v *fsm.View, r *catalog.Repository, storage string) bool {
+func hasOpenVerificationOn(v *fsm.View, r *fsm.Repository, storage string) bool {
 	for j := range v.Jobs.By("open", r.ID) {
-		if j.Kind == catalog.VerifyJob && j.Storage == storage {
+		if j.Kind == fsm.VerifyJob && j.Storage == storage {
 			return true
 		}
 	}

@@ -7,10 +7,7 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 )
 
 func TestProveVerifiesNewestBackupWithoutProof(t *testing.T) {
@@ -43,7 +40,7 @@ func TestProveVerifiesNewestBackupWithoutProof(t *testing.T) {
 	finish(g, expect("long after a failure", 6*time.Hour, 1)[0], fsm.Succeeded)
 	expect("with a proof", 48*time.Hour, 0)
 
-	g.do("user:admin", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+	g.do("user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 	g.now = g.now.Add(time.Second)
 	finish(g, expect("after a restore of the state", time.Minute, 1)[0], fsm.Succeeded)
 	expect("with a new proof", 48*time.Hour, 0)
@@ -57,7 +54,7 @@ func TestProveSpreadsItsVerifications(t *testing.T) {
 		name := fmt.Sprint("many", i)
 		g.client(name)
 		g.task(name, name)
-		g.do("plan:assign", &catalogcmd.PutAssignment{Client: name, Storages: []string{"s1"}})
+		g.do("plan:assign", &command.PutAssignment{Client: name, Storages: []string{"s1"}})
 		g.queue(name, name)
 		g.run(name, fsm.Succeeded)
 	}
@@ -79,7 +76,7 @@ func TestProveSpreadsItsVerifications(t *testing.T) {
 func TestProveFindsKeyInCopy(t *testing.T) {
 	g := newCopied(t)
 	g.apply(plan.Copy)
-	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 3}))
+	g.finishNext(fsm.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 3}))
 	g.upgrade()
 
 	ids, _ := runFor(g, time.Minute, plan.Prove)
@@ -87,16 +84,16 @@ func TestProveFindsKeyInCopy(t *testing.T) {
 
 	g.queue("two", "t1")
 	g.assign("two", "b1")
-	g.do("node:b1", &catalogcmd.ReportKey{Run: "two", Storage: "s1", Problem: catalog.KeyMissing})
+	g.do("node:b1", &command.ReportKey{Run: "two", Storage: "s1", Problem: fsm.KeyMissing})
 
 	for _, storage := range []string{"s2", "s1"} { // the second shows whether the fault is over
 		cmds, _ := g.plan(plan.Prove)
 		g.expect(plan.Prove, "job.create verify  on  from "+storage)
 
-		id := cmds[0].(*jobcmd.CreateJob).ID
-		g.do("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "b1"})
-		g.do("node:b1", &catalogcmd.ReportKey{Run: id, Storage: storage, Key: []byte("key")})
-		g.do("node:b1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+		id := cmds[0].(*command.CreateJob).ID
+		g.do("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "b1"})
+		g.do("node:b1", &command.ReportKey{Run: id, Storage: storage, Key: []byte("key")})
+		g.do("node:b1", &command.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	}
 
 	g.expect(plan.Prove)

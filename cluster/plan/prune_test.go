@@ -9,16 +9,15 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/placement"
+	"bcm/fsm/table"
 )
 
 // knownToPrune returns what a prune that begins now is told about the backups.
 func (g *volumeGrid) knownToPrune() string {
-	j := &catalog.Job{Kind: catalog.PruneJob, Repository: repo, AssignedAt: fsm.At(g.now)}
+	j := &fsm.Job{Kind: fsm.PruneJob, Repository: repo, AssignedAt: table.At(g.now)}
 	j.Node = "b1"
 
 	var all []string
@@ -45,7 +44,7 @@ func (g *volumeGrid) runLater(id string, status fsm.Status) {
 
 func (g *volumeGrid) deleteBackup(id string) {
 	g.t.Helper()
-	g.do("user:admin", &catalogcmd.DeleteBackup{ID: id, Job: "forget-" + id})
+	g.do("user:admin", &command.DeleteBackup{ID: id, Job: "forget-" + id})
 	if g.job("forget-"+id) != nil {
 		finish(g.testGrid, "forget-"+id, fsm.Succeeded)
 	}
@@ -69,7 +68,7 @@ func TestPruneIsToldWhatEachBackupNeeds(t *testing.T) {
 		"a running backup": {retry, good + "failed resumable c1 t1, next unfinished 1h0m0s]"},
 		"a backup between attempts": {func(g *volumeGrid) {
 			retry(g)
-			g.do("plan:fail", &catalogcmd.InterruptBackup{ID: "next", Attempt: 1, Reason: "cut off"})
+			g.do("plan:fail", &command.InterruptBackup{ID: "next", Attempt: 1, Reason: "cut off"})
 		}, good + "failed resumable c1 t1, next unfinished 1h0m0s]"},
 		"a long time": {func(g *volumeGrid) { g.now = g.now.Add(dispatch.KeepResumable) }, good + "failed ended]"},
 		"a long time and another failure": {func(g *volumeGrid) {
@@ -82,17 +81,17 @@ func TestPruneIsToldWhatEachBackupNeeds(t *testing.T) {
 		},
 		"a new name": {func(g *volumeGrid) {
 			name := "t2"
-			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Name: &name})
+			g.do("user:admin", &command.UpdateTask{ID: "t1", Name: &name})
 		}, good + "failed resumable c1 t2]"},
 		"the task is removed": {
-			func(g *volumeGrid) { g.do("user:admin", &catalogcmd.RemoveTask{ID: "t1"}) },
+			func(g *volumeGrid) { g.do("user:admin", &command.RemoveTask{ID: "t1"}) },
 			good + "failed ended]",
 		},
 		"all is deleted and the client removed": {func(g *volumeGrid) {
 			g.deleteBackup("backup-1")
 			g.deleteBackup("failed")
-			g.do("user:admin", &catalogcmd.RemoveTask{ID: "t1"})
-			g.do("user:admin", &catalogcmd.RemoveClient{ID: "c1"})
+			g.do("user:admin", &command.RemoveTask{ID: "t1"})
+			g.do("user:admin", &command.RemoveClient{ID: "c1"})
 		}, "[backup-1 erased, failed ended]"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -121,8 +120,8 @@ func TestAbandonedBackupIsPrunedAway(t *testing.T) {
 				out.Forgotten = 1
 			}
 
-			g.do("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "b1"})
-			g.do("node:b1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: out})
+			g.do("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "b1"})
+			g.do("node:b1", &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
 		}
 	}
 
@@ -146,13 +145,13 @@ func TestJobsWaitForTheSafetyOfPrunes(t *testing.T) {
 	b := g.begin()
 	g.now = g.now.Add(5 * time.Hour)
 	g.report("b2", 8, 50)
-	g.do("user:admin", &jobcmd.CreateJob{ID: "prune", Kind: catalog.PruneJob, Repository: "c1"})
+	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "c1"})
 	wantWait("prune", fmt.Sprintf("backup %s has not ended, and a prune on b2 could delete its data", b.ID))
 
 	g.report("b2", fsm.Version, 50)
 	wantWait("prune", "")
 
-	g.do("user:admin", &catalogcmd.DeleteBackup{ID: "backup-1", Job: "forget"})
+	g.do("user:admin", &command.DeleteBackup{ID: "backup-1", Job: "forget"})
 	wantWait("forget", "the repository is being pruned")
 
 	g.work(nil)

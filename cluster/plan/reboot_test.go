@@ -6,19 +6,18 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 func TestRebootOfStorageMovesNoData(t *testing.T) {
 	g := newGrid(t)
 	g.queue("one", "t1")
 	g.run("one", fsm.Succeeded)
-	g.node("s9", grid.RoleStorage)
+	g.node("s9", fsm.RoleStorage)
 	g.apply(plan.Assign)
 	want := g.assigned().Storages
 
-	g.do("node:s1", &gridcmd.LeaveNode{ID: "s1"})
+	g.do("node:s1", &command.LeaveNode{ID: "s1"})
 	runPlans(g, plan.All())
 
 	if got := g.assigned().Storages; !slices.Equal(got, want) {

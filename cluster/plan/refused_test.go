@@ -8,11 +8,7 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
@@ -38,7 +34,7 @@ func (g *testGrid) refuseSome(server string) (orders [][]string) {
 					continue
 				}
 
-				now := &sesamcmd.ObserveObjects{Server: server, Kind: s.Kind, Gone: []string{s.Name}}
+				now := &command.ObserveObjects{Server: server, Kind: s.Kind, Gone: []string{s.Name}}
 				if s.Do != fsm.RemoveStep {
 					now.Gone = nil
 					now.Objects = []fsm.Observed{{Name: s.Name, Facts: s.Facts}}
@@ -47,7 +43,7 @@ func (g *testGrid) refuseSome(server string) (orders [][]string) {
 				g.do("node:"+j.Node, now)
 			}
 
-			g.do("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: outcome})
+			g.do("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: outcome})
 			orders = append(orders, names)
 		}
 
@@ -62,27 +58,27 @@ func (g *testGrid) refuseSome(server string) (orders [][]string) {
 // Changes that a server refuses do not delay the others, however many there are and however
 // long they are refused. They are retried later.
 func TestRefusedChangesBlockNoOthers(t *testing.T) {
-	for _, refused := range []int{1, 2*sesamstate.MaxSteps + 1} {
+	for _, refused := range []int{1, 2*fsm.MaxSteps + 1} {
 		t.Run(fmt.Sprint(refused), func(t *testing.T) {
 			g := newEmptyGrid(t)
 			id := g.servers(1)[0]
-			managed := sesamstate.Managed
-			g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed})
+			managed := fsm.Managed
+			g.do("user:admin", &command.UpdateServer{ID: id, Mode: &managed})
 
 			for i := range refused {
 				name := fmt.Sprintf("a%04d@example.org", i)
-				g.do("user:admin", &accesscmd.CreateUser{
+				g.do("user:admin", &command.CreateUser{
 					ID:       name,
 					Name:     name,
-					Groups:   []string{access.Operators},
+					Groups:   []string{fsm.Operators},
 					Password: "x",
 				})
 			}
 
-			g.do("user:admin", &accesscmd.CreateUser{
+			g.do("user:admin", &command.CreateUser{
 				ID:       "leaver",
 				Name:     "leaver",
-				Groups:   []string{access.Operators},
+				Groups:   []string{fsm.Operators},
 				Password: "x",
 			})
 
@@ -98,7 +94,7 @@ func TestRefusedChangesBlockNoOthers(t *testing.T) {
 				t.Errorf("after so many refusals, the next retry comes in %v", pause)
 			}
 
-			g.do("user:admin", &accesscmd.RemoveUser{ID: "leaver"})
+			g.do("user:admin", &command.RemoveUser{ID: "leaver"})
 			if orders := fmt.Sprint(g.refuseSome(id)); orders != "[[leaver]]" {
 				t.Errorf("orders after a user was removed: %s", orders)
 			}
@@ -115,14 +111,14 @@ func TestRefusedChangesBlockNoOthers(t *testing.T) {
 func TestIneffectiveChangesAreDelayed(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
-	managed := sesamstate.Managed
-	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed})
+	managed := fsm.Managed
+	g.do("user:admin", &command.UpdateServer{ID: id, Mode: &managed})
 
 	for _, name := range []string{"Ada", "bob"} {
-		g.do("user:admin", &accesscmd.CreateUser{
+		g.do("user:admin", &command.CreateUser{
 			ID:       name,
 			Name:     name,
-			Groups:   []string{access.Operators},
+			Groups:   []string{fsm.Operators},
 			Password: "x",
 		})
 	}
@@ -140,7 +136,7 @@ func TestIneffectiveChangesAreDelayed(t *testing.T) {
 		t.Errorf("orders after the pause: %s", orders)
 	}
 
-	g.do("user:admin", &accesscmd.RemoveUser{ID: "Ada"})
+	g.do("user:admin", &command.RemoveUser{ID: "Ada"})
 	g.refuseSome(id)
 	s = g.server(id).Sync
 	if s.Failures != 0 || s.Error != "" || s.ReachedRevision != sesamsync.Revision(g.view().Tables) {

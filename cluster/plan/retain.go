@@ -8,8 +8,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/calendar"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
@@ -27,17 +26,17 @@ func Retain(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 // retainPlan considers each task for a while after a change.
 var retainPlan = objectPlan{
 	objectIDs: func(v *fsm.View, now time.Time) iter.Seq[string] {
-		return slices.Values(changedTasks(v, fsm.At(now.Add(-retainWindow))))
+		return slices.Values(changedTasks(v, table.At(now.Add(-retainWindow))))
 	},
 	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
-		return eachChange(old.Tasks, v.Tasks, func(before, after *catalog.Task) { touch(cmp.Or(after, before).ID) }) &&
-			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+		return eachChange(old.Tasks, v.Tasks, func(before, after *fsm.Task) { touch(cmp.Or(after, before).ID) }) &&
+			eachChange(old.Backups, v.Backups, func(before, after *fsm.Backup) {
 				touch(cmp.Or(after, before).Task)
 			}) &&
-			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) {
+			eachChange(old.Jobs, v.Jobs, func(before, after *fsm.Job) {
 				touch(taskOf(old, v, cmp.Or(after, before)))
 			}) &&
-			eachChange(old.Schedules, v.Schedules, func(before, after *catalog.Schedule) { // time zones matter
+			eachChange(old.Schedules, v.Schedules, func(before, after *fsm.Schedule) { // time zones matter
 				for t := range v.Tasks.By("schedule", cmp.Or(after, before).ID) {
 					touch(t.ID)
 				}
@@ -46,22 +45,22 @@ var retainPlan = objectPlan{
 	newDecider: func(v *fsm.View, now time.Time) decideFunc {
 		return func(id string) (cmds []fsm.Command, next time.Time) {
 			t, ok := v.Tasks.Get(id)
-			if !ok || t.Retention == (fsm.Retention{}) || !changedSince(v, t, fsm.At(now.Add(-retainWindow))) {
+			if !ok || t.Retention == (fsm.Retention{}) || !changedSince(v, t, table.At(now.Add(-retainWindow))) {
 				return nil, time.Time{}
 			}
 
-			kept := catalog.ApplyRetention(t.Retention, v.GoodBackups(t.ID), zoneOf(v, t), fsm.At(now))
+			kept := fsm.ApplyRetention(t.Retention, v.GoodBackups(t.ID), zoneOf(v, t), table.At(now))
 			for _, k := range slices.Backward(kept) {
 				b := k.Backup
 				if !k.Keep && !inUse(v, b) {
-					cmds = append(cmds, &catalogcmd.DeleteBackup{
+					cmds = append(cmds, &command.DeleteBackup{
 						ID:      b.ID,
 						IfIndex: b.Index,
 						Job:     deriveID("forget", b.ID),
 					})
 				}
 
-				if b.Hold != nil && b.Hold.Until > fsm.At(now) {
+				if b.Hold != nil && b.Hold.Until > table.At(now) {
 					next = earlier(next, b.Hold.Until.Time())
 				}
 			}
@@ -72,7 +71,7 @@ var retainPlan = objectPlan{
 }
 
 // changedSince reports whether a task or one of its backups has changed after since.
-func changedSince(v *fsm.View, t *catalog.Task, since fsm.Time) bool {
+func changedSince(v *fsm.View, t *fsm.Task, since table.Time) bool {
 	if t.UpdatedAt >= since {
 		return true
 	}
@@ -87,7 +86,7 @@ func changedSince(v *fsm.View, t *catalog.Task, since fsm.Time) bool {
 }
 
 // changedTasks returns the ids of the tasks that have changed after since, or whose backups have.
-func changedTasks(v *fsm.View, since fsm.Time) []string {
+func changedTasks(v *fsm.View, since table.Time) []string {
 	var ids []string
 	for _, t := range v.Tasks.Walk(table.ChangedIndex, true, nil) {
 		if t.UpdatedAt < since {
@@ -110,7 +109,7 @@ func changedTasks(v *fsm.View, since fsm.Time) []string {
 }
 
 // zoneOf returns the time zone in which the days of a task begin and end.
-func zoneOf(v *fsm.View, t *catalog.Task) *time.Location {
+func zoneOf(v *fsm.View, t *fsm.Task) *time.Location {
 	zone, err := calendar.ZoneNamed(v.TaskZone(t))
 	if err != nil {
 		return time.UTC
@@ -119,7 +118,7 @@ func zoneOf(v *fsm.View, t *catalog.Task) *time.Location {
 }
 
 // inUse reports whether an unfinished job needs the backup.
-func inUse(v *fsm.View, b *catalog.Backup) bool {
+func inUse(v *fsm.View, b *fsm.Backup) bool {
 	for j := range v.Jobs.By("backup", b.ID) {
 		if !j.Status.Ended() {
 			return true

@@ -9,10 +9,8 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // later is a Thursday three years after noon. The time of a grid cannot go back, and these
@@ -94,7 +92,7 @@ func TestRetain(t *testing.T) {
 		}, []string{"6h"}},
 		{"a backup that is being restored stays", fsm.Retention{Last: 1}, func(g *testGrid) {
 			createBackups(g, hours(1, 2, 3)...)
-			job(g, "j", catalog.RestoreJob, "3h", "b1")
+			job(g, "j", fsm.RestoreJob, "3h", "b1")
 		}, []string{"2h"}},
 		{"the only backup stays", fsm.Retention{Daily: 1}, func(g *testGrid) { createBackups(g, hours(9000)...) }, nil},
 	}
@@ -104,7 +102,7 @@ func TestRetain(t *testing.T) {
 			g := newGrid(t)
 			c.given(g)
 			g.now = g.now.Add(aDay)
-			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Retention: &c.rule})
+			g.do("user:admin", &command.UpdateTask{ID: "t1", Retention: &c.rule})
 
 			var want []string
 			for _, id := range c.gone {
@@ -128,11 +126,11 @@ func TestRetainOnlyAfterChanges(t *testing.T) {
 	g := newGrid(t)
 	createBackups(g, hours(3, 4)...)
 	g.now = g.now.Add(aDay)
-	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}})
+	g.do("user:admin", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}})
 	do, _ := g.plan(plan.Retain)
 
 	again, _ := g.plan(plan.Retain)
-	if len(do) != 1 || do[0].(*catalogcmd.DeleteBackup).Job != again[0].(*catalogcmd.DeleteBackup).Job {
+	if len(do) != 1 || do[0].(*command.DeleteBackup).Job != again[0].(*command.DeleteBackup).Job {
 		t.Fatalf("%v and %v", describe(do), describe(again))
 	}
 	g.now = g.now.Add(time.Hour)
@@ -153,24 +151,24 @@ func TestRetainOnlyAfterChanges(t *testing.T) {
 func TestRetainDoesNotCountLostBackups(t *testing.T) {
 	g := newCopied(t)
 	g.upgrade()
-	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}})
-	tell := func(found, began, mark fsm.Time) {
-		g.do("node:s1", &gridcmd.ReportNode{
+	g.do("user:admin", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1}})
+	tell := func(found, began, mark table.Time) {
+		g.do("node:s1", &command.ReportNode{
 			ID:          "s1",
-			Addresses:   grid.Addresses{Storage: "s1:7446"},
+			Addresses:   fsm.Addresses{Storage: "s1:7446"},
 			Version:     "test",
 			Understands: 2,
 			Capacity:    fsm.Capacity{Found: found, Began: began, Mark: mark},
 		})
 	}
 
-	image := fsm.At(g.now)
+	image := table.At(g.now)
 	tell(0, image, image)
 	g.now = g.now.Add(time.Minute)
 	g.queue("two", "t1")
 	g.run("two", fsm.Succeeded)
-	tell(0, image, fsm.At(g.now))
-	tell(image, fsm.At(g.now), fsm.At(g.now)) // the disk is restored from an image
+	tell(0, image, table.At(g.now))
+	tell(image, table.At(g.now), table.At(g.now)) // the disk is restored from an image
 
 	two, _ := g.view().Backups.Get("two")
 	if !g.view().IsBackupLost(two) {

@@ -3,9 +3,8 @@ package plan
 import (
 	"time"
 
-	"bcm/backoff"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
+	"bcm/internal/backoff"
 )
 
 // The pause between an interruption and the next attempt doubles with each attempt. The first one
@@ -33,7 +32,7 @@ func (w waitingRun) retryAt(maxPause time.Duration) time.Time {
 }
 
 // jobRetryAt returns when the next job on a storage may be created.
-func jobRetryAt(repoCopy *catalog.RepositoryCopy, maxPause time.Duration) time.Time {
+func jobRetryAt(repoCopy *fsm.RepositoryCopy, maxPause time.Duration) time.Time {
 	if repoCopy.Failures == 0 {
 		return time.Time{}
 	}

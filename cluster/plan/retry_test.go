@@ -5,15 +5,15 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
+	"bcm/fsm/table"
 )
 
 func TestPausesEndAtTheirLimit(t *testing.T) {
 	failed := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	stored := &catalog.RepositoryCopy{Failures: 4, TriedAt: fsm.At(failed)}
+	stored := &fsm.RepositoryCopy{Failures: 4, TriedAt: table.At(failed)}
 	interrupted := waitingRun{
 		run:  &fsm.Run{Status: fsm.Interrupted, Attempt: 4},
-		meta: &fsm.Meta{UpdatedAt: fsm.At(failed)},
+		meta: &table.Meta{UpdatedAt: table.At(failed)},
 	}
 
 	for _, test := range []struct{ limit, run, copy time.Duration }{

@@ -9,8 +9,8 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/calendar"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // maxStartDelay is how late a backup may start if its schedule skips missed slots.
@@ -42,11 +42,11 @@ var schedulePlan = objectPlan{
 	},
 	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
 		return bytes.Equal(old.Setting(fsm.ClusterID), v.Setting(fsm.ClusterID)) &&
-			eachChange(old.Tasks, v.Tasks, func(before, after *catalog.Task) { touch(cmp.Or(after, before).ID) }) &&
-			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+			eachChange(old.Tasks, v.Tasks, func(before, after *fsm.Task) { touch(cmp.Or(after, before).ID) }) &&
+			eachChange(old.Backups, v.Backups, func(before, after *fsm.Backup) {
 				touch(cmp.Or(after, before).Task)
 			}) &&
-			eachChange(old.Schedules, v.Schedules, func(before, after *catalog.Schedule) {
+			eachChange(old.Schedules, v.Schedules, func(before, after *fsm.Schedule) {
 				for t := range v.Tasks.By("schedule", cmp.Or(after, before).ID) {
 					touch(t.ID)
 				}
@@ -65,7 +65,7 @@ var schedulePlan = objectPlan{
 			if c == nil {
 				return nil, time.Time{}
 			}
-			if c.schedule.PausedAt(fsm.At(now)) {
+			if c.schedule.PausedAt(table.At(now)) {
 				return nil, c.schedule.PausedUntil.Time()
 			}
 
@@ -74,15 +74,15 @@ var schedulePlan = objectPlan{
 				return nil, next
 			}
 
-			id = deriveID(cluster, t.ID, strconv.FormatInt(int64(fsm.At(slot)), 10))
+			id = deriveID(cluster, t.ID, strconv.FormatInt(int64(table.At(slot)), 10))
 			for v.Backups.Has(id) { // a clock that was ahead has used the slot, and the time has come back
 				id = deriveID(id)
 			}
 
-			return []fsm.Command{&catalogcmd.CreateBackup{
+			return []fsm.Command{&command.CreateBackup{
 				ID:   id,
 				Task: t.ID,
-				Slot: fsm.At(slot),
+				Slot: table.At(slot),
 			}}, next
 		}
 	},
@@ -108,7 +108,7 @@ func newSchedulePass(v *fsm.View, id string, now time.Time) *schedulePass {
 	}
 }
 
-func hasUnfinishedBackup(v *fsm.View, t *catalog.Task) bool {
+func hasUnfinishedBackup(v *fsm.View, t *fsm.Task) bool {
 	for range v.Backups.By("open", t.ID) {
 		return true
 	}
@@ -118,8 +118,8 @@ func hasUnfinishedBackup(v *fsm.View, t *catalog.Task) bool {
 // coveredByLateBackup reports whether a good backup of the task has waited beyond the time at which
 // another one was due, as it does while its machine is off. The other one would read the same data
 // again.
-func coveredByLateBackup(v *fsm.View, t *catalog.Task, due, now time.Time) bool {
-	from, to := fsm.At(due), fsm.At(now)
+func coveredByLateBackup(v *fsm.View, t *fsm.Task, due, now time.Time) bool {
+	from, to := table.At(due), table.At(now)
 	for b := range v.Backups.By("good", t.ID) {
 		if b.CreatedAt < from && from < b.StartedAt && b.StartedAt <= to {
 			return true
@@ -132,7 +132,7 @@ func coveredByLateBackup(v *fsm.View, t *catalog.Task, due, now time.Time) bool 
 // schedulePass decides about the tasks of one schedule. Most of them have used the same slot last,
 // so the results of searches for slots are cached.
 type schedulePass struct {
-	schedule *catalog.Schedule
+	schedule *fsm.Schedule
 	slots    *calendar.Slots
 	now      time.Time
 	cache    map[slotQuery]time.Time
@@ -141,7 +141,7 @@ type schedulePass struct {
 // slotQuery asks for the next slot after a time or, if backward is set, for the last one up to it.
 type slotQuery struct {
 	backward bool
-	at       fsm.Time
+	at       table.Time
 }
 
 func (c *schedulePass) lookUp(q slotQuery, work func(time.Time) time.Time) time.Time {
@@ -156,7 +156,7 @@ func (c *schedulePass) lookUp(q slotQuery, work func(time.Time) time.Time) time.
 
 // slotAfter returns the first slot after t.
 func (c *schedulePass) slotAfter(t time.Time) time.Time {
-	return c.lookUp(slotQuery{false, fsm.At(t)}, c.slots.Next)
+	return c.lookUp(slotQuery{false, table.At(t)}, c.slots.Next)
 }
 
 // slotUpTo returns the last slot up to t. used is the slot that the task has used last.
@@ -164,12 +164,12 @@ func (c *schedulePass) slotUpTo(t, used time.Time) time.Time {
 	if !c.slots.SameForAllTasks() {
 		return c.slots.LastForTask(used, t)
 	}
-	return c.lookUp(slotQuery{true, fsm.At(t)}, c.slots.Last)
+	return c.lookUp(slotQuery{true, table.At(t)}, c.slots.Last)
 }
 
 // dueSlot returns the slot for which the task needs a backup now, or zero, and when to decide
 // again.
-func (c *schedulePass) dueSlot(t *catalog.Task) (slot, next time.Time) {
+func (c *schedulePass) dueSlot(t *fsm.Task) (slot, next time.Time) {
 	used := max(t.LastSlot, c.schedule.PausedUntil-1)
 	first := c.slotAfter(used.Time())
 	if first.IsZero() || first.After(c.now) {
@@ -188,7 +188,7 @@ func (c *schedulePass) dueSlot(t *catalog.Task) (slot, next time.Time) {
 	}
 
 	for _, slot := range tries {
-		if slot.IsZero() || fsm.At(slot) <= used {
+		if slot.IsZero() || table.At(slot) <= used {
 			continue
 		}
 
@@ -209,16 +209,16 @@ func (c *schedulePass) dueSlot(t *catalog.Task) (slot, next time.Time) {
 }
 
 // startTime returns when a task starts for a slot, or zero without a slot.
-func (c *schedulePass) startTime(t *catalog.Task, slot time.Time) time.Time {
+func (c *schedulePass) startTime(t *fsm.Task, slot time.Time) time.Time {
 	if slot.IsZero() {
 		return slot
 	}
-	return slot.Add(c.schedule.Delay(t.ID, fsm.At(slot)))
+	return slot.Add(c.schedule.Delay(t.ID, table.At(slot)))
 }
 
 // missed reports whether it is too late for a slot.
 func (c *schedulePass) missed(slot, begin time.Time) bool {
-	skipped := c.schedule.Missed == catalog.Skip && c.now.Sub(begin) > maxStartDelay
+	skipped := c.schedule.Missed == fsm.SkipMissed && c.now.Sub(begin) > maxStartDelay
 	windowPassed := c.schedule.Window > 0 && c.now.Sub(slot) > c.schedule.Window
 
 	return skipped || windowPassed

@@ -8,14 +8,15 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/calendar"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // createCron creates a schedule with a cron expression and assigns it to t1.
-func createCron(g *testGrid, expr, zone string, missed catalog.Missed) {
+func createCron(g *testGrid, expr, zone string, missed fsm.MissedRuns) {
 	g.t.Helper()
-	g.do("user:admin", &catalogcmd.CreateSchedule{
+	g.do("user:admin", &command.CreateSchedule{
 		ID:     "sch",
 		Name:   "sch",
 		Cron:   expr,
@@ -24,24 +25,24 @@ func createCron(g *testGrid, expr, zone string, missed catalog.Missed) {
 	})
 
 	id := "sch"
-	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Schedule: &id})
+	g.do("user:admin", &command.UpdateTask{ID: "t1", Schedule: &id})
 }
 
 // createSchedule creates a schedule and assigns it to t1.
-func createSchedule(g *testGrid, c catalogcmd.CreateSchedule) {
+func createSchedule(g *testGrid, c command.CreateSchedule) {
 	g.t.Helper()
 	c.ID, c.Name = "sch", "sch"
 	g.do("user:admin", &c)
-	g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Schedule: &c.ID})
+	g.do("user:admin", &command.UpdateTask{ID: "t1", Schedule: &c.ID})
 }
 
 // pause pauses the schedule for a time, or until it is resumed.
 func pause(g *testGrid, d time.Duration) {
 	g.t.Helper()
 	yes := true
-	cmd := &catalogcmd.UpdateSchedule{ID: "sch", Paused: &yes}
+	cmd := &command.UpdateSchedule{ID: "sch", Paused: &yes}
 	if d > 0 {
-		until := fsm.At(g.now.Add(d))
+		until := table.At(g.now.Add(d))
 		cmd.PausedUntil = &until
 	}
 
@@ -77,19 +78,19 @@ func TestSchedule(t *testing.T) {
 			g.now = time.Date(2026, 3, 29, 1, 30, 0, 0, time.UTC)
 		}, []string{"backup.create t1 2026-03-29T01:30:00Z"}, "2026-03-30T01:30:00Z"},
 		{"many missed slots make one backup", func(g *testGrid) {
-			createCron(g, "*/10 * * * *", "", catalog.RunOnce)
+			createCron(g, "*/10 * * * *", "", fsm.RunMissedOnce)
 			g.now = noon.Add(50*time.Hour + 7*time.Minute)
 		}, []string{"backup.create t1 2026-01-17T14:00:00Z"}, "2026-01-17T14:10:00Z"},
 		{"a year later", func(g *testGrid) {
-			createCron(g, "* * 1 2 *", "", catalog.RunOnce)
+			createCron(g, "* * 1 2 *", "", fsm.RunMissedOnce)
 			g.now = noon.AddDate(1, 0, 0)
 		}, []string{"backup.create t1 2026-02-01T23:59:00Z"}, "2027-02-01T00:00:00Z"},
 		{"missed slots are skipped", func(g *testGrid) {
-			createCron(g, "0 13 * * *", "", catalog.Skip)
+			createCron(g, "0 13 * * *", "", fsm.SkipMissed)
 			g.now = noon.Add(66 * time.Minute)
 		}, nil, "2026-01-16T13:00:00Z"},
 		{"a little late is not missed", func(g *testGrid) {
-			createCron(g, "0 13 * * *", "", catalog.Skip)
+			createCron(g, "0 13 * * *", "", fsm.SkipMissed)
 			g.now = noon.Add(64 * time.Minute)
 		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
 		{"the previous backup is still open", func(g *testGrid) {
@@ -99,12 +100,12 @@ func TestSchedule(t *testing.T) {
 		}, nil, "2026-01-16T13:00:00Z"},
 		{"a task that is off", func(g *testGrid) {
 			createCron(g, "0 13 * * *", "", "")
-			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Enabled: &off})
+			g.do("user:admin", &command.UpdateTask{ID: "t1", Enabled: &off})
 			g.now = noon.Add(time.Hour)
 		}, nil, ""},
 		{"a schedule that is off", func(g *testGrid) {
 			createCron(g, "0 13 * * *", "", "")
-			g.do("user:admin", &catalogcmd.UpdateSchedule{ID: "sch", Enabled: &off})
+			g.do("user:admin", &command.UpdateSchedule{ID: "sch", Enabled: &off})
 			g.now = noon.Add(time.Hour)
 		}, nil, ""},
 		{"a fixed interval, counted from the assignment", func(g *testGrid) {
@@ -124,37 +125,37 @@ func TestSchedule(t *testing.T) {
 			g.now = noon.Add(-10 * time.Hour)
 		}, nil, "2026-01-15T14:00:00Z"},
 		{"a calendar", func(g *testGrid) {
-			createSchedule(g, catalogcmd.CreateSchedule{
-				Calendar: []fsm.Rule{{Weekdays: []string{"fri"}, Nth: 3, At: []string{"02:30"}}},
+			createSchedule(g, command.CreateSchedule{
+				Calendar: []calendar.Rule{{Weekdays: []string{"fri"}, Nth: 3, At: []string{"02:30"}}},
 				Zone:     "Europe/Berlin",
 			})
 			g.now = noon.Add(14 * time.Hour)
 		}, []string{"backup.create t1 2026-01-16T01:30:00Z"}, "2026-02-20T01:30:00Z"},
 		{"within its window", func(g *testGrid) {
-			createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
+			createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
 			g.now = noon.Add(3 * time.Hour)
 		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
 		{"after its window", func(g *testGrid) {
-			createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
+			createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
 			g.now = noon.Add(3*time.Hour + time.Second)
 		}, nil, "2026-01-16T13:00:00Z"},
 		{"paused", func(g *testGrid) {
-			createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *"})
+			createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *"})
 			pause(g, 0)
 			g.now = noon.Add(3 * time.Hour)
 		}, nil, ""},
 		{"paused until later", func(g *testGrid) {
-			createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *"})
+			createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *"})
 			pause(g, 90*time.Minute)
 			g.now = noon.Add(61 * time.Minute)
 		}, nil, "2026-01-15T13:30:00Z"},
 		{"slots during a pause are not caught up", func(g *testGrid) {
-			createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13,14 * * *"})
+			createSchedule(g, command.CreateSchedule{Cron: "0 13,14 * * *"})
 			pause(g, 90*time.Minute)
 			g.now = noon.Add(100 * time.Minute)
 		}, nil, "2026-01-15T14:00:00Z"},
 		{"a slot at the end of a pause", func(g *testGrid) {
-			createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *"})
+			createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *"})
 			pause(g, time.Hour)
 			g.now = noon.Add(time.Hour)
 		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
@@ -185,7 +186,7 @@ func rfc(t time.Time) string {
 func (g *testGrid) cancelOpen(task string) {
 	g.t.Helper()
 	for b := range g.view().Backups.By("open", task) {
-		g.do("user:admin", &catalogcmd.CancelBackup{ID: b.ID})
+		g.do("user:admin", &command.CancelBackup{ID: b.ID})
 	}
 }
 
@@ -196,9 +197,9 @@ func TestScheduleOncePerSlot(t *testing.T) {
 	g.now = noon.Add(time.Hour)
 	one, _ := g.plan(plan.Schedule)
 	two, _ := g.plan(plan.Schedule)
-	a := one[0].(*catalogcmd.CreateBackup)
+	a := one[0].(*command.CreateBackup)
 
-	b := two[0].(*catalogcmd.CreateBackup)
+	b := two[0].(*command.CreateBackup)
 	if a.ID != b.ID || len(a.ID) != 26 {
 		t.Fatalf("ids %q and %q", a.ID, b.ID)
 	}
@@ -231,20 +232,20 @@ func TestScheduleRefusesTheFuture(t *testing.T) {
 // The jitter spreads the tasks of a slot: each gets one backup, at its own time within the jitter.
 func TestScheduleJitter(t *testing.T) {
 	g := newGrid(t)
-	createSchedule(g, catalogcmd.CreateSchedule{Cron: "0 13 * * *", Jitter: 10 * time.Minute})
+	createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *", Jitter: 10 * time.Minute})
 	id := "sch"
 	for i := range 50 {
-		g.task(fmt.Sprintf("x%02d", i), "c1", func(c *catalogcmd.CreateTask) { c.Schedule = id })
+		g.task(fmt.Sprintf("x%02d", i), "c1", func(c *command.CreateTask) { c.Schedule = id })
 	}
 
-	slot := fsm.At(noon.Add(time.Hour))
+	slot := table.At(noon.Add(time.Hour))
 	begun := make(map[string]time.Duration)
 	for _, next := g.plan(plan.Schedule); len(begun) < 51 &&
 		next.Before(noon.Add(2*time.Hour)); _, next = g.plan(plan.Schedule) {
 		g.now = next
 		do, _ := g.plan(plan.Schedule)
 		for _, cmd := range do {
-			c := cmd.(*catalogcmd.CreateBackup)
+			c := cmd.(*command.CreateBackup)
 			_, twice := begun[c.Task]
 			if twice || c.Slot != slot {
 				t.Fatalf("%+v", c)
@@ -270,7 +271,7 @@ func TestScheduleJitter(t *testing.T) {
 // A jitter longer than the time between slots makes backups less frequent, but stops no task.
 func TestScheduleLongJitter(t *testing.T) {
 	g := newGrid(t)
-	createSchedule(g, catalogcmd.CreateSchedule{Cron: "* * * * *", Jitter: time.Hour})
+	createSchedule(g, command.CreateSchedule{Cron: "* * * * *", Jitter: time.Hour})
 
 	for range 180 {
 		g.now = g.now.Add(time.Minute)
@@ -287,7 +288,7 @@ func TestScheduleLongJitter(t *testing.T) {
 // saving time begins or ends.
 func TestScheduleOncePerDay(t *testing.T) {
 	g := newGrid(t)
-	createCron(g, "30 2 * * *", "Europe/Berlin", catalog.RunOnce)
+	createCron(g, "30 2 * * *", "Europe/Berlin", fsm.RunMissedOnce)
 	rnd := rand.New(rand.NewPCG(3, 4))
 	days := make(map[string]int)
 
@@ -302,7 +303,7 @@ func TestScheduleOncePerDay(t *testing.T) {
 		g.now = real.Add(time.Duration(rnd.Int64N(int64(2*time.Hour))) - time.Hour) // the time on the leader's clock
 		do, _ := g.plan(plan.Schedule)
 		for _, cmd := range do {
-			c := cmd.(*catalogcmd.CreateBackup)
+			c := cmd.(*command.CreateBackup)
 			days[c.Slot.Time().In(zone).Format(time.DateOnly)]++
 			g.do("plan:schedule", c)
 			g.cancelOpen("t1")

@@ -9,14 +9,13 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // suspectScrubPause returns the minimum time between two scrubs when damage is suspected. It limits
 // their cost, so it is short for a small copy.
-func suspectScrubPause(c *catalog.RepositoryCopy) time.Duration {
+func suspectScrubPause(c *fsm.RepositoryCopy) time.Duration {
 	const bytesPerSecond = 1 << 20
 
 	return time.Duration(min(max(c.Bytes/bytesPerSecond, 30), 3600)) * time.Second
@@ -74,8 +73,8 @@ func (s *scrubSchedule) decide(v *fsm.View, now time.Time) (cmds []fsm.Command, 
 		}
 
 		repository := s.dueByStorage[storage].queue[0].id
-		cmds = append(cmds, &jobcmd.CreateJob{
-			Kind:       catalog.ScrubJob,
+		cmds = append(cmds, &command.CreateJob{
+			Kind:       fsm.ScrubJob,
 			Repository: repository,
 			Node:       storage,
 			ID:         deriveID("scrub", repository, storage, scrubIDSuffix(copyOf(v, repository, storage))),
@@ -88,7 +87,7 @@ func (s *scrubSchedule) decide(v *fsm.View, now time.Time) (cmds []fsm.Command, 
 // update applies the changes since the last run. It returns false if they are unknown.
 func (s *scrubSchedule) update(old, v *fsm.View) bool {
 	lost := make(map[string]bool) // storages whose number of lost blobs has changed
-	ok := eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
+	ok := eachChange(old.Repositories, v.Repositories, func(before, after *fsm.Repository) {
 		for r := range rowVersions(before, after) {
 			for _, storage := range r.Storages {
 				s.schedule(r.ID, storage, time.Time{})
@@ -98,7 +97,7 @@ func (s *scrubSchedule) update(old, v *fsm.View) bool {
 		if after != nil && after.HasData {
 			s.scheduleAll(after)
 		}
-	}) && eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+	}) && eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *fsm.RepositoryCopy) {
 		repoCopy := cmp.Or(after, before)
 		if before == nil || after == nil || before.Lost != after.Lost {
 			lost[repoCopy.Storage] = true
@@ -108,7 +107,7 @@ func (s *scrubSchedule) update(old, v *fsm.View) bool {
 		if ok && r.HasData && slices.Contains(r.Storages, repoCopy.Storage) {
 			s.schedule(r.ID, repoCopy.Storage, s.nextScrub(r, repoCopy.Storage))
 		}
-	}) && eachChange(old.Nodes, v.Nodes, func(before, after *grid.Node) {
+	}) && eachChange(old.Nodes, v.Nodes, func(before, after *fsm.Node) {
 		if before == nil || after == nil || before.Capacity.Lost != after.Capacity.Lost {
 			lost[cmp.Or(after, before).ID] = true
 		}
@@ -132,7 +131,7 @@ func (s *scrubSchedule) update(old, v *fsm.View) bool {
 }
 
 // scheduleAll calculates when a repository is due on each of its storages.
-func (s *scrubSchedule) scheduleAll(r *catalog.Repository) {
+func (s *scrubSchedule) scheduleAll(r *fsm.Repository) {
 	for _, storage := range r.Storages {
 		s.schedule(r.ID, storage, s.nextScrub(r, storage))
 	}
@@ -143,7 +142,7 @@ func (s *scrubSchedule) schedule(repository, storage string, at time.Time) {
 }
 
 // nextScrub returns when a storage should scrub a repository again, or zero for never.
-func (s *scrubSchedule) nextScrub(r *catalog.Repository, storage string) (at time.Time) {
+func (s *scrubSchedule) nextScrub(r *fsm.Repository, storage string) (at time.Time) {
 	repoCopy := copyOf(s.view, r.ID, storage)
 	switch {
 	case s.interval <= 0:
@@ -170,16 +169,16 @@ func (s *scrubSchedule) nextScrub(r *catalog.Repository, storage string) (at tim
 
 // copyOf returns a storage's copy of a repository, which is empty if the storage has not
 // reported it.
-func copyOf(v *fsm.View, repository, storage string) *catalog.RepositoryCopy {
-	id := catalog.RepositoryCopyID(repository, storage)
+func copyOf(v *fsm.View, repository, storage string) *fsm.RepositoryCopy {
+	id := fsm.RepositoryCopyID(repository, storage)
 	if repoCopy, ok := v.RepositoryCopies.Get(id); ok {
 		return repoCopy
 	}
-	return &catalog.RepositoryCopy{Meta: fsm.Meta{ID: id}}
+	return &fsm.RepositoryCopy{Meta: table.Meta{ID: id}}
 }
 
 // scrubIDSuffix distinguishes a new scrub from the last one in the job's id.
-func scrubIDSuffix(repoCopy *catalog.RepositoryCopy) string {
+func scrubIDSuffix(repoCopy *fsm.RepositoryCopy) string {
 	return fmt.Sprint(repoCopy.ScrubbedAt, repoCopy.TriedAt)
 }
 

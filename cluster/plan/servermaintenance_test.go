@@ -7,41 +7,36 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 )
 
 // A server in maintenance gets no orders, neither waiting nor new ones. They follow afterwards.
 func TestServerInMaintenanceGetsNoOrders(t *testing.T) {
 	g := newEmptyGrid(t)
 	id := g.servers(1)[0]
-	managed, host := sesamstate.Managed, "h-"+id
-	g.do("user:admin", &sesamcmd.UpdateServer{ID: id, Mode: &managed})
+	managed, host := fsm.Managed, "h-"+id
+	g.do("user:admin", &command.UpdateServer{ID: id, Mode: &managed})
 	g.completeSync(id)
 
-	g.do("node:"+host, &sesamcmd.ObserveObjects{
+	g.do("node:"+host, &command.ObserveObjects{
 		Server:  id,
 		Kind:    fsm.ServerTask,
 		Objects: []fsm.Observed{{Name: "nightly"}, {Name: "other"}},
 	})
 
-	g.do("user:admin", &sesamcmd.CreateLaunch{ID: "launch", Server: id, Task: "nightly"})
-	for _, mode := range []grid.NodeMode{grid.Draining, grid.Maintenance} {
+	g.do("user:admin", &command.CreateLaunch{ID: "launch", Server: id, Task: "nightly"})
+	for _, mode := range []fsm.NodeMode{fsm.Draining, fsm.Maintenance} {
 		g.mode(id, mode)
-		err := g.try("user:admin", &sesamcmd.CreateLaunch{ID: "late", Server: id, Task: "other"})
+		err := g.try("user:admin", &command.CreateLaunch{ID: "late", Server: id, Task: "other"})
 		if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "it is ") {
 			t.Errorf("a launch on a server in mode %s: %v", mode, err)
 		}
 	}
 
-	g.do("user:admin", &accesscmd.CreateUser{
+	g.do("user:admin", &command.CreateUser{
 		ID:       "new",
 		Name:     "new",
-		Groups:   []string{access.Operators},
+		Groups:   []string{fsm.Operators},
 		Password: "x",
 	})
 
@@ -54,14 +49,14 @@ func TestServerInMaintenanceGetsNoOrders(t *testing.T) {
 		t.Errorf("in maintenance, the server gets a %s job", j.Kind)
 	}
 
-	g.mode(id, grid.Active)
+	g.mode(id, fsm.Active)
 	runPlans(g, plans)
-	got := make(map[catalog.JobKind]bool)
+	got := make(map[fsm.JobKind]bool)
 	for j := range g.view().Jobs.By("active", host) {
 		got[j.Kind] = true
 	}
 
-	if !got[catalog.SyncJob] || !got[catalog.LaunchJob] || !got[catalog.CertifyJob] {
+	if !got[fsm.SyncJob] || !got[fsm.LaunchJob] || !got[fsm.CertifyJob] {
 		t.Errorf("after the maintenance, the server gets %v", got)
 	}
 }

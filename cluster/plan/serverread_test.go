@@ -6,8 +6,7 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 )
 
 func TestServerThatNobodyReadsIsUnreachable(t *testing.T) {
@@ -26,15 +25,15 @@ func TestServerThatNobodyReadsIsUnreachable(t *testing.T) {
 	}
 
 	for range 5 {
-		g.do(monitor, &sesamcmd.ConfirmRead{ID: id})
-		after(sesamstate.ConfirmInterval, true)
+		g.do(monitor, &command.ConfirmRead{ID: id})
+		after(fsm.ConfirmInterval, true)
 	}
 
-	after(sesamstate.MaxUnread, false)
-	if err := g.try(monitor, &sesamcmd.ConfirmRead{ID: id}); fsm.CodeOf(err) != fsm.Conflict {
+	after(fsm.MaxUnread, false)
+	if err := g.try(monitor, &command.ConfirmRead{ID: id}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("got %v, want a conflict that makes the node report again", err)
 	}
 
-	g.do(monitor, &sesamcmd.ObserveServer{ID: id})
+	g.do(monitor, &command.ObserveServer{ID: id})
 	after(time.Second, true)
 }

@@ -6,20 +6,18 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/run"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 const readOnly = "the disk of /srv/bcm is read-only"
 
 func (g *testGrid) markSick(id string) {
 	g.t.Helper()
-	g.do("plan:members", &gridcmd.MarkNode{
+	g.do("plan:members", &command.MarkNode{
 		ID:     id,
-		From:   grid.Online,
-		To:     grid.Degraded,
+		From:   fsm.Online,
+		To:     fsm.Degraded,
 		Reason: readOnly,
 		Sick:   true,
 	})
@@ -34,7 +32,7 @@ func TestCopyTakesOverFromASickStorage(t *testing.T) {
 	g.backUp()
 	g.wantStorages("far", "s1")
 
-	g.mark("s1", grid.Online)
+	g.mark("s1", fsm.Online)
 	g.settle()
 	g.wantIntact("far", "s1")
 }
@@ -44,12 +42,12 @@ func TestDowntimeOfTheManagersMovesNoData(t *testing.T) {
 	g := newGridWithCopyOn(t, nil)
 	g.addAt("spare", "here", nil)
 
-	lastSeen := fsm.At(g.now)
+	lastSeen := table.At(g.now)
 	g.now = g.now.Add(60 * time.Hour)
-	g.do("plan:members", &gridcmd.MarkNode{
+	g.do("plan:members", &command.MarkNode{
 		ID:       "s1",
-		From:     grid.Online,
-		To:       grid.Offline,
+		From:     fsm.Online,
+		To:       fsm.Offline,
 		LastSeen: lastSeen,
 	})
 
@@ -68,7 +66,7 @@ func TestBackupWaitsForItsOnlyStorage(t *testing.T) {
 	g.markSick("s1")
 	g.wantWaiting(g.backUp(), "s1 can't work: "+readOnly)
 
-	g.mark("s1", grid.Online)
+	g.mark("s1", fsm.Online)
 	g.settle()
 	g.wantIntact("s1")
 }
@@ -82,12 +80,12 @@ func TestBackupLeavesANodeThatCannotGoOn(t *testing.T) {
 			g.wait(10 * time.Second)
 		},
 		"its mount hangs": func(g dividedGrid) {
-			g.do("node:b1", &catalogcmd.InterruptBackup{ID: "big", Attempt: 1, Reason: run.StalledReason + ": /srv"})
+			g.do("node:b1", &command.InterruptBackup{ID: "big", Attempt: 1, Reason: fsm.StalledReason + ": /srv"})
 		},
 	} {
 		g := newDividedGrid(t)
 		a, _ := g.view().Assignments.Get("c1")
-		g.do("plan:assign", &catalogcmd.PutAssignment{
+		g.do("plan:assign", &command.PutAssignment{
 			Client:   "c1",
 			From:     a.Index,
 			Managers: []string{"b1"},

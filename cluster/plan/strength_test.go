@@ -5,28 +5,24 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
-	"bcm/fsm/volumes"
 )
 
-var monthOfCompliance = bucket.Locks{Mode: bucket.Compliance, Period: 30 * 24 * time.Hour}
+var monthOfCompliance = fsm.BucketLocks{Mode: fsm.ComplianceLock, Period: 30 * 24 * time.Hour}
 
 // addAt starts a storage at a site, on a disk or with locks in a bucket.
-func (g *bucketGrid) addAt(id, site string, locks *bucket.Locks) {
+func (g *bucketGrid) addAt(id, site string, locks *fsm.BucketLocks) {
 	g.t.Helper()
 	if locks == nil {
 		g.add(id, id, "")
 	} else {
 		g.add(id, id, "bucket-"+id)
-		g.report(id, func(r *bucket.Report) { r.Locks = *locks })
+		g.report(id, func(r *fsm.BucketReport) { r.Locks = *locks })
 		g.use(id, 50)
 	}
 
-	g.do("user:admin", &gridcmd.UpdateNode{ID: id, Site: &site})
+	g.do("user:admin", &command.UpdateNode{ID: id, Site: &site})
 	g.settle()
 }
 
@@ -36,7 +32,7 @@ func (g *bucketGrid) use(id string, percent int64) {
 	capacity := n.Capacity
 	capacity.Total, capacity.Free = 100<<30, (100-percent)<<30
 
-	g.do("node:"+id, &gridcmd.ReportNode{
+	g.do("node:"+id, &command.ReportNode{
 		ID:          id,
 		Addresses:   n.Addresses,
 		Understands: fsm.Version,
@@ -45,7 +41,7 @@ func (g *bucketGrid) use(id string, percent int64) {
 }
 
 // newGridWithCopyOn creates a grid whose backup is on the disk s1, and on "far" at another site.
-func newGridWithCopyOn(t *testing.T, locks *bucket.Locks) *bucketGrid {
+func newGridWithCopyOn(t *testing.T, locks *fsm.BucketLocks) *bucketGrid {
 	g := newBucketGrid(t, 2)
 	g.addAt("s1", "here", nil)
 	g.backUp()
@@ -57,18 +53,18 @@ func newGridWithCopyOn(t *testing.T, locks *bucket.Locks) *bucketGrid {
 
 func TestAutomaticVolumeIsNeverWeaker(t *testing.T) {
 	const noLock = "no copy that is locked like that on far"
-	governance := bucket.Locks{Mode: bucket.Governance, Period: monthOfCompliance.Period}
-	shorter := bucket.Locks{Mode: bucket.Compliance, Period: time.Hour}
+	governance := fsm.BucketLocks{Mode: fsm.GovernanceLock, Period: monthOfCompliance.Period}
+	shorter := fsm.BucketLocks{Mode: fsm.ComplianceLock, Period: time.Hour}
 
 	for name, c := range map[string]struct {
-		full, other *bucket.Locks // nil for a disk
+		full, other *fsm.BucketLocks // nil for a disk
 		site, loss  string
 	}{
 		"a disk after a lock":       {&monthOfCompliance, nil, "there", noLock},
-		"a bucket without a lock":   {&monthOfCompliance, &bucket.Locks{}, "there", noLock},
+		"a bucket without a lock":   {&monthOfCompliance, &fsm.BucketLocks{}, "there", noLock},
 		"a lock that can be lifted": {&monthOfCompliance, &governance, "there", noLock},
 		"a shorter lock":            {&monthOfCompliance, &shorter, "there", noLock},
-		"a disk after a bucket":     {&bucket.Locks{}, nil, "there", "no copy in a bucket"},
+		"a disk after a bucket":     {&fsm.BucketLocks{}, nil, "there", "no copy in a bucket"},
 		"a disk at the first site":  {nil, nil, "here", "copies at only 1 of 2 sites"},
 		"a disk at a third site":    {nil, nil, "elsewhere", ""},
 		"a stricter lock":           {&governance, &monthOfCompliance, "there", ""},
@@ -85,11 +81,11 @@ func TestAutomaticVolumeIsNeverWeaker(t *testing.T) {
 			}
 
 			if c.loss != "" {
-				g.do("user:admin", &catalogcmd.ExtendRepository{ID: repo, Storages: []string{"s1", "other"}})
+				g.do("user:admin", &command.ExtendRepository{ID: repo, Storages: []string{"s1", "other"}})
 			}
 
 			v, r := g.view(), g.repository()
-			wantText(t, "the new volume", placement.VolumeWeakening(v, r, volumes.Newest(v.Tables, r)), c.loss)
+			wantText(t, "the new volume", placement.VolumeWeakening(v, r, fsm.NewestVolume(v.Tables, r)), c.loss)
 		})
 	}
 }
@@ -97,20 +93,20 @@ func TestAutomaticVolumeIsNeverWeaker(t *testing.T) {
 func TestAutomaticVolumeFindsTheLock(t *testing.T) {
 	g := newGridWithCopyOn(t, &monthOfCompliance)
 	for _, id := range []string{"k1", "k2", "k3", "k4"} {
-		g.addAt(id, "there", &bucket.Locks{})
+		g.addAt(id, "there", &fsm.BucketLocks{})
 	}
 
 	g.addAt("locked", "elsewhere", &monthOfCompliance)
 	g.use("far", 86)
 	g.backUp()
-	wantText(t, "the new volume", volumes.Newest(g.view().Tables, g.repository()).Storages, "[s1 locked]")
+	wantText(t, "the new volume", fsm.NewestVolume(g.view().Tables, g.repository()).Storages, "[s1 locked]")
 }
 
 func TestDrainPrefersAnotherLock(t *testing.T) {
 	g := newGridWithCopyOn(t, &monthOfCompliance)
 	g.addAt("s2", "there", nil)
 	g.addAt("locked", "there", &monthOfCompliance)
-	g.mode("far", grid.Draining)
+	g.mode("far", fsm.Draining)
 	g.settle()
 	g.wantIntact("s1", "locked")
 }
@@ -119,16 +115,16 @@ func TestDrainPrefersAnotherLock(t *testing.T) {
 func TestSurplusCopyIsTheWeakest(t *testing.T) {
 	g := newGridWithCopyOn(t, &monthOfCompliance)
 	g.addAt("s2", "elsewhere", nil)
-	g.mark("far", grid.Offline)
+	g.mark("far", fsm.Offline)
 	g.wait(2 * time.Hour)
 	g.wantStorages("s1", "far", "s2")
 
-	g.mark("s1", grid.Offline)
+	g.mark("s1", fsm.Offline)
 	g.wait(30 * time.Minute)
 	g.wantStorages("s2", "s1", "far")
 
-	g.mark("far", grid.Online)
-	g.mark("s1", grid.Online)
+	g.mark("far", fsm.Online)
+	g.mark("s1", fsm.Online)
 	g.settle()
 	g.wantIntact("s2", "far")
 }
@@ -136,14 +132,14 @@ func TestSurplusCopyIsTheWeakest(t *testing.T) {
 func TestCopyReturnsToTheOtherSite(t *testing.T) {
 	g := newGridWithCopyOn(t, nil)
 	g.addAt("s2", "here", nil)
-	g.mark("far", grid.Offline)
+	g.mark("far", fsm.Offline)
 	g.wait(2 * time.Hour)
 	g.backUp()
 	if !g.view().HasCompleteCopy(g.repository(), "s2") {
 		t.Error("s2 has no copy during the outage")
 	}
 
-	g.mark("far", grid.Online)
+	g.mark("far", fsm.Online)
 	g.settle()
 	g.wantIntact("s1", "far")
 }

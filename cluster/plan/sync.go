@@ -7,12 +7,9 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/remote"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
 )
 
 // Sync manages SEP sesam servers. It assigns each server to a node that monitors it, and brings
@@ -28,12 +25,12 @@ func Sync(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	s.expirePasswords()
 	for server := range v.Servers.All() {
 		s.assignMonitor(server)
-		if server.ReadAt != 0 && server.Reachable() && s.isDue(server.ReadAt.Add(sesamstate.MaxUnread)) {
-			s.cmds = append(s.cmds, &sesamcmd.MarkUnread{ID: server.ID, ReadAt: server.ReadAt})
+		if server.ReadAt != 0 && server.Reachable() && s.isDue(server.ReadAt.Add(fsm.MaxUnread)) {
+			s.cmds = append(s.cmds, &command.MarkUnread{ID: server.ID, ReadAt: server.ReadAt})
 		}
 
 		n, ok := v.Nodes.Get(server.ID)
-		if ok && n.Mode == grid.Maintenance {
+		if ok && n.Mode == fsm.Maintenance {
 			continue // the server is only monitored; changes follow after the maintenance
 		}
 
@@ -53,7 +50,7 @@ type syncPass struct {
 }
 
 // isDue reports whether a time has come.
-func (s *syncPass) isDue(at fsm.Time) bool {
+func (s *syncPass) isDue(at table.Time) bool {
 	if t := at.Time(); t.After(s.now) {
 		s.next = earlier(s.next, t)
 		return false
@@ -67,16 +64,16 @@ func (s *syncPass) expirePasswords() {
 		if !s.isDue(p.Expires) {
 			return
 		}
-		s.cmds = append(s.cmds, &sesamcmd.ExpirePassword{ID: p.ID})
+		s.cmds = append(s.cmds, &command.ExpirePassword{ID: p.ID})
 	}
 }
 
 // assignMonitor assigns a server to a node that can reach it: the one through which it is
 // connected, or else a manager. The node does not change while it is up.
-func (s *syncPass) assignMonitor(server *sesamstate.SesamServer) {
+func (s *syncPass) assignMonitor(server *fsm.SesamServer) {
 	to := s.monitorFor(server)
 	if to != server.Monitor {
-		s.cmds = append(s.cmds, &sesamcmd.AssignMonitor{
+		s.cmds = append(s.cmds, &command.AssignMonitor{
 			ID:   server.ID,
 			From: server.Monitor,
 			To:   to,
@@ -85,7 +82,7 @@ func (s *syncPass) assignMonitor(server *sesamstate.SesamServer) {
 }
 
 // monitorFor returns the node that should monitor a server, or "" if none can.
-func (s *syncPass) monitorFor(server *sesamstate.SesamServer) string {
+func (s *syncPass) monitorFor(server *fsm.SesamServer) string {
 	if server.Via != "" {
 		return readyMonitor(s.v, server.Via)
 	}
@@ -94,7 +91,7 @@ func (s *syncPass) monitorFor(server *sesamstate.SesamServer) string {
 	}
 
 	var all []string
-	for m := range s.v.Nodes.By("role", grid.RoleManager) {
+	for m := range s.v.Nodes.By("role", fsm.RoleManager) {
 		if id := readyMonitor(s.v, m.ID); id != "" {
 			all = append(all, id)
 		}
@@ -112,28 +109,28 @@ func (s *syncPass) monitorFor(server *sesamstate.SesamServer) string {
 // readyMonitor returns id if that node is up and can connect to servers, or else "".
 func readyMonitor(v *fsm.View, id string) string {
 	n, ok := v.Nodes.Get(id)
-	if ok && n.Works() && n.Mode != grid.Maintenance && n.CanActAs(grid.RoleSesam) {
+	if ok && n.Works() && n.Mode != fsm.Maintenance && n.CanActAs(fsm.RoleSesam) {
 		return id
 	}
 	return ""
 }
 
 // assignJobs gives waiting orders of a server to the node that monitors it.
-func (s *syncPass) assignJobs(server *sesamstate.SesamServer) {
+func (s *syncPass) assignJobs(server *fsm.SesamServer) {
 	s.assignJobsInIndex("sync", server)
 	s.assignJobsInIndex("launched", server)
 }
 
 // assignJobsInIndex assigns the waiting jobs of a server that an index of the jobs lists.
-func (s *syncPass) assignJobsInIndex(index string, server *sesamstate.SesamServer) {
+func (s *syncPass) assignJobsInIndex(index string, server *fsm.SesamServer) {
 	for j := range s.v.Jobs.By(index, server.ID) {
 		// assignMonitor finds another node in the same pass
 		if !j.Status.Waits() || readyMonitor(s.v, server.Monitor) == "" {
 			continue
 		}
 
-		if s.isDue(fsm.At(waitingJob(j).retryAt(maxRunRetryPause))) {
-			s.cmds = append(s.cmds, &jobcmd.AssignJob{
+		if s.isDue(table.At(waitingJob(j).retryAt(maxRunRetryPause))) {
+			s.cmds = append(s.cmds, &command.AssignJob{
 				ID:      j.ID,
 				From:    j.Status,
 				Attempt: j.Attempt,
@@ -144,8 +141,8 @@ func (s *syncPass) assignJobsInIndex(index string, server *sesamstate.SesamServe
 }
 
 // compare compares a managed server with its desired state.
-func (s *syncPass) compare(server *sesamstate.SesamServer) {
-	if server.Mode != sesamstate.Managed || !server.Reachable() {
+func (s *syncPass) compare(server *fsm.SesamServer) {
+	if server.Mode != fsm.Managed || !server.Reachable() {
 		return
 	}
 	if server.Sync.TakingOver || s.v.Jobs.Count("sync", server.ID) > 0 {
@@ -159,11 +156,11 @@ func (s *syncPass) compare(server *sesamstate.SesamServer) {
 	switch {
 	case len(steps) == 0:
 		if !server.Sync.Compared(revision) || server.Sync.Failures > 0 || len(server.Sync.Drift) > 0 {
-			s.cmds = append(s.cmds, &sesamcmd.MarkInSync{ID: server.ID, Revision: revision})
+			s.cmds = append(s.cmds, &command.MarkInSync{ID: server.ID, Revision: revision})
 		}
-	case server.Policy != sesamstate.Repair &&
+	case server.Policy != fsm.RepairDrift &&
 		len(fresh) == 0 &&
-		s.handleDrift(server, remote.Without(steps, changed), remote.StepHashes(changed), revision):
+		s.handleDrift(server, fsm.WithoutSteps(steps, changed), fsm.StepHashes(changed), revision):
 	case len(changed) == 0: // all changes of the cluster have arrived
 	case s.isDue(server.Sync.RetryAt):
 		s.createSyncJob(server, changed, revision)
@@ -173,14 +170,14 @@ func (s *syncPass) compare(server *sesamstate.SesamServer) {
 }
 
 // createSyncJob creates an order to carry out steps on a server, if there are any.
-func (s *syncPass) createSyncJob(server *sesamstate.SesamServer, steps []fsm.Step, revision uint64) {
+func (s *syncPass) createSyncJob(server *fsm.SesamServer, steps []fsm.Step, revision uint64) {
 	if len(steps) > 0 {
-		s.cmds = append(s.cmds, &sesamcmd.CreateSync{
+		s.cmds = append(s.cmds, &command.CreateSync{
 			ID: deriveID("sync", server.ID, strconv.FormatUint(server.Index, 10),
 				strconv.FormatUint(revision, 10)),
 			Server:   server.ID,
 			Revision: revision,
-			Steps:    steps[:min(len(steps), sesamstate.MaxSteps)],
+			Steps:    steps[:min(len(steps), fsm.MaxSteps)],
 		})
 	}
 }
@@ -189,7 +186,7 @@ func (s *syncPass) createSyncJob(server *sesamstate.SesamServer, steps []fsm.Ste
 // whether there was anything to do. steps excludes pendingChanges, the cluster's own changes that
 // the server still lacks.
 func (s *syncPass) handleDrift(
-	server *sesamstate.SesamServer,
+	server *fsm.SesamServer,
 	steps []fsm.Step,
 	pendingChanges []uint64,
 	revision uint64,
@@ -208,18 +205,18 @@ func (s *syncPass) handleDrift(
 		return step.Adoptable() || step.Do == fsm.DisableStep
 	}
 
-	drift := remote.Drift(steps)
+	drift := fsm.Drift(steps)
 	switch {
-	case server.Sync.Compared(revision) && remote.SameDrift(drift, server.Sync.Drift):
+	case server.Sync.Compared(revision) && fsm.SameDrift(drift, server.Sync.Drift):
 		return false
-	case server.Policy == sesamstate.Adopt && slices.ContainsFunc(steps, adoptable):
-		s.cmds = append(s.cmds, &sesamcmd.AdoptDrift{
+	case server.Policy == fsm.AdoptDrift && slices.ContainsFunc(steps, adoptable):
+		s.cmds = append(s.cmds, &command.AdoptDrift{
 			ID:       server.ID,
 			Revision: revision,
 			From:     server.Index,
 		})
 	default:
-		s.cmds = append(s.cmds, &sesamcmd.RecordDrift{
+		s.cmds = append(s.cmds, &command.RecordDrift{
 			ID:           server.ID,
 			Drift:        drift,
 			PendingSteps: pendingChanges,

@@ -10,12 +10,9 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
-	"bcm/fsm/volumes"
+	"bcm/fsm/table"
 )
 
 // Volumes continues a repository on further storages when a backup writes to a full one. It also
@@ -54,7 +51,7 @@ var volumePlan = objectPlan{
 				return nil, time.Time{}
 			}
 
-			p := volumePass{v: v, now: fsm.At(now), chooser: chooser}
+			p := volumePass{v: v, now: table.At(now), chooser: chooser}
 			p.decide(r)
 
 			return p.cmds, p.next
@@ -68,22 +65,22 @@ func reportChangedVolumes(old, v *fsm.View, touch func(string)) bool {
 
 	return v.Nodes.Same(old.Nodes) && v.Buckets.Same(old.Buckets) &&
 		v.Version() == old.Version() && v.Maintenance() == old.Maintenance() &&
-		eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
+		eachChange(old.Repositories, v.Repositories, func(before, after *fsm.Repository) {
 			touchWhole(cmp.Or(after, before).ID)
 		}) &&
-		eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+		eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *fsm.RepositoryCopy) {
 			touchWhole(cmp.Or(after, before).Repository)
 		}) &&
-		eachChange(old.Usages, v.Usages, func(before, after *catalog.Usage) {
+		eachChange(old.Usages, v.Usages, func(before, after *fsm.RepositoryUsage) {
 			touchWhole(cmp.Or(after, before).Repository)
 		}) &&
-		eachChange(old.Clients, v.Clients, func(before, after *catalog.Client) {
+		eachChange(old.Clients, v.Clients, func(before, after *fsm.Client) {
 			touch(cmp.Or(after, before).Repository)
 		}) &&
-		eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+		eachChange(old.Backups, v.Backups, func(before, after *fsm.Backup) {
 			touch(cmp.Or(after, before).Repository)
 		}) &&
-		eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) {
+		eachChange(old.Jobs, v.Jobs, func(before, after *fsm.Job) {
 			touchWhole(cmp.Or(after, before).Repository)
 		})
 }
@@ -91,20 +88,20 @@ func reportChangedVolumes(old, v *fsm.View, touch func(string)) bool {
 // volumePass decides about one repository.
 type volumePass struct {
 	v       *fsm.View
-	now     fsm.Time
+	now     table.Time
 	chooser func() *placement.Chooser
 	cmds    []fsm.Command
 	next    time.Time
 }
 
-func (p *volumePass) decide(r *catalog.Repository) {
+func (p *volumePass) decide(r *fsm.Repository) {
 	p.extend(r)
 	p.verifyAfterLoss(r)
 
 	// Without clients, there are no requirements, and the data stays where it is.
 	if len(r.Volumes) > 0 && p.v.Clients.Count("repository", r.ID) > 0 {
 		p.next = earlier(p.next, p.chooser().NextChange())
-		for _, volume := range volumes.Further(p.v.Tables, r) {
+		for _, volume := range fsm.FurtherVolumes(p.v.Tables, r) {
 			if cmd := p.place(volume); cmd != nil {
 				p.cmds = append(p.cmds, cmd)
 			}
@@ -113,18 +110,18 @@ func (p *volumePass) decide(r *catalog.Repository) {
 }
 
 // extend adds a volume if a backup writes to a full one.
-func (p *volumePass) extend(r *catalog.Repository) {
-	if p.v.Backups.Count("written", r.ID) == 0 || p.v.Version() < volumes.Since {
+func (p *volumePass) extend(r *fsm.Repository) {
+	if p.v.Backups.Count("written", r.ID) == 0 || p.v.Version() < fsm.VolumesSince {
 		return
 	}
 
-	reason := p.whyFull(volumes.Newest(p.v.Tables, r))
+	reason := p.whyFull(fsm.NewestVolume(p.v.Tables, r))
 	if reason == "" {
 		return
 	}
 
 	if storages, err := p.chooser().AutomaticVolume(r); err == nil {
-		p.cmds = append(p.cmds, &catalogcmd.ExtendRepository{
+		p.cmds = append(p.cmds, &command.ExtendRepository{
 			ID:       r.ID,
 			IfIndex:  r.Index,
 			Storages: storages,
@@ -134,14 +131,14 @@ func (p *volumePass) extend(r *catalog.Repository) {
 }
 
 // whyFull returns why a volume should get no more data, "" if it may.
-func (p *volumePass) whyFull(volume *catalog.Repository) string {
-	if volumes.WasRefused(volume, p.now) {
+func (p *volumePass) whyFull(volume *fsm.Repository) string {
+	if fsm.WasRefused(volume, p.now) {
 		return p.v.NodeName(volume.Storages[0]) + " is full"
 	}
 
 	for _, id := range volume.Storages {
 		n, ok := p.v.Nodes.Get(id)
-		if ok && volumes.IsFull(n) {
+		if ok && fsm.IsVolumeFull(n) {
 			return n.Name + " is nearly full"
 		}
 	}
@@ -150,14 +147,14 @@ func (p *volumePass) whyFull(volume *catalog.Repository) string {
 }
 
 // place returns the next step that brings a volume onto the right storages, nil if there is none.
-func (p *volumePass) place(volume *catalog.Repository) fsm.Command {
+func (p *volumePass) place(volume *fsm.Repository) fsm.Command {
 	busy := p.v.IsBeingChanged(volume)
 	successor := p.chooser().Replacement(volume)
 	if successor != "" && !busy && !p.isRefilling(volume) {
-		return &catalogcmd.PromoteCopy{Repository: volume.ID, From: volume.Index, Storage: successor}
+		return &command.PromoteCopy{Repository: volume.ID, From: volume.Index, Storage: successor}
 	}
 
-	cmd := &catalogcmd.PlaceVolume{ID: volume.ID, From: volume.Index}
+	cmd := &command.PlaceVolume{ID: volume.ID, From: volume.Index}
 	if source := p.copyToMerge(volume); source != "" {
 		cmd.Storages, cmd.RefillFrom = append(slices.Clone(volume.Storages), source), source
 		return cmd
@@ -174,38 +171,38 @@ func (p *volumePass) place(volume *catalog.Repository) fsm.Command {
 	return cmd
 }
 
-func (p *volumePass) isRefilling(volume *catalog.Repository) bool {
-	return volumes.RefillSource(p.v.Tables, volume) != ""
+func (p *volumePass) isRefilling(volume *fsm.Repository) bool {
+	return fsm.RefillSource(p.v.Tables, volume) != ""
 }
 
 // copyToMerge returns a storage whose packs the primary of a volume should fetch, "" if there is
 // none. After a restore of the state, nobody knows which copy is the newest. Packs never change and
 // have random names, so the union of all copies is always right.
-func (p *volumePass) copyToMerge(volume *catalog.Repository) string {
+func (p *volumePass) copyToMerge(volume *fsm.Repository) string {
 	allKnown := !slices.ContainsFunc(volume.Storages, func(id string) bool { return !p.v.Nodes.Has(id) })
 	if !allKnown || p.isRefilling(volume) || placement.IsPrimaryEmptied(p.v, volume) {
 		return ""
 	}
 
-	return volumes.UnrecordedCopy(p.v.Tables, volume)
+	return fsm.UnrecordedCopy(p.v.Tables, volume)
 }
 
 // verifyAfterLoss creates a verification, which finds the backups that need lost data, or have
 // got it back. It reads no files: it is enough to see which packs are missing.
-func (p *volumePass) verifyAfterLoss(r *catalog.Repository) {
+func (p *volumePass) verifyAfterLoss(r *fsm.Repository) {
 	if !r.AwaitsVerification() || p.isRefilling(r) {
 		return
 	}
 
 	if id := deriveID("verify loss", r.ID, fmt.Sprint(int64(r.VolumeLostAt))); !p.v.Jobs.Has(id) {
-		p.cmds = append(p.cmds, &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Repository: r.ID})
+		p.cmds = append(p.cmds, &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Repository: r.ID})
 	}
 }
 
 // volumePrimaries returns the storages on which the further volumes of a repository are written.
 func volumePrimaries(v *fsm.View, repository string) (storages []string) {
 	if r, ok := v.Repositories.Get(repository); ok {
-		for _, volume := range volumes.Further(v.Tables, r) {
+		for _, volume := range fsm.FurtherVolumes(v.Tables, r) {
 			storages = append(storages, volume.Storages[0])
 		}
 	}
@@ -232,8 +229,8 @@ func capableManagers(v *fsm.View, repository string, allowed []string) (capable 
 		return allowed, true
 	}
 
-	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
-		if nodeAllowed(allowed, n.ID) && volumes.CanUse(v.Tables, n, repository) {
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+		if nodeAllowed(allowed, n.ID) && fsm.CanUseVolumes(v.Tables, n, repository) {
 			capable = append(capable, n.ID)
 		}
 	}

@@ -7,16 +7,9 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 	"bcm/fsm/placement"
-	"bcm/fsm/volumes"
 )
 
 func TestVolumeIsAddedForAFullStorage(t *testing.T) {
@@ -34,30 +27,30 @@ func TestVolumeIsAddedForAFullStorage(t *testing.T) {
 			g.fill(90, "s1")
 			g.fill(0, "s2", "s4")
 			for _, id := range []string{"s1", "s3"} {
-				g.do("user:admin", &gridcmd.UpdateNode{ID: id, Site: new("here")})
+				g.do("user:admin", &command.UpdateNode{ID: id, Site: new("here")})
 			}
 		}, "s1 + s3"},
 		"the client may use no other storage": {func(g *volumeGrid) {
-			g.do("user:admin", &gridcmd.UpdateNode{ID: "s1", Site: new("here")})
+			g.do("user:admin", &command.UpdateNode{ID: "s1", Site: new("here")})
 			g.constrain(1, fsm.PlacementChange{Storages: fsm.ConstraintChange{Sites: &[]string{"here"}}})
 			g.fill(90, "s1")
 		}, "s1"},
 		"off for the repository": {func(g *volumeGrid) {
 			g.fill(90, "s1")
-			g.do("user:admin", &catalogcmd.UpdateRepository{ID: "repo-c1", NoAutoExtend: new(true)})
+			g.do("user:admin", &command.UpdateRepository{ID: "repo-c1", NoAutoExtend: new(true)})
 		}, "s1"},
 		"off for all": {func(g *volumeGrid) {
 			g.fill(90, "s1")
-			g.do("user:admin", &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{NoAutoExtend: new(true)}})
+			g.do("user:admin", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{NoAutoExtend: new(true)}})
 		}, "s1"},
 		"the quota is used up": {func(g *volumeGrid) {
 			g.fill(90, "s1")
-			g.do("user:admin", &catalogcmd.UpdateRepository{ID: "repo-c1", Quota: new(int64(100))})
+			g.do("user:admin", &command.UpdateRepository{ID: "repo-c1", Quota: new(int64(100))})
 			g.reportSize("s1", "repo-c1", 100)
 		}, "s1"},
 		"a backup manager is too old": {func(g *volumeGrid) {
 			g.fill(90, "s1")
-			g.report("b2", volumes.Since-1, 0)
+			g.report("b2", fsm.VolumesSince-1, 0)
 		}, "s1"},
 		"a copy would be missing": {func(g *volumeGrid) {
 			g.copyToS2()
@@ -66,7 +59,7 @@ func TestVolumeIsAddedForAFullStorage(t *testing.T) {
 		"the storage of the copy is full": {func(g *volumeGrid) {
 			g.copyToS2()
 			g.fill(90, "s2", "s4")
-			g.do("user:admin", &gridcmd.UpdateNode{ID: "s3", Site: new("elsewhere")})
+			g.do("user:admin", &command.UpdateNode{ID: "s3", Site: new("elsewhere")})
 		}, "s1,s2 + s1,s3"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -89,7 +82,7 @@ func TestVolumeIsAddedAtTheRequestOfABackup(t *testing.T) {
 	g.fill(90, "s3", "s4")
 	b := g.begin()
 
-	request := &catalogcmd.RequestVolume{Backup: b.ID, Full: "repo-c1"}
+	request := &command.RequestVolume{Backup: b.ID, Full: "repo-c1"}
 	wantText(t, "a request of another node", g.try("node:s2", request), "does not run on this node")
 	wantText(t, "the check of the request", placement.CheckVolumeRequest(g.view(), b.ID, "repo-c1"), "")
 
@@ -114,14 +107,14 @@ func TestVolumeCommandsRefuseBadInput(t *testing.T) {
 	g.client("empty")
 	volume := g.extend("s2")
 
-	g.do("user:admin", &gridcmd.UpdateNode{ID: "s4", Site: new("there")})
+	g.do("user:admin", &command.UpdateNode{ID: "s4", Site: new("there")})
 	for _, id := range []string{"s1", "s2", "s3"} {
-		g.do("user:admin", &gridcmd.UpdateNode{ID: id, Site: new("here")})
+		g.do("user:admin", &command.UpdateNode{ID: id, Site: new("here")})
 	}
 
 	g.constrain(1, fsm.PlacementChange{Storages: fsm.ConstraintChange{Sites: &[]string{"here"}}})
 	extend := func(id, volume string, storages ...string) fsm.Command {
-		return &catalogcmd.ExtendRepository{ID: id, Volume: volume, Storages: storages}
+		return &command.ExtendRepository{ID: id, Volume: volume, Storages: storages}
 	}
 
 	const onlyAVolume = "c1.vol2 is only a volume of repository c1"
@@ -137,16 +130,16 @@ func TestVolumeCommandsRefuseBadInput(t *testing.T) {
 		{extend("repo-c1", "repo-empty-v1", "s3"), "is not the id of a volume of repository c1"},
 		{extend("repo-empty", "", "s3"), "repository empty is empty"},
 		{extend(volume.ID, "", "s3"), onlyAVolume},
-		{&catalogcmd.UpdateRepository{ID: volume.ID, Quota: new(int64(1))}, onlyAVolume},
-		{&catalogcmd.CreateClient{ID: "c2", Name: "c2", SharedRepository: volume.Name}, onlyAVolume},
-		{&jobcmd.CreateJob{ID: "j", Kind: catalog.PruneJob, Repository: volume.Name}, onlyAVolume},
-		{&accesscmd.PutACL{Noun: "repositories", Object: volume.Name}, "c1.vol2"},
+		{&command.UpdateRepository{ID: volume.ID, Quota: new(int64(1))}, onlyAVolume},
+		{&command.CreateClient{ID: "c2", Name: "c2", SharedRepository: volume.Name}, onlyAVolume},
+		{&command.CreateJob{ID: "j", Kind: fsm.PruneJob, Repository: volume.Name}, onlyAVolume},
+		{&command.PutACL{Noun: "repositories", Object: volume.Name}, "c1.vol2"},
 	} {
 		wantText(t, fmt.Sprintf("%+v", c.cmd), g.try("user:admin", c.cmd), c.want)
 	}
 
 	g.wantLayout("s1 + s2")
-	g.do("user:admin", &catalogcmd.UpdateRepository{ID: "repo-c1", Name: new("nas")})
+	g.do("user:admin", &command.UpdateRepository{ID: "repo-c1", Name: new("nas")})
 	wantText(t, "the name after a rename", g.repository(volume.ID).Name, "nas.vol2")
 	wantText(t, "the guards", g.view().GuardsOf(volume), fmt.Sprint(g.view().GuardsOf(g.repository("nas"))))
 }
@@ -162,7 +155,7 @@ func TestVolumesAreCopiedAndTrimmed(t *testing.T) {
 	g.work(map[string]bool{b.ID: true})
 
 	incomplete := func() (names []string) {
-		for _, volume := range volumes.All(g.view().Tables, g.repository("c1")) {
+		for _, volume := range fsm.AllVolumes(g.view().Tables, g.repository("c1")) {
 			if !g.view().HasCompleteCopy(volume, "s2") {
 				names = append(names, volume.Name)
 			}
@@ -173,7 +166,7 @@ func TestVolumesAreCopiedAndTrimmed(t *testing.T) {
 
 	// A later backup builds on the packs of a failed one.
 	g.now = g.now.Add(time.Second)
-	g.do("node:"+b.Node, &catalogcmd.FinishBackup{ID: b.ID, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	g.do("node:"+b.Node, &command.FinishBackup{ID: b.ID, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 	wantText(t, "incomplete after a failed backup", incomplete(), "[c1.vol2 c1.vol3]")
 
 	g.settle()
@@ -182,7 +175,7 @@ func TestVolumesAreCopiedAndTrimmed(t *testing.T) {
 	wantText(t, "incomplete after the next backup", incomplete(), "[c1 c1.vol3]")
 
 	g.settle()
-	g.do("user:admin", &jobcmd.CreateJob{ID: "prune", Kind: catalog.PruneJob, Repository: "c1"})
+	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "c1"})
 	g.runPlans()
 
 	node := g.job("prune").Node
@@ -209,7 +202,7 @@ func TestVolumesAreCopiedAndTrimmed(t *testing.T) {
 func TestVolumesShareTheQuota(t *testing.T) {
 	g := newVolumeGrid(t)
 	volume := g.extend("s2")
-	g.do("user:admin", &catalogcmd.UpdateRepository{ID: "repo-c1", Quota: new(int64(100))})
+	g.do("user:admin", &command.UpdateRepository{ID: "repo-c1", Quota: new(int64(100))})
 	b := g.begin()
 
 	for _, c := range []struct{ first, second, wantFirst, wantSecond int64 }{
@@ -234,7 +227,7 @@ func TestVolumeMovesWhenItsStorageIsDrained(t *testing.T) {
 
 	g.fill(90, "s1", "s4")
 	b := g.begin()
-	g.mode("s2", grid.Draining)
+	g.mode("s2", fsm.Draining)
 	for range 4 {
 		g.runPlans()
 		g.work(map[string]bool{b.ID: true})
@@ -252,13 +245,13 @@ func TestVolumeMovesWhenItsStorageIsDrained(t *testing.T) {
 func TestRunsWaitForAnOfflineVolume(t *testing.T) {
 	g := newVolumeGrid(t)
 	g.extend("s2")
-	g.mark("s2", grid.Offline)
+	g.mark("s2", fsm.Offline)
 
 	const want = "s2, which has volume c1.vol2, is offline"
 	wantText(t, "a backup", placement.BackupWait(g.view(), g.begin()).Text, want)
 
-	for _, kind := range []catalog.JobKind{catalog.PruneJob, catalog.VerifyJob} {
-		g.do("user:admin", &jobcmd.CreateJob{ID: string(kind), Kind: kind, Repository: "c1"})
+	for _, kind := range []fsm.JobKind{fsm.PruneJob, fsm.VerifyJob} {
+		g.do("user:admin", &command.CreateJob{ID: string(kind), Kind: kind, Repository: "c1"})
 		wantText(t, string(kind), placement.JobWait(g.view(), g.job(string(kind))).Text, want)
 	}
 
@@ -268,7 +261,7 @@ func TestRunsWaitForAnOfflineVolume(t *testing.T) {
 	s2, _ := g.view().Nodes.Get("s2")
 	wantText(t, "the waiting clients", placement.ImpactOf(g.view(), s2).Waiting, "[c1]")
 
-	g.mark("s2", grid.Online)
+	g.mark("s2", fsm.Online)
 	if got := g.apply(plan.Place); len(got) != 2 {
 		t.Errorf("the plan decided %v, want the backup and one job to start", got)
 	}
@@ -288,10 +281,10 @@ func TestVolumeIsReadFromACopy(t *testing.T) {
 	g.work(nil)
 	wantText(t, "the source for a read of s2 that is behind", source("s2"), "{s3 s3:7446} false")
 
-	g.mark("s3", grid.Offline)
+	g.mark("s3", fsm.Offline)
 	wantText(t, "the last resort", source(""), "{s2 s2:7446} true")
-	wantText(t, "a restore", placement.VolumeWait(g.view(), "repo-c1", volumes.Read).Text, "")
-	wantText(t, "a verification", placement.VolumeWait(g.view(), "repo-c1", volumes.Check).Text, "is offline")
+	wantText(t, "a restore", placement.VolumeWait(g.view(), "repo-c1", fsm.VolumesRead).Text, "")
+	wantText(t, "a verification", placement.VolumeWait(g.view(), "repo-c1", fsm.VolumesChecked).Text, "is offline")
 }
 
 func TestLostVolumeIsReplacedAndVerified(t *testing.T) {
@@ -301,17 +294,17 @@ func TestLostVolumeIsReplacedAndVerified(t *testing.T) {
 	g.fill(90, "s1", "s4")
 	b := g.begin()
 
-	g.mark("s2", grid.Offline)
-	err := g.try("user:admin", &gridcmd.RemoveNode{ID: "s2"})
+	g.mark("s2", fsm.Offline)
+	err := g.try("user:admin", &command.RemoveNode{ID: "s2"})
 	wantText(t, "the removal", err, "the only complete copy of repository c1.vol2 (of client c1)")
 
-	g.do("user:admin", &gridcmd.RemoveNode{ID: "s2", Force: true})
+	g.do("user:admin", &command.RemoveNode{ID: "s2", Force: true})
 	g.expect(plan.Volumes) // the backup must not go on without its packs
 	g.expect(plan.Fail, "backup.interrupt "+b.ID+"/1 storage s2 was removed from the grid")
 
 	g.runPlans()
 	g.wantLayout("s1 + s3")
-	if n := g.view().Jobs.Count("kind", string(catalog.VerifyJob)); n != 1 {
+	if n := g.view().Jobs.Count("kind", string(fsm.VerifyJob)); n != 1 {
 		t.Errorf("there are %d verifications, want 1", n)
 	}
 }
@@ -319,11 +312,11 @@ func TestLostVolumeIsReplacedAndVerified(t *testing.T) {
 func TestOldNodesGetNoOrdersForVolumes(t *testing.T) {
 	g := newVolumeGrid(t)
 	g.extend("s2")
-	g.report("b1", volumes.Since-1, 0)
+	g.report("b1", fsm.VolumesSince-1, 0)
 
-	restore := &jobcmd.CreateJob{
+	restore := &command.CreateJob{
 		ID:      "restore",
-		Kind:    catalog.RestoreJob,
+		Kind:    fsm.RestoreJob,
 		Backup:  "backup-1",
 		Node:    "b1",
 		Restore: fsm.Restore{Target: "/r"},
@@ -331,8 +324,8 @@ func TestOldNodesGetNoOrdersForVolumes(t *testing.T) {
 
 	wantText(t, "a restore on b1", g.try("user:admin", restore), "can't use repositories with several volumes")
 
-	g.report("b2", volumes.Since-1, 0)
-	g.do("user:admin", &jobcmd.CreateJob{ID: "verify", Kind: catalog.VerifyJob, Repository: "c1"})
+	g.report("b2", fsm.VolumesSince-1, 0)
+	g.do("user:admin", &command.CreateJob{ID: "verify", Kind: fsm.VerifyJob, Repository: "c1"})
 	wantText(t, "a backup", g.begin().Status, "queued")
 	g.expect(plan.Place)
 
@@ -345,7 +338,7 @@ func TestForgottenVolumeIsFoundAgain(t *testing.T) {
 	g.reportSize("s2", "repo-c1-v7", 10)
 	g.wantLayout("s1") // without a restore, a storage can't add volumes
 
-	g.do("system:recover", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("5")})
+	g.do("system:recover", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("5")})
 	g.reportSize("s2", "repo-c1-v7", 10)
 	g.reportSize("s3", "repo-c1-v7", 20)
 	g.runPlans()
@@ -362,11 +355,11 @@ func TestForgottenVolumeIsFoundAgain(t *testing.T) {
 
 	// The first volume had moved, too. The packs of the backups that are only there must stay.
 	g.reportSize("s4", "repo-c1", 30)
-	g.do("user:admin", &jobcmd.CreateJob{ID: "prune", Kind: catalog.PruneJob, Repository: "c1"})
+	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "c1"})
 	g.expect(plan.Place)
 	wantText(t, "the prune", placement.JobWait(g.view(), g.job("prune")).Text, "bcm node reclaim s4")
 
-	g.do("user:admin", &catalogcmd.ReleaseCopies{Storage: "s4", Repositories: []string{"repo-c1"}})
+	g.do("user:admin", &command.ReleaseCopies{Storage: "s4", Repositories: []string{"repo-c1"}})
 	g.runPlans()
 	wantText(t, "the prune", g.job("prune").Status, "assigned")
 }

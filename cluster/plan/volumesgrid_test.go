@@ -9,14 +9,8 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/orderdiff"
-	"bcm/fsm/usage"
 )
 
 // volumeGrid is a grid of the newest version in which the repository of client c1 has one backup on
@@ -32,7 +26,7 @@ func newVolumeGrid(t *testing.T) *volumeGrid {
 	t.Helper()
 	g := &volumeGrid{testGrid: newGrid(t), plans: plan.All()}
 	for _, id := range []string{"s2", "s3", "s4"} {
-		g.node(id, grid.RoleStorage)
+		g.node(id, fsm.RoleStorage)
 	}
 
 	for _, id := range []string{"m1", "b1", "b2", "s1", "s2", "s3", "s4"} {
@@ -41,14 +35,14 @@ func newVolumeGrid(t *testing.T) *volumeGrid {
 
 	never := time.Duration(0)
 	g.do("plan:version", &fsm.RaiseVersion{To: fsm.Version})
-	g.do("user:admin", &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{
+	g.do("user:admin", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{
 		PruneEvery:  &never,
 		VerifyEvery: &never,
 		DrillEvery:  &never,
 		ScrubEvery:  &never,
 	}})
 
-	g.do("plan:assign", &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b1"}, Storages: []string{"s1"}})
+	g.do("plan:assign", &command.PutAssignment{Client: "c1", Managers: []string{"b1"}, Storages: []string{"s1"}})
 	g.queue("backup-1", "t1")
 	g.run("backup-1", fsm.Succeeded)
 	g.backups, g.checked = 1, g.view()
@@ -59,9 +53,9 @@ func newVolumeGrid(t *testing.T) *volumeGrid {
 // report sets the version of a node's program, and how many percent of its disk are used.
 func (g *volumeGrid) report(id string, understands int, percent int64) {
 	g.t.Helper()
-	g.do("node:"+id, &gridcmd.ReportNode{
+	g.do("node:"+id, &command.ReportNode{
 		ID:          id,
-		Addresses:   grid.Addresses{Storage: id + ":7446"},
+		Addresses:   fsm.Addresses{Storage: id + ":7446"},
 		Understands: understands,
 		Capacity:    fsm.Capacity{Total: 100 << 30, Free: (100 - percent) << 30},
 	})
@@ -76,7 +70,7 @@ func (g *volumeGrid) fill(percent int64, storages ...string) {
 
 func (g *volumeGrid) reportSize(storage, namespace string, bytes int64) {
 	g.t.Helper()
-	g.do("node:"+storage, &catalogcmd.ReportUsage{Reports: []usage.Report{
+	g.do("node:"+storage, &command.ReportUsage{Reports: []fsm.UsageReport{
 		{Repository: namespace, Blobs: 1, Bytes: bytes},
 	}})
 
@@ -98,7 +92,7 @@ func (g *volumeGrid) checkOrders() {
 	old, now := g.checked, g.view()
 	g.checked = now
 
-	changed, all := orderdiff.Changed(old, now)
+	changed, all := dispatch.NodesWithChangedOrders(old, now)
 	for n := range now.Nodes.All() {
 		if !all && !changed[n.ID] && dispatch.Orders(now, n.ID).Version != dispatch.Orders(old, n.ID).Version {
 			g.t.Errorf("the orders of %s have changed, want it named in %v", n.ID, changed)
@@ -116,7 +110,7 @@ func (g *volumeGrid) settle() {
 }
 
 // begin queues a backup and runs the plans.
-func (g *volumeGrid) begin() *catalog.Backup {
+func (g *volumeGrid) begin() *fsm.Backup {
 	g.t.Helper()
 	g.backups++
 	id := fmt.Sprint("backup-", g.backups)
@@ -143,16 +137,16 @@ func (g *volumeGrid) copyToS2() {
 }
 
 // extend adds a volume as a user, and returns it.
-func (g *volumeGrid) extend(storages ...string) *catalog.Repository {
+func (g *volumeGrid) extend(storages ...string) *fsm.Repository {
 	g.t.Helper()
-	g.do("user:admin", &catalogcmd.ExtendRepository{ID: "repo-c1", Storages: storages})
+	g.do("user:admin", &command.ExtendRepository{ID: "repo-c1", Storages: storages})
 	g.checkOrders()
 
 	ids := g.repository("c1").Volumes
 	return g.repository(ids[len(ids)-1])
 }
 
-func (g *volumeGrid) repository(ref string) *catalog.Repository {
+func (g *volumeGrid) repository(ref string) *fsm.Repository {
 	g.t.Helper()
 	r, ok := g.view().Repositories.Find(ref)
 	if !ok {
@@ -187,7 +181,7 @@ func (g *volumeGrid) granted(storage, node, namespace string) fsm.Grant {
 	return all[i]
 }
 
-func (g *volumeGrid) job(id string) *catalog.Job {
+func (g *volumeGrid) job(id string) *fsm.Job {
 	j, _ := g.view().Jobs.Get(id)
 	return j
 }

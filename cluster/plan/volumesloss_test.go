@@ -6,19 +6,17 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/placement"
+	"bcm/fsm/table"
 )
 
 // startEmpty lets a storage start again without its data, as if its disk were not mounted.
 func (g *volumeGrid) startEmpty(id string) {
 	g.t.Helper()
 	n, _ := g.view().Nodes.Get(id)
-	report := &gridcmd.ReportNode{
+	report := &command.ReportNode{
 		ID:          id,
 		Addresses:   n.Addresses,
 		Understands: n.Understands,
@@ -27,7 +25,7 @@ func (g *volumeGrid) startEmpty(id string) {
 
 	for range 2 {
 		g.now = g.now.Add(time.Second)
-		report.Capacity.Began, report.Capacity.Mark = fsm.At(g.now), fsm.At(g.now)
+		report.Capacity.Began, report.Capacity.Mark = table.At(g.now), table.At(g.now)
 		g.do("node:"+id, report)
 	}
 }
@@ -39,7 +37,7 @@ func TestEmptiedVolumeIsVerified(t *testing.T) {
 	g.startEmpty("s2")
 	g.settle()
 
-	if n := g.view().Jobs.Count("kind", string(catalog.VerifyJob)); n != 1 {
+	if n := g.view().Jobs.Count("kind", string(fsm.VerifyJob)); n != 1 {
 		t.Errorf("there are %d verifications, want 1", n)
 	}
 }
@@ -50,7 +48,7 @@ func TestPruneOfVolumesExpectsLostBackups(t *testing.T) {
 	g.extend("s2")
 	g.backUp()
 	g.startEmpty("s1")
-	g.do("user:admin", &jobcmd.CreateJob{ID: "prune", Kind: catalog.PruneJob, Repository: "c1"})
+	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "c1"})
 	g.runPlans()
 
 	if b, _ := g.view().Backups.Get("backup-2"); !g.view().IsBackupLost(b) {
@@ -79,7 +77,7 @@ func TestVolumeInBucketIsSpared(t *testing.T) {
 		t.Fatalf("got the storages %v, %v; want the bucket", storages, err)
 	}
 
-	g.do("user:admin", &catalogcmd.ExtendRepository{ID: "repo-c1", Storages: storages})
+	g.do("user:admin", &command.ExtendRepository{ID: "repo-c1", Storages: storages})
 	g.backUp()
 	if got := dispatch.PlannedPercent(g.view(), g.repository(), 5); got != 1 {
 		t.Errorf("a verification reads %d percent, want 1", got)

@@ -9,10 +9,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
-	"bcm/fsm/volumes"
 )
 
 // packModel follows the data of one old backup. Each prune moves it to a new pack of the second volume,
@@ -23,9 +21,9 @@ type packModel struct {
 }
 
 // finish applies what a job does, as late as it can.
-func (m *packModel) finish(g *volumeGrid, j *catalog.Job) {
+func (m *packModel) finish(g *volumeGrid, j *fsm.Job) {
 	switch {
-	case j.Kind == catalog.PruneJob:
+	case j.Kind == fsm.PruneJob:
 		old := m.index["s1"]
 		m.packs[g.repository("c1.vol2").Storages[0]] = map[int]bool{old: true, old + 1: true}
 		m.index["s1"] = old + 1
@@ -35,11 +33,11 @@ func (m *packModel) finish(g *volumeGrid, j *catalog.Job) {
 }
 
 // start applies what a copy of the second volume does: it works with the listing from its start.
-func (m *packModel) start(j *catalog.Job) (end func()) {
+func (m *packModel) start(j *fsm.Job) (end func()) {
 	listed := maps.Clone(m.packs[j.Storage])
 
 	return func() {
-		if j.Trim != catalog.TrimNone {
+		if j.Trim != fsm.TrimNone {
 			clear(m.packs[j.Node])
 		}
 		maps.Copy(m.packs[j.Node], listed)
@@ -88,7 +86,7 @@ func testCopiesOfVolumes(t *testing.T, seed uint64, layout []string) {
 
 			g.now = g.now.Add(time.Second)
 			out := copySucceeded(fsm.CopyReport{})
-			g.do("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: out})
+			g.do("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: out})
 		}
 
 		if pack := m.index["s2"]; !m.packs[offSite][pack] {
@@ -98,7 +96,7 @@ func testCopiesOfVolumes(t *testing.T, seed uint64, layout []string) {
 
 	for i := range 120 {
 		if i%8 < 3 && random.IntN(2) == 0 {
-			g.do("user:admin", &jobcmd.CreateJob{ID: fmt.Sprint("prune", i), Kind: catalog.PruneJob, Repository: "c1"})
+			g.do("user:admin", &command.CreateJob{ID: fmt.Sprint("prune", i), Kind: fsm.PruneJob, Repository: "c1"})
 		}
 
 		step(0.4)
@@ -119,7 +117,7 @@ func TestFirstVolumeIsCopiedLast(t *testing.T) {
 	second := g.extend("s3", "s2")
 	g.settle()
 
-	copyOf := func(volume string) *catalog.Job {
+	copyOf := func(volume string) *fsm.Job {
 		jobs := slices.Collect(g.view().Jobs.By("open", volume))
 		if len(jobs) != 1 {
 			t.Fatalf("got %d unfinished jobs of %s, want one", len(jobs), volume)
@@ -139,7 +137,7 @@ func TestFirstVolumeIsCopiedLast(t *testing.T) {
 	for range 2 {
 		running := copyOf(second.ID)
 		g.runLater(fmt.Sprint("busy", g.index), fsm.Succeeded)
-		g.do("node:s2", &jobcmd.FinishJob{ID: running.ID, Attempt: 1, Outcome: copySucceeded(fsm.CopyReport{})})
+		g.do("node:s2", &command.FinishJob{ID: running.ID, Attempt: 1, Outcome: copySucceeded(fsm.CopyReport{})})
 		g.runPlans()
 	}
 
@@ -148,13 +146,13 @@ func TestFirstVolumeIsCopiedLast(t *testing.T) {
 		t.Fatalf("the copy of the first volume is %s, want it to run although backups keep coming", first.Status)
 	}
 
-	g.do("node:s2", &jobcmd.FinishJob{ID: first.ID, Attempt: 1, Outcome: copySucceeded(fsm.CopyReport{})})
-	if volumes.IsWhole(g.view().Tables, g.repository("c1"), "s2") {
+	g.do("node:s2", &command.FinishJob{ID: first.ID, Attempt: 1, Outcome: copySucceeded(fsm.CopyReport{})})
+	if fsm.HasWholeVolumes(g.view().Tables, g.repository("c1"), "s2") {
 		t.Error("the copy is whole, although that of its second volume is behind")
 	}
 
 	g.settle()
-	if !volumes.IsWhole(g.view().Tables, g.repository("c1"), "s2") {
+	if !fsm.HasWholeVolumes(g.view().Tables, g.repository("c1"), "s2") {
 		t.Error("the copy isn't whole in the end")
 	}
 }

@@ -7,11 +7,9 @@ import (
 
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
+	"bcm/fsm/table"
 )
 
 // A run that the plan can't place says why, and nothing once it can be placed.
@@ -22,14 +20,14 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 		mend  func(g *testGrid) // removes the reason
 	}{
 		"dead storage": {
-			given: func(g *testGrid) { g.mark("s1", grid.Offline) },
+			given: func(g *testGrid) { g.mark("s1", fsm.Offline) },
 			says:  "s1, which has the data of c1, is offline",
-			mend:  func(g *testGrid) { g.mark("s1", grid.Online) },
+			mend:  func(g *testGrid) { g.mark("s1", fsm.Online) },
 		},
 		"storage in maintenance": {
-			given: func(g *testGrid) { g.mode("s1", grid.Maintenance) },
+			given: func(g *testGrid) { g.mode("s1", fsm.Maintenance) },
 			says:  "s1, which has the data of c1, is in maintenance",
-			mend:  func(g *testGrid) { g.mode("s1", grid.Active) },
+			mend:  func(g *testGrid) { g.mode("s1", fsm.Active) },
 		},
 		"no assignment": {
 			given: func(*testGrid) {},
@@ -39,27 +37,27 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 		"its task is running": {func(g *testGrid) {
 			g.queue("r0", "t1")
 			g.assign("r0", "b1")
-			g.do("plan:schedule", &catalogcmd.CreateBackup{ID: "r", Task: "t1", Slot: fsm.At(g.now.Add(time.Minute))})
+			g.do("plan:schedule", &command.CreateBackup{ID: "r", Task: "t1", Slot: table.At(g.now.Add(time.Minute))})
 		}, "another backup of this task is running", func(g *testGrid) {
-			g.do("node:b1", &catalogcmd.FinishBackup{ID: "r0", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+			g.do("node:b1", &command.FinishBackup{ID: "r0", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 		}},
 		"limit of the storage": {
 			func(g *testGrid) {
-				g.do("user:admin", &gridcmd.UpdateNode{ID: "s1", Parallel: new(1)})
+				g.do("user:admin", &command.UpdateNode{ID: "s1", Parallel: new(1)})
 				g.queueOf("r0", "c1")
 				g.assign("r0", "b1")
 			},
 			"s1 already receives a backup, which is its limit",
-			func(g *testGrid) { g.do("user:admin", &gridcmd.UpdateNode{ID: "s1", Parallel: new(0)}) },
+			func(g *testGrid) { g.do("user:admin", &command.UpdateNode{ID: "s1", Parallel: new(0)}) },
 		},
 		"limit of the client": {
 			func(g *testGrid) {
-				g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Parallel: new(1)})
+				g.do("user:admin", &command.UpdateClient{ID: "c1", Parallel: new(1)})
 				g.queueOf("r0", "c1")
 				g.assign("r0", "b1")
 			},
 			"c1 already has a backup running, which is its limit",
-			func(g *testGrid) { g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Parallel: new(0)}) },
+			func(g *testGrid) { g.do("user:admin", &command.UpdateClient{ID: "c1", Parallel: new(0)}) },
 		},
 		"busy nodes": {func(g *testGrid) {
 			for i, node := range []string{"b1", "b1", "b2", "b2"} {
@@ -68,30 +66,30 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 				g.assign(id, node)
 			}
 		}, "all available backup managers are busy", func(g *testGrid) {
-			g.do("node:b1", &catalogcmd.FinishBackup{ID: "a", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+			g.do("node:b1", &command.FinishBackup{ID: "a", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 		}},
 		"dead backup managers": {
 			given: func(g *testGrid) {
-				g.mark("b1", grid.Offline)
-				g.mark("b2", grid.Offline)
+				g.mark("b1", fsm.Offline)
+				g.mark("b2", fsm.Offline)
 			},
 			says: "none of the 2 backup managers for this work is available",
-			mend: func(g *testGrid) { g.mark("b2", grid.Online) },
+			mend: func(g *testGrid) { g.mark("b2", fsm.Online) },
 		},
 		"the task's node is dead": {func(g *testGrid) {
-			g.do("user:admin", &catalogcmd.UpdateTask{ID: "t1", Nodes: &[]string{"b2"}})
-			g.mark("b2", grid.Offline)
+			g.do("user:admin", &command.UpdateTask{ID: "t1", Nodes: &[]string{"b2"}})
+			g.mark("b2", fsm.Offline)
 		}, "b2 is offline",
-			func(g *testGrid) { g.mark("b2", grid.Online) }},
+			func(g *testGrid) { g.mark("b2", fsm.Online) }},
 		"requirements": {
 			func(g *testGrid) {
-				g.do("user:admin", &catalogcmd.UpdateClient{
+				g.do("user:admin", &command.UpdateClient{
 					ID:        "c1",
 					Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: &[]string{"fra"}}},
 				})
 			},
 			"no backup manager meets the requirements",
-			func(g *testGrid) { g.do("user:admin", &gridcmd.UpdateNode{ID: "b1", Site: new("fra")}) },
+			func(g *testGrid) { g.do("user:admin", &command.UpdateNode{ID: "b1", Site: new("fra")}) },
 		},
 		"interruption": {
 			given: func(g *testGrid) {
@@ -143,27 +141,27 @@ func TestWaitingJobsSayWhy(t *testing.T) {
 	prefer(g)
 	g.queue("done", "t1")
 	g.run("done", fsm.Succeeded)
-	job(g, "j", catalog.RestoreJob, "done", "b2")
+	job(g, "j", fsm.RestoreJob, "done", "b2")
 
 	for _, c := range []struct {
 		given func()
 		says  string
 		node  string
 	}{
-		{func() { g.mark("s1", grid.Offline) }, "s1, which has the data of c1, is offline", "s1"},
+		{func() { g.mark("s1", fsm.Offline) }, "s1, which has the data of c1, is offline", "s1"},
 		{func() {
-			g.mark("s1", grid.Online)
-			g.mark("b2", grid.Offline)
+			g.mark("s1", fsm.Online)
+			g.mark("b2", fsm.Offline)
 		}, "b2 is offline", "b2"},
 		{
 			given: func() {
-				g.mark("b2", grid.Online)
-				g.mode("b2", grid.Draining)
+				g.mark("b2", fsm.Online)
+				g.mode("b2", fsm.Draining)
 			},
 			says: "b2 is draining and gets no new work",
 			node: "b2",
 		},
-		{func() { g.mode("b2", grid.Active) }, "", ""},
+		{func() { g.mode("b2", fsm.Active) }, "", ""},
 	} {
 		c.given()
 		j, _ := g.view().Jobs.Get("j")

@@ -5,19 +5,18 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 	"bcm/fsm/table"
 )
 
 // waitingRun is a run that no node works on: either a backup or a job.
 type waitingRun struct {
 	run    *fsm.Run
-	meta   *fsm.Meta
-	backup *catalog.Backup
-	job    *catalog.Job
+	meta   *table.Meta
+	backup *fsm.Backup
+	job    *fsm.Job
 }
 
-func waitingJob(j *catalog.Job) waitingRun {
+func waitingJob(j *fsm.Job) waitingRun {
 	return waitingRun{
 		run:  &j.Run,
 		meta: &j.Meta,
@@ -25,7 +24,7 @@ func waitingJob(j *catalog.Job) waitingRun {
 	}
 }
 
-func waitingBackup(b *catalog.Backup) waitingRun {
+func waitingBackup(b *fsm.Backup) waitingRun {
 	return waitingRun{
 		run:    &b.Run,
 		meta:   &b.Meta,
@@ -35,7 +34,7 @@ func waitingBackup(b *catalog.Backup) waitingRun {
 
 // windowPassed reports whether the window of a backup has passed.
 func (w waitingRun) windowPassed(now time.Time) bool {
-	return w.backup != nil && w.backup.StartDeadline != 0 && fsm.At(now) > w.backup.StartDeadline
+	return w.backup != nil && w.backup.StartDeadline != 0 && table.At(now) > w.backup.StartDeadline
 }
 
 // waitingRuns returns the runs to place, the most urgent first.
@@ -43,7 +42,7 @@ func (p *placePass) waitingRuns() iter.Seq[waitingRun] {
 	return func(yield func(waitingRun) bool) {
 		var last *table.Position // position of the last restore, as restores come first
 		for key, j := range p.v.Jobs.Walk("waiting", false, nil) {
-			if j.Kind != catalog.RestoreJob {
+			if j.Kind != fsm.RestoreJob {
 				break
 			}
 

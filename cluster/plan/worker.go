@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"container/heap"
 
-	"bcm/fsm/grid"
+	"bcm/fsm"
 )
 
 // worker is a node that accepts work.
 type worker struct {
-	node      *grid.Node
+	node      *fsm.Node
 	usedSlots int
 	heapIndex int // index in placePass.byLoad, or -1
 }
@@ -18,7 +18,7 @@ func (w *worker) full() bool { return w.usedSlots >= w.node.Slots }
 
 // acceptsBackup reports whether w, which may be nil, is a ready backup manager with a free slot.
 func (w *worker) acceptsBackup() bool {
-	return w != nil && w.node.Ready(grid.RoleBackupManager) && !w.full()
+	return w != nil && w.node.Ready(fsm.RoleBackupManager) && !w.full()
 }
 
 // worker returns the node with an id, or nil if it accepts no new work. The caller checks its
@@ -26,7 +26,7 @@ func (w *worker) acceptsBackup() bool {
 func (p *placePass) worker(id string) *worker {
 	return cached(p.workers, id, func() *worker {
 		n, ok := p.v.Nodes.Get(id)
-		if !ok || n.Mode != grid.Active || !n.Works() {
+		if !ok || n.Mode != fsm.Active || !n.Works() {
 			return nil
 		}
 
@@ -87,8 +87,8 @@ func (p *placePass) buildLoadHeap() {
 	}
 
 	p.byLoad = &workerHeap{}
-	for n := range p.v.Nodes.By("role", grid.RoleBackupManager) {
-		if !n.Ready(grid.RoleBackupManager) {
+	for n := range p.v.Nodes.By("role", fsm.RoleBackupManager) {
+		if !n.Ready(fsm.RoleBackupManager) {
 			continue
 		}
 

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"bcm/fsm"
-	"bcm/jsonfile"
+	"bcm/internal/jsonfile"
 )
 
 // firstFormat is the format of a new data directory. The format follows the active version of
@@ -21,7 +21,6 @@ const metadataFile = "cluster.json"
 var (
 	ErrNoMember    = errors.New("the data directory does not belong to a cluster yet")
 	ErrOtherMember = errors.New("the data directory belongs to another member")
-	ErrNewer       = jsonfile.ErrNewer
 	ErrLogGone     = errors.New("the log is missing from the data directory")
 	ErrDamaged     = errors.New("the data directory is damaged")
 )
@@ -62,7 +61,7 @@ func Create(dir string, m Metadata) error {
 	return m.Save(dir)
 }
 
-// Load reads the metadata of a data directory. The error wraps [ErrNoMember], [ErrNewer] or
+// Load reads the metadata of a data directory. The error wraps [ErrNoMember], [jsonfile.ErrNewer] or
 // [ErrDamaged].
 func Load(dir string) (Metadata, error) {
 	path := filepath.Join(dir, metadataFile)

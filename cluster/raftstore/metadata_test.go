@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"bcm/internal/jsonfile"
 )
 
 func TestMetadata(t *testing.T) {
@@ -38,7 +40,7 @@ func TestMetadata(t *testing.T) {
 	}
 
 	for text, want := range map[string]error{
-		`{"format":99,"cluster":"c","id":"i","name":"n"}`: ErrNewer,
+		`{"format":99,"cluster":"c","id":"i","name":"n"}`: jsonfile.ErrNewer,
 		`{"format":1}`: ErrDamaged,
 		`{`:            ErrDamaged,
 		``:             ErrDamaged,

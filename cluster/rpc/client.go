@@ -13,6 +13,7 @@ import (
 
 	"bcm/cluster/transport"
 	"bcm/fsm"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -78,7 +79,7 @@ func (c *Client) Close() { c.HTTP.CloseIdleConnections() }
 // Post sends a request to a manager and decodes the answer into out. The error is an [*fsm.Error]
 // that the manager returned, or a [*LeaderError] if the request or the answer did not arrive.
 func (c *Client) Post(ctx context.Context, id, path string, in, out any) error {
-	body, err := fsm.Encode(in)
+	body, err := table.Encode(in)
 	if err != nil {
 		return fsm.Errorf(fsm.Internal, "%s cannot be encoded: %v", path, err)
 	}
@@ -114,7 +115,7 @@ func decodeResponse(id string, status int, data []byte, out any) error {
 	case http.StatusNoContent:
 		return nil
 	case http.StatusOK:
-		if err := fsm.Decode(data, out); err != nil {
+		if err := table.Decode(data, out); err != nil {
 			return &LeaderError{
 				Cause:          fmt.Errorf("manager %s sent an unreadable answer: %w", id, err),
 				OutcomeUnknown: true,
@@ -124,7 +125,7 @@ func decodeResponse(id string, status int, data []byte, out any) error {
 		return nil
 	case StatusRefused, StatusNotLeader, StatusOutcomeUnknown:
 		refusal := new(fsm.Error)
-		if err := fsm.Decode(data, refusal); err != nil {
+		if err := table.Decode(data, refusal); err != nil {
 			return &LeaderError{
 				Cause:          fmt.Errorf("manager %s sent an unreadable answer: %w", id, err),
 				OutcomeUnknown: true,

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -52,7 +53,7 @@ func Handle[In, Out any](
 		}
 
 		var in In
-		if err := fsm.Decode(data, &in); err != nil {
+		if err := table.Decode(data, &in); err != nil {
 			Reply(w, log, nil, fsm.Errorf(fsm.Invalid, "the request cannot be read: %v", err))
 			return
 		}
@@ -70,7 +71,7 @@ func Reply(w http.ResponseWriter, log hclog.Logger, out any, err error) {
 		body = refusal
 	}
 
-	data, err := fsm.Encode(body)
+	data, err := table.Encode(body)
 	if err != nil {
 		w.WriteHeader(http.StatusInternalServerError)
 		log.Error("cannot encode an answer", "error", err)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 // MemberAddress is the address that a manager has reported for itself.
@@ -97,7 +96,7 @@ func (b *AddressBook) Others(v *fsm.View) map[string]bool {
 	defer b.mu.Unlock()
 
 	ids := make(map[string]bool)
-	for m := range v.Nodes.By("role", grid.RoleManager) {
+	for m := range v.Nodes.By("role", fsm.RoleManager) {
 		ids[m.ID] = true
 	}
 

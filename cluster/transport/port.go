@@ -13,8 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/backoff"
-	"bcm/cluster/network"
+	"bcm/internal/backoff"
 	"bcm/pki"
 )
 
@@ -40,7 +39,7 @@ const (
 // Config configures a [Port]. All functions are required.
 type Config struct {
 	Identity *pki.Holder // certificate and key of the member
-	Network  network.Network
+	Network  Network
 
 	// CheckAdmission returns an error if a peer may not use a protocol. Its certificate is verified
 	// already.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/fsm/grid"
+	"bcm/fsm"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )
@@ -24,7 +24,7 @@ func TestSilentConnectionsTimeOut(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		h := pkitest.Holder(t, ca, time.Now(), pki.Manager, pki.NewID(), grid.RoleManager)
+		h := pkitest.Holder(t, ca, time.Now(), pki.Manager, pki.NewID(), fsm.RoleManager)
 		ln := &pipeListener{conns: make(chan net.Conn), done: make(chan struct{})}
 		p := NewPort(Config{Identity: h}, ln, hclog.NewNullLogger())
 		served := make(chan error, 1)

@@ -18,9 +18,8 @@ import (
 	"bcm/api/proxy"
 	"bcm/cluster"
 	"bcm/cluster/transport"
-	"bcm/cmd/bcm/endpoint"
+	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/pki"
 )
 
@@ -63,14 +62,14 @@ func (c localCluster) Progress(_ context.Context, _ string, p []fsm.Progress) er
 
 // prober returns the prober for the agent of the manager with this identity.
 func (c localCluster) prober(identity *pki.Holder) *agent.Prober {
-	return newProber(identity, func(_ context.Context, p grid.Probe) error {
+	return newProber(identity, func(_ context.Context, p fsm.AddressProbe) error {
 		c.RecordProbe(identity.Identity().ID, p)
 		return nil
 	})
 }
 
 // newProber returns a prober that connects with a node's identity.
-func newProber(identity *pki.Holder, report func(context.Context, grid.Probe) error) *agent.Prober {
+func newProber(identity *pki.Holder, report func(context.Context, fsm.AddressProbe) error) *agent.Prober {
 	return &agent.Prober{Report: report, Dial: func(ctx context.Context, storage fsm.Peer) error {
 		if storage.Address == simulatedStorageAddress {
 			return nil
@@ -142,7 +141,7 @@ const entranceRetryInterval = 10 * time.Second
 // entranceConfig configures the ports on which the proxy accepts the clients of SEP sesam servers.
 // They listen on the same host as the API.
 func (m *manager) entranceConfig() proxy.EntranceConfig {
-	host := endpoint.Host(m.endpoints.API.Listen)
+	host := service.AdvertisedHost(m.endpoints.API.Listen)
 	return proxy.EntranceConfig{
 		ID:     m.identity.ID(),
 		Shared: m.ports.Sesam,

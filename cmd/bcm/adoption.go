@@ -2,13 +2,13 @@ package main
 
 import (
 	"bcm/agent"
-	"bcm/agent/description"
+	"bcm/agent/backup"
 	"bcm/cluster"
 )
 
 // enableAdoption makes the leader adopt the repositories that storages have and the state lacks.
 func (m *manager) enableAdoption(cfg *cluster.Config) {
-	adopter := &description.Adopter{
+	adopter := &backup.Adopter{
 		Cluster: lazyCluster{m},
 		Key:     m.clusterKey,
 		Peers:   agent.NewPeers(m.identity.Holder),

@@ -16,12 +16,10 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/datadir"
-	"bcm/cmd/bcm/endpoint"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/internal/datadir"
 	"bcm/pki"
 )
 
@@ -77,7 +75,7 @@ command for it.`,
 type node struct {
 	cfg        config.Config
 	log        hclog.Logger
-	endpoints  endpoint.Set
+	endpoints  service.Endpoints
 	identity   *agent.Identity
 	managers   *client.AgentClient
 	components *roleComponents
@@ -85,14 +83,14 @@ type node struct {
 
 // runAgent runs a node until ctx ends.
 func runAgent(ctx context.Context, c config.Config, log hclog.Logger) error {
-	return withNode(ctx, c, log, func(n *node, p *endpoint.Ports) error {
+	return withNode(ctx, c, log, func(n *node, p *service.Ports) error {
 		return n.markWriteError(n.explainMissingDisk(ctx, n.run(ctx, p)))
 	})
 }
 
 // withNode opens the node in the data directory, lets it join the cluster if necessary, and calls
 // use with it. It holds the directory's lock and the ports until use returns.
-func withNode(ctx context.Context, c config.Config, log hclog.Logger, use func(*node, *endpoint.Ports) error) error {
+func withNode(ctx context.Context, c config.Config, log hclog.Logger, use func(*node, *service.Ports) error) error {
 	if err := config.CheckRoles(c.Roles); err != nil {
 		return err
 	}
@@ -156,14 +154,14 @@ func (n *node) roles() []string {
 // pollTimeout returns how long a node waits for new orders in one request. This is also the longest
 // pause after a failed request. Zero selects the defaults.
 func pollTimeout(roles []string) time.Duration {
-	if slices.Contains(roles, grid.RoleClient) {
-		return grid.ClientPollTimeout
+	if slices.Contains(roles, fsm.RoleClient) {
+		return fsm.ClientPollTimeout
 	}
 	return 0
 }
 
 // run carries out the managers' orders until ctx ends.
-func (n *node) run(ctx context.Context, ports *endpoint.Ports) (err error) {
+func (n *node) run(ctx context.Context, ports *service.Ports) (err error) {
 	n.managers = client.NewAgentClient(n.identity.Holder, n.identity.Managers(), func(managers []fsm.Peer) {
 		if err := n.identity.SetManagers(managers); err != nil {
 			n.log.Warn("saving the managers' addresses failed", "error", err)
@@ -214,7 +212,7 @@ func (n *node) run(ctx context.Context, ports *endpoint.Ports) (err error) {
 }
 
 // serve runs the agent, its servers and its background work until ctx ends or one of them fails.
-func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports) error {
+func (n *node) serve(ctx context.Context, a *agent.Agent, ports *service.Ports) error {
 	// Storages keep serving while runs finish, because other nodes' backups use them.
 	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
@@ -271,12 +269,12 @@ func (n *node) report(ctx context.Context, cmd fsm.Command) error {
 	return n.managers.Report(ctx, n.identity.ID(), cmd)
 }
 
-func (n *node) nodeReport() gridcmd.ReportNode {
+func (n *node) nodeReport() command.ReportNode {
 	endpoints := n.endpoints
 	endpoints.Storage = endpoints.Storage.Current()
 	endpoints.Metrics = endpoints.Metrics.Current()
 
-	return gridcmd.ReportNode{
+	return command.ReportNode{
 		ID:          n.identity.ID(),
 		Addresses:   endpoints.Addresses(),
 		Version:     version,

@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"time"
 
-	"bcm/backoff"
 	"bcm/cluster/clock"
 	"bcm/cluster/transport"
 	"bcm/fsm"
+	"bcm/internal/backoff"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 
 	"bcm/agent"
 	"bcm/api/rest"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // serveMetrics serves Prometheus metrics until ctx ends.
@@ -73,7 +73,7 @@ func (m agentMetrics) Collect(out chan<- prometheus.Metric) {
 		return
 	}
 
-	if c.Total != bucket.Unlimited {
+	if c.Total != fsm.UnlimitedBucket {
 		gauge("bcm_storage_capacity_bytes", "Size of the disk, or the configured capacity of the bucket.",
 			float64(c.Total))
 		gauge("bcm_storage_free_bytes", "Space available for blobs.", float64(c.Free))

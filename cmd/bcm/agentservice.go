@@ -6,14 +6,14 @@ import (
 	"os"
 	"os/exec"
 
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/cobra"
+
 	"bcm/agent"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/datadir"
-	"bcm/cmd/bcm/endpoint"
-
-	"github.com/hashicorp/go-hclog"
-	"github.com/spf13/cobra"
+	"bcm/cmd/bcm/service"
+	"bcm/internal/datadir"
 )
 
 const (
@@ -55,7 +55,7 @@ func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error 
 	}
 
 	name := ""
-	err = withNode(cmd.Context(), c, log, func(n *node, _ *endpoint.Ports) error {
+	err = withNode(cmd.Context(), c, log, func(n *node, _ *service.Ports) error {
 		if name = n.identity.Name(); n.hasNewToken() {
 			return alreadyJoinedError(name, c.DataDir)
 		}

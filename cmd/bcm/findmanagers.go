@@ -16,9 +16,8 @@ import (
 	"bcm/cluster/gossip"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/endpoint"
+	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/pki"
 )
 
@@ -117,7 +116,7 @@ func otherAddresses(c config.Config, id *agent.Identity) []string {
 
 	hosts := id.ManagerNames()
 	for _, addr := range joined { // API addresses, on the same hosts
-		hosts = append(hosts, endpoint.Host(addr))
+		hosts = append(hosts, service.AdvertisedHost(addr))
 	}
 
 	var known []string
@@ -133,7 +132,7 @@ func otherAddresses(c config.Config, id *agent.Identity) []string {
 func (m *manager) saveManagers(v *fsm.View) error {
 	var peers []fsm.Peer
 	var names []string
-	for n := range v.Nodes.By("role", grid.RoleManager) {
+	for n := range v.Nodes.By("role", fsm.RoleManager) {
 		if n.ID == m.identity.ID() || n.Addresses.Member == "" {
 			continue
 		}

@@ -7,7 +7,7 @@ import (
 
 	"bcm/api/clusterapi"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 )
 
 // keyRotationStepInterval is the interval between the steps of a key rotation.
@@ -75,6 +75,6 @@ func (m *manager) applyGossipKeys(ctx context.Context, applied *[]fsm.GossipKey)
 	}
 
 	*applied = ring.Keys
-	_, err = m.node.Apply(ctx, "node:"+me, &clustercmd.ReportGossipVersion{Version: ring.Version})
+	_, err = m.node.Apply(ctx, "node:"+me, &command.ReportGossipVersion{Version: ring.Version})
 	return err
 }

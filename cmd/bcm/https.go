@@ -15,9 +15,9 @@ import (
 	"bcm/api/rest"
 	"bcm/cluster"
 	"bcm/cluster/plan"
-	"bcm/cmd/bcm/endpoint"
+	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command"
 )
 
 // httpsPort has what a manager's HTTPS port needs: its certificates and the ACME client.
@@ -33,7 +33,7 @@ func (m *manager) openHTTPSPort(ctx context.Context, port string) (err error) {
 	m.https.certificates, err = httpscert.Open(httpscert.Config{
 		Dir:            filepath.Join(m.cfg.DataDir, "https"),
 		DialAddress:    port,
-		AdvertisedHost: endpoint.Host(m.endpoints.API.Advertise),
+		AdvertisedHost: service.AdvertisedHost(m.endpoints.API.Advertise),
 	})
 
 	if err != nil {
@@ -50,7 +50,7 @@ func (m *manager) openHTTPSPort(ctx context.Context, port string) (err error) {
 
 	var l net.ListenConfig
 	if m.https.challengeListener, err = l.Listen(ctx, "tcp", c.Listen); err != nil {
-		return fmt.Errorf("https.acme.listen: %w%s", err, endpoint.LowPortHint(err))
+		return fmt.Errorf("https.acme.listen: %w%s", err, service.LowPortHint(err))
 	}
 
 	return nil
@@ -102,7 +102,7 @@ func (m *manager) withSigning(p plan.Func) cluster.Plan {
 	return func(v *fsm.View, now time.Time) (commands []fsm.Command, next time.Time) {
 		commands, next = p(v, now)
 		for i, cmd := range commands {
-			if c, ok := cmd.(*certcmd.InstallKeyPair); ok {
+			if c, ok := cmd.(*command.InstallKeyPair); ok {
 				commands[i] = clusterapi.RenewHTTPSCertificate(m.api, v, c)
 			}
 		}

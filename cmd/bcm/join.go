@@ -18,17 +18,15 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/datadir"
-	"bcm/cmd/bcm/endpoint"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/fsm/grid"
-	"bcm/textfile"
+	"bcm/internal/datadir"
+	"bcm/internal/textfile"
 )
 
 // describeNode describes this node to the managers when it joins.
-func describeNode(c config.Config, at endpoint.Set, id *agent.Identity, roles []string) grid.NewNode {
-	return grid.NewNode{
+func describeNode(c config.Config, at service.Endpoints, id *agent.Identity, roles []string) fsm.NewNode {
+	return fsm.NewNode{
 		ID:          id.ID(),
 		Name:        id.Name(),
 		Roles:       roles,
@@ -49,7 +47,7 @@ func joinGrid(
 	ctx context.Context,
 	arguments []string,
 	id *agent.Identity,
-	self grid.NewNode,
+	self fsm.NewNode,
 	found, hosts []string,
 	log hclog.Logger,
 ) (client.Admission, error) {
@@ -224,13 +222,13 @@ func (m *manager) createCluster() error {
 		m.generatedPassword = password
 	}
 
-	self := describeNode(m.cfg, m.endpoints, m.identity, []string{grid.RoleManager})
+	self := describeNode(m.cfg, m.endpoints, m.identity, []string{fsm.RoleManager})
 	return datadir.CreateCluster(m.cfg.DataDir, m.identity, self, m.certificateHosts(), password)
 }
 
 // join joins an existing cluster as a new manager.
 func (m *manager) join(ctx context.Context) error {
-	self := describeNode(m.cfg, m.endpoints, m.identity, []string{grid.RoleManager})
+	self := describeNode(m.cfg, m.endpoints, m.identity, []string{fsm.RoleManager})
 	a, err := joinGrid(ctx, m.cfg.Join, m.identity, self, nil, m.certificateHosts(), m.log)
 	if err != nil {
 		return err

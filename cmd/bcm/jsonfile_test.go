@@ -10,15 +10,17 @@ import (
 	"bcm/agent"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/bcmtest"
-	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/dev"
-	"bcm/cmd/bcm/endpoint"
-	"bcm/jsonfile"
+	"bcm/cmd/bcm/service"
+	"bcm/internal/datadir"
+	"bcm/internal/jsonfile"
 )
 
 // JSON files keep unknown fields from newer versions, and are rejected if their format is
 // newer.
 func TestFilesOfNewerVersions(t *testing.T) {
+	const endpoints = `{"format": 1, "api": {"listen": "127.0.0.1:7443", "later": "kept"}, "pid": 1}`
+
 	t.Parallel()
 	dir := t.TempDir()
 	bcmtest.Check(t, os.Mkdir(filepath.Join(dir, datadir.IdentityDir), 0o700))
@@ -33,8 +35,8 @@ func TestFilesOfNewerVersions(t *testing.T) {
 			s.Seeds = []string{"host:1"}
 			return errors.Join(err, s.Save(dir))
 		}},
-		{endpoint.File, `{"format": 1, "api": {"listen": "127.0.0.1:7443", "later": "kept"}, "pid": 1}`, func() error {
-			return endpoint.Set{API: endpoint.Endpoint{Listen: "127.0.0.1:7443"}, PID: 2}.Save(dir)
+		{service.EndpointsFile, endpoints, func() error {
+			return service.Endpoints{API: service.Endpoint{Listen: "127.0.0.1:7443"}, PID: 2}.Save(dir)
 		}},
 		{"state.json", `{"format": 1, "members": [{"name": "manager-1", "pid": 1, "later": "kept"}]}`, func() error {
 			s, err := dev.LoadState(dir)

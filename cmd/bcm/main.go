@@ -12,18 +12,17 @@ import (
 	"syscall"
 	_ "time/tzdata" // time zones for schedules, on any host
 
+	"github.com/spf13/cobra"
+
 	"bcm/api"
 	"bcm/cluster"
 	"bcm/cmd/bcm/cli"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/dev"
-	"bcm/cmd/bcm/manpage"
 	"bcm/cmd/bcm/recovery"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-
-	"github.com/spf13/cobra"
 )
 
 // version is set by the linker: the number in the file VERSION and the commit, as in
@@ -51,7 +50,7 @@ func newRoot() *cobra.Command {
 	manager := newManager()
 	manager.AddCommand(recovery.NewPasswordsCommand())
 
-	root.AddCommand(manager, newAgent(), dev.NewCommand(), newOpenAPI(), newVersion(), manpage.New())
+	root.AddCommand(manager, newAgent(), dev.NewCommand(), newOpenAPI(), newVersion(), newManPageCommand())
 	root.AddCommand(cli.Commands(command.New())...)
 	root.SetHelpCommand(newHelp())
 	root.InitDefaultCompletionCmd()

@@ -24,12 +24,11 @@ import (
 	"bcm/cluster/raftstore"
 	"bcm/cluster/transport"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/datadir"
-	"bcm/cmd/bcm/endpoint"
 	"bcm/cmd/bcm/recovery"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
+	"bcm/internal/datadir"
 	"bcm/pki"
 )
 
@@ -54,8 +53,8 @@ starts only need the data directory.`,
 type manager struct {
 	cfg               config.Config
 	log               hclog.Logger
-	ports             *endpoint.Ports
-	endpoints         endpoint.Set
+	ports             *service.Ports
+	endpoints         service.Endpoints
 	identity          *agent.Identity
 	secrets           datadir.Secrets
 	clusterKey        pki.Key
@@ -286,14 +285,14 @@ func (m *manager) finishStartup(ctx context.Context) error {
 // printFirstSteps prints the credentials and the next steps, once.
 func (m *manager) printFirstSteps(clusterID string) {
 	fmt.Printf("created cluster %s\n  console   https://%s\n  log in as %s\n",
-		clusterID, m.endpoints.API.Advertise, datadir.Admin)
+		clusterID, m.endpoints.API.Advertise, datadir.FirstAdmin)
 	if m.generatedPassword != "" {
 		fmt.Printf("  password  %s   (shown only once; change it)\n", m.generatedPassword)
 	}
 
 	fmt.Printf(
 		"next: bcm login %s --addr https://%s --cacert %s\nthen: bcm token create --roles cluster-manager --uses %d\n",
-		datadir.Admin, m.endpoints.API.Advertise,
+		datadir.FirstAdmin, m.endpoints.API.Advertise,
 		filepath.Join(m.cfg.DataDir, datadir.IdentityDir, "ca.pem"), max(1, m.cfg.BootstrapExpect-1))
 }
 
@@ -330,8 +329,8 @@ func (m *manager) runOwnAgent(ctx context.Context) error {
 	return a.Run(ctx)
 }
 
-func (m *manager) nodeReport() gridcmd.ReportNode {
-	return gridcmd.ReportNode{
+func (m *manager) nodeReport() command.ReportNode {
+	return command.ReportNode{
 		ID:          m.identity.ID(),
 		Addresses:   m.endpoints.Addresses(),
 		Version:     version,

@@ -13,8 +13,8 @@ import (
 	"bcm/api/agentapi"
 	"bcm/api/client"
 	"bcm/fsm"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -52,12 +52,12 @@ func (m *manager) askOthersToSign(ctx context.Context, csr []byte) (cert, bundle
 
 // recordCertificate saves a certificate of this manager in the cluster's state.
 func (m *manager) recordCertificate(ctx context.Context, cert []byte) error {
-	row, err := agentapi.CertificateRow(cert, m.identity.ID(), []string{grid.RoleManager})
+	row, err := agentapi.CertificateRow(cert, m.identity.ID(), []string{fsm.RoleManager})
 	if err != nil {
 		return err
 	}
 
-	_, err = m.node.Apply(ctx, "node:"+m.identity.ID(), &certcmd.IssueCertificate{Certificate: row})
+	_, err = m.node.Apply(ctx, "node:"+m.identity.ID(), &command.IssueCertificate{Certificate: row})
 	return err
 }
 
@@ -77,7 +77,7 @@ func (m *manager) signCertificate(bundle, sealed, csr []byte) (cert []byte, err 
 		Cluster: m.identity.Cluster(),
 		Kind:    pki.Manager,
 		ID:      m.identity.ID(),
-		Roles:   []string{grid.RoleManager},
+		Roles:   []string{fsm.RoleManager},
 	}
 
 	return ca.Sign(csr, self, m.certificateHosts(), time.Now(), pki.ManagerLifetime)
@@ -118,7 +118,7 @@ func (m *manager) refreshCertificate(ctx context.Context) error {
 
 	if err != nil {
 		return fmt.Errorf("%w; renewing it failed: %w; check this host's clock, which shows %s, "+
-			"and that another manager is running", expiryErr, err, fsm.At(time.Now()))
+			"and that another manager is running", expiryErr, err, table.At(time.Now()))
 	}
 
 	m.log.Info("created a new certificate", "names", m.certificateHosts(), "old",
@@ -171,7 +171,7 @@ func (m *manager) reconcileDataDir(ctx context.Context) error {
 		}
 
 		fromFuture := me.NotAfter.Time().After(time.Now().Add(pki.ManagerLifetime)) // issued by a clock that was ahead
-		if me.NotAfter >= fsm.At(current.NotAfter) && !fromFuture {
+		if me.NotAfter >= table.At(current.NotAfter) && !fromFuture {
 			continue
 		}
 

@@ -4,12 +4,12 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/datadir"
-	"bcm/cmd/bcm/endpoint"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/cmd/bcm/service"
+	"bcm/internal/datadir"
 )
 
 // A manager whose certificate is valid starts even if it can't make one with its new names.
@@ -26,7 +26,7 @@ func TestValidCertificateIsEnough(t *testing.T) {
 		cfg:       config.Config{DataDir: dir},
 		identity:  id,
 		log:       hclog.NewNullLogger(),
-		endpoints: endpoint.Set{API: endpoint.Endpoint{Advertise: "moved.example.org:7443"}},
+		endpoints: service.Endpoints{API: service.Endpoint{Advertise: "moved.example.org:7443"}},
 		secrets:   datadir.Secrets{CACertificate: id.Holder.Bundle(), CAKey: []byte("of another cluster")},
 	}
 	if err := m.refreshCertificate(t.Context()); err != nil {

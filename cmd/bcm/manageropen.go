@@ -15,7 +15,6 @@ import (
 	"bcm/cluster"
 	"bcm/cluster/plan"
 	"bcm/cluster/raftstore"
-	"bcm/cmd/bcm/browse"
 	"bcm/fsm/machine"
 	"bcm/ui"
 )
@@ -122,7 +121,7 @@ func (m *manager) openAPI(name string) error {
 	m.api, err = api.New(rest.Config{
 		Cluster:             apiCluster{m.node},
 		Key:                 m.clusterKey,
-		Files:               browse.New(name, m.identity.Holder, cache, m.log.Named("files")),
+		Files:               newStoredFiles(name, m.identity.Holder, cache, m.log.Named("files")),
 		Servers:             sesamServers{m.forwarder, m.tunnels},
 		Managers:            func(id string) http.RoundTripper { return managers.Client(id).Transport },
 		RecoveryKitContents: m.kitContents,

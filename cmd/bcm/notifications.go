@@ -10,9 +10,7 @@ import (
 	"bcm/cluster"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
-	"bcm/fsm/grid"
-	"bcm/notify"
-	"bcm/notify/probe"
+	"bcm/internal/notify"
 	"bcm/pki"
 )
 
@@ -20,7 +18,7 @@ import (
 func (m *manager) enableNotifications(cfg *cluster.Config) {
 	cfg.Tasks["notifications"] = m.newNotifier().Run
 	cfg.Background = append(cfg.Background, m.watchLeader)
-	cfg.Probe = probe.Handle
+	cfg.Probe = notify.HandleProbe
 }
 
 // newNotifier returns a notifier. It may be created before the API is open.
@@ -37,12 +35,12 @@ func (m *manager) newNotifier() *notify.Notifier {
 	})
 }
 
-// Probe implements [probe.Remote].
+// Probe implements [notify.RemoteProbe].
 func (c apiCluster) Probe(ctx context.Context, id string, request []byte) error {
 	err := c.Node.Probe(ctx, id, request)
 	lost, ok := errors.AsType[*rpc.LeaderError](err)
 	if ok && errors.Is(lost.Cause, rpc.ErrUnknownCall) {
-		return probe.ErrUnsupported
+		return notify.ErrProbeUnsupported
 	}
 
 	return err
@@ -66,7 +64,7 @@ func (m *manager) watchLeader(ctx context.Context) {
 		for _, member := range m.node.Status().Members {
 			n, ok := v.Nodes.Get(member.ID)
 			running := member.Healthy || member.Name == q.Manager
-			if ok && running && n.Mode != grid.Maintenance {
+			if ok && running && n.Mode != fsm.Maintenance {
 				candidates = append(candidates, member.Name)
 			}
 		}

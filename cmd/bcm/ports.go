@@ -6,13 +6,13 @@ import (
 
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/datadir"
-	"bcm/cmd/bcm/endpoint"
-	"bcm/fsm/grid"
+	"bcm/cmd/bcm/service"
+	"bcm/fsm"
+	"bcm/internal/datadir"
 )
 
 // openManagerPorts opens the ports that a manager uses, and ignores the other addresses.
-func openManagerPorts(ctx context.Context, c config.Config) (*endpoint.Ports, error) {
+func openManagerPorts(ctx context.Context, c config.Config) (*service.Ports, error) {
 	listen := config.Addresses{
 		API:    c.Listen.API,
 		Member: c.Listen.Member,
@@ -33,17 +33,17 @@ func openManagerPorts(ctx context.Context, c config.Config) (*endpoint.Ports, er
 		}
 	}
 
-	return endpoint.Open(ctx, c.DataDir, listen, c.Advertise, c.AdvertiseHost)
+	return service.OpenPorts(ctx, c.DataDir, listen, c.Advertise, c.AdvertiseHost)
 }
 
 // openAgentPorts opens the ports that the roles of an agent use, and ignores the other addresses.
-func openAgentPorts(ctx context.Context, c config.Config) (*endpoint.Ports, error) {
+func openAgentPorts(ctx context.Context, c config.Config) (*service.Ports, error) {
 	listen := config.Addresses{Metrics: c.Listen.Metrics}
 	if isStorage(c) {
 		listen.Storage = c.Listen.Storage
 	}
 
-	return endpoint.Open(ctx, c.DataDir, listen, c.Advertise, c.AdvertiseHost)
+	return service.OpenPorts(ctx, c.DataDir, listen, c.Advertise, c.AdvertiseHost)
 }
 
 // isStorage reports whether the node is a storage, by its configuration or, if that has no
@@ -55,5 +55,5 @@ func isStorage(c config.Config) bool {
 		roles = id.Holder.Identity().Roles
 	}
 
-	return slices.Contains(roles, grid.RoleStorage)
+	return slices.Contains(roles, fsm.RoleStorage)
 }

@@ -7,8 +7,8 @@ import (
 
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/endpoint"
-	"bcm/fsm/grid"
+	"bcm/cmd/bcm/service"
+	"bcm/fsm"
 )
 
 const loopback = "127.0.0.1:0"
@@ -17,18 +17,18 @@ const loopback = "127.0.0.1:0"
 // have no address there.
 func TestUnusedPortsNeedNoNetwork(t *testing.T) {
 	for role, c := range map[string]struct {
-		open   func(context.Context, config.Config) (*endpoint.Ports, error)
+		open   func(context.Context, config.Config) (*service.Ports, error)
 		listen config.Addresses
 	}{
-		grid.RoleManager: {openManagerPorts, config.Addresses{
+		fsm.RoleManager: {openManagerPorts, config.Addresses{
 			API:     loopback,
 			Member:  loopback,
 			Gossip:  loopback,
 			Storage: ":0",
 			Metrics: ":0",
 		}},
-		grid.RoleStorage:       {openAgentPorts, config.Addresses{Storage: loopback, API: ":0"}},
-		grid.RoleBackupManager: {openAgentPorts, config.Addresses{Metrics: loopback, Storage: ":0"}},
+		fsm.RoleStorage:       {openAgentPorts, config.Addresses{Storage: loopback, API: ":0"}},
+		fsm.RoleBackupManager: {openAgentPorts, config.Addresses{Metrics: loopback, Storage: ":0"}},
 	} {
 		t.Run(role, func(t *testing.T) {
 			bcmtest.NetworkNamespace(t, nil)

@@ -18,7 +18,6 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/cmd/bcm/config"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/pki"
 )
 
@@ -50,7 +49,7 @@ func newRoleComponents(
 	p := &roleComponents{log: log}
 	for _, r := range roles {
 		switch r {
-		case grid.RoleBackupManager, grid.RoleClient:
+		case fsm.RoleBackupManager, fsm.RoleClient:
 			p.listFolder = folders.New().List
 			cache := filepath.Join(c.DataDir, "cache")
 			p.engine = kopia.New(kopia.Options{Log: log.Named("engine"), CacheDir: cache})
@@ -65,7 +64,7 @@ func newRoleComponents(
 				Log:            log.Named("backup"),
 				RestoreFolders: c.Backup.RestoreFolders,
 			}))
-		case grid.RoleSesam:
+		case fsm.RoleSesam:
 			p.sesamRole = sesam.New(sesam.Config{
 				Report:      report,
 				Host:        c.Sesam.Host(),
@@ -75,7 +74,7 @@ func newRoleComponents(
 			})
 
 			p.roles = append(p.roles, p.sesamRole)
-		case grid.RoleStorage:
+		case fsm.RoleStorage:
 			store, err := openStore(ctx, c, id, log.Named("storage"))
 			if err != nil {
 				return nil, errors.Join(err, p.close())

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"bcm/agent"
-	"bcm/fsm/grid"
+	"bcm/fsm"
 )
 
 // namedRole is a role without behaviour.
@@ -28,9 +28,9 @@ func TestAgentMetricsCoverAllJobs(t *testing.T) {
 		Dir:  t.TempDir(),
 		Log:  hclog.NewNullLogger(),
 		Roles: []agent.Role{
-			namedRole{name: grid.RoleBackupManager},
-			namedRole{name: grid.RoleStorage},
-			namedRole{name: grid.RoleSesam},
+			namedRole{name: fsm.RoleBackupManager},
+			namedRole{name: fsm.RoleStorage},
+			namedRole{name: fsm.RoleSesam},
 		},
 	})
 	if err != nil {

@@ -11,10 +11,10 @@ import (
 	"bcm/agent"
 	"bcm/agent/diskwatch"
 	"bcm/api/client"
-	"bcm/backoff"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
+	"bcm/internal/backoff"
 )
 
 // watchDisk watches the disk of a manager until ctx ends. It is impatient, because a leader whose disk

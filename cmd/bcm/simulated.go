@@ -16,12 +16,10 @@ import (
 	"bcm/agent/sim"
 	"bcm/api/client"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/datadir"
-	"bcm/cmd/bcm/endpoint"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/internal/datadir"
 	"bcm/pki"
 )
 
@@ -35,7 +33,7 @@ const simulatedStorageAddress = "simulated.invalid:7446"
 // journal. They are assigned the roles in turn.
 func runSimulated(ctx context.Context, c config.Config, n int, behaviour sim.Config, log hclog.Logger) error {
 	if len(c.Roles) == 0 {
-		c.Roles = []string{grid.RoleBackupManager, grid.RoleStorage}
+		c.Roles = []string{fsm.RoleBackupManager, fsm.RoleStorage}
 	}
 	if err := config.CheckRoles(c.Roles); err != nil {
 		return err
@@ -135,25 +133,25 @@ func (s *simulatedNode) ensureJoined(ctx context.Context) (err error) {
 		return err
 	}
 
-	self := describeNode(s.cfg, endpoint.Set{}, s.identity, s.cfg.Roles)
+	self := describeNode(s.cfg, service.Endpoints{}, s.identity, s.cfg.Roles)
 	self.Addresses = s.addresses()
 	_, err = joinGrid(ctx, s.cfg.Join, s.identity, self, nil, nil, s.log)
 
 	return err
 }
 
-func (s *simulatedNode) addresses() grid.Addresses {
-	if s.cfg.Roles[0] == grid.RoleStorage {
-		return grid.Addresses{Storage: simulatedStorageAddress}
+func (s *simulatedNode) addresses() fsm.Addresses {
+	if s.cfg.Roles[0] == fsm.RoleStorage {
+		return fsm.Addresses{Storage: simulatedStorageAddress}
 	}
-	return grid.Addresses{}
+	return fsm.Addresses{}
 }
 
 func (s *simulatedNode) run(ctx context.Context) error {
 	managers := client.NewAgentClient(s.identity.Holder, s.identity.Managers(), nil)
 	managers.SetWait(pollTimeout(s.cfg.Roles))
 	var roles []agent.Role
-	if s.cfg.Roles[0] == grid.RoleStorage {
+	if s.cfg.Roles[0] == fsm.RoleStorage {
 		s.storage = sim.NewStorage(s.behaviour)
 		roles = append(roles, s.storage)
 	} else {
@@ -181,8 +179,8 @@ func (s *simulatedNode) run(ctx context.Context) error {
 	return group.Wait()
 }
 
-func (s *simulatedNode) nodeReport() gridcmd.ReportNode {
-	f := gridcmd.ReportNode{
+func (s *simulatedNode) nodeReport() command.ReportNode {
+	f := command.ReportNode{
 		ID:          s.identity.ID(),
 		Addresses:   s.addresses(),
 		Version:     version,

@@ -12,11 +12,10 @@ import (
 	"bcm/agent/statecopy"
 	"bcm/cluster"
 	"bcm/cluster/raftstore"
-	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/recovery"
 	"bcm/fsm"
-	"bcm/fsm/grid"
-	"bcm/kit"
+	"bcm/internal/datadir"
+	"bcm/internal/kit"
 )
 
 // kitContents returns the contents of a recovery kit, except the state and [kit.Contents.Proof].
@@ -50,7 +49,7 @@ func (m *manager) kitContents(v *fsm.View) (kit.Contents, error) {
 			API:     addresses.API,
 			Storage: addresses.Storage,
 		}
-		if n.Has(grid.RoleManager) {
+		if n.Has(fsm.RoleManager) {
 			entry.Member, entry.Gossip = addresses.Member, addresses.Gossip
 		}
 

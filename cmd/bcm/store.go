@@ -17,11 +17,9 @@ import (
 	"bcm/agent/storage/bucket/s3"
 	"bcm/agent/storage/disk"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/endpoint"
 	"bcm/cmd/bcm/service"
-	"bcm/fsm/bucket"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 // openStore opens the place where a storage node keeps its blobs.
@@ -44,7 +42,7 @@ func openStore(ctx context.Context, c config.Config, id *agent.Identity, log hcl
 		Lock:        b.LockMode(),
 		LockFor:     b.LockPeriod(),
 		Capacity:    b.Capacity,
-		Prices:      bucket.Prices(b.Prices),
+		Prices:      fsm.BucketPrices(b.Prices),
 		MinAge:      c.Storage.MinAge,
 		KeepFree:    c.Storage.Reserve,
 		KeepDeleted: c.Storage.KeepDeleted,
@@ -87,7 +85,7 @@ func openDisk(c config.Config, log hclog.Logger) (backend.Store, error) {
 }
 
 func diskBinding(c config.Config) disk.Binding {
-	last, _ := endpoint.Load(c.DataDir) // opening the ports has failed on a damaged file
+	last, _ := service.LoadEndpoints(c.DataDir) // opening the ports has failed on a damaged file
 	_, err := os.Stat(filepath.Join(c.DataDir, agent.InstanceFile))
 	dataDir, _ := filepath.Abs(c.DataDir)
 
@@ -114,8 +112,8 @@ func (n *node) explainMissingDisk(ctx context.Context, err error) error {
 	ctx, cancel := context.WithTimeout(ctx, missingDiskTimeout)
 	defer cancel()
 
-	missing := grid.MissingDisk{Dir: wrong.Dir, ConfirmFile: wrong.ConfirmFile()}
-	if err := n.report(ctx, &gridcmd.LeaveNode{ID: n.identity.ID(), MissingDisk: missing}); err != nil {
+	missing := fsm.MissingDisk{Dir: wrong.Dir, ConfirmFile: wrong.ConfirmFile()}
+	if err := n.report(ctx, &command.LeaveNode{ID: n.identity.ID(), MissingDisk: missing}); err != nil {
 		n.log.Warn("could not tell the cluster that the disk is missing", "error", err)
 	}
 

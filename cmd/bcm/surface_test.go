@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
 	"bcm/api"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/testdata/released"
-
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 )
 
 // surface is everything that programs and scripts may depend on.

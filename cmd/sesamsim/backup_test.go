@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cmd/sesamsim/api"
+	"bcm/internal/sesamsim/api"
 )
 
 func TestTasks(t *testing.T) {

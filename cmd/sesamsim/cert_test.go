@@ -14,14 +14,14 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cmd/sesamsim/cert"
+	"bcm/internal/sesamsim"
 )
 
 // writePair writes a new certificate and key under the names of a real server and returns the
 // fingerprint.
 func writePair(t *testing.T, dir string) string {
 	t.Helper()
-	c, err := cert.SelfSigned("a pair")
+	c, err := sesamsim.SelfSigned("a pair")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func writePair(t *testing.T, dir string) string {
 		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})),
 	)
 
-	return cert.Fingerprint(c)
+	return sesamsim.Fingerprint(c)
 }
 
 func write(t *testing.T, path, content string) {
@@ -74,7 +74,7 @@ func (x *testEnv) fingerprintAt(url string) string {
 	}
 	defer conn.Close()
 
-	return cert.Fingerprint(&tls.Certificate{
+	return sesamsim.Fingerprint(&tls.Certificate{
 		Certificate: [][]byte{conn.(*tls.Conn).ConnectionState().PeerCertificates[0].Raw},
 	})
 }

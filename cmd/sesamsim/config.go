@@ -11,10 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
-	"bcm/cmd/sesamsim/access"
-	"bcm/cmd/sesamsim/fault"
-	"bcm/cmd/sesamsim/resource"
-	"bcm/cmd/sesamsim/resource/backup"
+	"bcm/internal/sesamsim"
+	"bcm/internal/sesamsim/access"
 )
 
 // options are the command-line options.
@@ -24,7 +22,7 @@ type options struct {
 	dataDir        string
 	iniDir         string // empty: <data-dir>/ini
 	releaseName    string
-	release        resource.Release
+	release        sesamsim.Release
 	name           string
 	zoneName       string
 	zone           *time.Location
@@ -43,10 +41,10 @@ type options struct {
 	control        bool
 	logLevel       string
 	profilePath    string
-	profile        resource.Profile
+	profile        sesamsim.Profile
 	seed           uint64
-	faults         fault.Config
-	runs           backup.Runs
+	faults         sesamsim.FaultConfig
+	runs           sesamsim.Runs
 }
 
 // flags defines the flags. -z, -k and their long forms are those of the real REST server.
@@ -92,7 +90,7 @@ func (o *options) faultFlags(c *cobra.Command) {
 	f.Float64Var(&to.DisconnectRate, "fault-disconnects", 0, "share of requests whose connection is closed, 0 to 1")
 	f.Float64Var(&to.WrongRate, "fault-wrong", 0, "share of requests that get a wrong response, 0 to 1")
 	f.StringVar(&to.WrongKind, "fault-wrong-kind", "html",
-		"kind of wrong response: "+strings.Join(fault.WrongKinds(), ", "))
+		"kind of wrong response: "+strings.Join(sesamsim.WrongKinds(), ", "))
 	f.StringVar(&to.RedirectTarget, "fault-elsewhere", "https://elsewhere.invalid/",
 		"target of the wrong response redirect")
 	f.StringVar(&to.When, "fault-when", "before",
@@ -113,7 +111,7 @@ func (o *options) runFlags(c *cobra.Command) {
 // complete validates the options and sets derived ones.
 func (o *options) complete() error {
 	var ok bool
-	if o.release, ok = resource.Releases()[o.releaseName]; !ok {
+	if o.release, ok = sesamsim.Releases()[o.releaseName]; !ok {
 		return fmt.Errorf("--release %q: 5.1 and 5.2 can be simulated", o.releaseName)
 	}
 
@@ -144,13 +142,13 @@ func (o *options) complete() error {
 		return err
 	}
 
-	o.profile, err = resource.ReadProfile(o.profilePath)
+	o.profile, err = sesamsim.ReadProfile(o.profilePath)
 	return err
 }
 
 // resourceConfig returns the configuration of the resources.
-func (o *options) resourceConfig(now func() time.Time, random func(int) int) resource.Config {
-	return resource.Config{
+func (o *options) resourceConfig(now func() time.Time, random func(int) int) sesamsim.Config {
+	return sesamsim.Config{
 		Name:             o.name,
 		Release:          o.release,
 		Zone:             o.zone,

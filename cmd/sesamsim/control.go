@@ -9,9 +9,9 @@ import (
 	"net/http"
 	"strings"
 
-	"bcm/cmd/sesamsim/api"
-	"bcm/cmd/sesamsim/apierror"
-	"bcm/cmd/sesamsim/fault"
+	"bcm/internal/sesamsim"
+	"bcm/internal/sesamsim/api"
+	"bcm/internal/sesamsim/apierror"
 )
 
 // controlPath is the endpoint by which tests control the server. It is exempt from faults and
@@ -59,7 +59,7 @@ func (s *server) control(endpoint string, body []byte) (any, error) {
 	case "GET faults":
 		return s.faults.Get(), nil
 	case "PUT faults":
-		var f fault.Config
+		var f sesamsim.FaultConfig
 		if err := decodeStrict(body, &f); err != nil {
 			return nil, err
 		}

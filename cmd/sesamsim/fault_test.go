@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cmd/sesamsim/fault"
+	"bcm/internal/sesamsim"
 )
 
 func TestFaultErrors(t *testing.T) {
@@ -81,7 +81,7 @@ func TestWrongAnswers(t *testing.T) {
 			first, _, _ := strings.Cut(a.text, "\n")
 			line := strings.TrimPrefix(first, "[") + "\n"
 			return err == nil &&
-				len(a.text) > fault.HugeResponseSize &&
+				len(a.text) > sesamsim.HugeResponseSize &&
 				json.Valid([]byte("["+line+"null]")) &&
 				strings.ReplaceAll(a.text, line, "") == "[null]"
 		},
@@ -96,7 +96,7 @@ func TestWrongAnswers(t *testing.T) {
 		}
 	}
 
-	if len(fault.WrongKinds()) != 9 {
+	if len(sesamsim.WrongKinds()) != 9 {
 		t.Error("a kind of wrong response is not tested here")
 	}
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cmd/sesamsim/table"
+	"bcm/internal/sesamsim/table"
 )
 
 // TestRestart checks that after a restart everything acknowledged exists, and nothing else.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cmd/sesamsim/api"
+	"bcm/internal/sesamsim/api"
 )
 
 // FuzzBodies sends arbitrary bodies to every endpoint. Every response must be JSON, every error

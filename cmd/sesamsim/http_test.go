@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/cmd/sesamsim/api"
+	"bcm/internal/sesamsim/api"
 )
 
 // TestMethods checks HEAD and OPTIONS, which clients use to explore a path.

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"bcm/cmd/sesamsim/cert"
+	"bcm/internal/sesamsim"
 )
 
 // readIni reads a file with sections and assignments, such as sm.ini. A missing file is an
@@ -46,10 +46,10 @@ func readIni(path string) (map[string]map[string]string, error) {
 
 // certLocations returns the possible locations of a certificate, in the same order as on a real
 // server.
-func (o *options) certLocations() ([]cert.Location, error) {
-	var out []cert.Location
+func (o *options) certLocations() ([]sesamsim.CertificateLocation, error) {
+	var out []sesamsim.CertificateLocation
 	if o.certificate != "" {
-		out = append(out, cert.Location{
+		out = append(out, sesamsim.CertificateLocation{
 			Certificate: o.certificate,
 			Key:         o.privateKey,
 			Required:    true,
@@ -69,7 +69,7 @@ func (o *options) certLocations() ([]cert.Location, error) {
 
 	c, k := os.Getenv("SESAM_SSL_CERT"), os.Getenv("SESAM_SSL_KEY")
 	if c != "" && k != "" {
-		out = append(out, cert.Location{
+		out = append(out, sesamsim.CertificateLocation{
 			Certificate: c,
 			Key:         k,
 			Required:    true,
@@ -79,6 +79,9 @@ func (o *options) certLocations() ([]cert.Location, error) {
 	return out, nil
 }
 
-func certLocationIn(dir string) cert.Location {
-	return cert.Location{Certificate: filepath.Join(dir, "sesam.https.crt"), Key: filepath.Join(dir, "sesam.https.key")}
+func certLocationIn(dir string) sesamsim.CertificateLocation {
+	return sesamsim.CertificateLocation{
+		Certificate: filepath.Join(dir, "sesam.https.crt"),
+		Key:         filepath.Join(dir, "sesam.https.key"),
+	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
-	"bcm/cmd/sesamsim/table"
+	"bcm/internal/sesamsim/table"
 )
 
 // version is set by the linker.
@@ -26,7 +26,7 @@ var version = "unknown"
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := command().ExecuteContext(ctx); err != nil {
+	if err := newCommand().ExecuteContext(ctx); err != nil {
 		stop()
 		fmt.Fprintln(os.Stderr, "sesamsim:", err)
 		os.Exit(1)
@@ -46,7 +46,7 @@ const examples = `  sesamsim --demo --data-dir /tmp/sesam
   # Each request takes 20 ms, one in ten fails, and one in five backups fails
   sesamsim --fault-errors 0.1 --fault-latency 20ms --backup-ends SUCCESSFUL=4,ERROR=1`
 
-func command() *cobra.Command {
+func newCommand() *cobra.Command {
 	var o options
 	root := &cobra.Command{
 		Use:           "sesamsim",

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/testenv"
+	"bcm/internal/testenv"
 )
 
 // process is the program in a process of its own.
@@ -232,7 +232,7 @@ func TestBadCommandLines(t *testing.T) {
 		{"reload", "--data-dir=" + killed},
 		{"--data-dir=/dev/null/x"},
 	} {
-		c := command()
+		c := newCommand()
 		c.SetArgs(append([]string{"--log-level=off"}, args...))
 		if args[0] == "reload" {
 			c.SetArgs(args)

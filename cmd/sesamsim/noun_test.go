@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/cmd/sesamsim/table"
+	"bcm/internal/sesamsim/table"
 )
 
 func TestFreshServer(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/cmd/sesamsim/api"
+	"bcm/internal/sesamsim/api"
 )
 
 func TestRanks(t *testing.T) {

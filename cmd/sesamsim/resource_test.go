@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/cmd/sesamsim/api"
+	"bcm/internal/sesamsim/api"
 )
 
 // TestUniformPattern creates, reads, finds, changes and removes an object of each resource.

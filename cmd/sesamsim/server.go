@@ -13,12 +13,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/cmd/sesamsim/api"
-	"bcm/cmd/sesamsim/apierror"
-	"bcm/cmd/sesamsim/cert"
-	"bcm/cmd/sesamsim/fault"
-	"bcm/cmd/sesamsim/listen"
-	"bcm/cmd/sesamsim/resource"
+	"bcm/internal/sesamsim"
+	"bcm/internal/sesamsim/api"
+	"bcm/internal/sesamsim/apierror"
 )
 
 // server is one simulated server with its port.
@@ -26,13 +23,13 @@ type server struct {
 	opt      options
 	log      hclog.Logger
 	now      func() time.Time
-	sim      *resource.Server
+	sim      *sesamsim.Server
 	api      *api.Handler
-	faults   *fault.Injector
-	cert     *cert.Loader
+	faults   *sesamsim.FaultInjector
+	cert     *sesamsim.CertificateLoader
 	requests *requestLog
 
-	port      *listen.Splitter
+	port      *sesamsim.Splitter
 	http      [2]*http.Server // plain, secure
 	serving   sync.WaitGroup
 	closeOnce sync.Once
@@ -54,16 +51,16 @@ func newServer(opt options, now func() time.Time, log hclog.Logger) (s *server, 
 		opt:      opt,
 		log:      log,
 		now:      now,
-		faults:   fault.NewInjector(opt.seed, opt.faults),
+		faults:   sesamsim.NewFaultInjector(opt.seed, opt.faults),
 		requests: newRequestLog(),
-		cert: &cert.Loader{
+		cert: &sesamsim.CertificateLoader{
 			Name:      opt.name,
 			Locations: opt.certLocations,
 			Log:       log,
 		},
 	}
 
-	s.sim = resource.New(opt.resourceConfig(now, s.faults.IntN), log)
+	s.sim = sesamsim.New(opt.resourceConfig(now, s.faults.IntN), log)
 	s.api = api.New(api.Config{
 		DB:       s.sim.DB,
 		Accounts: s.sim.Accounts,
@@ -89,12 +86,12 @@ func (s *server) open() error {
 		return err
 	}
 
-	from, err := listen.Open(s.opt.listen, s.opt.lastPort)
+	from, err := sesamsim.Listen(s.opt.listen, s.opt.lastPort)
 	if err != nil {
 		return err
 	}
 
-	s.port = listen.Split(from, s.cert.TLS(), s.opt.httpsOnly)
+	s.port = sesamsim.Split(from, s.cert.TLS(), s.opt.httpsOnly)
 	return nil
 }
 

@@ -5,7 +5,7 @@ package main
 import (
 	"log"
 
-	"bcm/testenv/shiftclock"
+	"bcm/internal/testenv/shiftclock"
 )
 
 // The simulation of a grid sets the server's clock.

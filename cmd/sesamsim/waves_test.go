@@ -16,17 +16,10 @@ import (
 	"bcm/agent/sesam/rest"
 	"bcm/cluster/plan"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -50,7 +43,7 @@ func (f *fleetEnv) apply(by string, cmd fsm.Command) {
 		f.t.Fatal(err)
 	}
 
-	e.At = fsm.At(f.now)
+	e.At = table.At(f.now)
 	f.index++
 	answers, err := f.state.Replay(f.index, e)
 	if err == nil {
@@ -62,7 +55,7 @@ func (f *fleetEnv) apply(by string, cmd fsm.Command) {
 }
 
 // sign completes a certificate like a manager does.
-func (f *fleetEnv) sign(row *grid.Certificate) {
+func (f *fleetEnv) sign(row *fsm.Certificate) {
 	f.t.Helper()
 	p, err := f.ca.NewPair([]string{"127.0.0.1"}, f.now, pki.HTTPSLifetime)
 	if err != nil {
@@ -73,8 +66,8 @@ func (f *fleetEnv) sign(row *grid.Certificate) {
 	row.PEM = p.CertPEM
 	row.Sealed = []byte("sealed")
 	row.Fingerprint = p.Fingerprint()
-	row.NotBefore = fsm.At(p.Leaf.NotBefore)
-	row.NotAfter = fsm.At(p.Leaf.NotAfter)
+	row.NotBefore = table.At(p.Leaf.NotBefore)
+	row.NotAfter = table.At(p.Leaf.NotAfter)
 }
 
 func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string) *fleetEnv {
@@ -95,23 +88,23 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 		now:   now,
 	}
 
-	f.apply("system:init", &clustercmd.InitCluster{
+	f.apply("system:init", &command.InitCluster{
 		Cluster: "cl",
-		Admin: accesscmd.CreateUser{
+		Admin: command.CreateUser{
 			ID:       "u",
 			Name:     "admin",
-			Groups:   []string{access.Superusers},
+			Groups:   []string{fsm.Superusers},
 			Password: "x",
 		},
-		Manager:     grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}},
+		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}},
 	})
 
-	f.apply("system:test", &tokencmd.CreateToken{
+	f.apply("system:test", &command.CreateToken{
 		ID:    "token",
-		Kind:  access.JoinToken,
+		Kind:  fsm.JoinToken,
 		Hash:  []byte("x"),
-		Roles: []string{grid.RoleSesam},
+		Roles: []string{fsm.RoleSesam},
 		Uses:  servers,
 		TTL:   time.Hour,
 	})
@@ -121,19 +114,19 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 		host := fmt.Sprintf("h%02d", i)
 		ini := t.TempDir()
 		x := newTestEnv(t, "--ini-dir", ini)
-		first := grid.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
+		first := fsm.Certificate{Meta: table.Meta{ID: "first-" + id}, Node: id}
 		f.sign(&first)
 
-		f.apply("system:join", &gridcmd.JoinNode{
+		f.apply("system:join", &command.JoinNode{
 			Token:       "token",
 			Secret:      []byte("x"),
 			Key:         []byte(host),
-			Node:        grid.NewNode{ID: host, Name: host, Roles: []string{grid.RoleSesam}},
-			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + host}},
+			Node:        fsm.NewNode{ID: host, Name: host, Roles: []string{fsm.RoleSesam}},
+			Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + host}},
 		})
 
-		f.apply("plan:members", &gridcmd.MarkNode{ID: host, From: grid.Joining, To: grid.Online})
-		f.apply("user:admin", &sesamcmd.AddServer{
+		f.apply("plan:members", &command.MarkNode{ID: host, From: fsm.Joining, To: fsm.Online})
+		f.apply("user:admin", &command.AddServer{
 			ID:          id,
 			Name:        id,
 			Address:     x.url(),
@@ -143,8 +136,8 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 			Via:         host,
 		})
 
-		f.apply("plan:sync", &sesamcmd.AssignMonitor{ID: id, To: host})
-		f.apply("node:"+host, &sesamcmd.ObserveServer{ID: id})
+		f.apply("plan:sync", &command.AssignMonitor{ID: id, To: host})
+		f.apply("node:"+host, &command.ObserveServer{ID: id})
 		f.sims[id] = x
 		f.hosts[host] = sesam.New(sesam.Config{
 			Log:          hclog.NewNullLogger(),
@@ -153,7 +146,7 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 			Host:         sesam.Host{IniDir: ini, Reload: reload(id, x.url()), PresentTimeout: 20 * time.Second},
 		})
 		t.Cleanup(f.hosts[host].Close)
-		f.apply("user:admin", &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: first})
+		f.apply("user:admin", &command.InstallKeyPair{Job: "job-" + id, Certificate: first})
 	}
 
 	return f
@@ -165,7 +158,7 @@ func (f *fleetEnv) wave() (carried int) {
 	for range 2 { // the second run hands out what the first one decided
 		do, _ := plan.Certify(f.state.Now(), f.now)
 		for _, cmd := range do {
-			if c, ok := cmd.(*certcmd.InstallKeyPair); ok {
+			if c, ok := cmd.(*command.InstallKeyPair); ok {
 				f.sign(&c.Certificate)
 			}
 			f.apply("plan:certify", cmd)
@@ -188,7 +181,7 @@ func (f *fleetEnv) wave() (carried int) {
 				if _, err := role.Do(f.t.Context(), o, func(fsm.Progress) {}); err != nil {
 					out = fsm.Outcome{Status: fsm.Failed, Error: err.Error()}
 				}
-				ends <- func() { f.apply("node:"+host, &jobcmd.FinishJob{ID: o.ID, Attempt: o.Attempt, Outcome: out}) }
+				ends <- func() { f.apply("node:"+host, &command.FinishJob{ID: o.ID, Attempt: o.Attempt, Outcome: out}) }
 			})
 		}
 	}

@@ -1,6 +1,9 @@
-// Package bucket describes storages that keep their blobs in an S3 bucket: what they report, and
-// which node the cluster has elected as the owner of a bucket.
+// Package bucket only keeps an import path that programs which use api/client know.
 //
-// Keys, lock mode and lock period are in the storage's own configuration, so that nobody can change
-// them through the cluster. The cluster only hears about them, and never about the keys.
+// Deprecated: import bcm/fsm.
 package bucket
+
+import "bcm/fsm"
+
+// Ownership is [fsm.BucketOwnership].
+type Ownership = fsm.BucketOwnership

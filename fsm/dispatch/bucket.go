@@ -4,8 +4,6 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/volumes"
 )
 
 // maxBucketPercent is the greatest share of the data that a scheduled verification downloads from a
@@ -13,8 +11,8 @@ import (
 const maxBucketPercent = 1
 
 // PlannedPercent returns the share of the data that a scheduled verification of a repository reads.
-func PlannedPercent(v *fsm.View, r *catalog.Repository, wanted int) int {
-	wanted = percentFromVolumes(v, r.ID, sourceChoice{use: volumes.Check, cheapest: true}, wanted)
+func PlannedPercent(v *fsm.View, r *fsm.Repository, wanted int) int {
+	wanted = percentFromVolumes(v, r.ID, sourceChoice{use: fsm.VolumesChecked, cheapest: true}, wanted)
 
 	return percentFrom(v, cheapestStorages(v, r), wanted)
 }
@@ -35,7 +33,7 @@ func percentFrom(v *fsm.View, storages []string, wanted int) int {
 // BucketRefill returns the storage from which the primary of a repository is getting its data back,
 // if one of the two is in a bucket; otherwise "". Nothing may write to the primary meanwhile: a backup
 // would find no repository there, and create one whose keys don't open the older backups.
-func BucketRefill(v *fsm.View, r *catalog.Repository) string {
+func BucketRefill(v *fsm.View, r *fsm.Repository) string {
 	if len(r.Storages) < 2 || v.Buckets.Len() == 0 {
 		return ""
 	}
@@ -56,7 +54,7 @@ func BucketRefill(v *fsm.View, r *catalog.Repository) string {
 
 // cheapestStorages returns the storages to read a repository from. A complete copy on a disk comes
 // before a bucket.
-func cheapestStorages(v *fsm.View, r *catalog.Repository) []string {
+func cheapestStorages(v *fsm.View, r *fsm.Repository) []string {
 	ids := readableStorages(v, r.ID, "")
 	if len(ids) == 0 {
 		return nil
@@ -71,7 +69,7 @@ func cheapestStorages(v *fsm.View, r *catalog.Repository) []string {
 }
 
 // jobStorages returns the storages that a job may read; its node uses the first.
-func jobStorages(v *fsm.View, j *catalog.Job) []string {
+func jobStorages(v *fsm.View, j *fsm.Job) []string {
 	r, ok := v.Repositories.Get(j.Repository)
 	if ok && mayReadCopy(j) {
 		return cheapestStorages(v, r)
@@ -83,20 +81,20 @@ func jobStorages(v *fsm.View, j *catalog.Job) []string {
 // mayReadCopy reports whether a complete copy serves a job as well as the primary storage. It doesn't
 // for a user's verification, which asks about the primary, or for a restore of an earlier state, whose
 // blobs may never have been copied. A further attempt doesn't rely on the copy again.
-func mayReadCopy(j *catalog.Job) bool {
+func mayReadCopy(j *fsm.Job) bool {
 	if j.Storage != "" || j.Attempt > 1 {
 		return false
 	}
 
-	if j.Kind == catalog.RestoreJob {
+	if j.Kind == fsm.RestoreJob {
 		return j.Backup != "" && j.AsOf == 0
 	}
 
-	return j.Kind == catalog.DrillJob || j.Kind == catalog.VerifyJob && isPlanned(j)
+	return j.Kind == fsm.DrillJob || j.Kind == fsm.VerifyJob && isPlanned(j)
 }
 
 // isPlanned reports whether the cluster has created a job by itself.
-func isPlanned(j *catalog.Job) bool {
+func isPlanned(j *fsm.Job) bool {
 	class, _ := fsm.SplitAuthor(j.By)
 	return class == "plan"
 }

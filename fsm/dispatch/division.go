@@ -4,10 +4,6 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/division"
-	"bcm/fsm/grant"
-	"bcm/fsm/grid"
-	"bcm/fsm/options"
 )
 
 // addDivision lets the node of a run divide it, if the cluster allows that.
@@ -17,19 +13,19 @@ func addDivision(v *fsm.View, o *fsm.Order) {
 		return
 	}
 
-	o.Division = &division.Coordination{
+	o.Division = &fsm.Coordination{
 		Readers: d.Available,
-		Auto:    d.Requested == options.AutoReaders,
+		Auto:    d.Requested == fsm.AutoReaders,
 		Epoch:   v.Epoch(),
 		Session: d.Session,
 	}
 
 	for p := range v.Parts.By("ended", d.ID) {
-		if len(o.Division.Results) == division.MaxResultsInOrder {
+		if len(o.Division.Results) == fsm.MaxResultsInOrder {
 			break
 		}
 
-		ended := division.EndedPart{Number: p.Number, Node: p.Node, Result: p.Result}
+		ended := fsm.EndedPart{Number: p.Number, Node: p.Node, Result: p.Result}
 		o.Division.Results = append(o.Division.Results, ended)
 	}
 
@@ -45,7 +41,7 @@ func addDivision(v *fsm.View, o *fsm.Order) {
 
 // ReaderOrder returns the order for an active reader of a run. It has what the run's own order says
 // about the data, but no commands and none of their secrets.
-func ReaderOrder(v *fsm.View, d *division.Division, r *division.Reader) fsm.Order {
+func ReaderOrder(v *fsm.View, d *fsm.Division, r *fsm.Reader) fsm.Order {
 	var whole fsm.Order
 	if b, ok := v.Backups.Get(d.ID); ok {
 		whole = BackupOrder(v, b)
@@ -56,7 +52,7 @@ func ReaderOrder(v *fsm.View, d *division.Division, r *division.Reader) fsm.Orde
 	o := fsm.Order{
 		ID:         d.ReaderID(r.Node),
 		Kind:       fsm.PartsOrder,
-		Role:       grid.RoleBackupManager,
+		Role:       fsm.RoleBackupManager,
 		Attempt:    r.Attempt,
 		Fence:      r.Fence,
 		Snapshot:   whole.Snapshot,
@@ -65,7 +61,7 @@ func ReaderOrder(v *fsm.View, d *division.Division, r *division.Reader) fsm.Orde
 		Level:      whole.Level,
 		Client:     whole.Client,
 		Repository: whole.Repository,
-		Reading: &division.Reading{
+		Reading: &fsm.Reading{
 			Kind:    string(whole.Kind),
 			Run:     d.ID,
 			Attempt: d.Attempt,
@@ -89,11 +85,11 @@ func ReaderOrder(v *fsm.View, d *division.Division, r *division.Reader) fsm.Orde
 	return o
 }
 
-func heldParts(v *fsm.View, d *division.Division, r *division.Reader, cancel bool) (held []division.HeldPart) {
+func heldParts(v *fsm.View, d *fsm.Division, r *fsm.Reader, cancel bool) (held []fsm.HeldPart) {
 	for _, number := range r.Held {
-		if p, ok := v.Parts.Get(division.PartID(d.ID, number)); ok {
-			held = append(held, division.HeldPart{
-				Work:     p.Work,
+		if p, ok := v.Parts.Get(fsm.PartID(d.ID, number)); ok {
+			held = append(held, fsm.HeldPart{
+				PartWork: p.PartWork,
 				Try:      p.Try,
 				Stop:     cancel || p.StopAt != 0,
 				Recalled: p.Recalled,
@@ -106,7 +102,7 @@ func heldParts(v *fsm.View, d *division.Division, r *division.Reader, cancel boo
 
 // grantReaders gives the readers of a run the permissions of its own node, on the storage that this
 // node uses.
-func grantReaders(given grant.Set, v *fsm.View, run, storage, repository string, may ...fsm.Permission) {
+func grantReaders(given fsm.GrantSet, v *fsm.View, run, storage, repository string, may ...fsm.Permission) {
 	d, ok := v.Divisions.Get(run)
 	if !ok || d.Storage != storage {
 		return

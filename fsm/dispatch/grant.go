@@ -4,18 +4,13 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/grant"
-	"bcm/fsm/grid"
-	"bcm/fsm/usage"
-	"bcm/fsm/volumes"
 )
 
 // Grants returns who may do what on a storage node. A node may use a repository of the
 // storage while it works on a run that needs it. Managers may read all of them, to browse
 // backups. Only the holder of a repository's lease may delete.
-func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
-	given := make(grant.Set)
+func Grants(v *fsm.View, storage *fsm.Node) []fsm.Grant {
+	given := make(fsm.GrantSet)
 
 	// A storage may have a hundred thousand repositories. They get grants of their own only
 	// when the program of the storage is too old for a grant for all, or when it has to
@@ -25,7 +20,7 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 		index = "limited"
 	}
 
-	for m := range v.Nodes.By("role", grid.RoleManager) {
+	for m := range v.Nodes.By("role", fsm.RoleManager) {
 		if storage.Understands >= fsm.AnyNamespaceSince {
 			given.Add(m.ID, fsm.AnyNamespace, fsm.Fence{}, fsm.MayRead)
 		}
@@ -36,7 +31,7 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 	}
 
 	if v.StateCopies().Key != nil {
-		for m := range v.Nodes.By("role", grid.RoleManager) { // the leader copies the state
+		for m := range v.Nodes.By("role", fsm.RoleManager) { // the leader copies the state
 			given.Add(m.ID, fsm.StateNamespace, fsm.Fence{}, fsm.MayRead, fsm.MayWrite, fsm.MayDelete)
 		}
 	}
@@ -48,7 +43,7 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 
 	for _, j := range v.Jobs.Walk("active", false, nil) {
 		if ReadsFrom(v, j, storage.ID) {
-			given.Add(j.Node, j.Repository, j.Fence, catalog.JobRules[j.Kind].Permissions...)
+			given.Add(j.Node, j.Repository, j.Fence, fsm.JobRules[j.Kind].Permissions...)
 			grantReaders(given, v, j.ID, storage.ID, j.Repository, fsm.MayRead)
 		}
 	}
@@ -58,7 +53,7 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 	grants := given.Sorted()
 	for i, g := range grants {
 		if r, ok := v.Repositories.Get(g.Namespace); ok {
-			grants[i].Quota = volumes.QuotaShare(v.Tables, r)
+			grants[i].Quota = fsm.QuotaShare(v.Tables, r)
 			grants[i].Since = v.UsageOf(r.ID, storage.ID).MovedHere
 		}
 
@@ -72,8 +67,8 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 
 // ReadsFrom reports whether a job reads from a storage: from the one that the job names,
 // otherwise from any that has the repository.
-func ReadsFrom(v *fsm.View, j *catalog.Job, storage string) bool {
-	if len(catalog.JobRules[j.Kind].Permissions) == 0 {
+func ReadsFrom(v *fsm.View, j *fsm.Job, storage string) bool {
+	if len(fsm.JobRules[j.Kind].Permissions) == 0 {
 		return false
 	}
 	if j.Storage != "" {
@@ -85,11 +80,11 @@ func ReadsFrom(v *fsm.View, j *catalog.Job, storage string) bool {
 }
 
 // Releases returns the old copies that a storage need not keep.
-func Releases(v *fsm.View, storage string) (all []usage.Release) {
+func Releases(v *fsm.View, storage string) (all []fsm.Release) {
 	for u := range v.Usages.By("old", storage) {
 		if u.Released(v.Epoch()) {
 			ready := u.DueForDeletion() && v.WhyOldCopiesNeeded(u.Repository) == ""
-			all = append(all, usage.Release{
+			all = append(all, fsm.Release{
 				Repository: u.Repository,
 				Fence:      u.Release,
 				Delete:     ready,

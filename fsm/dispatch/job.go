@@ -4,12 +4,10 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/grid"
 )
 
 // JobOrder returns the order for the current attempt of a job.
-func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
+func JobOrder(v *fsm.View, j *fsm.Job) fsm.Order {
 	o := fsm.Order{
 		ID:         j.ID,
 		Kind:       fsm.OrderKind(j.Kind),
@@ -30,7 +28,7 @@ func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
 	if fill, ok := jobOrderFillers[j.Kind]; ok {
 		fill(v, j, &o)
 	}
-	if o.Role == grid.RoleStorage && o.Repository != nil {
+	if o.Role == fsm.RoleStorage && o.Repository != nil {
 		o.Repository.Sealed, o.Repository.Key = nil, nil // a storage never holds a key
 	}
 
@@ -40,19 +38,19 @@ func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
 }
 
 // jobOrderFillers has the functions that add to an order what a node needs for a kind of job.
-var jobOrderFillers = map[catalog.JobKind]func(v *fsm.View, j *catalog.Job, o *fsm.Order){
-	catalog.RestoreJob: fillRestoreOrder,
-	catalog.VerifyJob:  fillVerifyOrder,
-	catalog.DrillJob:   fillDrillOrder,
-	catalog.PruneJob:   fillPruneOrder,
-	catalog.CopyJob:    fillCopyOrder,
-	catalog.ScrubJob:   fillScrubOrder,
-	catalog.LaunchJob:  fillLaunchOrder,
-	catalog.SyncJob:    fillSyncOrder,
-	catalog.CertifyJob: fillCertifyOrder,
+var jobOrderFillers = map[fsm.JobKind]func(v *fsm.View, j *fsm.Job, o *fsm.Order){
+	fsm.RestoreJob: fillRestoreOrder,
+	fsm.VerifyJob:  fillVerifyOrder,
+	fsm.DrillJob:   fillDrillOrder,
+	fsm.PruneJob:   fillPruneOrder,
+	fsm.CopyJob:    fillCopyOrder,
+	fsm.ScrubJob:   fillScrubOrder,
+	fsm.LaunchJob:  fillLaunchOrder,
+	fsm.SyncJob:    fillSyncOrder,
+	fsm.CertifyJob: fillCertifyOrder,
 }
 
-func fillCopyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
+func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	o.Trim = j.Trim
 	o.Repair = j.Repair
 
@@ -61,9 +59,9 @@ func fillCopyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 	o.Doubted = toPrimary || v.UsageOf(j.Repository, j.RequestedNode).MayBeFromOlderRepository()
 }
 
-func fillDrillOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) { o.Backup, o.Files = j.Backup, j.Files }
+func fillDrillOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) { o.Backup, o.Files = j.Backup, j.Files }
 
-func fillRestoreOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) {
+func fillRestoreOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) {
 	o.Restore = &j.Restore
 	if j.Snapshot != "" {
 		o.Snapshot = j.Snapshot
@@ -73,9 +71,9 @@ func fillRestoreOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) {
 	}
 }
 
-func fillScrubOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) { o.GiveUp, o.Full = j.GiveUp, j.Full }
+func fillScrubOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) { o.GiveUp, o.Full = j.GiveUp, j.Full }
 
-func fillVerifyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
+func fillVerifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	o.Percent, o.Expected = j.Percent, expectedSnapshots(v, j)
 	if isPlanned(j) {
 		o.Percent = percentFrom(v, jobStorages(v, j), j.Percent) // the copy on a disk may have fallen behind
@@ -86,13 +84,13 @@ func fillVerifyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 // expectedSnapshots returns the snapshots that a repository should have, for a verification of all
 // of it. The repository itself cannot tell that a snapshot is missing entirely. Nodes with
 // older programs do not understand the list and get none.
-func expectedSnapshots(v *fsm.View, j *catalog.Job) (snapshots []string) {
+func expectedSnapshots(v *fsm.View, j *fsm.Job) (snapshots []string) {
 	n, ok := v.Nodes.Get(j.Node)
 	if j.Backup != "" || !ok || n.Understands < 2 {
 		return nil
 	}
 
-	withLost := j.Kind == catalog.VerifyJob || hasVolumes(v, j.Repository)
+	withLost := j.Kind == fsm.VerifyJob || hasVolumes(v, j.Repository)
 	for c := range v.Clients.By("repository", j.Repository) {
 		for b := range v.Backups.By("client", c.ID) {
 			stored := b.Repository == j.Repository && b.Status != fsm.Deleted && b.Snapshot != ""
@@ -109,23 +107,23 @@ func expectedSnapshots(v *fsm.View, j *catalog.Job) (snapshots []string) {
 	return snapshots
 }
 
-func fillLaunchOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
+func fillLaunchOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	if setServer(o, v, j) {
 		o.Launch = j.Launch
 	}
 }
 
-func fillSyncOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
+func fillSyncOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	if setServer(o, v, j) {
 		o.Revision, o.Steps = j.Revision, j.Steps
 	}
 }
 
-func fillCertifyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
+func fillCertifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	toServer := setServer(o, v, j)
 	if c, ok := v.Certificates.Get(j.Certificate); ok {
 		if !toServer {
-			o.Role = grid.RoleManager // the certificate is for the manager itself
+			o.Role = fsm.RoleManager // the certificate is for the manager itself
 		}
 
 		o.Pair = &fsm.KeyPair{
@@ -139,7 +137,7 @@ func fillCertifyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 
 // setServer adds the server that a job is about. It returns false when the job is about none,
 // or when the server has been removed since.
-func setServer(o *fsm.Order, v *fsm.View, j *catalog.Job) bool {
+func setServer(o *fsm.Order, v *fsm.View, j *fsm.Job) bool {
 	s, ok := v.Servers.Get(j.Server)
 	if ok {
 		o.Servers = []fsm.ServerAccess{ServerAccess(v, s)}

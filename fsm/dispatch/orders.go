@@ -5,12 +5,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/catalog"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
 	"bcm/fsm/table"
-	"bcm/fsm/volumes"
 )
 
 // Orders returns what a node should be doing. It depends on nothing but the view.
@@ -48,11 +43,11 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 		o.Items[i].Role = n.EffectiveRole(o.Items[i].Role)
 	}
 
-	if n.Has(grid.RoleStorage) {
+	if n.Has(fsm.RoleStorage) {
 		store := fsm.Order{
 			ID:   "store",
 			Kind: fsm.StoreOrder,
-			Role: grid.RoleStorage,
+			Role: fsm.RoleStorage,
 		}
 
 		store.Grants = Grants(v, n)
@@ -66,12 +61,12 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 		o.Items = append(o.Items, fsm.Order{
 			ID:      "watch",
 			Kind:    fsm.WatchOrder,
-			Role:    grid.RoleSesam,
+			Role:    fsm.RoleSesam,
 			Servers: all,
 		})
 	}
 
-	for m := range v.Nodes.By("role", grid.RoleManager) {
+	for m := range v.Nodes.By("role", fsm.RoleManager) {
 		if m.Addresses.Member != "" {
 			o.Managers = append(o.Managers, fsm.Peer{ID: m.ID, Address: m.Addresses.Member})
 		}
@@ -85,7 +80,7 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 }
 
 // Ownership returns a storage's mandate to change its bucket, nil if it owns none.
-func Ownership(v *fsm.View, storage string) *bucket.Ownership {
+func Ownership(v *fsm.View, storage string) *fsm.BucketOwnership {
 	if b, ok := v.BucketOf(storage); ok {
 		return b.Ownership(v.Epoch())
 	}
@@ -102,7 +97,7 @@ func monitoredServers(v *fsm.View, node string) (all []fsm.ServerAccess) {
 }
 
 // ServerAccess returns what a node needs to log in to a server.
-func ServerAccess(v *fsm.View, s *sesamstate.SesamServer) fsm.ServerAccess {
+func ServerAccess(v *fsm.View, s *fsm.SesamServer) fsm.ServerAccess {
 	a := fsm.ServerAccess{
 		ID:          s.ID,
 		Address:     s.Address,
@@ -120,17 +115,21 @@ func ServerAccess(v *fsm.View, s *sesamstate.SesamServer) fsm.ServerAccess {
 }
 
 // BackupOrder returns the order for the current attempt of a backup.
-func BackupOrder(v *fsm.View, b *catalog.Backup) fsm.Order {
+func BackupOrder(v *fsm.View, b *fsm.Backup) fsm.Order {
 	o := fsm.Order{
-		ID:         b.ID,
-		Kind:       fsm.BackupOrder,
-		Role:       grid.RoleBackupManager,
-		Attempt:    b.Attempt,
-		Fence:      b.Fence,
-		Cancel:     b.Cancel,
-		Source:     b.Source,
-		Commands:   b.Commands.Access(),
-		Repository: withVolumes(v, repositoryAccess(v, b.Repository, b.Storages), sourceChoice{use: volumes.Change}),
+		ID:       b.ID,
+		Kind:     fsm.BackupOrder,
+		Role:     fsm.RoleBackupManager,
+		Attempt:  b.Attempt,
+		Fence:    b.Fence,
+		Cancel:   b.Cancel,
+		Source:   b.Source,
+		Commands: b.Commands.Access(),
+		Repository: withVolumes(
+			v,
+			repositoryAccess(v, b.Repository, b.Storages),
+			sourceChoice{use: fsm.VolumesChanged},
+		),
 	}
 	if b.Level == fsm.Full {
 		o.Level = fsm.Full

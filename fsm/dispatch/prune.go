@@ -5,8 +5,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/order"
+	"bcm/fsm/table"
 )
 
 // KeepResumable is how long after the last run of a task its incomplete snapshots are kept for the
@@ -15,9 +14,9 @@ const KeepResumable = 35 * 24 * time.Hour
 
 // fillPruneOrder tells a prune which snapshots must exist, which it may forget, and which backups are
 // unfinished. Older programs only understand the first.
-func fillPruneOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
+func fillPruneOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	n, ok := v.Nodes.Get(j.Node)
-	if !ok || n.Understands < order.KnownBackupsSince {
+	if !ok || n.Understands < fsm.KnownBackupsSince {
 		o.Expected = expectedSnapshots(v, j)
 		return
 	}
@@ -33,8 +32,8 @@ func fillPruneOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 }
 
 // AttemptedBackups yields the backups of a repository that have had an attempt, including deleted ones.
-func AttemptedBackups(v *fsm.View, repository string) iter.Seq[*catalog.Backup] {
-	return func(yield func(*catalog.Backup) bool) {
+func AttemptedBackups(v *fsm.View, repository string) iter.Seq[*fsm.Backup] {
+	return func(yield func(*fsm.Backup) bool) {
 		for _, client := range clientsOf(v, repository) {
 			for b := range v.Backups.By("client", client) {
 				if b.Repository == repository && b.Attempt > 0 && !yield(b) {
@@ -57,7 +56,7 @@ func clientsOf(v *fsm.View, repository string) (ids []string) {
 	}
 
 	for t := range v.Tombstones.All() {
-		if t.Object.Noun == catalog.ClientSchema.Name {
+		if t.Object.Noun == fsm.ClientSchema.Name {
 			ids = append(ids, t.Object.ID)
 		}
 	}
@@ -66,17 +65,17 @@ func clientsOf(v *fsm.View, repository string) (ids []string) {
 }
 
 // hasResult reports whether a backup has stored a complete snapshot, even if that was deleted since.
-func hasResult(b *catalog.Backup) bool {
+func hasResult(b *fsm.Backup) bool {
 	return b.Result() == fsm.Succeeded || b.Result() == fsm.Warning
 }
 
 // taskHistory sums up the runs of a task. The backups without a task share one.
 type taskHistory struct {
-	lastResult fsm.Time // when the last complete backup ended
-	lastRun    fsm.Time // when a backup last ran
+	lastResult table.Time // when the last complete backup ended
+	lastRun    table.Time // when a backup last ran
 }
 
-func (h taskHistory) with(b *catalog.Backup, now fsm.Time) taskHistory {
+func (h taskHistory) with(b *fsm.Backup, now table.Time) taskHistory {
 	switch {
 	case !b.Status.Ended():
 		h.lastRun = max(h.lastRun, now)
@@ -90,20 +89,20 @@ func (h taskHistory) with(b *catalog.Backup, now fsm.Time) taskHistory {
 }
 
 // describeForPrune returns what a prune has to know about a backup.
-func describeForPrune(v *fsm.View, b *catalog.Backup, history taskHistory, now fsm.Time) order.KnownBackup {
-	known := order.KnownBackup{ID: b.ID, State: order.Ended}
+func describeForPrune(v *fsm.View, b *fsm.Backup, history taskHistory, now table.Time) fsm.KnownBackup {
+	known := fsm.KnownBackup{ID: b.ID, State: fsm.EndedBackup}
 	client, hasClient := v.Clients.Get(b.Client)
 	task, hasTask := v.Tasks.Get(b.Task)
 	stillTried := b.FinishedAt > history.lastResult && now.Sub(history.lastRun) < KeepResumable
 
 	switch {
 	case !b.Status.Ended():
-		known.State = order.Unfinished
+		known.State = fsm.UnfinishedBackup
 		known.Created, known.Age = b.CreatedAt, now.Sub(b.CreatedAt)
 	case b.Status == fsm.Deleted:
 		// A restored state may call a backup failed that has succeeded. Its snapshot has to stay.
 		if hasResult(b) {
-			known.State = order.Erased
+			known.State = fsm.ErasedBackup
 		}
 	case b.Snapshot != "":
 		// If the first volume gets a lost snapshot back, its packs must still be in the others.
@@ -111,10 +110,10 @@ func describeForPrune(v *fsm.View, b *catalog.Backup, history taskHistory, now f
 			known.Snapshot = b.Snapshot
 		}
 	case stillTried && hasClient && hasTask:
-		known.State = order.Resumable
+		known.State = fsm.ResumableBackup
 		known.Client, known.Task = client.Name, task.Name
 	case stillTried && hasClient && b.Task == "":
-		known.State, known.Client = order.Resumable, client.Name
+		known.State, known.Client = fsm.ResumableBackup, client.Name
 	}
 
 	return known

@@ -5,12 +5,10 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/volumes"
 )
 
 // BackupAccess returns what is needed to read the data of a backup.
-func BackupAccess(v *fsm.View, b *catalog.Backup) *fsm.RepositoryAccess {
+func BackupAccess(v *fsm.View, b *fsm.Backup) *fsm.RepositoryAccess {
 	return RepositoryAccess(v, b.Repository, "")
 }
 
@@ -19,7 +17,7 @@ func BackupAccess(v *fsm.View, b *catalog.Backup) *fsm.RepositoryAccess {
 func RepositoryAccess(v *fsm.View, repository, storage string) *fsm.RepositoryAccess {
 	first := repositoryAccess(v, repository, readableStorages(v, repository, storage))
 
-	return withVolumes(v, first, sourceChoice{use: volumes.Read, near: storage, noWait: true})
+	return withVolumes(v, first, sourceChoice{use: fsm.VolumesRead, near: storage, noWait: true})
 }
 
 // repositoryAccess returns what a node needs to open a repository on the given storages.
@@ -33,7 +31,7 @@ func repositoryAccess(v *fsm.View, repository string, storages []string) *fsm.Re
 		Namespace:  r.ID,
 		Sealed:     r.Password,
 		Key:        r.Key,
-		KeepsKeys:  v.Version() >= catalog.KeySince,
+		KeepsKeys:  v.Version() >= fsm.KeySince,
 		HasBackups: v.HasBackups(r.ID),
 	}
 
@@ -71,7 +69,7 @@ func readableStorages(v *fsm.View, repository, wanted string) []string {
 // StoragesWithData returns the storages from which a repository can be read, the primary one first.
 // It leaves out those that still wait for their first copy. During a [BucketRefill], only its source is
 // known to have the data.
-func StoragesWithData(v *fsm.View, r *catalog.Repository) []string {
+func StoragesWithData(v *fsm.View, r *fsm.Repository) []string {
 	if source := BucketRefill(v, r); source != "" {
 		return []string{source}
 	}
@@ -83,7 +81,7 @@ func StoragesWithData(v *fsm.View, r *catalog.Repository) []string {
 
 // readRank returns a smaller number for a storage from which a repository should rather be read. A
 // degraded storage comes before an incomplete copy, which may lack the wanted backup.
-func readRank(v *fsm.View, r *catalog.Repository, storage string) int {
+func readRank(v *fsm.View, r *fsm.Repository, storage string) int {
 	n, ok := v.Nodes.Get(storage)
 	switch {
 	case !ok || !n.Up() || n.WhyBucketUnusable() != "":
@@ -98,11 +96,11 @@ func readRank(v *fsm.View, r *catalog.Repository, storage string) int {
 }
 
 // mayReplaceKey reports whether the node of a backup would give an existing repository a new key if
-// the storage didn't find the old one. Programs before [catalog.KeySince] do, unless their order says
+// the storage didn't find the old one. Programs before [fsm.KeySince] do, unless their order says
 // that the storage is being refilled.
 func mayReplaceKey(v *fsm.View, node string, a *fsm.RepositoryAccess) bool {
 	n, ok := v.Nodes.Get(node)
-	return ok && n.Understands < catalog.KeySince && (a.HasBackups || a.Key != nil)
+	return ok && n.Understands < fsm.KeySince && (a.HasBackups || a.Key != nil)
 }
 
 // isRefilling reports whether one of the storages is getting a repository back from a copy that still

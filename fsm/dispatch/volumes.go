@@ -4,28 +4,24 @@ import (
 	"cmp"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/grant"
-	"bcm/fsm/order"
-	"bcm/fsm/volumes"
 )
 
 // sourceChoice says on which of its storages a run uses a further volume.
 type sourceChoice struct {
-	use      volumes.Use
+	use      fsm.VolumeUse
 	near     string // the storage on which the repository is read; "" for any
 	cheapest bool   // a complete copy on a disk comes before a bucket
 	noWait   bool   // a person waits for the answer, so an offline storage is left out
 }
 
-func sourceChoiceOf(j *catalog.Job) sourceChoice {
-	return sourceChoice{use: volumes.UseOf(j.Kind), near: j.Storage, cheapest: mayReadCopy(j)}
+func sourceChoiceOf(j *fsm.Job) sourceChoice {
+	return sourceChoice{use: fsm.VolumeUseOf(j.Kind), near: j.Storage, cheapest: mayReadCopy(j)}
 }
 
 // storageFor returns the id of the chosen storage, "" if none has what the run needs.
-func (c sourceChoice) storageFor(v *fsm.View, volume *catalog.Repository) string {
-	sources := volumes.Sources(v.Tables, volume, c.use, c.near)
-	if len(sources) == 0 || c.noWait && !volumes.IsAvailable(v.Tables, sources[0]) {
+func (c sourceChoice) storageFor(v *fsm.View, volume *fsm.Repository) string {
+	sources := fsm.VolumeSources(v.Tables, volume, c.use, c.near)
+	if len(sources) == 0 || c.noWait && !fsm.IsVolumeAvailable(v.Tables, sources[0]) {
 		return ""
 	}
 	if c.cheapest {
@@ -37,16 +33,16 @@ func (c sourceChoice) storageFor(v *fsm.View, volume *catalog.Repository) string
 
 // withVolumes adds the further volumes of a repository to the access, which may be nil.
 func withVolumes(v *fsm.View, a *fsm.RepositoryAccess, choice sourceChoice) *fsm.RepositoryAccess {
-	if a == nil || choice.use == volumes.None {
+	if a == nil || choice.use == fsm.VolumesUnused {
 		return a
 	}
 
 	r, _ := v.Repositories.Get(a.Namespace)
-	for _, volume := range volumes.Further(v.Tables, r) {
-		access := order.VolumeAccess{Namespace: volume.ID, Epoch: v.Epoch(), Index: volume.Index}
+	for _, volume := range fsm.FurtherVolumes(v.Tables, r) {
+		access := fsm.VolumeAccess{Namespace: volume.ID, Epoch: v.Epoch(), Index: volume.Index}
 		if n, ok := v.Nodes.Get(choice.storageFor(v, volume)); ok {
 			access.Storage = fsm.Peer{ID: n.ID, Address: n.Addresses.Storage}
-			access.Incomplete = !volumes.IsComplete(v.Tables, volume, n.ID)
+			access.Incomplete = !fsm.IsCompleteCopy(v.Tables, volume, n.ID)
 		}
 
 		a.Volumes = append(a.Volumes, access)
@@ -67,7 +63,7 @@ func percentFromVolumes(v *fsm.View, repository string, choice sourceChoice, wan
 		return wanted
 	}
 
-	for _, volume := range volumes.Further(v.Tables, r) {
+	for _, volume := range fsm.FurtherVolumes(v.Tables, r) {
 		if storage := choice.storageFor(v, volume); storage != "" {
 			wanted = percentFrom(v, []string{storage}, wanted)
 		}
@@ -78,7 +74,7 @@ func percentFromVolumes(v *fsm.View, repository string, choice sourceChoice, wan
 
 // grantVolumes lets the runs of repositories use the further volumes on a storage. They may change
 // only primary copies.
-func grantVolumes(given grant.Set, v *fsm.View, storage string) {
+func grantVolumes(given fsm.GrantSet, v *fsm.View, storage string) {
 	for volume := range v.Repositories.By("volume", storage) {
 		isPrimary := volume.Storages[0] == storage
 
@@ -89,16 +85,16 @@ func grantVolumes(given grant.Set, v *fsm.View, storage string) {
 		}
 
 		for j := range v.Jobs.By("open", volume.Parent) {
-			use := volumes.UseOf(j.Kind)
-			if j.Status.Live() && use != volumes.None && (isPrimary || use != volumes.Change) {
-				grantRun(given, v, volume.ID, j.ID, &j.Run, catalog.JobRules[j.Kind].Permissions...)
+			use := fsm.VolumeUseOf(j.Kind)
+			if j.Status.Live() && use != fsm.VolumesUnused && (isPrimary || use != fsm.VolumesChanged) {
+				grantRun(given, v, volume.ID, j.ID, &j.Run, fsm.JobRules[j.Kind].Permissions...)
 			}
 		}
 	}
 }
 
 // grantRun gives permissions in a namespace to the node of a run and to its readers.
-func grantRun(given grant.Set, v *fsm.View, namespace, id string, run *fsm.Run, may ...fsm.Permission) {
+func grantRun(given fsm.GrantSet, v *fsm.View, namespace, id string, run *fsm.Run, may ...fsm.Permission) {
 	given.Add(run.Node, namespace, run.Fence, may...)
 
 	if d, ok := v.Divisions.Get(id); ok {

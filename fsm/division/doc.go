@@ -1,9 +1,28 @@
-// Package division has the rows of divided runs: backups, restores and verifications on which
-// several nodes work at once.
+// Package division only keeps an import path that programs which use api/client know.
 //
-// The run's own node, the coordinator, cuts the work into parts. The cluster gives the parts to
-// readers, and their results back to the coordinator. It doesn't know what a part contains.
-//
-// A [Division] is created when a run that asks for several readers is assigned to a node. Its
-// [Part] rows end with that attempt; the division stays as a summary for as long as the run does.
+// Deprecated: import bcm/fsm.
 package division
+
+import "bcm/fsm"
+
+// The types.
+type (
+	Amount       = fsm.Amount
+	Coordination = fsm.Coordination
+	End          = fsm.PartEnd
+	EndedPart    = fsm.EndedPart
+	HeldPart     = fsm.HeldPart
+	Reading      = fsm.Reading
+	Result       = fsm.PartResult
+	Work         = fsm.PartWork
+)
+
+// Their values.
+const (
+	Complete   = fsm.EndComplete
+	Stopped    = fsm.EndStopped
+	Failed     = fsm.EndFailed
+	Hopeless   = fsm.EndHopeless
+	OtherFiles = fsm.EndOtherFiles
+	Returned   = fsm.EndReturned
+)

@@ -4,31 +4,23 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/remote"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 )
 
 // Users who are not on a list can do nothing with the object that it guards. Users on the
 // list or with a high rank can, and an object without a list is open.
 func TestAccessListsAreEnforced(t *testing.T) {
 	restore := func() fsm.Command {
-		return &jobcmd.CreateJob{
+		return &command.CreateJob{
 			ID:      "j9",
-			Kind:    catalog.RestoreJob,
+			Kind:    fsm.RestoreJob,
 			Backup:  "done",
 			Node:    "b1",
 			Restore: fsm.Restore{Target: "/r"},
 		}
 	}
 
-	for name, list := range map[string]accesscmd.PutACL{
+	for name, list := range map[string]command.PutACL{
 		"client":     {Noun: "clients", Object: "web"},
 		"task":       {Noun: "tasks", Object: "web files"},
 		"repository": {Noun: "repositories", Object: "r1"},
@@ -39,35 +31,35 @@ func TestAccessListsAreEnforced(t *testing.T) {
 
 			for by, cmd := range map[string]fsm.Command{
 				"user:ru": restore(),
-				"user:bu": &catalogcmd.CreateBackup{ID: "b9", Task: "t1"},
-				"user:op": &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Full)},
+				"user:bu": &command.CreateBackup{ID: "b9", Task: "t1"},
+				"user:op": &command.UpdateTask{ID: "t1", Level: ptr(fsm.Full)},
 			} {
 				if _, err := l.try(by, cmd); fsm.CodeOf(err) != fsm.Denied {
 					t.Errorf("%s by %s: %v", KindOf(cmd), by, err)
 				}
 			}
 
-			if _, err := l.try("user:ru", &jobcmd.CancelJob{ID: "restore"}); fsm.CodeOf(err) != fsm.Denied {
+			if _, err := l.try("user:ru", &command.CancelJob{ID: "restore"}); fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("cancelled: %v", err)
 			}
 
-			l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "b8", Task: "t2", Slot: l.now}) // another client
+			l.mustApply("user:bu", &command.CreateBackup{ID: "b8", Task: "t2", Slot: l.now}) // another client
 			with := list
 			with.Users = []string{"ru"}
-			with.Groups = []string{access.Operators}
+			with.Groups = []string{fsm.Operators}
 			l.mustApply("user:adm", &with)
 			l.mustApply("user:ru", restore())
-			l.mustApply("user:op", &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Full)})
-			l.mustApply("user:root", &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Incremental)})
-			l.mustApply("plan:place", &jobcmd.AssignJob{ID: "j9", From: fsm.Queued, Node: "b1"})
+			l.mustApply("user:op", &command.UpdateTask{ID: "t1", Level: ptr(fsm.Full)})
+			l.mustApply("user:root", &command.UpdateTask{ID: "t1", Level: ptr(fsm.Incremental)})
+			l.mustApply("plan:place", &command.AssignJob{ID: "j9", From: fsm.Queued, Node: "b1"})
 
-			_, err := l.try("user:bu", &catalogcmd.CreateBackup{ID: "b9", Task: "t1"})
+			_, err := l.try("user:bu", &command.CreateBackup{ID: "b9", Task: "t1"})
 			if fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("a user who is not on the list: %v", err)
 			}
 
-			l.mustApply("user:adm", &accesscmd.RemoveACL{Noun: list.Noun, Object: list.Object})
-			l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "b9", Task: "t1"})
+			l.mustApply("user:adm", &command.RemoveACL{Noun: list.Noun, Object: list.Object})
+			l.mustApply("user:bu", &command.CreateBackup{ID: "b9", Task: "t1"})
 			checkInvariants(l)
 		})
 	}
@@ -77,13 +69,13 @@ func TestBadAccessLists(t *testing.T) {
 	l := populatedEnv(t)
 	l.mustApply(
 		"user:root",
-		&accesscmd.CreateGroup{
+		&command.CreateGroup{
 			ID:     "g-lists",
 			Name:   "Lists",
 			Rank:   50,
-			Rights: []access.Right{access.GroupsWrite},
+			Rights: []fsm.Right{fsm.GroupsWrite},
 		},
-		&accesscmd.CreateUser{
+		&command.CreateUser{
 			ID:       "u-li",
 			Name:     "li",
 			Groups:   []string{"Lists"},
@@ -91,44 +83,44 @@ func TestBadAccessLists(t *testing.T) {
 		},
 	)
 
-	l.mustApply("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ru"}})
+	l.mustApply("user:adm", &command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ru"}})
 	for name, c := range map[string]struct {
 		by   string
 		cmd  fsm.Command
 		want fsm.Code
 	}{
-		"no such kind":   {"user:adm", &accesscmd.PutACL{Noun: "nodes", Object: "b1"}, fsm.Invalid},
-		"no such object": {"user:adm", &accesscmd.PutACL{Noun: "clients", Object: "nobody"}, fsm.NotFound},
+		"no such kind":   {"user:adm", &command.PutACL{Noun: "nodes", Object: "b1"}, fsm.Invalid},
+		"no such object": {"user:adm", &command.PutACL{Noun: "clients", Object: "nobody"}, fsm.NotFound},
 		"no such user": {
 			by:   "user:adm",
-			cmd:  &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"nobody"}},
+			cmd:  &command.PutACL{Noun: "clients", Object: "web", Users: []string{"nobody"}},
 			want: fsm.Invalid,
 		},
 		"no such group": {
 			by:   "user:adm",
-			cmd:  &accesscmd.PutACL{Noun: "clients", Object: "web", Groups: []string{"nobody"}},
+			cmd:  &command.PutACL{Noun: "clients", Object: "web", Groups: []string{"nobody"}},
 			want: fsm.Invalid,
 		},
 		"without the right": {
 			by:   "user:op",
-			cmd:  &accesscmd.PutACL{Noun: "clients", Object: "db", Users: []string{"op"}},
+			cmd:  &command.PutACL{Noun: "clients", Object: "db", Users: []string{"op"}},
 			want: fsm.Denied,
 		},
 		"oneself onto it": {
 			by:   "user:li",
-			cmd:  &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"li"}},
+			cmd:  &command.PutACL{Noun: "clients", Object: "web", Users: []string{"li"}},
 			want: fsm.Denied,
 		},
-		"away with it": {"user:li", &accesscmd.RemoveACL{Noun: "clients", Object: "web"}, fsm.Denied},
-		"has none":     {"user:adm", &accesscmd.RemoveACL{Noun: "clients", Object: "db"}, fsm.NotFound},
+		"away with it": {"user:li", &command.RemoveACL{Noun: "clients", Object: "web"}, fsm.Denied},
+		"has none":     {"user:adm", &command.RemoveACL{Noun: "clients", Object: "db"}, fsm.NotFound},
 		"changed since": {
 			by:   "user:adm",
-			cmd:  &accesscmd.PutACL{Noun: "clients", Object: "web", IfIndex: 1},
+			cmd:  &command.PutACL{Noun: "clients", Object: "web", IfIndex: 1},
 			want: fsm.Precondition,
 		},
 		"gone since": {
 			by:   "user:adm",
-			cmd:  &accesscmd.PutACL{Noun: "clients", Object: "db", IfIndex: 1},
+			cmd:  &command.PutACL{Noun: "clients", Object: "db", IfIndex: 1},
 			want: fsm.Precondition,
 		},
 	} {
@@ -145,22 +137,22 @@ func TestAccessListsAreRemovedWithObjects(t *testing.T) {
 	l := populatedEnv(t)
 	l.mustApply(
 		"user:adm",
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:         "c3",
 			Name:       "new",
-			Repository: catalog.NewRepository{ID: "r3", Password: []byte("sealed")},
+			Repository: fsm.NewRepository{ID: "r3", Password: []byte("sealed")},
 		},
-		&catalogcmd.CreateTask{
+		&command.CreateTask{
 			ID:     "t9",
 			Name:   "new",
 			Client: "new",
 			Source: fsm.Source{Paths: []string{"/x"}},
 		},
-		&accesscmd.PutACL{Noun: "clients", Object: "new"},
-		&accesscmd.PutACL{Noun: "tasks", Object: "new"},
-		&accesscmd.PutACL{Noun: "repositories", Object: "new"},
-		&catalogcmd.RemoveTask{ID: "t9"},
-		&catalogcmd.RemoveClient{ID: "c3"},
+		&command.PutACL{Noun: "clients", Object: "new"},
+		&command.PutACL{Noun: "tasks", Object: "new"},
+		&command.PutACL{Noun: "repositories", Object: "new"},
+		&command.RemoveTask{ID: "t9"},
+		&command.RemoveClient{ID: "c3"},
 	)
 
 	if n := l.view().ACLs.Len(); n != 0 {
@@ -171,10 +163,10 @@ func TestAccessListsAreRemovedWithObjects(t *testing.T) {
 // Users who share a repository can read all data in it, so all of its access lists apply to
 // them.
 func TestAccessListsGuardSharedRepositories(t *testing.T) {
-	for _, list := range []accesscmd.PutACL{{Noun: "clients", Object: "web"}, {Noun: "repositories", Object: "r1"}} {
+	for _, list := range []command.PutACL{{Noun: "clients", Object: "web"}, {Noun: "repositories", Object: "r1"}} {
 		l := populatedEnv(t)
-		share := func(id string) *catalogcmd.CreateClient {
-			return &catalogcmd.CreateClient{
+		share := func(id string) *command.CreateClient {
+			return &command.CreateClient{
 				ID:               id,
 				Name:             id,
 				SharedRepository: "r1",
@@ -191,11 +183,11 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 		list.Users = []string{"op"}
 		l.mustApply("user:adm", &list)
 		l.mustApply("user:op", share("c8"))
-		l.mustApply("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "c8"})
+		l.mustApply("user:adm", &command.PutACL{Noun: "clients", Object: "c8"})
 
-		whole := &jobcmd.CreateJob{
+		whole := &command.CreateJob{
 			ID:         "j8",
-			Kind:       catalog.RestoreJob,
+			Kind:       fsm.RestoreJob,
 			Repository: "r1",
 			Snapshot:   "any",
 			Node:       "b1",
@@ -212,16 +204,16 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 // Rows about a hidden object are hidden as well, even when the object is gone.
 func TestGuardsOfRowsAboutObjects(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}})
-	l.mustApply("user:root", &catalogcmd.CreateTask{
+	l.mustApply("user:adm", &command.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}})
+	l.mustApply("user:root", &command.CreateTask{
 		ID:     "t7",
 		Name:   "brief",
 		Client: "web",
 		Source: fsm.Source{Paths: []string{"/x"}},
-	}, &catalogcmd.RemoveTask{ID: "t7"},
-		&accesscmd.PutACL{Noun: "tasks", Object: "t1"}, &accesscmd.RemoveACL{Noun: "tasks", Object: "t1"})
+	}, &command.RemoveTask{ID: "t7"},
+		&command.PutACL{Noun: "tasks", Object: "t1"}, &command.RemoveACL{Noun: "tasks", Object: "t1"})
 
-	if _, err := l.try("user:root", &catalogcmd.CreateBackup{ID: "b9", Task: "web logs"}); err == nil {
+	if _, err := l.try("user:root", &command.CreateBackup{ID: "b9", Task: "web logs"}); err == nil {
 		t.Fatal("two backups of a task at once")
 	}
 
@@ -267,7 +259,7 @@ func TestGuardsOfRowsAboutObjects(t *testing.T) {
 		"assignment": must(v.Assignments.Get("c1")),
 		"list":       must(v.ACLs.Get("clients/c1")),
 		"job":        must(v.Jobs.Get("verify")),
-		"approval":   &access.Approval{Object: audit.Object{Noun: "tasks", ID: "t1"}},
+		"approval":   &fsm.Approval{Object: fsm.ObjectRef{Noun: "tasks", ID: "t1"}},
 	} {
 		if v.BlockingACL(aud, v.GuardsOf(row)...) == nil {
 			t.Errorf("the %s is not hidden", name)
@@ -281,12 +273,12 @@ func TestGuardsOfServerObjects(t *testing.T) {
 	l := serverEnv(t)
 	l.mustApply(
 		"user:adm",
-		&accesscmd.PutACL{Noun: "clients", Object: "web"},
-		&accesscmd.PutACL{Noun: "schedules", Object: "nightly"},
-		&accesscmd.PutACL{Noun: "tasks", Object: "web files"},
+		&command.PutACL{Noun: "clients", Object: "web"},
+		&command.PutACL{Noun: "schedules", Object: "nightly"},
+		&command.PutACL{Noun: "tasks", Object: "web files"},
 	)
 
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerTask,
 		Objects: []fsm.Observed{{Name: "of web", Parent: "web"}, {Name: "of db", Parent: "db"}},
@@ -314,7 +306,7 @@ func TestGuardsOfServerObjects(t *testing.T) {
 		{fsm.ServerResult, "2", "of db", false},
 		{fsm.ServerResult, "3", "gone", true},
 	} {
-		m := &sesamstate.RemoteObject{
+		m := &fsm.RemoteObject{
 			Server:   "v1",
 			Kind:     c.kind,
 			Observed: fsm.Observed{Name: c.name, Parent: c.parent},
@@ -324,7 +316,7 @@ func TestGuardsOfServerObjects(t *testing.T) {
 		}
 	}
 
-	said := remote.Summary([]fsm.Step{{Do: fsm.CreateStep, Kind: fsm.ServerACL, Name: "clients/web"}})
+	said := fsm.SummariseSteps([]fsm.Step{{Do: fsm.CreateStep, Kind: fsm.ServerACL, Name: "clients/web"}})
 	if said != "create acl clients" {
 		t.Errorf("the audit trail says %q", said)
 	}

@@ -6,31 +6,25 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
 )
 
 // approvalEnv returns a populated test environment that requires approvals and has a second
 // administrator.
 func approvalEnv(t testing.TB) *testEnv {
 	l := populatedEnv(t)
-	l.mustApply("user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}})
-	l.mustApply("user:root", &accesscmd.CreateUser{
+	l.mustApply("user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}})
+	l.mustApply("user:root", &command.CreateUser{
 		ID:       "u-adm2",
 		Name:     "adm2",
-		Groups:   []string{access.Administrators},
+		Groups:   []string{fsm.Administrators},
 		Password: "hash",
 	},
-		&clustercmd.ChangeSettings{Approval: ptr(true)})
+		&command.ChangeSettings{Approval: ptr(true)})
 
-	l.mustApply("user:ru", &jobcmd.CancelJob{ID: "restore"})
-	l.mustApply("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	l.mustApply("user:bu", &jobcmd.CancelJob{ID: "verify"})
+	l.mustApply("user:ru", &command.CancelJob{ID: "restore"})
+	l.mustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.mustApply("user:bu", &command.CancelJob{ID: "verify"})
 
 	return l
 }
@@ -48,7 +42,7 @@ func (l *testEnv) requestApproval(id, by string, cmd fsm.Command) error {
 }
 
 func TestDestructive(t *testing.T) {
-	keep := func(r fsm.Retention) fsm.Command { return &catalogcmd.UpdateTask{ID: "t1", Retention: &r} }
+	keep := func(r fsm.Retention) fsm.Command { return &command.UpdateTask{ID: "t1", Retention: &r} }
 	for _, c := range []struct {
 		name  string
 		by    string
@@ -65,54 +59,54 @@ func TestDestructive(t *testing.T) {
 		},
 		{"one that keeps more", "user:op", nil, keep(fsm.Retention{Daily: 7, Weekly: 9}), ""},
 		{"one that keeps all", "user:op", nil, keep(fsm.Retention{}), ""},
-		{"another name", "user:op", nil, &catalogcmd.UpdateTask{ID: "t1", Name: ptr("www")}, ""},
-		{"the last good backup", "user:adm", nil, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, "last good backup"},
-		{"one of two", "user:adm", secondBackup, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, ""},
+		{"another name", "user:op", nil, &command.UpdateTask{ID: "t1", Name: ptr("www")}, ""},
+		{"the last good backup", "user:adm", nil, &command.DeleteBackup{ID: "done", Job: "f"}, "last good backup"},
+		{"one of two", "user:adm", secondBackup, &command.DeleteBackup{ID: "done", Job: "f"}, ""},
 		{"the second within minutes", "user:adm", func(l *testEnv) {
 			secondBackup(l)
 			l.run("third", "t1")
-			l.mustApply("node:b1", &catalogcmd.FinishBackup{
+			l.mustApply("node:b1", &command.FinishBackup{
 				ID:      "third",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
 			})
 
-			l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "third", Job: "f3"})
-		}, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, "within 10m0s of another"},
+			l.mustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
+		}, &command.DeleteBackup{ID: "done", Job: "f"}, "within 10m0s of another"},
 		{"the second by another person", "user:adm2", func(l *testEnv) {
 			secondBackup(l)
 			l.run("third", "t1")
-			l.mustApply("node:b1", &catalogcmd.FinishBackup{
+			l.mustApply("node:b1", &command.FinishBackup{
 				ID:      "third",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
 			})
 
-			l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "third", Job: "f3"})
-		}, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, ""},
+			l.mustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
+		}, &command.DeleteBackup{ID: "done", Job: "f"}, ""},
 		{
 			name: "giving up a pin",
 			by:   "user:adm",
 			given: func(l *testEnv) {
-				l.mustApply("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)})
+				l.mustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: ptr(true)})
 			},
-			cmd:  &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)},
+			cmd:  &command.ProtectBackup{ID: "done", Pinned: ptr(false)},
 			says: "gives up the protection",
 		},
-		{"a storage with data", "user:adm", nil, &gridcmd.RemoveNode{ID: "s1", Force: true}, "storage name-s1"},
-		{"a node without", "user:adm", nil, &gridcmd.RemoveNode{ID: "b2", Force: true}, ""},
+		{"a storage with data", "user:adm", nil, &command.RemoveNode{ID: "s1", Force: true}, "storage name-s1"},
+		{"a node without", "user:adm", nil, &command.RemoveNode{ID: "b2", Force: true}, ""},
 		{
 			name:  "asking for one person again",
 			by:    "user:root",
 			given: nil,
-			cmd:   &clustercmd.ChangeSettings{Approval: ptr(false)},
+			cmd:   &command.ChangeSettings{Approval: ptr(false)},
 			says:  "one person alone",
 		},
 		{
 			name:  "other settings",
 			by:    "user:root",
 			given: nil,
-			cmd:   &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{DrillFiles: ptr(3)}},
+			cmd:   &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{DrillFiles: ptr(3)}},
 			says:  "",
 		},
 	} {
@@ -153,7 +147,7 @@ func TestDestructive(t *testing.T) {
 // secondBackup makes a second good backup of t1.
 func secondBackup(l *testEnv) {
 	l.run("more", "t1")
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "more",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s2"},
@@ -162,7 +156,7 @@ func secondBackup(l *testEnv) {
 
 func TestApprovalNeedsAnotherUser(t *testing.T) {
 	l := approvalEnv(t)
-	change := &catalogcmd.DeleteBackup{ID: "done", Job: "f"}
+	change := &command.DeleteBackup{ID: "done", Job: "f"}
 	refused := func(code fsm.Code, by string, cmd fsm.Command) {
 		t.Helper()
 		if _, err := l.try(by, cmd); fsm.CodeOf(err) != code {
@@ -183,15 +177,15 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 		t.Errorf("requested without the right: %v", err)
 	}
 
-	err := l.requestApproval("b", "user:adm", &catalogcmd.DeleteBackup{ID: "live", Job: "f"})
+	err := l.requestApproval("b", "user:adm", &command.DeleteBackup{ID: "live", Job: "f"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("requested for an impossible change: %v", err)
 	}
 
-	l.mustApply("user:root", &accesscmd.CreateUser{
+	l.mustApply("user:root", &command.CreateUser{
 		ID:       "u-new",
 		Name:     "new",
-		Groups:   []string{access.Administrators},
+		Groups:   []string{fsm.Administrators},
 		Password: "hash",
 	})
 
@@ -229,15 +223,15 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 // Users cannot grant a change when somebody else may have got access to their account or
 // has given them rights since it was requested.
 func TestHandledUsersCannotGrant(t *testing.T) {
-	own := &accesscmd.CreateGroup{
+	own := &command.CreateGroup{
 		ID:     "g-own",
 		Name:   "own",
-		Rights: []access.Right{access.UsersRead},
+		Rights: []fsm.Right{fsm.UsersRead},
 		Rank:   10,
 	}
 
-	raised := &accesscmd.UpdateGroup{ID: "g-own", Rights: &[]access.Right{access.BackupsDelete}}
-	peer := func(u accesscmd.CreateUser) fsm.Command {
+	raised := &command.UpdateGroup{ID: "g-own", Rights: &[]fsm.Right{fsm.BackupsDelete}}
+	peer := func(u command.CreateUser) fsm.Command {
 		u.ID = "u-peer"
 		u.Name = "peer"
 		u.Password = "hash"
@@ -245,9 +239,9 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 	}
 
 	token := func(user string) fsm.Command {
-		return &tokencmd.CreateToken{
+		return &command.CreateToken{
 			ID:   "tk",
-			Kind: access.APIToken,
+			Kind: fsm.APIToken,
 			User: user,
 			Hash: []byte("h"),
 		}
@@ -262,63 +256,63 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 	}{
 		{
 			name:   "a password",
-			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}),
+			before: peer(command.CreateUser{Groups: []string{fsm.Administrators}}),
 			by:     "user:adm",
-			after:  &accesscmd.UpdateUser{ID: "u-peer", Password: ptr("known")},
+			after:  &command.UpdateUser{ID: "u-peer", Password: ptr("known")},
 			code:   fsm.Denied,
 		},
 		{
 			name:   "a password, by way of a third",
-			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}),
+			before: peer(command.CreateUser{Groups: []string{fsm.Administrators}}),
 			by:     "user:adm2",
-			after:  &accesscmd.UpdateUser{ID: "u-peer", Password: ptr("known")},
+			after:  &command.UpdateUser{ID: "u-peer", Password: ptr("known")},
 			code:   fsm.Denied,
 		},
 		{
 			name:   "a token",
-			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}),
+			before: peer(command.CreateUser{Groups: []string{fsm.Administrators}}),
 			by:     "user:adm",
 			after:  token("u-peer"),
 			code:   fsm.Denied,
 		},
 		{
 			name:   "enabled",
-			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}, Disabled: true}),
+			before: peer(command.CreateUser{Groups: []string{fsm.Administrators}, Disabled: true}),
 			by:     "user:adm",
-			after:  &accesscmd.UpdateUser{ID: "u-peer", Enabled: ptr(true)},
+			after:  &command.UpdateUser{ID: "u-peer", Enabled: ptr(true)},
 			code:   fsm.Denied,
 		},
 		{
 			name:   "put into a group",
-			before: peer(accesscmd.CreateUser{}),
+			before: peer(command.CreateUser{}),
 			by:     "user:adm",
-			after:  &accesscmd.UpdateUser{ID: "u-peer", Groups: &[]string{access.Administrators}},
+			after:  &command.UpdateUser{ID: "u-peer", Groups: &[]string{fsm.Administrators}},
 			code:   fsm.Denied,
 		},
 		{
 			name:   "in a group that may more",
-			before: peer(accesscmd.CreateUser{Groups: []string{"own"}}),
+			before: peer(command.CreateUser{Groups: []string{"own"}}),
 			by:     "user:adm",
 			after:  raised,
 			code:   fsm.Denied,
 		},
 		{
 			name:   "another address",
-			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}),
+			before: peer(command.CreateUser{Groups: []string{fsm.Administrators}}),
 			by:     "user:adm",
-			after:  &accesscmd.UpdateUser{ID: "u-peer", Email: ptr("peer@example.org")},
+			after:  &command.UpdateUser{ID: "u-peer", Email: ptr("peer@example.org")},
 			code:   "",
 		},
 		{
 			name:   "an own password",
-			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}),
+			before: peer(command.CreateUser{Groups: []string{fsm.Administrators}}),
 			by:     "user:peer",
-			after:  &accesscmd.ChangePassword{ID: "u-peer", Password: "own"},
+			after:  &command.ChangePassword{ID: "u-peer", Password: "own"},
 			code:   "",
 		},
 		{
 			name:   "an own token",
-			before: peer(accesscmd.CreateUser{Groups: []string{access.Administrators}}),
+			before: peer(command.CreateUser{Groups: []string{fsm.Administrators}}),
 			by:     "user:peer",
 			after:  token(""),
 			code:   "",
@@ -327,7 +321,7 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			l := approvalEnv(t)
 			l.mustApply("user:adm", own, c.before)
-			if err := l.requestApproval("a", "user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+			if err := l.requestApproval("a", "user:adm", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 				t.Fatal(err)
 			}
 
@@ -344,13 +338,13 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 func TestApprovalsEnd(t *testing.T) {
 	ask := func(t *testing.T) *testEnv {
 		l := approvalEnv(t)
-		if err := l.requestApproval("a", "user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+		if err := l.requestApproval("a", "user:adm", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 			t.Fatal(err)
 		}
 		return l
 	}
 
-	left := func(l *testEnv, want access.Decision) {
+	left := func(l *testEnv, want fsm.ApprovalDecision) {
 		l.t.Helper()
 		if a, _ := l.view().Approvals.Get("a"); a.StatusAt(l.now) != want {
 			l.t.Errorf("the approval is %s, not %s", a.StatusAt(l.now), want)
@@ -370,7 +364,7 @@ func TestApprovalsEnd(t *testing.T) {
 			}
 
 			l.mustApply(by, &DenyApproval{ID: "a"})
-			left(l, access.Refused)
+			left(l, fsm.ApprovalRefused)
 		})
 	}
 
@@ -381,32 +375,32 @@ func TestApprovalsEnd(t *testing.T) {
 			t.Errorf("granted a day later: %v", err)
 		}
 
-		left(l, access.Expired)
+		left(l, fsm.ApprovalExpired)
 	})
 
 	t.Run("the right is gone", func(t *testing.T) {
 		l := ask(t)
-		l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-adm", Groups: &[]string{access.Auditors}})
+		l.mustApply("user:root", &command.UpdateUser{ID: "u-adm", Groups: &[]string{fsm.Auditors}})
 		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("granted to one who lost the right: %v", err)
 		}
 
-		left(l, access.Pending)
+		left(l, fsm.ApprovalPending)
 	})
 
 	t.Run("it cannot be done any more", func(t *testing.T) {
 		l := ask(t)
-		l.mustApply("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)})
+		l.mustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: ptr(true)})
 		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("a pinned backup was deleted: %v", err)
 		}
 
-		left(l, access.Pending)
+		left(l, fsm.ApprovalPending)
 	})
 
 	t.Run("nothing needs them", func(t *testing.T) {
 		l := populatedEnv(t)
-		err := l.requestApproval("a", "user:adm", &gridcmd.RemoveNode{ID: "s1", Force: true})
+		err := l.requestApproval("a", "user:adm", &command.RemoveNode{ID: "s1", Force: true})
 		if fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("requested although no approval is needed: %v", err)
 		}

@@ -7,9 +7,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 )
 
 // Each command refuses the authors that the list of commands does not allow. The commands
@@ -39,7 +37,7 @@ func TestAuthorization(t *testing.T) {
 			if k.Name == "server.call" {
 				continue // their rights there depend on the server's account for their group
 			}
-			if k.Right != access.Self && !refused("user:"+name, k) {
+			if k.Right != fsm.SelfRight && !refused("user:"+name, k) {
 				t.Errorf("%s, who may only look, may do %s", name, k.Name)
 			}
 		}
@@ -84,15 +82,15 @@ func TestKinds(t *testing.T) {
 // checked it before.
 func TestRevokedRightsCountAtOnce(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("user:night", &accesscmd.ChangePassword{ID: "u-night", Password: "a"})
-	l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-op", Groups: &[]string{access.Auditors}})
-	_, err := l.try("user:op", &catalogcmd.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
+	l.mustApply("user:night", &command.ChangePassword{ID: "u-night", Password: "a"})
+	l.mustApply("user:root", &command.UpdateUser{ID: "u-op", Groups: &[]string{fsm.Auditors}})
+	_, err := l.try("user:op", &command.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a right that was taken away: %v", err)
 	}
 
-	l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-night", Enabled: ptr(false)})
-	_, err = l.try("user:night", &accesscmd.ChangePassword{ID: "u-night", Password: "b"})
+	l.mustApply("user:root", &command.UpdateUser{ID: "u-night", Enabled: ptr(false)})
+	_, err = l.try("user:night", &command.ChangePassword{ID: "u-night", Password: "b"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a user who was disabled: %v", err)
 	}
@@ -102,38 +100,38 @@ func TestAccess(t *testing.T) {
 	v := populatedEnv(t).view()
 	for _, c := range []struct {
 		user string
-		may  []access.Right
-		not  []access.Right
+		may  []fsm.Right
+		not  []fsm.Right
 		rank int
 	}{
-		{"root", append(access.Rights(), access.All, access.Self), nil, 100},
+		{"root", append(fsm.Rights(), fsm.AllRights, fsm.SelfRight), nil, 100},
 		{
 			user: "adm",
-			may:  []access.Right{access.UsersWrite, access.BackupsDelete, access.EventsRead},
-			not:  []access.Right{access.ClusterWrite, access.All},
+			may:  []fsm.Right{fsm.UsersWrite, fsm.BackupsDelete, fsm.EventsRead},
+			not:  []fsm.Right{fsm.ClusterWrite, fsm.AllRights},
 			rank: 80,
 		},
 		{
 			user: "op",
-			may:  []access.Right{access.DataWrite, access.NodesWrite, access.BackupsRestore},
-			not:  []access.Right{access.UsersWrite, access.BackupsDelete, access.TokensWrite},
+			may:  []fsm.Right{fsm.DataWrite, fsm.NodesWrite, fsm.BackupsRestore},
+			not:  []fsm.Right{fsm.UsersWrite, fsm.BackupsDelete, fsm.TokensWrite},
 			rank: 60,
 		},
 		{
 			user: "bu",
-			may:  []access.Right{access.BackupsRun, access.DataRead},
-			not:  []access.Right{access.BackupsRestore, access.DataWrite},
+			may:  []fsm.Right{fsm.BackupsRun, fsm.DataRead},
+			not:  []fsm.Right{fsm.BackupsRestore, fsm.DataWrite},
 			rank: 40,
 		},
-		{"ru", []access.Right{access.BackupsRestore}, []access.Right{access.BackupsRun}, 30},
+		{"ru", []fsm.Right{fsm.BackupsRestore}, []fsm.Right{fsm.BackupsRun}, 30},
 		{
 			user: "aud",
-			may:  []access.Right{access.EventsRead, access.TokensRead},
-			not:  []access.Right{access.NodesWrite, access.BackupsRun},
+			may:  []fsm.Right{fsm.EventsRead, fsm.TokensRead},
+			not:  []fsm.Right{fsm.NodesWrite, fsm.BackupsRun},
 			rank: 20,
 		},
-		{"night", []access.Right{access.BackupsRead}, []access.Right{access.DataRead}, 10},
-		{"off", nil, append(access.Rights(), access.Self), 0},
+		{"night", []fsm.Right{fsm.BackupsRead}, []fsm.Right{fsm.DataRead}, 10},
+		{"off", nil, append(fsm.Rights(), fsm.SelfRight), 0},
 	} {
 		u, _ := v.Users.Find(c.user)
 		a := v.Access(u)

@@ -5,10 +5,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 func ptr[T any](v T) *T { return &v }
@@ -18,7 +16,7 @@ func TestUserCommands(t *testing.T) {
 		{
 			name: "by name",
 			by:   "user:root",
-			cmd: &accesscmd.CreateUser{
+			cmd: &command.CreateUser{
 				ID:       "u9",
 				Name:     "ada",
 				Groups:   []string{"Operators"},
@@ -30,7 +28,7 @@ func TestUserCommands(t *testing.T) {
 		{
 			name: "disabled",
 			by:   "user:adm",
-			cmd: &accesscmd.CreateUser{
+			cmd: &command.CreateUser{
 				ID:       "u9",
 				Name:     "ada",
 				Groups:   []string{"operators"},
@@ -42,121 +40,121 @@ func TestUserCommands(t *testing.T) {
 		{
 			name: "above one's rank",
 			by:   "user:adm",
-			cmd:  &accesscmd.CreateUser{ID: "u9", Name: "ada", Groups: []string{access.Superusers}},
+			cmd:  &command.CreateUser{ID: "u9", Name: "ada", Groups: []string{fsm.Superusers}},
 			code: fsm.Denied,
 			want: nil,
 		},
-		{"without the right", "user:op", &accesscmd.CreateUser{ID: "u9", Name: "ada"}, fsm.Denied, nil},
-		{"name taken", "user:root", &accesscmd.CreateUser{ID: "u9", Name: "op"}, fsm.Conflict, nil},
-		{"id taken", "user:root", &accesscmd.CreateUser{ID: "u-op", Name: "ada"}, fsm.Conflict, nil},
-		{"no name", "user:root", &accesscmd.CreateUser{ID: "u9"}, fsm.Invalid, nil},
-		{"a path for a name", "user:root", &accesscmd.CreateUser{ID: "u9", Name: "a/b"}, fsm.Invalid, nil},
-		{"a name that is not UTF-8", "user:root", &accesscmd.CreateUser{ID: "u9", Name: "a\xff"}, fsm.Invalid, nil},
-		{"an odd id", "user:root", &accesscmd.CreateUser{ID: "u 9", Name: "ada"}, fsm.Invalid, nil},
+		{"without the right", "user:op", &command.CreateUser{ID: "u9", Name: "ada"}, fsm.Denied, nil},
+		{"name taken", "user:root", &command.CreateUser{ID: "u9", Name: "op"}, fsm.Conflict, nil},
+		{"id taken", "user:root", &command.CreateUser{ID: "u-op", Name: "ada"}, fsm.Conflict, nil},
+		{"no name", "user:root", &command.CreateUser{ID: "u9"}, fsm.Invalid, nil},
+		{"a path for a name", "user:root", &command.CreateUser{ID: "u9", Name: "a/b"}, fsm.Invalid, nil},
+		{"a name that is not UTF-8", "user:root", &command.CreateUser{ID: "u9", Name: "a\xff"}, fsm.Invalid, nil},
+		{"an odd id", "user:root", &command.CreateUser{ID: "u 9", Name: "ada"}, fsm.Invalid, nil},
 		{
 			name: "unknown group",
 			by:   "user:root",
-			cmd:  &accesscmd.CreateUser{ID: "u9", Name: "ada", Groups: []string{"nobody"}},
+			cmd:  &command.CreateUser{ID: "u9", Name: "ada", Groups: []string{"nobody"}},
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"by a node", "node:b1", &accesscmd.CreateUser{ID: "u9", Name: "ada"}, fsm.Denied, nil},
+		{"by a node", "node:b1", &command.CreateUser{ID: "u9", Name: "ada"}, fsm.Denied, nil},
 
-		{"disable", "user:adm", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)}, "",
+		{"disable", "user:adm", &command.UpdateUser{ID: "u-op", Enabled: ptr(false)}, "",
 			[]string{"- tokens/ses", "~ users/u-op enabled: true → false"}},
 		{
 			name: "enable",
 			by:   "user:root",
-			cmd:  &accesscmd.UpdateUser{ID: "u-off", Enabled: ptr(true)},
+			cmd:  &command.UpdateUser{ID: "u-off", Enabled: ptr(true)},
 			code: "",
 			want: []string{"~ users/u-off enabled: false → true"},
 		},
-		{"groups end sessions", "user:root", &accesscmd.UpdateUser{ID: "u-op", Groups: &[]string{"Auditors"}}, "",
+		{"groups end sessions", "user:root", &command.UpdateUser{ID: "u-op", Groups: &[]string{"Auditors"}}, "",
 			[]string{"- tokens/ses", "~ users/u-op groups: [operators] → [auditors]"}},
 		{
 			name: "text leaves sessions",
 			by:   "user:root",
-			cmd:  &accesscmd.UpdateUser{ID: "u-op", Email: ptr("o@x")},
+			cmd:  &command.UpdateUser{ID: "u-op", Email: ptr("o@x")},
 			code: "",
 			want: []string{"~ users/u-op email: <nil> → o@x"},
 		},
 		{
 			name: "too long",
 			by:   "user:root",
-			cmd:  &accesscmd.UpdateUser{ID: "u-op", Email: ptr(string(make([]byte, 300)))},
+			cmd:  &command.UpdateUser{ID: "u-op", Email: ptr(string(make([]byte, 300)))},
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"one above", "user:adm", &accesscmd.UpdateUser{ID: "u-root", Enabled: ptr(false)}, fsm.Denied, nil},
+		{"one above", "user:adm", &command.UpdateUser{ID: "u-root", Enabled: ptr(false)}, fsm.Denied, nil},
 		{
 			name: "raise oneself",
 			by:   "user:adm",
-			cmd:  &accesscmd.UpdateUser{ID: "u-adm", Groups: &[]string{access.Superusers}},
+			cmd:  &command.UpdateUser{ID: "u-adm", Groups: &[]string{fsm.Superusers}},
 			code: fsm.Denied,
 			want: nil,
 		},
 		{
 			name: "raise another",
 			by:   "user:adm",
-			cmd:  &accesscmd.UpdateUser{ID: "u-op", Groups: &[]string{access.Superusers}},
+			cmd:  &command.UpdateUser{ID: "u-op", Groups: &[]string{fsm.Superusers}},
 			code: fsm.Denied,
 			want: nil,
 		},
 		{
 			name: "a superuser among two",
 			by:   "user:root",
-			cmd:  &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
+			cmd:  &command.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
 			code: "",
 			want: []string{"~ users/u-root2 enabled"},
 		},
 		{
 			name: "stale",
 			by:   "user:root",
-			cmd:  &accesscmd.UpdateUser{ID: "u-op", IfIndex: 1, Enabled: ptr(false)},
+			cmd:  &command.UpdateUser{ID: "u-op", IfIndex: 1, Enabled: ptr(false)},
 			code: fsm.Precondition,
 			want: nil,
 		},
-		{"unknown", "user:root", &accesscmd.UpdateUser{ID: "x"}, fsm.NotFound, nil},
+		{"unknown", "user:root", &command.UpdateUser{ID: "x"}, fsm.NotFound, nil},
 
 		{
 			name: "with sessions and tokens",
 			by:   "user:root",
-			cmd:  &accesscmd.RemoveUser{ID: "u-op"},
+			cmd:  &command.RemoveUser{ID: "u-op"},
 			code: "",
 			want: []string{"- tokens/at", "- tokens/ses", "- users/u-op"},
 		},
-		{"one above", "user:adm", &accesscmd.RemoveUser{ID: "u-root"}, fsm.Denied, nil},
-		{"stale", "user:root", &accesscmd.RemoveUser{ID: "u-op", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:root", &accesscmd.RemoveUser{ID: "x"}, fsm.NotFound, nil},
+		{"one above", "user:adm", &command.RemoveUser{ID: "u-root"}, fsm.Denied, nil},
+		{"stale", "user:root", &command.RemoveUser{ID: "u-op", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:root", &command.RemoveUser{ID: "x"}, fsm.NotFound, nil},
 
 		{
 			name: "own",
 			by:   "user:op",
-			cmd:  &accesscmd.ChangePassword{ID: "u-op", Password: "new", Session: "ses"},
+			cmd:  &command.ChangePassword{ID: "u-op", Password: "new", Session: "ses"},
 			code: "",
 			want: []string{"~ users/u-op password: hash → new"},
 		},
 		{
 			name: "own, from elsewhere",
 			by:   "user:op",
-			cmd:  &accesscmd.ChangePassword{ID: "u-op", Password: "new"},
+			cmd:  &command.ChangePassword{ID: "u-op", Password: "new"},
 			code: "",
 			want: []string{"- tokens/ses", "~ users/u-op password"},
 		},
-		{"another's", "user:root", &accesscmd.ChangePassword{ID: "u-op", Password: "new"}, fsm.Denied, nil},
+		{"another's", "user:root", &command.ChangePassword{ID: "u-op", Password: "new"}, fsm.Denied, nil},
 	})
 }
 
 // One enabled superuser always remains.
 func TestLastSuperuserStays(t *testing.T) {
 	for _, cmd := range []fsm.Command{
-		&accesscmd.UpdateUser{ID: "u-root", Enabled: ptr(false)},
-		&accesscmd.UpdateUser{ID: "u-root", Groups: &[]string{access.Administrators}},
-		&accesscmd.RemoveUser{ID: "u-root"},
+		&command.UpdateUser{ID: "u-root", Enabled: ptr(false)},
+		&command.UpdateUser{ID: "u-root", Groups: &[]string{fsm.Administrators}},
+		&command.RemoveUser{ID: "u-root"},
 	} {
 		for _, other := range []fsm.Command{
-			&accesscmd.RemoveUser{ID: "u-root2"},
-			&accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
+			&command.RemoveUser{ID: "u-root2"},
+			&command.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
 		} {
 			l := populatedEnv(t)
 			l.mustApply("user:root", other)
@@ -177,79 +175,79 @@ func TestGroupCommands(t *testing.T) {
 		{
 			name: "",
 			by:   "user:adm",
-			cmd: &accesscmd.CreateGroup{
+			cmd: &command.CreateGroup{
 				ID:     "g9",
 				Name:   "g",
 				Rank:   80,
-				Rights: []access.Right{access.NodesRead},
+				Rights: []fsm.Right{fsm.NodesRead},
 			},
 			code: "",
 			want: []string{"+ groups/g9 name=g"},
 		},
-		{"above one's rank", "user:adm", &accesscmd.CreateGroup{ID: "g9", Name: "g", Rank: 81}, fsm.Denied, nil},
+		{"above one's rank", "user:adm", &command.CreateGroup{ID: "g9", Name: "g", Rank: 81}, fsm.Denied, nil},
 		{
 			name: "a right one lacks",
 			by:   "user:adm",
-			cmd:  &accesscmd.CreateGroup{ID: "g9", Name: "g", Rights: []access.Right{access.ClusterWrite}},
+			cmd:  &command.CreateGroup{ID: "g9", Name: "g", Rights: []fsm.Right{fsm.ClusterWrite}},
 			code: fsm.Denied,
 			want: nil,
 		},
 		{
 			name: "everything",
 			by:   "user:adm",
-			cmd:  &accesscmd.CreateGroup{ID: "g9", Name: "g", Rights: []access.Right{access.All}},
+			cmd:  &command.CreateGroup{ID: "g9", Name: "g", Rights: []fsm.Right{fsm.AllRights}},
 			code: fsm.Denied,
 			want: nil,
 		},
 		{
 			name: "unknown right",
 			by:   "user:root",
-			cmd:  &accesscmd.CreateGroup{ID: "g9", Name: "g", Rights: []access.Right{"fly"}},
+			cmd:  &command.CreateGroup{ID: "g9", Name: "g", Rights: []fsm.Right{"fly"}},
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"rank out of bounds", "user:root", &accesscmd.CreateGroup{ID: "g9", Name: "g", Rank: 101}, fsm.Invalid, nil},
-		{"name taken", "user:root", &accesscmd.CreateGroup{ID: "g9", Name: "Operators"}, fsm.Conflict, nil},
-		{"without the right", "user:op", &accesscmd.CreateGroup{ID: "g9", Name: "g"}, fsm.Denied, nil},
+		{"rank out of bounds", "user:root", &command.CreateGroup{ID: "g9", Name: "g", Rank: 101}, fsm.Invalid, nil},
+		{"name taken", "user:root", &command.CreateGroup{ID: "g9", Name: "Operators"}, fsm.Conflict, nil},
+		{"without the right", "user:op", &command.CreateGroup{ID: "g9", Name: "g"}, fsm.Denied, nil},
 
 		{
 			name: "rights",
 			by:   "user:adm",
-			cmd:  &accesscmd.UpdateGroup{ID: "g-night", Rights: &[]access.Right{access.DataRead}},
+			cmd:  &command.UpdateGroup{ID: "g-night", Rights: &[]fsm.Right{fsm.DataRead}},
 			code: "",
 			want: []string{"~ groups/g-night rights"},
 		},
-		{"predefined", "user:root", &accesscmd.UpdateGroup{ID: "operators", Rank: ptr(1)}, fsm.Conflict, nil},
+		{"predefined", "user:root", &command.UpdateGroup{ID: "operators", Rank: ptr(1)}, fsm.Conflict, nil},
 		{
 			name: "a right one lacks",
 			by:   "user:adm",
-			cmd:  &accesscmd.UpdateGroup{ID: "g-night", Rights: &[]access.Right{access.ClusterWrite}},
+			cmd:  &command.UpdateGroup{ID: "g-night", Rights: &[]fsm.Right{fsm.ClusterWrite}},
 			code: fsm.Denied,
 			want: nil,
 		},
-		{"stale", "user:root", &accesscmd.UpdateGroup{ID: "g-night", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:root", &accesscmd.UpdateGroup{ID: "x"}, fsm.NotFound, nil},
+		{"stale", "user:root", &command.UpdateGroup{ID: "g-night", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:root", &command.UpdateGroup{ID: "x"}, fsm.NotFound, nil},
 
-		{"with members", "user:root", &accesscmd.RemoveGroup{ID: "g-night"}, fsm.Conflict, nil},
-		{"predefined", "user:root", &accesscmd.RemoveGroup{ID: "auditors"}, fsm.Conflict, nil},
-		{"stale", "user:root", &accesscmd.RemoveGroup{ID: "g-night", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:root", &accesscmd.RemoveGroup{ID: "x"}, fsm.NotFound, nil},
+		{"with members", "user:root", &command.RemoveGroup{ID: "g-night"}, fsm.Conflict, nil},
+		{"predefined", "user:root", &command.RemoveGroup{ID: "auditors"}, fsm.Conflict, nil},
+		{"stale", "user:root", &command.RemoveGroup{ID: "g-night", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:root", &command.RemoveGroup{ID: "x"}, fsm.NotFound, nil},
 	})
 
 	l := populatedEnv(t)
-	l.mustApply("user:root", &accesscmd.RemoveUser{ID: "u-night"}, &accesscmd.RemoveGroup{ID: "g-night"})
+	l.mustApply("user:root", &command.RemoveUser{ID: "u-night"}, &command.RemoveGroup{ID: "g-night"})
 	if _, ok := l.view().Groups.Get("g-night"); ok {
 		t.Error("a group without members stays")
 	}
 }
 
 func TestTokenCommands(t *testing.T) {
-	join := func(change func(*tokencmd.CreateToken)) *tokencmd.CreateToken {
-		c := &tokencmd.CreateToken{
+	join := func(change func(*command.CreateToken)) *command.CreateToken {
+		c := &command.CreateToken{
 			ID:    "tk",
-			Kind:  access.JoinToken,
+			Kind:  fsm.JoinToken,
 			Hash:  []byte("h"),
-			Roles: []string{grid.RoleStorage},
+			Roles: []string{fsm.RoleStorage},
 			Uses:  3,
 			TTL:   time.Hour,
 		}
@@ -265,55 +263,55 @@ func TestTokenCommands(t *testing.T) {
 		{
 			name: "for managers",
 			by:   "user:root",
-			cmd:  join(func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleManager} }),
+			cmd:  join(func(c *command.CreateToken) { c.Roles = []string{fsm.RoleManager} }),
 			code: "",
 			want: []string{"+ tokens/tk"},
 		},
 		{
 			name: "for managers, by one who may not",
 			by:   "user:adm",
-			cmd:  join(func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleManager} }),
+			cmd:  join(func(c *command.CreateToken) { c.Roles = []string{fsm.RoleManager} }),
 			code: fsm.Denied,
 			want: nil,
 		},
 		{
 			name: "too long a life",
 			by:   "user:adm",
-			cmd:  join(func(c *tokencmd.CreateToken) { c.TTL = 25 * time.Hour }),
+			cmd:  join(func(c *command.CreateToken) { c.TTL = 25 * time.Hour }),
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"no uses", "user:adm", join(func(c *tokencmd.CreateToken) { c.Uses = 0 }), fsm.Invalid, nil},
+		{"no uses", "user:adm", join(func(c *command.CreateToken) { c.Uses = 0 }), fsm.Invalid, nil},
 		{
 			name: "unknown role",
 			by:   "user:adm",
-			cmd:  join(func(c *tokencmd.CreateToken) { c.Roles = []string{"king"} }),
+			cmd:  join(func(c *command.CreateToken) { c.Roles = []string{"king"} }),
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"no secret", "user:adm", join(func(c *tokencmd.CreateToken) { c.Hash = nil }), fsm.Invalid, nil},
+		{"no secret", "user:adm", join(func(c *command.CreateToken) { c.Hash = nil }), fsm.Invalid, nil},
 		{
 			name: "the secret of another",
 			by:   "user:adm",
-			cmd:  join(func(c *tokencmd.CreateToken) { c.Hash = []byte("jt-hash") }),
+			cmd:  join(func(c *command.CreateToken) { c.Hash = []byte("jt-hash") }),
 			code: fsm.Conflict,
 			want: nil,
 		},
-		{"a session", "user:adm", join(func(c *tokencmd.CreateToken) { c.Kind = access.Session }), fsm.Invalid, nil},
+		{"a session", "user:adm", join(func(c *command.CreateToken) { c.Kind = fsm.Session }), fsm.Invalid, nil},
 		{"without the right", "user:op", join(nil), fsm.Denied, nil},
 		{
 			name: "api, own",
 			by:   "user:adm",
-			cmd:  &tokencmd.CreateToken{ID: "tk", Kind: access.APIToken, Hash: []byte("h")},
+			cmd:  &command.CreateToken{ID: "tk", Kind: fsm.APIToken, Hash: []byte("h")},
 			code: "",
 			want: []string{"+ tokens/tk expires_at=0, hash=h, kind=api, user=u-adm"},
 		},
 		{
 			name: "api, of one above",
 			by:   "user:adm",
-			cmd: &tokencmd.CreateToken{
+			cmd: &command.CreateToken{
 				ID:   "tk",
-				Kind: access.APIToken,
+				Kind: fsm.APIToken,
 				Hash: []byte("h"),
 				User: "u-root",
 			},
@@ -323,9 +321,9 @@ func TestTokenCommands(t *testing.T) {
 		{
 			name: "api, of nobody",
 			by:   "user:adm",
-			cmd: &tokencmd.CreateToken{
+			cmd: &command.CreateToken{
 				ID:   "tk",
-				Kind: access.APIToken,
+				Kind: fsm.APIToken,
 				Hash: []byte("h"),
 				User: "x",
 			},
@@ -335,9 +333,9 @@ func TestTokenCommands(t *testing.T) {
 		{
 			name: "api, negative life",
 			by:   "user:adm",
-			cmd: &tokencmd.CreateToken{
+			cmd: &command.CreateToken{
 				ID:   "tk",
-				Kind: access.APIToken,
+				Kind: fsm.APIToken,
 				Hash: []byte("h"),
 				TTL:  -1,
 			},
@@ -345,13 +343,13 @@ func TestTokenCommands(t *testing.T) {
 			want: nil,
 		},
 
-		{"", "user:adm", &tokencmd.RevokeToken{ID: "jt"}, "", []string{"~ tokens/jt revoked: <nil> → true"}},
-		{"unknown", "user:adm", &tokencmd.RevokeToken{ID: "x"}, fsm.NotFound, nil},
+		{"", "user:adm", &command.RevokeToken{ID: "jt"}, "", []string{"~ tokens/jt revoked: <nil> → true"}},
+		{"unknown", "user:adm", &command.RevokeToken{ID: "x"}, fsm.NotFound, nil},
 
 		{
 			name: "",
 			by:   "system:login",
-			cmd: &tokencmd.CreateSession{
+			cmd: &command.CreateSession{
 				ID:   "s9",
 				User: "u-op",
 				Hash: []byte("h"),
@@ -363,7 +361,7 @@ func TestTokenCommands(t *testing.T) {
 		{
 			name: "disabled",
 			by:   "system:login",
-			cmd: &tokencmd.CreateSession{
+			cmd: &command.CreateSession{
 				ID:   "s9",
 				User: "u-off",
 				Hash: []byte("h"),
@@ -375,7 +373,7 @@ func TestTokenCommands(t *testing.T) {
 		{
 			name: "too long",
 			by:   "system:login",
-			cmd: &tokencmd.CreateSession{
+			cmd: &command.CreateSession{
 				ID:   "s9",
 				User: "u-op",
 				Hash: []byte("h"),
@@ -387,7 +385,7 @@ func TestTokenCommands(t *testing.T) {
 		{
 			name: "the secret of another",
 			by:   "system:login",
-			cmd: &tokencmd.CreateSession{
+			cmd: &command.CreateSession{
 				ID:   "s9",
 				User: "u-op",
 				Hash: []byte("ses-hash"),
@@ -399,7 +397,7 @@ func TestTokenCommands(t *testing.T) {
 		{
 			name: "by a user",
 			by:   "user:root",
-			cmd: &tokencmd.CreateSession{
+			cmd: &command.CreateSession{
 				ID:   "s9",
 				User: "u-op",
 				Hash: []byte("h"),
@@ -409,19 +407,19 @@ func TestTokenCommands(t *testing.T) {
 			want: nil,
 		},
 
-		{"just begun", "system:session", &tokencmd.TouchSession{ID: "ses"}, "", nil},
-		{"an API token", "system:session", &tokencmd.TouchSession{ID: "at"}, fsm.NotFound, nil},
-		{"by a user", "user:root", &tokencmd.TouchSession{ID: "ses"}, fsm.Denied, nil},
+		{"just begun", "system:session", &command.TouchSession{ID: "ses"}, "", nil},
+		{"an API token", "system:session", &command.TouchSession{ID: "at"}, fsm.NotFound, nil},
+		{"by a user", "user:root", &command.TouchSession{ID: "ses"}, fsm.Denied, nil},
 
-		{"own", "user:op", &tokencmd.EndSession{ID: "ses"}, "", []string{"- tokens/ses"}},
-		{"by the system", "system:logout", &tokencmd.EndSession{ID: "ses"}, "", []string{"- tokens/ses"}},
-		{"another's", "user:root", &tokencmd.EndSession{ID: "ses"}, fsm.Denied, nil},
-		{"not a session", "user:op", &tokencmd.EndSession{ID: "at"}, fsm.NotFound, nil},
+		{"own", "user:op", &command.EndSession{ID: "ses"}, "", []string{"- tokens/ses"}},
+		{"by the system", "system:logout", &command.EndSession{ID: "ses"}, "", []string{"- tokens/ses"}},
+		{"another's", "user:root", &command.EndSession{ID: "ses"}, fsm.Denied, nil},
+		{"not a session", "user:op", &command.EndSession{ID: "at"}, fsm.NotFound, nil},
 	})
 
 	l := populatedEnv(t)
-	l.mustApply("user:root", &tokencmd.CreateToken{ID: "root-token", Kind: access.APIToken, Hash: []byte("rt")})
-	if _, err := l.try("user:adm", &tokencmd.RevokeToken{ID: "root-token"}); fsm.CodeOf(err) != fsm.Denied {
+	l.mustApply("user:root", &command.CreateToken{ID: "root-token", Kind: fsm.APIToken, Hash: []byte("rt")})
+	if _, err := l.try("user:adm", &command.RevokeToken{ID: "root-token"}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an administrator revoked a superuser's token: %v", err)
 	}
 }
@@ -430,21 +428,21 @@ func TestBearer(t *testing.T) {
 	l := populatedEnv(t)
 	for _, c := range []struct {
 		hash string
-		now  fsm.Time
+		now  table.Time
 		code fsm.Code
 	}{
 		{"ses-hash", l.now, ""}, {"at-hash", l.now, ""},
 		{"ses-hash", l.now.Add(2 * time.Hour), fsm.Unauthorized},
 		{"jt-hash", l.now, fsm.Unauthorized}, {"nothing", l.now, fsm.Unauthorized}, {"", l.now, fsm.Unauthorized},
 	} {
-		_, u, err := tokencmd.Authenticate(l.view(), []byte(c.hash), c.now)
+		_, u, err := command.Authenticate(l.view(), []byte(c.hash), c.now)
 		if fsm.CodeOf(err) != c.code || err == nil && u.Name != "op" {
 			t.Errorf("%s at %s: %v %v", c.hash, c.now, u, err)
 		}
 	}
 
-	l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)})
-	if _, _, err := tokencmd.Authenticate(l.view(), []byte("at-hash"), l.now); fsm.CodeOf(err) != fsm.Unauthorized {
+	l.mustApply("user:root", &command.UpdateUser{ID: "u-op", Enabled: ptr(false)})
+	if _, _, err := command.Authenticate(l.view(), []byte("at-hash"), l.now); fsm.CodeOf(err) != fsm.Unauthorized {
 		t.Errorf("the token of a disabled user: %v", err)
 	}
 }
@@ -452,11 +450,11 @@ func TestBearer(t *testing.T) {
 // Tokens that expired long ago are dropped; those that never expire are kept.
 func TestExpiredTokensAreDropped(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("user:adm", &tokencmd.CreateToken{ID: "for-ever", Kind: access.APIToken, Hash: []byte("e")})
+	l.mustApply("user:adm", &command.CreateToken{ID: "for-ever", Kind: fsm.APIToken, Hash: []byte("e")})
 	l.now = l.now.Add(26 * time.Hour)
-	l.mustApply("user:adm", &tokencmd.CreateToken{
+	l.mustApply("user:adm", &command.CreateToken{
 		ID:   "new",
-		Kind: access.APIToken,
+		Kind: fsm.APIToken,
 		Hash: []byte("n"),
 		TTL:  time.Hour,
 	})

@@ -6,11 +6,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
 )
 
 // controlEnv returns a test environment of the newest version that requires approvals. The accounts
@@ -24,19 +20,19 @@ func controlEnv(t *testing.T) *testEnv {
 	return l
 }
 
-func newAdministrator(name string) *accesscmd.CreateUser {
-	return &accesscmd.CreateUser{
+func newAdministrator(name string) *command.CreateUser {
+	return &command.CreateUser{
 		ID:       "u-" + name,
 		Name:     name,
-		Groups:   []string{access.Administrators},
+		Groups:   []string{fsm.Administrators},
 		Password: "hash",
 	}
 }
 
-func newAPIToken(id, user string) *tokencmd.CreateToken {
-	return &tokencmd.CreateToken{
+func newAPIToken(id, user string) *command.CreateToken {
+	return &command.CreateToken{
 		ID:   id,
-		Kind: access.APIToken,
+		Kind: fsm.APIToken,
 		User: "u-" + user,
 		Hash: []byte(id),
 	}
@@ -50,8 +46,8 @@ type change struct {
 
 func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 	day := change{}
-	password := func(user string) fsm.Command { return &accesscmd.UpdateUser{ID: "u-" + user, Password: ptr("known")} }
-	group := &accesscmd.CreateGroup{ID: "own", Name: "own", Rights: []access.Right{access.UsersRead}}
+	password := func(user string) fsm.Command { return &command.UpdateUser{ID: "u-" + user, Password: ptr("known")} }
+	group := &command.CreateGroup{ID: "own", Name: "own", Rights: []fsm.Right{fsm.UsersRead}}
 
 	for _, c := range []struct {
 		name   string
@@ -68,46 +64,46 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 		}, "a b", "groups of b,"},
 		{"a chain without its middle", []change{
 			{"adm", newAdministrator("a")}, {"a", newAdministrator("b")}, {"b", newAdministrator("c")},
-			{"adm", &accesscmd.RemoveUser{ID: "u-a"}}, {"adm", &accesscmd.RemoveUser{ID: "u-b"}},
+			{"adm", &command.RemoveUser{ID: "u-a"}}, {"adm", &command.RemoveUser{ID: "u-b"}},
 		}, "adm c", "groups of c,"},
 		{"a password", []change{{"adm", password("adm2")}}, "adm adm2", "groups of adm2,"},
 		{"a password that was changed again", []change{
-			{"adm", password("adm2")}, {"adm2", &accesscmd.ChangePassword{ID: "u-adm2", Password: "own"}},
+			{"adm", password("adm2")}, {"adm2", &command.ChangePassword{ID: "u-adm2", Password: "own"}},
 		}, "adm adm2", "groups of adm2,"},
 		{"an own password and token of a new user", []change{
 			{"adm", newAdministrator("a")}, {"a", password("a")}, {"a", newAPIToken("k", "a")}, day,
 		}, "adm a", ""},
 		{"an enabled account", []change{
-			{"adm", &accesscmd.UpdateUser{ID: "u-off", Enabled: ptr(true)}},
+			{"adm", &command.UpdateUser{ID: "u-off", Enabled: ptr(true)}},
 		}, "adm off", "groups of off,"},
 		{"a promoted account", []change{
-			{"adm", &accesscmd.UpdateUser{ID: "u-aud", Groups: &[]string{access.Administrators}}},
+			{"adm", &command.UpdateUser{ID: "u-aud", Groups: &[]string{fsm.Administrators}}},
 		}, "adm aud", "groups of aud,"},
 		{"a promoted group", []change{
-			{"root", group}, {"root", &accesscmd.UpdateUser{ID: "u-aud", Groups: &[]string{"own"}}}, day,
-			{"adm", &accesscmd.UpdateGroup{ID: "own", Rights: &[]access.Right{access.BackupsDelete}}},
+			{"root", group}, {"root", &command.UpdateUser{ID: "u-aud", Groups: &[]string{"own"}}}, day,
+			{"adm", &command.UpdateGroup{ID: "own", Rights: &[]fsm.Right{fsm.BackupsDelete}}},
 		}, "adm aud", "adm gave more rights to a group of aud"},
 		{
 			name:   "an e-mail address",
-			before: []change{{by: "adm", cmd: &accesscmd.UpdateUser{ID: "u-adm2", Email: ptr("a@b.c")}}},
+			before: []change{{by: "adm", cmd: &command.UpdateUser{ID: "u-adm2", Email: ptr("a@b.c")}}},
 			pair:   "adm adm2",
 			says:   "",
 		},
 		{"an old token", []change{{"adm", newAPIToken("k", "adm2")}, day, day, day}, "adm adm2", "API token k of adm2"},
 		{"a revoked token", []change{
-			{"adm", newAPIToken("k", "adm2")}, {"adm2", &tokencmd.RevokeToken{ID: "k"}},
+			{"adm", newAPIToken("k", "adm2")}, {"adm2", &command.RevokeToken{ID: "k"}},
 		}, "adm adm2", ""},
 		{"a token made with a token", []change{
 			{"adm", newAPIToken("k", "adm2")}, {"adm2", newAPIToken("next", "adm2")},
-			{"adm", &tokencmd.RevokeToken{ID: "k"}}, day,
+			{"adm", &command.RevokeToken{ID: "k"}}, day,
 		}, "adm adm2", "API token next of adm2"},
 		{"a password set with a token", []change{
-			{"adm", newAPIToken("k", "adm2")}, day, {"adm2", password("adm2")}, {"adm", &tokencmd.RevokeToken{ID: "k"}},
+			{"adm", newAPIToken("k", "adm2")}, day, {"adm2", password("adm2")}, {"adm", &command.RevokeToken{ID: "k"}},
 		}, "adm adm2", "groups of adm2,"},
 		{"a token made by a new account", []change{
 			{"adm", newAdministrator("a")},
 			{"a", newAPIToken("k", "adm2")},
-			{"adm", &accesscmd.RemoveUser{ID: "u-a"}},
+			{"adm", &command.RemoveUser{ID: "u-a"}},
 			day,
 		}, "adm adm2", "adm may have API token k"},
 	} {
@@ -117,7 +113,7 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 				l := controlEnv(t)
 				for _, step := range c.before {
 					if step.cmd == nil {
-						l.now = l.now.Add(accesscmd.ControlTTL)
+						l.now = l.now.Add(command.ControlTTL)
 					} else {
 						l.mustApply("user:"+step.by, step.cmd)
 					}
@@ -134,11 +130,11 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 func checkGrant(l *testEnv, author, granter, says string) {
 	l.t.Helper()
 
-	if err := l.requestApproval("a", "user:"+author, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+	if err := l.requestApproval("a", "user:"+author, &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 		l.t.Fatal(err)
 	}
 
-	l.now = l.now.Add(access.ApprovalTTL - time.Minute)
+	l.now = l.now.Add(fsm.ApprovalTTL - time.Minute)
 
 	want := fsm.Denied
 	if says == "" {
@@ -162,11 +158,11 @@ func (l *testEnv) expect(by string, cmd fsm.Command, code fsm.Code, says string)
 func TestRequestWithRevokedToken(t *testing.T) {
 	l := controlEnv(t)
 	l.mustApply("user:adm", newAPIToken("k", "adm2"))
-	if err := l.requestApproval("a", "user:adm2", &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+	if err := l.requestApproval("a", "user:adm2", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 		t.Fatal(err)
 	}
 
-	l.mustApply("user:adm", &tokencmd.RevokeToken{ID: "k"})
+	l.mustApply("user:adm", &command.RevokeToken{ID: "k"})
 	l.expect("user:adm", &GrantApproval{ID: "a"}, fsm.Denied, "API token k")
 	l.expect("user:root", &GrantApproval{ID: "a"}, "", "")
 	checkInvariants(l)
@@ -176,13 +172,13 @@ func TestDeletionsOfAllUsersCount(t *testing.T) {
 	l := controlEnv(t)
 	l.runBackups("t1", fsm.Stats{Files: 3}, fsm.Stats{Files: 3}, fsm.Stats{Files: 3})
 
-	l.mustApply("plan:retention", &catalogcmd.DeleteBackup{ID: "t1a", Job: "f1"})
-	l.expect("user:adm", &catalogcmd.DeleteBackup{ID: "t1b", Job: "f2"}, "", "")
-	l.expect("user:adm2", &catalogcmd.DeleteBackup{ID: "t1c", Job: "f3"}, fsm.ApprovalRequired,
+	l.mustApply("plan:retention", &command.DeleteBackup{ID: "t1a", Job: "f1"})
+	l.expect("user:adm", &command.DeleteBackup{ID: "t1b", Job: "f2"}, "", "")
+	l.expect("user:adm2", &command.DeleteBackup{ID: "t1c", Job: "f3"}, fsm.ApprovalRequired,
 		"within 10m0s of another")
 
-	l.now = l.now.Add(catalogcmd.SoloDeletionInterval)
-	l.expect("user:adm2", &catalogcmd.DeleteBackup{ID: "t1c", Job: "f3"}, "", "")
+	l.now = l.now.Add(command.SoloDeletionInterval)
+	l.expect("user:adm2", &command.DeleteBackup{ID: "t1c", Job: "f3"}, "", "")
 }
 
 // A retention without a number of newest backups keeps three.
@@ -190,23 +186,23 @@ func TestFewerThanDefaultNeedsApproval(t *testing.T) {
 	l := controlEnv(t)
 
 	l.expect("user:op",
-		&catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1, Daily: 7}},
+		&command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1, Daily: 7}},
 		fsm.ApprovalRequired, "shortens")
-	l.expect("user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 3, Daily: 7}}, "", "")
+	l.expect("user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 3, Daily: 7}}, "", "")
 }
 
 func init() {
 	addGoldenStep("controls", func(l *testEnv) {
 		l.mustApply(
 			"user:root",
-			&clustercmd.ChangeSettings{Approval: ptr(true)},
+			&command.ChangeSettings{Approval: ptr(true)},
 			newAdministrator("second"),
 			newAPIToken("lent", "second"),
-			&accesscmd.CreateGroup{ID: "g-raised", Name: "raised"},
-			&accesscmd.UpdateGroup{ID: "g-raised", Rank: ptr(1)},
+			&command.CreateGroup{ID: "g-raised", Name: "raised"},
+			&command.UpdateGroup{ID: "g-raised", Rank: ptr(1)},
 		)
 
-		err := l.requestApproval("alone", "user:root", &clustercmd.ChangeSettings{Approval: ptr(false)})
+		err := l.requestApproval("alone", "user:root", &command.ChangeSettings{Approval: ptr(false)})
 		if err != nil {
 			l.t.Fatal(err)
 		}

@@ -5,27 +5,22 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
+	"bcm/fsm/table"
 )
 
 // The matrix of package api tests which rights the effects of commands need.
 
 func TestMajorityIsKept(t *testing.T) {
-	revoke := func(id string) fsm.Command { return &certcmd.RevokeCertificate{ID: "cert-" + id} }
-	remove := func(id string) fsm.Command { return &gridcmd.RemoveNode{ID: id, Force: true} }
-	offline := func(id string) fsm.Command { return &gridcmd.MarkNode{ID: id, From: grid.Online, To: grid.Offline} }
-	renew := &certcmd.IssueCertificate{
-		Certificate: grid.Certificate{
-			Meta:     fsm.Meta{ID: "next"},
+	revoke := func(id string) fsm.Command { return &command.RevokeCertificate{ID: "cert-" + id} }
+	remove := func(id string) fsm.Command { return &command.RemoveNode{ID: id, Force: true} }
+	offline := func(id string) fsm.Command { return &command.MarkNode{ID: id, From: fsm.Online, To: fsm.Offline} }
+	renew := &command.IssueCertificate{
+		Certificate: fsm.Certificate{
+			Meta:     table.Meta{ID: "next"},
 			Node:     "m1",
-			NotAfter: startTime.Add(access.ApprovalTTL),
+			NotAfter: startTime.Add(fsm.ApprovalTTL),
 		},
 	}
 
@@ -56,9 +51,9 @@ func TestMajorityIsKept(t *testing.T) {
 			l := managersEnv(t, c.managers)
 			for _, cmd := range c.before {
 				switch cmd.(type) {
-				case *gridcmd.MarkNode:
+				case *command.MarkNode:
 					l.mustApply("plan:members", cmd)
-				case *certcmd.IssueCertificate:
+				case *command.IssueCertificate:
 					l.mustApply("node:m1", cmd)
 				default:
 					l.mustApply("user:root", cmd)
@@ -83,10 +78,10 @@ func managersEnv(t *testing.T, managers int) *testEnv {
 	l.upgrade()
 
 	m, _ := l.view().Nodes.Get("m1")
-	l.mustApply("plan:members", &gridcmd.MarkNode{ID: m.ID, From: m.Status, To: grid.Online})
+	l.mustApply("plan:members", &command.MarkNode{ID: m.ID, From: m.Status, To: fsm.Online})
 
 	for i := 2; i <= managers; i++ {
-		l.join(fmt.Sprint("m", i), grid.RoleManager)
+		l.join(fmt.Sprint("m", i), fsm.RoleManager)
 	}
 
 	return l
@@ -95,28 +90,28 @@ func managersEnv(t *testing.T, managers int) *testEnv {
 func TestCancelCertificateOfManager(t *testing.T) {
 	l := managersEnv(t, 1)
 	tx := &fsm.Tx{Tables: l.state.Writable}
-	fsm.Put(tx, tx.Jobs, &catalog.Job{
-		Meta:   fsm.Meta{ID: "j"},
+	fsm.Put(tx, tx.Jobs, &fsm.Job{
+		Meta:   table.Meta{ID: "j"},
 		Run:    fsm.Run{Status: fsm.Queued},
-		Kind:   catalog.CertifyJob,
+		Kind:   fsm.CertifyJob,
 		Server: "m1",
 	})
 
-	l.expect("user:adm", &jobcmd.CancelJob{ID: "j"}, fsm.Denied, "cluster:write")
-	l.expect("user:root", &jobcmd.CancelJob{ID: "j"}, "", "")
+	l.expect("user:adm", &command.CancelJob{ID: "j"}, fsm.Denied, "cluster:write")
+	l.expect("user:root", &command.CancelJob{ID: "j"}, "", "")
 }
 
 func TestTrimsThatLoseData(t *testing.T) {
 	l := populatedEnv(t)
 	l.upgrade()
-	l.join("s3", grid.RoleStorage)
-	l.mustApply("user:root", &catalogcmd.CreateClient{
+	l.join("s3", fsm.RoleStorage)
+	l.mustApply("user:root", &command.CreateClient{
 		ID:         "c4",
 		Name:       "far",
-		Repository: catalog.NewRepository{ID: "r4", Password: []byte("x")},
+		Repository: fsm.NewRepository{ID: "r4", Password: []byte("x")},
 	})
 
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &command.PutAssignment{
 		Client:   "c4",
 		Managers: []string{"b1"},
 		Storages: []string{"s1", "s2", "s3"},
@@ -125,9 +120,9 @@ func TestTrimsThatLoseData(t *testing.T) {
 	l.backupOf("far")
 
 	trim := func(from, to string) fsm.Command {
-		job := &jobcmd.CreateJob{ID: "trim", Kind: catalog.CopyJob, Repository: "r4"}
+		job := &command.CreateJob{ID: "trim", Kind: fsm.CopyJob, Repository: "r4"}
 		job.Storage, job.Node = from, to
-		job.Trim, job.Repair = catalog.TrimAll, to == "s1"
+		job.Trim, job.Repair = fsm.TrimAll, to == "s1"
 
 		return job
 	}
@@ -142,11 +137,11 @@ func TestRestoresAreConfined(t *testing.T) {
 	l.upgrade()
 
 	for user, want := range sortedByKey(map[string]bool{"ru": true, "op": false}) {
-		job := &jobcmd.CreateJob{ID: user, Kind: catalog.RestoreJob, Backup: "done"}
+		job := &command.CreateJob{ID: user, Kind: fsm.RestoreJob, Backup: "done"}
 		job.Node = "b1"
 		job.Restore = fsm.Restore{Target: "/srv/r", Confined: !want}
 		l.mustApply("user:"+user, job)
-		l.mustApply("plan:place", &jobcmd.AssignJob{ID: user, From: fsm.Queued, Node: "b1"})
+		l.mustApply("plan:place", &command.AssignJob{ID: user, From: fsm.Queued, Node: "b1"})
 
 		j, _ := l.view().Jobs.Get(user)
 		if got := dispatch.JobOrder(l.view(), j).Restore.Confined; got != want {
@@ -162,7 +157,7 @@ func TestOriginOfEnrolledClient(t *testing.T) {
 	l.enrol("web-1", "c1")
 
 	toOrigin := func(node string) fsm.Command {
-		job := &jobcmd.CreateJob{ID: node, Kind: catalog.RestoreJob, Backup: "done"}
+		job := &command.CreateJob{ID: node, Kind: fsm.RestoreJob, Backup: "done"}
 		job.Node, job.Restore = node, fsm.Restore{Origin: true}
 
 		return job

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"bcm/fsm"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
@@ -104,6 +104,6 @@ func syncedSums(tx *fsm.Tx) [4]table.Sum {
 // updateRevision begins a new revision when one of the synced tables has changed.
 func updateRevision(tx *fsm.Tx, before [4]table.Sum) {
 	if tx.Servers.Len() > 0 && syncedSums(tx) != before {
-		sesamcmd.NewRevision(tx)
+		command.NewRevision(tx)
 	}
 }

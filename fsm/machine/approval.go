@@ -7,18 +7,14 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/errcode"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
 var approvalCommands = []fsm.CommandKind{
-	fsm.DefineCommand[CreateApproval]("approval.create", 1, access.Self, ""),
-	fsm.DefineCommand[GrantApproval]("approval.grant", 1, access.Self, ""),
-	fsm.DefineCommand[DenyApproval]("approval.deny", 1, access.Self, ""),
+	fsm.DefineCommand[CreateApproval]("approval.create", 1, fsm.SelfRight, ""),
+	fsm.DefineCommand[GrantApproval]("approval.grant", 1, fsm.SelfRight, ""),
+	fsm.DefineCommand[DenyApproval]("approval.deny", 1, fsm.SelfRight, ""),
 }
 
 // CreateApproval puts a destructive change on hold, in the name of its author. Repeating it
@@ -57,7 +53,7 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 
 	cmd, err := DecodeCommand(fsm.Entry{Kind: c.Kind, Body: c.Body})
 	if err != nil {
-		return "", errcode.InvalidField("kind", "%v", err)
+		return "", fsm.InvalidField("kind", "%v", err)
 	}
 	if err := authorize(tx, kindsByName[c.Kind]); err != nil {
 		return "", err
@@ -80,15 +76,15 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 
 	object := tx.Object
 	tx.Rollback()
-	fsm.Put(tx, tx.Approvals, &access.Approval{
-		Meta:      fsm.Meta{ID: c.ID},
+	fsm.Put(tx, tx.Approvals, &fsm.Approval{
+		Meta:      table.Meta{ID: c.ID},
 		By:        tx.By,
 		Kind:      c.Kind,
 		Body:      c.Body,
 		Object:    object,
 		Reason:    why,
-		Status:    access.Pending,
-		ExpiresAt: tx.At.Add(access.ApprovalTTL),
+		Status:    fsm.ApprovalPending,
+		ExpiresAt: tx.At.Add(fsm.ApprovalTTL),
 	})
 
 	tx.Detail = why
@@ -100,7 +96,7 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 func dropOldApprovals(tx *fsm.Tx) {
 	var old []string
 	for _, a := range tx.Approvals.Walk(table.CreatedIndex, false, nil) {
-		if len(old) == 4 || a.CreatedAt.Add(catalog.KeepDeleted) > tx.SureTime() {
+		if len(old) == 4 || a.CreatedAt.Add(fsm.KeepDeleted) > tx.SureTime() {
 			break
 		}
 		old = append(old, a.ID)
@@ -113,12 +109,12 @@ func dropOldApprovals(tx *fsm.Tx) {
 
 // pendingApproval finds an approval that can still be decided, and checks that the user who
 // decides has the rights for the change.
-func pendingApproval(tx *fsm.Tx, id string) (*access.Approval, error) {
+func pendingApproval(tx *fsm.Tx, id string) (*fsm.Approval, error) {
 	old, ok := tx.Approvals.Get(id)
 	if !ok {
-		return nil, errcode.Missing("approval", id)
+		return nil, fsm.MissingObject("approval", id)
 	}
-	if s := old.StatusAt(tx.At); s != access.Pending {
+	if s := old.StatusAt(tx.At); s != fsm.ApprovalPending {
 		return nil, fsm.Errorf(fsm.Conflict, "approval %s is %s already", id, s)
 	}
 
@@ -136,7 +132,7 @@ func pendingApproval(tx *fsm.Tx, id string) (*access.Approval, error) {
 
 // changedByOtherSince reports whether, since a moment, somebody else has changed a user's password
 // or groups, enabled the user, created a token for them, or changed one of their groups.
-func changedByOtherSince(tx *fsm.Tx, u *access.User, since fsm.Time) bool {
+func changedByOtherSince(tx *fsm.Tx, u *fsm.User, since table.Time) bool {
 	for t := range tx.Tokens.By("user", u.ID) {
 		if t.CreatedByOther && t.CreatedAt > since {
 			return true
@@ -191,7 +187,7 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 
 	granter := tx.By
 	tx.By = a.By
-	tx.GrantedAuditRow = &audit.Event{By: a.By, Action: a.Kind}
+	tx.GrantedAuditRow = &fsm.Event{By: a.By, Action: a.Kind}
 	if err := authorize(tx, kindsByName[a.Kind]); err != nil {
 		return "", err
 	}
@@ -202,9 +198,9 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 	tx.GrantedAuditRow.Object = tx.Object
 	tx.GrantedAuditRow.Detail = fmt.Sprintf("granted by %s as approval %s; %s", granter, a.ID, tx.Detail)
 	tx.By = granter
-	tx.Object = audit.Object{}
+	tx.Object = fsm.ObjectRef{}
 	tx.Detail = a.Reason
-	a.Status = access.Granted
+	a.Status = fsm.ApprovalGranted
 	fsm.Put(tx, tx.Approvals, a)
 	tx.Object.Name = a.Object.Name
 
@@ -223,7 +219,7 @@ func (c *DenyApproval) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	a.Status = access.Refused
+	a.Status = fsm.ApprovalRefused
 	fsm.Put(tx, tx.Approvals, a)
 	tx.Object.Name, tx.Detail = a.Object.Name, a.Reason
 
@@ -232,15 +228,15 @@ func (c *DenyApproval) Apply(tx *fsm.Tx) (string, error) {
 
 // checkIndependent returns an error when one user could have both requested and granted an
 // approval.
-func checkIndependent(tx *fsm.Tx, a *access.Approval, granter *access.User) error {
+func checkIndependent(tx *fsm.Tx, a *fsm.Approval, granter *fsm.User) error {
 	_, name := fsm.SplitAuthor(a.By)
 	author, ok := tx.Users.Named(name)
 	if !ok {
 		return nil // the change is refused, because its author is gone
 	}
 
-	authorControllers := accesscmd.Controllers(tx.Tables, author, a.CreatedAt, a.CreatedAt)
-	granterControllers := accesscmd.Controllers(tx.Tables, granter, a.CreatedAt, tx.At)
+	authorControllers := command.Controllers(tx.Tables, author, a.CreatedAt, a.CreatedAt)
+	granterControllers := command.Controllers(tx.Tables, granter, a.CreatedAt, tx.At)
 
 	for _, user := range slices.Sorted(maps.Keys(authorControllers)) {
 		if _, ok := granterControllers[user]; !ok {
@@ -261,7 +257,7 @@ func checkIndependent(tx *fsm.Tx, a *access.Approval, granter *access.User) erro
 // recordGranted writes the audit row of a change that the entry made in the name of another
 // user.
 func recordGranted(tx *fsm.Tx) {
-	tx.GrantedAuditRow.Meta = fsm.Meta{
+	tx.GrantedAuditRow.Meta = table.Meta{
 		ID:        fmt.Sprintf("%016x-%05x-granted", tx.Index, tx.EntryInRecord),
 		CreatedAt: tx.At,
 		UpdatedAt: tx.At,

@@ -6,17 +6,11 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
 )
 
 // newestEvent returns the newest audit row.
-func (l *testEnv) lastEvent() *audit.Event { return l.view().Events.Last() }
+func (l *testEnv) lastEvent() *fsm.Event { return l.view().Events.Last() }
 
 // Actions on the raft group change no row, but are recorded in the audit trail.
 func TestActionsWithoutRows(t *testing.T) {
@@ -25,10 +19,10 @@ func TestActionsWithoutRows(t *testing.T) {
 		by, object, detail string
 		cmd                fsm.Command
 	}{
-		{"user:root", "nodes/m1/manager-1", "", &clustercmd.TransferLeadership{To: "m1"}},
-		{"user:root", "cluster/cl/", "the cluster chose the manager", &clustercmd.TransferLeadership{}},
-		{"user:root", "nodes/gone/", "", &clustercmd.RemoveMember{ID: "gone"}},
-		{"system:restore", "cluster/cl/", "asked for by user root", &clustercmd.RestoreSnapshot{User: "root"}},
+		{"user:root", "nodes/m1/manager-1", "", &command.TransferLeadership{To: "m1"}},
+		{"user:root", "cluster/cl/", "the cluster chose the manager", &command.TransferLeadership{}},
+		{"user:root", "nodes/gone/", "", &command.RemoveMember{ID: "gone"}},
+		{"system:restore", "cluster/cl/", "asked for by user root", &command.RestoreSnapshot{User: "root"}},
 	} {
 		before := rows(l.view())
 		l.mustApply(c.by, c.cmd)
@@ -43,11 +37,11 @@ func TestActionsWithoutRows(t *testing.T) {
 		}
 	}
 
-	_, err := l.try("user:adm", &clustercmd.RemoveMember{ID: "m1"})
+	_, err := l.try("user:adm", &command.RemoveMember{ID: "m1"})
 	if fsm.CodeOf(err) != fsm.Denied || l.lastEvent().Result != fsm.Denied {
 		t.Errorf("an administrator removed a manager: %v", err)
 	}
-	if _, err := l.try("user:root", &clustercmd.RemoveMember{}); fsm.CodeOf(err) != fsm.Invalid {
+	if _, err := l.try("user:root", &command.RemoveMember{}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("removed a manager without an id: %v", err)
 	}
 
@@ -56,7 +50,7 @@ func TestActionsWithoutRows(t *testing.T) {
 
 func TestRefusedLogins(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedLogins{{
+	l.mustApply("system:login", &command.RefuseLogins{Tries: []fsm.RefusedLogins{{
 		User:           "u-op",
 		From:           "10.0.0.9",
 		WrongPasswords: 5,
@@ -68,8 +62,8 @@ func TestRefusedLogins(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 
-	l.mustApply("system:login", &clustercmd.RefuseLogins{
-		Tries: []audit.RefusedLogins{
+	l.mustApply("system:login", &command.RefuseLogins{
+		Tries: []fsm.RefusedLogins{
 			{User: "u-op", From: "10.0.0.9", WrongPasswords: 1},
 			{From: "10.0.0.8", WrongPasswords: 4},
 		},
@@ -82,8 +76,8 @@ func TestRefusedLogins(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 
-	for _, tries := range [][]audit.RefusedLogins{nil, make([]audit.RefusedLogins, clustercmd.MaxRefusedTries+1)} {
-		if _, err := l.try("system:login", &clustercmd.RefuseLogins{Tries: tries}); fsm.CodeOf(err) != fsm.Invalid {
+	for _, tries := range [][]fsm.RefusedLogins{nil, make([]fsm.RefusedLogins, command.MaxRefusedTries+1)} {
+		if _, err := l.try("system:login", &command.RefuseLogins{Tries: tries}); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%d rows: %v", len(tries), err)
 		}
 	}
@@ -92,22 +86,22 @@ func TestRefusedLogins(t *testing.T) {
 // The use of a session is recorded every few minutes, but not in the audit trail.
 func TestSessionUseIsRecorded(t *testing.T) {
 	l := populatedEnv(t)
-	session := func() *access.Token {
+	session := func() *fsm.Token {
 		s, _ := l.view().Tokens.Get("ses")
 		return s
 	}
 
 	events := l.view().Events.Len()
-	l.mustApply("system:session", &tokencmd.TouchSession{ID: "ses"})
+	l.mustApply("system:session", &command.TouchSession{ID: "ses"})
 	s := session()
 	if s.SeenAt != 0 || s.LastUse() != s.CreatedAt {
 		t.Errorf("seen at once: %+v", s)
 	}
 
-	l.now = l.now.Add(access.SessionTouchInterval)
-	l.mustApply("system:session", &tokencmd.TouchSession{ID: "ses"})
+	l.now = l.now.Add(fsm.SessionTouchInterval)
+	l.mustApply("system:session", &command.TouchSession{ID: "ses"})
 	seen := l.now
-	l.mustApply("system:session", &tokencmd.TouchSession{ID: "ses"})
+	l.mustApply("system:session", &command.TouchSession{ID: "ses"})
 
 	s = session()
 	if s.SeenAt != seen || s.LastUse() != seen {
@@ -128,19 +122,19 @@ func TestWarningsAreKept(t *testing.T) {
 		long[i] = fmt.Sprintf("/f%d: %s", i, strings.Repeat("x", 90))
 	}
 
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Warnings: long},
 	})
 
 	w, ok := l.view().Warnings.Get("live")
-	if !ok || len(w.Texts) != catalog.MaxWarningsPerRun || w.Texts[49] != long[49] {
+	if !ok || len(w.Texts) != fsm.MaxWarningsPerRun || w.Texts[49] != long[49] {
 		t.Fatalf("kept: %+v", w)
 	}
 
-	l.mustApply("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1},
-		&jobcmd.FinishJob{
+	l.mustApply("node:b2", &command.StartJob{ID: "restore", Attempt: 1},
+		&command.FinishJob{
 			ID:      "restore",
 			Attempt: 1,
 			Outcome: fsm.Outcome{
@@ -152,8 +146,8 @@ func TestWarningsAreKept(t *testing.T) {
 	w, ok = l.view().Warnings.Get("restore")
 	if !ok ||
 		len(w.Texts) != 2 ||
-		len(w.Texts[0]) != catalog.MaxWarningBytes ||
-		len(w.Texts[1]) > catalog.MaxWarningBytes {
+		len(w.Texts[0]) != fsm.MaxWarningBytes ||
+		len(w.Texts[1]) > fsm.MaxWarningBytes {
 		t.Fatalf("kept: %+v", w)
 	}
 
@@ -161,16 +155,16 @@ func TestWarningsAreKept(t *testing.T) {
 		t.Error("a run without warnings has some")
 	}
 
-	l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "live", Job: "forget"})
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
+	l.mustApply("user:adm", &command.DeleteBackup{ID: "live", Job: "forget"})
+	l.mustApply("plan:place", &command.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
 	l.mustApply(
 		"node:b1",
-		&jobcmd.StartJob{ID: "forget", Attempt: 1},
-		&jobcmd.FinishJob{ID: "forget", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}},
+		&command.StartJob{ID: "forget", Attempt: 1},
+		&command.FinishJob{ID: "forget", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}},
 	)
 
-	l.now = l.now.Add(catalog.KeepDeleted)
-	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "later", Task: "t1"})
+	l.now = l.now.Add(fsm.KeepDeleted)
+	l.mustApply("user:bu", &command.CreateBackup{ID: "later", Task: "t1"})
 	if n := l.view().Warnings.Len(); n != 0 {
 		t.Errorf("%d rows of warnings are left of deleted runs", n)
 	}
@@ -180,14 +174,14 @@ func TestWarningsAreKept(t *testing.T) {
 
 func TestOldWarningsAreDropped(t *testing.T) {
 	l := newTestEnv(t)
-	for i := range catalog.MaxRunsWithWarnings + 2 {
+	for i := range fsm.MaxRunsWithWarnings + 2 {
 		tx := l.state.Begin(uint64(i+1), 0, l.now, "")
-		catalogcmd.StoreWarnings(tx, fmt.Sprintf("run-%05d", i), []string{"x"})
+		command.StoreWarnings(tx, fmt.Sprintf("run-%05d", i), []string{"x"})
 	}
 
 	table := l.state.Begin(0, 0, 0, "").Warnings
 	_, ok := table.Get("run-00001")
-	if ok || table.Len() != catalog.MaxRunsWithWarnings {
+	if ok || table.Len() != fsm.MaxRunsWithWarnings {
 		t.Errorf("%d rows are kept", table.Len())
 	}
 }
@@ -197,7 +191,7 @@ func TestOldWarningsAreDropped(t *testing.T) {
 func TestServerCallsAreRecorded(t *testing.T) {
 	l := serverEnv(t)
 	before := rows(l.view())
-	l.mustApply("user:adm", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/users/create"})
+	l.mustApply("user:adm", &command.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/users/create"})
 	e := l.lastEvent()
 	if e.By != "user:adm" ||
 		e.Object.Name != "sesam-1" ||
@@ -209,13 +203,13 @@ func TestServerCallsAreRecorded(t *testing.T) {
 	if after := rows(l.view()); fmt.Sprint(before) != fmt.Sprint(after) {
 		t.Error("the command changes the state")
 	}
-	_, err := l.try("user:op", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/"})
+	_, err := l.try("user:op", &command.CallServer{ID: "v1", Method: "POST", Path: "/"})
 	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "users:write") {
 		t.Errorf("an operator used the cluster's account: %v", err)
 	}
 
 	for id, code := range map[string]fsm.Code{"nope": fsm.NotFound, "m1": fsm.Conflict} {
-		_, err := l.try("user:adm", &clustercmd.CallServer{ID: id, Method: "POST", Path: "/"})
+		_, err := l.try("user:adm", &command.CallServer{ID: id, Method: "POST", Path: "/"})
 		if fsm.CodeOf(err) != code {
 			t.Errorf("%s: %v", id, err)
 		}

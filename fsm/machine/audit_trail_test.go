@@ -6,13 +6,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/setting"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // writeGridEvents makes a plan write n rows to the audit trail.
@@ -21,11 +16,11 @@ func (l *testEnv) writeGridEvents(n int) {
 	for i := 0; i < n; {
 		var batch []fsm.Entry
 		for ; i < n && len(batch) < 1000; i++ {
-			e, err := NewEntry(l.t.Context(), "plan:mark", &gridcmd.MarkNode{
+			e, err := NewEntry(l.t.Context(), "plan:mark", &command.MarkNode{
 				ID:       "b2",
-				From:     grid.Online,
-				To:       grid.Online,
-				LastSeen: fsm.Time(i + 1),
+				From:     fsm.Online,
+				To:       fsm.Online,
+				LastSeen: table.Time(i + 1),
 			})
 			if err != nil {
 				l.t.Fatal(err)
@@ -47,14 +42,14 @@ func (l *testEnv) writeGridEvents(n int) {
 func TestTrailKeepsActionsOfPeople(t *testing.T) {
 	l := populatedEnv(t)
 	l.upgrade()
-	l.mustApply("user:adm", &catalogcmd.CreateClient{
+	l.mustApply("user:adm", &command.CreateClient{
 		ID:         "mine",
 		Name:       "mine",
-		Repository: catalog.NewRepository{ID: "r-mine", Password: []byte("x")},
+		Repository: fsm.NewRepository{ID: "r-mine", Password: []byte("x")},
 	})
 
-	l.writeGridEvents(audit.MaxGridEvents + 5000)
-	l.mustApply("user:adm", &catalogcmd.RemoveClient{ID: "mine"})
+	l.writeGridEvents(fsm.MaxGridEvents + 5000)
+	l.mustApply("user:adm", &command.RemoveClient{ID: "mine"})
 	v := l.view()
 	var found []string
 	for e := range v.Events.By("object", "mine") {
@@ -64,8 +59,8 @@ func TestTrailKeepsActionsOfPeople(t *testing.T) {
 	if fmt.Sprint(found) != "[client.create client.remove]" {
 		t.Errorf("the trail has %v of the client", found)
 	}
-	n := v.CountEvents(audit.GridTrail)
-	if n < audit.MaxGridEvents || n > audit.MaxGridEvents+audit.TrimEvery*1000 {
+	n := v.CountEvents(fsm.GridTrail)
+	if n < fsm.MaxGridEvents || n > fsm.MaxGridEvents+fsm.TrimTrailEvery*1000 {
 		t.Errorf("%d rows of nodes and plans", n)
 	}
 	if _, broken := v.VerifyChain(); broken != "" {
@@ -84,10 +79,10 @@ func TestTrailFindsMissingRows(t *testing.T) {
 	l.upgrade()
 
 	for i := range 3 {
-		l.mustApply("user:adm", &catalogcmd.CreateClient{
+		l.mustApply("user:adm", &command.CreateClient{
 			ID:         fmt.Sprint("n", i),
 			Name:       fmt.Sprint("n", i),
-			Repository: catalog.NewRepository{ID: fmt.Sprint("r-n", i), Password: []byte("x")},
+			Repository: fsm.NewRepository{ID: fmt.Sprint("r-n", i), Password: []byte("x")},
 		})
 
 		l.writeGridEvents(2)
@@ -110,22 +105,22 @@ func TestTrailFindsMissingRows(t *testing.T) {
 func TestTrailDropsOldRows(t *testing.T) {
 	l := populatedEnv(t)
 	l.upgrade()
-	keep := 30 * setting.Day
+	keep := 30 * fsm.Day
 
-	if _, err := l.try("user:root", &clustercmd.ChangeSettings{Audit: ptr(time.Hour)}); fsm.CodeOf(err) != fsm.Invalid {
+	if _, err := l.try("user:root", &command.ChangeSettings{Audit: ptr(time.Hour)}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("accepted a limit of one hour: %v", err)
 	}
 
-	l.mustApply("user:root", &clustercmd.ChangeSettings{Audit: &keep})
-	l.mustApply("user:adm", &catalogcmd.CreateClient{
+	l.mustApply("user:root", &command.ChangeSettings{Audit: &keep})
+	l.mustApply("user:adm", &command.CreateClient{
 		ID:         "old",
 		Name:       "old",
-		Repository: catalog.NewRepository{ID: "r-old", Password: []byte("x")},
+		Repository: fsm.NewRepository{ID: "r-old", Password: []byte("x")},
 	})
 
-	l.now = l.now.Add(31 * setting.Day)
-	for i := range 2 * audit.TrimEvery {
-		l.mustApply("user:adm", &catalogcmd.UpdateClient{ID: "old", Address: ptr(fmt.Sprint("a", i))})
+	l.now = l.now.Add(31 * fsm.Day)
+	for i := range 2 * fsm.TrimTrailEvery {
+		l.mustApply("user:adm", &command.UpdateClient{ID: "old", Address: ptr(fmt.Sprint("a", i))})
 	}
 
 	for e := range l.view().Events.By("object", "old") {

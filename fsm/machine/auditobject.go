@@ -5,11 +5,6 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
-	"bcm/fsm/check"
-	"bcm/fsm/grid"
 )
 
 // auditNamer is a command whose audit row names another object than the one with the
@@ -20,7 +15,7 @@ type auditNamer interface {
 
 // refusedObject returns the object of a refused command for its audit row. It reads the command's
 // fields, because the command may have been refused before anything was looked up.
-func refusedObject(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) audit.Object {
+func refusedObject(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) fsm.ObjectRef {
 	if c, ok := cmd.(*CreateApproval); ok {
 		if held, err := DecodeCommand(fsm.Entry{Kind: c.Kind, Body: c.Body}); err == nil {
 			return refusedObject(tx, kindsByName[c.Kind], held)
@@ -48,11 +43,11 @@ func refusedObject(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) audit.Object 
 func nounOfKind(name string) string {
 	switch noun, _, _ := strings.Cut(name, "."); noun {
 	case "server":
-		return grid.NodeSchema.Name
+		return fsm.NodeSchema.Name
 	case "session":
-		return access.TokenSchema.Name
+		return fsm.TokenSchema.Name
 	case "repository":
-		return catalog.RepositorySchema.Name
+		return fsm.RepositorySchema.Name
 	default:
 		return noun + "s"
 	}
@@ -60,21 +55,21 @@ func nounOfKind(name string) string {
 
 // lookUpObject finds an object by its id or its name. An object that does not exist only gets the
 // name, because its id would lead nowhere.
-func lookUpObject(tx *fsm.Tx, noun, id, name string) audit.Object {
+func lookUpObject(tx *fsm.Tx, noun, id, name string) fsm.ObjectRef {
 	if t := tx.TableNamed(noun); t != nil {
 		for _, ref := range []string{id, name} {
-			if o, ok := audit.ObjectIn(t, ref); ok {
+			if o, ok := fsm.ObjectIn(t, ref); ok {
 				return o
 			}
 		}
 
 		if name != "" {
-			return audit.Object{Noun: noun, Name: check.Truncate(name, check.MaxName)}
+			return fsm.ObjectRef{Noun: noun, Name: fsm.Truncate(name, fsm.MaxName)}
 		}
 		if id != "" {
-			return audit.Object{Noun: noun, ID: check.Truncate(id, check.MaxName)}
+			return fsm.ObjectRef{Noun: noun, ID: fsm.Truncate(id, fsm.MaxName)}
 		}
 	}
 
-	return audit.Object{}
+	return fsm.ObjectRef{}
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
 )
 
 // authorize returns an error when the author may not use a command now. The API has checked
@@ -39,7 +38,7 @@ func authorizeNode(tx *fsm.Tx, class, id string, k fsm.CommandKind) error {
 	if !ok {
 		return fsm.Errorf(fsm.Denied, "node %s does not belong to the grid", id)
 	}
-	if n.Has(grid.RoleClient) && !slices.Contains(clientAgentCommands, k.Name) {
+	if n.Has(fsm.RoleClient) && !slices.Contains(clientAgentCommands, k.Name) {
 		return fsm.Errorf(fsm.Denied, "node %s is the own agent of a client and may not use %s", n.Name, k.Name)
 	}
 

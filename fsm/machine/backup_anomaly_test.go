@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 )
 
 // runBackups runs backups of a task with those results, one after the other.
@@ -14,7 +14,7 @@ func (l *testEnv) runBackups(name string, all ...fsm.Stats) {
 	for i, stats := range all {
 		id := name + string(rune('a'+i))
 		l.run(id, name)
-		l.mustApply("node:b1", &catalogcmd.FinishBackup{
+		l.mustApply("node:b1", &command.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Stats: stats},
@@ -26,7 +26,7 @@ func (l *testEnv) runBackups(name string, all ...fsm.Stats) {
 // before.
 func (l *testEnv) acceptAnomaly() {
 	l.t.Helper()
-	l.mustApply("user:op", &catalogcmd.CreateTask{
+	l.mustApply("user:op", &command.CreateTask{
 		ID:     "odd",
 		Name:   "odd",
 		Client: "c1",
@@ -35,8 +35,8 @@ func (l *testEnv) acceptAnomaly() {
 	})
 
 	l.runBackups("odd", fsm.Stats{Files: 500, Bytes: 5e6}, fsm.Stats{Files: 1, Bytes: 10})
-	l.mustApply("user:op", &catalogcmd.AcceptBackup{ID: "oddb"})
-	l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "odda", Job: "forget-odda"})
+	l.mustApply("user:op", &command.AcceptBackup{ID: "oddb"})
+	l.mustApply("user:adm", &command.DeleteBackup{ID: "odda", Job: "forget-odda"})
 }
 
 func TestAnomalies(t *testing.T) {
@@ -95,7 +95,7 @@ func TestAnomalies(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := populatedEnv(t)
 			l.upgrade()
-			l.mustApply("user:op", &catalogcmd.CreateTask{
+			l.mustApply("user:op", &command.CreateTask{
 				ID:     "x",
 				Name:   "x",
 				Client: "c1",
@@ -129,12 +129,12 @@ func TestAcceptBackup(t *testing.T) {
 	if b.Status != fsm.Deleted || b.StatusBeforeDeletion != fsm.Succeeded {
 		t.Errorf("%+v", b)
 	}
-	if _, err := l.try("user:op", &catalogcmd.AcceptBackup{ID: "oddb"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.try("user:op", &command.AcceptBackup{ID: "oddb"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("accepted twice: %v", err)
 	}
 
 	l.run("again", "odd")
-	finish := &catalogcmd.FinishBackup{
+	finish := &command.FinishBackup{
 		ID:      "again",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 1, Bytes: 10}},
@@ -150,7 +150,7 @@ func TestAcceptBackup(t *testing.T) {
 func TestRepeatedAnomalyReport(t *testing.T) {
 	l := populatedEnv(t)
 	l.upgrade()
-	l.mustApply("user:op", &catalogcmd.CreateTask{
+	l.mustApply("user:op", &command.CreateTask{
 		ID:     "x",
 		Name:   "x",
 		Client: "c1",
@@ -158,11 +158,11 @@ func TestRepeatedAnomalyReport(t *testing.T) {
 	})
 
 	l.run("b", "x")
-	finish := &catalogcmd.FinishBackup{ID: "b", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}}
+	finish := &command.FinishBackup{ID: "b", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}}
 	l.mustApply("node:b1", finish)
 	before := *l.backup("b")
 
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "b",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},

@@ -5,53 +5,48 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 func TestClientCommands(t *testing.T) {
-	repo := catalog.NewRepository{ID: "r9", Password: []byte("sealed")}
+	repo := fsm.NewRepository{ID: "r9", Password: []byte("sealed")}
 	runCases(t, []commandCase{
 		{
 			name: "",
 			by:   "user:op",
-			cmd:  &catalogcmd.CreateClient{ID: "c9", Name: "new", Repository: repo},
+			cmd:  &command.CreateClient{ID: "c9", Name: "new", Repository: repo},
 			code: "",
 			want: []string{"+ clients/c9 name=new, repository=r9", "+ repositories/r9 name=new"},
 		},
 		{
 			name: "sharing",
 			by:   "user:op",
-			cmd:  &catalogcmd.CreateClient{ID: "c9", Name: "new", SharedRepository: "web"},
+			cmd:  &command.CreateClient{ID: "c9", Name: "new", SharedRepository: "web"},
 			code: "",
 			want: []string{"+ clients/c9 name=new, repository=r1"},
 		},
 		{
 			"sharing nothing",
 			"user:op",
-			&catalogcmd.CreateClient{ID: "c9", Name: "new", SharedRepository: "x"},
+			&command.CreateClient{ID: "c9", Name: "new", SharedRepository: "x"},
 			fsm.Invalid,
 			nil,
 		},
-		{"name taken", "user:op", &catalogcmd.CreateClient{ID: "c9", Name: "web", Repository: repo}, fsm.Conflict, nil},
+		{"name taken", "user:op", &command.CreateClient{ID: "c9", Name: "web", Repository: repo}, fsm.Conflict, nil},
 		{
 			name: "no password",
 			by:   "user:op",
-			cmd:  &catalogcmd.CreateClient{ID: "c9", Name: "new", Repository: catalog.NewRepository{ID: "r9"}},
+			cmd:  &command.CreateClient{ID: "c9", Name: "new", Repository: fsm.NewRepository{ID: "r9"}},
 			code: fsm.Invalid,
 			want: nil,
 		},
 		{
 			name: "negative quota",
 			by:   "user:op",
-			cmd: &catalogcmd.CreateClient{
+			cmd: &command.CreateClient{
 				ID:         "c9",
 				Name:       "new",
-				Repository: catalog.NewRepository{ID: "r9", Password: []byte("x"), Quota: -1},
+				Repository: fsm.NewRepository{ID: "r9", Password: []byte("x"), Quota: -1},
 			},
 			code: fsm.Invalid,
 			want: nil,
@@ -59,10 +54,10 @@ func TestClientCommands(t *testing.T) {
 		{
 			name: "repository taken",
 			by:   "user:op",
-			cmd: &catalogcmd.CreateClient{
+			cmd: &command.CreateClient{
 				ID:         "c9",
 				Name:       "new",
-				Repository: catalog.NewRepository{ID: "r1", Password: []byte("x")},
+				Repository: fsm.NewRepository{ID: "r1", Password: []byte("x")},
 			},
 			code: fsm.Conflict,
 			want: nil,
@@ -70,7 +65,7 @@ func TestClientCommands(t *testing.T) {
 		{
 			name: "without the right",
 			by:   "user:bu",
-			cmd:  &catalogcmd.CreateClient{ID: "c9", Name: "new", Repository: repo},
+			cmd:  &command.CreateClient{ID: "c9", Name: "new", Repository: repo},
 			code: fsm.Denied,
 			want: nil,
 		},
@@ -78,14 +73,14 @@ func TestClientCommands(t *testing.T) {
 		{
 			name: "",
 			by:   "user:op",
-			cmd:  &catalogcmd.UpdateClient{ID: "c1", Name: ptr("www"), Address: ptr("")},
+			cmd:  &command.UpdateClient{ID: "c1", Name: ptr("www"), Address: ptr("")},
 			code: "",
 			want: []string{"~ clients/c1 name: web → www, address: 10.1.1.1 → <nil>"},
 		},
 		{
 			name: "placed",
 			by:   "user:op",
-			cmd: &catalogcmd.CreateClient{
+			cmd: &command.CreateClient{
 				ID:               "c9",
 				Name:             "new",
 				SharedRepository: "web",
@@ -98,7 +93,7 @@ func TestClientCommands(t *testing.T) {
 		{
 			name: "too many copies",
 			by:   "user:op",
-			cmd: &catalogcmd.CreateClient{
+			cmd: &command.CreateClient{
 				ID:               "c9",
 				Name:             "new",
 				SharedRepository: "web",
@@ -110,22 +105,22 @@ func TestClientCommands(t *testing.T) {
 		{
 			name: "copies",
 			by:   "user:op",
-			cmd:  &catalogcmd.UpdateClient{ID: "c1", Copies: ptr(3)},
+			cmd:  &command.UpdateClient{ID: "c1", Copies: ptr(3)},
 			code: "",
 			want: []string{"~ clients/c1 copies: <nil> → 3"},
 		},
-		{"fewer than none", "user:op", &catalogcmd.UpdateClient{ID: "c1", Copies: ptr(-1)}, fsm.Invalid, nil},
+		{"fewer than none", "user:op", &command.UpdateClient{ID: "c1", Copies: ptr(-1)}, fsm.Invalid, nil},
 		{
 			name: "spread",
 			by:   "user:op",
-			cmd:  &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: ptr("site")}},
+			cmd:  &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: ptr("site")}},
 			code: "",
 			want: []string{"~ clients/c1 placement: <nil> → map[spread:site]"},
 		},
 		{
 			name: "sites",
 			by:   "user:op",
-			cmd: &catalogcmd.UpdateClient{
+			cmd: &command.UpdateClient{
 				ID:        "c1",
 				Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: ptr([]string{"fra"})}},
 			},
@@ -135,21 +130,21 @@ func TestClientCommands(t *testing.T) {
 		{
 			name: "spread over what",
 			by:   "user:op",
-			cmd:  &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: ptr("rack")}},
+			cmd:  &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: ptr("rack")}},
 			code: fsm.Invalid,
 			want: nil,
 		},
 		{
 			name: "spread over a label without a key",
 			by:   "user:op",
-			cmd:  &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: ptr("label:")}},
+			cmd:  &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: ptr("label:")}},
 			code: fsm.Invalid,
 			want: nil,
 		},
 		{
 			name: "no site",
 			by:   "user:op",
-			cmd: &catalogcmd.UpdateClient{
+			cmd: &command.UpdateClient{
 				ID:        "c1",
 				Placement: fsm.PlacementChange{Storages: fsm.ConstraintChange{Sites: ptr([]string{""})}},
 			},
@@ -159,91 +154,91 @@ func TestClientCommands(t *testing.T) {
 		{
 			name: "no label",
 			by:   "user:op",
-			cmd: &catalogcmd.UpdateClient{
+			cmd: &command.UpdateClient{
 				ID:        "c1",
 				Placement: fsm.PlacementChange{Storages: fsm.ConstraintChange{Labels: ptr(map[string]string{"": "x"})}},
 			},
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"name taken", "user:op", &catalogcmd.UpdateClient{ID: "c1", Name: ptr("db")}, fsm.Conflict, nil},
-		{"stale", "user:op", &catalogcmd.UpdateClient{ID: "c1", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &catalogcmd.UpdateClient{ID: "x"}, fsm.NotFound, nil},
+		{"name taken", "user:op", &command.UpdateClient{ID: "c1", Name: ptr("db")}, fsm.Conflict, nil},
+		{"stale", "user:op", &command.UpdateClient{ID: "c1", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &command.UpdateClient{ID: "x"}, fsm.NotFound, nil},
 
-		{"with tasks", "user:op", &catalogcmd.RemoveClient{ID: "c1"}, fsm.Conflict, nil},
-		{"stale", "user:op", &catalogcmd.RemoveClient{ID: "c1", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &catalogcmd.RemoveClient{ID: "x"}, fsm.NotFound, nil},
+		{"with tasks", "user:op", &command.RemoveClient{ID: "c1"}, fsm.Conflict, nil},
+		{"stale", "user:op", &command.RemoveClient{ID: "c1", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &command.RemoveClient{ID: "x"}, fsm.NotFound, nil},
 
 		{
 			name: "",
 			by:   "user:op",
-			cmd:  &catalogcmd.UpdateRepository{ID: "r1", Quota: ptr(int64(7)), Name: ptr("pool")},
+			cmd:  &command.UpdateRepository{ID: "r1", Quota: ptr(int64(7)), Name: ptr("pool")},
 			code: "",
 			want: []string{"~ repositories/r1 name: web → pool, quota: <nil> → 7"},
 		},
-		{"name taken", "user:op", &catalogcmd.UpdateRepository{ID: "r1", Name: ptr("db")}, fsm.Conflict, nil},
-		{"negative", "user:op", &catalogcmd.UpdateRepository{ID: "r1", Quota: ptr(int64(-1))}, fsm.Invalid, nil},
-		{"stale", "user:op", &catalogcmd.UpdateRepository{ID: "r1", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &catalogcmd.UpdateRepository{ID: "x"}, fsm.NotFound, nil},
+		{"name taken", "user:op", &command.UpdateRepository{ID: "r1", Name: ptr("db")}, fsm.Conflict, nil},
+		{"negative", "user:op", &command.UpdateRepository{ID: "r1", Quota: ptr(int64(-1))}, fsm.Invalid, nil},
+		{"stale", "user:op", &command.UpdateRepository{ID: "r1", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &command.UpdateRepository{ID: "x"}, fsm.NotFound, nil},
 
 		{
 			name: "first",
 			by:   "plan:assign",
-			cmd:  &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"b2"}, Storages: []string{"s2"}},
+			cmd:  &command.PutAssignment{Client: "c2", Managers: []string{"b2"}, Storages: []string{"s2"}},
 			code: "",
 			want: []string{"+ assignments/c2 managers=[b2], storages=[s2]", "~ repositories/r2 storages: <nil> → [s2]"},
 		},
 		{
 			name: "seen otherwise",
 			by:   "plan:assign",
-			cmd:  &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b2"}, Storages: []string{"s1"}},
+			cmd:  &command.PutAssignment{Client: "c1", Managers: []string{"b2"}, Storages: []string{"s1"}},
 			code: fsm.Conflict,
 			want: nil,
 		},
 		{
 			name: "a storage twice",
 			by:   "plan:assign",
-			cmd:  &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"b2"}, Storages: []string{"s2", "s2"}},
+			cmd:  &command.PutAssignment{Client: "c2", Managers: []string{"b2"}, Storages: []string{"s2", "s2"}},
 			code: fsm.Invalid,
 			want: nil,
 		},
 		{
 			name: "nodes that are not there",
 			by:   "plan:assign",
-			cmd:  &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"x"}},
+			cmd:  &command.PutAssignment{Client: "c2", Managers: []string{"x"}},
 			code: fsm.NotFound,
 			want: nil,
 		},
-		{"no such client", "plan:assign", &catalogcmd.PutAssignment{Client: "x"}, fsm.NotFound, nil},
-		{"by a user", "user:root", &catalogcmd.PutAssignment{Client: "c2"}, fsm.Denied, nil},
+		{"no such client", "plan:assign", &command.PutAssignment{Client: "x"}, fsm.NotFound, nil},
+		{"by a user", "user:root", &command.PutAssignment{Client: "c2"}, fsm.Denied, nil},
 
 		{
 			name: "epoch",
 			by:   "system:recover",
-			cmd:  &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("2")},
+			cmd:  &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("2")},
 			code: "",
 			want: []string{"+ settings/recovery.epoch value=2"},
 		},
 		{
 			name: "any",
 			by:   "user:root",
-			cmd:  &clustercmd.PutSetting{Name: "x", Value: []byte("2")},
+			cmd:  &command.PutSetting{Name: "x", Value: []byte("2")},
 			code: "",
 			want: []string{"+ settings/x value=2"},
 		},
 		{
 			name: "epoch that is no number",
 			by:   "user:root",
-			cmd:  &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("two")},
+			cmd:  &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("two")},
 			code: fsm.Conflict,
 			want: nil,
 		},
-		{"what is fixed", "user:root", &clustercmd.PutSetting{Name: fsm.CAKey}, fsm.Denied, nil},
-		{"no name", "user:root", &clustercmd.PutSetting{}, fsm.Invalid, nil},
-		{"without the right", "user:adm", &clustercmd.PutSetting{Name: "x"}, fsm.Denied, nil},
+		{"what is fixed", "user:root", &command.PutSetting{Name: fsm.CAKey}, fsm.Denied, nil},
+		{"no name", "user:root", &command.PutSetting{}, fsm.Invalid, nil},
+		{"without the right", "user:adm", &command.PutSetting{Name: "x"}, fsm.Denied, nil},
 
-		{"twice", "system:init", &clustercmd.InitCluster{Cluster: "other"}, fsm.Conflict, nil},
-		{"by a user", "user:root", &clustercmd.InitCluster{Cluster: "other"}, fsm.Denied, nil},
+		{"twice", "system:init", &command.InitCluster{Cluster: "other"}, fsm.Conflict, nil},
+		{"by a user", "user:root", &command.InitCluster{Cluster: "other"}, fsm.Denied, nil},
 	})
 }
 
@@ -251,7 +246,7 @@ func TestClientCommands(t *testing.T) {
 func TestDataDoesNotMove(t *testing.T) {
 	l := populatedEnv(t)
 	a, _ := l.view().Assignments.Get("c1")
-	move := &catalogcmd.PutAssignment{
+	move := &command.PutAssignment{
 		Client:   "c1",
 		From:     a.Index,
 		Managers: []string{"b1"},
@@ -261,7 +256,7 @@ func TestDataDoesNotMove(t *testing.T) {
 		t.Errorf("data was moved: %v", err)
 	}
 
-	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	l.mustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
 	l.mustApply("plan:assign", move)
 }
 
@@ -269,10 +264,10 @@ func TestDataDoesNotMove(t *testing.T) {
 // replaces it.
 func TestChangingCopies(t *testing.T) {
 	l := populatedEnv(t)
-	l.join("s3", grid.RoleStorage)
+	l.join("s3", fsm.RoleStorage)
 	put := func(storages ...string) error {
 		a, _ := l.view().Assignments.Get("c1")
-		_, err := l.try("plan:assign", &catalogcmd.PutAssignment{
+		_, err := l.try("plan:assign", &command.PutAssignment{
 			Client:   "c1",
 			From:     a.Index,
 			Managers: []string{"b1"},
@@ -297,7 +292,7 @@ func TestChangingCopies(t *testing.T) {
 		}
 	}
 
-	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	l.mustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
 	if err := put("s3"); err != nil {
 		t.Error(err)
 	}
@@ -309,8 +304,8 @@ func TestChangingCopies(t *testing.T) {
 // same name, although its old repository still exists.
 func TestClientCreatedAgain(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("user:bu", &catalogcmd.CancelBackup{ID: "live"}, &catalogcmd.CancelBackup{ID: "wait"})
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("user:bu", &command.CancelBackup{ID: "live"}, &command.CancelBackup{ID: "wait"})
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Cancelled},
@@ -318,31 +313,31 @@ func TestClientCreatedAgain(t *testing.T) {
 
 	l.mustApply(
 		"user:op",
-		&catalogcmd.RemoveTask{ID: "t1"},
-		&catalogcmd.RemoveTask{ID: "t2"},
-		&catalogcmd.RemoveTask{ID: "t3"},
+		&command.RemoveTask{ID: "t1"},
+		&command.RemoveTask{ID: "t2"},
+		&command.RemoveTask{ID: "t3"},
 	)
 
-	l.mustApply("user:ru", &jobcmd.CancelJob{ID: "restore"})
-	l.mustApply("user:bu", &jobcmd.CancelJob{ID: "verify"})
-	l.mustApply("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.mustApply("user:ru", &command.CancelJob{ID: "restore"})
+	l.mustApply("user:bu", &command.CancelJob{ID: "verify"})
+	l.mustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 
-	if _, err := l.try("user:op", &catalogcmd.RemoveClient{ID: "c1"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.try("user:op", &command.RemoveClient{ID: "c1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a client with backups was removed: %v", err)
 	}
 
 	l.mustApply(
 		"user:adm",
-		&catalogcmd.DeleteBackup{ID: "done", Job: "f1"},
-		&catalogcmd.DeleteBackup{ID: "live", Job: "f2"},
-		&catalogcmd.DeleteBackup{ID: "wait", Job: "f3"},
+		&command.DeleteBackup{ID: "done", Job: "f1"},
+		&command.DeleteBackup{ID: "live", Job: "f2"},
+		&command.DeleteBackup{ID: "wait", Job: "f3"},
 	)
 
-	l.mustApply("user:op", &catalogcmd.RemoveClient{ID: "c1"}, &catalogcmd.RemoveClient{ID: "c2"},
-		&catalogcmd.CreateClient{
+	l.mustApply("user:op", &command.RemoveClient{ID: "c1"}, &command.RemoveClient{ID: "c2"},
+		&command.CreateClient{
 			ID:         "c1again",
 			Name:       "web",
-			Repository: catalog.NewRepository{ID: "r1again", Password: []byte("x")},
+			Repository: fsm.NewRepository{ID: "r1again", Password: []byte("x")},
 		})
 
 	if _, ok := l.view().Repositories.Get("r2"); ok {

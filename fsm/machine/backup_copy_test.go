@@ -4,23 +4,19 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // copyEnv returns a test environment with a repository on s1 and s2 that has one backup.
 func copyEnv(t *testing.T) *testEnv {
 	l := populatedEnv(t)
-	l.mustApply("user:root", &catalogcmd.CreateClient{
+	l.mustApply("user:root", &command.CreateClient{
 		ID:         "c4",
 		Name:       "far",
-		Repository: catalog.NewRepository{ID: "r4", Password: []byte("sealed")},
+		Repository: fsm.NewRepository{ID: "r4", Password: []byte("sealed")},
 	})
 
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &command.PutAssignment{
 		Client:   "c4",
 		Managers: []string{"b1"},
 		Storages: []string{"s1", "s2"},
@@ -34,15 +30,15 @@ func copyEnv(t *testing.T) *testEnv {
 func (l *testEnv) backupOf(id string) {
 	l.t.Helper()
 	r, _ := l.view().Repositories.Get("r4")
-	l.mustApply("user:op", &catalogcmd.CreateBackup{ID: id, Client: "c4", Source: &fsm.Source{Paths: []string{"/x"}}})
-	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("user:op", &command.CreateBackup{ID: id, Client: "c4", Source: &fsm.Source{Paths: []string{"/x"}}})
+	l.mustApply("plan:place", &command.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: r.Storages[:1],
 	})
 
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      id,
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id},
@@ -50,18 +46,18 @@ func (l *testEnv) backupOf(id string) {
 }
 
 // runJob runs a job on a storage to its end.
-func (l *testEnv) runJob(j jobcmd.CreateJob, out fsm.Outcome) {
+func (l *testEnv) runJob(j command.CreateJob, out fsm.Outcome) {
 	l.t.Helper()
 	j.Repository = "r4"
 	l.mustApply("plan:copy", &j)
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: j.ID, From: fsm.Queued, Node: j.Node})
-	l.mustApply("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: 1, Outcome: out})
+	l.mustApply("plan:place", &command.AssignJob{ID: j.ID, From: fsm.Queued, Node: j.Node})
+	l.mustApply("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: 1, Outcome: out})
 }
 
-func (l *testEnv) holding(storage string) catalog.RepositoryCopy {
-	h, ok := l.view().RepositoryCopies.Get(catalog.RepositoryCopyID("r4", storage))
+func (l *testEnv) holding(storage string) fsm.RepositoryCopy {
+	h, ok := l.view().RepositoryCopies.Get(fsm.RepositoryCopyID("r4", storage))
 	if !ok {
-		return catalog.RepositoryCopy{}
+		return fsm.RepositoryCopy{}
 	}
 	return *h
 }
@@ -73,9 +69,9 @@ func TestHoldingsFollowJobs(t *testing.T) {
 		t.Fatalf("after a backup: %+v", h)
 	}
 
-	copyJob := jobcmd.CreateJob{
+	copyJob := command.CreateJob{
 		ID:      "copy1",
-		Kind:    catalog.CopyJob,
+		Kind:    fsm.CopyJob,
 		Node:    "s2",
 		Storage: "s1",
 	}
@@ -94,7 +90,7 @@ func TestHoldingsFollowJobs(t *testing.T) {
 		t.Error("a source that sent wrong content is not suspect")
 	}
 
-	copyJob.ID, copyJob.Trim = "copy2", catalog.TrimBounded
+	copyJob.ID, copyJob.Trim = "copy2", fsm.TrimBounded
 	l.runJob(copyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Bytes: 30, Extra: 2}})
 	h = l.holding("s2")
 	j, _ := l.view().Jobs.Get("copy2")
@@ -111,7 +107,7 @@ func TestHoldingsFollowJobs(t *testing.T) {
 	}
 
 	l.runJob(
-		jobcmd.CreateJob{ID: "scrub", Kind: catalog.ScrubJob, Node: "s1"},
+		command.CreateJob{ID: "scrub", Kind: fsm.ScrubJob, Node: "s1"},
 		fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Blobs: 2, Lost: 1, Found: 1}},
 	)
 
@@ -120,9 +116,9 @@ func TestHoldingsFollowJobs(t *testing.T) {
 		t.Errorf("after a scrub: %+v", h)
 	}
 
-	repair := jobcmd.CreateJob{
+	repair := command.CreateJob{
 		ID:      "mend",
-		Kind:    catalog.CopyJob,
+		Kind:    fsm.CopyJob,
 		Node:    "s1",
 		Storage: "s2",
 		Repair:  true,
@@ -134,13 +130,13 @@ func TestHoldingsFollowJobs(t *testing.T) {
 		t.Errorf("after a repair: %+v", h)
 	}
 
-	l.mustApply("user:op", &jobcmd.CreateJob{
+	l.mustApply("user:op", &command.CreateJob{
 		ID:         "none",
-		Kind:       catalog.CopyJob,
+		Kind:       fsm.CopyJob,
 		Repository: "r4",
 		Node:       "s2",
 		Storage:    "s1",
-	}, &jobcmd.CancelJob{ID: "none"})
+	}, &command.CancelJob{ID: "none"})
 
 	h = l.holding("s2")
 	if h.Failures != 1 || h.AsOf == 0 {
@@ -153,7 +149,7 @@ func TestHoldingsFollowJobs(t *testing.T) {
 func TestPromoteCopy(t *testing.T) {
 	promote := func(l *testEnv) error {
 		r, _ := l.view().Repositories.Get("r4")
-		_, err := l.try("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: r.Index, Storage: "s2"})
+		_, err := l.try("plan:copy", &command.PromoteCopy{Repository: "r4", From: r.Index, Storage: "s2"})
 		return err
 	}
 
@@ -166,31 +162,31 @@ func TestPromoteCopy(t *testing.T) {
 
 	l := copyEnv(t)
 	refused(l, "while the first storage is up")
-	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
+	l.mustApply("plan:members", &command.MarkNode{ID: "s1", From: fsm.Online, To: fsm.Offline})
 	refused(l, "without a copy")
-	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Offline, To: grid.Online})
+	l.mustApply("plan:members", &command.MarkNode{ID: "s1", From: fsm.Offline, To: fsm.Online})
 
-	l.runJob(jobcmd.CreateJob{
+	l.runJob(command.CreateJob{
 		ID:      "copy",
-		Kind:    catalog.CopyJob,
+		Kind:    fsm.CopyJob,
 		Node:    "s2",
 		Storage: "s1",
 	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
 
 	l.backupOf("later")
-	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
+	l.mustApply("plan:members", &command.MarkNode{ID: "s1", From: fsm.Online, To: fsm.Offline})
 	refused(l, "with a copy that lacks the last backup, of a storage that may come back")
-	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Offline, To: grid.Online})
+	l.mustApply("plan:members", &command.MarkNode{ID: "s1", From: fsm.Offline, To: fsm.Online})
 
-	l.runJob(jobcmd.CreateJob{
+	l.runJob(command.CreateJob{
 		ID:      "again",
-		Kind:    catalog.CopyJob,
+		Kind:    fsm.CopyJob,
 		Node:    "s2",
 		Storage: "s1",
 	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 4}})
 
-	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
-	_, err := l.try("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: 1, Storage: "s2"})
+	l.mustApply("plan:members", &command.MarkNode{ID: "s1", From: fsm.Online, To: fsm.Offline})
+	_, err := l.try("plan:copy", &command.PromoteCopy{Repository: "r4", From: 1, Storage: "s2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a repository that has changed since: %v", err)
 	}

@@ -7,29 +7,23 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 )
 
 // enrolling returns the command for a join token with which the machine mail enrols: a new client
 // with a task, or the client with the given id.
-func enrolling(id, client string) *tokencmd.CreateToken {
-	e := &catalog.Enrolment{Client: client}
+func enrolling(id, client string) *command.CreateToken {
+	e := &fsm.Enrolment{Client: client}
 	if client == "" {
-		e.New = &catalog.NewClient{
+		e.New = &fsm.NewClient{
 			ID:         "c-" + id,
 			Name:       id,
-			Repository: catalog.NewRepository{ID: "r-" + id, Password: []byte("sealed")},
+			Repository: fsm.NewRepository{ID: "r-" + id, Password: []byte("sealed")},
 		}
 
-		e.Schedule = &catalog.NewSchedule{ID: "s-" + id, Name: "nightly", Cron: "0 1 * * *"}
-		e.Task = &catalog.NewTask{
+		e.Schedule = &fsm.NewSchedule{ID: "s-" + id, Name: "nightly", Cron: "0 1 * * *"}
+		e.Task = &fsm.NewTask{
 			ID:       "t-" + id,
 			Name:     id,
 			Client:   "c-" + id,
@@ -38,11 +32,11 @@ func enrolling(id, client string) *tokencmd.CreateToken {
 		}
 	}
 
-	return &tokencmd.CreateToken{
+	return &command.CreateToken{
 		ID:        "jt-" + id,
-		Kind:      access.JoinToken,
+		Kind:      fsm.JoinToken,
 		Hash:      []byte(id),
-		Roles:     []string{grid.RoleClient},
+		Roles:     []string{fsm.RoleClient},
 		Uses:      1,
 		TTL:       time.Hour,
 		Enrolment: e,
@@ -53,11 +47,11 @@ func enrolling(id, client string) *tokencmd.CreateToken {
 func (l *testEnv) enrol(id, client string) {
 	l.t.Helper()
 	l.mustApply("user:adm", enrolling(id, client))
-	l.mustApply("system:join", l.joining(id, "jt-"+id, id, grid.RoleClient))
-	l.mustApply("plan:members", &gridcmd.MarkNode{
+	l.mustApply("system:join", l.joining(id, "jt-"+id, id, fsm.RoleClient))
+	l.mustApply("plan:members", &command.MarkNode{
 		ID:       id,
-		From:     grid.Joining,
-		To:       grid.Online,
+		From:     fsm.Joining,
+		To:       fsm.Online,
 		LastSeen: l.now,
 	})
 }
@@ -70,7 +64,7 @@ func TestEnrol(t *testing.T) {
 	}
 
 	before := rows(l.view())
-	join := l.joining("mail", "jt-mail", "mail", grid.RoleClient)
+	join := l.joining("mail", "jt-mail", "mail", fsm.RoleClient)
 	l.mustApply("system:join", join)
 	changes := difference(before, rows(l.view()))
 	for _, want := range []string{
@@ -95,13 +89,13 @@ func TestEnrol(t *testing.T) {
 		t.Errorf("a repeated join changed %q", changes)
 	}
 
-	_, err := l.try("system:join", l.joining("other", "jt-mail", "mail", grid.RoleClient))
+	_, err := l.try("system:join", l.joining("other", "jt-mail", "mail", fsm.RoleClient))
 	if fsm.CodeOf(err) != fsm.Unauthorized || !strings.Contains(err.Error(), "has been used") {
 		t.Errorf("a second machine: %v", err)
 	}
 
 	l.mustApply("user:adm", enrolling("files", ""))
-	again := l.joining("mail", "jt-files", "files", grid.RoleClient)
+	again := l.joining("mail", "jt-files", "files", fsm.RoleClient)
 	again.Certificate.ID = "cert-again"
 	_, err = l.try("system:join", again)
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "agent of client mail") {
@@ -124,14 +118,14 @@ func TestEnrolExistingClient(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &command.PutAssignment{
 		Client:   "c2",
 		Managers: []string{"db-1"},
 		Storages: []string{"s1"},
 	})
 
 	assign := func(id, node string) error {
-		_, err := l.try("plan:place", &catalogcmd.AssignBackup{
+		_, err := l.try("plan:place", &command.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,
 			Node:     node,
@@ -141,7 +135,7 @@ func TestEnrolExistingClient(t *testing.T) {
 		return err
 	}
 
-	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "web", Task: "t1"})
+	l.mustApply("user:bu", &command.CreateBackup{ID: "web", Task: "t1"})
 	if err := assign("wait", "b2"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a backup manager reads the paths of another machine: %v", err)
 	}
@@ -154,7 +148,7 @@ func TestEnrolExistingClient(t *testing.T) {
 
 	orders := dispatch.Orders(l.view(), "db-1")
 	if len(orders.Items) != 1 ||
-		orders.Items[0].Role != grid.RoleClient ||
+		orders.Items[0].Role != fsm.RoleClient ||
 		orders.Items[0].Repository.Namespace != "r2" {
 		t.Errorf("%+v", orders.Items)
 	}
@@ -165,16 +159,16 @@ func TestEnrolExistingClient(t *testing.T) {
 		}
 	}
 
-	l.mustApply("node:db-1", &catalogcmd.FinishBackup{
+	l.mustApply("node:db-1", &command.FinishBackup{
 		ID:      "wait",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-db"},
 	})
 
-	for name, c := range map[string]*jobcmd.CreateJob{
-		"another client's backup": {Kind: catalog.RestoreJob, Backup: "done", Restore: fsm.Restore{Target: "/r"}},
-		"maintenance":             {Kind: catalog.VerifyJob, Repository: "r2"},
-		"pruning":                 {Kind: catalog.PruneJob, Repository: "r2"},
+	for name, c := range map[string]*command.CreateJob{
+		"another client's backup": {Kind: fsm.RestoreJob, Backup: "done", Restore: fsm.Restore{Target: "/r"}},
+		"maintenance":             {Kind: fsm.VerifyJob, Repository: "r2"},
+		"pruning":                 {Kind: fsm.PruneJob, Repository: "r2"},
 	} {
 		c.ID, c.Node = "job", "db-1"
 		if _, err := l.try("user:root", c); fsm.CodeOf(err) != fsm.Invalid {
@@ -184,15 +178,15 @@ func TestEnrolExistingClient(t *testing.T) {
 
 	l.mustApply(
 		"user:ru",
-		&jobcmd.CreateJob{
+		&command.CreateJob{
 			ID:      "back",
-			Kind:    catalog.RestoreJob,
+			Kind:    fsm.RestoreJob,
 			Backup:  "wait",
 			Restore: fsm.Restore{Origin: true},
 		},
-		&jobcmd.CreateJob{
+		&command.CreateJob{
 			ID:      "elsewhere",
-			Kind:    catalog.RestoreJob,
+			Kind:    fsm.RestoreJob,
 			Backup:  "wait",
 			Node:    "b1",
 			Restore: fsm.Restore{Target: "/r"},
@@ -207,15 +201,15 @@ func TestEnrolExistingClient(t *testing.T) {
 }
 
 func TestRefusedEnrolments(t *testing.T) {
-	change := func(id, client string, do func(*tokencmd.CreateToken)) *tokencmd.CreateToken {
+	change := func(id, client string, do func(*command.CreateToken)) *command.CreateToken {
 		c := enrolling(id, client)
 		do(c)
 		return c
 	}
 
-	nothing := func(*tokencmd.CreateToken) {}
+	nothing := func(*command.CreateToken) {}
 	for name, c := range map[string]struct {
-		cmd  *tokencmd.CreateToken
+		cmd  *command.CreateToken
 		by   string
 		says string
 	}{
@@ -223,39 +217,39 @@ func TestRefusedEnrolments(t *testing.T) {
 		"removed client":    {change("x", "gone", nothing), "user:adm", "was removed"},
 		"name taken":        {change("web", "", nothing), "user:adm", "client web exists already"},
 		"task's name taken": {
-			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrolment.Task.Name = "db dump" }),
+			cmd:  change("x", "", func(c *command.CreateToken) { c.Enrolment.Task.Name = "db dump" }),
 			by:   "user:adm",
 			says: "task db dump exists already",
 		},
 		"no such schedule": {
-			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrolment.Task.Schedule = "hourly" }),
+			cmd:  change("x", "", func(c *command.CreateToken) { c.Enrolment.Task.Schedule = "hourly" }),
 			by:   "user:adm",
 			says: `no schedule "hourly"`,
 		},
 		"relative path": {
-			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrolment.Task.Source.Paths = []string{"srv"} }),
+			cmd:  change("x", "", func(c *command.CreateToken) { c.Enrolment.Task.Source.Paths = []string{"srv"} }),
 			by:   "user:adm",
 			says: "not an absolute path",
 		},
 		"two machines": {
-			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Uses = 2 }),
+			cmd:  change("x", "", func(c *command.CreateToken) { c.Uses = 2 }),
 			by:   "user:adm",
 			says: "one agent",
 		},
 		"with other roles": {
-			cmd: change("x", "", func(c *tokencmd.CreateToken) {
-				c.Roles = []string{grid.RoleClient, grid.RoleStorage}
+			cmd: change("x", "", func(c *command.CreateToken) {
+				c.Roles = []string{fsm.RoleClient, fsm.RoleStorage}
 			}),
 			by:   "user:adm",
 			says: "can't be combined",
 		},
 		"for a backup manager": {
-			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Roles = []string{grid.RoleBackupManager} }),
+			cmd:  change("x", "", func(c *command.CreateToken) { c.Roles = []string{fsm.RoleBackupManager} }),
 			by:   "user:adm",
 			says: "bcm client enroll",
 		},
 		"for no client": {
-			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrolment = nil }),
+			cmd:  change("x", "", func(c *command.CreateToken) { c.Enrolment = nil }),
 			by:   "user:adm",
 			says: "bcm client enroll",
 		},
@@ -263,7 +257,7 @@ func TestRefusedEnrolments(t *testing.T) {
 		"without the right": {change("x", "", nothing), "user:op", "tokens:write"},
 	} {
 		l := populatedEnv(t)
-		l.mustApply("user:op", &catalogcmd.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"})
+		l.mustApply("user:op", &command.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"})
 		l.enrol("db-1", "c2")
 		before := rows(l.view())
 
@@ -284,33 +278,33 @@ func TestClientWithAgent(t *testing.T) {
 	l.enrol("db-1", "c2")
 
 	for name, cmd := range map[string]fsm.Command{
-		"share its repository":    &catalogcmd.CreateClient{ID: "c9", Name: "c9", SharedRepository: "db"},
-		"remove the client":       &catalogcmd.RemoveClient{ID: "c2"},
-		"let others read it":      &catalogcmd.UpdateClient{ID: "c2", Detach: true},
-		"choose a backup manager": &catalogcmd.UpdateTask{ID: "t2", Nodes: &[]string{"b1"}},
+		"share its repository":    &command.CreateClient{ID: "c9", Name: "c9", SharedRepository: "db"},
+		"remove the client":       &command.RemoveClient{ID: "c2"},
+		"let others read it":      &command.UpdateClient{ID: "c2", Detach: true},
+		"choose a backup manager": &command.UpdateTask{ID: "t2", Nodes: &[]string{"b1"}},
 	} {
 		if _, err := l.try("user:op", cmd); err == nil {
 			t.Errorf("it is possible to %s", name)
 		}
 	}
 
-	l.mustApply("user:op", &gridcmd.RemoveNode{ID: "db-1", Force: true})
-	_, err := l.try("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
+	l.mustApply("user:op", &command.RemoveNode{ID: "db-1", Force: true})
+	_, err := l.try("plan:place", &command.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a backup manager reads the paths of another machine: %v", err)
 	}
 
-	l.mustApply("user:op", &catalogcmd.UpdateClient{ID: "c2", Detach: true})
-	l.mustApply("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
+	l.mustApply("user:op", &command.UpdateClient{ID: "c2", Detach: true})
+	l.mustApply("plan:place", &command.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
 }
 
 // A machine that was installed anew takes the place of its former agent once that is offline.
 func TestEnrolAgain(t *testing.T) {
 	l := populatedEnv(t)
 	l.enrol("db-1", "c2")
-	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "db-1", From: grid.Online, To: grid.Offline})
+	l.mustApply("plan:members", &command.MarkNode{ID: "db-1", From: fsm.Online, To: fsm.Offline})
 	l.mustApply("user:adm", enrolling("db-2", "c2"))
-	join := l.joining("db-2", "jt-db-2", "db-2", grid.RoleClient)
+	join := l.joining("db-2", "jt-db-2", "db-2", fsm.RoleClient)
 	join.Node.Name = "name-db-1"
 	l.mustApply("system:join", join)
 
@@ -325,17 +319,17 @@ func TestEnrolAgain(t *testing.T) {
 // Managers that don't know a value refuse a command with it, so others must not write it.
 func TestValuesHaveVersions(t *testing.T) {
 	l := populatedEnv(t)
-	rule := catalog.JobRules[catalog.DrillJob]
-	defer func() { catalog.JobRules[catalog.DrillJob] = rule }()
+	rule := fsm.JobRules[fsm.DrillJob]
+	defer func() { fsm.JobRules[fsm.DrillJob] = rule }()
 
 	newer := rule
 	newer.Since = fsm.Version
-	catalog.JobRules[catalog.DrillJob] = newer
+	fsm.JobRules[fsm.DrillJob] = newer
 	values := []fsm.Command{
-		&tokencmd.CreateToken{Kind: access.JoinToken, Roles: []string{grid.RoleClient}},
-		&gridcmd.JoinNode{Node: grid.NewNode{Roles: []string{grid.RoleStorage, grid.RoleClient}}},
-		&gridcmd.UpdateNode{ID: "b1", Roles: &grid.RoleNames{grid.RoleClient}},
-		&jobcmd.CreateJob{Kind: catalog.DrillJob, Backup: "done"},
+		&command.CreateToken{Kind: fsm.JoinToken, Roles: []string{fsm.RoleClient}},
+		&command.JoinNode{Node: fsm.NewNode{Roles: []string{fsm.RoleStorage, fsm.RoleClient}}},
+		&command.UpdateNode{ID: "b1", Roles: &fsm.RoleNames{fsm.RoleClient}},
+		&command.CreateJob{Kind: fsm.DrillJob, Backup: "done"},
 	}
 
 	for _, cmd := range values {
@@ -345,8 +339,8 @@ func TestValuesHaveVersions(t *testing.T) {
 	}
 
 	for _, cmd := range []fsm.Command{
-		&tokencmd.CreateToken{Kind: access.JoinToken, Roles: grid.Roles()[:4]},
-		&jobcmd.CreateJob{Kind: catalog.VerifyJob, Backup: "done"},
+		&command.CreateToken{Kind: fsm.JoinToken, Roles: fsm.Roles()[:4]},
+		&command.CreateJob{Kind: fsm.VerifyJob, Backup: "done"},
 	} {
 		if err := CheckVersion(l.view(), cmd); err != nil {
 			t.Errorf("%T with old values: %v", cmd, err)
@@ -382,23 +376,23 @@ func TestAgentOfClientChangesNothingElse(t *testing.T) {
 			}
 
 			l.mustApply("system:test", enrolling("spy", ""))
-			l.mustApply("system:join", l.joining("spy", "jt-spy", "spy", grid.RoleClient))
-			l.mustApply("plan:members", &gridcmd.MarkNode{
+			l.mustApply("system:join", l.joining("spy", "jt-spy", "spy", fsm.RoleClient))
+			l.mustApply("plan:members", &command.MarkNode{
 				ID:       "spy",
-				From:     grid.Joining,
-				To:       grid.Online,
+				From:     fsm.Joining,
+				To:       fsm.Online,
 				LastSeen: l.now,
 			})
 
-			l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "c-spy", Managers: []string{"spy"}})
-			l.mustApply("plan:schedule", &catalogcmd.CreateBackup{
+			l.mustApply("plan:assign", &command.PutAssignment{Client: "c-spy", Managers: []string{"spy"}})
+			l.mustApply("plan:schedule", &command.CreateBackup{
 				ID:     "spying",
 				Client: "spy",
 				Source: &fsm.Source{Paths: []string{"/"}},
 			})
 
-			l.mustApply("plan:place", &catalogcmd.AssignBackup{ID: "spying", From: fsm.Queued, Node: "spy"})
-			l.mustApply("node:spy", &catalogcmd.StartBackup{ID: "spying", Attempt: 1})
+			l.mustApply("plan:place", &command.AssignBackup{ID: "spying", From: fsm.Queued, Node: "spy"})
+			l.mustApply("node:spy", &command.StartBackup{ID: "spying", Attempt: 1})
 			before := rows(l.view())
 			_, err := l.try("node:spy", cmd)
 
@@ -426,7 +420,7 @@ func TestAgentOfClientChangesNothingElse(t *testing.T) {
 func TestAgentReportsItsOwnSnapshot(t *testing.T) {
 	l := populatedEnv(t)
 	l.enrol("db-1", "c2")
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &command.PutAssignment{
 		Client:   "c2",
 		Managers: []string{"db-1"},
 		Storages: []string{"s1"},
@@ -434,20 +428,20 @@ func TestAgentReportsItsOwnSnapshot(t *testing.T) {
 
 	for i, snapshot := range []string{"one", "one", "two"} {
 		id := "run-" + string(rune('a'+i))
-		l.mustApply("user:op", &catalogcmd.CreateBackup{
+		l.mustApply("user:op", &command.CreateBackup{
 			ID:     id,
 			Client: "db",
 			Source: &fsm.Source{Paths: []string{"/srv"}},
 		})
 
-		l.mustApply("plan:place", &catalogcmd.AssignBackup{
+		l.mustApply("plan:place", &command.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,
 			Node:     "db-1",
 			Storages: []string{"s1"},
 		})
 
-		_, err := l.try("node:db-1", &catalogcmd.FinishBackup{
+		_, err := l.try("node:db-1", &command.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: snapshot},

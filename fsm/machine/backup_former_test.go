@@ -5,29 +5,26 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
 )
 
 func init() {
 	addGoldenStep("new repository", func(l *testEnv) {
-		l.mustApply("user:root", &catalogcmd.CreateClient{ID: "c-left", Name: "left", SharedRepository: "r1"})
+		l.mustApply("user:root", &command.CreateClient{ID: "c-left", Name: "left", SharedRepository: "r1"})
 		l.mustApply("user:root", newRepository("c-left", "r-left"))
 	})
 }
 
-func newRepository(client, id string) *catalogcmd.UpdateClient {
-	return &catalogcmd.UpdateClient{ID: client, NewRepository: &catalog.NewRepository{ID: id, Password: []byte("new")}}
+func newRepository(client, id string) *command.UpdateClient {
+	return &command.UpdateClient{ID: client, NewRepository: &fsm.NewRepository{ID: id, Password: []byte("new")}}
 }
 
 // assignStorage gives a client a storage, as the plan does.
 func (l *testEnv) assignStorage(client, storage string) {
 	l.t.Helper()
 	a, _ := l.view().Assignments.Get(client)
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &command.PutAssignment{
 		Client:   client,
 		From:     a.Index,
 		Managers: []string{"b1"},
@@ -39,8 +36,8 @@ func TestNewRepositoryKeepsTheEarlierBackups(t *testing.T) {
 	l := populatedEnv(t)
 	l.upgrade()
 	l.mustApply("user:root",
-		&catalogcmd.UpdateRepository{ID: "r1", Quota: new(int64(5 << 30))},
-		&accesscmd.PutACL{Noun: "repositories", Object: "r1", Users: []string{"op"}},
+		&command.UpdateRepository{ID: "r1", Quota: new(int64(5 << 30))},
+		&command.PutACL{Noun: "repositories", Object: "r1", Users: []string{"op"}},
 		newRepository("c1", "fresh"))
 
 	v := l.view()
@@ -56,8 +53,8 @@ func TestNewRepositoryKeepsTheEarlierBackups(t *testing.T) {
 		t.Error("the access list of the old repository doesn't protect the new one")
 	}
 
-	l.mustApply("user:root", &jobcmd.CreateJob{ID: "all", Kind: catalog.VerifyJob, Repository: "web-old"})
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "all", From: fsm.Queued, Node: "b2"})
+	l.mustApply("user:root", &command.CreateJob{ID: "all", Kind: fsm.VerifyJob, Repository: "web-old"})
+	l.mustApply("plan:place", &command.AssignJob{ID: "all", From: fsm.Queued, Node: "b2"})
 	job, _ := l.view().Jobs.Get("all")
 	if got := dispatch.JobOrder(l.view(), job).Expected; !slices.Equal(got, []string{"snap"}) {
 		t.Errorf("a verification of the old repository expects %v", got)
@@ -76,16 +73,16 @@ func TestAttemptStaysInItsRepositoryAndTheNextMoves(t *testing.T) {
 	l.run("late", "t1")
 	l.mustApply("user:op", newRepository("c1", "fresh"))
 	l.mustApply("plan:fail",
-		&catalogcmd.InterruptBackup{ID: "live", Attempt: 1},
-		&catalogcmd.InterruptBackup{ID: "late", Attempt: 1})
+		&command.InterruptBackup{ID: "live", Attempt: 1},
+		&command.InterruptBackup{ID: "late", Attempt: 1})
 
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "late",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "in-old", Stats: fsm.Stats{Files: 3}},
 	})
 
-	again := &catalogcmd.AssignBackup{
+	again := &command.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  1,
@@ -116,7 +113,7 @@ func TestOwnAgentCannotReadAFormerRepositoryThatIsShared(t *testing.T) {
 	l := populatedEnv(t)
 	l.upgrade()
 	l.mustApply("user:op",
-		&catalogcmd.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"},
+		&command.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"},
 		newRepository("c3", "own"))
 	l.enrol("mail-agent", "c3")
 
@@ -124,9 +121,9 @@ func TestOwnAgentCannotReadAFormerRepositoryThatIsShared(t *testing.T) {
 		t.Errorf("the shared repository is now called %s", r.Name)
 	}
 
-	_, err := l.try("user:root", &jobcmd.CreateJob{
+	_, err := l.try("user:root", &command.CreateJob{
 		ID:      "steal",
-		Kind:    catalog.RestoreJob,
+		Kind:    fsm.RestoreJob,
 		Backup:  "done",
 		Node:    "mail-agent",
 		Restore: fsm.Restore{Target: "/tmp/r"},

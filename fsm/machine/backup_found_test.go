@@ -8,13 +8,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/usage"
 )
 
 func init() {
@@ -23,19 +18,19 @@ func init() {
 		l.reportData("s-found", 100, "found", "found-v7", "alien")
 		l.describe("found", "found")
 		l.mustApply("system:adopt",
-			&catalogcmd.DescribeRepository{ID: "alien", Obstacle: catalog.Foreign},
-			&catalogcmd.AdoptRepository{ID: "found"})
-		l.mustApply("user:root", &catalogcmd.RemoveRepository{ID: "alien"})
-		l.mustApply("node:s-found", &gridcmd.ReportRewind{Seen: l.view().Witness()})
+			&command.DescribeRepository{ID: "alien", Obstacle: fsm.ForeignRepository},
+			&command.AdoptRepository{ID: "found"})
+		l.mustApply("user:root", &command.RemoveRepository{ID: "alien"})
+		l.mustApply("node:s-found", &command.ReportRewind{Seen: l.view().Witness()})
 	})
 }
 
 // reportData reports that a storage has some bytes in namespaces.
 func (l *testEnv) reportData(storage string, bytes int64, namespaces ...string) {
 	l.t.Helper()
-	cmd := &catalogcmd.ReportUsage{}
+	cmd := &command.ReportUsage{}
 	for _, namespace := range namespaces {
-		cmd.Reports = append(cmd.Reports, usage.Report{Repository: namespace, Blobs: min(bytes, 5), Bytes: bytes})
+		cmd.Reports = append(cmd.Reports, fsm.UsageReport{Repository: namespace, Blobs: min(bytes, 5), Bytes: bytes})
 	}
 
 	l.mustApply("node:"+storage, cmd)
@@ -44,7 +39,7 @@ func (l *testEnv) reportData(storage string, bytes int64, namespaces ...string) 
 // describe records the description of a repository whose client had two copies.
 func (l *testEnv) describe(id, name string) {
 	l.t.Helper()
-	l.mustApply("system:adopt", &catalogcmd.DescribeRepository{ID: id, Description: catalog.Description{
+	l.mustApply("system:adopt", &command.DescribeRepository{ID: id, Description: fsm.RepositoryDescription{
 		Name:     name,
 		Password: []byte("sealed " + id),
 		Clients:  []string{name},
@@ -98,7 +93,7 @@ func TestAdoptionFindsAllCopiesAndVolumes(t *testing.T) {
 	l.reportData("s2", 100, "x-v1")
 	l.reportData("s2", 90, "x-v2")
 	l.describe("x", "mail")
-	l.mustApply("system:adopt", &catalogcmd.AdoptRepository{ID: "x"})
+	l.mustApply("system:adopt", &command.AdoptRepository{ID: "x"})
 	l.wantVolumes("mail", "s1 + s1,s2 + s2,s1<s1")
 
 	l.reportData("s2", 120, "x") // it was offline, and has a newer backup
@@ -109,10 +104,10 @@ func TestAdoptionFindsAllCopiesAndVolumes(t *testing.T) {
 		t.Errorf("a node gets %+v, which must neither lack the password nor allow a new key", a)
 	}
 
-	l.mustApply("user:op", &catalogcmd.CreateClient{
+	l.mustApply("user:op", &command.CreateClient{
 		ID:         "c9",
 		Name:       "mail",
-		Repository: catalog.NewRepository{ID: "unused", Password: []byte("other")},
+		Repository: fsm.NewRepository{ID: "unused", Password: []byte("other")},
 	})
 	c, _ := l.view().Clients.Get("c9")
 	if c.Repository != "x" || c.Copies != 2 {
@@ -124,7 +119,7 @@ func TestAdoptionFindsAllCopiesAndVolumes(t *testing.T) {
 
 func TestRepositoryThatTheStateTakesForEmptyIsAdopted(t *testing.T) {
 	l := upgradedEnv(t)
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Storages: []string{"s1"}})
+	l.mustApply("plan:assign", &command.PutAssignment{Client: "c2", Storages: []string{"s1"}})
 	l.reportData("s2", 100, "r2-v1", "r2")
 	l.wantVolumes("db", "s2 + s2")
 }
@@ -139,7 +134,7 @@ func TestAmbiguousRepositoriesWaitForAUser(t *testing.T) {
 		},
 		"a user has removed it": func(l *testEnv) {
 			l.describe("x", "mail")
-			l.mustApply("user:root", &catalogcmd.RemoveRepository{ID: "x"})
+			l.mustApply("user:root", &command.RemoveRepository{ID: "x"})
 		},
 	} {
 		t.Run(why, func(t *testing.T) {
@@ -147,9 +142,9 @@ func TestAmbiguousRepositoriesWaitForAUser(t *testing.T) {
 			l.reportData("s1", 100, "x")
 			prepare(l)
 
-			l.wantConflict("system:adopt", &catalogcmd.AdoptRepository{ID: "x"}, why)
-			l.wantConflict("user:op", &catalogcmd.AdoptRepository{ID: "x", Name: "db"}, "--name")
-			l.mustApply("user:op", &catalogcmd.AdoptRepository{ID: "x", Name: "rescued"})
+			l.wantConflict("system:adopt", &command.AdoptRepository{ID: "x"}, why)
+			l.wantConflict("user:op", &command.AdoptRepository{ID: "x", Name: "db"}, "--name")
+			l.mustApply("user:op", &command.AdoptRepository{ID: "x", Name: "rescued"})
 			l.wantVolumes("rescued", "s1")
 
 			if releases := dispatch.Releases(l.view(), "s1"); len(releases) > 0 {
@@ -162,23 +157,23 @@ func TestAmbiguousRepositoriesWaitForAUser(t *testing.T) {
 func TestForeignRepositoryIsOnlyDeletedOnRequest(t *testing.T) {
 	l := upgradedEnv(t)
 	l.reportData("s1", 100, "x", "x-v1")
-	l.mustApply("system:adopt", &catalogcmd.DescribeRepository{ID: "x", Obstacle: catalog.Foreign})
-	l.wantConflict("user:root", &catalogcmd.AdoptRepository{ID: "x", Name: "mine"}, "another cluster")
+	l.mustApply("system:adopt", &command.DescribeRepository{ID: "x", Obstacle: fsm.ForeignRepository})
+	l.wantConflict("user:root", &command.AdoptRepository{ID: "x", Name: "mine"}, "another cluster")
 	if releases := dispatch.Releases(l.view(), "s1"); len(releases) > 0 {
 		t.Fatalf("the storage may delete %v", releases)
 	}
 
-	l.mustApply("user:root", &catalogcmd.RemoveRepository{ID: "x"})
+	l.mustApply("user:root", &command.RemoveRepository{ID: "x"})
 	releases := dispatch.Releases(l.view(), "s1")
 	if len(releases) != 2 || releases[0].Delete {
 		t.Fatalf("releases before the storage has waited: %v", releases)
 	}
 
 	for _, r := range releases {
-		l.mustApply("node:s1", &catalogcmd.ReportUsage{Reports: []usage.Report{
-			{Repository: r.Repository, Blobs: 5, Countdown: usage.Countdown{Release: r.Fence, Due: true}},
+		l.mustApply("node:s1", &command.ReportUsage{Reports: []fsm.UsageReport{
+			{Repository: r.Repository, Blobs: 5, Countdown: fsm.ReleaseCountdown{Release: r.Fence, Due: true}},
 		}})
-		l.mustApply("node:s1", &catalogcmd.PurgeCopy{Repository: r.Repository, Release: r.Fence})
+		l.mustApply("node:s1", &command.PurgeCopy{Repository: r.Repository, Release: r.Fence})
 		l.reportData("s1", 0, r.Repository)
 	}
 
@@ -189,16 +184,16 @@ func TestForeignRepositoryIsOnlyDeletedOnRequest(t *testing.T) {
 
 func TestOnlyUnusedRepositoriesAreRemoved(t *testing.T) {
 	l := upgradedEnv(t)
-	remove := &catalogcmd.RemoveRepository{ID: "r1"}
+	remove := &command.RemoveRepository{ID: "r1"}
 	l.wantConflict("user:root", remove, "--new-repository")
 	l.mustApply("user:root", newRepository("c1", "fresh"))
 	l.wantConflict("user:root", remove, "still has backups")
 
 	l.reportData("s1", 100, "x")
 	l.describe("x", "mail")
-	l.mustApply("system:adopt", &catalogcmd.AdoptRepository{ID: "x"})
-	l.mustApply("user:root", &clustercmd.ChangeSettings{Approval: new(true)})
-	if _, err := l.try("user:root", &catalogcmd.RemoveRepository{ID: "x"}); err == nil {
+	l.mustApply("system:adopt", &command.AdoptRepository{ID: "x"})
+	l.mustApply("user:root", &command.ChangeSettings{Approval: new(true)})
+	if _, err := l.try("user:root", &command.RemoveRepository{ID: "x"}); err == nil {
 		t.Error("one user has removed a repository, although approvals are required")
 	}
 }
@@ -210,18 +205,18 @@ func TestRestoredSnapshotKeepsNewerRepositories(t *testing.T) {
 	older := l.view()
 
 	l.mustApply("user:root",
-		&catalogcmd.RemoveRepository{ID: "gone"},
-		&accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"bu"}},
+		&command.RemoveRepository{ID: "gone"},
+		&command.PutACL{Noun: "clients", Object: "web", Users: []string{"bu"}},
 		newRepository("c1", "fresh"))
 	l.assignStorage("c1", "s1")
 	l.run("newer", "t1")
-	l.mustApply("user:root", &catalogcmd.ExtendRepository{ID: "fresh", Storages: []string{"s2"}})
+	l.mustApply("user:root", &command.ExtendRepository{ID: "fresh", Storages: []string{"s2"}})
 
 	l.join("later", "backup-storage")
 	l.reportData("later", 100, "r2")
 	l.reportData("later", 100, "x")
 	l.describe("x", "mail")
-	l.mustApply("system:adopt", &catalogcmd.AdoptRepository{ID: "x"})
+	l.mustApply("system:adopt", &command.AdoptRepository{ID: "x"})
 
 	l.restoreView(older)
 	v := l.view()
@@ -234,11 +229,11 @@ func TestRestoredSnapshotKeepsNewerRepositories(t *testing.T) {
 		t.Errorf("the repository has lost its password or its protection: %+v", kept)
 	}
 
-	l.wantConflict("system:adopt", &catalogcmd.AdoptRepository{ID: "gone"}, "removed")
+	l.wantConflict("system:adopt", &command.AdoptRepository{ID: "gone"}, "removed")
 
 	l.join("again", "backup-storage") // the snapshot lacks this storage, so it joins again
 	l.reportData("again", 100, "x", "r2")
-	l.mustApply("system:adopt", &catalogcmd.AdoptRepository{ID: "x"})
+	l.mustApply("system:adopt", &command.AdoptRepository{ID: "x"})
 	l.wantVolumes("mail", "again")
 	l.wantVolumes("db", "again")
 	checkInvariants(l)
@@ -247,14 +242,14 @@ func TestRestoredSnapshotKeepsNewerRepositories(t *testing.T) {
 func TestStateThatWentBackBeginsAnEpoch(t *testing.T) {
 	change := func(l *testEnv, times int) {
 		for i := range times {
-			l.mustApply("user:root", &catalogcmd.UpdateClient{ID: "c1", Address: new(fmt.Sprint(i))})
+			l.mustApply("user:root", &command.UpdateClient{ID: "c1", Address: new(fmt.Sprint(i))})
 		}
 	}
 
 	for _, changesSince := range []int{0, 3, 9} {
 		lost, reverted := upgradedEnv(t), upgradedEnv(t)
 		change(lost, 3)
-		report := &gridcmd.ReportRewind{Seen: lost.view().Witness()}
+		report := &command.ReportRewind{Seen: lost.view().Witness()}
 
 		change(lost, changesSince)
 		lost.mustApply("node:s1", report)
@@ -290,7 +285,7 @@ func TestFirstBackupOfARepositoryMakesACopyOfTheStateDue(t *testing.T) {
 
 	finish := func(id string) {
 		l.run(id, "t1")
-		l.mustApply("node:b1", &catalogcmd.FinishBackup{
+		l.mustApply("node:b1", &command.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: id, Stats: fsm.Stats{Files: 3}},
@@ -314,5 +309,5 @@ func (l *testEnv) restoreView(v *fsm.View) {
 	l.t.Helper()
 	pieces, sum := snapshotPieces(l.t, v, 16<<10)
 	l.stage("older", pieces)
-	l.mustApply("system:restore", &clustercmd.ReplaceState{Upload: "older", Sum: sum})
+	l.mustApply("system:restore", &command.ReplaceState{Upload: "older", Sum: sum})
 }

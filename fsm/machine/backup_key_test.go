@@ -4,12 +4,8 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 )
 
 func init() {
@@ -17,9 +13,9 @@ func init() {
 		l.addKeyedClient()
 		l.startKeyed("keyed-1")
 		l.mustApply("node:keyer",
-			&catalogcmd.ProposeKey{Backup: "keyed-1", Key: []byte("key")},
-			&catalogcmd.ReportKey{Run: "keyed-1", Storage: "vault", Key: []byte("key")},
-			&catalogcmd.ReportKey{Run: "keyed-1", Storage: "vault", Problem: catalog.KeyBypassed})
+			&command.ProposeKey{Backup: "keyed-1", Key: []byte("key")},
+			&command.ReportKey{Run: "keyed-1", Storage: "vault", Key: []byte("key")},
+			&command.ReportKey{Run: "keyed-1", Storage: "vault", Problem: fsm.KeyBypassed})
 		l.finishKeyed("keyed-1", true)
 		l.startVerification("keyed-check", "")
 		l.finishVerification("keyed-check", fsm.Succeeded)
@@ -28,18 +24,18 @@ func init() {
 
 // addKeyedClient adds a client with an empty repository, and nodes for it.
 func (l *testEnv) addKeyedClient() {
-	l.join("vault", grid.RoleStorage)
-	l.join("keyer", grid.RoleBackupManager)
+	l.join("vault", fsm.RoleStorage)
+	l.join("keyer", fsm.RoleBackupManager)
 
-	repository := catalog.NewRepository{ID: "r-keyed", Password: []byte("sealed")}
-	l.mustApply("user:root", &catalogcmd.CreateClient{ID: "keyed", Name: "keyed", Repository: repository})
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "keyed", Storages: []string{"vault"}})
+	repository := fsm.NewRepository{ID: "r-keyed", Password: []byte("sealed")}
+	l.mustApply("user:root", &command.CreateClient{ID: "keyed", Name: "keyed", Repository: repository})
+	l.mustApply("plan:assign", &command.PutAssignment{Client: "keyed", Storages: []string{"vault"}})
 }
 
 func (l *testEnv) startKeyed(id string) {
 	source := &fsm.Source{Paths: []string{"/x"}}
-	l.mustApply("user:root", &catalogcmd.CreateBackup{ID: id, Client: "keyed", Source: source})
-	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("user:root", &command.CreateBackup{ID: id, Client: "keyed", Source: source})
+	l.mustApply("plan:place", &command.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
 		Node:     "keyer",
@@ -49,22 +45,22 @@ func (l *testEnv) startKeyed(id string) {
 
 func (l *testEnv) finishKeyed(id string, proved bool) {
 	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Proved: proved}
-	l.mustApply("node:keyer", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
+	l.mustApply("node:keyer", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
 }
 
 // startVerification starts a verification of a backup or, without one, of the repository.
 func (l *testEnv) startVerification(id, backup string) {
-	create := &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Backup: backup}
+	create := &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Backup: backup}
 	if backup == "" {
 		create.Repository = "r-keyed"
 	}
 
 	l.mustApply("user:root", create)
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "keyer"})
+	l.mustApply("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "keyer"})
 }
 
 func (l *testEnv) finishVerification(id string, status fsm.Status) {
-	l.mustApply("node:keyer", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
+	l.mustApply("node:keyer", &command.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
 }
 
 func keyedEnv(t *testing.T) *testEnv {
@@ -75,7 +71,7 @@ func keyedEnv(t *testing.T) *testEnv {
 }
 
 // wantKey checks what the order of a backup says about the key.
-func (l *testEnv) wantKey(backup, key string, problem catalog.KeyProblem) {
+func (l *testEnv) wantKey(backup, key string, problem fsm.KeyProblem) {
 	l.t.Helper()
 	b, _ := l.view().Backups.Get(backup)
 	a := dispatch.BackupOrder(l.view(), b).Repository
@@ -89,23 +85,23 @@ func TestFirstKeyWins(t *testing.T) {
 	l.startKeyed("one")
 	l.startKeyed("two")
 
-	if _, err := l.try("node:b1", &catalogcmd.ProposeKey{Backup: "one", Key: []byte("stranger")}); err == nil {
+	if _, err := l.try("node:b1", &command.ProposeKey{Backup: "one", Key: []byte("stranger")}); err == nil {
 		t.Error("a node without the run has proposed a key")
 	}
 
 	l.mustApply("node:keyer",
-		&catalogcmd.ProposeKey{Backup: "two", Key: []byte("first")},
-		&catalogcmd.ProposeKey{Backup: "one", Key: []byte("second")})
+		&command.ProposeKey{Backup: "two", Key: []byte("first")},
+		&command.ProposeKey{Backup: "one", Key: []byte("second")})
 	l.wantKey("one", "first", "")
 
-	l.mustApply("node:keyer", &catalogcmd.ReportKey{Run: "one", Storage: "vault", Key: []byte("stored")})
+	l.mustApply("node:keyer", &command.ReportKey{Run: "one", Storage: "vault", Key: []byte("stored")})
 	l.wantKey("one", "stored", "")
 
 	l.finishKeyed("two", true)
-	l.mustApply("node:keyer", &catalogcmd.ReportKey{Run: "one", Storage: "vault", Key: []byte("later")})
-	l.wantKey("one", "stored", catalog.KeyForeign)
+	l.mustApply("node:keyer", &command.ReportKey{Run: "one", Storage: "vault", Key: []byte("later")})
+	l.wantKey("one", "stored", fsm.KeyForeign)
 
-	l.mustApply("node:keyer", &catalogcmd.ReportKey{Run: "one", Storage: "vault"})
+	l.mustApply("node:keyer", &command.ReportKey{Run: "one", Storage: "vault"})
 	l.wantKey("one", "stored", "")
 }
 
@@ -115,12 +111,12 @@ func TestNoNewKeyForBackups(t *testing.T) {
 	l.finishKeyed("old", false)
 	l.startKeyed("new")
 
-	_, err := l.try("node:keyer", &catalogcmd.ProposeKey{Backup: "new", Key: []byte("new")})
+	_, err := l.try("node:keyer", &command.ProposeKey{Backup: "new", Key: []byte("new")})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a new key for a repository with backups: %v", err)
 	}
 
-	l.mustApply("node:keyer", &catalogcmd.ReportKey{Run: "new", Storage: "vault", Key: []byte("old")})
+	l.mustApply("node:keyer", &command.ReportKey{Run: "new", Storage: "vault", Key: []byte("old")})
 	l.wantKey("new", "old", "")
 }
 
@@ -158,7 +154,7 @@ func TestProofOfBackups(t *testing.T) {
 // Older programs create a repository whenever they find none, unless their order says "refilling".
 func TestOldAgentMayNotCreateAgain(t *testing.T) {
 	l := keyedEnv(t)
-	l.mustApply("node:keyer", &gridcmd.ReportNode{ID: "keyer", Version: "old", Understands: catalog.KeySince - 1})
+	l.mustApply("node:keyer", &command.ReportNode{ID: "keyer", Version: "old", Understands: fsm.KeySince - 1})
 
 	for i, id := range []string{"first", "second"} {
 		l.startKeyed(id)
@@ -182,10 +178,10 @@ func TestClientAgentCreatesItsRepository(t *testing.T) {
 		}
 	}
 
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: client, Storages: []string{"vault"}})
+	l.mustApply("plan:assign", &command.PutAssignment{Client: client, Storages: []string{"vault"}})
 	source := &fsm.Source{Paths: []string{"/x"}}
-	l.mustApply("user:root", &catalogcmd.CreateBackup{ID: "own", Client: client, Source: source})
-	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("user:root", &command.CreateBackup{ID: "own", Client: client, Source: source})
+	l.mustApply("plan:place", &command.AssignBackup{
 		ID:       "own",
 		From:     fsm.Queued,
 		Node:     "laptop",
@@ -193,7 +189,7 @@ func TestClientAgentCreatesItsRepository(t *testing.T) {
 	})
 
 	l.mustApply("node:laptop",
-		&catalogcmd.ProposeKey{Backup: "own", Key: []byte("key")},
-		&catalogcmd.ReportKey{Run: "own", Storage: "vault", Problem: catalog.KeyBypassed})
-	l.wantKey("own", "key", catalog.KeyBypassed)
+		&command.ProposeKey{Backup: "own", Key: []byte("key")},
+		&command.ReportKey{Run: "own", Storage: "vault", Problem: fsm.KeyBypassed})
+	l.wantKey("own", "key", fsm.KeyBypassed)
 }

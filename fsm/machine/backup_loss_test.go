@@ -7,45 +7,40 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
-	"bcm/fsm/usage"
 )
 
 func init() {
 	addGoldenStep("losses", func(l *testEnv) {
-		if l.view().Version() < catalog.LossSince {
+		if l.view().Version() < fsm.LossSince {
 			return
 		}
 
-		l.join("diskless", grid.RoleStorage)
-		l.mustApply("node:diskless", &gridcmd.LeaveNode{
+		l.join("diskless", fsm.RoleStorage)
+		l.mustApply("node:diskless", &command.LeaveNode{
 			ID:          "diskless",
-			MissingDisk: grid.MissingDisk{Dir: "/srv/bcm", ConfirmFile: "/var/lib/bcm/confirm-new-disk"},
+			MissingDisk: fsm.MissingDisk{Dir: "/srv/bcm", ConfirmFile: "/var/lib/bcm/confirm-new-disk"},
 		})
 	})
 }
 
-func (l *testEnv) mover() *catalog.Repository {
+func (l *testEnv) mover() *fsm.Repository {
 	r, _ := l.view().Repositories.Get("r-mover")
 	return r
 }
 
 // runOnMover runs a job about the repository of the client "mover" on a node.
-func (l *testEnv) runOnMover(node string, job jobcmd.CreateJob, o fsm.Outcome) {
+func (l *testEnv) runOnMover(node string, job command.CreateJob, o fsm.Outcome) {
 	l.now = l.now.Add(time.Second)
 	job.ID, job.Repository = fmt.Sprint("job-", l.view().Index), "r-mover"
 	l.mustApply("plan:copy", &job)
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: job.ID, From: fsm.Queued, Node: node})
-	l.mustApply("node:"+node, &jobcmd.FinishJob{ID: job.ID, Attempt: 1, Outcome: o})
+	l.mustApply("plan:place", &command.AssignJob{ID: job.ID, From: fsm.Queued, Node: node})
+	l.mustApply("node:"+node, &command.FinishJob{ID: job.ID, Attempt: 1, Outcome: o})
 }
 
 func (l *testEnv) fetchToSpare(status fsm.Status) {
-	l.runOnMover("spare", jobcmd.CreateJob{Kind: catalog.CopyJob, Node: "spare", Storage: "from"},
+	l.runOnMover("spare", command.CreateJob{Kind: fsm.CopyJob, Node: "spare", Storage: "from"},
 		fsm.Outcome{Status: status, Stats: fsm.Stats{Files: 3}, Copy: &fsm.CopyReport{Blobs: 3}})
 }
 
@@ -56,8 +51,8 @@ func (l *testEnv) verifyMover(storage string, damaged ...string) {
 		o.Status, o.Error = fsm.Failed, "repository damaged: 1 problem"
 	}
 
-	l.mustApply("node:reader", &gridcmd.ReportNode{ID: "reader", Version: "test", Understands: fsm.Version})
-	l.runOnMover("reader", jobcmd.CreateJob{Kind: catalog.VerifyJob, Storage: storage}, o)
+	l.mustApply("node:reader", &command.ReportNode{ID: "reader", Version: "test", Understands: fsm.Version})
+	l.runOnMover("reader", command.CreateJob{Kind: fsm.VerifyJob, Storage: storage}, o)
 }
 
 // lossEnv has two lost backups, of which the old copy on "from" has the first.
@@ -65,7 +60,7 @@ func lossEnv(t *testing.T) (l *testEnv, lost []string) {
 	l = moverEnv(t)
 	l.move("from", "to")
 	l.backUpMover("to")
-	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "to", Force: true})
+	l.mustApply("user:root", &command.RemoveNode{ID: "to", Force: true})
 
 	if lost = l.lostBackups(); len(lost) != 2 {
 		t.Fatalf("right after the removal, the lost backups are %q", lost)
@@ -99,7 +94,7 @@ func TestOldCopyBringsLostBackupsBack(t *testing.T) {
 		t.Errorf("the lost backups are %q, want %q", got, lost[1:])
 	}
 
-	l.mustApply("user:root", &catalogcmd.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+	l.mustApply("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
 	l.verifyMover("")
 	got := l.lostBackups()
 	if len(got) > 0 || l.mover().LostAt != 0 {
@@ -112,13 +107,13 @@ func TestOldCopyBringsLostBackupsBack(t *testing.T) {
 func TestFailedRefillFromAnOldCopyBlocksNothingAndKeepsIt(t *testing.T) {
 	l, _ := lossEnv(t)
 	l.fetchToSpare(fsm.Failed)
-	l.reportUsage("from", usage.Report{Blobs: 3})
+	l.reportUsage("from", fsm.UsageReport{Blobs: 3})
 
 	if w := placement.RefillWait(l.view(), "r-mover"); w.Text != "" {
 		t.Errorf("backups wait: %s", w.Text)
 	}
 
-	_, err := l.try("user:root", &catalogcmd.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+	_, err := l.try("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the release of the only data returns %v", err)
 	}
@@ -128,10 +123,10 @@ func TestRemovalLosesOnlyWhatNoCopyHas(t *testing.T) {
 	l := moverEnv(t)
 	l.addCopy("from", "to", fsm.CopyReport{})
 	l.backUpMover("from")
-	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "from", Force: true})
+	l.mustApply("user:root", &command.RemoveNode{ID: "from", Force: true})
 	lost := l.lostBackups()
 
-	l.mustApply("plan:copy", &catalogcmd.PromoteCopy{Repository: "r-mover", From: l.mover().Index, Storage: "to"})
+	l.mustApply("plan:copy", &command.PromoteCopy{Repository: "r-mover", From: l.mover().Index, Storage: "to"})
 	l.backUpMover("to")
 
 	got := l.lostBackups()
@@ -142,12 +137,12 @@ func TestRemovalLosesOnlyWhatNoCopyHas(t *testing.T) {
 
 func TestDamageIsRepairedWithoutWaitingForTheNextScrub(t *testing.T) {
 	l := moverEnv(t)
-	primary := func() *catalog.RepositoryCopy {
-		c, _ := l.view().RepositoryCopies.Get(catalog.RepositoryCopyID("r-mover", "from"))
+	primary := func() *fsm.RepositoryCopy {
+		c, _ := l.view().RepositoryCopies.Get(fsm.RepositoryCopyID("r-mover", "from"))
 		return c
 	}
 
-	l.reportUsage("from", usage.Report{Blobs: 2, Lost: 1})
+	l.reportUsage("from", fsm.UsageReport{Blobs: 2, Lost: 1})
 	if primary().Lost != 1 || primary().Suspect {
 		t.Errorf("after the storage has noticed a loss: %+v", primary())
 	}
@@ -163,15 +158,15 @@ func TestDamagedBackupsAreNotGood(t *testing.T) {
 	l := copyEnv(t)
 	l.upgrade()
 	l.mustApply("user:root",
-		&catalogcmd.CreateTask{
+		&command.CreateTask{
 			ID:     "t4",
 			Name:   "far",
 			Client: "c4",
 			Source: fsm.Source{Paths: []string{"/x"}},
 		},
-		&catalogcmd.CreateBackup{ID: "second", Task: "t4"})
+		&command.CreateBackup{ID: "second", Task: "t4"})
 
-	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("plan:place", &command.AssignBackup{
 		ID:       "second",
 		From:     fsm.Queued,
 		Node:     "b1",
@@ -179,19 +174,19 @@ func TestDamagedBackupsAreNotGood(t *testing.T) {
 	})
 
 	l.mustApply("node:b1",
-		&catalogcmd.FinishBackup{ID: "second", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}})
+		&command.FinishBackup{ID: "second", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}})
 
 	b, _ := l.view().Backups.Get("second")
 	isGood := func() bool {
-		return slices.ContainsFunc(l.view().GoodBackups(b.Task), func(g *catalog.Backup) bool { return g.ID == b.ID })
+		return slices.ContainsFunc(l.view().GoodBackups(b.Task), func(g *fsm.Backup) bool { return g.ID == b.ID })
 	}
 
-	l.mustApply("node:b2", &gridcmd.ReportNode{ID: "b2", Version: "test", Understands: fsm.Version})
+	l.mustApply("node:b2", &command.ReportNode{ID: "b2", Version: "test", Understands: fsm.Version})
 	for i, o := range []fsm.Outcome{
 		{Status: fsm.Failed, Error: "repository damaged", DamagedSnapshots: []string{b.Snapshot}},
 		{Status: fsm.Succeeded},
 	} {
-		l.runJob(jobcmd.CreateJob{ID: fmt.Sprint("look", i), Kind: catalog.VerifyJob, Node: "b2"}, o)
+		l.runJob(command.CreateJob{ID: fmt.Sprint("look", i), Kind: fsm.VerifyJob, Node: "b2"}, o)
 		if isGood() != (o.Status == fsm.Succeeded) {
 			t.Errorf("after a verification that has %s, the backup is good: %t", o.Status, isGood())
 		}

@@ -7,108 +7,102 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/usage"
 )
 
 func init() {
 	addGoldenStep("old copies", func(l *testEnv) {
 		l.storeMover()
 		l.move("from", "to")
-		l.mustApply("user:root", &catalogcmd.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+		l.mustApply("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
 
 		if !l.deletes("from") {
 			l.t.Fatal("the old copy stays, want it deleted")
 		}
 
-		l.reportUsage("from", usage.Report{})
+		l.reportUsage("from", fsm.UsageReport{})
 	})
 }
 
 // storeMover adds the storages "from", "to" and "spare", and a client with a backup on the first.
 func (l *testEnv) storeMover() {
 	for _, id := range []string{"from", "to", "spare"} {
-		l.join(id, grid.RoleStorage)
+		l.join(id, fsm.RoleStorage)
 	}
 
-	l.join("reader", grid.RoleBackupManager)
+	l.join("reader", fsm.RoleBackupManager)
 
-	repository := catalog.NewRepository{ID: "r-mover", Password: []byte("sealed")}
-	l.mustApply("user:root", &catalogcmd.CreateClient{ID: "mover", Name: "mover", Repository: repository})
+	repository := fsm.NewRepository{ID: "r-mover", Password: []byte("sealed")}
+	l.mustApply("user:root", &command.CreateClient{ID: "mover", Name: "mover", Repository: repository})
 	l.assignMover("from")
 	l.backUpMover("from")
 }
 
 func (l *testEnv) backUpMover(storage string) {
 	id := fmt.Sprint("moved-", l.view().Index)
-	l.mustApply("user:root", &catalogcmd.CreateBackup{
+	l.mustApply("user:root", &command.CreateBackup{
 		ID:     id,
 		Client: "mover",
 		Source: &fsm.Source{Paths: []string{"/x"}},
 	})
 
-	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("plan:place", &command.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
 		Node:     "reader",
 		Storages: []string{storage},
 	})
 
-	l.mustApply("node:reader", &catalogcmd.FinishBackup{
+	l.mustApply("node:reader", &command.FinishBackup{
 		ID:      id,
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: id},
 	})
 
-	l.reportUsage(storage, usage.Report{Blobs: 3, Bytes: 30})
+	l.reportUsage(storage, fsm.UsageReport{Blobs: 3, Bytes: 30})
 }
 
 func (l *testEnv) assignMover(storages ...string) {
-	cmd := &catalogcmd.PutAssignment{Client: "mover", Storages: storages}
+	cmd := &command.PutAssignment{Client: "mover", Storages: storages}
 	if a, ok := l.view().Assignments.Get("mover"); ok {
 		cmd.From = a.Index
 	}
 	l.mustApply("plan:assign", cmd)
 }
 
-func (l *testEnv) reportUsage(storage string, r usage.Report) {
+func (l *testEnv) reportUsage(storage string, r fsm.UsageReport) {
 	r.Repository = "r-mover"
-	l.mustApply("node:"+storage, &catalogcmd.ReportUsage{Reports: []usage.Report{r}})
+	l.mustApply("node:"+storage, &command.ReportUsage{Reports: []fsm.UsageReport{r}})
 }
 
 func (l *testEnv) addCopy(from, to string, report fsm.CopyReport) {
 	l.assignMover(from, to)
 
 	id := fmt.Sprint("move-", l.view().Index)
-	l.mustApply("plan:copy", &jobcmd.CreateJob{
+	l.mustApply("plan:copy", &command.CreateJob{
 		ID:         id,
-		Kind:       catalog.CopyJob,
+		Kind:       fsm.CopyJob,
 		Repository: "r-mover",
 		Node:       to,
 		Storage:    from,
 	})
 
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: to})
-	l.mustApply("node:"+to, &jobcmd.FinishJob{
+	l.mustApply("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: to})
+	l.mustApply("node:"+to, &command.FinishJob{
 		ID:      id,
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &report},
 	})
 
-	l.reportUsage(to, usage.Report{Blobs: 3, Bytes: 30})
+	l.reportUsage(to, fsm.UsageReport{Blobs: 3, Bytes: 30})
 }
 
 func (l *testEnv) move(from, to string) {
 	l.addCopy(from, to, fsm.CopyReport{})
 
 	r, _ := l.view().Repositories.Get("r-mover")
-	l.mustApply("plan:assign", &catalogcmd.PromoteCopy{Repository: r.ID, From: r.Index, Storage: to})
+	l.mustApply("plan:assign", &command.PromoteCopy{Repository: r.ID, From: r.Index, Storage: to})
 	l.assignMover(to)
 }
 
@@ -117,10 +111,10 @@ func (l *testEnv) deletes(storage string) bool {
 	l.t.Helper()
 
 	release := l.view().UsageOf("r-mover", storage).Release
-	l.reportUsage(storage, usage.Report{Blobs: 3, Countdown: usage.Countdown{Release: release, Due: true}})
+	l.reportUsage(storage, fsm.UsageReport{Blobs: 3, Countdown: fsm.ReleaseCountdown{Release: release, Due: true}})
 
-	ordered := slices.ContainsFunc(dispatch.Releases(l.view(), storage), func(r usage.Release) bool { return r.Delete })
-	_, err := l.try("node:"+storage, &catalogcmd.PurgeCopy{Repository: "r-mover", Release: release})
+	ordered := slices.ContainsFunc(dispatch.Releases(l.view(), storage), func(r fsm.Release) bool { return r.Delete })
+	_, err := l.try("node:"+storage, &command.PurgeCopy{Repository: "r-mover", Release: release})
 	if ordered != (err == nil) {
 		l.t.Errorf("deletion ordered: %v, but its confirmation returns %v", ordered, err)
 	}
@@ -139,7 +133,7 @@ func moverEnv(t *testing.T) *testEnv {
 func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 	type outcome string
 	const deleted, onRequest, stays outcome = "is deleted", "is deleted on request", "stays"
-	intact := usage.Report{Blobs: 3}
+	intact := fsm.UsageReport{Blobs: 3}
 
 	for name, c := range map[string]struct {
 		after   func(l *testEnv) // the move from "from" to "to"
@@ -152,11 +146,13 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 		"moved back":       {func(l *testEnv) { l.move("to", "from") }, "to", deleted},
 		"moved on":         {func(l *testEnv) { l.move("to", "spare") }, "from", deleted},
 		"no recorded move": {func(*testEnv) {}, "spare", onRequest},
-		"new copy offline": {func(l *testEnv) { l.mustApply("node:to", &gridcmd.LeaveNode{ID: "to"}) }, "from", stays},
-		"new copy empty":   {func(l *testEnv) { l.reportUsage("to", usage.Report{}) }, "from", stays},
-		"new copy damaged": {func(l *testEnv) { l.reportUsage("to", usage.Report{Blobs: 2, Lost: 1}) }, "from", stays},
+		"new copy offline": {func(l *testEnv) { l.mustApply("node:to", &command.LeaveNode{ID: "to"}) }, "from", stays},
+		"new copy empty":   {func(l *testEnv) { l.reportUsage("to", fsm.UsageReport{}) }, "from", stays},
+		"new copy damaged": {
+			func(l *testEnv) { l.reportUsage("to", fsm.UsageReport{Blobs: 2, Lost: 1}) }, "from", stays,
+		},
 		"a copy is missing": {func(l *testEnv) {
-			l.mustApply("user:root", &catalogcmd.UpdateClient{ID: "mover", Copies: ptr(2)})
+			l.mustApply("user:root", &command.UpdateClient{ID: "mover", Copies: ptr(2)})
 		}, "from", stays},
 		"a copy is behind": {func(l *testEnv) {
 			l.addCopy("to", "spare", fsm.CopyReport{})
@@ -176,11 +172,11 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 			l.assignMover("to")
 		}, "spare", onRequest},
 		"a damaged copy moves on": {func(l *testEnv) {
-			l.reportUsage("to", usage.Report{Blobs: 2, Lost: 1})
+			l.reportUsage("to", fsm.UsageReport{Blobs: 2, Lost: 1})
 			l.move("to", "spare")
 		}, "from", onRequest},
 		"new storage lost": {func(l *testEnv) {
-			l.mustApply("user:root", &gridcmd.RemoveNode{ID: "to", Force: true})
+			l.mustApply("user:root", &command.RemoveNode{ID: "to", Force: true})
 			l.assignMover("spare")
 			l.backUpMover("spare")
 		}, "from", stays},
@@ -202,7 +198,7 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 			got := deleted
 			if !l.deletes(c.storage) {
 				got = stays
-				_, _ = l.try("user:op", &catalogcmd.ReleaseCopies{
+				_, _ = l.try("user:op", &command.ReleaseCopies{
 					Storage:      c.storage,
 					Repositories: []string{"r-mover"},
 				})
@@ -223,10 +219,10 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 
 func TestMovesDoNotBypassApprovals(t *testing.T) {
 	l := moverEnv(t)
-	l.mustApply("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)})
+	l.mustApply("user:root", &command.ChangeSettings{Approval: ptr(true)})
 	l.move("from", "to")
 
-	release := &catalogcmd.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}}
+	release := &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}}
 	if _, err := l.try("user:op", release); fsm.CodeOf(err) != fsm.ApprovalRequired {
 		t.Errorf("got %v, want a demand for approval", err)
 	}
@@ -246,12 +242,12 @@ func TestMovesDoNotBypassApprovals(t *testing.T) {
 func TestUsageOfStrangersIsNotRecorded(t *testing.T) {
 	l := moverEnv(t)
 
-	l.mustApply("node:spare", &catalogcmd.ReportUsage{Reports: []usage.Report{
+	l.mustApply("node:spare", &command.ReportUsage{Reports: []fsm.UsageReport{
 		{Repository: "no/name", Blobs: 1},
 		{Repository: "deleted", Deleted: 1},
 	}})
 
-	_, err := l.try("node:reader", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r-mover", Blobs: 1}}})
+	_, err := l.try("node:reader", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r-mover", Blobs: 1}}})
 
 	rows := l.view().Usages.Len()
 	if rows != 1 || fsm.CodeOf(err) != fsm.Denied {
@@ -265,7 +261,7 @@ func TestPurgedCopyIsNotCompleteAfterARestore(t *testing.T) {
 	later := fsm.Fence{Index: l.view().Index + 1}
 	l.restoreSnapshot()
 
-	l.reportUsage("to", usage.Report{Purged: later})
+	l.reportUsage("to", fsm.UsageReport{Purged: later})
 
 	if r, _ := l.view().Repositories.Get("r-mover"); l.view().HasCompleteCopy(r, "to") {
 		t.Error("an empty copy counts as complete")

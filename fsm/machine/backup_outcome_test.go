@@ -7,16 +7,13 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/warninglist"
+	"bcm/fsm/command"
 )
 
 // listWarnings ends a backup with a list of all its warnings.
 func (l *testEnv) listWarnings() {
 	l.t.Helper()
-	l.mustApply("user:op", &catalogcmd.CreateTask{
+	l.mustApply("user:op", &command.CreateTask{
 		ID:     "listed",
 		Name:   "listed",
 		Client: "c1",
@@ -24,7 +21,7 @@ func (l *testEnv) listWarnings() {
 	})
 
 	l.run("listed", "listed")
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "listed",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -32,7 +29,7 @@ func (l *testEnv) listWarnings() {
 			Snapshot: "snap-listed",
 			Stats:    fsm.Stats{Files: 9, Warnings: 3},
 			Warnings: []string{"a: permission denied"},
-			AllWarnings: &warninglist.List{
+			AllWarnings: &fsm.PackedWarnings{
 				Count:   2,
 				Omitted: 1,
 				Packed:  []byte("packed"),
@@ -42,9 +39,9 @@ func (l *testEnv) listWarnings() {
 		},
 	})
 
-	l.mustApply("user:op", &jobcmd.CreateJob{
+	l.mustApply("user:op", &command.CreateJob{
 		ID:      "by-name",
-		Kind:    catalog.RestoreJob,
+		Kind:    fsm.RestoreJob,
 		Backup:  "listed",
 		Node:    "b1",
 		Restore: fsm.Restore{Target: "/to", Owners: fsm.OwnersByName},
@@ -54,8 +51,8 @@ func (l *testEnv) listWarnings() {
 func TestWarningLists(t *testing.T) {
 	l := populatedEnv(t)
 	l.upgrade()
-	end := func(id string, attempt int32, all *warninglist.List) {
-		l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	end := func(id string, attempt int32, all *fsm.PackedWarnings) {
+		l.mustApply("node:b1", &command.FinishBackup{
 			ID:      id,
 			Attempt: attempt,
 			Outcome: fsm.Outcome{
@@ -67,21 +64,21 @@ func TestWarningLists(t *testing.T) {
 		})
 	}
 
-	l.mustApply("user:op", &catalogcmd.CreateTask{
+	l.mustApply("user:op", &command.CreateTask{
 		ID:     "x",
 		Name:   "x",
 		Client: "c1",
 		Source: fsm.Source{Paths: []string{"/x"}},
 	})
 
-	full := &warninglist.List{
+	full := &fsm.PackedWarnings{
 		Count:   7,
-		Packed:  make([]byte, warninglist.MaxPacked),
+		Packed:  make([]byte, fsm.MaxPackedWarnings),
 		Missing: 9,
 		Paths:   slices.Repeat([]string{strings.Repeat("x", 1000)}, 9),
 	}
 
-	runs := catalog.MaxTotalListBytes/warninglist.MaxPacked + 3
+	runs := fsm.MaxTotalListBytes/fsm.MaxPackedWarnings + 3
 	for i := range runs {
 		id := fmt.Sprintf("x%04d", i)
 		l.run(id, "x")
@@ -89,7 +86,7 @@ func TestWarningLists(t *testing.T) {
 	}
 
 	lists := l.view().WarningLists
-	if lists.Len() != catalog.MaxTotalListBytes/warninglist.MaxPacked {
+	if lists.Len() != fsm.MaxTotalListBytes/fsm.MaxPackedWarnings {
 		t.Errorf("%d lists are kept", lists.Len())
 	}
 	if _, ok := lists.Get("x0002"); ok {
@@ -100,13 +97,13 @@ func TestWarningLists(t *testing.T) {
 	if !ok ||
 		last.Count != 7 ||
 		last.Missing != 9 ||
-		len(last.Paths) != catalog.MaxMissingPaths ||
-		len(last.Paths[0]) != catalog.MaxWarningBytes {
+		len(last.Paths) != fsm.MaxMissingPaths ||
+		len(last.Paths[0]) != fsm.MaxWarningBytes {
 		t.Errorf("%v %+v", ok, last)
 	}
 
 	l.run("large", "x")
-	end("large", 1, &warninglist.List{Count: 7, Omitted: 2, Packed: make([]byte, warninglist.MaxPacked+1)})
+	end("large", 1, &fsm.PackedWarnings{Count: 7, Omitted: 2, Packed: make([]byte, fsm.MaxPackedWarnings+1)})
 	w, ok := l.view().WarningLists.Get("large")
 	if !ok || w.Count != 0 || w.Omitted != 9 || len(w.Packed) != 0 {
 		t.Errorf("%v %+v", ok, w)
@@ -118,16 +115,16 @@ func TestWarningLists(t *testing.T) {
 		t.Error("a run without warnings has a list")
 	}
 
-	l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "large", Job: "forget-large"})
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "forget-large", From: fsm.Queued, Node: "b1"})
-	l.mustApply("node:b1", &jobcmd.FinishJob{
+	l.mustApply("user:adm", &command.DeleteBackup{ID: "large", Job: "forget-large"})
+	l.mustApply("plan:place", &command.AssignJob{ID: "forget-large", From: fsm.Queued, Node: "b1"})
+	l.mustApply("node:b1", &command.FinishJob{
 		ID:      "forget-large",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded},
 	})
 
-	l.now = l.now.Add(catalog.KeepDeleted)
-	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "later", Task: "t1"})
+	l.now = l.now.Add(fsm.KeepDeleted)
+	l.mustApply("user:bu", &command.CreateBackup{ID: "later", Task: "t1"})
 
 	if _, ok := l.view().WarningLists.Get("large"); ok {
 		t.Error("the list of a deleted backup is kept")

@@ -2,25 +2,22 @@ package machine
 
 import (
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // The tests of prunes are in package plan, because their commands and plans work together.
 func init() {
 	addGoldenStep("prune forgets snapshots", func(l *testEnv) {
-		l.join("pruner", grid.RoleBackupManager)
-		l.join("pruned-shelf", grid.RoleStorage)
+		l.join("pruner", fsm.RoleBackupManager)
+		l.join("pruned-shelf", fsm.RoleStorage)
 
-		repository := catalog.NewRepository{ID: "r-pruned", Password: []byte("sealed")}
+		repository := fsm.NewRepository{ID: "r-pruned", Password: []byte("sealed")}
 		l.mustApply("user:root",
-			&catalogcmd.CreateClient{ID: "pruned", Name: "pruned", Repository: repository},
-			&catalogcmd.CreateBackup{ID: "pruned-1", Client: "pruned", Source: &fsm.Source{Paths: []string{"/x"}}})
+			&command.CreateClient{ID: "pruned", Name: "pruned", Repository: repository},
+			&command.CreateBackup{ID: "pruned-1", Client: "pruned", Source: &fsm.Source{Paths: []string{"/x"}}})
 
-		l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "pruned", Storages: []string{"pruned-shelf"}})
-		l.mustApply("plan:place", &catalogcmd.AssignBackup{
+		l.mustApply("plan:assign", &command.PutAssignment{Client: "pruned", Storages: []string{"pruned-shelf"}})
+		l.mustApply("plan:place", &command.AssignBackup{
 			ID:       "pruned-1",
 			From:     fsm.Queued,
 			Node:     "pruner",
@@ -28,10 +25,10 @@ func init() {
 		})
 
 		failed := fsm.Outcome{Status: fsm.Failed}
-		l.mustApply("node:pruner", &catalogcmd.FinishBackup{ID: "pruned-1", Attempt: 1, Outcome: failed})
-		l.mustApply("user:root", &jobcmd.CreateJob{ID: "prune-9", Kind: catalog.PruneJob, Repository: "r-pruned"})
-		l.mustApply("plan:place", &jobcmd.AssignJob{ID: "prune-9", From: fsm.Queued, Node: "pruner"})
-		l.mustApply("node:pruner", &jobcmd.FinishJob{
+		l.mustApply("node:pruner", &command.FinishBackup{ID: "pruned-1", Attempt: 1, Outcome: failed})
+		l.mustApply("user:root", &command.CreateJob{ID: "prune-9", Kind: fsm.PruneJob, Repository: "r-pruned"})
+		l.mustApply("plan:place", &command.AssignJob{ID: "prune-9", From: fsm.Queued, Node: "pruner"})
+		l.mustApply("node:pruner", &command.FinishJob{
 			ID:      "prune-9",
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Forgotten: 2},

@@ -5,8 +5,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
 )
 
@@ -18,7 +17,7 @@ func TestChangesAreKeptWithinBounds(t *testing.T) {
 		long.Paths = append(long.Paths, strings.Repeat("x", 1000))
 	}
 
-	l.mustApply("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1}, &jobcmd.FinishJob{
+	l.mustApply("node:b2", &command.StartJob{ID: "restore", Attempt: 1}, &command.FinishJob{
 		ID:      "restore",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -30,7 +29,7 @@ func TestChangesAreKeptWithinBounds(t *testing.T) {
 	j, _ := l.view().Jobs.Get("restore")
 	if len(j.Changes) != 2 ||
 		j.Changes[0].Count != 5000 ||
-		len(j.Changes[0].Paths) != 8<<10/catalog.MaxWarningBytes ||
+		len(j.Changes[0].Paths) != 8<<10/fsm.MaxWarningBytes ||
 		j.Changes[1].Count != 2 {
 		t.Errorf("%+v", j.Changes)
 	}

@@ -7,26 +7,22 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/setting"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // backupsAt returns good backups that started at those times, the newest first.
-func backupsAt(times ...string) []*catalog.Backup {
-	var all []*catalog.Backup
+func backupsAt(times ...string) []*fsm.Backup {
+	var all []*fsm.Backup
 	for i, text := range times {
 		at, err := time.Parse("2006-01-02 15:04", text)
 		if err != nil {
 			panic(err)
 		}
 
-		all = append(all, &catalog.Backup{
-			Meta:     fsm.Meta{ID: fmt.Sprint("b", i)},
-			Run:      fsm.Run{Status: fsm.Succeeded, StartedAt: fsm.At(at)},
+		all = append(all, &fsm.Backup{
+			Meta:     table.Meta{ID: fmt.Sprint("b", i)},
+			Run:      fsm.Run{Status: fsm.Succeeded, StartedAt: table.At(at)},
 			Snapshot: "s",
 		})
 	}
@@ -41,13 +37,13 @@ func TestRetentionReasons(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	now := fsm.At(time.Date(2026, 3, 15, 12, 0, 0, 0, time.UTC))
+	now := table.At(time.Date(2026, 3, 15, 12, 0, 0, 0, time.UTC))
 	all := []string{"2026-03-10 08:00", "2026-03-09 23:30", "2026-03-09 22:00", "2026-02-01 12:00", "2025-06-01 12:00"}
 	for _, c := range []struct {
 		name   string
 		keep   fsm.Retention
 		zone   *time.Location
-		change func(newestFirst []*catalog.Backup)
+		change func(newestFirst []*fsm.Backup)
 		want   string
 	}{
 		{"all zero keeps all", fsm.Retention{}, time.UTC, nil,
@@ -74,7 +70,7 @@ func TestRetentionReasons(t *testing.T) {
 			change: nil,
 			want:   "last 1 of 3, daily 1 of 1; last 2 of 3; last 3 of 3; -; -",
 		},
-		{"young ones", fsm.Retention{Last: 1}, time.UTC, func(b []*catalog.Backup) {
+		{"young ones", fsm.Retention{Last: 1}, time.UTC, func(b []*fsm.Backup) {
 			b[1].StartedAt = now.Add(-time.Hour)
 			b[2].StartedAt = now.Add(-24 * time.Hour)
 		},
@@ -83,14 +79,14 @@ func TestRetentionReasons(t *testing.T) {
 			name:   "an odd result of the newest",
 			keep:   fsm.Retention{Last: 1},
 			zone:   time.UTC,
-			change: func(b []*catalog.Backup) { b[0].Anomaly, b[0].Status = "no file", fsm.Warning },
+			change: func(b []*fsm.Backup) { b[0].Anomaly, b[0].Status = "no file", fsm.Warning },
 			want:   "the newest good one; last 1 of 1; " + hold + "; " + hold + "; " + hold,
 		},
 		{
 			name:   "an odd result before the newest",
 			keep:   fsm.Retention{Last: 2},
 			zone:   time.UTC,
-			change: func(b []*catalog.Backup) { b[1].Anomaly = "no file" },
+			change: func(b []*fsm.Backup) { b[1].Anomaly = "no file" },
 			want:   "last 1 of 2; -; last 2 of 2; -; -",
 		},
 		{"several rules for one", fsm.Retention{Last: 1, Monthly: 2, Yearly: 9}, time.UTC, nil,
@@ -99,15 +95,15 @@ func TestRetentionReasons(t *testing.T) {
 			"a pin, and it counts for the rules",
 			fsm.Retention{Last: 2},
 			time.UTC,
-			func(b []*catalog.Backup) { b[1].Pinned, b[4].Pinned = true, true },
+			func(b []*fsm.Backup) { b[1].Pinned, b[4].Pinned = true, true },
 			"last 1 of 2; last 2 of 2, pinned; -; -; pinned",
 		},
-		{"a hold, and one that has run out", fsm.Retention{Last: 1}, time.UTC, func(b []*catalog.Backup) {
-			b[2].Hold = &catalog.Hold{Until: now + 1, Reason: "audit", By: "user:ada"}
-			b[3].Hold = &catalog.Hold{Until: now, Reason: "audit", By: "user:ada"}
+		{"a hold, and one that has run out", fsm.Retention{Last: 1}, time.UTC, func(b []*fsm.Backup) {
+			b[2].Hold = &fsm.Hold{Until: now + 1, Reason: "audit", By: "user:ada"}
+			b[3].Hold = &fsm.Hold{Until: now, Reason: "audit", By: "user:ada"}
 		}, "last 1 of 1; -; on hold until 2026-03-15T12:00:00Z by user:ada (audit); -; -"},
 		{"the newest without warnings, though two newer ones count", fsm.Retention{Last: 2}, time.UTC,
-			func(b []*catalog.Backup) {
+			func(b []*fsm.Backup) {
 				b[0].Status = fsm.Warning
 				b[1].Status = fsm.Warning
 				b[2].Status = fsm.Warning
@@ -120,7 +116,7 @@ func TestRetentionReasons(t *testing.T) {
 			}
 
 			var got []string
-			for _, k := range catalog.ApplyRetention(c.keep, backups, c.zone, now) {
+			for _, k := range fsm.ApplyRetention(c.keep, backups, c.zone, now) {
 				if k.Keep != (len(k.Reasons) > 0) {
 					t.Errorf("%+v", k)
 				}
@@ -141,58 +137,58 @@ func TestRetentionReasons(t *testing.T) {
 
 func TestProtection(t *testing.T) {
 	until := startTime.Add(time.Hour)
-	hold := func(until fsm.Time, reason string) *catalog.Hold {
-		return &catalog.Hold{Until: until, Reason: reason, By: "user:forged"}
+	hold := func(until table.Time, reason string) *fsm.Hold {
+		return &fsm.Hold{Until: until, Reason: reason, By: "user:forged"}
 	}
 
 	runCases(t, []commandCase{
 		{
 			name: "pin",
 			by:   "user:op",
-			cmd:  &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)},
+			cmd:  &command.ProtectBackup{ID: "done", Pinned: ptr(true)},
 			code: "",
 			want: []string{"~ backups/done pinned: <nil> → true"},
 		},
 		{
 			name: "hold",
 			by:   "user:op",
-			cmd:  &catalogcmd.ProtectBackup{ID: "done", Hold: hold(until, "audit")},
+			cmd:  &command.ProtectBackup{ID: "done", Hold: hold(until, "audit")},
 			code: "",
 			want: []string{"~ backups/done hold: <nil> → map[by:user:op"},
 		},
 		{
 			name: "a hold that has run out",
 			by:   "user:op",
-			cmd:  &catalogcmd.ProtectBackup{ID: "done", Hold: hold(startTime, "audit")},
+			cmd:  &command.ProtectBackup{ID: "done", Hold: hold(startTime, "audit")},
 			code: fsm.Invalid,
 			want: nil,
 		},
 		{
 			name: "a hold without a reason",
 			by:   "user:op",
-			cmd:  &catalogcmd.ProtectBackup{ID: "done", Hold: hold(until, "")},
+			cmd:  &command.ProtectBackup{ID: "done", Hold: hold(until, "")},
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"nothing stored", "user:op", &catalogcmd.ProtectBackup{ID: "live", Pinned: ptr(true)}, fsm.Conflict, nil},
-		{"without the right", "user:bu", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}, fsm.Denied, nil},
+		{"nothing stored", "user:op", &command.ProtectBackup{ID: "live", Pinned: ptr(true)}, fsm.Conflict, nil},
+		{"without the right", "user:bu", &command.ProtectBackup{ID: "done", Pinned: ptr(true)}, fsm.Denied, nil},
 		{
 			name: "stale",
 			by:   "user:op",
-			cmd:  &catalogcmd.ProtectBackup{ID: "done", IfIndex: 1, Pinned: ptr(true)},
+			cmd:  &command.ProtectBackup{ID: "done", IfIndex: 1, Pinned: ptr(true)},
 			code: fsm.Precondition,
 			want: nil,
 		},
-		{"unknown", "user:op", &catalogcmd.ProtectBackup{ID: "x", Pinned: ptr(true)}, fsm.NotFound, nil},
+		{"unknown", "user:op", &command.ProtectBackup{ID: "x", Pinned: ptr(true)}, fsm.NotFound, nil},
 	})
 }
 
 // A protected backup can't be deleted, and operators can't remove the protection.
 func TestProtectedBackupStays(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("user:ru", &jobcmd.CancelJob{ID: "restore"})
-	l.mustApply("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	l.mustApply("user:bu", &jobcmd.CancelJob{ID: "verify"})
+	l.mustApply("user:ru", &command.CancelJob{ID: "restore"})
+	l.mustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.mustApply("user:bu", &command.CancelJob{ID: "verify"})
 
 	refused := func(by, says string, code fsm.Code, cmd fsm.Command) {
 		t.Helper()
@@ -202,37 +198,37 @@ func TestProtectedBackupStays(t *testing.T) {
 		}
 	}
 
-	l.mustApply("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)})
-	refused("user:adm", "pinned", fsm.Conflict, &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
-	refused("plan:retain", "pinned", fsm.Conflict, &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
-	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)})
+	l.mustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: ptr(true)})
+	refused("user:adm", "pinned", fsm.Conflict, &command.DeleteBackup{ID: "done", Job: "f"})
+	refused("plan:retain", "pinned", fsm.Conflict, &command.DeleteBackup{ID: "done", Job: "f"})
+	refused("user:op", "backups:delete", fsm.Denied, &command.ProtectBackup{ID: "done", Pinned: ptr(false)})
 
-	l.mustApply("user:op", &catalogcmd.ProtectBackup{
+	l.mustApply("user:op", &command.ProtectBackup{
 		ID:   "done",
-		Hold: &catalog.Hold{Until: l.now.Add(time.Hour), Reason: "audit"},
+		Hold: &fsm.Hold{Until: l.now.Add(time.Hour), Reason: "audit"},
 	})
 
-	l.mustApply("user:adm", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)})
-	refused("user:adm", "audit", fsm.Conflict, &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
-	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{ID: "done", Hold: &catalog.Hold{}})
-	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{
+	l.mustApply("user:adm", &command.ProtectBackup{ID: "done", Pinned: ptr(false)})
+	refused("user:adm", "audit", fsm.Conflict, &command.DeleteBackup{ID: "done", Job: "f"})
+	refused("user:op", "backups:delete", fsm.Denied, &command.ProtectBackup{ID: "done", Hold: &fsm.Hold{}})
+	refused("user:op", "backups:delete", fsm.Denied, &command.ProtectBackup{
 		ID:   "done",
-		Hold: &catalog.Hold{Until: l.now.Add(time.Minute), Reason: "shorter"},
+		Hold: &fsm.Hold{Until: l.now.Add(time.Minute), Reason: "shorter"},
 	})
 
-	l.mustApply("user:op", &catalogcmd.ProtectBackup{
+	l.mustApply("user:op", &command.ProtectBackup{
 		ID:   "done",
-		Hold: &catalog.Hold{Until: l.now.Add(2 * time.Hour), Reason: "longer"},
+		Hold: &fsm.Hold{Until: l.now.Add(2 * time.Hour), Reason: "longer"},
 	})
 
 	l.now = l.now.Add(2 * time.Hour)
-	l.mustApply("plan:retain", &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
+	l.mustApply("plan:retain", &command.DeleteBackup{ID: "done", Job: "f"})
 	checkInvariants(l)
 }
 
 func TestSettings(t *testing.T) {
-	change := func(c fsm.MaintenanceChange) *clustercmd.ChangeSettings {
-		return &clustercmd.ChangeSettings{Maintenance: c}
+	change := func(c fsm.MaintenanceChange) *command.ChangeSettings {
+		return &command.ChangeSettings{Maintenance: c}
 	}
 	runCases(t, []commandCase{
 		{
@@ -242,8 +238,8 @@ func TestSettings(t *testing.T) {
 			code: "",
 			want: []string{"+ settings/maintenance"},
 		},
-		{"approval", "user:root", &clustercmd.ChangeSettings{Approval: ptr(true)}, "", []string{"+ settings/approval"}},
-		{"nothing", "user:root", &clustercmd.ChangeSettings{}, fsm.Invalid, nil},
+		{"approval", "user:root", &command.ChangeSettings{Approval: ptr(true)}, "", []string{"+ settings/approval"}},
+		{"nothing", "user:root", &command.ChangeSettings{}, fsm.Invalid, nil},
 		{"too often", "user:root", change(fsm.MaintenanceChange{VerifyEvery: ptr(time.Second)}), fsm.Invalid, nil},
 		{"percent", "user:root", change(fsm.MaintenanceChange{VerifyPercent: ptr(101)}), fsm.Invalid, nil},
 		{"no files", "user:root", change(fsm.MaintenanceChange{DrillFiles: ptr(0)}), fsm.Invalid, nil},
@@ -251,7 +247,7 @@ func TestSettings(t *testing.T) {
 		{
 			name: "as a whole",
 			by:   "user:root",
-			cmd:  &clustercmd.PutSetting{Name: fsm.ApprovalSetting, Value: []byte{0xa0}},
+			cmd:  &command.PutSetting{Name: fsm.ApprovalSetting, Value: []byte{0xa0}},
 			code: fsm.Denied,
 			want: nil,
 		},
@@ -264,14 +260,14 @@ func TestSettings(t *testing.T) {
 		change(fsm.MaintenanceChange{DrillEvery: ptr(time.Duration(0))}),
 	)
 
-	want := setting.DefaultMaintenance()
+	want := fsm.DefaultMaintenance()
 	want.PruneEvery, want.DrillEvery = time.Hour, 0
 	if got := l.view().Maintenance(); got != want {
 		t.Errorf("%+v, not %+v", got, want)
 	}
 
-	l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)})
-	if _, err := l.try("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)}); fsm.CodeOf(err) != fsm.Conflict {
+	l.mustApply("user:root", &command.UpdateUser{ID: "u-root2", Enabled: ptr(false)})
+	if _, err := l.try("user:root", &command.ChangeSettings{Approval: ptr(true)}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("approvals were required with only one user who could grant them: %v", err)
 	}
 }

@@ -5,20 +5,17 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 	"bcm/fsm/table"
 )
 
 // storageReport returns the report of a storage with three timestamps: the one that its
 // process found on disk, the one that it wrote when it started, and the newest one.
-func storageReport(id string, found, began, mark fsm.Time) *gridcmd.ReportNode {
-	return &gridcmd.ReportNode{
+func storageReport(id string, found, began, mark table.Time) *command.ReportNode {
+	return &command.ReportNode{
 		ID:          id,
-		Addresses:   grid.Addresses{Storage: id + ":7446"},
+		Addresses:   fsm.Addresses{Storage: id + ":7446"},
 		Version:     "test",
 		Understands: 2,
 		Capacity: fsm.Capacity{
@@ -52,9 +49,9 @@ func TestRollbackIsDetected(t *testing.T) {
 			l.mustApply("node:s1", storageReport("s1", 0, began, image)) // the first timestamp is not a rollback
 
 			sync := func(id string) {
-				l.runJob(jobcmd.CreateJob{
+				l.runJob(command.CreateJob{
 					ID:      id,
-					Kind:    catalog.CopyJob,
+					Kind:    fsm.CopyJob,
 					Node:    "s2",
 					Storage: "s1",
 				}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}})
@@ -93,9 +90,9 @@ func TestRollbackIsDetected(t *testing.T) {
 				return
 			}
 
-			l.runJob(jobcmd.CreateJob{
+			l.runJob(command.CreateJob{
 				ID:      "heal",
-				Kind:    catalog.CopyJob,
+				Kind:    fsm.CopyJob,
 				Node:    "s1",
 				Storage: c.heal,
 			}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}})
@@ -115,9 +112,9 @@ func TestRolledBackCopyIsRepeated(t *testing.T) {
 	began := l.now
 	l.mustApply("node:s2", storageReport("s2", 0, began, began))
 
-	l.runJob(jobcmd.CreateJob{
+	l.runJob(command.CreateJob{
 		ID:      "copy1",
-		Kind:    catalog.CopyJob,
+		Kind:    fsm.CopyJob,
 		Node:    "s2",
 		Storage: "s1",
 	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}})
@@ -142,8 +139,8 @@ func TestVerificationListsExpectedSnapshots(t *testing.T) {
 	l := copyEnv(t)
 	l.upgrade()
 	l.backupOf("second")
-	l.mustApply("user:bu", &jobcmd.CreateJob{ID: "look", Kind: catalog.VerifyJob, Repository: "r4"})
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "look", From: fsm.Queued, Node: "b2"})
+	l.mustApply("user:bu", &command.CreateJob{ID: "look", Kind: fsm.VerifyJob, Repository: "r4"})
+	l.mustApply("plan:place", &command.AssignJob{ID: "look", From: fsm.Queued, Node: "b2"})
 
 	expected := func() []string {
 		for _, o := range dispatch.Orders(l.view(), "b2").Items {
@@ -156,7 +153,7 @@ func TestVerificationListsExpectedSnapshots(t *testing.T) {
 		return nil
 	}
 
-	report := &gridcmd.ReportNode{ID: "b2", Version: "test", Understands: 2}
+	report := &command.ReportNode{ID: "b2", Version: "test", Understands: 2}
 	l.mustApply("node:b2", report)
 	got := expected()
 	if len(got) != 2 || got[0] != "snap-far" || got[1] != "snap-second" {

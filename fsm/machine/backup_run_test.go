@@ -7,14 +7,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/run"
 )
 
 // When an attempt was given up, the next one has a greater fence, and reports about the
@@ -22,8 +16,8 @@ import (
 func TestAttemptsAreFenced(t *testing.T) {
 	l := populatedEnv(t)
 	before, _ := l.view().Backups.Get("live")
-	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
-	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	l.mustApply("plan:place", &command.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  1,
@@ -37,17 +31,17 @@ func TestAttemptsAreFenced(t *testing.T) {
 	}
 
 	for _, cmd := range []fsm.Command{
-		&catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}},
-		&catalogcmd.StartBackup{ID: "live", Attempt: 1}, &catalogcmd.InterruptBackup{ID: "live", Attempt: 1},
+		&command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}},
+		&command.StartBackup{ID: "live", Attempt: 1}, &command.InterruptBackup{ID: "live", Attempt: 1},
 	} {
 		if _, err := l.try("node:b1", cmd); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s of the first attempt: %v", KindOf(cmd), err)
 		}
 	}
 
-	l.mustApply("system:recover", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
-	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 2, Reason: "lost"})
-	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("system:recover", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+	l.mustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 2, Reason: "lost"})
+	l.mustApply("plan:place", &command.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  2,
@@ -67,8 +61,8 @@ func TestAttemptsAreFenced(t *testing.T) {
 // A run that a user cancelled ends as cancelled.
 func TestLateResults(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "late"},
@@ -80,8 +74,8 @@ func TestLateResults(t *testing.T) {
 	}
 
 	l = populatedEnv(t)
-	l.mustApply("user:bu", &catalogcmd.CancelBackup{ID: "live"})
-	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	l.mustApply("user:bu", &command.CancelBackup{ID: "live"})
+	l.mustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
 	b, _ = l.view().Backups.Get("live")
 	if b.Status != fsm.Cancelled || b.FinishedAt == 0 {
 		t.Errorf("%+v", b.Run)
@@ -91,14 +85,14 @@ func TestLateResults(t *testing.T) {
 // A long message is cut between characters.
 func TestMessagesAreBounded(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: strings.Repeat("ä\xff", 5000)},
 	})
 
 	b, _ := l.view().Backups.Get("live")
-	if len(b.Error) > run.MaxMessage || len(b.Error) < run.MaxMessage-4 || !strings.HasPrefix(b.Error, "ä\xffä") {
+	if len(b.Error) > fsm.MaxMessage || len(b.Error) < fsm.MaxMessage-4 || !strings.HasPrefix(b.Error, "ä\xffä") {
 		t.Errorf("a message of %d bytes", len(b.Error))
 	}
 
@@ -109,27 +103,27 @@ func TestMessagesAreBounded(t *testing.T) {
 // deletion can be repeated. After a success, there is nothing left to delete.
 func TestDeleteAndForget(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("user:bu", &jobcmd.CancelJob{ID: "verify"})
-	l.mustApply("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("user:bu", &command.CancelJob{ID: "verify"})
+	l.mustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	remove := func(job string) error {
-		_, err := l.try("user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: job})
+		_, err := l.try("user:adm", &command.DeleteBackup{ID: "done", Job: job})
 		return err
 	}
 
 	forget := func(job string, status fsm.Status) {
 		t.Helper()
-		l.mustApply("plan:place", &jobcmd.AssignJob{ID: job, From: fsm.Queued, Node: "b1"})
+		l.mustApply("plan:place", &command.AssignJob{ID: job, From: fsm.Queued, Node: "b1"})
 		l.mustApply(
 			"node:b1",
-			&jobcmd.StartJob{ID: job, Attempt: 1},
-			&jobcmd.FinishJob{ID: job, Attempt: 1, Outcome: fsm.Outcome{Status: status}},
+			&command.StartJob{ID: job, Attempt: 1},
+			&command.FinishJob{ID: job, Attempt: 1, Outcome: fsm.Outcome{Status: status}},
 		)
 	}
 
 	if err := remove("f1"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := l.try("user:root", &jobcmd.CancelJob{ID: "f1"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.try("user:root", &command.CancelJob{ID: "f1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a deletion was cancelled: %v", err)
 	}
 	if err := remove("f2"); fsm.CodeOf(err) != fsm.Conflict {
@@ -151,7 +145,7 @@ func TestDeleteAndForget(t *testing.T) {
 	}
 
 	l.now = l.now.Add(91 * 24 * time.Hour)
-	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "new", Task: "t1"})
+	l.mustApply("user:bu", &command.CreateBackup{ID: "new", Task: "t1"})
 
 	for _, id := range []string{"f1", "f2", "restore"} {
 		if _, ok := l.view().Jobs.Get(id); ok {
@@ -180,13 +174,13 @@ func TestOrders(t *testing.T) {
 		t.Errorf("managers %v, version %d", o.Managers, o.Version)
 	}
 
-	l.mustApply("user:op", &catalogcmd.CreateSchedule{ID: "x", Name: "x", Cron: "@daily"})
+	l.mustApply("user:op", &command.CreateSchedule{ID: "x", Name: "x", Cron: "@daily"})
 	same := dispatch.Orders(l.view(), "b1")
 	if same.Version != o.Version || same.Index == o.Index {
 		t.Error("an unrelated change changed the version of a node's orders")
 	}
 
-	l.mustApply("user:bu", &catalogcmd.CancelBackup{ID: "live"})
+	l.mustApply("user:bu", &command.CancelBackup{ID: "live"})
 	c := dispatch.Orders(l.view(), "b1")
 	if c.Version == o.Version || !c.Items[0].Cancel {
 		t.Error("the order is not marked as cancelled")
@@ -205,7 +199,7 @@ func TestOrders(t *testing.T) {
 func TestGrants(t *testing.T) {
 	l := populatedEnv(t)
 	for _, storage := range []string{"s1", "s2"} { // their programs do not understand grants for all namespaces
-		l.mustApply("node:"+storage, &gridcmd.ReportNode{ID: storage, Understands: fsm.AnyNamespaceSince - 1})
+		l.mustApply("node:"+storage, &command.ReportNode{ID: storage, Understands: fsm.AnyNamespaceSince - 1})
 	}
 
 	of := func(storage string) (lines []string) {
@@ -228,7 +222,7 @@ func TestGrants(t *testing.T) {
 		t.Errorf("grants on a storage without data: %v", got)
 	}
 
-	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	l.mustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
 	if got := of("s1"); !slices.Equal(got, want[1:]) {
 		t.Errorf("after the attempt was given up: %v", got)
 	}
@@ -238,7 +232,7 @@ func TestGrants(t *testing.T) {
 // only while a node works on it, or when the repository has a quota.
 func TestGrantsForAllNamespaces(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("node:s1", &gridcmd.ReportNode{ID: "s1", Understands: fsm.AnyNamespaceSince})
+	l.mustApply("node:s1", &command.ReportNode{ID: "s1", Understands: fsm.AnyNamespaceSince})
 	grants := func() []fsm.Grant { return dispatch.Orders(l.view(), "s1").Items[0].Grants }
 	named := func(g fsm.Grant) string { return g.Peer + " " + g.Namespace }
 
@@ -248,7 +242,7 @@ func TestGrantsForAllNamespaces(t *testing.T) {
 	}
 
 	quota := int64(1 << 30)
-	l.mustApply("user:adm", &catalogcmd.UpdateRepository{ID: "r1", Quota: &quota})
+	l.mustApply("user:adm", &command.UpdateRepository{ID: "r1", Quota: &quota})
 	got = grants()
 	if len(got) != 4 || got[3].Quota != quota || named(got[3]) != "m1 r1" {
 		t.Errorf("grants with a quota %v", got)
@@ -259,51 +253,51 @@ func TestGrantsForAllNamespaces(t *testing.T) {
 // has one backup.
 func maintenanceEnv(t *testing.T) *testEnv {
 	l := populatedEnv(t)
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &command.PutAssignment{
 		Client:   "c2",
 		Managers: []string{"b2"},
 		Storages: []string{"s1", "s2"},
 	})
 
-	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("plan:place", &command.AssignBackup{
 		ID:       "wait",
 		From:     fsm.Queued,
 		Node:     "b2",
 		Storages: []string{"s1"},
 	})
 
-	l.mustApply("node:b2", &catalogcmd.FinishBackup{
+	l.mustApply("node:b2", &command.FinishBackup{
 		ID:      "wait",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "dump"},
 	})
 
-	l.mustApply("user:bu", &jobcmd.CreateJob{ID: "v0", Kind: catalog.VerifyJob, Backup: "wait"})
-	l.mustApply("user:ru", &jobcmd.CreateJob{
+	l.mustApply("user:bu", &command.CreateJob{ID: "v0", Kind: fsm.VerifyJob, Backup: "wait"})
+	l.mustApply("user:ru", &command.CreateJob{
 		ID:      "r0",
-		Kind:    catalog.RestoreJob,
+		Kind:    fsm.RestoreJob,
 		Backup:  "wait",
 		Node:    "b2",
 		Restore: fsm.Restore{Target: "/r"},
 	})
 
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "r0", From: fsm.Queued, Node: "b2"})
+	l.mustApply("plan:place", &command.AssignJob{ID: "r0", From: fsm.Queued, Node: "b2"})
 	return l
 }
 
 // One job at a time maintains a repository, and only the grant of that job allows deleting.
 func TestLease(t *testing.T) {
 	l := maintenanceEnv(t)
-	l.mustApply("user:op", &jobcmd.CreateJob{ID: "p1", Kind: catalog.PruneJob, Repository: "db"})
+	l.mustApply("user:op", &command.CreateJob{ID: "p1", Kind: fsm.PruneJob, Repository: "db"})
 	l.mustApply(
 		"plan:maintain",
-		&jobcmd.CreateJob{ID: "p2", Kind: catalog.PruneJob, Repository: "r2"},
-		&jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r2"},
+		&command.CreateJob{ID: "p2", Kind: fsm.PruneJob, Repository: "r2"},
+		&command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r2"},
 	)
 
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "p1", From: fsm.Queued, Node: "b1"})
+	l.mustApply("plan:place", &command.AssignJob{ID: "p1", From: fsm.Queued, Node: "b1"})
 	for _, id := range []string{"p2", "v1", "v0"} {
-		_, err := l.try("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "b2"})
+		_, err := l.try("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "b2"})
 		if fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s beside p1: %v", id, err)
 		}
@@ -320,9 +314,9 @@ func TestLease(t *testing.T) {
 		t.Errorf("%v may delete", may)
 	}
 
-	l.mustApply("plan:fail", &jobcmd.InterruptJob{ID: "p1", Attempt: 1, Reason: "lost"})
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "b2"})
-	_, err := l.try("plan:place", &jobcmd.AssignJob{
+	l.mustApply("plan:fail", &command.InterruptJob{ID: "p1", Attempt: 1, Reason: "lost"})
+	l.mustApply("plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "b2"})
+	_, err := l.try("plan:place", &command.AssignJob{
 		ID:      "p1",
 		From:    fsm.Interrupted,
 		Attempt: 1,
@@ -332,8 +326,8 @@ func TestLease(t *testing.T) {
 		t.Errorf("p1 beside v1: %v", err)
 	}
 
-	l.mustApply("node:b2", &jobcmd.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
-	l.mustApply("plan:place", &jobcmd.AssignJob{
+	l.mustApply("node:b2", &command.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("plan:place", &command.AssignJob{
 		ID:      "p1",
 		From:    fsm.Interrupted,
 		Attempt: 1,
@@ -359,22 +353,22 @@ func TestOrdersOfJobs(t *testing.T) {
 
 	l.mustApply(
 		"plan:maintain",
-		&jobcmd.CreateJob{
+		&command.CreateJob{
 			ID:         "c1",
-			Kind:       catalog.CopyJob,
+			Kind:       fsm.CopyJob,
 			Repository: "r2",
 			Storage:    "s1",
 			Node:       "s2",
 		},
-		&jobcmd.CreateJob{
+		&command.CreateJob{
 			ID:         "s1",
-			Kind:       catalog.ScrubJob,
+			Kind:       fsm.ScrubJob,
 			Repository: "r2",
 			Node:       "s1",
 		},
-		&jobcmd.CreateJob{
+		&command.CreateJob{
 			ID:         "v2",
-			Kind:       catalog.VerifyJob,
+			Kind:       fsm.VerifyJob,
 			Repository: "r2",
 			Storage:    "s2",
 		},
@@ -382,9 +376,9 @@ func TestOrdersOfJobs(t *testing.T) {
 
 	l.mustApply(
 		"plan:place",
-		&jobcmd.AssignJob{ID: "c1", From: fsm.Queued, Node: "s2"},
-		&jobcmd.AssignJob{ID: "s1", From: fsm.Queued, Node: "s1"},
-		&jobcmd.AssignJob{ID: "v2", From: fsm.Queued, Node: "b1"},
+		&command.AssignJob{ID: "c1", From: fsm.Queued, Node: "s2"},
+		&command.AssignJob{ID: "s1", From: fsm.Queued, Node: "s1"},
+		&command.AssignJob{ID: "v2", From: fsm.Queued, Node: "b1"},
 	)
 
 	for _, c := range []struct {
@@ -402,7 +396,7 @@ func TestOrdersOfJobs(t *testing.T) {
 	}
 
 	for _, o := range dispatch.Orders(l.view(), "s2").Items {
-		if o.ID == "c1" && (o.Role != grid.RoleStorage || o.Repository.Sealed != nil) {
+		if o.ID == "c1" && (o.Role != fsm.RoleStorage || o.Repository.Sealed != nil) {
 			t.Errorf("the order of a storage: %+v", o)
 		}
 	}
@@ -418,11 +412,11 @@ func TestOrdersOfJobs(t *testing.T) {
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}}
 	l.mustApply(
 		"node:s2",
-		&jobcmd.StartJob{ID: "c1", Attempt: 1},
-		&jobcmd.FinishJob{ID: "c1", Attempt: 1, Outcome: copied},
+		&command.StartJob{ID: "c1", Attempt: 1},
+		&command.FinishJob{ID: "c1", Attempt: 1, Outcome: copied},
 	)
 
-	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
+	l.mustApply("plan:members", &command.MarkNode{ID: "s1", From: fsm.Online, To: fsm.Offline})
 
 	if got := storages("b2", "r0"); !slices.Equal(got, []string{"s2", "s1"}) {
 		t.Errorf("with s1 offline it reads %v", got)

@@ -9,8 +9,8 @@ import (
 	_ "time/tzdata"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/calendar"
+	"bcm/fsm/command"
 )
 
 // Steps over all days restrict the weekdays as in cron, but schedules of earlier versions keep
@@ -28,7 +28,7 @@ func TestStepsOverDays(t *testing.T) {
 		{"0 3 */2 * *", 3, []string{"06-01", "06-03", "06-05"}},
 		{"0 3 1 * */2", 3, []string{"08-01", "09-01", "10-01"}},
 	} {
-		s, err := (&catalogcmd.CreateSchedule{Name: "s", Cron: c.cron}).Preview(c.version)
+		s, err := (&command.CreateSchedule{Name: "s", Cron: c.cron}).Preview(c.version)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -48,7 +48,7 @@ func TestStepsOverDays(t *testing.T) {
 
 // The delay is always the same, is shorter than the jitter, and spreads tasks over it.
 func TestDelay(t *testing.T) {
-	s := &catalog.Schedule{Jitter: 10 * time.Minute}
+	s := &fsm.Schedule{Jitter: 10 * time.Minute}
 	var early, late int
 	for i := range 1000 {
 		d := s.Delay(fmt.Sprint("task", i), startTime)
@@ -73,22 +73,22 @@ func TestScheduleChecks(t *testing.T) {
 	at := []string{"02:30"}
 	for _, c := range []struct {
 		field string
-		cmd   catalogcmd.CreateSchedule
+		cmd   command.CreateSchedule
 	}{
-		{"cron", catalogcmd.CreateSchedule{}},
-		{"cron", catalogcmd.CreateSchedule{Cron: "@daily", Calendar: []fsm.Rule{{At: at}}}},
-		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{}}}},
-		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: []string{"2:30"}}}}},
-		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: []string{"24:00"}}}}},
-		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: at, Weekdays: []string{"monday"}}}}},
-		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: at, Nth: 1}}}},
-		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: at, Nth: 6, Weekdays: []string{"mon"}}}}},
-		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: at, Day: 32}}}},
-		{"calendar", catalogcmd.CreateSchedule{Calendar: []fsm.Rule{{At: at, Day: 1, Weekdays: []string{"mon"}}}}},
-		{"calendar", catalogcmd.CreateSchedule{Calendar: slices.Repeat([]fsm.Rule{{At: at}}, 65)}},
-		{"window", catalogcmd.CreateSchedule{Cron: "@daily", Window: time.Second}},
-		{"jitter", catalogcmd.CreateSchedule{Cron: "@daily", Jitter: 25 * time.Hour}},
-		{"jitter", catalogcmd.CreateSchedule{Cron: "@daily", Jitter: time.Hour, Window: time.Hour}},
+		{"cron", command.CreateSchedule{}},
+		{"cron", command.CreateSchedule{Cron: "@daily", Calendar: []calendar.Rule{{At: at}}}},
+		{"calendar", command.CreateSchedule{Calendar: []calendar.Rule{{}}}},
+		{"calendar", command.CreateSchedule{Calendar: []calendar.Rule{{At: []string{"2:30"}}}}},
+		{"calendar", command.CreateSchedule{Calendar: []calendar.Rule{{At: []string{"24:00"}}}}},
+		{"calendar", command.CreateSchedule{Calendar: []calendar.Rule{{At: at, Weekdays: []string{"monday"}}}}},
+		{"calendar", command.CreateSchedule{Calendar: []calendar.Rule{{At: at, Nth: 1}}}},
+		{"calendar", command.CreateSchedule{Calendar: []calendar.Rule{{At: at, Nth: 6, Weekdays: []string{"mon"}}}}},
+		{"calendar", command.CreateSchedule{Calendar: []calendar.Rule{{At: at, Day: 32}}}},
+		{"calendar", command.CreateSchedule{Calendar: []calendar.Rule{{At: at, Day: 1, Weekdays: []string{"mon"}}}}},
+		{"calendar", command.CreateSchedule{Calendar: slices.Repeat([]calendar.Rule{{At: at}}, 65)}},
+		{"window", command.CreateSchedule{Cron: "@daily", Window: time.Second}},
+		{"jitter", command.CreateSchedule{Cron: "@daily", Jitter: 25 * time.Hour}},
+		{"jitter", command.CreateSchedule{Cron: "@daily", Jitter: time.Hour, Window: time.Hour}},
 	} {
 		c.cmd.ID, c.cmd.Name = "bad", "bad"
 		_, err := l.try("user:adm", &c.cmd)
@@ -103,24 +103,24 @@ func TestScheduleChecks(t *testing.T) {
 // not caught up.
 func TestUpdateSchedule(t *testing.T) {
 	l := populatedEnv(t)
-	row := func() *catalog.Schedule {
+	row := func() *fsm.Schedule {
 		s, _ := l.view().Schedules.Get("nightly")
 		return s
 	}
 
-	l.mustApply("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Calendar: &[]fsm.Rule{{At: []string{"02:30"}}}})
+	l.mustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Calendar: &[]calendar.Rule{{At: []string{"02:30"}}}})
 	s := row()
 	if s.Cron != "" || len(s.Calendar) != 1 {
 		t.Errorf("%+v", s)
 	}
 
-	l.mustApply("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Cron: ptr("@daily"), Window: ptr(time.Hour)})
+	l.mustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Cron: ptr("@daily"), Window: ptr(time.Hour)})
 	s = row()
 	if s.Cron != "@daily" || len(s.Calendar) != 0 || s.Window != time.Hour {
 		t.Errorf("%+v", s)
 	}
 
-	_, err := l.try("user:adm", &catalogcmd.UpdateSchedule{
+	_, err := l.try("user:adm", &command.UpdateSchedule{
 		ID:          "nightly",
 		Paused:      ptr(true),
 		PausedUntil: ptr(l.now.Add(-time.Hour)),
@@ -129,13 +129,13 @@ func TestUpdateSchedule(t *testing.T) {
 		t.Errorf("a pause until an hour ago: %v", err)
 	}
 
-	l.mustApply("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(true)})
+	l.mustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Paused: ptr(true)})
 	l.now = l.now.Add(100 * time.Hour)
 	if s := row(); !s.PausedAt(l.now) {
 		t.Errorf("%+v", s)
 	}
 
-	l.mustApply("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(false)})
+	l.mustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Paused: ptr(false)})
 	for task := range l.view().Tasks.By("schedule", "nightly") {
 		if task.LastSlot < l.now {
 			t.Errorf("task %s would catch up slots since %s", task.Name, task.LastSlot)

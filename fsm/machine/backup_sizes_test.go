@@ -7,9 +7,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/result"
+	"bcm/fsm/command"
 )
 
 func init() {
@@ -22,7 +20,7 @@ func init() {
 
 func (l *testEnv) addSizedTask() {
 	source := fsm.Source{Paths: []string{"/a", "/b"}}
-	l.mustApply("user:root", &catalogcmd.CreateTask{
+	l.mustApply("user:root", &command.CreateTask{
 		ID:     "sized",
 		Name:   "sized",
 		Client: "c1",
@@ -30,13 +28,13 @@ func (l *testEnv) addSizedTask() {
 	})
 }
 
-func emptyB(s *result.Sizes) { s.Paths[1] = result.PathSize{Path: "/b", Bare: true} }
+func emptyB(s *fsm.Sizes) { s.Paths[1] = fsm.PathSize{Path: "/b", Bare: true} }
 
 // twoShares returns the sizes of a large and a small share, after some changes.
-func twoShares(changes ...func(*result.Sizes)) *result.Sizes {
-	s := &result.Sizes{
-		Paths:  []result.PathSize{{Path: "/a", Files: 360, Mount: "/"}, {Path: "/b", Files: 60, Mount: "/b"}},
-		Mounts: []result.PathSize{{Path: "/a/usb", Files: 5, Bytes: 5}},
+func twoShares(changes ...func(*fsm.Sizes)) *fsm.Sizes {
+	s := &fsm.Sizes{
+		Paths:  []fsm.PathSize{{Path: "/a", Files: 360, Mount: "/"}, {Path: "/b", Files: 60, Mount: "/b"}},
+		Mounts: []fsm.PathSize{{Path: "/a/usb", Files: 5, Bytes: 5}},
 		Filter: 1,
 	}
 	for _, change := range changes {
@@ -46,19 +44,19 @@ func twoShares(changes ...func(*result.Sizes)) *result.Sizes {
 	return s
 }
 
-func (l *testEnv) finishSized(id string, sizes *result.Sizes) *catalog.Backup {
+func (l *testEnv) finishSized(id string, sizes *fsm.Sizes) *fsm.Backup {
 	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Sizes: sizes}
 	for _, p := range sizes.Paths {
 		outcome.Stats.Files += p.Files
 	}
 
 	l.run(id, "sized")
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
+	l.mustApply("node:b1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
 	return l.backup(id)
 }
 
 func TestEachPathIsCompared(t *testing.T) {
-	type sizes = result.Sizes
+	type sizes = fsm.Sizes
 	for name, c := range map[string]struct {
 		change func(*sizes)
 		want   string
@@ -73,7 +71,7 @@ func TestEachPathIsCompared(t *testing.T) {
 		"a path is removed":  {func(s *sizes) { s.Paths, s.Mounts = s.Paths[1:], nil }, ""},
 		"most is excluded":   {func(s *sizes) { s.Filter, s.Paths[0].Files = 2, 0 }, ""},
 		"excludes and loss":  {func(s *sizes) { s.Filter = 2; emptyB(s) }, "/b: no"},
-		"removal and a loss": {func(s *sizes) { s.Paths = []result.PathSize{{Path: "/b", Files: 1}} }, "/b: only 1"},
+		"removal and a loss": {func(s *sizes) { s.Paths = []fsm.PathSize{{Path: "/b", Files: 1}} }, "/b: only 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := populatedEnv(t)
@@ -93,13 +91,13 @@ func TestEachPathIsCompared(t *testing.T) {
 			}
 
 			good, later := l.view().GoodBackups("sized"), l.now.Add(1000*time.Hour)
-			for _, d := range catalog.ApplyRetention(fsm.Retention{Last: 1}, good, time.UTC, later) {
+			for _, d := range fsm.ApplyRetention(fsm.Retention{Last: 1}, good, time.UTC, later) {
 				if !d.Keep {
 					t.Errorf("the retention deletes backup %s", d.Backup.ID)
 				}
 			}
 
-			l.mustApply("user:root", &catalogcmd.AcceptBackup{ID: "second"})
+			l.mustApply("user:root", &command.AcceptBackup{ID: "second"})
 			if got := l.finishSized("third", twoShares(c.change)).Anomaly; got != "" {
 				t.Errorf("got the anomaly %q after it was accepted", got)
 			}

@@ -5,21 +5,20 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
 )
 
 func init() {
 	addGoldenStep("source", func(l *testEnv) {
 		machine := fsm.Source{Paths: []string{"/", "/home"}, OneFileSystem: true, ExcludeSnapshots: true}
 		l.mustApply("user:op",
-			&catalogcmd.CreateTask{
+			&command.CreateTask{
 				ID:     "snap",
 				Name:   "snap",
 				Client: "c1",
 				Source: machine,
 			},
-			&catalogcmd.UpdateTask{ID: "snap", Source: &fsm.Source{Paths: []string{"/srv/.bcm"}, As: []string{"/srv"}}})
+			&command.UpdateTask{ID: "snap", Source: &fsm.Source{Paths: []string{"/srv/.bcm"}, As: []string{"/srv"}}})
 	})
 }
 
@@ -58,7 +57,7 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 	} {
 		l := populatedEnv(t)
 		l.upgrade()
-		l.mustApply("user:op", &catalogcmd.CreateTask{
+		l.mustApply("user:op", &command.CreateTask{
 			ID:     "x",
 			Name:   "x",
 			Client: "c1",
@@ -66,11 +65,11 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 		})
 
 		l.runBackups("x", fsm.Stats{Files: 90})
-		l.mustApply("user:op", &catalogcmd.UpdateTask{ID: "x", Source: &c.source})
+		l.mustApply("user:op", &command.UpdateTask{ID: "x", Source: &c.source})
 
 		l.run("next", "x")
 		outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 30}}
-		l.mustApply("node:b1", &catalogcmd.FinishBackup{ID: "next", Attempt: 1, Outcome: outcome})
+		l.mustApply("node:b1", &command.FinishBackup{ID: "next", Attempt: 1, Outcome: outcome})
 
 		got := l.backup("next").Anomaly
 		if got == "" || strings.Contains(got, "were changed") != c.want {
@@ -83,10 +82,10 @@ func TestOldAgentIgnoresOriginalPath(t *testing.T) {
 	for understands, want := range map[int]fsm.Status{5: fsm.Warning, 6: fsm.Succeeded} {
 		l := populatedEnv(t)
 		l.upgrade()
-		l.mustApply("node:b1", &gridcmd.ReportNode{ID: "b1", Version: "v", Understands: understands})
+		l.mustApply("node:b1", &command.ReportNode{ID: "b1", Version: "v", Understands: understands})
 		source := fsm.Source{Paths: []string{"/snap"}, As: []string{"/srv"}}
 
-		l.mustApply("user:op", &catalogcmd.CreateTask{
+		l.mustApply("user:op", &command.CreateTask{
 			ID:     "x",
 			Name:   "x",
 			Client: "c1",
@@ -96,7 +95,7 @@ func TestOldAgentIgnoresOriginalPath(t *testing.T) {
 		l.run("b", "x")
 		for range 2 { // nodes repeat reports
 			outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 1}}
-			l.mustApply("node:b1", &catalogcmd.FinishBackup{ID: "b", Attempt: 1, Outcome: outcome})
+			l.mustApply("node:b1", &command.FinishBackup{ID: "b", Attempt: 1, Outcome: outcome})
 		}
 
 		if b := l.backup("b"); b.Status != want {

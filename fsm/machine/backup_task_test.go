@@ -4,13 +4,12 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
 )
 
 func TestTaskCommands(t *testing.T) {
-	task := func(change func(*catalogcmd.CreateTask)) *catalogcmd.CreateTask {
-		c := &catalogcmd.CreateTask{
+	task := func(change func(*command.CreateTask)) *command.CreateTask {
+		c := &command.CreateTask{
 			ID:     "t9",
 			Name:   "new",
 			Client: "web",
@@ -23,12 +22,12 @@ func TestTaskCommands(t *testing.T) {
 		return c
 	}
 
-	source := func(s fsm.Source) *catalogcmd.CreateTask {
-		return task(func(c *catalogcmd.CreateTask) { c.Source = s })
+	source := func(s fsm.Source) *command.CreateTask {
+		return task(func(c *command.CreateTask) { c.Source = s })
 	}
 	runCases(t, []commandCase{
 		{"", "user:op", task(nil), "", []string{"+ tasks/t9 client=c1, enabled=true, last_slot="}},
-		{"with all", "user:op", task(func(c *catalogcmd.CreateTask) {
+		{"with all", "user:op", task(func(c *command.CreateTask) {
 			c.Client = "c2"
 			c.Schedule = "nightly"
 			c.Nodes = []string{"name-b1"}
@@ -42,18 +41,18 @@ func TestTaskCommands(t *testing.T) {
 			code: "",
 			want: []string{"+ tasks/t9"},
 		},
-		{"no client", "user:op", task(func(c *catalogcmd.CreateTask) { c.Client = "x" }), fsm.Invalid, nil},
-		{"no schedule", "user:op", task(func(c *catalogcmd.CreateTask) { c.Schedule = "x" }), fsm.Invalid, nil},
+		{"no client", "user:op", task(func(c *command.CreateTask) { c.Client = "x" }), fsm.Invalid, nil},
+		{"no schedule", "user:op", task(func(c *command.CreateTask) { c.Schedule = "x" }), fsm.Invalid, nil},
 		{
 			name: "not a backup manager",
 			by:   "user:op",
-			cmd:  task(func(c *catalogcmd.CreateTask) { c.Nodes = []string{"s1"} }),
+			cmd:  task(func(c *command.CreateTask) { c.Nodes = []string{"s1"} }),
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"level", "user:op", task(func(c *catalogcmd.CreateTask) { c.Level = "some" }), fsm.Invalid, nil},
-		{"retention", "user:op", task(func(c *catalogcmd.CreateTask) { c.Retention.Daily = -1 }), fsm.Invalid, nil},
-		{"name taken", "user:op", task(func(c *catalogcmd.CreateTask) { c.Name = "db dump" }), fsm.Conflict, nil},
+		{"level", "user:op", task(func(c *command.CreateTask) { c.Level = "some" }), fsm.Invalid, nil},
+		{"retention", "user:op", task(func(c *command.CreateTask) { c.Retention.Daily = -1 }), fsm.Invalid, nil},
+		{"name taken", "user:op", task(func(c *command.CreateTask) { c.Name = "db dump" }), fsm.Conflict, nil},
 		{"no source", "user:op", source(fsm.Source{}), fsm.Invalid, nil},
 		{
 			name: "two sources",
@@ -86,44 +85,44 @@ func TestTaskCommands(t *testing.T) {
 		{
 			name: "",
 			by:   "user:op",
-			cmd:  &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}},
+			cmd:  &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}},
 			code: "",
 			want: []string{"~ tasks/t1 retention"},
 		},
 		{
 			name: "another schedule begins with its next slot",
 			by:   "user:op",
-			cmd:  &catalogcmd.UpdateTask{ID: "t2", Schedule: ptr("nightly")},
+			cmd:  &command.UpdateTask{ID: "t2", Schedule: ptr("nightly")},
 			code: "",
 			want: []string{"~ tasks/t2 last_slot: 12:00:"},
 		},
 		{
 			name: "no schedule",
 			by:   "user:op",
-			cmd:  &catalogcmd.UpdateTask{ID: "t1", Schedule: ptr("")},
+			cmd:  &command.UpdateTask{ID: "t1", Schedule: ptr("")},
 			code: "",
 			want: []string{"~ tasks/t1 last_slot: 12:00:"},
 		},
 		{
 			name: "nodes",
 			by:   "user:op",
-			cmd:  &catalogcmd.UpdateTask{ID: "t1", Nodes: &[]string{"b2", "b1"}},
+			cmd:  &command.UpdateTask{ID: "t1", Nodes: &[]string{"b2", "b1"}},
 			code: "",
 			want: []string{"~ tasks/t1 nodes: <nil> → [b1 b2]"},
 		},
-		{"not a backup manager", "user:op", &catalogcmd.UpdateTask{ID: "t1", Nodes: &[]string{"s1"}}, fsm.Invalid, nil},
-		{"stale", "user:op", &catalogcmd.UpdateTask{ID: "t1", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &catalogcmd.UpdateTask{ID: "x"}, fsm.NotFound, nil},
+		{"not a backup manager", "user:op", &command.UpdateTask{ID: "t1", Nodes: &[]string{"s1"}}, fsm.Invalid, nil},
+		{"stale", "user:op", &command.UpdateTask{ID: "t1", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &command.UpdateTask{ID: "x"}, fsm.NotFound, nil},
 
-		{"", "user:op", &catalogcmd.RemoveTask{ID: "t1"}, "", []string{"- tasks/t1"}},
-		{"at work", "user:op", &catalogcmd.RemoveTask{ID: "t3"}, fsm.Conflict, nil},
-		{"stale", "user:op", &catalogcmd.RemoveTask{ID: "t1", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &catalogcmd.RemoveTask{ID: "x"}, fsm.NotFound, nil},
+		{"", "user:op", &command.RemoveTask{ID: "t1"}, "", []string{"- tasks/t1"}},
+		{"at work", "user:op", &command.RemoveTask{ID: "t3"}, fsm.Conflict, nil},
+		{"stale", "user:op", &command.RemoveTask{ID: "t1", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &command.RemoveTask{ID: "x"}, fsm.NotFound, nil},
 	})
 
 	l := populatedEnv(t)
-	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "b2", Force: true})
-	l.mustApply("user:op", &catalogcmd.UpdateTask{ID: "t2", Enabled: ptr(false)}) // though its node is gone
+	l.mustApply("user:root", &command.RemoveNode{ID: "b2", Force: true})
+	l.mustApply("user:op", &command.UpdateTask{ID: "t2", Enabled: ptr(false)}) // though its node is gone
 }
 
 func TestScheduleCommands(t *testing.T) {
@@ -131,15 +130,15 @@ func TestScheduleCommands(t *testing.T) {
 		{
 			name: "",
 			by:   "user:op",
-			cmd:  &catalogcmd.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"},
+			cmd:  &command.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"},
 			code: "",
 			want: []string{"+ schedules/s9 cron=@daily, enabled=true, missed=run_once, name=new, zone=UTC"},
 		},
-		{"no expression", "user:op", &catalogcmd.CreateSchedule{ID: "s9", Name: "new"}, fsm.Invalid, nil},
+		{"no expression", "user:op", &command.CreateSchedule{ID: "s9", Name: "new"}, fsm.Invalid, nil},
 		{
 			name: "rule",
 			by:   "user:op",
-			cmd: &catalogcmd.CreateSchedule{
+			cmd: &command.CreateSchedule{
 				ID:     "s9",
 				Name:   "new",
 				Cron:   "@daily",
@@ -151,14 +150,14 @@ func TestScheduleCommands(t *testing.T) {
 		{
 			name: "name taken",
 			by:   "user:op",
-			cmd:  &catalogcmd.CreateSchedule{ID: "s9", Name: "nightly", Cron: "@daily"},
+			cmd:  &command.CreateSchedule{ID: "s9", Name: "nightly", Cron: "@daily"},
 			code: fsm.Conflict,
 			want: nil,
 		},
 		{
 			name: "without the right",
 			by:   "user:aud",
-			cmd:  &catalogcmd.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"},
+			cmd:  &command.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"},
 			code: fsm.Denied,
 			want: nil,
 		},
@@ -166,30 +165,30 @@ func TestScheduleCommands(t *testing.T) {
 		{
 			name: "its tasks begin with the next slot",
 			by:   "user:op",
-			cmd:  &catalogcmd.UpdateSchedule{ID: "nightly", Cron: ptr("@hourly")},
+			cmd:  &command.UpdateSchedule{ID: "nightly", Cron: ptr("@hourly")},
 			code: "",
 			want: []string{"~ schedules/nightly cron", "~ tasks/t1 last_slot"},
 		},
 		{
 			name: "name",
 			by:   "user:op",
-			cmd:  &catalogcmd.UpdateSchedule{ID: "nightly", Name: ptr("late")},
+			cmd:  &command.UpdateSchedule{ID: "nightly", Name: ptr("late")},
 			code: "",
 			want: []string{"~ schedules/nightly name"},
 		},
-		{"stale", "user:op", &catalogcmd.UpdateSchedule{ID: "nightly", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &catalogcmd.UpdateSchedule{ID: "x"}, fsm.NotFound, nil},
+		{"stale", "user:op", &command.UpdateSchedule{ID: "nightly", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &command.UpdateSchedule{ID: "x"}, fsm.NotFound, nil},
 
-		{"in use", "user:op", &catalogcmd.RemoveSchedule{ID: "nightly"}, fsm.Conflict, nil},
-		{"stale", "user:op", &catalogcmd.RemoveSchedule{ID: "nightly", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &catalogcmd.RemoveSchedule{ID: "x"}, fsm.NotFound, nil},
+		{"in use", "user:op", &command.RemoveSchedule{ID: "nightly"}, fsm.Conflict, nil},
+		{"stale", "user:op", &command.RemoveSchedule{ID: "nightly", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &command.RemoveSchedule{ID: "x"}, fsm.NotFound, nil},
 	})
 
 	l := populatedEnv(t)
 	l.mustApply(
 		"user:op",
-		&catalogcmd.UpdateTask{ID: "t1", Schedule: ptr("")},
-		&catalogcmd.RemoveSchedule{ID: "nightly"},
+		&command.UpdateTask{ID: "t1", Schedule: ptr("")},
+		&command.RemoveSchedule{ID: "nightly"},
 	)
 
 	checkInvariants(l)

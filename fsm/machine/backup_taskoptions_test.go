@@ -7,10 +7,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/options"
 )
 
 func TestConductChecks(t *testing.T) {
@@ -27,7 +25,7 @@ func TestConductChecks(t *testing.T) {
 		"command_user":    {User: ptr("a b")},
 		"secrets":         {Secrets: []fsm.Secret{{Name: "PG-PASSWORD", ID: "s", Sealed: []byte("x")}}},
 	} {
-		_, err := l.try("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: c})
+		_, err := l.try("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: c})
 		e, ok := errors.AsType[*fsm.Error](err)
 		if !ok || len(e.Fields) != 1 || e.Fields[0].Field != field {
 			t.Errorf("%s: %v", field, err)
@@ -39,7 +37,7 @@ func TestConductChecks(t *testing.T) {
 		{Rate: 1 << 20, From: "08:00"},
 		{Rate: 1 << 20, From: "08:00", To: "08:00"},
 	} {
-		_, err := l.try("user:adm", &catalogcmd.UpdateTask{
+		_, err := l.try("user:adm", &command.UpdateTask{
 			ID:                "t1",
 			TaskOptionsChange: fsm.TaskOptionsChange{Bandwidth: &[]fsm.Bandwidth{b}},
 		})
@@ -71,9 +69,9 @@ func TestCommandOptions(t *testing.T) {
 		{fsm.TaskOptionsChange{Priority: ptr(int8(5))}, "postgres A=3 B=1 C=4"},
 		{fsm.TaskOptionsChange{User: ptr(""), Secrets: secrets("B=", "D=")}, " A=3 C=4"},
 	} {
-		l.mustApply("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: c.change})
+		l.mustApply("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: c.change})
 		task, _ := l.view().Tasks.Get("t1")
-		o := dispatch.BackupOrder(l.view(), &catalog.Backup{Task: "t1"})
+		o := dispatch.BackupOrder(l.view(), &fsm.Backup{Task: "t1"})
 		got := o.Commands.User
 		for _, s := range o.Commands.Secrets {
 			got += " " + s.Name + "=" + string(s.Sealed)
@@ -93,7 +91,7 @@ func TestCommandOptions(t *testing.T) {
 // attempts.
 func retryEnv(t *testing.T) *testEnv {
 	l := populatedEnv(t)
-	l.mustApply("user:adm", &catalogcmd.UpdateTask{
+	l.mustApply("user:adm", &command.UpdateTask{
 		ID:                "t3",
 		TaskOptionsChange: fsm.TaskOptionsChange{Retry: &fsm.Retry{Attempts: 3, Pause: time.Minute}},
 	})
@@ -101,7 +99,7 @@ func retryEnv(t *testing.T) *testEnv {
 	return l
 }
 
-func (l *testEnv) backup(id string) *catalog.Backup {
+func (l *testEnv) backup(id string) *fsm.Backup {
 	b, _ := l.view().Backups.Get(id)
 	return b
 }
@@ -116,7 +114,7 @@ func TestRetry(t *testing.T) {
 		}
 	}
 
-	fail := &catalogcmd.FinishBackup{
+	fail := &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"},
@@ -139,7 +137,7 @@ func TestRetry(t *testing.T) {
 		t.Errorf("a repeated report moved the next attempt from %s to %s", at, b.RetryAt)
 	}
 
-	_, err := l.try("node:b1", &catalogcmd.FinishBackup{
+	_, err := l.try("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "x"},
@@ -149,7 +147,7 @@ func TestRetry(t *testing.T) {
 	}
 
 	for attempt := int32(1); attempt < 3; attempt++ {
-		l.mustApply("plan:place", &catalogcmd.AssignBackup{
+		l.mustApply("plan:place", &command.AssignBackup{
 			ID:       "live",
 			From:     fsm.Interrupted,
 			Attempt:  attempt,
@@ -157,7 +155,7 @@ func TestRetry(t *testing.T) {
 			Storages: []string{"s1"},
 		})
 
-		l.mustApply("node:b1", &catalogcmd.FinishBackup{
+		l.mustApply("node:b1", &command.FinishBackup{
 			ID:      "live",
 			Attempt: attempt + 1,
 			Outcome: fsm.Outcome{Status: fsm.Failed},
@@ -176,16 +174,16 @@ func TestRetry(t *testing.T) {
 // after the end of the time window.
 func TestRetryEnds(t *testing.T) {
 	l := retryEnv(t)
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
-	l.mustApply("user:bu", &catalogcmd.CancelBackup{ID: "live"})
+	l.mustApply("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	l.mustApply("user:bu", &command.CancelBackup{ID: "live"})
 	b := l.backup("live")
 	if b.Status != fsm.Cancelled || b.RetryAt != 0 {
 		t.Errorf("%+v", b.Run)
 	}
 
 	l = retryEnv(t)
-	l.mustApply("user:bu", &catalogcmd.CancelBackup{ID: "live"})
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	l.mustApply("user:bu", &command.CancelBackup{ID: "live"})
+	l.mustApply("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 
 	if b := l.backup("live"); b.Status != fsm.Failed {
 		t.Errorf("one that was to be cancelled is tried again: %+v", b.Run)
@@ -202,7 +200,7 @@ func TestRetryEnds(t *testing.T) {
 // waiting one fails at once.
 func TestStopBackup(t *testing.T) {
 	l := retryEnv(t)
-	stop := &catalogcmd.StopBackup{ID: "live", Attempt: 1, Reason: "too long"}
+	stop := &command.StopBackup{ID: "live", Attempt: 1, Reason: "too long"}
 	l.mustApply("plan:fail", stop)
 	b := l.backup("live")
 	if !b.Cancel || !b.Status.Live() {
@@ -212,7 +210,7 @@ func TestStopBackup(t *testing.T) {
 		t.Errorf("stopped twice: %v", err)
 	}
 
-	end := &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}}
+	end := &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}}
 	l.mustApply("node:b1", end, end)
 	b = l.backup("live")
 	if b.Status != fsm.Failed || b.Error != "too long" {
@@ -221,7 +219,7 @@ func TestStopBackup(t *testing.T) {
 
 	l = populatedEnv(t)
 	l.mustApply("plan:fail", stop)
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "just in time"},
@@ -233,13 +231,13 @@ func TestStopBackup(t *testing.T) {
 	}
 
 	l = populatedEnv(t)
-	l.mustApply("plan:fail", stop, &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "the node is gone"})
+	l.mustApply("plan:fail", stop, &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "the node is gone"})
 	b = l.backup("live")
 	if b.Status != fsm.Failed || b.Error != "too long" {
 		t.Errorf("%+v", b.Run)
 	}
 
-	l.mustApply("plan:fail", &catalogcmd.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
+	l.mustApply("plan:fail", &command.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
 	b = l.backup("wait")
 	if b.Status != fsm.Failed || b.Error != "the window has passed" || b.FinishedAt == 0 {
 		t.Errorf("%+v", b.Run)
@@ -251,7 +249,7 @@ func TestStopBackup(t *testing.T) {
 // The output of a run is stored beside its warnings. A new attempt replaces both.
 func TestOutputOfRuns(t *testing.T) {
 	l := retryEnv(t)
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Warnings: []string{"w"}, Log: []string{"before: hello"}},
@@ -262,7 +260,7 @@ func TestOutputOfRuns(t *testing.T) {
 		t.Fatalf("%+v", w)
 	}
 
-	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("plan:place", &command.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  1,
@@ -270,7 +268,7 @@ func TestOutputOfRuns(t *testing.T) {
 		Storages: []string{"s1"},
 	})
 
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 2,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
@@ -286,10 +284,10 @@ func TestOutputOfRuns(t *testing.T) {
 
 // An empty list must not stay in a row, or its digest would change on the way through a snapshot.
 func TestEmptiedListsSurviveASnapshot(t *testing.T) {
-	noLabels := options.ConstraintChange{Labels: &map[string]string{}}
+	noLabels := fsm.ConstraintChange{Labels: &map[string]string{}}
 	for name, cmd := range map[string]fsm.Command{
-		"placement": &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Storages: noLabels}},
-		"options":   &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Pre: &[]string{}}},
+		"placement": &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Storages: noLabels}},
+		"options":   &command.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Pre: &[]string{}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := populatedEnv(t)

@@ -2,47 +2,43 @@ package machine
 
 import (
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 // The tests of volumes are in package plan, because their commands and plans work together.
 func init() {
 	addGoldenStep("volumes", func(l *testEnv) {
-		for n := range l.view().Nodes.By("role", grid.RoleBackupManager) {
+		for n := range l.view().Nodes.By("role", fsm.RoleBackupManager) {
 			l.reportVersion(n)
 		}
 
-		l.join("shelf-1", grid.RoleStorage)
-		l.join("shelf-2", grid.RoleStorage)
-		l.join("filler", grid.RoleBackupManager)
+		l.join("shelf-1", fsm.RoleStorage)
+		l.join("shelf-2", fsm.RoleStorage)
+		l.join("filler", fsm.RoleBackupManager)
 
-		repository := catalog.NewRepository{ID: "r-wide", Password: []byte("sealed")}
+		repository := fsm.NewRepository{ID: "r-wide", Password: []byte("sealed")}
 		l.mustApply("user:root",
-			&catalogcmd.CreateClient{ID: "wide", Name: "wide", Repository: repository},
-			&catalogcmd.CreateBackup{ID: "wide-1", Client: "wide", Source: &fsm.Source{Paths: []string{"/x"}}})
+			&command.CreateClient{ID: "wide", Name: "wide", Repository: repository},
+			&command.CreateBackup{ID: "wide-1", Client: "wide", Source: &fsm.Source{Paths: []string{"/x"}}})
 
-		l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "wide", Storages: []string{"shelf-1"}})
-		l.mustApply("plan:place", &catalogcmd.AssignBackup{
+		l.mustApply("plan:assign", &command.PutAssignment{Client: "wide", Storages: []string{"shelf-1"}})
+		l.mustApply("plan:place", &command.AssignBackup{
 			ID:       "wide-1",
 			From:     fsm.Queued,
 			Node:     "filler",
 			Storages: []string{"shelf-1"},
 		})
 
-		l.mustApply("node:filler", &catalogcmd.RequestVolume{Backup: "wide-1", Full: "r-wide"})
-		l.mustApply("plan:volumes", &catalogcmd.ExtendRepository{ID: "r-wide", Storages: []string{"shelf-2"}})
-		l.mustApply("node:filler", &catalogcmd.FinishBackup{
+		l.mustApply("node:filler", &command.RequestVolume{Backup: "wide-1", Full: "r-wide"})
+		l.mustApply("plan:volumes", &command.ExtendRepository{ID: "r-wide", Storages: []string{"shelf-2"}})
+		l.mustApply("node:filler", &command.FinishBackup{
 			ID:      "wide-1",
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "wide-1"},
 		})
 
 		volume, _ := l.view().Repositories.Find("wide.vol2")
-		l.mustApply("plan:volumes", &catalogcmd.PlaceVolume{
+		l.mustApply("plan:volumes", &command.PlaceVolume{
 			ID:         volume.ID,
 			From:       volume.Index,
 			Storages:   []string{"shelf-2", "shelf-1"},
@@ -50,14 +46,14 @@ func init() {
 		})
 
 		l.mustApply("user:root",
-			&catalogcmd.UpdateRepository{ID: "r-wide", NoAutoExtend: new(true)},
-			&clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{NoAutoExtend: new(true)}})
+			&command.UpdateRepository{ID: "r-wide", NoAutoExtend: new(true)},
+			&command.ChangeSettings{Maintenance: fsm.MaintenanceChange{NoAutoExtend: new(true)}})
 	})
 }
 
 // reportVersion lets a node report that it runs this program.
-func (l *testEnv) reportVersion(n *grid.Node) {
-	l.mustApply("node:"+n.ID, &gridcmd.ReportNode{
+func (l *testEnv) reportVersion(n *fsm.Node) {
+	l.mustApply("node:"+n.ID, &command.ReportNode{
 		ID:          n.ID,
 		Addresses:   n.Addresses,
 		Understands: fsm.Version,

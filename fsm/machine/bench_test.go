@@ -16,8 +16,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/grid"
 	"bcm/fsm/table"
 )
 
@@ -39,23 +37,23 @@ var bench = sync.OnceValue(func() *benchState {
 	tx := w.state.Begin(1, 0, 1, "")
 	for i := range 20 {
 		name := fmt.Sprintf("node-%02d", i)
-		fsm.Put(tx, tx.Nodes, &grid.Node{
-			Meta:  fsm.Meta{ID: randomID(rnd)},
+		fsm.Put(tx, tx.Nodes, &fsm.Node{
+			Meta:  table.Meta{ID: randomID(rnd)},
 			Name:  name,
-			Roles: []string{grid.RoleBackupManager, grid.RoleStorage},
+			Roles: []string{fsm.RoleBackupManager, fsm.RoleStorage},
 		})
 	}
 
 	for i := range 1000 {
-		c := &catalog.Client{
-			Meta:       fsm.Meta{ID: randomID(rnd)},
+		c := &fsm.Client{
+			Meta:       table.Meta{ID: randomID(rnd)},
 			Name:       fmt.Sprintf("client-%04d", i),
 			Repository: randomID(rnd),
 		}
 
 		fsm.Put(tx, tx.Clients, c)
-		fsm.Put(tx, tx.Tasks, &catalog.Task{
-			Meta:   fsm.Meta{ID: randomID(rnd)},
+		fsm.Put(tx, tx.Tasks, &fsm.Task{
+			Meta:   table.Meta{ID: randomID(rnd)},
 			Name:   "task-" + c.Name,
 			Client: c.ID,
 			Level:  fsm.Incremental,
@@ -73,13 +71,13 @@ var bench = sync.OnceValue(func() *benchState {
 	begin := time.Now()
 
 	for i, id := range w.ids {
-		tx := w.state.Begin(uint64(i+2), 0, fsm.Time(i+2)*fsm.Time(time.Second), "")
+		tx := w.state.Begin(uint64(i+2), 0, table.Time(i+2)*table.Time(time.Second), "")
 		t := tasks[rnd.IntN(len(tasks))]
 		n := nodes[rnd.IntN(len(nodes))]
 		c, _ := tx.Clients.Get(t.Client)
 
-		fsm.Put(tx, tx.Backups, &catalog.Backup{
-			Meta:       fsm.Meta{ID: strings.Clone(id)},
+		fsm.Put(tx, tx.Backups, &fsm.Backup{
+			Meta:       table.Meta{ID: strings.Clone(id)},
 			Task:       t.ID,
 			Client:     c.ID,
 			Repository: c.Repository,
@@ -183,7 +181,7 @@ func BenchmarkTableUpdate(b *testing.B) {
 	index := w.state.Now().Index
 	measure(b, time.Microsecond, "µs", func(rnd *rand.Rand) {
 		index++
-		tx := w.state.Begin(index, 0, fsm.Time(index), "")
+		tx := w.state.Begin(index, 0, table.Time(index), "")
 		old, _ := tx.Backups.Get(w.ids[rnd.IntN(million)])
 		row := *old
 		row.Attempt++
@@ -197,7 +195,7 @@ func BenchmarkTableUpdate(b *testing.B) {
 func BenchmarkTablePage(b *testing.B) {
 	v := bench().state.Now()
 	measure(b, time.Millisecond, "ms", func(rnd *rand.Rand) {
-		from := &table.Position{Key: table.TimeKey(fsm.Time(rnd.IntN(million)) * fsm.Time(time.Second))}
+		from := &table.Position{Key: table.TimeKey(table.Time(rnd.IntN(million)) * table.Time(time.Second))}
 		found := 0
 		for _, row := range v.Backups.Walk(table.CreatedIndex, true, from) {
 			if row.Status != fsm.Succeeded {

@@ -7,29 +7,25 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/command"
 )
 
 const year = 365 * 24 * time.Hour
 
 func init() {
 	addGoldenStep("clock", func(l *testEnv) {
-		l.mustApply("plan:clock", &clustercmd.Tick{})
+		l.mustApply("plan:clock", &command.Tick{})
 		l.skip(year)
 		l.now = l.now.Add(-year)
-		l.mustApply("plan:clock", &clustercmd.UnskipTime{})
-		l.mustApply("user:root", &clustercmd.ConfirmTime{Time: l.now})
+		l.mustApply("plan:clock", &command.UnskipTime{})
+		l.mustApply("user:root", &command.ConfirmTime{Time: l.now})
 	})
 }
 
 // skip sets the leader's clock forward.
 func (l *testEnv) skip(step time.Duration) {
 	l.now = l.now.Add(step)
-	l.mustApply("plan:clock", &clustercmd.SkipTime{Step: step})
+	l.mustApply("plan:clock", &command.SkipTime{Step: step})
 }
 
 // heldEnv returns an environment with the backup "held", which is on hold for 90 days, and the
@@ -39,7 +35,7 @@ func heldEnv(t *testing.T) *testEnv {
 	l.upgrade()
 	l.backUpAs("held")
 	l.mustApply("user:root",
-		&catalogcmd.ProtectBackup{ID: "held", Hold: &catalog.Hold{Until: l.now.Add(year / 4), Reason: "law"}},
+		&command.ProtectBackup{ID: "held", Hold: &fsm.Hold{Until: l.now.Add(year / 4), Reason: "law"}},
 		apiToken("old"))
 
 	return l
@@ -49,7 +45,7 @@ func heldEnv(t *testing.T) *testEnv {
 func (l *testEnv) backUpAs(ids ...string) {
 	for _, id := range ids {
 		l.run(id, "t1")
-		l.mustApply("node:b1", &catalogcmd.FinishBackup{
+		l.mustApply("node:b1", &command.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id},
@@ -57,13 +53,13 @@ func (l *testEnv) backUpAs(ids ...string) {
 	}
 }
 
-func apiToken(id string) *tokencmd.CreateToken {
+func apiToken(id string) *command.CreateToken {
 	hash := make([]byte, 32)
 	copy(hash, id)
 
-	return &tokencmd.CreateToken{
+	return &command.CreateToken{
 		ID:   id,
-		Kind: access.APIToken,
+		Kind: fsm.APIToken,
 		Name: id,
 		Hash: hash,
 		TTL:  30 * 24 * time.Hour,
@@ -72,7 +68,7 @@ func apiToken(id string) *tokencmd.CreateToken {
 
 func TestNothingEndsUntilTimeIsConfirmed(t *testing.T) {
 	l := heldEnv(t)
-	remove := &catalogcmd.DeleteBackup{ID: "held", Job: "forget-held"}
+	remove := &command.DeleteBackup{ID: "held", Job: "forget-held"}
 	before := l.view()
 
 	l.skip(2 * year)
@@ -91,8 +87,8 @@ func TestNothingEndsUntilTimeIsConfirmed(t *testing.T) {
 		})
 	}
 
-	l.expect("user:root", &clustercmd.ConfirmTime{Time: before.At}, fsm.Conflict, "set the clock that is wrong")
-	l.mustApply("user:root", &clustercmd.ConfirmTime{Time: l.now}, remove, apiToken("newer"))
+	l.expect("user:root", &command.ConfirmTime{Time: before.At}, fsm.Conflict, "set the clock that is wrong")
+	l.mustApply("user:root", &command.ConfirmTime{Time: l.now}, remove, apiToken("newer"))
 	if l.view().Tokens.Has("old") {
 		t.Error("the expired token stays after the confirmation")
 	}
@@ -120,24 +116,24 @@ func TestTimeComesBack(t *testing.T) {
 
 		l.skip(year)
 		if confirmed {
-			l.mustApply("user:root", &clustercmd.ConfirmTime{Time: l.now})
+			l.mustApply("user:root", &command.ConfirmTime{Time: l.now})
 		}
 		l.backUpAs("z", "y")
 		l.mustApply("user:root", apiToken("new"))
 
 		l.now = l.now.Add(-year)
 		l.backUpAs("x", "w")
-		l.expect("user:root", &catalogcmd.DeleteBackup{ID: held, Job: "forget-held"}, fsm.Conflict, "on hold")
+		l.expect("user:root", &command.DeleteBackup{ID: held, Job: "forget-held"}, fsm.Conflict, "on hold")
 		order := backupIDs(l.view())
 		if want := []string{"w", "x", "y", "z", held}; !slices.Equal(order[:5], want) {
 			t.Errorf("the backups are in the order %v, want %v", order, want)
 		}
 
 		if confirmed {
-			l.expect("plan:clock", &clustercmd.UnskipTime{}, fsm.Conflict, "not ahead by skipped time")
-			l.mustApply("user:root", &clustercmd.ConfirmTime{Time: l.now})
+			l.expect("plan:clock", &command.UnskipTime{}, fsm.Conflict, "not ahead by skipped time")
+			l.mustApply("user:root", &command.ConfirmTime{Time: l.now})
 		} else {
-			l.mustApply("plan:clock", &clustercmd.UnskipTime{})
+			l.mustApply("plan:clock", &command.UnskipTime{})
 		}
 
 		v := l.view()

@@ -5,9 +5,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 )
 
 func keyIDs(r fsm.GossipRing) (ids []string) {
@@ -28,23 +26,23 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 	}{
 		{
 			by:   "user:root",
-			cmd:  &clustercmd.RotateGossip{Key: key("b")},
+			cmd:  &command.RotateGossip{Key: key("b")},
 			code: fsm.Invalid,
 			keys: nil,
 		}, // the state does not have the old key yet
-		{"user:root", &clustercmd.RotateGossip{Key: key("a"), Old: key("a")}, fsm.Invalid, nil},
-		{"plan:gossip", &clustercmd.AdvanceGossipRotation{}, fsm.Conflict, nil},
-		{"user:root", &clustercmd.RotateGossip{Key: key("b"), Old: key("a")}, "", []string{"a", "b"}},
-		{"user:root", &clustercmd.RotateGossip{Key: key("c")}, fsm.Conflict, []string{"a", "b"}},
-		{"node:m1", &clustercmd.ReportGossipVersion{Version: 2}, fsm.Conflict, []string{"a", "b"}},
-		{"node:b1", &clustercmd.ReportGossipVersion{Version: 1}, fsm.Conflict, []string{"a", "b"}},
-		{"node:m1", &clustercmd.ReportGossipVersion{Version: 1}, "", []string{"a", "b"}},
-		{"plan:gossip", &clustercmd.AdvanceGossipRotation{From: 1}, "", []string{"b", "a"}},
+		{"user:root", &command.RotateGossip{Key: key("a"), Old: key("a")}, fsm.Invalid, nil},
+		{"plan:gossip", &command.AdvanceGossipRotation{}, fsm.Conflict, nil},
+		{"user:root", &command.RotateGossip{Key: key("b"), Old: key("a")}, "", []string{"a", "b"}},
+		{"user:root", &command.RotateGossip{Key: key("c")}, fsm.Conflict, []string{"a", "b"}},
+		{"node:m1", &command.ReportGossipVersion{Version: 2}, fsm.Conflict, []string{"a", "b"}},
+		{"node:b1", &command.ReportGossipVersion{Version: 1}, fsm.Conflict, []string{"a", "b"}},
+		{"node:m1", &command.ReportGossipVersion{Version: 1}, "", []string{"a", "b"}},
+		{"plan:gossip", &command.AdvanceGossipRotation{From: 1}, "", []string{"b", "a"}},
 		// from an outdated leader
-		{"plan:gossip", &clustercmd.AdvanceGossipRotation{From: 1}, fsm.Conflict, []string{"b", "a"}},
-		{"plan:gossip", &clustercmd.AdvanceGossipRotation{From: 2}, "", []string{"b"}},
-		{"plan:gossip", &clustercmd.AdvanceGossipRotation{From: 3}, fsm.Conflict, []string{"b"}},
-		{"node:m1", &clustercmd.RotateGossip{Key: key("c")}, "", []string{"b", "c"}},
+		{"plan:gossip", &command.AdvanceGossipRotation{From: 1}, fsm.Conflict, []string{"b", "a"}},
+		{"plan:gossip", &command.AdvanceGossipRotation{From: 2}, "", []string{"b"}},
+		{"plan:gossip", &command.AdvanceGossipRotation{From: 3}, fsm.Conflict, []string{"b"}},
+		{"node:m1", &command.RotateGossip{Key: key("c")}, "", []string{"b", "c"}},
 	}
 
 	for i, s := range steps {
@@ -55,7 +53,7 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 		}
 	}
 
-	_, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.GossipSetting, Value: []byte("x")})
+	_, err := l.try("user:root", &command.PutSetting{Name: fsm.GossipSetting, Value: []byte("x")})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("put as a setting: %v", err)
 	}
@@ -64,20 +62,20 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 // A removed manager still knows the key, so the key has to be changed.
 func TestGossipKeyIsDueWhenAManagerIsRemoved(t *testing.T) {
 	l := populatedEnv(t)
-	l.join("b9", grid.RoleBackupManager)
-	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "b9", Force: true})
+	l.join("b9", fsm.RoleBackupManager)
+	l.mustApply("user:root", &command.RemoveNode{ID: "b9", Force: true})
 
 	if r := l.view().GossipRing(); r.Due() {
 		t.Error("the key is due although only managers have it")
 	}
 
-	l.join("m9", grid.RoleManager)
-	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "m9", Force: true})
+	l.join("m9", fsm.RoleManager)
+	l.mustApply("user:root", &command.RemoveNode{ID: "m9", Force: true})
 	if r := l.view().GossipRing(); !r.Due() {
 		t.Error("the key is not due although a removed manager has it")
 	}
 
-	l.mustApply("node:m1", &clustercmd.RotateGossip{
+	l.mustApply("node:m1", &command.RotateGossip{
 		Key: fsm.GossipKey{ID: "b", Sealed: []byte("x")},
 		Old: fsm.GossipKey{ID: "a", Sealed: []byte("x")},
 	})

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/grid"
+	"bcm/fsm/table"
 )
 
 func TestRecover(t *testing.T) {
 	l := populatedEnv(t)
-	l.join("m2", grid.RoleManager)
-	cert := &grid.Certificate{Meta: fsm.Meta{ID: "fresh"}, Key: []byte("another key"), NotAfter: l.now.Add(1 << 50)}
+	l.join("m2", fsm.RoleManager)
+	cert := &fsm.Certificate{Meta: table.Meta{ID: "fresh"}, Key: []byte("another key"), NotAfter: l.now.Add(1 << 50)}
 	old, _ := l.view().Nodes.Get("m1")
 	was := old.Certificate
 	before := l.view()
@@ -23,7 +23,7 @@ func TestRecover(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, ok := v.Nodes.Get("m2")
-	if ok || v.Nodes.Count("role", grid.RoleManager) != 1 {
+	if ok || v.Nodes.Count("role", fsm.RoleManager) != 1 {
 		t.Error("a lost manager is still there")
 	}
 

@@ -10,13 +10,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // snapshotPieces returns the pieces of a compressed snapshot of a view, and their checksum.
@@ -43,7 +38,7 @@ func snapshotPieces(t testing.TB, v *fsm.View, size int) (pieces [][]byte, sum [
 func (l *testEnv) stage(upload string, pieces [][]byte) {
 	l.t.Helper()
 	for i, p := range pieces {
-		l.mustApply("system:restore", &clustercmd.StagePiece{
+		l.mustApply("system:restore", &command.StagePiece{
 			Upload: upload,
 			Number: i,
 			Last:   i == len(pieces)-1,
@@ -57,9 +52,9 @@ func (l *testEnv) restoreSnapshot() {
 	l.t.Helper()
 	pieces, sum := snapshotPieces(l.t, l.view(), 16<<10)
 	l.stage("first", pieces[:1])
-	l.mustApply("plan:members", &clustercmd.DropPieces{Upload: "first"})
+	l.mustApply("plan:members", &command.DropPieces{Upload: "first"})
 	l.stage("second", pieces)
-	l.mustApply("system:restore", &clustercmd.ReplaceState{Upload: "second", Sum: sum})
+	l.mustApply("system:restore", &command.ReplaceState{Upload: "second", Sum: sum})
 }
 
 func TestReplaceState(t *testing.T) {
@@ -68,21 +63,21 @@ func TestReplaceState(t *testing.T) {
 	saved := l.view()
 	pieces, sum := snapshotPieces(t, saved, 1<<10)
 
-	l.mustApply("user:root", &catalogcmd.CreateClient{
+	l.mustApply("user:root", &command.CreateClient{
 		ID:         "later",
 		Name:       "later",
-		Repository: catalog.NewRepository{ID: "r-later", Password: []byte("sealed")},
+		Repository: fsm.NewRepository{ID: "r-later", Password: []byte("sealed")},
 	})
 
-	l.join("m2", grid.RoleManager)
-	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	l.join("m2", fsm.RoleManager)
+	l.mustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
 	l.stage("up", pieces)
 	before := l.view()
 	if before.Pieces.Len() != len(pieces) || len(pieces) < 3 {
 		t.Fatalf("%d pieces of %d are staged", before.Pieces.Len(), len(pieces))
 	}
 
-	l.mustApply("system:restore", &clustercmd.ReplaceState{Upload: "up", Sum: sum})
+	l.mustApply("system:restore", &command.ReplaceState{Upload: "up", Sum: sum})
 	v := l.view()
 	if _, ok := v.Clients.Get("later"); ok {
 		t.Error("a client that was made later is still there")
@@ -111,10 +106,10 @@ func TestReplaceState(t *testing.T) {
 		t.Error("the state of another replica differs")
 	}
 
-	l.mustApply("user:root", &catalogcmd.CreateClient{
+	l.mustApply("user:root", &command.CreateClient{
 		ID:         "next",
 		Name:       "next",
-		Repository: catalog.NewRepository{ID: "r-next", Password: []byte("sealed")},
+		Repository: fsm.NewRepository{ID: "r-next", Password: []byte("sealed")},
 	})
 }
 
@@ -133,10 +128,10 @@ func TestReplaceStateAfterRestart(t *testing.T) {
 	from := len(l.log)
 	for i, p := range pieces[2:] {
 		// no piece is marked as the last one
-		l.mustApply("system:restore", &clustercmd.StagePiece{Upload: "up", Number: i + 2, Data: p})
+		l.mustApply("system:restore", &command.StagePiece{Upload: "up", Number: i + 2, Data: p})
 	}
 
-	l.mustApply("system:restore", &clustercmd.ReplaceState{Upload: "up", Sum: sum})
+	l.mustApply("system:restore", &command.ReplaceState{Upload: "up", Sum: sum})
 	for i, e := range l.log[from:] {
 		if _, err := late.Replay(uint64(from+i+1), e); err != nil {
 			t.Fatal(err)
@@ -163,40 +158,40 @@ func TestReplaceStateRefuses(t *testing.T) {
 		}
 	}
 
-	refuse("a piece without the one before", fsm.Conflict, &clustercmd.StagePiece{
+	refuse("a piece without the one before", fsm.Conflict, &command.StagePiece{
 		Upload: "up",
 		Number: 1,
 		Data:   pieces[1],
 	})
 
-	refuse("a piece that is too large", fsm.Invalid, &clustercmd.StagePiece{
+	refuse("a piece that is too large", fsm.Invalid, &command.StagePiece{
 		Upload: "up",
 		Data:   make([]byte, fsm.MaxPiece+1),
 	})
 
-	refuse("nothing was staged", fsm.Conflict, &clustercmd.ReplaceState{Upload: "up", Sum: sum})
+	refuse("nothing was staged", fsm.Conflict, &command.ReplaceState{Upload: "up", Sum: sum})
 	l.stage("up", pieces[:2])
-	refuse("pieces are missing", fsm.Conflict, &clustercmd.ReplaceState{Upload: "up", Sum: sum})
+	refuse("pieces are missing", fsm.Conflict, &command.ReplaceState{Upload: "up", Sum: sum})
 	l.stage("other", pieces[:1])
-	refuse("another one has begun", fsm.Conflict, &clustercmd.StagePiece{Upload: "up", Number: 2, Data: pieces[2]})
+	refuse("another one has begun", fsm.Conflict, &command.StagePiece{Upload: "up", Number: 2, Data: pieces[2]})
 	noise := sha256.Sum256([]byte("noise"))
 	l.stage("noise", [][]byte{[]byte("noise")})
-	refuse("no snapshot", fsm.Invalid, &clustercmd.ReplaceState{Upload: "noise", Sum: noise[:]})
+	refuse("no snapshot", fsm.Invalid, &command.ReplaceState{Upload: "noise", Sum: noise[:]})
 	foreign := newTestEnv(t)
 
-	foreign.mustApply("system:bootstrap", &clustercmd.InitCluster{
+	foreign.mustApply("system:bootstrap", &command.InitCluster{
 		Cluster: "foreign",
-		Admin: accesscmd.CreateUser{
+		Admin: command.CreateUser{
 			ID:       "u",
 			Name:     "root",
-			Groups:   []string{access.Superusers},
+			Groups:   []string{fsm.Superusers},
 			Password: "hash",
 		},
-		Manager:     grid.NewNode{ID: "m", Name: "m", Roles: []string{grid.RoleManager}},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "c"}},
+		Manager:     fsm.NewNode{ID: "m", Name: "m", Roles: []string{fsm.RoleManager}},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "c"}},
 	})
 
 	pieces, sum = snapshotPieces(t, foreign.view(), fsm.MaxPiece)
 	l.stage("foreign", pieces)
-	refuse("a snapshot of another cluster", fsm.Invalid, &clustercmd.ReplaceState{Upload: "foreign", Sum: sum})
+	refuse("a snapshot of another cluster", fsm.Invalid, &command.ReplaceState{Upload: "foreign", Sum: sum})
 }

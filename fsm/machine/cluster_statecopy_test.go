@@ -6,10 +6,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/run"
-	"bcm/fsm/setting"
 )
 
 func stateKey(recipient string) *fsm.StateKey {
@@ -21,20 +19,20 @@ func TestStateCopies(t *testing.T) {
 	l.upgrade()
 	s := l.view().StateCopies()
 	_, due := s.CopyDueAt()
-	if due || s.Every != time.Hour || s.RehearseEvery != 7*setting.Day {
+	if due || s.Every != time.Hour || s.RehearseEvery != 7*fsm.Day {
 		t.Fatalf("before a passphrase was set: %+v", s)
 	}
-	if _, err := l.try("user:root", &clustercmd.ChangeStateCopies{Copy: true}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.try("user:root", &command.ChangeStateCopies{Copy: true}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a copy without a passphrase: %v", err)
 	}
-	if _, err := l.try("user:adm", &clustercmd.ChangeStateCopies{Key: stateKey("k1")}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := l.try("user:adm", &command.ChangeStateCopies{Key: stateKey("k1")}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by an administrator: %v", err)
 	}
 	if len(grantsIn(l.view(), fsm.StateNamespace)) != 0 {
 		t.Error("managers may write to storages before there are copies")
 	}
 
-	l.mustApply("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k1")})
+	l.mustApply("user:root", &command.ChangeStateCopies{Key: stateKey("k1")})
 	g := grantsIn(l.view(), fsm.StateNamespace)
 	if len(g) != 1 || g[0].Peer != "m1" || len(g[0].May) != 3 {
 		t.Errorf("grants: %+v", g)
@@ -52,7 +50,7 @@ func TestStateCopies(t *testing.T) {
 		t.Errorf("the first copy is late at %v", at)
 	}
 
-	l.mustApply("system:state", &clustercmd.RecordStateCopy{
+	l.mustApply("system:state", &command.RecordStateCopy{
 		Recipient: "k1",
 		Copy:      &fsm.StateCopy{Name: "c1", Index: 7, Storages: []string{"s1"}},
 	})
@@ -68,25 +66,25 @@ func TestStateCopies(t *testing.T) {
 		t.Errorf("the first rehearsal is due at %v", at)
 	}
 
-	l.mustApply("system:state", &clustercmd.RecordRehearsal{
+	l.mustApply("system:state", &command.RecordRehearsal{
 		Recipient: "k1",
-		Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: strings.Repeat("x", 2*run.MaxMessage)},
+		Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: strings.Repeat("x", 2*fsm.MaxMessage)},
 	})
 
 	s = l.view().StateCopies()
 	at, _ = s.RehearsalDueAt()
-	if at != l.now.Add(10*time.Minute) || len(s.Rehearsal.Error) > run.MaxMessage || s.Rehearsed != 0 {
+	if at != l.now.Add(10*time.Minute) || len(s.Rehearsal.Error) > fsm.MaxMessage || s.Rehearsed != 0 {
 		t.Errorf("after a failure the next rehearsal is due at %v", at)
 	}
 
-	l.mustApply("system:state", &clustercmd.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
+	l.mustApply("system:state", &command.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
 	s = l.view().StateCopies()
 	at, _ = s.RehearsalDueAt()
-	if at != l.now.Add(7*setting.Day) || s.Rehearsing != (setting.Attempts{}) {
+	if at != l.now.Add(7*fsm.Day) || s.Rehearsing != (fsm.StateCopyAttempts{}) {
 		t.Errorf("after a success the next rehearsal is due at %v", at)
 	}
 
-	l.mustApply("user:root", &clustercmd.ChangeStateCopies{Copy: true, Rehearse: true})
+	l.mustApply("user:root", &command.ChangeStateCopies{Copy: true, Rehearse: true})
 	s = l.view().StateCopies()
 	copyAt, _ := s.CopyDueAt()
 	rehearsalAt, _ := s.RehearsalDueAt()
@@ -94,8 +92,8 @@ func TestStateCopies(t *testing.T) {
 		t.Errorf("the requested copy and rehearsal are due at %v and %v", copyAt, rehearsalAt)
 	}
 
-	l.mustApply("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k2")})
-	_, err := l.try("system:state", &clustercmd.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}})
+	l.mustApply("user:root", &command.ChangeStateCopies{Key: stateKey("k2")})
+	_, err := l.try("system:state", &command.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a copy with a key that was replaced: %v", err)
 	}
@@ -105,7 +103,7 @@ func TestStateCopies(t *testing.T) {
 		t.Errorf("the first copy with a new passphrase is due at %v", at)
 	}
 
-	l.mustApply("user:root", &clustercmd.ChangeStateCopies{Off: true})
+	l.mustApply("user:root", &command.ChangeStateCopies{Off: true})
 	s = l.view().StateCopies()
 	_, due = s.CopyDueAt()
 	if due || s.Copy.Name != "c1" {
@@ -119,8 +117,8 @@ func TestBadStateCopySettings(t *testing.T) {
 	second := time.Second
 	none := 0
 
-	many := setting.MaxStateCopies + 1
-	for name, cmd := range map[string]clustercmd.ChangeStateCopies{
+	many := fsm.MaxStateCopies + 1
+	for name, cmd := range map[string]command.ChangeStateCopies{
 		"too often":      {Every: &second},
 		"rehearsals":     {RehearseEvery: &second},
 		"none kept":      {KeepLast: &none},
@@ -134,7 +132,7 @@ func TestBadStateCopySettings(t *testing.T) {
 		}
 	}
 
-	if _, err := l.try("user:root", &clustercmd.SaveRecoveryKit{Index: 5}); err != nil {
+	if _, err := l.try("user:root", &command.SaveRecoveryKit{Index: 5}); err != nil {
 		t.Error(err)
 	}
 	last := l.view().Events.Last()
@@ -158,10 +156,10 @@ func grantsIn(v *fsm.View, ns string) (found []fsm.Grant) {
 // copyState records a copy of the state, a rehearsal and a recovery kit.
 func (l *testEnv) copyState() {
 	l.t.Helper()
-	l.mustApply("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k1"), KeepLast: ptr(12)})
+	l.mustApply("user:root", &command.ChangeStateCopies{Key: stateKey("k1"), KeepLast: ptr(12)})
 	l.mustApply(
 		"system:state",
-		&clustercmd.RecordStateCopy{
+		&command.RecordStateCopy{
 			Recipient: "k1",
 			Copy: &fsm.StateCopy{
 				Name:     "c1",
@@ -172,11 +170,11 @@ func (l *testEnv) copyState() {
 			},
 			Error: "s2 is away",
 		},
-		&clustercmd.RecordRehearsal{
+		&command.RecordRehearsal{
 			Recipient: "k1",
 			Rehearsal: fsm.StateRehearsal{Copy: "c1", CopyAt: l.now, Storage: "s1"},
 		},
 	)
 
-	l.mustApply("user:root", &clustercmd.SaveRecoveryKit{Index: 8})
+	l.mustApply("user:root", &command.SaveRecoveryKit{Index: 8})
 }

@@ -6,9 +6,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 )
 
 // These commands have several errors at once. Replicas store why they refused a command, so
@@ -18,24 +16,24 @@ func TestRefusalsAreEqualOnAllReplicas(t *testing.T) {
 	long := strings.Repeat("x", 64)
 	labels := map[string]string{"a" + long: "", "b" + long: "", "c" + long: "", "d": strings.Repeat("v", 256), "": ""}
 	for name, cmd := range map[string]fsm.Command{
-		"new client": &catalogcmd.CreateClient{ID: "c9", Name: "c9", Labels: labels},
-		"client":     &catalogcmd.UpdateClient{ID: "c1", Labels: &labels},
-		"node":       &gridcmd.UpdateNode{ID: "b1", Labels: &labels},
-		"new task": &catalogcmd.CreateTask{
+		"new client": &command.CreateClient{ID: "c9", Name: "c9", Labels: labels},
+		"client":     &command.UpdateClient{ID: "c1", Labels: &labels},
+		"node":       &command.UpdateNode{ID: "b1", Labels: &labels},
+		"new task": &command.CreateTask{
 			ID:          "t9",
 			Name:        "t9",
 			Client:      "web",
 			Source:      fsm.Source{Paths: []string{"/"}},
 			TaskOptions: fsm.TaskOptions{Labels: labels},
 		},
-		"task": &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Labels: &labels}},
-		"new server": &sesamcmd.AddServer{
+		"task": &command.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Labels: &labels}},
+		"new server": &command.AddServer{
 			ID:      "s9",
 			Name:    "s9",
 			Address: "https://10.0.0.1:11401",
 			Labels:  labels,
 		},
-		"no such one": &catalogcmd.UpdateClient{ID: "none", Labels: &labels},
+		"no such one": &command.UpdateClient{ID: "none", Labels: &labels},
 	} {
 		e, err := NewEntry(context.Background(), "user:root", cmd)
 		if err != nil {

@@ -6,13 +6,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/partcmd"
-	"bcm/fsm/division"
-	"bcm/fsm/grid"
-	"bcm/fsm/options"
+	"bcm/fsm/command"
 )
 
 // dividedEnv is a test environment with the backup managers d1 to d3, and the task "nas" for them.
@@ -25,17 +19,17 @@ type dividedEnv struct {
 func addNAS(l *testEnv, taskOptions fsm.TaskOptions) *dividedEnv {
 	l.t.Helper()
 	for _, id := range []string{"d1", "d2", "d3"} {
-		l.join(id, grid.RoleBackupManager)
+		l.join(id, fsm.RoleBackupManager)
 	}
 
-	l.join("ds", grid.RoleStorage)
+	l.join("ds", fsm.RoleStorage)
 	l.mustApply("user:root",
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:         "c-nas",
 			Name:       "nas",
-			Repository: catalog.NewRepository{ID: "r-nas", Password: []byte("sealed")},
+			Repository: fsm.NewRepository{ID: "r-nas", Password: []byte("sealed")},
 		},
-		&catalogcmd.CreateTask{
+		&command.CreateTask{
 			ID:          "nas",
 			Name:        "nas",
 			Client:      "c-nas",
@@ -45,7 +39,7 @@ func addNAS(l *testEnv, taskOptions fsm.TaskOptions) *dividedEnv {
 		},
 	)
 
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &command.PutAssignment{
 		Client:   "c-nas",
 		Managers: []string{"d1"},
 		Storages: []string{"ds"},
@@ -68,38 +62,38 @@ func newDividedEnv(t *testing.T, taskOptions fsm.TaskOptions) *dividedEnv {
 
 func (e *dividedEnv) startBackup() {
 	e.t.Helper()
-	e.mustApply("user:root", &catalogcmd.CreateBackup{ID: e.run, Task: "nas"})
-	e.mustApply("plan:place", &catalogcmd.AssignBackup{
+	e.mustApply("user:root", &command.CreateBackup{ID: e.run, Task: "nas"})
+	e.mustApply("plan:place", &command.AssignBackup{
 		ID:       e.run,
 		From:     fsm.Queued,
 		Node:     "d1",
 		Storages: []string{"ds"},
 	})
 
-	e.mustApply("node:d1", &catalogcmd.StartBackup{ID: e.run, Attempt: 1})
+	e.mustApply("node:d1", &command.StartBackup{ID: e.run, Attempt: 1})
 }
 
 func (e *dividedEnv) finishBackup() {
 	e.t.Helper()
 	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + e.run}
-	e.mustApply("node:d1", &catalogcmd.FinishBackup{ID: e.run, Attempt: 1, Outcome: outcome})
+	e.mustApply("node:d1", &command.FinishBackup{ID: e.run, Attempt: 1, Outcome: outcome})
 }
 
 // startVerification lets d1 verify the backup, and makes that the run of the environment.
 func (e *dividedEnv) startVerification() {
 	e.t.Helper()
-	e.mustApply("user:root", &jobcmd.CreateJob{
+	e.mustApply("user:root", &command.CreateJob{
 		ID:      "divided-job",
-		Kind:    catalog.VerifyJob,
+		Kind:    fsm.VerifyJob,
 		Backup:  e.run,
-		Readers: options.AutoReaders,
+		Readers: fsm.AutoReaders,
 	})
 
 	e.run = "divided-job"
-	e.mustApply("plan:place", &jobcmd.AssignJob{ID: e.run, From: fsm.Queued, Node: "d1"})
+	e.mustApply("plan:place", &command.AssignJob{ID: e.run, From: fsm.Queued, Node: "d1"})
 }
 
-func (e *dividedEnv) division() *division.Division {
+func (e *dividedEnv) division() *fsm.Division {
 	e.t.Helper()
 	d, ok := e.view().Divisions.Get(e.run)
 	if !ok {
@@ -109,9 +103,9 @@ func (e *dividedEnv) division() *division.Division {
 	return d
 }
 
-func (e *dividedEnv) part(number int) *division.Part {
+func (e *dividedEnv) part(number int) *fsm.Part {
 	e.t.Helper()
-	p, ok := e.view().Parts.Get(division.PartID(e.run, number))
+	p, ok := e.view().Parts.Get(fsm.PartID(e.run, number))
 	if !ok {
 		e.t.Fatalf("got no part %d, want one", number)
 	}
@@ -119,15 +113,15 @@ func (e *dividedEnv) part(number int) *division.Part {
 	return p
 }
 
-func (e *dividedEnv) coordinator() partcmd.Coordinator {
-	return partcmd.Coordinator{Run: e.run, Attempt: 1, Session: "first"}
+func (e *dividedEnv) coordinator() command.Coordinator {
+	return command.Coordinator{Run: e.run, Attempt: 1, Session: "first"}
 }
 
 // add returns the command that adds parts.
-func (e *dividedEnv) add(numbers ...int) *partcmd.AddParts {
-	cmd := &partcmd.AddParts{Coordinator: e.coordinator(), Epoch: e.view().Epoch(), Storage: "ds"}
+func (e *dividedEnv) add(numbers ...int) *command.AddParts {
+	cmd := &command.AddParts{Coordinator: e.coordinator(), Epoch: e.view().Epoch(), Storage: "ds"}
 	for _, number := range numbers {
-		cmd.Parts = append(cmd.Parts, division.Work{
+		cmd.Parts = append(cmd.Parts, fsm.PartWork{
 			Number: number,
 			Name:   fmt.Sprint("folder-", number),
 			Files:  10,
@@ -139,8 +133,8 @@ func (e *dividedEnv) add(numbers ...int) *partcmd.AddParts {
 	return cmd
 }
 
-func (e *dividedEnv) seen(number int) partcmd.SeenPart {
-	return partcmd.SeenPart{
+func (e *dividedEnv) seen(number int) command.SeenPart {
+	return command.SeenPart{
 		Run:     e.run,
 		Session: e.division().Session,
 		Number:  number,
@@ -150,26 +144,26 @@ func (e *dividedEnv) seen(number int) partcmd.SeenPart {
 
 func (e *dividedEnv) assign(number int, node string) {
 	e.t.Helper()
-	e.mustApply("plan:divide", &partcmd.AssignPart{SeenPart: e.seen(number), Node: node})
+	e.mustApply("plan:divide", &command.AssignPart{SeenPart: e.seen(number), Node: node})
 }
 
-func (e *dividedEnv) readerOrder(node string) partcmd.ReaderOrder {
+func (e *dividedEnv) readerOrder(node string) command.ReaderOrder {
 	d := e.division()
-	return partcmd.ReaderOrder{ID: d.ReaderID(node), Attempt: d.Reader(node).Attempt}
+	return command.ReaderOrder{ID: d.ReaderID(node), Attempt: d.Reader(node).Attempt}
 }
 
 // finish lets the reader of a part report its end, and returns the report.
-func (e *dividedEnv) finish(number int, end division.End) *partcmd.FinishPart {
+func (e *dividedEnv) finish(number int, end fsm.PartEnd) *command.FinishPart {
 	e.t.Helper()
 	p := e.part(number)
-	cmd := &partcmd.FinishPart{
+	cmd := &command.FinishPart{
 		ReaderOrder: e.readerOrder(p.Node),
 		Number:      number,
 		Try:         p.Try,
-		Result: division.Result{
+		Result: fsm.PartResult{
 			End:     end,
 			Failure: "it was " + string(end),
-			Amount:  division.Amount{Files: 10, Bytes: 100, NewBytes: 40},
+			Amount:  fsm.Amount{Files: 10, Bytes: 100, NewBytes: 40},
 			Took:    time.Duration(number) * time.Second,
 			Data:    []byte("data"),
 		},
@@ -182,31 +176,31 @@ func (e *dividedEnv) finish(number int, end division.End) *partcmd.FinishPart {
 func init() {
 	addGoldenStep("divided runs", func(l *testEnv) {
 		e := addNAS(l, fsm.TaskOptions{Readers: 2})
-		change := fsm.TaskOptionsChange{Readers: ptr(options.Readers(3)), MaxReads: ptr(12)}
-		e.mustApply("user:root", &catalogcmd.UpdateTask{ID: "nas", TaskOptionsChange: change})
+		change := fsm.TaskOptionsChange{Readers: ptr(fsm.Readers(3)), MaxReads: ptr(12)}
+		e.mustApply("user:root", &command.UpdateTask{ID: "nas", TaskOptionsChange: change})
 
 		e.startBackup()
-		e.mustApply("node:d1", &partcmd.ExplainDivision{Coordinator: e.coordinator(), Text: "large"}, e.add(1, 2, 3, 4))
+		e.mustApply("node:d1", &command.ExplainDivision{Coordinator: e.coordinator(), Text: "large"}, e.add(1, 2, 3, 4))
 
 		e.assign(1, "d1")
 		e.assign(2, "d2")
 		e.assign(3, "d3")
 		e.assign(4, "d1")
-		e.mustApply("node:d2", &partcmd.StartReader{ReaderOrder: e.readerOrder("d2")})
-		e.mustApply("plan:divide", &partcmd.RecallPart{SeenPart: e.seen(4)})
+		e.mustApply("node:d2", &command.StartReader{ReaderOrder: e.readerOrder("d2")})
+		e.mustApply("plan:divide", &command.RecallPart{SeenPart: e.seen(4)})
 
-		e.finish(4, division.Returned)
-		e.finish(1, division.Complete)
-		e.finish(3, division.OtherFiles)
-		e.mustApply("node:d2", &partcmd.StallReader{ReaderOrder: e.readerOrder("d2"), Cause: "/srv does not respond"})
+		e.finish(4, fsm.EndReturned)
+		e.finish(1, fsm.EndComplete)
+		e.finish(3, fsm.EndOtherFiles)
+		e.mustApply("node:d2", &command.StallReader{ReaderOrder: e.readerOrder("d2"), Cause: "/srv does not respond"})
 		e.mustApply("plan:divide",
-			&partcmd.EndReader{ReaderOrder: e.readerOrder("d2"), Fault: "node d2 is offline"},
-			&partcmd.FailPart{SeenPart: e.seen(3), Reason: "no node can take it"},
+			&command.EndReader{ReaderOrder: e.readerOrder("d2"), Fault: "node d2 is offline"},
+			&command.FailPart{SeenPart: e.seen(3), Reason: "no node can take it"},
 		)
 
 		e.mustApply("node:d1",
-			&partcmd.StopParts{Coordinator: e.coordinator(), Numbers: []int{2}},
-			&partcmd.CollectParts{Coordinator: e.coordinator(), Numbers: []int{1}},
+			&command.StopParts{Coordinator: e.coordinator(), Numbers: []int{2}},
+			&command.CollectParts{Coordinator: e.coordinator(), Numbers: []int{1}},
 		)
 
 		e.finishBackup()

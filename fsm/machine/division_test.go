@@ -7,17 +7,8 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/partcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/division"
-	"bcm/fsm/grid"
-	"bcm/fsm/options"
-	"bcm/fsm/orderdiff"
-	"bcm/fsm/readers"
 )
 
 var threeReaders = fsm.TaskOptions{Readers: 3}
@@ -44,13 +35,13 @@ func (e *dividedEnv) permissions(node string) string {
 }
 
 func TestReaderOptionsAreValidated(t *testing.T) {
-	update := func(readers options.Readers, maxReads int) fsm.Command {
+	update := func(readers fsm.Readers, maxReads int) fsm.Command {
 		change := fsm.TaskOptionsChange{Readers: &readers, MaxReads: &maxReads}
-		return &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: change}
+		return &command.UpdateTask{ID: "t1", TaskOptionsChange: change}
 	}
 
-	job := func(kind catalog.JobKind, readers options.Readers) fsm.Command {
-		return &jobcmd.CreateJob{
+	job := func(kind fsm.JobKind, readers fsm.Readers) fsm.Command {
+		return &command.CreateJob{
 			ID:      "new",
 			Kind:    kind,
 			Backup:  "done",
@@ -63,14 +54,14 @@ func TestReaderOptionsAreValidated(t *testing.T) {
 		want string // in the error
 	}{
 		{update(64, 4096), "<nil>"},
-		{update(options.AutoReaders, 0), "<nil>"},
+		{update(fsm.AutoReaders, 0), "<nil>"},
 		{update(65, 0), "between 1 and 64, or be auto"},
 		{update(-2, 0), "between 1 and 64, or be auto"},
 		{update(2, -1), "between 1 and 4096"},
 		{update(2, 4097), "between 1 and 4096"},
-		{job(catalog.VerifyJob, 8), "<nil>"},
-		{job(catalog.VerifyJob, 65), "between 1 and 64"},
-		{job(catalog.DrillJob, 2), "only restores and verifications"},
+		{job(fsm.VerifyJob, 8), "<nil>"},
+		{job(fsm.VerifyJob, 65), "between 1 and 64"},
+		{job(fsm.DrillJob, 2), "only restores and verifications"},
 	} {
 		l := populatedEnv(t)
 		if err := CheckVersion(l.view(), c.cmd); fsm.CodeOf(err) != fsm.Unavailable {
@@ -85,7 +76,7 @@ func TestReaderOptionsAreValidated(t *testing.T) {
 }
 
 func TestClusterExplainsUndividedBackups(t *testing.T) {
-	update := func(c catalogcmd.UpdateTask) func(*dividedEnv) {
+	update := func(c command.UpdateTask) func(*dividedEnv) {
 		c.ID = "nas"
 		return func(e *dividedEnv) { e.mustApply("user:root", &c) }
 	}
@@ -93,24 +84,24 @@ func TestClusterExplainsUndividedBackups(t *testing.T) {
 	downgrade := func(ids ...string) func(*dividedEnv) {
 		return func(e *dividedEnv) {
 			for _, id := range ids {
-				e.mustApply("node:"+id, &gridcmd.ReportNode{ID: id, Version: "0.2", Understands: 6})
+				e.mustApply("node:"+id, &command.ReportNode{ID: id, Version: "0.2", Understands: 6})
 			}
 		}
 	}
 
-	command := &fsm.Source{Command: []string{"dump"}, Name: "dump"}
-	oneReader := fsm.TaskOptionsChange{Readers: ptr(options.Readers(1))}
+	dump := &fsm.Source{Command: []string{"dump"}, Name: "dump"}
+	oneReader := fsm.TaskOptionsChange{Readers: ptr(fsm.Readers(1))}
 	oneRead := fsm.TaskOptionsChange{MaxReads: ptr(1)}
 
 	for _, c := range []struct {
 		change func(*dividedEnv)
 		want   string
 	}{
-		{update(catalogcmd.UpdateTask{TaskOptionsChange: oneReader}), readers.OneReader},
-		{update(catalogcmd.UpdateTask{TaskOptionsChange: oneRead}), readers.OneRead},
-		{update(catalogcmd.UpdateTask{Source: command}), readers.CommandSource},
-		{update(catalogcmd.UpdateTask{Nodes: &[]string{"d1"}}), readers.NoOtherNode},
-		{downgrade("d2", "d3"), readers.NoOtherNode},
+		{update(command.UpdateTask{TaskOptionsChange: oneReader}), fsm.UndividedOneReader},
+		{update(command.UpdateTask{TaskOptionsChange: oneRead}), fsm.UndividedOneRead},
+		{update(command.UpdateTask{Source: dump}), fsm.UndividedCommand},
+		{update(command.UpdateTask{Nodes: &[]string{"d1"}}), fsm.UndividedNoOtherNode},
+		{downgrade("d2", "d3"), fsm.UndividedNoOtherNode},
 		{downgrade("d1"), "node name-d1 runs version 0.2, which can't divide runs; update it"},
 	} {
 		l := populatedEnv(t)
@@ -120,7 +111,7 @@ func TestClusterExplainsUndividedBackups(t *testing.T) {
 		c.change(e)
 		e.startBackup()
 
-		got := readers.WhyNoDivision(e.view().Tables, e.run)
+		got := fsm.WhyNoDivision(e.view().Tables, e.run)
 		if d, ok := e.view().Divisions.Get(e.run); ok {
 			got = d.Explanation
 		}
@@ -140,17 +131,17 @@ func TestClusterExplainsUndividedBackups(t *testing.T) {
 func TestCommandsOfParts(t *testing.T) {
 	for name, c := range map[string]struct {
 		by     string
-		change func(*partcmd.AddParts)
+		change func(*command.AddParts)
 		want   fsm.Code
 	}{
-		"repeated":        {"d1", func(c *partcmd.AddParts) { c.Parts = c.Parts[:1] }, ""},
-		"another node":    {"d2", func(*partcmd.AddParts) {}, fsm.Conflict},
-		"another attempt": {"d1", func(c *partcmd.AddParts) { c.Attempt = 2 }, fsm.Conflict},
-		"another session": {"d1", func(c *partcmd.AddParts) { c.Session = "other" }, fsm.Conflict},
-		"another epoch":   {"d1", func(c *partcmd.AddParts) { c.Epoch++ }, fsm.Conflict},
-		"number 0":        {"d1", func(c *partcmd.AddParts) { c.Parts[2].Number = 0 }, fsm.Invalid},
-		"number 513":      {"d1", func(c *partcmd.AddParts) { c.Parts[2].Number = 513 }, fsm.Invalid},
-		"large":           {"d1", func(c *partcmd.AddParts) { c.Parts[2].Spec = make([]byte, 16<<10+1) }, fsm.Invalid},
+		"repeated":        {"d1", func(c *command.AddParts) { c.Parts = c.Parts[:1] }, ""},
+		"another node":    {"d2", func(*command.AddParts) {}, fsm.Conflict},
+		"another attempt": {"d1", func(c *command.AddParts) { c.Attempt = 2 }, fsm.Conflict},
+		"another session": {"d1", func(c *command.AddParts) { c.Session = "other" }, fsm.Conflict},
+		"another epoch":   {"d1", func(c *command.AddParts) { c.Epoch++ }, fsm.Conflict},
+		"number 0":        {"d1", func(c *command.AddParts) { c.Parts[2].Number = 0 }, fsm.Invalid},
+		"number 513":      {"d1", func(c *command.AddParts) { c.Parts[2].Number = 513 }, fsm.Invalid},
+		"large":           {"d1", func(c *command.AddParts) { c.Parts[2].Spec = make([]byte, 16<<10+1) }, fsm.Invalid},
 	} {
 		e := newDividedEnv(t, threeReaders)
 		cmd := e.add(3, 4, 5)
@@ -168,16 +159,16 @@ func TestCommandsOfParts(t *testing.T) {
 
 func TestEndsOfAPart(t *testing.T) {
 	for _, c := range []struct {
-		ends []division.End
+		ends []fsm.PartEnd
 		want string
 	}{
-		{[]division.End{division.Complete}, "ended, 1 done, 0 failed, 0 repeats, refused false"},
-		{[]division.End{division.Stopped}, "ended, 1 done, 0 failed, 0 repeats, refused false"},
-		{[]division.End{division.Hopeless}, "ended, 0 done, 1 failed, 0 repeats, refused false"},
-		{[]division.End{division.Returned}, "queued, 0 done, 0 failed, 0 repeats, refused false"},
-		{[]division.End{division.OtherFiles}, "queued, 0 done, 0 failed, 0 repeats, refused true"},
-		{[]division.End{division.Failed, division.Complete}, "ended, 1 done, 0 failed, 1 repeats, refused false"},
-		{slices.Repeat([]division.End{division.Failed}, 3), "ended, 0 done, 1 failed, 2 repeats, refused true"},
+		{[]fsm.PartEnd{fsm.EndComplete}, "ended, 1 done, 0 failed, 0 repeats, refused false"},
+		{[]fsm.PartEnd{fsm.EndStopped}, "ended, 1 done, 0 failed, 0 repeats, refused false"},
+		{[]fsm.PartEnd{fsm.EndHopeless}, "ended, 0 done, 1 failed, 0 repeats, refused false"},
+		{[]fsm.PartEnd{fsm.EndReturned}, "queued, 0 done, 0 failed, 0 repeats, refused false"},
+		{[]fsm.PartEnd{fsm.EndOtherFiles}, "queued, 0 done, 0 failed, 0 repeats, refused true"},
+		{[]fsm.PartEnd{fsm.EndFailed, fsm.EndComplete}, "ended, 1 done, 0 failed, 1 repeats, refused false"},
+		{slices.Repeat([]fsm.PartEnd{fsm.EndFailed}, 3), "ended, 0 done, 1 failed, 2 repeats, refused true"},
 	} {
 		e := newDividedEnv(t, threeReaders)
 		for _, end := range c.ends {
@@ -198,14 +189,14 @@ func TestEndsOfAPart(t *testing.T) {
 func TestLossOfAReaderIsRecordedAfterAStop(t *testing.T) {
 	e := newDividedEnv(t, threeReaders)
 	e.assign(1, "d2")
-	e.mustApply("node:d1", &partcmd.StopParts{Coordinator: e.coordinator(), Numbers: []int{1}})
-	e.mustApply("plan:divide", &partcmd.EndReader{ReaderOrder: e.readerOrder("d2"), Fault: "offline"})
+	e.mustApply("node:d1", &command.StopParts{Coordinator: e.coordinator(), Numbers: []int{1}})
+	e.mustApply("plan:divide", &command.EndReader{ReaderOrder: e.readerOrder("d2"), Fault: "offline"})
 
-	if got := e.part(1).Status; got != division.Ended {
-		t.Errorf("got the status %s, want %s", got, division.Ended)
+	if got := e.part(1).Status; got != fsm.PartEnded {
+		t.Errorf("got the status %s, want %s", got, fsm.PartEnded)
 	}
 
-	want := []division.Repeat{{
+	want := []fsm.RepeatedPart{{
 		Number: 1,
 		Name:   e.part(1).Name,
 		Node:   "d2",
@@ -221,43 +212,43 @@ func TestOnlyTheReaderReportsItsPart(t *testing.T) {
 	e.assign(1, "d2")
 	e.assign(2, "d3")
 
-	foreign := &partcmd.FinishPart{
+	foreign := &command.FinishPart{
 		ReaderOrder: e.readerOrder("d2"),
 		Number:      1,
 		Try:         1,
-		Result:      division.Result{End: division.Complete},
+		Result:      fsm.PartResult{End: fsm.EndComplete},
 	}
 	if _, err := e.try("node:d3", foreign); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a report of another node: got %v, want a conflict", err)
 	}
 
-	e.mustApply("plan:divide", &partcmd.EndReader{ReaderOrder: e.readerOrder("d2"), Fault: "offline"})
+	e.mustApply("plan:divide", &command.EndReader{ReaderOrder: e.readerOrder("d2"), Fault: "offline"})
 	e.assign(1, "d2")
 
 	if _, err := e.try("node:d2", foreign); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a report of an earlier order: got %v, want a conflict", err)
 	}
-	if got := e.part(1).Status; got != division.Held {
+	if got := e.part(1).Status; got != fsm.PartHeld {
 		t.Errorf("got a part that is %s, want it held", got)
 	}
 }
 
 func TestPartsEndWithTheirAttempt(t *testing.T) {
 	finish := func(status fsm.Status) fsm.Command {
-		return &catalogcmd.FinishBackup{ID: "divided", Attempt: 1, Outcome: fsm.Outcome{Status: status}}
+		return &command.FinishBackup{ID: "divided", Attempt: 1, Outcome: fsm.Outcome{Status: status}}
 	}
 
 	for _, end := range []fsm.Command{
 		finish(fsm.Succeeded),
 		finish(fsm.Failed),
 		finish(fsm.Cancelled),
-		&catalogcmd.InterruptBackup{ID: "divided", Attempt: 1, Reason: "lost"},
+		&command.InterruptBackup{ID: "divided", Attempt: 1, Reason: "lost"},
 	} {
 		e := newDividedEnv(t, threeReaders)
 		events := e.view().Events.Len()
 		e.assign(1, "d2")
 		e.assign(2, "d2")
-		e.finish(1, division.Complete)
+		e.finish(1, fsm.EndComplete)
 
 		if got := e.view().Events.Len(); got != events {
 			t.Errorf("got %d audit rows after the commands of parts, want %d", got, events)
@@ -273,7 +264,7 @@ func TestPartsEndWithTheirAttempt(t *testing.T) {
 		if got := e.permissions("d2"); got != "[]" {
 			t.Errorf("%+v: got the permissions %s for the reader, want none", end, got)
 		}
-		if woken, _ := orderdiff.Changed(before, e.view()); !woken["d2"] {
+		if woken, _ := dispatch.NodesWithChangedOrders(before, e.view()); !woken["d2"] {
 			t.Errorf("%+v: got new orders for %v, want them for d2", end, woken)
 		}
 
@@ -289,7 +280,7 @@ func TestPartsEndWithTheirAttempt(t *testing.T) {
 func TestNewSessionStartsWithoutOldParts(t *testing.T) {
 	e := newDividedEnv(t, threeReaders)
 	e.assign(1, "d2")
-	e.finish(1, division.Complete)
+	e.finish(1, fsm.EndComplete)
 
 	second := e.add(1)
 	second.Session, second.Replaces = "second", "first"
@@ -299,8 +290,8 @@ func TestNewSessionStartsWithoutOldParts(t *testing.T) {
 		t.Errorf("a late report of the first session: got %v, want a conflict", err)
 	}
 	d := e.division()
-	if d.Parts != 1 || d.Done != 0 || e.part(1).Status != division.Queued {
-		t.Errorf("got %+v, want one queued part", d.Summary)
+	if d.Parts != 1 || d.Done != 0 || e.part(1).Status != fsm.PartQueued {
+		t.Errorf("got %+v, want one queued part", d.DivisionSummary)
 	}
 
 	e.assign(1, "d2")
@@ -318,12 +309,12 @@ func TestOrderOfAReader(t *testing.T) {
 	})
 
 	other := &fsm.Source{Paths: []string{"/other"}}
-	e.mustApply("user:root", &catalogcmd.UpdateTask{ID: "nas", Name: ptr("renamed"), Source: other})
+	e.mustApply("user:root", &command.UpdateTask{ID: "nas", Name: ptr("renamed"), Source: other})
 
 	before := e.view()
 	e.assign(1, "d2")
 
-	woken, _ := orderdiff.Changed(before, e.view())
+	woken, _ := dispatch.NodesWithChangedOrders(before, e.view())
 	if !woken["d2"] || !woken["ds"] {
 		t.Errorf("got new orders for %v, want them for the reader and the storage", woken)
 	}
@@ -335,12 +326,12 @@ func TestOrderOfAReader(t *testing.T) {
 	}
 
 	e.assign(2, "d3")
-	e.finish(2, division.OtherFiles)
+	e.finish(2, fsm.EndOtherFiles)
 	if got := e.order("d2", fsm.PartsOrder).Reading.Shares; got != 2 {
 		t.Errorf("after a reader was refused: got %d shares, want 2", got)
 	}
 
-	e.mustApply("user:root", &gridcmd.UpdateNode{ID: "d2", Mode: ptr(grid.Draining)})
+	e.mustApply("user:root", &command.UpdateNode{ID: "d2", Mode: ptr(fsm.Draining)})
 	if n, _ := e.view().Nodes.Get("d2"); e.view().Drained(n) {
 		t.Error("got a drained node, want it to finish its part first")
 	}
@@ -360,10 +351,10 @@ func TestProgressOfADividedRun(t *testing.T) {
 	e.assign(1, "d2")
 	e.assign(2, "d3")
 	e.assign(3, "d2")
-	e.finish(1, division.Complete)
+	e.finish(1, fsm.EndComplete)
 
 	d := e.division()
-	waiting := fsm.Progress{Attempt: 1, Phase: division.PhaseParts, Files: 1}
+	waiting := fsm.Progress{Attempt: 1, Phase: fsm.PhaseParts, Files: 1}
 	for name, c := range map[string]struct {
 		reported map[string]fsm.Progress
 		want     int64 // files
@@ -381,7 +372,7 @@ func TestProgressOfADividedRun(t *testing.T) {
 			18,
 		},
 	} {
-		got, ok := readers.Progress(e.view(), e.run, func(id string) (fsm.Progress, bool) {
+		got, ok := fsm.DividedProgress(e.view(), e.run, func(id string) (fsm.Progress, bool) {
 			p, ok := c.reported[id]
 			return p, ok
 		})

@@ -4,23 +4,12 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/bucketcmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/options"
+	"bcm/fsm/command"
 )
 
 // requirement is a right that a command needs in addition to the right of its kind.
 type requirement struct {
-	right   access.Right
+	right   fsm.Right
 	purpose string // completes "needs the right … to"
 }
 
@@ -28,7 +17,7 @@ type requirement struct {
 // the current state, or when the command would leave the cluster unable to undo it.
 func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 	by := tx.AuthorUser()
-	if by == nil || tx.Version() < access.EffectChecksSince {
+	if by == nil || tx.Version() < fsm.EffectChecksSince {
 		return nil
 	}
 
@@ -36,54 +25,54 @@ func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 	for _, r := range requirements(tx.Tables, cmd) {
 		if !rights.May(r.right) {
 			return fsm.Errorf(fsm.Denied, "user %s needs the right %s to %s; none of the groups %s gives it",
-				by.Name, r.right, r.purpose, access.JoinOrNone(rights.Groups))
+				by.Name, r.right, r.purpose, fsm.JoinOrNone(rights.Groups))
 		}
 	}
 
 	switch c := cmd.(type) {
-	case *accesscmd.RemoveGroup:
+	case *command.RemoveGroup:
 		g, ok := tx.Groups.Get(c.ID)
 		if ok && !g.Predefined {
-			return accesscmd.CheckGroupRank(tx, g)
+			return command.CheckGroupRank(tx, g)
 		}
-	case *jobcmd.CreateJob:
+	case *command.CreateJob:
 		return checkTrimSource(tx.Tables, c)
 	}
 
-	return clustercmd.CheckMajority(tx.Tables, cmd, knownVoters(tx.Tables))
+	return command.CheckMajority(tx.Tables, cmd, knownVoters(tx.Tables))
 }
 
 // requirements returns the further rights that a command needs. Objects that don't exist need
 // none, because the command itself refuses them.
 func requirements(t *fsm.Tables, cmd fsm.Command) []requirement {
 	switch c := cmd.(type) {
-	case *catalogcmd.CreateBackup:
+	case *command.CreateBackup:
 		if c.Task == "" && c.Source != nil {
-			return []requirement{{access.DataWrite, "back up paths or a command without a task"}}
+			return []requirement{{fsm.DataWrite, "back up paths or a command without a task"}}
 		}
-	case *jobcmd.CreateJob:
+	case *command.CreateJob:
 		return restoreRequirements(t, c)
-	case *jobcmd.CancelJob:
+	case *command.CancelJob:
 		j, ok := t.Jobs.Get(c.ID)
-		if ok && j.Kind == catalog.CertifyJob {
+		if ok && j.Kind == fsm.CertifyJob {
 			return managerRequirements(t, j.Server, "change the certificate of")
 		}
-	case *gridcmd.UpdateNode:
+	case *command.UpdateNode:
 		return managerRequirements(t, c.ID, "change")
-	case *gridcmd.RemoveNode:
+	case *command.RemoveNode:
 		return append(managerRequirements(t, c.ID, "remove"), lossRequirements(t, c)...)
-	case *bucketcmd.RemoveBucket:
+	case *command.RemoveBucket:
 		return bucketRequirements(t, c.ID)
-	case *certcmd.InstallKeyPair:
+	case *command.InstallKeyPair:
 		return managerRequirements(t, c.Certificate.Node, "change the certificate of")
-	case *certcmd.RevokeCertificate:
+	case *command.RevokeCertificate:
 		if cert, ok := t.Certificates.Get(c.ID); ok {
 			return managerRequirements(t, cert.Node, "revoke a certificate of")
 		}
-	case *tokencmd.RevokeToken:
+	case *command.RevokeToken:
 		token, ok := t.Tokens.Get(c.ID)
-		if ok && slices.Contains(token.Roles, grid.RoleManager) {
-			return []requirement{{access.ClusterWrite, "revoke a token that admits managers"}}
+		if ok && slices.Contains(token.Roles, fsm.RoleManager) {
+			return []requirement{{fsm.ClusterWrite, "revoke a token that admits managers"}}
 		}
 	}
 
@@ -93,15 +82,15 @@ func requirements(t *fsm.Tables, cmd fsm.Command) []requirement {
 // managerRequirements returns what a change of a node needs if the node is a manager.
 func managerRequirements(t *fsm.Tables, node, verb string) []requirement {
 	n, ok := t.Nodes.Get(node)
-	if !ok || !n.Has(grid.RoleManager) {
+	if !ok || !n.Has(fsm.RoleManager) {
 		return nil
 	}
 
-	return []requirement{{access.ClusterWrite, verb + " manager " + n.Name}}
+	return []requirement{{fsm.ClusterWrite, verb + " manager " + n.Name}}
 }
 
 // lossRequirements returns what the removal of a node needs if backups are lost with it.
-func lossRequirements(t *fsm.Tables, c *gridcmd.RemoveNode) []requirement {
+func lossRequirements(t *fsm.Tables, c *command.RemoveNode) []requirement {
 	n, ok := t.Nodes.Get(c.ID)
 	if !ok || !c.Force || len(t.RepositoriesOnlyOn(n)) == 0 {
 		return nil
@@ -109,7 +98,7 @@ func lossRequirements(t *fsm.Tables, c *gridcmd.RemoveNode) []requirement {
 
 	return []requirement{
 		{
-			right:   access.BackupsDelete,
+			right:   fsm.BackupsDelete,
 			purpose: "remove storage " + n.Name + ", which has the only complete copy of backups",
 		},
 	}
@@ -122,41 +111,41 @@ func bucketRequirements(t *fsm.Tables, id string) []requirement {
 		return nil
 	}
 
-	return []requirement{{access.BackupsDelete, "give up bucket " + b.Name + ", which has backups"}}
+	return []requirement{{fsm.BackupsDelete, "give up bucket " + b.Name + ", which has backups"}}
 }
 
 // restoreRequirements returns what a restore needs if it could take over or damage its node. Agents
 // write as root, and the user may have chosen the content of the files.
-func restoreRequirements(t *fsm.Tables, c *jobcmd.CreateJob) []requirement {
+func restoreRequirements(t *fsm.Tables, c *command.CreateJob) []requirement {
 	r := &c.Restore
 
 	switch {
-	case c.Kind != catalog.RestoreJob:
+	case c.Kind != fsm.RestoreJob:
 		return nil
 	case r.Origin && restoresElsewhere(t, c):
 		return []requirement{
-			{right: access.DataWrite, purpose: "restore to the original paths on a node that does not read the client"},
+			{right: fsm.DataWrite, purpose: "restore to the original paths on a node that does not read the client"},
 		}
 	case r.Origin:
 		return nil
 	case r.Exact:
 		return []requirement{
 			{
-				right:   access.DataWrite,
+				right:   fsm.DataWrite,
 				purpose: "make an exact restore into a target, which deletes the other files there",
 			},
 		}
 	}
 
-	if folder := options.SystemFolder(r.Target); folder != "" {
-		return []requirement{{access.DataWrite, "restore into a target that overlaps the system folder " + folder}}
+	if folder := fsm.SystemFolder(r.Target); folder != "" {
+		return []requirement{{fsm.DataWrite, "restore into a target that overlaps the system folder " + folder}}
 	}
 
 	return nil
 }
 
 // restoresElsewhere reports whether a restore names a node that does not read the backup's client.
-func restoresElsewhere(t *fsm.Tables, c *jobcmd.CreateJob) bool {
+func restoresElsewhere(t *fsm.Tables, c *command.CreateJob) bool {
 	b, isBackup := t.Backups.Get(c.Backup)
 	n, isNode := t.Nodes.Find(c.Node)
 	if !isBackup || !isNode || n.ID == b.Node {
@@ -180,8 +169,8 @@ func restoresElsewhere(t *fsm.Tables, c *jobcmd.CreateJob) bool {
 
 // checkTrimSource returns an error when a job would trim a copy to match an incomplete one. That
 // would delete stored backups without the right and the approval to do so.
-func checkTrimSource(t *fsm.Tables, c *jobcmd.CreateJob) error {
-	if c.Kind != catalog.CopyJob || c.Trim == catalog.TrimNone || c.Repair {
+func checkTrimSource(t *fsm.Tables, c *command.CreateJob) error {
+	if c.Kind != fsm.CopyJob || c.Trim == fsm.TrimNone || c.Repair {
 		return nil
 	}
 
@@ -198,8 +187,8 @@ func checkTrimSource(t *fsm.Tables, c *jobcmd.CreateJob) error {
 // knownVoters returns the voters as far as the state knows them.
 func knownVoters(t *fsm.Tables) fsm.Voters {
 	all := make(fsm.Voters)
-	for n := range t.Nodes.By("role", grid.RoleManager) {
-		if n.Status != grid.Joining {
+	for n := range t.Nodes.By("role", fsm.RoleManager) {
+		if n.Status != fsm.Joining {
 			all[n.ID] = n.Up()
 		}
 	}

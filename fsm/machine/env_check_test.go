@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/audit"
 )
 
 // checkCoherent checks what must hold for every state: its indexes, sums and search texts
@@ -126,7 +125,7 @@ func checkEvent(t *testing.T, l *testEnv, c commandCase) {
 	case about && c.code == "" && row.Object.ID == "",
 		about &&
 			c.code == fsm.Denied &&
-			row.Object == audit.Object{} &&
+			row.Object == fsm.ObjectRef{} &&
 			kindsByName[row.Action].Right != "" &&
 			!nameless[row.Action]:
 		t.Error("the audit row names no object")

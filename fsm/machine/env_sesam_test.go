@@ -7,23 +7,15 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
 	"bcm/fsm/sesamsync"
 )
 
 // serverEnv returns a populated test environment with a SEP sesam server that m1 monitors.
 func serverEnv(t testing.TB) *testEnv {
 	l := populatedEnv(t)
-	l.mustApply("user:adm", &sesamcmd.AddServer{
+	l.mustApply("user:adm", &command.AddServer{
 		ID:          "v1",
 		Name:        "sesam-1",
 		Address:     "https://sesam-1:11401",
@@ -32,23 +24,23 @@ func serverEnv(t testing.TB) *testEnv {
 		Fingerprint: finger,
 	})
 
-	l.mustApply("plan:members", &gridcmd.MarkNode{
+	l.mustApply("plan:members", &command.MarkNode{
 		ID:       "m1",
-		From:     grid.Joining,
-		To:       grid.Online,
+		From:     fsm.Joining,
+		To:       fsm.Online,
 		LastSeen: l.now,
 	})
 
-	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v1", To: "m1"})
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{
+	l.mustApply("plan:sync", &command.AssignMonitor{ID: "v1", To: "m1"})
+	l.mustApply("node:m1", &command.ObserveServer{
 		ID:                  "v1",
 		Release:             "5.2.0.3",
-		MissingCapabilities: map[string]string{sesamstate.CanClusterMode: "not offered"},
+		MissingCapabilities: map[string]string{fsm.CanClusterMode: "not offered"},
 	})
 
 	l.mustApply(
 		"node:m1",
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerGroup,
 			Complete: true,
@@ -57,7 +49,7 @@ func serverEnv(t testing.TB) *testEnv {
 				{Name: "Tape", Remote: "7", Facts: fsm.Facts{Enabled: true}},
 			},
 		},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerUser,
 			Complete: true,
@@ -66,7 +58,7 @@ func serverEnv(t testing.TB) *testEnv {
 				{Name: "op", Remote: "5", Facts: fsm.Facts{Enabled: false, Groups: []string{"OPERATOR"}}},
 				{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: true, Groups: []string{"OPERATOR", "Tape"}}}},
 		},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerClient,
 			Complete: true,
@@ -80,7 +72,7 @@ func serverEnv(t testing.TB) *testEnv {
 // useServer uses every command about servers.
 func (l *testEnv) useServer() {
 	l.t.Helper()
-	l.mustApply("user:root", &sesamcmd.AddServer{
+	l.mustApply("user:root", &command.AddServer{
 		ID:          "v1",
 		Name:        "sesam-1",
 		Address:     "https://sesam-1:11401",
@@ -89,15 +81,15 @@ func (l *testEnv) useServer() {
 		Fingerprint: finger,
 	})
 
-	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v1", To: "m1"})
+	l.mustApply("plan:sync", &command.AssignMonitor{ID: "v1", To: "m1"})
 	l.mustApply(
 		"node:m1",
-		&sesamcmd.ObserveServer{
+		&command.ObserveServer{
 			ID:                  "v1",
 			Release:             "5.2",
-			MissingCapabilities: map[string]string{sesamstate.CanACLs: "too old"},
+			MissingCapabilities: map[string]string{fsm.CanACLs: "too old"},
 		},
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerUser,
 			Complete: true,
@@ -107,16 +99,16 @@ func (l *testEnv) useServer() {
 
 	l.mustApply(
 		"user:root",
-		&sesamcmd.UpdateServer{
+		&command.UpdateServer{
 			ID:       "v1",
-			Mode:     ptr(sesamstate.Managed),
-			Policy:   ptr(sesamstate.Adopt),
+			Mode:     ptr(fsm.Managed),
+			Policy:   ptr(fsm.AdoptDrift),
 			TakeOver: true,
 		},
-		&accesscmd.CreateUser{
+		&command.CreateUser{
 			ID:       "u-three",
 			Name:     "three",
-			Groups:   []string{access.Operators},
+			Groups:   []string{fsm.Operators},
 			Password: "hash",
 			Secret:   []byte("sealed"),
 		},
@@ -125,36 +117,36 @@ func (l *testEnv) useServer() {
 	l.sync("sync")
 	l.mustApply(
 		"plan:sync",
-		&sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
-		&sesamcmd.RecordDrift{
+		&command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
+		&command.RecordDrift{
 			ID:       "v1",
 			Revision: sesamsync.Revision(l.view().Tables),
 			Drift:    []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "x"}},
 		},
-		&sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
+		&command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
 	)
 
 	l.mustApply(
 		"user:root",
-		&sesamcmd.RetrySync{IDs: []string{"v1"}},
-		&clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/clients/create"},
-		&accesscmd.UpdateUser{ID: "u-three", Password: ptr("hash"), Secret: []byte("sealed")},
+		&command.RetrySync{IDs: []string{"v1"}},
+		&command.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/clients/create"},
+		&command.UpdateUser{ID: "u-three", Password: ptr("hash"), Secret: []byte("sealed")},
 	)
 
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerTask,
 		Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}},
 	})
 
-	l.mustApply("user:root", &sesamcmd.CreateLaunch{ID: "launch", Server: "sesam-1", Task: "nightly"})
-	l.now = l.now.Add(sesamstate.KeepPasswords)
-	l.mustApply("plan:sync", &sesamcmd.ExpirePassword{ID: "u-three"})
+	l.mustApply("user:root", &command.CreateLaunch{ID: "launch", Server: "sesam-1", Task: "nightly"})
+	l.now = l.now.Add(fsm.KeepPasswords)
+	l.mustApply("plan:sync", &command.ExpirePassword{ID: "u-three"})
 	l.useDirectories()
 	l.addAgent()
 	l.mustApply("user:root", l.pairFor("p1"))
 	l.install("p1", fsm.Outcome{Status: fsm.Succeeded})
-	l.mustApply("plan:certify", &certcmd.PostponeKeyPair{Node: "v1", RenewedID: "p1", Error: "odd name"})
+	l.mustApply("plan:certify", &command.PostponeKeyPair{Node: "v1", RenewedID: "p1", Error: "odd name"})
 }
 
 // useDirectories uses every command about directories.
@@ -162,9 +154,9 @@ func (l *testEnv) useDirectories() {
 	l.t.Helper()
 	l.mustApply(
 		"user:root",
-		&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x", "ops"}},
-		&accesscmd.CreateGroup{ID: "g-ext", Name: "From outside", External: []string{"guests"}},
-		&sesamcmd.CreateCredential{
+		&command.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x", "ops"}},
+		&command.CreateGroup{ID: "g-ext", Name: "From outside", External: []string{"guests"}},
+		&command.CreateCredential{
 			ID:      "cr1",
 			Name:    "ldap",
 			Servers: []string{"sesam-1"},
@@ -178,20 +170,20 @@ func (l *testEnv) useDirectories() {
 				Rank:     1,
 			},
 		},
-		&sesamcmd.UpdateCredential{
+		&command.UpdateCredential{
 			ID:      "cr1",
 			Type:    ptr(fsm.ActiveDirectory),
 			Domain:  ptr("x.org"),
 			Sealed:  []byte("anew"),
 			Servers: &[]string{"*"},
 		},
-		&sesamcmd.CreateCredential{ID: "cr2", Name: "old", Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldap://old"}},
-		&sesamcmd.RemoveCredential{ID: "cr2"},
-		&accesscmd.PutACL{Noun: "schedules", Object: "nightly", Groups: []string{access.Operators}},
+		&command.CreateCredential{ID: "cr2", Name: "old", Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldap://old"}},
+		&command.RemoveCredential{ID: "cr2"},
+		&command.PutACL{Noun: "schedules", Object: "nightly", Groups: []string{fsm.Operators}},
 	)
 
 	l.sync("sync-directory")
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerUser,
 		Objects: []fsm.Observed{{
@@ -202,7 +194,7 @@ func (l *testEnv) useDirectories() {
 		}},
 	})
 
-	l.mustApply("plan:sync", &sesamcmd.RecordDrift{
+	l.mustApply("plan:sync", &command.RecordDrift{
 		ID:       "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Drift: []fsm.Step{{
@@ -213,10 +205,10 @@ func (l *testEnv) useDirectories() {
 		}},
 	})
 
-	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "three", Winner: "sesam-1"})
+	l.mustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "three", Winner: "sesam-1"})
 }
 
-func (l *testEnv) server() *sesamstate.SesamServer {
+func (l *testEnv) server() *fsm.SesamServer {
 	l.t.Helper()
 	s, ok := l.view().Servers.Get("v1")
 	if !ok {
@@ -241,7 +233,7 @@ func (l *testEnv) steps() []string {
 func (l *testEnv) carryOut(steps []fsm.Step) {
 	l.t.Helper()
 	for _, s := range steps {
-		o := sesamcmd.ObserveObjects{Server: "v1", Kind: s.Kind}
+		o := command.ObserveObjects{Server: "v1", Kind: s.Kind}
 		if s.Do == fsm.RemoveStep {
 			o.Gone = []string{s.Name}
 		} else {
@@ -267,14 +259,14 @@ func (l *testEnv) order(id string) fsm.Order {
 // sync carries out one order for all differences.
 func (l *testEnv) sync(id string) {
 	l.t.Helper()
-	l.mustApply("plan:sync", &sesamcmd.CreateSync{
+	l.mustApply("plan:sync", &command.CreateSync{
 		ID:       id,
 		Server:   "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Steps:    sesamsync.Differences(l.view(), l.server()),
 	})
 
-	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
+	l.mustApply("plan:sync", &command.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
 	l.carryOut(l.order(id).Steps)
-	l.mustApply("node:m1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("node:m1", &command.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 }

@@ -13,20 +13,12 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
 // startTime is the time at which the states of these tests begin.
-var startTime = fsm.At(time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC))
+var startTime = table.At(time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC))
 
 // testEnv is a state that tests change by commands, each in a record of its own, with the
 // resulting log.
@@ -34,7 +26,7 @@ type testEnv struct {
 	t     testing.TB
 	state *FSM
 	log   []fsm.Entry
-	now   fsm.Time
+	now   table.Time
 	begun *fsm.View // the initial state, which sound has checked
 	twin  *fsm.View // the initial state of another replica
 }
@@ -129,36 +121,36 @@ func populatedEnv(t testing.TB) *testEnv {
 
 func buildPopulatedEnv(t testing.TB) *testEnv {
 	l := newTestEnv(t)
-	l.mustApply("system:init", &clustercmd.InitCluster{
+	l.mustApply("system:init", &command.InitCluster{
 		Cluster:       "cl",
 		CACertificate: []byte("ca"),
 		CAKey:         []byte("sealed"),
-		Admin: accesscmd.CreateUser{
+		Admin: command.CreateUser{
 			ID:       "u-root",
 			Name:     "root",
-			Groups:   []string{access.Superusers},
+			Groups:   []string{fsm.Superusers},
 			Password: "hash",
 		},
-		Manager: grid.NewNode{
+		Manager: fsm.NewNode{
 			ID:        "m1",
 			Name:      "manager-1",
-			Roles:     []string{grid.RoleManager},
-			Addresses: grid.Addresses{Member: "m1:7444"},
+			Roles:     []string{fsm.RoleManager},
+			Addresses: fsm.Addresses{Member: "m1:7444"},
 		},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}, NotAfter: startTime.Add(72 * time.Hour)},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}, NotAfter: startTime.Add(72 * time.Hour)},
 	})
 
 	for name, group := range sortedByKey(
 		map[string]string{
-			"root2": access.Superusers,
-			"adm":   access.Administrators,
-			"op":    access.Operators,
-			"bu":    access.BackupUsers,
-			"ru":    access.RestoreUsers,
-			"aud":   access.Auditors,
+			"root2": fsm.Superusers,
+			"adm":   fsm.Administrators,
+			"op":    fsm.Operators,
+			"bu":    fsm.BackupUsers,
+			"ru":    fsm.RestoreUsers,
+			"aud":   fsm.Auditors,
 		},
 	) {
-		l.mustApply("user:root", &accesscmd.CreateUser{
+		l.mustApply("user:root", &command.CreateUser{
 			ID:       "u-" + name,
 			Name:     name,
 			Groups:   []string{group},
@@ -168,20 +160,20 @@ func buildPopulatedEnv(t testing.TB) *testEnv {
 
 	l.mustApply(
 		"user:root",
-		&accesscmd.CreateUser{
+		&command.CreateUser{
 			ID:       "u-off",
 			Name:     "off",
-			Groups:   []string{access.Administrators},
+			Groups:   []string{fsm.Administrators},
 			Password: "hash",
 			Disabled: true,
 		},
-		&accesscmd.CreateGroup{
+		&command.CreateGroup{
 			ID:     "g-night",
 			Name:   "Night shift",
 			Rank:   10,
-			Rights: []access.Right{access.BackupsRead, access.NodesRead},
+			Rights: []fsm.Right{fsm.BackupsRead, fsm.NodesRead},
 		},
-		&accesscmd.CreateUser{
+		&command.CreateUser{
 			ID:       "u-night",
 			Name:     "night",
 			Groups:   []string{"Night shift"},
@@ -190,33 +182,33 @@ func buildPopulatedEnv(t testing.TB) *testEnv {
 	)
 
 	for id, roles := range sortedByKey(
-		map[string][]string{"b1": {grid.RoleBackupManager}, "b2": {grid.RoleBackupManager}, "s1": {grid.RoleStorage},
-			"s2": {grid.RoleStorage, grid.RoleBackupManager}},
+		map[string][]string{"b1": {fsm.RoleBackupManager}, "b2": {fsm.RoleBackupManager}, "s1": {fsm.RoleStorage},
+			"s2": {fsm.RoleStorage, fsm.RoleBackupManager}},
 	) {
 		l.join(id, roles...)
 	}
 
 	l.mustApply(
 		"user:root",
-		&tokencmd.CreateToken{
+		&command.CreateToken{
 			ID:    "jt",
-			Kind:  access.JoinToken,
+			Kind:  fsm.JoinToken,
 			Name:  "two more",
 			Hash:  []byte("jt-hash"),
-			Roles: []string{grid.RoleBackupManager},
+			Roles: []string{fsm.RoleBackupManager},
 			Uses:  1,
 			TTL:   time.Hour,
 		},
-		&tokencmd.CreateToken{
+		&command.CreateToken{
 			ID:   "at",
-			Kind: access.APIToken,
+			Kind: fsm.APIToken,
 			Hash: []byte("at-hash"),
 			User: "u-op",
 			TTL:  time.Hour,
 		},
 	)
 
-	l.mustApply("system:login", &tokencmd.CreateSession{
+	l.mustApply("system:login", &command.CreateSession{
 		ID:   "ses",
 		User: "u-op",
 		Hash: []byte("ses-hash"),
@@ -226,39 +218,39 @@ func buildPopulatedEnv(t testing.TB) *testEnv {
 
 	l.mustApply(
 		"user:op",
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:         "c1",
 			Name:       "web",
 			Address:    "10.1.1.1",
 			Labels:     map[string]string{"rack": "7"},
-			Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+			Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")},
 		},
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:         "c2",
 			Name:       "db",
-			Repository: catalog.NewRepository{ID: "r2", Password: []byte("sealed"), Quota: 1 << 40},
+			Repository: fsm.NewRepository{ID: "r2", Password: []byte("sealed"), Quota: 1 << 40},
 		},
-		&catalogcmd.CreateSchedule{
+		&command.CreateSchedule{
 			ID:   "nightly",
 			Name: "nightly",
 			Cron: "0 2 * * *",
 			Zone: "Europe/Berlin",
 		},
-		&catalogcmd.CreateTask{
+		&command.CreateTask{
 			ID:       "t1",
 			Name:     "web files",
 			Client:   "web",
 			Source:   fsm.Source{Paths: []string{"/srv"}},
 			Schedule: "nightly",
 		},
-		&catalogcmd.CreateTask{
+		&command.CreateTask{
 			ID:     "t2",
 			Name:   "db dump",
 			Client: "db",
 			Source: fsm.Source{Command: []string{"pg_dump"}, Name: "db.sql"},
 			Nodes:  []string{"b2"},
 		},
-		&catalogcmd.CreateTask{
+		&command.CreateTask{
 			ID:     "t3",
 			Name:   "web logs",
 			Client: "web",
@@ -266,40 +258,40 @@ func buildPopulatedEnv(t testing.TB) *testEnv {
 		},
 	)
 
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &command.PutAssignment{
 		Client:   "c1",
 		Managers: []string{"b1", "b2"},
 		Storages: []string{"s1"},
 	})
 
 	l.run("done", "t1")
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "done",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap", Stats: fsm.Stats{Files: 3}},
 	})
 
 	l.run("live", "t3")
-	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "wait", Task: "t2"})
-	l.mustApply("user:ru", &jobcmd.CreateJob{
+	l.mustApply("user:bu", &command.CreateBackup{ID: "wait", Task: "t2"})
+	l.mustApply("user:ru", &command.CreateJob{
 		ID:      "restore",
-		Kind:    catalog.RestoreJob,
+		Kind:    fsm.RestoreJob,
 		Backup:  "done",
 		Node:    "b2",
 		Restore: fsm.Restore{Target: "/tmp/r"},
 	})
 
-	l.mustApply("user:bu", &jobcmd.CreateJob{ID: "verify", Kind: catalog.VerifyJob, Backup: "done"})
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "restore", From: fsm.Queued, Node: "b2"})
+	l.mustApply("user:bu", &command.CreateJob{ID: "verify", Kind: fsm.VerifyJob, Backup: "done"})
+	l.mustApply("plan:place", &command.AssignJob{ID: "restore", From: fsm.Queued, Node: "b2"})
 	return l
 }
 
 // join admits a node by a token and marks it online.
 func (l *testEnv) join(id string, roles ...string) {
 	l.t.Helper()
-	l.mustApply("system:test", &tokencmd.CreateToken{
+	l.mustApply("system:test", &command.CreateToken{
 		ID:    "jt-" + id,
-		Kind:  access.JoinToken,
+		Kind:  fsm.JoinToken,
 		Hash:  []byte(id),
 		Roles: roles,
 		Uses:  1,
@@ -307,42 +299,42 @@ func (l *testEnv) join(id string, roles ...string) {
 	})
 
 	l.mustApply("system:join", l.joining(id, "jt-"+id, id, roles...))
-	l.mustApply("plan:members", &gridcmd.MarkNode{
+	l.mustApply("plan:members", &command.MarkNode{
 		ID:       id,
-		From:     grid.Joining,
-		To:       grid.Online,
+		From:     fsm.Joining,
+		To:       fsm.Online,
 		LastSeen: l.now,
 	})
 }
 
-func (l *testEnv) joining(id, token, secret string, roles ...string) *gridcmd.JoinNode {
-	return &gridcmd.JoinNode{
+func (l *testEnv) joining(id, token, secret string, roles ...string) *command.JoinNode {
+	return &command.JoinNode{
 		Token:  token,
 		Secret: []byte(secret),
 		Key:    []byte("key of " + id),
-		Node: grid.NewNode{
+		Node: fsm.NewNode{
 			ID:          id,
 			Name:        "name-" + id,
 			Roles:       roles,
-			Addresses:   grid.Addresses{Storage: id + ":7446"},
+			Addresses:   fsm.Addresses{Storage: id + ":7446"},
 			Understands: fsm.Version,
 		},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}, NotAfter: startTime.Add(24 * time.Hour)},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}, NotAfter: startTime.Add(24 * time.Hour)},
 	}
 }
 
 // run starts a new backup of a task on b1.
 func (l *testEnv) run(id, task string) {
 	l.t.Helper()
-	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: id, Task: task})
-	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("user:bu", &command.CreateBackup{ID: id, Task: task})
+	l.mustApply("plan:place", &command.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: []string{"s1"},
 	})
 
-	l.mustApply("node:b1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
+	l.mustApply("node:b1", &command.StartBackup{ID: id, Attempt: 1})
 }
 
 // sortedByKey ranges over a map in the order of its keys.
@@ -367,7 +359,7 @@ func rows(v *fsm.View) map[string]map[string]any {
 
 		_ = t.Each(func(row any) error {
 			fields := make(map[string]any)
-			if err := fsm.Decode(table.MustEncode(row), &fields); err != nil {
+			if err := table.Decode(table.MustEncode(row), &fields); err != nil {
 				return err
 			}
 
@@ -430,8 +422,8 @@ func plain(value any) string {
 		}
 		return hex.EncodeToString(v)
 	case uint64:
-		if fsm.Time(v) > startTime-fsm.Time(time.Hour) {
-			return fsm.Time(v).Time().Format("15:04:05")
+		if table.Time(v) > startTime-table.Time(time.Hour) {
+			return table.Time(v).Time().Format("15:04:05")
 		}
 	}
 

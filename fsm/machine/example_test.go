@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 )
 
@@ -29,10 +29,10 @@ func Example() {
 		fmt.Printf("%d: %s %q %v\n", index, entry.Kind, result.ID, err)
 	}
 
-	propose(1, "system:demo", &catalogcmd.CreateSchedule{ID: "s1", Name: "nightly", Cron: "0 2 * * *"})
+	propose(1, "system:demo", &command.CreateSchedule{ID: "s1", Name: "nightly", Cron: "0 2 * * *"})
 	before := state.Now()
-	propose(2, "system:demo", &catalogcmd.CreateSchedule{ID: "s2", Name: "nightly", Cron: "0 3 * * *"})
-	propose(3, "system:demo", &catalogcmd.CreateSchedule{ID: "s2", Name: "hourly", Cron: "0 * * * *"})
+	propose(2, "system:demo", &command.CreateSchedule{ID: "s2", Name: "nightly", Cron: "0 3 * * *"})
+	propose(3, "system:demo", &command.CreateSchedule{ID: "s2", Name: "hourly", Cron: "0 * * * *"})
 
 	after, err := state.View(context.Background(), 3) // waits for the entry at 3
 	if err != nil {

@@ -1,9 +1,6 @@
 package machine
 
-import (
-	"bcm/fsm"
-	"bcm/fsm/grid"
-)
+import "bcm/fsm"
 
 // The test environments, for tests of the packages that read a view and therefore import this one.
 var (
@@ -12,8 +9,8 @@ var (
 	TwoServerEnv = twoServerEnv
 )
 
-func (l *testEnv) View() *fsm.View           { return l.view() }
-func (l *testEnv) Node(id string) *grid.Node { return l.node(id) }
+func (l *testEnv) View() *fsm.View          { return l.view() }
+func (l *testEnv) Node(id string) *fsm.Node { return l.node(id) }
 func (l *testEnv) MustApply(by string, cmds ...fsm.Command) {
 	l.t.Helper()
 	l.mustApply(by, cmds...)

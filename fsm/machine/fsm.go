@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // FSM applies the log to the state. It is raft's state machine. Raft calls Apply, ApplyBatch,
@@ -107,7 +108,7 @@ func (f *FSM) Replay(index uint64, entries ...fsm.Entry) (Outcomes, error) {
 }
 
 // apply applies the entries of one record, or none when one of them cannot be decoded.
-func (f *FSM) apply(record *raft.Log, at fsm.Time) (Outcomes, fsm.Time) {
+func (f *FSM) apply(record *raft.Log, at table.Time) (Outcomes, table.Time) {
 	entries, err := fsm.DecodeBatch(record.Data)
 	if err != nil {
 		return nil, f.fail(record.Index, at, err)
@@ -135,7 +136,7 @@ func (f *FSM) apply(record *raft.Log, at fsm.Time) (Outcomes, fsm.Time) {
 	return outcomes, at
 }
 
-func (f *FSM) fail(index uint64, at fsm.Time, err error) fsm.Time {
+func (f *FSM) fail(index uint64, at table.Time, err error) table.Time {
 	f.fatalErr = fmt.Errorf("log index %d: %w", index, err)
 	f.failed <- f.fatalErr // the channel has room for this single error
 	return at

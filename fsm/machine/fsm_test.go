@@ -13,10 +13,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/errcode"
 	"bcm/fsm/table"
 )
 
@@ -24,7 +22,7 @@ import (
 // applied, and no snapshot is taken, because the state would differ from that of the
 // others.
 func TestUnreadableRecordStopsTheMember(t *testing.T) {
-	good, err := NewEntry(context.Background(), "user:op", &catalogcmd.CreateSchedule{
+	good, err := NewEntry(context.Background(), "user:op", &command.CreateSchedule{
 		ID:   "s9",
 		Name: "new",
 		Cron: "@daily",
@@ -33,7 +31,7 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	extra, _ := fsm.Encode(map[string]any{"id": "s9", "colour": "red"})
+	extra, _ := table.Encode(map[string]any{"id": "s9", "colour": "red"})
 	for name, bad := range map[string]any{
 		"a kind of a newer version":  []fsm.Entry{good, {Kind: "node.teleport", Body: good.Body}},
 		"a field of a newer version": []fsm.Entry{good, {Kind: good.Kind, Body: extra}},
@@ -44,7 +42,7 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := populatedEnv(t)
 			before := l.view()
-			data, err := fsm.Encode(bad)
+			data, err := table.Encode(bad)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -89,7 +87,7 @@ func TestBatches(t *testing.T) {
 	batch := func(names ...string) []byte {
 		var entries []fsm.Entry
 		for _, n := range names {
-			e, err := NewEntry(context.Background(), "user:op", &catalogcmd.CreateSchedule{
+			e, err := NewEntry(context.Background(), "user:op", &command.CreateSchedule{
 				ID:   n,
 				Name: n,
 				Cron: "@daily",
@@ -159,7 +157,7 @@ func TestViewWaits(t *testing.T) {
 			default:
 			}
 
-			l.mustApply("user:op", &catalogcmd.CreateSchedule{ID: name, Name: name, Cron: "@daily"})
+			l.mustApply("user:op", &command.CreateSchedule{ID: name, Name: name, Cron: "@daily"})
 		}
 
 		if v := <-got; v.Index != want {
@@ -180,7 +178,7 @@ func TestTimeIsMonotonic(t *testing.T) {
 	l := populatedEnv(t)
 	at := l.view().At
 	l.now = startTime.Add(-time.Hour)
-	l.mustApply("user:op", &catalogcmd.CreateSchedule{ID: "a", Name: "a", Cron: "@daily"})
+	l.mustApply("user:op", &command.CreateSchedule{ID: "a", Name: "a", Cron: "@daily"})
 
 	s, _ := l.view().Schedules.Get("a")
 	if l.view().At != at || s.CreatedAt != at {
@@ -192,7 +190,7 @@ func TestTimeIsMonotonic(t *testing.T) {
 type faulty struct{}
 
 func (faulty) Apply(tx *fsm.Tx) (string, error) {
-	fsm.Put(tx, tx.Schedules, &catalog.Schedule{Meta: fsm.Meta{ID: "half"}, Name: "half"})
+	fsm.Put(tx, tx.Schedules, &fsm.Schedule{Meta: table.Meta{ID: "half"}, Name: "half"})
 	panic("a fault")
 }
 
@@ -237,27 +235,27 @@ func TestViewsWhileApplying(t *testing.T) {
 
 	for i := range 100 {
 		id := "w" + strings.Repeat("x", i%7) + time.Duration(i).String()
-		l.mustApply("user:bu", &catalogcmd.CreateBackup{
+		l.mustApply("user:bu", &command.CreateBackup{
 			ID:     id,
 			Client: "web",
 			Source: &fsm.Source{Paths: []string{"/x"}},
 		})
 
-		l.mustApply("plan:place", &catalogcmd.AssignBackup{
+		l.mustApply("plan:place", &command.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,
 			Node:     "b1",
 			Storages: []string{"s1"},
 		})
 
-		l.mustApply("node:b1", &catalogcmd.FinishBackup{
+		l.mustApply("node:b1", &command.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id},
 		})
 
 		if i%10 == 0 {
-			l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: id, Job: "job-" + id})
+			l.mustApply("user:adm", &command.DeleteBackup{ID: id, Job: "job-" + id})
 		}
 	}
 
@@ -290,7 +288,7 @@ func readAll(v *fsm.View) {
 func TestErrors(t *testing.T) {
 	if fsm.CodeOf(nil) != "" ||
 		fsm.CodeOf(errors.New("x")) != fsm.Internal ||
-		fsm.CodeOf(errors.Join(errors.New("x"), errcode.Missing("a", "b"))) != fsm.NotFound {
+		fsm.CodeOf(errors.Join(errors.New("x"), fsm.MissingObject("a", "b"))) != fsm.NotFound {
 		t.Error("codes")
 	}
 

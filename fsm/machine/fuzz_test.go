@@ -8,8 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
@@ -61,14 +60,14 @@ func FuzzReadSnapshot(f *testing.F) {
 	body := func(snapshot []byte) []byte { return snapshot[len(snapshotMagic) : len(snapshot)-sha256.Size] }
 	l := newTestEnv(f)
 	f.Add(body(snapshotOf(f, l.view())))
-	l.mustApply("system:x", &catalogcmd.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
+	l.mustApply("system:x", &command.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
 	f.Add(body(snapshotOf(f, l.view())))
 
 	f.Add(body(snapshotWith(
 		f,
 		table.Header{Version: fsm.Version, Tables: []table.TableSize{{Name: "backups", Rows: 1}}},
-		&catalog.Backup{
-			Meta:     fsm.Meta{ID: "a"},
+		&fsm.Backup{
+			Meta:     table.Meta{ID: "a"},
 			Client:   "c",
 			Storages: []string{"s1"},
 			Run:      fsm.Run{Status: fsm.Running, Node: "n"},

@@ -18,17 +18,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/calendar"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
@@ -59,10 +50,10 @@ type goldenRecord struct {
 // too.
 func eventfulEnv(t testing.TB) *testEnv {
 	l := populatedEnv(t)
-	l.now = l.now.Add(access.SessionTouchInterval)
-	l.mustApply("system:session", &tokencmd.TouchSession{ID: "ses"})
-	l.mustApply("system:login", &clustercmd.RefuseLogins{
-		Tries: []audit.RefusedLogins{
+	l.now = l.now.Add(fsm.SessionTouchInterval)
+	l.mustApply("system:session", &command.TouchSession{ID: "ses"})
+	l.mustApply("system:login", &command.RefuseLogins{
+		Tries: []fsm.RefusedLogins{
 			{
 				User:           "u-op",
 				From:           "10.0.0.9",
@@ -74,71 +65,71 @@ func eventfulEnv(t testing.TB) *testEnv {
 		Omitted: 3,
 	})
 
-	l.mustApply("user:op", &gridcmd.UpdateNode{ID: "m1", Mode: ptr(grid.Draining)})
-	l.mustApply("plan:drain", &gridcmd.DrainNode{ID: "m1"})
+	l.mustApply("user:op", &command.UpdateNode{ID: "m1", Mode: ptr(fsm.Draining)})
+	l.mustApply("plan:drain", &command.DrainNode{ID: "m1"})
 	l.mustApply(
 		"user:op",
-		&gridcmd.UpdateNode{ID: "m1", Mode: ptr(grid.Active)},
-		&gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.Draining), Site: ptr("fra")},
-		&catalogcmd.UpdateClient{ID: "c1", Labels: ptr(map[string]string{"rack": "7", "row": "2"})},
-		&catalogcmd.UpdateRepository{ID: "r1", Quota: ptr(int64(1 << 40))},
-		&catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 3, Daily: 7}, Nodes: &[]string{"b2"}},
-		&catalogcmd.UpdateSchedule{ID: "nightly", Cron: ptr("0 3 * * *")},
-		&catalogcmd.CreateSchedule{
+		&command.UpdateNode{ID: "m1", Mode: ptr(fsm.Active)},
+		&command.UpdateNode{ID: "b1", Mode: ptr(fsm.Draining), Site: ptr("fra")},
+		&command.UpdateClient{ID: "c1", Labels: ptr(map[string]string{"rack": "7", "row": "2"})},
+		&command.UpdateRepository{ID: "r1", Quota: ptr(int64(1 << 40))},
+		&command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 3, Daily: 7}, Nodes: &[]string{"b2"}},
+		&command.UpdateSchedule{ID: "nightly", Cron: ptr("0 3 * * *")},
+		&command.CreateSchedule{
 			ID:       "weekly",
 			Name:     "weekly",
 			Cron:     "@weekly",
-			Missed:   catalog.Skip,
+			Missed:   fsm.SkipMissed,
 			Disabled: true,
 		},
-		&catalogcmd.CreateSchedule{
+		&command.CreateSchedule{
 			ID:       "sundays",
 			Name:     "sundays",
-			Calendar: []fsm.Rule{{Weekdays: []string{"sun"}, Nth: 1, At: []string{"02:30"}}},
+			Calendar: []calendar.Rule{{Weekdays: []string{"sun"}, Nth: 1, At: []string{"02:30"}}},
 			Window:   time.Hour,
 			Jitter:   time.Minute,
 		},
-		&catalogcmd.UpdateSchedule{ID: "sundays", Paused: ptr(true)},
-		&catalogcmd.RemoveSchedule{ID: "weekly"},
-		&catalogcmd.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"},
-		&catalogcmd.CreateTask{
+		&command.UpdateSchedule{ID: "sundays", Paused: ptr(true)},
+		&command.RemoveSchedule{ID: "weekly"},
+		&command.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"},
+		&command.CreateTask{
 			ID:     "t4",
 			Name:   "mail",
 			Client: "mail",
 			Source: fsm.Source{Paths: []string{"/var/mail"}, Exclude: []string{"*.tmp"}},
 		},
-		&catalogcmd.RemoveTask{ID: "t4"},
-		&catalogcmd.RemoveClient{ID: "c3"},
-		&accesscmd.ChangePassword{ID: "u-op", Password: "new", Session: "ses"},
-		&tokencmd.EndSession{ID: "ses"},
+		&command.RemoveTask{ID: "t4"},
+		&command.RemoveClient{ID: "c3"},
+		&command.ChangePassword{ID: "u-op", Password: "new", Session: "ses"},
+		&command.EndSession{ID: "ses"},
 	)
 
-	l.mustApply("user:adm", &accesscmd.PutACL{
+	l.mustApply("user:adm", &command.PutACL{
 		Noun:   "clients",
 		Object: "db",
 		Users:  []string{"op", "u-ru"},
 		Groups: []string{"backup-users"},
 	},
-		&accesscmd.PutACL{Noun: "repositories", Object: "r2"}, &accesscmd.RemoveACL{Noun: "repositories", Object: "db"})
+		&command.PutACL{Noun: "repositories", Object: "r2"}, &command.RemoveACL{Noun: "repositories", Object: "db"})
 
 	l.mustApply("user:root",
-		&clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")},
-		&clustercmd.TransferLeadership{To: "m1"}, &clustercmd.TransferLeadership{}, &clustercmd.RemoveMember{ID: "m9"},
-		&accesscmd.UpdateUser{ID: "u-night", Enabled: ptr(false)}, &accesscmd.RemoveUser{ID: "u-night"},
-		&accesscmd.UpdateGroup{ID: "g-night", Rank: ptr(11)}, &accesscmd.RemoveGroup{ID: "g-night"},
-		&tokencmd.RevokeToken{ID: "jt"}, &certcmd.RevokeCertificate{ID: "cert-s2"})
+		&command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")},
+		&command.TransferLeadership{To: "m1"}, &command.TransferLeadership{}, &command.RemoveMember{ID: "m9"},
+		&command.UpdateUser{ID: "u-night", Enabled: ptr(false)}, &command.RemoveUser{ID: "u-night"},
+		&command.UpdateGroup{ID: "g-night", Rank: ptr(11)}, &command.RemoveGroup{ID: "g-night"},
+		&command.RevokeToken{ID: "jt"}, &command.RevokeCertificate{ID: "cert-s2"})
 
-	l.mustApply("system:restore", &clustercmd.RestoreSnapshot{User: "root"})
-	l.mustApply("node:s1", &gridcmd.ReportNode{
+	l.mustApply("system:restore", &command.RestoreSnapshot{User: "root"})
+	l.mustApply("node:s1", &command.ReportNode{
 		ID:          "s1",
 		Version:     "1.1",
 		Understands: 1,
 		Capacity:    fsm.Capacity{Total: 100, Used: 30, Free: 70},
 	})
 
-	l.mustApply("node:b2", &certcmd.IssueCertificate{
-		Certificate: grid.Certificate{
-			Meta:     fsm.Meta{ID: "c0ffee"},
+	l.mustApply("node:b2", &command.IssueCertificate{
+		Certificate: fsm.Certificate{
+			Meta:     table.Meta{ID: "c0ffee"},
 			Node:     "b2",
 			NotAfter: startTime.Add(90 * time.Hour),
 		},
@@ -146,105 +137,105 @@ func eventfulEnv(t testing.TB) *testEnv {
 
 	l.mustApply(
 		"node:b2",
-		&jobcmd.StartJob{ID: "restore", Attempt: 1},
-		&jobcmd.FinishJob{
+		&command.StartJob{ID: "restore", Attempt: 1},
+		&command.FinishJob{
 			ID:      "restore",
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Warning, Error: "one file is \xff", Warnings: []string{"/a: gone"}},
 		},
 	)
 
-	l.mustApply("user:root", &catalogcmd.CreateClient{
+	l.mustApply("user:root", &command.CreateClient{
 		ID:         "c4",
 		Name:       "far",
-		Repository: catalog.NewRepository{ID: "r4", Password: []byte("sealed")},
+		Repository: fsm.NewRepository{ID: "r4", Password: []byte("sealed")},
 	})
 
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &command.PutAssignment{
 		Client:   "c4",
 		Managers: []string{"b1"},
 		Storages: []string{"s2", "s1"},
 	})
 
-	l.mustApply("user:bu", &catalogcmd.CreateBackup{
+	l.mustApply("user:bu", &command.CreateBackup{
 		ID:     "far",
 		Client: "far",
 		Source: &fsm.Source{Paths: []string{"/x"}},
 	})
 
-	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("plan:place", &command.AssignBackup{
 		ID:       "far",
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: []string{"s2"},
 	})
 
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "far",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-far"},
 	})
 
-	l.mustApply("plan:copy", &jobcmd.CreateJob{
+	l.mustApply("plan:copy", &command.CreateJob{
 		ID:         "copy",
-		Kind:       catalog.CopyJob,
+		Kind:       fsm.CopyJob,
 		Repository: "r4",
 		Node:       "s1",
 		Storage:    "s2",
-		Trim:       catalog.TrimBounded,
+		Trim:       fsm.TrimBounded,
 	})
 
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "copy", From: fsm.Queued, Node: "s1"})
-	l.mustApply("node:s1", &jobcmd.FinishJob{
+	l.mustApply("plan:place", &command.AssignJob{ID: "copy", From: fsm.Queued, Node: "s1"})
+	l.mustApply("node:s1", &command.FinishJob{
 		ID:      "copy",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Bytes: 30, Extra: 1}},
 	})
 
-	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "node b1 is offline"})
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "verify", From: fsm.Queued, Node: "s2"})
-	l.mustApply("plan:fail", &jobcmd.InterruptJob{ID: "verify", Attempt: 1, Reason: "node s2 is offline"})
+	l.mustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "node b1 is offline"})
+	l.mustApply("plan:place", &command.AssignJob{ID: "verify", From: fsm.Queued, Node: "s2"})
+	l.mustApply("plan:fail", &command.InterruptJob{ID: "verify", Attempt: 1, Reason: "node s2 is offline"})
 	l.mustApply(
 		"user:bu",
-		&jobcmd.CancelJob{ID: "verify"},
-		&catalogcmd.CancelBackup{ID: "wait"},
-		&catalogcmd.CreateBackup{ID: "late", Task: "t1"},
+		&command.CancelJob{ID: "verify"},
+		&command.CancelBackup{ID: "wait"},
+		&command.CreateBackup{ID: "late", Task: "t1"},
 	)
 
-	l.mustApply("plan:fail", &catalogcmd.StopBackup{ID: "late", Reason: "its window has passed"})
-	l.mustApply("user:op", &catalogcmd.ProtectBackup{
+	l.mustApply("plan:fail", &command.StopBackup{ID: "late", Reason: "its window has passed"})
+	l.mustApply("user:op", &command.ProtectBackup{
 		ID:     "done",
 		Pinned: ptr(true),
-		Hold:   &catalog.Hold{Until: l.now.Add(time.Hour), Reason: "audit"},
+		Hold:   &fsm.Hold{Until: l.now.Add(time.Hour), Reason: "audit"},
 	})
 
-	l.mustApply("user:adm", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false), Hold: &catalog.Hold{}})
-	l.mustApply("user:root", &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}})
-	l.mustApply("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)})
+	l.mustApply("user:adm", &command.ProtectBackup{ID: "done", Pinned: ptr(false), Hold: &fsm.Hold{}})
+	l.mustApply("user:root", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}})
+	l.mustApply("user:root", &command.ChangeSettings{Approval: ptr(true)})
 
 	for id, keep := range sortedByKey(map[string]int{"deny": 1, "grant": 2}) {
-		err := l.requestApproval(id, "user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: keep}})
+		err := l.requestApproval(id, "user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: keep}})
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
 
 	l.mustApply("user:adm", &DenyApproval{ID: "deny"}, &GrantApproval{ID: "grant"})
-	l.mustApply("user:root", &accesscmd.CreateUser{
+	l.mustApply("user:root", &command.CreateUser{
 		ID:       "u-two",
 		Name:     "two",
-		Groups:   []string{access.Superusers},
+		Groups:   []string{fsm.Superusers},
 		Password: "hash",
 	})
 
-	if err := l.requestApproval("free", "user:root", &clustercmd.ChangeSettings{Approval: ptr(false)}); err != nil {
+	if err := l.requestApproval("free", "user:root", &command.ChangeSettings{Approval: ptr(false)}); err != nil {
 		t.Fatal(err)
 	}
 
 	l.mustApply("user:root2", &GrantApproval{ID: "free"})
-	l.mustApply("user:bu", &jobcmd.CreateJob{ID: "drill", Kind: catalog.DrillJob, Backup: "done"})
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "drill", From: fsm.Queued, Node: "b1"})
-	l.mustApply("node:b1", &jobcmd.FinishJob{
+	l.mustApply("user:bu", &command.CreateJob{ID: "drill", Kind: fsm.DrillJob, Backup: "done"})
+	l.mustApply("plan:place", &command.AssignJob{ID: "drill", From: fsm.Queued, Node: "b1"})
+	l.mustApply("node:b1", &command.FinishJob{
 		ID:      "drill",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -264,14 +255,14 @@ func eventfulEnv(t testing.TB) *testEnv {
 		},
 	})
 
-	l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: "forget"})
-	l.mustApply("node:s2", &gridcmd.LeaveNode{ID: "s2"})
-	l.mustApply("user:op", &gridcmd.RemoveNode{ID: "s2", Force: true})
+	l.mustApply("user:adm", &command.DeleteBackup{ID: "done", Job: "forget"})
+	l.mustApply("node:s2", &command.LeaveNode{ID: "s2"})
+	l.mustApply("user:op", &command.RemoveNode{ID: "s2", Force: true})
 	far, _ := l.view().Repositories.Get("r4")
-	l.mustApply("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: far.Index, Storage: "s1"})
+	l.mustApply("plan:copy", &command.PromoteCopy{Repository: "r4", From: far.Index, Storage: "s1"})
 
 	for range 2 {
-		_, err := l.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{
+		_, err := l.request("user:op", "request-1", "sum", &command.CreateSchedule{
 			ID:   "asked",
 			Name: "asked",
 			Cron: "@daily",
@@ -281,7 +272,7 @@ func eventfulEnv(t testing.TB) *testEnv {
 		}
 	}
 
-	_, err := l.request("user:aud", "request-2", "sum", &gridcmd.RemoveNode{ID: "b1"})
+	_, err := l.request("user:aud", "request-2", "sum", &command.RemoveNode{ID: "b1"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Fatal(err)
 	}
@@ -289,18 +280,18 @@ func eventfulEnv(t testing.TB) *testEnv {
 	l.useServer()
 	l.mustApply(
 		"system:acme",
-		&certcmd.RecordACME{
+		&command.RecordACME{
 			Directory:      "https://ca.example/dir",
 			Domains:        []string{"backup.example.org"},
 			RequestStarted: true,
 		},
-		&certcmd.RecordACME{
+		&command.RecordACME{
 			Directory: "https://ca.example/dir",
 			Domains:   []string{"backup.example.org"},
 			Account:   []byte("sealed"),
 			Tokens:    map[string]string{"backup.example.org": "token"},
 		},
-		&certcmd.RecordACME{
+		&command.RecordACME{
 			Directory: "https://ca.example/dir",
 			Domains:   []string{"backup.example.org"},
 			Error:     "it does not answer",
@@ -308,13 +299,13 @@ func eventfulEnv(t testing.TB) *testEnv {
 	)
 
 	l.useEntrances()
-	l.mustApply("user:root", &clustercmd.RotateGossip{
+	l.mustApply("user:root", &command.RotateGossip{
 		Key: fsm.GossipKey{ID: "new", Sealed: []byte("sealed")},
 		Old: fsm.GossipKey{ID: "old", Sealed: []byte("sealed")},
 	})
 
-	l.mustApply("node:m1", &clustercmd.ReportGossipVersion{Version: 1})
-	l.mustApply("plan:gossip", &clustercmd.AdvanceGossipRotation{From: 1}, &clustercmd.AdvanceGossipRotation{From: 2})
+	l.mustApply("node:m1", &command.ReportGossipVersion{Version: 1})
+	l.mustApply("plan:gossip", &command.AdvanceGossipRotation{From: 1}, &command.AdvanceGossipRotation{From: 2})
 	return l
 }
 
@@ -330,7 +321,7 @@ func TestGolden(t *testing.T) {
 
 func testGolden(t *testing.T, version int) {
 	var records []goldenRecord
-	if err := fsm.Decode(goldenFile(t, version, "log.cbor"), &records); err != nil {
+	if err := table.Decode(goldenFile(t, version, "log.cbor"), &records); err != nil {
 		t.Fatal(err)
 	}
 	digests := strings.Fields(string(goldenFile(t, version, "digests.txt")))
@@ -446,7 +437,7 @@ func writeGolden(t *testing.T) {
 		fmt.Fprintln(&digests, state.Now().Digest())
 	}
 
-	log, err := fsm.Encode(records)
+	log, err := table.Encode(records)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 const (
@@ -13,7 +14,7 @@ const (
 
 func storeAnswer(tx *fsm.Tx, key string, sum []byte, result fsm.Result, refused *fsm.Error) {
 	tx.Requests.Set(&fsm.StoredAnswer{
-		Meta: fsm.Meta{
+		Meta: table.Meta{
 			ID:        key,
 			CreatedAt: tx.At,
 			UpdatedAt: tx.At,

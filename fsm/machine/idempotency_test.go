@@ -8,10 +8,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // request applies a command that belongs to a request.
@@ -29,7 +27,7 @@ func (l *testEnv) request(by, id, sum string, cmd fsm.Command) (fsm.Result, erro
 // refused.
 func TestRequestsHaveOneEffect(t *testing.T) {
 	l := populatedEnv(t)
-	make9 := func(id string) fsm.Command { return &accesscmd.CreateUser{ID: id, Name: "ada"} }
+	make9 := func(id string) fsm.Command { return &command.CreateUser{ID: id, Name: "ada"} }
 	first, err := l.request("user:root", "q1", "s", make9("u9"))
 	if err != nil {
 		t.Fatal(err)
@@ -43,14 +41,14 @@ func TestRequestsHaveOneEffect(t *testing.T) {
 	if _, err := l.request("user:root", "q1", "other", make9("another")); fsm.CodeOf(err) != fsm.Mismatch {
 		t.Errorf("another request under the same id: %v", err)
 	}
-	if _, err := l.request("user:root2", "q1", "other", &accesscmd.CreateUser{ID: "u8", Name: "bob"}); err != nil {
+	if _, err := l.request("user:root2", "q1", "other", &command.CreateUser{ID: "u8", Name: "bob"}); err != nil {
 		t.Errorf("the same id of another user: %v", err)
 	}
 	if _, err := l.request("user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a name that is taken: %v", err)
 	}
 
-	l.mustApply("user:root", &accesscmd.RemoveUser{ID: "u9"})
+	l.mustApply("user:root", &command.RemoveUser{ID: "u9"})
 	if _, err := l.request("user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the repetition of a refused request: %v", err)
 	}
@@ -62,12 +60,12 @@ func TestRequestsHaveOneEffect(t *testing.T) {
 // may have got the right since.
 func TestDeniedRequestsCanBeRepeated(t *testing.T) {
 	l := populatedEnv(t)
-	cmd := &catalogcmd.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"}
+	cmd := &command.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"}
 	if _, err := l.request("user:bu", "q", "s", cmd); fsm.CodeOf(err) != fsm.Denied {
 		t.Fatal(err)
 	}
 
-	l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-bu", Groups: &[]string{access.Operators}})
+	l.mustApply("user:root", &command.UpdateUser{ID: "u-bu", Groups: &[]string{fsm.Operators}})
 	if _, err := l.request("user:bu", "q", "s", cmd); err != nil {
 		t.Error(err)
 	}
@@ -77,7 +75,7 @@ func TestDeniedRequestsCanBeRepeated(t *testing.T) {
 func TestOldAnswersAreDropped(t *testing.T) {
 	l := populatedEnv(t)
 	ask := func(i int) error {
-		_, err := l.request("user:op", fmt.Sprint("q", i), "s", &catalogcmd.CreateSchedule{
+		_, err := l.request("user:op", fmt.Sprint("q", i), "s", &command.CreateSchedule{
 			ID:   fmt.Sprint("s", i),
 			Name: fmt.Sprint("s", i),
 			Cron: "@daily",
@@ -117,7 +115,7 @@ func TestAnswersAreBounded(t *testing.T) {
 	tx := l.state.Begin(0, 0, l.now, "")
 	for i := range 50 {
 		tx.Requests.Set(&fsm.StoredAnswer{
-			Meta: fsm.Meta{ID: fmt.Sprintf("user:x/%06d", 49-i), Index: uint64(i) + 1, CreatedAt: l.now},
+			Meta: table.Meta{ID: fmt.Sprintf("user:x/%06d", 49-i), Index: uint64(i) + 1, CreatedAt: l.now},
 		})
 	}
 
@@ -137,8 +135,8 @@ func TestAnswersAreBounded(t *testing.T) {
 func TestAuditTrail(t *testing.T) {
 	l := populatedEnv(t)
 	for _, cmd := range []fsm.Command{
-		&accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)},
-		&accesscmd.RemoveUser{ID: "nobody"},
+		&command.UpdateUser{ID: "u-op", Enabled: ptr(false)},
+		&command.RemoveUser{ID: "nobody"},
 	} {
 		_, _ = l.try("user:root", cmd)
 	}
@@ -156,8 +154,8 @@ func TestAuditTrail(t *testing.T) {
 	}
 
 	v := l.view()
-	verify := func(change func(fsm.Table[audit.Event])) string {
-		all := v.Events.Fork().(fsm.Table[audit.Event])
+	verify := func(change func(table.Table[fsm.Event])) string {
+		all := v.Events.Fork().(table.Table[fsm.Event])
 		change(all)
 		_, broken := (&fsm.View{Tables: &fsm.Tables{Events: all}}).VerifyChain()
 		return broken
@@ -166,16 +164,16 @@ func TestAuditTrail(t *testing.T) {
 	for e := range v.Events.After(firstEvent(v).ID) { // the oldest row is trusted
 		forged := *e
 		forged.By = "user:eve"
-		if verify(func(t fsm.Table[audit.Event]) { t.Set(&forged) }) != e.ID {
+		if verify(func(t table.Table[fsm.Event]) { t.Set(&forged) }) != e.ID {
 			t.Errorf("the chain is valid although row %s was changed", e.ID)
 		}
-		if e != v.Events.Last() && verify(func(t fsm.Table[audit.Event]) { t.Delete(e.ID) }) == "" {
+		if e != v.Events.Last() && verify(func(t table.Table[fsm.Event]) { t.Delete(e.ID) }) == "" {
 			t.Errorf("the chain is valid although row %s was removed", e.ID)
 		}
 	}
 }
 
-func firstEvent(v *fsm.View) *audit.Event {
+func firstEvent(v *fsm.View) *fsm.Event {
 	for e := range v.Events.All() {
 		return e
 	}

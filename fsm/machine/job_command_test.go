@@ -6,16 +6,14 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/options"
+	"bcm/fsm/command"
 )
 
 func TestJobCommands(t *testing.T) {
-	restore := func(r fsm.Restore, node string) *jobcmd.CreateJob {
-		return &jobcmd.CreateJob{
+	restore := func(r fsm.Restore, node string) *command.CreateJob {
+		return &command.CreateJob{
 			ID:      "j9",
-			Kind:    catalog.RestoreJob,
+			Kind:    fsm.RestoreJob,
 			Backup:  "done",
 			Node:    node,
 			Restore: r,
@@ -33,9 +31,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "verify",
 			by:   "user:bu",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:      "j9",
-				Kind:    catalog.VerifyJob,
+				Kind:    fsm.VerifyJob,
 				Backup:  "done",
 				Percent: 10,
 			},
@@ -46,23 +44,23 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "verify without the right",
 			by:   "user:ru",
-			cmd:  &jobcmd.CreateJob{ID: "j9", Kind: catalog.VerifyJob, Backup: "done"},
+			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.VerifyJob, Backup: "done"},
 			code: fsm.Denied,
 			want: nil,
 		},
 		{
 			name: "another kind",
 			by:   "user:root",
-			cmd:  &jobcmd.CreateJob{ID: "j9", Kind: catalog.ForgetJob, Backup: "done"},
+			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.ForgetJob, Backup: "done"},
 			code: fsm.Invalid,
 			want: nil,
 		},
 		{
 			name: "nothing stored",
 			by:   "user:ru",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:      "j9",
-				Kind:    catalog.RestoreJob,
+				Kind:    fsm.RestoreJob,
 				Backup:  "live",
 				Node:    "b1",
 				Restore: fsm.Restore{Target: "/r"},
@@ -70,7 +68,7 @@ func TestJobCommands(t *testing.T) {
 			code: fsm.Conflict,
 			want: nil,
 		},
-		{"no backup", "user:ru", &jobcmd.CreateJob{ID: "j9", Kind: catalog.RestoreJob, Backup: "x"}, fsm.NotFound, nil},
+		{"no backup", "user:ru", &command.CreateJob{ID: "j9", Kind: fsm.RestoreJob, Backup: "x"}, fsm.NotFound, nil},
 		{"no node", "user:ru", restore(fsm.Restore{Target: "/r"}, ""), fsm.Invalid, nil},
 		{"not a backup manager", "user:ru", restore(fsm.Restore{Target: "/r"}, "s1"), fsm.Invalid, nil},
 		{"a relative target", "user:ru", restore(fsm.Restore{Target: "r"}, "b1"), fsm.Invalid, nil},
@@ -105,7 +103,7 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "too many paths",
 			by:   "user:ru",
-			cmd:  restore(fsm.Restore{Target: "/r", Only: make([]string, options.MaxOnly+1)}, "b1"),
+			cmd:  restore(fsm.Restore{Target: "/r", Only: make([]string, fsm.MaxOnlyPaths+1)}, "b1"),
 			code: fsm.Invalid,
 			want: nil,
 		},
@@ -113,9 +111,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "percent",
 			by:   "user:bu",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:      "j9",
-				Kind:    catalog.VerifyJob,
+				Kind:    fsm.VerifyJob,
 				Backup:  "done",
 				Percent: 101,
 			},
@@ -125,31 +123,31 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "of a repository",
 			by:   "user:bu",
-			cmd:  &jobcmd.CreateJob{ID: "j9", Kind: catalog.VerifyJob, Repository: "web"},
+			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.VerifyJob, Repository: "web"},
 			code: "",
 			want: []string{"+ jobs/j9"},
 		},
 		{
 			name: "of an empty one",
 			by:   "user:bu",
-			cmd:  &jobcmd.CreateJob{ID: "j9", Kind: catalog.VerifyJob, Repository: "db"},
+			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.VerifyJob, Repository: "db"},
 			code: fsm.Conflict,
 			want: nil,
 		},
 		{
 			name: "of none",
 			by:   "user:bu",
-			cmd:  &jobcmd.CreateJob{ID: "j9", Kind: catalog.VerifyJob, Repository: "x"},
+			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.VerifyJob, Repository: "x"},
 			code: fsm.NotFound,
 			want: nil,
 		},
-		{"of nothing", "user:bu", &jobcmd.CreateJob{ID: "j9", Kind: catalog.VerifyJob}, fsm.Invalid, nil},
+		{"of nothing", "user:bu", &command.CreateJob{ID: "j9", Kind: fsm.VerifyJob}, fsm.Invalid, nil},
 		{
 			name: "of both",
 			by:   "user:bu",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.VerifyJob,
+				Kind:       fsm.VerifyJob,
 				Backup:     "done",
 				Repository: "web",
 			},
@@ -159,9 +157,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a restore from a repository",
 			by:   "user:root",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.RestoreJob,
+				Kind:       fsm.RestoreJob,
 				Repository: "web",
 				Snapshot:   "s",
 				AsOf:       startTime,
@@ -174,9 +172,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a restore from a repository without the right to all",
 			by:   "user:ru",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.RestoreJob,
+				Kind:       fsm.RestoreJob,
 				Repository: "web",
 				Snapshot:   "s",
 				Node:       "b1",
@@ -188,9 +186,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a restore as of a time to come",
 			by:   "user:root",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.RestoreJob,
+				Kind:       fsm.RestoreJob,
 				Repository: "web",
 				Snapshot:   "s",
 				AsOf:       startTime.Add(time.Hour),
@@ -203,9 +201,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a verify of a snapshot",
 			by:   "user:root",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.VerifyJob,
+				Kind:       fsm.VerifyJob,
 				Repository: "web",
 				Snapshot:   "s",
 			},
@@ -215,9 +213,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a restore of all",
 			by:   "user:ru",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.RestoreJob,
+				Kind:       fsm.RestoreJob,
 				Repository: "web",
 				Node:       "b1",
 			},
@@ -227,23 +225,23 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a prune of one",
 			by:   "user:op",
-			cmd:  &jobcmd.CreateJob{ID: "j9", Kind: catalog.PruneJob, Backup: "done"},
+			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.PruneJob, Backup: "done"},
 			code: fsm.Invalid,
 			want: nil,
 		},
 		{
 			name: "a prune without the right",
 			by:   "user:bu",
-			cmd:  &jobcmd.CreateJob{ID: "j9", Kind: catalog.PruneJob, Repository: "web"},
+			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.PruneJob, Repository: "web"},
 			code: fsm.Denied,
 			want: nil,
 		},
 		{
 			name: "a copy to nowhere",
 			by:   "user:op",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.CopyJob,
+				Kind:       fsm.CopyJob,
 				Repository: "web",
 				Storage:    "s1",
 			},
@@ -253,9 +251,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a copy from nowhere",
 			by:   "user:op",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.CopyJob,
+				Kind:       fsm.CopyJob,
 				Repository: "web",
 				Node:       "s2",
 			},
@@ -265,9 +263,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a copy to itself",
 			by:   "user:op",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.CopyJob,
+				Kind:       fsm.CopyJob,
 				Repository: "web",
 				Node:       "s1",
 				Storage:    "s1",
@@ -278,9 +276,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a copy to where it does not belong",
 			by:   "user:op",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.CopyJob,
+				Kind:       fsm.CopyJob,
 				Repository: "web",
 				Node:       "s2",
 				Storage:    "s1",
@@ -291,9 +289,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a scrub of nothing",
 			by:   "user:op",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.ScrubJob,
+				Kind:       fsm.ScrubJob,
 				Repository: "web",
 				Node:       "s2",
 			},
@@ -303,9 +301,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a scrub",
 			by:   "user:op",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.ScrubJob,
+				Kind:       fsm.ScrubJob,
 				Repository: "web",
 				Node:       "s1",
 			},
@@ -315,12 +313,12 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a scrub that trims",
 			by:   "user:op",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.ScrubJob,
+				Kind:       fsm.ScrubJob,
 				Repository: "web",
 				Node:       "s1",
-				Trim:       catalog.TrimAll,
+				Trim:       fsm.TrimAll,
 			},
 			code: fsm.Invalid,
 			want: nil,
@@ -328,9 +326,9 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "a copy to no storage",
 			by:   "user:op",
-			cmd: &jobcmd.CreateJob{
+			cmd: &command.CreateJob{
 				ID:         "j9",
-				Kind:       catalog.CopyJob,
+				Kind:       fsm.CopyJob,
 				Repository: "web",
 				Node:       "b1",
 				Storage:    "s1",
@@ -342,24 +340,24 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "",
 			by:   "plan:place",
-			cmd:  &jobcmd.AssignJob{ID: "verify", From: fsm.Queued, Node: "b1"},
+			cmd:  &command.AssignJob{ID: "verify", From: fsm.Queued, Node: "b1"},
 			code: "",
 			want: []string{"~ jobs/verify assigned_at"},
 		},
 		{
 			name: "seen otherwise",
 			by:   "plan:place",
-			cmd:  &jobcmd.AssignJob{ID: "verify", From: fsm.Interrupted, Node: "b1"},
+			cmd:  &command.AssignJob{ID: "verify", From: fsm.Interrupted, Node: "b1"},
 			code: fsm.Conflict,
 			want: nil,
 		},
-		{"unknown", "plan:place", &jobcmd.AssignJob{ID: "x", From: fsm.Queued, Node: "b1"}, fsm.NotFound, nil},
-		{"", "node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1}, "", []string{"~ jobs/restore started_at"}},
-		{"not its node", "node:b1", &jobcmd.StartJob{ID: "restore", Attempt: 1}, fsm.Conflict, nil},
+		{"unknown", "plan:place", &command.AssignJob{ID: "x", From: fsm.Queued, Node: "b1"}, fsm.NotFound, nil},
+		{"", "node:b2", &command.StartJob{ID: "restore", Attempt: 1}, "", []string{"~ jobs/restore started_at"}},
+		{"not its node", "node:b1", &command.StartJob{ID: "restore", Attempt: 1}, fsm.Conflict, nil},
 		{
 			name: "",
 			by:   "node:b2",
-			cmd: &jobcmd.FinishJob{
+			cmd: &command.FinishJob{
 				ID:      "restore",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"},
@@ -370,37 +368,37 @@ func TestJobCommands(t *testing.T) {
 		{
 			name: "no end",
 			by:   "node:b2",
-			cmd:  &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Deleted}},
+			cmd:  &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Deleted}},
 			code: fsm.Invalid,
 			want: nil,
 		},
 		{
 			name: "",
 			by:   "plan:fail",
-			cmd:  &jobcmd.InterruptJob{ID: "restore", Attempt: 1, Reason: "gone"},
+			cmd:  &command.InterruptJob{ID: "restore", Attempt: 1, Reason: "gone"},
 			code: "",
 			want: []string{"~ jobs/restore error: <nil> → gone"},
 		},
-		{"not at work", "plan:fail", &jobcmd.InterruptJob{ID: "verify"}, fsm.Conflict, nil},
-		{"waiting", "user:bu", &jobcmd.CancelJob{ID: "verify"}, "", []string{"~ jobs/verify finished_at"}},
-		{"at work", "user:ru", &jobcmd.CancelJob{ID: "restore"}, "", []string{"~ jobs/restore cancel"}},
-		{"without the right", "user:bu", &jobcmd.CancelJob{ID: "restore"}, fsm.Denied, nil},
-		{"stale", "user:ru", &jobcmd.CancelJob{ID: "restore", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:ru", &jobcmd.CancelJob{ID: "x"}, fsm.NotFound, nil},
+		{"not at work", "plan:fail", &command.InterruptJob{ID: "verify"}, fsm.Conflict, nil},
+		{"waiting", "user:bu", &command.CancelJob{ID: "verify"}, "", []string{"~ jobs/verify finished_at"}},
+		{"at work", "user:ru", &command.CancelJob{ID: "restore"}, "", []string{"~ jobs/restore cancel"}},
+		{"without the right", "user:bu", &command.CancelJob{ID: "restore"}, fsm.Denied, nil},
+		{"stale", "user:ru", &command.CancelJob{ID: "restore", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:ru", &command.CancelJob{ID: "x"}, fsm.NotFound, nil},
 	})
 }
 
 // When somebody asks for a job that only the cluster creates, the error says so.
 func TestInternalJobKinds(t *testing.T) {
 	l := populatedEnv(t)
-	for kind, want := range map[catalog.JobKind]string{
-		catalog.SyncJob:    "only the cluster itself creates",
-		catalog.ForgetJob:  "only the cluster itself creates",
-		catalog.LaunchJob:  "only the cluster itself creates",
-		catalog.CertifyJob: "only the cluster itself creates",
-		"odd":              `"odd" is not one of`,
+	for kind, want := range map[fsm.JobKind]string{
+		fsm.SyncJob:    "only the cluster itself creates",
+		fsm.ForgetJob:  "only the cluster itself creates",
+		fsm.LaunchJob:  "only the cluster itself creates",
+		fsm.CertifyJob: "only the cluster itself creates",
+		"odd":          `"odd" is not one of`,
 	} {
-		_, err := l.try("user:root", &jobcmd.CreateJob{ID: "j9", Kind: kind})
+		_, err := l.try("user:root", &command.CreateJob{ID: "j9", Kind: kind})
 		if fsm.CodeOf(err) != fsm.Invalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", kind, err)
 		}

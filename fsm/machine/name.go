@@ -6,12 +6,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/check"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/errcode"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 )
@@ -25,16 +20,16 @@ func checkNewName(cmd fsm.Command) error {
 		return nil
 	}
 
-	_, createsGroup := cmd.(*accesscmd.CreateGroup)
-	_, updatesGroup := cmd.(*accesscmd.UpdateGroup)
+	_, createsGroup := cmd.(*command.CreateGroup)
+	_, updatesGroup := cmd.(*command.UpdateGroup)
 	name := c.NewName()
-	if (createsGroup || updatesGroup) && access.IsBuiltInServerGroup(name) {
-		return errcode.InvalidField("name",
+	if (createsGroup || updatesGroup) && fsm.IsBuiltInServerGroup(name) {
+		return fsm.InvalidField("name",
 			"must not be %s: every SEP sesam server has a group of that name, with its own rights",
 			name)
 	}
 
-	return check.Unambiguous(c.NewName())
+	return fsm.CheckUnambiguous(c.NewName())
 }
 
 // CheckLookalikeName returns an error if a command gives an object a name that looks like that of
@@ -42,29 +37,29 @@ func checkNewName(cmd fsm.Command) error {
 // into the log, never when one is applied, so that existing objects with such names stay valid.
 func CheckLookalikeName(v *fsm.View, cmd fsm.Command) error {
 	switch c := cmd.(type) {
-	case *accesscmd.CreateUser:
+	case *command.CreateUser:
 		if servers := sesamsync.ServersReserving(v.Tables, c.Name); len(servers) > 0 {
-			return errcode.InvalidField("name", "must not be %s: the SEP sesam server %s has an account of that name, "+
+			return fsm.InvalidField("name", "must not be %s: the SEP sesam server %s has an account of that name, "+
 				"which the cluster never changes; choose another name", c.Name, v.NodeName(servers[0]))
 		}
 		return checkLookalike(v.Users, "user", c.ID, c.Name)
-	case *accesscmd.CreateGroup:
+	case *command.CreateGroup:
 		return checkLookalike(v.Groups, "group", c.ID, c.Name)
-	case *accesscmd.UpdateGroup:
+	case *command.UpdateGroup:
 		return checkLookalike(v.Groups, "group", c.ID, c.NewName())
-	case *catalogcmd.CreateClient:
+	case *command.CreateClient:
 		return checkLookalike(v.Clients, "client", c.ID, c.Name)
-	case *catalogcmd.UpdateClient:
+	case *command.UpdateClient:
 		return checkLookalike(v.Clients, "client", c.ID, c.NewName())
-	case *tokencmd.CreateToken: // may enrol a new client
+	case *command.CreateToken: // may enrol a new client
 		return checkLookalike(v.Clients, "client", "", c.NewName())
-	case *catalogcmd.CreateTask:
+	case *command.CreateTask:
 		return checkLookalike(v.Tasks, "task", c.ID, c.Name)
-	case *catalogcmd.UpdateTask:
+	case *command.UpdateTask:
 		return checkLookalike(v.Tasks, "task", c.ID, c.NewName())
-	case *catalogcmd.CreateSchedule:
+	case *command.CreateSchedule:
 		return checkLookalike(v.Schedules, "schedule", c.ID, c.Name)
-	case *catalogcmd.UpdateSchedule:
+	case *command.UpdateSchedule:
 		return checkLookalike(v.Schedules, "schedule", c.ID, c.NewName())
 	}
 
@@ -73,7 +68,7 @@ func CheckLookalikeName(v *fsm.View, cmd fsm.Command) error {
 
 // checkLookalike returns an error if a name looks like that of a row with another id. Equal names
 // are left to [fsm.CheckNameFree], and a row may keep its name.
-func checkLookalike[T any](t fsm.Table[T], noun, id, name string) error {
+func checkLookalike[T any](t table.Table[T], noun, id, name string) error {
 	row, ok := t.Get(id)
 	if name == "" || ok && t.Label(row) == name {
 		return nil

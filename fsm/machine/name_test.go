@@ -6,13 +6,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
@@ -21,21 +15,21 @@ import (
 func TestMistakableNamesAreRefused(t *testing.T) {
 	l := populatedEnv(t)
 	for name, cmd := range map[string]fsm.Command{
-		"a client":  &catalogcmd.CreateClient{ID: "c9", Name: "-1"},
-		"a group":   &accesscmd.CreateGroup{ID: "g9", Name: "*"},
-		"a server":  &sesamcmd.AddServer{ID: "v9", Name: "-"},
-		"a node":    &gridcmd.JoinNode{Node: grid.NewNode{ID: "n9", Name: "--json"}},
-		"a renamed": &catalogcmd.UpdateClient{ID: "c1", Name: ptr("-1")},
+		"a client":  &command.CreateClient{ID: "c9", Name: "-1"},
+		"a group":   &command.CreateGroup{ID: "g9", Name: "*"},
+		"a server":  &command.AddServer{ID: "v9", Name: "-"},
+		"a node":    &command.JoinNode{Node: fsm.NewNode{ID: "n9", Name: "--json"}},
+		"a renamed": &command.UpdateClient{ID: "c1", Name: ptr("-1")},
 	} {
 		if _, err := NewEntry(context.Background(), "user:root", cmd); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 
-	old := &catalogcmd.CreateClient{
+	old := &command.CreateClient{
 		ID:         "c9",
 		Name:       "-1",
-		Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")},
+		Repository: fsm.NewRepository{ID: "r9", Password: []byte("sealed")},
 	}
 	if _, err := l.apply(fsm.Entry{Kind: KindOf(old), By: "user:op", Body: table.MustEncode(old)}); err != nil {
 		t.Errorf("an entry of an older log: %v", err)
@@ -43,8 +37,8 @@ func TestMistakableNamesAreRefused(t *testing.T) {
 
 	l.mustApply(
 		"user:op",
-		&catalogcmd.UpdateClient{ID: "c9", Address: ptr("10.1.1.9")},
-		&catalogcmd.UpdateClient{ID: "c9", Name: ptr("one")},
+		&command.UpdateClient{ID: "c9", Address: ptr("10.1.1.9")},
+		&command.UpdateClient{ID: "c9", Name: ptr("one")},
 	)
 
 	checkInvariants(l)
@@ -55,15 +49,15 @@ func TestLookalikesAreRefused(t *testing.T) {
 	l := populatedEnv(t)
 	l.mustApply(
 		"user:op",
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:         "c8",
 			Name:       "WEB-1",
-			Repository: catalog.NewRepository{ID: "r8", Password: []byte("sealed")},
+			Repository: fsm.NewRepository{ID: "r8", Password: []byte("sealed")},
 		},
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:         "c9",
 			Name:       "J\u00fcrgen",
-			Repository: catalog.NewRepository{ID: "r9", Password: []byte("sealed")},
+			Repository: fsm.NewRepository{ID: "r9", Password: []byte("sealed")},
 		},
 	)
 
@@ -73,23 +67,23 @@ func TestLookalikesAreRefused(t *testing.T) {
 		cmd  fsm.Command
 		code fsm.Code
 	}{
-		"another case":           {&catalogcmd.CreateClient{ID: "c7", Name: "Web-1"}, fsm.Conflict},
-		"another way to store ü": {&catalogcmd.CreateClient{ID: "c7", Name: "Ju\u0308rgen"}, fsm.Conflict},
-		"both":                   {&catalogcmd.CreateClient{ID: "c7", Name: "JU\u0308RGEN"}, fsm.Conflict},
+		"another case":           {&command.CreateClient{ID: "c7", Name: "Web-1"}, fsm.Conflict},
+		"another way to store ü": {&command.CreateClient{ID: "c7", Name: "Ju\u0308rgen"}, fsm.Conflict},
+		"both":                   {&command.CreateClient{ID: "c7", Name: "JU\u0308RGEN"}, fsm.Conflict},
 		"to enrol a client": {
-			cmd:  &tokencmd.CreateToken{Enrolment: &catalog.Enrolment{New: &catalog.NewClient{Name: "web-1"}}},
+			cmd:  &command.CreateToken{Enrolment: &fsm.Enrolment{New: &fsm.NewClient{Name: "web-1"}}},
 			code: fsm.Conflict,
 		},
-		"a user":                  {&accesscmd.CreateUser{ID: "u7", Name: strings.ToUpper(user.Name)}, fsm.Conflict},
-		"a group":                 {&accesscmd.CreateGroup{ID: "g7", Name: strings.ToUpper(group.Name)}, fsm.Conflict},
-		"renamed to a lookalike":  {&catalogcmd.UpdateClient{ID: "c9", Name: ptr("web-1")}, fsm.Conflict},
-		"renamed to another case": {&catalogcmd.UpdateClient{ID: "c8", Name: ptr("web-1")}, ""},
-		"an unchanged name":       {&catalogcmd.UpdateClient{ID: "c8", Name: ptr("WEB-1")}, ""},
-		"no name":                 {&catalogcmd.UpdateClient{ID: "c8"}, ""},
-		"the beginning of a name": {&catalogcmd.CreateClient{ID: "c7", Name: "web"}, ""},
-		"a longer name":           {&catalogcmd.CreateClient{ID: "c7", Name: "web-10"}, ""},
+		"a user":                  {&command.CreateUser{ID: "u7", Name: strings.ToUpper(user.Name)}, fsm.Conflict},
+		"a group":                 {&command.CreateGroup{ID: "g7", Name: strings.ToUpper(group.Name)}, fsm.Conflict},
+		"renamed to a lookalike":  {&command.UpdateClient{ID: "c9", Name: ptr("web-1")}, fsm.Conflict},
+		"renamed to another case": {&command.UpdateClient{ID: "c8", Name: ptr("web-1")}, ""},
+		"an unchanged name":       {&command.UpdateClient{ID: "c8", Name: ptr("WEB-1")}, ""},
+		"no name":                 {&command.UpdateClient{ID: "c8"}, ""},
+		"the beginning of a name": {&command.CreateClient{ID: "c7", Name: "web"}, ""},
+		"a longer name":           {&command.CreateClient{ID: "c7", Name: "web-10"}, ""},
 		// refused when it is applied, so that a retry gets the first result
-		"an equal name": {cmd: &catalogcmd.CreateClient{ID: "c7", Name: "WEB-1"}, code: ""},
+		"an equal name": {cmd: &command.CreateClient{ID: "c7", Name: "WEB-1"}, code: ""},
 	} {
 		if err := CheckLookalikeName(l.view(), c.cmd); fsm.CodeOf(err) != c.code {
 			t.Errorf("%s: %v, want %q", what, err, c.code)

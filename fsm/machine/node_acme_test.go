@@ -6,16 +6,13 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/run"
+	"bcm/fsm/command"
 )
 
 const acmeDirectory = "https://ca.example/dir"
 
 // recordACME records a result of requesting a certificate for two domains.
-func (l *testEnv) recordACME(cmd certcmd.RecordACME) grid.ACME {
+func (l *testEnv) recordACME(cmd command.RecordACME) fsm.ACME {
 	l.t.Helper()
 	cmd.Directory = acmeDirectory
 	cmd.Domains = []string{"a.example.org", "b.example.org"}
@@ -30,31 +27,31 @@ func TestExternalAuthority(t *testing.T) {
 		t.Fatalf("before all: %+v", is)
 	}
 
-	is = l.recordACME(certcmd.RecordACME{RequestStarted: true})
-	if is.DueAt() != l.now.Add(certcmd.ACMEMinDelay) || is.Failures != 0 {
+	is = l.recordACME(command.RecordACME{RequestStarted: true})
+	if is.DueAt() != l.now.Add(command.ACMEMinDelay) || is.Failures != 0 {
 		t.Errorf("a try that is broken off is not made again at once: %+v", is)
 	}
-	is = l.recordACME(certcmd.RecordACME{Account: []byte("sealed"), Tokens: map[string]string{"a.example.org": "t"}})
+	is = l.recordACME(command.RecordACME{Account: []byte("sealed"), Tokens: map[string]string{"a.example.org": "t"}})
 	if string(is.Account) != "sealed" || is.Tokens["a.example.org"] != "t" || is.RetryAt == 0 {
 		t.Errorf("the account: %+v", is)
 	}
 
-	is = l.recordACME(certcmd.RecordACME{Error: strings.Repeat("x", 2*run.MaxMessage)})
+	is = l.recordACME(command.RecordACME{Error: strings.Repeat("x", 2*fsm.MaxMessage)})
 	if is.Failures != 1 ||
-		len(is.Error) > run.MaxMessage ||
+		len(is.Error) > fsm.MaxMessage ||
 		len(is.Tokens) > 0 ||
-		is.DueAt() != l.now.Add(certcmd.ACMEMinDelay) {
+		is.DueAt() != l.now.Add(command.ACMEMinDelay) {
 		t.Errorf("after a failure: %+v", is)
 	}
 
 	until := l.now.Add(48 * time.Hour)
-	is = l.recordACME(certcmd.RecordACME{Error: "x", NotBefore: until})
+	is = l.recordACME(command.RecordACME{Error: "x", NotBefore: until})
 	if is.Failures != 2 || is.DueAt() != until {
 		t.Errorf("an authority that says when: %+v", is)
 	}
 
 	cert := l.pairFor("p1").Certificate
-	is = l.recordACME(certcmd.RecordACME{Certificate: &cert})
+	is = l.recordACME(command.RecordACME{Certificate: &cert})
 	if is.Failures != 0 ||
 		is.Error != "" ||
 		is.Certificate.Directory != acmeDirectory ||
@@ -62,18 +59,18 @@ func TestExternalAuthority(t *testing.T) {
 		t.Errorf("signed: %+v", is)
 	}
 
-	is = l.recordACME(certcmd.RecordACME{Error: "x"})
+	is = l.recordACME(command.RecordACME{Error: "x"})
 	if is.Certificate == nil || is.Failures != 1 {
 		t.Errorf("a failure takes the certificate: %+v", is)
 	}
 
-	l.mustApply("system:acme", &certcmd.RecordACME{Directory: acmeDirectory, Domains: []string{"c.example.org"}})
+	l.mustApply("system:acme", &command.RecordACME{Directory: acmeDirectory, Domains: []string{"c.example.org"}})
 	is = l.view().ACME()
 	if is.Certificate != nil || is.Failures != 0 || string(is.Account) != "sealed" {
 		t.Errorf("other domains: %+v", is)
 	}
 
-	l.mustApply("system:acme", &certcmd.RecordACME{
+	l.mustApply("system:acme", &command.RecordACME{
 		Directory: "https://other.example/dir",
 		Domains:   []string{"c.example.org"},
 	})
@@ -82,13 +79,13 @@ func TestExternalAuthority(t *testing.T) {
 		t.Errorf("another authority: %+v", is)
 	}
 
-	for what, bad := range map[string]*certcmd.RecordACME{
+	for what, bad := range map[string]*command.RecordACME{
 		"nobody":      {Domains: []string{"x"}},
 		"for nothing": {Directory: acmeDirectory},
 		"half a pair": {
 			Directory:   acmeDirectory,
 			Domains:     []string{"x"},
-			Certificate: &grid.Certificate{PEM: []byte("x")},
+			Certificate: &fsm.Certificate{PEM: []byte("x")},
 		},
 	} {
 		if _, err := l.try("system:acme", bad); fsm.CodeOf(err) != fsm.Invalid {
@@ -96,18 +93,18 @@ func TestExternalAuthority(t *testing.T) {
 		}
 	}
 
-	_, err := l.try("user:root", &certcmd.RecordACME{Directory: acmeDirectory, Domains: []string{"x"}})
+	_, err := l.try("user:root", &command.RecordACME{Directory: acmeDirectory, Domains: []string{"x"}})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by a user: %v", err)
 	}
-	if _, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.ACMESetting}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := l.try("user:root", &command.PutSetting{Name: fsm.ACMESetting}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("as a whole: %v", err)
 	}
 
 	var last time.Duration
 	for failures := range 40 {
-		pause := certcmd.ACMERetryDelay(failures + 1)
-		if pause < last || pause < certcmd.ACMEMinDelay || pause > certcmd.ACMEMaxDelay {
+		pause := command.ACMERetryDelay(failures + 1)
+		if pause < last || pause < command.ACMEMinDelay || pause > command.ACMEMaxDelay {
 			t.Errorf("after %d failures: %s", failures+1, pause)
 		}
 		last = pause

@@ -7,57 +7,50 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/bucketcmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/usage"
 )
 
 func init() {
 	addGoldenStep("buckets", func(l *testEnv) {
 		l.fillBucket()
-		l.mustApply("user:op", &bucketcmd.AcknowledgeTampering{ID: "store"}, &jobcmd.CreateJob{
+		l.mustApply("user:op", &command.AcknowledgeTampering{ID: "store"}, &command.CreateJob{
 			ID:         "full-scrub",
-			Kind:       catalog.ScrubJob,
+			Kind:       fsm.ScrubJob,
 			Repository: "r-cloud",
 			Node:       "k1",
 			Full:       true,
 		})
 
-		l.mustApply("user:root", &gridcmd.RemoveNode{ID: "k1", Force: true})
+		l.mustApply("user:root", &command.RemoveNode{ID: "k1", Force: true})
 		l.joinBucket("k2")
 		l.mustApply("plan:elect", l.election("k2"))
-		l.mustApply("user:root", &gridcmd.RemoveNode{ID: "k2", Force: true}, &bucketcmd.RemoveBucket{ID: "store"})
+		l.mustApply("user:root", &command.RemoveNode{ID: "k2", Force: true}, &command.RemoveBucket{ID: "store"})
 	})
 }
 
 // bucketReport returns a report of the bucket "store", which somebody has tampered with.
-func bucketReport() *bucketcmd.ReportBucket {
-	return &bucketcmd.ReportBucket{Report: bucket.Report{
+func bucketReport() *command.ReportBucket {
+	return &command.ReportBucket{Report: fsm.BucketReport{
 		StoreID:   "store",
-		Location:  bucket.Location{Endpoint: "https://s3.example.org", Name: "backups", Prefix: "bcm/"},
-		Prices:    bucket.Prices{Currency: "EUR", Storage: 5.99},
-		Check:     bucket.Check{At: startTime, Capabilities: bucket.Capabilities{ObjectLock: true}},
-		Locks:     bucket.Locks{Mode: bucket.Compliance, Period: time.Hour, FirstEnd: startTime.Add(time.Hour)},
-		Tampering: bucket.Tampering{LastSeen: startTime, Objects: 1, Examples: []string{"blobs/r-cloud/p1"}},
+		Location:  fsm.BucketLocation{Endpoint: "https://s3.example.org", Name: "backups", Prefix: "bcm/"},
+		Prices:    fsm.BucketPrices{Currency: "EUR", Storage: 5.99},
+		Check:     fsm.BucketCheck{At: startTime, Capabilities: fsm.BucketCapabilities{ObjectLock: true}},
+		Locks:     fsm.BucketLocks{Mode: fsm.ComplianceLock, Period: time.Hour, FirstEnd: startTime.Add(time.Hour)},
+		Tampering: fsm.Tampering{LastSeen: startTime, Objects: 1, Examples: []string{"blobs/r-cloud/p1"}},
 	}}
 }
 
 // joinBucket adds a storage that reports the bucket "store".
 func (l *testEnv) joinBucket(id string) {
 	l.t.Helper()
-	l.join(id, grid.RoleStorage)
+	l.join(id, fsm.RoleStorage)
 	l.mustApply("node:"+id, bucketReport())
 }
 
-func (l *testEnv) election(node string) *bucketcmd.ElectOwner {
+func (l *testEnv) election(node string) *command.ElectOwner {
 	b, _ := l.view().Buckets.Get("store")
-	return &bucketcmd.ElectOwner{ID: b.ID, Node: node, From: b.Fence}
+	return &command.ElectOwner{ID: b.ID, Node: node, From: b.Fence}
 }
 
 // fillBucket adds k1 as the owner of the bucket "store", which has a backup in repository r-cloud.
@@ -65,30 +58,30 @@ func (l *testEnv) fillBucket() {
 	l.t.Helper()
 	l.joinBucket("k1")
 	l.mustApply("plan:elect", l.election("k1"))
-	l.mustApply("user:root", &catalogcmd.CreateClient{
+	l.mustApply("user:root", &command.CreateClient{
 		ID:         "c-cloud",
 		Name:       "cloud",
-		Repository: catalog.NewRepository{ID: "r-cloud", Password: []byte("sealed")},
-	}, &catalogcmd.CreateBackup{ID: "in-cloud", Client: "cloud", Source: &fsm.Source{Paths: []string{"/x"}}})
+		Repository: fsm.NewRepository{ID: "r-cloud", Password: []byte("sealed")},
+	}, &command.CreateBackup{ID: "in-cloud", Client: "cloud", Source: &fsm.Source{Paths: []string{"/x"}}})
 
-	l.mustApply("plan:test", &catalogcmd.PutAssignment{Client: "c-cloud", Storages: []string{"k1"}},
-		&catalogcmd.AssignBackup{
+	l.mustApply("plan:test", &command.PutAssignment{Client: "c-cloud", Storages: []string{"k1"}},
+		&command.AssignBackup{
 			ID:       "in-cloud",
 			From:     fsm.Queued,
 			Node:     "b1",
 			Storages: []string{"k1"},
 		})
 
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &command.FinishBackup{
 		ID:      "in-cloud",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-cloud"},
 	})
 
-	l.mustApply("node:k1", &catalogcmd.ReportUsage{Reports: []usage.Report{{
+	l.mustApply("node:k1", &command.ReportUsage{Reports: []fsm.UsageReport{{
 		Repository: "r-cloud",
 		Blobs:      3,
-		Bucket:     bucket.Share{Locked: 7},
+		Bucket:     fsm.BucketShare{Locked: 7},
 	}}})
 }
 
@@ -101,7 +94,7 @@ func bucketEnv(t *testing.T) *testEnv {
 }
 
 func TestBucketCommandsAreRefused(t *testing.T) {
-	report := func(change func(r *bucket.Report)) func(*testEnv) fsm.Command {
+	report := func(change func(r *fsm.BucketReport)) func(*testEnv) fsm.Command {
 		return func(*testEnv) fsm.Command {
 			c := bucketReport()
 			change(&c.Report)
@@ -112,8 +105,8 @@ func TestBucketCommandsAreRefused(t *testing.T) {
 
 	always := func(c fsm.Command) func(*testEnv) fsm.Command { return func(*testEnv) fsm.Command { return c } }
 	removeAll := func(l *testEnv) fsm.Command {
-		l.mustApply("user:root", &gridcmd.RemoveNode{ID: "k1", Force: true}, &gridcmd.RemoveNode{ID: "k2", Force: true})
-		return &bucketcmd.RemoveBucket{ID: "store"}
+		l.mustApply("user:root", &command.RemoveNode{ID: "k1", Force: true}, &command.RemoveNode{ID: "k2", Force: true})
+		return &command.RemoveBucket{ID: "store"}
 	}
 
 	for name, c := range map[string]struct {
@@ -124,10 +117,10 @@ func TestBucketCommandsAreRefused(t *testing.T) {
 	}{
 		"report of a backup manager": {"node:b1", always(bucketReport()), fsm.Denied, "not a storage"},
 		"report without an id": {
-			"node:k1", report(func(r *bucket.Report) { r.StoreID = "" }), fsm.Invalid, "store",
+			"node:k1", report(func(r *fsm.BucketReport) { r.StoreID = "" }), fsm.Invalid, "store",
 		},
 		"impossible price": {
-			"node:k1", report(func(r *bucket.Report) { r.Prices.Reads = math.Inf(1) }), fsm.Invalid, "prices",
+			"node:k1", report(func(r *fsm.BucketReport) { r.Prices.Reads = math.Inf(1) }), fsm.Invalid, "prices",
 		},
 		"living owner": {
 			"plan:elect", func(l *testEnv) fsm.Command { return l.election("k2") }, fsm.Conflict, "online",
@@ -136,13 +129,13 @@ func TestBucketCommandsAreRefused(t *testing.T) {
 			"plan:elect", func(l *testEnv) fsm.Command { return l.election("s1") }, fsm.Conflict, "does not use",
 		},
 		"late election": {
-			"plan:elect", always(&bucketcmd.ElectOwner{ID: "store", Node: "k2"}), fsm.Conflict, "changed",
+			"plan:elect", always(&command.ElectOwner{ID: "store", Node: "k2"}), fsm.Conflict, "changed",
 		},
 		"usage of a second node": {
-			"node:k2", always(&catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r-cloud", Blobs: 3}}}),
+			"node:k2", always(&command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r-cloud", Blobs: 3}}}),
 			fsm.Conflict, "not the owner",
 		},
-		"bucket in use":       {"user:root", always(&bucketcmd.RemoveBucket{ID: "store"}), fsm.Conflict, "drain"},
+		"bucket in use":       {"user:root", always(&command.RemoveBucket{ID: "store"}), fsm.Conflict, "drain"},
 		"giving up backups":   {"user:op", removeAll, fsm.Denied, "backups:delete"},
 		"full verification":   {"user:root", always(fullVerification), fsm.Invalid, "full"},
 		"acknowledging twice": {"user:op", acknowledgeOnce, fsm.Conflict, "nothing to acknowledge"},
@@ -163,22 +156,22 @@ func TestBucketCommandsAreRefused(t *testing.T) {
 	}
 }
 
-var fullVerification = &jobcmd.CreateJob{
+var fullVerification = &command.CreateJob{
 	ID:     "j",
-	Kind:   catalog.VerifyJob,
+	Kind:   fsm.VerifyJob,
 	Backup: "in-cloud",
 	Full:   true,
 }
 
 func acknowledgeOnce(l *testEnv) fsm.Command {
-	l.mustApply("user:op", &bucketcmd.AcknowledgeTampering{ID: "store"})
-	return &bucketcmd.AcknowledgeTampering{ID: "store"}
+	l.mustApply("user:op", &command.AcknowledgeTampering{ID: "store"})
+	return &command.AcknowledgeTampering{ID: "store"}
 }
 
 func TestOnlyTheOwnersReportCounts(t *testing.T) {
 	l := bucketEnv(t)
 	l.joinBucket("k2")
-	l.mustApply("user:op", &bucketcmd.AcknowledgeTampering{ID: "store"})
+	l.mustApply("user:op", &command.AcknowledgeTampering{ID: "store"})
 
 	again := bucketReport()
 	again.Report.Tampering.LastSeen = l.now
@@ -208,13 +201,13 @@ func TestCapacityOfBuckets(t *testing.T) {
 		node           string
 		reported, want fsm.Capacity
 	}{
-		{"k1", grid.PendingBucket, fsm.Capacity{}},
-		{"k1", fsm.Capacity{Total: bucket.Unlimited, Used: 5, Free: bucket.Unlimited - 5}, fsm.Capacity{Used: 5}},
+		{"k1", fsm.PendingBucket, fsm.Capacity{}},
+		{"k1", fsm.Capacity{Total: fsm.UnlimitedBucket, Used: 5, Free: fsm.UnlimitedBucket - 5}, fsm.Capacity{Used: 5}},
 		{"k1", limited, limited},
-		{"k1", grid.PendingBucket, limited}, // a restart
+		{"k1", fsm.PendingBucket, limited}, // a restart
 		{"k2", limited, fsm.Capacity{}},
 	} {
-		l.mustApply("node:"+step.node, &gridcmd.ReportNode{ID: step.node, Capacity: step.reported})
+		l.mustApply("node:"+step.node, &command.ReportNode{ID: step.node, Capacity: step.reported})
 		if n, _ := l.view().Nodes.Get(step.node); n.Capacity != step.want {
 			t.Errorf("%s reported %+v: got %+v, want %+v", step.node, step.reported, n.Capacity, step.want)
 		}
@@ -226,7 +219,7 @@ func TestFencesOfBucketsGrow(t *testing.T) {
 	l := bucketEnv(t)
 	older := l.view()
 
-	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "k1", Force: true})
+	l.mustApply("user:root", &command.RemoveNode{ID: "k1", Force: true})
 	l.joinBucket("k2")
 	l.mustApply("plan:elect", l.election("k2"))
 

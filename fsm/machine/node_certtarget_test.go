@@ -7,16 +7,13 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/setting"
+	"bcm/fsm/table"
 )
 
 // managerPair returns the command that gives manager m1 a certificate for thirty days.
-func (l *testEnv) managerPair(id string) *certcmd.InstallKeyPair {
+func (l *testEnv) managerPair(id string) *command.InstallKeyPair {
 	cmd := l.pairFor(id)
 	cmd.Certificate.Node = "m1"
 	return cmd
@@ -32,21 +29,21 @@ func TestManagerGetsCertificate(t *testing.T) {
 	l := serverEnv(t)
 	before := l.node("m1")
 	l.mustApply("user:adm", l.managerPair("p1"))
-	l.mustApply("plan:certify", &jobcmd.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "m1"})
+	l.mustApply("plan:certify", &command.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "m1"})
 	orders := dispatch.Orders(l.view(), "m1").Items
 
 	at := slices.IndexFunc(orders, func(o fsm.Order) bool { return o.Kind == fsm.CertifyOrder })
 	if at < 0 ||
-		orders[at].Role != grid.RoleManager ||
+		orders[at].Role != fsm.RoleManager ||
 		orders[at].Pair == nil ||
 		string(orders[at].Pair.Sealed) != "sealed" ||
 		len(orders[at].Servers) > 0 {
 		t.Fatalf("orders: %+v", orders)
 	}
 
-	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("node:m1", &command.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	n, c := l.node("m1"), l.certificate("p1")
-	if n.KeyPair != (grid.KeyPairState{Certificate: "p1"}) ||
+	if n.KeyPair != (fsm.KeyPairState{Certificate: "p1"}) ||
 		n.Certificate != before.Certificate ||
 		n.NotAfter != before.NotAfter {
 		t.Errorf("the manager: %+v", n)
@@ -78,9 +75,9 @@ func TestManagerGetsCertificate(t *testing.T) {
 
 	// The manager renews its member certificate long after the HTTPS certificate has
 	// expired.
-	l.now = l.now.Add(40 * setting.Day)
-	l.mustApply("node:m1", &certcmd.IssueCertificate{
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "next-m1"}, Node: "m1", NotAfter: l.now.Add(setting.Day)},
+	l.now = l.now.Add(40 * fsm.Day)
+	l.mustApply("node:m1", &command.IssueCertificate{
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "next-m1"}, Node: "m1", NotAfter: l.now.Add(fsm.Day)},
 	})
 
 	if l.certificate("p3") == nil || l.certificate("cert-m1") != nil {
@@ -95,8 +92,8 @@ func TestCertificateTargets(t *testing.T) {
 	l.addAgent()
 
 	for id, want := range map[string]string{
-		"v1":     grid.RoleSesam,
-		"m1":     grid.RoleManager,
+		"v1":     fsm.RoleSesam,
+		"m1":     fsm.RoleManager,
 		"b1":     "",
 		"h1":     "",
 		"nobody": "",
@@ -107,15 +104,15 @@ func TestCertificateTargets(t *testing.T) {
 		}
 	}
 
-	_, err := l.try("user:adm", &certcmd.InstallKeyPair{
+	_, err := l.try("user:adm", &command.InstallKeyPair{
 		Job:         "j",
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "p"}, Node: "b1"},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "p"}, Node: "b1"},
 	})
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(fmt.Sprint(err), "renews") {
 		t.Errorf("a node that renews its certificate itself: %v", err)
 	}
 
-	for wave, want := range map[string]int{grid.RoleSesam: 1, grid.RoleManager: 1} {
+	for wave, want := range map[string]int{fsm.RoleSesam: 1, fsm.RoleManager: 1} {
 		got := 0
 		for h := range l.view().CertificateTargets(wave) {
 			if got++; h.InstallerRole() != wave {
@@ -128,16 +125,16 @@ func TestCertificateTargets(t *testing.T) {
 		}
 	}
 
-	l.join("m2", grid.RoleManager)
+	l.join("m2", fsm.RoleManager)
 	cmd := l.managerPair("gone")
 	cmd.Certificate.Node = "m2"
 	l.mustApply("user:adm", cmd)
-	l.mustApply("plan:certify", &jobcmd.AssignJob{ID: "job-gone", From: fsm.Queued, Node: "m1"})
-	l.mustApply("user:adm", &gridcmd.RemoveNode{ID: "m2", Force: true})
+	l.mustApply("plan:certify", &command.AssignJob{ID: "job-gone", From: fsm.Queued, Node: "m1"})
+	l.mustApply("user:adm", &command.RemoveNode{ID: "m2", Force: true})
 
 	if l.certificate("gone") != nil {
 		t.Error("the key of a removed manager is still stored")
 	}
 
-	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "job-gone", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	l.mustApply("node:m1", &command.FinishJob{ID: "job-gone", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 }

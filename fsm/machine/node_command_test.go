@@ -6,25 +6,23 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 func TestNodeCommands(t *testing.T) {
 	l := populatedEnv(t)
-	joining := func(change func(*gridcmd.JoinNode)) *gridcmd.JoinNode {
-		c := l.joining("n9", "jt", "jt-hash", grid.RoleBackupManager)
+	joining := func(change func(*command.JoinNode)) *command.JoinNode {
+		c := l.joining("n9", "jt", "jt-hash", fsm.RoleBackupManager)
 		if change != nil {
 			change(c)
 		}
 		return c
 	}
 
-	cert := func(id, node string) *certcmd.IssueCertificate {
-		return &certcmd.IssueCertificate{
-			Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: node, NotAfter: startTime.Add(48 * time.Hour)},
+	cert := func(id, node string) *command.IssueCertificate {
+		return &command.IssueCertificate{
+			Certificate: fsm.Certificate{Meta: table.Meta{ID: id}, Node: node, NotAfter: startTime.Add(48 * time.Hour)},
 		}
 	}
 
@@ -39,59 +37,59 @@ func TestNodeCommands(t *testing.T) {
 		{
 			name: "wrong secret",
 			by:   "system:join",
-			cmd:  joining(func(c *gridcmd.JoinNode) { c.Secret = []byte("x") }),
+			cmd:  joining(func(c *command.JoinNode) { c.Secret = []byte("x") }),
 			code: fsm.Unauthorized,
 			want: nil,
 		},
-		{"no such token", "system:join", joining(func(c *gridcmd.JoinNode) { c.Token = "x" }), fsm.Unauthorized, nil},
+		{"no such token", "system:join", joining(func(c *command.JoinNode) { c.Token = "x" }), fsm.Unauthorized, nil},
 		{
 			name: "a session is no join token",
 			by:   "system:join",
-			cmd:  joining(func(c *gridcmd.JoinNode) { c.Token, c.Secret = "ses", []byte("ses-hash") }),
+			cmd:  joining(func(c *command.JoinNode) { c.Token, c.Secret = "ses", []byte("ses-hash") }),
 			code: fsm.Unauthorized,
 			want: nil,
 		},
 		{
 			name: "a role too many",
 			by:   "system:join",
-			cmd: joining(func(c *gridcmd.JoinNode) {
-				c.Node.Roles = []string{grid.RoleBackupManager, grid.RoleManager}
+			cmd: joining(func(c *command.JoinNode) {
+				c.Node.Roles = []string{fsm.RoleBackupManager, fsm.RoleManager}
 			}),
 			code: fsm.Denied,
 			want: nil,
 		},
-		{"no role", "system:join", joining(func(c *gridcmd.JoinNode) { c.Node.Roles = nil }), fsm.Denied, nil},
+		{"no role", "system:join", joining(func(c *command.JoinNode) { c.Node.Roles = nil }), fsm.Denied, nil},
 		{
 			name: "name taken",
 			by:   "system:join",
-			cmd:  joining(func(c *gridcmd.JoinNode) { c.Node.Name = "name-b1" }),
+			cmd:  joining(func(c *command.JoinNode) { c.Node.Name = "name-b1" }),
 			code: fsm.Conflict,
 			want: nil,
 		},
 		{
 			name: "certificate taken",
 			by:   "system:join",
-			cmd:  joining(func(c *gridcmd.JoinNode) { c.Certificate.ID = "cert-b1" }),
+			cmd:  joining(func(c *command.JoinNode) { c.Certificate.ID = "cert-b1" }),
 			code: fsm.Conflict,
 			want: nil,
 		},
 		{
 			name: "another key for a member",
 			by:   "system:join",
-			cmd:  joining(func(c *gridcmd.JoinNode) { c.Node.ID = "b1" }),
+			cmd:  joining(func(c *command.JoinNode) { c.Node.ID = "b1" }),
 			code: fsm.Conflict,
 			want: nil,
 		},
-		{"too many slots", "system:join", joining(func(c *gridcmd.JoinNode) { c.Node.Slots = 5000 }), fsm.Invalid, nil},
+		{"too many slots", "system:join", joining(func(c *command.JoinNode) { c.Node.Slots = 5000 }), fsm.Invalid, nil},
 		{"by a user", "user:root", joining(nil), fsm.Denied, nil},
 
 		{
 			name: "offline",
 			by:   "plan:members",
-			cmd: &gridcmd.MarkNode{
+			cmd: &command.MarkNode{
 				ID:       "b1",
-				From:     grid.Online,
-				To:       grid.Offline,
+				From:     fsm.Online,
+				To:       fsm.Offline,
 				LastSeen: startTime.Add(time.Minute),
 			},
 			code: "",
@@ -100,24 +98,24 @@ func TestNodeCommands(t *testing.T) {
 		{
 			name: "seen otherwise",
 			by:   "plan:members",
-			cmd:  &gridcmd.MarkNode{ID: "b1", From: grid.Offline, To: grid.Online},
+			cmd:  &command.MarkNode{ID: "b1", From: fsm.Offline, To: fsm.Online},
 			code: fsm.Conflict,
 			want: nil,
 		},
 		{
 			name: "no such status",
 			by:   "plan:members",
-			cmd:  &gridcmd.MarkNode{ID: "b1", From: grid.Online, To: "asleep"},
+			cmd:  &command.MarkNode{ID: "b1", From: fsm.Online, To: "asleep"},
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"unknown", "plan:members", &gridcmd.MarkNode{ID: "x", From: grid.Online, To: grid.Offline}, fsm.NotFound, nil},
-		{"by a user", "user:root", &gridcmd.MarkNode{ID: "b1", From: grid.Online, To: grid.Offline}, fsm.Denied, nil},
+		{"unknown", "plan:members", &command.MarkNode{ID: "x", From: fsm.Online, To: fsm.Offline}, fsm.NotFound, nil},
+		{"by a user", "user:root", &command.MarkNode{ID: "b1", From: fsm.Online, To: fsm.Offline}, fsm.Denied, nil},
 
 		{
 			name: "",
 			by:   "node:s1",
-			cmd: &gridcmd.ReportNode{
+			cmd: &command.ReportNode{
 				ID:       "s1",
 				Version:  "2",
 				Capacity: fsm.Capacity{Total: 9},
@@ -126,69 +124,69 @@ func TestNodeCommands(t *testing.T) {
 			code: "",
 			want: []string{"~ nodes/s1 addresses"},
 		},
-		{"another", "node:b1", &gridcmd.ReportNode{ID: "s1"}, fsm.Denied, nil},
-		{"unknown", "system:x", &gridcmd.ReportNode{ID: "x"}, fsm.NotFound, nil},
-		{"by a stranger", "node:x", &gridcmd.ReportNode{ID: "x"}, fsm.Denied, nil},
+		{"another", "node:b1", &command.ReportNode{ID: "s1"}, fsm.Denied, nil},
+		{"unknown", "system:x", &command.ReportNode{ID: "x"}, fsm.NotFound, nil},
+		{"by a stranger", "node:x", &command.ReportNode{ID: "x"}, fsm.Denied, nil},
 
-		{"", "node:b1", &gridcmd.LeaveNode{ID: "b1"}, "", []string{"~ nodes/b1 status: online → left"}},
-		{"another", "node:b2", &gridcmd.LeaveNode{ID: "b1"}, fsm.Denied, nil},
+		{"", "node:b1", &command.LeaveNode{ID: "b1"}, "", []string{"~ nodes/b1 status: online → left"}},
+		{"another", "node:b2", &command.LeaveNode{ID: "b1"}, fsm.Denied, nil},
 
-		{"not drained", "plan:drain", &gridcmd.DrainNode{ID: "b1"}, fsm.Conflict, nil},
-		{"unknown", "plan:drain", &gridcmd.DrainNode{ID: "x"}, fsm.NotFound, nil},
-		{"by a user", "user:root", &gridcmd.DrainNode{ID: "m1"}, fsm.Denied, nil},
+		{"not drained", "plan:drain", &command.DrainNode{ID: "b1"}, fsm.Conflict, nil},
+		{"unknown", "plan:drain", &command.DrainNode{ID: "x"}, fsm.NotFound, nil},
+		{"by a user", "user:root", &command.DrainNode{ID: "m1"}, fsm.Denied, nil},
 		{
 			name: "mode",
 			by:   "user:op",
-			cmd:  &gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.Draining)},
+			cmd:  &command.UpdateNode{ID: "b1", Mode: ptr(fsm.Draining)},
 			code: "",
 			want: []string{"~ nodes/b1 mode: active → draining"},
 		},
 		{
 			name: "labels and site",
 			by:   "user:op",
-			cmd:  &gridcmd.UpdateNode{ID: "b1", Site: ptr("fra"), Labels: ptr(map[string]string{"rack": "1"})},
+			cmd:  &command.UpdateNode{ID: "b1", Site: ptr("fra"), Labels: ptr(map[string]string{"rack": "1"})},
 			code: "",
 			want: []string{"~ nodes/b1 labels: <nil> → map[rack:1], site: <nil> → fra"},
 		},
-		{"no such mode", "user:op", &gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.NodeMode("lazy"))}, fsm.Invalid, nil},
+		{"no such mode", "user:op", &command.UpdateNode{ID: "b1", Mode: ptr(fsm.NodeMode("lazy"))}, fsm.Invalid, nil},
 		{
 			name: "a role fewer",
 			by:   "user:op",
-			cmd:  &gridcmd.UpdateNode{ID: "s2", Roles: &grid.RoleNames{grid.RoleBackupManager}},
+			cmd:  &command.UpdateNode{ID: "s2", Roles: &fsm.RoleNames{fsm.RoleBackupManager}},
 			code: "",
 			want: []string{"~ nodes/s2 roles"},
 		},
 		{
 			name: "a role that its certificate does not allow",
 			by:   "user:root",
-			cmd:  &gridcmd.UpdateNode{ID: "b1", Roles: &grid.RoleNames{grid.RoleStorage}},
+			cmd:  &command.UpdateNode{ID: "b1", Roles: &fsm.RoleNames{fsm.RoleStorage}},
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"no role", "user:root", &gridcmd.UpdateNode{ID: "b1", Roles: &grid.RoleNames{}}, fsm.Invalid, nil},
+		{"no role", "user:root", &command.UpdateNode{ID: "b1", Roles: &fsm.RoleNames{}}, fsm.Invalid, nil},
 		{
 			name: "a bad label",
 			by:   "user:op",
-			cmd:  &gridcmd.UpdateNode{ID: "b1", Labels: ptr(map[string]string{"": "1"})},
+			cmd:  &command.UpdateNode{ID: "b1", Labels: ptr(map[string]string{"": "1"})},
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"without the right", "user:aud", &gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.Draining)}, fsm.Denied, nil},
-		{"stale", "user:op", &gridcmd.UpdateNode{ID: "b1", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &gridcmd.UpdateNode{ID: "x"}, fsm.NotFound, nil},
+		{"without the right", "user:aud", &command.UpdateNode{ID: "b1", Mode: ptr(fsm.Draining)}, fsm.Denied, nil},
+		{"stale", "user:op", &command.UpdateNode{ID: "b1", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &command.UpdateNode{ID: "x"}, fsm.NotFound, nil},
 
-		{"online", "user:op", &gridcmd.RemoveNode{ID: "b2"}, fsm.Conflict, nil},
+		{"online", "user:op", &command.RemoveNode{ID: "b2"}, fsm.Conflict, nil},
 		{
 			name: "online, forced",
 			by:   "user:op",
-			cmd:  &gridcmd.RemoveNode{ID: "b2", Force: true},
+			cmd:  &command.RemoveNode{ID: "b2", Force: true},
 			code: "",
 			want: []string{"- nodes/b2", "~ certificates/cert-b2 revoked_at"},
 		},
-		{"the only manager", "user:root", &gridcmd.RemoveNode{ID: "m1", Force: true}, fsm.Conflict, nil},
-		{"stale", "user:op", &gridcmd.RemoveNode{ID: "b2", IfIndex: 1, Force: true}, fsm.Precondition, nil},
-		{"unknown", "user:op", &gridcmd.RemoveNode{ID: "x"}, fsm.NotFound, nil},
-		{"without the right", "user:aud", &gridcmd.RemoveNode{ID: "b2", Force: true}, fsm.Denied, nil},
+		{"the only manager", "user:root", &command.RemoveNode{ID: "m1", Force: true}, fsm.Conflict, nil},
+		{"stale", "user:op", &command.RemoveNode{ID: "b2", IfIndex: 1, Force: true}, fsm.Precondition, nil},
+		{"unknown", "user:op", &command.RemoveNode{ID: "x"}, fsm.NotFound, nil},
+		{"without the right", "user:aud", &command.RemoveNode{ID: "b2", Force: true}, fsm.Denied, nil},
 
 		{"", "node:b1", cert("c9", "b1"), "", []string{"+ certificates/c9", "~ nodes/b1 certificate: cert-b1 → c9"}},
 		{"for another", "node:b2", cert("c9", "b1"), fsm.Denied, nil},
@@ -196,35 +194,35 @@ func TestNodeCommands(t *testing.T) {
 		{"for nobody", "system:x", cert("c9", "x"), fsm.NotFound, nil},
 		{"by a user", "user:root", cert("c9", "b1"), fsm.Denied, nil},
 
-		{"", "user:adm", &certcmd.RevokeCertificate{ID: "cert-b1"}, "", []string{"~ certificates/cert-b1 revoked_at"}},
-		{"unknown", "user:adm", &certcmd.RevokeCertificate{ID: "x"}, fsm.NotFound, nil},
-		{"without the right", "user:op", &certcmd.RevokeCertificate{ID: "cert-b1"}, fsm.Denied, nil},
+		{"", "user:adm", &command.RevokeCertificate{ID: "cert-b1"}, "", []string{"~ certificates/cert-b1 revoked_at"}},
+		{"unknown", "user:adm", &command.RevokeCertificate{ID: "x"}, fsm.NotFound, nil},
+		{"without the right", "user:op", &command.RevokeCertificate{ID: "cert-b1"}, fsm.Denied, nil},
 	})
 }
 
 // A storage with data can only be removed by force, and keeps its role.
 func TestStorageWithData(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("node:s1", &gridcmd.LeaveNode{ID: "s1"})
+	l.mustApply("node:s1", &command.LeaveNode{ID: "s1"})
 
-	for _, cmd := range []fsm.Command{&gridcmd.RemoveNode{ID: "s1"}} {
+	for _, cmd := range []fsm.Command{&command.RemoveNode{ID: "s1"}} {
 		if _, err := l.try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s: %v", KindOf(cmd), err)
 		}
 	}
 
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &command.PutAssignment{
 		Client:   "c2",
 		Managers: []string{"b1"},
 		Storages: []string{"s2"},
 	})
 
-	_, err := l.try("user:root", &gridcmd.UpdateNode{ID: "s2", Roles: &grid.RoleNames{grid.RoleBackupManager}})
+	_, err := l.try("user:root", &command.UpdateNode{ID: "s2", Roles: &fsm.RoleNames{fsm.RoleBackupManager}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a storage with data lost its role: %v", err)
 	}
 
-	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	l.mustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
 	checkInvariants(l)
 }
 
@@ -233,8 +231,8 @@ func TestRemovedNodeIsNotAdmitted(t *testing.T) {
 	l := populatedEnv(t)
 	for i := range 40 { // enough to change the index while it is being walked
 		id := fmt.Sprint("c", i)
-		l.mustApply("node:b1", &certcmd.IssueCertificate{
-			Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "b1", NotAfter: startTime.Add(time.Hour)},
+		l.mustApply("node:b1", &command.IssueCertificate{
+			Certificate: fsm.Certificate{Meta: table.Meta{ID: id}, Node: "b1", NotAfter: startTime.Add(time.Hour)},
 		})
 	}
 
@@ -242,7 +240,7 @@ func TestRemovedNodeIsNotAdmitted(t *testing.T) {
 		t.Error(err)
 	}
 
-	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "b1", Force: true})
+	l.mustApply("user:root", &command.RemoveNode{ID: "b1", Force: true})
 	n := 0
 	for c := range l.view().Certificates.By("node", "b1") {
 		n++
@@ -265,19 +263,19 @@ func TestRemovedNodeIsNotAdmitted(t *testing.T) {
 // count.
 func TestJoinTwice(t *testing.T) {
 	l := populatedEnv(t)
-	first, err := l.try("system:join", l.joining("n8", "jt", "jt-hash", grid.RoleBackupManager))
+	first, err := l.try("system:join", l.joining("n8", "jt", "jt-hash", fsm.RoleBackupManager))
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	again := l.joining("n8", "jt", "jt-hash", grid.RoleBackupManager)
+	again := l.joining("n8", "jt", "jt-hash", fsm.RoleBackupManager)
 	again.Certificate.ID = "another"
 	second, err := l.try("system:join", again)
 	if err != nil || first.ID != second.ID || first.ID != "cert-n8" {
 		t.Errorf("%v then %v, %v", first, second, err)
 	}
 
-	_, err = l.try("system:join", l.joining("n9", "jt", "jt-hash", grid.RoleBackupManager))
+	_, err = l.try("system:join", l.joining("n9", "jt", "jt-hash", fsm.RoleBackupManager))
 	if fsm.CodeOf(err) != fsm.Unauthorized {
 		t.Errorf("a token used up: %v", err)
 	}
@@ -289,10 +287,10 @@ func TestJoinTwice(t *testing.T) {
 // for a renewal, and the current certificate of a node is always kept.
 func TestOldCertificatesAreDropped(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("user:adm", &certcmd.RevokeCertificate{ID: "cert-b2"})
+	l.mustApply("user:adm", &command.RevokeCertificate{ID: "cert-b2"})
 	issue := func(id string) {
-		l.mustApply("node:b1", &certcmd.IssueCertificate{
-			Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "b1", NotAfter: l.now.Add(time.Hour)},
+		l.mustApply("node:b1", &command.IssueCertificate{
+			Certificate: fsm.Certificate{Meta: table.Meta{ID: id}, Node: "b1", NotAfter: l.now.Add(time.Hour)},
 		})
 	}
 
@@ -309,7 +307,7 @@ func TestOldCertificatesAreDropped(t *testing.T) {
 		t.Error("wrong certificates are stored after a day")
 	}
 
-	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	l.mustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
 	l.now = l.now.Add(15 * 24 * time.Hour)
 	issue("c3")
 

@@ -8,37 +8,31 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/certcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
-	"bcm/fsm/setting"
+	"bcm/fsm/table"
 )
 
 // addAgent adds an agent on the server's host, h1.
 func (l *testEnv) addAgent() {
 	l.t.Helper()
-	l.join("h1", grid.RoleSesam)
-	l.mustApply("user:root", &sesamcmd.UpdateServer{ID: "v1", Via: ptr("name-h1")})
-	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v1", From: l.server().Monitor, To: "h1"})
-	l.mustApply("node:h1", &sesamcmd.ObserveServer{ID: "v1", Release: "5.2"})
+	l.join("h1", fsm.RoleSesam)
+	l.mustApply("user:root", &command.UpdateServer{ID: "v1", Via: ptr("name-h1")})
+	l.mustApply("plan:sync", &command.AssignMonitor{ID: "v1", From: l.server().Monitor, To: "h1"})
+	l.mustApply("node:h1", &command.ObserveServer{ID: "v1", Release: "5.2"})
 }
 
 // pairFor returns the command that gives the server a certificate for thirty days.
-func (l *testEnv) pairFor(id string) *certcmd.InstallKeyPair {
-	return &certcmd.InstallKeyPair{
+func (l *testEnv) pairFor(id string) *command.InstallKeyPair {
+	return &command.InstallKeyPair{
 		Job: "job-" + id,
-		Certificate: grid.Certificate{
-			Meta:        fsm.Meta{ID: id},
+		Certificate: fsm.Certificate{
+			Meta:        table.Meta{ID: id},
 			Node:        "v1",
 			PEM:         []byte("pem " + id),
 			Sealed:      []byte("sealed"),
 			NotBefore:   l.now,
-			NotAfter:    l.now.Add(30 * setting.Day),
+			NotAfter:    l.now.Add(30 * fsm.Day),
 			Fingerprint: fmt.Sprintf("%064x", len(l.log)),
 		},
 	}
@@ -52,8 +46,8 @@ func (l *testEnv) install(id string, out fsm.Outcome) {
 
 func (l *testEnv) finishPair(node, id string, out fsm.Outcome) {
 	l.t.Helper()
-	l.mustApply("plan:certify", &jobcmd.AssignJob{ID: "job-" + id, From: fsm.Queued, Node: node})
-	l.mustApply("node:"+node, &jobcmd.FinishJob{ID: "job-" + id, Attempt: 1, Outcome: out})
+	l.mustApply("plan:certify", &command.AssignJob{ID: "job-" + id, From: fsm.Queued, Node: node})
+	l.mustApply("node:"+node, &command.FinishJob{ID: "job-" + id, Attempt: 1, Outcome: out})
 }
 
 func TestServerGetsCertificate(t *testing.T) {
@@ -61,27 +55,27 @@ func TestServerGetsCertificate(t *testing.T) {
 	l.addAgent()
 	first := l.pairFor("p1")
 	l.mustApply("user:adm", first)
-	l.mustApply("plan:certify", &jobcmd.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "h1"})
+	l.mustApply("plan:certify", &command.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "h1"})
 	orders := dispatch.Orders(l.view(), "h1").Items
 
 	at := slices.IndexFunc(orders, func(o fsm.Order) bool { return o.Kind == fsm.CertifyOrder })
 	if at < 0 ||
-		orders[at].Role != grid.RoleSesam ||
+		orders[at].Role != fsm.RoleSesam ||
 		orders[at].Pair == nil ||
 		string(orders[at].Pair.Sealed) != "sealed" ||
 		orders[at].Servers[0].Fingerprint != finger {
 		t.Fatalf("orders: %+v", orders)
 	}
 
-	_, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("a", 64))})
+	_, err := l.try("user:adm", &command.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("a", 64))})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("another certificate was trusted during the installation: %v", err)
 	}
-	if _, err := l.try("user:adm", &jobcmd.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.try("user:adm", &command.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the installation was cancelled: %v", err)
 	}
 
-	l.mustApply("node:h1", &jobcmd.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("node:h1", &command.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	s := l.server()
 	n := l.node("v1")
 	c := l.certificate("p1")
@@ -124,28 +118,28 @@ func TestServerGetsCertificate(t *testing.T) {
 	}
 
 	checkInvariants(l)
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("b", 64))})
-	if l.server().KeyPair != (grid.KeyPairState{}) || l.certificate("p3") != nil || l.node("v1").NotAfter != 0 {
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("b", 64))})
+	if l.server().KeyPair != (fsm.KeyPairState{}) || l.certificate("p3") != nil || l.node("v1").NotAfter != 0 {
 		t.Error("the cluster still has a certificate for a server that got one from elsewhere")
 	}
 
 	l.mustApply("user:adm", l.pairFor("p4"))
-	l.mustApply("plan:certify", &jobcmd.AssignJob{ID: "job-p4", From: fsm.Queued, Node: "h1"})
-	l.mustApply("user:adm", &gridcmd.RemoveNode{ID: "v1", Force: true})
+	l.mustApply("plan:certify", &command.AssignJob{ID: "job-p4", From: fsm.Queued, Node: "h1"})
+	l.mustApply("user:adm", &command.RemoveNode{ID: "v1", Force: true})
 
 	if l.certificate("p4") != nil {
 		t.Error("the certificate of a removed server is still stored")
 	}
 
-	l.mustApply("node:h1", &jobcmd.FinishJob{ID: "job-p4", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	l.mustApply("node:h1", &command.FinishJob{ID: "job-p4", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 }
 
-func (l *testEnv) node(id string) *grid.Node {
+func (l *testEnv) node(id string) *fsm.Node {
 	n, _ := l.view().Nodes.Get(id)
 	return n
 }
 
-func (l *testEnv) certificate(id string) *grid.Certificate {
+func (l *testEnv) certificate(id string) *fsm.Certificate {
 	c, ok := l.view().Certificates.Get(id)
 	if !ok {
 		return nil
@@ -161,9 +155,9 @@ func TestBadPairs(t *testing.T) {
 	}
 
 	l.addAgent()
-	l.mustApply("node:h1", &sesamcmd.ObserveServer{
+	l.mustApply("node:h1", &command.ObserveServer{
 		ID:                  "v1",
-		MissingCapabilities: map[string]string{sesamstate.CanCertificates: "no sesam.ini_dir"},
+		MissingCapabilities: map[string]string{fsm.CanCertificates: "no sesam.ini_dir"},
 	})
 
 	_, err = l.try("user:adm", l.pairFor("p1"))
@@ -171,17 +165,17 @@ func TestBadPairs(t *testing.T) {
 		t.Errorf("an agent that does not know the server's directory: %v", err)
 	}
 
-	l.mustApply("node:h1", &sesamcmd.ObserveServer{ID: "v1"})
-	for name, bad := range map[string]func(c *certcmd.InstallKeyPair){
-		"no server":       func(c *certcmd.InstallKeyPair) { c.Certificate.Node = "b1" },
-		"nobody":          func(c *certcmd.InstallKeyPair) { c.Certificate.Node = "nobody" },
-		"no PEM":          func(c *certcmd.InstallKeyPair) { c.Certificate.PEM = nil },
-		"no key":          func(c *certcmd.InstallKeyPair) { c.Certificate.Sealed = nil },
-		"odd fingerprint": func(c *certcmd.InstallKeyPair) { c.Certificate.Fingerprint = "AB" },
-		"it has ended":    func(c *certcmd.InstallKeyPair) { c.Certificate.NotAfter = l.now },
-		"renews none":     func(c *certcmd.InstallKeyPair) { c.RenewedID = "p0" },
-		"an id in use":    func(c *certcmd.InstallKeyPair) { c.Certificate.ID = "cert-m1" },
-		"a job in use":    func(c *certcmd.InstallKeyPair) { c.Job = "verify" },
+	l.mustApply("node:h1", &command.ObserveServer{ID: "v1"})
+	for name, bad := range map[string]func(c *command.InstallKeyPair){
+		"no server":       func(c *command.InstallKeyPair) { c.Certificate.Node = "b1" },
+		"nobody":          func(c *command.InstallKeyPair) { c.Certificate.Node = "nobody" },
+		"no PEM":          func(c *command.InstallKeyPair) { c.Certificate.PEM = nil },
+		"no key":          func(c *command.InstallKeyPair) { c.Certificate.Sealed = nil },
+		"odd fingerprint": func(c *command.InstallKeyPair) { c.Certificate.Fingerprint = "AB" },
+		"it has ended":    func(c *command.InstallKeyPair) { c.Certificate.NotAfter = l.now },
+		"renews none":     func(c *command.InstallKeyPair) { c.RenewedID = "p0" },
+		"an id in use":    func(c *command.InstallKeyPair) { c.Certificate.ID = "cert-m1" },
+		"a job in use":    func(c *command.InstallKeyPair) { c.Job = "verify" },
 	} {
 		cmd := l.pairFor("p1")
 		bad(cmd)
@@ -198,23 +192,23 @@ func TestBadPairs(t *testing.T) {
 	if _, err := l.try("user:adm", l.pairFor("p2")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("two at once: %v", err)
 	}
-	if _, err := l.try("user:op", &jobcmd.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := l.try("user:op", &command.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("cancelled by an operator: %v", err)
 	}
 
 	l.install("p1", fsm.Outcome{Status: fsm.Succeeded})
 	for node, code := range map[string]fsm.Code{"v1": fsm.Conflict, "b1": fsm.Conflict, "nobody": fsm.NotFound} {
-		_, err := l.try("plan:certify", &certcmd.PostponeKeyPair{Node: node, RenewedID: "p0"})
+		_, err := l.try("plan:certify", &command.PostponeKeyPair{Node: node, RenewedID: "p0"})
 		if fsm.CodeOf(err) != code {
 			t.Errorf("%s with the renewal of another certificate: %v", node, err)
 		}
 	}
 
-	if _, err := l.try("user:adm", &certcmd.RevokeCertificate{ID: "p1"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.try("user:adm", &command.RevokeCertificate{ID: "p1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("revoked: %v", err)
 	}
 
-	if _, err := l.try("user:root", &clustercmd.ChangeSettings{
+	if _, err := l.try("user:root", &command.ChangeSettings{
 		RenewalPercent: ptr(0),
 	}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a renewal limit of 0 percent: %v", err)
@@ -222,19 +216,19 @@ func TestBadPairs(t *testing.T) {
 }
 
 func TestRenewalTimes(t *testing.T) {
-	c := grid.Certificate{Kind: grid.HTTPSCertificate, NotBefore: startTime, NotAfter: startTime.Add(90 * setting.Day)}
-	if got := c.RenewAt(); got != startTime.Add(60*setting.Day) {
+	c := fsm.Certificate{Kind: fsm.HTTPSCertificate, NotBefore: startTime, NotAfter: startTime.Add(90 * fsm.Day)}
+	if got := c.RenewAt(); got != startTime.Add(60*fsm.Day) {
 		t.Errorf("at %s", got)
 	}
 	c.Imported = true
-	if c.RenewAt() != 0 || (&grid.Certificate{NotAfter: startTime}).RenewAt() != 0 {
+	if c.RenewAt() != 0 || (&fsm.Certificate{NotAfter: startTime}).RenewAt() != 0 {
 		t.Error("imported certificates and those of members must not be renewed")
 	}
 
 	var last time.Duration
 	for failures := range 40 {
-		pause := grid.InstallRetryDelay(failures + 1)
-		if pause < last || pause < time.Hour || pause > setting.Day {
+		pause := fsm.InstallRetryDelay(failures + 1)
+		if pause < last || pause < time.Hour || pause > fsm.Day {
 			t.Errorf("after %d failures: %s", failures+1, pause)
 		}
 		last = pause

@@ -5,11 +5,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 )
 
 // A server must not refer to a removed node as its only connection, because it would stay
@@ -17,18 +13,18 @@ import (
 func TestRemovingTheOnlyConnectionNeedsForce(t *testing.T) {
 	l := serverEnv(t)
 	l.addAgent()
-	l.mustApply("node:h1", &gridcmd.LeaveNode{ID: "h1"})
-	_, err := l.try("user:adm", &gridcmd.RemoveNode{ID: "h1"})
+	l.mustApply("node:h1", &command.LeaveNode{ID: "h1"})
+	_, err := l.try("user:adm", &command.RemoveNode{ID: "h1"})
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "sesam-1") || l.server().Via != "h1" {
 		t.Errorf("%v; the server is reached through %q", err, l.server().Via)
 	}
 
-	l.mustApply("user:adm", &gridcmd.RemoveNode{ID: "h1", Force: true})
+	l.mustApply("user:adm", &command.RemoveNode{ID: "h1", Force: true})
 	if via := l.server().Via; via != "" {
 		t.Errorf("the server is still reached through the removed node %s", via)
 	}
 
-	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v1", From: "h1", To: "m1"})
+	l.mustApply("plan:sync", &command.AssignMonitor{ID: "v1", From: "h1", To: "m1"})
 	checkInvariants(l)
 }
 
@@ -36,48 +32,48 @@ func TestRemovingTheOnlyConnectionNeedsForce(t *testing.T) {
 // client that it belongs to.
 func TestOnlyCopiesAreNamed(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("node:s1", &gridcmd.LeaveNode{ID: "s1"})
-	_, err := l.try("user:op", &gridcmd.RemoveNode{ID: "s1"})
+	l.mustApply("node:s1", &command.LeaveNode{ID: "s1"})
+	_, err := l.try("user:op", &command.RemoveNode{ID: "s1"})
 	if fsm.CodeOf(err) != fsm.Conflict ||
 		!strings.Contains(err.Error(), "the only complete copy of repository web (of client web)") {
 		t.Errorf("%v", err)
 	}
 
 	a, _ := l.view().Assignments.Get("c1")
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &command.PutAssignment{
 		Client:   "c1",
 		From:     a.Index,
 		Managers: a.Managers,
 		Storages: []string{"s1", "s2"},
 	})
 
-	if _, err := l.try("user:op", &gridcmd.RemoveNode{ID: "s1"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.try("user:op", &command.RemoveNode{ID: "s1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("before the copy is complete: %v", err)
 	}
 
-	l.mustApply("user:op", &jobcmd.CreateJob{
+	l.mustApply("user:op", &command.CreateJob{
 		ID:         "copy",
-		Kind:       catalog.CopyJob,
+		Kind:       fsm.CopyJob,
 		Repository: "web",
 		Node:       "s2",
 		Storage:    "s1",
 	})
 
-	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "copy", From: fsm.Queued, Node: "s2"})
-	l.mustApply("node:s2", &jobcmd.FinishJob{
+	l.mustApply("plan:place", &command.AssignJob{ID: "copy", From: fsm.Queued, Node: "s2"})
+	l.mustApply("node:s2", &command.FinishJob{
 		ID:      "copy",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}},
 	})
 
-	l.mustApply("user:op", &gridcmd.RemoveNode{ID: "s1"})
+	l.mustApply("user:op", &command.RemoveNode{ID: "s1"})
 }
 
 // Backups can only be written to the primary storage of their repository.
 func TestBackupsNeedThePrimaryStorage(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "next", Task: "t1"})
-	_, err := l.try("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("user:bu", &command.CreateBackup{ID: "next", Task: "t1"})
+	_, err := l.try("plan:place", &command.AssignBackup{
 		ID:       "next",
 		From:     fsm.Queued,
 		Node:     "b1",

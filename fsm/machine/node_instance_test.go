@@ -5,9 +5,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/instance"
+	"bcm/fsm/command"
 )
 
 // claims simulates the processes of one node.
@@ -23,7 +21,7 @@ func (l claims) ask(c fsm.ClaimNode) fsm.Code {
 	c.ID, c.Place = "b1", "host of "+c.Instance
 	l.now = l.now.Add(time.Second)
 	n, _ := l.view().Nodes.Get("b1")
-	if gridcmd.ClaimChangesState(n, &c, l.now) {
+	if command.ClaimChangesState(n, &c, l.now) {
 		l.mustApply("node:b1", &c)
 		n, _ = l.view().Nodes.Get("b1")
 	}
@@ -49,8 +47,8 @@ func (l claims) alone(c fsm.ClaimNode, d time.Duration) (code fsm.Code) {
 	return code
 }
 
-func (l claims) mark(from, to grid.NodeStatus) {
-	l.mustApply("plan:members", &gridcmd.MarkNode{
+func (l claims) mark(from, to fsm.NodeStatus) {
+	l.mustApply("plan:members", &command.MarkNode{
 		ID:       "b1",
 		From:     from,
 		To:       to,
@@ -58,7 +56,7 @@ func (l claims) mark(from, to grid.NodeStatus) {
 	})
 }
 
-func (l claims) beside() []instance.Copy {
+func (l claims) beside() []fsm.InstanceCopy {
 	n, _ := l.view().Nodes.Get("b1")
 	return n.RefusedCopies(l.now)
 }
@@ -99,7 +97,7 @@ func TestCopiedDirectoryIsRefused(t *testing.T) {
 	}
 
 	// The first process restarts and is away for some minutes, while the copy keeps asking.
-	l.mark(grid.Online, grid.Offline)
+	l.mark(fsm.Online, fsm.Offline)
 	if code := l.alone(again, 5*time.Minute); code != fsm.Denied {
 		t.Errorf("while the first starts, the copy is answered %q", code)
 	}
@@ -113,7 +111,7 @@ func TestCopiedDirectoryIsRefused(t *testing.T) {
 		t.Errorf("%d entries while the node comes back", n)
 	}
 
-	l.mark(grid.Offline, grid.Online)
+	l.mark(fsm.Offline, fsm.Online)
 	first, second = l.both(next, again, time.Minute)
 	if first != "" || second != fsm.Denied {
 		t.Errorf("after its start the first is answered %q, the copy %q", first, second)
@@ -135,24 +133,24 @@ func TestCopiedDirectoryIsRefused(t *testing.T) {
 func TestNodeContinuesAfterRestart(t *testing.T) {
 	for name, c := range map[string]struct {
 		next   fsm.ClaimNode
-		status grid.NodeStatus
+		status fsm.NodeStatus
 		within time.Duration // until it is accepted
 	}{
-		"killed, same host":     {fsm.ClaimNode{Instance: "i2", Before: "i1", Ended: true}, grid.Online, 0},
-		"power cut":             {fsm.ClaimNode{Instance: "i2", Before: "i1"}, grid.Online, 20 * time.Second},
-		"away for long":         {fsm.ClaimNode{Instance: "i2", Before: "i1"}, grid.Offline, 0},
-		"said goodbye":          {fsm.ClaimNode{Instance: "i2", Before: "i1"}, grid.Left, 0},
-		"put back from image":   {fsm.ClaimNode{Instance: "i2", Before: "i0"}, grid.Left, 0},
-		"image, and power cut":  {fsm.ClaimNode{Instance: "i2", Before: "i0"}, grid.Online, 20 * time.Second},
-		"another address":       {fsm.ClaimNode{Instance: "i1", Place: "elsewhere"}, grid.Online, 0},
-		"the same after outage": {fsm.ClaimNode{Instance: "i1"}, grid.Offline, 0},
+		"killed, same host":     {fsm.ClaimNode{Instance: "i2", Before: "i1", Ended: true}, fsm.Online, 0},
+		"power cut":             {fsm.ClaimNode{Instance: "i2", Before: "i1"}, fsm.Online, 20 * time.Second},
+		"away for long":         {fsm.ClaimNode{Instance: "i2", Before: "i1"}, fsm.Offline, 0},
+		"said goodbye":          {fsm.ClaimNode{Instance: "i2", Before: "i1"}, fsm.Left, 0},
+		"put back from image":   {fsm.ClaimNode{Instance: "i2", Before: "i0"}, fsm.Left, 0},
+		"image, and power cut":  {fsm.ClaimNode{Instance: "i2", Before: "i0"}, fsm.Online, 20 * time.Second},
+		"another address":       {fsm.ClaimNode{Instance: "i1", Place: "elsewhere"}, fsm.Online, 0},
+		"the same after outage": {fsm.ClaimNode{Instance: "i1"}, fsm.Offline, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newClaims(t)
 			l.ask(original)
 			l.now = l.now.Add(time.Minute)
-			if c.status != grid.Online {
-				l.mark(grid.Online, c.status)
+			if c.status != fsm.Online {
+				l.mark(fsm.Online, c.status)
 			}
 			if code := l.alone(c.next, c.within+time.Second); code != "" {
 				t.Errorf("answered %q after %v", code, c.within)
@@ -170,20 +168,20 @@ func TestCopyThatStartsFirst(t *testing.T) {
 	l := newClaims(t)
 	l.ask(original)
 	l.now = l.now.Add(time.Minute)
-	l.mark(grid.Online, grid.Left)
+	l.mark(fsm.Online, fsm.Left)
 
 	if code := l.ask(clone); code != "" {
 		t.Fatalf("the copy: %s", code)
 	}
 
-	l.mark(grid.Left, grid.Online)
+	l.mark(fsm.Left, fsm.Online)
 	next := fsm.ClaimNode{Instance: "i2", Before: "i1"}
 	first, second := l.both(clone, next, time.Minute)
 	if first != "" || second != fsm.Denied {
 		t.Errorf("the copy is answered %q, the original %q", first, second)
 	}
 
-	l.mark(grid.Online, grid.Left) // somebody has stopped it
+	l.mark(fsm.Online, fsm.Left) // somebody has stopped it
 	if code := l.alone(next, 11*time.Minute); code != "" {
 		t.Errorf("without the copy the original is answered %q", code)
 	}
@@ -197,18 +195,18 @@ func TestClaimHeader(t *testing.T) {
 		Place:    "Büro \"1\"\n(10.0.0.1, /var/lib/bcm)",
 	}
 
-	got := gridcmd.ReadClaim("b1", c.Header())
+	got := command.ReadClaim("b1", c.Header())
 	if got.Instance != c.Instance || got.Before != c.Before || !got.Ended || got.Place != c.Place || got.ID != "b1" {
 		t.Errorf("read %+v", got)
 	}
 
 	for _, text := range []string{"", "nonsense", `{"id":7}`} {
-		if got := gridcmd.ReadClaim("b1", text); got.Instance != "" {
+		if got := command.ReadClaim("b1", text); got.Instance != "" {
 			t.Errorf("%q is read as %+v", text, got)
 		}
 	}
 
-	if got := gridcmd.ReadClaim("b1", `{"id":"i1","newer":true}`); got.Instance != "i1" {
+	if got := command.ReadClaim("b1", `{"id":"i1","newer":true}`); got.Instance != "i1" {
 		t.Errorf("a newer program is not understood: %+v", got)
 	}
 }

@@ -5,10 +5,8 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // A node whose certificate has expired can join again with a new token. It shows its old
@@ -16,48 +14,48 @@ import (
 func TestNodeJoinsAgain(t *testing.T) {
 	l := newTestEnv(t)
 	join := func(token, key, certificate string, roles ...string) error {
-		_, err := l.try("system:join", &gridcmd.JoinNode{
+		_, err := l.try("system:join", &command.JoinNode{
 			Token:  token,
 			Secret: []byte(token),
 			Key:    []byte(key),
-			Node: grid.NewNode{
+			Node: fsm.NewNode{
 				ID:        "n1",
 				Name:      "backup-1",
 				Roles:     roles,
 				Slots:     7,
-				Addresses: grid.Addresses{Storage: certificate},
+				Addresses: fsm.Addresses{Storage: certificate},
 			},
-			Certificate: grid.Certificate{Meta: fsm.Meta{ID: certificate}, Key: []byte(key), NotAfter: 5},
+			Certificate: fsm.Certificate{Meta: table.Meta{ID: certificate}, Key: []byte(key), NotAfter: 5},
 		})
 
 		return err
 	}
 
 	for _, id := range []string{"t1", "t2"} {
-		l.mustApply("system:test", &tokencmd.CreateToken{
+		l.mustApply("system:test", &command.CreateToken{
 			ID:    id,
-			Kind:  access.JoinToken,
+			Kind:  fsm.JoinToken,
 			Hash:  []byte(id),
-			Roles: []string{grid.RoleBackupManager, grid.RoleStorage},
+			Roles: []string{fsm.RoleBackupManager, fsm.RoleStorage},
 			Uses:  2,
 			TTL:   time.Hour,
 		})
 	}
 
-	if err := join("t1", "key", "c1", grid.RoleBackupManager); err != nil {
+	if err := join("t1", "key", "c1", fsm.RoleBackupManager); err != nil {
 		t.Fatal(err)
 	}
 
 	for name, err := range map[string]error{
-		string(fsm.Conflict): join("t2", "other", "c2", grid.RoleBackupManager),
-		string(fsm.Denied):   join("t2", "key", "c2", grid.RoleStorage),
+		string(fsm.Conflict): join("t2", "other", "c2", fsm.RoleBackupManager),
+		string(fsm.Denied):   join("t2", "key", "c2", fsm.RoleStorage),
 	} {
 		if string(fsm.CodeOf(err)) != name {
 			t.Errorf("want %s, got %v", name, err)
 		}
 	}
 
-	if err := join("t2", "key", "c3", grid.RoleBackupManager); err != nil {
+	if err := join("t2", "key", "c3", fsm.RoleBackupManager); err != nil {
 		t.Fatal(err)
 	}
 

@@ -1,13 +1,13 @@
 package machine
 
 import (
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/grid"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 func init() {
 	addGoldenStep("maintenance", func(l *testEnv) {
-		l.join("resting", grid.RoleStorage)
-		l.mustApply("user:root", &gridcmd.UpdateNode{ID: "resting", Mode: new(grid.Maintenance)})
+		l.join("resting", fsm.RoleStorage)
+		l.mustApply("user:root", &command.UpdateNode{ID: "resting", Mode: new(fsm.Maintenance)})
 	})
 }

@@ -5,62 +5,60 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // A new manager can take over the name of one that is offline, but not of any other node.
 func TestManagerNameIsTakenOver(t *testing.T) {
 	l := newTestEnv(t)
 	join := func(id, name, role, replaces string) error {
-		_, err := l.try("system:join", &gridcmd.JoinNode{
+		_, err := l.try("system:join", &command.JoinNode{
 			Token:    "t",
 			Secret:   []byte("t"),
 			Key:      []byte(id),
 			Replaces: replaces,
-			Node: grid.NewNode{
+			Node: fsm.NewNode{
 				ID:          id,
 				Name:        name,
 				Roles:       []string{role},
 				Understands: fsm.Version,
 			},
-			Certificate: grid.Certificate{
-				Meta:     fsm.Meta{ID: "c-" + id},
+			Certificate: fsm.Certificate{
+				Meta:     table.Meta{ID: "c-" + id},
 				Key:      []byte(id),
-				NotAfter: fsm.At(time.Unix(2_000_000, 0)),
+				NotAfter: table.At(time.Unix(2_000_000, 0)),
 			},
 		})
 
 		return err
 	}
 
-	l.mustApply("system:test", &tokencmd.CreateToken{
+	l.mustApply("system:test", &command.CreateToken{
 		ID:    "t",
-		Kind:  access.JoinToken,
+		Kind:  fsm.JoinToken,
 		Hash:  []byte("t"),
-		Roles: grid.Roles()[:4],
+		Roles: fsm.Roles()[:4],
 		Uses:  9,
 		TTL:   time.Hour,
 	})
 
 	for _, id := range []string{"m1", "m2", "m3"} {
-		if err := join(id, "manager-"+id, grid.RoleManager, ""); err != nil {
+		if err := join(id, "manager-"+id, fsm.RoleManager, ""); err != nil {
 			t.Fatal(err)
 		}
-		l.mustApply("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online})
+		l.mustApply("plan:members", &command.MarkNode{ID: id, From: fsm.Joining, To: fsm.Online})
 	}
 
-	if err := join("m4", "manager-m3", grid.RoleManager, "m3"); fsm.CodeOf(err) != fsm.Conflict {
+	if err := join("m4", "manager-m3", fsm.RoleManager, "m3"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("one that is online was replaced: %v", err)
 	}
 
-	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "m3", From: grid.Online, To: grid.Offline})
-	if err := join("s1", "manager-m3", grid.RoleStorage, "m3"); fsm.CodeOf(err) != fsm.Conflict {
+	l.mustApply("plan:members", &command.MarkNode{ID: "m3", From: fsm.Online, To: fsm.Offline})
+	if err := join("s1", "manager-m3", fsm.RoleStorage, "m3"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a storage took the name of a manager: %v", err)
 	}
-	if err := join("m4", "manager-m3", grid.RoleManager, "m3"); err != nil {
+	if err := join("m4", "manager-m3", fsm.RoleManager, "m3"); err != nil {
 		t.Fatal(err)
 	}
 

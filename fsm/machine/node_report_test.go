@@ -4,14 +4,13 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command"
 )
 
 // A newer node leaves out what older managers cannot store, and keeps its complete report
 // for later.
 func TestReportsToOlderManagers(t *testing.T) {
-	cmd := &gridcmd.ReportNode{ID: "n", Version: "v2", Capacity: fsm.Capacity{Total: 9, Files: 5}}
+	cmd := &command.ReportNode{ID: "n", Version: "v2", Capacity: fsm.Capacity{Total: 9, Files: 5}}
 	for active, files := range map[int]int64{1: 0, 2: 5} {
 		e, err := NewReport(t.Context(), "node:n", cmd, func() (int, error) { return active, nil })
 		if err != nil {
@@ -19,7 +18,7 @@ func TestReportsToOlderManagers(t *testing.T) {
 		}
 
 		back, err := DecodeCommand(e)
-		r, ok := back.(*gridcmd.ReportNode)
+		r, ok := back.(*command.ReportNode)
 		if err != nil || !ok || r.Capacity.Total != 9 || r.Capacity.Files != files {
 			t.Errorf("at version %d: %+v, %v", active, back, err)
 		}
@@ -37,7 +36,7 @@ func TestReportsToOlderManagers(t *testing.T) {
 		t.Error("the active version was requested without need")
 		return 1, nil
 	}
-	if _, err := NewReport(t.Context(), "node:n", &catalogcmd.StartBackup{ID: "b"}, unasked); err != nil {
+	if _, err := NewReport(t.Context(), "node:n", &command.StartBackup{ID: "b"}, unasked); err != nil {
 		t.Error(err)
 	}
 }
@@ -46,8 +45,8 @@ func TestReportsToOlderManagers(t *testing.T) {
 func TestReportedOnce(t *testing.T) {
 	for _, end := range []fsm.Status{fsm.Succeeded, fsm.Warning, fsm.Failed, fsm.Cancelled} {
 		l := copyEnv(t)
-		start := &catalogcmd.StartBackup{ID: "run", Attempt: 1}
-		finish := &catalogcmd.FinishBackup{ID: "run", Attempt: 1, Outcome: fsm.Outcome{Status: end}}
+		start := &command.StartBackup{ID: "run", Attempt: 1}
+		finish := &command.FinishBackup{ID: "run", Attempt: 1, Outcome: fsm.Outcome{Status: end}}
 		tell := func(by string, cmd fsm.Command, before, after bool) {
 			t.Helper()
 			if got := IsReported(l.view(), by, cmd); got != before {
@@ -61,13 +60,13 @@ func TestReportedOnce(t *testing.T) {
 			}
 		}
 
-		l.mustApply("user:bu", &catalogcmd.CreateBackup{
+		l.mustApply("user:bu", &command.CreateBackup{
 			ID:     "run",
 			Client: "c4",
 			Source: &fsm.Source{Paths: []string{"/x"}},
 		})
 
-		l.mustApply("plan:place", &catalogcmd.AssignBackup{
+		l.mustApply("plan:place", &command.AssignBackup{
 			ID:       "run",
 			From:     fsm.Queued,
 			Node:     "b1",
@@ -82,7 +81,7 @@ func TestReportedOnce(t *testing.T) {
 		other.Attempt++
 
 		if IsReported(l.view(), "b1", &other) ||
-			IsReported(l.view(), "b1", &catalogcmd.FinishBackup{ID: "none", Attempt: 1}) {
+			IsReported(l.view(), "b1", &command.FinishBackup{ID: "none", Attempt: 1}) {
 			t.Error("a run that does not exist counts as reported")
 		}
 	}

@@ -4,21 +4,21 @@ import (
 	"testing"
 	"time"
 
-	"bcm/fsm/bucket"
-	"bcm/fsm/command/bucketcmd"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 func init() {
 	addGoldenStep("weakened locks", func(l *testEnv) {
 		l.joinBucket("k-weak")
-		l.reportLocks("k-weak", bucket.Locks{})
+		l.reportLocks("k-weak", fsm.BucketLocks{})
 	})
 }
 
-func (l *testEnv) reportLocks(node string, locks bucket.Locks) *bucket.Bucket {
+func (l *testEnv) reportLocks(node string, locks fsm.BucketLocks) *fsm.Bucket {
 	l.t.Helper()
 	report := bucketReport()
-	report.Report.Locks, report.Report.Tampering = locks, bucket.Tampering{}
+	report.Report.Locks, report.Report.Tampering = locks, fsm.Tampering{}
 	l.mustApply("node:"+node, report)
 
 	b, _ := l.view().Buckets.Get("store")
@@ -34,20 +34,20 @@ func TestWeakerLocksAreRecorded(t *testing.T) {
 	l.joinBucket("k1")
 
 	for _, step := range []struct {
-		mode      bucket.LockMode
+		mode      fsm.LockMode
 		period    time.Duration
 		want      string
 		isAudited bool
 	}{
-		{bucket.Compliance, time.Hour, "", false},
-		{bucket.Governance, 48 * time.Hour, prefix + "governance for 2d", true},
-		{bucket.Compliance, time.Hour, "", false},
-		{bucket.Compliance, time.Minute, prefix + "compliance for 1m0s", true},
-		{bucket.NoLock, 0, prefix + "none", true},
-		{bucket.NoLock, 0, prefix + "none", false},
+		{fsm.ComplianceLock, time.Hour, "", false},
+		{fsm.GovernanceLock, 48 * time.Hour, prefix + "governance for 2d", true},
+		{fsm.ComplianceLock, time.Hour, "", false},
+		{fsm.ComplianceLock, time.Minute, prefix + "compliance for 1m0s", true},
+		{fsm.NoLock, 0, prefix + "none", true},
+		{fsm.NoLock, 0, prefix + "none", false},
 	} {
 		events := l.view().Events.Len()
-		got := l.reportLocks("k1", bucket.Locks{Mode: step.mode, Period: step.period}).WeakeningText()
+		got := l.reportLocks("k1", fsm.BucketLocks{Mode: step.mode, Period: step.period}).WeakeningText()
 
 		audited := l.view().Events.Len() > events
 		if got != step.want || audited != step.isAudited {
@@ -55,8 +55,8 @@ func TestWeakerLocksAreRecorded(t *testing.T) {
 		}
 	}
 
-	l.mustApply("user:op", &bucketcmd.AcknowledgeTampering{ID: "store"})
-	if got := l.reportLocks("k1", bucket.Locks{}).WeakeningText(); got != "" {
+	l.mustApply("user:op", &command.AcknowledgeTampering{ID: "store"})
+	if got := l.reportLocks("k1", fsm.BucketLocks{}).WeakeningText(); got != "" {
 		t.Errorf("after the acknowledgement: got %q, want nothing", got)
 	}
 }

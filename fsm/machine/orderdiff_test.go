@@ -4,14 +4,9 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
 	"bcm/fsm/machine"
-	"bcm/fsm/orderdiff"
-	"bcm/fsm/usage"
 )
 
 // Changed names all nodes whose orders have changed. It leaves out most of the others.
@@ -22,7 +17,7 @@ func TestOrdersChanged(t *testing.T) {
 		t.Helper()
 		l.MustApply(by, cmd)
 		now := l.View()
-		changed, all := orderdiff.Changed(old, now)
+		changed, all := dispatch.NodesWithChangedOrders(old, now)
 		for n := range now.Nodes.All() {
 			if all || changed[n.ID] {
 				continue
@@ -37,19 +32,19 @@ func TestOrdersChanged(t *testing.T) {
 		old = now
 	}
 
-	step("node:b1", &catalogcmd.StartBackup{ID: "live", Attempt: 1})
-	step("user:bu", &catalogcmd.CancelBackup{ID: "live"})
-	step("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	step("plan:place", &catalogcmd.AssignBackup{
+	step("node:b1", &command.StartBackup{ID: "live", Attempt: 1})
+	step("user:bu", &command.CancelBackup{ID: "live"})
+	step("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	step("plan:place", &command.AssignBackup{
 		ID:       "wait",
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: []string{"s1"},
 	})
 
-	step("user:adm", &catalogcmd.UpdateTask{ID: "t2", Source: &fsm.Source{Paths: []string{"/x"}}})
-	step("plan:fail", &catalogcmd.InterruptBackup{ID: "wait", Attempt: 1})
-	step("plan:place", &catalogcmd.AssignBackup{
+	step("user:adm", &command.UpdateTask{ID: "t2", Source: &fsm.Source{Paths: []string{"/x"}}})
+	step("plan:fail", &command.InterruptBackup{ID: "wait", Attempt: 1})
+	step("plan:place", &command.AssignBackup{
 		ID:       "wait",
 		From:     fsm.Interrupted,
 		Attempt:  1,
@@ -57,24 +52,24 @@ func TestOrdersChanged(t *testing.T) {
 		Storages: []string{"s1"},
 	})
 
-	step("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
-	step("plan:place", &jobcmd.AssignJob{ID: "verify", From: fsm.Queued, Node: "b1"})
-	step("node:s1", &gridcmd.ReportNode{ID: "s1", Addresses: grid.Addresses{Storage: "elsewhere:1"}})
-	step("user:bu", &catalogcmd.CreateBackup{ID: "next", Task: "t1"})
+	step("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	step("plan:place", &command.AssignJob{ID: "verify", From: fsm.Queued, Node: "b1"})
+	step("node:s1", &command.ReportNode{ID: "s1", Addresses: fsm.Addresses{Storage: "elsewhere:1"}})
+	step("user:bu", &command.CreateBackup{ID: "next", Task: "t1"})
 
 	l.Upgrade()
 	old = l.View()
-	step("node:s2", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r1", Blobs: 1}}})
-	step("node:b2", &catalogcmd.FinishBackup{
+	step("node:s2", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r1", Blobs: 1}}})
+	step("node:b2", &command.FinishBackup{
 		ID:      "wait",
 		Attempt: 2,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
 	})
 
-	step("user:op", &catalogcmd.ReleaseCopies{Storage: "s2", Repositories: []string{"r1"}})
-	due := usage.Countdown{Release: old.UsageOf("r1", "s2").Release, Due: true}
-	step("node:s2", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r1", Blobs: 1, Countdown: due}}})
-	step("node:s1", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r1", Blobs: 1}}})
+	step("user:op", &command.ReleaseCopies{Storage: "s2", Repositories: []string{"r1"}})
+	due := fsm.ReleaseCountdown{Release: old.UsageOf("r1", "s2").Release, Due: true}
+	step("node:s2", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r1", Blobs: 1, Countdown: due}}})
+	step("node:s1", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r1", Blobs: 1}}})
 
 	if same < 20 {
 		t.Errorf("Changed left out only %d nodes", same)

@@ -5,9 +5,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/placement"
 )
@@ -42,11 +40,11 @@ func TestImpact(t *testing.T) {
 
 	l.MustApply(
 		"user:op",
-		&catalogcmd.UpdateClient{
+		&command.UpdateClient{
 			ID:        "c1",
 			Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: new([]string{"fra"})}},
 		},
-		&gridcmd.UpdateNode{ID: "b1", Site: new("fra")},
+		&command.UpdateNode{ID: "b1", Site: new("fra")},
 	)
 
 	if i := impact("b1"); !slices.Equal(i.StrandedClients, []string{"c1"}) {
@@ -98,12 +96,12 @@ func TestResponsibleServers(t *testing.T) {
 
 	l.MustApply(
 		"node:m1",
-		&sesamcmd.ObserveObjects{
+		&command.ObserveObjects{
 			Server:  "v2",
 			Kind:    fsm.ServerClient,
 			Objects: []fsm.Observed{{Name: "web", Remote: "9"}, {Name: other.Name}},
 		},
-		&sesamcmd.ObserveObjects{Server: "v2", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "nope"}}},
+		&command.ObserveObjects{Server: "v2", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "nope"}}},
 	)
 
 	expect("two know it", "web", "v1", "v2")
@@ -111,14 +109,14 @@ func TestResponsibleServers(t *testing.T) {
 	expect("by id", "c2", "v2")
 
 	before, _ := l.View().Assignments.Get("c1")
-	l.MustApply("user:adm", &catalogcmd.AssignServer{Client: "c1", Server: "sesam-1"})
+	l.MustApply("user:adm", &command.AssignServer{Client: "c1", Server: "sesam-1"})
 	expect("assigned", client.Name, "v1")
 	a, _ := l.View().Assignments.Get("c1")
 	if !slices.Equal(a.Managers, before.Managers) || l.View().Assignments.Count("node", "v1") != 1 {
 		t.Errorf("%+v", a)
 	}
 
-	l.MustApply("plan:assign", &catalogcmd.PutAssignment{
+	l.MustApply("plan:assign", &command.PutAssignment{
 		Client:   "c1",
 		From:     a.Index,
 		Managers: []string{"b2"},
@@ -126,16 +124,16 @@ func TestResponsibleServers(t *testing.T) {
 	})
 
 	expect("after the plan has chosen anew", client.Name, "v1")
-	l.MustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", PassThrough: new(false)})
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", PassThrough: new(false)})
 	expect("the one that it is assigned to lets nobody through", client.Name)
-	l.MustApply("user:adm", &catalogcmd.AssignServer{Client: "c1"})
+	l.MustApply("user:adm", &command.AssignServer{Client: "c1"})
 	expect("no longer assigned", client.Name, "v2") // it knows that client, too
 
 	l.MustApply(
 		"user:adm",
-		&catalogcmd.AssignServer{Client: "c1", Server: "v1"},
-		&catalogcmd.AssignServer{Client: "c2", Server: "v1"},
-		&gridcmd.RemoveNode{ID: "v1"},
+		&command.AssignServer{Client: "c1", Server: "v1"},
+		&command.AssignServer{Client: "c2", Server: "v1"},
+		&command.RemoveNode{ID: "v1"},
 	)
 
 	kept, ok := l.View().Assignments.Get("c1")
@@ -148,14 +146,14 @@ func TestResponsibleServers(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		by   string
-		cmd  catalogcmd.AssignServer
+		cmd  command.AssignServer
 		code fsm.Code
 	}{
-		"no client":         {"user:adm", catalogcmd.AssignServer{Client: "x", Server: "v2"}, fsm.NotFound},
-		"no node":           {"user:adm", catalogcmd.AssignServer{Client: "c1", Server: "x"}, fsm.Invalid},
-		"not a server":      {"user:adm", catalogcmd.AssignServer{Client: "c1", Server: "b1"}, fsm.Invalid},
-		"without the right": {"user:aud", catalogcmd.AssignServer{Client: "c1", Server: "v2"}, fsm.Denied},
-		"by a plan":         {"plan:assign", catalogcmd.AssignServer{Client: "c1", Server: "v2"}, fsm.Denied},
+		"no client":         {"user:adm", command.AssignServer{Client: "x", Server: "v2"}, fsm.NotFound},
+		"no node":           {"user:adm", command.AssignServer{Client: "c1", Server: "x"}, fsm.Invalid},
+		"not a server":      {"user:adm", command.AssignServer{Client: "c1", Server: "b1"}, fsm.Invalid},
+		"without the right": {"user:aud", command.AssignServer{Client: "c1", Server: "v2"}, fsm.Denied},
+		"by a plan":         {"plan:assign", command.AssignServer{Client: "c1", Server: "v2"}, fsm.Denied},
 	} {
 		if _, err := l.Try(c.by, &c.cmd); fsm.CodeOf(err) != c.code {
 			t.Errorf("%s: %v", name, err)

@@ -5,18 +5,16 @@ import (
 	"strconv"
 
 	"bcm/fsm"
-	"bcm/fsm/audit"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // Recovery says how a cluster continues with one manager after the others were lost.
 type Recovery struct {
-	Manager     string                // id of the manager that continues
-	Certificate *grid.Certificate     // its new certificate, when it gets another key; nil keeps the old one
-	Token       *tokencmd.CreateToken // a join token for new managers; nil creates none
-	At          fsm.Time              // current time
+	Manager     string               // id of the manager that continues
+	Certificate *fsm.Certificate     // its new certificate, when it gets another key; nil keeps the old one
+	Token       *command.CreateToken // a join token for new managers; nil creates none
+	At          table.Time           // current time
 }
 
 // indexesPerEpoch is by how much the first index grows from one epoch to the next. An epoch
@@ -53,15 +51,15 @@ func (f *FSM) Recover(r Recovery) (*fsm.View, error) {
 
 func applyRecovery(tx *fsm.Tx, r Recovery, epoch uint64) error {
 	self, ok := tx.Nodes.Get(r.Manager)
-	if !ok || !self.Has(grid.RoleManager) {
+	if !ok || !self.Has(fsm.RoleManager) {
 		return fsm.Errorf(fsm.NotFound, "the state has no manager %s", r.Manager)
 	}
 
 	var lost []string
-	for m := range tx.Nodes.By("role", grid.RoleManager) {
+	for m := range tx.Nodes.By("role", fsm.RoleManager) {
 		if m.ID != self.ID {
 			lost = append(lost, m.ID)
-			tx.AddAuditRow(audit.Object{
+			tx.AddAuditRow(fsm.ObjectRef{
 				Noun: tx.Nodes.Name(),
 				ID:   m.ID,
 				Name: m.Name,
@@ -70,7 +68,7 @@ func applyRecovery(tx *fsm.Tx, r Recovery, epoch uint64) error {
 	}
 
 	for _, id := range lost {
-		if _, err := (&gridcmd.RemoveNode{ID: id, Force: true}).Apply(tx); err != nil {
+		if _, err := (&command.RemoveNode{ID: id, Force: true}).Apply(tx); err != nil {
 			return err
 		}
 	}
@@ -86,10 +84,10 @@ func applyRecovery(tx *fsm.Tx, r Recovery, epoch uint64) error {
 	}
 
 	for _, name := range []string{fsm.RecoveryEpoch, fsm.GenerationSetting} {
-		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: name}, Value: strconv.AppendUint(nil, epoch, 10)})
+		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: name}, Value: strconv.AppendUint(nil, epoch, 10)})
 	}
 
-	tx.Object = audit.Object{}
+	tx.Object = fsm.ObjectRef{}
 	tx.SetClusterObject()
 	tx.Detail = "manager " + self.Name + " goes on alone"
 	tx.RecordEntry(fsm.Entry{Kind: fsm.RecoveryAction, By: tx.By}, nil)
@@ -98,9 +96,9 @@ func applyRecovery(tx *fsm.Tx, r Recovery, epoch uint64) error {
 }
 
 // replaceKey gives a node a certificate with another key and revokes its old ones.
-func replaceKey(tx *fsm.Tx, n *grid.Node, c grid.Certificate) {
+func replaceKey(tx *fsm.Tx, n *fsm.Node, c fsm.Certificate) {
 	for _, old := range slices.Collect(tx.Certificates.By("node", n.ID)) {
-		if old.Kind == grid.MemberCertificate && old.RevokedAt == 0 {
+		if old.Kind == fsm.MemberCertificate && old.RevokedAt == 0 {
 			revoked := *old
 			revoked.RevokedAt = tx.At
 			fsm.Put(tx, tx.Certificates, &revoked)

@@ -4,10 +4,7 @@ import (
 	"context"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/partcmd"
+	"bcm/fsm/command"
 )
 
 // NewReport is [NewEntry] for nodes, whose program may be newer than those of the managers.
@@ -52,19 +49,19 @@ func IsReported(v *fsm.View, node string, cmd fsm.Command) bool {
 	}
 	ends := func(o *fsm.Outcome) bool { return o.Status.Ended() && o.Status != fsm.Deleted }
 	switch c := cmd.(type) {
-	case *catalogcmd.StartBackup:
+	case *command.StartBackup:
 		return has(v.BackupRun(c.ID), c.Attempt, fsm.Running)
-	case *catalogcmd.FinishBackup:
+	case *command.FinishBackup:
 		return ends(&c.Outcome) && has(v.BackupRun(c.ID), c.Attempt, c.Outcome.Status)
-	case *catalogcmd.ReportCleanup:
+	case *command.ReportCleanup:
 		return c.IsRoutine(v)
-	case *gridcmd.ReportRewind:
+	case *command.ReportRewind:
 		return !v.WentBack(c.Seen)
-	case *partcmd.EndReader:
+	case *command.EndReader:
 		return c.IsOver(v)
-	case *jobcmd.StartJob:
+	case *command.StartJob:
 		return has(v.JobRun(c.ID), c.Attempt, fsm.Running)
-	case *jobcmd.FinishJob:
+	case *command.FinishJob:
 		return ends(&c.Outcome) && has(v.JobRun(c.ID), c.Attempt, c.Outcome.Status)
 	}
 

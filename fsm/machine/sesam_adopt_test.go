@@ -5,17 +5,14 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
 func TestTakeOverAndAdopt(t *testing.T) {
 	l := serverEnv(t)
-	managed, adopt := sesamstate.Managed, sesamstate.Adopt
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{
+	managed, adopt := fsm.Managed, fsm.AdoptDrift
+	l.mustApply("user:adm", &command.UpdateServer{
 		ID:       "v1",
 		Mode:     &managed,
 		Policy:   &adopt,
@@ -36,7 +33,7 @@ func TestTakeOverAndAdopt(t *testing.T) {
 	}
 
 	u, ok := l.view().Users.Find("local")
-	if !ok || u.Origin != "sesam-1" || u.Password != sesamstate.NoPassword || len(u.Groups) != 2 {
+	if !ok || u.Origin != "sesam-1" || u.Password != fsm.NoPassword || len(u.Groups) != 2 {
 		t.Fatalf("taken over: %+v", u)
 	}
 	g, ok := l.view().Groups.Find("Tape")
@@ -48,8 +45,8 @@ func TestTakeOverAndAdopt(t *testing.T) {
 	}
 
 	l.sync("s1")
-	l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerUser,
 		Objects: []fsm.Observed{
@@ -59,7 +56,7 @@ func TestTakeOverAndAdopt(t *testing.T) {
 		Gone: []string{"night"},
 	})
 
-	l.mustApply("plan:sync", &sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	local, _ := l.view().Users.Find("local")
 	fresh, ok := l.view().Users.Find("fresh")
 	night, _ := l.view().Users.Find("night")
@@ -71,28 +68,28 @@ func TestTakeOverAndAdopt(t *testing.T) {
 // observe makes the server v1 show more objects of a kind.
 func (l *testEnv) observe(kind fsm.RemoteKind, objects ...fsm.Observed) {
 	l.t.Helper()
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: kind, Objects: objects})
+	l.mustApply("node:m1", &command.ObserveObjects{Server: "v1", Kind: kind, Objects: objects})
 }
 
 // A user who was removed while a server was standalone is removed there, too, and does not
 // come back when its users are taken over.
 func TestRemovedUsersAreNotTakenOver(t *testing.T) {
 	l := serverEnv(t)
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)}, &accesscmd.CreateUser{
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)}, &command.CreateUser{
 		ID:       "u-gone",
 		Name:     "gone",
-		Groups:   []string{access.Operators},
+		Groups:   []string{fsm.Operators},
 		Password: "hash",
 	})
 
 	l.sync("s1")
 	l.mustApply(
 		"user:adm",
-		&sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)},
-		&accesscmd.RemoveUser{ID: "u-gone"},
+		&command.UpdateServer{ID: "v1", Mode: ptr(fsm.Standalone)},
+		&command.RemoveUser{ID: "u-gone"},
 	)
 
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed), TakeOver: true})
 	_, back := l.view().Users.Named("gone")
 	if back || !slices.Contains(l.steps(), "remove user gone") {
 		t.Errorf("the removed user is back: %v; steps: %v", back, l.steps())
@@ -103,20 +100,20 @@ func TestRemovedUsersAreNotTakenOver(t *testing.T) {
 // are enabled again.
 func TestLateTakeOver(t *testing.T) {
 	l := serverEnv(t)
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)})
 	l.sync("s1")
 
 	if m, _ := l.view().RemoteObject("v1", fsm.ServerUser, "local"); m.Facts.Enabled {
 		t.Fatal("what only the server has was not disabled")
 	}
 
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", TakeOver: true})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", TakeOver: true})
 	u, ok := l.view().Users.Named("local")
 	if !ok || !u.Enabled || len(u.Groups) != 2 {
 		t.Errorf("taken over: %+v", u)
 	}
 
-	_, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone), TakeOver: true})
+	_, err := l.try("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Standalone), TakeOver: true})
 	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("taken over from a server that is its own master: %v", err)
 	}
@@ -128,7 +125,7 @@ func TestLateTakeOver(t *testing.T) {
 func TestTakeOverOfNewObjects(t *testing.T) {
 	l := serverEnv(t)
 	said := l.server().LoginIndex
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed), TakeOver: true})
 	s := l.server()
 	if s.LoginIndex == said || !s.Sync.TakingOver {
 		t.Errorf("no new look at it is wanted: %+v", s)
@@ -137,7 +134,7 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "late", Facts: fsm.Facts{Enabled: true, Groups: []string{"Night"}}},
 		fsm.Observed{Name: "boss", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}})
 	l.observe(fsm.ServerGroup, fsm.Observed{Name: "Night", Facts: fsm.Facts{Enabled: true}})
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1"})
+	l.mustApply("node:m1", &command.ObserveServer{ID: "v1"})
 	late, ok := l.view().Users.Named("late")
 
 	_, boss := l.view().Users.Named("boss")
@@ -146,7 +143,7 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 	}
 
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "later", Facts: fsm.Facts{Enabled: true}})
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1"})
+	l.mustApply("node:m1", &command.ObserveServer{ID: "v1"})
 	if _, ok := l.view().Users.Named("later"); ok {
 		t.Error("new objects are still taken over")
 	}
@@ -157,7 +154,7 @@ func TestGroupNamesGiveNoRights(t *testing.T) {
 	l := serverEnv(t)
 	l.observe(fsm.ServerGroup, fsm.Observed{Name: "Operators", Facts: fsm.Facts{Enabled: true}})
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "lee", Facts: fsm.Facts{Enabled: true, Groups: []string{"Operators"}}})
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed), TakeOver: true})
 
 	lee, ok := l.view().Users.Named("lee")
 	if !ok || len(lee.Groups) > 0 {
@@ -165,13 +162,13 @@ func TestGroupNamesGiveNoRights(t *testing.T) {
 	}
 
 	for _, name := range []string{"SUPERUSER", "Admin"} {
-		if err := checkNewName(&accesscmd.CreateGroup{Name: name}); fsm.CodeOf(err) != fsm.Invalid {
+		if err := checkNewName(&command.CreateGroup{Name: name}); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("a group may be called %s: %v", name, err)
 		}
-		if err := checkNewName(&accesscmd.UpdateGroup{Name: ptr(name)}); fsm.CodeOf(err) != fsm.Invalid {
+		if err := checkNewName(&command.UpdateGroup{Name: ptr(name)}); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("a group may be renamed to %s: %v", name, err)
 		}
-		if old := (&access.Group{Name: name}).ServerName(); old != "" {
+		if old := (&fsm.Group{Name: name}).ServerName(); old != "" {
 			t.Errorf("group %s of an older version is %s on servers", name, old)
 		}
 	}
@@ -179,16 +176,16 @@ func TestGroupNamesGiveNoRights(t *testing.T) {
 
 func TestDriftNeedsTheRightToChangeUsers(t *testing.T) {
 	l := serverEnv(t)
-	l.mustApply("user:root", &accesscmd.CreateUser{
+	l.mustApply("user:root", &command.CreateUser{
 		ID:       "u-olga",
 		Name:     "olga",
-		Groups:   []string{access.Operators},
+		Groups:   []string{fsm.Operators},
 		Password: "hash",
-	}, &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	}, &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)})
 
-	for _, c := range []sesamcmd.UpdateServer{
-		{Mode: ptr(sesamstate.Standalone)},
-		{Policy: ptr(sesamstate.Adopt)},
+	for _, c := range []command.UpdateServer{
+		{Mode: ptr(fsm.Standalone)},
+		{Policy: ptr(fsm.AdoptDrift)},
 		{TakeOver: true},
 	} {
 		c.ID = "v1"

@@ -6,10 +6,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
@@ -17,7 +14,7 @@ import (
 // data.
 func conflictEnv(t *testing.T) *testEnv {
 	l := serverEnv(t)
-	l.mustApply("user:adm", &sesamcmd.AddServer{
+	l.mustApply("user:adm", &command.AddServer{
 		ID:          "v2",
 		Name:        "sesam-2",
 		Address:     "https://sesam-2:11401",
@@ -26,9 +23,9 @@ func conflictEnv(t *testing.T) *testEnv {
 		Fingerprint: finger,
 	})
 
-	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v2", To: "m1"})
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v2", Release: "5.1"},
-		&sesamcmd.ObserveObjects{
+	l.mustApply("plan:sync", &command.AssignMonitor{ID: "v2", To: "m1"})
+	l.mustApply("node:m1", &command.ObserveServer{ID: "v2", Release: "5.1"},
+		&command.ObserveObjects{
 			Server:   "v2",
 			Kind:     fsm.ServerUser,
 			Complete: true,
@@ -76,38 +73,38 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 
 	for name, b := range map[string]struct {
 		by   string
-		cmd  sesamcmd.ResolveConflict
+		cmd  command.ResolveConflict
 		want fsm.Code
 	}{
 		"no such kind": {
 			by:   "user:adm",
-			cmd:  sesamcmd.ResolveConflict{Kind: "client", Name: "web", Winner: "cluster"},
+			cmd:  command.ResolveConflict{Kind: "client", Name: "web", Winner: "cluster"},
 			want: fsm.Invalid,
 		},
 		"no conflict": {
 			by:   "user:adm",
-			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Winner: "cluster"},
+			cmd:  command.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Winner: "cluster"},
 			want: fsm.NotFound,
 		},
 		"none such": {
 			by:   "user:adm",
-			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "nobody", Winner: "cluster"},
+			cmd:  command.ResolveConflict{Kind: fsm.ServerUser, Name: "nobody", Winner: "cluster"},
 			want: fsm.NotFound,
 		},
 		"an unknown origin": {
 			by:   "user:adm",
-			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Winner: "sesam-9"},
+			cmd:  command.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Winner: "sesam-9"},
 			want: fsm.Invalid,
 		},
 		"no side of it": {
 			by:   "user:adm",
-			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: "sesam-2"},
+			cmd:  command.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: "sesam-2"},
 			want: fsm.Invalid,
 		},
-		"nothing taken": {"user:adm", sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op"}, fsm.Invalid},
+		"nothing taken": {"user:adm", command.ResolveConflict{Kind: fsm.ServerUser, Name: "op"}, fsm.Invalid},
 		"seen otherwise": {
 			by: "user:adm",
-			cmd: sesamcmd.ResolveConflict{
+			cmd: command.ResolveConflict{
 				Kind:   fsm.ServerUser,
 				Name:   "op",
 				Winner: "v1",
@@ -117,12 +114,12 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 		},
 		"no right": {
 			by:   "user:op",
-			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: "v1"},
+			cmd:  command.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: "v1"},
 			want: fsm.Denied,
 		},
 		"an unknown group": {
 			by:   "user:adm",
-			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Winner: "v1"},
+			cmd:  command.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Winner: "v1"},
 			want: fsm.Conflict,
 		},
 	} {
@@ -131,19 +128,19 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 		}
 	}
 
-	l.mustApply("user:adm", &sesamcmd.ResolveConflict{
+	l.mustApply("user:adm", &command.ResolveConflict{
 		Kind:   fsm.ServerUser,
 		Name:   "local",
 		Winner: "sesam-2",
 		Index:  c.Index,
 	},
-		&sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: access.OriginCluster})
+		&command.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: fsm.OriginCluster})
 
 	u, ok := l.view().Users.Find("local")
 	if !ok ||
 		u.FullName != "Loc" ||
 		!slices.Equal(u.Groups, []string{"backup-users"}) ||
-		u.Password != sesamstate.NoPassword ||
+		u.Password != fsm.NoPassword ||
 		u.Origin != "sesam-2" {
 		t.Errorf("taken: %+v", u)
 	}
@@ -152,7 +149,7 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 		t.Errorf("resolved conflicts are back: %q", got)
 	}
 
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerUser,
 		Objects: []fsm.Observed{{Name: "op", Facts: fsm.Facts{Enabled: true, Comment: "other"}}},
@@ -169,7 +166,7 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 // stays one.
 func TestConflictsRespectRanks(t *testing.T) {
 	l := conflictEnv(t)
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &command.ObserveObjects{
 		Server: "v2",
 		Kind:   fsm.ServerUser,
 		Objects: []fsm.Observed{
@@ -179,26 +176,26 @@ func TestConflictsRespectRanks(t *testing.T) {
 	})
 
 	for _, name := range []string{"adm", "local"} {
-		_, err := l.try("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: name, Winner: "v2"})
+		_, err := l.try("user:adm", &command.ResolveConflict{Kind: fsm.ServerUser, Name: name, Winner: "v2"})
 		if fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s rises: %v", name, err)
 		}
 	}
 
-	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Winner: "v2"})
+	l.mustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Winner: "v2"})
 	l.mustApply(
 		"user:root",
-		&accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
-		&accesscmd.UpdateUser{ID: "u-root", Enabled: ptr(false)},
+		&command.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
+		&command.UpdateUser{ID: "u-root", Enabled: ptr(false)},
 	)
 
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &command.ObserveObjects{
 		Server:  "v2",
 		Kind:    fsm.ServerUser,
 		Objects: []fsm.Observed{{Name: "adm", Facts: fsm.Facts{}}},
 	})
 
-	_, err := l.try("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Winner: "v2"})
+	_, err := l.try("user:adm", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Winner: "v2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the last superuser was disabled: %v", err)
 	}
@@ -209,9 +206,9 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	l := serverEnv(t)
 	l.mustApply(
 		"user:root",
-		&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"ops"}},
-		&accesscmd.PutACL{Noun: "clients", Object: "web", Groups: []string{access.Operators}},
-		&sesamcmd.CreateCredential{
+		&command.UpdateGroup{ID: "operators", External: &[]string{"ops"}},
+		&command.PutACL{Noun: "clients", Object: "web", Groups: []string{fsm.Operators}},
+		&command.CreateCredential{
 			ID:        "cr1",
 			Name:      "ldap",
 			Servers:   []string{"*"},
@@ -220,16 +217,16 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 		},
 	)
 
-	l.mustApply("user:root", &sesamcmd.UpdateServer{
+	l.mustApply("user:root", &command.UpdateServer{
 		ID:     "v1",
-		Mode:   ptr(sesamstate.Managed),
-		Policy: ptr(sesamstate.ReportOnly),
+		Mode:   ptr(fsm.Managed),
+		Policy: ptr(fsm.ReportDrift),
 	})
 
 	l.sync("s1")
-	l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	there := func(kind fsm.RemoteKind, gone string, objects ...fsm.Observed) {
-		o := &sesamcmd.ObserveObjects{Server: "v1", Kind: kind, Objects: objects}
+		o := &command.ObserveObjects{Server: "v1", Kind: kind, Objects: objects}
 		if gone != "" {
 			o.Gone = []string{gone}
 		}
@@ -260,7 +257,7 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	})
 
 	note := func() {
-		l.mustApply("plan:sync", &sesamcmd.RecordDrift{
+		l.mustApply("plan:sync", &command.RecordDrift{
 			ID:       "v1",
 			Revision: sesamsync.Revision(l.view().Tables),
 			Drift:    sesamsync.Differences(l.view(), l.server()),
@@ -271,12 +268,12 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	if got := l.conflicts(); len(got) != 7 {
 		t.Fatalf("%q", got)
 	}
-	_, err := l.try("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Winner: "v1"})
+	_, err := l.try("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Winner: "v1"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a user was removed because one server lacks them: %v", err)
 	}
 
-	late := &sesamcmd.RecordDrift{
+	late := &command.RecordDrift{
 		ID:       "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Drift:    sesamsync.Differences(l.view(), l.server()),
@@ -284,7 +281,7 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	}
 
 	// repair this one
-	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "bu", Winner: access.OriginCluster})
+	l.mustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "bu", Winner: fsm.OriginCluster})
 	if _, err := l.try("plan:sync", late); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("an outdated plan replaced a person's decision: %v", err)
 	}
@@ -299,10 +296,10 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 		fsm.ServerACL:        "clients/web",
 		fsm.ServerCredential: "ldap",
 	} {
-		l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: kind, Name: name, Winner: "sesam-1"})
+		l.mustApply("user:root", &command.ResolveConflict{Kind: kind, Name: name, Winner: "sesam-1"})
 	}
 
-	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "fresh", Winner: "sesam-1"})
+	l.mustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "fresh", Winner: "sesam-1"})
 	op, _ := l.view().Users.Find("op")
 	fresh, known := l.view().Users.Find("fresh")
 	acl, _ := l.view().ACLs.Get("clients/c1")

@@ -6,37 +6,33 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
 func TestBadCredentials(t *testing.T) {
 	l := serverEnv(t)
-	good := sesamcmd.CreateCredential{
+	good := command.CreateCredential{
 		ID:        "cr1",
 		Name:      "ldap",
 		Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap:636"},
 		Sealed:    []byte("sealed"),
 	}
 
-	for name, bad := range map[string]func(c *sesamcmd.CreateCredential){
-		"no name":             func(c *sesamcmd.CreateCredential) { c.Name = "" },
-		"no type":             func(c *sesamcmd.CreateCredential) { c.Directory.Type = "" },
-		"storage":             func(c *sesamcmd.CreateCredential) { c.Directory.Type = "AWS S3" },
-		"no url":              func(c *sesamcmd.CreateCredential) { c.Directory.URL = "" },
-		"http":                func(c *sesamcmd.CreateCredential) { c.Directory.URL = "https://ldap" },
-		"no host":             func(c *sesamcmd.CreateCredential) { c.Directory.URL = "ldaps://" },
-		"a user in the url":   func(c *sesamcmd.CreateCredential) { c.Directory.URL = "ldaps://me:secret@ldap" },
-		"AD without domain":   func(c *sesamcmd.CreateCredential) { c.Directory.Type = fsm.ActiveDirectory },
-		"a control code":      func(c *sesamcmd.CreateCredential) { c.Directory.Base = "ou=\x00" },
-		"too long":            func(c *sesamcmd.CreateCredential) { c.Directory.Manager = strings.Repeat("x", 256) },
-		"rank":                func(c *sesamcmd.CreateCredential) { c.Directory.Rank = -1 },
-		"no such server":      func(c *sesamcmd.CreateCredential) { c.Servers = []string{"sesam-9"} },
-		"a node is no server": func(c *sesamcmd.CreateCredential) { c.Servers = []string{"b1"} },
+	for name, bad := range map[string]func(c *command.CreateCredential){
+		"no name":             func(c *command.CreateCredential) { c.Name = "" },
+		"no type":             func(c *command.CreateCredential) { c.Directory.Type = "" },
+		"storage":             func(c *command.CreateCredential) { c.Directory.Type = "AWS S3" },
+		"no url":              func(c *command.CreateCredential) { c.Directory.URL = "" },
+		"http":                func(c *command.CreateCredential) { c.Directory.URL = "https://ldap" },
+		"no host":             func(c *command.CreateCredential) { c.Directory.URL = "ldaps://" },
+		"a user in the url":   func(c *command.CreateCredential) { c.Directory.URL = "ldaps://me:secret@ldap" },
+		"AD without domain":   func(c *command.CreateCredential) { c.Directory.Type = fsm.ActiveDirectory },
+		"a control code":      func(c *command.CreateCredential) { c.Directory.Base = "ou=\x00" },
+		"too long":            func(c *command.CreateCredential) { c.Directory.Manager = strings.Repeat("x", 256) },
+		"rank":                func(c *command.CreateCredential) { c.Directory.Rank = -1 },
+		"no such server":      func(c *command.CreateCredential) { c.Servers = []string{"sesam-9"} },
+		"a node is no server": func(c *command.CreateCredential) { c.Servers = []string{"b1"} },
 	} {
 		c := good
 		bad(&c)
@@ -50,16 +46,16 @@ func TestBadCredentials(t *testing.T) {
 	}
 
 	l.mustApply("user:adm", &good)
-	_, err := l.try("user:adm", &sesamcmd.CreateCredential{ID: "cr2", Name: "ldap", Directory: good.Directory})
+	_, err := l.try("user:adm", &command.CreateCredential{ID: "cr2", Name: "ldap", Directory: good.Directory})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the name is taken: %v", err)
 	}
 
-	_, err = l.try("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", IfIndex: 1, Rank: ptr(1)})
+	_, err = l.try("user:adm", &command.UpdateCredential{ID: "cr1", IfIndex: 1, Rank: ptr(1)})
 	if fsm.CodeOf(err) != fsm.Precondition {
 		t.Errorf("changed since it was read: %v", err)
 	}
-	if _, err := l.try("user:adm", &sesamcmd.UpdateCredential{ID: "none"}); fsm.CodeOf(err) != fsm.NotFound {
+	if _, err := l.try("user:adm", &command.UpdateCredential{ID: "none"}); fsm.CodeOf(err) != fsm.NotFound {
 		t.Errorf("none: %v", err)
 	}
 }
@@ -68,25 +64,25 @@ func TestBadCredentials(t *testing.T) {
 // the rights of those groups.
 func TestDirectoriesNeedTheRightsOfTheirGroups(t *testing.T) {
 	l := serverEnv(t)
-	l.mustApply("user:adm", &sesamcmd.CreateCredential{
+	l.mustApply("user:adm", &command.CreateCredential{
 		ID:        "cr1",
 		Name:      "ldap",
 		Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"},
 	})
 
-	l.mustApply("user:root", &accesscmd.UpdateGroup{ID: access.SuperusersID, External: &[]string{"domain admins"}})
+	l.mustApply("user:root", &command.UpdateGroup{ID: fsm.SuperusersID, External: &[]string{"domain admins"}})
 	for name, cmd := range map[string]fsm.Command{
-		"give superusers to a group of one's own": &accesscmd.UpdateGroup{
-			ID:       access.SuperusersID,
+		"give superusers to a group of one's own": &command.UpdateGroup{
+			ID:       fsm.SuperusersID,
 			External: &[]string{"mine"},
 		},
-		"another directory": &sesamcmd.UpdateCredential{ID: "cr1", URL: ptr("ldaps://mine")},
-		"one more": &sesamcmd.CreateCredential{
+		"another directory": &command.UpdateCredential{ID: "cr1", URL: ptr("ldaps://mine")},
+		"one more": &command.CreateCredential{
 			ID:        "cr2",
 			Name:      "mine",
 			Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://mine"},
 		},
-		"remove it": &sesamcmd.RemoveCredential{ID: "cr1"},
+		"remove it": &command.RemoveCredential{ID: "cr1"},
 	} {
 		if _, err := l.try("user:adm", cmd); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s: %v", name, err)
@@ -96,7 +92,7 @@ func TestDirectoriesNeedTheRightsOfTheirGroups(t *testing.T) {
 
 func TestBadExternalGroups(t *testing.T) {
 	l := serverEnv(t)
-	many := make([]string, access.MaxExternalGroups+1)
+	many := make([]string, fsm.MaxExternalGroups+1)
 	for i := range many {
 		many[i] = strings.Repeat("x", i+1)
 	}
@@ -105,21 +101,21 @@ func TestBadExternalGroups(t *testing.T) {
 		cmd  fsm.Command
 		want fsm.Code
 	}{
-		"empty":              {&accesscmd.UpdateGroup{ID: "operators", External: &[]string{""}}, fsm.Invalid},
-		"a space at the end": {&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"x "}}, fsm.Invalid},
-		"a control code":     {&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"x\ny"}}, fsm.Invalid},
+		"empty":              {&command.UpdateGroup{ID: "operators", External: &[]string{""}}, fsm.Invalid},
+		"a space at the end": {&command.UpdateGroup{ID: "operators", External: &[]string{"x "}}, fsm.Invalid},
+		"a control code":     {&command.UpdateGroup{ID: "operators", External: &[]string{"x\ny"}}, fsm.Invalid},
 		"too long": {
-			cmd:  &accesscmd.CreateGroup{ID: "g9", Name: "g9", External: []string{strings.Repeat("x", 513)}},
+			cmd:  &command.CreateGroup{ID: "g9", Name: "g9", External: []string{strings.Repeat("x", 513)}},
 			want: fsm.Invalid,
 		},
-		"too many":       {&accesscmd.UpdateGroup{ID: "operators", External: &many}, fsm.Invalid},
-		"no counterpart": {&accesscmd.UpdateGroup{ID: "auditors", External: &[]string{"x"}}, fsm.Invalid},
+		"too many":       {&command.UpdateGroup{ID: "operators", External: &many}, fsm.Invalid},
+		"no counterpart": {&command.UpdateGroup{ID: "auditors", External: &[]string{"x"}}, fsm.Invalid},
 		"rank of predefined": {
-			cmd:  &accesscmd.UpdateGroup{ID: "operators", Rank: ptr(1), External: &[]string{"x"}},
+			cmd:  &command.UpdateGroup{ID: "operators", Rank: ptr(1), External: &[]string{"x"}},
 			want: fsm.Conflict,
 		},
-		"nothing at all":      {&accesscmd.UpdateGroup{ID: "operators"}, fsm.Conflict},
-		"remove a predefined": {&accesscmd.RemoveGroup{ID: "operators"}, fsm.Conflict},
+		"nothing at all":      {&command.UpdateGroup{ID: "operators"}, fsm.Conflict},
+		"remove a predefined": {&command.RemoveGroup{ID: "operators"}, fsm.Conflict},
 	} {
 		if _, err := l.try("user:root", c.cmd); fsm.CodeOf(err) != c.want {
 			t.Errorf("%s: %v", name, err)
@@ -131,9 +127,9 @@ func TestBadExternalGroups(t *testing.T) {
 // version of it once.
 func TestSecretsAreSentOnce(t *testing.T) {
 	l := serverEnv(t)
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)})
 	l.sync("s1")
-	l.mustApply("user:adm", &sesamcmd.CreateCredential{
+	l.mustApply("user:adm", &command.CreateCredential{
 		ID:        "cr1",
 		Name:      "ldap",
 		Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"},
@@ -144,7 +140,7 @@ func TestSecretsAreSentOnce(t *testing.T) {
 		t.Fatalf("steps for a credential without servers: %v", got)
 	}
 
-	l.mustApply("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Servers: &[]string{"v1"}})
+	l.mustApply("user:adm", &command.UpdateCredential{ID: "cr1", Servers: &[]string{"v1"}})
 	steps := sesamsync.Differences(l.view(), l.server())
 	if len(steps) != 1 ||
 		steps[0].Place() != "credential/cr1" ||
@@ -163,36 +159,36 @@ func TestSecretsAreSentOnce(t *testing.T) {
 		t.Error("the secret stays in the order that has ended")
 	}
 
-	l.mustApply("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Sealed: []byte("two")})
+	l.mustApply("user:adm", &command.UpdateCredential{ID: "cr1", Sealed: []byte("two")})
 	if got := l.steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
 		t.Fatalf("steps for a new secret: %v", got)
 	}
 
-	l.mustApply("plan:sync", &sesamcmd.CreateSync{
+	l.mustApply("plan:sync", &command.CreateSync{
 		ID:       "s3",
 		Server:   "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Steps:    sesamsync.Differences(l.view(), l.server()),
 	})
 
-	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
-	l.mustApply("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Sealed: []byte("three")}) // while it is on its way
-	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("plan:sync", &command.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
+	l.mustApply("user:adm", &command.UpdateCredential{ID: "cr1", Sealed: []byte("three")}) // while it is on its way
+	l.mustApply("node:m1", &command.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 
 	if got := l.steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
 		t.Fatalf("steps for a newer secret: %v", got)
 	}
 
 	l.sync("s4")
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerCredential, Gone: []string{"ldap"}})
+	l.mustApply("node:m1", &command.ObserveObjects{Server: "v1", Kind: fsm.ServerCredential, Gone: []string{"ldap"}})
 	steps = sesamsync.Differences(l.view(), l.server())
 	if len(steps) != 1 || steps[0].Do != fsm.CreateStep || string(steps[0].Sealed) != "three" {
 		t.Fatalf("made anew there, it needs the secret again: %+v", steps)
 	}
 
 	l.sync("s5")
-	l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerCredential,
 		Objects: []fsm.Observed{
@@ -200,12 +196,12 @@ func TestSecretsAreSentOnce(t *testing.T) {
 		},
 	})
 
-	l.mustApply("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Servers: &[]string{}})
+	l.mustApply("user:adm", &command.UpdateCredential{ID: "cr1", Servers: &[]string{}})
 	if got := l.steps(); !slices.Equal(got, []string{"remove credential ldap"}) {
 		t.Errorf("steps for an unwanted credential beside one of the server's own: %v", got)
 	}
 
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Standalone)})
 	if len(l.server().SecretVersions) > 0 {
 		t.Error("the secrets of a standalone server are still recorded")
 	}
@@ -215,7 +211,7 @@ func TestSecretsAreSentOnce(t *testing.T) {
 
 func TestExternalGroupsAreTakenOver(t *testing.T) {
 	l := serverEnv(t)
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerExternal,
 		Objects: []fsm.Observed{
@@ -223,10 +219,10 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 			{Name: "off", Remote: "2", Facts: fsm.Facts{Groups: []string{"OPERATOR"}}}},
 	})
 
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{
+	l.mustApply("user:adm", &command.UpdateServer{
 		ID:       "v1",
-		Mode:     ptr(sesamstate.Managed),
-		Policy:   ptr(sesamstate.Adopt),
+		Mode:     ptr(fsm.Managed),
+		Policy:   ptr(fsm.AdoptDrift),
 		TakeOver: true,
 	})
 
@@ -236,8 +232,8 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 	}
 
 	l.sync("s1")
-	l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerExternal,
 		Objects: []fsm.Observed{
@@ -245,20 +241,20 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 			{Name: "new", Remote: "3", Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}}}},
 	})
 
-	l.mustApply("plan:sync", &sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	external = sesamsync.ExternalGroups(l.view().Tables)
 	if !slices.Equal(external["ops"], []string{"BACKUP"}) || !slices.Equal(external["new"], []string{"RESTORE"}) {
 		t.Errorf("adopted: %v", external)
 	}
 
 	other := serverEnv(t)
-	other.mustApply("node:m1", &sesamcmd.ObserveObjects{
+	other.mustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerExternal,
 		Objects: []fsm.Observed{{Name: "root", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}}},
 	})
 
-	_, err := other.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
+	_, err := other.try("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed), TakeOver: true})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an administrator made the members of an external group superusers: %v", err)
 	}

@@ -5,10 +5,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
@@ -17,33 +14,33 @@ import (
 // the whole state.
 func TestDifferencesAreCached(t *testing.T) {
 	l := serverEnv(t)
-	managed := sesamstate.Managed
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	managed := fsm.Managed
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	changes := []struct {
 		by     string
 		cmd    fsm.Command
 		worked bool // the differences have to be computed again
 	}{
-		{"user:op", &catalogcmd.UpdateClient{ID: "c1", Address: ptr("10.1.1.2")}, false},
-		{"user:root", &accesscmd.UpdateUser{ID: "u-ru", Enabled: ptr(false)}, true},
+		{"user:op", &command.UpdateClient{ID: "c1", Address: ptr("10.1.1.2")}, false},
+		{"user:root", &command.UpdateUser{ID: "u-ru", Enabled: ptr(false)}, true},
 		{
 			by: "node:m1",
-			cmd: &sesamcmd.ObserveObjects{
+			cmd: &command.ObserveObjects{
 				Server:  "v1",
 				Kind:    fsm.ServerUser,
 				Objects: []fsm.Observed{{Name: "bu", Facts: fsm.Facts{Enabled: true}}},
 			},
 			worked: true,
 		},
-		{"user:root", &accesscmd.CreateGroup{ID: "g-new", Name: "New"}, true},
-		{"node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Gone: []string{"local"}}, true},
-		{"user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}}, true},
-		{"user:adm", &catalogcmd.UpdateClient{ID: "c1", Name: ptr("other")}, true},
-		{"user:adm", &catalogcmd.UpdateClient{ID: "c1", Name: ptr("web")}, true},
-		{"user:root", &accesscmd.UpdateUser{ID: "u-op", Password: ptr("hash"), Secret: []byte("sealed")}, true},
+		{"user:root", &command.CreateGroup{ID: "g-new", Name: "New"}, true},
+		{"node:m1", &command.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Gone: []string{"local"}}, true},
+		{"user:adm", &command.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}}, true},
+		{"user:adm", &command.UpdateClient{ID: "c1", Name: ptr("other")}, true},
+		{"user:adm", &command.UpdateClient{ID: "c1", Name: ptr("web")}, true},
+		{"user:root", &command.UpdateUser{ID: "u-op", Password: ptr("hash"), Secret: []byte("sealed")}, true},
 		{
 			"node:m1",
-			&sesamcmd.ObserveServer{ID: "v1", MissingCapabilities: map[string]string{sesamstate.CanGroups: "too old"}},
+			&command.ObserveServer{ID: "v1", MissingCapabilities: map[string]string{fsm.CanGroups: "too old"}},
 			true,
 		},
 	}
@@ -83,14 +80,14 @@ func TestDifferingUsersBelongToTheView(t *testing.T) {
 		t.Error("a server that is its own master differs")
 	}
 
-	managed := sesamstate.Managed
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	managed := fsm.Managed
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	before := l.view()
 	if !sesamsync.UserDiffers(before, "ru") || sesamsync.UserDiffers(before, "new") {
 		t.Error("the server lacks ru and does not differ in new")
 	}
 
-	l.mustApply("user:root", &accesscmd.CreateUser{ID: "u-new", Name: "new", Password: "hash"})
+	l.mustApply("user:root", &command.CreateUser{ID: "u-new", Name: "new", Password: "hash"})
 	if !sesamsync.UserDiffers(l.view(), "new") || sesamsync.UserDiffers(before, "new") {
 		t.Error("the server lacks new, but only in the newer view")
 	}

@@ -7,33 +7,28 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/run"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 )
 
 // useEntrances uses every command about entrances.
 func (l *testEnv) useEntrances() {
 	l.t.Helper()
-	l.mustApply("user:root", &sesamcmd.UpdateServer{
+	l.mustApply("user:root", &command.UpdateServer{
 		ID:          "v1",
 		PassThrough: ptr(true),
 		SNI:         ptr("sesam-1.example.org"),
 		Entrances:   &[]fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}},
 	})
 
-	l.mustApply("node:m1", &sesamcmd.ReportEntrances{ID: "m1", Closed: map[int]string{11000: "address already in use"}})
-	l.mustApply("user:root", &catalogcmd.AssignServer{Client: "c1", Server: "sesam-1"})
+	l.mustApply("node:m1", &command.ReportEntrances{ID: "m1", Closed: map[int]string{11000: "address already in use"}})
+	l.mustApply("user:root", &command.AssignServer{Client: "c1", Server: "sesam-1"})
 }
 
 // twoServerEnv returns a test environment with a second server. Both servers accept connections of
 // their own clients.
 func twoServerEnv(t testing.TB) *testEnv {
 	l := serverEnv(t)
-	l.mustApply("user:adm", &sesamcmd.AddServer{
+	l.mustApply("user:adm", &command.AddServer{
 		ID:          "v2",
 		Name:        "sesam-2",
 		Address:     "https://sesam-2:11401",
@@ -42,17 +37,17 @@ func twoServerEnv(t testing.TB) *testEnv {
 		Fingerprint: finger,
 		PassThrough: true,
 	},
-		&sesamcmd.UpdateServer{ID: "v1", PassThrough: ptr(true)})
+		&command.UpdateServer{ID: "v1", PassThrough: ptr(true)})
 
-	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v2", To: "m1"})
-	l.mustApply("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:7443", Sesam: "m1:7447"}})
+	l.mustApply("plan:sync", &command.AssignMonitor{ID: "v2", To: "m1"})
+	l.mustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:7443", Sesam: "m1:7447"}})
 	return l
 }
 
 func TestEntrances(t *testing.T) {
 	l := twoServerEnv(t)
 	want := []fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}, {Listen: 443, To: 11443}}
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v2", SNI: ptr("sesam-2.example.org"), Entrances: &want})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v2", SNI: ptr("sesam-2.example.org"), Entrances: &want})
 	s, _ := l.view().Servers.Get("v2")
 	if !slices.Equal(s.Entrances, want) || s.SNI != "sesam-2.example.org" {
 		t.Errorf("%+v", s)
@@ -60,68 +55,68 @@ func TestEntrances(t *testing.T) {
 
 	long := strings.Repeat("a", 64)
 	for name, c := range map[string]struct {
-		cmd  sesamcmd.UpdateServer
+		cmd  command.UpdateServer
 		code fsm.Code
 		says string
 	}{
-		"no port": {sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{}}}, fsm.Invalid, "0 is not a port"},
+		"no port": {command.UpdateServer{Entrances: &[]fsm.Entrance{{}}}, fsm.Invalid, "0 is not a port"},
 		"a negative port": {
-			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: -1}}},
+			cmd:  command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: -1}}},
 			code: fsm.Invalid,
 			says: "-1 is not a port",
 		},
 		"too large a port": {
-			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 65536}}},
+			cmd:  command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 65536}}},
 			code: fsm.Invalid,
 			says: "between 1 and 65535",
 		},
 		"to SSH": {
-			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2222, To: 22}}},
+			cmd:  command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2222, To: 22}}},
 			code: fsm.Invalid,
 			says: "port 22",
 		},
 		"to a manager": {
-			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2222, To: 7444}}},
+			cmd:  command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2222, To: 7444}}},
 			code: fsm.Invalid,
 			says: "port 7444",
 		},
 		"twice": {
-			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 8000}, {Listen: 8000, To: 11000}}},
+			cmd:  command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 8000}, {Listen: 8000, To: 11000}}},
 			code: fsm.Invalid,
 			says: "twice",
 		},
 		"too many": {
-			cmd:  sesamcmd.UpdateServer{Entrances: ptr(make([]fsm.Entrance, sesamcmd.MaxEntrances+1))},
+			cmd:  command.UpdateServer{Entrances: ptr(make([]fsm.Entrance, command.MaxEntrances+1))},
 			code: fsm.Invalid,
 			says: "at most",
 		},
 		"another server's": {
-			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}},
+			cmd:  command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}},
 			code: fsm.Conflict,
 			says: "server sesam-2",
 		},
 		"the API's": {
-			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 7443}}},
+			cmd:  command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 7443}}},
 			code: fsm.Conflict,
 			says: "manager manager-1",
 		},
 		"that of names": {
-			cmd:  sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 7447}}},
+			cmd:  command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 7447}}},
 			code: fsm.Conflict,
 			says: "manager manager-1",
 		},
 		"a taken name": {
-			cmd:  sesamcmd.UpdateServer{SNI: ptr("sesam-2.example.org")},
+			cmd:  command.UpdateServer{SNI: ptr("sesam-2.example.org")},
 			code: fsm.Conflict,
 			says: "server sesam-2",
 		},
-		"an address":           {sesamcmd.UpdateServer{SNI: ptr("192.0.2.1")}, fsm.Invalid, "not a host name"},
-		"an IPv6 address":      {sesamcmd.UpdateServer{SNI: ptr("::1")}, fsm.Invalid, "not a host name"},
-		"capitals":             {sesamcmd.UpdateServer{SNI: ptr("Sesam-1")}, fsm.Invalid, "lower case"},
-		"a port in the name":   {sesamcmd.UpdateServer{SNI: ptr("sesam-1:443")}, fsm.Invalid, "not a host name"},
-		"a wildcard":           {sesamcmd.UpdateServer{SNI: ptr("*.example.org")}, fsm.Invalid, "not a host name"},
-		"a label that is long": {sesamcmd.UpdateServer{SNI: &long}, fsm.Invalid, "not a host name"},
-		"a dot at the end":     {sesamcmd.UpdateServer{SNI: ptr("sesam-1.")}, fsm.Invalid, "not a host name"},
+		"an address":           {command.UpdateServer{SNI: ptr("192.0.2.1")}, fsm.Invalid, "not a host name"},
+		"an IPv6 address":      {command.UpdateServer{SNI: ptr("::1")}, fsm.Invalid, "not a host name"},
+		"capitals":             {command.UpdateServer{SNI: ptr("Sesam-1")}, fsm.Invalid, "lower case"},
+		"a port in the name":   {command.UpdateServer{SNI: ptr("sesam-1:443")}, fsm.Invalid, "not a host name"},
+		"a wildcard":           {command.UpdateServer{SNI: ptr("*.example.org")}, fsm.Invalid, "not a host name"},
+		"a label that is long": {command.UpdateServer{SNI: &long}, fsm.Invalid, "not a host name"},
+		"a dot at the end":     {command.UpdateServer{SNI: ptr("sesam-1.")}, fsm.Invalid, "not a host name"},
 	} {
 		c.cmd.ID = "v1"
 		before := l.view().Servers.LastIndex()
@@ -139,28 +134,28 @@ func TestEntrances(t *testing.T) {
 	}
 
 	for _, to := range []fsm.Entrance{{Listen: 11000, To: 11000}, {Listen: 11401}} {
-		l.mustApply("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "sesam-1:7443"}})
-		l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v2", Entrances: &[]fsm.Entrance{}})
-		_, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}})
+		l.mustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "sesam-1:7443"}})
+		l.mustApply("user:adm", &command.UpdateServer{ID: "v2", Entrances: &[]fsm.Entrance{}})
+		_, err := l.try("user:adm", &command.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}})
 		if fsm.CodeOf(err) != fsm.Invalid || !strings.Contains(err.Error(), "back to itself") {
 			t.Errorf("a loop: %v", err)
 		}
 
-		l.mustApply("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:7443"}})
+		l.mustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:7443"}})
 		l.mustApply(
 			"user:adm",
-			&sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}},
-			&sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{}},
-			&sesamcmd.UpdateServer{ID: "v2", Entrances: &want},
+			&command.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}},
+			&command.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{}},
+			&command.UpdateServer{ID: "v2", Entrances: &want},
 		)
 	}
 
-	l.mustApply("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:18401"}})
+	l.mustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:18401"}})
 
 	// other settings can be changed although a manager uses the port by now
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v2", Policy: ptr(sesamstate.Adopt)})
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v2", SNI: ptr(""), Entrances: &[]fsm.Entrance{}})
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v2", Policy: ptr(fsm.AdoptDrift)})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v2", SNI: ptr(""), Entrances: &[]fsm.Entrance{}})
+	l.mustApply("user:adm", &command.UpdateServer{
 		ID:        "v1",
 		SNI:       ptr("sesam-2.example.org"),
 		Entrances: &[]fsm.Entrance{{Listen: 443}},
@@ -174,24 +169,24 @@ func TestClosedEntrances(t *testing.T) {
 		return n.FailedEntrances
 	}
 
-	l.mustApply("node:m1", &sesamcmd.ReportEntrances{
+	l.mustApply("node:m1", &command.ReportEntrances{
 		ID:     "m1",
-		Closed: map[int]string{443: strings.Repeat("x", run.MaxMessage+1)},
+		Closed: map[int]string{443: strings.Repeat("x", fsm.MaxMessage+1)},
 	})
 
-	if why := closed()[443]; len(why) != run.MaxMessage {
+	if why := closed()[443]; len(why) != fsm.MaxMessage {
 		t.Errorf("%d bytes are kept", len(why))
 	}
-	if _, err := l.try("node:b1", &sesamcmd.ReportEntrances{ID: "m1"}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := l.try("node:b1", &command.ReportEntrances{ID: "m1"}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("another node: %v", err)
 	}
 
-	l.mustApply("node:m1", &gridcmd.ReportNode{ID: "m1", Version: "2"})
+	l.mustApply("node:m1", &command.ReportNode{ID: "m1", Version: "2"})
 	if len(closed()) != 1 {
 		t.Error("another report removed the closed entrance")
 	}
 
-	l.mustApply("node:m1", &sesamcmd.ReportEntrances{ID: "m1"})
+	l.mustApply("node:m1", &command.ReportEntrances{ID: "m1"})
 	if len(closed()) != 0 {
 		t.Error("an entrance that was opened still counts as closed")
 	}

@@ -5,17 +5,14 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/remote"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
 )
 
 func init() {
 	addGoldenStep("reads", func(l *testEnv) {
-		l.mustApply("user:root", &sesamcmd.AddServer{
+		l.mustApply("user:root", &command.AddServer{
 			ID:          "v-read",
 			Name:        "sesam-read",
 			Address:     "https://sesam-read:11401",
@@ -24,20 +21,20 @@ func init() {
 			Fingerprint: finger,
 		})
 
-		l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v-read", To: "m1"})
-		l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v-read"}, &sesamcmd.ConfirmRead{ID: "v-read"})
+		l.mustApply("plan:sync", &command.AssignMonitor{ID: "v-read", To: "m1"})
+		l.mustApply("node:m1", &command.ObserveServer{ID: "v-read"}, &command.ConfirmRead{ID: "v-read"})
 		s, _ := l.view().Servers.Get("v-read")
-		l.mustApply("plan:sync", &sesamcmd.MarkUnread{ID: "v-read", ReadAt: s.ReadAt})
+		l.mustApply("plan:sync", &command.MarkUnread{ID: "v-read", ReadAt: s.ReadAt})
 	})
 }
 
 // syncedEnv returns a managed server that has got the user ada with her password.
-func syncedEnv(t *testing.T, policy sesamstate.DriftPolicy) *testEnv {
+func syncedEnv(t *testing.T, policy fsm.DriftPolicy) *testEnv {
 	l := serverEnv(t)
 	l.upgrade()
 	l.mustApply("user:root",
-		&sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), Policy: &policy},
-		&accesscmd.CreateUser{
+		&command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed), Policy: &policy},
+		&command.CreateUser{
 			ID:       "ada",
 			Name:     "ada",
 			Password: "hash",
@@ -45,13 +42,13 @@ func syncedEnv(t *testing.T, policy sesamstate.DriftPolicy) *testEnv {
 		})
 
 	l.sync("first")
-	l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	l.seeAda("r-ada", 100, true)
 
 	return l
 }
 
-func (l *testEnv) seeAda(id string, changed fsm.Time, enabled bool) {
+func (l *testEnv) seeAda(id string, changed table.Time, enabled bool) {
 	l.observe(fsm.ServerUser, fsm.Observed{
 		Name:    "ada",
 		Remote:  id,
@@ -66,7 +63,7 @@ func (l *testEnv) lacksPassword(user string) bool {
 }
 
 func TestLostPasswordsAreNoticed(t *testing.T) {
-	gone := &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Gone: []string{"ada"}}
+	gone := &command.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Gone: []string{"ada"}}
 	for name, c := range map[string]struct {
 		do   func(l *testEnv)
 		lost bool
@@ -81,7 +78,7 @@ func TestLostPasswordsAreNoticed(t *testing.T) {
 		"reset without the secret": {func(l *testEnv) { l.setPassword("ada", nil) }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := syncedEnv(t, sesamstate.Repair)
+			l := syncedEnv(t, fsm.RepairDrift)
 			if c.do(l); l.lacksPassword("ada") != c.lost {
 				t.Fatalf("the password counts as lost: got %v", !c.lost)
 			}
@@ -99,22 +96,22 @@ func TestLostPasswordsAreNoticed(t *testing.T) {
 func (l *testEnv) sendUnseen() {
 	l.setPassword("ada", []byte("unseen"))
 	l.mustApply("plan:sync",
-		&sesamcmd.CreateSync{
+		&command.CreateSync{
 			ID:       "unseen",
 			Server:   "v1",
 			Revision: sesamsync.Revision(l.view().Tables),
 			Steps:    sesamsync.Differences(l.view(), l.server()),
 		},
-		&jobcmd.AssignJob{ID: "unseen", From: fsm.Queued, Node: "m1"})
-	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "unseen", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+		&command.AssignJob{ID: "unseen", From: fsm.Queued, Node: "m1"})
+	l.mustApply("node:m1", &command.FinishJob{ID: "unseen", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 }
 
 func (l *testEnv) setPassword(user string, sealed []byte) {
-	l.mustApply("user:root", &accesscmd.UpdateUser{ID: user, Password: ptr("other"), Secret: sealed})
+	l.mustApply("user:root", &command.UpdateUser{ID: user, Password: ptr("other"), Secret: sealed})
 }
 
 func TestEarlierUsersLackTheirPasswords(t *testing.T) {
-	l := syncedEnv(t, sesamstate.Repair)
+	l := syncedEnv(t, fsm.RepairDrift)
 
 	// The cluster has created adm on the server, op was there before, and root is the server's own.
 	for user, want := range map[string]bool{"adm": true, "op": true, "root": false} {
@@ -125,16 +122,16 @@ func TestEarlierUsersLackTheirPasswords(t *testing.T) {
 }
 
 func TestDisablingAgainOverrulesDrift(t *testing.T) {
-	l := syncedEnv(t, sesamstate.ReportOnly)
-	disable := &accesscmd.UpdateUser{ID: "ada", Enabled: ptr(false)}
+	l := syncedEnv(t, fsm.ReportDrift)
+	disable := &command.UpdateUser{ID: "ada", Enabled: ptr(false)}
 	l.mustApply("user:root", disable)
 	l.sync("disable")
 
 	l.seeAda("r-ada", 200, true)
 	steps := sesamsync.Differences(l.view(), l.server())
-	l.mustApply("plan:sync", &sesamcmd.RecordDrift{
+	l.mustApply("plan:sync", &command.RecordDrift{
 		ID:       "v1",
-		Drift:    remote.Drift(steps),
+		Drift:    fsm.Drift(steps),
 		Revision: sesamsync.Revision(l.view().Tables),
 	})
 
@@ -149,7 +146,7 @@ func TestDisablingAgainOverrulesDrift(t *testing.T) {
 func TestAccountsOfServersAreNoNamesForUsers(t *testing.T) {
 	l := serverEnv(t)
 	for _, name := range []string{"Administrator", "SESAM", "bcm"} {
-		err := CheckLookalikeName(l.view(), &accesscmd.CreateUser{ID: "new", Name: name})
+		err := CheckLookalikeName(l.view(), &command.CreateUser{ID: "new", Name: name})
 		if fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%s: got %v, want a refusal", name, err)
 		}

@@ -6,10 +6,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
@@ -17,11 +14,11 @@ import (
 // sent. Others could send it to an address of their own.
 func TestRedirectNeedsTheRightsOfTheAccount(t *testing.T) {
 	l := serverEnv(t)
-	for what, cmd := range map[string]sesamcmd.UpdateServer{
+	for what, cmd := range map[string]command.UpdateServer{
 		"address":     {Address: ptr("https://mine:1")},
 		"account":     {Account: ptr("root")},
 		"certificate": {Fingerprint: ptr(strings.Repeat("0", 64))},
-		"accounts":    {Accounts: &[]sesamstate.GroupAccount{}},
+		"accounts":    {Accounts: &[]fsm.GroupAccount{}},
 	} {
 		cmd.ID = "v1"
 		if _, err := l.try("user:op", &cmd); fsm.CodeOf(err) != fsm.Denied {
@@ -29,8 +26,8 @@ func TestRedirectNeedsTheRightsOfTheAccount(t *testing.T) {
 		}
 	}
 
-	l.mustApply("user:op", &sesamcmd.UpdateServer{ID: "v1", PassThrough: ptr(true)})
-	_, err := l.try("user:op", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	l.mustApply("user:op", &command.UpdateServer{ID: "v1", PassThrough: ptr(true)})
+	_, err := l.try("user:op", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)})
 	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "on server sesam-1") {
 		t.Errorf("managed by an operator: %v", err)
 	}
@@ -48,17 +45,17 @@ func TestGroupAccounts(t *testing.T) {
 		return a.Account + " " + string(a.Password)
 	}
 
-	set := func(all ...sesamstate.GroupAccount) error {
-		_, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Accounts: &all})
+	set := func(all ...fsm.GroupAccount) error {
+		_, err := l.try("user:adm", &command.UpdateServer{ID: "v1", Accounts: &all})
 		return err
 	}
-	for what, all := range map[string][]sesamstate.GroupAccount{
-		"no password":   {{Group: access.Operators, Account: "there"}},
-		"no account":    {{Group: access.Operators, Password: []byte("x")}},
+	for what, all := range map[string][]fsm.GroupAccount{
+		"no password":   {{Group: fsm.Operators, Account: "there"}},
+		"no account":    {{Group: fsm.Operators, Password: []byte("x")}},
 		"no group":      {{Group: "none", Account: "there", Password: []byte("x")}},
-		"the cluster's": {{Group: access.Operators, Account: "bcm", Password: []byte("x")}},
+		"the cluster's": {{Group: fsm.Operators, Account: "bcm", Password: []byte("x")}},
 		"twice": {
-			{Group: access.Operators, Account: "a", Password: []byte("x")},
+			{Group: fsm.Operators, Account: "a", Password: []byte("x")},
 			{Group: "operators", Account: "b", Password: []byte("x")},
 		},
 	} {
@@ -70,14 +67,14 @@ func TestGroupAccounts(t *testing.T) {
 	if got := account("op"); got != string(fsm.Denied) {
 		t.Errorf("without an account: %s", got)
 	}
-	err := set(sesamstate.GroupAccount{Group: access.Operators, Account: "local", Password: []byte("first")})
+	err := set(fsm.GroupAccount{Group: fsm.Operators, Account: "local", Password: []byte("first")})
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	err = set(
-		sesamstate.GroupAccount{Group: access.Operators, Account: "local"},
-		sesamstate.GroupAccount{Group: access.BackupUsers, Account: "low", Password: []byte("second")},
+		fsm.GroupAccount{Group: fsm.Operators, Account: "local"},
+		fsm.GroupAccount{Group: fsm.BackupUsers, Account: "low", Password: []byte("second")},
 	)
 	if err != nil {
 		t.Fatal(err)
@@ -99,16 +96,16 @@ func TestGroupAccounts(t *testing.T) {
 		}
 	}
 
-	l.mustApply("user:op", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/x"})
+	l.mustApply("user:op", &command.CallServer{ID: "v1", Method: "POST", Path: "/x"})
 	if e := l.lastEvent(); e.Detail != "POST /x as local" {
 		t.Errorf("the audit trail says %q", e.Detail)
 	}
-	_, err = l.try("user:ru", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/x"})
+	_, err = l.try("user:ru", &command.CallServer{ID: "v1", Method: "POST", Path: "/x"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("without an account: %v", err)
 	}
 
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)})
 	if slices.ContainsFunc(sesamsync.Differences(l.view(), l.server()), func(s fsm.Step) bool {
 		return s.Name == "local"
 	}) {

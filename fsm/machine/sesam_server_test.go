@@ -8,15 +8,10 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
 	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
 )
 
 const finger = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
@@ -24,10 +19,10 @@ const finger = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef
 func TestStandaloneServerIsMonitored(t *testing.T) {
 	l := serverEnv(t)
 	n, _ := l.view().Nodes.Get("v1")
-	if n.Status != grid.Online ||
+	if n.Status != fsm.Online ||
 		n.Version != "5.2.0.3" ||
-		!n.Has(grid.RoleSesam) ||
-		l.server().Mode != sesamstate.Standalone {
+		!n.Has(fsm.RoleSesam) ||
+		l.server().Mode != fsm.Standalone {
 		t.Errorf("%+v", n)
 	}
 
@@ -39,8 +34,8 @@ func TestStandaloneServerIsMonitored(t *testing.T) {
 	}
 
 	for name, cmd := range map[string]fsm.Command{
-		"another node":  &sesamcmd.ObserveServer{ID: "v1"},
-		"objects of it": &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerUser},
+		"another node":  &command.ObserveServer{ID: "v1"},
+		"objects of it": &command.ObserveObjects{Server: "v1", Kind: fsm.ServerUser},
 	} {
 		if _, err := l.try("node:b1", cmd); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s: %v", name, err)
@@ -48,9 +43,9 @@ func TestStandaloneServerIsMonitored(t *testing.T) {
 	}
 
 	l.now = l.now.Add(time.Hour)
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route"})
+	l.mustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"})
 	n, _ = l.view().Nodes.Get("v1")
-	if n.Status != grid.Offline ||
+	if n.Status != fsm.Offline ||
 		n.LastSeen < l.now ||
 		n.Reason != "no route" ||
 		len(sesamsync.RemoteObjectsOf(l.view().Tables, "v1", fsm.ServerUser)) != 3 {
@@ -58,12 +53,12 @@ func TestStandaloneServerIsMonitored(t *testing.T) {
 			n, len(sesamsync.RemoteObjectsOf(l.view().Tables, "v1", fsm.ServerUser)))
 	}
 
-	managed := sesamstate.Managed
-	if _, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Conflict {
+	managed := fsm.Managed
+	if _, err := l.try("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("managed while away: %v", err)
 	}
 
-	l.mustApply("user:adm", &gridcmd.RemoveNode{ID: "v1"})
+	l.mustApply("user:adm", &command.RemoveNode{ID: "v1"})
 	if l.view().Servers.Len()+l.view().RemoteObjects.Len() > 0 {
 		t.Error("some rows of the removed server are left")
 	}
@@ -71,7 +66,7 @@ func TestStandaloneServerIsMonitored(t *testing.T) {
 
 func TestBadServers(t *testing.T) {
 	l := serverEnv(t)
-	good := sesamcmd.AddServer{
+	good := command.AddServer{
 		ID:          "v2",
 		Name:        "sesam-2",
 		Address:     "https://sesam-2:11401",
@@ -80,17 +75,17 @@ func TestBadServers(t *testing.T) {
 		Fingerprint: finger,
 	}
 
-	for name, bad := range map[string]func(c *sesamcmd.AddServer){
-		"no name":          func(c *sesamcmd.AddServer) { c.Name = "" },
-		"name taken":       func(c *sesamcmd.AddServer) { c.Name = "sesam-1" },
-		"address taken":    func(c *sesamcmd.AddServer) { c.Address = "https://sesam-1:11401" },
-		"plain http":       func(c *sesamcmd.AddServer) { c.Address = "http://sesam-2:11401" },
-		"a path":           func(c *sesamcmd.AddServer) { c.Address = "https://sesam-2:11401/sep" },
-		"somebody's name":  func(c *sesamcmd.AddServer) { c.Address = "https://me@sesam-2:11401" },
-		"no account":       func(c *sesamcmd.AddServer) { c.Account = "" },
-		"no password":      func(c *sesamcmd.AddServer) { c.Password = nil },
-		"half fingerprint": func(c *sesamcmd.AddServer) { c.Fingerprint = finger[:32] },
-		"through nobody":   func(c *sesamcmd.AddServer) { c.Via = "b1" },
+	for name, bad := range map[string]func(c *command.AddServer){
+		"no name":          func(c *command.AddServer) { c.Name = "" },
+		"name taken":       func(c *command.AddServer) { c.Name = "sesam-1" },
+		"address taken":    func(c *command.AddServer) { c.Address = "https://sesam-1:11401" },
+		"plain http":       func(c *command.AddServer) { c.Address = "http://sesam-2:11401" },
+		"a path":           func(c *command.AddServer) { c.Address = "https://sesam-2:11401/sep" },
+		"somebody's name":  func(c *command.AddServer) { c.Address = "https://me@sesam-2:11401" },
+		"no account":       func(c *command.AddServer) { c.Account = "" },
+		"no password":      func(c *command.AddServer) { c.Password = nil },
+		"half fingerprint": func(c *command.AddServer) { c.Fingerprint = finger[:32] },
+		"through nobody":   func(c *command.AddServer) { c.Via = "b1" },
 	} {
 		c := good
 		bad(&c)
@@ -100,12 +95,12 @@ func TestBadServers(t *testing.T) {
 		}
 	}
 
-	managed := sesamstate.Managed
-	odd := sesamstate.ClusterMode("odd")
-	if _, err := l.try("user:op", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Denied {
+	managed := fsm.Managed
+	odd := fsm.ClusterMode("odd")
+	if _, err := l.try("user:op", &command.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an operator made a server managed: %v", err)
 	}
-	if _, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &odd}); fsm.CodeOf(err) != fsm.Invalid {
+	if _, err := l.try("user:adm", &command.UpdateServer{ID: "v1", Mode: &odd}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("an unknown mode: %v", err)
 	}
 
@@ -114,8 +109,8 @@ func TestBadServers(t *testing.T) {
 
 func TestManagedServerIsSynced(t *testing.T) {
 	l := serverEnv(t)
-	managed, alone := sesamstate.Managed, sesamstate.Standalone
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	managed, alone := fsm.Managed, fsm.Standalone
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	want := []string{
 		"create group Night shift",
 		"create user adm",
@@ -141,15 +136,15 @@ func TestManagedServerIsSynced(t *testing.T) {
 		t.Fatalf("left: %v", left)
 	}
 
-	l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	for _, stale := range []fsm.Command{
-		&sesamcmd.CreateSync{
+		&command.CreateSync{
 			ID:       "s9",
 			Server:   "v1",
 			Revision: 0,
 			Steps:    []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "op"}},
 		},
-		&sesamcmd.RecordDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
+		&command.RecordDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
 	} {
 		_, err := l.try("plan:sync", stale)
 		if fsm.CodeOf(err) != fsm.Conflict && l.server().Sync.ReachedRevision > 0 {
@@ -157,39 +152,39 @@ func TestManagedServerIsSynced(t *testing.T) {
 		}
 	}
 
-	l.mustApply("user:adm", &accesscmd.RemoveUser{ID: "u-bu"})
+	l.mustApply("user:adm", &command.RemoveUser{ID: "u-bu"})
 	got = l.steps()
 	if !slices.Equal(got, []string{"remove user bu"}) || sesamsync.Revision(l.view().Tables) == 0 {
 		t.Errorf("steps for a user that the cluster created there: %v at revision %d",
 			got, sesamsync.Revision(l.view().Tables))
 	}
-	if _, err := l.try("user:adm", &gridcmd.RemoveNode{ID: "v1"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.try("user:adm", &command.RemoveNode{ID: "v1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("removed while managed: %v", err)
 	}
 
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &alone})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &alone})
 	s := l.server()
-	if s.Sync.ReachedRevision != 0 || s.Mode != sesamstate.Standalone {
+	if s.Sync.ReachedRevision != 0 || s.Mode != fsm.Standalone {
 		t.Errorf("handed back: %+v", s)
 	}
 }
 
 func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 	l := serverEnv(t)
-	managed := sesamstate.Managed
+	managed := fsm.Managed
 	l.mustApply(
 		"user:adm",
-		&accesscmd.CreateUser{
+		&command.CreateUser{
 			ID:       "u-x",
 			Name:     "x",
-			Groups:   []string{access.Operators},
+			Groups:   []string{fsm.Operators},
 			Password: "hash",
 			Secret:   []byte("sealed"),
 		},
-		&accesscmd.CreateUser{
+		&command.CreateUser{
 			ID:       "u-bcm",
 			Name:     "bcm",
-			Groups:   []string{access.Operators},
+			Groups:   []string{fsm.Operators},
 			Password: "hash",
 			Secret:   []byte("sealed"),
 		},
@@ -199,22 +194,22 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 		t.Error("a password waits for a server that never has the user")
 	}
 
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	hash := "hash2"
-	l.mustApply("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed2")})
-	l.mustApply("plan:sync", &sesamcmd.CreateSync{
+	l.mustApply("user:adm", &command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed2")})
+	l.mustApply("plan:sync", &command.CreateSync{
 		ID:       "s1",
 		Server:   "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Steps:    sesamsync.Differences(l.view(), l.server()),
 	})
 
-	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
+	l.mustApply("plan:sync", &command.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
 
 	// while it is on its way
-	l.mustApply("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed3")})
+	l.mustApply("user:adm", &command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed3")})
 	l.carryOut(l.order("s1").Steps)
-	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("node:m1", &command.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	p, ok := l.view().Passwords.Get("u-x")
 	if !ok || string(p.Sealed) != "sealed3" || !slices.Equal(p.Waiting, []string{"v1"}) {
 		t.Fatalf("the newest password: %+v", p)
@@ -235,34 +230,34 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 		t.Errorf("still waiting: %v", l.steps())
 	}
 
-	l.mustApply("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed4")})
-	if _, err := l.try("plan:sync", &sesamcmd.ExpirePassword{ID: "u-x"}); fsm.CodeOf(err) != fsm.Conflict {
+	l.mustApply("user:adm", &command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed4")})
+	if _, err := l.try("plan:sync", &command.ExpirePassword{ID: "u-x"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("expired early: %v", err)
 	}
 
-	l.now = l.now.Add(sesamstate.KeepPasswords)
-	l.mustApply("plan:sync", &sesamcmd.ExpirePassword{ID: "u-x"})
+	l.now = l.now.Add(fsm.KeepPasswords)
+	l.mustApply("plan:sync", &command.ExpirePassword{ID: "u-x"})
 	late, until := sesamsync.ServersLackingPassword(l.view().Tables, "u-x")
 	if !slices.Equal(late, []string{"v1"}) || until != 0 || len(l.steps()) > 0 {
 		t.Errorf("the server has an old password and counts as in step: %v until %v, steps %v", late, until, l.steps())
 	}
 
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Standalone)})
 	if late, _ := sesamsync.ServersLackingPassword(l.view().Tables, "u-x"); len(late) > 0 {
 		t.Errorf("the standalone servers %v should get a password", late)
 	}
 
 	l.mustApply(
 		"user:adm",
-		&accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed5")},
-		&sesamcmd.UpdateServer{ID: "v1", Mode: &managed},
+		&command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed5")},
+		&command.UpdateServer{ID: "v1", Mode: &managed},
 	)
 
 	if got := l.steps(); !slices.Contains(got, "change user x password") {
 		t.Errorf("a password that was set while the server was standalone is not sent: %v", got)
 	}
 
-	l.mustApply("user:adm", &gridcmd.RemoveNode{ID: "v1", Force: true})
+	l.mustApply("user:adm", &command.RemoveNode{ID: "v1", Force: true})
 	if l.view().Passwords.Len() > 0 {
 		t.Error("a password waits for a server that was removed")
 	}
@@ -270,20 +265,20 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 
 func TestServerFailuresBackOff(t *testing.T) {
 	l := serverEnv(t)
-	managed := sesamstate.Managed
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
-	var last fsm.Time
+	managed := fsm.Managed
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
+	var last table.Time
 	for i := range 3 {
 		id := fmt.Sprint("s", i)
-		l.mustApply("plan:sync", &sesamcmd.CreateSync{
+		l.mustApply("plan:sync", &command.CreateSync{
 			ID:       id,
 			Server:   "v1",
 			Revision: sesamsync.Revision(l.view().Tables),
 			Steps:    sesamsync.Differences(l.view(), l.server()),
 		})
 
-		l.mustApply("plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
-		l.mustApply("node:m1", &jobcmd.FinishJob{
+		l.mustApply("plan:sync", &command.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
+		l.mustApply("node:m1", &command.FinishJob{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"},
@@ -297,22 +292,22 @@ func TestServerFailuresBackOff(t *testing.T) {
 		last = s.RetryAt - l.now
 	}
 
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route"}, &sesamcmd.ObserveServer{ID: "v1"})
+	l.mustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"}, &command.ObserveServer{ID: "v1"})
 	s := l.server().Sync
 	if s.RetryAt != 0 || s.Failures != 3 {
 		t.Errorf("when it is back: %+v", s)
 	}
 
-	l.mustApply("plan:sync", &sesamcmd.CreateSync{
+	l.mustApply("plan:sync", &command.CreateSync{
 		ID:       "s3",
 		Server:   "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Steps:    sesamsync.Differences(l.view(), l.server()),
 	})
 
-	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
+	l.mustApply("plan:sync", &command.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
 	l.carryOut(l.order("s3").Steps[:1])
-	l.mustApply("node:m1", &jobcmd.FinishJob{
+	l.mustApply("node:m1", &command.FinishJob{
 		ID:      "s3",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"},
@@ -323,7 +318,7 @@ func TestServerFailuresBackOff(t *testing.T) {
 	}
 
 	reached := l.server().Sync.ReachedRevision
-	l.mustApply("user:adm", &sesamcmd.RetrySync{IDs: []string{"v1"}})
+	l.mustApply("user:adm", &command.RetrySync{IDs: []string{"v1"}})
 	s = l.server().Sync
 	if s.RetryAt != 0 || !s.NeedsComparison || s.ReachedRevision != reached {
 		t.Errorf("%+v, and %d was reached", s, reached)
@@ -334,8 +329,8 @@ func TestServerUpdatesAreAudited(t *testing.T) {
 	l := serverEnv(t)
 
 	// changes users first
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed), TakeOver: true})
+	l.mustApply("user:adm", &command.UpdateServer{
 		ID:        "v1",
 		Account:   ptr("other"),
 		Password:  ptr([]byte("anew")),
@@ -361,10 +356,10 @@ func TestServerUpdatesAreAudited(t *testing.T) {
 func TestServerLastSeen(t *testing.T) {
 	l := serverEnv(t)
 	l.now = l.now.Add(time.Hour)
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route"})
+	l.mustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"})
 	went := l.now
 	l.now = l.now.Add(time.Hour)
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "refused"})
+	l.mustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "refused"})
 
 	if n, _ := l.view().Nodes.Get("v1"); n.LastSeen != went {
 		t.Errorf("seen at %v, went away at %v", n.LastSeen, went)
@@ -373,7 +368,7 @@ func TestServerLastSeen(t *testing.T) {
 
 func TestLaunches(t *testing.T) {
 	l := serverEnv(t)
-	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerTask,
 		Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}, {Name: "other"}},
@@ -381,15 +376,15 @@ func TestLaunches(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		by   string
-		cmd  sesamcmd.CreateLaunch
+		cmd  command.CreateLaunch
 		want fsm.Code
 	}{
-		"no such task":   {"user:bu", sesamcmd.CreateLaunch{ID: "x", Server: "v1", Task: "none"}, fsm.Invalid},
-		"no such server": {"user:bu", sesamcmd.CreateLaunch{ID: "x", Server: "v9", Task: "nightly"}, fsm.NotFound},
-		"not a server":   {"user:bu", sesamcmd.CreateLaunch{ID: "x", Server: "b1", Task: "nightly"}, fsm.Conflict},
+		"no such task":   {"user:bu", command.CreateLaunch{ID: "x", Server: "v1", Task: "none"}, fsm.Invalid},
+		"no such server": {"user:bu", command.CreateLaunch{ID: "x", Server: "v9", Task: "nightly"}, fsm.NotFound},
+		"not a server":   {"user:bu", command.CreateLaunch{ID: "x", Server: "b1", Task: "nightly"}, fsm.Conflict},
 		"no such level": {
 			by: "user:bu",
-			cmd: sesamcmd.CreateLaunch{
+			cmd: command.CreateLaunch{
 				ID:     "x",
 				Server: "v1",
 				Task:   "nightly",
@@ -397,36 +392,36 @@ func TestLaunches(t *testing.T) {
 			},
 			want: fsm.Invalid,
 		},
-		"no right": {"user:ru", sesamcmd.CreateLaunch{ID: "x", Server: "v1", Task: "nightly"}, fsm.Denied},
+		"no right": {"user:ru", command.CreateLaunch{ID: "x", Server: "v1", Task: "nightly"}, fsm.Denied},
 	} {
 		if _, err := l.try(c.by, &c.cmd); fsm.CodeOf(err) != c.want {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 
-	l.mustApply("user:bu", &sesamcmd.CreateLaunch{ID: "l1", Server: "sesam-1", Task: "nightly"})
-	_, err := l.try("user:bu", &sesamcmd.CreateLaunch{ID: "l2", Server: "v1", Task: "nightly"})
+	l.mustApply("user:bu", &command.CreateLaunch{ID: "l1", Server: "sesam-1", Task: "nightly"})
+	_, err := l.try("user:bu", &command.CreateLaunch{ID: "l2", Server: "v1", Task: "nightly"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("twice at once: %v", err)
 	}
 
-	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: "l1", From: fsm.Queued, Node: "m1"})
+	l.mustApply("plan:sync", &command.AssignJob{ID: "l1", From: fsm.Queued, Node: "m1"})
 	o := l.order("l1")
 	if o.Kind != fsm.LaunchOrder || o.Launch.Task != "nightly" || o.Launch.Level != fsm.Full || len(o.Servers) != 1 {
 		t.Errorf("%+v", o)
 	}
 
-	l.mustApply("plan:fail", &jobcmd.InterruptJob{ID: "l1", Attempt: 1, Reason: "node manager-1 is offline"})
+	l.mustApply("plan:fail", &command.InterruptJob{ID: "l1", Attempt: 1, Reason: "node manager-1 is offline"})
 	j, _ := l.view().Jobs.Get("l1")
 	if j.Status != fsm.Failed || !strings.Contains(j.Error, "offline") {
 		t.Errorf("a launch that nobody follows: %+v", j.Run)
 	}
 
-	l.mustApply("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web"})
-	_, err = l.try("user:bu", &sesamcmd.CreateLaunch{ID: "l3", Server: "v1", Task: "nightly"})
+	l.mustApply("user:adm", &command.PutACL{Noun: "clients", Object: "web"})
+	_, err = l.try("user:bu", &command.CreateLaunch{ID: "l3", Server: "v1", Task: "nightly"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a launch for a client with an access list: %v", err)
 	}
 
-	l.mustApply("user:bu", &sesamcmd.CreateLaunch{ID: "l4", Server: "v1", Task: "other"}, &jobcmd.CancelJob{ID: "l4"})
+	l.mustApply("user:bu", &command.CreateLaunch{ID: "l4", Server: "v1", Task: "other"}, &command.CancelJob{ID: "l4"})
 }

@@ -7,11 +7,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
@@ -21,18 +17,18 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 	for seed := range uint64(16) {
 		rnd := rand.New(rand.NewPCG(seed, 7))
 		l := serverEnv(t)
-		managed := sesamstate.Managed
-		l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed, TakeOver: rnd.IntN(2) == 0})
-		groups := []string{access.Operators, access.BackupUsers, access.RestoreUsers, access.Auditors, "Night shift"}
+		managed := fsm.Managed
+		l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed, TakeOver: rnd.IntN(2) == 0})
+		groups := []string{fsm.Operators, fsm.BackupUsers, fsm.RestoreUsers, fsm.Auditors, "Night shift"}
 
 		l.mustApply(
 			"node:m1",
-			&sesamcmd.ObserveObjects{
+			&command.ObserveObjects{
 				Server:  "v1",
 				Kind:    fsm.ServerTask,
 				Objects: []fsm.Observed{{Name: "web files"}, {Name: "other"}},
 			},
-			&sesamcmd.ObserveObjects{
+			&command.ObserveObjects{
 				Server:  "v1",
 				Kind:    fsm.ServerSchedule,
 				Objects: []fsm.Observed{{Name: "nightly"}},
@@ -45,12 +41,12 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 				if u, ok := l.view().Users.Find(name); ok {
 					enabled := rnd.IntN(2) == 0
 					in := []string{groups[rnd.IntN(5)], groups[rnd.IntN(5)]}
-					_, _ = l.try("user:root", &accesscmd.UpdateUser{ID: u.ID, Enabled: &enabled, Groups: &in})
+					_, _ = l.try("user:root", &command.UpdateUser{ID: u.ID, Enabled: &enabled, Groups: &in})
 					if rnd.IntN(3) == 0 {
-						_, _ = l.try("user:root", &accesscmd.RemoveUser{ID: u.ID})
+						_, _ = l.try("user:root", &command.RemoveUser{ID: u.ID})
 					}
 				} else {
-					_, _ = l.try("user:root", &accesscmd.CreateUser{
+					_, _ = l.try("user:root", &command.CreateUser{
 						ID:       fmt.Sprint("u", seed, round, i),
 						Name:     name,
 						Groups:   groups[:rnd.IntN(3)],
@@ -63,7 +59,7 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 					Facts: fsm.Facts{Enabled: rnd.IntN(2) == 0, Groups: []string{"OPERATOR"}},
 				}
 
-				l.mustApply("node:m1", &sesamcmd.ObserveObjects{
+				l.mustApply("node:m1", &command.ObserveObjects{
 					Server:  "v1",
 					Kind:    fsm.ServerUser,
 					Objects: []fsm.Observed{there},
@@ -84,7 +80,7 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 				t.Fatalf("seed %d: left %v", seed, left)
 			}
 
-			for _, k := range sesamstate.SyncedKinds {
+			for _, k := range fsm.SyncedKinds {
 				for name, want := range sesamsync.WantedObjects(l.view().Tables, l.server(), k.Kind) {
 					m, ok := l.view().RemoteObject("v1", k.Kind, name)
 					if !ok || len(m.Facts.Diff(&want.Facts)) > 0 {
@@ -98,7 +94,7 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 				t.Fatalf("seed %d: the cached steps are %v, the real ones %v", seed, got, want)
 			}
 
-			l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+			l.mustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 		}
 
 		checkInvariants(l)
@@ -113,9 +109,9 @@ func (l *testEnv) changeWanted(rnd *rand.Rand, groups []string) {
 	some := external[:rnd.IntN(4)]
 	switch rnd.IntN(5) {
 	case 0:
-		_, _ = l.try("user:root", &accesscmd.UpdateGroup{ID: group.ID, External: &some})
+		_, _ = l.try("user:root", &command.UpdateGroup{ID: group.ID, External: &some})
 	case 1:
-		object := []audit.Object{
+		object := []fsm.ObjectRef{
 			{Noun: "clients", ID: "c1", Name: ""},
 			{Noun: "tasks", ID: "t1", Name: ""},
 			{Noun: "schedules", ID: "nightly", Name: ""},
@@ -123,21 +119,21 @@ func (l *testEnv) changeWanted(rnd *rand.Rand, groups []string) {
 			{Noun: "repositories", ID: "r1", Name: ""},
 		}[rnd.IntN(5)]
 
-		_, _ = l.try("user:root", &accesscmd.PutACL{
+		_, _ = l.try("user:root", &command.PutACL{
 			Noun:   object.Noun,
 			Object: object.ID,
 			Groups: groups[:rnd.IntN(5)],
 			Users:  []string{"ru"},
 		})
 		if rnd.IntN(3) == 0 {
-			_, _ = l.try("user:root", &accesscmd.RemoveACL{Noun: object.Noun, Object: object.ID})
+			_, _ = l.try("user:root", &command.RemoveACL{Noun: object.Noun, Object: object.ID})
 		}
 	default:
 		servers := [][]string{nil, {"*"}, {"sesam-1"}}[rnd.IntN(3)]
 		c, ok := l.view().Credentials.Find(name)
 		switch {
 		case !ok:
-			l.mustApply("user:root", &sesamcmd.CreateCredential{
+			l.mustApply("user:root", &command.CreateCredential{
 				ID:        fmt.Sprintf("cr%d", l.now),
 				Name:      name,
 				Servers:   servers,
@@ -145,9 +141,9 @@ func (l *testEnv) changeWanted(rnd *rand.Rand, groups []string) {
 				Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap:636", Rank: rnd.IntN(3)},
 			})
 		case rnd.IntN(3) == 0:
-			l.mustApply("user:root", &sesamcmd.RemoveCredential{ID: c.ID})
+			l.mustApply("user:root", &command.RemoveCredential{ID: c.ID})
 		default:
-			l.mustApply("user:root", &sesamcmd.UpdateCredential{
+			l.mustApply("user:root", &command.UpdateCredential{
 				ID:      c.ID,
 				Servers: &servers,
 				Enabled: ptr(rnd.IntN(2) == 0),
@@ -175,7 +171,7 @@ func (l *testEnv) changeServer(rnd *rand.Rand) {
 		facts = fsm.Facts{Enabled: true, Rights: []string{"GROUP/OPERATOR"}}
 	}
 
-	o := &sesamcmd.ObserveObjects{
+	o := &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    kind,
 		Objects: []fsm.Observed{{Name: name, Remote: "9", Facts: facts}},
@@ -189,18 +185,18 @@ func (l *testEnv) changeServer(rnd *rand.Rand) {
 
 func TestAccessListsOnServersGoByName(t *testing.T) {
 	l := serverEnv(t)
-	managed := sesamstate.Managed
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	managed := fsm.Managed
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	l.sync("s1")
 
-	l.mustApply("user:adm", &accesscmd.PutACL{
+	l.mustApply("user:adm", &command.PutACL{
 		Noun:   "clients",
 		Object: "web",
 		Users:  []string{"ru"},
-		Groups: []string{access.Operators, access.Auditors},
+		Groups: []string{fsm.Operators, fsm.Auditors},
 	},
 		// which the server does not have
-		&accesscmd.PutACL{Noun: "clients", Object: "db", Groups: []string{access.Operators}})
+		&command.PutACL{Noun: "clients", Object: "db", Groups: []string{fsm.Operators}})
 
 	steps := sesamsync.Differences(l.view(), l.server())
 	if len(steps) != 1 ||
@@ -211,16 +207,16 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 
 	l.mustApply(
 		"node:m1",
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "web files"}}},
-		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "nightly"}}},
+		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "web files"}}},
+		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "nightly"}}},
 	)
 
 	l.mustApply(
 		"user:adm",
-		&accesscmd.PutACL{Noun: "tasks", Object: "t1", Groups: []string{access.Operators}},
-		&accesscmd.PutACL{Noun: "tasks", Object: "t2"},
-		&accesscmd.PutACL{Noun: "schedules", Object: "nightly", Users: []string{"bu"}},
-		&accesscmd.PutACL{Noun: "repositories", Object: "r1"},
+		&command.PutACL{Noun: "tasks", Object: "t1", Groups: []string{fsm.Operators}},
+		&command.PutACL{Noun: "tasks", Object: "t2"},
+		&command.PutACL{Noun: "schedules", Object: "nightly", Users: []string{"bu"}},
+		&command.PutACL{Noun: "repositories", Object: "r1"},
 	)
 
 	got, want := l.steps(),
@@ -229,18 +225,18 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		t.Errorf("of all kinds: %v", got)
 	}
 
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{
+	l.mustApply("node:m1", &command.ObserveServer{
 		ID:                  "v1",
-		MissingCapabilities: map[string]string{sesamstate.ACLCapability("tasks"): "too old"},
+		MissingCapabilities: map[string]string{fsm.ACLCapability("tasks"): "too old"},
 	})
 
 	if got := l.steps(); len(got) != 2 {
 		t.Errorf("without lists of tasks: %v", got)
 	}
 
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{
+	l.mustApply("node:m1", &command.ObserveServer{
 		ID:                  "v1",
-		MissingCapabilities: map[string]string{sesamstate.CanUsers: "not offered"},
+		MissingCapabilities: map[string]string{fsm.CanUsers: "not offered"},
 	})
 
 	steps = sesamsync.Differences(l.view(), l.server())
@@ -248,9 +244,9 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		t.Errorf("where users cannot be asked for: %+v", steps)
 	}
 
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{
+	l.mustApply("node:m1", &command.ObserveServer{
 		ID:                  "v1",
-		MissingCapabilities: map[string]string{sesamstate.CanACLs: "too old"},
+		MissingCapabilities: map[string]string{fsm.CanACLs: "too old"},
 	})
 
 	if steps := l.steps(); len(steps) > 0 {
@@ -262,7 +258,7 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 // letter case.
 func TestClusterAccountIsSparedInAnyCase(t *testing.T) {
 	l := serverEnv(t)
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)})
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "BCM", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}})
 
 	if got := l.steps(); slices.Contains(got, "disable user BCM enabled") {

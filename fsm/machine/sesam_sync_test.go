@@ -5,11 +5,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/sesamcmd"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 )
 
@@ -18,24 +14,24 @@ import (
 // server's own.
 func TestUnwantedObjectsOfAnOrderAreRemoved(t *testing.T) {
 	l := serverEnv(t)
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)}, &accesscmd.CreateUser{
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)}, &command.CreateUser{
 		ID:       "u-x",
 		Name:     "brief",
-		Groups:   []string{access.Operators},
+		Groups:   []string{fsm.Operators},
 		Password: "hash",
 	})
 
-	l.mustApply("plan:sync", &sesamcmd.CreateSync{
+	l.mustApply("plan:sync", &command.CreateSync{
 		ID:       "s1",
 		Server:   "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Steps:    sesamsync.Differences(l.view(), l.server()),
 	})
 
-	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
-	l.mustApply("user:adm", &accesscmd.RemoveUser{ID: "u-x"})
+	l.mustApply("plan:sync", &command.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
+	l.mustApply("user:adm", &command.RemoveUser{ID: "u-x"})
 	l.carryOut(l.order("s1").Steps)
-	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("node:m1", &command.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 
 	if got := l.steps(); !slices.Equal(got, []string{"remove user brief"}) {
 		t.Errorf("steps: %q", got)
@@ -48,17 +44,17 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 	l := serverEnv(t)
 	l.mustApply(
 		"user:adm",
-		&sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)},
-		&accesscmd.CreateUser{
+		&command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)},
+		&command.CreateUser{
 			ID:       "u-x",
 			Name:     "x",
-			Groups:   []string{access.Operators},
+			Groups:   []string{fsm.Operators},
 			Password: "hash",
 		},
-		&accesscmd.CreateUser{
+		&command.CreateUser{
 			ID:       "u-y",
 			Name:     "y",
-			Groups:   []string{access.Operators},
+			Groups:   []string{fsm.Operators},
 			Password: "hash",
 		},
 	)
@@ -66,8 +62,8 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 	l.sync("s1")
 	l.mustApply(
 		"user:adm",
-		&accesscmd.UpdateUser{ID: "u-x", Password: ptr("hash2"), Secret: []byte("for x")},
-		&accesscmd.UpdateUser{ID: "u-y", Password: ptr("hash2"), Secret: []byte("for y")},
+		&command.UpdateUser{ID: "u-x", Password: ptr("hash2"), Secret: []byte("for x")},
+		&command.UpdateUser{ID: "u-y", Password: ptr("hash2"), Secret: []byte("for y")},
 	)
 
 	for _, order := range []struct {
@@ -80,15 +76,15 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 		{"s3", []int32{1}, []string{"change user y password"}},
 		{"s4", []int32{0}, []string{"change user y password"}},
 	} {
-		l.mustApply("plan:sync", &sesamcmd.CreateSync{
+		l.mustApply("plan:sync", &command.CreateSync{
 			ID:       order.id,
 			Server:   "v1",
 			Revision: sesamsync.Revision(l.view().Tables),
 			Steps:    sesamsync.Differences(l.view(), l.server()),
 		})
 
-		l.mustApply("plan:sync", &jobcmd.AssignJob{ID: order.id, From: fsm.Queued, Node: "m1"})
-		l.mustApply("node:m1", &jobcmd.FinishJob{
+		l.mustApply("plan:sync", &command.AssignJob{ID: order.id, From: fsm.Queued, Node: "m1"})
+		l.mustApply("node:m1", &command.FinishJob{
 			ID:      order.id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "too simple", UndoneSteps: order.undone},
@@ -109,15 +105,15 @@ func TestChangesByTheCluster(t *testing.T) {
 		return m.ChangedBy
 	}
 
-	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)})
 	l.sync("s1")
 	there, _ := l.view().RemoteObject("v1", fsm.ServerUser, "op")
 	same := there.Observed
 	same.ChangedBy, same.Doc = "", []byte(`{"seen":"anew"}`)
 	l.observe(fsm.ServerUser, same)
-	l.mustApply("user:adm", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)})
+	l.mustApply("user:adm", &command.UpdateUser{ID: "u-op", Enabled: ptr(false)})
 
-	if len(l.steps()) != 1 || by() != access.OriginCluster {
+	if len(l.steps()) != 1 || by() != fsm.OriginCluster {
 		t.Errorf("after a change in the cluster, the steps are %q and the object was changed by %q", l.steps(), by())
 	}
 

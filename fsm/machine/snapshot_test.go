@@ -13,8 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
@@ -72,8 +71,8 @@ func TestRestoredStateContinues(t *testing.T) {
 	}
 
 	for _, each := range []*testEnv{l, twin} {
-		each.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "more", Task: "t1"})
-		_, err := each.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{
+		each.mustApply("user:bu", &command.CreateBackup{ID: "more", Task: "t1"})
+		_, err := each.request("user:op", "request-1", "sum", &command.CreateSchedule{
 			ID:   "again",
 			Name: "again",
 			Cron: "@daily",
@@ -82,7 +81,7 @@ func TestRestoredStateContinues(t *testing.T) {
 			t.Error("the stored answers are not restored: ", err)
 		}
 
-		each.mustApply("plan:place", &catalogcmd.AssignBackup{
+		each.mustApply("plan:place", &command.AssignBackup{
 			ID:       "live",
 			From:     fsm.Interrupted,
 			Attempt:  1,
@@ -150,7 +149,7 @@ func TestForeignSnapshotIsRefused(t *testing.T) {
 	head := func(version int, tables ...table.TableSize) table.Header {
 		return table.Header{Version: version, Index: 9, Tables: tables}
 	}
-	row := func(id string) *catalog.Schedule { return &catalog.Schedule{Meta: fsm.Meta{ID: id}, Name: id} }
+	row := func(id string) *fsm.Schedule { return &fsm.Schedule{Meta: table.Meta{ID: id}, Name: id} }
 
 	huge := append([]byte(snapshotMagic), binary.BigEndian.AppendUint32(nil, 1<<31)...)
 	for _, c := range []struct {
@@ -250,7 +249,7 @@ func TestPersist(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "more", Task: "t1"})
+	l.mustApply("user:bu", &command.CreateBackup{ID: "more", Task: "t1"})
 	good := &sink{room: 1 << 20}
 	err = taken.Persist(good)
 	if err != nil || !good.closed || good.cancelled || !bytes.Equal(good.Bytes(), want) {

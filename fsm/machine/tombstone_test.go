@@ -3,14 +3,13 @@ package machine
 import (
 	"testing"
 
-	"bcm/fsm/audit"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/gridcmd"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 func TestRemovedObjectsKeepTheirNames(t *testing.T) {
 	remove := func(l *testEnv) {
-		l.mustApply("user:op", &catalogcmd.RemoveTask{ID: "t1"}, &gridcmd.RemoveNode{ID: "b2", Force: true})
+		l.mustApply("user:op", &command.RemoveTask{ID: "t1"}, &command.RemoveNode{ID: "b2", Force: true})
 	}
 
 	for name, steps := range map[string][]func(*testEnv){
@@ -23,7 +22,7 @@ func TestRemovedObjectsKeepTheirNames(t *testing.T) {
 		}
 
 		v := l.view()
-		got := [2]string{audit.NameOf(v.Tombstones, v.Tasks, "t1"), v.NodeName("b2")}
+		got := [2]string{fsm.NameOf(v.Tombstones, v.Tasks, "t1"), v.NodeName("b2")}
 		want := [2]string{"web files", "name-b2"}
 		if got != want || v.Tombstones.Len() != len(want) {
 			t.Errorf("%s: got %q of %d names, want only %q", name, got, v.Tombstones.Len(), want)

@@ -4,7 +4,6 @@ import (
 	"reflect"
 
 	"bcm/fsm"
-	"bcm/fsm/errcode"
 	"bcm/fsm/table"
 )
 
@@ -14,7 +13,7 @@ func CheckVersion(v *fsm.View, cmd fsm.Command) error {
 	if a, ok := cmd.(*CreateApproval); ok { // the command that awaits approval must be permitted as well
 		held, err := DecodeCommand(fsm.Entry{Kind: a.Kind, Body: a.Body})
 		if err != nil {
-			return errcode.InvalidField("kind", "%v", err)
+			return fsm.InvalidField("kind", "%v", err)
 		}
 		return CheckVersion(v, held)
 	}

@@ -10,13 +10,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/alerting"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/notifycmd"
-	"bcm/fsm/grid"
-	"bcm/fsm/receiver"
+	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
@@ -38,16 +32,16 @@ func raised(t testing.TB) *testEnv {
 	l.restoreSnapshot()
 	l.acceptAnomaly()
 	l.listWarnings()
-	l.mustApply("user:adm", &catalogcmd.CreateSchedule{ID: "steps", Name: "steps", Cron: "0 3 */2 * mon"})
+	l.mustApply("user:adm", &command.CreateSchedule{ID: "steps", Name: "steps", Cron: "0 3 */2 * mon"})
 	l.notify()
 	age := 26 * time.Hour
-	l.mustApply("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &age}})
+	l.mustApply("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &age}})
 	l.enrol("mail", "")
 
 	l.mustApply(
 		"user:op",
-		&gridcmd.RemoveNode{ID: "mail", Force: true},
-		&catalogcmd.UpdateClient{ID: "c-mail", Detach: true},
+		&command.RemoveNode{ID: "mail", Force: true},
+		&command.UpdateClient{ID: "c-mail", Detach: true},
 	)
 
 	l.enrol("mail-2", "c-mail")
@@ -64,23 +58,23 @@ func (l *testEnv) notify() {
 	l.t.Helper()
 	l.mustApply(
 		"user:root",
-		&notifycmd.SetMailServer{Server: receiver.MailServer{
+		&command.SetMailServer{Server: fsm.MailServer{
 			Address:  "mail:587",
-			Security: receiver.StartTLS,
+			Security: fsm.StartTLS,
 			User:     "bcm",
 			Sealed:   []byte("sealed"),
 			From:     "bcm@example.org",
 			CA:       []byte("PEM"),
 		}},
-		&notifycmd.PutReceiver{
+		&command.PutReceiver{
 			ID:      "ops",
 			New:     true,
 			Name:    "ops",
 			Enabled: true,
-			Type:    receiver.Email,
+			Type:    fsm.EmailReceiver,
 			To:      []string{"ops@example.org"},
-			Rule: receiver.Rule{
-				Severity: receiver.Warning,
+			Rule: fsm.ReceiverRule{
+				Severity: fsm.SeverityWarning,
 				Alerts:   []string{"node_offline"},
 				Days:     []int{1, 2},
 				From:     480,
@@ -89,56 +83,56 @@ func (l *testEnv) notify() {
 				Zone:     "UTC",
 			},
 		},
-		&notifycmd.PutReceiver{
+		&command.PutReceiver{
 			ID:     "hook",
 			New:    true,
 			Name:   "hook",
-			Type:   receiver.Webhook,
+			Type:   fsm.WebhookReceiver,
 			Place:  "https://hook/…",
 			Sealed: []byte("url"),
 			Key:    []byte("key"),
-			Rule:   receiver.Rule{Severity: receiver.Notice, Report: -1, Zone: "UTC"},
+			Rule:   fsm.ReceiverRule{Severity: fsm.SeverityNotice, Report: -1, Zone: "UTC"},
 		},
-		&notifycmd.RemoveReceiver{ID: "hook"},
+		&command.RemoveReceiver{ID: "hook"},
 	)
 
-	one := alerting.NotifiedAlert{
-		ID:       alerting.AlertID("node_offline", "nodes", "b1"),
-		Severity: receiver.Critical,
+	one := fsm.NotifiedAlert{
+		ID:       fsm.AlertID("node_offline", "nodes", "b1"),
+		Severity: fsm.SeverityCritical,
 		Text:     "b1 is offline",
 		Since:    startTime,
 	}
 
-	two := alerting.NotifiedAlert{
-		ID:       alerting.AlertID("node_offline", "nodes", "b2"),
-		Severity: receiver.Critical,
+	two := fsm.NotifiedAlert{
+		ID:       fsm.AlertID("node_offline", "nodes", "b2"),
+		Severity: fsm.SeverityCritical,
 		Text:     "b2 is offline",
 	}
 
-	l.mustApply("user:root", &notifycmd.SilenceAlert{Alert: two.ID, Until: l.now.Add(time.Hour), Reason: "known"})
-	l.mustApply("system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{
+	l.mustApply("user:root", &command.SilenceAlert{Alert: two.ID, Until: l.now.Add(time.Hour), Reason: "known"})
+	l.mustApply("system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{
 		{
 			ID:       "n1",
 			Receiver: "ops",
-			Type:     alerting.AlertNotification,
-			Alerts:   []alerting.NotifiedAlert{one, two},
+			Type:     fsm.AlertNotification,
+			Alerts:   []fsm.NotifiedAlert{one, two},
 		},
 		{
 			ID:       "n2",
 			Receiver: "ops",
-			Type:     alerting.ReportNotification,
+			Type:     fsm.ReportNotification,
 			Report:   "all is well",
 		},
 	}},
-		&notifycmd.RecordNotification{ID: "n1", Error: "no answer"}, &notifycmd.RecordNotification{ID: "n1"},
-		&notifycmd.QueueNotifications{Ended: []string{one.ID}})
+		&command.RecordNotification{ID: "n1", Error: "no answer"}, &command.RecordNotification{ID: "n1"},
+		&command.QueueNotifications{Ended: []string{one.ID}})
 }
 
 // upgrade makes the newest version the active one.
 func (l *testEnv) upgrade() {
 	l.t.Helper()
-	for m := range l.view().Nodes.By("role", grid.RoleManager) {
-		l.mustApply("node:"+m.ID, &gridcmd.ReportNode{
+	for m := range l.view().Nodes.By("role", fsm.RoleManager) {
+		l.mustApply("node:"+m.ID, &command.ReportNode{
 			ID:          m.ID,
 			Addresses:   m.Addresses,
 			Version:     "test",
@@ -272,7 +266,7 @@ func TestRaiseVersion(t *testing.T) {
 		t.Errorf("lowered: %v", err)
 	}
 
-	_, err := l.try("user:root", &clustercmd.PutSetting{Name: fsm.VersionSetting, Value: []byte("1")})
+	_, err := l.try("user:root", &command.PutSetting{Name: fsm.VersionSetting, Value: []byte("1")})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("lowered by a setting: %v", err)
 	}
@@ -294,7 +288,7 @@ func TestReportsOfNewerNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := cmd.(*catalogcmd.FinishBackup)
+	f := cmd.(*command.FinishBackup)
 	if f.ID != "live" || f.Outcome.Status != fsm.Succeeded || f.Outcome.Stats.Files != 3 {
 		t.Errorf("what is known of the report was lost: %+v", f)
 	}

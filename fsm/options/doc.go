@@ -1,4 +1,12 @@
-// Package options has what people specify for tasks, backups and restores: what to back up, how
-// it runs, how long it is kept, and where it may be stored. The types validate themselves, and
-// know nothing of the state.
+// Package options only keeps an import path that programs which use api/client know.
+//
+// Deprecated: import bcm/fsm.
 package options
+
+import "bcm/fsm"
+
+// Readers is [fsm.Readers].
+type Readers = fsm.Readers
+
+// AutoReaders is [fsm.AutoReaders].
+const AutoReaders = fsm.AutoReaders

@@ -1,3 +1,21 @@
-// Package order has the parts of orders that tell a node how to reach storages, servers and
-// managers. They are sent to nodes, and are not part of the state.
+// Package order only keeps an import path that programs which use api/client know.
+//
+// Deprecated: import bcm/fsm.
 package order
+
+import "bcm/fsm"
+
+// The types.
+type (
+	VolumeAccess = fsm.VolumeAccess
+	KnownBackup  = fsm.KnownBackup
+	BackupState  = fsm.BackupState
+)
+
+// Their values.
+const (
+	Unfinished = fsm.UnfinishedBackup
+	Resumable  = fsm.ResumableBackup
+	Ended      = fsm.EndedBackup
+	Erased     = fsm.ErasedBackup
+)

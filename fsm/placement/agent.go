@@ -1,27 +1,23 @@
 package placement
 
-import (
-	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/grid"
-)
+import "bcm/fsm"
 
 // agentVerdict says why a node reads the data of a client with an agent of its own, or does not.
-func agentVerdict(client *catalog.Client, n *grid.Node) Verdict {
-	v := Verdict{Node: n.ID, Role: grid.RoleBackupManager}
+func agentVerdict(client *fsm.Client, n *fsm.Node) Verdict {
+	v := Verdict{Node: n.ID, Role: fsm.RoleBackupManager}
 	switch {
-	case n.ID == client.Node && n.Mode == grid.Draining:
-		v.Role = grid.RoleClient
+	case n.ID == client.Node && n.Mode == fsm.Draining:
+		v.Role = fsm.RoleClient
 		v.Reason = ReasonMode
-		v.Detail = n.WhyUnready(grid.RoleClient)
+		v.Detail = n.WhyUnready(fsm.RoleClient)
 	case n.ID == client.Node:
-		v.Role = grid.RoleClient
+		v.Role = fsm.RoleClient
 		v.Duty = AsPreferred
 		v.Reason = ReasonChosen
 		v.Detail = "it is the client's own agent"
-	case !n.Has(grid.RoleBackupManager):
+	case !n.Has(fsm.RoleBackupManager):
 		v.Reason = ReasonRole
-		v.Detail = n.WhyUnready(grid.RoleBackupManager)
+		v.Detail = n.WhyUnready(fsm.RoleBackupManager)
 	default:
 		v.Reason = ReasonAgent
 		v.Detail = "only the client's own agent reads its data"
@@ -31,7 +27,7 @@ func agentVerdict(client *catalog.Client, n *grid.Node) Verdict {
 }
 
 // agentWait returns why a client's own agent has not started a run yet. No other node can.
-func agentWait(v *fsm.View, client *catalog.Client, r *fsm.Run) Wait {
+func agentWait(v *fsm.View, client *fsm.Client, r *fsm.Run) Wait {
 	n, ok := v.Nodes.Get(client.Node)
 	if !ok {
 		return waitf("the own agent of %s was removed; enrol the machine again: bcm client enroll %s",

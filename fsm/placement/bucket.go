@@ -7,22 +7,19 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/volumes"
 )
 
 // prefersBucket reports whether the next storage of a repository should be in a bucket. People add a
 // bucket as the copy off site and pay for what they read from it. So the primary storage is a disk if
 // one fits, and the second copy goes into a bucket.
-func prefersBucket(chosen []*grid.Node) bool {
-	return len(chosen) > 0 && !slices.ContainsFunc(chosen, (*grid.Node).InBucket)
+func prefersBucket(chosen []*fsm.Node) bool {
+	return len(chosen) > 0 && !slices.ContainsFunc(chosen, (*fsm.Node).InBucket)
 }
 
 // bestStorage is like best, but takes a storage of the other kind only if none of the preferred kind
 // is acceptable.
-func (pool *candidates) bestStorage(k uint64, chosen []*grid.Node, accept func(*candidate) bool) *grid.Node {
+func (pool *candidates) bestStorage(k uint64, chosen []*fsm.Node, accept func(*candidate) bool) *fsm.Node {
 	if pool.hasBuckets {
 		inBucket := prefersBucket(chosen)
 		if n := pool.best(k, func(c *candidate) bool { return c.node.InBucket() == inBucket && accept(c) }); n != nil {
@@ -35,10 +32,10 @@ func (pool *candidates) bestStorage(k uint64, chosen []*grid.Node, accept func(*
 
 // offlineStorages yields the storages that are offline, and the removed ones whose buckets await a
 // replacement.
-func offlineStorages(v *fsm.View) iter.Seq[*grid.Node] {
-	return func(yield func(*grid.Node) bool) {
-		for n := range v.Nodes.By("status", string(grid.Offline)) {
-			if n.Has(grid.RoleStorage) && !yield(n) {
+func offlineStorages(v *fsm.View) iter.Seq[*fsm.Node] {
+	return func(yield func(*fsm.Node) bool) {
+		for n := range v.Nodes.By("status", string(fsm.Offline)) {
+			if n.Has(fsm.RoleStorage) && !yield(n) {
 				return
 			}
 		}
@@ -53,7 +50,7 @@ func offlineStorages(v *fsm.View) iter.Seq[*grid.Node] {
 }
 
 // isStandby reports whether a storage uses a bucket that another node of the grid owns.
-func isStandby(v *fsm.View, n *grid.Node) bool {
+func isStandby(v *fsm.View, n *fsm.Node) bool {
 	b, ok := v.Buckets.Get(n.Bucket.StoreID)
 	return ok && b.Owner != n.ID && v.Nodes.Has(b.Owner)
 }
@@ -90,9 +87,9 @@ func RefillWait(v *fsm.View, repository string) Wait {
 		return Wait{}
 	}
 
-	source := cmp.Or(dispatch.BucketRefill(v, r), volumes.RefillSource(v.Tables, r))
+	source := cmp.Or(dispatch.BucketRefill(v, r), fsm.RefillSource(v.Tables, r))
 	for j := range v.Jobs.By("open", r.ID) {
-		fetches := j.Kind == catalog.CopyJob && !j.Repair && j.Status.Live()
+		fetches := j.Kind == fsm.CopyJob && !j.Repair && j.Status.Live()
 		if fetches && len(r.Storages) > 0 && j.RequestedNode == r.Storages[0] {
 			source = j.Storage
 		}
@@ -112,7 +109,7 @@ func RefillWait(v *fsm.View, repository string) Wait {
 
 // bucketWithOldCopy returns the storage whose bucket has the most data of a repository that the state
 // doesn't expect there, "" if there is none. A restored state may be older than the copy.
-func bucketWithOldCopy(v *fsm.View, r *catalog.Repository) (storage string) {
+func bucketWithOldCopy(v *fsm.View, r *fsm.Repository) (storage string) {
 	var largest int64
 	for u := range v.Usages.By("repository", r.ID) {
 		_, inBucket := v.BucketOf(u.Storage)

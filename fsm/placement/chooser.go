@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/grid"
 	"bcm/fsm/table"
 )
 
@@ -34,7 +32,7 @@ const (
 // its node drains, is offline for long, or does not meet the requirements of its clients.
 type Chooser struct {
 	v        *fsm.View
-	now      fsm.Time
+	now      table.Time
 	managers candidates
 	storages candidates
 
@@ -43,8 +41,8 @@ type Chooser struct {
 
 // New prepares choices among the nodes as they are now.
 func New(v *fsm.View, now time.Time) *Chooser {
-	c := &Chooser{v: v, now: fsm.At(now)}
-	c.managers, c.storages = c.candidates(grid.RoleBackupManager), c.candidates(grid.RoleStorage)
+	c := &Chooser{v: v, now: table.At(now)}
+	c.managers, c.storages = c.candidates(fsm.RoleBackupManager), c.candidates(fsm.RoleStorage)
 	return c
 }
 
@@ -59,10 +57,10 @@ type candidates struct {
 
 // candidate is a node that may be chosen.
 type candidate struct {
-	node     *grid.Node
+	node     *fsm.Node
 	weight   float64
-	ready    bool     // may win new clients
-	graceEnd fsm.Time // a node that is not ready keeps its clients until then
+	ready    bool       // may win new clients
+	graceEnd table.Time // a node that is not ready keeps its clients until then
 }
 
 func (c *Chooser) candidates(role string) (pool candidates) {
@@ -72,7 +70,7 @@ func (c *Chooser) candidates(role string) (pool candidates) {
 			weight: weightOf(n, role),
 			ready:  n.WhyUnready(role) == "",
 		}
-		if n.Status == grid.Offline && n.Mode == grid.Active {
+		if n.Status == fsm.Offline && n.Mode == fsm.Active {
 			one.graceEnd = n.OfflineSince().Add(offlineGrace)
 		}
 
@@ -80,7 +78,7 @@ func (c *Chooser) candidates(role string) (pool candidates) {
 			pool.all = append(pool.all, one)
 			pool.hashes = append(pool.hashes, hashOf(n.ID))
 			pool.maxWeight = max(pool.maxWeight, one.weight)
-			pool.hasBuckets = pool.hasBuckets || role == grid.RoleStorage && n.InBucket()
+			pool.hasBuckets = pool.hasBuckets || role == fsm.RoleStorage && n.InBucket()
 		}
 	}
 
@@ -90,8 +88,8 @@ func (c *Chooser) candidates(role string) (pool candidates) {
 // weightOf returns the relative share of work that a node should get: its slots, or its
 // free space rounded down to a power of two, so that ordinary writes move nothing. Buckets
 // get equal shares.
-func weightOf(n *grid.Node, role string) float64 {
-	if role == grid.RoleBackupManager {
+func weightOf(n *fsm.Node, role string) float64 {
+	if role == fsm.RoleBackupManager {
 		return float64(max(1, n.Slots))
 	}
 	if n.InBucket() {
@@ -153,10 +151,10 @@ func (c *Chooser) Fingerprint() uint64 {
 
 // BackupManagers chooses the backup managers of a client, the preferred one first. A client with an
 // agent of its own has only that one.
-func (c *Chooser) BackupManagers(client *catalog.Client) []string {
+func (c *Chooser) BackupManagers(client *fsm.Client) []string {
 	if client.Node != "" {
 		n, ok := c.v.Nodes.Get(client.Node)
-		if ok && n.Mode != grid.Draining {
+		if ok && n.Mode != fsm.Draining {
 			return []string{n.ID}
 		}
 		return nil
@@ -176,7 +174,7 @@ func (c *Chooser) BackupManagers(client *catalog.Client) []string {
 }
 
 // Storages chooses the storages of a repository, the primary first.
-func (c *Chooser) Storages(r *catalog.Repository) []string {
+func (c *Chooser) Storages(r *fsm.Repository) []string {
 	req := requirementsOf(c.v, r.ID)
 	if r.HasData && len(r.Storages) > 0 {
 		if s := c.replicas(r, req); s.storages != nil {
@@ -201,7 +199,7 @@ func (c *Chooser) Storages(r *catalog.Repository) []string {
 func (c *Chooser) remainingNodes(current []string, req requirements) (keep []string) {
 	for _, id := range current {
 		n, ok := c.v.Nodes.Get(id)
-		if ok && n.Mode != grid.Draining && req.whyUnmet(n) == "" {
+		if ok && n.Mode != fsm.Draining && req.whyUnmet(n) == "" {
 			keep = append(keep, id)
 		}
 	}
@@ -215,9 +213,9 @@ type requirements struct {
 	spread      string
 	constraints []*fsm.Constraint
 
-	accepts func(*grid.Node) bool // limits the nodes that may be added; nil accepts all
+	accepts func(*fsm.Node) bool // limits the nodes that may be added; nil accepts all
 	// prefers selects the nodes that come first as the next one after those chosen; nil selects none.
-	prefers func(chosen []*grid.Node, n *grid.Node) bool
+	prefers func(chosen []*fsm.Node, n *fsm.Node) bool
 }
 
 // requirementsOf combines what the clients of a repository require of its storages. The
@@ -242,7 +240,7 @@ func requirementsOf(v *fsm.View, repository string) requirements {
 }
 
 // whyUnmet returns why a node does not meet the requirements, "" when it does.
-func (req *requirements) whyUnmet(n *grid.Node) string {
+func (req *requirements) whyUnmet(n *fsm.Node) string {
 	for _, c := range req.constraints {
 		if why := n.WhyUnfit(c); why != "" {
 			return why
@@ -253,7 +251,7 @@ func (req *requirements) whyUnmet(n *grid.Node) string {
 }
 
 // domain returns the failure domain of a node. Copies in one domain are lost together.
-func (req *requirements) domain(n *grid.Node) string {
+func (req *requirements) domain(n *fsm.Node) string {
 	if key, ok := strings.CutPrefix(req.spread, fsm.SpreadLabel); ok {
 		return n.Labels[key]
 	}
@@ -262,7 +260,7 @@ func (req *requirements) domain(n *grid.Node) string {
 
 // sameDomain returns the chosen node that shares a failure domain with n, nil when there is
 // none.
-func (req *requirements) sameDomain(chosen []*grid.Node, n *grid.Node) *grid.Node {
+func (req *requirements) sameDomain(chosen []*fsm.Node, n *fsm.Node) *fsm.Node {
 	for _, other := range chosen {
 		if req.domain(other) == req.domain(n) {
 			return other
@@ -280,7 +278,7 @@ func (pool *candidates) pick(
 	current []string,
 	req requirements,
 	n int,
-	chosen []*grid.Node,
+	chosen []*fsm.Node,
 ) (won []string) {
 	k := hashOf(key)
 	taken := slices.Clone(chosen)
@@ -306,7 +304,7 @@ func (pool *candidates) pick(
 }
 
 // bestPreferred returns the best of the nodes that the requirements prefer, nil if none may be chosen.
-func (pool *candidates) bestPreferred(k uint64, current []string, req *requirements, taken []*grid.Node) *grid.Node {
+func (pool *candidates) bestPreferred(k uint64, current []string, req *requirements, taken []*fsm.Node) *fsm.Node {
 	if req.prefers == nil {
 		return nil
 	}
@@ -317,7 +315,7 @@ func (pool *candidates) bestPreferred(k uint64, current []string, req *requireme
 	})
 }
 
-func (pool *candidates) eligible(c *candidate, current []string, req *requirements, taken []*grid.Node) bool {
+func (pool *candidates) eligible(c *candidate, current []string, req *requirements, taken []*fsm.Node) bool {
 	return (c.ready || slices.Contains(current, c.node.ID)) &&
 		!slices.Contains(taken, c.node) &&
 		req.whyUnmet(c.node) == "" &&
@@ -326,7 +324,7 @@ func (pool *candidates) eligible(c *candidate, current []string, req *requiremen
 
 // best returns the node with the highest score for k among those that accept allows. It
 // skips most nodes early, when their hash is too low to win even with the greatest weight.
-func (pool *candidates) best(k uint64, accept func(*candidate) bool) (best *grid.Node) {
+func (pool *candidates) best(k uint64, accept func(*candidate) bool) (best *fsm.Node) {
 	var floor uint64
 	var bestScore float64
 	for i, hash := range pool.hashes {

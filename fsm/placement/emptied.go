@@ -4,12 +4,11 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 )
 
 // IsPrimaryEmptied reports whether the primary storage of a repository has deleted its copy after a
 // move that the state does not know, because it was restored from before the move.
-func IsPrimaryEmptied(v *fsm.View, r *catalog.Repository) bool {
+func IsPrimaryEmptied(v *fsm.View, r *fsm.Repository) bool {
 	epoch := v.Epoch()
 
 	return epoch > 0 && len(r.Storages) > 0 && v.UsageOf(r.ID, r.Storages[0]).PurgedBeforeRestore(epoch)
@@ -17,7 +16,7 @@ func IsPrimaryEmptied(v *fsm.View, r *catalog.Repository) bool {
 
 // MovedTo returns the storage with the most data of a repository for which [IsPrimaryEmptied] is
 // true, "" if none has reported any since the state was restored.
-func MovedTo(v *fsm.View, r *catalog.Repository) (storage string) {
+func MovedTo(v *fsm.View, r *fsm.Repository) (storage string) {
 	var largest int64
 	for u := range v.Usages.By("repository", r.ID) {
 		if u.ReportIndex > v.ReplacedAtIndex() && u.Bytes > largest {
@@ -30,7 +29,7 @@ func MovedTo(v *fsm.View, r *catalog.Repository) (storage string) {
 
 // replicasAfterLostMove makes the storage that has the data of an emptied repository its primary,
 // whatever the requirements are. From there, the data moves like any other.
-func (c *Chooser) replicasAfterLostMove(r *catalog.Repository, storage string) replicas {
+func (c *Chooser) replicasAfterLostMove(r *fsm.Repository, storage string) replicas {
 	list := slices.DeleteFunc(slices.Clone(r.Storages), func(id string) bool {
 		_, known := c.v.StorageNode(id)
 		return !known

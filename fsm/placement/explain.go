@@ -4,8 +4,6 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/grid"
 )
 
 // Verdict says why a node was chosen for a client, or was not.
@@ -42,7 +40,7 @@ const (
 
 // Explain returns for each node, by id and for both roles, why it is chosen for a client
 // now, or is not. It uses the same checks as the choice itself.
-func (c *Chooser) Explain(client *catalog.Client) (all []Verdict) {
+func (c *Chooser) Explain(client *fsm.Client) (all []Verdict) {
 	managers := c.BackupManagers(client)
 	var storages []string
 	var s replicas
@@ -58,22 +56,22 @@ func (c *Chooser) Explain(client *catalog.Client) (all []Verdict) {
 
 	within := requirements{constraints: []*fsm.Constraint{&client.Placement.Managers}}
 	for n := range c.v.Nodes.All() {
-		if n.Has(grid.RoleClient) && n.ID != client.Node {
+		if n.Has(fsm.RoleClient) && n.ID != client.Node {
 			continue // it only matters to its own client
 		}
 
-		reads := c.verdict(n, grid.RoleBackupManager, &within, managers, replicas{})
+		reads := c.verdict(n, fsm.RoleBackupManager, &within, managers, replicas{})
 		if client.Node != "" {
 			reads = agentVerdict(client, n)
 		}
 
-		all = append(all, reads, c.verdict(n, grid.RoleStorage, &w, storages, s))
+		all = append(all, reads, c.verdict(n, fsm.RoleStorage, &w, storages, s))
 	}
 
 	return all
 }
 
-func (c *Chooser) verdict(n *grid.Node, role string, w *requirements, chosen []string, s replicas) Verdict {
+func (c *Chooser) verdict(n *fsm.Node, role string, w *requirements, chosen []string, s replicas) Verdict {
 	v := Verdict{Node: n.ID, Role: role}
 	index := slices.Index(chosen, n.ID)
 	if index >= 0 {
@@ -98,7 +96,7 @@ func (c *Chooser) verdict(n *grid.Node, role string, w *requirements, chosen []s
 // DutyAt returns what the node at an index of an assignment does for the client.
 func DutyAt(role string, index int) string {
 	first, other := AsPreferred, AsStandIn
-	if role == grid.RoleStorage {
+	if role == fsm.RoleStorage {
 		first, other = AsPrimary, AsCopy
 	}
 	if index == 0 {
@@ -110,7 +108,7 @@ func DutyAt(role string, index int) string {
 
 // whyNotChosen returns why a node was not chosen.
 func (c *Chooser) whyNotChosen(
-	n *grid.Node,
+	n *fsm.Node,
 	role string,
 	w *requirements,
 	chosen []string,
@@ -120,7 +118,7 @@ func (c *Chooser) whyNotChosen(
 		switch {
 		case !n.Has(role):
 			return ReasonRole, why
-		case n.Mode != grid.Active:
+		case n.Mode != fsm.Active:
 			return ReasonMode, why
 		case !n.Serves() || n.Bucket.Problem != "":
 			return ReasonStatus, why
@@ -136,7 +134,7 @@ func (c *Chooser) whyNotChosen(
 		return ReasonSettled, "the data is elsewhere and stays there"
 	}
 
-	var others []*grid.Node
+	var others []*fsm.Node
 	for _, id := range chosen {
 		other, ok := c.v.Nodes.Get(id)
 		if ok && s.leaving[id] == "" {
@@ -149,7 +147,7 @@ func (c *Chooser) whyNotChosen(
 		return ReasonDomain, "it is in the failure domain of " + other.Name
 	}
 
-	if role == grid.RoleStorage && n.InBucket() && !slices.ContainsFunc(others, (*grid.Node).InBucket) {
+	if role == fsm.RoleStorage && n.InBucket() && !slices.ContainsFunc(others, (*fsm.Node).InBucket) {
 		return ReasonScore, "disks come first; a bucket gets the second copy, or data that labels send there"
 	}
 

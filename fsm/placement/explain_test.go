@@ -8,16 +8,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/placement"
+	"bcm/fsm/table"
 )
 
 // lab is a state that tests change by commands.
@@ -31,52 +25,52 @@ type lab struct {
 // which is both. Client c1 has data on s1, and c2 has none.
 func newLab(t *testing.T) *lab {
 	l := &lab{t, machine.New(hclog.NewNullLogger()), time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC)}
-	l.do("system:init", &clustercmd.InitCluster{
+	l.do("system:init", &command.InitCluster{
 		Cluster: "cl",
-		Admin: accesscmd.CreateUser{
+		Admin: command.CreateUser{
 			ID:       "u",
 			Name:     "op",
-			Groups:   []string{access.Superusers},
+			Groups:   []string{fsm.Superusers},
 			Password: "x",
 		},
-		Manager:     grid.NewNode{ID: "m1", Name: "m1", Roles: []string{grid.RoleManager}},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}},
+		Manager:     fsm.NewNode{ID: "m1", Name: "m1", Roles: []string{fsm.RoleManager}},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}},
 	})
 
-	l.join("b1", grid.RoleBackupManager)
-	l.join("b2", grid.RoleBackupManager)
-	l.join("s1", grid.RoleStorage)
-	l.join("s2", grid.RoleStorage, grid.RoleBackupManager)
+	l.join("b1", fsm.RoleBackupManager)
+	l.join("b2", fsm.RoleBackupManager)
+	l.join("s1", fsm.RoleStorage)
+	l.join("s2", fsm.RoleStorage, fsm.RoleBackupManager)
 
 	l.do(
 		"user:op",
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:         "c1",
 			Name:       "web",
-			Repository: catalog.NewRepository{ID: "r1", Password: []byte("sealed")},
+			Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")},
 		},
-		&catalogcmd.CreateClient{
+		&command.CreateClient{
 			ID:         "c2",
 			Name:       "db",
-			Repository: catalog.NewRepository{ID: "r2", Password: []byte("sealed")},
+			Repository: fsm.NewRepository{ID: "r2", Password: []byte("sealed")},
 		},
-		&catalogcmd.CreateBackup{ID: "done", Client: "web", Source: &fsm.Source{Paths: []string{"/srv"}}},
+		&command.CreateBackup{ID: "done", Client: "web", Source: &fsm.Source{Paths: []string{"/srv"}}},
 	)
 
-	l.do("plan:assign", &catalogcmd.PutAssignment{
+	l.do("plan:assign", &command.PutAssignment{
 		Client:   "c1",
 		Managers: []string{"b1", "b2"},
 		Storages: []string{"s1"},
 	})
 
-	l.do("plan:place", &catalogcmd.AssignBackup{
+	l.do("plan:place", &command.AssignBackup{
 		ID:       "done",
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: []string{"s1"},
 	})
 
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l.do("node:b1", &command.FinishBackup{
 		ID:      "done",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"},
@@ -95,7 +89,7 @@ func (l *lab) do(by string, cmds ...fsm.Command) {
 		}
 
 		l.now = l.now.Add(time.Second)
-		e.At = fsm.At(l.now)
+		e.At = table.At(l.now)
 		answers, err := l.state.Replay(l.state.Now().Index+1, e)
 		if err != nil {
 			l.t.Fatal(err)
@@ -109,28 +103,28 @@ func (l *lab) do(by string, cmds ...fsm.Command) {
 // join admits a node and marks it online.
 func (l *lab) join(id string, roles ...string) {
 	l.t.Helper()
-	l.do("system:test", &tokencmd.CreateToken{
+	l.do("system:test", &command.CreateToken{
 		ID:    "token-" + id,
-		Kind:  access.JoinToken,
+		Kind:  fsm.JoinToken,
 		Hash:  []byte(id),
 		Roles: roles,
 		Uses:  1,
 		TTL:   time.Hour,
 	})
 
-	l.do("system:join", &gridcmd.JoinNode{
+	l.do("system:join", &command.JoinNode{
 		Token:       "token-" + id,
 		Secret:      []byte(id),
 		Key:         []byte(id),
-		Node:        grid.NewNode{ID: id, Name: id, Roles: roles},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}},
+		Node:        fsm.NewNode{ID: id, Name: id, Roles: roles},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}},
 	})
 
-	l.do("plan:members", &gridcmd.MarkNode{
+	l.do("plan:members", &command.MarkNode{
 		ID:       id,
-		From:     grid.Joining,
-		To:       grid.Online,
-		LastSeen: fsm.At(l.now),
+		From:     fsm.Joining,
+		To:       fsm.Online,
+		LastSeen: table.At(l.now),
 	})
 }
 
@@ -157,12 +151,12 @@ func verdicts(l *lab, client string) map[string]string {
 
 func TestExplain(t *testing.T) {
 	l := newLab(t)
-	l.join("s3", grid.RoleStorage)
-	l.join("s4", grid.RoleStorage)
-	l.join("s5", grid.RoleStorage)
-	l.join("s6", grid.RoleStorage)
-	l.do("plan:members", &gridcmd.MarkNode{ID: "b1", From: grid.Online, To: grid.Offline})
-	l.do("node:s5", &gridcmd.ReportNode{ID: "s5", Capacity: fsm.Capacity{Total: 100, Free: 1}})
+	l.join("s3", fsm.RoleStorage)
+	l.join("s4", fsm.RoleStorage)
+	l.join("s5", fsm.RoleStorage)
+	l.join("s6", fsm.RoleStorage)
+	l.do("plan:members", &command.MarkNode{ID: "b1", From: fsm.Online, To: fsm.Offline})
+	l.do("node:s5", &command.ReportNode{ID: "s5", Capacity: fsm.Capacity{Total: 100, Free: 1}})
 
 	for node, site := range map[string]string{
 		"s1": "fra",
@@ -172,12 +166,12 @@ func TestExplain(t *testing.T) {
 		"s5": "nue",
 		"s6": "nue",
 	} {
-		l.do("user:op", &gridcmd.UpdateNode{ID: node, Site: &site})
+		l.do("user:op", &command.UpdateNode{ID: node, Site: &site})
 	}
 
 	l.do("user:op",
-		&gridcmd.UpdateNode{ID: "s6", Mode: new(grid.Draining)},
-		&catalogcmd.UpdateClient{
+		&command.UpdateNode{ID: "s6", Mode: new(fsm.Draining)},
+		&command.UpdateClient{
 			ID:     "c1",
 			Copies: new(3),
 			Placement: fsm.PlacementChange{
@@ -212,12 +206,12 @@ func TestExplain(t *testing.T) {
 		}
 	}
 
-	l.do("user:op", &catalogcmd.UpdateClient{ID: "c1", Copies: new(1)})
+	l.do("user:op", &command.UpdateClient{ID: "c1", Copies: new(1)})
 	if got := verdicts(l, "c1")["s2 backup-storage"]; got != placement.ReasonSettled {
 		t.Errorf("a storage that is not needed: %q", got)
 	}
 
-	l.do("user:op", &gridcmd.UpdateNode{ID: "s1", Mode: new(grid.Draining)})
+	l.do("user:op", &command.UpdateNode{ID: "s1", Mode: new(fsm.Draining)})
 	if got := verdicts(l, "c1"); got["s1 backup-storage"] != "primary "+placement.ReasonLeaving {
 		t.Errorf("a draining storage: %q", got["s1 backup-storage"])
 	}

@@ -5,8 +5,6 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/grid"
 	"bcm/fsm/sesamsync"
 )
 
@@ -22,7 +20,7 @@ type Impact struct {
 }
 
 // ImpactOf returns what depends on a node.
-func ImpactOf(v *fsm.View, n *grid.Node) Impact {
+func ImpactOf(v *fsm.View, n *fsm.Node) Impact {
 	var i Impact
 	for a := range v.Assignments.By("node", n.ID) {
 		i.Clients = append(i.Clients, a.ID)
@@ -34,7 +32,7 @@ func ImpactOf(v *fsm.View, n *grid.Node) Impact {
 	i.addClientsOfVolumes(v, n)
 
 	stranded := make(map[string]bool)
-	if n.Has(n.EffectiveRole(grid.RoleBackupManager)) {
+	if n.Has(n.EffectiveRole(fsm.RoleBackupManager)) {
 		for t := range v.Tasks.All() {
 			c, ok := v.Clients.Get(t.Client)
 			if ok && !runnableWithout(v, t, c, n) {
@@ -64,7 +62,7 @@ func ImpactOf(v *fsm.View, n *grid.Node) Impact {
 }
 
 // addClientsOfVolumes adds the clients that have further volumes on a storage.
-func (i *Impact) addClientsOfVolumes(v *fsm.View, n *grid.Node) {
+func (i *Impact) addClientsOfVolumes(v *fsm.View, n *fsm.Node) {
 	for volume := range v.Repositories.By("volume", n.ID) {
 		for c := range v.Clients.By("repository", volume.Parent) {
 			if !slices.Contains(i.Clients, c.ID) {
@@ -79,15 +77,15 @@ func (i *Impact) addClientsOfVolumes(v *fsm.View, n *grid.Node) {
 
 // runnableWithout reports whether a node other than without could run a task now. It also returns
 // true when without could not run it either, because nothing depends on that node then.
-func runnableWithout(v *fsm.View, t *catalog.Task, c *catalog.Client, without *grid.Node) bool {
+func runnableWithout(v *fsm.View, t *fsm.Task, c *fsm.Client, without *fsm.Node) bool {
 	if c.Node != "" {
 		return c.Node != without.ID
 	}
 
 	runsThere := false
-	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
 		allowed := len(t.Nodes) == 0 || slices.Contains(t.Nodes, n.ID)
-		if !allowed || !n.Ready(grid.RoleBackupManager) || n.WhyUnfit(&c.Placement.Managers) != "" {
+		if !allowed || !n.Ready(fsm.RoleBackupManager) || n.WhyUnfit(&c.Placement.Managers) != "" {
 			continue
 		}
 

@@ -4,11 +4,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/order"
-	"bcm/fsm/volumes"
 )
 
 // oldPruneMargin is the age of a running backup up to which the prunes of older programs keep its data.
@@ -16,27 +12,27 @@ const oldPruneMargin = 4 * time.Hour
 
 // pruneWait returns why a job must wait so that prunes destroy nothing, also in the copies, or the zero
 // value.
-func pruneWait(v *fsm.View, j *catalog.Job, r *catalog.Repository) Wait {
-	if j.Kind == catalog.ForgetJob {
+func pruneWait(v *fsm.View, j *fsm.Job, r *fsm.Repository) Wait {
+	if j.Kind == fsm.ForgetJob {
 		for other := range v.Jobs.By("lease", r.ID) {
-			if other.Kind == catalog.PruneJob { // its order may say that the snapshot must exist
+			if other.Kind == fsm.PruneJob { // its order may say that the snapshot must exist
 				return waitf("the repository is being pruned")
 			}
 		}
 	}
 
-	if j.Kind == catalog.CopyJob {
-		return Wait{Text: volumes.WhyNoCopy(v.Tables, r, j)}
+	if j.Kind == fsm.CopyJob {
+		return Wait{Text: fsm.WhyNoCopy(v.Tables, r, j)}
 	}
-	if j.Kind != catalog.PruneJob {
+	if j.Kind != fsm.PruneJob {
 		return Wait{}
 	}
-	if why := volumes.WhyNoPrune(v.Tables, r); why != "" {
+	if why := fsm.WhyNoPrune(v.Tables, r); why != "" {
 		return Wait{Text: why}
 	}
 
-	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
-		if n.Understands < order.KnownBackupsSince {
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+		if n.Understands < fsm.KnownBackupsSince {
 			return longBackupWait(v, r, n)
 		}
 	}
@@ -46,7 +42,7 @@ func pruneWait(v *fsm.View, j *catalog.Job, r *catalog.Repository) Wait {
 
 // longBackupWait returns a reason if a prune on an outdated node could delete the data of an
 // unfinished backup.
-func longBackupWait(v *fsm.View, r *catalog.Repository, outdated *grid.Node) Wait {
+func longBackupWait(v *fsm.View, r *fsm.Repository, outdated *fsm.Node) Wait {
 	for b := range dispatch.AttemptedBackups(v, r.ID) {
 		if !b.Status.Ended() && v.At.Sub(b.CreatedAt) > oldPruneMargin {
 			return waitf("backup %s has not ended, and a prune on %s could delete its data; "+

@@ -5,8 +5,6 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/grid"
 )
 
 // replicas say where the data of a repository should be.
@@ -22,7 +20,7 @@ type replicas struct {
 // that stay are complete. The primary is dropped only after a complete copy has replaced
 // it. A bucket without a working node stays, because its data is intact; after a while, it no longer
 // counts as a copy.
-func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
+func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
 	if IsPrimaryEmptied(c.v, r) {
 		if storage := MovedTo(c.v, r); storage != "" {
 			return c.replicasAfterLostMove(r, storage)
@@ -30,7 +28,7 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 	}
 
 	s := replicas{leaving: make(map[string]string)}
-	var nodes []*grid.Node
+	var nodes []*fsm.Node
 	var list []string
 	for i, id := range r.Storages {
 		n, exists := c.v.StorageNode(id)
@@ -50,7 +48,7 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 	}
 
 	stay := c.staying(nodes, &w, s.leaving)
-	allComplete := !slices.ContainsFunc(stay, func(n *grid.Node) bool { return !c.v.HasCompleteCopy(r, n.ID) })
+	allComplete := !slices.ContainsFunc(stay, func(n *fsm.Node) bool { return !c.v.HasCompleteCopy(r, n.ID) })
 	missing := w.copies - len(stay)
 	if missing > 0 {
 		w.keepLocks(c.v, r.Storages)
@@ -75,8 +73,8 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 
 // staying returns the storages that keep their copies and count, in their order. It notes why the others
 // leave. After the primary, those that protect best get the places.
-func (c *Chooser) staying(nodes []*grid.Node, w *requirements, leaving map[string]string) []*grid.Node {
-	var stay []*grid.Node
+func (c *Chooser) staying(nodes []*fsm.Node, w *requirements, leaving map[string]string) []*fsm.Node {
+	var stay []*fsm.Node
 	rest := slices.Clone(nodes)
 	for next := 0; len(rest) > 0; next = strongest(c.v, stay, rest) {
 		n := rest[next]
@@ -89,15 +87,15 @@ func (c *Chooser) staying(nodes []*grid.Node, w *requirements, leaving map[strin
 		}
 	}
 
-	slices.SortFunc(stay, func(a, b *grid.Node) int { return slices.Index(nodes, a) - slices.Index(nodes, b) })
+	slices.SortFunc(stay, func(a, b *fsm.Node) int { return slices.Index(nodes, a) - slices.Index(nodes, b) })
 	return stay
 }
 
 // successorAmong returns the first of the storages that can become the primary of a repository now, ""
 // if none can.
-func (c *Chooser) successorAmong(r *catalog.Repository, storages []*grid.Node) string {
+func (c *Chooser) successorAmong(r *fsm.Repository, storages []*fsm.Node) string {
 	for _, n := range storages {
-		if n.TakesData() && n.Mode == grid.Active && c.v.HasCompleteCopy(r, n.ID) {
+		if n.TakesData() && n.Mode == fsm.Active && c.v.HasCompleteCopy(r, n.ID) {
 			return n.ID
 		}
 	}
@@ -107,7 +105,7 @@ func (c *Chooser) successorAmong(r *catalog.Repository, storages []*grid.Node) s
 
 // Replacement returns the storage that should replace the primary of a repository, because the
 // primary cannot stay and this one has all data; "" when there is none.
-func (c *Chooser) Replacement(r *catalog.Repository) string {
+func (c *Chooser) Replacement(r *fsm.Repository) string {
 	if !r.HasData || len(r.Storages) < 2 {
 		return ""
 	}
@@ -122,8 +120,8 @@ func (c *Chooser) Replacement(r *catalog.Repository) string {
 
 // WhyDrainStuck returns why a draining storage cannot get rid of its data, "" when other storages
 // can take it.
-func WhyDrainStuck(v *fsm.View, n *grid.Node) string {
-	if n.Mode != grid.Draining {
+func WhyDrainStuck(v *fsm.View, n *fsm.Node) string {
+	if n.Mode != fsm.Draining {
 		return ""
 	}
 
@@ -149,11 +147,11 @@ func WhyDrainStuck(v *fsm.View, n *grid.Node) string {
 
 // whyLeaving returns why a storage with data cannot keep it beside those that stay, "" when
 // it can.
-func (c *Chooser) whyLeaving(n *grid.Node, w *requirements, stay []*grid.Node) string {
+func (c *Chooser) whyLeaving(n *fsm.Node, w *requirements, stay []*fsm.Node) string {
 	switch {
-	case !n.Has(grid.RoleStorage):
-		return "it is no " + grid.RoleStorage
-	case n.Mode == grid.Draining:
+	case !n.Has(fsm.RoleStorage):
+		return "it is no " + fsm.RoleStorage
+	case n.Mode == fsm.Draining:
 		return "it is draining"
 	case isStandby(c.v, n):
 		return n.WhyBucketUnusable()
@@ -175,8 +173,8 @@ func (c *Chooser) whyLeaving(n *grid.Node, w *requirements, stay []*grid.Node) s
 
 // offlineTooLong reports whether a storage has been gone for so long that its copies count as
 // lost. A storage that was shut down may just be rebooting; otherwise it soon becomes offline.
-func (c *Chooser) offlineTooLong(n *grid.Node) bool {
-	if n.Status != grid.Offline || n.Mode == grid.Maintenance {
+func (c *Chooser) offlineTooLong(n *fsm.Node) bool {
+	if n.Status != fsm.Offline || n.Mode == fsm.Maintenance {
 		return false
 	}
 

@@ -4,22 +4,19 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/errcode"
-	"bcm/fsm/grid"
 )
 
 // RestoreNode returns the node for a restore of a backup: the wanted one or, for a restore to the
 // origin, the one that reads the client now. Its errors say how else to get the files.
-func RestoreNode(v *fsm.View, b *catalog.Backup, wanted string, origin bool) (string, error) {
+func RestoreNode(v *fsm.View, b *fsm.Backup, wanted string, origin bool) (string, error) {
 	if wanted == "" && origin {
 		return originNode(v, b)
 	}
 
 	n, isNode := v.Nodes.Find(wanted)
 	c, isClient := v.Clients.Get(b.Client)
-	if isNode && isClient && n.Has(grid.RoleClient) && c.Node != n.ID {
-		return "", errcode.InvalidField("node",
+	if isNode && isClient && n.Has(fsm.RoleClient) && c.Node != n.ID {
+		return "", fsm.InvalidField("node",
 			"node %s is the own agent of another client, and can only restore backups of that client; "+
 				"enrol the machine as %s (bcm client enroll %[2]s), download the files (bcm backup download), or %s",
 			n.Name, c.Name, suggestManager(v))
@@ -29,31 +26,31 @@ func RestoreNode(v *fsm.View, b *catalog.Backup, wanted string, origin bool) (st
 }
 
 // originNode returns the node that reads the source of a backup now.
-func originNode(v *fsm.View, b *catalog.Backup) (string, error) {
+func originNode(v *fsm.View, b *fsm.Backup) (string, error) {
 	c, ok := v.Clients.Get(b.Client)
 	if ok && c.Node != "" {
 		if _, ok := v.Nodes.Get(c.Node); ok {
 			return c.Node, nil
 		}
 
-		return "", errcode.InvalidField("node",
+		return "", fsm.InvalidField("node",
 			"the agent of client %s was removed; enrol the machine again (bcm client enroll %[1]s), or %s",
 			c.Name, suggestManager(v))
 	}
 
 	for _, id := range readersOf(v, b) {
 		n, ok := v.Nodes.Get(id)
-		if ok && n.Has(grid.RoleBackupManager) {
+		if ok && n.Has(fsm.RoleBackupManager) {
 			return id, nil
 		}
 	}
 
-	return "", errcode.InvalidField("node", "no node reads the source of this backup any more; %s", suggestManager(v))
+	return "", fsm.InvalidField("node", "no node reads the source of this backup any more; %s", suggestManager(v))
 }
 
 // readersOf returns the backup managers that may read the source of a backup, the best first.
 // The one that made the backup is the best, because the files may be on its own disks.
-func readersOf(v *fsm.View, b *catalog.Backup) []string {
+func readersOf(v *fsm.View, b *fsm.Backup) []string {
 	ids := []string{b.Node}
 	if a, ok := v.Assignments.Get(b.Client); ok {
 		ids = append(ids, a.Managers...)
@@ -77,8 +74,8 @@ func readersOf(v *fsm.View, b *catalog.Backup) []string {
 
 // suggestManager returns advice that names a backup manager that can restore now, if there is one.
 func suggestManager(v *fsm.View) string {
-	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
-		if n.Ready(grid.RoleBackupManager) {
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+		if n.Ready(fsm.RoleBackupManager) {
 			return "restore to a folder of a backup manager, such as " + n.Name
 		}
 	}

@@ -6,46 +6,43 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/placement"
+	"bcm/fsm/table"
 )
 
 // enrol lets a machine join as the own agent of a client.
 func (l *lab) enrol(id, client string) {
 	l.t.Helper()
-	roles := []string{grid.RoleClient}
-	l.do("user:op", &tokencmd.CreateToken{
+	roles := []string{fsm.RoleClient}
+	l.do("user:op", &command.CreateToken{
 		ID:        id,
-		Kind:      access.JoinToken,
+		Kind:      fsm.JoinToken,
 		Hash:      []byte(id),
 		Roles:     roles,
 		Uses:      1,
 		TTL:       time.Hour,
-		Enrolment: &catalog.Enrolment{Client: client},
+		Enrolment: &fsm.Enrolment{Client: client},
 	})
 
-	l.do("system:join", &gridcmd.JoinNode{
+	l.do("system:join", &command.JoinNode{
 		Token:       id,
 		Secret:      []byte(id),
 		Key:         []byte(id),
-		Node:        grid.NewNode{ID: id, Name: id, Roles: roles},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}},
+		Node:        fsm.NewNode{ID: id, Name: id, Roles: roles},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}},
 	})
 }
 
 func TestRestoreNode(t *testing.T) {
 	l := newLab(t)
 	for _, id := range []string{"m1", "s2"} {
-		l.do("node:"+id, &gridcmd.ReportNode{ID: id, Understands: fsm.Version})
+		l.do("node:"+id, &command.ReportNode{ID: id, Understands: fsm.Version})
 	}
 
 	l.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
-	remove := func(id string) { l.do("user:op", &gridcmd.RemoveNode{ID: id, Force: true}) }
+	remove := func(id string) { l.do("user:op", &command.RemoveNode{ID: id, Force: true}) }
 	expect := func(wanted, node, advice string) {
 		t.Helper()
 		b, _ := l.state.Now().Backups.Get("done")

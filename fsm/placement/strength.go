@@ -6,10 +6,6 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/catalog"
-	"bcm/fsm/grid"
-	"bcm/fsm/volumes"
 )
 
 // Weakening says how data of a repository on the storages to is less protected than on the storages
@@ -35,8 +31,8 @@ func Weakening(v *fsm.View, repository string, from, to []string) string {
 }
 
 // VolumeWeakening says how a further volume is less protected than an earlier one, "" if it isn't.
-func VolumeWeakening(v *fsm.View, r, volume *catalog.Repository) string {
-	for _, earlier := range volumes.All(v.Tables, r) {
+func VolumeWeakening(v *fsm.View, r, volume *fsm.Repository) string {
+	for _, earlier := range fsm.AllVolumes(v.Tables, r) {
 		if earlier.ID == volume.ID {
 			break
 		}
@@ -48,7 +44,7 @@ func VolumeWeakening(v *fsm.View, r, volume *catalog.Repository) string {
 	return ""
 }
 
-func storageNodes(v *fsm.View, ids []string) (nodes []*grid.Node) {
+func storageNodes(v *fsm.View, ids []string) (nodes []*fsm.Node) {
 	for _, id := range ids {
 		if n, ok := v.StorageNode(id); ok {
 			nodes = append(nodes, n)
@@ -58,7 +54,7 @@ func storageNodes(v *fsm.View, ids []string) (nodes []*grid.Node) {
 	return nodes
 }
 
-func countSites(nodes []*grid.Node) int {
+func countSites(nodes []*fsm.Node) int {
 	sites := make(map[string]bool)
 	for _, n := range nodes {
 		sites[n.Site] = true
@@ -68,10 +64,10 @@ func countSites(nodes []*grid.Node) int {
 }
 
 // lostLock returns one of the storages before whose lock none of those after matches, or nil.
-func lostLock(v *fsm.View, before, after []*grid.Node) *grid.Node {
+func lostLock(v *fsm.View, before, after []*fsm.Node) *fsm.Node {
 	for _, n := range before {
-		matches := func(other *grid.Node) bool { return locksAsWell(v, other, n) }
-		if lockOf(v, n).Mode != bucket.NoLock && !slices.ContainsFunc(after, matches) {
+		matches := func(other *fsm.Node) bool { return locksAsWell(v, other, n) }
+		if lockOf(v, n).Mode != fsm.NoLock && !slices.ContainsFunc(after, matches) {
 			return n
 		}
 	}
@@ -80,17 +76,17 @@ func lostLock(v *fsm.View, before, after []*grid.Node) *grid.Node {
 }
 
 // locksAsWell reports whether a storage locks its blobs at least as strictly and as long as another.
-func locksAsWell(v *fsm.View, n, other *grid.Node) bool {
+func locksAsWell(v *fsm.View, n, other *fsm.Node) bool {
 	have, want := lockOf(v, n), lockOf(v, other)
 
-	return (have.Mode == want.Mode || have.Mode == bucket.Compliance) && have.Period >= want.Period
+	return (have.Mode == want.Mode || have.Mode == fsm.ComplianceLock) && have.Period >= want.Period
 }
 
-func lockOf(v *fsm.View, n *grid.Node) bucket.Locks {
+func lockOf(v *fsm.View, n *fsm.Node) fsm.BucketLocks {
 	if b, ok := v.BucketOf(n.ID); ok {
 		return b.Report.Locks
 	}
-	return bucket.Locks{}
+	return fsm.BucketLocks{}
 }
 
 // keepLocks makes the choice of storages prefer those that match the locks of the current ones.
@@ -100,7 +96,7 @@ func (req *requirements) keepLocks(v *fsm.View, current []string) {
 	}
 
 	before := storageNodes(v, current)
-	req.prefers = func(chosen []*grid.Node, n *grid.Node) bool {
+	req.prefers = func(chosen []*fsm.Node, n *fsm.Node) bool {
 		lost := lostLock(v, before, chosen)
 		return lost != nil && locksAsWell(v, n, lost)
 	}
@@ -108,15 +104,15 @@ func (req *requirements) keepLocks(v *fsm.View, current []string) {
 
 // strongest returns the position of the candidate that adds most to the chosen storages: a lock, or else
 // a bucket, or else a site. If none adds anything, it returns the first.
-func strongest(v *fsm.View, chosen, candidates []*grid.Node) int {
+func strongest(v *fsm.View, chosen, candidates []*fsm.Node) int {
 	if len(candidates) < 2 {
 		return 0
 	}
 
-	for _, adds := range []func(n *grid.Node) bool{
-		func(n *grid.Node) bool { return lostLock(v, []*grid.Node{n}, chosen) != nil },
-		func(n *grid.Node) bool { return n.InBucket() && !hasBucket(chosen) },
-		func(n *grid.Node) bool { return addsSite(chosen, n) },
+	for _, adds := range []func(n *fsm.Node) bool{
+		func(n *fsm.Node) bool { return lostLock(v, []*fsm.Node{n}, chosen) != nil },
+		func(n *fsm.Node) bool { return n.InBucket() && !hasBucket(chosen) },
+		func(n *fsm.Node) bool { return addsSite(chosen, n) },
 	} {
 		if i := slices.IndexFunc(candidates, adds); i >= 0 {
 			return i
@@ -126,14 +122,14 @@ func strongest(v *fsm.View, chosen, candidates []*grid.Node) int {
 	return 0
 }
 
-func hasBucket(nodes []*grid.Node) bool { return slices.ContainsFunc(nodes, (*grid.Node).InBucket) }
+func hasBucket(nodes []*fsm.Node) bool { return slices.ContainsFunc(nodes, (*fsm.Node).InBucket) }
 
-func addsSite(chosen []*grid.Node, n *grid.Node) bool {
-	return !slices.ContainsFunc(chosen, func(other *grid.Node) bool { return other.Site == n.Site })
+func addsSite(chosen []*fsm.Node, n *fsm.Node) bool {
+	return !slices.ContainsFunc(chosen, func(other *fsm.Node) bool { return other.Site == n.Site })
 }
 
 // awaitsReturn reports whether an offline storage keeps its place although it was replaced, because the
 // others are at fewer sites. When it returns, its replacement leaves.
-func (c *Chooser) awaitsReturn(n *grid.Node, stay []*grid.Node) bool {
-	return n.Mode == grid.Active && c.offlineTooLong(n) && addsSite(stay, n) && countSites(stay) < len(stay)
+func (c *Chooser) awaitsReturn(n *fsm.Node, stay []*fsm.Node) bool {
+	return n.Mode == fsm.Active && c.offlineTooLong(n) && addsSite(stay, n) && countSites(stay) < len(stay)
 }

@@ -4,23 +4,19 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/errcode"
-	"bcm/fsm/grid"
-	"bcm/fsm/volumes"
 )
 
 // VolumeStorages chooses the storages of a further volume, the primary first. It prefers storages
 // that are not full. It returns none if the volume is lost and no storage can take its place.
-func (c *Chooser) VolumeStorages(volume *catalog.Repository) []string {
-	source, refilling := c.v.StorageNode(volumes.RefillSource(c.v.Tables, volume))
+func (c *Chooser) VolumeStorages(volume *fsm.Repository) []string {
+	source, refilling := c.v.StorageNode(fsm.RefillSource(c.v.Tables, volume))
 	if refilling && !c.offlineTooLong(source) && c.v.Nodes.Has(volume.Storages[0]) {
 		return volume.Storages // the source may have the only copy of some data
 	}
 
 	req := requirementsOf(c.v, volume.ID)
 	fits := req.accepts
-	req.accepts = func(n *grid.Node) bool { return fits(n) && !volumes.IsFull(n) }
+	req.accepts = func(n *fsm.Node) bool { return fits(n) && !fsm.IsVolumeFull(n) }
 
 	s := c.replicas(volume, req)
 	if s.storages == nil {
@@ -35,15 +31,15 @@ func (c *Chooser) VolumeStorages(volume *catalog.Repository) []string {
 
 // AutomaticVolume chooses the storages on which a repository continues by itself. The error says why
 // it can't. The new volume is never less protected than the current one.
-func (c *Chooser) AutomaticVolume(r *catalog.Repository) ([]string, error) {
+func (c *Chooser) AutomaticVolume(r *fsm.Repository) ([]string, error) {
 	t := c.v.Tables
 	if r.NoAutoExtend || t.Maintenance().NoAutoExtend {
 		return nil, fsm.Errorf(fsm.Conflict, "automatic extension is switched off")
 	}
-	if r.Quota > 0 && volumes.TotalSize(t, r) >= r.Quota {
+	if r.Quota > 0 && fsm.SizeOfVolumes(t, r) >= r.Quota {
 		return nil, fsm.Errorf(fsm.Conflict, "the quota of repository %s is used up", r.Name)
 	}
-	if err := volumes.CheckExtensible(t, r); err != nil {
+	if err := fsm.CheckExtensible(t, r); err != nil {
 		return nil, err
 	}
 
@@ -51,7 +47,7 @@ func (c *Chooser) AutomaticVolume(r *catalog.Repository) ([]string, error) {
 	if len(storages) == 0 {
 		return nil, fsm.Errorf(fsm.Conflict, "too few suitable storages have room for repository %s", r.Name)
 	}
-	if loss := Weakening(c.v, r.ID, volumes.Newest(t, r).Storages, storages); loss != "" {
+	if loss := Weakening(c.v, r.ID, fsm.NewestVolume(t, r).Storages, storages); loss != "" {
 		return nil, fsm.Errorf(fsm.Conflict,
 			"too few suitable storages have room for repository %s: a new volume would have %s", r.Name, loss)
 	}
@@ -61,9 +57,9 @@ func (c *Chooser) AutomaticVolume(r *catalog.Repository) ([]string, error) {
 
 // WeakerVolume says how the best volume that a repository could get now would be less protected than its
 // current one. It returns "" if it wouldn't, or if the repository gets no volumes by itself anyway.
-func (c *Chooser) WeakerVolume(r *catalog.Repository) string {
+func (c *Chooser) WeakerVolume(r *fsm.Repository) string {
 	t := c.v.Tables
-	if r.NoAutoExtend || t.Maintenance().NoAutoExtend || volumes.CheckExtensible(t, r) != nil {
+	if r.NoAutoExtend || t.Maintenance().NoAutoExtend || fsm.CheckExtensible(t, r) != nil {
 		return ""
 	}
 
@@ -72,7 +68,7 @@ func (c *Chooser) WeakerVolume(r *catalog.Repository) string {
 		return ""
 	}
 
-	return Weakening(c.v, r.ID, volumes.Newest(t, r).Storages, storages)
+	return Weakening(c.v, r.ID, fsm.NewestVolume(t, r).Storages, storages)
 }
 
 // CheckVolumeRequest returns an error if the repository of a backup has a full volume and won't
@@ -84,7 +80,7 @@ func CheckVolumeRequest(v *fsm.View, backup, full string) error {
 	}
 
 	r, ok := v.Repositories.Get(b.Repository)
-	if !ok || volumes.Newest(v.Tables, r).ID != full {
+	if !ok || fsm.NewestVolume(v.Tables, r).ID != full {
 		return nil
 	}
 
@@ -98,13 +94,13 @@ func CheckVolumeRequest(v *fsm.View, backup, full string) error {
 // PlannedVolume returns the storages for a volume that a user adds. primary is the id or name of
 // the storage to write to, "" for any other one than now. Copies that find no storage with room are
 // left to the plan.
-func (c *Chooser) PlannedVolume(r *catalog.Repository, primary string) ([]string, error) {
-	if err := volumes.CheckExtensible(c.v.Tables, r); err != nil {
+func (c *Chooser) PlannedVolume(r *fsm.Repository, primary string) ([]string, error) {
+	if err := fsm.CheckExtensible(c.v.Tables, r); err != nil {
 		return nil, err
 	}
 
 	if primary == "" {
-		storages := c.storagesWithRoom(r, volumes.Newest(c.v.Tables, r).Storages[0])
+		storages := c.storagesWithRoom(r, fsm.NewestVolume(c.v.Tables, r).Storages[0])
 		if len(storages) == 0 {
 			return nil, fsm.Errorf(fsm.Conflict,
 				"no other suitable storage has room for repository %s; add one, or name the storage", r.Name)
@@ -114,10 +110,10 @@ func (c *Chooser) PlannedVolume(r *catalog.Repository, primary string) ([]string
 	}
 
 	n, ok := c.v.Nodes.Find(primary)
-	if !ok || !n.Has(grid.RoleStorage) {
-		return nil, errcode.InvalidField("storage", "no storage %q", primary)
+	if !ok || !n.Has(fsm.RoleStorage) {
+		return nil, fsm.InvalidField("storage", "no storage %q", primary)
 	}
-	if why := n.WhyUnready(grid.RoleStorage); why != "" {
+	if why := n.WhyUnready(fsm.RoleStorage); why != "" {
 		return nil, fsm.Errorf(fsm.Conflict, "storage %s can't take a new volume: %s", n.Name, why)
 	}
 
@@ -127,15 +123,15 @@ func (c *Chooser) PlannedVolume(r *catalog.Repository, primary string) ([]string
 // storagesWithRoom chooses the storages for a new volume, with another primary than except. As the
 // primary, it prefers a disk at the site to which backups are written now, then any disk. Buckets
 // come last, because they cost money, unless the only copy has to stay locked.
-func (c *Chooser) storagesWithRoom(r *catalog.Repository, except string) []string {
+func (c *Chooser) storagesWithRoom(r *fsm.Repository, except string) []string {
 	req := c.roomRequirements(r)
-	current, known := c.v.Nodes.Get(volumes.Newest(c.v.Tables, r).Storages[0])
+	current, known := c.v.Nodes.Get(fsm.NewestVolume(c.v.Tables, r).Storages[0])
 
-	for _, preferred := range []func(n *grid.Node) bool{
-		func(n *grid.Node) bool { return req.copies == 1 && req.prefers != nil && req.prefers(nil, n) },
-		func(n *grid.Node) bool { return !n.InBucket() && known && n.Site == current.Site },
-		func(n *grid.Node) bool { return !n.InBucket() },
-		func(*grid.Node) bool { return true },
+	for _, preferred := range []func(n *fsm.Node) bool{
+		func(n *fsm.Node) bool { return req.copies == 1 && req.prefers != nil && req.prefers(nil, n) },
+		func(n *fsm.Node) bool { return !n.InBucket() && known && n.Site == current.Site },
+		func(n *fsm.Node) bool { return !n.InBucket() },
+		func(*fsm.Node) bool { return true },
 	} {
 		primary := c.storages.best(hashOf(r.ID), func(one *candidate) bool {
 			return preferred(one.node) && one.node.ID != except && c.storages.eligible(one, nil, &req, nil)
@@ -149,48 +145,48 @@ func (c *Chooser) storagesWithRoom(r *catalog.Repository, except string) []strin
 }
 
 // withCopies returns the primary storage of a new volume, followed by storages for its copies.
-func (c *Chooser) withCopies(r *catalog.Repository, req requirements, primary *grid.Node) []string {
-	copies := c.storages.pick(r.ID, nil, req, req.copies-1, []*grid.Node{primary})
+func (c *Chooser) withCopies(r *fsm.Repository, req requirements, primary *fsm.Node) []string {
+	copies := c.storages.pick(r.ID, nil, req, req.copies-1, []*fsm.Node{primary})
 
 	return append([]string{primary.ID}, copies...)
 }
 
 // roomRequirements returns the requirements for the storages of a new volume.
-func (c *Chooser) roomRequirements(r *catalog.Repository) requirements {
+func (c *Chooser) roomRequirements(r *fsm.Repository) requirements {
 	var refusing []string
-	for _, volume := range volumes.All(c.v.Tables, r) {
-		if volume.ID == c.refusedVolume || volumes.WasRefused(volume, c.now) {
+	for _, volume := range fsm.AllVolumes(c.v.Tables, r) {
+		if volume.ID == c.refusedVolume || fsm.WasRefused(volume, c.now) {
 			refusing = append(refusing, volume.Storages[0])
 		}
 	}
 
 	req := requirementsOf(c.v, r.ID)
-	req.accepts = func(n *grid.Node) bool { return volumes.HasRoom(n) && !slices.Contains(refusing, n.ID) }
-	req.keepLocks(c.v, volumes.Newest(c.v.Tables, r).Storages)
+	req.accepts = func(n *fsm.Node) bool { return fsm.VolumeHasRoom(n) && !slices.Contains(refusing, n.ID) }
+	req.keepLocks(c.v, fsm.NewestVolume(c.v.Tables, r).Storages)
 
 	return req
 }
 
 // fitsVolume returns a function that reports whether a storage has the space for a copy of a volume.
-func fitsVolume(v *fsm.View, volume *catalog.Repository) func(*grid.Node) bool {
-	size := volumes.Size(v.Tables, volume)
+func fitsVolume(v *fsm.View, volume *fsm.Repository) func(*fsm.Node) bool {
+	size := fsm.VolumeSize(v.Tables, volume)
 
-	return func(n *grid.Node) bool {
+	return func(n *fsm.Node) bool {
 		return n.Capacity.Total == 0 || n.Capacity.Free+v.UsageOf(volume.ID, n.ID).Used() >= size
 	}
 }
 
 // VolumeWait returns why a run can't use the further volumes of a repository now, or the zero value
 // if it can.
-func VolumeWait(v *fsm.View, repository string, use volumes.Use) Wait {
+func VolumeWait(v *fsm.View, repository string, use fsm.VolumeUse) Wait {
 	r, ok := v.Repositories.Get(repository)
-	if !ok || use == volumes.None {
+	if !ok || use == fsm.VolumesUnused {
 		return Wait{}
 	}
 
-	for _, volume := range volumes.Further(v.Tables, r) {
+	for _, volume := range fsm.FurtherVolumes(v.Tables, r) {
 		what := "volume " + volume.Name
-		sources := volumes.Sources(v.Tables, volume, use, "")
+		sources := fsm.VolumeSources(v.Tables, volume, use, "")
 		if len(sources) == 0 && v.AwaitsReplacement(volume.Storages[0]) {
 			return bucketWait(v, volume.Storages[0], what)
 		}
@@ -202,7 +198,7 @@ func VolumeWait(v *fsm.View, repository string, use volumes.Use) Wait {
 		}
 
 		w := sickWait(v, sources[0])
-		if w.Text != "" && use == volumes.Change {
+		if w.Text != "" && use == fsm.VolumesChanged {
 			return w
 		}
 	}
@@ -211,22 +207,22 @@ func VolumeWait(v *fsm.View, repository string, use volumes.Use) Wait {
 }
 
 // JobVolumeWait is like [VolumeWait], for a job. It also says what the safety of prunes waits for.
-func JobVolumeWait(v *fsm.View, j *catalog.Job) Wait {
+func JobVolumeWait(v *fsm.View, j *fsm.Job) Wait {
 	if r, ok := v.Repositories.Get(j.Repository); ok {
 		if w := pruneWait(v, j, r); w.Text != "" {
 			return w
 		}
 	}
 
-	return VolumeWait(v, j.Repository, volumes.UseOf(j.Kind))
+	return VolumeWait(v, j.Repository, fsm.VolumeUseOf(j.Kind))
 }
 
 // outdatedWait returns a reason if a node is too old for the volumes of a repository.
 func outdatedWait(v *fsm.View, node, repository string) Wait {
 	n, ok := v.Nodes.Get(node)
-	if !ok || volumes.CanUse(v.Tables, n, repository) {
+	if !ok || fsm.CanUseVolumes(v.Tables, n, repository) {
 		return Wait{}
 	}
 
-	return Wait{Text: volumes.UpdateAdvice(n), Node: n.ID}
+	return Wait{Text: fsm.VolumeUpdateAdvice(n), Node: n.ID}
 }

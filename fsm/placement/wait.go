@@ -7,25 +7,22 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/audit"
-	"bcm/fsm/catalog"
 	"bcm/fsm/dispatch"
-	"bcm/fsm/grid"
-	"bcm/fsm/volumes"
+	"bcm/fsm/table"
 )
 
 // Wait says what a run waits for. The zero value means that a node gets the run in a moment.
 type Wait struct {
-	Text  string   // a clause such as "storage-2, which has the data of web-1, is offline"
-	Node  string   // id of the node that the run waits for, if it is only one
-	Since fsm.Time // when this node was last online
+	Text  string     // a clause such as "storage-2, which has the data of web-1, is offline"
+	Node  string     // id of the node that the run waits for, if it is only one
+	Since table.Time // when this node was last online
 }
 
 func waitf(format string, args ...any) Wait { return Wait{Text: fmt.Sprintf(format, args...)} }
 
 // BackupWait returns why no node has started a queued or interrupted backup yet. It follows the
 // rules by which the leader assigns backups to nodes.
-func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
+func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 	client, ok := v.Clients.Get(b.Client)
 	if !ok {
 		return Wait{}
@@ -41,7 +38,7 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 	if w := cmp.Or(unavailability(v, storage, DescribeData(v, b)), sickWait(v, storage)); w.Text != "" {
 		return w
 	}
-	if w := cmp.Or(RefillWait(v, b.Repository), VolumeWait(v, b.Repository, volumes.Change)); w.Text != "" {
+	if w := cmp.Or(RefillWait(v, b.Repository), VolumeWait(v, b.Repository, fsm.VolumesChanged)); w.Text != "" {
 		return w
 	}
 	if b.Task != "" && hasRunningBackup(v, b.Task) {
@@ -71,9 +68,9 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 		only = t.Nodes
 	}
 
-	w := backupManagerWait(v, func(n *grid.Node) bool {
+	w := backupManagerWait(v, func(n *fsm.Node) bool {
 		allowed := len(only) == 0 || slices.Contains(only, n.ID)
-		return allowed && n.WhyUnfit(&client.Placement.Managers) == "" && volumes.CanUse(v.Tables, n, b.Repository)
+		return allowed && n.WhyUnfit(&client.Placement.Managers) == "" && fsm.CanUseVolumes(v.Tables, n, b.Repository)
 	})
 	if w.Text == "" {
 		return retryWait(&b.Run)
@@ -84,14 +81,14 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 
 // WhyNoNodeLeft returns why a task can't run if all nodes that may run it were removed, otherwise
 // "".
-func WhyNoNodeLeft(v *fsm.View, t *catalog.Task) string {
+func WhyNoNodeLeft(v *fsm.View, t *fsm.Task) string {
 	if len(t.Nodes) == 0 || slices.ContainsFunc(t.Nodes, v.Nodes.Has) {
 		return ""
 	}
 
 	var names []string
 	for _, id := range t.Nodes {
-		names = append(names, audit.NameOf(v.Tombstones, v.Nodes, id))
+		names = append(names, fsm.NameOf(v.Tombstones, v.Nodes, id))
 	}
 
 	verb := "were"
@@ -103,7 +100,7 @@ func WhyNoNodeLeft(v *fsm.View, t *catalog.Task) string {
 }
 
 // JobWait returns why no node has started a queued or interrupted job yet.
-func JobWait(v *fsm.View, j *catalog.Job) Wait {
+func JobWait(v *fsm.View, j *fsm.Job) Wait {
 	r, ok := v.Repositories.Get(j.Repository)
 	if !ok || j.Server != "" {
 		return retryWait(&j.Run)
@@ -121,7 +118,7 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	switch {
 	case j.Storage != "":
 		from = []string{j.Storage}
-	case (j.Kind == catalog.ForgetJob || j.Kind == catalog.PruneJob) && len(r.Storages) > 0:
+	case (j.Kind == fsm.ForgetJob || j.Kind == fsm.PruneJob) && len(r.Storages) > 0:
 		from = r.Storages[:1]
 		if w := sickWait(v, from[0]); w.Text != "" {
 			return w
@@ -136,7 +133,7 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 		return w
 	}
 
-	if j.Kind.Role() == grid.RoleStorage {
+	if j.Kind.Role() == fsm.RoleStorage {
 		if w := bucketWait(v, j.RequestedNode, what); w.Text != "" {
 			return w
 		}
@@ -144,7 +141,7 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 
 	w := Wait{}
 	if j.RequestedNode == "" {
-		w = backupManagerWait(v, func(n *grid.Node) bool { return volumes.CanUse(v.Tables, n, r.ID) })
+		w = backupManagerWait(v, func(n *fsm.Node) bool { return fsm.CanUseVolumes(v.Tables, n, r.ID) })
 	} else if w = unavailability(v, j.RequestedNode, ""); w.Text == "" {
 		n, ok := v.Nodes.Get(j.RequestedNode)
 		if ok && isBusy(v, n) {
@@ -160,7 +157,7 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 }
 
 // DescribeData returns a phrase such as "the data of web-1", for [WhyUnreadable].
-func DescribeData(v *fsm.View, b *catalog.Backup) string {
+func DescribeData(v *fsm.View, b *fsm.Backup) string {
 	if c, ok := v.Clients.Get(b.Client); ok {
 		return "the data of " + c.Name
 	}
@@ -216,7 +213,7 @@ func unavailability(v *fsm.View, id, data string) Wait {
 	}
 
 	switch {
-	case n.Status == grid.Left:
+	case n.Status == fsm.Left:
 		return Wait{
 			Text:  name + " was shut down",
 			Node:  id,
@@ -228,9 +225,9 @@ func unavailability(v *fsm.View, id, data string) Wait {
 			Node:  id,
 			Since: max(n.LastSeen, n.CreatedAt),
 		}
-	case n.Mode == grid.Maintenance:
+	case n.Mode == fsm.Maintenance:
 		return Wait{Text: name + " is in maintenance", Node: id}
-	case n.Mode == grid.Draining && data == "":
+	case n.Mode == fsm.Draining && data == "":
 		return Wait{Text: name + " is draining and gets no new work", Node: id}
 	case data == "":
 		return sickWait(v, id)
@@ -249,18 +246,18 @@ func sickWait(v *fsm.View, id string) Wait {
 	return Wait{Text: n.Name + " can't work: " + n.Reason, Node: id}
 }
 
-func noStorageWait(v *fsm.View, client *catalog.Client) Wait {
-	if v.Nodes.Count("role", grid.RoleStorage) == 0 {
-		return waitf("the grid has no storage yet; bcm token create --roles %s adds one", grid.RoleStorage)
+func noStorageWait(v *fsm.View, client *fsm.Client) Wait {
+	if v.Nodes.Count("role", fsm.RoleStorage) == 0 {
+		return waitf("the grid has no storage yet; bcm token create --roles %s adds one", fsm.RoleStorage)
 	}
 	return waitf("no storage is available for the data of %s; bcm client explain %s says why", client.Name, client.Name)
 }
 
 // backupManagerWait returns why no backup manager can take a run now. fits selects those that may.
-func backupManagerWait(v *fsm.View, fits func(*grid.Node) bool) Wait {
+func backupManagerWait(v *fsm.View, fits func(*fsm.Node) bool) Wait {
 	var absent Wait
 	eligible, full := 0, 0
-	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
 		if !fits(n) {
 			continue
 		}
@@ -276,8 +273,8 @@ func backupManagerWait(v *fsm.View, fits func(*grid.Node) bool) Wait {
 	}
 
 	switch {
-	case v.Nodes.Count("role", grid.RoleBackupManager) == 0:
-		return waitf("the grid has no backup manager yet; bcm token create --roles %s adds one", grid.RoleBackupManager)
+	case v.Nodes.Count("role", fsm.RoleBackupManager) == 0:
+		return waitf("the grid has no backup manager yet; bcm token create --roles %s adds one", fsm.RoleBackupManager)
 	case eligible == 0:
 		return waitf("no backup manager meets the requirements of the task and its client")
 	case full > 0:
@@ -289,7 +286,7 @@ func backupManagerWait(v *fsm.View, fits func(*grid.Node) bool) Wait {
 	return waitf("none of the %d backup managers for this work is available", eligible)
 }
 
-func isBusy(v *fsm.View, n *grid.Node) bool {
+func isBusy(v *fsm.View, n *fsm.Node) bool {
 	return v.Backups.Count("active", n.ID)+v.Jobs.Count("active", n.ID) >= n.Slots
 }
 

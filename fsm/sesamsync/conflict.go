@@ -5,10 +5,6 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/audit"
-	"bcm/fsm/remote"
-	"bcm/fsm/sesamstate"
 )
 
 // conflictKinds are the kinds of objects in which standalone servers can conflict. For
@@ -16,14 +12,14 @@ import (
 var conflictKinds = []fsm.RemoteKind{fsm.ServerUser, fsm.ServerGroup, fsm.ServerExternal}
 
 // SyncConflicts returns all conflicts, sorted by kind and name.
-func SyncConflicts(t *fsm.Tables) []*sesamstate.SyncConflict {
+func SyncConflicts(t *fsm.Tables) []*fsm.SyncConflict {
 	type object struct {
 		kind fsm.RemoteKind
 		name string
 	}
 
 	seen := make(map[object]bool)
-	var all []*sesamstate.SyncConflict
+	var all []*fsm.SyncConflict
 	collect := func(kind fsm.RemoteKind, name string) {
 		if o := (object{kind, name}); !seen[o] {
 			seen[o] = true
@@ -39,17 +35,17 @@ func SyncConflicts(t *fsm.Tables) []*sesamstate.SyncConflict {
 		}
 
 		for _, kind := range conflictKinds {
-			if s.Mode == sesamstate.Standalone {
-				for m := range t.RemoteObjects.By("place", sesamstate.ServerKindKey(s.ID, kind)) {
+			if s.Mode == fsm.Standalone {
+				for m := range t.RemoteObjects.By("place", fsm.ServerKindKey(s.ID, kind)) {
 					collect(kind, m.Name)
 				}
 			}
 		}
 	}
 
-	slices.SortFunc(all, func(a, b *sesamstate.SyncConflict) int {
+	slices.SortFunc(all, func(a, b *fsm.SyncConflict) int {
 		return cmp.Or(
-			cmp.Compare(slices.Index(remote.ObjectKinds(), a.Kind), slices.Index(remote.ObjectKinds(), b.Kind)),
+			cmp.Compare(slices.Index(fsm.RemoteKinds(), a.Kind), slices.Index(fsm.RemoteKinds(), b.Kind)),
 			cmp.Compare(a.Name, b.Name),
 		)
 	})
@@ -59,13 +55,13 @@ func SyncConflicts(t *fsm.Tables) []*sesamstate.SyncConflict {
 
 // SyncConflict returns the conflict about an object. It returns nil when there is none, or when
 // a person has resolved it and no standalone server has changed the object since.
-func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.SyncConflict {
-	c := &sesamstate.SyncConflict{Kind: kind, Name: name}
+func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *fsm.SyncConflict {
+	c := &fsm.SyncConflict{Kind: kind, Name: name}
 	drifted := false
 	for m := range RemoteObjectsNamed(t, kind, name) {
 		s, ok := t.Servers.Get(m.Server)
 		if ok && !s.IsProtected(kind, name) {
-			side := sesamstate.Side{
+			side := fsm.ConflictSide{
 				Origin:     s.ID,
 				Facts:      &m.Facts,
 				Changed:    m.Changed,
@@ -73,7 +69,7 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.S
 				HasDrifted: hasDrifted(s, kind, name),
 			}
 
-			independent := s.Mode == sesamstate.Standalone && slices.Contains(conflictKinds, kind)
+			independent := s.Mode == fsm.Standalone && slices.Contains(conflictKinds, kind)
 			if side.HasDrifted || independent {
 				c.Sides = append(c.Sides, side)
 				c.Index = max(c.Index, m.Index)
@@ -82,18 +78,18 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.S
 		}
 	}
 
-	for s := range t.Servers.By("mode", string(sesamstate.Managed)) {
+	for s := range t.Servers.By("mode", string(fsm.Managed)) {
 		_, onServer := t.RemoteObject(s.ID, kind, name)
 		if !onServer && hasDrifted(s, kind, name) {
-			c.Sides = append(c.Sides, sesamstate.Side{Origin: s.ID, HasDrifted: true})
+			c.Sides = append(c.Sides, fsm.ConflictSide{Origin: s.ID, HasDrifted: true})
 			drifted = true
 		}
 	}
 
-	slices.SortFunc(c.Sides, func(a, b sesamstate.Side) int { return cmp.Compare(a.Origin, b.Origin) })
+	slices.SortFunc(c.Sides, func(a, b fsm.ConflictSide) int { return cmp.Compare(a.Origin, b.Origin) })
 	facts, index, _ := WantedObject(t, kind, name)
 	if facts != nil || drifted {
-		c.Sides = slices.Insert(c.Sides, 0, sesamstate.Side{Origin: access.OriginCluster, Facts: facts})
+		c.Sides = slices.Insert(c.Sides, 0, fsm.ConflictSide{Origin: fsm.OriginCluster, Facts: facts})
 		c.Index = max(c.Index, index)
 	}
 
@@ -102,7 +98,7 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.S
 		return nil
 	}
 
-	d, ok := t.Resolutions.Get(sesamstate.ResolutionID(kind, name))
+	d, ok := t.Resolutions.Get(fsm.ResolutionID(kind, name))
 	if ok && !drifted && string(d.Sum) == string(c.Checksum()) {
 		return nil
 	}
@@ -112,14 +108,14 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.S
 
 // hasDrifted reports whether the object is part of a managed server's drift that is left to a
 // person.
-func hasDrifted(s *sesamstate.SesamServer, kind fsm.RemoteKind, name string) bool {
-	return s.Mode == sesamstate.Managed &&
+func hasDrifted(s *fsm.SesamServer, kind fsm.RemoteKind, name string) bool {
+	return s.Mode == fsm.Managed &&
 		slices.ContainsFunc(s.Sync.Drift, func(d fsm.Step) bool { return d.Kind == kind && d.Name == name })
 }
 
 // WantedObject returns an object as the cluster wants it on servers, the index of its last
 // change, and its name in the cluster. The facts are nil when the cluster does not have it.
-func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, uint64, audit.Object) {
+func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, uint64, fsm.ObjectRef) {
 	switch kind {
 	case fsm.ServerUser:
 		if u, ok := t.Users.Named(name); ok {
@@ -129,8 +125,8 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 				Groups:  serverGroupNames(t, u),
 			}
 
-			object := audit.Object{
-				Noun: access.UserSchema.Name,
+			object := fsm.ObjectRef{
+				Noun: fsm.UserSchema.Name,
 				ID:   u.ID,
 				Name: u.Name,
 			}
@@ -139,8 +135,8 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 		}
 	case fsm.ServerGroup:
 		if g, ok := GroupByServerName(t, name); ok {
-			object := audit.Object{
-				Noun: access.GroupSchema.Name,
+			object := fsm.ObjectRef{
+				Noun: fsm.GroupSchema.Name,
 				ID:   g.ID,
 				Name: g.Name,
 			}
@@ -149,14 +145,14 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 		}
 	case fsm.ServerExternal:
 		if groups := ExternalGroups(t)[name]; groups != nil {
-			object := audit.Object{Noun: access.GroupSchema.Name, Name: name}
+			object := fsm.ObjectRef{Noun: fsm.GroupSchema.Name, Name: name}
 
 			return &fsm.Facts{Enabled: true, Groups: groups}, t.Groups.LastIndex(), object
 		}
 	case fsm.ServerCredential:
 		if c, ok := t.Credentials.Named(name); ok {
-			object := audit.Object{
-				Noun: sesamstate.CredentialSchema.Name,
+			object := fsm.ObjectRef{
+				Noun: fsm.CredentialSchema.Name,
 				ID:   c.ID,
 				Name: c.Name,
 			}
@@ -171,8 +167,8 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 
 		if a, ok := t.ACL(o); ok {
 			facts := &fsm.Facts{Enabled: true, Rights: serverACLEntries(t, a)}
-			object := audit.Object{
-				Noun: access.ACLSchema.Name,
+			object := fsm.ObjectRef{
+				Noun: fsm.ACLSchema.Name,
 				ID:   a.ID,
 				Name: o.Name,
 			}
@@ -181,7 +177,7 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 		}
 	}
 
-	return nil, 0, audit.Object{}
+	return nil, 0, fsm.ObjectRef{}
 }
 
 // lastGroupChange returns the index of the last change to one of the groups, whose names

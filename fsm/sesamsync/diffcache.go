@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 
 	"bcm/fsm"
-	"bcm/fsm/sesamstate"
 	"bcm/fsm/table"
 )
 
@@ -37,7 +36,7 @@ type cachedDiff struct {
 
 // Differences returns the same as [Compare], from the cache while nothing that
 // it depends on has changed. The caller must not modify the result.
-func Differences(v *fsm.View, s *sesamstate.SesamServer) []fsm.Step {
+func Differences(v *fsm.View, s *fsm.SesamServer) []fsm.Step {
 	cache := fsm.Cache[diffCache](v)
 	if cache == nil {
 		return Compare(v.Tables, s)
@@ -131,7 +130,7 @@ func ServersDiffering(v *fsm.View, user string) []string {
 
 func findDifferingUsers(v *fsm.View) map[string][]string {
 	names := make(map[string][]string)
-	for s := range v.Servers.By("mode", string(sesamstate.Managed)) {
+	for s := range v.Servers.By("mode", string(fsm.Managed)) {
 		for _, step := range Differences(v, s) {
 			if step.Kind == fsm.ServerUser {
 				names[step.Name] = append(names[step.Name], s.ID)

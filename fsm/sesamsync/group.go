@@ -4,15 +4,13 @@ import (
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/sesamstate"
 )
 
 // GroupByServerName finds the group that servers know under a name. A group of the cluster
 // that has the same name by chance is another one: the members of the server's group must
 // not get its rights.
-func GroupByServerName(t *fsm.Tables, name string) (*access.Group, bool) {
-	for id, serverName := range access.PredefinedServerGroups {
+func GroupByServerName(t *fsm.Tables, name string) (*fsm.Group, bool) {
+	for id, serverName := range fsm.PredefinedServerGroups {
 		if serverName == name {
 			return t.Groups.Get(id)
 		}
@@ -46,10 +44,10 @@ func ExternalGroups(t *fsm.Tables) map[string][]string {
 // AccountOf returns the account with which a user acts on a server: the cluster's own for
 // users with all the rights that it implies, otherwise that of their highest group that has
 // one.
-func AccountOf(t *fsm.Tables, s *sesamstate.SesamServer, who access.Access) (sesamstate.GroupAccount, error) {
+func AccountOf(t *fsm.Tables, s *fsm.SesamServer, who fsm.AccessRights) (fsm.GroupAccount, error) {
 	refused := who.NeedClusterAccount(t.NodeName(s.ID))
 	if refused == nil {
-		return sesamstate.GroupAccount{
+		return fsm.GroupAccount{
 			Account:       s.Account,
 			Password:      s.Password,
 			PasswordIndex: s.LoginIndex,
@@ -57,7 +55,7 @@ func AccountOf(t *fsm.Tables, s *sesamstate.SesamServer, who access.Access) (ses
 	}
 
 	rank := -1
-	var found sesamstate.GroupAccount
+	var found fsm.GroupAccount
 	for _, a := range s.Accounts {
 		g, ok := t.Groups.Get(a.Group)
 		if ok && slices.Contains(who.Groups, g.ID) && g.Rank > rank {

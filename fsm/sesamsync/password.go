@@ -2,13 +2,12 @@ package sesamsync
 
 import (
 	"bcm/fsm"
-	"bcm/fsm/sesamstate"
 	"bcm/fsm/table"
 )
 
 // ServersLackingPassword returns the ids of the managed servers that lack a user's newest password,
 // and until when it is kept for them. The time is 0 when the user has to set the password again.
-func ServersLackingPassword(t *fsm.Tables, user string) (servers []string, until fsm.Time) {
+func ServersLackingPassword(t *fsm.Tables, user string) (servers []string, until table.Time) {
 	p, ok := t.Passwords.Get(user)
 	if !ok {
 		return nil, 0
@@ -16,7 +15,7 @@ func ServersLackingPassword(t *fsm.Tables, user string) (servers []string, until
 
 	for _, id := range p.Waiting {
 		s, ok := t.Servers.Get(id)
-		if ok && s.Mode == sesamstate.Managed {
+		if ok && s.Mode == fsm.Managed {
 			servers = append(servers, id)
 		}
 	}

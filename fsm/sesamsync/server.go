@@ -1,15 +1,12 @@
 package sesamsync
 
-import (
-	"bcm/fsm"
-	"bcm/fsm/sesamstate"
-)
+import "bcm/fsm"
 
 // IsGateway reports whether a server is reached only through the node.
 func IsGateway(v *fsm.View, node string) bool { return len(ReachedThrough(v.Tables, node)) > 0 }
 
 // ReachedThrough returns the servers that are reached only through the node.
-func ReachedThrough(t *fsm.Tables, node string) (all []*sesamstate.SesamServer) {
+func ReachedThrough(t *fsm.Tables, node string) (all []*fsm.SesamServer) {
 	for s := range t.Servers.All() {
 		if s.Via == node {
 			all = append(all, s)

@@ -6,18 +6,14 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/catalog"
-	"bcm/fsm/remote"
-	"bcm/fsm/sesamstate"
 	"bcm/fsm/table"
 )
 
 // Revision returns the revision of what managed servers should have.
-func Revision(t *fsm.Tables) uint64 { return t.NumberSetting(sesamstate.SyncRevision) }
+func Revision(t *fsm.Tables) uint64 { return t.NumberSetting(fsm.SyncRevision) }
 
 // WantedObjects returns the objects of a kind that the cluster wants on a server, by name.
-func WantedObjects(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind) map[string]*fsm.Step {
+func WantedObjects(t *fsm.Tables, s *fsm.SesamServer, kind fsm.RemoteKind) map[string]*fsm.Step {
 	all := make(map[string]*fsm.Step)
 	add := func(name string, f fsm.Facts, user string) {
 		if !s.IsProtected(kind, name) {
@@ -65,7 +61,7 @@ func WantedObjects(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind
 }
 
 // serverGroupNames returns the names that the groups of a user have on servers.
-func serverGroupNames(t *fsm.Tables, u *access.User) []string {
+func serverGroupNames(t *fsm.Tables, u *fsm.User) []string {
 	var names []string
 	for _, id := range u.Groups {
 		g, ok := t.Groups.Get(id)
@@ -82,9 +78,9 @@ func serverGroupNames(t *fsm.Tables, u *access.User) []string {
 // and removed last. Objects that only the server has are disabled; those that the cluster
 // created there are removed. Steps for which the server lacks the capability are left out.
 // The result depends on nothing but the view. When it is empty, the server is in step.
-func Compare(t *fsm.Tables, s *sesamstate.SesamServer) []fsm.Step {
+func Compare(t *fsm.Tables, s *fsm.SesamServer) []fsm.Step {
 	var additions, removals []fsm.Step
-	for _, k := range sesamstate.SyncedKinds {
+	for _, k := range fsm.SyncedKinds {
 		if s.MissingCapabilities[k.Capability] != "" {
 			continue
 		}
@@ -95,7 +91,7 @@ func Compare(t *fsm.Tables, s *sesamstate.SesamServer) []fsm.Step {
 	steps := append(additions, removals...)
 	for i := range steps {
 		steps[i].Identify()
-		steps[i].Refused = remote.ContainsHash(s.Sync.Refused, steps[i].Wish)
+		steps[i].Refused = fsm.ContainsHash(s.Sync.Refused, steps[i].Wish)
 	}
 
 	return steps
@@ -103,7 +99,7 @@ func Compare(t *fsm.Tables, s *sesamstate.SesamServer) []fsm.Step {
 
 // compareKind returns the steps for one kind. The additions create and change objects, the
 // removals disable and remove them.
-func compareKind(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind) (additions, removals []fsm.Step) {
+func compareKind(t *fsm.Tables, s *fsm.SesamServer, kind fsm.RemoteKind) (additions, removals []fsm.Step) {
 	wanted := WantedObjects(t, s, kind)
 	for _, m := range RemoteObjectsOf(t, s.ID, kind) {
 		want := wanted[m.Name]
@@ -141,7 +137,7 @@ func compareKind(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind) 
 
 // stepForUnwanted returns the step for an object that only the server has, nil when it stays as it
 // is.
-func stepForUnwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm.Step {
+func stepForUnwanted(s *fsm.SesamServer, m *fsm.RemoteObject) *fsm.Step {
 	step := &fsm.Step{
 		Do:     fsm.RemoveStep,
 		Kind:   m.Kind,
@@ -154,7 +150,7 @@ func stepForUnwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm
 	switch {
 	case s.IsProtected(m.Kind, m.Name):
 		return nil
-	case m.Kind == fsm.ServerACL && s.MissingCapabilities[sesamstate.ACLCapability(noun)] != "":
+	case m.Kind == fsm.ServerACL && s.MissingCapabilities[fsm.ACLCapability(noun)] != "":
 		return nil
 	case m.Managed:
 		return step
@@ -177,7 +173,7 @@ func stepForUnwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm
 // addSecret adds the secret that a server still has to get: the new password of a user, or
 // the secret of a credential. The secret of a credential cannot be read back from the
 // server, so it is sent once, and again when the credential has to be created again.
-func addSecret(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) {
+func addSecret(t *fsm.Tables, s *fsm.SesamServer, step *fsm.Step) {
 	c, ok := t.Credentials.Get(step.User)
 	if ok && step.Kind == fsm.ServerCredential && len(c.Sealed) > 0 &&
 		(step.Do == fsm.CreateStep || s.SecretVersions[c.ID] != c.Version) {
@@ -200,16 +196,16 @@ type serverACL struct {
 
 // wantedACLs returns the access lists that the cluster wants on a server: those of its own
 // objects whose names exist on the server, too. Repositories have no counterpart there.
-func wantedACLs(t *fsm.Tables, s *sesamstate.SesamServer) (lists []serverACL) {
+func wantedACLs(t *fsm.Tables, s *fsm.SesamServer) (lists []serverACL) {
 	kinds := map[string]fsm.RemoteKind{
-		catalog.ClientSchema.Name:   fsm.ServerClient,
-		catalog.TaskSchema.Name:     fsm.ServerTask,
-		catalog.ScheduleSchema.Name: fsm.ServerSchedule,
+		fsm.ClientSchema.Name:   fsm.ServerClient,
+		fsm.TaskSchema.Name:     fsm.ServerTask,
+		fsm.ScheduleSchema.Name: fsm.ServerSchedule,
 	}
 
 	for a := range t.ACLs.All() {
 		kind, ok := kinds[a.Noun]
-		if !ok || s.MissingCapabilities[sesamstate.ACLCapability(a.Noun)] != "" {
+		if !ok || s.MissingCapabilities[fsm.ACLCapability(a.Noun)] != "" {
 			continue
 		}
 
@@ -222,7 +218,7 @@ func wantedACLs(t *fsm.Tables, s *sesamstate.SesamServer) (lists []serverACL) {
 		}
 
 		rights := serverACLEntries(t, a)
-		if s.MissingCapabilities[sesamstate.CanUsers] != "" { // the server's users are unknown, so only groups count
+		if s.MissingCapabilities[fsm.CanUsers] != "" { // the server's users are unknown, so only groups count
 			rights = slices.DeleteFunc(rights, func(r string) bool { return strings.HasPrefix(r, "USER/") })
 		}
 
@@ -233,7 +229,7 @@ func wantedACLs(t *fsm.Tables, s *sesamstate.SesamServer) (lists []serverACL) {
 }
 
 // serverACLEntries returns the entries of an access list with the names that servers use.
-func serverACLEntries(t *fsm.Tables, a *access.ACL) []string {
+func serverACLEntries(t *fsm.Tables, a *fsm.ACL) []string {
 	var rights []string
 	for _, id := range a.GroupIDs {
 		g, ok := t.Groups.Get(id)

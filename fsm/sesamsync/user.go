@@ -1,9 +1,6 @@
 package sesamsync
 
-import (
-	"bcm/fsm"
-	"bcm/fsm/sesamstate"
-)
+import "bcm/fsm"
 
 // ServersReserving returns the ids of the servers on which a name is that of an account that the cluster
 // never changes.
@@ -19,12 +16,12 @@ func ServersReserving(t *fsm.Tables, user string) (servers []string) {
 
 // HasLostUsers reports whether a server no longer lists the users that the cluster manages there, for
 // example because the cluster's account has lost its rights.
-func HasLostUsers(t *fsm.Tables, s *sesamstate.SesamServer) bool {
-	if s.MissingCapabilities[sesamstate.CanUsers] == "" {
+func HasLostUsers(t *fsm.Tables, s *fsm.SesamServer) bool {
+	if s.MissingCapabilities[fsm.CanUsers] == "" {
 		return false
 	}
 
-	for m := range t.RemoteObjects.By("place", sesamstate.ServerKindKey(s.ID, fsm.ServerUser)) {
+	for m := range t.RemoteObjects.By("place", fsm.ServerKindKey(s.ID, fsm.ServerUser)) {
 		if m.Managed {
 			return true
 		}
@@ -35,7 +32,7 @@ func HasLostUsers(t *fsm.Tables, s *sesamstate.SesamServer) bool {
 
 // UnreadServers returns the ids of the managed servers whose users can't be read at present.
 func UnreadServers(t *fsm.Tables) (servers []string) {
-	for s := range t.Servers.By("mode", string(sesamstate.Managed)) {
+	for s := range t.Servers.By("mode", string(fsm.Managed)) {
 		if !s.Reachable() || HasLostUsers(t, s) {
 			servers = append(servers, s.ID)
 		}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/testenv"
+	"bcm/internal/testenv"
 )
 
 var sources = []string{"home/ann", "home/bob", "srv"}

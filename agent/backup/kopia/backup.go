@@ -7,6 +7,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+	"github.com/kopia/kopia/snapshot/upload"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
@@ -14,11 +18,7 @@ import (
 	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/stall"
 	"bcm/agent/storage/blob"
-	"bcm/fsm/result"
-
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/snapshot"
-	"github.com/kopia/kopia/snapshot/upload"
+	"bcm/fsm"
 )
 
 // errStopped is returned when kopia ends a backup on its own.
@@ -28,7 +28,7 @@ var errStopped = errors.New("kopia ended the backup")
 func (e *Engine) Backup(
 	ctx context.Context,
 	r backup.Repo,
-	s backup.Source,
+	s fsm.Source,
 	o backup.BackupOptions,
 	ev backup.Events,
 ) (backup.Snapshot, error) {
@@ -62,7 +62,7 @@ type backupRun struct {
 	engine       *Engine
 	repo         backup.Repo
 	op           *provider.Operation
-	source       backup.Source
+	source       fsm.Source
 	src          *source.Source
 	opt          backup.BackupOptions
 	info         snapshot.SourceInfo
@@ -73,10 +73,10 @@ type backupRun struct {
 	join         *joinRun      // nil unless parts were read
 	isPart       bool
 	evidence     evidence
-	sizes        *result.Sizes
+	sizes        *fsm.Sizes
 }
 
-func (e *Engine) newBackupRun(r backup.Repo, s backup.Source, o backup.BackupOptions, m *backup.Meter) *backupRun {
+func (e *Engine) newBackupRun(r backup.Repo, s fsm.Source, o backup.BackupOptions, m *backup.Meter) *backupRun {
 	return &backupRun{
 		engine:   e,
 		repo:     r,

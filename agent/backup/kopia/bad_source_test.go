@@ -11,6 +11,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/storage/blob"
+	"bcm/fsm"
 )
 
 // Tasks with overlapping paths are refused, but links can still make paths overlap. Then each
@@ -82,7 +83,7 @@ func TestSourceDisappears(t *testing.T) {
 			snap, err := w.engine.Backup(
 				t.Context(),
 				w.repo,
-				backup.Source{Paths: []string{dir}},
+				fsm.Source{Paths: []string{dir}},
 				backup.BackupOptions{Client: "c1", Task: "t1"},
 				nil,
 			)
@@ -136,7 +137,7 @@ func TestStorageRunsFull(t *testing.T) {
 	_, err := w.engine.Backup(
 		t.Context(),
 		w.repo,
-		backup.Source{Paths: []string{dir}},
+		fsm.Source{Paths: []string{dir}},
 		backup.BackupOptions{Client: "c1", Task: "t2"},
 		nil,
 	)

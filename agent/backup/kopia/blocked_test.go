@@ -8,15 +8,16 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/fsm"
 )
 
 // A backup of "/" contains /proc as an empty directory.
 func TestPseudoFileSystemsAreEmpty(t *testing.T) {
 	w := newRepository(t, Options{})
-	source := backup.Source{Paths: []string{"/"}, Exclude: []string{"/*", "!/proc", "/proc/*", "!/proc/version"}}
+	source := fsm.Source{Paths: []string{"/"}, Exclude: []string{"/*", "!/proc", "/proc/*", "!/proc/version"}}
 	snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
 	if err != nil || snap.WarningCount != 0 {
 		t.Fatalf("%+v, %v", snap, err)
@@ -47,7 +48,7 @@ func TestCancelBackupWithBlockedSource(t *testing.T) {
 	defer cancel()
 
 	held := time.AfterFunc(10*time.Second, hear)
-	_, err := w.engine.Backup(ctx, w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
+	_, err := w.engine.Backup(ctx, w.repo, fsm.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
 	want(t, "cancelled", err, backup.ErrCanceled)
 
 	if !held.Stop() {

@@ -8,16 +8,16 @@ import (
 	"io/fs"
 	"path"
 
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/object"
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/storage/blob"
-
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/repo/object"
-	"github.com/kopia/kopia/snapshot"
 )
 
 // List returns a page of a directory of a snapshot.

@@ -5,15 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup"
+	"github.com/kopia/kopia/repo/maintenance"
+
 	"bcm/agent/storage"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
-	"bcm/fsm/bucket"
-	"bcm/testenv"
-	"bcm/testenv/s3server"
-
-	"github.com/kopia/kopia/repo/maintenance"
+	"bcm/fsm"
+	"bcm/internal/testenv"
+	"bcm/internal/testenv/s3server"
 )
 
 func startDisk(t *testing.T) *storagetest.Storage {
@@ -30,9 +29,9 @@ func eachSeedAndBackend(t *testing.T, seeds, quickSeeds int, test func(*testing.
 
 	for seed := range testenv.Size(quickSeeds, seeds) {
 		t.Run(fmt.Sprint(seed, " on a bucket"), func(t *testing.T) {
-			features, lock := s3server.Locking, bucket.Compliance
+			features, lock := s3server.Locking, fsm.ComplianceLock
 			if seed%2 == 1 {
-				features, lock = s3server.Plain, bucket.NoLock
+				features, lock = s3server.Plain, fsm.NoLock
 			}
 
 			opt := storagetest.BucketOptions(s3server.NewBucket(t, features), lock)
@@ -47,7 +46,7 @@ func TestBackupsAndPruneOnFaultyBucket(t *testing.T) {
 	t.Parallel()
 
 	c, proxy := &clock{}, s3server.NewBucket(t, s3server.Locking).Proxy(t)
-	opt := storagetest.BucketOptions(proxy.Bucket, bucket.Compliance)
+	opt := storagetest.BucketOptions(proxy.Bucket, fsm.ComplianceLock)
 	opt.Clock, opt.CacheSize = c.now, 1
 
 	w := newRepositoryOn(t, storagetest.StartOnBucket(t, opt), Options{now: c.now})
@@ -59,7 +58,7 @@ func TestBackupsAndPruneOnFaultyBucket(t *testing.T) {
 	writeRandomFiles(t, keep, 20, 110_000)
 	gone, kept := w.backup(useless), w.backup(keep)
 
-	_, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, gone.ID)
+	_, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, gone.ID)
 	noError(t, err)
 
 	for range 2 {

@@ -12,11 +12,10 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/storage/bucket/index"
-	"bcm/agent/storage/bucket/indexcopy"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/agent/storage/storagetest"
-	"bcm/fsm/bucket"
-	"bcm/testenv/s3server"
+	"bcm/fsm"
+	"bcm/internal/testenv/s3server"
 )
 
 // bucketIntruder has the keys of a storage node, and its directory.
@@ -72,9 +71,9 @@ func (i *bucketIntruder) deleteAndShorten() {
 	for _, object := range i.locked {
 		attempts := map[string]error{
 			"shortening": i.client.ExtendLock(ctx, object.Key, object.VersionID,
-				s3.Lock{Mode: bucket.Compliance, Until: soon}),
+				s3.Lock{Mode: fsm.ComplianceLock, Until: soon}),
 			"weakening": i.client.ExtendLock(ctx, object.Key, object.VersionID,
-				s3.Lock{Mode: bucket.Governance, Until: soon.AddDate(1, 0, 0)}),
+				s3.Lock{Mode: fsm.GovernanceLock, Until: soon.AddDate(1, 0, 0)}),
 			"deleting": i.client.Delete(ctx, object.Key, object.VersionID),
 		}
 
@@ -129,7 +128,7 @@ func (i *bucketIntruder) forgeIndex() string {
 	noError(i.t, err)
 
 	var forged bytes.Buffer
-	writer, err := indexcopy.NewWriter(&forged, bucket.Tampering{})
+	writer, err := index.NewSnapshotWriter(&forged, fsm.Tampering{})
 	noError(i.t, err)
 
 	for o, err := range local.All("", "") {
@@ -166,7 +165,7 @@ func TestLockedBackupsSurviveAnIntruder(t *testing.T) {
 
 func testLockedBackupsSurviveAnIntruder(t *testing.T, server *s3server.Server) {
 	b := server.NewBucket(t, s3server.Locking).Writer(t)
-	opt := storagetest.BucketOptions(b, bucket.Compliance)
+	opt := storagetest.BucketOptions(b, fsm.ComplianceLock)
 	opt.CacheSize = 1
 
 	w := newRepositoryOn(t, storagetest.StartOnBucket(t, opt), Options{})

@@ -11,9 +11,9 @@ import (
 	"bcm/agent/storage"
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/storagetest"
-	"bcm/fsm/bucket"
-	"bcm/testenv"
-	"bcm/testenv/s3server"
+	"bcm/fsm"
+	"bcm/internal/testenv"
+	"bcm/internal/testenv/s3server"
 )
 
 // A rebuild brings back the deleted blobs that are still in the bucket, and these can be any. Old index
@@ -30,7 +30,7 @@ func testDeletedBlobsComeBack(t *testing.T, seed uint64) {
 	const day = 24 * time.Hour
 
 	c, b := &clock{}, s3server.NewBucket(t, s3server.Versioned)
-	opt := storagetest.BucketOptions(b, bucket.NoLock)
+	opt := storagetest.BucketOptions(b, fsm.NoLock)
 	opt.Clock, opt.KeepDeleted = c.now, 1000*day
 	c.advance(-14 * day)
 
@@ -46,7 +46,7 @@ func testDeletedBlobsComeBack(t *testing.T, seed uint64) {
 
 	useless, keep := t.TempDir(), t.TempDir()
 	writeRandomFiles(t, useless, 20, 120_000)
-	_, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, w.backup(useless).ID)
+	_, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, w.backup(useless).ID)
 	noError(t, err)
 
 	var kept backup.Snapshot

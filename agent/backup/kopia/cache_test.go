@@ -17,13 +17,13 @@ import (
 	"testing"
 	"time"
 
+	kopiablob "github.com/kopia/kopia/repo/blob"
+	"github.com/kopia/kopia/repo/format"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/storage"
 	"bcm/agent/storage/backend"
-
-	kopiablob "github.com/kopia/kopia/repo/blob"
-	"github.com/kopia/kopia/repo/format"
 )
 
 // read returns a blob from the storage.

@@ -11,9 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/fsm"
 )
 
 // readOne returns the content of a file in a snapshot.
@@ -202,7 +203,7 @@ func TestFullDiskOfCache(t *testing.T) {
 		_, err2 := w.engine.Backup(
 			t.Context(),
 			w.repo,
-			backup.Source{Paths: []string{dir}},
+			fsm.Source{Paths: []string{dir}},
 			backup.BackupOptions{Client: "c1", Task: "t1"},
 			nil,
 		)

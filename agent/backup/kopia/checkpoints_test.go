@@ -4,9 +4,9 @@ import (
 	"context"
 	"testing"
 
-	"bcm/agent/backup/kopia/manifests"
-
 	"github.com/kopia/kopia/repo"
+
+	"bcm/agent/backup/kopia/manifests"
 )
 
 // kopia's last checkpoint may still run while the snapshot is saved. Each of its steps could make

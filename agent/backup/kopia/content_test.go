@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup/kopia/filedata"
-	"bcm/agent/storage/disk"
-	"bcm/agent/storage/storagetest"
-	"bcm/testenv"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/compression"
 	"github.com/kopia/kopia/repo/object"
+
+	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/storage/disk"
+	"bcm/agent/storage/storagetest"
+	"bcm/internal/testenv"
 )
 
 // Contents are read as kopia stored them, in all formats that a repository may have.
@@ -68,11 +68,11 @@ func TestReadContents(t *testing.T) {
 // contentSizes returns the sizes to test. The default run has the largest ones only with the cipher
 // and the compression of new repositories.
 func contentSizes(algorithm string, by compression.Name) []int {
-	sizes := []int{1, 100, filedata.LargeFileSize - 1, filedata.LargeFileSize}
+	sizes := []int{1, 100, tree.LargeFileSize - 1, tree.LargeFileSize}
 
 	usual := algorithm == encryptionAlgorithm && by == "zstd-fastest"
 	if usual || testenv.All() {
-		return append(sizes, filedata.MaxChunkSize+1, 3*filedata.MaxChunkSize)
+		return append(sizes, tree.MaxChunkSize+1, 3*tree.MaxChunkSize)
 	}
 
 	return sizes
@@ -99,7 +99,7 @@ func readBack(ctx context.Context, rep repo.DirectRepository, by compression.Nam
 		return err
 	}
 
-	from := filedata.NewReader(rep)
+	from := tree.NewFileReader(rep)
 	for range 2 { // the second time in used memory
 		for _, copied := range []bool{false, true} {
 			r, err := from.Open(ctx, id)

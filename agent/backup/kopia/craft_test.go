@@ -3,14 +3,14 @@ package kopia
 import (
 	"context"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/tree"
-
 	kfs "github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
 	"github.com/kopia/kopia/snapshot/snapshotfs"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/tree"
 )
 
 // write runs a write session of kopia, bypassing the engine.

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/storage/blob"
-
 	"github.com/kopia/kopia/repo"
 	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/format"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/storage/blob"
 )
 
 // Create creates the repository. It consists of its key file alone, so it is never half created.

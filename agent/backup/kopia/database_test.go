@@ -137,7 +137,7 @@ func (d *database) dump(script string, environment map[string]string) string {
 	snap, err := w.engine.Backup(
 		d.t.Context(),
 		w.repo,
-		backup.Source{Command: []string{script}, Shell: true, Name: "dump"},
+		fsm.Source{Command: []string{script}, Shell: true, Name: "dump"},
 		backup.BackupOptions{Commands: runner},
 		nil,
 	)

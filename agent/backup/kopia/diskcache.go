@@ -13,7 +13,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/panics"
+	"bcm/internal/panics"
 )
 
 // cachePath returns kopia's cache directory below the given one.

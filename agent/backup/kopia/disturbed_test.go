@@ -9,9 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/fsm"
 )
 
 // If directories are renamed during a backup, it still contains all files that existed the
@@ -172,7 +173,7 @@ func TestHoles(t *testing.T) {
 	snap, err := w.engine.Backup(
 		t.Context(),
 		w.repo,
-		backup.Source{Paths: []string{dir}},
+		fsm.Source{Paths: []string{dir}},
 		backup.BackupOptions{},
 		func(e backup.Event) { last = e },
 	)
@@ -203,7 +204,7 @@ func TestUnchangedFilesAreReadOnRequest(t *testing.T) {
 		"all, share": {backup.BackupOptions{RecheckPercent: 100}, 20},
 	} {
 		c.opt.Client, c.opt.Task = "c1", "t1"
-		snap, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, c.opt, nil)
+		snap, err := w.engine.Backup(t.Context(), w.repo, fsm.Source{Paths: []string{dir}}, c.opt, nil)
 		if err != nil || snap.NewFiles != c.new || snap.WarningCount != 0 {
 			t.Errorf("%s: %+v, %v", name, snap, err)
 		}
@@ -237,7 +238,7 @@ func TestExcludedDirectories(t *testing.T) {
 		snap, err := w.engine.Backup(
 			t.Context(),
 			w.repo,
-			backup.Source{Paths: []string{dir}, OneFileSystem: one},
+			fsm.Source{Paths: []string{dir}, OneFileSystem: one},
 			backup.BackupOptions{},
 			nil,
 		)

@@ -12,12 +12,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fxamacker/cbor/v2"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/storage/storagetest"
-	"bcm/testenv"
-
-	"github.com/fxamacker/cbor/v2"
+	"bcm/fsm"
+	"bcm/internal/testenv"
 )
 
 // A divided backup of a quiet tree is the same as an undivided one, first and after changes.
@@ -92,7 +93,7 @@ func TestDividedSourceOptions(t *testing.T) {
 	dir := gridOfFiles(t, 6, 5)
 	noError(t, os.Link(dir+"/d0/f00", dir+"/d5/link"))
 
-	sources := map[string]backup.Source{
+	sources := map[string]fsm.Source{
 		"several paths": {Paths: []string{dir + "/d5", dir + "/d1/f01", dir + "/gone", dir + "/d0", dir + "/d2"}},
 		"excludes":      {Paths: []string{dir}, Exclude: []string{"/d0/f01", "d5/f03", "f04", "!d3/f04", "never"}},
 		"nested path":   {Paths: []string{dir, dir + "/d4/f02"}, Exclude: []string{"d4"}},

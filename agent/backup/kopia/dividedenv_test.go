@@ -9,14 +9,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/object"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/partstest"
 	"bcm/agent/storage"
 	"bcm/agent/storage/storagetest"
-
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/repo/object"
+	"bcm/fsm"
 )
 
 // dividedIsLong is why most tests of divided backups are not part of the quick run.
@@ -30,8 +31,8 @@ type dividedEnv struct {
 	hooks   map[string]*atomic.Pointer[func()] // called while a node reads
 	stops   map[string]chan struct{}           // receive when a node has been asked to stop
 
-	source  backup.Source
-	sources map[string]backup.Source // of the nodes that see the source at other paths
+	source  fsm.Source
+	sources map[string]fsm.Source // of the nodes that see the source at other paths
 	options backup.BackupOptions
 	auto    bool
 	read    partstest.Read // readPart, unless a test replaces it
@@ -58,8 +59,8 @@ func newDividedEnvOn(t *testing.T, s *storagetest.Storage, nodes int, opt Option
 		readers: map[string]*testEnv{},
 		hooks:   map[string]*atomic.Pointer[func()]{},
 		stops:   map[string]chan struct{}{},
-		source:  backup.Source{Paths: paths},
-		sources: map[string]backup.Source{},
+		source:  fsm.Source{Paths: paths},
+		sources: map[string]fsm.Source{},
 		options: backup.BackupOptions{Client: "c1", Task: "t1"},
 	}
 
@@ -71,7 +72,7 @@ func newDividedEnvOn(t *testing.T, s *storagetest.Storage, nodes int, opt Option
 			}
 		}
 
-		stops := make(chan struct{}, backup.MaxParts)
+		stops := make(chan struct{}, fsm.MaxParts)
 		opt.stopHook = func() { stops <- struct{}{} }
 		d.stops[node] = stops
 

@@ -11,14 +11,14 @@ import (
 	"sync"
 	"testing"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/divide"
-	"bcm/agent/backup/kopia/probe"
-	"bcm/testenv"
-	"bcm/testenv/slowfs"
-
 	"github.com/fxamacker/cbor/v2"
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/divide"
+	"bcm/agent/backup/kopia/source"
+	"bcm/internal/testenv"
+	"bcm/internal/testenv/slowfs"
 )
 
 // bindTop mounts a folder at a new path, without the mounts below it.
@@ -72,11 +72,11 @@ func TestReadersThatSeeOtherFiles(t *testing.T) {
 func TestProofRefusesCopies(t *testing.T) {
 	testenv.Long(t, dividedIsLong)
 
-	changes := map[string]func(*probe.Proof){
-		"another machine": func(p *probe.Proof) { p.FileSystem += " cloned" },
-		"another user":    func(p *probe.Proof) { p.User++ },
-		"an older state":  func(p *probe.Proof) { p.Marks[len(p.Marks)-1].Changed++ },
-		"a lacking file":  func(p *probe.Proof) { p.Marks[len(p.Marks)-1].Path += "-new" },
+	changes := map[string]func(*source.Proof){
+		"another machine": func(p *source.Proof) { p.FileSystem += " cloned" },
+		"another user":    func(p *source.Proof) { p.User++ },
+		"an older state":  func(p *source.Proof) { p.Marks[len(p.Marks)-1].Changed++ },
+		"a lacking file":  func(p *source.Proof) { p.Marks[len(p.Marks)-1].Path += "-new" },
 	}
 
 	d := newDividedEnv(t, 2, Options{}, gridOfFiles(t, 2, 5))

@@ -10,11 +10,11 @@ import (
 	"syscall"
 	"testing"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
 	"bcm/fsm"
-	"bcm/testenv"
-
-	"golang.org/x/sys/unix"
+	"bcm/internal/testenv"
 )
 
 // The backup protects a folder that is open in the target. Until that folder gets its rights, the

@@ -13,12 +13,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
-	"bcm/testenv"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/internal/testenv"
 )
 
 // blockAfter makes a node call blocked after some calls of its hook, and then wait until its part is

@@ -16,8 +16,8 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	"bcm/fsm"
-	"bcm/testenv"
-	"bcm/testenv/slowfs"
+	"bcm/internal/testenv"
+	"bcm/internal/testenv/slowfs"
 )
 
 // packGate holds requests for file data until it is opened.

@@ -15,6 +15,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/partstest"
+	"bcm/fsm"
 )
 
 // verifyPart returns readers that work without faults.
@@ -95,7 +96,7 @@ func TestDividedVerification(t *testing.T) {
 
 	writeFiles(t, dir, map[string]string{"d20/later": "later"})
 	second := g.backup(dir)
-	source := backup.Source{Paths: []string{unevenTree(t)}}
+	source := fsm.Source{Paths: []string{unevenTree(t)}}
 	if _, err := g.engine.Backup(t.Context(), g.repo, source, backup.BackupOptions{Client: "c2"}, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +145,7 @@ func TestDividedVerification(t *testing.T) {
 	t.Run("a snapshot is deleted meanwhile", func(t *testing.T) {
 		var once sync.Once
 		read := func(ctx context.Context, node string, p backup.Part) (backup.PartResult, error) {
-			once.Do(func() { _, _ = g.engine.Forget(ctx, g.repo, backup.Retention{}, second.ID) })
+			once.Do(func() { _, _ = g.engine.Forget(ctx, g.repo, fsm.Retention{}, second.ID) })
 			return g.verifyPart(all)(ctx, node, p)
 		}
 

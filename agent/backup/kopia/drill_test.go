@@ -20,7 +20,6 @@ import (
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 )
 
 // drilled returns an environment whose storage keeps deleted blobs, and a second storage.
@@ -97,7 +96,7 @@ func TestRansomwareDrill(t *testing.T) {
 				t.Errorf("deleted %d, overwritten %d", deleted, overwritten)
 			}
 
-			out, err := second.Copy(t.Context(), w.Storage, ns, func(o *fsm.Order) { o.Trim = catalog.TrimBounded })
+			out, err := second.Copy(t.Context(), w.Storage, ns, func(o *fsm.Order) { o.Trim = fsm.TrimBounded })
 			if err != nil || out.Copy.Trimmed > 0 {
 				t.Errorf("the copy after the attack: %+v %v", out.Copy, err)
 			}
@@ -271,7 +270,7 @@ func TestDrillOfWrongKeyAndFullStorage(t *testing.T) {
 	w.Quota(ns, 1)
 	writeRandomFiles(t, dir, 20, 90_000)
 	opt := backup.BackupOptions{Client: "c1", Task: "t1"}
-	_, err = w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, opt, nil)
+	_, err = w.engine.Backup(t.Context(), w.repo, fsm.Source{Paths: []string{dir}}, opt, nil)
 	if !errors.Is(err, backup.ErrQuota) {
 		t.Errorf("a full storage: %v", err)
 	}

@@ -7,12 +7,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
-	"bcm/agent/panics"
 	"bcm/agent/storage/blob"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/internal/panics"
 )
 
 // Options configure an [Engine]. A zero field means its default.

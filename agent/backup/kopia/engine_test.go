@@ -9,10 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
 	"bcm/agent/storage"
-
-	"golang.org/x/sys/unix"
+	"bcm/fsm"
 )
 
 // special creates files of all kinds that a backup can contain.
@@ -141,7 +142,7 @@ func TestSecondBackup(t *testing.T) {
 	third, err := other.engine.Backup(
 		t.Context(),
 		other.repo,
-		backup.Source{Paths: []string{dir}},
+		fsm.Source{Paths: []string{dir}},
 		backup.BackupOptions{Client: "c1", Task: "t1"},
 		nil,
 	)
@@ -234,31 +235,31 @@ func TestMissingAndInvalidSources(t *testing.T) {
 	}
 
 	for name, c := range map[string]struct {
-		source backup.Source
+		source fsm.Source
 		err    error
 		text   string
 	}{
 		"vanished": {
-			source: backup.Source{Paths: []string{base + "/gone"}},
+			source: fsm.Source{Paths: []string{base + "/gone"}},
 			err:    backup.ErrSource,
 			text:   "gone: file does not exist",
 		},
 		"all vanished": {
-			source: backup.Source{Paths: []string{base + "/gone", base + "/too"}},
+			source: fsm.Source{Paths: []string{base + "/gone", base + "/too"}},
 			err:    backup.ErrSource,
 			text:   "too: file does not exist",
 		},
-		"relative": {backup.Source{Paths: []string{"d"}}, backup.ErrSource, "not an absolute path"},
-		"device":   {backup.Source{Paths: []string{"/dev/null"}}, backup.ErrSource, "a device"},
-		"nothing":  {backup.Source{}, backup.ErrSource, "neither paths nor a command"},
+		"relative": {fsm.Source{Paths: []string{"d"}}, backup.ErrSource, "not an absolute path"},
+		"device":   {fsm.Source{Paths: []string{"/dev/null"}}, backup.ErrSource, "a device"},
+		"nothing":  {fsm.Source{}, backup.ErrSource, "neither paths nor a command"},
 		"no such program": {
-			source: backup.Source{Command: []string{"bcm-no-such-program"}, Name: "x"},
+			source: fsm.Source{Command: []string{"bcm-no-such-program"}, Name: "x"},
 			err:    backup.ErrSource,
 			text:   "not found",
 		},
-		"no name": {backup.Source{Command: []string{"true"}}, backup.ErrSource, "needs a name"},
+		"no name": {fsm.Source{Command: []string{"true"}}, backup.ErrSource, "needs a name"},
 		"bad name": {
-			source: backup.Source{Command: []string{"true"}, Name: "../x"},
+			source: fsm.Source{Command: []string{"true"}, Name: "../x"},
 			err:    backup.ErrSource,
 			text:   "isn't a valid file name",
 		},
@@ -307,7 +308,7 @@ func TestCommand(t *testing.T) {
 		return w.engine.Backup(
 			t.Context(),
 			w.repo,
-			backup.Source{Command: []string{"sh", "-c", script}, Name: "db.sql"},
+			fsm.Source{Command: []string{"sh", "-c", script}, Name: "db.sql"},
 			backup.BackupOptions{Client: "c", Task: "db"},
 			nil,
 		)
@@ -422,7 +423,7 @@ func TestAsOf(t *testing.T) {
 	writeFiles(t, dir, map[string]string{"f": "encrypted!"})
 	second := w.backup(dir)
 
-	if _, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, first.ID); err != nil {
+	if _, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, first.ID); err != nil {
 		t.Fatal(err)
 	}
 	all := w.list(backup.Filter{})
@@ -445,7 +446,7 @@ func TestAsOf(t *testing.T) {
 	_, err = past.engine.Backup(
 		t.Context(),
 		past.repo,
-		backup.Source{Paths: []string{dir}},
+		fsm.Source{Paths: []string{dir}},
 		backup.BackupOptions{},
 		nil,
 	)

@@ -18,16 +18,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+	"github.com/kopia/kopia/repo/encryption"
+	"github.com/kopia/kopia/repo/format"
+	"github.com/kopia/kopia/repo/hashing"
+
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
-
-	"github.com/hashicorp/go-hclog"
-	"github.com/kopia/kopia/repo/encryption"
-	"github.com/kopia/kopia/repo/format"
-	"github.com/kopia/kopia/repo/hashing"
+	"bcm/fsm"
 )
 
 const ns = "ns1"
@@ -189,7 +190,7 @@ func (w *testEnv) backup(paths ...string) backup.Snapshot {
 	s, err := w.engine.Backup(
 		w.t.Context(),
 		w.repo,
-		backup.Source{Paths: paths},
+		fsm.Source{Paths: paths},
 		backup.BackupOptions{Client: "c1", Task: "t1"},
 		nil,
 	)

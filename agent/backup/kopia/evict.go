@@ -5,7 +5,7 @@ import (
 	"runtime/debug"
 	"time"
 
-	"bcm/agent/panics"
+	"bcm/internal/panics"
 )
 
 // longestUnused returns the handle that has been unused for longest, or nil if all are in use.

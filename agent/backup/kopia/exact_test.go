@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/restore"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
-
-	"golang.org/x/sys/unix"
 )
 
 var exactly = backup.Target{ToOrigin: true, Exact: true, Overwrite: fsm.Always}
@@ -42,7 +42,7 @@ func TestExactRestore(t *testing.T) {
 			writeFiles(t, dir, map[string]string{"file": "", "linked/f": "", "caf\xe9/f": "", "db/f": ""})
 			writeFiles(t, dir+"/node", nodeFiles)
 
-			source := backup.Source{Paths: []string{dir}, Exclude: []string{"*.log", "!audit.log", dir + "/db/cache"}}
+			source := fsm.Source{Paths: []string{dir}, Exclude: []string{"*.log", "!audit.log", dir + "/db/cache"}}
 			at, to := "/", exactly
 			if name != "one source" {
 				source.Paths = append(source.Paths, t.TempDir())
@@ -144,7 +144,7 @@ func TestExactRestoreAndMounts(t *testing.T) {
 		mount("none", "/disk", 0)
 		noError(t, os.Mkdir(dir+"/usb", 0o755))
 
-		source := backup.Source{Paths: []string{dir}, OneFileSystem: oneFileSystem}
+		source := fsm.Source{Paths: []string{dir}, OneFileSystem: oneFileSystem}
 		snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
 		noError(t, err)
 
@@ -174,7 +174,7 @@ func TestExactRestoreKeepsNestedSourceThatWasMissing(t *testing.T) {
 	w, dir := newRepository(t, Options{}), t.TempDir()
 	writeFiles(t, dir, map[string]string{"f": ""})
 
-	source := backup.Source{Paths: []string{dir, dir + "/db"}, OneFileSystem: true}
+	source := fsm.Source{Paths: []string{dir, dir + "/db"}, OneFileSystem: true}
 	snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
 	noError(t, err)
 

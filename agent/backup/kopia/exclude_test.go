@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"bcm/agent/backup"
+	"bcm/fsm"
 )
 
 func TestExcludes(t *testing.T) {
@@ -41,7 +42,7 @@ func TestExcludes(t *testing.T) {
 		snap, err := w.engine.Backup(
 			t.Context(),
 			w.repo,
-			backup.Source{Paths: c.paths, Exclude: rules},
+			fsm.Source{Paths: c.paths, Exclude: rules},
 			backup.BackupOptions{},
 			nil,
 		)
@@ -61,7 +62,7 @@ func TestExcludes(t *testing.T) {
 	_, err := w.engine.Backup(
 		t.Context(),
 		w.repo,
-		backup.Source{Paths: []string{a, b}, Exclude: []string{"[z-a"}},
+		fsm.Source{Paths: []string{a, b}, Exclude: []string{"[z-a"}},
 		backup.BackupOptions{},
 		nil,
 	)
@@ -124,7 +125,7 @@ func checkExcludes(t *testing.T, files, left map[string]string) {
 		snap, err := w.engine.Backup(
 			t.Context(),
 			w.repo,
-			backup.Source{Paths: []string{dir}, Exclude: []string{rule}},
+			fsm.Source{Paths: []string{dir}, Exclude: []string{rule}},
 			backup.BackupOptions{},
 			nil,
 		)

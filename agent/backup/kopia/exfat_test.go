@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
 	"bcm/fsm"
-
-	"golang.org/x/sys/unix"
 )
 
 // mountExFAT returns a directory on an exFAT file system. It supports no owners, permissions,

@@ -7,10 +7,10 @@ import (
 	"syscall"
 	"testing"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
 	"bcm/fsm"
-
-	"golang.org/x/sys/unix"
 )
 
 // wantRights checks the mode and owner of a file, given as in "700 1000:1000".
@@ -85,7 +85,7 @@ func TestNestedSubvolumeKeepsItsRights(t *testing.T) {
 		btrfs subvolume snapshot -r . .bcm`, "mkfs.btrfs") + "/m"
 
 	w := newRepository(t, Options{})
-	snap := w.wantContent(backup.Source{Paths: []string{dir + "/.bcm"}, As: []string{dir}}, "f")
+	snap := w.wantContent(fsm.Source{Paths: []string{dir + "/.bcm"}, As: []string{dir}}, "f")
 	w.restoreTo(snap.ID, "/", exactly)
 
 	wantRights(t, dir+"/eva", "700 1000:1000")

@@ -17,6 +17,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	"bcm/agent/storage/blob"
+	"bcm/fsm"
 )
 
 // onGet calls do once, before the first blob with the prefix is read.
@@ -35,7 +36,7 @@ func (w *testEnv) onGet(prefix string, do func()) {
 func TestCreate(t *testing.T) {
 	w := newTestEnv(t, Options{})
 	dir := t.TempDir()
-	source := backup.Source{Paths: []string{dir}}
+	source := fsm.Source{Paths: []string{dir}}
 	_, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
 	want(t, "backup without a repository", err, backup.ErrNoRepository)
 	var won atomic.Int32
@@ -120,7 +121,7 @@ func TestStorageStaysAway(t *testing.T) {
 	_, err := w.engine.Backup(
 		t.Context(),
 		w.repo,
-		backup.Source{Paths: []string{dir}},
+		fsm.Source{Paths: []string{dir}},
 		backup.BackupOptions{Client: "c1", Task: "t1"},
 		nil,
 	)
@@ -159,7 +160,7 @@ func TestContinueFromCheckpoint(t *testing.T) {
 	_, err := w.engine.Backup(
 		t.Context(),
 		w.repo,
-		backup.Source{Paths: []string{dir}},
+		fsm.Source{Paths: []string{dir}},
 		backup.BackupOptions{Client: "c1", Task: "t1", Run: "r1"},
 		nil,
 	)
@@ -301,13 +302,13 @@ func TestAttemptsOfARun(t *testing.T) {
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"f": "x"})
 	attempt := func(run string, n int32, index uint64) (backup.Snapshot, error) {
-		return w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}},
+		return w.engine.Backup(t.Context(), w.repo, fsm.Source{Paths: []string{dir}},
 			backup.BackupOptions{
 				Client:  "c1",
 				Task:    "t1",
 				Run:     run,
 				Attempt: n,
-				Fence:   backup.Fence{Epoch: 1, Index: index},
+				Fence:   fsm.Fence{Epoch: 1, Index: index},
 			}, nil)
 	}
 
@@ -350,7 +351,7 @@ func TestForget(t *testing.T) {
 	other, err := w.engine.Backup(
 		t.Context(),
 		w.repo,
-		backup.Source{Paths: []string{dir}},
+		fsm.Source{Paths: []string{dir}},
 		backup.BackupOptions{Client: "c2"},
 		nil,
 	)
@@ -358,7 +359,7 @@ func TestForget(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	forget := func(keep backup.Retention, ids ...backup.SnapshotID) int {
+	forget := func(keep fsm.Retention, ids ...backup.SnapshotID) int {
 		t.Helper()
 		gone, err := w.engine.Forget(t.Context(), w.repo, keep, ids...)
 		if err != nil {
@@ -367,16 +368,16 @@ func TestForget(t *testing.T) {
 
 		return len(gone)
 	}
-	if n := forget(backup.Retention{}, ids[0], "ffffffffffffffffffffffffffffffff"); n != 1 {
+	if n := forget(fsm.Retention{}, ids[0], "ffffffffffffffffffffffffffffffff"); n != 1 {
 		t.Errorf("by id: %d", n)
 	}
-	if n := forget(backup.Retention{}, ids[0]); n != 0 {
+	if n := forget(fsm.Retention{}, ids[0]); n != 0 {
 		t.Errorf("again: %d", n)
 	}
-	if n := forget(backup.Retention{}); n != 0 {
+	if n := forget(fsm.Retention{}); n != 0 {
 		t.Errorf("an empty retention deleted %d", n)
 	}
-	if n := forget(backup.Retention{Last: 2}, ids[1]); n != 3 {
+	if n := forget(fsm.Retention{Last: 2}, ids[1]); n != 3 {
 		t.Errorf("keep 2 of 5: %d", n)
 	}
 
@@ -387,7 +388,7 @@ func TestForget(t *testing.T) {
 		t.Errorf("%+v", all)
 	}
 
-	_, err = node.engine.Forget(t.Context(), node.repo, backup.Retention{}, ids[4])
+	_, err = node.engine.Forget(t.Context(), node.repo, fsm.Retention{}, ids[4])
 	want(t, "a node with read access", err, backup.ErrForbidden)
 	w.verify()
 }
@@ -403,7 +404,7 @@ func TestCancelledCommandDies(t *testing.T) {
 	_, err := w.engine.Backup(
 		ctx,
 		w.repo,
-		backup.Source{Command: []string{"sh", "-c", script}, Name: "x"},
+		fsm.Source{Command: []string{"sh", "-c", script}, Name: "x"},
 		backup.BackupOptions{},
 		func(e backup.Event) {
 			if _, err := os.Stat(pids); err == nil {

@@ -4,11 +4,11 @@ import (
 	"context"
 	"sync"
 
-	"bcm/agent/backup/kopia/tree"
-	"bcm/agent/panics"
-
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/panics"
 )
 
 // estimate sets the expected size of the backup: that of the previous one, or else the result

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/manifests"
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
+	"bcm/agent/backup/kopia/tree"
 )
 
 // maxCachedEntries limits how many entries a search keeps in memory.

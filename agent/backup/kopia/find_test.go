@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup"
-
 	"github.com/kopia/kopia/repo/object"
+
+	"bcm/agent/backup"
 )
 
 // found formats search results as "path@snapshot+further snapshots".

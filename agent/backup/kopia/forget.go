@@ -3,19 +3,20 @@ package kopia
 import (
 	"context"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/manifests"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/snapshot"
 	"github.com/kopia/kopia/snapshot/policy"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
+	"bcm/fsm"
 )
 
 // Forget deletes snapshots.
 func (e *Engine) Forget(
 	ctx context.Context,
 	r backup.Repo,
-	keep backup.Retention,
+	keep fsm.Retention,
 	ids ...backup.SnapshotID,
 ) ([]backup.SnapshotID, error) {
 	toDelete := map[backup.SnapshotID]bool{}
@@ -53,8 +54,8 @@ func (e *Engine) Forget(
 
 // addExpired adds the snapshots to toDelete that the retention doesn't keep. Incomplete ones don't
 // count. An empty retention keeps all.
-func addExpired(all []*snapshot.Manifest, keep backup.Retention, toDelete map[backup.SnapshotID]bool) {
-	if keep == (backup.Retention{}) {
+func addExpired(all []*snapshot.Manifest, keep fsm.Retention, toDelete map[backup.SnapshotID]bool) {
+	if keep == (fsm.Retention{}) {
 		return
 	}
 

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 
-	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/backup/kopia/source"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/format"
 	"github.com/kopia/kopia/snapshot/policy"
+
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/source"
 )
 
 // The format of new repositories. It is fixed here because kopia's defaults may change, and

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/testenv/slowfs"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/internal/testenv/slowfs"
 )
 
 // warnedPaths returns the paths of the warnings that match.

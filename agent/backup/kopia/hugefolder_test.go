@@ -11,18 +11,17 @@ import (
 	"testing"
 	"time"
 
+	kfs "github.com/kopia/kopia/fs"
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+	"github.com/kopia/kopia/snapshot/snapshotfs"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/spill"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
-	"bcm/fsm/result"
-	"bcm/testenv"
-
-	kfs "github.com/kopia/kopia/fs"
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/snapshot"
-	"github.com/kopia/kopia/snapshot/snapshotfs"
+	"bcm/internal/testenv"
 )
 
 // withOptions returns the same repository with another engine.
@@ -35,7 +34,7 @@ func (w *testEnv) withOptions(opt Options) *testEnv {
 }
 
 // backupAsTask makes a backup, which must succeed, and returns it with its root.
-func (w *testEnv) backupAsTask(task string, s backup.Source) (snap backup.Snapshot, root *snapshot.DirEntry) {
+func (w *testEnv) backupAsTask(task string, s fsm.Source) (snap backup.Snapshot, root *snapshot.DirEntry) {
 	w.t.Helper()
 	snap, err := w.engine.Backup(w.t.Context(), w.repo, s, backup.BackupOptions{Client: "c1", Task: task}, nil)
 	noError(w.t, err)
@@ -81,7 +80,7 @@ func TestBatchesStoreTheSameObjects(t *testing.T) {
 		fillFolder(t, f.root+"/all excluded", 0, 12)
 		writeFiles(t, f.root, map[string]string{`a","type":"f"/x`: "", `b},{"name":`: "", "caf\xe9": "", "cafz": ""})
 
-		source := backup.Source{Paths: []string{f.root}, Exclude: []string{"*.eml"}}
+		source := fsm.Source{Paths: []string{f.root}, Exclude: []string{"*.eml"}}
 		if seed%2 == 1 {
 			other := t.TempDir()
 			fillFolder(t, other, 0, 1)
@@ -209,7 +208,7 @@ func TestUnfinishedHugeFolder(t *testing.T) {
 		},
 	})
 
-	source := backup.Source{Paths: []string{dir}}
+	source := fsm.Source{Paths: []string{dir}}
 	stopped, err := w.engine.Backup(ctx, w.repo, source, backup.BackupOptions{Client: "c1", Task: "t1"}, nil)
 	want(t, "the cancelled backup", err, backup.ErrCanceled)
 
@@ -246,7 +245,7 @@ func TestHugeFolderWithoutTemporaryFiles(t *testing.T) {
 		},
 	})
 
-	_, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
+	_, err := w.engine.Backup(t.Context(), w.repo, fsm.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
 	want(t, "the backup", err, backup.ErrDisk)
 	noError(t, os.Remove(w.repo.CacheDir))
 }
@@ -279,7 +278,7 @@ func TestRestoreWithTemporaryFiles(t *testing.T) {
 		noError(t, err)
 		sameByRsync(t, f.root, dir)
 
-		i := slices.IndexFunc(stats.Changes, func(c backup.Change) bool { return c.Kind == result.RemovedFile })
+		i := slices.IndexFunc(stats.Changes, func(c fsm.Change) bool { return c.Kind == fsm.RemovedFile })
 		if i < 0 || stats.Changes[i].Count != 2*added+1 {
 			t.Errorf("seed %d: got the changes %+v, want %d removed entries", seed, stats.Changes, 2*added+1)
 		}

@@ -15,11 +15,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kopia/kopia/repo/maintenance"
+
 	"bcm/agent/backup"
 	"bcm/agent/storage"
-	"bcm/testenv"
-
-	"github.com/kopia/kopia/repo/maintenance"
+	"bcm/fsm"
+	"bcm/internal/testenv"
 )
 
 var (
@@ -132,7 +133,7 @@ func (w *testEnv) measureAll(dir string, opt Options) []usage {
 	ctx, to := w.t.Context(), w.t.TempDir()
 	var snap backup.Snapshot
 	backUp := func(e *Engine) (err error) {
-		snap, err = e.Backup(ctx, w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
+		snap, err = e.Backup(ctx, w.repo, fsm.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
 		return err
 	}
 

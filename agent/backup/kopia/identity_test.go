@@ -11,14 +11,14 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/testenv"
-
-	"golang.org/x/sys/unix"
+	"bcm/internal/testenv"
 )
 
 func noError(t *testing.T, errs ...error) {
@@ -128,7 +128,7 @@ func TestRandomTreesOnSeveralDisks(t *testing.T) {
 		w := newRepositoryOn(t, s, Options{ctimeResolution: 20 * time.Millisecond})
 		exact := backup.Target{Dir: t.TempDir(), Exact: true, Overwrite: fsm.Always}
 		for range 3 {
-			source := backup.Source{Paths: []string{f.root}}
+			source := fsm.Source{Paths: []string{f.root}}
 			snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{RecheckPercent: 50}, nil)
 			if err != nil || snap.WarningCount > 0 {
 				t.Fatalf("got %v, %v; want a complete backup", err, snap.Warnings)

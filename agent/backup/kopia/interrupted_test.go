@@ -9,7 +9,8 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/backup"
-	"bcm/agent/panics"
+	"bcm/fsm"
+	"bcm/internal/panics"
 )
 
 func TestPanicWhileReadingFailsTheBackup(t *testing.T) {
@@ -28,7 +29,7 @@ func TestPanicWhileReadingFailsTheBackup(t *testing.T) {
 
 	for _, steps := range []int32{0, 1, 50} {
 		left.Store(steps)
-		_, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
+		_, err := w.engine.Backup(t.Context(), w.repo, fsm.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
 		if !errors.As(err, new(*panics.Error)) {
 			t.Errorf("after %d steps: got %v, want the panic", steps, err)
 		}
@@ -62,7 +63,7 @@ func TestShortAttemptsAddUp(t *testing.T) {
 		})
 
 		opt := backup.BackupOptions{Run: "r1", Attempt: attempt + 1}
-		snap, err := w.engine.Backup(ctx, w.repo, backup.Source{Paths: []string{dir}}, opt, nil)
+		snap, err := w.engine.Backup(ctx, w.repo, fsm.Source{Paths: []string{dir}}, opt, nil)
 		withdraw(nil)
 		w.Wrap(nil)
 

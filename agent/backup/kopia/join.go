@@ -8,17 +8,18 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kopia/kopia/fs"
+	"github.com/kopia/kopia/repo"
+	kopiablob "github.com/kopia/kopia/repo/blob"
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
-
-	"github.com/kopia/kopia/fs"
-	"github.com/kopia/kopia/repo"
-	kopiablob "github.com/kopia/kopia/repo/blob"
-	"github.com/kopia/kopia/snapshot"
+	"bcm/fsm"
 )
 
 // joinRun is the end of a divided backup, in which its own node joins the parts.
@@ -49,7 +50,7 @@ func (b *backupRun) runParts(
 
 	stop := make(chan struct{})
 	b.op.OnStop(sync.OnceFunc(func() { close(stop) }))
-	b.meter.SetPhase(backup.PhaseParts)
+	b.meter.SetPhase(fsm.PhaseParts)
 
 	if err := coordinator.Run(ctx, stop, b.engine.opt.CancelGrace*3/4); err != nil {
 		return nil, errors.Join(b.op.Err(), err)

@@ -10,12 +10,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kopia/kopia/repo/content"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/storage/blob"
-	"bcm/fsm/catalog"
-
-	"github.com/kopia/kopia/repo/content"
+	"bcm/fsm"
 )
 
 // acquire returns the open repository, with the indexes that the storage has now. It uses the
@@ -153,13 +153,13 @@ func (e *Engine) inspect(ctx context.Context, r backup.Repo, mode mode) (*findin
 // cluster may remember it.
 func (e *Engine) chooseKey(
 	ctx context.Context, r backup.Repo, mode mode, found *finding,
-) (confirmed []byte, _ catalog.KeyProblem, err error) {
+) (confirmed []byte, _ fsm.KeyProblem, err error) {
 	keys := distinctKeys(r.Key.File, found.key)
 	if !r.Key.HasBackups { // an older program may have stored its key without asking the cluster
 		slices.Reverse(keys)
 	}
 
-	var problem catalog.KeyProblem
+	var problem fsm.KeyProblem
 	if found.handle, problem, err = e.tryKeys(ctx, r, mode, keys); err != nil {
 		return nil, problem, err
 	}
@@ -173,32 +173,32 @@ func (e *Engine) chooseKey(
 	case isRemembered || !r.Key.HasBackups:
 		return found.key, "", nil
 	case found.handle.isEmpty(ctx): // the key may be newer than the backups
-		return nil, catalog.KeyMissing, fmt.Errorf("%w: the storage has a key file, but no index that confirms it",
+		return nil, fsm.KeyMissing, fmt.Errorf("%w: the storage has a key file, but no index that confirms it",
 			backup.ErrNoKey)
 	case r.Key.File == nil:
 		return found.key, "", nil
 	case mode == modeWritable:
-		return nil, catalog.KeyForeign, backup.ErrOtherKey
+		return nil, fsm.KeyForeign, backup.ErrOtherKey
 	}
 
-	return nil, catalog.KeyForeign, nil
+	return nil, fsm.KeyForeign, nil
 }
 
 // tryKeys returns the repository as opened by the first key that decrypts all its indexes.
 func (e *Engine) tryKeys(
 	ctx context.Context, r backup.Repo, mode mode, keys [][]byte,
-) (*handle, catalog.KeyProblem, error) {
-	problem, failure := catalog.KeyMissing, backup.ErrNoKey
+) (*handle, fsm.KeyProblem, error) {
+	problem, failure := fsm.KeyMissing, backup.ErrNoKey
 	for _, key := range keys {
 		h, err := e.acquireWithKey(ctx, r, mode, key)
 		unusable := errors.Is(err, backup.ErrWrongKey) || strings.Contains(fmt.Sprint(err), "parse format blob")
 
 		switch {
 		case errors.Is(err, backup.ErrOtherKey):
-			problem, failure = catalog.KeyForeign, err
+			problem, failure = fsm.KeyForeign, err
 		case !unusable:
 			return h, "", err
-		case problem == catalog.KeyMissing:
+		case problem == fsm.KeyMissing:
 			failure = fmt.Errorf("%w: %w", backup.ErrNoKey, err)
 		}
 	}
@@ -208,9 +208,9 @@ func (e *Engine) tryKeys(
 
 // restoreKey puts the remembered key file back. If the storage keeps another one, the remembered key is
 // good enough for the indexes that it opens. But it must not write the first index beside another key.
-func (f *finding) restoreKey(ctx context.Context, r backup.Repo, mode mode) (catalog.KeyProblem, error) {
+func (f *finding) restoreKey(ctx context.Context, r backup.Repo, mode mode) (fsm.KeyProblem, error) {
 	if mode != modeWritable {
-		return catalog.KeyBypassed, nil
+		return fsm.KeyBypassed, nil
 	}
 
 	err := f.store.WriteKey(ctx, r.Key.File)
@@ -221,8 +221,8 @@ func (f *finding) restoreKey(ctx context.Context, r backup.Repo, mode mode) (cat
 	case !errors.Is(err, blob.ErrExists) && !errors.Is(err, blob.ErrForbidden):
 		return "", err
 	case f.handle.isEmpty(ctx):
-		return catalog.KeyForeign, fmt.Errorf("%w: %w", backup.ErrOtherKey, err)
+		return fsm.KeyForeign, fmt.Errorf("%w: %w", backup.ErrOtherKey, err)
 	}
 
-	return catalog.KeyBypassed, nil
+	return fsm.KeyBypassed, nil
 }

@@ -11,7 +11,7 @@ import (
 	"bcm/agent/storage"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
-	"bcm/fsm/catalog"
+	"bcm/fsm"
 )
 
 const keyName = "kopia.repository"
@@ -19,14 +19,14 @@ const keyName = "kopia.repository"
 // keyLog stands for the cluster in the reports about a key.
 type keyLog struct {
 	file    []byte
-	problem catalog.KeyProblem
+	problem fsm.KeyProblem
 }
 
 // remember tells the node that the cluster knows backups and a key file, which may be nil.
 func (w *testEnv) remember(file []byte) *keyLog {
 	reported := &keyLog{}
 	w.repo.Key = backup.Key{File: file, HasBackups: true}
-	w.repo.Key.Report = func(_ context.Context, file []byte, problem catalog.KeyProblem) {
+	w.repo.Key.Report = func(_ context.Context, file []byte, problem fsm.KeyProblem) {
 		*reported = keyLog{file, problem}
 	}
 
@@ -73,7 +73,7 @@ func TestDamagedKeyFile(t *testing.T) {
 			_, err := w.tryBackup(dir)
 			want(t, "a backup without a remembered key", err, backup.ErrNoKey)
 			want(t, "creation", w.engine.Create(t.Context(), w.repo), backup.ErrNoKey)
-			if reported.problem != catalog.KeyMissing {
+			if reported.problem != fsm.KeyMissing {
 				t.Errorf("reported %+v", reported)
 			}
 
@@ -166,7 +166,7 @@ func TestTwoKeys(t *testing.T) {
 		w := old.withBlobs(map[*testEnv][]string{old: data, later: {keyName}})
 		reported := w.remember(nil)
 		_, err := w.tryBackup(dir)
-		if !errors.Is(err, backup.ErrOtherKey) || reported.problem != catalog.KeyForeign || reported.file != nil {
+		if !errors.Is(err, backup.ErrOtherKey) || reported.problem != fsm.KeyForeign || reported.file != nil {
 			t.Errorf("without the old key: %v, reported %+v", err, reported)
 		}
 
@@ -175,7 +175,7 @@ func TestTwoKeys(t *testing.T) {
 			assertSameTree(t, dir, w.restore(id))
 		}
 
-		if reported.problem != catalog.KeyBypassed {
+		if reported.problem != fsm.KeyBypassed {
 			t.Errorf("with the old key: reported %+v", reported)
 		}
 	})
@@ -195,7 +195,7 @@ func TestTwoKeys(t *testing.T) {
 		_, err = w.engine.Prune(t.Context(), w.repo, &lease{}, nil)
 		want(t, "prune", err, backup.ErrOtherKey)
 
-		if reported.problem != catalog.KeyForeign || w.Store.Stored(ns).Blobs != blobs {
+		if reported.problem != fsm.KeyForeign || w.Store.Stored(ns).Blobs != blobs {
 			t.Errorf("reported %+v; %d blobs became %d", reported, blobs, w.Store.Stored(ns).Blobs)
 		}
 	})
@@ -205,7 +205,7 @@ func TestTwoKeys(t *testing.T) {
 		assertSameTree(t, laterDir, later.restore(second.ID))
 
 		_, err := later.tryBackup(laterDir)
-		if !errors.Is(err, backup.ErrOtherKey) || reported.problem != catalog.KeyForeign {
+		if !errors.Is(err, backup.ErrOtherKey) || reported.problem != fsm.KeyForeign {
 			t.Errorf("%v, reported %+v", err, reported)
 		}
 	})
@@ -245,7 +245,7 @@ func TestRememberedKeyAloneIsNoRepository(t *testing.T) {
 
 	_, err := w.engine.Prune(t.Context(), w.repo, &lease{}, nil)
 	want(t, "prune", err, backup.ErrNoRepository)
-	_, err = w.engine.Forget(t.Context(), w.repo, backup.Retention{}, first.ID)
+	_, err = w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, first.ID)
 	want(t, "forget", err, backup.ErrNoRepository)
 	_, err = w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{}, nil)
 	want(t, "verify", err, backup.ErrNoRepository)

@@ -9,18 +9,18 @@ import (
 	"testing"
 	"time"
 
+	kfs "github.com/kopia/kopia/fs"
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/maintenance"
+	"github.com/kopia/kopia/repo/object"
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/storage"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
-
-	kfs "github.com/kopia/kopia/fs"
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/repo/maintenance"
-	"github.com/kopia/kopia/repo/object"
-	"github.com/kopia/kopia/snapshot"
 )
 
 // Browse returns all entries of a directory.

@@ -5,11 +5,12 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/kopia/kopia/repo/maintenance"
+
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	"bcm/agent/storage/blob"
-
-	"github.com/kopia/kopia/repo/maintenance"
+	"bcm/fsm"
 )
 
 // If a node doesn't know that it has lost its lease, the storage refuses its deletions: after
@@ -20,7 +21,7 @@ func TestStorageRefusesPruneWithoutLease(t *testing.T) {
 	for name, lose := range map[string]func(w *testEnv){
 		"interrupted": func(w *testEnv) { w.Allow("n1", ns, storage.Read|storage.Write) },
 		"an older fence": func(w *testEnv) {
-			w.repo.Fence = backup.Fence{Index: 1}
+			w.repo.Fence = fsm.Fence{Index: 1}
 			w.Fence("n1", ns, storage.Read|storage.Write|storage.Delete, blob.Fence{Index: 2})
 		},
 	} {
@@ -35,7 +36,7 @@ func TestStorageRefusesPruneWithoutLease(t *testing.T) {
 				t.Errorf("%d bytes became %d without a lease", size, w.used())
 			}
 
-			w.repo.Fence = backup.Fence{}
+			w.repo.Fence = fsm.Fence{}
 			w.Allow("n1", ns, storage.Read|storage.Write)
 			w.verify()
 			assertSameTree(t, keep, w.restore(w.list(backup.Filter{})[0].ID))
@@ -52,7 +53,7 @@ func TestBackupDuringPrune(t *testing.T) {
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 20, 120_000)
 	gone := w.backup(dir)
-	if _, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, gone.ID); err != nil {
+	if _, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, gone.ID); err != nil {
 		t.Fatal(err)
 	}
 

@@ -13,14 +13,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/provider"
-
 	"github.com/hashicorp/go-hclog"
 	"github.com/kopia/kopia/repo"
 	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/logging"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
 )
 
 // mode says what a repository is opened for. In a repository opened for writing, kopia also

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"bcm/agent/backup"
-	"bcm/fsm/options"
+	"bcm/fsm"
 )
 
 // client creates some data, and a backup with one source path and one with several.
@@ -137,7 +137,7 @@ func TestRestoreByClientPath(t *testing.T) {
 			given[i] = base + p
 		}
 
-		at, only := options.CommonFolder(given)
+		at, only := fsm.CommonFolder(given)
 		target := filepath.Join(t.TempDir(), "t")
 		_, err := w.engine.Restore(t.Context(), w.repo, c.in.ID, at, backup.Target{Dir: target, Only: only}, nil)
 		if err != nil {

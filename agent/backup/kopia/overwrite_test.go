@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
 	"bcm/fsm"
-
-	"golang.org/x/sys/unix"
 )
 
 // told formats the changes of a restore as "new 2 a b".
@@ -356,7 +356,7 @@ func TestRestoreCommandToOrigin(t *testing.T) {
 	t.Parallel()
 
 	w := newRepository(t, Options{})
-	source := backup.Source{Command: []string{"echo", "dump"}, Name: "dump.sql"}
+	source := fsm.Source{Command: []string{"echo", "dump"}, Name: "dump.sql"}
 	snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{Client: "c1"}, nil)
 	if err != nil {
 		t.Fatal(err)

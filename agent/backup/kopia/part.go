@@ -9,6 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kopia/kopia/fs"
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/object"
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent"
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
@@ -16,20 +21,16 @@ import (
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
-	"bcm/agent/panics"
 	"bcm/agent/stall"
-
-	"github.com/kopia/kopia/fs"
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/repo/object"
-	"github.com/kopia/kopia/snapshot"
+	"bcm/fsm"
+	"bcm/internal/panics"
 )
 
 // BackupPart stores a part of a divided backup as an incomplete snapshot.
 func (e *Engine) BackupPart(
 	ctx context.Context,
 	r backup.Repo,
-	s backup.Source,
+	s fsm.Source,
 	p backup.Part,
 	o backup.BackupOptions,
 	ev backup.Events,

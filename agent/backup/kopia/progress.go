@@ -3,12 +3,12 @@ package kopia
 import (
 	"errors"
 
+	"github.com/kopia/kopia/snapshot/upload"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
-	"bcm/agent/panics"
-
-	"github.com/kopia/kopia/snapshot/upload"
+	"bcm/internal/panics"
 )
 
 // progress receives the progress of an upload from kopia. It is called by all goroutines that

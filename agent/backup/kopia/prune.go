@@ -8,18 +8,18 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/manifests"
-	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/backup/kopia/tree"
-	"bcm/fsm/order"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/maintenance"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
 	"github.com/kopia/kopia/snapshot/snapshotgc"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
 )
 
 // maxSkew is the maximum difference between the clocks of this node and the storage. Both
@@ -32,7 +32,7 @@ func (e *Engine) Prune(
 	r backup.Repo,
 	l backup.Lease,
 	ev backup.Events,
-	known ...order.KnownBackup,
+	known ...fsm.KnownBackup,
 ) (backup.PruneStats, error) {
 	return e.prune(ctx, r, l, ev, maintenance.SafetyFull, known...)
 }
@@ -43,7 +43,7 @@ func (e *Engine) prune(
 	l backup.Lease,
 	ev backup.Events,
 	safety maintenance.SafetyParameters,
-	known ...order.KnownBackup,
+	known ...fsm.KnownBackup,
 ) (backup.PruneStats, error) {
 	var stats backup.PruneStats
 	if l == nil {
@@ -89,7 +89,7 @@ func (e *Engine) prune(
 }
 
 // checkPrunable returns all snapshots, or an error if a prune could take needed data for unused.
-func checkPrunable(ctx context.Context, h *handle, known []order.KnownBackup) ([]*snapshot.Manifest, error) {
+func checkPrunable(ctx context.Context, h *handle, known []fsm.KnownBackup) ([]*snapshot.Manifest, error) {
 	if err := h.store.GuardIndex(ctx); err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func checkPrunable(ctx context.Context, h *handle, known []order.KnownBackup) ([
 }
 
 // checkExpected returns an error if the snapshot of a backup is missing.
-func checkExpected(all []*snapshot.Manifest, known []order.KnownBackup) error {
+func checkExpected(all []*snapshot.Manifest, known []fsm.KnownBackup) error {
 	stored := make(map[string]bool, len(all))
 	for _, m := range all {
 		stored[string(m.ID)] = true
@@ -137,8 +137,8 @@ func checkExpected(all []*snapshot.Manifest, known []order.KnownBackup) error {
 
 // obsoleteSnapshots returns the snapshots that the cluster knows to be unneeded. Those of deleted
 // backups can be among them: a writer that compacts the manifests from an old view brings them back.
-func obsoleteSnapshots(all []*snapshot.Manifest, known []order.KnownBackup) (obsolete []*snapshot.Manifest) {
-	byID := make(map[string]order.KnownBackup, len(known))
+func obsoleteSnapshots(all []*snapshot.Manifest, known []fsm.KnownBackup) (obsolete []*snapshot.Manifest) {
+	byID := make(map[string]fsm.KnownBackup, len(known))
 	expected := make(map[string]bool, len(known))
 	for _, b := range known {
 		byID[b.ID], expected[b.Snapshot] = b, true
@@ -147,9 +147,9 @@ func obsoleteSnapshots(all []*snapshot.Manifest, known []order.KnownBackup) (obs
 	for _, m := range all {
 		s := manifests.Describe(m)
 		b := byID[s.Run]
-		renamed := b.State == order.Resumable && (s.Client != b.Client || s.Task != b.Task)
-		abandoned := s.Incomplete && (b.State == order.Ended || renamed)
-		if (b.State == order.Erased || abandoned) && !expected[string(s.ID)] {
+		renamed := b.State == fsm.ResumableBackup && (s.Client != b.Client || s.Task != b.Task)
+		abandoned := s.Incomplete && (b.State == fsm.EndedBackup || renamed)
+		if (b.State == fsm.ErasedBackup || abandoned) && !expected[string(s.ID)] {
 			obsolete = append(obsolete, m)
 		}
 	}
@@ -158,10 +158,10 @@ func obsoleteSnapshots(all []*snapshot.Manifest, known []order.KnownBackup) (obs
 }
 
 // oldestUnfinished returns the id and the age of the oldest unfinished backup, "" if there is none.
-func oldestUnfinished(known []order.KnownBackup, now time.Time) (id string, oldest time.Duration) {
+func oldestUnfinished(known []fsm.KnownBackup, now time.Time) (id string, oldest time.Duration) {
 	for _, b := range known {
 		age := max(b.Age, now.Sub(b.Created.Time()))
-		if b.State == order.Unfinished && age > oldest {
+		if b.State == fsm.UnfinishedBackup && age > oldest {
 			id, oldest = b.ID, age
 		}
 	}

@@ -6,19 +6,19 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/manifests"
-	"bcm/fsm/order"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
+	"bcm/fsm"
 )
 
 // backupOfRun makes a backup of a run that has a task of the same name.
 func (w *testEnv) backupOfRun(run, dir string) backup.Snapshot {
 	w.t.Helper()
 	o := backup.BackupOptions{Client: "c1", Task: run, Run: run}
-	s, err := w.engine.Backup(w.t.Context(), w.repo, backup.Source{Paths: []string{dir}}, o, nil)
+	s, err := w.engine.Backup(w.t.Context(), w.repo, fsm.Source{Paths: []string{dir}}, o, nil)
 	noError(w.t, err)
 
 	return s
@@ -72,21 +72,21 @@ func TestPruneForgetsOnlyWhatTheClusterKnowsToBeUnneeded(t *testing.T) {
 	p.backupOfRun("failed after saving", small)
 	good := p.backupOfRun("wrong tag", small)
 
-	resumable := func(run, task string) order.KnownBackup {
-		b := order.KnownBackup{ID: run, State: order.Resumable}
+	resumable := func(run, task string) fsm.KnownBackup {
+		b := fsm.KnownBackup{ID: run, State: fsm.ResumableBackup}
 		b.Client, b.Task = "c1", task
 
 		return b
 	}
 
-	known := []order.KnownBackup{
-		{ID: "deleted", State: order.Erased},
-		{ID: "deleted, clock ahead", State: order.Erased},
-		{ID: "ended", State: order.Ended},
-		{ID: "ended, clock ahead", State: order.Ended},
-		{ID: "failed after saving", State: order.Ended},
-		{ID: "wrong tag", State: order.Erased},
-		{ID: "good", State: order.Ended, Snapshot: string(good.ID)},
+	known := []fsm.KnownBackup{
+		{ID: "deleted", State: fsm.ErasedBackup},
+		{ID: "deleted, clock ahead", State: fsm.ErasedBackup},
+		{ID: "ended", State: fsm.EndedBackup},
+		{ID: "ended, clock ahead", State: fsm.EndedBackup},
+		{ID: "failed after saving", State: fsm.EndedBackup},
+		{ID: "wrong tag", State: fsm.ErasedBackup},
+		{ID: "good", State: fsm.EndedBackup, Snapshot: string(good.ID)},
 		resumable("resumable", "resumable"),
 		resumable("renamed", "new name"),
 	}
@@ -117,7 +117,7 @@ func TestForgetIgnoresTheClockOfTheWriter(t *testing.T) {
 	ahead := w.withoutCache()
 	ahead.engine = newEngine(t, Options{now: func() time.Time { return time.Now().Add(2 * time.Hour) }})
 
-	_, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, ahead.backupOfRun("run", t.TempDir()).ID)
+	_, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, ahead.backupOfRun("run", t.TempDir()).ID)
 	left := w.withoutCache().runsWithSnapshots()
 	if err != nil || len(left) > 0 {
 		t.Errorf("got the snapshots of %q, %v, want none", left, err)

@@ -8,15 +8,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/content"
+
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/fsm/order"
-
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/repo/content"
+	"bcm/fsm/table"
 )
 
 const oneDay = 24 * time.Hour
@@ -41,14 +41,14 @@ func newPrunedEnv(t *testing.T, opt Options) *prunedEnv {
 }
 
 // pruneAfter lets some time pass and prunes.
-func (p *prunedEnv) pruneAfter(wait time.Duration, known ...order.KnownBackup) (backup.PruneStats, error) {
+func (p *prunedEnv) pruneAfter(wait time.Duration, known ...fsm.KnownBackup) (backup.PruneStats, error) {
 	p.clock.advance(wait)
 	return p.pruner.engine.Prune(p.t.Context(), p.pruner.repo, &lease{}, nil, known...)
 }
 
 // pruneDaily prunes often enough to delete all that a prune may delete. It may be called from any
 // goroutine.
-func (p *prunedEnv) pruneDaily(known ...order.KnownBackup) {
+func (p *prunedEnv) pruneDaily(known ...fsm.KnownBackup) {
 	p.t.Helper()
 	for range 6 {
 		if _, err := p.pruneAfter(oneDay, known...); err != nil {
@@ -59,13 +59,13 @@ func (p *prunedEnv) pruneDaily(known ...order.KnownBackup) {
 
 func (p *prunedEnv) forget(id backup.SnapshotID) {
 	p.t.Helper()
-	_, err := p.engine.Forget(p.t.Context(), p.repo, backup.Retention{}, id)
+	_, err := p.engine.Forget(p.t.Context(), p.repo, fsm.Retention{}, id)
 	noError(p.t, err)
 }
 
 // unfinished describes a backup that begins now.
-func (p *prunedEnv) unfinished() order.KnownBackup {
-	return order.KnownBackup{ID: "slow", State: order.Unfinished, Created: fsm.At(p.clock.now())}
+func (p *prunedEnv) unfinished() fsm.KnownBackup {
+	return fsm.KnownBackup{ID: "slow", State: fsm.UnfinishedBackup, Created: table.At(p.clock.now())}
 }
 
 // A file is read for days, and no checkpoint names its data.
@@ -132,7 +132,7 @@ func TestPrunesKeepTheDataOfASlowFile(t *testing.T) {
 			}
 
 			assertSameTree(t, dir, p.withoutCache().restore(snap.ID))
-			p.pruneDaily(order.KnownBackup{ID: slow.ID, State: order.Ended, Snapshot: string(snap.ID)})
+			p.pruneDaily(fsm.KnownBackup{ID: slow.ID, State: fsm.EndedBackup, Snapshot: string(snap.ID)})
 			p.assertRestorable(dir)
 		})
 	}

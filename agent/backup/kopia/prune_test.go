@@ -8,13 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kopia/kopia/repo/maintenance"
+
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
-	"bcm/fsm/order"
-
-	"github.com/kopia/kopia/repo/maintenance"
+	"bcm/fsm"
 )
 
 // lease is valid until lost is set.
@@ -47,7 +47,7 @@ func garbage(t *testing.T, size int) (w *testEnv, keep string) {
 	writeRandomFiles(t, keep, 20, 10_000)
 	w.backup(keep)
 
-	if _, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, gone.ID); err != nil {
+	if _, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, gone.ID); err != nil {
 		t.Fatal(err)
 	}
 
@@ -141,9 +141,9 @@ func TestPruneNeedsExpectedSnapshots(t *testing.T) {
 
 	w, keep := garbage(t, 120_000)
 	size, there := w.used(), w.list(backup.Filter{})[0].ID
-	expected := order.KnownBackup{Snapshot: string(there)}
+	expected := fsm.KnownBackup{Snapshot: string(there)}
 	_, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone,
-		expected, order.KnownBackup{Snapshot: "hidden"})
+		expected, fsm.KnownBackup{Snapshot: "hidden"})
 	if !errors.Is(err, backup.ErrCorrupt) || w.used() < size {
 		t.Errorf("%d bytes became %d: %v", size, w.used(), err)
 	}

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/storage/storagetest"
-	"bcm/testenv"
-
-	"golang.org/x/sys/unix"
+	"bcm/internal/testenv"
 )
 
 // randomTree creates and changes random trees with files of all types and attributes.

@@ -11,11 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/testenv"
-	"bcm/testenv/slowfs"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/fsm"
+	"bcm/internal/testenv"
+	"bcm/internal/testenv/slowfs"
 )
 
 // slowSource is a folder on a slow file system.
@@ -47,7 +48,7 @@ func (w *testEnv) countedBackup(m *slowfs.Mount, path string, maxReads int) (bac
 		w.t.Fatal(err)
 	}
 
-	source := backup.Source{Paths: []string{path}}
+	source := fsm.Source{Paths: []string{path}}
 	snap, err := w.engine.Backup(w.t.Context(), w.repo, source, backup.BackupOptions{MaxReads: maxReads}, nil)
 	if err != nil || snap.WarningCount != 0 {
 		w.t.Fatalf("got %v and the warnings %v, want a backup without warnings", err, snap.Warnings)
@@ -177,7 +178,7 @@ func TestChangesAfterLookupAhead(t *testing.T) {
 	}})
 
 	snap, err := w.engine.Backup(
-		t.Context(), w.repo, backup.Source{Paths: []string{source.path}}, backup.BackupOptions{MaxReads: 8}, nil)
+		t.Context(), w.repo, fsm.Source{Paths: []string{source.path}}, backup.BackupOptions{MaxReads: 8}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,7 +214,7 @@ func TestLargeFilesAtOnce(t *testing.T) {
 		}
 	}})
 
-	_, err := w.engine.Backup(ctx, w.repo, backup.Source{Paths: []string{source.path}}, backup.BackupOptions{}, nil)
+	_, err := w.engine.Backup(ctx, w.repo, fsm.Source{Paths: []string{source.path}}, backup.BackupOptions{}, nil)
 	want(t, "cancelled", err, backup.ErrCanceled)
 
 	got := counters.ByKind["open"]
@@ -238,7 +239,7 @@ func TestCancelWithReadsInFlight(t *testing.T) {
 				}
 			}})
 
-			paths := backup.Source{Paths: []string{source.path}}
+			paths := fsm.Source{Paths: []string{source.path}}
 			cancelled, err := w.engine.Backup(ctx, w.repo, paths, backup.BackupOptions{}, nil)
 			want(t, "cancelled", err, backup.ErrCanceled)
 			for _, warning := range cancelled.Warnings {

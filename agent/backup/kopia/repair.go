@@ -6,15 +6,15 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/storage/blob"
-
 	"github.com/kopia/kopia/repo"
 	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/compression"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/manifest"
 	"github.com/kopia/kopia/repo/object"
+
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/storage/blob"
 )
 
 // repairWriter is a repository writer that stores data from lost packs again. kopia wouldn't do

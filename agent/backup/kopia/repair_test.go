@@ -11,16 +11,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kopia/kopia/repo"
+	kopiablob "github.com/kopia/kopia/repo/blob"
+	"github.com/kopia/kopia/repo/content"
+	"github.com/kopia/kopia/repo/maintenance"
+
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
-
-	"github.com/kopia/kopia/repo"
-	kopiablob "github.com/kopia/kopia/repo/blob"
-	"github.com/kopia/kopia/repo/content"
-	"github.com/kopia/kopia/repo/maintenance"
+	"bcm/fsm"
 )
 
 // blobs returns the storage's files with blobs of a kind.
@@ -185,7 +186,7 @@ func TestHealingWithoutSource(t *testing.T) {
 		if len(w.missed()) == 0 || len(w.Store.Lost(ns)) == 0 {
 			t.Error("the storage forgot lost data that a backup needs")
 		}
-		if _, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, gone); err != nil {
+		if _, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, gone); err != nil {
 			t.Fatal(err)
 		}
 
@@ -290,7 +291,7 @@ func TestHealConcurrently(t *testing.T) {
 			s, err := node.engine.Backup(
 				t.Context(),
 				node.repo,
-				backup.Source{Paths: []string{dir}},
+				fsm.Source{Paths: []string{dir}},
 				backup.BackupOptions{Client: "c1", Task: node.repo.CacheDir},
 				nil,
 			)
@@ -336,7 +337,7 @@ func TestInterruptedHealing(t *testing.T) {
 	_, err := w.engine.Backup(
 		t.Context(),
 		w.repo,
-		backup.Source{Paths: []string{dir}},
+		fsm.Source{Paths: []string{dir}},
 		backup.BackupOptions{Client: "c1", Task: "t1"},
 		nil,
 	)
@@ -395,7 +396,7 @@ func TestHealMarkedContents(t *testing.T) {
 // The output of a command is healed, too.
 func TestHealedCommand(t *testing.T) {
 	w := newRepository(t, Options{})
-	source := backup.Source{Command: []string{"seq", "1", "300000"}, Name: "numbers"}
+	source := fsm.Source{Command: []string{"seq", "1", "300000"}, Name: "numbers"}
 	if _, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{Client: "c1"}, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -428,7 +429,7 @@ func TestLostDirectories(t *testing.T) {
 	_, err := other.engine.Backup(
 		t.Context(),
 		other.repo,
-		backup.Source{Paths: []string{dir}},
+		fsm.Source{Paths: []string{dir}},
 		backup.BackupOptions{Client: "c1", Task: "t1"},
 		nil,
 	)

@@ -4,10 +4,10 @@ import (
 	"context"
 	"runtime"
 
+	"github.com/kopia/kopia/repo"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/restore"
-
-	"github.com/kopia/kopia/repo"
 )
 
 // minWorkers is the minimum number of files restored or verified at once. Both wait for the network

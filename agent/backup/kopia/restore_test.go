@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/fsm"
-
 	"github.com/kopia/kopia/snapshot"
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/fsm"
 )
 
 func TestOverwriteRules(t *testing.T) {

@@ -9,17 +9,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/object"
+	"github.com/kopia/kopia/snapshot"
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
-
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/repo/object"
-	"github.com/kopia/kopia/snapshot"
-	"golang.org/x/sys/unix"
 )
 
 // rewriteRoot stores a copy of a snapshot with a changed root directory, as an older version or

@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
-
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/snapshot"
 )
 
 // lastComplete returns the latest complete snapshot, or nil.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"bcm/agent/backup"
-	"bcm/fsm/result"
-	"bcm/testenv/slowfs"
+	"bcm/fsm"
+	"bcm/internal/testenv/slowfs"
 )
 
 func TestEachPathIsWatched(t *testing.T) {
@@ -31,8 +31,8 @@ func TestEachPathIsWatched(t *testing.T) {
 	}
 
 	w := newRepository(t, Options{})
-	source := backup.Source{Paths: []string{at("a"), at("b"), at("c"), at("file")}}
-	measure := func() *result.Sizes {
+	source := fsm.Source{Paths: []string{at("a"), at("b"), at("c"), at("file")}}
+	measure := func() *fsm.Sizes {
 		snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
 		noError(t, err)
 		return snap.Sizes

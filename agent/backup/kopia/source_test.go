@@ -10,14 +10,15 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"bcm/agent/backup"
-	"bcm/agent/panics"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/fsm"
+	"bcm/internal/panics"
 )
 
 // wantContent backs up a source, and checks its regular files and parts of its notes.
-func (w *testEnv) wantContent(s backup.Source, want string, notes ...string) backup.Snapshot {
+func (w *testEnv) wantContent(s fsm.Source, want string, notes ...string) backup.Snapshot {
 	w.t.Helper()
 
 	snap, err := w.engine.Backup(w.t.Context(), w.repo, s, backup.BackupOptions{}, nil)
@@ -97,15 +98,15 @@ func TestSnapshotsImagesAndContainers(t *testing.T) {
 
 	w := newRepository(t, Options{})
 
-	w.wantContent(backup.Source{Paths: []string{dir}, ExcludeSnapshots: true},
+	w.wantContent(fsm.Source{Paths: []string{dir}, ExcludeSnapshots: true},
 		"clone/f etc/f frozen/f home/f project/.snapshots/f",
 		"/daily: left out because it is a snapshot",
 		"/1/snapshot: left out because it is a snapshot",
 		"/core/1: left out because it is a read-only image",
 		"/merged: left out because it is the mount of a container")
 
-	w.wantContent(backup.Source{Paths: []string{dir + "/snap"}}, "core/1/f")
-	w.wantContent(backup.Source{Paths: []string{dir + "/daily"}, As: []string{dir}, ExcludeSnapshots: true},
+	w.wantContent(fsm.Source{Paths: []string{dir + "/snap"}}, "core/1/f")
+	w.wantContent(fsm.Source{Paths: []string{dir + "/daily"}, As: []string{dir}, ExcludeSnapshots: true},
 		"project/.snapshots/f", dir+"/home: left out because it is a subvolume")
 }
 
@@ -116,7 +117,7 @@ func TestPathsInsideOthers(t *testing.T) {
 	w := newRepository(t, Options{})
 
 	for _, excludes := range [][]string{{dir + "/home/junk"}, {"junk", "/mnt", "home"}} {
-		snap := w.wantContent(backup.Source{
+		snap := w.wantContent(fsm.Source{
 			Paths:         []string{dir + "/home", dir, dir + "/etc", dir + "/mnt/disk/data", dir + "/gone"},
 			Exclude:       excludes,
 			OneFileSystem: true,
@@ -126,7 +127,7 @@ func TestPathsInsideOthers(t *testing.T) {
 		}
 	}
 
-	w.wantContent(backup.Source{Paths: []string{dir, dir + "/link"}, OneFileSystem: true}, "link/f r/etc/f r/f")
+	w.wantContent(fsm.Source{Paths: []string{dir, dir + "/link"}, OneFileSystem: true}, "link/f r/etc/f r/f")
 }
 
 func TestSourceStandsForAnotherPath(t *testing.T) {
@@ -137,7 +138,7 @@ func TestSourceStandsForAnotherPath(t *testing.T) {
 	}
 
 	for want, more := range map[string][]string{"report": nil, "etc/f srv/report": {dir + "/etc"}} {
-		snap := w.wantContent(backup.Source{
+		snap := w.wantContent(fsm.Source{
 			Paths:   append([]string{dir + "/link"}, more...),
 			As:      append([]string{dir + "/srv"}, more...),
 			Exclude: []string{dir + "/srv/a", dir + "/link/b", dir + "/copy/c", "*.bak"},
@@ -173,7 +174,7 @@ func TestPanicFailsOneBackup(t *testing.T) {
 
 	for steps := range int64(9) {
 		left.Store(steps + 1)
-		_, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
+		_, err := w.engine.Backup(t.Context(), w.repo, fsm.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
 		if _, ok := errors.AsType[*panics.Error](err); !ok {
 			t.Errorf("after %d steps: got %v, want the panic", steps, err)
 		}

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kopia/kopia/repo"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/verify"
 	"bcm/agent/storage/blob"
-
-	"github.com/kopia/kopia/repo"
 )
 
 // Verify checks the key, and reads snapshots directly from the storage.

@@ -11,13 +11,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kopia/kopia/repo/maintenance"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/volume"
 	"bcm/agent/storage"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
-
-	"github.com/kopia/kopia/repo/maintenance"
+	"bcm/fsm"
 )
 
 // randomFolder returns a folder with about a number of packs. Each seed gives other data.
@@ -31,7 +32,7 @@ func randomFolder(t *testing.T, packs, seed int) string {
 
 func (w *testEnv) tryBackup(dir string) (backup.Snapshot, error) {
 	options := backup.BackupOptions{Client: "c1", Task: "t1"}
-	return w.engine.Backup(w.t.Context(), w.repo, backup.Source{Paths: []string{dir}}, options, nil)
+	return w.engine.Backup(w.t.Context(), w.repo, fsm.Source{Paths: []string{dir}}, options, nil)
 }
 
 // download reads a file of a snapshot as a manager does.
@@ -88,7 +89,7 @@ func TestVolumesTakeOnlyNewDataPacks(t *testing.T) {
 	c.advance(2 * time.Second)
 
 	gone := []backup.SnapshotID{snapshots[0].ID, snapshots[1].ID, again.ID}
-	if _, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, gone...); err != nil {
+	if _, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, gone...); err != nil {
 		t.Fatal(err)
 	}
 

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"bcm/agent/backup"
+	"bcm/fsm"
 )
 
 // maxAttempts is how often a part is given to a reader before it fails for good.
@@ -49,7 +50,7 @@ var _ backup.Parts = (*Parts)(nil)
 func New(nodes []string, read Read) *Parts {
 	p := &Parts{
 		read:  read,
-		ended: make(chan backup.PartResult, backup.MaxParts),
+		ended: make(chan backup.PartResult, fsm.MaxParts),
 		nodes: slices.Clone(nodes),
 		busy:  map[string]bool{},
 	}
@@ -77,9 +78,9 @@ func (p *Parts) Add(_ context.Context, parts ...backup.Part) error {
 		switch {
 		case part.Number < 1 || p.find(part.Number) != nil:
 			return fmt.Errorf("the number %d is invalid or in use", part.Number)
-		case len(p.rows) == backup.MaxParts:
-			return fmt.Errorf("more than %d parts", backup.MaxParts)
-		case len(part.Spec) > backup.MaxPartData:
+		case len(p.rows) == fsm.MaxParts:
+			return fmt.Errorf("more than %d parts", fsm.MaxParts)
+		case len(part.Spec) > fsm.MaxPartData:
 			return fmt.Errorf("part %d has a spec of %d bytes", part.Number, len(part.Spec))
 		}
 
@@ -198,7 +199,7 @@ func (p *Parts) finish(r *row, result backup.PartResult, err error) {
 		r.attempts++
 	}
 
-	if len(result.Data) > backup.MaxPartData {
+	if len(result.Data) > fsm.MaxPartData {
 		err, result.Data = fmt.Errorf("the result has %d bytes of data", len(result.Data)), nil
 	}
 	if err != nil {

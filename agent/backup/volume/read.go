@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"bcm/agent/panics"
 	"bcm/agent/storage/blob"
+	"bcm/internal/panics"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"bcm/dialcheck"
 	"bcm/fsm"
+	"bcm/internal/dialcheck"
 	"bcm/pki"
 )
 

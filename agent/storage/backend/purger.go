@@ -1,9 +1,6 @@
 package backend
 
-import (
-	"bcm/fsm"
-	"bcm/fsm/usage"
-)
+import "bcm/fsm"
 
 // Purger is the part of a backend that deletes whole namespaces after the cluster has released
 // them, and reports the sizes of all namespaces. All methods are safe for concurrent use.
@@ -13,7 +10,7 @@ type Purger interface {
 
 	// Reports returns the usage reports of the repositories that wanted selects. wanted must not
 	// call the backend.
-	Reports(wanted func(usage.Report) bool) []usage.Report
+	Reports(wanted func(fsm.UsageReport) bool) []fsm.UsageReport
 
 	// StartCountdown records the release of a namespace, unless it is known already. A new blob
 	// in the namespace takes the release back.

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"bcm/fsm"
-	"bcm/fsm/bucket"
 )
 
 // Store is everything that a storage node needs from a disk or a bucket.
@@ -29,10 +28,10 @@ const BucketFormat = "bcm-bucket-storage"
 // Bucket is implemented by a backend that keeps its blobs in a bucket.
 type Bucket interface {
 	// Report returns the state of the bucket. It sends no request.
-	Report() bucket.Report
+	Report() fsm.BucketReport
 	// SetOwnership sets or confirms the node's right to change the bucket; nil takes it away. It
 	// doesn't block. A right that isn't confirmed expires after a while.
-	SetOwnership(*bucket.Ownership)
+	SetOwnership(*fsm.BucketOwnership)
 }
 
 // FullScrubber is implemented by a backend whose Scrub reads only a sample of the blobs.

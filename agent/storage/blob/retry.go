@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent/stall"
-	"bcm/backoff"
+	"bcm/internal/backoff"
 )
 
 // retry calls try until it succeeds, fails with a final error, or the storage has been

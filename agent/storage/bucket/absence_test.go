@@ -15,7 +15,7 @@ import (
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
-	"bcm/testenv/s3server"
+	"bcm/internal/testenv/s3server"
 )
 
 var plainAndLocked = map[string]s3server.Features{"plain": s3server.Plain, "locked": s3server.Locking}
@@ -77,14 +77,14 @@ func TestKeyFileKeepsItsName(t *testing.T) {
 	right, other := []byte("the key"), []byte("another")
 	overwrite := func(data string) func(*node) *node {
 		return func(n *node) *node {
-			n.overwrite(key(index.KeyName), []byte(data))
+			n.overwrite(key(blob.KeyName), []byte(data))
 			return n
 		}
 	}
 
 	for name, harm := range map[string]func(*node) *node{
 		"removed": func(n *node) *node {
-			n.destroy(key(index.KeyName))
+			n.destroy(key(blob.KeyName))
 			return n
 		},
 		"emptied": overwrite(""),
@@ -103,44 +103,44 @@ func TestKeyFileKeepsItsName(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t, s3server.Plain)
 			n.opt.CacheSize = 1
-			n.start().put(index.KeyName, right)
+			n.start().put(blob.KeyName, right)
 			n.put("p1", []byte("data"))
 
 			n = harm(n)
 			n.scrub()
-			if !slices.Contains(n.Lost(ns), index.KeyName) {
+			if !slices.Contains(n.Lost(ns), blob.KeyName) {
 				t.Errorf("got the lost blobs %q, want the key file", n.Lost(ns))
 			}
 
-			n.wantRefusal(index.KeyName, other)
+			n.wantRefusal(blob.KeyName, other)
 			if name != "without metadata on a new machine" {
-				_, err := n.GiveUp(t.Context(), ns, []string{index.KeyName}, backend.Throttle{})
+				_, err := n.GiveUp(t.Context(), ns, []string{blob.KeyName}, backend.Throttle{})
 				wantError(t, "giving up", err, nil)
-				n.start().wantRefusal(index.KeyName, other)
+				n.start().wantRefusal(blob.KeyName, other)
 			}
 
 			n.proxy.Intercept(nil)
-			if err := n.tryPut(index.KeyName, right); name != "denied" {
+			if err := n.tryPut(blob.KeyName, right); name != "denied" {
 				wantError(t, "putting the key back", err, nil)
 			}
 
 			n.stop()
-			n.another().open().wantBlob(index.KeyName, right)
+			n.another().open().wantBlob(blob.KeyName, right)
 		})
 	}
 }
 
 func TestKeyFileThatTheIndexLacks(t *testing.T) {
 	n := newNode(t, s3server.Locking).start()
-	n.overwrite(key(index.KeyName), []byte("the key"))
-	wantError(t, "hiding", n.direct().Delete(t.Context(), key(index.KeyName), ""), nil)
+	n.overwrite(key(blob.KeyName), []byte("the key"))
+	wantError(t, "hiding", n.direct().Delete(t.Context(), key(blob.KeyName), ""), nil)
 
-	n.wantRefusal(index.KeyName, []byte("another"))
+	n.wantRefusal(blob.KeyName, []byte("another"))
 	n.deny()
-	n.wantRefusal(index.KeyName, []byte("another"))
+	n.wantRefusal(blob.KeyName, []byte("another"))
 
 	n.proxy.Intercept(nil)
-	n.put(index.KeyName, []byte("the key"))
+	n.put(blob.KeyName, []byte("the key"))
 }
 
 func TestSpellOf404sPasses(t *testing.T) {

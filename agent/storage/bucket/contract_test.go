@@ -8,22 +8,21 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/testenv"
-	"bcm/testenv/s3server"
+	"bcm/internal/testenv"
+	"bcm/internal/testenv/s3server"
 )
 
 func TestStoreIsABackend(t *testing.T) {
 	kinds := []struct {
 		name     string
 		features s3server.Features
-		lock     bucket.LockMode
+		lock     fsm.LockMode
 		long     bool
 	}{
-		{"compliance", s3server.Locking, bucket.Compliance, false},
-		{"plain", s3server.Plain, bucket.NoLock, false},
-		{"governance", s3server.Locking, bucket.Governance, true},
-		{"versions", s3server.Versioned, bucket.NoLock, true},
+		{"compliance", s3server.Locking, fsm.ComplianceLock, false},
+		{"plain", s3server.Plain, fsm.NoLock, false},
+		{"governance", s3server.Locking, fsm.GovernanceLock, true},
+		{"versions", s3server.Versioned, fsm.NoLock, true},
 	}
 
 	s3server.Each(t, func(t *testing.T, server *s3server.Server) {

@@ -13,11 +13,8 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/storage/backend"
-	"bcm/agent/storage/bucket/cache"
 	"bcm/agent/storage/bucket/index"
-	"bcm/agent/storage/release"
-	"bcm/agent/storage/trend"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 func (s *Store) tmpDir() string    { return filepath.Join(s.dir, "tmp") }
@@ -34,14 +31,14 @@ func (s *Store) openDir(context.Context) (err error) {
 	if err := errors.Join(os.RemoveAll(s.tmpDir()), os.Mkdir(s.tmpDir(), 0o700)); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
-	if s.cache, err = cache.Open(filepath.Join(s.dir, "cache"), s.opt.CacheSize); err != nil {
+	if s.cache, err = openBlobCache(filepath.Join(s.dir, "cache"), s.opt.CacheSize); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
-	if s.trend, err = trend.Open(filepath.Join(s.dir, "growth"), s.now()); err != nil {
+	if s.trend, err = backend.OpenSpaceTrend(filepath.Join(s.dir, "growth"), s.now()); err != nil {
 		return err
 	}
 
-	s.releases, err = release.Open(release.Config{
+	s.releases, err = backend.OpenReleases(backend.ReleasesConfig{
 		Dir:         s.dir,
 		KeepDeleted: s.opt.KeepDeleted,
 		MinAge:      s.opt.MinAge,
@@ -118,7 +115,7 @@ func (s *Store) loadState() error {
 // warnOfWeakerLocks logs if the configuration protects less than that of the last start. The alert is
 // the cluster's business, which also remembers the configuration of a machine that was replaced.
 func (s *Store) warnOfWeakerLocks(context.Context) error {
-	var before bucket.Locks
+	var before fsm.BucketLocks
 	if _, err := s.index.Value(locksValue, &before); err != nil {
 		return err
 	}
@@ -128,7 +125,7 @@ func (s *Store) warnOfWeakerLocks(context.Context) error {
 		s.log.Warn("the locks of the bucket were weakened", "before", before.Settings(), "now", now.Settings())
 	}
 
-	return s.index.SetValue(locksValue, bucket.Locks{Mode: now.Mode, Period: now.Period})
+	return s.index.SetValue(locksValue, fsm.BucketLocks{Mode: now.Mode, Period: now.Period})
 }
 
 // markDir makes every version of bcm refuse the directory for a storage on a disk.

@@ -20,8 +20,7 @@ import (
 	"bcm/agent/storage/bucket/s3"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	fsmbucket "bcm/fsm/bucket"
-	"bcm/testenv/s3server"
+	"bcm/internal/testenv/s3server"
 )
 
 const (
@@ -54,11 +53,11 @@ func newSerialNode(t *testing.T, features s3server.Features) *node {
 	n := &node{t: t, bucket: s3server.NewBucket(t, features), ahead: new(atomic.Int64)}
 	n.proxy, n.dir = n.bucket.Proxy(t), t.TempDir()
 
-	n.opt = storagetest.BucketOptions(n.proxy.Bucket, fsmbucket.NoLock)
+	n.opt = storagetest.BucketOptions(n.proxy.Bucket, fsm.NoLock)
 	n.opt.KeepDeleted = time.Hour
 	n.opt.Clock = func() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) }
 	if features == s3server.Locking {
-		n.opt.Lock = fsmbucket.Compliance
+		n.opt.Lock = fsm.ComplianceLock
 	}
 
 	return n

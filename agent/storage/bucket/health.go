@@ -9,9 +9,9 @@ import (
 
 	"bcm/agent/storage/bucket/check"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/backoff"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
+	"bcm/fsm/table"
+	"bcm/internal/backoff"
 )
 
 const (
@@ -30,9 +30,9 @@ const (
 
 // checkResult is the last check that the bucket has answered.
 type checkResult struct {
-	At           time.Time           `json:"at"`
-	Capabilities bucket.Capabilities `json:"capabilities"`
-	Problems     []string            `json:"problems,omitempty"`
+	At           time.Time              `json:"at"`
+	Capabilities fsm.BucketCapabilities `json:"capabilities"`
+	Problems     []string               `json:"problems,omitempty"`
 
 	interrupted bool // an outage has cut a later check short
 }
@@ -125,10 +125,10 @@ func (s *Store) probe(ctx context.Context) {
 	}
 }
 
-func (s *Store) outage() bucket.Outage {
+func (s *Store) outage() fsm.BucketOutage {
 	since, reason := s.client.Outage()
 	if reason == nil || time.Since(since) < minOutage {
-		return bucket.Outage{}
+		return fsm.BucketOutage{}
 	}
 
 	// The reason stays the same while the requests differ, because each change is reported.
@@ -137,7 +137,7 @@ func (s *Store) outage() bucket.Outage {
 		text = failure.Kind.Error() + ": " + failure.Detail()
 	}
 
-	return bucket.Outage{Since: fsm.At(since), Reason: text}
+	return fsm.BucketOutage{Since: table.At(since), Reason: text}
 }
 
 // recordUse saves the counted use and the growth.
@@ -158,7 +158,7 @@ func (s *Store) recordUse(ctx context.Context) {
 }
 
 // Report implements [backend.Bucket].
-func (s *Store) Report() bucket.Report {
+func (s *Store) Report() fsm.BucketReport {
 	checked := s.lastCheck.Load()
 	problems := slices.Clone(checked.Problems)
 
@@ -176,15 +176,15 @@ func (s *Store) Report() bucket.Report {
 
 	tampering := s.worker.Tampering()
 	if s.opt.S3.ReadOnly { // the owner's work would look the same
-		tampering = bucket.Tampering{}
+		tampering = fsm.Tampering{}
 	}
 
-	return bucket.Report{
+	return fsm.BucketReport{
 		StoreID:   s.identity.ID,
 		Location:  s.client.Location(),
 		Prices:    s.opt.Prices,
 		Outage:    s.outage(),
-		Check:     bucket.Check{At: fsm.At(checked.At), Capabilities: checked.Capabilities, Problems: problems},
+		Check:     fsm.BucketCheck{At: table.At(checked.At), Capabilities: checked.Capabilities, Problems: problems},
 		Locks:     s.worker.Locks(),
 		Tampering: tampering,
 		Overhead:  s.meter.Months(overhead),

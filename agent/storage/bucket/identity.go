@@ -13,7 +13,7 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/bucket/check"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 const (
@@ -229,7 +229,7 @@ func (s *Store) verifyStore(ctx context.Context) error {
 
 // newLock returns the lock for an object that is stored now.
 func (s *Store) newLock() s3.Lock {
-	if s.opt.Lock == bucket.NoLock {
+	if s.opt.Lock == fsm.NoLock {
 		return s3.Lock{}
 	}
 

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/index"
-	"bcm/fsm/bucket"
-	"bcm/testenv"
-	"bcm/testenv/s3server"
+	"bcm/fsm"
+	"bcm/internal/testenv"
+	"bcm/internal/testenv/s3server"
 )
 
 func openIndex(t *testing.T, dir string) *index.Index {
@@ -49,7 +49,7 @@ func randomObject(random *rand.Rand) index.Object {
 	case 1:
 		o.Lost, o.Unverified = "missing", true
 	case 2, 3:
-		o.Mode, o.LockedUntil = bucket.Compliance, at()
+		o.Mode, o.LockedUntil = fsm.ComplianceLock, at()
 	}
 
 	return o
@@ -184,7 +184,7 @@ func fillIndex(t *testing.T, dir string, count int) {
 			Size:        20 * mebibyte,
 			Sum:         sum,
 			Created:     now,
-			Mode:        bucket.Compliance,
+			Mode:        fsm.ComplianceLock,
 			LockedUntil: now.Add(29*24*time.Hour + time.Duration(i)),
 		})
 

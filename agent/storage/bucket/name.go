@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/agent/storage/blob"
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 )
@@ -13,7 +14,7 @@ import (
 // clearName prepares a name whose objects are all deleted or lost. It returns those that the index
 // still has, and fails if one of them has other content and must stay.
 func (s *Store) clearName(ctx context.Context, u *upload, others []index.Object) (kept []index.Object, err error) {
-	if u.Name == index.KeyName {
+	if u.Name == blob.KeyName {
 		if err := s.checkKey(ctx, u, others); err != nil {
 			return nil, err
 		}
@@ -125,7 +126,7 @@ func (s *Store) identify(ctx context.Context, u *upload, old index.Object) (inde
 	same.Sum, same.Unverified = u.Sum, false
 
 	err := s.fetchVerified(ctx, same)
-	isRepair := old.Size == 0 || !u.Created.IsZero() && u.Name != index.KeyName
+	isRepair := old.Size == 0 || !u.Created.IsZero() && u.Name != blob.KeyName
 
 	switch {
 	case err == nil, errors.Is(err, errDamaged) && isRepair:

@@ -10,10 +10,8 @@ import (
 
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/usage"
-	"bcm/testenv"
-	"bcm/testenv/s3server"
+	"bcm/internal/testenv"
+	"bcm/internal/testenv/s3server"
 )
 
 func TestOnlyTheOwnerChangesTheBucket(t *testing.T) {
@@ -22,7 +20,7 @@ func TestOnlyTheOwnerChangesTheBucket(t *testing.T) {
 
 	second := first.another()
 	second.opt.Patience = 100 * time.Millisecond
-	second.open().SetOwnership(&bucket.Ownership{StoreID: "another", Fence: fsm.Fence{Index: 9}})
+	second.open().SetOwnership(&fsm.BucketOwnership{StoreID: "another", Fence: fsm.Fence{Index: 9}})
 	first.proxy.Reset()
 
 	err := second.tryPut("p2", nil)
@@ -33,7 +31,7 @@ func TestOnlyTheOwnerChangesTheBucket(t *testing.T) {
 	wantError(t, "purging", second.Purge(ns), blob.ErrUnavailable)
 	first.wantRequests("a node that isn't the owner")
 
-	if got := second.Reports(func(usage.Report) bool { return true }); len(got) > 0 {
+	if got := second.Reports(func(fsm.UsageReport) bool { return true }); len(got) > 0 {
 		t.Errorf("got %v, want no reports of repositories", got)
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
 )
 
 // maxSkew is the difference between the clocks at which a bucket refuses all requests.
@@ -25,7 +24,7 @@ type savedFence struct {
 func (f savedFence) fence() *fsm.Fence { return &fsm.Fence{Epoch: f.Epoch, Index: f.Index} }
 
 // SetOwnership implements [backend.Bucket]. It ignores the ownership of another store.
-func (s *Store) SetOwnership(o *bucket.Ownership) {
+func (s *Store) SetOwnership(o *fsm.BucketOwnership) {
 	if o == nil || o.StoreID != s.identity.ID {
 		s.owner.Set(nil)
 		return

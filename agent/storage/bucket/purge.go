@@ -4,9 +4,9 @@ import (
 	"context"
 	"strings"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/bucket/index"
-	"bcm/agent/storage/release"
 	"bcm/fsm"
 )
 
@@ -63,7 +63,7 @@ func (s *Store) Purge(ns string) error {
 	defer commits.Unlock()
 
 	if !s.releases.Countdown(ns).Due {
-		return release.ErrNotDue
+		return backend.ErrNotDue
 	}
 
 	// Packs go last. After a crash, a repository that moves back must not find indexes of data that is gone.

@@ -11,9 +11,7 @@ import (
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/usage"
-	"bcm/testenv/s3server"
+	"bcm/internal/testenv/s3server"
 )
 
 func (n *node) wantLocked(name string, want bool) {
@@ -45,7 +43,7 @@ func TestUploadIsOneLockedRequest(t *testing.T) {
 		t.Errorf("got %v, want no trace of the mark", got)
 	}
 
-	share := n.Reports(func(usage.Report) bool { return true })[0].Bucket
+	share := n.Reports(func(fsm.UsageReport) bool { return true })[0].Bucket
 	if share.Locked != 2 || time.Until(share.LockedUntil.Time()) < 29*24*time.Hour {
 		t.Errorf("got %+v, want 2 bytes that wait for 30 days", share)
 	}
@@ -155,7 +153,7 @@ func TestLimitsOfSpace(t *testing.T) {
 	n := newNode(t, s3server.Plain).start()
 	n.put("p1", []byte("12345"))
 
-	want := fsm.Capacity{Total: bucket.Unlimited, Used: 5, Free: bucket.Unlimited - 5}
+	want := fsm.Capacity{Total: fsm.UnlimitedBucket, Used: 5, Free: fsm.UnlimitedBucket - 5}
 	if got, _ := n.Capacity(); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

@@ -10,14 +10,14 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
-	"bcm/fsm/usage"
-	"bcm/testenv/s3server"
+	"bcm/fsm"
+	"bcm/internal/testenv/s3server"
 )
 
 const mebibyte = 1 << 20
 
 func (n *node) downloaded() int64 {
-	return n.Reports(func(usage.Report) bool { return true })[0].Bucket.Current.Downloaded
+	return n.Reports(func(fsm.UsageReport) bool { return true })[0].Bucket.Current.Downloaded
 }
 
 func TestReadsCostLittle(t *testing.T) {

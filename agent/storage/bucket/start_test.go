@@ -12,8 +12,7 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/testenv/s3server"
+	"bcm/internal/testenv/s3server"
 )
 
 func TestFailedFirstCheckStoresNothing(t *testing.T) {
@@ -111,7 +110,7 @@ func TestStartDuringOutage(t *testing.T) {
 	}
 
 	n.proxy.SetDown(false)
-	eventually(t, "the end of the outage", func() bool { return n.Report().Outage == bucket.Outage{} })
+	eventually(t, "the end of the outage", func() bool { return n.Report().Outage == fsm.BucketOutage{} })
 	n.putEventually("p2")
 }
 

@@ -15,16 +15,10 @@ import (
 	"bcm/agent"
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
-	"bcm/agent/storage/bucket/cache"
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/maintenance"
-	"bcm/agent/storage/bucket/meter"
-	"bcm/agent/storage/bucket/owner"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/agent/storage/release"
-	"bcm/agent/storage/trend"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
 )
 
 // Options configure a [Store]. S3 and Cluster are required.
@@ -33,10 +27,10 @@ type Options struct {
 	Cluster string // the id of the node's cluster
 	Node    string // the node's name
 
-	Lock     bucket.LockMode
+	Lock     fsm.LockMode
 	LockFor  time.Duration // 0 means 30 days
 	Capacity int64         // bytes that blobs may use in the bucket; 0 means unlimited
-	Prices   bucket.Prices
+	Prices   fsm.BucketPrices
 
 	MinAge      time.Duration // the age at which a blob may be deleted; 0 means 1 hour
 	KeepDeleted time.Duration // how long a deleted blob can still be read as of an earlier time
@@ -64,12 +58,12 @@ type Store struct {
 
 	client   *s3.Client
 	index    *index.Index
-	cache    *cache.Cache
-	owner    *owner.Owner
+	cache    *blobCache
+	owner    *ownerGuard
 	worker   *maintenance.Worker
-	releases *release.Set
-	trend    *trend.Samples
-	meter    meter.Meter
+	releases *backend.Releases
+	trend    *backend.SpaceTrend
+	meter    CostMeter
 
 	// lifetime ends with Close. It is the context of transfers, which may outlast their calls.
 	lifetime  context.Context //nolint:containedctx // the methods of a backend have no context
@@ -133,7 +127,7 @@ func Open(ctx context.Context, dir string, opt Options, log hclog.Logger) (_ *St
 
 // startWorker creates the parts that work in the background, and completes the index.
 func (s *Store) startWorker(ctx context.Context) (err error) {
-	s.owner = owner.New(owner.Config{
+	s.owner = newOwnerGuard(ownerConfig{
 		Client:     s.client,
 		Node:       s.opt.Node,
 		LockPeriod: s.opt.LockFor,

@@ -10,8 +10,7 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/usage"
+	"bcm/fsm/table"
 )
 
 // namespace is what the store holds in memory about one repository.
@@ -21,7 +20,7 @@ type namespace struct {
 
 	// Store.mu guards these.
 	reserved         int64 // bytes of uploads in progress
-	lastQuotaRefusal usage.Refusal
+	lastQuotaRefusal fsm.WriteRefusal
 }
 
 // namespace returns a namespace, creating it if needed.
@@ -60,7 +59,7 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 	defer s.mu.Unlock()
 
 	if err := o.CheckQuota(s.storedLocked(o.Namespace)); err != nil {
-		space.lastQuotaRefusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
+		space.lastQuotaRefusal = fsm.WriteRefusal{Quota: o.Quota, At: table.At(s.now())}
 		return nil, err
 	}
 	if err := s.checkCapacity(o); err != nil {
@@ -166,7 +165,7 @@ func (s *Store) Namespaces() (all []backend.NamespaceUsage) {
 // Capacity implements [backend.Store]. It has no marks: an older or empty directory loses no blobs.
 func (s *Store) Capacity() (fsm.Capacity, error) {
 	used, lost := s.totals()
-	total := cmp.Or(s.opt.Capacity, bucket.Unlimited)
+	total := cmp.Or(s.opt.Capacity, fsm.UnlimitedBucket)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -182,7 +181,7 @@ func (s *Store) Capacity() (fsm.Capacity, error) {
 
 // Reports implements [backend.Purger]. Only the elected owner reports: the cluster would take the
 // same data on a second node for old copies.
-func (s *Store) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
+func (s *Store) Reports(wanted func(fsm.UsageReport) bool) (all []fsm.UsageReport) {
 	election, elected := s.owner.Election()
 	if !elected || election != *s.caughtUp.Load() {
 		return nil
@@ -200,9 +199,9 @@ func (s *Store) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
 	return all
 }
 
-func (s *Store) usageReport(ns string) usage.Report {
+func (s *Store) usageReport(ns string) fsm.UsageReport {
 	t, space := s.index.Totals(ns), s.namespace(ns)
-	r := usage.Report{
+	r := fsm.UsageReport{
 		Repository: ns,
 		Blobs:      t.Blobs,
 		Bytes:      t.Bytes,
@@ -210,12 +209,12 @@ func (s *Store) usageReport(ns string) usage.Report {
 		Lost:       t.Lost,
 		Countdown:  s.releases.Countdown(ns),
 		Purged:     s.releases.Purged(ns, t.Blobs),
-		Bucket:     bucket.Share{Months: s.meter.Months(ns)},
+		Bucket:     fsm.BucketShare{BucketMonths: s.meter.Months(ns)},
 	}
 
 	if t.Deleted > 0 {
 		locked, until := s.worker.Locked(ns)
-		r.Bucket.Locked, r.Bucket.LockedUntil = locked, fsm.At(until)
+		r.Bucket.Locked, r.Bucket.LockedUntil = locked, table.At(until)
 	}
 
 	s.mu.Lock()
@@ -238,7 +237,7 @@ func accountOf(ns string) string {
 }
 
 // count is called by the client for every request.
-func (s *Store) count(ns string, use bucket.Use) { s.meter.Count(s.now(), accountOf(ns), use) }
+func (s *Store) count(ns string, use fsm.BucketUse) { s.meter.Count(s.now(), accountOf(ns), use) }
 
 // sampleUse tells the meter how many bytes are stored.
 func (s *Store) sampleUse() {

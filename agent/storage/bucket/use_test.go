@@ -4,11 +4,10 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/storage/bucket/meter"
+	"bcm/agent/storage/bucket"
 	"bcm/fsm"
-	"bcm/fsm/bucket"
-	"bcm/fsm/usage"
-	"bcm/testenv/s3server"
+	"bcm/fsm/table"
+	"bcm/internal/testenv/s3server"
 )
 
 func TestUseIsCountedByRepositoryAndKept(t *testing.T) {
@@ -21,15 +20,15 @@ func TestUseIsCountedByRepositoryAndKept(t *testing.T) {
 	_, err := n.Put(o, body)
 	wantError(t, "storing a copy of the state", err, nil)
 
-	want := bucket.Use{
+	want := fsm.BucketUse{
 		Writes:     1,
 		Reads:      1,
 		Uploaded:   5,
 		Downloaded: 5,
 	}
 
-	reports := n.start().Reports(func(usage.Report) bool { return true })
-	if len(reports) != 1 || reports[0].Bucket.Current.Use != want {
+	reports := n.start().Reports(func(fsm.UsageReport) bool { return true })
+	if len(reports) != 1 || reports[0].Bucket.Current.BucketUse != want {
 		t.Errorf("got %+v after a restart, want one report with %+v", reports, want)
 	}
 
@@ -41,33 +40,37 @@ func TestUseIsCountedByRepositoryAndKept(t *testing.T) {
 
 func TestMeterTurnsMonths(t *testing.T) {
 	day := func(month time.Month, day int) time.Time { return time.Date(2026, month, day, 0, 0, 0, 0, time.UTC) }
-	month := func(number time.Month, reads, stored int64) bucket.Month {
-		return bucket.Month{Start: fsm.At(day(number, 1)), Use: bucket.Use{Reads: reads}, AverageStored: stored}
+	month := func(number time.Month, reads, stored int64) fsm.BucketMonth {
+		return fsm.BucketMonth{
+			Start:         table.At(day(number, 1)),
+			BucketUse:     fsm.BucketUse{Reads: reads},
+			AverageStored: stored,
+		}
 	}
 
-	m := new(meter.Meter)
+	m := new(bucket.CostMeter)
 	for _, step := range []struct {
 		what              string
 		at                time.Time
 		stored            int64
-		current, previous bucket.Month
+		current, previous fsm.BucketMonth
 	}{
-		{"data that a new node finds", day(4, 11), 300, month(4, 1, 300), bucket.Month{}},
-		{"growth", day(4, 21), 600, month(4, 2, 300), bucket.Month{}},
+		{"data that a new node finds", day(4, 11), 300, month(4, 1, 300), fsm.BucketMonth{}},
+		{"growth", day(4, 21), 600, month(4, 2, 300), fsm.BucketMonth{}},
 		{"the next month", day(5, 2), 0, month(5, 1, 600), month(4, 2, 400)},
 		{"no data", day(5, 4), 0, month(5, 2, 200), month(4, 2, 400)},
 		{"a clock that goes back", day(4, 30), 0, month(5, 3, 200), month(4, 2, 400)},
-		{"a long pause", day(8, 2), 0, month(8, 1, 0), bucket.Month{}},
+		{"a long pause", day(8, 2), 0, month(8, 1, 0), fsm.BucketMonth{}},
 	} {
-		m.Count(step.at, ns, bucket.Use{Reads: 1})
+		m.Count(step.at, ns, fsm.BucketUse{Reads: 1})
 		m.Sample(step.at, map[string]int64{ns: step.stored})
 
 		saved, err := m.MarshalJSON()
-		m = new(meter.Meter)
+		m = new(bucket.CostMeter)
 		wantError(t, "saving", err, nil)
 		wantError(t, "loading", m.UnmarshalJSON(saved), nil)
 
-		want := bucket.Months{Current: step.current, Previous: step.previous}
+		want := fsm.BucketMonths{Current: step.current, Previous: step.previous}
 		if got := m.Months(ns); got != want {
 			t.Errorf("%s: got %+v, want %+v", step.what, got, want)
 		}

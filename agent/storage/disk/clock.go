@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent"
-	"bcm/agent/storage/trend"
+	"bcm/agent/storage/backend"
 )
 
 const (
@@ -22,7 +22,7 @@ const (
 	maxClockDrift = time.Minute
 	// maxTrustedDowntime is how long a store may have been closed before its time is no longer
 	// trusted. An open store records the time every hour.
-	maxTrustedDowntime = 2 * trend.SampleEvery
+	maxTrustedDowntime = 2 * backend.SampleEvery
 	// maxPeriods is how many periods between jumps of the clock are kept: enough for a storage that
 	// is switched off every night for a year.
 	maxPeriods = 366

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"bcm/agent/storage/trend"
+	"bcm/agent/storage/backend"
 )
 
 // checkDirEvery is how often a store looks whether its directory is still there.
@@ -14,7 +14,7 @@ const checkDirEvery = time.Second
 // Maintain does hourly maintenance until ctx ends. It returns an error that wraps [ErrDirGone] if the
 // directory disappears.
 func (s *Store) Maintain(ctx context.Context) error {
-	hourly, watch := time.NewTicker(trend.SampleEvery), time.NewTicker(checkDirEvery)
+	hourly, watch := time.NewTicker(backend.SampleEvery), time.NewTicker(checkDirEvery)
 	defer hourly.Stop()
 	defer watch.Stop()
 
@@ -61,6 +61,6 @@ func (s *Store) takeSample() error {
 }
 
 func (s *Store) loadSamples() (err error) {
-	s.trend, err = trend.Open(filepath.Join(s.dir, "samples"), s.now())
+	s.trend, err = backend.OpenSpaceTrend(filepath.Join(s.dir, "samples"), s.now())
 	return err
 }

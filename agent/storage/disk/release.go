@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
-	"bcm/agent/storage/release"
 	"bcm/fsm"
 )
 
@@ -15,7 +15,7 @@ func (s *Store) purgedDir() string { return filepath.Join(s.dir, "purged") }
 
 // loadReleases reads the releases and tombstones at start, and completes an interrupted purge.
 func (s *Store) loadReleases() (err error) {
-	s.releases, err = release.Open(release.Config{
+	s.releases, err = backend.OpenReleases(backend.ReleasesConfig{
 		Dir:         s.dir,
 		KeepDeleted: s.opt.KeepDeleted,
 		MinAge:      s.opt.MinAge,
@@ -111,7 +111,7 @@ func (s *Store) detach(ns string) error {
 	defer unlock()
 
 	if !s.releases.Countdown(ns).Due {
-		return release.ErrNotDue
+		return backend.ErrNotDue
 	}
 
 	// On a full disk, the ledger has no room to record the deletions until the blobs are gone. Then

@@ -16,9 +16,7 @@ import (
 	"bcm/agent"
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
-	"bcm/agent/storage/release"
-	"bcm/agent/storage/trend"
-	"bcm/fsm/usage"
+	"bcm/fsm"
 )
 
 // Options configure a [Store].
@@ -49,8 +47,8 @@ type Store struct {
 	// inodes returns the inode counts of a file system; tests use it to simulate a shortage.
 	inodes func(dir string) (Inodes, error)
 
-	releases *release.Set
-	trend    *trend.Samples
+	releases *backend.Releases
+	trend    *backend.SpaceTrend
 
 	markState   markState
 	uploadCount atomic.Uint64 // blobs stored since the store was opened
@@ -76,7 +74,7 @@ type namespace struct {
 	reserved         int64                    // bytes of uploads in progress
 	damagedFiles     int                      // files that aren't complete blobs
 	key              [32]byte                 // checksum of the key blob, even if it is gone; zero if unknown
-	lastQuotaRefusal usage.Refusal
+	lastQuotaRefusal fsm.WriteRefusal
 }
 
 // entry is the part of a blob's metadata that is held in memory.

@@ -11,7 +11,7 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-	"bcm/fsm/usage"
+	"bcm/fsm/table"
 )
 
 // Put stores a blob of exactly o.Size bytes read from body. The blob is durable when Put
@@ -89,7 +89,7 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 
 	sp := s.ensureNamespaceLocked(o.Namespace)
 	if err := o.CheckQuota(sp.usage(o.Namespace)); err != nil {
-		sp.lastQuotaRefusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
+		sp.lastQuotaRefusal = fsm.WriteRefusal{Quota: o.Quota, At: table.At(s.now())}
 		return nil, err
 	}
 

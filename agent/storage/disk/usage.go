@@ -13,7 +13,7 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-	"bcm/fsm/usage"
+	"bcm/fsm/table"
 )
 
 // Usage is the space used and available in a store, in bytes.
@@ -89,9 +89,9 @@ func (s *Store) Capacity() (fsm.Capacity, error) {
 		DailyGrowth: u.GrowthPerDay,
 		Files:       inodes.Total,
 		FreeFiles:   inodes.Free,
-		Found:       fsm.At(mark.BeforeOpen),
-		Began:       fsm.At(mark.AtOpen),
-		Mark:        fsm.At(mark.Latest),
+		Found:       table.At(mark.BeforeOpen),
+		Began:       table.At(mark.AtOpen),
+		Mark:        table.At(mark.Latest),
 	}, errors.Join(errInodes, errMark)
 }
 
@@ -121,12 +121,12 @@ func (sp *namespace) usage(ns string) backend.NamespaceUsage {
 
 // Reports returns the usage reports of the repositories that wanted selects. wanted must not call
 // the store.
-func (s *Store) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
+func (s *Store) Reports(wanted func(fsm.UsageReport) bool) (all []fsm.UsageReport) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
 	for ns, sp := range s.namespaces {
-		r := usage.Report{
+		r := fsm.UsageReport{
 			Repository: ns,
 			Blobs:      int64(len(sp.blobs)),
 			Bytes:      sp.used,

@@ -12,12 +12,11 @@ import (
 	"bcm/agent/storage/bucket"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
-	fsmbucket "bcm/fsm/bucket"
-	"bcm/testenv/s3server"
+	"bcm/internal/testenv/s3server"
 )
 
 // BucketOptions returns the options of a store in a bucket, whose blobs may be deleted at any age.
-func BucketOptions(b s3server.Bucket, lock fsmbucket.LockMode) bucket.Options {
+func BucketOptions(b s3server.Bucket, lock fsm.LockMode) bucket.Options {
 	opt := bucket.Options{
 		S3:      b.Config("bcm/"),
 		Cluster: cluster,
@@ -54,7 +53,7 @@ func onBucket(opt bucket.Options) func(*Storage) {
 type Bucket struct {
 	*bucket.Store
 
-	ownership atomic.Pointer[fsmbucket.Ownership]
+	ownership atomic.Pointer[fsm.BucketOwnership]
 	close     func() error
 }
 
@@ -106,7 +105,7 @@ func (b *Bucket) confirm(ctx context.Context) {
 
 // Elect makes the store the owner of its bucket. It doesn't wait until the store has taken over.
 func (b *Bucket) Elect(fence fsm.Fence) {
-	b.ownership.Store(&fsmbucket.Ownership{StoreID: b.Report().StoreID, Fence: fence})
+	b.ownership.Store(&fsm.BucketOwnership{StoreID: b.Report().StoreID, Fence: fence})
 	b.SetOwnership(b.ownership.Load())
 }
 

@@ -3,18 +3,18 @@ package storagetest
 import (
 	"time"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
-	"bcm/agent/storage/release"
 	"bcm/fsm"
-	"bcm/fsm/usage"
+	"bcm/fsm/table"
 )
 
 var released = fsm.Fence{Epoch: 1, Index: 20}
 
 // report returns what the store reports about the namespace.
-func (b *backendEnv) report() usage.Report {
+func (b *backendEnv) report() fsm.UsageReport {
 	b.Helper()
-	all := b.Reports(func(r usage.Report) bool { return r.Repository == namespace })
+	all := b.Reports(func(r fsm.UsageReport) bool { return r.Repository == namespace })
 	if len(all) != 1 {
 		b.Fatalf("got %d reports, want 1", len(all))
 	}
@@ -64,13 +64,13 @@ func (b *backendEnv) testPurge() {
 	b.wantError("storing in another namespace", err, nil)
 
 	b.advance(2 * KeepDeleted)
-	b.wantError("purging without a release", b.Purge(namespace), release.ErrNotDue)
+	b.wantError("purging without a release", b.Purge(namespace), backend.ErrNotDue)
 	b.wantError("releasing", b.StartCountdown(namespace, released), nil)
 
-	want := usage.Countdown{Release: released, Until: fsm.At(b.clock().Add(KeepDeleted))}
+	want := fsm.ReleaseCountdown{Release: released, Until: table.At(b.clock().Add(KeepDeleted))}
 	b.advance(KeepDeleted - time.Second)
 	b.wantError("repeating the release", b.StartCountdown(namespace, released), nil)
-	b.wantError("purging early", b.Purge(namespace), release.ErrNotDue)
+	b.wantError("purging early", b.Purge(namespace), backend.ErrNotDue)
 	if got := b.report().Countdown; got != want {
 		b.Errorf("got %+v, want %+v", got, want)
 	}
@@ -109,7 +109,7 @@ func (b *backendEnv) testRetain() {
 		takeBack()
 
 		b.advance(KeepDeleted)
-		b.wantError("purging after "+what, b.Purge(namespace), release.ErrNotDue)
+		b.wantError("purging after "+what, b.Purge(namespace), backend.ErrNotDue)
 	}
 
 	b.wantContent("p1", time.Time{}, "data")
@@ -123,7 +123,7 @@ func (b *backendEnv) testCountdownOfYoungBlobs() {
 	b.wantError("releasing", b.StartCountdown(namespace, released), nil)
 
 	b.advance(KeepDeleted + MinAge - time.Second)
-	b.wantError("purging a young blob", b.Purge(namespace), release.ErrNotDue)
+	b.wantError("purging a young blob", b.Purge(namespace), backend.ErrNotDue)
 
 	b.advance(time.Second)
 	b.wantError("purging", b.Purge(namespace), nil)

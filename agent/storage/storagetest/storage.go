@@ -17,10 +17,9 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
 	"bcm/fsm"
-	"bcm/fsm/grid"
+	"bcm/internal/testenv"
 	"bcm/pki"
 	"bcm/pki/pkitest"
-	"bcm/testenv"
 )
 
 // ID is the node id of the storage returned by [Start].
@@ -252,7 +251,7 @@ func (s *Storage) Copy(
 	o := fsm.Order{
 		ID:   "copy",
 		Kind: fsm.CopyOrder,
-		Role: grid.RoleStorage,
+		Role: fsm.RoleStorage,
 		Repository: &fsm.RepositoryAccess{
 			Namespace: namespace,
 			Storages:  []fsm.Peer{{ID: from.ID, Address: from.addr}},
@@ -272,7 +271,7 @@ func (s *Storage) Scrub(ctx context.Context, namespace, run string) (fsm.Outcome
 	return s.Do(ctx, fsm.Order{
 		ID:         run,
 		Kind:       fsm.ScrubOrder,
-		Role:       grid.RoleStorage,
+		Role:       fsm.RoleStorage,
 		Repository: &fsm.RepositoryAccess{Namespace: namespace},
 	})
 }

@@ -7,10 +7,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/internal/datadir"
 	"bcm/pki"
 )
 
@@ -22,14 +21,14 @@ func SaveCluster(t *testing.T, dir string) (snapshot string) {
 	id, err := datadir.OpenIdentity(data, "manager-1")
 	Check(t, err)
 
-	self := grid.NewNode{
+	self := fsm.NewNode{
 		ID:          id.ID(),
 		Name:        id.Name(),
-		Roles:       []string{grid.RoleManager},
+		Roles:       []string{fsm.RoleManager},
 		Version:     "test",
 		Understands: fsm.Version,
-		Slots:       grid.DefaultSlots,
-		Addresses: grid.Addresses{
+		Slots:       fsm.DefaultSlots,
+		Addresses: fsm.Addresses{
 			API:    "127.0.0.1:7443",
 			Member: "127.0.0.1:7444",
 			Gossip: "127.0.0.1:7445",

@@ -16,11 +16,9 @@ import (
 	"bcm/api/rest"
 	"bcm/cmd/bcm/cli/clitest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 	"bcm/pki"
 )
 
@@ -48,7 +46,7 @@ func (s *singleManager) Apply(ctx context.Context, by string, cmd fsm.Command) (
 	}
 
 	s.index++
-	e.At = fsm.At(clitest.Clock.Add(time.Duration(s.index) * time.Millisecond))
+	e.At = table.At(clitest.Clock.Add(time.Duration(s.index) * time.Millisecond))
 	outcomes, err := s.state.Replay(s.index, e)
 	if err != nil {
 		return fsm.Result{}, err
@@ -131,27 +129,27 @@ func newAPIHarness(t *testing.T) (*clitest.Harness, *singleManager) {
 		t.Fatal(err)
 	}
 
-	s.must(t, "system:bootstrap", &clustercmd.InitCluster{
+	s.must(t, "system:bootstrap", &command.InitCluster{
 		Cluster:       "grid",
 		CACertificate: ca.CertPEM(),
 		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),
-		Admin: accesscmd.CreateUser{
+		Admin: command.CreateUser{
 			ID:       "u-admin",
 			Name:     "admin",
-			Groups:   []string{access.Superusers},
+			Groups:   []string{fsm.Superusers},
 			Password: pki.HashPassword(adminPassword),
 		},
-		Manager: grid.NewNode{
+		Manager: fsm.NewNode{
 			ID:          "m1",
 			Name:        "manager-1",
-			Roles:       []string{grid.RoleManager, grid.RoleBackupManager},
-			Addresses:   grid.Addresses{API: "127.0.0.1:7443"},
+			Roles:       []string{fsm.RoleManager, fsm.RoleBackupManager},
+			Addresses:   fsm.Addresses{API: "127.0.0.1:7443"},
 			Understands: fsm.Version,
 		},
-		Certificate: grid.Certificate{
-			Meta:     fsm.Meta{ID: "c1"},
+		Certificate: fsm.Certificate{
+			Meta:     table.Meta{ID: "c1"},
 			Node:     "m1",
-			NotAfter: fsm.At(clitest.Clock.Add(pki.ManagerLifetime)),
+			NotAfter: table.At(clitest.Clock.Add(pki.ManagerLifetime)),
 		},
 	})
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"bcm/agent/httpscert"
-	"bcm/textfile"
+	"bcm/internal/textfile"
 )
 
 // HTTPS configures the managers' HTTPS certificates.

@@ -11,7 +11,7 @@ import (
 
 	"bcm/agent/storage/bucket/check"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // Bucket makes a storage keep its blobs in an S3 bucket instead of on its disk.
@@ -37,7 +37,7 @@ type Bucket struct {
 	Prices Prices `yaml:"prices"`
 }
 
-// Prices are the provider's terms. They convert to [bucket.Prices], which has the units.
+// Prices are the provider's terms. They convert to [fsm.BucketPrices], which has the units.
 type Prices struct {
 	Currency        string        `yaml:"currency"`
 	Storage         float64       `yaml:"storage"`
@@ -59,7 +59,7 @@ const (
 func (b Bucket) Enabled() bool { return b != Bucket{} }
 
 // LockMode returns the mode of the blobs' locks.
-func (b Bucket) LockMode() bucket.LockMode { return bucket.LockMode(strings.ToLower(b.Lock)) }
+func (b Bucket) LockMode() fsm.LockMode { return fsm.LockMode(strings.ToLower(b.Lock)) }
 
 // LockPeriod returns how long a new or renewed lock lasts, or 0 without locks.
 func (b Bucket) LockPeriod() time.Duration {
@@ -163,9 +163,9 @@ func (b Bucket) validateKeys(errs *bucketErrors) {
 func (b Bucket) validateLock(errs *bucketErrors) {
 	mode := b.LockMode()
 
-	errs.addIf(mode != bucket.NoLock && mode != bucket.Compliance && mode != bucket.Governance, "lock",
+	errs.addIf(mode != fsm.NoLock && mode != fsm.ComplianceLock && mode != fsm.GovernanceLock, "lock",
 		"%q is neither compliance nor governance; for no lock, remove the line", b.Lock)
-	errs.addIf(b.LockFor != 0 && mode == bucket.NoLock, "lock_for",
+	errs.addIf(b.LockFor != 0 && mode == fsm.NoLock, "lock_for",
 		"has no effect without lock; add lock: compliance or lock: governance, or remove lock_for")
 	errs.addIf(b.LockFor != 0 && (b.LockFor < minLockFor || b.LockFor > maxLockFor), "lock_for",
 		"must be between %v and %dd, such as 30d", minLockFor, maxLockFor/day)

@@ -15,9 +15,9 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/bucket"
-	"bcm/testenv"
-	"bcm/testenv/s3server"
+	"bcm/fsm"
+	"bcm/internal/testenv"
+	"bcm/internal/testenv/s3server"
 )
 
 // bucketText returns a valid configuration with some keys changed. An empty value removes a key.
@@ -43,13 +43,13 @@ func TestBucketLock(t *testing.T) {
 
 	for _, test := range []struct {
 		lock, lockFor string
-		mode          bucket.LockMode
+		mode          fsm.LockMode
 		period        time.Duration
 	}{
-		{"", "", bucket.NoLock, 0},
-		{"compliance", "", bucket.Compliance, 30 * day},
-		{"GOVERNANCE", "20s", bucket.Governance, 20 * time.Second},
-		{"compliance", "90d", bucket.Compliance, 90 * day},
+		{"", "", fsm.NoLock, 0},
+		{"compliance", "", fsm.ComplianceLock, 30 * day},
+		{"GOVERNANCE", "20s", fsm.GovernanceLock, 20 * time.Second},
+		{"compliance", "90d", fsm.ComplianceLock, 90 * day},
 	} {
 		c, err := loadText(t, bucketText(map[string]string{"lock": test.lock, "lock_for": test.lockFor}))
 

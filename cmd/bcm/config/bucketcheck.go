@@ -16,7 +16,7 @@ import (
 	"bcm/agent/storage/bucket/check"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/grid"
+	"bcm/fsm"
 )
 
 // bucketFindings is the result of a check of a bucket that can be used.
@@ -95,10 +95,10 @@ func (c Config) checkBucket(ctx context.Context, manager bool) (*bucketFindings,
 
 // bucketNotes returns the remarks that need no request.
 func (c Config) bucketNotes(manager bool) (notes []string) {
-	lacksRole := len(c.Roles) > 0 && !slices.Contains(c.Roles, grid.RoleStorage)
+	lacksRole := len(c.Roles) > 0 && !slices.Contains(c.Roles, fsm.RoleStorage)
 	if manager || lacksRole {
 		notes = append(notes, "this node doesn't use storage.bucket: only an agent with the role "+
-			grid.RoleStorage+" does")
+			fsm.RoleStorage+" does")
 	}
 
 	path := c.Storage.Bucket.SecretKeyFile

@@ -15,12 +15,12 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"bcm/cluster/raftstore"
-	"bcm/cmd/bcm/cli/usage"
-	"bcm/cmd/bcm/datadir"
-
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
+
+	"bcm/cluster/raftstore"
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/internal/datadir"
 )
 
 // Check prints the configuration with the origin of each value, and returns an error if a

@@ -17,11 +17,11 @@ import (
 
 	"bcm/agent/httpscert"
 	"bcm/agent/sesam"
-	"bcm/api/reverseproxy"
+	"bcm/api/forwarded"
 	"bcm/cluster"
-	"bcm/fsm/grid"
-	"bcm/notify"
-	"bcm/textfile"
+	"bcm/fsm"
+	"bcm/internal/notify"
+	"bcm/internal/textfile"
 )
 
 // Config is the configuration file of managers and agents. Flags take precedence over the
@@ -120,8 +120,8 @@ type Sesam struct {
 func (c Sesam) Host() sesam.Host { return sesam.Host{IniDir: c.IniDir, Reload: c.Reload} }
 
 // Proxies returns the reverse proxies that the manager trusts.
-func (c *Config) Proxies() (*reverseproxy.Trust, error) {
-	return reverseproxy.New(c.TrustedProxies, c.PathPrefix)
+func (c *Config) Proxies() (*forwarded.Trust, error) {
+	return forwarded.New(c.TrustedProxies, c.PathPrefix)
 }
 
 // Raft has raft settings, mainly for networks with high latency.
@@ -146,7 +146,7 @@ func Default() Config {
 			Gossip:  ":7445",
 			Storage: ":7446",
 		},
-		Slots: grid.DefaultSlots,
+		Slots: fsm.DefaultSlots,
 		Storage: Storage{
 			MinAge:      time.Hour,
 			Reserve:     1 << 30,

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/textfile"
+	"bcm/internal/textfile"
 )
 
 // ReadGossipKey reads a file from "bcm operator gossip keys": the cluster ID, a space, and

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"bcm/spelling"
-
 	"go.yaml.in/yaml/v3"
+
+	"bcm/internal/spelling"
 )
 
 // section has the values of a section of a configuration file by key.

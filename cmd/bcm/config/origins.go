@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"bcm/cmd/bcm/cli/usage"
-	"bcm/pki"
-
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/pki"
 )
 
 // settingOrigin is a setting with its origin: default, file, environment or flag.

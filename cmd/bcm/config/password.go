@@ -7,14 +7,14 @@ import (
 	"strings"
 	"time"
 
-	"bcm/backoff"
-	"bcm/cmd/bcm/cli/usage"
-	"bcm/cmd/bcm/datadir"
-	"bcm/fsm"
-	"bcm/pki"
-	"bcm/textfile"
-
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
+	"bcm/internal/backoff"
+	"bcm/internal/datadir"
+	"bcm/internal/textfile"
+	"bcm/pki"
 )
 
 // InitialAdminPassword reads the first administrator's password from a file, or generates one.
@@ -27,7 +27,7 @@ func InitialAdminPassword(file string) (password string, generated bool, err err
 		return "", false, err
 	}
 
-	if err := pki.CheckPasswordPolicy(password, datadir.Admin); err != nil {
+	if err := pki.CheckPasswordPolicy(password, datadir.FirstAdmin); err != nil {
 		return "", false, usage.Errorf("the first administrator's password in %s: %v", file, err)
 	}
 
@@ -93,7 +93,7 @@ func awaitUsers(ctx context.Context, cluster Viewer) *fsm.View {
 
 // isAdminPassword reports whether a file contains the password of the first administrator.
 func isAdminPassword(v *fsm.View, file string) bool {
-	admin, ok := v.Users.Named(datadir.Admin)
+	admin, ok := v.Users.Named(datadir.FirstAdmin)
 	if !ok {
 		return false
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/textfile"
+	"bcm/internal/textfile"
 )
 
 const maxSecretKeyBytes = 16 << 10

@@ -14,9 +14,9 @@ import (
 	"bcm/api/client"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/fsm/grid"
+	"bcm/fsm/table"
+	"bcm/internal/datadir"
 	"bcm/pki"
 )
 
@@ -123,10 +123,10 @@ func checkAuthorityDates(identity *pki.Holder, now time.Time) error {
 		return fmt.Errorf("this host's clock shows %s, but the cluster's certificate authority is only valid from %s. "+
 			"Set the clock if it is wrong. If the cluster was created with a clock that was ahead, "+
 			"start the manager again at that time; or, if it has no backups yet, create a new one in another directory",
-			fsm.At(now), fsm.At(from))
+			table.At(now), table.At(from))
 	case now.After(until):
 		return fmt.Errorf("this host's clock shows %s, but the cluster's certificate authority ended at %s. "+
-			"Set the clock if it is wrong", fsm.At(now), fsm.At(until))
+			"Set the clock if it is wrong", table.At(now), table.At(until))
 	}
 
 	return nil
@@ -186,7 +186,7 @@ func checkNewNode(c Config, token *pki.Token, addresses []string) error {
 	switch {
 	case len(c.Roles) == 0:
 		return usage.Errorf("--roles: a new node needs at least one of %s, %s",
-			grid.RoleBackupManager, grid.RoleStorage)
+			fsm.RoleBackupManager, fsm.RoleStorage)
 	case token == nil:
 		return usage.Errorf("--join: this node has not joined yet and needs a join token; " +
 			"create one with: bcm token create --roles …")
@@ -200,7 +200,7 @@ func checkNewNode(c Config, token *pki.Token, addresses []string) error {
 
 // agentRoles returns the roles that an agent can have.
 func agentRoles() []string {
-	return slices.DeleteFunc(grid.Roles(), func(r string) bool { return r == grid.RoleManager })
+	return slices.DeleteFunc(fsm.Roles(), func(r string) bool { return r == fsm.RoleManager })
 }
 
 // CheckRoles returns an error for roles that an agent can't have.

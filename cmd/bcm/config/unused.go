@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"bcm/agent"
-	"bcm/backoff"
-	"bcm/fsm"
-	"bcm/textfile"
-
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/agent"
+	"bcm/fsm"
+	"bcm/internal/backoff"
+	"bcm/internal/textfile"
 )
 
 // OrderSource returns the orders of a node, which include its settings in the cluster.

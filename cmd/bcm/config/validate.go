@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"bcm/fsm/options"
+	"bcm/fsm"
 	"bcm/pki"
 )
 
@@ -59,7 +59,7 @@ func (c *Config) validateRoles() error {
 	}
 
 	for _, dir := range c.Backup.RestoreFolders {
-		if !filepath.IsAbs(dir) || options.SystemFolder(dir) != "" {
+		if !filepath.IsAbs(dir) || fsm.SystemFolder(dir) != "" {
 			errs = append(errs, fmt.Errorf("backup.restore_folders: %q must be an absolute path "+
 				"outside of the system folders, such as /srv/restore", dir))
 		}

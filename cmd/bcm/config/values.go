@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"bcm/cmd/bcm/cli/usage"
-
 	"go.yaml.in/yaml/v3"
+
+	"bcm/cmd/bcm/cli/usage"
 )
 
 // decodeValue decodes the value of a key into the field that to points to. Its error says what to

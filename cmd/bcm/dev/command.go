@@ -12,10 +12,10 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"bcm/agent"
 	"bcm/cmd/bcm/cli/usage"
-
-	"github.com/spf13/cobra"
 )
 
 // options describe the grid that "bcm dev" starts.

@@ -13,8 +13,8 @@ import (
 	"sync"
 
 	"bcm/agent"
-	"bcm/cmd/bcm/datadir"
-	"bcm/cmd/bcm/endpoint"
+	"bcm/cmd/bcm/service"
+	"bcm/internal/datadir"
 	"bcm/pki"
 )
 
@@ -101,7 +101,7 @@ func (g *localGrid) resume(ctx context.Context) error {
 
 // awaitFirstManager waits for the first manager and logs in.
 func (g *localGrid) awaitFirstManager(ctx context.Context, first *Node) error {
-	var at endpoint.Set
+	var at service.Endpoints
 	err := poll(ctx, startTimeout, func(context.Context) (err error) {
 		if !first.IsRunning() {
 			return permanentError{
@@ -125,7 +125,7 @@ func (g *localGrid) awaitFirstManager(ctx context.Context, first *Node) error {
 	}
 
 	return poll(ctx, startTimeout, func(ctx context.Context) error {
-		token, err := g.api.login(ctx, datadir.Admin, g.state.Password)
+		token, err := g.api.login(ctx, datadir.FirstAdmin, g.state.Password)
 		g.state.Token = token
 		return err
 	})

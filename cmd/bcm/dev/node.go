@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/cmd/bcm/datadir"
-	"bcm/cmd/bcm/endpoint"
-	"bcm/jsonfile"
+	"bcm/cmd/bcm/service"
+	"bcm/internal/datadir"
+	"bcm/internal/jsonfile"
 )
 
 // Node is a process of a development grid: its arguments, and its PID while it
@@ -215,8 +215,8 @@ func ignoreNoSuchProcess(err error) error {
 }
 
 // Endpoints reads the node's ports. It returns an error until they are open.
-func (m *Node) Endpoints(grid string) (endpoint.Set, error) {
-	e, err := endpoint.Load(m.Dir(grid))
+func (m *Node) Endpoints(grid string) (service.Endpoints, error) {
+	e, err := service.LoadEndpoints(m.Dir(grid))
 	if err != nil {
 		return e, err
 	}

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"bcm/fsm/grid"
+	"bcm/fsm"
 )
 
 // planNodes defines the nodes of a new grid.
@@ -42,18 +42,18 @@ func (g *localGrid) planNodes() error {
 				"--admin-password-file", g.passwordFile())
 		}
 
-		add("manager", fmt.Sprintf("manager-%d", i+1), []string{grid.RoleManager}, args...)
+		add("manager", fmt.Sprintf("manager-%d", i+1), []string{fsm.RoleManager}, args...)
 	}
 
 	node := func(name, role string) {
 		add("agent", name, []string{role}, "--roles", role, "--listen-storage", anyPort, "--listen-metrics", anyPort)
 	}
 	for i := range g.options.backupManagers {
-		node(fmt.Sprintf("backup-%d", i+1), grid.RoleBackupManager)
+		node(fmt.Sprintf("backup-%d", i+1), fsm.RoleBackupManager)
 	}
 
 	for i := range g.options.storages {
-		node(fmt.Sprintf("storage-%d", i+1), grid.RoleStorage)
+		node(fmt.Sprintf("storage-%d", i+1), fsm.RoleStorage)
 	}
 
 	if !hasSesamsim() {
@@ -67,7 +67,7 @@ func (g *localGrid) planNodes() error {
 			return err
 		}
 
-		add("sesam", name, []string{grid.RoleSesam}, args...)
+		add("sesam", name, []string{fsm.RoleSesam}, args...)
 	}
 
 	return nil

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"bcm/cmd/bcm/datadir"
-	"bcm/jsonfile"
+	"bcm/internal/datadir"
+	"bcm/internal/jsonfile"
 )
 
 // File is the content of DIR/dev.json, for scripts and tests.
@@ -57,7 +57,7 @@ func (g *localGrid) writeDevFile() error {
 		Nodes: []FileNode{},
 		Sesam: []FileServer{},
 		CA:    g.caFile(),
-		Admin: FileAdmin{datadir.Admin, g.state.Password, g.state.Token},
+		Admin: FileAdmin{datadir.FirstAdmin, g.state.Password, g.state.Token},
 	}
 
 	for _, m := range g.state.Nodes {
@@ -166,6 +166,6 @@ func (g *localGrid) printAccess(w io.Writer) {
     export BCM_ADDR=%s BCM_CACERT=%s BCM_TOKEN=%s
 
 Press Ctrl-C to stop the grid.
-`, g.api.managerURLs[0], datadir.Admin, g.state.Password, g.caFile(), filepath.Join(g.options.dir, FileName),
+`, g.api.managerURLs[0], datadir.FirstAdmin, g.state.Password, g.caFile(), filepath.Join(g.options.dir, FileName),
 		strings.Join(g.api.managerURLs, ","), g.caFile(), g.state.Token)
 }

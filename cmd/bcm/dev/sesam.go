@@ -12,7 +12,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/sesam/rest"
-	"bcm/fsm/grid"
+	"bcm/fsm"
 	"bcm/pki"
 )
 
@@ -84,7 +84,7 @@ func (g *localGrid) registerSesam(ctx context.Context) error {
 
 		server := map[string]any{
 			"name":        m.Name,
-			"roles":       []string{grid.RoleSesam},
+			"roles":       []string{fsm.RoleSesam},
 			"address":     s.URL,
 			"user":        s.Admin,
 			"password":    s.Password,

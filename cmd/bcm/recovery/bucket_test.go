@@ -13,8 +13,8 @@ import (
 	"bcm/agent/statecopy"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/cmd/bcm/bcmtest"
-	"bcm/kit"
-	"bcm/testenv/s3server"
+	"bcm/internal/kit"
+	"bcm/internal/testenv/s3server"
 )
 
 // newKitKey returns a key without the slow encryption with a passphrase.

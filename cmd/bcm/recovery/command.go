@@ -18,9 +18,9 @@ import (
 
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/service"
-	"bcm/fsm/grid"
+	"bcm/fsm"
+	"bcm/internal/datadir"
 )
 
 // recoverFlags are the flags of "bcm manager recover" that are not part of the
@@ -155,7 +155,7 @@ func recoverFromSnapshot(cmd *cobra.Command, c config.Config, f recoverFlags, na
 // rebuildManager rebuilds a manager in the data directory, and prints the next steps.
 func rebuildManager(cmd *cobra.Command, c config.Config, from rebuildSource, name string) error {
 	from.Name = name
-	from.Addresses = grid.Addresses{
+	from.Addresses = fsm.Addresses{
 		API:    c.Advertise.API,
 		Member: c.Advertise.Member,
 		Gossip: c.Advertise.Gossip,
@@ -200,7 +200,7 @@ func printNextSteps(w io.Writer, dir string, out recoveredManager) {
 	}
 }
 
-func nodeNames(nodes []grid.Node) string {
+func nodeNames(nodes []fsm.Node) string {
 	var names []string
 	for _, n := range nodes {
 		names = append(names, n.Name)

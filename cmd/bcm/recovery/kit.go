@@ -18,9 +18,9 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/kit"
+	"bcm/internal/datadir"
+	"bcm/internal/kit"
 )
 
 // recoverFromKit rebuilds a manager from a recovery kit or a copy of the state.

@@ -18,13 +18,12 @@ import (
 	"bcm/api/agentapi"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/cmd/bcm/datadir"
-	"bcm/cmd/bcm/endpoint"
+	"bcm/cmd/bcm/service"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/tokencmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
+	"bcm/internal/datadir"
 	"bcm/pki"
 )
 
@@ -37,16 +36,16 @@ type rebuildSource struct {
 	// empty, it is one that had an address of this host, otherwise the first.
 	Name string
 	// Addresses of the new manager. Empty ones are taken from the lost manager.
-	Addresses grid.Addresses
+	Addresses fsm.Addresses
 }
 
 // recoveredManager is a manager that was recovered.
 type recoveredManager struct {
-	Manager    grid.Node   // the only manager now
-	Removed    []grid.Node // the managers that were removed
-	LastChange time.Time   // time of the newest saved change
-	State      *fsm.View   // initial state
-	JoinToken  pki.Token   // lets new managers join for a day
+	Manager    fsm.Node   // the only manager now
+	Removed    []fsm.Node // the managers that were removed
+	LastChange time.Time  // time of the newest saved change
+	State      *fsm.View  // initial state
+	JoinToken  pki.Token  // lets new managers join for a day
 }
 
 // rebuild creates the only manager of the cluster in dir. It refuses the directory of
@@ -95,7 +94,13 @@ func (s rebuildSource) rebuild(dir string, log hclog.Logger) (recoveredManager, 
 }
 
 // rebuiltFiles lists the files and directories that a rebuild writes.
-var rebuiltFiles = []string{datadir.IdentityDir, datadir.SecretsFile, endpoint.File, "snapshots", "cluster.json"}
+var rebuiltFiles = []string{
+	datadir.IdentityDir,
+	datadir.SecretsFile,
+	service.EndpointsFile,
+	"snapshots",
+	"cluster.json",
+}
 
 // checkNoNodeFiles returns an error if a directory contains files of a node.
 func checkNoNodeFiles(dir string) error {
@@ -140,21 +145,21 @@ func (s rebuildSource) openCA(v *fsm.View) (*pki.CA, error) {
 }
 
 // chooseManager chooses the lost manager to rebuild.
-func (s rebuildSource) chooseManager(v *fsm.View) (grid.Node, error) {
-	var managers []grid.Node
-	for m := range v.Nodes.By("role", grid.RoleManager) {
+func (s rebuildSource) chooseManager(v *fsm.View) (fsm.Node, error) {
+	var managers []fsm.Node
+	for m := range v.Nodes.By("role", fsm.RoleManager) {
 		managers = append(managers, *m)
 	}
 
 	if len(managers) == 0 {
-		return grid.Node{}, errors.New("the snapshot names no manager")
+		return fsm.Node{}, errors.New("the snapshot names no manager")
 	}
 
-	slices.SortFunc(managers, func(a, b grid.Node) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(managers, func(a, b fsm.Node) int { return cmp.Compare(a.Name, b.Name) })
 	if s.Name != "" {
-		i := slices.IndexFunc(managers, func(m grid.Node) bool { return m.Name == s.Name || m.ID == s.Name })
+		i := slices.IndexFunc(managers, func(m fsm.Node) bool { return m.Name == s.Name || m.ID == s.Name })
 		if i < 0 {
-			return grid.Node{}, usage.Errorf("--name: the snapshot has no manager %q; its managers are %s",
+			return fsm.Node{}, usage.Errorf("--name: the snapshot has no manager %q; its managers are %s",
 				s.Name, nodeNames(managers))
 		}
 
@@ -195,7 +200,7 @@ func (s rebuildSource) write(
 	dir string,
 	state *machine.FSM,
 	ca *pki.CA,
-	old grid.Node,
+	old fsm.Node,
 	log hclog.Logger,
 ) (out recoveredManager, err error) {
 	at := s.endpoints(old)
@@ -214,7 +219,7 @@ func (s rebuildSource) write(
 		Cluster: ca.Cluster(),
 		Kind:    pki.Manager,
 		ID:      old.ID,
-		Roles:   []string{grid.RoleManager},
+		Roles:   []string{fsm.RoleManager},
 	}
 
 	cert, err := ca.Sign(csr, self, at.CertificateHosts(old.Name), now, pki.ManagerLifetime)
@@ -238,7 +243,7 @@ func (s rebuildSource) write(
 		Manager:     old.ID,
 		Certificate: &row,
 		Token:       createJoinTokenCommand(out.JoinToken, len(out.Removed)),
-		At:          fsm.At(now),
+		At:          table.At(now),
 	})
 	if err != nil {
 		return out, err
@@ -262,9 +267,9 @@ func (s rebuildSource) write(
 }
 
 // endpoints returns the ports of the lost manager with the addresses of the new one.
-func (s rebuildSource) endpoints(old grid.Node) (at endpoint.Set) {
+func (s rebuildSource) endpoints(old fsm.Node) (at service.Endpoints) {
 	ports := []struct {
-		to                   *endpoint.Endpoint
+		to                   *service.Endpoint
 		previous, configured string
 	}{
 		{&at.API, old.Addresses.API, s.Addresses.API},
@@ -276,7 +281,7 @@ func (s rebuildSource) endpoints(old grid.Node) (at endpoint.Set) {
 	for _, p := range ports {
 		advertise := cmp.Or(p.configured, p.previous)
 		if _, port, err := net.SplitHostPort(advertise); err == nil {
-			*p.to = endpoint.Endpoint{Listen: ":" + port, Advertise: advertise}
+			*p.to = service.Endpoint{Listen: ":" + port, Advertise: advertise}
 		}
 	}
 
@@ -284,24 +289,24 @@ func (s rebuildSource) endpoints(old grid.Node) (at endpoint.Set) {
 }
 
 // joinTokenTTL is how long other managers can join with the token of a recovery.
-const joinTokenTTL = access.MaxJoinTTL
+const joinTokenTTL = fsm.MaxJoinTTL
 
 // createJoinTokenCommand returns the command that saves a join token for managers.
-func createJoinTokenCommand(t pki.Token, lost int) *tokencmd.CreateToken {
-	return &tokencmd.CreateToken{
+func createJoinTokenCommand(t pki.Token, lost int) *command.CreateToken {
+	return &command.CreateToken{
 		ID:    t.ID,
-		Kind:  access.JoinToken,
+		Kind:  fsm.JoinToken,
 		Name:  "recovery",
 		Hash:  t.Hash(),
-		Roles: []string{grid.RoleManager},
+		Roles: []string{fsm.RoleManager},
 		Uses:  max(2, lost),
 		TTL:   joinTokenTTL,
 	}
 }
 
 // managersExcept lists the managers in a state except one.
-func managersExcept(v *fsm.View, id string) (all []grid.Node) {
-	for m := range v.Nodes.By("role", grid.RoleManager) {
+func managersExcept(v *fsm.View, id string) (all []fsm.Node) {
+	for m := range v.Nodes.By("role", fsm.RoleManager) {
 		if m.ID != id {
 			all = append(all, *m)
 		}

@@ -6,12 +6,12 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/agent"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/bcmtest"
-	"bcm/cmd/bcm/datadir"
-
-	"github.com/hashicorp/go-hclog"
+	"bcm/internal/datadir"
 )
 
 // A lost manager is rebuilt with its ID, but with another certificate.

@@ -11,13 +11,13 @@ import (
 	"strings"
 	"time"
 
-	"bcm/cmd/bcm/cli/usage"
-	"bcm/cmd/bcm/datadir"
-	"bcm/fsm"
-	"bcm/kit"
-
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
+
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
+	"bcm/internal/datadir"
+	"bcm/internal/kit"
 )
 
 // rehearseCommand is a hidden command that the leader runs.

@@ -11,7 +11,6 @@ import (
 
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 	"bcm/pki"
 )
 
@@ -68,7 +67,7 @@ func (s rebuildSource) printPasswords(w io.Writer) error {
 		return fmt.Errorf("the state in the recovery kit: %w", err)
 	}
 
-	repositories := slices.SortedFunc(state.Repositories.All(), func(a, b *catalog.Repository) int {
+	repositories := slices.SortedFunc(state.Repositories.All(), func(a, b *fsm.Repository) int {
 		return strings.Compare(a.Name, b.Name)
 	})
 

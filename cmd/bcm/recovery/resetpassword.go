@@ -8,17 +8,17 @@ import (
 	"io/fs"
 	"time"
 
-	"bcm/cluster/passwordreset"
+	"github.com/spf13/cobra"
+
+	"bcm/cluster"
 	"bcm/cluster/rpc"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/datadir"
-	"bcm/cmd/bcm/endpoint"
+	"bcm/cmd/bcm/service"
+	"bcm/internal/datadir"
 	"bcm/pki"
-
-	"github.com/spf13/cobra"
 )
 
 // resetTimeout is how long a manager has to answer. It is longer than an election.
@@ -40,7 +40,7 @@ wrong passwords. The audit trail records the change.`,
 			"  sudo bcm manager reset-password ada --password-file new-password",
 		Args: usage.Args("[USER]"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			user := datadir.Admin
+			user := datadir.FirstAdmin
 			if len(args) == 1 {
 				user = args[0]
 			}
@@ -79,7 +79,12 @@ func resetPassword(cmd *cobra.Command, user, passwordFile string) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), resetTimeout)
 	defer cancel()
 
-	done, err := passwordreset.Call(ctx, identity, address, passwordreset.Request{User: user, Password: password})
+	done, err := cluster.RequestPasswordReset(
+		ctx,
+		identity,
+		address,
+		cluster.PasswordReset{User: user, Password: password},
+	)
 	if err != nil {
 		return withResetRemedy(err, c.DataDir)
 	}
@@ -101,7 +106,7 @@ func localManager(dir string) (identity *pki.Holder, address string, err error) 
 			"run this command on the host of a manager, with its --config or --data-dir", dir)
 	}
 
-	ports, err := endpoint.Load(dir)
+	ports, err := service.LoadEndpoints(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, "", fmt.Errorf("the manager in %s is not running; start it first", dir)
 	}
@@ -125,7 +130,7 @@ func withResetRemedy(err error, dir string) error {
 	return fmt.Errorf("the manager in %s can't be reached; start it, or use another manager: %w", dir, err)
 }
 
-func printReset(w io.Writer, done passwordreset.Result) {
+func printReset(w io.Writer, done cluster.ResetResult) {
 	name := format.Line(done.User)
 	fmt.Fprintf(w, "user %s has a new password; all their sessions have ended\n", name)
 

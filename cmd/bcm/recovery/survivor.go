@@ -18,10 +18,10 @@ import (
 	"bcm/cluster/transport"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/config"
-	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
-	"bcm/fsm/grid"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
+	"bcm/internal/datadir"
 	"bcm/pki"
 )
 
@@ -132,14 +132,14 @@ func promoteSurvivor(
 
 	out.State, err = s.Recover(machine.Recovery{
 		Token: createJoinTokenCommand(out.JoinToken, len(out.Removed)),
-		At:    fsm.At(time.Now()),
+		At:    table.At(time.Now()),
 	})
 
 	return out, err
 }
 
 // warnSurvivor explains what may be lost.
-func warnSurvivor(w io.Writer, s *raftstore.Survivor, out recoveredManager, running []grid.Node) {
+func warnSurvivor(w io.Writer, s *raftstore.Survivor, out recoveredManager, running []fsm.Node) {
 	fmt.Fprintf(w, "The newest change that %s has is of %s.\n",
 		out.Manager.Name, out.LastChange.Format(time.DateTime+" MST"))
 	fmt.Fprint(w,
@@ -159,12 +159,12 @@ func warnSurvivor(w io.Writer, s *raftstore.Survivor, out recoveredManager, runn
 }
 
 // reachableManagers lists the managers that can be reached.
-func reachableManagers(ctx context.Context, id *agent.Identity, managers []grid.Node) (running []grid.Node) {
+func reachableManagers(ctx context.Context, id *agent.Identity, managers []fsm.Node) (running []fsm.Node) {
 	const limit = 3 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
-	found := make(chan *grid.Node)
+	found := make(chan *fsm.Node)
 	for _, m := range managers {
 		go func() {
 			if transport.IsManagerAt(ctx, id.Holder, m.ID, m.Addresses.Member) {
@@ -181,6 +181,6 @@ func reachableManagers(ctx context.Context, id *agent.Identity, managers []grid.
 		}
 	}
 
-	slices.SortFunc(running, func(a, b grid.Node) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(running, func(a, b fsm.Node) int { return strings.Compare(a.Name, b.Name) })
 	return running
 }

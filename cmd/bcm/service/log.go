@@ -5,10 +5,10 @@ import (
 	"regexp"
 	"time"
 
-	"bcm/cluster/logdedup"
-	"bcm/cmd/bcm/config"
-
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/cmd/bcm/config"
+	"bcm/internal/logdedup"
 )
 
 // reminderInterval is the interval at which a persistent warning is logged again.

@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bcm/cmd/bcm/config"
-
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/cmd/bcm/config"
 )
 
 func TestRepeatedWarningsAreLimited(t *testing.T) {

@@ -7,11 +7,11 @@ import (
 	"os/signal"
 	"syscall"
 
-	"bcm/cmd/bcm/cli/usage"
-	"bcm/cmd/bcm/config"
-
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
+
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/cmd/bcm/config"
 )
 
 const checkHelp = `With --check, it prints its configuration and the origin of each value, looks for mistakes,

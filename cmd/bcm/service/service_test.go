@@ -4,10 +4,10 @@ import (
 	"os"
 	"testing"
 
-	"bcm/cmd/bcm/config"
-
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
+
+	"bcm/cmd/bcm/config"
 )
 
 // The core dump of a node contains no memory.

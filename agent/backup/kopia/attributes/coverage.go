@@ -1,9 +1,9 @@
 package attributes
 
 import (
-	"bcm/agent/backup/exclude"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/exclude"
 )
 
 // Coverage says which parts of its source a backup has read. An exact restore removes files only

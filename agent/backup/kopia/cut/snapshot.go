@@ -3,10 +3,10 @@ package cut
 import (
 	"context"
 
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup/kopia/tree"
 )
 
 // Costs, in lookups of an unchanged file.

@@ -8,11 +8,12 @@ import (
 	"sync"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/probe"
-	"bcm/agent/panics"
-
 	"github.com/fxamacker/cbor/v2"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/source"
+	"bcm/fsm"
+	"bcm/internal/panics"
 )
 
 const (
@@ -27,7 +28,7 @@ const (
 // Coordinator gives the parts of a backup to readers and collects their results.
 type Coordinator struct {
 	Config
-	view *probe.View
+	view *source.View
 	spec Spec // the fields that all parts have in common
 
 	mu    sync.Mutex
@@ -84,7 +85,7 @@ func (c *Coordinator) queue(p *part) bool {
 }
 
 // room returns how many more parts there may be.
-func (c *Coordinator) room() int { return backup.MaxParts - len(c.parts) }
+func (c *Coordinator) room() int { return fsm.MaxParts - len(c.parts) }
 
 // outcome is a part that has ended, or the reason why no more will.
 type outcome struct {
@@ -97,7 +98,7 @@ type outcome struct {
 // problem, it leaves the rest to the join.
 func (c *Coordinator) Run(ctx context.Context, stop <-chan struct{}, grace time.Duration) error {
 	ctx, cancel := context.WithCancel(ctx)
-	w := &waiter{outcomes: make(chan outcome, backup.MaxParts)}
+	w := &waiter{outcomes: make(chan outcome, fsm.MaxParts)}
 	defer w.running.Wait()
 	defer cancel()
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"bcm/agent/backup/kopia/cut"
-	"bcm/agent/backup/kopia/probe"
+	"bcm/agent/backup/kopia/source"
 )
 
 // filesPerCheck is how many files a part must have for each of its entries that the coordinator
@@ -51,7 +51,7 @@ func (c *Coordinator) compareMarks(p *part) (problem string) {
 
 	n := int(max(r.Files/filesPerCheck/2, 2))
 	marks := slices.Concat(r.Newest[:min(n, len(r.Newest))], r.Tops[:min(n, len(r.Tops))])
-	marks = slices.DeleteFunc(marks, func(m probe.Mark) bool {
+	marks = slices.DeleteFunc(marks, func(m source.Mark) bool {
 		return slices.ContainsFunc(mounts, func(at string) bool {
 			return (m.Path == at || cut.IsBelow(m.Path, at)) && !c.sharesMount(p, at)
 		})

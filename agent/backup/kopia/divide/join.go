@@ -6,13 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/probe"
-	"bcm/agent/backup/kopia/share"
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/repo/manifest"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/source"
+	"bcm/agent/backup/kopia/tree"
 )
 
 // Join has the results of all parts, for the backup that joins them.
@@ -23,13 +22,13 @@ type Join struct {
 	Repaired          int64         // contents that the storage had lost
 	Work              time.Duration // that the readers have spent, added up
 
-	Findings []share.Findings
+	Findings []source.Findings
 	Warnings []backup.Warning
 	Notes    []string
 
 	coordinator *Coordinator
 	parts       []*storedPart
-	joined      map[string]*share.JoinedFile
+	joined      map[string]*source.JoinedFile
 	reports     []*Report
 	warned      map[backup.Warning]bool
 	reader      *Reader // of the current pass
@@ -44,7 +43,7 @@ func (c *Coordinator) Join(stored []*snapshot.Manifest) *Join {
 		NewBytes:    c.totals.NewBytes,
 		coordinator: c,
 		warned:      map[backup.Warning]bool{},
-		joined:      map[string]*share.JoinedFile{},
+		joined:      map[string]*source.JoinedFile{},
 	}
 
 	byID := map[manifest.ID]*snapshot.Manifest{}
@@ -156,7 +155,7 @@ func (j *Join) add(p *part, stored *storedPart) {
 	}
 
 	for _, at := range slices.Sorted(maps.Keys(stored.doubts.reread)) {
-		entered := slices.ContainsFunc(r.Mounts, func(m probe.Mark) bool { return m.Path == at })
+		entered := slices.ContainsFunc(r.Mounts, func(m source.Mark) bool { return m.Path == at })
 		differs := entered || (!slices.Contains(r.MountPoints, at) && !j.coordinator.view.LeftOut(at, true))
 		note := at + ": read by the backup's own node, because a reader does not have the same mount there"
 
@@ -175,7 +174,7 @@ func (j *Join) UsesSnapshot(id manifest.ID) bool {
 func (j *Join) HasWarning(w backup.Warning) bool { return j.warned[w] }
 
 // Begin returns the share with which the join reads the source once.
-func (j *Join) Begin() share.Share {
+func (j *Join) Begin() source.Share {
 	c := j.coordinator
 	j.reader = &Reader{
 		view:   c.view,

@@ -8,13 +8,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/agent/backup/kopia/cut"
-	"bcm/agent/backup/kopia/probe"
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/snapshot"
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/cut"
+	"bcm/agent/backup/kopia/source"
+	"bcm/agent/backup/kopia/tree"
 )
 
 // A file that is moved from an unread folder to a finished one is in no part. The folder that it has
@@ -74,7 +74,7 @@ func (j *Join) FindMoved(ctx context.Context, root *tree.Entry) (folder string, 
 
 // search compares the folders of a snapshot with the source.
 type search struct {
-	view    *probe.View
+	view    *source.View
 	repo    repo.Repository
 	began   time.Time
 	since   time.Time // see Spec.Since
@@ -146,7 +146,7 @@ func (s *search) visit(ctx context.Context, f folder) (below []folder) {
 	}
 
 	_, skipped := slices.BinarySearch(s.skipped, f.path)
-	changed := err == nil && probe.IsSince(probe.Nanoseconds(st.Ctime), s.since)
+	changed := err == nil && source.IsSince(source.Nanoseconds(st.Ctime), s.since)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -164,7 +164,7 @@ func (s *search) checkNames(ctx context.Context, f folder, names []string) {
 	s.view.Each(len(names), func(i int) {
 		at := cut.Join(f.path, names[i])
 		st, err := s.view.Stat(at, unix.STATX_BTIME)
-		if err != nil || !probe.IsSince(probe.Nanoseconds(st.Ctime), s.since) {
+		if err != nil || !source.IsSince(source.Nanoseconds(st.Ctime), s.since) {
 			return
 		}
 
@@ -247,7 +247,7 @@ func (s *search) wasRead(st *unix.Statx_t) bool {
 
 // isNew reports whether an entry is known to have been created during the backup.
 func (s *search) isNew(st *unix.Statx_t) bool {
-	return hasCreationTime(st) && probe.Nanoseconds(st.Btime) >= s.began.UnixNano()
+	return hasCreationTime(st) && source.Nanoseconds(st.Btime) >= s.began.UnixNano()
 }
 
 func hasCreationTime(st *unix.Statx_t) bool {

@@ -7,13 +7,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fxamacker/cbor/v2"
+	"github.com/kopia/kopia/repo"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/cut"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
-
-	"github.com/fxamacker/cbor/v2"
-	"github.com/kopia/kopia/repo"
+	"bcm/fsm"
 )
 
 // A backup is divided automatically if the last backup exceeded one of these thresholds. If the last
@@ -32,11 +33,11 @@ const (
 	// maxRounds is the most parts for each reader in the first cut.
 	maxRounds = 8
 	// maxFirstParts leaves room for parts that repeat or continue others, and for huge files.
-	maxFirstParts = backup.MaxParts / 4
+	maxFirstParts = fsm.MaxParts / 4
 	// surveyBatch is how many folders are listed at once, at least.
 	surveyBatch = 8
 	// maxBaseSpecBytes leaves room in a spec for its range and its bases.
-	maxBaseSpecBytes = backup.MaxPartData - 6<<10
+	maxBaseSpecBytes = fsm.MaxPartData - 6<<10
 )
 
 // Tuning has the thresholds of a divided backup. A zero field means its default.

@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"bcm/agent/backup/kopia/probe"
-	"bcm/agent/backup/kopia/share"
-
 	"github.com/kopia/kopia/repo/manifest"
+
+	"bcm/agent/backup/kopia/source"
 )
 
 const (
@@ -19,14 +18,14 @@ const (
 
 // hugeFile is a file that is read in ranges.
 type hugeFile struct {
-	share.HugeFile
+	source.HugeFile
 	parts    []*part // of the last round, in the order of the file
 	waiting  int
 	repeated bool // it has changed during the first round
 }
 
 // queueHugeFiles makes parts of the files that a reader has left out.
-func (c *Coordinator) queueHugeFiles(files []share.HugeFile) {
+func (c *Coordinator) queueHugeFiles(files []source.HugeFile) {
 	for _, f := range files {
 		if c.files[f.Path] != nil { // a part that was split has found it already
 			continue
@@ -55,7 +54,7 @@ func (c *Coordinator) queueRanges(f *hugeFile, most int, reason string) {
 
 	for i := range count {
 		p := &part{spec: c.spec, file: f}
-		p.spec.File = &share.FileRange{
+		p.spec.File = &source.FileRange{
 			HugeFile:     f.HugeFile,
 			Offset:       int64(i) * f.RangeBytes,
 			AllowChanges: f.repeated,
@@ -99,16 +98,16 @@ func (c *Coordinator) handleRange(p *part) {
 	f.repeated, f.parts = true, nil
 	st, err := c.view.Stat(f.Path, 0)
 	if err == nil && st.Ino == f.Inode {
-		f.Size, f.Changed = int64(st.Size), probe.Nanoseconds(st.Ctime)
-		f.Modified = probe.Nanoseconds(st.Mtime)
+		f.Size, f.Changed = int64(st.Size), source.Nanoseconds(st.Ctime)
+		f.Modified = source.Nanoseconds(st.Mtime)
 		c.queueRanges(f, max(min(maxRanges, c.room()/2), 1), "the file changed while it was read")
 	}
 }
 
 // joined returns the ranges of the file for the join. A missing range is empty, and the join
 // reads it. isStored reports whether the snapshot of a part exists.
-func (f *hugeFile) joined(isStored func(manifest.ID) bool) *share.JoinedFile {
-	file := &share.JoinedFile{HugeFile: f.HugeFile, Ranges: make([]share.StoredRange, len(f.parts))}
+func (f *hugeFile) joined(isStored func(manifest.ID) bool) *source.JoinedFile {
+	file := &source.JoinedFile{HugeFile: f.HugeFile, Ranges: make([]source.StoredRange, len(f.parts))}
 	for i, p := range f.parts {
 		if p.ended && p.report != nil && isStored(p.report.Snapshot) {
 			file.Ranges[i] = p.report.Range

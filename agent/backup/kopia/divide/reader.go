@@ -8,14 +8,13 @@ import (
 	"slices"
 	"sync"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/cut"
-	"bcm/agent/backup/kopia/probe"
-	"bcm/agent/backup/kopia/share"
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/repo"
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/cut"
+	"bcm/agent/backup/kopia/source"
+	"bcm/agent/backup/kopia/tree"
 )
 
 // Limits of a report.
@@ -28,10 +27,10 @@ const (
 
 // Reader follows the reading of a source for one part, or for the join, and writes the report.
 type Reader struct {
-	view   *probe.View
+	view   *source.View
 	spec   *Spec
 	ready  *readySet
-	joined map[string]*share.JoinedFile
+	joined map[string]*source.JoinedFile
 
 	mu           sync.Mutex
 	report       Report
@@ -39,7 +38,7 @@ type Reader struct {
 }
 
 // NewReader returns the reader of a part. bases are the roots of the snapshots in Spec.Bases.
-func NewReader(view *probe.View, rep repo.Repository, spec *Spec, bases []*tree.Entry) *Reader {
+func NewReader(view *source.View, rep repo.Repository, spec *Spec, bases []*tree.Entry) *Reader {
 	var parts []*storedPart
 	for _, root := range bases {
 		parts = append(parts, &storedPart{root: root, within: spec.Range})
@@ -50,7 +49,7 @@ func NewReader(view *probe.View, rep repo.Repository, spec *Spec, bases []*tree.
 	return r
 }
 
-// Wants implements [share.Share].
+// Wants implements [source.Share].
 func (r *Reader) Wants(folder string) func(name string) bool {
 	if r.spec.Range.Contains(folder) {
 		return nil
@@ -58,16 +57,16 @@ func (r *Reader) Wants(folder string) func(name string) bool {
 	return func(name string) bool { return r.spec.Range.Overlaps(cut.Join(folder, name)) }
 }
 
-// Ready implements [share.Share].
+// Ready implements [source.Share].
 func (r *Reader) Ready(ctx context.Context, folder string) func(name string) *tree.Entry {
 	return r.ready.open(ctx, folder)
 }
 
-// Joined implements [share.Share].
-func (r *Reader) Joined(at string) *share.JoinedFile { return r.joined[at] }
+// Joined implements [source.Share].
+func (r *Reader) Joined(at string) *source.JoinedFile { return r.joined[at] }
 
-// Postpone implements [share.Share].
-func (r *Reader) Postpone(f share.HugeFile) bool {
+// Postpone implements [source.Share].
+func (r *Reader) Postpone(f source.HugeFile) bool {
 	if r.spec.HugeBytes == 0 || f.Size < r.spec.HugeBytes || len(f.Path) > maxFilePathBytes {
 		return false
 	}
@@ -83,17 +82,17 @@ func (r *Reader) Postpone(f share.HugeFile) bool {
 	return true
 }
 
-// SawFile implements [share.Share].
+// SawFile implements [source.Share].
 func (r *Reader) SawFile(folder, name string, st *unix.Stat_t) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	if r.isAmongNewest(st) {
-		r.addNewest(probe.MarkOf(cut.Join(folder, name), st))
+		r.addNewest(source.MarkOf(cut.Join(folder, name), st))
 	}
 }
 
-// SawFolder implements [share.Share].
+// SawFolder implements [source.Share].
 func (r *Reader) SawFolder(at string, st *unix.Stat_t, isMount, changed bool) {
 	id := fileID(r.view, st.Dev, st.Ino)
 
@@ -101,16 +100,16 @@ func (r *Reader) SawFolder(at string, st *unix.Stat_t, isMount, changed bool) {
 	defer r.mu.Unlock()
 
 	r.report.Folders = append(r.report.Folders, id)
-	r.report.Active = r.report.Active || changed || probe.IsSince(st.Ctim.Nano(), r.spec.since())
+	r.report.Active = r.report.Active || changed || source.IsSince(st.Ctim.Nano(), r.spec.since())
 
 	switch {
 	case isMount:
 		r.report.Mounts = append(r.report.Mounts, r.view.MountMarkOf(at, st))
 	case at == ".": // it is part of the proof
 	case !r.spec.Range.Contains(path.Dir(at)) && len(r.report.Tops) < maxMarks:
-		r.report.Tops = append(r.report.Tops, probe.MarkOf(at, st))
+		r.report.Tops = append(r.report.Tops, source.MarkOf(at, st))
 	case r.isAmongNewest(st):
-		r.addNewest(probe.MarkOf(at, st))
+		r.addNewest(source.MarkOf(at, st))
 	}
 }
 
@@ -120,8 +119,8 @@ func (r *Reader) isAmongNewest(st *unix.Stat_t) bool {
 }
 
 // addNewest adds a mark to those that are sorted by their change times, the latest first.
-func (r *Reader) addNewest(m probe.Mark) {
-	i, _ := slices.BinarySearchFunc(r.report.Newest, m, func(a, b probe.Mark) int {
+func (r *Reader) addNewest(m source.Mark) {
+	i, _ := slices.BinarySearchFunc(r.report.Newest, m, func(a, b source.Mark) int {
 		return cmp.Compare(b.Changed, a.Changed)
 	})
 
@@ -168,12 +167,12 @@ func mountsIn(r cut.Range, points []string) []string {
 }
 
 // fileID identifies a file or folder in the same way on all nodes.
-func fileID(view *probe.View, device, inode uint64) uint64 {
+func fileID(view *source.View, device, inode uint64) uint64 {
 	return view.FileSystemNumber(device) + inode
 }
 
 // Check returns [backup.ErrOtherFiles] unless this node sees the source of the part.
-func (s *Spec) Check(view *probe.View) error {
+func (s *Spec) Check(view *source.View) error {
 	if err := view.Check(s.Proof, s.since()); err != nil {
 		return fmt.Errorf("%w: %w", backup.ErrOtherFiles, err)
 	}

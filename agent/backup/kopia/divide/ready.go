@@ -7,11 +7,11 @@ import (
 	"strings"
 	"sync"
 
-	"bcm/agent/backup/kopia/cut"
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup/kopia/cut"
+	"bcm/agent/backup/kopia/tree"
 )
 
 // windowSize is how many entries of a large stored folder are held at once.

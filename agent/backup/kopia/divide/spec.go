@@ -8,16 +8,16 @@ import (
 	"math"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/exclude"
-	"bcm/agent/backup/kopia/cut"
-	"bcm/agent/backup/kopia/probe"
-	"bcm/agent/backup/kopia/share"
-
 	"github.com/fxamacker/cbor/v2"
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/manifest"
 	"github.com/kopia/kopia/repo/object"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/exclude"
+	"bcm/agent/backup/kopia/cut"
+	"bcm/agent/backup/kopia/source"
+	"bcm/fsm"
 )
 
 // version is the version of specs and reports. Increase it when nodes of different versions would
@@ -27,7 +27,7 @@ const version = 1
 // Spec tells a reader what to read.
 type Spec struct {
 	Version int
-	Proof   probe.Proof
+	Proof   source.Proof
 	Since   int64          // in nanoseconds: the least change time that a file gets during the backup
 	Roots   []exclude.Root // for the excludes, which must mean the same on all nodes
 	Repair  bool           // the storage has lost data
@@ -36,7 +36,7 @@ type Spec struct {
 	Bases     []manifest.ID // snapshots of earlier parts with this range, whose finished entries are kept
 	HugeBytes int64         // the size from which a file is left to further parts; 0 for none
 
-	File *share.FileRange // replaces Range
+	File *source.FileRange // replaces Range
 }
 
 func (s *Spec) since() time.Time { return time.Unix(0, s.Since) }
@@ -51,18 +51,18 @@ type Report struct {
 	Files             int64 // in the snapshot
 	Stored, Unchanged int64 // files that this part has looked at
 
-	Findings share.Findings
+	Findings source.Findings
 	Warnings []backup.Warning // without unreadable files, which the join tries again
 	Denied   []string         // the first paths that the reader had no right to read
-	Huge     []share.HugeFile
+	Huge     []source.HugeFile
 
-	Newest, Tops []probe.Mark // the most recently changed entries, and the uppermost folders
-	Mounts       []probe.Mark // the mount points that were entered
-	MountPoints  []string     // those in the reader's table of mounts, before or after the part
-	Folders      []uint64     // see fileID
-	Active       bool         // a folder has changed since the backup began
+	Newest, Tops []source.Mark // the most recently changed entries, and the uppermost folders
+	Mounts       []source.Mark // the mount points that were entered
+	MountPoints  []string      // those in the reader's table of mounts, before or after the part
+	Folders      []uint64      // see fileID
+	Active       bool          // a folder has changed since the backup began
 
-	Range share.StoredRange // of a part with Spec.File
+	Range source.StoredRange // of a part with Spec.File
 }
 
 // envelope is the data of a part's result.
@@ -111,7 +111,7 @@ func (r *Report) Encode(ctx context.Context, w repo.RepositoryWriter) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
-	if len(data) <= backup.MaxPartData-envelopeBytes {
+	if len(data) <= fsm.MaxPartData-envelopeBytes {
 		return cbor.Marshal(envelope{Version: version, Report: data})
 	}
 

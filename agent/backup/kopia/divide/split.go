@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup/kopia/cut"
 	"bcm/agent/backup/kopia/tree"
-
-	"github.com/kopia/kopia/snapshot"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bcm/agent/backup/mounttable"
+	"bcm/internal/mounttable"
 )
 
 // server simulates a file server that serves a number of operations at once.

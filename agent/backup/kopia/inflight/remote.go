@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"bcm/agent/backup/mounttable"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/internal/mounttable"
 )
 
 // remoteTypes maps the numbers by which statfs reports network and cluster file systems to their

@@ -6,11 +6,11 @@ import (
 	"math"
 	"time"
 
-	"bcm/agent/backup/kopia/provider"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/manifest"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup/kopia/provider"
 )
 
 // Delete deletes snapshots, whatever the clocks of their writers were. kopia ignores a deletion

@@ -8,13 +8,14 @@ import (
 	"slices"
 	"strconv"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/storage/blob"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/manifest"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/storage/blob"
+	"bcm/fsm"
 )
 
 // Tags that the engine stores in a snapshot's manifest.
@@ -39,12 +40,12 @@ func Tags(o backup.BackupOptions) map[string]string {
 
 // Fence returns the fence of the attempt that made a snapshot, or the zero value if it is
 // unknown.
-func Fence(m *snapshot.Manifest) backup.Fence {
+func Fence(m *snapshot.Manifest) fsm.Fence {
 	fence, err := blob.ParseFence(m.Tags[tagFence])
 	if err != nil {
-		return backup.Fence{}
+		return fsm.Fence{}
 	}
-	return backup.Fence(fence)
+	return fsm.Fence(fence)
 }
 
 // Describe converts a manifest of kopia. The counts are those of the root directory: kopia's

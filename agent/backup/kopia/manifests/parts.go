@@ -3,9 +3,9 @@ package manifests
 import (
 	"time"
 
-	"bcm/agent/backup/kopia/cut"
-
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup/kopia/cut"
 )
 
 // Tags of divided backups.

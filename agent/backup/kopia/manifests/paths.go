@@ -10,12 +10,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
-
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/snapshot"
 )
 
 // SetSourcePaths stores the source paths in the tags of a snapshot.

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/provider"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/manifest"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
 )
 
 // salvage looks for a snapshot among the manifests that can still be read, and returns nil if it isn't

@@ -9,13 +9,13 @@ import (
 	"strings"
 	"syscall"
 
-	"bcm/agent/backup"
-	"bcm/agent/panics"
-	"bcm/agent/storage/blob"
-
 	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/format"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup"
+	"bcm/agent/storage/blob"
+	"bcm/internal/panics"
 )
 
 // classifiedErrors are the errors that need no classification.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"runtime/debug"
 
-	"bcm/agent/panics"
-
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/internal/panics"
 )
 
 // WithPanicRecovery returns a directory in which a panic while reading fails the operation. kopia

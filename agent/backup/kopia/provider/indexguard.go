@@ -6,10 +6,10 @@ import (
 	"strings"
 	"sync"
 
+	kopiablob "github.com/kopia/kopia/repo/blob"
+
 	"bcm/agent/backup"
 	"bcm/agent/storage/blob"
-
-	kopiablob "github.com/kopia/kopia/repo/blob"
 )
 
 // indexPrefix begins the names of the index blobs, and of the markers that say which of them count.

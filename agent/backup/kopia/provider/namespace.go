@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
+	kopiablob "github.com/kopia/kopia/repo/blob"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/volume"
 	"bcm/agent/storage/blob"
-
-	kopiablob "github.com/kopia/kopia/repo/blob"
 )
 
 // storageKind is the name of our storage type in kopia.

@@ -10,8 +10,8 @@ import (
 	"bcm/agent"
 	"bcm/agent/backup"
 	"bcm/agent/backup/volume"
-	"bcm/agent/panics"
 	"bcm/agent/storage/blob"
+	"bcm/internal/panics"
 )
 
 // Operation is an operation on a repository. It is stored in the context, which kopia passes to

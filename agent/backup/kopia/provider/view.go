@@ -10,10 +10,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"bcm/agent/storage/blob"
-
 	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/format"
+
+	"bcm/agent/storage/blob"
 )
 
 // View is a namespace as an open repository sees it. It doesn't depend on the small blobs whose loss

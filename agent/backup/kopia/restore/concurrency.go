@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync"
 
-	"bcm/agent/backup/kopia/filedata"
-	"bcm/agent/backup/kopia/inflight"
-	"bcm/agent/panics"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/inflight"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/panics"
 )
 
 const (
@@ -39,7 +39,7 @@ func (r *restorer) setConcurrency(req Request, parts []restorePart) {
 		r.walkerSlots = make(chan struct{}, remoteWalkers)
 	case !r.dryRun:
 		r.queue = make(chan job, req.HugeFolder) // one batch is written while the next is collected
-		r.packOrder = filedata.NewPackOrder(r.rep, req.HugeFolder, r.pass)
+		r.packOrder = tree.NewPackOrder(r.rep, req.HugeFolder, r.pass)
 	}
 }
 

@@ -26,7 +26,7 @@ const (
 	// partsPerReader is high enough for a fast reader to take more than a slow one.
 	partsPerReader = 8
 	// maxEvenParts limits the number of parts. There are up to twice as many, and one more for each target.
-	maxEvenParts = backup.MaxParts / 4
+	maxEvenParts = fsm.MaxParts / 4
 )
 
 // coordinator runs a divided restore on the run's own node. Its methods do nothing if it is nil.
@@ -151,7 +151,7 @@ func (c *coordinator) collectReports(ctx context.Context, planned []*plannedPart
 	c.division.Explain("The restore was divided into " + fsm.Plural(len(parts), "part") +
 		" by the sizes of the folders.")
 
-	c.meter.SetPhase(backup.PhaseParts)
+	c.meter.SetPhase(fsm.PhaseParts)
 	results := c.division.RunParts(ctx, parts)
 	if ctx.Err() != nil {
 		return nil, errors.Join(context.Cause(ctx), c.removeWorkspaces())

@@ -7,11 +7,11 @@ import (
 	"path"
 	"slices"
 
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
-
-	"github.com/kopia/kopia/snapshot"
 )
 
 // plannedPart is a part of a divided restore, as the run's own node knows it.

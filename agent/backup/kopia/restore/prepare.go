@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"path"
 
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/manifests"
@@ -14,8 +16,6 @@ import (
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
-
-	"github.com/kopia/kopia/snapshot"
 )
 
 // ErrNoCoverage is returned for an exact restore of a backup that doesn't say what it left out.

@@ -10,12 +10,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kopia/kopia/repo"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
-
-	"github.com/kopia/kopia/repo"
 )
 
 var (

@@ -10,16 +10,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kopia/kopia/repo"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
-	"bcm/agent/backup/kopia/filedata"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/spill"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
-
-	"github.com/kopia/kopia/repo"
 )
 
 // Request says what to restore, and where to.
@@ -62,7 +61,7 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 		rep:           rep,
 		meter:         req.Meter,
 		dryRun:        req.Target.DryRun,
-		fileReader:    filedata.NewReader(rep),
+		fileReader:    tree.NewFileReader(rep),
 		problems:      backup.WarningList{OnAdd: req.Target.Warn},
 		workspaceID:   workspaceID(req),
 		claimInterval: cmp.Or(req.ClaimInterval, time.Second),
@@ -85,9 +84,9 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 type restorer struct {
 	rep        repo.DirectRepository
 	meter      *backup.Meter
-	queue      chan job                 // files and links
-	packOrder  *filedata.PackOrder[job] // sorts the files for the queue; nil to keep the order of the walk
-	fileReader *filedata.Reader
+	queue      chan job             // files and links
+	packOrder  *tree.PackOrder[job] // sorts the files for the queue; nil to keep the order of the walk
+	fileReader *tree.FileReader
 	objectIDOf source.ObjectIDFunc
 	owners     *attributes.LocalOwners // nil to restore numeric IDs
 	dryRun     bool

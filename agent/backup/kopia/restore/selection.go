@@ -9,14 +9,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
-	"bcm/fsm/options"
-
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/snapshot"
+	"bcm/fsm"
 )
 
 var errNoOrigin = errors.New("the backup doesn't contain the original path; specify a directory to restore to")
@@ -43,7 +43,7 @@ func locateAll(
 		}
 	}
 
-	folder, below = options.CommonFolder(all)
+	folder, below = fsm.CommonFolder(all)
 	return folder, below, nil
 }
 

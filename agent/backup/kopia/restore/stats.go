@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
-
-	"github.com/kopia/kopia/snapshot"
 )
 
 // recordChange counts a file or link by what was done to it.

@@ -7,12 +7,12 @@ import (
 	"iter"
 	"path"
 
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
-
-	"github.com/kopia/kopia/snapshot"
 )
 
 // walkAll creates the directories and queues their content. The caller must close the returned

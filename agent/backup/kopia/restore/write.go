@@ -8,14 +8,14 @@ import (
 	"io"
 	"sync"
 
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
-	"bcm/agent/panics"
 	"bcm/fsm"
-
-	"github.com/kopia/kopia/snapshot"
+	"bcm/internal/panics"
 )
 
 // write runs the writers until they have restored everything that walk queues.

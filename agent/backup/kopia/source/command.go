@@ -11,16 +11,16 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kopia/kopia/fs"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
-	"bcm/agent/backup/stdout"
-
-	"github.com/kopia/kopia/fs"
+	"bcm/fsm"
 )
 
 // openCommand returns a source with one file: what a command writes to its standard output.
-func openCommand(s backup.Source, runner backup.Runner) (*Source, error) {
+func openCommand(s fsm.Source, runner backup.Runner) (*Source, error) {
 	if len(s.Paths) > 0 || s.Name == "" {
 		return nil, fmt.Errorf("%w: a command needs a name for its output, and no paths", backup.ErrSource)
 	}
@@ -57,7 +57,7 @@ func openCommand(s backup.Source, runner backup.Runner) (*Source, error) {
 type command struct {
 	op     *provider.Operation
 	cmd    *backup.Command
-	out    *stdout.Reader
+	out    *stdoutReader
 	exit   func() error // waits for the command
 	warn   func(reason string)
 	stderr *backup.Tail // standard error
@@ -70,7 +70,7 @@ type command struct {
 // startCommand starts the command of a source. When it has exited, log is called with the lines
 // from its standard error.
 func startCommand(
-	ctx context.Context, s backup.Source, runner backup.Runner, log func([]string), warn func(path, reason string),
+	ctx context.Context, s fsm.Source, runner backup.Runner, log func([]string), warn func(path, reason string),
 ) (io.ReadCloser, error) {
 	op := provider.OperationOf(ctx)
 	ctx, kill := context.WithCancel(ctx)
@@ -106,7 +106,7 @@ func startCommand(
 	c := &command{
 		op:     op,
 		cmd:    cmd,
-		out:    stdout.NewReader(ctx, out, cmd.Exited),
+		out:    newStdoutReader(ctx, out, cmd.Exited),
 		exit:   sync.OnceValue(cmd.Wait),
 		warn:   func(reason string) { warn(s.Name, reason) },
 		stderr: stderr,
@@ -119,7 +119,7 @@ func startCommand(
 	return c, nil
 }
 
-func newCommand(ctx context.Context, s backup.Source, runner backup.Runner) (*backup.Command, error) {
+func newCommand(ctx context.Context, s fsm.Source, runner backup.Runner) (*backup.Command, error) {
 	if s.Shell {
 		return runner.Script(ctx, s.Command[0])
 	}

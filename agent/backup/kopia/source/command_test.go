@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"bcm/agent/backup"
+	"bcm/fsm"
 )
 
 // A successful command may leave a process running that keeps its output open.
@@ -16,7 +17,7 @@ func TestCommandLeavesProcessRunning(t *testing.T) {
 	t.Parallel()
 
 	var log string
-	s := backup.Source{Command: []string{"sh", "-c", "sleep 60 & echo $!"}}
+	s := fsm.Source{Command: []string{"sh", "-c", "sleep 60 & echo $!"}}
 	out, err := startCommand(t.Context(), s, backup.Runner{},
 		func(lines []string) { log += strings.Join(lines, "") },
 		func(_, reason string) { t.Errorf("got the warning %q, want none", reason) })

@@ -11,13 +11,14 @@ import (
 	"bcm/agent/backup/exclude"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
 )
 
 // maxLinks is how many links in a row the kernel follows.
 const maxLinks = 40
 
 // plannedCoverage returns the part of the coverage that is known before the source is read.
-func (s *Source) plannedCoverage(given backup.Source, roots []exclude.Root) attributes.Coverage {
+func (s *Source) plannedCoverage(given fsm.Source, roots []exclude.Root) attributes.Coverage {
 	c := attributes.Coverage{
 		Origins:          map[string]string{},
 		Roots:            roots,

@@ -11,14 +11,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/agent/backup/kopia/attributes"
-	"bcm/agent/backup/kopia/previous"
-	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/snapshot"
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/tree"
 )
 
 // These types present the source to kopia. The documentation of the engine says why they
@@ -164,7 +163,7 @@ type dirNode struct {
 	diskNode
 	rel       string // path in the snapshot
 	opened    *os.File
-	previous  previous.Dirs // entries of the directory in earlier snapshots
+	previous  previousDirs // entries of the directory in earlier snapshots
 	record    *tree.DirAttributes
 	batches   *tree.Batches // nil unless it is huge
 	doubts    doubts

@@ -6,11 +6,10 @@ import (
 	"path"
 	"slices"
 
-	"bcm/agent/backup/kopia/share"
-	"bcm/agent/folders"
-
 	"github.com/kopia/kopia/fs"
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/folders"
 )
 
 // skipReason says why the content of a directory is left out. It completes the sentence "It is
@@ -71,7 +70,7 @@ func (s *reader) skipContent(d *dirNode, names []string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.skipped = append(s.skipped, share.Skipped{Path: d.rel, Origin: d.origin(), Reason: string(why)})
+	s.skipped = append(s.skipped, Skipped{Path: d.rel, Origin: d.origin(), Reason: string(why)})
 	d.onlyForNestedPaths = d.sourcePath.includesBelow(d.relToSource)
 
 	return !d.onlyForNestedPaths

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/agent/backup"
-	"bcm/testenv"
-
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/fs/ignorefs"
 	"github.com/kopia/kopia/snapshot/policy"
+
+	"bcm/fsm"
+	"bcm/internal/testenv"
 )
 
 // smallTree returns a folder with three levels of the same few names.
@@ -37,7 +37,7 @@ func smallTree(t *testing.T) string {
 func openRoot(t *testing.T, dir string, excludes ...string) fs.Directory {
 	t.Helper()
 
-	src, err := openPaths(backup.Source{Paths: []string{dir}, Exclude: excludes}, nil)
+	src, err := openPaths(fsm.Source{Paths: []string{dir}, Exclude: excludes}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func (c *countdown) Err() error {
 }
 
 func TestCountingCanEndAtAnyMoment(t *testing.T) {
-	source := backup.Source{Paths: []string{smallTree(t)}}
+	source := fsm.Source{Paths: []string{smallTree(t)}}
 	src, err := openPaths(source, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -144,7 +144,7 @@ func TestCountingCanEndAtAnyMoment(t *testing.T) {
 }
 
 func TestUnreadableEntryIsExcludedOnlyIfADirectoryWouldBe(t *testing.T) {
-	src, err := openPaths(backup.Source{Paths: []string{t.TempDir()}, Exclude: []string{"/*", "!/data/"}}, nil)
+	src, err := openPaths(fsm.Source{Paths: []string{t.TempDir()}, Exclude: []string{"/*", "!/data/"}}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,10 +7,10 @@ import (
 	"os"
 	"sync"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
-
-	"golang.org/x/sys/unix"
 )
 
 // "No such file" doesn't prove that a file was deleted: SMB also gives this error for names that it

@@ -4,10 +4,10 @@ import (
 	"context"
 	"io"
 
-	"bcm/agent/backup/kopia/provider"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
+
+	"bcm/agent/backup/kopia/provider"
 )
 
 // kopia reads and writes on goroutines of its own. These wrappers turn a panic there into a failure

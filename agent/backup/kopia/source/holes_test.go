@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"bcm/agent/backup"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
 )
 
 // A range that the file system calls a hole is read where such reports can be wrong.

@@ -4,13 +4,13 @@ import (
 	"context"
 	"io"
 
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/repo"
 	kopiacompression "github.com/kopia/kopia/repo/compression"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/hashing"
 	"github.com/kopia/kopia/repo/object"
+
+	"bcm/agent/backup/kopia/tree"
 )
 
 // contentHasher calculates the ID that a content would have in a repository, without storing it. B

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/agent/backup/kopia/provider"
-
 	"github.com/kopia/kopia/fs"
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/provider"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"bcm/agent/backup"
+	"bcm/fsm"
 )
 
 func TestOldLookupsAreRepeated(t *testing.T) {
@@ -16,7 +16,7 @@ func TestOldLookupsAreRepeated(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	src, err := openPaths(backup.Source{Paths: []string{dir}}, nil)
+	src, err := openPaths(fsm.Source{Paths: []string{dir}}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

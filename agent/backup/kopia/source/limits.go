@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"bcm/agent/backup/kopia/inflight"
 	"bcm/agent/stall"
-
-	"golang.org/x/sync/semaphore"
 )
 
 // A local source is read by one of kopia's workers for each CPU, and one more, because a worker that

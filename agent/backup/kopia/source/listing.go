@@ -6,14 +6,12 @@ import (
 	"io"
 	"slices"
 
+	"github.com/kopia/kopia/fs"
+
 	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/batch"
 	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/backup/kopia/share"
 	"bcm/agent/backup/kopia/spill"
 	"bcm/agent/backup/kopia/tree"
-
-	"github.com/kopia/kopia/fs"
 )
 
 // spillBytesPerEntry scales the memory for sorting with [Options.HugeFolder].
@@ -40,9 +38,9 @@ func (d *dirNode) listEntries(
 	reader := batchReader{d, d.readyEntries(ctx)}
 	if huge {
 		d.batches = d.record.UseBatches(s.TempDir)
-		return batch.Directory{
+		return BatchedDirectory{
 			Names:    sorter,
-			Size:     max(s.HugeFolder/batch.AtOnce, 1),
+			Size:     max(s.HugeFolder/batchesAtOnce, 1),
 			Modified: d.modified,
 			Reader:   reader,
 			Batches:  d.batches,
@@ -108,10 +106,10 @@ func (d *dirNode) sortNames(ctx context.Context, names []string, sorter *spill.S
 	return nil
 }
 
-// batchReader implements [batch.Reader].
+// batchReader implements [BatchReader].
 type batchReader struct {
 	dir   *dirNode
-	ready *share.ReadyEntries // nil if other parts have finished none
+	ready *readyEntries // nil if other parts have finished none
 }
 
 func (b batchReader) Prepare(names []string) {
@@ -130,7 +128,7 @@ func (b batchReader) Entries(names []string) fs.DirectoryIterator {
 // entriesOnDisk returns the entries with some names on disk. It doesn't look up those that are ready.
 func (b batchReader) entriesOnDisk(names []string) fs.DirectoryIterator {
 	ready, rest := b.ready.Take(names)
-	return share.Prepend(ready, b.dir.admit(newDirIterator(b.dir, rest, nil)))
+	return prependReady(ready, b.dir.admit(newDirIterator(b.dir, rest, nil)))
 }
 
 func (b batchReader) Finish(names []string) {

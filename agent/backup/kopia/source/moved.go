@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"bcm/agent/backup/kopia/tree"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/tree"
 )
 
 // If a file is moved during a backup from a directory that hasn't been read yet to one that

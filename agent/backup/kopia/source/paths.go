@@ -9,14 +9,15 @@ import (
 	"strings"
 	"sync"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/exclude"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/inflight"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
-
-	"golang.org/x/sys/unix"
+	"bcm/fsm"
 )
 
 // sourcePath is a path of the source. It is kept open so that moving it has no effect.
@@ -41,7 +42,7 @@ func (t *sourcePath) includesBelow(rel string) bool {
 }
 
 // openPaths opens the paths of a source. partRoots is nil unless it is opened for a part.
-func openPaths(s backup.Source, partRoots *[]exclude.Root) (*Source, error) {
+func openPaths(s fsm.Source, partRoots *[]exclude.Root) (*Source, error) {
 	if len(s.Paths) == 0 {
 		return nil, fmt.Errorf("%w: neither paths nor a command", backup.ErrSource)
 	}
@@ -105,7 +106,7 @@ func (s *Source) addMissing(path string, err error) {
 
 // plan returns the paths that get an entry of their own in the snapshot, and sets s.Paths. A path
 // inside another one is read as part of it, so that "/" and "/home" make one tree.
-func (s *Source) plan(given backup.Source) (planned []sourcePath) {
+func (s *Source) plan(given fsm.Source) (planned []sourcePath) {
 	for i, path := range given.Paths {
 		if slices.ContainsFunc(given.Paths, func(outer string) bool { return nestedIn(outer, path) != "" }) {
 			if _, err := os.Stat(path); err != nil {

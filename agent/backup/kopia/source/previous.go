@@ -2,8 +2,14 @@ package source
 
 import (
 	"context"
+	"iter"
+	"slices"
+	"sync"
 
-	"bcm/agent/backup/kopia/previous"
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/object"
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup/kopia/tree"
 )
 
@@ -12,7 +18,7 @@ func (s *reader) loadPrevious(ctx context.Context, d *dirNode) {
 	if d.rel == "." {
 		d.previous = s.previousRoots
 	} else {
-		d.previous = previous.Read(ctx, s.writer, s.previousEntries(&d.diskNode), s.HugeFolder)
+		d.previous = readPreviousDirs(ctx, s.writer, s.previousEntries(&d.diskNode), s.HugeFolder)
 	}
 }
 
@@ -22,4 +28,208 @@ func (s *reader) previousEntries(n *diskNode) []*tree.Entry {
 		return s.previousRoots.Pop(n.name)
 	}
 	return n.parent.previous.Pop(n.name)
+}
+
+// previousDirs are the versions of one directory. Pop and Forget are safe for concurrent use.
+type previousDirs []*version
+
+// version is a directory in one snapshot.
+type version struct {
+	mu      sync.Mutex
+	entries map[string]*tree.Entry // of a huge directory, only those that Load has read
+
+	huge *hugeDir // nil if the directory is in memory
+}
+
+// readPreviousDirs opens the directories among the entries that a path has in earlier snapshots. It holds those
+// with at most maxEntries entries in memory. Unreadable directories are skipped, so their files are
+// read again.
+func readPreviousDirs(ctx context.Context, rep repo.Repository, earlier []*tree.Entry, maxEntries int) previousDirs {
+	var all previousDirs
+	var seen []object.ID
+	for _, e := range earlier {
+		if e.Type != snapshot.EntryTypeDirectory || slices.Contains(seen, e.ObjectID) {
+			continue
+		}
+
+		seen = append(seen, e.ObjectID)
+		if v, err := readVersion(ctx, rep, e, maxEntries); err == nil {
+			all = append(all, v)
+		}
+	}
+
+	return slices.DeleteFunc(slices.Clone(all), all.isSuperseded)
+}
+
+func readVersion(ctx context.Context, rep repo.Repository, dir *tree.Entry, maxEntries int) (*version, error) {
+	v := &version{entries: map[string]*tree.Entry{}}
+	first := ""
+	for e, err := range tree.Entries(ctx, rep, dir) {
+		if err != nil {
+			return nil, err
+		}
+
+		if len(v.entries) == 0 {
+			first = e.Name
+		}
+
+		v.entries[e.Name] = e
+		if len(v.entries) > maxEntries {
+			from := func(name string) iter.Seq2[*tree.Entry, error] { return tree.EntriesFrom(ctx, rep, dir, name) }
+			return &version{
+				entries: map[string]*tree.Entry{},
+				huge: &hugeDir{
+					dir:   dir,
+					first: first,
+					from:  from,
+				},
+			}, nil
+		}
+	}
+
+	return v, nil
+}
+
+// isSuperseded reports whether a version is a checkpoint of a huge directory, and another
+// checkpoint got further. Such directories are read in the order of their names, so the first adds
+// little.
+func (all previousDirs) isSuperseded(v *version) bool {
+	return v.huge.isUnfinished() && slices.ContainsFunc(all, func(other *version) bool {
+		return other.huge.isUnfinished() && other.huge.first == v.huge.first && other.huge.count() > v.huge.count()
+	})
+}
+
+// HasHuge reports whether a version needs calls of [previousDirs.Load].
+func (all previousDirs) HasHuge() bool {
+	return slices.ContainsFunc(all, func(v *version) bool { return v.huge != nil })
+}
+
+// Load reads the entries with some names from the huge versions. The names must be sorted, and
+// follow those of the previous call. After the first call, Pop finds only loaded names.
+func (all previousDirs) Load(names []string) {
+	for _, v := range all {
+		if v.huge == nil {
+			continue
+		}
+
+		found := v.huge.read(names)
+
+		v.mu.Lock()
+		v.huge.loaded = true
+		for _, e := range found {
+			v.entries[e.Name] = e
+		}
+
+		v.mu.Unlock()
+	}
+}
+
+// Pop returns the entries with a name and forgets them, because each is needed once.
+func (all previousDirs) Pop(name string) []*tree.Entry {
+	var found []*tree.Entry
+	for _, v := range all {
+		if e := v.pop(name); e != nil {
+			found = append(found, e)
+		}
+	}
+
+	return found
+}
+
+func (v *version) pop(name string) *tree.Entry {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+
+	if v.huge != nil && !v.huge.loaded {
+		return v.huge.lookup(name)
+	}
+
+	e := v.entries[name]
+	delete(v.entries, name)
+	return e
+}
+
+// Forget frees the entries with names that won't be popped.
+func (all previousDirs) Forget(names []string) {
+	for _, v := range all {
+		v.mu.Lock()
+		for _, name := range names {
+			delete(v.entries, name)
+		}
+		v.mu.Unlock()
+	}
+}
+
+// Close ends the reading of the huge versions.
+func (all previousDirs) Close() {
+	for _, v := range all {
+		if v.huge != nil && v.huge.stop != nil {
+			v.huge.stop()
+		}
+	}
+}
+
+// hugeDir reads a stored directory once, in the order of its names. A read error ends it early.
+type hugeDir struct {
+	dir    *tree.Entry
+	first  string // its first name
+	from   func(name string) iter.Seq2[*tree.Entry, error]
+	loaded bool
+
+	next    func() (*tree.Entry, error, bool) // nil until a name can be in the directory
+	stop    func()
+	current *tree.Entry // nil at the end
+}
+
+// read returns the entries with some sorted names.
+func (h *hugeDir) read(names []string) []*tree.Entry {
+	var found []*tree.Entry
+	for _, name := range names {
+		if name < h.first {
+			continue
+		}
+
+		if h.next == nil {
+			h.next, h.stop = iter.Pull2(h.from(name))
+			h.current, _, _ = h.next()
+		}
+
+		for h.current != nil && h.current.Name < name {
+			h.current, _, _ = h.next()
+		}
+
+		if h.current != nil && h.current.Name == name {
+			found = append(found, h.current)
+		}
+	}
+
+	return found
+}
+
+// lookup searches for one name. It returns nil if there is no such entry or it can't be read.
+func (h *hugeDir) lookup(name string) *tree.Entry {
+	if name < h.first {
+		return nil
+	}
+
+	for e, err := range h.from(name) {
+		if err == nil && e.Name == name {
+			return e
+		}
+		break
+	}
+
+	return nil
+}
+
+// isUnfinished reports whether a checkpoint or a cancelled backup has stored the directory. It is
+// false for nil.
+func (h *hugeDir) isUnfinished() bool {
+	return h != nil && h.dir.DirSummary != nil && h.dir.DirSummary.IncompleteReason != ""
+}
+
+// count returns the number of entries in the directory and below.
+func (h *hugeDir) count() int64 {
+	files, others, _ := h.dir.TreeSize()
+	return files + others
 }

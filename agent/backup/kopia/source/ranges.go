@@ -6,15 +6,14 @@ import (
 	"fmt"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/attributes"
-	"bcm/agent/backup/kopia/share"
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/tree"
 )
 
 var (
@@ -28,12 +27,12 @@ func (s *Source) StoreRange(
 	ctx context.Context,
 	w repo.RepositoryWriter,
 	o Options,
-	r share.FileRange,
-) (share.StoredRange, error) {
+	r FileRange,
+) (StoredRange, error) {
 	s.reader.begin(ctx, w, o)
 	fd, err := s.View().Open(r.Path, unix.O_NONBLOCK)
 	if err != nil {
-		return share.StoredRange{}, fmt.Errorf("%w: %s: %w", backup.ErrSource, r.Path, err)
+		return StoredRange{}, fmt.Errorf("%w: %s: %w", backup.ErrSource, r.Path, err)
 	}
 	defer func() { _ = unix.Close(fd) }() // it was only read from
 
@@ -41,7 +40,7 @@ func (s *Source) StoreRange(
 }
 
 // readRange stores a range of an open file.
-func (s *reader) readRange(ctx context.Context, fd int, r share.FileRange) (stored share.StoredRange, err error) {
+func (s *reader) readRange(ctx context.Context, fd int, r FileRange) (stored StoredRange, err error) {
 	var before, after unix.Stat_t
 	began, err := s.statAfterQuietPeriod(fd, &before)
 	if err != nil {
@@ -90,7 +89,7 @@ func (s *reader) postpone(f *fileNode, earlier *tree.Entry) bool {
 		return false
 	}
 
-	huge := share.HugeFileOf(f.snapshotPath(), &f.stat, 0)
+	huge := hugeFileOf(f.snapshotPath(), &f.stat, 0)
 	if earlier != nil {
 		huge.RangeBytes = earlier.Attributes.RangeBytes
 	}
@@ -101,13 +100,13 @@ func (s *reader) postpone(f *fileNode, earlier *tree.Entry) bool {
 
 // earlierRanges returns the ranges in which an unchanged file was stored, or nil. A recheck reads the
 // same ones, so that the object IDs can be compared.
-func earlierRanges(f *fileNode, earlier *tree.Entry) *share.JoinedFile {
+func earlierRanges(f *fileNode, earlier *tree.Entry) *JoinedFile {
 	if earlier == nil || earlier.Attributes.RangeBytes <= 0 || f.size == 0 {
 		return nil
 	}
 
-	huge := share.HugeFileOf(f.snapshotPath(), &f.stat, earlier.Attributes.RangeBytes)
-	return &share.JoinedFile{HugeFile: huge, Ranges: make([]share.StoredRange, huge.RangeCount())}
+	huge := hugeFileOf(f.snapshotPath(), &f.stat, earlier.Attributes.RangeBytes)
+	return &JoinedFile{HugeFile: huge, Ranges: make([]StoredRange, huge.RangeCount())}
 }
 
 // storeJoined puts a file together from its ranges, and reads those that are missing. It returns
@@ -115,7 +114,7 @@ func earlierRanges(f *fileNode, earlier *tree.Entry) *share.JoinedFile {
 func (s *reader) storeJoined(
 	ctx context.Context,
 	f *fileNode,
-	j *share.JoinedFile,
+	j *JoinedFile,
 ) (_ *snapshot.DirEntry, a attributes.Attributes, err error) {
 	fd, err := f.openFD(unix.O_NONBLOCK)
 	if err != nil {
@@ -157,12 +156,12 @@ func (s *reader) storeJoined(
 func (s *reader) joinRanges(
 	ctx context.Context,
 	fd int,
-	j *share.JoinedFile,
-) (id object.ID, all share.StoredRange, err error) {
+	j *JoinedFile,
+) (id object.ID, all StoredRange, err error) {
 	ids := make([]object.ID, len(j.Ranges))
 	for i, r := range j.Ranges {
 		if r.Object == "" {
-			missing := share.FileRange{HugeFile: j.HugeFile, Offset: int64(i) * j.RangeBytes}
+			missing := FileRange{HugeFile: j.HugeFile, Offset: int64(i) * j.RangeBytes}
 			if r, err = s.readRange(ctx, fd, missing); err != nil {
 				return id, all, err
 			}

@@ -9,20 +9,18 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/attributes"
-	"bcm/agent/backup/kopia/inflight"
-	"bcm/agent/backup/kopia/previous"
-	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/backup/kopia/share"
-	"bcm/agent/backup/kopia/spill"
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/inflight"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/spill"
+	"bcm/agent/backup/kopia/tree"
 )
 
 // reader reads a source and writes it to the repository. kopia walks the directories; reader
@@ -36,7 +34,7 @@ type reader struct {
 
 	writer        repo.RepositoryWriter
 	dirWriter     *tree.Writer              // writes the directories
-	previousRoots previous.Dirs             // root entries of earlier snapshots
+	previousRoots previousDirs              // root entries of earlier snapshots
 	emptyObject   func() (object.ID, error) // returns the ID of an empty object
 	top           *dirNode                  // the root, unless it is virtual
 	zeros         *zeroObjects
@@ -56,7 +54,7 @@ type reader struct {
 	coverage attributes.Coverage
 	parents  map[string]attributes.Parent
 
-	skipped []share.Skipped // directories whose content was left out
+	skipped []Skipped // directories whose content was left out
 }
 
 // begin prepares for reading into a repository.
@@ -79,7 +77,7 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 	}
 
 	s.unchangedFiles.Store(0)
-	s.previousRoots = previous.Read(ctx, w, o.Previous, o.HugeFolder)
+	s.previousRoots = readPreviousDirs(ctx, w, o.Previous, o.HugeFolder)
 	s.zeros = &zeroObjects{writer: w}
 	s.emptyObject = sync.OnceValues(func() (object.ID, error) { return storeData(ctx, w, nil) })
 }
@@ -153,7 +151,7 @@ func (s *reader) addNotes(lines []string) {
 func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry, error) {
 	earlier := s.findUnchanged(ctx, f)
 
-	var ranges *share.JoinedFile
+	var ranges *JoinedFile
 	if s.Share != nil {
 		ranges = s.Share.Joined(f.snapshotPath())
 	}

@@ -10,14 +10,13 @@ import (
 	"sync"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/attributes"
-	"bcm/agent/backup/kopia/share"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/attributes"
 )
 
 var errNotRegular = errors.New("no longer a regular file")
@@ -47,7 +46,7 @@ func fileOptions() object.WriterOptions {
 func (s *reader) store(
 	ctx context.Context,
 	f *fileNode,
-	ranges *share.JoinedFile,
+	ranges *JoinedFile,
 ) (*snapshot.DirEntry, attributes.Attributes, error) {
 	free, err := s.limits.reserveMemory(ctx, f.size)
 	if err != nil {

@@ -12,13 +12,13 @@ import (
 	"strconv"
 	"strings"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/tree"
-	"bcm/agent/backup/mounttable"
-	"bcm/fsm/result"
-
 	"github.com/kopia/kopia/repo"
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
+	"bcm/internal/mounttable"
 )
 
 // transientMount matches the places where a machine mounts and unmounts file systems by itself.
@@ -29,8 +29,8 @@ var transientMount = regexp.MustCompile(
 // Sizes returns what a complete snapshot has of each path of the source, and of the file systems that
 // are mounted below them. given is the argument of [Open]. It returns nil for a command.
 func (s *Source) Sizes(
-	ctx context.Context, rep repo.Repository, root *tree.Entry, given backup.Source,
-) (*result.Sizes, error) {
+	ctx context.Context, rep repo.Repository, root *tree.Entry, given fsm.Source,
+) (*fsm.Sizes, error) {
 	if s.IsCommand {
 		return nil, nil
 	}
@@ -39,7 +39,7 @@ func (s *Source) Sizes(
 	all = slices.DeleteFunc(all, func(m mounttable.Mount) bool { return m.Type == "autofs" })
 
 	m := measurer{s, rep, root}
-	sizes := &result.Sizes{Filter: filterOf(given)}
+	sizes := &fsm.Sizes{Filter: filterOf(given)}
 	for _, at := range given.Paths {
 		size, err := m.measure(ctx, at)
 		if err != nil {
@@ -59,13 +59,13 @@ func (s *Source) Sizes(
 		sizes.Mounts = append(sizes.Mounts, size)
 	}
 
-	slices.SortStableFunc(sizes.Mounts, func(a, b result.PathSize) int { return cmp.Compare(b.Files, a.Files) })
-	sizes.Mounts = sizes.Mounts[:min(len(sizes.Mounts), result.MaxSizes)]
+	slices.SortStableFunc(sizes.Mounts, func(a, b fsm.PathSize) int { return cmp.Compare(b.Files, a.Files) })
+	sizes.Mounts = sizes.Mounts[:min(len(sizes.Mounts), fsm.MaxSizes)]
 	return sizes, nil
 }
 
 // filterOf returns a number that changes with the options that leave files out.
-func filterOf(s backup.Source) uint32 {
+func filterOf(s fsm.Source) uint32 {
 	options := []string{strconv.FormatBool(s.OneFileSystem), strconv.FormatBool(s.ExcludeSnapshots)}
 	return crc32.ChecksumIEEE([]byte(strings.Join(append(options, s.Exclude...), "\x00")))
 }
@@ -94,8 +94,8 @@ func (m measurer) locate(at string) (stored string, ok bool) {
 }
 
 // measure returns the size of a path on this host, which is zero if the snapshot lacks the path.
-func (m measurer) measure(ctx context.Context, at string) (result.PathSize, error) {
-	size := result.PathSize{Path: strings.ToValidUTF8(at, "\uFFFD")}
+func (m measurer) measure(ctx context.Context, at string) (fsm.PathSize, error) {
+	size := fsm.PathSize{Path: strings.ToValidUTF8(at, "\uFFFD")}
 	stored, ok := m.locate(at)
 	if !ok {
 		return size, nil

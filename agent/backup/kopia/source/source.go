@@ -8,16 +8,15 @@ import (
 	"strings"
 	"time"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/exclude"
-	"bcm/agent/backup/kopia/attributes"
-	"bcm/agent/backup/kopia/probe"
-	"bcm/agent/backup/kopia/share"
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/exclude"
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
 )
 
 // Source is an opened source with its excludes.
@@ -32,7 +31,7 @@ type Source struct {
 	singleDir   bool       // the only path is a directory, which is the root of the snapshot
 	excludes    *exclude.List
 	planned     attributes.Coverage // as far as it is known before the source is read
-	view        func() *probe.View
+	view        func() *View
 	reader      *reader
 }
 
@@ -54,13 +53,13 @@ type Options struct {
 	// IsIntact reports whether the repository has all data of an object. It may be nil.
 	IsIntact func(context.Context, object.ID) bool
 
-	Share   share.Share      // nil unless the backup is divided
-	IsPart  bool             // this is not the join
-	Adopted []share.Findings // of the parts, for the join
+	Share   Share      // nil unless the backup is divided
+	IsPart  bool       // this is not the join
+	Adopted []Findings // of the parts, for the join
 }
 
 // Open opens the paths of a source, or prepares its command.
-func Open(s backup.Source, runner backup.Runner) (*Source, error) {
+func Open(s fsm.Source, runner backup.Runner) (*Source, error) {
 	if len(s.Command) > 0 {
 		return openCommand(s, runner)
 	}
@@ -70,7 +69,7 @@ func Open(s backup.Source, runner backup.Runner) (*Source, error) {
 // OpenPart opens the paths of a source for a part of a divided backup. It skips the lookups that only
 // the root of the whole backup needs. roots is the result of [Source.ExcludeRoots] on the backup's
 // own node.
-func OpenPart(s backup.Source, roots []exclude.Root) (*Source, error) { return openPaths(s, &roots) }
+func OpenPart(s fsm.Source, roots []exclude.Root) (*Source, error) { return openPaths(s, &roots) }
 
 // Begin prepares for reading the source once. It returns the root directory for kopia, and the
 // writer with which kopia has to store it.
@@ -175,7 +174,7 @@ func newVirtualRoot(entries []fs.Entry) *virtualDir {
 
 // Size counts the files of the source without reading them. It may run during the backup, with which
 // it shares the limit of operations. given is the argument of [Open].
-func (s *Source) Size(ctx context.Context, given backup.Source) (files, bytes int64, err error) {
+func (s *Source) Size(ctx context.Context, given fsm.Source) (files, bytes int64, err error) {
 	limits := s.reader.limits
 	limits.remote.enter()
 	src, err := openPaths(given, nil)

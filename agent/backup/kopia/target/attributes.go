@@ -7,9 +7,9 @@ import (
 	"os"
 	"slices"
 
-	"bcm/agent/backup/kopia/attributes"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/attributes"
 )
 
 // attributeCalls provides the system calls for setting attributes of a restored file.

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/agent/backup/kopia/attributes"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/attributes"
 )
 
 // If a target doesn't support an attribute, other users never get more rights to the restored

@@ -5,9 +5,7 @@ import (
 	"strings"
 	"sync"
 
-	"bcm/agent/backup"
 	"bcm/fsm"
-	"bcm/fsm/result"
 )
 
 // How many paths are listed for each kind of change.
@@ -19,7 +17,7 @@ const (
 // Changes collects what a restore does. It is safe for concurrent use.
 type Changes struct {
 	mu    sync.Mutex
-	kinds map[fsm.ChangeKind]*backup.Change
+	kinds map[fsm.ChangeKind]*fsm.Change
 }
 
 // Add records what was or would be done to a path, which stands for count entries. For each kind,
@@ -29,19 +27,19 @@ func (c *Changes) Add(kind fsm.ChangeKind, path string, count int64) {
 	defer c.mu.Unlock()
 
 	if c.kinds == nil {
-		c.kinds = map[fsm.ChangeKind]*backup.Change{}
+		c.kinds = map[fsm.ChangeKind]*fsm.Change{}
 	}
 
 	k := c.kinds[kind]
 	if k == nil {
-		k = &backup.Change{Kind: kind}
+		k = &fsm.Change{Kind: kind}
 		c.kinds[kind] = k
 	}
 
 	k.Count += count
 
 	limit := maxPaths
-	if kind == result.RemovedFile {
+	if kind == fsm.RemovedFile {
 		limit = maxRemovedPaths
 	}
 
@@ -53,7 +51,7 @@ func (c *Changes) Add(kind fsm.ChangeKind, path string, count int64) {
 }
 
 // Merge adds the changes that another node has collected.
-func (c *Changes) Merge(others []backup.Change) {
+func (c *Changes) Merge(others []fsm.Change) {
 	for _, change := range others {
 		count := change.Count
 		for _, path := range change.Paths {
@@ -64,11 +62,11 @@ func (c *Changes) Merge(others []backup.Change) {
 }
 
 // All returns the changes of each kind that occurred.
-func (c *Changes) All() []backup.Change {
+func (c *Changes) All() []fsm.Change {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	var found []backup.Change
+	var found []fsm.Change
 	for _, kind := range fsm.ChangeKinds() {
 		if k := c.kinds[kind]; k != nil {
 			change := *k

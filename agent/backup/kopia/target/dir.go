@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/fsm"
-
-	"golang.org/x/sys/unix"
 )
 
 // errLinkedDir refuses a partial restore into a directory that has become a symbolic link.

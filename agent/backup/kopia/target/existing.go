@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/fsm"
-
-	"golang.org/x/sys/unix"
 )
 
 // lostAndFound is the directory that a new file system may already have.

@@ -8,9 +8,9 @@ import (
 	"path"
 	"syscall"
 
-	"bcm/fsm"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/fsm"
 )
 
 // PathInTarget is a path relative to a restore's target directory: one name of a file with hard

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"bcm/agent/backup/mounttable"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/internal/mounttable"
 )
 
 // FileSystem returns the type of the target's file system, or 0 if it is unknown.

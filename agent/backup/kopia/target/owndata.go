@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"bcm/agent/folders"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/folders"
 )
 
 // ErrOwnData is returned for the data directory of a node or a storage. A restore there could

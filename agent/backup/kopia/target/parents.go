@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"bcm/agent/backup/kopia/attributes"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/attributes"
 )
 
 // Folders has the stored attributes of a target and the directories above it, by absolute path. A

@@ -8,10 +8,10 @@ import (
 	"path"
 	"strings"
 
-	"bcm/agent/backup/kopia/attributes"
-	"bcm/fsm/result"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/fsm"
 )
 
 // ExtraFileRemover removes what was added to a target after the backup. It never follows links, and
@@ -210,12 +210,12 @@ func (c *ExtraFileRemover) succeeded(rel string, err error) bool {
 }
 
 func (c *ExtraFileRemover) keep(rel string) {
-	c.Changes.Add(result.KeptFile, c.Target.DisplayPath(rel), 1)
+	c.Changes.Add(fsm.KeptFile, c.Target.DisplayPath(rel), 1)
 }
 
 func (c *ExtraFileRemover) report(all ...removal) {
 	for _, r := range all {
-		c.Changes.Add(result.RemovedFile, r.displayPath, r.entries)
+		c.Changes.Add(fsm.RemovedFile, r.displayPath, r.entries)
 	}
 }
 

@@ -12,11 +12,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/fsm"
-
-	"golang.org/x/sys/unix"
 )
 
 // coarsestTimeResolution is the precision of times on FAT, the coarsest of all file systems.
@@ -51,7 +51,7 @@ type Target struct {
 	root             *os.Root // nil if dirMissing is set
 	dir              string
 	origin           bool // files return to their original paths, which messages show in full
-	overwrite        backup.Overwrite
+	overwrite        fsm.Overwrite
 	besideStamp      string
 	exact            bool
 	dryRun           bool // nothing is written

@@ -3,9 +3,9 @@ package target
 import (
 	"os"
 
-	"bcm/agent/backup/kopia/attributes"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/attributes"
 )
 
 // copySize is the number of bytes written at once.

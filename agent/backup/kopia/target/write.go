@@ -9,9 +9,9 @@ import (
 	"path"
 	"sync/atomic"
 
-	"bcm/agent/backup"
-
 	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup"
 )
 
 // holeSize is the number of zeros that are written as a hole.

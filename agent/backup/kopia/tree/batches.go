@@ -10,11 +10,11 @@ import (
 	"strings"
 	"sync"
 
-	"bcm/agent/backup/kopia/spill"
-
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup/kopia/spill"
 )
 
 // kopia holds all entries of a directory in memory until it stores it. So it gets a huge directory

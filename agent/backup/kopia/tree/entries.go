@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"bcm/agent/backup/kopia/attributes"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup/kopia/attributes"
 )
 
 // Listing is an open directory. Its memory doesn't depend on the number of entries. It is not safe

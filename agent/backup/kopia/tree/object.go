@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"io"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/provider"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
 )
 
 // objectReader reads the text of a directory at any position. kopia keeps the block that was read

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/provider"
-
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/snapshot"
 )
 
 // StreamType is kopia's identifier at the beginning of each directory object.

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"sync"
 
-	"bcm/agent/backup/kopia/attributes"
-	"bcm/agent/backup/kopia/provider"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/object"
+
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/provider"
 )
 
 var errDirectoryFormat = errors.New("kopia uses an unknown format for directories")

@@ -9,21 +9,21 @@ import (
 	"path"
 	"slices"
 
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
-
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/snapshot"
 )
 
 const (
 	// partsPerReader is low, because each part reads the directories at its ends in all snapshots.
 	partsPerReader = 4
 	// maxShares limits the number of parts, of which there are up to twice as many.
-	maxShares = backup.MaxParts / 4
+	maxShares = fsm.MaxParts / 4
 	// maxKeySize is the greatest size of a key in JSON, so that two fit into a part.
-	maxKeySize = backup.MaxPartData / 3
+	maxKeySize = fsm.MaxPartData / 3
 )
 
 func weight(e *tree.Entry) int64 { return backup.Weight(e.TreeSize()) }

@@ -8,13 +8,14 @@ import (
 	"slices"
 	"sync"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/tree"
-	"bcm/agent/panics"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
+	"bcm/internal/panics"
 )
 
 // Phase is the phase of a verification that isn't waiting for parts.
@@ -98,7 +99,7 @@ func (c *coordinator) warn(w backup.Warning) {
 
 // readAll has all spans read: by the readers, or else by this node.
 func (c *coordinator) readAll(ctx context.Context, spans []span) error {
-	c.req.Meter.SetPhase(backup.PhaseParts)
+	c.req.Meter.SetPhase(fsm.PhaseParts)
 	accepted := c.runParts(ctx, spans)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

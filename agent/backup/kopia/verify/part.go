@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"path"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/tree"
 )
 
 // partOutcome is the Data of a part's result.

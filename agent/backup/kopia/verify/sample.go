@@ -8,10 +8,10 @@ import (
 	"math/rand/v2"
 	"sync"
 
+	"github.com/kopia/kopia/repo/object"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/tree"
-
-	"github.com/kopia/kopia/repo/object"
 )
 
 // sample chooses the chunks of large files that a verification reads. Choosing whole files would read

@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/tree"
-
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/snapshot"
 )
 
 // loadSnapshots returns the given snapshots, or all complete ones. Each has a root.

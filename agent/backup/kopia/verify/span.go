@@ -5,10 +5,10 @@ import (
 	"encoding/hex"
 	"slices"
 
-	"bcm/agent/backup/kopia/tree"
-
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup/kopia/tree"
 )
 
 // spanVersion is the version of [span] and [partOutcome] in JSON.

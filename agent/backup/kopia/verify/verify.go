@@ -10,16 +10,15 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/filedata"
-	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/backup/kopia/tree"
-	"bcm/agent/panics"
-
 	"github.com/kopia/kopia/repo"
 	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/panics"
 )
 
 // Request says what to verify.
@@ -99,8 +98,8 @@ type verification struct {
 	meter   *backup.Meter
 	seen    *objectSet // used only by the goroutine that walks the directories
 	queue   chan verifyItem
-	order   *filedata.PackOrder[verifyItem] // sorts the files for the queue
-	content *filedata.Reader
+	order   *tree.PackOrder[verifyItem] // sorts the files for the queue
+	content *tree.FileReader
 
 	knownDamage map[object.ID]error // found by the parts of a divided verification
 
@@ -133,11 +132,11 @@ func newVerification(rep repo.DirectRepository, req Request) *verification {
 		searchedDirs:   newObjectSet(),
 		dirsWithDamage: map[object.ID]bool{},
 		queue:          make(chan verifyItem, max(req.Batch, 256)),
-		content:        filedata.NewReader(rep),
+		content:        tree.NewFileReader(rep),
 		problems:       backup.WarningList{OnAdd: req.Options.Warn},
 	}
 
-	v.order = filedata.NewPackOrder(rep, req.Batch, func(_ context.Context, item verifyItem) error {
+	v.order = tree.NewPackOrder(rep, req.Batch, func(_ context.Context, item verifyItem) error {
 		v.queue <- item
 		return nil
 	})

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // Folder is the folder below the prefix that holds the check's objects.
@@ -21,7 +21,7 @@ const maxSkew = 5 * time.Minute
 
 // Options say what the storage needs from the bucket.
 type Options struct {
-	Lock    bucket.LockMode
+	Lock    fsm.LockMode
 	LockFor time.Duration
 
 	// Patience applies to all requests. If it is zero, a dead or silent endpoint fails the check
@@ -39,7 +39,7 @@ var (
 // read-only.
 func Run(ctx context.Context, client *s3.Client, options Options) Result {
 	c := &checker{
-		client:  client.WithCapabilities(bucket.Capabilities{}),
+		client:  client.WithCapabilities(fsm.BucketCapabilities{}),
 		options: options,
 		result:  Result{At: time.Now(), Capabilities: client.Capabilities()},
 	}
@@ -102,7 +102,7 @@ func (c *checker) checkClock() {
 }
 
 func (c *checker) listLeftovers(ctx context.Context) {
-	versioned := c.client.WithCapabilities(bucket.Capabilities{Versions: true})
+	versioned := c.client.WithCapabilities(fsm.BucketCapabilities{Versions: true})
 	versions, err := firstEntries(versioned.ListVersions(ctx, Folder))
 
 	switch {
@@ -117,7 +117,7 @@ func (c *checker) listLeftovers(ctx context.Context) {
 
 	// Until a probe knows better: listing versions does no harm in a bucket without them, and finds
 	// the blobs that delete markers hide.
-	if err == nil && c.result.Capabilities == (bucket.Capabilities{}) {
+	if err == nil && c.result.Capabilities == (fsm.BucketCapabilities{}) {
 		c.result.Capabilities.Versions = true
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/backoff"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
+	"bcm/internal/backoff"
 )
 
 const (
@@ -103,16 +103,16 @@ func (c *checker) describeLock() {
 	period := c.options.LockFor
 
 	switch {
-	case c.options.Lock == bucket.NoLock:
+	case c.options.Lock == fsm.NoLock:
 	case period < day:
 		c.note("lock_for is only %v, which is for trials: the locks end during any longer outage of this node, "+
 			"and renewing them takes many requests", period)
-	case c.options.Lock == bucket.Compliance:
+	case c.options.Lock == fsm.ComplianceLock:
 		c.note("nobody can delete stored data before its lock of %.4g days ends, not even the owner of the account",
 			period.Hours()/24)
 	}
 
-	if c.options.Lock == bucket.Governance {
+	if c.options.Lock == fsm.GovernanceLock {
 		c.note("accounts with the right s3:BypassGovernanceRetention can delete locked data; " +
 			"lock: compliance prevents that")
 	}

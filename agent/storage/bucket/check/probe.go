@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 var probeData = []byte("bcm stored this object to check the bucket. You may delete it.\n")
@@ -19,7 +19,7 @@ type probe struct {
 	*checker
 
 	key    string
-	found  bucket.Capabilities
+	found  fsm.BucketCapabilities
 	stored []s3.Object // the unlocked versions, oldest first
 }
 
@@ -36,7 +36,7 @@ func (c *checker) probe(ctx context.Context) {
 
 	p.removeOwn(ctx)
 
-	if len(c.result.Problems) == 0 && c.options.Lock != bucket.NoLock {
+	if len(c.result.Problems) == 0 && c.options.Lock != fsm.NoLock {
 		p.tryLock(ctx)
 	}
 
@@ -47,7 +47,7 @@ func (c *checker) probe(ctx context.Context) {
 }
 
 // put stores the probe with some features, and remembers it for removal.
-func (p *probe) put(ctx context.Context, features bucket.Capabilities, upload s3.Upload) error {
+func (p *probe) put(ctx context.Context, features fsm.BucketCapabilities, upload s3.Upload) error {
 	object, err := p.client.WithCapabilities(features).Put(ctx, upload)
 	if err == nil {
 		p.stored = append(p.stored, object)
@@ -57,7 +57,7 @@ func (p *probe) put(ctx context.Context, features bucket.Capabilities, upload s3
 }
 
 // try is put for optional features. It records only failures that say nothing about the feature.
-func (p *probe) try(ctx context.Context, features bucket.Capabilities, upload s3.Upload) error {
+func (p *probe) try(ctx context.Context, features fsm.BucketCapabilities, upload s3.Upload) error {
 	err := p.put(ctx, features, upload)
 	if err != nil && !isHidden(err) {
 		p.failed(err, ReadOnly, "store objects", "s3:PutObject")
@@ -69,7 +69,7 @@ func (p *probe) try(ctx context.Context, features bucket.Capabilities, upload s3
 func (p *probe) upload() s3.Upload { return s3.NewUpload(p.key, probeData) }
 
 func (p *probe) write(ctx context.Context) {
-	if err := p.put(ctx, bucket.Capabilities{}, p.upload()); err != nil {
+	if err := p.put(ctx, fsm.BucketCapabilities{}, p.upload()); err != nil {
 		p.failed(err, ReadOnly, "store objects", "s3:PutObject")
 		return
 	}
@@ -97,7 +97,7 @@ func (p *probe) read(ctx context.Context) {
 	case !bytes.Equal(data, probeData) || object.SHA256 != p.stored[0].SHA256:
 		p.problem(Unsafe, "the server doesn't return objects and their metadata as they were stored; "+
 			"check the proxies in front of it")
-	case object.Lock.Mode != bucket.NoLock:
+	case object.Lock.Mode != fsm.NoLock:
 		p.defaultRetention()
 	}
 
@@ -115,7 +115,7 @@ func (p *probe) read(ctx context.Context) {
 }
 
 func (p *probe) tryChecksum(ctx context.Context) {
-	features := bucket.Capabilities{SHA256: true}
+	features := fsm.BucketCapabilities{SHA256: true}
 
 	wrong := p.upload()
 	wrong.SHA256[0] ^= 1
@@ -129,7 +129,7 @@ func (p *probe) tryCreate(ctx context.Context) {
 	upload := p.upload()
 	upload.IfAbsent = true
 
-	err := p.try(ctx, bucket.Capabilities{ConditionalCreate: true}, upload)
+	err := p.try(ctx, fsm.BucketCapabilities{ConditionalCreate: true}, upload)
 	p.found.ConditionalCreate = errors.Is(err, s3.ErrExists)
 }
 
@@ -137,7 +137,7 @@ func (p *probe) tryReplace(ctx context.Context) {
 	upload := p.upload()
 	upload.IfMatch = strings.Repeat("0", 32)
 
-	features := bucket.Capabilities{ConditionalReplace: true}
+	features := fsm.BucketCapabilities{ConditionalReplace: true}
 	if !errors.Is(p.try(ctx, features, upload), s3.ErrExists) {
 		return
 	}

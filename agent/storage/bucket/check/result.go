@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 	"bcm/fsm/table"
 )
 
@@ -31,7 +31,7 @@ type Problem struct {
 type Result struct {
 	At time.Time
 	// Capabilities are those that the client had before, if a problem ended the check early.
-	Capabilities bucket.Capabilities
+	Capabilities fsm.BucketCapabilities
 	Problems     []Problem
 	Notes        []string // limits that don't prevent backups
 }
@@ -54,8 +54,8 @@ func (r Result) Err() error {
 }
 
 // Report returns the result as the storage reports it to the cluster.
-func (r Result) Report() bucket.Check {
-	report := bucket.Check{At: table.At(r.At), Capabilities: r.Capabilities}
+func (r Result) Report() fsm.BucketCheck {
+	report := fsm.BucketCheck{At: table.At(r.At), Capabilities: r.Capabilities}
 	for _, problem := range r.Problems {
 		report.Problems = append(report.Problems, problem.Text)
 	}

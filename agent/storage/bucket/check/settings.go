@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // isHidden reports whether the server works, but doesn't show a setting.
@@ -30,9 +30,9 @@ func (c *checker) checkLockSettings(ctx context.Context) {
 		c.failed(err, Unusable, action, right)
 	case settings.DefaultDays > 0:
 		c.defaultRetention()
-	case !settings.Enabled && c.options.Lock != bucket.NoLock:
+	case !settings.Enabled && c.options.Lock != fsm.NoLock:
 		c.lacksLock("it is not enabled")
-	case settings.Enabled && c.options.Lock == bucket.NoLock:
+	case settings.Enabled && c.options.Lock == fsm.NoLock:
 		c.note("the bucket has object lock, but the storage doesn't use it; set lock to protect the backups")
 	}
 
@@ -97,7 +97,7 @@ func (c *checker) checkRule(rule s3.LifecycleRule) {
 	case archive >= 0:
 		c.problem(Unsafe, "the lifecycle rule %q moves objects in %s to the archive class %s, "+
 			"where they can't be read; %s", rule.ID, c.place(), rule.Transitions[archive], removeRule)
-	case rule.DeletesNoncurrent && c.options.Lock == bucket.NoLock:
+	case rule.DeletesNoncurrent && c.options.Lock == fsm.NoLock:
 		c.problem(Unsafe, "the lifecycle rule %q deletes noncurrent versions in %s, "+
 			"which would destroy backups that somebody has overwritten or hidden; %s", rule.ID, c.place(), removeRule)
 	case rule.Unknown != "":

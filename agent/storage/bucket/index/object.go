@@ -8,7 +8,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"bcm/agent/storage/blob"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // Object is one version of a blob in the bucket.
@@ -26,7 +26,7 @@ type Object struct {
 	// Unverified is set while Sum and Created are known only from a copy of the index.
 	Unverified bool
 
-	Mode        bucket.LockMode
+	Mode        fsm.LockMode
 	LockedUntil time.Time // by the bucket's clock; zero without a lock
 	Lost        string    // why the object can't be served; empty if it can
 
@@ -42,9 +42,6 @@ type Period struct {
 	From  int64 `cbor:"1,keyasint"`
 	Until int64 `cbor:"2,keyasint"`
 }
-
-// KeyName is the name of a repository's key file.
-const KeyName = blob.KeyName
 
 // Reasons why an object is lost that say nothing against its content. They are stored.
 const (
@@ -130,18 +127,18 @@ func (o Object) AsOf(at time.Time) (blob.Info, bool) {
 // record is the stored form of an [Object], without the parts of its key. Times are nanoseconds
 // since 1970.
 type record struct {
-	Size        int64           `cbor:"1,keyasint"`
-	Sum         [32]byte        `cbor:"2,keyasint"`
-	Created     int64           `cbor:"3,keyasint"`
-	LockedUntil int64           `cbor:"4,keyasint,omitempty"`
-	Lost        string          `cbor:"5,keyasint,omitempty"`
-	Deleted     int64           `cbor:"6,keyasint,omitempty"`
-	Discarded   bool            `cbor:"7,keyasint,omitempty"`
-	Earlier     []Period        `cbor:"8,keyasint,omitempty"`
-	ETag        string          `cbor:"9,keyasint,omitempty"`
-	Arrived     int64           `cbor:"10,keyasint,omitempty"`
-	Unverified  bool            `cbor:"11,keyasint,omitempty"`
-	Mode        bucket.LockMode `cbor:"12,keyasint,omitempty"`
+	Size        int64        `cbor:"1,keyasint"`
+	Sum         [32]byte     `cbor:"2,keyasint"`
+	Created     int64        `cbor:"3,keyasint"`
+	LockedUntil int64        `cbor:"4,keyasint,omitempty"`
+	Lost        string       `cbor:"5,keyasint,omitempty"`
+	Deleted     int64        `cbor:"6,keyasint,omitempty"`
+	Discarded   bool         `cbor:"7,keyasint,omitempty"`
+	Earlier     []Period     `cbor:"8,keyasint,omitempty"`
+	ETag        string       `cbor:"9,keyasint,omitempty"`
+	Arrived     int64        `cbor:"10,keyasint,omitempty"`
+	Unverified  bool         `cbor:"11,keyasint,omitempty"`
+	Mode        fsm.LockMode `cbor:"12,keyasint,omitempty"`
 }
 
 func (o Object) encode() ([]byte, error) {

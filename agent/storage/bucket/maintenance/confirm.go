@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/agent/storage/blob"
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 )
@@ -95,7 +96,7 @@ func (w *Worker) Confirm(ctx context.Context, ns string, proof bool) error {
 // hasSample reports whether the bucket has the key file of a namespace, or the first pack of a volume.
 // These are old, so a bucket that was emptied at any time lacks them.
 func (w *Worker) hasSample(ctx context.Context, ns string) (bool, error) {
-	for _, prefix := range []string{index.KeyName, "p", ""} {
+	for _, prefix := range []string{blob.KeyName, "p", ""} {
 		for o, err := range w.index.All(ns, prefix) {
 			if err != nil {
 				return false, err

@@ -5,14 +5,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/blob"
 	"bcm/agent/storage/bucket/s3"
 )
 
 func TestProofCostsOneRequest(t *testing.T) {
 	for _, packs := range []int{3, objectsPerPage} {
 		withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
-			names := append([]string{index.KeyName}, packNames(packs)...)
+			names := append([]string{blob.KeyName}, packNames(packs)...)
 			n.put(names...)
 			b.forgetRequests()
 

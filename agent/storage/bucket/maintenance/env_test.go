@@ -17,9 +17,8 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/bucket/index"
-	"bcm/agent/storage/bucket/indexcopy"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 const (
@@ -41,7 +40,7 @@ type node struct {
 
 // locked returns the configuration of a node with compliance locks.
 func locked(client Client) Config {
-	return Config{Client: client, Mode: bucket.Compliance, Period: period}
+	return Config{Client: client, Mode: fsm.ComplianceLock, Period: period}
 }
 
 // withOwner runs a test in a bubble, with a new bucket that has locks, and its owner.
@@ -158,7 +157,7 @@ func (n *node) upload(o index.Object, content string) index.Object {
 	upload := s3.NewUpload(o.Key(), []byte(content))
 	upload.Metadata = o.Metadata()
 
-	if n.cfg.Mode != bucket.NoLock && index.NeedsLock(o.Name) {
+	if n.cfg.Mode != fsm.NoLock && index.NeedsLock(o.Name) {
 		upload.Lock = s3.Lock{Mode: n.cfg.Mode, Until: n.client.Now().Add(n.cfg.Period)}
 	}
 
@@ -308,7 +307,7 @@ func (n *node) forgeCopy(change func(*index.Object)) {
 	n.t.Helper()
 
 	var data bytes.Buffer
-	writer, err := indexcopy.NewWriter(&data, bucket.Tampering{})
+	writer, err := index.NewSnapshotWriter(&data, fsm.Tampering{})
 	noError(n.t, err)
 
 	for o, err := range n.index.All("", "") {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // The kinds of requests to a fake bucket.
@@ -59,8 +59,8 @@ func newFakeBucket(hasVersions bool) *fakeBucket {
 	return &fakeBucket{hasVersions: hasVersions, objects: map[string][]*fakeVersion{}}
 }
 
-func (b *fakeBucket) Capabilities() bucket.Capabilities {
-	return bucket.Capabilities{Versions: b.hasVersions}
+func (b *fakeBucket) Capabilities() fsm.BucketCapabilities {
+	return fsm.BucketCapabilities{Versions: b.hasVersions}
 }
 
 func (b *fakeBucket) Now() time.Time { return time.Now().Add(b.skew) }
@@ -259,7 +259,7 @@ func (b *fakeBucket) ExtendLock(_ context.Context, key, versionID string, lock s
 		return err
 	}
 
-	keepsMode := v.Lock.Until.After(b.Now()) || b.modesAreFinal && v.Lock.Mode != bucket.NoLock
+	keepsMode := v.Lock.Until.After(b.Now()) || b.modesAreFinal && v.Lock.Mode != fsm.NoLock
 	if keepsMode && lock.Mode != v.Lock.Mode || lock.Until.Before(v.Lock.Until) {
 		return &s3.Error{Kind: s3.ErrLocked, Key: key}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // nullVersion names the version of an object that was stored while the bucket had no versions.
@@ -28,7 +28,7 @@ type history struct {
 // hasVersions reports whether the bucket must be listed with its versions. The capabilities alone
 // don't tell: they are empty after a failed check, and versioning can be suspended.
 func (w *Worker) hasVersions() bool {
-	if w.client.Capabilities().Versions || w.cfg.Mode != bucket.NoLock {
+	if w.client.Capabilities().Versions || w.cfg.Mode != fsm.NoLock {
 		return true
 	}
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 	"bcm/fsm/table"
 )
 
@@ -21,16 +21,16 @@ type renewalStatus struct {
 }
 
 // Locks returns the state of the locks of all blobs in use.
-func (w *Worker) Locks() bucket.Locks {
-	if w.cfg.Mode == bucket.NoLock {
-		return bucket.Locks{}
+func (w *Worker) Locks() fsm.BucketLocks {
+	if w.cfg.Mode == fsm.NoLock {
+		return fsm.BucketLocks{}
 	}
 
 	w.renewal.mu.Lock()
 	status := w.renewal.status
 	w.renewal.mu.Unlock()
 
-	locks := bucket.Locks{
+	locks := fsm.BucketLocks{
 		Mode:      w.cfg.Mode,
 		Period:    w.cfg.Period,
 		Unlocked:  status.expired,

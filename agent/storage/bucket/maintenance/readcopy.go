@@ -11,9 +11,8 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/index"
-	"bcm/agent/storage/bucket/indexcopy"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // These limits keep a forged copy from exhausting the node.
@@ -31,7 +30,7 @@ type copyCursor struct {
 	modified time.Time
 
 	file      *os.File
-	reader    *indexcopy.Reader
+	reader    *index.SnapshotReader
 	next      *index.Object
 	remaining int64 // the number of objects that the copy can still plausibly have
 
@@ -97,8 +96,8 @@ func (c *copyCursor) open(ctx context.Context, listed s3.Object) (err error) {
 		return err
 	}
 
-	c.reader, err = indexcopy.NewReader(io.NewSectionReader(c.file, 0, listed.Size))
-	if err != nil && !errors.Is(err, indexcopy.ErrNewer) {
+	c.reader, err = index.NewSnapshotReader(io.NewSectionReader(c.file, 0, listed.Size))
+	if err != nil && !errors.Is(err, index.ErrNewerSnapshot) {
 		c.worker.findings.add(copyKey, notOurs)
 	}
 
@@ -224,7 +223,7 @@ func (c *copyCursor) distrust(claimed index.Object, arrived time.Time) index.Obj
 		Unverified: true,
 	}
 
-	if claimed.Mode == bucket.Governance || claimed.Mode == bucket.Compliance {
+	if claimed.Mode == fsm.GovernanceLock || claimed.Mode == fsm.ComplianceLock {
 		o.Mode, o.LockedUntil = claimed.Mode, claimed.LockedUntil
 		if latest := c.modified.Add(c.worker.cfg.Period + clockTolerance); o.LockedUntil.After(latest) {
 			o.LockedUntil = latest

@@ -8,7 +8,7 @@ import (
 
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 func TestRebuild(t *testing.T) {
@@ -117,7 +117,7 @@ func TestForgedCopies(t *testing.T) {
 		"other version":  func(o *index.Object) { o.Version = "foreign" },
 		"stored later":   func(o *index.Object) { o.Created, o.Arrived = time.Now().Add(day), time.Now().Add(day) },
 		"locked longer":  func(o *index.Object) { o.LockedUntil = time.Now().Add(1000 * day) },
-		"other mode":     func(o *index.Object) { o.Mode = bucket.Governance },
+		"other mode":     func(o *index.Object) { o.Mode = fsm.GovernanceLock },
 	}
 
 	for name, forge := range forgeries {
@@ -138,7 +138,7 @@ func TestForgedCopies(t *testing.T) {
 
 				rebuilt.run()
 				time.Sleep(period / 6)
-				wantLocks(t, b, blobs, bucket.Compliance, period/2)
+				wantLocks(t, b, blobs, fsm.ComplianceLock, period/2)
 				rebuilt.wantServed(packNames(5)...)
 			})
 		})

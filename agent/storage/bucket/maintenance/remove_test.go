@@ -6,20 +6,20 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 func TestRemovalWaitsForKeepingAndLock(t *testing.T) {
 	tests := []struct {
 		name        string
-		mode        bucket.LockMode
+		mode        fsm.LockMode
 		hasVersions bool
 		keep, want  time.Duration
 	}{
-		{"the lock is longer", bucket.Compliance, true, period / 4, period},
-		{"keeping is longer", bucket.Compliance, true, period * 3 / 2, period * 3 / 2},
-		{"no lock", bucket.NoLock, true, period / 4, period / 4},
-		{"no versions", bucket.NoLock, false, period / 4, period / 4},
+		{"the lock is longer", fsm.ComplianceLock, true, period / 4, period},
+		{"keeping is longer", fsm.ComplianceLock, true, period * 3 / 2, period * 3 / 2},
+		{"no lock", fsm.NoLock, true, period / 4, period / 4},
+		{"no versions", fsm.NoLock, false, period / 4, period / 4},
 	}
 
 	for _, test := range tests {
@@ -83,7 +83,7 @@ func TestSpaceThatWaitsForLocks(t *testing.T) {
 func TestRemovalLearnsOfLongerLock(t *testing.T) {
 	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
 		n.put("p1")
-		longer := s3.Lock{Mode: bucket.Compliance, Until: time.Now().Add(2 * period)}
+		longer := s3.Lock{Mode: fsm.ComplianceLock, Until: time.Now().Add(2 * period)}
 		noError(t, b.ExtendLock(t.Context(), blobs+"p1", "", longer))
 		n.delete("p1")
 		n.run()

@@ -9,7 +9,7 @@ import (
 
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // renewal is what the passes of the renewal remember.
@@ -52,7 +52,7 @@ func (w *Worker) isDue(id uint64, end, now time.Time) bool {
 // Renew extends the locks that are due, and sets those that are missing or have ended. A failure for
 // one blob doesn't stop the others; a later pass tries it again.
 func (w *Worker) Renew(ctx context.Context) error {
-	if w.cfg.Mode == bucket.NoLock {
+	if w.cfg.Mode == fsm.NoLock {
 		return nil
 	}
 	if !w.mayChange() {
@@ -142,9 +142,9 @@ func (w *Worker) isGone(ctx context.Context, o index.Object) bool {
 
 // extend locks a version for the whole period. If the bucket refuses because of the lock that the
 // version has, extend returns that one: it is long enough, or has another mode and must end first.
-func (w *Worker) extend(ctx context.Context, key, version string, mode bucket.LockMode) (s3.Lock, error) {
+func (w *Worker) extend(ctx context.Context, key, version string, mode fsm.LockMode) (s3.Lock, error) {
 	now, modesAreFinal := w.client.Now(), w.readState().ModesAreFinal
-	if !modesAreFinal || mode == bucket.NoLock {
+	if !modesAreFinal || mode == fsm.NoLock {
 		mode = w.cfg.Mode
 	}
 
@@ -160,7 +160,7 @@ func (w *Worker) extend(ctx context.Context, key, version string, mode bucket.Lo
 	switch left := actual.Until.Sub(now); {
 	case readErr == nil && left > w.cfg.Period/2:
 		return actual, nil
-	case readErr != nil || actual.Mode == mode || actual.Mode == bucket.NoLock:
+	case readErr != nil || actual.Mode == mode || actual.Mode == fsm.NoLock:
 		return s3.Lock{}, err
 	case !modesAreFinal && left > -clockTolerance:
 		return actual, nil

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // wantLocks checks that each version below a prefix has the mode, and at least a time left.
-func wantLocks(t *testing.T, b *fakeBucket, prefix string, mode bucket.LockMode, least time.Duration) {
+func wantLocks(t *testing.T, b *fakeBucket, prefix string, mode fsm.LockMode, least time.Duration) {
 	t.Helper()
 	for _, v := range b.versions(prefix) {
 		left := v.Lock.Until.Sub(b.Now())
@@ -51,8 +51,8 @@ func testRenewal(t *testing.T, skew time.Duration) {
 
 	for range 10 {
 		time.Sleep(period / 10)
-		wantLocks(t, b, blobs+"p", bucket.Compliance, period*3/10)
-		wantLocks(t, b, storeKey, bucket.Compliance, period*3/10)
+		wantLocks(t, b, blobs+"p", fsm.ComplianceLock, period*3/10)
+		wantLocks(t, b, storeKey, fsm.ComplianceLock, period*3/10)
 	}
 
 	perMinute := map[time.Time]int{}
@@ -103,7 +103,7 @@ func TestOnlyTheOwnerChangesTheBucket(t *testing.T) {
 		// The lock has ended, and is set again.
 		n.owner.Store(true)
 		time.Sleep(2 * time.Second)
-		wantLocks(t, b, blobs, bucket.Compliance, period-time.Minute)
+		wantLocks(t, b, blobs, fsm.ComplianceLock, period-time.Minute)
 		wantVersions(t, b, blobs, 1)
 	})
 }
@@ -117,7 +117,7 @@ func TestRenewalNamesTheVersion(t *testing.T) {
 		noError(t, n.Renew(t.Context()))
 
 		got := b.versions(blobs)
-		if got[0].Lock.Mode != bucket.NoLock || !got[1].Lock.Until.Equal(time.Now().Add(period)) {
+		if got[0].Lock.Mode != fsm.NoLock || !got[1].Lock.Until.Equal(time.Now().Add(period)) {
 			t.Errorf("got %v for the foreign version and %v for the blob, want only the blob locked",
 				got[0].Lock, got[1].Lock)
 		}
@@ -135,7 +135,7 @@ func TestFailedRenewalsStopNoOthers(t *testing.T) {
 		time.Sleep(period * 2 / 3)
 		n.run()
 		time.Sleep(3 * time.Minute)
-		wantLocks(t, b, blobs+"q", bucket.Compliance, period*9/10)
+		wantLocks(t, b, blobs+"q", fsm.ComplianceLock, period*9/10)
 
 		got := n.Locks()
 		if !strings.Contains(got.Failure, "150 of the locks") || time.Until(got.FirstEnd.Time()) > period/3 {
@@ -149,7 +149,7 @@ func TestFailedRenewalsStopNoOthers(t *testing.T) {
 
 		b.setRefusal(nil)
 		time.Sleep(3 * time.Minute)
-		wantLocks(t, b, blobs, bucket.Compliance, period/2)
+		wantLocks(t, b, blobs, fsm.ComplianceLock, period/2)
 
 		got = n.Locks()
 		if got.Failure != "" || got.Unlocked != 0 {
@@ -176,7 +176,7 @@ func TestRenewalConfirmsALoss(t *testing.T) {
 
 func TestChangedLockSettings(t *testing.T) {
 	type setting struct {
-		mode   bucket.LockMode
+		mode   fsm.LockMode
 		period time.Duration
 	}
 
@@ -186,11 +186,11 @@ func TestChangedLockSettings(t *testing.T) {
 		doneAfter     time.Duration // when all blobs have the new lock
 		extensions    int           // requests for each blob until then
 	}{
-		{"switched on", setting{}, setting{bucket.Compliance, period}, time.Second, 1},
-		{"longer", setting{bucket.Compliance, period / 4}, setting{bucket.Compliance, period}, time.Second, 1},
-		{"shorter", setting{bucket.Compliance, 2 * period}, setting{bucket.Compliance, period}, period * 17 / 10, 1},
-		{"stricter", setting{bucket.Governance, period}, setting{bucket.Compliance, period}, period + time.Second, 2},
-		{"weaker", setting{bucket.Compliance, period}, setting{bucket.Governance, period}, period + time.Second, 2},
+		{"switched on", setting{}, setting{fsm.ComplianceLock, period}, time.Second, 1},
+		{"longer", setting{fsm.ComplianceLock, period / 4}, setting{fsm.ComplianceLock, period}, time.Second, 1},
+		{"shorter", setting{fsm.ComplianceLock, 2 * period}, setting{fsm.ComplianceLock, period}, period * 17 / 10, 1},
+		{"stricter", setting{fsm.GovernanceLock, period}, setting{fsm.ComplianceLock, period}, period + time.Second, 2},
+		{"weaker", setting{fsm.ComplianceLock, period}, setting{fsm.GovernanceLock, period}, period + time.Second, 2},
 	}
 
 	for _, test := range tests {
@@ -224,12 +224,12 @@ func TestBucketThatNeverChangesAMode(t *testing.T) {
 	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
 		b.modesAreFinal = true
 		n.put("p1", "p2")
-		n.cfg.Mode = bucket.Governance
+		n.cfg.Mode = fsm.GovernanceLock
 		n.restart()
 		n.run()
 
 		time.Sleep(period + 5*time.Second)
-		wantLocks(t, b, blobs, bucket.Compliance, period*9/10)
+		wantLocks(t, b, blobs, fsm.ComplianceLock, period*9/10)
 
 		// The locks don't end a second time.
 		n.restart()
@@ -237,7 +237,7 @@ func TestBucketThatNeverChangesAMode(t *testing.T) {
 		b.forgetRequests()
 
 		time.Sleep(period * 7 / 10)
-		wantLocks(t, b, blobs, bucket.Compliance, period*3/4)
+		wantLocks(t, b, blobs, fsm.ComplianceLock, period*3/4)
 		wantRequests(t, b, extendRequest, blobs, 2)
 	})
 }
@@ -246,7 +246,7 @@ func TestLockSwitchedOff(t *testing.T) {
 	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
 		n.put("p1", "p2")
 		n.delete("p2")
-		n.cfg.Mode = bucket.NoLock
+		n.cfg.Mode = fsm.NoLock
 		n.restart()
 		n.run()
 
@@ -264,7 +264,7 @@ func TestRevivedBlobIsLockedAtOnce(t *testing.T) {
 		time.Sleep(period - time.Minute)
 
 		n.revive("p1")
-		wantLocks(t, b, blobs, bucket.Compliance, period)
+		wantLocks(t, b, blobs, fsm.ComplianceLock, period)
 		wantVersions(t, b, sessionKey, 1)
 	})
 }
@@ -281,7 +281,7 @@ func TestIntervals(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		n := openNode(t, Config{Client: newFakeBucket(true), Mode: bucket.Compliance, Period: test.period})
+		n := openNode(t, Config{Client: newFakeBucket(true), Mode: fsm.ComplianceLock, Period: test.period})
 		n.put(packNames(test.objects)...)
 
 		got := []time.Duration{n.renewalInterval(), n.comparisonInterval()}

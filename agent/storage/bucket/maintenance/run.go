@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"bcm/backoff"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
+	"bcm/internal/backoff"
 )
 
 const (
@@ -43,7 +43,7 @@ func (w *Worker) Run(ctx context.Context) {
 		{"index copy", w.saveCopyIfDue, w.pollInterval},
 		{"findings", func(context.Context) error { return w.findings.save() }, w.pollInterval},
 	}
-	if w.cfg.Mode != bucket.NoLock {
+	if w.cfg.Mode != fsm.NoLock {
 		jobs = append(jobs,
 			job{"renewal", w.Renew, w.renewalInterval},
 			job{"verification", w.verifyDue, w.retryInterval})

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/index"
-	"bcm/agent/storage/bucket/indexcopy"
 	"bcm/agent/storage/bucket/s3"
 )
 
@@ -132,7 +131,7 @@ func (w *Worker) saveCopy(ctx context.Context) (omitted map[uint64]bool, err err
 
 // writeCopy writes the objects that aren't deleted, and returns the fingerprints of the others.
 func (w *Worker) writeCopy(out io.Writer) (digest []byte, omitted map[uint64]bool, err error) {
-	writer, err := indexcopy.NewWriter(out, w.Tampering())
+	writer, err := index.NewSnapshotWriter(out, w.Tampering())
 	if err != nil {
 		return nil, nil, err
 	}

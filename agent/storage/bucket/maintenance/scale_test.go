@@ -17,8 +17,8 @@ import (
 
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
-	"bcm/testenv/s3server"
+	"bcm/fsm"
+	"bcm/internal/testenv/s3server"
 )
 
 // generatedBucket has any number of packs without storing them.
@@ -41,7 +41,7 @@ func (b *generatedBucket) pack(number int) s3.Object {
 		Size:      20 << 20,
 		Modified:  created,
 		SHA256:    sha256.Sum256(sum[2:]),
-		Lock:      s3.Lock{Mode: bucket.Compliance, Until: created.Add(30 * day)},
+		Lock:      s3.Lock{Mode: fsm.ComplianceLock, Until: created.Add(30 * day)},
 	}
 }
 
@@ -84,12 +84,12 @@ func BenchmarkLargeStore(b *testing.B) {
 // BenchmarkStoreOnServer does the same with real objects on MinIO, and counts all requests.
 func BenchmarkStoreOnServer(b *testing.B) {
 	direct := s3server.NewBucket(b, s3server.Locking)
-	writer := openNode(b, Config{Client: direct.Client(b, "bcm/"), Mode: bucket.Compliance, Period: 30 * day})
+	writer := openNode(b, Config{Client: direct.Client(b, "bcm/"), Mode: fsm.ComplianceLock, Period: 30 * day})
 	writer.put(packNames(b.N)...)
 
 	proxy := direct.Proxy(b)
 	client := proxy.Bucket.Client(b, "bcm/")
-	client.SetCapabilities(bucket.Capabilities{Versions: true})
+	client.SetCapabilities(fsm.BucketCapabilities{Versions: true})
 
 	measureSteps(b, client, func() any {
 		defer proxy.Reset()
@@ -115,7 +115,7 @@ func measureSteps(b *testing.B, client Client, requests func() any) {
 
 	var n *node
 	measure("rebuild without a copy", func() {
-		n = openNode(b, Config{Client: client, Mode: bucket.Compliance, Period: 30 * day})
+		n = openNode(b, Config{Client: client, Mode: fsm.ComplianceLock, Period: 30 * day})
 	})
 	measure("takeover with a comparison", n.takeOver)
 	measure("copy", func() { noError(b, n.SaveCopy(b.Context())) })

@@ -266,7 +266,7 @@ func (w *Worker) GiveUp(ctx context.Context, ns string, names []string, t backen
 
 func (w *Worker) giveUp(ctx context.Context, ns, name string, t backend.Throttle) (gone bool, err error) {
 	o, found, err := w.index.Current(ns, name)
-	if err != nil || !found || o.Lost == "" || name == index.KeyName {
+	if err != nil || !found || o.Lost == "" || name == blob.KeyName {
 		return false, err
 	}
 

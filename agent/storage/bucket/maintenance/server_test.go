@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
-	"bcm/testenv"
-	"bcm/testenv/s3server"
+	"bcm/fsm"
+	"bcm/internal/testenv"
+	"bcm/internal/testenv/s3server"
 )
 
 func eventually(t *testing.T, want string, done func() bool) {
@@ -32,11 +32,11 @@ func TestLocksOnRealServers(t *testing.T) {
 		b := server.NewBucket(t, s3server.Locking)
 		proxy := b.Writer(t).Proxy(t)
 		client := proxy.Bucket.Client(t, "bcm/")
-		client.SetCapabilities(bucket.Capabilities{Versions: true, ObjectLock: true})
+		client.SetCapabilities(fsm.BucketCapabilities{Versions: true, ObjectLock: true})
 
-		n := startOwner(t, Config{Client: client, Mode: bucket.Governance, Period: period})
+		n := startOwner(t, Config{Client: client, Mode: fsm.GovernanceLock, Period: period})
 		n.put("p1")
-		n.cfg.Mode = bucket.Compliance
+		n.cfg.Mode = fsm.ComplianceLock
 		n.restart()
 
 		n.put("p2", "p3", "p4")
@@ -60,9 +60,9 @@ func TestLocksOnRealServers(t *testing.T) {
 		for _, name := range []string{"p1", "p2", "p3"} {
 			o := n.object(name)
 			got, err := client.GetLock(t.Context(), o.Key(), o.Version)
-			want := s3.Lock{Mode: bucket.Compliance, Until: o.LockedUntil.UTC()}
+			want := s3.Lock{Mode: fsm.ComplianceLock, Until: o.LockedUntil.UTC()}
 			if name == "p1" && server.Kind == s3server.Versitygw {
-				want.Mode = bucket.Governance
+				want.Mode = fsm.GovernanceLock
 			}
 
 			if err != nil || got != want {
@@ -90,7 +90,7 @@ func TestMaintenanceThroughFaultyProxy(t *testing.T) {
 
 	proxy := s3server.NewBucket(t, s3server.Locking).Proxy(t)
 	client := proxy.Bucket.Client(t, "bcm/")
-	client.SetCapabilities(bucket.Capabilities{Versions: true, ObjectLock: true})
+	client.SetCapabilities(fsm.BucketCapabilities{Versions: true, ObjectLock: true})
 
 	n := startOwner(t, locked(client))
 	n.put(packNames(20)...)

@@ -9,7 +9,7 @@ import (
 
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 const (
@@ -146,7 +146,7 @@ func (w *Worker) Reviving(ctx context.Context, o index.Object) (index.Object, er
 	err := w.replaceSession(ctx)
 	w.session.mu.Unlock()
 
-	needsLock := w.cfg.Mode != bucket.NoLock && index.NeedsLock(o.Name)
+	needsLock := w.cfg.Mode != fsm.NoLock && index.NeedsLock(o.Name)
 	if err != nil || !needsLock || o.LockedUntil.Sub(w.client.Now()) > w.cfg.Period/2 {
 		return o, err
 	}

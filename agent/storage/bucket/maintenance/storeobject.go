@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // storeKey is the object that identifies the store. It is locked like a blob.
@@ -44,7 +44,7 @@ func (w *Worker) renewStore(ctx context.Context) error {
 	case err != nil:
 		next.retryAt = now.Add(w.retryInterval())
 		w.renewal.store = s3.Object{}
-	case lock.Mode == bucket.NoLock:
+	case lock.Mode == fsm.NoLock:
 		next.retryAt = now.Add(w.cfg.Period / 4) // the bucket has no such object
 	case !mustEndFirst:
 		next.retryAt = lock.Until.Add(-w.cfg.Period / 2)

@@ -10,7 +10,7 @@ import (
 
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 	"bcm/fsm/table"
 )
 
@@ -35,7 +35,7 @@ type findings struct {
 }
 
 type storedFindings struct {
-	Summary bucket.Tampering `json:"summary"`
+	Summary fsm.Tampering `json:"summary"`
 	// Listed has the fingerprints of the findings that each listing shows again, so that they count once.
 	Listed map[uint64]bool `json:"listed"`
 	// Other has the fingerprints of the other findings in the summary.
@@ -66,7 +66,7 @@ func (f *findings) save() error {
 
 // Tampering describes the changes in the bucket that this storage didn't make. It is zero again a
 // week after the last new one was found.
-func (w *Worker) Tampering() bucket.Tampering {
+func (w *Worker) Tampering() fsm.Tampering {
 	w.findings.mu.Lock()
 	defer w.findings.mu.Unlock()
 
@@ -147,7 +147,7 @@ func (f *findings) keepListed(seen map[uint64]bool) {
 }
 
 // inherit takes over the summary of an earlier owner if it is newer. The summary may be forged.
-func (f *findings) inherit(earlier bucket.Tampering) {
+func (f *findings) inherit(earlier fsm.Tampering) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
@@ -155,7 +155,7 @@ func (f *findings) inherit(earlier bucket.Tampering) {
 		return
 	}
 
-	f.stored.Summary = bucket.Tampering{
+	f.stored.Summary = fsm.Tampering{
 		LastSeen: min(earlier.LastSeen, table.At(f.worker.client.Now())),
 		Objects:  min(earlier.Objects, 1<<40),
 	}
@@ -186,7 +186,7 @@ func (f *findings) count(key, what string) {
 func (f *findings) expire() {
 	summary := f.stored.Summary
 	if summary.Objects > 0 && f.worker.client.Now().Sub(summary.LastSeen.Time()) > reportTamperingFor {
-		f.stored.Summary = bucket.Tampering{}
+		f.stored.Summary = fsm.Tampering{}
 		clear(f.stored.Other)
 		f.unsaved = true
 	}

@@ -13,7 +13,7 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // The reasons why a blob is lost.
@@ -38,7 +38,7 @@ func (w *Worker) described(ctx context.Context, o index.Object) (index.Object, e
 	}
 
 	// Some servers show the lock only on request. If it stays unknown, the next renewal sets one.
-	if head.Lock.Mode == bucket.NoLock && w.cfg.Mode != bucket.NoLock && index.NeedsLock(o.Name) {
+	if head.Lock.Mode == fsm.NoLock && w.cfg.Mode != fsm.NoLock && index.NeedsLock(o.Name) {
 		if head.Lock, err = w.client.GetLock(ctx, o.Key(), w.versionID(o)); isTemporary(ctx, err) {
 			return o, err
 		}

@@ -16,12 +16,12 @@ import (
 
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // Client is the part of [s3.Client] that a [Worker] uses.
 type Client interface {
-	Capabilities() bucket.Capabilities
+	Capabilities() fsm.BucketCapabilities
 	Now() time.Time
 
 	List(ctx context.Context, prefix string) iter.Seq2[s3.Object, error]
@@ -43,7 +43,7 @@ type Config struct {
 	Index   *index.Index
 	TempDir string // for copies of the index on their way to or from the bucket
 
-	Mode        bucket.LockMode
+	Mode        fsm.LockMode
 	Period      time.Duration // of the locks; ignored without a mode
 	KeepDeleted time.Duration
 
@@ -113,7 +113,7 @@ func New(cfg Config) (*Worker, error) {
 	if cfg.Now == nil {
 		cfg.Now = cfg.Client.Now
 	}
-	if cfg.Mode == bucket.NoLock {
+	if cfg.Mode == fsm.NoLock {
 		cfg.Period = 0
 	}
 

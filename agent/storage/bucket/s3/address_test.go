@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/testenv/s3server"
+	"bcm/internal/testenv/s3server"
 )
 
 // No request is made.

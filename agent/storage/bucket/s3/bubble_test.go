@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/testenv/s3server"
+	"bcm/internal/testenv/s3server"
 )
 
 // pipeListener accepts connections in memory.

@@ -1,7 +1,5 @@
 package s3_test
 
-// The tests of package check are here, so that they share the server with those of the client.
-
 import (
 	"fmt"
 	"io"
@@ -15,16 +13,16 @@ import (
 
 	"bcm/agent/storage/bucket/check"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/backoff"
-	"bcm/fsm/bucket"
-	"bcm/testenv"
-	"bcm/testenv/s3server"
+	"bcm/fsm"
+	"bcm/internal/backoff"
+	"bcm/internal/testenv"
+	"bcm/internal/testenv/s3server"
 )
 
 // The patience keeps a busy machine from looking like a silent server.
 var (
 	unlocked  = check.Options{Patience: s3.Patience{RetryFor: time.Millisecond}}
-	compliant = check.Options{Lock: bucket.Compliance, LockFor: 720 * time.Hour, Patience: unlocked.Patience}
+	compliant = check.Options{Lock: fsm.ComplianceLock, LockFor: 720 * time.Hour, Patience: unlocked.Patience}
 )
 
 func wantProblem(t *testing.T, result check.Result, kind check.Kind, text string) {
@@ -311,19 +309,19 @@ func TestCheckAdaptsToProviders(t *testing.T) {
 		matches func(*http.Request) bool
 		status  int
 		code    string
-		change  func(*bucket.Capabilities)
+		change  func(*fsm.BucketCapabilities)
 	}{
-		"no conditions": {has("If-Match", "If-None-Match"), 501, "NotImplemented", func(c *bucket.Capabilities) {
+		"no conditions": {has("If-Match", "If-None-Match"), 501, "NotImplemented", func(c *fsm.BucketCapabilities) {
 			c.ConditionalCreate, c.ConditionalReplace = false, false
 		}},
-		"no checksums": {has("X-Amz-Checksum-Sha256"), 400, "InvalidArgument", func(c *bucket.Capabilities) {
+		"no checksums": {has("X-Amz-Checksum-Sha256"), 400, "InvalidArgument", func(c *fsm.BucketCapabilities) {
 			c.SHA256 = false
 		}},
 		"unquoted ETags": {
 			func(r *http.Request) bool { return strings.HasPrefix(r.Header.Get("If-Match"), `"`) },
 			412,
 			"PreconditionFailed",
-			func(c *bucket.Capabilities) { c.UnquotedETag = true },
+			func(c *fsm.BucketCapabilities) { c.UnquotedETag = true },
 		},
 	} {
 		proxy := s3server.NewBucket(t, s3server.Locking).Proxy(t)

@@ -13,14 +13,14 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // Client makes requests to one prefix of a bucket. It is safe for concurrent use.
 type Client struct {
 	*connection
 
-	capabilities atomic.Pointer[bucket.Capabilities]
+	capabilities atomic.Pointer[fsm.BucketCapabilities]
 }
 
 // connection is the part of a client that [Client.WithCapabilities] shares.
@@ -76,7 +76,7 @@ func New(config Config) (*Client, error) {
 	shared.region.Store(new(cmp.Or(config.Region, RegionOf(endpoint), "us-east-1")))
 
 	client := &Client{connection: shared}
-	client.SetCapabilities(bucket.Capabilities{})
+	client.SetCapabilities(fsm.BucketCapabilities{})
 
 	return client, nil
 }
@@ -119,8 +119,8 @@ func newTransport(authorities []byte) (*http.Transport, error) {
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
 // Location returns where the objects are, in canonical form.
-func (c *Client) Location() bucket.Location {
-	return bucket.Location{
+func (c *Client) Location() fsm.BucketLocation {
+	return fsm.BucketLocation{
 		Endpoint: c.endpoint.String(),
 		Name:     c.config.Bucket,
 		Prefix:   c.config.Prefix,
@@ -132,16 +132,16 @@ func (c *Client) Location() bucket.Location {
 func (c *Client) ReadOnly() bool { return c.config.ReadOnly }
 
 // Capabilities returns the features that the client uses.
-func (c *Client) Capabilities() bucket.Capabilities { return *c.capabilities.Load() }
+func (c *Client) Capabilities() fsm.BucketCapabilities { return *c.capabilities.Load() }
 
 // SetCapabilities tells the client which features the bucket has.
-func (c *Client) SetCapabilities(capabilities bucket.Capabilities) {
+func (c *Client) SetCapabilities(capabilities fsm.BucketCapabilities) {
 	c.capabilities.Store(&capabilities)
 }
 
 // WithCapabilities returns a client for trying out features. It shares connections, limits and
 // counters with c.
-func (c *Client) WithCapabilities(capabilities bucket.Capabilities) *Client {
+func (c *Client) WithCapabilities(capabilities fsm.BucketCapabilities) *Client {
 	other := &Client{connection: c.connection}
 	other.SetCapabilities(capabilities)
 

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
-	"bcm/testenv/s3server"
+	"bcm/fsm"
+	"bcm/internal/testenv/s3server"
 )
 
-var allFeatures = bucket.Capabilities{
+var allFeatures = fsm.BucketCapabilities{
 	ConditionalCreate:  true,
 	ConditionalReplace: true,
 	Versions:           true,
@@ -74,10 +74,10 @@ func TestObjectsComeBackAsStored(t *testing.T) {
 		for _, test := range []struct {
 			key      string
 			size     int
-			features bucket.Capabilities
+			features fsm.BucketCapabilities
 		}{
 			{"empty", 0, allFeatures},
-			{"blobs/with md5", 1000, bucket.Capabilities{}},
+			{"blobs/with md5", 1000, fsm.BucketCapabilities{}},
 			{"blobs/100%+&?=ü", 1, allFeatures},
 			{"blobs/large", 3 << 20, allFeatures},
 		} {
@@ -165,7 +165,7 @@ func TestConditions(t *testing.T) {
 		_, err = client.Put(t.Context(), upload)
 		wantError(t, "replacing an old version", err, s3.ErrExists)
 
-		mustPut(t, client.WithCapabilities(bucket.Capabilities{}), upload) // without the condition
+		mustPut(t, client.WithCapabilities(fsm.BucketCapabilities{}), upload) // without the condition
 	})
 }
 
@@ -178,7 +178,7 @@ func TestLocks(t *testing.T) {
 		client.SetCapabilities(allFeatures)
 
 		upload := s3.NewUpload("blob", []byte("backup"))
-		upload.Lock = s3.Lock{Mode: bucket.Compliance, Until: client.Now().Add(time.Hour)}
+		upload.Lock = s3.Lock{Mode: fsm.ComplianceLock, Until: client.Now().Add(time.Hour)}
 		locked := mustPut(t, client, upload)
 
 		wantError(t, "deleting the locked version", client.Delete(ctx, "blob", locked.VersionID), s3.ErrLocked)
@@ -186,7 +186,7 @@ func TestLocks(t *testing.T) {
 		newer := mustPut(t, client, s3.NewUpload("blob", []byte("overwritten")))
 		wantError(t, "hiding the object", client.Delete(ctx, "blob", ""), nil)
 
-		longer := s3.Lock{Mode: bucket.Compliance, Until: locked.Lock.Until.Add(time.Hour)}
+		longer := s3.Lock{Mode: fsm.ComplianceLock, Until: locked.Lock.Until.Add(time.Hour)}
 		wantError(t, "extending the lock", client.ExtendLock(ctx, "blob", locked.VersionID, longer), nil)
 		wantError(t, "shortening it", client.ExtendLock(ctx, "blob", locked.VersionID, locked.Lock), s3.ErrLocked)
 
@@ -263,7 +263,7 @@ func TestDataThatChangedLocallyIsNotStored(t *testing.T) {
 	changed.Body = bytes.NewReader([]byte("date"))
 	short.Body = bytes.NewReader([]byte("da"))
 
-	for _, features := range []bucket.Capabilities{{}, allFeatures} {
+	for _, features := range []fsm.BucketCapabilities{{}, allFeatures} {
 		for _, upload := range []s3.Upload{changed, short} {
 			_, err := b.Client(t, "").WithCapabilities(features).Put(t.Context(), upload)
 			wantError(t, upload.Key, err, s3.ErrChecksum)

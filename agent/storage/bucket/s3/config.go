@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // Config says where a bucket is and how to use it.
@@ -26,7 +26,7 @@ type Config struct {
 	Patience Patience
 
 	// OnUse is called for every attempt, from many goroutines, with the account of [WithAccount].
-	OnUse func(account string, use bucket.Use)
+	OnUse func(account string, use fsm.BucketUse)
 	// OnNoBucket is called whenever the server answers that the bucket doesn't exist.
 	OnNoBucket func()
 }

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/fsm/bucket"
-	"bcm/testenv"
-	"bcm/testenv/s3server"
+	"bcm/fsm"
+	"bcm/internal/testenv"
+	"bcm/internal/testenv/s3server"
 )
 
 // Each fault hits the first attempt. The bucket then has exactly one version, with the right data.
@@ -30,7 +30,7 @@ func TestUploadSurvivesFaults(t *testing.T) {
 		s3server.ChangedUpload: 2,
 		s3server.LostAnswer:    1,
 	} {
-		for name, features := range map[string]bucket.Capabilities{"all": allFeatures, "none": {}} {
+		for name, features := range map[string]fsm.BucketCapabilities{"all": allFeatures, "none": {}} {
 			t.Run(string(fault)+"/"+name, func(t *testing.T) {
 				t.Parallel()
 
@@ -44,7 +44,7 @@ func TestUploadSurvivesFaults(t *testing.T) {
 				data := randomData(2, 100_000)
 				upload := s3.NewUpload(t.Name()+"/blob", data)
 				upload.IfAbsent = true
-				upload.Lock = s3.Lock{Mode: bucket.Governance, Until: time.Now().Add(time.Hour)}
+				upload.Lock = s3.Lock{Mode: fsm.GovernanceLock, Until: time.Now().Add(time.Hour)}
 
 				stored := mustPut(t, proxy.Bucket.Client(t, "").WithCapabilities(features), upload)
 
@@ -226,11 +226,11 @@ func TestEveryAttemptIsCounted(t *testing.T) {
 
 	var mutex sync.Mutex
 
-	got := make(map[string]bucket.Use)
+	got := make(map[string]fsm.BucketUse)
 	proxy := s3server.NewBucket(t, s3server.Plain).Proxy(t)
 
 	config := proxy.Bucket.Config("")
-	config.OnUse = func(account string, use bucket.Use) {
+	config.OnUse = func(account string, use fsm.BucketUse) {
 		mutex.Lock()
 		defer mutex.Unlock()
 
@@ -248,7 +248,7 @@ func TestEveryAttemptIsCounted(t *testing.T) {
 	wantListing(t, client.List(t.Context(), ""), []string{"blob"})
 	wantError(t, "deleting", client.Delete(ctx, "blob", ""), nil)
 
-	want := bucket.Use{
+	want := fsm.BucketUse{
 		Writes:     1,
 		Reads:      2,
 		Deletes:    1,

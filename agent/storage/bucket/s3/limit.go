@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"bcm/backoff"
+	"bcm/internal/backoff"
 )
 
 // maxParallel is the number of requests that may wait for their answers while the bucket keeps up.

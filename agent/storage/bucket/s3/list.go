@@ -9,7 +9,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 const (
@@ -115,7 +115,7 @@ func (l *listing) request() request {
 		operation: "listing the objects",
 		method:    http.MethodGet,
 		query:     query,
-		cost:      bucket.Use{Lists: 1},
+		cost:      fsm.BucketUse{Lists: 1},
 	}
 }
 

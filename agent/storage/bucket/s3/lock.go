@@ -12,12 +12,12 @@ import (
 	"strings"
 	"time"
 
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // Lock protects a version of an object from deletion. The zero value is no lock.
 type Lock struct {
-	Mode  bucket.LockMode
+	Mode  fsm.LockMode
 	Until time.Time // by the bucket's clock; requests round it up to a whole second
 }
 
@@ -33,7 +33,7 @@ type retention struct {
 }
 
 func (l Lock) rounded() Lock {
-	if l.Mode == bucket.NoLock {
+	if l.Mode == fsm.NoLock {
 		return Lock{}
 	}
 
@@ -50,7 +50,7 @@ func parseLock(mode, until string) Lock {
 		return Lock{}
 	}
 
-	return Lock{Mode: bucket.LockMode(strings.ToLower(mode)), Until: end.UTC()}
+	return Lock{Mode: fsm.LockMode(strings.ToLower(mode)), Until: end.UTC()}
 }
 
 func retentionRequest(key, versionID string) request {
@@ -76,7 +76,7 @@ func (c *Client) ExtendLock(ctx context.Context, key, versionID string, lock Loc
 	r := retentionRequest(key, versionID)
 	r.operation, r.method = "extending the lock of", http.MethodPut
 	r.body, r.size = bytes.NewReader(body.Bytes()), int64(body.Len())
-	r.cost = bucket.Use{Writes: 1}
+	r.cost = fsm.BucketUse{Writes: 1}
 
 	r.header = http.Header{
 		"Content-Md5": {base64.StdEncoding.EncodeToString(md5Sum[:])},

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // Object describes one version of an object, or a delete marker.
@@ -92,7 +92,7 @@ func readRequest(method, key, versionID string) request {
 		method:    method,
 		key:       key,
 		query:     versionQuery(versionID),
-		cost:      bucket.Use{Reads: 1},
+		cost:      fsm.BucketUse{Reads: 1},
 	}
 }
 
@@ -138,7 +138,7 @@ func (c *Client) Delete(ctx context.Context, key, versionID string) error {
 		method:    http.MethodDelete,
 		key:       key,
 		query:     versionQuery(versionID),
-		cost:      bucket.Use{Deletes: 1},
+		cost:      fsm.BucketUse{Deletes: 1},
 	}
 	if key == "" { // the request would be for the bucket itself
 		return r.fail(ErrRefused, errors.New("the key is empty"))

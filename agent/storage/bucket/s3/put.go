@@ -16,7 +16,7 @@ import (
 	"net/http"
 	"strings"
 
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // Upload is an object to store.
@@ -80,7 +80,7 @@ func (c *Client) putRequest(upload Upload) (request, error) {
 		header:    c.putHeader(upload),
 		body:      upload.Body,
 		size:      upload.Size,
-		cost:      bucket.Use{Writes: 1},
+		cost:      fsm.BucketUse{Writes: 1},
 	}
 	if upload.Key == "" { // the request would create a bucket
 		return r, r.fail(ErrRefused, errors.New("the key is empty"))
@@ -113,7 +113,7 @@ func (c *Client) putHeader(upload Upload) http.Header {
 	header.Set(sha256Header, hex.EncodeToString(upload.SHA256[:]))
 	header.Set(uploadHeader, rand.Text())
 
-	if upload.Lock.Mode != bucket.NoLock {
+	if upload.Lock.Mode != fsm.NoLock {
 		header.Set(lockModeHeader, upload.Lock.retention().Mode)
 		header.Set(lockUntilHeader, upload.Lock.retention().Until)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/signer"
 
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 const (
@@ -33,7 +33,7 @@ type request struct {
 	header    http.Header
 	body      io.ReaderAt
 	size      int64
-	cost      bucket.Use
+	cost      fsm.BucketUse
 }
 
 // fail returns an error about the request that the server didn't report itself.
@@ -128,7 +128,7 @@ func (c *Client) exchange(ctx context.Context, r request, region string) (*http.
 	sent, sourceErr := body.finish()
 	watch.pause()
 
-	c.count(ctx, r.cost.Plus(bucket.Use{Uploaded: sent}))
+	c.count(ctx, r.cost.Plus(fsm.BucketUse{Uploaded: sent}))
 
 	if err != nil {
 		defer watch.stop()
@@ -146,7 +146,7 @@ func (c *Client) exchange(ctx context.Context, r request, region string) (*http.
 		source:  response.Body,
 		watch:   watch,
 		limit:   c.download,
-		onClose: func(received int64) { c.count(ctx, bucket.Use{Downloaded: received}) },
+		onClose: func(received int64) { c.count(ctx, fsm.BucketUse{Downloaded: received}) },
 	}
 
 	if response.StatusCode >= http.StatusMultipleChoices {
@@ -178,8 +178,8 @@ func (c *Client) sign(r request, region string) *http.Request {
 	return signed
 }
 
-func (c *Client) count(ctx context.Context, use bucket.Use) {
-	if c.config.OnUse != nil && use != (bucket.Use{}) {
+func (c *Client) count(ctx context.Context, use fsm.BucketUse) {
+	if c.config.OnUse != nil && use != (fsm.BucketUse{}) {
 		account, _ := ctx.Value(accountKey{}).(string)
 		c.config.OnUse(account, use)
 	}

@@ -8,7 +8,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"bcm/backoff"
+	"bcm/internal/backoff"
 )
 
 const (

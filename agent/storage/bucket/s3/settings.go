@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"bcm/fsm/bucket"
+	"bcm/fsm"
 )
 
 // readSetting decodes one of the bucket's settings. The document stays zero if the server answers
@@ -16,7 +16,7 @@ func (c *Client) readSetting(ctx context.Context, name, unsetCode string, docume
 		operation: "reading the bucket's setting " + name,
 		method:    http.MethodGet,
 		query:     url.Values{name: {""}},
-		cost:      bucket.Use{Reads: 1},
+		cost:      fsm.BucketUse{Reads: 1},
 	}
 
 	err := c.retry(ctx, func() error { return c.sendForDocument(ctx, r, document) })

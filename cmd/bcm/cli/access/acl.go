@@ -9,7 +9,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/access"
+	"bcm/fsm"
 )
 
 func acls(a *command.App) *cobra.Command {
@@ -22,7 +22,7 @@ func acls(a *command.App) *cobra.Command {
 			Filters: []command.Filter{{
 				Name:   "kind",
 				Usage:  "filter by kind of object",
-				Values: access.ACLNouns(),
+				Values: fsm.ACLNouns(),
 			}},
 		}),
 		aclShow(a),

@@ -11,7 +11,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/access"
+	"bcm/fsm"
 )
 
 func groups(a *command.App) *cobra.Command {
@@ -72,7 +72,7 @@ func groupColumns(*command.App) []format.Column[client.Group] {
 // rightsSummary lists up to three rights, and otherwise returns their number.
 func rightsSummary(rights []string) string {
 	switch {
-	case len(rights) == 1 && rights[0] == string(access.All):
+	case len(rights) == 1 && rights[0] == string(fsm.AllRights):
 		return "all"
 	case len(rights) > 3:
 		return strconv.Itoa(len(rights))
@@ -84,7 +84,7 @@ func rightsSummary(rights []string) string {
 // rightsText lists all rights.
 func rightsText(rights []string, separator string) string {
 	words := slices.Clone(rights)
-	if i := slices.Index(words, string(access.All)); i >= 0 {
+	if i := slices.Index(words, string(fsm.AllRights)); i >= 0 {
 		words[i] = "all"
 	}
 	return strings.Join(words, separator)
@@ -121,8 +121,8 @@ func (g *groupFlags) flags(cmd *cobra.Command) {
 		"LDAP or AD group whose members join this one on SEP sesam servers; may be repeated; '' for none")
 	f.IntVar(&g.rank, "rank", 0, "0 to 100; users can't manage users of a higher rank")
 
-	rights := []string{string(access.All)}
-	for _, r := range access.Rights() {
+	rights := []string{string(fsm.AllRights)}
+	for _, r := range fsm.Rights() {
 		rights = append(rights, string(r))
 	}
 

@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bcm/backoff"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/internal/backoff"
 )
 
 // importedUser is a user in an import file.

@@ -13,7 +13,7 @@ import (
 
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/textfile"
+	"bcm/internal/textfile"
 )
 
 // readImport reads a file of users. It returns an error if any line is invalid.

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
-	"bcm/backoff"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
+	"bcm/internal/backoff"
 )
 
 // A command waits this long for SEP sesam servers to get a change.

@@ -13,7 +13,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/grid"
+	"bcm/fsm"
 )
 
 // token is either a [client.JoinToken], which has roles and uses, or a [client.APIToken],
@@ -59,7 +59,7 @@ func tokenList(a *command.App) *cobra.Command {
 			{
 				Name:   "role",
 				Usage:  "filter by role",
-				Values: grid.Roles(),
+				Values: fsm.Roles(),
 			},
 			{Name: "user", Usage: "filter by user (with --api)"},
 			{
@@ -155,7 +155,7 @@ pass it in BCM_TOKEN or an Authorization header.`,
 	f.StringVar(&name, "name", "", "name that describes the purpose")
 	f.StringVar(&user, "user", "", "user whose rights the token has, with --api (default: you)")
 	apiFlag(cmd, &api)
-	command.FlagValues(cmd, "roles", grid.Roles())
+	command.FlagValues(cmd, "roles", fsm.Roles())
 	r.Flags(cmd)
 
 	return cmd

@@ -11,7 +11,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/access"
+	"bcm/fsm"
 )
 
 func users(a *command.App) *cobra.Command {
@@ -210,7 +210,7 @@ func userUpdate(a *command.App) *cobra.Command {
 // servers. Of more than three origins it names only the first.
 func originsText(origin string, all []string) string {
 	const maxListed = 3
-	if slices.Contains(all, access.OriginCluster) || len(all) < 2 {
+	if slices.Contains(all, fsm.OriginCluster) || len(all) < 2 {
 		return origin
 	}
 	if len(all) > maxListed {

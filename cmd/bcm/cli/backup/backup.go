@@ -13,7 +13,6 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
 )
@@ -184,7 +183,7 @@ func backupState(b client.Backup) string {
 
 	p := b.Progress
 	if p != nil && p.TotalBytes > 0 {
-		return fmt.Sprintf("%s %d%%", b.Status, progress.Percent(p))
+		return fmt.Sprintf("%s %d%%", b.Status, command.Percent(p))
 	}
 
 	return b.Status
@@ -229,12 +228,12 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 
 	progressText := ""
 	if b.Progress != nil {
-		progressText = b.Progress.Phase + ": " + progress.Text(b.Progress)
+		progressText = b.Progress.Phase + ": " + command.ProgressText(b.Progress)
 	}
 
 	figures := ""
 	if b.Stats.Files > 0 {
-		figures = progress.Summary(b.Stats, format.Value(b.StartedAt), format.Value(b.FinishedAt))
+		figures = command.RunSummary(b.Stats, format.Value(b.StartedAt), format.Value(b.FinishedAt))
 	}
 
 	stored := ""

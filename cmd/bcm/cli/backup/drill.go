@@ -9,7 +9,6 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
 )
 
@@ -135,24 +134,24 @@ with the repository, and keep a report that the node signs.`,
 			body := make(command.Changes)
 			body.AddFlag(cmd, "files", "files", files)
 			body.AddFlag(cmd, "node", "node", node)
-			done := func(j progress.Run) string {
+			done := func(j command.Run) string {
 				return fmt.Sprintf("a sample of backup %s was restored: %s", args[0], j.Summary())
 			}
 
-			job := progress.Job{
+			job := command.FollowedJob{
 				Noun:       "drill",
 				Path:       command.Path("backups", args[0], "drill"),
 				Collection: "drills",
 			}
 
-			return progress.Start(a, cmd, job, body, wait, &r, done)
+			return command.StartRun(a, cmd, job, body, wait, &r, done)
 		},
 	}
 
 	f := cmd.Flags()
 	f.IntVar(&files, "files", 0, "number of files to restore (default: the cluster's setting)")
 	f.StringVar(&node, "node", "", "backup manager to restore on (default: any)")
-	progress.WaitFlag(cmd, &wait)
+	command.WaitFlag(cmd, &wait)
 	command.FlagNoun(cmd, "node", "backup manager")
 	r.Flags(cmd)
 

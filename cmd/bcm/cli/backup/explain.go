@@ -12,7 +12,6 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
 )
 
@@ -190,5 +189,5 @@ func dividedText(noun, id string, d *client.DivisionSummary) string {
 		return ""
 	}
 
-	return fmt.Sprintf("%s; see bcm %s explain %s", progress.PartsText(d), noun, id)
+	return fmt.Sprintf("%s; see bcm %s explain %s", command.PartsText(d), noun, id)
 }

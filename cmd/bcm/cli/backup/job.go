@@ -10,7 +10,6 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
 )
 
@@ -86,7 +85,7 @@ func jobColumns(a *command.App) []format.Column[client.Job] {
 func jobState(j client.Job) string {
 	p := j.Progress
 	if p != nil && p.TotalBytes > 0 {
-		return fmt.Sprintf("%s %d%%", j.Status, progress.Percent(p))
+		return fmt.Sprintf("%s %d%%", j.Status, command.Percent(p))
 	}
 	return j.Status
 }
@@ -94,10 +93,10 @@ func jobState(j client.Job) string {
 func jobFields(a *command.App, j client.Job) []format.Field {
 	progressText, figures := "", ""
 	if j.Progress != nil {
-		progressText = j.Progress.Phase + ": " + progress.Text(j.Progress)
+		progressText = j.Progress.Phase + ": " + command.ProgressText(j.Progress)
 	}
 	if j.Stats.Files > 0 {
-		figures = progress.Summary(j.Stats, format.Value(j.StartedAt), format.Value(j.FinishedAt))
+		figures = command.RunSummary(j.Stats, format.Value(j.StartedAt), format.Value(j.FinishedAt))
 	}
 
 	return []format.Field{
@@ -141,8 +140,8 @@ func jobWatch(a *command.App) *cobra.Command {
 				return err
 			}
 
-			done := func(j progress.Run) string { return fmt.Sprintf("job %s %s: %s", j.ID, j.Status, j.Summary()) }
-			return progress.Follow(a, cmd, g, progress.Watched{
+			done := func(j command.Run) string { return fmt.Sprintf("job %s %s: %s", j.ID, j.Status, j.Summary()) }
+			return command.Follow(a, cmd, g, command.Watched{
 				Noun:        "job",
 				ID:          args[0],
 				Path:        jobPath(args[0]),

@@ -11,7 +11,6 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
 )
 
@@ -250,7 +249,7 @@ longer reported. Run "bcm repository verify" first to see which backups are affe
 				return err
 			}
 
-			done := func(j progress.Run) string {
+			done := func(j command.Run) string {
 				if giveUp {
 					return fmt.Sprintf("gave up %s of repository %s",
 						format.Plural(format.Value(j.Stats.Deleted), "lost blob"), args[0])
@@ -264,13 +263,13 @@ longer reported. Run "bcm repository verify" first to see which backups are affe
 					format.Size(j.Stats.Bytes), args[0])
 			}
 
-			job := progress.Job{
+			job := command.FollowedJob{
 				Noun:       "scrub",
 				Path:       command.Path("repositories", args[0], "scrub"),
 				Collection: "jobs",
 			}
 
-			return progress.Start(a, cmd, job, body, wait, &r, done)
+			return command.StartRun(a, cmd, job, body, wait, &r, done)
 		},
 	}
 
@@ -278,7 +277,7 @@ longer reported. Run "bcm repository verify" first to see which backups are affe
 	cmd.Flags().BoolVar(&giveUp, "give-up", false, "accept the loss of data that is missing from every copy")
 	cmd.Flags().BoolVar(&full, "full", false, "download and check all data of a bucket instead of a sample")
 	command.YesFlag(cmd, &yes)
-	progress.WaitFlag(cmd, &wait)
+	command.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
 
 	return cmd
@@ -301,18 +300,18 @@ the deletion with --trim.`,
 			body.AddFlag(cmd, "from", "from", from)
 			body.AddFlag(cmd, "trim", "trim", trim)
 
-			done := func(j progress.Run) string {
+			done := func(j command.Run) string {
 				return fmt.Sprintf("the copy of %s is up to date: %s fetched (%s)",
 					args[0], format.Plural(j.Stats.Files, "blob"), format.Size(j.Stats.Bytes))
 			}
 
-			job := progress.Job{
+			job := command.FollowedJob{
 				Noun:       "copy",
 				Path:       command.Path("repositories", args[0], "copy"),
 				Collection: "jobs",
 			}
 
-			return progress.Start(a, cmd, job, body, wait, &r, done)
+			return command.StartRun(a, cmd, job, body, wait, &r, done)
 		},
 	}
 
@@ -320,7 +319,7 @@ the deletion with --trim.`,
 	f.StringVar(&to, "to", "", "storage with the copy to update")
 	f.StringVar(&from, "from", "", "storage to copy from (default: the one that backups are written to)")
 	f.BoolVar(&trim, "trim", false, "delete blobs that the source no longer has, however many")
-	progress.WaitFlag(cmd, &wait)
+	command.WaitFlag(cmd, &wait)
 	command.FlagNoun(cmd, "to", "storage")
 	command.FlagNoun(cmd, "from", "storage")
 	r.Flags(cmd)

@@ -12,9 +12,8 @@ import (
 
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/result"
+	"bcm/fsm"
 )
 
 // restoreFlags select what to restore, where to and how.
@@ -71,13 +70,13 @@ mounted at the same path; "bcm job explain" shows which of them took part.`,
 				what = "dry run"
 			}
 
-			job := progress.Job{
+			job := command.FollowedJob{
 				Noun:       what,
 				Path:       path,
 				Collection: "restores",
 			}
 
-			return progress.Start(a, cmd, job, body, wait, &r, w.resultText)
+			return command.StartRun(a, cmd, job, body, wait, &r, w.resultText)
 		},
 	}
 
@@ -96,7 +95,7 @@ mounted at the same path; "bcm job explain" shows which of them took part.`,
 	command.YesFlag(cmd, &w.yes)
 	f.BoolVar(&w.dryRun, "dry-run", false, "show what would change without restoring anything")
 	w.readers.Add(cmd, "write the files")
-	progress.WaitFlag(cmd, &wait)
+	command.WaitFlag(cmd, &wait)
 	command.FlagNoun(cmd, "node", "backup manager")
 	command.FlagValues(cmd, "overwrite", []string{"never", "always", "if-newer", "beside"})
 	r.Flags(cmd)
@@ -153,26 +152,26 @@ func (w *restoreFlags) confirmExact(a *command.App, cmd *cobra.Command, path str
 	dry := maps.Clone(body)
 	dry["dry_run"] = true
 
-	job := progress.Job{
+	job := command.FollowedJob{
 		Noun:       "dry run",
 		Path:       path,
 		Collection: "restores",
 	}
 
-	run, err := progress.Preview(a, cmd, job, dry, w.preview)
+	run, err := command.PrintPreview(a, cmd, job, dry, w.preview)
 	if err != nil {
 		return err
 	}
 
 	body["node"] = run.Node
 	return a.Confirm(cmd, false, "remove %s and replace %s on %s",
-		format.Plural(countChanges(run, result.RemovedFile), "item"),
-		format.Plural(countChanges(run, result.ReplacedFile), "file"),
+		format.Plural(countChanges(run, fsm.RemovedFile), "item"),
+		format.Plural(countChanges(run, fsm.ReplacedFile), "file"),
 		run.Node)
 }
 
 // countChanges returns the number of changes of one kind.
-func countChanges(j progress.Run, kind result.ChangeKind) int64 {
+func countChanges(j command.Run, kind fsm.ChangeKind) int64 {
 	for _, c := range j.Changes {
 		if c.Kind == string(kind) {
 			return c.Count
@@ -183,16 +182,16 @@ func countChanges(j progress.Run, kind result.ChangeKind) int64 {
 }
 
 // destination names the folder and the node of a restore.
-func (w *restoreFlags) destination(j progress.Run) string {
+func (w *restoreFlags) destination(j command.Run) string {
 	return cmp.Or(w.target, "the original location") + " on " + cmp.Or(w.node, j.Node)
 }
 
 // preview describes what a restore would do.
-func (w *restoreFlags) preview(j progress.Run) string {
+func (w *restoreFlags) preview(j command.Run) string {
 	text := fmt.Sprintf("dry run, nothing was written: a restore to %s would write %s", w.destination(j), j.Summary())
 	for _, c := range j.Changes {
 		text += fmt.Sprintf("\n%-9s %s", c.Kind, format.Count(c.Count))
-		if w.exact && c.Kind == string(result.SameFile) {
+		if w.exact && c.Kind == string(fsm.SameFile) {
 			continue // other changes would push the removed files off the screen
 		}
 
@@ -214,7 +213,7 @@ func (w *restoreFlags) preview(j progress.Run) string {
 }
 
 // resultText describes what a restore did, or would do.
-func (w *restoreFlags) resultText(j progress.Run) string {
+func (w *restoreFlags) resultText(j command.Run) string {
 	if w.dryRun {
 		return w.preview(j)
 	}
@@ -223,13 +222,13 @@ func (w *restoreFlags) resultText(j progress.Run) string {
 	if n := format.Value(j.Stats.Skipped); n > 0 {
 		text += fmt.Sprintf("; %s existed and were not changed (see --overwrite)", format.Count(n))
 	}
-	if n := countChanges(j, result.SameFile); n > 0 {
+	if n := countChanges(j, fsm.SameFile); n > 0 {
 		text += fmt.Sprintf("; %s existed and were identical", format.Count(n))
 	}
-	if n := countChanges(j, result.RemovedFile); n > 0 {
+	if n := countChanges(j, fsm.RemovedFile); n > 0 {
 		text += "; removed " + format.Plural(n, "item")
 	}
-	if n := countChanges(j, result.KeptFile); n > 0 {
+	if n := countChanges(j, fsm.KeptFile); n > 0 {
 		text += fmt.Sprintf("; kept %s that the backup left out", format.Plural(n, "item"))
 	}
 

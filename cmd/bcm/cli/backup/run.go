@@ -8,7 +8,6 @@ import (
 
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
 )
@@ -92,7 +91,7 @@ func runBackup(a *command.App, cmd *cobra.Command, body command.Changes, wait, c
 		return err
 	}
 
-	queued, data, err := command.Decode[progress.Run](g.Call(cmd.Context(), "POST", command.Path("backups"), nil, body))
+	queued, data, err := command.Decode[command.Run](g.Call(cmd.Context(), "POST", command.Path("backups"), nil, body))
 	if err != nil {
 		return err
 	}
@@ -106,16 +105,16 @@ func runBackup(a *command.App, cmd *cobra.Command, body command.Changes, wait, c
 
 	f := watchedBackup(queued.ID)
 	f.FailOnWarnings = complete
-	return progress.Follow(a, cmd, g, f, r)
+	return command.Follow(a, cmd, g, f, r)
 }
 
-// watchedBackup describes a backup for [progress.Follow].
-func watchedBackup(id string) progress.Watched {
-	return progress.Watched{
+// watchedBackup describes a backup for [command.Follow].
+func watchedBackup(id string) command.Watched {
+	return command.Watched{
 		Noun: "backup",
 		ID:   id,
 		Path: backupPath(id),
-		SuccessText: func(r progress.Run) string {
+		SuccessText: func(r command.Run) string {
 			return fmt.Sprintf("backup %s %s: %s", r.ID, r.Status, r.Summary())
 		},
 	}
@@ -138,7 +137,7 @@ func backupWatch(a *command.App) *cobra.Command {
 
 			f := watchedBackup(args[0])
 			f.FailOnWarnings = complete
-			return progress.Follow(a, cmd, g, f, &r)
+			return command.Follow(a, cmd, g, f, &r)
 		},
 	}
 

@@ -10,7 +10,6 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
 )
 
@@ -186,17 +185,17 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 				return err
 			}
 
-			done := func(j progress.Run) string {
+			done := func(j command.Run) string {
 				return fmt.Sprintf("restored to %s on %s: %s", target, node, j.Summary())
 			}
 
-			job := progress.Job{
+			job := command.FollowedJob{
 				Noun:       "restore",
 				Path:       command.Path("repositories", args[0], "restore"),
 				Collection: "restores",
 			}
 
-			return progress.Start(a, cmd, job, body, wait, &r, done)
+			return command.StartRun(a, cmd, job, body, wait, &r, done)
 		},
 	}
 
@@ -208,7 +207,7 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 	ownersFlag(cmd, &owners)
 	readers.Add(cmd, "write the files")
 	p.flags(cmd)
-	progress.WaitFlag(cmd, &wait)
+	command.WaitFlag(cmd, &wait)
 	command.FlagNoun(cmd, "node", "backup manager")
 	command.FlagValues(cmd, "overwrite", []string{"never", "always", "if-newer"})
 	r.Flags(cmd)

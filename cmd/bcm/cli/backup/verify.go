@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"bcm/cmd/bcm/cli/command"
-	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
 )
 
@@ -50,17 +49,17 @@ func verifyCommand(a *command.App, noun, path string) *cobra.Command {
 				return err
 			}
 
-			done := func(j progress.Run) string {
+			done := func(j command.Run) string {
 				return fmt.Sprintf("%s %s is readable: %s", noun, args[0], j.Summary())
 			}
 
-			job := progress.Job{
+			job := command.FollowedJob{
 				Noun:       "verification",
 				Path:       command.Path(path, args[0], "verify"),
 				Collection: "verifications",
 			}
 
-			return progress.Start(a, cmd, job, body, wait, &r, done)
+			return command.StartRun(a, cmd, job, body, wait, &r, done)
 		},
 	}
 
@@ -68,7 +67,7 @@ func verifyCommand(a *command.App, noun, path string) *cobra.Command {
 	f.IntVar(&percent, "percent", 100, "percentage of the file data to read; metadata is always read")
 	f.StringVar(&node, "node", "", "backup manager to verify on (default: any)")
 	readers.Add(cmd, "read the data")
-	progress.WaitFlag(cmd, &wait)
+	command.WaitFlag(cmd, &wait)
 	command.FlagNoun(cmd, "node", "backup manager")
 	r.Flags(cmd)
 

@@ -22,7 +22,7 @@ import (
 	"bcm/cmd/bcm/cli"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/testenv"
+	"bcm/internal/testenv"
 )
 
 // Clock is the current time in all tests.

@@ -12,7 +12,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/notify/alerttype"
+	"bcm/internal/notify"
 )
 
 func alerts(a *command.App) *cobra.Command {
@@ -87,7 +87,7 @@ func alertID(a *command.App, cmd *cobra.Command, kind, object string) (string, e
 		}
 	}
 
-	if err := alerttype.Check([]string{kind}, nil); err != nil {
+	if err := notify.CheckAlertTypes([]string{kind}, nil); err != nil {
 		return "", err
 	}
 
@@ -101,7 +101,7 @@ func completeAlertType(_ *cobra.Command, args []string, _ string) ([]string, cob
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 
-	return alerttype.Completions(), cobra.ShellCompDirectiveNoFileComp
+	return notify.AlertTypeCompletions(), cobra.ShellCompDirectiveNoFileComp
 }
 
 func alertSilence(a *command.App) *cobra.Command {

@@ -10,10 +10,9 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/grid"
-	"bcm/textfile"
+	"bcm/fsm"
+	"bcm/internal/textfile"
 )
 
 func certificates(a *command.App) *cobra.Command {
@@ -130,7 +129,7 @@ A manager uses it for the host names it contains, and its own certificate for al
 
 	cmd.Flags().StringArrayVar(&hosts, "host", nil,
 		"additional host name or IP address for the certificate; may be repeated")
-	progress.WaitFlag(cmd, &wait)
+	command.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
 
 	return cmd
@@ -170,7 +169,7 @@ automatically: import a new one in time.`,
 	f := cmd.Flags()
 	f.StringVar(&cert, "cert", "", "file with the certificate and its chain")
 	f.StringVar(&key, "key", "", `file with the private key; "-" for standard input`)
-	progress.WaitFlag(cmd, &wait)
+	command.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
 
 	return cmd
@@ -188,7 +187,7 @@ func certRotate(a *command.App) *cobra.Command {
 		},
 	}
 
-	progress.WaitFlag(cmd, &wait)
+	command.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
 	return cmd
 }
@@ -280,9 +279,9 @@ func installationDelay(ctx context.Context, g *command.Grid, node string) string
 
 	hasCarrier := n.Server != nil && n.Server.Carrier != ""
 	switch {
-	case n.Mode == string(grid.Maintenance):
+	case n.Mode == string(fsm.Maintenance):
 		return n.Name + " is in maintenance"
-	case n.Status != string(grid.Online) && !hasCarrier:
+	case n.Status != string(fsm.Online) && !hasCarrier:
 		return n.Name + " is " + format.WithReason(n.Status, n.Reason)
 	}
 

@@ -12,6 +12,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 func clockShow(a *command.App) *cobra.Command {
@@ -31,14 +32,14 @@ func clockShow(a *command.App) *cobra.Command {
 			}
 
 			out := cmd.OutOrStdout()
-			fmt.Fprintf(out, "the manager's clock shows %s\n", fsm.At(c.Now))
+			fmt.Fprintf(out, "the manager's clock shows %s\n", table.At(c.Now))
 			switch {
 			case c.Status == "ahead":
 				fmt.Fprintf(out, "the cluster's time is ahead, at %s; "+
-					"if the clock is right, take the time back: bcm operator clock confirm\n", fsm.At(c.Time))
+					"if the clock is right, take the time back: bcm operator clock confirm\n", table.At(c.Time))
 			case c.Before != nil:
 				fmt.Fprintf(out, "the time has jumped from %s, so nothing expires; "+
-					"if the clock is right, confirm it: bcm operator clock confirm\n", fsm.At(*c.Before))
+					"if the clock is right, confirm it: bcm operator clock confirm\n", table.At(*c.Before))
 			default:
 				fmt.Fprintln(out, "the cluster's time needs no confirmation")
 			}
@@ -75,7 +76,7 @@ in the future, it comes back, and the times of backups and schedules come back w
 			}
 
 			r := command.Output{JSON: asJSON}
-			return r.Write(cmd, data, "the time is confirmed: it is %s", fsm.At(now).String())
+			return r.Write(cmd, data, "the time is confirmed: it is %s", table.At(now).String())
 		},
 	}
 

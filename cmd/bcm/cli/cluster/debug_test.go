@@ -14,7 +14,7 @@ import (
 
 	"bcm/cmd/bcm/cli/clitest"
 	"bcm/cmd/bcm/cli/cluster"
-	"bcm/fsm/grid"
+	"bcm/fsm"
 )
 
 // Diagnostic data is needed most when something is wrong: it includes why a manager is not
@@ -30,7 +30,7 @@ func TestDebugWithUnavailableManagers(t *testing.T) {
 			fmt.Fprint(out, `{"members":[{"name":"m1"},{"name":"m2"}]}`)
 		case strings.HasPrefix(path, "/v1/nodes/"):
 			fmt.Fprintf(out, `{"roles":[%q],"address":%q}`,
-				grid.RoleManager, strings.TrimPrefix(at[filepath.Base(path)], "https://"))
+				fsm.RoleManager, strings.TrimPrefix(at[filepath.Base(path)], "https://"))
 		default:
 			fmt.Fprint(out, "something")
 		}

@@ -16,8 +16,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/sesam"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/grid"
-	"bcm/fsm/sesamstate"
+	"bcm/fsm"
 )
 
 func nodes(a *command.App) *cobra.Command {
@@ -36,7 +35,7 @@ func nodes(a *command.App) *cobra.Command {
 				{
 					Name:   "role",
 					Usage:  "filter by role",
-					Values: grid.Roles(),
+					Values: fsm.Roles(),
 				},
 				{
 					Name:   "mode",
@@ -60,7 +59,7 @@ func nodes(a *command.App) *cobra.Command {
 }
 
 func modes() []string {
-	return []string{string(grid.Active), string(grid.Draining), string(grid.Maintenance)}
+	return []string{string(fsm.Active), string(fsm.Draining), string(fsm.Maintenance)}
 }
 
 func nodeColumns(a *command.App) []format.Column[client.Node] {
@@ -91,7 +90,7 @@ func nodeColumns(a *command.App) []format.Column[client.Node] {
 
 // lastSeenText returns when an offline node was last online.
 func lastSeenText(a *command.App, n client.Node) string {
-	if n.Status == string(grid.Online) || n.Status == string(grid.Degraded) {
+	if n.Status == string(fsm.Online) || n.Status == string(fsm.Degraded) {
 		return "now"
 	}
 	return a.Ago(format.Value(n.LastSeen))
@@ -99,7 +98,7 @@ func lastSeenText(a *command.App, n client.Node) string {
 
 // runningText returns the number of running backups and jobs of a backup manager, and its maximum.
 func runningText(n client.Node, format string) string {
-	if !slices.Contains(n.Roles, grid.RoleBackupManager) {
+	if !slices.Contains(n.Roles, fsm.RoleBackupManager) {
 		return ""
 	}
 	return fmt.Sprintf(format, n.Running, n.Slots)
@@ -176,7 +175,7 @@ change, run: bcm sync diff NODE`,
 			}
 
 			hasManagedFlags := cmd.Flags().Changed("take-over") || cmd.Flags().Changed("drift")
-			if hasManagedFlags && args[1] != string(sesamstate.Managed) {
+			if hasManagedFlags && args[1] != string(fsm.Managed) {
 				return usage.Errorf("%s: --take-over and --drift need the mode managed", cmd.CommandPath())
 			}
 
@@ -202,9 +201,9 @@ change, run: bcm sync diff NODE`,
 		"with managed: how to treat changes made on the server: repair, report or adopt")
 
 	command.FlagValues(cmd, "drift", []string{
-		string(sesamstate.Repair),
-		string(sesamstate.ReportOnly),
-		string(sesamstate.Adopt),
+		string(fsm.RepairDrift),
+		string(fsm.ReportDrift),
+		string(fsm.AdoptDrift),
 	})
 
 	r.Flags(cmd)
@@ -213,7 +212,7 @@ change, run: bcm sync diff NODE`,
 
 // clusterModes returns the cluster modes of a SEP sesam server.
 func clusterModes() []string {
-	return []string{string(sesamstate.Standalone), string(sesamstate.Managed)}
+	return []string{string(fsm.Standalone), string(fsm.Managed)}
 }
 
 func nodeLimit(a *command.App) *cobra.Command {
@@ -300,7 +299,7 @@ func awaitDrained(a *command.App, cmd *cobra.Command, g *command.Grid, ref strin
 		if err != nil {
 			return false, err
 		}
-		if n.Mode != string(grid.Draining) {
+		if n.Mode != string(fsm.Draining) {
 			return false, fmt.Errorf("node %s is now in mode %s and no longer draining", ref, n.Mode)
 		}
 		if n.Drained {

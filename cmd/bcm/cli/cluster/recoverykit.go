@@ -12,7 +12,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
-	"bcm/kit"
+	"bcm/internal/kit"
 )
 
 // passphraseFlag adds the flag for a passphrase file.

@@ -14,7 +14,6 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
 )
 
 func snapshotSave(a *command.App) *cobra.Command {
@@ -153,7 +152,7 @@ func snapshotInspect(a *command.App) *cobra.Command {
 // fateOfRepositories says what a restore does with the repositories that the snapshot lacks.
 func fateOfRepositories(a *command.App, cmd *cobra.Command) string {
 	state, _, err := command.Decode[client.ClusterState](a.Send(cmd, "GET", command.Path("cluster"), nil))
-	if err == nil && state.FormatVersion >= catalog.FoundSince {
+	if err == nil && state.FormatVersion >= fsm.FoundSince {
 		return "Newer repositories are kept, and their backups can be restored"
 	}
 

@@ -12,28 +12,26 @@ import (
 
 	"bcm/cmd/bcm/cli/clitest"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/grid"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 )
 
 // stateWith returns the state snapshot of a new cluster.
 func stateWith(t *testing.T) []byte {
 	t.Helper()
 	f := machine.New(hclog.NewNullLogger())
-	entry, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.InitCluster{
+	entry, err := machine.NewEntry(context.Background(), "system:test", &command.InitCluster{
 		Cluster:     "c1",
-		Admin:       accesscmd.CreateUser{ID: "u1", Name: "admin", Groups: []string{access.Superusers}},
-		Manager:     grid.NewNode{ID: "m1", Name: "manager-1", Roles: []string{grid.RoleManager}},
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "0a"}},
+		Admin:       command.CreateUser{ID: "u1", Name: "admin", Groups: []string{fsm.Superusers}},
+		Manager:     fsm.NewNode{ID: "m1", Name: "manager-1", Roles: []string{fsm.RoleManager}},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "0a"}},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	entry.At = fsm.At(clitest.Clock)
+	entry.At = table.At(clitest.Clock)
 	outcomes, err := f.Replay(1, entry)
 	if err == nil {
 		_, err = outcomes.At(0)

@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
-	"bcm/backoff"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/internal/backoff"
 )
 
 const stateCopiesPath = "/v1/cluster/state-copies"

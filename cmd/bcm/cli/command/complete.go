@@ -11,7 +11,7 @@ import (
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/fsm/access"
+	"bcm/fsm"
 )
 
 // noun says how the API lists the objects that an argument or a flag can name.
@@ -202,7 +202,7 @@ func (a *App) Suggest(cmd *cobra.Command, name, prefix string) ([]string, cobra.
 			about = cmp.Or(r.Name, r.Task, r.Client) + " " + r.Status
 		}
 
-		if r.Origin != access.OriginCluster {
+		if r.Origin != fsm.OriginCluster {
 			about += " " + r.Origin
 		}
 		if about = format.Line(about); about != "" {

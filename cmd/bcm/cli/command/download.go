@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bcm/backoff"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/internal/backoff"
 )
 
 // Download saves the response of a call to a new file, or writes it to standard output.

@@ -17,11 +17,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
-	"bcm/backoff"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
-	"bcm/fsm/grid"
-	"bcm/textfile"
+	"bcm/internal/backoff"
+	"bcm/internal/textfile"
 )
 
 // Grid is a client for the managers of a grid.
@@ -91,7 +90,7 @@ func (g *Grid) Manager(ctx context.Context, ref string) (*Grid, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !slices.Contains(n.Roles, grid.RoleManager) {
+	if !slices.Contains(n.Roles, fsm.RoleManager) {
 		return nil, usage.Errorf("node %s is not a manager", ref)
 	}
 

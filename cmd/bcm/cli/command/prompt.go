@@ -11,7 +11,7 @@ import (
 
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/textfile"
+	"bcm/internal/textfile"
 )
 
 // Confirm asks for confirmation of a change that can't be undone, unless yes is set.

@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/textfile"
+	"bcm/internal/textfile"
 )
 
 // target is the grid to connect to, and the credentials.

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"time"
 
-	"bcm/bytesize"
 	"bcm/fsm"
+	"bcm/internal/bytesize"
 )
 
 // Size formats a number of bytes with a binary unit and three digits.

@@ -9,7 +9,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/notify/alerttype"
+	"bcm/internal/notify"
 )
 
 func receivers(a *command.App) *cobra.Command {
@@ -97,7 +97,7 @@ func (d *receiverFlags) flags(cmd *cobra.Command) {
 	f.BoolVar(&d.enabled, "enabled", true, "send notifications")
 	f.BoolVar(&d.untested, "untested", false, "save the receiver without sending a test message first")
 	command.FlagValues(cmd, "severity", []string{"critical", "warning", "notice"})
-	command.FlagValues(cmd, "alert", alerttype.Completions())
+	command.FlagValues(cmd, "alert", notify.AlertTypeCompletions())
 	cmd.MarkFlagsMutuallyExclusive("email", "webhook", "chat")
 }
 

@@ -11,7 +11,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/grid"
+	"bcm/fsm"
 )
 
 // connectionFlags change how the cluster connects to a SEP sesam server.
@@ -197,7 +197,7 @@ func awaitServer(a *command.App, cmd *cobra.Command, data []byte, unchanged bool
 		}
 
 		n, data = now, answer
-		testedBefore := unchanged && n.Status != string(grid.Joining)
+		testedBefore := unchanged && n.Status != string(fsm.Joining)
 		return n.Index > changed || testedBefore, nil
 	})
 
@@ -207,7 +207,7 @@ func awaitServer(a *command.App, cmd *cobra.Command, data []byte, unchanged bool
 		return err
 	case err != nil:
 		err = usage.Unmetf("server %s has not been contacted yet; check later with: bcm node show %s", n.Name, n.Name)
-	case n.Status != string(grid.Online):
+	case n.Status != string(fsm.Online):
 		err = usage.Unmetf(
 			"server %s belongs to the grid, but %s; fix the connection with: "+
 				"bcm node update %s --password, --trust, --address or --via",

@@ -9,7 +9,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/remote"
+	"bcm/fsm"
 )
 
 func credentials(a *command.App) *cobra.Command {
@@ -48,7 +48,7 @@ func credentials(a *command.App) *cobra.Command {
 
 func directoryTypes() []string {
 	var names []string
-	for _, t := range remote.DirectoryTypes() {
+	for _, t := range fsm.DirectoryTypes() {
 		names = append(names, string(t))
 	}
 	return names

@@ -12,10 +12,8 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/cmd/bcm/cli/progress"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/grid"
-	"bcm/fsm/remote"
+	"bcm/fsm"
 )
 
 // serverFlags describe a SEP sesam server to add.
@@ -61,10 +59,10 @@ bcm node update NAME`,
 		Example: "  bcm node add sesam-1 --roles sesam-server --address https://sesam-1:11401 --user Administrator",
 		Args:    usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !slices.Equal(in.roles, []string{grid.RoleSesam}) {
+			if !slices.Equal(in.roles, []string{fsm.RoleSesam}) {
 				return usage.Errorf(
 					"%s: this only adds a %s, with --roles %s; other nodes join with a token: bcm token create",
-					cmd.CommandPath(), grid.RoleSesam, grid.RoleSesam)
+					cmd.CommandPath(), fsm.RoleSesam, fsm.RoleSesam)
 			}
 
 			if in.address == "" || in.user == "" {
@@ -172,8 +170,8 @@ func ServerFields(n client.Node) []format.Field {
 
 // nodeObjects returns the command that lists a server's objects.
 func nodeObjects(a *command.App) *cobra.Command {
-	kinds := make([]string, 0, len(remote.ObjectKinds()))
-	for _, k := range remote.ObjectKinds() {
+	kinds := make([]string, 0, len(fsm.RemoteKinds()))
+	for _, k := range fsm.RemoteKinds() {
 		kinds = append(kinds, string(k))
 	}
 
@@ -234,19 +232,19 @@ func nodeStart(a *command.App) *cobra.Command {
 		Short: "Run a task of a SEP sesam server",
 		Args:  usage.Args("SERVER", "TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			done := func(progress.Run) string { return fmt.Sprintf("server %s finished task %s", args[0], args[1]) }
-			job := progress.Job{
+			done := func(command.Run) string { return fmt.Sprintf("server %s finished task %s", args[0], args[1]) }
+			job := command.FollowedJob{
 				Noun:       "launch",
 				Path:       command.Path("nodes", args[0], "start"),
 				Collection: "jobs",
 			}
 
-			return progress.Start(a, cmd, job, command.Changes{"task": args[1], "level": level}, wait, &r, done)
+			return command.StartRun(a, cmd, job, command.Changes{"task": args[1], "level": level}, wait, &r, done)
 		},
 	}
 
 	cmd.Flags().StringVar(&level, "level", "", "backup level: full, incremental, differential or copy")
-	progress.WaitFlag(cmd, &wait)
+	command.WaitFlag(cmd, &wait)
 	r.Flags(cmd)
 
 	return cmd

@@ -12,7 +12,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/access"
+	"bcm/fsm"
 )
 
 func syncs(a *command.App) *cobra.Command {
@@ -190,7 +190,7 @@ func changedText(a *command.App, at *time.Time, by *string) string {
 	who := "by unknown"
 	switch {
 	case by == nil:
-	case *by == access.OriginCluster:
+	case *by == fsm.OriginCluster:
 		who = "by the cluster"
 	default:
 		who = "by " + *by

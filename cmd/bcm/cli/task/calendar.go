@@ -11,7 +11,6 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
 	"bcm/fsm/calendar"
 )
 
@@ -22,8 +21,8 @@ var ordinals = []struct {
 }{{"first", 1}, {"second", 2}, {"third", 3}, {"fourth", 4}, {"fifth", 5}, {"last", -1}}
 
 // parseRules parses the rules of a calendar.
-func parseRules(texts []string) ([]fsm.Rule, error) {
-	rules := make([]fsm.Rule, 0, len(texts))
+func parseRules(texts []string) ([]calendar.Rule, error) {
+	rules := make([]calendar.Rule, 0, len(texts))
 	for _, text := range texts {
 		r, ok := parseRule(strings.Fields(normalizeLists(strings.ToLower(text))))
 		if !ok {
@@ -46,7 +45,7 @@ func parseRules(texts []string) ([]fsm.Rule, error) {
 }
 
 // parseRule parses one rule: days, followed by times of day.
-func parseRule(words []string) (r fsm.Rule, ok bool) {
+func parseRule(words []string) (r calendar.Rule, ok bool) {
 	split := slices.IndexFunc(words, func(w string) bool { return strings.Contains(w, ":") })
 	if split < 1 {
 		return r, false

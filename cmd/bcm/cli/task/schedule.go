@@ -10,7 +10,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm/catalog"
+	"bcm/fsm"
 )
 
 func schedules(a *command.App) *cobra.Command {
@@ -128,7 +128,7 @@ func (s *scheduleFlags) flags(cmd *cobra.Command) {
 	f.StringVar(&s.jitter, "jitter", "", "spread the tasks of a planned time over this long, such as 15m")
 	f.StringVar(&s.missed, "missed", "", "how to treat missed runs, which could not start on time: run_once or skip")
 	f.BoolVar(&s.enabled, "enabled", true, "let the schedule start tasks")
-	command.FlagValues(cmd, "missed", []string{string(catalog.RunOnce), string(catalog.Skip)})
+	command.FlagValues(cmd, "missed", []string{string(fsm.RunMissedOnce), string(fsm.SkipMissed)})
 }
 
 func (s *scheduleFlags) body(cmd *cobra.Command) (command.Changes, error) {

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"net/url"
 
+	"github.com/spf13/cobra"
+
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/fsm"
-
-	"github.com/spf13/cobra"
 )
 
 func taskRemove(a *command.App) *cobra.Command {

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"bcm/spelling"
+	"bcm/internal/spelling"
 )
 
 // Group returns a command that only has subcommands.

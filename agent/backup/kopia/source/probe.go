@@ -1,0 +1,208 @@
+package source
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"golang.org/x/sys/unix"
+
+	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/mounttable"
+	"bcm/internal/panics"
+)
+
+const (
+	// probeBatch is how many names of a folder are read at once.
+	probeBatch = 256
+	// maxWorkers is how many lookups wait for the source at once.
+	maxWorkers = 32
+)
+
+// Top is an open path of a source.
+type Top struct {
+	Name     string // in the snapshot; "." if it is the root
+	Path     string // on this host
+	Dir      int    // the open folder itself, or the folder of a file
+	DiskName string // relative to Dir
+
+	Device, Inode uint64
+}
+
+// View is an open source. It is safe for concurrent use.
+type View struct {
+	Tops []Top
+
+	// Enter waits until the source may be asked. The caller calls the result when it is done.
+	Enter func() (leave func())
+	// LeftOut reports whether the excludes leave a path out.
+	LeftOut func(path string, isFolder bool) bool
+	// SkipsMount reports whether the backup leaves out the content of an open mount point.
+	SkipsMount func(fd int) bool
+
+	mu          sync.Mutex
+	fileSystems map[uint64]fileSystem // by device
+}
+
+// locate returns an open folder, and the path on disk inside it, for a path of the snapshot.
+func (v *View) locate(at string) (dir int, inside string, err error) {
+	for _, t := range v.Tops {
+		if t.Name == "." {
+			return t.Dir, tree.DiskPath(at), nil
+		}
+		if first, rest, _ := strings.Cut(at, "/"); first == t.Name {
+			return t.Dir, path.Join(t.DiskName, tree.DiskPath(rest)), nil
+		}
+	}
+
+	return -1, "", unix.ENOENT
+}
+
+// Stat returns the state of an entry, past the caches of a network mount. more selects fields beyond
+// the basic ones.
+func (v *View) Stat(at string, more int) (st unix.Statx_t, err error) {
+	dir, inside, err := v.locate(at)
+	if err != nil {
+		return st, err
+	}
+
+	defer v.Enter()()
+
+	err = unix.Statx(dir, inside, unix.AT_SYMLINK_NOFOLLOW|unix.AT_STATX_FORCE_SYNC, unix.STATX_BASIC_STATS|more, &st)
+	return st, err
+}
+
+// CanOpen reports whether this node may read a file or folder.
+func (v *View) CanOpen(at string) bool {
+	st, err := v.Stat(at, 0)
+	kind := st.Mode & unix.S_IFMT
+	if err != nil || (kind != unix.S_IFREG && kind != unix.S_IFDIR) {
+		return false
+	}
+
+	fd, err := v.Open(at, unix.O_NONBLOCK)
+	return err == nil && unix.Close(fd) == nil
+}
+
+// Open opens an entry for reading, with further flags. It follows no link on the way.
+func (v *View) Open(at string, flags int) (int, error) {
+	dir, inside, err := v.locate(at)
+	if err != nil {
+		return -1, err
+	}
+
+	defer v.Enter()()
+
+	return openBelow(dir, inside, unix.O_RDONLY|flags)
+}
+
+func openBelow(dir int, inside string, flags int) (int, error) {
+	const always = unix.O_NOFOLLOW | unix.O_CLOEXEC
+
+	first, rest, deeper := strings.Cut(inside, "/")
+	if !deeper {
+		return unix.Openat(dir, first, always|flags, 0)
+	}
+
+	next, err := unix.Openat(dir, first, always|unix.O_PATH|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return -1, err
+	}
+	defer func() { _ = unix.Close(next) }() // it was only searched
+
+	return openBelow(next, rest, flags)
+}
+
+// Lister returns a function that calls found for the entries of a folder that belong in the backup,
+// until found returns false. It looks up no entry. An unreadable folder is empty.
+func (v *View) Lister() func(folder string, found func(name string, isFolder bool) bool) {
+	mounts := v.Mounts()
+
+	return func(folder string, found func(string, bool) bool) {
+		if folder == "." && v.Tops[0].Name != "." {
+			for _, t := range v.Tops {
+				found(t.Name, t.DiskName == ".")
+			}
+			return
+		}
+
+		fd, err := v.Open(folder, unix.O_DIRECTORY)
+		if err != nil {
+			return
+		}
+
+		dir := os.NewFile(uintptr(fd), fmt.Sprint("/proc/self/fd/", fd)) // for types that need a lookup
+		defer dir.Close()
+
+		if !slices.Contains(mounts, folder) || !v.SkipsMount(fd) {
+			v.readNames(dir, folder, found)
+		}
+	}
+}
+
+func (v *View) readNames(dir *os.File, folder string, found func(string, bool) bool) {
+	for {
+		leave := v.Enter()
+		entries, err := dir.ReadDir(probeBatch)
+		leave()
+
+		for _, e := range entries {
+			name := tree.StoredName(e.Name())
+			if !v.LeftOut(path.Join(folder, name), e.IsDir()) && !found(name, e.IsDir()) {
+				return
+			}
+		}
+
+		if err != nil || len(entries) < probeBatch {
+			return
+		}
+	}
+}
+
+// Each calls work for the numbers from 0 to n-1, several at once. A panic continues in the caller.
+func (v *View) Each(n int, work func(i int)) {
+	var (
+		next     atomic.Int64
+		workers  sync.WaitGroup
+		panicked atomic.Pointer[error]
+	)
+
+	for range min(n, maxWorkers) {
+		workers.Go(func() {
+			defer panics.Recover(func(err error) { panicked.Store(&err) })
+
+			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
+				work(i)
+			}
+		})
+	}
+
+	workers.Wait()
+	if err := panicked.Load(); err != nil {
+		panic(*err)
+	}
+}
+
+// pathsOf returns the sorted paths in the snapshot of those mounts that are inside the source.
+func (v *View) pathsOf(mounts []mounttable.Mount) (paths []string) {
+	for _, t := range v.Tops {
+		resolved, err := os.Readlink(fmt.Sprint("/proc/self/fd/", t.Dir))
+		if err != nil || t.DiskName != "." {
+			continue
+		}
+
+		for _, m := range mounts {
+			rel, ok := strings.CutPrefix(m.Point, strings.TrimSuffix(resolved, "/")+"/")
+			if ok && rel != "" {
+				paths = append(paths, path.Join(t.Name, tree.StoredName(rel)))
+			}
+		}
+	}
+
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}

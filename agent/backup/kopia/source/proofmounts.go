@@ -1,0 +1,104 @@
+package source
+
+import (
+	"fmt"
+	"hash/fnv"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"bcm/internal/mounttable"
+)
+
+// sharedTypes are the types of file systems that several machines can mount at once.
+var sharedTypes = []string{
+	"9p", "afs", "beegfs", "ceph", "cifs", "fuse", "gfs2", "gpfs", "lustre", "nfs", "nfs4", "ocfs2",
+	"panfs", "pvfs2", "smb3", "virtiofs", "wekafs",
+}
+
+// localFUSETypes are the FUSE file systems that usually show the disks of their own machine.
+var localFUSETypes = []string{
+	"bindfs", "encfs", "fuse-overlayfs", "gocryptfs", "mergerfs", "squashfuse", "unionfs",
+}
+
+// bootID identifies this machine until it restarts. A clone has another one.
+var bootID = sync.OnceValue(func() string {
+	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	if err != nil {
+		return fmt.Sprint("process ", os.Getpid(), &sharedTypes) // equal to no other machine's
+	}
+
+	return strings.TrimSpace(string(id))
+})
+
+// isShared reports whether other machines can mount the same file system.
+func isShared(m mounttable.Mount) bool {
+	if subtype, ok := strings.CutPrefix(m.Type, "fuse."); ok {
+		return !slices.Contains(localFUSETypes, subtype)
+	}
+	return slices.Contains(sharedTypes, m.Type)
+}
+
+// readMounts returns the mounts of this process. Without the table, all file systems count as local.
+func readMounts() []mounttable.Mount {
+	mounts, _ := mounttable.Read()
+	return mounts
+}
+
+// fileSystem describes a file system in terms that are equal on all nodes that see it.
+type fileSystem struct {
+	identity string // the type if it is shared, or else the machine and the device
+	share    string // such as server:/export; other nodes may know the server by another name
+	shared   bool
+	number   uint64 // see [View.FileSystemNumber]
+}
+
+// fileSystemOf describes the file system with a device number.
+func (v *View) fileSystemOf(device uint64) fileSystem {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+
+	if known, ok := v.fileSystems[device]; ok {
+		return known
+	}
+
+	mounts := slices.DeleteFunc(readMounts(), func(m mounttable.Mount) bool { return m.Device != device })
+	f := fileSystem{identity: fmt.Sprintf("device %x of machine %s", device, bootID())}
+	place := f.identity
+
+	if len(mounts) > 0 && isShared(mounts[0]) {
+		f.identity, f.share = mounts[0].Type, mounts[0].Source
+		f.shared = true
+	}
+
+	if i := slices.IndexFunc(v.Tops, func(t Top) bool { return t.Device == device }); i >= 0 {
+		place = v.Tops[i].Name
+	} else if inside := v.pathsOf(mounts); len(inside) > 0 {
+		place = inside[0]
+	}
+
+	hash := fnv.New64a()
+	hash.Write([]byte(place))
+	f.number = hash.Sum64()
+
+	if v.fileSystems == nil {
+		v.fileSystems = map[uint64]fileSystem{}
+	}
+
+	v.fileSystems[device] = f
+	return f
+}
+
+// FileSystemNumber returns a replacement for a device number that is the same on all nodes. It is
+// derived from the first place where the file system appears in the source. Different file systems
+// have different numbers.
+func (v *View) FileSystemNumber(device uint64) uint64 { return v.fileSystemOf(device).number }
+
+// IsShared reports whether a path of the source is on a file system that other machines can mount.
+func (v *View) IsShared() bool {
+	return slices.ContainsFunc(v.Tops, func(t Top) bool { return v.fileSystemOf(t.Device).shared })
+}
+
+// Mounts returns the sorted paths at which something is mounted inside the source now.
+func (v *View) Mounts() []string { return v.pathsOf(readMounts()) }

@@ -1,0 +1,241 @@
+package backend
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/agent"
+	"bcm/agent/storage/blob"
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// Disks and buckets record which namespaces the cluster has released for deletion, and which were
+// deleted, in these files:
+//
+//	{dir}/release-{namespace}.json  since when the cluster no longer needs a namespace
+//	{dir}/tombstones/{namespace}    the release under which a namespace was deleted
+//
+// A cluster that goes back to an older state learns from a tombstone that the data has moved. It
+// counts only while the namespace is empty.
+
+// ErrNotDue is returned for a namespace that the store still has to keep.
+var ErrNotDue = errors.New("the namespace is not due for deletion")
+
+// ReleasesConfig configures a [Releases]. All fields are required.
+type ReleasesConfig struct {
+	Dir                 string
+	KeepDeleted, MinAge time.Duration
+	Now                 func() time.Time
+	// Age returns how much time has passed from at, in nanoseconds since 1970, until now.
+	Age func(now time.Time, at int64) time.Duration
+	Log hclog.Logger
+}
+
+// Releases holds the releases and tombstones of a store. Its methods are safe for concurrent use. The
+// caller must keep blobs from appearing in a namespace while it starts a countdown or purges.
+type Releases struct {
+	cfg ReleasesConfig
+
+	mu         sync.RWMutex
+	releases   map[string]record // by namespace
+	tombstones map[string]record
+}
+
+// record is a release as it is stored. Times are nanoseconds since 1970.
+type record struct {
+	Epoch  uint64 `json:"epoch"`
+	Index  uint64 `json:"index"`
+	At     int64  `json:"at"`     // when the store learnt of the release
+	Newest int64  `json:"newest"` // when the youngest blob was stored
+}
+
+func (r record) fence() fsm.Fence { return fsm.Fence{Epoch: r.Epoch, Index: r.Index} }
+
+// OpenReleases reads the releases and tombstones. It logs and ignores unreadable ones.
+func OpenReleases(cfg ReleasesConfig) (s *Releases, err error) {
+	s = &Releases{cfg: cfg}
+	if s.releases, err = s.readAll(cfg.Dir, "release-", ".json"); err != nil {
+		return nil, err
+	}
+	if s.tombstones, err = s.readAll(s.tombstonesDir(), "", ""); err != nil {
+		return nil, err
+	}
+
+	return s, nil
+}
+
+// readAll reads the files of a directory that are named after a namespace.
+func (s *Releases) readAll(dir, prefix, suffix string) (map[string]record, error) {
+	files, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("storage: %w", err)
+	}
+
+	all := map[string]record{}
+	for _, file := range files {
+		ns, matches := strings.CutPrefix(strings.TrimSuffix(file.Name(), suffix), prefix)
+		if !matches {
+			continue
+		}
+
+		var r record
+		path := filepath.Join(dir, file.Name())
+		data, err := os.ReadFile(path)
+		if errors.Join(err, json.Unmarshal(data, &r), blob.CheckNamespace(ns)) != nil || r.At == 0 {
+			s.cfg.Log.Warn("ignoring an unreadable release or tombstone", "file", path)
+			continue
+		}
+
+		all[ns] = r
+	}
+
+	return all, nil
+}
+
+func (s *Releases) releasePath(ns string) string {
+	return filepath.Join(s.cfg.Dir, "release-"+ns+".json")
+}
+func (s *Releases) tombstonesDir() string { return filepath.Join(s.cfg.Dir, "tombstones") }
+
+// Namespaces returns the namespaces that have a release or a tombstone. One with both comes twice.
+func (s *Releases) Namespaces() []string {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	return slices.AppendSeq(slices.Collect(maps.Keys(s.releases)), maps.Keys(s.tombstones))
+}
+
+func (s *Releases) release(ns string) (record, bool) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	r, ok := s.releases[ns]
+	return r, ok
+}
+
+// Started reports whether the countdown of this release is running.
+func (s *Releases) Started(ns string, fence fsm.Fence) bool {
+	r, ok := s.release(ns)
+	return ok && r.fence() == fence
+}
+
+// Start starts the countdown of a release. newest is when the namespace's youngest blob was stored,
+// in nanoseconds since 1970. The countdown runs even if the disk is too full for its file.
+func (s *Releases) Start(ns string, fence fsm.Fence, newest int64) error {
+	r := record{
+		Epoch:  fence.Epoch,
+		Index:  fence.Index,
+		At:     s.cfg.Now().UnixNano(),
+		Newest: newest,
+	}
+
+	s.mu.Lock()
+	s.releases[ns] = r
+	s.mu.Unlock()
+
+	s.cfg.Log.Info("old copy released", "namespace", ns, "kept_until", s.Countdown(ns).Until.Time())
+
+	return write(s.releasePath(ns), r)
+}
+
+// Countdown returns how long a released namespace is kept: like a deleted blob, and until all its
+// blobs have reached the minimum age. It is zero for a namespace without a release.
+func (s *Releases) Countdown(ns string) fsm.ReleaseCountdown {
+	r, ok := s.release(ns)
+	if !ok {
+		return fsm.ReleaseCountdown{}
+	}
+
+	now := s.cfg.Now()
+	left := s.cfg.KeepDeleted - s.cfg.Age(now, r.At)
+	if r.Newest != 0 {
+		left = max(left, s.cfg.MinAge-s.cfg.Age(now, r.Newest))
+	}
+
+	return fsm.ReleaseCountdown{
+		Release: r.fence(),
+		Until:   table.At(now.Add(left).Truncate(time.Second)),
+		Due:     left <= 0,
+	}
+}
+
+// Cancel durably takes back the release of a namespace, if it has one.
+func (s *Releases) Cancel(ns string) error {
+	if _, ok := s.release(ns); !ok {
+		return nil
+	}
+
+	err := os.Remove(s.releasePath(ns))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	dir, err := os.Open(s.cfg.Dir)
+	if err == nil {
+		err = errors.Join(dir.Sync(), dir.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	delete(s.releases, ns)
+
+	return nil
+}
+
+// MarkPurged makes the release of a namespace its tombstone, in memory.
+func (s *Releases) MarkPurged(ns string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.tombstones[ns] = s.releases[ns]
+}
+
+// SaveTombstone writes the tombstone that [Releases.MarkPurged] has set.
+func (s *Releases) SaveTombstone(ns string) error {
+	if err := os.MkdirAll(s.tombstonesDir(), 0o700); err != nil {
+		return err
+	}
+
+	s.mu.RLock()
+	r := s.tombstones[ns]
+	s.mu.RUnlock()
+
+	return write(filepath.Join(s.tombstonesDir(), ns), r)
+}
+
+// Purged returns the release under which a namespace was deleted. It is zero if the namespace has
+// blobs again.
+func (s *Releases) Purged(ns string, blobs int64) fsm.Fence {
+	if blobs > 0 {
+		return fsm.Fence{}
+	}
+
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	return s.tombstones[ns].fence()
+}
+
+func write(path string, r record) error {
+	data, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+
+	return agent.WriteFile(path, data, 0o600)
+}

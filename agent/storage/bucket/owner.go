@@ -1,0 +1,266 @@
+package bucket
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/agent/storage/bucket/s3"
+	"bcm/fsm"
+)
+
+// Only the owner of a bucket may change it.
+//
+// The cluster elects one owner, and confirms that with every standing order. The owner writes the
+// fence of its election to the object "owner", reads it regularly, and writes it anew every hour. A
+// node that finds a greater fence there stops, because another node has been elected.
+//
+// Anybody with the bucket's keys can write that object, too, and must not be able to stop the
+// renewal of locks for good. So a greater fence is overwritten and reported as tampering if
+//
+//   - no cluster can have issued it, because its recovery epoch lies in the future,
+//   - it is of the node's own epoch, and the cluster goes on confirming this node, or
+//   - it is of a later epoch, and nobody has written it anew for three intervals.
+
+const (
+	// confirmationLasts is how long an election counts without a confirmation, as grants do.
+	confirmationLasts = 10 * time.Minute
+	// retryAfter is the pause after a failure.
+	retryAfter = 2 * time.Second
+)
+
+var (
+	errNotElected  = errors.New("the cluster has not elected this node as the owner of the bucket")
+	errUnconfirmed = errors.New("the cluster has not confirmed for ten minutes that this node owns the bucket")
+	errTakingOver  = errors.New("this node is still taking over the bucket")
+)
+
+func takeOverError(cause error) error {
+	return fmt.Errorf("this node could not take over the bucket: %w", cause)
+}
+
+// ownerConfig configures an [ownerGuard]. All fields are required.
+type ownerConfig struct {
+	Client *s3.Client
+	Node   string // the node's name, for people who read the object
+	// LockPeriod shortens the intervals if it is short, so that a forged fence can't outlast the locks.
+	LockPeriod time.Duration
+
+	// Verify is called before the node writes a new fence, or overwrites an object that it can't read.
+	// An error keeps it from doing so.
+	Verify func(context.Context, fsm.Fence) error
+	// TakeOver is called after that. Uploads and deletions wait until it has succeeded.
+	TakeOver func(context.Context, fsm.Fence) error
+	Tampered func(key, what string)
+	Log      hclog.Logger
+}
+
+// ownerGuard tracks a node's right to change its bucket. Its methods are safe for concurrent use.
+type ownerGuard struct {
+	cfg  ownerConfig
+	wake chan struct{}
+
+	mu          sync.Mutex
+	elected     *fsm.Fence // nil unless the cluster has elected this node
+	confirmedAt time.Time
+	claimed     bool          // the bucket has the elected fence
+	ready       bool          // Config.TakeOver has succeeded since
+	failure     error         // of the last attempt to claim the bucket and take over
+	changed     chan struct{} // closed and replaced when any of the above changes
+
+	// Only Run uses these.
+	written     s3.Object // the version that this process wrote last
+	rivalSeenAt time.Time // since when the object has had a greater fence
+}
+
+// newOwnerGuard returns an owner that isn't elected yet.
+func newOwnerGuard(cfg ownerConfig) *ownerGuard {
+	return &ownerGuard{cfg: cfg, wake: make(chan struct{}, 1), changed: make(chan struct{})}
+}
+
+// Set sets or confirms the node's election; nil takes it back.
+func (o *ownerGuard) Set(fence *fsm.Fence) {
+	o.update(func() {
+		same := fence != nil && o.elected != nil && *fence == *o.elected
+		o.elected, o.confirmedAt = fence, time.Now()
+		if same {
+			return
+		}
+
+		o.claimed, o.ready = false, false
+		o.failure = nil
+		if fence != nil {
+			select {
+			case o.wake <- struct{}{}:
+			default:
+			}
+		}
+	})
+}
+
+// update changes the state under the lock and wakes the callers of Wait.
+func (o *ownerGuard) update(change func()) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	change()
+	close(o.changed)
+	o.changed = make(chan struct{})
+}
+
+// updateFor is like update, but does nothing if the election has changed meanwhile.
+func (o *ownerGuard) updateFor(fence fsm.Fence, change func()) {
+	o.update(func() {
+		if o.elected != nil && *o.elected == fence {
+			change()
+		}
+	})
+}
+
+// Election returns the fence of the node's election, even if it is no longer confirmed.
+func (o *ownerGuard) Election() (fence fsm.Fence, elected bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	if o.elected == nil {
+		return fsm.Fence{}, false
+	}
+
+	return *o.elected, true
+}
+
+// Claimed reports whether the election is confirmed, and the bucket has its fence.
+func (o *ownerGuard) Claimed() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	return o.claimed && time.Since(o.confirmedAt) < confirmationLasts
+}
+
+// Failure returns why the elected node could not take over the bucket, nil if it hasn't failed.
+func (o *ownerGuard) Failure() error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	if o.ready || o.failure == nil {
+		return nil
+	}
+
+	return takeOverError(o.failure)
+}
+
+// Check returns why the node may not store and delete blobs now, nil if it may.
+func (o *ownerGuard) Check() error {
+	_, err := o.check()
+	return err
+}
+
+func (o *ownerGuard) check() (changed <-chan struct{}, err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	switch {
+	case o.elected == nil:
+		err = errNotElected
+	case time.Since(o.confirmedAt) >= confirmationLasts:
+		err = errUnconfirmed
+	case o.ready:
+	case o.failure != nil:
+		err = takeOverError(o.failure)
+	default:
+		err = errTakingOver
+	}
+
+	return o.changed, err
+}
+
+// Wait waits until [ownerGuard.Check] succeeds or ctx ends. It asks needless after each attempt to take
+// over, and returns if that is true.
+func (o *ownerGuard) Wait(ctx context.Context, needless func() bool) {
+	for {
+		changed, err := o.check()
+		if err == nil || needless() {
+			return
+		}
+
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Run claims the bucket whenever the node is elected, and watches the claim, until ctx ends.
+func (o *ownerGuard) Run(ctx context.Context) {
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+
+	for failures := 0; ; {
+		select {
+		case <-timer.C:
+		case <-o.wake:
+		case <-ctx.Done():
+			return
+		}
+
+		pause := min(time.Minute, o.rewriteEvery())
+
+		err := o.step(ctx)
+		if err == nil || ctx.Err() != nil {
+			failures = 0
+		} else {
+			if failures++; failures == 1 {
+				o.cfg.Log.Warn("could not confirm the ownership of the bucket", "error", err)
+			}
+			pause = min(pause, time.Duration(failures)*retryAfter)
+		}
+
+		timer.Reset(pause)
+	}
+}
+
+// step makes sure that the bucket has the node's fence, and takes over if that is new.
+func (o *ownerGuard) step(ctx context.Context) (err error) {
+	o.mu.Lock()
+	elected, confirmedAt := o.elected, o.confirmedAt
+	claimed, ready := o.claimed, o.ready
+	o.mu.Unlock()
+
+	if elected == nil || time.Since(confirmedAt) >= confirmationLasts {
+		return nil
+	}
+
+	fence := *elected
+	defer o.updateFor(fence, func() { o.failure = err })
+
+	if !claimed {
+		if err := o.cfg.Verify(ctx, fence); err != nil {
+			return err
+		}
+	}
+
+	// Run repeats a failed step, and meanwhile users can see the reason.
+	quick := s3.WithPatience(ctx, s3.Patience{RetryFor: retryAfter})
+	interrupted, err := o.claim(quick, fence, confirmedAt)
+	if interrupted {
+		o.updateFor(fence, func() { o.claimed, o.ready = false, false })
+	}
+	if err != nil || ready && !interrupted {
+		return err
+	}
+
+	o.updateFor(fence, func() { o.claimed = true })
+	if err := o.cfg.TakeOver(ctx, fence); err != nil {
+		return err
+	}
+
+	o.updateFor(fence, func() { o.ready = o.claimed })
+	o.cfg.Log.Info("this node owns the bucket", "epoch", fence.Epoch, "index", fence.Index)
+
+	return nil
+}

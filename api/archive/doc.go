@@ -1,2 +1,0 @@
-// Package archive writes files of a backup as an archive for a download.
-package archive

@@ -1,0 +1,327 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/api/backend"
+	"bcm/api/model"
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// Alerts is the list of current problems.
+type Alerts struct {
+	// Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among
+	// these, the most severe come first
+	Items []Alert `json:"items"`
+
+	Total int `json:"total"`
+}
+
+// Alert is a problem or a hint that needs attention.
+type Alert struct {
+	// Identifies the alert as long as its problem exists
+	ID string `json:"id"`
+
+	// critical, warning, or notice for a hint
+	Severity string `json:"severity"`
+
+	// Type of the alert, such as node_offline
+	Kind string `json:"kind"`
+
+	// The affected object
+	Object model.Object `json:"object"`
+
+	// Start of the problem; null if unknown
+	Since *time.Time `json:"since"`
+
+	// Harm, cause and next step in one text
+	Text string `json:"text"`
+
+	// lost: data is lost. at_risk: data may get lost, or is not being backed up. other: backed up
+	// data is safe
+	Impact Impact `json:"impact"`
+
+	// Consequence of the problem, in one sentence
+	Harm string `json:"harm"`
+
+	// Cause of the problem; may be empty
+	Cause string `json:"cause"`
+
+	// Recommended next step
+	NextStep string `json:"next_step"`
+
+	// Command for the next step; empty if there is none
+	Command string `json:"command"`
+
+	// Another object that shows more, such as the failed backup; null if there is none
+	Related *model.Object `json:"related"`
+
+	// Request that carries out the next step; null if no single request can
+	Action *Action `json:"action"`
+
+	// Set while the alert is silenced, so that no notifications are sent about it
+	Silence *Silence `json:"silence"`
+
+	outage bool
+}
+
+// Outage reports whether the cause of the alert is an offline node, which may just be rebooting.
+func (a *Alert) Outage() bool { return a.outage }
+
+// Impact says what a problem means for backed up data.
+type Impact string
+
+// The impacts, worst first.
+const (
+	ImpactLost   Impact = "lost"
+	ImpactAtRisk Impact = "at_risk"
+	ImpactOther  Impact = "other"
+)
+
+// impactRank returns the position of an alert's group in the list. Hints come last.
+func (a *Alert) impactRank() int {
+	if a.Severity == notice {
+		return math.MaxInt
+	}
+	return slices.Index([]Impact{ImpactLost, ImpactAtRisk, ImpactOther}, a.Impact)
+}
+
+// Action is a request to this API that carries out the next step of an alert.
+type Action struct {
+	// Text for a button, such as Run task
+	Label string `json:"label"`
+
+	Method string         `json:"method"`
+	Path   string         `json:"path"`
+	Body   map[string]any `json:"body"`
+
+	// Right that the request needs
+	Right string `json:"right"`
+}
+
+// Silence stops notifications about an alert.
+type Silence struct {
+	// null until the problem is solved
+	Until *time.Time `json:"until"`
+
+	By     string `json:"by"`
+	Reason string `json:"reason"`
+}
+
+const (
+	critical = string(fsm.SeverityCritical)
+	warning  = string(fsm.SeverityWarning)
+	notice   = string(fsm.SeverityNotice)
+)
+
+func severityRank(a Alert) int { return fsm.Severity(a.Severity).Rank() }
+
+// AlertInput is what alerts are computed from.
+type AlertInput struct {
+	View    *fsm.View
+	Now     time.Time
+	Manager string // name of the manager that answers
+	ACME    bool   // whether an external authority signs the managers' certificates
+	Cluster backend.Observer
+	Status  func() backend.Status       // of the group of managers
+	Results func() (LastResults, error) // of tasks
+
+	// Access and Sees say what the user may see. Alerts about other objects are left out.
+	Access fsm.AccessRights
+	Sees   func(row any) bool
+}
+
+// FindAlerts returns the current problems. They are computed for each request: nobody has to acknowledge
+// an alert, and it disappears once the problem is solved.
+func FindAlerts(in AlertInput) (Alerts, error) {
+	a := &collector{AlertInput: in, items: []Alert{}}
+	if a.Access.May(fsm.ClusterRead) {
+		a.checkCluster()
+		a.checkSites()
+		a.checkNotifications()
+	}
+
+	if a.Access.May(fsm.NodesRead) {
+		for n := range a.View.Nodes.All() {
+			a.checkNode(n)
+		}
+		a.checkBuckets()
+		a.checkServerSync()
+	}
+
+	if a.Access.May(fsm.UsersRead) {
+		a.checkConflicts()
+	}
+
+	if a.Access.May(fsm.DataRead) {
+		a.checkCopies()
+		a.checkFoundRepositories()
+		a.checkApprovals()
+	}
+
+	if a.Access.May(fsm.BackupsRead) {
+		last, err := a.Results()
+		if err != nil {
+			return Alerts{}, err
+		}
+
+		a.checkClients(last)
+		a.checkTaskNodes()
+		a.checkServerTasks()
+		a.checkDamagedBackups(last)
+		a.checkFailedReads(last)
+		a.checkDrills(last)
+		a.checkWaitingRuns()
+	}
+
+	for i := range a.items {
+		a.items[i].Silence = a.silenceOf(a.items[i].ID)
+	}
+
+	slices.SortStableFunc(a.items, func(a, b Alert) int {
+		return cmp.Or(cmp.Compare(a.impactRank(), b.impactRank()), cmp.Compare(severityRank(a), severityRank(b)),
+			strings.Compare(a.Kind, b.Kind), strings.Compare(a.Object.Name, b.Object.Name))
+	})
+
+	return Alerts{Items: a.items, Total: len(a.items)}, nil
+}
+
+// silenceOf returns the silence of an alert, if somebody has silenced it.
+func (a *collector) silenceOf(id string) *Silence {
+	known, ok := a.View.KnownAlerts.Get(id)
+	if !ok || !known.IsSilenced(table.At(a.Now)) {
+		return nil
+	}
+
+	s := &Silence{By: known.Silence.By, Reason: known.Silence.Reason}
+	if known.Silence.Until != 0 {
+		until := known.Silence.Until.Time()
+		s.Until = &until
+	}
+
+	return s
+}
+
+// problem is the content of an alert. Its texts are sentences without the full stop at the end.
+type problem struct {
+	severity, kind string
+	impact         Impact
+	object         model.Object
+	since          table.Time
+	harm           string // what the problem means; begins the text and the subject of e-mails
+	cause          string
+	nextStep       string
+	command        string // for the next step
+	related        *model.Object
+	action         *Action
+	outage         bool // the cause is a node that has been unreachable since the problem began
+}
+
+// collector collects the current problems that the user may see.
+type collector struct {
+	AlertInput
+	items []Alert
+}
+
+func (a *collector) add(p problem) {
+	alert := Alert{
+		ID:       fsm.AlertID(p.kind, p.object.Kind, p.object.ID),
+		Severity: p.severity,
+		Kind:     p.kind,
+		Object:   p.object,
+		Impact:   p.impact,
+		Harm:     sentence(p.harm),
+		Cause:    sentence(p.cause),
+		NextStep: sentence(p.nextStep),
+		Command:  p.command,
+		Related:  p.related,
+		Action:   p.action,
+	}
+
+	alert.outage = p.outage
+	if p.since != 0 {
+		at := p.since.Time()
+		alert.Since = &at
+	}
+
+	next := alert.NextStep
+	if p.command != "" {
+		next = strings.TrimSuffix(next, ".") + ": " + p.command
+	}
+
+	alert.Text = strings.TrimSpace(strings.Join(strings.Fields(alert.Harm+" "+alert.Cause+" "+next), " "))
+	a.items = append(a.items, alert)
+}
+
+// sentence ends a text with a full stop.
+func sentence(text string) string {
+	text = strings.TrimRight(strings.TrimSpace(text), ".:")
+	if text == "" {
+		return ""
+	}
+	return text + "."
+}
+
+// formatTime formats a time for the text of an alert.
+func (a *collector) formatTime(t table.Time) string { return formatTime(t) }
+
+// maxListedNames is the number of objects that a text names.
+const maxListedNames = 3
+
+// joinNames joins names for a text: "a, b and c", or "a, b, c and 7 more".
+func joinNames(names []string) string {
+	if more := len(names) - maxListedNames; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListedNames], ", "), more)
+	}
+	if len(names) < 2 {
+		return strings.Join(names, "")
+	}
+
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " and " + names[last]
+}
+
+// needsQuotes matches a character that may have a special meaning for a shell.
+var needsQuotes = regexp.MustCompile(`[^-_./:@+,=0-9A-Za-z]`)
+
+// shellQuote returns a name for a command, in quotes if the shell would split it.
+func shellQuote(name string) string {
+	if needsQuotes.MatchString(name) {
+		return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+	}
+
+	return name
+}
+
+func relatedObject(kind, id, name string) *model.Object {
+	o := model.ObjectOf(kind, id, name)
+	return &o
+}
+
+// postAction returns an action that sends a POST request.
+func postAction(label string, right fsm.Right, path string, body map[string]any) *Action {
+	if body == nil {
+		body = map[string]any{}
+	}
+
+	return &Action{
+		Label:  label,
+		Method: http.MethodPost,
+		Path:   path,
+		Body:   body,
+		Right:  string(right),
+	}
+}
+
+// runTaskAction returns the action that backs up a task now.
+func runTaskAction(t *fsm.Task) *Action {
+	return postAction("Run task", fsm.BackupsRun, "/v1/backups", map[string]any{"task": t.ID})
+}

@@ -1,0 +1,146 @@
+package health
+
+import (
+	"fmt"
+
+	"bcm/api/model"
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// failuresBeforeAlert is the number of failed jobs in a row after which a copy has an alert.
+const failuresBeforeAlert = 3
+
+// checkCopies reports missing, damaged and outdated copies of repositories.
+func (a *collector) checkCopies() {
+	v := a.View
+	for r := range v.Repositories.All() {
+		if !r.HasData || !a.Sees(r) {
+			continue
+		}
+
+		repository := model.ObjectOf(v.Repositories.Name(), r.ID, r.Name)
+		a.checkLostBackups(r, repository)
+
+		if len(r.Storages) == 0 {
+			continue
+		}
+
+		for _, storage := range r.Storages {
+			if replica, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage)); ok {
+				a.checkCopy(r, replica, repository)
+			}
+		}
+
+		a.checkMissingCopies(r, repository)
+		a.checkRefill(r, repository)
+		a.checkMovedData(r, repository)
+		a.checkQuota(r, repository)
+		a.checkKey(r, repository)
+	}
+}
+
+// checkMissingCopies reports a repository with fewer copies than its clients want: no suitable
+// storage was found, or a storage has lacked data for a day.
+func (a *collector) checkMissingCopies(r *fsm.Repository, repository model.Object) {
+	v, clients := a.View, a.clientsOf(r)
+	existing, wanted := 0, v.WantedCopies(r.ID)
+	for _, storage := range r.Storages {
+		if _, ok := v.StorageNode(storage); ok {
+			existing++
+		}
+	}
+
+	p := problem{
+		severity: warning,
+		impact:   ImpactAtRisk,
+		object:   repository,
+	}
+
+	if existing < wanted {
+		p.kind = "copy_missing"
+		p.harm = fmt.Sprintf("The data of %s is on %s instead of %d",
+			joinNames(clients), fsm.Plural(existing, "storage"), wanted)
+		p.cause = "No other storage is suitable"
+		p.nextStep = "Add a storage, or change the client's placement. See what is wrong with each storage"
+		p.command = "bcm client explain " + shellQuote(clients[0])
+		a.add(p)
+
+		return
+	}
+
+	for _, storage := range r.Storages[1:] {
+		since := incompleteSince(v, r, storage)
+		name := model.NodeName(v, storage)
+		if since == 0 || since.Add(maxCopyLag) >= table.At(a.Now) {
+			continue
+		}
+
+		p.since = since
+		p.nextStep = "Check that all storages of the repository are online and have free space, then copy it"
+		p.command = fmt.Sprintf("bcm repository copy %s --to %s", shellQuote(r.Name), shellQuote(name))
+		p.action = postAction("Copy now", fsm.DataWrite, "/v1/repositories/"+r.ID+"/copy",
+			map[string]any{"to": storage})
+
+		replica, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage))
+		if !ok || replica.AsOf == 0 {
+			p.kind = "copy_missing"
+			p.harm = fmt.Sprintf("The data of %s has one copy fewer than it should", joinNames(clients))
+			p.cause = name + " should have one, but has none"
+		} else {
+			p.kind = "copy_behind"
+			p.harm = fmt.Sprintf("If another storage fails, the backups of %s since %s may be lost",
+				joinNames(clients), a.formatTime(since))
+			p.cause = "The copy on " + name + " lacks them"
+		}
+
+		a.add(p)
+	}
+}
+
+// checkCopy reports a copy whose jobs keep failing, or whose data differs from the primary copy.
+func (a *collector) checkCopy(r *fsm.Repository, replica *fsm.RepositoryCopy, repository model.Object) {
+	storage := model.NodeName(a.View, replica.Storage)
+	clients := joinNames(a.clientsOf(r))
+	p := problem{
+		severity: warning,
+		impact:   ImpactAtRisk,
+		object:   repository,
+		since:    replica.TriedAt,
+	}
+
+	if replica.Failures >= failuresBeforeAlert {
+		p.kind = "copy_failed"
+		p.harm = fmt.Sprintf("The copy of the data of %s on %s may be outdated or damaged", clients, storage)
+		p.cause = withReason(fmt.Sprintf("The last %d jobs for it failed", replica.Failures), replica.Error)
+		p.nextStep = "Fix the cause. The grid then tries again by itself"
+		a.add(p)
+	}
+
+	if replica.DifferingBlobs > 0 {
+		p.severity = critical
+		p.kind = "copy_differs"
+		p.harm = fmt.Sprintf("The data of %s may have been tampered with", clients)
+		p.cause = fmt.Sprintf("The content of %s differs between %s and %s",
+			fsm.Plural(int(replica.DifferingBlobs), "blob"), storage, model.NodeName(a.View, r.Storages[0]))
+		p.nextStep = "Find out which of the two storages was changed: restore a backup from each, " +
+			"with bcm repository restore --storage. If it is the first one, " + a.newRepositoryAdvice(r)
+		a.add(p)
+	}
+
+	secondary := replica.Storage != r.Storages[0]
+	justTrimmed := replica.TrimmedAt != 0 && replica.TrimmedAt == replica.AsOf
+	if secondary && justTrimmed && replica.Extra > 0 {
+		p.severity = warning
+		p.kind = "copy_untrimmed"
+		p.harm = fmt.Sprintf("Data of %s was perhaps deleted by mistake or by an attacker", clients)
+		p.cause = fmt.Sprintf("%s still has %s that %s no longer has",
+			storage, fsm.Plural(int(replica.Extra), "blob"), model.NodeName(a.View, r.Storages[0]))
+		name, other := shellQuote(r.Name), shellQuote(storage)
+		p.nextStep = fmt.Sprintf(`If backups are damaged, fetch it back with "bcm repository copy %s --from %s". `+
+			`If none is, and it was deleted on purpose, delete it there too with "bcm repository copy %s --to %s `+
+			`--trim". Find out`, name, other, name, other)
+		p.command, p.action = a.verification(r)
+		a.add(p)
+	}
+}

@@ -1,0 +1,139 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"bcm/api/model"
+	"bcm/fsm"
+)
+
+// checkRefill reports a primary storage that is getting lost data back.
+func (a *collector) checkRefill(r *fsm.Repository, repository model.Object) {
+	source := a.View.RefillFrom(r, r.Storages[0])
+	if source == "" {
+		return
+	}
+
+	storage := model.NodeName(a.View, r.Storages[0])
+	cause := "The disk of " + storage + " was lost or restored from an older image"
+	if r.LostTo != 0 {
+		cause = "A storage that had the data was removed"
+	}
+
+	a.add(problem{
+		severity: warning,
+		kind:     "storage_put_back",
+		impact:   ImpactAtRisk,
+		object:   repository,
+		cause:    cause,
+		harm: fmt.Sprintf("%s lacks recent data of %s. It is being fetched from %s",
+			storage, joinNames(a.clientsOf(r)), model.NodeName(a.View, source)),
+		nextStep: "Keep both storages online",
+	})
+}
+
+// checkLostBackups reports backups whose storage was removed, emptied or restored from an older image.
+func (a *collector) checkLostBackups(r *fsm.Repository, repository model.Object) {
+	v := a.View
+	lost := lostBackups(v, r)
+	if len(lost) == 0 {
+		return
+	}
+
+	last := lost[len(lost)-1]
+	cause := "A storage was removed"
+	if r.LostTo == 0 && len(r.Storages) > 0 {
+		cause = "The disk of " + model.NodeName(v, r.Storages[0]) + " was lost or restored from an older image"
+	}
+
+	p := problem{
+		severity: critical,
+		kind:     "backups_lost",
+		impact:   ImpactLost,
+		object:   repository,
+		since:    last.FinishedAt,
+		related:  relatedObject(v.Backups.Name(), last.ID, r.Name),
+		harm: fmt.Sprintf("%s of %s can't be restored any more",
+			fsm.Plural(len(lost), "backup"), joinNames(a.clientsOf(r))),
+		cause: fmt.Sprintf("%s, and no other storage has what was stored from %s to %s, such as backup %s",
+			cause, a.formatTime(lost[0].FinishedAt), a.formatTime(last.FinishedAt), last.ID),
+		nextStep: "If the disk still exists, start a storage with it: the backups then come back by themselves. " +
+			"Otherwise run new backups",
+	}
+
+	a.adviseRepair(&p, r)
+	a.add(p)
+}
+
+// checkDamagedBackups reports repositories whose last full verification found damaged backups that
+// still exist, and that neither count as lost nor have been proved since.
+func (a *collector) checkDamagedBackups(last LastResults) {
+	v := a.View
+	for r := range v.Repositories.All() {
+		j := last.Verified[r.ID]
+		if j == nil || !a.Sees(r) {
+			continue
+		}
+
+		damaged := slices.DeleteFunc(DamagedBackups(v, j), func(b *fsm.Backup) bool {
+			return !a.Sees(b) || b.ProvedAt > j.FinishedAt || v.IsBackupLost(b)
+		})
+		if len(damaged) == 0 {
+			continue
+		}
+
+		p := problem{
+			severity: critical,
+			kind:     "backups_damaged",
+			impact:   ImpactLost,
+			object:   model.ObjectOf(v.Repositories.Name(), r.ID, r.Name),
+			since:    j.FinishedAt,
+			related:  relatedObject(v.Backups.Name(), damaged[0].ID, r.Name),
+			harm: fmt.Sprintf("%s of %s can't be restored completely",
+				fsm.Plural(len(damaged), "backup"), joinNames(a.clientsOf(r))),
+			cause: fmt.Sprintf("Verification %s found damaged data at %s, for example in %s",
+				j.ID, a.formatTime(j.FinishedAt), damaged[0].ID),
+			nextStep: "Keep them, because another copy or a new backup may repair them. Run new backups",
+		}
+
+		a.adviseRepair(&p, r)
+		a.add(p)
+	}
+}
+
+// adviseRepair completes the next step of an alert about backups that can't be restored. It replaces
+// the step if another storage may have their data.
+func (a *collector) adviseRepair(p *problem, r *fsm.Repository) {
+	v := a.View
+	for _, volume := range append([]*fsm.Repository{r}, fsm.FurtherVolumes(v.Tables, r)...) {
+		for u := range v.Usages.By("repository", volume.ID) {
+			if !fsm.MayHaveMore(volume, &u.CopyUsage) {
+				continue
+			}
+
+			name := model.NodeName(v, u.Storage)
+			p.nextStep = fmt.Sprintf("Keep the backups, and keep %s online: it may have their data. "+
+				"If the grid doesn't fetch it by itself, try", name)
+			p.command = fmt.Sprintf("bcm repository copy %s --from %s", shellQuote(volume.Name), shellQuote(name))
+			p.action = postAction("Fetch the data", fsm.DataWrite, "/v1/repositories/"+volume.ID+"/copy",
+				map[string]any{"from": u.Storage})
+
+			return
+		}
+	}
+
+	p.nextStep += "; if they fail, " + a.newRepositoryAdvice(r) + ". Then see which backups are still affected"
+	p.command, p.action = a.verification(r)
+}
+
+// newRepositoryAdvice names the way out when a repository can't be repaired.
+func (a *collector) newRepositoryAdvice(r *fsm.Repository) string {
+	client := "CLIENT"
+	names := a.clientsOf(r)
+	if len(names) == 1 && a.Access.May(fsm.DataRead) {
+		client = shellQuote(names[0])
+	}
+
+	return fmt.Sprintf(`start afresh with "bcm client update %s --new-repository"`, client)
+}

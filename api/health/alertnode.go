@@ -1,0 +1,274 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"bcm/api/model"
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// checkNode reports the problems of a node. One in maintenance gets only a reminder.
+func (a *collector) checkNode(n *fsm.Node) {
+	node := model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name)
+	if n.Mode == fsm.Maintenance {
+		a.checkMaintenance(n, node)
+		return
+	}
+
+	switch {
+	case n.MissingDisk != fsm.MissingDisk{}:
+		a.reportMissingDisk(n, node)
+	case n.Status == fsm.Offline: // a node that was shut down gets time for a reboot first
+		a.reportOffline(n, node)
+	case n.Sick:
+		a.reportSick(n, n.Reason)
+	case n.IsUnreachable():
+		a.reportUnreachable(n, node)
+	case n.Status == fsm.Degraded:
+		if n.Has(fsm.RoleManager) && a.Access.May(fsm.ClusterRead) {
+			break // [collector.checkManagers] reports it
+		}
+
+		a.add(problem{
+			severity: warning,
+			kind:     "node_degraded",
+			impact:   ImpactAtRisk,
+			object:   node,
+			harm:     n.Name + " works only in part",
+			cause:    capitalise(n.Reason),
+			nextStep: "Fix the cause. Its log has details",
+			command:  "journalctl -u " + systemdUnit(n),
+		})
+	}
+
+	a.checkStorage(n, node)
+	a.checkBucketOwner(n, node)
+	a.checkClonedNode(n, node)
+	if s, ok := a.View.Servers.Get(n.ID); ok {
+		a.checkHTTPSExpiry(node, n.NotAfter)
+		a.checkEntrances(s, node)
+	} else if n.Status != fsm.Left && n.Status != fsm.Joining {
+		a.checkMemberCertificate(n, node)
+	}
+
+	a.checkHTTPSCertificate(n, node)
+}
+
+// reportSick reports a node that can't write to a disk.
+func (a *collector) reportSick(n *fsm.Node, fault string) {
+	p := problem{
+		severity: critical,
+		kind:     "node_degraded",
+		impact:   ImpactAtRisk,
+		object:   model.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name),
+		harm:     n.Name + " does no work",
+		cause:    capitalise(fault),
+		nextStep: "Repair the disk, or free space on it. The node then goes on by itself. The kernel's log has details",
+		command:  "journalctl -k",
+	}
+	if n.Has(fsm.RoleStorage) {
+		p.harm = n.Name + " stores nothing, and backups without another complete copy wait for it"
+	}
+
+	a.add(p)
+}
+
+// systemdUnit returns the systemd unit that runs a node.
+func systemdUnit(n *fsm.Node) string {
+	if n.Has(fsm.RoleManager) {
+		return "bcm-manager"
+	}
+	return "bcm-agent"
+}
+
+// reportOffline reports an offline node, and which data or work depends on it.
+func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
+	p := problem{
+		severity: critical,
+		kind:     "node_offline",
+		impact:   ImpactAtRisk,
+		object:   node,
+		since:    n.LastSeen,
+		outage:   true,
+		cause:    capitalise(n.Reason),
+		nextStep: "Start its agent",
+		command:  "systemctl start " + systemdUnit(n),
+	}
+
+	if n.Has(fsm.RoleStorage) && !n.InBucket() {
+		p.nextStep = "Check that its disks are mounted, and start its agent"
+	}
+
+	a.describeOutage(&p, n)
+	if _, wrong := a.Cluster.WrongClocks()[n.ID]; wrong {
+		p.nextStep, p.command = "Set its clock", ""
+	}
+
+	a.add(p)
+}
+
+// describeOutage sets the harm that an offline node causes, and adjusts the severity and the next
+// step to it.
+func (a *collector) describeOutage(p *problem, n *fsm.Node) {
+	offline := "offline since " + a.formatTime(p.since)
+	offlinePredicate := "has been offline since " + a.formatTime(p.since)
+	if p.since == 0 {
+		offline, offlinePredicate = "offline", "is offline"
+	}
+
+	only, newest := a.clientsDependingOn(n)
+	stranded := a.strandedTasks(n)
+	switch {
+	case n.Has(fsm.RoleSesam):
+		p.impact = ImpactOther
+		p.harm = fmt.Sprintf("%s can't be managed here, because it %s", n.Name, offlinePredicate)
+		p.nextStep = "Check that the server is running and connected to the network"
+		p.command = ""
+	case len(only) > 0:
+		p.harm = fmt.Sprintf("The only copy for %s is on %s, %s", joinNames(only), n.Name, offline)
+	case len(newest) > 0:
+		p.harm = fmt.Sprintf("The newest backups of %s are only on %s, %s", joinNames(newest), n.Name, offline)
+	case n.Has(fsm.RoleManager):
+		p.harm = fmt.Sprintf("One manager fewer may fail: %s %s", n.Name, offlinePredicate)
+		p.nextStep = "Start the manager"
+	case a.View.Repositories.Count("storage", n.ID) > 0:
+		p.harm = fmt.Sprintf("Backups have one copy fewer: %s %s", n.Name, offlinePredicate)
+	case n.Has(fsm.RoleStorage) && !a.anyReady(fsm.RoleStorage):
+		p.harm = fmt.Sprintf("No backups run, because no storage is available: %s %s", n.Name, offlinePredicate)
+	case n.Has(fsm.RoleBackupManager) && !a.anyReady(fsm.RoleBackupManager):
+		p.harm = fmt.Sprintf("No backups run, because no backup manager is available: %s %s", n.Name, offlinePredicate)
+	case len(stranded) > 0:
+		p.harm = fmt.Sprintf("No other node may run the backups of %s: %s %s",
+			joinNames(stranded), n.Name, offlinePredicate)
+	case n.Has(fsm.RoleStorage):
+		p.impact = ImpactOther
+		p.harm = fmt.Sprintf("Other storages take the backups instead of %s, %s", n.Name, offline)
+	case n.Has(fsm.RoleBackupManager):
+		p.impact = ImpactOther
+		p.harm = fmt.Sprintf("Other nodes run the backups of %s, %s", n.Name, offline)
+	case n.Has(fsm.RoleClient): // a machine may be switched off at night; an alert tells when its backup is too old
+		p.severity = warning
+		p.impact = ImpactOther
+		p.harm = fmt.Sprintf("New data of %s is not backed up: its agent %s", n.Name, offlinePredicate)
+	default:
+		p.harm = n.Name + " " + offlinePredicate
+	}
+}
+
+// anyReady reports whether a node with the role can take work.
+func (a *collector) anyReady(role string) bool {
+	for n := range a.View.Nodes.By("role", role) {
+		if n.Ready(role) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// strandedTasks returns the names of the enabled tasks that n may run, but no available backup
+// manager. Tasks that the user may not see appear once, as "a task".
+func (a *collector) strandedTasks(n *fsm.Node) (names []string) {
+	if !n.Has(fsm.RoleBackupManager) {
+		return nil
+	}
+
+	var available []*fsm.Node
+	for other := range a.View.Nodes.By("role", fsm.RoleBackupManager) {
+		if other.Ready(fsm.RoleBackupManager) {
+			available = append(available, other)
+		}
+	}
+
+	for t := range a.View.Tasks.All() {
+		client, ok := a.View.Clients.Get(t.Client)
+		if !ok || !t.Enabled || client.Node != "" {
+			continue
+		}
+
+		mayRun := func(m *fsm.Node) bool {
+			chosen := len(t.Nodes) == 0 || slices.Contains(t.Nodes, m.ID)
+
+			return chosen && m.WhyUnfit(&client.Placement.Managers) == ""
+		}
+		if !mayRun(n) || slices.ContainsFunc(available, mayRun) {
+			continue
+		}
+
+		if a.Access.May(fsm.BackupsRead) && a.Sees(t) {
+			names = append(names, t.Name)
+		} else {
+			names = append(names, "a task")
+		}
+	}
+
+	slices.Sort(names)
+
+	return slices.Compact(names)
+}
+
+// clientsDependingOn returns the clients whose only copy is on a storage, and the clients whose
+// newest backups are only there.
+func (a *collector) clientsDependingOn(n *fsm.Node) (only, newest []string) {
+	for _, r := range a.View.RepositoriesOnlyOn(n) {
+		older := slices.ContainsFunc(r.Storages, func(id string) bool {
+			other, ok := a.View.Nodes.Get(id)
+			replica, copied := a.View.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
+			return ok && id != n.ID && other.Up() && copied && replica.AsOf != 0
+		})
+
+		for _, name := range a.clientsOf(r) {
+			if older {
+				newest = append(newest, name)
+			} else {
+				only = append(only, name)
+			}
+		}
+	}
+
+	slices.Sort(only)
+	slices.Sort(newest)
+	return only, newest
+}
+
+// clientsOf returns the names of the clients whose data is in a repository, as far as the user may
+// see them. Without any, it returns the name of the repository.
+func (a *collector) clientsOf(r *fsm.Repository) (names []string) {
+	if !a.Access.May(fsm.DataRead) || !a.Sees(r) {
+		return []string{"a client"}
+	}
+
+	for c := range a.View.Clients.By("repository", a.View.WholeRepository(r.ID)) {
+		if a.Sees(c) {
+			names = append(names, c.Name)
+		}
+	}
+
+	if len(names) == 0 {
+		return []string{r.Name}
+	}
+
+	slices.Sort(names)
+	return names
+}
+
+// checkClonedNode reports processes that run with a copy of the node's directory.
+func (a *collector) checkClonedNode(n *fsm.Node, node model.Object) {
+	for _, c := range n.RefusedCopies(table.At(a.Now)) {
+		a.add(problem{
+			severity: critical,
+			kind:     "node_copied",
+			impact:   ImpactAtRisk,
+			object:   node,
+			since:    c.Since,
+			harm:     n.Name + " runs twice, and the second process is refused",
+			cause: fmt.Sprintf("One runs at %s. The other one runs at %s, with a copy of its directory",
+				n.Instance.Location, c.Location),
+			nextStep: "If the second one is the copy, stop it, empty its directory, " +
+				"and let it join with its own token. " +
+				"If it is the original, stop the first one; the second one then takes over within minutes",
+		})
+	}
+}

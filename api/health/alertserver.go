@@ -1,0 +1,190 @@
+package health
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"bcm/api/model"
+	"bcm/api/proxy"
+	"bcm/fsm"
+	"bcm/fsm/sesamsync"
+)
+
+// checkServerSync reports managed SEP sesam servers that are out of sync with the cluster.
+func (a *collector) checkServerSync() {
+	v := a.View
+	for s := range v.Servers.By("mode", string(fsm.Managed)) {
+		n, ok := v.Nodes.Get(s.ID)
+		if !ok || n.Mode == fsm.Maintenance || !s.Reachable() { // [collector.checkNode] reports an unreachable one
+			continue
+		}
+
+		p := problem{impact: ImpactOther, object: model.ObjectOf(v.Nodes.Name(), n.ID, n.Name)}
+		a.checkServerPasswords(n, p)
+		switch {
+		case sesamsync.HasLostUsers(v.Tables, s):
+			p.severity = critical
+			p.kind = "sync_failing"
+			p.harm = "Users and rights on " + n.Name + " are unknown: people may still have access that was taken away"
+			p.cause = "Its users can no longer be read: " + s.MissingCapabilities[fsm.CanUsers]
+			p.nextStep = "Give the account " + s.Account + " all rights on the server"
+			a.add(p)
+		case s.Sync.Failures > 0:
+			p.severity = critical
+			p.kind = "sync_failing"
+			p.harm = "Users and rights on " + n.Name + " are outdated: people may still have access that was taken away"
+			p.cause = "The server can't be synchronised with the cluster: " + s.Sync.Error
+			p.nextStep = "Fix the cause, then synchronise it"
+			p.command = "bcm sync run " + shellQuote(n.Name)
+			p.action = postAction("Synchronise", fsm.UsersWrite, "/v1/sync", map[string]any{"nodes": []string{n.ID}})
+			a.add(p)
+		case len(s.Sync.Drift) > 0:
+			p.severity = warning
+			p.kind = "sync_drift"
+			p.since = s.Sync.At
+			p.harm = fmt.Sprintf("%s differs from the cluster in %s", n.Name, fsm.Plural(len(s.Sync.Drift), "object"))
+			p.cause = "The server was changed directly"
+			p.nextStep = "Decide which side is right"
+			p.command = "bcm sync conflicts"
+			a.add(p)
+		}
+	}
+}
+
+// checkServerPasswords reports the users who have to set their password again, because a server lacks it.
+func (a *collector) checkServerPasswords(n *fsm.Node, p problem) {
+	_, users := sesamsync.UsersLackingPassword(a.View.Tables, n.ID)
+	if len(users) == 0 {
+		return
+	}
+
+	p.severity = warning
+	p.kind = "sync_passwords"
+	p.harm = fmt.Sprintf("%s lacks the password of %s, so an older one may work there, or none",
+		n.Name, fsm.Plural(len(users), "user"))
+	p.cause = "The cluster can send a password only when it is set"
+	p.nextStep = "Let them set their password again with \"bcm user passwd\", or set it for them"
+	p.command = "bcm user update USER --password"
+
+	if a.Access.May(fsm.UsersRead) {
+		p.cause += ". It is missing for " + joinNames(users)
+		p.command = "bcm user update " + shellQuote(users[0]) + " --password"
+	}
+
+	a.add(p)
+}
+
+// checkConflicts reports objects that servers have with different properties, so that a person must
+// decide. [collector.checkServerSync] reports the drift of managed servers.
+func (a *collector) checkConflicts() {
+	v := a.View
+	type object struct {
+		kind fsm.RemoteKind
+		name string
+	}
+
+	drifted := make(map[object]bool)
+	for s := range v.Servers.By("mode", string(fsm.Managed)) {
+		for _, step := range s.Sync.Drift {
+			drifted[object{step.Kind, step.Name}] = true
+		}
+	}
+
+	for _, c := range sesamsync.SyncConflicts(v.Tables) {
+		row := &fsm.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}}
+		if drifted[object{c.Kind, c.Name}] || !a.Sees(row) {
+			continue
+		}
+
+		var sides []string
+		for _, s := range c.Sides {
+			side := "the cluster"
+			if s.Origin != fsm.OriginCluster {
+				side = model.NodeName(v, s.Origin)
+			}
+			sides = append(sides, side)
+		}
+
+		kind := strings.ReplaceAll(string(c.Kind), "-", " ")
+		a.add(problem{
+			severity: warning,
+			kind:     "sync_conflict",
+			impact:   ImpactOther,
+			object:   model.ObjectOf(string(c.Kind)+"s", c.Name, c.Name),
+			harm:     fmt.Sprintf("%s %s differs between %s", capitalise(kind), c.Name, joinNames(sides)),
+			cause:    describeDifferences(c.Fields),
+			nextStep: "Decide which one is right",
+			command:  fmt.Sprintf("bcm sync resolve %s %s --take cluster", c.Kind, shellQuote(c.Name)),
+		})
+	}
+}
+
+// describeDifferences says in which properties an object differs.
+func describeDifferences(fields []string) string {
+	if slices.Contains(fields, "exists") {
+		return "It exists only on one side"
+	}
+	return "Different: " + strings.Join(fields, ", ")
+}
+
+// checkEntrances reports ports that are closed to the clients of a server.
+func (a *collector) checkEntrances(s *fsm.SesamServer, node model.Object) {
+	for _, w := range proxy.Routes(a.View, s) {
+		for _, manager := range slices.Sorted(maps.Keys(w.Closed)) {
+			what := "The name " + s.SNI
+			if w.Listen != 0 {
+				what = fmt.Sprint("Port ", w.Listen)
+			}
+
+			a.add(problem{
+				severity: warning,
+				kind:     "entrance_closed",
+				impact:   ImpactAtRisk,
+				object:   node,
+				harm:     fmt.Sprintf("Clients of %s can't connect to it through %s", node.Name, manager),
+				cause:    what + " is not open there: " + w.Closed[manager],
+				nextStep: "Fix the cause, or change the entrance",
+				command:  "bcm node entrances " + shellQuote(node.Name),
+			})
+		}
+	}
+}
+
+// checkServerTasks reports tasks of SEP sesam servers whose last backup failed, or ended in a state
+// that isn't known as a success.
+func (a *collector) checkServerTasks() {
+	v := a.View
+	for m := range v.RemoteObjects.By("kind", string(fsm.ServerTask)) {
+		status := fsm.Status(m.State)
+		if status != fsm.Failed && status != model.UnknownOnServer {
+			continue
+		}
+		if !m.Facts.Enabled || !a.Sees(model.ForeignTask(v, m)) {
+			continue
+		}
+
+		server := model.NodeName(v, m.Server)
+		p := problem{
+			severity: critical,
+			kind:     "backup_failed",
+			impact:   ImpactAtRisk,
+			object:   model.ObjectOf(v.Tasks.Name(), m.ID, m.Name),
+			harm:     fmt.Sprintf("The newest data of task %s on %s is not backed up", m.Name, server),
+			cause:    "Its last backup failed",
+			nextStep: "Look for the cause on the SEP sesam server, then start the task again",
+			command:  fmt.Sprintf("bcm node start %s %s", shellQuote(server), shellQuote(m.Name)),
+			action: postAction("Run task", fsm.BackupsRun, "/v1/nodes/"+m.Server+"/start",
+				map[string]any{"task": m.Name}),
+		}
+
+		if status == model.UnknownOnServer {
+			p.severity = warning
+			p.harm = fmt.Sprintf("The newest data of task %s on %s may not be backed up", m.Name, server)
+			p.cause = "The server reports an unknown state for its last backup"
+		}
+
+		a.add(p)
+	}
+}

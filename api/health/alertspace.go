@@ -1,0 +1,196 @@
+package health
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+
+	"bcm/api/model"
+	"bcm/fsm"
+	"bcm/fsm/placement"
+	"bcm/fsm/table"
+	"bcm/internal/bytesize"
+)
+
+// checkOldCopies reports old copies that take space on a storage until a user releases them.
+func (a *collector) checkOldCopies(n *fsm.Node, node model.Object, old []OldCopies) {
+	var bytes int64
+	var reasons []string
+	for _, o := range old {
+		if o.State == OldCopyKept && o.Reason != HasLostData {
+			bytes += o.Bytes
+			reasons = append(reasons, o.Reason)
+		}
+	}
+
+	if bytes == 0 {
+		return
+	}
+
+	a.add(problem{
+		severity: notice,
+		kind:     "old_copies_kept",
+		impact:   ImpactOther,
+		object:   node,
+		harm: fmt.Sprintf("%s keeps %s of repositories that are now on other storages",
+			n.Name, bytesize.Format(bytes)),
+		cause:    "The data is not deleted automatically, because " + strings.Join(reasons, ", or "),
+		nextStep: "Verify these repositories. Only if nothing is damaged, delete the old copies",
+		command:  "bcm node reclaim " + shellQuote(n.Name),
+	})
+}
+
+// describeReclaimableSpace says how much space old copies will free, and when. The result begins
+// with ". ", so that it can be appended to a sentence without a full stop.
+func (a *collector) describeReclaimableSpace(old []OldCopies) string {
+	var text strings.Builder
+	for _, o := range old {
+		fmt.Fprintf(&text, ". %s of data that has moved away ", bytesize.Format(o.Bytes))
+
+		switch o.State {
+		case deletionScheduled:
+			text.WriteString("will be freed by " + a.formatTime(table.At(*o.FreedAt)))
+		case deletionWaiting:
+			text.WriteString("can't be freed yet, because " + o.Reason)
+		case OldCopyKept:
+			if o.Reason == HasLostData {
+				text.WriteString("must stay, because " + o.Reason)
+				continue
+			}
+
+			text.WriteString("can be freed with bcm node reclaim " + shellQuote(o.Storage))
+		}
+	}
+
+	return text.String()
+}
+
+// checkMovedData reports a repository whose data is not where a restored state expects it.
+func (a *collector) checkMovedData(r *fsm.Repository, repository model.Object) {
+	if !placement.IsPrimaryEmptied(a.View, r) {
+		return
+	}
+
+	primary := model.NodeName(a.View, r.Storages[0])
+	next := "Start the storage that has the data, or let it join again. " +
+		"If it is lost, " + a.newRepositoryAdvice(r)
+	if storage := placement.MovedTo(a.View, r); storage != "" {
+		next = fmt.Sprintf("Keep %s and %s online until the grid has switched over",
+			primary, model.NodeName(a.View, storage))
+	}
+
+	a.add(problem{
+		severity: critical,
+		kind:     "data_moved",
+		impact:   ImpactAtRisk,
+		object:   repository,
+		harm:     "The data of " + joinNames(a.clientsOf(r)) + " can't be backed up or restored",
+		cause:    "The cluster's state was restored from before the data moved away from " + primary,
+		nextStep: next,
+	})
+}
+
+// checkQuota reports a repository whose quota is or will soon be used up.
+func (a *collector) checkQuota(r *fsm.Repository, repository model.Object) {
+	if r.Quota == 0 || r.Parent != "" {
+		return
+	}
+
+	used := UsedBytes(a.View, r)
+	days := DaysUntilQuotaFull(a.View, r)
+	clients := joinNames(a.clientsOf(r))
+	p := problem{
+		severity: warning,
+		kind:     "quota_nearly_full",
+		impact:   ImpactAtRisk,
+		object:   repository,
+		cause: fmt.Sprintf("Repository %s uses %s, and its quota is %s",
+			r.Name, bytesize.Format(used), bytesize.Format(r.Quota)),
+	}
+
+	switch {
+	case quotaFull(a.View, r):
+		p.kind = "quota_full"
+		p.harm = "New backups of " + clients + " don't fit into the quota"
+	case days != nil && *days < fullWarningDays:
+		p.harm = fmt.Sprintf("The backups of %s will reach the quota in %s", clients, fsm.Plural(*days, "day"))
+	case float64(r.Quota-used) < minFreeShare*float64(r.Quota):
+		p.harm = "The backups of " + clients + " will soon reach the quota"
+	default:
+		return
+	}
+
+	a.adviseRaisingQuota(&p, r)
+	a.add(p)
+}
+
+// blockingQuota returns the repository of a backup that failed because of a quota that still
+// applies, otherwise nil.
+func (a *collector) blockingQuota(b *fsm.Backup) *fsm.Repository {
+	r, ok := a.View.Repositories.Get(b.Repository)
+	if !ok || r.Quota == 0 || !a.Sees(r) {
+		return nil
+	}
+
+	// Agents of all versions use these words.
+	if !strings.Contains(b.Error, "no room on the storage") || !strings.Contains(b.Error, "quota") {
+		return nil
+	}
+	if r.UpdatedAt > b.FinishedAt && !quotaFull(a.View, r) {
+		return nil
+	}
+
+	return r
+}
+
+// adviseRaisingQuota makes a quota of twice the size the next step of a problem.
+func (a *collector) adviseRaisingQuota(p *problem, r *fsm.Repository) {
+	p.nextStep = "Raise the quota"
+	p.command = fmt.Sprintf("bcm repository update %s --quota SIZE", shellQuote(r.Name))
+	p.action = &Action{
+		Label:  "Raise the quota",
+		Method: http.MethodPatch,
+		Path:   "/v1/repositories/" + r.ID,
+		Body:   map[string]any{"quota": 2 * max(r.Quota, UsedBytes(a.View, r))},
+		Right:  string(fsm.DataWrite),
+	}
+}
+
+// checkExtension reports a full storage that keeps getting data, because a new volume elsewhere would be
+// less protected. One repository stands for all, since a storage may have thousands.
+func (a *collector) checkExtension(n *fsm.Node, node model.Object) {
+	if !fsm.IsVolumeFull(n) {
+		return
+	}
+
+	v, chooser := a.View, placement.New(a.View, a.Now)
+	for volume := range v.Repositories.By("storage", n.ID) {
+		r, ok := v.Repositories.Get(v.WholeRepository(volume.ID))
+		if !ok || fsm.NewestVolume(v.Tables, r).ID != volume.ID || v.Clients.Count("repository", r.ID) == 0 {
+			continue
+		}
+
+		loss := chooser.WeakerVolume(r)
+		if loss == "" {
+			continue
+		}
+
+		advice := "Add disk space"
+		if n.InBucket() {
+			advice = "Raise storage.bucket.capacity in its configuration"
+		}
+
+		a.add(problem{
+			severity: warning,
+			kind:     "volume_not_added",
+			impact:   ImpactAtRisk,
+			object:   node,
+			harm:     fmt.Sprintf("The backups of %s can't move on from %s", joinNames(a.clientsOf(r)), n.Name),
+			cause:    fmt.Sprintf("%s is nearly full, but a new volume on other storages would have %s", n.Name, loss),
+			nextStep: advice + ", or add a storage that protects as well. " +
+				"To accept less protection, add the volume with bcm repository extend",
+		})
+
+		return
+	}
+}

@@ -1,0 +1,180 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"bcm/api/model"
+	"bcm/fsm"
+)
+
+// Thresholds for alerts about storages. They match the alert rules for Prometheus.
+const (
+	minFreeShare     = 0.1 // free share of a storage
+	fullWarningDays  = 14  // days until a storage is full
+	fullCriticalDays = 3   // days until it is full, for a critical alert
+)
+
+// freeSpaceAdvice is the next step for a full storage.
+const freeSpaceAdvice = "Add disk space. Moving clients to other storages or deleting backups frees space too, " +
+	"but only after storage.keep_deleted, three days by default"
+
+// bucketSpaceAdvice is the next step for a storage that has used up its capacity in a bucket.
+const bucketSpaceAdvice = "Raise storage.bucket.capacity in its configuration. Deleting backups frees space too, " +
+	"but only after storage.keep_deleted and the end of their locks"
+
+// checkStorage reports a storage that is or will soon be full, or that has lost data.
+func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
+	if n.Capacity == fsm.PendingBucket {
+		return
+	}
+
+	c, old := n.Capacity, OldCopiesOnStorage(a.View, n.ID)
+	a.checkOldCopies(n, node, old)
+	a.checkExtension(n, node)
+
+	p := problem{
+		severity: warning,
+		impact:   ImpactAtRisk,
+		object:   node,
+	}
+
+	place, advice := "disk", freeSpaceAdvice
+	if n.InBucket() {
+		place, advice = "share of the bucket", bucketSpaceAdvice
+	}
+
+	if c.Total > 0 && float64(c.Free) < minFreeShare*float64(c.Total) {
+		p.kind = "storage_nearly_full"
+		p.harm = n.Name + " will soon store no more backups"
+		p.cause = fmt.Sprintf("Only %d%% of its space is free", c.Free*100/c.Total) + a.describeReclaimableSpace(old)
+		p.nextStep = advice
+		a.add(p)
+	}
+
+	days, ok := c.FullIn()
+	if ok && days < fullWarningDays {
+		if days < fullCriticalDays {
+			p.severity = critical
+		}
+
+		p.kind = "storage_fills_up"
+		p.harm = fmt.Sprintf("%s will store no more backups in %s", n.Name, fsm.Plural(int(days), "day"))
+		p.cause = "Its " + place + " fills up at the current rate" + a.describeReclaimableSpace(old)
+		p.nextStep = advice
+		a.add(p)
+	}
+
+	if left := c.InodesLeft(); left < minFreeShare {
+		p.severity = warning
+		if left < minFreeShare/10 {
+			p.severity = critical
+		}
+
+		p.kind = "storage_inodes_low"
+		p.harm = n.Name + " will soon store no more backups, even if it has free space"
+		p.cause = fmt.Sprintf("%s has %d free inodes left of %d", n.Name, c.FreeFiles, c.Files)
+		p.nextStep = "Delete small files of other programs on its disk, or move the storage to a file system " +
+			"with more inodes. See how many are free"
+		p.command = "df -i"
+		a.add(p)
+	}
+
+	if c.Lost > 0 {
+		a.reportLostBlobs(n, node)
+	}
+}
+
+// reportMissingDisk reports a storage that has stopped because its directory lacks its data.
+func (a *collector) reportMissingDisk(n *fsm.Node, node model.Object) {
+	a.add(problem{
+		severity: critical,
+		kind:     "storage_disk_missing",
+		impact:   ImpactAtRisk,
+		object:   node,
+		harm:     n.Name + " has stopped, so nothing can be restored from it or backed up to it",
+		cause:    fmt.Sprintf("Its directory %s lacks its data. Perhaps its disk is not mounted", n.MissingDisk.Dir),
+		nextStep: "Mount the disk and start the agent. Only if the disk was replaced on purpose, first run " +
+			`"touch ` + shellQuote(n.MissingDisk.ConfirmFile) + `" on that machine`,
+	})
+}
+
+// reportLostBlobs reports damaged or missing blobs of a storage.
+func (a *collector) reportLostBlobs(n *fsm.Node, node model.Object) {
+	blobs := fsm.Plural(int(n.Capacity.Lost), "damaged or missing blob")
+	cause, check := "Its disk has lost or changed them", "Check the disk"
+	if n.InBucket() {
+		cause, check = "Its bucket has lost or changed them", "Find out who may delete objects there"
+	}
+
+	p := problem{
+		severity: critical,
+		kind:     "storage_damaged",
+		impact:   ImpactLost,
+		object:   node,
+		harm:     fmt.Sprintf("%s has %s, so some backups may not be restorable", n.Name, blobs),
+		cause:    cause,
+	}
+
+	affected, name := a.damagedRepositories(n), "REPOSITORY"
+	if len(affected) == 0 && a.lostInOldCopies(n) >= n.Capacity.Lost {
+		p.severity, p.impact = warning, ImpactOther
+		p.harm = fmt.Sprintf("%s has %s, but only in old copies of data that has moved away", n.Name, blobs)
+		p.nextStep = check + ". The alert ends when the old copies are deleted"
+		a.add(p)
+
+		return
+	}
+
+	if len(affected) > 0 {
+		var names []string
+		for _, r := range affected {
+			names = append(names, r.Name)
+		}
+
+		slices.Sort(names)
+		p.cause += ". They belong to repository " + joinNames(names)
+	}
+
+	p.command = "bcm repository verify " + name
+	if len(affected) == 1 {
+		name = shellQuote(affected[0].Name)
+		p.command, p.action = a.verification(affected[0])
+	}
+
+	p.nextStep = fmt.Sprintf(`%s, and keep all storages with copies online: they repair it automatically. `+
+		`If no copy has the data, accept the loss with "bcm repository scrub %s --give-up". `+
+		"First find the affected backups", check, name)
+	a.add(p)
+}
+
+// damagedRepositories returns the repositories that have lost blobs on a storage, if the user may see them.
+func (a *collector) damagedRepositories(n *fsm.Node) (all []*fsm.Repository) {
+	for replica := range a.View.RepositoryCopies.By("storage", n.ID) {
+		r, ok := a.View.Repositories.Get(replica.Repository)
+		if ok && replica.Lost > 0 && a.Sees(r) && a.Access.May(fsm.DataRead) {
+			all = append(all, r)
+		}
+	}
+
+	return all
+}
+
+func (a *collector) lostInOldCopies(n *fsm.Node) (blobs int64) {
+	for u := range a.View.Usages.By("old", n.ID) {
+		blobs += u.Lost
+	}
+
+	return blobs
+}
+
+// verification returns the command and the action that verify a repository, or the one of a volume.
+func (a *collector) verification(r *fsm.Repository) (string, *Action) {
+	if whole, ok := a.View.Repositories.Get(r.Parent); ok {
+		r = whole
+	}
+
+	action := postAction("Find affected backups", fsm.BackupsRun, "/v1/repositories/"+r.ID+"/verify", nil)
+
+	return "bcm repository verify " + shellQuote(r.Name), action
+}

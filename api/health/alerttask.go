@@ -1,0 +1,297 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/api/model"
+	"bcm/fsm"
+	"bcm/fsm/placement"
+	"bcm/fsm/table"
+)
+
+// setupGracePeriod is how long a client may be without a task, and a task without a schedule,
+// before there is an alert. People need some time to set them up.
+const setupGracePeriod = 24 * time.Hour
+
+// checkClients reports clients and tasks whose data is not backed up as it should be.
+func (a *collector) checkClients(last LastResults) {
+	clients := JudgeProtection(ProtectionInput{
+		View:    a.View,
+		Cluster: a.Cluster,
+		Now:     a.Now,
+		Last:    last,
+		Sees:    a.Sees,
+	})
+
+	for _, c := range clients {
+		a.checkClient(&c)
+		for i := range c.Tasks {
+			a.checkTask(&c.Tasks[i], last.Backups[c.Tasks[i].Task.ID])
+		}
+	}
+}
+
+// checkClient reports a client whose backups were all deleted, or that no task backs up.
+func (a *collector) checkClient(c *JudgedClient) {
+	if c.Status == Protected {
+		return
+	}
+
+	p := problem{object: model.ObjectOf(a.View.Clients.Name(), c.Client.ID, c.Client.Name)}
+	if len(c.Tasks) > 0 {
+		p.action = runTaskAction(c.Tasks[0].Task)
+	}
+
+	if deleted := a.View.LastBackupDeletedAt(c.Client.ID); deleted != 0 {
+		p.severity = critical
+		p.kind = "client_without_backup"
+		p.impact = ImpactLost
+		p.since = deleted
+		p.harm = "Nothing of " + c.Client.Name + " can be restored"
+		p.cause = "All its backups were deleted, the last one at " + a.formatTime(deleted)
+		p.nextStep = "Back it up again, or delete the client"
+		a.add(p)
+
+		return
+	}
+
+	if len(c.Tasks) > 0 || c.Client.CreatedAt.Add(setupGracePeriod) > table.At(a.Now) {
+		return
+	}
+
+	p.severity = warning
+	p.kind = "client_without_task"
+	p.impact = ImpactAtRisk
+	p.since = c.Client.CreatedAt
+	p.harm = c.Client.Name + " is not protected"
+	p.cause = c.Reason
+	p.nextStep = "Create a task for it, or delete the client"
+	p.command = fmt.Sprintf("bcm task add NAME --client %s --path PATH", shellQuote(c.Client.Name))
+	a.add(p)
+}
+
+// checkTask reports what is wrong with the last backup b of a task, which may be nil, and a missing
+// backup or schedule.
+func (a *collector) checkTask(p *JudgedTask, b *fsm.Backup) {
+	t := p.Task
+	task := model.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name)
+	if b != nil && t.Enabled {
+		a.checkLastBackup(p, b, task)
+	}
+
+	switch {
+	case p.Stopped != "":
+		a.checkStoppedTask(p, task)
+	case p.TooOldAt != 0 && p.TooOldAt <= table.At(a.Now):
+		cause := "A new backup was due by " + a.formatTime(p.TooOldAt)
+		for open := range a.View.Backups.By("open", t.ID) {
+			cause += fmt.Sprintf(". One has been %s since %s",
+				open.Status, a.formatTime(max(open.StartedAt, open.CreatedAt)))
+		}
+
+		a.add(problem{
+			severity: critical,
+			kind:     "backup_overdue",
+			impact:   ImpactAtRisk,
+			object:   task,
+			since:    p.BackedUpAt(),
+			harm:     a.describeBackupGap(p),
+			cause:    cause,
+			nextStep: "Check its last backups and its nodes, then run it",
+			command:  "bcm task run " + shellQuote(t.Name),
+			action:   runTaskAction(t),
+		})
+	case p.TooOldAt == 0 && t.CreatedAt.Add(setupGracePeriod) <= table.At(a.Now):
+		cause := "It has no schedule"
+		if s, ok := a.View.Schedules.Get(t.Schedule); ok {
+			cause = "Its schedule " + s.Name + " has no more dates"
+		}
+
+		a.add(problem{
+			severity: notice,
+			kind:     "task_without_schedule",
+			impact:   ImpactAtRisk,
+			object:   task,
+			harm: fmt.Sprintf("Task %s backs up %s only when somebody starts it",
+				t.Name, model.ClientName(a.View, t.Client)),
+			cause:    cause,
+			nextStep: "Give it a schedule, or a maximum age so that you are warned when its newest backup is too old",
+			command:  fmt.Sprintf("bcm task update %s --max-age 2d", shellQuote(t.Name)),
+		})
+	}
+}
+
+// describeBackupGap says since when a task has not backed up its client.
+func (a *collector) describeBackupGap(p *JudgedTask) string {
+	client := model.ClientName(a.View, p.Task.Client)
+	if p.Newest == nil {
+		return fmt.Sprintf("Task %s has no backup of %s that can be restored", p.Task.Name, client)
+	}
+	return fmt.Sprintf("Task %s has not backed up %s since %s", p.Task.Name, client, a.formatTime(p.Newest.FinishedAt))
+}
+
+// checkLastBackup reports that the last backup of a task failed or is incomplete.
+func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Object) {
+	t := p.Task
+	issue := problem{
+		impact:  ImpactAtRisk,
+		object:  task,
+		since:   b.FinishedAt,
+		related: relatedObject(a.View.Backups.Name(), b.ID, t.Name),
+		command: "bcm task run " + shellQuote(t.Name),
+		action:  runTaskAction(t),
+	}
+
+	switch {
+	case b.Status == fsm.Failed:
+		issue.severity = critical
+		issue.kind = "backup_failed"
+		issue.harm = a.describeBackupGap(p)
+		issue.cause = withReason("Its last backup failed at "+a.formatTime(b.FinishedAt), b.Error)
+
+		issue.nextStep = "Fix the cause, then run the task again"
+		if r := a.blockingQuota(b); r != nil {
+			a.adviseRaisingQuota(&issue, r)
+		}
+
+		a.add(issue)
+	case b.Missing > 0 && b.Status == fsm.Warning:
+		issue.severity = warning
+		issue.kind = "source_missing"
+		issue.harm = fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(b.Missing, "source path"))
+		issue.cause = capitalise(b.Error)
+		issue.nextStep = "Restore these paths or remove them from the task, then run it again"
+		a.add(issue)
+	}
+
+	if b.Anomaly != "" {
+		issue.severity = critical
+		issue.kind = "backup_odd"
+		issue.harm = "The last backup of task " + t.Name + " may lack most of its data"
+		issue.cause = capitalise(b.Anomaly)
+		issue.nextStep = "Check its files. Older backups are kept until you accept it"
+		issue.command = "bcm backup accept " + b.ID
+		issue.action = nil
+		a.add(issue)
+	}
+
+	a.checkUnreadFiles(t, b, task)
+}
+
+// checkUnreadFiles reports files and folders that the last backup of a task could not read.
+func (a *collector) checkUnreadFiles(t *fsm.Task, b *fsm.Backup, task model.Object) {
+	if b.Status != fsm.Warning {
+		return
+	}
+
+	list, ok := a.View.WarningLists.Get(b.ID)
+	if !ok || list.Missing <= int64(b.Missing) {
+		return // [collector.checkLastBackup] reports missing source paths
+	}
+
+	paths := strings.Join(list.Paths, ", ")
+	if more := list.Missing - int64(len(list.Paths)); more > 0 {
+		paths += fmt.Sprintf(" and %d more", more)
+	}
+
+	a.add(problem{
+		severity: warning,
+		kind:     "files_unread",
+		impact:   ImpactAtRisk,
+		object:   task,
+		since:    b.FinishedAt,
+		related:  relatedObject(a.View.Backups.Name(), b.ID, t.Name),
+		harm:     fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(list.Missing, "path")),
+		cause:    fmt.Sprintf("The agent on %s could not read: %s", model.NodeName(a.View, b.Node), paths),
+		nextStep: "Give the agent access to them, then run the task again",
+		command:  "bcm task run " + shellQuote(t.Name),
+		action:   runTaskAction(t),
+	})
+}
+
+// checkDrills reports tasks whose last restore drill failed.
+func (a *collector) checkDrills(last LastResults) {
+	v := a.View
+	for k, j := range last.Drills {
+		t, ok := v.Tasks.Get(k.ID)
+		if ok && j.Status == fsm.Failed && a.Sees(t) {
+			again := a.backupToDrill(t, j)
+			a.add(problem{
+				severity: critical,
+				kind:     "restore_drill_failed",
+				impact:   ImpactAtRisk,
+				object:   model.ObjectOf(v.Tasks.Name(), t.ID, t.Name),
+				since:    j.FinishedAt,
+				related:  relatedObject(v.Backups.Name(), j.Backup, t.Name),
+				harm:     "The backups of task " + t.Name + " may not be restorable",
+				cause:    withReason("The restore drill at "+a.formatTime(j.FinishedAt)+" failed", j.Error),
+				nextStep: "Fix the cause, then repeat the drill",
+				command:  "bcm backup drill " + again,
+				action:   postAction("Repeat drill", fsm.BackupsRun, "/v1/backups/"+again+"/drill", nil),
+			})
+		}
+	}
+}
+
+// backupToDrill returns the backup of a failed drill, or the newest of its task if that was deleted.
+func (a *collector) backupToDrill(t *fsm.Task, drill *fsm.Job) string {
+	good := a.View.GoodBackups(t.ID)
+	if len(good) == 0 || slices.ContainsFunc(good, func(b *fsm.Backup) bool { return b.ID == drill.Backup }) {
+		return drill.Backup
+	}
+
+	return good[0].ID
+}
+
+// checkTaskNodes reports problems of tasks with the nodes that run them.
+func (a *collector) checkTaskNodes() {
+	for t := range a.View.Tasks.All() {
+		a.checkPostCommand(t)
+		a.checkRemovedNodes(t)
+	}
+}
+
+// checkPostCommand reports that the command after a backup failed the last time.
+func (a *collector) checkPostCommand(t *fsm.Task) {
+	failure := t.CleanupFailure
+	if failure == nil || len(t.Post) == 0 || !a.Sees(t) {
+		return
+	}
+
+	node := model.NodeName(a.View, failure.Node)
+	a.add(problem{
+		severity: warning,
+		kind:     "post_command_failed",
+		impact:   ImpactOther,
+		object:   model.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name),
+		since:    failure.At,
+		related:  relatedObject(a.View.Backups.Name(), failure.Backup, t.Name),
+		harm:     fmt.Sprintf("Task %s did not clean up on %s, so a service may still be stopped", t.Name, node),
+		cause:    capitalise(failure.Error),
+		nextStep: "Check the machine and fix the cause, then run the task again",
+		command:  "bcm task run " + shellQuote(t.Name),
+		action:   runTaskAction(t),
+	})
+}
+
+// checkRemovedNodes reports a task that may only run on nodes that were removed.
+func (a *collector) checkRemovedNodes(t *fsm.Task) {
+	why := placement.WhyNoNodeLeft(a.View, t)
+	if why == "" || !t.Enabled || !a.Sees(t) {
+		return
+	}
+
+	a.add(problem{
+		severity: critical,
+		kind:     "task_without_node",
+		impact:   ImpactAtRisk,
+		object:   model.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name),
+		harm:     fmt.Sprintf("Task %s can't back up %s any more", t.Name, model.ClientName(a.View, t.Client)),
+		cause:    capitalise(why),
+		nextStep: "Choose another backup manager for it",
+		command:  fmt.Sprintf("bcm task update %s --node NAME", shellQuote(t.Name)),
+	})
+}

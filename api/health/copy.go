@@ -1,0 +1,203 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"bcm/api/model"
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// Copy is the copy of a repository on one storage.
+type Copy struct {
+	// Name of the storage
+	Storage string `json:"storage"`
+
+	// written: the primary copy, to which backups are written; whole: complete; copying: being
+	// updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs;
+	// gone: its storage has left the grid
+	State string `json:"state"`
+
+	// Number of blobs
+	Blobs int64 `json:"blobs"`
+
+	Bytes int64 `json:"bytes"`
+
+	// Deleted data that is kept for storage.keep_deleted
+	Deleted int64 `json:"deleted_bytes,omitempty"`
+
+	// The copy has all data stored up to this time
+	AsOf *time.Time `json:"as_of"`
+
+	// End of the last full scrub
+	ScrubbedAt *time.Time `json:"scrubbed_at"`
+
+	// Damaged or missing blobs
+	Lost int64 `json:"lost"`
+
+	// Blobs whose content differs from the source; they are kept unchanged
+	Differ int64 `json:"differ,omitempty"`
+
+	// Blobs that the source no longer has
+	Extra int64 `json:"extra,omitempty"`
+
+	// Error of the last copy or scrub
+	Error *string `json:"error"`
+
+	// Absent for a copy on a disk
+	Bucket *CopyInBucket `json:"bucket,omitempty"`
+}
+
+// CopiesOf describes the copy of a repository on a storage.
+func CopiesOf(v *fsm.View, r *fsm.Repository, storage string) Copy {
+	out := Copy{Storage: model.NodeName(v, storage), State: copyState(v, r, storage)}
+	if replica, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage)); ok {
+		out.AsOf = model.TimeOrNil(replica.AsOf)
+		out.ScrubbedAt = model.TimeOrNil(replica.ScrubbedAt)
+		out.Lost = replica.Lost
+		out.Differ = replica.DifferingBlobs
+
+		out.Extra = replica.Extra
+		if replica.Error != "" {
+			out.Error = &replica.Error
+		}
+	}
+
+	stored := reportedSize(v, r.ID, storage)
+	out.Blobs = stored.Blobs
+	out.Bytes = stored.Bytes
+	out.Deleted = stored.Deleted
+	out.Bucket = copyInBucketOf(v, r.ID, storage)
+
+	return out
+}
+
+// copyState returns the most important state of a copy.
+func copyState(v *fsm.View, r *fsm.Repository, storage string) string {
+	replica, known := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage))
+	if _, exists := v.Nodes.Get(storage); !exists {
+		return "gone"
+	}
+
+	switch {
+	case known && replica.Lost > 0:
+		return "damaged"
+	case storage == r.Storages[0]:
+		return "written"
+	case fsm.HasWholeVolumes(v.Tables, r, storage):
+		return "whole"
+	}
+
+	for j := range v.Jobs.By("active", storage) {
+		if j.Kind == fsm.CopyJob && j.Repository == r.ID {
+			return "copying"
+		}
+	}
+
+	if known && replica.AsOf != 0 {
+		return "behind"
+	}
+
+	return "empty"
+}
+
+// reportedSize returns the figures of a copy as its storage has reported them. Without a report, it
+// returns the figures of the last job. Older storages never report.
+func reportedSize(v *fsm.View, repository, storage string) fsm.UsageReport {
+	u := v.UsageOf(repository, storage)
+	c, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(repository, storage))
+	if ok && u.ReportIndex == 0 {
+		return fsm.UsageReport{Blobs: c.Blobs, Bytes: c.Bytes}
+	}
+
+	return u.UsageReport
+}
+
+// lostBackups returns the lost backups of a repository, the oldest first.
+func lostBackups(v *fsm.View, r *fsm.Repository) (lost []*fsm.Backup) {
+	if !hasLostData(v, r) {
+		return nil
+	}
+
+	for c := range v.Clients.By("repository", r.ID) {
+		for b := range v.Backups.By("client", c.ID) {
+			if b.Repository == r.ID && v.IsBackupLost(b) {
+				lost = append(lost, b)
+			}
+		}
+	}
+
+	slices.SortFunc(lost, func(a, b *fsm.Backup) int { return cmp.Compare(a.FinishedAt, b.FinishedAt) })
+	return lost
+}
+
+func hasLostData(v *fsm.View, r *fsm.Repository) bool {
+	for h := range v.RepositoryCopies.By("repository", r.ID) {
+		if h.LostTo != 0 {
+			return true
+		}
+	}
+
+	return r.LostTo != 0
+}
+
+// UsedBytes returns the bytes of a repository as they count towards the quota: those of the largest
+// copy of each volume.
+func UsedBytes(v *fsm.View, r *fsm.Repository) int64 {
+	sum := largestCopy(v, r)
+	for _, volume := range fsm.FurtherVolumes(v.Tables, r) {
+		sum += largestCopy(v, volume)
+	}
+
+	return sum
+}
+
+func largestCopy(v *fsm.View, volume *fsm.Repository) (largest int64) {
+	for _, storage := range volume.Storages {
+		largest = max(largest, reportedSize(v, volume.ID, storage).Used())
+	}
+
+	return largest
+}
+
+// quotaFull reports whether the quota of a repository is used up, or was too small for an upload
+// since the last backup. Blobs are large, so uploads fail well below the quota.
+func quotaFull(v *fsm.View, r *fsm.Repository) bool {
+	if r.Quota == 0 || len(r.Storages) == 0 || r.Parent != "" {
+		return false
+	}
+
+	var backedUpAt table.Time
+	if c, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, r.Storages[0])); ok {
+		backedUpAt = c.ChangedAt
+	}
+
+	return slices.ContainsFunc(fsm.AllVolumes(v.Tables, r), func(volume *fsm.Repository) bool {
+		share := fsm.QuotaShare(v.Tables, volume)
+		refusal := v.UsageOf(volume.ID, volume.Storages[0]).Refusal
+		refused := refusal.At >= backedUpAt && refusal.Quota >= share
+
+		return refused || reportedSize(v, volume.ID, volume.Storages[0]).Used() >= share
+	})
+}
+
+// DaysUntilQuotaFull returns in how many days the quota of a repository is used up: 0 if it is
+// already, nil if there is no quota or the repository does not grow.
+func DaysUntilQuotaFull(v *fsm.View, r *fsm.Repository) *int64 {
+	if r.Quota == 0 || len(r.Storages) == 0 || r.Parent != "" {
+		return nil
+	}
+	if quotaFull(v, r) {
+		return new(int64)
+	}
+
+	newest := fsm.NewestVolume(v.Tables, r)
+	days, grows := v.UsageOf(newest.ID, newest.Storages[0]).FullIn(fsm.QuotaShare(v.Tables, newest), v.At)
+	if !grows {
+		return nil
+	}
+
+	return new(max(1, days))
+}

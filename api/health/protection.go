@@ -1,0 +1,204 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/api/backend"
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// ProtectionStatus says how well a client or a task is protected.
+type ProtectionStatus string
+
+// The statuses, worst first.
+const (
+	Unprotected ProtectionStatus = "unprotected" // no backup can be restored
+	Overdue     ProtectionStatus = "overdue"     // the newest good backup is too old
+	AtRisk      ProtectionStatus = "at_risk"     // a backup exists, but other evidence is missing
+	Unscheduled ProtectionStatus = "unscheduled" // nothing starts the next backup
+	NewlyAdded  ProtectionStatus = "new"         // there never was a backup, and the first is not due yet
+	Protected   ProtectionStatus = "protected"
+)
+
+// ProtectionStatuses returns all statuses, worst first.
+func ProtectionStatuses() []ProtectionStatus {
+	return []ProtectionStatus{Unprotected, Overdue, AtRisk, Unscheduled, NewlyAdded, Protected}
+}
+
+// Rank returns the position of a status in [ProtectionStatuses].
+func (s ProtectionStatus) Rank() int { return slices.Index(ProtectionStatuses(), s) }
+
+// NeedsNoAction reports whether the status is Protected or New.
+func (s ProtectionStatus) NeedsNoAction() bool { return s == Protected || s == NewlyAdded }
+
+// JudgedClient is the protection of a client.
+type JudgedClient struct {
+	Verdict
+	Client *fsm.Client
+	// BackedUpAt is the end of the newest good backup. With several tasks, the one that is furthest
+	// behind counts. It is 0 if a task has none.
+	BackedUpAt   table.Time
+	Tasks        []JudgedTask // also disabled ones, by name
+	Copies       int          // storages from which the newest backups could be restored now
+	WantedCopies int          // storages that should have them
+	QuotaFull    bool         // new backups don't fit into the quota
+}
+
+// JudgedTask says how well a task protects its client.
+type JudgedTask struct {
+	Verdict
+	history
+	Task *fsm.Task
+	// TooOldAt is the time at which the newest good backup becomes too old, or the first one overdue.
+	// It is 0 if neither the task nor its schedule sets a limit.
+	TooOldAt  table.Time
+	DrilledAt table.Time // end of the last successful restore drill
+	Stopped   string     // why no backup starts before TooOldAt, such as "it is disabled"; usually ""
+
+	copies copyCount // of the newest restorable backup
+}
+
+// BackedUpAt returns the end of the newest good backup, or 0 if there is none.
+func (t *JudgedTask) BackedUpAt() table.Time {
+	if t.Newest == nil {
+		return 0
+	}
+	return t.Newest.FinishedAt
+}
+
+// ProtectionInput is what the protection is computed from.
+type ProtectionInput struct {
+	View    *fsm.View
+	Cluster backend.Observer
+	Now     time.Time
+	Last    LastResults
+	Sees    func(row any) bool // whether the user may see a client or a task; nil shows all
+}
+
+// evaluator computes the protection of clients. It reads each schedule and each storage once.
+type evaluator struct {
+	ProtectionInput
+	now        table.Time
+	hasLeader  bool
+	needsProof bool
+	damage     Damage
+	limits     map[string]*ageLimit // by the id of the schedule
+	storages   map[string]storage   // by id
+}
+
+// JudgeProtection returns the protection of all clients of the cluster. Clients that only SEP sesam servers have
+// are not included.
+func JudgeProtection(in ProtectionInput) []JudgedClient {
+	v := in.View
+	e := &evaluator{
+		ProtectionInput: in,
+		now:             table.At(in.Now),
+		hasLeader:       in.Cluster.Leadership().Leader != "",
+		needsProof:      v.Version() >= fsm.ProofSince, // before that, nothing could supply one
+		damage:          in.Last.Damage(v),
+		limits:          make(map[string]*ageLimit),
+		storages:        make(map[string]storage),
+	}
+
+	all := make([]JudgedClient, 0, v.Clients.Len())
+	for c := range v.Clients.All() {
+		if in.Sees == nil || in.Sees(c) {
+			all = append(all, e.evaluateClient(c))
+		}
+	}
+
+	return all
+}
+
+func (e *evaluator) evaluateClient(c *fsm.Client) JudgedClient {
+	out := JudgedClient{Client: c, WantedCopies: c.WantedCopies()}
+	if r, ok := e.View.Repositories.Get(c.Repository); ok {
+		out.QuotaFull = quotaFull(e.View, r)
+	}
+
+	for t := range e.View.Tasks.By("client", c.ID) {
+		if e.Sees == nil || e.Sees(t) {
+			out.Tasks = append(out.Tasks, JudgedTask{Task: t})
+		}
+	}
+
+	slices.SortFunc(out.Tasks, func(a, b JudgedTask) int { return strings.Compare(a.Task.Name, b.Task.Name) })
+	counted := false
+	for i := range out.Tasks {
+		t := &out.Tasks[i]
+		e.evaluateTask(t, out.WantedCopies)
+		if i == 0 || t.BackedUpAt() < out.BackedUpAt {
+			out.BackedUpAt = t.BackedUpAt()
+		}
+		if t.restorable != nil && (!counted || t.copies.current < out.Copies) {
+			out.Copies, counted = t.copies.current, true
+		}
+	}
+
+	if !counted && e.View.LastBackupDeletedAt(c.ID) != 0 {
+		out.record(Unprotected, Gap{Code: HasBackup, Reason: "All its backups were deleted."})
+	}
+	if len(out.Tasks) == 0 {
+		e.evaluateWithoutTask(&out)
+	}
+
+	for i := range out.Tasks {
+		out.include(&out.Tasks[i].Verdict)
+	}
+
+	return out
+}
+
+// evaluateWithoutTask judges a client that no task backs up.
+func (e *evaluator) evaluateWithoutTask(c *JudgedClient) {
+	var h history
+	for b := range e.View.Backups.By("restorable", c.Client.ID) {
+		e.consider(&h, b)
+	}
+
+	gap := Gap{Code: HasTask, Reason: "No task backs it up."}
+	b := cmp.Or(h.Newest, h.restorable)
+	if b == nil {
+		c.record(Unprotected, gap)
+		return
+	}
+
+	gap.Reason += " Its newest backup is from " + formatTime(b.FinishedAt) + "."
+	c.record(Unscheduled, gap)
+
+	count := e.countCopies(b, c.WantedCopies)
+	c.BackedUpAt, c.Copies = b.FinishedAt, count.current
+	status, reason := count.checkReachable()
+	c.record(status, Gap{Code: ReachableCopy, Reason: reason})
+}
+
+// evaluateTask fills in the protection of t.Task.
+func (e *evaluator) evaluateTask(t *JudgedTask, wantedCopies int) {
+	t.history = e.historyOf(t.Task)
+	t.DrilledAt = e.Last.DrillSucceeded[TaskResults{Client: t.Task.Client, ID: t.Task.ID}]
+	t.TooOldAt = e.tooOldAt(t.Task, cmp.Or(t.BackedUpAt(), t.Task.CreatedAt))
+	t.Stopped = e.whyStopped(t.Task, t.TooOldAt)
+
+	if t.restorable == nil {
+		status, reason := e.whyNoBackup(t)
+		t.record(status, Gap{HasBackup, t.Task.Name, reason})
+	} else {
+		t.copies = e.countCopies(t.restorable, wantedCopies)
+		for _, r := range requirements {
+			status, reason := r.check(e, t)
+			t.record(status, Gap{r.evidence, t.Task.Name, reason})
+		}
+	}
+
+	if !e.hasLeader {
+		t.record(AtRisk, Gap{Code: HasLeader, Reason: "The managers have no leader, so its present state is unknown."})
+	}
+}
+
+// formatTime formats a time for a text. The console and notifications recognise this form and
+// convert it to the reader's time zone, which needs the date.
+func formatTime(t table.Time) string { return t.Time().UTC().Format("2006-01-02 15:04 UTC") }

@@ -1,0 +1,218 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+
+	"bcm/fsm"
+)
+
+// Evidence names something that the grid must have seen before it calls a task protected.
+type Evidence string
+
+// The kinds of evidence. Their values are part of the API.
+const (
+	HasTask       Evidence = "task"
+	HasBackup     Evidence = "backup"
+	ReachableCopy Evidence = "reachable_copy"
+	Recent        Evidence = "recent"
+	Accepted      Evidence = "accepted"
+	Intact        Evidence = "intact"
+	Proof         Evidence = "proof"
+	AllCopies     Evidence = "all_copies"
+	Drill         Evidence = "drill"
+	Scheduled     Evidence = "schedule"
+	HasLeader     Evidence = "leader"
+)
+
+// requirements has the checks for a task with a backup that can be restored. A check returns
+// Protected only if it has seen its evidence; otherwise it returns a worse status and the reason.
+var requirements = []struct {
+	evidence Evidence
+	check    func(e *evaluator, t *JudgedTask) (ProtectionStatus, string)
+}{
+	{ReachableCopy, (*evaluator).checkReachableCopy},
+	{Accepted, (*evaluator).checkAccepted},
+	{Recent, (*evaluator).checkRecent},
+	{Intact, (*evaluator).checkIntact},
+	{AllCopies, (*evaluator).checkAllCopies},
+	{Drill, (*evaluator).checkDrill},
+	{Proof, (*evaluator).checkProof},
+	{Scheduled, (*evaluator).checkScheduled},
+}
+
+// Verdict is the result of checks. Without any, it has no status.
+type Verdict struct {
+	Status  ProtectionStatus
+	Reason  string // of the worst gap; "" if there is none
+	Missing []Gap
+}
+
+// Gap is evidence that is missing.
+type Gap struct {
+	// task: no task backs up the client. backup: none can be restored. reachable_copy: no storage
+	// that another node has lately reached has it. accepted: it is suspicious. recent: it is too old,
+	// or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used.
+	// drill: the last restore drill failed. proof: no node has seen all its data on the storage.
+	// schedule: nothing starts the next backup in time. leader: the state may be outdated. Later
+	// versions may add codes
+	Code Evidence `json:"code"`
+
+	// Name of the task; absent if the gap concerns the whole client
+	Task string `json:"task,omitempty"`
+
+	// Description, as a sentence
+	Reason string `json:"reason"`
+}
+
+// record adds the result of a check.
+func (v *Verdict) record(s ProtectionStatus, gap Gap) {
+	if s != Protected {
+		v.Missing = append(v.Missing, gap)
+	}
+	v.worsen(s, gap.Reason)
+}
+
+// include adds the checks of another verdict. Tasks share copies, so it leaves out repeated gaps.
+func (v *Verdict) include(other *Verdict) {
+	for _, gap := range other.Missing {
+		if !slices.ContainsFunc(v.Missing, func(g Gap) bool { return g.Reason == gap.Reason }) {
+			v.Missing = append(v.Missing, gap)
+		}
+	}
+	v.worsen(other.Status, other.Reason)
+}
+
+func (v *Verdict) worsen(s ProtectionStatus, reason string) {
+	if v.Status == "" || s.Rank() < v.Status.Rank() {
+		v.Status, v.Reason = s, reason
+	}
+}
+
+// whyNoBackup judges a task without a backup that can be restored.
+func (e *evaluator) whyNoBackup(t *JudgedTask) (ProtectionStatus, string) {
+	name, last := t.Task.Name, e.Last.Backups[t.Task.ID]
+	switch {
+	case t.future != nil:
+		return AtRisk, describeFuture(t)
+	case t.stored != nil:
+		return Unprotected, fmt.Sprintf("All backups of %s are lost or damaged.", name)
+	case e.Last.Succeeded[TaskResults{Client: t.Task.Client, ID: t.Task.ID}] != 0:
+		return Unprotected, fmt.Sprintf("All backups of %s were deleted.", name)
+	case t.Stopped != "":
+		return Unprotected, fmt.Sprintf("%s has no backup yet, and %s.", name, t.Stopped)
+	case t.TooOldAt == 0:
+		return Unprotected, name + " has no backup yet, and no schedule starts it."
+	case t.TooOldAt <= e.now:
+		return Unprotected, fmt.Sprintf("%s has no backup that can be restored. One was due by %s.",
+			name, formatTime(t.TooOldAt))
+	case last != nil && last.Status == fsm.Failed:
+		return Unprotected, fmt.Sprintf("%s has no backup yet: the last attempt failed at %s.",
+			name, formatTime(last.FinishedAt))
+	}
+
+	reason := fmt.Sprintf("The first backup of %s is due by %s.", name, formatTime(t.TooOldAt))
+	for range e.View.Backups.By("restorable", t.Task.Client) {
+		return AtRisk, reason // the client is not new
+	}
+
+	return NewlyAdded, reason
+}
+
+func describeFuture(t *JudgedTask) string {
+	return fmt.Sprintf("The age of a backup of %s is unknown, because it is dated %s; check the managers' clocks.",
+		t.Task.Name, formatTime(t.future.FinishedAt))
+}
+
+func (e *evaluator) checkAccepted(t *JudgedTask) (ProtectionStatus, string) {
+	b := t.restorable
+	if b.Anomaly == "" {
+		return Protected, ""
+	}
+
+	return AtRisk, fmt.Sprintf("The newest backup of %s is suspicious: %s. If that is right, run bcm backup accept %s.",
+		t.Task.Name, b.Anomaly, b.ID)
+}
+
+func (e *evaluator) checkRecent(t *JudgedTask) (ProtectionStatus, string) {
+	if t.Newest == nil {
+		return AtRisk, fmt.Sprintf("%s has only suspicious backups.", t.Task.Name)
+	}
+	if t.TooOldAt == 0 || e.now < t.TooOldAt { // checkScheduled reports a missing limit
+		return Protected, ""
+	}
+
+	reason := fmt.Sprintf("The newest good backup of %s is from %s. A newer one was due by %s.",
+		t.Task.Name, formatTime(t.Newest.FinishedAt), formatTime(t.TooOldAt))
+	switch {
+	case e.isYoung(t, t.restorable.FinishedAt):
+		return AtRisk, reason // the suspicious one may be right
+	case t.future != nil:
+		reason += " " + describeFuture(t)
+	case t.Stopped != "":
+		reason += " None starts, because " + t.Stopped + "."
+	}
+
+	return Overdue, reason
+}
+
+// checkIntact looks for damage in the whole repository, because its backups share their data.
+func (e *evaluator) checkIntact(t *JudgedTask) (ProtectionStatus, string) {
+	b := t.restorable
+	r, ok := e.View.Repositories.Get(b.Repository)
+	if !ok {
+		return Unprotected, "The repository of " + t.Task.Name + " is unknown."
+	}
+
+	last := e.Last.Backups[t.Task.ID]
+	switch {
+	case t.stored != b:
+		return AtRisk, fmt.Sprintf("The newest backup of %s is lost or damaged. The one from %s is left.",
+			t.Task.Name, formatTime(b.FinishedAt))
+	case e.damage.Repositories[r.ID] != nil:
+		j := e.damage.Repositories[r.ID]
+		return AtRisk, fmt.Sprintf("Its repository was found damaged at %s; see bcm job show %s.",
+			formatTime(j.FinishedAt), j.ID)
+	case last != nil && last.Repository == r.ID && last.FinishedAt > r.VerifiedAt && last.FoundDamage():
+		return AtRisk, fmt.Sprintf("The last backup of %s found its repository damaged; see bcm backup show %s.",
+			t.Task.Name, last.ID)
+	case r.VolumeLostAt > max(b.FinishedAt, b.ProvedAt, r.VerifiedAt):
+		return AtRisk, "A volume of its repository may have lost data, and no verification has passed since."
+	case t.copies.damage != "":
+		return AtRisk, "A restore may fail, because " + t.copies.damage + "."
+	}
+
+	return Protected, ""
+}
+
+func (e *evaluator) checkDrill(t *JudgedTask) (ProtectionStatus, string) {
+	drill := e.Last.Drills[TaskResults{Client: t.Task.Client, ID: t.Task.ID}]
+	if drill == nil || drill.Status != fsm.Failed { // drills are optional
+		return Protected, ""
+	}
+
+	return AtRisk, "The last restore drill of " + t.Task.Name + " failed."
+}
+
+func (e *evaluator) checkProof(t *JudgedTask) (ProtectionStatus, string) {
+	if t.Newest == nil || t.proved == t.Newest { // checkRecent judges that one
+		return Protected, ""
+	}
+	if t.proved != nil && e.isYoung(t, t.proved.FinishedAt) {
+		return Protected, ""
+	}
+
+	return AtRisk, fmt.Sprintf("No node has seen that the storage has all data of the newest backup of %s; "+
+		"run bcm backup verify %s.", t.Task.Name, t.Newest.ID)
+}
+
+func (e *evaluator) checkScheduled(t *JudgedTask) (ProtectionStatus, string) {
+	switch {
+	case t.Stopped != "":
+		return Unscheduled, fmt.Sprintf("Nothing starts %s, because %s.", t.Task.Name, t.Stopped)
+	case t.TooOldAt == 0:
+		return Unscheduled, "No schedule starts " + t.Task.Name + "."
+	}
+
+	return Protected, ""
+}

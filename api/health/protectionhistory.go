@@ -1,0 +1,138 @@
+package health
+
+import (
+	"slices"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// maxClockSkew is how far a backup may lie in the future before its age counts as unknown.
+const maxClockSkew = 5 * time.Minute
+
+// history has the newest backups of a task that meet more and more conditions. Each may be nil.
+type history struct {
+	future     *fsm.Backup // dated in the future, and therefore none of the others
+	stored     *fsm.Backup // not deleted
+	restorable *fsm.Backup // also neither lost nor damaged
+	Newest     *fsm.Backup // also not suspicious: the newest good backup
+	proved     *fsm.Backup // also proved
+}
+
+// historyOf reads the older backups of a task only if the newest one fails a condition.
+func (e *evaluator) historyOf(t *fsm.Task) (h history) {
+	if b := e.Last.NewestGood[t.ID]; b != nil {
+		e.consider(&h, b)
+	}
+	if h.proved != nil {
+		return h
+	}
+
+	for b := range e.View.Backups.By("good", t.ID) {
+		e.consider(&h, b)
+	}
+
+	return h
+}
+
+func (e *evaluator) consider(h *history, b *fsm.Backup) {
+	keep := func(newest **fsm.Backup) {
+		if *newest == nil || b.FinishedAt > (*newest).FinishedAt {
+			*newest = b
+		}
+	}
+
+	if b.FinishedAt > e.now.Add(maxClockSkew) {
+		if e.isRestorable(b) {
+			keep(&h.future)
+		}
+		return
+	}
+
+	keep(&h.stored)
+	if !e.isRestorable(b) {
+		return
+	}
+
+	keep(&h.restorable)
+	if b.Anomaly != "" {
+		return
+	}
+
+	keep(&h.Newest)
+	if e.View.IsProved(b) || !e.needsProof {
+		keep(&h.proved)
+	}
+}
+
+func (e *evaluator) isRestorable(b *fsm.Backup) bool {
+	return e.damage.Backups[b.ID] == nil && !e.View.IsBackupLost(b)
+}
+
+// BackupFailure describes the last backup of a task, which has failed.
+type BackupFailure struct {
+	// Name of the task
+	Task string `json:"task"`
+
+	// Id of the backup
+	Backup string `json:"backup"`
+
+	// End of the backup
+	At time.Time `json:"at"`
+
+	Error string `json:"error"`
+}
+
+// newestBackupAt returns the end of the newest good backup of any of the client's tasks. If they
+// have none, its other backups count. It returns 0 if nothing can be restored.
+func (p *JudgedClient) newestBackupAt(in ProtectionInput) table.Time {
+	var newest table.Time
+	for i := range p.Tasks {
+		newest = max(newest, p.Tasks[i].BackedUpAt())
+	}
+
+	if newest != 0 {
+		return newest
+	}
+
+	var damaged []string // ids of snapshots
+	if job := in.Last.Verified[p.Client.Repository]; job != nil {
+		damaged = job.DamagedSnapshots
+	}
+
+	for b := range in.View.Backups.By("restorable", p.Client.ID) {
+		hidden := in.Sees != nil && !in.Sees(b)
+		if hidden || in.View.IsBackupLost(b) || slices.Contains(damaged, b.Snapshot) {
+			continue
+		}
+
+		newest = max(newest, b.FinishedAt)
+	}
+
+	return newest
+}
+
+// lastFailure returns the most recent failure among the last backups of the client's tasks, or nil.
+func (p *JudgedClient) lastFailure(last LastResults) *BackupFailure {
+	var newest *BackupFailure
+
+	for _, t := range p.Tasks {
+		b := last.Backups[t.Task.ID]
+		if b == nil || b.Status != fsm.Failed || !t.Task.Enabled {
+			continue
+		}
+
+		at := b.FinishedAt.Time()
+		if newest == nil || at.After(newest.At) {
+			newest = &BackupFailure{
+				Task:   t.Task.Name,
+				Backup: b.ID,
+				At:     at,
+				Error:  b.Error,
+			}
+		}
+	}
+
+	return newest
+}

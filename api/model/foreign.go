@@ -1,0 +1,194 @@
+package model
+
+import (
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/sesamsync"
+)
+
+// AllForeign returns the objects of one kind on all servers, converted to rows of the cluster.
+func AllForeign[T any](
+	kind fsm.RemoteKind,
+	row func(v *fsm.View, m *fsm.RemoteObject) *T,
+) func(v *fsm.View) iter.Seq[*T] {
+	return func(v *fsm.View) iter.Seq[*T] {
+		return func(yield func(*T) bool) {
+			for m := range v.RemoteObjects.By("kind", string(kind)) {
+				r := row(v, m)
+				if r != nil && !yield(r) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// ForeignClient converts a client of a server.
+func ForeignClient(_ *fsm.View, m *fsm.RemoteObject) *fsm.Client {
+	return &fsm.Client{Meta: m.Meta, Name: m.Name}
+}
+
+// ForeignTask converts a task of a server.
+func ForeignTask(v *fsm.View, m *fsm.RemoteObject) *fsm.Task {
+	return &fsm.Task{
+		Meta:     m.Meta,
+		Name:     m.Name,
+		Client:   m.Parent,
+		Schedule: nextSchedule(v, m),
+		Enabled:  m.Facts.Enabled,
+	}
+}
+
+// nextSchedule returns the schedule that starts a server's task next. On servers, a task may have
+// several schedules.
+func nextSchedule(v *fsm.View, task *fsm.RemoteObject) (name string) {
+	if len(task.Schedules) == 1 {
+		return task.Schedules[0]
+	}
+
+	var soonest time.Time
+	for _, schedule := range task.Schedules {
+		var at time.Time
+		if m, ok := v.RemoteObject(task.Server, fsm.ServerSchedule, schedule); ok {
+			if next := NextSlot(ForeignSchedule(v, m), v.At.Time()); next != nil {
+				at = *next
+			}
+		}
+
+		sooner := !at.IsZero() && (soonest.IsZero() || at.Before(soonest))
+		if name == "" || sooner {
+			name, soonest = schedule, at
+		}
+	}
+
+	return name
+}
+
+// ForeignSchedule converts a schedule of a server.
+func ForeignSchedule(_ *fsm.View, m *fsm.RemoteObject) *fsm.Schedule {
+	return &fsm.Schedule{
+		Meta:     m.Meta,
+		Name:     m.Name,
+		Enabled:  m.Facts.Enabled,
+		Calendar: m.Calendar,
+		Zone:     m.Zone,
+	}
+}
+
+// ForeignRepository shows a server's datastore as a repository.
+func ForeignRepository(_ *fsm.View, m *fsm.RemoteObject) *fsm.Repository {
+	return &fsm.Repository{
+		Meta:     m.Meta,
+		Name:     m.Name,
+		Storages: []string{m.Server},
+		HasData:  true,
+	}
+}
+
+// ForeignUser converts a user of a server. It returns nil for users that the cluster has too,
+// and for all but the first server that has the user, so that lists show each user once.
+func ForeignUser(v *fsm.View, m *fsm.RemoteObject) *fsm.User {
+	_, known := v.Users.Find(m.Name)
+	if known || lowestServerID(v, fsm.ServerUser, m) != m.Server {
+		return nil
+	}
+
+	return &fsm.User{
+		Meta:     m.Meta,
+		Name:     m.Name,
+		FullName: m.Facts.Comment,
+		Groups:   m.Facts.Groups,
+		Enabled:  m.Facts.Enabled,
+		Origin:   NodeName(v, m.Server),
+	}
+}
+
+// ForeignGroup converts a group of a server. It leaves out the same ones as [ForeignUser].
+func ForeignGroup(v *fsm.View, m *fsm.RemoteObject) *fsm.Group {
+	_, known := v.Groups.Find(m.Name)
+	if known || lowestServerID(v, fsm.ServerGroup, m) != m.Server {
+		return nil
+	}
+
+	return &fsm.Group{
+		Meta:        m.Meta,
+		Name:        m.Name,
+		Description: m.Facts.Comment,
+		Origin:      NodeName(v, m.Server),
+	}
+}
+
+// lowestServerID returns the lowest id among the servers that have an object of this name.
+func lowestServerID(v *fsm.View, kind fsm.RemoteKind, m *fsm.RemoteObject) string {
+	for other := range sesamsync.RemoteObjectsNamed(v.Tables, kind, m.Name) {
+		return other.Server
+	}
+	return m.Server
+}
+
+// Origins returns the names of the servers that have an object of this name. If ours is true, the
+// list begins with the cluster.
+func Origins(v *fsm.View, kind fsm.RemoteKind, name string, ours bool) []string {
+	origins := []string{}
+	for m := range sesamsync.RemoteObjectsNamed(v.Tables, kind, name) {
+		origins = append(origins, NodeName(v, m.Server))
+	}
+
+	slices.Sort(origins)
+	if ours {
+		origins = slices.Insert(origins, 0, fsm.OriginCluster)
+	}
+
+	return origins
+}
+
+// ServerOf returns the server in the id of a row, or "" for an object of the cluster.
+func ServerOf(id string) string {
+	if parts := strings.Split(id, "."); len(parts) == 3 {
+		return parts[0]
+	}
+	return ""
+}
+
+// FindForeignTask returns a server's task by its id or name. It returns nil if there is none, or
+// if the cluster has a task of that name.
+func FindForeignTask(v *fsm.View, ref string) (*fsm.RemoteObject, error) {
+	if _, ours := v.Tasks.Find(ref); ours {
+		return nil, nil
+	}
+
+	m, ok := v.RemoteObjects.Get(ref)
+	if ok && m.Kind == fsm.ServerTask {
+		return m, nil
+	}
+
+	var found []*fsm.RemoteObject
+	var names []string
+	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerTask, ref) {
+		found = append(found, m)
+		names = append(names, NodeName(v, m.Server))
+	}
+
+	switch len(found) {
+	case 0:
+		return nil, nil
+	case 1:
+		return found[0], nil
+	}
+
+	slices.Sort(names)
+	return nil, fsm.Errorf(fsm.Conflict, "the servers %s each have a task %q; use the id of the task instead",
+		strings.Join(names, ", "), ref)
+}
+
+// HasForeign reports whether a server has an object of that name.
+func HasForeign(v *fsm.View, kind fsm.RemoteKind, name string) bool {
+	for range sesamsync.RemoteObjectsNamed(v.Tables, kind, name) {
+		return true
+	}
+	return false
+}

@@ -1,0 +1,142 @@
+package model
+
+import (
+	"iter"
+
+	"bcm/fsm"
+)
+
+// UnknownOnServer is the status of a server's result or task whose state has no known meaning. It never
+// counts as success.
+const UnknownOnServer fsm.Status = "unknown"
+
+// ForeignBackups returns the backups that SEP sesam servers made, one row per result. If the cluster
+// started the backup by a launch job, the row of that job replaces the result for as long as
+// the job exists.
+func ForeignBackups(v *fsm.View) iter.Seq[*fsm.Backup] {
+	return func(yield func(*fsm.Backup) bool) {
+		launched := make(map[string]bool) // ids of results, and of tasks that are running
+		for j := range v.Jobs.By("kind", string(fsm.LaunchJob)) {
+			if !yield(BackupOfLaunch(v, j)) {
+				return
+			}
+
+			if j.Snapshot != "" {
+				launched[fsm.RemoteObjectID(j.Server, fsm.ServerResult, j.Snapshot)] = true
+			} else if !j.Status.Ended() {
+				launched[fsm.RemoteObjectID(j.Server, fsm.ServerTask, j.Launch.Task)] = true
+			}
+		}
+
+		for m := range v.RemoteObjects.By("kind", string(fsm.ServerResult)) {
+			status := fsm.Status(m.State)
+			unfinished := status.Live() || status.Waits()
+			running := unfinished && launched[fsm.RemoteObjectID(m.Server, fsm.ServerTask, m.Parent)]
+			if !running && !launched[m.ID] && !yield(resultBackup(v, m)) {
+				return
+			}
+		}
+	}
+}
+
+// resultBackup converts a server's result to a backup without its size and end.
+func resultBackup(v *fsm.View, m *fsm.RemoteObject) *fsm.Backup {
+	b := &fsm.Backup{
+		Meta: m.Meta,
+		Run: fsm.Run{
+			Status:    fsm.Status(m.State),
+			Attempt:   1,
+			Node:      m.Server,
+			StartedAt: m.At,
+		},
+		Task:     m.Parent,
+		Client:   clientOfTask(v, m.Server, m.Parent),
+		Snapshot: m.Name,
+	}
+	if m.At != 0 {
+		b.CreatedAt = m.At
+	}
+	if b.Status == fsm.Failed || b.Status == fsm.Cancelled || b.Status == UnknownOnServer {
+		b.Error = m.Facts.Comment
+	}
+
+	return b
+}
+
+// BackupOfLaunch converts a launch of a server's task to a backup.
+func BackupOfLaunch(v *fsm.View, j *fsm.Job) *fsm.Backup {
+	b := &fsm.Backup{
+		Meta:     j.Meta,
+		Run:      *ForeignRunOf(j),
+		Task:     j.Launch.Task,
+		Client:   clientOfTask(v, j.Server, j.Launch.Task),
+		Level:    j.Launch.Level,
+		Snapshot: j.Snapshot,
+		Stats:    j.Stats,
+	}
+
+	b.Node = j.Server
+	return b
+}
+
+// LaunchedSince returns the launched backups that have changed after an index.
+func LaunchedSince(v *fsm.View, index uint64) iter.Seq[*fsm.Backup] {
+	return func(yield func(*fsm.Backup) bool) {
+		for j := range v.Jobs.Since(index) {
+			if j.Kind == fsm.LaunchJob && !yield(BackupOfLaunch(v, j)) {
+				return
+			}
+		}
+	}
+}
+
+// ForeignRunOf returns the run of a job. If a launch succeeded, it omits the server's last message,
+// which is not an error.
+func ForeignRunOf(j *fsm.Job) *fsm.Run {
+	if j.Launch == nil || j.Status != fsm.Succeeded {
+		return &j.Run
+	}
+
+	run := j.Run
+	run.Error = ""
+	return &run
+}
+
+// clientOfTask returns the client of a server's task. If the cluster has a client of that name,
+// it returns that client's id, so that the same access lists apply. Otherwise it returns the
+// name.
+func clientOfTask(v *fsm.View, server, task string) string {
+	m, ok := v.RemoteObject(server, fsm.ServerTask, task)
+	if !ok {
+		return ""
+	}
+	if c, ok := v.Clients.Find(m.Parent); ok {
+		return c.ID
+	}
+
+	return m.Parent
+}
+
+// ServerOfBackup returns the server that made a backup, or an empty string for the cluster's own
+// backups. Only those have a repository.
+func ServerOfBackup(b *fsm.Backup) string {
+	if b.Repository == "" {
+		return b.Node
+	}
+	return ""
+}
+
+// ForeignBackup returns the backup with that id if a server made it, or else nil.
+func ForeignBackup(v *fsm.View, id string) *fsm.Backup {
+	j, ok := v.Jobs.Get(id)
+	if ok && j.Kind == fsm.LaunchJob {
+		return BackupOfLaunch(v, j)
+	}
+
+	m, ok := v.RemoteObjects.Get(id)
+	if ok && m.Kind == fsm.ServerResult {
+		return resultBackup(v, m)
+	}
+
+	return nil
+}

@@ -1,0 +1,166 @@
+package rest
+
+import (
+	"crypto/x509"
+	"errors"
+	"net"
+	"strings"
+
+	"bcm/api/agentapi"
+	"bcm/api/problem"
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+	"bcm/pki"
+)
+
+// CertificateIssuer makes HTTPS certificates, signed by the cluster's CA.
+type CertificateIssuer struct{ agentapi.Issuer }
+
+// CertificateHost returns the name or address at which clients reach a SEP sesam server or a manager.
+// It removes the final dot of a fully qualified name, which certificates do not have.
+func CertificateHost(target fsm.CertificateTarget) string {
+	address := target.Node.Addresses.API
+	if target.Server != nil {
+		address = strings.TrimPrefix(target.Server.Address, "https://")
+	}
+	if host, _, err := net.SplitHostPort(address); err == nil {
+		address = host
+	}
+
+	return strings.TrimSuffix(strings.Trim(address, "[]"), ".")
+}
+
+// Renew completes the command that renews the certificate of a SEP sesam server or a
+// manager. The new certificate is issued by the cluster's CA, or copied from the one of the
+// external authority. If that fails, Renew returns a command that postpones the renewal.
+func (i CertificateIssuer) Renew(v *fsm.View, cmd *command.InstallKeyPair) fsm.Command {
+	if err := i.complete(v, cmd); err != nil {
+		return &command.PostponeKeyPair{
+			Node:      cmd.Certificate.Node,
+			RenewedID: cmd.RenewedID,
+			Error:     "none could be made: " + err.Error(),
+		}
+	}
+
+	return cmd
+}
+
+func (i CertificateIssuer) complete(v *fsm.View, cmd *command.InstallKeyPair) error {
+	if cmd.Certificate.Directory != "" {
+		return i.copyACMECertificate(v, &cmd.Certificate)
+	}
+
+	old, ok := v.Certificates.Find(cmd.RenewedID)
+	if !ok {
+		return fsm.Errorf(fsm.NotFound, "no certificate %q", cmd.RenewedID)
+	}
+
+	return i.Next(v, &cmd.Certificate, old)
+}
+
+// copyACMECertificate copies the certificate of the external authority for a manager.
+func (i CertificateIssuer) copyACMECertificate(v *fsm.View, row *fsm.Certificate) error {
+	shared := v.ACME().Certificate
+	if shared == nil {
+		return fsm.Errorf(fsm.Conflict, "no external authority has issued a certificate yet")
+	}
+
+	key, err := pki.Open(i.Key, "acme/"+shared.ID, shared.Sealed)
+	if err != nil {
+		return err
+	}
+
+	own := row.Meta
+	node := row.Node
+	*row = *shared
+	row.Meta = own
+	row.Node = node
+	row.Sealed = pki.Seal(i.Key, "pair/"+own.ID, key)
+
+	return nil
+}
+
+// Next issues a certificate for the names of an old one and for the current address of the
+// node.
+func (i CertificateIssuer) Next(v *fsm.View, row, old *fsm.Certificate) error {
+	hosts, err := pki.CertHosts(old.PEM)
+	if err != nil {
+		return err
+	}
+	if target, err := v.CertificateTarget(row.Node); err == nil {
+		hosts = append([]string{CertificateHost(target)}, hosts...)
+	}
+
+	return i.Issue(v, row, hosts)
+}
+
+// Issue generates a key and has the cluster's CA sign a certificate for it.
+func (i CertificateIssuer) Issue(v *fsm.View, row *fsm.Certificate, hosts []string) error {
+	ca, err := i.Authority(v)
+	if err != nil {
+		return err
+	}
+
+	p, err := ca.NewPair(hosts, i.Now(), pki.HTTPSLifetime)
+	if errors.Is(err, pki.ErrIdentity) {
+		return problem.Invalid("hosts", "%v", err)
+	}
+	if err != nil {
+		return err
+	}
+
+	i.seal(row, p)
+	return nil
+}
+
+// Import checks and imports a certificate from a user. The certificate of a SEP sesam
+// server must be valid for the server's address. A manager uses an imported certificate only
+// for clients that request one of its host names, and its own certificate for all others.
+// Therefore, the manager's address matters only if the imported certificate has no host name.
+func (i CertificateIssuer) Import(row *fsm.Certificate, certificate, key string, target fsm.CertificateTarget) error {
+	host := CertificateHost(target)
+	if target.Server == nil && pki.HasDNSName([]byte(certificate)) {
+		host = ""
+	}
+
+	p, err := pki.ParsePair([]byte(certificate), []byte(key), host, i.Now())
+	switch {
+	case errors.Is(err, pki.ErrChain):
+		return problem.Invalid("certificate", "%v", err)
+	case errors.Is(err, pki.ErrPairKey):
+		return problem.Invalid("key", "%v", err)
+	case err != nil:
+		return err
+	}
+
+	i.seal(row, p)
+	return nil
+}
+
+// seal fills in the row of a certificate. It encrypts the private key for this row only.
+func (i CertificateIssuer) seal(row *fsm.Certificate, p pki.Pair) {
+	row.Kind = fsm.HTTPSCertificate
+	row.PEM = p.CertPEM
+	row.Fingerprint = p.Fingerprint()
+	row.Key = pki.KeyDigest(p.Leaf.RawSubjectPublicKeyInfo)
+	row.NotBefore = table.At(p.Leaf.NotBefore)
+	row.NotAfter = table.At(p.Leaf.NotAfter)
+	row.Sealed = pki.Seal(i.Key, "pair/"+row.ID, p.KeyPEM())
+}
+
+// CertificateWarning returns why clients may refuse an imported certificate, or "" if no reason is known.
+func CertificateWarning(v *fsm.View, c *fsm.Certificate) string {
+	if !c.Imported {
+		return ""
+	}
+
+	roots, err := x509.SystemCertPool()
+	if err != nil {
+		roots = x509.NewCertPool()
+	}
+
+	roots.AppendCertsFromPEM(v.Setting(fsm.CACertificate))
+
+	return pki.ChainWarning(c.PEM, roots)
+}

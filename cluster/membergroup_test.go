@@ -1,0 +1,91 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"bcm/cluster/heartbeat"
+	"bcm/cluster/raftstore"
+	"bcm/fsm/machine"
+)
+
+// emptyDisk is a disk with enough room.
+type emptyDisk struct{}
+
+func (emptyDisk) CheckSpace() error              { return nil }
+func (emptyDisk) DiskState() raftstore.DiskState { return raftstore.DiskState{} }
+
+func TestPromote(t *testing.T) {
+	tests := []struct {
+		voters int
+		ready  []string
+		want   string
+	}{
+		{1, nil, ""}, {1, []string{"b"}, ""}, {1, []string{"c", "b"}, "b"},
+		{2, []string{"c"}, "c"}, {2, nil, ""},
+		{3, []string{"d"}, ""}, {3, []string{"d", "e"}, "d"}, {4, []string{"e"}, "e"},
+	}
+
+	for _, tt := range tests {
+		got := promote(tt.voters, tt.ready)
+		if tt.want == "" && got != nil || tt.want != "" && (got == nil || got.ID != tt.want || got.Action != addVoter) {
+			t.Errorf("%d voters and %v ready: %+v, want %q", tt.voters, tt.ready, got, tt.want)
+		}
+	}
+}
+
+// A removed manager stays in the group until it has applied its removal. Without heartbeats
+// from it, the leader waits for a limited time, since the manager may still be running.
+func TestRemovedMemberLearnsOfItsRemoval(t *testing.T) {
+	now := time.Unix(1_000_000, 0)
+	r := newMemberReconciler(ReconcilerConfig{
+		ID:         "m1",
+		Heartbeats: heartbeat.New(heartbeat.Config{ID: "m1"}),
+		Disk:       emptyDisk{},
+	}, now)
+
+	v := machine.New(hclog.NewNullLogger()).Now() // without nodes: all others were removed
+	v.Index = 14
+	heard := func(id string, applied uint64) {
+		r.Heartbeats.SetPeer(id, heartbeat.Peer{ReceivedAt: now, Applied: applied})
+	}
+
+	expect := func(what, want string, ids ...string) {
+		t.Helper()
+		var servers []raft.Server
+		for _, id := range ids {
+			servers = append(servers, raft.Server{ID: raft.ServerID(id), Suffrage: raft.Voter})
+		}
+
+		got := ""
+		if c := r.NextChange(v, servers, now); c != nil {
+			got = c.Action + " " + c.ID
+		}
+		if got != want {
+			t.Errorf("%s: %q, want %q", what, got, want)
+		}
+	}
+
+	heard("m2", 13)
+	expect("the removal is not applied yet", "", "m2")
+	now = now.Add(removalGrace)
+	heard("m2", 13)
+	expect("it still sends heartbeats", "", "m2")
+	heard("m2", 14)
+	expect("the removal is applied", removeManager+" m2", "m2")
+	expect("one at a time", removeManager+" m2", "m2", "m3")
+	expect("no heartbeat yet", "", "m3")
+	now = now.Add(removalGrace - time.Millisecond)
+	expect("just before the end of its time", "", "m3")
+	now = now.Add(time.Millisecond)
+	expect("no heartbeat in time", removeManager+" m3", "m3")
+	heard("m4", 13)
+	expect("another member has its own time", "", "m4")
+	now = now.Add(removalLimit)
+	heard("m4", 13)
+	expect("it never applies its removal", removeManager+" m4", "m4")
+	expect("the leader itself hands over first", handOverLeadership+" m1", "m1", "m4")
+}

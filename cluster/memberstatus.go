@@ -1,0 +1,272 @@
+package cluster
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"bcm/cluster/heartbeat"
+	"bcm/cluster/raftstore"
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+)
+
+// reachStatus returns Degraded for a storage that is online, but to which no other node can connect.
+// While that is unknown, the status stays.
+func (r *memberReconciler) reachStatus(
+	v *fsm.View,
+	n *fsm.Node,
+	status fsm.NodeStatus,
+	now time.Time,
+) (to fsm.NodeStatus, reason string) {
+	reached, failure := r.Heartbeats.Reach(n.ID, now)
+	switch {
+	case reached:
+		return fsm.Online, ""
+	case failure != nil && !areBackupManagersTooOld(v):
+		return fsm.Degraded, fmt.Sprintf("%s at %s; %s says: %s",
+			fsm.UnreachableReason, failure.Address, v.NodeName(failure.Node), failure.Error)
+	}
+
+	return status, ""
+}
+
+// areBackupManagersTooOld reports whether backup managers are online, but none of them makes probes.
+// They may be the only nodes that a firewall lets through.
+func areBackupManagersTooOld(v *fsm.View) (old bool) {
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+		if n.Up() && n.MayProbe() {
+			return false
+		}
+		old = old || n.Up()
+	}
+
+	return old
+}
+
+// DiskState describes the disk of the leader. [raftstore.Store] implements it.
+type DiskState interface {
+	CheckSpace() error
+	DiskState() raftstore.DiskState
+}
+
+// ReconcilerConfig is what a [memberReconciler] needs to know about the leader.
+type ReconcilerConfig struct {
+	ID          string        // node id of the leader
+	NodeTimeout time.Duration // a node without contact for so long is offline
+	StableFor   time.Duration // a new manager must keep up for so long before it gets a vote
+	Heartbeats  *heartbeat.State
+	Disk        DiskState
+	// WrongClocks returns how far the wrong clocks are ahead, by node id. It may be nil.
+	WrongClocks func() map[string]time.Duration
+}
+
+// memberReconciler compares raft's configuration and the status of nodes with the state and the last
+// contacts. Its own state is not replicated, because the next leader can rebuild it. A Reconciler
+// belongs to one term and one goroutine, so it has no lock.
+type memberReconciler struct {
+	ReconcilerConfig
+
+	termStart      time.Time            // the timeout of a node without any contact starts here
+	keepingUpSince map[string]time.Time // of non-voters, by id
+	departures     map[string]departure // of nodes that have left, by id
+	removals       map[string]removal   // removed managers that are still in the group, by id
+}
+
+// newMemberReconciler returns the reconciler for a term that began at termStart.
+func newMemberReconciler(cfg ReconcilerConfig, termStart time.Time) *memberReconciler {
+	if cfg.WrongClocks == nil {
+		cfg.WrongClocks = func() map[string]time.Duration { return nil }
+	}
+
+	return &memberReconciler{
+		ReconcilerConfig: cfg,
+		termStart:        termStart,
+		keepingUpSince:   map[string]time.Time{},
+		departures:       map[string]departure{},
+		removals:         map[string]removal{},
+	}
+}
+
+// lateContactWindow is how long contacts from before a node left may still arrive.
+const lateContactWindow = 2 * time.Second
+
+// restartGrace is how long a node that was shut down may stay away before it is offline. It allows
+// for a reboot, and leaves time to notify people within three minutes.
+const restartGrace = 150 * time.Second
+
+// StatusChanges returns the commands that update the status of nodes.
+func (r *memberReconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
+	var cmds []fsm.Command
+	wrongClocks := r.WrongClocks()
+	for n := range v.Nodes.All() {
+		if n.Certificate == "" {
+			continue // it has no agent; the node that monitors it reports its status
+		}
+
+		n = r.byLocalClock(n, now)
+		seen := r.Heartbeats.LastSeen(n.ID)
+		if n.ID == r.ID {
+			seen = now
+		}
+
+		to := observedStatus(n, seen, r.termStart, now, offlineAfter(n, r.NodeTimeout))
+		to, reason, sick := r.health(v, n, to, now)
+		if n.Status == fsm.Left && to == fsm.Offline {
+			seen = leftAt(n, seen)
+			reason = "it was shut down, and is not in maintenance"
+		}
+		if n.Status == fsm.Joining && to == fsm.Offline {
+			reason = "it has joined, but has not called since"
+		}
+
+		offset, wrong := wrongClocks[n.ID]
+		away := to == fsm.Offline || to == fsm.Left && n.Mode != fsm.Maintenance
+		lockedOut := wrong && away && now.Sub(seen) >= r.NodeTimeout
+		if lockedOut {
+			to, reason = fsm.Offline, fsm.ClockFault(offset)
+		}
+
+		otherCause := sick != n.Sick || sick && reason != n.Reason
+		if to != n.Status || otherCause || lockedOut && !strings.Contains(n.Reason, "clock") {
+			cmds = append(cmds, &command.MarkNode{
+				ID:       n.ID,
+				From:     n.Status,
+				To:       to,
+				Reason:   reason,
+				Sick:     sick,
+				LastSeen: table.At(seen),
+			})
+		}
+	}
+
+	return cmds
+}
+
+// byLocalClock returns a node whose time of signing off can be compared with contacts. The log's time
+// may be ahead, so that time is at the latest when this leader first saw that the node had left.
+func (r *memberReconciler) byLocalClock(n *fsm.Node, now time.Time) *fsm.Node {
+	if n.Status != fsm.Left {
+		delete(r.departures, n.ID)
+		return n
+	}
+	if r.departures[n.ID].index != n.Index { // it may have come back and left again since the last look
+		r.departures[n.ID] = departure{n.Index, table.At(now)}
+	}
+
+	local := *n
+	local.UpdatedAt = min(n.UpdatedAt, r.departures[n.ID].seenAt)
+	return &local
+}
+
+// departure says when the leader first saw a version of the row of a node that has left.
+type departure struct {
+	index  uint64
+	seenAt table.Time
+}
+
+// offlineAfter returns how long a node may be silent before it counts as offline. Agents of clients
+// call less often than other nodes, so they may get longer than timeout.
+func offlineAfter(n *fsm.Node, timeout time.Duration) time.Duration {
+	if n.Has(fsm.RoleClient) {
+		return max(timeout, 3*fsm.ClientPollTimeout)
+	}
+	return timeout
+}
+
+// observedStatus returns the status of a node, given when it was last seen.
+func observedStatus(n *fsm.Node, seen, termStart, now time.Time, timeout time.Duration) fsm.NodeStatus {
+	heard := !seen.IsZero() && now.Sub(seen) < timeout
+	switch n.Status {
+	case fsm.Joining, fsm.Offline:
+		if heard {
+			return fsm.Online
+		}
+		if now.Sub(n.CreatedAt.Time()) >= restartGrace && now.Sub(termStart) >= timeout {
+			return fsm.Offline
+		}
+	case fsm.Left:
+		if heard && seen.Sub(n.UpdatedAt.Time()) > lateContactWindow {
+			return fsm.Online
+		}
+
+		overdue := n.Mode != fsm.Maintenance && now.Sub(leftAt(n, seen)) >= restartGrace
+		if overdue && now.Sub(termStart) >= timeout {
+			return fsm.Offline
+		}
+	case fsm.Online, fsm.Degraded:
+		if !heard && now.Sub(termStart) >= timeout {
+			return fsm.Offline
+		}
+	}
+
+	return n.Status
+}
+
+// leftAt returns when a node has signed off. It prefers the last contact, because editing the node
+// also changes UpdatedAt.
+func leftAt(n *fsm.Node, seen time.Time) time.Time {
+	if seen.IsZero() {
+		return n.UpdatedAt.Time()
+	}
+
+	return seen
+}
+
+// health decides whether a node that is up is online or degraded.
+func (r *memberReconciler) health(
+	v *fsm.View,
+	n *fsm.Node,
+	status fsm.NodeStatus,
+	now time.Time,
+) (to fsm.NodeStatus, reason string, sick bool) {
+	if status != fsm.Online && status != fsm.Degraded {
+		return status, "", false
+	}
+
+	fault := r.Heartbeats.DiskFault(n.ID)
+	if fault != "" && v.Version() >= fsm.SickSince {
+		return fsm.Degraded, fault, true
+	}
+
+	if n.Sick {
+		// A new leader may not have heard of the fault yet.
+		if now.Sub(r.termStart) < r.NodeTimeout {
+			return status, n.Reason, true
+		}
+		status = fsm.Online
+	}
+
+	to, reason = r.spaceStatus(n, status, now)
+	if n.Has(fsm.RoleStorage) {
+		to, reason = r.reachStatus(v, n, to, now)
+	}
+
+	return to, reason, false
+}
+
+// spaceStatus returns Degraded for a manager whose disk is too full for changes.
+func (r *memberReconciler) spaceStatus(
+	m *fsm.Node,
+	status fsm.NodeStatus,
+	now time.Time,
+) (to fsm.NodeStatus, reason string) {
+	if !m.Has(fsm.RoleManager) {
+		return status, ""
+	}
+
+	peer, alive := r.Heartbeats.Alive(m.ID, now)
+	if m.ID == r.ID {
+		peer.Disk, alive = r.Disk.DiskState(), true
+	}
+
+	switch {
+	case !alive:
+		return status, ""
+	case peer.Disk.Shortage != "":
+		return fsm.Degraded, peer.Disk.Shortage
+	}
+
+	return fsm.Online, ""
+}

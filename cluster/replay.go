@@ -1,0 +1,84 @@
+package cluster
+
+import (
+	"io"
+	"sync"
+
+	"github.com/hashicorp/raft"
+
+	"bcm/fsm/machine"
+)
+
+// replayFSM is the state machine that raft uses. After a start, raft does not apply the log
+// until there is a leader, so a manager without the others would have no state to show.
+// Therefore FSM applies the entries again that were applied before, and skips them when
+// raft reaches them.
+type replayFSM struct {
+	*machine.FSM
+
+	// mu serialises raft's goroutine and the caller of Replay. It is held while entries are
+	// applied, so that each entry is applied once, and in order.
+	mu          sync.Mutex
+	replayedTo  uint64 // last entry that was replayed before raft reached it
+	raftReached uint64 // last entry that raft has reached
+}
+
+// Apply implements [raft.FSM].
+func (r *replayFSM) Apply(record *raft.Log) any { return r.ApplyBatch([]*raft.Log{record})[0] }
+
+// ApplyBatch implements [raft.BatchingFSM].
+func (r *replayFSM) ApplyBatch(records []*raft.Log) []any {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	r.raftReached = records[len(records)-1].Index
+	known := 0
+	for known < len(records) && records[known].Index <= r.replayedTo {
+		known++
+	}
+
+	answers := make([]any, known, len(records)) // nobody waits for the results of replayed entries
+	if known == len(records) {
+		return answers
+	}
+
+	return append(answers, r.FSM.ApplyBatch(records[known:])...)
+}
+
+// Snapshot implements [raft.FSM]. Raft assumes that a snapshot ends with the last entry that
+// raft has reached, so there is none before raft has caught up.
+func (r *replayFSM) Snapshot() (raft.FSMSnapshot, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.raftReached < r.replayedTo {
+		return nil, raft.ErrNothingNewToSnapshot
+	}
+
+	return r.FSM.Snapshot()
+}
+
+// Restore implements [raft.FSM].
+func (r *replayFSM) Restore(from io.ReadCloser) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.replayedTo = 0
+	return r.FSM.Restore(from)
+}
+
+// Replay applies entries before raft reaches them. It returns false once raft is ahead,
+// through entries or a snapshot.
+func (r *replayFSM) Replay(records []*raft.Log) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	if len(records) == 0 {
+		return true
+	}
+	if r.raftReached > r.replayedTo || records[0].Index <= r.Now().Index {
+		return false
+	}
+
+	r.FSM.ApplyBatch(records)
+	r.replayedTo = records[len(records)-1].Index
+	return true
+}

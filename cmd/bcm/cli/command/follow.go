@@ -1,0 +1,194 @@
+package command
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
+)
+
+// Run has the common fields of [client.Backup] and [client.Job].
+type Run struct {
+	ID         string           `json:"id"`
+	Status     fsm.Status       `json:"status"`
+	Attempt    int              `json:"attempt"`
+	Node       string           `json:"node"`
+	Error      string           `json:"error"`
+	Progress   *client.Progress `json:"progress"`
+	WaitsFor   *client.Wait     `json:"waits_for"`
+	StartedAt  time.Time        `json:"started_at"`
+	FinishedAt time.Time        `json:"finished_at"`
+	Stats      client.Stats     `json:"stats"`
+	Changes    []client.Change  `json:"changes"` // only of restores
+
+	Division *client.DivisionSummary `json:"division"` // nil unless the run is divided
+}
+
+// Watched describes a backup or job to wait for.
+type Watched struct {
+	Noun           string // "backup", "restore"
+	ID             string
+	Path           string
+	SuccessText    func(r Run) string // returns the message for success
+	FailOnWarnings bool               // treat warnings as a failure
+}
+
+// Follow waits until a backup or job finishes, and shows its progress: as a bar on a
+// terminal, otherwise as lines. It then prints the result as o selects. If the run failed, the
+// error has exit code 3.
+func Follow(a *App, cmd *cobra.Command, g *Grid, f Watched, o *Output) error {
+	shown := newDisplay(a, cmd, f.Noun+" "+f.ID, o.Quiet)
+	defer shown.end()
+
+	var last Run
+	var data []byte
+	err := a.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
+		var err error
+		if data, err = g.Call(cmd.Context(), "GET", f.Path, nil, nil); err != nil {
+			return false, err
+		}
+
+		last = Run{}
+		if err := Unmarshal(data, &last); err != nil {
+			return false, err
+		}
+
+		shown.update(last)
+		return last.Status.Ended(), nil
+	})
+
+	shown.end()
+	if errors.Is(err, context.Canceled) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "the %s continues in the background: %s\n", f.Noun, f.ID)
+	}
+	if err != nil {
+		return err
+	}
+
+	if o.JSON {
+		if err := format.JSON(cmd.OutOrStdout(), json.RawMessage(data)); err != nil {
+			return err
+		}
+	}
+
+	return f.printResult(cmd.OutOrStdout(), last, o.JSON || o.Quiet)
+}
+
+// printResult prints the result of a run, or returns an error if it failed.
+func (f Watched) printResult(out io.Writer, r Run, silent bool) error {
+	switch r.Status {
+	case fsm.Succeeded:
+		if !silent {
+			fmt.Fprintln(out, format.Clean(f.SuccessText(r)))
+		}
+		return nil
+	case fsm.Warning:
+		if !silent {
+			fmt.Fprintf(out, "%s\nwith %s: %s%s\n",
+				format.Clean(f.SuccessText(r)), format.Plural(max(r.Stats.Warnings, 1), "warning"),
+				format.Line(r.Error), f.logHint(r))
+		}
+
+		if f.FailOnWarnings {
+			return usage.Unmetf("%s %s is not complete: %s", f.Noun, f.ID, format.Line(r.Error))
+		}
+
+		return nil
+	}
+
+	why := ""
+	if r.Error != "" {
+		why = ": " + format.Line(r.Error)
+	}
+
+	return usage.Unmetf("%s %s: %s%s%s", f.Noun, f.ID, r.Status, why, f.logHint(r))
+}
+
+// logHint returns a hint at the command that shows all warnings, if there are several.
+func (f Watched) logHint(r Run) string {
+	switch {
+	case r.Stats.Warnings < 2:
+		return ""
+	case f.Noun == "backup":
+		return "; see all with: bcm backup log " + f.ID
+	}
+
+	return "; see all with: bcm job log " + f.ID
+}
+
+// Summary returns the figures of a finished run.
+func (r Run) Summary() string {
+	text := RunSummary(r.Stats, r.StartedAt, r.FinishedAt)
+	if d := r.Division; d != nil {
+		text += fmt.Sprintf(" (%s, %s)", format.Plural(d.Parts, "part"), format.Plural(d.Readers, "reader"))
+	}
+
+	return text
+}
+
+// RunSummary formats the figures of a backup or job, and how long it took.
+func RunSummary(s client.Stats, from, to time.Time) string {
+	text := fmt.Sprintf("%s, %s", format.Plural(s.Files, "file"), format.Size(s.Bytes))
+	if s.NewBytes > 0 {
+		text += fmt.Sprintf(" (%s new)", format.Size(s.NewBytes))
+	}
+	if !from.IsZero() && !to.IsZero() {
+		text += " in " + format.Elapsed(to.Sub(from))
+	}
+
+	return text
+}
+
+// FollowedJob describes a job to start: its name in messages, the path that starts it, and the
+// collection that it belongs to.
+type FollowedJob struct{ Noun, Path, Collection string }
+
+// StartRun starts a job and, if wait is set, waits until it finishes. done returns the message
+// for success.
+func StartRun(
+	a *App,
+	cmd *cobra.Command,
+	j FollowedJob,
+	body Changes,
+	wait bool,
+	o *Output,
+	done func(Run) string,
+) error {
+	g, err := a.Grid()
+	if err != nil {
+		return err
+	}
+
+	started, data, err := Decode[Run](g.Call(cmd.Context(), "POST", j.Path, nil, body))
+	if err != nil {
+		return err
+	}
+	if !wait {
+		return o.Write(cmd, data, "%s %s is %s", j.Noun, started.ID, started.Status)
+	}
+	if o.Quiet {
+		fmt.Fprintln(cmd.OutOrStdout(), format.Line(started.ID))
+	}
+
+	return Follow(a, cmd, g, Watched{
+		Noun:        j.Noun,
+		ID:          started.ID,
+		Path:        Path(j.Collection, started.ID),
+		SuccessText: done,
+	}, o)
+}
+
+// WaitFlag adds --wait, which is on by default.
+func WaitFlag(cmd *cobra.Command, wait *bool) {
+	cmd.Flags().BoolVarP(wait, "wait", "w", true,
+		"wait until it finishes and show the progress; exits with 3 on failure")
+}

@@ -1,6 +1,0 @@
-// Package datadir reads and writes the files in the data directory of a node: its identity
-// and, on managers, the secrets of the cluster. It also creates the directory of the first
-// manager of a new cluster.
-//
-// It does not use the configuration, and may import the packages that own these files.
-package datadir

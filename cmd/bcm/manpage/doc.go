@@ -1,2 +1,0 @@
-// Package manpage writes man pages of all commands. It needs only their command tree.
-package manpage

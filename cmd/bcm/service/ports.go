@@ -1,0 +1,110 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+
+	"bcm/cluster/transport"
+	"bcm/cmd/bcm/config"
+)
+
+// Ports has the open ports of a node; unused ones are nil. Components get these listeners and
+// don't open the ports again, so that no other process can take one in between.
+type Ports struct {
+	Endpoints Endpoints // the addresses of the ports
+
+	API     net.Listener
+	Member  net.Listener
+	Gossip  net.Listener
+	Storage net.Listener
+	Metrics net.Listener
+	Sesam   net.Listener
+
+	gossipUDP net.PacketConn
+}
+
+// OpenPorts opens the ports of the node in dir that have an address in listen. Port 0 stands for the
+// port of the last start, or else a free one. Missing advertised addresses are detected;
+// advertiseHost, if set, applies to all ports. After an error, no port is open.
+func OpenPorts(
+	ctx context.Context,
+	dir string,
+	listen, advertise config.Addresses,
+	advertiseHost string,
+) (*Ports, error) {
+	saved, err := LoadEndpoints(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+
+	p := &Ports{Endpoints: Endpoints{PID: os.Getpid()}}
+	all := []port{
+		{"api", listen.API, advertise.API, saved.API, &p.Endpoints.API, &p.API, nil},
+		{"member", listen.Member, advertise.Member, saved.Member, &p.Endpoints.Member, &p.Member, nil},
+		{"gossip", listen.Gossip, advertise.Gossip, saved.Gossip, &p.Endpoints.Gossip, &p.Gossip, &p.gossipUDP},
+		{"storage", listen.Storage, advertise.Storage, saved.Storage, &p.Endpoints.Storage, &p.Storage, nil},
+		{"metrics", listen.Metrics, advertise.Metrics, saved.Metrics, &p.Endpoints.Metrics, &p.Metrics, nil},
+		{"sesam", listen.Sesam, advertise.Sesam, saved.Sesam, &p.Endpoints.Sesam, &p.Sesam, nil},
+	}
+
+	for _, next := range openingOrder(all) {
+		if err := next.open(ctx, advertiseHost); err != nil {
+			p.Close()
+			return nil, err
+		}
+	}
+
+	return p, nil
+}
+
+// openingOrder returns the ports that are used. Those with a known number come first, so that
+// their number is not chosen for another one.
+func openingOrder(all []port) []port {
+	var known, free []port
+
+	for _, p := range all {
+		switch {
+		case p.listen == "":
+		case p.number() == anyPort:
+			free = append(free, p)
+		default:
+			known = append(known, p)
+		}
+	}
+
+	return append(known, free...)
+}
+
+// Network returns a network that hands out the open member and gossip ports, and opens no others.
+func (p *Ports) Network() transport.Network {
+	return transport.Network{
+		Listen: func(addr string) (net.Listener, error) {
+			switch addr {
+			case p.Endpoints.Member.Listen:
+				return p.Member, nil
+			case p.Endpoints.Gossip.Listen:
+				return p.Gossip, nil
+			}
+
+			return nil, fmt.Errorf("%s is neither the member port nor the gossip port", addr)
+		},
+		ListenPacket: func(string) (net.PacketConn, error) { return p.gossipUDP, nil },
+	}
+}
+
+// Close closes the ports that their components have not closed.
+func (p *Ports) Close() {
+	for _, l := range []net.Listener{p.API, p.Member, p.Gossip, p.Storage, p.Metrics, p.Sesam} {
+		if l != nil {
+			_ = l.Close()
+		}
+	}
+
+	if p.gossipUDP != nil {
+		_ = p.gossipUDP.Close()
+	}
+}

@@ -1,0 +1,46 @@
+package fsm
+
+import (
+	"slices"
+
+	"bcm/fsm/table"
+)
+
+// ACL is the access list of one object. Without a list, everybody who has the right through
+// a group may use the object. With one, only the users and groups on it may, and everybody
+// whose rank is at least [ACLExemptRank].
+type ACL struct {
+	table.Meta          // ID is noun/object
+	Noun       string   `cbor:"noun"`   // of the object: clients, tasks, schedules or repositories
+	Object     string   `cbor:"object"` // id
+	UserIDs    []string `cbor:"users,omitempty"`
+	GroupIDs   []string `cbor:"groups,omitempty"`
+}
+
+// ACLExemptRank is the lowest rank to which access lists don't apply.
+const ACLExemptRank = 80
+
+// ACLSchema describes the table and its indexes.
+var ACLSchema = table.Define(table.Schema[ACL]{
+	Name: "acls",
+	Meta: func(a *ACL) *table.Meta { return &a.Meta },
+})
+
+// NewTable returns an empty table for these rows.
+func (*ACL) NewTable() table.Any { return table.New(ACLSchema) }
+
+// ACLNouns returns the nouns whose objects may have an access list.
+func ACLNouns() []string {
+	return []string{
+		ClientSchema.Name,
+		TaskSchema.Name,
+		ScheduleSchema.Name,
+		RepositorySchema.Name,
+	}
+}
+
+// Allows reports whether the list includes the user, or one of the user's groups.
+func (a *ACL) Allows(u *User) bool {
+	return slices.Contains(a.UserIDs, u.ID) ||
+		slices.ContainsFunc(u.Groups, func(g string) bool { return slices.Contains(a.GroupIDs, g) })
+}

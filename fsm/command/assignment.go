@@ -1,0 +1,174 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// PutAssignment sets the nodes that are responsible for a client's data, and with them the
+// storages of its repository. It fails when the assignment has changed since the plan saw
+// it. The storages with copies may change at any time. The primary storage stays, unless it
+// is lost or a complete copy replaces it.
+type PutAssignment struct {
+	Client   string   `cbor:"client"`
+	From     uint64   `cbor:"from"` // index of the assignment that the plan saw; 0 when there was none
+	Managers []string `cbor:"managers"`
+	Storages []string `cbor:"storages"`
+}
+
+// Apply implements [fsm.Command].
+func (c *PutAssignment) Apply(tx *fsm.Tx) (string, error) {
+	client, ok := tx.Clients.Get(c.Client)
+	if !ok {
+		return "", fsm.MissingObject("client", c.Client)
+	}
+
+	a := fsm.Assignment{Meta: table.Meta{ID: c.Client}}
+	if old, ok := tx.Assignments.Get(c.Client); ok {
+		a = *old
+	}
+	if a.Index != c.From {
+		return "", fsm.Errorf(fsm.Conflict, "the assignment of client %s has changed", client.Name)
+	}
+
+	for _, id := range slices.Concat(c.Managers, c.Storages) {
+		// A removed storage stays while its repository waits for the node of a bucket.
+		stays := tx.Version() >= fsm.BucketsSince && slices.Contains(a.Storages, id) &&
+			slices.Equal(a.Storages, c.Storages)
+		_, known := tx.StorageNode(id)
+		if !known && !stays {
+			return "", fsm.MissingObject("node", id)
+		}
+	}
+
+	r, ok := tx.Repositories.Get(client.Repository)
+	if !ok {
+		return "", fsm.MissingObject("repository", client.Repository)
+	}
+	if err := checkMove(tx, r, c.Storages); err != nil {
+		return "", err
+	}
+
+	tx.SetObject("clients", client.ID, client.Name)
+	a.Managers, a.Storages = c.Managers, c.Storages
+	fsm.Put(tx, tx.Assignments, &a)
+
+	if !slices.Equal(r.Storages, c.Storages) {
+		setStorages(tx, r, c.Storages)
+	}
+
+	tx.Detail = fmt.Sprintf("managers %s, storages %s",
+		nodeNames(tx.Tables, c.Managers), nodeNames(tx.Tables, c.Storages))
+	return c.Client, nil
+}
+
+// setStorages changes the storages of a repository or a volume, and the rows of its copies.
+func setStorages(tx *fsm.Tx, r *fsm.Repository, storages []string) {
+	n := *r
+	n.Storages = storages
+	fsm.Put(tx, tx.Repositories, &n)
+
+	if r.HasData {
+		recordMove(tx, r, n.Storages)
+	}
+
+	dropRepositoryCopies(tx, n.ID, n.Storages)
+	if len(r.Storages) > 0 && len(n.Storages) > 0 && r.Storages[0] != n.Storages[0] {
+		resetCopies(tx, &n)
+	}
+
+	seekLostData(tx, n.ID)
+}
+
+// checkMove returns an error when the new storages would leave the repository's data
+// behind, or contain one twice.
+func checkMove(tx *fsm.Tx, r *fsm.Repository, to []string) error {
+	if len(table.SortedSet(to)) != len(to) {
+		return fsm.InvalidField("storages", "%v contains a storage twice", to)
+	}
+	if !r.HasData || len(r.Storages) == 0 {
+		return nil
+	}
+	if len(to) > 0 && to[0] == r.Storages[0] {
+		return nil // the primary stays
+	}
+	if _, exists := tx.StorageNode(r.Storages[0]); exists {
+		return fsm.Errorf(fsm.Conflict, "repository %s has its data on %s and stays there", r.Name, r.Storages[0])
+	}
+	if next := tx.SuccessorStorage(r); next != "" {
+		return fsm.Errorf(fsm.Conflict, "repository %s has a copy on %s, which has to become the primary first",
+			r.Name, next)
+	}
+
+	return nil
+}
+
+// AssignServer sets the SEP sesam server to which the cluster forwards a client's requests.
+type AssignServer struct {
+	Client string `cbor:"client"` // id
+	Server string `cbor:"server"` // id or name; "" means the servers that know the client
+}
+
+// AuditObject returns the object that the audit row names when the command is refused.
+func (c *AssignServer) AuditObject() (noun, ref string) { return fsm.ClientSchema.Name, c.Client }
+
+// Apply implements [fsm.Command].
+func (c *AssignServer) Apply(tx *fsm.Tx) (string, error) {
+	client, ok := tx.Clients.Get(c.Client)
+	if !ok {
+		return "", fsm.MissingObject("client", c.Client)
+	}
+
+	tx.SetObject("clients", client.ID, client.Name)
+	if err := tx.CheckAccess(tx.GuardsOf(client)...); err != nil {
+		return "", err
+	}
+
+	id := ""
+	if c.Server != "" {
+		n, found := tx.Nodes.Find(c.Server)
+		if !found {
+			return "", fsm.InvalidField("server", "no node %q", c.Server)
+		}
+		if _, ok := tx.Servers.Get(n.ID); !ok {
+			return "", fsm.InvalidField("server", "node %s is not a SEP sesam server that was added to the grid",
+				n.Name)
+		}
+
+		id, tx.Detail = n.ID, "server "+n.Name
+	}
+
+	a, ok := tx.Assignments.Get(client.ID)
+	if !ok {
+		a = &fsm.Assignment{Meta: table.Meta{ID: client.ID}}
+	}
+
+	setAssignedServer(tx, a, id)
+	return client.ID, nil
+}
+
+// setAssignedServer sets the server of an assignment, and drops an assignment without nodes.
+func setAssignedServer(tx *fsm.Tx, old *fsm.Assignment, server string) {
+	a := *old
+	a.Server = server
+	if server == "" && len(a.Managers)+len(a.Storages) == 0 {
+		fsm.Drop(tx, tx.Assignments, a.ID)
+		return
+	}
+
+	fsm.Put(tx, tx.Assignments, &a)
+}
+
+// nodeNames returns the names of several nodes, separated by commas.
+func nodeNames(t *fsm.Tables, ids []string) string {
+	names := make([]string, 0, len(ids))
+	for _, id := range ids {
+		names = append(names, t.NodeName(id))
+	}
+	return cmp.Or(strings.Join(names, ", "), "none")
+}

@@ -1,0 +1,367 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// maxSlotAhead is how far a slot may lie ahead of the time of its entry. A clock that was
+// set forward must not use up the slots of the next days.
+const maxSlotAhead = 5 * time.Minute
+
+// CreateBackup queues a backup of a task, or of a source without a task. With a slot it is
+// the backup for that scheduled time, of which there is one at most.
+type CreateBackup struct {
+	ID       string              `cbor:"id"`
+	Task     string              `cbor:"task,omitempty"`               // id or name
+	Client   string              `cbor:"client,omitempty"`             // without a task
+	Source   *fsm.Source         `cbor:"source,omitempty"`             // without a task
+	Commands *fsm.CommandOptions `cbor:"commands,omitempty" since:"2"` // without a task
+	Level    fsm.Level           `cbor:"level,omitempty"`
+	Slot     table.Time          `cbor:"slot,omitempty"`
+}
+
+// AuditObject returns the object that the audit row names when the command is refused.
+func (c *CreateBackup) AuditObject() (noun, ref string) {
+	if c.Task == "" {
+		return fsm.ClientSchema.Name, c.Client
+	}
+	return fsm.TaskSchema.Name, c.Task
+}
+
+// Apply also drops a few rows of old backups and jobs.
+func (c *CreateBackup) Apply(tx *fsm.Tx) (string, error) {
+	if err := fsm.CheckNewID(tx.Backups, "backup", c.ID); err != nil {
+		return "", err
+	}
+
+	b := &fsm.Backup{
+		Meta:  table.Meta{ID: c.ID},
+		Run:   fsm.Run{Status: fsm.Queued},
+		Level: c.Level,
+		Slot:  c.Slot,
+	}
+
+	if c.Task != "" {
+		if err := c.fromTask(tx, b); err != nil {
+			return "", err
+		}
+	} else if err := c.fromSource(tx, b); err != nil {
+		return "", err
+	}
+
+	client, ok := tx.Clients.Get(b.Client)
+	if !ok {
+		return "", fsm.MissingObject("client", b.Client)
+	}
+
+	b.Client, b.Repository = client.ID, client.Repository // shares the memory of these strings
+	if err := b.Level.Check(); err != nil {
+		return "", err
+	}
+	if err := tx.CheckAccess(tx.GuardsOf(b)...); err != nil {
+		return "", err
+	}
+
+	tx.Object = fsm.ObjectRef{
+		Noun: "backups",
+		ID:   b.ID,
+		Name: client.Name,
+	}
+
+	fsm.Put(tx, tx.Backups, b)
+	dropOldRuns(tx)
+	return b.ID, nil
+}
+
+func (c *CreateBackup) fromTask(tx *fsm.Tx, b *fsm.Backup) error {
+	t, ok := tx.Tasks.Find(c.Task)
+	if !ok {
+		return fsm.MissingObject("task", c.Task)
+	}
+	if c.Source != nil || c.Client != "" || c.Commands != nil {
+		return fsm.InvalidField("task", "a backup of a task takes the task's client, source, user and secrets")
+	}
+
+	open := unfinishedBackup(tx.Tables, t.ID)
+	if open != nil && c.Slot == 0 {
+		return fsm.Errorf(fsm.Conflict, "task %s is %s already, as backup %s", t.Name, open.Status, open.ID)
+	}
+
+	if c.Slot != 0 {
+		if c.Slot <= t.LastSlot {
+			return fsm.Errorf(fsm.Conflict, "slot %s of task %s has passed", c.Slot, t.Name)
+		}
+
+		if c.Slot > tx.At.Add(maxSlotAhead) {
+			return fsm.Errorf(fsm.Conflict,
+				"slot %s of task %s lies in the future; the clock of a manager was set forward",
+				c.Slot, t.Name)
+		}
+
+		s, ok := tx.Schedules.Get(t.Schedule)
+		if ok && s.Window > 0 {
+			b.StartDeadline = c.Slot.Add(s.Window)
+		}
+
+		n := *t
+		n.LastSlot = c.Slot
+		fsm.Put(tx, tx.Tasks, &n)
+	}
+
+	b.Task = t.ID
+	b.Client = t.Client
+	b.Priority = t.Priority
+	if b.Level == "" {
+		b.Level = t.Level
+	}
+
+	return nil
+}
+
+func (c *CreateBackup) fromSource(tx *fsm.Tx, b *fsm.Backup) error {
+	client, ok := tx.Clients.Find(c.Client)
+	if !ok {
+		return fsm.InvalidField("client", "no client %q", c.Client)
+	}
+	if c.Source == nil {
+		return fsm.InvalidField("source", "a backup needs a task, or a client and a source")
+	}
+	if err := c.Source.CheckFor(tx.Version()); err != nil {
+		return err
+	}
+
+	if c.Commands != nil {
+		if err := c.Commands.Check(); err != nil {
+			return err
+		}
+	}
+
+	b.Client = client.ID
+	b.Source = c.Source
+	b.Commands = c.Commands
+	if b.Level == "" {
+		b.Level = fsm.Incremental
+	}
+
+	return nil
+}
+
+// unfinishedBackup returns a backup of the task that has not ended, or nil.
+func unfinishedBackup(t *fsm.Tables, task string) *fsm.Backup {
+	for b := range t.Backups.By("open", task) {
+		return b
+	}
+	return nil
+}
+
+// changeBackup applies change to a copy of a backup and stores the copy.
+func changeBackup(tx *fsm.Tx, id string, change func(b *fsm.Backup) error) (string, error) {
+	old, ok := tx.Backups.Get(id)
+	if !ok {
+		return "", fsm.MissingObject("backup", id)
+	}
+
+	b := *old
+	name := ""
+	if c, ok := tx.Clients.Get(b.Client); ok {
+		name = c.Name
+	}
+
+	tx.SetObject("backups", id, name)
+	if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
+		return "", err
+	}
+	if err := change(&b); err != nil {
+		return "", err
+	}
+
+	fsm.Put(tx, tx.Backups, &b)
+	closeDivisionIfEnded(tx, id, &b.Run)
+
+	attemptEnded := old.Status.Live() && !b.Status.Live()
+	if attemptEnded || old.Snapshot == "" && b.Snapshot != "" {
+		markVolumesOfBackup(tx, &b)
+	}
+
+	return id, nil
+}
+
+// AssignBackup assigns a queued or interrupted backup to a node. It fails when the backup
+// has changed since the plan saw it.
+type AssignBackup struct {
+	ID       string     `cbor:"id"`
+	From     fsm.Status `cbor:"from"`
+	Attempt  int32      `cbor:"attempt"` // the last attempt, as the plan saw it
+	Node     string     `cbor:"node"`
+	Storages []string   `cbor:"storages"`
+}
+
+// Apply refuses a node that may not read the client, and records that the repository has data.
+func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
+		if err := checkBackupNode(tx.Tables, b.Client, c.Node); err != nil {
+			return err
+		}
+		if err := followClient(tx, b); err != nil {
+			return err
+		}
+		if err := assignRun(tx, &b.Run, c.From, c.Attempt, c.Node); err != nil {
+			return err
+		}
+
+		for _, id := range c.Storages {
+			if _, ok := tx.Nodes.Get(id); !ok {
+				return fsm.MissingObject("node", id)
+			}
+		}
+
+		r, ok := tx.Repositories.Get(b.Repository)
+		if ok && len(r.Storages) > 0 && !slices.Equal(c.Storages, r.Storages[:1]) {
+			return fsm.Errorf(fsm.Conflict, "repository %s is written to %s, not to %v",
+				r.Name, r.Storages[0], c.Storages)
+		}
+
+		b.Storages = c.Storages
+		a, ok := tx.Assignments.Get(b.Client)
+		if ok && slices.Equal(a.Storages, c.Storages) {
+			b.Storages = a.Storages // shares the list, to save memory
+		}
+
+		markHasData(tx, b.Repository)
+		openBackupDivision(tx, b)
+
+		tx.Detail = fmt.Sprintf("attempt %d on node %s", b.Attempt, tx.NodeName(c.Node))
+		return nil
+	})
+}
+
+// markHasData records that a repository has data, or may have some soon.
+func markHasData(tx *fsm.Tx, id string) {
+	r, ok := tx.Repositories.Get(id)
+	if ok && !r.HasData {
+		changeRepository(tx, id, func(r *fsm.Repository) { r.HasData = true })
+	}
+}
+
+// StartBackup reports that a node has begun an attempt.
+type StartBackup struct {
+	ID      string `cbor:"id"`
+	Attempt int32  `cbor:"attempt"`
+}
+
+// Apply implements [fsm.Command].
+func (c *StartBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *fsm.Backup) error { return b.Start(tx.AuthorNode(), c.Attempt, tx.At) })
+}
+
+// FinishBackup reports how an attempt ended.
+type FinishBackup struct {
+	ID      string      `cbor:"id"`
+	Attempt int32       `cbor:"attempt"`
+	Outcome fsm.Outcome `cbor:"outcome"`
+}
+
+// Apply compares the result with the last good backup, and schedules a retry after a failure.
+func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
+		warnOfOldAgent(tx, b, &c.Outcome)
+		if b.Anomaly != "" && b.Attempt == c.Attempt && c.Outcome.Status == fsm.Succeeded {
+			return b.CheckAttempt(tx.AuthorNode(), c.Attempt) // a repeated report
+		}
+		if err := checkSnapshotOwner(tx, b, c.Outcome.Snapshot); err != nil {
+			return err
+		}
+
+		again, err := finishRun(tx, &b.Run, c.Attempt, &c.Outcome)
+		if again || err != nil {
+			return err
+		}
+
+		b.Snapshot = c.Outcome.Snapshot
+		b.Stats = c.Outcome.Stats
+		b.Missing = c.Outcome.Missing
+		if b.IsGood() && c.Outcome.Proved {
+			b.ProvedAt = tx.At
+		}
+		if b.IsGood() && tx.Version() >= 2 {
+			if b.Anomaly = detectAnomaly(tx, b, c.Outcome.Sizes); b.Anomaly != "" {
+				b.Status = fsm.Warning
+				b.Error = fsm.Truncate(b.Anomaly, fsm.MaxMessage)
+				c.Outcome.Warnings = append([]string{b.Anomaly}, c.Outcome.Warnings...)
+			}
+		}
+
+		if b.Snapshot != "" {
+			markChanged(tx, b.Repository, false)
+		}
+
+		suspectDamage(tx, b.Repository, &b.Run, b.Storages[:min(1, len(b.Storages))]...)
+		tx.Detail = string(b.Status)
+		if t, ok := tx.Tasks.Get(b.Task); ok {
+			b.Retry(t.Retry, b.StartDeadline, tx.At)
+		}
+
+		StoreWarnings(tx, b.ID, c.Outcome.Warnings)
+		storeWarningList(tx, b.ID, c.Outcome.AllWarnings)
+		storeOutput(tx, b.ID, c.Outcome.Log)
+
+		return nil
+	})
+}
+
+// StopBackup fails a backup that has run out of time. A waiting backup fails at once, an
+// active one when its node has stopped it.
+type StopBackup struct {
+	ID      string `cbor:"id"`
+	Attempt int32  `cbor:"attempt"` // that the plan saw
+	Reason  string `cbor:"reason"`
+}
+
+// Apply implements [fsm.Command].
+func (c *StopBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
+		tx.Detail = c.Reason
+		return b.Stop(c.Attempt, c.Reason, tx.At)
+	})
+}
+
+// CancelBackup cancels a backup that has not ended.
+type CancelBackup struct {
+	ID      string `cbor:"id"`
+	IfIndex uint64 `cbor:"if_index,omitempty"`
+}
+
+// Apply implements [fsm.Command].
+func (c *CancelBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
+		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
+			return err
+		}
+		return b.CancelAt(tx.At)
+	})
+}
+
+// InterruptBackup gives up an attempt because its node is gone or no longer runs it.
+type InterruptBackup struct {
+	ID      string `cbor:"id"`
+	Attempt int32  `cbor:"attempt"`
+	Reason  string `cbor:"reason"`
+}
+
+// Apply implements [fsm.Command].
+func (c *InterruptBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
+		tx.Detail = c.Reason
+		maxAttempts := int32(fsm.MaxAttempts)
+		if t, ok := tx.Tasks.Get(b.Task); ok {
+			maxAttempts = max(maxAttempts, t.Retry.Attempts)
+		}
+
+		return interruptRun(tx, &b.Run, c.Attempt, maxAttempts, c.Reason)
+	})
+}

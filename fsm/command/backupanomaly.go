@@ -1,0 +1,150 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"bcm/fsm"
+)
+
+// detectAnomaly returns what is suspicious about the result of a backup compared with the last
+// good one of its task, "" when nothing is. Without this check, a share that was not
+// mounted or a truncated dump would look like a success. sizes is nil if the agent reports none.
+func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes) string {
+	var last *fsm.Backup
+	for old := range tx.Backups.By("good", b.Task) {
+		if old.ID != b.ID && old.Anomaly == "" && (last == nil || old.StartedAt > last.StartedAt) {
+			last = old
+		}
+	}
+
+	var lastStats *fsm.Stats
+	if last != nil {
+		lastStats = &last.Stats
+	}
+
+	if b.Task != "" && sizes != nil && max(len(sizes.Paths), len(sizes.Mounts)) <= fsm.MaxSizes {
+		b.Sizes = sizes
+	}
+
+	var found []string
+	measured, baseline := measuredBackups(tx, b)
+	if baseline != nil {
+		found = b.Sizes.Anomalies(baseline.Sizes)
+		if lastStats = &baseline.Stats; !b.Sizes.Covers(baseline.Sizes) {
+			lastStats = nil // the source was changed on purpose, so its sum says nothing
+		}
+	}
+
+	compare := fsm.FilesAnomaly
+	if len(sourceOf(tx.Tables, b).Command) > 0 {
+		compare = fsm.DumpAnomaly
+	}
+	if sum := compare(&b.Stats, lastStats); sum != "" {
+		found = append([]string{sum}, found...)
+	}
+
+	if len(found) == 0 {
+		dropSizes(tx, measured)
+		return ""
+	}
+
+	return describeAnomalies(tx, found, last)
+}
+
+// measuredBackups returns the other backups of a task that have sizes, and the newest of them that is not
+// suspicious. A deleted one still tells what the source had. There are none if b has no sizes.
+func measuredBackups(tx *fsm.Tx, b *fsm.Backup) (all []*fsm.Backup, baseline *fsm.Backup) {
+	if b.Sizes == nil {
+		return nil, nil
+	}
+
+	for old := range tx.Backups.By("task", b.Task) {
+		if old.Sizes == nil || old.ID == b.ID {
+			continue
+		}
+
+		all = append(all, old)
+		if old.Anomaly == "" && (baseline == nil || old.FinishedAt > baseline.FinishedAt) {
+			baseline = old
+		}
+	}
+
+	return all, baseline
+}
+
+// dropSizes removes sizes that no comparison needs any more, so that they don't grow with the history.
+func dropSizes(tx *fsm.Tx, backups []*fsm.Backup) {
+	for _, old := range backups {
+		b := *old
+		b.Sizes = nil
+		fsm.Put(tx, tx.Backups, &b)
+	}
+}
+
+// maxAnomalies is how many findings the text of an anomaly has.
+const maxAnomalies = 5
+
+func describeAnomalies(tx *fsm.Tx, found []string, last *fsm.Backup) string {
+	if more := len(found) - maxAnomalies; more > 0 {
+		found = append(found[:maxAnomalies], "and "+fsm.Plural(more, "more path"))
+	}
+
+	if last != nil {
+		t, ok := tx.Tasks.Get(last.Task)
+		if ok && t.NarrowedAt > last.StartedAt {
+			found = append(found, "the paths, excludes or command of the task were changed in between")
+		}
+	}
+
+	return fsm.Truncate(strings.Join(found, "; "), fsm.MaxMessage)
+}
+
+// sourceOf returns the source of a backup: its own or that of its task.
+func sourceOf(t *fsm.Tables, b *fsm.Backup) *fsm.Source {
+	if task, ok := t.Tasks.Get(b.Task); ok {
+		return &task.Source
+	}
+
+	return cmp.Or(b.Source, &fsm.Source{})
+}
+
+// warnOfOldAgent adds to an outcome that the node ignored options of the source.
+func warnOfOldAgent(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
+	n, ok := tx.Nodes.Get(b.Node)
+	if !ok || o.Snapshot == "" {
+		return
+	}
+
+	if mistake, harmful := sourceOf(tx.Tables, b).Misread(n.Understands); mistake != "" {
+		o.AddRemark(fmt.Sprintf("node %s runs version %s, which %s; update it", n.Name, n.Version, mistake), harmful)
+	}
+}
+
+// AcceptBackup records that a person accepts the suspicious result of a backup. Later
+// backups are compared with it, and the retention of the task continues.
+type AcceptBackup struct {
+	ID      string `cbor:"id"`
+	IfIndex uint64 `cbor:"if_index,omitempty"`
+}
+
+// Apply implements [fsm.Command].
+func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
+		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
+			return err
+		}
+		if b.Anomaly == "" {
+			return fsm.Errorf(fsm.Conflict, "there is nothing to accept: the result of backup %s is as usual", b.ID)
+		}
+
+		tx.Detail = b.Anomaly
+		b.Anomaly = ""
+		if b.Status == fsm.Warning && b.Stats.Warnings == 0 {
+			b.Status = fsm.Succeeded
+		}
+
+		return nil
+	})
+}

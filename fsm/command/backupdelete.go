@@ -1,0 +1,214 @@
+package command
+
+import (
+	"fmt"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// DeleteBackup deletes a backup. Its row stays for some time with the status deleted, and a
+// job removes its snapshot from the repository. When that job has failed, deleting the
+// backup again creates another one.
+type DeleteBackup struct {
+	ID      string `cbor:"id"`
+	IfIndex uint64 `cbor:"if_index,omitempty"`
+	Job     string `cbor:"job"` // id of the job that removes the snapshot
+}
+
+// Apply refuses a backup that has not ended, is protected, or is in use by a job.
+func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
+		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
+			return err
+		}
+		if b.Status == fsm.Deleted && b.Snapshot == "" {
+			return fsm.Errorf(fsm.Conflict, "backup %s is deleted already", b.ID)
+		}
+		if !b.Status.Ended() {
+			return fsm.Errorf(fsm.Conflict, "backup %s is %s; cancel it first", b.ID, b.Status)
+		}
+		if why := b.ProtectionReason(tx.SureTime()); why != "" {
+			return fsm.Errorf(fsm.Conflict, "backup %s is %s: it cannot be deleted", b.ID, why)
+		}
+
+		for j := range tx.Jobs.By("backup", b.ID) {
+			if !j.Status.Ended() {
+				return fsm.Errorf(fsm.Conflict, "backup %s is in use by %s %s", b.ID, j.Kind, j.ID)
+			}
+		}
+
+		if tx.Version() >= 2 && b.Status != fsm.Deleted {
+			b.StatusBeforeDeletion = b.Status
+		}
+
+		b.Status = fsm.Deleted
+		if b.Snapshot == "" {
+			return nil
+		}
+		if err := fsm.CheckNewID(tx.Jobs, "job", c.Job); err != nil {
+			return err
+		}
+
+		fsm.Put(tx, tx.Jobs, &fsm.Job{
+			Meta:       table.Meta{ID: c.Job},
+			Run:        fsm.Run{Status: fsm.Queued},
+			Kind:       fsm.ForgetJob,
+			Backup:     b.ID,
+			Repository: b.Repository,
+		})
+
+		return nil
+	})
+}
+
+// SoloDeletionInterval is how long after a user has deleted a backup the next deletion needs
+// approval. It applies to all users together, because one person can have many accounts.
+const SoloDeletionInterval = 10 * time.Minute
+
+// DestructiveReason lets a person delete a single backup without approval, but not several within a
+// short time, and not the last good one of a task.
+func (c *DeleteBackup) DestructiveReason(tx *fsm.Tx) string {
+	b, ok := tx.Backups.Get(c.ID)
+	if !ok || !b.IsGood() {
+		return ""
+	}
+	if b.Task != "" && tx.Backups.Count("good", b.Task) == 1 {
+		return fmt.Sprintf("it deletes the last good backup of its task, %s", b.ID)
+	}
+
+	for _, e := range tx.Events.Walk(table.ChangedIndex, true, nil) {
+		if tx.At.Sub(e.CreatedAt) >= SoloDeletionInterval {
+			break
+		}
+		if e.Action == "backup.delete" && e.Result == "" && sharesDeletionLimit(tx, e.By) {
+			return fmt.Sprintf("it deletes backup %s within %v of another", b.ID, SoloDeletionInterval)
+		}
+	}
+
+	return ""
+}
+
+// sharesDeletionLimit reports whether the deletions of an author count towards the limit of the
+// current one.
+func sharesDeletionLimit(tx *fsm.Tx, by string) bool {
+	class, _ := fsm.SplitAuthor(by)
+
+	return by == tx.By || class == "user" && tx.Version() >= fsm.EffectChecksSince
+}
+
+// dropOldRuns drops the rows of backups that were deleted and of jobs that ended long ago,
+// a few at a time.
+func dropOldRuns(tx *fsm.Tx) {
+	var backups, jobs []string
+	now := tx.SureTime()
+	for _, b := range tx.Backups.Walk("gone", false, nil) {
+		if len(backups) == 4 || b.UpdatedAt.Add(fsm.KeepDeleted) > now {
+			break
+		}
+		backups = append(backups, b.ID)
+	}
+
+	for _, j := range tx.Jobs.Walk("ended", false, nil) {
+		if len(jobs) == 4 || j.FinishedAt.Add(fsm.KeepDeleted) > now {
+			break
+		}
+		jobs = append(jobs, j.ID)
+	}
+
+	for _, j := range tx.Jobs.Walk("reported", false, nil) {
+		if len(jobs) == 8 || j.FinishedAt.Add(fsm.KeepReports) > now {
+			break
+		}
+		jobs = append(jobs, j.ID)
+	}
+
+	for _, id := range backups {
+		fsm.Drop(tx, tx.Backups, id)
+		fsm.Drop(tx, tx.Divisions, id)
+		fsm.Drop(tx, tx.Warnings, id)
+		fsm.Drop(tx, tx.WarningLists, id)
+	}
+
+	for _, id := range jobs {
+		fsm.Drop(tx, tx.Jobs, id)
+		fsm.Drop(tx, tx.Divisions, id)
+		fsm.Drop(tx, tx.Warnings, id)
+		fsm.Drop(tx, tx.WarningLists, id)
+	}
+}
+
+// ProtectBackup changes the protection of a backup. Less protection needs the right to
+// delete backups.
+type ProtectBackup struct {
+	ID      string        `cbor:"id"`
+	IfIndex uint64        `cbor:"if_index,omitempty"`
+	Pinned  fsm.Opt[bool] `cbor:"pinned,omitempty"`
+	Hold    *fsm.Hold     `cbor:"hold,omitempty"` // the zero value removes the hold; By is ignored
+}
+
+// Apply implements [fsm.Command].
+func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
+		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
+			return err
+		}
+		if !b.IsGood() {
+			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to protect", b.ID, b.Status)
+		}
+
+		after, err := c.protectionAfter(tx, b.BackupProtection)
+		if err != nil {
+			return err
+		}
+
+		by := tx.AuthorUser()
+		if by != nil && after.IsWeaker(&b.BackupProtection, tx.SureTime()) {
+			if err := tx.Access(by).Need(fsm.BackupsDelete, "backup "+b.ID); err != nil {
+				return err
+			}
+		}
+
+		b.BackupProtection = after
+		tx.Detail = after.ProtectionReason(tx.At)
+		return nil
+	})
+}
+
+// DestructiveReason returns a reason when the backup would be less protected than before.
+func (c *ProtectBackup) DestructiveReason(tx *fsm.Tx) string {
+	b, ok := tx.Backups.Get(c.ID)
+	if !ok {
+		return ""
+	}
+
+	after, err := c.protectionAfter(tx, b.BackupProtection)
+	if err == nil && after.IsWeaker(&b.BackupProtection, tx.SureTime()) {
+		return "it gives up the protection of backup " + b.ID
+	}
+
+	return ""
+}
+
+// protectionAfter returns the protection as it is after the change.
+func (c *ProtectBackup) protectionAfter(tx *fsm.Tx, p fsm.BackupProtection) (fsm.BackupProtection, error) {
+	fsm.SetIfGiven(&p.Pinned, c.Pinned)
+	switch {
+	case c.Hold == nil:
+	case *c.Hold == fsm.Hold{}:
+		p.Hold = nil
+	case c.Hold.Until <= tx.At:
+		return p, fsm.InvalidField("hold.until", "must lie in the future")
+	case c.Hold.Reason == "" || len(c.Hold.Reason) > fsm.MaxEventDetail/2:
+		return p, fsm.InvalidField("hold.reason", "say why in 1 to %d bytes", fsm.MaxEventDetail/2)
+	default:
+		p.Hold = &fsm.Hold{
+			Until:  c.Hold.Until,
+			Reason: c.Hold.Reason,
+			By:     tx.By,
+		}
+	}
+
+	return p, nil
+}

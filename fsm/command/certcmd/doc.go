@@ -1,2 +1,0 @@
-// Package certcmd has the commands that record, install and revoke certificates.
-package certcmd

@@ -1,2 +1,0 @@
-// Package gridcmd has the commands that admit, change and remove nodes, also the agents of clients.
-package gridcmd

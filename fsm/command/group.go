@@ -1,0 +1,167 @@
+package command
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// CreateGroup creates a group.
+type CreateGroup struct {
+	ID          string      `cbor:"id"`
+	Name        string      `cbor:"name"`
+	Description string      `cbor:"description,omitempty"`
+	Rights      []fsm.Right `cbor:"rights"`
+	Rank        int         `cbor:"rank"`
+
+	External []string `cbor:"external,omitempty"`
+}
+
+// NewName returns the name of the new group.
+func (c *CreateGroup) NewName() string { return c.Name }
+
+// Apply refuses a group with a higher rank or more rights than the author has.
+func (c *CreateGroup) Apply(tx *fsm.Tx) (string, error) {
+	g := &fsm.Group{
+		Meta:        table.Meta{ID: c.ID},
+		Name:        c.Name,
+		Description: c.Description,
+		Rights:      c.Rights,
+		Rank:        c.Rank,
+		Origin:      fsm.OriginCluster,
+		External:    table.SortedSet(c.External),
+	}
+
+	if err := fsm.CheckNewID(tx.Groups, "group", c.ID); err != nil {
+		return "", err
+	}
+	if err := checkGroup(tx, g); err != nil {
+		return "", err
+	}
+
+	fsm.Put(tx, tx.Groups, g)
+	return g.ID, nil
+}
+
+// checkGroup validates a group, and returns an error when its author would give away more
+// rights than they have.
+func checkGroup(tx *fsm.Tx, g *fsm.Group) error {
+	if err := fsm.CheckName(g.Name); err != nil {
+		return err
+	}
+	if err := fsm.CheckNameFree(tx.Groups, "group", g.ID, g.Name); err != nil {
+		return err
+	}
+
+	for _, r := range g.Rights {
+		if r != fsm.AllRights && !slices.Contains(fsm.Rights(), r) {
+			return fsm.NotOneOf("rights", r, fsm.Rights())
+		}
+	}
+
+	if g.Rank < 0 || g.Rank > 100 {
+		return fsm.InvalidField("rank", "must lie between 0 and 100")
+	}
+	if err := g.CheckExternal(); err != nil {
+		return err
+	}
+
+	return CheckGroupRank(tx, g)
+}
+
+// CheckGroupRank returns an error when the author is a user and the group has more rights
+// than they have.
+func CheckGroupRank(tx *fsm.Tx, g *fsm.Group) error {
+	by := tx.AuthorUser()
+	if by == nil {
+		return nil
+	}
+
+	mine := tx.Access(by)
+	if g.Rank > mine.Rank {
+		return fsm.Errorf(fsm.Denied, "user %s has rank %d and may not create or change a group with rank %d",
+			by.Name, mine.Rank, g.Rank)
+	}
+
+	for _, r := range g.Rights {
+		if !mine.May(r) {
+			return fsm.Errorf(fsm.Denied, "user %s lacks the right %s and may not give it to a group", by.Name, r)
+		}
+	}
+
+	return nil
+}
+
+// UpdateGroup changes a group. A predefined group keeps its name and rights; only its external
+// groups can be changed.
+type UpdateGroup struct {
+	ID          string               `cbor:"id"`
+	IfIndex     uint64               `cbor:"if_index,omitempty"`
+	Name        fsm.Opt[string]      `cbor:"name,omitempty"`
+	Description fsm.Opt[string]      `cbor:"description,omitempty"`
+	Rights      fsm.Opt[[]fsm.Right] `cbor:"rights,omitempty"`
+	Rank        fsm.Opt[int]         `cbor:"rank,omitempty"`
+
+	External fsm.Opt[[]string] `cbor:"external,omitempty"`
+}
+
+// NewName returns the new name, "" when the name stays.
+func (c *UpdateGroup) NewName() string { return fsm.ValueOf(c.Name) }
+
+// Apply refuses a group that has, or would get, a higher rank or more rights than the author.
+func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
+	old, err := fsm.FindEditable(tx, tx.Groups, "group", c.ID, c.IfIndex)
+	if err != nil {
+		return "", err
+	}
+
+	fixed := c.Name != nil || c.Description != nil || c.Rights != nil || c.Rank != nil
+	if old.Predefined && (fixed || c.External == nil) {
+		return "", fsm.Errorf(fsm.Conflict, "group %s is predefined: only its external groups can be changed", old.Name)
+	}
+	if err := checkGroup(tx, old); err != nil {
+		return "", err // the group already has more rights than the author
+	}
+
+	g := *old
+	fsm.SetIfGiven(&g.Name, c.Name)
+	fsm.SetIfGiven(&g.Description, c.Description)
+	fsm.SetIfGiven(&g.Rights, c.Rights)
+	fsm.SetIfGiven(&g.Rank, c.Rank)
+
+	if c.External != nil {
+		g.External = table.SortedSet(*c.External)
+	}
+	if err := checkGroup(tx, &g); err != nil {
+		return "", err
+	}
+
+	recordRaisedRights(tx, old, &g)
+	fsm.Put(tx, tx.Groups, &g)
+	return g.ID, nil
+}
+
+// RemoveGroup removes a group that is not predefined and has no members.
+type RemoveGroup struct {
+	ID      string `cbor:"id"`
+	IfIndex uint64 `cbor:"if_index,omitempty"`
+}
+
+// Apply also takes the group off all access lists.
+func (c *RemoveGroup) Apply(tx *fsm.Tx) (string, error) {
+	g, err := fsm.FindEditable(tx, tx.Groups, "group", c.ID, c.IfIndex)
+	if err != nil {
+		return "", err
+	}
+	if g.Predefined {
+		return "", fsm.Errorf(fsm.Conflict, "group %s is predefined and cannot be removed", g.Name)
+	}
+	if n := tx.Users.Count("group", g.ID); n > 0 {
+		return "", fsm.Errorf(fsm.Conflict, "group %s has %d members; remove them from it first", g.Name, n)
+	}
+
+	fsm.Drop(tx, tx.Groups, g.ID)
+	removeFromACLs(tx, g.ID)
+	return g.ID, nil
+}

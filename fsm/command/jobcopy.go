@@ -1,0 +1,174 @@
+package command
+
+import (
+	"slices"
+
+	"bcm/fsm"
+)
+
+// copyHandler creates and ends jobs of the kind [fsm.CopyJob].
+type copyHandler struct{ baseHandler }
+
+func (copyHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *fsm.Job) error {
+	j.Trim, j.Repair = c.Trim, c.Repair
+	return nil
+}
+
+func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
+	if j.Storage == "" || j.Storage == j.RequestedNode {
+		return fsm.InvalidField("storage", "name another storage from which to copy")
+	}
+
+	r, err := c.repositoryOf(tx, j)
+	if err != nil {
+		return err
+	}
+	fromOldCopy := tx.Version() >= fsm.LossSince && j.RequestedNode == r.Storages[0] && tx.HasDataOf(r, j.Storage)
+	if !fromOldCopy && !slices.Contains(r.Storages, j.Storage) {
+		return fsm.InvalidField("storage", "storage %s has no data of repository %s", c.Storage, r.Name)
+	}
+	if !slices.Contains([]fsm.Trim{fsm.TrimNone, fsm.TrimBounded, fsm.TrimAll}, j.Trim) {
+		return fsm.InvalidField("trim", "%q is not a way to trim a copy", j.Trim)
+	}
+	if j.Trim != fsm.TrimNone && j.Repair {
+		return fsm.InvalidField("trim", "%s is the first storage, to which backups are written; it only gets back "+
+			"what it has lost, and is never trimmed, so leave out trim", tx.NodeName(j.RequestedNode))
+	}
+	if trimsTooEarly(tx, j) {
+		return fsm.Errorf(fsm.Conflict, "the copy of the first volume may still need what a trim of %s would delete; "+
+			"try again when the prune has ended and the first volume is copied", r.Name)
+	}
+
+	return nil
+}
+
+// trimsTooEarly reports whether a job would trim a further volume before the first volume is copied.
+func trimsTooEarly(tx *fsm.Tx, j *fsm.Job) bool {
+	r, ok := tx.Repositories.Get(j.Repository)
+
+	return ok && j.Trim != fsm.TrimNone && tx.Version() >= fsm.VolumeOrderSince &&
+		!fsm.MayTrim(tx.Tables, r, j.RequestedNode)
+}
+
+func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	r, ok := tx.Repositories.Get(j.Repository)
+	followsLoss := ok && tx.Version() >= fsm.LossSince
+	toPrimary := followsLoss && len(r.Storages) > 0 && r.Storages[0] == j.RequestedNode
+
+	recordCopy(tx, j, o.Copy, func(c *fsm.RepositoryCopy) bool {
+		if j.Repair {
+			return o.Copy.Lost == 0 // retry if blobs are still lost: another storage may have them
+		}
+
+		c.AsOf = j.AssignedAt
+		if toPrimary {
+			return true // it is not compared with its source
+		}
+
+		c.DifferingBlobs = o.Copy.Differing
+		c.Extra = o.Copy.Extra
+		changeUsage(tx, c.Repository, c.Storage, func(u *fsm.CopyUsage) {
+			u.RecordComparison(c.DifferingBlobs + c.Extra)
+		})
+
+		if c.RefillFrom == j.Storage {
+			c.RefillFrom = ""
+		}
+		if j.Trim != fsm.TrimNone {
+			c.TrimmedAt = j.AssignedAt
+		}
+
+		return c.Lost == 0 || !followsLoss // the source lacks them too, so the next attempt can wait
+	})
+
+	if toPrimary {
+		recordFetch(tx, r, j)
+	}
+
+	seekLostData(tx, j.Repository)
+}
+
+// recordFetch records that the primary storage of a repository has tried to get data back.
+func recordFetch(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) {
+	fromComplete := tx.HasCompleteCopy(r, j.Storage)
+	if j.Stats.Files > 0 && (j.Repair || !fromComplete) {
+		markChanged(tx, r.ID, false)
+	}
+	if j.Stats.Files > 0 && (j.Repair || !fromComplete && hasSucceeded(j)) {
+		requestVerification(tx, r.ID)
+	}
+	if j.Repair {
+		return
+	}
+
+	changeUsage(tx, r.ID, j.Storage, func(u *fsm.CopyUsage) {
+		u.AskedAt = tx.At
+		if hasSucceeded(j) {
+			u.FetchedAt = j.AssignedAt
+		}
+	})
+
+	// Backups wait for a refill. They must not wait for ever for a copy that only may have something.
+	isGuess := r.LostAt != 0 || tx.UsageOf(r.ID, j.Storage).Old
+	changeRepositoryCopy(tx, r.ID, j.RequestedNode, func(c *fsm.RepositoryCopy) {
+		if c.RefillFrom == j.Storage && (hasSucceeded(j) || isGuess && !fromComplete) {
+			c.RefillFrom = ""
+		}
+	})
+}
+
+// useCompleteSource makes a planned copy read the primary storage after all, if the copy that was to
+// spare a bucket's downloads has fallen behind. The target would count as complete without being so.
+func useCompleteSource(tx *fsm.Tx, j *fsm.Job) {
+	class, _ := fsm.SplitAuthor(j.By)
+	if j.Kind != fsm.CopyJob || class != "plan" || tx.Version() < fsm.BucketsSince {
+		return
+	}
+
+	r, ok := tx.Repositories.Get(j.Repository)
+	if ok && len(r.Storages) > 0 && j.RequestedNode != r.Storages[0] && !tx.HasCompleteCopy(r, j.Storage) {
+		j.Storage = r.Storages[0]
+	}
+}
+
+// repositoryOf returns the repository of a job that runs on a storage, which must have data
+// of it.
+func (c *CreateJob) repositoryOf(tx *fsm.Tx, j *fsm.Job) (*fsm.Repository, error) {
+	r, _ := tx.Repositories.Get(j.Repository)
+	if !slices.Contains(r.Storages, j.RequestedNode) {
+		return nil, fsm.InvalidField("node", "storage %s has no data of repository %s", c.Node, r.Name)
+	}
+	return r, nil
+}
+
+// recordCopy records what a job on a storage has reported about its data. succeeded records a
+// success, and returns false when the job has to be tried again nevertheless.
+func recordCopy(tx *fsm.Tx, j *fsm.Job, report *fsm.CopyReport, succeeded func(c *fsm.RepositoryCopy) bool) {
+	r, ok := tx.Repositories.Get(j.Repository)
+	if ok && slices.Contains(r.Storages, j.RequestedNode) {
+		changeRepositoryCopy(tx, j.Repository, j.RequestedNode, func(c *fsm.RepositoryCopy) {
+			c.TriedAt, c.Error = tx.At, ""
+			if report != nil {
+				c.Blobs = report.Blobs
+				c.Bytes = report.Bytes
+				c.Lost = report.Lost
+			}
+
+			switch {
+			case !hasSucceeded(j) || report == nil:
+				c.Failures, c.Error = c.Failures+1, j.Error
+			case succeeded(c):
+				c.Failures = 0
+			default:
+				c.Failures++
+			}
+		})
+	}
+
+	isOld := tx.Version() >= fsm.LossSince && tx.UsageOf(j.Repository, j.Storage).Old
+	if report != nil && report.Refused > 0 && !isOld {
+		changeRepositoryCopy(tx, j.Repository, j.Storage, func(c *fsm.RepositoryCopy) {
+			c.Suspect = true
+		})
+	}
+}

@@ -1,0 +1,44 @@
+package command
+
+import "bcm/fsm"
+
+// forgetHandler creates and ends jobs of the kind [fsm.ForgetJob].
+type forgetHandler struct{ baseHandler }
+
+func (forgetHandler) whyUncancellable(*fsm.Job) string {
+	return "a deleted backup cannot be brought back"
+}
+
+func (forgetHandler) record(tx *fsm.Tx, j *fsm.Job, _ *fsm.Outcome) {
+	if hasSucceeded(j) {
+		markChanged(tx, j.Repository, false)
+	}
+	if j.Status != fsm.Succeeded {
+		return
+	}
+
+	old, ok := tx.Backups.Get(j.Backup)
+	if ok && old.Status == fsm.Deleted {
+		b := *old
+		b.Snapshot = ""
+		fsm.Put(tx, tx.Backups, &b)
+	}
+
+	changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.ForgottenAt = tx.At })
+}
+
+// pruneHandler creates and ends jobs of the kind [fsm.PruneJob].
+type pruneHandler struct{ baseHandler }
+
+func (pruneHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	if j.Attempt > 0 {
+		markChanged(tx, j.Repository, hasSucceeded(j))
+		markVolumesChanged(tx, j.Repository, 0, hasSucceeded(j))
+	}
+	if o.Forgotten > 0 { // only further prunes free the space
+		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.ForgottenAt = tx.At })
+	}
+	if j.Status == fsm.Succeeded { // a prune that was held back has a warning, and is repeated
+		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.PrunedAt = tx.At })
+	}
+}

@@ -1,0 +1,55 @@
+package command
+
+import "bcm/fsm"
+
+// restoreHandler creates and ends jobs of the kind [fsm.RestoreJob].
+type restoreHandler struct{ baseHandler }
+
+func (restoreHandler) copyFields(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
+	switch {
+	case (c.Snapshot != "") != (c.Kind == fsm.RestoreJob && c.Repository != ""):
+		return fsm.InvalidField("snapshot",
+			"a snapshot is needed for a restore from a repository, and only for that")
+	case c.AsOf != 0 && (c.Kind != fsm.RestoreJob || c.AsOf > tx.At):
+		return fsm.InvalidField("as_of", "only a restore takes this, and it must lie in the past")
+	}
+
+	j.Restore, j.AsOf = c.Restore, c.AsOf
+	b, ok := tx.Backups.Get(c.Backup)
+	if ok && c.Node == "" && c.Restore.Origin {
+		c.Node = b.Node // the files return to where they came from
+	}
+
+	return nil
+}
+
+func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
+	if err := j.Restore.CheckFor(tx.Version()); err != nil {
+		return err
+	}
+
+	n, ok := tx.Nodes.Get(j.RequestedNode)
+	if ok && j.Restore.Exact && n.Understands < fsm.ExactSince {
+		return fsm.Errorf(fsm.Conflict, "node %s runs version %s, which has no exact restores; update it first",
+			n.Name, n.Version)
+	}
+	if j.Restore.Overwrite == fsm.Beside {
+		j.Restore.At = tx.At
+	}
+
+	j.Restore.Confined = confinesRestores(tx)
+	return nil
+}
+
+// record stores what the restore did, with as many paths as there is room for.
+func (restoreHandler) record(_ *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	j.Changes = fsm.LimitChanges(o.Changes, j.Restore.Exact)
+}
+
+// confinesRestores reports whether the agent must keep the author's restores out of system folders.
+// Only the agent sees where links lead.
+func confinesRestores(tx *fsm.Tx) bool {
+	by := tx.AuthorUser()
+
+	return by != nil && tx.Version() >= fsm.EffectChecksSince && !tx.Access(by).May(fsm.DataWrite)
+}

@@ -1,0 +1,101 @@
+package command
+
+import "bcm/fsm"
+
+// scrubHandler creates and ends jobs of the kind [fsm.ScrubJob].
+type scrubHandler struct{ baseHandler }
+
+func (scrubHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *fsm.Job) error {
+	if c.GiveUp && c.Kind != fsm.ScrubJob {
+		return fsm.InvalidField("give_up", "a %s cannot give up lost data; use a scrub", c.Kind)
+	}
+	if c.Full && (c.Kind != fsm.ScrubJob || c.GiveUp) {
+		return fsm.InvalidField("full", "only a scrub that gives up nothing can read all data; leave out full")
+	}
+
+	j.GiveUp, j.Full = c.GiveUp, c.Full
+	return nil
+}
+
+func (scrubHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
+	r, err := c.repositoryOf(tx, j)
+	switch {
+	case err != nil:
+		return err
+	case c.Trim != fsm.TrimNone:
+		return fsm.InvalidField("trim", "%q is not a way to trim a copy", c.Trim)
+	case j.GiveUp:
+		tx.Detail = "gives up what is lost"
+		return checkGiveUp(tx, r, j)
+	}
+
+	return nil
+}
+
+func (scrubHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	r, ok := tx.Repositories.Get(j.Repository)
+	if ok && j.GiveUp {
+		keepCopiesAfterLoss(tx, r) // an old copy may still have the lost blobs
+	}
+
+	recordCopy(tx, j, o.Copy, func(c *fsm.RepositoryCopy) bool {
+		if !j.GiveUp {
+			c.ScrubbedAt, c.Suspect = tx.At, false
+		}
+		return true
+	})
+}
+
+// checkGiveUp checks that the primary storage is known to have lost blobs, that no copy can
+// have them, and that a later verification has shown which backups are damaged. Storages
+// with copies give up lost blobs by themselves when the primary does not miss them.
+func checkGiveUp(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) error {
+	if j.RequestedNode != r.Storages[0] {
+		return fsm.InvalidField("give_up",
+			"%s is a copy and gives up lost data by itself; name the primary storage, %s",
+			tx.NodeName(j.RequestedNode), tx.NodeName(r.Storages[0]))
+	}
+
+	primary, ok := tx.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, j.RequestedNode))
+	if !ok || primary.Lost == 0 {
+		return fsm.Errorf(fsm.Conflict, "%s has no known losses in repository %s; a scrub finds out",
+			tx.NodeName(j.RequestedNode), r.Name)
+	}
+
+	for _, id := range r.Storages[1:] {
+		if !tx.HasCopy(r, id) {
+			continue
+		}
+
+		n, ok := tx.Nodes.Get(id)
+		if ok && !n.Up() {
+			return fsm.Errorf(fsm.Conflict, "%s has a copy of repository %s and is %s; it may have the lost data",
+				n.Name, r.Name, n.Status)
+		}
+
+		if primary.Failures == 0 {
+			return fsm.Errorf(fsm.Conflict,
+				"%s has a copy of repository %s that may have the lost data; "+
+					"it is asked for it automatically, so wait for that",
+				tx.NodeName(id), r.Name)
+		}
+	}
+
+	for u := range tx.Usages.By("repository", r.ID) {
+		if u.Old && u.Blobs > 0 && primary.Failures == 0 && tx.Version() >= fsm.LossSince {
+			return fsm.Errorf(fsm.Conflict, "%s has an old copy of repository %s that may have the lost data; "+
+				"it is asked for it automatically while it is online", tx.NodeName(u.Storage), r.Name)
+		}
+	}
+
+	whole, _ := tx.Repositories.Get(tx.WholeRepository(r.ID))
+	for v := range tx.Jobs.By("repository", whole.ID) {
+		verifiesAll := v.Kind == fsm.VerifyJob && v.Backup == ""
+		hasResult := v.Status == fsm.Succeeded || v.Status == fsm.Failed
+		if verifiesAll && hasResult && v.FinishedAt > primary.ScrubbedAt {
+			return nil
+		}
+	}
+
+	return fsm.Errorf(fsm.Conflict, "verify repository %s first, to see which backups are damaged", whole.Name)
+}

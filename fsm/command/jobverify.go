@@ -1,0 +1,118 @@
+package command
+
+import (
+	"slices"
+
+	"bcm/fsm"
+)
+
+// drillHandler creates and ends jobs of the kind [fsm.DrillJob].
+type drillHandler struct{ baseHandler }
+
+// prepare sets how many files the drill restores; the default comes from the settings.
+func (drillHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
+	j.Files = c.Files
+	if j.Files == 0 {
+		j.Files = tx.Maintenance().DrillFiles
+	}
+	if j.Files < 1 || j.Files > fsm.MaxDrillFiles {
+		return fsm.InvalidField("files", "must lie between 1 and %d", fsm.MaxDrillFiles)
+	}
+
+	return nil
+}
+
+// record stores the report if it belongs to the job and is not too large.
+func (drillHandler) record(_ *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	r := o.Report
+	if r != nil && r.Job == j.ID && r.Node == j.Node && len(r.Certificate)+len(r.Signature) <= fsm.MaxProofBytes {
+		j.Report = r
+	}
+}
+
+// maxDamagedSnapshots is how many damaged snapshots of a verification are kept.
+const maxDamagedSnapshots = 1000
+
+// verifyHandler creates and ends jobs of the kind [fsm.VerifyJob].
+type verifyHandler struct{ baseHandler }
+
+func (verifyHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *fsm.Job) error {
+	j.Percent = c.Percent
+	return nil
+}
+
+func (verifyHandler) prepare(_ *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
+	if j.Percent < 0 || j.Percent > 100 {
+		return fsm.InvalidField("percent", "must lie between 0 and 100")
+	}
+	return nil
+}
+
+func (verifyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+	j.DamagedSnapshots = o.DamagedSnapshots[:min(len(o.DamagedSnapshots), maxDamagedSnapshots)]
+	if j.Status == fsm.Succeeded && j.Backup == "" && !readsOldCopy(tx, j) {
+		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.VerifiedAt = tx.At })
+	}
+	if tx.Version() >= fsm.ProofSince && !readsOldCopy(tx, j) {
+		recordProofs(tx, j, o.DamagedSnapshots)
+	}
+}
+
+// readsOldCopy reports whether a job says nothing about the storages that the repository has now.
+func readsOldCopy(tx *fsm.Tx, j *fsm.Job) bool {
+	return tx.Version() >= fsm.LossSince && tx.UsageOf(j.Repository, j.Storage).Old
+}
+
+// recordProofs records which backups a verification has found intact, and which damaged. If it
+// names damaged snapshots, it has checked the others too.
+func recordProofs(tx *fsm.Tx, j *fsm.Job, damaged []string) {
+	if j.Status != fsm.Succeeded && (len(damaged) == 0 || !j.FoundDamage()) {
+		return
+	}
+
+	// Another copy may lack backups that the primary has.
+	r, ok := tx.Repositories.Get(j.Repository)
+	readsPrimary := j.Storage == "" || ok && slices.Index(r.Storages, j.Storage) == 0
+
+	damaged = slices.Sorted(slices.Values(damaged))
+	for _, old := range verifiedBackups(tx, j) {
+		b := *old
+		if _, hit := slices.BinarySearch(damaged, b.Snapshot); !hit {
+			b.ProvedAt = max(b.ProvedAt, j.AssignedAt) // the storage may have lost data since the job began
+		} else if readsPrimary {
+			b.DamagedAt = j.AssignedAt
+		}
+
+		fsm.Put(tx, tx.Backups, &b)
+	}
+
+	if j.Status == fsm.Succeeded && j.Backup == "" {
+		endLoss(tx, j.Repository, j.AssignedAt)
+	}
+}
+
+// verifiedBackups returns the good backups that a verification has looked for. It may have missed
+// those that ended after it had begun.
+func verifiedBackups(tx *fsm.Tx, j *fsm.Job) (all []*fsm.Backup) {
+	if j.Backup != "" {
+		b, ok := tx.Backups.Get(j.Backup)
+		if ok && b.IsGood() {
+			all = append(all, b)
+		}
+
+		return all
+	}
+
+	n, ok := tx.Nodes.Get(j.Node)
+	if !ok || n.Understands < 2 {
+		return nil // its order listed no snapshots
+	}
+
+	for b := range tx.BackupsIn(j.Repository) {
+		if b.FinishedAt < j.AssignedAt {
+			all = append(all, b)
+		}
+	}
+
+	return all
+}

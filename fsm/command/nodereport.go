@@ -1,0 +1,209 @@
+package command
+
+import (
+	"encoding/json"
+	"slices"
+	"strconv"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// ReadClaim parses the claim of a node's request. The instance is empty for older programs,
+// which send no claim.
+func ReadClaim(node, header string) *fsm.ClaimNode {
+	var text fsm.InstanceHeaderValue
+	if header == "" || json.Unmarshal([]byte(header), &text) != nil {
+		return &fsm.ClaimNode{ID: node}
+	}
+
+	return &fsm.ClaimNode{
+		ID:       node,
+		Instance: text.ID,
+		Before:   text.PreviousID,
+		Ended:    text.Ended,
+		Place:    fsm.Truncate(text.Location, fsm.MaxLocationBytes),
+	}
+}
+
+// ClaimChangesState reports whether the state has to record a process's claim.
+func ClaimChangesState(n *fsm.Node, c *fsm.ClaimNode, now table.Time) bool {
+	_, changed := fsm.InstancesAfterClaim(n, c, now)
+	return changed
+}
+
+// ReportNode reports the state of a node. The node sends it when something has changed.
+type ReportNode struct {
+	ID          string        `cbor:"id"`
+	Addresses   fsm.Addresses `cbor:"addresses"`
+	Version     string        `cbor:"version"`
+	Understands int           `cbor:"understands"`
+	Capacity    fsm.Capacity  `cbor:"capacity"`
+	Slots       int           `cbor:"slots"`
+}
+
+// Apply also detects a storage that was rolled back to an older image.
+func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
+	old, err := tx.ReportingNode(c.ID)
+	if err != nil {
+		return "", err
+	}
+
+	n := *old
+	n.Capacity, n.MissingDisk = c.Capacity, fsm.MissingDisk{}
+
+	switch inBucket := old.Bucket.StoreID != ""; {
+	case inBucket && c.Capacity.Began != 0: // only disks have marks
+		changeStore(tx, old, c.Capacity.Found)
+		n.Bucket = fsm.BucketAttachment{}
+	case inBucket:
+		n.Capacity = bucketCapacity(old, c.Capacity)
+	case tx.Version() >= 2 && c.Capacity.OlderThan(old.Capacity):
+		recordRollback(tx, old, c.Capacity.Found)
+	}
+
+	n.Addresses = c.Addresses
+	n.Version = c.Version
+	n.Understands = c.Understands
+
+	if c.Slots > 0 && c.Slots <= 1024 {
+		n.Slots = c.Slots
+	}
+
+	fsm.Put(tx, tx.Nodes, &n)
+	return n.ID, nil
+}
+
+// maxPathBytes limits a path that a node reports.
+const maxPathBytes = 1024
+
+// LeaveNode reports that a node signs off.
+type LeaveNode struct {
+	ID string `cbor:"id"`
+
+	MissingDisk fsm.MissingDisk `cbor:"missing_disk,omitzero" since:"9"`
+}
+
+// Apply implements [fsm.Command].
+func (c *LeaveNode) Apply(tx *fsm.Tx) (string, error) {
+	old, err := tx.ReportingNode(c.ID)
+	if err != nil {
+		return "", err
+	}
+
+	n := *old
+	n.Status, n.Sick = fsm.Left, false
+	n.MissingDisk.Dir = fsm.Truncate(c.MissingDisk.Dir, maxPathBytes)
+	n.MissingDisk.ConfirmFile = fsm.Truncate(c.MissingDisk.ConfirmFile, maxPathBytes)
+	fsm.Put(tx, tx.Nodes, &n)
+
+	return n.ID, nil
+}
+
+// recordRollback records that a storage only has the data that was stored there until a
+// time; 0 means that it has none. Its copies are made again. For repositories whose
+// primary storage it is, it gets the missing data back from the best copy.
+func recordRollback(tx *fsm.Tx, n *fsm.Node, until table.Time) {
+	tx.Detail = "its data was put back as of " + until.String()
+	for _, r := range slices.Collect(tx.Repositories.By("storage", n.ID)) {
+		if !r.HasData {
+			continue
+		}
+
+		best := bestCopy(tx.Tables, r, n.ID)
+		changeRepositoryCopy(tx, r.ID, n.ID, func(replica *fsm.RepositoryCopy) {
+			replica.AsOf = 0
+			replica.TrimmedAt = 0
+			replica.Failures = 0
+
+			if r.Storages[0] != n.ID {
+				return
+			}
+
+			dataUntil := until
+			if best != nil {
+				replica.RefillFrom, dataUntil = best.Storage, max(until, best.AsOf)
+			}
+
+			if dataUntil < replica.ChangedAt {
+				if replica.LostTo == 0 || dataUntil < replica.LostFrom {
+					replica.LostFrom = dataUntil
+				}
+				replica.LostTo = replica.ChangedAt
+				keepCopiesAfterLoss(tx, r)
+				recordLoss(tx, r, 0, 0)
+			}
+		})
+
+		if tx.Version() >= fsm.LossSince {
+			changeUsage(tx, r.ID, n.ID, func(u *fsm.CopyUsage) {
+				u.AskedAt, u.FetchedAt = 0, 0
+				if until == 0 {
+					u.UsageReport = fsm.UsageReport{Repository: r.ID} // an empty storage reports nothing
+				}
+			})
+			seekLostData(tx, r.ID)
+		}
+	}
+}
+
+// bestCopy returns the most recent copy of a repository on a storage other than except, nil
+// when there is none. A complete copy on a disk wins over one in a bucket, whose downloads cost money.
+func bestCopy(t *fsm.Tables, r *fsm.Repository, except string) (best *fsm.RepositoryCopy) {
+	for _, id := range r.Storages {
+		replica, ok := t.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
+		if ok && id != except && replica.AsOf != 0 && (best == nil || replica.AsOf > best.AsOf) {
+			best = replica
+		}
+	}
+
+	if best == nil {
+		return nil
+	}
+
+	if disk := t.DiskInsteadOf(r, best.Storage); disk != "" {
+		best, _ = t.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, disk))
+	}
+
+	return best
+}
+
+const (
+	// RewindSince is the first version of the stored formats with [ReportRewind].
+	RewindSince = 9
+
+	rewindKind = "cluster.rewind"
+	// maxEpoch is above all real epochs, which are at most a time in seconds.
+	maxEpoch = 1 << 32
+)
+
+// ReportRewind names the newest state that a storage has seen. The storage sends it when the cluster
+// may have an older one.
+type ReportRewind struct {
+	Seen fsm.Witness `cbor:"seen"`
+}
+
+// Apply begins a new epoch if the state has gone back, as a restore does. So the nodes accept its
+// orders, and report again what it has lost.
+func (c *ReportRewind) Apply(tx *fsm.Tx) (string, error) {
+	n, ok := tx.Nodes.Get(tx.AuthorNode())
+	if !ok || !slices.Contains(n.Allowed, fsm.RoleStorage) {
+		return "", fsm.Errorf(fsm.Denied, "node %s is not a storage", tx.NodeName(tx.AuthorNode()))
+	}
+	if c.Seen.Epoch > maxEpoch || len(c.Seen.Event)+len(c.Seen.Trail) > 64 {
+		return "", fsm.Errorf(fsm.Invalid, "no cluster had such a state")
+	}
+	if !tx.WentBack(c.Seen) {
+		return n.ID, nil
+	}
+
+	tx.SetClusterObject()
+	epoch := strconv.AppendUint(nil, c.Seen.Epoch+1, 10)
+	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.RecoveryEpoch}, Value: epoch})
+	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.RewindSetting}, Value: table.MustEncode(&c.Seen)})
+
+	tx.Detail = "the state went back: storage " + n.Name + " has seen one of " + c.Seen.At.String()
+	tx.RecordEntry(fsm.Entry{Kind: rewindKind, By: tx.By}, nil)
+
+	return n.ID, nil
+}

@@ -1,0 +1,303 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// changeRepositoryCopy changes the row of a repository on a storage, and creates it when there is
+// none.
+func changeRepositoryCopy(tx *fsm.Tx, repository, storage string, change func(c *fsm.RepositoryCopy)) {
+	c := fsm.RepositoryCopy{
+		Meta:       table.Meta{ID: fsm.RepositoryCopyID(repository, storage)},
+		Repository: repository,
+		Storage:    storage,
+	}
+	if old, ok := tx.RepositoryCopies.Get(c.ID); ok {
+		c = *old
+	}
+
+	change(&c)
+	fsm.Put(tx, tx.RepositoryCopies, &c)
+}
+
+// markChanged records that a run has changed the data of a repository on its primary
+// storage.
+func markChanged(tx *fsm.Tx, repository string, pruned bool) {
+	r, ok := tx.Repositories.Get(repository)
+	if !ok || len(r.Storages) == 0 {
+		return
+	}
+
+	changeRepositoryCopy(tx, repository, r.Storages[0], func(c *fsm.RepositoryCopy) {
+		if c.ChangedAt == 0 {
+			outdateStateCopies(tx)
+		}
+
+		c.ChangedAt = tx.At
+		if pruned {
+			c.PrunedAt = tx.At
+		}
+	})
+}
+
+// outdateStateCopies records that the copies of the state lack the first backup of a repository.
+func outdateStateCopies(tx *fsm.Tx) {
+	s := tx.StateCopies()
+	if s.Key != nil && tx.Version() >= fsm.FoundSince {
+		s.Needed = tx.Index
+		fsm.Put(
+			tx,
+			tx.Settings,
+			&fsm.Setting{Meta: table.Meta{ID: fsm.StateCopiesSetting}, Value: table.MustEncode(&s)},
+		)
+	}
+}
+
+// dropRepositoryCopies drops the rows of a repository on all storages except those in keep.
+func dropRepositoryCopies(tx *fsm.Tx, repository string, keep []string) {
+	for _, c := range slices.Collect(tx.RepositoryCopies.By("repository", repository)) {
+		if !slices.Contains(keep, c.Storage) {
+			keepLostTime(tx, c)
+			fsm.Drop(tx, tx.RepositoryCopies, c.ID)
+		}
+	}
+}
+
+// PromoteCopy makes a storage with a copy the primary of a repository. It replaces a
+// primary that is lost, was removed from the grid, has been offline for longer than a
+// restart takes, or should no longer have the data. It fails when the repository has
+// changed since the plan saw it.
+type PromoteCopy struct {
+	Repository string `cbor:"repository"`
+	From       uint64 `cbor:"from"` // index of the repository that the plan saw
+	Storage    string `cbor:"storage"`
+}
+
+// Apply refuses while a run changes the repository, or when the copy is not complete enough.
+func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
+	old, ok := tx.Repositories.Get(c.Repository)
+	if !ok {
+		return "", fsm.MissingObject("repository", c.Repository)
+	}
+	if old.Index != c.From {
+		return "", fsm.Errorf(fsm.Conflict, "repository %s has changed", old.Name)
+	}
+	if !slices.Contains(old.Storages, c.Storage) || old.Storages[0] == c.Storage {
+		return "", fsm.Errorf(fsm.Conflict, "storage %s has no copy of repository %s", c.Storage, old.Name)
+	}
+
+	_, known := tx.StorageNode(old.Storages[0])
+	for range tx.Jobs.By("lease", tx.WholeRepository(old.ID)) {
+		return "", fsm.Errorf(fsm.Conflict, "a job maintains repository %s", old.Name)
+	}
+
+	if tx.HasWriter(old) {
+		return "", fsm.Errorf(fsm.Conflict, "a run writes into repository %s", old.Name)
+	}
+	if known && !tx.HasCompleteCopy(old, c.Storage) {
+		return "", fsm.Errorf(fsm.Conflict, "storage %s lacks what was last stored in repository %s",
+			c.Storage, old.Name)
+	}
+	if !known && !tx.HasCopy(old, c.Storage) {
+		return "", fsm.Errorf(fsm.Conflict, "storage %s never had a complete copy of repository %s",
+			c.Storage, old.Name)
+	}
+
+	makePrimary(tx, old, c.Storage)
+	if known && tx.UsageOf(old.ID, old.Storages[0]).Lost == 0 {
+		changeUsage(tx, old.ID, old.Storages[0], func(u *fsm.CopyUsage) { u.RecordComparison(0) })
+	} else {
+		keepCopiesAfterLoss(tx, old)
+	}
+
+	seekLostData(tx, old.ID)
+
+	return old.ID, nil
+}
+
+// makePrimary makes a storage the primary of a repository. Storages that have left
+// the grid are dropped, unless their data is in a bucket. The copies have to be compared again.
+func makePrimary(tx *fsm.Tx, old *fsm.Repository, first string) {
+	r := *old
+	r.Storages = []string{first}
+	for _, id := range old.Storages {
+		_, ok := tx.StorageNode(id)
+		if ok && id != first {
+			r.Storages = append(r.Storages, id)
+		}
+	}
+
+	fsm.Put(tx, tx.Repositories, &r)
+	tx.Detail = "written to storage " + tx.NodeName(first) + " from now on"
+	for c := range tx.Clients.By("repository", r.ID) {
+		a, ok := tx.Assignments.Get(c.ID)
+		if ok && c.Repository == r.ID {
+			n := *a
+			n.Storages = r.Storages
+			fsm.Put(tx, tx.Assignments, &n)
+		}
+	}
+
+	inBuckets := bucketCopyTimes(tx, old)
+	dropRepositoryCopies(tx, r.ID, r.Storages)
+	resetCopies(tx, &r)
+
+	for _, id := range r.Storages[1:] {
+		if asOf := inBuckets[id]; asOf != 0 {
+			changeRepositoryCopy(tx, r.ID, id, func(c *fsm.RepositoryCopy) { c.AsOf = asOf })
+		}
+	}
+}
+
+// bucketCopyTimes returns, for each storage in a bucket, until when it has all data of a repository.
+// The state must not forget that with a new primary: the bucket may be without a node for long, and
+// be all that is left afterwards.
+func bucketCopyTimes(tx *fsm.Tx, r *fsm.Repository) map[string]table.Time {
+	times := make(map[string]table.Time)
+	for c := range tx.RepositoryCopies.By("repository", r.ID) {
+		if _, ok := tx.BucketOf(c.Storage); !ok {
+			continue
+		}
+
+		purged := tx.UsageOf(r.ID, c.Storage).PurgedBeforeRestore(tx.Epoch())
+		switch {
+		case c.Storage != r.Storages[0]:
+			times[c.Storage] = c.AsOf
+		case c.RefillFrom == "" && !purged:
+			times[c.Storage] = tx.At
+		}
+	}
+
+	return times
+}
+
+// resetCopies makes the first storage of a repository the one with which the copies are
+// compared.
+func resetCopies(tx *fsm.Tx, r *fsm.Repository) {
+	for i, id := range r.Storages {
+		changeRepositoryCopy(tx, r.ID, id, func(c *fsm.RepositoryCopy) {
+			c.ChangedAt = 0
+			c.PrunedAt = 0
+			c.AsOf = 0
+			c.TrimmedAt = 0
+			if i == 0 {
+				c.ChangedAt = tx.At
+			}
+		})
+	}
+}
+
+// recordMove records which storages a repository with data leaves and enters.
+func recordMove(tx *fsm.Tx, r *fsm.Repository, to []string) {
+	if len(to) == 0 || len(r.Storages) == 0 || to[0] != r.Storages[0] {
+		keepCopiesAfterLoss(tx, r) // only a lost primary is replaced without a promotion
+		if r.LostAt == 0 {
+			recordLostPrimary(tx, r) // it may have been removed under an earlier version
+		}
+	}
+
+	now := fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}
+	for _, id := range slices.Concat(r.Storages, to) {
+		switch {
+		case !slices.Contains(to, id):
+			changeUsage(tx, r.ID, id, func(u *fsm.CopyUsage) { u.MarkOld(now, tx.ApprovalRule().Required) })
+		case !slices.Contains(r.Storages, id):
+			changeUsage(tx, r.ID, id, func(u *fsm.CopyUsage) { u.MarkCurrent(now) })
+		}
+	}
+}
+
+// keepCopiesAfterLoss keeps all copies of a repository, because they may have what its primary has
+// lost. For a further volume, it also asks for a verification, which finds the affected backups.
+func keepCopiesAfterLoss(tx *fsm.Tx, r *fsm.Repository) {
+	markVolumeLost(tx, r.Parent)
+	keepCopies(tx, r)
+}
+
+func keepCopies(tx *fsm.Tx, r *fsm.Repository) {
+	for _, u := range slices.Collect(tx.Usages.By("repository", r.ID)) {
+		changeUsage(tx, r.ID, u.Storage, func(u *fsm.CopyUsage) { u.CancelRelease(fsm.KeptAfterLoss) })
+	}
+}
+
+// ReleaseCopies lets a storage delete old copies that the cluster does not release automatically.
+type ReleaseCopies struct {
+	Storage      string   `cbor:"storage"`
+	Repositories []string `cbor:"repositories"`
+}
+
+// AuditObject returns the object that the audit row names when the command is refused.
+func (c *ReleaseCopies) AuditObject() (noun, ref string) { return fsm.NodeSchema.Name, c.Storage }
+
+// Apply implements [fsm.Command].
+func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
+	storage := tx.NodeName(c.Storage)
+	tx.SetObject(fsm.NodeSchema.Name, c.Storage, storage)
+	tx.Detail = c.DestructiveReason(tx)
+
+	now := fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}
+	for _, id := range c.Repositories {
+		r, err := fsm.FindEditable(tx, tx.Repositories, "repository", id, 0)
+		if err != nil {
+			return "", err
+		}
+
+		u := tx.UsageOf(id, c.Storage)
+		if u.Old && tx.MayHaveLostData(r, u) {
+			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s may have data that repository %s has lost; "+
+				"fetch it first: bcm repository copy %s --from %s. To do without it, delete the lost and damaged "+
+				"backups, and verify the repository", storage, r.Name, r.Name, storage)
+		}
+
+		if !u.Old {
+			return "", fsm.Errorf(fsm.Conflict, "%s has no old copy of repository %s, so there is nothing to delete",
+				storage, r.Name)
+		} else if !u.Released(now.Epoch) {
+			changeUsage(tx, id, c.Storage, func(u *fsm.CopyUsage) { u.Release, u.KeepReason = now, "" })
+		}
+	}
+
+	return c.Storage, nil
+}
+
+// DestructiveReason always returns a reason, because the command deletes data.
+func (c *ReleaseCopies) DestructiveReason(tx *fsm.Tx) string {
+	return fmt.Sprintf("it deletes old copies of repositories (%d) on %s", len(c.Repositories), tx.NodeName(c.Storage))
+}
+
+// PurgeCopy announces that the storage that sends it deletes an old copy now. It fails when the
+// storage's order is outdated, and the storage then keeps the copy.
+type PurgeCopy struct {
+	Repository string    `cbor:"repository"`
+	Release    fsm.Fence `cbor:"release"`
+}
+
+// AuditObject returns the object that the audit row names when the command is refused.
+func (c *PurgeCopy) AuditObject() (noun, ref string) {
+	return fsm.RepositorySchema.Name, c.Repository
+}
+
+// Apply implements [fsm.Command].
+func (c *PurgeCopy) Apply(tx *fsm.Tx) (string, error) {
+	u := tx.UsageOf(c.Repository, tx.AuthorNode())
+	if !u.Released(tx.Epoch()) || u.Release != c.Release {
+		return "", fsm.Errorf(fsm.Conflict, "the copy on %s is not released", tx.NodeName(u.Storage))
+	}
+	if why := tx.WhyOldCopiesNeeded(c.Repository); why != "" {
+		return "", fsm.Errorf(fsm.Conflict, "the old copy is still needed: %s", why)
+	}
+
+	name := c.Repository // a removed repository has none
+	if r, ok := tx.Repositories.Get(c.Repository); ok {
+		name = r.Name
+	}
+
+	tx.SetObject(fsm.RepositorySchema.Name, c.Repository, name)
+	tx.Detail = "deletes the old copy on " + tx.NodeName(u.Storage)
+
+	return c.Repository, nil
+}

@@ -1,0 +1,174 @@
+package command
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// recordRemoval records what the repositories of a storage lose now that it is gone.
+func recordRemoval(tx *fsm.Tx, storage string) {
+	for _, r := range slices.Collect(tx.Repositories.By("storage", storage)) {
+		recordLostPrimary(tx, r)
+
+		if tx.RefillFrom(r, r.Storages[0]) == storage {
+			recordLoss(tx, r, 0, tx.At)
+			seekLostData(tx, r.ID)
+		}
+	}
+}
+
+// recordLostPrimary records what no copy has, if the primary storage of a repository is gone.
+func recordLostPrimary(tx *fsm.Tx, r *fsm.Repository) {
+	if !r.HasData || len(r.Storages) == 0 {
+		return
+	}
+	if _, exists := tx.StorageNode(r.Storages[0]); exists {
+		return
+	}
+
+	var changedAt, copiedUntil table.Time
+	for c := range tx.RepositoryCopies.By("repository", r.ID) {
+		if c.Storage == r.Storages[0] {
+			changedAt = c.ChangedAt
+		} else if _, exists := tx.StorageNode(c.Storage); exists {
+			copiedUntil = max(copiedUntil, c.AsOf)
+		}
+	}
+
+	if copiedUntil <= changedAt {
+		recordLoss(tx, r, copiedUntil, tx.At)
+	}
+}
+
+// recordLoss records that a repository has lost what was stored after from and until to. Both are 0 if
+// the row of a copy has these times.
+func recordLoss(tx *fsm.Tx, r *fsm.Repository, from, to table.Time) {
+	if tx.Version() < fsm.LossSince {
+		return
+	}
+
+	keepCopies(tx, r)
+	changeRepository(tx, r.ID, func(r *fsm.Repository) {
+		r.LostAt = tx.At
+		r.AddLostTime(from, to)
+	})
+}
+
+// keepLostTime keeps the times of a loss when the row of a copy is dropped.
+func keepLostTime(tx *fsm.Tx, c *fsm.RepositoryCopy) {
+	if c.LostTo != 0 && tx.Version() >= fsm.LossSince {
+		changeRepository(tx, c.Repository, func(r *fsm.Repository) { r.AddLostTime(c.LostFrom, c.LostTo) })
+	}
+}
+
+// seekLostData takes the next step after a loss. The primary storage fetches what each other storage
+// may have, one after the other. Then a verification shows which backups are back.
+func seekLostData(tx *fsm.Tx, repository string) {
+	r, ok := tx.Repositories.Get(repository)
+	if !ok || r.LostAt == 0 || len(r.Storages) == 0 {
+		return
+	}
+
+	primary := r.Storages[0]
+	if !tx.Nodes.Has(primary) || tx.Nodes.Has(tx.RefillFrom(r, primary)) {
+		return
+	}
+
+	for u := range tx.Usages.By("repository", r.ID) {
+		n, known := tx.Nodes.Get(u.Storage)
+		running := known && (n.Up() || n.ID == tx.AuthorNode())
+		if running && u.AskedAt <= r.LostAt && tx.MayHaveLostData(r, &u.CopyUsage) {
+			changeRepositoryCopy(tx, r.ID, primary, func(c *fsm.RepositoryCopy) {
+				c.RefillFrom, c.Failures = n.ID, 0
+				c.ChangedAt = max(c.ChangedAt, r.LostAt)
+			})
+
+			return
+		}
+	}
+
+	u := tx.UsageOf(r.ID, primary)
+	if u.Blobs > 0 && u.AskedAt < r.LostAt {
+		changeUsage(tx, r.ID, primary, func(u *fsm.CopyUsage) { u.AskedAt = tx.At })
+		requestVerification(tx, r.ID)
+	}
+}
+
+// requestVerification makes the cluster verify the repository to which a namespace belongs.
+func requestVerification(tx *fsm.Tx, namespace string) {
+	markVolumeLost(tx, tx.WholeRepository(namespace))
+}
+
+// endLoss forgets the losses of a repository, all of whose backups a verification has found. The
+// verification began at the given time.
+func endLoss(tx *fsm.Tx, repository string, began table.Time) {
+	for _, r := range withVolumes(tx, repository) {
+		if r.LostAt >= began {
+			continue
+		}
+
+		if r.LostAt != 0 || r.LostTo != 0 {
+			changeRepository(tx, r.ID, func(r *fsm.Repository) {
+				r.LostAt = 0
+				r.LostFrom, r.LostTo = 0, 0
+			})
+		}
+
+		for _, c := range slices.Collect(tx.RepositoryCopies.By("repository", r.ID)) {
+			if c.LostTo != 0 {
+				changeRepositoryCopy(tx, r.ID, c.Storage, func(c *fsm.RepositoryCopy) {
+					c.LostFrom, c.LostTo = 0, 0
+				})
+			}
+		}
+	}
+}
+
+// withVolumes returns a repository and its further volumes.
+func withVolumes(tx *fsm.Tx, repository string) []*fsm.Repository {
+	r, ok := tx.Repositories.Get(repository)
+	if !ok {
+		return nil
+	}
+
+	return append([]*fsm.Repository{r}, fsm.FurtherVolumes(tx.Tables, r)...)
+}
+
+// suspectDamage has the copies of a repository scrubbed if a run has found damage: those on the storages
+// that it has read, or all if they are unknown. A reader of part of a blob can't tell the storage which
+// one it was, and only what a storage knows to be lost is repaired.
+func suspectDamage(tx *fsm.Tx, repository string, run *fsm.Run, read ...string) {
+	if !run.FoundDamage() || tx.Version() < fsm.LossSince {
+		return
+	}
+
+	all := withVolumes(tx, repository)
+	if slices.ContainsFunc(all, func(r *fsm.Repository) bool { return r.LostAt != 0 }) {
+		return // the cause is known
+	}
+
+	for _, r := range all {
+		for _, storage := range r.Storages {
+			if len(read) == 0 || slices.Contains(read, storage) {
+				changeRepositoryCopy(tx, r.ID, storage, func(c *fsm.RepositoryCopy) { c.Suspect = true })
+			}
+		}
+	}
+}
+
+// recordLostBlobs records a new number of blobs that a storage has lost, so that they are repaired
+// without waiting for a scrub.
+func recordLostBlobs(tx *fsm.Tx, r *fsm.Repository, storage string, lost int64) {
+	changeRepositoryCopy(tx, r.ID, storage, func(c *fsm.RepositoryCopy) {
+		if lost > c.Lost {
+			c.Failures = 0
+		}
+		if lost < c.Lost && storage == r.Storages[0] {
+			c.ChangedAt = tx.At // a copy that was made meanwhile lacks the blobs that are back
+		}
+
+		c.Lost = lost
+	})
+}

@@ -1,0 +1,156 @@
+package command
+
+import (
+	"bytes"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/calendar"
+	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
+)
+
+// A monitoring node reports only changes. So that its silence isn't taken for "nothing has changed", it
+// also confirms regularly that it still reads the server.
+
+// ConfirmRead reports that a server was read, and is as it was last reported.
+type ConfirmRead struct {
+	ID string `cbor:"id"`
+}
+
+// Apply refuses a server that counts as unreachable. The node then reports everything again.
+func (c *ConfirmRead) Apply(tx *fsm.Tx) (string, error) {
+	node, old, err := findMonitoredServer(tx, c.ID)
+	if err != nil {
+		return "", err
+	}
+	if !old.Reachable() {
+		return "", fsm.Errorf(fsm.Conflict, "server %s counts as unreachable; report its state", node.Name)
+	}
+
+	s := *old
+	s.ReadAt = tx.At
+	fsm.Put(tx, tx.Servers, &s)
+
+	return s.ID, nil
+}
+
+// MarkUnread records that nobody has confirmed a read of a server for [fsm.MaxUnread].
+type MarkUnread struct {
+	ID     string     `cbor:"id"`
+	ReadAt table.Time `cbor:"read_at"` // that the plan saw
+}
+
+// Apply implements [fsm.Command].
+func (c *MarkUnread) Apply(tx *fsm.Tx) (string, error) {
+	node, old, err := findServer(tx, c.ID)
+	if err != nil {
+		return "", err
+	}
+	if old.ReadAt != c.ReadAt || !old.Reachable() {
+		return "", fsm.Errorf(fsm.Conflict, "server %s was reported meanwhile", node.Name)
+	}
+
+	s := *old
+	s.Error = "node " + tx.NodeName(s.Monitor) + " has not read it for more than " + fsm.MaxUnread.String()
+	setServerStatus(tx, node, fsm.Offline, s.Error)
+	fsm.Put(tx, tx.Servers, &s)
+
+	return s.ID, nil
+}
+
+// ObserveObjects reports which objects of one kind have changed on a server. It comes from
+// the node that monitors the server.
+type ObserveObjects struct {
+	Server   string         `cbor:"server"`
+	Kind     fsm.RemoteKind `cbor:"kind"`
+	Complete bool           `cbor:"whole,omitempty"` // Objects and Keep list all objects of the kind
+	Objects  []fsm.Observed `cbor:"objects,omitempty"`
+	Gone     []string       `cbor:"gone,omitempty"` // names
+	// names of objects that follow in later reports, when one report cannot hold all
+	Keep []string `cbor:"keep,omitempty"`
+}
+
+// Apply skips objects with unusable names, and new objects beyond the limit of a server.
+func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
+	if !slices.Contains(fsm.RemoteKinds(), c.Kind) {
+		return "", fsm.NotOneOf("kind", c.Kind, fsm.RemoteKinds())
+	}
+
+	_, s, err := findMonitoredServer(tx, c.Server)
+	if err != nil {
+		return "", err
+	}
+
+	present := make(map[string]bool, len(c.Objects))
+	for i := range c.Objects {
+		o := &c.Objects[i]
+		if o.Name == "" || len(o.Name) > fsm.MaxRemoteName {
+			continue // the object could not be shown, or found again
+		}
+		if len(o.Doc) > fsm.MaxRemoteDoc {
+			o.Doc = nil
+		}
+		if slices.ContainsFunc(o.Calendar, func(r calendar.Rule) bool { return r.Check() != nil }) {
+			o.Calendar = nil
+		}
+
+		present[storeObserved(tx, s, c.Kind, o)] = true
+	}
+
+	for _, name := range c.Gone {
+		if m, ok := tx.RemoteObject(s.ID, c.Kind, name); ok {
+			dropObserved(tx, s, m)
+		}
+	}
+
+	if c.Complete {
+		for _, name := range c.Keep {
+			present[fsm.RemoteObjectID(s.ID, c.Kind, name)] = true
+		}
+
+		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, c.Kind) {
+			if !present[m.ID] {
+				dropObserved(tx, s, m)
+			}
+		}
+	}
+
+	return s.ID, nil
+}
+
+func dropObserved(tx *fsm.Tx, s *fsm.SesamServer, m *fsm.RemoteObject) {
+	fsm.Drop(tx, tx.RemoteObjects, m.ID)
+	noticePasswordLoss(tx, s, m, nil)
+}
+
+// storeObserved stores an object as it was seen and returns its id. An unchanged row is left
+// alone.
+func storeObserved(tx *fsm.Tx, s *fsm.SesamServer, kind fsm.RemoteKind, o *fsm.Observed) (id string) {
+	id = fsm.RemoteObjectID(s.ID, kind, o.Name)
+	m := fsm.RemoteObject{
+		Meta:     table.Meta{ID: id},
+		Server:   s.ID,
+		Kind:     kind,
+		Observed: *o,
+	}
+
+	if old, ok := tx.RemoteObjects.Get(id); ok {
+		m.Meta = old.Meta
+		m.Managed = old.Managed
+		m.DisabledByCluster = old.DisabledByCluster && !o.Facts.Enabled
+		if old.ChangedBy == fsm.OriginCluster && o.Changed == old.Changed && len(old.Facts.Diff(&o.Facts)) == 0 {
+			m.ChangedBy = fsm.OriginCluster // nobody has changed it since
+		}
+		if bytes.Equal(table.MustEncode(&m), table.MustEncode(old)) {
+			return id
+		}
+
+		noticePasswordLoss(tx, s, old, o)
+	} else if tx.RemoteObjects.Count("server", s.ID) >= fsm.MaxRemoteObjects {
+		return id
+	}
+
+	fsm.Put(tx, tx.RemoteObjects, &m)
+	return id
+}

@@ -1,0 +1,130 @@
+package command
+
+import (
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// PutSetting sets the value of a setting.
+type PutSetting struct {
+	Name  string `cbor:"name"`
+	Value []byte `cbor:"value"`
+}
+
+// Apply refuses settings that are fixed, or that have a command of their own.
+func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
+	switch c.Name {
+	case fsm.ClusterID, fsm.CACertificate, fsm.CAKey:
+		return "", fsm.Errorf(fsm.Denied, "setting %s is set when the cluster is created and cannot be changed", c.Name)
+	case fsm.RecoveryEpoch:
+		n, ok := fsm.ParseNumber(c.Value)
+		if !ok || n <= tx.Epoch() {
+			return "", fsm.Errorf(fsm.Conflict, "setting %s is a number that can only grow; it is %d",
+				c.Name, tx.Epoch())
+		}
+	case fsm.MaintenanceSetting, fsm.ApprovalSetting, fsm.RenewalSetting, fsm.AuditSetting:
+		return "", fsm.Errorf(fsm.Denied, "setting %s cannot be replaced as a whole; change its fields", c.Name)
+	case fsm.ACMESetting, fsm.GossipSetting, fsm.VersionSetting:
+		return "", fsm.Errorf(fsm.Denied, "only the managers themselves change setting %s", c.Name)
+	case fsm.ClockSetting:
+		if tx.Version() >= fsm.ClockSince {
+			return "", fsm.Errorf(fsm.Denied, "only the managers themselves change setting %s", c.Name)
+		}
+	case "":
+		return "", fsm.InvalidField("name", "must not be empty")
+	}
+
+	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: c.Name}, Value: c.Value})
+	return c.Name, nil
+}
+
+// ChangeSettings changes the settings that it names.
+type ChangeSettings struct {
+	Maintenance fsm.MaintenanceChange `cbor:"upkeep,omitzero"`
+	// whether a second user must grant destructive changes
+	Approval fsm.Opt[bool] `cbor:"approval,omitempty"`
+	// percent of the servers or managers whose certificates are renewed at a time
+	RenewalPercent fsm.Opt[int] `cbor:"renew,omitempty"`
+
+	// how long the audit trail keeps the actions of users
+	Audit fsm.Opt[time.Duration] `cbor:"audit,omitempty" since:"2"`
+}
+
+// Apply implements [fsm.Command].
+func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
+	m := tx.Maintenance()
+	if c.Maintenance != (fsm.MaintenanceChange{}) {
+		if err := c.Maintenance.Apply(&m); err != nil {
+			return "", err
+		}
+		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.MaintenanceSetting}, Value: table.MustEncode(m)})
+	}
+
+	if c.Approval != nil {
+		if err := checkApprovers(tx, *c.Approval); err != nil {
+			return "", err
+		}
+
+		fsm.Put(tx, tx.Settings, &fsm.Setting{
+			Meta:  table.Meta{ID: fsm.ApprovalSetting},
+			Value: table.MustEncode(fsm.ApprovalRule{Required: *c.Approval}),
+		})
+	}
+
+	if c.RenewalPercent != nil {
+		if *c.RenewalPercent < 1 || *c.RenewalPercent > 100 {
+			return "", fsm.InvalidField("renewal.percent", "must lie between 1 and 100")
+		}
+
+		fsm.Put(tx, tx.Settings, &fsm.Setting{
+			Meta:  table.Meta{ID: fsm.RenewalSetting},
+			Value: table.MustEncode(fsm.RenewalRule{Percent: *c.RenewalPercent}),
+		})
+	}
+
+	if c.Audit != nil {
+		r := fsm.AuditRule{Keep: *c.Audit}
+		if err := r.Check(); err != nil {
+			return "", err
+		}
+		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.AuditSetting}, Value: table.MustEncode(r)})
+	}
+
+	if tx.Object.ID == "" {
+		return "", fsm.InvalidField("settings", "nothing to change was given")
+	}
+
+	return tx.Object.ID, nil
+}
+
+// DestructiveReason returns a reason when the command switches approvals off.
+func (c *ChangeSettings) DestructiveReason(tx *fsm.Tx) string {
+	if c.Approval != nil && !*c.Approval && tx.ApprovalRule().Required {
+		return "it lets one person alone make destructive changes"
+	}
+	return ""
+}
+
+// checkApprovers returns an error when approvals would be required although there is only
+// one user who could grant them. That user could then never switch them off.
+func checkApprovers(tx *fsm.Tx, wanted bool) error {
+	if !wanted {
+		return nil
+	}
+
+	n := 0
+	for u := range tx.Users.All() {
+		if tx.Access(u).May(fsm.ClusterWrite) {
+			n++
+		}
+	}
+
+	if n < 2 {
+		return fsm.Errorf(fsm.Conflict, "approvals need two enabled users with the right %s, and there is %d",
+			fsm.ClusterWrite, n)
+	}
+
+	return nil
+}

@@ -1,0 +1,211 @@
+package command
+
+import (
+	"fmt"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// checkTask validates a task and resolves the objects that it refers to.
+func checkTask(tx *fsm.Tx, t *fsm.Task) error {
+	if err := fsm.CheckName(t.Name); err != nil {
+		return err
+	}
+	if err := fsm.CheckNameFree(tx.Tasks, "task", t.ID, t.Name); err != nil {
+		return err
+	}
+
+	client, ok := tx.Clients.Find(t.Client)
+	if !ok {
+		return fsm.InvalidField("client", "no client %q", t.Client)
+	}
+
+	t.Client = client.ID
+	if client.Node != "" && len(t.Nodes) > 0 {
+		return fsm.InvalidField("nodes",
+			"client %s has its own agent, which runs all of its tasks; leave them empty",
+			client.Name)
+	}
+
+	if t.Schedule != "" {
+		s, ok := tx.Schedules.Find(t.Schedule)
+		if !ok {
+			return fsm.InvalidField("schedule", "no schedule %q", t.Schedule)
+		}
+		t.Schedule = s.ID
+	}
+
+	if t.Level == "" {
+		t.Level = fsm.Incremental
+	}
+	if err := t.Level.Check(); err != nil {
+		return err
+	}
+	if err := t.Source.CheckFor(tx.Version()); err != nil {
+		return err
+	}
+	if err := t.TaskOptions.Check(); err != nil {
+		return err
+	}
+
+	return t.Retention.Check()
+}
+
+// backupManagers resolves the nodes on which a task may run.
+func backupManagers(tx *fsm.Tx, refs []string) ([]string, error) {
+	ids := make([]string, 0, len(refs))
+	for _, ref := range refs {
+		n, ok := tx.Nodes.Find(ref)
+		if !ok || !n.Has(fsm.RoleBackupManager) {
+			return nil, fsm.InvalidField("nodes", "no backup manager %q", ref)
+		}
+		ids = append(ids, n.ID)
+	}
+
+	return table.SortedSet(ids), nil
+}
+
+// CreateTask creates a task. Other objects are given by id or name.
+type CreateTask fsm.NewTask
+
+// NewName returns the name of the new task.
+func (c *CreateTask) NewName() string { return c.Name }
+
+// Apply implements [fsm.Command].
+func (c *CreateTask) Apply(tx *fsm.Tx) (string, error) {
+	if err := fsm.CheckNewID(tx.Tasks, "task", c.ID); err != nil {
+		return "", err
+	}
+
+	t := &fsm.Task{
+		Meta:        table.Meta{ID: c.ID},
+		Name:        c.Name,
+		Client:      c.Client,
+		Source:      c.Source,
+		Level:       c.Level,
+		Retention:   c.Retention,
+		Schedule:    c.Schedule,
+		Enabled:     !c.Disabled,
+		LastSlot:    tx.At,
+		TaskOptions: c.TaskOptions,
+	}
+
+	nodes, err := backupManagers(tx, c.Nodes)
+	if err != nil {
+		return "", err
+	}
+
+	t.Nodes = nodes
+	if err := checkTask(tx, t); err != nil {
+		return "", err
+	}
+	if err := tx.CheckAccess(tx.GuardsOf(t)...); err != nil {
+		return "", err
+	}
+
+	fsm.Put(tx, tx.Tasks, t)
+	return t.ID, nil
+}
+
+// UpdateTask changes a task. When its schedule has changed, or it was enabled, it begins
+// with the next slot.
+type UpdateTask struct {
+	ID                    string                 `cbor:"id"`
+	IfIndex               uint64                 `cbor:"if_index,omitempty"`
+	Name                  fsm.Opt[string]        `cbor:"name,omitempty"`
+	Source                fsm.Opt[fsm.Source]    `cbor:"source,omitempty"`
+	Level                 fsm.Opt[fsm.Level]     `cbor:"level,omitempty"`
+	Retention             fsm.Opt[fsm.Retention] `cbor:"retention,omitempty"`
+	Schedule              fsm.Opt[string]        `cbor:"schedule,omitempty"`
+	Enabled               fsm.Opt[bool]          `cbor:"enabled,omitempty"`
+	Nodes                 fsm.Opt[[]string]      `cbor:"nodes,omitempty"`
+	fsm.TaskOptionsChange `cbor:"conduct,omitzero"`
+}
+
+// NewName returns the new name, "" when the name stays.
+func (c *UpdateTask) NewName() string { return fsm.ValueOf(c.Name) }
+
+// Apply implements [fsm.Command].
+func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
+	old, err := fsm.FindEditable(tx, tx.Tasks, "task", c.ID, c.IfIndex)
+	if err != nil {
+		return "", err
+	}
+
+	t := *old
+	fsm.SetIfGiven(&t.Name, c.Name)
+	fsm.SetIfGiven(&t.Source, c.Source)
+	fsm.SetIfGiven(&t.Level, c.Level)
+	fsm.SetIfGiven(&t.Retention, c.Retention)
+	fsm.SetIfGiven(&t.Schedule, c.Schedule)
+	fsm.SetIfGiven(&t.Enabled, c.Enabled)
+	c.TaskOptionsChange.Apply(&t.TaskOptions)
+	fsm.Normalise(tx, &t.TaskOptions)
+
+	if c.Nodes != nil { // otherwise the task keeps its nodes, even removed ones
+		nodes, err := backupManagers(tx, *c.Nodes)
+		if err != nil {
+			return "", err
+		}
+		t.Nodes = nodes
+	}
+
+	if err := checkTask(tx, &t); err != nil {
+		return "", err
+	}
+	if tx.Version() >= 6 && t.Source.Narrows(&old.Source) {
+		t.NarrowedAt = tx.At
+	}
+	if t.Schedule != old.Schedule || t.Enabled && !old.Enabled {
+		t.LastSlot = tx.At
+	}
+
+	fsm.Put(tx, tx.Tasks, &t)
+	return t.ID, nil
+}
+
+// DestructiveReason returns a reason when the new retention keeps fewer backups.
+func (c *UpdateTask) DestructiveReason(tx *fsm.Tx) string {
+	t, ok := tx.Tasks.Get(c.ID)
+	if !ok || c.Retention == nil {
+		return ""
+	}
+
+	before, after := t.Retention, *c.Retention
+	if tx.Version() >= fsm.EffectChecksSince {
+		before, after = before.WithDefaults(), after.WithDefaults()
+	}
+	if !after.KeepsLess(before) {
+		return ""
+	}
+
+	return fmt.Sprintf("it shortens the retention of task %s from %s to %s", t.Name, t.Retention, *c.Retention)
+}
+
+// RemoveTask removes a task that is not running. Its backups stay.
+type RemoveTask struct {
+	ID      string `cbor:"id"`
+	IfIndex uint64 `cbor:"if_index,omitempty"`
+}
+
+// Apply implements [fsm.Command].
+func (c *RemoveTask) Apply(tx *fsm.Tx) (string, error) {
+	t, err := fsm.FindEditable(tx, tx.Tasks, "task", c.ID, c.IfIndex)
+	if err != nil {
+		return "", err
+	}
+	if b := unfinishedBackup(tx.Tables, t.ID); b != nil {
+		return "", fsm.Errorf(fsm.Conflict, "task %s is running as backup %s; wait or cancel it first", t.Name, b.ID)
+	}
+
+	fsm.Drop(tx, tx.Tasks, t.ID)
+	tx.WriteTombstone(fsm.ObjectRef{
+		Noun: fsm.TaskSchema.Name,
+		ID:   t.ID,
+		Name: t.Name,
+	})
+
+	tx.DropACL(fsm.ObjectRef{Noun: fsm.TaskSchema.Name, ID: t.ID})
+	return t.ID, nil
+}

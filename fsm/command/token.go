@@ -1,0 +1,209 @@
+package command
+
+import (
+	"slices"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// Authenticate finds the token with that hash and the user for whom it acts. It returns an error
+// when the token has expired or was revoked, or the user is disabled.
+func Authenticate(v *fsm.View, hash []byte, now table.Time) (*fsm.Token, *fsm.User, error) {
+	for t := range v.Tokens.By("hash", string(hash)) {
+		u, ok := v.Users.Get(t.User)
+		switch {
+		case t.Kind == fsm.JoinToken || !ok:
+		case t.Revoked || t.ExpiresAt != 0 && t.ExpiresAt <= now:
+			return nil, nil, fsm.Errorf(fsm.Unauthorized, "the session or token has ended; log in again")
+		case !u.Enabled:
+			return nil, nil, fsm.Errorf(fsm.Unauthorized, "user %s is disabled", u.Name)
+		default:
+			return t, u, nil
+		}
+	}
+
+	return nil, nil, fsm.Errorf(fsm.Unauthorized, "the token is not known; log in again")
+}
+
+// CreateToken creates a join token or an API token.
+type CreateToken struct {
+	ID    string        `cbor:"id"`
+	Kind  fsm.TokenKind `cbor:"kind"`
+	Name  string        `cbor:"name,omitempty"`
+	Hash  []byte        `cbor:"hash"`
+	User  string        `cbor:"user,omitempty"` // of an API token: its id; "" means the author
+	Roles fsm.RoleNames `cbor:"roles,omitempty"`
+	Uses  int           `cbor:"uses,omitempty"`
+	TTL   time.Duration `cbor:"ttl"` // 0 means that an API token never expires
+
+	// needed for the role backup-client, and only for that
+	Enrolment *fsm.Enrolment `cbor:"enrols,omitempty" since:"5"`
+}
+
+// NewName returns the name of the client that the token creates, "" when it creates none.
+func (c *CreateToken) NewName() string {
+	if c.Enrolment == nil || c.Enrolment.New == nil {
+		return ""
+	}
+	return c.Enrolment.New.Name
+}
+
+// Apply also drops a few tokens that expired long ago.
+func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
+	if err := fsm.CheckNewID(tx.Tokens, "token", c.ID); err != nil {
+		return "", err
+	}
+	if err := checkHash(tx, c.Hash); err != nil {
+		return "", err
+	}
+	if err := fsm.CheckText("name", c.Name, fsm.MaxName); err != nil {
+		return "", err
+	}
+
+	t := &fsm.Token{
+		Meta: table.Meta{ID: c.ID},
+		Kind: c.Kind,
+		Name: c.Name,
+		Hash: c.Hash,
+		User: c.User,
+	}
+	if c.TTL != 0 {
+		t.ExpiresAt = tx.At.Add(c.TTL)
+	}
+
+	switch c.Kind {
+	case fsm.JoinToken:
+		if err := c.checkJoin(tx); err != nil {
+			return "", err
+		}
+
+		t.User = ""
+		t.Roles = table.SortedSet(c.Roles)
+		t.Uses = c.Uses
+		t.Enrolment = c.Enrolment
+	case fsm.APIToken:
+		if err := c.bindUser(tx, t); err != nil {
+			return "", err
+		}
+	default:
+		return "", fsm.InvalidField("kind", "%q is not one of join, api", c.Kind)
+	}
+
+	fsm.Put(tx, tx.Tokens, t)
+	dropExpiredTokens(tx)
+	return t.ID, nil
+}
+
+// checkHash returns an error when a secret is missing or belongs to another token.
+func checkHash(tx *fsm.Tx, hash []byte) error {
+	if len(hash) == 0 {
+		return fsm.InvalidField("hash", "must not be empty")
+	}
+
+	for t := range tx.Tokens.By("hash", string(hash)) {
+		return fsm.Errorf(fsm.Conflict, "token %s has the same secret", t.ID)
+	}
+
+	return nil
+}
+
+// checkJoin validates a join token. A token for managers gives access to the secrets of the
+// cluster, so it needs the right to change the cluster itself.
+func (c *CreateToken) checkJoin(tx *fsm.Tx) error {
+	if err := fsm.CheckRoles(c.Roles, fsm.Roles()); err != nil {
+		return err
+	}
+
+	by := tx.AuthorUser()
+	if by != nil && slices.Contains(c.Roles, fsm.RoleManager) {
+		if err := tx.Access(by).Need(fsm.ClusterWrite, "a token that admits managers"); err != nil {
+			return err
+		}
+	}
+
+	if c.TTL < time.Minute || c.TTL > fsm.MaxJoinTTL {
+		return fsm.InvalidField("ttl", "must lie between 1m and %v", fsm.MaxJoinTTL)
+	}
+	if c.Uses < 1 || c.Uses > fsm.MaxJoinUses {
+		return fsm.InvalidField("uses", "must lie between 1 and %d", fsm.MaxJoinUses)
+	}
+
+	switch enrols := slices.Contains(c.Roles, fsm.RoleClient); {
+	case enrols != (c.Enrolment != nil):
+		return fsm.InvalidField("roles",
+			"a %s joins as the agent of one client; enrol that client instead: bcm client enroll NAME",
+			fsm.RoleClient)
+	case enrols && c.Uses != 1:
+		return fsm.InvalidField("uses", "must be 1, because a client has one agent")
+	case enrols:
+		return checkEnrolment(tx, c.Enrolment)
+	}
+
+	return nil
+}
+
+// bindUser makes the token act for its author, or for a user whom the author may change.
+func (c *CreateToken) bindUser(tx *fsm.Tx, t *fsm.Token) error {
+	if c.TTL < 0 {
+		return fsm.InvalidField("ttl", "must not be negative")
+	}
+
+	by := tx.AuthorUser()
+	if t.User == "" && by != nil {
+		t.User = by.ID
+	}
+
+	u, ok := tx.Users.Get(t.User)
+	if !ok {
+		return fsm.MissingObject("user", t.User)
+	}
+
+	t.CreatedByOther = changesOtherUser(tx, u)
+	t.SecretHolders = possibleAuthors(tx, u.Name)
+	return checkUserRank(tx, u)
+}
+
+// RevokeToken ends a token at once.
+type RevokeToken struct {
+	ID string `cbor:"id"`
+}
+
+// Apply refuses the token of a user with more rights than the author.
+func (c *RevokeToken) Apply(tx *fsm.Tx) (string, error) {
+	t, ok := tx.Tokens.Get(c.ID)
+	if !ok {
+		return "", fsm.MissingObject("token", c.ID)
+	}
+
+	if u, ok := tx.Users.Get(t.User); ok {
+		if err := checkUserRank(tx, u); err != nil {
+			return "", err
+		}
+	}
+
+	n := *t
+	n.Revoked = true
+	fsm.Put(tx, tx.Tokens, &n)
+
+	return n.ID, nil
+}
+
+// keepExpired is how long an expired token is kept.
+const keepExpired = 24 * time.Hour
+
+// dropExpiredTokens drops tokens that expired long ago, a few at a time.
+func dropExpiredTokens(tx *fsm.Tx) {
+	var old []string
+	for key, t := range tx.Tokens.Walk("expires", false, &table.Position{Key: table.TimeKey(1)}) {
+		if len(old) == 16 || key >= table.TimeKey(tx.SureTime().Add(-keepExpired)) {
+			break
+		}
+		old = append(old, t.ID)
+	}
+
+	for _, id := range old {
+		fsm.Drop(tx, tx.Tokens, id)
+	}
+}

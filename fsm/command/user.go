@@ -1,0 +1,318 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// CreateUser creates a user. Groups are given by id or name.
+type CreateUser struct {
+	ID       string   `cbor:"id"`
+	Name     string   `cbor:"name"`
+	FullName string   `cbor:"full_name,omitempty"`
+	Email    string   `cbor:"email,omitempty"`
+	Groups   []string `cbor:"groups"`
+	Disabled bool     `cbor:"disabled,omitempty"`
+	Password string   `cbor:"password"`         // hashed
+	Secret   []byte   `cbor:"secret,omitempty"` // the password for managed servers, sealed under "secret/ID"
+}
+
+// NewName returns the name of the new user.
+func (c *CreateUser) NewName() string { return c.Name }
+
+// Apply refuses more rights than the author has, and queues the password for SEP sesam servers.
+func (c *CreateUser) Apply(tx *fsm.Tx) (string, error) {
+	if err := fsm.CheckName(c.Name); err != nil {
+		return "", err
+	}
+	if err := fsm.CheckNewID(tx.Users, "user", c.ID); err != nil {
+		return "", err
+	}
+	if err := fsm.CheckNameFree(tx.Users, "user", c.ID, c.Name); err != nil {
+		return "", err
+	}
+
+	ids, err := groupIDs(tx, c.Groups)
+	if err != nil {
+		return "", err
+	}
+	if err := errors.Join(
+		fsm.CheckText("full_name", c.FullName, 255),
+		fsm.CheckText("email", c.Email, 255),
+	); err != nil {
+		return "", err
+	}
+
+	u := &fsm.User{
+		Meta:     table.Meta{ID: c.ID},
+		Name:     c.Name,
+		FullName: c.FullName,
+		Email:    c.Email,
+		Groups:   ids,
+		Enabled:  !c.Disabled,
+		Origin:   fsm.OriginCluster,
+		Password: c.Password,
+	}
+	if err := checkUserRank(tx, u); err != nil {
+		return "", err
+	}
+
+	u.Controls = addControls(tx, nil, u.Name)
+	fsm.Put(tx, tx.Users, u)
+	queuePassword(tx, u.ID, c.Secret)
+
+	return u.ID, nil
+}
+
+// groupIDs resolves groups given by id or name.
+func groupIDs(tx *fsm.Tx, refs []string) ([]string, error) {
+	ids := make([]string, 0, len(refs))
+	for _, ref := range refs {
+		g, ok := tx.Groups.Find(ref)
+		if !ok {
+			return nil, fsm.InvalidField("groups", "no group %q", ref)
+		}
+		ids = append(ids, g.ID)
+	}
+
+	return table.SortedSet(ids), nil
+}
+
+// checkUserRank returns an error when the author is a user with a lower rank or fewer rights
+// than u. Nodes, plans and the system may change every user.
+func checkUserRank(tx *fsm.Tx, u *fsm.User) error {
+	by := tx.AuthorUser()
+	if by == nil {
+		return nil
+	}
+
+	enabled := *u
+	enabled.Enabled = true // a disabled user keeps the rank
+	mine, theirs := tx.Access(by), tx.Access(&enabled)
+	if theirs.Rank > mine.Rank {
+		return fsm.Errorf(fsm.Denied,
+			"user %s has rank %d and may not change a user with rank %d, or give anyone that rank",
+			by.Name, mine.Rank, theirs.Rank)
+	}
+
+	for _, r := range theirs.Rights {
+		if !mine.May(r) {
+			return fsm.Errorf(fsm.Denied, "user %s lacks the right %s and may not give it to anyone", by.Name, r)
+		}
+	}
+
+	return nil
+}
+
+// checkOtherSuperuserExists returns an error when no other enabled superuser would be left.
+func checkOtherSuperuserExists(tx *fsm.Tx, without string) error {
+	for u := range tx.Users.By("group", fsm.SuperusersID) {
+		if u.Enabled && u.ID != without {
+			return nil
+		}
+	}
+
+	return fsm.Errorf(fsm.Conflict, "this is the last enabled superuser; create or enable another one first")
+}
+
+// UpdateUser changes a user. Absent fields stay as they are.
+type UpdateUser struct {
+	ID       string            `cbor:"id"`
+	IfIndex  uint64            `cbor:"if_index,omitempty"`
+	FullName fsm.Opt[string]   `cbor:"full_name,omitempty"`
+	Email    fsm.Opt[string]   `cbor:"email,omitempty"`
+	Groups   fsm.Opt[[]string] `cbor:"groups,omitempty"`
+	Enabled  fsm.Opt[bool]     `cbor:"enabled,omitempty"`
+	Password fsm.Opt[string]   `cbor:"password,omitempty"` // hashed
+	Secret   []byte            `cbor:"secret,omitempty"`   // as in [CreateUser]
+}
+
+// Apply ends the user's sessions when it changes the password or the groups, or disables the user.
+func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
+	old, err := fsm.FindEditable(tx, tx.Users, "user", c.ID, c.IfIndex)
+	if err != nil {
+		return "", err
+	}
+	if err := checkUserRank(tx, old); err != nil {
+		return "", err
+	}
+
+	u := *old
+	fsm.SetIfGiven(&u.FullName, c.FullName)
+	fsm.SetIfGiven(&u.Email, c.Email)
+	fsm.SetIfGiven(&u.Enabled, c.Enabled)
+	fsm.SetIfGiven(&u.Password, c.Password)
+
+	if err := errors.Join(
+		fsm.CheckText("full_name", u.FullName, 255),
+		fsm.CheckText("email", u.Email, 255),
+	); err != nil {
+		return "", err
+	}
+
+	if c.Groups != nil {
+		ids, err := groupIDs(tx, *c.Groups)
+		if err != nil {
+			return "", err
+		}
+		u.Groups = ids
+	}
+
+	if err := checkUserRank(tx, &u); err != nil {
+		return "", err
+	}
+
+	if old.IsSuperuser() && !u.IsSuperuser() {
+		if err := checkOtherSuperuserExists(tx, old.ID); err != nil {
+			return "", err
+		}
+	}
+
+	recordAccountChange(tx, old, &u)
+	fsm.Put(tx, tx.Users, &u)
+	if c.Password != nil {
+		queuePassword(tx, u.ID, c.Secret)
+	}
+	if c.Enabled != nil || c.Groups != nil {
+		overruleDrift(tx, u.Name)
+	}
+	if c.Password != nil || !slices.Equal(old.Groups, u.Groups) || !u.Enabled {
+		endSessions(tx, u.ID, "")
+	}
+
+	tx.Detail = c.describe(old, &u)
+	return u.ID, nil
+}
+
+// overruleDrift makes the differences of servers in a user count as changes of the cluster. A person has
+// just said what the user may do, even if the cluster wanted the same before.
+func overruleDrift(tx *fsm.Tx, name string) {
+	isAboutUser := func(step fsm.Step) bool { return step.Kind == fsm.ServerUser && step.Name == name }
+	for _, old := range slices.Collect(tx.Servers.All()) {
+		if tx.Version() >= 9 && slices.ContainsFunc(old.Sync.Drift, isAboutUser) {
+			s := *old
+			s.Sync.Drift = slices.DeleteFunc(slices.Clone(s.Sync.Drift), isAboutUser)
+			fsm.Put(tx, tx.Servers, &s)
+		}
+	}
+}
+
+func (c *UpdateUser) describe(old, u *fsm.User) string {
+	switch {
+	case old.Enabled && !u.Enabled:
+		return "disabled"
+	case !old.Enabled && u.Enabled:
+		return "enabled"
+	case c.Password != nil:
+		return "password"
+	case c.Groups != nil:
+		return fmt.Sprintf("groups %v → %v", old.Groups, u.Groups)
+	}
+
+	return ""
+}
+
+// ChangePassword changes the password of its author. The API has checked the old one.
+type ChangePassword struct {
+	ID       string `cbor:"id"`
+	Password string `cbor:"password"`         // hashed
+	Session  string `cbor:"session"`          // session that is not ended
+	Secret   []byte `cbor:"secret,omitempty"` // as in [CreateUser]
+}
+
+// Apply ends the user's other sessions, and queues the password for SEP sesam servers.
+func (c *ChangePassword) Apply(tx *fsm.Tx) (string, error) {
+	by := tx.AuthorUser()
+	if by == nil || by.ID != c.ID {
+		return "", fsm.Errorf(fsm.Denied, "users can only change their own password this way")
+	}
+
+	u := *by
+	u.Password = c.Password
+	fsm.Put(tx, tx.Users, &u)
+	queuePassword(tx, u.ID, c.Secret)
+	endSessions(tx, u.ID, c.Session)
+	tx.Detail = "password"
+
+	return u.ID, nil
+}
+
+// RemoveUser removes a user with all sessions and tokens.
+type RemoveUser struct {
+	ID      string `cbor:"id"`
+	IfIndex uint64 `cbor:"if_index,omitempty"`
+}
+
+// Apply refuses the last enabled superuser, and users with more rights than the author.
+func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
+	u, err := fsm.FindEditable(tx, tx.Users, "user", c.ID, c.IfIndex)
+	if err != nil {
+		return "", err
+	}
+	if err := checkUserRank(tx, u); err != nil {
+		return "", err
+	}
+
+	if u.IsSuperuser() {
+		if err := checkOtherSuperuserExists(tx, u.ID); err != nil {
+			return "", err
+		}
+	}
+
+	fsm.Drop(tx, tx.Users, u.ID)
+	removeFromACLs(tx, u.ID)
+	fsm.Drop(tx, tx.Passwords, u.ID)
+	var tokenIDs []string
+	for t := range tx.Tokens.By("user", u.ID) {
+		tokenIDs = append(tokenIDs, t.ID)
+	}
+
+	for _, id := range tokenIDs {
+		fsm.Drop(tx, tx.Tokens, id)
+	}
+
+	return u.ID, nil
+}
+
+// queuePassword keeps a user's new password for all servers that can have the user.
+// Standalone servers get it when they are managed again. Without a sealed password, they
+// wait until the user sets it again.
+func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
+	u, _ := tx.Users.Get(user)
+	p := &fsm.ServerPassword{
+		Meta:    table.Meta{ID: user},
+		Sealed:  sealed,
+		Expires: tx.At.Add(fsm.KeepPasswords),
+	}
+
+	for s := range tx.Servers.All() {
+		if s.MissingCapabilities[fsm.CanUsers] == "" && !s.IsProtected(fsm.ServerUser, u.Name) {
+			p.Waiting = append(p.Waiting, s.ID)
+		}
+	}
+
+	if len(sealed) == 0 && tx.Version() < 9 || len(p.Waiting) == 0 {
+		fsm.Drop(tx, tx.Passwords, user)
+		return
+	}
+
+	fsm.Put(tx, tx.Passwords, p)
+}
+
+// endSessions ends all sessions of a user except one.
+func endSessions(tx *fsm.Tx, user, except string) {
+	var old []string
+	for t := range tx.Tokens.By("user", user) {
+		if t.Kind == fsm.Session && t.ID != except {
+			old = append(old, t.ID)
+		}
+	}
+
+	for _, id := range old {
+		fsm.Drop(tx, tx.Tokens, id)
+	}
+}

@@ -1,0 +1,142 @@
+package fsm
+
+import (
+	"crypto/sha256"
+
+	"bcm/fsm/table"
+)
+
+// Event is a row of the audit trail: who did what to which object, and with which result.
+// The entry that made the change writes it.
+type Event struct {
+	table.Meta
+	By      string    `cbor:"by"`
+	Action  string    `cbor:"action"` // the kind of the command
+	Object  ObjectRef `cbor:"object"`
+	Result  Code      `cbor:"result,omitempty"` // "" for success, otherwise the code of the error
+	Detail  string    `cbor:"detail,omitempty"`
+	Request string    `cbor:"request,omitempty"`
+	Chain   []byte    `cbor:"chain"` // hash of this row and of the Chain of the previous one in its trail
+	Trail   Trail     `cbor:"trail,omitempty" since:"2"`
+}
+
+// ObjectRef names what an event is about.
+type ObjectRef struct {
+	Noun string `cbor:"noun"` // the name of its table: "nodes"
+	ID   string `cbor:"id"`
+	Name string `cbor:"name,omitempty"`
+}
+
+// MaxEventDetail bounds the detail of a row, in bytes.
+const MaxEventDetail = 1 << 10
+
+// EventSchema describes the table and its indexes.
+var EventSchema = table.Define(table.Schema[Event]{
+	Name: "events",
+	Meta: func(e *Event) *table.Meta { return &e.Meta },
+	Indexes: []table.Index[Event]{
+		table.ByText("object", func(e *Event) *string { return &e.Object.ID }, nil),
+		table.ByText("trail", func(e *Event) *string { return (*string)(&e.Trail) }, nil),
+	},
+	Texts: func(e *Event, emit func(string)) {
+		emit(e.By)
+		emit(e.Action)
+		emit(e.Object.Name)
+		emit(e.Object.ID)
+		emit(e.Detail)
+	},
+	Intern: func(e *Event, p *table.Interner) {
+		p.Text(&e.By, &e.Action, &e.Object.Noun, &e.Object.Name, (*string)(&e.Result))
+	},
+	Canonical: func(e *Event) *Event {
+		bare := *e
+		bare.Detail, bare.Chain = "", nil // the chain covers the detail
+		return &bare
+	},
+})
+
+// NewTable returns an empty table for these rows.
+func (*Event) NewTable() table.Any { return table.New(EventSchema) }
+
+// ChainHash returns the hash that links the row to the previous one.
+func (e *Event) ChainHash(before []byte) []byte {
+	bare := *e
+	bare.Chain = nil
+	sum := sha256.Sum256(append(append([]byte(nil), before...), table.MustEncode(bare)...))
+	return sum[:]
+}
+
+// Trail is a part of the audit trail. Each part has its own chain of hashes and its own
+// limit, so that the routine work of the grid does not displace the actions of people.
+type Trail string
+
+// The parts of the audit trail.
+const (
+	MixedTrail  Trail = ""       // rows from before version 2, in one chain for all authors
+	PeopleTrail Trail = "people" // what users did, and what administrators did at a manager
+	GridTrail   Trail = "grid"   // what nodes and plans did
+)
+
+// Bounds on the audit trail.
+const (
+	// MaxGridEvents is how many rows of nodes and plans are kept; the oldest are dropped
+	// first.
+	MaxGridEvents = 100_000
+	// MaxUserEvents is how many rows of people are kept at most, even if the settings would
+	// keep them longer.
+	MaxUserEvents = 250_000
+
+	TrimTrailEvery = 16 // old rows are dropped once in so many entries of the log
+)
+
+// TrailReach says how far back a part of the audit trail goes.
+type TrailReach struct {
+	Since table.Time // time of the oldest row; 0 when there is none
+	Index uint64     // all rows after this index exist; 0 means all that were ever written
+	Full  bool       // the row limit is reached, so old rows are dropped early
+}
+
+// ObjectIn returns the row of a table with that id or name.
+func ObjectIn(t table.Any, ref string) (ObjectRef, bool) {
+	id, name, ok := t.Lookup(ref)
+	return ObjectRef{Noun: t.Name(), ID: id, Name: name}, ok
+}
+
+// RefusedLogins are refused logins as one user, from one network.
+type RefusedLogins struct {
+	// id; "" for unknown names, which are not stored because one may be a password
+	User           string `cbor:"user,omitempty"`
+	From           string `cbor:"from"`
+	WrongPasswords int    `cbor:"wrong,omitempty"`
+	// refused without checking the password, because there had been too many
+	RateLimited int `cbor:"limited,omitempty"`
+}
+
+// Tombstone keeps the name of a removed node, client or task, to which other rows still refer.
+type Tombstone struct {
+	table.Meta           // ID is the noun and the id of the object, with a slash between them
+	Object     ObjectRef `cbor:"object"`
+}
+
+// TombstoneSchema describes the table and its indexes.
+var TombstoneSchema = table.Define(table.Schema[Tombstone]{
+	Name:  "tombstones",
+	Meta:  func(t *Tombstone) *table.Meta { return &t.Meta },
+	Label: func(t *Tombstone) *string { return &t.Object.Name },
+	Since: 6,
+})
+
+// NewTable returns an empty table for these rows.
+func (*Tombstone) NewTable() table.Any { return table.New(TombstoneSchema) }
+
+// NameOf returns the name of a row, also of a removed one, or else its id.
+func NameOf[T any](removed table.Table[Tombstone], t table.Table[T], id string) string {
+	if row, ok := t.Get(id); ok {
+		return t.Label(row)
+	}
+	if row, ok := removed.Get(t.Name() + "/" + id); ok {
+		return row.Object.Name
+	}
+
+	return id
+}

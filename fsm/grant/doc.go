@@ -1,2 +1,0 @@
-// Package grant describes what nodes may do in the namespaces of a storage.
-package grant

@@ -1,0 +1,88 @@
+package fsm
+
+import (
+	"slices"
+
+	"bcm/fsm/table"
+)
+
+// CopyPayload has the fields that only copies of repositories need.
+type CopyPayload struct {
+	Trim   Trim `cbor:"trim,omitempty"`
+	Repair bool `cbor:"repair,omitempty"` // copy only the blobs that the target storage has lost
+}
+
+// DrillPayload has the fields that only restore drills need.
+type DrillPayload struct {
+	Files  int     `cbor:"files,omitempty"` // in the sample
+	Report *Report `cbor:"report,omitempty"`
+}
+
+const (
+	// MaxProofBytes bounds a report's certificate and signature together, in bytes.
+	MaxProofBytes = 8 << 10
+	// KeepReports is how long the reports of drills are kept.
+	KeepReports = 400 * Day
+)
+
+// RestorePayload has the fields that only restores need.
+type RestorePayload struct {
+	Restore Restore    `cbor:"restore"`
+	AsOf    table.Time `cbor:"as_of,omitempty"` // the repository is read as it was then; 0 means as it is now
+	Changes []Change   `cbor:"changes,omitempty"`
+}
+
+// ScrubPayload has the fields that only scrubs need.
+type ScrubPayload struct {
+	GiveUp bool `cbor:"give_up,omitempty"` // checks only the lost blobs, and accepts the loss of those still missing
+
+	// Full makes a storage in a bucket read all blobs instead of a sample. A disk always does.
+	Full bool `cbor:"full,omitempty" since:"8"`
+}
+
+// VerifyPayload has the fields that only verifications need.
+type VerifyPayload struct {
+	Percent          int      `cbor:"percent,omitempty"` // of the data that is read
+	DamagedSnapshots []string `cbor:"hit,omitempty"`     // the first damaged snapshots
+}
+
+// CertifyPayload has the fields that only installations of certificates need.
+type CertifyPayload struct {
+	Certificate string `cbor:"certificate,omitempty"` // id
+}
+
+// LaunchPayload has the fields that only launches need.
+type LaunchPayload struct {
+	Launch *Launch `cbor:"launch,omitempty"`
+}
+
+// Launch is a task that a SEP sesam server should run.
+type Launch struct {
+	Task  string `cbor:"task"` // its name on the server
+	Level Level  `cbor:"level"`
+}
+
+// SyncPayload has the fields that only syncs need.
+type SyncPayload struct {
+	Revision uint64 `cbor:"revision,omitempty"` // the revision to which the job brings the server
+	Steps    []Step `cbor:"steps,omitempty"`
+}
+
+// DropSecrets removes the secrets from an order to a server.
+func (p *SyncPayload) DropSecrets() {
+	p.Steps = slices.Clone(p.Steps)
+	for i := range p.Steps {
+		p.Steps[i].Sealed = nil
+	}
+}
+
+// Trim is what a copy does with blobs that its source no longer has.
+type Trim string
+
+// The ways to trim. Blobs are never deleted at once, nor while they are younger than the
+// minimum age of the storage; the storage itself enforces that.
+const (
+	TrimNone    Trim = ""        // keep them
+	TrimBounded Trim = "bounded" // delete them, unless there are suspiciously many
+	TrimAll     Trim = "all"     // delete them; a person asked for it
+)

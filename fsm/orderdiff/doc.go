@@ -1,3 +1,0 @@
-// Package orderdiff finds the nodes whose orders may differ between two views, without working out
-// the orders.
-package orderdiff

@@ -1,0 +1,144 @@
+package fsm
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strings"
+
+	"bcm/fsm/calendar"
+	"bcm/fsm/table"
+)
+
+// RemoteObject is an object of a SEP sesam server as it was last seen. It stays while the server
+// is offline.
+type RemoteObject struct {
+	table.Meta
+	Server string     `cbor:"server"` // id
+	Kind   RemoteKind `cbor:"kind"`
+	Observed
+	// the cluster manages it, and removes it from the server when it no longer wants it
+	Managed           bool `cbor:"ours,omitempty"`
+	DisabledByCluster bool `cbor:"held,omitempty"` // the cluster has disabled it, because only the server had it
+}
+
+// RemoteObjectSchema describes the table and its indexes.
+var RemoteObjectSchema = table.Define(table.Schema[RemoteObject]{
+	Name:  "mirrors",
+	Meta:  func(m *RemoteObject) *table.Meta { return &m.Meta },
+	Label: func(m *RemoteObject) *string { return &m.Name },
+	Indexes: []table.Index[RemoteObject]{
+		table.ByText("server", func(m *RemoteObject) *string { return &m.Server }, nil),
+		table.ByText("kind", func(m *RemoteObject) *string { return (*string)(&m.Kind) }, nil),
+		table.ByEach("place", func(m *RemoteObject, emit func(string)) { emit(ServerKindKey(m.Server, m.Kind)) }),
+	},
+	Texts: func(m *RemoteObject, emit func(string)) {
+		emit(m.State)
+		emit(m.Parent)
+		emit(m.Facts.Comment)
+	},
+	Intern: func(m *RemoteObject, p *table.Interner) { p.Text(&m.Server, (*string)(&m.Kind), &m.State, &m.Parent) },
+})
+
+// NewTable returns an empty table for these rows.
+func (*RemoteObject) NewTable() table.Any { return table.New(RemoteObjectSchema) }
+
+// ServerKindKey returns the key of a server's objects of one kind in the index "place".
+func ServerKindKey(server string, kind RemoteKind) string { return server + "/" + string(kind) }
+
+// RemoteObjectID returns the id of an object of a server.
+func RemoteObjectID(server string, kind RemoteKind, name string) string {
+	sum := sha256.Sum256([]byte(name))
+	return server + "." + string(kind) + "." + hex.EncodeToString(sum[:12])
+}
+
+// RemoteKind is a kind of object of a SEP sesam server.
+type RemoteKind string
+
+// The kinds of objects that the cluster reads from servers.
+const (
+	ServerUser       RemoteKind = "user"
+	ServerGroup      RemoteKind = "group"
+	ServerExternal   RemoteKind = "external-group"
+	ServerCredential RemoteKind = "credential" // for a directory; other credentials are ignored
+	ServerACL        RemoteKind = "acl"
+	ServerClient     RemoteKind = "client"
+	ServerTask       RemoteKind = "task"
+	ServerSchedule   RemoteKind = "schedule"
+	ServerDatastore  RemoteKind = "datastore"
+	ServerResult     RemoteKind = "result"
+)
+
+// RemoteKinds returns all kinds of objects.
+func RemoteKinds() []RemoteKind {
+	return []RemoteKind{
+		ServerUser, ServerGroup, ServerExternal, ServerCredential, ServerACL, ServerClient,
+		ServerTask, ServerSchedule, ServerDatastore, ServerResult,
+	}
+}
+
+// Facts are the properties of a server's object that the cluster keeps in step. Two objects
+// with the same facts count as equal.
+type Facts struct {
+	Enabled bool     `cbor:"enabled"`
+	Groups  []string `cbor:"groups,omitempty"` // of a user or external group: names as on the server, sorted
+	Comment string   `cbor:"comment,omitempty"`
+	Rights  []string `cbor:"rights,omitempty"` // of an access list: "GROUP/name allow", sorted
+
+	Directory *Directory `cbor:"directory,omitempty"` // of a credential
+}
+
+// Diff returns the names of the facts that differ.
+func (f *Facts) Diff(g *Facts) (fields []string) {
+	if f.Enabled != g.Enabled {
+		fields = append(fields, "enabled")
+	}
+	if !slices.Equal(f.Groups, g.Groups) {
+		fields = append(fields, "groups")
+	}
+	if f.Comment != g.Comment {
+		fields = append(fields, "comment")
+	}
+	if !slices.Equal(f.Rights, g.Rights) {
+		fields = append(fields, "rights")
+	}
+
+	return append(fields, f.Directory.diff(g.Directory)...)
+}
+
+// Summary describes a user for the audit trail.
+func (f *Facts) Summary() string {
+	state := "disabled"
+	if f.Enabled {
+		state = "enabled"
+	}
+
+	groups := "(none)"
+	if len(f.Groups) > 0 {
+		groups = strings.Join(f.Groups, ", ")
+	}
+
+	return state + ", groups " + groups
+}
+
+// Observed is one object as a server has it.
+type Observed struct {
+	Name   string `cbor:"name"`
+	Remote string `cbor:"remote,omitempty"` // its id on the server
+	State  string `cbor:"state,omitempty"`  // in the terms of the cluster, for kinds that have one
+	// name of the object that it belongs to: the client of a task, the task of a result
+	Parent string     `cbor:"parent,omitempty"`
+	At     table.Time `cbor:"at,omitempty"` // of a result: when the run began
+	Facts  Facts      `cbor:"facts,omitzero"`
+	// Schedules has the sorted names of the schedules that start a task on the server.
+	Schedules []string `cbor:"schedules,omitempty"`
+	// Calendar and Zone are the times of a schedule. They are empty if the server does not
+	// report them, or if rules can't express them.
+	Calendar []calendar.Rule `cbor:"calendar,omitempty"`
+	Zone     string          `cbor:"zone,omitempty"`
+	// When and by whom it was changed there, if the server says so. ChangedBy is
+	// "cluster" after a change by the cluster.
+	Changed   table.Time `cbor:"changed,omitempty"`
+	ChangedBy string     `cbor:"changed_by,omitempty"`
+	Doc       []byte     `cbor:"doc,omitempty"` // the document of the server, in JSON, without secrets
+}

@@ -1,0 +1,182 @@
+package fsm
+
+import (
+	"math"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Source is the data of a task: paths, or a command whose standard output is stored under a
+// name.
+type Source struct {
+	Paths   []string `cbor:"paths,omitempty" json:"paths,omitempty"`
+	Exclude []string `cbor:"exclude,omitempty" json:"exclude,omitempty"`
+	Command []string `cbor:"command,omitempty" json:"command,omitempty"`
+	Name    string   `cbor:"name,omitempty" json:"name,omitempty"`
+	// Shell runs the command in a shell. The command is a single script then.
+	Shell bool `cbor:"shell,omitempty" json:"shell,omitempty" since:"2"`
+	// OneFileSystem leaves out other file systems that are mounted below the paths.
+	OneFileSystem bool `cbor:"one_file_system,omitempty" json:"one_file_system,omitempty" since:"2"`
+	// ExcludeSnapshots leaves out snapshots, read-only images and mounts of containers below the
+	// paths.
+	ExcludeSnapshots bool `cbor:"exclude_snapshots,omitempty" json:"exclude_snapshots,omitempty" since:"6"`
+	// As has, for each path, the path that it stands for: /srv for a snapshot of /srv. It may be
+	// empty.
+	As []string `cbor:"as,omitempty" json:"as,omitempty" since:"6"`
+}
+
+// SourceOptionsSince is the version of the stored formats that introduced As, ExcludeSnapshots and
+// paths inside other paths.
+const SourceOptionsSince = 6
+
+// Level is how much a backup reads, in the terms of SEP sesam: a full backup reads all
+// files, the others only those that have changed. Every level stores only new data, and
+// every backup can be restored like a full one.
+type Level string
+
+// The levels.
+const (
+	Full         Level = "full"
+	Incremental  Level = "incremental"
+	Differential Level = "differential"
+	Copy         Level = "copy"
+)
+
+// Check validates a source by the newest rules, and cleans its paths.
+func (s *Source) Check() error { return s.CheckFor(math.MaxInt) }
+
+// CheckFor validates a source by the rules of a version of the stored formats, and cleans its
+// paths.
+func (s *Source) CheckFor(version int) error {
+	switch {
+	case len(s.Paths) == 0 && len(s.Command) == 0:
+		return InvalidField("source", "needs paths, or a command")
+	case len(s.Paths) > 0 && len(s.Command) > 0:
+		return InvalidField("source", "takes paths or a command, not both")
+	case len(s.Command) > 0 && (CheckName(s.Name) != nil || s.Command[0] == ""):
+		return InvalidField("source.name", "a command needs a file name for its output")
+	case s.Shell && len(s.Command) != 1:
+		return InvalidField("source.shell", "needs one script in command, without arguments")
+	case len(s.Paths) > 1000 || len(s.Exclude) > 1000:
+		return InvalidField("source", "takes at most 1000 paths and 1000 excludes")
+	case len(s.As) > 0 && len(s.As) != len(s.Paths):
+		return InvalidField("source.as", "needs one original path for each path, in the same order: %d, not %d",
+			len(s.Paths), len(s.As))
+	}
+
+	mayNest := s.OneFileSystem && len(s.As) == 0 && version >= SourceOptionsSince
+	if err := cleanPaths("source.paths", s.Paths, mayNest); err != nil {
+		return err
+	}
+
+	return cleanPaths("source.as", s.As, false)
+}
+
+// cleanPaths validates and cleans paths. mayNest permits paths inside others.
+func cleanPaths(field string, paths []string, mayNest bool) error {
+	for i, p := range paths {
+		if !strings.HasPrefix(p, "/") || strings.ContainsRune(p, 0) {
+			return InvalidField(field, "%q is not an absolute path", p)
+		}
+
+		p = path.Clean(p)
+		paths[i] = p
+		for _, q := range paths[:i] {
+			if p == q || overlap(p, q) && !mayNest {
+				return InvalidField(field, "%q and %q overlap", q, p)
+			}
+		}
+	}
+
+	return nil
+}
+
+func overlap(p, q string) bool { return isWithin(p, q) || isWithin(q, p) }
+
+// Origins returns the paths under which backups show and restore the files, one for each path.
+func (s *Source) Origins() []string {
+	if len(s.As) == len(s.Paths) {
+		return s.As
+	}
+
+	return s.Paths
+}
+
+// Narrows reports whether the source may lack files that an earlier version of it had.
+func (s *Source) Narrows(old *Source) bool {
+	for _, oldPath := range old.Origins() {
+		covers := func(p string) bool { return p == oldPath || isWithin(oldPath, p) && !s.OneFileSystem }
+		if !slices.ContainsFunc(s.Origins(), covers) {
+			return true
+		}
+	}
+
+	otherExcludes := len(s.Exclude) > 0 && !slices.Equal(s.Exclude, old.Exclude)
+	dropsMounts := s.OneFileSystem && !old.OneFileSystem
+	dropsSnapshots := s.ExcludeSnapshots && !old.ExcludeSnapshots
+
+	return otherExcludes || dropsMounts || dropsSnapshots || !slices.Equal(s.Command, old.Command)
+}
+
+// Misread describes the mistake that an older agent makes with the source, "" if it makes none.
+// understands is the agent's version of the stored formats. harmful is set if restores are
+// affected.
+func (s *Source) Misread(understands int) (mistake string, harmful bool) {
+	if understands >= SourceOptionsSince {
+		return "", false
+	}
+
+	switch {
+	case !slices.Equal(s.Origins(), s.Paths):
+		return "stored the files under the paths that it read, not under their original paths", true
+	case cleanPaths("", slices.Clone(s.Paths), false) != nil:
+		return "stored overlapping paths side by side, not as one tree", true
+	case s.ExcludeSnapshots:
+		return "did not leave out snapshots, images and mounts of containers", false
+	}
+
+	return "", false
+}
+
+// Check returns an error for a level that does not exist.
+func (l Level) Check() error {
+	if !slices.Contains([]Level{Full, Incremental, Differential, Copy}, l) {
+		return InvalidField("level", "%q is not one of full, incremental, differential, copy", l)
+	}
+	return nil
+}
+
+// SystemFolders returns the folders in which a new or changed file can give somebody root on a
+// machine.
+func SystemFolders() []string {
+	return []string{
+		"/bin", "/boot", "/dev", "/etc", "/lib", "/lib32", "/lib64", "/libx32", "/opt", "/proc", "/root", "/run",
+		"/sbin", "/sys", "/usr", "/var/lib", "/var/run", "/var/spool",
+	}
+}
+
+// dataFolders lie in system folders, but contain only data of users.
+var dataFolders = []string{"/dev/shm", "/run/media"}
+
+// SystemFolder returns a system folder that an absolute path is in or contains, "" if there is
+// none.
+func SystemFolder(dir string) string {
+	dir = path.Clean(dir)
+	if !path.IsAbs(dir) || IsWithinAny(dir, dataFolders) {
+		return ""
+	}
+
+	for _, folder := range SystemFolders() {
+		if overlap(dir, folder) {
+			return folder
+		}
+	}
+
+	return ""
+}
+
+// IsWithinAny reports whether a clean path is one of the folders, or lies in one.
+func IsWithinAny(dir string, folders []string) bool {
+	return slices.ContainsFunc(folders, func(folder string) bool { return isWithin(dir, path.Clean(folder)) })
+}

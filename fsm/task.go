@@ -1,0 +1,70 @@
+package fsm
+
+import "bcm/fsm/table"
+
+// Task says what to back up, when and how.
+type Task struct {
+	table.Meta
+	Name      string    `cbor:"name"`
+	Client    string    `cbor:"client"` // id
+	Source    Source    `cbor:"source"`
+	Level     Level     `cbor:"level"`
+	Retention Retention `cbor:"retention"`
+	Schedule  string    `cbor:"schedule,omitempty"` // id
+	Enabled   bool      `cbor:"enabled"`
+	// ids of the backup managers it may run on; empty means any
+	Nodes []string `cbor:"nodes,omitempty"`
+	// last slot of its schedule for which there is a backup
+	LastSlot    table.Time `cbor:"last_slot"`
+	TaskOptions `cbor:"conduct,omitzero"`
+
+	// when the source was last changed so that it may cover fewer files
+	NarrowedAt     table.Time      `cbor:"narrowed_at,omitempty" since:"6"`
+	CleanupFailure *CleanupFailure `cbor:"cleanup_failure,omitempty" since:"6"` // until the next success
+}
+
+// TaskSchema describes the table and its indexes.
+var TaskSchema = table.Define(table.Schema[Task]{
+	Name:  "tasks",
+	Meta:  func(t *Task) *table.Meta { return &t.Meta },
+	Label: func(t *Task) *string { return &t.Name },
+	Indexes: []table.Index[Task]{
+		table.ByLabel(func(t *Task) *string { return &t.Name }),
+		table.ByText("client", func(t *Task) *string { return &t.Client }, nil),
+		table.ByText("schedule", func(t *Task) *string { return &t.Schedule }, func(t *Task) bool {
+			return t.Schedule != ""
+		}),
+	},
+	Texts: func(t *Task, emit func(string)) {
+		for _, p := range t.Source.Paths {
+			emit(p)
+		}
+
+		for _, p := range t.Source.As {
+			emit(p)
+		}
+
+		emit(t.Source.Name)
+		for k, v := range t.Labels {
+			emit(k)
+			emit(v)
+		}
+	},
+})
+
+// NewTable returns an empty table for these rows.
+func (*Task) NewTable() table.Any { return table.New(TaskSchema) }
+
+// NewTask has the settings with which a task is created.
+type NewTask struct {
+	ID          string    `cbor:"id"`
+	Name        string    `cbor:"name"`
+	Client      string    `cbor:"client"`
+	Source      Source    `cbor:"source"`
+	Level       Level     `cbor:"level,omitempty"`
+	Retention   Retention `cbor:"retention"`
+	Schedule    string    `cbor:"schedule,omitempty"`
+	Disabled    bool      `cbor:"disabled,omitempty"`
+	Nodes       []string  `cbor:"nodes,omitempty"`
+	TaskOptions `cbor:"conduct,omitzero"`
+}

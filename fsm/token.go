@@ -1,0 +1,72 @@
+package fsm
+
+import (
+	"time"
+
+	"bcm/fsm/table"
+)
+
+// TokenKind is the purpose of a token.
+type TokenKind string
+
+// The kinds of tokens.
+const (
+	JoinToken TokenKind = "join"    // admits nodes
+	APIToken  TokenKind = "api"     // acts for a user, for automation
+	Session   TokenKind = "session" // acts for a user who has logged in
+)
+
+// Token is a secret that a user or a new node presents. The state only has its SHA-256.
+type Token struct {
+	table.Meta
+	Kind      TokenKind  `cbor:"kind"`
+	Name      string     `cbor:"name,omitempty"` // a description by its author
+	Hash      []byte     `cbor:"hash"`
+	User      string     `cbor:"user,omitempty"`  // id of the user for whom it acts
+	Roles     []string   `cbor:"roles,omitempty"` // the roles that a joining node may have
+	Uses      int        `cbor:"uses,omitempty"`  // how many nodes may join
+	Used      int        `cbor:"used,omitempty"`  // how many have joined
+	ExpiresAt table.Time `cbor:"expires_at"`
+	Revoked   bool       `cbor:"revoked,omitempty"`
+	// created by somebody else than the user, while approvals were required
+	CreatedByOther bool       `cbor:"lent,omitempty"`
+	SeenAt         table.Time `cbor:"seen_at,omitempty"` // last use of a session, to within [SessionTouchInterval]
+
+	Enrolment *Enrolment `cbor:"enrols,omitempty" since:"5"` // set if a client's agent joins with it
+
+	// names of other users who may have its secret; see [Control]
+	SecretHolders []string `cbor:"holders,omitempty" since:"7"`
+}
+
+// Bounds on tokens.
+const (
+	MaxJoinTTL  = 24 * time.Hour
+	MaxJoinUses = 10_000
+
+	SessionIdle          = 30 * time.Minute // a session ends when it is not used for so long
+	SessionTouchInterval = 5 * time.Minute  // how often its use is recorded
+)
+
+// TokenSchema describes the table and its indexes.
+var TokenSchema = table.Define(table.Schema[Token]{
+	Name: "tokens",
+	Meta: func(t *Token) *table.Meta { return &t.Meta },
+	Indexes: []table.Index[Token]{
+		table.ByEach("hash", func(t *Token, emit func(string)) { emit(string(t.Hash)) }),
+		table.ByText("kind", func(t *Token) *string { return (*string)(&t.Kind) }, nil),
+		table.ByText("user", func(t *Token) *string { return &t.User }, func(t *Token) bool { return t.User != "" }),
+		table.ByNumber("expires", func(t *Token) *table.Time { return &t.ExpiresAt }, nil),
+	},
+	Texts: func(t *Token, emit func(string)) {
+		emit(t.Name)
+		for _, r := range t.Roles {
+			emit(r)
+		}
+	},
+})
+
+// NewTable returns an empty table for these rows.
+func (*Token) NewTable() table.Any { return table.New(TokenSchema) }
+
+// LastUse returns the last known use of a session.
+func (t *Token) LastUse() table.Time { return max(t.CreatedAt, t.SeenAt) }

@@ -1,0 +1,253 @@
+package simulation
+
+import (
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"bcm/internal/soak/memorys3"
+	"bcm/internal/soak/world"
+)
+
+// fault is a fault that is in effect.
+type fault struct {
+	machine  *world.Machine // nil if it concerns no single one
+	harmless bool           // no alert has to name the machine
+	hangs    bool           // nobody can read the machine's disks
+	repair   func() error   // nil if only the grid can repair it
+	since    time.Time
+}
+
+// cause causes a fault.
+type cause func(*Simulation, *rand.Rand) (fault, error)
+
+var faults = map[string]cause{
+	"kill":        onMachine(stopWith((*world.Machine).Kill)),
+	"shut-down":   onMachine(stopWith((*world.Machine).ShutDown)),
+	"freeze":      onMachine((*world.Machine).Freeze),
+	"unplug":      onMachine((*world.Machine).Unplug),
+	"cut":         cutLink,
+	"time-server": disturbTimeServer,
+	"clock":       setClock,
+	"disk-full":   onDisk(world.Fill),
+	"read-only":   onDisk(world.MakeReadOnly),
+	"disk-hangs":  onDisk(world.Hang),
+	"not-mounted": unmountStorage,
+	"drain":       drain,
+	"quota":       fillQuota,
+	"bucket":      disturbBucket,
+	"server":      disturbServer,
+	"share-hangs": onShare(world.Hang),
+	"share-gone":  onShare(world.Unmount),
+
+	"blob-missing":  damageBlob(func([]byte) []byte { return nil }),
+	"blob-changed":  damageBlob(flipBit),
+	"older-image":   saveOrPutBackImage,
+	"replace":       replaceMachine,
+	"lose-managers": loseManagers,
+}
+
+const maxFaults = 3
+
+// strike causes a fault, often in the middle of a backup. Each third one passes within two minutes.
+func (c cause) strike(s *Simulation, r *rand.Rand) error {
+	if len(s.faults) >= maxFaults {
+		return errors.New("there are enough faults")
+	}
+
+	if r.IntN(2) == 0 {
+		_ = withItem("tasks", func(s *Simulation, _ *rand.Rand, t named) error { // other faults may prevent it
+			return s.post("backups", object{"task": t.ID})
+		})(s, r)
+		time.Sleep(time.Duration(r.IntN(300)) * time.Millisecond)
+	}
+
+	f, err := c(s, r)
+	if err != nil || f.repair == nil {
+		return err
+	}
+
+	f.since = time.Now()
+	s.faults = append(s.faults, &f)
+	if r.IntN(3) > 0 {
+		return nil
+	}
+
+	time.Sleep(time.Duration(1+r.IntN(120)) * time.Second)
+	return s.repair(&f)
+}
+
+func repairOneFault(s *Simulation, r *rand.Rand) error {
+	if len(s.faults) == 0 {
+		return errNothing
+	}
+
+	return s.repair(pick(r, s.faults))
+}
+
+func (s *Simulation) repair(f *fault) error {
+	err := f.repair()
+	s.note("repaired the fault of %v: %v", f.since.UTC().Format(time.DateTime), err)
+	if err == nil {
+		s.faults = slices.DeleteFunc(s.faults, func(other *fault) bool { return other == f })
+	}
+
+	return err
+}
+
+// pickMachine returns a machine without a fault if there is one.
+func (s *Simulation) pickMachine(r *rand.Rand, roles ...world.Role) (m *world.Machine) {
+	all := s.machines(roles...)
+	first := r.IntN(len(all))
+	for i := range all {
+		m = all[(first+i)%len(all)]
+		if !s.hasFault(func(other *world.Machine) bool { return other == m }) {
+			break
+		}
+	}
+
+	s.note("on %s", m.Name)
+	return m
+}
+
+func onMachine(do func(*world.Machine) (func() error, error)) cause {
+	return func(s *Simulation, r *rand.Rand) (f fault, err error) {
+		f.machine = s.pickMachine(r)
+		f.repair, err = do(f.machine)
+
+		return f, err
+	}
+}
+
+func onDisk(do func(dir string) (func() error, error)) cause {
+	return func(s *Simulation, r *rand.Rand) (f fault, err error) {
+		f.machine, f.hangs = s.pickMachine(r), true
+
+		dir := f.machine.DataDir
+		if f.machine.Role == world.Storage && r.IntN(3) > 0 {
+			dir = f.machine.StorageDir
+		}
+
+		s.note("at %s", dir)
+		f.repair, err = do(dir)
+
+		return f, err
+	}
+}
+
+func onShare(do func(dir string) (func() error, error)) cause {
+	return func(s *Simulation, r *rand.Rand) (f fault, err error) {
+		src := s.pickSource(r)
+		s.note("of %s", src.task)
+		f.repair, err = do(src.shared)
+
+		return f, err
+	}
+}
+
+func stopWith(stop func(*world.Machine)) func(*world.Machine) (func() error, error) {
+	return func(m *world.Machine) (func() error, error) {
+		stop(m)
+
+		return func() error {
+			m.Start()
+			return nil
+		}, nil
+	}
+}
+
+// unmountStorage restarts a storage without its disk.
+func unmountStorage(s *Simulation, r *rand.Rand) (fault, error) {
+	m := s.pickMachine(r, world.Storage)
+	restartAfter := func(do func() error) error {
+		m.ShutDown()
+		defer m.Start()
+
+		return do()
+	}
+
+	var mount func() error
+	err := restartAfter(func() (err error) {
+		mount, err = world.Unmount(m.StorageDir)
+		return err
+	})
+
+	return fault{
+		machine:  m,
+		harmless: m.InBucket, // it reads its index from the bucket again
+		repair:   func() error { return restartAfter(mount) },
+	}, err
+}
+
+// cutLink drops the packets between two machines, in one direction.
+func cutLink(s *Simulation, r *rand.Rand) (f fault, err error) {
+	f.repair, err = s.world.Cut(s.pickMachine(r), s.pickMachine(r))
+	return f, err
+}
+
+// setClock makes one clock wrong. With several, the grid could not know the right time.
+func setClock(s *Simulation, r *rand.Rand) (fault, error) {
+	if slices.ContainsFunc(s.world.Machines, (*world.Machine).HasWrongClock) {
+		return fault{}, errors.New("a clock is wrong already")
+	}
+
+	m := s.pickMachine(r)
+	offset := pick(r, []time.Duration{20 * time.Minute, 10 * time.Hour, 30 * day, 400 * day})
+	offset *= pick(r, []time.Duration{-1, 1, 1})
+	s.note("by %v", offset)
+
+	return fault{machine: m, repair: m.SetClock(offset)}, nil
+}
+
+// disturbTimeServer makes all clocks wrong, for less time than the grid needs to confirm a jump.
+func disturbTimeServer(s *Simulation, r *rand.Rand) (_ fault, err error) {
+	if slices.ContainsFunc(s.world.Machines, (*world.Machine).HasWrongClock) {
+		return fault{}, errUnhealthy
+	}
+
+	offset := pick(r, []time.Duration{-day, 10 * time.Hour, 30 * day, 400 * day})
+	s.note("by %v", offset)
+	for _, m := range s.world.Machines {
+		repair := m.SetClock(offset)
+		defer func() { err = errors.Join(err, repair()) }()
+	}
+
+	time.Sleep(12 * time.Second)
+	return fault{}, nil
+}
+
+// drain is among the faults, because it lasts until it is taken back.
+func drain(s *Simulation, r *rand.Rand) (fault, error) {
+	if len(s.damage) > 0 {
+		return fault{}, errDamaged
+	}
+
+	node := "nodes/" + s.pickMachine(r, world.Storage).Name
+	_ = s.post(node+"/drain", nil) // a request that failed may have arrived
+
+	return fault{repair: func() error { return s.patch(node, object{"mode": "active"}) }}, nil
+}
+
+func fillQuota(s *Simulation, r *rand.Rand) (fault, error) {
+	repository, err := pickFrom[shownRepository](s, r, "repositories")
+	if err != nil {
+		return fault{}, err
+	}
+
+	set := func(bytes int) error { return s.patch("repositories/"+repository.ID, object{"quota": bytes}) }
+	_ = set(300_000) // a request that failed may have arrived
+
+	return fault{repair: func() error { return set(0) }}, nil
+}
+
+func disturbBucket(s *Simulation, r *rand.Rand) (fault, error) {
+	f := pick(r, []memorys3.Fault{memorys3.Denied, memorys3.NotFound, memorys3.Unavailable, memorys3.ShortLists})
+	s.note("with %s", f)
+	s.world.Bucket.SetFault(f)
+
+	return fault{repair: func() error {
+		s.world.Bucket.SetFault(memorys3.Healthy)
+		return nil
+	}}, nil
+}

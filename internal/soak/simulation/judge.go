@@ -1,0 +1,328 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/internal/soak/world"
+)
+
+// noticeTime is the longest documented delay of a status or an alert: that of a node that was shut down.
+const noticeTime = 170 * time.Second
+
+// judgeStatus lets the faults last, and then checks that the grid speaks about them and tells the truth.
+func judgeStatus(s *Simulation, _ *rand.Rand) error {
+	var before []shownRun
+	if len(s.faults) > 0 {
+		time.Sleep(noticeTime / 5) // runs get as far as they can
+		before, _ = s.unfinished() // without a leader, nothing is promised
+		time.Sleep(noticeTime * 4 / 5)
+	}
+
+	return errors.Join(s.judgeWaiting(before), s.judgeAlerts(), s.judgeProtection(), s.judgeServer())
+}
+
+// judgeWaiting checks that each run that has not moved says what it waits for.
+func (s *Simulation) judgeWaiting(before []shownRun) error {
+	return awaitPromise(Spoken, func() error {
+		runs, _ := s.unfinished() // without a leader, nothing is promised
+		for _, r := range runs {
+			stands := slices.ContainsFunc(before, func(old shownRun) bool {
+				sameAttempt := old.ID == r.ID && old.Attempt == r.Attempt
+				return sameAttempt && old.Status == r.Status && old.Progress == r.Progress
+			})
+			if stands && r.WaitsFor.Text == "" && r.RetryAt == "" {
+				return fmt.Errorf("without progress or a reason, %v", r)
+			}
+		}
+
+		return nil
+	})
+}
+
+// judgeAlerts checks that an alert names each machine with a fault.
+func (s *Simulation) judgeAlerts() error {
+	return awaitPromise(Spoken, func() error {
+		alerts, err := s.alerts()
+		for _, f := range s.faults {
+			names := func(a shownAlert) bool { return strings.Contains(a.Text+a.Object.Name, f.machine.Name) }
+			if err == nil && f.machine != nil && !f.harmless && !slices.ContainsFunc(alerts, names) {
+				return fmt.Errorf("no alert names %s, which has had a fault since %v", f.machine.Name, f.since.UTC())
+			}
+		}
+
+		return nil
+	})
+}
+
+// awaitPromise gives a check another minute, in which a new leader learns about the nodes.
+func awaitPromise(p Promise, check func() error) error {
+	if err := await(time.Minute, check); err != nil {
+		return p.broken("%v", err)
+	}
+
+	return nil
+}
+
+// judgeProtection restores the newest backup of each client that is protected.
+func (s *Simulation) judgeProtection() error {
+	if err := s.emptyJudge(); err != nil {
+		return err
+	}
+
+	for _, src := range s.sources {
+		// Damage stays unknown until a scrub.
+		if s.isDamaged(src.client) || !s.isProtected(src.client) {
+			continue
+		}
+
+		newest, err := s.newestListed(src)
+		if newest == nil {
+			return err
+		}
+
+		err = s.restore(newest)
+		again, _ := s.newestListed(src) // it may have expired meanwhile
+		if err != nil && again == newest {
+			return errors.Join(err, True.broken("%s is protected, but its newest backup fails: %v", src.client, err))
+		}
+	}
+
+	return nil
+}
+
+// newestListed returns the newest backup of a source that the grid lists as good, nil if there is none.
+func (s *Simulation) newestListed(src *source) (*backup, error) {
+	all, err := list[shownRun](s, "backups", "sort=-finished_at")
+	if err = errors.Join(err, s.observe()); err != nil {
+		return nil, err
+	}
+
+	for _, r := range all {
+		if r.good() && firstName(r.Task) == src.task {
+			return s.backups[r.ID], nil
+		}
+	}
+
+	return nil, nil
+}
+
+func (s *Simulation) isProtected(client string) bool {
+	all, _ := list[shownProtection](s, "protection", "q="+client) // without a leader, none is
+	return len(all) == 1 && all[0].Status == "protected"
+}
+
+// emptyJudge restarts the judge's node without its caches.
+func (s *Simulation) emptyJudge() error {
+	s.judge.ShutDown()
+	err := os.RemoveAll(filepath.Join(s.judge.DataDir, "cache"))
+	s.judge.Start()
+
+	return errors.Join(err, await(time.Minute, func() error {
+		if online, err := list[named](s, "nodes", "status=online", "q="+s.judge.Name); len(online) == 0 {
+			return errors.Join(err, errors.New("the judge's node is not online"))
+		}
+		return nil
+	}))
+}
+
+// restore returns an error if a backup can't be restored, and a finding if it has the wrong files.
+func (s *Simulation) restore(b *backup) error {
+	target, err := os.MkdirTemp(s.world.Root, "restored")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(target) }() // the world ends soon anyway
+
+	path, request := "backups/"+b.ID+"/restore", object{"node": s.judge.Name, "target": target, "path": "/"}
+	if b.unlisted {
+		path, request["snapshot"] = "repositories/"+b.Repository+"/restore", b.Snapshot
+	}
+	if _, err := s.run("jobs", path, request); err != nil {
+		return err
+	}
+
+	restored, err := readTree(target)
+	if err != nil {
+		return err
+	}
+
+	s.result.Restores++
+	if wrong := restored.wrongFiles(b.versions, b.Status == "warning" || b.Anomaly != ""); len(wrong) > 0 {
+		return Kept.broken("backup %s of %s restores these files wrongly: %v", b.ID, b.Task, wrong)
+	}
+
+	return nil
+}
+
+// judgeHealing ends all faults, follows the alerts until they have ended, and restores all backups.
+func judgeHealing(s *Simulation, _ *rand.Rand) error {
+	err := await(10*time.Minute, func() (err error) {
+		for _, f := range slices.Clone(s.faults) {
+			err = errors.Join(err, s.repair(f))
+		}
+		return errors.Join(err, s.checkNodes())
+	})
+	if err != nil {
+		return Healed.broken("after the end of all faults, %v", err)
+	}
+
+	s.scrubDamage()
+	if err := s.heal(); err != nil {
+		return err
+	}
+
+	s.damage = nil
+	if err := errors.Join(s.judgeBackups(), s.judgeServer()); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(s.kept(), func(b *backup) bool { return b.excused }) {
+		return s.heal() // restores that have failed raise alerts
+	}
+
+	return nil
+}
+
+// scrubDamage does at once what the next regular scrubs would do.
+func (s *Simulation) scrubDamage() {
+	for _, d := range s.damage {
+		// It fails if it finds something, or if the storage no longer has the volume.
+		_, _ = s.run("jobs", "repositories/"+d.volume+"/scrub", object{"storage": d.storage.Name, "full": true})
+	}
+}
+
+// heal follows the alerts until the grid is healthy. The pauses grow like those of the grid's retries.
+func (s *Simulation) heal() (err error) {
+	for _, pause := range []time.Duration{0, 0, time.Hour, 7 * time.Hour, day, day, 2 * day} {
+		if err := errors.Join(s.pass(pause), s.followAdvice(pause > time.Hour)); findingOf(err) != nil {
+			return err
+		}
+
+		s.settle()
+		err = s.checkHealth()
+		if err == nil || findingOf(err) != nil {
+			return err
+		}
+
+		s.note("not healthy yet: %v", err)
+	}
+
+	return Healed.broken("%v", err)
+}
+
+// lastingAlerts stay in a healthy grid.
+var lastingAlerts = []string{"no_state_copies", "state_went_back"}
+
+func (s *Simulation) checkHealth() error {
+	failed := s.backUpAll()
+	if failed != nil {
+		return errors.Join(failed, s.observe())
+	}
+
+	return errors.Join(s.observe(), await(30*time.Second, func() error {
+		alerts, err := s.alerts()
+		for _, a := range alerts {
+			if !slices.Contains(lastingAlerts, a.Kind) {
+				return fmt.Errorf("the alert %s stays: %s", a.Kind, a.Text)
+			}
+		}
+
+		clients, failure := list[shownProtection](s, "protection")
+		for _, c := range clients {
+			if c.Status != "protected" {
+				return fmt.Errorf("%s is %s: %s", c.Client, c.Status, c.Reason)
+			}
+		}
+
+		return errors.Join(err, failure)
+	}))
+}
+
+// judgeBackups restores all backups that must be there.
+func (s *Simulation) judgeBackups() error {
+	if err := s.emptyJudge(); err != nil {
+		return Healed.broken("%v", err)
+	}
+
+	for _, b := range s.kept() {
+		err := s.restore(b)
+		if err == nil {
+			continue
+		}
+		if f := findingOf(errors.Join(err, s.observe())); f != nil {
+			return f
+		}
+
+		switch {
+		case b.deleted:
+		case !b.excused:
+			return Kept.broken("backup %s of %s can't be restored: %v", b.ID, b.Task, err)
+		case !b.unlisted && !b.Lost && s.isProtected(b.source.client):
+			return True.broken("backup %s of %s is destroyed, and the grid doesn't say so: %v", b.ID, b.Task, err)
+		case b.unlisted:
+			b.deleted = true
+		}
+	}
+
+	return nil
+}
+
+// judgeSpace waits until no storage has much more data of a client than its backups need.
+func judgeSpace(s *Simulation, _ *rand.Rand) (err error) {
+	const maxDays = 14
+
+	for range maxDays {
+		err = s.checkSpace()
+		if err == nil || findingOf(err) != nil {
+			return err
+		}
+		if err := s.pass(day); err != nil {
+			return err
+		}
+	}
+
+	return Freed.broken("after %d days, %v", maxDays, err)
+}
+
+func (s *Simulation) checkSpace() error {
+	inv, err := s.takeInventory()
+	if err != nil {
+		return err
+	}
+
+	needed, seen := map[string]int{}, map[file]bool{}
+	for _, b := range s.kept() {
+		for _, version := range b.versions {
+			for _, f := range version {
+				if !seen[f] {
+					needed[b.source.client] += f.size
+				}
+				seen[f] = true
+			}
+		}
+	}
+
+	for _, m := range s.machines(world.Storage) {
+		used := map[string]int{}
+		for b, data := range inv.blobs[m.Name] {
+			if strings.HasPrefix(b.Name, "p") {
+				used[inv.clients[b.Namespace]] += len(data)
+			}
+		}
+
+		// kopia leaves a pack alone while more than half of it is needed, and never rewrites a single one.
+		for client, size := range used {
+			if size > 2*needed[client]+300_000 {
+				return fmt.Errorf("%s has %d bytes of %q, whose backups need %d", m.Name, size, client, needed[client])
+			}
+		}
+	}
+
+	return nil
+}

@@ -1,0 +1,134 @@
+package simulation
+
+import (
+	"errors"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"time"
+
+	"bcm/internal/soak/world"
+)
+
+// savedState is what the model knew when the cluster's state was saved.
+type savedState struct {
+	kit     bool // it is a recovery kit, and not a snapshot
+	backups map[*backup]backup
+}
+
+func (s *Simulation) passphrase() string { return filepath.Join(s.world.Root, "password") }
+
+func (s *Simulation) stateFile() string { return filepath.Join(s.world.Root, "state") }
+
+func copyState(s *Simulation, _ *rand.Rand) error {
+	return errors.Join(s.command("operator", "state-copies", "set", "--passphrase-file", s.passphrase()),
+		s.command("operator", "state-copies", "copy"))
+}
+
+// olderState returns an action that saves the state, and the next time goes back to it.
+func olderState(kit bool) action {
+	return func(s *Simulation, _ *rand.Rand) error {
+		if err := s.observe(); err != nil {
+			return err
+		}
+
+		switch {
+		case s.state == nil:
+			return s.saveState(kit)
+		case s.hasFault(func(m *world.Machine) bool { return m.Role == world.Manager }):
+			return errUnhealthy
+		}
+
+		defer s.goBack()
+		if !s.state.kit {
+			return s.command("operator", "snapshot", "restore", s.stateFile())
+		}
+
+		return s.recoverFirstManager("--kit", s.stateFile(), "--passphrase-file", s.passphrase(), "--name", "manager1")
+	}
+}
+
+func (s *Simulation) saveState(kit bool) error {
+	saved := &savedState{kit, map[*backup]backup{}}
+	for _, b := range s.backups {
+		saved.backups[b] = *b
+	}
+
+	args := []string{"operator", "snapshot", "save", s.stateFile()}
+	if kit {
+		args = []string{"operator", "recovery-kit", s.stateFile(), "--passphrase-file", s.passphrase()}
+	}
+
+	if err := errors.Join(os.RemoveAll(s.stateFile()), s.command(args...)); err != nil {
+		return err
+	}
+
+	s.state = saved
+	return nil
+}
+
+// goBack tells the model that the saved state is in effect again.
+func (s *Simulation) goBack() {
+	running := map[*source]bool{}
+	for _, b := range s.backups {
+		running[b.source] = running[b.source] || !b.ended()
+	}
+
+	for _, b := range s.backups {
+		// The end of a backup may have let it expire since the last look.
+		b.excused = b.excused || running[b.source] && !b.protects() && time.Since(b.seenAt) > day
+
+		before, known := s.state.backups[b]
+		switch {
+		case known && !before.ended(): // it may run again
+			before.excused = b.excused || b.deleted
+			*b = before
+		case known && before.protection != b.protection:
+			b.protection = protection{}
+		case (!known || before.unlisted) && b.good():
+			b.unlisted = true
+		}
+	}
+
+	s.state = nil
+	clear(s.passwords)
+}
+
+// loseManagers destroys two managers, and goes on with the first.
+func loseManagers(s *Simulation, _ *rand.Rand) (fault, error) {
+	if len(s.faults) > 0 || s.checkNodes() != nil {
+		return fault{}, errUnhealthy
+	}
+
+	time.Sleep(2 * time.Second) // the newest changes may be lost
+	return fault{}, s.recoverFirstManager()
+}
+
+// recoverFirstManager destroys the other managers, and with arguments also the first. It runs
+// "bcm manager recover" there, and lets empty managers join.
+func (s *Simulation) recoverFirstManager(args ...string) error {
+	managers := s.machines(world.Manager)
+	first := managers[0]
+	clear(s.images)
+
+	var err error
+	for _, m := range managers {
+		m.Kill()
+		if m != first || len(args) > 0 {
+			err = errors.Join(err, world.Erase(m.DataDir))
+		}
+	}
+
+	err = errors.Join(err, first.Configure(""),
+		s.command(append([]string{"manager", "recover", "--yes", "--config", first.Config()}, args...)...))
+	first.Start()
+
+	for _, m := range managers[1:] {
+		err = errors.Join(err, s.replace(m))
+	}
+	if err != nil {
+		return Healed.broken("the recovery of the managers fails: %v", err)
+	}
+
+	return nil
+}

@@ -1,0 +1,76 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"runtime"
+	"slices"
+	"testing"
+	"time"
+
+	"bcm/internal/soak/simulation"
+	"bcm/internal/testenv"
+)
+
+// soak runs the program, and fails the test if it does.
+func soak(t *testing.T, args ...string) {
+	t.Helper()
+	t.Parallel()
+
+	_, err := exec.LookPath("ip")
+	if err != nil || os.Geteuid() != 0 || runtime.GOARCH != "amd64" {
+		t.Skip("needs root, the command ip, and amd64")
+	}
+
+	args = append(args, "-shrink", "0", "-parallel", "1", "-logs", "../../.stamps/soak/"+t.Name())
+	out, err := exec.Command(testenv.SimulationProgram(t, "soak"), args...).CombinedOutput()
+	if t.Logf("%s", out); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestSeeds(t *testing.T) {
+	for _, seed := range testenv.Size([]string{"305", "306"}, []string{"305", "306", "310", "317"}) {
+		t.Run(seed, func(t *testing.T) { soak(t, "-seed", seed, "-rounds", "1") })
+	}
+}
+
+// These steps have found faults.
+func TestFindings(t *testing.T) {
+	testenv.Long(t, "each needs a grid, and the faults have quicker tests of their own")
+
+	for name, steps := range map[string]string{
+		"an emptied placement":   "copies:6279 state-copies:1 heal:0",
+		"damage in an only copy": "blob-changed:2573 days:1 heal:0",
+	} {
+		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
+	}
+}
+
+func TestShrink(t *testing.T) {
+	steps := simulation.Plan(1, 3)
+	needed := []simulation.Step{steps[3], steps[40], steps[41], steps[len(steps)-1]}
+
+	got := shrink(steps, time.Now().Add(time.Hour), func(fewer []simulation.Step) bool {
+		return !slices.ContainsFunc(needed, func(s simulation.Step) bool { return !slices.Contains(fewer, s) })
+	})
+	if !slices.Equal(got, needed) {
+		t.Errorf("got %v, want %v", got, needed)
+	}
+}
+
+func TestPrintedStepsCanBeRepeated(t *testing.T) {
+	for seed := range uint64(50) {
+		want := simulation.Plan(seed, 2)
+		got, err := simulation.ParseSteps(simulation.FormatSteps(want))
+		if err != nil || !slices.Equal(got, want) {
+			t.Fatalf("seed %d: got %v and %v, want %v", seed, got, err, want)
+		}
+	}
+
+	for _, text := range []string{"backup", "backup:x", "dance:1"} {
+		if _, err := simulation.ParseSteps(text); err == nil {
+			t.Errorf("%q: got no error", text)
+		}
+	}
+}
