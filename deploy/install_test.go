@@ -111,14 +111,14 @@ func (m *manual) run(on, commands string) {
 // The manual leads from bare hosts to three managers, two storages and a restored backup. After
 // that, packages are upgraded and removed.
 func TestManual(t *testing.T) {
-	testenv.Long(t, "it builds the package and installs it on 15 hosts")
+	testenv.Long(t, "it builds the package and installs it on 16 hosts")
 
 	page, err := os.ReadFile("../docs/install.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	names := []string{"manager-1", "manager-2", "manager-3", "storage-1", "storage-2"}
+	names := []string{"manager-1", "manager-2", "manager-3", "storage-1", "storage-2", "backup-1"}
 	for i := range clients {
 		names = append(names, fmt.Sprintf("web-%d", i+1))
 	}
@@ -216,6 +216,13 @@ const upgrade = "apt-get install -y --reinstall ./bcm_*.deb"
 
 // An upgrade keeps the configuration, and restarts the manager and then the agent.
 func testUpgrade(t *testing.T, h *host) {
+	h.mustRun(`cat >>/etc/bcm/agent.yaml <<END
+name: backup-2
+roles: [backup-manager]
+join: [$(bcm token create --roles backup-manager --quiet), manager-1:7443]
+END
+systemctl enable --now bcm-agent`)
+
 	before := h.mustRun("cat /run/services/*.pid /etc/bcm/*.yaml")
 	out := h.mustRun(upgrade)
 	manager := strings.Index(out, "restarting bcm-manager")

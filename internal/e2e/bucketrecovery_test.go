@@ -115,7 +115,7 @@ func (s *lostSite) recoverAndRestore(section string) {
 
 	restored := filepath.Join(t.TempDir(), "restored")
 	s.words = []string{"BACKUP", s.known.ID, "SNAPSHOT", s.later.Snapshot, "/srv/restore", restored}
-	output := s.runSection("Restore")
+	output := s.runSection("Restore the data")
 
 	unknown := regexp.MustCompile(`(?m)^` + s.later.Snapshot + ` .*unknown to the cluster`)
 	if !strings.Contains(output, s.known.ID) || !unknown.MatchString(output) {
@@ -136,8 +136,9 @@ func (s *lostSite) recoverAndRestore(section string) {
 func TestRecoveryFromABucketAsInTheManual(t *testing.T) {
 	t.Parallel() // mostly waits
 
-	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "recovery-bucket.md", func(h *manualEnv) {
-		h.runSection("Before anything is lost")
+	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "recovery.md", func(h *manualEnv) {
+		h.runSection("Set the passphrase")
+		h.runSection("Rehearse a recovery")
 	})
 
 	var copies struct {
@@ -155,7 +156,7 @@ func TestRecoveryFromABucketAsInTheManual(t *testing.T) {
 
 	s.loseAllMachines()
 	testInvalidStorageConfigs(t, s)
-	s.recoverAndResume("Recover the manager")
+	s.recoverAndResume("Recover from a bucket")
 }
 
 // The manual's test of the recovery restores backups, and sends no request that changes the bucket.
@@ -163,8 +164,9 @@ func TestRecoveryWithAReadOnlyStorage(t *testing.T) {
 	testenv.Long(t, "each use of the passphrase takes seconds, on purpose")
 	t.Parallel() // mostly waits
 
-	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "recovery-bucket.md", func(h *manualEnv) {
-		h.runSection("Before anything is lost")
+	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "recovery.md", func(h *manualEnv) {
+		h.runSection("Set the passphrase")
+		h.runSection("Rehearse a recovery")
 	})
 	s.loseAllMachines()
 
@@ -172,7 +174,7 @@ func TestRecoveryWithAReadOnlyStorage(t *testing.T) {
 	bcmtest.WriteFile(t, filepath.Join(s.dir, "agent.yaml"), "name: storage-1\nroles: [backup-storage]\n"+
 		proxy.Bucket.YAML("prefix: "+bucketPrefix, "lock: compliance", "read_only: true"))
 
-	s.recoverAndRestore("Recover the manager")
+	s.recoverAndRestore("Recover from a bucket")
 	s.mustRun("repository", "verify", "web-1", "--wait")
 	s.awaitOutput("read_only is set", "bucket show storage-1")
 
@@ -190,14 +192,14 @@ func TestRecoveryFromABucketAndAKitAsInTheManual(t *testing.T) {
 }
 
 func testRecoveryWithAKit(t *testing.T, server *s3server.Server) {
-	s := newLostSite(t, server, "recovery-bucket.md", func(h *manualEnv) {
+	s := newLostSite(t, server, "recovery.md", func(h *manualEnv) {
 		h.mustRun("operator", "recovery-kit", "--passphrase-file", filepath.Join(h.dir, "passphrase"),
 			filepath.Join(h.dir, "bcm.kit"))
 	})
 
 	for range 2 {
 		s.loseAllMachines()
-		s.recoverAndResume("Recover the manager from a recovery kit")
+		s.recoverAndResume("Recover from a recovery kit")
 	}
 }
 

@@ -149,12 +149,12 @@ var blocks = regexp.MustCompile("(?s)```sh\n# (.*?)\n(.*?)```")
 // section returns the code blocks below a heading.
 func (h *manualEnv) section(heading string) (all []codeBlock) {
 	h.t.Helper()
-	_, text, ok := strings.Cut(h.page, "\n## "+heading+"\n")
+	_, text, ok := strings.Cut(h.page, "## "+heading+"\n")
 	if !ok {
 		h.t.Fatalf("the page has no section %q", heading)
 	}
 
-	text, _, _ = strings.Cut(text, "\n## ")
+	text, _, _ = strings.Cut(text, "\n##")
 	for _, m := range blocks.FindAllStringSubmatch(text, -1) {
 		for _, one := range strings.Split("# "+m[1]+"\n"+m[2], "\n# ") { // a block may continue on another host
 			at, commands, _ := strings.Cut(strings.TrimPrefix(one, "# "), "\n")
@@ -306,9 +306,9 @@ func TestRecoveryAsInTheManual(t *testing.T) {
 	h.healthy(2)
 	h.restored(backup, source)
 
-	h.runSection("Before anything is lost")
+	h.runSection("Save a snapshot")
 	h.lose("manager-1", "manager-2")
-	h.runSection("Rebuild a manager")
+	h.runSection("Recover from a snapshot")
 	h.healthy(1)
 	h.restored(backup, source)
 
