@@ -159,7 +159,7 @@ $(LINT):
 
 ## gen: what is generated from the API's description; leaves nothing changed when all is in step
 gen: $(STAMPS)/npm
-	$(GO) test ./api -run Descriptions -update # the comments of JSON fields, for the document
+	$(GO) test ./api/openapi -run Descriptions -update # the comments of JSON fields, for the document
 	$(GO) test ./api -run Document -update # without the command line, which needs the client
 	$(GO) generate ./api/client
 	$(GO) test ./internal/structure -run MapOfPackages -update

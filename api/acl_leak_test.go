@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"encoding/json"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bcm/api/health"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -50,9 +51,9 @@ func textsIn(t *testing.T, body []byte) (texts []string) {
 
 // newACLEnv returns a golden env with alerts. An access list hides the client and
 // everything that belongs to it from eve, who may read and change everything else.
-func newACLEnv(t *testing.T) (w *testEnv, eve string) {
+func newACLEnv(t *testing.T) (w *resttest.Env, eve string) {
 	t.Helper()
-	w = newGoldenEnv(t)
+	w = resttest.Golden(t)
 	w.Must(
 		t,
 		"node:n1",
@@ -81,15 +82,15 @@ func newACLEnv(t *testing.T) (w *testEnv, eve string) {
 			ID:       "u-eve",
 			Name:     "eve",
 			Groups:   []string{"Nearly all"},
-			Password: adminHash(),
+			Password: resttest.AdminHash(),
 		},
 		&command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}},
 	)
 
-	w.want(t, 404, "POST", "/v1/backups", `{"task":"none of files"}`)
+	w.Want(t, 404, "POST", "/v1/backups", `{"task":"none of files"}`)
 	w.Must(
 		t,
-		"node:"+carrierOf(t, w, "v1"),
+		"node:"+resttest.MonitorOf(t, w, "v1"),
 		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "c1"}}},
 		&command.ObserveObjects{
 			Server: "v1",
@@ -114,8 +115,8 @@ func newACLEnv(t *testing.T) (w *testEnv, eve string) {
 		},
 	)
 
-	w.want(t, 202, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`)
-	return w, "Bearer " + w.speaksFor(t, "u-eve")
+	w.Want(t, 202, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`)
+	return w, "Bearer " + w.SpeaksFor(t, "u-eve")
 }
 
 // Responses must not reveal hidden objects, unless the request itself names them. The test
@@ -123,7 +124,7 @@ func newACLEnv(t *testing.T) (w *testEnv, eve string) {
 func TestResponsesOmitHiddenObjects(t *testing.T) {
 	w, eve := newACLEnv(t)
 	asks := slices.DeleteFunc(goldenRequests(), func(q goldenRequest) bool {
-		if q.id == "listAlertTypes" {
+		if q.ID == "listAlertTypes" {
 			return true // its fixed texts contain "files", which is also the name of a hidden task
 		}
 
@@ -139,7 +140,7 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 		goldenRequest{"listTasks", "GET", "/v1/tasks", ""},
 		goldenRequest{"listJobs", "GET", "/v1/jobs", ""},
 		goldenRequest{
-			id:     "previewSchedule",
+			ID:     "previewSchedule",
 			method: "POST",
 			path:   "/v1/schedules/preview",
 			body:   `{"name":"new","cron":"30 2 * * *","zone":"Europe/Berlin"}`,
@@ -148,9 +149,9 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 
 	told := make(map[string]bool) // operations that show the hidden objects to an administrator
 	for _, q := range asks {
-		open := w.ask(t, q.method, q.path, q.body)
-		told[q.id] = told[q.id] || slices.ContainsFunc(textsIn(t, open.Body.Bytes()), hiddenWords.MatchString)
-		rec := w.ask(t, q.method, q.path, q.body, "Authorization", eve)
+		open := w.Ask(t, q.method, q.path, q.body)
+		told[q.ID] = told[q.ID] || slices.ContainsFunc(textsIn(t, open.Body.Bytes()), hiddenWords.MatchString)
+		rec := w.Ask(t, q.method, q.path, q.body, "Authorization", eve)
 		if rec.Code == 403 && hiddenWords.MatchString(q.path+q.body) {
 			continue // the request itself contains the name
 		}
@@ -184,14 +185,14 @@ func TestHiddenServerObjects(t *testing.T) {
 		"tasks":   fsm.RemoteObjectID("v1", fsm.ServerTask, "files"),
 		"backups": fsm.RemoteObjectID("v1", fsm.ServerResult, "SF1"),
 	} {
-		w.want(t, 200, "GET", "/v1/"+path+"/"+id, "")
-		w.want(t, 403, "GET", "/v1/"+path+"/"+id, "", "Authorization", eve)
+		w.Want(t, 200, "GET", "/v1/"+path+"/"+id, "")
+		w.Want(t, 403, "GET", "/v1/"+path+"/"+id, "", "Authorization", eve)
 	}
 
-	w.want(t, 403, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`, "Authorization", eve)
+	w.Want(t, 403, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`, "Authorization", eve)
 	late := "/v1/schedules/" + fsm.RemoteObjectID("v1", fsm.ServerSchedule, "LATE")
-	all, hers := w.want(t, 200, "GET", late, "")["tasks"],
-		w.want(t, 200, "GET", late, "", "Authorization", eve)["tasks"]
+	all, hers := w.Want(t, 200, "GET", late, "")["tasks"],
+		w.Want(t, 200, "GET", late, "", "Authorization", eve)["tasks"]
 	if all != 1.0 || hers != 0.0 {
 		t.Errorf("%v tasks, want 1; eve sees %v, want 0", all, hers)
 	}
@@ -212,8 +213,8 @@ func TestStatsOmitHiddenObjects(t *testing.T) {
 	)
 
 	var all, hers health.GridStats
-	for token, to := range map[string]*health.GridStats{"Bearer " + w.token: &all, eve: &hers} {
-		err := json.Unmarshal(w.ask(t, "GET", "/v1/stats", "", "Authorization", token).Body.Bytes(), to)
+	for token, to := range map[string]*health.GridStats{"Bearer " + w.Token: &all, eve: &hers} {
+		err := json.Unmarshal(w.Ask(t, "GET", "/v1/stats", "", "Authorization", token).Body.Bytes(), to)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -233,7 +234,7 @@ func TestStatsOmitHiddenObjects(t *testing.T) {
 		t.Errorf("stats for eve count hidden objects: %+v", hers)
 	}
 
-	if total := w.want(t, 200, "GET", "/v1/tasks", "", "Authorization", eve)["total"]; total != float64(hers.Tasks) {
+	if total := w.Want(t, 200, "GET", "/v1/tasks", "", "Authorization", eve)["total"]; total != float64(hers.Tasks) {
 		t.Errorf("%v tasks are listed, but %d are counted", total, hers.Tasks)
 	}
 }
@@ -243,9 +244,9 @@ func TestStatsOmitHiddenObjects(t *testing.T) {
 func TestStreamOmitsHiddenObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, eve := newACLEnv(t)
-		w.backup(t, "b7", "t1")
-		l := w.listen(t, "?topics=backups,events,approvals,repositories,assignments", "Authorization", eve)
-		admin := w.listen(t, "?topics=backups")
+		w.StartBackup(t, "b7", "t1")
+		l := w.Listen(t, "?topics=backups,events,approvals,repositories,assignments", "Authorization", eve)
+		admin := w.Listen(t, "?topics=backups")
 		time.Sleep(time.Second)
 
 		w.SetProgress([]fsm.Progress{{
@@ -277,24 +278,24 @@ func TestStreamOmitsHiddenObjects(t *testing.T) {
 		)
 
 		time.Sleep(time.Second)
-		l.close()
-		admin.close()
-		<-l.done
-		<-admin.done
+		l.Close()
+		admin.Close()
+		<-l.Done
+		<-admin.Done
 		synctest.Wait()
-		close(l.events)
+		close(l.Events)
 
-		for e := range l.events {
-			text, _ := json.Marshal(e.data)
-			if e.name != "ready" && e.name != "" {
-				t.Errorf("event %s reveals %s", e.name, text)
+		for e := range l.Events {
+			text, _ := json.Marshal(e.Data)
+			if e.Name != "ready" && e.Name != "" {
+				t.Errorf("event %s reveals %s", e.Name, text)
 			}
 		}
 
-		close(admin.events)
+		close(admin.Events)
 		progress := 0
-		for e := range admin.events {
-			if e.name == "progress" || e.name == "backups" {
+		for e := range admin.Events {
+			if e.Name == "progress" || e.Name == "backups" {
 				progress++
 			}
 		}

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 
 	"bcm/api/problem"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 )
 
@@ -238,12 +239,12 @@ func badSyncs() []badRequest {
 
 // Invalid input returns an error that says what is wrong, and changes nothing.
 func TestBadInput(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	for _, b := range slices.Concat(badQueries(), badBodies(), badSyncs()) {
 		t.Run(b.name, func(t *testing.T) {
-			before := rowsOf(w.State.Now())
-			rec := w.ask(t, b.method, b.path, b.body)
-			p := problemIn(t, rec)
+			before := resttest.CountRows(w.State.Now())
+			rec := w.Ask(t, b.method, b.path, b.body)
+			p := resttest.ProblemIn(t, rec)
 			if rec.Code != b.status || p.Code != b.code {
 				t.Fatalf("%d %s, want %d %s: %s", rec.Code, p.Code, b.status, b.code, p.Detail)
 			}
@@ -252,10 +253,10 @@ func TestBadInput(t *testing.T) {
 			}
 
 			names := fieldsOf(p)
-			if b.field != "" && !has(names, b.field) {
+			if b.field != "" && !slices.Contains(names, b.field) {
 				t.Errorf("the errors name the fields %v, want %s", names, b.field)
 			}
-			if after := rowsOf(w.State.Now()); after != before {
+			if after := resttest.CountRows(w.State.Now()); after != before {
 				t.Errorf("the state changed from %v to %v", before, after)
 			}
 		})
@@ -270,26 +271,9 @@ func fieldsOf(p problem.Problem) []string {
 	return names
 }
 
-// counts holds the numbers of rows that users create. Audit events are left out, because
-// refused requests may be audited.
-type counts struct {
-	users, groups, nodes, clients, tasks, schedules, backups, jobs, tokens, repositories int
-	changed                                                                              uint64
-}
-
-func rowsOf(v *fsm.View) counts {
-	changed := max(v.Users.LastIndex(), v.Groups.LastIndex(), v.Nodes.LastIndex(),
-		v.Clients.LastIndex(), v.Tasks.LastIndex(),
-		v.Schedules.LastIndex(), v.Backups.LastIndex(), v.Jobs.LastIndex(), v.Tokens.LastIndex(),
-		v.Repositories.LastIndex())
-
-	return counts{v.Users.Len(), v.Groups.Len(), v.Nodes.Len(), v.Clients.Len(), v.Tasks.Len(), v.Schedules.Len(),
-		v.Backups.Len(), v.Jobs.Len(), v.Tokens.Len(), v.Repositories.Len(), changed}
-}
-
 // Error messages never repeat input, because users may type a secret into the wrong field.
 func TestErrorsDoNotRepeatInput(t *testing.T) {
-	w := newTestEnv(t)
+	w := resttest.New(t)
 	const canary = "canary-4711"
 	for _, body := range []string{
 		`{"name":"x","password":{"v":"` + canary + `"}}`,
@@ -298,17 +282,17 @@ func TestErrorsDoNotRepeatInput(t *testing.T) {
 		`["` + canary + `"]`,
 		`"` + canary + `"`,
 	} {
-		if rec := w.ask(t, "POST", "/v1/users", body); strings.Contains(rec.Body.String(), canary) {
+		if rec := w.Ask(t, "POST", "/v1/users", body); strings.Contains(rec.Body.String(), canary) {
 			t.Errorf("the error for %s repeats the input: %s", body, rec.Body)
 		}
 	}
 }
 
 func TestContentType(t *testing.T) {
-	w := newTestEnv(t)
+	w := resttest.New(t)
 	for kind, status := range map[string]int{"text/plain": 415, "application/x-www-form-urlencoded": 415, ";": 415,
 		"application/json; charset=utf-8": 201, "Application/JSON": 201, "": 201} {
-		rec := w.ask(t, "POST", "/v1/clients",
+		rec := w.Ask(t, "POST", "/v1/clients",
 			`{"name":"c`+strings.Trim(strings.ReplaceAll(kind, "/", "-"), ";")+`"}`, "Content-Type", kind)
 		if rec.Code != status {
 			t.Errorf("Content-Type %q: status %d, want %d: %s", kind, rec.Code, status, rec.Body)
@@ -333,7 +317,7 @@ func FuzzBody(f *testing.F) {
 
 	paths := []string{"/v1/tasks", "/v1/groups", "/v1/schedules", "/v1/clients", "/v1/backups", "/v1/join-tokens",
 		"/v1/backups/b1/restore", "/v1/join"}
-	w := newPopulatedEnv(f)
+	w := resttest.Populated(f)
 	var begun bytes.Buffer
 	if err := w.State.Now().WriteSnapshot(&begun); err != nil {
 		f.Fatal(err)
@@ -345,7 +329,7 @@ func FuzzBody(f *testing.F) {
 		}
 
 		for _, path := range paths {
-			rec := w.ask(t, "POST", path, string(body))
+			rec := w.Ask(t, "POST", path, string(body))
 			if rec.Code >= 500 {
 				t.Errorf("POST %s %q: %d %s", path, body, rec.Code, rec.Body)
 			}

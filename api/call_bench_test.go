@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"io"
@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -14,7 +15,7 @@ import (
 // BenchmarkCall measures the CPU cost of a request inside the API, without network and other
 // managers.
 func BenchmarkCall(b *testing.B) {
-	w := newTestEnv(b)
+	w := resttest.New(b)
 	w.Must(b, "user:admin", &command.CreateClient{
 		ID:         "c1",
 		Name:       "load",
@@ -27,12 +28,12 @@ func BenchmarkCall(b *testing.B) {
 	} {
 		b.Run(of.name, func(b *testing.B) {
 			b.ReportAllocs()
-			handler := w.api.Handler()
+			handler := w.API.Handler()
 			for b.Loop() {
 				r := httptest.NewRequest(of.method, of.path, nil)
 				r.Body = io.NopCloser(strings.NewReader(of.body))
 				r.ContentLength = int64(len(of.body))
-				r.Header.Set("Authorization", "Bearer "+w.token)
+				r.Header.Set("Authorization", "Bearer "+w.Token)
 
 				if of.body != "" {
 					r.Header.Set("Content-Type", "application/json")

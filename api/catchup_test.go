@@ -1,10 +1,11 @@
-package api
+package api_test
 
 import (
 	"context"
 	"testing"
 
 	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/pki"
@@ -12,7 +13,7 @@ import (
 
 // laggingFollower is a manager whose own state is behind the leader's.
 type laggingFollower struct {
-	*soloCluster
+	*resttest.SoloCluster
 	local    *fsm.View
 	isolated bool // it can't reach the leader
 }
@@ -25,15 +26,15 @@ func (f laggingFollower) View(ctx context.Context, fresh fsm.Freshness) (*fsm.Vi
 		return nil, fsm.Errorf(fsm.Unavailable, "there is no leader")
 	}
 
-	return f.soloCluster.View(ctx, fresh)
+	return f.SoloCluster.View(ctx, fresh)
 }
 
 // fallBehind turns the manager into a follower that has only the local state and no leader.
-func (w *testEnv) fallBehind(t *testing.T, local *fsm.View) *laggingFollower {
+func fallBehind(t *testing.T, w *resttest.Env, local *fsm.View) *laggingFollower {
 	t.Helper()
 
-	follower := &laggingFollower{soloCluster: w.soloCluster, local: local, isolated: true}
-	w.rebuild(t, rest.Config{Cluster: follower, Key: w.key, Now: w.Clock})
+	follower := &laggingFollower{SoloCluster: w.SoloCluster, local: local, isolated: true}
+	w.Rebuild(t, rest.Config{Cluster: follower, Key: w.Key, Now: w.Clock})
 
 	return follower
 }
@@ -51,15 +52,15 @@ func TestChangeAtLaggingFollower(t *testing.T) {
 		{"read", "GET", "/v1/users/eve", "", 404, 404},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := newTestEnv(t)
+			w := resttest.New(t)
 			before := w.State.Now()
-			w.want(t, 201, "POST", "/v1/users", `{"name":"eve","password":"correct horse battery"}`)
-			follower := w.fallBehind(t, before)
+			w.Want(t, 201, "POST", "/v1/users", `{"name":"eve","password":"correct horse battery"}`)
+			follower := fallBehind(t, w, before)
 
-			w.want(t, c.wantIsolated, c.method, c.path, c.body)
+			w.Want(t, c.wantIsolated, c.method, c.path, c.body)
 
 			follower.isolated = false
-			w.want(t, c.want, c.method, c.path, c.body)
+			w.Want(t, c.want, c.method, c.path, c.body)
 		})
 	}
 }
@@ -67,52 +68,52 @@ func TestChangeAtLaggingFollower(t *testing.T) {
 func TestExtendToNewStorageAtLaggingFollower(t *testing.T) {
 	const extend, body = "/v1/repositories/c1/extend", `{"storage":"storage-9"}`
 
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.updateBackupManagers(t)
+	w.UpdateBackupManagers(t)
 
 	before := w.State.Now()
 	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
-	follower := w.fallBehind(t, before)
+	follower := fallBehind(t, w, before)
 
-	w.want(t, 503, "POST", extend, body)
+	w.Want(t, 503, "POST", extend, body)
 
 	follower.isolated = false
-	w.want(t, 200, "POST", extend, body)
+	w.Want(t, 200, "POST", extend, body)
 }
 
 // A node tries again after 429 and 503, but gives up after 401.
 func TestJoinAtLaggingFollower(t *testing.T) {
-	w := newTestEnv(t)
+	w := resttest.New(t)
 	before := w.State.Now()
-	valid := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n8", fsm.RoleStorage)
+	valid := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["backup-storage"]`), "n8", fsm.RoleStorage)
 
 	token, err := pki.ParseToken(valid.Token)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	unknown := newNewcomer(t, pki.NewToken(false, token.Pin).String(), "n9", fsm.RoleStorage)
-	follower := w.fallBehind(t, before)
+	unknown := resttest.NewNewcomer(t, pki.NewToken(false, token.Pin).String(), "n9", fsm.RoleStorage)
+	follower := fallBehind(t, w, before)
 
-	w.want(t, 503, "POST", "/v1/join", valid.body(t), "Authorization", "")
-	w.want(t, 503, "POST", "/v1/join", unknown.body(t), "Authorization", "")
+	w.Want(t, 503, "POST", "/v1/join", valid.Body(t), "Authorization", "")
+	w.Want(t, 503, "POST", "/v1/join", unknown.Body(t), "Authorization", "")
 
 	follower.isolated = false
-	w.want(t, 200, "POST", "/v1/join", valid.body(t), "Authorization", "")
-	w.want(t, 401, "POST", "/v1/join", unknown.body(t), "Authorization", "")
+	w.Want(t, 200, "POST", "/v1/join", valid.Body(t), "Authorization", "")
+	w.Want(t, 401, "POST", "/v1/join", unknown.Body(t), "Authorization", "")
 }
 
 func TestManyJoinsAtLaggingFollower(t *testing.T) {
-	w := newTestEnv(t)
+	w := resttest.New(t)
 	before := w.State.Now()
-	node := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
-	w.fallBehind(t, before)
+	node := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
+	fallBehind(t, w, before)
 
 	statuses := map[int]int{}
 	for range 50 {
-		statuses[w.ask(t, "POST", "/v1/join", node.body(t), "Authorization", "").Code]++
+		statuses[w.Ask(t, "POST", "/v1/join", node.Body(t), "Authorization", "").Code]++
 	}
 
 	if statuses[429] == 0 || statuses[429]+statuses[503] != 50 {

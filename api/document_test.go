@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bytes"
@@ -11,7 +11,9 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"bcm/api"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 )
 
 var update = flag.Bool("update", false, "write what the tests compare with")
@@ -19,7 +21,7 @@ var update = flag.Bool("update", false, "write what the tests compare with")
 // The committed OpenAPI document is the one that this program serves.
 func TestDocumentIsUpToDate(t *testing.T) {
 	const path = "client/openapi.json"
-	doc, err := Document()
+	doc, err := api.Document()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,8 +43,8 @@ func TestDocumentIsUpToDate(t *testing.T) {
 
 // The response of each operation has a status, media type and schema that the document allows.
 func TestResponsesMatchDocument(t *testing.T) {
-	w := newGoldenEnv(t)
-	data, err := w.api.Document.JSON()
+	w := resttest.Golden(t)
+	data, err := w.API.Document.JSON()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,27 +60,27 @@ func TestResponsesMatchDocument(t *testing.T) {
 	archive := goldenRequest{"getArchive", "GET", "/v1/backups/b1/files/archive?format=zip", ""}
 	for _, q := range append(goldenRequests(), archive, goldenRequest{"openapi", "GET", "/openapi.json", ""}) {
 		var headers []string
-		if q.id == "restoreSnapshot" {
+		if q.ID == "restoreSnapshot" {
 			headers = []string{"Content-Type", rest.BinaryType}
 		}
-		mismatch := documentMismatch(t, schemas, doc, w.routeOf(q.id), w.ask(t, q.method, q.path, q.body, headers...))
+		mismatch := documentMismatch(t, schemas, doc, routeOf(w, q.ID), w.Ask(t, q.method, q.path, q.body, headers...))
 		if mismatch != "" {
-			t.Errorf("%s: %s", q.id, mismatch)
+			t.Errorf("%s: %s", q.ID, mismatch)
 		}
 	}
 }
 
 // Every parameter that the document marks as required is required.
 func TestRequiredParameters(t *testing.T) {
-	w := newGoldenEnv(t)
+	w := resttest.Golden(t)
 	checked := 0
-	for _, r := range w.api.Routes {
+	for _, r := range w.API.Routes {
 		if r.RequiredParam == "" {
 			continue
 		}
 
 		checked++
-		p := problemIn(t, w.ask(t, r.Method, strings.Replace(r.Path, "{client}", "c1", 1), ""))
+		p := resttest.ProblemIn(t, w.Ask(t, r.Method, strings.Replace(r.Path, "{client}", "c1", 1), ""))
 		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != r.RequiredParam {
 			t.Errorf("%s without %s: %+v", r.ID, r.RequiredParam, p)
 		}
@@ -97,8 +99,8 @@ func parseJSON(t *testing.T, data []byte) any {
 	return v
 }
 
-func (w *testEnv) routeOf(id string) rest.Route {
-	for _, r := range w.api.Routes {
+func routeOf(w *resttest.Env, id string) rest.Route {
+	for _, r := range w.API.Routes {
 		if r.ID == id {
 			return r
 		}

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"crypto/tls"
@@ -11,6 +11,7 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 )
 
 // late is a request body that records whether it was read before the response was sent.
@@ -32,12 +33,12 @@ func (b *late) Read(p []byte) (int, error) {
 // rest of the body, and may finish sending. Without this, curl would miss the response with
 // HTTP/2, and when the connection closes after the response.
 func TestEarlyResponsesAreDelivered(t *testing.T) {
-	w, _ := newSesamEnv(t, func(http.ResponseWriter, *http.Request) {
+	w, _ := resttest.WithServer(t, func(http.ResponseWriter, *http.Request) {
 		t.Error("a follower sent a request to the server")
 	})
-	w.status.IsLeader = false
+	w.ClusterStatus.IsLeader = false
 
-	w.status.LeaderAPI = "leader:7443"
+	w.ClusterStatus.LeaderAPI = "leader:7443"
 	for path, status := range map[string]int{
 		"/v1/nodes/sesam-1/proxy/x": 307,
 		"/sesam/sesam-1/x":          307,
@@ -49,8 +50,8 @@ func TestEarlyResponsesAreDelivered(t *testing.T) {
 			body := &late{Reader: io.LimitReader(new(apitest.Pattern), size), answer: rec}
 			r := httptest.NewRequestWithContext(t.Context(), "POST", path, body)
 			r.ProtoMajor, r.Close = major, major == 1
-			r.Header.Set("Authorization", "Bearer "+w.token)
-			w.api.Handler().ServeHTTP(&apitest.Recorder{ResponseRecorder: rec}, r)
+			r.Header.Set("Authorization", "Bearer "+w.Token)
+			w.API.Handler().ServeHTTP(&apitest.Recorder{ResponseRecorder: rec}, r)
 
 			if rec.Code != status || body.early || int64(body.n) != size {
 				t.Errorf("HTTP/%d %s: status %d, %d of %d bytes were read, before the response: %v",
@@ -63,8 +64,10 @@ func TestEarlyResponsesAreDelivered(t *testing.T) {
 func TestUnfinishedRequestTimesOut(t *testing.T) {
 	t.Parallel()
 
-	w, _ := newSesamEnv(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(http.StatusUnauthorized) })
-	front, client := w.front(t)
+	w, _ := resttest.WithServer(t, func(rw http.ResponseWriter, _ *http.Request) {
+		rw.WriteHeader(http.StatusUnauthorized)
+	})
+	front, client := w.ServeHTTPS(t)
 	conn, err := tls.Dial("tcp", front.Listener.Addr().String(), client.Transport.(*http.Transport).TLSClientConfig)
 	if err != nil {
 		t.Fatal(err)

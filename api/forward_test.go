@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"fmt"
@@ -8,13 +8,14 @@ import (
 
 	"bcm/api/proxy"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/internal/testenv"
 )
 
 // A follower redirects requests for servers to the leader, and forwards those of the console.
 func TestFollowersSendRequestsToTheLeader(t *testing.T) {
-	w, _ := newSesamEnv(t, func(http.ResponseWriter, *http.Request) {
+	w, _ := resttest.WithServer(t, func(http.ResponseWriter, *http.Request) {
 		t.Error("a follower sent a request to the server")
 	})
 	var got *http.Request
@@ -29,12 +30,12 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	leader.StartTLS()
 	defer leader.Close()
 
-	w.status.IsLeader = false
-	w.status.Leader = "m2"
-	w.status.LeaderName = "manager-2"
-	w.status.LeaderAPI = leader.Listener.Addr().String()
+	w.ClusterStatus.IsLeader = false
+	w.ClusterStatus.Leader = "m2"
+	w.ClusterStatus.LeaderName = "manager-2"
+	w.ClusterStatus.LeaderAPI = leader.Listener.Addr().String()
 
-	w.api.Managers = func(id string) http.RoundTripper {
+	w.API.Managers = func(id string) http.RoundTripper {
 		if id != "m2" {
 			t.Errorf("the request was forwarded to %s, want m2", id)
 		}
@@ -42,20 +43,20 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	}
 
 	for _, path := range []string{"/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d&e", "/sesam/sesam-1/sep/a%2Fb?c=d&e"} {
-		rec := w.ask(t, "POST", path, "body")
+		rec := w.Ask(t, "POST", path, "body")
 		to := rec.Header().Get("Location")
-		if rec.Code != 307 || to != "https://"+w.status.LeaderAPI+path {
+		if rec.Code != 307 || to != "https://"+w.ClusterStatus.LeaderAPI+path {
 			t.Errorf("%s: status %d, redirected to %s", path, rec.Code, to)
 		}
 	}
 
-	cookie := rest.CookieName + "=" + w.login(t, "admin", adminPassword)
-	rec := w.ask(t, "POST", "https://grid/v1/nodes/sesam-1/proxy/x?y", "body", "Authorization", "", "Cookie", cookie)
+	cookie := rest.CookieName + "=" + w.Login(t, "admin", resttest.AdminPassword)
+	rec := w.Ask(t, "POST", "https://grid/v1/nodes/sesam-1/proxy/x?y", "body", "Authorization", "", "Cookie", cookie)
 	if rec.Code != 422 || got != nil {
 		t.Errorf("request with a host in its target: %d", rec.Code)
 	}
 
-	rec = w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e", "body", "Authorization", "", "Cookie", cookie)
+	rec = w.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e", "body", "Authorization", "", "Cookie", cookie)
 	if rec.Code != 200 ||
 		rec.Body.String() != "from the leader" ||
 		fmt.Sprint(rec.Header()[rest.ServedByHeader]) != "[manager-2]" {
@@ -69,25 +70,25 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 		t.Errorf("the leader gets a request for %s of host %s: %v", got.RequestURI, got.Host, got.Header)
 	}
 
-	p := problemIn(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",
+	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",
 		cookie, proxy.ForwardedHeader, "manager-3"))
 	if p.Status != 503 {
 		t.Errorf("forwarded twice: %+v", p)
 	}
 
-	rec = w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", rest.CookieName+"=wrong")
+	rec = w.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", rest.CookieName+"=wrong")
 	if rec.Code != 401 {
 		t.Errorf("without a session: %d", rec.Code)
 	}
 
 	leader.Close()
-	p = problemIn(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie))
+	p = resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie))
 	if p.Code != fsm.Unavailable {
 		t.Errorf("the leader is down: %+v", p)
 	}
 
-	w.status.LeaderAPI = ""
-	if p := problemIn(t, w.ask(t, "GET", "/sesam/sesam-1/x", "")); p.Status != 503 {
+	w.ClusterStatus.LeaderAPI = ""
+	if p := resttest.ProblemIn(t, w.Ask(t, "GET", "/sesam/sesam-1/x", "")); p.Status != 503 {
 		t.Errorf("without a leader: %+v", p)
 	}
 }

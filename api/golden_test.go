@@ -1,8 +1,7 @@
-package api
+package api_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http/httptest"
@@ -14,17 +13,12 @@ import (
 	"testing"
 
 	"bcm/api/rest"
-	"bcm/fsm"
-	"bcm/fsm/command"
-	"bcm/fsm/machine"
-	"bcm/fsm/table"
-	"bcm/internal/notify"
-	"bcm/pki"
+	"bcm/api/resttest"
 )
 
 // goldenRequest is a request whose response is compared with a golden file.
 type goldenRequest struct {
-	id           string // operation id
+	ID           string // operation id
 	method, path string
 	body         string
 }
@@ -37,11 +31,11 @@ func goldenRequests() []goldenRequest {
 
 func peopleRequests() []goldenRequest {
 	return []goldenRequest{
-		{"login", "POST", "/v1/login", `{"name":"admin","password":"` + adminPassword + `"}`},
+		{"login", "POST", "/v1/login", `{"name":"admin","password":"` + resttest.AdminPassword + `"}`},
 		{"getMe", "GET", "/v1/me", ""},
 		{"listUsers", "GET", "/v1/users", ""},
 		{
-			id:     "createUser",
+			ID:     "createUser",
 			method: "POST",
 			path:   "/v1/users",
 			body:   `{"name":"eve","full_name":"Eve","password":"correct horse battery","groups":["Helpdesk"]}`,
@@ -50,21 +44,21 @@ func peopleRequests() []goldenRequest {
 		{"updateUser", "PATCH", "/v1/users/bob", `{"enabled":true,"groups":["Operators","Auditors"]}`},
 		{"removeUser", "DELETE", "/v1/users/eve", ""},
 		{
-			id:     "changePassword",
+			ID:     "changePassword",
 			method: "POST",
 			path:   "/v1/me/password",
-			body:   `{"old_password":"` + adminPassword + `","new_password":"correct horse battery"}`,
+			body:   `{"old_password":"` + resttest.AdminPassword + `","new_password":"correct horse battery"}`,
 		},
 		{"listGroups", "GET", "/v1/groups?predefined=false", ""},
 		{
-			id:     "createGroup",
+			ID:     "createGroup",
 			method: "POST",
 			path:   "/v1/groups",
 			body:   `{"name":"Night shift","rights":["backups:read","backups:run"],"rank":20}`,
 		},
 		{"getGroup", "GET", "/v1/groups/Helpdesk", ""},
 		{
-			id:     "updateGroup",
+			ID:     "updateGroup",
 			method: "PATCH",
 			path:   "/v1/groups/Night%20shift",
 			body:   `{"description":"They keep it going","external":["CN=Night,DC=x"]}`,
@@ -75,7 +69,7 @@ func peopleRequests() []goldenRequest {
 		{"removeACL", "DELETE", "/v1/acls/clients/c1", ""},
 		{"removeGroup", "DELETE", "/v1/groups/Night%20shift", ""},
 		{
-			id:     "createJoinToken",
+			ID:     "createJoinToken",
 			method: "POST",
 			path:   "/v1/join-tokens",
 			body:   `{"roles":["backup-storage"],"ttl":"30m","uses":3,"name":"rack 7"}`,
@@ -104,7 +98,7 @@ func gridRequests() []goldenRequest {
 		{"removeNode", "DELETE", "/v1/nodes/n3?force", ""},
 		{"listClients", "GET", "/v1/clients", ""},
 		{
-			id:     "createClient",
+			ID:     "createClient",
 			method: "POST",
 			path:   "/v1/clients",
 			body: `{"name":"c2","address":"","labels":{"os":"linux"},"quota":1000000,"copies":2,` +
@@ -114,14 +108,14 @@ func gridRequests() []goldenRequest {
 		{"updateClient", "PATCH", "/v1/clients/c2", `{"name":"c3","copies":3,"placement":{"spread":"label:rack"}}`},
 		{"removeClient", "DELETE", "/v1/clients/c3", ""},
 		{
-			id:     "enrollClient",
+			ID:     "enrollClient",
 			method: "POST",
 			path:   "/v1/clients/web-1/enroll",
 			body:   `{"ttl":"2h","copies":2,"task":{"paths":["/srv"],"schedule":"nightly"}}`,
 		},
 		{"listTasks", "GET", "/v1/tasks?client=c1", ""},
 		{
-			id:     "createTask",
+			ID:     "createTask",
 			method: "POST",
 			path:   "/v1/tasks",
 			body: `{"name":"dump","client":"c1","source":{"command":["pg_dump","db"],` +
@@ -137,7 +131,7 @@ func gridRequests() []goldenRequest {
 		{"updateSchedule", "PATCH", "/v1/schedules/hourly", `{"cron":"15 * * * *","zone":"Asia/Tokyo"}`},
 		{"nextSlots", "GET", "/v1/schedules/nightly/next?count=2", ""},
 		{
-			id:     "previewSchedule",
+			ID:     "previewSchedule",
 			method: "POST",
 			path:   "/v1/schedules/preview?count=3",
 			body: `{"name":"","calendar":[{"weekdays":["sun"],"nth":1,"at":["02:30"]}],` +
@@ -153,7 +147,7 @@ func gridRequests() []goldenRequest {
 		{"listSnapshots", "GET", "/v1/repositories/c1/snapshots?as_of=2026-02-01T12:00:00Z", ""},
 		{"listSnapshotFiles", "GET", "/v1/repositories/c1/snapshots/snap-1/files", ""},
 		{
-			id:     "restoreRepository",
+			ID:     "restoreRepository",
 			method: "POST",
 			path:   "/v1/repositories/c1/restore",
 			body:   `{"snapshot":"snap-0","as_of":"2026-02-01T12:00:00Z","node":"backup-1","target":"/srv/restore"}`,
@@ -166,12 +160,12 @@ func gridRequests() []goldenRequest {
 func serverRequests() []goldenRequest {
 	return []goldenRequest{
 		{
-			id:     "addNode",
+			ID:     "addNode",
 			method: "POST",
 			path:   "/v1/nodes",
 			body: `{"name":"sesam-2","roles":["sesam-server"],"address":"https://sesam-2:11401",` +
 				`"user":"bcm","password":"s3cret","fingerprint":"` +
-				aFingerprint + `"}`,
+				resttest.Fingerprint + `"}`,
 		},
 		{"probeServer", "POST", "/v1/nodes/probe", `{"address":"https://sesam-2:11401"}`},
 		{"listNodeObjects", "GET", "/v1/nodes/sesam-1/objects?kind=user", ""},
@@ -180,14 +174,14 @@ func serverRequests() []goldenRequest {
 		{"listConflicts", "GET", "/v1/sync/conflicts", ""},
 		{"resolveConflict", "POST", "/v1/sync/conflicts/resolve", `{"kind":"user","name":"ada","take":"cluster"}`},
 		{
-			id:     "setMailServer",
+			ID:     "setMailServer",
 			method: "PUT",
 			path:   "/v1/mail-server?untested=true",
 			body:   `{"address":"mail:587","from":"bcm@example.org","user":"bcm","password":"s3cret"}`,
 		},
 		{"getMailServer", "GET", "/v1/mail-server", ""},
 		{
-			id:     "createReceiver",
+			ID:     "createReceiver",
 			method: "POST",
 			path:   "/v1/receivers",
 			body: `{"name":"ops","type":"email","to":["ops@example.org"],"hours":"08:00-18:00",` +
@@ -203,7 +197,7 @@ func serverRequests() []goldenRequest {
 		{"silenceAlert", "PUT", "/v1/alerts/single_manager:cluster:grid/silence", `{"reason":"a test grid"}`},
 		{"endSilence", "DELETE", "/v1/alerts/single_manager:cluster:grid/silence", ""},
 		{
-			id:     "createCredential",
+			ID:     "createCredential",
 			method: "POST",
 			path:   "/v1/credentials",
 			body: `{"name":"ldap","type":"LDAP","url":"ldaps://ldap:636","user_base":"ou=people,` +
@@ -212,7 +206,7 @@ func serverRequests() []goldenRequest {
 		{"listCredentials", "GET", "/v1/credentials?type=LDAP", ""},
 		{"getCredential", "GET", "/v1/credentials/ldap", ""},
 		{
-			id:     "updateCredential",
+			ID:     "updateCredential",
 			method: "PATCH",
 			path:   "/v1/credentials/ldap",
 			body:   `{"type":"AD","domain":"x.org","secret":"other","servers":["*"]}`,
@@ -236,7 +230,7 @@ func backupRequests() []goldenRequest {
 		{"findFilesAnywhere", "GET", "/v1/files?name=txt&limit=2", ""},
 		{"getFileHistory", "GET", "/v1/clients/c1/history?path=/a.txt", ""},
 		{
-			id:     "restoreBackup",
+			ID:     "restoreBackup",
 			method: "POST",
 			path:   "/v1/backups/b1/restore",
 			body:   `{"path":"/","node":"backup-1","target":"/srv/restore","overwrite":"never"}`,
@@ -263,7 +257,7 @@ func backupRequests() []goldenRequest {
 		{"denyApproval", "POST", "/v1/approvals/a2/deny", ""},
 		{"acceptBackup", "POST", "/v1/backups/b1/accept", ""},
 		{
-			id:     "protectBackup",
+			ID:     "protectBackup",
 			method: "PATCH",
 			path:   "/v1/backups/b1",
 			body:   `{"pinned":true,"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`,
@@ -295,7 +289,7 @@ func watchRequests() []goldenRequest {
 		{"livez", "GET", "/livez", ""},
 		{"readyz", "GET", "/readyz?verbose", ""},
 		{
-			id:     "assignServer",
+			ID:     "assignServer",
 			method: "PUT",
 			path:   "/v1/assignments/c1",
 			body:   `{"server":"sesam-1"}`,
@@ -327,7 +321,7 @@ func elsewhereTested() []string {
 // TestGolden compares the response of each operation with its golden file, so that changes of
 // the public API are noticed.
 func TestGolden(t *testing.T) {
-	w := newGoldenEnv(t)
+	w := resttest.Golden(t)
 	covered := make(map[string]bool)
 	n := newNamer()
 
@@ -336,14 +330,14 @@ func TestGolden(t *testing.T) {
 	}
 
 	for _, q := range goldenRequests() {
-		covered[q.id] = true
+		covered[q.ID] = true
 		var headers []string
-		if q.id == "restoreSnapshot" {
+		if q.ID == "restoreSnapshot" {
 			headers = []string{"Content-Type", rest.BinaryType}
 		}
 
-		got := n.settle(transcript(q, w.ask(t, q.method, q.path, q.body, headers...)))
-		path := filepath.Join("testdata", "golden", q.id+".txt")
+		got := n.settle(transcript(q, w.Ask(t, q.method, q.path, q.body, headers...)))
+		path := filepath.Join("testdata", "golden", q.ID+".txt")
 		if *update {
 			if err := os.WriteFile(path, got, 0o644); err != nil {
 				t.Fatal(err)
@@ -357,85 +351,15 @@ func TestGolden(t *testing.T) {
 			t.Errorf(
 				"%s: the response differs from the golden file (to update it: "+
 					"go test ./api -update)\n--- want\n%s--- got\n%s",
-				q.id, want, got)
+				q.ID, want, got)
 		}
 	}
 
-	for _, r := range w.api.Routes {
+	for _, r := range w.API.Routes {
 		if !covered[r.ID] {
 			t.Errorf("operation %s (%s %s) has no golden file", r.ID, r.Method, r.Path)
 		}
 	}
-}
-
-// newGoldenEnv returns a populated env with the other objects that the golden requests need.
-func newGoldenEnv(t testing.TB) *testEnv {
-	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.folders = func(context.Context, string, string) (fsm.FolderListing, error) {
-		return fsm.FolderListing{
-			Self:  fsm.FolderEntry{Type: "directory"},
-			Total: 1,
-			Entries: []fsm.FolderEntry{{
-				Name:     "www",
-				Type:     "file",
-				Size:     5,
-				Modified: table.At(w.Clock()),
-			}},
-		}, nil
-	}
-
-	w.api.Notify = func(context.Context, notify.Target, notify.Message) error { return nil }
-	w.Admit(t, "n3", "storage-2", fsm.RoleStorage)
-	w.Must(t, "system:test", &command.CreateToken{
-		ID:   "api-ada",
-		Kind: fsm.APIToken,
-		Hash: pki.HashSecret("ada's"),
-		User: "u-ada",
-		Name: "scripts",
-	})
-
-	w.serve(t, "v1", "sesam-1")
-	w.setServers(t, shownBy{})
-	w.serve(t, "v3", "sesam-3")
-	w.pair(t, "v1", "pair-1")
-	w.host(t, "v3")
-
-	w.job(t, "j1", &command.CreateJob{
-		Kind:    fsm.RestoreJob,
-		Node:    "backup-1",
-		Restore: fsm.Restore{Path: "/", Target: "/srv/restore"},
-	})
-
-	w.job(t, "j3", &command.CreateJob{Kind: fsm.DrillJob})
-	w.Must(t, "system:test", &command.CreateUser{
-		ID:       "u-root",
-		Name:     "root",
-		Groups:   []string{fsm.Superusers},
-		Password: adminHash(),
-	})
-
-	required := true
-	w.Must(t, "user:admin", &command.ChangeSettings{Approval: &required})
-
-	for _, id := range []string{"a1", "a2"} {
-		ask, err := machine.NewApproval(id, &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 3}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		w.Must(t, "user:ada", ask)
-	}
-
-	w.job(t, "j2", &command.CreateJob{Kind: fsm.VerifyJob, Percent: 10})
-	w.Must(
-		t,
-		"user:admin",
-		&command.CreateBackup{ID: "b3", Client: "c1", Source: &fsm.Source{Paths: []string{"/etc"}}},
-		&command.CancelBackup{ID: "b3"},
-	)
-
-	return w
 }
 
 // transcript returns a request and its response as text.

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bytes"
@@ -16,6 +16,7 @@ import (
 	"bcm/api/notificationapi"
 	"bcm/api/openapi"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
@@ -46,11 +47,11 @@ func idsIn[T any](t table.Table[T]) (ids []string) {
 }
 
 // pathValues returns the values to try for each path parameter.
-func (w *hiddenEnv) pathValues(t *testing.T) map[string][]string {
+func pathValues(t *testing.T, w *resttest.HiddenEnv) map[string][]string {
 	t.Helper()
 
-	v := w.view()
-	alerts, err := notificationapi.CurrentAlerts(w.api, v)
+	v := w.Current()
+	alerts, err := notificationapi.CurrentAlerts(w.API, v)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +77,7 @@ func (w *hiddenEnv) pathValues(t *testing.T) map[string][]string {
 	}
 
 	for _, a := range alerts {
-		if !strings.Contains(a.ID, hush) && !strings.Contains(a.ID, "/") {
+		if !strings.Contains(a.ID, resttest.Hush) && !strings.Contains(a.ID, "/") {
 			values["{alert}"] = append(values["{alert}"], a.ID)
 		}
 	}
@@ -119,7 +120,7 @@ func examplesOf(r rest.Route) []goldenRequest {
 
 	examples := []goldenRequest{plain}
 	for _, q := range goldenRequests() {
-		if q.id != r.ID {
+		if q.ID != r.ID {
 			continue
 		}
 
@@ -150,11 +151,11 @@ func examplesOf(r rest.Route) []goldenRequest {
 }
 
 // walk returns requests for all routes, except those that the manual excepts and the event stream.
-func (w *hiddenEnv) walk(t *testing.T) (reads, changes []goldenRequest) {
+func walk(t *testing.T, w *resttest.HiddenEnv) (reads, changes []goldenRequest) {
 	t.Helper()
 
-	values := w.pathValues(t)
-	for _, r := range w.api.Routes {
+	values := pathValues(t, w)
+	for _, r := range w.API.Routes {
 		if exceptions[r.ID] != "" || r.Path == rest.StreamPath {
 			continue
 		}
@@ -180,16 +181,16 @@ func (w *hiddenEnv) walk(t *testing.T) (reads, changes []goldenRequest) {
 }
 
 // hiddenName matches the names in the hidden env, but not the same letters in a random id or key.
-var hiddenName = regexp.MustCompile(`.{0,80}\b` + hush + `[-." ].{0,40}`)
+var hiddenName = regexp.MustCompile(`.{0,80}\b` + resttest.Hush + `[-." ].{0,40}`)
 
 // leakIn returns the first hidden name in the headers or the body of a response with its context,
 // or "".
-func (w *hiddenEnv) leakIn(t *testing.T, q goldenRequest, authorization string) string {
+func leakIn(t *testing.T, w *resttest.HiddenEnv, q goldenRequest, authorization string) string {
 	t.Helper()
 
-	rec := w.ask(t, q.method, q.path, q.body, "Authorization", authorization)
+	rec := w.Ask(t, q.method, q.path, q.body, "Authorization", authorization)
 	text := fmt.Sprint(rec.Header(), rec.Body)
-	if !strings.Contains(text, hush) { // much faster than the expression
+	if !strings.Contains(text, resttest.Hush) { // much faster than the expression
 		return ""
 	}
 
@@ -197,18 +198,18 @@ func (w *hiddenEnv) leakIn(t *testing.T, q goldenRequest, authorization string) 
 }
 
 func TestNoRouteRevealsHiddenNames(t *testing.T) {
-	w := newHiddenEnv(t)
-	reads, _ := w.walk(t)
+	w := resttest.WithHiddenObjects(t)
+	reads, _ := walk(t, w)
 
 	revealing := make(map[string]bool) // operations that show hidden names to an administrator
 	for _, q := range reads {
-		if q.id == "openapi" || q.id == "docs" {
+		if q.ID == "openapi" || q.ID == "docs" {
 			continue // large, and the same for all states
 		}
 
-		revealing[q.id] = revealing[q.id] || w.leakIn(t, q, "Bearer "+w.token) != ""
-		for user, authorization := range w.outsiders {
-			if leak := w.leakIn(t, q, authorization); leak != "" {
+		revealing[q.ID] = revealing[q.ID] || leakIn(t, w, q, "Bearer "+w.Token) != ""
+		for user, authorization := range w.Outsiders {
+			if leak := leakIn(t, w, q, authorization); leak != "" {
 				t.Errorf("%s as %s: got %s, want no hidden name", q.path, user, leak)
 			}
 		}
@@ -223,20 +224,20 @@ func TestNoRouteRevealsHiddenNames(t *testing.T) {
 		}
 	}
 
-	t.Logf("%d requests as each of %d users", len(reads), len(w.outsiders))
+	t.Logf("%d requests as each of %d users", len(reads), len(w.Outsiders))
 }
 
 func TestNoSearchFindsHiddenNames(t *testing.T) {
-	w := newHiddenEnv(t)
-	values := w.pathValues(t)
+	w := resttest.WithHiddenObjects(t)
+	values := pathValues(t, w)
 
-	for _, r := range w.api.Routes {
+	for _, r := range w.API.Routes {
 		if !slices.ContainsFunc(r.Params, func(p openapi.Param) bool { return p.Name == "q" }) {
 			continue
 		}
 
 		for _, path := range expand(r.Path, values) {
-			rec := w.ask(t, "GET", path+"?q="+hush, "", "Authorization", w.outsiders["eve"])
+			rec := w.Ask(t, "GET", path+"?q="+resttest.Hush, "", "Authorization", w.Outsiders["eve"])
 
 			var found struct{ Total int }
 			err := json.Unmarshal(rec.Body.Bytes(), &found)
@@ -251,7 +252,9 @@ func TestNoSearchFindsHiddenNames(t *testing.T) {
 func hiddenRows(v *fsm.View) map[string]uint64 {
 	rows := make(map[string]uint64)
 	add := func(m table.Meta, owners ...string) {
-		if slices.ContainsFunc(append(owners, m.ID), func(id string) bool { return strings.Contains(id, hiddenID) }) {
+		if slices.ContainsFunc(append(owners, m.ID), func(id string) bool {
+			return strings.Contains(id, resttest.HiddenID)
+		}) {
 			rows[m.ID] += m.Index
 		}
 	}
@@ -311,10 +314,10 @@ func onlyRefusalsSince(v *fsm.View, index uint64) bool {
 
 // Each request starts from the same state, and is sent by a user with all rights.
 func TestNoRouteChangesHiddenObjects(t *testing.T) {
-	w := newHiddenEnv(t)
-	_, changes := w.walk(t)
+	w := resttest.WithHiddenObjects(t)
+	_, changes := walk(t, w)
 
-	start, want := w.view(), hiddenRows(w.view())
+	start, want := w.Current(), hiddenRows(w.Current())
 
 	var snapshot bytes.Buffer
 	if err := start.WriteSnapshot(&snapshot); err != nil {
@@ -322,16 +325,16 @@ func TestNoRouteChangesHiddenObjects(t *testing.T) {
 	}
 
 	for _, q := range changes {
-		if leak := w.leakIn(t, q, w.outsiders["eve"]); leak != "" {
+		if leak := leakIn(t, w, q, w.Outsiders["eve"]); leak != "" {
 			t.Errorf("%s %s %s: got %s, want no hidden name", q.method, q.path, q.body, leak)
 		}
 
-		got := hiddenRows(w.view())
-		if maps.Equal(got, want) && onlyRefusalsSince(w.view(), start.Index) {
+		got := hiddenRows(w.Current())
+		if maps.Equal(got, want) && onlyRefusalsSince(w.Current(), start.Index) {
 			continue
 		}
 
-		leavesLists := q.id == "removeUser" || q.id == "removeGroup"
+		leavesLists := q.ID == "removeUser" || q.ID == "removeGroup"
 		for id := range joined(got, want) {
 			if got[id] != want[id] && (!leavesLists || !strings.Contains(id, "/")) {
 				t.Errorf("%s %s %s: got %s at index %d, want %d", q.method, q.path, q.body, id, got[id], want[id])
@@ -348,10 +351,10 @@ func TestNoRouteChangesHiddenObjects(t *testing.T) {
 
 func TestNoStreamRevealsHiddenObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newOutsiders(t)
-		streams := map[string]*listener{"admin": w.listen(t, "")}
-		for user, authorization := range w.outsiders {
-			streams[user] = w.listen(t, "", "Authorization", authorization)
+		w := resttest.WithOutsiders(t)
+		streams := map[string]*resttest.Listener{"admin": w.Listen(t, "")}
+		for user, authorization := range w.Outsiders {
+			streams[user] = w.Listen(t, "", "Authorization", authorization)
 		}
 
 		check := func(step, wanted string) {
@@ -359,13 +362,13 @@ func TestNoStreamRevealsHiddenObjects(t *testing.T) {
 			synctest.Wait()
 
 			for user, l := range streams {
-				events, _ := l.all()
+				events, _ := l.All()
 				text := fmt.Sprint(events)
 				if !strings.Contains(text, wanted) {
 					t.Errorf("%s as %s: got %.300s, want %s in it", step, user, text, wanted)
 				}
 
-				got := strings.Contains(text, hush+"-") || strings.Contains(text, ":"+hiddenID)
+				got := strings.Contains(text, resttest.Hush+"-") || strings.Contains(text, ":"+resttest.HiddenID)
 				if got != (user == "admin") {
 					t.Errorf("%s as %s: got hidden objects: %v, want the opposite: %s", step, user, got, text)
 				}
@@ -373,14 +376,14 @@ func TestNoStreamRevealsHiddenObjects(t *testing.T) {
 		}
 
 		synctest.Wait()
-		w.addHiddenObjects(t)
+		w.AddHiddenObjects(t)
 		w.Must(t, "user:admin",
-			w.clientWithRepository("h-brief", "hush-brief"),
-			w.clientWithRepository("brief", "brief"))
-		w.hide(t, "clients", "h-brief")
+			w.ClientWithRepository("h-brief", "hush-brief"),
+			w.ClientWithRepository("brief", "brief"))
+		w.Hide(t, "clients", "h-brief")
 		check("creating", "id:brief")
 
-		index := w.view().Index
+		index := w.Current().Index
 		w.Must(t, "user:admin",
 			&command.RemoveNode{ID: "h-agent"},
 			&command.RemoveClient{ID: "h-brief"},
@@ -388,9 +391,9 @@ func TestNoStreamRevealsHiddenObjects(t *testing.T) {
 
 		check("removing", "removed map[id:brief")
 
-		resumed := w.listen(t, fmt.Sprint("?index=", index), "Authorization", w.outsiders["olga"])
-		_, got := resumed.all()
-		if !strings.HasPrefix(got, "reset") || strings.Contains(got, hiddenID) {
+		resumed := w.Listen(t, fmt.Sprint("?index=", index), "Authorization", w.Outsiders["olga"])
+		_, got := resumed.All()
+		if !strings.HasPrefix(got, "reset") || strings.Contains(got, resttest.HiddenID) {
 			t.Errorf("resuming before the removals: got %s, want a reset and no hidden id", got)
 		}
 	})

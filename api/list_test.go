@@ -1,37 +1,16 @@
-package api
+package api_test
 
 import (
-	"encoding/json"
 	"strings"
 	"testing"
-	"time"
 
-	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
-	"bcm/fsm/machine"
-	"bcm/fsm/table"
 )
 
-// page requests one page of a list and returns the ids of its rows.
-func (w *testEnv) page(t testing.TB, path string) (ids []string, total int, next string) {
-	t.Helper()
-	rec := w.ask(t, "GET", path, "")
-	var out rest.List[rest.Meta]
-	err := json.Unmarshal(rec.Body.Bytes(), &out)
-	if err != nil || rec.Code != 200 {
-		t.Fatalf("GET %s: %d %s", path, rec.Code, rec.Body)
-	}
-
-	for _, m := range out.Items {
-		ids = append(ids, m.ID)
-	}
-
-	return ids, out.Total, out.Next
-}
-
 func TestFilters(t *testing.T) {
-	w := newPopulatedEnv(t)
-	w.want(t, 204, "DELETE", "/v1/backups/b1", "")
+	w := resttest.Populated(t)
+	w.Want(t, 204, "DELETE", "/v1/backups/b1", "")
 
 	for path, want := range map[string]string{
 		"/v1/nodes?role=backup-manager":                     "n1",
@@ -63,7 +42,7 @@ func TestFilters(t *testing.T) {
 		"/v1/join-tokens?role=backup-storage":               "join-n2",
 		"/v1/events?object=u-bob&result=ok":                 "000000000000000a-00000",
 	} {
-		ids, total, next := w.page(t, path)
+		ids, total, next := w.Page(t, path)
 		got := strings.Join(ids, " ")
 		if got != want || total != len(ids) || next != "" {
 			t.Errorf("%s: %q (total %d, next %q), want %q", path, got, total, next, want)
@@ -71,39 +50,21 @@ func TestFilters(t *testing.T) {
 	}
 }
 
-// many applies commands of the administrator in one log record, with 40 commands per second of
-// world time.
-func (w *testEnv) many(t testing.TB, cmds []fsm.Command) {
-	t.Helper()
-	entries := make([]fsm.Entry, len(cmds))
-	for i, cmd := range cmds {
-		e, err := machine.NewEntry(t.Context(), "user:admin", cmd)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		e.At = table.At(w.Clock().Add(time.Duration(i/40) * time.Second))
-		entries[i] = e
-	}
-
-	w.Replay(t, entries...)
-}
-
 // A cursor stays valid when its row is removed, but not for another sort order.
 func TestCursorOfARemovedRow(t *testing.T) {
-	w := newPopulatedEnv(t)
-	first, total, next := w.page(t, "/v1/users?limit=1&sort=name")
+	w := resttest.Populated(t)
+	first, total, next := w.Page(t, "/v1/users?limit=1&sort=name")
 	if total != 3 || len(first) != 1 || first[0] != "u-ada" {
 		t.Fatalf("first page: %v of %d", first, total)
 	}
 
-	w.want(t, 204, "DELETE", "/v1/users/ada", "")
-	rest, total, _ := w.page(t, "/v1/users?sort=name&next="+next)
+	w.Want(t, 204, "DELETE", "/v1/users/ada", "")
+	rest, total, _ := w.Page(t, "/v1/users?sort=name&next="+next)
 	if strings.Join(rest, " ") != "u-admin u-bob" || total != 2 {
 		t.Errorf("after the cursor's row was removed: %v of %d", rest, total)
 	}
 
-	p := problemIn(t, w.ask(t, "GET", "/v1/users?sort=-name&next="+next, ""))
+	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/users?sort=-name&next="+next, ""))
 	if p.Code != fsm.Invalid || !strings.Contains(p.Detail, "sorted by name") {
 		t.Errorf("cursor with another sort order: %s", p.Detail)
 	}

@@ -1,41 +1,42 @@
-package api
+package api_test
 
 import (
 	"encoding/json"
 	"testing"
 
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
 func TestListsKeepNamesOfRemovedObjects(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 
 	type names struct{ Task, Client, Node string }
-	node, _ := w.view().Nodes.Get("n1")
+	node, _ := w.Current().Nodes.Get("n1")
 	want := names{"files", "c1", node.Name}
 	check := func(when string) {
 		t.Helper()
 		for _, query := range []string{"task=files", "client=c1", "node=n1", "node=" + node.Name, "q=files"} {
 			var got struct{ Items []names }
-			err := json.Unmarshal(w.ask(t, "GET", "/v1/backups?"+query, "").Body.Bytes(), &got)
+			err := json.Unmarshal(w.Ask(t, "GET", "/v1/backups?"+query, "").Body.Bytes(), &got)
 			if err != nil || len(got.Items) != 2 || got.Items[0] != want {
 				t.Errorf("%s, %s: got %v (%v), want %v twice", when, query, got.Items, err, want)
 			}
 		}
 	}
 
-	w.want(t, 204, "DELETE", "/v1/tasks/files", "")
+	w.Want(t, 204, "DELETE", "/v1/tasks/files", "")
 	w.Must(t, "user:admin", &command.RemoveNode{ID: "n1", Force: true})
 	check("without task and node")
 
-	w.want(t, 201, "POST", "/v1/tasks", `{"name":"files","client":"c1","source":{"paths":["/srv"]}}`)
+	w.Want(t, 201, "POST", "/v1/tasks", `{"name":"files","client":"c1","source":{"paths":["/srv"]}}`)
 	check("with a new task of that name")
 
-	w.want(t, 204, "DELETE", "/v1/tasks/files", "")
+	w.Want(t, 204, "DELETE", "/v1/tasks/files", "")
 	w.Must(
 		t,
 		"user:admin",
@@ -43,6 +44,6 @@ func TestListsKeepNamesOfRemovedObjects(t *testing.T) {
 		&command.DeleteBackup{ID: "b2", Job: "f2"},
 	)
 
-	w.want(t, 204, "DELETE", "/v1/clients/c1", "")
+	w.Want(t, 204, "DELETE", "/v1/clients/c1", "")
 	check("without the client")
 }

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bytes"
@@ -13,6 +13,7 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/api/openapi"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/internal/notify"
@@ -27,7 +28,7 @@ type identity struct {
 
 // matrix sends each request in the name of many identities, always to the same state.
 type matrix struct {
-	*testEnv
+	*resttest.Env
 	everybody []identity             // anonymous, without groups, each predefined group and each single right
 	allBut    map[fsm.Right]identity // they have all other rights
 	exact     map[string]identity    // by the only rights that they have
@@ -38,14 +39,14 @@ type matrix struct {
 func newMatrix(t *testing.T) *matrix {
 	t.Helper()
 
-	m := &matrix{testEnv: newGoldenEnv(t), allBut: make(map[fsm.Right]identity), exact: make(map[string]identity)}
-	m.api.Notify = func(context.Context, notify.Target, notify.Message) error {
+	m := &matrix{Env: resttest.Golden(t), allBut: make(map[fsm.Right]identity), exact: make(map[string]identity)}
+	m.API.Notify = func(context.Context, notify.Target, notify.Message) error {
 		m.calls++
 		return nil
 	}
 
 	m.everybody = []identity{{name: "anonymous"}, m.member(t, "no group")}
-	for _, g := range slices.Collect(m.view().Groups.All()) {
+	for _, g := range slices.Collect(m.Current().Groups.All()) {
 		if g.Predefined {
 			m.everybody = append(m.everybody, m.member(t, g.Name, g.ID))
 		}
@@ -73,9 +74,9 @@ func (m *matrix) member(t *testing.T, name string, groups ...string) identity {
 		Password: apitest.AdminHash(),
 	})
 
-	u, _ := m.view().Users.Get(id)
+	u, _ := m.Current().Users.Get(id)
 
-	return identity{name: name, header: "Bearer " + m.speaksFor(t, id), access: m.view().Access(u)}
+	return identity{name: name, header: "Bearer " + m.SpeaksFor(t, id), access: m.Current().Access(u)}
 }
 
 // holder creates a user with rights. The user has the highest rank, so that only the rights decide.
@@ -109,21 +110,21 @@ func (m *matrix) exactly(t *testing.T, rights []fsm.Right) identity {
 func (m *matrix) send(t *testing.T, who identity, q goldenRequest) (rec *httptest.ResponseRecorder, effects []string) {
 	t.Helper()
 
-	before := m.view()
+	before := m.Current()
 	m.calls = 0
-	m.removed, m.restored = "", nil
-	rec = m.ask(t, q.method, q.path, q.body, "Authorization", who.header)
+	m.Removed, m.Restored = "", nil
+	rec = m.Ask(t, q.method, q.path, q.body, "Authorization", who.header)
 
-	for e := range m.view().Events.Since(before.Index) {
+	for e := range m.Current().Events.Since(before.Index) {
 		if e.Result == "" {
 			effects = append(effects, e.Action)
 		}
 	}
 
-	if rowsOf(m.view()) != rowsOf(before) {
+	if resttest.CountRows(m.Current()) != resttest.CountRows(before) {
 		effects = append(effects, "changed rows")
 	}
-	if m.calls > 0 || m.removed != "" || m.restored != nil {
+	if m.calls > 0 || m.Removed != "" || m.Restored != nil {
 		effects = append(effects, "an action outside of the state")
 	}
 
@@ -148,7 +149,7 @@ func (m *matrix) checkRefused(t *testing.T, who identity, q goldenRequest, missi
 	})
 
 	switch {
-	case rec.Code == http.StatusNotFound && onlyReads && q.id == "silenceAlert": // the caller can't see the alert
+	case rec.Code == http.StatusNotFound && onlyReads && q.ID == "silenceAlert": // the caller can't see the alert
 	case who.header == "" && rec.Code != http.StatusUnauthorized:
 		t.Errorf("%s: got %d %s, want 401", who.name, rec.Code, rec.Body)
 	case who.header != "" && (rec.Code != http.StatusForbidden || !named):
@@ -167,7 +168,7 @@ func (m *matrix) check(t *testing.T, q goldenRequest, needs []fsm.Right) (status
 	}
 
 	var saved bytes.Buffer
-	if err := m.view().WriteSnapshot(&saved); err != nil {
+	if err := m.Current().WriteSnapshot(&saved); err != nil {
 		t.Fatal(err)
 	}
 
@@ -180,7 +181,7 @@ func (m *matrix) check(t *testing.T, q goldenRequest, needs []fsm.Right) (status
 		return rec
 	}
 
-	want := allowed(identity{header: "Bearer " + m.token})
+	want := allowed(identity{header: "Bearer " + m.Token})
 	if want.Code >= 400 {
 		t.Logf("the superuser got %d %s", want.Code, want.Body)
 	}
@@ -200,23 +201,23 @@ func (m *matrix) check(t *testing.T, q goldenRequest, needs []fsm.Right) (status
 func TestRightsOfOrdinaryRequests(t *testing.T) {
 	m := newMatrix(t)
 	listed := rightsOfOperations()
-	more := furtherRights(m.view())
+	more := furtherRights(m.Current())
 
 	for _, q := range goldenRequests() {
-		right, ok := listed[q.id]
+		right, ok := listed[q.ID]
 		if ok && right != fsm.SelfRight {
-			t.Run(q.id, func(t *testing.T) {
-				got := m.check(t, q, append([]fsm.Right{right}, more[q.id]...))
-				if got >= 300 && !slices.ContainsFunc(backupWays(), func(w way) bool { return w.id == q.id }) {
+			t.Run(q.ID, func(t *testing.T) {
+				got := m.check(t, q, append([]fsm.Right{right}, more[q.ID]...))
+				if got >= 300 && !slices.ContainsFunc(backupWays(), func(w way) bool { return w.ID == q.ID }) {
 					t.Errorf("got status %d, want a success here or in a way", got)
 				}
 			})
 		}
 
 		if q.method == http.MethodGet {
-			t.Run(q.id, func(t *testing.T) { m.checkHarmless(t, q) })
+			t.Run(q.ID, func(t *testing.T) { m.checkHarmless(t, q) })
 		} else {
-			m.ask(t, q.method, q.path, q.body) // the following requests need its result
+			m.Ask(t, q.method, q.path, q.body) // the following requests need its result
 		}
 	}
 }
@@ -235,7 +236,7 @@ func (m *matrix) checkHarmless(t *testing.T, q goldenRequest) {
 // A request needs the rights for its effects, whichever route it takes.
 func TestRightsFollowEffects(t *testing.T) {
 	m := newMatrix(t)
-	ways := allWays(t, m.view())
+	ways := allWays(t, m.Current())
 	for _, w := range ways {
 		m.exactly(t, w.needs) // only accounts that are older than a request can grant it
 	}
@@ -243,7 +244,7 @@ func TestRightsFollowEffects(t *testing.T) {
 	m.furnish(t)
 
 	for _, w := range ways {
-		t.Run(w.id+"/"+w.name, func(t *testing.T) {
+		t.Run(w.ID+"/"+w.name, func(t *testing.T) {
 			if got := m.check(t, w.goldenRequest, w.needs); got >= 300 {
 				t.Errorf("got status %d with the rights %v, want a success", got, w.needs)
 			}
@@ -255,7 +256,7 @@ func TestRightsFollowEffects(t *testing.T) {
 func TestRightsOfAllRoutes(t *testing.T) {
 	m := newMatrix(t)
 
-	for _, r := range m.api.Routes {
+	for _, r := range m.API.Routes {
 		q := goldenRequest{r.ID, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), ""}
 		t.Run(r.ID, func(t *testing.T) {
 			for _, who := range m.everybody {
@@ -269,19 +270,19 @@ func TestRightsOfAllRoutes(t *testing.T) {
 
 // A new route that may change something must be added to the matrix.
 func TestRightsCoverAllRoutes(t *testing.T) {
-	w := newTestEnv(t)
+	w := resttest.New(t)
 	listed := rightsOfOperations()
 
 	tried := make(map[string]bool)
 	for _, q := range goldenRequests() {
-		tried[q.id] = listed[q.id] != fsm.SelfRight
+		tried[q.ID] = listed[q.ID] != fsm.SelfRight
 	}
 
-	for _, way := range allWays(t, w.view()) {
-		tried[way.id] = true
+	for _, way := range allWays(t, w.Current()) {
+		tried[way.ID] = true
 	}
 
-	for _, r := range w.api.Routes {
+	for _, r := range w.API.Routes {
 		right, ok := listed[r.ID]
 
 		switch {
@@ -296,4 +297,24 @@ func TestRightsCoverAllRoutes(t *testing.T) {
 			t.Errorf("%s: got no request in the matrix, want a golden request or a way", r.ID)
 		}
 	}
+}
+
+// furnishBucket adds a bucket with backups whose storage was removed after somebody tampered with it.
+func (m *matrix) furnishBucket(t *testing.T) {
+	t.Helper()
+
+	report := m.BucketReport()
+	resttest.Tamper(&report)
+	m.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	m.OwnBucket(t, "s9", report)
+
+	a, _ := m.Current().Assignments.Get("cl1")
+	m.Must(t, "plan:assign", &command.PutAssignment{
+		Client:   a.ID,
+		From:     a.Index,
+		Managers: a.Managers,
+		Storages: append(slices.Clone(a.Storages), "s9"),
+	})
+
+	resttest.RemoveStorage9(t, m.Env)
 }

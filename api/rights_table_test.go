@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bytes"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"bcm/api/resttest"
 	"bcm/fsm"
 )
 
@@ -93,7 +94,7 @@ func TestRightsInManual(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	groups := slices.SortedFunc(newTestEnv(t).view().Groups.All(), func(a, b *fsm.Group) int {
+	groups := slices.SortedFunc(resttest.New(t).Current().Groups.All(), func(a, b *fsm.Group) int {
 		return cmp.Compare(b.Rank, a.Rank)
 	})
 

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"net/http"
@@ -10,6 +10,7 @@ import (
 	"bcm/api/apitest"
 	"bcm/api/backend"
 	"bcm/api/clusterapi"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/machine"
@@ -32,10 +33,10 @@ func newWay(operation, name, request string, needs ...fsm.Right) way {
 }
 
 // addManagers gives the cluster three managers that are online.
-func (w *testEnv) addManagers(t *testing.T) {
+func addManagers(t *testing.T, w *resttest.Env) {
 	t.Helper()
 
-	if m, _ := w.view().Nodes.Get("m1"); m.Status != fsm.Online {
+	if m, _ := w.Current().Nodes.Get("m1"); m.Status != fsm.Online {
 		w.Must(t, "plan:members", &command.MarkNode{ID: m.ID, From: m.Status, To: fsm.Online})
 	}
 
@@ -48,7 +49,7 @@ func (w *testEnv) addManagers(t *testing.T) {
 		}
 
 		w.Admit(t, member.ID, member.Name, fsm.RoleManager)
-		w.status.Members = append(w.status.Members, member)
+		w.ClusterStatus.Members = append(w.ClusterStatus.Members, member)
 	}
 }
 
@@ -56,11 +57,11 @@ func (w *testEnv) addManagers(t *testing.T) {
 func (m *matrix) furnish(t *testing.T) {
 	t.Helper()
 
-	m.setServers(t, sesamServers{Servers: new(apitest.Servers)})
-	m.AddSesam(t, m.key, "v9", "sesam-9", func(http.ResponseWriter, *http.Request) {})
-	m.api.RecoveryKitContents = func(*fsm.View) (kit.Contents, error) { return kit.Contents{}, nil }
+	m.SetServers(t, resttest.SesamServers{Servers: new(apitest.Servers)})
+	m.AddSesam(t, m.Key, "v9", "sesam-9", func(http.ResponseWriter, *http.Request) {})
+	m.API.RecoveryKitContents = func(*fsm.View) (kit.Contents, error) { return kit.Contents{}, nil }
 
-	m.addManagers(t)
+	addManagers(t, m.Env)
 	m.Must(t, "node:m1", &command.ReportNode{
 		ID:          "m1",
 		Understands: fsm.Version,
@@ -68,7 +69,7 @@ func (m *matrix) furnish(t *testing.T) {
 	})
 
 	m.Admit(t, "n4", "backup-2", fsm.RoleBackupManager)
-	a, _ := m.view().Assignments.Get("cl1")
+	a, _ := m.Current().Assignments.Get("cl1")
 	m.Must(t, "plan:assign", &command.PutAssignment{
 		Client:   a.ID,
 		From:     a.Index,
@@ -77,9 +78,9 @@ func (m *matrix) furnish(t *testing.T) {
 	})
 
 	m.furnishBucket(t)
-	m.findRepositoryOn(t, "n2", "x1", "found")
-	m.findRepositoryOn(t, "n2", "x2", "")
-	m.updateBackupManagers(t)
+	m.FindRepositoryOn(t, "n2", "x1", "found")
+	m.FindRepositoryOn(t, "n2", "x2", "")
+	m.UpdateBackupManagers(t)
 
 	stats := fsm.Stats{Files: 1, Bytes: 1} // suspicious
 	m.Must(t, "node:n1", &command.FinishBackup{
@@ -193,7 +194,11 @@ func accessWays(t *testing.T, v *fsm.View) []way {
 		t.Fatal(err)
 	}
 
-	lock := jsonOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: key.Identity, Proof: key.Proof()})
+	lock := resttest.JSONOf(t, clusterapi.RecoveryKitInput{
+		Recipient: key.Recipient,
+		Identity:  key.Identity,
+		Proof:     key.Proof(),
+	})
 	operator := rightsOfGroup(v, fsm.Operators)
 
 	return []way{
@@ -211,26 +216,33 @@ func accessWays(t *testing.T, v *fsm.View) []way {
 }
 
 // kitKey returns a key for recovery kits, which takes long to make.
-var kitKey = sync.OnceValues(func() (*kit.Key, error) { return kit.NewKey(kitPhrase) })
+var kitKey = sync.OnceValues(func() (*kit.Key, error) { return kit.NewKey(resttest.KitPhrase) })
 
 // The API refuses to give up the majority as soon as the raft group misses a manager, even if the
 // state still says that it is online.
 func TestMajorityOfLiveManagers(t *testing.T) {
-	w := upgraded(t)
-	w.addManagers(t)
-	w.status.Members[2].Healthy = false
+	w := resttest.Upgraded(t)
+	addManagers(t, w)
+	w.ClusterStatus.Members[2].Healthy = false
 
 	for _, q := range []way{
 		newWay("", "", "POST /v1/certificates/cert-m2/revoke"),
 		newWay("", "", "DELETE /v1/nodes/manager-2?force"),
 	} {
 		const want = "first bring back or remove manager-3"
-		got := problemIn(t, w.ask(t, q.method, q.path, ""))
+		got := resttest.ProblemIn(t, w.Ask(t, q.method, q.path, ""))
 		if got.Status != http.StatusConflict || !strings.Contains(got.Detail, want) {
 			t.Errorf("%s: got %d %q, want 409 with %q", q.path, got.Status, got.Detail, want)
 		}
 	}
 
-	w.want(t, http.StatusNoContent, "DELETE", "/v1/nodes/manager-3?force", "")
-	w.want(t, http.StatusNoContent, "DELETE", "/v1/nodes/manager-2?force", "")
+	w.Want(t, http.StatusNoContent, "DELETE", "/v1/nodes/manager-3?force", "")
+	w.Want(t, http.StatusNoContent, "DELETE", "/v1/nodes/manager-2?force", "")
+}
+
+func bucketWays() []way {
+	return []way{
+		newWay("acknowledgeTampering", "changes", "POST /v1/buckets/vault/acknowledge", fsm.NodesWrite),
+		newWay("removeBucket", "with backups", "DELETE /v1/buckets/vault", fsm.NodesWrite, fsm.BackupsDelete),
+	}
 }

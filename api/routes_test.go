@@ -1,7 +1,8 @@
-package api
+package api_test
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"bcm/api/openapi"
 	"bcm/api/proxy"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/pki"
@@ -16,11 +18,11 @@ import (
 
 // Every route that the router serves is in the table and needs a right.
 func TestEveryRouteHasARight(t *testing.T) {
-	w := newTestEnv(t)
+	w := resttest.New(t)
 	known := append(fsm.Rights(), fsm.SelfRight, openapi.Anyone)
 	rights := make(map[string]fsm.Right)
 	ids := make(map[string]bool)
-	for _, r := range w.api.Routes {
+	for _, r := range w.API.Routes {
 		methods := r.Methods()
 		if strings.HasPrefix(r.Path, proxy.Root) {
 			methods = nil // these requests bypass the router
@@ -37,9 +39,9 @@ func TestEveryRouteHasARight(t *testing.T) {
 		ids[r.ID] = true
 	}
 
-	served := w.api.ServedRoutes()
+	served := w.API.ServedRoutes()
 	for _, r := range served {
-		if right := rights[r]; !has(known, right) {
+		if right := rights[r]; !slices.Contains(known, right) {
 			t.Errorf("%s has the unknown right %q", r, right)
 		}
 	}
@@ -47,16 +49,6 @@ func TestEveryRouteHasARight(t *testing.T) {
 	if len(served) != len(rights) || len(served) < 70 {
 		t.Errorf("%d routes are served, but %d are in the table", len(served), len(rights))
 	}
-}
-
-func has[T comparable](list []T, v T) bool {
-	for _, x := range list {
-		if x == v {
-			return true
-		}
-	}
-
-	return false
 }
 
 // The API does not start if a route in the table has no right.
@@ -87,7 +79,7 @@ type stranger struct {
 	code   fsm.Code
 }
 
-func strangers(t *testing.T, w *testEnv) []stranger {
+func strangers(t *testing.T, w *resttest.Env) []stranger {
 	t.Helper()
 	ended := pki.NewBearer(pki.BearerAPI)
 	revoked := pki.NewBearer(pki.BearerAPI)
@@ -108,7 +100,7 @@ func strangers(t *testing.T, w *testEnv) []stranger {
 			User: "u-ada",
 		},
 		&command.RevokeToken{ID: "revoked"},
-		&command.CreateUser{ID: "u-nil", Name: "nil", Password: adminHash()},
+		&command.CreateUser{ID: "u-nil", Name: "nil", Password: resttest.AdminHash()},
 	)
 
 	all := []stranger{
@@ -117,8 +109,8 @@ func strangers(t *testing.T, w *testEnv) []stranger {
 		{"with an expired token", ended, 401, fsm.Unauthorized},
 		{"with a revoked token", revoked, 401, fsm.Unauthorized},
 		{"with a join token", "join n1", 401, fsm.Unauthorized},
-		{"with a disabled user's token", w.speaksFor(t, "u-bob"), 401, fsm.Unauthorized},
-		{"without the right", w.speaksFor(t, "u-nil"), 403, fsm.Denied},
+		{"with a disabled user's token", w.SpeaksFor(t, "u-bob"), 401, fsm.Unauthorized},
+		{"without the right", w.SpeaksFor(t, "u-nil"), 403, fsm.Denied},
 	}
 
 	w.Tick(2 * time.Minute)
@@ -127,11 +119,11 @@ func strangers(t *testing.T, w *testEnv) []stranger {
 
 // Every route refuses unauthorized requests, which change nothing.
 func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	unwanted := strangers(t, w)
 	before := w.State.Now().Digest()
 
-	for _, r := range w.api.Routes {
+	for _, r := range w.API.Routes {
 		path := strings.NewReplacer("{backup}", "b1", "{node}", "n1", "{user}", "ada", "{client}",
 			"c1", "{task}", "files").Replace(
 			r.Path)
@@ -144,8 +136,8 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 				authorization = "Bearer " + s.token
 			}
 
-			rec := w.ask(t, tried(r), path, "", "Authorization", authorization)
-			got := problemIn(t, rec)
+			rec := w.Ask(t, tried(r), path, "", "Authorization", authorization)
+			got := resttest.ProblemIn(t, rec)
 			if rec.Code != s.status || got.Code != s.code {
 				t.Errorf("%s %s %s: %d %s", r.Method, path, s.name, rec.Code, got.Code)
 			}
@@ -165,7 +157,7 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 
 // The right of a route is sufficient: a user with only this right gets through.
 func TestRightOfRouteIsSufficient(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	tokens := make(map[fsm.Right]string)
 	for i, right := range fsm.Rights() {
 		name := "only-" + strings.ReplaceAll(string(right), ":", "-")
@@ -182,20 +174,20 @@ func TestRightOfRouteIsSufficient(t *testing.T) {
 				ID:       name,
 				Name:     name,
 				Groups:   []string{name},
-				Password: adminHash(),
+				Password: resttest.AdminHash(),
 			},
 		)
 
-		tokens[right] = w.speaksFor(t, name)
+		tokens[right] = w.SpeaksFor(t, name)
 	}
 
-	for _, r := range w.api.Routes {
+	for _, r := range w.API.Routes {
 		token, ok := tokens[r.Right]
 		if !ok || r.ID == "stream" || r.ID == "followLog" { // these responses do not end
 			continue
 		}
 
-		rec := w.ask(t, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), "",
+		rec := w.Ask(t, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), "",
 			"Authorization", "Bearer "+token)
 		if rec.Code == http.StatusForbidden || rec.Code == http.StatusUnauthorized || rec.Code >= 500 {
 			t.Errorf("%s %s with %s: %d %s", r.Method, r.Path, r.Right, rec.Code, rec.Body)

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 
 	"bcm/api/apitest"
 	"bcm/api/backend"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/internal/testenv"
@@ -23,7 +24,7 @@ import (
 )
 
 // hugeFiles is a [fakeFiles] whose files are too large to arrive during a test.
-type hugeFiles struct{ fakeFiles }
+type hugeFiles struct{ resttest.FakeFiles }
 
 type zeros struct{}
 
@@ -78,7 +79,7 @@ func (c *slowClient) SetWriteDeadline(at time.Time) error {
 }
 
 // begin serves a request in the background. The channel is closed when the handler has returned.
-func (w *testEnv) begin(t *testing.T, to http.ResponseWriter, r *http.Request, token string) <-chan struct{} {
+func begin(t *testing.T, w *resttest.Env, to http.ResponseWriter, r *http.Request, token string) <-chan struct{} {
 	t.Helper()
 	r.Header.Set("Authorization", "Bearer "+token)
 
@@ -87,7 +88,7 @@ func (w *testEnv) begin(t *testing.T, to http.ResponseWriter, r *http.Request, t
 		defer close(done)
 		defer func() { _ = recover() }() // handlers abort with a panic
 
-		w.api.Handler().ServeHTTP(to, r)
+		w.API.Handler().ServeHTTP(to, r)
 	}()
 
 	return done
@@ -104,12 +105,12 @@ func isClosed(done <-chan struct{}) bool {
 
 // newRevocationEnv returns a populated env with huge files, a log, and a group with all rights to
 // which access lists apply.
-func newRevocationEnv(t *testing.T) *testEnv {
+func newRevocationEnv(t *testing.T) *resttest.Env {
 	t.Helper()
 
-	w := newPopulatedEnv(t)
-	w.api.Files = hugeFiles{}
-	w.api.Log = hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard})
+	w := resttest.Populated(t)
+	w.API.Files = hugeFiles{}
+	w.API.Log = hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard})
 	w.Must(t, "user:admin",
 		&command.CreateGroup{
 			ID:     "all",
@@ -122,7 +123,7 @@ func newRevocationEnv(t *testing.T) *testEnv {
 }
 
 // newSession creates a user and a session of one hour, both with the same id. It returns the token.
-func (w *testEnv) newSession(t *testing.T, id string) string {
+func newSession(t *testing.T, w *resttest.Env, id string) string {
 	t.Helper()
 
 	token := pki.NewBearer(pki.BearerSession)
@@ -133,7 +134,7 @@ func (w *testEnv) newSession(t *testing.T, id string) string {
 			ID:       id,
 			Name:     id,
 			Groups:   []string{"all"},
-			Password: adminHash(),
+			Password: resttest.AdminHash(),
 		},
 		&command.CreateSession{
 			ID:   id,
@@ -172,7 +173,7 @@ func TestOpenRequestsEndWithTheRight(t *testing.T) {
 			lose func()
 		}{
 			{"logout", func() { w.Must(t, "user:logout", &command.EndSession{ID: "logout"}) }},
-			{"password", change(&command.UpdateUser{ID: "password", Password: new(adminHash())})},
+			{"password", change(&command.UpdateUser{ID: "password", Password: new(resttest.AdminHash())})},
 			{"groups", change(&command.UpdateUser{ID: "groups", Groups: &[]string{}})},
 			{"disabled", change(&command.UpdateUser{ID: "disabled", Enabled: new(false)})},
 			{"removed", change(&command.RemoveUser{ID: "removed"})},
@@ -182,12 +183,12 @@ func TestOpenRequestsEndWithTheRight(t *testing.T) {
 			{"list", change(&command.PutACL{Noun: "clients", Object: "c1"})},
 		} {
 			w.Must(t, "user:admin", &command.UpdateGroup{ID: "all", Rights: &[]fsm.Right{fsm.AllRights}})
-			token := w.newSession(t, loss.user)
+			token := newSession(t, w, loss.user)
 
 			var open []<-chan struct{}
 			for _, q := range requests {
 				r := httptest.NewRequestWithContext(t.Context(), "GET", q.path, nil)
-				open = append(open, w.begin(t, newSlowClient(q.stalled), r, token))
+				open = append(open, begin(t, w, newSlowClient(q.stalled), r, token))
 			}
 
 			check := func(when string, ended func(listed bool) bool) {
@@ -216,15 +217,15 @@ func TestWaitDoesNotAnswerAfterTheRightIsGone(t *testing.T) {
 		w := newRevocationEnv(t)
 
 		for user, ahead := range map[string]uint64{"woken": 0, "not-woken": 1000} {
-			token, rec := w.newSession(t, user), httptest.NewRecorder()
-			path := fmt.Sprintf("/v1/users?wait=5m&index=%d", w.view().Index+ahead)
-			done := w.begin(t, rec, httptest.NewRequestWithContext(t.Context(), "GET", path, nil), token)
+			token, rec := newSession(t, w, user), httptest.NewRecorder()
+			path := fmt.Sprintf("/v1/users?wait=5m&index=%d", w.Current().Index+ahead)
+			done := begin(t, w, rec, httptest.NewRequestWithContext(t.Context(), "GET", path, nil), token)
 
 			synctest.Wait()
 			w.Must(t, "user:admin", &command.RemoveUser{ID: user})
 			<-done
 
-			if got := problemIn(t, rec); got.Status != 401 {
+			if got := resttest.ProblemIn(t, rec); got.Status != 401 {
 				t.Errorf("%s: got %+v, want 401", user, got)
 			}
 		}
@@ -239,7 +240,7 @@ func TestSlowBodyDoesNotOutlastTheSession(t *testing.T) {
 			body, sender := io.Pipe()
 			rec := httptest.NewRecorder()
 			r := httptest.NewRequestWithContext(t.Context(), "POST", path, body)
-			done := w.begin(t, rec, r, w.newSession(t, user))
+			done := begin(t, w, rec, r, newSession(t, w, user))
 
 			synctest.Wait()
 			w.Must(t, "user:admin", &command.RevokeToken{ID: user})
@@ -248,8 +249,8 @@ func TestSlowBodyDoesNotOutlastTheSession(t *testing.T) {
 			sender.Close()
 			<-done
 
-			_, made := w.view().Clients.Named("late")
-			if rec.Code != 401 || made || len(w.restored) > 0 {
+			_, made := w.Current().Clients.Named("late")
+			if rec.Code != 401 || made || len(w.Restored) > 0 {
 				t.Errorf("%s: got %d %s, want 401 and no change", path, rec.Code, rec.Body)
 			}
 		}
@@ -260,7 +261,7 @@ func TestDownloadKeepsItsSessionAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newRevocationEnv(t)
 		r := httptest.NewRequestWithContext(t.Context(), "GET", "/v1/backups/b1/files/content?path=/huge", nil)
-		done := w.begin(t, newSlowClient(false), r, w.newSession(t, "patient"))
+		done := begin(t, w, newSlowClient(false), r, newSession(t, w, "patient"))
 
 		for _, want := range []bool{false, false, true} { // the session lasts an hour
 			time.Sleep(time.Second)
@@ -282,12 +283,12 @@ func TestStalledConnectionsEndWithTheRight(t *testing.T) {
 				t.Parallel()
 
 				w := newRevocationEnv(t)
-				w.setServers(t, sesamServers{Servers: new(apitest.Servers)})
-				w.AddSesam(t, w.key, "v1", "sesam-1", func(rw http.ResponseWriter, _ *http.Request) {
+				w.SetServers(t, resttest.SesamServers{Servers: new(apitest.Servers)})
+				w.AddSesam(t, w.Key, "v1", "sesam-1", func(rw http.ResponseWriter, _ *http.Request) {
 					_, _ = io.Copy(rw, io.NewSectionReader(zeros{}, 0, 1<<40))
 				})
 
-				resp, done := w.download(t, protocol, path, w.newSession(t, "slow"))
+				resp, done := beginDownload(t, w, protocol, path, newSession(t, w, "slow"))
 				w.Must(t, "user:admin", &command.RemoveUser{ID: "slow"})
 
 				select {
@@ -304,15 +305,15 @@ func TestStalledConnectionsEndWithTheRight(t *testing.T) {
 	}
 }
 
-// download begins a download over a real connection. The channel is closed when the handler has
+// beginDownload begins a download over a real connection. The channel is closed when the handler has
 // returned.
-func (w *testEnv) download(t *testing.T, protocol, path, token string) (*http.Response, <-chan struct{}) {
+func beginDownload(t *testing.T, w *resttest.Env, protocol, path, token string) (*http.Response, <-chan struct{}) {
 	t.Helper()
 
 	done := make(chan struct{})
 	front := testenv.UnstartedServer(t, http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		defer close(done)
-		w.api.Handler().ServeHTTP(rw, r)
+		w.API.Handler().ServeHTTP(rw, r)
 	}))
 
 	front.EnableHTTP2 = strings.HasPrefix(protocol, "HTTP/2")

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"context"
@@ -7,8 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"bcm/api"
 	"bcm/api/problem"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -27,10 +29,10 @@ func TestRepeatedRequest(t *testing.T) {
 		{"change", "PATCH", "/v1/nodes/n1", `{"mode":"draining"}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := newPopulatedEnv(t)
-			first := w.ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine-1")
-			rows := rowsOf(w.State.Now())
-			again := w.ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine-1")
+			w := resttest.Populated(t)
+			first := w.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine-1")
+			rows := resttest.CountRows(w.State.Now())
+			again := w.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine-1")
 			if first.Code != again.Code ||
 				first.Body.String() != again.Body.String() ||
 				first.Header().Get("Location") != again.Header().Get("Location") {
@@ -38,7 +40,7 @@ func TestRepeatedRequest(t *testing.T) {
 					first.Code, first.Body, again.Code, again.Body)
 			}
 
-			if got := rowsOf(w.State.Now()); got != rows {
+			if got := resttest.CountRows(w.State.Now()); got != rows {
 				t.Errorf("the repeated request changed the state from %v to %v", rows, got)
 			}
 			if again.Header().Get(problem.RequestHeader) != "mine-1" {
@@ -49,11 +51,11 @@ func TestRepeatedRequest(t *testing.T) {
 }
 
 func TestReusedRequestID(t *testing.T) {
-	w := newPopulatedEnv(t)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c8","labels":{"a":"1","b":"2"}}`, problem.RequestHeader, "mine")
+	w := resttest.Populated(t)
+	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c8","labels":{"a":"1","b":"2"}}`, problem.RequestHeader, "mine")
 
 	// The same request in another notation.
-	w.want(
+	w.Want(
 		t,
 		201,
 		"POST",
@@ -63,16 +65,16 @@ func TestReusedRequestID(t *testing.T) {
 		"mine",
 	)
 	for name, path := range map[string]string{"c9": "/v1/clients", "c8": "/v1/groups"} {
-		p := problemIn(t, w.ask(t, "POST", path, `{"name":"`+name+`"}`, problem.RequestHeader, "mine"))
+		p := resttest.ProblemIn(t, w.Ask(t, "POST", path, `{"name":"`+name+`"}`, problem.RequestHeader, "mine"))
 		if p.Status != 422 || p.Code != fsm.Mismatch {
 			t.Errorf("%s at %s: %d %s %s", name, path, p.Status, p.Code, p.Detail)
 		}
 	}
 
 	// Request ids of different users are independent.
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`, problem.RequestHeader, "mine",
-		"Authorization", "Bearer "+w.speaksFor(t, "u-ada"))
-	p := problemIn(t, w.ask(t, "GET", "/v1/me", "", problem.RequestHeader, "two words"))
+	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`, problem.RequestHeader, "mine",
+		"Authorization", "Bearer "+w.SpeaksFor(t, "u-ada"))
+	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/me", "", problem.RequestHeader, "two words"))
 	if p.Code != fsm.Invalid || strings.Contains(p.RequestID, " ") {
 		t.Errorf("a request id with a space: %+v", p)
 	}
@@ -80,41 +82,41 @@ func TestReusedRequestID(t *testing.T) {
 
 // A token in a repeated response is valid.
 func TestReplayedTokenIsValid(t *testing.T) {
-	w := newTestEnv(t)
-	w.want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, problem.RequestHeader, "mine")
-	token := w.want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, problem.RequestHeader, "mine")["token"].(string)
-	me := w.want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
+	w := resttest.New(t)
+	w.Want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, problem.RequestHeader, "mine")
+	token := w.Want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, problem.RequestHeader, "mine")["token"].(string)
+	me := w.Want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 	if me["user"].(map[string]any)["name"] != "admin" {
 		t.Errorf("the token belongs to %v", me["user"])
 	}
 }
 
 func TestIfMatch(t *testing.T) {
-	w := newPopulatedEnv(t)
-	tag := w.ask(t, "GET", "/v1/users/ada", "").Header().Get("ETag")
-	w.want(t, 200, "PATCH", "/v1/users/ada", `{"email":"a@b.c"}`, "If-Match", tag)
+	w := resttest.Populated(t)
+	tag := w.Ask(t, "GET", "/v1/users/ada", "").Header().Get("ETag")
+	w.Want(t, 200, "PATCH", "/v1/users/ada", `{"email":"a@b.c"}`, "If-Match", tag)
 
 	for _, stale := range []string{tag, `"99999"`, "nonsense"} {
 		for _, q := range [][3]string{{"PATCH", "/v1/users/ada", `{"email":""}`}, {"DELETE", "/v1/users/ada", ""}} {
-			p := problemIn(t, w.ask(t, q[0], q[1], q[2], "If-Match", stale))
+			p := resttest.ProblemIn(t, w.Ask(t, q[0], q[1], q[2], "If-Match", stale))
 			if p.Status != 412 || p.Code != fsm.Precondition {
 				t.Errorf("%s with %s: %d %s", q[0], stale, p.Status, p.Detail)
 			}
 		}
 	}
 
-	w.want(t, 200, "PATCH", "/v1/users/ada", `{"email":""}`, "If-Match", "*")
-	tag = w.ask(t, "GET", "/v1/users/ada", "").Header().Get("ETag")
-	w.want(t, 204, "DELETE", "/v1/users/ada", "", "If-Match", tag)
+	w.Want(t, 200, "PATCH", "/v1/users/ada", `{"email":""}`, "If-Match", "*")
+	tag = w.Ask(t, "GET", "/v1/users/ada", "").Header().Get("ETag")
+	w.Want(t, 204, "DELETE", "/v1/users/ada", "", "If-Match", tag)
 }
 
 // With ?index&wait, the response comes when there is a newer state or the wait is over.
 func TestWaitForNewerIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newTestEnv(t)
+		w := resttest.New(t)
 		begin := time.Now()
-		at := w.ask(t, "GET", "/v1/users", "").Header().Get(rest.IndexHeader)
-		got := w.ask(t, "GET", "/v1/users?wait=30s&index="+at, "").Header().Get(rest.IndexHeader)
+		at := w.Ask(t, "GET", "/v1/users", "").Header().Get(rest.IndexHeader)
+		got := w.Ask(t, "GET", "/v1/users?wait=30s&index="+at, "").Header().Get(rest.IndexHeader)
 		if got != at || time.Since(begin) != 30*time.Second {
 			t.Errorf("without a change: index %s after %v", got, time.Since(begin))
 		}
@@ -122,10 +124,10 @@ func TestWaitForNewerIndex(t *testing.T) {
 		begin = time.Now()
 		go func() {
 			time.Sleep(time.Second)
-			w.Must(t, "system:test", &command.CreateUser{ID: "u9", Name: "nine", Password: adminHash()})
+			w.Must(t, "system:test", &command.CreateUser{ID: "u9", Name: "nine", Password: resttest.AdminHash()})
 		}()
 
-		rec := w.ask(t, "GET", "/v1/users?wait=30s&index="+at, "")
+		rec := w.Ask(t, "GET", "/v1/users?wait=30s&index="+at, "")
 		if !strings.Contains(rec.Body.String(), "nine") || time.Since(begin) != time.Second {
 			t.Errorf("with a new user: %s after %v", rec.Body, time.Since(begin))
 		}
@@ -134,53 +136,53 @@ func TestWaitForNewerIndex(t *testing.T) {
 
 // freshnessSeen records the requested freshness of views.
 type freshnessSeen struct {
-	*soloCluster
+	*resttest.SoloCluster
 	asked []fsm.Freshness
 }
 
 func (f *freshnessSeen) View(ctx context.Context, fresh fsm.Freshness) (*fsm.View, error) {
 	f.asked = append(f.asked, fresh)
-	return f.soloCluster.View(ctx, fresh)
+	return f.SoloCluster.View(ctx, fresh)
 }
 
 // alone is a manager that can't reach the others.
-type alone struct{ *soloCluster }
+type alone struct{ *resttest.SoloCluster }
 
 func (a alone) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
 	if f == fsm.Linearizable() {
 		return nil, fsm.Errorf(fsm.Unavailable, "there is no leader")
 	}
-	return a.soloCluster.View(ctx, f)
+	return a.SoloCluster.View(ctx, f)
 }
 
 // A manager that has just started may not know a token yet, so it must not reject it as
 // invalid.
 func TestUnknownTokenWithoutALeader(t *testing.T) {
-	w := newTestEnv(t)
-	api, err := New(rest.Config{Cluster: alone{w.soloCluster}, Key: w.key, Now: w.Clock})
+	w := resttest.New(t)
+	api, err := api.New(rest.Config{Cluster: alone{w.SoloCluster}, Key: w.Key, Now: w.Clock})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	w.api = api
-	if rec := w.ask(t, "GET", "/v1/me", ""); rec.Code != 200 {
+	w.API = api
+	if rec := w.Ask(t, "GET", "/v1/me", ""); rec.Code != 200 {
 		t.Errorf("known token: %d", rec.Code)
 	}
-	p := problemIn(t, w.ask(t, "GET", "/v1/me", "", "Authorization", "Bearer bcmt_unknown"))
+	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/me", "", "Authorization", "Bearer bcmt_unknown"))
 	if p.Status != 503 || p.Code != fsm.Unavailable {
 		t.Errorf("unknown token: %+v", p)
 	}
 }
 
 func TestConsistent(t *testing.T) {
-	w := newTestEnv(t)
-	seen := &freshnessSeen{soloCluster: w.soloCluster}
-	api, err := New(rest.Config{Cluster: seen, Key: w.key, Now: w.Clock})
+	w := resttest.New(t)
+	seen := &freshnessSeen{SoloCluster: w.SoloCluster}
+	api, err := api.New(rest.Config{Cluster: seen, Key: w.Key, Now: w.Clock})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	w.api = api
+	w.API = api
 	for query, want := range map[string]bool{
 		"":                  false,
 		"?consistent":       true,
@@ -188,7 +190,7 @@ func TestConsistent(t *testing.T) {
 		"?consistent=false": false,
 	} {
 		seen.asked = nil
-		w.want(t, 200, "GET", "/v1/users"+query, "")
+		w.Want(t, 200, "GET", "/v1/users"+query, "")
 		if got := seen.asked[len(seen.asked)-1].IsLinearizable(); got != want {
 			t.Errorf("%q: the view is linearizable: %v", query, got)
 		}
@@ -198,7 +200,7 @@ func TestConsistent(t *testing.T) {
 	// unauthenticated clients is limited.
 	seen.asked = nil
 	for range 100 {
-		w.want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer bcmt_nobody")
+		w.Want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer bcmt_nobody")
 	}
 
 	linearizable := 0
@@ -214,13 +216,13 @@ func TestConsistent(t *testing.T) {
 }
 
 func TestRedirect(t *testing.T) {
-	w := newTestEnv(t)
-	w.want(t, 201, "POST", "/v1/clients?redirect", `{"name":"c1"}`) // this manager leads
-	w.status.IsLeader = false
-	w.status.LeaderAPI = "10.0.0.9:7443"
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c2"}`)
-	w.want(t, 201, "POST", "/v1/clients?redirect=false", `{"name":"c4"}`)
-	rec := w.ask(t, "POST", "/v1/clients?redirect", `{"name":"c3"}`)
+	w := resttest.New(t)
+	w.Want(t, 201, "POST", "/v1/clients?redirect", `{"name":"c1"}`) // this manager leads
+	w.ClusterStatus.IsLeader = false
+	w.ClusterStatus.LeaderAPI = "10.0.0.9:7443"
+	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c2"}`)
+	w.Want(t, 201, "POST", "/v1/clients?redirect=false", `{"name":"c4"}`)
+	rec := w.Ask(t, "POST", "/v1/clients?redirect", `{"name":"c3"}`)
 
 	to := rec.Header().Get("Location")
 	if rec.Code != 307 || to != "https://10.0.0.9:7443/v1/clients?redirect" {
@@ -230,9 +232,9 @@ func TestRedirect(t *testing.T) {
 		t.Error("the redirected request was also carried out")
 	}
 
-	w.want(t, 401, "POST", "/v1/clients?redirect", `{"name":"c3"}`, "Authorization", "")
-	w.status.LeaderAPI = ""
-	p := problemIn(t, w.ask(t, "POST", "/v1/clients?redirect", `{"name":"c3"}`))
+	w.Want(t, 401, "POST", "/v1/clients?redirect", `{"name":"c3"}`, "Authorization", "")
+	w.ClusterStatus.LeaderAPI = ""
+	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/clients?redirect", `{"name":"c3"}`))
 	if p.Status != 503 || p.Code != fsm.Unavailable {
 		t.Errorf("without a leader: %d %s", p.Status, p.Code)
 	}
@@ -240,7 +242,7 @@ func TestRedirect(t *testing.T) {
 
 // Each error code has its HTTP status. Retryable errors have a Retry-After header.
 func TestStatusOfErrors(t *testing.T) {
-	w := newTestEnv(t)
+	w := resttest.New(t)
 	for code, status := range map[fsm.Code]int{
 		fsm.Invalid:        422,
 		fsm.NotFound:       404,
@@ -255,9 +257,9 @@ func TestStatusOfErrors(t *testing.T) {
 		fsm.Exhausted:      429,
 		fsm.Internal:       500,
 	} {
-		w.refuse = fsm.Errorf(code, "as the cluster says")
-		rec := w.ask(t, "POST", "/v1/clients", `{"name":"c1"}`)
-		p := problemIn(t, rec)
+		w.Refuse = fsm.Errorf(code, "as the cluster says")
+		rec := w.Ask(t, "POST", "/v1/clients", `{"name":"c1"}`)
+		p := resttest.ProblemIn(t, rec)
 		if p.Status != status ||
 			p.Code != code ||
 			p.Detail != "as the cluster says" ||
@@ -271,13 +273,13 @@ func TestStatusOfErrors(t *testing.T) {
 		}
 	}
 
-	w.refuse = context.DeadlineExceeded
-	if p := problemIn(t, w.ask(t, "POST", "/v1/clients", `{"name":"c1"}`)); p.Status != 503 {
+	w.Refuse = context.DeadlineExceeded
+	if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/clients", `{"name":"c1"}`)); p.Status != 503 {
 		t.Errorf("timeout: %+v", p)
 	}
 
-	w.refuse = errString("disk secrets/4711 is on fire")
-	p := problemIn(t, w.ask(t, "POST", "/v1/clients", `{"name":"c1"}`))
+	w.Refuse = errString("disk secrets/4711 is on fire")
+	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/clients", `{"name":"c1"}`))
 	if p.Status != 500 || strings.Contains(p.Detail, "4711") {
 		t.Errorf("internal error: %+v", p)
 	}

@@ -1,4 +1,4 @@
-package api
+package accessapi_test
 
 import (
 	"strings"
@@ -7,24 +7,25 @@ import (
 
 	"bcm/api/problem"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
 // newApprovalEnv returns a populated env in which destructive changes need the approval of a
 // second administrator, and that administrator's token.
-func newApprovalEnv(t testing.TB) (w *testEnv, second string) {
-	w = newPopulatedEnv(t)
+func newApprovalEnv(t testing.TB) (w *resttest.Env, second string) {
+	w = resttest.Populated(t)
 	w.Must(t, "system:test", &command.CreateUser{
 		ID:       "u-eve",
 		Name:     "eve",
 		Groups:   []string{fsm.Superusers},
-		Password: adminHash(),
+		Password: resttest.AdminHash(),
 	})
 
 	required := true
 	w.Must(t, "user:admin", &command.ChangeSettings{Approval: &required})
-	return w, "Bearer " + w.speaksFor(t, "u-eve")
+	return w, "Bearer " + w.SpeaksFor(t, "u-eve")
 }
 
 // A destructive change is not carried out until another user approves it. The response names
@@ -38,38 +39,38 @@ func TestChangeNeedsApproval(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w, second := newApprovalEnv(t)
-			rec := w.ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
+			rec := w.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
 			id := rec.Header().Get(rest.ApprovalHeader)
 			if rec.Code != 202 || id == "" || rec.Header().Get("Location") != "/v1/approvals/"+id {
 				t.Fatalf("%d %v %s", rec.Code, rec.Header(), rec.Body)
 			}
 
-			again := w.ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
+			again := w.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
 			if again.Code != 202 || again.Header().Get(rest.ApprovalHeader) != id {
 				t.Errorf("repeated request: %d %s", again.Code, again.Body)
 			}
-			waiting := w.want(t, 200, "GET", "/v1/approvals?status=pending", "")
+			waiting := w.Want(t, 200, "GET", "/v1/approvals?status=pending", "")
 			if waiting["total"].(float64) != 1 {
 				t.Errorf("%v", waiting)
 			}
 
-			alerts := w.ask(t, "GET", "/v1/alerts", "").Body.String()
+			alerts := w.Ask(t, "GET", "/v1/alerts", "").Body.String()
 			if !strings.Contains(alerts, "approval_pending") {
 				t.Errorf("no alert for the pending approval: %s", alerts)
 			}
-			if p := problemIn(t, w.ask(t, "POST", "/v1/approvals/"+id+"/grant", "")); p.Status != 403 {
+			if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/approvals/"+id+"/grant", "")); p.Status != 403 {
 				t.Errorf("approved by the same user: %+v", p)
 			}
 
-			out := w.want(t, 200, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second)
+			out := w.Want(t, 200, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second)
 			if out["status"] != "granted" || out["decided_by"] != "user:eve" || out["by"] != "user:admin" {
 				t.Errorf("%v", out)
 			}
-			p := problemIn(t, w.ask(t, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second))
+			p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second))
 			if p.Status != 409 {
 				t.Errorf("approved twice: %+v", p)
 			}
-			if p := problemIn(t, w.ask(t, "GET", "/v1/approvals/nope", "")); p.Status != 404 {
+			if p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/approvals/nope", "")); p.Status != 404 {
 				t.Errorf("%+v", p)
 			}
 		})
@@ -78,16 +79,16 @@ func TestChangeNeedsApproval(t *testing.T) {
 
 func TestDeniedAndExpiredApprovals(t *testing.T) {
 	w, second := newApprovalEnv(t)
-	id := w.ask(t, "DELETE", "/v1/backups/b1", "").Header().Get(rest.ApprovalHeader)
-	out := w.want(t, 200, "POST", "/v1/approvals/"+id+"/deny", "", "Authorization", second)
+	id := w.Ask(t, "DELETE", "/v1/backups/b1", "").Header().Get(rest.ApprovalHeader)
+	out := w.Want(t, 200, "POST", "/v1/approvals/"+id+"/deny", "", "Authorization", second)
 	b, _ := w.State.Now().Backups.Get("b1")
 	if out["status"] != "denied" || b.Status != fsm.Succeeded {
 		t.Errorf("after the denial: %v, the backup is %s", out, b.Status)
 	}
 
-	w.ask(t, "DELETE", "/v1/backups/b1", "")
+	w.Ask(t, "DELETE", "/v1/backups/b1", "")
 	w.Tick(25 * time.Hour)
-	if out := w.want(t, 200, "GET", "/v1/approvals?status=expired", ""); out["total"].(float64) != 1 {
+	if out := w.Want(t, 200, "GET", "/v1/approvals?status=expired", ""); out["total"].(float64) != 1 {
 		t.Errorf("the approval has not expired after a day: %v", out)
 	}
 }

@@ -1,4 +1,4 @@
-package api
+package accessapi_test
 
 import (
 	"net/http"
@@ -9,23 +9,14 @@ import (
 
 	"bcm/api/accessapi"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
-func loginBody(name, password string) string {
-	return `{"name":"` + name + `","password":"` + password + `"}`
-}
-
-// login logs a user in and returns the session token.
-func (w *testEnv) login(t testing.TB, name, password string) string {
-	t.Helper()
-	return w.want(t, 200, "POST", "/v1/login", loginBody(name, password), "Authorization", "")["token"].(string)
-}
-
 func TestSession(t *testing.T) {
-	w := newPopulatedEnv(t)
-	rec := w.ask(t, "POST", "/v1/login", loginBody("ada", adminPassword), "Authorization", "")
+	w := resttest.Populated(t)
+	rec := w.Ask(t, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword), "Authorization", "")
 	cookies := rec.Result().Cookies()
 	if len(cookies) != 1 || rec.Code != 200 {
 		t.Fatalf("%d %s", rec.Code, rec.Body)
@@ -42,46 +33,46 @@ func TestSession(t *testing.T) {
 	}
 
 	by := []string{"Authorization", "", "Cookie", c.Name + "=" + c.Value}
-	me := w.want(t, 200, "GET", "/v1/me", "", by...)
+	me := w.Want(t, 200, "GET", "/v1/me", "", by...)
 	if me["user"].(map[string]any)["name"] != "ada" || me["served_by"] != "manager-1" {
 		t.Errorf("me: %v", me)
 	}
 
-	got := w.ask(t, "POST", "/v1/logout", "", by...)
+	got := w.Ask(t, "POST", "/v1/logout", "", by...)
 	if got.Code != 204 || got.Result().Cookies()[0].MaxAge >= 0 {
 		t.Errorf("logout: status %d, or the cookie was not deleted", got.Code)
 	}
 
-	w.want(t, 401, "GET", "/v1/me", "", by...)
-	if p := problemIn(t, w.ask(t, "POST", "/v1/logout", "")); p.Code != fsm.Conflict {
+	w.Want(t, 401, "GET", "/v1/me", "", by...)
+	if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/logout", "")); p.Code != fsm.Conflict {
 		t.Errorf("logging out with an API token: %+v", p)
 	}
 
-	token := w.login(t, "ada", adminPassword)
+	token := w.Login(t, "ada", resttest.AdminPassword)
 	for lived := time.Duration(0); lived < accessapi.SessionLife-time.Minute; lived += 20 * time.Minute {
-		w.want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
+		w.Want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 		w.Tick(20 * time.Minute)
 	}
 
 	w.Tick(time.Minute)
-	w.want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
+	w.Want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 }
 
 // The error for a failed login does not say whether the name or the password was wrong.
 func TestWrongLogins(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	var details []string
 	for _, c := range [][2]string{
 		{"ada", "wrong"},
 		{"nobody", "wrong"},
-		{"bob", adminPassword},
+		{"bob", resttest.AdminPassword},
 		{"ada", ""},
 		{"", ""},
-		{"u-ada", adminPassword},
+		{"u-ada", resttest.AdminPassword},
 		{"ada", strings.Repeat("x", 5000)},
 	} {
-		rec := w.ask(t, "POST", "/v1/login", loginBody(c[0], c[1]), "Authorization", "")
-		p := problemIn(t, rec)
+		rec := w.Ask(t, "POST", "/v1/login", resttest.LoginBody(c[0], c[1]), "Authorization", "")
+		p := resttest.ProblemIn(t, rec)
 		if p.Status != 401 || len(rec.Result().Cookies()) > 0 {
 			t.Errorf("%v: %d", c, p.Status)
 		} else {
@@ -98,8 +89,8 @@ func TestWrongLogins(t *testing.T) {
 
 // Pages of other origins can't use the session cookie to change anything.
 func TestCrossOrigin(t *testing.T) {
-	w := newPopulatedEnv(t)
-	cookie := rest.CookieName + "=" + w.login(t, "admin", adminPassword)
+	w := resttest.Populated(t)
+	cookie := rest.CookieName + "=" + w.Login(t, "admin", resttest.AdminPassword)
 	for _, c := range []struct {
 		name, header, value string
 		status              int
@@ -109,7 +100,7 @@ func TestCrossOrigin(t *testing.T) {
 		{"a sister site", "Sec-Fetch-Site", "same-site", 403},
 		{"another origin", "Origin", "https://evil.example", 403},
 	} {
-		rec := w.ask(t, "POST", "/v1/clients", `{"name":"`+c.name+`"}`, "Authorization", "",
+		rec := w.Ask(t, "POST", "/v1/clients", `{"name":"`+c.name+`"}`, "Authorization", "",
 			"Cookie", cookie, c.header, c.value)
 		if rec.Code != c.status {
 			t.Errorf("%s: %d %s", c.name, rec.Code, rec.Body)
@@ -118,20 +109,20 @@ func TestCrossOrigin(t *testing.T) {
 }
 
 func TestChangingTheOwnPassword(t *testing.T) {
-	w := newPopulatedEnv(t)
-	mine := w.login(t, "ada", adminPassword)
-	other := w.login(t, "ada", adminPassword)
+	w := resttest.Populated(t)
+	mine := w.Login(t, "ada", resttest.AdminPassword)
+	other := w.Login(t, "ada", resttest.AdminPassword)
 	by := []string{"Authorization", "Bearer " + mine}
 	change := func(old, password string) string {
 		return `{"old_password":"` + old + `","new_password":"` + password + `"}`
 	}
-	w.want(t, 422, "POST", "/v1/me/password", change("wrong", "correct horse battery"), by...)
-	w.want(t, 422, "POST", "/v1/me/password", change(adminPassword, "short"), by...)
-	w.want(t, 204, "POST", "/v1/me/password", change(adminPassword, "correct horse battery"), by...)
-	w.want(t, 200, "GET", "/v1/me", "", by...)
-	w.want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer "+other)
-	w.want(t, 401, "POST", "/v1/login", loginBody("ada", adminPassword))
-	w.login(t, "ada", "correct horse battery")
+	w.Want(t, 422, "POST", "/v1/me/password", change("wrong", "correct horse battery"), by...)
+	w.Want(t, 422, "POST", "/v1/me/password", change(resttest.AdminPassword, "short"), by...)
+	w.Want(t, 204, "POST", "/v1/me/password", change(resttest.AdminPassword, "correct horse battery"), by...)
+	w.Want(t, 200, "GET", "/v1/me", "", by...)
+	w.Want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer "+other)
+	w.Want(t, 401, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword))
+	w.Login(t, "ada", "correct horse battery")
 }
 
 // Changes that remove rights from a user apply to open sessions immediately.
@@ -142,12 +133,12 @@ func TestLostRightsApplyImmediately(t *testing.T) {
 		"without a group":  &command.UpdateUser{ID: "u-ada", Groups: &[]string{}},
 		"another password": &command.UpdateUser{ID: "u-ada", Password: new(string)},
 	} {
-		w := newPopulatedEnv(t)
-		token := w.login(t, "ada", adminPassword)
-		w.want(t, 200, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
+		w := resttest.Populated(t)
+		token := w.Login(t, "ada", resttest.AdminPassword)
+		w.Want(t, 200, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
 		w.Must(t, "user:admin", change)
 
-		rec := w.ask(t, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
+		rec := w.Ask(t, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
 		if rec.Code != 401 && rec.Code != 403 {
 			t.Errorf("%s: %d", name, rec.Code)
 		}
@@ -156,48 +147,48 @@ func TestLostRightsApplyImmediately(t *testing.T) {
 
 // The API enforces ranks: users can't grant more rights than they have.
 func TestRanks(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	w.Must(t, "user:admin", &command.CreateUser{
 		ID:       "u-deputy",
 		Name:     "deputy",
 		Groups:   []string{fsm.Administrators},
-		Password: adminHash(),
+		Password: resttest.AdminHash(),
 	})
 
-	by := []string{"Authorization", "Bearer " + w.speaksFor(t, "u-deputy")}
+	by := []string{"Authorization", "Bearer " + w.SpeaksFor(t, "u-deputy")}
 	for path, body := range map[string]string{
 		"/v1/users/ada":    `{"groups":["Superusers"]}`,
 		"/v1/users/deputy": `{"groups":["Superusers"]}`,
 		"/v1/users/admin":  `{"password":"correct horse battery"}`,
 	} {
-		p := problemIn(t, w.ask(t, "PATCH", path, body, by...))
+		p := resttest.ProblemIn(t, w.Ask(t, "PATCH", path, body, by...))
 		if p.Status != 403 || p.Code != fsm.Denied {
 			t.Errorf("%s %s: %+v", path, body, p)
 		}
 	}
 
-	w.want(t, 403, "DELETE", "/v1/users/admin", "", by...)
-	w.want(t, 403, "POST", "/v1/api-tokens", `{"user":"admin"}`, by...)
-	w.want(t, 200, "PATCH", "/v1/users/ada", `{"groups":["Administrators"]}`, by...)
+	w.Want(t, 403, "DELETE", "/v1/users/admin", "", by...)
+	w.Want(t, 403, "POST", "/v1/api-tokens", `{"user":"admin"}`, by...)
+	w.Want(t, 200, "PATCH", "/v1/users/ada", `{"groups":["Administrators"]}`, by...)
 }
 
 // Each login attempt is rate-limited by the client's network before the password is checked,
 // and its result is reported to the cluster.
 func TestLoginsAreLimited(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	spoofed := []string{"Authorization", "", "X-Forwarded-For", "203.0.113.7"}
-	w.want(t, 200, "POST", "/v1/login", loginBody("ada", adminPassword), spoofed...)
-	w.want(t, 401, "POST", "/v1/login", loginBody("ada", "wrong"), spoofed...)
-	w.want(t, 401, "POST", "/v1/login", loginBody("ghost", strings.Repeat("x", 5000)), spoofed...)
-	w.wait = 1300 * time.Millisecond
-	rec := w.ask(t, "POST", "/v1/login", loginBody("ada", adminPassword), spoofed...)
+	w.Want(t, 200, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword), spoofed...)
+	w.Want(t, 401, "POST", "/v1/login", resttest.LoginBody("ada", "wrong"), spoofed...)
+	w.Want(t, 401, "POST", "/v1/login", resttest.LoginBody("ghost", strings.Repeat("x", 5000)), spoofed...)
+	w.Wait = 1300 * time.Millisecond
+	rec := w.Ask(t, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword), spoofed...)
 
-	p := problemIn(t, rec)
+	p := resttest.ProblemIn(t, rec)
 	if p.Status != 429 || p.Code != fsm.Exhausted || rec.Header().Get("Retry-After") != "2" {
 		t.Errorf("%+v, Retry-After %q", p, rec.Header().Get("Retry-After"))
 	}
-	rec = w.ask(t, "POST", "/v1/me/password", `{"old_password":"x","new_password":"correct horse battery"}`)
-	if p := problemIn(t, rec); p.Status != 429 {
+	rec = w.Ask(t, "POST", "/v1/me/password", `{"old_password":"x","new_password":"correct horse battery"}`)
+	if p := resttest.ProblemIn(t, rec); p.Status != 429 {
 		t.Errorf("changing the password: %+v", p)
 	}
 
@@ -205,20 +196,20 @@ func TestLoginsAreLimited(t *testing.T) {
 		"ada 192.0.2.1 true", "ada 192.0.2.1 false", "ghost 192.0.2.1 false",
 		"ada 192.0.2.1 put off", "admin 192.0.2.1 put off",
 	}
-	if !slices.Equal(w.logins, want) {
-		t.Errorf("wrong login attempts were reported: %q", w.logins)
+	if !slices.Equal(w.Logins, want) {
+		t.Errorf("wrong login attempts were reported: %q", w.Logins)
 	}
 }
 
 // A session ends after half an hour without requests. An active session lasts up to the
 // maximum lifetime, and its last use is stored every few minutes.
 func TestIdleSessionsEnd(t *testing.T) {
-	w := newPopulatedEnv(t)
-	used := w.login(t, "ada", adminPassword)
-	idle := w.login(t, "ada", adminPassword)
+	w := resttest.Populated(t)
+	used := w.Login(t, "ada", resttest.AdminPassword)
+	idle := w.Login(t, "ada", resttest.AdminPassword)
 	me := func(token string, status int) {
 		t.Helper()
-		w.want(t, status, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
+		w.Want(t, status, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 	}
 
 	seen := func() (n int) {
@@ -247,14 +238,14 @@ func TestIdleSessionsEnd(t *testing.T) {
 	}
 
 	w.Tick(20 * time.Minute)
-	p := problemIn(t, w.ask(t, "GET", "/v1/me", "", "Authorization", "Bearer "+idle))
+	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/me", "", "Authorization", "Bearer "+idle))
 	if p.Status != 401 || !strings.Contains(p.Detail, "30 minutes") {
 		t.Errorf("an idle session: %+v", p)
 	}
 
-	w.mu.Lock()
-	w.refuse = fsm.Errorf(fsm.Unavailable, "no leader")
-	w.mu.Unlock()
+	w.Mu.Lock()
+	w.Refuse = fsm.Errorf(fsm.Unavailable, "no leader")
+	w.Mu.Unlock()
 
 	for range 5 {
 		me(used, 200) // the session continues even if its use can't be stored
@@ -263,5 +254,5 @@ func TestIdleSessionsEnd(t *testing.T) {
 
 	w.Tick(2 * time.Minute)
 	me(used, 401)
-	w.want(t, 200, "GET", "/v1/me", "") // API tokens have no idle timeout
+	w.Want(t, 200, "GET", "/v1/me", "") // API tokens have no idle timeout
 }

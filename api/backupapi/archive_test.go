@@ -1,4 +1,4 @@
-package api
+package backupapi_test
 
 import (
 	"archive/tar"
@@ -12,11 +12,13 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"bcm/api/resttest"
 )
 
 func TestArchiveAsTar(t *testing.T) {
-	w := newPopulatedEnv(t)
-	rec := w.ask(t, "GET", "/v1/backups/b1/files/archive?path=/d", "")
+	w := resttest.Populated(t)
+	rec := w.Ask(t, "GET", "/v1/backups/b1/files/archive?path=/d", "")
 	if rec.Code != 200 ||
 		rec.Header().Get("Content-Type") != "application/gzip" ||
 		!strings.Contains(rec.Header().Get("Content-Disposition"), "d.tar.gz") {
@@ -56,8 +58,8 @@ func TestArchiveAsTar(t *testing.T) {
 }
 
 func TestArchiveAsZip(t *testing.T) {
-	w := newPopulatedEnv(t)
-	body := w.ask(t, "GET", "/v1/backups/b1/files/archive?path=/&format=zip", "").Body.Bytes()
+	w := resttest.Populated(t)
+	body := w.Ask(t, "GET", "/v1/backups/b1/files/archive?path=/&format=zip", "").Body.Bytes()
 	in, err := zip.NewReader(bytes.NewReader(body), int64(len(body)))
 	if err != nil {
 		t.Fatal(err)
@@ -87,8 +89,8 @@ func TestArchiveAsZip(t *testing.T) {
 
 // If an archive fails in the middle, the connection breaks, so that the client notices.
 func TestFailedArchiveBreaksConnection(t *testing.T) {
-	w := newPopulatedEnv(t)
-	server := httptest.NewServer(w.api.Handler())
+	w := resttest.Populated(t)
+	server := httptest.NewServer(w.API.Handler())
 	defer server.Close()
 	for _, format := range []string{"tar.gz", "zip"} {
 		res, err := download(t.Context(), w, server, "/broken&format="+format)
@@ -105,8 +107,8 @@ func TestFailedArchiveBreaksConnection(t *testing.T) {
 
 // The server stops creating an archive when the client disconnects.
 func TestArchiveStopsWhenClientDisconnects(t *testing.T) {
-	w := newPopulatedEnv(t)
-	server := httptest.NewServer(w.api.Handler())
+	w := resttest.Populated(t)
+	server := httptest.NewServer(w.API.Handler())
 	defer server.Close() // waits for running requests
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -124,25 +126,25 @@ func TestArchiveStopsWhenClientDisconnects(t *testing.T) {
 	}
 }
 
-func download(ctx context.Context, w *testEnv, server *httptest.Server, query string) (*http.Response, error) {
+func download(ctx context.Context, w *resttest.Env, server *httptest.Server, query string) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, "GET", server.URL+"/v1/backups/b1/files/archive?path="+query, nil)
 	if err != nil {
 		return nil, err
 	}
 
-	req.Header.Set("Authorization", "Bearer "+w.token)
+	req.Header.Set("Authorization", "Bearer "+w.Token)
 	return server.Client().Do(req)
 }
 
 func TestBadArchives(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	for query, status := range map[string]int{
 		"path=/../etc":       422,
 		"path=/d&format=rar": 422,
 		"path=%00":           422,
 		"path=/nothing":      404,
 	} {
-		if p := problemIn(t, w.ask(t, "GET", "/v1/backups/b1/files/archive?"+query, "")); p.Status != status {
+		if p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/backups/b1/files/archive?"+query, "")); p.Status != status {
 			t.Errorf("%s: %+v", query, p)
 		}
 	}

@@ -1,17 +1,18 @@
-package api
+package backupapi_test
 
 import (
 	"strings"
 	"testing"
 
+	"bcm/api/resttest"
 	"bcm/pki"
 )
 
 // Secrets of commands are encrypted in the state, and no response contains them.
 func TestSecretsOfCommands(t *testing.T) {
-	w := newTestEnv(t)
+	w := resttest.New(t)
 	const word = "correct horse"
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
+	w.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
 
 	for _, c := range []struct{ method, path, body string }{
 		{
@@ -32,19 +33,19 @@ func TestSecretsOfCommands(t *testing.T) {
 		{"GET", "/v1/tasks", ""},
 		{"GET", "/v1/backups", ""},
 	} {
-		answer := w.ask(t, c.method, c.path, c.body)
+		answer := w.Ask(t, c.method, c.path, c.body)
 		if answer.Code >= 300 || strings.Contains(answer.Body.String(), word) {
 			t.Errorf("%s %s: %d %s", c.method, c.path, answer.Code, answer.Body)
 		}
 	}
 
-	task, ok := w.view().Tasks.Find("dump")
+	task, ok := w.Current().Tasks.Find("dump")
 	if !ok || task.Commands.User != "postgres" || len(task.Commands.Secrets) != 1 {
 		t.Fatalf("%+v", task)
 	}
 
 	secret := task.Commands.Secrets[0]
-	plain, err := pki.Open(w.key, "command/"+secret.ID, secret.Sealed)
+	plain, err := pki.Open(w.Key, "command/"+secret.ID, secret.Sealed)
 	if err != nil || string(plain) != word {
 		t.Errorf("%q, %v", plain, err)
 	}

@@ -1,49 +1,21 @@
-package api
+package backupapi_test
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 	"testing"
 
 	"bcm/api/backend"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 )
 
-// pageOfFiles returns a page of a sorted directory.
-func pageOfFiles(page backend.FilePage, all []backend.File) backend.FileListing {
-	first, _ := slices.BinarySearchFunc(all, page.From, func(f backend.File, name string) int {
-		return strings.Compare(f.Name, name)
-	})
-
-	listing := backend.FileListing{Files: all[first:]}
-	if len(listing.Files) > page.Limit {
-		listing.Files, listing.Next = listing.Files[:page.Limit], listing.Files[page.Limit].Name
-	}
-	if page.Count {
-		listing.Total = len(all)
-	}
-
-	return listing
-}
-
-// numberedFiles returns a directory with more entries than the API reads at once.
-func numberedFiles() []backend.File {
-	all := make([]backend.File, 20_003)
-	for i := range all {
-		all[i].Name = fmt.Sprintf("%05d", i)
-	}
-
-	return all
-}
-
 func TestPagesOfDirectory(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	list := func(query string) (page rest.List[backend.File]) {
 		t.Helper()
-		rec := w.ask(t, "GET", "/v1/backups/b1/files?path=/numbered"+query, "")
+		rec := w.Ask(t, "GET", "/v1/backups/b1/files?path=/numbered"+query, "")
 		err := json.Unmarshal(rec.Body.Bytes(), &page)
 		if err != nil || rec.Code != 200 {
 			t.Fatalf("%s: got status %d and %v, want a list", query, rec.Code, err)
@@ -52,7 +24,7 @@ func TestPagesOfDirectory(t *testing.T) {
 		return page
 	}
 
-	all := numberedFiles()
+	all := resttest.NumberedFiles()
 	first := list("&limit=2")
 	for query, want := range map[string][]backend.File{
 		"":                      all,
@@ -74,6 +46,6 @@ func TestPagesOfDirectory(t *testing.T) {
 	}
 
 	for _, query := range []string{"limit=0", "limit=1001", "limit=x", "next=x", "next=MTIz"} {
-		w.want(t, 422, "GET", "/v1/backups/b1/files?"+query, "")
+		w.Want(t, 422, "GET", "/v1/backups/b1/files?"+query, "")
 	}
 }

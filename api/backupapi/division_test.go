@@ -1,4 +1,4 @@
-package api
+package backupapi_test
 
 import (
 	"encoding/json"
@@ -9,24 +9,25 @@ import (
 	"time"
 
 	"bcm/api/backupapi"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
 // newDividingEnv returns a populated env with the backup managers n1, n3 and n4 and no running backup.
-func newDividingEnv(t *testing.T) *testEnv {
+func newDividingEnv(t *testing.T) *resttest.Env {
 	t.Helper()
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	w.Admit(t, "n3", "backup-3", fsm.RoleBackupManager)
 	w.Admit(t, "n4", "backup-4", fsm.RoleBackupManager)
-	w.succeed(t, "b2")
+	succeed(t, w, "b2")
 
 	return w
 }
 
-func (w *testEnv) succeed(t *testing.T, backup string) {
+func succeed(t *testing.T, w *resttest.Env, backup string) {
 	t.Helper()
 	w.Must(t, "node:n1", &command.FinishBackup{
 		ID:      backup,
@@ -40,10 +41,10 @@ func (w *testEnv) succeed(t *testing.T, backup string) {
 }
 
 // addParts lets n1 divide a run into parts of 1,000 bytes.
-func (w *testEnv) addParts(t *testing.T, run string, names ...string) {
+func addParts(t *testing.T, w *resttest.Env, run string, names ...string) {
 	t.Helper()
 	coordinator := command.Coordinator{Run: run, Attempt: 1, Session: "s"}
-	add := &command.AddParts{Coordinator: coordinator, Storage: "n2", Epoch: w.view().Epoch()}
+	add := &command.AddParts{Coordinator: coordinator, Storage: "n2", Epoch: w.Current().Epoch()}
 	for i, name := range names {
 		add.Parts = append(add.Parts, fsm.PartWork{Number: i + 1, Name: name, Bytes: 1000})
 	}
@@ -52,9 +53,9 @@ func (w *testEnv) addParts(t *testing.T, run string, names ...string) {
 }
 
 // givePart assigns a queued part of the backup d1 to a node.
-func (w *testEnv) givePart(t *testing.T, number int, node string) {
+func givePart(t *testing.T, w *resttest.Env, number int, node string) {
 	t.Helper()
-	part, _ := w.view().Parts.Get(fsm.PartID("d1", number))
+	part, _ := w.Current().Parts.Get(fsm.PartID("d1", number))
 	seen := command.SeenPart{
 		Run:     "d1",
 		Session: "s",
@@ -66,18 +67,18 @@ func (w *testEnv) givePart(t *testing.T, number int, node string) {
 }
 
 // readerOrder returns a node's order to work on the parts of the backup d1.
-func (w *testEnv) readerOrder(node string) command.ReaderOrder {
-	d, _ := w.view().Divisions.Get("d1")
+func readerOrder(w *resttest.Env, node string) command.ReaderOrder {
+	d, _ := w.Current().Divisions.Get("d1")
 	return command.ReaderOrder{ID: d.ReaderID(node), Attempt: d.Reader(node).Attempt}
 }
 
 // endPart reports the result of a part of the backup d1.
-func (w *testEnv) endPart(t *testing.T, number int, result fsm.PartResult) {
+func endPart(t *testing.T, w *resttest.Env, number int, result fsm.PartResult) {
 	t.Helper()
-	part, _ := w.view().Parts.Get(fsm.PartID("d1", number))
+	part, _ := w.Current().Parts.Get(fsm.PartID("d1", number))
 
 	w.Must(t, "node:"+part.Node, &command.FinishPart{
-		ReaderOrder: w.readerOrder(part.Node),
+		ReaderOrder: readerOrder(w, part.Node),
 		Number:      number,
 		Try:         part.Try,
 		Result:      result,
@@ -92,9 +93,9 @@ func completePart(took time.Duration) fsm.PartResult {
 	}
 }
 
-func (w *testEnv) division(t *testing.T, path string) (out backupapi.Division) {
+func division(t *testing.T, w *resttest.Env, path string) (out backupapi.Division) {
 	t.Helper()
-	rec := w.ask(t, "GET", path+"/division", "")
+	rec := w.Ask(t, "GET", path+"/division", "")
 	err := json.Unmarshal(rec.Body.Bytes(), &out)
 	if err != nil || rec.Code != 200 {
 		t.Fatalf("%s: got %d %s, want a division", path, rec.Code, rec.Body)
@@ -105,27 +106,27 @@ func (w *testEnv) division(t *testing.T, path string) (out backupapi.Division) {
 
 func TestDivisionOfRunningBackup(t *testing.T) {
 	w := newDividingEnv(t)
-	w.want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":3}`)
-	w.backup(t, "d1", "t1")
-	w.addParts(t, "d1", "home", "projects", "video", "mail")
+	w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":3}`)
+	w.StartBackup(t, "d1", "t1")
+	addParts(t, w, "d1", "home", "projects", "video", "mail")
 
-	w.givePart(t, 1, "n4")
-	w.endPart(t, 1, fsm.PartResult{End: fsm.EndOtherFiles, Failure: "the folder is empty"})
-	w.givePart(t, 1, "n3")
-	w.endPart(t, 1, completePart(10*time.Second))
-	w.givePart(t, 2, "n3")
-	w.endPart(t, 2, fsm.PartResult{End: fsm.EndFailed, Failure: "stale file handle"})
-	w.givePart(t, 2, "n1")
+	givePart(t, w, 1, "n4")
+	endPart(t, w, 1, fsm.PartResult{End: fsm.EndOtherFiles, Failure: "the folder is empty"})
+	givePart(t, w, 1, "n3")
+	endPart(t, w, 1, completePart(10*time.Second))
+	givePart(t, w, 2, "n3")
+	endPart(t, w, 2, fsm.PartResult{End: fsm.EndFailed, Failure: "stale file handle"})
+	givePart(t, w, 2, "n1")
 
 	w.SetProgress([]fsm.Progress{{
-		Run:     w.readerOrder("n1").ID,
+		Run:     readerOrder(w, "n1").ID,
 		Attempt: 1,
 		Bytes:   250,
 		Rate:    50,
 	}})
 	w.Tick(5 * time.Second)
 
-	got := w.division(t, "/v1/backups/d1")
+	got := division(t, w, "/v1/backups/d1")
 	counts := []int{got.Parts, got.PartsDone, got.PartsRunning, got.PartsRepeated}
 	for want, part := range map[string]any{
 		`[4,1,1,1]`:      counts,
@@ -139,16 +140,16 @@ func TestDivisionOfRunningBackup(t *testing.T) {
 			`"current_part":{"number":2,"name":"projects","percent":25}},` +
 			`{"node":"backup-3","parts":1,"files":10,"bytes":1000,"rate":100,"busy_seconds":10}]`: got.Readers,
 	} {
-		if got := mustJSON(t, part); got != want {
+		if got := resttest.JSONOf(t, part); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 
 	const summary = `{"parts":4,"parts_done":1,"readers":2}`
-	if got := mustJSON(t, w.want(t, 200, "GET", "/v1/backups/d1", "")["division"]); got != summary {
+	if got := resttest.JSONOf(t, w.Want(t, 200, "GET", "/v1/backups/d1", "")["division"]); got != summary {
 		t.Errorf("got the summary %s, want %s", got, summary)
 	}
-	if _, jobs, _ := w.page(t, "/v1/jobs"); jobs != 0 {
+	if _, jobs, _ := w.Page(t, "/v1/jobs"); jobs != 0 {
 		t.Errorf("got %d jobs, want none for the parts of a backup", jobs)
 	}
 }
@@ -157,24 +158,24 @@ func TestDivisionOfRunningBackup(t *testing.T) {
 func TestStreamCountsParts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newDividingEnv(t)
-		w.want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":2}`)
-		w.backup(t, "d1", "t1")
-		w.addParts(t, "d1", "home", "projects")
-		w.givePart(t, 1, "n3")
+		w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":2}`)
+		w.StartBackup(t, "d1", "t1")
+		addParts(t, w, "d1", "home", "projects")
+		givePart(t, w, 1, "n3")
 		w.SetProgress([]fsm.Progress{{Run: "d1", Attempt: 1, Phase: fsm.PhaseParts}})
 
-		l := w.listen(t, "?topics=backups")
-		l.all()
-		w.endPart(t, 1, completePart(time.Second))
+		l := w.Listen(t, "?topics=backups")
+		l.All()
+		endPart(t, w, 1, completePart(time.Second))
 
 		const want = `{"parts":2,"parts_done":1,"readers":1}`
-		events, names := l.all()
-		if names != "progress d1" || mustJSON(t, events[len(events)-1].data["division"]) != want {
+		events, names := l.All()
+		if names != "progress d1" || resttest.JSONOf(t, events[len(events)-1].Data["division"]) != want {
 			t.Errorf("got the events %v, want only the progress of d1 with %s", events, want)
 		}
 
-		l.close()
-		<-l.done
+		l.Close()
+		<-l.Done
 	})
 }
 
@@ -248,23 +249,23 @@ func TestFurtherReaderOfDividedBackup(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newDividingEnv(t)
-			w.want(t, 200, "PATCH", "/v1/tasks/files", c.options)
-			w.backup(t, "d1", "t1")
-			w.addParts(t, "d1", []string{"a", "b", "c", "d"}[:len(c.minutes)]...)
+			w.Want(t, 200, "PATCH", "/v1/tasks/files", c.options)
+			w.StartBackup(t, "d1", "t1")
+			addParts(t, w, "d1", []string{"a", "b", "c", "d"}[:len(c.minutes)]...)
 			w.Tick(time.Hour)
 
 			for i, minutes := range c.minutes {
-				w.givePart(t, i+1, []string{"n1", "n3"}[i%2])
-				w.endPart(t, i+1, completePart(minutes*time.Minute))
+				givePart(t, w, i+1, []string{"n1", "n3"}[i%2])
+				endPart(t, w, i+1, completePart(minutes*time.Minute))
 			}
 
 			w.Tick(c.serial)
-			w.succeed(t, "d1")
+			succeed(t, w, "d1")
 			if c.drain {
-				w.want(t, 200, "PATCH", "/v1/nodes/backup-4", `{"mode":"maintenance"}`)
+				w.Want(t, 200, "PATCH", "/v1/nodes/backup-4", `{"mode":"maintenance"}`)
 			}
 
-			got := w.division(t, "/v1/backups/d1").FurtherReader
+			got := division(t, w, "/v1/backups/d1").FurtherReader
 			recommended := c.command != ""
 			if !strings.HasSuffix(got.Text, c.text) || got.Command != c.command || got.Recommended != recommended {
 				t.Errorf("got %+v, want a text that ends with %q and the command %q", got, c.text, c.command)
@@ -284,11 +285,11 @@ func TestFurtherReaderOfUndividedBackup(t *testing.T) {
 		time.Hour: {Text: share, Recommended: true, Command: "bcm task update files --readers 3"},
 	} {
 		w := newDividingEnv(t)
-		w.backup(t, "d1", "t1")
+		w.StartBackup(t, "d1", "t1")
 		w.Tick(took)
-		w.succeed(t, "d1")
+		succeed(t, w, "d1")
 
-		got := w.division(t, "/v1/backups/d1")
+		got := division(t, w, "/v1/backups/d1")
 		if got.Divided || got.Reason == "" || got.FurtherReader != want {
 			t.Errorf("after %s: got %+v, want an undivided backup with a reason and %+v", took, got, want)
 		}
@@ -299,8 +300,8 @@ func TestReadersInRequests(t *testing.T) {
 	w := newDividingEnv(t)
 
 	for given, want := range map[string]string{`4`: `4`, `"4"`: `4`, `"auto"`: `"auto"`, `64`: `64`, `1`: `1`} {
-		task := w.want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":`+given+`}`)
-		if got := mustJSON(t, task["readers"]); got != want {
+		task := w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":`+given+`}`)
+		if got := resttest.JSONOf(t, task["readers"]); got != want {
 			t.Errorf("task with %s: got %s, want %s", given, got, want)
 		}
 	}
@@ -312,7 +313,7 @@ func TestReadersInRequests(t *testing.T) {
 		"POST /v1/repositories/r1/restore": `{"readers":%s,"node":"backup-1","target":"/mnt/b","snapshot":"snap-1"}`,
 	}
 	for request, body := range requests {
-		job := w.want(t, 202, "POST", strings.TrimPrefix(request, "POST "), fmt.Sprintf(body, `"auto"`))
+		job := w.Want(t, 202, "POST", strings.TrimPrefix(request, "POST "), fmt.Sprintf(body, `"auto"`))
 		if job["readers"] != "auto" {
 			t.Errorf("%s: got the readers %v, want auto", request, job["readers"])
 		}
@@ -320,31 +321,31 @@ func TestReadersInRequests(t *testing.T) {
 
 	requests["PATCH /v1/tasks/files"] = `{"readers":%s}`
 	requests["POST /v1/tasks"] = `{"readers":%s,"name":"new","client":"c1","source":{"paths":["/srv"]}}`
-	index := w.view().Index
+	index := w.Current().Index
 
 	for request, body := range requests {
 		method, path, _ := strings.Cut(request, " ")
 		for _, bad := range strings.Fields(`0 -1 65 2.5 1e99 "" "many" "-1" true [2] {}`) {
-			rec := w.ask(t, method, path, fmt.Sprintf(body, bad))
-			if rec.Code != 422 || !strings.Contains(problemIn(t, rec).Detail, `from 1 to 64, or "auto"`) {
+			rec := w.Ask(t, method, path, fmt.Sprintf(body, bad))
+			if rec.Code != 422 || !strings.Contains(resttest.ProblemIn(t, rec).Detail, `from 1 to 64, or "auto"`) {
 				t.Errorf("%s with %s: got %d %s, want 422 with the valid values", request, bad, rec.Code, rec.Body)
 			}
 		}
 	}
 
-	if got := w.view().Index; got != index {
+	if got := w.Current().Index; got != index {
 		t.Errorf("got the index %d after bad requests, want %d", got, index)
 	}
 }
 
 func TestReadersAreRefusedWhereTheyCannotApply(t *testing.T) {
 	w := newDividingEnv(t)
-	joining := newNewcomer(t, w.enrol(t, "laptop", "{}")["token"].(string), "n9", fsm.RoleClient)
-	w.want(t, 200, "POST", "/v1/join", joining.body(t), "Authorization", "")
+	joining := resttest.NewNewcomer(t, w.Enrol(t, "laptop", "{}")["token"].(string), "n9", fsm.RoleClient)
+	w.Want(t, 200, "POST", "/v1/join", joining.Body(t), "Authorization", "")
 
 	const dump = `"source":{"command":["pg_dump"],"name":"db.sql"}`
-	w.want(t, 201, "POST", "/v1/tasks", `{"name":"db","client":"c1","readers":1,`+dump+`}`)
-	w.want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":2}`)
+	w.Want(t, 201, "POST", "/v1/tasks", `{"name":"db","client":"c1","readers":1,`+dump+`}`)
+	w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":2}`)
 
 	for _, c := range []struct{ method, path, body, want string }{
 		{"POST", "/v1/tasks", `{"name":"x","client":"c1","readers":2,` + dump + `}`, "is a command"},
@@ -353,18 +354,18 @@ func TestReadersAreRefusedWhereTheyCannotApply(t *testing.T) {
 		{"POST", "/v1/tasks", `{"name":"x","client":"laptop","readers":2,"source":{"paths":["/a"]}}`, "own agent"},
 		{"POST", "/v1/repositories/r1/restore", `{"snapshot":"s","node":"n9","target":"/a","readers":2}`, "own agent"},
 	} {
-		rec := w.ask(t, c.method, c.path, c.body)
+		rec := w.Ask(t, c.method, c.path, c.body)
 		if rec.Code != 422 || !strings.Contains(rec.Body.String(), c.want) {
 			t.Errorf("%s %s: got %d %s, want 422 with %q", c.path, c.body, rec.Code, rec.Body, c.want)
 		}
 	}
 
-	w.want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":1,`+dump+`}`)
+	w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":1,`+dump+`}`)
 }
 
 // The parts of a repository's verification may be named after files of any task in the repository.
 func TestDivisionOfSharedRepositoryIsHidden(t *testing.T) {
-	w := newHiddenEnv(t)
+	w := resttest.WithHiddenObjects(t)
 	w.Admit(t, "reader", "reader", fsm.RoleBackupManager)
 
 	w.Must(t, "user:admin", &command.CreateJob{
@@ -374,12 +375,12 @@ func TestDivisionOfSharedRepositoryIsHidden(t *testing.T) {
 		Readers:    2,
 	})
 	w.Must(t, "plan:place", &command.AssignJob{ID: "divided", From: fsm.Queued, Node: "n1"})
-	w.addParts(t, "divided", "srv/"+hush)
+	addParts(t, w.Env, "divided", "srv/"+resttest.Hush)
 
-	if got := w.division(t, "/v1/jobs/divided"); got.Parts != 1 {
+	if got := division(t, w.Env, "/v1/jobs/divided"); got.Parts != 1 {
 		t.Errorf("got %+v as the administrator, want one part", got)
 	}
 
-	w.want(t, 200, "GET", "/v1/jobs/divided", "", "Authorization", w.outsiders["olga"])
-	w.want(t, 403, "GET", "/v1/jobs/divided/division", "", "Authorization", w.outsiders["olga"])
+	w.Want(t, 200, "GET", "/v1/jobs/divided", "", "Authorization", w.Outsiders["olga"])
+	w.Want(t, 403, "GET", "/v1/jobs/divided/division", "", "Authorization", w.Outsiders["olga"])
 }

@@ -1,12 +1,16 @@
-package api
+package backupapi_test
 
-import "testing"
+import (
+	"testing"
+
+	"bcm/api/resttest"
+)
 
 // An interrupted download can be resumed as long as the file is the same.
 func TestDownloadInParts(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	const path = "/v1/backups/b1/files/content?path=/a.txt"
-	whole := w.ask(t, "GET", path, "")
+	whole := w.Ask(t, "GET", path, "")
 	etag := whole.Header().Get("ETag")
 	if whole.Code != 200 ||
 		whole.Body.String() != "hello" ||
@@ -30,7 +34,7 @@ func TestDownloadInParts(t *testing.T) {
 		{[]string{"Range", "bytes=0-0,2-2"}, 200, "hello"},
 		{[]string{"If-None-Match", etag}, 304, ""},
 	} {
-		got := w.ask(t, "GET", path, "", c.headers...)
+		got := w.Ask(t, "GET", path, "", c.headers...)
 		if got.Code != c.status || c.body != "" && got.Body.String() != c.body {
 			t.Errorf("%v: %d %q", c.headers, got.Code, got.Body)
 		}

@@ -1,4 +1,4 @@
-package api
+package backupapi_test
 
 import (
 	"encoding/json"
@@ -8,14 +8,15 @@ import (
 	"testing"
 
 	"bcm/api/backupapi"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
 // stock returns a test environment in which the client c1 has three searchable backups: b1, and two
 // later ones of the task.
-func stock(t *testing.T) *testEnv {
-	w := newPopulatedEnv(t)
+func stock(t *testing.T) *resttest.Env {
+	w := resttest.Populated(t)
 	for i := range 2 {
 		id := fmt.Sprintf("later-%d", i)
 		w.Must(t, "user:admin", &command.CreateBackup{
@@ -42,10 +43,10 @@ func stock(t *testing.T) *testEnv {
 	return w
 }
 
-func search(t *testing.T, w *testEnv, query url.Values) backupapi.FoundFiles {
+func search(t *testing.T, w *resttest.Env, query url.Values) backupapi.FoundFiles {
 	t.Helper()
 	var page backupapi.FoundFiles
-	rec := w.ask(t, "GET", "/v1/clients/c1/files?"+query.Encode(), "")
+	rec := w.Ask(t, "GET", "/v1/clients/c1/files?"+query.Encode(), "")
 	err := json.Unmarshal(rec.Body.Bytes(), &page)
 	if err != nil || rec.Code != 200 {
 		t.Fatalf("%v: %d %s", query, rec.Code, rec.Body)
@@ -117,16 +118,16 @@ func TestBadSearches(t *testing.T) {
 		"history?path=%00":                       "path",
 		"history?path=/a&to=x":                   "to",
 	} {
-		p := problemIn(t, w.ask(t, "GET", "/v1/clients/c1/"+query, ""))
+		p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/clients/c1/"+query, ""))
 		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != field {
 			t.Errorf("%s: %+v", query, p)
 		}
 	}
 
-	if p := problemIn(t, w.ask(t, "GET", "/v1/clients/nobody/files?name=a", "")); p.Status != 404 {
+	if p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/clients/nobody/files?name=a", "")); p.Status != 404 {
 		t.Errorf("unknown client: %+v", p)
 	}
-	rec := w.ask(t, "GET", "/v1/clients/c1/history?path=/nothing", "")
+	rec := w.Ask(t, "GET", "/v1/clients/c1/history?path=/nothing", "")
 	if rec.Code != 200 || !strings.Contains(rec.Body.String(), `"items":[]`) {
 		t.Errorf("a path without history: %d %s", rec.Code, rec.Body)
 	}

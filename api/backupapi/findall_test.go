@@ -1,9 +1,10 @@
-package api
+package backupapi_test
 
 import (
 	"fmt"
 	"testing"
 
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
@@ -11,7 +12,7 @@ import (
 )
 
 // store adds a client with a backup that can be searched.
-func (w *testEnv) store(t testing.TB, client, storage string) {
+func store(t testing.TB, w *resttest.Env, client, storage string) {
 	t.Helper()
 	id := "of-" + client
 	w.Must(t, "user:admin",
@@ -20,7 +21,7 @@ func (w *testEnv) store(t testing.TB, client, storage string) {
 			Name: client,
 			Repository: fsm.NewRepository{
 				ID:       "r-" + client,
-				Password: pki.Seal(w.key, "repository/r-"+client, []byte("open sesame")),
+				Password: pki.Seal(w.Key, "repository/r-"+client, []byte("open sesame")),
 			},
 		},
 		&command.CreateBackup{ID: id, Client: client, Source: &fsm.Source{Paths: []string{"/"}}})
@@ -52,10 +53,10 @@ func (w *testEnv) store(t testing.TB, client, storage string) {
 
 // A search in many clients covers each of them once, also if new backups end meanwhile.
 func TestFindAnywhereCoversAllClients(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	const more = 260 // more than one part has
 	for i := range more {
-		w.store(t, fmt.Sprint("web-", i), "n2")
+		store(t, w, fmt.Sprint("web-", i), "n2")
 	}
 
 	seen := make(map[any]int)
@@ -63,7 +64,7 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 	parts := 0
 	last := ""
 	for next := ""; parts == 0 || next != ""; parts++ {
-		part := w.want(t, 200, "GET", path+next, "")
+		part := w.Want(t, 200, "GET", path+next, "")
 		for _, item := range part["items"].([]any) {
 			file := item.(map[string]any)
 			seen[file["client"]]++
@@ -78,7 +79,7 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 		next = ""
 		if cursor, ok := part["next"].(string); ok {
 			next = "&next=" + cursor
-			w.store(t, fmt.Sprint("new-", parts), "n2")
+			store(t, w, fmt.Sprint("new-", parts), "n2")
 		} else if part["searched"] != part["clients"] {
 			t.Errorf("the last part says %v of %v", part["searched"], part["clients"])
 		}
@@ -94,15 +95,15 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 		}
 	}
 
-	w.want(t, 422, "GET", path+"&next=nonsense", "")
-	w.want(t, 422, "GET", "/v1/files?name=a/b", "")
+	w.Want(t, 422, "GET", path+"&next=nonsense", "")
+	w.Want(t, 422, "GET", "/v1/files?name=a/b", "")
 }
 
 // A client whose storage is offline is reported, and doesn't delay the search.
 func TestFindAnywhereNamesMissedClients(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	w.Admit(t, "n3", "storage-2", fsm.RoleStorage)
-	w.store(t, "web-1", "n3")
+	store(t, w, "web-1", "n3")
 	w.Must(t, "plan:members", &command.MarkNode{
 		ID:       "n3",
 		From:     fsm.Online,
@@ -110,7 +111,7 @@ func TestFindAnywhereNamesMissedClients(t *testing.T) {
 		LastSeen: table.At(w.Clock()),
 	})
 
-	part := w.want(t, 200, "GET", "/v1/files?name=a.txt", "")
+	part := w.Want(t, 200, "GET", "/v1/files?name=a.txt", "")
 	missed := fmt.Sprint(part["missed"])
 	want := "[map[client:web-1 reason:storage-2, which has the data of web-1, is offline unavailable:[storage-2]]]"
 	items := part["items"].([]any)
@@ -124,7 +125,7 @@ func TestFindAnywhereNamesMissedClients(t *testing.T) {
 		Source: &fsm.Source{Paths: []string{"/"}},
 	})
 
-	wait, _ := w.want(t, 200, "GET", "/v1/backups/waits", "")["waits_for"].(map[string]any)
+	wait, _ := w.Want(t, 200, "GET", "/v1/backups/waits", "")["waits_for"].(map[string]any)
 	if wait["node"] != "storage-2" ||
 		wait["since"] == nil ||
 		wait["text"] != "storage-2, which has the data of web-1, is offline" {

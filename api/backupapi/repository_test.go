@@ -1,10 +1,11 @@
-package api
+package backupapi_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -12,7 +13,7 @@ import (
 // A user who may write data can give up data that a storage has lost, but only after a
 // verification has shown which backups are affected. The audit trail records it.
 func TestGiveUpLostData(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	const at = "n2"
 	w.Must(t, "user:admin", &command.CreateJob{
 		ID:         "scrub",
@@ -29,7 +30,7 @@ func TestGiveUpLostData(t *testing.T) {
 	})
 
 	const path, body = "/v1/repositories/r1/scrub", `{"give_up":true}`
-	if got := fmt.Sprint(w.want(t, 409, "POST", path, body)); !strings.Contains(got, "verify repository c1 first") {
+	if got := fmt.Sprint(w.Want(t, 409, "POST", path, body)); !strings.Contains(got, "verify repository c1 first") {
 		t.Errorf("given up before a verification: %s", got)
 	}
 
@@ -45,16 +46,16 @@ func TestGiveUpLostData(t *testing.T) {
 		ID:       "u-ru",
 		Name:     "ru",
 		Groups:   []string{fsm.RestoreUsers},
-		Password: adminHash(),
+		Password: resttest.AdminHash(),
 	})
 
-	w.want(t, 403, "POST", path, body, "Authorization", "Bearer "+w.speaksFor(t, "u-ru"))
-	w.want(t, 422, "POST", path, `{"give_up":"all"}`)
-	if got := w.want(t, 202, "POST", path, body); got["give_up"] != true {
+	w.Want(t, 403, "POST", path, body, "Authorization", "Bearer "+w.SpeaksFor(t, "u-ru"))
+	w.Want(t, 422, "POST", path, `{"give_up":"all"}`)
+	if got := w.Want(t, 202, "POST", path, body); got["give_up"] != true {
 		t.Errorf("%v", got)
 	}
 
-	got := fmt.Sprint(w.want(t, 200, "GET", "/v1/events?limit=5", ""))
+	got := fmt.Sprint(w.Want(t, 200, "GET", "/v1/events?limit=5", ""))
 	if !strings.Contains(got, "gives up what is lost") {
 		t.Errorf("the audit trail does not record it: %s", got)
 	}

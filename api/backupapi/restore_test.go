@@ -1,4 +1,4 @@
-package api
+package backupapi_test
 
 import (
 	"encoding/json"
@@ -6,12 +6,13 @@ import (
 	"testing"
 
 	"bcm/api/backupapi"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
 func TestRestoreOfSeveralPaths(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	for body, want := range map[string]fsm.Restore{
 		`{"paths":["/a/b","/a/c/d","/a/b/x"],"node":"backup-1","target":"/t","overwrite":"beside","dry_run":true}`: {
 			Path:      "/a",
@@ -29,7 +30,7 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 			Overwrite: fsm.Never,
 		},
 	} {
-		rec := w.ask(t, "POST", "/v1/backups/b1/restore", body)
+		rec := w.Ask(t, "POST", "/v1/backups/b1/restore", body)
 		var shown backupapi.Job
 		err := json.Unmarshal(rec.Body.Bytes(), &shown)
 		if err != nil || rec.Code != 202 {
@@ -39,7 +40,7 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 		j, _ := w.State.Now().Jobs.Get(shown.ID)
 		got := j.Restore
 		got.At = 0
-		a, b := mustJSON(t, got), mustJSON(t, want)
+		a, b := resttest.JSONOf(t, got), resttest.JSONOf(t, want)
 		if a != b || j.RequestedNode != "n1" {
 			t.Errorf("%s: %s on %s, want %s", body, a, j.RequestedNode, b)
 		}
@@ -55,7 +56,7 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 
 // Restores from backups and those from repositories can find owners by name.
 func TestRestoreOwners(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
@@ -67,17 +68,17 @@ func TestRestoreOwners(t *testing.T) {
 			return `{` + what + `"node":"backup-1","target":"/t","owners":"` + owners + `"}`
 		}
 		for owners, want := range map[string]any{"name": "name", "number": nil} {
-			if out := w.want(t, 202, "POST", path, body(owners)); out["owners"] != want {
+			if out := w.Want(t, 202, "POST", path, body(owners)); out["owners"] != want {
 				t.Errorf("%s by %s: %v", path, owners, out)
 			}
 		}
 
-		w.want(t, 422, "POST", path, body("nobody"))
+		w.Want(t, 422, "POST", path, body("nobody"))
 	}
 }
 
 func TestBadRestores(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	before := w.State.Now().Jobs.Len()
 
 	for body, field := range map[string]string{
@@ -93,8 +94,8 @@ func TestBadRestores(t *testing.T) {
 		`{"target":"/t","node":"backup-1","overwrite":"sometimes"}`:         "overwrite",
 		`{"target":"/` + strings.Repeat("x", 5000) + `","node":"backup-1"}`: "target",
 	} {
-		rec := w.ask(t, "POST", "/v1/backups/b1/restore", body)
-		p := problemIn(t, rec)
+		rec := w.Ask(t, "POST", "/v1/backups/b1/restore", body)
+		p := resttest.ProblemIn(t, rec)
 		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != field {
 			t.Errorf("%.80s: %+v", body, p)
 		}
@@ -107,19 +108,19 @@ func TestBadRestores(t *testing.T) {
 
 func TestExactRestoresAndLongPaths(t *testing.T) {
 	const route = "/v1/backups/b1/restore"
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
-	got := w.want(t, 202, "POST", route, `{"origin":true,"exact":true}`)
+	got := w.Want(t, 202, "POST", route, `{"origin":true,"exact":true}`)
 	if got["exact"] != true || got["overwrite"] != "always" {
 		t.Errorf("got %v, want an exact restore that overwrites", got)
 	}
 
-	w.want(t, 422, "POST", route, `{"origin":true,"exact":true,"overwrite":"never"}`)
-	w.want(t, 422, "POST", route, `{"node":"backup-1","target":"/srv/..","exact":true}`)
-	w.want(t, 202, "POST", route, `{"origin":true,"path":"`+strings.Repeat("/long", 1100)+`"}`)
+	w.Want(t, 422, "POST", route, `{"origin":true,"exact":true,"overwrite":"never"}`)
+	w.Want(t, 422, "POST", route, `{"node":"backup-1","target":"/srv/..","exact":true}`)
+	w.Want(t, 202, "POST", route, `{"origin":true,"path":"`+strings.Repeat("/long", 1100)+`"}`)
 
 	w.Must(t, "node:n1", &command.ReportNode{ID: "n1", Version: "old", Understands: 5})
-	w.want(t, 409, "POST", route, `{"origin":true,"exact":true}`)
+	w.Want(t, 409, "POST", route, `{"origin":true,"exact":true}`)
 }

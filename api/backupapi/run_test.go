@@ -1,10 +1,13 @@
-package api
+package backupapi_test
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
 
+	"bcm/api/backupapi"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -12,9 +15,9 @@ import (
 // The log of a backup contains its attempts with node and reason, its result, and its
 // warnings.
 func TestBackupLog(t *testing.T) {
-	w := newTestEnv(t)
+	w := resttest.New(t)
 	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
+	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
 	w.Must(t, "user:admin", &command.CreateBackup{
 		ID:     "b1",
 		Client: "c1",
@@ -55,14 +58,34 @@ func TestBackupLog(t *testing.T) {
 		"warning /srv/b: denied",
 		"warning 1 warnings are not kept here; the log of node manager-1 has them",
 	}
-	if got := w.logOf(t, "b1"); !slices.Equal(got, want) {
+	if got := logOf(t, w, "b1"); !slices.Equal(got, want) {
 		t.Errorf("the log is\n%s\nnot\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 
-	w.run(t, "b2", fsm.Failed)
-	if got := w.logOf(t, "b2"); !slices.Contains(got, "error failed, reported by node:manager-1") {
+	w.RunBackup(t, "b2", fsm.Failed)
+	if got := logOf(t, w, "b2"); !slices.Contains(got, "error failed, reported by node:manager-1") {
 		t.Errorf("log of a failed backup: %q", got)
 	}
 
-	w.want(t, 404, "GET", "/v1/backups/nope/log", "")
+	w.Want(t, 404, "GET", "/v1/backups/nope/log", "")
+}
+
+// logOf returns the lines of a backup's log as level and text.
+func logOf(t *testing.T, w *resttest.Env, id string) (says []string) {
+	t.Helper()
+	var out backupapi.Lines
+	rec := w.Ask(t, "GET", "/v1/backups/"+id+"/log", "")
+	err := json.Unmarshal(rec.Body.Bytes(), &out)
+	if err != nil || rec.Code != 200 {
+		t.Fatalf("%d %s", rec.Code, rec.Body)
+	}
+
+	for i, l := range out.Items {
+		if i > 0 && l.At.Before(out.Items[i-1].At) {
+			t.Errorf("line %d is older than the previous one", i)
+		}
+		says = append(says, l.Level+" "+l.Text)
+	}
+
+	return says
 }

@@ -1,10 +1,11 @@
-package api
+package backupapi_test
 
 import (
 	"strings"
 	"testing"
 
 	"bcm/api/problem"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -16,11 +17,11 @@ type volumeStep struct {
 	want               string
 }
 
-func (w *testEnv) runVolumeSteps(t *testing.T, steps ...volumeStep) {
+func runVolumeSteps(t *testing.T, w *resttest.Env, steps ...volumeStep) {
 	t.Helper()
 
 	for _, step := range steps {
-		got := w.ask(t, step.method, step.path, step.body)
+		got := w.Ask(t, step.method, step.path, step.body)
 		text, lacks := strings.CutPrefix(step.want, "!")
 		if got.Code != step.status || strings.Contains(got.Body.String(), text) == lacks {
 			t.Errorf("%s %s: got %d %s, want %d with %s",
@@ -29,28 +30,19 @@ func (w *testEnv) runVolumeSteps(t *testing.T, steps ...volumeStep) {
 	}
 }
 
-// updateBackupManagers lets all backup managers report that they run this program.
-func (w *testEnv) updateBackupManagers(t *testing.T) {
-	t.Helper()
-
-	for n := range w.view().Nodes.By("role", fsm.RoleBackupManager) {
-		w.Must(t, "node:"+n.ID, &command.ReportNode{ID: n.ID, Addresses: n.Addresses, Understands: fsm.Version})
-	}
-}
-
 func TestVolumes(t *testing.T) {
 	const extend = "/v1/repositories/c1/extend"
 
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
 
 	w.Must(t, "node:n1", &command.ReportNode{ID: "n1", Understands: 7})
-	w.runVolumeSteps(t, volumeStep{"POST", extend, `{"storage":"storage-9"}`, 409, "update it first"})
-	w.updateBackupManagers(t)
+	runVolumeSteps(t, w, volumeStep{"POST", extend, `{"storage":"storage-9"}`, 409, "update it first"})
+	w.UpdateBackupManagers(t)
 
-	w.runVolumeSteps(t, []volumeStep{
+	runVolumeSteps(t, w, []volumeStep{
 		{"GET", "/v1/repositories/c1", "", 200, `!"volumes"`},
 		{"POST", "/v1/repositories/nothing/extend", "", 404, "nothing"},
 		{"POST", extend, "", 409, "no other suitable storage has room"},
@@ -60,19 +52,19 @@ func TestVolumes(t *testing.T) {
 	}...)
 
 	for range 2 { // a repeated request gets the same answer
-		got := w.ask(t, "POST", extend, `{"storage":"storage-9"}`, problem.RequestHeader, "extend-once")
+		got := w.Ask(t, "POST", extend, `{"storage":"storage-9"}`, problem.RequestHeader, "extend-once")
 		if got.Code != 200 || strings.Count(got.Body.String(), `"name":"c1.vol`) != 1 {
 			t.Fatalf("got %d %s, want one further volume", got.Code, got.Body)
 		}
 	}
 
-	volume, _ := w.view().Repositories.Find("c1.vol2")
-	reportUsage(t, w, "n2", fsm.UsageReport{Bytes: 600})
+	volume, _ := w.Current().Repositories.Find("c1.vol2")
+	resttest.ReportUsage(t, w, "n2", fsm.UsageReport{Bytes: 600})
 	w.Must(t, "node:s9", &command.ReportUsage{Reports: []fsm.UsageReport{
 		{Repository: volume.ID, Blobs: 1, Bytes: 400},
 	}})
 
-	w.runVolumeSteps(t, []volumeStep{
+	runVolumeSteps(t, w, []volumeStep{
 		{"GET", "/v1/repositories", "", 200, `!"volume_of"`},
 		{"GET", "/v1/repositories?node=storage-9", "", 200, `"volume_of":"c1"`},
 		{"GET", "/v1/repositories/c1", "", 200, `"used":1000`},
@@ -86,7 +78,7 @@ func TestVolumes(t *testing.T) {
 	}...)
 
 	w.Must(t, "plan:members", &command.MarkNode{ID: "s9", From: fsm.Online, To: fsm.Offline})
-	w.runVolumeSteps(t, []volumeStep{
+	runVolumeSteps(t, w, []volumeStep{
 		{"GET", "/v1/protection", "", 200, "can't be restored now, because storage-9 is offline"},
 		{"GET", "/v1/alerts", "", 200, "The only copy for c1 is on storage-9"},
 	}...)

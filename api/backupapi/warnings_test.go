@@ -1,4 +1,4 @@
-package api
+package backupapi_test
 
 import (
 	"encoding/json"
@@ -8,12 +8,13 @@ import (
 	"testing"
 
 	"bcm/api/backupapi"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
 // warned finishes a restore with warnings, some of which are stored in the list.
-func (w *testEnv) warned(t *testing.T, id string, listed, more int) (texts []string) {
+func warned(t *testing.T, w *resttest.Env, id string, listed, more int) (texts []string) {
 	t.Helper()
 	var all []fsm.ListedWarning
 	for i := range listed {
@@ -27,7 +28,7 @@ func (w *testEnv) warned(t *testing.T, id string, listed, more int) (texts []str
 	}
 
 	list.Omitted = int64(more)
-	w.job(t, id, &command.CreateJob{
+	w.StartJob(t, id, &command.CreateJob{
 		Kind:    fsm.RestoreJob,
 		Node:    "backup-1",
 		Restore: fsm.Restore{Path: "/", Target: "/srv/restore"},
@@ -50,16 +51,16 @@ func (w *testEnv) warned(t *testing.T, id string, listed, more int) (texts []str
 
 // All files that could not be restored are listed, page by page, and appear in the job's log.
 func TestAllWarningsOfAJob(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	want := w.warned(t, "r", 301, 7)
+	want := warned(t, w, "r", 301, 7)
 
 	var got []string
 	next, pages := "", 0
 	for pages == 0 || next != "" {
 		var page backupapi.RunWarnings
-		rec := w.ask(t, "GET", "/v1/jobs/r/warnings?limit=100&next="+next, "")
+		rec := w.Ask(t, "GET", "/v1/jobs/r/warnings?limit=100&next="+next, "")
 		err := json.Unmarshal(rec.Body.Bytes(), &page)
 		if err != nil || rec.Code != 200 || page.Total != 301 || page.More != 7 || page.Node != "backup-1" {
 			t.Fatalf("%d %s", rec.Code, rec.Body)
@@ -76,7 +77,7 @@ func TestAllWarningsOfAJob(t *testing.T) {
 		t.Errorf("wrong list: %d warnings on %d pages, want 301 on 4", len(got), pages)
 	}
 
-	log := func(query string) string { return w.ask(t, "GET", "/v1/jobs/r/log"+query, "").Body.String() }
+	log := func(query string) string { return w.Ask(t, "GET", "/v1/jobs/r/log"+query, "").Body.String() }
 	first := log("")
 	if strings.Count(first, "quota") != 50 || !strings.Contains(first, "258 more warnings are in the list of all") {
 		t.Errorf("the short log: %s", first)
@@ -89,17 +90,17 @@ func TestAllWarningsOfAJob(t *testing.T) {
 	}
 
 	for query, status := range map[string]int{"?limit=0": 422, "?limit=x": 422, "?next=x": 422, "?next=MC8xMDA": 422} {
-		w.want(t, status, "GET", "/v1/jobs/r/warnings"+query, "")
+		w.Want(t, status, "GET", "/v1/jobs/r/warnings"+query, "")
 	}
 
-	w.want(t, 404, "GET", "/v1/jobs/nope/warnings", "")
-	w.want(t, 404, "GET", "/v1/backups/nope/warnings", "")
-	w.want(t, 422, "GET", "/v1/jobs/r/log?all=maybe", "")
+	w.Want(t, 404, "GET", "/v1/jobs/nope/warnings", "")
+	w.Want(t, 404, "GET", "/v1/backups/nope/warnings", "")
+	w.Want(t, 422, "GET", "/v1/jobs/r/log?all=maybe", "")
 }
 
 // Runs of older versions have no stored list. The API returns their first warnings.
 func TestWarningsWithoutAList(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	w.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,
@@ -111,7 +112,7 @@ func TestWarningsWithoutAList(t *testing.T) {
 		},
 	})
 
-	out := w.want(t, 200, "GET", "/v1/backups/b2/warnings", "")
+	out := w.Want(t, 200, "GET", "/v1/backups/b2/warnings", "")
 	got := fmt.Sprint(out["items"], out["total"], out["more"])
 	if got != "[map[path:/srv/a reason:gone: quite] map[path:/srv/b reason:denied]] 2 2" {
 		t.Error(got)

@@ -1,8 +1,7 @@
-package api
+package bucketapi_test
 
 import (
 	"encoding/json"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,20 +9,10 @@ import (
 	"time"
 
 	"bcm/api/health"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/table"
 )
-
-func newBucketEnv(t *testing.T) *testEnv {
-	t.Helper()
-
-	w := newPopulatedEnv(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-
-	return w
-}
 
 // bucketStep is a request, and a text that its response must contain.
 type bucketStep struct {
@@ -32,37 +21,22 @@ type bucketStep struct {
 	want    string
 }
 
-func (w *testEnv) checkSteps(t *testing.T, headers []string, steps ...bucketStep) {
+func checkSteps(t *testing.T, w *resttest.Env, headers []string, steps ...bucketStep) {
 	t.Helper()
 
 	for _, step := range steps {
-		q := newWay("", "", step.request)
-		got := w.ask(t, q.method, q.path, q.body, headers...)
+		method, target, _ := strings.Cut(step.request, " ")
+		path, body, _ := strings.Cut(target, " ")
+		got := w.Ask(t, method, path, body, headers...)
 		if got.Code != step.status || !strings.Contains(got.Body.String(), step.want) {
 			t.Errorf("%s: got %d %s, want %d with %s", step.request, got.Code, got.Body, step.status, step.want)
 		}
 	}
 }
 
-func monthStart(month time.Month) table.Time {
-	return table.At(time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC))
-}
-
-func withPrices(r *fsm.BucketReport) {
-	r.Prices = fsm.BucketPrices{
-		Currency: "USD",
-		Storage:  20,
-		Download: 90,
-		Writes:   0.005,
-		Reads:    0.0004,
-	}
-
-	r.Overhead.Current = fsm.BucketMonth{Start: monthStart(time.March), BucketUse: fsm.BucketUse{Lists: 2000}}
-}
-
 // reportCosts reports 2 TB of a repository in the bucket of storage-9, with its use in March and
 // February.
-func (w *testEnv) reportCosts(t *testing.T, repository string) {
+func reportCosts(t *testing.T, w *resttest.Env, repository string) {
 	t.Helper()
 
 	use := fsm.BucketUse{
@@ -81,25 +55,25 @@ func (w *testEnv) reportCosts(t *testing.T, repository string) {
 		Deleted:    1e12,
 		Bucket: fsm.BucketShare{
 			Locked:      5e11,
-			LockedUntil: monthStart(time.April),
+			LockedUntil: resttest.MonthStart(time.April),
 			BucketMonths: fsm.BucketMonths{
-				Current:  fsm.BucketMonth{Start: monthStart(time.March), BucketUse: use, AverageStored: 2e12},
-				Previous: fsm.BucketMonth{Start: monthStart(time.February), AverageStored: 1e12},
+				Current:  fsm.BucketMonth{Start: resttest.MonthStart(time.March), BucketUse: use, AverageStored: 2e12},
+				Previous: fsm.BucketMonth{Start: resttest.MonthStart(time.February), AverageStored: 1e12},
 			},
 		},
 	}}})
 }
 
 func TestBucketCosts(t *testing.T) {
-	w := newBucketEnv(t)
-	copyInBucket(t, w, withPrices)
-	w.reportCosts(t, "r1")
-	w.Tick(monthStart(time.March).Time().Add(31 * day / 2).Sub(w.Clock())) // half of March has passed
+	w := resttest.WithBucket(t)
+	resttest.CopyInBucket(t, w, resttest.WithPrices)
+	reportCosts(t, w, "r1")
+	w.Tick(resttest.MonthStart(time.March).Time().Add(31 * resttest.Day / 2).Sub(w.Clock())) // half of March has passed
 
 	const repository = `"stored_bytes":2000000000000,` +
 		`"cost":{"amount":29.07,"currency":"USD","storage":20,"requests":0.07,"download":9}`
 
-	w.checkSteps(t, nil, []bucketStep{
+	checkSteps(t, w, nil, []bucketStep{
 		{"GET /v1/bucket-costs", 200, `"month":"2026-03"`},
 		{"GET /v1/bucket-costs?repository=c1&bucket=storage-9", 200, repository},
 		{"GET /v1/bucket-costs?bucket=vault/bcm&bucket=vault", 200, `"sums":[{"amount":29.08,"currency":"USD"}]`},
@@ -116,20 +90,20 @@ func TestBucketCosts(t *testing.T) {
 	}...)
 
 	// The storage reports nothing in April, but the provider still charges for its 3 TB.
-	w.Tick(30*day + 12*time.Hour)
-	w.checkSteps(t, nil,
+	w.Tick(30*resttest.Day + 12*time.Hour)
+	checkSteps(t, w, nil,
 		bucketStep{"GET /v1/bucket-costs", 200, `"sums":[{"amount":30,"currency":"USD"}]`},
 		bucketStep{"GET /v1/bucket-costs?month=previous", 200, `"sums":[{"amount":49.08,"currency":"USD"}]`})
 }
 
 func TestBucketWithoutPricesShowsNoMoney(t *testing.T) {
-	w := newBucketEnv(t)
-	copyInBucket(t, w, healthy)
-	w.reportCosts(t, "r1")
+	w := resttest.WithBucket(t)
+	resttest.CopyInBucket(t, w, resttest.Healthy)
+	reportCosts(t, w, "r1")
 
 	money := regexp.MustCompile(`"(cost|prices|amount)"|_month_cost`)
 	for _, path := range []string{"/v1/bucket-costs", "/v1/buckets", "/v1/repositories/c1", "/metrics"} {
-		got := w.ask(t, "GET", path, "").Body.String()
+		got := w.Ask(t, "GET", path, "").Body.String()
 		found := money.FindString(got)
 		if found != "" || !strings.Contains(got, "vault/bcm") {
 			t.Errorf("%s: got %q in %.300s, want the bucket without money", path, found, got)
@@ -138,14 +112,14 @@ func TestBucketWithoutPricesShowsNoMoney(t *testing.T) {
 }
 
 func TestBucketHasNoLimit(t *testing.T) {
-	w := newBucketEnv(t)
+	w := resttest.WithBucket(t)
 	w.Must(t, "node:n2", &command.ReportNode{ID: "n2", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
-	copyInBucket(t, w, healthy)
+	resttest.CopyInBucket(t, w, resttest.Healthy)
 
 	w.Admit(t, "s10", "storage-10", fsm.RoleStorage)
 	w.Must(t, "node:s10", &command.ReportNode{ID: "s10", Capacity: fsm.PendingBucket})
 
-	w.checkSteps(t, nil, []bucketStep{
+	checkSteps(t, w, nil, []bucketStep{
 		{"GET /v1/nodes/s9", 200, `"capacity":{"total":0,"used":3000000000000,"free":0,"unlimited":true}`},
 		{"GET /v1/nodes/s9", 200, `"bucket":{"kind":"buckets","id":"store-1","name":"vault/bcm"}`},
 		{"GET /v1/nodes/s10", 200, `"capacity":{"total":0,"used":0,"free":0}`},
@@ -155,18 +129,18 @@ func TestBucketHasNoLimit(t *testing.T) {
 
 	limited := regexp.MustCompile(`bcm_storage_(capacity|free)_bytes\{node="storage-(9|10)"\}.*|storage_nearly_full`)
 	for _, path := range []string{"/metrics", "/v1/alerts"} {
-		if got := limited.FindString(w.ask(t, "GET", path, "").Body.String()); got != "" {
+		if got := limited.FindString(w.Ask(t, "GET", path, "").Body.String()); got != "" {
 			t.Errorf("%s: got %s, want no limit for a bucket", path, got)
 		}
 	}
 }
 
 // bucketAlerts returns the kinds and severities of the alerts about buckets.
-func (w *testEnv) bucketAlerts(t *testing.T) string {
+func bucketAlerts(t *testing.T, w *resttest.Env) string {
 	t.Helper()
 
 	var all health.Alerts
-	if err := json.Unmarshal(w.ask(t, "GET", "/v1/alerts", "").Body.Bytes(), &all); err != nil {
+	if err := json.Unmarshal(w.Ask(t, "GET", "/v1/alerts", "").Body.Bytes(), &all); err != nil {
 		t.Fatal(err)
 	}
 
@@ -184,31 +158,33 @@ func (w *testEnv) bucketAlerts(t *testing.T) string {
 
 // The alert comes when a quarter of the period is left, whatever has happened to the owner.
 func TestAlertAboutEndingLocks(t *testing.T) {
-	maintenance := func(t *testing.T, w *testEnv) { w.want(t, 200, "PATCH", "/v1/nodes/s9", `{"mode":"maintenance"}`) }
+	maintenance := func(t *testing.T, w *resttest.Env) {
+		w.Want(t, 200, "PATCH", "/v1/nodes/s9", `{"mode":"maintenance"}`)
+	}
 
 	for name, c := range map[string]struct {
-		event   func(*testing.T, *testEnv)
+		event   func(*testing.T, *resttest.Env)
 		besides string
 	}{
-		"running":        {func(*testing.T, *testEnv) {}, ""},
-		"dead":           {stopStorage9, ""},
+		"running":        {func(*testing.T, *resttest.Env) {}, ""},
+		"dead":           {resttest.StopStorage9, ""},
 		"in maintenance": {maintenance, ""},
-		"removed":        {removeStorage9, ", without_storage warning"},
+		"removed":        {resttest.RemoveStorage9, ", without_storage warning"},
 	} {
-		w := newBucketEnv(t)
-		copyInBucket(t, w, healthy)
+		w := resttest.WithBucket(t)
+		resttest.CopyInBucket(t, w, resttest.Healthy)
 		c.event(t, w)
 
 		for _, step := range []struct {
 			after time.Duration
 			want  string
 		}{
-			{12*day + 11*time.Hour, ""},
+			{12*resttest.Day + 11*time.Hour, ""},
 			{2 * time.Hour, "locks_ending warning"},
-			{8 * day, "locks_ending critical"},
+			{8 * resttest.Day, "locks_ending critical"},
 		} {
 			w.Tick(step.after)
-			if got, want := w.bucketAlerts(t), strings.TrimPrefix(step.want+c.besides, ", "); got != want {
+			if got, want := bucketAlerts(t, w), strings.TrimPrefix(step.want+c.besides, ", "); got != want {
 				t.Errorf("owner %s, %v: got %q, want %q", name, w.Clock(), got, want)
 			}
 		}
@@ -218,9 +194,9 @@ func TestAlertAboutEndingLocks(t *testing.T) {
 func TestAlertAboutShortRetention(t *testing.T) {
 	const notice = "retention_short notice"
 
-	w := newBucketEnv(t)
-	copyInBucket(t, w, func(r *fsm.BucketReport) { r.Prices.MinimumDuration = 90 * day })
-	w.want(t, 201, "POST", "/v1/schedules", `{"name":"weekly","cron":"0 3 * * 0"}`)
+	w := resttest.WithBucket(t)
+	resttest.CopyInBucket(t, w, func(r *fsm.BucketReport) { r.Prices.MinimumDuration = 90 * resttest.Day })
+	w.Want(t, 201, "POST", "/v1/schedules", `{"name":"weekly","cron":"0 3 * * 0"}`)
 
 	for _, c := range []struct{ schedule, retention, want string }{
 		{"nightly", `{"daily":89}`, notice},
@@ -232,18 +208,18 @@ func TestAlertAboutShortRetention(t *testing.T) {
 		{"nightly", `{}`, ""},
 		{"", `{"daily":7}`, ""},
 	} {
-		w.want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":"`+c.schedule+`","retention":`+c.retention+`}`)
-		if got := w.bucketAlerts(t); got != c.want {
+		w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":"`+c.schedule+`","retention":`+c.retention+`}`)
+		if got := bucketAlerts(t, w); got != c.want {
 			t.Errorf("%s %s: got %q, want %q", c.schedule, c.retention, got, c.want)
 		}
 	}
 }
 
 func TestAcknowledgeAndGiveUpBucket(t *testing.T) {
-	w := newBucketEnv(t)
-	copyInBucket(t, w, tamper)
+	w := resttest.WithBucket(t)
+	resttest.CopyInBucket(t, w, resttest.Tamper)
 
-	w.checkSteps(t, nil, []bucketStep{
+	checkSteps(t, w, nil, []bucketStep{
 		{"GET /v1/buckets?status=tampered&q=storage-9", 200, "a delete marker hides it"},
 		{"GET /v1/buckets?status=ok", 200, `"total":0`},
 		{"POST /v1/buckets/pail/acknowledge", 404, "no bucket"},
@@ -255,21 +231,21 @@ func TestAcknowledgeAndGiveUpBucket(t *testing.T) {
 		{"DELETE /v1/buckets/vault", 409, "storage storage-9 uses bucket vault/bcm"},
 	}...)
 
-	if got := w.bucketAlerts(t); got != "" {
+	if got := bucketAlerts(t, w); got != "" {
 		t.Errorf("after acknowledging: got the alerts %q, want none", got)
 	}
 
-	other := w.bucketReport()
+	other := w.BucketReport()
 	other.StoreID, other.Location.Prefix = "store-2", "other/"
 	w.Admit(t, "s10", "storage-10", fsm.RoleStorage)
 	w.Must(t, "node:s10", &command.ReportBucket{Report: other})
-	removeStorage9(t, w)
+	resttest.RemoveStorage9(t, w)
 
-	if got := w.ask(t, "GET", "/v1/alerts", "").Body.String(); strings.Contains(got, "copy_missing") {
+	if got := w.Ask(t, "GET", "/v1/alerts", "").Body.String(); strings.Contains(got, "copy_missing") {
 		t.Errorf("got %s, want no advice to add another copy while the bucket has one", got)
 	}
 
-	w.checkSteps(t, nil, []bucketStep{
+	checkSteps(t, w, nil, []bucketStep{
 		{"DELETE /v1/buckets/vault", 409, "use one of their ids: store-1, store-2"},
 		{"GET /v1/buckets/storage-9", 200, `"status":"no_storage"`},
 		{"DELETE /v1/buckets/store-1", 204, ""},
@@ -278,24 +254,24 @@ func TestAcknowledgeAndGiveUpBucket(t *testing.T) {
 }
 
 func TestBucketsRespectAccessLists(t *testing.T) {
-	w := newHiddenEnv(t)
-	copyInBucket(t, w.testEnv, func(r *fsm.BucketReport) {
-		withPrices(r)
-		tamper(r)
-		r.Prices.MinimumDuration = 90 * day
+	w := resttest.WithHiddenObjects(t)
+	resttest.CopyInBucket(t, w.Env, func(r *fsm.BucketReport) {
+		resttest.WithPrices(r)
+		resttest.Tamper(r)
+		r.Prices.MinimumDuration = 90 * resttest.Day
 	})
 
-	w.reportCosts(t, "r1")
-	w.reportCosts(t, "h-client-repository")
+	reportCosts(t, w.Env, "r1")
+	reportCosts(t, w.Env, "h-client-repository")
 
-	w.checkSteps(t, nil, []bucketStep{
+	checkSteps(t, w.Env, nil, []bucketStep{
 		{"GET /v1/bucket-costs", 200, `"repository":"hush-client"`},
 		{"GET /v1/bucket-costs", 200, `"total":{"writes":18000,`},
 		{"GET /v1/alerts", 200, "the retention of task files and hush-task-cl1 is shorter"},
 	}...)
 
-	eve := w.outsiders["eve"]
-	w.checkSteps(t, []string{"Authorization", eve}, []bucketStep{
+	eve := w.Outsiders["eve"]
+	checkSteps(t, w.Env, []string{"Authorization", eve}, []bucketStep{
 		{"GET /v1/bucket-costs", 200, `"total":{"writes":9000,`},
 		{"GET /v1/bucket-costs", 200, `"partial":true`},
 		{"GET /v1/bucket-costs?q=hush", 200, `"items":[],"total":0`},
@@ -305,68 +281,19 @@ func TestBucketsRespectAccessLists(t *testing.T) {
 		{"GET /v1/alerts", 200, "the retention of task files is shorter"},
 	}...)
 
-	removeStorage9(t, w.testEnv)
-	w.checkSteps(t, []string{"Authorization", eve}, bucketStep{"DELETE /v1/buckets/vault", 403, "an access list hides"})
-}
-
-// furnishBucket adds a bucket with backups whose storage was removed after somebody tampered with it.
-func (m *matrix) furnishBucket(t *testing.T) {
-	t.Helper()
-
-	report := m.bucketReport()
-	tamper(&report)
-	m.Admit(t, "s9", "storage-9", fsm.RoleStorage)
-	m.ownBucket(t, "s9", report)
-
-	a, _ := m.view().Assignments.Get("cl1")
-	m.Must(t, "plan:assign", &command.PutAssignment{
-		Client:   a.ID,
-		From:     a.Index,
-		Managers: a.Managers,
-		Storages: append(slices.Clone(a.Storages), "s9"),
-	})
-
-	removeStorage9(t, m.testEnv)
-}
-
-func bucketWays() []way {
-	return []way{
-		newWay("acknowledgeTampering", "changes", "POST /v1/buckets/vault/acknowledge", fsm.NodesWrite),
-		newWay("removeBucket", "with backups", "DELETE /v1/buckets/vault", fsm.NodesWrite, fsm.BackupsDelete),
-	}
-}
-
-// Managers export the metrics of buckets that the alert rules use.
-func TestBucketMetricsOfRules(t *testing.T) {
-	rules, err := os.ReadFile("../deploy/prometheus/alerts.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	w := newBucketEnv(t)
-	copyInBucket(t, w, healthy)
-	exported := w.ask(t, "GET", "/metrics", "").Body.String()
-
-	names := regexp.MustCompile(`\bbcm_bucket_[a-z_]+`).FindAllString(string(rules), -1)
-	if len(names) == 0 {
-		t.Error("got no rules about buckets, want some")
-	}
-
-	for _, name := range names {
-		if !strings.Contains(exported, "\n"+name+"{") {
-			t.Errorf("got no metric %s, want it for the alert rules", name)
-		}
-	}
+	resttest.RemoveStorage9(t, w.Env)
+	checkSteps(t, w.Env, []string{"Authorization", eve},
+		bucketStep{"DELETE /v1/buckets/vault", 403, "an access list hides"})
 }
 
 func TestBackupsNameTheStorageThatHasTakenOver(t *testing.T) {
-	w := newBucketEnv(t)
-	w.ownBucket(t, "n2", w.bucketReport())
+	w := resttest.WithBucket(t)
+	w.OwnBucket(t, "n2", w.BucketReport())
 	w.Must(t, "plan:fail", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
 	w.Admit(t, "s10", "storage-10", fsm.RoleStorage)
-	w.Must(t, "node:s10", &command.ReportBucket{Report: w.bucketReport()})
+	w.Must(t, "node:s10", &command.ReportBucket{Report: w.BucketReport()})
 
-	b, _ := w.view().BucketOf("n2")
+	b, _ := w.Current().BucketOf("n2")
 	w.Must(t, "plan:elect", &command.ElectOwner{ID: b.ID, Node: "s10", From: b.Fence})
-	w.checkSteps(t, nil, bucketStep{"GET /v1/backups", 200, `"storages":["storage-10"]`})
+	checkSteps(t, w, nil, bucketStep{"GET /v1/backups", 200, `"storages":["storage-10"]`})
 }

@@ -1,4 +1,4 @@
-package api
+package clusterapi_test
 
 import (
 	"crypto/x509"
@@ -11,82 +11,23 @@ import (
 	"time"
 
 	"bcm/api/clusterapi"
-	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
 	"bcm/pki"
 )
 
-// host registers the manager as the node on the host of a server.
-func (w *testEnv) host(t testing.TB, id string) {
-	t.Helper()
-	v, err := w.View(t.Context(), fsm.Local())
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	s, _ := v.Servers.Get(id)
-	w.Must(t, "user:admin", &command.UpdateServer{ID: id, Via: &s.Monitor})
-}
-
-// pair issues a certificate for a server and installs it.
-func (w *testEnv) pair(t testing.TB, server, id string) {
-	t.Helper()
-	w.host(t, server)
-	v, err := w.View(t.Context(), fsm.Local())
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	h, err := v.CertificateTarget(server)
-	if err != nil {
-		t.Fatal(err)
-	}
-	row := fsm.Certificate{Meta: table.Meta{ID: id}, Node: server}
-	if err := w.api.HTTPSIssuer.Issue(v, &row, []string{rest.CertificateHost(h), "also.example.org"}); err != nil {
-		t.Fatal(err)
-	}
-
-	w.Must(t, "user:admin", &command.InstallKeyPair{Job: "job-" + id, Certificate: row})
-	w.end(t, server, fsm.Outcome{Status: fsm.Succeeded})
-}
-
-// end finishes the pending installation of a server's certificate with the given outcome.
-func (w *testEnv) end(t testing.TB, server string, out fsm.Outcome) {
-	t.Helper()
-	v, err := w.View(t.Context(), fsm.Local())
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	h, err := v.CertificateTarget(server)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for j := range v.Jobs.By("certify", server) {
-		w.Must(t, "plan:certify", &command.AssignJob{
-			ID:      j.ID,
-			From:    j.Status,
-			Attempt: j.Attempt,
-			Node:    h.Via(),
-		})
-
-		w.Must(t, "node:"+h.Via(), &command.FinishJob{ID: j.ID, Attempt: j.Attempt + 1, Outcome: out})
-	}
-}
-
 func TestIssueServerCertificate(t *testing.T) {
-	w := newPopulatedEnv(t)
-	w.serve(t, "v1", "sesam-1")
-	p := problemIn(t, w.ask(t, "POST", "/v1/certificates", `{"node":"sesam-1"}`))
+	w := resttest.Populated(t)
+	w.AddServer(t, "v1", "sesam-1")
+	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/certificates", `{"node":"sesam-1"}`))
 	if p.Status != 409 || !strings.Contains(p.Detail, "via") {
 		t.Errorf("a certificate for a server without an agent on its host: %+v", p)
 	}
 
-	w.host(t, "v1")
-	made := w.want(t, http.StatusCreated, "POST", "/v1/certificates", `{"node":"sesam-1","hosts":["10.0.0.9"]}`)
+	w.AddHost(t, "v1")
+	made := w.Want(t, http.StatusCreated, "POST", "/v1/certificates", `{"node":"sesam-1","hosts":["10.0.0.9"]}`)
 	text, _ := made["pem"].(string)
 	block, _ := pem.Decode([]byte(text))
 
@@ -105,34 +46,34 @@ func TestIssueServerCertificate(t *testing.T) {
 	}
 
 	row, _ := v.Certificates.Get(id)
-	key, err := pki.Open(w.key, "pair/"+id, row.Sealed)
+	key, err := pki.Open(w.Key, "pair/"+id, row.Sealed)
 	if err != nil || !strings.Contains(string(key), "PRIVATE KEY") {
 		t.Errorf("the key can't be decrypted under the certificate's id: %v", err)
 	}
 
-	body := w.ask(t, "GET", "/v1/certificates/"+id, "").Body.String()
+	body := w.Ask(t, "GET", "/v1/certificates/"+id, "").Body.String()
 	if strings.Contains(body, "PRIVATE") || strings.Contains(body, "sealed") {
 		t.Errorf("the response contains a key: %s", body)
 	}
 
-	w.end(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
-	got := w.want(t, 200, "GET", "/v1/certificates/"+id, "")
+	w.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
+	got := w.Want(t, 200, "GET", "/v1/certificates/"+id, "")
 	if got["status"] != "active" || got["current"] != true || got["renew_at"] == nil {
 		t.Errorf("after the installation: %v", got)
 	}
 
-	node := w.want(t, 200, "GET", "/v1/nodes/sesam-1", "")
+	node := w.Want(t, 200, "GET", "/v1/nodes/sesam-1", "")
 	if node["certificate_not_after"] != made["not_after"] {
 		t.Errorf("the server's node: %v", node)
 	}
 
-	next := w.want(t, http.StatusCreated, "POST", "/v1/certificates/"+id+"/rotate", "")
+	next := w.Want(t, http.StatusCreated, "POST", "/v1/certificates/"+id+"/rotate", "")
 	if next["id"] == id || next["fingerprint"] == made["fingerprint"] {
 		t.Errorf("after the rotation: %v", next)
 	}
 
-	w.end(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the server does not show it"})
-	again := w.want(t, 200, "GET", "/v1/certificates?kind=https&node=sesam-1&sort=not_after", "")
+	w.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the server does not show it"})
+	again := w.Want(t, 200, "GET", "/v1/certificates?kind=https&node=sesam-1&sort=not_after", "")
 	items, _ := again["items"].([]any)
 	var states []string
 	for _, one := range items {
@@ -143,12 +84,12 @@ func TestIssueServerCertificate(t *testing.T) {
 	if len(states) != 2 || !slices.Contains(states, "active") || !slices.Contains(states, "failed") {
 		t.Errorf("after a failed installation: %v", states)
 	}
-	if got := w.alarms(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
+	if got := w.Alerts(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
 		t.Errorf("alerts: %q", got)
 	}
 
 	w.Tick(80 * 24 * time.Hour)
-	if got := w.alarms(t); !slices.Contains(got, "warning certificate_ends sesam-1") {
+	if got := w.Alerts(t); !slices.Contains(got, "warning certificate_ends sesam-1") {
 		t.Errorf("alerts shortly before it expires: %q", got)
 	}
 }
@@ -156,9 +97,9 @@ func TestIssueServerCertificate(t *testing.T) {
 // A renewed certificate has the name under which the server is reached now. If that name can't
 // be in a certificate, an alert says so.
 func TestNamesInRenewedCertificates(t *testing.T) {
-	w := newPopulatedEnv(t)
-	w.serve(t, "v1", "sesam-1")
-	w.pair(t, "v1", "pair-1")
+	w := resttest.Populated(t)
+	w.AddServer(t, "v1", "sesam-1")
+	w.InstallPair(t, "v1", "pair-1")
 	renewed := func(address string) fsm.Command {
 		w.Must(t, "user:admin", &command.UpdateServer{ID: "v1", Address: &address})
 		v, err := w.View(t.Context(), fsm.Local())
@@ -166,7 +107,7 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		return clusterapi.RenewHTTPSCertificate(w.api, v, &command.InstallKeyPair{
+		return clusterapi.RenewHTTPSCertificate(w.API, v, &command.InstallKeyPair{
 			Job:         "job",
 			RenewedID:   "pair-1",
 			Certificate: fsm.Certificate{Meta: table.Meta{ID: "pair-2"}, Node: "v1"},
@@ -184,16 +125,16 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 	}
 
 	w.Must(t, "plan:certify", renewed("https://odd!name:11401"))
-	if got := w.alarms(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
+	if got := w.Alerts(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
 		t.Errorf("alerts: %q", got)
 	}
 }
 
 // An imported certificate is checked before it is stored.
 func TestBadCertificatesAreRefused(t *testing.T) {
-	w := newPopulatedEnv(t)
-	w.serve(t, "v1", "sesam-1")
-	w.pair(t, "v1", "pair-1")
+	w := resttest.Populated(t)
+	w.AddServer(t, "v1", "sesam-1")
+	w.InstallPair(t, "v1", "pair-1")
 	own, err := pki.NewCA("own", w.Clock())
 	if err != nil {
 		t.Fatal(err)
@@ -243,7 +184,7 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 			says:  "already",
 		},
 	} {
-		p := problemIn(t, w.ask(t, "POST", "/v1/certificates", c.body))
+		p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/certificates", c.body))
 		if p.Status != 422 ||
 			!strings.Contains(p.Detail, c.says) ||
 			len(p.Errors) != 1 ||
@@ -256,9 +197,9 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 		}
 	}
 
-	brought := w.want(t, 201, "POST", "/v1/certificates",
+	brought := w.Want(t, 201, "POST", "/v1/certificates",
 		body("sesam-1", append(good.CertPEM, own.CertPEM()...), good.KeyPEM()))
-	w.end(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
+	w.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
 	id, _ := brought["id"].(string)
 
 	if brought["imported"] != true || brought["renew_at"] != nil {
@@ -266,13 +207,13 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 	}
 
 	for what, path := range map[string]string{"an imported certificate": id, "a member's certificate": "cert-n1"} {
-		if p := problemIn(t, w.ask(t, "POST", "/v1/certificates/"+path+"/rotate", "")); p.Status != 409 {
+		if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/certificates/"+path+"/rotate", "")); p.Status != 409 {
 			t.Errorf("%s was rotated: %+v", what, p)
 		}
 	}
 
 	w.Tick(25 * time.Hour)
-	p := problemIn(t, w.ask(t, "POST", "/v1/certificates", body("sesam-1", good.CertPEM, good.KeyPEM())))
+	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/certificates", body("sesam-1", good.CertPEM, good.KeyPEM())))
 	if p.Status != 422 || !strings.Contains(p.Detail, "expired") {
 		t.Errorf("expired certificate: %+v", p)
 	}
@@ -281,7 +222,7 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 // A manager uses an imported certificate only for clients that request one of its names. The
 // certificate therefore doesn't need the names that other members use.
 func TestImportManagerCertificate(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
@@ -311,49 +252,49 @@ func TestImportManagerCertificate(t *testing.T) {
 		return string(data)
 	}
 
-	p := problemIn(t, w.ask(t, "POST", "/v1/certificates", bring("192.0.2.77")))
+	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/certificates", bring("192.0.2.77")))
 	if p.Status != 422 || p.Errors[0].Field != "certificate" {
 		t.Errorf("a certificate for an unknown address: %+v", p)
 	}
 
-	brought := w.want(t, 201, "POST", "/v1/certificates", bring("backup.example.org"))
-	if p := problemIn(t, w.ask(t, "POST", "/v1/certificates", bring("backup.example.org"))); p.Status != 409 {
+	brought := w.Want(t, 201, "POST", "/v1/certificates", bring("backup.example.org"))
+	if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/certificates", bring("backup.example.org"))); p.Status != 409 {
 		t.Errorf("a second import while the first is being installed: %+v", p)
 	}
 
-	w.end(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
+	w.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
 	id, _ := brought["id"].(string)
-	got := w.want(t, 200, "GET", "/v1/certificates/"+id, "")
+	got := w.Want(t, 200, "GET", "/v1/certificates/"+id, "")
 	if got["status"] != "active" || got["current"] != true || got["imported"] != true {
 		t.Errorf("imported certificate: %v", got)
 	}
-	if got := w.want(t, 200, "GET", "/v1/certificates/c1", ""); got["current"] != true {
+	if got := w.Want(t, 200, "GET", "/v1/certificates/c1", ""); got["current"] != true {
 		t.Errorf("the manager's own certificate: %v", got)
 	}
 
 	ends := `bcm_certificate_not_after_timestamp_seconds{kind="https",node="` + manager.Name + `"}`
-	text := w.ask(t, "GET", "/metrics", "").Body.String()
+	text := w.Ask(t, "GET", "/metrics", "").Body.String()
 	if !strings.Contains(text, ends) ||
 		!strings.Contains(text, `bcm_certificate_install_failures{node="`+manager.Name+`"} 0`) {
 		t.Errorf("the metrics lack the imported certificate:\n%s", text)
 	}
 
 	w.Tick(16 * 24 * time.Hour)
-	if got := w.alarms(t); !slices.Contains(got, "warning certificate_ends "+manager.Name) {
+	if got := w.Alerts(t); !slices.Contains(got, "warning certificate_ends "+manager.Name) {
 		t.Errorf("alerts shortly before it expires: %q", got)
 	}
 
-	issued := w.want(t, 201, "POST", "/v1/certificates", `{"node":"`+manager.Name+`","hosts":["backup.example.org"]}`)
-	w.end(t, "m1", fsm.Outcome{Status: fsm.Failed, Error: "the port shows another one"})
-	if got := w.alarms(t); !slices.Contains(got, "warning certificate_not_installed "+manager.Name) {
+	issued := w.Want(t, 201, "POST", "/v1/certificates", `{"node":"`+manager.Name+`","hosts":["backup.example.org"]}`)
+	w.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Failed, Error: "the port shows another one"})
+	if got := w.Alerts(t); !slices.Contains(got, "warning certificate_not_installed "+manager.Name) {
 		t.Errorf("alerts: %q", got)
 	}
 
 	again, _ := issued["id"].(string)
-	w.want(t, 201, "POST", "/v1/certificates/"+again+"/rotate", "")
-	w.end(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
+	w.Want(t, 201, "POST", "/v1/certificates/"+again+"/rotate", "")
+	w.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
 
-	remaining := w.alarms(t)
+	remaining := w.Alerts(t)
 	if slices.Contains(remaining, "warning certificate_not_installed "+manager.Name) ||
 		slices.Contains(remaining, "warning certificate_ends "+manager.Name) {
 		t.Errorf("alerts after the next certificate was installed: %q, want none about it", remaining)
@@ -363,7 +304,7 @@ func TestImportManagerCertificate(t *testing.T) {
 // An ACME authority signs the certificates of all managers. Other certificates for managers
 // are refused then, and errors of the authority raise an alert.
 func TestACMEIsTheOnlyAuthority(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	ca, err := pki.NewCA("ext", w.Clock())
 	if err != nil {
 		t.Fatal(err)
@@ -382,21 +323,21 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 	record(command.RecordACME{Certificate: &fsm.Certificate{
 		Meta:        table.Meta{ID: "shared"},
 		PEM:         p.CertPEM,
-		Sealed:      pki.Seal(w.key, "acme/shared", p.KeyPEM()),
+		Sealed:      pki.Seal(w.Key, "acme/shared", p.KeyPEM()),
 		Fingerprint: p.Fingerprint(),
 		NotBefore:   table.At(p.Leaf.NotBefore),
 		NotAfter:    table.At(p.Leaf.NotAfter),
 	}})
 
 	record(command.RecordACME{Error: "it is down"})
-	if got := w.alarms(t); slices.Contains(got, "warning acme_failing") {
+	if got := w.Alerts(t); slices.Contains(got, "warning acme_failing") {
 		t.Errorf("an alert for an authority that is no longer configured: %q", got)
 	}
-	w.api.ACME = true
-	if got := w.alarms(t); !slices.Contains(got, "warning acme_failing") {
+	w.API.ACME = true
+	if got := w.Alerts(t); !slices.Contains(got, "warning acme_failing") {
 		t.Errorf("alerts: %q", got)
 	}
-	if text := w.ask(t, "GET", "/metrics", "").Body.String(); !strings.Contains(text, "bcm_acme_failures 1") {
+	if text := w.Ask(t, "GET", "/metrics", "").Body.String(); !strings.Contains(text, "bcm_acme_failures 1") {
 		t.Error("the metrics lack the ACME failure")
 	}
 
@@ -409,24 +350,24 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 		Job:         "job",
 		Certificate: fsm.Certificate{Meta: table.Meta{ID: "mine"}, Node: "m1", Directory: "https://ca.example/dir"},
 	}
-	if got := clusterapi.RenewHTTPSCertificate(w.api, v, cmd); got != fsm.Command(cmd) {
+	if got := clusterapi.RenewHTTPSCertificate(w.API, v, cmd); got != fsm.Command(cmd) {
 		t.Fatalf("%+v", got)
 	}
 
-	key, err := pki.Open(w.key, "pair/mine", cmd.Certificate.Sealed)
+	key, err := pki.Open(w.Key, "pair/mine", cmd.Certificate.Sealed)
 	if err != nil || string(key) != string(p.KeyPEM()) || cmd.Certificate.ID != "mine" || cmd.Certificate.Node != "m1" {
 		t.Errorf("the shared certificate for a manager: %+v, %v", cmd.Certificate, err)
 	}
 
 	w.Must(t, "plan:share", cmd)
-	w.end(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
-	got := w.want(t, 200, "GET", "/v1/certificates/mine", "")
+	w.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
+	got := w.Want(t, 200, "GET", "/v1/certificates/mine", "")
 	if got["directory"] != "https://ca.example/dir" || got["status"] != "active" {
 		t.Errorf("the installed shared certificate: %v", got)
 	}
 
 	for path, body := range map[string]string{"/v1/certificates": `{"node":"m1"}`, "/v1/certificates/mine/rotate": ""} {
-		p := problemIn(t, w.ask(t, "POST", path, body))
+		p := resttest.ProblemIn(t, w.Ask(t, "POST", path, body))
 		if p.Status != 409 || !strings.Contains(p.Detail, "https.acme") {
 			t.Errorf("%s: %+v", path, p)
 		}

@@ -1,64 +1,24 @@
-package api
+package clusterapi_test
 
 import (
 	"encoding/base64"
-	"encoding/json"
 	"strings"
 	"testing"
 	"time"
 
-	"bcm/api/clusterapi"
+	"bcm/api/backend"
+	"bcm/api/resttest"
 	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )
 
-// newcomer is a node that wants to join the cluster.
-type newcomer struct {
-	key, csr []byte
-	clusterapi.JoinRequest
-}
-
-func newNewcomer(t testing.TB, token, id string, roles ...string) *newcomer {
-	t.Helper()
-	key, csr := pkitest.Request(t)
-	return &newcomer{
-		key,
-		csr,
-		clusterapi.JoinRequest{
-			Token: token,
-			CSR:   string(csr),
-			Node: clusterapi.JoinNode{
-				ID:          id,
-				Name:        "name of " + id,
-				Roles:       roles,
-				Addresses:   clusterapi.Addresses{API: "manager.example:7443", Storage: "127.0.0.1:7446"},
-				Version:     "test",
-				Understands: fsm.Version,
-			},
-		},
-	}
-}
-
-func (n *newcomer) body(t testing.TB) string {
-	data, err := json.Marshal(n.JoinRequest)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(data)
-}
-
-// joinToken creates a join token through the API.
-func (w *testEnv) joinToken(t testing.TB, uses string, roles string) string {
-	t.Helper()
-	return w.want(t, 201, "POST", "/v1/join-tokens", `{"roles":`+roles+`,"uses":`+uses+`}`)["token"].(string)
-}
-
 func TestNodeJoins(t *testing.T) {
-	w := newTestEnv(t)
-	n := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
-	first := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
-	again := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
+	w := resttest.New(t)
+	n := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
+	first := w.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
+	again := w.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
 	if first["certificate"] != again["certificate"] {
 		t.Error("a repeated join with the same key returned another certificate")
 	}
@@ -68,8 +28,8 @@ func TestNodeJoins(t *testing.T) {
 		t.Errorf("the identity is %+v, %v", id, err)
 	}
 
-	if first["ca"] != string(w.ca.CertPEM()) ||
-		first["gossip_key"] != base64.StdEncoding.EncodeToString(w.soloCluster.GossipKey()) ||
+	if first["ca"] != string(w.CA.CertPEM()) ||
+		first["gossip_key"] != base64.StdEncoding.EncodeToString(w.SoloCluster.GossipKey()) ||
 		first["cluster_key"] != nil ||
 		len(first["managers"].([]any)) != 1 {
 		t.Errorf("the answer is %v", first)
@@ -79,8 +39,8 @@ func TestNodeJoins(t *testing.T) {
 	if !ok || node.Status != fsm.Joining || node.Addresses.Storage != "127.0.0.1:7446" {
 		t.Errorf("the node is %+v", node)
 	}
-	other := newNewcomer(t, n.Token, "n10", fsm.RoleStorage)
-	if p := problemIn(t, w.ask(t, "POST", "/v1/join", other.body(t), "Authorization", "")); p.Status != 401 {
+	other := resttest.NewNewcomer(t, n.Token, "n10", fsm.RoleStorage)
+	if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/join", other.Body(t), "Authorization", "")); p.Status != 401 {
 		t.Errorf("a second node joined with a token for one node: %+v", p)
 	}
 }
@@ -88,9 +48,9 @@ func TestNodeJoins(t *testing.T) {
 // A new manager gets the cluster key, and a certificate for the names under which people reach
 // it.
 func TestManagerJoins(t *testing.T) {
-	w := newTestEnv(t)
-	n := newNewcomer(t, w.joinToken(t, "1", `["cluster-manager"]`), "m2", fsm.RoleManager)
-	out := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
+	w := resttest.New(t)
+	n := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["cluster-manager"]`), "m2", fsm.RoleManager)
+	out := w.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
 	if out["cluster_key"] == nil {
 		t.Error("the response contains no cluster key")
 	}
@@ -104,8 +64,8 @@ func TestManagerJoins(t *testing.T) {
 }
 
 func TestRefusedJoins(t *testing.T) {
-	w := newTestEnv(t)
-	token := w.joinToken(t, "9", `["backup-storage"]`)
+	w := resttest.New(t)
+	token := w.JoinToken(t, "9", `["backup-storage"]`)
 	parsed, err := pki.ParseToken(token)
 	if err != nil {
 		t.Fatal(err)
@@ -115,54 +75,59 @@ func TestRefusedJoins(t *testing.T) {
 	forged.Secret = pki.NewToken(false, parsed.Pin).Secret
 	raised := parsed
 	raised.Manager = true
-	rows := rowsOf(w.State.Now())
+	rows := resttest.CountRows(w.State.Now())
 
 	for name, c := range map[string]struct {
-		change func(n *newcomer)
+		change func(n *resttest.Newcomer)
 		status int
 	}{
-		"unknown token":  {func(n *newcomer) { n.Token = pki.NewToken(false, parsed.Pin).String() }, 401},
-		"another secret": {func(n *newcomer) { n.Token = forged.String() }, 401},
+		"unknown token":  {func(n *resttest.Newcomer) { n.Token = pki.NewToken(false, parsed.Pin).String() }, 401},
+		"another secret": {func(n *resttest.Newcomer) { n.Token = forged.String() }, 401},
 		"as a manager": {
-			change: func(n *newcomer) {
+			change: func(n *resttest.Newcomer) {
 				n.Token = raised.String()
 				n.Node.Roles = []string{fsm.RoleManager}
 			},
 			status: 403,
 		},
-		"another role":     {func(n *newcomer) { n.Node.Roles = []string{fsm.RoleBackupManager} }, 403},
-		"a manager's role": {func(n *newcomer) { n.Node.Roles = []string{fsm.RoleStorage, fsm.RoleManager} }, 403},
-		"no role": {func(n *newcomer) {
+		"another role": {func(n *resttest.Newcomer) { n.Node.Roles = []string{fsm.RoleBackupManager} }, 403},
+		"a manager's role": {
+			func(n *resttest.Newcomer) { n.Node.Roles = []string{fsm.RoleStorage, fsm.RoleManager} },
+			403,
+		},
+		"no role": {func(n *resttest.Newcomer) {
 			n.Node.Roles = nil
 			n.Node.Roles = []string{}
 		}, 403},
-		"no request":          {func(n *newcomer) { n.CSR = "x" }, 422},
-		"a damaged request":   {func(n *newcomer) { n.CSR = strings.Replace(n.CSR, "M", "N", 1) }, 422},
-		"an address of noise": {func(n *newcomer) { n.Node.Addresses.Storage = "here" }, 422},
-		"another's id":        {func(n *newcomer) { n.Node.ID = "m1" }, 409},
-		"another's name":      {func(n *newcomer) { n.Node.Name = "manager-1" }, 409},
-		"an id with a slash":  {func(n *newcomer) { n.Node.ID = "a/b" }, 422},
+		"no request":          {func(n *resttest.Newcomer) { n.CSR = "x" }, 422},
+		"a damaged request":   {func(n *resttest.Newcomer) { n.CSR = strings.Replace(n.CSR, "M", "N", 1) }, 422},
+		"an address of noise": {func(n *resttest.Newcomer) { n.Node.Addresses.Storage = "here" }, 422},
+		"another's id":        {func(n *resttest.Newcomer) { n.Node.ID = "m1" }, 409},
+		"another's name":      {func(n *resttest.Newcomer) { n.Node.Name = "manager-1" }, 409},
+		"an id with a slash":  {func(n *resttest.Newcomer) { n.Node.ID = "a/b" }, 422},
 	} {
-		n := newNewcomer(t, token, "n9", fsm.RoleStorage)
+		n := resttest.NewNewcomer(t, token, "n9", fsm.RoleStorage)
 		c.change(n)
-		if p := problemIn(t, w.ask(t, "POST", "/v1/join", n.body(t), "Authorization", "")); p.Status != c.status {
+		if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/join", n.Body(t), "Authorization", "")); p.Status != c.status {
 			t.Errorf("%s: status %d, want %d: %s", name, p.Status, c.status, p.Detail)
 		}
 	}
 
-	if got := rowsOf(w.State.Now()); got != rows {
+	if got := resttest.CountRows(w.State.Now()); got != rows {
 		t.Errorf("the state changed from %v to %v", rows, got)
 	}
 
-	w.want(t, 204, "DELETE", "/v1/join-tokens/"+parsed.ID, "")
-	p := problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, token, "n9", fsm.RoleStorage).body(t)))
+	w.Want(t, 204, "DELETE", "/v1/join-tokens/"+parsed.ID, "")
+	p := resttest.ProblemIn(t,
+		w.Ask(t, "POST", "/v1/join", resttest.NewNewcomer(t, token, "n9", fsm.RoleStorage).Body(t)))
 	if p.Status != 401 {
 		t.Errorf("a revoked token: %+v", p)
 	}
 
-	late := w.joinToken(t, "1", `["backup-storage"]`)
+	late := w.JoinToken(t, "1", `["backup-storage"]`)
 	w.Tick(2 * time.Hour)
-	p = problemIn(t, w.ask(t, "POST", "/v1/join", newNewcomer(t, late, "n9", fsm.RoleStorage).body(t)))
+	p = resttest.ProblemIn(t,
+		w.Ask(t, "POST", "/v1/join", resttest.NewNewcomer(t, late, "n9", fsm.RoleStorage).Body(t)))
 	if p.Status != 401 {
 		t.Errorf("an expired token: %+v", p)
 	}
@@ -170,20 +135,53 @@ func TestRefusedJoins(t *testing.T) {
 
 // A manager's certificate contains the names in its CSR. An agent's certificate contains none.
 func TestRequestedNames(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	for role, want := range map[string]bool{fsm.RoleManager: true, fsm.RoleBackupManager: false} {
-		n := newNewcomer(t, w.joinToken(t, "1", `["`+role+`"]`), "n-"+role, role)
-		csr, err := pki.NewCSR(n.key, "Manager-9.example.org", "2001:db8::9")
+		n := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["`+role+`"]`), "n-"+role, role)
+		csr, err := pki.NewCSR(n.Key, "Manager-9.example.org", "2001:db8::9")
 		if err != nil {
 			t.Fatal(err)
 		}
 
 		n.CSR = string(csr)
-		cert := pkitest.Leaf(t, []byte(w.want(t, 200, "POST", "/v1/join", n.body(t))["certificate"].(string)))
+		cert := pkitest.Leaf(t, []byte(w.Want(t, 200, "POST", "/v1/join", n.Body(t))["certificate"].(string)))
 		for _, host := range []string{"manager-9.example.org", "2001:db8::9"} {
 			if got := cert.VerifyHostname(host) == nil; got != want {
 				t.Errorf("%s: the certificate is valid for %s: %v", role, host, got)
 			}
 		}
+	}
+}
+
+// A new manager may take the name of a lost one that was removed from the Raft cluster. In all
+// other cases, the error says what to do.
+func TestReplaceLostManager(t *testing.T) {
+	w := resttest.Populated(t)
+	w.Admit(t, "m9", "manager-9", fsm.RoleManager)
+	refused := func(name, part string) {
+		t.Helper()
+		n := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["cluster-manager"]`), "m10", fsm.RoleManager)
+		n.Node.Name = name
+		p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/join", n.Body(t)))
+		if p.Status != 409 || !strings.Contains(p.Detail, part) {
+			t.Errorf("%s: %+v", name, p)
+		}
+	}
+
+	refused("manager-9", "is online")
+	refused("storage-1", "not a manager")
+	w.Must(t, "plan:members", &command.MarkNode{ID: "m9", From: fsm.Online, To: fsm.Offline})
+	group := w.ClusterStatus
+	w.ClusterStatus.Members = append(w.ClusterStatus.Members, backend.Member{ID: "m9", Name: "manager-9", Voter: true})
+	refused("manager-9", "bcm operator raft remove-peer manager-9")
+	w.ClusterStatus = group
+	refused("manager-9", "bcm node remove manager-9") // as long as there may be managers with an older version
+	w.Must(t, "plan:members", &fsm.RaiseVersion{To: 2})
+	n := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["cluster-manager"]`), "m10", fsm.RoleManager)
+	n.Node.Name = "manager-9"
+	w.Want(t, 200, "POST", "/v1/join", n.Body(t))
+
+	if _, ok := w.State.Now().Nodes.Get("m9"); ok {
+		t.Error("the lost manager is still there")
 	}
 }

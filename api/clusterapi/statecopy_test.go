@@ -1,63 +1,32 @@
-package api
+package clusterapi_test
 
 import (
 	"bytes"
-	"encoding/json"
 	"strings"
 	"testing"
 	"time"
 
 	"bcm/api/clusterapi"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/internal/kit"
 )
 
-const kitPhrase = "four words make sense"
-
-// upgraded returns a test environment in which the newest version of the stored formats is active.
-func upgraded(t *testing.T) *testEnv {
-	t.Helper()
-	w := newTestEnv(t)
-	if next := w.view().NextVersion(); next != 0 {
-		w.Must(t, "plan:members", &fsm.RaiseVersion{To: next})
-	}
-
-	w.api.RecoveryKitContents = func(v *fsm.View) (kit.Contents, error) {
-		return kit.Contents{
-			Cluster:   "grid",
-			CreatedAt: w.Clock(),
-			Index:     v.Index,
-			Digest:    v.Digest(),
-			Secrets:   []byte(`{"cluster_key":"hidden"}`),
-		}, nil
-	}
-
-	return w
-}
-
-func (w *testEnv) view() *fsm.View { return w.State.Now() }
-
-func jsonOf(t *testing.T, v any) string {
-	t.Helper()
-	data, err := json.Marshal(v)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	return string(data)
-}
-
 func TestRecoveryKitNeedsPassphrase(t *testing.T) {
-	w := upgraded(t)
-	key, err := kit.NewKey(kitPhrase)
+	w := resttest.Upgraded(t)
+	key, err := kit.NewKey(resttest.KitPhrase)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	body := jsonOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: key.Identity, Proof: key.Proof()})
-	rec := w.ask(t, "POST", "/v1/cluster/recovery-kit", body)
+	body := resttest.JSONOf(t, clusterapi.RecoveryKitInput{
+		Recipient: key.Recipient,
+		Identity:  key.Identity,
+		Proof:     key.Proof(),
+	})
+	rec := w.Ask(t, "POST", "/v1/cluster/recovery-kit", body)
 	if rec.Code != 200 ||
 		rec.Header().Get("Content-Type") != rest.BinaryType ||
 		bytes.Contains(rec.Body.Bytes(), []byte("hidden")) {
@@ -78,7 +47,7 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 	if err != nil || v.Digest() != c.Digest {
 		t.Errorf("the state in the kit: %v", err)
 	}
-	said := w.ask(t, "GET", "/v1/events?action=recovery.kit", "").Body.String()
+	said := w.Ask(t, "GET", "/v1/events?action=recovery.kit", "").Body.String()
 	if !strings.Contains(said, "user:admin") {
 		t.Errorf("the audit trail does not name the user: %s", said)
 	}
@@ -87,34 +56,34 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 		ID:       "u-ada",
 		Name:     "ada",
 		Groups:   []string{fsm.Administrators},
-		Password: adminHash(),
+		Password: resttest.AdminHash(),
 	})
 
-	ada := "Bearer " + w.speaksFor(t, "u-ada")
-	if rec := w.ask(t, "POST", "/v1/cluster/recovery-kit", body, "Authorization", ada); rec.Code != 403 {
+	ada := "Bearer " + w.SpeaksFor(t, "u-ada")
+	if rec := w.Ask(t, "POST", "/v1/cluster/recovery-kit", body, "Authorization", ada); rec.Code != 403 {
 		t.Errorf("an administrator without the right gets status %d, want 403", rec.Code)
 	}
 
-	open := jsonOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: []byte(key.Secret())})
-	rec = w.ask(t, "POST", "/v1/cluster/recovery-kit", open)
+	open := resttest.JSONOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: []byte(key.Secret())})
+	rec = w.Ask(t, "POST", "/v1/cluster/recovery-kit", open)
 	if rec.Code != 422 && rec.Code != 400 {
 		t.Errorf("an unencrypted private key gets status %d: %s", rec.Code, rec.Body)
 	}
 }
 
 func TestStateCopiesAreShown(t *testing.T) {
-	w := upgraded(t)
+	w := resttest.Upgraded(t)
 	const path = "/v1/cluster/state-copies"
 	alerts := func(want string) {
 		t.Helper()
-		if said := w.ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, want) {
+		if said := w.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, want) {
 			t.Errorf("the alerts lack %q: %s", want, said)
 		}
 	}
 
 	status := func(want string) map[string]any {
 		t.Helper()
-		got := w.want(t, 200, "GET", path, "")
+		got := w.Want(t, 200, "GET", path, "")
 		if got["status"] != want {
 			t.Errorf("%v, want status %s", got, want)
 		}
@@ -124,7 +93,7 @@ func TestStateCopiesAreShown(t *testing.T) {
 
 	status("off")
 	alerts("no_state_copies")
-	key, err := kit.NewKey(kitPhrase)
+	key, err := kit.NewKey(resttest.KitPhrase)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,18 +104,19 @@ func TestStateCopiesAreShown(t *testing.T) {
 		Secret:    "AGE-SECRET-KEY-1NONSENSE",
 	}
 
-	rec := w.ask(t, "PATCH", path, jsonOf(t, clusterapi.StateCopiesChange{Key: &input}))
+	rec := w.Ask(t, "PATCH", path, resttest.JSONOf(t, clusterapi.StateCopiesChange{Key: &input}))
 	if rec.Code < 400 || strings.Contains(rec.Body.String(), "NONSENSE") {
 		t.Errorf("an invalid private key gets status %d: %s", rec.Code, rec.Body)
 	}
 
 	input.Secret = key.Secret()
 	every := "2h"
-	got := w.want(t, 200, "PATCH", path, jsonOf(t, clusterapi.StateCopiesChange{Key: &input, Every: &every}))
-	if got["status"] != "waiting" || got["every"] != "2h0m0s" || strings.Contains(jsonOf(t, got), "AGE-SECRET") {
+	got := w.Want(t, 200, "PATCH", path, resttest.JSONOf(t, clusterapi.StateCopiesChange{Key: &input, Every: &every}))
+	if got["status"] != "waiting" || got["every"] != "2h0m0s" ||
+		strings.Contains(resttest.JSONOf(t, got), "AGE-SECRET") {
 		t.Errorf("%v", got)
 	}
-	if strings.Contains(string(w.view().Setting(fsm.StateCopiesSetting)), "AGE-SECRET") {
+	if strings.Contains(string(w.Current().Setting(fsm.StateCopiesSetting)), "AGE-SECRET") {
 		t.Error("the private key is stored unencrypted")
 	}
 
@@ -168,7 +138,7 @@ func TestStateCopiesAreShown(t *testing.T) {
 
 	status("failing")
 	alerts("rehearsal_failed")
-	metrics := w.ask(t, "GET", "/metrics", "").Body.String()
+	metrics := w.Ask(t, "GET", "/metrics", "").Body.String()
 	for _, want := range []string{
 		"bcm_state_copies_enabled 1",
 		"bcm_state_copy_bytes 5",

@@ -1,10 +1,11 @@
-package api
+package health_test
 
 import (
 	"fmt"
 	"testing"
 
 	"bcm/api/notificationapi"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -12,7 +13,7 @@ import (
 // BenchmarkIdleAlerts measures what the leader of an idle grid with a receiver does every ten
 // seconds, for 10,000 protected clients.
 func BenchmarkIdleAlerts(b *testing.B) {
-	w := newPopulatedEnv(b)
+	w := resttest.Populated(b)
 	storages := []string{"n2"}
 	for i := range 10_000 {
 		id := fmt.Sprintf("web-%05d", i)
@@ -27,7 +28,7 @@ func BenchmarkIdleAlerts(b *testing.B) {
 			})
 
 		w.Must(b, "plan:assign", &command.PutAssignment{Client: id, Managers: []string{"n1"}, Storages: storages})
-		w.backup(b, id, id)
+		w.StartBackup(b, id, id)
 		w.Must(b, "node:n1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{
 			Status:   fsm.Succeeded,
 			Snapshot: id,
@@ -36,7 +37,7 @@ func BenchmarkIdleAlerts(b *testing.B) {
 	}
 
 	for b.Loop() {
-		all, err := notificationapi.CurrentAlerts(w.api, w.view())
+		all, err := notificationapi.CurrentAlerts(w.API, w.Current())
 		if err != nil || len(all) > 9 {
 			b.Fatal(len(all), err)
 		}

@@ -1,7 +1,6 @@
-package api
+package health_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,72 +8,38 @@ import (
 	"time"
 
 	"bcm/api/backend"
-	"bcm/api/backupapi"
-	"bcm/api/health"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
-// alarms returns the current alerts, each as severity, kind and name.
-func (w *testEnv) alarms(t *testing.T, headers ...string) (says []string) {
-	t.Helper()
-	rec := w.ask(t, "GET", "/v1/alerts", "", headers...)
-	var out health.Alerts
-	err := json.Unmarshal(rec.Body.Bytes(), &out)
-	if err != nil || rec.Code != 200 || out.Total != len(out.Items) {
-		t.Fatalf("%d %s", rec.Code, rec.Body)
-	}
-
-	for _, a := range out.Items {
-		if a.Text == "" || a.Object.ID == "" {
-			t.Errorf("alert without a text or an object: %+v", a)
-		}
-		says = append(says, strings.TrimSpace(fmt.Sprint(a.Severity, " ", a.Kind, " ", a.Object.Name)))
-	}
-
-	return says
-}
-
-// three sets up a cluster of three managers with the given failure tolerance.
-func (w *testEnv) three(tolerance int) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.status.Members = []backend.Member{
-		{ID: "m1", Name: "manager-1", Voter: true},
-		{ID: "m2", Name: "manager-2", Voter: true},
-		{ID: "m3", Name: "manager-3", Voter: true},
-	}
-
-	w.status.FailureTolerance = tolerance
-}
-
 // Each problem raises one alert, which disappears when the problem is solved.
 func TestAlerts(t *testing.T) {
-	w := newTestEnv(t)
-	w.three(1)
+	w := resttest.New(t)
+	w.ThreeManagers(1)
 	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
 	w.Admit(t, "n2", "storage-1", fsm.RoleStorage)
 
 	expect := func(what string, want ...string) {
 		t.Helper()
-		if got := w.alarms(t); !slices.Equal(got, want) {
+		if got := w.Alerts(t); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
 	}
 
 	expect("all is well")
-	w.three(0)
+	w.ThreeManagers(0)
 	expect("a manager is lost", "critical no_failure_tolerance")
-	w.three(1)
-	w.three(0)
-	w.status.Members[2].Damaged = true
+	w.ThreeManagers(1)
+	w.ThreeManagers(0)
+	w.ClusterStatus.Members[2].Damaged = true
 	expect("the state of a manager is not that of the others", "critical no_failure_tolerance",
 		"critical state_differs manager-3")
-	w.status.Members[0].Healthy = true
-	w.status.Members[1].Healthy = true
+	w.ClusterStatus.Members[0].Healthy = true
+	w.ClusterStatus.Members[1].Healthy = true
 	expect("it is why no other may be lost", "critical state_differs manager-3")
 
-	w.status.Members[2] = backend.Member{
+	w.ClusterStatus.Members[2] = backend.Member{
 		ID:    "m3",
 		Name:  "manager-3",
 		Voter: true,
@@ -82,7 +47,7 @@ func TestAlerts(t *testing.T) {
 	}
 
 	expect("a disk is full", "critical manager_disk_full manager-3")
-	w.status.Members[2] = backend.Member{
+	w.ClusterStatus.Members[2] = backend.Member{
 		ID:    "m3",
 		Name:  "manager-3",
 		Voter: true,
@@ -91,21 +56,21 @@ func TestAlerts(t *testing.T) {
 
 	expect("a manager is lost, and its disk was low", "critical no_failure_tolerance",
 		"warning manager_disk_low manager-3")
-	w.three(0)
-	w.mu.Lock()
-	w.status.Leader = ""
-	w.mu.Unlock()
+	w.ThreeManagers(0)
+	w.Mu.Lock()
+	w.ClusterStatus.Leader = ""
+	w.Mu.Unlock()
 	expect("no leader", "critical no_leader")
-	w.mu.Lock()
-	w.status.Leader = "m1"
-	w.status.Members = w.status.Members[:1]
-	w.mu.Unlock()
+	w.Mu.Lock()
+	w.ClusterStatus.Leader = "m1"
+	w.ClusterStatus.Members = w.ClusterStatus.Members[:1]
+	w.Mu.Unlock()
 	expect("one manager", "warning single_manager")
-	w.three(1)
+	w.ThreeManagers(1)
 
 	w.Must(t, "plan:fail", &command.MarkNode{ID: "n1", From: fsm.Online, To: fsm.Offline})
 	expect("a node is offline", "critical node_offline backup-1")
-	w.want(t, 200, "PATCH", "/v1/nodes/n1", `{"mode":"maintenance"}`)
+	w.Want(t, 200, "PATCH", "/v1/nodes/n1", `{"mode":"maintenance"}`)
 	expect("a node in maintenance")
 	w.Tick(-time.Hour)
 	expect("the state has a time in the future", "critical clock_ahead")
@@ -130,7 +95,7 @@ func TestAlerts(t *testing.T) {
 		},
 	})
 
-	said := w.ask(t, "GET", "/v1/alerts", "").Body.String()
+	said := w.Ask(t, "GET", "/v1/alerts", "").Body.String()
 	if !strings.Contains(said, "storage-1 has 50 free inodes left of 1000") {
 		t.Errorf("no alert for few free inodes: %s", said)
 	}
@@ -154,11 +119,11 @@ func TestAlerts(t *testing.T) {
 
 // A task has an alert when its last backup failed or its schedule was missed.
 func TestAlertsOfTasks(t *testing.T) {
-	w := newTestEnv(t)
-	w.three(1)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	w.want(t, 201, "POST", "/v1/schedules", `{"name":"hourly","cron":"0 * * * *"}`)
-	w.want(t, 201, "POST", "/v1/tasks", `{"name":"web","client":"c1","source":{"paths":["/srv"]},"schedule":"hourly"}`)
+	w := resttest.New(t)
+	w.ThreeManagers(1)
+	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
+	w.Want(t, 201, "POST", "/v1/schedules", `{"name":"hourly","cron":"0 * * * *"}`)
+	w.Want(t, 201, "POST", "/v1/tasks", `{"name":"web","client":"c1","source":{"paths":["/srv"]},"schedule":"hourly"}`)
 	missing := 0
 
 	run := func(id string, status fsm.Status) {
@@ -179,7 +144,7 @@ func TestAlertsOfTasks(t *testing.T) {
 
 	expect := func(what string, want ...string) {
 		t.Helper()
-		if got := w.alarms(t); !slices.Equal(got, want) {
+		if got := w.Alerts(t); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
 	}
@@ -212,17 +177,17 @@ func TestAlertsOfTasks(t *testing.T) {
 	})
 
 	expect("a folder could not be read", "warning files_unread web")
-	said := w.ask(t, "GET", "/v1/alerts", "").Body.String()
+	said := w.Ask(t, "GET", "/v1/alerts", "").Body.String()
 	if !strings.Contains(said, "manager-1 could not read: home/ada, home/bob and 5 more") {
 		t.Errorf("no alert for unreadable folders: %s", said)
 	}
 
 	run("b3", fsm.Failed)
 	expect("the last backup failed", "critical backup_failed web")
-	w.want(t, 204, "DELETE", "/v1/backups/b3", "")
+	w.Want(t, 204, "DELETE", "/v1/backups/b3", "")
 	expect("the failed backup was deleted")
 	w.Tick(3 * time.Hour)
-	w.want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":false}`)
+	w.Want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":false}`)
 	expect("a disabled task", "warning task_stopped web")
 
 	w.Must(t, "user:admin", &command.CreateGroup{ID: "g", Name: "blind"},
@@ -230,40 +195,20 @@ func TestAlertsOfTasks(t *testing.T) {
 			ID:       "u-blind",
 			Name:     "blind",
 			Groups:   []string{"blind"},
-			Password: adminHash(),
+			Password: resttest.AdminHash(),
 		})
 
-	w.want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":true}`)
+	w.Want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":true}`)
 	expect("the task was enabled again", "critical backup_overdue web")
-	if got := w.alarms(t, "Authorization", "Bearer "+w.speaksFor(t, "u-blind")); len(got) != 0 {
+	if got := w.Alerts(t, "Authorization", "Bearer "+w.SpeaksFor(t, "u-blind")); len(got) != 0 {
 		t.Errorf("a user without rights sees %q", got)
 	}
-}
-
-// logOf returns the lines of a backup's log as level and text.
-func (w *testEnv) logOf(t *testing.T, id string) (says []string) {
-	t.Helper()
-	var out backupapi.Lines
-	rec := w.ask(t, "GET", "/v1/backups/"+id+"/log", "")
-	err := json.Unmarshal(rec.Body.Bytes(), &out)
-	if err != nil || rec.Code != 200 {
-		t.Fatalf("%d %s", rec.Code, rec.Body)
-	}
-
-	for i, l := range out.Items {
-		if i > 0 && l.At.Before(out.Items[i-1].At) {
-			t.Errorf("line %d is older than the previous one", i)
-		}
-		says = append(says, l.Level+" "+l.Text)
-	}
-
-	return says
 }
 
 // Backups that a verification found damaged have an alert until they are deleted or a later
 // verification succeeds.
 func TestAlertsOfDamage(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	verify := func(id string, status fsm.Status, hit ...string) {
 		t.Helper()
 		w.Must(t, "user:admin", &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Repository: "r1"})
@@ -277,15 +222,15 @@ func TestAlertsOfDamage(t *testing.T) {
 
 	expect := func(what string, want bool) {
 		t.Helper()
-		if got := slices.Contains(w.alarms(t), "critical backups_damaged c1"); got != want {
-			t.Errorf("%s: %v", what, w.alarms(t))
+		if got := slices.Contains(w.Alerts(t), "critical backups_damaged c1"); got != want {
+			t.Errorf("%s: %v", what, w.Alerts(t))
 		}
 	}
 
 	expect("nothing was verified", false)
 	verify("v1", fsm.Failed, "snap-1", "snap-of-nothing-known")
 	expect("damage", true)
-	body := w.ask(t, "GET", "/v1/verifications/v1", "").Body.String()
+	body := w.Ask(t, "GET", "/v1/verifications/v1", "").Body.String()
 	if !strings.Contains(body, `"damaged_backups":["b1"]`) {
 		t.Errorf("%s", body)
 	}
@@ -301,7 +246,7 @@ func TestAlertsOfDamage(t *testing.T) {
 // Missing, failed or differing copies and damaged storages have alerts until they are
 // repaired.
 func TestAlertsOfCopies(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
 	a, _ := w.State.Now().Assignments.Get("cl1")
 	r, _ := w.State.Now().Repositories.Get("r1")
@@ -331,7 +276,7 @@ func TestAlertsOfCopies(t *testing.T) {
 	}
 
 	wrong := func() (kinds []string) {
-		for _, line := range w.alarms(t) {
+		for _, line := range w.Alerts(t) {
 			for _, kind := range []string{"copy_", "storage_damaged", "storage_fills_up"} {
 				if strings.Contains(line, kind) {
 					kinds = append(kinds, strings.Join(strings.Fields(line)[:2], " "))

@@ -1,24 +1,25 @@
-package api
+package health_test
 
 import (
 	"testing"
 	"time"
 
 	"bcm/api/backend"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
 func managerScenes() []scene {
-	member := func(m backend.Member) func(*testing.T, *testEnv) {
-		return func(_ *testing.T, w *testEnv) {
+	member := func(m backend.Member) func(*testing.T, *resttest.Env) {
+		return func(_ *testing.T, w *resttest.Env) {
 			m.ID = "m3"
 			m.Name = "manager-3"
 			m.Voter = true
-			w.three(0)
-			w.status.Members[0].Healthy = true
-			w.status.Members[1].Healthy = true
-			w.status.Members[2] = m
+			w.ThreeManagers(0)
+			w.ClusterStatus.Members[0].Healthy = true
+			w.ClusterStatus.Members[1].Healthy = true
+			w.ClusterStatus.Members[2] = m
 		}
 	}
 
@@ -26,18 +27,18 @@ func managerScenes() []scene {
 		{
 			name:  "most managers are down",
 			kinds: []string{"no_leader"},
-			do: func(_ *testing.T, w *testEnv) {
-				w.three(0)
-				w.status.Leader = ""
+			do: func(_ *testing.T, w *resttest.Env) {
+				w.ThreeManagers(0)
+				w.ClusterStatus.Leader = ""
 			},
 		},
 		{"one of three managers is down", []string{"no_failure_tolerance"}, member(backend.Member{})},
 		{
 			name:  "there is one manager",
 			kinds: []string{"single_manager"},
-			do: func(_ *testing.T, w *testEnv) {
-				w.three(0)
-				w.status.Members = w.status.Members[:1]
+			do: func(_ *testing.T, w *resttest.Env) {
+				w.ThreeManagers(0)
+				w.ClusterStatus.Members = w.ClusterStatus.Members[:1]
 			},
 		},
 		{"a manager has faulty memory", []string{"state_differs"}, member(backend.Member{Damaged: true})},
@@ -54,25 +55,25 @@ func managerScenes() []scene {
 		{
 			name:  "a manager led with a wrong clock",
 			kinds: []string{"clock_ahead"},
-			do:    func(_ *testing.T, w *testEnv) { w.Tick(-26 * time.Minute) },
+			do:    func(_ *testing.T, w *resttest.Env) { w.Tick(-26 * time.Minute) },
 		},
-		{"the time has jumped", []string{"clock_unconfirmed"}, func(t *testing.T, w *testEnv) {
+		{"the time has jumped", []string{"clock_unconfirmed"}, func(t *testing.T, w *resttest.Env) {
 			w.Must(t, "plan:clock", &command.SkipTime{Step: 3 * time.Hour})
 		}},
-		{"the clock of a node is behind", []string{"node_clock"}, func(_ *testing.T, w *testEnv) {
-			w.wrongClocks = map[string]time.Duration{"n1": -10 * time.Minute}
+		{"the clock of a node is behind", []string{"node_clock"}, func(_ *testing.T, w *resttest.Env) {
+			w.ClockOffsets = map[string]time.Duration{"n1": -10 * time.Minute}
 		}},
 		{"a manager has created a second cluster", []string{"other_cluster"},
 			member(backend.Member{Address: "10.0.0.3:7444", OtherCluster: true})},
-		{"an external authority refuses a certificate", []string{"acme_failing"}, func(t *testing.T, w *testEnv) {
-			w.api.ACME = true
+		{"an external authority refuses a certificate", []string{"acme_failing"}, func(t *testing.T, w *resttest.Env) {
+			w.API.ACME = true
 			w.Must(t, "system:acme", &command.RecordACME{
 				Directory: "https://ca.example/dir",
 				Domains:   []string{"backup.example.org"},
 				Error:     "the domain has no address",
 			})
 		}},
-		{"the mail server is down", []string{"notifications_failing"}, func(t *testing.T, w *testEnv) {
+		{"the mail server is down", []string{"notifications_failing"}, func(t *testing.T, w *resttest.Env) {
 			w.Must(t, "user:admin", &command.PutReceiver{
 				ID:      "r1",
 				New:     true,
@@ -97,23 +98,23 @@ func managerScenes() []scene {
 				})
 			}
 		}},
-		{"a deletion needs a second person", []string{"approval_pending"}, func(t *testing.T, w *testEnv) {
+		{"a deletion needs a second person", []string{"approval_pending"}, func(t *testing.T, w *resttest.Env) {
 			w.Must(t, "user:admin", &command.CreateUser{
 				ID:       "u-eve",
 				Name:     "eve",
 				Groups:   []string{fsm.Superusers},
-				Password: adminHash(),
+				Password: resttest.AdminHash(),
 			})
 
-			w.want(t, 200, "PATCH", "/v1/settings", `{"approval":{"required":true}}`)
-			w.want(t, 202, "DELETE", "/v1/backups/b1", "")
+			w.Want(t, 200, "PATCH", "/v1/settings", `{"approval":{"required":true}}`)
+			w.Want(t, 202, "DELETE", "/v1/backups/b1", "")
 		}},
 	}
 }
 
 func nodeScenes() []scene {
-	offline := func(id string) func(*testing.T, *testEnv) {
-		return func(t *testing.T, w *testEnv) {
+	offline := func(id string) func(*testing.T, *resttest.Env) {
+		return func(t *testing.T, w *resttest.Env) {
 			w.Must(t, "plan:fail", &command.MarkNode{
 				ID:     id,
 				From:   fsm.Online,
@@ -123,14 +124,14 @@ func nodeScenes() []scene {
 		}
 	}
 
-	full := func(c fsm.Capacity) func(*testing.T, *testEnv) {
-		return func(t *testing.T, w *testEnv) { w.Must(t, "node:n2", &command.ReportNode{ID: "n2", Capacity: c}) }
+	full := func(c fsm.Capacity) func(*testing.T, *resttest.Env) {
+		return func(t *testing.T, w *resttest.Env) { w.Must(t, "node:n2", &command.ReportNode{ID: "n2", Capacity: c}) }
 	}
 
 	return []scene{
 		{"the storage with the only copy is offline", []string{"node_offline"}, offline("n2")},
 		{"the only backup manager is offline", []string{"node_offline"}, offline("n1")},
-		{"a node has a problem", []string{"node_degraded"}, func(t *testing.T, w *testEnv) {
+		{"a node has a problem", []string{"node_degraded"}, func(t *testing.T, w *resttest.Env) {
 			w.Must(t, "plan:fail", &command.MarkNode{
 				ID:     "n1",
 				From:   fsm.Online,
@@ -138,7 +139,7 @@ func nodeScenes() []scene {
 				Reason: "its clock is off by 3m",
 			})
 		}},
-		{"the disk of a storage is read-only", []string{"node_degraded"}, func(t *testing.T, w *testEnv) {
+		{"the disk of a storage is read-only", []string{"node_degraded"}, func(t *testing.T, w *resttest.Env) {
 			w.Must(t, "plan:members", &command.MarkNode{
 				ID:     "n2",
 				From:   fsm.Online,
@@ -147,7 +148,7 @@ func nodeScenes() []scene {
 				Sick:   true,
 			})
 		}},
-		{"a node was cloned", []string{"node_copied"}, func(t *testing.T, w *testEnv) {
+		{"a node was cloned", []string{"node_copied"}, func(t *testing.T, w *resttest.Env) {
 			w.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
 				&fsm.ClaimNode{
 					ID:       "n1",
@@ -188,19 +189,19 @@ func nodeScenes() []scene {
 		{
 			name:  "a certificate was not renewed",
 			kinds: []string{"certificate_ends"},
-			do:    func(_ *testing.T, w *testEnv) { w.Tick(22 * time.Hour) },
+			do:    func(_ *testing.T, w *resttest.Env) { w.Tick(22 * time.Hour) },
 		},
 		{
 			name:  "a certificate has expired",
 			kinds: []string{"certificate_ended"},
-			do:    func(_ *testing.T, w *testEnv) { w.Tick(25 * time.Hour) },
+			do:    func(_ *testing.T, w *resttest.Env) { w.Tick(25 * time.Hour) },
 		},
 	}
 }
 
 func taskScenes() []scene {
-	finish := func(out fsm.Outcome) func(*testing.T, *testEnv) {
-		return func(t *testing.T, w *testEnv) {
+	finish := func(out fsm.Outcome) func(*testing.T, *resttest.Env) {
+		return func(t *testing.T, w *resttest.Env) {
 			w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: out})
 		}
 	}
@@ -214,9 +215,9 @@ func taskScenes() []scene {
 		{
 			name:  "a backup has been running for two days",
 			kinds: []string{"backup_overdue"},
-			do:    func(_ *testing.T, w *testEnv) { w.Tick(50 * time.Hour) },
+			do:    func(_ *testing.T, w *resttest.Env) { w.Tick(50 * time.Hour) },
 		},
-		{"the source of a backup hangs", []string{"run_stalled"}, func(_ *testing.T, w *testEnv) {
+		{"the source of a backup hangs", []string{"run_stalled"}, func(_ *testing.T, w *resttest.Env) {
 			w.SetProgress([]fsm.Progress{{
 				Run:     "b2",
 				Node:    "n1",
@@ -252,7 +253,7 @@ func taskScenes() []scene {
 				AllWarnings: &fsm.PackedWarnings{Missing: 7, Paths: []string{"home/ada", "home/bob"}},
 			}),
 		},
-		{"all backups of a client were deleted", []string{"client_without_backup"}, func(t *testing.T, w *testEnv) {
+		{"all backups of a client were deleted", []string{"client_without_backup"}, func(t *testing.T, w *resttest.Env) {
 			w.Must(
 				t,
 				"user:admin",
@@ -260,32 +261,32 @@ func taskScenes() []scene {
 				&command.DeleteBackup{ID: "b1", Job: "forget"},
 			)
 		}},
-		{"a client has no task", []string{"client_without_task"}, func(t *testing.T, w *testEnv) {
-			w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
+		{"a client has no task", []string{"client_without_task"}, func(t *testing.T, w *resttest.Env) {
+			w.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
 			w.Tick(25 * time.Hour)
 		}},
-		{"a task has no schedule", []string{"task_without_schedule"}, func(t *testing.T, w *testEnv) {
-			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":""}`)
+		{"a task has no schedule", []string{"task_without_schedule"}, func(t *testing.T, w *resttest.Env) {
+			w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":""}`)
 			w.Tick(25 * time.Hour)
 		}},
-		{"a service was not started again", []string{"post_command_failed"}, func(t *testing.T, w *testEnv) {
+		{"a service was not started again", []string{"post_command_failed"}, func(t *testing.T, w *resttest.Env) {
 			const failure = "the command after the backup, systemctl: exit status 1: Job for shop.service failed"
-			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"post":["systemctl","start","shop"]}`)
+			w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"post":["systemctl","start","shop"]}`)
 			w.Must(t, "node:n1", &command.ReportCleanup{ID: "b2", Attempt: 1, Error: failure})
 		}},
-		{"the only node of a task was removed", []string{"task_without_node"}, func(t *testing.T, w *testEnv) {
-			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"nodes":["n1"]}`)
+		{"the only node of a task was removed", []string{"task_without_node"}, func(t *testing.T, w *resttest.Env) {
+			w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"nodes":["n1"]}`)
 			w.Must(t, "user:admin", &command.RemoveNode{ID: "n1", Force: true})
 		}},
-		{"a restore drill failed", []string{"restore_drill_failed"}, func(t *testing.T, w *testEnv) {
-			w.job(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
+		{"a restore drill failed", []string{"restore_drill_failed"}, func(t *testing.T, w *resttest.Env) {
+			w.StartJob(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
 			w.Must(t, "node:n1", &command.FinishJob{
 				ID:      "d1",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "3 of 20 files differ"},
 			})
 		}},
-		{"a verification found damage", []string{"backups_damaged"}, func(t *testing.T, w *testEnv) {
+		{"a verification found damage", []string{"backups_damaged"}, func(t *testing.T, w *resttest.Env) {
 			w.Must(t, "user:admin", &command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
 			w.Must(t, "plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
 			w.Must(t, "node:n1", &command.FinishJob{

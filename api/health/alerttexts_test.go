@@ -1,7 +1,8 @@
-package api
+package health_test
 
 import (
 	"encoding/json"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,17 +13,19 @@ import (
 	"time"
 
 	"bcm/api/health"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
+	"bcm/internal/notify"
 )
 
 // scene is a situation with problems. Only alerts of the given kinds belong to it.
 type scene struct {
 	name  string
 	kinds []string
-	do    func(t *testing.T, w *testEnv)
+	do    func(t *testing.T, w *resttest.Env)
 }
 
 // TestAlertTexts compares the texts of all alerts with testdata/alerts.txt, which people can read
@@ -32,14 +35,14 @@ func TestAlertTexts(t *testing.T) {
 	told := make(map[string]bool)
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
 		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes()) {
-		w := newPopulatedEnv(t)
+		w := resttest.Populated(t)
 		w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 		w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-		w.three(1)
+		w.ThreeManagers(1)
 		s.do(t, w)
 		var all health.Alerts
 
-		rec := w.ask(t, "GET", "/v1/alerts", "")
+		rec := w.Ask(t, "GET", "/v1/alerts", "")
 		if json.Unmarshal(rec.Body.Bytes(), &all) != nil || rec.Code != 200 {
 			t.Fatalf("%s: %d %s", s.name, rec.Code, rec.Body)
 		}
@@ -72,7 +75,7 @@ func TestAlertTexts(t *testing.T) {
 
 	want, err := os.ReadFile(path)
 	if err != nil || string(want) != out.String() {
-		t.Errorf("the texts differ from %s (%v). If they should, run go test ./api -run AlertTexts -update:\n%s",
+		t.Errorf("the texts differ from %s (%v). If they should, run go test ./api/health -run AlertTexts -update:\n%s",
 			path, err, out.String())
 	}
 }
@@ -124,41 +127,10 @@ func kindsOfAlerts(t *testing.T) (kinds []string) {
 	return slices.Compact(kinds)
 }
 
-// twoStorages gives c1 a second storage, storage-9, and finishes copies there with these results.
-func twoStorages(t *testing.T, w *testEnv, results ...fsm.Outcome) {
-	t.Helper()
-	two := 2
-	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
-	w.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
-	a, _ := w.view().Assignments.Get("cl1")
-
-	w.Must(t, "plan:assign", &command.PutAssignment{
-		Client:   "cl1",
-		From:     a.Index,
-		Managers: a.Managers,
-		Storages: []string{"n2", "s9"},
-	})
-
-	for i, out := range results {
-		id := fmt.Sprint("copy", i)
-		w.Must(t, "plan:copy", &command.CreateJob{
-			ID:         id,
-			Kind:       fsm.CopyJob,
-			Repository: "r1",
-			Node:       "s9",
-			Storage:    "n2",
-			Trim:       fsm.TrimBounded,
-		})
-
-		w.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
-		w.Must(t, "node:s9", &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
-	}
-}
-
 func copyScenes() []scene {
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}}
 	failed := fsm.Outcome{Status: fsm.Failed, Error: "storage-9 refused a blob: its disk is full"}
-	another := func(t *testing.T, w *testEnv) {
+	another := func(t *testing.T, w *resttest.Env) {
 		w.Must(t, "node:n1", &command.FinishBackup{
 			ID:      "b2",
 			Attempt: 1,
@@ -167,7 +139,7 @@ func copyScenes() []scene {
 	}
 
 	// image puts the disk of the primary storage back to an image from before the backup b2.
-	image := func(t *testing.T, w *testEnv) {
+	image := func(t *testing.T, w *resttest.Env) {
 		began := table.At(w.Clock())
 		report := func(found, began, mark table.Time) {
 			w.Must(t, "node:n2", &command.ReportNode{
@@ -191,20 +163,20 @@ func copyScenes() []scene {
 	}
 
 	return []scene{
-		{"no storage is suitable for a second copy", []string{"copy_missing"}, func(t *testing.T, w *testEnv) {
+		{"no storage is suitable for a second copy", []string{"copy_missing"}, func(t *testing.T, w *resttest.Env) {
 			two := 2
 			w.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
 		}},
 		{
 			name:  "a copy was never made",
 			kinds: []string{"copy_missing"},
-			do: func(t *testing.T, w *testEnv) {
-				twoStorages(t, w)
+			do: func(t *testing.T, w *resttest.Env) {
+				resttest.TwoStorages(t, w)
 				w.Tick(25 * time.Hour)
 			},
 		},
-		{"a copy is outdated", []string{"copy_behind"}, func(t *testing.T, w *testEnv) {
-			twoStorages(t, w, copied)
+		{"a copy is outdated", []string{"copy_behind"}, func(t *testing.T, w *resttest.Env) {
+			resttest.TwoStorages(t, w, copied)
 			w.Tick(time.Hour)
 			another(t, w)
 			w.Tick(25 * time.Hour)
@@ -212,10 +184,10 @@ func copyScenes() []scene {
 		{
 			name:  "copies fail",
 			kinds: []string{"copy_failed"},
-			do:    func(t *testing.T, w *testEnv) { twoStorages(t, w, failed, failed, failed) },
+			do:    func(t *testing.T, w *resttest.Env) { resttest.TwoStorages(t, w, failed, failed, failed) },
 		},
-		{"a copy differs and has more", []string{"copy_differs", "copy_untrimmed"}, func(t *testing.T, w *testEnv) {
-			twoStorages(t, w, fsm.Outcome{
+		{"a copy differs and has more", []string{"copy_differs", "copy_untrimmed"}, func(t *testing.T, w *resttest.Env) {
+			resttest.TwoStorages(t, w, fsm.Outcome{
 				Status: fsm.Succeeded,
 				Copy:   &fsm.CopyReport{Blobs: 3, Extra: 9, Differing: 1},
 			})
@@ -223,16 +195,16 @@ func copyScenes() []scene {
 		{
 			name:  "a storage was restored from an image, and another one has a copy",
 			kinds: []string{"storage_put_back"},
-			do: func(t *testing.T, w *testEnv) {
-				twoStorages(t, w, copied)
+			do: func(t *testing.T, w *resttest.Env) {
+				resttest.TwoStorages(t, w, copied)
 				image(t, w)
 			},
 		},
 		{"a storage was restored from an image, and there is no copy", []string{"backups_lost"}, image},
-		{"the only storage was removed", []string{"backups_lost"}, func(t *testing.T, w *testEnv) {
+		{"the only storage was removed", []string{"backups_lost"}, func(t *testing.T, w *resttest.Env) {
 			w.Must(t, "user:admin", &command.RemoveNode{ID: "n2", Force: true})
 		}},
-		{"the disk of a storage is not mounted", []string{"storage_disk_missing"}, func(t *testing.T, w *testEnv) {
+		{"the disk of a storage is not mounted", []string{"storage_disk_missing"}, func(t *testing.T, w *resttest.Env) {
 			missing := fsm.MissingDisk{Dir: "/srv/bcm", ConfirmFile: "/var/lib/bcm-agent/confirm-new-disk"}
 			w.Must(t, "node:n2", &command.LeaveNode{ID: "n2", MissingDisk: missing})
 		}},
@@ -240,23 +212,23 @@ func copyScenes() []scene {
 }
 
 func serverScenes() []scene {
-	managed := func(t *testing.T, w *testEnv) {
+	managed := func(t *testing.T, w *resttest.Env) {
 		mode, report := fsm.Managed, fsm.ReportDrift
-		w.serve(t, "v1", "sesam-1")
+		w.AddServer(t, "v1", "sesam-1")
 		w.Must(t, "user:admin", &command.UpdateServer{ID: "v1", Mode: &mode, Policy: &report})
 	}
 
 	return []scene{
-		{"a SEP sesam server is offline", []string{"node_offline"}, func(t *testing.T, w *testEnv) {
-			w.serve(t, "v1", "sesam-1")
+		{"a SEP sesam server is offline", []string{"node_offline"}, func(t *testing.T, w *resttest.Env) {
+			w.AddServer(t, "v1", "sesam-1")
 			w.Must(t, "node:m1", &command.ObserveServer{ID: "v1", Error: "no route to host"})
 		}},
-		{"a server can't be synchronised", []string{"sync_failing"}, func(t *testing.T, w *testEnv) {
+		{"a server can't be synchronised", []string{"sync_failing"}, func(t *testing.T, w *resttest.Env) {
 			managed(t, w)
 			w.Must(t, "plan:sync", &command.CreateSync{
 				ID:       "sync",
 				Server:   "v1",
-				Revision: sesamsync.Revision(w.view().Tables),
+				Revision: sesamsync.Revision(w.Current().Tables),
 				Steps:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
 			})
 
@@ -267,28 +239,28 @@ func serverScenes() []scene {
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "the account bcm may not change users"},
 			})
 		}},
-		{"a server lacks a password", []string{"sync_passwords"}, func(t *testing.T, w *testEnv) {
+		{"a server lacks a password", []string{"sync_passwords"}, func(t *testing.T, w *resttest.Env) {
 			managed(t, w)
 			hash := "set on a manager's console"
-			admin, _ := w.view().Users.Named("admin")
+			admin, _ := w.Current().Users.Named("admin")
 			w.Must(t, "system:reset", &command.UpdateUser{ID: admin.ID, Password: &hash})
 		}},
-		{"somebody changed users on a managed server", []string{"sync_drift"}, func(t *testing.T, w *testEnv) {
+		{"somebody changed users on a managed server", []string{"sync_drift"}, func(t *testing.T, w *resttest.Env) {
 			managed(t, w)
 			w.Must(t, "plan:sync", &command.RecordDrift{
 				ID:       "v1",
-				Revision: sesamsync.Revision(w.view().Tables),
+				Revision: sesamsync.Revision(w.Current().Tables),
 				Drift:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
 			})
 		}},
 		{
 			name:  "a standalone server and the cluster have different users",
 			kinds: []string{"sync_conflict"},
-			do:    func(t *testing.T, w *testEnv) { w.serve(t, "v1", "sesam-1") },
+			do:    func(t *testing.T, w *resttest.Env) { w.AddServer(t, "v1", "sesam-1") },
 		},
-		{"a port is in use", []string{"entrance_closed"}, func(t *testing.T, w *testEnv) {
+		{"a port is in use", []string{"entrance_closed"}, func(t *testing.T, w *resttest.Env) {
 			on := true
-			w.serve(t, "v1", "sesam-1")
+			w.AddServer(t, "v1", "sesam-1")
 			w.Must(t, "user:admin", &command.UpdateServer{
 				ID:          "v1",
 				PassThrough: &on,
@@ -300,8 +272,8 @@ func serverScenes() []scene {
 				Closed: map[int]string{18401: "address already in use"},
 			})
 		}},
-		{"a task of a SEP sesam server failed", []string{"backup_failed"}, func(t *testing.T, w *testEnv) {
-			w.serve(t, "v1", "sesam-1")
+		{"a task of a SEP sesam server failed", []string{"backup_failed"}, func(t *testing.T, w *resttest.Env) {
+			w.AddServer(t, "v1", "sesam-1")
 			w.Must(t, "node:m1", &command.ObserveObjects{
 				Server:   "v1",
 				Kind:     fsm.ServerTask,
@@ -314,20 +286,20 @@ func serverScenes() []scene {
 				}},
 			})
 		}},
-		{"a server refuses its new certificate", []string{"certificate_not_installed"}, func(t *testing.T, w *testEnv) {
-			w.serve(t, "v1", "sesam-1")
-			w.pair(t, "v1", "pair-1")
-			w.want(t, 201, "POST", "/v1/certificates/pair-1/rotate", "")
-			w.end(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the server did not start again"})
+		{"a server refuses its new certificate", []string{"certificate_not_installed"}, func(t *testing.T, w *resttest.Env) {
+			w.AddServer(t, "v1", "sesam-1")
+			w.InstallPair(t, "v1", "pair-1")
+			w.Want(t, 201, "POST", "/v1/certificates/pair-1/rotate", "")
+			w.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the server did not start again"})
 		}},
 	}
 }
 
 func stateCopyScenes() []scene {
 	with := func(
-		do func(t *testing.T, w *testEnv, copied command.RecordStateCopy, rehearsed command.RecordRehearsal),
-	) func(*testing.T, *testEnv) {
-		return func(t *testing.T, w *testEnv) {
+		do func(t *testing.T, w *resttest.Env, copied command.RecordStateCopy, rehearsed command.RecordRehearsal),
+	) func(*testing.T, *resttest.Env) {
+		return func(t *testing.T, w *resttest.Env) {
 			w.Must(t, "user:admin", &command.ChangeStateCopies{
 				Key: &fsm.StateKey{Recipient: "key", Identity: []byte("x"), Secret: []byte("x")},
 			})
@@ -344,11 +316,11 @@ func stateCopyScenes() []scene {
 	}
 
 	return []scene{
-		{"no passphrase for copies of the state", []string{"no_state_copies"}, func(*testing.T, *testEnv) {}},
+		{"no passphrase for copies of the state", []string{"no_state_copies"}, func(*testing.T, *resttest.Env) {}},
 		{
 			name:  "a storage misses copies of the state",
 			kinds: []string{"state_copy_failed"},
-			do: with(func(t *testing.T, w *testEnv, copied command.RecordStateCopy, _ command.RecordRehearsal) {
+			do: with(func(t *testing.T, w *resttest.Env, copied command.RecordStateCopy, _ command.RecordRehearsal) {
 				copied.Error = "storage-9 is offline"
 				w.Must(t, "system:state", &copied)
 			}),
@@ -356,7 +328,7 @@ func stateCopyScenes() []scene {
 		{
 			name:  "the state was not copied for long",
 			kinds: []string{"state_copy_overdue"},
-			do: with(func(t *testing.T, w *testEnv, copied command.RecordStateCopy, _ command.RecordRehearsal) {
+			do: with(func(t *testing.T, w *resttest.Env, copied command.RecordStateCopy, _ command.RecordRehearsal) {
 				w.Must(t, "system:state", &copied)
 				w.Tick(100 * time.Hour)
 			}),
@@ -365,7 +337,7 @@ func stateCopyScenes() []scene {
 			name:  "a rehearsal failed",
 			kinds: []string{"rehearsal_failed"},
 			do: with(
-				func(t *testing.T, w *testEnv, copied command.RecordStateCopy,
+				func(t *testing.T, w *resttest.Env, copied command.RecordStateCopy,
 					rehearsed command.RecordRehearsal) {
 					rehearsed.Rehearsal.Error = "the copy c1 can't be decrypted"
 					w.Must(t, "system:state", &copied, &rehearsed)
@@ -376,7 +348,7 @@ func stateCopyScenes() []scene {
 			name:  "no recovery was rehearsed for long",
 			kinds: []string{"rehearsal_overdue"},
 			do: with(
-				func(t *testing.T, w *testEnv, copied command.RecordStateCopy,
+				func(t *testing.T, w *resttest.Env, copied command.RecordStateCopy,
 					rehearsed command.RecordRehearsal) {
 					w.Must(t, "system:state", &copied, &rehearsed)
 					w.Tick(40 * 24 * time.Hour)
@@ -385,3 +357,21 @@ func stateCopyScenes() []scene {
 		},
 	}
 }
+
+func TestAlertTypes(t *testing.T) {
+	var listed []string
+	for _, one := range notify.AlertTypes() {
+		listed = append(listed, one.Name)
+	}
+
+	if raised := kindsOfAlerts(t); !slices.Equal(listed, raised) {
+		t.Errorf("package alerttype lists %q, want %q", listed, raised)
+	}
+
+	w, _ := resttest.WithNotifications(t)
+	w.Want(t, 422, "POST", "/v1/receivers", `{"name":"h","type":"webhook","url":"https://h","alerts":["no_leadr"]}`)
+	w.Want(t, 201, "POST", "/v1/receivers", `{"name":"h","type":"webhook","url":"https://h","alerts":["no_leader"]}`)
+	w.Want(t, 422, "PATCH", "/v1/receivers/h", `{"alerts":["no_leadr"]}`)
+}
+
+var update = flag.Bool("update", false, "write what the tests compare with")

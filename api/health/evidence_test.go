@@ -1,4 +1,4 @@
-package api
+package health_test
 
 import (
 	"context"
@@ -8,12 +8,13 @@ import (
 
 	"bcm/api/backend"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
 // damagedFiles has backups whose files can't be opened.
-type damagedFiles struct{ fakeFiles }
+type damagedFiles struct{ resttest.FakeFiles }
 
 func (damagedFiles) Open(context.Context, backend.Stored, string) (io.ReadSeekCloser, backend.File, error) {
 	return nil, backend.File{}, fsm.Errorf(fsm.Unavailable, "the backup cannot be read: repository damaged")
@@ -21,17 +22,17 @@ func (damagedFiles) Open(context.Context, backend.Stored, string) (io.ReadSeekCl
 
 func TestDownloadOfDamagedDataStartsOneVerification(t *testing.T) {
 	w := newProvedEnv(t)
-	w.rebuild(t, rest.Config{
-		Cluster: w.soloCluster,
-		Key:     w.key,
+	w.Rebuild(t, rest.Config{
+		Cluster: w.SoloCluster,
+		Key:     w.Key,
 		Now:     w.Clock,
 		Files:   damagedFiles{},
 	})
 
 	for range 2 {
-		w.want(t, 503, "GET", "/v1/backups/b3/files/content?path=/a", "")
+		w.Want(t, 503, "GET", "/v1/backups/b3/files/content?path=/a", "")
 	}
-	if n := w.view().Jobs.Count("backup", "b3"); n != 1 {
+	if n := w.Current().Jobs.Count("backup", "b3"); n != 1 {
 		t.Errorf("got %d jobs, want one", n)
 	}
 }
@@ -39,10 +40,10 @@ func TestDownloadOfDamagedDataStartsOneVerification(t *testing.T) {
 func TestNothingIsOnlineWithoutLeader(t *testing.T) {
 	w := newProvedEnv(t)
 	for _, leader := range []string{"m1", ""} {
-		w.status.Leader = leader
-		w.mentions(t, "/v1/nodes", `"status":"online"`, leader != "")
-		w.mentions(t, "/v1/stats", `"status":"online"`, leader != "")
-		w.mentions(t, "/metrics", `bcm_node_up{mode="active",node="storage-1"} 1`, leader != "")
+		w.ClusterStatus.Leader = leader
+		w.Mentions(t, "/v1/nodes", `"status":"online"`, leader != "")
+		w.Mentions(t, "/v1/stats", `"status":"online"`, leader != "")
+		w.Mentions(t, "/metrics", `bcm_node_up{mode="active",node="storage-1"} 1`, leader != "")
 	}
 }
 
@@ -58,11 +59,11 @@ func TestSharedDiskCountsOnce(t *testing.T) {
 		}})
 	}
 
-	w.mentions(t, "/v1/stats", `"storage":{"used":40,"capacity":300,"free":15,`, true)
+	w.Mentions(t, "/v1/stats", `"storage":{"used":40,"capacity":300,"free":15,`, true)
 }
 
 func TestWrongClockHasAMetric(t *testing.T) {
-	w := newTestEnv(t)
-	w.wrongClocks = map[string]time.Duration{"m1": -10 * time.Minute}
-	w.mentions(t, "/metrics", `bcm_node_clock_offset_seconds{node="manager-1"} -600`, true)
+	w := resttest.New(t)
+	w.ClockOffsets = map[string]time.Duration{"m1": -10 * time.Minute}
+	w.Mentions(t, "/metrics", `bcm_node_clock_offset_seconds{node="manager-1"} -600`, true)
 }

@@ -1,4 +1,4 @@
-package api
+package health_test
 
 import (
 	"encoding/json"
@@ -8,28 +8,15 @@ import (
 	"time"
 
 	"bcm/api/health"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
 )
 
-// run creates a backup of the client and finishes it with the given status.
-func (w *testEnv) run(t *testing.T, id string, status fsm.Status) {
+func stats(t *testing.T, w *resttest.Env) (out health.GridStats) {
 	t.Helper()
-	w.Must(t, "user:admin", &command.CreateBackup{
-		ID:     id,
-		Client: "c1",
-		Source: &fsm.Source{Paths: []string{"/srv"}},
-	})
-
-	w.Must(t, "plan:place", &command.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
-	w.Must(t, "node:m1", &command.StartBackup{ID: id, Attempt: 1})
-	w.Must(t, "node:m1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
-}
-
-func (w *testEnv) stats(t *testing.T) (out health.GridStats) {
-	t.Helper()
-	rec := w.ask(t, "GET", "/v1/stats", "")
+	rec := w.Ask(t, "GET", "/v1/stats", "")
 	if err := json.Unmarshal(rec.Body.Bytes(), &out); err != nil {
 		t.Fatalf("%v: %s", err, rec.Body)
 	}
@@ -38,16 +25,16 @@ func (w *testEnv) stats(t *testing.T) (out health.GridStats) {
 }
 
 func TestTimelineCoversLastDay(t *testing.T) {
-	w := newTestEnv(t)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	w.run(t, "old", fsm.Succeeded)
+	w := resttest.New(t)
+	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
+	w.RunBackup(t, "old", fsm.Succeeded)
 	w.Tick(2 * time.Hour)
-	w.run(t, "b1", fsm.Failed)
+	w.RunBackup(t, "b1", fsm.Failed)
 	w.Tick(22*time.Hour + time.Minute)
-	w.run(t, "b2", fsm.Succeeded)
-	w.run(t, "b3", fsm.Warning)
+	w.RunBackup(t, "b2", fsm.Succeeded)
+	w.RunBackup(t, "b3", fsm.Warning)
 
-	got := w.stats(t).Backups
+	got := stats(t, w).Backups
 	if want := (health.DayStats{Succeeded: 1, Warning: 1, Failed: 1}); got.LastDay != want {
 		t.Errorf("the last day is %+v, want %+v", got.LastDay, want)
 	}
@@ -75,8 +62,8 @@ func TestTimelineCoversLastDay(t *testing.T) {
 
 // The figures of the overview match the lists, including objects of servers.
 func TestStatsMatchLists(t *testing.T) {
-	w := newPopulatedEnv(t)
-	w.serve(t, "v1", "sesam-1")
+	w := resttest.Populated(t)
+	w.AddServer(t, "v1", "sesam-1")
 	var results []fsm.Observed
 	for id, state := range map[string]string{"SV1": "succeeded", "SV2": "failed", "SV3": "running", "SV0": "failed"} {
 		r := fsm.Observed{
@@ -92,8 +79,8 @@ func TestStatsMatchLists(t *testing.T) {
 		results = append(results, r)
 	}
 
-	before := w.stats(t)
-	by := "node:" + carrierOf(t, w, "v1")
+	before := stats(t, w)
+	by := "node:" + resttest.MonitorOf(t, w, "v1")
 	for kind, objects := range map[fsm.RemoteKind][]fsm.Observed{
 		fsm.ServerClient: {{Name: "far-away"}},
 		fsm.ServerTask: {{
@@ -113,12 +100,12 @@ func TestStatsMatchLists(t *testing.T) {
 		})
 	}
 
-	alerts := w.ask(t, "GET", "/v1/alerts", "").Body.String()
+	alerts := w.Ask(t, "GET", "/v1/alerts", "").Body.String()
 	if !strings.Contains(alerts, "The newest data of task far on sesam-1 is not backed up") {
 		t.Errorf("the alerts are %s", alerts)
 	}
 
-	got := w.stats(t)
+	got := stats(t, w)
 	for path, n := range map[string]int{
 		"clients":                got.Clients,
 		"tasks":                  got.Tasks,
@@ -127,7 +114,7 @@ func TestStatsMatchLists(t *testing.T) {
 		"backups?status=failed":  got.Backups.ByStatus["failed"],
 		"backups?status=running": got.Backups.ByStatus["running"],
 	} {
-		if total := w.want(t, 200, "GET", "/v1/"+path, "")["total"]; total != float64(n) {
+		if total := w.Want(t, 200, "GET", "/v1/"+path, "")["total"]; total != float64(n) {
 			t.Errorf("%s: %d are counted, but %v are listed", path, n, total)
 		}
 	}
@@ -140,10 +127,10 @@ func TestStatsMatchLists(t *testing.T) {
 }
 
 func TestCellsAndSites(t *testing.T) {
-	w := newTestEnv(t)
+	w := resttest.New(t)
 	site, mode := "fra1", fsm.Draining
 	w.Must(t, "user:admin", &command.UpdateNode{ID: "m1", Site: &site, Mode: &mode})
-	before := w.stats(t)
+	before := stats(t, w)
 
 	w.Must(t, "plan:members", &command.MarkNode{
 		ID:   "m1",
@@ -153,7 +140,7 @@ func TestCellsAndSites(t *testing.T) {
 
 	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
 
-	got := w.stats(t)
+	got := stats(t, w)
 	want := []health.NodeCell{{
 		Site:   "fra1",
 		Role:   fsm.RoleManager,
@@ -189,26 +176,26 @@ func only1(t *testing.T, m map[string]int) string {
 
 // Backups that were deleted by a retention policy still count in the statistics.
 func TestDeletedBackupsCount(t *testing.T) {
-	w := newTestEnv(t)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
+	w := resttest.New(t)
+	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: 2})
-	w.ask(t, "GET", "/metrics", "")
-	w.run(t, "good", fsm.Succeeded)
-	w.run(t, "bad", fsm.Failed)
-	before := w.stats(t).Backups
+	w.Ask(t, "GET", "/metrics", "")
+	w.RunBackup(t, "good", fsm.Succeeded)
+	w.RunBackup(t, "bad", fsm.Failed)
+	before := stats(t, w).Backups
 
 	for _, id := range []string{"good", "bad"} {
 		w.Tick(time.Minute)
 		w.Must(t, "plan:retain", &command.DeleteBackup{ID: id, Job: "forget-" + id})
 	}
 
-	got := w.stats(t).Backups.LastDay
+	got := stats(t, w).Backups.LastDay
 	if got != before.LastDay || got.Succeeded != 1 || got.Failed != 1 {
 		t.Errorf("%+v after the deletion, %+v before", got, before.LastDay)
 	}
 
 	for range 2 { // a second scrape must not count them again
-		page := w.ask(t, "GET", "/metrics", "").Body.String()
+		page := w.Ask(t, "GET", "/metrics", "").Body.String()
 		for _, line := range []string{
 			`bcm_backups_finished_total{status="succeeded"} 1`,
 			`bcm_backups_finished_total{status="failed"} 1`,
@@ -221,16 +208,16 @@ func TestDeletedBackupsCount(t *testing.T) {
 }
 
 func TestSortingByStatusPutsTheWorstFirst(t *testing.T) {
-	w := newTestEnv(t)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
+	w := resttest.New(t)
+	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
 
 	for id, status := range map[string]fsm.Status{"a": fsm.Succeeded, "b": fsm.Failed, "c": fsm.Warning} {
-		w.run(t, id, status)
+		w.RunBackup(t, id, status)
 	}
 
 	for sort, want := range map[string][]string{"status": {"b", "c", "a"}, "-status": {"a", "c", "b"}} {
 		var got []string
-		for _, item := range w.want(t, 200, "GET", "/v1/backups?sort="+sort, "")["items"].([]any) {
+		for _, item := range w.Want(t, 200, "GET", "/v1/backups?sort="+sort, "")["items"].([]any) {
 			got = append(got, item.(map[string]any)["id"].(string))
 		}
 

@@ -1,4 +1,4 @@
-package api
+package health_test
 
 import (
 	"fmt"
@@ -6,14 +6,59 @@ import (
 	"testing"
 	"time"
 
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
+// The populated env has a client c1 with the task "files", its good backup b1 and its running
+// backup b2.
+func TestProtectionNamesNewestBackupAndFailure(t *testing.T) {
+	for name, c := range map[string]struct {
+		change []fsm.Command
+		want   string
+	}{
+		"an older backup of the task": {want: "2026-03-01T12:00:00 files b2"},
+		"another task without a backup": {
+			change: []fsm.Command{&command.CreateTask{
+				ID:     "t9",
+				Name:   "dump",
+				Client: "cl1",
+				Source: fsm.Source{Paths: []string{"/db"}},
+			}},
+			want: "2026-03-01T12:00:00 files b2",
+		},
+		"a backup of a disabled task": {
+			change: []fsm.Command{&command.UpdateTask{ID: "t1", Enabled: new(false)}},
+			want:   "2026-03-01T12:00:00 <nil> <nil>",
+		},
+		"no good backup": {
+			change: []fsm.Command{&command.DeleteBackup{ID: "b1", Job: "forget"}},
+			want:   "<nil> files b2",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := resttest.Populated(t)
+			failed := fsm.Outcome{Status: fsm.Failed, Error: "no route to host"}
+			w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: failed})
+			w.Must(t, "user:admin", c.change...)
+
+			items, _ := w.Want(t, 200, "GET", "/v1/protection?sort=newest_backup_at", "")["items"].([]any)
+			row, _ := items[0].(map[string]any)
+			failure, _ := row["failure"].(map[string]any)
+
+			got := fmt.Sprintf("%.19v %v %v", row["newest_backup_at"], failure["task"], failure["backup"])
+			if got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
 // protected returns the protection of each client as status and reason, worst first.
-func (w *testEnv) protected(t testing.TB, query string) (says []string, counts map[string]any) {
+func protected(t testing.TB, w *resttest.Env, query string) (says []string, counts map[string]any) {
 	t.Helper()
-	out := w.want(t, 200, "GET", "/v1/protection"+query, "")
+	out := w.Want(t, 200, "GET", "/v1/protection"+query, "")
 	for _, row := range out["items"].([]any) {
 		row, _ := row.(map[string]any)
 		says = append(says, strings.TrimSpace(fmt.Sprint(row["client"], " ", row["status"], ": ", row["reason"])))
@@ -81,7 +126,7 @@ func TestProtection(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newPopulatedEnv(t)
+			w := resttest.Populated(t)
 			w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 			w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 			w.Must(t, "user:admin", &command.CancelBackup{ID: "b2"})
@@ -89,7 +134,7 @@ func TestProtection(t *testing.T) {
 			w.Must(t, "user:admin", c.do...)
 			w.Tick(c.then)
 
-			got, _ := w.protected(t, "")
+			got, _ := protected(t, w, "")
 			if len(got) != 1 || got[0] != "c1 "+c.want {
 				t.Errorf("%q, want %q", got, c.want)
 			}
@@ -99,11 +144,11 @@ func TestProtection(t *testing.T) {
 
 // A client without a task is judged by its newest backup, as long as that can be restored.
 func TestProtectionWithoutTask(t *testing.T) {
-	w := newPopulatedEnv(t)
-	w.want(t, 200, "PATCH", "/v1/tasks/files", `{"enabled":false}`)
+	w := resttest.Populated(t)
+	w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"enabled":false}`)
 	expect := func(status, backedUpAt string) {
 		t.Helper()
-		items, _ := w.want(t, 200, "GET", "/v1/protection", "")["items"].([]any)
+		items, _ := w.Want(t, 200, "GET", "/v1/protection", "")["items"].([]any)
 		row, _ := items[0].(map[string]any)
 		if row["status"] != status || !strings.HasPrefix(fmt.Sprint(row["backed_up_at"]), backedUpAt) {
 			t.Errorf("%v, want %s with a backup from %s", row, status, backedUpAt)
@@ -123,15 +168,15 @@ func TestProtectionWithoutTask(t *testing.T) {
 }
 
 func TestProtectionFollowsStorageAndDrills(t *testing.T) {
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	expect := func(want string) {
 		t.Helper()
-		if got, _ := w.protected(t, ""); got[0] != "c1 "+want {
+		if got, _ := protected(t, w, ""); got[0] != "c1 "+want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
 
-	w.job(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
+	w.StartJob(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
 	w.Must(t, "node:n1", &command.FinishJob{
 		ID:      "d1",
 		Attempt: 1,
@@ -139,7 +184,7 @@ func TestProtectionFollowsStorageAndDrills(t *testing.T) {
 	})
 
 	expect("at_risk: The last restore drill of files failed.")
-	w.drilled(t, "d2", nil)
+	w.FinishDrill(t, "d2", nil)
 	expect("protected:")
 	w.Must(t, "plan:fail", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
 	expect("unprotected: Its data can't be restored now, because storage-1 is offline.")
@@ -147,31 +192,31 @@ func TestProtectionFollowsStorageAndDrills(t *testing.T) {
 
 // A new task is fine until its first backup is due.
 func TestProtectionOfNewTasks(t *testing.T) {
-	w := newPopulatedEnv(t)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
-	w.want(t, 201, "POST", "/v1/tasks",
+	w := resttest.Populated(t)
+	w.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
+	w.Want(t, 201, "POST", "/v1/tasks",
 		`{"name":"dump","client":"db-1","source":{"paths":["/srv"]},"schedule":"nightly"}`)
 
-	got, _ := w.protected(t, "?q=db-1")
+	got, _ := protected(t, w, "?q=db-1")
 	if len(got) != 1 || got[0] != "db-1 new: The first backup of dump is due by 2026-03-03 01:30 UTC." {
 		t.Errorf("%q", got)
 	}
 
-	w.backup(t, "first", "dump")
+	w.StartBackup(t, "first", "dump")
 	w.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "first",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"},
 	})
 
-	got, _ = w.protected(t, "?q=db-1")
+	got, _ = protected(t, w, "?q=db-1")
 	if len(got) != 1 ||
 		!strings.HasPrefix(got[0], "db-1 unprotected: dump has no backup yet: the last attempt failed at ") {
 		t.Errorf("%q", got)
 	}
 
 	w.Tick(40 * time.Hour)
-	got, _ = w.protected(t, "?q=db-1")
+	got, _ = protected(t, w, "?q=db-1")
 	if len(got) != 1 ||
 		got[0] != "db-1 unprotected: dump has no backup that can be restored. One was due by 2026-03-03 01:30 UTC." {
 		t.Errorf("%q", got)
@@ -180,9 +225,9 @@ func TestProtectionOfNewTasks(t *testing.T) {
 
 // The list has the worst clients first, can be filtered, and counts all clients.
 func TestProtectionList(t *testing.T) {
-	w := newPopulatedEnv(t)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
-	got, counts := w.protected(t, "")
+	w := resttest.Populated(t)
+	w.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
+	got, counts := protected(t, w, "")
 	if len(got) != 2 || got[0] != "db-1 unprotected: No task backs it up." || got[1] != "c1 protected:" {
 		t.Errorf("%q", got)
 	}
@@ -190,13 +235,13 @@ func TestProtectionList(t *testing.T) {
 		t.Errorf("%v", counts)
 	}
 
-	got, counts = w.protected(t, "?status=protected")
+	got, counts = protected(t, w, "?status=protected")
 	if len(got) != 1 || counts["unprotected"] != 1.0 {
 		t.Errorf("%q, %v", got, counts)
 	}
 
-	w.want(t, 422, "GET", "/v1/protection?status=fine", "")
-	metrics := w.ask(t, "GET", "/metrics", "").Body.String()
+	w.Want(t, 422, "GET", "/v1/protection?status=fine", "")
+	metrics := w.Ask(t, "GET", "/metrics", "").Body.String()
 	if !strings.Contains(metrics, `bcm_backup_overdue_timestamp_seconds{client="c1",task="files"} 1.77250`) {
 		t.Error("the metrics lack the time at which the backup is too old")
 	}
@@ -204,7 +249,7 @@ func TestProtectionList(t *testing.T) {
 
 // BenchmarkProtection reads the first page of 10,000 clients with a task each.
 func BenchmarkProtection(b *testing.B) {
-	w := newPopulatedEnv(b)
+	w := resttest.Populated(b)
 	var cmds []fsm.Command
 	for i := range 10_000 {
 		name := fmt.Sprintf("web-%05d", i)
@@ -225,8 +270,8 @@ func BenchmarkProtection(b *testing.B) {
 		)
 	}
 
-	w.many(b, cmds)
+	w.ApplyMany(b, cmds)
 	for b.Loop() {
-		w.ask(b, "GET", "/v1/protection?limit=100", "")
+		w.Ask(b, "GET", "/v1/protection?limit=100", "")
 	}
 }

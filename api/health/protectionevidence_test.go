@@ -1,4 +1,4 @@
-package api
+package health_test
 
 import (
 	"encoding/json"
@@ -8,23 +8,24 @@ import (
 	"testing"
 	"time"
 
+	"bcm/api/resttest"
 	"bcm/api/taskapi"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
 // step changes the grid of a test.
-type step func(t *testing.T, w *testEnv)
+type step func(t *testing.T, w *resttest.Env)
 
 func applies(by string, cmd fsm.Command) step {
-	return func(t *testing.T, w *testEnv) { w.Must(t, by, cmd) }
+	return func(t *testing.T, w *resttest.Env) { w.Must(t, by, cmd) }
 }
 
-func restoresState(t *testing.T, w *testEnv) {
+func restoresState(t *testing.T, w *resttest.Env) {
 	w.Must(t, "user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 }
 
-func waits(d time.Duration) step { return func(_ *testing.T, w *testEnv) { w.Tick(d) } }
+func waits(d time.Duration) step { return func(_ *testing.T, w *resttest.Env) { w.Tick(d) } }
 
 func marks(node string, to fsm.NodeStatus, reason string) step {
 	return applies("plan:fail", &command.MarkNode{
@@ -37,8 +38,8 @@ func marks(node string, to fsm.NodeStatus, reason string) step {
 
 // backsUp makes a backup of the task files.
 func backsUp(id string, files int64, proved bool) step {
-	return func(t *testing.T, w *testEnv) {
-		w.backup(t, id, "t1")
+	return func(t *testing.T, w *resttest.Env) {
+		w.StartBackup(t, id, "t1")
 		w.Must(t, "node:n1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{
 			Status:   fsm.Succeeded,
 			Snapshot: "snap-" + id,
@@ -54,8 +55,8 @@ const sample fsm.JobKind = "sample"
 // reads runs a job for a backup, or for the whole repository if backup is "". It fails with an error
 // unless that is empty.
 func reads(kind fsm.JobKind, backup, failure string, damaged ...string) step {
-	return func(t *testing.T, w *testEnv) {
-		job := &command.CreateJob{ID: fmt.Sprint("job", w.view().Index), Kind: kind, Backup: backup}
+	return func(t *testing.T, w *resttest.Env) {
+		job := &command.CreateJob{ID: fmt.Sprint("job", w.Current().Index), Kind: kind, Backup: backup}
 		if backup == "" {
 			job.Repository = "r1"
 		}
@@ -82,7 +83,7 @@ func reads(kind fsm.JobKind, backup, failure string, damaged ...string) step {
 }
 
 // scrubs lets the primary storage find nothing wrong with its blobs, which ends a suspicion of it.
-func scrubs(t *testing.T, w *testEnv, id string) {
+func scrubs(t *testing.T, w *resttest.Env, id string) {
 	w.Must(t, "plan:scrub", &command.CreateJob{
 		ID:         id,
 		Kind:       fsm.ScrubJob,
@@ -96,7 +97,7 @@ func scrubs(t *testing.T, w *testEnv, id string) {
 }
 
 func copiesTo(results ...fsm.Outcome) step {
-	return func(t *testing.T, w *testEnv) { twoStorages(t, w, results...) }
+	return func(t *testing.T, w *resttest.Env) { resttest.TwoStorages(t, w, results...) }
 }
 
 func loses(storage string, blobs int64) step {
@@ -106,7 +107,7 @@ func loses(storage string, blobs int64) step {
 
 // findsKey lets a verification report a problem with the key on the storage n2.
 func findsKey(problem fsm.KeyProblem) step {
-	return func(t *testing.T, w *testEnv) {
+	return func(t *testing.T, w *resttest.Env) {
 		w.Must(t, "user:admin", &command.CreateJob{ID: "key", Kind: fsm.VerifyJob, Repository: "r1"})
 		w.Must(t, "plan:place", &command.AssignJob{ID: "key", From: fsm.Queued, Node: "n1"})
 		w.Must(t, "node:n1", &command.ReportKey{Run: "key", Storage: "n2", Problem: problem})
@@ -114,9 +115,9 @@ func findsKey(problem fsm.KeyProblem) step {
 }
 
 // newProvedEnv returns a populated env with the newest formats, in which c1 has the proved backup b3.
-func newProvedEnv(t *testing.T) *testEnv {
+func newProvedEnv(t *testing.T) *resttest.Env {
 	t.Helper()
-	w := newPopulatedEnv(t)
+	w := resttest.Populated(t)
 	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
@@ -132,10 +133,10 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}}
 	refused := fsm.Outcome{Status: fsm.Failed, Error: "no room"}
 	maintenance := applies("user:admin", &command.UpdateNode{ID: "n2", Mode: new(fsm.Maintenance)})
-	untried := func(id string) step { return func(_ *testing.T, w *testEnv) { w.untried = id } }
+	untried := func(id string) step { return func(_ *testing.T, w *resttest.Env) { w.Untried = id } }
 	pause := func(d time.Duration) step {
-		return func(t *testing.T, w *testEnv) {
-			w.want(t, 200, "PATCH", "/v1/schedules/nightly",
+		return func(t *testing.T, w *resttest.Env) {
+			w.Want(t, 200, "PATCH", "/v1/schedules/nightly",
 				fmt.Sprintf(`{"paused":true,"paused_until":%q}`, w.Clock().Add(d).Format(time.RFC3339)))
 		}
 	}
@@ -180,7 +181,9 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 		"overdue 1 accepted recent": {"suspicious and old": {backsUp("b4", 0, true), waits(days2)}},
 		"at_risk 0 backup":          {"dated in the future": {waits(-time.Hour)}},
 		"at_risk 1 backup":          {"a second task without a backup": {secondTask}},
-		"at_risk 1 leader":          {"no leader": {func(_ *testing.T, w *testEnv) { w.status.Leader = "" }}},
+		"at_risk 1 leader": {
+			"no leader": {func(_ *testing.T, w *resttest.Env) { w.ClusterStatus.Leader = "" }},
+		},
 		"at_risk 1 intact": {
 			"a sample after a failed restore": {reads(restore, "b3", damaged), reads(sample, "", "")},
 			"an older backup is damaged":      {reads(verify, "", damaged, "snap-1")},
@@ -224,7 +227,7 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 					w.Tick(time.Second)
 					do(t, w)
 				}
-				w.expectProtection(t, want)
+				expectProtection(t, w, want)
 			})
 		}
 	}
@@ -236,12 +239,12 @@ func TestEmptyRepositoryIsDamagedOnlyIfItHasBackups(t *testing.T) {
 
 	for _, hasBackups := range []bool{true, false} {
 		if !hasBackups {
-			for b := range w.view().BackupsIn("r1") {
-				w.want(t, 204, "DELETE", "/v1/backups/"+b.ID, "")
+			for b := range w.Current().BackupsIn("r1") {
+				w.Want(t, 204, "DELETE", "/v1/backups/"+b.ID, "")
 			}
 		}
 
-		alerts := w.ask(t, "GET", "/v1/alerts", "").Body.String()
+		alerts := w.Ask(t, "GET", "/v1/alerts", "").Body.String()
 		if strings.Contains(alerts, "backup_unreadable") != hasBackups {
 			t.Errorf("with backups: %v; got %s", hasBackups, alerts)
 		}
@@ -249,10 +252,10 @@ func TestEmptyRepositoryIsDamagedOnlyIfItHasBackups(t *testing.T) {
 }
 
 // expectProtection compares the status of the only client, its copies and the missing evidence.
-func (w *testEnv) expectProtection(t *testing.T, want string) {
+func expectProtection(t *testing.T, w *resttest.Env, want string) {
 	t.Helper()
 	var list taskapi.ProtectionList
-	if err := json.Unmarshal(w.ask(t, "GET", "/v1/protection", "").Body.Bytes(), &list); err != nil {
+	if err := json.Unmarshal(w.Ask(t, "GET", "/v1/protection", "").Body.Bytes(), &list); err != nil {
 		t.Fatal(err)
 	}
 
@@ -267,12 +270,12 @@ func (w *testEnv) expectProtection(t *testing.T, want string) {
 		t.Errorf("%q, want %q: %+v", got, want, p.Missing)
 	}
 
-	metrics := w.ask(t, "GET", "/metrics", "").Body.String()
+	metrics := w.Ask(t, "GET", "/metrics", "").Body.String()
 	if strings.Contains(metrics, `bcm_client_protected{client="c1"} 1`) != green {
 		t.Errorf("the metrics disagree with %s", p.Status)
 	}
 
-	report, err := taskapi.Protection(w.api, w.view())
+	report, err := taskapi.Protection(w.API, w.Current())
 	if err != nil || slices.Contains(report.Problems, "c1: "+p.Reason) == green {
 		t.Errorf("the report has %q: %v", report.Problems, err)
 	}
@@ -285,7 +288,7 @@ func TestProtectionAfterLossOfOnlyStorage(t *testing.T) {
 	w.Must(t, "node:s9", &command.ReportNode{ID: "s9", Understands: fsm.Version})
 	expect := func() {
 		t.Helper()
-		if got, _ := w.protected(t, ""); !strings.HasPrefix(got[0], "c1 unprotected") {
+		if got, _ := protected(t, w, ""); !strings.HasPrefix(got[0], "c1 unprotected") {
 			t.Error(got)
 		}
 	}
@@ -294,7 +297,7 @@ func TestProtectionAfterLossOfOnlyStorage(t *testing.T) {
 	expect()
 
 	move := &command.PutAssignment{Client: "cl1", Managers: []string{"n1"}, Storages: []string{"s9"}}
-	if a, ok := w.view().Assignments.Get("cl1"); ok {
+	if a, ok := w.Current().Assignments.Get("cl1"); ok {
 		move.From = a.Index
 	}
 
@@ -303,8 +306,8 @@ func TestProtectionAfterLossOfOnlyStorage(t *testing.T) {
 }
 
 func evidenceScenes() []scene {
-	all := func(steps ...step) func(*testing.T, *testEnv) {
-		return func(t *testing.T, w *testEnv) {
+	all := func(steps ...step) func(*testing.T, *resttest.Env) {
+		return func(t *testing.T, w *resttest.Env) {
 			for _, do := range steps {
 				do(t, w)
 			}
@@ -314,7 +317,7 @@ func evidenceScenes() []scene {
 	maintenance := applies("user:admin", &command.UpdateNode{ID: "n2", Mode: new(fsm.Maintenance)})
 	disable := applies("user:admin", &command.UpdateTask{ID: "t1", Enabled: new(false)})
 	manager := func(id, site string) step {
-		return func(t *testing.T, w *testEnv) {
+		return func(t *testing.T, w *resttest.Env) {
 			w.Admit(t, id, "manager-"+id[1:], fsm.RoleManager)
 			w.Must(t, "user:admin", &command.UpdateNode{ID: id, Site: &site})
 		}
@@ -332,8 +335,8 @@ func evidenceScenes() []scene {
 		{"the only storage is down for maintenance", []string{"node_in_maintenance"},
 			all(maintenance, marks("n2", fsm.Offline, ""))},
 		{"a task stays disabled", []string{"task_stopped"}, all(disable, waits(48*time.Hour))},
-		{"a schedule is paused for months", []string{"task_stopped"}, func(t *testing.T, w *testEnv) {
-			w.want(t, 200, "PATCH", "/v1/schedules/nightly", `{"paused":true,"paused_until":"2026-12-01T00:00:00Z"}`)
+		{"a schedule is paused for months", []string{"task_stopped"}, func(t *testing.T, w *resttest.Env) {
+			w.Want(t, 200, "PATCH", "/v1/schedules/nightly", `{"paused":true,"paused_until":"2026-12-01T00:00:00Z"}`)
 		}},
 		{"two of three managers share a site", []string{"managers_at_one_site"}, all(manager("m2", "north"),
 			manager("m3", "south"), applies("user:admin", &command.UpdateNode{ID: "m1", Site: new("north")}))},

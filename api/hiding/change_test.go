@@ -1,10 +1,11 @@
-package api
+package hiding_test
 
 import (
 	"strings"
 	"testing"
 
 	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -12,7 +13,7 @@ import (
 func TestWaysRoundAccessListsAreRefused(t *testing.T) {
 	const password = `"password":"correct horse battery"`
 
-	w := newHiddenEnv(t)
+	w := resttest.WithHiddenObjects(t)
 	for _, c := range []struct{ request, body, want string }{
 		{"PATCH /v1/nodes/hush-node-1", `{"mode":"maintenance"}`, "not on the access list"},
 		{"DELETE /v1/nodes/hush-node-1?force", "", "not on the access list"},
@@ -30,7 +31,7 @@ func TestWaysRoundAccessListsAreRefused(t *testing.T) {
 	} {
 		method, path, _ := strings.Cut(c.request, " ")
 
-		rec := w.ask(t, method, path, c.body, "Authorization", w.outsiders["eve"])
+		rec := w.Ask(t, method, path, c.body, "Authorization", w.Outsiders["eve"])
 		if rec.Code != 403 || !strings.Contains(rec.Body.String(), c.want) {
 			t.Errorf("%s: got %d %s, want 403 with %q", c.request, rec.Code, rec.Body, c.want)
 		}
@@ -38,9 +39,9 @@ func TestWaysRoundAccessListsAreRefused(t *testing.T) {
 }
 
 func TestAccessListsLeaveOtherWorkAlone(t *testing.T) {
-	w := newHiddenEnv(t)
-	eve := w.outsiders["eve"]
-	lena := "Bearer " + w.speaksFor(t, "u-lena")
+	w := resttest.WithHiddenObjects(t)
+	eve := w.Outsiders["eve"]
+	lena := "Bearer " + w.SpeaksFor(t, "u-lena")
 	w.Must(t, "user:admin", &command.CreateTask{
 		ID:       "scheduled",
 		Name:     "scheduled",
@@ -70,7 +71,7 @@ func TestAccessListsLeaveOtherWorkAlone(t *testing.T) {
 	} {
 		method, path, _ := strings.Cut(c.request, " ")
 
-		rec := w.ask(t, method, path, c.body, "Authorization", c.as)
+		rec := w.Ask(t, method, path, c.body, "Authorization", c.as)
 		if rec.Code != c.status || !strings.Contains(rec.Body.String(), c.want) {
 			t.Errorf("%s: got %d %.300s, want %d with %q", c.request, rec.Code, rec.Body, c.status, c.want)
 		}
@@ -78,13 +79,13 @@ func TestAccessListsLeaveOtherWorkAlone(t *testing.T) {
 }
 
 func TestRedactedMessages(t *testing.T) {
-	w := newHiddenEnv(t)
-	w.Must(t, "user:admin", w.clientWithRepository("a", "data"), w.clientWithRepository("b", "Büro 2"))
-	w.hide(t, "clients", "a")
-	w.hide(t, "clients", "b")
+	w := resttest.WithHiddenObjects(t)
+	w.Must(t, "user:admin", w.ClientWithRepository("a", "data"), w.ClientWithRepository("b", "Büro 2"))
+	w.Hide(t, "clients", "a")
+	w.Hide(t, "clients", "b")
 
-	eve, _ := w.view().Users.Named("eve")
-	filter := (&rest.Call{View: w.view(), User: eve}).Filter()
+	eve, _ := w.Current().Users.Named("eve")
+	filter := (&rest.Call{View: w.Current(), User: eve}).Filter()
 
 	for _, c := range []struct{ message, request, want string }{
 		{"list of clients/data", "", "list of a hidden client"},

@@ -1,9 +1,10 @@
-package api
+package hiding_test
 
 import (
 	"strings"
 	"testing"
 
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -11,7 +12,7 @@ import (
 // An access list hides objects from users who are not on it: they can't list, read or restore
 // them. Objects without a list need only the right of the group.
 func TestAccessListsHideObjects(t *testing.T) {
-	w := newGoldenEnv(t)
+	w := resttest.Golden(t)
 	w.Must(
 		t,
 		"user:admin",
@@ -19,7 +20,7 @@ func TestAccessListsHideObjects(t *testing.T) {
 			ID:       "u-re",
 			Name:     "re",
 			Groups:   []string{fsm.RestoreUsers},
-			Password: adminHash(),
+			Password: resttest.AdminHash(),
 		},
 		&command.CreateClient{
 			ID:         "cl9",
@@ -29,8 +30,8 @@ func TestAccessListsHideObjects(t *testing.T) {
 		&command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}},
 	)
 
-	re := "Bearer " + w.speaksFor(t, "u-re")
-	ada := "Bearer " + w.speaksFor(t, "u-ada")
+	re := "Bearer " + w.SpeaksFor(t, "u-re")
+	ada := "Bearer " + w.SpeaksFor(t, "u-ada")
 	reads := []string{
 		"/v1/clients/c1",
 		"/v1/tasks/files",
@@ -50,11 +51,11 @@ func TestAccessListsHideObjects(t *testing.T) {
 			want = "access list of clients/c1"
 		}
 
-		p := problemIn(t, w.ask(t, "GET", path, "", "Authorization", re))
+		p := resttest.ProblemIn(t, w.Ask(t, "GET", path, "", "Authorization", re))
 		if p.Code != fsm.Denied || !strings.Contains(p.Detail, want) {
 			t.Errorf("%s: got %+v, want a denial with %q", path, p, want)
 		}
-		if rec := w.ask(t, "GET", path, "", "Authorization", ada); rec.Code != 200 {
+		if rec := w.Ask(t, "GET", path, "", "Authorization", ada); rec.Code != 200 {
 			t.Errorf("%s for a user on the list: %d %s", path, rec.Code, rec.Body)
 		}
 	}
@@ -65,47 +66,24 @@ func TestAccessListsHideObjects(t *testing.T) {
 		"/v1/backups":  `"b1"`,
 		"/v1/restores": `"j1"`,
 	} {
-		if body := w.ask(t, "GET", path, "", "Authorization", re).Body.String(); strings.Contains(body, hidden) {
+		if body := w.Ask(t, "GET", path, "", "Authorization", re).Body.String(); strings.Contains(body, hidden) {
 			t.Errorf("%s shows %s: %s", path, hidden, body)
 		}
-		if body := w.ask(t, "GET", path, "", "Authorization", ada).Body.String(); !strings.Contains(body, hidden) {
+		if body := w.Ask(t, "GET", path, "", "Authorization", ada).Body.String(); !strings.Contains(body, hidden) {
 			t.Errorf("%s for a user on the list: %s", path, body)
 		}
 	}
 
-	body := w.ask(t, "GET", "/v1/clients", "", "Authorization", re).Body.String()
+	body := w.Ask(t, "GET", "/v1/clients", "", "Authorization", re).Body.String()
 	if !strings.Contains(body, `"open"`) || !strings.Contains(body, `"total":1`) {
 		t.Errorf("clients without an access list: %s", body)
 	}
 	body = `{"node":"backup-1","target":"/t"}`
-	if p := problemIn(t, w.ask(t, "POST", "/v1/backups/b1/restore", body, "Authorization", re)); p.Status != 403 {
+	if p := resttest.ProblemIn(t,
+		w.Ask(t, "POST", "/v1/backups/b1/restore", body, "Authorization", re)); p.Status != 403 {
 		t.Errorf("%+v", p)
 	}
-	if rec := w.ask(t, "POST", "/v1/backups/b1/restore", body, "Authorization", ada); rec.Code != 202 {
+	if rec := w.Ask(t, "POST", "/v1/backups/b1/restore", body, "Authorization", ada); rec.Code != 202 {
 		t.Errorf("%d %s", rec.Code, rec.Body)
-	}
-}
-
-func TestExplainAppliesAccessLists(t *testing.T) {
-	w := newPopulatedEnv(t)
-	w.Must(t, "user:admin", &command.PutACL{Noun: "clients", Object: "c1", Users: []string{"bob"}})
-
-	for object, allowed := range map[string]bool{
-		"clients/c1":      false,
-		"tasks/files":     false,
-		"backups/b1":      false,
-		"repositories/r1": false,
-		"clients/none":    true,
-	} {
-		body := w.ask(t, "GET", "/v1/access/explain?user=ada&right=backups:restore&object="+object, "").Body.String()
-		if strings.Contains(body, `"allowed":true`) != allowed ||
-			!allowed && !strings.Contains(body, "access list of clients/c1") {
-			t.Errorf("%s: %s", object, body)
-		}
-	}
-
-	body := w.ask(t, "GET", "/v1/access/explain?right=backups:restore&object=clients/c1", "").Body.String()
-	if !strings.Contains(body, `"allowed":true`) {
-		t.Errorf("explanation for an administrator: %s", body)
 	}
 }

@@ -1,4 +1,4 @@
-package api
+package metrics_test
 
 import (
 	"encoding/json"
@@ -9,13 +9,14 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
 // Managers export every metric that the dashboard uses.
 func TestDashboard(t *testing.T) {
-	data, err := os.ReadFile("../deploy/grafana/bcm.json")
+	data, err := os.ReadFile("../../deploy/grafana/bcm.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,17 +31,17 @@ func TestDashboard(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	w := newGoldenEnv(t)
-	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
-	copyInBucket(t, w, withPrices)
-	w.ask(t, "GET", "/metrics", "") // results are counted from the first scrape on
+	w := resttest.Golden(t)
+	w.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
+	resttest.CopyInBucket(t, w, resttest.WithPrices)
+	w.Ask(t, "GET", "/metrics", "") // results are counted from the first scrape on
 	w.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "disk"},
 	})
 
-	told := w.ask(t, "GET", "/metrics", "").Body.String() + declared(w.api.Metrics.Registry)
+	told := w.Ask(t, "GET", "/metrics", "").Body.String() + declared(w.API.Metrics.Registry)
 	shown := 0
 	for _, p := range board.Panels {
 		for _, target := range p.Targets {

@@ -1,7 +1,8 @@
-package api
+package openapi_test
 
 import (
 	"bytes"
+	"flag"
 	"fmt"
 	"go/ast"
 	"go/format"
@@ -27,7 +28,7 @@ var descriptions = map[string]string{
 // The table from which the OpenAPI document gets its descriptions has the current comments of all
 // JSON fields. With -update, this test generates the table.
 func TestDescriptionsAreUpToDate(t *testing.T) {
-	const file = "openapi/descriptions.gen.go"
+	const file = "descriptions.gen.go"
 
 	comments := fieldComments(t)
 	source := bytes.NewBufferString(descriptionsHeader)
@@ -56,11 +57,11 @@ func TestDescriptionsAreUpToDate(t *testing.T) {
 	}
 }
 
-// fieldComments returns the comments above the JSON fields in this folder and below, except for
+// fieldComments returns the comments above the JSON fields in api and below, except for
 // those of the generated client.
 func fieldComments(t *testing.T) map[string]string {
 	comments := make(map[string]string)
-	err := fs.WalkDir(os.DirFS("."), ".", func(name string, _ fs.DirEntry, err error) error {
+	err := fs.WalkDir(os.DirFS(".."), ".", func(name string, _ fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
@@ -70,7 +71,7 @@ func fieldComments(t *testing.T) map[string]string {
 			return nil
 		}
 
-		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments)
+		file, err := parser.ParseFile(token.NewFileSet(), path.Join("..", name), nil, parser.ParseComments)
 		if err != nil {
 			return err
 		}
@@ -108,3 +109,5 @@ func addFieldComments(comments map[string]string, pkg string, spec *ast.TypeSpec
 		}
 	}
 }
+
+var update = flag.Bool("update", false, "write what the tests compare with")

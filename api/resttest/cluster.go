@@ -1,4 +1,4 @@
-package api
+package resttest
 
 import (
 	"bytes"
@@ -6,47 +6,43 @@ import (
 	"fmt"
 	"io"
 	"sync"
-	"testing"
 	"time"
 
 	"bcm/api/apitest"
 	"bcm/api/backend"
-	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/pki"
 )
 
-// soloCluster is a cluster with a single manager. Tests set the fields for everything that it can't
+// SoloCluster is a cluster with a single manager. Tests set the fields for everything that it can't
 // do itself.
-type soloCluster struct {
+type SoloCluster struct {
 	*apitest.Cluster
 
-	mu       sync.Mutex
-	status   backend.Status
-	progress map[string]fsm.Progress
-	changed  chan struct{}
-	refuse   error // error of the following changes
-	seen     []string
-	moved    string
-	removed  string
-	restored []byte
-	wait     time.Duration       // until the next login attempt is allowed
-	logins   []string            // reported login attempts with their results
-	tunnels  map[string][]string // node -> managers
-	untried  string              // id of a storage that no other node has reached
-	folders  func(ctx context.Context, node, path string) (fsm.FolderListing, error)
+	Mu            sync.Mutex
+	ClusterStatus backend.Status
+	progress      map[string]fsm.Progress
+	changed       chan struct{}
+	Refuse        error // error of the following changes
+	seen          []string
+	moved         string
+	Removed       string
+	Restored      []byte
+	Wait          time.Duration       // until the next login attempt is allowed
+	Logins        []string            // reported login attempts with their results
+	NodeTunnels   map[string][]string // node -> managers
+	Untried       string              // id of a storage that no other node has reached
+	Folders       func(ctx context.Context, node, path string) (fsm.FolderListing, error)
 
-	wrongClocks map[string]time.Duration
+	ClockOffsets map[string]time.Duration
 }
 
-func newSoloCluster() *soloCluster {
-	return &soloCluster{
+func newSoloCluster() *SoloCluster {
+	return &SoloCluster{
 		Cluster:  apitest.NewCluster(),
 		progress: make(map[string]fsm.Progress),
 		changed:  make(chan struct{}),
-		status: backend.Status{
+		ClusterStatus: backend.Status{
 			Term: 3,
 			Leadership: backend.Leadership{
 				Leader:      "m1",
@@ -65,10 +61,11 @@ func newSoloCluster() *soloCluster {
 	}
 }
 
-func (s *soloCluster) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
-	s.mu.Lock()
-	refuse := s.refuse
-	s.mu.Unlock()
+// Apply makes a change, unless Refuse is set.
+func (s *SoloCluster) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
+	s.Mu.Lock()
+	refuse := s.Refuse
+	s.Mu.Unlock()
 
 	if refuse != nil {
 		return fsm.Result{}, refuse
@@ -77,36 +74,45 @@ func (s *soloCluster) Apply(ctx context.Context, by string, cmd fsm.Command) (fs
 	return s.Cluster.Apply(ctx, by, cmd)
 }
 
-func (s *soloCluster) Orders(_ context.Context, node string, _ uint64, _ time.Duration) (fsm.Orders, error) {
+// Orders returns the orders of a node without waiting.
+func (s *SoloCluster) Orders(_ context.Context, node string, _ uint64, _ time.Duration) (fsm.Orders, error) {
 	return dispatch.Orders(s.State.Now(), node), nil
 }
 
-func (s *soloCluster) Seen(node string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// Seen records a heartbeat.
+func (s *SoloCluster) Seen(node string) {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
 	s.seen = append(s.seen, node)
 }
 
-func (s *soloCluster) ListFolder(ctx context.Context, node, path string) (fsm.FolderListing, error) {
-	if s.folders == nil {
+// ListFolder asks Folders. Without it, no folder exists.
+func (s *SoloCluster) ListFolder(ctx context.Context, node, path string) (fsm.FolderListing, error) {
+	if s.Folders == nil {
 		return fsm.FolderListing{Missing: true}, nil
 	}
-	return s.folders(ctx, node, path)
+	return s.Folders(ctx, node, path)
 }
 
-func (s *soloCluster) AnswerFolder(context.Context, string, fsm.FolderAnswer) error { return nil }
+// AnswerFolder does nothing.
+func (s *SoloCluster) AnswerFolder(context.Context, string, fsm.FolderAnswer) error { return nil }
 
-func (s *soloCluster) RecordDiskFault(_, _ string) {}
+// RecordDiskFault does nothing.
+func (s *SoloCluster) RecordDiskFault(_, _ string) {}
 
-func (s *soloCluster) RecordProbe(string, fsm.AddressProbe) {}
+// RecordProbe does nothing.
+func (s *SoloCluster) RecordProbe(string, fsm.AddressProbe) {}
 
-func (s *soloCluster) HasReached(storage string) bool { return storage != s.untried }
+// HasReached is true for all storages but Untried.
+func (s *SoloCluster) HasReached(storage string) bool { return storage != s.Untried }
 
-func (s *soloCluster) Tunnels(node string) []string { return s.tunnels[node] }
+// Tunnels returns the node's entry in NodeTunnels.
+func (s *SoloCluster) Tunnels(node string) []string { return s.NodeTunnels[node] }
 
-func (s *soloCluster) SetProgress(all []fsm.Progress) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// SetProgress records the progress of runs.
+func (s *SoloCluster) SetProgress(all []fsm.Progress) {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
 
 	for _, p := range all {
 		s.progress[p.Run] = p
@@ -116,16 +122,18 @@ func (s *soloCluster) SetProgress(all []fsm.Progress) {
 	s.changed = make(chan struct{})
 }
 
-func (s *soloCluster) Progress(run string) (fsm.Progress, bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// Progress returns the progress of a run.
+func (s *SoloCluster) Progress(run string) (fsm.Progress, bool) {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
 	p, ok := s.progress[run]
 	return p, ok
 }
 
-func (s *soloCluster) Progresses() []fsm.Progress {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// Progresses returns the progress of all runs.
+func (s *SoloCluster) Progresses() []fsm.Progress {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
 
 	var all []fsm.Progress
 	for _, p := range s.progress {
@@ -135,54 +143,66 @@ func (s *soloCluster) Progresses() []fsm.Progress {
 	return all
 }
 
-func (s *soloCluster) ProgressChanged() <-chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// ProgressChanged returns a channel that the next SetProgress closes.
+func (s *SoloCluster) ProgressChanged() <-chan struct{} {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
 	return s.changed
 }
 
-func (s *soloCluster) GossipKey() []byte              { return []byte("gossip") }
-func (s *soloCluster) Leadership() backend.Leadership { return s.Status().Leadership }
+// GossipKey returns a fixed key.
+func (s *SoloCluster) GossipKey() []byte { return []byte("gossip") }
 
-func (s *soloCluster) WrongClocks() map[string]time.Duration { return s.wrongClocks }
+// Leadership returns that of ClusterStatus.
+func (s *SoloCluster) Leadership() backend.Leadership { return s.Status().Leadership }
 
-func (s *soloCluster) Status() backend.Status {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// WrongClocks returns ClockOffsets.
+func (s *SoloCluster) WrongClocks() map[string]time.Duration { return s.ClockOffsets }
 
-	status := s.status
+// Status returns ClusterStatus with the current indexes.
+func (s *SoloCluster) Status() backend.Status {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
+
+	status := s.ClusterStatus
 	status.CommitIndex = s.State.Now().Index
 	status.AppliedIndex = status.CommitIndex
 
 	return status
 }
 
-func (s *soloCluster) TransferLeadership(_ context.Context, to string) error {
+// TransferLeadership records the new leader.
+func (s *SoloCluster) TransferLeadership(_ context.Context, to string) error {
 	s.moved = to
 	return nil
 }
-func (s *soloCluster) RemoveMember(_ context.Context, id string) error {
-	s.removed = id
+
+// RemoveMember records the member in Removed.
+func (s *SoloCluster) RemoveMember(_ context.Context, id string) error {
+	s.Removed = id
 	return nil
 }
 
-func (s *soloCluster) TryLogin(_ context.Context, account, from string) time.Duration {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.wait > 0 {
-		s.logins = append(s.logins, account+" "+from+" put off")
+// TryLogin returns Wait, and records an attempt that must wait.
+func (s *SoloCluster) TryLogin(_ context.Context, account, from string) time.Duration {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
+	if s.Wait > 0 {
+		s.Logins = append(s.Logins, account+" "+from+" put off")
 	}
 
-	return s.wait
+	return s.Wait
 }
 
-func (s *soloCluster) RecordLogin(_ context.Context, account, from string, ok bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.logins = append(s.logins, fmt.Sprint(account, " ", from, " ", ok))
+// RecordLogin records an attempt in Logins.
+func (s *SoloCluster) RecordLogin(_ context.Context, account, from string, ok bool) {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
+	s.Logins = append(s.Logins, fmt.Sprint(account, " ", from, " ", ok))
 }
 
-func (s *soloCluster) SaveSnapshot(context.Context) (io.ReadCloser, error) {
+// SaveSnapshot returns a snapshot of the state.
+func (s *SoloCluster) SaveSnapshot(context.Context) (io.ReadCloser, error) {
 	var buf bytes.Buffer
 	if err := s.State.Now().WriteSnapshot(&buf); err != nil {
 		return nil, err
@@ -190,74 +210,9 @@ func (s *soloCluster) SaveSnapshot(context.Context) (io.ReadCloser, error) {
 	return io.NopCloser(&buf), nil
 }
 
-func (s *soloCluster) RestoreSnapshot(_ context.Context, from io.Reader) error {
+// RestoreSnapshot records the snapshot in Restored.
+func (s *SoloCluster) RestoreSnapshot(_ context.Context, from io.Reader) error {
 	data, err := io.ReadAll(from)
-	s.restored = data
+	s.Restored = data
 	return err
 }
-
-// adminPassword is the password of the first user.
-const adminPassword = apitest.AdminPassword
-
-// testEnv is the API of a cluster with one manager and an administrator.
-type testEnv struct {
-	*soloCluster
-	api   *rest.API
-	ca    *pki.CA
-	key   pki.Key
-	token string // API token of the administrator
-}
-
-func newTestEnv(t testing.TB) *testEnv {
-	t.Helper()
-	w := &testEnv{soloCluster: newSoloCluster(), key: pki.Key{1, 2, 3}}
-	w.ca = w.Init(t, w.key)
-	w.token = w.speaksFor(t, "u-admin")
-
-	w.rebuild(t, rest.Config{
-		Cluster: w.soloCluster,
-		Key:     w.key,
-		Name:    "manager-1",
-		Version: "test",
-		Now:     w.Clock,
-		Files:   fakeFiles{},
-	})
-
-	return w
-}
-
-// rebuild replaces the API by a new one.
-func (w *testEnv) rebuild(t testing.TB, cfg rest.Config) {
-	t.Helper()
-	api, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	w.api = api
-}
-
-// setServers replaces the connections to SEP sesam servers.
-func (w *testEnv) setServers(t testing.TB, s backend.Servers) {
-	t.Helper()
-	cfg := w.api.Config
-	cfg.Servers = s
-	w.rebuild(t, cfg)
-}
-
-// speaksFor creates an API token for a user.
-func (w *testEnv) speaksFor(t testing.TB, user string) string {
-	t.Helper()
-	token := pki.NewBearer(pki.BearerAPI)
-	w.Must(t, "system:test", &command.CreateToken{
-		ID:   pki.NewID(),
-		Kind: fsm.APIToken,
-		Hash: pki.HashSecret(token),
-		User: user,
-	})
-
-	return token
-}
-
-// adminHash returns the hash of adminPassword.
-func adminHash() string { return apitest.AdminHash() }

@@ -1,29 +1,55 @@
-package api
+package resttest
 
 import (
 	"context"
+	"fmt"
 	"io"
+	"slices"
 	"strings"
-	"testing"
 	"time"
 
 	"bcm/api/backend"
 	"bcm/fsm"
-	"bcm/fsm/command"
-	"bcm/pki"
 )
 
-// fakeFiles is a mock of the stored backups.
-type fakeFiles struct{}
+// pageOfFiles returns a page of a sorted directory.
+func pageOfFiles(page backend.FilePage, all []backend.File) backend.FileListing {
+	first, _ := slices.BinarySearchFunc(all, page.From, func(f backend.File, name string) int {
+		return strings.Compare(f.Name, name)
+	})
 
-func (fakeFiles) List(
+	listing := backend.FileListing{Files: all[first:]}
+	if len(listing.Files) > page.Limit {
+		listing.Files, listing.Next = listing.Files[:page.Limit], listing.Files[page.Limit].Name
+	}
+	if page.Count {
+		listing.Total = len(all)
+	}
+
+	return listing
+}
+
+// NumberedFiles returns a directory with more entries than the API reads at once.
+func NumberedFiles() []backend.File {
+	all := make([]backend.File, 20_003)
+	for i := range all {
+		all[i].Name = fmt.Sprintf("%05d", i)
+	}
+
+	return all
+}
+
+// FakeFiles is a mock of the stored backups.
+type FakeFiles struct{}
+
+func (FakeFiles) List(
 	_ context.Context,
 	s backend.Stored,
 	path string,
 	page backend.FilePage,
 ) (backend.FileListing, error) {
 	if path == "/numbered" {
-		return pageOfFiles(page, numberedFiles()), nil
+		return pageOfFiles(page, NumberedFiles()), nil
 	}
 	if path != "/" {
 		return backend.FileListing{}, fsm.Errorf(fsm.NotFound, "the backup has no %s", path)
@@ -53,7 +79,7 @@ func (fakeFiles) List(
 	}), nil
 }
 
-func (fakeFiles) Snapshots(_ context.Context, s backend.Stored) ([]backend.Snapshot, error) {
+func (FakeFiles) Snapshots(_ context.Context, s backend.Stored) ([]backend.Snapshot, error) {
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
 	all := []backend.Snapshot{
 		{
@@ -84,21 +110,21 @@ func (fakeFiles) Snapshots(_ context.Context, s backend.Stored) ([]backend.Snaps
 	return all, nil
 }
 
-func (fakeFiles) Open(_ context.Context, _ backend.Stored, path string) (io.ReadSeekCloser, backend.File, error) {
+func (FakeFiles) Open(_ context.Context, _ backend.Stored, path string) (io.ReadSeekCloser, backend.File, error) {
 	if path != "/a.txt" {
 		return nil, backend.File{}, fsm.Errorf(fsm.NotFound, "the backup has no %s", path)
 	}
-	return text5{strings.NewReader("hello")}, backend.File{Name: "a.txt", Size: 5}, nil
+	return textFile{strings.NewReader("hello")}, backend.File{Name: "a.txt", Size: 5}, nil
 }
 
-// text5 is an open file with a text as its content.
-type text5 struct{ *strings.Reader }
+// textFile is an open file with a text as its content.
+type textFile struct{ *strings.Reader }
 
-func (text5) Close() error { return nil }
+func (textFile) Close() error { return nil }
 
 // Walk visits a small tree. A file below /broken ends too early, and one below /endless never
 // ends.
-func (fakeFiles) Walk(
+func (FakeFiles) Walk(
 	ctx context.Context,
 	_ backend.Stored,
 	at string,
@@ -157,7 +183,7 @@ type endless struct{ ctx context.Context }
 
 func (e endless) Read(p []byte) (int, error) { return len(p), e.ctx.Err() }
 
-func (fakeFiles) Find(_ context.Context, q backend.FileQuery) (backend.FileFindings, error) {
+func (FakeFiles) Find(_ context.Context, q backend.FileQuery) (backend.FileFindings, error) {
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
 	out := backend.FileFindings{Searched: len(q.Backups)}
 	for _, s := range q.Backups {
@@ -183,7 +209,7 @@ func (fakeFiles) Find(_ context.Context, q backend.FileQuery) (backend.FileFindi
 	return out, nil
 }
 
-func (fakeFiles) History(_ context.Context, in []backend.Stored, path string) ([]backend.FileVersion, error) {
+func (FakeFiles) History(_ context.Context, in []backend.Stored, path string) ([]backend.FileVersion, error) {
 	if path != "/a.txt" {
 		return nil, nil
 	}
@@ -206,128 +232,4 @@ func (fakeFiles) History(_ context.Context, in []backend.Stored, path string) ([
 	}
 
 	return []backend.FileVersion{v}, nil
-}
-
-// newPopulatedEnv returns a test environment with objects of every kind, under fixed ids.
-func newPopulatedEnv(t testing.TB) *testEnv {
-	t.Helper()
-	w := newTestEnv(t)
-	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
-	w.Admit(t, "n2", "storage-1", fsm.RoleStorage)
-
-	w.Must(
-		t,
-		"system:test",
-		&command.CreateUser{
-			ID:       "u-ada",
-			Name:     "ada",
-			FullName: "Ada Lovelace",
-			Email:    "ada@example.org",
-			Groups:   []string{fsm.Operators},
-			Password: adminHash(),
-		},
-		&command.CreateUser{
-			ID:       "u-bob",
-			Name:     "bob",
-			Groups:   []string{fsm.Auditors},
-			Disabled: true,
-			Password: adminHash(),
-		},
-		&command.CreateClient{
-			ID:      "cl1",
-			Name:    "c1",
-			Address: "c1.example.org",
-			Repository: fsm.NewRepository{
-				ID:       "r1",
-				Password: pki.Seal(w.key, "repository/r1", []byte("open sesame")),
-			},
-		},
-	)
-
-	w.Must(
-		t,
-		"user:admin",
-		&command.CreateGroup{
-			ID:          "g1",
-			Name:        "Helpdesk",
-			Description: "Find and restore",
-			Rank:        30,
-			Rights:      []fsm.Right{fsm.BackupsRead, fsm.BackupsRestore},
-		},
-		&command.CreateSchedule{
-			ID:   "s1",
-			Name: "nightly",
-			Cron: "30 2 * * *",
-			Zone: "Europe/Berlin",
-		},
-		&command.CreateTask{
-			ID:        "t1",
-			Name:      "files",
-			Client:    "c1",
-			Source:    fsm.Source{Paths: []string{"/srv/data"}, Exclude: []string{"*.tmp"}},
-			Retention: fsm.Retention{Daily: 7},
-			Schedule:  "nightly",
-		},
-	)
-
-	w.Must(t, "plan:assign", &command.PutAssignment{
-		Client:   "cl1",
-		Managers: []string{"n1"},
-		Storages: []string{"n2"},
-	})
-
-	w.backup(t, "b1", "t1")
-	w.Must(t, "node:n1", &command.FinishBackup{
-		ID:      "b1",
-		Attempt: 1,
-		Outcome: fsm.Outcome{
-			Status:   fsm.Succeeded,
-			Snapshot: "snap-1",
-			Stats: fsm.Stats{
-				Files:    20,
-				Bytes:    2000,
-				NewFiles: 20,
-				NewBytes: 1500,
-			},
-		},
-	})
-
-	w.backup(t, "b2", "t1")
-	w.SetProgress([]fsm.Progress{{
-		Run:        "b2",
-		Node:       "n1",
-		Attempt:    1,
-		Phase:      "upload",
-		Files:      10,
-		Bytes:      1000,
-		TotalFiles: 20,
-		TotalBytes: 2000,
-		Rate:       80,
-		ETA:        12,
-	}})
-
-	return w
-}
-
-// backup creates a backup of the task that the node n1 has started.
-func (w *testEnv) backup(t testing.TB, id, task string) {
-	t.Helper()
-	w.Must(t, "user:admin", &command.CreateBackup{ID: id, Task: task})
-	w.Must(t, "plan:place", &command.AssignBackup{
-		ID:       id,
-		From:     fsm.Queued,
-		Node:     "n1",
-		Storages: []string{"n2"},
-	})
-
-	w.Must(t, "node:n1", &command.StartBackup{ID: id, Attempt: 1})
-}
-
-// job creates a job for the backup b1 that the node n1 has started.
-func (w *testEnv) job(t testing.TB, id string, cmd *command.CreateJob) {
-	t.Helper()
-	cmd.ID, cmd.Backup = id, "b1"
-	w.Must(t, "user:admin", cmd)
-	w.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &command.StartJob{ID: id, Attempt: 1})
 }

@@ -1,4 +1,4 @@
-package api
+package resttest
 
 import (
 	"context"
@@ -14,28 +14,28 @@ import (
 	"bcm/pki"
 )
 
-// hush is a part of the name of each hidden object, and of nothing else. The ids of these objects
+// Hush is a part of the name of each hidden object, and of nothing else. The ids of these objects
 // begin with hiddenID.
 const (
-	hush     = "hush"
-	hiddenID = "h-"
+	Hush     = "hush"
+	HiddenID = "h-"
 )
 
-// hiddenEnv is a golden env in which only lena and the group Insiders are on the access lists.
-type hiddenEnv struct {
-	*testEnv
-	outsiders map[string]string // Authorization headers by user name
+// HiddenEnv is a golden env in which only lena and the group Insiders are on the access lists.
+type HiddenEnv struct {
+	*Env
+	Outsiders map[string]string // Authorization headers by user name
 }
 
-// newOutsiders returns a hidden env that has its users, but no hidden objects yet. eve has all
+// WithOutsiders returns a hidden env that has its users, but no hidden objects yet. eve has all
 // rights, and the others are in one predefined group each.
-func newOutsiders(t *testing.T) *hiddenEnv {
+func WithOutsiders(t *testing.T) *HiddenEnv {
 	t.Helper()
 
-	w := &hiddenEnv{newGoldenEnv(t), map[string]string{}}
-	cfg := w.api.Config
+	w := &HiddenEnv{Golden(t), map[string]string{}}
+	cfg := w.API.Config
 	cfg.Files = hiddenFiles{}
-	w.rebuild(t, cfg)
+	w.Rebuild(t, cfg)
 
 	w.Must(
 		t,
@@ -67,27 +67,29 @@ func newOutsiders(t *testing.T) *hiddenEnv {
 				ID:       "u-" + name,
 				Name:     name,
 				Groups:   []string{group},
-				Password: adminHash(),
+				Password: AdminHash(),
 			})
 
 		if name != "lena" {
-			w.outsiders[name] = "Bearer " + w.speaksFor(t, "u-"+name)
+			w.Outsiders[name] = "Bearer " + w.SpeaksFor(t, "u-"+name)
 		}
 	}
 
 	return w
 }
 
-func newHiddenEnv(t *testing.T) *hiddenEnv {
+// WithHiddenObjects returns an environment with outsiders and objects that are hidden from them.
+func WithHiddenObjects(t *testing.T) *HiddenEnv {
 	t.Helper()
 
-	w := newOutsiders(t)
-	w.addHiddenObjects(t)
+	w := WithOutsiders(t)
+	w.AddHiddenObjects(t)
 
 	return w
 }
 
-func (w *hiddenEnv) addHiddenObjects(t *testing.T) {
+// AddHiddenObjects adds objects of every kind that the outsiders must not see.
+func (w *HiddenEnv) AddHiddenObjects(t *testing.T) {
 	t.Helper()
 
 	w.addHiddenData(t)
@@ -95,7 +97,8 @@ func (w *hiddenEnv) addHiddenObjects(t *testing.T) {
 	w.addHiddenRecords(t)
 }
 
-func (w *hiddenEnv) hide(t *testing.T, noun, id string) {
+// Hide gives an object an access list without the outsiders.
+func (w *HiddenEnv) Hide(t *testing.T, noun, id string) {
 	t.Helper()
 	w.Must(t, "user:admin", &command.PutACL{
 		Noun:   noun,
@@ -105,9 +108,10 @@ func (w *hiddenEnv) hide(t *testing.T, noun, id string) {
 	})
 }
 
-func (w *hiddenEnv) clientWithRepository(id, name string) *command.CreateClient {
+// ClientWithRepository returns the command that creates a client and its repository.
+func (w *HiddenEnv) ClientWithRepository(id, name string) *command.CreateClient {
 	repository := id + "-repository"
-	password := pki.Seal(w.key, "repository/"+repository, []byte("open sesame"))
+	password := pki.Seal(w.Key, "repository/"+repository, []byte("open sesame"))
 
 	return &command.CreateClient{
 		ID:         id,
@@ -118,13 +122,13 @@ func (w *hiddenEnv) clientWithRepository(id, name string) *command.CreateClient 
 
 // addHiddenData hides a client, one of two clients of a repository, a repository, a task of a
 // visible client and a schedule.
-func (w *hiddenEnv) addHiddenData(t *testing.T) {
+func (w *HiddenEnv) addHiddenData(t *testing.T) {
 	t.Helper()
 
 	w.Must(t, "user:admin",
-		w.clientWithRepository("h-client", "hush-client"),
-		w.clientWithRepository("h-inside", "hush-inside"),
-		w.clientWithRepository("open", "open"),
+		w.ClientWithRepository("h-client", "hush-client"),
+		w.ClientWithRepository("h-inside", "hush-inside"),
+		w.ClientWithRepository("open", "open"),
 		&command.CreateClient{ID: "h-sharer", Name: "hush-sharer", SharedRepository: "open"},
 		&command.CreateSchedule{
 			ID:   "h-schedule",
@@ -146,14 +150,14 @@ func (w *hiddenEnv) addHiddenData(t *testing.T) {
 			Schedule:  "h-schedule",
 		})
 
-		if !w.view().Assignments.Has(client) {
+		if !w.Current().Assignments.Has(client) {
 			w.Must(t, "plan:assign",
 				&command.PutAssignment{Client: client, Managers: []string{"n1"}, Storages: []string{"n2"}})
 		}
 
-		w.backup(t, good, task)
+		w.StartBackup(t, good, task)
 		w.finish(t, good, fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + good})
-		w.backup(t, bad, task)
+		w.StartBackup(t, bad, task)
 		w.finish(t, bad, fsm.Outcome{Status: fsm.Failed, Error: "/srv/hush is missing"})
 		w.Must(t, "user:admin", &command.CreateJob{ID: "h-job-" + client, Kind: fsm.VerifyJob, Backup: good})
 	}
@@ -166,26 +170,26 @@ func (w *hiddenEnv) addHiddenData(t *testing.T) {
 		Outcome: fsm.Outcome{Status: fsm.Warning, Warnings: []string{"/srv/hush is damaged"}},
 	})
 
-	w.hide(t, "clients", "h-client")
-	w.hide(t, "clients", "h-sharer")
-	w.hide(t, "repositories", "h-inside-repository")
-	w.hide(t, "tasks", "h-task-cl1")
-	w.hide(t, "schedules", "h-schedule")
+	w.Hide(t, "clients", "h-client")
+	w.Hide(t, "clients", "h-sharer")
+	w.Hide(t, "repositories", "h-inside-repository")
+	w.Hide(t, "tasks", "h-task-cl1")
+	w.Hide(t, "schedules", "h-schedule")
 }
 
-func (w *hiddenEnv) finish(t *testing.T, backup string, outcome fsm.Outcome) {
+func (w *HiddenEnv) finish(t *testing.T, backup string, outcome fsm.Outcome) {
 	t.Helper()
 	w.Must(t, "node:n1", &command.FinishBackup{ID: backup, Attempt: 1, Outcome: outcome})
 }
 
 // addHiddenAgents hides a client with a replaced agent, an offline agent and an unused enrolment.
-func (w *hiddenEnv) addHiddenAgents(t *testing.T) {
+func (w *HiddenEnv) addHiddenAgents(t *testing.T) {
 	t.Helper()
 
 	for i, node := range []string{"h-old-agent", "h-agent"} {
 		enrols := &fsm.Enrolment{Client: "h-laptop"}
 		if i == 0 {
-			enrols = &fsm.Enrolment{New: (*fsm.NewClient)(w.clientWithRepository("h-laptop", "hush-laptop"))}
+			enrols = &fsm.Enrolment{New: (*fsm.NewClient)(w.ClientWithRepository("h-laptop", "hush-laptop"))}
 		}
 
 		token := laptopToken(node+"-token", enrols)
@@ -213,7 +217,7 @@ func (w *hiddenEnv) addHiddenAgents(t *testing.T) {
 	}
 
 	w.Must(t, "user:admin", laptopToken("h-token", &fsm.Enrolment{Client: "h-laptop"}))
-	w.hide(t, "clients", "h-laptop")
+	w.Hide(t, "clients", "h-laptop")
 }
 
 func laptopToken(id string, enrols *fsm.Enrolment) *command.CreateToken {
@@ -231,13 +235,13 @@ func laptopToken(id string, enrols *fsm.Enrolment) *command.CreateToken {
 
 // addHiddenRecords adds approvals, refusals, notifications and objects of a server with hidden
 // names.
-func (w *hiddenEnv) addHiddenRecords(t *testing.T) {
+func (w *HiddenEnv) addHiddenRecords(t *testing.T) {
 	t.Helper()
 
-	w.want(t, 202, "DELETE", "/v1/nodes/storage-1?force", "")
-	w.want(t, 202, "PATCH", "/v1/tasks/h-task-cl1", `{"retention":{"daily":1}}`)
-	w.want(t, 403, "POST", "/v1/clients/h-laptop/enroll", "{}", "Authorization", w.outsiders["eve"])
-	w.want(t, 403, "POST", "/v1/backups", `{"task":"h-task-cl1"}`, "Authorization", w.outsiders["olga"])
+	w.Want(t, 202, "DELETE", "/v1/nodes/storage-1?force", "")
+	w.Want(t, 202, "PATCH", "/v1/tasks/h-task-cl1", `{"retention":{"daily":1}}`)
+	w.Want(t, 403, "POST", "/v1/clients/h-laptop/enroll", "{}", "Authorization", w.Outsiders["eve"])
+	w.Want(t, 403, "POST", "/v1/backups", `{"task":"h-task-cl1"}`, "Authorization", w.Outsiders["olga"])
 
 	w.Must(t, "user:admin", &command.CallServer{
 		ID:     "v1",
@@ -245,7 +249,7 @@ func (w *hiddenEnv) addHiddenRecords(t *testing.T) {
 		Path:   "/sep/api/v2/clients/hush-client/update",
 	})
 
-	w.Must(t, "node:"+carrierOf(t, w.testEnv, "v1"),
+	w.Must(t, "node:"+MonitorOf(t, w.Env, "v1"),
 		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "hush-client"}}},
 		&command.ObserveObjects{
 			Server:  "v1",
@@ -254,7 +258,7 @@ func (w *hiddenEnv) addHiddenRecords(t *testing.T) {
 		})
 
 	w.Must(t, "plan:members", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
-	w.want(t, 409, "DELETE", "/v1/nodes/storage-1", "")
+	w.Want(t, 409, "DELETE", "/v1/nodes/storage-1", "")
 	w.queueAllAlerts(t)
 	w.Must(t, "plan:members", &command.MarkNode{ID: "n2", From: fsm.Offline, To: fsm.Online})
 
@@ -264,13 +268,13 @@ func (w *hiddenEnv) addHiddenRecords(t *testing.T) {
 	})
 }
 
-func (w *hiddenEnv) queueAllAlerts(t *testing.T) {
+func (w *HiddenEnv) queueAllAlerts(t *testing.T) {
 	t.Helper()
 
-	w.want(t, 200, "PUT", "/v1/mail-server?untested", `{"address":"mail:587","from":"bcm@example.org"}`)
-	receiver := w.want(t, 201, "POST", "/v1/receivers", `{"name":"duty","type":"email","to":["ops@example.org"]}`)
+	w.Want(t, 200, "PUT", "/v1/mail-server?untested", `{"address":"mail:587","from":"bcm@example.org"}`)
+	receiver := w.Want(t, 201, "POST", "/v1/receivers", `{"name":"duty","type":"email","to":["ops@example.org"]}`)
 
-	alerts, err := notificationapi.CurrentAlerts(w.api, w.view())
+	alerts, err := notificationapi.CurrentAlerts(w.API, w.Current())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -285,11 +289,11 @@ func (w *hiddenEnv) queueAllAlerts(t *testing.T) {
 	}
 }
 
-// hiddenFiles is a [fakeFiles] that also has snapshots of the hidden task of the visible client.
-type hiddenFiles struct{ fakeFiles }
+// hiddenFiles is a [FakeFiles] that also has snapshots of the hidden task of the visible client.
+type hiddenFiles struct{ FakeFiles }
 
 func (s hiddenFiles) Snapshots(ctx context.Context, in backend.Stored) ([]backend.Snapshot, error) {
-	all, err := s.fakeFiles.Snapshots(ctx, in)
+	all, err := s.FakeFiles.Snapshots(ctx, in)
 
 	return append(
 		all,
@@ -318,5 +322,5 @@ func (s hiddenFiles) List(
 		return pageOfFiles(page, []backend.File{{Name: "hush.txt"}}), nil
 	}
 
-	return s.fakeFiles.List(ctx, in, path, page)
+	return s.FakeFiles.List(ctx, in, path, page)
 }

@@ -1,4 +1,4 @@
-package api
+package resttest
 
 import (
 	"bytes"
@@ -6,16 +6,21 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"bcm/api/problem"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/machine"
+	"bcm/fsm/table"
 )
 
-// ask sends a request as the administrator and returns the response. Headers are pairs of name
+// Ask sends a request as the administrator and returns the response. Headers are pairs of name
 // and value; an empty Authorization sends no such header.
-func (w *testEnv) ask(t testing.TB, method, path, body string, headers ...string) *httptest.ResponseRecorder {
+func (w *Env) Ask(t testing.TB, method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), method, path, strings.NewReader(body))
-	r.Header.Set("Authorization", "Bearer "+w.token)
+	r.Header.Set("Authorization", "Bearer "+w.Token)
 
 	if body != "" {
 		r.Header.Set("Content-Type", "application/json")
@@ -29,14 +34,14 @@ func (w *testEnv) ask(t testing.TB, method, path, body string, headers ...string
 	}
 
 	rec := httptest.NewRecorder()
-	w.api.Handler().ServeHTTP(rec, r)
+	w.API.Handler().ServeHTTP(rec, r)
 	return rec
 }
 
-// want sends a request, checks the status of the response, and returns its JSON body.
-func (w *testEnv) want(t testing.TB, status int, method, path, body string, headers ...string) map[string]any {
+// Want sends a request, checks the status of the response, and returns its JSON body.
+func (w *Env) Want(t testing.TB, status int, method, path, body string, headers ...string) map[string]any {
 	t.Helper()
-	rec := w.ask(t, method, path, body, headers...)
+	rec := w.Ask(t, method, path, body, headers...)
 	if rec.Code != status {
 		t.Fatalf("%s %s: status %d, want %d: %s", method, path, rec.Code, status, rec.Body)
 	}
@@ -50,8 +55,8 @@ func (w *testEnv) want(t testing.TB, status int, method, path, body string, head
 	return out
 }
 
-// problemIn returns the JSON problem of an error response.
-func problemIn(t testing.TB, rec *httptest.ResponseRecorder) problem.Problem {
+// ProblemIn returns the JSON problem of an error response.
+func ProblemIn(t testing.TB, rec *httptest.ResponseRecorder) problem.Problem {
 	t.Helper()
 	var p problem.Problem
 	if kind := rec.Header().Get("Content-Type"); kind != problem.MediaType {
@@ -70,4 +75,50 @@ func problemIn(t testing.TB, rec *httptest.ResponseRecorder) problem.Problem {
 	}
 
 	return p
+}
+
+// Page requests one page of a list and returns the ids of its rows.
+func (w *Env) Page(t testing.TB, path string) (ids []string, total int, next string) {
+	t.Helper()
+	rec := w.Ask(t, "GET", path, "")
+	var out rest.List[rest.Meta]
+	err := json.Unmarshal(rec.Body.Bytes(), &out)
+	if err != nil || rec.Code != 200 {
+		t.Fatalf("GET %s: %d %s", path, rec.Code, rec.Body)
+	}
+
+	for _, m := range out.Items {
+		ids = append(ids, m.ID)
+	}
+
+	return ids, out.Total, out.Next
+}
+
+// ApplyMany applies commands of the administrator in one log record, with 40 commands per second of
+// the cluster's time.
+func (w *Env) ApplyMany(t testing.TB, cmds []fsm.Command) {
+	t.Helper()
+	entries := make([]fsm.Entry, len(cmds))
+	for i, cmd := range cmds {
+		e, err := machine.NewEntry(t.Context(), "user:admin", cmd)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		e.At = table.At(w.Clock().Add(time.Duration(i/40) * time.Second))
+		entries[i] = e
+	}
+
+	w.Replay(t, entries...)
+}
+
+// LoginBody returns the body of a request to log in.
+func LoginBody(name, password string) string {
+	return `{"name":"` + name + `","password":"` + password + `"}`
+}
+
+// Login logs a user in and returns the session token.
+func (w *Env) Login(t testing.TB, name, password string) string {
+	t.Helper()
+	return w.Want(t, 200, "POST", "/v1/login", LoginBody(name, password), "Authorization", "")["token"].(string)
 }

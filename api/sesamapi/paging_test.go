@@ -1,4 +1,4 @@
-package api
+package sesamapi_test
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bcm/api/listing"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -13,8 +14,8 @@ import (
 // Pages with many objects of the cluster and some of servers follow each other without gaps,
 // with and without an index.
 func TestPagesIncludeServerObjects(t *testing.T) {
-	w := newPopulatedEnv(t)
-	w.serve(t, "v1", "sesam-1")
+	w := resttest.Populated(t)
+	w.AddServer(t, "v1", "sesam-1")
 	const own, seen = listing.MaxRowsToSort + 10, 25
 	w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 
@@ -27,7 +28,7 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 		}
 	}
 
-	w.many(t, cmds)
+	w.ApplyMany(t, cmds)
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
@@ -43,7 +44,7 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 		})
 	}
 
-	w.Must(t, "node:"+carrierOf(t, w, "v1"), &command.ObserveObjects{
+	w.Must(t, "node:"+resttest.MonitorOf(t, w, "v1"), &command.ObserveObjects{
 		Server:   "v1",
 		Kind:     fsm.ServerResult,
 		Complete: true,
@@ -53,7 +54,7 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 	for _, sort := range []string{"-created_at", "status"} {
 		got, theirs := make(map[string]bool), 0
 		for next := ""; ; {
-			page := w.want(t, 200, "GET", "/v1/backups?limit=1000&sort="+sort+"&next="+next, "")
+			page := w.Want(t, 200, "GET", "/v1/backups?limit=1000&sort="+sort+"&next="+next, "")
 			items, _ := page["items"].([]any)
 			for _, item := range items {
 				row, _ := item.(map[string]any)

@@ -1,67 +1,35 @@
-package api
+package sesamapi_test
 
 import (
-	"context"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
 
 	"bcm/api/apitest"
 	"bcm/api/rest"
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
 	"bcm/pki"
 )
 
-// sesamServers connects to mock SEP sesam servers.
-type sesamServers struct {
-	*apitest.Servers
-	shownBy
-}
-
-func (s sesamServers) Plain(to fsm.ServerAccess) http.RoundTripper   { return s.Servers.Plain(to) }
-func (s sesamServers) Account(to fsm.ServerAccess) http.RoundTripper { return s.Servers.Account(to) }
-func (s sesamServers) Dial(ctx context.Context, to fsm.ServerAccess, address string) (net.Conn, error) {
-	return s.Servers.Dial(ctx, to, address)
-}
-
 // proxied is a proxy path to the server sesam-1.
 const proxied = "/v1/nodes/sesam-1/proxy/ws"
 
-// newSesamEnv returns a populated env with the SEP sesam server sesam-1, whose responses come
-// from the handler.
-func newSesamEnv(t testing.TB, handler http.HandlerFunc) (*testEnv, *apitest.Servers) {
-	t.Helper()
-	w, servers := newPopulatedEnv(t), new(apitest.Servers)
-	w.setServers(t, sesamServers{Servers: servers})
-	w.AddSesam(t, w.key, "v1", "sesam-1", handler)
-	return w, servers
-}
-
-// front serves the API over HTTPS until the test ends.
-func (w *testEnv) front(t testing.TB) (*httptest.Server, *http.Client) {
-	t.Helper()
-	server := rest.Server(w.api.Handler())
-	server.RegisterOnShutdown(w.api.Close)
-	return apitest.Front(t, server)
-}
-
 func TestProxyUsesAccountOfServer(t *testing.T) {
 	var got *http.Request
-	w, c := newSesamEnv(t, func(rw http.ResponseWriter, r *http.Request) {
+	w, c := resttest.WithServer(t, func(rw http.ResponseWriter, r *http.Request) {
 		got = r
 		rw.Header().Set("X-SEP-Session", "of the account")
 		rw.Header().Set("Set-Cookie", "session=of-the-account")
 		_, _ = io.WriteString(rw, "[]")
 	})
 
-	rec := w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients?redirect=x&wait=y", "",
+	rec := w.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients?redirect=x&wait=y", "",
 		"X-SEP-Session", "forged", "Cookie", "a=b", "Origin", "https://example.com")
 	if rec.Code != 200 || rec.Body.String() != "[]" || got.RequestURI != "/sep/api/v2/clients?redirect=x&wait=y" {
 		t.Fatalf("%d %s %v", rec.Code, rec.Body, got)
@@ -78,30 +46,30 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 		t.Errorf("the user received the headers %v", rec.Header())
 	}
 	a := c.Accounts[0]
-	if a.Account != "bcm" || a.Password != "s3cret" || a.Fingerprint != aFingerprint || a.ID != "v1" {
+	if a.Account != "bcm" || a.Password != "s3cret" || a.Fingerprint != resttest.Fingerprint || a.ID != "v1" {
 		t.Errorf("the server was called with %+v", a)
 	}
-	if events := w.want(t, 200, "GET", "/v1/events?action=server.call", ""); events["total"] != 0.0 {
+	if events := w.Want(t, 200, "GET", "/v1/events?action=server.call", ""); events["total"] != 0.0 {
 		t.Errorf("the audit trail records a read request: %v", events)
 	}
 
-	w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create?secret=1", `{}`)
-	events := w.want(t, 200, "GET", "/v1/events?action=server.call", "")
+	w.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create?secret=1", `{}`)
+	events := w.Want(t, 200, "GET", "/v1/events?action=server.call", "")
 	row, _ := events["items"].([]any)[0].(map[string]any)
 	if events["total"] != 1.0 || row["by"] != "user:admin" || row["detail"] != "POST /sep/api/v2/clients/create" {
 		t.Errorf("%v", events)
 	}
 
-	w.refuse = fsm.Errorf(fsm.Unavailable, "no leader")
+	w.Refuse = fsm.Errorf(fsm.Unavailable, "no leader")
 	got = nil
-	p := problemIn(t, w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create", `{}`))
+	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create", `{}`))
 	if p.Status != 503 || got != nil {
 		t.Errorf("a change that can't be audited: %+v, sent to the server: %v", p, got)
 	}
 }
 
 func TestRightsToTheProxy(t *testing.T) {
-	w, _ := newSesamEnv(t, func(http.ResponseWriter, *http.Request) {
+	w, _ := resttest.WithServer(t, func(http.ResponseWriter, *http.Request) {
 		t.Error("a request without the right reached the server")
 	})
 	for group, right := range map[string]string{fsm.Auditors: "nodes:write", fsm.Operators: "users:write"} {
@@ -110,28 +78,28 @@ func TestRightsToTheProxy(t *testing.T) {
 			ID:       name,
 			Name:     name,
 			Groups:   []string{group},
-			Password: adminHash(),
+			Password: resttest.AdminHash(),
 		})
 
-		p := problemIn(t, w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/users/create", "",
-			"Authorization", "Bearer "+w.speaksFor(t, name)))
+		p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/users/create", "",
+			"Authorization", "Bearer "+w.SpeaksFor(t, name)))
 		if p.Status != 403 || !strings.Contains(p.Detail, right) {
 			t.Errorf("%s: %+v", group, p)
 		}
 	}
 
 	for path, status := range map[string]int{"/v1/nodes/backup-1/proxy/x": 409, "/v1/nodes/nope/proxy/x": 404} {
-		if p := problemIn(t, w.ask(t, "GET", path, "")); p.Status != status {
+		if p := resttest.ProblemIn(t, w.Ask(t, "GET", path, "")); p.Status != status {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}
 
-	cookie := rest.CookieName + "=" + w.login(t, "admin", adminPassword)
+	cookie := rest.CookieName + "=" + w.Login(t, "admin", resttest.AdminPassword)
 	for name, header := range map[string][]string{
 		"a form":      {"POST", "", ""},
 		"a WebSocket": {"GET", "Upgrade", "websocket"},
 	} {
-		rec := w.ask(t, header[0], "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",
+		rec := w.Ask(t, header[0], "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",
 			cookie, "Sec-Fetch-Site", "cross-site", "Upgrade", header[2])
 		if rec.Code != 403 {
 			t.Errorf("%s from another origin: %d", name, rec.Code)
@@ -140,9 +108,9 @@ func TestRightsToTheProxy(t *testing.T) {
 }
 
 // sockets returns a function that opens upgraded connections through the API.
-func (w *testEnv) sockets(t *testing.T) func(path, token string) *apitest.Socket {
+func sockets(t *testing.T, w *resttest.Env) func(path, token string) *apitest.Socket {
 	t.Helper()
-	front, client := w.front(t)
+	front, client := w.ServeHTTPS(t)
 	return func(path, token string) *apitest.Socket {
 		t.Helper()
 		return apitest.OpenSocket(
@@ -158,11 +126,11 @@ func (w *testEnv) sockets(t *testing.T) func(path, token string) *apitest.Socket
 // Upgraded connections are authenticated only once, so they must end when the user loses the
 // right to them.
 func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
-	w, _ := newSesamEnv(t, apitest.Echo)
-	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1",
+	w, _ := resttest.WithServer(t, apitest.Echo)
+	w.Want(t, 200, "PATCH", "/v1/nodes/sesam-1",
 		`{"accounts":[{"group":"Backup users","user":"starter","password":"pass"}]}`)
-	open := w.sockets(t)
-	mine := open(proxied, w.token)
+	open := sockets(t, w)
+	mine := open(proxied, w.Token)
 
 	ended := make(map[string]*apitest.Socket)
 	for who, end := range map[string]func(token string) fsm.Command{
@@ -179,12 +147,12 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 			ID:       who,
 			Name:     who,
 			Groups:   []string{fsm.Administrators},
-			Password: adminHash(),
+			Password: resttest.AdminHash(),
 		})
 
-		secret, by := w.speaksFor(t, who), "user:admin"
+		secret, by := w.SpeaksFor(t, who), "user:admin"
 		if who == "logged-out" {
-			secret, by = w.login(t, who, adminPassword), "user:"+who
+			secret, by = w.Login(t, who, resttest.AdminPassword), "user:"+who
 		}
 		token, _, err := command.Authenticate(w.State.Now(), pki.HashSecret(secret), table.At(w.Clock()))
 		if err != nil {
@@ -206,8 +174,8 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 }
 
 func TestUpgradedConnectionsEndWithTheSession(t *testing.T) {
-	w, _ := newSesamEnv(t, apitest.Echo)
-	s := w.sockets(t)(proxied, w.login(t, "admin", adminPassword))
+	w, _ := resttest.WithServer(t, apitest.Echo)
+	s := sockets(t, w)(proxied, w.Login(t, "admin", resttest.AdminPassword))
 	s.AssertEchoes(t, "at first")
 	w.Tick(fsm.SessionIdle)
 	s.AssertClosed(t, "half an hour later")
@@ -215,33 +183,33 @@ func TestUpgradedConnectionsEndWithTheSession(t *testing.T) {
 
 // The base address that the API returns must be a valid URL for any server name.
 func TestBaseAddressIsValidURL(t *testing.T) {
-	w, _ := newSesamEnv(t, nil)
-	w.AddSesam(t, w.key, "v9", "Büro 2", func(rw http.ResponseWriter, _ *http.Request) {
+	w, _ := resttest.WithServer(t, nil)
+	w.AddSesam(t, w.Key, "v9", "Büro 2", func(rw http.ResponseWriter, _ *http.Request) {
 		rw.WriteHeader(http.StatusTeapot)
 	})
-	ways := w.want(t, 200, "GET", "/v1/nodes/v9", "")["server"].(map[string]any)["ways"].([]any)
+	ways := w.Want(t, 200, "GET", "/v1/nodes/v9", "")["server"].(map[string]any)["ways"].([]any)
 	at, _ := ways[0].(map[string]any)["at"].([]any)[0].(string)
 
 	u, err := url.Parse(at)
 	if err != nil || u.String() != at {
 		t.Fatalf("%q is not a valid URL: %v", at, err)
 	}
-	if rec := w.ask(t, "GET", u.EscapedPath()+"/sep/api/", ""); rec.Code != http.StatusTeapot {
+	if rec := w.Ask(t, "GET", u.EscapedPath()+"/sep/api/", ""); rec.Code != http.StatusTeapot {
 		t.Errorf("%s: %d %s", at, rec.Code, rec.Body)
 	}
 }
 
 // A port that a manager could not open is shown by the server and by an alert.
 func TestClosedPortsAreShown(t *testing.T) {
-	w, _ := newSesamEnv(t, nil)
+	w, _ := resttest.WithServer(t, nil)
 	w.Must(t, "user:admin", &command.UpdateServer{
 		ID:        "v1",
 		Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}},
 	})
 
 	shown := func() string {
-		out := w.want(t, 200, "GET", "/v1/nodes/sesam-1", "")
-		return fmt.Sprint(out["server"].(map[string]any)["ways"], w.ask(t, "GET", "/v1/alerts", "").Body)
+		out := w.Want(t, 200, "GET", "/v1/nodes/sesam-1", "")
+		return fmt.Sprint(out["server"].(map[string]any)["ways"], w.Ask(t, "GET", "/v1/alerts", "").Body)
 	}
 
 	w.Must(t, "node:m1", &command.ReportEntrances{
@@ -272,14 +240,14 @@ func TestClosedPortsAreShown(t *testing.T) {
 }
 
 func TestTunnelsAreShown(t *testing.T) {
-	w, _ := newSesamEnv(t, nil)
+	w, _ := resttest.WithServer(t, nil)
 	w.Admit(t, "n7", "near-1", fsm.RoleSesam)
-	w.tunnels = map[string][]string{"n7": {"n1"}}
-	if n := w.want(t, 200, "GET", "/v1/nodes/near-1", ""); fmt.Sprint(n["tunnels"]) != "[backup-1]" {
+	w.NodeTunnels = map[string][]string{"n7": {"n1"}}
+	if n := w.Want(t, 200, "GET", "/v1/nodes/near-1", ""); fmt.Sprint(n["tunnels"]) != "[backup-1]" {
 		t.Errorf("the node's tunnels: %v", n["tunnels"])
 	}
 
-	page := w.ask(t, "GET", "/metrics", "").Body.String()
+	page := w.Ask(t, "GET", "/metrics", "").Body.String()
 	for _, line := range []string{
 		`bcm_tunnel_open{node="backup-1"} 1`,
 		`bcm_tunnel_streams{node="backup-1"} 3`,
@@ -293,7 +261,7 @@ func TestTunnelsAreShown(t *testing.T) {
 }
 
 func TestInvalidEntrances(t *testing.T) {
-	w, _ := newSesamEnv(t, nil)
+	w, _ := resttest.WithServer(t, nil)
 	for name, c := range map[string]struct {
 		body   string
 		status int
@@ -307,25 +275,25 @@ func TestInvalidEntrances(t *testing.T) {
 		"of another node": {`{"sni":"a","mode":"active"}`, 422, "send two requests"},
 		"words":           {`{"entrances":[{"listen":"x"}]}`, 422, "listen"},
 	} {
-		p := problemIn(t, w.ask(t, "PATCH", "/v1/nodes/sesam-1", c.body))
+		p := resttest.ProblemIn(t, w.Ask(t, "PATCH", "/v1/nodes/sesam-1", c.body))
 		if p.Status != c.status || !strings.Contains(fmt.Sprintf("%+v", p), c.says) {
 			t.Errorf("%s: %+v", name, p)
 		}
 	}
 
-	out := w.want(t, 200, "PATCH", "/v1/nodes/sesam-1",
+	out := w.Want(t, 200, "PATCH", "/v1/nodes/sesam-1",
 		`{"sni":"sesam-1.example.org","entrances":[{"listen":18401},{"listen":21000,"to":11000}]}`)
 	s := fmt.Sprint(out["server"])
 	if !strings.Contains(s, "sesam-1.example.org") || !strings.Contains(s, "listen.sesam") {
 		t.Error(s)
 	}
-	if p := problemIn(t, w.ask(t, "PATCH", "/v1/nodes/backup-1", `{"sni":"a"}`)); p.Status != 409 {
+	if p := resttest.ProblemIn(t, w.Ask(t, "PATCH", "/v1/nodes/backup-1", `{"sni":"a"}`)); p.Status != 409 {
 		t.Errorf("%+v", p)
 	}
 }
 
 func TestInvalidServersOfClients(t *testing.T) {
-	w, _ := newSesamEnv(t, nil)
+	w, _ := resttest.WithServer(t, nil)
 	for name, c := range map[string]struct {
 		path, body string
 		status     int
@@ -336,7 +304,7 @@ func TestInvalidServersOfClients(t *testing.T) {
 		"another node": {"c1", `{"server":"backup-1"}`, 422, "not a SEP sesam server"},
 		"no body":      {"c1", `{}`, 422, "server"},
 	} {
-		p := problemIn(t, w.ask(t, "PUT", "/v1/assignments/"+c.path, c.body))
+		p := resttest.ProblemIn(t, w.Ask(t, "PUT", "/v1/assignments/"+c.path, c.body))
 		if p.Status != c.status || !strings.Contains(fmt.Sprint(p), c.says) {
 			t.Errorf("%s: %+v", name, p)
 		}

@@ -1,4 +1,4 @@
-package api
+package taskapi_test
 
 import (
 	"fmt"
@@ -6,19 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/pki"
 )
 
-// enrol creates an enrolment through the API.
-func (w *testEnv) enrol(t testing.TB, client, body string) map[string]any {
-	t.Helper()
-	return w.want(t, 201, "POST", "/v1/clients/"+client+"/enroll", body)
-}
-
 func TestEnrolClient(t *testing.T) {
-	w := newTestEnv(t)
-	made := w.enrol(t, "web", `{"labels":{"os":"linux"}}`)
+	w := resttest.New(t)
+	made := w.Enrol(t, "web", `{"labels":{"os":"linux"}}`)
 	token := made["token"].(string)
 	if made["client"] != "web" ||
 		!strings.HasPrefix(made["service_command"].(string),
@@ -26,18 +21,18 @@ func TestEnrolClient(t *testing.T) {
 		t.Errorf("%v", made)
 	}
 
-	n := newNewcomer(t, token, "n9", fsm.RoleClient)
-	joined := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
+	n := resttest.NewNewcomer(t, token, "n9", fsm.RoleClient)
+	joined := w.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
 	if joined["gossip_key"] != nil || joined["cluster_key"] != nil {
 		t.Error("the agent of a client got a key of the cluster")
 	}
 
-	client := w.want(t, 200, "GET", "/v1/clients/web", "")
+	client := w.Want(t, 200, "GET", "/v1/clients/web", "")
 	if client["node"] != "name of n9" || client["labels"].(map[string]any)["os"] != "linux" {
 		t.Errorf("%v", client)
 	}
 
-	task, ok := w.view().Tasks.Find("web")
+	task, ok := w.Current().Tasks.Find("web")
 	if !ok ||
 		task.Source.Paths[0] != "/" ||
 		len(task.Source.Exclude) == 0 ||
@@ -46,25 +41,25 @@ func TestEnrolClient(t *testing.T) {
 		t.Fatalf("%+v", task)
 	}
 
-	r, _ := w.view().Repositories.Find("web")
-	plain, err := pki.Open(w.key, "repository/"+r.ID, r.Password)
+	r, _ := w.Current().Repositories.Find("web")
+	plain, err := pki.Open(w.Key, "repository/"+r.ID, r.Password)
 	if err != nil || len(plain) == 0 {
 		t.Errorf("the password of the repository is %q, %v", plain, err)
 	}
 }
 
 func TestEnrolmentChoices(t *testing.T) {
-	w := newTestEnv(t)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"db"}`)
-	w.want(t, 201, "POST", "/v1/schedules", `{"name":"hourly","cron":"@hourly"}`)
+	w := resttest.New(t)
+	w.Want(t, 201, "POST", "/v1/clients", `{"name":"db"}`)
+	w.Want(t, 201, "POST", "/v1/schedules", `{"name":"hourly","cron":"@hourly"}`)
 
 	for body, want := range map[string]string{
 		`{"no_task":true}`: "",
 		`{"task":{"name":"etc","paths":["/etc"],` +
 			`"schedule":"hourly","retention":{"last":3}}}`: "etc [/etc] [] hourly 3 last",
 	} {
-		id := w.enrol(t, "db", body)["id"].(string)
-		token, _ := w.view().Tokens.Get(id)
+		id := w.Enrol(t, "db", body)["id"].(string)
+		token, _ := w.Current().Tokens.Get(id)
 		got := ""
 		if task := token.Enrolment.Task; task != nil {
 			got = strings.Join(
@@ -83,7 +78,7 @@ func TestEnrolmentChoices(t *testing.T) {
 		}
 	}
 
-	command := w.enrol(t, "manager-1", `{}`)["command"].(string)
+	command := w.Enrol(t, "manager-1", `{}`)["command"].(string)
 	if !strings.Contains(command, "--name manager-1-agent ") {
 		t.Errorf("the agent gets the name of another node: %s", command)
 	}
@@ -95,21 +90,21 @@ func TestEnrolmentChoices(t *testing.T) {
 		`{"task":{"schedule":"never"}}`:   422,
 		`{"task":{"paths":["relative"]}}`: 422,
 	} {
-		w.want(t, status, "POST", "/v1/clients/db/enroll", body)
+		w.Want(t, status, "POST", "/v1/clients/db/enroll", body)
 	}
 
-	w.want(t, 422, "PATCH", "/v1/clients/db", `{"node":"n1"}`)
+	w.Want(t, 422, "PATCH", "/v1/clients/db", `{"node":"n1"}`)
 }
 
 // A node whose clock is wrong is refused before anything is saved.
 func TestJoinWithWrongClock(t *testing.T) {
-	w := newTestEnv(t)
-	n := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
+	w := resttest.New(t)
+	n := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
 		at := w.Clock().Add(off)
 		n.Node.Clock = &at
-		p := problemIn(t, w.ask(t, "POST", "/v1/join", n.body(t), "Authorization", ""))
-		_, joined := w.view().Nodes.Get("n9")
+		p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/join", n.Body(t), "Authorization", ""))
+		_, joined := w.Current().Nodes.Get("n9")
 		if p.Status != 422 || !strings.Contains(p.Detail, "clock") || joined {
 			t.Errorf("off by %v: %+v", off, p)
 		}
@@ -117,11 +112,11 @@ func TestJoinWithWrongClock(t *testing.T) {
 
 	at := w.Clock().Add(time.Minute)
 	n.Node.Clock = &at
-	w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
+	w.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
 }
 
 func TestEnrolmentOfWholeMachine(t *testing.T) {
-	w := newTestEnv(t)
+	w := resttest.New(t)
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
 	for task, want := range map[string]bool{
@@ -129,8 +124,8 @@ func TestEnrolmentOfWholeMachine(t *testing.T) {
 		`{"exclude_snapshots":false}`: false,
 		`{"paths":["/a"]}`:            false,
 	} {
-		id := w.enrol(t, "web", `{"zone":"Asia/Tokyo","task":`+task+`}`)["id"].(string)
-		token, _ := w.view().Tokens.Get(id)
+		id := w.Enrol(t, "web", `{"zone":"Asia/Tokyo","task":`+task+`}`)["id"].(string)
+		token, _ := w.Current().Tokens.Get(id)
 
 		skips := token.Enrolment.Task.Source.ExcludeSnapshots
 		zone := token.Enrolment.Schedule.Zone
@@ -140,6 +135,6 @@ func TestEnrolmentOfWholeMachine(t *testing.T) {
 	}
 
 	for _, body := range []string{`{"zone":"Mars"}`, `{"zone":"Local"}`, `{"task":{"exclude":["[a"]}}`} {
-		w.want(t, 422, "POST", "/v1/clients/web/enroll", body)
+		w.Want(t, 422, "POST", "/v1/clients/web/enroll", body)
 	}
 }

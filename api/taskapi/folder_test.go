@@ -1,4 +1,4 @@
-package api
+package taskapi_test
 
 import (
 	"context"
@@ -9,14 +9,15 @@ import (
 	"time"
 
 	"bcm/api/model"
+	"bcm/api/resttest"
 	"bcm/api/taskapi"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
 func TestListFolder(t *testing.T) {
-	w := newPopulatedEnv(t)
-	w.folders = func(_ context.Context, node, path string) (fsm.FolderListing, error) {
+	w := resttest.Populated(t)
+	w.Folders = func(_ context.Context, node, path string) (fsm.FolderListing, error) {
 		if node != "n1" || path == "/nope" {
 			return fsm.FolderListing{Missing: true}, nil
 		}
@@ -37,7 +38,7 @@ func TestListFolder(t *testing.T) {
 	}
 
 	for _, path := range []string{"/v1/nodes/backup-1/files?path=/srv/", "/v1/clients/c1/folder?path=/srv"} {
-		rec := w.ask(t, "GET", path, "")
+		rec := w.Ask(t, "GET", path, "")
 		var got model.Folder
 		err := json.Unmarshal(rec.Body.Bytes(), &got)
 		if err != nil || rec.Code != 200 {
@@ -79,7 +80,7 @@ func TestListFolder(t *testing.T) {
 		"/v1/nodes/nobody/files":                                                 {404, "nobody"},
 		"/v1/clients/nobody/folder":                                              {404, "nobody"},
 	} {
-		got := problemIn(t, w.ask(t, "GET", path, ""))
+		got := resttest.ProblemIn(t, w.Ask(t, "GET", path, ""))
 		if got.Status != want.status || !strings.Contains(got.Detail, want.says) {
 			t.Errorf("%.60s: %+v", path, got)
 		}
@@ -89,8 +90,8 @@ func TestListFolder(t *testing.T) {
 // A node that can't answer is reported within seconds, with the reason.
 func TestFolderOfSilentNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newPopulatedEnv(t)
-		w.folders = func(ctx context.Context, _, _ string) (fsm.FolderListing, error) {
+		w := resttest.Populated(t)
+		w.Folders = func(ctx context.Context, _, _ string) (fsm.FolderListing, error) {
 			<-ctx.Done()
 			return fsm.FolderListing{}, ctx.Err()
 		}
@@ -136,14 +137,14 @@ func TestFolderOfSilentNode(t *testing.T) {
 		} {
 			c.do()
 			began := time.Now()
-			got := problemIn(t, w.ask(t, "GET", "/v1/nodes/backup-1/files", ""))
+			got := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/nodes/backup-1/files", ""))
 			took := time.Since(began)
 			if got.Status != c.status || !strings.Contains(got.Detail, c.says) || took > taskapi.FolderTimeout {
 				t.Errorf("%s: %+v after %v", c.name, got, took)
 			}
 		}
 
-		got := problemIn(t, w.ask(t, "GET", "/v1/clients/c1/folder", ""))
+		got := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/clients/c1/folder", ""))
 		if got.Status != 409 || !strings.Contains(got.Detail, "no backup manager") {
 			t.Errorf("a client without a reader: %+v", got)
 		}

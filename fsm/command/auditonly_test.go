@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"fmt"
@@ -7,14 +7,13 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 )
-
-// newestEvent returns the newest audit row.
-func (l *testEnv) lastEvent() *fsm.Event { return l.view().Events.Last() }
 
 // Actions on the raft group change no row, but are recorded in the audit trail.
 func TestActionsWithoutRows(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	for _, c := range []struct {
 		by, object, detail string
 		cmd                fsm.Command
@@ -24,45 +23,45 @@ func TestActionsWithoutRows(t *testing.T) {
 		{"user:root", "nodes/gone/", "", &command.RemoveMember{ID: "gone"}},
 		{"system:restore", "cluster/cl/", "asked for by user root", &command.RestoreSnapshot{User: "root"}},
 	} {
-		before := rows(l.view())
-		l.mustApply(c.by, c.cmd)
-		e := l.lastEvent()
+		before := fsmtest.Rows(l.View())
+		l.MustApply(c.by, c.cmd)
+		e := l.LastEvent()
 		object := e.Object.Noun + "/" + e.Object.ID + "/" + e.Object.Name
 		if object != c.object || e.Detail != c.detail ||
-			e.By != c.by || e.Action != KindOf(c.cmd) {
-			t.Errorf("%s: %+v", KindOf(c.cmd), e)
+			e.By != c.by || e.Action != machine.KindOf(c.cmd) {
+			t.Errorf("%s: %+v", machine.KindOf(c.cmd), e)
 		}
-		if after := rows(l.view()); fmt.Sprint(before) != fmt.Sprint(after) {
-			t.Errorf("%s changes the state", KindOf(c.cmd))
+		if after := fsmtest.Rows(l.View()); fmt.Sprint(before) != fmt.Sprint(after) {
+			t.Errorf("%s changes the state", machine.KindOf(c.cmd))
 		}
 	}
 
-	_, err := l.try("user:adm", &command.RemoveMember{ID: "m1"})
-	if fsm.CodeOf(err) != fsm.Denied || l.lastEvent().Result != fsm.Denied {
+	_, err := l.Try("user:adm", &command.RemoveMember{ID: "m1"})
+	if fsm.CodeOf(err) != fsm.Denied || l.LastEvent().Result != fsm.Denied {
 		t.Errorf("an administrator removed a manager: %v", err)
 	}
-	if _, err := l.try("user:root", &command.RemoveMember{}); fsm.CodeOf(err) != fsm.Invalid {
+	if _, err := l.Try("user:root", &command.RemoveMember{}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("removed a manager without an id: %v", err)
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 func TestRefusedLogins(t *testing.T) {
-	l := populatedEnv(t)
-	l.mustApply("system:login", &command.RefuseLogins{Tries: []fsm.RefusedLogins{{
+	l := fsmtest.Populated(t)
+	l.MustApply("system:login", &command.RefuseLogins{Tries: []fsm.RefusedLogins{{
 		User:           "u-op",
 		From:           "10.0.0.9",
 		WrongPasswords: 5,
 		RateLimited:    2,
 	}}})
 
-	e := l.lastEvent()
+	e := l.LastEvent()
 	if e.Object.Name != "op" || e.Detail != "op from 10.0.0.9: 5 wrong, 2 put off" {
 		t.Errorf("%+v", e)
 	}
 
-	l.mustApply("system:login", &command.RefuseLogins{
+	l.MustApply("system:login", &command.RefuseLogins{
 		Tries: []fsm.RefusedLogins{
 			{User: "u-op", From: "10.0.0.9", WrongPasswords: 1},
 			{From: "10.0.0.8", WrongPasswords: 4},
@@ -70,70 +69,39 @@ func TestRefusedLogins(t *testing.T) {
 		Omitted: 7,
 	})
 
-	e = l.lastEvent()
+	e = l.LastEvent()
 	if e.Object.ID != "" ||
 		e.Detail != "op from 10.0.0.9: 1 wrong, 0 put off; unknown names from 10.0.0.8: 4 wrong, 0 put off; 7 others" {
 		t.Errorf("%+v", e)
 	}
 
 	for _, tries := range [][]fsm.RefusedLogins{nil, make([]fsm.RefusedLogins, command.MaxRefusedTries+1)} {
-		if _, err := l.try("system:login", &command.RefuseLogins{Tries: tries}); fsm.CodeOf(err) != fsm.Invalid {
+		if _, err := l.Try("system:login", &command.RefuseLogins{Tries: tries}); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%d rows: %v", len(tries), err)
 		}
 	}
 }
 
-// The use of a session is recorded every few minutes, but not in the audit trail.
-func TestSessionUseIsRecorded(t *testing.T) {
-	l := populatedEnv(t)
-	session := func() *fsm.Token {
-		s, _ := l.view().Tokens.Get("ses")
-		return s
-	}
-
-	events := l.view().Events.Len()
-	l.mustApply("system:session", &command.TouchSession{ID: "ses"})
-	s := session()
-	if s.SeenAt != 0 || s.LastUse() != s.CreatedAt {
-		t.Errorf("seen at once: %+v", s)
-	}
-
-	l.now = l.now.Add(fsm.SessionTouchInterval)
-	l.mustApply("system:session", &command.TouchSession{ID: "ses"})
-	seen := l.now
-	l.mustApply("system:session", &command.TouchSession{ID: "ses"})
-
-	s = session()
-	if s.SeenAt != seen || s.LastUse() != seen {
-		t.Errorf("the last use is %v, not %v", s.SeenAt, seen)
-	}
-	if n := l.view().Events.Len(); n != events {
-		t.Errorf("%d new rows in the audit trail", n-events)
-	}
-
-	checkInvariants(l)
-}
-
 // The first warnings of a run are kept, within limits, and are dropped with its row.
 func TestWarningsAreKept(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	long := make([]string, 80)
 	for i := range long {
 		long[i] = fmt.Sprintf("/f%d: %s", i, strings.Repeat("x", 90))
 	}
 
-	l.mustApply("node:b1", &command.FinishBackup{
+	l.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Warnings: long},
 	})
 
-	w, ok := l.view().Warnings.Get("live")
+	w, ok := l.View().Warnings.Get("live")
 	if !ok || len(w.Texts) != fsm.MaxWarningsPerRun || w.Texts[49] != long[49] {
 		t.Fatalf("kept: %+v", w)
 	}
 
-	l.mustApply("node:b2", &command.StartJob{ID: "restore", Attempt: 1},
+	l.MustApply("node:b2", &command.StartJob{ID: "restore", Attempt: 1},
 		&command.FinishJob{
 			ID:      "restore",
 			Attempt: 1,
@@ -143,7 +111,7 @@ func TestWarningsAreKept(t *testing.T) {
 			},
 		})
 
-	w, ok = l.view().Warnings.Get("restore")
+	w, ok = l.View().Warnings.Get("restore")
 	if !ok ||
 		len(w.Texts) != 2 ||
 		len(w.Texts[0]) != fsm.MaxWarningBytes ||
@@ -151,35 +119,35 @@ func TestWarningsAreKept(t *testing.T) {
 		t.Fatalf("kept: %+v", w)
 	}
 
-	if l.view().Warnings.Len() != 2 {
+	if l.View().Warnings.Len() != 2 {
 		t.Error("a run without warnings has some")
 	}
 
-	l.mustApply("user:adm", &command.DeleteBackup{ID: "live", Job: "forget"})
-	l.mustApply("plan:place", &command.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
-	l.mustApply(
+	l.MustApply("user:adm", &command.DeleteBackup{ID: "live", Job: "forget"})
+	l.MustApply("plan:place", &command.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
+	l.MustApply(
 		"node:b1",
 		&command.StartJob{ID: "forget", Attempt: 1},
 		&command.FinishJob{ID: "forget", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}},
 	)
 
-	l.now = l.now.Add(fsm.KeepDeleted)
-	l.mustApply("user:bu", &command.CreateBackup{ID: "later", Task: "t1"})
-	if n := l.view().Warnings.Len(); n != 0 {
+	l.Now = l.Now.Add(fsm.KeepDeleted)
+	l.MustApply("user:bu", &command.CreateBackup{ID: "later", Task: "t1"})
+	if n := l.View().Warnings.Len(); n != 0 {
 		t.Errorf("%d rows of warnings are left of deleted runs", n)
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 func TestOldWarningsAreDropped(t *testing.T) {
-	l := newTestEnv(t)
+	l := fsmtest.New(t)
 	for i := range fsm.MaxRunsWithWarnings + 2 {
-		tx := l.state.Begin(uint64(i+1), 0, l.now, "")
+		tx := l.State.Begin(uint64(i+1), 0, l.Now, "")
 		command.StoreWarnings(tx, fmt.Sprintf("run-%05d", i), []string{"x"})
 	}
 
-	table := l.state.Begin(0, 0, 0, "").Warnings
+	table := l.State.Begin(0, 0, 0, "").Warnings
 	_, ok := table.Get("run-00001")
 	if ok || table.Len() != fsm.MaxRunsWithWarnings {
 		t.Errorf("%d rows are kept", table.Len())
@@ -189,10 +157,10 @@ func TestOldWarningsAreDropped(t *testing.T) {
 // Requests to a server under the cluster's account are recorded in the audit trail, and
 // need the right to change users.
 func TestServerCallsAreRecorded(t *testing.T) {
-	l := serverEnv(t)
-	before := rows(l.view())
-	l.mustApply("user:adm", &command.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/users/create"})
-	e := l.lastEvent()
+	l := fsmtest.WithServer(t)
+	before := fsmtest.Rows(l.View())
+	l.MustApply("user:adm", &command.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/users/create"})
+	e := l.LastEvent()
 	if e.By != "user:adm" ||
 		e.Object.Name != "sesam-1" ||
 		e.Object.Noun != "nodes" ||
@@ -200,20 +168,20 @@ func TestServerCallsAreRecorded(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 
-	if after := rows(l.view()); fmt.Sprint(before) != fmt.Sprint(after) {
+	if after := fsmtest.Rows(l.View()); fmt.Sprint(before) != fmt.Sprint(after) {
 		t.Error("the command changes the state")
 	}
-	_, err := l.try("user:op", &command.CallServer{ID: "v1", Method: "POST", Path: "/"})
+	_, err := l.Try("user:op", &command.CallServer{ID: "v1", Method: "POST", Path: "/"})
 	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "users:write") {
 		t.Errorf("an operator used the cluster's account: %v", err)
 	}
 
 	for id, code := range map[string]fsm.Code{"nope": fsm.NotFound, "m1": fsm.Conflict} {
-		_, err := l.try("user:adm", &command.CallServer{ID: id, Method: "POST", Path: "/"})
+		_, err := l.Try("user:adm", &command.CallServer{ID: id, Method: "POST", Path: "/"})
 		if fsm.CodeOf(err) != code {
 			t.Errorf("%s: %v", id, err)
 		}
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }

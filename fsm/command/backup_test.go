@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"testing"
@@ -6,12 +6,13 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
 
 func TestBackupCommands(t *testing.T) {
 	src := &fsm.Source{Paths: []string{"/x"}}
-	slot := startTime.Add(10 * time.Minute)
-	runCases(t, []commandCase{
+	slot := fsmtest.StartTime.Add(10 * time.Minute)
+	runCases(t, []Case{
 		{
 			name: "of a task",
 			by:   "user:bu",
@@ -29,7 +30,7 @@ func TestBackupCommands(t *testing.T) {
 		{
 			name: "of a slot",
 			by:   "plan:schedule",
-			cmd:  &command.CreateBackup{ID: "b9", Task: "t3", Slot: startTime.Add(4 * time.Minute)},
+			cmd:  &command.CreateBackup{ID: "b9", Task: "t3", Slot: fsmtest.StartTime.Add(4 * time.Minute)},
 			code: "",
 			want: []string{"+ backups/b9", "~ tasks/t3 last_slot"},
 		},
@@ -43,7 +44,7 @@ func TestBackupCommands(t *testing.T) {
 		{
 			name: "of a slot that has passed",
 			by:   "plan:schedule",
-			cmd:  &command.CreateBackup{ID: "b9", Task: "t1", Slot: startTime},
+			cmd:  &command.CreateBackup{ID: "b9", Task: "t1", Slot: fsmtest.StartTime},
 			code: fsm.Conflict,
 			want: nil,
 		},

@@ -1,43 +1,16 @@
-package machine
+package command_test
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
-
-// runBackups runs backups of a task with those results, one after the other.
-func (l *testEnv) runBackups(name string, all ...fsm.Stats) {
-	l.t.Helper()
-	for i, stats := range all {
-		id := name + string(rune('a'+i))
-		l.run(id, name)
-		l.mustApply("node:b1", &command.FinishBackup{
-			ID:      id,
-			Attempt: 1,
-			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Stats: stats},
-		})
-	}
-}
-
-// acceptAnomaly makes a backup with a suspicious result, accepts it, and deletes the one
-// before.
-func (l *testEnv) acceptAnomaly() {
-	l.t.Helper()
-	l.mustApply("user:op", &command.CreateTask{
-		ID:     "odd",
-		Name:   "odd",
-		Client: "c1",
-		Source: fsm.Source{Paths: []string{"/odd"}, OneFileSystem: true},
-		Level:  fsm.Full,
-	})
-
-	l.runBackups("odd", fsm.Stats{Files: 500, Bytes: 5e6}, fsm.Stats{Files: 1, Bytes: 10})
-	l.mustApply("user:op", &command.AcceptBackup{ID: "oddb"})
-	l.mustApply("user:adm", &command.DeleteBackup{ID: "odda", Job: "forget-odda"})
-}
 
 func TestAnomalies(t *testing.T) {
 	files := fsm.Source{Paths: []string{"/srv"}}
@@ -93,17 +66,17 @@ func TestAnomalies(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := populatedEnv(t)
-			l.upgrade()
-			l.mustApply("user:op", &command.CreateTask{
+			l := fsmtest.Populated(t)
+			l.Upgrade()
+			l.MustApply("user:op", &command.CreateTask{
 				ID:     "x",
 				Name:   "x",
 				Client: "c1",
 				Source: c.source,
 			})
 
-			l.runBackups("x", append(slices.Clone(c.before), c.now)...)
-			b := l.backup("x" + string(rune('a'+len(c.before))))
+			l.RunBackups("x", append(slices.Clone(c.before), c.now)...)
+			b := l.Backup("x" + string(rune('a'+len(c.before))))
 			status := fsm.Succeeded
 			if c.want != "" {
 				status = fsm.Warning
@@ -117,59 +90,124 @@ func TestAnomalies(t *testing.T) {
 
 // Later results are compared with the one that was accepted.
 func TestAcceptBackup(t *testing.T) {
-	l := populatedEnv(t)
-	l.upgrade()
-	l.acceptAnomaly()
-	b := l.backup("oddb")
+	l := fsmtest.Populated(t)
+	l.Upgrade()
+	l.AcceptAnomaly()
+	b := l.Backup("oddb")
 	if b.Anomaly != "" || b.Status != fsm.Succeeded {
 		t.Errorf("%+v", b)
 	}
 
-	b = l.backup("odda")
+	b = l.Backup("odda")
 	if b.Status != fsm.Deleted || b.StatusBeforeDeletion != fsm.Succeeded {
 		t.Errorf("%+v", b)
 	}
-	if _, err := l.try("user:op", &command.AcceptBackup{ID: "oddb"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.Try("user:op", &command.AcceptBackup{ID: "oddb"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("accepted twice: %v", err)
 	}
 
-	l.run("again", "odd")
+	l.StartTask("again", "odd")
 	finish := &command.FinishBackup{
 		ID:      "again",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 1, Bytes: 10}},
 	}
 
-	l.mustApply("node:b1", finish)
-	if b := l.backup("again"); b.Anomaly != "" {
+	l.MustApply("node:b1", finish)
+	if b := l.Backup("again"); b.Anomaly != "" {
 		t.Errorf("compared with what was before: %+v", b)
 	}
 }
 
 // A repeated report of a suspicious result changes nothing.
 func TestRepeatedAnomalyReport(t *testing.T) {
-	l := populatedEnv(t)
-	l.upgrade()
-	l.mustApply("user:op", &command.CreateTask{
+	l := fsmtest.Populated(t)
+	l.Upgrade()
+	l.MustApply("user:op", &command.CreateTask{
 		ID:     "x",
 		Name:   "x",
 		Client: "c1",
 		Source: fsm.Source{Paths: []string{"/srv"}},
 	})
 
-	l.run("b", "x")
+	l.StartTask("b", "x")
 	finish := &command.FinishBackup{ID: "b", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}}
-	l.mustApply("node:b1", finish)
-	before := *l.backup("b")
+	l.MustApply("node:b1", finish)
+	before := *l.Backup("b")
 
-	l.mustApply("node:b1", &command.FinishBackup{
+	l.MustApply("node:b1", &command.FinishBackup{
 		ID:      "b",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
 	})
 
-	after := l.backup("b")
+	after := l.Backup("b")
 	if after.Status != before.Status || after.Anomaly != before.Anomaly || after.FinishedAt != before.FinishedAt {
 		t.Errorf("%+v, then %+v", before, after)
+	}
+}
+
+func TestEachPathIsCompared(t *testing.T) {
+	type sizes = fsm.Sizes
+	for name, c := range map[string]struct {
+		change func(*sizes)
+		want   string
+	}{
+		"a little less":      {func(s *sizes) { s.Paths[1].Files = 40 }, ""},
+		"shrunk":             {func(s *sizes) { s.Paths[1].Files = 20 }, "/b: only 20 files"},
+		"empty":              {func(s *sizes) { s.Paths[1].Files = 0 }, "/b: no file was there"},
+		"unmounted":          {func(s *sizes) { s.Paths[1].Mount = "/" }, "/b: it is no longer on the file system"},
+		"newly mounted":      {func(s *sizes) { s.Paths[0].Mount = "/a" }, ""},
+		"unmounted below":    {func(s *sizes) { s.Mounts = nil }, "/a/usb: no file system is mounted"},
+		"emptied below":      {func(s *sizes) { s.Mounts[0].Files = 0 }, "/a/usb: no file was there"},
+		"a path is removed":  {func(s *sizes) { s.Paths, s.Mounts = s.Paths[1:], nil }, ""},
+		"most is excluded":   {func(s *sizes) { s.Filter, s.Paths[0].Files = 2, 0 }, ""},
+		"excludes and loss":  {func(s *sizes) { s.Filter = 2; fsmtest.EmptyB(s) }, "/b: no"},
+		"removal and a loss": {func(s *sizes) { s.Paths = []fsm.PathSize{{Path: "/b", Files: 1}} }, "/b: only 1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := fsmtest.Populated(t)
+			l.Upgrade()
+			l.AddSizedTask()
+			l.FinishSized("whole", fsmtest.TwoShares())
+
+			for _, id := range []string{"first", "second"} {
+				got := l.FinishSized(id, fsmtest.TwoShares(c.change)).Anomaly
+				if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
+					t.Fatalf("the %s backup: got the anomaly %q, want %q", id, got, c.want)
+				}
+			}
+
+			if c.want == "" {
+				return
+			}
+
+			good, later := l.View().GoodBackups("sized"), l.Now.Add(1000*time.Hour)
+			for _, d := range fsm.ApplyRetention(fsm.Retention{Last: 1}, good, time.UTC, later) {
+				if !d.Keep {
+					t.Errorf("the retention deletes backup %s", d.Backup.ID)
+				}
+			}
+
+			l.MustApply("user:root", &command.AcceptBackup{ID: "second"})
+			if got := l.FinishSized("third", fsmtest.TwoShares(c.change)).Anomaly; got != "" {
+				t.Errorf("got the anomaly %q after it was accepted", got)
+			}
+		})
+	}
+}
+
+func TestSizesDoNotGrowWithTheHistory(t *testing.T) {
+	l := fsmtest.Populated(t)
+	l.Upgrade()
+	l.AddSizedTask()
+	for i := range 5 {
+		l.FinishSized(fmt.Sprint("sized-", i), fsmtest.TwoShares())
+	}
+
+	for b := range l.View().Backups.By("task", "sized") {
+		if (b.Sizes != nil) != (b.ID == "sized-4") {
+			t.Errorf("backup %s has the sizes %+v", b.ID, b.Sizes)
+		}
 	}
 }

@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"fmt"
@@ -8,6 +8,8 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
@@ -136,16 +138,16 @@ func TestRetentionReasons(t *testing.T) {
 }
 
 func TestProtection(t *testing.T) {
-	until := startTime.Add(time.Hour)
+	until := fsmtest.StartTime.Add(time.Hour)
 	hold := func(until table.Time, reason string) *fsm.Hold {
 		return &fsm.Hold{Until: until, Reason: reason, By: "user:forged"}
 	}
 
-	runCases(t, []commandCase{
+	runCases(t, []Case{
 		{
 			name: "pin",
 			by:   "user:op",
-			cmd:  &command.ProtectBackup{ID: "done", Pinned: ptr(true)},
+			cmd:  &command.ProtectBackup{ID: "done", Pinned: new(true)},
 			code: "",
 			want: []string{"~ backups/done pinned: <nil> → true"},
 		},
@@ -159,7 +161,7 @@ func TestProtection(t *testing.T) {
 		{
 			name: "a hold that has run out",
 			by:   "user:op",
-			cmd:  &command.ProtectBackup{ID: "done", Hold: hold(startTime, "audit")},
+			cmd:  &command.ProtectBackup{ID: "done", Hold: hold(fsmtest.StartTime, "audit")},
 			code: fsm.Invalid,
 			want: nil,
 		},
@@ -170,104 +172,58 @@ func TestProtection(t *testing.T) {
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"nothing stored", "user:op", &command.ProtectBackup{ID: "live", Pinned: ptr(true)}, fsm.Conflict, nil},
-		{"without the right", "user:bu", &command.ProtectBackup{ID: "done", Pinned: ptr(true)}, fsm.Denied, nil},
+		{"nothing stored", "user:op", &command.ProtectBackup{ID: "live", Pinned: new(true)}, fsm.Conflict, nil},
+		{"without the right", "user:bu", &command.ProtectBackup{ID: "done", Pinned: new(true)}, fsm.Denied, nil},
 		{
 			name: "stale",
 			by:   "user:op",
-			cmd:  &command.ProtectBackup{ID: "done", IfIndex: 1, Pinned: ptr(true)},
+			cmd:  &command.ProtectBackup{ID: "done", IfIndex: 1, Pinned: new(true)},
 			code: fsm.Precondition,
 			want: nil,
 		},
-		{"unknown", "user:op", &command.ProtectBackup{ID: "x", Pinned: ptr(true)}, fsm.NotFound, nil},
+		{"unknown", "user:op", &command.ProtectBackup{ID: "x", Pinned: new(true)}, fsm.NotFound, nil},
 	})
 }
 
 // A protected backup can't be deleted, and operators can't remove the protection.
 func TestProtectedBackupStays(t *testing.T) {
-	l := populatedEnv(t)
-	l.mustApply("user:ru", &command.CancelJob{ID: "restore"})
-	l.mustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	l.mustApply("user:bu", &command.CancelJob{ID: "verify"})
+	l := fsmtest.Populated(t)
+	l.MustApply("user:ru", &command.CancelJob{ID: "restore"})
+	l.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.MustApply("user:bu", &command.CancelJob{ID: "verify"})
 
 	refused := func(by, says string, code fsm.Code, cmd fsm.Command) {
 		t.Helper()
-		_, err := l.try(by, cmd)
+		_, err := l.Try(by, cmd)
 		if fsm.CodeOf(err) != code || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s by %s: %v", KindOf(cmd), by, err)
+			t.Errorf("%s by %s: %v", machine.KindOf(cmd), by, err)
 		}
 	}
 
-	l.mustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: ptr(true)})
+	l.MustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: new(true)})
 	refused("user:adm", "pinned", fsm.Conflict, &command.DeleteBackup{ID: "done", Job: "f"})
 	refused("plan:retain", "pinned", fsm.Conflict, &command.DeleteBackup{ID: "done", Job: "f"})
-	refused("user:op", "backups:delete", fsm.Denied, &command.ProtectBackup{ID: "done", Pinned: ptr(false)})
+	refused("user:op", "backups:delete", fsm.Denied, &command.ProtectBackup{ID: "done", Pinned: new(false)})
 
-	l.mustApply("user:op", &command.ProtectBackup{
+	l.MustApply("user:op", &command.ProtectBackup{
 		ID:   "done",
-		Hold: &fsm.Hold{Until: l.now.Add(time.Hour), Reason: "audit"},
+		Hold: &fsm.Hold{Until: l.Now.Add(time.Hour), Reason: "audit"},
 	})
 
-	l.mustApply("user:adm", &command.ProtectBackup{ID: "done", Pinned: ptr(false)})
+	l.MustApply("user:adm", &command.ProtectBackup{ID: "done", Pinned: new(false)})
 	refused("user:adm", "audit", fsm.Conflict, &command.DeleteBackup{ID: "done", Job: "f"})
 	refused("user:op", "backups:delete", fsm.Denied, &command.ProtectBackup{ID: "done", Hold: &fsm.Hold{}})
 	refused("user:op", "backups:delete", fsm.Denied, &command.ProtectBackup{
 		ID:   "done",
-		Hold: &fsm.Hold{Until: l.now.Add(time.Minute), Reason: "shorter"},
+		Hold: &fsm.Hold{Until: l.Now.Add(time.Minute), Reason: "shorter"},
 	})
 
-	l.mustApply("user:op", &command.ProtectBackup{
+	l.MustApply("user:op", &command.ProtectBackup{
 		ID:   "done",
-		Hold: &fsm.Hold{Until: l.now.Add(2 * time.Hour), Reason: "longer"},
+		Hold: &fsm.Hold{Until: l.Now.Add(2 * time.Hour), Reason: "longer"},
 	})
 
-	l.now = l.now.Add(2 * time.Hour)
-	l.mustApply("plan:retain", &command.DeleteBackup{ID: "done", Job: "f"})
-	checkInvariants(l)
-}
-
-func TestSettings(t *testing.T) {
-	change := func(c fsm.MaintenanceChange) *command.ChangeSettings {
-		return &command.ChangeSettings{Maintenance: c}
-	}
-	runCases(t, []commandCase{
-		{
-			name: "upkeep",
-			by:   "user:root",
-			cmd:  change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}),
-			code: "",
-			want: []string{"+ settings/maintenance"},
-		},
-		{"approval", "user:root", &command.ChangeSettings{Approval: ptr(true)}, "", []string{"+ settings/approval"}},
-		{"nothing", "user:root", &command.ChangeSettings{}, fsm.Invalid, nil},
-		{"too often", "user:root", change(fsm.MaintenanceChange{VerifyEvery: ptr(time.Second)}), fsm.Invalid, nil},
-		{"percent", "user:root", change(fsm.MaintenanceChange{VerifyPercent: ptr(101)}), fsm.Invalid, nil},
-		{"no files", "user:root", change(fsm.MaintenanceChange{DrillFiles: ptr(0)}), fsm.Invalid, nil},
-		{"without the right", "user:adm", change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}), fsm.Denied, nil},
-		{
-			name: "as a whole",
-			by:   "user:root",
-			cmd:  &command.PutSetting{Name: fsm.ApprovalSetting, Value: []byte{0xa0}},
-			code: fsm.Denied,
-			want: nil,
-		},
-	})
-
-	l := populatedEnv(t)
-	l.mustApply(
-		"user:root",
-		change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}),
-		change(fsm.MaintenanceChange{DrillEvery: ptr(time.Duration(0))}),
-	)
-
-	want := fsm.DefaultMaintenance()
-	want.PruneEvery, want.DrillEvery = time.Hour, 0
-	if got := l.view().Maintenance(); got != want {
-		t.Errorf("%+v, not %+v", got, want)
-	}
-
-	l.mustApply("user:root", &command.UpdateUser{ID: "u-root2", Enabled: ptr(false)})
-	if _, err := l.try("user:root", &command.ChangeSettings{Approval: ptr(true)}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("approvals were required with only one user who could grant them: %v", err)
-	}
+	l.Now = l.Now.Add(2 * time.Hour)
+	l.MustApply("plan:retain", &command.DeleteBackup{ID: "done", Job: "f"})
+	fsmtest.CheckInvariants(l)
 }

@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"fmt"
@@ -8,51 +8,64 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 )
 
-// listWarnings ends a backup with a list of all its warnings.
-func (l *testEnv) listWarnings() {
-	l.t.Helper()
-	l.mustApply("user:op", &command.CreateTask{
-		ID:     "listed",
-		Name:   "listed",
-		Client: "c1",
-		Source: fsm.Source{Paths: []string{"/listed"}},
+func TestCleanupFailureOutlastsItsAttempt(t *testing.T) {
+	l := fsmtest.Populated(t)
+	l.Upgrade()
+	check := func(when string, want bool) {
+		t.Helper()
+		if task, _ := l.View().Tasks.Get("t3"); (task.CleanupFailure != nil) != want {
+			t.Errorf("%s: got the failure %+v, want one: %t", when, task.CleanupFailure, want)
+		}
+	}
+
+	for node, attempt := range fsmtest.SortedByKey(map[string]int32{"b1": 2, "b2": 1}) {
+		_, err := l.Try("node:"+node, &command.ReportCleanup{ID: "live", Attempt: attempt, Error: "x"})
+		if fsm.CodeOf(err) != fsm.Conflict {
+			t.Errorf("attempt %d by %s: got %v, want a conflict", attempt, node, err)
+		}
+	}
+
+	l.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1})
+	l.MustApply("plan:place", &command.AssignBackup{
+		ID:       "live",
+		From:     fsm.Interrupted,
+		Attempt:  1,
+		Node:     "b2",
+		Storages: []string{"s1"},
 	})
 
-	l.run("listed", "listed")
-	l.mustApply("node:b1", &command.FinishBackup{
-		ID:      "listed",
-		Attempt: 1,
-		Outcome: fsm.Outcome{
-			Status:   fsm.Warning,
-			Snapshot: "snap-listed",
-			Stats:    fsm.Stats{Files: 9, Warnings: 3},
-			Warnings: []string{"a: permission denied"},
-			AllWarnings: &fsm.PackedWarnings{
-				Count:   2,
-				Omitted: 1,
-				Packed:  []byte("packed"),
-				Missing: 3,
-				Paths:   []string{"a"},
-			},
-		},
+	l.MustApply("node:b2", &command.FinishBackup{
+		ID:      "live",
+		Attempt: 2,
+		Outcome: fsm.Outcome{Status: fsm.Cancelled},
 	})
 
-	l.mustApply("user:op", &command.CreateJob{
-		ID:      "by-name",
-		Kind:    fsm.RestoreJob,
-		Backup:  "listed",
-		Node:    "b1",
-		Restore: fsm.Restore{Target: "/to", Owners: fsm.OwnersByName},
-	})
+	l.MustApply("node:b1", &command.ReportCleanup{ID: "live", Attempt: 1, Error: "exit status 1"})
+	check("after the end of the backup", true)
+
+	l.MustApply("node:b2", &command.ReportCleanup{ID: "live", Attempt: 2})
+	check("after a success on another node", true)
+
+	l.StartTask("next", "t3")
+	success := &command.ReportCleanup{ID: "next", Attempt: 1}
+	if machine.IsReported(l.View(), "b1", success) {
+		t.Error("the first success after a failure would not get into the log")
+	}
+
+	l.MustApply("node:b1", success)
+	check("after the next backup", false)
+	fsmtest.CheckInvariants(l)
 }
 
 func TestWarningLists(t *testing.T) {
-	l := populatedEnv(t)
-	l.upgrade()
+	l := fsmtest.Populated(t)
+	l.Upgrade()
 	end := func(id string, attempt int32, all *fsm.PackedWarnings) {
-		l.mustApply("node:b1", &command.FinishBackup{
+		l.MustApply("node:b1", &command.FinishBackup{
 			ID:      id,
 			Attempt: attempt,
 			Outcome: fsm.Outcome{
@@ -64,7 +77,7 @@ func TestWarningLists(t *testing.T) {
 		})
 	}
 
-	l.mustApply("user:op", &command.CreateTask{
+	l.MustApply("user:op", &command.CreateTask{
 		ID:     "x",
 		Name:   "x",
 		Client: "c1",
@@ -81,11 +94,11 @@ func TestWarningLists(t *testing.T) {
 	runs := fsm.MaxTotalListBytes/fsm.MaxPackedWarnings + 3
 	for i := range runs {
 		id := fmt.Sprintf("x%04d", i)
-		l.run(id, "x")
+		l.StartTask(id, "x")
 		end(id, 1, full)
 	}
 
-	lists := l.view().WarningLists
+	lists := l.View().WarningLists
 	if lists.Len() != fsm.MaxTotalListBytes/fsm.MaxPackedWarnings {
 		t.Errorf("%d lists are kept", lists.Len())
 	}
@@ -102,33 +115,33 @@ func TestWarningLists(t *testing.T) {
 		t.Errorf("%v %+v", ok, last)
 	}
 
-	l.run("large", "x")
+	l.StartTask("large", "x")
 	end("large", 1, &fsm.PackedWarnings{Count: 7, Omitted: 2, Packed: make([]byte, fsm.MaxPackedWarnings+1)})
-	w, ok := l.view().WarningLists.Get("large")
+	w, ok := l.View().WarningLists.Get("large")
 	if !ok || w.Count != 0 || w.Omitted != 9 || len(w.Packed) != 0 {
 		t.Errorf("%v %+v", ok, w)
 	}
 
-	l.run("whole", "x")
+	l.StartTask("whole", "x")
 	end("whole", 1, nil)
-	if _, ok := l.view().WarningLists.Get("whole"); ok {
+	if _, ok := l.View().WarningLists.Get("whole"); ok {
 		t.Error("a run without warnings has a list")
 	}
 
-	l.mustApply("user:adm", &command.DeleteBackup{ID: "large", Job: "forget-large"})
-	l.mustApply("plan:place", &command.AssignJob{ID: "forget-large", From: fsm.Queued, Node: "b1"})
-	l.mustApply("node:b1", &command.FinishJob{
+	l.MustApply("user:adm", &command.DeleteBackup{ID: "large", Job: "forget-large"})
+	l.MustApply("plan:place", &command.AssignJob{ID: "forget-large", From: fsm.Queued, Node: "b1"})
+	l.MustApply("node:b1", &command.FinishJob{
 		ID:      "forget-large",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded},
 	})
 
-	l.now = l.now.Add(fsm.KeepDeleted)
-	l.mustApply("user:bu", &command.CreateBackup{ID: "later", Task: "t1"})
+	l.Now = l.Now.Add(fsm.KeepDeleted)
+	l.MustApply("user:bu", &command.CreateBackup{ID: "later", Task: "t1"})
 
-	if _, ok := l.view().WarningLists.Get("large"); ok {
+	if _, ok := l.View().WarningLists.Get("large"); ok {
 		t.Error("the list of a deleted backup is kept")
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }

@@ -1,65 +1,18 @@
-package machine
+package command_test
 
 import (
-	"bytes"
-	"errors"
+	"slices"
 	"strings"
 	"testing"
 
 	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 )
 
-// checkCoherent checks what must hold for every state: its indexes, sums and search texts
-// match its rows, its audit chain is intact, and another replica with the same log is
-// equal.
-func checkCoherent(l *testEnv) {
-	l.t.Helper()
-	v, was := l.view(), l.begun.List()
-	for i, t := range v.List() {
-		if t.Same(was[i]) {
-			continue
-		}
-		if err := t.Verify(); err != nil {
-			l.t.Error(err)
-		}
-	}
-
-	n, broken := v.VerifyChain()
-	if broken != "" || n != v.Events.Len() {
-		l.t.Errorf("audit chain: %d of %d rows, broken at %q", n, v.Events.Len(), broken)
-	}
-	if a, b := v.Digest(), l.replay().Now().Digest(); a != b {
-		l.t.Errorf("two replicas with the same log: %s and %s", a, b)
-	}
-}
-
-// checkInvariants checks that a state is coherent, and that a snapshot contains all of it.
-func checkInvariants(l *testEnv) {
-	l.t.Helper()
-	checkCoherent(l)
-	v := l.view()
-	var first, second bytes.Buffer
-	if err := v.WriteSnapshot(&first); err != nil {
-		l.t.Fatal(err)
-	}
-
-	again, err := fsm.ReadSnapshot(bytes.NewReader(first.Bytes()))
-	if err != nil {
-		l.t.Fatal(err)
-	}
-	if err := again.WriteSnapshot(&second); err != nil {
-		l.t.Fatal(err)
-	}
-	if !bytes.Equal(first.Bytes(), second.Bytes()) || again.Digest() != v.Digest() {
-		l.t.Error("a snapshot of a restored snapshot differs")
-	}
-	if err := errors.Join(again.Backups.Verify(), again.Nodes.Verify()); err != nil {
-		l.t.Error(err)
-	}
-}
-
-// commandCase is a command for a populated state, with the expected result.
-type commandCase struct {
+// Case is a command for a populated state, with the expected result.
+type Case struct {
 	name string
 	by   string
 	cmd  fsm.Command
@@ -67,42 +20,30 @@ type commandCase struct {
 	want []string // beginnings of the expected lines of the difference
 }
 
-func runCases(t *testing.T, cases []commandCase) {
+func runCases(t *testing.T, cases []Case) {
 	t.Helper()
-	before := rows(populatedEnv(t).view())
+	before := fsmtest.Rows(fsmtest.Populated(t).View())
 	for _, c := range cases {
-		t.Run(KindOf(c.cmd)+"/"+c.name, func(t *testing.T) {
-			l := populatedEnv(t)
-			result, err := l.try(c.by, c.cmd)
+		t.Run(machine.KindOf(c.cmd)+"/"+c.name, func(t *testing.T) {
+			l := fsmtest.Populated(t)
+			result, err := l.Try(c.by, c.cmd)
 			if fsm.CodeOf(err) != c.code {
-				t.Fatalf("refused with %q (%v), not %q", fsm.CodeOf(err), err, c.code)
+				t.Fatalf("refused with %q (%v), want %q", fsm.CodeOf(err), err, c.code)
 			}
 
-			checkDifference(t, difference(before, rows(l.view())), c.want)
-			if err == nil && (result.Index != uint64(len(l.log)) || result.ID == "") {
-				t.Errorf("result %+v", result)
+			fsmtest.CheckDifference(t, fsmtest.Difference(before, fsmtest.Rows(l.View())), c.want)
+			if err == nil && (result.Index != uint64(len(l.Log)) || result.ID == "") {
+				t.Errorf("got the result %+v, want an id and the index %d", result, len(l.Log))
 			}
 
 			checkEvent(t, l, c)
 			if err != nil {
-				checkCoherent(l) // nothing has changed, so a snapshot need not be checked
+				fsmtest.CheckCoherent(l) // nothing has changed, so a snapshot need not be checked
 				return
 			}
 
-			checkInvariants(l)
+			fsmtest.CheckInvariants(l)
 		})
-	}
-}
-
-func checkDifference(t *testing.T, got, want []string) {
-	t.Helper()
-	same := len(got) == len(want)
-	for i := 0; same && i < len(want); i++ {
-		same = strings.HasPrefix(got[i], want[i])
-	}
-
-	if !same {
-		t.Errorf("changed\n\t%s\nnot\n\t%s", strings.Join(got, "\n\t"), strings.Join(want, "\n\t"))
 	}
 }
 
@@ -112,22 +53,36 @@ var nameless = map[string]bool{"setting.change": true, "gossip.rotate": true, "c
 
 // checkEvent checks the audit row. There is one for each command that succeeded, and for
 // each that was refused to a user.
-func checkEvent(t *testing.T, l *testEnv, c commandCase) {
+func checkEvent(t *testing.T, l *fsmtest.Env, c Case) {
 	t.Helper()
-	row := l.view().Events.Last()
-	about := row != nil && row.Index == uint64(len(l.log))
-	quiet := c.code == "" && kindsByName[KindOf(c.cmd)].Unaudited || c.code != "" && !strings.HasPrefix(c.by, "user:")
-	switch {
-	case about == quiet:
-		t.Errorf("an audit row was written: %v", about)
-	case about && (row.Action != KindOf(c.cmd) || row.By != c.by || row.Result != c.code):
-		t.Errorf("audit row %+v", row)
-	case about && c.code == "" && row.Object.ID == "",
-		about &&
-			c.code == fsm.Denied &&
-			row.Object == fsm.ObjectRef{} &&
-			kindsByName[row.Action].Right != "" &&
-			!nameless[row.Action]:
-		t.Error("the audit row names no object")
+	name := machine.KindOf(c.cmd)
+	kind := command.Kinds[slices.IndexFunc(command.Kinds, func(k fsm.CommandKind) bool { return k.Name == name })]
+	wantRow := !kind.Unaudited
+	if c.code != "" {
+		wantRow = strings.HasPrefix(c.by, "user:")
+	}
+
+	row := l.View().Events.Last()
+	hasRow := row != nil && row.Index == uint64(len(l.Log))
+	if hasRow != wantRow {
+		t.Fatalf("an audit row was written: %v, want %v", hasRow, wantRow)
+	}
+	if !hasRow {
+		return
+	}
+
+	if row.Action != name || row.By != c.by {
+		t.Errorf("the audit row is about %s by %s, want %s by %s", row.Action, row.By, name, c.by)
+	}
+	if row.Result != c.code {
+		t.Errorf("the audit row has the result %q, want %q", row.Result, c.code)
+	}
+	if c.code == "" && row.Object.ID == "" {
+		t.Error("the audit row of a change names no object")
+	}
+
+	namesObject := kind.Right != "" && !nameless[name]
+	if c.code == fsm.Denied && namesObject && row.Object == (fsm.ObjectRef{}) {
+		t.Error("the audit row of a denial names no object")
 	}
 }

@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"slices"
@@ -6,11 +6,12 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
 
 func TestClientCommands(t *testing.T) {
 	repo := fsm.NewRepository{ID: "r9", Password: []byte("sealed")}
-	runCases(t, []commandCase{
+	runCases(t, []Case{
 		{
 			name: "",
 			by:   "user:op",
@@ -73,7 +74,7 @@ func TestClientCommands(t *testing.T) {
 		{
 			name: "",
 			by:   "user:op",
-			cmd:  &command.UpdateClient{ID: "c1", Name: ptr("www"), Address: ptr("")},
+			cmd:  &command.UpdateClient{ID: "c1", Name: new("www"), Address: new("")},
 			code: "",
 			want: []string{"~ clients/c1 name: web → www, address: 10.1.1.1 → <nil>"},
 		},
@@ -105,15 +106,15 @@ func TestClientCommands(t *testing.T) {
 		{
 			name: "copies",
 			by:   "user:op",
-			cmd:  &command.UpdateClient{ID: "c1", Copies: ptr(3)},
+			cmd:  &command.UpdateClient{ID: "c1", Copies: new(3)},
 			code: "",
 			want: []string{"~ clients/c1 copies: <nil> → 3"},
 		},
-		{"fewer than none", "user:op", &command.UpdateClient{ID: "c1", Copies: ptr(-1)}, fsm.Invalid, nil},
+		{"fewer than none", "user:op", &command.UpdateClient{ID: "c1", Copies: new(-1)}, fsm.Invalid, nil},
 		{
 			name: "spread",
 			by:   "user:op",
-			cmd:  &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: ptr("site")}},
+			cmd:  &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: new("site")}},
 			code: "",
 			want: []string{"~ clients/c1 placement: <nil> → map[spread:site]"},
 		},
@@ -122,7 +123,7 @@ func TestClientCommands(t *testing.T) {
 			by:   "user:op",
 			cmd: &command.UpdateClient{
 				ID:        "c1",
-				Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: ptr([]string{"fra"})}},
+				Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: new([]string{"fra"})}},
 			},
 			code: "",
 			want: []string{"~ clients/c1 placement: <nil> → map[managers:map[sites:[fra]]]"},
@@ -130,14 +131,14 @@ func TestClientCommands(t *testing.T) {
 		{
 			name: "spread over what",
 			by:   "user:op",
-			cmd:  &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: ptr("rack")}},
+			cmd:  &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: new("rack")}},
 			code: fsm.Invalid,
 			want: nil,
 		},
 		{
 			name: "spread over a label without a key",
 			by:   "user:op",
-			cmd:  &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: ptr("label:")}},
+			cmd:  &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: new("label:")}},
 			code: fsm.Invalid,
 			want: nil,
 		},
@@ -146,7 +147,7 @@ func TestClientCommands(t *testing.T) {
 			by:   "user:op",
 			cmd: &command.UpdateClient{
 				ID:        "c1",
-				Placement: fsm.PlacementChange{Storages: fsm.ConstraintChange{Sites: ptr([]string{""})}},
+				Placement: fsm.PlacementChange{Storages: fsm.ConstraintChange{Sites: new([]string{""})}},
 			},
 			code: fsm.Invalid,
 			want: nil,
@@ -156,12 +157,12 @@ func TestClientCommands(t *testing.T) {
 			by:   "user:op",
 			cmd: &command.UpdateClient{
 				ID:        "c1",
-				Placement: fsm.PlacementChange{Storages: fsm.ConstraintChange{Labels: ptr(map[string]string{"": "x"})}},
+				Placement: fsm.PlacementChange{Storages: fsm.ConstraintChange{Labels: new(map[string]string{"": "x"})}},
 			},
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"name taken", "user:op", &command.UpdateClient{ID: "c1", Name: ptr("db")}, fsm.Conflict, nil},
+		{"name taken", "user:op", &command.UpdateClient{ID: "c1", Name: new("db")}, fsm.Conflict, nil},
 		{"stale", "user:op", &command.UpdateClient{ID: "c1", IfIndex: 1}, fsm.Precondition, nil},
 		{"unknown", "user:op", &command.UpdateClient{ID: "x"}, fsm.NotFound, nil},
 
@@ -172,12 +173,12 @@ func TestClientCommands(t *testing.T) {
 		{
 			name: "",
 			by:   "user:op",
-			cmd:  &command.UpdateRepository{ID: "r1", Quota: ptr(int64(7)), Name: ptr("pool")},
+			cmd:  &command.UpdateRepository{ID: "r1", Quota: new(int64(7)), Name: new("pool")},
 			code: "",
 			want: []string{"~ repositories/r1 name: web → pool, quota: <nil> → 7"},
 		},
-		{"name taken", "user:op", &command.UpdateRepository{ID: "r1", Name: ptr("db")}, fsm.Conflict, nil},
-		{"negative", "user:op", &command.UpdateRepository{ID: "r1", Quota: ptr(int64(-1))}, fsm.Invalid, nil},
+		{"name taken", "user:op", &command.UpdateRepository{ID: "r1", Name: new("db")}, fsm.Conflict, nil},
+		{"negative", "user:op", &command.UpdateRepository{ID: "r1", Quota: new(int64(-1))}, fsm.Invalid, nil},
 		{"stale", "user:op", &command.UpdateRepository{ID: "r1", IfIndex: 1}, fsm.Precondition, nil},
 		{"unknown", "user:op", &command.UpdateRepository{ID: "x"}, fsm.NotFound, nil},
 
@@ -244,30 +245,30 @@ func TestClientCommands(t *testing.T) {
 
 // A repository with data moves only when all of its storages are gone for good.
 func TestDataDoesNotMove(t *testing.T) {
-	l := populatedEnv(t)
-	a, _ := l.view().Assignments.Get("c1")
+	l := fsmtest.Populated(t)
+	a, _ := l.View().Assignments.Get("c1")
 	move := &command.PutAssignment{
 		Client:   "c1",
 		From:     a.Index,
 		Managers: []string{"b1"},
 		Storages: []string{"s2"},
 	}
-	if _, err := l.try("plan:assign", move); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.Try("plan:assign", move); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("data was moved: %v", err)
 	}
 
-	l.mustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
-	l.mustApply("plan:assign", move)
+	l.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
+	l.MustApply("plan:assign", move)
 }
 
 // Copies can be added and removed. When the primary storage is lost, a remaining one
 // replaces it.
 func TestChangingCopies(t *testing.T) {
-	l := populatedEnv(t)
-	l.join("s3", fsm.RoleStorage)
+	l := fsmtest.Populated(t)
+	l.Join("s3", fsm.RoleStorage)
 	put := func(storages ...string) error {
-		a, _ := l.view().Assignments.Get("c1")
-		_, err := l.try("plan:assign", &command.PutAssignment{
+		a, _ := l.View().Assignments.Get("c1")
+		_, err := l.Try("plan:assign", &command.PutAssignment{
 			Client:   "c1",
 			From:     a.Index,
 			Managers: []string{"b1"},
@@ -281,7 +282,7 @@ func TestChangingCopies(t *testing.T) {
 		if err := put(storages...); err != nil {
 			t.Fatalf("to %v: %v", storages, err)
 		}
-		if r, _ := l.view().Repositories.Get("r1"); !slices.Equal(r.Storages, storages) {
+		if r, _ := l.View().Repositories.Get("r1"); !slices.Equal(r.Storages, storages) {
 			t.Errorf("the repository is on %v", r.Storages)
 		}
 	}
@@ -292,61 +293,61 @@ func TestChangingCopies(t *testing.T) {
 		}
 	}
 
-	l.mustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
+	l.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
 	if err := put("s3"); err != nil {
 		t.Error(err)
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 // A client can be removed once its backups are deleted. It can be created again under the
 // same name, although its old repository still exists.
 func TestClientCreatedAgain(t *testing.T) {
-	l := populatedEnv(t)
-	l.mustApply("user:bu", &command.CancelBackup{ID: "live"}, &command.CancelBackup{ID: "wait"})
-	l.mustApply("node:b1", &command.FinishBackup{
+	l := fsmtest.Populated(t)
+	l.MustApply("user:bu", &command.CancelBackup{ID: "live"}, &command.CancelBackup{ID: "wait"})
+	l.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Cancelled},
 	})
 
-	l.mustApply(
+	l.MustApply(
 		"user:op",
 		&command.RemoveTask{ID: "t1"},
 		&command.RemoveTask{ID: "t2"},
 		&command.RemoveTask{ID: "t3"},
 	)
 
-	l.mustApply("user:ru", &command.CancelJob{ID: "restore"})
-	l.mustApply("user:bu", &command.CancelJob{ID: "verify"})
-	l.mustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.MustApply("user:ru", &command.CancelJob{ID: "restore"})
+	l.MustApply("user:bu", &command.CancelJob{ID: "verify"})
+	l.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 
-	if _, err := l.try("user:op", &command.RemoveClient{ID: "c1"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.Try("user:op", &command.RemoveClient{ID: "c1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a client with backups was removed: %v", err)
 	}
 
-	l.mustApply(
+	l.MustApply(
 		"user:adm",
 		&command.DeleteBackup{ID: "done", Job: "f1"},
 		&command.DeleteBackup{ID: "live", Job: "f2"},
 		&command.DeleteBackup{ID: "wait", Job: "f3"},
 	)
 
-	l.mustApply("user:op", &command.RemoveClient{ID: "c1"}, &command.RemoveClient{ID: "c2"},
+	l.MustApply("user:op", &command.RemoveClient{ID: "c1"}, &command.RemoveClient{ID: "c2"},
 		&command.CreateClient{
 			ID:         "c1again",
 			Name:       "web",
 			Repository: fsm.NewRepository{ID: "r1again", Password: []byte("x")},
 		})
 
-	if _, ok := l.view().Repositories.Get("r2"); ok {
+	if _, ok := l.View().Repositories.Get("r2"); ok {
 		t.Error("an empty repository was not removed")
 	}
-	r, ok := l.view().Repositories.Get("r1again")
+	r, ok := l.View().Repositories.Get("r1again")
 	if !ok || r.Name != "web-r1again" {
 		t.Errorf("repository %+v", r)
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }

@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"slices"
@@ -7,11 +7,12 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/sesamsync"
 )
 
 func TestBadCredentials(t *testing.T) {
-	l := serverEnv(t)
+	l := fsmtest.WithServer(t)
 	good := command.CreateCredential{
 		ID:        "cr1",
 		Name:      "ldap",
@@ -36,26 +37,26 @@ func TestBadCredentials(t *testing.T) {
 	} {
 		c := good
 		bad(&c)
-		if _, err := l.try("user:adm", &c); fsm.CodeOf(err) != fsm.Invalid {
+		if _, err := l.Try("user:adm", &c); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 
-	if _, err := l.try("user:op", &good); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := l.Try("user:op", &good); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by an operator: %v", err)
 	}
 
-	l.mustApply("user:adm", &good)
-	_, err := l.try("user:adm", &command.CreateCredential{ID: "cr2", Name: "ldap", Directory: good.Directory})
+	l.MustApply("user:adm", &good)
+	_, err := l.Try("user:adm", &command.CreateCredential{ID: "cr2", Name: "ldap", Directory: good.Directory})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the name is taken: %v", err)
 	}
 
-	_, err = l.try("user:adm", &command.UpdateCredential{ID: "cr1", IfIndex: 1, Rank: ptr(1)})
+	_, err = l.Try("user:adm", &command.UpdateCredential{ID: "cr1", IfIndex: 1, Rank: new(1)})
 	if fsm.CodeOf(err) != fsm.Precondition {
 		t.Errorf("changed since it was read: %v", err)
 	}
-	if _, err := l.try("user:adm", &command.UpdateCredential{ID: "none"}); fsm.CodeOf(err) != fsm.NotFound {
+	if _, err := l.Try("user:adm", &command.UpdateCredential{ID: "none"}); fsm.CodeOf(err) != fsm.NotFound {
 		t.Errorf("none: %v", err)
 	}
 }
@@ -63,20 +64,20 @@ func TestBadCredentials(t *testing.T) {
 // A user who chooses a directory also chooses the members of its groups, and therefore needs
 // the rights of those groups.
 func TestDirectoriesNeedTheRightsOfTheirGroups(t *testing.T) {
-	l := serverEnv(t)
-	l.mustApply("user:adm", &command.CreateCredential{
+	l := fsmtest.WithServer(t)
+	l.MustApply("user:adm", &command.CreateCredential{
 		ID:        "cr1",
 		Name:      "ldap",
 		Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"},
 	})
 
-	l.mustApply("user:root", &command.UpdateGroup{ID: fsm.SuperusersID, External: &[]string{"domain admins"}})
+	l.MustApply("user:root", &command.UpdateGroup{ID: fsm.SuperusersID, External: &[]string{"domain admins"}})
 	for name, cmd := range map[string]fsm.Command{
 		"give superusers to a group of one's own": &command.UpdateGroup{
 			ID:       fsm.SuperusersID,
 			External: &[]string{"mine"},
 		},
-		"another directory": &command.UpdateCredential{ID: "cr1", URL: ptr("ldaps://mine")},
+		"another directory": &command.UpdateCredential{ID: "cr1", URL: new("ldaps://mine")},
 		"one more": &command.CreateCredential{
 			ID:        "cr2",
 			Name:      "mine",
@@ -84,14 +85,14 @@ func TestDirectoriesNeedTheRightsOfTheirGroups(t *testing.T) {
 		},
 		"remove it": &command.RemoveCredential{ID: "cr1"},
 	} {
-		if _, err := l.try("user:adm", cmd); fsm.CodeOf(err) != fsm.Denied {
+		if _, err := l.Try("user:adm", cmd); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
 func TestBadExternalGroups(t *testing.T) {
-	l := serverEnv(t)
+	l := fsmtest.WithServer(t)
 	many := make([]string, fsm.MaxExternalGroups+1)
 	for i := range many {
 		many[i] = strings.Repeat("x", i+1)
@@ -111,13 +112,13 @@ func TestBadExternalGroups(t *testing.T) {
 		"too many":       {&command.UpdateGroup{ID: "operators", External: &many}, fsm.Invalid},
 		"no counterpart": {&command.UpdateGroup{ID: "auditors", External: &[]string{"x"}}, fsm.Invalid},
 		"rank of predefined": {
-			cmd:  &command.UpdateGroup{ID: "operators", Rank: ptr(1), External: &[]string{"x"}},
+			cmd:  &command.UpdateGroup{ID: "operators", Rank: new(1), External: &[]string{"x"}},
 			want: fsm.Conflict,
 		},
 		"nothing at all":      {&command.UpdateGroup{ID: "operators"}, fsm.Conflict},
 		"remove a predefined": {&command.RemoveGroup{ID: "operators"}, fsm.Conflict},
 	} {
-		if _, err := l.try("user:root", c.cmd); fsm.CodeOf(err) != c.want {
+		if _, err := l.Try("user:root", c.cmd); fsm.CodeOf(err) != c.want {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -126,22 +127,22 @@ func TestBadExternalGroups(t *testing.T) {
 // The secret of a credential cannot be read back from a server, so each server gets each
 // version of it once.
 func TestSecretsAreSentOnce(t *testing.T) {
-	l := serverEnv(t)
-	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)})
-	l.sync("s1")
-	l.mustApply("user:adm", &command.CreateCredential{
+	l := fsmtest.WithServer(t)
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
+	l.Sync("s1")
+	l.MustApply("user:adm", &command.CreateCredential{
 		ID:        "cr1",
 		Name:      "ldap",
 		Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"},
 		Sealed:    []byte("one"),
 	})
 
-	if got := l.steps(); len(got) > 0 {
+	if got := l.Steps(); len(got) > 0 {
 		t.Fatalf("steps for a credential without servers: %v", got)
 	}
 
-	l.mustApply("user:adm", &command.UpdateCredential{ID: "cr1", Servers: &[]string{"v1"}})
-	steps := sesamsync.Differences(l.view(), l.server())
+	l.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Servers: &[]string{"v1"}})
+	steps := sesamsync.Differences(l.View(), l.Server())
 	if len(steps) != 1 ||
 		steps[0].Place() != "credential/cr1" ||
 		string(steps[0].Sealed) != "one" ||
@@ -149,46 +150,46 @@ func TestSecretsAreSentOnce(t *testing.T) {
 		t.Fatalf("%+v", steps)
 	}
 
-	l.sync("s2")
-	row, _ := l.view().Credentials.Get("cr1")
-	got := l.steps()
-	if len(got) > 0 || row.SecretPending(l.server()) {
+	l.Sync("s2")
+	row, _ := l.View().Credentials.Get("cr1")
+	got := l.Steps()
+	if len(got) > 0 || row.SecretPending(l.Server()) {
 		t.Fatalf("steps after the credential was sent: %v", got)
 	}
-	if j, _ := l.view().Jobs.Get("s2"); len(j.Steps[0].Sealed) > 0 {
+	if j, _ := l.View().Jobs.Get("s2"); len(j.Steps[0].Sealed) > 0 {
 		t.Error("the secret stays in the order that has ended")
 	}
 
-	l.mustApply("user:adm", &command.UpdateCredential{ID: "cr1", Sealed: []byte("two")})
-	if got := l.steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
+	l.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Sealed: []byte("two")})
+	if got := l.Steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
 		t.Fatalf("steps for a new secret: %v", got)
 	}
 
-	l.mustApply("plan:sync", &command.CreateSync{
+	l.MustApply("plan:sync", &command.CreateSync{
 		ID:       "s3",
 		Server:   "v1",
-		Revision: sesamsync.Revision(l.view().Tables),
-		Steps:    sesamsync.Differences(l.view(), l.server()),
+		Revision: sesamsync.Revision(l.View().Tables),
+		Steps:    sesamsync.Differences(l.View(), l.Server()),
 	})
 
-	l.mustApply("plan:sync", &command.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
-	l.mustApply("user:adm", &command.UpdateCredential{ID: "cr1", Sealed: []byte("three")}) // while it is on its way
-	l.mustApply("node:m1", &command.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.MustApply("plan:sync", &command.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
+	l.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Sealed: []byte("three")}) // while it is on its way
+	l.MustApply("node:m1", &command.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 
-	if got := l.steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
+	if got := l.Steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
 		t.Fatalf("steps for a newer secret: %v", got)
 	}
 
-	l.sync("s4")
-	l.mustApply("node:m1", &command.ObserveObjects{Server: "v1", Kind: fsm.ServerCredential, Gone: []string{"ldap"}})
-	steps = sesamsync.Differences(l.view(), l.server())
+	l.Sync("s4")
+	l.MustApply("node:m1", &command.ObserveObjects{Server: "v1", Kind: fsm.ServerCredential, Gone: []string{"ldap"}})
+	steps = sesamsync.Differences(l.View(), l.Server())
 	if len(steps) != 1 || steps[0].Do != fsm.CreateStep || string(steps[0].Sealed) != "three" {
 		t.Fatalf("made anew there, it needs the secret again: %+v", steps)
 	}
 
-	l.sync("s5")
-	l.mustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	l.mustApply("node:m1", &command.ObserveObjects{
+	l.Sync("s5")
+	l.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
+	l.MustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerCredential,
 		Objects: []fsm.Observed{
@@ -196,22 +197,22 @@ func TestSecretsAreSentOnce(t *testing.T) {
 		},
 	})
 
-	l.mustApply("user:adm", &command.UpdateCredential{ID: "cr1", Servers: &[]string{}})
-	if got := l.steps(); !slices.Equal(got, []string{"remove credential ldap"}) {
+	l.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Servers: &[]string{}})
+	if got := l.Steps(); !slices.Equal(got, []string{"remove credential ldap"}) {
 		t.Errorf("steps for an unwanted credential beside one of the server's own: %v", got)
 	}
 
-	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Standalone)})
-	if len(l.server().SecretVersions) > 0 {
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Standalone)})
+	if len(l.Server().SecretVersions) > 0 {
 		t.Error("the secrets of a standalone server are still recorded")
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 func TestExternalGroupsAreTakenOver(t *testing.T) {
-	l := serverEnv(t)
-	l.mustApply("node:m1", &command.ObserveObjects{
+	l := fsmtest.WithServer(t)
+	l.MustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerExternal,
 		Objects: []fsm.Observed{
@@ -219,21 +220,21 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 			{Name: "off", Remote: "2", Facts: fsm.Facts{Groups: []string{"OPERATOR"}}}},
 	})
 
-	l.mustApply("user:adm", &command.UpdateServer{
+	l.MustApply("user:adm", &command.UpdateServer{
 		ID:       "v1",
-		Mode:     ptr(fsm.Managed),
-		Policy:   ptr(fsm.AdoptDrift),
+		Mode:     new(fsm.Managed),
+		Policy:   new(fsm.AdoptDrift),
 		TakeOver: true,
 	})
 
-	external := sesamsync.ExternalGroups(l.view().Tables)
+	external := sesamsync.ExternalGroups(l.View().Tables)
 	if !slices.Equal(external["ops"], []string{"OPERATOR", "Tape"}) || external["off"] != nil {
 		t.Fatalf("taken over: %v", external)
 	}
 
-	l.sync("s1")
-	l.mustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	l.mustApply("node:m1", &command.ObserveObjects{
+	l.Sync("s1")
+	l.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
+	l.MustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerExternal,
 		Objects: []fsm.Observed{
@@ -241,20 +242,20 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 			{Name: "new", Remote: "3", Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}}}},
 	})
 
-	l.mustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	external = sesamsync.ExternalGroups(l.view().Tables)
+	l.MustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
+	external = sesamsync.ExternalGroups(l.View().Tables)
 	if !slices.Equal(external["ops"], []string{"BACKUP"}) || !slices.Equal(external["new"], []string{"RESTORE"}) {
 		t.Errorf("adopted: %v", external)
 	}
 
-	other := serverEnv(t)
-	other.mustApply("node:m1", &command.ObserveObjects{
+	other := fsmtest.WithServer(t)
+	other.MustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerExternal,
 		Objects: []fsm.Observed{{Name: "root", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}}},
 	})
 
-	_, err := other.try("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed), TakeOver: true})
+	_, err := other.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an administrator made the members of an external group superusers: %v", err)
 	}

@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"strings"
@@ -7,51 +7,52 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
 
 const acmeDirectory = "https://ca.example/dir"
 
 // recordACME records a result of requesting a certificate for two domains.
-func (l *testEnv) recordACME(cmd command.RecordACME) fsm.ACME {
-	l.t.Helper()
+func recordACME(l *fsmtest.Env, cmd command.RecordACME) fsm.ACME {
+	l.T.Helper()
 	cmd.Directory = acmeDirectory
 	cmd.Domains = []string{"a.example.org", "b.example.org"}
-	l.mustApply("system:acme", &cmd)
-	return l.view().ACME()
+	l.MustApply("system:acme", &cmd)
+	return l.View().ACME()
 }
 
 func TestExternalAuthority(t *testing.T) {
-	l := populatedEnv(t)
-	is := l.view().ACME()
+	l := fsmtest.Populated(t)
+	is := l.View().ACME()
 	if is.Directory != "" || is.DueAt() != 0 {
 		t.Fatalf("before all: %+v", is)
 	}
 
-	is = l.recordACME(command.RecordACME{RequestStarted: true})
-	if is.DueAt() != l.now.Add(command.ACMEMinDelay) || is.Failures != 0 {
+	is = recordACME(l, command.RecordACME{RequestStarted: true})
+	if is.DueAt() != l.Now.Add(command.ACMEMinDelay) || is.Failures != 0 {
 		t.Errorf("a try that is broken off is not made again at once: %+v", is)
 	}
-	is = l.recordACME(command.RecordACME{Account: []byte("sealed"), Tokens: map[string]string{"a.example.org": "t"}})
+	is = recordACME(l, command.RecordACME{Account: []byte("sealed"), Tokens: map[string]string{"a.example.org": "t"}})
 	if string(is.Account) != "sealed" || is.Tokens["a.example.org"] != "t" || is.RetryAt == 0 {
 		t.Errorf("the account: %+v", is)
 	}
 
-	is = l.recordACME(command.RecordACME{Error: strings.Repeat("x", 2*fsm.MaxMessage)})
+	is = recordACME(l, command.RecordACME{Error: strings.Repeat("x", 2*fsm.MaxMessage)})
 	if is.Failures != 1 ||
 		len(is.Error) > fsm.MaxMessage ||
 		len(is.Tokens) > 0 ||
-		is.DueAt() != l.now.Add(command.ACMEMinDelay) {
+		is.DueAt() != l.Now.Add(command.ACMEMinDelay) {
 		t.Errorf("after a failure: %+v", is)
 	}
 
-	until := l.now.Add(48 * time.Hour)
-	is = l.recordACME(command.RecordACME{Error: "x", NotBefore: until})
+	until := l.Now.Add(48 * time.Hour)
+	is = recordACME(l, command.RecordACME{Error: "x", NotBefore: until})
 	if is.Failures != 2 || is.DueAt() != until {
 		t.Errorf("an authority that says when: %+v", is)
 	}
 
-	cert := l.pairFor("p1").Certificate
-	is = l.recordACME(command.RecordACME{Certificate: &cert})
+	cert := l.PairFor("p1").Certificate
+	is = recordACME(l, command.RecordACME{Certificate: &cert})
 	if is.Failures != 0 ||
 		is.Error != "" ||
 		is.Certificate.Directory != acmeDirectory ||
@@ -59,23 +60,23 @@ func TestExternalAuthority(t *testing.T) {
 		t.Errorf("signed: %+v", is)
 	}
 
-	is = l.recordACME(command.RecordACME{Error: "x"})
+	is = recordACME(l, command.RecordACME{Error: "x"})
 	if is.Certificate == nil || is.Failures != 1 {
 		t.Errorf("a failure takes the certificate: %+v", is)
 	}
 
-	l.mustApply("system:acme", &command.RecordACME{Directory: acmeDirectory, Domains: []string{"c.example.org"}})
-	is = l.view().ACME()
+	l.MustApply("system:acme", &command.RecordACME{Directory: acmeDirectory, Domains: []string{"c.example.org"}})
+	is = l.View().ACME()
 	if is.Certificate != nil || is.Failures != 0 || string(is.Account) != "sealed" {
 		t.Errorf("other domains: %+v", is)
 	}
 
-	l.mustApply("system:acme", &command.RecordACME{
+	l.MustApply("system:acme", &command.RecordACME{
 		Directory: "https://other.example/dir",
 		Domains:   []string{"c.example.org"},
 	})
 
-	if is = l.view().ACME(); is.Account != nil {
+	if is = l.View().ACME(); is.Account != nil {
 		t.Errorf("another authority: %+v", is)
 	}
 
@@ -88,16 +89,16 @@ func TestExternalAuthority(t *testing.T) {
 			Certificate: &fsm.Certificate{PEM: []byte("x")},
 		},
 	} {
-		if _, err := l.try("system:acme", bad); fsm.CodeOf(err) != fsm.Invalid {
+		if _, err := l.Try("system:acme", bad); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
 
-	_, err := l.try("user:root", &command.RecordACME{Directory: acmeDirectory, Domains: []string{"x"}})
+	_, err := l.Try("user:root", &command.RecordACME{Directory: acmeDirectory, Domains: []string{"x"}})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by a user: %v", err)
 	}
-	if _, err := l.try("user:root", &command.PutSetting{Name: fsm.ACMESetting}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := l.Try("user:root", &command.PutSetting{Name: fsm.ACMESetting}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("as a whole: %v", err)
 	}
 

@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"strings"
@@ -7,6 +7,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
 
 func TestJobCommands(t *testing.T) {
@@ -20,7 +21,7 @@ func TestJobCommands(t *testing.T) {
 		}
 	}
 
-	runCases(t, []commandCase{
+	runCases(t, []Case{
 		{
 			name: "restore",
 			by:   "user:ru",
@@ -162,7 +163,7 @@ func TestJobCommands(t *testing.T) {
 				Kind:       fsm.RestoreJob,
 				Repository: "web",
 				Snapshot:   "s",
-				AsOf:       startTime,
+				AsOf:       fsmtest.StartTime,
 				Node:       "b1",
 				Restore:    fsm.Restore{Target: "/r"},
 			},
@@ -191,7 +192,7 @@ func TestJobCommands(t *testing.T) {
 				Kind:       fsm.RestoreJob,
 				Repository: "web",
 				Snapshot:   "s",
-				AsOf:       startTime.Add(time.Hour),
+				AsOf:       fsmtest.StartTime.Add(time.Hour),
 				Node:       "b1",
 				Restore:    fsm.Restore{Target: "/r"},
 			},
@@ -390,7 +391,7 @@ func TestJobCommands(t *testing.T) {
 
 // When somebody asks for a job that only the cluster creates, the error says so.
 func TestInternalJobKinds(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	for kind, want := range map[fsm.JobKind]string{
 		fsm.SyncJob:    "only the cluster itself creates",
 		fsm.ForgetJob:  "only the cluster itself creates",
@@ -398,7 +399,7 @@ func TestInternalJobKinds(t *testing.T) {
 		fsm.CertifyJob: "only the cluster itself creates",
 		"odd":          `"odd" is not one of`,
 	} {
-		_, err := l.try("user:root", &command.CreateJob{ID: "j9", Kind: kind})
+		_, err := l.Try("user:root", &command.CreateJob{ID: "j9", Kind: kind})
 		if fsm.CodeOf(err) != fsm.Invalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", kind, err)
 		}

@@ -1,19 +1,19 @@
-package machine
+package command_test
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/table"
 )
 
 func TestNodeCommands(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	joining := func(change func(*command.JoinNode)) *command.JoinNode {
-		c := l.joining("n9", "jt", "jt-hash", fsm.RoleBackupManager)
+		c := l.Joining("n9", "jt", "jt-hash", fsm.RoleBackupManager)
 		if change != nil {
 			change(c)
 		}
@@ -22,11 +22,15 @@ func TestNodeCommands(t *testing.T) {
 
 	cert := func(id, node string) *command.IssueCertificate {
 		return &command.IssueCertificate{
-			Certificate: fsm.Certificate{Meta: table.Meta{ID: id}, Node: node, NotAfter: startTime.Add(48 * time.Hour)},
+			Certificate: fsm.Certificate{
+				Meta:     table.Meta{ID: id},
+				Node:     node,
+				NotAfter: fsmtest.StartTime.Add(48 * time.Hour),
+			},
 		}
 	}
 
-	runCases(t, []commandCase{
+	runCases(t, []Case{
 		{
 			name: "",
 			by:   "system:join",
@@ -90,7 +94,7 @@ func TestNodeCommands(t *testing.T) {
 				ID:       "b1",
 				From:     fsm.Online,
 				To:       fsm.Offline,
-				LastSeen: startTime.Add(time.Minute),
+				LastSeen: fsmtest.StartTime.Add(time.Minute),
 			},
 			code: "",
 			want: []string{"~ nodes/b1 last_seen: 12:00:"},
@@ -137,18 +141,18 @@ func TestNodeCommands(t *testing.T) {
 		{
 			name: "mode",
 			by:   "user:op",
-			cmd:  &command.UpdateNode{ID: "b1", Mode: ptr(fsm.Draining)},
+			cmd:  &command.UpdateNode{ID: "b1", Mode: new(fsm.Draining)},
 			code: "",
 			want: []string{"~ nodes/b1 mode: active → draining"},
 		},
 		{
 			name: "labels and site",
 			by:   "user:op",
-			cmd:  &command.UpdateNode{ID: "b1", Site: ptr("fra"), Labels: ptr(map[string]string{"rack": "1"})},
+			cmd:  &command.UpdateNode{ID: "b1", Site: new("fra"), Labels: new(map[string]string{"rack": "1"})},
 			code: "",
 			want: []string{"~ nodes/b1 labels: <nil> → map[rack:1], site: <nil> → fra"},
 		},
-		{"no such mode", "user:op", &command.UpdateNode{ID: "b1", Mode: ptr(fsm.NodeMode("lazy"))}, fsm.Invalid, nil},
+		{"no such mode", "user:op", &command.UpdateNode{ID: "b1", Mode: new(fsm.NodeMode("lazy"))}, fsm.Invalid, nil},
 		{
 			name: "a role fewer",
 			by:   "user:op",
@@ -167,11 +171,11 @@ func TestNodeCommands(t *testing.T) {
 		{
 			name: "a bad label",
 			by:   "user:op",
-			cmd:  &command.UpdateNode{ID: "b1", Labels: ptr(map[string]string{"": "1"})},
+			cmd:  &command.UpdateNode{ID: "b1", Labels: new(map[string]string{"": "1"})},
 			code: fsm.Invalid,
 			want: nil,
 		},
-		{"without the right", "user:aud", &command.UpdateNode{ID: "b1", Mode: ptr(fsm.Draining)}, fsm.Denied, nil},
+		{"without the right", "user:aud", &command.UpdateNode{ID: "b1", Mode: new(fsm.Draining)}, fsm.Denied, nil},
 		{"stale", "user:op", &command.UpdateNode{ID: "b1", IfIndex: 1}, fsm.Precondition, nil},
 		{"unknown", "user:op", &command.UpdateNode{ID: "x"}, fsm.NotFound, nil},
 
@@ -198,122 +202,4 @@ func TestNodeCommands(t *testing.T) {
 		{"unknown", "user:adm", &command.RevokeCertificate{ID: "x"}, fsm.NotFound, nil},
 		{"without the right", "user:op", &command.RevokeCertificate{ID: "cert-b1"}, fsm.Denied, nil},
 	})
-}
-
-// A storage with data can only be removed by force, and keeps its role.
-func TestStorageWithData(t *testing.T) {
-	l := populatedEnv(t)
-	l.mustApply("node:s1", &command.LeaveNode{ID: "s1"})
-
-	for _, cmd := range []fsm.Command{&command.RemoveNode{ID: "s1"}} {
-		if _, err := l.try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
-			t.Errorf("%s: %v", KindOf(cmd), err)
-		}
-	}
-
-	l.mustApply("plan:assign", &command.PutAssignment{
-		Client:   "c2",
-		Managers: []string{"b1"},
-		Storages: []string{"s2"},
-	})
-
-	_, err := l.try("user:root", &command.UpdateNode{ID: "s2", Roles: &fsm.RoleNames{fsm.RoleBackupManager}})
-	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a storage with data lost its role: %v", err)
-	}
-
-	l.mustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
-	checkInvariants(l)
-}
-
-// All certificates of a removed node are revoked and no longer accepted.
-func TestRemovedNodeIsNotAdmitted(t *testing.T) {
-	l := populatedEnv(t)
-	for i := range 40 { // enough to change the index while it is being walked
-		id := fmt.Sprint("c", i)
-		l.mustApply("node:b1", &command.IssueCertificate{
-			Certificate: fsm.Certificate{Meta: table.Meta{ID: id}, Node: "b1", NotAfter: startTime.Add(time.Hour)},
-		})
-	}
-
-	if err := l.view().CheckNodeCertificate("b1", "c0"); err != nil {
-		t.Error(err)
-	}
-
-	l.mustApply("user:root", &command.RemoveNode{ID: "b1", Force: true})
-	n := 0
-	for c := range l.view().Certificates.By("node", "b1") {
-		n++
-		if c.RevokedAt == 0 {
-			t.Errorf("certificate %s is not revoked", c.ID)
-		}
-	}
-
-	if n != 41 {
-		t.Errorf("%d certificates", n)
-	}
-	if err := l.view().CheckNodeCertificate("b1", "c0"); fsm.CodeOf(err) != fsm.Denied {
-		t.Error(err)
-	}
-
-	checkInvariants(l)
-}
-
-// A token admits as many keys as it allows. A repeated request with the same key does not
-// count.
-func TestJoinTwice(t *testing.T) {
-	l := populatedEnv(t)
-	first, err := l.try("system:join", l.joining("n8", "jt", "jt-hash", fsm.RoleBackupManager))
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	again := l.joining("n8", "jt", "jt-hash", fsm.RoleBackupManager)
-	again.Certificate.ID = "another"
-	second, err := l.try("system:join", again)
-	if err != nil || first.ID != second.ID || first.ID != "cert-n8" {
-		t.Errorf("%v then %v, %v", first, second, err)
-	}
-
-	_, err = l.try("system:join", l.joining("n9", "jt", "jt-hash", fsm.RoleBackupManager))
-	if fsm.CodeOf(err) != fsm.Unauthorized {
-		t.Errorf("a token used up: %v", err)
-	}
-
-	checkInvariants(l)
-}
-
-// Expired certificates are dropped. Revoked ones are kept until they can no longer be used
-// for a renewal, and the current certificate of a node is always kept.
-func TestOldCertificatesAreDropped(t *testing.T) {
-	l := populatedEnv(t)
-	l.mustApply("user:adm", &command.RevokeCertificate{ID: "cert-b2"})
-	issue := func(id string) {
-		l.mustApply("node:b1", &command.IssueCertificate{
-			Certificate: fsm.Certificate{Meta: table.Meta{ID: id}, Node: "b1", NotAfter: l.now.Add(time.Hour)},
-		})
-	}
-
-	has := func(id string) bool {
-		_, ok := l.view().Certificates.Get(id)
-		return ok
-	}
-
-	issue("c1")
-	l.now = l.now.Add(30 * time.Hour)
-	issue("c2")
-
-	if has("c1") || has("cert-b1") || !has("cert-b2") || !has("cert-s1") {
-		t.Error("wrong certificates are stored after a day")
-	}
-
-	l.mustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
-	l.now = l.now.Add(15 * 24 * time.Hour)
-	issue("c3")
-
-	if has("c2") || has("cert-s1") || !has("cert-b2") || !has("c3") {
-		t.Error("wrong certificates are stored after two weeks")
-	}
-
-	checkInvariants(l)
 }

@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"testing"
@@ -6,11 +6,12 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
 
 // claims simulates the processes of one node.
 type claims struct {
-	*testEnv
+	*fsmtest.Env
 	t *testing.T
 }
 
@@ -19,11 +20,11 @@ type claims struct {
 func (l claims) ask(c fsm.ClaimNode) fsm.Code {
 	l.t.Helper()
 	c.ID, c.Place = "b1", "host of "+c.Instance
-	l.now = l.now.Add(time.Second)
-	n, _ := l.view().Nodes.Get("b1")
-	if command.ClaimChangesState(n, &c, l.now) {
-		l.mustApply("node:b1", &c)
-		n, _ = l.view().Nodes.Get("b1")
+	l.Now = l.Now.Add(time.Second)
+	n, _ := l.View().Nodes.Get("b1")
+	if command.ClaimChangesState(n, &c, l.Now) {
+		l.MustApply("node:b1", &c)
+		n, _ = l.View().Nodes.Get("b1")
 	}
 
 	return fsm.CodeOf(n.CheckInstance(c.Instance))
@@ -32,7 +33,7 @@ func (l claims) ask(c fsm.ClaimNode) fsm.Code {
 // both makes two processes ask in turn for some time, and returns their last answers.
 func (l claims) both(a, b fsm.ClaimNode, d time.Duration) (first, second fsm.Code) {
 	l.t.Helper()
-	for end := l.now.Add(d); l.now < end; {
+	for end := l.Now.Add(d); l.Now < end; {
 		first, second = l.ask(a), l.ask(b)
 	}
 	return first, second
@@ -41,29 +42,29 @@ func (l claims) both(a, b fsm.ClaimNode, d time.Duration) (first, second fsm.Cod
 // alone makes one process ask for some time, and returns the last answer.
 func (l claims) alone(c fsm.ClaimNode, d time.Duration) (code fsm.Code) {
 	l.t.Helper()
-	for end := l.now.Add(d); l.now < end; l.now = l.now.Add(3 * time.Second) {
+	for end := l.Now.Add(d); l.Now < end; l.Now = l.Now.Add(3 * time.Second) {
 		code = l.ask(c)
 	}
 	return code
 }
 
 func (l claims) mark(from, to fsm.NodeStatus) {
-	l.mustApply("plan:members", &command.MarkNode{
+	l.MustApply("plan:members", &command.MarkNode{
 		ID:       "b1",
 		From:     from,
 		To:       to,
-		LastSeen: l.now,
+		LastSeen: l.Now,
 	})
 }
 
 func (l claims) beside() []fsm.InstanceCopy {
-	n, _ := l.view().Nodes.Get("b1")
-	return n.RefusedCopies(l.now)
+	n, _ := l.View().Nodes.Get("b1")
+	return n.RefusedCopies(l.Now)
 }
 
 func newClaims(t *testing.T) claims {
-	l := populatedEnv(t)
-	l.upgrade()
+	l := fsmtest.Populated(t)
+	l.Upgrade()
 	return claims{l, t}
 }
 
@@ -104,10 +105,10 @@ func TestCopiedDirectoryIsRefused(t *testing.T) {
 
 	next := fsm.ClaimNode{Instance: "i2", Before: "i1"}
 	l.ask(next)
-	index := l.view().Index
+	index := l.View().Index
 	l.both(next, again, 20*time.Second) // a node whose row changes is marked as online later
 
-	if n := l.view().Index - index; n > 2 {
+	if n := l.View().Index - index; n > 2 {
 		t.Errorf("%d entries while the node comes back", n)
 	}
 
@@ -117,13 +118,13 @@ func TestCopiedDirectoryIsRefused(t *testing.T) {
 		t.Errorf("after its start the first is answered %q, the copy %q", first, second)
 	}
 
-	index = l.view().Index
+	index = l.View().Index
 	l.both(next, again, time.Minute)
-	if n := l.view().Index - index; n > 2 {
+	if n := l.View().Index - index; n > 2 {
 		t.Errorf("%d entries a minute for a copy that keeps asking", n)
 	}
 
-	l.now = l.now.Add(time.Hour) // the copied directory was emptied
+	l.Now = l.Now.Add(time.Hour) // the copied directory was emptied
 	l.ask(next)
 	if all := l.beside(); len(all) > 0 {
 		t.Errorf("a copy that is gone is told of: %+v", all)
@@ -148,7 +149,7 @@ func TestNodeContinuesAfterRestart(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newClaims(t)
 			l.ask(original)
-			l.now = l.now.Add(time.Minute)
+			l.Now = l.Now.Add(time.Minute)
 			if c.status != fsm.Online {
 				l.mark(fsm.Online, c.status)
 			}
@@ -167,7 +168,7 @@ func TestNodeContinuesAfterRestart(t *testing.T) {
 func TestCopyThatStartsFirst(t *testing.T) {
 	l := newClaims(t)
 	l.ask(original)
-	l.now = l.now.Add(time.Minute)
+	l.Now = l.Now.Add(time.Minute)
 	l.mark(fsm.Online, fsm.Left)
 
 	if code := l.ask(clone); code != "" {
@@ -209,19 +210,4 @@ func TestClaimHeader(t *testing.T) {
 	if got := command.ReadClaim("b1", `{"id":"i1","newer":true}`); got.Instance != "i1" {
 		t.Errorf("a newer program is not understood: %+v", got)
 	}
-}
-
-// claimTwice lets two processes claim the node b1, the second one with a copied directory.
-func (l *testEnv) claimTwice() {
-	l.t.Helper()
-	l.mustApply("node:b1", &fsm.ClaimNode{ID: "b1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
-		&fsm.ClaimNode{
-			ID:       "b1",
-			Instance: "i2",
-			Before:   "i1",
-			Place:    "host-2 (10.0.0.2, /var/lib/bcm)",
-		})
-
-	l.now = l.now.Add(time.Second)
-	l.mustApply("node:b1", &fsm.ClaimNode{ID: "b1", Instance: "i1"})
 }

@@ -1,19 +1,87 @@
-package machine
+package command_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/table"
 )
 
+// A node whose certificate has expired can join again with a new token. It shows its old
+// key and keeps its settings. With another key, it would be another node.
+func TestNodeJoinsAgain(t *testing.T) {
+	l := fsmtest.New(t)
+	join := func(token, key, certificate string, roles ...string) error {
+		_, err := l.Try("system:join", &command.JoinNode{
+			Token:  token,
+			Secret: []byte(token),
+			Key:    []byte(key),
+			Node: fsm.NewNode{
+				ID:        "n1",
+				Name:      "backup-1",
+				Roles:     roles,
+				Slots:     7,
+				Addresses: fsm.Addresses{Storage: certificate},
+			},
+			Certificate: fsm.Certificate{Meta: table.Meta{ID: certificate}, Key: []byte(key), NotAfter: 5},
+		})
+
+		return err
+	}
+
+	for _, id := range []string{"t1", "t2"} {
+		l.MustApply("system:test", &command.CreateToken{
+			ID:    id,
+			Kind:  fsm.JoinToken,
+			Hash:  []byte(id),
+			Roles: []string{fsm.RoleBackupManager, fsm.RoleStorage},
+			Uses:  2,
+			TTL:   time.Hour,
+		})
+	}
+
+	if err := join("t1", "key", "c1", fsm.RoleBackupManager); err != nil {
+		t.Fatal(err)
+	}
+
+	for name, err := range map[string]error{
+		string(fsm.Conflict): join("t2", "other", "c2", fsm.RoleBackupManager),
+		string(fsm.Denied):   join("t2", "key", "c2", fsm.RoleStorage),
+	} {
+		if string(fsm.CodeOf(err)) != name {
+			t.Errorf("want %s, got %v", name, err)
+		}
+	}
+
+	if err := join("t2", "key", "c3", fsm.RoleBackupManager); err != nil {
+		t.Fatal(err)
+	}
+
+	v := l.View()
+	n, ok := v.Nodes.Get("n1")
+	if !ok || n.Certificate != "c3" || n.Slots != 7 || n.Addresses.Storage != "c3" || v.Nodes.Len() != 1 {
+		t.Errorf("%+v", n)
+	}
+
+	c, ok := v.Certificates.Get("c3")
+	if !ok || c.Node != "n1" {
+		t.Errorf("certificate %+v", c)
+	}
+	token, ok := v.Tokens.Get("t2")
+	if !ok || token.Used != 1 {
+		t.Errorf("token %+v", token)
+	}
+}
+
 // A new manager can take over the name of one that is offline, but not of any other node.
 func TestManagerNameIsTakenOver(t *testing.T) {
-	l := newTestEnv(t)
+	l := fsmtest.New(t)
 	join := func(id, name, role, replaces string) error {
-		_, err := l.try("system:join", &command.JoinNode{
+		_, err := l.Try("system:join", &command.JoinNode{
 			Token:    "t",
 			Secret:   []byte("t"),
 			Key:      []byte(id),
@@ -34,7 +102,7 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 		return err
 	}
 
-	l.mustApply("system:test", &command.CreateToken{
+	l.MustApply("system:test", &command.CreateToken{
 		ID:    "t",
 		Kind:  fsm.JoinToken,
 		Hash:  []byte("t"),
@@ -47,14 +115,14 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 		if err := join(id, "manager-"+id, fsm.RoleManager, ""); err != nil {
 			t.Fatal(err)
 		}
-		l.mustApply("plan:members", &command.MarkNode{ID: id, From: fsm.Joining, To: fsm.Online})
+		l.MustApply("plan:members", &command.MarkNode{ID: id, From: fsm.Joining, To: fsm.Online})
 	}
 
 	if err := join("m4", "manager-m3", fsm.RoleManager, "m3"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("one that is online was replaced: %v", err)
 	}
 
-	l.mustApply("plan:members", &command.MarkNode{ID: "m3", From: fsm.Online, To: fsm.Offline})
+	l.MustApply("plan:members", &command.MarkNode{ID: "m3", From: fsm.Online, To: fsm.Offline})
 	if err := join("s1", "manager-m3", fsm.RoleStorage, "m3"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a storage took the name of a manager: %v", err)
 	}
@@ -62,7 +130,7 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	v := l.view()
+	v := l.View()
 	n, ok := v.Nodes.Get("m4")
 	if !ok || n.Name != "manager-m3" || v.Nodes.Len() != 3 {
 		t.Errorf("%+v, %d nodes", n, v.Nodes.Len())
@@ -75,4 +143,65 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 	if !ok || c.RevokedAt == 0 {
 		t.Error("the certificate of the lost one is still good")
 	}
+}
+
+// All certificates of a removed node are revoked and no longer accepted.
+func TestRemovedNodeIsNotAdmitted(t *testing.T) {
+	l := fsmtest.Populated(t)
+	for i := range 40 { // enough to change the index while it is being walked
+		id := fmt.Sprint("c", i)
+		l.MustApply("node:b1", &command.IssueCertificate{
+			Certificate: fsm.Certificate{
+				Meta:     table.Meta{ID: id},
+				Node:     "b1",
+				NotAfter: fsmtest.StartTime.Add(time.Hour),
+			},
+		})
+	}
+
+	if err := l.View().CheckNodeCertificate("b1", "c0"); err != nil {
+		t.Error(err)
+	}
+
+	l.MustApply("user:root", &command.RemoveNode{ID: "b1", Force: true})
+	n := 0
+	for c := range l.View().Certificates.By("node", "b1") {
+		n++
+		if c.RevokedAt == 0 {
+			t.Errorf("certificate %s is not revoked", c.ID)
+		}
+	}
+
+	if n != 41 {
+		t.Errorf("%d certificates", n)
+	}
+	if err := l.View().CheckNodeCertificate("b1", "c0"); fsm.CodeOf(err) != fsm.Denied {
+		t.Error(err)
+	}
+
+	fsmtest.CheckInvariants(l)
+}
+
+// A token admits as many keys as it allows. A repeated request with the same key does not
+// count.
+func TestJoinTwice(t *testing.T) {
+	l := fsmtest.Populated(t)
+	first, err := l.Try("system:join", l.Joining("n8", "jt", "jt-hash", fsm.RoleBackupManager))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	again := l.Joining("n8", "jt", "jt-hash", fsm.RoleBackupManager)
+	again.Certificate.ID = "another"
+	second, err := l.Try("system:join", again)
+	if err != nil || first.ID != second.ID || first.ID != "cert-n8" {
+		t.Errorf("%v then %v, %v", first, second, err)
+	}
+
+	_, err = l.Try("system:join", l.Joining("n9", "jt", "jt-hash", fsm.RoleBackupManager))
+	if fsm.CodeOf(err) != fsm.Unauthorized {
+		t.Errorf("a token used up: %v", err)
+	}
+
+	fsmtest.CheckInvariants(l)
 }

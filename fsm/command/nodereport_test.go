@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"testing"
@@ -7,6 +7,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/table"
 )
 
@@ -43,13 +44,13 @@ func TestRollbackIsDetected(t *testing.T) {
 		"started again, whole": {copied: true, whole: true, sameImage: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := copyEnv(t)
-			l.upgrade()
-			began, image := l.now, l.now.Add(time.Second)
-			l.mustApply("node:s1", storageReport("s1", 0, began, image)) // the first timestamp is not a rollback
+			l := fsmtest.WithCopy(t)
+			l.Upgrade()
+			began, image := l.Now, l.Now.Add(time.Second)
+			l.MustApply("node:s1", storageReport("s1", 0, began, image)) // the first timestamp is not a rollback
 
 			sync := func(id string) {
-				l.runJob(command.CreateJob{
+				runJob(l, command.CreateJob{
 					ID:      id,
 					Kind:    fsm.CopyJob,
 					Node:    "s2",
@@ -60,10 +61,10 @@ func TestRollbackIsDetected(t *testing.T) {
 				sync("copy1")
 			}
 
-			l.now = l.now.Add(time.Minute)
-			l.backupOf("second")
-			l.mustApply("node:s1", storageReport("s1", 0, began, l.now))
-			newest := l.now
+			l.Now = l.Now.Add(time.Minute)
+			l.BackupOf("second")
+			l.MustApply("node:s1", storageReport("s1", 0, began, l.Now))
+			newest := l.Now
 
 			if c.whole {
 				sync("copy2")
@@ -73,16 +74,16 @@ func TestRollbackIsDetected(t *testing.T) {
 				found = newest
 			}
 
-			next := l.now.Add(time.Minute)
+			next := l.Now.Add(time.Minute)
 			for range 2 { // the storage repeats its report
-				l.mustApply("node:s1", storageReport("s1", found, next, next))
+				l.MustApply("node:s1", storageReport("s1", found, next, next))
 			}
 
-			h := l.holding("s1")
+			h := holding(l, "s1")
 			if h.RefillFrom != c.heal {
 				t.Errorf("the missing data comes from %q, not %q", h.RefillFrom, c.heal)
 			}
-			lost := l.lostBackups()
+			lost := lostBackups(l)
 			if len(lost) != len(c.lost) || len(lost) > 0 && lost[0] != c.lost[0] {
 				t.Errorf("the lost backups are %q, not %q", lost, c.lost)
 			}
@@ -90,14 +91,14 @@ func TestRollbackIsDetected(t *testing.T) {
 				return
 			}
 
-			l.runJob(command.CreateJob{
+			runJob(l, command.CreateJob{
 				ID:      "heal",
 				Kind:    fsm.CopyJob,
 				Node:    "s1",
 				Storage: c.heal,
 			}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}})
 
-			if h := l.holding("s1"); h.RefillFrom != "" {
+			if h := holding(l, "s1"); h.RefillFrom != "" {
 				t.Errorf("after it was copied back: %+v", h)
 			}
 		})
@@ -107,43 +108,43 @@ func TestRollbackIsDetected(t *testing.T) {
 // A storage whose copies were rolled back gets them again, and must not become the primary
 // before.
 func TestRolledBackCopyIsRepeated(t *testing.T) {
-	l := copyEnv(t)
-	l.upgrade()
-	began := l.now
-	l.mustApply("node:s2", storageReport("s2", 0, began, began))
+	l := fsmtest.WithCopy(t)
+	l.Upgrade()
+	began := l.Now
+	l.MustApply("node:s2", storageReport("s2", 0, began, began))
 
-	l.runJob(command.CreateJob{
+	runJob(l, command.CreateJob{
 		ID:      "copy1",
 		Kind:    fsm.CopyJob,
 		Node:    "s2",
 		Storage: "s1",
 	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}})
 
-	l.mustApply("node:s2", storageReport("s2", 0, began, l.now))
-	r, _ := l.view().Repositories.Get("r4")
-	if !l.view().HasCompleteCopy(r, "s2") {
+	l.MustApply("node:s2", storageReport("s2", 0, began, l.Now))
+	r, _ := l.View().Repositories.Get("r4")
+	if !l.View().HasCompleteCopy(r, "s2") {
 		t.Fatal("the storage should have a complete copy")
 	}
 
-	l.mustApply("node:s2", storageReport("s2", 0, l.now.Add(time.Hour), l.now.Add(time.Hour))) // its disk was emptied
-	h := l.holding("s2")
-	if h.AsOf != 0 || h.RefillFrom != "" || l.view().HasCompleteCopy(r, "s2") {
+	l.MustApply("node:s2", storageReport("s2", 0, l.Now.Add(time.Hour), l.Now.Add(time.Hour))) // its disk was emptied
+	h := holding(l, "s2")
+	if h.AsOf != 0 || h.RefillFrom != "" || l.View().HasCompleteCopy(r, "s2") {
 		t.Errorf("it counts as whole: %+v", h)
 	}
-	if lost := l.lostBackups(); len(lost) > 0 {
+	if lost := lostBackups(l); len(lost) > 0 {
 		t.Errorf("lost: %v", lost)
 	}
 }
 
 func TestVerificationListsExpectedSnapshots(t *testing.T) {
-	l := copyEnv(t)
-	l.upgrade()
-	l.backupOf("second")
-	l.mustApply("user:bu", &command.CreateJob{ID: "look", Kind: fsm.VerifyJob, Repository: "r4"})
-	l.mustApply("plan:place", &command.AssignJob{ID: "look", From: fsm.Queued, Node: "b2"})
+	l := fsmtest.WithCopy(t)
+	l.Upgrade()
+	l.BackupOf("second")
+	l.MustApply("user:bu", &command.CreateJob{ID: "look", Kind: fsm.VerifyJob, Repository: "r4"})
+	l.MustApply("plan:place", &command.AssignJob{ID: "look", From: fsm.Queued, Node: "b2"})
 
 	expected := func() []string {
-		for _, o := range dispatch.Orders(l.view(), "b2").Items {
+		for _, o := range dispatch.Orders(l.View(), "b2").Items {
 			if o.ID == "look" {
 				return o.Expected
 			}
@@ -154,23 +155,23 @@ func TestVerificationListsExpectedSnapshots(t *testing.T) {
 	}
 
 	report := &command.ReportNode{ID: "b2", Version: "test", Understands: 2}
-	l.mustApply("node:b2", report)
+	l.MustApply("node:b2", report)
 	got := expected()
 	if len(got) != 2 || got[0] != "snap-far" || got[1] != "snap-second" {
 		t.Errorf("the expected snapshots are %q", got)
 	}
 
 	report.Understands = 1 // an older program refuses what it does not know
-	l.mustApply("node:b2", report)
+	l.MustApply("node:b2", report)
 	if got := expected(); got != nil {
 		t.Errorf("an older program gets the list %q", got)
 	}
 }
 
 // lostBackups returns the ids of the lost backups, the oldest first.
-func (l *testEnv) lostBackups() (ids []string) {
-	for _, b := range l.view().Backups.Walk(table.CreatedIndex, false, nil) {
-		if l.view().IsBackupLost(b) {
+func lostBackups(l *fsmtest.Env) (ids []string) {
+	for _, b := range l.View().Backups.Walk(table.CreatedIndex, false, nil) {
+		if l.View().IsBackupLost(b) {
 			ids = append(ids, b.ID)
 		}
 	}

@@ -1,119 +1,206 @@
-package machine
+package command_test
 
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/placement"
 )
 
-func init() {
-	addGoldenStep("losses", func(l *testEnv) {
-		if l.view().Version() < fsm.LossSince {
-			return
+func TestGiveUpLostData(t *testing.T) {
+	l := fsmtest.WithCopy(t)
+	giveUp := command.CreateJob{
+		ID:         "gone",
+		Kind:       fsm.ScrubJob,
+		Repository: "r4",
+		Node:       "s1",
+		GiveUp:     true,
+	}
+
+	refused := func(why string, code fsm.Code, says string, change ...func(c *command.CreateJob)) {
+		t.Helper()
+		c := giveUp
+		for _, do := range change {
+			do(&c)
 		}
 
-		l.join("diskless", fsm.RoleStorage)
-		l.mustApply("node:diskless", &command.LeaveNode{
-			ID:          "diskless",
-			MissingDisk: fsm.MissingDisk{Dir: "/srv/bcm", ConfirmFile: "/var/lib/bcm/confirm-new-disk"},
-		})
+		_, err := l.Try("user:op", &c)
+		if fsm.CodeOf(err) != code || !strings.Contains(err.Error(), says) {
+			t.Errorf("%s: %v", why, err)
+		}
+	}
+
+	refused("nothing is lost", fsm.Conflict, "has no known losses")
+	runJob(l, command.CreateJob{
+		ID:      "copy",
+		Kind:    fsm.CopyJob,
+		Node:    "s2",
+		Storage: "s1",
+	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
+
+	runJob(
+		l,
+		command.CreateJob{ID: "scrub", Kind: fsm.ScrubJob, Node: "s1"},
+		fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Blobs: 2, Lost: 1, Found: 1}},
+	)
+
+	read := holding(l, "s1").ScrubbedAt
+	refused("a copy", fsm.Invalid, "is a copy", func(c *command.CreateJob) { c.Node = "s2" })
+	refused("a verification", fsm.Invalid, "cannot give up", func(c *command.CreateJob) {
+		c.Kind, c.Node = fsm.VerifyJob, ""
 	})
+	refused("a copy of data", fsm.Invalid, "cannot give up", func(c *command.CreateJob) {
+		c.Kind, c.Storage = fsm.CopyJob, "s2"
+	})
+	refused("a copy may have it", fsm.Conflict, "asked for it automatically")
+	l.MustApply("plan:members", &command.MarkNode{ID: "s2", From: fsm.Online, To: fsm.Offline})
+	refused("a copy that is away may have it", fsm.Conflict, "is offline")
+	l.MustApply("plan:members", &command.MarkNode{ID: "s2", From: fsm.Offline, To: fsm.Online})
+
+	runJob(l, command.CreateJob{
+		ID:      "mend",
+		Kind:    fsm.CopyJob,
+		Node:    "s1",
+		Storage: "s2",
+		Repair:  true,
+	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 2, Lost: 1}})
+
+	refused("without a verification", fsm.Conflict, "verify repository")
+	l.MustApply("plan:verify", &command.CreateJob{ID: "look", Kind: fsm.VerifyJob, Repository: "r4"})
+	l.MustApply("plan:place", &command.AssignJob{ID: "look", From: fsm.Queued, Node: "b1"})
+	l.MustApply("node:b1", &command.FinishJob{
+		ID:      "look",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", DamagedSnapshots: []string{"snap-far"}},
+	})
+
+	if _, err := l.Try("user:bu", &giveUp); fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("without the right: %v", err)
+	}
+
+	l.Upgrade()
+	l.MustApply("node:s2", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r4", Blobs: 3, Bytes: 30}}})
+	l.MustApply("user:op", &giveUp)
+	l.MustApply("plan:place", &command.AssignJob{ID: "gone", From: fsm.Queued, Node: "s1"})
+
+	orders := dispatch.Orders(l.View(), "s1").Items
+	if len(orders) != 2 || orders[0].ID != "gone" || !orders[0].GiveUp {
+		t.Errorf("orders: %+v", orders)
+	}
+
+	l.MustApply("node:s1", &command.FinishJob{
+		ID:      "gone",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 2}, Stats: fsm.Stats{Deleted: 1}},
+	})
+
+	h := holding(l, "s1")
+	if h.Lost != 0 || h.ScrubbedAt != read || h.Failures != 0 {
+		t.Errorf("after it: %+v", h)
+	}
+	if got := l.View().UsageOf("r4", "s2").KeepReason; got != fsm.KeptAfterLoss {
+		t.Errorf("the other copy is kept for the reason %q, want %q", got, fsm.KeptAfterLoss)
+	}
+
+	fsmtest.CheckInvariants(l)
 }
 
-func (l *testEnv) mover() *fsm.Repository {
-	r, _ := l.view().Repositories.Get("r-mover")
+func mover(l *fsmtest.Env) *fsm.Repository {
+	r, _ := l.View().Repositories.Get("r-mover")
 	return r
 }
 
 // runOnMover runs a job about the repository of the client "mover" on a node.
-func (l *testEnv) runOnMover(node string, job command.CreateJob, o fsm.Outcome) {
-	l.now = l.now.Add(time.Second)
-	job.ID, job.Repository = fmt.Sprint("job-", l.view().Index), "r-mover"
-	l.mustApply("plan:copy", &job)
-	l.mustApply("plan:place", &command.AssignJob{ID: job.ID, From: fsm.Queued, Node: node})
-	l.mustApply("node:"+node, &command.FinishJob{ID: job.ID, Attempt: 1, Outcome: o})
+func runOnMover(l *fsmtest.Env, node string, job command.CreateJob, o fsm.Outcome) {
+	l.Now = l.Now.Add(time.Second)
+	job.ID, job.Repository = fmt.Sprint("job-", l.View().Index), "r-mover"
+	l.MustApply("plan:copy", &job)
+	l.MustApply("plan:place", &command.AssignJob{ID: job.ID, From: fsm.Queued, Node: node})
+	l.MustApply("node:"+node, &command.FinishJob{ID: job.ID, Attempt: 1, Outcome: o})
 }
 
-func (l *testEnv) fetchToSpare(status fsm.Status) {
-	l.runOnMover("spare", command.CreateJob{Kind: fsm.CopyJob, Node: "spare", Storage: "from"},
+func fetchToSpare(l *fsmtest.Env, status fsm.Status) {
+	runOnMover(l, "spare", command.CreateJob{Kind: fsm.CopyJob, Node: "spare", Storage: "from"},
 		fsm.Outcome{Status: status, Stats: fsm.Stats{Files: 3}, Copy: &fsm.CopyReport{Blobs: 3}})
 }
 
 // verifyMover runs a verification that finds these snapshots damaged.
-func (l *testEnv) verifyMover(storage string, damaged ...string) {
+func verifyMover(l *fsmtest.Env, storage string, damaged ...string) {
 	o := fsm.Outcome{Status: fsm.Succeeded, DamagedSnapshots: damaged}
 	if len(damaged) > 0 {
 		o.Status, o.Error = fsm.Failed, "repository damaged: 1 problem"
 	}
 
-	l.mustApply("node:reader", &command.ReportNode{ID: "reader", Version: "test", Understands: fsm.Version})
-	l.runOnMover("reader", command.CreateJob{Kind: fsm.VerifyJob, Storage: storage}, o)
+	l.MustApply("node:reader", &command.ReportNode{ID: "reader", Version: "test", Understands: fsm.Version})
+	runOnMover(l, "reader", command.CreateJob{Kind: fsm.VerifyJob, Storage: storage}, o)
 }
 
 // lossEnv has two lost backups, of which the old copy on "from" has the first.
-func lossEnv(t *testing.T) (l *testEnv, lost []string) {
+func lossEnv(t *testing.T) (l *fsmtest.Env, lost []string) {
 	l = moverEnv(t)
-	l.move("from", "to")
-	l.backUpMover("to")
-	l.mustApply("user:root", &command.RemoveNode{ID: "to", Force: true})
+	l.Move("from", "to")
+	l.BackUpMover("to")
+	l.MustApply("user:root", &command.RemoveNode{ID: "to", Force: true})
 
-	if lost = l.lostBackups(); len(lost) != 2 {
+	if lost = lostBackups(l); len(lost) != 2 {
 		t.Fatalf("right after the removal, the lost backups are %q", lost)
 	}
 
-	l.assignMover("spare")
+	l.AssignMover("spare")
 	return l, lost
 }
 
 func TestOldCopyBringsLostBackupsBack(t *testing.T) {
 	l, lost := lossEnv(t)
-	if from := l.view().RefillFrom(l.mover(), "spare"); from != "from" {
+	if from := l.View().RefillFrom(mover(l), "spare"); from != "from" {
 		t.Fatalf("the new storage fetches from %q", from)
 	}
-	if placement.RefillWait(l.view(), "r-mover").Text == "" {
+	if placement.RefillWait(l.View(), "r-mover").Text == "" {
 		t.Error("backups don't wait for the refill")
 	}
 
-	l.verifyMover("from")
-	if got := l.lostBackups(); !slices.Equal(got, lost) {
+	verifyMover(l, "from")
+	if got := lostBackups(l); !slices.Equal(got, lost) {
 		t.Errorf("after a verification of the old copy, the lost backups are %q", got)
 	}
 
-	l.fetchToSpare(fsm.Succeeded)
-	if !l.mover().AwaitsVerification() || placement.RefillWait(l.view(), "r-mover").Text != "" {
-		t.Errorf("after the refill: %+v", l.mover())
+	fetchToSpare(l, fsm.Succeeded)
+	if !mover(l).AwaitsVerification() || placement.RefillWait(l.View(), "r-mover").Text != "" {
+		t.Errorf("after the refill: %+v", mover(l))
 	}
 
-	l.verifyMover("", lost[1])
-	if got := l.lostBackups(); !slices.Equal(got, lost[1:]) {
+	verifyMover(l, "", lost[1])
+	if got := lostBackups(l); !slices.Equal(got, lost[1:]) {
 		t.Errorf("the lost backups are %q, want %q", got, lost[1:])
 	}
 
-	l.mustApply("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
-	l.verifyMover("")
-	got := l.lostBackups()
-	if len(got) > 0 || l.mover().LostAt != 0 {
-		t.Errorf("after a verification of all, %q are lost: %+v", got, l.mover())
+	l.MustApply("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+	verifyMover(l, "")
+	got := lostBackups(l)
+	if len(got) > 0 || mover(l).LostAt != 0 {
+		t.Errorf("after a verification of all, %q are lost: %+v", got, mover(l))
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 func TestFailedRefillFromAnOldCopyBlocksNothingAndKeepsIt(t *testing.T) {
 	l, _ := lossEnv(t)
-	l.fetchToSpare(fsm.Failed)
-	l.reportUsage("from", fsm.UsageReport{Blobs: 3})
+	fetchToSpare(l, fsm.Failed)
+	l.ReportUsage("from", fsm.UsageReport{Blobs: 3})
 
-	if w := placement.RefillWait(l.view(), "r-mover"); w.Text != "" {
+	if w := placement.RefillWait(l.View(), "r-mover"); w.Text != "" {
 		t.Errorf("backups wait: %s", w.Text)
 	}
 
-	_, err := l.try("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+	_, err := l.Try("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the release of the only data returns %v", err)
 	}
@@ -121,15 +208,15 @@ func TestFailedRefillFromAnOldCopyBlocksNothingAndKeepsIt(t *testing.T) {
 
 func TestRemovalLosesOnlyWhatNoCopyHas(t *testing.T) {
 	l := moverEnv(t)
-	l.addCopy("from", "to", fsm.CopyReport{})
-	l.backUpMover("from")
-	l.mustApply("user:root", &command.RemoveNode{ID: "from", Force: true})
-	lost := l.lostBackups()
+	l.AddCopy("from", "to", fsm.CopyReport{})
+	l.BackUpMover("from")
+	l.MustApply("user:root", &command.RemoveNode{ID: "from", Force: true})
+	lost := lostBackups(l)
 
-	l.mustApply("plan:copy", &command.PromoteCopy{Repository: "r-mover", From: l.mover().Index, Storage: "to"})
-	l.backUpMover("to")
+	l.MustApply("plan:copy", &command.PromoteCopy{Repository: "r-mover", From: mover(l).Index, Storage: "to"})
+	l.BackUpMover("to")
 
-	got := l.lostBackups()
+	got := lostBackups(l)
 	if len(lost) != 1 || !slices.Equal(got, lost) {
 		t.Errorf("lost after the removal: %q; after the promotion and a backup: %q", lost, got)
 	}
@@ -138,16 +225,16 @@ func TestRemovalLosesOnlyWhatNoCopyHas(t *testing.T) {
 func TestDamageIsRepairedWithoutWaitingForTheNextScrub(t *testing.T) {
 	l := moverEnv(t)
 	primary := func() *fsm.RepositoryCopy {
-		c, _ := l.view().RepositoryCopies.Get(fsm.RepositoryCopyID("r-mover", "from"))
+		c, _ := l.View().RepositoryCopies.Get(fsm.RepositoryCopyID("r-mover", "from"))
 		return c
 	}
 
-	l.reportUsage("from", fsm.UsageReport{Blobs: 2, Lost: 1})
+	l.ReportUsage("from", fsm.UsageReport{Blobs: 2, Lost: 1})
 	if primary().Lost != 1 || primary().Suspect {
 		t.Errorf("after the storage has noticed a loss: %+v", primary())
 	}
 
-	l.verifyMover("", "any")
+	verifyMover(l, "", "any")
 	if !primary().Suspect {
 		t.Error("damage that a reader has found causes no scrub")
 	}
@@ -155,9 +242,9 @@ func TestDamageIsRepairedWithoutWaitingForTheNextScrub(t *testing.T) {
 
 // Retention counts and deletes only these.
 func TestDamagedBackupsAreNotGood(t *testing.T) {
-	l := copyEnv(t)
-	l.upgrade()
-	l.mustApply("user:root",
+	l := fsmtest.WithCopy(t)
+	l.Upgrade()
+	l.MustApply("user:root",
 		&command.CreateTask{
 			ID:     "t4",
 			Name:   "far",
@@ -166,27 +253,27 @@ func TestDamagedBackupsAreNotGood(t *testing.T) {
 		},
 		&command.CreateBackup{ID: "second", Task: "t4"})
 
-	l.mustApply("plan:place", &command.AssignBackup{
+	l.MustApply("plan:place", &command.AssignBackup{
 		ID:       "second",
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: []string{"s1"},
 	})
 
-	l.mustApply("node:b1",
+	l.MustApply("node:b1",
 		&command.FinishBackup{ID: "second", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}})
 
-	b, _ := l.view().Backups.Get("second")
+	b, _ := l.View().Backups.Get("second")
 	isGood := func() bool {
-		return slices.ContainsFunc(l.view().GoodBackups(b.Task), func(g *fsm.Backup) bool { return g.ID == b.ID })
+		return slices.ContainsFunc(l.View().GoodBackups(b.Task), func(g *fsm.Backup) bool { return g.ID == b.ID })
 	}
 
-	l.mustApply("node:b2", &command.ReportNode{ID: "b2", Version: "test", Understands: fsm.Version})
+	l.MustApply("node:b2", &command.ReportNode{ID: "b2", Version: "test", Understands: fsm.Version})
 	for i, o := range []fsm.Outcome{
 		{Status: fsm.Failed, Error: "repository damaged", DamagedSnapshots: []string{b.Snapshot}},
 		{Status: fsm.Succeeded},
 	} {
-		l.runJob(command.CreateJob{ID: fmt.Sprint("look", i), Kind: fsm.VerifyJob, Node: "b2"}, o)
+		runJob(l, command.CreateJob{ID: fmt.Sprint("look", i), Kind: fsm.VerifyJob, Node: "b2"}, o)
 		if isGood() != (o.Status == fsm.Succeeded) {
 			t.Errorf("after a verification that has %s, the backup is good: %t", o.Status, isGood())
 		}

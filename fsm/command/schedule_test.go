@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"errors"
@@ -6,11 +6,11 @@ import (
 	"slices"
 	"testing"
 	"time"
-	_ "time/tzdata"
 
 	"bcm/fsm"
 	"bcm/fsm/calendar"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
 
 // Steps over all days restrict the weekdays as in cron, but schedules of earlier versions keep
@@ -51,8 +51,8 @@ func TestDelay(t *testing.T) {
 	s := &fsm.Schedule{Jitter: 10 * time.Minute}
 	var early, late int
 	for i := range 1000 {
-		d := s.Delay(fmt.Sprint("task", i), startTime)
-		if d < 0 || d >= s.Jitter || d != s.Delay(fmt.Sprint("task", i), startTime) {
+		d := s.Delay(fmt.Sprint("task", i), fsmtest.StartTime)
+		if d < 0 || d >= s.Jitter || d != s.Delay(fmt.Sprint("task", i), fsmtest.StartTime) {
 			t.Fatalf("delay %v", d)
 		}
 
@@ -69,7 +69,7 @@ func TestDelay(t *testing.T) {
 }
 
 func TestScheduleChecks(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	at := []string{"02:30"}
 	for _, c := range []struct {
 		field string
@@ -91,7 +91,7 @@ func TestScheduleChecks(t *testing.T) {
 		{"jitter", command.CreateSchedule{Cron: "@daily", Jitter: time.Hour, Window: time.Hour}},
 	} {
 		c.cmd.ID, c.cmd.Name = "bad", "bad"
-		_, err := l.try("user:adm", &c.cmd)
+		_, err := l.Try("user:adm", &c.cmd)
 		e, ok := errors.AsType[*fsm.Error](err)
 		if !ok || len(e.Fields) != 1 || e.Fields[0].Field != c.field {
 			t.Errorf("%+v: %v", c.cmd, err)
@@ -102,45 +102,114 @@ func TestScheduleChecks(t *testing.T) {
 // A calendar replaces a cron expression, and the other way round. Slots during a pause are
 // not caught up.
 func TestUpdateSchedule(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	row := func() *fsm.Schedule {
-		s, _ := l.view().Schedules.Get("nightly")
+		s, _ := l.View().Schedules.Get("nightly")
 		return s
 	}
 
-	l.mustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Calendar: &[]calendar.Rule{{At: []string{"02:30"}}}})
+	l.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Calendar: &[]calendar.Rule{{At: []string{"02:30"}}}})
 	s := row()
 	if s.Cron != "" || len(s.Calendar) != 1 {
 		t.Errorf("%+v", s)
 	}
 
-	l.mustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Cron: ptr("@daily"), Window: ptr(time.Hour)})
+	l.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Cron: new("@daily"), Window: new(time.Hour)})
 	s = row()
 	if s.Cron != "@daily" || len(s.Calendar) != 0 || s.Window != time.Hour {
 		t.Errorf("%+v", s)
 	}
 
-	_, err := l.try("user:adm", &command.UpdateSchedule{
+	_, err := l.Try("user:adm", &command.UpdateSchedule{
 		ID:          "nightly",
-		Paused:      ptr(true),
-		PausedUntil: ptr(l.now.Add(-time.Hour)),
+		Paused:      new(true),
+		PausedUntil: new(l.Now.Add(-time.Hour)),
 	})
 	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a pause until an hour ago: %v", err)
 	}
 
-	l.mustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Paused: ptr(true)})
-	l.now = l.now.Add(100 * time.Hour)
-	if s := row(); !s.PausedAt(l.now) {
+	l.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Paused: new(true)})
+	l.Now = l.Now.Add(100 * time.Hour)
+	if s := row(); !s.PausedAt(l.Now) {
 		t.Errorf("%+v", s)
 	}
 
-	l.mustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Paused: ptr(false)})
-	for task := range l.view().Tasks.By("schedule", "nightly") {
-		if task.LastSlot < l.now {
+	l.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Paused: new(false)})
+	for task := range l.View().Tasks.By("schedule", "nightly") {
+		if task.LastSlot < l.Now {
 			t.Errorf("task %s would catch up slots since %s", task.Name, task.LastSlot)
 		}
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
+}
+
+func TestScheduleCommands(t *testing.T) {
+	runCases(t, []Case{
+		{
+			name: "",
+			by:   "user:op",
+			cmd:  &command.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"},
+			code: "",
+			want: []string{"+ schedules/s9 cron=@daily, enabled=true, missed=run_once, name=new, zone=UTC"},
+		},
+		{"no expression", "user:op", &command.CreateSchedule{ID: "s9", Name: "new"}, fsm.Invalid, nil},
+		{
+			name: "rule",
+			by:   "user:op",
+			cmd: &command.CreateSchedule{
+				ID:     "s9",
+				Name:   "new",
+				Cron:   "@daily",
+				Missed: "twice",
+			},
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{
+			name: "name taken",
+			by:   "user:op",
+			cmd:  &command.CreateSchedule{ID: "s9", Name: "nightly", Cron: "@daily"},
+			code: fsm.Conflict,
+			want: nil,
+		},
+		{
+			name: "without the right",
+			by:   "user:aud",
+			cmd:  &command.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"},
+			code: fsm.Denied,
+			want: nil,
+		},
+
+		{
+			name: "its tasks begin with the next slot",
+			by:   "user:op",
+			cmd:  &command.UpdateSchedule{ID: "nightly", Cron: new("@hourly")},
+			code: "",
+			want: []string{"~ schedules/nightly cron", "~ tasks/t1 last_slot"},
+		},
+		{
+			name: "name",
+			by:   "user:op",
+			cmd:  &command.UpdateSchedule{ID: "nightly", Name: new("late")},
+			code: "",
+			want: []string{"~ schedules/nightly name"},
+		},
+		{"stale", "user:op", &command.UpdateSchedule{ID: "nightly", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &command.UpdateSchedule{ID: "x"}, fsm.NotFound, nil},
+
+		{"in use", "user:op", &command.RemoveSchedule{ID: "nightly"}, fsm.Conflict, nil},
+		{"stale", "user:op", &command.RemoveSchedule{ID: "nightly", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &command.RemoveSchedule{ID: "x"}, fsm.NotFound, nil},
+	})
+
+	l := fsmtest.Populated(t)
+	l.MustApply(
+		"user:op",
+		&command.UpdateTask{ID: "t1", Schedule: new("")},
+		&command.RemoveSchedule{ID: "nightly"},
+	)
+
+	fsmtest.CheckInvariants(l)
 }

@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"slices"
@@ -7,37 +7,39 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 	"bcm/fsm/sesamsync"
 )
 
 // Only users with the rights of the cluster's account may change where its password is
 // sent. Others could send it to an address of their own.
 func TestRedirectNeedsTheRightsOfTheAccount(t *testing.T) {
-	l := serverEnv(t)
+	l := fsmtest.WithServer(t)
 	for what, cmd := range map[string]command.UpdateServer{
-		"address":     {Address: ptr("https://mine:1")},
-		"account":     {Account: ptr("root")},
-		"certificate": {Fingerprint: ptr(strings.Repeat("0", 64))},
+		"address":     {Address: new("https://mine:1")},
+		"account":     {Account: new("root")},
+		"certificate": {Fingerprint: new(strings.Repeat("0", 64))},
 		"accounts":    {Accounts: &[]fsm.GroupAccount{}},
 	} {
 		cmd.ID = "v1"
-		if _, err := l.try("user:op", &cmd); fsm.CodeOf(err) != fsm.Denied {
+		if _, err := l.Try("user:op", &cmd); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s by an operator: %v", what, err)
 		}
 	}
 
-	l.mustApply("user:op", &command.UpdateServer{ID: "v1", PassThrough: ptr(true)})
-	_, err := l.try("user:op", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)})
+	l.MustApply("user:op", &command.UpdateServer{ID: "v1", PassThrough: new(true)})
+	_, err := l.Try("user:op", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
 	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "on server sesam-1") {
 		t.Errorf("managed by an operator: %v", err)
 	}
 }
 
 func TestGroupAccounts(t *testing.T) {
-	l := serverEnv(t)
+	l := fsmtest.WithServer(t)
 	account := func(user string) string {
-		u, _ := l.view().Users.Find(user)
-		a, err := sesamsync.AccountOf(l.view().Tables, l.server(), l.view().Access(u))
+		u, _ := l.View().Users.Find(user)
+		a, err := sesamsync.AccountOf(l.View().Tables, l.Server(), l.View().Access(u))
 		if err != nil {
 			return string(fsm.CodeOf(err))
 		}
@@ -46,7 +48,7 @@ func TestGroupAccounts(t *testing.T) {
 	}
 
 	set := func(all ...fsm.GroupAccount) error {
-		_, err := l.try("user:adm", &command.UpdateServer{ID: "v1", Accounts: &all})
+		_, err := l.Try("user:adm", &command.UpdateServer{ID: "v1", Accounts: &all})
 		return err
 	}
 	for what, all := range map[string][]fsm.GroupAccount{
@@ -80,7 +82,7 @@ func TestGroupAccounts(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	e := l.lastEvent()
+	e := l.LastEvent()
 	if !strings.HasSuffix(e.Detail, ", password of low") || strings.Contains(e.Detail, "password of local") {
 		t.Errorf("the audit row names the wrong passwords: %q", e.Detail)
 	}
@@ -96,19 +98,29 @@ func TestGroupAccounts(t *testing.T) {
 		}
 	}
 
-	l.mustApply("user:op", &command.CallServer{ID: "v1", Method: "POST", Path: "/x"})
-	if e := l.lastEvent(); e.Detail != "POST /x as local" {
+	l.MustApply("user:op", &command.CallServer{ID: "v1", Method: "POST", Path: "/x"})
+	if e := l.LastEvent(); e.Detail != "POST /x as local" {
 		t.Errorf("the audit trail says %q", e.Detail)
 	}
-	_, err = l.try("user:ru", &command.CallServer{ID: "v1", Method: "POST", Path: "/x"})
+	_, err = l.Try("user:ru", &command.CallServer{ID: "v1", Method: "POST", Path: "/x"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("without an account: %v", err)
 	}
 
-	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)})
-	if slices.ContainsFunc(sesamsync.Differences(l.view(), l.server()), func(s fsm.Step) bool {
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
+	if slices.ContainsFunc(sesamsync.Differences(l.View(), l.Server()), func(s fsm.Step) bool {
 		return s.Name == "local"
 	}) {
 		t.Error("an account with which the cluster logs in would be disabled")
+	}
+}
+
+func TestAccountsOfServersAreNoNamesForUsers(t *testing.T) {
+	l := fsmtest.WithServer(t)
+	for _, name := range []string{"Administrator", "SESAM", "bcm"} {
+		err := machine.CheckLookalikeName(l.View(), &command.CreateUser{ID: "new", Name: name})
+		if fsm.CodeOf(err) != fsm.Invalid {
+			t.Errorf("%s: got %v, want a refusal", name, err)
+		}
 	}
 }

@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"errors"
@@ -8,47 +8,14 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
 
-// useEntrances uses every command about entrances.
-func (l *testEnv) useEntrances() {
-	l.t.Helper()
-	l.mustApply("user:root", &command.UpdateServer{
-		ID:          "v1",
-		PassThrough: ptr(true),
-		SNI:         ptr("sesam-1.example.org"),
-		Entrances:   &[]fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}},
-	})
-
-	l.mustApply("node:m1", &command.ReportEntrances{ID: "m1", Closed: map[int]string{11000: "address already in use"}})
-	l.mustApply("user:root", &command.AssignServer{Client: "c1", Server: "sesam-1"})
-}
-
-// twoServerEnv returns a test environment with a second server. Both servers accept connections of
-// their own clients.
-func twoServerEnv(t testing.TB) *testEnv {
-	l := serverEnv(t)
-	l.mustApply("user:adm", &command.AddServer{
-		ID:          "v2",
-		Name:        "sesam-2",
-		Address:     "https://sesam-2:11401",
-		Account:     "bcm",
-		Password:    []byte("sealed"),
-		Fingerprint: finger,
-		PassThrough: true,
-	},
-		&command.UpdateServer{ID: "v1", PassThrough: ptr(true)})
-
-	l.mustApply("plan:sync", &command.AssignMonitor{ID: "v2", To: "m1"})
-	l.mustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:7443", Sesam: "m1:7447"}})
-	return l
-}
-
 func TestEntrances(t *testing.T) {
-	l := twoServerEnv(t)
+	l := fsmtest.WithTwoServers(t)
 	want := []fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}, {Listen: 443, To: 11443}}
-	l.mustApply("user:adm", &command.UpdateServer{ID: "v2", SNI: ptr("sesam-2.example.org"), Entrances: &want})
-	s, _ := l.view().Servers.Get("v2")
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v2", SNI: new("sesam-2.example.org"), Entrances: &want})
+	s, _ := l.View().Servers.Get("v2")
 	if !slices.Equal(s.Entrances, want) || s.SNI != "sesam-2.example.org" {
 		t.Errorf("%+v", s)
 	}
@@ -86,7 +53,7 @@ func TestEntrances(t *testing.T) {
 			says: "twice",
 		},
 		"too many": {
-			cmd:  command.UpdateServer{Entrances: ptr(make([]fsm.Entrance, command.MaxEntrances+1))},
+			cmd:  command.UpdateServer{Entrances: new(make([]fsm.Entrance, command.MaxEntrances+1))},
 			code: fsm.Invalid,
 			says: "at most",
 		},
@@ -106,21 +73,21 @@ func TestEntrances(t *testing.T) {
 			says: "manager manager-1",
 		},
 		"a taken name": {
-			cmd:  command.UpdateServer{SNI: ptr("sesam-2.example.org")},
+			cmd:  command.UpdateServer{SNI: new("sesam-2.example.org")},
 			code: fsm.Conflict,
 			says: "server sesam-2",
 		},
-		"an address":           {command.UpdateServer{SNI: ptr("192.0.2.1")}, fsm.Invalid, "not a host name"},
-		"an IPv6 address":      {command.UpdateServer{SNI: ptr("::1")}, fsm.Invalid, "not a host name"},
-		"capitals":             {command.UpdateServer{SNI: ptr("Sesam-1")}, fsm.Invalid, "lower case"},
-		"a port in the name":   {command.UpdateServer{SNI: ptr("sesam-1:443")}, fsm.Invalid, "not a host name"},
-		"a wildcard":           {command.UpdateServer{SNI: ptr("*.example.org")}, fsm.Invalid, "not a host name"},
+		"an address":           {command.UpdateServer{SNI: new("192.0.2.1")}, fsm.Invalid, "not a host name"},
+		"an IPv6 address":      {command.UpdateServer{SNI: new("::1")}, fsm.Invalid, "not a host name"},
+		"capitals":             {command.UpdateServer{SNI: new("Sesam-1")}, fsm.Invalid, "lower case"},
+		"a port in the name":   {command.UpdateServer{SNI: new("sesam-1:443")}, fsm.Invalid, "not a host name"},
+		"a wildcard":           {command.UpdateServer{SNI: new("*.example.org")}, fsm.Invalid, "not a host name"},
 		"a label that is long": {command.UpdateServer{SNI: &long}, fsm.Invalid, "not a host name"},
-		"a dot at the end":     {command.UpdateServer{SNI: ptr("sesam-1.")}, fsm.Invalid, "not a host name"},
+		"a dot at the end":     {command.UpdateServer{SNI: new("sesam-1.")}, fsm.Invalid, "not a host name"},
 	} {
 		c.cmd.ID = "v1"
-		before := l.view().Servers.LastIndex()
-		_, err := l.try("user:adm", &c.cmd)
+		before := l.View().Servers.LastIndex()
+		_, err := l.Try("user:adm", &c.cmd)
 		refused, _ := errors.AsType[*fsm.Error](err)
 		if fsm.CodeOf(err) != c.code || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: got %v, want code %q with %q", name, err, c.code, c.says)
@@ -128,21 +95,21 @@ func TestEntrances(t *testing.T) {
 			t.Errorf("%s: got field errors %+v, want one with %q", name, refused.Fields, c.says)
 		}
 
-		if l.view().Servers.LastIndex() != before {
+		if l.View().Servers.LastIndex() != before {
 			t.Errorf("%s: something has changed", name)
 		}
 	}
 
 	for _, to := range []fsm.Entrance{{Listen: 11000, To: 11000}, {Listen: 11401}} {
-		l.mustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "sesam-1:7443"}})
-		l.mustApply("user:adm", &command.UpdateServer{ID: "v2", Entrances: &[]fsm.Entrance{}})
-		_, err := l.try("user:adm", &command.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}})
+		l.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "sesam-1:7443"}})
+		l.MustApply("user:adm", &command.UpdateServer{ID: "v2", Entrances: &[]fsm.Entrance{}})
+		_, err := l.Try("user:adm", &command.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}})
 		if fsm.CodeOf(err) != fsm.Invalid || !strings.Contains(err.Error(), "back to itself") {
 			t.Errorf("a loop: %v", err)
 		}
 
-		l.mustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:7443"}})
-		l.mustApply(
+		l.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:7443"}})
+		l.MustApply(
 			"user:adm",
 			&command.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}},
 			&command.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{}},
@@ -150,26 +117,26 @@ func TestEntrances(t *testing.T) {
 		)
 	}
 
-	l.mustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:18401"}})
+	l.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:18401"}})
 
 	// other settings can be changed although a manager uses the port by now
-	l.mustApply("user:adm", &command.UpdateServer{ID: "v2", Policy: ptr(fsm.AdoptDrift)})
-	l.mustApply("user:adm", &command.UpdateServer{ID: "v2", SNI: ptr(""), Entrances: &[]fsm.Entrance{}})
-	l.mustApply("user:adm", &command.UpdateServer{
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v2", Policy: new(fsm.AdoptDrift)})
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v2", SNI: new(""), Entrances: &[]fsm.Entrance{}})
+	l.MustApply("user:adm", &command.UpdateServer{
 		ID:        "v1",
-		SNI:       ptr("sesam-2.example.org"),
+		SNI:       new("sesam-2.example.org"),
 		Entrances: &[]fsm.Entrance{{Listen: 443}},
 	})
 }
 
 func TestClosedEntrances(t *testing.T) {
-	l := twoServerEnv(t)
+	l := fsmtest.WithTwoServers(t)
 	closed := func() map[int]string {
-		n, _ := l.view().Nodes.Get("m1")
+		n, _ := l.View().Nodes.Get("m1")
 		return n.FailedEntrances
 	}
 
-	l.mustApply("node:m1", &command.ReportEntrances{
+	l.MustApply("node:m1", &command.ReportEntrances{
 		ID:     "m1",
 		Closed: map[int]string{443: strings.Repeat("x", fsm.MaxMessage+1)},
 	})
@@ -177,16 +144,16 @@ func TestClosedEntrances(t *testing.T) {
 	if why := closed()[443]; len(why) != fsm.MaxMessage {
 		t.Errorf("%d bytes are kept", len(why))
 	}
-	if _, err := l.try("node:b1", &command.ReportEntrances{ID: "m1"}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := l.Try("node:b1", &command.ReportEntrances{ID: "m1"}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("another node: %v", err)
 	}
 
-	l.mustApply("node:m1", &command.ReportNode{ID: "m1", Version: "2"})
+	l.MustApply("node:m1", &command.ReportNode{ID: "m1", Version: "2"})
 	if len(closed()) != 1 {
 		t.Error("another report removed the closed entrance")
 	}
 
-	l.mustApply("node:m1", &command.ReportEntrances{ID: "m1"})
+	l.MustApply("node:m1", &command.ReportEntrances{ID: "m1"})
 	if len(closed()) != 0 {
 		t.Error("an entrance that was opened still counts as closed")
 	}

@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"strings"
@@ -8,39 +8,36 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
 )
 
-func stateKey(recipient string) *fsm.StateKey {
-	return &fsm.StateKey{Recipient: recipient, Identity: []byte("encrypted"), Secret: []byte("sealed")}
-}
-
 func TestStateCopies(t *testing.T) {
-	l := populatedEnv(t)
-	l.upgrade()
-	s := l.view().StateCopies()
+	l := fsmtest.Populated(t)
+	l.Upgrade()
+	s := l.View().StateCopies()
 	_, due := s.CopyDueAt()
 	if due || s.Every != time.Hour || s.RehearseEvery != 7*fsm.Day {
 		t.Fatalf("before a passphrase was set: %+v", s)
 	}
-	if _, err := l.try("user:root", &command.ChangeStateCopies{Copy: true}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.Try("user:root", &command.ChangeStateCopies{Copy: true}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a copy without a passphrase: %v", err)
 	}
-	if _, err := l.try("user:adm", &command.ChangeStateCopies{Key: stateKey("k1")}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := l.Try("user:adm", &command.ChangeStateCopies{Key: fsmtest.StateKey("k1")}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by an administrator: %v", err)
 	}
-	if len(grantsIn(l.view(), fsm.StateNamespace)) != 0 {
+	if len(grantsIn(l.View(), fsm.StateNamespace)) != 0 {
 		t.Error("managers may write to storages before there are copies")
 	}
 
-	l.mustApply("user:root", &command.ChangeStateCopies{Key: stateKey("k1")})
-	g := grantsIn(l.view(), fsm.StateNamespace)
+	l.MustApply("user:root", &command.ChangeStateCopies{Key: fsmtest.StateKey("k1")})
+	g := grantsIn(l.View(), fsm.StateNamespace)
 	if len(g) != 1 || g[0].Peer != "m1" || len(g[0].May) != 3 {
 		t.Errorf("grants: %+v", g)
 	}
 
-	s = l.view().StateCopies()
+	s = l.View().StateCopies()
 	at, due := s.CopyDueAt()
-	if !due || at > l.now {
+	if !due || at > l.Now {
 		t.Errorf("the first copy is due at %v", at)
 	}
 	if _, due := s.RehearsalDueAt(); due {
@@ -50,61 +47,61 @@ func TestStateCopies(t *testing.T) {
 		t.Errorf("the first copy is late at %v", at)
 	}
 
-	l.mustApply("system:state", &command.RecordStateCopy{
+	l.MustApply("system:state", &command.RecordStateCopy{
 		Recipient: "k1",
 		Copy:      &fsm.StateCopy{Name: "c1", Index: 7, Storages: []string{"s1"}},
 	})
 
-	s = l.view().StateCopies()
+	s = l.View().StateCopies()
 	at, _ = s.CopyDueAt()
-	if at != l.now.Add(time.Hour) || s.Copy.At != l.now {
+	if at != l.Now.Add(time.Hour) || s.Copy.At != l.Now {
 		t.Errorf("the next copy is due at %v", at)
 	}
 
 	at, due = s.RehearsalDueAt()
-	if !due || at > l.now {
+	if !due || at > l.Now {
 		t.Errorf("the first rehearsal is due at %v", at)
 	}
 
-	l.mustApply("system:state", &command.RecordRehearsal{
+	l.MustApply("system:state", &command.RecordRehearsal{
 		Recipient: "k1",
 		Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: strings.Repeat("x", 2*fsm.MaxMessage)},
 	})
 
-	s = l.view().StateCopies()
+	s = l.View().StateCopies()
 	at, _ = s.RehearsalDueAt()
-	if at != l.now.Add(10*time.Minute) || len(s.Rehearsal.Error) > fsm.MaxMessage || s.Rehearsed != 0 {
+	if at != l.Now.Add(10*time.Minute) || len(s.Rehearsal.Error) > fsm.MaxMessage || s.Rehearsed != 0 {
 		t.Errorf("after a failure the next rehearsal is due at %v", at)
 	}
 
-	l.mustApply("system:state", &command.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
-	s = l.view().StateCopies()
+	l.MustApply("system:state", &command.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
+	s = l.View().StateCopies()
 	at, _ = s.RehearsalDueAt()
-	if at != l.now.Add(7*fsm.Day) || s.Rehearsing != (fsm.StateCopyAttempts{}) {
+	if at != l.Now.Add(7*fsm.Day) || s.Rehearsing != (fsm.StateCopyAttempts{}) {
 		t.Errorf("after a success the next rehearsal is due at %v", at)
 	}
 
-	l.mustApply("user:root", &command.ChangeStateCopies{Copy: true, Rehearse: true})
-	s = l.view().StateCopies()
+	l.MustApply("user:root", &command.ChangeStateCopies{Copy: true, Rehearse: true})
+	s = l.View().StateCopies()
 	copyAt, _ := s.CopyDueAt()
 	rehearsalAt, _ := s.RehearsalDueAt()
-	if copyAt > l.now || rehearsalAt > l.now {
+	if copyAt > l.Now || rehearsalAt > l.Now {
 		t.Errorf("the requested copy and rehearsal are due at %v and %v", copyAt, rehearsalAt)
 	}
 
-	l.mustApply("user:root", &command.ChangeStateCopies{Key: stateKey("k2")})
-	_, err := l.try("system:state", &command.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}})
+	l.MustApply("user:root", &command.ChangeStateCopies{Key: fsmtest.StateKey("k2")})
+	_, err := l.Try("system:state", &command.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a copy with a key that was replaced: %v", err)
 	}
 
-	s = l.view().StateCopies()
-	if at, _ := s.CopyDueAt(); at > l.now {
+	s = l.View().StateCopies()
+	if at, _ := s.CopyDueAt(); at > l.Now {
 		t.Errorf("the first copy with a new passphrase is due at %v", at)
 	}
 
-	l.mustApply("user:root", &command.ChangeStateCopies{Off: true})
-	s = l.view().StateCopies()
+	l.MustApply("user:root", &command.ChangeStateCopies{Off: true})
+	s = l.View().StateCopies()
 	_, due = s.CopyDueAt()
 	if due || s.Copy.Name != "c1" {
 		t.Errorf("switched off: %+v", s)
@@ -112,8 +109,8 @@ func TestStateCopies(t *testing.T) {
 }
 
 func TestBadStateCopySettings(t *testing.T) {
-	l := populatedEnv(t)
-	l.upgrade()
+	l := fsmtest.Populated(t)
+	l.Upgrade()
 	second := time.Second
 	none := 0
 
@@ -126,16 +123,16 @@ func TestBadStateCopySettings(t *testing.T) {
 		"half a key":     {Key: &fsm.StateKey{Recipient: "k"}},
 		"no key to copy": {Rehearse: true},
 	} {
-		_, err := l.try("user:root", &cmd)
+		_, err := l.Try("user:root", &cmd)
 		if fsm.CodeOf(err) != fsm.Invalid && fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 
-	if _, err := l.try("user:root", &command.SaveRecoveryKit{Index: 5}); err != nil {
+	if _, err := l.Try("user:root", &command.SaveRecoveryKit{Index: 5}); err != nil {
 		t.Error(err)
 	}
-	last := l.view().Events.Last()
+	last := l.View().Events.Last()
 	if last.Action != "recovery.kit" || last.Object.ID != "cl" || last.Detail != "with the state of index 5" {
 		t.Errorf("the audit trail says %+v", last)
 	}
@@ -151,30 +148,4 @@ func grantsIn(v *fsm.View, ns string) (found []fsm.Grant) {
 	}
 
 	return found
-}
-
-// copyState records a copy of the state, a rehearsal and a recovery kit.
-func (l *testEnv) copyState() {
-	l.t.Helper()
-	l.mustApply("user:root", &command.ChangeStateCopies{Key: stateKey("k1"), KeepLast: ptr(12)})
-	l.mustApply(
-		"system:state",
-		&command.RecordStateCopy{
-			Recipient: "k1",
-			Copy: &fsm.StateCopy{
-				Name:     "c1",
-				Index:    7,
-				Bytes:    5,
-				State:    9,
-				Storages: []string{"s1"},
-			},
-			Error: "s2 is away",
-		},
-		&command.RecordRehearsal{
-			Recipient: "k1",
-			Rehearsal: fsm.StateRehearsal{Copy: "c1", CopyAt: l.now, Storage: "s1"},
-		},
-	)
-
-	l.mustApply("user:root", &command.SaveRecoveryKit{Index: 8})
 }

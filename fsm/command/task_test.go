@@ -1,10 +1,11 @@
-package machine
+package command_test
 
 import (
 	"testing"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
 
 func TestTaskCommands(t *testing.T) {
@@ -25,7 +26,7 @@ func TestTaskCommands(t *testing.T) {
 	source := func(s fsm.Source) *command.CreateTask {
 		return task(func(c *command.CreateTask) { c.Source = s })
 	}
-	runCases(t, []commandCase{
+	runCases(t, []Case{
 		{"", "user:op", task(nil), "", []string{"+ tasks/t9 client=c1, enabled=true, last_slot="}},
 		{"with all", "user:op", task(func(c *command.CreateTask) {
 			c.Client = "c2"
@@ -92,14 +93,14 @@ func TestTaskCommands(t *testing.T) {
 		{
 			name: "another schedule begins with its next slot",
 			by:   "user:op",
-			cmd:  &command.UpdateTask{ID: "t2", Schedule: ptr("nightly")},
+			cmd:  &command.UpdateTask{ID: "t2", Schedule: new("nightly")},
 			code: "",
 			want: []string{"~ tasks/t2 last_slot: 12:00:"},
 		},
 		{
 			name: "no schedule",
 			by:   "user:op",
-			cmd:  &command.UpdateTask{ID: "t1", Schedule: ptr("")},
+			cmd:  &command.UpdateTask{ID: "t1", Schedule: new("")},
 			code: "",
 			want: []string{"~ tasks/t1 last_slot: 12:00:"},
 		},
@@ -120,76 +121,7 @@ func TestTaskCommands(t *testing.T) {
 		{"unknown", "user:op", &command.RemoveTask{ID: "x"}, fsm.NotFound, nil},
 	})
 
-	l := populatedEnv(t)
-	l.mustApply("user:root", &command.RemoveNode{ID: "b2", Force: true})
-	l.mustApply("user:op", &command.UpdateTask{ID: "t2", Enabled: ptr(false)}) // though its node is gone
-}
-
-func TestScheduleCommands(t *testing.T) {
-	runCases(t, []commandCase{
-		{
-			name: "",
-			by:   "user:op",
-			cmd:  &command.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"},
-			code: "",
-			want: []string{"+ schedules/s9 cron=@daily, enabled=true, missed=run_once, name=new, zone=UTC"},
-		},
-		{"no expression", "user:op", &command.CreateSchedule{ID: "s9", Name: "new"}, fsm.Invalid, nil},
-		{
-			name: "rule",
-			by:   "user:op",
-			cmd: &command.CreateSchedule{
-				ID:     "s9",
-				Name:   "new",
-				Cron:   "@daily",
-				Missed: "twice",
-			},
-			code: fsm.Invalid,
-			want: nil,
-		},
-		{
-			name: "name taken",
-			by:   "user:op",
-			cmd:  &command.CreateSchedule{ID: "s9", Name: "nightly", Cron: "@daily"},
-			code: fsm.Conflict,
-			want: nil,
-		},
-		{
-			name: "without the right",
-			by:   "user:aud",
-			cmd:  &command.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"},
-			code: fsm.Denied,
-			want: nil,
-		},
-
-		{
-			name: "its tasks begin with the next slot",
-			by:   "user:op",
-			cmd:  &command.UpdateSchedule{ID: "nightly", Cron: ptr("@hourly")},
-			code: "",
-			want: []string{"~ schedules/nightly cron", "~ tasks/t1 last_slot"},
-		},
-		{
-			name: "name",
-			by:   "user:op",
-			cmd:  &command.UpdateSchedule{ID: "nightly", Name: ptr("late")},
-			code: "",
-			want: []string{"~ schedules/nightly name"},
-		},
-		{"stale", "user:op", &command.UpdateSchedule{ID: "nightly", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &command.UpdateSchedule{ID: "x"}, fsm.NotFound, nil},
-
-		{"in use", "user:op", &command.RemoveSchedule{ID: "nightly"}, fsm.Conflict, nil},
-		{"stale", "user:op", &command.RemoveSchedule{ID: "nightly", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &command.RemoveSchedule{ID: "x"}, fsm.NotFound, nil},
-	})
-
-	l := populatedEnv(t)
-	l.mustApply(
-		"user:op",
-		&command.UpdateTask{ID: "t1", Schedule: ptr("")},
-		&command.RemoveSchedule{ID: "nightly"},
-	)
-
-	checkInvariants(l)
+	l := fsmtest.Populated(t)
+	l.MustApply("user:root", &command.RemoveNode{ID: "b2", Force: true})
+	l.MustApply("user:op", &command.UpdateTask{ID: "t2", Enabled: new(false)}) // though its node is gone
 }

@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"errors"
@@ -9,23 +9,24 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
 )
 
 func TestConductChecks(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	for field, c := range map[string]fsm.TaskOptionsChange{
-		"priority":        {Priority: ptr(int8(101))},
-		"max_runtime":     {MaxRuntime: ptr(time.Second)},
+		"priority":        {Priority: new(int8(101))},
+		"max_runtime":     {MaxRuntime: new(time.Second)},
 		"retry.attempts":  {Retry: &fsm.Retry{Attempts: 101}},
 		"retry.pause":     {Retry: &fsm.Retry{Attempts: 2, Pause: time.Millisecond}},
 		"bandwidth":       {Bandwidth: &[]fsm.Bandwidth{{Rate: 1}}},
-		"command_timeout": {HookLimit: ptr(25 * time.Hour)},
+		"command_timeout": {HookLimit: new(25 * time.Hour)},
 		"pre":             {Pre: &[]string{"", "x"}},
 		"post":            {Post: &[]string{"sh", "-c", string(make([]byte, 65<<10))}},
-		"command_user":    {User: ptr("a b")},
+		"command_user":    {User: new("a b")},
 		"secrets":         {Secrets: []fsm.Secret{{Name: "PG-PASSWORD", ID: "s", Sealed: []byte("x")}}},
 	} {
-		_, err := l.try("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: c})
+		_, err := l.Try("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: c})
 		e, ok := errors.AsType[*fsm.Error](err)
 		if !ok || len(e.Fields) != 1 || e.Fields[0].Field != field {
 			t.Errorf("%s: %v", field, err)
@@ -37,7 +38,7 @@ func TestConductChecks(t *testing.T) {
 		{Rate: 1 << 20, From: "08:00"},
 		{Rate: 1 << 20, From: "08:00", To: "08:00"},
 	} {
-		_, err := l.try("user:adm", &command.UpdateTask{
+		_, err := l.Try("user:adm", &command.UpdateTask{
 			ID:                "t1",
 			TaskOptionsChange: fsm.TaskOptionsChange{Bandwidth: &[]fsm.Bandwidth{b}},
 		})
@@ -46,12 +47,12 @@ func TestConductChecks(t *testing.T) {
 		}
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 // Secrets are changed one by one, and only orders for backups contain them.
 func TestCommandOptions(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	secrets := func(names ...string) (all []fsm.Secret) {
 		for _, name := range names {
 			name, value, _ := strings.Cut(name, "=")
@@ -64,14 +65,14 @@ func TestCommandOptions(t *testing.T) {
 		change fsm.TaskOptionsChange
 		want   string
 	}{
-		{fsm.TaskOptionsChange{User: ptr("postgres"), Secrets: secrets("B=1", "A=2")}, "postgres A=2 B=1"},
+		{fsm.TaskOptionsChange{User: new("postgres"), Secrets: secrets("B=1", "A=2")}, "postgres A=2 B=1"},
 		{fsm.TaskOptionsChange{Secrets: secrets("A=3", "C=4")}, "postgres A=3 B=1 C=4"},
-		{fsm.TaskOptionsChange{Priority: ptr(int8(5))}, "postgres A=3 B=1 C=4"},
-		{fsm.TaskOptionsChange{User: ptr(""), Secrets: secrets("B=", "D=")}, " A=3 C=4"},
+		{fsm.TaskOptionsChange{Priority: new(int8(5))}, "postgres A=3 B=1 C=4"},
+		{fsm.TaskOptionsChange{User: new(""), Secrets: secrets("B=", "D=")}, " A=3 C=4"},
 	} {
-		l.mustApply("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: c.change})
-		task, _ := l.view().Tasks.Get("t1")
-		o := dispatch.BackupOrder(l.view(), &fsm.Backup{Task: "t1"})
+		l.MustApply("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: c.change})
+		task, _ := l.View().Tasks.Get("t1")
+		o := dispatch.BackupOrder(l.View(), &fsm.Backup{Task: "t1"})
 		got := o.Commands.User
 		for _, s := range o.Commands.Secrets {
 			got += " " + s.Name + "=" + string(s.Sealed)
@@ -84,24 +85,19 @@ func TestCommandOptions(t *testing.T) {
 		}
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 // retryEnv returns a populated test environment in which backup "live" belongs to a task with three
 // attempts.
-func retryEnv(t *testing.T) *testEnv {
-	l := populatedEnv(t)
-	l.mustApply("user:adm", &command.UpdateTask{
+func retryEnv(t *testing.T) *fsmtest.Env {
+	l := fsmtest.Populated(t)
+	l.MustApply("user:adm", &command.UpdateTask{
 		ID:                "t3",
 		TaskOptionsChange: fsm.TaskOptionsChange{Retry: &fsm.Retry{Attempts: 3, Pause: time.Minute}},
 	})
 
 	return l
-}
-
-func (l *testEnv) backup(id string) *fsm.Backup {
-	b, _ := l.view().Backups.Get(id)
-	return b
 }
 
 // After a failed attempt there is another one, as often as the task allows. The pause
@@ -120,24 +116,24 @@ func TestRetry(t *testing.T) {
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"},
 	}
 
-	l.mustApply("node:b1", fail)
-	b := l.backup("live")
+	l.MustApply("node:b1", fail)
+	b := l.Backup("live")
 	if b.Status != fsm.Interrupted ||
-		b.RetryAt != l.now.Add(time.Minute) ||
+		b.RetryAt != l.Now.Add(time.Minute) ||
 		b.Error != "no such host" ||
 		b.FinishedAt != 0 {
 		t.Fatalf("%+v", b.Run)
 	}
 
 	at := b.RetryAt
-	l.now = l.now.Add(10 * time.Second)
-	l.mustApply("node:b1", fail)
+	l.Now = l.Now.Add(10 * time.Second)
+	l.MustApply("node:b1", fail)
 
-	if b := l.backup("live"); b.RetryAt != at {
+	if b := l.Backup("live"); b.RetryAt != at {
 		t.Errorf("a repeated report moved the next attempt from %s to %s", at, b.RetryAt)
 	}
 
-	_, err := l.try("node:b1", &command.FinishBackup{
+	_, err := l.Try("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "x"},
@@ -147,7 +143,7 @@ func TestRetry(t *testing.T) {
 	}
 
 	for attempt := int32(1); attempt < 3; attempt++ {
-		l.mustApply("plan:place", &command.AssignBackup{
+		l.MustApply("plan:place", &command.AssignBackup{
 			ID:       "live",
 			From:     fsm.Interrupted,
 			Attempt:  attempt,
@@ -155,42 +151,42 @@ func TestRetry(t *testing.T) {
 			Storages: []string{"s1"},
 		})
 
-		l.mustApply("node:b1", &command.FinishBackup{
+		l.MustApply("node:b1", &command.FinishBackup{
 			ID:      "live",
 			Attempt: attempt + 1,
 			Outcome: fsm.Outcome{Status: fsm.Failed},
 		})
 	}
 
-	b = l.backup("live")
+	b = l.Backup("live")
 	if b.Status != fsm.Failed || b.RetryAt != 0 || b.FinishedAt == 0 {
 		t.Errorf("after three attempts: %+v", b.Run)
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 // A backup that waits for its next attempt can be cancelled. There is no further attempt
 // after the end of the time window.
 func TestRetryEnds(t *testing.T) {
 	l := retryEnv(t)
-	l.mustApply("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
-	l.mustApply("user:bu", &command.CancelBackup{ID: "live"})
-	b := l.backup("live")
+	l.MustApply("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	l.MustApply("user:bu", &command.CancelBackup{ID: "live"})
+	b := l.Backup("live")
 	if b.Status != fsm.Cancelled || b.RetryAt != 0 {
 		t.Errorf("%+v", b.Run)
 	}
 
 	l = retryEnv(t)
-	l.mustApply("user:bu", &command.CancelBackup{ID: "live"})
-	l.mustApply("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	l.MustApply("user:bu", &command.CancelBackup{ID: "live"})
+	l.MustApply("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 
-	if b := l.backup("live"); b.Status != fsm.Failed {
+	if b := l.Backup("live"); b.Status != fsm.Failed {
 		t.Errorf("one that was to be cancelled is tried again: %+v", b.Run)
 	}
 
 	r := fsm.Run{Status: fsm.Failed, Attempt: 1}
-	r.Retry(fsm.Retry{Attempts: 3, Pause: time.Hour}, startTime.Add(time.Minute), startTime)
+	r.Retry(fsm.Retry{Attempts: 3, Pause: time.Hour}, fsmtest.StartTime.Add(time.Minute), fsmtest.StartTime)
 	if r.Status != fsm.Failed {
 		t.Errorf("tried again an hour later, though the window ends in a minute")
 	}
@@ -201,66 +197,66 @@ func TestRetryEnds(t *testing.T) {
 func TestStopBackup(t *testing.T) {
 	l := retryEnv(t)
 	stop := &command.StopBackup{ID: "live", Attempt: 1, Reason: "too long"}
-	l.mustApply("plan:fail", stop)
-	b := l.backup("live")
+	l.MustApply("plan:fail", stop)
+	b := l.Backup("live")
 	if !b.Cancel || !b.Status.Live() {
 		t.Fatalf("%+v", b.Run)
 	}
-	if _, err := l.try("plan:fail", stop); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.Try("plan:fail", stop); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("stopped twice: %v", err)
 	}
 
 	end := &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}}
-	l.mustApply("node:b1", end, end)
-	b = l.backup("live")
+	l.MustApply("node:b1", end, end)
+	b = l.Backup("live")
 	if b.Status != fsm.Failed || b.Error != "too long" {
 		t.Errorf("%+v", b.Run)
 	}
 
-	l = populatedEnv(t)
-	l.mustApply("plan:fail", stop)
-	l.mustApply("node:b1", &command.FinishBackup{
+	l = fsmtest.Populated(t)
+	l.MustApply("plan:fail", stop)
+	l.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "just in time"},
 	})
 
-	b = l.backup("live")
+	b = l.Backup("live")
 	if b.Status != fsm.Succeeded || b.Error != "" {
 		t.Errorf("%+v", b.Run)
 	}
 
-	l = populatedEnv(t)
-	l.mustApply("plan:fail", stop, &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "the node is gone"})
-	b = l.backup("live")
+	l = fsmtest.Populated(t)
+	l.MustApply("plan:fail", stop, &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "the node is gone"})
+	b = l.Backup("live")
 	if b.Status != fsm.Failed || b.Error != "too long" {
 		t.Errorf("%+v", b.Run)
 	}
 
-	l.mustApply("plan:fail", &command.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
-	b = l.backup("wait")
+	l.MustApply("plan:fail", &command.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
+	b = l.Backup("wait")
 	if b.Status != fsm.Failed || b.Error != "the window has passed" || b.FinishedAt == 0 {
 		t.Errorf("%+v", b.Run)
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 // The output of a run is stored beside its warnings. A new attempt replaces both.
 func TestOutputOfRuns(t *testing.T) {
 	l := retryEnv(t)
-	l.mustApply("node:b1", &command.FinishBackup{
+	l.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Warnings: []string{"w"}, Log: []string{"before: hello"}},
 	})
 
-	w, _ := l.view().Warnings.Get("live")
+	w, _ := l.View().Warnings.Get("live")
 	if len(w.Texts) != 1 || len(w.Log) != 1 {
 		t.Fatalf("%+v", w)
 	}
 
-	l.mustApply("plan:place", &command.AssignBackup{
+	l.MustApply("plan:place", &command.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  1,
@@ -268,18 +264,18 @@ func TestOutputOfRuns(t *testing.T) {
 		Storages: []string{"s1"},
 	})
 
-	l.mustApply("node:b1", &command.FinishBackup{
+	l.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 2,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
 	})
 
-	w, _ = l.view().Warnings.Get("live")
+	w, _ = l.View().Warnings.Get("live")
 	if len(w.Texts) != 0 || len(w.Log) != 0 {
 		t.Errorf("%+v", w)
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 // An empty list must not stay in a row, or its digest would change on the way through a snapshot.
@@ -290,10 +286,10 @@ func TestEmptiedListsSurviveASnapshot(t *testing.T) {
 		"options":   &command.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Pre: &[]string{}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := populatedEnv(t)
-			l.upgrade()
-			l.mustApply("user:adm", cmd)
-			checkInvariants(l)
+			l := fsmtest.Populated(t)
+			l.Upgrade()
+			l.MustApply("user:adm", cmd)
+			fsmtest.CheckInvariants(l)
 		})
 	}
 }

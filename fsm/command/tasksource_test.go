@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"strings"
@@ -6,21 +6,8 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
-
-func init() {
-	addGoldenStep("source", func(l *testEnv) {
-		machine := fsm.Source{Paths: []string{"/", "/home"}, OneFileSystem: true, ExcludeSnapshots: true}
-		l.mustApply("user:op",
-			&command.CreateTask{
-				ID:     "snap",
-				Name:   "snap",
-				Client: "c1",
-				Source: machine,
-			},
-			&command.UpdateTask{ID: "snap", Source: &fsm.Source{Paths: []string{"/srv/.bcm"}, As: []string{"/srv"}}})
-	})
-}
 
 func TestOverlappingAndOriginalPaths(t *testing.T) {
 	for _, c := range []struct {
@@ -55,23 +42,23 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 		"an exclude":  {fsm.Source{Paths: []string{"/a", "/b"}, Exclude: []string{"*.jpg"}}, true},
 		"more paths":  {fsm.Source{Paths: []string{"/c", "/b", "/a"}}, false},
 	} {
-		l := populatedEnv(t)
-		l.upgrade()
-		l.mustApply("user:op", &command.CreateTask{
+		l := fsmtest.Populated(t)
+		l.Upgrade()
+		l.MustApply("user:op", &command.CreateTask{
 			ID:     "x",
 			Name:   "x",
 			Client: "c1",
 			Source: fsm.Source{Paths: []string{"/a", "/b"}},
 		})
 
-		l.runBackups("x", fsm.Stats{Files: 90})
-		l.mustApply("user:op", &command.UpdateTask{ID: "x", Source: &c.source})
+		l.RunBackups("x", fsm.Stats{Files: 90})
+		l.MustApply("user:op", &command.UpdateTask{ID: "x", Source: &c.source})
 
-		l.run("next", "x")
+		l.StartTask("next", "x")
 		outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 30}}
-		l.mustApply("node:b1", &command.FinishBackup{ID: "next", Attempt: 1, Outcome: outcome})
+		l.MustApply("node:b1", &command.FinishBackup{ID: "next", Attempt: 1, Outcome: outcome})
 
-		got := l.backup("next").Anomaly
+		got := l.Backup("next").Anomaly
 		if got == "" || strings.Contains(got, "were changed") != c.want {
 			t.Errorf("%s: got %q, want the change named: %v", name, got, c.want)
 		}
@@ -80,25 +67,25 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 
 func TestOldAgentIgnoresOriginalPath(t *testing.T) {
 	for understands, want := range map[int]fsm.Status{5: fsm.Warning, 6: fsm.Succeeded} {
-		l := populatedEnv(t)
-		l.upgrade()
-		l.mustApply("node:b1", &command.ReportNode{ID: "b1", Version: "v", Understands: understands})
+		l := fsmtest.Populated(t)
+		l.Upgrade()
+		l.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "v", Understands: understands})
 		source := fsm.Source{Paths: []string{"/snap"}, As: []string{"/srv"}}
 
-		l.mustApply("user:op", &command.CreateTask{
+		l.MustApply("user:op", &command.CreateTask{
 			ID:     "x",
 			Name:   "x",
 			Client: "c1",
 			Source: source,
 		})
 
-		l.run("b", "x")
+		l.StartTask("b", "x")
 		for range 2 { // nodes repeat reports
 			outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 1}}
-			l.mustApply("node:b1", &command.FinishBackup{ID: "b", Attempt: 1, Outcome: outcome})
+			l.MustApply("node:b1", &command.FinishBackup{ID: "b", Attempt: 1, Outcome: outcome})
 		}
 
-		if b := l.backup("b"); b.Status != want {
+		if b := l.Backup("b"); b.Status != want {
 			t.Errorf("version %d: got %s (%s), want %s", understands, b.Status, b.Error, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package machine
+package command_test
 
 import (
 	"testing"
@@ -6,240 +6,9 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/table"
 )
-
-func ptr[T any](v T) *T { return &v }
-
-func TestUserCommands(t *testing.T) {
-	runCases(t, []commandCase{
-		{
-			name: "by name",
-			by:   "user:root",
-			cmd: &command.CreateUser{
-				ID:       "u9",
-				Name:     "ada",
-				Groups:   []string{"Operators"},
-				Password: "h",
-			},
-			code: "",
-			want: []string{"+ users/u9 enabled=true, groups=[operators], name=ada"},
-		},
-		{
-			name: "disabled",
-			by:   "user:adm",
-			cmd: &command.CreateUser{
-				ID:       "u9",
-				Name:     "ada",
-				Groups:   []string{"operators"},
-				Disabled: true,
-			},
-			code: "",
-			want: []string{"+ users/u9 enabled=false"},
-		},
-		{
-			name: "above one's rank",
-			by:   "user:adm",
-			cmd:  &command.CreateUser{ID: "u9", Name: "ada", Groups: []string{fsm.Superusers}},
-			code: fsm.Denied,
-			want: nil,
-		},
-		{"without the right", "user:op", &command.CreateUser{ID: "u9", Name: "ada"}, fsm.Denied, nil},
-		{"name taken", "user:root", &command.CreateUser{ID: "u9", Name: "op"}, fsm.Conflict, nil},
-		{"id taken", "user:root", &command.CreateUser{ID: "u-op", Name: "ada"}, fsm.Conflict, nil},
-		{"no name", "user:root", &command.CreateUser{ID: "u9"}, fsm.Invalid, nil},
-		{"a path for a name", "user:root", &command.CreateUser{ID: "u9", Name: "a/b"}, fsm.Invalid, nil},
-		{"a name that is not UTF-8", "user:root", &command.CreateUser{ID: "u9", Name: "a\xff"}, fsm.Invalid, nil},
-		{"an odd id", "user:root", &command.CreateUser{ID: "u 9", Name: "ada"}, fsm.Invalid, nil},
-		{
-			name: "unknown group",
-			by:   "user:root",
-			cmd:  &command.CreateUser{ID: "u9", Name: "ada", Groups: []string{"nobody"}},
-			code: fsm.Invalid,
-			want: nil,
-		},
-		{"by a node", "node:b1", &command.CreateUser{ID: "u9", Name: "ada"}, fsm.Denied, nil},
-
-		{"disable", "user:adm", &command.UpdateUser{ID: "u-op", Enabled: ptr(false)}, "",
-			[]string{"- tokens/ses", "~ users/u-op enabled: true → false"}},
-		{
-			name: "enable",
-			by:   "user:root",
-			cmd:  &command.UpdateUser{ID: "u-off", Enabled: ptr(true)},
-			code: "",
-			want: []string{"~ users/u-off enabled: false → true"},
-		},
-		{"groups end sessions", "user:root", &command.UpdateUser{ID: "u-op", Groups: &[]string{"Auditors"}}, "",
-			[]string{"- tokens/ses", "~ users/u-op groups: [operators] → [auditors]"}},
-		{
-			name: "text leaves sessions",
-			by:   "user:root",
-			cmd:  &command.UpdateUser{ID: "u-op", Email: ptr("o@x")},
-			code: "",
-			want: []string{"~ users/u-op email: <nil> → o@x"},
-		},
-		{
-			name: "too long",
-			by:   "user:root",
-			cmd:  &command.UpdateUser{ID: "u-op", Email: ptr(string(make([]byte, 300)))},
-			code: fsm.Invalid,
-			want: nil,
-		},
-		{"one above", "user:adm", &command.UpdateUser{ID: "u-root", Enabled: ptr(false)}, fsm.Denied, nil},
-		{
-			name: "raise oneself",
-			by:   "user:adm",
-			cmd:  &command.UpdateUser{ID: "u-adm", Groups: &[]string{fsm.Superusers}},
-			code: fsm.Denied,
-			want: nil,
-		},
-		{
-			name: "raise another",
-			by:   "user:adm",
-			cmd:  &command.UpdateUser{ID: "u-op", Groups: &[]string{fsm.Superusers}},
-			code: fsm.Denied,
-			want: nil,
-		},
-		{
-			name: "a superuser among two",
-			by:   "user:root",
-			cmd:  &command.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
-			code: "",
-			want: []string{"~ users/u-root2 enabled"},
-		},
-		{
-			name: "stale",
-			by:   "user:root",
-			cmd:  &command.UpdateUser{ID: "u-op", IfIndex: 1, Enabled: ptr(false)},
-			code: fsm.Precondition,
-			want: nil,
-		},
-		{"unknown", "user:root", &command.UpdateUser{ID: "x"}, fsm.NotFound, nil},
-
-		{
-			name: "with sessions and tokens",
-			by:   "user:root",
-			cmd:  &command.RemoveUser{ID: "u-op"},
-			code: "",
-			want: []string{"- tokens/at", "- tokens/ses", "- users/u-op"},
-		},
-		{"one above", "user:adm", &command.RemoveUser{ID: "u-root"}, fsm.Denied, nil},
-		{"stale", "user:root", &command.RemoveUser{ID: "u-op", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:root", &command.RemoveUser{ID: "x"}, fsm.NotFound, nil},
-
-		{
-			name: "own",
-			by:   "user:op",
-			cmd:  &command.ChangePassword{ID: "u-op", Password: "new", Session: "ses"},
-			code: "",
-			want: []string{"~ users/u-op password: hash → new"},
-		},
-		{
-			name: "own, from elsewhere",
-			by:   "user:op",
-			cmd:  &command.ChangePassword{ID: "u-op", Password: "new"},
-			code: "",
-			want: []string{"- tokens/ses", "~ users/u-op password"},
-		},
-		{"another's", "user:root", &command.ChangePassword{ID: "u-op", Password: "new"}, fsm.Denied, nil},
-	})
-}
-
-// One enabled superuser always remains.
-func TestLastSuperuserStays(t *testing.T) {
-	for _, cmd := range []fsm.Command{
-		&command.UpdateUser{ID: "u-root", Enabled: ptr(false)},
-		&command.UpdateUser{ID: "u-root", Groups: &[]string{fsm.Administrators}},
-		&command.RemoveUser{ID: "u-root"},
-	} {
-		for _, other := range []fsm.Command{
-			&command.RemoveUser{ID: "u-root2"},
-			&command.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
-		} {
-			l := populatedEnv(t)
-			l.mustApply("user:root", other)
-			if _, err := l.try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
-				t.Errorf("%s after %s: %v", KindOf(cmd), KindOf(other), err)
-			}
-
-			_, err := l.try("system:x", cmd)
-			if KindOf(cmd) == "user.update" && fsm.CodeOf(err) != fsm.Conflict {
-				t.Errorf("%s by the system: %v", KindOf(cmd), err)
-			}
-		}
-	}
-}
-
-func TestGroupCommands(t *testing.T) {
-	runCases(t, []commandCase{
-		{
-			name: "",
-			by:   "user:adm",
-			cmd: &command.CreateGroup{
-				ID:     "g9",
-				Name:   "g",
-				Rank:   80,
-				Rights: []fsm.Right{fsm.NodesRead},
-			},
-			code: "",
-			want: []string{"+ groups/g9 name=g"},
-		},
-		{"above one's rank", "user:adm", &command.CreateGroup{ID: "g9", Name: "g", Rank: 81}, fsm.Denied, nil},
-		{
-			name: "a right one lacks",
-			by:   "user:adm",
-			cmd:  &command.CreateGroup{ID: "g9", Name: "g", Rights: []fsm.Right{fsm.ClusterWrite}},
-			code: fsm.Denied,
-			want: nil,
-		},
-		{
-			name: "everything",
-			by:   "user:adm",
-			cmd:  &command.CreateGroup{ID: "g9", Name: "g", Rights: []fsm.Right{fsm.AllRights}},
-			code: fsm.Denied,
-			want: nil,
-		},
-		{
-			name: "unknown right",
-			by:   "user:root",
-			cmd:  &command.CreateGroup{ID: "g9", Name: "g", Rights: []fsm.Right{"fly"}},
-			code: fsm.Invalid,
-			want: nil,
-		},
-		{"rank out of bounds", "user:root", &command.CreateGroup{ID: "g9", Name: "g", Rank: 101}, fsm.Invalid, nil},
-		{"name taken", "user:root", &command.CreateGroup{ID: "g9", Name: "Operators"}, fsm.Conflict, nil},
-		{"without the right", "user:op", &command.CreateGroup{ID: "g9", Name: "g"}, fsm.Denied, nil},
-
-		{
-			name: "rights",
-			by:   "user:adm",
-			cmd:  &command.UpdateGroup{ID: "g-night", Rights: &[]fsm.Right{fsm.DataRead}},
-			code: "",
-			want: []string{"~ groups/g-night rights"},
-		},
-		{"predefined", "user:root", &command.UpdateGroup{ID: "operators", Rank: ptr(1)}, fsm.Conflict, nil},
-		{
-			name: "a right one lacks",
-			by:   "user:adm",
-			cmd:  &command.UpdateGroup{ID: "g-night", Rights: &[]fsm.Right{fsm.ClusterWrite}},
-			code: fsm.Denied,
-			want: nil,
-		},
-		{"stale", "user:root", &command.UpdateGroup{ID: "g-night", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:root", &command.UpdateGroup{ID: "x"}, fsm.NotFound, nil},
-
-		{"with members", "user:root", &command.RemoveGroup{ID: "g-night"}, fsm.Conflict, nil},
-		{"predefined", "user:root", &command.RemoveGroup{ID: "auditors"}, fsm.Conflict, nil},
-		{"stale", "user:root", &command.RemoveGroup{ID: "g-night", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:root", &command.RemoveGroup{ID: "x"}, fsm.NotFound, nil},
-	})
-
-	l := populatedEnv(t)
-	l.mustApply("user:root", &command.RemoveUser{ID: "u-night"}, &command.RemoveGroup{ID: "g-night"})
-	if _, ok := l.view().Groups.Get("g-night"); ok {
-		t.Error("a group without members stays")
-	}
-}
 
 func TestTokenCommands(t *testing.T) {
 	join := func(change func(*command.CreateToken)) *command.CreateToken {
@@ -258,7 +27,7 @@ func TestTokenCommands(t *testing.T) {
 		return c
 	}
 
-	runCases(t, []commandCase{
+	runCases(t, []Case{
 		{"join", "user:adm", join(nil), "", []string{"+ tokens/tk expires_at="}},
 		{
 			name: "for managers",
@@ -417,42 +186,42 @@ func TestTokenCommands(t *testing.T) {
 		{"not a session", "user:op", &command.EndSession{ID: "at"}, fsm.NotFound, nil},
 	})
 
-	l := populatedEnv(t)
-	l.mustApply("user:root", &command.CreateToken{ID: "root-token", Kind: fsm.APIToken, Hash: []byte("rt")})
-	if _, err := l.try("user:adm", &command.RevokeToken{ID: "root-token"}); fsm.CodeOf(err) != fsm.Denied {
+	l := fsmtest.Populated(t)
+	l.MustApply("user:root", &command.CreateToken{ID: "root-token", Kind: fsm.APIToken, Hash: []byte("rt")})
+	if _, err := l.Try("user:adm", &command.RevokeToken{ID: "root-token"}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an administrator revoked a superuser's token: %v", err)
 	}
 }
 
 func TestBearer(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	for _, c := range []struct {
 		hash string
 		now  table.Time
 		code fsm.Code
 	}{
-		{"ses-hash", l.now, ""}, {"at-hash", l.now, ""},
-		{"ses-hash", l.now.Add(2 * time.Hour), fsm.Unauthorized},
-		{"jt-hash", l.now, fsm.Unauthorized}, {"nothing", l.now, fsm.Unauthorized}, {"", l.now, fsm.Unauthorized},
+		{"ses-hash", l.Now, ""}, {"at-hash", l.Now, ""},
+		{"ses-hash", l.Now.Add(2 * time.Hour), fsm.Unauthorized},
+		{"jt-hash", l.Now, fsm.Unauthorized}, {"nothing", l.Now, fsm.Unauthorized}, {"", l.Now, fsm.Unauthorized},
 	} {
-		_, u, err := command.Authenticate(l.view(), []byte(c.hash), c.now)
+		_, u, err := command.Authenticate(l.View(), []byte(c.hash), c.now)
 		if fsm.CodeOf(err) != c.code || err == nil && u.Name != "op" {
 			t.Errorf("%s at %s: %v %v", c.hash, c.now, u, err)
 		}
 	}
 
-	l.mustApply("user:root", &command.UpdateUser{ID: "u-op", Enabled: ptr(false)})
-	if _, _, err := command.Authenticate(l.view(), []byte("at-hash"), l.now); fsm.CodeOf(err) != fsm.Unauthorized {
+	l.MustApply("user:root", &command.UpdateUser{ID: "u-op", Enabled: new(false)})
+	if _, _, err := command.Authenticate(l.View(), []byte("at-hash"), l.Now); fsm.CodeOf(err) != fsm.Unauthorized {
 		t.Errorf("the token of a disabled user: %v", err)
 	}
 }
 
 // Tokens that expired long ago are dropped; those that never expire are kept.
 func TestExpiredTokensAreDropped(t *testing.T) {
-	l := populatedEnv(t)
-	l.mustApply("user:adm", &command.CreateToken{ID: "for-ever", Kind: fsm.APIToken, Hash: []byte("e")})
-	l.now = l.now.Add(26 * time.Hour)
-	l.mustApply("user:adm", &command.CreateToken{
+	l := fsmtest.Populated(t)
+	l.MustApply("user:adm", &command.CreateToken{ID: "for-ever", Kind: fsm.APIToken, Hash: []byte("e")})
+	l.Now = l.Now.Add(26 * time.Hour)
+	l.MustApply("user:adm", &command.CreateToken{
 		ID:   "new",
 		Kind: fsm.APIToken,
 		Hash: []byte("n"),
@@ -460,10 +229,10 @@ func TestExpiredTokensAreDropped(t *testing.T) {
 	})
 
 	for id, want := range map[string]bool{"jt": false, "at": false, "ses": false, "for-ever": true, "new": true} {
-		if _, ok := l.view().Tokens.Get(id); ok != want {
+		if _, ok := l.View().Tokens.Get(id); ok != want {
 			t.Errorf("token %s is there: %v", id, ok)
 		}
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }

@@ -1,4 +1,4 @@
-package machine_test
+package dispatch_test
 
 import (
 	"testing"
@@ -6,12 +6,13 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/machine"
 )
 
 // Changed names all nodes whose orders have changed. It leaves out most of the others.
 func TestOrdersChanged(t *testing.T) {
-	l := machine.PopulatedEnv(t)
+	l := fsmtest.Populated(t)
 	old, same := l.View(), 0
 	step := func(by string, cmd fsm.Command) {
 		t.Helper()

@@ -1,26 +1,89 @@
-package machine
+package fsmtest
 
 import (
-	"fmt"
-	"strings"
-	"testing"
-	"time"
-
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
 
-func init() {
-	addGoldenStep("sizes", func(l *testEnv) {
-		l.addSizedTask()
-		l.finishSized("sized-1", twoShares())
-		l.finishSized("sized-2", twoShares(emptyB))
+// RunBackups runs backups of a task with those results, one after the other.
+func (l *Env) RunBackups(name string, all ...fsm.Stats) {
+	l.T.Helper()
+	for i, stats := range all {
+		id := name + string(rune('a'+i))
+		l.StartTask(id, name)
+		l.MustApply("node:b1", &command.FinishBackup{
+			ID:      id,
+			Attempt: 1,
+			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Stats: stats},
+		})
+	}
+}
+
+// AcceptAnomaly makes a backup with a suspicious result, accepts it, and deletes the one
+// before.
+func (l *Env) AcceptAnomaly() {
+	l.T.Helper()
+	l.MustApply("user:op", &command.CreateTask{
+		ID:     "odd",
+		Name:   "odd",
+		Client: "c1",
+		Source: fsm.Source{Paths: []string{"/odd"}, OneFileSystem: true},
+		Level:  fsm.Full,
+	})
+
+	l.RunBackups("odd", fsm.Stats{Files: 500, Bytes: 5e6}, fsm.Stats{Files: 1, Bytes: 10})
+	l.MustApply("user:op", &command.AcceptBackup{ID: "oddb"})
+	l.MustApply("user:adm", &command.DeleteBackup{ID: "odda", Job: "forget-odda"})
+}
+
+// AddKeyedClient adds a client with an empty repository, and nodes for it.
+func (l *Env) AddKeyedClient() {
+	l.Join("vault", fsm.RoleStorage)
+	l.Join("keyer", fsm.RoleBackupManager)
+
+	repository := fsm.NewRepository{ID: "r-keyed", Password: []byte("sealed")}
+	l.MustApply("user:root", &command.CreateClient{ID: "keyed", Name: "keyed", Repository: repository})
+	l.MustApply("plan:assign", &command.PutAssignment{Client: "keyed", Storages: []string{"vault"}})
+}
+
+// StartKeyed starts a backup of the client of [Env.AddKeyedClient].
+func (l *Env) StartKeyed(id string) {
+	source := &fsm.Source{Paths: []string{"/x"}}
+	l.MustApply("user:root", &command.CreateBackup{ID: id, Client: "keyed", Source: source})
+	l.MustApply("plan:place", &command.AssignBackup{
+		ID:       id,
+		From:     fsm.Queued,
+		Node:     "keyer",
+		Storages: []string{"vault"},
 	})
 }
 
-func (l *testEnv) addSizedTask() {
+// FinishKeyed ends that backup successfully, with or without a proof of the key.
+func (l *Env) FinishKeyed(id string, proved bool) {
+	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Proved: proved}
+	l.MustApply("node:keyer", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
+}
+
+// StartVerification starts a verification of a backup or, without one, of the repository.
+func (l *Env) StartVerification(id, backup string) {
+	create := &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Backup: backup}
+	if backup == "" {
+		create.Repository = "r-keyed"
+	}
+
+	l.MustApply("user:root", create)
+	l.MustApply("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "keyer"})
+}
+
+// FinishVerification ends a verification.
+func (l *Env) FinishVerification(id string, status fsm.Status) {
+	l.MustApply("node:keyer", &command.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
+}
+
+// AddSizedTask adds a task whose backups report the sizes of their paths.
+func (l *Env) AddSizedTask() {
 	source := fsm.Source{Paths: []string{"/a", "/b"}}
-	l.mustApply("user:root", &command.CreateTask{
+	l.MustApply("user:root", &command.CreateTask{
 		ID:     "sized",
 		Name:   "sized",
 		Client: "c1",
@@ -28,10 +91,11 @@ func (l *testEnv) addSizedTask() {
 	})
 }
 
-func emptyB(s *fsm.Sizes) { s.Paths[1] = fsm.PathSize{Path: "/b", Bare: true} }
+// EmptyB makes the second share empty.
+func EmptyB(s *fsm.Sizes) { s.Paths[1] = fsm.PathSize{Path: "/b", Bare: true} }
 
-// twoShares returns the sizes of a large and a small share, after some changes.
-func twoShares(changes ...func(*fsm.Sizes)) *fsm.Sizes {
+// TwoShares returns the sizes of a large and a small share, after some changes.
+func TwoShares(changes ...func(*fsm.Sizes)) *fsm.Sizes {
 	s := &fsm.Sizes{
 		Paths:  []fsm.PathSize{{Path: "/a", Files: 360, Mount: "/"}, {Path: "/b", Files: 60, Mount: "/b"}},
 		Mounts: []fsm.PathSize{{Path: "/a/usb", Files: 5, Bytes: 5}},
@@ -44,78 +108,28 @@ func twoShares(changes ...func(*fsm.Sizes)) *fsm.Sizes {
 	return s
 }
 
-func (l *testEnv) finishSized(id string, sizes *fsm.Sizes) *fsm.Backup {
+// FinishSized runs a backup of the task of [Env.AddSizedTask], and returns it.
+func (l *Env) FinishSized(id string, sizes *fsm.Sizes) *fsm.Backup {
 	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Sizes: sizes}
 	for _, p := range sizes.Paths {
 		outcome.Stats.Files += p.Files
 	}
 
-	l.run(id, "sized")
-	l.mustApply("node:b1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
-	return l.backup(id)
+	l.StartTask(id, "sized")
+	l.MustApply("node:b1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
+	return l.Backup(id)
 }
 
-func TestEachPathIsCompared(t *testing.T) {
-	type sizes = fsm.Sizes
-	for name, c := range map[string]struct {
-		change func(*sizes)
-		want   string
-	}{
-		"a little less":      {func(s *sizes) { s.Paths[1].Files = 40 }, ""},
-		"shrunk":             {func(s *sizes) { s.Paths[1].Files = 20 }, "/b: only 20 files"},
-		"empty":              {func(s *sizes) { s.Paths[1].Files = 0 }, "/b: no file was there"},
-		"unmounted":          {func(s *sizes) { s.Paths[1].Mount = "/" }, "/b: it is no longer on the file system"},
-		"newly mounted":      {func(s *sizes) { s.Paths[0].Mount = "/a" }, ""},
-		"unmounted below":    {func(s *sizes) { s.Mounts = nil }, "/a/usb: no file system is mounted"},
-		"emptied below":      {func(s *sizes) { s.Mounts[0].Files = 0 }, "/a/usb: no file was there"},
-		"a path is removed":  {func(s *sizes) { s.Paths, s.Mounts = s.Paths[1:], nil }, ""},
-		"most is excluded":   {func(s *sizes) { s.Filter, s.Paths[0].Files = 2, 0 }, ""},
-		"excludes and loss":  {func(s *sizes) { s.Filter = 2; emptyB(s) }, "/b: no"},
-		"removal and a loss": {func(s *sizes) { s.Paths = []fsm.PathSize{{Path: "/b", Files: 1}} }, "/b: only 1"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			l := populatedEnv(t)
-			l.upgrade()
-			l.addSizedTask()
-			l.finishSized("whole", twoShares())
+// StartTask starts a new backup of a task on b1.
+func (l *Env) StartTask(id, task string) {
+	l.T.Helper()
+	l.MustApply("user:bu", &command.CreateBackup{ID: id, Task: task})
+	l.MustApply("plan:place", &command.AssignBackup{
+		ID:       id,
+		From:     fsm.Queued,
+		Node:     "b1",
+		Storages: []string{"s1"},
+	})
 
-			for _, id := range []string{"first", "second"} {
-				got := l.finishSized(id, twoShares(c.change)).Anomaly
-				if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
-					t.Fatalf("the %s backup: got the anomaly %q, want %q", id, got, c.want)
-				}
-			}
-
-			if c.want == "" {
-				return
-			}
-
-			good, later := l.view().GoodBackups("sized"), l.now.Add(1000*time.Hour)
-			for _, d := range fsm.ApplyRetention(fsm.Retention{Last: 1}, good, time.UTC, later) {
-				if !d.Keep {
-					t.Errorf("the retention deletes backup %s", d.Backup.ID)
-				}
-			}
-
-			l.mustApply("user:root", &command.AcceptBackup{ID: "second"})
-			if got := l.finishSized("third", twoShares(c.change)).Anomaly; got != "" {
-				t.Errorf("got the anomaly %q after it was accepted", got)
-			}
-		})
-	}
-}
-
-func TestSizesDoNotGrowWithTheHistory(t *testing.T) {
-	l := populatedEnv(t)
-	l.upgrade()
-	l.addSizedTask()
-	for i := range 5 {
-		l.finishSized(fmt.Sprint("sized-", i), twoShares())
-	}
-
-	for b := range l.view().Backups.By("task", "sized") {
-		if (b.Sizes != nil) != (b.ID == "sized-4") {
-			t.Errorf("backup %s has the sizes %+v", b.ID, b.Sizes)
-		}
-	}
+	l.MustApply("node:b1", &command.StartBackup{ID: id, Attempt: 1})
 }

@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"strings"
@@ -7,38 +7,28 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 )
 
 // approvalEnv returns a populated test environment that requires approvals and has a second
 // administrator.
-func approvalEnv(t testing.TB) *testEnv {
-	l := populatedEnv(t)
-	l.mustApply("user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}})
-	l.mustApply("user:root", &command.CreateUser{
+func approvalEnv(t testing.TB) *fsmtest.Env {
+	l := fsmtest.Populated(t)
+	l.MustApply("user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}})
+	l.MustApply("user:root", &command.CreateUser{
 		ID:       "u-adm2",
 		Name:     "adm2",
 		Groups:   []string{fsm.Administrators},
 		Password: "hash",
 	},
-		&command.ChangeSettings{Approval: ptr(true)})
+		&command.ChangeSettings{Approval: new(true)})
 
-	l.mustApply("user:ru", &command.CancelJob{ID: "restore"})
-	l.mustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	l.mustApply("user:bu", &command.CancelJob{ID: "verify"})
+	l.MustApply("user:ru", &command.CancelJob{ID: "restore"})
+	l.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.MustApply("user:bu", &command.CancelJob{ID: "verify"})
 
 	return l
-}
-
-// requestApproval puts a change on hold.
-func (l *testEnv) requestApproval(id, by string, cmd fsm.Command) error {
-	l.t.Helper()
-	ask, err := NewApproval(id, cmd)
-	if err != nil {
-		l.t.Fatal(err)
-	}
-
-	_, err = l.try(by, ask)
-	return err
 }
 
 func TestDestructive(t *testing.T) {
@@ -46,7 +36,7 @@ func TestDestructive(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		by    string
-		given func(l *testEnv)
+		given func(l *fsmtest.Env)
 		cmd   fsm.Command
 		says  string // "" for what one person may do alone
 	}{
@@ -59,38 +49,38 @@ func TestDestructive(t *testing.T) {
 		},
 		{"one that keeps more", "user:op", nil, keep(fsm.Retention{Daily: 7, Weekly: 9}), ""},
 		{"one that keeps all", "user:op", nil, keep(fsm.Retention{}), ""},
-		{"another name", "user:op", nil, &command.UpdateTask{ID: "t1", Name: ptr("www")}, ""},
+		{"another name", "user:op", nil, &command.UpdateTask{ID: "t1", Name: new("www")}, ""},
 		{"the last good backup", "user:adm", nil, &command.DeleteBackup{ID: "done", Job: "f"}, "last good backup"},
 		{"one of two", "user:adm", secondBackup, &command.DeleteBackup{ID: "done", Job: "f"}, ""},
-		{"the second within minutes", "user:adm", func(l *testEnv) {
+		{"the second within minutes", "user:adm", func(l *fsmtest.Env) {
 			secondBackup(l)
-			l.run("third", "t1")
-			l.mustApply("node:b1", &command.FinishBackup{
+			l.StartTask("third", "t1")
+			l.MustApply("node:b1", &command.FinishBackup{
 				ID:      "third",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
 			})
 
-			l.mustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
+			l.MustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
 		}, &command.DeleteBackup{ID: "done", Job: "f"}, "within 10m0s of another"},
-		{"the second by another person", "user:adm2", func(l *testEnv) {
+		{"the second by another person", "user:adm2", func(l *fsmtest.Env) {
 			secondBackup(l)
-			l.run("third", "t1")
-			l.mustApply("node:b1", &command.FinishBackup{
+			l.StartTask("third", "t1")
+			l.MustApply("node:b1", &command.FinishBackup{
 				ID:      "third",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
 			})
 
-			l.mustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
+			l.MustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
 		}, &command.DeleteBackup{ID: "done", Job: "f"}, ""},
 		{
 			name: "giving up a pin",
 			by:   "user:adm",
-			given: func(l *testEnv) {
-				l.mustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: ptr(true)})
+			given: func(l *fsmtest.Env) {
+				l.MustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: new(true)})
 			},
-			cmd:  &command.ProtectBackup{ID: "done", Pinned: ptr(false)},
+			cmd:  &command.ProtectBackup{ID: "done", Pinned: new(false)},
 			says: "gives up the protection",
 		},
 		{"a storage with data", "user:adm", nil, &command.RemoveNode{ID: "s1", Force: true}, "storage name-s1"},
@@ -99,14 +89,14 @@ func TestDestructive(t *testing.T) {
 			name:  "asking for one person again",
 			by:    "user:root",
 			given: nil,
-			cmd:   &command.ChangeSettings{Approval: ptr(false)},
+			cmd:   &command.ChangeSettings{Approval: new(false)},
 			says:  "one person alone",
 		},
 		{
 			name:  "other settings",
 			by:    "user:root",
 			given: nil,
-			cmd:   &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{DrillFiles: ptr(3)}},
+			cmd:   &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{DrillFiles: new(3)}},
 			says:  "",
 		},
 	} {
@@ -116,8 +106,8 @@ func TestDestructive(t *testing.T) {
 				c.given(l)
 			}
 
-			before := l.view()
-			_, err := l.try(c.by, c.cmd)
+			before := l.View()
+			_, err := l.Try(c.by, c.cmd)
 			if c.says == "" {
 				if err != nil {
 					t.Errorf("refused: %v", err)
@@ -129,25 +119,26 @@ func TestDestructive(t *testing.T) {
 				t.Errorf("%q: %v", fsm.CodeOf(err), err)
 			}
 
-			checkDifference(t, difference(rows(before), rows(l.view())), nil)
-			if err := l.requestApproval("a", c.by, c.cmd); err != nil {
+			fsmtest.CheckDifference(t, fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(l.View())), nil)
+			if err := l.RequestApproval("a", c.by, c.cmd); err != nil {
 				t.Fatal(err)
 			}
-			a, ok := l.view().Approvals.Get("a")
+			a, ok := l.View().Approvals.Get("a")
 			if !ok || a.By != c.by || a.Object.ID == "" || !strings.Contains(a.Reason, c.says) {
 				t.Errorf("%+v", a)
 			}
 
-			checkDifference(t, difference(rows(before), rows(l.view())), []string{"+ approvals/a"})
-			checkInvariants(l)
+			fsmtest.CheckDifference(t, fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(l.View())),
+				[]string{"+ approvals/a"})
+			fsmtest.CheckInvariants(l)
 		})
 	}
 }
 
 // secondBackup makes a second good backup of t1.
-func secondBackup(l *testEnv) {
-	l.run("more", "t1")
-	l.mustApply("node:b1", &command.FinishBackup{
+func secondBackup(l *fsmtest.Env) {
+	l.StartTask("more", "t1")
+	l.MustApply("node:b1", &command.FinishBackup{
 		ID:      "more",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s2"},
@@ -159,54 +150,54 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 	change := &command.DeleteBackup{ID: "done", Job: "f"}
 	refused := func(code fsm.Code, by string, cmd fsm.Command) {
 		t.Helper()
-		if _, err := l.try(by, cmd); fsm.CodeOf(err) != code {
-			t.Errorf("%s by %s: %v, not %s", KindOf(cmd), by, err, code)
+		if _, err := l.Try(by, cmd); fsm.CodeOf(err) != code {
+			t.Errorf("%s by %s: %v, not %s", machine.KindOf(cmd), by, err, code)
 		}
 	}
 
 	for range 2 { // a repetition has no further effect
-		if err := l.requestApproval("a", "user:adm", change); err != nil {
+		if err := l.RequestApproval("a", "user:adm", change); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	if err := l.requestApproval("a", "user:adm2", change); fsm.CodeOf(err) != fsm.Conflict {
+	if err := l.RequestApproval("a", "user:adm2", change); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("with the id of another user's approval: %v", err)
 	}
-	if err := l.requestApproval("b", "user:op", change); fsm.CodeOf(err) != fsm.Denied {
+	if err := l.RequestApproval("b", "user:op", change); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("requested without the right: %v", err)
 	}
 
-	err := l.requestApproval("b", "user:adm", &command.DeleteBackup{ID: "live", Job: "f"})
+	err := l.RequestApproval("b", "user:adm", &command.DeleteBackup{ID: "live", Job: "f"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("requested for an impossible change: %v", err)
 	}
 
-	l.mustApply("user:root", &command.CreateUser{
+	l.MustApply("user:root", &command.CreateUser{
 		ID:       "u-new",
 		Name:     "new",
 		Groups:   []string{fsm.Administrators},
 		Password: "hash",
 	})
 
-	refused(fsm.Denied, "user:adm", &GrantApproval{ID: "a"}) // its author
-	refused(fsm.Denied, "user:op", &GrantApproval{ID: "a"})  // lacks the right
-	refused(fsm.Denied, "user:new", &GrantApproval{ID: "a"}) // may have been created for this
-	refused(fsm.Denied, "plan:x", &GrantApproval{ID: "a"})
-	refused(fsm.NotFound, "user:adm2", &GrantApproval{ID: "x"})
+	refused(fsm.Denied, "user:adm", &machine.GrantApproval{ID: "a"}) // its author
+	refused(fsm.Denied, "user:op", &machine.GrantApproval{ID: "a"})  // lacks the right
+	refused(fsm.Denied, "user:new", &machine.GrantApproval{ID: "a"}) // may have been created for this
+	refused(fsm.Denied, "plan:x", &machine.GrantApproval{ID: "a"})
+	refused(fsm.NotFound, "user:adm2", &machine.GrantApproval{ID: "x"})
 
-	if b, _ := l.view().Backups.Get("done"); b.Status != fsm.Succeeded {
+	if b, _ := l.View().Backups.Get("done"); b.Status != fsm.Succeeded {
 		t.Fatalf("the backup is %s", b.Status)
 	}
 
-	l.mustApply("user:adm2", &GrantApproval{ID: "a"})
-	if b, _ := l.view().Backups.Get("done"); b.Status != fsm.Deleted {
+	l.MustApply("user:adm2", &machine.GrantApproval{ID: "a"})
+	if b, _ := l.View().Backups.Get("done"); b.Status != fsm.Deleted {
 		t.Errorf("granted, and the backup is %s", b.Status)
 	}
 
 	var rows []string
-	for e := range l.view().Events.All() {
-		if e.Index == l.view().Index {
+	for e := range l.View().Events.All() {
+		if e.Index == l.View().Index {
 			rows = append(rows, e.Action+" by "+e.By+" on "+e.Object.ID)
 		}
 	}
@@ -215,9 +206,9 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 		t.Errorf("audit rows: %s", got)
 	}
 
-	refused(fsm.Conflict, "user:adm2", &GrantApproval{ID: "a"})
-	refused(fsm.Conflict, "user:adm2", &DenyApproval{ID: "a"})
-	checkInvariants(l)
+	refused(fsm.Conflict, "user:adm2", &machine.GrantApproval{ID: "a"})
+	refused(fsm.Conflict, "user:adm2", &machine.DenyApproval{ID: "a"})
+	fsmtest.CheckInvariants(l)
 }
 
 // Users cannot grant a change when somebody else may have got access to their account or
@@ -258,14 +249,14 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 			name:   "a password",
 			before: peer(command.CreateUser{Groups: []string{fsm.Administrators}}),
 			by:     "user:adm",
-			after:  &command.UpdateUser{ID: "u-peer", Password: ptr("known")},
+			after:  &command.UpdateUser{ID: "u-peer", Password: new("known")},
 			code:   fsm.Denied,
 		},
 		{
 			name:   "a password, by way of a third",
 			before: peer(command.CreateUser{Groups: []string{fsm.Administrators}}),
 			by:     "user:adm2",
-			after:  &command.UpdateUser{ID: "u-peer", Password: ptr("known")},
+			after:  &command.UpdateUser{ID: "u-peer", Password: new("known")},
 			code:   fsm.Denied,
 		},
 		{
@@ -279,7 +270,7 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 			name:   "enabled",
 			before: peer(command.CreateUser{Groups: []string{fsm.Administrators}, Disabled: true}),
 			by:     "user:adm",
-			after:  &command.UpdateUser{ID: "u-peer", Enabled: ptr(true)},
+			after:  &command.UpdateUser{ID: "u-peer", Enabled: new(true)},
 			code:   fsm.Denied,
 		},
 		{
@@ -300,7 +291,7 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 			name:   "another address",
 			before: peer(command.CreateUser{Groups: []string{fsm.Administrators}}),
 			by:     "user:adm",
-			after:  &command.UpdateUser{ID: "u-peer", Email: ptr("peer@example.org")},
+			after:  &command.UpdateUser{ID: "u-peer", Email: new("peer@example.org")},
 			code:   "",
 		},
 		{
@@ -320,58 +311,58 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := approvalEnv(t)
-			l.mustApply("user:adm", own, c.before)
-			if err := l.requestApproval("a", "user:adm", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+			l.MustApply("user:adm", own, c.before)
+			if err := l.RequestApproval("a", "user:adm", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 				t.Fatal(err)
 			}
 
-			l.mustApply(c.by, c.after)
-			if _, err := l.try("user:peer", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != c.code {
+			l.MustApply(c.by, c.after)
+			if _, err := l.Try("user:peer", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != c.code {
 				t.Errorf("granted: %v", err)
 			}
 
-			checkInvariants(l)
+			fsmtest.CheckInvariants(l)
 		})
 	}
 }
 
 func TestApprovalsEnd(t *testing.T) {
-	ask := func(t *testing.T) *testEnv {
+	ask := func(t *testing.T) *fsmtest.Env {
 		l := approvalEnv(t)
-		if err := l.requestApproval("a", "user:adm", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+		if err := l.RequestApproval("a", "user:adm", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 			t.Fatal(err)
 		}
 		return l
 	}
 
-	left := func(l *testEnv, want fsm.ApprovalDecision) {
-		l.t.Helper()
-		if a, _ := l.view().Approvals.Get("a"); a.StatusAt(l.now) != want {
-			l.t.Errorf("the approval is %s, not %s", a.StatusAt(l.now), want)
+	left := func(l *fsmtest.Env, want fsm.ApprovalDecision) {
+		l.T.Helper()
+		if a, _ := l.View().Approvals.Get("a"); a.StatusAt(l.Now) != want {
+			l.T.Errorf("the approval is %s, not %s", a.StatusAt(l.Now), want)
 		}
-		if b, _ := l.view().Backups.Get("done"); b.Status != fsm.Succeeded {
-			l.t.Errorf("the backup is %s", b.Status)
+		if b, _ := l.View().Backups.Get("done"); b.Status != fsm.Succeeded {
+			l.T.Errorf("the backup is %s", b.Status)
 		}
 
-		checkInvariants(l)
+		fsmtest.CheckInvariants(l)
 	}
 
 	for name, by := range map[string]string{"denied": "user:adm2", "taken back": "user:adm"} {
 		t.Run(name, func(t *testing.T) {
 			l := ask(t)
-			if _, err := l.try("user:op", &DenyApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
+			if _, err := l.Try("user:op", &machine.DenyApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("denied by one without the right: %v", err)
 			}
 
-			l.mustApply(by, &DenyApproval{ID: "a"})
+			l.MustApply(by, &machine.DenyApproval{ID: "a"})
 			left(l, fsm.ApprovalRefused)
 		})
 	}
 
 	t.Run("expired", func(t *testing.T) {
 		l := ask(t)
-		l.now = l.now.Add(24 * time.Hour)
-		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
+		l.Now = l.Now.Add(24 * time.Hour)
+		if _, err := l.Try("user:adm2", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("granted a day later: %v", err)
 		}
 
@@ -380,8 +371,8 @@ func TestApprovalsEnd(t *testing.T) {
 
 	t.Run("the right is gone", func(t *testing.T) {
 		l := ask(t)
-		l.mustApply("user:root", &command.UpdateUser{ID: "u-adm", Groups: &[]string{fsm.Auditors}})
-		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
+		l.MustApply("user:root", &command.UpdateUser{ID: "u-adm", Groups: &[]string{fsm.Auditors}})
+		if _, err := l.Try("user:adm2", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("granted to one who lost the right: %v", err)
 		}
 
@@ -390,8 +381,8 @@ func TestApprovalsEnd(t *testing.T) {
 
 	t.Run("it cannot be done any more", func(t *testing.T) {
 		l := ask(t)
-		l.mustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: ptr(true)})
-		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
+		l.MustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: new(true)})
+		if _, err := l.Try("user:adm2", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("a pinned backup was deleted: %v", err)
 		}
 
@@ -399,8 +390,8 @@ func TestApprovalsEnd(t *testing.T) {
 	})
 
 	t.Run("nothing needs them", func(t *testing.T) {
-		l := populatedEnv(t)
-		err := l.requestApproval("a", "user:adm", &command.RemoveNode{ID: "s1", Force: true})
+		l := fsmtest.Populated(t)
+		err := l.RequestApproval("a", "user:adm", &command.RemoveNode{ID: "s1", Force: true})
 		if fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("requested although no approval is needed: %v", err)
 		}

@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"strings"
@@ -7,15 +7,17 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 )
 
 // controlEnv returns a test environment of the newest version that requires approvals. The accounts
 // root, root2, adm and adm2 are older than that setting.
-func controlEnv(t *testing.T) *testEnv {
+func controlEnv(t *testing.T) *fsmtest.Env {
 	t.Helper()
 
 	l := approvalEnv(t)
-	l.upgrade()
+	l.Upgrade()
 
 	return l
 }
@@ -46,7 +48,7 @@ type change struct {
 
 func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 	day := change{}
-	password := func(user string) fsm.Command { return &command.UpdateUser{ID: "u-" + user, Password: ptr("known")} }
+	password := func(user string) fsm.Command { return &command.UpdateUser{ID: "u-" + user, Password: new("known")} }
 	group := &command.CreateGroup{ID: "own", Name: "own", Rights: []fsm.Right{fsm.UsersRead}}
 
 	for _, c := range []struct {
@@ -74,7 +76,7 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 			{"adm", newAdministrator("a")}, {"a", password("a")}, {"a", newAPIToken("k", "a")}, day,
 		}, "adm a", ""},
 		{"an enabled account", []change{
-			{"adm", &command.UpdateUser{ID: "u-off", Enabled: ptr(true)}},
+			{"adm", &command.UpdateUser{ID: "u-off", Enabled: new(true)}},
 		}, "adm off", "groups of off,"},
 		{"a promoted account", []change{
 			{"adm", &command.UpdateUser{ID: "u-aud", Groups: &[]string{fsm.Administrators}}},
@@ -85,7 +87,7 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 		}, "adm aud", "adm gave more rights to a group of aud"},
 		{
 			name:   "an e-mail address",
-			before: []change{{by: "adm", cmd: &command.UpdateUser{ID: "u-adm2", Email: ptr("a@b.c")}}},
+			before: []change{{by: "adm", cmd: &command.UpdateUser{ID: "u-adm2", Email: new("a@b.c")}}},
 			pair:   "adm adm2",
 			says:   "",
 		},
@@ -108,14 +110,14 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 		}, "adm adm2", "adm may have API token k"},
 	} {
 		one, other, _ := strings.Cut(c.pair, " ")
-		for author, granter := range sortedByKey(map[string]string{one: other, other: one}) {
+		for author, granter := range fsmtest.SortedByKey(map[string]string{one: other, other: one}) {
 			t.Run(c.name+"/requested by "+author, func(t *testing.T) {
 				l := controlEnv(t)
 				for _, step := range c.before {
 					if step.cmd == nil {
-						l.now = l.now.Add(command.ControlTTL)
+						l.Now = l.Now.Add(command.ControlTTL)
 					} else {
-						l.mustApply("user:"+step.by, step.cmd)
+						l.MustApply("user:"+step.by, step.cmd)
 					}
 				}
 
@@ -127,86 +129,56 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 
 // checkGrant requests a deletion and grants it just before the request expires. It expects a
 // refusal with a text, or a success for "".
-func checkGrant(l *testEnv, author, granter, says string) {
-	l.t.Helper()
+func checkGrant(l *fsmtest.Env, author, granter, says string) {
+	l.T.Helper()
 
-	if err := l.requestApproval("a", "user:"+author, &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
-		l.t.Fatal(err)
+	if err := l.RequestApproval("a", "user:"+author, &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+		l.T.Fatal(err)
 	}
 
-	l.now = l.now.Add(fsm.ApprovalTTL - time.Minute)
+	l.Now = l.Now.Add(fsm.ApprovalTTL - time.Minute)
 
 	want := fsm.Denied
 	if says == "" {
 		want = ""
 	}
 
-	l.expect("user:"+granter, &GrantApproval{ID: "a"}, want, says)
-}
-
-// expect checks the result of a command: the code of its error, and a part of the message.
-func (l *testEnv) expect(by string, cmd fsm.Command, code fsm.Code, says string) {
-	l.t.Helper()
-
-	_, err := l.try(by, cmd)
-	if fsm.CodeOf(err) != code || err != nil && !strings.Contains(err.Error(), says) {
-		l.t.Errorf("%s by %s: got %v (%q), want %q with %q", KindOf(cmd), by, err, fsm.CodeOf(err), code, says)
-	}
+	l.Expect("user:"+granter, &machine.GrantApproval{ID: "a"}, want, says)
 }
 
 // Revoking a token doesn't hide that it may have made a request.
 func TestRequestWithRevokedToken(t *testing.T) {
 	l := controlEnv(t)
-	l.mustApply("user:adm", newAPIToken("k", "adm2"))
-	if err := l.requestApproval("a", "user:adm2", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+	l.MustApply("user:adm", newAPIToken("k", "adm2"))
+	if err := l.RequestApproval("a", "user:adm2", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 		t.Fatal(err)
 	}
 
-	l.mustApply("user:adm", &command.RevokeToken{ID: "k"})
-	l.expect("user:adm", &GrantApproval{ID: "a"}, fsm.Denied, "API token k")
-	l.expect("user:root", &GrantApproval{ID: "a"}, "", "")
-	checkInvariants(l)
+	l.MustApply("user:adm", &command.RevokeToken{ID: "k"})
+	l.Expect("user:adm", &machine.GrantApproval{ID: "a"}, fsm.Denied, "API token k")
+	l.Expect("user:root", &machine.GrantApproval{ID: "a"}, "", "")
+	fsmtest.CheckInvariants(l)
 }
 
 func TestDeletionsOfAllUsersCount(t *testing.T) {
 	l := controlEnv(t)
-	l.runBackups("t1", fsm.Stats{Files: 3}, fsm.Stats{Files: 3}, fsm.Stats{Files: 3})
+	l.RunBackups("t1", fsm.Stats{Files: 3}, fsm.Stats{Files: 3}, fsm.Stats{Files: 3})
 
-	l.mustApply("plan:retention", &command.DeleteBackup{ID: "t1a", Job: "f1"})
-	l.expect("user:adm", &command.DeleteBackup{ID: "t1b", Job: "f2"}, "", "")
-	l.expect("user:adm2", &command.DeleteBackup{ID: "t1c", Job: "f3"}, fsm.ApprovalRequired,
+	l.MustApply("plan:retention", &command.DeleteBackup{ID: "t1a", Job: "f1"})
+	l.Expect("user:adm", &command.DeleteBackup{ID: "t1b", Job: "f2"}, "", "")
+	l.Expect("user:adm2", &command.DeleteBackup{ID: "t1c", Job: "f3"}, fsm.ApprovalRequired,
 		"within 10m0s of another")
 
-	l.now = l.now.Add(command.SoloDeletionInterval)
-	l.expect("user:adm2", &command.DeleteBackup{ID: "t1c", Job: "f3"}, "", "")
+	l.Now = l.Now.Add(command.SoloDeletionInterval)
+	l.Expect("user:adm2", &command.DeleteBackup{ID: "t1c", Job: "f3"}, "", "")
 }
 
 // A retention without a number of newest backups keeps three.
 func TestFewerThanDefaultNeedsApproval(t *testing.T) {
 	l := controlEnv(t)
 
-	l.expect("user:op",
+	l.Expect("user:op",
 		&command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1, Daily: 7}},
 		fsm.ApprovalRequired, "shortens")
-	l.expect("user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 3, Daily: 7}}, "", "")
-}
-
-func init() {
-	addGoldenStep("controls", func(l *testEnv) {
-		l.mustApply(
-			"user:root",
-			&command.ChangeSettings{Approval: ptr(true)},
-			newAdministrator("second"),
-			newAPIToken("lent", "second"),
-			&command.CreateGroup{ID: "g-raised", Name: "raised"},
-			&command.UpdateGroup{ID: "g-raised", Rank: ptr(1)},
-		)
-
-		err := l.requestApproval("alone", "user:root", &command.ChangeSettings{Approval: ptr(false)})
-		if err != nil {
-			l.t.Fatal(err)
-		}
-
-		l.mustApply("user:root2", &GrantApproval{ID: "alone"})
-	})
+	l.Expect("user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 3, Daily: 7}}, "", "")
 }

@@ -1,16 +1,18 @@
-package machine
+package machine_test
 
 import (
 	"testing"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 )
 
 // The audit trail names the object of a refused command.
 func TestRefusalsNameTheirObject(t *testing.T) {
-	l := populatedEnv(t)
-	held, err := NewApproval("a", &command.RemoveClient{ID: "c1"})
+	l := fsmtest.Populated(t)
+	held, err := machine.NewApproval("a", &command.RemoveClient{ID: "c1"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +24,7 @@ func TestRefusalsNameTheirObject(t *testing.T) {
 	}{
 		{
 			by:        "user:aud",
-			cmd:       &command.UpdateUser{ID: "u-op", Enabled: ptr(false)},
+			cmd:       &command.UpdateUser{ID: "u-op", Enabled: new(false)},
 			ObjectRef: fsm.ObjectRef{Noun: "users", ID: "u-op", Name: "op"},
 		},
 		{"user:aud", &command.CreateUser{ID: "u-new", Name: "new"}, fsm.ObjectRef{Noun: "users", ID: "", Name: "new"}},
@@ -55,16 +57,16 @@ func TestRefusalsNameTheirObject(t *testing.T) {
 			ObjectRef: fsm.ObjectRef{Noun: "backups", ID: "done", Name: ""},
 		},
 		{"user:aud", held, fsm.ObjectRef{Noun: "clients", ID: "c1", Name: "web"}},
-		{"user:aud", &command.ChangeSettings{Approval: ptr(true)}, fsm.ObjectRef{}},
+		{"user:aud", &command.ChangeSettings{Approval: new(true)}, fsm.ObjectRef{}},
 	} {
-		if _, err := l.try(c.by, c.cmd); err == nil {
-			t.Errorf("%s by %s was done", KindOf(c.cmd), c.by)
+		if _, err := l.Try(c.by, c.cmd); err == nil {
+			t.Errorf("%s by %s was done", machine.KindOf(c.cmd), c.by)
 		}
-		e := l.lastEvent()
+		e := l.LastEvent()
 		if e.Object != c.ObjectRef || e.Result == "" {
-			t.Errorf("%s: %+v, wanted %+v", KindOf(c.cmd), e, c.ObjectRef)
+			t.Errorf("%s: %+v, wanted %+v", machine.KindOf(c.cmd), e, c.ObjectRef)
 		}
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }

@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"fmt"
@@ -7,32 +7,34 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
 // writeGridEvents makes a plan write n rows to the audit trail.
-func (l *testEnv) writeGridEvents(n int) {
-	l.t.Helper()
+func writeGridEvents(l *fsmtest.Env, n int) {
+	l.T.Helper()
 	for i := 0; i < n; {
 		var batch []fsm.Entry
 		for ; i < n && len(batch) < 1000; i++ {
-			e, err := NewEntry(l.t.Context(), "plan:mark", &command.MarkNode{
+			e, err := machine.NewEntry(l.T.Context(), "plan:mark", &command.MarkNode{
 				ID:       "b2",
 				From:     fsm.Online,
 				To:       fsm.Online,
 				LastSeen: table.Time(i + 1),
 			})
 			if err != nil {
-				l.t.Fatal(err)
+				l.T.Fatal(err)
 			}
 
-			l.now = l.now.Add(time.Millisecond)
-			e.At = l.now
+			l.Now = l.Now.Add(time.Millisecond)
+			e.At = l.Now
 			batch = append(batch, e)
 		}
 
-		if _, err := l.state.Replay(l.view().Index+1, batch...); err != nil {
-			l.t.Fatal(err)
+		if _, err := l.State.Replay(l.View().Index+1, batch...); err != nil {
+			l.T.Fatal(err)
 		}
 	}
 }
@@ -40,17 +42,17 @@ func (l *testEnv) writeGridEvents(n int) {
 // Actions of nodes and plans don't push those of people out of the audit trail, and each of its
 // two parts can be verified.
 func TestTrailKeepsActionsOfPeople(t *testing.T) {
-	l := populatedEnv(t)
-	l.upgrade()
-	l.mustApply("user:adm", &command.CreateClient{
+	l := fsmtest.Populated(t)
+	l.Upgrade()
+	l.MustApply("user:adm", &command.CreateClient{
 		ID:         "mine",
 		Name:       "mine",
 		Repository: fsm.NewRepository{ID: "r-mine", Password: []byte("x")},
 	})
 
-	l.writeGridEvents(fsm.MaxGridEvents + 5000)
-	l.mustApply("user:adm", &command.RemoveClient{ID: "mine"})
-	v := l.view()
+	writeGridEvents(l, fsm.MaxGridEvents+5000)
+	l.MustApply("user:adm", &command.RemoveClient{ID: "mine"})
+	v := l.View()
 	var found []string
 	for e := range v.Events.By("object", "mine") {
 		found = append(found, e.Action)
@@ -75,26 +77,26 @@ func TestTrailKeepsActionsOfPeople(t *testing.T) {
 
 // A missing or changed row in the middle of a part is found.
 func TestTrailFindsMissingRows(t *testing.T) {
-	l := populatedEnv(t)
-	l.upgrade()
+	l := fsmtest.Populated(t)
+	l.Upgrade()
 
 	for i := range 3 {
-		l.mustApply("user:adm", &command.CreateClient{
+		l.MustApply("user:adm", &command.CreateClient{
 			ID:         fmt.Sprint("n", i),
 			Name:       fmt.Sprint("n", i),
 			Repository: fsm.NewRepository{ID: fmt.Sprint("r-n", i), Password: []byte("x")},
 		})
 
-		l.writeGridEvents(2)
+		writeGridEvents(l, 2)
 	}
 
 	for id := range map[string]bool{"n1": true} {
-		f := fork(l.view())
-		for e := range l.view().Events.By("object", id) {
+		f := fsmtest.Fork(l.View())
+		for e := range l.View().Events.By("object", id) {
 			f.Begin(0, 0, 0, "").Events.Delete(e.ID)
 		}
 
-		f.Publish(l.view().Index+1, 0, l.now)
+		f.Publish(l.View().Index+1, 0, l.Now)
 		if _, broken := f.Now().VerifyChain(); broken == "" {
 			t.Errorf("the chain is valid although the row about %s is missing", id)
 		}
@@ -103,33 +105,33 @@ func TestTrailFindsMissingRows(t *testing.T) {
 
 // Actions of people are deleted when they are older than the settings say.
 func TestTrailDropsOldRows(t *testing.T) {
-	l := populatedEnv(t)
-	l.upgrade()
+	l := fsmtest.Populated(t)
+	l.Upgrade()
 	keep := 30 * fsm.Day
 
-	if _, err := l.try("user:root", &command.ChangeSettings{Audit: ptr(time.Hour)}); fsm.CodeOf(err) != fsm.Invalid {
+	if _, err := l.Try("user:root", &command.ChangeSettings{Audit: new(time.Hour)}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("accepted a limit of one hour: %v", err)
 	}
 
-	l.mustApply("user:root", &command.ChangeSettings{Audit: &keep})
-	l.mustApply("user:adm", &command.CreateClient{
+	l.MustApply("user:root", &command.ChangeSettings{Audit: &keep})
+	l.MustApply("user:adm", &command.CreateClient{
 		ID:         "old",
 		Name:       "old",
 		Repository: fsm.NewRepository{ID: "r-old", Password: []byte("x")},
 	})
 
-	l.now = l.now.Add(31 * fsm.Day)
+	l.Now = l.Now.Add(31 * fsm.Day)
 	for i := range 2 * fsm.TrimTrailEvery {
-		l.mustApply("user:adm", &command.UpdateClient{ID: "old", Address: ptr(fmt.Sprint("a", i))})
+		l.MustApply("user:adm", &command.UpdateClient{ID: "old", Address: new(fmt.Sprint("a", i))})
 	}
 
-	for e := range l.view().Events.By("object", "old") {
+	for e := range l.View().Events.By("object", "old") {
 		if e.Action == "client.create" {
 			t.Error("a row from 31 days ago still exists")
 		}
 	}
 
-	if _, broken := l.view().VerifyChain(); broken != "" {
+	if _, broken := l.View().VerifyChain(); broken != "" {
 		t.Errorf("the trail is broken at %s", broken)
 	}
 }

@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"reflect"
@@ -8,17 +8,19 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 )
 
 // Each command refuses the authors that the list of commands does not allow. The commands
 // in this test have no content.
 func TestAuthorization(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	refused := func(by string, k fsm.CommandKind) bool {
-		_, err := l.try(by, k.New())
+		_, err := l.Try(by, k.New())
 		return fsm.CodeOf(err) == fsm.Denied
 	}
-	for _, k := range kinds {
+	for _, k := range machine.Kinds {
 		for _, class := range []string{"node", "plan", "system"} {
 			by := class + ":b1"
 			allowed := slices.Contains(strings.Fields(k.Authors), class)
@@ -47,22 +49,22 @@ func TestAuthorization(t *testing.T) {
 		}
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 // Each name and each type is in the list once and has an existing version. Every field has
 // a name in the log.
 func TestKinds(t *testing.T) {
-	if len(kindsByName) != len(kinds) || len(kindsByType) != len(kinds) {
+	if len(machine.KindsByName) != len(machine.Kinds) || len(machine.KindsByType) != len(machine.Kinds) {
 		t.Error("the list of commands has a name or a type twice")
 	}
 
-	for _, k := range kinds {
+	for _, k := range machine.Kinds {
 		if k.Since < 1 || k.Since > fsm.Version {
 			t.Errorf("%s was introduced by version %d, which does not exist", k.Name, k.Since)
 		}
 		cmd := k.New()
-		if KindOf(cmd) != k.Name || !IsKnownKind(k.Name) {
+		if machine.KindOf(cmd) != k.Name || !machine.IsKnownKind(k.Name) {
 			t.Errorf("%s is not found by its type or name", k.Name)
 		}
 
@@ -73,7 +75,7 @@ func TestKinds(t *testing.T) {
 		}
 	}
 
-	if KindOf(nil) != "" || IsKnownKind("no.such") {
+	if machine.KindOf(nil) != "" || machine.IsKnownKind("no.such") {
 		t.Error("a kind that does not exist is known")
 	}
 }
@@ -81,23 +83,23 @@ func TestKinds(t *testing.T) {
 // A right that was taken away is missing from the next entry on, even if the API has
 // checked it before.
 func TestRevokedRightsCountAtOnce(t *testing.T) {
-	l := populatedEnv(t)
-	l.mustApply("user:night", &command.ChangePassword{ID: "u-night", Password: "a"})
-	l.mustApply("user:root", &command.UpdateUser{ID: "u-op", Groups: &[]string{fsm.Auditors}})
-	_, err := l.try("user:op", &command.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
+	l := fsmtest.Populated(t)
+	l.MustApply("user:night", &command.ChangePassword{ID: "u-night", Password: "a"})
+	l.MustApply("user:root", &command.UpdateUser{ID: "u-op", Groups: &[]string{fsm.Auditors}})
+	_, err := l.Try("user:op", &command.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a right that was taken away: %v", err)
 	}
 
-	l.mustApply("user:root", &command.UpdateUser{ID: "u-night", Enabled: ptr(false)})
-	_, err = l.try("user:night", &command.ChangePassword{ID: "u-night", Password: "b"})
+	l.MustApply("user:root", &command.UpdateUser{ID: "u-night", Enabled: new(false)})
+	_, err = l.Try("user:night", &command.ChangePassword{ID: "u-night", Password: "b"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a user who was disabled: %v", err)
 	}
 }
 
 func TestAccess(t *testing.T) {
-	v := populatedEnv(t).view()
+	v := fsmtest.Populated(t).View()
 	for _, c := range []struct {
 		user string
 		may  []fsm.Right
@@ -149,6 +151,67 @@ func TestAccess(t *testing.T) {
 
 		if a.Rank != c.rank {
 			t.Errorf("%s has rank %d", c.user, a.Rank)
+		}
+	}
+}
+
+// The agent of a client tries every command that there is during a backup of its own, each at the
+// moment when it was possible for its author. It changes nothing but what the log has about itself.
+func TestAgentOfClientChangesNothingElse(t *testing.T) {
+	whole := raised(t)
+	state := fsmtest.Fork(fsmtest.New(t).View())
+	tried := make(map[string]bool)
+	for i, e := range whole.Log {
+		cmd, err := machine.DecodeCommand(e)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if i > 0 {
+			l := &fsmtest.Env{
+				T:     t,
+				State: fsmtest.Fork(state.Now()),
+				Log:   slices.Clip(whole.Log[:i]),
+				Now:   e.At,
+			}
+
+			l.MustApply("system:test", fsmtest.Enrolling("spy", ""))
+			l.MustApply("system:join", l.Joining("spy", "jt-spy", "spy", fsm.RoleClient))
+			l.MustApply("plan:members", &command.MarkNode{
+				ID:       "spy",
+				From:     fsm.Joining,
+				To:       fsm.Online,
+				LastSeen: l.Now,
+			})
+
+			l.MustApply("plan:assign", &command.PutAssignment{Client: "c-spy", Managers: []string{"spy"}})
+			l.MustApply("plan:schedule", &command.CreateBackup{
+				ID:     "spying",
+				Client: "spy",
+				Source: &fsm.Source{Paths: []string{"/"}},
+			})
+
+			l.MustApply("plan:place", &command.AssignBackup{ID: "spying", From: fsm.Queued, Node: "spy"})
+			l.MustApply("node:spy", &command.StartBackup{ID: "spying", Attempt: 1})
+			before := fsmtest.Rows(l.View())
+			_, err := l.Try("node:spy", cmd)
+
+			changes := fsmtest.Difference(before, fsmtest.Rows(l.View()))
+			if len(changes) > 0 || err == nil {
+				t.Errorf("%s: %v, and changed %q", e.Kind, err, changes)
+			}
+
+			tried[e.Kind] = true
+		}
+
+		if _, err := state.Replay(uint64(i+1), e); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	for _, k := range machine.Kinds {
+		if !tried[k.Name] && k.Name != "cluster.init" {
+			t.Errorf("%s was not tried", k.Name)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"bytes"
@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/fsm"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
@@ -25,14 +26,14 @@ const million = 1_000_000
 // benchState is a state with a million backups, as a grid with 1,000 clients, a task for
 // each and 20 nodes would have made them, and the cost of building it.
 type benchState struct {
-	state     *FSM
+	state     *machine.FSM
 	ids       []string // of the backups
 	insert    time.Duration
 	perBackup float64 // of memory, for each backup
 }
 
 var bench = sync.OnceValue(func() *benchState {
-	w := &benchState{state: New(hclog.NewNullLogger())}
+	w := &benchState{state: machine.New(hclog.NewNullLogger())}
 	rnd := rand.New(rand.NewPCG(1, 2))
 	tx := w.state.Begin(1, 0, 1, "")
 	for i := range 20 {

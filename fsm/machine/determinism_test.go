@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"context"
@@ -7,12 +7,14 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 )
 
 // These commands have several errors at once. Replicas store why they refused a command, so
 // all of them must report the same error.
 func TestRefusalsAreEqualOnAllReplicas(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	long := strings.Repeat("x", 64)
 	labels := map[string]string{"a" + long: "", "b" + long: "", "c" + long: "", "d": strings.Repeat("v", 256), "": ""}
 	for name, cmd := range map[string]fsm.Command{
@@ -35,16 +37,16 @@ func TestRefusalsAreEqualOnAllReplicas(t *testing.T) {
 		},
 		"no such one": &command.UpdateClient{ID: "none", Labels: &labels},
 	} {
-		e, err := NewEntry(context.Background(), "user:root", cmd)
+		e, err := machine.NewEntry(context.Background(), "user:root", cmd)
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		e.At = l.now
+		e.At = l.Now
 		said, chains := map[string]bool{}, map[string]bool{}
 		for range 16 {
-			twin := l.replay()
-			out, err := twin.Replay(uint64(len(l.log))+1, e)
+			twin := l.Replay()
+			out, err := twin.Replay(uint64(len(l.Log))+1, e)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/table"
 )
 
@@ -20,7 +21,7 @@ func TestMajorityIsKept(t *testing.T) {
 		Certificate: fsm.Certificate{
 			Meta:     table.Meta{ID: "next"},
 			Node:     "m1",
-			NotAfter: startTime.Add(fsm.ApprovalTTL),
+			NotAfter: fsmtest.StartTime.Add(fsm.ApprovalTTL),
 		},
 	}
 
@@ -52,11 +53,11 @@ func TestMajorityIsKept(t *testing.T) {
 			for _, cmd := range c.before {
 				switch cmd.(type) {
 				case *command.MarkNode:
-					l.mustApply("plan:members", cmd)
+					l.MustApply("plan:members", cmd)
 				case *command.IssueCertificate:
-					l.mustApply("node:m1", cmd)
+					l.MustApply("node:m1", cmd)
 				default:
-					l.mustApply("user:root", cmd)
+					l.MustApply("user:root", cmd)
 				}
 			}
 
@@ -65,23 +66,23 @@ func TestMajorityIsKept(t *testing.T) {
 				want = ""
 			}
 
-			l.expect("user:root", c.cmd, want, c.says)
+			l.Expect("user:root", c.cmd, want, c.says)
 		})
 	}
 }
 
 // managersEnv returns a test environment of the newest version with managers that are online.
-func managersEnv(t *testing.T, managers int) *testEnv {
+func managersEnv(t *testing.T, managers int) *fsmtest.Env {
 	t.Helper()
 
-	l := populatedEnv(t)
-	l.upgrade()
+	l := fsmtest.Populated(t)
+	l.Upgrade()
 
-	m, _ := l.view().Nodes.Get("m1")
-	l.mustApply("plan:members", &command.MarkNode{ID: m.ID, From: m.Status, To: fsm.Online})
+	m, _ := l.View().Nodes.Get("m1")
+	l.MustApply("plan:members", &command.MarkNode{ID: m.ID, From: m.Status, To: fsm.Online})
 
 	for i := 2; i <= managers; i++ {
-		l.join(fmt.Sprint("m", i), fsm.RoleManager)
+		l.Join(fmt.Sprint("m", i), fsm.RoleManager)
 	}
 
 	return l
@@ -89,7 +90,7 @@ func managersEnv(t *testing.T, managers int) *testEnv {
 
 func TestCancelCertificateOfManager(t *testing.T) {
 	l := managersEnv(t, 1)
-	tx := &fsm.Tx{Tables: l.state.Writable}
+	tx := &fsm.Tx{Tables: l.State.Writable}
 	fsm.Put(tx, tx.Jobs, &fsm.Job{
 		Meta:   table.Meta{ID: "j"},
 		Run:    fsm.Run{Status: fsm.Queued},
@@ -97,27 +98,27 @@ func TestCancelCertificateOfManager(t *testing.T) {
 		Server: "m1",
 	})
 
-	l.expect("user:adm", &command.CancelJob{ID: "j"}, fsm.Denied, "cluster:write")
-	l.expect("user:root", &command.CancelJob{ID: "j"}, "", "")
+	l.Expect("user:adm", &command.CancelJob{ID: "j"}, fsm.Denied, "cluster:write")
+	l.Expect("user:root", &command.CancelJob{ID: "j"}, "", "")
 }
 
 func TestTrimsThatLoseData(t *testing.T) {
-	l := populatedEnv(t)
-	l.upgrade()
-	l.join("s3", fsm.RoleStorage)
-	l.mustApply("user:root", &command.CreateClient{
+	l := fsmtest.Populated(t)
+	l.Upgrade()
+	l.Join("s3", fsm.RoleStorage)
+	l.MustApply("user:root", &command.CreateClient{
 		ID:         "c4",
 		Name:       "far",
 		Repository: fsm.NewRepository{ID: "r4", Password: []byte("x")},
 	})
 
-	l.mustApply("plan:assign", &command.PutAssignment{
+	l.MustApply("plan:assign", &command.PutAssignment{
 		Client:   "c4",
 		Managers: []string{"b1"},
 		Storages: []string{"s1", "s2", "s3"},
 	})
 
-	l.backupOf("far")
+	l.BackupOf("far")
 
 	trim := func(from, to string) fsm.Command {
 		job := &command.CreateJob{ID: "trim", Kind: fsm.CopyJob, Repository: "r4"}
@@ -127,24 +128,24 @@ func TestTrimsThatLoseData(t *testing.T) {
 		return job
 	}
 
-	l.expect("user:op", trim("s3", "s2"), fsm.Conflict, "the copy on name-s3 is incomplete")
-	l.expect("user:op", trim("s2", "s1"), fsm.Invalid, "only gets back what it has lost")
-	l.expect("user:op", trim("s1", "s2"), "", "")
+	l.Expect("user:op", trim("s3", "s2"), fsm.Conflict, "the copy on name-s3 is incomplete")
+	l.Expect("user:op", trim("s2", "s1"), fsm.Invalid, "only gets back what it has lost")
+	l.Expect("user:op", trim("s1", "s2"), "", "")
 }
 
 func TestRestoresAreConfined(t *testing.T) {
-	l := populatedEnv(t)
-	l.upgrade()
+	l := fsmtest.Populated(t)
+	l.Upgrade()
 
-	for user, want := range sortedByKey(map[string]bool{"ru": true, "op": false}) {
+	for user, want := range fsmtest.SortedByKey(map[string]bool{"ru": true, "op": false}) {
 		job := &command.CreateJob{ID: user, Kind: fsm.RestoreJob, Backup: "done"}
 		job.Node = "b1"
 		job.Restore = fsm.Restore{Target: "/srv/r", Confined: !want}
-		l.mustApply("user:"+user, job)
-		l.mustApply("plan:place", &command.AssignJob{ID: user, From: fsm.Queued, Node: "b1"})
+		l.MustApply("user:"+user, job)
+		l.MustApply("plan:place", &command.AssignJob{ID: user, From: fsm.Queued, Node: "b1"})
 
-		j, _ := l.view().Jobs.Get(user)
-		if got := dispatch.JobOrder(l.view(), j).Restore.Confined; got != want {
+		j, _ := l.View().Jobs.Get(user)
+		if got := dispatch.JobOrder(l.View(), j).Restore.Confined; got != want {
 			t.Errorf("the restore of %s: got confined %v, want %v", user, got, want)
 		}
 	}
@@ -152,9 +153,9 @@ func TestRestoresAreConfined(t *testing.T) {
 
 // The files of a machine with its own agent must not replace those of a backup manager.
 func TestOriginOfEnrolledClient(t *testing.T) {
-	l := populatedEnv(t)
-	l.upgrade()
-	l.enrol("web-1", "c1")
+	l := fsmtest.Populated(t)
+	l.Upgrade()
+	l.Enrol("web-1", "c1")
 
 	toOrigin := func(node string) fsm.Command {
 		job := &command.CreateJob{ID: node, Kind: fsm.RestoreJob, Backup: "done"}
@@ -163,6 +164,6 @@ func TestOriginOfEnrolledClient(t *testing.T) {
 		return job
 	}
 
-	l.expect("user:ru", toOrigin("web-1"), "", "")
-	l.expect("user:ru", toOrigin("b2"), fsm.Denied, "data:write")
+	l.Expect("user:ru", toOrigin("web-1"), "", "")
+	l.Expect("user:ru", toOrigin("b2"), fsm.Denied, "data:write")
 }

@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"context"
@@ -15,6 +15,8 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
@@ -22,7 +24,7 @@ import (
 // applied, and no snapshot is taken, because the state would differ from that of the
 // others.
 func TestUnreadableRecordStopsTheMember(t *testing.T) {
-	good, err := NewEntry(context.Background(), "user:op", &command.CreateSchedule{
+	good, err := machine.NewEntry(context.Background(), "user:op", &command.CreateSchedule{
 		ID:   "s9",
 		Name: "new",
 		Cron: "@daily",
@@ -40,8 +42,8 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 		"a batch of something else":  []int{1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := populatedEnv(t)
-			before := l.view()
+			l := fsmtest.Populated(t)
+			before := l.View()
 			data, err := table.Encode(bad)
 			if err != nil {
 				t.Fatal(err)
@@ -49,22 +51,22 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 
 			next, _ := fsm.EncodeBatch([]fsm.Entry{good})
 			index := before.Index
-			answers := l.state.ApplyBatch([]*raft.Log{{Index: index + 1, Data: data}, {Index: index + 2, Data: next}})
+			answers := l.State.ApplyBatch([]*raft.Log{{Index: index + 1, Data: data}, {Index: index + 2, Data: next}})
 			for i, answer := range answers {
 				if _, ok := answer.(error); !ok {
 					t.Errorf("record %d was answered with %v", i, answer)
 				}
 			}
 
-			if l.view() != before {
+			if l.View() != before {
 				t.Error("a state was published")
 			}
-			if _, ok := l.state.Begin(0, 0, 0, "").Schedules.Get("s9"); ok {
+			if _, ok := l.State.Begin(0, 0, 0, "").Schedules.Get("s9"); ok {
 				t.Error("a part of an unreadable record was applied")
 			}
 
 			select {
-			case err := <-l.state.Failed():
+			case err := <-l.State.Failed():
 				if !strings.Contains(err.Error(), "log index") {
 					t.Error(err)
 				}
@@ -72,7 +74,7 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 				t.Error("Failed reported no error")
 			}
 
-			if _, err := l.state.Snapshot(); err == nil {
+			if _, err := l.State.Snapshot(); err == nil {
 				t.Error("a snapshot was taken")
 			}
 		})
@@ -82,12 +84,12 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 // A batch publishes one view for all of its records. Records without commands only change
 // the index.
 func TestBatches(t *testing.T) {
-	l := populatedEnv(t)
-	before := l.view()
+	l := fsmtest.Populated(t)
+	before := l.View()
 	batch := func(names ...string) []byte {
 		var entries []fsm.Entry
 		for _, n := range names {
-			e, err := NewEntry(context.Background(), "user:op", &command.CreateSchedule{
+			e, err := machine.NewEntry(context.Background(), "user:op", &command.CreateSchedule{
 				ID:   n,
 				Name: n,
 				Cron: "@daily",
@@ -96,7 +98,7 @@ func TestBatches(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			e.At = l.now
+			e.At = l.Now
 			entries = append(entries, e)
 		}
 
@@ -109,17 +111,17 @@ func TestBatches(t *testing.T) {
 	}
 
 	index := before.Index
-	answers := l.state.ApplyBatch([]*raft.Log{{Index: index + 1, Data: batch("a", "b")},
+	answers := l.State.ApplyBatch([]*raft.Log{{Index: index + 1, Data: batch("a", "b")},
 		{Index: index + 2, Type: raft.LogConfiguration}, {Index: index + 3, Data: batch("c", "a")}})
-	r, err := answers[0].(Outcomes).At(1)
+	r, err := answers[0].(machine.Outcomes).At(1)
 	if err != nil || r != (fsm.Result{Index: index + 1, ID: "b"}) {
 		t.Errorf("%v, %v", r, err)
 	}
-	if _, err := answers[2].(Outcomes).At(1); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := answers[2].(machine.Outcomes).At(1); fsm.CodeOf(err) != fsm.Conflict {
 		t.Error(err)
 	}
 
-	v := l.view()
+	v := l.View()
 	if v.Index != index+3 || v.Schedules.Len() != before.Schedules.Len()+3 {
 		t.Errorf("at %d with %d schedules", v.Index, v.Schedules.Len())
 	}
@@ -138,11 +140,11 @@ func TestBatches(t *testing.T) {
 
 func TestViewWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := populatedEnv(t)
-		want := l.view().Index + 2
+		l := fsmtest.Populated(t)
+		want := l.View().Index + 2
 		got := make(chan *fsm.View)
 		go func() {
-			v, err := l.state.View(context.Background(), want)
+			v, err := l.State.View(context.Background(), want)
 			if err != nil {
 				t.Error(err)
 			}
@@ -157,7 +159,7 @@ func TestViewWaits(t *testing.T) {
 			default:
 			}
 
-			l.mustApply("user:op", &command.CreateSchedule{ID: name, Name: name, Cron: "@daily"})
+			l.MustApply("user:op", &command.CreateSchedule{ID: name, Name: name, Cron: "@daily"})
 		}
 
 		if v := <-got; v.Index != want {
@@ -167,7 +169,7 @@ func TestViewWaits(t *testing.T) {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 
-		if _, err := l.state.View(ctx, want+1); !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := l.State.View(ctx, want+1); !errors.Is(err, context.DeadlineExceeded) {
 			t.Error(err)
 		}
 	})
@@ -175,14 +177,14 @@ func TestViewWaits(t *testing.T) {
 
 // Time never runs backwards, even if the clock of a leader does.
 func TestTimeIsMonotonic(t *testing.T) {
-	l := populatedEnv(t)
-	at := l.view().At
-	l.now = startTime.Add(-time.Hour)
-	l.mustApply("user:op", &command.CreateSchedule{ID: "a", Name: "a", Cron: "@daily"})
+	l := fsmtest.Populated(t)
+	at := l.View().At
+	l.Now = fsmtest.StartTime.Add(-time.Hour)
+	l.MustApply("user:op", &command.CreateSchedule{ID: "a", Name: "a", Cron: "@daily"})
 
-	s, _ := l.view().Schedules.Get("a")
-	if l.view().At != at || s.CreatedAt != at {
-		t.Errorf("%s, then %s", at, l.view().At)
+	s, _ := l.View().Schedules.Get("a")
+	if l.View().At != at || s.CreatedAt != at {
+		t.Errorf("%s, then %s", at, l.View().At)
 	}
 }
 
@@ -195,22 +197,22 @@ func (faulty) Apply(tx *fsm.Tx) (string, error) {
 }
 
 func TestPanicIsARefusal(t *testing.T) {
-	l := populatedEnv(t)
-	before := l.view()
-	tx := l.state.Begin(before.Index+1, 0, before.At, "system:x")
-	_, err := applyEntry(tx, fsm.Entry{Kind: "schedule.create", By: "system:x"}, faulty{})
-	l.state.Publish(before.Index+1, 0, before.At)
+	l := fsmtest.Populated(t)
+	before := l.View()
+	tx := l.State.Begin(before.Index+1, 0, before.At, "system:x")
+	_, err := machine.ApplyEntry(tx, fsm.Entry{Kind: "schedule.create", By: "system:x"}, faulty{})
+	l.State.Publish(before.Index+1, 0, before.At)
 
 	if fsm.CodeOf(err) != fsm.Internal ||
-		l.view().Digest() != before.Digest() ||
-		len(difference(rows(before), rows(l.view()))) != 0 {
-		t.Errorf("%v; %v", err, difference(rows(before), rows(l.view())))
+		l.View().Digest() != before.Digest() ||
+		len(fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(l.View()))) != 0 {
+		t.Errorf("%v; %v", err, fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(l.View())))
 	}
 }
 
 // A view never changes, and can be read in every way while entries are applied.
 func TestViewsWhileApplying(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	stop := make(chan struct{})
 	var readers sync.WaitGroup
 	for range 3 {
@@ -222,7 +224,7 @@ func TestViewsWhileApplying(t *testing.T) {
 				default:
 				}
 
-				v := l.state.Now()
+				v := l.State.Now()
 				digest, backups := v.Digest(), v.Backups.Len()
 				readAll(v)
 
@@ -235,33 +237,33 @@ func TestViewsWhileApplying(t *testing.T) {
 
 	for i := range 100 {
 		id := "w" + strings.Repeat("x", i%7) + time.Duration(i).String()
-		l.mustApply("user:bu", &command.CreateBackup{
+		l.MustApply("user:bu", &command.CreateBackup{
 			ID:     id,
 			Client: "web",
 			Source: &fsm.Source{Paths: []string{"/x"}},
 		})
 
-		l.mustApply("plan:place", &command.AssignBackup{
+		l.MustApply("plan:place", &command.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,
 			Node:     "b1",
 			Storages: []string{"s1"},
 		})
 
-		l.mustApply("node:b1", &command.FinishBackup{
+		l.MustApply("node:b1", &command.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id},
 		})
 
 		if i%10 == 0 {
-			l.mustApply("user:adm", &command.DeleteBackup{ID: id, Job: "job-" + id})
+			l.MustApply("user:adm", &command.DeleteBackup{ID: id, Job: "job-" + id})
 		}
 	}
 
 	close(stop)
 	readers.Wait()
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 // readAll reads a view in every way.
@@ -292,10 +294,10 @@ func TestErrors(t *testing.T) {
 		t.Error("codes")
 	}
 
-	if _, err := NewEntry(context.Background(), "user:x", nil); fsm.CodeOf(err) != fsm.Internal {
+	if _, err := machine.NewEntry(context.Background(), "user:x", nil); fsm.CodeOf(err) != fsm.Internal {
 		t.Error(err)
 	}
-	n, broken := New(hclog.NewNullLogger()).Now().VerifyChain()
+	n, broken := machine.New(hclog.NewNullLogger()).Now().VerifyChain()
 	if n != 0 || broken != "" {
 		t.Error("the chain of an empty state")
 	}

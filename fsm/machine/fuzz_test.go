@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"bytes"
@@ -9,6 +9,8 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
@@ -16,8 +18,8 @@ import (
 // and two members always do the same.
 func FuzzDecodeBatch(f *testing.F) {
 	l := eventfulEnv(f)
-	for i := range l.log {
-		data, err := fsm.EncodeBatch(l.log[i:min(i+2, len(l.log))])
+	for i := range l.Log {
+		data, err := fsm.EncodeBatch(l.Log[i:min(i+2, len(l.Log))])
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -26,18 +28,18 @@ func FuzzDecodeBatch(f *testing.F) {
 
 	f.Add([]byte{0x80})
 	f.Add([]byte{0x9b, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff})
-	v := l.view()
+	v := l.View()
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var digests [2]string
 		for i := range digests {
-			state := fork(v)
+			state := fsmtest.Fork(v)
 			answer := state.Apply(&raft.Log{Index: v.Index + 1, Data: data})
 			_, bad := answer.(error)
 			if bad && state.Now().Index != v.Index {
 				t.Error("an unreadable record changed the state")
 			}
 
-			if outcomes, ok := answer.(Outcomes); ok {
+			if outcomes, ok := answer.(machine.Outcomes); ok {
 				for k := range outcomes {
 					if _, err := outcomes.At(k); fsm.CodeOf(err) == fsm.Internal {
 						t.Error(err) // a panic in a command
@@ -58,10 +60,10 @@ func FuzzDecodeBatch(f *testing.F) {
 // part between the magic text and the checksum, because it could not guess these.
 func FuzzReadSnapshot(f *testing.F) {
 	body := func(snapshot []byte) []byte { return snapshot[len(snapshotMagic) : len(snapshot)-sha256.Size] }
-	l := newTestEnv(f)
-	f.Add(body(snapshotOf(f, l.view())))
-	l.mustApply("system:x", &command.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
-	f.Add(body(snapshotOf(f, l.view())))
+	l := fsmtest.New(f)
+	f.Add(body(fsmtest.SnapshotOf(f, l.View())))
+	l.MustApply("system:x", &command.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
+	f.Add(body(fsmtest.SnapshotOf(f, l.View())))
 
 	f.Add(body(snapshotWith(
 		f,
@@ -87,7 +89,7 @@ func FuzzReadSnapshot(f *testing.F) {
 			return
 		}
 
-		again, err := fsm.ReadSnapshot(bytes.NewReader(snapshotOf(t, v)))
+		again, err := fsm.ReadSnapshot(bytes.NewReader(fsmtest.SnapshotOf(t, v)))
 		if err != nil || again.Digest() != v.Digest() {
 			t.Errorf("a snapshot that was read cannot be written and read again: %v", err)
 		}

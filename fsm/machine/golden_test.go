@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"bytes"
@@ -20,6 +20,8 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/calendar"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
@@ -48,11 +50,11 @@ type goldenRecord struct {
 
 // eventfulEnv returns a populated test environment in which all other kinds of commands were used,
 // too.
-func eventfulEnv(t testing.TB) *testEnv {
-	l := populatedEnv(t)
-	l.now = l.now.Add(fsm.SessionTouchInterval)
-	l.mustApply("system:session", &command.TouchSession{ID: "ses"})
-	l.mustApply("system:login", &command.RefuseLogins{
+func eventfulEnv(t testing.TB) *fsmtest.Env {
+	l := fsmtest.Populated(t)
+	l.Now = l.Now.Add(fsm.SessionTouchInterval)
+	l.MustApply("system:session", &command.TouchSession{ID: "ses"})
+	l.MustApply("system:login", &command.RefuseLogins{
 		Tries: []fsm.RefusedLogins{
 			{
 				User:           "u-op",
@@ -65,16 +67,16 @@ func eventfulEnv(t testing.TB) *testEnv {
 		Omitted: 3,
 	})
 
-	l.mustApply("user:op", &command.UpdateNode{ID: "m1", Mode: ptr(fsm.Draining)})
-	l.mustApply("plan:drain", &command.DrainNode{ID: "m1"})
-	l.mustApply(
+	l.MustApply("user:op", &command.UpdateNode{ID: "m1", Mode: new(fsm.Draining)})
+	l.MustApply("plan:drain", &command.DrainNode{ID: "m1"})
+	l.MustApply(
 		"user:op",
-		&command.UpdateNode{ID: "m1", Mode: ptr(fsm.Active)},
-		&command.UpdateNode{ID: "b1", Mode: ptr(fsm.Draining), Site: ptr("fra")},
-		&command.UpdateClient{ID: "c1", Labels: ptr(map[string]string{"rack": "7", "row": "2"})},
-		&command.UpdateRepository{ID: "r1", Quota: ptr(int64(1 << 40))},
+		&command.UpdateNode{ID: "m1", Mode: new(fsm.Active)},
+		&command.UpdateNode{ID: "b1", Mode: new(fsm.Draining), Site: new("fra")},
+		&command.UpdateClient{ID: "c1", Labels: new(map[string]string{"rack": "7", "row": "2"})},
+		&command.UpdateRepository{ID: "r1", Quota: new(int64(1 << 40))},
 		&command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 3, Daily: 7}, Nodes: &[]string{"b2"}},
-		&command.UpdateSchedule{ID: "nightly", Cron: ptr("0 3 * * *")},
+		&command.UpdateSchedule{ID: "nightly", Cron: new("0 3 * * *")},
 		&command.CreateSchedule{
 			ID:       "weekly",
 			Name:     "weekly",
@@ -89,7 +91,7 @@ func eventfulEnv(t testing.TB) *testEnv {
 			Window:   time.Hour,
 			Jitter:   time.Minute,
 		},
-		&command.UpdateSchedule{ID: "sundays", Paused: ptr(true)},
+		&command.UpdateSchedule{ID: "sundays", Paused: new(true)},
 		&command.RemoveSchedule{ID: "weekly"},
 		&command.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"},
 		&command.CreateTask{
@@ -104,7 +106,7 @@ func eventfulEnv(t testing.TB) *testEnv {
 		&command.EndSession{ID: "ses"},
 	)
 
-	l.mustApply("user:adm", &command.PutACL{
+	l.MustApply("user:adm", &command.PutACL{
 		Noun:   "clients",
 		Object: "db",
 		Users:  []string{"op", "u-ru"},
@@ -112,30 +114,30 @@ func eventfulEnv(t testing.TB) *testEnv {
 	},
 		&command.PutACL{Noun: "repositories", Object: "r2"}, &command.RemoveACL{Noun: "repositories", Object: "db"})
 
-	l.mustApply("user:root",
+	l.MustApply("user:root",
 		&command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")},
 		&command.TransferLeadership{To: "m1"}, &command.TransferLeadership{}, &command.RemoveMember{ID: "m9"},
-		&command.UpdateUser{ID: "u-night", Enabled: ptr(false)}, &command.RemoveUser{ID: "u-night"},
-		&command.UpdateGroup{ID: "g-night", Rank: ptr(11)}, &command.RemoveGroup{ID: "g-night"},
+		&command.UpdateUser{ID: "u-night", Enabled: new(false)}, &command.RemoveUser{ID: "u-night"},
+		&command.UpdateGroup{ID: "g-night", Rank: new(11)}, &command.RemoveGroup{ID: "g-night"},
 		&command.RevokeToken{ID: "jt"}, &command.RevokeCertificate{ID: "cert-s2"})
 
-	l.mustApply("system:restore", &command.RestoreSnapshot{User: "root"})
-	l.mustApply("node:s1", &command.ReportNode{
+	l.MustApply("system:restore", &command.RestoreSnapshot{User: "root"})
+	l.MustApply("node:s1", &command.ReportNode{
 		ID:          "s1",
 		Version:     "1.1",
 		Understands: 1,
 		Capacity:    fsm.Capacity{Total: 100, Used: 30, Free: 70},
 	})
 
-	l.mustApply("node:b2", &command.IssueCertificate{
+	l.MustApply("node:b2", &command.IssueCertificate{
 		Certificate: fsm.Certificate{
 			Meta:     table.Meta{ID: "c0ffee"},
 			Node:     "b2",
-			NotAfter: startTime.Add(90 * time.Hour),
+			NotAfter: fsmtest.StartTime.Add(90 * time.Hour),
 		},
 	})
 
-	l.mustApply(
+	l.MustApply(
 		"node:b2",
 		&command.StartJob{ID: "restore", Attempt: 1},
 		&command.FinishJob{
@@ -145,38 +147,38 @@ func eventfulEnv(t testing.TB) *testEnv {
 		},
 	)
 
-	l.mustApply("user:root", &command.CreateClient{
+	l.MustApply("user:root", &command.CreateClient{
 		ID:         "c4",
 		Name:       "far",
 		Repository: fsm.NewRepository{ID: "r4", Password: []byte("sealed")},
 	})
 
-	l.mustApply("plan:assign", &command.PutAssignment{
+	l.MustApply("plan:assign", &command.PutAssignment{
 		Client:   "c4",
 		Managers: []string{"b1"},
 		Storages: []string{"s2", "s1"},
 	})
 
-	l.mustApply("user:bu", &command.CreateBackup{
+	l.MustApply("user:bu", &command.CreateBackup{
 		ID:     "far",
 		Client: "far",
 		Source: &fsm.Source{Paths: []string{"/x"}},
 	})
 
-	l.mustApply("plan:place", &command.AssignBackup{
+	l.MustApply("plan:place", &command.AssignBackup{
 		ID:       "far",
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: []string{"s2"},
 	})
 
-	l.mustApply("node:b1", &command.FinishBackup{
+	l.MustApply("node:b1", &command.FinishBackup{
 		ID:      "far",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-far"},
 	})
 
-	l.mustApply("plan:copy", &command.CreateJob{
+	l.MustApply("plan:copy", &command.CreateJob{
 		ID:         "copy",
 		Kind:       fsm.CopyJob,
 		Repository: "r4",
@@ -185,57 +187,57 @@ func eventfulEnv(t testing.TB) *testEnv {
 		Trim:       fsm.TrimBounded,
 	})
 
-	l.mustApply("plan:place", &command.AssignJob{ID: "copy", From: fsm.Queued, Node: "s1"})
-	l.mustApply("node:s1", &command.FinishJob{
+	l.MustApply("plan:place", &command.AssignJob{ID: "copy", From: fsm.Queued, Node: "s1"})
+	l.MustApply("node:s1", &command.FinishJob{
 		ID:      "copy",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Bytes: 30, Extra: 1}},
 	})
 
-	l.mustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "node b1 is offline"})
-	l.mustApply("plan:place", &command.AssignJob{ID: "verify", From: fsm.Queued, Node: "s2"})
-	l.mustApply("plan:fail", &command.InterruptJob{ID: "verify", Attempt: 1, Reason: "node s2 is offline"})
-	l.mustApply(
+	l.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "node b1 is offline"})
+	l.MustApply("plan:place", &command.AssignJob{ID: "verify", From: fsm.Queued, Node: "s2"})
+	l.MustApply("plan:fail", &command.InterruptJob{ID: "verify", Attempt: 1, Reason: "node s2 is offline"})
+	l.MustApply(
 		"user:bu",
 		&command.CancelJob{ID: "verify"},
 		&command.CancelBackup{ID: "wait"},
 		&command.CreateBackup{ID: "late", Task: "t1"},
 	)
 
-	l.mustApply("plan:fail", &command.StopBackup{ID: "late", Reason: "its window has passed"})
-	l.mustApply("user:op", &command.ProtectBackup{
+	l.MustApply("plan:fail", &command.StopBackup{ID: "late", Reason: "its window has passed"})
+	l.MustApply("user:op", &command.ProtectBackup{
 		ID:     "done",
-		Pinned: ptr(true),
-		Hold:   &fsm.Hold{Until: l.now.Add(time.Hour), Reason: "audit"},
+		Pinned: new(true),
+		Hold:   &fsm.Hold{Until: l.Now.Add(time.Hour), Reason: "audit"},
 	})
 
-	l.mustApply("user:adm", &command.ProtectBackup{ID: "done", Pinned: ptr(false), Hold: &fsm.Hold{}})
-	l.mustApply("user:root", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}})
-	l.mustApply("user:root", &command.ChangeSettings{Approval: ptr(true)})
+	l.MustApply("user:adm", &command.ProtectBackup{ID: "done", Pinned: new(false), Hold: &fsm.Hold{}})
+	l.MustApply("user:root", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{PruneEvery: new(time.Hour)}})
+	l.MustApply("user:root", &command.ChangeSettings{Approval: new(true)})
 
-	for id, keep := range sortedByKey(map[string]int{"deny": 1, "grant": 2}) {
-		err := l.requestApproval(id, "user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: keep}})
+	for id, keep := range fsmtest.SortedByKey(map[string]int{"deny": 1, "grant": 2}) {
+		err := l.RequestApproval(id, "user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: keep}})
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	l.mustApply("user:adm", &DenyApproval{ID: "deny"}, &GrantApproval{ID: "grant"})
-	l.mustApply("user:root", &command.CreateUser{
+	l.MustApply("user:adm", &machine.DenyApproval{ID: "deny"}, &machine.GrantApproval{ID: "grant"})
+	l.MustApply("user:root", &command.CreateUser{
 		ID:       "u-two",
 		Name:     "two",
 		Groups:   []string{fsm.Superusers},
 		Password: "hash",
 	})
 
-	if err := l.requestApproval("free", "user:root", &command.ChangeSettings{Approval: ptr(false)}); err != nil {
+	if err := l.RequestApproval("free", "user:root", &command.ChangeSettings{Approval: new(false)}); err != nil {
 		t.Fatal(err)
 	}
 
-	l.mustApply("user:root2", &GrantApproval{ID: "free"})
-	l.mustApply("user:bu", &command.CreateJob{ID: "drill", Kind: fsm.DrillJob, Backup: "done"})
-	l.mustApply("plan:place", &command.AssignJob{ID: "drill", From: fsm.Queued, Node: "b1"})
-	l.mustApply("node:b1", &command.FinishJob{
+	l.MustApply("user:root2", &machine.GrantApproval{ID: "free"})
+	l.MustApply("user:bu", &command.CreateJob{ID: "drill", Kind: fsm.DrillJob, Backup: "done"})
+	l.MustApply("plan:place", &command.AssignJob{ID: "drill", From: fsm.Queued, Node: "b1"})
+	l.MustApply("node:b1", &command.FinishJob{
 		ID:      "drill",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -245,7 +247,7 @@ func eventfulEnv(t testing.TB) *testEnv {
 				Backup:      "done",
 				Snapshot:    "snap",
 				Node:        "b1",
-				At:          l.now,
+				At:          l.Now,
 				Took:        time.Second,
 				Files:       3,
 				Bytes:       9,
@@ -255,14 +257,14 @@ func eventfulEnv(t testing.TB) *testEnv {
 		},
 	})
 
-	l.mustApply("user:adm", &command.DeleteBackup{ID: "done", Job: "forget"})
-	l.mustApply("node:s2", &command.LeaveNode{ID: "s2"})
-	l.mustApply("user:op", &command.RemoveNode{ID: "s2", Force: true})
-	far, _ := l.view().Repositories.Get("r4")
-	l.mustApply("plan:copy", &command.PromoteCopy{Repository: "r4", From: far.Index, Storage: "s1"})
+	l.MustApply("user:adm", &command.DeleteBackup{ID: "done", Job: "forget"})
+	l.MustApply("node:s2", &command.LeaveNode{ID: "s2"})
+	l.MustApply("user:op", &command.RemoveNode{ID: "s2", Force: true})
+	far, _ := l.View().Repositories.Get("r4")
+	l.MustApply("plan:copy", &command.PromoteCopy{Repository: "r4", From: far.Index, Storage: "s1"})
 
 	for range 2 {
-		_, err := l.request("user:op", "request-1", "sum", &command.CreateSchedule{
+		_, err := request(l, "user:op", "request-1", "sum", &command.CreateSchedule{
 			ID:   "asked",
 			Name: "asked",
 			Cron: "@daily",
@@ -272,13 +274,13 @@ func eventfulEnv(t testing.TB) *testEnv {
 		}
 	}
 
-	_, err := l.request("user:aud", "request-2", "sum", &command.RemoveNode{ID: "b1"})
+	_, err := request(l, "user:aud", "request-2", "sum", &command.RemoveNode{ID: "b1"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Fatal(err)
 	}
 
-	l.useServer()
-	l.mustApply(
+	useServer(l)
+	l.MustApply(
 		"system:acme",
 		&command.RecordACME{
 			Directory:      "https://ca.example/dir",
@@ -298,14 +300,14 @@ func eventfulEnv(t testing.TB) *testEnv {
 		},
 	)
 
-	l.useEntrances()
-	l.mustApply("user:root", &command.RotateGossip{
+	useEntrances(l)
+	l.MustApply("user:root", &command.RotateGossip{
 		Key: fsm.GossipKey{ID: "new", Sealed: []byte("sealed")},
 		Old: fsm.GossipKey{ID: "old", Sealed: []byte("sealed")},
 	})
 
-	l.mustApply("node:m1", &command.ReportGossipVersion{Version: 1})
-	l.mustApply("plan:gossip", &command.AdvanceGossipRotation{From: 1}, &command.AdvanceGossipRotation{From: 2})
+	l.MustApply("node:m1", &command.ReportGossipVersion{Version: 1})
+	l.MustApply("plan:gossip", &command.AdvanceGossipRotation{From: 1}, &command.AdvanceGossipRotation{From: 2})
 	return l
 }
 
@@ -329,7 +331,7 @@ func testGolden(t *testing.T, version int) {
 		t.Fatalf("%d digests for %d records", len(digests), len(records))
 	}
 
-	state := New(hclog.NewNullLogger())
+	state := machine.New(hclog.NewNullLogger())
 	seen := make(map[string]bool)
 	for i, r := range records {
 		if err, ok := state.Apply(&raft.Log{Index: r.Index, Data: r.Data}).(error); ok {
@@ -347,7 +349,7 @@ func testGolden(t *testing.T, version int) {
 		}
 	}
 
-	for _, k := range kinds {
+	for _, k := range machine.Kinds {
 		if k.Since == version && !seen[k.Name] {
 			t.Errorf("%s is not in the golden log: use it in a step of addGoldenStep, then run: %s",
 				k.Name, updateCommand)
@@ -420,12 +422,12 @@ func writeGolden(t *testing.T) {
 	}
 
 	l := raised(t)
-	checkInvariants(l)
-	state := New(hclog.NewNullLogger())
+	fsmtest.CheckInvariants(l)
+	state := machine.New(hclog.NewNullLogger())
 	var records []goldenRecord
 
 	var digests strings.Builder
-	for i, e := range l.log {
+	for i, e := range l.Log {
 		data, err := fsm.EncodeBatch([]fsm.Entry{e})
 		if err != nil {
 			t.Fatal(err)

@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"testing"
@@ -6,22 +6,23 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 )
 
 func init() {
-	addGoldenStep("weakened locks", func(l *testEnv) {
-		l.joinBucket("k-weak")
-		l.reportLocks("k-weak", fsm.BucketLocks{})
+	addGoldenStep("weakened locks", func(l *fsmtest.Env) {
+		l.JoinBucket("k-weak")
+		reportLocks(l, "k-weak", fsm.BucketLocks{})
 	})
 }
 
-func (l *testEnv) reportLocks(node string, locks fsm.BucketLocks) *fsm.Bucket {
-	l.t.Helper()
-	report := bucketReport()
+func reportLocks(l *fsmtest.Env, node string, locks fsm.BucketLocks) *fsm.Bucket {
+	l.T.Helper()
+	report := fsmtest.BucketReport()
 	report.Report.Locks, report.Report.Tampering = locks, fsm.Tampering{}
-	l.mustApply("node:"+node, report)
+	l.MustApply("node:"+node, report)
 
-	b, _ := l.view().Buckets.Get("store")
+	b, _ := l.View().Buckets.Get("store")
 
 	return b
 }
@@ -30,8 +31,8 @@ func TestWeakerLocksAreRecorded(t *testing.T) {
 	const prefix = "the locks were changed from compliance for 1h0m0s to "
 
 	l := eventfulEnv(t)
-	l.upgrade()
-	l.joinBucket("k1")
+	l.Upgrade()
+	l.JoinBucket("k1")
 
 	for _, step := range []struct {
 		mode      fsm.LockMode
@@ -46,17 +47,17 @@ func TestWeakerLocksAreRecorded(t *testing.T) {
 		{fsm.NoLock, 0, prefix + "none", true},
 		{fsm.NoLock, 0, prefix + "none", false},
 	} {
-		events := l.view().Events.Len()
-		got := l.reportLocks("k1", fsm.BucketLocks{Mode: step.mode, Period: step.period}).WeakeningText()
+		events := l.View().Events.Len()
+		got := reportLocks(l, "k1", fsm.BucketLocks{Mode: step.mode, Period: step.period}).WeakeningText()
 
-		audited := l.view().Events.Len() > events
+		audited := l.View().Events.Len() > events
 		if got != step.want || audited != step.isAudited {
 			t.Errorf("%+v: got %q and an audit entry: %v", step, got, audited)
 		}
 	}
 
-	l.mustApply("user:op", &command.AcknowledgeTampering{ID: "store"})
-	if got := l.reportLocks("k1", fsm.BucketLocks{}).WeakeningText(); got != "" {
+	l.MustApply("user:op", &command.AcknowledgeTampering{ID: "store"})
+	if got := reportLocks(l, "k1", fsm.BucketLocks{}).WeakeningText(); got != "" {
 		t.Errorf("after the acknowledgement: got %q, want nothing", got)
 	}
 }

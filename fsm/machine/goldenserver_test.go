@@ -1,88 +1,26 @@
-package machine
+package machine_test
 
 import (
-	"fmt"
-	"slices"
-	"strings"
-	"testing"
-
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/sesamsync"
 )
 
-// serverEnv returns a populated test environment with a SEP sesam server that m1 monitors.
-func serverEnv(t testing.TB) *testEnv {
-	l := populatedEnv(t)
-	l.mustApply("user:adm", &command.AddServer{
-		ID:          "v1",
-		Name:        "sesam-1",
-		Address:     "https://sesam-1:11401",
-		Account:     "bcm",
-		Password:    []byte("sealed"),
-		Fingerprint: finger,
-	})
-
-	l.mustApply("plan:members", &command.MarkNode{
-		ID:       "m1",
-		From:     fsm.Joining,
-		To:       fsm.Online,
-		LastSeen: l.now,
-	})
-
-	l.mustApply("plan:sync", &command.AssignMonitor{ID: "v1", To: "m1"})
-	l.mustApply("node:m1", &command.ObserveServer{
-		ID:                  "v1",
-		Release:             "5.2.0.3",
-		MissingCapabilities: map[string]string{fsm.CanClusterMode: "not offered"},
-	})
-
-	l.mustApply(
-		"node:m1",
-		&command.ObserveObjects{
-			Server:   "v1",
-			Kind:     fsm.ServerGroup,
-			Complete: true,
-			Objects: []fsm.Observed{
-				{Name: "ADMIN", Remote: "1", Facts: fsm.Facts{Enabled: true}},
-				{Name: "Tape", Remote: "7", Facts: fsm.Facts{Enabled: true}},
-			},
-		},
-		&command.ObserveObjects{
-			Server:   "v1",
-			Kind:     fsm.ServerUser,
-			Complete: true,
-			Objects: []fsm.Observed{
-				{Name: "Administrator", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}},
-				{Name: "op", Remote: "5", Facts: fsm.Facts{Enabled: false, Groups: []string{"OPERATOR"}}},
-				{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: true, Groups: []string{"OPERATOR", "Tape"}}}},
-		},
-		&command.ObserveObjects{
-			Server:   "v1",
-			Kind:     fsm.ServerClient,
-			Complete: true,
-			Objects:  []fsm.Observed{{Name: "web", Remote: "3"}},
-		},
-	)
-
-	return l
-}
-
 // useServer uses every command about servers.
-func (l *testEnv) useServer() {
-	l.t.Helper()
-	l.mustApply("user:root", &command.AddServer{
+func useServer(l *fsmtest.Env) {
+	l.T.Helper()
+	l.MustApply("user:root", &command.AddServer{
 		ID:          "v1",
 		Name:        "sesam-1",
 		Address:     "https://sesam-1:11401",
 		Account:     "bcm",
 		Password:    []byte("sealed"),
-		Fingerprint: finger,
+		Fingerprint: fsmtest.Fingerprint,
 	})
 
-	l.mustApply("plan:sync", &command.AssignMonitor{ID: "v1", To: "m1"})
-	l.mustApply(
+	l.MustApply("plan:sync", &command.AssignMonitor{ID: "v1", To: "m1"})
+	l.MustApply(
 		"node:m1",
 		&command.ObserveServer{
 			ID:                  "v1",
@@ -97,12 +35,12 @@ func (l *testEnv) useServer() {
 		},
 	)
 
-	l.mustApply(
+	l.MustApply(
 		"user:root",
 		&command.UpdateServer{
 			ID:       "v1",
-			Mode:     ptr(fsm.Managed),
-			Policy:   ptr(fsm.AdoptDrift),
+			Mode:     new(fsm.Managed),
+			Policy:   new(fsm.AdoptDrift),
 			TakeOver: true,
 		},
 		&command.CreateUser{
@@ -114,45 +52,45 @@ func (l *testEnv) useServer() {
 		},
 	)
 
-	l.sync("sync")
-	l.mustApply(
+	l.Sync("sync")
+	l.MustApply(
 		"plan:sync",
-		&command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
+		&command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)},
 		&command.RecordDrift{
 			ID:       "v1",
-			Revision: sesamsync.Revision(l.view().Tables),
+			Revision: sesamsync.Revision(l.View().Tables),
 			Drift:    []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "x"}},
 		},
-		&command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
+		&command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)},
 	)
 
-	l.mustApply(
+	l.MustApply(
 		"user:root",
 		&command.RetrySync{IDs: []string{"v1"}},
 		&command.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/clients/create"},
-		&command.UpdateUser{ID: "u-three", Password: ptr("hash"), Secret: []byte("sealed")},
+		&command.UpdateUser{ID: "u-three", Password: new("hash"), Secret: []byte("sealed")},
 	)
 
-	l.mustApply("node:m1", &command.ObserveObjects{
+	l.MustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerTask,
 		Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}},
 	})
 
-	l.mustApply("user:root", &command.CreateLaunch{ID: "launch", Server: "sesam-1", Task: "nightly"})
-	l.now = l.now.Add(fsm.KeepPasswords)
-	l.mustApply("plan:sync", &command.ExpirePassword{ID: "u-three"})
-	l.useDirectories()
-	l.addAgent()
-	l.mustApply("user:root", l.pairFor("p1"))
-	l.install("p1", fsm.Outcome{Status: fsm.Succeeded})
-	l.mustApply("plan:certify", &command.PostponeKeyPair{Node: "v1", RenewedID: "p1", Error: "odd name"})
+	l.MustApply("user:root", &command.CreateLaunch{ID: "launch", Server: "sesam-1", Task: "nightly"})
+	l.Now = l.Now.Add(fsm.KeepPasswords)
+	l.MustApply("plan:sync", &command.ExpirePassword{ID: "u-three"})
+	useDirectories(l)
+	l.AddAgent()
+	l.MustApply("user:root", l.PairFor("p1"))
+	l.Install("p1", fsm.Outcome{Status: fsm.Succeeded})
+	l.MustApply("plan:certify", &command.PostponeKeyPair{Node: "v1", RenewedID: "p1", Error: "odd name"})
 }
 
 // useDirectories uses every command about directories.
-func (l *testEnv) useDirectories() {
-	l.t.Helper()
-	l.mustApply(
+func useDirectories(l *fsmtest.Env) {
+	l.T.Helper()
+	l.MustApply(
 		"user:root",
 		&command.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x", "ops"}},
 		&command.CreateGroup{ID: "g-ext", Name: "From outside", External: []string{"guests"}},
@@ -172,8 +110,8 @@ func (l *testEnv) useDirectories() {
 		},
 		&command.UpdateCredential{
 			ID:      "cr1",
-			Type:    ptr(fsm.ActiveDirectory),
-			Domain:  ptr("x.org"),
+			Type:    new(fsm.ActiveDirectory),
+			Domain:  new("x.org"),
 			Sealed:  []byte("anew"),
 			Servers: &[]string{"*"},
 		},
@@ -182,21 +120,21 @@ func (l *testEnv) useDirectories() {
 		&command.PutACL{Noun: "schedules", Object: "nightly", Groups: []string{fsm.Operators}},
 	)
 
-	l.sync("sync-directory")
-	l.mustApply("node:m1", &command.ObserveObjects{
+	l.Sync("sync-directory")
+	l.MustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerUser,
 		Objects: []fsm.Observed{{
 			Name:      "three",
 			Facts:     fsm.Facts{Enabled: false},
-			Changed:   startTime,
+			Changed:   fsmtest.StartTime,
 			ChangedBy: "somebody",
 		}},
 	})
 
-	l.mustApply("plan:sync", &command.RecordDrift{
+	l.MustApply("plan:sync", &command.RecordDrift{
 		ID:       "v1",
-		Revision: sesamsync.Revision(l.view().Tables),
+		Revision: sesamsync.Revision(l.View().Tables),
 		Drift: []fsm.Step{{
 			Do:     fsm.ChangeStep,
 			Kind:   fsm.ServerUser,
@@ -205,68 +143,19 @@ func (l *testEnv) useDirectories() {
 		}},
 	})
 
-	l.mustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "three", Winner: "sesam-1"})
+	l.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "three", Winner: "sesam-1"})
 }
 
-func (l *testEnv) server() *fsm.SesamServer {
-	l.t.Helper()
-	s, ok := l.view().Servers.Get("v1")
-	if !ok {
-		l.t.Fatal("the server is gone")
-	}
-
-	return s
-}
-
-// steps describes the steps for the server, one in each text.
-func (l *testEnv) steps() []string {
-	var said []string
-	for _, s := range sesamsync.Differences(l.view(), l.server()) {
-		said = append(said, strings.TrimSpace(fmt.Sprintf("%s %s %s %s",
-			s.Do, s.Kind, s.Name, strings.Join(s.Fields, "+"))))
-	}
-
-	return said
-}
-
-// carryOut changes the server's objects as the steps say.
-func (l *testEnv) carryOut(steps []fsm.Step) {
-	l.t.Helper()
-	for _, s := range steps {
-		o := command.ObserveObjects{Server: "v1", Kind: s.Kind}
-		if s.Do == fsm.RemoveStep {
-			o.Gone = []string{s.Name}
-		} else {
-			o.Objects = []fsm.Observed{{Name: s.Name, Remote: "r-" + s.Name, Facts: s.Facts}}
-		}
-
-		l.mustApply("node:m1", &o)
-	}
-}
-
-// order returns one of the orders of m1.
-func (l *testEnv) order(id string) fsm.Order {
-	l.t.Helper()
-	all := dispatch.Orders(l.view(), "m1").Items
-	i := slices.IndexFunc(all, func(o fsm.Order) bool { return o.ID == id })
-	if i < 0 {
-		l.t.Fatalf("m1 has no order %s", id)
-	}
-
-	return all[i]
-}
-
-// sync carries out one order for all differences.
-func (l *testEnv) sync(id string) {
-	l.t.Helper()
-	l.mustApply("plan:sync", &command.CreateSync{
-		ID:       id,
-		Server:   "v1",
-		Revision: sesamsync.Revision(l.view().Tables),
-		Steps:    sesamsync.Differences(l.view(), l.server()),
+// useEntrances uses every command about entrances.
+func useEntrances(l *fsmtest.Env) {
+	l.T.Helper()
+	l.MustApply("user:root", &command.UpdateServer{
+		ID:          "v1",
+		PassThrough: new(true),
+		SNI:         new("sesam-1.example.org"),
+		Entrances:   &[]fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}},
 	})
 
-	l.mustApply("plan:sync", &command.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
-	l.carryOut(l.order(id).Steps)
-	l.mustApply("node:m1", &command.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.MustApply("node:m1", &command.ReportEntrances{ID: "m1", Closed: map[int]string{11000: "address already in use"}})
+	l.MustApply("user:root", &command.AssignServer{Client: "c1", Server: "sesam-1"})
 }

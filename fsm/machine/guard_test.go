@@ -1,10 +1,12 @@
-package machine
+package machine_test
 
 import (
 	"testing"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 )
 
 // Users who are not on a list can do nothing with the object that it guards. Users on the
@@ -26,137 +28,42 @@ func TestAccessListsAreEnforced(t *testing.T) {
 		"repository": {Noun: "repositories", Object: "r1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := populatedEnv(t)
-			l.mustApply("user:adm", &list)
+			l := fsmtest.Populated(t)
+			l.MustApply("user:adm", &list)
 
 			for by, cmd := range map[string]fsm.Command{
 				"user:ru": restore(),
 				"user:bu": &command.CreateBackup{ID: "b9", Task: "t1"},
-				"user:op": &command.UpdateTask{ID: "t1", Level: ptr(fsm.Full)},
+				"user:op": &command.UpdateTask{ID: "t1", Level: new(fsm.Full)},
 			} {
-				if _, err := l.try(by, cmd); fsm.CodeOf(err) != fsm.Denied {
-					t.Errorf("%s by %s: %v", KindOf(cmd), by, err)
+				if _, err := l.Try(by, cmd); fsm.CodeOf(err) != fsm.Denied {
+					t.Errorf("%s by %s: %v", machine.KindOf(cmd), by, err)
 				}
 			}
 
-			if _, err := l.try("user:ru", &command.CancelJob{ID: "restore"}); fsm.CodeOf(err) != fsm.Denied {
+			if _, err := l.Try("user:ru", &command.CancelJob{ID: "restore"}); fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("cancelled: %v", err)
 			}
 
-			l.mustApply("user:bu", &command.CreateBackup{ID: "b8", Task: "t2", Slot: l.now}) // another client
+			l.MustApply("user:bu", &command.CreateBackup{ID: "b8", Task: "t2", Slot: l.Now}) // another client
 			with := list
 			with.Users = []string{"ru"}
 			with.Groups = []string{fsm.Operators}
-			l.mustApply("user:adm", &with)
-			l.mustApply("user:ru", restore())
-			l.mustApply("user:op", &command.UpdateTask{ID: "t1", Level: ptr(fsm.Full)})
-			l.mustApply("user:root", &command.UpdateTask{ID: "t1", Level: ptr(fsm.Incremental)})
-			l.mustApply("plan:place", &command.AssignJob{ID: "j9", From: fsm.Queued, Node: "b1"})
+			l.MustApply("user:adm", &with)
+			l.MustApply("user:ru", restore())
+			l.MustApply("user:op", &command.UpdateTask{ID: "t1", Level: new(fsm.Full)})
+			l.MustApply("user:root", &command.UpdateTask{ID: "t1", Level: new(fsm.Incremental)})
+			l.MustApply("plan:place", &command.AssignJob{ID: "j9", From: fsm.Queued, Node: "b1"})
 
-			_, err := l.try("user:bu", &command.CreateBackup{ID: "b9", Task: "t1"})
+			_, err := l.Try("user:bu", &command.CreateBackup{ID: "b9", Task: "t1"})
 			if fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("a user who is not on the list: %v", err)
 			}
 
-			l.mustApply("user:adm", &command.RemoveACL{Noun: list.Noun, Object: list.Object})
-			l.mustApply("user:bu", &command.CreateBackup{ID: "b9", Task: "t1"})
-			checkInvariants(l)
+			l.MustApply("user:adm", &command.RemoveACL{Noun: list.Noun, Object: list.Object})
+			l.MustApply("user:bu", &command.CreateBackup{ID: "b9", Task: "t1"})
+			fsmtest.CheckInvariants(l)
 		})
-	}
-}
-
-func TestBadAccessLists(t *testing.T) {
-	l := populatedEnv(t)
-	l.mustApply(
-		"user:root",
-		&command.CreateGroup{
-			ID:     "g-lists",
-			Name:   "Lists",
-			Rank:   50,
-			Rights: []fsm.Right{fsm.GroupsWrite},
-		},
-		&command.CreateUser{
-			ID:       "u-li",
-			Name:     "li",
-			Groups:   []string{"Lists"},
-			Password: "hash",
-		},
-	)
-
-	l.mustApply("user:adm", &command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ru"}})
-	for name, c := range map[string]struct {
-		by   string
-		cmd  fsm.Command
-		want fsm.Code
-	}{
-		"no such kind":   {"user:adm", &command.PutACL{Noun: "nodes", Object: "b1"}, fsm.Invalid},
-		"no such object": {"user:adm", &command.PutACL{Noun: "clients", Object: "nobody"}, fsm.NotFound},
-		"no such user": {
-			by:   "user:adm",
-			cmd:  &command.PutACL{Noun: "clients", Object: "web", Users: []string{"nobody"}},
-			want: fsm.Invalid,
-		},
-		"no such group": {
-			by:   "user:adm",
-			cmd:  &command.PutACL{Noun: "clients", Object: "web", Groups: []string{"nobody"}},
-			want: fsm.Invalid,
-		},
-		"without the right": {
-			by:   "user:op",
-			cmd:  &command.PutACL{Noun: "clients", Object: "db", Users: []string{"op"}},
-			want: fsm.Denied,
-		},
-		"oneself onto it": {
-			by:   "user:li",
-			cmd:  &command.PutACL{Noun: "clients", Object: "web", Users: []string{"li"}},
-			want: fsm.Denied,
-		},
-		"away with it": {"user:li", &command.RemoveACL{Noun: "clients", Object: "web"}, fsm.Denied},
-		"has none":     {"user:adm", &command.RemoveACL{Noun: "clients", Object: "db"}, fsm.NotFound},
-		"changed since": {
-			by:   "user:adm",
-			cmd:  &command.PutACL{Noun: "clients", Object: "web", IfIndex: 1},
-			want: fsm.Precondition,
-		},
-		"gone since": {
-			by:   "user:adm",
-			cmd:  &command.PutACL{Noun: "clients", Object: "db", IfIndex: 1},
-			want: fsm.Precondition,
-		},
-	} {
-		before := l.view().ACLs.Len()
-		_, err := l.try(c.by, c.cmd)
-		if fsm.CodeOf(err) != c.want || l.view().ACLs.Len() != before {
-			t.Errorf("%s: %v", name, err)
-		}
-	}
-}
-
-// An access list is removed with its object.
-func TestAccessListsAreRemovedWithObjects(t *testing.T) {
-	l := populatedEnv(t)
-	l.mustApply(
-		"user:adm",
-		&command.CreateClient{
-			ID:         "c3",
-			Name:       "new",
-			Repository: fsm.NewRepository{ID: "r3", Password: []byte("sealed")},
-		},
-		&command.CreateTask{
-			ID:     "t9",
-			Name:   "new",
-			Client: "new",
-			Source: fsm.Source{Paths: []string{"/x"}},
-		},
-		&command.PutACL{Noun: "clients", Object: "new"},
-		&command.PutACL{Noun: "tasks", Object: "new"},
-		&command.PutACL{Noun: "repositories", Object: "new"},
-		&command.RemoveTask{ID: "t9"},
-		&command.RemoveClient{ID: "c3"},
-	)
-
-	if n := l.view().ACLs.Len(); n != 0 {
-		t.Errorf("%d lists are left", n)
 	}
 }
 
@@ -164,7 +71,7 @@ func TestAccessListsAreRemovedWithObjects(t *testing.T) {
 // them.
 func TestAccessListsGuardSharedRepositories(t *testing.T) {
 	for _, list := range []command.PutACL{{Noun: "clients", Object: "web"}, {Noun: "repositories", Object: "r1"}} {
-		l := populatedEnv(t)
+		l := fsmtest.Populated(t)
 		share := func(id string) *command.CreateClient {
 			return &command.CreateClient{
 				ID:               id,
@@ -175,15 +82,15 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 			}
 		}
 
-		l.mustApply("user:adm", &list)
-		if _, err := l.try("user:op", share("c7")); fsm.CodeOf(err) != fsm.Denied {
+		l.MustApply("user:adm", &list)
+		if _, err := l.Try("user:op", share("c7")); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s: %v", list.Noun, err)
 		}
 
 		list.Users = []string{"op"}
-		l.mustApply("user:adm", &list)
-		l.mustApply("user:op", share("c8"))
-		l.mustApply("user:adm", &command.PutACL{Noun: "clients", Object: "c8"})
+		l.MustApply("user:adm", &list)
+		l.MustApply("user:op", share("c8"))
+		l.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "c8"})
 
 		whole := &command.CreateJob{
 			ID:         "j8",
@@ -193,19 +100,19 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 			Node:       "b1",
 			Restore:    fsm.Restore{Target: "/r"},
 		}
-		if _, err := l.try("user:op", whole); fsm.CodeOf(err) != fsm.Denied {
+		if _, err := l.Try("user:op", whole); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("restoring a snapshot that may belong to another client: %v", err)
 		}
 
-		checkInvariants(l)
+		fsmtest.CheckInvariants(l)
 	}
 }
 
 // Rows about a hidden object are hidden as well, even when the object is gone.
 func TestGuardsOfRowsAboutObjects(t *testing.T) {
-	l := populatedEnv(t)
-	l.mustApply("user:adm", &command.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}})
-	l.mustApply("user:root", &command.CreateTask{
+	l := fsmtest.Populated(t)
+	l.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}})
+	l.MustApply("user:root", &command.CreateTask{
 		ID:     "t7",
 		Name:   "brief",
 		Client: "web",
@@ -213,11 +120,11 @@ func TestGuardsOfRowsAboutObjects(t *testing.T) {
 	}, &command.RemoveTask{ID: "t7"},
 		&command.PutACL{Noun: "tasks", Object: "t1"}, &command.RemoveACL{Noun: "tasks", Object: "t1"})
 
-	if _, err := l.try("user:root", &command.CreateBackup{ID: "b9", Task: "web logs"}); err == nil {
+	if _, err := l.Try("user:root", &command.CreateBackup{ID: "b9", Task: "web logs"}); err == nil {
 		t.Fatal("two backups of a task at once")
 	}
 
-	v := l.view()
+	v := l.View()
 	aud, _ := v.Users.Find("aud")
 	adm, _ := v.Users.Find("adm")
 	hidden := map[string]bool{
@@ -270,21 +177,21 @@ func TestGuardsOfRowsAboutObjects(t *testing.T) {
 // A server's object is hidden with the cluster's object of the same name. Runs of a task
 // that is gone are hidden by every list.
 func TestGuardsOfServerObjects(t *testing.T) {
-	l := serverEnv(t)
-	l.mustApply(
+	l := fsmtest.WithServer(t)
+	l.MustApply(
 		"user:adm",
 		&command.PutACL{Noun: "clients", Object: "web"},
 		&command.PutACL{Noun: "schedules", Object: "nightly"},
 		&command.PutACL{Noun: "tasks", Object: "web files"},
 	)
 
-	l.mustApply("node:m1", &command.ObserveObjects{
+	l.MustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerTask,
 		Objects: []fsm.Observed{{Name: "of web", Parent: "web"}, {Name: "of db", Parent: "db"}},
 	})
 
-	v := l.view()
+	v := l.View()
 	aud, _ := v.Users.Find("aud")
 	for _, c := range []struct {
 		kind         fsm.RemoteKind

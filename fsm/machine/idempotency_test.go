@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"context"
@@ -9,73 +9,75 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
 // request applies a command that belongs to a request.
-func (l *testEnv) request(by, id, sum string, cmd fsm.Command) (fsm.Result, error) {
-	l.t.Helper()
-	e, err := NewEntry(fsm.WithRequest(context.Background(), id, []byte(sum)), by, cmd)
+func request(l *fsmtest.Env, by, id, sum string, cmd fsm.Command) (fsm.Result, error) {
+	l.T.Helper()
+	e, err := machine.NewEntry(fsm.WithRequest(context.Background(), id, []byte(sum)), by, cmd)
 	if err != nil {
-		l.t.Fatal(err)
+		l.T.Fatal(err)
 	}
 
-	return l.apply(e)
+	return l.Apply(e)
 }
 
 // A repeated request has no further effect and gets the same answer, even if it was
 // refused.
 func TestRequestsHaveOneEffect(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	make9 := func(id string) fsm.Command { return &command.CreateUser{ID: id, Name: "ada"} }
-	first, err := l.request("user:root", "q1", "s", make9("u9"))
+	first, err := request(l, "user:root", "q1", "s", make9("u9"))
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	events := l.view().Events.Len()
-	second, err := l.request("user:root", "q1", "s", make9("another"))
-	if err != nil || second != first || l.view().Events.Len() != events {
+	events := l.View().Events.Len()
+	second, err := request(l, "user:root", "q1", "s", make9("another"))
+	if err != nil || second != first || l.View().Events.Len() != events {
 		t.Errorf("asked again: %v, %v", second, err)
 	}
-	if _, err := l.request("user:root", "q1", "other", make9("another")); fsm.CodeOf(err) != fsm.Mismatch {
+	if _, err := request(l, "user:root", "q1", "other", make9("another")); fsm.CodeOf(err) != fsm.Mismatch {
 		t.Errorf("another request under the same id: %v", err)
 	}
-	if _, err := l.request("user:root2", "q1", "other", &command.CreateUser{ID: "u8", Name: "bob"}); err != nil {
+	if _, err := request(l, "user:root2", "q1", "other", &command.CreateUser{ID: "u8", Name: "bob"}); err != nil {
 		t.Errorf("the same id of another user: %v", err)
 	}
-	if _, err := l.request("user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := request(l, "user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a name that is taken: %v", err)
 	}
 
-	l.mustApply("user:root", &command.RemoveUser{ID: "u9"})
-	if _, err := l.request("user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
+	l.MustApply("user:root", &command.RemoveUser{ID: "u9"})
+	if _, err := request(l, "user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the repetition of a refused request: %v", err)
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 // A request that was refused because of a missing right can be repeated, because the user
 // may have got the right since.
 func TestDeniedRequestsCanBeRepeated(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	cmd := &command.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"}
-	if _, err := l.request("user:bu", "q", "s", cmd); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := request(l, "user:bu", "q", "s", cmd); fsm.CodeOf(err) != fsm.Denied {
 		t.Fatal(err)
 	}
 
-	l.mustApply("user:root", &command.UpdateUser{ID: "u-bu", Groups: &[]string{fsm.Operators}})
-	if _, err := l.request("user:bu", "q", "s", cmd); err != nil {
+	l.MustApply("user:root", &command.UpdateUser{ID: "u-bu", Groups: &[]string{fsm.Operators}})
+	if _, err := request(l, "user:bu", "q", "s", cmd); err != nil {
 		t.Error(err)
 	}
 }
 
 // Answers are dropped after a day, the oldest first, and not earlier.
 func TestOldAnswersAreDropped(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	ask := func(i int) error {
-		_, err := l.request("user:op", fmt.Sprint("q", i), "s", &command.CreateSchedule{
+		_, err := request(l, "user:op", fmt.Sprint("q", i), "s", &command.CreateSchedule{
 			ID:   fmt.Sprint("s", i),
 			Name: fmt.Sprint("s", i),
 			Cron: "@daily",
@@ -90,37 +92,37 @@ func TestOldAnswersAreDropped(t *testing.T) {
 		}
 	}
 
-	l.now = l.now.Add(keepAnswersFor - time.Minute)
-	if ask(40) != nil || l.view().Requests.Len() != 41 {
-		t.Errorf("%d answers are stored within a day", l.view().Requests.Len())
+	l.Now = l.Now.Add(machine.KeepAnswersFor - time.Minute)
+	if ask(40) != nil || l.View().Requests.Len() != 41 {
+		t.Errorf("%d answers are stored within a day", l.View().Requests.Len())
 	}
 
-	l.now = l.now.Add(time.Hour)
+	l.Now = l.Now.Add(time.Hour)
 	for i := 41; i < 45; i++ {
 		if err := ask(i); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	if n := l.view().Requests.Len(); n != 5 {
+	if n := l.View().Requests.Len(); n != 5 {
 		t.Errorf("%d answers are stored after a day", n)
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 // The number of stored answers is limited. The oldest ones are dropped first.
 func TestAnswersAreBounded(t *testing.T) {
-	l := populatedEnv(t)
-	tx := l.state.Begin(0, 0, l.now, "")
+	l := fsmtest.Populated(t)
+	tx := l.State.Begin(0, 0, l.Now, "")
 	for i := range 50 {
 		tx.Requests.Set(&fsm.StoredAnswer{
-			Meta: table.Meta{ID: fmt.Sprintf("user:x/%06d", 49-i), Index: uint64(i) + 1, CreatedAt: l.now},
+			Meta: table.Meta{ID: fmt.Sprintf("user:x/%06d", 49-i), Index: uint64(i) + 1, CreatedAt: l.Now},
 		})
 	}
 
 	for _, most := range []int{50, 47} {
-		dropOldAnswers(tx, most)
+		machine.DropOldAnswers(tx, most)
 		if n := tx.Requests.Len(); n != most {
 			t.Errorf("%d answers are stored, not %d", n, most)
 		}
@@ -133,16 +135,16 @@ func TestAnswersAreBounded(t *testing.T) {
 
 // The audit trail has all rows in order, and reveals when one was changed or removed.
 func TestAuditTrail(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	for _, cmd := range []fsm.Command{
-		&command.UpdateUser{ID: "u-op", Enabled: ptr(false)},
+		&command.UpdateUser{ID: "u-op", Enabled: new(false)},
 		&command.RemoveUser{ID: "nobody"},
 	} {
-		_, _ = l.try("user:root", cmd)
+		_, _ = l.Try("user:root", cmd)
 	}
 
 	var lines []string
-	for e := range l.view().Events.All() {
+	for e := range l.View().Events.All() {
 		lines = append(lines, fmt.Sprint(e.By, " ", e.Action, " ", e.Object.Noun, "/", e.Object.Name,
 			" ", e.Result, " ", e.Detail))
 	}
@@ -153,7 +155,7 @@ func TestAuditTrail(t *testing.T) {
 		t.Errorf("the trail ends with\n%s", tail)
 	}
 
-	v := l.view()
+	v := l.View()
 	verify := func(change func(table.Table[fsm.Event])) string {
 		all := v.Events.Fork().(table.Table[fsm.Event])
 		change(all)

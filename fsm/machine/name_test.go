@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"context"
@@ -7,21 +7,23 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
 // No new object gets a name that the command line would take for something else. Existing
 // states and logs with such names stay valid.
 func TestMistakableNamesAreRefused(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	for name, cmd := range map[string]fsm.Command{
 		"a client":  &command.CreateClient{ID: "c9", Name: "-1"},
 		"a group":   &command.CreateGroup{ID: "g9", Name: "*"},
 		"a server":  &command.AddServer{ID: "v9", Name: "-"},
 		"a node":    &command.JoinNode{Node: fsm.NewNode{ID: "n9", Name: "--json"}},
-		"a renamed": &command.UpdateClient{ID: "c1", Name: ptr("-1")},
+		"a renamed": &command.UpdateClient{ID: "c1", Name: new("-1")},
 	} {
-		if _, err := NewEntry(context.Background(), "user:root", cmd); fsm.CodeOf(err) != fsm.Invalid {
+		if _, err := machine.NewEntry(context.Background(), "user:root", cmd); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -31,23 +33,23 @@ func TestMistakableNamesAreRefused(t *testing.T) {
 		Name:       "-1",
 		Repository: fsm.NewRepository{ID: "r9", Password: []byte("sealed")},
 	}
-	if _, err := l.apply(fsm.Entry{Kind: KindOf(old), By: "user:op", Body: table.MustEncode(old)}); err != nil {
+	if _, err := l.Apply(fsm.Entry{Kind: machine.KindOf(old), By: "user:op", Body: table.MustEncode(old)}); err != nil {
 		t.Errorf("an entry of an older log: %v", err)
 	}
 
-	l.mustApply(
+	l.MustApply(
 		"user:op",
-		&command.UpdateClient{ID: "c9", Address: ptr("10.1.1.9")},
-		&command.UpdateClient{ID: "c9", Name: ptr("one")},
+		&command.UpdateClient{ID: "c9", Address: new("10.1.1.9")},
+		&command.UpdateClient{ID: "c9", Name: new("one")},
 	)
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 // No new object gets a name that looks like that of another one. A change may keep such a name.
 func TestLookalikesAreRefused(t *testing.T) {
-	l := populatedEnv(t)
-	l.mustApply(
+	l := fsmtest.Populated(t)
+	l.MustApply(
 		"user:op",
 		&command.CreateClient{
 			ID:         "c8",
@@ -61,8 +63,8 @@ func TestLookalikesAreRefused(t *testing.T) {
 		},
 	)
 
-	user := l.view().Users.First()
-	group := l.view().Groups.First()
+	user := l.View().Users.First()
+	group := l.View().Groups.First()
 	for what, c := range map[string]struct {
 		cmd  fsm.Command
 		code fsm.Code
@@ -76,17 +78,42 @@ func TestLookalikesAreRefused(t *testing.T) {
 		},
 		"a user":                  {&command.CreateUser{ID: "u7", Name: strings.ToUpper(user.Name)}, fsm.Conflict},
 		"a group":                 {&command.CreateGroup{ID: "g7", Name: strings.ToUpper(group.Name)}, fsm.Conflict},
-		"renamed to a lookalike":  {&command.UpdateClient{ID: "c9", Name: ptr("web-1")}, fsm.Conflict},
-		"renamed to another case": {&command.UpdateClient{ID: "c8", Name: ptr("web-1")}, ""},
-		"an unchanged name":       {&command.UpdateClient{ID: "c8", Name: ptr("WEB-1")}, ""},
+		"renamed to a lookalike":  {&command.UpdateClient{ID: "c9", Name: new("web-1")}, fsm.Conflict},
+		"renamed to another case": {&command.UpdateClient{ID: "c8", Name: new("web-1")}, ""},
+		"an unchanged name":       {&command.UpdateClient{ID: "c8", Name: new("WEB-1")}, ""},
 		"no name":                 {&command.UpdateClient{ID: "c8"}, ""},
 		"the beginning of a name": {&command.CreateClient{ID: "c7", Name: "web"}, ""},
 		"a longer name":           {&command.CreateClient{ID: "c7", Name: "web-10"}, ""},
 		// refused when it is applied, so that a retry gets the first result
 		"an equal name": {cmd: &command.CreateClient{ID: "c7", Name: "WEB-1"}, code: ""},
 	} {
-		if err := CheckLookalikeName(l.view(), c.cmd); fsm.CodeOf(err) != c.code {
+		if err := machine.CheckLookalikeName(l.View(), c.cmd); fsm.CodeOf(err) != c.code {
 			t.Errorf("%s: %v, want %q", what, err, c.code)
+		}
+	}
+}
+
+// A server's group with the same name as one of the cluster's is a different group.
+func TestGroupNamesGiveNoRights(t *testing.T) {
+	l := fsmtest.WithServer(t)
+	l.Observe(fsm.ServerGroup, fsm.Observed{Name: "Operators", Facts: fsm.Facts{Enabled: true}})
+	l.Observe(fsm.ServerUser, fsm.Observed{Name: "lee", Facts: fsm.Facts{Enabled: true, Groups: []string{"Operators"}}})
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
+
+	lee, ok := l.View().Users.Named("lee")
+	if !ok || len(lee.Groups) > 0 {
+		t.Errorf("lee is in the servers' own group Operators, and in the cluster's: %+v", lee)
+	}
+
+	for _, name := range []string{"SUPERUSER", "Admin"} {
+		if err := machine.CheckNewName(&command.CreateGroup{Name: name}); fsm.CodeOf(err) != fsm.Invalid {
+			t.Errorf("a group may be called %s: %v", name, err)
+		}
+		if err := machine.CheckNewName(&command.UpdateGroup{Name: new(name)}); fsm.CodeOf(err) != fsm.Invalid {
+			t.Errorf("a group may be renamed to %s: %v", name, err)
+		}
+		if old := (&fsm.Group{Name: name}).ServerName(); old != "" {
+			t.Errorf("group %s of an older version is %s on servers", name, old)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"bytes"
@@ -6,19 +6,23 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"bcm/fsm"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
 func TestRecover(t *testing.T) {
-	l := populatedEnv(t)
-	l.join("m2", fsm.RoleManager)
-	cert := &fsm.Certificate{Meta: table.Meta{ID: "fresh"}, Key: []byte("another key"), NotAfter: l.now.Add(1 << 50)}
-	old, _ := l.view().Nodes.Get("m1")
+	l := fsmtest.Populated(t)
+	l.Join("m2", fsm.RoleManager)
+	cert := &fsm.Certificate{Meta: table.Meta{ID: "fresh"}, Key: []byte("another key"), NotAfter: l.Now.Add(1 << 50)}
+	old, _ := l.View().Nodes.Get("m1")
 	was := old.Certificate
-	before := l.view()
+	before := l.View()
 
-	v, err := l.state.Recover(Recovery{Manager: "m1", Certificate: cert, At: l.now})
+	v, err := l.State.Recover(machine.Recovery{Manager: "m1", Certificate: cert, At: l.Now})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +49,7 @@ func TestRecover(t *testing.T) {
 	if _, broken := v.VerifyChain(); broken != "" {
 		t.Errorf("the audit trail is broken at %s", broken)
 	}
-	if _, err := New(l.state.log).Recover(Recovery{Manager: "m1"}); fsm.CodeOf(err) != fsm.NotFound {
+	if _, err := machine.New(hclog.NewNullLogger()).Recover(machine.Recovery{Manager: "m1"}); fsm.CodeOf(err) != fsm.NotFound {
 		t.Errorf("an empty state: %v", err)
 	}
 }
@@ -53,19 +57,19 @@ func TestRecover(t *testing.T) {
 // A snapshot may be recovered more than once. Nodes that followed the first cluster must
 // see the orders of the second one as newer.
 func TestRecoverTwiceFromOneSnapshot(t *testing.T) {
-	l := populatedEnv(t)
+	l := fsmtest.Populated(t)
 	var saved bytes.Buffer
-	if err := l.view().WriteSnapshot(&saved); err != nil {
+	if err := l.View().WriteSnapshot(&saved); err != nil {
 		t.Fatal(err)
 	}
 
 	var before fsm.Fence
 	for _, later := range []time.Duration{time.Second, 2 * time.Second, time.Hour, 24 * 365 * time.Hour} {
-		state := New(l.state.log)
+		state := machine.New(hclog.NewNullLogger())
 		if err := state.Restore(io.NopCloser(bytes.NewReader(saved.Bytes()))); err != nil {
 			t.Fatal(err)
 		}
-		v, err := state.Recover(Recovery{Manager: "m1", At: l.now.Add(later)})
+		v, err := state.Recover(machine.Recovery{Manager: "m1", At: l.Now.Add(later)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,10 +1,12 @@
-package machine
+package machine_test
 
 import (
 	"testing"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 )
 
 // A newer node leaves out what older managers cannot store, and keeps its complete report
@@ -12,12 +14,12 @@ import (
 func TestReportsToOlderManagers(t *testing.T) {
 	cmd := &command.ReportNode{ID: "n", Version: "v2", Capacity: fsm.Capacity{Total: 9, Files: 5}}
 	for active, files := range map[int]int64{1: 0, 2: 5} {
-		e, err := NewReport(t.Context(), "node:n", cmd, func() (int, error) { return active, nil })
+		e, err := machine.NewReport(t.Context(), "node:n", cmd, func() (int, error) { return active, nil })
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		back, err := DecodeCommand(e)
+		back, err := machine.DecodeCommand(e)
 		r, ok := back.(*command.ReportNode)
 		if err != nil || !ok || r.Capacity.Total != 9 || r.Capacity.Files != files {
 			t.Errorf("at version %d: %+v, %v", active, back, err)
@@ -28,7 +30,7 @@ func TestReportsToOlderManagers(t *testing.T) {
 		t.Error("the node has lost what it reported")
 	}
 	first := func() (int, error) { return 1, nil }
-	if _, err := NewReport(t.Context(), "node:n", &fsm.RaiseVersion{To: 2}, first); fsm.CodeOf(err) != fsm.Unavailable {
+	if _, err := machine.NewReport(t.Context(), "node:n", &fsm.RaiseVersion{To: 2}, first); fsm.CodeOf(err) != fsm.Unavailable {
 		t.Errorf("a kind that is newer than the managers: %v", err)
 	}
 
@@ -36,7 +38,7 @@ func TestReportsToOlderManagers(t *testing.T) {
 		t.Error("the active version was requested without need")
 		return 1, nil
 	}
-	if _, err := NewReport(t.Context(), "node:n", &command.StartBackup{ID: "b"}, unasked); err != nil {
+	if _, err := machine.NewReport(t.Context(), "node:n", &command.StartBackup{ID: "b"}, unasked); err != nil {
 		t.Error(err)
 	}
 }
@@ -44,29 +46,29 @@ func TestReportsToOlderManagers(t *testing.T) {
 // Reported recognises repeated reports of a node, and no others.
 func TestReportedOnce(t *testing.T) {
 	for _, end := range []fsm.Status{fsm.Succeeded, fsm.Warning, fsm.Failed, fsm.Cancelled} {
-		l := copyEnv(t)
+		l := fsmtest.WithCopy(t)
 		start := &command.StartBackup{ID: "run", Attempt: 1}
 		finish := &command.FinishBackup{ID: "run", Attempt: 1, Outcome: fsm.Outcome{Status: end}}
 		tell := func(by string, cmd fsm.Command, before, after bool) {
 			t.Helper()
-			if got := IsReported(l.view(), by, cmd); got != before {
+			if got := machine.IsReported(l.View(), by, cmd); got != before {
 				t.Errorf("%s: %T by %s is known: %v", end, cmd, by, got)
 			}
 			if by == "b1" {
-				l.mustApply("node:b1", cmd)
+				l.MustApply("node:b1", cmd)
 			}
-			if got := IsReported(l.view(), by, cmd); got != after {
+			if got := machine.IsReported(l.View(), by, cmd); got != after {
 				t.Errorf("%s: then %T by %s is known: %v", end, cmd, by, got)
 			}
 		}
 
-		l.mustApply("user:bu", &command.CreateBackup{
+		l.MustApply("user:bu", &command.CreateBackup{
 			ID:     "run",
 			Client: "c4",
 			Source: &fsm.Source{Paths: []string{"/x"}},
 		})
 
-		l.mustApply("plan:place", &command.AssignBackup{
+		l.MustApply("plan:place", &command.AssignBackup{
 			ID:       "run",
 			From:     fsm.Queued,
 			Node:     "b1",
@@ -80,8 +82,8 @@ func TestReportedOnce(t *testing.T) {
 		other := *finish
 		other.Attempt++
 
-		if IsReported(l.view(), "b1", &other) ||
-			IsReported(l.view(), "b1", &command.FinishBackup{ID: "none", Attempt: 1}) {
+		if machine.IsReported(l.View(), "b1", &other) ||
+			machine.IsReported(l.View(), "b1", &command.FinishBackup{ID: "none", Attempt: 1}) {
 			t.Error("a run that does not exist counts as reported")
 		}
 	}

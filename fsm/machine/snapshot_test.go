@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"bytes"
@@ -14,27 +14,19 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
-
-func snapshotOf(t testing.TB, v *fsm.View) []byte {
-	t.Helper()
-	var buf bytes.Buffer
-	if err := v.WriteSnapshot(&buf); err != nil {
-		t.Fatal(err)
-	}
-
-	return buf.Bytes()
-}
 
 // restoreInto restores a snapshot into a state that has data, and checks that a refused
 // snapshot changes nothing.
 func restoreInto(t testing.TB, data []byte) error {
 	t.Helper()
-	l := populatedEnv(t)
-	before := l.view()
-	err := l.state.Restore(io.NopCloser(bytes.NewReader(data)))
-	if err != nil && (l.view() != before || l.state.Begin(0, 0, 0, "").Schedules.Len() != 1) {
+	l := fsmtest.Populated(t)
+	before := l.View()
+	err := l.State.Restore(io.NopCloser(bytes.NewReader(data)))
+	if err != nil && (l.View() != before || l.State.Begin(0, 0, 0, "").Schedules.Len() != 1) {
 		t.Error("a snapshot that was refused changed the state")
 	}
 
@@ -52,27 +44,27 @@ func restoreInto(t testing.TB, data []byte) error {
 // A restored state continues like the one that was saved.
 func TestRestoredStateContinues(t *testing.T) {
 	l := eventfulEnv(t)
-	restored := New(hclog.NewNullLogger())
-	if err := restored.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, l.view())))); err != nil {
+	restored := machine.New(hclog.NewNullLogger())
+	if err := restored.Restore(io.NopCloser(bytes.NewReader(fsmtest.SnapshotOf(t, l.View())))); err != nil {
 		t.Fatal(err)
 	}
 
-	if restored.Now().Index != l.view().Index ||
-		restored.Now().At != l.view().At ||
-		restored.Now().Digest() != l.view().Digest() {
+	if restored.Now().Index != l.View().Index ||
+		restored.Now().At != l.View().At ||
+		restored.Now().Digest() != l.View().Digest() {
 		t.Fatal("the restored state differs")
 	}
 
-	twin := &testEnv{
-		t:     t,
-		state: restored,
-		log:   slices.Clip(l.log),
-		now:   l.now,
+	twin := &fsmtest.Env{
+		T:     t,
+		State: restored,
+		Log:   slices.Clip(l.Log),
+		Now:   l.Now,
 	}
 
-	for _, each := range []*testEnv{l, twin} {
-		each.mustApply("user:bu", &command.CreateBackup{ID: "more", Task: "t1"})
-		_, err := each.request("user:op", "request-1", "sum", &command.CreateSchedule{
+	for _, each := range []*fsmtest.Env{l, twin} {
+		each.MustApply("user:bu", &command.CreateBackup{ID: "more", Task: "t1"})
+		_, err := request(each, "user:op", "request-1", "sum", &command.CreateSchedule{
 			ID:   "again",
 			Name: "again",
 			Cron: "@daily",
@@ -81,7 +73,7 @@ func TestRestoredStateContinues(t *testing.T) {
 			t.Error("the stored answers are not restored: ", err)
 		}
 
-		each.mustApply("plan:place", &command.AssignBackup{
+		each.MustApply("plan:place", &command.AssignBackup{
 			ID:       "live",
 			From:     fsm.Interrupted,
 			Attempt:  1,
@@ -90,16 +82,17 @@ func TestRestoredStateContinues(t *testing.T) {
 		})
 	}
 
-	if l.view().Digest() != twin.view().Digest() {
-		t.Errorf("they differ:\n%s", strings.Join(difference(rows(l.view()), rows(twin.view())), "\n"))
+	if l.View().Digest() != twin.View().Digest() {
+		t.Errorf("they differ:\n%s",
+			strings.Join(fsmtest.Difference(fsmtest.Rows(l.View()), fsmtest.Rows(twin.View())), "\n"))
 	}
 
-	checkInvariants(l)
+	fsmtest.CheckInvariants(l)
 }
 
 // A snapshot is refused when any of its bytes is damaged, or when it was cut off anywhere.
 func TestDamagedSnapshotIsRefused(t *testing.T) {
-	good := snapshotOf(t, eventfulEnv(t).view())
+	good := fsmtest.SnapshotOf(t, eventfulEnv(t).View())
 	if err := restoreInto(t, good); err != nil {
 		t.Fatal(err)
 	}
@@ -243,13 +236,13 @@ func (s *sink) Cancel() error {
 // When it cannot be written, it is cancelled.
 func TestPersist(t *testing.T) {
 	l := eventfulEnv(t)
-	want := snapshotOf(t, l.view())
-	taken, err := l.state.Snapshot()
+	want := fsmtest.SnapshotOf(t, l.View())
+	taken, err := l.State.Snapshot()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	l.mustApply("user:bu", &command.CreateBackup{ID: "more", Task: "t1"})
+	l.MustApply("user:bu", &command.CreateBackup{ID: "more", Task: "t1"})
 	good := &sink{room: 1 << 20}
 	err = taken.Persist(good)
 	if err != nil || !good.closed || good.cancelled || !bytes.Equal(good.Bytes(), want) {

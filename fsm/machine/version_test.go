@@ -1,4 +1,4 @@
-package machine
+package machine_test
 
 import (
 	"context"
@@ -11,42 +11,44 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
 // goldenSteps end the golden log, in the order of their names.
-var goldenSteps = map[string]func(*testEnv){}
+var goldenSteps = map[string]func(*fsmtest.Env){}
 
 // addGoldenStep adds the commands of an area to the golden log. Call it from an init function in
 // the area's test file. The step gets a test environment in which the newest version is active, and
 // should create the objects that it changes.
-func addGoldenStep(name string, step func(*testEnv)) { goldenSteps[name] = step }
+func addGoldenStep(name string, step func(*fsmtest.Env)) { goldenSteps[name] = step }
 
 // raised returns an eventful test environment in which the newest version is active and all
 // commands that it introduced were used. Add new commands with addGoldenStep.
-func raised(t testing.TB) *testEnv {
+func raised(t testing.TB) *fsmtest.Env {
 	l := eventfulEnv(t)
-	l.upgrade()
-	l.copyState()
-	l.claimTwice()
-	l.restoreSnapshot()
-	l.acceptAnomaly()
-	l.listWarnings()
-	l.mustApply("user:adm", &command.CreateSchedule{ID: "steps", Name: "steps", Cron: "0 3 */2 * mon"})
-	l.notify()
+	l.Upgrade()
+	l.CopyState()
+	claimTwice(l)
+	l.RestoreSnapshot()
+	l.AcceptAnomaly()
+	listWarnings(l)
+	l.MustApply("user:adm", &command.CreateSchedule{ID: "steps", Name: "steps", Cron: "0 3 */2 * mon"})
+	notify(l)
 	age := 26 * time.Hour
-	l.mustApply("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &age}})
-	l.enrol("mail", "")
+	l.MustApply("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &age}})
+	l.Enrol("mail", "")
 
-	l.mustApply(
+	l.MustApply(
 		"user:op",
 		&command.RemoveNode{ID: "mail", Force: true},
 		&command.UpdateClient{ID: "c-mail", Detach: true},
 	)
 
-	l.enrol("mail-2", "c-mail")
+	l.Enrol("mail-2", "c-mail")
 
-	for _, step := range sortedByKey(goldenSteps) {
+	for _, step := range fsmtest.SortedByKey(goldenSteps) {
 		step(l)
 	}
 
@@ -54,9 +56,9 @@ func raised(t testing.TB) *testEnv {
 }
 
 // notify tells a receiver about alerts.
-func (l *testEnv) notify() {
-	l.t.Helper()
-	l.mustApply(
+func notify(l *fsmtest.Env) {
+	l.T.Helper()
+	l.MustApply(
 		"user:root",
 		&command.SetMailServer{Server: fsm.MailServer{
 			Address:  "mail:587",
@@ -100,7 +102,7 @@ func (l *testEnv) notify() {
 		ID:       fsm.AlertID("node_offline", "nodes", "b1"),
 		Severity: fsm.SeverityCritical,
 		Text:     "b1 is offline",
-		Since:    startTime,
+		Since:    fsmtest.StartTime,
 	}
 
 	two := fsm.NotifiedAlert{
@@ -109,8 +111,8 @@ func (l *testEnv) notify() {
 		Text:     "b2 is offline",
 	}
 
-	l.mustApply("user:root", &command.SilenceAlert{Alert: two.ID, Until: l.now.Add(time.Hour), Reason: "known"})
-	l.mustApply("system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{
+	l.MustApply("user:root", &command.SilenceAlert{Alert: two.ID, Until: l.Now.Add(time.Hour), Reason: "known"})
+	l.MustApply("system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{
 		{
 			ID:       "n1",
 			Receiver: "ops",
@@ -126,21 +128,6 @@ func (l *testEnv) notify() {
 	}},
 		&command.RecordNotification{ID: "n1", Error: "no answer"}, &command.RecordNotification{ID: "n1"},
 		&command.QueueNotifications{Ended: []string{one.ID}})
-}
-
-// upgrade makes the newest version the active one.
-func (l *testEnv) upgrade() {
-	l.t.Helper()
-	for m := range l.view().Nodes.By("role", fsm.RoleManager) {
-		l.mustApply("node:"+m.ID, &command.ReportNode{
-			ID:          m.ID,
-			Addresses:   m.Addresses,
-			Version:     "test",
-			Understands: fsm.Version,
-		})
-	}
-
-	l.mustApply("plan:members", &fsm.RaiseVersion{To: fsm.Version})
 }
 
 // TestFields checks that every field of every stored type belongs to the version that
@@ -182,7 +169,7 @@ func storedFields(t *testing.T, version int) (all []string) {
 	add("entry", 1, fsm.Entry{})
 	add("snapshot", 1, table.Header{})
 
-	for _, k := range kinds {
+	for _, k := range machine.Kinds {
 		add("command "+k.Name, k.Since, k.New())
 	}
 
@@ -244,33 +231,33 @@ func plainType(t reflect.Type) string {
 }
 
 func TestRaiseVersion(t *testing.T) {
-	l := populatedEnv(t)
-	if got := l.view().Version(); got != 1 {
+	l := fsmtest.Populated(t)
+	if got := l.View().Version(); got != 1 {
 		t.Fatalf("version %d is active in a new state", got)
 	}
-	if next := l.view().NextVersion(); next != 0 {
+	if next := l.View().NextVersion(); next != 0 {
 		t.Errorf("version %d is proposed though a manager does not understand it", next)
 	}
-	if _, err := l.try("plan:members", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.Try("plan:members", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("raised before every manager understands it: %v", err)
 	}
-	if _, err := l.try("user:root", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := l.Try("user:root", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("raised by a user: %v", err)
 	}
 
-	l.upgrade()
-	if got := l.view().Version(); got != fsm.Version {
+	l.Upgrade()
+	if got := l.View().Version(); got != fsm.Version {
 		t.Errorf("version %d is active, not %d", got, fsm.Version)
 	}
-	if _, err := l.try("plan:members", &fsm.RaiseVersion{To: 1}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := l.Try("plan:members", &fsm.RaiseVersion{To: 1}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("lowered: %v", err)
 	}
 
-	_, err := l.try("user:root", &command.PutSetting{Name: fsm.VersionSetting, Value: []byte("1")})
+	_, err := l.Try("user:root", &command.PutSetting{Name: fsm.VersionSetting, Value: []byte("1")})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("lowered by a setting: %v", err)
 	}
-	v, err := fsm.ReadSnapshot(strings.NewReader(string(snapshotOf(t, l.view()))))
+	v, err := fsm.ReadSnapshot(strings.NewReader(string(fsmtest.SnapshotOf(t, l.View()))))
 	if err != nil || v.Version() != fsm.Version {
 		t.Errorf("a snapshot does not carry the version: %v", err)
 	}
@@ -280,11 +267,11 @@ func TestRaiseVersion(t *testing.T) {
 func TestReportsOfNewerNodes(t *testing.T) {
 	body := table.MustEncode(map[string]any{"id": "live", "attempt": 1, "later": true,
 		"outcome": map[string]any{"status": "succeeded", "stats": map[string]any{"files": 3, "later": 1}}})
-	if _, err := DecodeCommand((fsm.Entry{Kind: "backup.finish", Body: body})); err == nil {
+	if _, err := machine.DecodeCommand((fsm.Entry{Kind: "backup.finish", Body: body})); err == nil {
 		t.Error("the log takes a field that this program does not know")
 	}
 
-	cmd, err := DecodeReport(fsm.Entry{Kind: "backup.finish", Body: body})
+	cmd, err := machine.DecodeReport(fsm.Entry{Kind: "backup.finish", Body: body})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -292,10 +279,49 @@ func TestReportsOfNewerNodes(t *testing.T) {
 	if f.ID != "live" || f.Outcome.Status != fsm.Succeeded || f.Outcome.Stats.Files != 3 {
 		t.Errorf("what is known of the report was lost: %+v", f)
 	}
-	if _, err := NewEntry(context.Background(), "node:b1", cmd); err != nil {
+	if _, err := machine.NewEntry(context.Background(), "node:b1", cmd); err != nil {
 		t.Error(err)
 	}
-	if _, err := DecodeReport((fsm.Entry{Kind: "backup.praise"})); fsm.CodeOf(err) != fsm.Invalid {
+	if _, err := machine.DecodeReport((fsm.Entry{Kind: "backup.praise"})); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("an unknown kind: %v", err)
+	}
+}
+
+// Managers that don't know a value refuse a command with it, so others must not write it.
+func TestValuesHaveVersions(t *testing.T) {
+	l := fsmtest.Populated(t)
+	rule := fsm.JobRules[fsm.DrillJob]
+	defer func() { fsm.JobRules[fsm.DrillJob] = rule }()
+
+	newer := rule
+	newer.Since = fsm.Version
+	fsm.JobRules[fsm.DrillJob] = newer
+	values := []fsm.Command{
+		&command.CreateToken{Kind: fsm.JoinToken, Roles: []string{fsm.RoleClient}},
+		&command.JoinNode{Node: fsm.NewNode{Roles: []string{fsm.RoleStorage, fsm.RoleClient}}},
+		&command.UpdateNode{ID: "b1", Roles: &fsm.RoleNames{fsm.RoleClient}},
+		&command.CreateJob{Kind: fsm.DrillJob, Backup: "done"},
+	}
+
+	for _, cmd := range values {
+		if err := machine.CheckVersion(l.View(), cmd); fsm.CodeOf(err) != fsm.Unavailable {
+			t.Errorf("%T with a value of the next version: %v", cmd, err)
+		}
+	}
+
+	for _, cmd := range []fsm.Command{
+		&command.CreateToken{Kind: fsm.JoinToken, Roles: fsm.Roles()[:4]},
+		&command.CreateJob{Kind: fsm.VerifyJob, Backup: "done"},
+	} {
+		if err := machine.CheckVersion(l.View(), cmd); err != nil {
+			t.Errorf("%T with old values: %v", cmd, err)
+		}
+	}
+
+	l.Upgrade()
+	for _, cmd := range values {
+		if err := machine.CheckVersion(l.View(), cmd); err != nil {
+			t.Errorf("%T: %v", cmd, err)
+		}
 	}
 }

@@ -1,4 +1,4 @@
-package machine
+package sesamsync_test
 
 import (
 	"reflect"
@@ -6,6 +6,8 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/machine"
 	"bcm/fsm/sesamsync"
 )
 
@@ -13,16 +15,16 @@ import (
 // older ones, whatever changes: what is wanted, what the server has, the server itself, or
 // the whole state.
 func TestDifferencesAreCached(t *testing.T) {
-	l := serverEnv(t)
+	l := fsmtest.WithServer(t)
 	managed := fsm.Managed
-	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	changes := []struct {
 		by     string
 		cmd    fsm.Command
 		worked bool // the differences have to be computed again
 	}{
-		{"user:op", &command.UpdateClient{ID: "c1", Address: ptr("10.1.1.2")}, false},
-		{"user:root", &command.UpdateUser{ID: "u-ru", Enabled: ptr(false)}, true},
+		{"user:op", &command.UpdateClient{ID: "c1", Address: new("10.1.1.2")}, false},
+		{"user:root", &command.UpdateUser{ID: "u-ru", Enabled: new(false)}, true},
 		{
 			by: "node:m1",
 			cmd: &command.ObserveObjects{
@@ -35,9 +37,9 @@ func TestDifferencesAreCached(t *testing.T) {
 		{"user:root", &command.CreateGroup{ID: "g-new", Name: "New"}, true},
 		{"node:m1", &command.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Gone: []string{"local"}}, true},
 		{"user:adm", &command.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}}, true},
-		{"user:adm", &command.UpdateClient{ID: "c1", Name: ptr("other")}, true},
-		{"user:adm", &command.UpdateClient{ID: "c1", Name: ptr("web")}, true},
-		{"user:root", &command.UpdateUser{ID: "u-op", Password: ptr("hash"), Secret: []byte("sealed")}, true},
+		{"user:adm", &command.UpdateClient{ID: "c1", Name: new("other")}, true},
+		{"user:adm", &command.UpdateClient{ID: "c1", Name: new("web")}, true},
+		{"user:root", &command.UpdateUser{ID: "u-op", Password: new("hash"), Secret: []byte("sealed")}, true},
 		{
 			"node:m1",
 			&command.ObserveServer{ID: "v1", MissingCapabilities: map[string]string{fsm.CanGroups: "too old"}},
@@ -47,27 +49,27 @@ func TestDifferencesAreCached(t *testing.T) {
 
 	first := func(steps []fsm.Step) *fsm.Step { return &steps[0] }
 	for _, c := range changes {
-		before := l.view()
-		was := sesamsync.Differences(before, l.server())
-		l.mustApply(c.by, c.cmd)
-		is := sesamsync.Differences(l.view(), l.server())
+		before := l.View()
+		was := sesamsync.Differences(before, l.Server())
+		l.MustApply(c.by, c.cmd)
+		is := sesamsync.Differences(l.View(), l.Server())
 		if (first(was) == first(is)) == c.worked {
-			t.Errorf("after %s: computed again %t", KindOf(c.cmd), first(was) != first(is))
+			t.Errorf("after %s: computed again %t", machine.KindOf(c.cmd), first(was) != first(is))
 		}
 
 		old, _ := before.Servers.Get("v1")
-		for _, v := range []*fsm.View{l.view(), before} {
-			s := l.server()
+		for _, v := range []*fsm.View{l.View(), before} {
+			s := l.Server()
 			if v == before {
 				s = old
 			}
 			if got := sesamsync.Differences(v, s); !reflect.DeepEqual(got, sesamsync.Compare(v.Tables, s)) {
-				t.Fatalf("after %s: %+v", KindOf(c.cmd), got)
+				t.Fatalf("after %s: %+v", machine.KindOf(c.cmd), got)
 			}
 		}
 	}
 
-	a, b := sesamsync.Differences(l.view(), l.server()), sesamsync.Differences(l.view(), l.server())
+	a, b := sesamsync.Differences(l.View(), l.Server()), sesamsync.Differences(l.View(), l.Server())
 	if first(a) != first(b) {
 		t.Error("the differences were computed twice without a change")
 	}
@@ -75,20 +77,20 @@ func TestDifferencesAreCached(t *testing.T) {
 
 // The users in which servers differ are cached for one state only.
 func TestDifferingUsersBelongToTheView(t *testing.T) {
-	l := serverEnv(t)
-	if sesamsync.UserDiffers(l.view(), "ru") {
+	l := fsmtest.WithServer(t)
+	if sesamsync.UserDiffers(l.View(), "ru") {
 		t.Error("a server that is its own master differs")
 	}
 
 	managed := fsm.Managed
-	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
-	before := l.view()
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
+	before := l.View()
 	if !sesamsync.UserDiffers(before, "ru") || sesamsync.UserDiffers(before, "new") {
 		t.Error("the server lacks ru and does not differ in new")
 	}
 
-	l.mustApply("user:root", &command.CreateUser{ID: "u-new", Name: "new", Password: "hash"})
-	if !sesamsync.UserDiffers(l.view(), "new") || sesamsync.UserDiffers(before, "new") {
+	l.MustApply("user:root", &command.CreateUser{ID: "u-new", Name: "new", Password: "hash"})
+	if !sesamsync.UserDiffers(l.View(), "new") || sesamsync.UserDiffers(before, "new") {
 		t.Error("the server lacks new, but only in the newer view")
 	}
 }

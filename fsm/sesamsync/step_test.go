@@ -1,4 +1,4 @@
-package machine
+package sesamsync_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/sesamsync"
 )
 
@@ -16,12 +17,12 @@ import (
 func TestStepsLeadToTheWantedState(t *testing.T) {
 	for seed := range uint64(16) {
 		rnd := rand.New(rand.NewPCG(seed, 7))
-		l := serverEnv(t)
+		l := fsmtest.WithServer(t)
 		managed := fsm.Managed
-		l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed, TakeOver: rnd.IntN(2) == 0})
+		l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed, TakeOver: rnd.IntN(2) == 0})
 		groups := []string{fsm.Operators, fsm.BackupUsers, fsm.RestoreUsers, fsm.Auditors, "Night shift"}
 
-		l.mustApply(
+		l.MustApply(
 			"node:m1",
 			&command.ObserveObjects{
 				Server:  "v1",
@@ -38,15 +39,15 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 		for round := range 4 {
 			for i := range 6 {
 				name := fmt.Sprint("p", rnd.IntN(8))
-				if u, ok := l.view().Users.Find(name); ok {
+				if u, ok := l.View().Users.Find(name); ok {
 					enabled := rnd.IntN(2) == 0
 					in := []string{groups[rnd.IntN(5)], groups[rnd.IntN(5)]}
-					_, _ = l.try("user:root", &command.UpdateUser{ID: u.ID, Enabled: &enabled, Groups: &in})
+					_, _ = l.Try("user:root", &command.UpdateUser{ID: u.ID, Enabled: &enabled, Groups: &in})
 					if rnd.IntN(3) == 0 {
-						_, _ = l.try("user:root", &command.RemoveUser{ID: u.ID})
+						_, _ = l.Try("user:root", &command.RemoveUser{ID: u.ID})
 					}
 				} else {
-					_, _ = l.try("user:root", &command.CreateUser{
+					_, _ = l.Try("user:root", &command.CreateUser{
 						ID:       fmt.Sprint("u", seed, round, i),
 						Name:     name,
 						Groups:   groups[:rnd.IntN(3)],
@@ -59,7 +60,7 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 					Facts: fsm.Facts{Enabled: rnd.IntN(2) == 0, Groups: []string{"OPERATOR"}},
 				}
 
-				l.mustApply("node:m1", &command.ObserveObjects{
+				l.MustApply("node:m1", &command.ObserveObjects{
 					Server:  "v1",
 					Kind:    fsm.ServerUser,
 					Objects: []fsm.Observed{there},
@@ -68,48 +69,48 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 			}
 
 			for range 6 {
-				l.changeWanted(rnd, groups)
-				l.changeServer(rnd)
+				changeWanted(l, rnd, groups)
+				changeServer(l, rnd)
 			}
 
 			id := fmt.Sprintf("sync%d-%d", seed, round)
-			if steps := sesamsync.Differences(l.view(), l.server()); len(steps) > 0 {
-				l.sync(id)
+			if steps := sesamsync.Differences(l.View(), l.Server()); len(steps) > 0 {
+				l.Sync(id)
 			}
-			if left := l.steps(); len(left) > 0 {
+			if left := l.Steps(); len(left) > 0 {
 				t.Fatalf("seed %d: left %v", seed, left)
 			}
 
 			for _, k := range fsm.SyncedKinds {
-				for name, want := range sesamsync.WantedObjects(l.view().Tables, l.server(), k.Kind) {
-					m, ok := l.view().RemoteObject("v1", k.Kind, name)
+				for name, want := range sesamsync.WantedObjects(l.View().Tables, l.Server(), k.Kind) {
+					m, ok := l.View().RemoteObject("v1", k.Kind, name)
 					if !ok || len(m.Facts.Diff(&want.Facts)) > 0 {
 						t.Fatalf("seed %d: %s %s is %+v, wanted %+v", seed, k.Kind, name, m, want.Facts)
 					}
 				}
 			}
 
-			got, want := sesamsync.Differences(l.view(), l.server()), sesamsync.Compare(l.view().Tables, l.server())
+			got, want := sesamsync.Differences(l.View(), l.Server()), sesamsync.Compare(l.View().Tables, l.Server())
 			if len(got)+len(want) > 0 {
 				t.Fatalf("seed %d: the cached steps are %v, the real ones %v", seed, got, want)
 			}
 
-			l.mustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+			l.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
 		}
 
-		checkInvariants(l)
+		fsmtest.CheckInvariants(l)
 	}
 }
 
 // changeWanted changes at random what the cluster wants, apart from users.
-func (l *testEnv) changeWanted(rnd *rand.Rand, groups []string) {
+func changeWanted(l *fsmtest.Env, rnd *rand.Rand, groups []string) {
 	external := []string{"CN=Ops,DC=x", "ldap-backup", "ünï", "none"}
 	name := fmt.Sprint("dir", rnd.IntN(3))
-	group, _ := l.view().Groups.Find(groups[rnd.IntN(5)])
+	group, _ := l.View().Groups.Find(groups[rnd.IntN(5)])
 	some := external[:rnd.IntN(4)]
 	switch rnd.IntN(5) {
 	case 0:
-		_, _ = l.try("user:root", &command.UpdateGroup{ID: group.ID, External: &some})
+		_, _ = l.Try("user:root", &command.UpdateGroup{ID: group.ID, External: &some})
 	case 1:
 		object := []fsm.ObjectRef{
 			{Noun: "clients", ID: "c1", Name: ""},
@@ -119,35 +120,35 @@ func (l *testEnv) changeWanted(rnd *rand.Rand, groups []string) {
 			{Noun: "repositories", ID: "r1", Name: ""},
 		}[rnd.IntN(5)]
 
-		_, _ = l.try("user:root", &command.PutACL{
+		_, _ = l.Try("user:root", &command.PutACL{
 			Noun:   object.Noun,
 			Object: object.ID,
 			Groups: groups[:rnd.IntN(5)],
 			Users:  []string{"ru"},
 		})
 		if rnd.IntN(3) == 0 {
-			_, _ = l.try("user:root", &command.RemoveACL{Noun: object.Noun, Object: object.ID})
+			_, _ = l.Try("user:root", &command.RemoveACL{Noun: object.Noun, Object: object.ID})
 		}
 	default:
 		servers := [][]string{nil, {"*"}, {"sesam-1"}}[rnd.IntN(3)]
-		c, ok := l.view().Credentials.Find(name)
+		c, ok := l.View().Credentials.Find(name)
 		switch {
 		case !ok:
-			l.mustApply("user:root", &command.CreateCredential{
-				ID:        fmt.Sprintf("cr%d", l.now),
+			l.MustApply("user:root", &command.CreateCredential{
+				ID:        fmt.Sprintf("cr%d", l.Now),
 				Name:      name,
 				Servers:   servers,
 				Sealed:    []byte("sealed")[:rnd.IntN(2)*6],
 				Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap:636", Rank: rnd.IntN(3)},
 			})
 		case rnd.IntN(3) == 0:
-			l.mustApply("user:root", &command.RemoveCredential{ID: c.ID})
+			l.MustApply("user:root", &command.RemoveCredential{ID: c.ID})
 		default:
-			l.mustApply("user:root", &command.UpdateCredential{
+			l.MustApply("user:root", &command.UpdateCredential{
 				ID:      c.ID,
 				Servers: &servers,
-				Enabled: ptr(rnd.IntN(2) == 0),
-				Base:    ptr(fmt.Sprint(rnd.IntN(2))),
+				Enabled: new(rnd.IntN(2) == 0),
+				Base:    new(fmt.Sprint(rnd.IntN(2))),
 				Sealed:  []byte("anew")[:rnd.IntN(2)*4],
 			})
 		}
@@ -155,7 +156,7 @@ func (l *testEnv) changeWanted(rnd *rand.Rand, groups []string) {
 }
 
 // changeServer changes at random what the server has, apart from users.
-func (l *testEnv) changeServer(rnd *rand.Rand) {
+func changeServer(l *fsmtest.Env, rnd *rand.Rand) {
 	kind := fsm.ServerExternal
 	name := []string{"CN=Ops,DC=x", "ldap-backup", "there"}[rnd.IntN(3)]
 	facts := fsm.Facts{Enabled: rnd.IntN(2) == 0, Groups: []string{"OPERATOR", "SUPERUSER"}[:rnd.IntN(3)]}
@@ -180,16 +181,16 @@ func (l *testEnv) changeServer(rnd *rand.Rand) {
 		o.Objects, o.Gone = nil, []string{name}
 	}
 
-	l.mustApply("node:m1", o)
+	l.MustApply("node:m1", o)
 }
 
 func TestAccessListsOnServersGoByName(t *testing.T) {
-	l := serverEnv(t)
+	l := fsmtest.WithServer(t)
 	managed := fsm.Managed
-	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
-	l.sync("s1")
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
+	l.Sync("s1")
 
-	l.mustApply("user:adm", &command.PutACL{
+	l.MustApply("user:adm", &command.PutACL{
 		Noun:   "clients",
 		Object: "web",
 		Users:  []string{"ru"},
@@ -198,20 +199,20 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		// which the server does not have
 		&command.PutACL{Noun: "clients", Object: "db", Groups: []string{fsm.Operators}})
 
-	steps := sesamsync.Differences(l.view(), l.server())
+	steps := sesamsync.Differences(l.View(), l.Server())
 	if len(steps) != 1 ||
 		steps[0].Name != "clients/web" ||
 		!slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR", "USER/ru"}) {
 		t.Fatalf("%+v", steps)
 	}
 
-	l.mustApply(
+	l.MustApply(
 		"node:m1",
 		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "web files"}}},
 		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "nightly"}}},
 	)
 
-	l.mustApply(
+	l.MustApply(
 		"user:adm",
 		&command.PutACL{Noun: "tasks", Object: "t1", Groups: []string{fsm.Operators}},
 		&command.PutACL{Noun: "tasks", Object: "t2"},
@@ -219,37 +220,37 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		&command.PutACL{Noun: "repositories", Object: "r1"},
 	)
 
-	got, want := l.steps(),
+	got, want := l.Steps(),
 		[]string{"create acl clients/web", "create acl schedules/nightly", "create acl tasks/web files"}
 	if !slices.Equal(got, want) {
 		t.Errorf("of all kinds: %v", got)
 	}
 
-	l.mustApply("node:m1", &command.ObserveServer{
+	l.MustApply("node:m1", &command.ObserveServer{
 		ID:                  "v1",
 		MissingCapabilities: map[string]string{fsm.ACLCapability("tasks"): "too old"},
 	})
 
-	if got := l.steps(); len(got) != 2 {
+	if got := l.Steps(); len(got) != 2 {
 		t.Errorf("without lists of tasks: %v", got)
 	}
 
-	l.mustApply("node:m1", &command.ObserveServer{
+	l.MustApply("node:m1", &command.ObserveServer{
 		ID:                  "v1",
 		MissingCapabilities: map[string]string{fsm.CanUsers: "not offered"},
 	})
 
-	steps = sesamsync.Differences(l.view(), l.server())
+	steps = sesamsync.Differences(l.View(), l.Server())
 	if steps[0].Name != "clients/web" || !slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR"}) {
 		t.Errorf("where users cannot be asked for: %+v", steps)
 	}
 
-	l.mustApply("node:m1", &command.ObserveServer{
+	l.MustApply("node:m1", &command.ObserveServer{
 		ID:                  "v1",
 		MissingCapabilities: map[string]string{fsm.CanACLs: "too old"},
 	})
 
-	if steps := l.steps(); len(steps) > 0 {
+	if steps := l.Steps(); len(steps) > 0 {
 		t.Errorf("steps for what the server lacks: %v", steps)
 	}
 }
@@ -257,11 +258,11 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 // The cluster does not disable its own account on a server that spells the name in other
 // letter case.
 func TestClusterAccountIsSparedInAnyCase(t *testing.T) {
-	l := serverEnv(t)
-	l.mustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: ptr(fsm.Managed)})
-	l.observe(fsm.ServerUser, fsm.Observed{Name: "BCM", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}})
+	l := fsmtest.WithServer(t)
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
+	l.Observe(fsm.ServerUser, fsm.Observed{Name: "BCM", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}})
 
-	if got := l.steps(); slices.Contains(got, "disable user BCM enabled") {
+	if got := l.Steps(); slices.Contains(got, "disable user BCM enabled") {
 		t.Errorf("steps: %q", got)
 	}
 }

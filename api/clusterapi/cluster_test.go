@@ -1,0 +1,37 @@
+package clusterapi_test
+
+import (
+	"strings"
+	"testing"
+
+	"bcm/api/resttest"
+	"bcm/fsm"
+)
+
+// The audit trail records leadership transfers, removals of managers and restores of the
+// state. If it can't, the error says so.
+func TestClusterOperationsAreAudited(t *testing.T) {
+	w := resttest.Populated(t)
+	acts := [][3]string{
+		{"POST", "/v1/cluster/transfer-leadership", "cluster.transfer"},
+		{"DELETE", "/v1/cluster/members/manager-1", "cluster.remove"},
+		{"POST", "/v1/cluster/snapshot", "cluster.restore"},
+	}
+
+	for _, a := range acts {
+		if rec := w.Ask(t, a[0], a[1], "", "Content-Type", ""); rec.Code >= 300 {
+			t.Errorf("%s: %d %s", a[1], rec.Code, rec.Body)
+		}
+		if list := w.Want(t, 200, "GET", "/v1/events?action="+a[2], ""); list["total"] != 1.0 {
+			t.Errorf("%s: %v", a[2], list)
+		}
+	}
+
+	w.Refuse = fsm.Errorf(fsm.Unavailable, "no leader")
+	for _, a := range acts {
+		p := resttest.ProblemIn(t, w.Ask(t, a[0], a[1], "", "Content-Type", ""))
+		if p.Code != fsm.OutcomeUnknown || !strings.Contains(p.Detail, "could not be recorded") {
+			t.Errorf("%s: %+v", a[1], p)
+		}
+	}
+}

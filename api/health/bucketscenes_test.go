@@ -1,0 +1,71 @@
+package health_test
+
+import (
+	"testing"
+	"time"
+
+	"bcm/api/resttest"
+	"bcm/fsm"
+	"bcm/fsm/command"
+)
+
+func bucketScenes() []scene {
+	reported := func(change func(r *fsm.BucketReport)) func(*testing.T, *resttest.Env) {
+		return func(t *testing.T, w *resttest.Env) { resttest.CopyInBucket(t, w, change) }
+	}
+
+	later := func(d time.Duration, event func(*testing.T, *resttest.Env)) func(*testing.T, *resttest.Env) {
+		return func(t *testing.T, w *resttest.Env) {
+			resttest.CopyInBucket(t, w, resttest.Healthy)
+			event(t, w)
+			w.Tick(d)
+		}
+	}
+
+	ending := []string{"bucket_locks_ending"}
+
+	return []scene{
+		{"a bucket doesn't answer", []string{"bucket_unreachable"}, reported(func(r *fsm.BucketReport) {
+			r.Outage = fsm.BucketOutage{Since: r.Check.At, Reason: "the server is unavailable: connection refused"}
+		})},
+		{"a bucket got a lifecycle rule", []string{"bucket_check_failed"}, reported(func(r *fsm.BucketReport) {
+			r.Check.Problems = []string{"the rule cold archives objects; remove it", "versions are off; enable them"}
+		})},
+		{
+			name:  "the keys may not set locks",
+			kinds: []string{"bucket_locks_ending", "bucket_locks_missing"},
+			do: reported(func(r *fsm.BucketReport) {
+				r.Locks.FirstEnd = r.Check.At.Add(7 * resttest.Day)
+				r.Locks.Unlocked, r.Locks.Failure = 3, "access denied"
+			}),
+		},
+		{"the owner of a bucket has been dead for two weeks", ending, later(14*resttest.Day, resttest.StopStorage9)},
+		{
+			name:  "the owner of a bucket was removed three weeks ago",
+			kinds: []string{"bucket_locks_ending", "bucket_without_storage"},
+			do:    later(21*resttest.Day, resttest.RemoveStorage9),
+		},
+		{
+			name:  "the locks were switched off two weeks ago",
+			kinds: []string{"bucket_locks_ending", "bucket_locks_weakened"},
+			do: later(14*resttest.Day, func(t *testing.T, w *resttest.Env) {
+				report := w.BucketReport()
+				report.Locks = fsm.BucketLocks{}
+				w.Must(t, "node:s9", &command.ReportBucket{Report: report})
+			}),
+		},
+		{"somebody has changed objects", []string{"bucket_tampered"}, reported(resttest.Tamper)},
+		{"two storages have the same bucket", []string{"bucket_not_owned"}, func(t *testing.T, w *resttest.Env) {
+			resttest.CopyInBucket(t, w, resttest.Healthy)
+			w.Admit(t, "s10", "storage-10", fsm.RoleStorage)
+			w.Must(t, "node:s10", &command.ReportBucket{Report: w.BucketReport()})
+		}},
+		{"a week of backups at Wasabi", []string{"bucket_retention_short"}, reported(func(r *fsm.BucketReport) {
+			r.Location.Endpoint = "https://s3.eu-central-2.wasabisys.com"
+		})},
+		{"a storage has used its share of a bucket", []string{"storage_nearly_full"}, func(t *testing.T, w *resttest.Env) {
+			resttest.CopyInBucket(t, w, resttest.Healthy)
+			w.Must(t, "node:s9", &command.ReportNode{ID: "s9", Capacity: fsm.Capacity{Total: 100, Used: 95, Free: 5}})
+		}},
+	}
+}

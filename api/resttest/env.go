@@ -1,0 +1,138 @@
+package resttest
+
+import (
+	"encoding/json"
+	"testing"
+
+	"bcm/api"
+	"bcm/api/apitest"
+	"bcm/api/backend"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/internal/kit"
+	"bcm/pki"
+)
+
+// AdminPassword is the password of the first user.
+const AdminPassword = apitest.AdminPassword
+
+// Env is the API of a cluster with one manager and an administrator.
+type Env struct {
+	*SoloCluster
+	API   *rest.API
+	CA    *pki.CA
+	Key   pki.Key
+	Token string // API token of the administrator
+}
+
+// New returns an environment without any object but the manager and the administrator.
+func New(t testing.TB) *Env {
+	t.Helper()
+	w := &Env{SoloCluster: newSoloCluster(), Key: pki.Key{1, 2, 3}}
+	w.CA = w.Init(t, w.Key)
+	w.Token = w.SpeaksFor(t, "u-admin")
+
+	w.Rebuild(t, rest.Config{
+		Cluster: w.SoloCluster,
+		Key:     w.Key,
+		Name:    "manager-1",
+		Version: "test",
+		Now:     w.Clock,
+		Files:   FakeFiles{},
+	})
+
+	return w
+}
+
+// Rebuild replaces the API by a new one.
+func (w *Env) Rebuild(t testing.TB, cfg rest.Config) {
+	t.Helper()
+	api, err := api.New(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	w.API = api
+}
+
+// SetServers replaces the connections to SEP sesam servers.
+func (w *Env) SetServers(t testing.TB, s backend.Servers) {
+	t.Helper()
+	cfg := w.API.Config
+	cfg.Servers = s
+	w.Rebuild(t, cfg)
+}
+
+// SpeaksFor creates an API token for a user.
+func (w *Env) SpeaksFor(t testing.TB, user string) string {
+	t.Helper()
+	token := pki.NewBearer(pki.BearerAPI)
+	w.Must(t, "system:test", &command.CreateToken{
+		ID:   pki.NewID(),
+		Kind: fsm.APIToken,
+		Hash: pki.HashSecret(token),
+		User: user,
+	})
+
+	return token
+}
+
+// AdminHash returns the hash of [AdminPassword].
+func AdminHash() string { return apitest.AdminHash() }
+
+// RowCounts holds the numbers of rows that users create. Audit events are left out, because
+// refused requests may be audited.
+type RowCounts struct {
+	users, groups, nodes, clients, tasks, schedules, backups, jobs, tokens, repositories int
+	changed                                                                              uint64
+}
+
+// CountRows counts the rows of a state.
+func CountRows(v *fsm.View) RowCounts {
+	changed := max(v.Users.LastIndex(), v.Groups.LastIndex(), v.Nodes.LastIndex(),
+		v.Clients.LastIndex(), v.Tasks.LastIndex(),
+		v.Schedules.LastIndex(), v.Backups.LastIndex(), v.Jobs.LastIndex(), v.Tokens.LastIndex(),
+		v.Repositories.LastIndex())
+
+	return RowCounts{v.Users.Len(), v.Groups.Len(), v.Nodes.Len(), v.Clients.Len(), v.Tasks.Len(), v.Schedules.Len(),
+		v.Backups.Len(), v.Jobs.Len(), v.Tokens.Len(), v.Repositories.Len(), changed}
+}
+
+// KitPhrase is a passphrase that is long enough for a recovery kit.
+const KitPhrase = "four words make sense"
+
+// Upgraded returns a test environment in which the newest version of the stored formats is active.
+func Upgraded(t *testing.T) *Env {
+	t.Helper()
+	w := New(t)
+	if next := w.Current().NextVersion(); next != 0 {
+		w.Must(t, "plan:members", &fsm.RaiseVersion{To: next})
+	}
+
+	w.API.RecoveryKitContents = func(v *fsm.View) (kit.Contents, error) {
+		return kit.Contents{
+			Cluster:   "grid",
+			CreatedAt: w.Clock(),
+			Index:     v.Index,
+			Digest:    v.Digest(),
+			Secrets:   []byte(`{"cluster_key":"hidden"}`),
+		}, nil
+	}
+
+	return w
+}
+
+// Current returns the current state.
+func (w *Env) Current() *fsm.View { return w.State.Now() }
+
+// JSONOf returns a value as JSON.
+func JSONOf(t *testing.T, v any) string {
+	t.Helper()
+	data, err := json.Marshal(v)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return string(data)
+}

@@ -1,0 +1,184 @@
+package resttest
+
+import (
+	"context"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/machine"
+	"bcm/fsm/table"
+	"bcm/internal/notify"
+	"bcm/pki"
+)
+
+// Populated returns a test environment with objects of every kind, under fixed ids.
+func Populated(t testing.TB) *Env {
+	t.Helper()
+	w := New(t)
+	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
+	w.Admit(t, "n2", "storage-1", fsm.RoleStorage)
+
+	w.Must(
+		t,
+		"system:test",
+		&command.CreateUser{
+			ID:       "u-ada",
+			Name:     "ada",
+			FullName: "Ada Lovelace",
+			Email:    "ada@example.org",
+			Groups:   []string{fsm.Operators},
+			Password: AdminHash(),
+		},
+		&command.CreateUser{
+			ID:       "u-bob",
+			Name:     "bob",
+			Groups:   []string{fsm.Auditors},
+			Disabled: true,
+			Password: AdminHash(),
+		},
+		&command.CreateClient{
+			ID:      "cl1",
+			Name:    "c1",
+			Address: "c1.example.org",
+			Repository: fsm.NewRepository{
+				ID:       "r1",
+				Password: pki.Seal(w.Key, "repository/r1", []byte("open sesame")),
+			},
+		},
+	)
+
+	w.Must(
+		t,
+		"user:admin",
+		&command.CreateGroup{
+			ID:          "g1",
+			Name:        "Helpdesk",
+			Description: "Find and restore",
+			Rank:        30,
+			Rights:      []fsm.Right{fsm.BackupsRead, fsm.BackupsRestore},
+		},
+		&command.CreateSchedule{
+			ID:   "s1",
+			Name: "nightly",
+			Cron: "30 2 * * *",
+			Zone: "Europe/Berlin",
+		},
+		&command.CreateTask{
+			ID:        "t1",
+			Name:      "files",
+			Client:    "c1",
+			Source:    fsm.Source{Paths: []string{"/srv/data"}, Exclude: []string{"*.tmp"}},
+			Retention: fsm.Retention{Daily: 7},
+			Schedule:  "nightly",
+		},
+	)
+
+	w.Must(t, "plan:assign", &command.PutAssignment{
+		Client:   "cl1",
+		Managers: []string{"n1"},
+		Storages: []string{"n2"},
+	})
+
+	w.StartBackup(t, "b1", "t1")
+	w.Must(t, "node:n1", &command.FinishBackup{
+		ID:      "b1",
+		Attempt: 1,
+		Outcome: fsm.Outcome{
+			Status:   fsm.Succeeded,
+			Snapshot: "snap-1",
+			Stats: fsm.Stats{
+				Files:    20,
+				Bytes:    2000,
+				NewFiles: 20,
+				NewBytes: 1500,
+			},
+		},
+	})
+
+	w.StartBackup(t, "b2", "t1")
+	w.SetProgress([]fsm.Progress{{
+		Run:        "b2",
+		Node:       "n1",
+		Attempt:    1,
+		Phase:      "upload",
+		Files:      10,
+		Bytes:      1000,
+		TotalFiles: 20,
+		TotalBytes: 2000,
+		Rate:       80,
+		ETA:        12,
+	}})
+
+	return w
+}
+
+// Golden returns a populated env with the other objects that the golden requests need.
+func Golden(t testing.TB) *Env {
+	w := Populated(t)
+	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	w.Folders = func(context.Context, string, string) (fsm.FolderListing, error) {
+		return fsm.FolderListing{
+			Self:  fsm.FolderEntry{Type: "directory"},
+			Total: 1,
+			Entries: []fsm.FolderEntry{{
+				Name:     "www",
+				Type:     "file",
+				Size:     5,
+				Modified: table.At(w.Clock()),
+			}},
+		}, nil
+	}
+
+	w.API.Notify = func(context.Context, notify.Target, notify.Message) error { return nil }
+	w.Admit(t, "n3", "storage-2", fsm.RoleStorage)
+	w.Must(t, "system:test", &command.CreateToken{
+		ID:   "api-ada",
+		Kind: fsm.APIToken,
+		Hash: pki.HashSecret("ada's"),
+		User: "u-ada",
+		Name: "scripts",
+	})
+
+	w.AddServer(t, "v1", "sesam-1")
+	w.SetServers(t, FakeServers{})
+	w.AddServer(t, "v3", "sesam-3")
+	w.InstallPair(t, "v1", "pair-1")
+	w.AddHost(t, "v3")
+
+	w.StartJob(t, "j1", &command.CreateJob{
+		Kind:    fsm.RestoreJob,
+		Node:    "backup-1",
+		Restore: fsm.Restore{Path: "/", Target: "/srv/restore"},
+	})
+
+	w.StartJob(t, "j3", &command.CreateJob{Kind: fsm.DrillJob})
+	w.Must(t, "system:test", &command.CreateUser{
+		ID:       "u-root",
+		Name:     "root",
+		Groups:   []string{fsm.Superusers},
+		Password: AdminHash(),
+	})
+
+	required := true
+	w.Must(t, "user:admin", &command.ChangeSettings{Approval: &required})
+
+	for _, id := range []string{"a1", "a2"} {
+		ask, err := machine.NewApproval(id, &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 3}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.Must(t, "user:ada", ask)
+	}
+
+	w.StartJob(t, "j2", &command.CreateJob{Kind: fsm.VerifyJob, Percent: 10})
+	w.Must(
+		t,
+		"user:admin",
+		&command.CreateBackup{ID: "b3", Client: "c1", Source: &fsm.Source{Paths: []string{"/etc"}}},
+		&command.CancelBackup{ID: "b3"},
+	)
+
+	return w
+}

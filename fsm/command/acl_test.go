@@ -1,0 +1,104 @@
+package command_test
+
+import (
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+)
+
+func TestBadAccessLists(t *testing.T) {
+	l := fsmtest.Populated(t)
+	l.MustApply(
+		"user:root",
+		&command.CreateGroup{
+			ID:     "g-lists",
+			Name:   "Lists",
+			Rank:   50,
+			Rights: []fsm.Right{fsm.GroupsWrite},
+		},
+		&command.CreateUser{
+			ID:       "u-li",
+			Name:     "li",
+			Groups:   []string{"Lists"},
+			Password: "hash",
+		},
+	)
+
+	l.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ru"}})
+	for name, c := range map[string]struct {
+		by   string
+		cmd  fsm.Command
+		want fsm.Code
+	}{
+		"no such kind":   {"user:adm", &command.PutACL{Noun: "nodes", Object: "b1"}, fsm.Invalid},
+		"no such object": {"user:adm", &command.PutACL{Noun: "clients", Object: "nobody"}, fsm.NotFound},
+		"no such user": {
+			by:   "user:adm",
+			cmd:  &command.PutACL{Noun: "clients", Object: "web", Users: []string{"nobody"}},
+			want: fsm.Invalid,
+		},
+		"no such group": {
+			by:   "user:adm",
+			cmd:  &command.PutACL{Noun: "clients", Object: "web", Groups: []string{"nobody"}},
+			want: fsm.Invalid,
+		},
+		"without the right": {
+			by:   "user:op",
+			cmd:  &command.PutACL{Noun: "clients", Object: "db", Users: []string{"op"}},
+			want: fsm.Denied,
+		},
+		"oneself onto it": {
+			by:   "user:li",
+			cmd:  &command.PutACL{Noun: "clients", Object: "web", Users: []string{"li"}},
+			want: fsm.Denied,
+		},
+		"away with it": {"user:li", &command.RemoveACL{Noun: "clients", Object: "web"}, fsm.Denied},
+		"has none":     {"user:adm", &command.RemoveACL{Noun: "clients", Object: "db"}, fsm.NotFound},
+		"changed since": {
+			by:   "user:adm",
+			cmd:  &command.PutACL{Noun: "clients", Object: "web", IfIndex: 1},
+			want: fsm.Precondition,
+		},
+		"gone since": {
+			by:   "user:adm",
+			cmd:  &command.PutACL{Noun: "clients", Object: "db", IfIndex: 1},
+			want: fsm.Precondition,
+		},
+	} {
+		before := l.View().ACLs.Len()
+		_, err := l.Try(c.by, c.cmd)
+		if fsm.CodeOf(err) != c.want || l.View().ACLs.Len() != before {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// An access list is removed with its object.
+func TestAccessListsAreRemovedWithObjects(t *testing.T) {
+	l := fsmtest.Populated(t)
+	l.MustApply(
+		"user:adm",
+		&command.CreateClient{
+			ID:         "c3",
+			Name:       "new",
+			Repository: fsm.NewRepository{ID: "r3", Password: []byte("sealed")},
+		},
+		&command.CreateTask{
+			ID:     "t9",
+			Name:   "new",
+			Client: "new",
+			Source: fsm.Source{Paths: []string{"/x"}},
+		},
+		&command.PutACL{Noun: "clients", Object: "new"},
+		&command.PutACL{Noun: "tasks", Object: "new"},
+		&command.PutACL{Noun: "repositories", Object: "new"},
+		&command.RemoveTask{ID: "t9"},
+		&command.RemoveClient{ID: "c3"},
+	)
+
+	if n := l.View().ACLs.Len(); n != 0 {
+		t.Errorf("%d lists are left", n)
+	}
+}

@@ -1,0 +1,206 @@
+package command_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/sesamsync"
+)
+
+func TestStandaloneServerIsMonitored(t *testing.T) {
+	l := fsmtest.WithServer(t)
+	n, _ := l.View().Nodes.Get("v1")
+	if n.Status != fsm.Online ||
+		n.Version != "5.2.0.3" ||
+		!n.Has(fsm.RoleSesam) ||
+		l.Server().Mode != fsm.Standalone {
+		t.Errorf("%+v", n)
+	}
+
+	o := dispatch.Orders(l.View(), "m1")
+	if len(o.Items) != 1 ||
+		o.Items[0].Kind != fsm.WatchOrder ||
+		o.Items[0].Servers[0].Address != "https://sesam-1:11401" {
+		t.Errorf("orders: %+v", o.Items)
+	}
+
+	for name, cmd := range map[string]fsm.Command{
+		"another node":  &command.ObserveServer{ID: "v1"},
+		"objects of it": &command.ObserveObjects{Server: "v1", Kind: fsm.ServerUser},
+	} {
+		if _, err := l.Try("node:b1", cmd); fsm.CodeOf(err) != fsm.Conflict {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+
+	l.Now = l.Now.Add(time.Hour)
+	l.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"})
+	n, _ = l.View().Nodes.Get("v1")
+	if n.Status != fsm.Offline ||
+		n.LastSeen < l.Now ||
+		n.Reason != "no route" ||
+		len(sesamsync.RemoteObjectsOf(l.View().Tables, "v1", fsm.ServerUser)) != 3 {
+		t.Errorf("a server that is away: %+v, its rows %d",
+			n, len(sesamsync.RemoteObjectsOf(l.View().Tables, "v1", fsm.ServerUser)))
+	}
+
+	managed := fsm.Managed
+	if _, err := l.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("managed while away: %v", err)
+	}
+
+	l.MustApply("user:adm", &command.RemoveNode{ID: "v1"})
+	if l.View().Servers.Len()+l.View().RemoteObjects.Len() > 0 {
+		t.Error("some rows of the removed server are left")
+	}
+}
+
+func TestBadServers(t *testing.T) {
+	l := fsmtest.WithServer(t)
+	good := command.AddServer{
+		ID:          "v2",
+		Name:        "sesam-2",
+		Address:     "https://sesam-2:11401",
+		Account:     "bcm",
+		Password:    []byte("x"),
+		Fingerprint: fsmtest.Fingerprint,
+	}
+
+	for name, bad := range map[string]func(c *command.AddServer){
+		"no name":          func(c *command.AddServer) { c.Name = "" },
+		"name taken":       func(c *command.AddServer) { c.Name = "sesam-1" },
+		"address taken":    func(c *command.AddServer) { c.Address = "https://sesam-1:11401" },
+		"plain http":       func(c *command.AddServer) { c.Address = "http://sesam-2:11401" },
+		"a path":           func(c *command.AddServer) { c.Address = "https://sesam-2:11401/sep" },
+		"somebody's name":  func(c *command.AddServer) { c.Address = "https://me@sesam-2:11401" },
+		"no account":       func(c *command.AddServer) { c.Account = "" },
+		"no password":      func(c *command.AddServer) { c.Password = nil },
+		"half fingerprint": func(c *command.AddServer) { c.Fingerprint = fsmtest.Fingerprint[:32] },
+		"through nobody":   func(c *command.AddServer) { c.Via = "b1" },
+	} {
+		c := good
+		bad(&c)
+		_, err := l.Try("user:adm", &c)
+		if fsm.CodeOf(err) != fsm.Invalid && fsm.CodeOf(err) != fsm.Conflict {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+
+	managed := fsm.Managed
+	odd := fsm.ClusterMode("odd")
+	if _, err := l.Try("user:op", &command.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("an operator made a server managed: %v", err)
+	}
+	if _, err := l.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: &odd}); fsm.CodeOf(err) != fsm.Invalid {
+		t.Errorf("an unknown mode: %v", err)
+	}
+
+	l.MustApply("user:adm", &good)
+}
+
+func TestServerUpdatesAreAudited(t *testing.T) {
+	l := fsmtest.WithServer(t)
+
+	// changes users first
+	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
+	l.MustApply("user:adm", &command.UpdateServer{
+		ID:        "v1",
+		Account:   new("other"),
+		Password:  new([]byte("anew")),
+		Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}},
+	})
+
+	var said []string
+	for e := range l.View().Events.By("object", "v1") {
+		if e.Action == "server.update" {
+			said = append(said, e.Object.Noun+" "+e.Object.Name+": "+e.Detail)
+		}
+	}
+
+	want := []string{
+		"nodes sesam-1: cluster mode standalone → managed",
+		"nodes sesam-1: account bcm → other, entrances none → 18401 11000:11000, password",
+	}
+	if !slices.Equal(said, want) {
+		t.Errorf("%q", said)
+	}
+}
+
+func TestServerLastSeen(t *testing.T) {
+	l := fsmtest.WithServer(t)
+	l.Now = l.Now.Add(time.Hour)
+	l.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"})
+	went := l.Now
+	l.Now = l.Now.Add(time.Hour)
+	l.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "refused"})
+
+	if n, _ := l.View().Nodes.Get("v1"); n.LastSeen != went {
+		t.Errorf("seen at %v, went away at %v", n.LastSeen, went)
+	}
+}
+
+func TestLaunches(t *testing.T) {
+	l := fsmtest.WithServer(t)
+	l.MustApply("node:m1", &command.ObserveObjects{
+		Server:  "v1",
+		Kind:    fsm.ServerTask,
+		Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}, {Name: "other"}},
+	})
+
+	for name, c := range map[string]struct {
+		by   string
+		cmd  command.CreateLaunch
+		want fsm.Code
+	}{
+		"no such task":   {"user:bu", command.CreateLaunch{ID: "x", Server: "v1", Task: "none"}, fsm.Invalid},
+		"no such server": {"user:bu", command.CreateLaunch{ID: "x", Server: "v9", Task: "nightly"}, fsm.NotFound},
+		"not a server":   {"user:bu", command.CreateLaunch{ID: "x", Server: "b1", Task: "nightly"}, fsm.Conflict},
+		"no such level": {
+			by: "user:bu",
+			cmd: command.CreateLaunch{
+				ID:     "x",
+				Server: "v1",
+				Task:   "nightly",
+				Level:  "odd",
+			},
+			want: fsm.Invalid,
+		},
+		"no right": {"user:ru", command.CreateLaunch{ID: "x", Server: "v1", Task: "nightly"}, fsm.Denied},
+	} {
+		if _, err := l.Try(c.by, &c.cmd); fsm.CodeOf(err) != c.want {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+
+	l.MustApply("user:bu", &command.CreateLaunch{ID: "l1", Server: "sesam-1", Task: "nightly"})
+	_, err := l.Try("user:bu", &command.CreateLaunch{ID: "l2", Server: "v1", Task: "nightly"})
+	if fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("twice at once: %v", err)
+	}
+
+	l.MustApply("plan:sync", &command.AssignJob{ID: "l1", From: fsm.Queued, Node: "m1"})
+	o := l.Order("l1")
+	if o.Kind != fsm.LaunchOrder || o.Launch.Task != "nightly" || o.Launch.Level != fsm.Full || len(o.Servers) != 1 {
+		t.Errorf("%+v", o)
+	}
+
+	l.MustApply("plan:fail", &command.InterruptJob{ID: "l1", Attempt: 1, Reason: "node manager-1 is offline"})
+	j, _ := l.View().Jobs.Get("l1")
+	if j.Status != fsm.Failed || !strings.Contains(j.Error, "offline") {
+		t.Errorf("a launch that nobody follows: %+v", j.Run)
+	}
+
+	l.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "web"})
+	_, err = l.Try("user:bu", &command.CreateLaunch{ID: "l3", Server: "v1", Task: "nightly"})
+	if fsm.CodeOf(err) != fsm.Denied {
+		t.Errorf("a launch for a client with an access list: %v", err)
+	}
+
+	l.MustApply("user:bu", &command.CreateLaunch{ID: "l4", Server: "v1", Task: "other"}, &command.CancelJob{ID: "l4"})
+}

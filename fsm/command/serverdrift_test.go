@@ -1,0 +1,185 @@
+package command_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/sesamsync"
+)
+
+func TestDriftNeedsTheRightToChangeUsers(t *testing.T) {
+	l := fsmtest.WithServer(t)
+	l.MustApply("user:root", &command.CreateUser{
+		ID:       "u-olga",
+		Name:     "olga",
+		Groups:   []string{fsm.Operators},
+		Password: "hash",
+	}, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
+
+	for _, c := range []command.UpdateServer{
+		{Mode: new(fsm.Standalone)},
+		{Policy: new(fsm.AdoptDrift)},
+		{TakeOver: true},
+	} {
+		c.ID = "v1"
+		if _, err := l.Try("user:olga", &c); fsm.CodeOf(err) != fsm.Denied {
+			t.Errorf("an operator decides about users: %+v: %v", c, err)
+		}
+	}
+}
+
+// The differences of a server with the policy report are resolved object by object.
+func TestDriftIsResolvedByObject(t *testing.T) {
+	l := fsmtest.WithServer(t)
+	l.MustApply(
+		"user:root",
+		&command.UpdateGroup{ID: "operators", External: &[]string{"ops"}},
+		&command.PutACL{Noun: "clients", Object: "web", Groups: []string{fsm.Operators}},
+		&command.CreateCredential{
+			ID:        "cr1",
+			Name:      "ldap",
+			Servers:   []string{"*"},
+			Sealed:    []byte("sealed"),
+			Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"},
+		},
+	)
+
+	l.MustApply("user:root", &command.UpdateServer{
+		ID:     "v1",
+		Mode:   new(fsm.Managed),
+		Policy: new(fsm.ReportDrift),
+	})
+
+	l.Sync("s1")
+	l.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
+	there := func(kind fsm.RemoteKind, gone string, objects ...fsm.Observed) {
+		o := &command.ObserveObjects{Server: "v1", Kind: kind, Objects: objects}
+		if gone != "" {
+			o.Gone = []string{gone}
+		}
+		l.MustApply("node:m1", o)
+	}
+
+	there(
+		fsm.ServerUser,
+		"ru",
+		fsm.Observed{Name: "op", Facts: fsm.Facts{Enabled: false, Groups: []string{"BACKUP"}}},
+		fsm.Observed{Name: "bu", Facts: fsm.Facts{Enabled: true, Comment: "x", Groups: []string{"BACKUP"}}},
+		fsm.Observed{Name: "fresh", Facts: fsm.Facts{Enabled: true}},
+	)
+
+	there(fsm.ServerExternal, "", fsm.Observed{
+		Name:  "ops",
+		Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}},
+	})
+
+	there(fsm.ServerACL, "", fsm.Observed{
+		Name:  "clients/web",
+		Facts: fsm.Facts{Enabled: true, Rights: []string{"USER/ru"}},
+	})
+
+	there(fsm.ServerCredential, "", fsm.Observed{
+		Name:  "ldap",
+		Facts: fsm.Facts{Enabled: true, Directory: &fsm.Directory{Type: fsm.LDAP, URL: "ldaps://other", Rank: 2}},
+	})
+
+	note := func() {
+		l.MustApply("plan:sync", &command.RecordDrift{
+			ID:       "v1",
+			Revision: sesamsync.Revision(l.View().Tables),
+			Drift:    sesamsync.Differences(l.View(), l.Server()),
+		})
+	}
+
+	note()
+	if got := conflicts(l); len(got) != 7 {
+		t.Fatalf("%q", got)
+	}
+	_, err := l.Try("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Winner: "v1"})
+	if fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("a user was removed because one server lacks them: %v", err)
+	}
+
+	late := &command.RecordDrift{
+		ID:       "v1",
+		Revision: sesamsync.Revision(l.View().Tables),
+		Drift:    sesamsync.Differences(l.View(), l.Server()),
+		From:     l.Server().Index,
+	}
+
+	// repair this one
+	l.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "bu", Winner: fsm.OriginCluster})
+	if _, err := l.Try("plan:sync", late); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("an outdated plan replaced a person's decision: %v", err)
+	}
+	s := l.Server().Sync
+	if !s.NeedsComparison || len(s.Drift) != 6 {
+		t.Errorf("%+v", s)
+	}
+
+	for kind, name := range map[fsm.RemoteKind]string{
+		fsm.ServerUser:       "op",
+		fsm.ServerExternal:   "ops",
+		fsm.ServerACL:        "clients/web",
+		fsm.ServerCredential: "ldap",
+	} {
+		l.MustApply("user:root", &command.ResolveConflict{Kind: kind, Name: name, Winner: "sesam-1"})
+	}
+
+	l.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "fresh", Winner: "sesam-1"})
+	op, _ := l.View().Users.Find("op")
+	fresh, known := l.View().Users.Find("fresh")
+	acl, _ := l.View().ACLs.Get("clients/c1")
+
+	cr, _ := l.View().Credentials.Get("cr1")
+	if op.Enabled ||
+		!slices.Equal(op.Groups, []string{"backup-users"}) ||
+		!known ||
+		!fresh.Enabled ||
+		!slices.Equal(sesamsync.ExternalGroups(l.View().Tables)["ops"], []string{"RESTORE"}) ||
+		!slices.Equal(acl.UserIDs, []string{"u-ru"}) ||
+		cr.Directory.URL != "ldaps://other" ||
+		string(cr.Sealed) != "sealed" {
+		t.Errorf("adopted: %+v %+v %+v %+v", op, fresh, acl, cr)
+	}
+
+	if got := conflicts(l); !slices.Equal(got, []string{"user ru exists cluster/v1"}) {
+		t.Errorf("left: %q", got)
+	}
+	if got := l.Steps(); !slices.Equal(got, []string{"change user bu comment", "create user ru"}) {
+		t.Errorf("remaining steps: %q", got)
+	}
+
+	e := l.LastEvent()
+	if e.Action != "sync.resolve" || e.Object.Name != "fresh" || !strings.Contains(e.Detail, "sesam-1") {
+		t.Errorf("in the audit trail: %+v", e)
+	}
+
+	fsmtest.CheckInvariants(l)
+}
+
+func TestDisablingAgainOverrulesDrift(t *testing.T) {
+	l := fsmtest.WithSyncedUser(t, fsm.ReportDrift)
+	disable := &command.UpdateUser{ID: "ada", Enabled: new(false)}
+	l.MustApply("user:root", disable)
+	l.Sync("disable")
+
+	l.SeeAda("r-ada", 200, true)
+	steps := sesamsync.Differences(l.View(), l.Server())
+	l.MustApply("plan:sync", &command.RecordDrift{
+		ID:       "v1",
+		Drift:    fsm.Drift(steps),
+		Revision: sesamsync.Revision(l.View().Tables),
+	})
+
+	for _, want := range []int{0, 1} {
+		if got := sesamsync.ClusterChanges(l.View().Tables, l.Server(), steps); len(got) != want {
+			t.Errorf("got the changes %+v, want %d", got, want)
+		}
+		l.MustApply("user:root", disable)
+	}
+}

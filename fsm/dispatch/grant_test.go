@@ -1,0 +1,64 @@
+package dispatch_test
+
+import (
+	"slices"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
+)
+
+func TestGrants(t *testing.T) {
+	l := fsmtest.Populated(t)
+	for _, storage := range []string{"s1", "s2"} { // their programs do not understand grants for all namespaces
+		l.MustApply("node:"+storage, &command.ReportNode{ID: storage, Understands: fsm.AnyNamespaceSince - 1})
+	}
+
+	of := func(storage string) (lines []string) {
+		for _, g := range dispatch.Orders(l.View(), storage).Items[0].Grants {
+			line := g.Peer + " " + g.Namespace
+			for _, p := range g.May {
+				line += " " + string(p)
+			}
+			lines = append(lines, line)
+		}
+
+		return lines
+	}
+
+	want := []string{"b1 r1 read write", "b2 r1 read", "m1 r1 read"}
+	if got := of("s1"); !slices.Equal(got, want) {
+		t.Errorf("grants %v", got)
+	}
+	if got := of("s2"); len(got) != 0 {
+		t.Errorf("grants on a storage without data: %v", got)
+	}
+
+	l.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	if got := of("s1"); !slices.Equal(got, want[1:]) {
+		t.Errorf("after the attempt was given up: %v", got)
+	}
+}
+
+// A storage that understands grants for all namespaces gets one for a single repository
+// only while a node works on it, or when the repository has a quota.
+func TestGrantsForAllNamespaces(t *testing.T) {
+	l := fsmtest.Populated(t)
+	l.MustApply("node:s1", &command.ReportNode{ID: "s1", Understands: fsm.AnyNamespaceSince})
+	grants := func() []fsm.Grant { return dispatch.Orders(l.View(), "s1").Items[0].Grants }
+	named := func(g fsm.Grant) string { return g.Peer + " " + g.Namespace }
+
+	got := grants()
+	if len(got) != 3 || named(got[0]) != "m1 *" || named(got[1]) != "b1 r1" || named(got[2]) != "b2 r1" {
+		t.Errorf("grants %v", got)
+	}
+
+	quota := int64(1 << 30)
+	l.MustApply("user:adm", &command.UpdateRepository{ID: "r1", Quota: &quota})
+	got = grants()
+	if len(got) != 4 || got[3].Quota != quota || named(got[3]) != "m1 r1" {
+		t.Errorf("grants with a quota %v", got)
+	}
+}

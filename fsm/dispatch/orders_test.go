@@ -1,0 +1,133 @@
+package dispatch_test
+
+import (
+	"slices"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/fsmtest"
+)
+
+func TestOrders(t *testing.T) {
+	l := fsmtest.Populated(t)
+	o := dispatch.Orders(l.View(), "b1")
+	if len(o.Items) != 1 || o.Items[0].ID != "live" || o.Items[0].Task != "web logs" || o.Items[0].Client != "web" ||
+		!slices.Equal(o.Items[0].Source.Paths, []string{"/var/log"}) || o.Items[0].Repository.Namespace != "r1" ||
+		!slices.Equal(o.Items[0].Repository.Storages, []fsm.Peer{{ID: "s1", Address: "s1:7446"}}) ||
+		o.Items[0].Fence.Index == 0 {
+		t.Errorf("orders of b1: %+v", o)
+	}
+
+	if !slices.Equal(o.Managers, []fsm.Peer{{ID: "m1", Address: "m1:7444"}}) || o.Version == 0 {
+		t.Errorf("managers %v, version %d", o.Managers, o.Version)
+	}
+
+	l.MustApply("user:op", &command.CreateSchedule{ID: "x", Name: "x", Cron: "@daily"})
+	same := dispatch.Orders(l.View(), "b1")
+	if same.Version != o.Version || same.Index == o.Index {
+		t.Error("an unrelated change changed the version of a node's orders")
+	}
+
+	l.MustApply("user:bu", &command.CancelBackup{ID: "live"})
+	c := dispatch.Orders(l.View(), "b1")
+	if c.Version == o.Version || !c.Items[0].Cancel {
+		t.Error("the order is not marked as cancelled")
+	}
+
+	o = dispatch.Orders(l.View(), "b2")
+	if len(o.Items) != 1 || o.Items[0].Restore.Target != "/tmp/r" || o.Items[0].Snapshot != "snap" {
+		t.Errorf("orders of b2: %+v", o)
+	}
+	o = dispatch.Orders(l.View(), "nobody")
+	if len(o.Items) != 0 || o.Version != 0 {
+		t.Errorf("orders of nobody: %+v", o)
+	}
+}
+
+// maintenanceEnv returns a populated test environment in which repository r2 is on two storages and
+// has one backup.
+func maintenanceEnv(t *testing.T) *fsmtest.Env {
+	l := fsmtest.Populated(t)
+	l.MustApply("plan:assign", &command.PutAssignment{
+		Client:   "c2",
+		Managers: []string{"b2"},
+		Storages: []string{"s1", "s2"},
+	})
+
+	l.MustApply("plan:place", &command.AssignBackup{
+		ID:       "wait",
+		From:     fsm.Queued,
+		Node:     "b2",
+		Storages: []string{"s1"},
+	})
+
+	l.MustApply("node:b2", &command.FinishBackup{
+		ID:      "wait",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "dump"},
+	})
+
+	l.MustApply("user:bu", &command.CreateJob{ID: "v0", Kind: fsm.VerifyJob, Backup: "wait"})
+	l.MustApply("user:ru", &command.CreateJob{
+		ID:      "r0",
+		Kind:    fsm.RestoreJob,
+		Backup:  "wait",
+		Node:    "b2",
+		Restore: fsm.Restore{Target: "/r"},
+	})
+
+	l.MustApply("plan:place", &command.AssignJob{ID: "r0", From: fsm.Queued, Node: "b2"})
+	return l
+}
+
+// One job at a time maintains a repository, and only the grant of that job allows deleting.
+func TestLease(t *testing.T) {
+	l := maintenanceEnv(t)
+	l.MustApply("user:op", &command.CreateJob{ID: "p1", Kind: fsm.PruneJob, Repository: "db"})
+	l.MustApply(
+		"plan:maintain",
+		&command.CreateJob{ID: "p2", Kind: fsm.PruneJob, Repository: "r2"},
+		&command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r2"},
+	)
+
+	l.MustApply("plan:place", &command.AssignJob{ID: "p1", From: fsm.Queued, Node: "b1"})
+	for _, id := range []string{"p2", "v1", "v0"} {
+		_, err := l.Try("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "b2"})
+		if fsm.CodeOf(err) != fsm.Conflict {
+			t.Errorf("%s beside p1: %v", id, err)
+		}
+	}
+
+	var may []string
+	for _, g := range dispatch.Orders(l.View(), "s1").Items[0].Grants {
+		if slices.Contains(g.May, fsm.MayDelete) {
+			may = append(may, g.Peer)
+		}
+	}
+
+	if !slices.Equal(may, []string{"b1"}) {
+		t.Errorf("%v may delete", may)
+	}
+
+	l.MustApply("plan:fail", &command.InterruptJob{ID: "p1", Attempt: 1, Reason: "lost"})
+	l.MustApply("plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "b2"})
+	_, err := l.Try("plan:place", &command.AssignJob{
+		ID:      "p1",
+		From:    fsm.Interrupted,
+		Attempt: 1,
+		Node:    "b2",
+	})
+	if fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("p1 beside v1: %v", err)
+	}
+
+	l.MustApply("node:b2", &command.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.MustApply("plan:place", &command.AssignJob{
+		ID:      "p1",
+		From:    fsm.Interrupted,
+		Attempt: 1,
+		Node:    "b2",
+	})
+}

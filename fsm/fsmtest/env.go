@@ -1,0 +1,162 @@
+package fsmtest
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/machine"
+	"bcm/fsm/table"
+)
+
+// StartTime is the time at which the states of these tests begin.
+var StartTime = table.At(time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC))
+
+// Env is a state that tests change by commands, each in a record of its own, with the
+// resulting log.
+type Env struct {
+	T     testing.TB
+	State *machine.FSM
+	Log   []fsm.Entry
+	Now   table.Time
+	begun *fsm.View // the initial state, which CheckInvariants has checked
+	twin  *fsm.View // the initial state of another replica
+}
+
+// New returns an environment with an empty state.
+func New(t testing.TB) *Env {
+	state := machine.New(hclog.NewNullLogger())
+	twin := machine.New(hclog.NewNullLogger())
+	return &Env{
+		T:     t,
+		State: state,
+		Now:   StartTime,
+		begun: state.Now(),
+		twin:  twin.Now(),
+	}
+}
+
+// Fork returns a state that begins like a view and changes independently.
+func Fork(v *fsm.View) *machine.FSM {
+	f := machine.New(hclog.NewNullLogger())
+	f.State = v.Fork()
+	return f
+}
+
+// Replay returns the state of another replica with the same log.
+func (l *Env) Replay() *machine.FSM {
+	l.T.Helper()
+	twin := Fork(l.twin)
+	for i, e := range l.Log[l.twin.Index:] {
+		if _, err := twin.Replay(l.twin.Index+uint64(i)+1, e); err != nil {
+			l.T.Fatal(err)
+		}
+	}
+
+	return twin
+}
+
+// View returns the current state.
+func (l *Env) View() *fsm.View { return l.State.Now() }
+
+// Try applies a command in an entry of its own, a second after the last.
+func (l *Env) Try(by string, cmd fsm.Command) (fsm.Result, error) {
+	l.T.Helper()
+	e, err := machine.NewEntry(context.Background(), by, cmd)
+	if err != nil {
+		l.T.Fatal(err)
+	}
+
+	return l.Apply(e)
+}
+
+// Apply applies an entry a second after the last.
+func (l *Env) Apply(e fsm.Entry) (fsm.Result, error) {
+	l.T.Helper()
+	l.Now = l.Now.Add(time.Second)
+	e.At = l.Now
+	l.Log = append(l.Log, e)
+
+	answers, err := l.State.Replay(uint64(len(l.Log)), e)
+	if err != nil {
+		l.T.Fatal(err)
+	}
+
+	return answers.At(0)
+}
+
+// MustApply applies commands, and fails the test if one is refused.
+func (l *Env) MustApply(by string, cmds ...fsm.Command) {
+	l.T.Helper()
+	for _, cmd := range cmds {
+		if _, err := l.Try(by, cmd); err != nil {
+			l.T.Fatalf("%s by %s: %v", machine.KindOf(cmd), by, err)
+		}
+	}
+}
+
+// RequestApproval puts a change on hold.
+func (l *Env) RequestApproval(id, by string, cmd fsm.Command) error {
+	l.T.Helper()
+	ask, err := machine.NewApproval(id, cmd)
+	if err != nil {
+		l.T.Fatal(err)
+	}
+
+	_, err = l.Try(by, ask)
+	return err
+}
+
+// Expect checks the result of a command: the code of its error, and a part of the message.
+func (l *Env) Expect(by string, cmd fsm.Command, code fsm.Code, says string) {
+	l.T.Helper()
+
+	_, err := l.Try(by, cmd)
+	if fsm.CodeOf(err) != code || err != nil && !strings.Contains(err.Error(), says) {
+		l.T.Errorf("%s by %s: got %v (%q), want %q with %q", machine.KindOf(cmd), by, err, fsm.CodeOf(err), code, says)
+	}
+}
+
+// LastEvent returns the newest audit row.
+func (l *Env) LastEvent() *fsm.Event { return l.View().Events.Last() }
+
+// Backup returns a backup by its id.
+func (l *Env) Backup(id string) *fsm.Backup {
+	b, _ := l.View().Backups.Get(id)
+	return b
+}
+
+// Year is a step of the clock that no cluster takes on trust.
+const Year = 365 * 24 * time.Hour
+
+// Skip sets the leader's clock forward.
+func (l *Env) Skip(step time.Duration) {
+	l.Now = l.Now.Add(step)
+	l.MustApply("plan:clock", &command.SkipTime{Step: step})
+}
+
+// Node returns a node by its id.
+func (l *Env) Node(id string) *fsm.Node {
+	n, _ := l.View().Nodes.Get(id)
+	return n
+}
+
+// Upgrade makes the newest version the active one.
+func (l *Env) Upgrade() {
+	l.T.Helper()
+	for m := range l.View().Nodes.By("role", fsm.RoleManager) {
+		l.MustApply("node:"+m.ID, &command.ReportNode{
+			ID:          m.ID,
+			Addresses:   m.Addresses,
+			Version:     "test",
+			Understands: fsm.Version,
+		})
+	}
+
+	l.MustApply("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+}

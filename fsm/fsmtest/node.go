@@ -1,0 +1,188 @@
+package fsmtest
+
+import (
+	"fmt"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+)
+
+// Enrolling returns the command for a join token with which the machine mail enrols: a new client
+// with a task, or the client with the given id.
+func Enrolling(id, client string) *command.CreateToken {
+	e := &fsm.Enrolment{Client: client}
+	if client == "" {
+		e.New = &fsm.NewClient{
+			ID:         "c-" + id,
+			Name:       id,
+			Repository: fsm.NewRepository{ID: "r-" + id, Password: []byte("sealed")},
+		}
+
+		e.Schedule = &fsm.NewSchedule{ID: "s-" + id, Name: "nightly", Cron: "0 1 * * *"}
+		e.Task = &fsm.NewTask{
+			ID:       "t-" + id,
+			Name:     id,
+			Client:   "c-" + id,
+			Source:   fsm.Source{Paths: []string{"/"}},
+			Schedule: "nightly",
+		}
+	}
+
+	return &command.CreateToken{
+		ID:        "jt-" + id,
+		Kind:      fsm.JoinToken,
+		Hash:      []byte(id),
+		Roles:     []string{fsm.RoleClient},
+		Uses:      1,
+		TTL:       time.Hour,
+		Enrolment: e,
+	}
+}
+
+// Enrol lets a machine join as the agent of a client, and marks it online.
+func (l *Env) Enrol(id, client string) {
+	l.T.Helper()
+	l.MustApply("user:adm", Enrolling(id, client))
+	l.MustApply("system:join", l.Joining(id, "jt-"+id, id, fsm.RoleClient))
+	l.MustApply("plan:members", &command.MarkNode{
+		ID:       id,
+		From:     fsm.Joining,
+		To:       fsm.Online,
+		LastSeen: l.Now,
+	})
+}
+
+// Join admits a node by a token and marks it online.
+func (l *Env) Join(id string, roles ...string) {
+	l.T.Helper()
+	l.MustApply("system:test", &command.CreateToken{
+		ID:    "jt-" + id,
+		Kind:  fsm.JoinToken,
+		Hash:  []byte(id),
+		Roles: roles,
+		Uses:  1,
+		TTL:   time.Hour,
+	})
+
+	l.MustApply("system:join", l.Joining(id, "jt-"+id, id, roles...))
+	l.MustApply("plan:members", &command.MarkNode{
+		ID:       id,
+		From:     fsm.Joining,
+		To:       fsm.Online,
+		LastSeen: l.Now,
+	})
+}
+
+// Joining returns the command with which a node joins.
+func (l *Env) Joining(id, token, secret string, roles ...string) *command.JoinNode {
+	return &command.JoinNode{
+		Token:  token,
+		Secret: []byte(secret),
+		Key:    []byte("key of " + id),
+		Node: fsm.NewNode{
+			ID:          id,
+			Name:        "name-" + id,
+			Roles:       roles,
+			Addresses:   fsm.Addresses{Storage: id + ":7446"},
+			Understands: fsm.Version,
+		},
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}, NotAfter: StartTime.Add(24 * time.Hour)},
+	}
+}
+
+// BucketReport returns a report of the bucket "store", which somebody has tampered with.
+func BucketReport() *command.ReportBucket {
+	return &command.ReportBucket{Report: fsm.BucketReport{
+		StoreID:   "store",
+		Location:  fsm.BucketLocation{Endpoint: "https://s3.example.org", Name: "backups", Prefix: "bcm/"},
+		Prices:    fsm.BucketPrices{Currency: "EUR", Storage: 5.99},
+		Check:     fsm.BucketCheck{At: StartTime, Capabilities: fsm.BucketCapabilities{ObjectLock: true}},
+		Locks:     fsm.BucketLocks{Mode: fsm.ComplianceLock, Period: time.Hour, FirstEnd: StartTime.Add(time.Hour)},
+		Tampering: fsm.Tampering{LastSeen: StartTime, Objects: 1, Examples: []string{"blobs/r-cloud/p1"}},
+	}}
+}
+
+// JoinBucket adds a storage that reports the bucket "store".
+func (l *Env) JoinBucket(id string) {
+	l.T.Helper()
+	l.Join(id, fsm.RoleStorage)
+	l.MustApply("node:"+id, BucketReport())
+}
+
+// Election returns the command that makes a storage the owner of the bucket "store".
+func (l *Env) Election(node string) *command.ElectOwner {
+	b, _ := l.View().Buckets.Get("store")
+	return &command.ElectOwner{ID: b.ID, Node: node, From: b.Fence}
+}
+
+// FillBucket adds k1 as the owner of the bucket "store", which has a backup in repository r-cloud.
+func (l *Env) FillBucket() {
+	l.T.Helper()
+	l.JoinBucket("k1")
+	l.MustApply("plan:elect", l.Election("k1"))
+	l.MustApply("user:root", &command.CreateClient{
+		ID:         "c-cloud",
+		Name:       "cloud",
+		Repository: fsm.NewRepository{ID: "r-cloud", Password: []byte("sealed")},
+	}, &command.CreateBackup{ID: "in-cloud", Client: "cloud", Source: &fsm.Source{Paths: []string{"/x"}}})
+
+	l.MustApply("plan:test", &command.PutAssignment{Client: "c-cloud", Storages: []string{"k1"}},
+		&command.AssignBackup{
+			ID:       "in-cloud",
+			From:     fsm.Queued,
+			Node:     "b1",
+			Storages: []string{"k1"},
+		})
+
+	l.MustApply("node:b1", &command.FinishBackup{
+		ID:      "in-cloud",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-cloud"},
+	})
+
+	l.MustApply("node:k1", &command.ReportUsage{Reports: []fsm.UsageReport{{
+		Repository: "r-cloud",
+		Blobs:      3,
+		Bucket:     fsm.BucketShare{Locked: 7},
+	}}})
+}
+
+// AddAgent adds an agent on the server's host, h1.
+func (l *Env) AddAgent() {
+	l.T.Helper()
+	l.Join("h1", fsm.RoleSesam)
+	l.MustApply("user:root", &command.UpdateServer{ID: "v1", Via: new("name-h1")})
+	l.MustApply("plan:sync", &command.AssignMonitor{ID: "v1", From: l.Server().Monitor, To: "h1"})
+	l.MustApply("node:h1", &command.ObserveServer{ID: "v1", Release: "5.2"})
+}
+
+// PairFor returns the command that gives the server a certificate for thirty days.
+func (l *Env) PairFor(id string) *command.InstallKeyPair {
+	return &command.InstallKeyPair{
+		Job: "job-" + id,
+		Certificate: fsm.Certificate{
+			Meta:        table.Meta{ID: id},
+			Node:        "v1",
+			PEM:         []byte("pem " + id),
+			Sealed:      []byte("sealed"),
+			NotBefore:   l.Now,
+			NotAfter:    l.Now.Add(30 * fsm.Day),
+			Fingerprint: fmt.Sprintf("%064x", len(l.Log)),
+		},
+	}
+}
+
+// Install makes h1 carry out the order.
+func (l *Env) Install(id string, out fsm.Outcome) {
+	l.T.Helper()
+	l.FinishPair("h1", id, out)
+}
+
+// FinishPair lets a node report how the installation of a certificate ended.
+func (l *Env) FinishPair(node, id string, out fsm.Outcome) {
+	l.T.Helper()
+	l.MustApply("plan:certify", &command.AssignJob{ID: "job-" + id, From: fsm.Queued, Node: node})
+	l.MustApply("node:"+node, &command.FinishJob{ID: "job-" + id, Attempt: 1, Outcome: out})
+}

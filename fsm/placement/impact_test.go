@@ -1,0 +1,74 @@
+package placement_test
+
+import (
+	"slices"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+	"bcm/fsm/placement"
+)
+
+func TestImpact(t *testing.T) {
+	l := fsmtest.Populated(t)
+	impact := func(id string) placement.Impact {
+		n, _ := l.View().Nodes.Get(id)
+		return placement.ImpactOf(l.View(), n)
+	}
+
+	i := impact("s1")
+	if !slices.Equal(i.OnlyCopies, []string{"r1"}) ||
+		!slices.Equal(i.Clients, []string{"c1"}) ||
+		!slices.Equal(i.Waiting, []string{"c1"}) ||
+		len(i.StrandedClients) != 0 {
+		t.Errorf("of the storage: %+v", i)
+	}
+
+	i = impact("b1")
+	if !slices.Equal(i.Backups, []string{"live"}) ||
+		len(i.Waiting) != 0 ||
+		len(i.OnlyCopies) != 0 ||
+		len(i.StrandedClients) != 0 {
+		t.Errorf("of a backup manager: %+v", i)
+	}
+
+	i = impact("b2") // only b2 may run the task of c2
+	if !slices.Equal(i.StrandedClients, []string{"c2"}) || !slices.Equal(i.Jobs, []string{"restore"}) {
+		t.Errorf("of the only one that may: %+v", i)
+	}
+
+	l.MustApply(
+		"user:op",
+		&command.UpdateClient{
+			ID:        "c1",
+			Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: new([]string{"fra"})}},
+		},
+		&command.UpdateNode{ID: "b1", Site: new("fra")},
+	)
+
+	if i := impact("b1"); !slices.Equal(i.StrandedClients, []string{"c1"}) {
+		t.Errorf("of the only one at its site: %+v", i)
+	}
+}
+
+func TestImpactOnServers(t *testing.T) {
+	l := fsmtest.WithServer(t)
+	l.AddAgent()
+	if i := placement.ImpactOf(l.View(), l.Node("h1")); !slices.Equal(i.Servers, []string{"v1"}) {
+		t.Errorf("%+v", i)
+	}
+	if i := placement.ImpactOf(l.View(), l.Node("m1")); len(i.Servers) > 0 {
+		t.Errorf("of one that is not the only way: %+v", i)
+	}
+}
+
+func TestImpactOfOwnAgent(t *testing.T) {
+	l := fsmtest.Populated(t)
+	l.Upgrade()
+	l.Enrol("db-1", "c2")
+	node, _ := l.View().Nodes.Get("db-1")
+	if i := placement.ImpactOf(l.View(), node); !slices.Equal(i.StrandedClients, []string{"c2"}) {
+		t.Errorf("%+v", i)
+	}
+}
