@@ -17,9 +17,9 @@ import (
 func TestBackupRunsOnceAndIsReported(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, role := newFakeCluster(), &fakeRole{}
-		_, stop := launch(t, dir, w, role)
-		w.order(backup("b1", 1))
+		cluster, role := newFakeCluster(), &fakeRole{}
+		_, stop := launch(t, dir, cluster, role)
+		cluster.order(backup("b1", 1))
 		advance(30 * time.Second)
 		stop()
 
@@ -27,7 +27,7 @@ func TestBackupRunsOnceAndIsReported(t *testing.T) {
 			t.Errorf("run %d times", role.count())
 		}
 
-		ends := w.finishes("b1")
+		ends := cluster.finishes("b1")
 		if len(ends) == 0 ||
 			ends[0].Attempt != 1 ||
 			ends[0].Outcome.Status != fsm.Succeeded ||
@@ -42,17 +42,17 @@ func TestBackupRunsOnceAndIsReported(t *testing.T) {
 func TestLostResultIsReportedAgain(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, role := newFakeCluster(), &fakeRole{}
-		w.order(backup("b1", 1))
-		_, stop := launch(t, dir, w, role)
+		cluster, role := newFakeCluster(), &fakeRole{}
+		cluster.order(backup("b1", 1))
+		_, stop := launch(t, dir, cluster, role)
 		advance(10 * time.Second)
 
-		if n := len(w.finishes("b1")); n != 1 {
+		if n := len(cluster.finishes("b1")); n != 1 {
 			t.Errorf("reported %d times at first", n)
 		}
 
 		advance(time.Minute)
-		if n := len(w.finishes("b1")); n < 2 {
+		if n := len(cluster.finishes("b1")); n < 2 {
 			t.Errorf("reported %d times although the order is still open", n)
 		}
 
@@ -89,13 +89,13 @@ func TestEndings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			synctest.Test(t, func(t *testing.T) {
-				w := newFakeCluster()
-				w.order(backup("b1", 1))
-				_, stop := launch(t, dir, w, &fakeRole{do: c.do})
+				cluster := newFakeCluster()
+				cluster.order(backup("b1", 1))
+				_, stop := launch(t, dir, cluster, &fakeRole{do: c.do})
 				advance(5 * time.Second)
 				stop()
 
-				ends := w.finishes("b1")
+				ends := cluster.finishes("b1")
 				if len(ends) != 1 || !reflect.DeepEqual(ends[0].Outcome, c.want) {
 					t.Errorf("reported %+v", ends)
 				}
@@ -107,27 +107,27 @@ func TestEndings(t *testing.T) {
 func TestCancel(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, role := newFakeCluster(), until(nil)
-		w.order(backup("b1", 1))
-		_, stop := launch(t, dir, w, role)
+		cluster, role := newFakeCluster(), until(nil)
+		cluster.order(backup("b1", 1))
+		_, stop := launch(t, dir, cluster, role)
 		advance(5 * time.Second)
 		cancelled := backup("b1", 1)
 		cancelled.Cancel = true
-		w.order(cancelled)
+		cluster.order(cancelled)
 		advance(5 * time.Second)
 
-		ends := w.finishes("b1")
+		ends := cluster.finishes("b1")
 		if len(ends) != 1 || ends[0].Outcome.Status != fsm.Cancelled {
 			t.Errorf("reported %+v", ends)
 		}
 
 		never := backup("b2", 1)
 		never.Cancel = true
-		w.order(never)
+		cluster.order(never)
 		advance(5 * time.Second)
 		stop()
 
-		ends = w.finishes("b2")
+		ends = cluster.finishes("b2")
 		if len(ends) != 1 || ends[0].Outcome.Status != fsm.Cancelled {
 			t.Errorf("cancelled before its start: %+v", ends)
 		}
@@ -142,20 +142,20 @@ func TestCancel(t *testing.T) {
 func TestWithdrawal(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, role := newFakeCluster(), until(nil)
-		w.order(backup("b1", 1))
-		a, stop := launch(t, dir, w, role)
+		cluster, role := newFakeCluster(), until(nil)
+		cluster.order(backup("b1", 1))
+		a, stop := launch(t, dir, cluster, role)
 		advance(5 * time.Second)
-		w.set(func() { w.index -= 5 })
-		w.order()
+		cluster.set(func() { cluster.index -= 5 })
+		cluster.order()
 		advance(20 * time.Second)
 
 		if n := len(a.runningJobs()); n != 1 {
 			t.Fatalf("%d running after the answer of a lagging manager", n)
 		}
 
-		w.set(func() { w.index += 20 })
-		w.order()
+		cluster.set(func() { cluster.index += 20 })
+		cluster.order()
 		advance(5 * time.Second)
 
 		if n := len(a.runningJobs()); n != 0 {
@@ -169,13 +169,13 @@ func TestWithdrawal(t *testing.T) {
 func TestRestoredCluster(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, role := newFakeCluster(), until(nil)
-		w.set(func() { w.index = 5000 })
-		w.order(backup("b1", 1))
-		a, stop := launch(t, dir, w, role)
+		cluster, role := newFakeCluster(), until(nil)
+		cluster.set(func() { cluster.index = 5000 })
+		cluster.order(backup("b1", 1))
+		a, stop := launch(t, dir, cluster, role)
 		advance(5 * time.Second)
-		w.set(func() { w.index = 20 })
-		w.order()
+		cluster.set(func() { cluster.index = 20 })
+		cluster.order()
 		advance(2 * ignoreOlderOrdersFor)
 
 		if n := len(a.runningJobs()); n != 0 {
@@ -191,7 +191,7 @@ func TestRestoredCluster(t *testing.T) {
 func TestOneAttemptAtATime(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster()
+		cluster := newFakeCluster()
 		role := &fakeRole{}
 		role.do = func(ctx context.Context, o fsm.Order, _ func(fsm.Progress)) (fsm.Outcome, error) {
 			if o.Attempt == 1 {
@@ -203,10 +203,10 @@ func TestOneAttemptAtATime(t *testing.T) {
 			return fsm.Outcome{}, nil
 		}
 
-		w.order(backup("b1", 1))
-		_, stop := launch(t, dir, w, role)
+		cluster.order(backup("b1", 1))
+		_, stop := launch(t, dir, cluster, role)
 		advance(2 * time.Second)
-		w.order(backup("b1", 2))
+		cluster.order(backup("b1", 2))
 		advance(20 * time.Second)
 
 		if role.count() != 2 || role.most != 1 {
@@ -215,7 +215,7 @@ func TestOneAttemptAtATime(t *testing.T) {
 
 		stale := backup("b1", 3)
 		stale.Fence = fsm.Fence{Index: 50}
-		w.order(stale)
+		cluster.order(stale)
 		advance(20 * time.Second)
 		stop()
 
@@ -228,13 +228,13 @@ func TestOneAttemptAtATime(t *testing.T) {
 func TestOrderForMissingRole(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster()
-		w.order(backup("b1", 1))
-		_, stop := launch(t, dir, w)
+		cluster := newFakeCluster()
+		cluster.order(backup("b1", 1))
+		_, stop := launch(t, dir, cluster)
 		advance(5 * time.Second)
 		stop()
 
-		ends := w.finishes("b1")
+		ends := cluster.finishes("b1")
 		if len(ends) != 1 || ends[0].Outcome.Status != fsm.Failed {
 			t.Errorf("reported %+v", ends)
 		}
@@ -244,21 +244,21 @@ func TestOrderForMissingRole(t *testing.T) {
 func TestReportsWaitForALeader(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster()
-		w.set(func() { w.reportErr = fsm.Errorf(fsm.Unavailable, "no leader") })
-		w.order(backup("b1", 1))
-		a, stop := launch(t, dir, w, &fakeRole{})
+		cluster := newFakeCluster()
+		cluster.set(func() { cluster.reportErr = fsm.Errorf(fsm.Unavailable, "no leader") })
+		cluster.order(backup("b1", 1))
+		a, stop := launch(t, dir, cluster, &fakeRole{})
 		advance(time.Hour)
 
 		if a.outbox.count() == 0 {
 			t.Fatal("the report was abandoned")
 		}
 
-		w.set(func() { w.reportErr = nil })
-		w.order(backup("b1", 1)) // the state changes: there is a leader again
+		cluster.set(func() { cluster.reportErr = nil })
+		cluster.order(backup("b1", 1)) // the state changes: there is a leader again
 		advance(2 * time.Second)
 
-		if len(w.finishes("b1")) != 1 {
+		if len(cluster.finishes("b1")) != 1 {
 			t.Error("not reported soon after the leader came back")
 		}
 
@@ -270,10 +270,10 @@ func TestRefusedReportIsNotRetried(t *testing.T) {
 	for _, code := range []fsm.Code{fsm.Conflict, fsm.NotFound, fsm.Denied, fsm.Invalid} {
 		dir := t.TempDir()
 		synctest.Test(t, func(t *testing.T) {
-			w := newFakeCluster()
-			w.set(func() { w.reportErr = fsm.Errorf(code, "no") })
-			w.order(backup("b1", 1))
-			a, stop := launch(t, dir, w, &fakeRole{})
+			cluster := newFakeCluster()
+			cluster.set(func() { cluster.reportErr = fsm.Errorf(code, "no") })
+			cluster.order(backup("b1", 1))
+			a, stop := launch(t, dir, cluster, &fakeRole{})
 			advance(10 * time.Second)
 
 			if a.outbox.count() != 0 {
@@ -290,18 +290,18 @@ func TestRefusedReportIsNotRetried(t *testing.T) {
 func TestUnreadableResultFailsTheRun(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster()
-		w.set(func() { w.reportErr = fsm.Errorf(fsm.Invalid, "backup.finish cannot be read") })
-		w.order(backup("b1", 1))
-		_, stop := launch(t, dir, w, &fakeRole{})
+		cluster := newFakeCluster()
+		cluster.set(func() { cluster.reportErr = fsm.Errorf(fsm.Invalid, "backup.finish cannot be read") })
+		cluster.order(backup("b1", 1))
+		_, stop := launch(t, dir, cluster, &fakeRole{})
 		advance(10 * time.Second)
-		w.set(func() { w.reportErr = nil })
+		cluster.set(func() { cluster.reportErr = nil })
 		advance(time.Minute) // the order is still open
 
 		simple := func(f *command.FinishBackup) bool {
 			return f.Outcome.Status == fsm.Failed && strings.Contains(f.Outcome.Error, "upgrade")
 		}
-		if ends := w.finishes("b1"); !slices.ContainsFunc(ends, simple) {
+		if ends := cluster.finishes("b1"); !slices.ContainsFunc(ends, simple) {
 			t.Errorf("reported %+v", ends)
 		}
 
@@ -314,10 +314,10 @@ func TestUnreadableResultFailsTheRun(t *testing.T) {
 func TestRefusedStartStopsTheRun(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster()
-		w.set(func() { w.reportErr = fsm.Errorf(fsm.Conflict, "attempt 1 is over") })
-		w.order(backup("b1", 1))
-		a, stop := launch(t, dir, w, until(nil))
+		cluster := newFakeCluster()
+		cluster.set(func() { cluster.reportErr = fsm.Errorf(fsm.Conflict, "attempt 1 is over") })
+		cluster.order(backup("b1", 1))
+		a, stop := launch(t, dir, cluster, until(nil))
 		advance(5 * time.Second)
 
 		if n := len(a.runningJobs()); n != 0 {
@@ -331,12 +331,12 @@ func TestRefusedStartStopsTheRun(t *testing.T) {
 func TestStopping(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster()
-		w.order(backup("b1", 1))
+		cluster := newFakeCluster()
+		cluster.order(backup("b1", 1))
 		a, err := New(Config{
 			Node:    "n1",
 			Dir:     dir,
-			Cluster: w,
+			Cluster: cluster,
 			Roles:   []Role{until(nil)},
 			Log:     quiet(),
 			Leave:   true,
@@ -353,7 +353,7 @@ func TestStopping(t *testing.T) {
 		}
 
 		var interrupted, left bool
-		for _, cmd := range w.reported() {
+		for _, cmd := range cluster.reported() {
 			switch c := cmd.(type) {
 			case *command.InterruptBackup:
 				interrupted = c.ID == "b1" && c.Attempt == 1
@@ -363,7 +363,7 @@ func TestStopping(t *testing.T) {
 		}
 
 		if !interrupted || !left {
-			t.Errorf("reported %v", w.reported())
+			t.Errorf("reported %v", cluster.reported())
 		}
 	})
 }

@@ -39,11 +39,11 @@ func (c *slowCleaner) CleanUp(context.Context, fsm.Order) *fsm.Cleanup {
 	return &fsm.Cleanup{Error: "exit status 1"}
 }
 
-func wantReports(t *testing.T, w *fakeCluster, want ...string) {
+func wantReports(t *testing.T, cluster *fakeCluster, want ...string) {
 	t.Helper()
 
 	var got []string
-	for _, cmd := range w.reported() {
+	for _, cmd := range cluster.reported() {
 		got = append(got, machine.KindOf(cmd))
 	}
 
@@ -63,14 +63,14 @@ func TestStoppingAgentWaitsForCleanup(t *testing.T) {
 		{time.Hour, fsm.Version, []string{"backup.start", "backup.cleanup"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newFakeCluster()
-			w.formats = c.formats
-			w.order(backup("b1", 1))
-			_, stop := launch(t, t.TempDir(), w, newSlowCleaner(c.takes))
+			cluster := newFakeCluster()
+			cluster.formats = c.formats
+			cluster.order(backup("b1", 1))
+			_, stop := launch(t, t.TempDir(), cluster, newSlowCleaner(c.takes))
 			advance(time.Second)
 
 			stop()
-			wantReports(t, w, c.want...)
+			wantReports(t, cluster, c.want...)
 			advance(c.takes)
 		})
 	}
@@ -78,11 +78,11 @@ func TestStoppingAgentWaitsForCleanup(t *testing.T) {
 
 func TestKilledAgentCleansUpOnceWithoutManagers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster()
+		cluster := newFakeCluster()
 		dir := t.TempDir()
 		killed := t.TempDir()
-		w.order(backup("b1", 1))
-		_, stop := launch(t, dir, w, newSlowCleaner(0))
+		cluster.order(backup("b1", 1))
+		_, stop := launch(t, dir, cluster, newSlowCleaner(0))
 		advance(time.Second)
 
 		if err := os.CopyFS(killed, os.DirFS(dir)); err != nil {
@@ -93,9 +93,9 @@ func TestKilledAgentCleansUpOnceWithoutManagers(t *testing.T) {
 
 		role := newSlowCleaner(time.Second)
 		for _, network := range []error{os.ErrDeadlineExceeded, nil} {
-			w = newFakeCluster()
-			w.ordersErr, w.reportErr = network, network
-			_, stop = launch(t, killed, w, role)
+			cluster = newFakeCluster()
+			cluster.ordersErr, cluster.reportErr = network, network
+			_, stop = launch(t, killed, cluster, role)
 			advance(time.Minute)
 			stop()
 
@@ -104,21 +104,21 @@ func TestKilledAgentCleansUpOnceWithoutManagers(t *testing.T) {
 			}
 		}
 
-		wantReports(t, w, "backup.cleanup", "backup.interrupt")
+		wantReports(t, cluster, "backup.cleanup", "backup.interrupt")
 	})
 }
 
 func TestNextBackupStartsRightAfterCleanup(t *testing.T) {
 	for _, next := range []fsm.Order{backup("b1", 2), backup("b2", 1)} {
 		synctest.Test(t, func(t *testing.T) {
-			w, role := newFakeCluster(), newSlowCleaner(10*time.Second)
-			w.order(backup("b1", 1))
-			_, stop := launch(t, t.TempDir(), w, role)
+			cluster, role := newFakeCluster(), newSlowCleaner(10*time.Second)
+			cluster.order(backup("b1", 1))
+			_, stop := launch(t, t.TempDir(), cluster, role)
 			defer stop()
 
 			advance(time.Second)
 
-			w.order(next)
+			cluster.order(next)
 			for _, want := range []int{1, 2} {
 				if advance(5 * time.Second); role.count() != want {
 					t.Errorf("%s: got %d attempts, want %d", next.ID, role.count(), want)

@@ -40,27 +40,27 @@ func newFakeCluster() *fakeCluster {
 }
 
 // order sets the node's orders.
-func (w *fakeCluster) order(items ...fsm.Order) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (c *fakeCluster) order(items ...fsm.Order) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 
-	w.items = items
-	w.version++
-	w.index++
-	close(w.changed)
-	w.changed = make(chan struct{})
+	c.items = items
+	c.version++
+	c.index++
+	close(c.changed)
+	c.changed = make(chan struct{})
 }
 
-func (w *fakeCluster) set(do func()) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (c *fakeCluster) set(do func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	do()
 }
 
-func (w *fakeCluster) Orders(ctx context.Context, _ string, after uint64) (fsm.Orders, error) {
-	w.mu.Lock()
-	changed, same := w.changed, after == w.version
-	w.mu.Unlock()
+func (c *fakeCluster) Orders(ctx context.Context, _ string, after uint64) (fsm.Orders, error) {
+	c.mu.Lock()
+	changed, same := c.changed, after == c.version
+	c.mu.Unlock()
 
 	if same {
 		t := time.NewTimer(3 * time.Second)
@@ -73,55 +73,55 @@ func (w *fakeCluster) Orders(ctx context.Context, _ string, after uint64) (fsm.O
 		}
 	}
 
-	w.mu.Lock()
-	defer w.mu.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 
 	return fsm.Orders{
-		Version: w.version,
-		Epoch:   w.epoch,
-		Index:   w.index,
-		Items:   w.items,
-		Folders: w.folders,
-		Formats: w.formats,
-	}, w.ordersErr
+		Version: c.version,
+		Epoch:   c.epoch,
+		Index:   c.index,
+		Items:   c.items,
+		Folders: c.folders,
+		Formats: c.formats,
+	}, c.ordersErr
 }
 
-func (w *fakeCluster) Report(_ context.Context, _ string, cmd fsm.Command) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (c *fakeCluster) Report(_ context.Context, _ string, cmd fsm.Command) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 
-	if w.reportErr != nil {
-		return w.reportErr
+	if c.reportErr != nil {
+		return c.reportErr
 	}
 
-	w.reports = append(w.reports, cmd)
+	c.reports = append(c.reports, cmd)
 	return nil
 }
 
-func (w *fakeCluster) Progress(_ context.Context, _ string, p []fsm.Progress) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.progress = append(w.progress, p...)
+func (c *fakeCluster) Progress(_ context.Context, _ string, p []fsm.Progress) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.progress = append(c.progress, p...)
 	return nil
 }
 
-func (w *fakeCluster) AnswerFolder(_ context.Context, _ string, a fsm.FolderAnswer) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.answers = append(w.answers, a)
+func (c *fakeCluster) AnswerFolder(_ context.Context, _ string, a fsm.FolderAnswer) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.answers = append(c.answers, a)
 	return nil
 }
 
 // reported returns the commands reported so far.
-func (w *fakeCluster) reported() []fsm.Command {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return append([]fsm.Command(nil), w.reports...)
+func (c *fakeCluster) reported() []fsm.Command {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return append([]fsm.Command(nil), c.reports...)
 }
 
 // finishes returns the results reported for a run.
-func (w *fakeCluster) finishes(id string) (list []*command.FinishBackup) {
-	for _, cmd := range w.reported() {
+func (c *fakeCluster) finishes(id string) (list []*command.FinishBackup) {
+	for _, cmd := range c.reported() {
 		f, ok := cmd.(*command.FinishBackup)
 		if ok && f.ID == id {
 			list = append(list, f)
@@ -180,12 +180,12 @@ func until(free <-chan struct{}) *fakeRole {
 }
 
 // launch runs an agent in dir until stop is called.
-func launch(t *testing.T, dir string, w Cluster, roles ...Role) (a *Agent, stop func()) {
+func launch(t *testing.T, dir string, cluster Cluster, roles ...Role) (a *Agent, stop func()) {
 	t.Helper()
 	a, err := New(Config{
 		Node:    "n1",
 		Dir:     dir,
-		Cluster: w,
+		Cluster: cluster,
 		Roles:   roles,
 		Log:     hclog.NewNullLogger(),
 	})

@@ -16,11 +16,11 @@ import (
 func TestFoldersAreListedOnce(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster()
+		cluster := newFakeCluster()
 		a, err := New(Config{
 			Node:    "n1",
 			Dir:     dir,
-			Cluster: w,
+			Cluster: cluster,
 			Log:     hclog.NewNullLogger(),
 			ListFolder: func(_ context.Context, path string) fsm.FolderListing {
 				time.Sleep(time.Second)
@@ -36,8 +36,8 @@ func TestFoldersAreListedOnce(t *testing.T) {
 		go func() { ended <- a.Run(ctx) }()
 		want := ""
 		for i := range 3 {
-			w.set(func() {
-				w.folders = append(w.folders, fsm.FolderRequest{
+			cluster.set(func() {
+				cluster.folders = append(cluster.folders, fsm.FolderRequest{
 					ID:      fmt.Sprint("r", i),
 					Node:    "n1",
 					Manager: "m2",
@@ -45,14 +45,14 @@ func TestFoldersAreListedOnce(t *testing.T) {
 				})
 			})
 
-			w.order() // wakes the agent
+			cluster.order() // wakes the agent
 			advance(10 * time.Second)
 			want += fmt.Sprintf("r%d m2 /%d\n", i, i)
 		}
 
 		got := ""
-		w.set(func() {
-			for _, a := range w.answers {
+		cluster.set(func() {
+			for _, a := range cluster.answers {
 				got += fmt.Sprintln(a.Request, a.Manager, a.Listing.Self.Target)
 			}
 		})

@@ -33,17 +33,17 @@ func copyJournal(t *testing.T, from, to string) {
 func TestCrashDuringRun(t *testing.T) {
 	dir, after := t.TempDir(), t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, role := newFakeCluster(), until(nil)
-		w.order(backup("b1", 1))
-		_, stop := launch(t, dir, w, role)
+		cluster, role := newFakeCluster(), until(nil)
+		cluster.order(backup("b1", 1))
+		_, stop := launch(t, dir, cluster, role)
 		advance(5 * time.Second)
 		copyJournal(t, dir, after)
 		stop()
 
-		w = newFakeCluster()
-		w.order(backup("b1", 1))
+		cluster = newFakeCluster()
+		cluster.order(backup("b1", 1))
 		again := until(nil)
-		_, stop = launch(t, after, w, again)
+		_, stop = launch(t, after, cluster, again)
 		advance(time.Minute)
 
 		if again.count() != 0 {
@@ -51,16 +51,16 @@ func TestCrashDuringRun(t *testing.T) {
 		}
 
 		found := false
-		for _, cmd := range w.reported() {
+		for _, cmd := range cluster.reported() {
 			i, ok := cmd.(*command.InterruptBackup)
 			found = found || ok && i.ID == "b1" && i.Attempt == 1
 		}
 
 		if !found {
-			t.Errorf("not reported as interrupted: %v", w.reported())
+			t.Errorf("not reported as interrupted: %v", cluster.reported())
 		}
 
-		w.order(backup("b1", 2))
+		cluster.order(backup("b1", 2))
 		advance(5 * time.Second)
 		if again.count() != 1 {
 			t.Error("the next attempt was not started")
@@ -75,19 +75,19 @@ func TestRepeatedOrder(t *testing.T) {
 	for pause, wantResult := range map[time.Duration]bool{time.Minute: true, 2 * time.Hour: false} {
 		dir := t.TempDir()
 		synctest.Test(t, func(t *testing.T) {
-			var w *fakeCluster
+			var cluster *fakeCluster
 			for range 2 {
 				advance(pause)
-				w = newFakeCluster()
-				w.order(backup("b1", 1))
+				cluster = newFakeCluster()
+				cluster.order(backup("b1", 1))
 
-				_, stop := launch(t, dir, w, &fakeRole{})
+				_, stop := launch(t, dir, cluster, &fakeRole{})
 				advance(5 * time.Second)
 				stop()
 			}
 
 			var finished, interrupted bool
-			for _, cmd := range w.reported() {
+			for _, cmd := range cluster.reported() {
 				switch cmd.(type) {
 				case *command.FinishBackup:
 					finished = true
@@ -97,7 +97,7 @@ func TestRepeatedOrder(t *testing.T) {
 			}
 
 			if finished != wantResult || interrupted == wantResult {
-				t.Errorf("after %v: got %v, want the old result: %v", pause, w.reported(), wantResult)
+				t.Errorf("after %v: got %v, want the old result: %v", pause, cluster.reported(), wantResult)
 			}
 		})
 	}
@@ -107,20 +107,20 @@ func TestRepeatedOrder(t *testing.T) {
 func TestCrashBeforeReport(t *testing.T) {
 	dir, after := t.TempDir(), t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, role := newFakeCluster(), &fakeRole{}
-		w.set(func() { w.reportErr = fsm.Errorf(fsm.Unavailable, "no leader") })
-		w.order(backup("b1", 1))
-		_, stop := launch(t, dir, w, role)
+		cluster, role := newFakeCluster(), &fakeRole{}
+		cluster.set(func() { cluster.reportErr = fsm.Errorf(fsm.Unavailable, "no leader") })
+		cluster.order(backup("b1", 1))
+		_, stop := launch(t, dir, cluster, role)
 		advance(5 * time.Second)
 		copyJournal(t, dir, after)
 		stop()
 
-		w = newFakeCluster()
-		_, stop = launch(t, after, w, role)
+		cluster = newFakeCluster()
+		_, stop = launch(t, after, cluster, role)
 		advance(5 * time.Second)
 		stop()
 
-		ends := w.finishes("b1")
+		ends := cluster.finishes("b1")
 		if len(ends) != 1 || ends[0].Outcome.Snapshot != "snap-b1" {
 			t.Errorf("reported %+v", ends)
 		}
@@ -134,7 +134,7 @@ func TestCrashBeforeReport(t *testing.T) {
 func TestJournalIsWrittenBeforeTheStart(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster()
+		cluster := newFakeCluster()
 		role := &fakeRole{do: func(context.Context, fsm.Order, func(fsm.Progress)) (fsm.Outcome, error) {
 			data, err := os.ReadFile(filepath.Join(dir, "journal"))
 			if err != nil {
@@ -152,8 +152,8 @@ func TestJournalIsWrittenBeforeTheStart(t *testing.T) {
 			return fsm.Outcome{}, nil
 		}}
 
-		w.order(backup("b1", 1))
-		_, stop := launch(t, dir, w, role)
+		cluster.order(backup("b1", 1))
+		_, stop := launch(t, dir, cluster, role)
 		advance(5 * time.Second)
 		stop()
 
@@ -167,11 +167,11 @@ func TestJournalIsWrittenBeforeTheStart(t *testing.T) {
 func TestJournalWriteError(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, role := newFakeCluster(), &fakeRole{}
+		cluster, role := newFakeCluster(), &fakeRole{}
 		a, err := New(Config{
 			Node:    "n1",
 			Dir:     dir,
-			Cluster: w,
+			Cluster: cluster,
 			Roles:   []Role{role},
 			Log:     quiet(),
 		})
@@ -182,7 +182,7 @@ func TestJournalWriteError(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		w.order(backup("b1", 1))
+		cluster.order(backup("b1", 1))
 		if err := a.Run(t.Context()); err == nil {
 			t.Error("the agent stopped without an error")
 		}
@@ -209,17 +209,17 @@ func (k *keeper) Keep(o fsm.Order, _ fsm.Fence) {
 func TestStandingOrders(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, k := newFakeCluster(), &keeper{}
-		w.order(fsm.Order{
+		cluster, k := newFakeCluster(), &keeper{}
+		cluster.order(fsm.Order{
 			ID:     "store",
 			Kind:   fsm.StoreOrder,
 			Role:   fsm.RoleStorage,
 			Grants: []fsm.Grant{{Peer: "n2"}},
 		})
 
-		_, stop := launch(t, dir, w, k)
+		_, stop := launch(t, dir, cluster, k)
 		advance(10 * time.Second)
-		w.order()
+		cluster.order()
 		advance(10 * time.Second)
 		stop()
 
@@ -245,7 +245,7 @@ func TestProgress(t *testing.T) {
 func testProgress(t *testing.T, files, left int64) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster()
+		cluster := newFakeCluster()
 		role := &fakeRole{do: func(_ context.Context, _ fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
 			for i := range int64(1000) {
 				time.Sleep(10 * time.Millisecond)
@@ -261,21 +261,21 @@ func testProgress(t *testing.T, files, left int64) {
 			return fsm.Outcome{}, nil
 		}}
 
-		w.order(backup("b1", 1))
-		_, stop := launch(t, dir, w, role)
+		cluster.order(backup("b1", 1))
+		_, stop := launch(t, dir, cluster, role)
 		advance(time.Minute)
 		stop()
 
-		n := len(w.progress)
+		n := len(cluster.progress)
 		if n < 15 || n > 21 {
 			t.Errorf("%d messages for 10 seconds", n)
 		}
-		p := w.progress[len(w.progress)-1]
+		p := cluster.progress[len(cluster.progress)-1]
 		if p.Run != "b1" || p.Node != "n1" || p.Attempt != 1 || p.Rate < 90_000 || p.Rate > 110_000 {
 			t.Errorf("last: %+v", p)
 		}
 
-		half := w.progress[len(w.progress)/2]
+		half := cluster.progress[len(cluster.progress)/2]
 		if half.ETA < left-2 || half.ETA > left+2 {
 			t.Errorf("after 5 of 10 seconds: %+v, want an ETA of %d", half, left)
 		}
@@ -285,16 +285,16 @@ func testProgress(t *testing.T, files, left int64) {
 func TestFactsAreReportedWhenTheyChange(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster()
+		cluster := newFakeCluster()
 		now := command.ReportNode{Version: "1", Capacity: fsm.Capacity{Total: 1000, Used: 1}}
 		a, err := New(Config{
 			Node:    "n1",
 			Dir:     dir,
-			Cluster: w,
+			Cluster: cluster,
 			Log:     quiet(),
 			Facts: func() command.ReportNode {
-				w.mu.Lock()
-				defer w.mu.Unlock()
+				cluster.mu.Lock()
+				defer cluster.mu.Unlock()
 				return now
 			},
 		})
@@ -318,11 +318,11 @@ func TestFactsAreReportedWhenTheyChange(t *testing.T) {
 			{func() { now.Capacity.Used = 200 }, 20 * time.Second, 2},
 			{func() { now.Version = "2" }, 20 * time.Second, 3},
 			{func() { now.Capacity.Used = 201 }, 2 * factsMaxAge, 4},
-			{func() { w.epoch++ }, 20 * time.Second, 5}, // a restored state may not have the facts
+			{func() { cluster.epoch++ }, 20 * time.Second, 5}, // a restored state may not have the facts
 		} {
-			w.set(step.change)
+			cluster.set(step.change)
 			advance(step.wait)
-			if n := len(w.reported()); n != step.want {
+			if n := len(cluster.reported()); n != step.want {
 				t.Errorf("step %d: reported %d times, want %d", i, n, step.want)
 			}
 		}

@@ -51,10 +51,10 @@ func textsIn(t *testing.T, body []byte) (texts []string) {
 
 // newACLEnv returns a golden env with alerts. An access list hides the client and
 // everything that belongs to it from eve, who may read and change everything else.
-func newACLEnv(t *testing.T) (w *resttest.Env, eve string) {
+func newACLEnv(t *testing.T) (env *resttest.Env, eve string) {
 	t.Helper()
-	w = resttest.Golden(t)
-	w.Must(
+	env = resttest.Golden(t)
+	env.Must(
 		t,
 		"node:n1",
 		&command.FinishBackup{
@@ -69,7 +69,7 @@ func newACLEnv(t *testing.T) (w *resttest.Env, eve string) {
 		},
 	)
 
-	w.Must(
+	env.Must(
 		t,
 		"user:root",
 		&command.CreateGroup{
@@ -87,10 +87,10 @@ func newACLEnv(t *testing.T) (w *resttest.Env, eve string) {
 		&command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}},
 	)
 
-	w.Want(t, 404, "POST", "/v1/backups", `{"task":"none of files"}`)
-	w.Must(
+	env.Want(t, 404, "POST", "/v1/backups", `{"task":"none of files"}`)
+	env.Must(
 		t,
-		"node:"+resttest.MonitorOf(t, w, "v1"),
+		"node:"+resttest.MonitorOf(t, env, "v1"),
 		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "c1"}}},
 		&command.ObserveObjects{
 			Server: "v1",
@@ -115,16 +115,16 @@ func newACLEnv(t *testing.T) (w *resttest.Env, eve string) {
 		},
 	)
 
-	w.Want(t, 202, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`)
-	return w, "Bearer " + w.SpeaksFor(t, "u-eve")
+	env.Want(t, 202, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`)
+	return env, "Bearer " + env.SpeaksFor(t, "u-eve")
 }
 
 // Responses must not reveal hidden objects, unless the request itself names them. The test
 // calls every operation that changes nothing, so it covers new ones, too.
 func TestResponsesOmitHiddenObjects(t *testing.T) {
-	w, eve := newACLEnv(t)
+	env, eve := newACLEnv(t)
 	asks := slices.DeleteFunc(goldenRequests(), func(q goldenRequest) bool {
-		if q.ID == "listAlertTypes" {
+		if q.id == "listAlertTypes" {
 			return true // its fixed texts contain "files", which is also the name of a hidden task
 		}
 
@@ -140,7 +140,7 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 		goldenRequest{"listTasks", "GET", "/v1/tasks", ""},
 		goldenRequest{"listJobs", "GET", "/v1/jobs", ""},
 		goldenRequest{
-			ID:     "previewSchedule",
+			id:     "previewSchedule",
 			method: "POST",
 			path:   "/v1/schedules/preview",
 			body:   `{"name":"new","cron":"30 2 * * *","zone":"Europe/Berlin"}`,
@@ -149,9 +149,9 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 
 	told := make(map[string]bool) // operations that show the hidden objects to an administrator
 	for _, q := range asks {
-		open := w.Ask(t, q.method, q.path, q.body)
-		told[q.ID] = told[q.ID] || slices.ContainsFunc(textsIn(t, open.Body.Bytes()), hiddenWords.MatchString)
-		rec := w.Ask(t, q.method, q.path, q.body, "Authorization", eve)
+		open := env.Ask(t, q.method, q.path, q.body)
+		told[q.id] = told[q.id] || slices.ContainsFunc(textsIn(t, open.Body.Bytes()), hiddenWords.MatchString)
+		rec := env.Ask(t, q.method, q.path, q.body, "Authorization", eve)
 		if rec.Code == 403 && hiddenWords.MatchString(q.path+q.body) {
 			continue // the request itself contains the name
 		}
@@ -179,20 +179,20 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 
 // Objects of a server with a hidden name can't be read by id, and are not counted.
 func TestHiddenServerObjects(t *testing.T) {
-	w, eve := newACLEnv(t)
+	env, eve := newACLEnv(t)
 	for path, id := range map[string]string{
 		"clients": fsm.RemoteObjectID("v1", fsm.ServerClient, "c1"),
 		"tasks":   fsm.RemoteObjectID("v1", fsm.ServerTask, "files"),
 		"backups": fsm.RemoteObjectID("v1", fsm.ServerResult, "SF1"),
 	} {
-		w.Want(t, 200, "GET", "/v1/"+path+"/"+id, "")
-		w.Want(t, 403, "GET", "/v1/"+path+"/"+id, "", "Authorization", eve)
+		env.Want(t, 200, "GET", "/v1/"+path+"/"+id, "")
+		env.Want(t, 403, "GET", "/v1/"+path+"/"+id, "", "Authorization", eve)
 	}
 
-	w.Want(t, 403, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`, "Authorization", eve)
+	env.Want(t, 403, "POST", "/v1/nodes/sesam-1/start", `{"task":"files"}`, "Authorization", eve)
 	late := "/v1/schedules/" + fsm.RemoteObjectID("v1", fsm.ServerSchedule, "LATE")
-	all, hers := w.Want(t, 200, "GET", late, "")["tasks"],
-		w.Want(t, 200, "GET", late, "", "Authorization", eve)["tasks"]
+	all, hers := env.Want(t, 200, "GET", late, "")["tasks"],
+		env.Want(t, 200, "GET", late, "", "Authorization", eve)["tasks"]
 	if all != 1.0 || hers != 0.0 {
 		t.Errorf("%v tasks, want 1; eve sees %v, want 0", all, hers)
 	}
@@ -200,8 +200,8 @@ func TestHiddenServerObjects(t *testing.T) {
 
 // Statistics count only objects that the user may see.
 func TestStatsOmitHiddenObjects(t *testing.T) {
-	w, eve := newACLEnv(t)
-	w.Must(
+	env, eve := newACLEnv(t)
+	env.Must(
 		t,
 		"user:admin",
 		&command.CreateClient{
@@ -213,8 +213,8 @@ func TestStatsOmitHiddenObjects(t *testing.T) {
 	)
 
 	var all, hers health.GridStats
-	for token, to := range map[string]*health.GridStats{"Bearer " + w.Token: &all, eve: &hers} {
-		err := json.Unmarshal(w.Ask(t, "GET", "/v1/stats", "", "Authorization", token).Body.Bytes(), to)
+	for token, to := range map[string]*health.GridStats{"Bearer " + env.Token: &all, eve: &hers} {
+		err := json.Unmarshal(env.Ask(t, "GET", "/v1/stats", "", "Authorization", token).Body.Bytes(), to)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -234,7 +234,7 @@ func TestStatsOmitHiddenObjects(t *testing.T) {
 		t.Errorf("stats for eve count hidden objects: %+v", hers)
 	}
 
-	if total := w.Want(t, 200, "GET", "/v1/tasks", "", "Authorization", eve)["total"]; total != float64(hers.Tasks) {
+	if total := env.Want(t, 200, "GET", "/v1/tasks", "", "Authorization", eve)["total"]; total != float64(hers.Tasks) {
 		t.Errorf("%v tasks are listed, but %d are counted", total, hers.Tasks)
 	}
 }
@@ -243,13 +243,13 @@ func TestStatsOmitHiddenObjects(t *testing.T) {
 // while the stream is open applies at once.
 func TestStreamOmitsHiddenObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, eve := newACLEnv(t)
-		w.StartBackup(t, "b7", "t1")
-		l := w.Listen(t, "?topics=backups,events,approvals,repositories,assignments", "Authorization", eve)
-		admin := w.Listen(t, "?topics=backups")
+		env, eve := newACLEnv(t)
+		env.StartBackup(t, "b7", "t1")
+		l := env.Listen(t, "?topics=backups,events,approvals,repositories,assignments", "Authorization", eve)
+		admin := env.Listen(t, "?topics=backups")
 		time.Sleep(time.Second)
 
-		w.SetProgress([]fsm.Progress{{
+		env.SetProgress([]fsm.Progress{{
 			Run:     "b7",
 			Node:    "n1",
 			Attempt: 1,
@@ -258,19 +258,19 @@ func TestStreamOmitsHiddenObjects(t *testing.T) {
 		}})
 
 		time.Sleep(time.Second)
-		w.Must(t, "node:n1", &command.FinishBackup{
+		env.Must(t, "node:n1", &command.FinishBackup{
 			ID:      "b7",
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-7"},
 		})
 
-		w.Must(t, "user:admin", &command.CreateClient{
+		env.Must(t, "user:admin", &command.CreateClient{
 			ID:         "cl9",
 			Name:       "open",
 			Repository: fsm.NewRepository{ID: "r9", Password: []byte("sealed")},
 		})
 
-		w.Must(
+		env.Must(
 			t,
 			"user:admin",
 			&command.PutACL{Noun: "clients", Object: "open"},

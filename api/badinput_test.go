@@ -239,11 +239,11 @@ func badSyncs() []badRequest {
 
 // Invalid input returns an error that says what is wrong, and changes nothing.
 func TestBadInput(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	for _, b := range slices.Concat(badQueries(), badBodies(), badSyncs()) {
 		t.Run(b.name, func(t *testing.T) {
-			before := resttest.CountRows(w.State.Now())
-			rec := w.Ask(t, b.method, b.path, b.body)
+			before := resttest.CountRows(env.State.Now())
+			rec := env.Ask(t, b.method, b.path, b.body)
 			p := resttest.ProblemIn(t, rec)
 			if rec.Code != b.status || p.Code != b.code {
 				t.Fatalf("%d %s, want %d %s: %s", rec.Code, p.Code, b.status, b.code, p.Detail)
@@ -256,7 +256,7 @@ func TestBadInput(t *testing.T) {
 			if b.field != "" && !slices.Contains(names, b.field) {
 				t.Errorf("the errors name the fields %v, want %s", names, b.field)
 			}
-			if after := resttest.CountRows(w.State.Now()); after != before {
+			if after := resttest.CountRows(env.State.Now()); after != before {
 				t.Errorf("the state changed from %v to %v", before, after)
 			}
 		})
@@ -273,7 +273,7 @@ func fieldsOf(p problem.Problem) []string {
 
 // Error messages never repeat input, because users may type a secret into the wrong field.
 func TestErrorsDoNotRepeatInput(t *testing.T) {
-	w := resttest.New(t)
+	env := resttest.New(t)
 	const canary = "canary-4711"
 	for _, body := range []string{
 		`{"name":"x","password":{"v":"` + canary + `"}}`,
@@ -282,17 +282,17 @@ func TestErrorsDoNotRepeatInput(t *testing.T) {
 		`["` + canary + `"]`,
 		`"` + canary + `"`,
 	} {
-		if rec := w.Ask(t, "POST", "/v1/users", body); strings.Contains(rec.Body.String(), canary) {
+		if rec := env.Ask(t, "POST", "/v1/users", body); strings.Contains(rec.Body.String(), canary) {
 			t.Errorf("the error for %s repeats the input: %s", body, rec.Body)
 		}
 	}
 }
 
 func TestContentType(t *testing.T) {
-	w := resttest.New(t)
+	env := resttest.New(t)
 	for kind, status := range map[string]int{"text/plain": 415, "application/x-www-form-urlencoded": 415, ";": 415,
 		"application/json; charset=utf-8": 201, "Application/JSON": 201, "": 201} {
-		rec := w.Ask(t, "POST", "/v1/clients",
+		rec := env.Ask(t, "POST", "/v1/clients",
 			`{"name":"c`+strings.Trim(strings.ReplaceAll(kind, "/", "-"), ";")+`"}`, "Content-Type", kind)
 		if rec.Code != status {
 			t.Errorf("Content-Type %q: status %d, want %d: %s", kind, rec.Code, status, rec.Body)
@@ -317,19 +317,19 @@ func FuzzBody(f *testing.F) {
 
 	paths := []string{"/v1/tasks", "/v1/groups", "/v1/schedules", "/v1/clients", "/v1/backups", "/v1/join-tokens",
 		"/v1/backups/b1/restore", "/v1/join"}
-	w := resttest.Populated(f)
+	env := resttest.Populated(f)
 	var begun bytes.Buffer
-	if err := w.State.Now().WriteSnapshot(&begun); err != nil {
+	if err := env.State.Now().WriteSnapshot(&begun); err != nil {
 		f.Fatal(err)
 	}
 
 	f.Fuzz(func(t *testing.T, body []byte) {
-		if err := w.State.Restore(io.NopCloser(bytes.NewReader(begun.Bytes()))); err != nil {
+		if err := env.State.Restore(io.NopCloser(bytes.NewReader(begun.Bytes()))); err != nil {
 			t.Fatal(err)
 		}
 
 		for _, path := range paths {
-			rec := w.Ask(t, "POST", path, string(body))
+			rec := env.Ask(t, "POST", path, string(body))
 			if rec.Code >= 500 {
 				t.Errorf("POST %s %q: %d %s", path, body, rec.Code, rec.Body)
 			}
@@ -338,7 +338,7 @@ func FuzzBody(f *testing.F) {
 			}
 		}
 
-		if _, broken := w.State.Now().VerifyChain(); broken != "" {
+		if _, broken := env.State.Now().VerifyChain(); broken != "" {
 			t.Errorf("%q broke the audit trail at %s", body, broken)
 		}
 	})

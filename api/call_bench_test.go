@@ -15,8 +15,8 @@ import (
 // BenchmarkCall measures the CPU cost of a request inside the API, without network and other
 // managers.
 func BenchmarkCall(b *testing.B) {
-	w := resttest.New(b)
-	w.Must(b, "user:admin", &command.CreateClient{
+	env := resttest.New(b)
+	env.Must(b, "user:admin", &command.CreateClient{
 		ID:         "c1",
 		Name:       "load",
 		Repository: fsm.NewRepository{ID: "r1", Password: []byte("x")},
@@ -28,12 +28,12 @@ func BenchmarkCall(b *testing.B) {
 	} {
 		b.Run(of.name, func(b *testing.B) {
 			b.ReportAllocs()
-			handler := w.API.Handler()
+			handler := env.API.Handler()
 			for b.Loop() {
 				r := httptest.NewRequest(of.method, of.path, nil)
 				r.Body = io.NopCloser(strings.NewReader(of.body))
 				r.ContentLength = int64(len(of.body))
-				r.Header.Set("Authorization", "Bearer "+w.Token)
+				r.Header.Set("Authorization", "Bearer "+env.Token)
 
 				if of.body != "" {
 					r.Header.Set("Content-Type", "application/json")

@@ -30,11 +30,11 @@ func (f laggingFollower) View(ctx context.Context, fresh fsm.Freshness) (*fsm.Vi
 }
 
 // fallBehind turns the manager into a follower that has only the local state and no leader.
-func fallBehind(t *testing.T, w *resttest.Env, local *fsm.View) *laggingFollower {
+func fallBehind(t *testing.T, env *resttest.Env, local *fsm.View) *laggingFollower {
 	t.Helper()
 
-	follower := &laggingFollower{SoloCluster: w.SoloCluster, local: local, isolated: true}
-	w.Rebuild(t, rest.Config{Cluster: follower, Key: w.Key, Now: w.Clock})
+	follower := &laggingFollower{SoloCluster: env.SoloCluster, local: local, isolated: true}
+	env.Rebuild(t, rest.Config{Cluster: follower, Key: env.Key, Now: env.Clock})
 
 	return follower
 }
@@ -52,15 +52,15 @@ func TestChangeAtLaggingFollower(t *testing.T) {
 		{"read", "GET", "/v1/users/eve", "", 404, 404},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := resttest.New(t)
-			before := w.State.Now()
-			w.Want(t, 201, "POST", "/v1/users", `{"name":"eve","password":"correct horse battery"}`)
-			follower := fallBehind(t, w, before)
+			env := resttest.New(t)
+			before := env.State.Now()
+			env.Want(t, 201, "POST", "/v1/users", `{"name":"eve","password":"correct horse battery"}`)
+			follower := fallBehind(t, env, before)
 
-			w.Want(t, c.wantIsolated, c.method, c.path, c.body)
+			env.Want(t, c.wantIsolated, c.method, c.path, c.body)
 
 			follower.isolated = false
-			w.Want(t, c.want, c.method, c.path, c.body)
+			env.Want(t, c.want, c.method, c.path, c.body)
 		})
 	}
 }
@@ -68,26 +68,26 @@ func TestChangeAtLaggingFollower(t *testing.T) {
 func TestExtendToNewStorageAtLaggingFollower(t *testing.T) {
 	const extend, body = "/v1/repositories/c1/extend", `{"storage":"storage-9"}`
 
-	w := resttest.Populated(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.UpdateBackupManagers(t)
+	env := resttest.Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.UpdateBackupManagers(t)
 
-	before := w.State.Now()
-	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
-	follower := fallBehind(t, w, before)
+	before := env.State.Now()
+	env.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	follower := fallBehind(t, env, before)
 
-	w.Want(t, 503, "POST", extend, body)
+	env.Want(t, 503, "POST", extend, body)
 
 	follower.isolated = false
-	w.Want(t, 200, "POST", extend, body)
+	env.Want(t, 200, "POST", extend, body)
 }
 
 // A node tries again after 429 and 503, but gives up after 401.
 func TestJoinAtLaggingFollower(t *testing.T) {
-	w := resttest.New(t)
-	before := w.State.Now()
-	valid := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["backup-storage"]`), "n8", fsm.RoleStorage)
+	env := resttest.New(t)
+	before := env.State.Now()
+	valid := resttest.NewNewcomer(t, env.JoinToken(t, "1", `["backup-storage"]`), "n8", fsm.RoleStorage)
 
 	token, err := pki.ParseToken(valid.Token)
 	if err != nil {
@@ -95,25 +95,25 @@ func TestJoinAtLaggingFollower(t *testing.T) {
 	}
 
 	unknown := resttest.NewNewcomer(t, pki.NewToken(false, token.Pin).String(), "n9", fsm.RoleStorage)
-	follower := fallBehind(t, w, before)
+	follower := fallBehind(t, env, before)
 
-	w.Want(t, 503, "POST", "/v1/join", valid.Body(t), "Authorization", "")
-	w.Want(t, 503, "POST", "/v1/join", unknown.Body(t), "Authorization", "")
+	env.Want(t, 503, "POST", "/v1/join", valid.Body(t), "Authorization", "")
+	env.Want(t, 503, "POST", "/v1/join", unknown.Body(t), "Authorization", "")
 
 	follower.isolated = false
-	w.Want(t, 200, "POST", "/v1/join", valid.Body(t), "Authorization", "")
-	w.Want(t, 401, "POST", "/v1/join", unknown.Body(t), "Authorization", "")
+	env.Want(t, 200, "POST", "/v1/join", valid.Body(t), "Authorization", "")
+	env.Want(t, 401, "POST", "/v1/join", unknown.Body(t), "Authorization", "")
 }
 
 func TestManyJoinsAtLaggingFollower(t *testing.T) {
-	w := resttest.New(t)
-	before := w.State.Now()
-	node := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
-	fallBehind(t, w, before)
+	env := resttest.New(t)
+	before := env.State.Now()
+	node := resttest.NewNewcomer(t, env.JoinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
+	fallBehind(t, env, before)
 
 	statuses := map[int]int{}
 	for range 50 {
-		statuses[w.Ask(t, "POST", "/v1/join", node.Body(t), "Authorization", "").Code]++
+		statuses[env.Ask(t, "POST", "/v1/join", node.Body(t), "Authorization", "").Code]++
 	}
 
 	if statuses[429] == 0 || statuses[429]+statuses[503] != 50 {

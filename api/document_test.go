@@ -43,8 +43,8 @@ func TestDocumentIsUpToDate(t *testing.T) {
 
 // The response of each operation has a status, media type and schema that the document allows.
 func TestResponsesMatchDocument(t *testing.T) {
-	w := resttest.Golden(t)
-	data, err := w.API.Document.JSON()
+	env := resttest.Golden(t)
+	data, err := env.API.Document.JSON()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,27 +60,28 @@ func TestResponsesMatchDocument(t *testing.T) {
 	archive := goldenRequest{"getArchive", "GET", "/v1/backups/b1/files/archive?format=zip", ""}
 	for _, q := range append(goldenRequests(), archive, goldenRequest{"openapi", "GET", "/openapi.json", ""}) {
 		var headers []string
-		if q.ID == "restoreSnapshot" {
+		if q.id == "restoreSnapshot" {
 			headers = []string{"Content-Type", rest.BinaryType}
 		}
-		mismatch := documentMismatch(t, schemas, doc, routeOf(w, q.ID), w.Ask(t, q.method, q.path, q.body, headers...))
+		mismatch := documentMismatch(t, schemas, doc, routeOf(env, q.id),
+			env.Ask(t, q.method, q.path, q.body, headers...))
 		if mismatch != "" {
-			t.Errorf("%s: %s", q.ID, mismatch)
+			t.Errorf("%s: %s", q.id, mismatch)
 		}
 	}
 }
 
 // Every parameter that the document marks as required is required.
 func TestRequiredParameters(t *testing.T) {
-	w := resttest.Golden(t)
+	env := resttest.Golden(t)
 	checked := 0
-	for _, r := range w.API.Routes {
+	for _, r := range env.API.Routes {
 		if r.RequiredParam == "" {
 			continue
 		}
 
 		checked++
-		p := resttest.ProblemIn(t, w.Ask(t, r.Method, strings.Replace(r.Path, "{client}", "c1", 1), ""))
+		p := resttest.ProblemIn(t, env.Ask(t, r.Method, strings.Replace(r.Path, "{client}", "c1", 1), ""))
 		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != r.RequiredParam {
 			t.Errorf("%s without %s: %+v", r.ID, r.RequiredParam, p)
 		}
@@ -99,8 +100,8 @@ func parseJSON(t *testing.T, data []byte) any {
 	return v
 }
 
-func routeOf(w *resttest.Env, id string) rest.Route {
-	for _, r := range w.API.Routes {
+func routeOf(env *resttest.Env, id string) rest.Route {
+	for _, r := range env.API.Routes {
 		if r.ID == id {
 			return r
 		}

@@ -33,12 +33,12 @@ func (b *late) Read(p []byte) (int, error) {
 // rest of the body, and may finish sending. Without this, curl would miss the response with
 // HTTP/2, and when the connection closes after the response.
 func TestEarlyResponsesAreDelivered(t *testing.T) {
-	w, _ := resttest.WithServer(t, func(http.ResponseWriter, *http.Request) {
+	env, _ := resttest.WithServer(t, func(http.ResponseWriter, *http.Request) {
 		t.Error("a follower sent a request to the server")
 	})
-	w.ClusterStatus.IsLeader = false
+	env.ClusterStatus.IsLeader = false
 
-	w.ClusterStatus.LeaderAPI = "leader:7443"
+	env.ClusterStatus.LeaderAPI = "leader:7443"
 	for path, status := range map[string]int{
 		"/v1/nodes/sesam-1/proxy/x": 307,
 		"/sesam/sesam-1/x":          307,
@@ -50,8 +50,8 @@ func TestEarlyResponsesAreDelivered(t *testing.T) {
 			body := &late{Reader: io.LimitReader(new(apitest.Pattern), size), answer: rec}
 			r := httptest.NewRequestWithContext(t.Context(), "POST", path, body)
 			r.ProtoMajor, r.Close = major, major == 1
-			r.Header.Set("Authorization", "Bearer "+w.Token)
-			w.API.Handler().ServeHTTP(&apitest.Recorder{ResponseRecorder: rec}, r)
+			r.Header.Set("Authorization", "Bearer "+env.Token)
+			env.API.Handler().ServeHTTP(&apitest.Recorder{ResponseRecorder: rec}, r)
 
 			if rec.Code != status || body.early || int64(body.n) != size {
 				t.Errorf("HTTP/%d %s: status %d, %d of %d bytes were read, before the response: %v",
@@ -64,10 +64,10 @@ func TestEarlyResponsesAreDelivered(t *testing.T) {
 func TestUnfinishedRequestTimesOut(t *testing.T) {
 	t.Parallel()
 
-	w, _ := resttest.WithServer(t, func(rw http.ResponseWriter, _ *http.Request) {
+	env, _ := resttest.WithServer(t, func(rw http.ResponseWriter, _ *http.Request) {
 		rw.WriteHeader(http.StatusUnauthorized)
 	})
-	front, client := w.ServeHTTPS(t)
+	front, client := env.ServeHTTPS(t)
 	conn, err := tls.Dial("tcp", front.Listener.Addr().String(), client.Transport.(*http.Transport).TLSClientConfig)
 	if err != nil {
 		t.Fatal(err)

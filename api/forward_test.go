@@ -15,7 +15,7 @@ import (
 
 // A follower redirects requests for servers to the leader, and forwards those of the console.
 func TestFollowersSendRequestsToTheLeader(t *testing.T) {
-	w, _ := resttest.WithServer(t, func(http.ResponseWriter, *http.Request) {
+	env, _ := resttest.WithServer(t, func(http.ResponseWriter, *http.Request) {
 		t.Error("a follower sent a request to the server")
 	})
 	var got *http.Request
@@ -30,12 +30,12 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	leader.StartTLS()
 	defer leader.Close()
 
-	w.ClusterStatus.IsLeader = false
-	w.ClusterStatus.Leader = "m2"
-	w.ClusterStatus.LeaderName = "manager-2"
-	w.ClusterStatus.LeaderAPI = leader.Listener.Addr().String()
+	env.ClusterStatus.IsLeader = false
+	env.ClusterStatus.Leader = "m2"
+	env.ClusterStatus.LeaderName = "manager-2"
+	env.ClusterStatus.LeaderAPI = leader.Listener.Addr().String()
 
-	w.API.Managers = func(id string) http.RoundTripper {
+	env.API.Managers = func(id string) http.RoundTripper {
 		if id != "m2" {
 			t.Errorf("the request was forwarded to %s, want m2", id)
 		}
@@ -43,20 +43,20 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	}
 
 	for _, path := range []string{"/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d&e", "/sesam/sesam-1/sep/a%2Fb?c=d&e"} {
-		rec := w.Ask(t, "POST", path, "body")
+		rec := env.Ask(t, "POST", path, "body")
 		to := rec.Header().Get("Location")
-		if rec.Code != 307 || to != "https://"+w.ClusterStatus.LeaderAPI+path {
+		if rec.Code != 307 || to != "https://"+env.ClusterStatus.LeaderAPI+path {
 			t.Errorf("%s: status %d, redirected to %s", path, rec.Code, to)
 		}
 	}
 
-	cookie := rest.CookieName + "=" + w.Login(t, "admin", resttest.AdminPassword)
-	rec := w.Ask(t, "POST", "https://grid/v1/nodes/sesam-1/proxy/x?y", "body", "Authorization", "", "Cookie", cookie)
+	cookie := rest.CookieName + "=" + env.Login(t, "admin", resttest.AdminPassword)
+	rec := env.Ask(t, "POST", "https://grid/v1/nodes/sesam-1/proxy/x?y", "body", "Authorization", "", "Cookie", cookie)
 	if rec.Code != 422 || got != nil {
 		t.Errorf("request with a host in its target: %d", rec.Code)
 	}
 
-	rec = w.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e", "body", "Authorization", "", "Cookie", cookie)
+	rec = env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e", "body", "Authorization", "", "Cookie", cookie)
 	if rec.Code != 200 ||
 		rec.Body.String() != "from the leader" ||
 		fmt.Sprint(rec.Header()[rest.ServedByHeader]) != "[manager-2]" {
@@ -70,25 +70,25 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 		t.Errorf("the leader gets a request for %s of host %s: %v", got.RequestURI, got.Host, got.Header)
 	}
 
-	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",
+	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",
 		cookie, proxy.ForwardedHeader, "manager-3"))
 	if p.Status != 503 {
 		t.Errorf("forwarded twice: %+v", p)
 	}
 
-	rec = w.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", rest.CookieName+"=wrong")
+	rec = env.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", rest.CookieName+"=wrong")
 	if rec.Code != 401 {
 		t.Errorf("without a session: %d", rec.Code)
 	}
 
 	leader.Close()
-	p = resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie))
+	p = resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie))
 	if p.Code != fsm.Unavailable {
 		t.Errorf("the leader is down: %+v", p)
 	}
 
-	w.ClusterStatus.LeaderAPI = ""
-	if p := resttest.ProblemIn(t, w.Ask(t, "GET", "/sesam/sesam-1/x", "")); p.Status != 503 {
+	env.ClusterStatus.LeaderAPI = ""
+	if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/sesam/sesam-1/x", "")); p.Status != 503 {
 		t.Errorf("without a leader: %+v", p)
 	}
 }

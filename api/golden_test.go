@@ -18,7 +18,7 @@ import (
 
 // goldenRequest is a request whose response is compared with a golden file.
 type goldenRequest struct {
-	ID           string // operation id
+	id           string // operation id
 	method, path string
 	body         string
 }
@@ -35,7 +35,7 @@ func peopleRequests() []goldenRequest {
 		{"getMe", "GET", "/v1/me", ""},
 		{"listUsers", "GET", "/v1/users", ""},
 		{
-			ID:     "createUser",
+			id:     "createUser",
 			method: "POST",
 			path:   "/v1/users",
 			body:   `{"name":"eve","full_name":"Eve","password":"correct horse battery","groups":["Helpdesk"]}`,
@@ -44,21 +44,21 @@ func peopleRequests() []goldenRequest {
 		{"updateUser", "PATCH", "/v1/users/bob", `{"enabled":true,"groups":["Operators","Auditors"]}`},
 		{"removeUser", "DELETE", "/v1/users/eve", ""},
 		{
-			ID:     "changePassword",
+			id:     "changePassword",
 			method: "POST",
 			path:   "/v1/me/password",
 			body:   `{"old_password":"` + resttest.AdminPassword + `","new_password":"correct horse battery"}`,
 		},
 		{"listGroups", "GET", "/v1/groups?predefined=false", ""},
 		{
-			ID:     "createGroup",
+			id:     "createGroup",
 			method: "POST",
 			path:   "/v1/groups",
 			body:   `{"name":"Night shift","rights":["backups:read","backups:run"],"rank":20}`,
 		},
 		{"getGroup", "GET", "/v1/groups/Helpdesk", ""},
 		{
-			ID:     "updateGroup",
+			id:     "updateGroup",
 			method: "PATCH",
 			path:   "/v1/groups/Night%20shift",
 			body:   `{"description":"They keep it going","external":["CN=Night,DC=x"]}`,
@@ -69,7 +69,7 @@ func peopleRequests() []goldenRequest {
 		{"removeACL", "DELETE", "/v1/acls/clients/c1", ""},
 		{"removeGroup", "DELETE", "/v1/groups/Night%20shift", ""},
 		{
-			ID:     "createJoinToken",
+			id:     "createJoinToken",
 			method: "POST",
 			path:   "/v1/join-tokens",
 			body:   `{"roles":["backup-storage"],"ttl":"30m","uses":3,"name":"rack 7"}`,
@@ -98,7 +98,7 @@ func gridRequests() []goldenRequest {
 		{"removeNode", "DELETE", "/v1/nodes/n3?force", ""},
 		{"listClients", "GET", "/v1/clients", ""},
 		{
-			ID:     "createClient",
+			id:     "createClient",
 			method: "POST",
 			path:   "/v1/clients",
 			body: `{"name":"c2","address":"","labels":{"os":"linux"},"quota":1000000,"copies":2,` +
@@ -108,14 +108,14 @@ func gridRequests() []goldenRequest {
 		{"updateClient", "PATCH", "/v1/clients/c2", `{"name":"c3","copies":3,"placement":{"spread":"label:rack"}}`},
 		{"removeClient", "DELETE", "/v1/clients/c3", ""},
 		{
-			ID:     "enrollClient",
+			id:     "enrollClient",
 			method: "POST",
 			path:   "/v1/clients/web-1/enroll",
 			body:   `{"ttl":"2h","copies":2,"task":{"paths":["/srv"],"schedule":"nightly"}}`,
 		},
 		{"listTasks", "GET", "/v1/tasks?client=c1", ""},
 		{
-			ID:     "createTask",
+			id:     "createTask",
 			method: "POST",
 			path:   "/v1/tasks",
 			body: `{"name":"dump","client":"c1","source":{"command":["pg_dump","db"],` +
@@ -131,7 +131,7 @@ func gridRequests() []goldenRequest {
 		{"updateSchedule", "PATCH", "/v1/schedules/hourly", `{"cron":"15 * * * *","zone":"Asia/Tokyo"}`},
 		{"nextSlots", "GET", "/v1/schedules/nightly/next?count=2", ""},
 		{
-			ID:     "previewSchedule",
+			id:     "previewSchedule",
 			method: "POST",
 			path:   "/v1/schedules/preview?count=3",
 			body: `{"name":"","calendar":[{"weekdays":["sun"],"nth":1,"at":["02:30"]}],` +
@@ -147,7 +147,7 @@ func gridRequests() []goldenRequest {
 		{"listSnapshots", "GET", "/v1/repositories/c1/snapshots?as_of=2026-02-01T12:00:00Z", ""},
 		{"listSnapshotFiles", "GET", "/v1/repositories/c1/snapshots/snap-1/files", ""},
 		{
-			ID:     "restoreRepository",
+			id:     "restoreRepository",
 			method: "POST",
 			path:   "/v1/repositories/c1/restore",
 			body:   `{"snapshot":"snap-0","as_of":"2026-02-01T12:00:00Z","node":"backup-1","target":"/srv/restore"}`,
@@ -160,7 +160,7 @@ func gridRequests() []goldenRequest {
 func serverRequests() []goldenRequest {
 	return []goldenRequest{
 		{
-			ID:     "addNode",
+			id:     "addNode",
 			method: "POST",
 			path:   "/v1/nodes",
 			body: `{"name":"sesam-2","roles":["sesam-server"],"address":"https://sesam-2:11401",` +
@@ -174,14 +174,14 @@ func serverRequests() []goldenRequest {
 		{"listConflicts", "GET", "/v1/sync/conflicts", ""},
 		{"resolveConflict", "POST", "/v1/sync/conflicts/resolve", `{"kind":"user","name":"ada","take":"cluster"}`},
 		{
-			ID:     "setMailServer",
+			id:     "setMailServer",
 			method: "PUT",
 			path:   "/v1/mail-server?untested=true",
 			body:   `{"address":"mail:587","from":"bcm@example.org","user":"bcm","password":"s3cret"}`,
 		},
 		{"getMailServer", "GET", "/v1/mail-server", ""},
 		{
-			ID:     "createReceiver",
+			id:     "createReceiver",
 			method: "POST",
 			path:   "/v1/receivers",
 			body: `{"name":"ops","type":"email","to":["ops@example.org"],"hours":"08:00-18:00",` +
@@ -197,7 +197,7 @@ func serverRequests() []goldenRequest {
 		{"silenceAlert", "PUT", "/v1/alerts/single_manager:cluster:grid/silence", `{"reason":"a test grid"}`},
 		{"endSilence", "DELETE", "/v1/alerts/single_manager:cluster:grid/silence", ""},
 		{
-			ID:     "createCredential",
+			id:     "createCredential",
 			method: "POST",
 			path:   "/v1/credentials",
 			body: `{"name":"ldap","type":"LDAP","url":"ldaps://ldap:636","user_base":"ou=people,` +
@@ -206,7 +206,7 @@ func serverRequests() []goldenRequest {
 		{"listCredentials", "GET", "/v1/credentials?type=LDAP", ""},
 		{"getCredential", "GET", "/v1/credentials/ldap", ""},
 		{
-			ID:     "updateCredential",
+			id:     "updateCredential",
 			method: "PATCH",
 			path:   "/v1/credentials/ldap",
 			body:   `{"type":"AD","domain":"x.org","secret":"other","servers":["*"]}`,
@@ -230,7 +230,7 @@ func backupRequests() []goldenRequest {
 		{"findFilesAnywhere", "GET", "/v1/files?name=txt&limit=2", ""},
 		{"getFileHistory", "GET", "/v1/clients/c1/history?path=/a.txt", ""},
 		{
-			ID:     "restoreBackup",
+			id:     "restoreBackup",
 			method: "POST",
 			path:   "/v1/backups/b1/restore",
 			body:   `{"path":"/","node":"backup-1","target":"/srv/restore","overwrite":"never"}`,
@@ -257,7 +257,7 @@ func backupRequests() []goldenRequest {
 		{"denyApproval", "POST", "/v1/approvals/a2/deny", ""},
 		{"acceptBackup", "POST", "/v1/backups/b1/accept", ""},
 		{
-			ID:     "protectBackup",
+			id:     "protectBackup",
 			method: "PATCH",
 			path:   "/v1/backups/b1",
 			body:   `{"pinned":true,"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`,
@@ -289,7 +289,7 @@ func watchRequests() []goldenRequest {
 		{"livez", "GET", "/livez", ""},
 		{"readyz", "GET", "/readyz?verbose", ""},
 		{
-			ID:     "assignServer",
+			id:     "assignServer",
 			method: "PUT",
 			path:   "/v1/assignments/c1",
 			body:   `{"server":"sesam-1"}`,
@@ -321,7 +321,7 @@ func elsewhereTested() []string {
 // TestGolden compares the response of each operation with its golden file, so that changes of
 // the public API are noticed.
 func TestGolden(t *testing.T) {
-	w := resttest.Golden(t)
+	env := resttest.Golden(t)
 	covered := make(map[string]bool)
 	n := newNamer()
 
@@ -330,14 +330,14 @@ func TestGolden(t *testing.T) {
 	}
 
 	for _, q := range goldenRequests() {
-		covered[q.ID] = true
+		covered[q.id] = true
 		var headers []string
-		if q.ID == "restoreSnapshot" {
+		if q.id == "restoreSnapshot" {
 			headers = []string{"Content-Type", rest.BinaryType}
 		}
 
-		got := n.settle(transcript(q, w.Ask(t, q.method, q.path, q.body, headers...)))
-		path := filepath.Join("testdata", "golden", q.ID+".txt")
+		got := n.settle(transcript(q, env.Ask(t, q.method, q.path, q.body, headers...)))
+		path := filepath.Join("testdata", "golden", q.id+".txt")
 		if *update {
 			if err := os.WriteFile(path, got, 0o644); err != nil {
 				t.Fatal(err)
@@ -351,11 +351,11 @@ func TestGolden(t *testing.T) {
 			t.Errorf(
 				"%s: the response differs from the golden file (to update it: "+
 					"go test ./api -update)\n--- want\n%s--- got\n%s",
-				q.ID, want, got)
+				q.id, want, got)
 		}
 	}
 
-	for _, r := range w.API.Routes {
+	for _, r := range env.API.Routes {
 		if !covered[r.ID] {
 			t.Errorf("operation %s (%s %s) has no golden file", r.ID, r.Method, r.Path)
 		}

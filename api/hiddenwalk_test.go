@@ -47,11 +47,11 @@ func idsIn[T any](t table.Table[T]) (ids []string) {
 }
 
 // pathValues returns the values to try for each path parameter.
-func pathValues(t *testing.T, w *resttest.HiddenEnv) map[string][]string {
+func pathValues(t *testing.T, env *resttest.HiddenEnv) map[string][]string {
 	t.Helper()
 
-	v := w.Current()
-	alerts, err := notificationapi.CurrentAlerts(w.API, v)
+	v := env.Current()
+	alerts, err := notificationapi.CurrentAlerts(env.API, v)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func examplesOf(r rest.Route) []goldenRequest {
 
 	examples := []goldenRequest{plain}
 	for _, q := range goldenRequests() {
-		if q.ID != r.ID {
+		if q.id != r.ID {
 			continue
 		}
 
@@ -151,11 +151,11 @@ func examplesOf(r rest.Route) []goldenRequest {
 }
 
 // walk returns requests for all routes, except those that the manual excepts and the event stream.
-func walk(t *testing.T, w *resttest.HiddenEnv) (reads, changes []goldenRequest) {
+func walk(t *testing.T, env *resttest.HiddenEnv) (reads, changes []goldenRequest) {
 	t.Helper()
 
-	values := pathValues(t, w)
-	for _, r := range w.API.Routes {
+	values := pathValues(t, env)
+	for _, r := range env.API.Routes {
 		if exceptions[r.ID] != "" || r.Path == rest.StreamPath {
 			continue
 		}
@@ -185,10 +185,10 @@ var hiddenName = regexp.MustCompile(`.{0,80}\b` + resttest.Hush + `[-." ].{0,40}
 
 // leakIn returns the first hidden name in the headers or the body of a response with its context,
 // or "".
-func leakIn(t *testing.T, w *resttest.HiddenEnv, q goldenRequest, authorization string) string {
+func leakIn(t *testing.T, env *resttest.HiddenEnv, q goldenRequest, authorization string) string {
 	t.Helper()
 
-	rec := w.Ask(t, q.method, q.path, q.body, "Authorization", authorization)
+	rec := env.Ask(t, q.method, q.path, q.body, "Authorization", authorization)
 	text := fmt.Sprint(rec.Header(), rec.Body)
 	if !strings.Contains(text, resttest.Hush) { // much faster than the expression
 		return ""
@@ -198,18 +198,18 @@ func leakIn(t *testing.T, w *resttest.HiddenEnv, q goldenRequest, authorization 
 }
 
 func TestNoRouteRevealsHiddenNames(t *testing.T) {
-	w := resttest.WithHiddenObjects(t)
-	reads, _ := walk(t, w)
+	env := resttest.WithHiddenObjects(t)
+	reads, _ := walk(t, env)
 
 	revealing := make(map[string]bool) // operations that show hidden names to an administrator
 	for _, q := range reads {
-		if q.ID == "openapi" || q.ID == "docs" {
+		if q.id == "openapi" || q.id == "docs" {
 			continue // large, and the same for all states
 		}
 
-		revealing[q.ID] = revealing[q.ID] || leakIn(t, w, q, "Bearer "+w.Token) != ""
-		for user, authorization := range w.Outsiders {
-			if leak := leakIn(t, w, q, authorization); leak != "" {
+		revealing[q.id] = revealing[q.id] || leakIn(t, env, q, "Bearer "+env.Token) != ""
+		for user, authorization := range env.Outsiders {
+			if leak := leakIn(t, env, q, authorization); leak != "" {
 				t.Errorf("%s as %s: got %s, want no hidden name", q.path, user, leak)
 			}
 		}
@@ -224,20 +224,20 @@ func TestNoRouteRevealsHiddenNames(t *testing.T) {
 		}
 	}
 
-	t.Logf("%d requests as each of %d users", len(reads), len(w.Outsiders))
+	t.Logf("%d requests as each of %d users", len(reads), len(env.Outsiders))
 }
 
 func TestNoSearchFindsHiddenNames(t *testing.T) {
-	w := resttest.WithHiddenObjects(t)
-	values := pathValues(t, w)
+	env := resttest.WithHiddenObjects(t)
+	values := pathValues(t, env)
 
-	for _, r := range w.API.Routes {
+	for _, r := range env.API.Routes {
 		if !slices.ContainsFunc(r.Params, func(p openapi.Param) bool { return p.Name == "q" }) {
 			continue
 		}
 
 		for _, path := range expand(r.Path, values) {
-			rec := w.Ask(t, "GET", path+"?q="+resttest.Hush, "", "Authorization", w.Outsiders["eve"])
+			rec := env.Ask(t, "GET", path+"?q="+resttest.Hush, "", "Authorization", env.Outsiders["eve"])
 
 			var found struct{ Total int }
 			err := json.Unmarshal(rec.Body.Bytes(), &found)
@@ -314,10 +314,10 @@ func onlyRefusalsSince(v *fsm.View, index uint64) bool {
 
 // Each request starts from the same state, and is sent by a user with all rights.
 func TestNoRouteChangesHiddenObjects(t *testing.T) {
-	w := resttest.WithHiddenObjects(t)
-	_, changes := walk(t, w)
+	env := resttest.WithHiddenObjects(t)
+	_, changes := walk(t, env)
 
-	start, want := w.Current(), hiddenRows(w.Current())
+	start, want := env.Current(), hiddenRows(env.Current())
 
 	var snapshot bytes.Buffer
 	if err := start.WriteSnapshot(&snapshot); err != nil {
@@ -325,23 +325,23 @@ func TestNoRouteChangesHiddenObjects(t *testing.T) {
 	}
 
 	for _, q := range changes {
-		if leak := leakIn(t, w, q, w.Outsiders["eve"]); leak != "" {
+		if leak := leakIn(t, env, q, env.Outsiders["eve"]); leak != "" {
 			t.Errorf("%s %s %s: got %s, want no hidden name", q.method, q.path, q.body, leak)
 		}
 
-		got := hiddenRows(w.Current())
-		if maps.Equal(got, want) && onlyRefusalsSince(w.Current(), start.Index) {
+		got := hiddenRows(env.Current())
+		if maps.Equal(got, want) && onlyRefusalsSince(env.Current(), start.Index) {
 			continue
 		}
 
-		leavesLists := q.ID == "removeUser" || q.ID == "removeGroup"
+		leavesLists := q.id == "removeUser" || q.id == "removeGroup"
 		for id := range joined(got, want) {
 			if got[id] != want[id] && (!leavesLists || !strings.Contains(id, "/")) {
 				t.Errorf("%s %s %s: got %s at index %d, want %d", q.method, q.path, q.body, id, got[id], want[id])
 			}
 		}
 
-		if err := w.State.Restore(io.NopCloser(bytes.NewReader(snapshot.Bytes()))); err != nil {
+		if err := env.State.Restore(io.NopCloser(bytes.NewReader(snapshot.Bytes()))); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -351,10 +351,10 @@ func TestNoRouteChangesHiddenObjects(t *testing.T) {
 
 func TestNoStreamRevealsHiddenObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := resttest.WithOutsiders(t)
-		streams := map[string]*resttest.Listener{"admin": w.Listen(t, "")}
-		for user, authorization := range w.Outsiders {
-			streams[user] = w.Listen(t, "", "Authorization", authorization)
+		env := resttest.WithOutsiders(t)
+		streams := map[string]*resttest.Listener{"admin": env.Listen(t, "")}
+		for user, authorization := range env.Outsiders {
+			streams[user] = env.Listen(t, "", "Authorization", authorization)
 		}
 
 		check := func(step, wanted string) {
@@ -376,22 +376,22 @@ func TestNoStreamRevealsHiddenObjects(t *testing.T) {
 		}
 
 		synctest.Wait()
-		w.AddHiddenObjects(t)
-		w.Must(t, "user:admin",
-			w.ClientWithRepository("h-brief", "hush-brief"),
-			w.ClientWithRepository("brief", "brief"))
-		w.Hide(t, "clients", "h-brief")
+		env.AddHiddenObjects(t)
+		env.Must(t, "user:admin",
+			env.ClientWithRepository("h-brief", "hush-brief"),
+			env.ClientWithRepository("brief", "brief"))
+		env.Hide(t, "clients", "h-brief")
 		check("creating", "id:brief")
 
-		index := w.Current().Index
-		w.Must(t, "user:admin",
+		index := env.Current().Index
+		env.Must(t, "user:admin",
 			&command.RemoveNode{ID: "h-agent"},
 			&command.RemoveClient{ID: "h-brief"},
 			&command.RemoveClient{ID: "brief"})
 
 		check("removing", "removed map[id:brief")
 
-		resumed := w.Listen(t, fmt.Sprint("?index=", index), "Authorization", w.Outsiders["olga"])
+		resumed := env.Listen(t, fmt.Sprint("?index=", index), "Authorization", env.Outsiders["olga"])
 		_, got := resumed.All()
 		if !strings.HasPrefix(got, "reset") || strings.Contains(got, resttest.HiddenID) {
 			t.Errorf("resuming before the removals: got %s, want a reset and no hidden id", got)

@@ -9,8 +9,8 @@ import (
 )
 
 func TestFilters(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Want(t, 204, "DELETE", "/v1/backups/b1", "")
+	env := resttest.Populated(t)
+	env.Want(t, 204, "DELETE", "/v1/backups/b1", "")
 
 	for path, want := range map[string]string{
 		"/v1/nodes?role=backup-manager":                     "n1",
@@ -42,7 +42,7 @@ func TestFilters(t *testing.T) {
 		"/v1/join-tokens?role=backup-storage":               "join-n2",
 		"/v1/events?object=u-bob&result=ok":                 "000000000000000a-00000",
 	} {
-		ids, total, next := w.Page(t, path)
+		ids, total, next := env.Page(t, path)
 		got := strings.Join(ids, " ")
 		if got != want || total != len(ids) || next != "" {
 			t.Errorf("%s: %q (total %d, next %q), want %q", path, got, total, next, want)
@@ -52,19 +52,19 @@ func TestFilters(t *testing.T) {
 
 // A cursor stays valid when its row is removed, but not for another sort order.
 func TestCursorOfARemovedRow(t *testing.T) {
-	w := resttest.Populated(t)
-	first, total, next := w.Page(t, "/v1/users?limit=1&sort=name")
+	env := resttest.Populated(t)
+	first, total, next := env.Page(t, "/v1/users?limit=1&sort=name")
 	if total != 3 || len(first) != 1 || first[0] != "u-ada" {
 		t.Fatalf("first page: %v of %d", first, total)
 	}
 
-	w.Want(t, 204, "DELETE", "/v1/users/ada", "")
-	rest, total, _ := w.Page(t, "/v1/users?sort=name&next="+next)
+	env.Want(t, 204, "DELETE", "/v1/users/ada", "")
+	rest, total, _ := env.Page(t, "/v1/users?sort=name&next="+next)
 	if strings.Join(rest, " ") != "u-admin u-bob" || total != 2 {
 		t.Errorf("after the cursor's row was removed: %v of %d", rest, total)
 	}
 
-	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/users?sort=-name&next="+next, ""))
+	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/users?sort=-name&next="+next, ""))
 	if p.Code != fsm.Invalid || !strings.Contains(p.Detail, "sorted by name") {
 		t.Errorf("cursor with another sort order: %s", p.Detail)
 	}

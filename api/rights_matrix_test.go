@@ -149,7 +149,7 @@ func (m *matrix) checkRefused(t *testing.T, who identity, q goldenRequest, missi
 	})
 
 	switch {
-	case rec.Code == http.StatusNotFound && onlyReads && q.ID == "silenceAlert": // the caller can't see the alert
+	case rec.Code == http.StatusNotFound && onlyReads && q.id == "silenceAlert": // the caller can't see the alert
 	case who.header == "" && rec.Code != http.StatusUnauthorized:
 		t.Errorf("%s: got %d %s, want 401", who.name, rec.Code, rec.Body)
 	case who.header != "" && (rec.Code != http.StatusForbidden || !named):
@@ -204,18 +204,18 @@ func TestRightsOfOrdinaryRequests(t *testing.T) {
 	more := furtherRights(m.Current())
 
 	for _, q := range goldenRequests() {
-		right, ok := listed[q.ID]
+		right, ok := listed[q.id]
 		if ok && right != fsm.SelfRight {
-			t.Run(q.ID, func(t *testing.T) {
-				got := m.check(t, q, append([]fsm.Right{right}, more[q.ID]...))
-				if got >= 300 && !slices.ContainsFunc(backupWays(), func(w way) bool { return w.ID == q.ID }) {
+			t.Run(q.id, func(t *testing.T) {
+				got := m.check(t, q, append([]fsm.Right{right}, more[q.id]...))
+				if got >= 300 && !slices.ContainsFunc(backupWays(), func(w way) bool { return w.id == q.id }) {
 					t.Errorf("got status %d, want a success here or in a way", got)
 				}
 			})
 		}
 
 		if q.method == http.MethodGet {
-			t.Run(q.ID, func(t *testing.T) { m.checkHarmless(t, q) })
+			t.Run(q.id, func(t *testing.T) { m.checkHarmless(t, q) })
 		} else {
 			m.Ask(t, q.method, q.path, q.body) // the following requests need its result
 		}
@@ -244,7 +244,7 @@ func TestRightsFollowEffects(t *testing.T) {
 	m.furnish(t)
 
 	for _, w := range ways {
-		t.Run(w.ID+"/"+w.name, func(t *testing.T) {
+		t.Run(w.id+"/"+w.name, func(t *testing.T) {
 			if got := m.check(t, w.goldenRequest, w.needs); got >= 300 {
 				t.Errorf("got status %d with the rights %v, want a success", got, w.needs)
 			}
@@ -270,19 +270,19 @@ func TestRightsOfAllRoutes(t *testing.T) {
 
 // A new route that may change something must be added to the matrix.
 func TestRightsCoverAllRoutes(t *testing.T) {
-	w := resttest.New(t)
+	env := resttest.New(t)
 	listed := rightsOfOperations()
 
 	tried := make(map[string]bool)
 	for _, q := range goldenRequests() {
-		tried[q.ID] = listed[q.ID] != fsm.SelfRight
+		tried[q.id] = listed[q.id] != fsm.SelfRight
 	}
 
-	for _, way := range allWays(t, w.Current()) {
-		tried[way.ID] = true
+	for _, way := range allWays(t, env.Current()) {
+		tried[way.id] = true
 	}
 
-	for _, r := range w.API.Routes {
+	for _, r := range env.API.Routes {
 		right, ok := listed[r.ID]
 
 		switch {

@@ -33,11 +33,11 @@ func newWay(operation, name, request string, needs ...fsm.Right) way {
 }
 
 // addManagers gives the cluster three managers that are online.
-func addManagers(t *testing.T, w *resttest.Env) {
+func addManagers(t *testing.T, env *resttest.Env) {
 	t.Helper()
 
-	if m, _ := w.Current().Nodes.Get("m1"); m.Status != fsm.Online {
-		w.Must(t, "plan:members", &command.MarkNode{ID: m.ID, From: m.Status, To: fsm.Online})
+	if m, _ := env.Current().Nodes.Get("m1"); m.Status != fsm.Online {
+		env.Must(t, "plan:members", &command.MarkNode{ID: m.ID, From: m.Status, To: fsm.Online})
 	}
 
 	for _, n := range []string{"2", "3"} {
@@ -48,8 +48,8 @@ func addManagers(t *testing.T, w *resttest.Env) {
 			Healthy: true,
 		}
 
-		w.Admit(t, member.ID, member.Name, fsm.RoleManager)
-		w.ClusterStatus.Members = append(w.ClusterStatus.Members, member)
+		env.Admit(t, member.ID, member.Name, fsm.RoleManager)
+		env.ClusterStatus.Members = append(env.ClusterStatus.Members, member)
 	}
 }
 
@@ -221,23 +221,23 @@ var kitKey = sync.OnceValues(func() (*kit.Key, error) { return kit.NewKey(restte
 // The API refuses to give up the majority as soon as the raft group misses a manager, even if the
 // state still says that it is online.
 func TestMajorityOfLiveManagers(t *testing.T) {
-	w := resttest.Upgraded(t)
-	addManagers(t, w)
-	w.ClusterStatus.Members[2].Healthy = false
+	env := resttest.Upgraded(t)
+	addManagers(t, env)
+	env.ClusterStatus.Members[2].Healthy = false
 
 	for _, q := range []way{
 		newWay("", "", "POST /v1/certificates/cert-m2/revoke"),
 		newWay("", "", "DELETE /v1/nodes/manager-2?force"),
 	} {
 		const want = "first bring back or remove manager-3"
-		got := resttest.ProblemIn(t, w.Ask(t, q.method, q.path, ""))
+		got := resttest.ProblemIn(t, env.Ask(t, q.method, q.path, ""))
 		if got.Status != http.StatusConflict || !strings.Contains(got.Detail, want) {
 			t.Errorf("%s: got %d %q, want 409 with %q", q.path, got.Status, got.Detail, want)
 		}
 	}
 
-	w.Want(t, http.StatusNoContent, "DELETE", "/v1/nodes/manager-3?force", "")
-	w.Want(t, http.StatusNoContent, "DELETE", "/v1/nodes/manager-2?force", "")
+	env.Want(t, http.StatusNoContent, "DELETE", "/v1/nodes/manager-3?force", "")
+	env.Want(t, http.StatusNoContent, "DELETE", "/v1/nodes/manager-2?force", "")
 }
 
 func bucketWays() []way {

@@ -18,11 +18,11 @@ import (
 
 // Every route that the router serves is in the table and needs a right.
 func TestEveryRouteHasARight(t *testing.T) {
-	w := resttest.New(t)
+	env := resttest.New(t)
 	known := append(fsm.Rights(), fsm.SelfRight, openapi.Anyone)
 	rights := make(map[string]fsm.Right)
 	ids := make(map[string]bool)
-	for _, r := range w.API.Routes {
+	for _, r := range env.API.Routes {
 		methods := r.Methods()
 		if strings.HasPrefix(r.Path, proxy.Root) {
 			methods = nil // these requests bypass the router
@@ -39,7 +39,7 @@ func TestEveryRouteHasARight(t *testing.T) {
 		ids[r.ID] = true
 	}
 
-	served := w.API.ServedRoutes()
+	served := env.API.ServedRoutes()
 	for _, r := range served {
 		if right := rights[r]; !slices.Contains(known, right) {
 			t.Errorf("%s has the unknown right %q", r, right)
@@ -79,11 +79,11 @@ type stranger struct {
 	code   fsm.Code
 }
 
-func strangers(t *testing.T, w *resttest.Env) []stranger {
+func strangers(t *testing.T, env *resttest.Env) []stranger {
 	t.Helper()
 	ended := pki.NewBearer(pki.BearerAPI)
 	revoked := pki.NewBearer(pki.BearerAPI)
-	w.Must(
+	env.Must(
 		t,
 		"system:test",
 		&command.CreateToken{
@@ -109,21 +109,21 @@ func strangers(t *testing.T, w *resttest.Env) []stranger {
 		{"with an expired token", ended, 401, fsm.Unauthorized},
 		{"with a revoked token", revoked, 401, fsm.Unauthorized},
 		{"with a join token", "join n1", 401, fsm.Unauthorized},
-		{"with a disabled user's token", w.SpeaksFor(t, "u-bob"), 401, fsm.Unauthorized},
-		{"without the right", w.SpeaksFor(t, "u-nil"), 403, fsm.Denied},
+		{"with a disabled user's token", env.SpeaksFor(t, "u-bob"), 401, fsm.Unauthorized},
+		{"without the right", env.SpeaksFor(t, "u-nil"), 403, fsm.Denied},
 	}
 
-	w.Tick(2 * time.Minute)
+	env.Tick(2 * time.Minute)
 	return all
 }
 
 // Every route refuses unauthorized requests, which change nothing.
 func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
-	w := resttest.Populated(t)
-	unwanted := strangers(t, w)
-	before := w.State.Now().Digest()
+	env := resttest.Populated(t)
+	unwanted := strangers(t, env)
+	before := env.State.Now().Digest()
 
-	for _, r := range w.API.Routes {
+	for _, r := range env.API.Routes {
 		path := strings.NewReplacer("{backup}", "b1", "{node}", "n1", "{user}", "ada", "{client}",
 			"c1", "{task}", "files").Replace(
 			r.Path)
@@ -136,7 +136,7 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 				authorization = "Bearer " + s.token
 			}
 
-			rec := w.Ask(t, tried(r), path, "", "Authorization", authorization)
+			rec := env.Ask(t, tried(r), path, "", "Authorization", authorization)
 			got := resttest.ProblemIn(t, rec)
 			if rec.Code != s.status || got.Code != s.code {
 				t.Errorf("%s %s %s: %d %s", r.Method, path, s.name, rec.Code, got.Code)
@@ -150,18 +150,18 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 		}
 	}
 
-	if after := w.State.Now().Digest(); after != before {
+	if after := env.State.Now().Digest(); after != before {
 		t.Error("a refused request changed the state")
 	}
 }
 
 // The right of a route is sufficient: a user with only this right gets through.
 func TestRightOfRouteIsSufficient(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	tokens := make(map[fsm.Right]string)
 	for i, right := range fsm.Rights() {
 		name := "only-" + strings.ReplaceAll(string(right), ":", "-")
-		w.Must(
+		env.Must(
 			t,
 			"user:admin",
 			&command.CreateGroup{
@@ -178,16 +178,16 @@ func TestRightOfRouteIsSufficient(t *testing.T) {
 			},
 		)
 
-		tokens[right] = w.SpeaksFor(t, name)
+		tokens[right] = env.SpeaksFor(t, name)
 	}
 
-	for _, r := range w.API.Routes {
+	for _, r := range env.API.Routes {
 		token, ok := tokens[r.Right]
 		if !ok || r.ID == "stream" || r.ID == "followLog" { // these responses do not end
 			continue
 		}
 
-		rec := w.Ask(t, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), "",
+		rec := env.Ask(t, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), "",
 			"Authorization", "Bearer "+token)
 		if rec.Code == http.StatusForbidden || rec.Code == http.StatusUnauthorized || rec.Code >= 500 {
 			t.Errorf("%s %s with %s: %d %s", r.Method, r.Path, r.Right, rec.Code, rec.Body)

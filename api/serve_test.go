@@ -16,7 +16,7 @@ import (
 
 // HEAD returns the same status and headers as GET. Monitoring tools use it.
 func TestHead(t *testing.T) {
-	w := resttest.New(t)
+	env := resttest.New(t)
 	for path, status := range map[string]int{
 		"/livez":           200,
 		"/readyz":          200,
@@ -26,14 +26,14 @@ func TestHead(t *testing.T) {
 		"/v1/stream":       405,
 		"/v1/login":        405,
 	} {
-		rec := w.Ask(t, "HEAD", path, "")
+		rec := env.Ask(t, "HEAD", path, "")
 		if rec.Code != status {
 			t.Errorf("HEAD %s: %d, want %d", path, rec.Code, status)
 		}
 		if status >= 400 {
 			continue // a stream would not end
 		}
-		if get := w.Ask(t, "GET", path, ""); rec.Header().Get("ETag") != get.Header().Get("ETag") {
+		if get := env.Ask(t, "GET", path, ""); rec.Header().Get("ETag") != get.Header().Get("ETag") {
 			t.Errorf("%s: HEAD returns the ETag %s, but GET returns %s",
 				path, rec.Header().Get("ETag"), get.Header().Get("ETag"))
 		}
@@ -42,8 +42,8 @@ func TestHead(t *testing.T) {
 
 // The OpenAPI document lists all routes, and its HTML page loads nothing from other sites.
 func TestDocuments(t *testing.T) {
-	w := resttest.New(t)
-	rec := w.Ask(t, "GET", "/openapi.json", "", "Authorization", "")
+	env := resttest.New(t)
+	rec := env.Ask(t, "GET", "/openapi.json", "", "Authorization", "")
 	var doc struct {
 		OpenAPI string                               `json:"openapi"`
 		Paths   map[string]map[string]map[string]any `json:"paths"`
@@ -54,8 +54,8 @@ func TestDocuments(t *testing.T) {
 		t.Fatalf("%v %s", err, doc.OpenAPI)
 	}
 
-	page := w.Ask(t, "GET", "/docs", "", "Authorization", "").Body.String()
-	for _, r := range w.API.Routes {
+	page := env.Ask(t, "GET", "/docs", "", "Authorization", "").Body.String()
+	for _, r := range env.API.Routes {
 		op := doc.Paths[r.Path][strings.ToLower(r.DocumentedMethod())]
 		if op["operationId"] != r.ID || op["x-right"] != string(r.Right) {
 			t.Errorf("%s %s is documented as %v", r.Method, r.Path, op["operationId"])
@@ -74,12 +74,12 @@ func TestDocuments(t *testing.T) {
 
 // All paths outside the API belong to the console, and those of the API never do.
 func TestConsoleRoutes(t *testing.T) {
-	w := resttest.New(t)
-	if rec := w.Ask(t, "GET", "/nodes", ""); rec.Code != 404 {
+	env := resttest.New(t)
+	if rec := env.Ask(t, "GET", "/nodes", ""); rec.Code != 404 {
 		t.Errorf("without a console: %d", rec.Code)
 	}
 
-	cfg := w.API.Config
+	cfg := env.API.Config
 	cfg.Console = http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		rw.Header().Set("Content-Type", "text/html")
 		_, _ = rw.Write([]byte("console " + r.URL.Path))
@@ -90,25 +90,25 @@ func TestConsoleRoutes(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	w.API = api
+	env.API = api
 	for _, path := range []string{"/", "/nodes", "/backups/b1", "/v1x", "/livezz"} {
-		rec := w.Ask(t, "GET", path, "", "Authorization", "")
+		rec := env.Ask(t, "GET", path, "", "Authorization", "")
 		if rec.Code != 200 || rec.Body.String() != "console "+path {
 			t.Errorf("%s: %d %s", path, rec.Code, rec.Body)
 		}
 	}
 
 	for _, path := range []string{"/v1", "/v1/", "/v1/nope", "/v1/users/"} {
-		if p := resttest.ProblemIn(t, w.Ask(t, "GET", path, "")); p.Status != 404 {
+		if p := resttest.ProblemIn(t, env.Ask(t, "GET", path, "")); p.Status != 404 {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}
 }
 
 func TestResponseHeaders(t *testing.T) {
-	w := resttest.New(t)
+	env := resttest.New(t)
 	for _, path := range []string{"/v1/users", "/v1/nope", "/livez", "/v1/users?colour=red"} {
-		h := w.Ask(t, "GET", path, "").Header()
+		h := env.Ask(t, "GET", path, "").Header()
 		if h.Get("X-Content-Type-Options") != "nosniff" ||
 			h.Get("Strict-Transport-Security") == "" ||
 			h.Get(rest.ServedByHeader) != "manager-1" ||
@@ -120,7 +120,7 @@ func TestResponseHeaders(t *testing.T) {
 
 	r := httptest.NewRequestWithContext(t.Context(), "GET", "https://localhost:7443/livez", nil)
 	rec := httptest.NewRecorder()
-	w.API.Handler().ServeHTTP(rec, r)
+	env.API.Handler().ServeHTTP(rec, r)
 
 	if rec.Header().Get("Strict-Transport-Security") != "" {
 		t.Error("HSTS is set for localhost, which would force HTTPS on all its ports")
@@ -129,9 +129,9 @@ func TestResponseHeaders(t *testing.T) {
 
 // No response contains a secret from the state.
 func TestResponsesContainNoSecrets(t *testing.T) {
-	w := resttest.Golden(t)
+	env := resttest.Golden(t)
 	secrets := []string{resttest.AdminHash(), "argon2id", "open sesame"}
-	for _, r := range w.API.Routes {
+	for _, r := range env.API.Routes {
 		if r.Method != "GET" || r.ID == "stream" || r.ID == "saveSnapshot" || r.ID == "openapi" || r.ID == "docs" {
 			continue
 		}
@@ -142,7 +142,7 @@ func TestResponsesContainNoSecrets(t *testing.T) {
 			"{certificate}", "cert-n1").Replace(
 			r.Path)
 
-		text := w.Ask(t, "GET", path, "").Body.String()
+		text := env.Ask(t, "GET", path, "").Body.String()
 		for _, s := range secrets {
 			if strings.Contains(text, s) {
 				t.Errorf("GET %s shows %q", path, s)
@@ -157,22 +157,22 @@ func TestResponsesContainNoSecrets(t *testing.T) {
 
 // A panic in a handler causes an internal error, and the manager keeps running.
 func TestPanicReturnsInternalError(t *testing.T) {
-	w := resttest.Populated(t)
-	cfg := w.API.Config
+	env := resttest.Populated(t)
+	cfg := env.API.Config
 	cfg.Files = nil
-	cfg.Cluster = &falling{SoloCluster: w.SoloCluster}
+	cfg.Cluster = &falling{SoloCluster: env.SoloCluster}
 
 	api, err := api.New(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	w.API = api
-	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/cluster", ""))
+	env.API = api
+	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/cluster", ""))
 	if p.Status != 500 || strings.Contains(p.Detail, "fell") {
 		t.Errorf("%+v", p)
 	}
-	if rec := w.Ask(t, "GET", "/livez", ""); rec.Code != 200 {
+	if rec := env.Ask(t, "GET", "/livez", ""); rec.Code != 200 {
 		t.Errorf("a request after the panic: %d", rec.Code)
 	}
 }

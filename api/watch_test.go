@@ -79,7 +79,7 @@ func (c *slowClient) SetWriteDeadline(at time.Time) error {
 }
 
 // begin serves a request in the background. The channel is closed when the handler has returned.
-func begin(t *testing.T, w *resttest.Env, to http.ResponseWriter, r *http.Request, token string) <-chan struct{} {
+func begin(t *testing.T, env *resttest.Env, to http.ResponseWriter, r *http.Request, token string) <-chan struct{} {
 	t.Helper()
 	r.Header.Set("Authorization", "Bearer "+token)
 
@@ -88,7 +88,7 @@ func begin(t *testing.T, w *resttest.Env, to http.ResponseWriter, r *http.Reques
 		defer close(done)
 		defer func() { _ = recover() }() // handlers abort with a panic
 
-		w.API.Handler().ServeHTTP(to, r)
+		env.API.Handler().ServeHTTP(to, r)
 	}()
 
 	return done
@@ -108,10 +108,10 @@ func isClosed(done <-chan struct{}) bool {
 func newRevocationEnv(t *testing.T) *resttest.Env {
 	t.Helper()
 
-	w := resttest.Populated(t)
-	w.API.Files = hugeFiles{}
-	w.API.Log = hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard})
-	w.Must(t, "user:admin",
+	env := resttest.Populated(t)
+	env.API.Files = hugeFiles{}
+	env.API.Log = hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard})
+	env.Must(t, "user:admin",
 		&command.CreateGroup{
 			ID:     "all",
 			Name:   "all",
@@ -119,15 +119,15 @@ func newRevocationEnv(t *testing.T) *resttest.Env {
 			Rights: []fsm.Right{fsm.AllRights},
 		})
 
-	return w
+	return env
 }
 
 // newSession creates a user and a session of one hour, both with the same id. It returns the token.
-func newSession(t *testing.T, w *resttest.Env, id string) string {
+func newSession(t *testing.T, env *resttest.Env, id string) string {
 	t.Helper()
 
 	token := pki.NewBearer(pki.BearerSession)
-	w.Must(
+	env.Must(
 		t,
 		"system:test",
 		&command.CreateUser{
@@ -165,30 +165,30 @@ func TestOpenRequestsEndWithTheRight(t *testing.T) {
 	}
 
 	synctest.Test(t, func(t *testing.T) {
-		w := newRevocationEnv(t)
-		change := func(cmd fsm.Command) func() { return func() { w.Must(t, "user:admin", cmd) } }
+		env := newRevocationEnv(t)
+		change := func(cmd fsm.Command) func() { return func() { env.Must(t, "user:admin", cmd) } }
 
 		for _, loss := range []struct {
 			user string
 			lose func()
 		}{
-			{"logout", func() { w.Must(t, "user:logout", &command.EndSession{ID: "logout"}) }},
+			{"logout", func() { env.Must(t, "user:logout", &command.EndSession{ID: "logout"}) }},
 			{"password", change(&command.UpdateUser{ID: "password", Password: new(resttest.AdminHash())})},
 			{"groups", change(&command.UpdateUser{ID: "groups", Groups: &[]string{}})},
 			{"disabled", change(&command.UpdateUser{ID: "disabled", Enabled: new(false)})},
 			{"removed", change(&command.RemoveUser{ID: "removed"})},
 			{"revoked", change(&command.RevokeToken{ID: "revoked"})},
-			{"expired", func() { w.Tick(time.Hour) }},
+			{"expired", func() { env.Tick(time.Hour) }},
 			{"rights", change(&command.UpdateGroup{ID: "all", Rights: &[]fsm.Right{fsm.UsersRead}})},
 			{"list", change(&command.PutACL{Noun: "clients", Object: "c1"})},
 		} {
-			w.Must(t, "user:admin", &command.UpdateGroup{ID: "all", Rights: &[]fsm.Right{fsm.AllRights}})
-			token := newSession(t, w, loss.user)
+			env.Must(t, "user:admin", &command.UpdateGroup{ID: "all", Rights: &[]fsm.Right{fsm.AllRights}})
+			token := newSession(t, env, loss.user)
 
 			var open []<-chan struct{}
 			for _, q := range requests {
 				r := httptest.NewRequestWithContext(t.Context(), "GET", q.path, nil)
-				open = append(open, begin(t, w, newSlowClient(q.stalled), r, token))
+				open = append(open, begin(t, env, newSlowClient(q.stalled), r, token))
 			}
 
 			check := func(when string, ended func(listed bool) bool) {
@@ -207,22 +207,22 @@ func TestOpenRequestsEndWithTheRight(t *testing.T) {
 			check("a second later", func(listed bool) bool { return listed || loss.user != "list" })
 		}
 
-		w.Tick(time.Hour) // ends the remaining requests
+		env.Tick(time.Hour) // ends the remaining requests
 		time.Sleep(time.Second)
 	})
 }
 
 func TestWaitDoesNotAnswerAfterTheRightIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newRevocationEnv(t)
+		env := newRevocationEnv(t)
 
 		for user, ahead := range map[string]uint64{"woken": 0, "not-woken": 1000} {
-			token, rec := newSession(t, w, user), httptest.NewRecorder()
-			path := fmt.Sprintf("/v1/users?wait=5m&index=%d", w.Current().Index+ahead)
-			done := begin(t, w, rec, httptest.NewRequestWithContext(t.Context(), "GET", path, nil), token)
+			token, rec := newSession(t, env, user), httptest.NewRecorder()
+			path := fmt.Sprintf("/v1/users?wait=5m&index=%d", env.Current().Index+ahead)
+			done := begin(t, env, rec, httptest.NewRequestWithContext(t.Context(), "GET", path, nil), token)
 
 			synctest.Wait()
-			w.Must(t, "user:admin", &command.RemoveUser{ID: user})
+			env.Must(t, "user:admin", &command.RemoveUser{ID: user})
 			<-done
 
 			if got := resttest.ProblemIn(t, rec); got.Status != 401 {
@@ -234,23 +234,23 @@ func TestWaitDoesNotAnswerAfterTheRightIsGone(t *testing.T) {
 
 func TestSlowBodyDoesNotOutlastTheSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newRevocationEnv(t)
+		env := newRevocationEnv(t)
 
 		for user, path := range map[string]string{"change": "/v1/clients", "upload": "/v1/cluster/snapshot"} {
 			body, sender := io.Pipe()
 			rec := httptest.NewRecorder()
 			r := httptest.NewRequestWithContext(t.Context(), "POST", path, body)
-			done := begin(t, w, rec, r, newSession(t, w, user))
+			done := begin(t, env, rec, r, newSession(t, env, user))
 
 			synctest.Wait()
-			w.Must(t, "user:admin", &command.RevokeToken{ID: user})
+			env.Must(t, "user:admin", &command.RevokeToken{ID: user})
 			time.Sleep(time.Second)
 			_, _ = io.WriteString(sender, `{"name":"late"}`)
 			sender.Close()
 			<-done
 
-			_, made := w.Current().Clients.Named("late")
-			if rec.Code != 401 || made || len(w.Restored) > 0 {
+			_, made := env.Current().Clients.Named("late")
+			if rec.Code != 401 || made || len(env.Restored) > 0 {
 				t.Errorf("%s: got %d %s, want 401 and no change", path, rec.Code, rec.Body)
 			}
 		}
@@ -259,17 +259,17 @@ func TestSlowBodyDoesNotOutlastTheSession(t *testing.T) {
 
 func TestDownloadKeepsItsSessionAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newRevocationEnv(t)
+		env := newRevocationEnv(t)
 		r := httptest.NewRequestWithContext(t.Context(), "GET", "/v1/backups/b1/files/content?path=/huge", nil)
-		done := begin(t, w, newSlowClient(false), r, newSession(t, w, "patient"))
+		done := begin(t, env, newSlowClient(false), r, newSession(t, env, "patient"))
 
 		for _, want := range []bool{false, false, true} { // the session lasts an hour
 			time.Sleep(time.Second)
-			w.Tick(20 * time.Minute)
+			env.Tick(20 * time.Minute)
 			time.Sleep(time.Second)
 
 			if got := isClosed(done); got != want {
-				t.Errorf("at %v: got ended: %v, want %v", w.Clock(), got, want)
+				t.Errorf("at %v: got ended: %v, want %v", env.Clock(), got, want)
 			}
 		}
 	})
@@ -282,14 +282,14 @@ func TestStalledConnectionsEndWithTheRight(t *testing.T) {
 			t.Run(protocol+path, func(t *testing.T) {
 				t.Parallel()
 
-				w := newRevocationEnv(t)
-				w.SetServers(t, resttest.SesamServers{Servers: new(apitest.Servers)})
-				w.AddSesam(t, w.Key, "v1", "sesam-1", func(rw http.ResponseWriter, _ *http.Request) {
+				env := newRevocationEnv(t)
+				env.SetServers(t, resttest.SesamServers{Servers: new(apitest.Servers)})
+				env.AddSesam(t, env.Key, "v1", "sesam-1", func(rw http.ResponseWriter, _ *http.Request) {
 					_, _ = io.Copy(rw, io.NewSectionReader(zeros{}, 0, 1<<40))
 				})
 
-				resp, done := beginDownload(t, w, protocol, path, newSession(t, w, "slow"))
-				w.Must(t, "user:admin", &command.RemoveUser{ID: "slow"})
+				resp, done := beginDownload(t, env, protocol, path, newSession(t, env, "slow"))
+				env.Must(t, "user:admin", &command.RemoveUser{ID: "slow"})
 
 				select {
 				case <-done:
@@ -307,13 +307,13 @@ func TestStalledConnectionsEndWithTheRight(t *testing.T) {
 
 // beginDownload begins a download over a real connection. The channel is closed when the handler has
 // returned.
-func beginDownload(t *testing.T, w *resttest.Env, protocol, path, token string) (*http.Response, <-chan struct{}) {
+func beginDownload(t *testing.T, env *resttest.Env, protocol, path, token string) (*http.Response, <-chan struct{}) {
 	t.Helper()
 
 	done := make(chan struct{})
 	front := testenv.UnstartedServer(t, http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		defer close(done)
-		w.API.Handler().ServeHTTP(rw, r)
+		env.API.Handler().ServeHTTP(rw, r)
 	}))
 
 	front.EnableHTTP2 = strings.HasPrefix(protocol, "HTTP/2")

@@ -29,10 +29,10 @@ func TestRepeatedRequest(t *testing.T) {
 		{"change", "PATCH", "/v1/nodes/n1", `{"mode":"draining"}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := resttest.Populated(t)
-			first := w.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine-1")
-			rows := resttest.CountRows(w.State.Now())
-			again := w.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine-1")
+			env := resttest.Populated(t)
+			first := env.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine-1")
+			rows := resttest.CountRows(env.State.Now())
+			again := env.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine-1")
 			if first.Code != again.Code ||
 				first.Body.String() != again.Body.String() ||
 				first.Header().Get("Location") != again.Header().Get("Location") {
@@ -40,7 +40,7 @@ func TestRepeatedRequest(t *testing.T) {
 					first.Code, first.Body, again.Code, again.Body)
 			}
 
-			if got := resttest.CountRows(w.State.Now()); got != rows {
+			if got := resttest.CountRows(env.State.Now()); got != rows {
 				t.Errorf("the repeated request changed the state from %v to %v", rows, got)
 			}
 			if again.Header().Get(problem.RequestHeader) != "mine-1" {
@@ -51,11 +51,11 @@ func TestRepeatedRequest(t *testing.T) {
 }
 
 func TestReusedRequestID(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c8","labels":{"a":"1","b":"2"}}`, problem.RequestHeader, "mine")
+	env := resttest.Populated(t)
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"c8","labels":{"a":"1","b":"2"}}`, problem.RequestHeader, "mine")
 
 	// The same request in another notation.
-	w.Want(
+	env.Want(
 		t,
 		201,
 		"POST",
@@ -65,16 +65,16 @@ func TestReusedRequestID(t *testing.T) {
 		"mine",
 	)
 	for name, path := range map[string]string{"c9": "/v1/clients", "c8": "/v1/groups"} {
-		p := resttest.ProblemIn(t, w.Ask(t, "POST", path, `{"name":"`+name+`"}`, problem.RequestHeader, "mine"))
+		p := resttest.ProblemIn(t, env.Ask(t, "POST", path, `{"name":"`+name+`"}`, problem.RequestHeader, "mine"))
 		if p.Status != 422 || p.Code != fsm.Mismatch {
 			t.Errorf("%s at %s: %d %s %s", name, path, p.Status, p.Code, p.Detail)
 		}
 	}
 
 	// Request ids of different users are independent.
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`, problem.RequestHeader, "mine",
-		"Authorization", "Bearer "+w.SpeaksFor(t, "u-ada"))
-	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/me", "", problem.RequestHeader, "two words"))
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`, problem.RequestHeader, "mine",
+		"Authorization", "Bearer "+env.SpeaksFor(t, "u-ada"))
+	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/me", "", problem.RequestHeader, "two words"))
 	if p.Code != fsm.Invalid || strings.Contains(p.RequestID, " ") {
 		t.Errorf("a request id with a space: %+v", p)
 	}
@@ -82,41 +82,41 @@ func TestReusedRequestID(t *testing.T) {
 
 // A token in a repeated response is valid.
 func TestReplayedTokenIsValid(t *testing.T) {
-	w := resttest.New(t)
-	w.Want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, problem.RequestHeader, "mine")
-	token := w.Want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, problem.RequestHeader, "mine")["token"].(string)
-	me := w.Want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
+	env := resttest.New(t)
+	env.Want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, problem.RequestHeader, "mine")
+	token := env.Want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, problem.RequestHeader, "mine")["token"].(string)
+	me := env.Want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 	if me["user"].(map[string]any)["name"] != "admin" {
 		t.Errorf("the token belongs to %v", me["user"])
 	}
 }
 
 func TestIfMatch(t *testing.T) {
-	w := resttest.Populated(t)
-	tag := w.Ask(t, "GET", "/v1/users/ada", "").Header().Get("ETag")
-	w.Want(t, 200, "PATCH", "/v1/users/ada", `{"email":"a@b.c"}`, "If-Match", tag)
+	env := resttest.Populated(t)
+	tag := env.Ask(t, "GET", "/v1/users/ada", "").Header().Get("ETag")
+	env.Want(t, 200, "PATCH", "/v1/users/ada", `{"email":"a@b.c"}`, "If-Match", tag)
 
 	for _, stale := range []string{tag, `"99999"`, "nonsense"} {
 		for _, q := range [][3]string{{"PATCH", "/v1/users/ada", `{"email":""}`}, {"DELETE", "/v1/users/ada", ""}} {
-			p := resttest.ProblemIn(t, w.Ask(t, q[0], q[1], q[2], "If-Match", stale))
+			p := resttest.ProblemIn(t, env.Ask(t, q[0], q[1], q[2], "If-Match", stale))
 			if p.Status != 412 || p.Code != fsm.Precondition {
 				t.Errorf("%s with %s: %d %s", q[0], stale, p.Status, p.Detail)
 			}
 		}
 	}
 
-	w.Want(t, 200, "PATCH", "/v1/users/ada", `{"email":""}`, "If-Match", "*")
-	tag = w.Ask(t, "GET", "/v1/users/ada", "").Header().Get("ETag")
-	w.Want(t, 204, "DELETE", "/v1/users/ada", "", "If-Match", tag)
+	env.Want(t, 200, "PATCH", "/v1/users/ada", `{"email":""}`, "If-Match", "*")
+	tag = env.Ask(t, "GET", "/v1/users/ada", "").Header().Get("ETag")
+	env.Want(t, 204, "DELETE", "/v1/users/ada", "", "If-Match", tag)
 }
 
 // With ?index&wait, the response comes when there is a newer state or the wait is over.
 func TestWaitForNewerIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := resttest.New(t)
+		env := resttest.New(t)
 		begin := time.Now()
-		at := w.Ask(t, "GET", "/v1/users", "").Header().Get(rest.IndexHeader)
-		got := w.Ask(t, "GET", "/v1/users?wait=30s&index="+at, "").Header().Get(rest.IndexHeader)
+		at := env.Ask(t, "GET", "/v1/users", "").Header().Get(rest.IndexHeader)
+		got := env.Ask(t, "GET", "/v1/users?wait=30s&index="+at, "").Header().Get(rest.IndexHeader)
 		if got != at || time.Since(begin) != 30*time.Second {
 			t.Errorf("without a change: index %s after %v", got, time.Since(begin))
 		}
@@ -124,10 +124,10 @@ func TestWaitForNewerIndex(t *testing.T) {
 		begin = time.Now()
 		go func() {
 			time.Sleep(time.Second)
-			w.Must(t, "system:test", &command.CreateUser{ID: "u9", Name: "nine", Password: resttest.AdminHash()})
+			env.Must(t, "system:test", &command.CreateUser{ID: "u9", Name: "nine", Password: resttest.AdminHash()})
 		}()
 
-		rec := w.Ask(t, "GET", "/v1/users?wait=30s&index="+at, "")
+		rec := env.Ask(t, "GET", "/v1/users?wait=30s&index="+at, "")
 		if !strings.Contains(rec.Body.String(), "nine") || time.Since(begin) != time.Second {
 			t.Errorf("with a new user: %s after %v", rec.Body, time.Since(begin))
 		}
@@ -158,31 +158,31 @@ func (a alone) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
 // A manager that has just started may not know a token yet, so it must not reject it as
 // invalid.
 func TestUnknownTokenWithoutALeader(t *testing.T) {
-	w := resttest.New(t)
-	api, err := api.New(rest.Config{Cluster: alone{w.SoloCluster}, Key: w.Key, Now: w.Clock})
+	env := resttest.New(t)
+	api, err := api.New(rest.Config{Cluster: alone{env.SoloCluster}, Key: env.Key, Now: env.Clock})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	w.API = api
-	if rec := w.Ask(t, "GET", "/v1/me", ""); rec.Code != 200 {
+	env.API = api
+	if rec := env.Ask(t, "GET", "/v1/me", ""); rec.Code != 200 {
 		t.Errorf("known token: %d", rec.Code)
 	}
-	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/me", "", "Authorization", "Bearer bcmt_unknown"))
+	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/me", "", "Authorization", "Bearer bcmt_unknown"))
 	if p.Status != 503 || p.Code != fsm.Unavailable {
 		t.Errorf("unknown token: %+v", p)
 	}
 }
 
 func TestConsistent(t *testing.T) {
-	w := resttest.New(t)
-	seen := &freshnessSeen{SoloCluster: w.SoloCluster}
-	api, err := api.New(rest.Config{Cluster: seen, Key: w.Key, Now: w.Clock})
+	env := resttest.New(t)
+	seen := &freshnessSeen{SoloCluster: env.SoloCluster}
+	api, err := api.New(rest.Config{Cluster: seen, Key: env.Key, Now: env.Clock})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	w.API = api
+	env.API = api
 	for query, want := range map[string]bool{
 		"":                  false,
 		"?consistent":       true,
@@ -190,7 +190,7 @@ func TestConsistent(t *testing.T) {
 		"?consistent=false": false,
 	} {
 		seen.asked = nil
-		w.Want(t, 200, "GET", "/v1/users"+query, "")
+		env.Want(t, 200, "GET", "/v1/users"+query, "")
 		if got := seen.asked[len(seen.asked)-1].IsLinearizable(); got != want {
 			t.Errorf("%q: the view is linearizable: %v", query, got)
 		}
@@ -200,7 +200,7 @@ func TestConsistent(t *testing.T) {
 	// unauthenticated clients is limited.
 	seen.asked = nil
 	for range 100 {
-		w.Want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer bcmt_nobody")
+		env.Want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer bcmt_nobody")
 	}
 
 	linearizable := 0
@@ -216,25 +216,25 @@ func TestConsistent(t *testing.T) {
 }
 
 func TestRedirect(t *testing.T) {
-	w := resttest.New(t)
-	w.Want(t, 201, "POST", "/v1/clients?redirect", `{"name":"c1"}`) // this manager leads
-	w.ClusterStatus.IsLeader = false
-	w.ClusterStatus.LeaderAPI = "10.0.0.9:7443"
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c2"}`)
-	w.Want(t, 201, "POST", "/v1/clients?redirect=false", `{"name":"c4"}`)
-	rec := w.Ask(t, "POST", "/v1/clients?redirect", `{"name":"c3"}`)
+	env := resttest.New(t)
+	env.Want(t, 201, "POST", "/v1/clients?redirect", `{"name":"c1"}`) // this manager leads
+	env.ClusterStatus.IsLeader = false
+	env.ClusterStatus.LeaderAPI = "10.0.0.9:7443"
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"c2"}`)
+	env.Want(t, 201, "POST", "/v1/clients?redirect=false", `{"name":"c4"}`)
+	rec := env.Ask(t, "POST", "/v1/clients?redirect", `{"name":"c3"}`)
 
 	to := rec.Header().Get("Location")
 	if rec.Code != 307 || to != "https://10.0.0.9:7443/v1/clients?redirect" {
 		t.Errorf("%d %s", rec.Code, to)
 	}
-	if _, ok := w.State.Now().Clients.Find("c3"); ok {
+	if _, ok := env.State.Now().Clients.Find("c3"); ok {
 		t.Error("the redirected request was also carried out")
 	}
 
-	w.Want(t, 401, "POST", "/v1/clients?redirect", `{"name":"c3"}`, "Authorization", "")
-	w.ClusterStatus.LeaderAPI = ""
-	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/clients?redirect", `{"name":"c3"}`))
+	env.Want(t, 401, "POST", "/v1/clients?redirect", `{"name":"c3"}`, "Authorization", "")
+	env.ClusterStatus.LeaderAPI = ""
+	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/clients?redirect", `{"name":"c3"}`))
 	if p.Status != 503 || p.Code != fsm.Unavailable {
 		t.Errorf("without a leader: %d %s", p.Status, p.Code)
 	}
@@ -242,7 +242,7 @@ func TestRedirect(t *testing.T) {
 
 // Each error code has its HTTP status. Retryable errors have a Retry-After header.
 func TestStatusOfErrors(t *testing.T) {
-	w := resttest.New(t)
+	env := resttest.New(t)
 	for code, status := range map[fsm.Code]int{
 		fsm.Invalid:        422,
 		fsm.NotFound:       404,
@@ -257,8 +257,8 @@ func TestStatusOfErrors(t *testing.T) {
 		fsm.Exhausted:      429,
 		fsm.Internal:       500,
 	} {
-		w.Refuse = fsm.Errorf(code, "as the cluster says")
-		rec := w.Ask(t, "POST", "/v1/clients", `{"name":"c1"}`)
+		env.Refuse = fsm.Errorf(code, "as the cluster says")
+		rec := env.Ask(t, "POST", "/v1/clients", `{"name":"c1"}`)
 		p := resttest.ProblemIn(t, rec)
 		if p.Status != status ||
 			p.Code != code ||
@@ -273,13 +273,13 @@ func TestStatusOfErrors(t *testing.T) {
 		}
 	}
 
-	w.Refuse = context.DeadlineExceeded
-	if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/clients", `{"name":"c1"}`)); p.Status != 503 {
+	env.Refuse = context.DeadlineExceeded
+	if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/clients", `{"name":"c1"}`)); p.Status != 503 {
 		t.Errorf("timeout: %+v", p)
 	}
 
-	w.Refuse = errString("disk secrets/4711 is on fire")
-	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/clients", `{"name":"c1"}`))
+	env.Refuse = errString("disk secrets/4711 is on fire")
+	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/clients", `{"name":"c1"}`))
 	if p.Status != 500 || strings.Contains(p.Detail, "4711") {
 		t.Errorf("internal error: %+v", p)
 	}

@@ -36,25 +36,25 @@ type testEnv struct {
 // newTestEnv starts a manager that listens on ln if that is a *pipes, otherwise on a TCP port.
 func newTestEnv(t testing.TB, idle time.Duration, ln net.Listener) *testEnv {
 	t.Helper()
-	w := &testEnv{t: t, peer: fsm.Peer{ID: pki.NewID()}}
+	env := &testEnv{t: t, peer: fsm.Peer{ID: pki.NewID()}}
 	var err error
-	if w.ca, err = pki.NewCA(pki.NewID(), time.Now()); err != nil {
+	if env.ca, err = pki.NewCA(pki.NewID(), time.Now()); err != nil {
 		t.Fatal(err)
 	}
 
-	w.dial = func(ctx context.Context, address string) (net.Conn, error) {
+	env.dial = func(ctx context.Context, address string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
 	if p, ok := ln.(*pipes); ok {
-		w.dial = p.dial
+		env.dial = p.dial
 	} else if ln, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
 		t.Fatal(err)
 	}
 
-	w.peer.Address = ln.Addr().String()
-	w.hub = NewHub(HubConfig{
+	env.peer.Address = ln.Addr().String()
+	env.hub = NewHub(HubConfig{
 		IdleTimeout: idle,
-		OnChange:    w.tell,
+		OnChange:    env.tell,
 		Log:         hclog.NewNullLogger(),
 		Peer: func(s tls.ConnectionState) (string, error) {
 			id, err := pki.PeerOf(s)
@@ -63,17 +63,17 @@ func newTestEnv(t testing.TB, idle time.Duration, ln net.Listener) *testEnv {
 	})
 
 	served := make(chan error, 1)
-	config := w.holder(pki.Manager, w.peer.ID, fsm.RoleManager).ServerTLS(protocol)
-	go func() { served <- w.hub.Serve(handshakeListener{ln, config}) }()
+	config := env.holder(pki.Manager, env.peer.ID, fsm.RoleManager).ServerTLS(protocol)
+	go func() { served <- env.hub.Serve(handshakeListener{ln, config}) }()
 	t.Cleanup(func() {
-		w.hub.Close()
+		env.hub.Close()
 		ln.Close()
 		if err := <-served; err != nil {
 			t.Error(err)
 		}
 	})
 
-	return w
+	return env
 }
 
 // handshakeListener returns connections with a completed handshake, like the members' port.
@@ -97,33 +97,33 @@ func (g handshakeListener) Accept() (net.Conn, error) {
 	}
 }
 
-func (w *testEnv) tell(all map[string]bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.status = all
+func (env *testEnv) tell(all map[string]bool) {
+	env.mu.Lock()
+	defer env.mu.Unlock()
+	env.status = all
 }
 
 // wanted reports whether a tunnel of the node is wanted and open, as last passed to Tell.
-func (w *testEnv) wanted(node string) (wanted, open bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	open, wanted = w.status[node]
+func (env *testEnv) wanted(node string) (wanted, open bool) {
+	env.mu.Lock()
+	defer env.mu.Unlock()
+	open, wanted = env.status[node]
 	return wanted, open
 }
 
-func (w *testEnv) holder(kind pki.Kind, id string, roles ...string) *pki.Holder {
-	w.t.Helper()
-	return pkitest.Holder(w.t, w.ca, time.Now(), kind, id, roles...)
+func (env *testEnv) holder(kind pki.Kind, id string, roles ...string) *pki.Holder {
+	env.t.Helper()
+	return pkitest.Holder(env.t, env.ca, time.Now(), kind, id, roles...)
 }
 
 // node starts the Opener of a node that can reach the given servers.
-func (w *testEnv) node(id string, servers map[string]string) *Opener {
-	w.t.Helper()
-	identity := w.holder(pki.Agent, id, fsm.RoleSesam)
+func (env *testEnv) node(id string, servers map[string]string) *Opener {
+	env.t.Helper()
+	identity := env.holder(pki.Agent, id, fsm.RoleSesam)
 	o := NewOpener(OpenerConfig{
 		Log: hclog.NewNullLogger(),
 		DialManager: func(ctx context.Context, m fsm.Peer) (net.Conn, error) {
-			raw, err := w.dial(ctx, m.Address)
+			raw, err := env.dial(ctx, m.Address)
 			if err != nil {
 				return nil, err
 			}
@@ -145,16 +145,16 @@ func (w *testEnv) node(id string, servers map[string]string) *Opener {
 		},
 	})
 
-	w.t.Cleanup(o.Close)
+	env.t.Cleanup(o.Close)
 	return o
 }
 
 // origin starts a server that handles each connection with a function.
-func (w *testEnv) origin(answer func(net.Conn)) (host string, port uint16) {
-	w.t.Helper()
+func (env *testEnv) origin(answer func(net.Conn)) (host string, port uint16) {
+	env.t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		w.t.Fatal(err)
+		env.t.Fatal(err)
 	}
 
 	var conns sync.WaitGroup
@@ -172,31 +172,31 @@ func (w *testEnv) origin(answer func(net.Conn)) (host string, port uint16) {
 		}
 	})
 
-	w.t.Cleanup(func() {
+	env.t.Cleanup(func() {
 		ln.Close()
-		w.hub.Close()
+		env.hub.Close()
 		conns.Wait()
 	})
 
 	at, ok := ln.Addr().(*net.TCPAddr)
 	if !ok {
-		w.t.Fatalf("address %v", ln.Addr())
+		env.t.Fatalf("address %v", ln.Addr())
 	}
 
 	return at.IP.String(), uint16(at.Port)
 }
 
-// oneServer returns a world with one node, n1, that can reach one server, v1.
-func oneServer(t testing.TB, answer func(net.Conn)) (w *testEnv, o *Opener, dial func() net.Conn) {
+// oneServer returns an environment with one node, n1, that can reach one server, v1.
+func oneServer(t testing.TB, answer func(net.Conn)) (env *testEnv, o *Opener, dial func() net.Conn) {
 	t.Helper()
-	w = newTestEnv(t, time.Hour, nil)
-	host, port := w.origin(answer)
-	o = w.node("n1", map[string]string{"v1": host})
-	o.Keep([]fsm.Peer{w.peer})
+	env = newTestEnv(t, time.Hour, nil)
+	host, port := env.origin(answer)
+	o = env.node("n1", map[string]string{"v1": host})
+	o.Keep([]fsm.Peer{env.peer})
 
-	return w, o, func() net.Conn {
+	return env, o, func() net.Conn {
 		t.Helper()
-		c, err := w.hub.Dial(t.Context(), "n1", "v1", port)
+		c, err := env.hub.Dial(t.Context(), "n1", "v1", port)
 		if err != nil {
 			t.Fatal(err)
 		}

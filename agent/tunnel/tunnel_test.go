@@ -41,7 +41,7 @@ func digest(t testing.TB, r io.Reader) [32]byte {
 func TestBothDirections(t *testing.T) {
 	const size = 64 << 20
 	got := make(chan [32]byte, 1)
-	w, _, dial := oneServer(t, func(c net.Conn) {
+	env, _, dial := oneServer(t, func(c net.Conn) {
 		sent := make(chan struct{})
 		go func() {
 			defer close(sent)
@@ -70,7 +70,7 @@ func TestBothDirections(t *testing.T) {
 	if back != digest(t, noise(2, size)) || <-got != digest(t, noise(1, size)) {
 		t.Error("the received data differs")
 	}
-	s := w.hub.Stats()
+	s := env.hub.Stats()
 	if len(s) != 1 || !s[0].Open || s[0].Streams != 1 || s[0].To < size || s[0].From < size {
 		t.Errorf("counted %+v", s)
 	}
@@ -160,7 +160,7 @@ func TestDeadlines(t *testing.T) {
 
 // If the node fails, open connections fail at once. New ones work when the node is back.
 func TestNodeFailure(t *testing.T) {
-	w, o, dial := oneServer(t, echo)
+	env, o, dial := oneServer(t, echo)
 	c := dial()
 	o.Close()
 	_, err := c.Read(make([]byte, 1))
@@ -168,37 +168,37 @@ func TestNodeFailure(t *testing.T) {
 		t.Errorf("a connection through a stopped node: %v", err)
 	}
 
-	host, port := w.origin(echo)
+	host, port := env.origin(echo)
 	waiting := make(chan error, 1)
 	go func() { // starts before the node is back
-		c, err := w.hub.Dial(t.Context(), "n1", "v2", port)
+		c, err := env.hub.Dial(t.Context(), "n1", "v2", port)
 		if err == nil {
 			c.Close()
 		}
 		waiting <- err
 	}()
 
-	o = w.node("n1", map[string]string{"v2": host})
-	o.Keep([]fsm.Peer{w.peer})
+	o = env.node("n1", map[string]string{"v2": host})
+	o.Keep([]fsm.Peer{env.peer})
 	if err := <-waiting; err != nil {
 		t.Error(err)
 	}
 
-	old, err := w.hub.Dial(t.Context(), "n1", "v2", port)
+	old, err := env.hub.Dial(t.Context(), "n1", "v2", port)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer old.Close()
 
 	o.Keep(nil)
-	again := w.node("n1", map[string]string{"v2": host}) // replaces a tunnel whose end nobody has noticed
-	again.Keep([]fsm.Peer{w.peer})
+	again := env.node("n1", map[string]string{"v2": host}) // replaces a tunnel whose end nobody has noticed
+	again.Keep([]fsm.Peer{env.peer})
 	_, err = old.Read(make([]byte, 1))
 	if err == nil || errors.Is(err, io.EOF) {
 		t.Errorf("through the replaced tunnel: %v", err)
 	}
 
-	if dialled, err := w.hub.Dial(t.Context(), "n1", "v2", port); err != nil {
+	if dialled, err := env.hub.Dial(t.Context(), "n1", "v2", port); err != nil {
 		t.Error(err)
 	} else {
 		dialled.Close()
@@ -206,8 +206,8 @@ func TestNodeFailure(t *testing.T) {
 }
 
 func TestRefusals(t *testing.T) {
-	w, _, _ := oneServer(t, echo)
-	host, port := w.origin(echo)
+	env, _, _ := oneServer(t, echo)
+	host, port := env.origin(echo)
 	nobody := testenv.ReservePort(t, host).Port()
 	for _, tt := range []struct {
 		server string
@@ -218,23 +218,23 @@ func TestRefusals(t *testing.T) {
 		{"v1", nobody, "connection refused"},
 		{strings.Repeat("x", 1<<13), port, "longer"},
 	} {
-		_, err := w.hub.Dial(t.Context(), "n1", tt.server, tt.port)
+		_, err := env.hub.Dial(t.Context(), "n1", tt.server, tt.port)
 		op, ok := errors.AsType[*net.OpError](err)
 		if !ok || op.Op != "dial" || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%.9s: %v", tt.server, err)
 		}
 	}
 
-	if s := w.hub.Stats(); s[0].Streams != 0 {
+	if s := env.hub.Stats(); s[0].Streams != 0 {
 		t.Errorf("%d streams were left open", s[0].Streams)
 	}
 }
 
 // A tunnel that the Hub hasn't requested is refused.
 func TestUnrequestedTunnel(t *testing.T) {
-	w, _, dial := oneServer(t, echo)
+	env, _, dial := oneServer(t, echo)
 	dial()
-	conn, err := w.node("n2", nil).cfg.DialManager(t.Context(), w.peer)
+	conn, err := env.node("n2", nil).cfg.DialManager(t.Context(), env.peer)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -243,7 +243,7 @@ func TestUnrequestedTunnel(t *testing.T) {
 	if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 		t.Errorf("it was accepted: %v", err)
 	}
-	s := w.hub.Stats()
+	s := env.hub.Stats()
 	if len(s) != 1 || s[0].Node != "n1" {
 		t.Errorf("%+v", s)
 	}
@@ -253,20 +253,20 @@ func TestUnrequestedTunnel(t *testing.T) {
 func TestIdleTunnelIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipes()
-		w := newTestEnv(t, time.Minute, p)
+		env := newTestEnv(t, time.Minute, p)
 		near, far := net.Pipe()
-		o := w.node("n1", nil)
+		o := env.node("n1", nil)
 		o.cfg.DialServer = func(context.Context, string, uint16) (net.Conn, error) { return wholePipe{near}, nil }
 		go echo(far)
-		o.Keep([]fsm.Peer{w.peer}) // outdated request, so the Hub refuses the tunnel
+		o.Keep([]fsm.Peer{env.peer}) // outdated request, so the Hub refuses the tunnel
 		time.Sleep(10 * time.Second)
 
-		if s := w.hub.Stats(); len(s) != 0 {
+		if s := env.hub.Stats(); len(s) != 0 {
 			t.Errorf("%+v", s)
 		}
 
 		begun := time.Now()
-		c, err := w.hub.Dial(t.Context(), "n1", "v1", 1)
+		c, err := env.hub.Dial(t.Context(), "n1", "v1", 1)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -275,32 +275,32 @@ func TestIdleTunnelIsClosed(t *testing.T) {
 		}
 
 		time.Sleep(time.Hour) // a silent connection still counts as in use
-		wanted, open := w.wanted("n1")
+		wanted, open := env.wanted("n1")
 		if !wanted || !open {
 			t.Errorf("while in use: wanted %v, open %v", wanted, open)
 		}
 
 		c.Close()
 		time.Sleep(time.Minute - time.Second)
-		wanted, open = w.wanted("n1")
+		wanted, open = env.wanted("n1")
 		if !wanted || !open {
 			t.Errorf("before the timeout: wanted %v, open %v", wanted, open)
 		}
 
 		time.Sleep(2 * time.Second)
-		wanted, open = w.wanted("n1")
+		wanted, open = env.wanted("n1")
 		if wanted || open {
 			t.Errorf("after the timeout: wanted %v, open %v", wanted, open)
 		}
 
 		o.Keep(nil)
 		time.Sleep(time.Minute)
-		s := w.hub.Stats()
+		s := env.hub.Stats()
 		if len(s) != 1 || s[0].Open {
 			t.Errorf("%+v", s)
 		}
 
-		stopAll(t, w, o, p)
+		stopAll(t, env, o, p)
 	})
 }
 
@@ -310,10 +310,10 @@ type wholePipe struct{ net.Conn }
 func (p wholePipe) CloseWrite() error { return p.Close() }
 
 // stopAll stops everything in a bubble and waits for its goroutines.
-func stopAll(t *testing.T, w *testEnv, o *Opener, p *pipes) {
+func stopAll(t *testing.T, env *testEnv, o *Opener, p *pipes) {
 	t.Helper()
 	o.Close()
-	w.hub.Close()
+	env.hub.Close()
 	p.Close()
 	time.Sleep(time.Minute)
 	synctest.Wait()
@@ -322,9 +322,9 @@ func stopAll(t *testing.T, w *testEnv, o *Opener, p *pipes) {
 func TestTunnelTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipes()
-		w := newTestEnv(t, time.Minute, p)
+		env := newTestEnv(t, time.Minute, p)
 		begun := time.Now()
-		_, err := w.hub.Dial(t.Context(), "n1", "v1", 1)
+		_, err := env.hub.Dial(t.Context(), "n1", "v1", 1)
 		if err == nil || !strings.Contains(err.Error(), "no tunnel within 3s") || time.Since(begun) != openTimeout {
 			t.Errorf("%v after %v", err, time.Since(begun))
 		}
@@ -333,7 +333,7 @@ func TestTunnelTimeout(t *testing.T) {
 		defer cancel()
 
 		begun = time.Now()
-		_, err = w.hub.Dial(ctx, "n1", "v1", 1)
+		_, err = env.hub.Dial(ctx, "n1", "v1", 1)
 		if !errors.Is(err, context.DeadlineExceeded) || time.Since(begun) != time.Second {
 			t.Errorf("%v after %v", err, time.Since(begun))
 		}
@@ -347,31 +347,31 @@ func TestTunnelTimeout(t *testing.T) {
 func TestSilentNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipes()
-		w := newTestEnv(t, time.Minute, p)
-		o := w.node("n1", nil)
+		env := newTestEnv(t, time.Minute, p)
+		o := env.node("n1", nil)
 		o.cfg.DialServer = func(ctx context.Context, _ string, _ uint16) (net.Conn, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		}
 
-		o.Keep([]fsm.Peer{w.peer})
+		o.Keep([]fsm.Peer{env.peer})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 
-		if _, err := w.hub.Dial(ctx, "n1", "v1", 1); !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := env.hub.Dial(ctx, "n1", "v1", 1); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%v", err)
 		}
 
 		begun := time.Now()
-		_, err := w.hub.Dial(t.Context(), "n1", "v1", 1)
+		_, err := env.hub.Dial(t.Context(), "n1", "v1", 1)
 		if err == nil || time.Since(begun) > requestTimeout {
 			t.Errorf("%v after %v", err, time.Since(begun))
 		}
-		if s := w.hub.Stats(); s[0].Streams != 0 {
+		if s := env.hub.Stats(); s[0].Streams != 0 {
 			t.Errorf("%d streams were left open", s[0].Streams)
 		}
 
-		stopAll(t, w, o, p)
+		stopAll(t, env, o, p)
 	})
 }
 

@@ -14,9 +14,9 @@ import (
 
 // newApprovalEnv returns a populated env in which destructive changes need the approval of a
 // second administrator, and that administrator's token.
-func newApprovalEnv(t testing.TB) (w *resttest.Env, second string) {
-	w = resttest.Populated(t)
-	w.Must(t, "system:test", &command.CreateUser{
+func newApprovalEnv(t testing.TB) (env *resttest.Env, second string) {
+	env = resttest.Populated(t)
+	env.Must(t, "system:test", &command.CreateUser{
 		ID:       "u-eve",
 		Name:     "eve",
 		Groups:   []string{fsm.Superusers},
@@ -24,8 +24,8 @@ func newApprovalEnv(t testing.TB) (w *resttest.Env, second string) {
 	})
 
 	required := true
-	w.Must(t, "user:admin", &command.ChangeSettings{Approval: &required})
-	return w, "Bearer " + w.SpeaksFor(t, "u-eve")
+	env.Must(t, "user:admin", &command.ChangeSettings{Approval: &required})
+	return env, "Bearer " + env.SpeaksFor(t, "u-eve")
 }
 
 // A destructive change is not carried out until another user approves it. The response names
@@ -38,39 +38,39 @@ func TestChangeNeedsApproval(t *testing.T) {
 		{"one person again", "PATCH", "/v1/settings", `{"approval":{"required":false}}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w, second := newApprovalEnv(t)
-			rec := w.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
+			env, second := newApprovalEnv(t)
+			rec := env.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
 			id := rec.Header().Get(rest.ApprovalHeader)
 			if rec.Code != 202 || id == "" || rec.Header().Get("Location") != "/v1/approvals/"+id {
 				t.Fatalf("%d %v %s", rec.Code, rec.Header(), rec.Body)
 			}
 
-			again := w.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
+			again := env.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
 			if again.Code != 202 || again.Header().Get(rest.ApprovalHeader) != id {
 				t.Errorf("repeated request: %d %s", again.Code, again.Body)
 			}
-			waiting := w.Want(t, 200, "GET", "/v1/approvals?status=pending", "")
+			waiting := env.Want(t, 200, "GET", "/v1/approvals?status=pending", "")
 			if waiting["total"].(float64) != 1 {
 				t.Errorf("%v", waiting)
 			}
 
-			alerts := w.Ask(t, "GET", "/v1/alerts", "").Body.String()
+			alerts := env.Ask(t, "GET", "/v1/alerts", "").Body.String()
 			if !strings.Contains(alerts, "approval_pending") {
 				t.Errorf("no alert for the pending approval: %s", alerts)
 			}
-			if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/approvals/"+id+"/grant", "")); p.Status != 403 {
+			if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/approvals/"+id+"/grant", "")); p.Status != 403 {
 				t.Errorf("approved by the same user: %+v", p)
 			}
 
-			out := w.Want(t, 200, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second)
+			out := env.Want(t, 200, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second)
 			if out["status"] != "granted" || out["decided_by"] != "user:eve" || out["by"] != "user:admin" {
 				t.Errorf("%v", out)
 			}
-			p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second))
+			p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second))
 			if p.Status != 409 {
 				t.Errorf("approved twice: %+v", p)
 			}
-			if p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/approvals/nope", "")); p.Status != 404 {
+			if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/approvals/nope", "")); p.Status != 404 {
 				t.Errorf("%+v", p)
 			}
 		})
@@ -78,17 +78,17 @@ func TestChangeNeedsApproval(t *testing.T) {
 }
 
 func TestDeniedAndExpiredApprovals(t *testing.T) {
-	w, second := newApprovalEnv(t)
-	id := w.Ask(t, "DELETE", "/v1/backups/b1", "").Header().Get(rest.ApprovalHeader)
-	out := w.Want(t, 200, "POST", "/v1/approvals/"+id+"/deny", "", "Authorization", second)
-	b, _ := w.State.Now().Backups.Get("b1")
+	env, second := newApprovalEnv(t)
+	id := env.Ask(t, "DELETE", "/v1/backups/b1", "").Header().Get(rest.ApprovalHeader)
+	out := env.Want(t, 200, "POST", "/v1/approvals/"+id+"/deny", "", "Authorization", second)
+	b, _ := env.State.Now().Backups.Get("b1")
 	if out["status"] != "denied" || b.Status != fsm.Succeeded {
 		t.Errorf("after the denial: %v, the backup is %s", out, b.Status)
 	}
 
-	w.Ask(t, "DELETE", "/v1/backups/b1", "")
-	w.Tick(25 * time.Hour)
-	if out := w.Want(t, 200, "GET", "/v1/approvals?status=expired", ""); out["total"].(float64) != 1 {
+	env.Ask(t, "DELETE", "/v1/backups/b1", "")
+	env.Tick(25 * time.Hour)
+	if out := env.Want(t, 200, "GET", "/v1/approvals?status=expired", ""); out["total"].(float64) != 1 {
 		t.Errorf("the approval has not expired after a day: %v", out)
 	}
 }

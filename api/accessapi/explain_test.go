@@ -10,7 +10,7 @@ import (
 )
 
 func TestExplainAccess(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	for query, want := range map[string]string{
 		"user=ada&right=backups:run&object=tasks/t1": "ada has the right backups:run on tasks/t1 from Operators",
 		"user=u-ada&right=cluster:write":             "ada lacks the right cluster:write, which Superusers would give",
@@ -18,7 +18,7 @@ func TestExplainAccess(t *testing.T) {
 		"right=cluster:write":                        "admin has the right cluster:write from Superusers",
 		"right=self":                                 "admin may: everybody who is logged in has the right self",
 	} {
-		x := w.Want(t, 200, "GET", "/v1/access/explain?"+query, "")
+		x := env.Want(t, 200, "GET", "/v1/access/explain?"+query, "")
 		if x["text"] != want || x["allowed"] != !strings.Contains(want, "lacks") && !strings.Contains(want, "not") {
 			t.Errorf("%s: %v", query, x)
 		}
@@ -30,24 +30,24 @@ func TestExplainAccess(t *testing.T) {
 		"right=nodes:read&user=nobody": 404,
 		"right=nodes:read&object=" + strings.Repeat("x", 300): 422,
 	} {
-		w.Want(t, status, "GET", "/v1/access/explain?"+query, "")
+		env.Want(t, status, "GET", "/v1/access/explain?"+query, "")
 	}
 
-	w.Must(t, "user:admin", &command.CreateUser{
+	env.Must(t, "user:admin", &command.CreateUser{
 		ID:       "u-ru",
 		Name:     "ru",
 		Groups:   []string{fsm.RestoreUsers},
 		Password: resttest.AdminHash(),
 	})
 
-	by := []string{"Authorization", "Bearer " + w.SpeaksFor(t, "u-ru")}
-	w.Want(t, 403, "GET", "/v1/access/explain?right=nodes:read&user=ada", "", by...)
-	w.Want(t, 200, "GET", "/v1/access/explain?right=nodes:read&user=ru", "", by...)
+	by := []string{"Authorization", "Bearer " + env.SpeaksFor(t, "u-ru")}
+	env.Want(t, 403, "GET", "/v1/access/explain?right=nodes:read&user=ada", "", by...)
+	env.Want(t, 200, "GET", "/v1/access/explain?right=nodes:read&user=ru", "", by...)
 }
 
 func TestExplainAppliesAccessLists(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Must(t, "user:admin", &command.PutACL{Noun: "clients", Object: "c1", Users: []string{"bob"}})
+	env := resttest.Populated(t)
+	env.Must(t, "user:admin", &command.PutACL{Noun: "clients", Object: "c1", Users: []string{"bob"}})
 
 	for object, allowed := range map[string]bool{
 		"clients/c1":      false,
@@ -56,14 +56,14 @@ func TestExplainAppliesAccessLists(t *testing.T) {
 		"repositories/r1": false,
 		"clients/none":    true,
 	} {
-		body := w.Ask(t, "GET", "/v1/access/explain?user=ada&right=backups:restore&object="+object, "").Body.String()
+		body := env.Ask(t, "GET", "/v1/access/explain?user=ada&right=backups:restore&object="+object, "").Body.String()
 		if strings.Contains(body, `"allowed":true`) != allowed ||
 			!allowed && !strings.Contains(body, "access list of clients/c1") {
 			t.Errorf("%s: %s", object, body)
 		}
 	}
 
-	body := w.Ask(t, "GET", "/v1/access/explain?right=backups:restore&object=clients/c1", "").Body.String()
+	body := env.Ask(t, "GET", "/v1/access/explain?right=backups:restore&object=clients/c1", "").Body.String()
 	if !strings.Contains(body, `"allowed":true`) {
 		t.Errorf("explanation for an administrator: %s", body)
 	}

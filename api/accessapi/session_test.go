@@ -15,8 +15,8 @@ import (
 )
 
 func TestSession(t *testing.T) {
-	w := resttest.Populated(t)
-	rec := w.Ask(t, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword), "Authorization", "")
+	env := resttest.Populated(t)
+	rec := env.Ask(t, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword), "Authorization", "")
 	cookies := rec.Result().Cookies()
 	if len(cookies) != 1 || rec.Code != 200 {
 		t.Fatalf("%d %s", rec.Code, rec.Body)
@@ -33,34 +33,34 @@ func TestSession(t *testing.T) {
 	}
 
 	by := []string{"Authorization", "", "Cookie", c.Name + "=" + c.Value}
-	me := w.Want(t, 200, "GET", "/v1/me", "", by...)
+	me := env.Want(t, 200, "GET", "/v1/me", "", by...)
 	if me["user"].(map[string]any)["name"] != "ada" || me["served_by"] != "manager-1" {
 		t.Errorf("me: %v", me)
 	}
 
-	got := w.Ask(t, "POST", "/v1/logout", "", by...)
+	got := env.Ask(t, "POST", "/v1/logout", "", by...)
 	if got.Code != 204 || got.Result().Cookies()[0].MaxAge >= 0 {
 		t.Errorf("logout: status %d, or the cookie was not deleted", got.Code)
 	}
 
-	w.Want(t, 401, "GET", "/v1/me", "", by...)
-	if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/logout", "")); p.Code != fsm.Conflict {
+	env.Want(t, 401, "GET", "/v1/me", "", by...)
+	if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/logout", "")); p.Code != fsm.Conflict {
 		t.Errorf("logging out with an API token: %+v", p)
 	}
 
-	token := w.Login(t, "ada", resttest.AdminPassword)
+	token := env.Login(t, "ada", resttest.AdminPassword)
 	for lived := time.Duration(0); lived < accessapi.SessionLife-time.Minute; lived += 20 * time.Minute {
-		w.Want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
-		w.Tick(20 * time.Minute)
+		env.Want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
+		env.Tick(20 * time.Minute)
 	}
 
-	w.Tick(time.Minute)
-	w.Want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
+	env.Tick(time.Minute)
+	env.Want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 }
 
 // The error for a failed login does not say whether the name or the password was wrong.
 func TestWrongLogins(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	var details []string
 	for _, c := range [][2]string{
 		{"ada", "wrong"},
@@ -71,7 +71,7 @@ func TestWrongLogins(t *testing.T) {
 		{"u-ada", resttest.AdminPassword},
 		{"ada", strings.Repeat("x", 5000)},
 	} {
-		rec := w.Ask(t, "POST", "/v1/login", resttest.LoginBody(c[0], c[1]), "Authorization", "")
+		rec := env.Ask(t, "POST", "/v1/login", resttest.LoginBody(c[0], c[1]), "Authorization", "")
 		p := resttest.ProblemIn(t, rec)
 		if p.Status != 401 || len(rec.Result().Cookies()) > 0 {
 			t.Errorf("%v: %d", c, p.Status)
@@ -89,8 +89,8 @@ func TestWrongLogins(t *testing.T) {
 
 // Pages of other origins can't use the session cookie to change anything.
 func TestCrossOrigin(t *testing.T) {
-	w := resttest.Populated(t)
-	cookie := rest.CookieName + "=" + w.Login(t, "admin", resttest.AdminPassword)
+	env := resttest.Populated(t)
+	cookie := rest.CookieName + "=" + env.Login(t, "admin", resttest.AdminPassword)
 	for _, c := range []struct {
 		name, header, value string
 		status              int
@@ -100,7 +100,7 @@ func TestCrossOrigin(t *testing.T) {
 		{"a sister site", "Sec-Fetch-Site", "same-site", 403},
 		{"another origin", "Origin", "https://evil.example", 403},
 	} {
-		rec := w.Ask(t, "POST", "/v1/clients", `{"name":"`+c.name+`"}`, "Authorization", "",
+		rec := env.Ask(t, "POST", "/v1/clients", `{"name":"`+c.name+`"}`, "Authorization", "",
 			"Cookie", cookie, c.header, c.value)
 		if rec.Code != c.status {
 			t.Errorf("%s: %d %s", c.name, rec.Code, rec.Body)
@@ -109,20 +109,20 @@ func TestCrossOrigin(t *testing.T) {
 }
 
 func TestChangingTheOwnPassword(t *testing.T) {
-	w := resttest.Populated(t)
-	mine := w.Login(t, "ada", resttest.AdminPassword)
-	other := w.Login(t, "ada", resttest.AdminPassword)
+	env := resttest.Populated(t)
+	mine := env.Login(t, "ada", resttest.AdminPassword)
+	other := env.Login(t, "ada", resttest.AdminPassword)
 	by := []string{"Authorization", "Bearer " + mine}
 	change := func(old, password string) string {
 		return `{"old_password":"` + old + `","new_password":"` + password + `"}`
 	}
-	w.Want(t, 422, "POST", "/v1/me/password", change("wrong", "correct horse battery"), by...)
-	w.Want(t, 422, "POST", "/v1/me/password", change(resttest.AdminPassword, "short"), by...)
-	w.Want(t, 204, "POST", "/v1/me/password", change(resttest.AdminPassword, "correct horse battery"), by...)
-	w.Want(t, 200, "GET", "/v1/me", "", by...)
-	w.Want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer "+other)
-	w.Want(t, 401, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword))
-	w.Login(t, "ada", "correct horse battery")
+	env.Want(t, 422, "POST", "/v1/me/password", change("wrong", "correct horse battery"), by...)
+	env.Want(t, 422, "POST", "/v1/me/password", change(resttest.AdminPassword, "short"), by...)
+	env.Want(t, 204, "POST", "/v1/me/password", change(resttest.AdminPassword, "correct horse battery"), by...)
+	env.Want(t, 200, "GET", "/v1/me", "", by...)
+	env.Want(t, 401, "GET", "/v1/me", "", "Authorization", "Bearer "+other)
+	env.Want(t, 401, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword))
+	env.Login(t, "ada", "correct horse battery")
 }
 
 // Changes that remove rights from a user apply to open sessions immediately.
@@ -133,12 +133,12 @@ func TestLostRightsApplyImmediately(t *testing.T) {
 		"without a group":  &command.UpdateUser{ID: "u-ada", Groups: &[]string{}},
 		"another password": &command.UpdateUser{ID: "u-ada", Password: new(string)},
 	} {
-		w := resttest.Populated(t)
-		token := w.Login(t, "ada", resttest.AdminPassword)
-		w.Want(t, 200, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
-		w.Must(t, "user:admin", change)
+		env := resttest.Populated(t)
+		token := env.Login(t, "ada", resttest.AdminPassword)
+		env.Want(t, 200, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
+		env.Must(t, "user:admin", change)
 
-		rec := w.Ask(t, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
+		rec := env.Ask(t, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
 		if rec.Code != 401 && rec.Code != 403 {
 			t.Errorf("%s: %d", name, rec.Code)
 		}
@@ -147,47 +147,47 @@ func TestLostRightsApplyImmediately(t *testing.T) {
 
 // The API enforces ranks: users can't grant more rights than they have.
 func TestRanks(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Must(t, "user:admin", &command.CreateUser{
+	env := resttest.Populated(t)
+	env.Must(t, "user:admin", &command.CreateUser{
 		ID:       "u-deputy",
 		Name:     "deputy",
 		Groups:   []string{fsm.Administrators},
 		Password: resttest.AdminHash(),
 	})
 
-	by := []string{"Authorization", "Bearer " + w.SpeaksFor(t, "u-deputy")}
+	by := []string{"Authorization", "Bearer " + env.SpeaksFor(t, "u-deputy")}
 	for path, body := range map[string]string{
 		"/v1/users/ada":    `{"groups":["Superusers"]}`,
 		"/v1/users/deputy": `{"groups":["Superusers"]}`,
 		"/v1/users/admin":  `{"password":"correct horse battery"}`,
 	} {
-		p := resttest.ProblemIn(t, w.Ask(t, "PATCH", path, body, by...))
+		p := resttest.ProblemIn(t, env.Ask(t, "PATCH", path, body, by...))
 		if p.Status != 403 || p.Code != fsm.Denied {
 			t.Errorf("%s %s: %+v", path, body, p)
 		}
 	}
 
-	w.Want(t, 403, "DELETE", "/v1/users/admin", "", by...)
-	w.Want(t, 403, "POST", "/v1/api-tokens", `{"user":"admin"}`, by...)
-	w.Want(t, 200, "PATCH", "/v1/users/ada", `{"groups":["Administrators"]}`, by...)
+	env.Want(t, 403, "DELETE", "/v1/users/admin", "", by...)
+	env.Want(t, 403, "POST", "/v1/api-tokens", `{"user":"admin"}`, by...)
+	env.Want(t, 200, "PATCH", "/v1/users/ada", `{"groups":["Administrators"]}`, by...)
 }
 
 // Each login attempt is rate-limited by the client's network before the password is checked,
 // and its result is reported to the cluster.
 func TestLoginsAreLimited(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	spoofed := []string{"Authorization", "", "X-Forwarded-For", "203.0.113.7"}
-	w.Want(t, 200, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword), spoofed...)
-	w.Want(t, 401, "POST", "/v1/login", resttest.LoginBody("ada", "wrong"), spoofed...)
-	w.Want(t, 401, "POST", "/v1/login", resttest.LoginBody("ghost", strings.Repeat("x", 5000)), spoofed...)
-	w.Wait = 1300 * time.Millisecond
-	rec := w.Ask(t, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword), spoofed...)
+	env.Want(t, 200, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword), spoofed...)
+	env.Want(t, 401, "POST", "/v1/login", resttest.LoginBody("ada", "wrong"), spoofed...)
+	env.Want(t, 401, "POST", "/v1/login", resttest.LoginBody("ghost", strings.Repeat("x", 5000)), spoofed...)
+	env.Wait = 1300 * time.Millisecond
+	rec := env.Ask(t, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword), spoofed...)
 
 	p := resttest.ProblemIn(t, rec)
 	if p.Status != 429 || p.Code != fsm.Exhausted || rec.Header().Get("Retry-After") != "2" {
 		t.Errorf("%+v, Retry-After %q", p, rec.Header().Get("Retry-After"))
 	}
-	rec = w.Ask(t, "POST", "/v1/me/password", `{"old_password":"x","new_password":"correct horse battery"}`)
+	rec = env.Ask(t, "POST", "/v1/me/password", `{"old_password":"x","new_password":"correct horse battery"}`)
 	if p := resttest.ProblemIn(t, rec); p.Status != 429 {
 		t.Errorf("changing the password: %+v", p)
 	}
@@ -196,24 +196,24 @@ func TestLoginsAreLimited(t *testing.T) {
 		"ada 192.0.2.1 true", "ada 192.0.2.1 false", "ghost 192.0.2.1 false",
 		"ada 192.0.2.1 put off", "admin 192.0.2.1 put off",
 	}
-	if !slices.Equal(w.Logins, want) {
-		t.Errorf("wrong login attempts were reported: %q", w.Logins)
+	if !slices.Equal(env.Logins, want) {
+		t.Errorf("wrong login attempts were reported: %q", env.Logins)
 	}
 }
 
 // A session ends after half an hour without requests. An active session lasts up to the
 // maximum lifetime, and its last use is stored every few minutes.
 func TestIdleSessionsEnd(t *testing.T) {
-	w := resttest.Populated(t)
-	used := w.Login(t, "ada", resttest.AdminPassword)
-	idle := w.Login(t, "ada", resttest.AdminPassword)
+	env := resttest.Populated(t)
+	used := env.Login(t, "ada", resttest.AdminPassword)
+	idle := env.Login(t, "ada", resttest.AdminPassword)
 	me := func(token string, status int) {
 		t.Helper()
-		w.Want(t, status, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
+		env.Want(t, status, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 	}
 
 	seen := func() (n int) {
-		for s := range w.State.Now().Tokens.By("kind", string(fsm.Session)) {
+		for s := range env.State.Now().Tokens.By("kind", string(fsm.Session)) {
 			if s.SeenAt != 0 {
 				n++
 			}
@@ -222,14 +222,14 @@ func TestIdleSessionsEnd(t *testing.T) {
 		return n
 	}
 
-	w.Tick(fsm.SessionTouchInterval - time.Minute)
+	env.Tick(fsm.SessionTouchInterval - time.Minute)
 	me(used, 200)
 	if seen() != 0 {
 		t.Error("every request is stored as the last use")
 	}
 
-	w.Tick(10 * time.Minute)
-	stale := w.State.Now().Stale()
+	env.Tick(10 * time.Minute)
+	stale := env.State.Now().Stale()
 	me(used, 200)
 	<-stale
 
@@ -237,22 +237,22 @@ func TestIdleSessionsEnd(t *testing.T) {
 		t.Error("the last use is not stored")
 	}
 
-	w.Tick(20 * time.Minute)
-	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/me", "", "Authorization", "Bearer "+idle))
+	env.Tick(20 * time.Minute)
+	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/me", "", "Authorization", "Bearer "+idle))
 	if p.Status != 401 || !strings.Contains(p.Detail, "30 minutes") {
 		t.Errorf("an idle session: %+v", p)
 	}
 
-	w.Mu.Lock()
-	w.Refuse = fsm.Errorf(fsm.Unavailable, "no leader")
-	w.Mu.Unlock()
+	env.Mu.Lock()
+	env.Refuse = fsm.Errorf(fsm.Unavailable, "no leader")
+	env.Mu.Unlock()
 
 	for range 5 {
 		me(used, 200) // the session continues even if its use can't be stored
-		w.Tick(fsm.SessionIdle - time.Minute)
+		env.Tick(fsm.SessionIdle - time.Minute)
 	}
 
-	w.Tick(2 * time.Minute)
+	env.Tick(2 * time.Minute)
 	me(used, 401)
-	w.Want(t, 200, "GET", "/v1/me", "") // API tokens have no idle timeout
+	env.Want(t, 200, "GET", "/v1/me", "") // API tokens have no idle timeout
 }

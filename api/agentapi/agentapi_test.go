@@ -14,26 +14,26 @@ import (
 )
 
 func TestCalls(t *testing.T) {
-	w := newTestEnv(t)
-	h := w.api.Handler()
-	n := w.join(t, "n9", fsm.RoleBackupManager)
-	other := w.join(t, "n1", fsm.RoleBackupManager)
-	w.join(t, "n2", fsm.RoleStorage)
+	env := newTestEnv(t)
+	h := env.api.Handler()
+	n := env.join(t, "n9", fsm.RoleBackupManager)
+	other := env.join(t, "n1", fsm.RoleBackupManager)
+	env.join(t, "n2", fsm.RoleStorage)
 
-	w.Must(t, "user:admin", &command.CreateClient{
+	env.Must(t, "user:admin", &command.CreateClient{
 		ID:         "cl1",
 		Name:       "c1",
 		Repository: fsm.NewRepository{ID: "r1", Password: []byte("sealed")},
 	})
 
 	for run, node := range map[string]string{"b9": "n9", "b1": "n1"} {
-		w.Must(t, "user:admin", &command.CreateBackup{
+		env.Must(t, "user:admin", &command.CreateBackup{
 			ID:     run,
 			Client: "c1",
 			Source: &fsm.Source{Paths: []string{"/" + run}},
 		})
 
-		w.Must(t, "plan:place", &command.AssignBackup{
+		env.Must(t, "plan:place", &command.AssignBackup{
 			ID:       run,
 			From:     fsm.Queued,
 			Node:     node,
@@ -42,7 +42,7 @@ func TestCalls(t *testing.T) {
 	}
 
 	var orders fsm.Orders
-	_, err := w.call(t, h, n.cert, "orders", ordersRequest{}, &orders)
+	_, err := env.call(t, h, n.cert, "orders", ordersRequest{}, &orders)
 	if err != nil || len(orders.Items) != 1 || orders.Items[0].ID != "b9" {
 		t.Fatalf("orders: %+v %v", orders, err)
 	}
@@ -56,33 +56,33 @@ func TestCalls(t *testing.T) {
 	}
 
 	var result fsm.Result
-	_, err = w.call(t, h, n.cert, "report", report(&command.StartBackup{ID: "b9", Attempt: 1}), &result)
+	_, err = env.call(t, h, n.cert, "report", report(&command.StartBackup{ID: "b9", Attempt: 1}), &result)
 	if err != nil || result.ID != "b9" {
 		t.Errorf("report: %+v %v", result, err)
 	}
 
-	events := w.State.Now().Events.Len()
-	_, err = w.call(t, h, n.cert, "report", report(&command.StartBackup{ID: "b9", Attempt: 1}), &result)
-	if err != nil || w.State.Now().Events.Len() != events {
-		t.Errorf("the same report again: %v, %d events after %d", err, w.State.Now().Events.Len(), events)
+	events := env.State.Now().Events.Len()
+	_, err = env.call(t, h, n.cert, "report", report(&command.StartBackup{ID: "b9", Attempt: 1}), &result)
+	if err != nil || env.State.Now().Events.Len() != events {
+		t.Errorf("the same report again: %v, %d events after %d", err, env.State.Now().Events.Len(), events)
 	}
 
-	_, err = w.call(t, h, n.cert, "report", report(&command.StartBackup{ID: "b1", Attempt: 1}), nil)
+	_, err = env.call(t, h, n.cert, "report", report(&command.StartBackup{ID: "b1", Attempt: 1}), nil)
 	if err == nil || err.Code != fsm.Conflict {
 		t.Errorf("a report on the run of another node: %v", err)
 	}
-	status, err := w.call(t, h, n.cert, "report", report(&command.UpdateUser{ID: "u-admin"}), nil)
+	status, err := env.call(t, h, n.cert, "report", report(&command.UpdateUser{ID: "u-admin"}), nil)
 	if err == nil || err.Code != fsm.Denied || status != 403 {
 		t.Errorf("a node that changes a user: %v", err)
 	}
 
 	forged := fsm.Certificate{Meta: table.Meta{ID: "forged"}, Node: "n9", Roles: []string{fsm.RoleManager}}
-	status, err = w.call(t, h, n.cert, "report", report(&command.IssueCertificate{Certificate: forged}), nil)
+	status, err = env.call(t, h, n.cert, "report", report(&command.IssueCertificate{Certificate: forged}), nil)
 	if status != 403 {
 		t.Errorf("a node that issues itself a certificate: %v", err)
 	}
 
-	status, err = w.call(t, h, n.cert, "progress", []fsm.Progress{
+	status, err = env.call(t, h, n.cert, "progress", []fsm.Progress{
 		{
 			Run:     "b9",
 			Node:    "n1",
@@ -94,12 +94,13 @@ func TestCalls(t *testing.T) {
 	if status != http.StatusNoContent {
 		t.Errorf("progress: %d %v", status, err)
 	}
-	if len(w.runs) != 1 || w.runs[0].Node != "n9" || w.runs[0].Files != 3 || len(w.seen) != 1 || w.seen[0] != "n9" {
-		t.Errorf("the progress is %+v, seen were %v", w.runs, w.seen)
+	if len(env.runs) != 1 || env.runs[0].Node != "n9" || env.runs[0].Files != 3 || len(env.seen) != 1 ||
+		env.seen[0] != "n9" {
+		t.Errorf("the progress is %+v, seen were %v", env.runs, env.seen)
 	}
 
 	var fresh renewResponse
-	if _, err := w.call(t, h, n.cert, "renew", renewRequest{n.csr}, &fresh); err != nil {
+	if _, err := env.call(t, h, n.cert, "renew", renewRequest{n.csr}, &fresh); err != nil {
 		t.Fatal(err)
 	}
 
@@ -111,23 +112,23 @@ func TestCalls(t *testing.T) {
 	if next.SerialNumber.Cmp(n.cert.SerialNumber) == 0 {
 		t.Errorf("got the old serial number %v, want a new one", next.SerialNumber)
 	}
-	if row, _ := w.State.Now().Nodes.Get("n9"); row.Certificate != next.SerialNumber.Text(16) {
+	if row, _ := env.State.Now().Nodes.Get("n9"); row.Certificate != next.SerialNumber.Text(16) {
 		t.Errorf("the node's certificate is %s", row.Certificate)
 	}
-	if _, err := w.call(t, h, other.cert, "orders", ordersRequest{}, nil); err != nil {
+	if _, err := env.call(t, h, other.cert, "orders", ordersRequest{}, nil); err != nil {
 		t.Errorf("another node: %v", err)
 	}
 }
 
 func TestRefusedCalls(t *testing.T) {
-	w := newTestEnv(t)
-	h := w.api.Handler()
-	n := w.join(t, "n9", fsm.RoleBackupManager)
+	env := newTestEnv(t)
+	h := env.api.Handler()
+	n := env.join(t, "n9", fsm.RoleBackupManager)
 
-	if status, err := w.call(t, h, nil, "orders", ordersRequest{}, nil); status != 401 {
+	if status, err := env.call(t, h, nil, "orders", ordersRequest{}, nil); status != 401 {
 		t.Errorf("without a certificate: %d %v", status, err)
 	}
-	foreign, err := pki.NewCA("another", w.Clock())
+	foreign, err := pki.NewCA("another", env.Clock())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,37 +137,38 @@ func TestRefusedCalls(t *testing.T) {
 		n.csr,
 		pki.Identity{Cluster: "another", Kind: pki.Agent, ID: "n9"},
 		nil,
-		w.Clock(),
+		env.Clock(),
 		pki.AgentLifetime,
 	)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if status, err := w.call(t, h, pkitest.Leaf(t, text), "orders", ordersRequest{}, nil); status != 401 {
+	if status, err := env.call(t, h, pkitest.Leaf(t, text), "orders", ordersRequest{}, nil); status != 401 {
 		t.Errorf("of another cluster: %d %v", status, err)
 	}
-	if status, err := w.call(t, h, n.cert, "report", "nonsense", nil); status != 422 {
+	if status, err := env.call(t, h, n.cert, "report", "nonsense", nil); status != 422 {
 		t.Errorf("nonsense: %d %v", status, err)
 	}
-	if status, err := w.call(t, h, n.cert, "report", reportRequest{fsm.Entry{Kind: "moon.walk"}}, nil); status != 422 {
+	if status, err := env.call(t, h, n.cert, "report", reportRequest{fsm.Entry{Kind: "moon.walk"}},
+		nil); status != 422 {
 		t.Errorf("an unknown kind: %d %v", status, err)
 	}
 
-	w.Must(t, "user:admin", &command.RevokeCertificate{ID: n.cert.SerialNumber.Text(16)})
-	if status, err := w.call(t, h, n.cert, "orders", ordersRequest{}, nil); status != 403 {
+	env.Must(t, "user:admin", &command.RevokeCertificate{ID: n.cert.SerialNumber.Text(16)})
+	if status, err := env.call(t, h, n.cert, "orders", ordersRequest{}, nil); status != 403 {
 		t.Errorf("with a revoked certificate: %d %v", status, err)
 	}
 
-	w.Must(t, "user:admin", &command.RemoveNode{ID: "n9", Force: true})
-	if status, err := w.call(t, h, n.cert, "orders", ordersRequest{}, nil); status != 403 {
+	env.Must(t, "user:admin", &command.RemoveNode{ID: "n9", Force: true})
+	if status, err := env.call(t, h, n.cert, "orders", ordersRequest{}, nil); status != 403 {
 		t.Errorf("of a removed node: %d %v", status, err)
 	}
 }
 
 // A request for orders is held for three seconds, or longer if the node says that it can wait.
 func TestWaitForOrders(t *testing.T) {
-	w := newTestEnv(t)
-	n := w.join(t, "n9", fsm.RoleBackupManager)
+	env := newTestEnv(t)
+	n := env.join(t, "n9", fsm.RoleBackupManager)
 	for _, tt := range []struct {
 		prefer string
 		want   time.Duration
@@ -176,12 +178,12 @@ func TestWaitForOrders(t *testing.T) {
 	} {
 		prefers := http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 			r.Header.Set("Prefer", tt.prefer)
-			w.api.Handler().ServeHTTP(rw, r)
+			env.api.Handler().ServeHTTP(rw, r)
 		})
-		if _, err := w.call(t, prefers, n.cert, "orders", ordersRequest{}, nil); err != nil {
+		if _, err := env.call(t, prefers, n.cert, "orders", ordersRequest{}, nil); err != nil {
 			t.Fatal(err)
 		}
-		if got := w.waited[len(w.waited)-1]; got != tt.want {
+		if got := env.waited[len(env.waited)-1]; got != tt.want {
 			t.Errorf("Prefer: %s: held for %v, want %v", tt.prefer, got, tt.want)
 		}
 	}

@@ -34,33 +34,33 @@ type testEnv struct {
 
 func newTestEnv(t testing.TB) *testEnv {
 	t.Helper()
-	w := &testEnv{Cluster: apitest.NewCluster()}
+	env := &testEnv{Cluster: apitest.NewCluster()}
 	key := pki.Key{1, 2, 3}
-	w.Init(t, key)
+	env.Init(t, key)
 
-	w.api = New(Config{
-		Cluster: w,
-		Issuer:  Issuer{Key: key, Now: w.Clock},
+	env.api = New(Config{
+		Cluster: env,
+		Issuer:  Issuer{Key: key, Now: env.Clock},
 		Log:     hclog.NewNullLogger(),
 		Applied: func(fsm.Command, error, time.Duration) {},
 	})
 
-	return w
+	return env
 }
 
-func (w *testEnv) Orders(_ context.Context, node string, _ uint64, wait time.Duration) (fsm.Orders, error) {
-	w.waited = append(w.waited, wait)
-	return dispatch.Orders(w.State.Now(), node), nil
+func (env *testEnv) Orders(_ context.Context, node string, _ uint64, wait time.Duration) (fsm.Orders, error) {
+	env.waited = append(env.waited, wait)
+	return dispatch.Orders(env.State.Now(), node), nil
 }
 
-func (w *testEnv) Seen(node string)            { w.seen = append(w.seen, node) }
-func (w *testEnv) RecordDiskFault(_, _ string) {}
+func (env *testEnv) Seen(node string)            { env.seen = append(env.seen, node) }
+func (env *testEnv) RecordDiskFault(_, _ string) {}
 
-func (w *testEnv) RecordProbe(string, fsm.AddressProbe) {}
-func (w *testEnv) SetProgress(all []fsm.Progress)       { w.runs = all }
+func (env *testEnv) RecordProbe(string, fsm.AddressProbe) {}
+func (env *testEnv) SetProgress(all []fsm.Progress)       { env.runs = all }
 
-func (w *testEnv) AnswerFolder(_ context.Context, node string, a fsm.FolderAnswer) error {
-	w.folders = append(w.folders, node+" "+a.Request)
+func (env *testEnv) AnswerFolder(_ context.Context, node string, a fsm.FolderAnswer) error {
+	env.folders = append(env.folders, node+" "+a.Request)
 	return nil
 }
 
@@ -71,15 +71,15 @@ type node struct {
 }
 
 // join adds a node to the cluster.
-func (w *testEnv) join(t testing.TB, id string, roles ...string) node {
+func (env *testEnv) join(t testing.TB, id string, roles ...string) node {
 	t.Helper()
 	_, csr := pkitest.Request(t)
-	row, err := w.api.Issuer.Sign(w.State.Now(), csr, Subject{ID: id, Roles: roles})
+	row, err := env.api.Issuer.Sign(env.State.Now(), csr, Subject{ID: id, Roles: roles})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	w.Join(t, fsm.NewNode{
+	env.Join(t, fsm.NewNode{
 		ID:          id,
 		Name:        "name of " + id,
 		Roles:       roles,
@@ -92,7 +92,7 @@ func (w *testEnv) join(t testing.TB, id string, roles ...string) node {
 
 // call sends a request with a client certificate. It returns the status, and the error if the
 // API answers with one.
-func (w *testEnv) call(
+func (env *testEnv) call(
 	t testing.TB,
 	h http.Handler,
 	cert *x509.Certificate,

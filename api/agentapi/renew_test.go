@@ -15,15 +15,15 @@ import (
 // A node that was away for longer than its certificate was valid renews it with its old key, as
 // long as it is a member and its certificate was not revoked.
 func TestLateRenewal(t *testing.T) {
-	w := newTestEnv(t)
-	n := w.join(t, "n9", fsm.RoleBackupManager)
+	env := newTestEnv(t)
+	n := env.join(t, "n9", fsm.RoleBackupManager)
 	renew := func(csr []byte) (out renewResponse, refused *fsm.Error) {
 		t.Helper()
-		_, refused = w.call(t, w.api.LateRenewals(), n.cert, "renew", renewRequest{csr}, &out)
+		_, refused = env.call(t, env.api.LateRenewals(), n.cert, "renew", renewRequest{csr}, &out)
 		return out, refused
 	}
 
-	w.Tick(14 * 24 * time.Hour)
+	env.Tick(14 * 24 * time.Hour)
 	got, refused := renew(n.csr)
 	if refused != nil {
 		t.Fatal(refused)
@@ -31,12 +31,12 @@ func TestLateRenewal(t *testing.T) {
 
 	next := pkitest.Leaf(t, got.Certificate)
 	id, err := pki.IdentityOf(next)
-	if err != nil || id.ID != "n9" || !next.NotAfter.After(w.Clock()) {
+	if err != nil || id.ID != "n9" || !next.NotAfter.After(env.Clock()) {
 		t.Errorf("renewed as %+v until %v, %v", id, next.NotAfter, err)
 	}
 
 	recorded := func(e *fsm.Event) bool { return e.Action == "certificate.issue" && e.By == lateRenewalActor }
-	if !slices.ContainsFunc(slices.Collect(w.State.Now().Events.All()), recorded) {
+	if !slices.ContainsFunc(slices.Collect(env.State.Now().Events.All()), recorded) {
 		t.Error("the audit trail does not have it")
 	}
 	if _, refused = renew(n.csr); refused != nil {
@@ -53,12 +53,12 @@ func TestLateRenewal(t *testing.T) {
 
 	_, other := pkitest.Request(t)
 	denied("for another key", other, "its own key")
-	w.api.LateRenewalLimit = 7 * 24 * time.Hour
+	env.api.LateRenewalLimit = 7 * 24 * time.Hour
 	denied("after the configured time", n.csr, "168h0m0s after its end")
-	w.api.LateRenewalLimit = 0
-	row, _ := w.State.Now().Nodes.Get("n9")
-	w.Must(t, "user:admin", &command.RevokeCertificate{ID: row.Certificate})
+	env.api.LateRenewalLimit = 0
+	row, _ := env.State.Now().Nodes.Get("n9")
+	env.Must(t, "user:admin", &command.RevokeCertificate{ID: row.Certificate})
 	denied("after its newest certificate was revoked", n.csr, "bcm token create")
-	w.Must(t, "user:admin", &command.RemoveNode{ID: "n9", Force: true})
+	env.Must(t, "user:admin", &command.RemoveNode{ID: "n9", Force: true})
 	denied("of a removed node", n.csr, "bcm token create")
 }

@@ -17,8 +17,8 @@ import (
 )
 
 func TestArchiveAsTar(t *testing.T) {
-	w := resttest.Populated(t)
-	rec := w.Ask(t, "GET", "/v1/backups/b1/files/archive?path=/d", "")
+	env := resttest.Populated(t)
+	rec := env.Ask(t, "GET", "/v1/backups/b1/files/archive?path=/d", "")
 	if rec.Code != 200 ||
 		rec.Header().Get("Content-Type") != "application/gzip" ||
 		!strings.Contains(rec.Header().Get("Content-Disposition"), "d.tar.gz") {
@@ -58,8 +58,8 @@ func TestArchiveAsTar(t *testing.T) {
 }
 
 func TestArchiveAsZip(t *testing.T) {
-	w := resttest.Populated(t)
-	body := w.Ask(t, "GET", "/v1/backups/b1/files/archive?path=/&format=zip", "").Body.Bytes()
+	env := resttest.Populated(t)
+	body := env.Ask(t, "GET", "/v1/backups/b1/files/archive?path=/&format=zip", "").Body.Bytes()
 	in, err := zip.NewReader(bytes.NewReader(body), int64(len(body)))
 	if err != nil {
 		t.Fatal(err)
@@ -89,11 +89,11 @@ func TestArchiveAsZip(t *testing.T) {
 
 // If an archive fails in the middle, the connection breaks, so that the client notices.
 func TestFailedArchiveBreaksConnection(t *testing.T) {
-	w := resttest.Populated(t)
-	server := httptest.NewServer(w.API.Handler())
+	env := resttest.Populated(t)
+	server := httptest.NewServer(env.API.Handler())
 	defer server.Close()
 	for _, format := range []string{"tar.gz", "zip"} {
-		res, err := download(t.Context(), w, server, "/broken&format="+format)
+		res, err := download(t.Context(), env, server, "/broken&format="+format)
 		if err == nil { // the headers and some data had arrived
 			_, err = io.ReadAll(res.Body)
 			err = errors.Join(err, res.Body.Close())
@@ -107,12 +107,12 @@ func TestFailedArchiveBreaksConnection(t *testing.T) {
 
 // The server stops creating an archive when the client disconnects.
 func TestArchiveStopsWhenClientDisconnects(t *testing.T) {
-	w := resttest.Populated(t)
-	server := httptest.NewServer(w.API.Handler())
+	env := resttest.Populated(t)
+	server := httptest.NewServer(env.API.Handler())
 	defer server.Close() // waits for running requests
 
 	ctx, cancel := context.WithCancel(t.Context())
-	res, err := download(ctx, w, server, "/endless")
+	res, err := download(ctx, env, server, "/endless")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,25 +126,25 @@ func TestArchiveStopsWhenClientDisconnects(t *testing.T) {
 	}
 }
 
-func download(ctx context.Context, w *resttest.Env, server *httptest.Server, query string) (*http.Response, error) {
+func download(ctx context.Context, env *resttest.Env, server *httptest.Server, query string) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, "GET", server.URL+"/v1/backups/b1/files/archive?path="+query, nil)
 	if err != nil {
 		return nil, err
 	}
 
-	req.Header.Set("Authorization", "Bearer "+w.Token)
+	req.Header.Set("Authorization", "Bearer "+env.Token)
 	return server.Client().Do(req)
 }
 
 func TestBadArchives(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	for query, status := range map[string]int{
 		"path=/../etc":       422,
 		"path=/d&format=rar": 422,
 		"path=%00":           422,
 		"path=/nothing":      404,
 	} {
-		if p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/backups/b1/files/archive?"+query, "")); p.Status != status {
+		if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/backups/b1/files/archive?"+query, "")); p.Status != status {
 			t.Errorf("%s: %+v", query, p)
 		}
 	}

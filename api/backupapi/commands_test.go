@@ -10,9 +10,9 @@ import (
 
 // Secrets of commands are encrypted in the state, and no response contains them.
 func TestSecretsOfCommands(t *testing.T) {
-	w := resttest.New(t)
+	env := resttest.New(t)
 	const word = "correct horse"
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
 
 	for _, c := range []struct{ method, path, body string }{
 		{
@@ -33,19 +33,19 @@ func TestSecretsOfCommands(t *testing.T) {
 		{"GET", "/v1/tasks", ""},
 		{"GET", "/v1/backups", ""},
 	} {
-		answer := w.Ask(t, c.method, c.path, c.body)
+		answer := env.Ask(t, c.method, c.path, c.body)
 		if answer.Code >= 300 || strings.Contains(answer.Body.String(), word) {
 			t.Errorf("%s %s: %d %s", c.method, c.path, answer.Code, answer.Body)
 		}
 	}
 
-	task, ok := w.Current().Tasks.Find("dump")
+	task, ok := env.Current().Tasks.Find("dump")
 	if !ok || task.Commands.User != "postgres" || len(task.Commands.Secrets) != 1 {
 		t.Fatalf("%+v", task)
 	}
 
 	secret := task.Commands.Secrets[0]
-	plain, err := pki.Open(w.Key, "command/"+secret.ID, secret.Sealed)
+	plain, err := pki.Open(env.Key, "command/"+secret.ID, secret.Sealed)
 	if err != nil || string(plain) != word {
 		t.Errorf("%q, %v", plain, err)
 	}

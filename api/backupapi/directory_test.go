@@ -12,10 +12,10 @@ import (
 )
 
 func TestPagesOfDirectory(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	list := func(query string) (page rest.List[backend.File]) {
 		t.Helper()
-		rec := w.Ask(t, "GET", "/v1/backups/b1/files?path=/numbered"+query, "")
+		rec := env.Ask(t, "GET", "/v1/backups/b1/files?path=/numbered"+query, "")
 		err := json.Unmarshal(rec.Body.Bytes(), &page)
 		if err != nil || rec.Code != 200 {
 			t.Fatalf("%s: got status %d and %v, want a list", query, rec.Code, err)
@@ -46,6 +46,6 @@ func TestPagesOfDirectory(t *testing.T) {
 	}
 
 	for _, query := range []string{"limit=0", "limit=1001", "limit=x", "next=x", "next=MTIz"} {
-		w.Want(t, 422, "GET", "/v1/backups/b1/files?"+query, "")
+		env.Want(t, 422, "GET", "/v1/backups/b1/files?"+query, "")
 	}
 }

@@ -17,19 +17,19 @@ import (
 // newDividingEnv returns a populated env with the backup managers n1, n3 and n4 and no running backup.
 func newDividingEnv(t *testing.T) *resttest.Env {
 	t.Helper()
-	w := resttest.Populated(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.Admit(t, "n3", "backup-3", fsm.RoleBackupManager)
-	w.Admit(t, "n4", "backup-4", fsm.RoleBackupManager)
-	succeed(t, w, "b2")
+	env := resttest.Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Admit(t, "n3", "backup-3", fsm.RoleBackupManager)
+	env.Admit(t, "n4", "backup-4", fsm.RoleBackupManager)
+	succeed(t, env, "b2")
 
-	return w
+	return env
 }
 
-func succeed(t *testing.T, w *resttest.Env, backup string) {
+func succeed(t *testing.T, env *resttest.Env, backup string) {
 	t.Helper()
-	w.Must(t, "node:n1", &command.FinishBackup{
+	env.Must(t, "node:n1", &command.FinishBackup{
 		ID:      backup,
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -41,21 +41,21 @@ func succeed(t *testing.T, w *resttest.Env, backup string) {
 }
 
 // addParts lets n1 divide a run into parts of 1,000 bytes.
-func addParts(t *testing.T, w *resttest.Env, run string, names ...string) {
+func addParts(t *testing.T, env *resttest.Env, run string, names ...string) {
 	t.Helper()
 	coordinator := command.Coordinator{Run: run, Attempt: 1, Session: "s"}
-	add := &command.AddParts{Coordinator: coordinator, Storage: "n2", Epoch: w.Current().Epoch()}
+	add := &command.AddParts{Coordinator: coordinator, Storage: "n2", Epoch: env.Current().Epoch()}
 	for i, name := range names {
 		add.Parts = append(add.Parts, fsm.PartWork{Number: i + 1, Name: name, Bytes: 1000})
 	}
 
-	w.Must(t, "node:n1", &command.ExplainDivision{Coordinator: coordinator, Text: "it is large"}, add)
+	env.Must(t, "node:n1", &command.ExplainDivision{Coordinator: coordinator, Text: "it is large"}, add)
 }
 
 // givePart assigns a queued part of the backup d1 to a node.
-func givePart(t *testing.T, w *resttest.Env, number int, node string) {
+func givePart(t *testing.T, env *resttest.Env, number int, node string) {
 	t.Helper()
-	part, _ := w.Current().Parts.Get(fsm.PartID("d1", number))
+	part, _ := env.Current().Parts.Get(fsm.PartID("d1", number))
 	seen := command.SeenPart{
 		Run:     "d1",
 		Session: "s",
@@ -63,22 +63,22 @@ func givePart(t *testing.T, w *resttest.Env, number int, node string) {
 		Try:     part.Try,
 	}
 
-	w.Must(t, "plan:parts", &command.AssignPart{SeenPart: seen, Node: node})
+	env.Must(t, "plan:parts", &command.AssignPart{SeenPart: seen, Node: node})
 }
 
 // readerOrder returns a node's order to work on the parts of the backup d1.
-func readerOrder(w *resttest.Env, node string) command.ReaderOrder {
-	d, _ := w.Current().Divisions.Get("d1")
+func readerOrder(env *resttest.Env, node string) command.ReaderOrder {
+	d, _ := env.Current().Divisions.Get("d1")
 	return command.ReaderOrder{ID: d.ReaderID(node), Attempt: d.Reader(node).Attempt}
 }
 
 // endPart reports the result of a part of the backup d1.
-func endPart(t *testing.T, w *resttest.Env, number int, result fsm.PartResult) {
+func endPart(t *testing.T, env *resttest.Env, number int, result fsm.PartResult) {
 	t.Helper()
-	part, _ := w.Current().Parts.Get(fsm.PartID("d1", number))
+	part, _ := env.Current().Parts.Get(fsm.PartID("d1", number))
 
-	w.Must(t, "node:"+part.Node, &command.FinishPart{
-		ReaderOrder: readerOrder(w, part.Node),
+	env.Must(t, "node:"+part.Node, &command.FinishPart{
+		ReaderOrder: readerOrder(env, part.Node),
 		Number:      number,
 		Try:         part.Try,
 		Result:      result,
@@ -93,9 +93,9 @@ func completePart(took time.Duration) fsm.PartResult {
 	}
 }
 
-func division(t *testing.T, w *resttest.Env, path string) (out backupapi.Division) {
+func division(t *testing.T, env *resttest.Env, path string) (out backupapi.Division) {
 	t.Helper()
-	rec := w.Ask(t, "GET", path+"/division", "")
+	rec := env.Ask(t, "GET", path+"/division", "")
 	err := json.Unmarshal(rec.Body.Bytes(), &out)
 	if err != nil || rec.Code != 200 {
 		t.Fatalf("%s: got %d %s, want a division", path, rec.Code, rec.Body)
@@ -105,28 +105,28 @@ func division(t *testing.T, w *resttest.Env, path string) (out backupapi.Divisio
 }
 
 func TestDivisionOfRunningBackup(t *testing.T) {
-	w := newDividingEnv(t)
-	w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":3}`)
-	w.StartBackup(t, "d1", "t1")
-	addParts(t, w, "d1", "home", "projects", "video", "mail")
+	env := newDividingEnv(t)
+	env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":3}`)
+	env.StartBackup(t, "d1", "t1")
+	addParts(t, env, "d1", "home", "projects", "video", "mail")
 
-	givePart(t, w, 1, "n4")
-	endPart(t, w, 1, fsm.PartResult{End: fsm.EndOtherFiles, Failure: "the folder is empty"})
-	givePart(t, w, 1, "n3")
-	endPart(t, w, 1, completePart(10*time.Second))
-	givePart(t, w, 2, "n3")
-	endPart(t, w, 2, fsm.PartResult{End: fsm.EndFailed, Failure: "stale file handle"})
-	givePart(t, w, 2, "n1")
+	givePart(t, env, 1, "n4")
+	endPart(t, env, 1, fsm.PartResult{End: fsm.EndOtherFiles, Failure: "the folder is empty"})
+	givePart(t, env, 1, "n3")
+	endPart(t, env, 1, completePart(10*time.Second))
+	givePart(t, env, 2, "n3")
+	endPart(t, env, 2, fsm.PartResult{End: fsm.EndFailed, Failure: "stale file handle"})
+	givePart(t, env, 2, "n1")
 
-	w.SetProgress([]fsm.Progress{{
-		Run:     readerOrder(w, "n1").ID,
+	env.SetProgress([]fsm.Progress{{
+		Run:     readerOrder(env, "n1").ID,
 		Attempt: 1,
 		Bytes:   250,
 		Rate:    50,
 	}})
-	w.Tick(5 * time.Second)
+	env.Tick(5 * time.Second)
 
-	got := division(t, w, "/v1/backups/d1")
+	got := division(t, env, "/v1/backups/d1")
 	counts := []int{got.Parts, got.PartsDone, got.PartsRunning, got.PartsRepeated}
 	for want, part := range map[string]any{
 		`[4,1,1,1]`:      counts,
@@ -146,10 +146,10 @@ func TestDivisionOfRunningBackup(t *testing.T) {
 	}
 
 	const summary = `{"parts":4,"parts_done":1,"readers":2}`
-	if got := resttest.JSONOf(t, w.Want(t, 200, "GET", "/v1/backups/d1", "")["division"]); got != summary {
+	if got := resttest.JSONOf(t, env.Want(t, 200, "GET", "/v1/backups/d1", "")["division"]); got != summary {
 		t.Errorf("got the summary %s, want %s", got, summary)
 	}
-	if _, jobs, _ := w.Page(t, "/v1/jobs"); jobs != 0 {
+	if _, jobs, _ := env.Page(t, "/v1/jobs"); jobs != 0 {
 		t.Errorf("got %d jobs, want none for the parts of a backup", jobs)
 	}
 }
@@ -157,16 +157,16 @@ func TestDivisionOfRunningBackup(t *testing.T) {
 // The row of a backup stays the same when a part ends, so the event of its progress counts the parts.
 func TestStreamCountsParts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newDividingEnv(t)
-		w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":2}`)
-		w.StartBackup(t, "d1", "t1")
-		addParts(t, w, "d1", "home", "projects")
-		givePart(t, w, 1, "n3")
-		w.SetProgress([]fsm.Progress{{Run: "d1", Attempt: 1, Phase: fsm.PhaseParts}})
+		env := newDividingEnv(t)
+		env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":2}`)
+		env.StartBackup(t, "d1", "t1")
+		addParts(t, env, "d1", "home", "projects")
+		givePart(t, env, 1, "n3")
+		env.SetProgress([]fsm.Progress{{Run: "d1", Attempt: 1, Phase: fsm.PhaseParts}})
 
-		l := w.Listen(t, "?topics=backups")
+		l := env.Listen(t, "?topics=backups")
 		l.All()
-		endPart(t, w, 1, completePart(time.Second))
+		endPart(t, env, 1, completePart(time.Second))
 
 		const want = `{"parts":2,"parts_done":1,"readers":1}`
 		events, names := l.All()
@@ -248,24 +248,24 @@ func TestFurtherReaderOfDividedBackup(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := newDividingEnv(t)
-			w.Want(t, 200, "PATCH", "/v1/tasks/files", c.options)
-			w.StartBackup(t, "d1", "t1")
-			addParts(t, w, "d1", []string{"a", "b", "c", "d"}[:len(c.minutes)]...)
-			w.Tick(time.Hour)
+			env := newDividingEnv(t)
+			env.Want(t, 200, "PATCH", "/v1/tasks/files", c.options)
+			env.StartBackup(t, "d1", "t1")
+			addParts(t, env, "d1", []string{"a", "b", "c", "d"}[:len(c.minutes)]...)
+			env.Tick(time.Hour)
 
 			for i, minutes := range c.minutes {
-				givePart(t, w, i+1, []string{"n1", "n3"}[i%2])
-				endPart(t, w, i+1, completePart(minutes*time.Minute))
+				givePart(t, env, i+1, []string{"n1", "n3"}[i%2])
+				endPart(t, env, i+1, completePart(minutes*time.Minute))
 			}
 
-			w.Tick(c.serial)
-			succeed(t, w, "d1")
+			env.Tick(c.serial)
+			succeed(t, env, "d1")
 			if c.drain {
-				w.Want(t, 200, "PATCH", "/v1/nodes/backup-4", `{"mode":"maintenance"}`)
+				env.Want(t, 200, "PATCH", "/v1/nodes/backup-4", `{"mode":"maintenance"}`)
 			}
 
-			got := division(t, w, "/v1/backups/d1").FurtherReader
+			got := division(t, env, "/v1/backups/d1").FurtherReader
 			recommended := c.command != ""
 			if !strings.HasSuffix(got.Text, c.text) || got.Command != c.command || got.Recommended != recommended {
 				t.Errorf("got %+v, want a text that ends with %q and the command %q", got, c.text, c.command)
@@ -284,12 +284,12 @@ func TestFurtherReaderOfUndividedBackup(t *testing.T) {
 		},
 		time.Hour: {Text: share, Recommended: true, Command: "bcm task update files --readers 3"},
 	} {
-		w := newDividingEnv(t)
-		w.StartBackup(t, "d1", "t1")
-		w.Tick(took)
-		succeed(t, w, "d1")
+		env := newDividingEnv(t)
+		env.StartBackup(t, "d1", "t1")
+		env.Tick(took)
+		succeed(t, env, "d1")
 
-		got := division(t, w, "/v1/backups/d1")
+		got := division(t, env, "/v1/backups/d1")
 		if got.Divided || got.Reason == "" || got.FurtherReader != want {
 			t.Errorf("after %s: got %+v, want an undivided backup with a reason and %+v", took, got, want)
 		}
@@ -297,10 +297,10 @@ func TestFurtherReaderOfUndividedBackup(t *testing.T) {
 }
 
 func TestReadersInRequests(t *testing.T) {
-	w := newDividingEnv(t)
+	env := newDividingEnv(t)
 
 	for given, want := range map[string]string{`4`: `4`, `"4"`: `4`, `"auto"`: `"auto"`, `64`: `64`, `1`: `1`} {
-		task := w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":`+given+`}`)
+		task := env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":`+given+`}`)
 		if got := resttest.JSONOf(t, task["readers"]); got != want {
 			t.Errorf("task with %s: got %s, want %s", given, got, want)
 		}
@@ -313,7 +313,7 @@ func TestReadersInRequests(t *testing.T) {
 		"POST /v1/repositories/r1/restore": `{"readers":%s,"node":"backup-1","target":"/mnt/b","snapshot":"snap-1"}`,
 	}
 	for request, body := range requests {
-		job := w.Want(t, 202, "POST", strings.TrimPrefix(request, "POST "), fmt.Sprintf(body, `"auto"`))
+		job := env.Want(t, 202, "POST", strings.TrimPrefix(request, "POST "), fmt.Sprintf(body, `"auto"`))
 		if job["readers"] != "auto" {
 			t.Errorf("%s: got the readers %v, want auto", request, job["readers"])
 		}
@@ -321,31 +321,31 @@ func TestReadersInRequests(t *testing.T) {
 
 	requests["PATCH /v1/tasks/files"] = `{"readers":%s}`
 	requests["POST /v1/tasks"] = `{"readers":%s,"name":"new","client":"c1","source":{"paths":["/srv"]}}`
-	index := w.Current().Index
+	index := env.Current().Index
 
 	for request, body := range requests {
 		method, path, _ := strings.Cut(request, " ")
 		for _, bad := range strings.Fields(`0 -1 65 2.5 1e99 "" "many" "-1" true [2] {}`) {
-			rec := w.Ask(t, method, path, fmt.Sprintf(body, bad))
+			rec := env.Ask(t, method, path, fmt.Sprintf(body, bad))
 			if rec.Code != 422 || !strings.Contains(resttest.ProblemIn(t, rec).Detail, `from 1 to 64, or "auto"`) {
 				t.Errorf("%s with %s: got %d %s, want 422 with the valid values", request, bad, rec.Code, rec.Body)
 			}
 		}
 	}
 
-	if got := w.Current().Index; got != index {
+	if got := env.Current().Index; got != index {
 		t.Errorf("got the index %d after bad requests, want %d", got, index)
 	}
 }
 
 func TestReadersAreRefusedWhereTheyCannotApply(t *testing.T) {
-	w := newDividingEnv(t)
-	joining := resttest.NewNewcomer(t, w.Enrol(t, "laptop", "{}")["token"].(string), "n9", fsm.RoleClient)
-	w.Want(t, 200, "POST", "/v1/join", joining.Body(t), "Authorization", "")
+	env := newDividingEnv(t)
+	joining := resttest.NewNewcomer(t, env.Enrol(t, "laptop", "{}")["token"].(string), "n9", fsm.RoleClient)
+	env.Want(t, 200, "POST", "/v1/join", joining.Body(t), "Authorization", "")
 
 	const dump = `"source":{"command":["pg_dump"],"name":"db.sql"}`
-	w.Want(t, 201, "POST", "/v1/tasks", `{"name":"db","client":"c1","readers":1,`+dump+`}`)
-	w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":2}`)
+	env.Want(t, 201, "POST", "/v1/tasks", `{"name":"db","client":"c1","readers":1,`+dump+`}`)
+	env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":2}`)
 
 	for _, c := range []struct{ method, path, body, want string }{
 		{"POST", "/v1/tasks", `{"name":"x","client":"c1","readers":2,` + dump + `}`, "is a command"},
@@ -354,33 +354,33 @@ func TestReadersAreRefusedWhereTheyCannotApply(t *testing.T) {
 		{"POST", "/v1/tasks", `{"name":"x","client":"laptop","readers":2,"source":{"paths":["/a"]}}`, "own agent"},
 		{"POST", "/v1/repositories/r1/restore", `{"snapshot":"s","node":"n9","target":"/a","readers":2}`, "own agent"},
 	} {
-		rec := w.Ask(t, c.method, c.path, c.body)
+		rec := env.Ask(t, c.method, c.path, c.body)
 		if rec.Code != 422 || !strings.Contains(rec.Body.String(), c.want) {
 			t.Errorf("%s %s: got %d %s, want 422 with %q", c.path, c.body, rec.Code, rec.Body, c.want)
 		}
 	}
 
-	w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":1,`+dump+`}`)
+	env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":1,`+dump+`}`)
 }
 
 // The parts of a repository's verification may be named after files of any task in the repository.
 func TestDivisionOfSharedRepositoryIsHidden(t *testing.T) {
-	w := resttest.WithHiddenObjects(t)
-	w.Admit(t, "reader", "reader", fsm.RoleBackupManager)
+	env := resttest.WithHiddenObjects(t)
+	env.Admit(t, "reader", "reader", fsm.RoleBackupManager)
 
-	w.Must(t, "user:admin", &command.CreateJob{
+	env.Must(t, "user:admin", &command.CreateJob{
 		ID:         "divided",
 		Kind:       fsm.VerifyJob,
 		Repository: "open",
 		Readers:    2,
 	})
-	w.Must(t, "plan:place", &command.AssignJob{ID: "divided", From: fsm.Queued, Node: "n1"})
-	addParts(t, w.Env, "divided", "srv/"+resttest.Hush)
+	env.Must(t, "plan:place", &command.AssignJob{ID: "divided", From: fsm.Queued, Node: "n1"})
+	addParts(t, env.Env, "divided", "srv/"+resttest.Hush)
 
-	if got := division(t, w.Env, "/v1/jobs/divided"); got.Parts != 1 {
+	if got := division(t, env.Env, "/v1/jobs/divided"); got.Parts != 1 {
 		t.Errorf("got %+v as the administrator, want one part", got)
 	}
 
-	w.Want(t, 200, "GET", "/v1/jobs/divided", "", "Authorization", w.Outsiders["olga"])
-	w.Want(t, 403, "GET", "/v1/jobs/divided/division", "", "Authorization", w.Outsiders["olga"])
+	env.Want(t, 200, "GET", "/v1/jobs/divided", "", "Authorization", env.Outsiders["olga"])
+	env.Want(t, 403, "GET", "/v1/jobs/divided/division", "", "Authorization", env.Outsiders["olga"])
 }

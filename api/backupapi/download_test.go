@@ -8,9 +8,9 @@ import (
 
 // An interrupted download can be resumed as long as the file is the same.
 func TestDownloadInParts(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	const path = "/v1/backups/b1/files/content?path=/a.txt"
-	whole := w.Ask(t, "GET", path, "")
+	whole := env.Ask(t, "GET", path, "")
 	etag := whole.Header().Get("ETag")
 	if whole.Code != 200 ||
 		whole.Body.String() != "hello" ||
@@ -34,7 +34,7 @@ func TestDownloadInParts(t *testing.T) {
 		{[]string{"Range", "bytes=0-0,2-2"}, 200, "hello"},
 		{[]string{"If-None-Match", etag}, 304, ""},
 	} {
-		got := w.Ask(t, "GET", path, "", c.headers...)
+		got := env.Ask(t, "GET", path, "", c.headers...)
 		if got.Code != c.status || c.body != "" && got.Body.String() != c.body {
 			t.Errorf("%v: %d %q", c.headers, got.Code, got.Body)
 		}

@@ -10,14 +10,14 @@ import (
 )
 
 func TestDrills(t *testing.T) {
-	w := resttest.Populated(t)
-	out := w.Want(t, 202, "POST", "/v1/backups/b1/drill", `{"files":3}`)
+	env := resttest.Populated(t)
+	out := env.Want(t, 202, "POST", "/v1/backups/b1/drill", `{"files":3}`)
 	if out["kind"] != "drill" || out["files"].(float64) != 3 || out["report"] != nil {
 		t.Errorf("%v", out)
 	}
 
-	w.FinishDrill(t, "d1", nil)
-	out = w.Want(t, 200, "GET", "/v1/drills/d1", "")
+	env.FinishDrill(t, "d1", nil)
+	out = env.Want(t, 200, "GET", "/v1/drills/d1", "")
 	report := out["report"].(map[string]any)
 	if report["signature_valid"] != true ||
 		report["node"] != "backup-1" ||
@@ -26,14 +26,14 @@ func TestDrills(t *testing.T) {
 		t.Errorf("%v", report)
 	}
 
-	if out := w.Want(t, 200, "GET", "/v1/backups/b1", ""); out["restore_tested_at"] == nil {
+	if out := env.Want(t, 200, "GET", "/v1/backups/b1", ""); out["restore_tested_at"] == nil {
 		t.Errorf("the backup does not show the drill: %v", out)
 	}
 	metric := `bcm_backup_last_restore_test_timestamp_seconds{client="c1",task="files"}`
-	if metrics := w.Ask(t, "GET", "/metrics", "").Body.String(); !strings.Contains(metrics, metric) {
+	if metrics := env.Ask(t, "GET", "/metrics", "").Body.String(); !strings.Contains(metrics, metric) {
 		t.Error("the metric of the last restore test is missing")
 	}
-	if out := w.Want(t, 200, "GET", "/v1/drills?backup=b1", ""); out["total"].(float64) != 2 {
+	if out := env.Want(t, 200, "GET", "/v1/drills?backup=b1", ""); out["total"].(float64) != 2 {
 		t.Errorf("%v", out)
 	}
 }
@@ -41,34 +41,34 @@ func TestDrills(t *testing.T) {
 // A report that differs from what the node signed is shown as invalid and does not count as a
 // restore test.
 func TestForgedReport(t *testing.T) {
-	w := resttest.Populated(t)
-	w.FinishDrill(t, "d1", func(r *fsm.Report) { r.Files = 2000 })
-	out := w.Want(t, 200, "GET", "/v1/drills/d1", "")
+	env := resttest.Populated(t)
+	env.FinishDrill(t, "d1", func(r *fsm.Report) { r.Files = 2000 })
+	out := env.Want(t, 200, "GET", "/v1/drills/d1", "")
 	if report := out["report"].(map[string]any); report["signature_valid"] != false {
 		t.Errorf("%v", report)
 	}
 
-	metrics := w.Ask(t, "GET", "/metrics", "").Body.String()
+	metrics := env.Ask(t, "GET", "/metrics", "").Body.String()
 	if strings.Contains(metrics, "bcm_backup_last_restore_test") {
 		t.Error("a forged report counts as a restore test")
 	}
 }
 
 func TestFailedDrillRaisesAlert(t *testing.T) {
-	w := resttest.Populated(t)
-	w.StartJob(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
-	w.Must(t, "node:n1", &command.FinishJob{
+	env := resttest.Populated(t)
+	env.StartJob(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
+	env.Must(t, "node:n1", &command.FinishJob{
 		ID:      "d1",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "2 of 20 files"},
 	})
 
-	if alerts := w.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(alerts, "restore_drill_failed") {
+	if alerts := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(alerts, "restore_drill_failed") {
 		t.Errorf("%s", alerts)
 	}
 
-	w.FinishDrill(t, "d2", nil)
-	if alerts := w.Ask(t, "GET", "/v1/alerts", "").Body.String(); strings.Contains(alerts, "restore_drill_failed") {
+	env.FinishDrill(t, "d2", nil)
+	if alerts := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); strings.Contains(alerts, "restore_drill_failed") {
 		t.Errorf("the alert remains after a successful drill: %s", alerts)
 	}
 }

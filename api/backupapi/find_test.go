@@ -16,23 +16,23 @@ import (
 // stock returns a test environment in which the client c1 has three searchable backups: b1, and two
 // later ones of the task.
 func stock(t *testing.T) *resttest.Env {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	for i := range 2 {
 		id := fmt.Sprintf("later-%d", i)
-		w.Must(t, "user:admin", &command.CreateBackup{
+		env.Must(t, "user:admin", &command.CreateBackup{
 			ID:     id,
 			Client: "c1",
 			Source: &fsm.Source{Paths: []string{"/etc"}},
 		})
 
-		w.Must(t, "plan:place", &command.AssignBackup{
+		env.Must(t, "plan:place", &command.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,
 			Node:     "n1",
 			Storages: []string{"n2"},
 		})
 
-		w.Must(t, "node:n1", &command.StartBackup{ID: id, Attempt: 1},
+		env.Must(t, "node:n1", &command.StartBackup{ID: id, Attempt: 1},
 			&command.FinishBackup{
 				ID:      id,
 				Attempt: 1,
@@ -40,13 +40,13 @@ func stock(t *testing.T) *resttest.Env {
 			})
 	}
 
-	return w
+	return env
 }
 
-func search(t *testing.T, w *resttest.Env, query url.Values) backupapi.FoundFiles {
+func search(t *testing.T, env *resttest.Env, query url.Values) backupapi.FoundFiles {
 	t.Helper()
 	var page backupapi.FoundFiles
-	rec := w.Ask(t, "GET", "/v1/clients/c1/files?"+query.Encode(), "")
+	rec := env.Ask(t, "GET", "/v1/clients/c1/files?"+query.Encode(), "")
 	err := json.Unmarshal(rec.Body.Bytes(), &page)
 	if err != nil || rec.Code != 200 {
 		t.Fatalf("%v: %d %s", query, rec.Code, rec.Body)
@@ -57,11 +57,11 @@ func search(t *testing.T, w *resttest.Env, query url.Values) backupapi.FoundFile
 
 // Pages of search results follow each other without gaps, the newest backup first.
 func TestFoundFilesInPages(t *testing.T) {
-	w := stock(t)
+	env := stock(t)
 	var got []string
 	query := url.Values{"name": {"txt"}, "limit": {"2"}}
 	for pages := 0; pages < 10; pages++ {
-		page := search(t, w, query)
+		page := search(t, env, query)
 		if page.Total != 9 || page.Backups != 3 || page.Searched != 3 || page.Partial {
 			t.Errorf("%+v", page)
 		}
@@ -86,21 +86,21 @@ func TestFoundFilesInPages(t *testing.T) {
 		t.Errorf("%s\nwant %s", text, want)
 	}
 
-	page := search(t, w, url.Values{"name": {"a.txt"}, "task": {"files"}})
+	page := search(t, env, url.Values{"name": {"a.txt"}, "task": {"files"}})
 	if len(page.Items) != 1 || page.Items[0].Task != "files" {
 		t.Errorf("search in one task: %+v", page)
 	}
-	page = search(t, w, url.Values{"name": {"a.txt"}, "to": {"2020-01-01T00:00:00Z"}})
+	page = search(t, env, url.Values{"name": {"a.txt"}, "to": {"2020-01-01T00:00:00Z"}})
 	if page.Total != 0 || page.Backups != 0 || page.Items == nil {
 		t.Errorf("search before the first backup: %+v", page)
 	}
-	if page := search(t, w, url.Values{"name": {"partial"}}); !page.Partial {
+	if page := search(t, env, url.Values{"name": {"partial"}}); !page.Partial {
 		t.Errorf("an incomplete search is not marked as partial: %+v", page)
 	}
 }
 
 func TestBadSearches(t *testing.T) {
-	w := stock(t)
+	env := stock(t)
 	for query, field := range map[string]string{
 		"files?name=":                            "name",
 		"files?":                                 "name",
@@ -118,16 +118,16 @@ func TestBadSearches(t *testing.T) {
 		"history?path=%00":                       "path",
 		"history?path=/a&to=x":                   "to",
 	} {
-		p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/clients/c1/"+query, ""))
+		p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/clients/c1/"+query, ""))
 		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != field {
 			t.Errorf("%s: %+v", query, p)
 		}
 	}
 
-	if p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/clients/nobody/files?name=a", "")); p.Status != 404 {
+	if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/clients/nobody/files?name=a", "")); p.Status != 404 {
 		t.Errorf("unknown client: %+v", p)
 	}
-	rec := w.Ask(t, "GET", "/v1/clients/c1/history?path=/nothing", "")
+	rec := env.Ask(t, "GET", "/v1/clients/c1/history?path=/nothing", "")
 	if rec.Code != 200 || !strings.Contains(rec.Body.String(), `"items":[]`) {
 		t.Errorf("a path without history: %d %s", rec.Code, rec.Body)
 	}

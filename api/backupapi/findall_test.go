@@ -12,34 +12,34 @@ import (
 )
 
 // store adds a client with a backup that can be searched.
-func store(t testing.TB, w *resttest.Env, client, storage string) {
+func store(t testing.TB, env *resttest.Env, client, storage string) {
 	t.Helper()
 	id := "of-" + client
-	w.Must(t, "user:admin",
+	env.Must(t, "user:admin",
 		&command.CreateClient{
 			ID:   client,
 			Name: client,
 			Repository: fsm.NewRepository{
 				ID:       "r-" + client,
-				Password: pki.Seal(w.Key, "repository/r-"+client, []byte("open sesame")),
+				Password: pki.Seal(env.Key, "repository/r-"+client, []byte("open sesame")),
 			},
 		},
 		&command.CreateBackup{ID: id, Client: client, Source: &fsm.Source{Paths: []string{"/"}}})
 
-	w.Must(t, "plan:assign", &command.PutAssignment{
+	env.Must(t, "plan:assign", &command.PutAssignment{
 		Client:   client,
 		Managers: []string{"n1"},
 		Storages: []string{storage},
 	})
 
-	w.Must(t, "plan:place", &command.AssignBackup{
+	env.Must(t, "plan:place", &command.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
 		Node:     "n1",
 		Storages: []string{storage},
 	})
 
-	w.Must(
+	env.Must(
 		t,
 		"node:n1",
 		&command.StartBackup{ID: id, Attempt: 1},
@@ -53,10 +53,10 @@ func store(t testing.TB, w *resttest.Env, client, storage string) {
 
 // A search in many clients covers each of them once, also if new backups end meanwhile.
 func TestFindAnywhereCoversAllClients(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	const more = 260 // more than one part has
 	for i := range more {
-		store(t, w, fmt.Sprint("web-", i), "n2")
+		store(t, env, fmt.Sprint("web-", i), "n2")
 	}
 
 	seen := make(map[any]int)
@@ -64,7 +64,7 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 	parts := 0
 	last := ""
 	for next := ""; parts == 0 || next != ""; parts++ {
-		part := w.Want(t, 200, "GET", path+next, "")
+		part := env.Want(t, 200, "GET", path+next, "")
 		for _, item := range part["items"].([]any) {
 			file := item.(map[string]any)
 			seen[file["client"]]++
@@ -79,7 +79,7 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 		next = ""
 		if cursor, ok := part["next"].(string); ok {
 			next = "&next=" + cursor
-			store(t, w, fmt.Sprint("new-", parts), "n2")
+			store(t, env, fmt.Sprint("new-", parts), "n2")
 		} else if part["searched"] != part["clients"] {
 			t.Errorf("the last part says %v of %v", part["searched"], part["clients"])
 		}
@@ -95,23 +95,23 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 		}
 	}
 
-	w.Want(t, 422, "GET", path+"&next=nonsense", "")
-	w.Want(t, 422, "GET", "/v1/files?name=a/b", "")
+	env.Want(t, 422, "GET", path+"&next=nonsense", "")
+	env.Want(t, 422, "GET", "/v1/files?name=a/b", "")
 }
 
 // A client whose storage is offline is reported, and doesn't delay the search.
 func TestFindAnywhereNamesMissedClients(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Admit(t, "n3", "storage-2", fsm.RoleStorage)
-	store(t, w, "web-1", "n3")
-	w.Must(t, "plan:members", &command.MarkNode{
+	env := resttest.Populated(t)
+	env.Admit(t, "n3", "storage-2", fsm.RoleStorage)
+	store(t, env, "web-1", "n3")
+	env.Must(t, "plan:members", &command.MarkNode{
 		ID:       "n3",
 		From:     fsm.Online,
 		To:       fsm.Offline,
-		LastSeen: table.At(w.Clock()),
+		LastSeen: table.At(env.Clock()),
 	})
 
-	part := w.Want(t, 200, "GET", "/v1/files?name=a.txt", "")
+	part := env.Want(t, 200, "GET", "/v1/files?name=a.txt", "")
 	missed := fmt.Sprint(part["missed"])
 	want := "[map[client:web-1 reason:storage-2, which has the data of web-1, is offline unavailable:[storage-2]]]"
 	items := part["items"].([]any)
@@ -119,13 +119,13 @@ func TestFindAnywhereNamesMissedClients(t *testing.T) {
 		t.Errorf("got %v, want one item, two searched clients and %s", part, want)
 	}
 
-	w.Must(t, "user:admin", &command.CreateBackup{
+	env.Must(t, "user:admin", &command.CreateBackup{
 		ID:     "waits",
 		Client: "web-1",
 		Source: &fsm.Source{Paths: []string{"/"}},
 	})
 
-	wait, _ := w.Want(t, 200, "GET", "/v1/backups/waits", "")["waits_for"].(map[string]any)
+	wait, _ := env.Want(t, 200, "GET", "/v1/backups/waits", "")["waits_for"].(map[string]any)
 	if wait["node"] != "storage-2" ||
 		wait["since"] == nil ||
 		wait["text"] != "storage-2, which has the data of web-1, is offline" {

@@ -10,10 +10,10 @@ import (
 )
 
 func TestReclaim(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	resttest.LeaveOldCopy(t, w)
+	env := resttest.Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	resttest.LeaveOldCopy(t, env)
 
 	for _, step := range []struct {
 		method, path, body string
@@ -31,7 +31,7 @@ func TestReclaim(t *testing.T) {
 		{"PATCH", "/v1/repositories/r1", `{"quota":1000}`, 200, `"quota_full_in_days":0`},
 		{"GET", "/v1/protection", "", 200, `"over_quota":"r1"`},
 	} {
-		got := w.Ask(t, step.method, step.path, step.body)
+		got := env.Ask(t, step.method, step.path, step.body)
 		if got.Code != step.status || !strings.Contains(got.Body.String(), step.want) {
 			t.Errorf("%s %s: got %d %s, want %d with %s",
 				step.path, step.body, got.Code, got.Body, step.status, step.want)

@@ -12,7 +12,7 @@ import (
 )
 
 func TestRestoreOfSeveralPaths(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	for body, want := range map[string]fsm.Restore{
 		`{"paths":["/a/b","/a/c/d","/a/b/x"],"node":"backup-1","target":"/t","overwrite":"beside","dry_run":true}`: {
 			Path:      "/a",
@@ -30,14 +30,14 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 			Overwrite: fsm.Never,
 		},
 	} {
-		rec := w.Ask(t, "POST", "/v1/backups/b1/restore", body)
+		rec := env.Ask(t, "POST", "/v1/backups/b1/restore", body)
 		var shown backupapi.Job
 		err := json.Unmarshal(rec.Body.Bytes(), &shown)
 		if err != nil || rec.Code != 202 {
 			t.Fatalf("%s: %d %s", body, rec.Code, rec.Body)
 		}
 
-		j, _ := w.State.Now().Jobs.Get(shown.ID)
+		j, _ := env.State.Now().Jobs.Get(shown.ID)
 		got := j.Restore
 		got.At = 0
 		a, b := resttest.JSONOf(t, got), resttest.JSONOf(t, want)
@@ -56,9 +56,9 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 
 // Restores from backups and those from repositories can find owners by name.
 func TestRestoreOwners(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env := resttest.Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
 	for path, what := range map[string]string{
 		"/v1/backups/b1/restore":      "",
@@ -68,18 +68,18 @@ func TestRestoreOwners(t *testing.T) {
 			return `{` + what + `"node":"backup-1","target":"/t","owners":"` + owners + `"}`
 		}
 		for owners, want := range map[string]any{"name": "name", "number": nil} {
-			if out := w.Want(t, 202, "POST", path, body(owners)); out["owners"] != want {
+			if out := env.Want(t, 202, "POST", path, body(owners)); out["owners"] != want {
 				t.Errorf("%s by %s: %v", path, owners, out)
 			}
 		}
 
-		w.Want(t, 422, "POST", path, body("nobody"))
+		env.Want(t, 422, "POST", path, body("nobody"))
 	}
 }
 
 func TestBadRestores(t *testing.T) {
-	w := resttest.Populated(t)
-	before := w.State.Now().Jobs.Len()
+	env := resttest.Populated(t)
+	before := env.State.Now().Jobs.Len()
 
 	for body, field := range map[string]string{
 		`{"paths":["/a","../b"],"node":"backup-1","target":"/t"}`:           "paths",
@@ -94,33 +94,33 @@ func TestBadRestores(t *testing.T) {
 		`{"target":"/t","node":"backup-1","overwrite":"sometimes"}`:         "overwrite",
 		`{"target":"/` + strings.Repeat("x", 5000) + `","node":"backup-1"}`: "target",
 	} {
-		rec := w.Ask(t, "POST", "/v1/backups/b1/restore", body)
+		rec := env.Ask(t, "POST", "/v1/backups/b1/restore", body)
 		p := resttest.ProblemIn(t, rec)
 		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != field {
 			t.Errorf("%.80s: %+v", body, p)
 		}
 	}
 
-	if after := w.State.Now().Jobs.Len(); after != before {
+	if after := env.State.Now().Jobs.Len(); after != before {
 		t.Error("an invalid request created a job")
 	}
 }
 
 func TestExactRestoresAndLongPaths(t *testing.T) {
 	const route = "/v1/backups/b1/restore"
-	w := resttest.Populated(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env := resttest.Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
-	got := w.Want(t, 202, "POST", route, `{"origin":true,"exact":true}`)
+	got := env.Want(t, 202, "POST", route, `{"origin":true,"exact":true}`)
 	if got["exact"] != true || got["overwrite"] != "always" {
 		t.Errorf("got %v, want an exact restore that overwrites", got)
 	}
 
-	w.Want(t, 422, "POST", route, `{"origin":true,"exact":true,"overwrite":"never"}`)
-	w.Want(t, 422, "POST", route, `{"node":"backup-1","target":"/srv/..","exact":true}`)
-	w.Want(t, 202, "POST", route, `{"origin":true,"path":"`+strings.Repeat("/long", 1100)+`"}`)
+	env.Want(t, 422, "POST", route, `{"origin":true,"exact":true,"overwrite":"never"}`)
+	env.Want(t, 422, "POST", route, `{"node":"backup-1","target":"/srv/..","exact":true}`)
+	env.Want(t, 202, "POST", route, `{"origin":true,"path":"`+strings.Repeat("/long", 1100)+`"}`)
 
-	w.Must(t, "node:n1", &command.ReportNode{ID: "n1", Version: "old", Understands: 5})
-	w.Want(t, 409, "POST", route, `{"origin":true,"exact":true}`)
+	env.Must(t, "node:n1", &command.ReportNode{ID: "n1", Version: "old", Understands: 5})
+	env.Want(t, 409, "POST", route, `{"origin":true,"exact":true}`)
 }

@@ -15,27 +15,27 @@ import (
 // The log of a backup contains its attempts with node and reason, its result, and its
 // warnings.
 func TestBackupLog(t *testing.T) {
-	w := resttest.New(t)
-	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	w.Must(t, "user:admin", &command.CreateBackup{
+	env := resttest.New(t)
+	env.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
+	env.Must(t, "user:admin", &command.CreateBackup{
 		ID:     "b1",
 		Client: "c1",
 		Source: &fsm.Source{Paths: []string{"/srv"}},
 	})
 
-	w.Must(t, "plan:place", &command.AssignBackup{ID: "b1", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &command.StartBackup{ID: "b1", Attempt: 1})
-	w.Must(t, "plan:fail", &command.InterruptBackup{ID: "b1", Attempt: 1, Reason: "node backup-1 is offline"})
-	w.Must(t, "plan:place", &command.AssignBackup{
+	env.Must(t, "plan:place", &command.AssignBackup{ID: "b1", From: fsm.Queued, Node: "n1"})
+	env.Must(t, "node:n1", &command.StartBackup{ID: "b1", Attempt: 1})
+	env.Must(t, "plan:fail", &command.InterruptBackup{ID: "b1", Attempt: 1, Reason: "node backup-1 is offline"})
+	env.Must(t, "plan:place", &command.AssignBackup{
 		ID:      "b1",
 		From:    fsm.Interrupted,
 		Attempt: 1,
 		Node:    "m1",
 	})
 
-	w.Must(t, "node:m1", &command.StartBackup{ID: "b1", Attempt: 2})
-	w.Must(t, "node:m1", &command.FinishBackup{
+	env.Must(t, "node:m1", &command.StartBackup{ID: "b1", Attempt: 2})
+	env.Must(t, "node:m1", &command.FinishBackup{
 		ID:      "b1",
 		Attempt: 2,
 		Outcome: fsm.Outcome{
@@ -58,23 +58,23 @@ func TestBackupLog(t *testing.T) {
 		"warning /srv/b: denied",
 		"warning 1 warnings are not kept here; the log of node manager-1 has them",
 	}
-	if got := logOf(t, w, "b1"); !slices.Equal(got, want) {
+	if got := logOf(t, env, "b1"); !slices.Equal(got, want) {
 		t.Errorf("the log is\n%s\nnot\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 
-	w.RunBackup(t, "b2", fsm.Failed)
-	if got := logOf(t, w, "b2"); !slices.Contains(got, "error failed, reported by node:manager-1") {
+	env.RunBackup(t, "b2", fsm.Failed)
+	if got := logOf(t, env, "b2"); !slices.Contains(got, "error failed, reported by node:manager-1") {
 		t.Errorf("log of a failed backup: %q", got)
 	}
 
-	w.Want(t, 404, "GET", "/v1/backups/nope/log", "")
+	env.Want(t, 404, "GET", "/v1/backups/nope/log", "")
 }
 
 // logOf returns the lines of a backup's log as level and text.
-func logOf(t *testing.T, w *resttest.Env, id string) (says []string) {
+func logOf(t *testing.T, env *resttest.Env, id string) (says []string) {
 	t.Helper()
 	var out backupapi.Lines
-	rec := w.Ask(t, "GET", "/v1/backups/"+id+"/log", "")
+	rec := env.Ask(t, "GET", "/v1/backups/"+id+"/log", "")
 	err := json.Unmarshal(rec.Body.Bytes(), &out)
 	if err != nil || rec.Code != 200 {
 		t.Fatalf("%d %s", rec.Code, rec.Body)

@@ -11,14 +11,14 @@ import (
 func TestUnknownRepositories(t *testing.T) {
 	const list = "/v1/unknown-repositories"
 
-	w := resttest.Populated(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.FindRepository(t, "x1", "c1")
-	w.FindRepository(t, "x2", "c1")
-	w.FindRepository(t, "x3", "")
+	env := resttest.Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.FindRepository(t, "x1", "c1")
+	env.FindRepository(t, "x2", "c1")
+	env.FindRepository(t, "x3", "")
 
-	runVolumeSteps(t, w, []volumeStep{
+	runVolumeSteps(t, env, []volumeStep{
 		{"GET", list, "", 200, `"total":3`},
 		{"GET", "/v1/nodes/storage-9", "", 200, `"unknown_repositories":{"count":3,`},
 		{"POST", "/v1/nodes/storage-9/reclaim", "{}", 200, `"repositories":[]`},

@@ -17,11 +17,11 @@ type volumeStep struct {
 	want               string
 }
 
-func runVolumeSteps(t *testing.T, w *resttest.Env, steps ...volumeStep) {
+func runVolumeSteps(t *testing.T, env *resttest.Env, steps ...volumeStep) {
 	t.Helper()
 
 	for _, step := range steps {
-		got := w.Ask(t, step.method, step.path, step.body)
+		got := env.Ask(t, step.method, step.path, step.body)
 		text, lacks := strings.CutPrefix(step.want, "!")
 		if got.Code != step.status || strings.Contains(got.Body.String(), text) == lacks {
 			t.Errorf("%s %s: got %d %s, want %d with %s",
@@ -33,16 +33,16 @@ func runVolumeSteps(t *testing.T, w *resttest.Env, steps ...volumeStep) {
 func TestVolumes(t *testing.T) {
 	const extend = "/v1/repositories/c1/extend"
 
-	w := resttest.Populated(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	env := resttest.Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Admit(t, "s9", "storage-9", fsm.RoleStorage)
 
-	w.Must(t, "node:n1", &command.ReportNode{ID: "n1", Understands: 7})
-	runVolumeSteps(t, w, volumeStep{"POST", extend, `{"storage":"storage-9"}`, 409, "update it first"})
-	w.UpdateBackupManagers(t)
+	env.Must(t, "node:n1", &command.ReportNode{ID: "n1", Understands: 7})
+	runVolumeSteps(t, env, volumeStep{"POST", extend, `{"storage":"storage-9"}`, 409, "update it first"})
+	env.UpdateBackupManagers(t)
 
-	runVolumeSteps(t, w, []volumeStep{
+	runVolumeSteps(t, env, []volumeStep{
 		{"GET", "/v1/repositories/c1", "", 200, `!"volumes"`},
 		{"POST", "/v1/repositories/nothing/extend", "", 404, "nothing"},
 		{"POST", extend, "", 409, "no other suitable storage has room"},
@@ -52,19 +52,19 @@ func TestVolumes(t *testing.T) {
 	}...)
 
 	for range 2 { // a repeated request gets the same answer
-		got := w.Ask(t, "POST", extend, `{"storage":"storage-9"}`, problem.RequestHeader, "extend-once")
+		got := env.Ask(t, "POST", extend, `{"storage":"storage-9"}`, problem.RequestHeader, "extend-once")
 		if got.Code != 200 || strings.Count(got.Body.String(), `"name":"c1.vol`) != 1 {
 			t.Fatalf("got %d %s, want one further volume", got.Code, got.Body)
 		}
 	}
 
-	volume, _ := w.Current().Repositories.Find("c1.vol2")
-	resttest.ReportUsage(t, w, "n2", fsm.UsageReport{Bytes: 600})
-	w.Must(t, "node:s9", &command.ReportUsage{Reports: []fsm.UsageReport{
+	volume, _ := env.Current().Repositories.Find("c1.vol2")
+	resttest.ReportUsage(t, env, "n2", fsm.UsageReport{Bytes: 600})
+	env.Must(t, "node:s9", &command.ReportUsage{Reports: []fsm.UsageReport{
 		{Repository: volume.ID, Blobs: 1, Bytes: 400},
 	}})
 
-	runVolumeSteps(t, w, []volumeStep{
+	runVolumeSteps(t, env, []volumeStep{
 		{"GET", "/v1/repositories", "", 200, `!"volume_of"`},
 		{"GET", "/v1/repositories?node=storage-9", "", 200, `"volume_of":"c1"`},
 		{"GET", "/v1/repositories/c1", "", 200, `"used":1000`},
@@ -77,8 +77,8 @@ func TestVolumes(t *testing.T) {
 		{"PATCH", "/v1/settings", `{"maintenance":{"auto_extend":false}}`, 200, `"auto_extend":false`},
 	}...)
 
-	w.Must(t, "plan:members", &command.MarkNode{ID: "s9", From: fsm.Online, To: fsm.Offline})
-	runVolumeSteps(t, w, []volumeStep{
+	env.Must(t, "plan:members", &command.MarkNode{ID: "s9", From: fsm.Online, To: fsm.Offline})
+	runVolumeSteps(t, env, []volumeStep{
 		{"GET", "/v1/protection", "", 200, "can't be restored now, because storage-9 is offline"},
 		{"GET", "/v1/alerts", "", 200, "The only copy for c1 is on storage-9"},
 	}...)

@@ -14,7 +14,7 @@ import (
 )
 
 // warned finishes a restore with warnings, some of which are stored in the list.
-func warned(t *testing.T, w *resttest.Env, id string, listed, more int) (texts []string) {
+func warned(t *testing.T, env *resttest.Env, id string, listed, more int) (texts []string) {
 	t.Helper()
 	var all []fsm.ListedWarning
 	for i := range listed {
@@ -28,13 +28,13 @@ func warned(t *testing.T, w *resttest.Env, id string, listed, more int) (texts [
 	}
 
 	list.Omitted = int64(more)
-	w.StartJob(t, id, &command.CreateJob{
+	env.StartJob(t, id, &command.CreateJob{
 		Kind:    fsm.RestoreJob,
 		Node:    "backup-1",
 		Restore: fsm.Restore{Path: "/", Target: "/srv/restore"},
 	})
 
-	w.Must(t, "node:n1", &command.FinishJob{
+	env.Must(t, "node:n1", &command.FinishJob{
 		ID:      id,
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -51,16 +51,16 @@ func warned(t *testing.T, w *resttest.Env, id string, listed, more int) (texts [
 
 // All files that could not be restored are listed, page by page, and appear in the job's log.
 func TestAllWarningsOfAJob(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	want := warned(t, w, "r", 301, 7)
+	env := resttest.Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	want := warned(t, env, "r", 301, 7)
 
 	var got []string
 	next, pages := "", 0
 	for pages == 0 || next != "" {
 		var page backupapi.RunWarnings
-		rec := w.Ask(t, "GET", "/v1/jobs/r/warnings?limit=100&next="+next, "")
+		rec := env.Ask(t, "GET", "/v1/jobs/r/warnings?limit=100&next="+next, "")
 		err := json.Unmarshal(rec.Body.Bytes(), &page)
 		if err != nil || rec.Code != 200 || page.Total != 301 || page.More != 7 || page.Node != "backup-1" {
 			t.Fatalf("%d %s", rec.Code, rec.Body)
@@ -77,7 +77,7 @@ func TestAllWarningsOfAJob(t *testing.T) {
 		t.Errorf("wrong list: %d warnings on %d pages, want 301 on 4", len(got), pages)
 	}
 
-	log := func(query string) string { return w.Ask(t, "GET", "/v1/jobs/r/log"+query, "").Body.String() }
+	log := func(query string) string { return env.Ask(t, "GET", "/v1/jobs/r/log"+query, "").Body.String() }
 	first := log("")
 	if strings.Count(first, "quota") != 50 || !strings.Contains(first, "258 more warnings are in the list of all") {
 		t.Errorf("the short log: %s", first)
@@ -90,18 +90,18 @@ func TestAllWarningsOfAJob(t *testing.T) {
 	}
 
 	for query, status := range map[string]int{"?limit=0": 422, "?limit=x": 422, "?next=x": 422, "?next=MC8xMDA": 422} {
-		w.Want(t, status, "GET", "/v1/jobs/r/warnings"+query, "")
+		env.Want(t, status, "GET", "/v1/jobs/r/warnings"+query, "")
 	}
 
-	w.Want(t, 404, "GET", "/v1/jobs/nope/warnings", "")
-	w.Want(t, 404, "GET", "/v1/backups/nope/warnings", "")
-	w.Want(t, 422, "GET", "/v1/jobs/r/log?all=maybe", "")
+	env.Want(t, 404, "GET", "/v1/jobs/nope/warnings", "")
+	env.Want(t, 404, "GET", "/v1/backups/nope/warnings", "")
+	env.Want(t, 422, "GET", "/v1/jobs/r/log?all=maybe", "")
 }
 
 // Runs of older versions have no stored list. The API returns their first warnings.
 func TestWarningsWithoutAList(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Must(t, "node:n1", &command.FinishBackup{
+	env := resttest.Populated(t)
+	env.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -112,7 +112,7 @@ func TestWarningsWithoutAList(t *testing.T) {
 		},
 	})
 
-	out := w.Want(t, 200, "GET", "/v1/backups/b2/warnings", "")
+	out := env.Want(t, 200, "GET", "/v1/backups/b2/warnings", "")
 	got := fmt.Sprint(out["items"], out["total"], out["more"])
 	if got != "[map[path:/srv/a reason:gone: quite] map[path:/srv/b reason:denied]] 2 2" {
 		t.Error(got)

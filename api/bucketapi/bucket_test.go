@@ -21,13 +21,13 @@ type bucketStep struct {
 	want    string
 }
 
-func checkSteps(t *testing.T, w *resttest.Env, headers []string, steps ...bucketStep) {
+func checkSteps(t *testing.T, env *resttest.Env, headers []string, steps ...bucketStep) {
 	t.Helper()
 
 	for _, step := range steps {
 		method, target, _ := strings.Cut(step.request, " ")
 		path, body, _ := strings.Cut(target, " ")
-		got := w.Ask(t, method, path, body, headers...)
+		got := env.Ask(t, method, path, body, headers...)
 		if got.Code != step.status || !strings.Contains(got.Body.String(), step.want) {
 			t.Errorf("%s: got %d %s, want %d with %s", step.request, got.Code, got.Body, step.status, step.want)
 		}
@@ -36,7 +36,7 @@ func checkSteps(t *testing.T, w *resttest.Env, headers []string, steps ...bucket
 
 // reportCosts reports 2 TB of a repository in the bucket of storage-9, with its use in March and
 // February.
-func reportCosts(t *testing.T, w *resttest.Env, repository string) {
+func reportCosts(t *testing.T, env *resttest.Env, repository string) {
 	t.Helper()
 
 	use := fsm.BucketUse{
@@ -48,7 +48,7 @@ func reportCosts(t *testing.T, w *resttest.Env, repository string) {
 		Downloaded: 1e11,
 	}
 
-	w.Must(t, "node:s9", &command.ReportUsage{Reports: []fsm.UsageReport{{
+	env.Must(t, "node:s9", &command.ReportUsage{Reports: []fsm.UsageReport{{
 		Repository: repository,
 		Blobs:      100_000,
 		Bytes:      2e12,
@@ -65,15 +65,15 @@ func reportCosts(t *testing.T, w *resttest.Env, repository string) {
 }
 
 func TestBucketCosts(t *testing.T) {
-	w := resttest.WithBucket(t)
-	resttest.CopyInBucket(t, w, resttest.WithPrices)
-	reportCosts(t, w, "r1")
-	w.Tick(resttest.MonthStart(time.March).Time().Add(31 * resttest.Day / 2).Sub(w.Clock())) // half of March has passed
+	env := resttest.WithBucket(t)
+	resttest.CopyInBucket(t, env, resttest.WithPrices)
+	reportCosts(t, env, "r1")
+	env.Tick(resttest.MonthStart(time.March).Time().Add(31 * resttest.Day / 2).Sub(env.Clock())) // half of March has passed
 
 	const repository = `"stored_bytes":2000000000000,` +
 		`"cost":{"amount":29.07,"currency":"USD","storage":20,"requests":0.07,"download":9}`
 
-	checkSteps(t, w, nil, []bucketStep{
+	checkSteps(t, env, nil, []bucketStep{
 		{"GET /v1/bucket-costs", 200, `"month":"2026-03"`},
 		{"GET /v1/bucket-costs?repository=c1&bucket=storage-9", 200, repository},
 		{"GET /v1/bucket-costs?bucket=vault/bcm&bucket=vault", 200, `"sums":[{"amount":29.08,"currency":"USD"}]`},
@@ -90,20 +90,20 @@ func TestBucketCosts(t *testing.T) {
 	}...)
 
 	// The storage reports nothing in April, but the provider still charges for its 3 TB.
-	w.Tick(30*resttest.Day + 12*time.Hour)
-	checkSteps(t, w, nil,
+	env.Tick(30*resttest.Day + 12*time.Hour)
+	checkSteps(t, env, nil,
 		bucketStep{"GET /v1/bucket-costs", 200, `"sums":[{"amount":30,"currency":"USD"}]`},
 		bucketStep{"GET /v1/bucket-costs?month=previous", 200, `"sums":[{"amount":49.08,"currency":"USD"}]`})
 }
 
 func TestBucketWithoutPricesShowsNoMoney(t *testing.T) {
-	w := resttest.WithBucket(t)
-	resttest.CopyInBucket(t, w, resttest.Healthy)
-	reportCosts(t, w, "r1")
+	env := resttest.WithBucket(t)
+	resttest.CopyInBucket(t, env, resttest.Healthy)
+	reportCosts(t, env, "r1")
 
 	money := regexp.MustCompile(`"(cost|prices|amount)"|_month_cost`)
 	for _, path := range []string{"/v1/bucket-costs", "/v1/buckets", "/v1/repositories/c1", "/metrics"} {
-		got := w.Ask(t, "GET", path, "").Body.String()
+		got := env.Ask(t, "GET", path, "").Body.String()
 		found := money.FindString(got)
 		if found != "" || !strings.Contains(got, "vault/bcm") {
 			t.Errorf("%s: got %q in %.300s, want the bucket without money", path, found, got)
@@ -112,14 +112,14 @@ func TestBucketWithoutPricesShowsNoMoney(t *testing.T) {
 }
 
 func TestBucketHasNoLimit(t *testing.T) {
-	w := resttest.WithBucket(t)
-	w.Must(t, "node:n2", &command.ReportNode{ID: "n2", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
-	resttest.CopyInBucket(t, w, resttest.Healthy)
+	env := resttest.WithBucket(t)
+	env.Must(t, "node:n2", &command.ReportNode{ID: "n2", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
+	resttest.CopyInBucket(t, env, resttest.Healthy)
 
-	w.Admit(t, "s10", "storage-10", fsm.RoleStorage)
-	w.Must(t, "node:s10", &command.ReportNode{ID: "s10", Capacity: fsm.PendingBucket})
+	env.Admit(t, "s10", "storage-10", fsm.RoleStorage)
+	env.Must(t, "node:s10", &command.ReportNode{ID: "s10", Capacity: fsm.PendingBucket})
 
-	checkSteps(t, w, nil, []bucketStep{
+	checkSteps(t, env, nil, []bucketStep{
 		{"GET /v1/nodes/s9", 200, `"capacity":{"total":0,"used":3000000000000,"free":0,"unlimited":true}`},
 		{"GET /v1/nodes/s9", 200, `"bucket":{"kind":"buckets","id":"store-1","name":"vault/bcm"}`},
 		{"GET /v1/nodes/s10", 200, `"capacity":{"total":0,"used":0,"free":0}`},
@@ -129,18 +129,18 @@ func TestBucketHasNoLimit(t *testing.T) {
 
 	limited := regexp.MustCompile(`bcm_storage_(capacity|free)_bytes\{node="storage-(9|10)"\}.*|storage_nearly_full`)
 	for _, path := range []string{"/metrics", "/v1/alerts"} {
-		if got := limited.FindString(w.Ask(t, "GET", path, "").Body.String()); got != "" {
+		if got := limited.FindString(env.Ask(t, "GET", path, "").Body.String()); got != "" {
 			t.Errorf("%s: got %s, want no limit for a bucket", path, got)
 		}
 	}
 }
 
 // bucketAlerts returns the kinds and severities of the alerts about buckets.
-func bucketAlerts(t *testing.T, w *resttest.Env) string {
+func bucketAlerts(t *testing.T, env *resttest.Env) string {
 	t.Helper()
 
 	var all health.Alerts
-	if err := json.Unmarshal(w.Ask(t, "GET", "/v1/alerts", "").Body.Bytes(), &all); err != nil {
+	if err := json.Unmarshal(env.Ask(t, "GET", "/v1/alerts", "").Body.Bytes(), &all); err != nil {
 		t.Fatal(err)
 	}
 
@@ -158,8 +158,8 @@ func bucketAlerts(t *testing.T, w *resttest.Env) string {
 
 // The alert comes when a quarter of the period is left, whatever has happened to the owner.
 func TestAlertAboutEndingLocks(t *testing.T) {
-	maintenance := func(t *testing.T, w *resttest.Env) {
-		w.Want(t, 200, "PATCH", "/v1/nodes/s9", `{"mode":"maintenance"}`)
+	maintenance := func(t *testing.T, env *resttest.Env) {
+		env.Want(t, 200, "PATCH", "/v1/nodes/s9", `{"mode":"maintenance"}`)
 	}
 
 	for name, c := range map[string]struct {
@@ -171,9 +171,9 @@ func TestAlertAboutEndingLocks(t *testing.T) {
 		"in maintenance": {maintenance, ""},
 		"removed":        {resttest.RemoveStorage9, ", without_storage warning"},
 	} {
-		w := resttest.WithBucket(t)
-		resttest.CopyInBucket(t, w, resttest.Healthy)
-		c.event(t, w)
+		env := resttest.WithBucket(t)
+		resttest.CopyInBucket(t, env, resttest.Healthy)
+		c.event(t, env)
 
 		for _, step := range []struct {
 			after time.Duration
@@ -183,9 +183,9 @@ func TestAlertAboutEndingLocks(t *testing.T) {
 			{2 * time.Hour, "locks_ending warning"},
 			{8 * resttest.Day, "locks_ending critical"},
 		} {
-			w.Tick(step.after)
-			if got, want := bucketAlerts(t, w), strings.TrimPrefix(step.want+c.besides, ", "); got != want {
-				t.Errorf("owner %s, %v: got %q, want %q", name, w.Clock(), got, want)
+			env.Tick(step.after)
+			if got, want := bucketAlerts(t, env), strings.TrimPrefix(step.want+c.besides, ", "); got != want {
+				t.Errorf("owner %s, %v: got %q, want %q", name, env.Clock(), got, want)
 			}
 		}
 	}
@@ -194,9 +194,9 @@ func TestAlertAboutEndingLocks(t *testing.T) {
 func TestAlertAboutShortRetention(t *testing.T) {
 	const notice = "retention_short notice"
 
-	w := resttest.WithBucket(t)
-	resttest.CopyInBucket(t, w, func(r *fsm.BucketReport) { r.Prices.MinimumDuration = 90 * resttest.Day })
-	w.Want(t, 201, "POST", "/v1/schedules", `{"name":"weekly","cron":"0 3 * * 0"}`)
+	env := resttest.WithBucket(t)
+	resttest.CopyInBucket(t, env, func(r *fsm.BucketReport) { r.Prices.MinimumDuration = 90 * resttest.Day })
+	env.Want(t, 201, "POST", "/v1/schedules", `{"name":"weekly","cron":"0 3 * * 0"}`)
 
 	for _, c := range []struct{ schedule, retention, want string }{
 		{"nightly", `{"daily":89}`, notice},
@@ -208,18 +208,18 @@ func TestAlertAboutShortRetention(t *testing.T) {
 		{"nightly", `{}`, ""},
 		{"", `{"daily":7}`, ""},
 	} {
-		w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":"`+c.schedule+`","retention":`+c.retention+`}`)
-		if got := bucketAlerts(t, w); got != c.want {
+		env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":"`+c.schedule+`","retention":`+c.retention+`}`)
+		if got := bucketAlerts(t, env); got != c.want {
 			t.Errorf("%s %s: got %q, want %q", c.schedule, c.retention, got, c.want)
 		}
 	}
 }
 
 func TestAcknowledgeAndGiveUpBucket(t *testing.T) {
-	w := resttest.WithBucket(t)
-	resttest.CopyInBucket(t, w, resttest.Tamper)
+	env := resttest.WithBucket(t)
+	resttest.CopyInBucket(t, env, resttest.Tamper)
 
-	checkSteps(t, w, nil, []bucketStep{
+	checkSteps(t, env, nil, []bucketStep{
 		{"GET /v1/buckets?status=tampered&q=storage-9", 200, "a delete marker hides it"},
 		{"GET /v1/buckets?status=ok", 200, `"total":0`},
 		{"POST /v1/buckets/pail/acknowledge", 404, "no bucket"},
@@ -231,21 +231,21 @@ func TestAcknowledgeAndGiveUpBucket(t *testing.T) {
 		{"DELETE /v1/buckets/vault", 409, "storage storage-9 uses bucket vault/bcm"},
 	}...)
 
-	if got := bucketAlerts(t, w); got != "" {
+	if got := bucketAlerts(t, env); got != "" {
 		t.Errorf("after acknowledging: got the alerts %q, want none", got)
 	}
 
-	other := w.BucketReport()
+	other := env.BucketReport()
 	other.StoreID, other.Location.Prefix = "store-2", "other/"
-	w.Admit(t, "s10", "storage-10", fsm.RoleStorage)
-	w.Must(t, "node:s10", &command.ReportBucket{Report: other})
-	resttest.RemoveStorage9(t, w)
+	env.Admit(t, "s10", "storage-10", fsm.RoleStorage)
+	env.Must(t, "node:s10", &command.ReportBucket{Report: other})
+	resttest.RemoveStorage9(t, env)
 
-	if got := w.Ask(t, "GET", "/v1/alerts", "").Body.String(); strings.Contains(got, "copy_missing") {
+	if got := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); strings.Contains(got, "copy_missing") {
 		t.Errorf("got %s, want no advice to add another copy while the bucket has one", got)
 	}
 
-	checkSteps(t, w, nil, []bucketStep{
+	checkSteps(t, env, nil, []bucketStep{
 		{"DELETE /v1/buckets/vault", 409, "use one of their ids: store-1, store-2"},
 		{"GET /v1/buckets/storage-9", 200, `"status":"no_storage"`},
 		{"DELETE /v1/buckets/store-1", 204, ""},
@@ -254,24 +254,24 @@ func TestAcknowledgeAndGiveUpBucket(t *testing.T) {
 }
 
 func TestBucketsRespectAccessLists(t *testing.T) {
-	w := resttest.WithHiddenObjects(t)
-	resttest.CopyInBucket(t, w.Env, func(r *fsm.BucketReport) {
+	env := resttest.WithHiddenObjects(t)
+	resttest.CopyInBucket(t, env.Env, func(r *fsm.BucketReport) {
 		resttest.WithPrices(r)
 		resttest.Tamper(r)
 		r.Prices.MinimumDuration = 90 * resttest.Day
 	})
 
-	reportCosts(t, w.Env, "r1")
-	reportCosts(t, w.Env, "h-client-repository")
+	reportCosts(t, env.Env, "r1")
+	reportCosts(t, env.Env, "h-client-repository")
 
-	checkSteps(t, w.Env, nil, []bucketStep{
+	checkSteps(t, env.Env, nil, []bucketStep{
 		{"GET /v1/bucket-costs", 200, `"repository":"hush-client"`},
 		{"GET /v1/bucket-costs", 200, `"total":{"writes":18000,`},
 		{"GET /v1/alerts", 200, "the retention of task files and hush-task-cl1 is shorter"},
 	}...)
 
-	eve := w.Outsiders["eve"]
-	checkSteps(t, w.Env, []string{"Authorization", eve}, []bucketStep{
+	eve := env.Outsiders["eve"]
+	checkSteps(t, env.Env, []string{"Authorization", eve}, []bucketStep{
 		{"GET /v1/bucket-costs", 200, `"total":{"writes":9000,`},
 		{"GET /v1/bucket-costs", 200, `"partial":true`},
 		{"GET /v1/bucket-costs?q=hush", 200, `"items":[],"total":0`},
@@ -281,19 +281,19 @@ func TestBucketsRespectAccessLists(t *testing.T) {
 		{"GET /v1/alerts", 200, "the retention of task files is shorter"},
 	}...)
 
-	resttest.RemoveStorage9(t, w.Env)
-	checkSteps(t, w.Env, []string{"Authorization", eve},
+	resttest.RemoveStorage9(t, env.Env)
+	checkSteps(t, env.Env, []string{"Authorization", eve},
 		bucketStep{"DELETE /v1/buckets/vault", 403, "an access list hides"})
 }
 
 func TestBackupsNameTheStorageThatHasTakenOver(t *testing.T) {
-	w := resttest.WithBucket(t)
-	w.OwnBucket(t, "n2", w.BucketReport())
-	w.Must(t, "plan:fail", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
-	w.Admit(t, "s10", "storage-10", fsm.RoleStorage)
-	w.Must(t, "node:s10", &command.ReportBucket{Report: w.BucketReport()})
+	env := resttest.WithBucket(t)
+	env.OwnBucket(t, "n2", env.BucketReport())
+	env.Must(t, "plan:fail", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
+	env.Admit(t, "s10", "storage-10", fsm.RoleStorage)
+	env.Must(t, "node:s10", &command.ReportBucket{Report: env.BucketReport()})
 
-	b, _ := w.Current().BucketOf("n2")
-	w.Must(t, "plan:elect", &command.ElectOwner{ID: b.ID, Node: "s10", From: b.Fence})
-	checkSteps(t, w, nil, bucketStep{"GET /v1/backups", 200, `"storages":["storage-10"]`})
+	b, _ := env.Current().BucketOf("n2")
+	env.Must(t, "plan:elect", &command.ElectOwner{ID: b.ID, Node: "s10", From: b.Fence})
+	checkSteps(t, env, nil, bucketStep{"GET /v1/backups", 200, `"storages":["storage-10"]`})
 }

@@ -19,15 +19,15 @@ import (
 )
 
 func TestIssueServerCertificate(t *testing.T) {
-	w := resttest.Populated(t)
-	w.AddServer(t, "v1", "sesam-1")
-	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/certificates", `{"node":"sesam-1"}`))
+	env := resttest.Populated(t)
+	env.AddServer(t, "v1", "sesam-1")
+	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/certificates", `{"node":"sesam-1"}`))
 	if p.Status != 409 || !strings.Contains(p.Detail, "via") {
 		t.Errorf("a certificate for a server without an agent on its host: %+v", p)
 	}
 
-	w.AddHost(t, "v1")
-	made := w.Want(t, http.StatusCreated, "POST", "/v1/certificates", `{"node":"sesam-1","hosts":["10.0.0.9"]}`)
+	env.AddHost(t, "v1")
+	made := env.Want(t, http.StatusCreated, "POST", "/v1/certificates", `{"node":"sesam-1","hosts":["10.0.0.9"]}`)
 	text, _ := made["pem"].(string)
 	block, _ := pem.Decode([]byte(text))
 
@@ -40,40 +40,40 @@ func TestIssueServerCertificate(t *testing.T) {
 	}
 
 	id, _ := made["id"].(string)
-	v, err := w.View(t.Context(), fsm.Local())
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	row, _ := v.Certificates.Get(id)
-	key, err := pki.Open(w.Key, "pair/"+id, row.Sealed)
+	key, err := pki.Open(env.Key, "pair/"+id, row.Sealed)
 	if err != nil || !strings.Contains(string(key), "PRIVATE KEY") {
 		t.Errorf("the key can't be decrypted under the certificate's id: %v", err)
 	}
 
-	body := w.Ask(t, "GET", "/v1/certificates/"+id, "").Body.String()
+	body := env.Ask(t, "GET", "/v1/certificates/"+id, "").Body.String()
 	if strings.Contains(body, "PRIVATE") || strings.Contains(body, "sealed") {
 		t.Errorf("the response contains a key: %s", body)
 	}
 
-	w.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
-	got := w.Want(t, 200, "GET", "/v1/certificates/"+id, "")
+	env.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
+	got := env.Want(t, 200, "GET", "/v1/certificates/"+id, "")
 	if got["status"] != "active" || got["current"] != true || got["renew_at"] == nil {
 		t.Errorf("after the installation: %v", got)
 	}
 
-	node := w.Want(t, 200, "GET", "/v1/nodes/sesam-1", "")
+	node := env.Want(t, 200, "GET", "/v1/nodes/sesam-1", "")
 	if node["certificate_not_after"] != made["not_after"] {
 		t.Errorf("the server's node: %v", node)
 	}
 
-	next := w.Want(t, http.StatusCreated, "POST", "/v1/certificates/"+id+"/rotate", "")
+	next := env.Want(t, http.StatusCreated, "POST", "/v1/certificates/"+id+"/rotate", "")
 	if next["id"] == id || next["fingerprint"] == made["fingerprint"] {
 		t.Errorf("after the rotation: %v", next)
 	}
 
-	w.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the server does not show it"})
-	again := w.Want(t, 200, "GET", "/v1/certificates?kind=https&node=sesam-1&sort=not_after", "")
+	env.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the server does not show it"})
+	again := env.Want(t, 200, "GET", "/v1/certificates?kind=https&node=sesam-1&sort=not_after", "")
 	items, _ := again["items"].([]any)
 	var states []string
 	for _, one := range items {
@@ -84,12 +84,12 @@ func TestIssueServerCertificate(t *testing.T) {
 	if len(states) != 2 || !slices.Contains(states, "active") || !slices.Contains(states, "failed") {
 		t.Errorf("after a failed installation: %v", states)
 	}
-	if got := w.Alerts(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
+	if got := env.Alerts(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
 		t.Errorf("alerts: %q", got)
 	}
 
-	w.Tick(80 * 24 * time.Hour)
-	if got := w.Alerts(t); !slices.Contains(got, "warning certificate_ends sesam-1") {
+	env.Tick(80 * 24 * time.Hour)
+	if got := env.Alerts(t); !slices.Contains(got, "warning certificate_ends sesam-1") {
 		t.Errorf("alerts shortly before it expires: %q", got)
 	}
 }
@@ -97,17 +97,17 @@ func TestIssueServerCertificate(t *testing.T) {
 // A renewed certificate has the name under which the server is reached now. If that name can't
 // be in a certificate, an alert says so.
 func TestNamesInRenewedCertificates(t *testing.T) {
-	w := resttest.Populated(t)
-	w.AddServer(t, "v1", "sesam-1")
-	w.InstallPair(t, "v1", "pair-1")
+	env := resttest.Populated(t)
+	env.AddServer(t, "v1", "sesam-1")
+	env.InstallPair(t, "v1", "pair-1")
 	renewed := func(address string) fsm.Command {
-		w.Must(t, "user:admin", &command.UpdateServer{ID: "v1", Address: &address})
-		v, err := w.View(t.Context(), fsm.Local())
+		env.Must(t, "user:admin", &command.UpdateServer{ID: "v1", Address: &address})
+		v, err := env.View(t.Context(), fsm.Local())
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		return clusterapi.RenewHTTPSCertificate(w.API, v, &command.InstallKeyPair{
+		return clusterapi.RenewHTTPSCertificate(env.API, v, &command.InstallKeyPair{
 			Job:         "job",
 			RenewedID:   "pair-1",
 			Certificate: fsm.Certificate{Meta: table.Meta{ID: "pair-2"}, Node: "v1"},
@@ -124,18 +124,18 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 		t.Errorf("the certificate is valid for %q (error %v), want moved.example.org", dottedHosts, err)
 	}
 
-	w.Must(t, "plan:certify", renewed("https://odd!name:11401"))
-	if got := w.Alerts(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
+	env.Must(t, "plan:certify", renewed("https://odd!name:11401"))
+	if got := env.Alerts(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
 		t.Errorf("alerts: %q", got)
 	}
 }
 
 // An imported certificate is checked before it is stored.
 func TestBadCertificatesAreRefused(t *testing.T) {
-	w := resttest.Populated(t)
-	w.AddServer(t, "v1", "sesam-1")
-	w.InstallPair(t, "v1", "pair-1")
-	own, err := pki.NewCA("own", w.Clock())
+	env := resttest.Populated(t)
+	env.AddServer(t, "v1", "sesam-1")
+	env.InstallPair(t, "v1", "pair-1")
+	own, err := pki.NewCA("own", env.Clock())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,8 +148,8 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 		return p
 	}
 
-	good := bring("sesam-1", w.Clock())
-	other := bring("sesam-1", w.Clock())
+	good := bring("sesam-1", env.Clock())
+	other := bring("sesam-1", env.Clock())
 	body := func(node string, cert, key []byte) string {
 		data, err := json.Marshal(clusterapi.PairInput{Node: node, Certificate: string(cert), Key: string(key)})
 		if err != nil {
@@ -158,7 +158,7 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 		return string(data)
 	}
 
-	far := bring("sesam-2", w.Clock())
+	far := bring("sesam-2", env.Clock())
 	for what, c := range map[string]struct{ body, field, says string }{
 		"a key that does not belong": {body("sesam-1", good.CertPEM, other.KeyPEM()), "key", "does not belong"},
 		"no key":                     {body("sesam-1", good.CertPEM, nil), "key", "private key"},
@@ -184,7 +184,7 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 			says:  "already",
 		},
 	} {
-		p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/certificates", c.body))
+		p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/certificates", c.body))
 		if p.Status != 422 ||
 			!strings.Contains(p.Detail, c.says) ||
 			len(p.Errors) != 1 ||
@@ -197,9 +197,9 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 		}
 	}
 
-	brought := w.Want(t, 201, "POST", "/v1/certificates",
+	brought := env.Want(t, 201, "POST", "/v1/certificates",
 		body("sesam-1", append(good.CertPEM, own.CertPEM()...), good.KeyPEM()))
-	w.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
+	env.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
 	id, _ := brought["id"].(string)
 
 	if brought["imported"] != true || brought["renew_at"] != nil {
@@ -207,13 +207,13 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 	}
 
 	for what, path := range map[string]string{"an imported certificate": id, "a member's certificate": "cert-n1"} {
-		if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/certificates/"+path+"/rotate", "")); p.Status != 409 {
+		if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/certificates/"+path+"/rotate", "")); p.Status != 409 {
 			t.Errorf("%s was rotated: %+v", what, p)
 		}
 	}
 
-	w.Tick(25 * time.Hour)
-	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/certificates", body("sesam-1", good.CertPEM, good.KeyPEM())))
+	env.Tick(25 * time.Hour)
+	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/certificates", body("sesam-1", good.CertPEM, good.KeyPEM())))
 	if p.Status != 422 || !strings.Contains(p.Detail, "expired") {
 		t.Errorf("expired certificate: %+v", p)
 	}
@@ -222,20 +222,20 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 // A manager uses an imported certificate only for clients that request one of its names. The
 // certificate therefore doesn't need the names that other members use.
 func TestImportManagerCertificate(t *testing.T) {
-	w := resttest.Populated(t)
-	v, err := w.View(t.Context(), fsm.Local())
+	env := resttest.Populated(t)
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	manager, _ := v.Nodes.Get("m1")
-	own, err := pki.NewCA("own", w.Clock())
+	own, err := pki.NewCA("own", env.Clock())
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	bring := func(hosts ...string) string {
-		p, err := own.NewPair(hosts, w.Clock(), 20*24*time.Hour)
+		p, err := own.NewPair(hosts, env.Clock(), 20*24*time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -252,49 +252,50 @@ func TestImportManagerCertificate(t *testing.T) {
 		return string(data)
 	}
 
-	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/certificates", bring("192.0.2.77")))
+	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/certificates", bring("192.0.2.77")))
 	if p.Status != 422 || p.Errors[0].Field != "certificate" {
 		t.Errorf("a certificate for an unknown address: %+v", p)
 	}
 
-	brought := w.Want(t, 201, "POST", "/v1/certificates", bring("backup.example.org"))
-	if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/certificates", bring("backup.example.org"))); p.Status != 409 {
+	brought := env.Want(t, 201, "POST", "/v1/certificates", bring("backup.example.org"))
+	if p := resttest.ProblemIn(t,
+		env.Ask(t, "POST", "/v1/certificates", bring("backup.example.org"))); p.Status != 409 {
 		t.Errorf("a second import while the first is being installed: %+v", p)
 	}
 
-	w.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
+	env.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
 	id, _ := brought["id"].(string)
-	got := w.Want(t, 200, "GET", "/v1/certificates/"+id, "")
+	got := env.Want(t, 200, "GET", "/v1/certificates/"+id, "")
 	if got["status"] != "active" || got["current"] != true || got["imported"] != true {
 		t.Errorf("imported certificate: %v", got)
 	}
-	if got := w.Want(t, 200, "GET", "/v1/certificates/c1", ""); got["current"] != true {
+	if got := env.Want(t, 200, "GET", "/v1/certificates/c1", ""); got["current"] != true {
 		t.Errorf("the manager's own certificate: %v", got)
 	}
 
 	ends := `bcm_certificate_not_after_timestamp_seconds{kind="https",node="` + manager.Name + `"}`
-	text := w.Ask(t, "GET", "/metrics", "").Body.String()
+	text := env.Ask(t, "GET", "/metrics", "").Body.String()
 	if !strings.Contains(text, ends) ||
 		!strings.Contains(text, `bcm_certificate_install_failures{node="`+manager.Name+`"} 0`) {
 		t.Errorf("the metrics lack the imported certificate:\n%s", text)
 	}
 
-	w.Tick(16 * 24 * time.Hour)
-	if got := w.Alerts(t); !slices.Contains(got, "warning certificate_ends "+manager.Name) {
+	env.Tick(16 * 24 * time.Hour)
+	if got := env.Alerts(t); !slices.Contains(got, "warning certificate_ends "+manager.Name) {
 		t.Errorf("alerts shortly before it expires: %q", got)
 	}
 
-	issued := w.Want(t, 201, "POST", "/v1/certificates", `{"node":"`+manager.Name+`","hosts":["backup.example.org"]}`)
-	w.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Failed, Error: "the port shows another one"})
-	if got := w.Alerts(t); !slices.Contains(got, "warning certificate_not_installed "+manager.Name) {
+	issued := env.Want(t, 201, "POST", "/v1/certificates", `{"node":"`+manager.Name+`","hosts":["backup.example.org"]}`)
+	env.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Failed, Error: "the port shows another one"})
+	if got := env.Alerts(t); !slices.Contains(got, "warning certificate_not_installed "+manager.Name) {
 		t.Errorf("alerts: %q", got)
 	}
 
 	again, _ := issued["id"].(string)
-	w.Want(t, 201, "POST", "/v1/certificates/"+again+"/rotate", "")
-	w.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
+	env.Want(t, 201, "POST", "/v1/certificates/"+again+"/rotate", "")
+	env.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
 
-	remaining := w.Alerts(t)
+	remaining := env.Alerts(t)
 	if slices.Contains(remaining, "warning certificate_not_installed "+manager.Name) ||
 		slices.Contains(remaining, "warning certificate_ends "+manager.Name) {
 		t.Errorf("alerts after the next certificate was installed: %q, want none about it", remaining)
@@ -304,44 +305,44 @@ func TestImportManagerCertificate(t *testing.T) {
 // An ACME authority signs the certificates of all managers. Other certificates for managers
 // are refused then, and errors of the authority raise an alert.
 func TestACMEIsTheOnlyAuthority(t *testing.T) {
-	w := resttest.Populated(t)
-	ca, err := pki.NewCA("ext", w.Clock())
+	env := resttest.Populated(t)
+	ca, err := pki.NewCA("ext", env.Clock())
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	p, err := ca.NewPair([]string{"backup.example.org"}, w.Clock(), 30*24*time.Hour)
+	p, err := ca.NewPair([]string{"backup.example.org"}, env.Clock(), 30*24*time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	record := func(cmd command.RecordACME) {
 		cmd.Directory, cmd.Domains = "https://ca.example/dir", []string{"backup.example.org"}
-		w.Must(t, "system:acme", &cmd)
+		env.Must(t, "system:acme", &cmd)
 	}
 
 	record(command.RecordACME{Certificate: &fsm.Certificate{
 		Meta:        table.Meta{ID: "shared"},
 		PEM:         p.CertPEM,
-		Sealed:      pki.Seal(w.Key, "acme/shared", p.KeyPEM()),
+		Sealed:      pki.Seal(env.Key, "acme/shared", p.KeyPEM()),
 		Fingerprint: p.Fingerprint(),
 		NotBefore:   table.At(p.Leaf.NotBefore),
 		NotAfter:    table.At(p.Leaf.NotAfter),
 	}})
 
 	record(command.RecordACME{Error: "it is down"})
-	if got := w.Alerts(t); slices.Contains(got, "warning acme_failing") {
+	if got := env.Alerts(t); slices.Contains(got, "warning acme_failing") {
 		t.Errorf("an alert for an authority that is no longer configured: %q", got)
 	}
-	w.API.ACME = true
-	if got := w.Alerts(t); !slices.Contains(got, "warning acme_failing") {
+	env.API.ACME = true
+	if got := env.Alerts(t); !slices.Contains(got, "warning acme_failing") {
 		t.Errorf("alerts: %q", got)
 	}
-	if text := w.Ask(t, "GET", "/metrics", "").Body.String(); !strings.Contains(text, "bcm_acme_failures 1") {
+	if text := env.Ask(t, "GET", "/metrics", "").Body.String(); !strings.Contains(text, "bcm_acme_failures 1") {
 		t.Error("the metrics lack the ACME failure")
 	}
 
-	v, err := w.View(t.Context(), fsm.Local())
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -350,24 +351,24 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 		Job:         "job",
 		Certificate: fsm.Certificate{Meta: table.Meta{ID: "mine"}, Node: "m1", Directory: "https://ca.example/dir"},
 	}
-	if got := clusterapi.RenewHTTPSCertificate(w.API, v, cmd); got != fsm.Command(cmd) {
+	if got := clusterapi.RenewHTTPSCertificate(env.API, v, cmd); got != fsm.Command(cmd) {
 		t.Fatalf("%+v", got)
 	}
 
-	key, err := pki.Open(w.Key, "pair/mine", cmd.Certificate.Sealed)
+	key, err := pki.Open(env.Key, "pair/mine", cmd.Certificate.Sealed)
 	if err != nil || string(key) != string(p.KeyPEM()) || cmd.Certificate.ID != "mine" || cmd.Certificate.Node != "m1" {
 		t.Errorf("the shared certificate for a manager: %+v, %v", cmd.Certificate, err)
 	}
 
-	w.Must(t, "plan:share", cmd)
-	w.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
-	got := w.Want(t, 200, "GET", "/v1/certificates/mine", "")
+	env.Must(t, "plan:share", cmd)
+	env.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
+	got := env.Want(t, 200, "GET", "/v1/certificates/mine", "")
 	if got["directory"] != "https://ca.example/dir" || got["status"] != "active" {
 		t.Errorf("the installed shared certificate: %v", got)
 	}
 
 	for path, body := range map[string]string{"/v1/certificates": `{"node":"m1"}`, "/v1/certificates/mine/rotate": ""} {
-		p := resttest.ProblemIn(t, w.Ask(t, "POST", path, body))
+		p := resttest.ProblemIn(t, env.Ask(t, "POST", path, body))
 		if p.Status != 409 || !strings.Contains(p.Detail, "https.acme") {
 			t.Errorf("%s: %+v", path, p)
 		}

@@ -11,7 +11,7 @@ import (
 // The audit trail records leadership transfers, removals of managers and restores of the
 // state. If it can't, the error says so.
 func TestClusterOperationsAreAudited(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	acts := [][3]string{
 		{"POST", "/v1/cluster/transfer-leadership", "cluster.transfer"},
 		{"DELETE", "/v1/cluster/members/manager-1", "cluster.remove"},
@@ -19,17 +19,17 @@ func TestClusterOperationsAreAudited(t *testing.T) {
 	}
 
 	for _, a := range acts {
-		if rec := w.Ask(t, a[0], a[1], "", "Content-Type", ""); rec.Code >= 300 {
+		if rec := env.Ask(t, a[0], a[1], "", "Content-Type", ""); rec.Code >= 300 {
 			t.Errorf("%s: %d %s", a[1], rec.Code, rec.Body)
 		}
-		if list := w.Want(t, 200, "GET", "/v1/events?action="+a[2], ""); list["total"] != 1.0 {
+		if list := env.Want(t, 200, "GET", "/v1/events?action="+a[2], ""); list["total"] != 1.0 {
 			t.Errorf("%s: %v", a[2], list)
 		}
 	}
 
-	w.Refuse = fsm.Errorf(fsm.Unavailable, "no leader")
+	env.Refuse = fsm.Errorf(fsm.Unavailable, "no leader")
 	for _, a := range acts {
-		p := resttest.ProblemIn(t, w.Ask(t, a[0], a[1], "", "Content-Type", ""))
+		p := resttest.ProblemIn(t, env.Ask(t, a[0], a[1], "", "Content-Type", ""))
 		if p.Code != fsm.OutcomeUnknown || !strings.Contains(p.Detail, "could not be recorded") {
 			t.Errorf("%s: %+v", a[1], p)
 		}

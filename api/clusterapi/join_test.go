@@ -15,10 +15,10 @@ import (
 )
 
 func TestNodeJoins(t *testing.T) {
-	w := resttest.New(t)
-	n := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
-	first := w.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
-	again := w.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
+	env := resttest.New(t)
+	n := resttest.NewNewcomer(t, env.JoinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
+	first := env.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
+	again := env.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
 	if first["certificate"] != again["certificate"] {
 		t.Error("a repeated join with the same key returned another certificate")
 	}
@@ -28,19 +28,19 @@ func TestNodeJoins(t *testing.T) {
 		t.Errorf("the identity is %+v, %v", id, err)
 	}
 
-	if first["ca"] != string(w.CA.CertPEM()) ||
-		first["gossip_key"] != base64.StdEncoding.EncodeToString(w.SoloCluster.GossipKey()) ||
+	if first["ca"] != string(env.CA.CertPEM()) ||
+		first["gossip_key"] != base64.StdEncoding.EncodeToString(env.SoloCluster.GossipKey()) ||
 		first["cluster_key"] != nil ||
 		len(first["managers"].([]any)) != 1 {
 		t.Errorf("the answer is %v", first)
 	}
 
-	node, ok := w.State.Now().Nodes.Get("n9")
+	node, ok := env.State.Now().Nodes.Get("n9")
 	if !ok || node.Status != fsm.Joining || node.Addresses.Storage != "127.0.0.1:7446" {
 		t.Errorf("the node is %+v", node)
 	}
 	other := resttest.NewNewcomer(t, n.Token, "n10", fsm.RoleStorage)
-	if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/join", other.Body(t), "Authorization", "")); p.Status != 401 {
+	if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/join", other.Body(t), "Authorization", "")); p.Status != 401 {
 		t.Errorf("a second node joined with a token for one node: %+v", p)
 	}
 }
@@ -48,9 +48,9 @@ func TestNodeJoins(t *testing.T) {
 // A new manager gets the cluster key, and a certificate for the names under which people reach
 // it.
 func TestManagerJoins(t *testing.T) {
-	w := resttest.New(t)
-	n := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["cluster-manager"]`), "m2", fsm.RoleManager)
-	out := w.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
+	env := resttest.New(t)
+	n := resttest.NewNewcomer(t, env.JoinToken(t, "1", `["cluster-manager"]`), "m2", fsm.RoleManager)
+	out := env.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
 	if out["cluster_key"] == nil {
 		t.Error("the response contains no cluster key")
 	}
@@ -64,8 +64,8 @@ func TestManagerJoins(t *testing.T) {
 }
 
 func TestRefusedJoins(t *testing.T) {
-	w := resttest.New(t)
-	token := w.JoinToken(t, "9", `["backup-storage"]`)
+	env := resttest.New(t)
+	token := env.JoinToken(t, "9", `["backup-storage"]`)
 	parsed, err := pki.ParseToken(token)
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestRefusedJoins(t *testing.T) {
 	forged.Secret = pki.NewToken(false, parsed.Pin).Secret
 	raised := parsed
 	raised.Manager = true
-	rows := resttest.CountRows(w.State.Now())
+	rows := resttest.CountRows(env.State.Now())
 
 	for name, c := range map[string]struct {
 		change func(n *resttest.Newcomer)
@@ -108,26 +108,27 @@ func TestRefusedJoins(t *testing.T) {
 	} {
 		n := resttest.NewNewcomer(t, token, "n9", fsm.RoleStorage)
 		c.change(n)
-		if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/join", n.Body(t), "Authorization", "")); p.Status != c.status {
+		if p := resttest.ProblemIn(t,
+			env.Ask(t, "POST", "/v1/join", n.Body(t), "Authorization", "")); p.Status != c.status {
 			t.Errorf("%s: status %d, want %d: %s", name, p.Status, c.status, p.Detail)
 		}
 	}
 
-	if got := resttest.CountRows(w.State.Now()); got != rows {
+	if got := resttest.CountRows(env.State.Now()); got != rows {
 		t.Errorf("the state changed from %v to %v", rows, got)
 	}
 
-	w.Want(t, 204, "DELETE", "/v1/join-tokens/"+parsed.ID, "")
+	env.Want(t, 204, "DELETE", "/v1/join-tokens/"+parsed.ID, "")
 	p := resttest.ProblemIn(t,
-		w.Ask(t, "POST", "/v1/join", resttest.NewNewcomer(t, token, "n9", fsm.RoleStorage).Body(t)))
+		env.Ask(t, "POST", "/v1/join", resttest.NewNewcomer(t, token, "n9", fsm.RoleStorage).Body(t)))
 	if p.Status != 401 {
 		t.Errorf("a revoked token: %+v", p)
 	}
 
-	late := w.JoinToken(t, "1", `["backup-storage"]`)
-	w.Tick(2 * time.Hour)
+	late := env.JoinToken(t, "1", `["backup-storage"]`)
+	env.Tick(2 * time.Hour)
 	p = resttest.ProblemIn(t,
-		w.Ask(t, "POST", "/v1/join", resttest.NewNewcomer(t, late, "n9", fsm.RoleStorage).Body(t)))
+		env.Ask(t, "POST", "/v1/join", resttest.NewNewcomer(t, late, "n9", fsm.RoleStorage).Body(t)))
 	if p.Status != 401 {
 		t.Errorf("an expired token: %+v", p)
 	}
@@ -135,16 +136,16 @@ func TestRefusedJoins(t *testing.T) {
 
 // A manager's certificate contains the names in its CSR. An agent's certificate contains none.
 func TestRequestedNames(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	for role, want := range map[string]bool{fsm.RoleManager: true, fsm.RoleBackupManager: false} {
-		n := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["`+role+`"]`), "n-"+role, role)
+		n := resttest.NewNewcomer(t, env.JoinToken(t, "1", `["`+role+`"]`), "n-"+role, role)
 		csr, err := pki.NewCSR(n.Key, "Manager-9.example.org", "2001:db8::9")
 		if err != nil {
 			t.Fatal(err)
 		}
 
 		n.CSR = string(csr)
-		cert := pkitest.Leaf(t, []byte(w.Want(t, 200, "POST", "/v1/join", n.Body(t))["certificate"].(string)))
+		cert := pkitest.Leaf(t, []byte(env.Want(t, 200, "POST", "/v1/join", n.Body(t))["certificate"].(string)))
 		for _, host := range []string{"manager-9.example.org", "2001:db8::9"} {
 			if got := cert.VerifyHostname(host) == nil; got != want {
 				t.Errorf("%s: the certificate is valid for %s: %v", role, host, got)
@@ -156,13 +157,13 @@ func TestRequestedNames(t *testing.T) {
 // A new manager may take the name of a lost one that was removed from the Raft cluster. In all
 // other cases, the error says what to do.
 func TestReplaceLostManager(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Admit(t, "m9", "manager-9", fsm.RoleManager)
+	env := resttest.Populated(t)
+	env.Admit(t, "m9", "manager-9", fsm.RoleManager)
 	refused := func(name, part string) {
 		t.Helper()
-		n := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["cluster-manager"]`), "m10", fsm.RoleManager)
+		n := resttest.NewNewcomer(t, env.JoinToken(t, "1", `["cluster-manager"]`), "m10", fsm.RoleManager)
 		n.Node.Name = name
-		p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/join", n.Body(t)))
+		p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/join", n.Body(t)))
 		if p.Status != 409 || !strings.Contains(p.Detail, part) {
 			t.Errorf("%s: %+v", name, p)
 		}
@@ -170,18 +171,22 @@ func TestReplaceLostManager(t *testing.T) {
 
 	refused("manager-9", "is online")
 	refused("storage-1", "not a manager")
-	w.Must(t, "plan:members", &command.MarkNode{ID: "m9", From: fsm.Online, To: fsm.Offline})
-	group := w.ClusterStatus
-	w.ClusterStatus.Members = append(w.ClusterStatus.Members, backend.Member{ID: "m9", Name: "manager-9", Voter: true})
+	env.Must(t, "plan:members", &command.MarkNode{ID: "m9", From: fsm.Online, To: fsm.Offline})
+	group := env.ClusterStatus
+	env.ClusterStatus.Members = append(env.ClusterStatus.Members, backend.Member{
+		ID:    "m9",
+		Name:  "manager-9",
+		Voter: true,
+	})
 	refused("manager-9", "bcm operator raft remove-peer manager-9")
-	w.ClusterStatus = group
+	env.ClusterStatus = group
 	refused("manager-9", "bcm node remove manager-9") // as long as there may be managers with an older version
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: 2})
-	n := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["cluster-manager"]`), "m10", fsm.RoleManager)
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: 2})
+	n := resttest.NewNewcomer(t, env.JoinToken(t, "1", `["cluster-manager"]`), "m10", fsm.RoleManager)
 	n.Node.Name = "manager-9"
-	w.Want(t, 200, "POST", "/v1/join", n.Body(t))
+	env.Want(t, 200, "POST", "/v1/join", n.Body(t))
 
-	if _, ok := w.State.Now().Nodes.Get("m9"); ok {
+	if _, ok := env.State.Now().Nodes.Get("m9"); ok {
 		t.Error("the lost manager is still there")
 	}
 }

@@ -13,10 +13,10 @@ import (
 
 // The log of a manager is streamed as it is written, from the requested level on.
 func TestFollowLog(t *testing.T) {
-	w := resttest.New(t)
+	env := resttest.New(t)
 	log := hclog.NewInterceptLogger(&hclog.LoggerOptions{Level: hclog.Error, Output: t.Output()})
-	w.API.Log = log
-	front, client := w.ServeHTTPS(t)
+	env.API.Log = log
+	front, client := env.ServeHTTPS(t)
 
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet,
 		front.URL+"/v1/cluster/log?level=debug", http.NoBody)
@@ -24,7 +24,7 @@ func TestFollowLog(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	req.Header.Set("Authorization", "Bearer "+w.Token)
+	req.Header.Set("Authorization", "Bearer "+env.Token)
 	resp, err := client.Do(req)
 	if err != nil {
 		t.Fatal(err)
@@ -38,33 +38,33 @@ func TestFollowLog(t *testing.T) {
 		t.Errorf("the first line is %q, %v", lines.Text(), lines.Err())
 	}
 
-	w.API.Close()
+	env.API.Close()
 	if lines.Scan() {
 		t.Errorf("a line after the API was closed: %q", lines.Text())
 	}
 }
 
 func TestProfiles(t *testing.T) {
-	w := resttest.New(t)
-	rec := w.Ask(t, "GET", "/v1/cluster/profile?of=goroutine", "")
+	env := resttest.New(t)
+	rec := env.Ask(t, "GET", "/v1/cluster/profile?of=goroutine", "")
 	if !strings.HasPrefix(rec.Body.String(), "goroutine profile:") {
 		t.Errorf("goroutines: %d %.80s", rec.Code, rec.Body)
 	}
 
 	for _, of := range []string{"heap", "cpu&for=10ms"} {
-		rec := w.Ask(t, "GET", "/v1/cluster/profile?of="+of, "")
+		rec := env.Ask(t, "GET", "/v1/cluster/profile?of="+of, "")
 		if rec.Code != 200 || !strings.HasPrefix(rec.Body.String(), "\x1f\x8b") {
 			t.Errorf("%s: %d, %d bytes", of, rec.Code, rec.Body.Len())
 		}
 	}
 
 	for _, bad := range []string{"", "?of=secrets", "?of=cpu&for=2m", "?of=cpu&for=x"} {
-		if p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/cluster/profile"+bad, "")); p.Status != 422 {
+		if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/cluster/profile"+bad, "")); p.Status != 422 {
 			t.Errorf("%q: %+v", bad, p)
 		}
 	}
 
-	if p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/cluster/log?level=loud", "")); p.Status != 422 {
+	if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/cluster/log?level=loud", "")); p.Status != 422 {
 		t.Errorf("unknown level: %+v", p)
 	}
 }

@@ -17,48 +17,48 @@ import (
 )
 
 func TestAddServerNeedsFingerprint(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	const in = `{"name":"sesam-2","roles":["sesam-server"],"address":"https://sesam-2:11401",` +
 		`"user":"bcm","password":"s3cret"`
-	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/nodes", in+"}"))
+	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes", in+"}"))
 	if p.Status != 422 || !strings.Contains(p.Detail, "SHA-256") {
 		t.Errorf("without a connection to servers: %+v", p)
 	}
 
-	w.SetServers(t, resttest.FakeServers{})
-	p = resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/nodes", in+"}"))
+	env.SetServers(t, resttest.FakeServers{})
+	p = resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes", in+"}"))
 	if p.Status != 422 || !strings.Contains(p.Detail, resttest.Fingerprint) ||
 		!strings.Contains(p.Detail, "CN=sesam-2") {
 		t.Errorf("without a fingerprint: %+v", p)
 	}
 
-	w.SetServers(t, resttest.FakeServers{Err: errors.New("no route to host")})
-	p = resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/nodes", in+"}"))
+	env.SetServers(t, resttest.FakeServers{Err: errors.New("no route to host")})
+	p = resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes", in+"}"))
 	if p.Status != 422 || !strings.Contains(p.Detail, "no route") {
 		t.Errorf("an unreachable server: %+v", p)
 	}
 
-	w.SetServers(t, resttest.FakeServers{Login: rest.Invalid("password", "is wrong")})
-	p = resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/nodes", in+`,"fingerprint":"`+resttest.Fingerprint+`"}`))
+	env.SetServers(t, resttest.FakeServers{Login: rest.Invalid("password", "is wrong")})
+	p = resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes", in+`,"fingerprint":"`+resttest.Fingerprint+`"}`))
 	if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != "password" {
 		t.Errorf("a wrong password: %+v", p)
 	}
 
-	w.Want(t, http.StatusNotFound, "GET", "/v1/nodes/sesam-2", "")
-	w.SetServers(t, resttest.FakeServers{})
-	node := w.Want(t, http.StatusCreated, "POST", "/v1/nodes", in+`,"fingerprint":"`+resttest.Fingerprint+`"}`)
+	env.Want(t, http.StatusNotFound, "GET", "/v1/nodes/sesam-2", "")
+	env.SetServers(t, resttest.FakeServers{})
+	node := env.Want(t, http.StatusCreated, "POST", "/v1/nodes", in+`,"fingerprint":"`+resttest.Fingerprint+`"}`)
 	if node["cluster_mode"] != "standalone" ||
-		strings.Contains(w.Ask(t, "GET", "/v1/nodes/sesam-2", "").Body.String(), "s3cret") {
+		strings.Contains(env.Ask(t, "GET", "/v1/nodes/sesam-2", "").Body.String(), "s3cret") {
 		t.Errorf("%v", node)
 	}
 
-	v, err := w.View(t.Context(), fsm.Local())
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	for s := range v.Servers.All() {
-		plain, err := pki.Open(w.Key, "server/"+s.ID, s.Password)
+		plain, err := pki.Open(env.Key, "server/"+s.ID, s.Password)
 		if err != nil || string(plain) != "s3cret" {
 			t.Errorf("the stored password: %q %v", plain, err)
 		}
@@ -66,8 +66,8 @@ func TestAddServerNeedsFingerprint(t *testing.T) {
 }
 
 func TestServersBecomeManaged(t *testing.T) {
-	w := resttest.Populated(t)
-	w.AddServer(t, "v1", "sesam-1")
+	env := resttest.Populated(t)
+	env.AddServer(t, "v1", "sesam-1")
 
 	for what, bad := range map[string]string{
 		"an unknown mode":   `{"cluster_mode":"odd"}`,
@@ -75,39 +75,39 @@ func TestServersBecomeManaged(t *testing.T) {
 		"two things":        `{"cluster_mode":"managed","site":"fra2"}`,
 		"an odd address":    `{"address":"ftp://x"}`,
 	} {
-		if p := resttest.ProblemIn(t, w.Ask(t, "PATCH", "/v1/nodes/sesam-1", bad)); p.Status != 422 {
+		if p := resttest.ProblemIn(t, env.Ask(t, "PATCH", "/v1/nodes/sesam-1", bad)); p.Status != 422 {
 			t.Errorf("%s: %+v", what, p)
 		}
 	}
 
 	if p := resttest.ProblemIn(t,
-		w.Ask(t, "PATCH", "/v1/nodes/backup-1", `{"cluster_mode":"managed"}`)); p.Status != 409 {
+		env.Ask(t, "PATCH", "/v1/nodes/backup-1", `{"cluster_mode":"managed"}`)); p.Status != 409 {
 		t.Errorf("a node that is not a server: %+v", p)
 	}
-	if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/sync", `{"nodes":["sesam-1"]}`)); p.Status != 409 {
+	if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/sync", `{"nodes":["sesam-1"]}`)); p.Status != 409 {
 		t.Errorf("synchronised while standalone: %+v", p)
 	}
 
-	diff := w.Want(t, 200, "GET", "/v1/sync/sesam-1/diff", "")
+	diff := env.Want(t, 200, "GET", "/v1/sync/sesam-1/diff", "")
 	takes, ok := diff["take_over"].([]any)
 	if !ok || len(takes) != 1 || takes[0] != "user/local" {
 		t.Errorf("the difference before the server is managed: %v", diff)
 	}
 
-	node := w.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed","take_over":true}`)
+	node := env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed","take_over":true}`)
 	if node["cluster_mode"] != "managed" {
 		t.Errorf("%v", node)
 	}
-	local := w.Want(t, 200, "GET", "/v1/users/local", "")
+	local := env.Want(t, 200, "GET", "/v1/users/local", "")
 	if local["origin"] != "sesam-1" {
 		t.Errorf("the user that was taken over: %v", local)
 	}
-	if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/login", `{"name":"local","password":"-"}`)); p.Status != 401 {
+	if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/login", `{"name":"local","password":"-"}`)); p.Status != 401 {
 		t.Errorf("login of a user without a password: %+v", p)
 	}
 
-	w.Want(t, 201, "POST", "/v1/users", `{"name":"zoe","password":"correct horse battery","groups":["Operators"]}`)
-	v, err := w.View(t.Context(), fsm.Local())
+	env.Want(t, 201, "POST", "/v1/users", `{"name":"zoe","password":"correct horse battery","groups":["Operators"]}`)
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,63 +118,64 @@ func TestServersBecomeManaged(t *testing.T) {
 		t.Fatal("the password of a new user is not stored for the server")
 	}
 
-	password, err := pki.Open(w.Key, "secret/"+zoe.ID, stored.Sealed)
+	password, err := pki.Open(env.Key, "secret/"+zoe.ID, stored.Sealed)
 	if err != nil || string(password) != "correct horse battery" {
 		t.Errorf("the stored password is %q (error %v), want %q", password, err, "correct horse battery")
 	}
 
-	if waiting := w.Want(t, 200, "GET", "/v1/users/zoe", "")["waiting"]; !reflect.DeepEqual(waiting, []any{"sesam-1"}) {
+	if waiting := env.Want(t, 200, "GET", "/v1/users/zoe", "")["waiting"]; !reflect.DeepEqual(waiting,
+		[]any{"sesam-1"}) {
 		t.Errorf("the password of zoe is pending for %v, want sesam-1", waiting)
 	}
 
-	state := w.Want(t, 200, "GET", "/v1/sync", "")
+	state := env.Want(t, 200, "GET", "/v1/sync", "")
 	row, _ := state["items"].([]any)[0].(map[string]any)
 	if row["status"] != "syncing" || row["waiting_passwords"] != 1.0 {
 		t.Errorf("%v", row)
 	}
 
-	w.Want(t, 200, "POST", "/v1/sync", `{}`)
-	p := resttest.ProblemIn(t, w.Ask(t, "DELETE", "/v1/nodes/sesam-1", ""))
+	env.Want(t, 200, "POST", "/v1/sync", `{}`)
+	p := resttest.ProblemIn(t, env.Ask(t, "DELETE", "/v1/nodes/sesam-1", ""))
 	if p.Status != 409 || !strings.Contains(p.Detail, "standalone") {
 		t.Errorf("removed while managed: %+v", p)
 	}
 
-	w.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"standalone"}`)
-	w.Want(t, 204, "DELETE", "/v1/nodes/sesam-1", "")
+	env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"standalone"}`)
+	env.Want(t, 204, "DELETE", "/v1/nodes/sesam-1", "")
 }
 
 // A server in maintenance is not synchronised, so its differences raise no alert.
 func TestServersInMaintenanceAreQuiet(t *testing.T) {
-	w := resttest.New(t)
-	w.ThreeManagers(1)
-	w.AddServer(t, "v1", "sesam-1")
+	env := resttest.New(t)
+	env.ThreeManagers(1)
+	env.AddServer(t, "v1", "sesam-1")
 	managed := fsm.Managed
 	report := fsm.ReportDrift
-	w.Must(t, "user:admin", &command.UpdateServer{ID: "v1", Mode: &managed, Policy: &report})
+	env.Must(t, "user:admin", &command.UpdateServer{ID: "v1", Mode: &managed, Policy: &report})
 
-	v, err := w.View(t.Context(), fsm.Local())
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	w.Must(t, "plan:sync", &command.RecordDrift{
+	env.Must(t, "plan:sync", &command.RecordDrift{
 		ID:       "v1",
 		Revision: sesamsync.Revision(v.Tables),
 		Drift:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
 	})
 
-	if got := w.Alerts(t); !slices.Equal(got, []string{"warning sync_drift sesam-1"}) {
+	if got := env.Alerts(t); !slices.Equal(got, []string{"warning sync_drift sesam-1"}) {
 		t.Errorf("alerts in normal mode: %q", got)
 	}
-	if said := w.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, "in 1 object. ") {
+	if said := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, "in 1 object. ") {
 		t.Errorf("the alert says %s", said)
 	}
 
-	w.Want(t, 200, "PATCH", "/v1/nodes/v1", `{"mode":"maintenance"}`)
-	if got := w.Alerts(t); len(got) > 0 {
+	env.Want(t, 200, "PATCH", "/v1/nodes/v1", `{"mode":"maintenance"}`)
+	if got := env.Alerts(t); len(got) > 0 {
 		t.Errorf("alerts in maintenance: %q", got)
 	}
-	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/nodes/v1/start", `{"task":"nightly"}`))
+	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes/v1/start", `{"task":"nightly"}`))
 	if p.Status != 409 || !strings.Contains(p.Detail, "it is in maintenance") {
 		t.Errorf("a task was started in maintenance: %+v", p)
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 func TestRecoveryKitNeedsPassphrase(t *testing.T) {
-	w := resttest.Upgraded(t)
+	env := resttest.Upgraded(t)
 	key, err := kit.NewKey(resttest.KitPhrase)
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +26,7 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 		Identity:  key.Identity,
 		Proof:     key.Proof(),
 	})
-	rec := w.Ask(t, "POST", "/v1/cluster/recovery-kit", body)
+	rec := env.Ask(t, "POST", "/v1/cluster/recovery-kit", body)
 	if rec.Code != 200 ||
 		rec.Header().Get("Content-Type") != rest.BinaryType ||
 		bytes.Contains(rec.Body.Bytes(), []byte("hidden")) {
@@ -47,43 +47,43 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 	if err != nil || v.Digest() != c.Digest {
 		t.Errorf("the state in the kit: %v", err)
 	}
-	said := w.Ask(t, "GET", "/v1/events?action=recovery.kit", "").Body.String()
+	said := env.Ask(t, "GET", "/v1/events?action=recovery.kit", "").Body.String()
 	if !strings.Contains(said, "user:admin") {
 		t.Errorf("the audit trail does not name the user: %s", said)
 	}
 
-	w.Must(t, "system:test", &command.CreateUser{
+	env.Must(t, "system:test", &command.CreateUser{
 		ID:       "u-ada",
 		Name:     "ada",
 		Groups:   []string{fsm.Administrators},
 		Password: resttest.AdminHash(),
 	})
 
-	ada := "Bearer " + w.SpeaksFor(t, "u-ada")
-	if rec := w.Ask(t, "POST", "/v1/cluster/recovery-kit", body, "Authorization", ada); rec.Code != 403 {
+	ada := "Bearer " + env.SpeaksFor(t, "u-ada")
+	if rec := env.Ask(t, "POST", "/v1/cluster/recovery-kit", body, "Authorization", ada); rec.Code != 403 {
 		t.Errorf("an administrator without the right gets status %d, want 403", rec.Code)
 	}
 
 	open := resttest.JSONOf(t, clusterapi.RecoveryKitInput{Recipient: key.Recipient, Identity: []byte(key.Secret())})
-	rec = w.Ask(t, "POST", "/v1/cluster/recovery-kit", open)
+	rec = env.Ask(t, "POST", "/v1/cluster/recovery-kit", open)
 	if rec.Code != 422 && rec.Code != 400 {
 		t.Errorf("an unencrypted private key gets status %d: %s", rec.Code, rec.Body)
 	}
 }
 
 func TestStateCopiesAreShown(t *testing.T) {
-	w := resttest.Upgraded(t)
+	env := resttest.Upgraded(t)
 	const path = "/v1/cluster/state-copies"
 	alerts := func(want string) {
 		t.Helper()
-		if said := w.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, want) {
+		if said := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, want) {
 			t.Errorf("the alerts lack %q: %s", want, said)
 		}
 	}
 
 	status := func(want string) map[string]any {
 		t.Helper()
-		got := w.Want(t, 200, "GET", path, "")
+		got := env.Want(t, 200, "GET", path, "")
 		if got["status"] != want {
 			t.Errorf("%v, want status %s", got, want)
 		}
@@ -104,41 +104,41 @@ func TestStateCopiesAreShown(t *testing.T) {
 		Secret:    "AGE-SECRET-KEY-1NONSENSE",
 	}
 
-	rec := w.Ask(t, "PATCH", path, resttest.JSONOf(t, clusterapi.StateCopiesChange{Key: &input}))
+	rec := env.Ask(t, "PATCH", path, resttest.JSONOf(t, clusterapi.StateCopiesChange{Key: &input}))
 	if rec.Code < 400 || strings.Contains(rec.Body.String(), "NONSENSE") {
 		t.Errorf("an invalid private key gets status %d: %s", rec.Code, rec.Body)
 	}
 
 	input.Secret = key.Secret()
 	every := "2h"
-	got := w.Want(t, 200, "PATCH", path, resttest.JSONOf(t, clusterapi.StateCopiesChange{Key: &input, Every: &every}))
+	got := env.Want(t, 200, "PATCH", path, resttest.JSONOf(t, clusterapi.StateCopiesChange{Key: &input, Every: &every}))
 	if got["status"] != "waiting" || got["every"] != "2h0m0s" ||
 		strings.Contains(resttest.JSONOf(t, got), "AGE-SECRET") {
 		t.Errorf("%v", got)
 	}
-	if strings.Contains(string(w.Current().Setting(fsm.StateCopiesSetting)), "AGE-SECRET") {
+	if strings.Contains(string(env.Current().Setting(fsm.StateCopiesSetting)), "AGE-SECRET") {
 		t.Error("the private key is stored unencrypted")
 	}
 
-	w.Must(t, "system:state", &command.RecordStateCopy{
+	env.Must(t, "system:state", &command.RecordStateCopy{
 		Recipient: key.Recipient,
 		Copy:      &fsm.StateCopy{Name: "c1", Bytes: 5, Storages: []string{"m1"}},
 	})
 
-	w.Must(t, "system:state", &command.RecordRehearsal{
+	env.Must(t, "system:state", &command.RecordRehearsal{
 		Recipient: key.Recipient,
 		Rehearsal: fsm.StateRehearsal{Copy: "c1"},
 	})
 
 	status("good")
-	w.Must(t, "system:state", &command.RecordRehearsal{
+	env.Must(t, "system:state", &command.RecordRehearsal{
 		Recipient: key.Recipient,
 		Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: "it is broken"},
 	})
 
 	status("failing")
 	alerts("rehearsal_failed")
-	metrics := w.Ask(t, "GET", "/metrics", "").Body.String()
+	metrics := env.Ask(t, "GET", "/metrics", "").Body.String()
 	for _, want := range []string{
 		"bcm_state_copies_enabled 1",
 		"bcm_state_copy_bytes 5",
@@ -150,6 +150,6 @@ func TestStateCopiesAreShown(t *testing.T) {
 		}
 	}
 
-	w.Tick(7 * time.Hour)
+	env.Tick(7 * time.Hour)
 	alerts("state_copy_overdue")
 }

@@ -27,30 +27,30 @@ func lastID(events []resttest.StreamEvent) string {
 
 func TestStreamSendsChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := resttest.Populated(t)
-		l := w.Listen(t, "?topics=users,backups&topics=nodes")
+		env := resttest.Populated(t)
+		l := env.Listen(t, "?topics=users,backups&topics=nodes")
 		if _, got := l.All(); got != "ready, progress b2" {
 			t.Fatalf("first events: %s", got)
 		}
 
-		w.Want(t, 200, "PATCH", "/v1/users/ada", `{"email":"x@y.z"}`)
-		w.Want(t, 200, "PATCH", "/v1/users/ada", `{"email":"a@b.c"}`)
-		w.Want(t, 201, "POST", "/v1/clients", `{"name":"not a topic"}`)
-		w.Want(t, 204, "DELETE", "/v1/users/bob", "")
+		env.Want(t, 200, "PATCH", "/v1/users/ada", `{"email":"x@y.z"}`)
+		env.Want(t, 200, "PATCH", "/v1/users/ada", `{"email":"a@b.c"}`)
+		env.Want(t, 201, "POST", "/v1/clients", `{"name":"not a topic"}`)
+		env.Want(t, 204, "DELETE", "/v1/users/bob", "")
 
 		events, got := l.All()
 		if got != "users u-ada, removed u-bob" {
 			t.Errorf("events: %s", got)
 		}
-		shown := w.Want(t, 200, "GET", "/v1/users/ada", "")
+		shown := env.Want(t, 200, "GET", "/v1/users/ada", "")
 		if a, b := resttest.JSONOf(t, events[0].Data), resttest.JSONOf(t, shown); a != b {
 			t.Errorf("the stream sends %s, but the API returns %s", a, b)
 		}
-		if index := strconv.FormatUint(w.State.Now().Index, 10); lastID(events) != index {
+		if index := strconv.FormatUint(env.State.Now().Index, 10); lastID(events) != index {
 			t.Errorf("the last event id is %s, but the index is %s", lastID(events), index)
 		}
 
-		w.SetProgress([]fsm.Progress{{
+		env.SetProgress([]fsm.Progress{{
 			Run:     "b2",
 			Attempt: 1,
 			Phase:   "upload",
@@ -58,7 +58,7 @@ func TestStreamSendsChanges(t *testing.T) {
 			ETA:     3,
 		}})
 
-		w.SetProgress([]fsm.Progress{
+		env.SetProgress([]fsm.Progress{
 			{
 				Run:     "b2",
 				Attempt: 1,
@@ -84,11 +84,11 @@ func TestStreamSendsChanges(t *testing.T) {
 // Backups that the cluster starts on a server are streamed like its own.
 func TestStreamSendsServerBackups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := resttest.Populated(t)
-		w.AddServer(t, "v1", "sesam-1")
-		l := w.Listen(t, "?topics=backups")
+		env := resttest.Populated(t)
+		env.AddServer(t, "v1", "sesam-1")
+		l := env.Listen(t, "?topics=backups")
 		l.All()
-		made := w.Want(t, 201, "POST", "/v1/backups",
+		made := env.Want(t, 201, "POST", "/v1/backups",
 			resttest.JSONOf(t, map[string]string{"task": fsm.RemoteObjectID("v1", fsm.ServerTask, "nightly")}))
 		id, _ := made["id"].(string)
 
@@ -97,7 +97,7 @@ func TestStreamSendsServerBackups(t *testing.T) {
 			t.Fatalf("events: %s", got)
 		}
 		if a, b := resttest.JSONOf(t, events[0].Data), resttest.JSONOf(t,
-			w.Want(t, 200, "GET", "/v1/backups/"+id, "")); a != b {
+			env.Want(t, 200, "GET", "/v1/backups/"+id, "")); a != b {
 			t.Errorf("the stream sends %s, but the API returns %s", a, b)
 		}
 
@@ -110,8 +110,8 @@ func TestStreamSendsServerBackups(t *testing.T) {
 // with an id twice.
 func TestStreamResumes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := resttest.Populated(t)
-		from := strconv.FormatUint(w.State.Now().Index, 10)
+		env := resttest.Populated(t)
+		from := strconv.FormatUint(env.State.Now().Index, 10)
 
 		// Create three users at one index, then one more.
 		var entries []fsm.Entry
@@ -128,11 +128,11 @@ func TestStreamResumes(t *testing.T) {
 			entries = append(entries, e)
 		}
 
-		w.Replay(t, entries...)
-		w.Must(t, "system:test", &command.CreateUser{ID: "x4", Name: "x4", Password: resttest.AdminHash()})
-		w.Want(t, 204, "DELETE", "/v1/users/x1", "")
+		env.Replay(t, entries...)
+		env.Must(t, "system:test", &command.CreateUser{ID: "x4", Name: "x4", Password: resttest.AdminHash()})
+		env.Want(t, 204, "DELETE", "/v1/users/x1", "")
 
-		whole := w.Listen(t, "?topics=users", "Last-Event-ID", from)
+		whole := env.Listen(t, "?topics=users", "Last-Event-ID", from)
 		events, got := whole.All()
 		if got != "users x2, users x3, users x4, removed x1" {
 			t.Fatalf("events: %s", got)
@@ -144,7 +144,7 @@ func TestStreamResumes(t *testing.T) {
 				id = from
 			}
 
-			rest, _ := w.Listen(t, "?topics=users", "Last-Event-ID", id).All()
+			rest, _ := env.Listen(t, "?topics=users", "Last-Event-ID", id).All()
 			seen := make(map[string]bool)
 			for _, e := range append(events[:cut+1:cut+1], rest...) {
 				if e.Name != "" {
@@ -161,7 +161,7 @@ func TestStreamResumes(t *testing.T) {
 			"?topics=users&index=99999":             "reset",
 			"?topics=users&index=" + lastID(events): "",
 		} {
-			if _, got := w.Listen(t, query).All(); got != want {
+			if _, got := env.Listen(t, query).All(); got != want {
 				t.Errorf("%s: %q", query, got)
 			}
 		}
@@ -170,16 +170,16 @@ func TestStreamResumes(t *testing.T) {
 
 func TestStreamSendsClusterStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := resttest.New(t)
-		l := w.Listen(t, "?topics=cluster")
+		env := resttest.New(t)
+		l := env.Listen(t, "?topics=cluster")
 		events, got := l.All()
 		if got != "ready, cluster grid" || events[1].Data["leader"] != "manager-1" {
 			t.Errorf("events: %s", got)
 		}
 
-		w.Mu.Lock()
-		w.ClusterStatus.LeaderName, w.ClusterStatus.Term = "manager-2", 4
-		w.Mu.Unlock()
+		env.Mu.Lock()
+		env.ClusterStatus.LeaderName, env.ClusterStatus.Term = "manager-2", 4
+		env.Mu.Unlock()
 		time.Sleep(2 * clusterapi.ClusterCheckInterval)
 
 		events, got = l.All()
@@ -199,24 +199,24 @@ func TestStreamSendsClusterStatus(t *testing.T) {
 
 // A stream ends when its user loses the rights to it, and when the manager stops.
 func TestStreamEnds(t *testing.T) {
-	for name, end := range map[string]func(w *resttest.Env){
-		"disabled": func(w *resttest.Env) {
-			w.Must(t, "user:admin", &command.UpdateUser{ID: "u-ada", Enabled: new(bool)})
+	for name, end := range map[string]func(env *resttest.Env){
+		"disabled": func(env *resttest.Env) {
+			env.Must(t, "user:admin", &command.UpdateUser{ID: "u-ada", Enabled: new(bool)})
 		},
-		"less rights": func(w *resttest.Env) {
-			w.Must(t, "user:admin", &command.UpdateUser{ID: "u-ada", Groups: &[]string{fsm.BackupUsers}})
+		"less rights": func(env *resttest.Env) {
+			env.Must(t, "user:admin", &command.UpdateUser{ID: "u-ada", Groups: &[]string{fsm.BackupUsers}})
 		},
-		"shutdown": func(w *resttest.Env) {
-			w.API.Close()
-			w.API.Close()
+		"shutdown": func(env *resttest.Env) {
+			env.API.Close()
+			env.API.Close()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := resttest.Populated(t)
-				l := w.Listen(t, "?topics=events", "Authorization", "Bearer "+w.SpeaksFor(t, "u-ada"))
+				env := resttest.Populated(t)
+				l := env.Listen(t, "?topics=events", "Authorization", "Bearer "+env.SpeaksFor(t, "u-ada"))
 				l.All()
-				end(w)
+				end(env)
 				time.Sleep(2 * time.Second)
 				synctest.Wait()
 
@@ -233,30 +233,30 @@ func TestStreamEnds(t *testing.T) {
 // A stream sends only topics that the user may read. A request that names another topic is
 // refused. Without named topics, the others are left out.
 func TestTopicsNeedTheirRights(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Must(t, "user:admin", &command.CreateUser{
+	env := resttest.Populated(t)
+	env.Must(t, "user:admin", &command.CreateUser{
 		ID:       "u-run",
 		Name:     "run",
 		Groups:   []string{fsm.BackupUsers},
 		Password: resttest.AdminHash(),
 	})
 
-	token := "Bearer " + w.SpeaksFor(t, "u-run")
-	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/stream?topics=backups,users", "", "Authorization", token))
+	token := "Bearer " + env.SpeaksFor(t, "u-run")
+	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/stream?topics=backups,users", "", "Authorization", token))
 	if p.Status != 403 || !strings.Contains(p.Detail, "users:read on users") {
 		t.Errorf("%+v", p)
 	}
 
 	synctest.Test(t, func(t *testing.T) {
-		w := resttest.Populated(t)
-		w.Must(t, "user:admin", &command.CreateUser{
+		env := resttest.Populated(t)
+		env.Must(t, "user:admin", &command.CreateUser{
 			ID:       "u-run",
 			Name:     "run",
 			Groups:   []string{fsm.BackupUsers},
 			Password: resttest.AdminHash(),
 		})
 
-		l := w.Listen(t, "?index=1", "Authorization", "Bearer "+w.SpeaksFor(t, "u-run"))
+		l := env.Listen(t, "?index=1", "Authorization", "Bearer "+env.SpeaksFor(t, "u-run"))
 		events, _ := l.All()
 		seen := make(map[string]bool)
 		for _, e := range events {

@@ -13,12 +13,12 @@ import (
 // BenchmarkIdleAlerts measures what the leader of an idle grid with a receiver does every ten
 // seconds, for 10,000 protected clients.
 func BenchmarkIdleAlerts(b *testing.B) {
-	w := resttest.Populated(b)
+	env := resttest.Populated(b)
 	storages := []string{"n2"}
 	for i := range 10_000 {
 		id := fmt.Sprintf("web-%05d", i)
 		repository := fsm.NewRepository{ID: id, Password: []byte("x")}
-		w.Must(b, "user:admin", &command.CreateClient{ID: id, Name: id, Repository: repository},
+		env.Must(b, "user:admin", &command.CreateClient{ID: id, Name: id, Repository: repository},
 			&command.CreateTask{
 				ID:       id,
 				Name:     id,
@@ -27,9 +27,9 @@ func BenchmarkIdleAlerts(b *testing.B) {
 				Schedule: "nightly",
 			})
 
-		w.Must(b, "plan:assign", &command.PutAssignment{Client: id, Managers: []string{"n1"}, Storages: storages})
-		w.StartBackup(b, id, id)
-		w.Must(b, "node:n1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{
+		env.Must(b, "plan:assign", &command.PutAssignment{Client: id, Managers: []string{"n1"}, Storages: storages})
+		env.StartBackup(b, id, id)
+		env.Must(b, "node:n1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{
 			Status:   fsm.Succeeded,
 			Snapshot: id,
 			Stats:    fsm.Stats{Files: 1},
@@ -37,7 +37,7 @@ func BenchmarkIdleAlerts(b *testing.B) {
 	}
 
 	for b.Loop() {
-		all, err := notificationapi.CurrentAlerts(w.API, w.Current())
+		all, err := notificationapi.CurrentAlerts(env.API, env.Current())
 		if err != nil || len(all) > 9 {
 			b.Fatal(len(all), err)
 		}

@@ -15,31 +15,31 @@ import (
 
 // Each problem raises one alert, which disappears when the problem is solved.
 func TestAlerts(t *testing.T) {
-	w := resttest.New(t)
-	w.ThreeManagers(1)
-	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
-	w.Admit(t, "n2", "storage-1", fsm.RoleStorage)
+	env := resttest.New(t)
+	env.ThreeManagers(1)
+	env.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
+	env.Admit(t, "n2", "storage-1", fsm.RoleStorage)
 
 	expect := func(what string, want ...string) {
 		t.Helper()
-		if got := w.Alerts(t); !slices.Equal(got, want) {
+		if got := env.Alerts(t); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
 	}
 
 	expect("all is well")
-	w.ThreeManagers(0)
+	env.ThreeManagers(0)
 	expect("a manager is lost", "critical no_failure_tolerance")
-	w.ThreeManagers(1)
-	w.ThreeManagers(0)
-	w.ClusterStatus.Members[2].Damaged = true
+	env.ThreeManagers(1)
+	env.ThreeManagers(0)
+	env.ClusterStatus.Members[2].Damaged = true
 	expect("the state of a manager is not that of the others", "critical no_failure_tolerance",
 		"critical state_differs manager-3")
-	w.ClusterStatus.Members[0].Healthy = true
-	w.ClusterStatus.Members[1].Healthy = true
+	env.ClusterStatus.Members[0].Healthy = true
+	env.ClusterStatus.Members[1].Healthy = true
 	expect("it is why no other may be lost", "critical state_differs manager-3")
 
-	w.ClusterStatus.Members[2] = backend.Member{
+	env.ClusterStatus.Members[2] = backend.Member{
 		ID:    "m3",
 		Name:  "manager-3",
 		Voter: true,
@@ -47,7 +47,7 @@ func TestAlerts(t *testing.T) {
 	}
 
 	expect("a disk is full", "critical manager_disk_full manager-3")
-	w.ClusterStatus.Members[2] = backend.Member{
+	env.ClusterStatus.Members[2] = backend.Member{
 		ID:    "m3",
 		Name:  "manager-3",
 		Voter: true,
@@ -56,34 +56,34 @@ func TestAlerts(t *testing.T) {
 
 	expect("a manager is lost, and its disk was low", "critical no_failure_tolerance",
 		"warning manager_disk_low manager-3")
-	w.ThreeManagers(0)
-	w.Mu.Lock()
-	w.ClusterStatus.Leader = ""
-	w.Mu.Unlock()
+	env.ThreeManagers(0)
+	env.Mu.Lock()
+	env.ClusterStatus.Leader = ""
+	env.Mu.Unlock()
 	expect("no leader", "critical no_leader")
-	w.Mu.Lock()
-	w.ClusterStatus.Leader = "m1"
-	w.ClusterStatus.Members = w.ClusterStatus.Members[:1]
-	w.Mu.Unlock()
+	env.Mu.Lock()
+	env.ClusterStatus.Leader = "m1"
+	env.ClusterStatus.Members = env.ClusterStatus.Members[:1]
+	env.Mu.Unlock()
 	expect("one manager", "warning single_manager")
-	w.ThreeManagers(1)
+	env.ThreeManagers(1)
 
-	w.Must(t, "plan:fail", &command.MarkNode{ID: "n1", From: fsm.Online, To: fsm.Offline})
+	env.Must(t, "plan:fail", &command.MarkNode{ID: "n1", From: fsm.Online, To: fsm.Offline})
 	expect("a node is offline", "critical node_offline backup-1")
-	w.Want(t, 200, "PATCH", "/v1/nodes/n1", `{"mode":"maintenance"}`)
+	env.Want(t, 200, "PATCH", "/v1/nodes/n1", `{"mode":"maintenance"}`)
 	expect("a node in maintenance")
-	w.Tick(-time.Hour)
+	env.Tick(-time.Hour)
 	expect("the state has a time in the future", "critical clock_ahead")
-	w.Tick(time.Hour)
+	env.Tick(time.Hour)
 
-	w.Must(t, "plan:fail", &command.MarkNode{
+	env.Must(t, "plan:fail", &command.MarkNode{
 		ID:     "n2",
 		From:   fsm.Online,
 		To:     fsm.Degraded,
 		Reason: "disk",
 	})
 
-	w.Must(t, "node:n2", &command.ReportNode{
+	env.Must(t, "node:n2", &command.ReportNode{
 		ID:          "n2",
 		Version:     "test",
 		Understands: fsm.Version,
@@ -95,12 +95,12 @@ func TestAlerts(t *testing.T) {
 		},
 	})
 
-	said := w.Ask(t, "GET", "/v1/alerts", "").Body.String()
+	said := env.Ask(t, "GET", "/v1/alerts", "").Body.String()
 	if !strings.Contains(said, "storage-1 has 50 free inodes left of 1000") {
 		t.Errorf("no alert for few free inodes: %s", said)
 	}
 
-	w.Must(t, "node:n2", &command.ReportNode{
+	env.Must(t, "node:n2", &command.ReportNode{
 		ID:          "n2",
 		Version:     "test",
 		Understands: fsm.Version,
@@ -108,10 +108,10 @@ func TestAlerts(t *testing.T) {
 	})
 
 	expect("a nearly full storage", "warning node_degraded storage-1", "warning storage_nearly_full storage-1")
-	w.Tick(22 * time.Hour)
+	env.Tick(22 * time.Hour)
 	expect("a certificate was not renewed", "warning certificate_ends storage-1",
 		"warning node_degraded storage-1", "warning storage_nearly_full storage-1")
-	w.Tick(2 * time.Hour)
+	env.Tick(2 * time.Hour)
 	expect("the certificate has expired", "critical certificate_ended storage-1",
 		"warning node_degraded storage-1", "warning storage_nearly_full storage-1",
 		"warning node_in_maintenance backup-1")
@@ -119,18 +119,19 @@ func TestAlerts(t *testing.T) {
 
 // A task has an alert when its last backup failed or its schedule was missed.
 func TestAlertsOfTasks(t *testing.T) {
-	w := resttest.New(t)
-	w.ThreeManagers(1)
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	w.Want(t, 201, "POST", "/v1/schedules", `{"name":"hourly","cron":"0 * * * *"}`)
-	w.Want(t, 201, "POST", "/v1/tasks", `{"name":"web","client":"c1","source":{"paths":["/srv"]},"schedule":"hourly"}`)
+	env := resttest.New(t)
+	env.ThreeManagers(1)
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
+	env.Want(t, 201, "POST", "/v1/schedules", `{"name":"hourly","cron":"0 * * * *"}`)
+	env.Want(t, 201, "POST", "/v1/tasks",
+		`{"name":"web","client":"c1","source":{"paths":["/srv"]},"schedule":"hourly"}`)
 	missing := 0
 
 	run := func(id string, status fsm.Status) {
 		t.Helper()
-		w.Must(t, "user:admin", &command.CreateBackup{ID: id, Task: "web"})
-		w.Must(t, "plan:place", &command.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
-		w.Must(t, "node:m1", &command.FinishBackup{
+		env.Must(t, "user:admin", &command.CreateBackup{ID: id, Task: "web"})
+		env.Must(t, "plan:place", &command.AssignBackup{ID: id, From: fsm.Queued, Node: "m1"})
+		env.Must(t, "node:m1", &command.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{
@@ -144,15 +145,15 @@ func TestAlertsOfTasks(t *testing.T) {
 
 	expect := func(what string, want ...string) {
 		t.Helper()
-		if got := w.Alerts(t); !slices.Equal(got, want) {
+		if got := env.Alerts(t); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", what, got, want)
 		}
 	}
 
 	expect("a new task")
-	w.Tick(time.Hour + time.Minute)
+	env.Tick(time.Hour + time.Minute)
 	expect("one missed run")
-	w.Tick(time.Hour)
+	env.Tick(time.Hour)
 	expect("two missed runs", "critical backup_overdue web")
 	run("b1", fsm.Failed)
 	expect("a backup failed, too", "critical backup_failed web", "critical backup_overdue web")
@@ -162,10 +163,10 @@ func TestAlertsOfTasks(t *testing.T) {
 	run("half", fsm.Warning)
 	expect("a source path was missing", "warning source_missing web")
 	missing = 0
-	w.Must(t, "user:admin", &command.CreateBackup{ID: "unread", Task: "web"})
-	w.Must(t, "plan:place", &command.AssignBackup{ID: "unread", From: fsm.Queued, Node: "m1"})
+	env.Must(t, "user:admin", &command.CreateBackup{ID: "unread", Task: "web"})
+	env.Must(t, "plan:place", &command.AssignBackup{ID: "unread", From: fsm.Queued, Node: "m1"})
 
-	w.Must(t, "node:m1", &command.FinishBackup{
+	env.Must(t, "node:m1", &command.FinishBackup{
 		ID:      "unread",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -177,20 +178,20 @@ func TestAlertsOfTasks(t *testing.T) {
 	})
 
 	expect("a folder could not be read", "warning files_unread web")
-	said := w.Ask(t, "GET", "/v1/alerts", "").Body.String()
+	said := env.Ask(t, "GET", "/v1/alerts", "").Body.String()
 	if !strings.Contains(said, "manager-1 could not read: home/ada, home/bob and 5 more") {
 		t.Errorf("no alert for unreadable folders: %s", said)
 	}
 
 	run("b3", fsm.Failed)
 	expect("the last backup failed", "critical backup_failed web")
-	w.Want(t, 204, "DELETE", "/v1/backups/b3", "")
+	env.Want(t, 204, "DELETE", "/v1/backups/b3", "")
 	expect("the failed backup was deleted")
-	w.Tick(3 * time.Hour)
-	w.Want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":false}`)
+	env.Tick(3 * time.Hour)
+	env.Want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":false}`)
 	expect("a disabled task", "warning task_stopped web")
 
-	w.Must(t, "user:admin", &command.CreateGroup{ID: "g", Name: "blind"},
+	env.Must(t, "user:admin", &command.CreateGroup{ID: "g", Name: "blind"},
 		&command.CreateUser{
 			ID:       "u-blind",
 			Name:     "blind",
@@ -198,9 +199,9 @@ func TestAlertsOfTasks(t *testing.T) {
 			Password: resttest.AdminHash(),
 		})
 
-	w.Want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":true}`)
+	env.Want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":true}`)
 	expect("the task was enabled again", "critical backup_overdue web")
-	if got := w.Alerts(t, "Authorization", "Bearer "+w.SpeaksFor(t, "u-blind")); len(got) != 0 {
+	if got := env.Alerts(t, "Authorization", "Bearer "+env.SpeaksFor(t, "u-blind")); len(got) != 0 {
 		t.Errorf("a user without rights sees %q", got)
 	}
 }
@@ -208,12 +209,12 @@ func TestAlertsOfTasks(t *testing.T) {
 // Backups that a verification found damaged have an alert until they are deleted or a later
 // verification succeeds.
 func TestAlertsOfDamage(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	verify := func(id string, status fsm.Status, hit ...string) {
 		t.Helper()
-		w.Must(t, "user:admin", &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Repository: "r1"})
-		w.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "n1"})
-		w.Must(t, "node:n1", &command.FinishJob{
+		env.Must(t, "user:admin", &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Repository: "r1"})
+		env.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "n1"})
+		env.Must(t, "node:n1", &command.FinishJob{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: status, Error: "damaged", DamagedSnapshots: hit},
@@ -222,15 +223,15 @@ func TestAlertsOfDamage(t *testing.T) {
 
 	expect := func(what string, want bool) {
 		t.Helper()
-		if got := slices.Contains(w.Alerts(t), "critical backups_damaged c1"); got != want {
-			t.Errorf("%s: %v", what, w.Alerts(t))
+		if got := slices.Contains(env.Alerts(t), "critical backups_damaged c1"); got != want {
+			t.Errorf("%s: %v", what, env.Alerts(t))
 		}
 	}
 
 	expect("nothing was verified", false)
 	verify("v1", fsm.Failed, "snap-1", "snap-of-nothing-known")
 	expect("damage", true)
-	body := w.Ask(t, "GET", "/v1/verifications/v1", "").Body.String()
+	body := env.Ask(t, "GET", "/v1/verifications/v1", "").Body.String()
 	if !strings.Contains(body, `"damaged_backups":["b1"]`) {
 		t.Errorf("%s", body)
 	}
@@ -239,19 +240,19 @@ func TestAlertsOfDamage(t *testing.T) {
 	expect("a later verification succeeded", false)
 	verify("v3", fsm.Failed, "snap-1")
 	expect("damage again", true)
-	w.Must(t, "user:admin", &command.DeleteBackup{ID: "b1", Job: "d1"})
+	env.Must(t, "user:admin", &command.DeleteBackup{ID: "b1", Job: "d1"})
 	expect("the damaged backup was deleted", false)
 }
 
 // Missing, failed or differing copies and damaged storages have alerts until they are
 // repaired.
 func TestAlertsOfCopies(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
-	a, _ := w.State.Now().Assignments.Get("cl1")
-	r, _ := w.State.Now().Repositories.Get("r1")
+	env := resttest.Populated(t)
+	env.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	a, _ := env.State.Now().Assignments.Get("cl1")
+	r, _ := env.State.Now().Repositories.Get("r1")
 
-	w.Must(t, "plan:assign", &command.PutAssignment{
+	env.Must(t, "plan:assign", &command.PutAssignment{
 		Client:   "cl1",
 		From:     a.Index,
 		Managers: a.Managers,
@@ -270,13 +271,13 @@ func TestAlertsOfCopies(t *testing.T) {
 			job.Storage, job.Trim = r.Storages[0], fsm.TrimBounded
 		}
 
-		w.Must(t, "plan:copy", &job)
-		w.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
-		w.Must(t, "node:s9", &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
+		env.Must(t, "plan:copy", &job)
+		env.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
+		env.Must(t, "node:s9", &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
 	}
 
 	wrong := func() (kinds []string) {
-		for _, line := range w.Alerts(t) {
+		for _, line := range env.Alerts(t) {
 			for _, kind := range []string{"copy_", "storage_damaged", "storage_fills_up"} {
 				if strings.Contains(line, kind) {
 					kinds = append(kinds, strings.Join(strings.Fields(line)[:2], " "))
@@ -295,15 +296,15 @@ func TestAlertsOfCopies(t *testing.T) {
 	}
 
 	two := 2
-	w.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
+	env.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
 	expect("a pending copy")
-	w.Tick(25 * time.Hour)
+	env.Tick(25 * time.Hour)
 	expect("an overdue copy", "warning copy_missing")
 	two = 3
-	w.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
+	env.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
 	expect("a copy without a suitable storage", "warning copy_missing")
 	two = 2
-	w.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
+	env.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
 
 	for i := range 3 {
 		finish(fmt.Sprint("f", i), fsm.CopyJob, fsm.Outcome{Status: fsm.Failed, Error: "no room"})
@@ -318,7 +319,7 @@ func TestAlertsOfCopies(t *testing.T) {
 	expect("the source differs from its copy", "critical copy_differs", "warning copy_untrimmed")
 	finish("better", fsm.CopyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
 	expect("a successful copy")
-	w.Must(t, "node:s9", &command.ReportNode{
+	env.Must(t, "node:s9", &command.ReportNode{
 		ID: "s9",
 		Capacity: fsm.Capacity{
 			Total:       100,

@@ -14,15 +14,15 @@ import (
 
 // importCertificate imports a certificate of an unknown authority for the server sesam-1, without a
 // line end between the certificate and its key.
-func importCertificate(t *testing.T, w *resttest.Env, life time.Duration) map[string]any {
+func importCertificate(t *testing.T, env *resttest.Env, life time.Duration) map[string]any {
 	t.Helper()
 
-	authority, err := pki.NewCA("company", w.Clock())
+	authority, err := pki.NewCA("company", env.Clock())
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	pair, err := authority.NewPair([]string{"sesam-1"}, w.Clock(), life)
+	pair, err := authority.NewPair([]string{"sesam-1"}, env.Clock(), life)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,11 +34,11 @@ func importCertificate(t *testing.T, w *resttest.Env, life time.Duration) map[st
 		t.Fatal(err)
 	}
 
-	return w.Want(t, http.StatusCreated, "POST", "/v1/certificates", string(body))
+	return env.Want(t, http.StatusCreated, "POST", "/v1/certificates", string(body))
 }
 
 // certificateAdvice returns the command of an alert about sesam-1, or "" if there is no such alert.
-func certificateAdvice(t *testing.T, w *resttest.Env, kind string) string {
+func certificateAdvice(t *testing.T, env *resttest.Env, kind string) string {
 	t.Helper()
 
 	var alerts struct {
@@ -48,7 +48,7 @@ func certificateAdvice(t *testing.T, w *resttest.Env, kind string) string {
 		}
 	}
 
-	if err := json.Unmarshal(w.Ask(t, "GET", "/v1/alerts", "").Body.Bytes(), &alerts); err != nil {
+	if err := json.Unmarshal(env.Ask(t, "GET", "/v1/alerts", "").Body.Bytes(), &alerts); err != nil {
 		t.Fatal(err)
 	}
 
@@ -69,19 +69,19 @@ func TestImportedCertificateEnds(t *testing.T) {
 	const day = 24 * time.Hour
 
 	for life, warning := range map[time.Duration]time.Duration{6 * day: 36 * time.Hour, 80 * day: 14 * day} {
-		w := resttest.Populated(t)
-		w.AddServer(t, "v1", "sesam-1")
-		w.AddHost(t, "v1")
-		importCertificate(t, w, life)
-		w.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
+		env := resttest.Populated(t)
+		env.AddServer(t, "v1", "sesam-1")
+		env.AddHost(t, "v1")
+		importCertificate(t, env, life)
+		env.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
 
-		w.Tick(life - warning - time.Hour)
-		if got := certificateAdvice(t, w, "certificate_ends"); got != "" {
+		env.Tick(life - warning - time.Hour)
+		if got := certificateAdvice(t, env, "certificate_ends"); got != "" {
 			t.Errorf("lifetime %v, an hour early: got an alert with %q, want none", life, got)
 		}
 
-		w.Tick(2 * time.Hour)
-		if got := certificateAdvice(t, w, "certificate_ends"); got != importAdvice {
+		env.Tick(2 * time.Hour)
+		if got := certificateAdvice(t, env, "certificate_ends"); got != importAdvice {
 			t.Errorf("lifetime %v: got %q, want %q", life, got, importAdvice)
 		}
 	}
@@ -89,18 +89,18 @@ func TestImportedCertificateEnds(t *testing.T) {
 
 // An import warns of a missing issuer. If the installation fails, the advice is to import again.
 func TestImportWithoutIssuer(t *testing.T) {
-	w := resttest.Populated(t)
-	w.AddServer(t, "v1", "sesam-1")
-	w.InstallPair(t, "v1", "pair-1")
+	env := resttest.Populated(t)
+	env.AddServer(t, "v1", "sesam-1")
+	env.InstallPair(t, "v1", "pair-1")
 
 	const want = "intermediate certificate is probably missing"
-	if got, _ := importCertificate(t, w, time.Hour)["warning"].(string); !strings.Contains(got, want) {
+	if got, _ := importCertificate(t, env, time.Hour)["warning"].(string); !strings.Contains(got, want) {
 		t.Errorf("got the warning %q, want %q", got, want)
 	}
 
-	w.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the disk is full"})
+	env.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the disk is full"})
 
-	if got := certificateAdvice(t, w, "certificate_not_installed"); got != importAdvice {
+	if got := certificateAdvice(t, env, "certificate_not_installed"); got != importAdvice {
 		t.Errorf("got %q, want %q", got, importAdvice)
 	}
 }

@@ -12,14 +12,14 @@ import (
 
 func managerScenes() []scene {
 	member := func(m backend.Member) func(*testing.T, *resttest.Env) {
-		return func(_ *testing.T, w *resttest.Env) {
+		return func(_ *testing.T, env *resttest.Env) {
 			m.ID = "m3"
 			m.Name = "manager-3"
 			m.Voter = true
-			w.ThreeManagers(0)
-			w.ClusterStatus.Members[0].Healthy = true
-			w.ClusterStatus.Members[1].Healthy = true
-			w.ClusterStatus.Members[2] = m
+			env.ThreeManagers(0)
+			env.ClusterStatus.Members[0].Healthy = true
+			env.ClusterStatus.Members[1].Healthy = true
+			env.ClusterStatus.Members[2] = m
 		}
 	}
 
@@ -27,18 +27,18 @@ func managerScenes() []scene {
 		{
 			name:  "most managers are down",
 			kinds: []string{"no_leader"},
-			do: func(_ *testing.T, w *resttest.Env) {
-				w.ThreeManagers(0)
-				w.ClusterStatus.Leader = ""
+			do: func(_ *testing.T, env *resttest.Env) {
+				env.ThreeManagers(0)
+				env.ClusterStatus.Leader = ""
 			},
 		},
 		{"one of three managers is down", []string{"no_failure_tolerance"}, member(backend.Member{})},
 		{
 			name:  "there is one manager",
 			kinds: []string{"single_manager"},
-			do: func(_ *testing.T, w *resttest.Env) {
-				w.ThreeManagers(0)
-				w.ClusterStatus.Members = w.ClusterStatus.Members[:1]
+			do: func(_ *testing.T, env *resttest.Env) {
+				env.ThreeManagers(0)
+				env.ClusterStatus.Members = env.ClusterStatus.Members[:1]
 			},
 		},
 		{"a manager has faulty memory", []string{"state_differs"}, member(backend.Member{Damaged: true})},
@@ -55,26 +55,26 @@ func managerScenes() []scene {
 		{
 			name:  "a manager led with a wrong clock",
 			kinds: []string{"clock_ahead"},
-			do:    func(_ *testing.T, w *resttest.Env) { w.Tick(-26 * time.Minute) },
+			do:    func(_ *testing.T, env *resttest.Env) { env.Tick(-26 * time.Minute) },
 		},
-		{"the time has jumped", []string{"clock_unconfirmed"}, func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "plan:clock", &command.SkipTime{Step: 3 * time.Hour})
+		{"the time has jumped", []string{"clock_unconfirmed"}, func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "plan:clock", &command.SkipTime{Step: 3 * time.Hour})
 		}},
-		{"the clock of a node is behind", []string{"node_clock"}, func(_ *testing.T, w *resttest.Env) {
-			w.ClockOffsets = map[string]time.Duration{"n1": -10 * time.Minute}
+		{"the clock of a node is behind", []string{"node_clock"}, func(_ *testing.T, env *resttest.Env) {
+			env.ClockOffsets = map[string]time.Duration{"n1": -10 * time.Minute}
 		}},
 		{"a manager has created a second cluster", []string{"other_cluster"},
 			member(backend.Member{Address: "10.0.0.3:7444", OtherCluster: true})},
-		{"an external authority refuses a certificate", []string{"acme_failing"}, func(t *testing.T, w *resttest.Env) {
-			w.API.ACME = true
-			w.Must(t, "system:acme", &command.RecordACME{
+		{"an external authority refuses a certificate", []string{"acme_failing"}, func(t *testing.T, env *resttest.Env) {
+			env.API.ACME = true
+			env.Must(t, "system:acme", &command.RecordACME{
 				Directory: "https://ca.example/dir",
 				Domains:   []string{"backup.example.org"},
 				Error:     "the domain has no address",
 			})
 		}},
-		{"the mail server is down", []string{"notifications_failing"}, func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "user:admin", &command.PutReceiver{
+		{"the mail server is down", []string{"notifications_failing"}, func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "user:admin", &command.PutReceiver{
 				ID:      "r1",
 				New:     true,
 				Name:    "ops",
@@ -84,7 +84,7 @@ func managerScenes() []scene {
 				Rule:    fsm.ReceiverRule{Severity: fsm.SeverityWarning, Report: -1},
 			})
 
-			w.Must(t, "system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{{
+			env.Must(t, "system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{{
 				ID:       "n1",
 				Receiver: "r1",
 				Type:     fsm.ReportNotification,
@@ -92,30 +92,30 @@ func managerScenes() []scene {
 			}}})
 
 			for range 5 {
-				w.Must(t, "system:notify", &command.RecordNotification{
+				env.Must(t, "system:notify", &command.RecordNotification{
 					ID:    "n1",
 					Error: "mail.example.org:587: connection refused",
 				})
 			}
 		}},
-		{"a deletion needs a second person", []string{"approval_pending"}, func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "user:admin", &command.CreateUser{
+		{"a deletion needs a second person", []string{"approval_pending"}, func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "user:admin", &command.CreateUser{
 				ID:       "u-eve",
 				Name:     "eve",
 				Groups:   []string{fsm.Superusers},
 				Password: resttest.AdminHash(),
 			})
 
-			w.Want(t, 200, "PATCH", "/v1/settings", `{"approval":{"required":true}}`)
-			w.Want(t, 202, "DELETE", "/v1/backups/b1", "")
+			env.Want(t, 200, "PATCH", "/v1/settings", `{"approval":{"required":true}}`)
+			env.Want(t, 202, "DELETE", "/v1/backups/b1", "")
 		}},
 	}
 }
 
 func nodeScenes() []scene {
 	offline := func(id string) func(*testing.T, *resttest.Env) {
-		return func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "plan:fail", &command.MarkNode{
+		return func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "plan:fail", &command.MarkNode{
 				ID:     id,
 				From:   fsm.Online,
 				To:     fsm.Offline,
@@ -125,22 +125,24 @@ func nodeScenes() []scene {
 	}
 
 	full := func(c fsm.Capacity) func(*testing.T, *resttest.Env) {
-		return func(t *testing.T, w *resttest.Env) { w.Must(t, "node:n2", &command.ReportNode{ID: "n2", Capacity: c}) }
+		return func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "node:n2", &command.ReportNode{ID: "n2", Capacity: c})
+		}
 	}
 
 	return []scene{
 		{"the storage with the only copy is offline", []string{"node_offline"}, offline("n2")},
 		{"the only backup manager is offline", []string{"node_offline"}, offline("n1")},
-		{"a node has a problem", []string{"node_degraded"}, func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "plan:fail", &command.MarkNode{
+		{"a node has a problem", []string{"node_degraded"}, func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "plan:fail", &command.MarkNode{
 				ID:     "n1",
 				From:   fsm.Online,
 				To:     fsm.Degraded,
 				Reason: "its clock is off by 3m",
 			})
 		}},
-		{"the disk of a storage is read-only", []string{"node_degraded"}, func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "plan:members", &command.MarkNode{
+		{"the disk of a storage is read-only", []string{"node_degraded"}, func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "plan:members", &command.MarkNode{
 				ID:     "n2",
 				From:   fsm.Online,
 				To:     fsm.Degraded,
@@ -148,8 +150,8 @@ func nodeScenes() []scene {
 				Sick:   true,
 			})
 		}},
-		{"a node was cloned", []string{"node_copied"}, func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
+		{"a node was cloned", []string{"node_copied"}, func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
 				&fsm.ClaimNode{
 					ID:       "n1",
 					Instance: "i2",
@@ -157,8 +159,8 @@ func nodeScenes() []scene {
 					Place:    "host-2 (10.0.0.2, /var/lib/bcm)",
 				})
 
-			w.Tick(time.Second)
-			w.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1"})
+			env.Tick(time.Second)
+			env.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1"})
 		}},
 		{
 			name:  "a storage is nearly full",
@@ -189,20 +191,20 @@ func nodeScenes() []scene {
 		{
 			name:  "a certificate was not renewed",
 			kinds: []string{"certificate_ends"},
-			do:    func(_ *testing.T, w *resttest.Env) { w.Tick(22 * time.Hour) },
+			do:    func(_ *testing.T, env *resttest.Env) { env.Tick(22 * time.Hour) },
 		},
 		{
 			name:  "a certificate has expired",
 			kinds: []string{"certificate_ended"},
-			do:    func(_ *testing.T, w *resttest.Env) { w.Tick(25 * time.Hour) },
+			do:    func(_ *testing.T, env *resttest.Env) { env.Tick(25 * time.Hour) },
 		},
 	}
 }
 
 func taskScenes() []scene {
 	finish := func(out fsm.Outcome) func(*testing.T, *resttest.Env) {
-		return func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: out})
+		return func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: out})
 		}
 	}
 
@@ -215,10 +217,10 @@ func taskScenes() []scene {
 		{
 			name:  "a backup has been running for two days",
 			kinds: []string{"backup_overdue"},
-			do:    func(_ *testing.T, w *resttest.Env) { w.Tick(50 * time.Hour) },
+			do:    func(_ *testing.T, env *resttest.Env) { env.Tick(50 * time.Hour) },
 		},
-		{"the source of a backup hangs", []string{"run_stalled"}, func(_ *testing.T, w *resttest.Env) {
-			w.SetProgress([]fsm.Progress{{
+		{"the source of a backup hangs", []string{"run_stalled"}, func(_ *testing.T, env *resttest.Env) {
+			env.SetProgress([]fsm.Progress{{
 				Run:     "b2",
 				Node:    "n1",
 				Attempt: 1,
@@ -253,43 +255,43 @@ func taskScenes() []scene {
 				AllWarnings: &fsm.PackedWarnings{Missing: 7, Paths: []string{"home/ada", "home/bob"}},
 			}),
 		},
-		{"all backups of a client were deleted", []string{"client_without_backup"}, func(t *testing.T, w *resttest.Env) {
-			w.Must(
+		{"all backups of a client were deleted", []string{"client_without_backup"}, func(t *testing.T, env *resttest.Env) {
+			env.Must(
 				t,
 				"user:admin",
 				&command.CancelBackup{ID: "b2"},
 				&command.DeleteBackup{ID: "b1", Job: "forget"},
 			)
 		}},
-		{"a client has no task", []string{"client_without_task"}, func(t *testing.T, w *resttest.Env) {
-			w.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
-			w.Tick(25 * time.Hour)
+		{"a client has no task", []string{"client_without_task"}, func(t *testing.T, env *resttest.Env) {
+			env.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
+			env.Tick(25 * time.Hour)
 		}},
-		{"a task has no schedule", []string{"task_without_schedule"}, func(t *testing.T, w *resttest.Env) {
-			w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":""}`)
-			w.Tick(25 * time.Hour)
+		{"a task has no schedule", []string{"task_without_schedule"}, func(t *testing.T, env *resttest.Env) {
+			env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":""}`)
+			env.Tick(25 * time.Hour)
 		}},
-		{"a service was not started again", []string{"post_command_failed"}, func(t *testing.T, w *resttest.Env) {
+		{"a service was not started again", []string{"post_command_failed"}, func(t *testing.T, env *resttest.Env) {
 			const failure = "the command after the backup, systemctl: exit status 1: Job for shop.service failed"
-			w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"post":["systemctl","start","shop"]}`)
-			w.Must(t, "node:n1", &command.ReportCleanup{ID: "b2", Attempt: 1, Error: failure})
+			env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"post":["systemctl","start","shop"]}`)
+			env.Must(t, "node:n1", &command.ReportCleanup{ID: "b2", Attempt: 1, Error: failure})
 		}},
-		{"the only node of a task was removed", []string{"task_without_node"}, func(t *testing.T, w *resttest.Env) {
-			w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"nodes":["n1"]}`)
-			w.Must(t, "user:admin", &command.RemoveNode{ID: "n1", Force: true})
+		{"the only node of a task was removed", []string{"task_without_node"}, func(t *testing.T, env *resttest.Env) {
+			env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"nodes":["n1"]}`)
+			env.Must(t, "user:admin", &command.RemoveNode{ID: "n1", Force: true})
 		}},
-		{"a restore drill failed", []string{"restore_drill_failed"}, func(t *testing.T, w *resttest.Env) {
-			w.StartJob(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
-			w.Must(t, "node:n1", &command.FinishJob{
+		{"a restore drill failed", []string{"restore_drill_failed"}, func(t *testing.T, env *resttest.Env) {
+			env.StartJob(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
+			env.Must(t, "node:n1", &command.FinishJob{
 				ID:      "d1",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "3 of 20 files differ"},
 			})
 		}},
-		{"a verification found damage", []string{"backups_damaged"}, func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "user:admin", &command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
-			w.Must(t, "plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
-			w.Must(t, "node:n1", &command.FinishJob{
+		{"a verification found damage", []string{"backups_damaged"}, func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "user:admin", &command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
+			env.Must(t, "plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
+			env.Must(t, "node:n1", &command.FinishJob{
 				ID:      "v1",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", DamagedSnapshots: []string{"snap-1"}},

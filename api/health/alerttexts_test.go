@@ -25,7 +25,7 @@ import (
 type scene struct {
 	name  string
 	kinds []string
-	do    func(t *testing.T, w *resttest.Env)
+	do    func(t *testing.T, env *resttest.Env)
 }
 
 // TestAlertTexts compares the texts of all alerts with testdata/alerts.txt, which people can read
@@ -35,14 +35,14 @@ func TestAlertTexts(t *testing.T) {
 	told := make(map[string]bool)
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
 		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes()) {
-		w := resttest.Populated(t)
-		w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-		w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-		w.ThreeManagers(1)
-		s.do(t, w)
+		env := resttest.Populated(t)
+		env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+		env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+		env.ThreeManagers(1)
+		s.do(t, env)
 		var all health.Alerts
 
-		rec := w.Ask(t, "GET", "/v1/alerts", "")
+		rec := env.Ask(t, "GET", "/v1/alerts", "")
 		if json.Unmarshal(rec.Body.Bytes(), &all) != nil || rec.Code != 200 {
 			t.Fatalf("%s: %d %s", s.name, rec.Code, rec.Body)
 		}
@@ -130,8 +130,8 @@ func kindsOfAlerts(t *testing.T) (kinds []string) {
 func copyScenes() []scene {
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}}
 	failed := fsm.Outcome{Status: fsm.Failed, Error: "storage-9 refused a blob: its disk is full"}
-	another := func(t *testing.T, w *resttest.Env) {
-		w.Must(t, "node:n1", &command.FinishBackup{
+	another := func(t *testing.T, env *resttest.Env) {
+		env.Must(t, "node:n1", &command.FinishBackup{
 			ID:      "b2",
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2", Stats: fsm.Stats{Files: 20, Bytes: 2000}},
@@ -139,10 +139,10 @@ func copyScenes() []scene {
 	}
 
 	// image puts the disk of the primary storage back to an image from before the backup b2.
-	image := func(t *testing.T, w *resttest.Env) {
-		began := table.At(w.Clock())
+	image := func(t *testing.T, env *resttest.Env) {
+		began := table.At(env.Clock())
 		report := func(found, began, mark table.Time) {
-			w.Must(t, "node:n2", &command.ReportNode{
+			env.Must(t, "node:n2", &command.ReportNode{
 				ID: "n2",
 				Capacity: fsm.Capacity{
 					Total: 100,
@@ -155,39 +155,39 @@ func copyScenes() []scene {
 		}
 
 		report(0, began, began.Add(time.Second))
-		w.Tick(time.Minute)
-		another(t, w)
-		report(0, began, table.At(w.Clock()))
-		w.Tick(time.Minute)
-		report(began.Add(time.Second), table.At(w.Clock()), table.At(w.Clock()))
+		env.Tick(time.Minute)
+		another(t, env)
+		report(0, began, table.At(env.Clock()))
+		env.Tick(time.Minute)
+		report(began.Add(time.Second), table.At(env.Clock()), table.At(env.Clock()))
 	}
 
 	return []scene{
-		{"no storage is suitable for a second copy", []string{"copy_missing"}, func(t *testing.T, w *resttest.Env) {
+		{"no storage is suitable for a second copy", []string{"copy_missing"}, func(t *testing.T, env *resttest.Env) {
 			two := 2
-			w.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
+			env.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
 		}},
 		{
 			name:  "a copy was never made",
 			kinds: []string{"copy_missing"},
-			do: func(t *testing.T, w *resttest.Env) {
-				resttest.TwoStorages(t, w)
-				w.Tick(25 * time.Hour)
+			do: func(t *testing.T, env *resttest.Env) {
+				resttest.TwoStorages(t, env)
+				env.Tick(25 * time.Hour)
 			},
 		},
-		{"a copy is outdated", []string{"copy_behind"}, func(t *testing.T, w *resttest.Env) {
-			resttest.TwoStorages(t, w, copied)
-			w.Tick(time.Hour)
-			another(t, w)
-			w.Tick(25 * time.Hour)
+		{"a copy is outdated", []string{"copy_behind"}, func(t *testing.T, env *resttest.Env) {
+			resttest.TwoStorages(t, env, copied)
+			env.Tick(time.Hour)
+			another(t, env)
+			env.Tick(25 * time.Hour)
 		}},
 		{
 			name:  "copies fail",
 			kinds: []string{"copy_failed"},
-			do:    func(t *testing.T, w *resttest.Env) { resttest.TwoStorages(t, w, failed, failed, failed) },
+			do:    func(t *testing.T, env *resttest.Env) { resttest.TwoStorages(t, env, failed, failed, failed) },
 		},
-		{"a copy differs and has more", []string{"copy_differs", "copy_untrimmed"}, func(t *testing.T, w *resttest.Env) {
-			resttest.TwoStorages(t, w, fsm.Outcome{
+		{"a copy differs and has more", []string{"copy_differs", "copy_untrimmed"}, func(t *testing.T, env *resttest.Env) {
+			resttest.TwoStorages(t, env, fsm.Outcome{
 				Status: fsm.Succeeded,
 				Copy:   &fsm.CopyReport{Blobs: 3, Extra: 9, Differing: 1},
 			})
@@ -195,86 +195,86 @@ func copyScenes() []scene {
 		{
 			name:  "a storage was restored from an image, and another one has a copy",
 			kinds: []string{"storage_put_back"},
-			do: func(t *testing.T, w *resttest.Env) {
-				resttest.TwoStorages(t, w, copied)
-				image(t, w)
+			do: func(t *testing.T, env *resttest.Env) {
+				resttest.TwoStorages(t, env, copied)
+				image(t, env)
 			},
 		},
 		{"a storage was restored from an image, and there is no copy", []string{"backups_lost"}, image},
-		{"the only storage was removed", []string{"backups_lost"}, func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "user:admin", &command.RemoveNode{ID: "n2", Force: true})
+		{"the only storage was removed", []string{"backups_lost"}, func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "user:admin", &command.RemoveNode{ID: "n2", Force: true})
 		}},
-		{"the disk of a storage is not mounted", []string{"storage_disk_missing"}, func(t *testing.T, w *resttest.Env) {
+		{"the disk of a storage is not mounted", []string{"storage_disk_missing"}, func(t *testing.T, env *resttest.Env) {
 			missing := fsm.MissingDisk{Dir: "/srv/bcm", ConfirmFile: "/var/lib/bcm-agent/confirm-new-disk"}
-			w.Must(t, "node:n2", &command.LeaveNode{ID: "n2", MissingDisk: missing})
+			env.Must(t, "node:n2", &command.LeaveNode{ID: "n2", MissingDisk: missing})
 		}},
 	}
 }
 
 func serverScenes() []scene {
-	managed := func(t *testing.T, w *resttest.Env) {
+	managed := func(t *testing.T, env *resttest.Env) {
 		mode, report := fsm.Managed, fsm.ReportDrift
-		w.AddServer(t, "v1", "sesam-1")
-		w.Must(t, "user:admin", &command.UpdateServer{ID: "v1", Mode: &mode, Policy: &report})
+		env.AddServer(t, "v1", "sesam-1")
+		env.Must(t, "user:admin", &command.UpdateServer{ID: "v1", Mode: &mode, Policy: &report})
 	}
 
 	return []scene{
-		{"a SEP sesam server is offline", []string{"node_offline"}, func(t *testing.T, w *resttest.Env) {
-			w.AddServer(t, "v1", "sesam-1")
-			w.Must(t, "node:m1", &command.ObserveServer{ID: "v1", Error: "no route to host"})
+		{"a SEP sesam server is offline", []string{"node_offline"}, func(t *testing.T, env *resttest.Env) {
+			env.AddServer(t, "v1", "sesam-1")
+			env.Must(t, "node:m1", &command.ObserveServer{ID: "v1", Error: "no route to host"})
 		}},
-		{"a server can't be synchronised", []string{"sync_failing"}, func(t *testing.T, w *resttest.Env) {
-			managed(t, w)
-			w.Must(t, "plan:sync", &command.CreateSync{
+		{"a server can't be synchronised", []string{"sync_failing"}, func(t *testing.T, env *resttest.Env) {
+			managed(t, env)
+			env.Must(t, "plan:sync", &command.CreateSync{
 				ID:       "sync",
 				Server:   "v1",
-				Revision: sesamsync.Revision(w.Current().Tables),
+				Revision: sesamsync.Revision(env.Current().Tables),
 				Steps:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
 			})
 
-			w.Must(t, "plan:place", &command.AssignJob{ID: "sync", From: fsm.Queued, Node: "m1"})
-			w.Must(t, "node:m1", &command.FinishJob{
+			env.Must(t, "plan:place", &command.AssignJob{ID: "sync", From: fsm.Queued, Node: "m1"})
+			env.Must(t, "node:m1", &command.FinishJob{
 				ID:      "sync",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "the account bcm may not change users"},
 			})
 		}},
-		{"a server lacks a password", []string{"sync_passwords"}, func(t *testing.T, w *resttest.Env) {
-			managed(t, w)
+		{"a server lacks a password", []string{"sync_passwords"}, func(t *testing.T, env *resttest.Env) {
+			managed(t, env)
 			hash := "set on a manager's console"
-			admin, _ := w.Current().Users.Named("admin")
-			w.Must(t, "system:reset", &command.UpdateUser{ID: admin.ID, Password: &hash})
+			admin, _ := env.Current().Users.Named("admin")
+			env.Must(t, "system:reset", &command.UpdateUser{ID: admin.ID, Password: &hash})
 		}},
-		{"somebody changed users on a managed server", []string{"sync_drift"}, func(t *testing.T, w *resttest.Env) {
-			managed(t, w)
-			w.Must(t, "plan:sync", &command.RecordDrift{
+		{"somebody changed users on a managed server", []string{"sync_drift"}, func(t *testing.T, env *resttest.Env) {
+			managed(t, env)
+			env.Must(t, "plan:sync", &command.RecordDrift{
 				ID:       "v1",
-				Revision: sesamsync.Revision(w.Current().Tables),
+				Revision: sesamsync.Revision(env.Current().Tables),
 				Drift:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
 			})
 		}},
 		{
 			name:  "a standalone server and the cluster have different users",
 			kinds: []string{"sync_conflict"},
-			do:    func(t *testing.T, w *resttest.Env) { w.AddServer(t, "v1", "sesam-1") },
+			do:    func(t *testing.T, env *resttest.Env) { env.AddServer(t, "v1", "sesam-1") },
 		},
-		{"a port is in use", []string{"entrance_closed"}, func(t *testing.T, w *resttest.Env) {
+		{"a port is in use", []string{"entrance_closed"}, func(t *testing.T, env *resttest.Env) {
 			on := true
-			w.AddServer(t, "v1", "sesam-1")
-			w.Must(t, "user:admin", &command.UpdateServer{
+			env.AddServer(t, "v1", "sesam-1")
+			env.Must(t, "user:admin", &command.UpdateServer{
 				ID:          "v1",
 				PassThrough: &on,
 				Entrances:   &[]fsm.Entrance{{Listen: 18401}},
 			})
 
-			w.Must(t, "node:m1", &command.ReportEntrances{
+			env.Must(t, "node:m1", &command.ReportEntrances{
 				ID:     "m1",
 				Closed: map[int]string{18401: "address already in use"},
 			})
 		}},
-		{"a task of a SEP sesam server failed", []string{"backup_failed"}, func(t *testing.T, w *resttest.Env) {
-			w.AddServer(t, "v1", "sesam-1")
-			w.Must(t, "node:m1", &command.ObserveObjects{
+		{"a task of a SEP sesam server failed", []string{"backup_failed"}, func(t *testing.T, env *resttest.Env) {
+			env.AddServer(t, "v1", "sesam-1")
+			env.Must(t, "node:m1", &command.ObserveObjects{
 				Server:   "v1",
 				Kind:     fsm.ServerTask,
 				Complete: true,
@@ -286,26 +286,26 @@ func serverScenes() []scene {
 				}},
 			})
 		}},
-		{"a server refuses its new certificate", []string{"certificate_not_installed"}, func(t *testing.T, w *resttest.Env) {
-			w.AddServer(t, "v1", "sesam-1")
-			w.InstallPair(t, "v1", "pair-1")
-			w.Want(t, 201, "POST", "/v1/certificates/pair-1/rotate", "")
-			w.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the server did not start again"})
+		{"a server refuses its new certificate", []string{"certificate_not_installed"}, func(t *testing.T, env *resttest.Env) {
+			env.AddServer(t, "v1", "sesam-1")
+			env.InstallPair(t, "v1", "pair-1")
+			env.Want(t, 201, "POST", "/v1/certificates/pair-1/rotate", "")
+			env.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the server did not start again"})
 		}},
 	}
 }
 
 func stateCopyScenes() []scene {
 	with := func(
-		do func(t *testing.T, w *resttest.Env, copied command.RecordStateCopy, rehearsed command.RecordRehearsal),
+		do func(t *testing.T, env *resttest.Env, copied command.RecordStateCopy, rehearsed command.RecordRehearsal),
 	) func(*testing.T, *resttest.Env) {
-		return func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "user:admin", &command.ChangeStateCopies{
+		return func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "user:admin", &command.ChangeStateCopies{
 				Key: &fsm.StateKey{Recipient: "key", Identity: []byte("x"), Secret: []byte("x")},
 			})
 			do(
 				t,
-				w,
+				env,
 				command.RecordStateCopy{
 					Recipient: "key",
 					Copy:      &fsm.StateCopy{Name: "c1", Bytes: 5, Storages: []string{"n2"}},
@@ -320,27 +320,27 @@ func stateCopyScenes() []scene {
 		{
 			name:  "a storage misses copies of the state",
 			kinds: []string{"state_copy_failed"},
-			do: with(func(t *testing.T, w *resttest.Env, copied command.RecordStateCopy, _ command.RecordRehearsal) {
+			do: with(func(t *testing.T, env *resttest.Env, copied command.RecordStateCopy, _ command.RecordRehearsal) {
 				copied.Error = "storage-9 is offline"
-				w.Must(t, "system:state", &copied)
+				env.Must(t, "system:state", &copied)
 			}),
 		},
 		{
 			name:  "the state was not copied for long",
 			kinds: []string{"state_copy_overdue"},
-			do: with(func(t *testing.T, w *resttest.Env, copied command.RecordStateCopy, _ command.RecordRehearsal) {
-				w.Must(t, "system:state", &copied)
-				w.Tick(100 * time.Hour)
+			do: with(func(t *testing.T, env *resttest.Env, copied command.RecordStateCopy, _ command.RecordRehearsal) {
+				env.Must(t, "system:state", &copied)
+				env.Tick(100 * time.Hour)
 			}),
 		},
 		{
 			name:  "a rehearsal failed",
 			kinds: []string{"rehearsal_failed"},
 			do: with(
-				func(t *testing.T, w *resttest.Env, copied command.RecordStateCopy,
+				func(t *testing.T, env *resttest.Env, copied command.RecordStateCopy,
 					rehearsed command.RecordRehearsal) {
 					rehearsed.Rehearsal.Error = "the copy c1 can't be decrypted"
-					w.Must(t, "system:state", &copied, &rehearsed)
+					env.Must(t, "system:state", &copied, &rehearsed)
 				},
 			),
 		},
@@ -348,10 +348,10 @@ func stateCopyScenes() []scene {
 			name:  "no recovery was rehearsed for long",
 			kinds: []string{"rehearsal_overdue"},
 			do: with(
-				func(t *testing.T, w *resttest.Env, copied command.RecordStateCopy,
+				func(t *testing.T, env *resttest.Env, copied command.RecordStateCopy,
 					rehearsed command.RecordRehearsal) {
-					w.Must(t, "system:state", &copied, &rehearsed)
-					w.Tick(40 * 24 * time.Hour)
+					env.Must(t, "system:state", &copied, &rehearsed)
+					env.Tick(40 * 24 * time.Hour)
 				},
 			),
 		},
@@ -368,10 +368,10 @@ func TestAlertTypes(t *testing.T) {
 		t.Errorf("package alerttype lists %q, want %q", listed, raised)
 	}
 
-	w, _ := resttest.WithNotifications(t)
-	w.Want(t, 422, "POST", "/v1/receivers", `{"name":"h","type":"webhook","url":"https://h","alerts":["no_leadr"]}`)
-	w.Want(t, 201, "POST", "/v1/receivers", `{"name":"h","type":"webhook","url":"https://h","alerts":["no_leader"]}`)
-	w.Want(t, 422, "PATCH", "/v1/receivers/h", `{"alerts":["no_leadr"]}`)
+	env, _ := resttest.WithNotifications(t)
+	env.Want(t, 422, "POST", "/v1/receivers", `{"name":"h","type":"webhook","url":"https://h","alerts":["no_leadr"]}`)
+	env.Want(t, 201, "POST", "/v1/receivers", `{"name":"h","type":"webhook","url":"https://h","alerts":["no_leader"]}`)
+	env.Want(t, 422, "PATCH", "/v1/receivers/h", `{"alerts":["no_leadr"]}`)
 }
 
 var update = flag.Bool("update", false, "write what the tests compare with")

@@ -11,14 +11,14 @@ import (
 
 func bucketScenes() []scene {
 	reported := func(change func(r *fsm.BucketReport)) func(*testing.T, *resttest.Env) {
-		return func(t *testing.T, w *resttest.Env) { resttest.CopyInBucket(t, w, change) }
+		return func(t *testing.T, env *resttest.Env) { resttest.CopyInBucket(t, env, change) }
 	}
 
 	later := func(d time.Duration, event func(*testing.T, *resttest.Env)) func(*testing.T, *resttest.Env) {
-		return func(t *testing.T, w *resttest.Env) {
-			resttest.CopyInBucket(t, w, resttest.Healthy)
-			event(t, w)
-			w.Tick(d)
+		return func(t *testing.T, env *resttest.Env) {
+			resttest.CopyInBucket(t, env, resttest.Healthy)
+			event(t, env)
+			env.Tick(d)
 		}
 	}
 
@@ -48,24 +48,24 @@ func bucketScenes() []scene {
 		{
 			name:  "the locks were switched off two weeks ago",
 			kinds: []string{"bucket_locks_ending", "bucket_locks_weakened"},
-			do: later(14*resttest.Day, func(t *testing.T, w *resttest.Env) {
-				report := w.BucketReport()
+			do: later(14*resttest.Day, func(t *testing.T, env *resttest.Env) {
+				report := env.BucketReport()
 				report.Locks = fsm.BucketLocks{}
-				w.Must(t, "node:s9", &command.ReportBucket{Report: report})
+				env.Must(t, "node:s9", &command.ReportBucket{Report: report})
 			}),
 		},
 		{"somebody has changed objects", []string{"bucket_tampered"}, reported(resttest.Tamper)},
-		{"two storages have the same bucket", []string{"bucket_not_owned"}, func(t *testing.T, w *resttest.Env) {
-			resttest.CopyInBucket(t, w, resttest.Healthy)
-			w.Admit(t, "s10", "storage-10", fsm.RoleStorage)
-			w.Must(t, "node:s10", &command.ReportBucket{Report: w.BucketReport()})
+		{"two storages have the same bucket", []string{"bucket_not_owned"}, func(t *testing.T, env *resttest.Env) {
+			resttest.CopyInBucket(t, env, resttest.Healthy)
+			env.Admit(t, "s10", "storage-10", fsm.RoleStorage)
+			env.Must(t, "node:s10", &command.ReportBucket{Report: env.BucketReport()})
 		}},
 		{"a week of backups at Wasabi", []string{"bucket_retention_short"}, reported(func(r *fsm.BucketReport) {
 			r.Location.Endpoint = "https://s3.eu-central-2.wasabisys.com"
 		})},
-		{"a storage has used its share of a bucket", []string{"storage_nearly_full"}, func(t *testing.T, w *resttest.Env) {
-			resttest.CopyInBucket(t, w, resttest.Healthy)
-			w.Must(t, "node:s9", &command.ReportNode{ID: "s9", Capacity: fsm.Capacity{Total: 100, Used: 95, Free: 5}})
+		{"a storage has used its share of a bucket", []string{"storage_nearly_full"}, func(t *testing.T, env *resttest.Env) {
+			resttest.CopyInBucket(t, env, resttest.Healthy)
+			env.Must(t, "node:s9", &command.ReportNode{ID: "s9", Capacity: fsm.Capacity{Total: 100, Used: 95, Free: 5}})
 		}},
 	}
 }

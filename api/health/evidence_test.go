@@ -21,37 +21,37 @@ func (damagedFiles) Open(context.Context, backend.Stored, string) (io.ReadSeekCl
 }
 
 func TestDownloadOfDamagedDataStartsOneVerification(t *testing.T) {
-	w := newProvedEnv(t)
-	w.Rebuild(t, rest.Config{
-		Cluster: w.SoloCluster,
-		Key:     w.Key,
-		Now:     w.Clock,
+	env := newProvedEnv(t)
+	env.Rebuild(t, rest.Config{
+		Cluster: env.SoloCluster,
+		Key:     env.Key,
+		Now:     env.Clock,
 		Files:   damagedFiles{},
 	})
 
 	for range 2 {
-		w.Want(t, 503, "GET", "/v1/backups/b3/files/content?path=/a", "")
+		env.Want(t, 503, "GET", "/v1/backups/b3/files/content?path=/a", "")
 	}
-	if n := w.Current().Jobs.Count("backup", "b3"); n != 1 {
+	if n := env.Current().Jobs.Count("backup", "b3"); n != 1 {
 		t.Errorf("got %d jobs, want one", n)
 	}
 }
 
 func TestNothingIsOnlineWithoutLeader(t *testing.T) {
-	w := newProvedEnv(t)
+	env := newProvedEnv(t)
 	for _, leader := range []string{"m1", ""} {
-		w.ClusterStatus.Leader = leader
-		w.Mentions(t, "/v1/nodes", `"status":"online"`, leader != "")
-		w.Mentions(t, "/v1/stats", `"status":"online"`, leader != "")
-		w.Mentions(t, "/metrics", `bcm_node_up{mode="active",node="storage-1"} 1`, leader != "")
+		env.ClusterStatus.Leader = leader
+		env.Mentions(t, "/v1/nodes", `"status":"online"`, leader != "")
+		env.Mentions(t, "/v1/stats", `"status":"online"`, leader != "")
+		env.Mentions(t, "/metrics", `bcm_node_up{mode="active",node="storage-1"} 1`, leader != "")
 	}
 }
 
 func TestSharedDiskCountsOnce(t *testing.T) {
-	w := newProvedEnv(t)
+	env := newProvedEnv(t)
 	for id, disk := range map[string]uint64{"s3": 7, "s4": 7, "s5": 0, "s6": 0} {
-		w.Admit(t, id, id, fsm.RoleStorage)
-		w.Must(t, "node:"+id, &command.ReportNode{ID: id, Capacity: fsm.Capacity{
+		env.Admit(t, id, id, fsm.RoleStorage)
+		env.Must(t, "node:"+id, &command.ReportNode{ID: id, Capacity: fsm.Capacity{
 			Total:  100,
 			Used:   10,
 			Free:   5,
@@ -59,11 +59,11 @@ func TestSharedDiskCountsOnce(t *testing.T) {
 		}})
 	}
 
-	w.Mentions(t, "/v1/stats", `"storage":{"used":40,"capacity":300,"free":15,`, true)
+	env.Mentions(t, "/v1/stats", `"storage":{"used":40,"capacity":300,"free":15,`, true)
 }
 
 func TestWrongClockHasAMetric(t *testing.T) {
-	w := resttest.New(t)
-	w.ClockOffsets = map[string]time.Duration{"m1": -10 * time.Minute}
-	w.Mentions(t, "/metrics", `bcm_node_clock_offset_seconds{node="manager-1"} -600`, true)
+	env := resttest.New(t)
+	env.ClockOffsets = map[string]time.Duration{"m1": -10 * time.Minute}
+	env.Mentions(t, "/metrics", `bcm_node_clock_offset_seconds{node="manager-1"} -600`, true)
 }

@@ -14,9 +14,9 @@ import (
 	"bcm/fsm/table"
 )
 
-func stats(t *testing.T, w *resttest.Env) (out health.GridStats) {
+func stats(t *testing.T, env *resttest.Env) (out health.GridStats) {
 	t.Helper()
-	rec := w.Ask(t, "GET", "/v1/stats", "")
+	rec := env.Ask(t, "GET", "/v1/stats", "")
 	if err := json.Unmarshal(rec.Body.Bytes(), &out); err != nil {
 		t.Fatalf("%v: %s", err, rec.Body)
 	}
@@ -25,16 +25,16 @@ func stats(t *testing.T, w *resttest.Env) (out health.GridStats) {
 }
 
 func TestTimelineCoversLastDay(t *testing.T) {
-	w := resttest.New(t)
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	w.RunBackup(t, "old", fsm.Succeeded)
-	w.Tick(2 * time.Hour)
-	w.RunBackup(t, "b1", fsm.Failed)
-	w.Tick(22*time.Hour + time.Minute)
-	w.RunBackup(t, "b2", fsm.Succeeded)
-	w.RunBackup(t, "b3", fsm.Warning)
+	env := resttest.New(t)
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
+	env.RunBackup(t, "old", fsm.Succeeded)
+	env.Tick(2 * time.Hour)
+	env.RunBackup(t, "b1", fsm.Failed)
+	env.Tick(22*time.Hour + time.Minute)
+	env.RunBackup(t, "b2", fsm.Succeeded)
+	env.RunBackup(t, "b3", fsm.Warning)
 
-	got := stats(t, w).Backups
+	got := stats(t, env).Backups
 	if want := (health.DayStats{Succeeded: 1, Warning: 1, Failed: 1}); got.LastDay != want {
 		t.Errorf("the last day is %+v, want %+v", got.LastDay, want)
 	}
@@ -62,15 +62,15 @@ func TestTimelineCoversLastDay(t *testing.T) {
 
 // The figures of the overview match the lists, including objects of servers.
 func TestStatsMatchLists(t *testing.T) {
-	w := resttest.Populated(t)
-	w.AddServer(t, "v1", "sesam-1")
+	env := resttest.Populated(t)
+	env.AddServer(t, "v1", "sesam-1")
 	var results []fsm.Observed
 	for id, state := range map[string]string{"SV1": "succeeded", "SV2": "failed", "SV3": "running", "SV0": "failed"} {
 		r := fsm.Observed{
 			Name:   id,
 			Parent: "far",
 			State:  state,
-			At:     table.At(w.Clock().Add(-time.Hour)),
+			At:     table.At(env.Clock().Add(-time.Hour)),
 		}
 		if id == "SV0" {
 			r.At = r.At.Add(-24 * time.Hour)
@@ -79,8 +79,8 @@ func TestStatsMatchLists(t *testing.T) {
 		results = append(results, r)
 	}
 
-	before := stats(t, w)
-	by := "node:" + resttest.MonitorOf(t, w, "v1")
+	before := stats(t, env)
+	by := "node:" + resttest.MonitorOf(t, env, "v1")
 	for kind, objects := range map[fsm.RemoteKind][]fsm.Observed{
 		fsm.ServerClient: {{Name: "far-away"}},
 		fsm.ServerTask: {{
@@ -92,7 +92,7 @@ func TestStatsMatchLists(t *testing.T) {
 		fsm.ServerUser:   {{Name: "otto"}, {Name: "admin"}},
 		fsm.ServerResult: results,
 	} {
-		w.Must(t, by, &command.ObserveObjects{
+		env.Must(t, by, &command.ObserveObjects{
 			Server:   "v1",
 			Kind:     kind,
 			Complete: true,
@@ -100,12 +100,12 @@ func TestStatsMatchLists(t *testing.T) {
 		})
 	}
 
-	alerts := w.Ask(t, "GET", "/v1/alerts", "").Body.String()
+	alerts := env.Ask(t, "GET", "/v1/alerts", "").Body.String()
 	if !strings.Contains(alerts, "The newest data of task far on sesam-1 is not backed up") {
 		t.Errorf("the alerts are %s", alerts)
 	}
 
-	got := stats(t, w)
+	got := stats(t, env)
 	for path, n := range map[string]int{
 		"clients":                got.Clients,
 		"tasks":                  got.Tasks,
@@ -114,7 +114,7 @@ func TestStatsMatchLists(t *testing.T) {
 		"backups?status=failed":  got.Backups.ByStatus["failed"],
 		"backups?status=running": got.Backups.ByStatus["running"],
 	} {
-		if total := w.Want(t, 200, "GET", "/v1/"+path, "")["total"]; total != float64(n) {
+		if total := env.Want(t, 200, "GET", "/v1/"+path, "")["total"]; total != float64(n) {
 			t.Errorf("%s: %d are counted, but %v are listed", path, n, total)
 		}
 	}
@@ -127,20 +127,20 @@ func TestStatsMatchLists(t *testing.T) {
 }
 
 func TestCellsAndSites(t *testing.T) {
-	w := resttest.New(t)
+	env := resttest.New(t)
 	site, mode := "fra1", fsm.Draining
-	w.Must(t, "user:admin", &command.UpdateNode{ID: "m1", Site: &site, Mode: &mode})
-	before := stats(t, w)
+	env.Must(t, "user:admin", &command.UpdateNode{ID: "m1", Site: &site, Mode: &mode})
+	before := stats(t, env)
 
-	w.Must(t, "plan:members", &command.MarkNode{
+	env.Must(t, "plan:members", &command.MarkNode{
 		ID:   "m1",
 		From: fsm.NodeStatus(only1(t, before.Nodes.ByStatus)),
 		To:   fsm.Online,
 	})
 
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Capacity: fsm.Capacity{Total: 100, Used: 40, Free: 60}})
 
-	got := stats(t, w)
+	got := stats(t, env)
 	want := []health.NodeCell{{
 		Site:   "fra1",
 		Role:   fsm.RoleManager,
@@ -176,26 +176,26 @@ func only1(t *testing.T, m map[string]int) string {
 
 // Backups that were deleted by a retention policy still count in the statistics.
 func TestDeletedBackupsCount(t *testing.T) {
-	w := resttest.New(t)
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: 2})
-	w.Ask(t, "GET", "/metrics", "")
-	w.RunBackup(t, "good", fsm.Succeeded)
-	w.RunBackup(t, "bad", fsm.Failed)
-	before := stats(t, w).Backups
+	env := resttest.New(t)
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: 2})
+	env.Ask(t, "GET", "/metrics", "")
+	env.RunBackup(t, "good", fsm.Succeeded)
+	env.RunBackup(t, "bad", fsm.Failed)
+	before := stats(t, env).Backups
 
 	for _, id := range []string{"good", "bad"} {
-		w.Tick(time.Minute)
-		w.Must(t, "plan:retain", &command.DeleteBackup{ID: id, Job: "forget-" + id})
+		env.Tick(time.Minute)
+		env.Must(t, "plan:retain", &command.DeleteBackup{ID: id, Job: "forget-" + id})
 	}
 
-	got := stats(t, w).Backups.LastDay
+	got := stats(t, env).Backups.LastDay
 	if got != before.LastDay || got.Succeeded != 1 || got.Failed != 1 {
 		t.Errorf("%+v after the deletion, %+v before", got, before.LastDay)
 	}
 
 	for range 2 { // a second scrape must not count them again
-		page := w.Ask(t, "GET", "/metrics", "").Body.String()
+		page := env.Ask(t, "GET", "/metrics", "").Body.String()
 		for _, line := range []string{
 			`bcm_backups_finished_total{status="succeeded"} 1`,
 			`bcm_backups_finished_total{status="failed"} 1`,
@@ -208,16 +208,16 @@ func TestDeletedBackupsCount(t *testing.T) {
 }
 
 func TestSortingByStatusPutsTheWorstFirst(t *testing.T) {
-	w := resttest.New(t)
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
+	env := resttest.New(t)
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
 
 	for id, status := range map[string]fsm.Status{"a": fsm.Succeeded, "b": fsm.Failed, "c": fsm.Warning} {
-		w.RunBackup(t, id, status)
+		env.RunBackup(t, id, status)
 	}
 
 	for sort, want := range map[string][]string{"status": {"b", "c", "a"}, "-status": {"a", "c", "b"}} {
 		var got []string
-		for _, item := range w.Want(t, 200, "GET", "/v1/backups?sort="+sort, "")["items"].([]any) {
+		for _, item := range env.Want(t, 200, "GET", "/v1/backups?sort="+sort, "")["items"].([]any) {
 			got = append(got, item.(map[string]any)["id"].(string))
 		}
 

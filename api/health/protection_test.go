@@ -38,12 +38,12 @@ func TestProtectionNamesNewestBackupAndFailure(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := resttest.Populated(t)
+			env := resttest.Populated(t)
 			failed := fsm.Outcome{Status: fsm.Failed, Error: "no route to host"}
-			w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: failed})
-			w.Must(t, "user:admin", c.change...)
+			env.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: failed})
+			env.Must(t, "user:admin", c.change...)
 
-			items, _ := w.Want(t, 200, "GET", "/v1/protection?sort=newest_backup_at", "")["items"].([]any)
+			items, _ := env.Want(t, 200, "GET", "/v1/protection?sort=newest_backup_at", "")["items"].([]any)
 			row, _ := items[0].(map[string]any)
 			failure, _ := row["failure"].(map[string]any)
 
@@ -56,9 +56,9 @@ func TestProtectionNamesNewestBackupAndFailure(t *testing.T) {
 }
 
 // protected returns the protection of each client as status and reason, worst first.
-func protected(t testing.TB, w *resttest.Env, query string) (says []string, counts map[string]any) {
+func protected(t testing.TB, env *resttest.Env, query string) (says []string, counts map[string]any) {
 	t.Helper()
-	out := w.Want(t, 200, "GET", "/v1/protection"+query, "")
+	out := env.Want(t, 200, "GET", "/v1/protection"+query, "")
 	for _, row := range out["items"].([]any) {
 		row, _ := row.(map[string]any)
 		says = append(says, strings.TrimSpace(fmt.Sprint(row["client"], " ", row["status"], ": ", row["reason"])))
@@ -126,15 +126,15 @@ func TestProtection(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := resttest.Populated(t)
-			w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-			w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-			w.Must(t, "user:admin", &command.CancelBackup{ID: "b2"})
-			reads(fsm.VerifyJob, "b1", "")(t, w) // proves the backup of the older version
-			w.Must(t, "user:admin", c.do...)
-			w.Tick(c.then)
+			env := resttest.Populated(t)
+			env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+			env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+			env.Must(t, "user:admin", &command.CancelBackup{ID: "b2"})
+			reads(fsm.VerifyJob, "b1", "")(t, env) // proves the backup of the older version
+			env.Must(t, "user:admin", c.do...)
+			env.Tick(c.then)
 
-			got, _ := protected(t, w, "")
+			got, _ := protected(t, env, "")
 			if len(got) != 1 || got[0] != "c1 "+c.want {
 				t.Errorf("%q, want %q", got, c.want)
 			}
@@ -144,11 +144,11 @@ func TestProtection(t *testing.T) {
 
 // A client without a task is judged by its newest backup, as long as that can be restored.
 func TestProtectionWithoutTask(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Want(t, 200, "PATCH", "/v1/tasks/files", `{"enabled":false}`)
+	env := resttest.Populated(t)
+	env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"enabled":false}`)
 	expect := func(status, backedUpAt string) {
 		t.Helper()
-		items, _ := w.Want(t, 200, "GET", "/v1/protection", "")["items"].([]any)
+		items, _ := env.Want(t, 200, "GET", "/v1/protection", "")["items"].([]any)
 		row, _ := items[0].(map[string]any)
 		if row["status"] != status || !strings.HasPrefix(fmt.Sprint(row["backed_up_at"]), backedUpAt) {
 			t.Errorf("%v, want %s with a backup from %s", row, status, backedUpAt)
@@ -156,9 +156,9 @@ func TestProtectionWithoutTask(t *testing.T) {
 	}
 
 	expect("unscheduled", "2026-03-01T12:00:00")
-	w.Must(t, "user:admin", &command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
-	w.Must(t, "plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &command.FinishJob{
+	env.Must(t, "user:admin", &command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
+	env.Must(t, "plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
+	env.Must(t, "node:n1", &command.FinishJob{
 		ID:      "v1",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", DamagedSnapshots: []string{"snap-1"}},
@@ -168,55 +168,55 @@ func TestProtectionWithoutTask(t *testing.T) {
 }
 
 func TestProtectionFollowsStorageAndDrills(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	expect := func(want string) {
 		t.Helper()
-		if got, _ := protected(t, w, ""); got[0] != "c1 "+want {
+		if got, _ := protected(t, env, ""); got[0] != "c1 "+want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
 
-	w.StartJob(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
-	w.Must(t, "node:n1", &command.FinishJob{
+	env.StartJob(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
+	env.Must(t, "node:n1", &command.FinishJob{
 		ID:      "d1",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "differs"},
 	})
 
 	expect("at_risk: The last restore drill of files failed.")
-	w.FinishDrill(t, "d2", nil)
+	env.FinishDrill(t, "d2", nil)
 	expect("protected:")
-	w.Must(t, "plan:fail", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
+	env.Must(t, "plan:fail", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
 	expect("unprotected: Its data can't be restored now, because storage-1 is offline.")
 }
 
 // A new task is fine until its first backup is due.
 func TestProtectionOfNewTasks(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
-	w.Want(t, 201, "POST", "/v1/tasks",
+	env := resttest.Populated(t)
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
+	env.Want(t, 201, "POST", "/v1/tasks",
 		`{"name":"dump","client":"db-1","source":{"paths":["/srv"]},"schedule":"nightly"}`)
 
-	got, _ := protected(t, w, "?q=db-1")
+	got, _ := protected(t, env, "?q=db-1")
 	if len(got) != 1 || got[0] != "db-1 new: The first backup of dump is due by 2026-03-03 01:30 UTC." {
 		t.Errorf("%q", got)
 	}
 
-	w.StartBackup(t, "first", "dump")
-	w.Must(t, "node:n1", &command.FinishBackup{
+	env.StartBackup(t, "first", "dump")
+	env.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "first",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"},
 	})
 
-	got, _ = protected(t, w, "?q=db-1")
+	got, _ = protected(t, env, "?q=db-1")
 	if len(got) != 1 ||
 		!strings.HasPrefix(got[0], "db-1 unprotected: dump has no backup yet: the last attempt failed at ") {
 		t.Errorf("%q", got)
 	}
 
-	w.Tick(40 * time.Hour)
-	got, _ = protected(t, w, "?q=db-1")
+	env.Tick(40 * time.Hour)
+	got, _ = protected(t, env, "?q=db-1")
 	if len(got) != 1 ||
 		got[0] != "db-1 unprotected: dump has no backup that can be restored. One was due by 2026-03-03 01:30 UTC." {
 		t.Errorf("%q", got)
@@ -225,9 +225,9 @@ func TestProtectionOfNewTasks(t *testing.T) {
 
 // The list has the worst clients first, can be filtered, and counts all clients.
 func TestProtectionList(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
-	got, counts := protected(t, w, "")
+	env := resttest.Populated(t)
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
+	got, counts := protected(t, env, "")
 	if len(got) != 2 || got[0] != "db-1 unprotected: No task backs it up." || got[1] != "c1 protected:" {
 		t.Errorf("%q", got)
 	}
@@ -235,13 +235,13 @@ func TestProtectionList(t *testing.T) {
 		t.Errorf("%v", counts)
 	}
 
-	got, counts = protected(t, w, "?status=protected")
+	got, counts = protected(t, env, "?status=protected")
 	if len(got) != 1 || counts["unprotected"] != 1.0 {
 		t.Errorf("%q, %v", got, counts)
 	}
 
-	w.Want(t, 422, "GET", "/v1/protection?status=fine", "")
-	metrics := w.Ask(t, "GET", "/metrics", "").Body.String()
+	env.Want(t, 422, "GET", "/v1/protection?status=fine", "")
+	metrics := env.Ask(t, "GET", "/metrics", "").Body.String()
 	if !strings.Contains(metrics, `bcm_backup_overdue_timestamp_seconds{client="c1",task="files"} 1.77250`) {
 		t.Error("the metrics lack the time at which the backup is too old")
 	}
@@ -249,7 +249,7 @@ func TestProtectionList(t *testing.T) {
 
 // BenchmarkProtection reads the first page of 10,000 clients with a task each.
 func BenchmarkProtection(b *testing.B) {
-	w := resttest.Populated(b)
+	env := resttest.Populated(b)
 	var cmds []fsm.Command
 	for i := range 10_000 {
 		name := fmt.Sprintf("web-%05d", i)
@@ -270,8 +270,8 @@ func BenchmarkProtection(b *testing.B) {
 		)
 	}
 
-	w.ApplyMany(b, cmds)
+	env.ApplyMany(b, cmds)
 	for b.Loop() {
-		w.Ask(b, "GET", "/v1/protection?limit=100", "")
+		env.Ask(b, "GET", "/v1/protection?limit=100", "")
 	}
 }

@@ -15,17 +15,17 @@ import (
 )
 
 // step changes the grid of a test.
-type step func(t *testing.T, w *resttest.Env)
+type step func(t *testing.T, env *resttest.Env)
 
 func applies(by string, cmd fsm.Command) step {
-	return func(t *testing.T, w *resttest.Env) { w.Must(t, by, cmd) }
+	return func(t *testing.T, env *resttest.Env) { env.Must(t, by, cmd) }
 }
 
-func restoresState(t *testing.T, w *resttest.Env) {
-	w.Must(t, "user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+func restoresState(t *testing.T, env *resttest.Env) {
+	env.Must(t, "user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 }
 
-func waits(d time.Duration) step { return func(_ *testing.T, w *resttest.Env) { w.Tick(d) } }
+func waits(d time.Duration) step { return func(_ *testing.T, env *resttest.Env) { env.Tick(d) } }
 
 func marks(node string, to fsm.NodeStatus, reason string) step {
 	return applies("plan:fail", &command.MarkNode{
@@ -38,9 +38,9 @@ func marks(node string, to fsm.NodeStatus, reason string) step {
 
 // backsUp makes a backup of the task files.
 func backsUp(id string, files int64, proved bool) step {
-	return func(t *testing.T, w *resttest.Env) {
-		w.StartBackup(t, id, "t1")
-		w.Must(t, "node:n1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{
+	return func(t *testing.T, env *resttest.Env) {
+		env.StartBackup(t, id, "t1")
+		env.Must(t, "node:n1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{
 			Status:   fsm.Succeeded,
 			Snapshot: "snap-" + id,
 			Stats:    fsm.Stats{Files: files},
@@ -55,8 +55,8 @@ const sample fsm.JobKind = "sample"
 // reads runs a job for a backup, or for the whole repository if backup is "". It fails with an error
 // unless that is empty.
 func reads(kind fsm.JobKind, backup, failure string, damaged ...string) step {
-	return func(t *testing.T, w *resttest.Env) {
-		job := &command.CreateJob{ID: fmt.Sprint("job", w.Current().Index), Kind: kind, Backup: backup}
+	return func(t *testing.T, env *resttest.Env) {
+		job := &command.CreateJob{ID: fmt.Sprint("job", env.Current().Index), Kind: kind, Backup: backup}
 		if backup == "" {
 			job.Repository = "r1"
 		}
@@ -75,16 +75,16 @@ func reads(kind fsm.JobKind, backup, failure string, damaged ...string) step {
 			out.Status = fsm.Failed
 		}
 
-		w.Must(t, "user:admin", job)
-		w.Must(t, "plan:place", &command.AssignJob{ID: job.ID, From: fsm.Queued, Node: "n1"})
-		w.Must(t, "node:n1", &command.FinishJob{ID: job.ID, Attempt: 1, Outcome: out})
-		scrubs(t, w, "scrub-"+job.ID)
+		env.Must(t, "user:admin", job)
+		env.Must(t, "plan:place", &command.AssignJob{ID: job.ID, From: fsm.Queued, Node: "n1"})
+		env.Must(t, "node:n1", &command.FinishJob{ID: job.ID, Attempt: 1, Outcome: out})
+		scrubs(t, env, "scrub-"+job.ID)
 	}
 }
 
 // scrubs lets the primary storage find nothing wrong with its blobs, which ends a suspicion of it.
-func scrubs(t *testing.T, w *resttest.Env, id string) {
-	w.Must(t, "plan:scrub", &command.CreateJob{
+func scrubs(t *testing.T, env *resttest.Env, id string) {
+	env.Must(t, "plan:scrub", &command.CreateJob{
 		ID:         id,
 		Kind:       fsm.ScrubJob,
 		Repository: "r1",
@@ -92,12 +92,12 @@ func scrubs(t *testing.T, w *resttest.Env, id string) {
 	})
 
 	out := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}}
-	w.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "n2"})
-	w.Must(t, "node:n2", &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
+	env.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "n2"})
+	env.Must(t, "node:n2", &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
 }
 
 func copiesTo(results ...fsm.Outcome) step {
-	return func(t *testing.T, w *resttest.Env) { resttest.TwoStorages(t, w, results...) }
+	return func(t *testing.T, env *resttest.Env) { resttest.TwoStorages(t, env, results...) }
 }
 
 func loses(storage string, blobs int64) step {
@@ -107,23 +107,23 @@ func loses(storage string, blobs int64) step {
 
 // findsKey lets a verification report a problem with the key on the storage n2.
 func findsKey(problem fsm.KeyProblem) step {
-	return func(t *testing.T, w *resttest.Env) {
-		w.Must(t, "user:admin", &command.CreateJob{ID: "key", Kind: fsm.VerifyJob, Repository: "r1"})
-		w.Must(t, "plan:place", &command.AssignJob{ID: "key", From: fsm.Queued, Node: "n1"})
-		w.Must(t, "node:n1", &command.ReportKey{Run: "key", Storage: "n2", Problem: problem})
+	return func(t *testing.T, env *resttest.Env) {
+		env.Must(t, "user:admin", &command.CreateJob{ID: "key", Kind: fsm.VerifyJob, Repository: "r1"})
+		env.Must(t, "plan:place", &command.AssignJob{ID: "key", From: fsm.Queued, Node: "n1"})
+		env.Must(t, "node:n1", &command.ReportKey{Run: "key", Storage: "n2", Problem: problem})
 	}
 }
 
 // newProvedEnv returns a populated env with the newest formats, in which c1 has the proved backup b3.
 func newProvedEnv(t *testing.T) *resttest.Env {
 	t.Helper()
-	w := resttest.Populated(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	backsUp("b3", 20, true)(t, w)
+	env := resttest.Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	backsUp("b3", 20, true)(t, env)
 
-	return w
+	return env
 }
 
 // Each piece of evidence is taken away, and comes back. The metrics and the daily report agree.
@@ -133,11 +133,11 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}}
 	refused := fsm.Outcome{Status: fsm.Failed, Error: "no room"}
 	maintenance := applies("user:admin", &command.UpdateNode{ID: "n2", Mode: new(fsm.Maintenance)})
-	untried := func(id string) step { return func(_ *testing.T, w *resttest.Env) { w.Untried = id } }
+	untried := func(id string) step { return func(_ *testing.T, env *resttest.Env) { env.Untried = id } }
 	pause := func(d time.Duration) step {
-		return func(t *testing.T, w *resttest.Env) {
-			w.Want(t, 200, "PATCH", "/v1/schedules/nightly",
-				fmt.Sprintf(`{"paused":true,"paused_until":%q}`, w.Clock().Add(d).Format(time.RFC3339)))
+		return func(t *testing.T, env *resttest.Env) {
+			env.Want(t, 200, "PATCH", "/v1/schedules/nightly",
+				fmt.Sprintf(`{"paused":true,"paused_until":%q}`, env.Clock().Add(d).Format(time.RFC3339)))
 		}
 	}
 
@@ -182,7 +182,7 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 		"at_risk 0 backup":          {"dated in the future": {waits(-time.Hour)}},
 		"at_risk 1 backup":          {"a second task without a backup": {secondTask}},
 		"at_risk 1 leader": {
-			"no leader": {func(_ *testing.T, w *resttest.Env) { w.ClusterStatus.Leader = "" }},
+			"no leader": {func(_ *testing.T, env *resttest.Env) { env.ClusterStatus.Leader = "" }},
 		},
 		"at_risk 1 intact": {
 			"a sample after a failed restore": {reads(restore, "b3", damaged), reads(sample, "", "")},
@@ -222,29 +222,29 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 	} {
 		for name, steps := range cases {
 			t.Run(name, func(t *testing.T) {
-				w := newProvedEnv(t)
+				env := newProvedEnv(t)
 				for _, do := range steps {
-					w.Tick(time.Second)
-					do(t, w)
+					env.Tick(time.Second)
+					do(t, env)
 				}
-				expectProtection(t, w, want)
+				expectProtection(t, env, want)
 			})
 		}
 	}
 }
 
 func TestEmptyRepositoryIsDamagedOnlyIfItHasBackups(t *testing.T) {
-	w := newProvedEnv(t)
-	reads(fsm.VerifyJob, "", "no repository in the namespace: r1")(t, w)
+	env := newProvedEnv(t)
+	reads(fsm.VerifyJob, "", "no repository in the namespace: r1")(t, env)
 
 	for _, hasBackups := range []bool{true, false} {
 		if !hasBackups {
-			for b := range w.Current().BackupsIn("r1") {
-				w.Want(t, 204, "DELETE", "/v1/backups/"+b.ID, "")
+			for b := range env.Current().BackupsIn("r1") {
+				env.Want(t, 204, "DELETE", "/v1/backups/"+b.ID, "")
 			}
 		}
 
-		alerts := w.Ask(t, "GET", "/v1/alerts", "").Body.String()
+		alerts := env.Ask(t, "GET", "/v1/alerts", "").Body.String()
 		if strings.Contains(alerts, "backup_unreadable") != hasBackups {
 			t.Errorf("with backups: %v; got %s", hasBackups, alerts)
 		}
@@ -252,10 +252,10 @@ func TestEmptyRepositoryIsDamagedOnlyIfItHasBackups(t *testing.T) {
 }
 
 // expectProtection compares the status of the only client, its copies and the missing evidence.
-func expectProtection(t *testing.T, w *resttest.Env, want string) {
+func expectProtection(t *testing.T, env *resttest.Env, want string) {
 	t.Helper()
 	var list taskapi.ProtectionList
-	if err := json.Unmarshal(w.Ask(t, "GET", "/v1/protection", "").Body.Bytes(), &list); err != nil {
+	if err := json.Unmarshal(env.Ask(t, "GET", "/v1/protection", "").Body.Bytes(), &list); err != nil {
 		t.Fatal(err)
 	}
 
@@ -270,12 +270,12 @@ func expectProtection(t *testing.T, w *resttest.Env, want string) {
 		t.Errorf("%q, want %q: %+v", got, want, p.Missing)
 	}
 
-	metrics := w.Ask(t, "GET", "/metrics", "").Body.String()
+	metrics := env.Ask(t, "GET", "/metrics", "").Body.String()
 	if strings.Contains(metrics, `bcm_client_protected{client="c1"} 1`) != green {
 		t.Errorf("the metrics disagree with %s", p.Status)
 	}
 
-	report, err := taskapi.Protection(w.API, w.Current())
+	report, err := taskapi.Protection(env.API, env.Current())
 	if err != nil || slices.Contains(report.Problems, "c1: "+p.Reason) == green {
 		t.Errorf("the report has %q: %v", report.Problems, err)
 	}
@@ -283,33 +283,33 @@ func expectProtection(t *testing.T, w *resttest.Env, want string) {
 
 // The only storage is removed, and an empty one takes its place.
 func TestProtectionAfterLossOfOnlyStorage(t *testing.T) {
-	w := newProvedEnv(t)
-	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
-	w.Must(t, "node:s9", &command.ReportNode{ID: "s9", Understands: fsm.Version})
+	env := newProvedEnv(t)
+	env.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	env.Must(t, "node:s9", &command.ReportNode{ID: "s9", Understands: fsm.Version})
 	expect := func() {
 		t.Helper()
-		if got, _ := protected(t, w, ""); !strings.HasPrefix(got[0], "c1 unprotected") {
+		if got, _ := protected(t, env, ""); !strings.HasPrefix(got[0], "c1 unprotected") {
 			t.Error(got)
 		}
 	}
 
-	w.Must(t, "user:admin", &command.RemoveNode{ID: "n2", Force: true})
+	env.Must(t, "user:admin", &command.RemoveNode{ID: "n2", Force: true})
 	expect()
 
 	move := &command.PutAssignment{Client: "cl1", Managers: []string{"n1"}, Storages: []string{"s9"}}
-	if a, ok := w.Current().Assignments.Get("cl1"); ok {
+	if a, ok := env.Current().Assignments.Get("cl1"); ok {
 		move.From = a.Index
 	}
 
-	w.Must(t, "plan:assign", move)
+	env.Must(t, "plan:assign", move)
 	expect()
 }
 
 func evidenceScenes() []scene {
 	all := func(steps ...step) func(*testing.T, *resttest.Env) {
-		return func(t *testing.T, w *resttest.Env) {
+		return func(t *testing.T, env *resttest.Env) {
 			for _, do := range steps {
-				do(t, w)
+				do(t, env)
 			}
 		}
 	}
@@ -317,9 +317,9 @@ func evidenceScenes() []scene {
 	maintenance := applies("user:admin", &command.UpdateNode{ID: "n2", Mode: new(fsm.Maintenance)})
 	disable := applies("user:admin", &command.UpdateTask{ID: "t1", Enabled: new(false)})
 	manager := func(id, site string) step {
-		return func(t *testing.T, w *resttest.Env) {
-			w.Admit(t, id, "manager-"+id[1:], fsm.RoleManager)
-			w.Must(t, "user:admin", &command.UpdateNode{ID: id, Site: &site})
+		return func(t *testing.T, env *resttest.Env) {
+			env.Admit(t, id, "manager-"+id[1:], fsm.RoleManager)
+			env.Must(t, "user:admin", &command.UpdateNode{ID: id, Site: &site})
 		}
 	}
 
@@ -335,8 +335,8 @@ func evidenceScenes() []scene {
 		{"the only storage is down for maintenance", []string{"node_in_maintenance"},
 			all(maintenance, marks("n2", fsm.Offline, ""))},
 		{"a task stays disabled", []string{"task_stopped"}, all(disable, waits(48*time.Hour))},
-		{"a schedule is paused for months", []string{"task_stopped"}, func(t *testing.T, w *resttest.Env) {
-			w.Want(t, 200, "PATCH", "/v1/schedules/nightly", `{"paused":true,"paused_until":"2026-12-01T00:00:00Z"}`)
+		{"a schedule is paused for months", []string{"task_stopped"}, func(t *testing.T, env *resttest.Env) {
+			env.Want(t, 200, "PATCH", "/v1/schedules/nightly", `{"paused":true,"paused_until":"2026-12-01T00:00:00Z"}`)
 		}},
 		{"two of three managers share a site", []string{"managers_at_one_site"}, all(manager("m2", "north"),
 			manager("m3", "south"), applies("user:admin", &command.UpdateNode{ID: "m1", Site: new("north")}))},

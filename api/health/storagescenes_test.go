@@ -11,23 +11,23 @@ import (
 
 func spaceScenes() []scene {
 	quota := func(daily ...fsm.UsageReport) func(*testing.T, *resttest.Env) {
-		return func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "user:admin", &command.UpdateRepository{ID: "r1", Quota: new(int64(600e3))})
+		return func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "user:admin", &command.UpdateRepository{ID: "r1", Quota: new(int64(600e3))})
 			for i, r := range daily {
-				w.Tick(time.Duration(i) * 24 * time.Hour)
-				r.Refusal.At = w.Current().At
-				resttest.ReportUsage(t, w, "n2", r)
+				env.Tick(time.Duration(i) * 24 * time.Hour)
+				r.Refusal.At = env.Current().At
+				resttest.ReportUsage(t, env, "n2", r)
 			}
 		}
 	}
 
-	released := func(t *testing.T, w *resttest.Env) {
-		resttest.LeaveOldCopy(t, w)
-		w.Must(t, "user:admin", &command.ReleaseCopies{Storage: "s9", Repositories: []string{"r1"}})
+	released := func(t *testing.T, env *resttest.Env) {
+		resttest.LeaveOldCopy(t, env)
+		env.Must(t, "user:admin", &command.ReleaseCopies{Storage: "s9", Repositories: []string{"r1"}})
 
-		v := w.Current()
+		v := env.Current()
 		countdown := fsm.ReleaseCountdown{Release: v.UsageOf("r1", "s9").Release, Until: v.At.Add(72 * time.Hour)}
-		resttest.ReportUsage(t, w, "s9", fsm.UsageReport{Bytes: 62e6, Countdown: countdown})
+		resttest.ReportUsage(t, env, "s9", fsm.UsageReport{Bytes: 62e6, Countdown: countdown})
 	}
 
 	full := []string{"quota_full"}
@@ -36,17 +36,17 @@ func spaceScenes() []scene {
 	return []scene{
 		{"a full storage keeps an old copy", []string{"old_copies_kept", "storage_nearly_full"}, resttest.LeaveOldCopy},
 		{"a full storage will delete an old copy", []string{"storage_nearly_full"}, released},
-		{"the state is older than a move", []string{"data_moved"}, func(t *testing.T, w *resttest.Env) {
-			w.Must(t, "user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
-			w.Must(t, "node:n2", &command.ReportUsage{
+		{"the state is older than a move", []string{"data_moved"}, func(t *testing.T, env *resttest.Env) {
+			env.Must(t, "user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+			env.Must(t, "node:n2", &command.ReportUsage{
 				Reports: []fsm.UsageReport{{Repository: "r1", Purged: fsm.Fence{Index: 900}}},
 			})
 		}},
-		{"the only locked bucket is nearly full", []string{"volume_not_added"}, func(t *testing.T, w *resttest.Env) {
-			resttest.CopyInBucket(t, w, resttest.Healthy)
+		{"the only locked bucket is nearly full", []string{"volume_not_added"}, func(t *testing.T, env *resttest.Env) {
+			resttest.CopyInBucket(t, env, resttest.Healthy)
 			for id, free := range map[string]int64{"n1": 50, "n2": 50, "s9": 14} {
 				capacity := fsm.Capacity{Total: 100, Used: 100 - free, Free: free}
-				w.Must(t, "node:"+id, &command.ReportNode{ID: id, Understands: fsm.Version, Capacity: capacity})
+				env.Must(t, "node:"+id, &command.ReportNode{ID: id, Understands: fsm.Version, Capacity: capacity})
 			}
 		}},
 		{"a quota is exceeded", full, quota(fsm.UsageReport{Bytes: 550e3, Deleted: 100e3})},
@@ -64,17 +64,17 @@ func olderStateScenes() []scene {
 	unknown := []string{"repository_unknown"}
 
 	return []scene{
-		{"the only manager was reverted to an image", []string{"state_went_back"}, func(t *testing.T, w *resttest.Env) {
-			w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
-			seen := w.Current().Witness()
+		{"the only manager was reverted to an image", []string{"state_went_back"}, func(t *testing.T, env *resttest.Env) {
+			env.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+			seen := env.Current().Witness()
 			seen.Event += "later"
-			w.Must(t, "node:s9", &command.ReportRewind{Seen: seen})
+			env.Must(t, "node:s9", &command.ReportRewind{Seen: seen})
 		}},
-		{"a repository is newer than the state", []string{"repository_adopted"}, func(t *testing.T, w *resttest.Env) {
-			w.FindRepository(t, "x1", "db-1")
-			w.Must(t, "system:adopt", &command.AdoptRepository{ID: "x1"})
+		{"a repository is newer than the state", []string{"repository_adopted"}, func(t *testing.T, env *resttest.Env) {
+			env.FindRepository(t, "x1", "db-1")
+			env.Must(t, "system:adopt", &command.AdoptRepository{ID: "x1"})
 		}},
-		{"its name is taken", unknown, func(t *testing.T, w *resttest.Env) { w.FindRepository(t, "x1", "c1") }},
-		{"it has no description", unknown, func(t *testing.T, w *resttest.Env) { w.FindRepository(t, "x1", "") }},
+		{"its name is taken", unknown, func(t *testing.T, env *resttest.Env) { env.FindRepository(t, "x1", "c1") }},
+		{"it has no description", unknown, func(t *testing.T, env *resttest.Env) { env.FindRepository(t, "x1", "") }},
 	}
 }

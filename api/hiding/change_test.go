@@ -13,7 +13,7 @@ import (
 func TestWaysRoundAccessListsAreRefused(t *testing.T) {
 	const password = `"password":"correct horse battery"`
 
-	w := resttest.WithHiddenObjects(t)
+	env := resttest.WithHiddenObjects(t)
 	for _, c := range []struct{ request, body, want string }{
 		{"PATCH /v1/nodes/hush-node-1", `{"mode":"maintenance"}`, "not on the access list"},
 		{"DELETE /v1/nodes/hush-node-1?force", "", "not on the access list"},
@@ -31,7 +31,7 @@ func TestWaysRoundAccessListsAreRefused(t *testing.T) {
 	} {
 		method, path, _ := strings.Cut(c.request, " ")
 
-		rec := w.Ask(t, method, path, c.body, "Authorization", w.Outsiders["eve"])
+		rec := env.Ask(t, method, path, c.body, "Authorization", env.Outsiders["eve"])
 		if rec.Code != 403 || !strings.Contains(rec.Body.String(), c.want) {
 			t.Errorf("%s: got %d %s, want 403 with %q", c.request, rec.Code, rec.Body, c.want)
 		}
@@ -39,10 +39,10 @@ func TestWaysRoundAccessListsAreRefused(t *testing.T) {
 }
 
 func TestAccessListsLeaveOtherWorkAlone(t *testing.T) {
-	w := resttest.WithHiddenObjects(t)
-	eve := w.Outsiders["eve"]
-	lena := "Bearer " + w.SpeaksFor(t, "u-lena")
-	w.Must(t, "user:admin", &command.CreateTask{
+	env := resttest.WithHiddenObjects(t)
+	eve := env.Outsiders["eve"]
+	lena := "Bearer " + env.SpeaksFor(t, "u-lena")
+	env.Must(t, "user:admin", &command.CreateTask{
 		ID:       "scheduled",
 		Name:     "scheduled",
 		Client:   "c1",
@@ -71,7 +71,7 @@ func TestAccessListsLeaveOtherWorkAlone(t *testing.T) {
 	} {
 		method, path, _ := strings.Cut(c.request, " ")
 
-		rec := w.Ask(t, method, path, c.body, "Authorization", c.as)
+		rec := env.Ask(t, method, path, c.body, "Authorization", c.as)
 		if rec.Code != c.status || !strings.Contains(rec.Body.String(), c.want) {
 			t.Errorf("%s: got %d %.300s, want %d with %q", c.request, rec.Code, rec.Body, c.status, c.want)
 		}
@@ -79,13 +79,13 @@ func TestAccessListsLeaveOtherWorkAlone(t *testing.T) {
 }
 
 func TestRedactedMessages(t *testing.T) {
-	w := resttest.WithHiddenObjects(t)
-	w.Must(t, "user:admin", w.ClientWithRepository("a", "data"), w.ClientWithRepository("b", "Büro 2"))
-	w.Hide(t, "clients", "a")
-	w.Hide(t, "clients", "b")
+	env := resttest.WithHiddenObjects(t)
+	env.Must(t, "user:admin", env.ClientWithRepository("a", "data"), env.ClientWithRepository("b", "Büro 2"))
+	env.Hide(t, "clients", "a")
+	env.Hide(t, "clients", "b")
 
-	eve, _ := w.Current().Users.Named("eve")
-	filter := (&rest.Call{View: w.Current(), User: eve}).Filter()
+	eve, _ := env.Current().Users.Named("eve")
+	filter := (&rest.Call{View: env.Current(), User: eve}).Filter()
 
 	for _, c := range []struct{ message, request, want string }{
 		{"list of clients/data", "", "list of a hidden client"},

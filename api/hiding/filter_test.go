@@ -12,8 +12,8 @@ import (
 // An access list hides objects from users who are not on it: they can't list, read or restore
 // them. Objects without a list need only the right of the group.
 func TestAccessListsHideObjects(t *testing.T) {
-	w := resttest.Golden(t)
-	w.Must(
+	env := resttest.Golden(t)
+	env.Must(
 		t,
 		"user:admin",
 		&command.CreateUser{
@@ -30,8 +30,8 @@ func TestAccessListsHideObjects(t *testing.T) {
 		&command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ada"}},
 	)
 
-	re := "Bearer " + w.SpeaksFor(t, "u-re")
-	ada := "Bearer " + w.SpeaksFor(t, "u-ada")
+	re := "Bearer " + env.SpeaksFor(t, "u-re")
+	ada := "Bearer " + env.SpeaksFor(t, "u-ada")
 	reads := []string{
 		"/v1/clients/c1",
 		"/v1/tasks/files",
@@ -51,11 +51,11 @@ func TestAccessListsHideObjects(t *testing.T) {
 			want = "access list of clients/c1"
 		}
 
-		p := resttest.ProblemIn(t, w.Ask(t, "GET", path, "", "Authorization", re))
+		p := resttest.ProblemIn(t, env.Ask(t, "GET", path, "", "Authorization", re))
 		if p.Code != fsm.Denied || !strings.Contains(p.Detail, want) {
 			t.Errorf("%s: got %+v, want a denial with %q", path, p, want)
 		}
-		if rec := w.Ask(t, "GET", path, "", "Authorization", ada); rec.Code != 200 {
+		if rec := env.Ask(t, "GET", path, "", "Authorization", ada); rec.Code != 200 {
 			t.Errorf("%s for a user on the list: %d %s", path, rec.Code, rec.Body)
 		}
 	}
@@ -66,24 +66,24 @@ func TestAccessListsHideObjects(t *testing.T) {
 		"/v1/backups":  `"b1"`,
 		"/v1/restores": `"j1"`,
 	} {
-		if body := w.Ask(t, "GET", path, "", "Authorization", re).Body.String(); strings.Contains(body, hidden) {
+		if body := env.Ask(t, "GET", path, "", "Authorization", re).Body.String(); strings.Contains(body, hidden) {
 			t.Errorf("%s shows %s: %s", path, hidden, body)
 		}
-		if body := w.Ask(t, "GET", path, "", "Authorization", ada).Body.String(); !strings.Contains(body, hidden) {
+		if body := env.Ask(t, "GET", path, "", "Authorization", ada).Body.String(); !strings.Contains(body, hidden) {
 			t.Errorf("%s for a user on the list: %s", path, body)
 		}
 	}
 
-	body := w.Ask(t, "GET", "/v1/clients", "", "Authorization", re).Body.String()
+	body := env.Ask(t, "GET", "/v1/clients", "", "Authorization", re).Body.String()
 	if !strings.Contains(body, `"open"`) || !strings.Contains(body, `"total":1`) {
 		t.Errorf("clients without an access list: %s", body)
 	}
 	body = `{"node":"backup-1","target":"/t"}`
 	if p := resttest.ProblemIn(t,
-		w.Ask(t, "POST", "/v1/backups/b1/restore", body, "Authorization", re)); p.Status != 403 {
+		env.Ask(t, "POST", "/v1/backups/b1/restore", body, "Authorization", re)); p.Status != 403 {
 		t.Errorf("%+v", p)
 	}
-	if rec := w.Ask(t, "POST", "/v1/backups/b1/restore", body, "Authorization", ada); rec.Code != 202 {
+	if rec := env.Ask(t, "POST", "/v1/backups/b1/restore", body, "Authorization", ada); rec.Code != 202 {
 		t.Errorf("%d %s", rec.Code, rec.Body)
 	}
 }

@@ -16,9 +16,9 @@ func TestBucketMetricsOfRules(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	w := resttest.WithBucket(t)
-	resttest.CopyInBucket(t, w, resttest.Healthy)
-	exported := w.Ask(t, "GET", "/metrics", "").Body.String()
+	env := resttest.WithBucket(t)
+	resttest.CopyInBucket(t, env, resttest.Healthy)
+	exported := env.Ask(t, "GET", "/metrics", "").Body.String()
 
 	names := regexp.MustCompile(`\bbcm_bucket_[a-z_]+`).FindAllString(string(rules), -1)
 	if len(names) == 0 {

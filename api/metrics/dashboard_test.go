@@ -31,17 +31,17 @@ func TestDashboard(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	w := resttest.Golden(t)
-	w.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
-	resttest.CopyInBucket(t, w, resttest.WithPrices)
-	w.Ask(t, "GET", "/metrics", "") // results are counted from the first scrape on
-	w.Must(t, "node:n1", &command.FinishBackup{
+	env := resttest.Golden(t)
+	env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
+	resttest.CopyInBucket(t, env, resttest.WithPrices)
+	env.Ask(t, "GET", "/metrics", "") // results are counted from the first scrape on
+	env.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "disk"},
 	})
 
-	told := w.Ask(t, "GET", "/metrics", "").Body.String() + declared(w.API.Metrics.Registry)
+	told := env.Ask(t, "GET", "/metrics", "").Body.String() + declared(env.API.Metrics.Registry)
 	shown := 0
 	for _, p := range board.Panels {
 		for _, target := range p.Targets {

@@ -12,12 +12,12 @@ import (
 )
 
 func TestMetrics(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Want(t, 401, "GET", "/metrics", "", "Authorization", "")
-	w.Want(t, 404, "GET", "/v1/users/nobody", "")
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`)
+	env := resttest.Populated(t)
+	env.Want(t, 401, "GET", "/metrics", "", "Authorization", "")
+	env.Want(t, 404, "GET", "/v1/users/nobody", "")
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`)
 
-	first := w.Ask(t, "GET", "/metrics", "").Body.String() // results are counted from the first scrape on
+	first := env.Ask(t, "GET", "/metrics", "").Body.String() // results are counted from the first scrape on
 	for _, line := range []string{
 		`bcm_backups_finished_total{status="failed"} 0`,
 		`bcm_logins_total{outcome="refused"} 0`,
@@ -27,13 +27,13 @@ func TestMetrics(t *testing.T) {
 		}
 	}
 
-	w.Must(t, "node:n1", &command.FinishBackup{
+	env.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "disk"},
 	})
 
-	page := w.Ask(t, "GET", "/metrics", "").Body.String()
+	page := env.Ask(t, "GET", "/metrics", "").Body.String()
 	for _, line := range []string{
 		`bcm_build_info{`,
 		`bcm_raft_is_leader 1`,
@@ -62,7 +62,7 @@ func TestMetrics(t *testing.T) {
 	if !strings.Contains(page, "\n"+`bcm_backups_finished_total{status="succeeded"} 0`) {
 		t.Error("backups that finished before the first scrape are counted")
 	}
-	families, err := w.API.Metrics.Registry.Gather()
+	families, err := env.API.Metrics.Registry.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,13 +11,13 @@ import (
 )
 
 func TestReceiverIsTestedFirst(t *testing.T) {
-	w, sent := resttest.WithNotifications(t)
+	env, sent := resttest.WithNotifications(t)
 
 	// there is no mail server
-	w.Want(t, 409, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["ops@example.org"]}`)
-	w.Want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"bcm@example.org"}`)
-	w.Want(t, 201, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["ops@example.org"]}`)
-	hook := w.Want(t, 201, "POST", "/v1/receivers",
+	env.Want(t, 409, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["ops@example.org"]}`)
+	env.Want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"bcm@example.org"}`)
+	env.Want(t, 201, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["ops@example.org"]}`)
+	hook := env.Want(t, 201, "POST", "/v1/receivers",
 		`{"name":"hook","type":"webhook","url":"https://user:secret@hooks/x?token=secret"}`)
 
 	key, _ := hook["key"].(string)
@@ -26,9 +26,9 @@ func TestReceiverIsTestedFirst(t *testing.T) {
 	}
 
 	// the address stays
-	w.Want(t, 200, "PATCH", "/v1/receivers/ops", `{"severity":"critical","to":["ops@example.org"]}`)
-	w.Want(t, 200, "PATCH", "/v1/receivers/ops", `{"to":["boss@example.org"]}`)
-	w.Want(t, 204, "POST", "/v1/receivers/hook/test", "")
+	env.Want(t, 200, "PATCH", "/v1/receivers/ops", `{"severity":"critical","to":["ops@example.org"]}`)
+	env.Want(t, 200, "PATCH", "/v1/receivers/ops", `{"to":["boss@example.org"]}`)
+	env.Want(t, 204, "POST", "/v1/receivers/hook/test", "")
 	want := []string{
 		"test ops@example.org",
 		"test https://user:secret@hooks/x?token=secret",
@@ -38,14 +38,14 @@ func TestReceiverIsTestedFirst(t *testing.T) {
 	if got := sent(); !slices.Equal(got, want) {
 		t.Errorf("sent %q", got)
 	}
-	if text := w.Ask(t, "GET", "/v1/receivers", "").Body.String(); strings.Contains(text, "secret") {
+	if text := env.Ask(t, "GET", "/v1/receivers", "").Body.String(); strings.Contains(text, "secret") {
 		t.Errorf("the list shows secrets: %s", text)
 	}
 }
 
 func TestBadReceivers(t *testing.T) {
-	w, _ := resttest.WithNotifications(t)
-	w.Want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"bcm@example.org"}`)
+	env, _ := resttest.WithNotifications(t)
+	env.Want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"bcm@example.org"}`)
 
 	for body, want := range map[string]string{
 		`{"name":"x","type":"email"}`:                             "name 1 to 100 e-mail addresses",
@@ -64,45 +64,45 @@ func TestBadReceivers(t *testing.T) {
 		`{"name":"x","type":"email","to":["a@b.org"],"alerts":["Backup failed"]}`:           "is not a type of alert",
 		`{"name":"x","type":"email","to":["a@b.org"],"report_at":"25:00","zone":"Etc/UTC"}`: "is not a time of day",
 	} {
-		answer := w.Ask(t, "POST", "/v1/receivers", body)
+		answer := env.Ask(t, "POST", "/v1/receivers", body)
 		if answer.Code != 422 || !strings.Contains(answer.Body.String(), want) {
 			t.Errorf("%s: %d %s", body, answer.Code, answer.Body)
 		}
 	}
 
-	if n := w.State.Now().Receivers.Len(); n != 0 {
+	if n := env.State.Now().Receivers.Len(); n != 0 {
 		t.Errorf("%d receivers were saved", n)
 	}
 
-	w.Want(t, 404, "PUT", "/v1/alerts/backup_failed:tasks:none/silence", `{}`)
-	w.Want(t, 404, "DELETE", "/v1/alerts/backup_failed:tasks:none/silence", "")
+	env.Want(t, 404, "PUT", "/v1/alerts/backup_failed:tasks:none/silence", `{}`)
+	env.Want(t, 404, "DELETE", "/v1/alerts/backup_failed:tasks:none/silence", "")
 }
 
 func TestAddressesWithNames(t *testing.T) {
-	w, sent := resttest.WithNotifications(t)
+	env, sent := resttest.WithNotifications(t)
 	const from = "Datensicherung München <bcm@example.org>"
-	server := w.Want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"`+from+`"}`)
+	server := env.Want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"`+from+`"}`)
 	if server["from"] != from {
 		t.Errorf("got the sender %q, want %q", server["from"], from)
 	}
 
-	w.Want(t, 422, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"a@x, b@x"}`)
+	env.Want(t, 422, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"a@x, b@x"}`)
 
-	w.Want(t, 201, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["Ada Ü <a@x>; c@x"," b@x, a@x"]}`)
-	w.Want(t, 200, "PATCH", "/v1/receivers/ops", `{"to":["c@x, Bob <b@x>, a@x"]}`) // the same, so no test
+	env.Want(t, 201, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["Ada Ü <a@x>; c@x"," b@x, a@x"]}`)
+	env.Want(t, 200, "PATCH", "/v1/receivers/ops", `{"to":["c@x, Bob <b@x>, a@x"]}`) // the same, so no test
 	if got, want := sent(), []string{"test a@x b@x c@x"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
 func TestWrongChatURLsAreRefusedUntested(t *testing.T) {
-	w, _ := resttest.WithNotifications(t)
+	env, _ := resttest.WithNotifications(t)
 	for url, want := range map[string]string{
 		"https://hooks.slack.com/services/A/B/C": "slack://hook:A-B-C@webhook",
 		"telegramm://token@telegram":             "telegram, twilio",
 		"ntfy://user:12#34@ntfy/topic":           "%23",
 	} {
-		answer := w.Ask(t, "POST", "/v1/receivers?untested=true", `{"name":"c","type":"chat","url":"`+url+`"}`)
+		answer := env.Ask(t, "POST", "/v1/receivers?untested=true", `{"name":"c","type":"chat","url":"`+url+`"}`)
 		if answer.Code != 422 || !strings.Contains(answer.Body.String(), want) {
 			t.Errorf("%s: got %d %s, want 422 with %q", url, answer.Code, answer.Body, want)
 		}
@@ -110,21 +110,21 @@ func TestWrongChatURLsAreRefusedUntested(t *testing.T) {
 }
 
 func TestDeadAddressIsNamed(t *testing.T) {
-	w, _ := resttest.WithNotifications(t)
-	w.Want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:465","from":"bcm@example.org"}`)
-	w.Mentions(t, "/v1/mail-server", `"tls"`, true)
-	made := w.Want(t, 201, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["ada@x","gone@x"]}`)
+	env, _ := resttest.WithNotifications(t)
+	env.Want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:465","from":"bcm@example.org"}`)
+	env.Mentions(t, "/v1/mail-server", `"tls"`, true)
+	made := env.Want(t, 201, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["ada@x","gone@x"]}`)
 	id, _ := made["id"].(string)
 
 	report := fsm.NewNotification{ID: "n1", Receiver: id, Type: fsm.ReportNotification}
-	w.Must(t, "system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{report}})
+	env.Must(t, "system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{report}})
 
 	for _, answer := range []string{"450 greylisted", "550 unknown"} {
 		text := "delivered to all except gone@x: recipient gone@x: " + answer
-		w.Must(t, "system:notify", &command.RecordNotification{ID: "n1", Error: text})
-		w.Mentions(t, "/v1/alerts", "reach gone@x", answer[0] == '5')
+		env.Must(t, "system:notify", &command.RecordNotification{ID: "n1", Error: text})
+		env.Mentions(t, "/v1/alerts", "reach gone@x", answer[0] == '5')
 	}
 
-	w.Want(t, 200, "PATCH", "/v1/receivers/ops", `{"to":["ada@x"]}`)
-	w.Mentions(t, "/v1/alerts", "notifications_failing", false)
+	env.Want(t, 200, "PATCH", "/v1/receivers/ops", `{"to":["ada@x"]}`)
+	env.Mentions(t, "/v1/alerts", "notifications_failing", false)
 }

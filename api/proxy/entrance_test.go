@@ -83,13 +83,13 @@ func (p *ports) at(port int) string {
 
 // open runs the entrances of a manager until the test ends. Other programs use the ports in
 // taken. shared is the address where the server name selects the server.
-func (w *testEnv) open(t *testing.T, taken ...int) (p *ports, shared string) {
+func (env *testEnv) open(t *testing.T, taken ...int) (p *ports, shared string) {
 	t.Helper()
 	p = &ports{
 		open:  make(map[int]net.Listener),
 		taken: make(map[int]bool),
 		moved: make(chan struct{}),
-		w:     w,
+		w:     env,
 	}
 
 	for _, port := range taken {
@@ -104,7 +104,7 @@ func (w *testEnv) open(t *testing.T, taken ...int) (p *ports, shared string) {
 	ctx, end := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() {
-		ended <- w.proxy.Entrances(ctx, EntranceConfig{
+		ended <- env.proxy.Entrances(ctx, EntranceConfig{
 			ID:     "m1",
 			Listen: p.listen,
 			Shared: named,
@@ -171,14 +171,14 @@ func TestEntrancesFollowTheState(t *testing.T) {
 		}
 	}()
 
-	w, server := newTestEnv(t, nil)
-	w.servers.Moved = map[string]string{
+	env, server := newTestEnv(t, nil)
+	env.servers.Moved = map[string]string{
 		"127.0.0.1:11000":                          echo.Addr().String(),
 		"127.0.0.1:11001":                          echo.Addr().String(),
 		strings.TrimPrefix(server.URL, "https://"): echo.Addr().String(),
 	}
 
-	p, _ := w.open(t)
+	p, _ := env.open(t)
 	dial := func(port int) (*bufio.Reader, net.Conn) {
 		p.becomes(t, fmt.Sprint("port ", port, " is open"), func() bool { return p.at(port) != "" })
 		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", p.at(port))
@@ -198,7 +198,7 @@ func TestEntrancesFollowTheState(t *testing.T) {
 		return err
 	}
 
-	w.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 1, To: 11000}, {Listen: 2, To: 11001}}})
+	env.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 1, To: 11000}, {Listen: 2, To: 11001}}})
 	one, oneConn := dial(1)
 	two, twoConn := dial(2)
 
@@ -209,7 +209,7 @@ func TestEntrancesFollowTheState(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	w.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2, To: 11001}, {Listen: 3}}})
+	env.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 2, To: 11001}, {Listen: 3}}})
 	three, threeConn := dial(3)
 	if err := says(three, threeConn); err != nil {
 		t.Fatal(err)
@@ -223,26 +223,26 @@ func TestEntrancesFollowTheState(t *testing.T) {
 		t.Errorf("a connection of another port: %v", err)
 	}
 
-	w.update(t, &command.UpdateServer{PassThrough: new(false)})
+	env.update(t, &command.UpdateServer{PassThrough: new(false)})
 	if _, err := two.ReadByte(); err == nil {
 		t.Error("the connection stays open without passthrough")
 	}
 
 	p.becomes(t, "all are closed", func() bool { return p.at(2)+p.at(3) == "" })
-	w.update(t, &command.UpdateServer{PassThrough: new(true)})
+	env.update(t, &command.UpdateServer{PassThrough: new(true)})
 	p.becomes(t, "all are open again", func() bool { return p.at(2) != "" && p.at(3) != "" })
-	w.Must(t, "user:admin", &command.RemoveNode{ID: "v1"})
+	env.Must(t, "user:admin", &command.RemoveNode{ID: "v1"})
 	p.becomes(t, "a server that is gone has none", func() bool { return p.at(2)+p.at(3) == "" })
 }
 
 func TestPortsThatAreTaken(t *testing.T) {
-	w, _ := newTestEnv(t, nil)
-	w.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}}})
-	p, _ := w.open(t, 18401)
+	env, _ := newTestEnv(t, nil)
+	env.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}}})
+	p, _ := env.open(t, 18401)
 	p.becomes(t, "the other port is open", func() bool { return p.at(21000) != "" })
 
 	reported := func() string {
-		n, _ := w.State.Now().Nodes.Get("m1")
+		n, _ := env.State.Now().Nodes.Get("m1")
 		return fmt.Sprint(n.FailedEntrances)
 	}
 

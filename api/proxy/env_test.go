@@ -32,7 +32,7 @@ type testEnv struct {
 // newTestEnv returns an environment with one fake server, which uses handler.
 func newTestEnv(t testing.TB, handler http.HandlerFunc) (*testEnv, *httptest.Server) {
 	t.Helper()
-	w := &testEnv{
+	env := &testEnv{
 		Cluster:  apitest.NewCluster(),
 		key:      pki.Key{1, 2, 3},
 		servers:  new(apitest.Servers),
@@ -40,31 +40,31 @@ func newTestEnv(t testing.TB, handler http.HandlerFunc) (*testEnv, *httptest.Ser
 		closed:   make(chan struct{}),
 	}
 
-	w.Init(t, w.key)
+	env.Init(t, env.key)
 	var err error
-	w.proxy, err = New(Config{
-		Cluster:  w.Cluster,
-		Servers:  w.servers,
-		Redirect: w.redirect,
-		Key:      w.key,
+	env.proxy, err = New(Config{
+		Cluster:  env.Cluster,
+		Servers:  env.servers,
+		Redirect: env.redirect,
+		Key:      env.key,
 		Cookie:   "__Host-bcm",
-		Metrics:  w.registry,
-		Closed:   w.closed,
-		Now:      w.Clock,
+		Metrics:  env.registry,
+		Closed:   env.closed,
+		Now:      env.Clock,
 		Log:      hclog.NewNullLogger(),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	return w, w.AddSesam(t, w.key, "v1", "sesam-1", handler)
+	return env, env.AddSesam(t, env.key, "v1", "sesam-1", handler)
 }
 
-func (w *testEnv) redirect(rw http.ResponseWriter, r *http.Request) (bool, error) {
-	if w.leader == "" {
+func (env *testEnv) redirect(rw http.ResponseWriter, r *http.Request) (bool, error) {
+	if env.leader == "" {
 		return false, nil
 	}
-	http.Redirect(rw, r, "https://"+w.leader+r.URL.Path, http.StatusTemporaryRedirect)
+	http.Redirect(rw, r, "https://"+env.leader+r.URL.Path, http.StatusTemporaryRedirect)
 	return true, nil
 }
 
@@ -89,26 +89,26 @@ func (u user) Recheck(v *fsm.View) (fsm.AccessRights, error) {
 var paths = []string{"/sesam/sesam-1", "/v1/nodes/sesam-1/proxy"}
 
 // ServeHTTP plays the API. All users are admin.
-func (w *testEnv) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
+func (env *testEnv) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 	switch {
 	case strings.HasPrefix(r.URL.Path, Root):
-		w.proxy.ServeHTTP(rw, r)
+		env.proxy.ServeHTTP(rw, r)
 	case strings.HasPrefix(r.URL.Path, "/v1/"):
-		v := w.State.Now()
+		v := env.State.Now()
 		admin := user{name: "admin"}
 		admin.access, _ = admin.Recheck(v)
-		q, err := w.proxy.Prepare(rw, r, "/v1/nodes/{node}/proxy/{path}", "192.0.2.1", v, admin)
+		q, err := env.proxy.Prepare(rw, r, "/v1/nodes/{node}/proxy/{path}", "192.0.2.1", v, admin)
 		if err == nil {
 			err = q.Send()
 		}
 		if err != nil {
-			problem.Write(w.proxy.Log, rw, err)
+			problem.Write(env.proxy.Log, rw, err)
 		}
 	}
 }
 
 // ask sends a request. Headers come in pairs of name and value.
-func (w *testEnv) ask(t testing.TB, method, path, body string, headers ...string) *httptest.ResponseRecorder {
+func (env *testEnv) ask(t testing.TB, method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), method, path, strings.NewReader(body))
 	for i := 0; i < len(headers); i += 2 {
@@ -116,7 +116,7 @@ func (w *testEnv) ask(t testing.TB, method, path, body string, headers ...string
 	}
 
 	rec := httptest.NewRecorder()
-	w.ServeHTTP(rec, r)
+	env.ServeHTTP(rec, r)
 	return rec
 }
 
@@ -132,16 +132,17 @@ func refusal(t testing.TB, rec *httptest.ResponseRecorder) (p problem.Problem) {
 }
 
 // serve serves HTTPS until the test ends.
-func (w *testEnv) serve(t testing.TB) (*httptest.Server, *http.Client) {
+func (env *testEnv) serve(t testing.TB) (*httptest.Server, *http.Client) {
 	t.Helper()
-	return apitest.Front(t, &http.Server{Handler: w}) //nolint:gosec // a test's own
+	return apitest.Front(t, &http.Server{Handler: env}) //nolint:gosec // a test's own
 }
 
 // counted fails the test unless the metrics have all those lines.
-func (w *testEnv) counted(t testing.TB, lines ...string) {
+func (env *testEnv) counted(t testing.TB, lines ...string) {
 	t.Helper()
 	rec := httptest.NewRecorder()
-	promhttp.HandlerFor(w.registry, promhttp.HandlerOpts{}).ServeHTTP(rec, httptest.NewRequest("GET", "/metrics", nil))
+	promhttp.HandlerFor(env.registry, promhttp.HandlerOpts{}).ServeHTTP(rec,
+		httptest.NewRequest("GET", "/metrics", nil))
 
 	for _, line := range lines {
 		if !strings.Contains(rec.Body.String(), "\nbcm_proxy_"+line) {
@@ -151,8 +152,8 @@ func (w *testEnv) counted(t testing.TB, lines ...string) {
 }
 
 // update changes the server.
-func (w *testEnv) update(t testing.TB, change *command.UpdateServer) {
+func (env *testEnv) update(t testing.TB, change *command.UpdateServer) {
 	t.Helper()
 	change.ID = "v1"
-	w.Must(t, "user:admin", change)
+	env.Must(t, "user:admin", change)
 }

@@ -13,7 +13,7 @@ import (
 func TestPassThroughAtFollower(t *testing.T) {
 	const basic = "Basic YWRhOnNlY3JldA=="
 
-	w, _ := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
+	env, _ := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") == "" {
 			rw.Header().Set("WWW-Authenticate", "Basic")
 			rw.WriteHeader(http.StatusUnauthorized)
@@ -23,7 +23,7 @@ func TestPassThroughAtFollower(t *testing.T) {
 		_, _ = io.WriteString(rw, r.Header.Get("Authorization")+string(body))
 	})
 
-	w.leader = "leader:7443"
+	env.leader = "leader:7443"
 
 	const list, login = "/sesam/sesam-1/sep/api/v2/clients", "/sesam/sesam-1/sep/api/v2/auth/login"
 	for _, c := range []struct {
@@ -40,7 +40,7 @@ func TestPassThroughAtFollower(t *testing.T) {
 		{"session", list, []string{sessionHeader, "s"}, 307, "Location"},
 		{"login", login, nil, 307, "Location"},
 	} {
-		rec := w.ask(t, "POST", c.path, "{}", c.headers...)
+		rec := env.ask(t, "POST", c.path, "{}", c.headers...)
 		if rec.Code != c.status {
 			t.Errorf("%s: got status %d, want %d", c.name, rec.Code, c.status)
 		}
@@ -72,24 +72,24 @@ func (c laggingCluster) View(ctx context.Context, f fsm.Freshness) (*fsm.View, e
 }
 
 func TestPassThroughAtLaggingFollower(t *testing.T) {
-	w, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) {})
-	w.leader = "leader:7443"
+	env, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) {})
+	env.leader = "leader:7443"
 
 	off, on := false, true
-	w.update(t, &command.UpdateServer{PassThrough: &off})
-	closed := w.State.Now()
-	w.update(t, &command.UpdateServer{PassThrough: &on})
+	env.update(t, &command.UpdateServer{PassThrough: &off})
+	closed := env.State.Now()
+	env.update(t, &command.UpdateServer{PassThrough: &on})
 
 	for name, c := range map[string]struct {
 		cluster laggingCluster
 		status  int
 	}{
-		"just turned on":            {laggingCluster{w.Cluster, closed, false}, 200},
-		"off, and without a leader": {laggingCluster{w.Cluster, closed, true}, 404},
-		"on, and without a leader":  {laggingCluster{w.Cluster, w.State.Now(), true}, 200},
+		"just turned on":            {laggingCluster{env.Cluster, closed, false}, 200},
+		"off, and without a leader": {laggingCluster{env.Cluster, closed, true}, 404},
+		"on, and without a leader":  {laggingCluster{env.Cluster, env.State.Now(), true}, 200},
 	} {
-		w.proxy.Cluster = c.cluster
-		if got := w.ask(t, "GET", "/sesam/sesam-1/x", "", "Authorization", "Basic eDp5").Code; got != c.status {
+		env.proxy.Cluster = c.cluster
+		if got := env.ask(t, "GET", "/sesam/sesam-1/x", "", "Authorization", "Basic eDp5").Code; got != c.status {
 			t.Errorf("%s: got status %d, want %d", name, got, c.status)
 		}
 	}

@@ -21,7 +21,7 @@ func elsewhere(t *testing.T) string {
 
 // No spelling of a path leads out of its directory or to another host.
 func TestPathsThatLeadElsewhere(t *testing.T) {
-	w, _ := newTestEnv(t, func(_ http.ResponseWriter, r *http.Request) {
+	env, _ := newTestEnv(t, func(_ http.ResponseWriter, r *http.Request) {
 		t.Errorf("the server was asked for %s", r.RequestURI)
 	})
 	other := elsewhere(t)
@@ -58,7 +58,7 @@ func TestPathsThatLeadElsewhere(t *testing.T) {
 			r := httptest.NewRequestWithContext(t.Context(), "GET", "/", nil)
 			r.URL.Path, r.URL.RawPath = unescaped(path+bad), path+bad
 			rec := httptest.NewRecorder()
-			w.ServeHTTP(rec, r)
+			env.ServeHTTP(rec, r)
 
 			if rec.Code != 422 && rec.Code != 404 {
 				t.Errorf("%s%s: %d %s", path, bad, rec.Code, rec.Body)
@@ -69,13 +69,13 @@ func TestPathsThatLeadElsewhere(t *testing.T) {
 	for _, node := range []string{
 		other, "sesam-1@" + other, "sesam-1:443", "sesam-1%2f..%2fx", "%73esam-1.", "..", "%2e%2e",
 	} {
-		rec := w.ask(t, "GET", "/sesam/"+node+"/x", "")
+		rec := env.ask(t, "GET", "/sesam/"+node+"/x", "")
 		if rec.Code != 404 && rec.Code != 422 {
 			t.Errorf("node %s: %d", node, rec.Code)
 		}
 	}
 
-	if rec := w.ask(t, "GET", "https://"+other+"/sesam/sesam-1/x", ""); rec.Code != 422 {
+	if rec := env.ask(t, "GET", "https://"+other+"/sesam/sesam-1/x", ""); rec.Code != 422 {
 		t.Errorf("another host: %d", rec.Code)
 	}
 }
@@ -91,7 +91,7 @@ func unescaped(s string) string {
 
 func TestPathsArriveUnchanged(t *testing.T) {
 	var got string
-	w, _ := newTestEnv(t, func(_ http.ResponseWriter, r *http.Request) { got = r.RequestURI })
+	env, _ := newTestEnv(t, func(_ http.ResponseWriter, r *http.Request) { got = r.RequestURI })
 	for _, good := range []string{
 		"/",
 		"/sep/api/",
@@ -108,7 +108,7 @@ func TestPathsArriveUnchanged(t *testing.T) {
 	} {
 		for _, path := range []string{"/sesam/sesam-1", "/sesam/%73esam-1", "/v1/nodes/v1/proxy"} {
 			got = ""
-			rec := w.ask(t, "GET", path+good, "")
+			rec := env.ask(t, "GET", path+good, "")
 			if rec.Code != 200 || got != good {
 				t.Errorf("%s%s: %d, the server is asked for %q", path, good, rec.Code, got)
 			}
@@ -119,7 +119,7 @@ func TestPathsArriveUnchanged(t *testing.T) {
 func TestRedirectsStayWithTheServer(t *testing.T) {
 	var status int
 	var location string
-	w, server := newTestEnv(t, func(rw http.ResponseWriter, _ *http.Request) {
+	env, server := newTestEnv(t, func(rw http.ResponseWriter, _ *http.Request) {
 		rw.Header().Set("Location", location)
 		rw.WriteHeader(status)
 		_, _ = io.WriteString(rw, "body")
@@ -149,7 +149,7 @@ func TestRedirectsStayWithTheServer(t *testing.T) {
 	} {
 		status, location = c.status, c.location
 		for _, path := range paths {
-			rec := w.ask(t, "GET", path+"/sep/here", "")
+			rec := env.ask(t, "GET", path+"/sep/here", "")
 			leads := rec.Header().Get("Location")
 			if rec.Code != c.answer || c.leads == "" && leads != "" || c.leads != "" && leads != path+c.leads {
 				t.Errorf("%d to %s: %d to %q", c.status, c.location, rec.Code, leads)

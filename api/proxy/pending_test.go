@@ -38,11 +38,11 @@ func TestPending(t *testing.T) {
 }
 
 func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
-	w, _ := newTestEnv(t, nil)
-	w.update(t, &command.UpdateServer{SNI: new("sesam-1")})
-	w.proxy.pending.capacity = 1
-	silent, _ := w.proxy.pending.enter(t.Context(), "127.0.0.1")
-	p, shared := w.open(t)
+	env, _ := newTestEnv(t, nil)
+	env.update(t, &command.UpdateServer{SNI: new("sesam-1")})
+	env.proxy.pending.capacity = 1
+	silent, _ := env.proxy.pending.enter(t.Context(), "127.0.0.1")
+	p, shared := env.open(t)
 
 	conn, err := tls.Dial("tcp", shared, &tls.Config{
 		InsecureSkipVerify: true,
@@ -61,9 +61,9 @@ func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 }
 
 func TestDroppedConnectionsAreClosed(t *testing.T) {
-	w, _ := newTestEnv(t, nil)
-	w.proxy.pending.capacity = 0
-	p, shared := w.open(t)
+	env, _ := newTestEnv(t, nil)
+	env.proxy.pending.capacity = 0
+	p, shared := env.open(t)
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", shared)
 	if err != nil {
 		t.Fatal(err)
@@ -75,5 +75,5 @@ func TestDroppedConnectionsAreClosed(t *testing.T) {
 	}
 
 	p.end()
-	w.counted(t, `connections_total{node="",result="refused",way="sni"}`)
+	env.counted(t, `connections_total{node="",result="refused",way="sni"}`)
 }

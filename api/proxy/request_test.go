@@ -18,7 +18,7 @@ import (
 func TestPassThroughChangesNothing(t *testing.T) {
 	var got *http.Request
 	var body string
-	w, server := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
+	env, server := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		data, _ := io.ReadAll(r.Body)
 		got, body = r, string(data)
 		rw.Header().Set("X-Theirs", "yes")
@@ -26,7 +26,7 @@ func TestPassThroughChangesNothing(t *testing.T) {
 		_, _ = io.WriteString(rw, "null")
 	})
 
-	rec := w.ask(t, "POST", "/sesam/sesam-1/sep/api/v2/locations/find/?a=1;b&c=%zz",
+	rec := env.ask(t, "POST", "/sesam/sesam-1/sep/api/v2/locations/find/?a=1;b&c=%zz",
 		`{"name":"*"}`, "Content-Type", "application/json",
 		"Authorization", "Basic QWRt", "X-SEP-Session", "mine", "X-Sesam-Dateformat", "yyyy", "Bcm-Mine", "secret",
 		"Cookie", "theirs=\"a b\"; __Host-bcm=secret; x=y", "X-Forwarded-Host", "evil", "Forwarded", "host=evil")
@@ -61,24 +61,24 @@ func TestPassThroughChangesNothing(t *testing.T) {
 		t.Errorf("the server gets the header %s", all)
 	}
 
-	w.ask(t, "GET", "/sesam/v1/sep/api/x%20y", "", "Authorization", "Bearer "+pki.NewBearer(pki.BearerAPI))
+	env.ask(t, "GET", "/sesam/v1/sep/api/x%20y", "", "Authorization", "Bearer "+pki.NewBearer(pki.BearerAPI))
 	if got.Header.Get("Authorization") != "" || got.RequestURI != "/sep/api/x%20y" {
 		t.Errorf("a token of the cluster: %q %s", got.Header.Get("Authorization"), got.RequestURI)
 	}
-	if len(w.servers.Accounts) > 0 {
+	if len(env.servers.Accounts) > 0 {
 		t.Error("the cluster's account was used")
 	}
 
-	w.counted(t, `requests_total{code="418",node="sesam-1",way="passthrough"} 2`,
+	env.counted(t, `requests_total{code="418",node="sesam-1",way="passthrough"} 2`,
 		`bytes_total{direction="from",node="sesam-1",way="passthrough"} 8`)
 }
 
 func TestPassThroughIsOffByDefault(t *testing.T) {
-	w, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) { t.Error("the server was asked") })
-	w.update(t, &command.UpdateServer{PassThrough: new(false)})
+	env, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) { t.Error("the server was asked") })
+	env.update(t, &command.UpdateServer{PassThrough: new(false)})
 	texts := make(map[string]bool)
 	for _, node := range []string{"sesam-1", "sesam-9", "manager-1"} {
-		p := refusal(t, w.ask(t, "GET", "/sesam/"+node+"/sep/api/", ""))
+		p := refusal(t, env.ask(t, "GET", "/sesam/"+node+"/sep/api/", ""))
 		if p.Status != 404 {
 			t.Errorf("%s: %+v", node, p)
 		}
@@ -91,27 +91,27 @@ func TestPassThroughIsOffByDefault(t *testing.T) {
 }
 
 func TestPassThroughRefuses(t *testing.T) {
-	w, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) { t.Error("the server was asked") })
+	env, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) { t.Error("the server was asked") })
 	for _, path := range []string{"/sesam/", "/sesam/sesam-1"} {
-		if p := refusal(t, w.ask(t, "GET", path, "")); p.Status != 404 {
+		if p := refusal(t, env.ask(t, "GET", path, "")); p.Status != 404 {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}
 
-	rec := w.ask(t, "PROPFIND", "/sesam/sesam-1/x", "")
+	rec := env.ask(t, "PROPFIND", "/sesam/sesam-1/x", "")
 	p := refusal(t, rec)
 	if p.Status != 405 || !strings.Contains(rec.Header().Get("Allow"), "GET") {
 		t.Errorf("%+v %v", p, rec.Header())
 	}
 
-	w.counted(t, `requests_total{code="404",node="",way="passthrough"} 2`,
+	env.counted(t, `requests_total{code="404",node="",way="passthrough"} 2`,
 		`requests_total{code="405",node="",way="passthrough"} 1`)
 }
 
 // The cache of destinations must not outlive the state that it was made from.
 func TestDestinationsFollowTheState(t *testing.T) {
 	asked := ""
-	w, server := newTestEnv(t, func(http.ResponseWriter, *http.Request) { asked = "the old one" })
+	env, server := newTestEnv(t, func(http.ResponseWriter, *http.Request) { asked = "the old one" })
 	other := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = "the new one" }))
 	defer other.Close()
 
@@ -125,10 +125,10 @@ func TestDestinationsFollowTheState(t *testing.T) {
 		{command.UpdateServer{PassThrough: new(true), Address: &other.URL}, 200, "the new one"},
 		{command.UpdateServer{Address: &server.URL}, 200, "the old one"},
 	} {
-		w.update(t, &c.change)
+		env.update(t, &c.change)
 		for range 2 {
 			asked = ""
-			rec := w.ask(t, "GET", "/sesam/sesam-1/x", "")
+			rec := env.ask(t, "GET", "/sesam/sesam-1/x", "")
 			if rec.Code != c.status || asked != c.asked {
 				t.Errorf("%d instead of %d, %q was asked instead of %q", rec.Code, c.status, asked, c.asked)
 			}
@@ -138,7 +138,7 @@ func TestDestinationsFollowTheState(t *testing.T) {
 
 func TestFailuresOfTheServer(t *testing.T) {
 	release := make(chan struct{})
-	w, server := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
+	env, server := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/html":
 			rw.Header().Set("Content-Type", "text/html")
@@ -156,8 +156,8 @@ func TestFailuresOfTheServer(t *testing.T) {
 	})
 	defer close(release)
 
-	front, client := w.serve(t)
-	rec := w.ask(t, "GET", "/sesam/sesam-1/html", "")
+	front, client := env.serve(t)
+	rec := env.ask(t, "GET", "/sesam/sesam-1/html", "")
 	if rec.Code != 200 ||
 		!strings.HasPrefix(rec.Header().Get("Content-Security-Policy"), "sandbox") ||
 		rec.Header().Get("Clear-Site-Data") != "" ||
@@ -173,8 +173,8 @@ func TestFailuresOfTheServer(t *testing.T) {
 		resp.Body.Close()
 	}
 
-	w.servers.ResponseTimeout = time.Millisecond
-	p := refusal(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/slow", ""))
+	env.servers.ResponseTimeout = time.Millisecond
+	p := refusal(t, env.ask(t, "GET", "/v1/nodes/sesam-1/proxy/slow", ""))
 	if p.Status != 504 || p.Code != problem.GatewayTimeout || !strings.Contains(p.Detail, "sesam-1") {
 		t.Errorf("slow: %+v", p)
 	}
@@ -182,7 +182,7 @@ func TestFailuresOfTheServer(t *testing.T) {
 	server.CloseClientConnections()
 	server.Listener.Close()
 	begin := time.Now()
-	p = refusal(t, w.ask(t, "GET", "/sesam/sesam-1/x", ""))
+	p = refusal(t, env.ask(t, "GET", "/sesam/sesam-1/x", ""))
 	if p.Status != 502 ||
 		p.Code != problem.BadGateway ||
 		!strings.Contains(p.Detail, "sesam-1") ||
@@ -191,7 +191,7 @@ func TestFailuresOfTheServer(t *testing.T) {
 		t.Errorf("stopped: %+v after %v", p, time.Since(begin))
 	}
 
-	p = refusal(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", ""))
+	p = refusal(t, env.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", ""))
 	if p.Status != 502 || !strings.Contains(p.Detail, "refused") {
 		t.Errorf("stopped, for a user: %+v", p)
 	}
@@ -199,28 +199,28 @@ func TestFailuresOfTheServer(t *testing.T) {
 
 func TestServersBehindANode(t *testing.T) {
 	asked := 0
-	w, server := newTestEnv(t, func(http.ResponseWriter, *http.Request) { asked++ })
-	w.Admit(t, "n7", "near-1", fsm.RoleSesam)
-	w.update(t, &command.UpdateServer{Via: new("near-1")})
-	w.Must(t, "plan:members", &command.MarkNode{ID: "n7", From: fsm.Online, To: fsm.Offline})
+	env, server := newTestEnv(t, func(http.ResponseWriter, *http.Request) { asked++ })
+	env.Admit(t, "n7", "near-1", fsm.RoleSesam)
+	env.update(t, &command.UpdateServer{Via: new("near-1")})
+	env.Must(t, "plan:members", &command.MarkNode{ID: "n7", From: fsm.Online, To: fsm.Offline})
 
 	for _, path := range paths {
-		p := refusal(t, w.ask(t, "GET", path+"/", ""))
+		p := refusal(t, env.ask(t, "GET", path+"/", ""))
 		if p.Status != 502 ||
 			!strings.Contains(p.Detail, "server sesam-1 can only be reached through node near-1, which is offline") {
 			t.Errorf("%s while the node is offline: %+v", path, p)
 		}
 	}
 
-	w.Must(t, "plan:members", &command.MarkNode{ID: "n7", From: fsm.Offline, To: fsm.Online})
-	rec := w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/", "")
-	if rec.Code != 200 || asked != 1 || len(w.servers.Accounts) != 1 || w.servers.Accounts[0].Via != "n7" {
-		t.Errorf("%d, asked %d times, by %+v", rec.Code, asked, w.servers.Accounts)
+	env.Must(t, "plan:members", &command.MarkNode{ID: "n7", From: fsm.Offline, To: fsm.Online})
+	rec := env.ask(t, "GET", "/v1/nodes/sesam-1/proxy/", "")
+	if rec.Code != 200 || asked != 1 || len(env.servers.Accounts) != 1 || env.servers.Accounts[0].Via != "n7" {
+		t.Errorf("%d, asked %d times, by %+v", rec.Code, asked, env.servers.Accounts)
 	}
 
 	server.Close()
 	for _, path := range paths {
-		p := refusal(t, w.ask(t, "GET", path+"/", ""))
+		p := refusal(t, env.ask(t, "GET", path+"/", ""))
 		if p.Status != 502 || !strings.Contains(p.Detail, "server sesam-1 cannot be reached through node near-1") {
 			t.Errorf("%s when no tunnel leads to the server: %+v", path, p)
 		}
@@ -228,10 +228,10 @@ func TestServersBehindANode(t *testing.T) {
 }
 
 func TestTooManyRequests(t *testing.T) {
-	w, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) {})
+	env, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) {})
 	for _, client := range []string{"v1 admin", "v1 192.0.2.1"} {
 		for range maxPerClient {
-			leave, err := w.proxy.requests.acquire("v1", client)
+			leave, err := env.proxy.requests.acquire("v1", client)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -240,13 +240,13 @@ func TestTooManyRequests(t *testing.T) {
 	}
 
 	for _, path := range paths {
-		rec := w.ask(t, "GET", path+"/x", "")
+		rec := env.ask(t, "GET", path+"/x", "")
 		p := refusal(t, rec)
 		if p.Status != 429 || rec.Header().Get("Retry-After") == "" {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}
 
-	w.counted(t, `requests_total{code="429",node="sesam-1",way="proxy"} 1`,
+	env.counted(t, `requests_total{code="429",node="sesam-1",way="proxy"} 1`,
 		`requests_total{code="429",node="sesam-1",way="passthrough"} 1`)
 }

@@ -29,7 +29,7 @@ func TestRoundTripDoesWhatTheLibraryDoes(t *testing.T) {
 
 	var got http.Header
 	var target string
-	w, _ := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
+	env, _ := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		got, target = r.Header, r.Method+" "+r.Host+r.RequestURI
 		name := strings.TrimPrefix(r.URL.Path, "/")
 		maps.Copy(rw.Header(), answers[name])
@@ -41,7 +41,7 @@ func TestRoundTripDoesWhatTheLibraryDoes(t *testing.T) {
 		}
 	})
 
-	front, client := w.serve(t)
+	front, client := env.serve(t)
 	ask := func(method, path string, body io.Reader, header http.Header) string {
 		req, err := http.NewRequestWithContext(t.Context(), method, front.URL+path, body)
 		if err != nil {
@@ -103,10 +103,10 @@ func TestRoundTripDoesWhatTheLibraryDoes(t *testing.T) {
 // must not be read as the next request: neither when the server answers early, nor when it is
 // not running and the proxy answers.
 func TestAnswersBeforeTheEndOfTheRequest(t *testing.T) {
-	w, server := newTestEnv(t, func(rw http.ResponseWriter, _ *http.Request) {
+	env, server := newTestEnv(t, func(rw http.ResponseWriter, _ *http.Request) {
 		rw.WriteHeader(http.StatusUnauthorized)
 	})
-	front, client := w.serve(t)
+	front, client := env.serve(t)
 	for _, want := range []int{401, 502} {
 		conn, err := tls.Dial("tcp", front.Listener.Addr().String(), client.Transport.(*http.Transport).TLSClientConfig)
 		if err != nil {
@@ -148,7 +148,7 @@ func TestAnswersBeforeTheEndOfTheRequest(t *testing.T) {
 // A client of an event stream waits for its header, and for each event.
 func TestEventStreamsAreNotDelayed(t *testing.T) {
 	more := make(chan string)
-	w, _ := newTestEnv(t, func(rw http.ResponseWriter, _ *http.Request) {
+	env, _ := newTestEnv(t, func(rw http.ResponseWriter, _ *http.Request) {
 		rw.Header().Set("Content-Type", "text/event-stream")
 		_ = http.NewResponseController(rw).Flush()
 		for part := range more {
@@ -157,7 +157,7 @@ func TestEventStreamsAreNotDelayed(t *testing.T) {
 		}
 	})
 
-	front, client := w.serve(t)
+	front, client := env.serve(t)
 	resp, err := client.Get(front.URL + "/sesam/sesam-1/events")
 	if err != nil {
 		t.Fatal(err)

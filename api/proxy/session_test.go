@@ -41,9 +41,9 @@ func sesam(name string) http.HandlerFunc {
 // newPair returns an environment with the servers sesam-1 and sesam-2, which know these clients.
 func newPair(t *testing.T, clients [2][]string) *testEnv {
 	t.Helper()
-	w, _ := newTestEnv(t, sesam("sesam-1"))
-	w.AddSesam(t, w.key, "v2", "sesam-2", sesam("sesam-2"))
-	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
+	env, _ := newTestEnv(t, sesam("sesam-1"))
+	env.AddSesam(t, env.key, "v2", "sesam-2", sesam("sesam-2"))
+	env.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
 
 	for i, names := range clients {
 		id := fmt.Sprint("v", i+1)
@@ -52,8 +52,8 @@ func newPair(t *testing.T, clients [2][]string) *testEnv {
 			all = append(all, fsm.Observed{Name: name})
 		}
 
-		w.Must(t, "plan:sync", &command.AssignMonitor{ID: id, To: "n1"})
-		w.Must(t, "node:n1", &command.ObserveObjects{
+		env.Must(t, "plan:sync", &command.AssignMonitor{ID: id, To: "n1"})
+		env.Must(t, "node:n1", &command.ObserveObjects{
 			Server:   id,
 			Kind:     fsm.ServerClient,
 			Complete: true,
@@ -61,12 +61,12 @@ func newPair(t *testing.T, clients [2][]string) *testEnv {
 		})
 	}
 
-	return w
+	return env
 }
 
-func (w *testEnv) login(t *testing.T, client, user string) (session string) {
+func (env *testEnv) login(t *testing.T, client, user string) (session string) {
 	t.Helper()
-	rec := w.ask(t, "POST", "/sesam/-/"+client+"/sep/api/v2/auth/login", user)
+	rec := env.ask(t, "POST", "/sesam/-/"+client+"/sep/api/v2/auth/login", user)
 	if rec.Code != 200 {
 		t.Fatalf("login as %s: %d %s", user, rec.Code, rec.Body)
 	}
@@ -75,33 +75,33 @@ func (w *testEnv) login(t *testing.T, client, user string) (session string) {
 }
 
 func TestClientsReachTheResponsibleServer(t *testing.T) {
-	w := newPair(t, [2][]string{{"c1", "web", "both"}, {"db 1", "both"}})
+	env := newPair(t, [2][]string{{"c1", "web", "both"}, {"db 1", "both"}})
 	answer := func(client, session string) string {
-		rec := w.ask(t, "GET", "/sesam/-/"+client+"/sep/api/v2/clients", "", "X-SEP-Session", session)
+		rec := env.ask(t, "GET", "/sesam/-/"+client+"/sep/api/v2/clients", "", "X-SEP-Session", session)
 		return fmt.Sprint(rec.Code, " ", rec.Body)
 	}
-	if got := answer("web", w.login(t, "web", "ada")); got != "200 ada of sesam-1" {
+	if got := answer("web", env.login(t, "web", "ada")); got != "200 ada of sesam-1" {
 		t.Error(got)
 	}
-	if got := answer("db%201", w.login(t, "db%201", "bob")); got != "200 bob of sesam-2" {
+	if got := answer("db%201", env.login(t, "db%201", "bob")); got != "200 bob of sesam-2" {
 		t.Error(got)
 	}
 
-	p := refusal(t, w.ask(t, "GET", "/sesam/-/both/x", ""))
+	p := refusal(t, env.ask(t, "GET", "/sesam/-/both/x", ""))
 	if p.Status != 409 || !strings.Contains(p.Detail, "sesam-1, sesam-2") {
 		t.Errorf("a client that two servers know: %+v", p)
 	}
 
 	for _, unknown := range []string{"nobody", "..", "%2e%2e", "web%2f..", "-"} {
-		rec := w.ask(t, "GET", "/sesam/-/"+unknown+"/x", "")
+		rec := env.ask(t, "GET", "/sesam/-/"+unknown+"/x", "")
 		if rec.Code != 404 && rec.Code != 422 {
 			t.Errorf("%s: %d %s", unknown, rec.Code, rec.Body)
 		}
 	}
 
 	// Sessions stay at the server that opened them. New ones are opened at the new server.
-	old := w.login(t, "c1", "ada")
-	w.Must(
+	old := env.login(t, "c1", "ada")
+	env.Must(
 		t,
 		"user:admin",
 		&command.CreateClient{
@@ -113,8 +113,8 @@ func TestClientsReachTheResponsibleServer(t *testing.T) {
 	)
 
 	for session, want := range map[string]string{
-		old:                     "200 ada of sesam-1",
-		w.login(t, "c1", "bob"): "200 bob of sesam-2",
+		old:                       "200 ada of sesam-1",
+		env.login(t, "c1", "bob"): "200 bob of sesam-2",
 	} {
 		if got := answer("c1", session); got != want {
 			t.Errorf("%s: %s, not %s", session, got, want)
@@ -125,30 +125,30 @@ func TestClientsReachTheResponsibleServer(t *testing.T) {
 		t.Errorf("a session of another client: %s", got)
 	}
 
-	w.proxy.sessions.cache.Purge() // as after a change of leader
+	env.proxy.sessions.cache.Purge() // as after a change of leader
 	if got := answer("c1", old); !strings.HasPrefix(got, "401") {
 		t.Errorf("a forgotten session: %s", got)
 	}
 
-	w.Must(t, "user:admin", &command.UpdateServer{ID: "v2", PassThrough: new(false)})
+	env.Must(t, "user:admin", &command.UpdateServer{ID: "v2", PassThrough: new(false)})
 	if got := answer("c1", "x"); !strings.HasPrefix(got, "404") {
 		t.Errorf("a server without passthrough: %s", got)
 	}
 
-	w.counted(t, `requests_total{code="200",node="sesam-2",way="client"}`)
+	env.counted(t, `requests_total{code="200",node="sesam-2",way="client"}`)
 }
 
 func TestSessionsExpire(t *testing.T) {
-	w := newPair(t, [2][]string{{"c1"}, nil})
-	w.proxy.sessions.remember("c1", "s", "v1")
-	w.Tick(sessionExpiry)
+	env := newPair(t, [2][]string{{"c1"}, nil})
+	env.proxy.sessions.remember("c1", "s", "v1")
+	env.Tick(sessionExpiry)
 
-	if got := w.proxy.sessions.server("c1", "s"); got != "v1" {
+	if got := env.proxy.sessions.server("c1", "s"); got != "v1" {
 		t.Errorf("too early: %q", got)
 	}
 
-	w.Tick(1)
-	if got := w.proxy.sessions.server("c1", "s"); got != "" {
+	env.Tick(1)
+	if got := env.proxy.sessions.server("c1", "s"); got != "" {
 		t.Errorf("too late: %q", got)
 	}
 }
@@ -159,8 +159,8 @@ func TestSessionsOfClientsDoNotMix(t *testing.T) {
 		names[i%2] = append(names[i%2], fmt.Sprint("client-", i))
 	}
 
-	w := newPair(t, names)
-	front, client := w.serve(t)
+	env := newPair(t, names)
+	front, client := env.serve(t)
 	client.Transport.(*http.Transport).MaxIdleConnsPerHost = 30
 	ask := func(method, path, session, body string) string {
 		req, err := http.NewRequestWithContext(t.Context(), method, front.URL+path, strings.NewReader(body))

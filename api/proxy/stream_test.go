@@ -69,14 +69,14 @@ func TestReleasedBodiesSetNoDeadlines(t *testing.T) {
 
 func TestLargeBodiesInBothDirections(t *testing.T) {
 	const size = 5 << 20
-	w, _ := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
+	env, _ := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		_ = http.NewResponseController(rw).EnableFullDuplex()
 		if _, err := io.Copy(rw, r.Body); err != nil {
 			t.Error(err)
 		}
 	})
 
-	front, client := w.serve(t)
+	front, client := env.serve(t)
 	for _, path := range paths {
 		sent, got := sha256.New(), sha256.New()
 		body := io.TeeReader(io.LimitReader(new(apitest.Pattern), size), sent)

@@ -24,7 +24,7 @@ import (
 // A client of a port or of a name does its TLS handshake with the server itself.
 func TestBytesAreRelayedUnchanged(t *testing.T) {
 	const size = 5 << 20
-	w, server := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
+	env, server := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/ws" {
 			apitest.Echo(rw, r)
 			return
@@ -36,8 +36,8 @@ func TestBytesAreRelayedUnchanged(t *testing.T) {
 		}
 	})
 
-	w.update(t, &command.UpdateServer{SNI: new("sesam-1.example.org"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
-	p, shared := w.open(t)
+	env.update(t, &command.UpdateServer{SNI: new("sesam-1.example.org"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
+	p, shared := env.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
 
 	for kind, at := range map[string]string{KindPort: p.at(18401), KindSNI: shared} {
@@ -98,18 +98,18 @@ func TestBytesAreRelayedUnchanged(t *testing.T) {
 	}
 
 	p.end()
-	w.counted(t, `connections_total{node="sesam-1",result="carried",way="port"} 2`,
+	env.counted(t, `connections_total{node="sesam-1",result="carried",way="port"} 2`,
 		`connections_total{node="sesam-1",result="carried",way="sni"} 2`,
 		`connections_open{node="sesam-1",way="port"} 0`, `bytes_total{direction="from",node="sesam-1",way="sni"}`)
 }
 
 // A client may have learned a new name from a manager that is ahead of this one.
 func TestNewNamesWorkAtOnce(t *testing.T) {
-	w, _ := newTestEnv(t, nil)
-	_, shared := w.open(t)
+	env, _ := newTestEnv(t, nil)
+	_, shared := env.open(t)
 	for i := range 2 * updatesPerSecond {
 		name := fmt.Sprintf("name-%d.example.org", i)
-		w.update(t, &command.UpdateServer{SNI: &name})
+		env.update(t, &command.UpdateServer{SNI: &name})
 		conn, err := tls.Dial("tcp", shared, &tls.Config{
 			InsecureSkipVerify: true,
 			ServerName:         name,
@@ -128,10 +128,10 @@ func TestPortsRelayPlainHTTP(t *testing.T) {
 	}))
 	defer plain.Close()
 
-	w, server := newTestEnv(t, nil)
-	w.servers.Moved = map[string]string{strings.TrimPrefix(server.URL, "https://"): plain.Listener.Addr().String()}
-	w.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}})
-	p, _ := w.open(t)
+	env, server := newTestEnv(t, nil)
+	env.servers.Moved = map[string]string{strings.TrimPrefix(server.URL, "https://"): plain.Listener.Addr().String()}
+	env.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}})
+	p, _ := env.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
 
 	req, err := http.NewRequestWithContext(t.Context(), "GET", "http://"+p.at(18401)+"/", nil)
@@ -173,10 +173,10 @@ func TestDataPorts(t *testing.T) {
 		}
 	}()
 
-	w, _ := newTestEnv(t, nil)
-	w.servers.Moved = map[string]string{"127.0.0.1:11000": data.Addr().String()}
-	w.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 21000, To: 11000}}})
-	p, _ := w.open(t)
+	env, _ := newTestEnv(t, nil)
+	env.servers.Moved = map[string]string{"127.0.0.1:11000": data.Addr().String()}
+	env.update(t, &command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 21000, To: 11000}}})
+	p, _ := env.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(21000) != "" })
 
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", p.at(21000))
@@ -199,9 +199,9 @@ func TestDataPorts(t *testing.T) {
 }
 
 func TestRefusedConnectionsAreClosed(t *testing.T) {
-	w, server := newTestEnv(t, nil)
-	w.update(t, &command.UpdateServer{SNI: new("sesam-1"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
-	p, shared := w.open(t)
+	env, server := newTestEnv(t, nil)
+	env.update(t, &command.UpdateServer{SNI: new("sesam-1"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
+	p, shared := env.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
 
 	refused := func(at, says string) {
@@ -221,7 +221,7 @@ func TestRefusedConnectionsAreClosed(t *testing.T) {
 
 	var leave []func()
 	for range maxPerClient {
-		out, err := w.proxy.connections.acquire("v1", "v1 127.0.0.1")
+		out, err := env.proxy.connections.acquire("v1", "v1 127.0.0.1")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -242,7 +242,7 @@ func TestRefusedConnectionsAreClosed(t *testing.T) {
 		t.Error("a name that nobody has is answered")
 	}
 
-	w.counted(t, `connections_total{node="sesam-1",result="refused",way="port"} 1`,
+	env.counted(t, `connections_total{node="sesam-1",result="refused",way="port"} 1`,
 		`connections_total{node="sesam-1",result="unreachable",way="port"} 1`,
 		`connections_total{node="",result="unknown",way="sni"} 2`)
 }

@@ -10,8 +10,8 @@ import (
 )
 
 func TestUpgradedConnections(t *testing.T) {
-	w, _ := newTestEnv(t, apitest.Echo)
-	front, client := w.serve(t)
+	env, _ := newTestEnv(t, apitest.Echo)
+	front, client := env.serve(t)
 	open := func(path string) *apitest.Socket {
 		return apitest.OpenSocket(t, front.Listener.Addr().String(),
 			client.Transport.(*http.Transport).TLSClientConfig, path+"/ws", "")
@@ -23,21 +23,21 @@ func TestUpgradedConnections(t *testing.T) {
 		s.AssertEchoes(t, "two")
 	}
 
-	w.update(t, &command.UpdateServer{PassThrough: new(false)})
+	env.update(t, &command.UpdateServer{PassThrough: new(false)})
 	ofClient.AssertClosed(t, "passthrough is turned off")
 	ofUser.AssertEchoes(t, "a user doesn't need passthrough")
-	close(w.closed)
+	close(env.closed)
 	ofUser.AssertClosed(t, "the manager shuts down")
 }
 
 func TestConnectionsByNameEndWithTheServer(t *testing.T) {
-	w, _ := newTestEnv(t, apitest.Echo)
-	w.update(t, &command.UpdateServer{SNI: new("sesam-1.example.org")})
-	_, shared := w.open(t)
+	env, _ := newTestEnv(t, apitest.Echo)
+	env.update(t, &command.UpdateServer{SNI: new("sesam-1.example.org")})
+	_, shared := env.open(t)
 	s := apitest.OpenSocket(t, shared,
 		&tls.Config{InsecureSkipVerify: true, ServerName: "sesam-1.example.org"}, "/ws",
 		"") //nolint:gosec // a test's own server
 	s.AssertEchoes(t, "at first")
-	w.Must(t, "user:admin", &command.RemoveNode{ID: "v1"})
+	env.Must(t, "user:admin", &command.RemoveNode{ID: "v1"})
 	s.AssertClosed(t, "the server is removed")
 }

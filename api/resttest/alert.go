@@ -16,9 +16,9 @@ import (
 )
 
 // Alerts returns the current alerts, each as severity, kind and name.
-func (w *Env) Alerts(t *testing.T, headers ...string) (says []string) {
+func (env *Env) Alerts(t *testing.T, headers ...string) (says []string) {
 	t.Helper()
-	rec := w.Ask(t, "GET", "/v1/alerts", "", headers...)
+	rec := env.Ask(t, "GET", "/v1/alerts", "", headers...)
 	var out health.Alerts
 	err := json.Unmarshal(rec.Body.Bytes(), &out)
 	if err != nil || rec.Code != 200 || out.Total != len(out.Items) {
@@ -36,22 +36,22 @@ func (w *Env) Alerts(t *testing.T, headers ...string) (says []string) {
 }
 
 // Mentions checks whether the answer to a GET request contains a text.
-func (w *Env) Mentions(t *testing.T, path, text string, want bool) {
+func (env *Env) Mentions(t *testing.T, path, text string, want bool) {
 	t.Helper()
-	if got := w.Ask(t, "GET", path, "").Body.String(); strings.Contains(got, text) != want {
+	if got := env.Ask(t, "GET", path, "").Body.String(); strings.Contains(got, text) != want {
 		t.Errorf("got %s; want %q in it: %v", got, text, want)
 	}
 }
 
 // WithNotifications returns a test environment with notifications, and the addresses that got a test
 // message.
-func WithNotifications(t *testing.T) (w *Env, sent func() []string) {
-	w = Populated(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+func WithNotifications(t *testing.T) (env *Env, sent func() []string) {
+	env = Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	var got []string
 
-	w.API.Notify = func(_ context.Context, to notify.Target, m notify.Message) error {
+	env.API.Notify = func(_ context.Context, to notify.Target, m notify.Message) error {
 		place := strings.Join(append(slices.Clone(to.To), to.URL), " ")
 		if strings.Contains(place, "nobody") {
 			return errors.New("550 no such user")
@@ -61,7 +61,7 @@ func WithNotifications(t *testing.T) (w *Env, sent func() []string) {
 		return nil
 	}
 
-	return w, func() []string {
+	return env, func() []string {
 		defer func() { got = nil }()
 		return got
 	}

@@ -14,11 +14,11 @@ import (
 func WithBucket(t *testing.T) *Env {
 	t.Helper()
 
-	w := Populated(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env := Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
-	return w
+	return env
 }
 
 // MonthStart returns the beginning of a month in the year of the tests.
@@ -43,8 +43,8 @@ func WithPrices(r *fsm.BucketReport) {
 const Day = 24 * time.Hour
 
 // BucketReport returns the report of a healthy bucket whose first lock ends in 20 days.
-func (w *Env) BucketReport() fsm.BucketReport {
-	now := table.At(w.Clock())
+func (env *Env) BucketReport() fsm.BucketReport {
+	now := table.At(env.Clock())
 
 	return fsm.BucketReport{
 		StoreID:  "store-1",
@@ -55,12 +55,12 @@ func (w *Env) BucketReport() fsm.BucketReport {
 }
 
 // OwnBucket lets a storage report a bucket without a limit, and makes it the owner.
-func (w *Env) OwnBucket(t *testing.T, storage string, report fsm.BucketReport) {
+func (env *Env) OwnBucket(t *testing.T, storage string, report fsm.BucketReport) {
 	t.Helper()
 
-	w.Must(t, "node:"+storage, &command.ReportBucket{Report: report})
-	w.Must(t, "plan:elect", &command.ElectOwner{ID: report.StoreID, Node: storage})
-	w.Must(t, "node:"+storage, &command.ReportNode{
+	env.Must(t, "node:"+storage, &command.ReportBucket{Report: report})
+	env.Must(t, "plan:elect", &command.ElectOwner{ID: report.StoreID, Node: storage})
+	env.Must(t, "node:"+storage, &command.ReportNode{
 		ID:          storage,
 		Understands: fsm.Version,
 		Capacity:    fsm.Capacity{Total: fsm.UnlimitedBucket, Free: fsm.UnlimitedBucket - 3e12, Used: 3e12},
@@ -68,13 +68,13 @@ func (w *Env) OwnBucket(t *testing.T, storage string, report fsm.BucketReport) {
 }
 
 // CopyInBucket gives c1 a copy on storage-9, in the bucket vault/bcm. change adjusts its report.
-func CopyInBucket(t *testing.T, w *Env, change func(r *fsm.BucketReport)) {
+func CopyInBucket(t *testing.T, env *Env, change func(r *fsm.BucketReport)) {
 	t.Helper()
 
-	report := w.BucketReport()
+	report := env.BucketReport()
 	change(&report)
-	TwoStorages(t, w)
-	w.OwnBucket(t, "s9", report)
+	TwoStorages(t, env)
+	env.OwnBucket(t, "s9", report)
 }
 
 // Healthy leaves a report as it is.
@@ -90,11 +90,11 @@ func Tamper(r *fsm.BucketReport) {
 }
 
 // RemoveStorage9 removes the storage by force, with an approval if one is needed.
-func RemoveStorage9(t *testing.T, w *Env) {
+func RemoveStorage9(t *testing.T, env *Env) {
 	t.Helper()
 
 	remove := &command.RemoveNode{ID: "s9", Force: true}
-	if _, err := w.Apply(t.Context(), "user:admin", remove); err == nil {
+	if _, err := env.Apply(t.Context(), "user:admin", remove); err == nil {
 		return
 	}
 
@@ -103,12 +103,12 @@ func RemoveStorage9(t *testing.T, w *Env) {
 		t.Fatal(err)
 	}
 
-	w.Must(t, "user:admin", ask)
-	w.Must(t, "user:root", &machine.GrantApproval{ID: "remove-s9"})
+	env.Must(t, "user:admin", ask)
+	env.Must(t, "user:root", &machine.GrantApproval{ID: "remove-s9"})
 }
 
 // StopStorage9 marks the storage of the bucket offline.
-func StopStorage9(t *testing.T, w *Env) {
+func StopStorage9(t *testing.T, env *Env) {
 	t.Helper()
-	w.Must(t, "plan:fail", &command.MarkNode{ID: "s9", From: fsm.Online, To: fsm.Offline})
+	env.Must(t, "plan:fail", &command.MarkNode{ID: "s9", From: fsm.Online, To: fsm.Offline})
 }

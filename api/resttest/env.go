@@ -29,46 +29,46 @@ type Env struct {
 // New returns an environment without any object but the manager and the administrator.
 func New(t testing.TB) *Env {
 	t.Helper()
-	w := &Env{SoloCluster: newSoloCluster(), Key: pki.Key{1, 2, 3}}
-	w.CA = w.Init(t, w.Key)
-	w.Token = w.SpeaksFor(t, "u-admin")
+	env := &Env{SoloCluster: newSoloCluster(), Key: pki.Key{1, 2, 3}}
+	env.CA = env.Init(t, env.Key)
+	env.Token = env.SpeaksFor(t, "u-admin")
 
-	w.Rebuild(t, rest.Config{
-		Cluster: w.SoloCluster,
-		Key:     w.Key,
+	env.Rebuild(t, rest.Config{
+		Cluster: env.SoloCluster,
+		Key:     env.Key,
 		Name:    "manager-1",
 		Version: "test",
-		Now:     w.Clock,
+		Now:     env.Clock,
 		Files:   FakeFiles{},
 	})
 
-	return w
+	return env
 }
 
 // Rebuild replaces the API by a new one.
-func (w *Env) Rebuild(t testing.TB, cfg rest.Config) {
+func (env *Env) Rebuild(t testing.TB, cfg rest.Config) {
 	t.Helper()
 	api, err := api.New(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	w.API = api
+	env.API = api
 }
 
 // SetServers replaces the connections to SEP sesam servers.
-func (w *Env) SetServers(t testing.TB, s backend.Servers) {
+func (env *Env) SetServers(t testing.TB, s backend.Servers) {
 	t.Helper()
-	cfg := w.API.Config
+	cfg := env.API.Config
 	cfg.Servers = s
-	w.Rebuild(t, cfg)
+	env.Rebuild(t, cfg)
 }
 
 // SpeaksFor creates an API token for a user.
-func (w *Env) SpeaksFor(t testing.TB, user string) string {
+func (env *Env) SpeaksFor(t testing.TB, user string) string {
 	t.Helper()
 	token := pki.NewBearer(pki.BearerAPI)
-	w.Must(t, "system:test", &command.CreateToken{
+	env.Must(t, "system:test", &command.CreateToken{
 		ID:   pki.NewID(),
 		Kind: fsm.APIToken,
 		Hash: pki.HashSecret(token),
@@ -105,26 +105,26 @@ const KitPhrase = "four words make sense"
 // Upgraded returns a test environment in which the newest version of the stored formats is active.
 func Upgraded(t *testing.T) *Env {
 	t.Helper()
-	w := New(t)
-	if next := w.Current().NextVersion(); next != 0 {
-		w.Must(t, "plan:members", &fsm.RaiseVersion{To: next})
+	env := New(t)
+	if next := env.Current().NextVersion(); next != 0 {
+		env.Must(t, "plan:members", &fsm.RaiseVersion{To: next})
 	}
 
-	w.API.RecoveryKitContents = func(v *fsm.View) (kit.Contents, error) {
+	env.API.RecoveryKitContents = func(v *fsm.View) (kit.Contents, error) {
 		return kit.Contents{
 			Cluster:   "grid",
-			CreatedAt: w.Clock(),
+			CreatedAt: env.Clock(),
 			Index:     v.Index,
 			Digest:    v.Digest(),
 			Secrets:   []byte(`{"cluster_key":"hidden"}`),
 		}, nil
 	}
 
-	return w
+	return env
 }
 
 // Current returns the current state.
-func (w *Env) Current() *fsm.View { return w.State.Now() }
+func (env *Env) Current() *fsm.View { return env.State.Now() }
 
 // JSONOf returns a value as JSON.
 func JSONOf(t *testing.T, v any) string {

@@ -32,12 +32,12 @@ type HiddenEnv struct {
 func WithOutsiders(t *testing.T) *HiddenEnv {
 	t.Helper()
 
-	w := &HiddenEnv{Golden(t), map[string]string{}}
-	cfg := w.API.Config
+	env := &HiddenEnv{Golden(t), map[string]string{}}
+	cfg := env.API.Config
 	cfg.Files = hiddenFiles{}
-	w.Rebuild(t, cfg)
+	env.Rebuild(t, cfg)
 
-	w.Must(
+	env.Must(
 		t,
 		"user:root",
 		&command.CreateGroup{
@@ -62,7 +62,7 @@ func WithOutsiders(t *testing.T) *HiddenEnv {
 		"audi": fsm.Auditors,
 		"lena": fsm.Operators,
 	} {
-		w.Must(t, "user:root",
+		env.Must(t, "user:root",
 			&command.CreateUser{
 				ID:       "u-" + name,
 				Name:     name,
@@ -71,36 +71,36 @@ func WithOutsiders(t *testing.T) *HiddenEnv {
 			})
 
 		if name != "lena" {
-			w.Outsiders[name] = "Bearer " + w.SpeaksFor(t, "u-"+name)
+			env.Outsiders[name] = "Bearer " + env.SpeaksFor(t, "u-"+name)
 		}
 	}
 
-	return w
+	return env
 }
 
 // WithHiddenObjects returns an environment with outsiders and objects that are hidden from them.
 func WithHiddenObjects(t *testing.T) *HiddenEnv {
 	t.Helper()
 
-	w := WithOutsiders(t)
-	w.AddHiddenObjects(t)
+	env := WithOutsiders(t)
+	env.AddHiddenObjects(t)
 
-	return w
+	return env
 }
 
 // AddHiddenObjects adds objects of every kind that the outsiders must not see.
-func (w *HiddenEnv) AddHiddenObjects(t *testing.T) {
+func (env *HiddenEnv) AddHiddenObjects(t *testing.T) {
 	t.Helper()
 
-	w.addHiddenData(t)
-	w.addHiddenAgents(t)
-	w.addHiddenRecords(t)
+	env.addHiddenData(t)
+	env.addHiddenAgents(t)
+	env.addHiddenRecords(t)
 }
 
 // Hide gives an object an access list without the outsiders.
-func (w *HiddenEnv) Hide(t *testing.T, noun, id string) {
+func (env *HiddenEnv) Hide(t *testing.T, noun, id string) {
 	t.Helper()
-	w.Must(t, "user:admin", &command.PutACL{
+	env.Must(t, "user:admin", &command.PutACL{
 		Noun:   noun,
 		Object: id,
 		Users:  []string{"lena"},
@@ -109,9 +109,9 @@ func (w *HiddenEnv) Hide(t *testing.T, noun, id string) {
 }
 
 // ClientWithRepository returns the command that creates a client and its repository.
-func (w *HiddenEnv) ClientWithRepository(id, name string) *command.CreateClient {
+func (env *HiddenEnv) ClientWithRepository(id, name string) *command.CreateClient {
 	repository := id + "-repository"
-	password := pki.Seal(w.Key, "repository/"+repository, []byte("open sesame"))
+	password := pki.Seal(env.Key, "repository/"+repository, []byte("open sesame"))
 
 	return &command.CreateClient{
 		ID:         id,
@@ -122,13 +122,13 @@ func (w *HiddenEnv) ClientWithRepository(id, name string) *command.CreateClient 
 
 // addHiddenData hides a client, one of two clients of a repository, a repository, a task of a
 // visible client and a schedule.
-func (w *HiddenEnv) addHiddenData(t *testing.T) {
+func (env *HiddenEnv) addHiddenData(t *testing.T) {
 	t.Helper()
 
-	w.Must(t, "user:admin",
-		w.ClientWithRepository("h-client", "hush-client"),
-		w.ClientWithRepository("h-inside", "hush-inside"),
-		w.ClientWithRepository("open", "open"),
+	env.Must(t, "user:admin",
+		env.ClientWithRepository("h-client", "hush-client"),
+		env.ClientWithRepository("h-inside", "hush-inside"),
+		env.ClientWithRepository("open", "open"),
 		&command.CreateClient{ID: "h-sharer", Name: "hush-sharer", SharedRepository: "open"},
 		&command.CreateSchedule{
 			ID:   "h-schedule",
@@ -141,7 +141,7 @@ func (w *HiddenEnv) addHiddenData(t *testing.T) {
 		task := "h-task-" + client
 		good := "h-good-" + client
 		bad := "h-bad-" + client
-		w.Must(t, "user:admin", &command.CreateTask{
+		env.Must(t, "user:admin", &command.CreateTask{
 			ID:        task,
 			Name:      "hush-task-" + client,
 			Client:    client,
@@ -150,51 +150,51 @@ func (w *HiddenEnv) addHiddenData(t *testing.T) {
 			Schedule:  "h-schedule",
 		})
 
-		if !w.Current().Assignments.Has(client) {
-			w.Must(t, "plan:assign",
+		if !env.Current().Assignments.Has(client) {
+			env.Must(t, "plan:assign",
 				&command.PutAssignment{Client: client, Managers: []string{"n1"}, Storages: []string{"n2"}})
 		}
 
-		w.StartBackup(t, good, task)
-		w.finish(t, good, fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + good})
-		w.StartBackup(t, bad, task)
-		w.finish(t, bad, fsm.Outcome{Status: fsm.Failed, Error: "/srv/hush is missing"})
-		w.Must(t, "user:admin", &command.CreateJob{ID: "h-job-" + client, Kind: fsm.VerifyJob, Backup: good})
+		env.StartBackup(t, good, task)
+		env.finish(t, good, fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + good})
+		env.StartBackup(t, bad, task)
+		env.finish(t, bad, fsm.Outcome{Status: fsm.Failed, Error: "/srv/hush is missing"})
+		env.Must(t, "user:admin", &command.CreateJob{ID: "h-job-" + client, Kind: fsm.VerifyJob, Backup: good})
 	}
 
-	w.Must(t, "user:admin", &command.CreateJob{ID: "shared-job", Kind: fsm.VerifyJob, Repository: "open"})
-	w.Must(t, "plan:place", &command.AssignJob{ID: "shared-job", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &command.StartJob{ID: "shared-job", Attempt: 1}, &command.FinishJob{
+	env.Must(t, "user:admin", &command.CreateJob{ID: "shared-job", Kind: fsm.VerifyJob, Repository: "open"})
+	env.Must(t, "plan:place", &command.AssignJob{ID: "shared-job", From: fsm.Queued, Node: "n1"})
+	env.Must(t, "node:n1", &command.StartJob{ID: "shared-job", Attempt: 1}, &command.FinishJob{
 		ID:      "shared-job",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Warning, Warnings: []string{"/srv/hush is damaged"}},
 	})
 
-	w.Hide(t, "clients", "h-client")
-	w.Hide(t, "clients", "h-sharer")
-	w.Hide(t, "repositories", "h-inside-repository")
-	w.Hide(t, "tasks", "h-task-cl1")
-	w.Hide(t, "schedules", "h-schedule")
+	env.Hide(t, "clients", "h-client")
+	env.Hide(t, "clients", "h-sharer")
+	env.Hide(t, "repositories", "h-inside-repository")
+	env.Hide(t, "tasks", "h-task-cl1")
+	env.Hide(t, "schedules", "h-schedule")
 }
 
-func (w *HiddenEnv) finish(t *testing.T, backup string, outcome fsm.Outcome) {
+func (env *HiddenEnv) finish(t *testing.T, backup string, outcome fsm.Outcome) {
 	t.Helper()
-	w.Must(t, "node:n1", &command.FinishBackup{ID: backup, Attempt: 1, Outcome: outcome})
+	env.Must(t, "node:n1", &command.FinishBackup{ID: backup, Attempt: 1, Outcome: outcome})
 }
 
 // addHiddenAgents hides a client with a replaced agent, an offline agent and an unused enrolment.
-func (w *HiddenEnv) addHiddenAgents(t *testing.T) {
+func (env *HiddenEnv) addHiddenAgents(t *testing.T) {
 	t.Helper()
 
 	for i, node := range []string{"h-old-agent", "h-agent"} {
 		enrols := &fsm.Enrolment{Client: "h-laptop"}
 		if i == 0 {
-			enrols = &fsm.Enrolment{New: (*fsm.NewClient)(w.ClientWithRepository("h-laptop", "hush-laptop"))}
+			enrols = &fsm.Enrolment{New: (*fsm.NewClient)(env.ClientWithRepository("h-laptop", "hush-laptop"))}
 		}
 
 		token := laptopToken(node+"-token", enrols)
-		w.Must(t, "user:admin", token)
-		w.Must(t, "system:join", &command.JoinNode{
+		env.Must(t, "user:admin", token)
+		env.Must(t, "system:join", &command.JoinNode{
 			Token:  token.ID,
 			Secret: token.Hash,
 			Key:    []byte(node),
@@ -208,16 +208,16 @@ func (w *HiddenEnv) addHiddenAgents(t *testing.T) {
 			Certificate: fsm.Certificate{
 				Meta:     table.Meta{ID: node + "-certificate"},
 				Roles:    token.Roles,
-				NotAfter: table.At(w.Clock().Add(time.Hour)),
+				NotAfter: table.At(env.Clock().Add(time.Hour)),
 			},
 		})
 
-		w.Must(t, "node:"+node, &fsm.ClaimNode{ID: node, Instance: "first", Place: "hush-host"})
-		w.Must(t, "plan:members", &command.MarkNode{ID: node, From: fsm.Joining, To: fsm.Offline})
+		env.Must(t, "node:"+node, &fsm.ClaimNode{ID: node, Instance: "first", Place: "hush-host"})
+		env.Must(t, "plan:members", &command.MarkNode{ID: node, From: fsm.Joining, To: fsm.Offline})
 	}
 
-	w.Must(t, "user:admin", laptopToken("h-token", &fsm.Enrolment{Client: "h-laptop"}))
-	w.Hide(t, "clients", "h-laptop")
+	env.Must(t, "user:admin", laptopToken("h-token", &fsm.Enrolment{Client: "h-laptop"}))
+	env.Hide(t, "clients", "h-laptop")
 }
 
 func laptopToken(id string, enrols *fsm.Enrolment) *command.CreateToken {
@@ -235,21 +235,21 @@ func laptopToken(id string, enrols *fsm.Enrolment) *command.CreateToken {
 
 // addHiddenRecords adds approvals, refusals, notifications and objects of a server with hidden
 // names.
-func (w *HiddenEnv) addHiddenRecords(t *testing.T) {
+func (env *HiddenEnv) addHiddenRecords(t *testing.T) {
 	t.Helper()
 
-	w.Want(t, 202, "DELETE", "/v1/nodes/storage-1?force", "")
-	w.Want(t, 202, "PATCH", "/v1/tasks/h-task-cl1", `{"retention":{"daily":1}}`)
-	w.Want(t, 403, "POST", "/v1/clients/h-laptop/enroll", "{}", "Authorization", w.Outsiders["eve"])
-	w.Want(t, 403, "POST", "/v1/backups", `{"task":"h-task-cl1"}`, "Authorization", w.Outsiders["olga"])
+	env.Want(t, 202, "DELETE", "/v1/nodes/storage-1?force", "")
+	env.Want(t, 202, "PATCH", "/v1/tasks/h-task-cl1", `{"retention":{"daily":1}}`)
+	env.Want(t, 403, "POST", "/v1/clients/h-laptop/enroll", "{}", "Authorization", env.Outsiders["eve"])
+	env.Want(t, 403, "POST", "/v1/backups", `{"task":"h-task-cl1"}`, "Authorization", env.Outsiders["olga"])
 
-	w.Must(t, "user:admin", &command.CallServer{
+	env.Must(t, "user:admin", &command.CallServer{
 		ID:     "v1",
 		Method: "POST",
 		Path:   "/sep/api/v2/clients/hush-client/update",
 	})
 
-	w.Must(t, "node:"+MonitorOf(t, w.Env, "v1"),
+	env.Must(t, "node:"+MonitorOf(t, env.Env, "v1"),
 		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "hush-client"}}},
 		&command.ObserveObjects{
 			Server:  "v1",
@@ -257,30 +257,30 @@ func (w *HiddenEnv) addHiddenRecords(t *testing.T) {
 			Objects: []fsm.Observed{{Name: "clients/hush-client"}},
 		})
 
-	w.Must(t, "plan:members", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
-	w.Want(t, 409, "DELETE", "/v1/nodes/storage-1", "")
-	w.queueAllAlerts(t)
-	w.Must(t, "plan:members", &command.MarkNode{ID: "n2", From: fsm.Offline, To: fsm.Online})
+	env.Must(t, "plan:members", &command.MarkNode{ID: "n2", From: fsm.Online, To: fsm.Offline})
+	env.Want(t, 409, "DELETE", "/v1/nodes/storage-1", "")
+	env.queueAllAlerts(t)
+	env.Must(t, "plan:members", &command.MarkNode{ID: "n2", From: fsm.Offline, To: fsm.Online})
 
-	w.Must(t, "user:admin", &command.SilenceAlert{
+	env.Must(t, "user:admin", &command.SilenceAlert{
 		Alert:  fsm.AlertID("node_offline", "nodes", "h-agent"),
 		Reason: "hush",
 	})
 }
 
-func (w *HiddenEnv) queueAllAlerts(t *testing.T) {
+func (env *HiddenEnv) queueAllAlerts(t *testing.T) {
 	t.Helper()
 
-	w.Want(t, 200, "PUT", "/v1/mail-server?untested", `{"address":"mail:587","from":"bcm@example.org"}`)
-	receiver := w.Want(t, 201, "POST", "/v1/receivers", `{"name":"duty","type":"email","to":["ops@example.org"]}`)
+	env.Want(t, 200, "PUT", "/v1/mail-server?untested", `{"address":"mail:587","from":"bcm@example.org"}`)
+	receiver := env.Want(t, 201, "POST", "/v1/receivers", `{"name":"duty","type":"email","to":["ops@example.org"]}`)
 
-	alerts, err := notificationapi.CurrentAlerts(w.API, w.Current())
+	alerts, err := notificationapi.CurrentAlerts(env.API, env.Current())
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	for i, a := range alerts {
-		w.Must(t, "system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{{
+		env.Must(t, "system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{{
 			ID:       fmt.Sprint("notification-", i),
 			Receiver: fmt.Sprint(receiver["id"]),
 			Type:     fsm.AlertNotification,

@@ -13,28 +13,28 @@ import (
 )
 
 // Enrol creates an enrolment through the API.
-func (w *Env) Enrol(t testing.TB, client, body string) map[string]any {
+func (env *Env) Enrol(t testing.TB, client, body string) map[string]any {
 	t.Helper()
-	return w.Want(t, 201, "POST", "/v1/clients/"+client+"/enroll", body)
+	return env.Want(t, 201, "POST", "/v1/clients/"+client+"/enroll", body)
 }
 
 // AddHost registers the manager as the node on the host of a server.
-func (w *Env) AddHost(t testing.TB, id string) {
+func (env *Env) AddHost(t testing.TB, id string) {
 	t.Helper()
-	v, err := w.View(t.Context(), fsm.Local())
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	s, _ := v.Servers.Get(id)
-	w.Must(t, "user:admin", &command.UpdateServer{ID: id, Via: &s.Monitor})
+	env.Must(t, "user:admin", &command.UpdateServer{ID: id, Via: &s.Monitor})
 }
 
 // InstallPair issues a certificate for a server and installs it.
-func (w *Env) InstallPair(t testing.TB, server, id string) {
+func (env *Env) InstallPair(t testing.TB, server, id string) {
 	t.Helper()
-	w.AddHost(t, server)
-	v, err := w.View(t.Context(), fsm.Local())
+	env.AddHost(t, server)
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,18 +44,18 @@ func (w *Env) InstallPair(t testing.TB, server, id string) {
 		t.Fatal(err)
 	}
 	row := fsm.Certificate{Meta: table.Meta{ID: id}, Node: server}
-	if err := w.API.HTTPSIssuer.Issue(v, &row, []string{rest.CertificateHost(h), "also.example.org"}); err != nil {
+	if err := env.API.HTTPSIssuer.Issue(v, &row, []string{rest.CertificateHost(h), "also.example.org"}); err != nil {
 		t.Fatal(err)
 	}
 
-	w.Must(t, "user:admin", &command.InstallKeyPair{Job: "job-" + id, Certificate: row})
-	w.FinishPair(t, server, fsm.Outcome{Status: fsm.Succeeded})
+	env.Must(t, "user:admin", &command.InstallKeyPair{Job: "job-" + id, Certificate: row})
+	env.FinishPair(t, server, fsm.Outcome{Status: fsm.Succeeded})
 }
 
 // FinishPair finishes the pending installation of a server's certificate with the given outcome.
-func (w *Env) FinishPair(t testing.TB, server string, out fsm.Outcome) {
+func (env *Env) FinishPair(t testing.TB, server string, out fsm.Outcome) {
 	t.Helper()
-	v, err := w.View(t.Context(), fsm.Local())
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,14 +66,14 @@ func (w *Env) FinishPair(t testing.TB, server string, out fsm.Outcome) {
 	}
 
 	for j := range v.Jobs.By("certify", server) {
-		w.Must(t, "plan:certify", &command.AssignJob{
+		env.Must(t, "plan:certify", &command.AssignJob{
 			ID:      j.ID,
 			From:    j.Status,
 			Attempt: j.Attempt,
 			Node:    h.Via(),
 		})
 
-		w.Must(t, "node:"+h.Via(), &command.FinishJob{ID: j.ID, Attempt: j.Attempt + 1, Outcome: out})
+		env.Must(t, "node:"+h.Via(), &command.FinishJob{ID: j.ID, Attempt: j.Attempt + 1, Outcome: out})
 	}
 }
 
@@ -115,7 +115,7 @@ func (n *Newcomer) Body(t testing.TB) string {
 }
 
 // JoinToken creates a join token through the API.
-func (w *Env) JoinToken(t testing.TB, uses string, roles string) string {
+func (env *Env) JoinToken(t testing.TB, uses string, roles string) string {
 	t.Helper()
-	return w.Want(t, 201, "POST", "/v1/join-tokens", `{"roles":`+roles+`,"uses":`+uses+`}`)["token"].(string)
+	return env.Want(t, 201, "POST", "/v1/join-tokens", `{"roles":`+roles+`,"uses":`+uses+`}`)["token"].(string)
 }

@@ -15,11 +15,11 @@ import (
 // Populated returns a test environment with objects of every kind, under fixed ids.
 func Populated(t testing.TB) *Env {
 	t.Helper()
-	w := New(t)
-	w.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
-	w.Admit(t, "n2", "storage-1", fsm.RoleStorage)
+	env := New(t)
+	env.Admit(t, "n1", "backup-1", fsm.RoleBackupManager)
+	env.Admit(t, "n2", "storage-1", fsm.RoleStorage)
 
-	w.Must(
+	env.Must(
 		t,
 		"system:test",
 		&command.CreateUser{
@@ -43,12 +43,12 @@ func Populated(t testing.TB) *Env {
 			Address: "c1.example.org",
 			Repository: fsm.NewRepository{
 				ID:       "r1",
-				Password: pki.Seal(w.Key, "repository/r1", []byte("open sesame")),
+				Password: pki.Seal(env.Key, "repository/r1", []byte("open sesame")),
 			},
 		},
 	)
 
-	w.Must(
+	env.Must(
 		t,
 		"user:admin",
 		&command.CreateGroup{
@@ -74,14 +74,14 @@ func Populated(t testing.TB) *Env {
 		},
 	)
 
-	w.Must(t, "plan:assign", &command.PutAssignment{
+	env.Must(t, "plan:assign", &command.PutAssignment{
 		Client:   "cl1",
 		Managers: []string{"n1"},
 		Storages: []string{"n2"},
 	})
 
-	w.StartBackup(t, "b1", "t1")
-	w.Must(t, "node:n1", &command.FinishBackup{
+	env.StartBackup(t, "b1", "t1")
+	env.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b1",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -96,8 +96,8 @@ func Populated(t testing.TB) *Env {
 		},
 	})
 
-	w.StartBackup(t, "b2", "t1")
-	w.SetProgress([]fsm.Progress{{
+	env.StartBackup(t, "b2", "t1")
+	env.SetProgress([]fsm.Progress{{
 		Run:        "b2",
 		Node:       "n1",
 		Attempt:    1,
@@ -110,15 +110,15 @@ func Populated(t testing.TB) *Env {
 		ETA:        12,
 	}})
 
-	return w
+	return env
 }
 
 // Golden returns a populated env with the other objects that the golden requests need.
 func Golden(t testing.TB) *Env {
-	w := Populated(t)
-	w.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
-	w.Folders = func(context.Context, string, string) (fsm.FolderListing, error) {
+	env := Populated(t)
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.Folders = func(context.Context, string, string) (fsm.FolderListing, error) {
 		return fsm.FolderListing{
 			Self:  fsm.FolderEntry{Type: "directory"},
 			Total: 1,
@@ -126,14 +126,14 @@ func Golden(t testing.TB) *Env {
 				Name:     "www",
 				Type:     "file",
 				Size:     5,
-				Modified: table.At(w.Clock()),
+				Modified: table.At(env.Clock()),
 			}},
 		}, nil
 	}
 
-	w.API.Notify = func(context.Context, notify.Target, notify.Message) error { return nil }
-	w.Admit(t, "n3", "storage-2", fsm.RoleStorage)
-	w.Must(t, "system:test", &command.CreateToken{
+	env.API.Notify = func(context.Context, notify.Target, notify.Message) error { return nil }
+	env.Admit(t, "n3", "storage-2", fsm.RoleStorage)
+	env.Must(t, "system:test", &command.CreateToken{
 		ID:   "api-ada",
 		Kind: fsm.APIToken,
 		Hash: pki.HashSecret("ada's"),
@@ -141,20 +141,20 @@ func Golden(t testing.TB) *Env {
 		Name: "scripts",
 	})
 
-	w.AddServer(t, "v1", "sesam-1")
-	w.SetServers(t, FakeServers{})
-	w.AddServer(t, "v3", "sesam-3")
-	w.InstallPair(t, "v1", "pair-1")
-	w.AddHost(t, "v3")
+	env.AddServer(t, "v1", "sesam-1")
+	env.SetServers(t, FakeServers{})
+	env.AddServer(t, "v3", "sesam-3")
+	env.InstallPair(t, "v1", "pair-1")
+	env.AddHost(t, "v3")
 
-	w.StartJob(t, "j1", &command.CreateJob{
+	env.StartJob(t, "j1", &command.CreateJob{
 		Kind:    fsm.RestoreJob,
 		Node:    "backup-1",
 		Restore: fsm.Restore{Path: "/", Target: "/srv/restore"},
 	})
 
-	w.StartJob(t, "j3", &command.CreateJob{Kind: fsm.DrillJob})
-	w.Must(t, "system:test", &command.CreateUser{
+	env.StartJob(t, "j3", &command.CreateJob{Kind: fsm.DrillJob})
+	env.Must(t, "system:test", &command.CreateUser{
 		ID:       "u-root",
 		Name:     "root",
 		Groups:   []string{fsm.Superusers},
@@ -162,23 +162,23 @@ func Golden(t testing.TB) *Env {
 	})
 
 	required := true
-	w.Must(t, "user:admin", &command.ChangeSettings{Approval: &required})
+	env.Must(t, "user:admin", &command.ChangeSettings{Approval: &required})
 
 	for _, id := range []string{"a1", "a2"} {
 		ask, err := machine.NewApproval(id, &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 3}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.Must(t, "user:ada", ask)
+		env.Must(t, "user:ada", ask)
 	}
 
-	w.StartJob(t, "j2", &command.CreateJob{Kind: fsm.VerifyJob, Percent: 10})
-	w.Must(
+	env.StartJob(t, "j2", &command.CreateJob{Kind: fsm.VerifyJob, Percent: 10})
+	env.Must(
 		t,
 		"user:admin",
 		&command.CreateBackup{ID: "b3", Client: "c1", Source: &fsm.Source{Paths: []string{"/etc"}}},
 		&command.CancelBackup{ID: "b3"},
 	)
 
-	return w
+	return env
 }

@@ -17,10 +17,10 @@ import (
 
 // Ask sends a request as the administrator and returns the response. Headers are pairs of name
 // and value; an empty Authorization sends no such header.
-func (w *Env) Ask(t testing.TB, method, path, body string, headers ...string) *httptest.ResponseRecorder {
+func (env *Env) Ask(t testing.TB, method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), method, path, strings.NewReader(body))
-	r.Header.Set("Authorization", "Bearer "+w.Token)
+	r.Header.Set("Authorization", "Bearer "+env.Token)
 
 	if body != "" {
 		r.Header.Set("Content-Type", "application/json")
@@ -34,14 +34,14 @@ func (w *Env) Ask(t testing.TB, method, path, body string, headers ...string) *h
 	}
 
 	rec := httptest.NewRecorder()
-	w.API.Handler().ServeHTTP(rec, r)
+	env.API.Handler().ServeHTTP(rec, r)
 	return rec
 }
 
 // Want sends a request, checks the status of the response, and returns its JSON body.
-func (w *Env) Want(t testing.TB, status int, method, path, body string, headers ...string) map[string]any {
+func (env *Env) Want(t testing.TB, status int, method, path, body string, headers ...string) map[string]any {
 	t.Helper()
-	rec := w.Ask(t, method, path, body, headers...)
+	rec := env.Ask(t, method, path, body, headers...)
 	if rec.Code != status {
 		t.Fatalf("%s %s: status %d, want %d: %s", method, path, rec.Code, status, rec.Body)
 	}
@@ -78,9 +78,9 @@ func ProblemIn(t testing.TB, rec *httptest.ResponseRecorder) problem.Problem {
 }
 
 // Page requests one page of a list and returns the ids of its rows.
-func (w *Env) Page(t testing.TB, path string) (ids []string, total int, next string) {
+func (env *Env) Page(t testing.TB, path string) (ids []string, total int, next string) {
 	t.Helper()
-	rec := w.Ask(t, "GET", path, "")
+	rec := env.Ask(t, "GET", path, "")
 	var out rest.List[rest.Meta]
 	err := json.Unmarshal(rec.Body.Bytes(), &out)
 	if err != nil || rec.Code != 200 {
@@ -96,7 +96,7 @@ func (w *Env) Page(t testing.TB, path string) (ids []string, total int, next str
 
 // ApplyMany applies commands of the administrator in one log record, with 40 commands per second of
 // the cluster's time.
-func (w *Env) ApplyMany(t testing.TB, cmds []fsm.Command) {
+func (env *Env) ApplyMany(t testing.TB, cmds []fsm.Command) {
 	t.Helper()
 	entries := make([]fsm.Entry, len(cmds))
 	for i, cmd := range cmds {
@@ -105,11 +105,11 @@ func (w *Env) ApplyMany(t testing.TB, cmds []fsm.Command) {
 			t.Fatal(err)
 		}
 
-		e.At = table.At(w.Clock().Add(time.Duration(i/40) * time.Second))
+		e.At = table.At(env.Clock().Add(time.Duration(i/40) * time.Second))
 		entries[i] = e
 	}
 
-	w.Replay(t, entries...)
+	env.Replay(t, entries...)
 }
 
 // LoginBody returns the body of a request to log in.
@@ -118,7 +118,7 @@ func LoginBody(name, password string) string {
 }
 
 // Login logs a user in and returns the session token.
-func (w *Env) Login(t testing.TB, name, password string) string {
+func (env *Env) Login(t testing.TB, name, password string) string {
 	t.Helper()
-	return w.Want(t, 200, "POST", "/v1/login", LoginBody(name, password), "Authorization", "")["token"].(string)
+	return env.Want(t, 200, "POST", "/v1/login", LoginBody(name, password), "Authorization", "")["token"].(string)
 }

@@ -20,9 +20,9 @@ import (
 const Fingerprint = apitest.Fingerprint
 
 // AddServer adds a SEP sesam server to the cluster, with the manager as its monitor.
-func (w *Env) AddServer(t testing.TB, id, name string) {
+func (env *Env) AddServer(t testing.TB, id, name string) {
 	t.Helper()
-	v, err := w.View(t.Context(), fsm.Local())
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,17 +32,17 @@ func (w *Env) AddServer(t testing.TB, id, name string) {
 		manager = m
 	}
 
-	w.Must(t, "user:admin", &command.AddServer{
+	env.Must(t, "user:admin", &command.AddServer{
 		ID:          id,
 		Name:        name,
 		Address:     "https://" + name + ":11401",
 		Account:     "bcm",
-		Password:    pki.Seal(w.Key, "server/"+id, []byte("s3cret")),
+		Password:    pki.Seal(env.Key, "server/"+id, []byte("s3cret")),
 		Fingerprint: Fingerprint,
 	})
 
-	w.Must(t, "plan:sync", &command.AssignMonitor{ID: id, To: manager.ID})
-	w.Must(
+	env.Must(t, "plan:sync", &command.AssignMonitor{ID: id, To: manager.ID})
+	env.Must(
 		t,
 		"node:"+manager.ID,
 		&command.ObserveServer{
@@ -114,9 +114,9 @@ func (s FakeServers) Probe(context.Context, string) (backend.ServerCertificate, 
 }
 
 // MonitorOf returns the id of the node that monitors a server.
-func MonitorOf(t *testing.T, w *Env, server string) string {
+func MonitorOf(t *testing.T, env *Env, server string) string {
 	t.Helper()
-	v, err := w.View(t.Context(), fsm.Local())
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,16 +146,16 @@ func (s SesamServers) Dial(ctx context.Context, to fsm.ServerAccess, address str
 // from the handler.
 func WithServer(t testing.TB, handler http.HandlerFunc) (*Env, *apitest.Servers) {
 	t.Helper()
-	w, servers := Populated(t), new(apitest.Servers)
-	w.SetServers(t, SesamServers{Servers: servers})
-	w.AddSesam(t, w.Key, "v1", "sesam-1", handler)
-	return w, servers
+	env, servers := Populated(t), new(apitest.Servers)
+	env.SetServers(t, SesamServers{Servers: servers})
+	env.AddSesam(t, env.Key, "v1", "sesam-1", handler)
+	return env, servers
 }
 
 // ServeHTTPS serves the API over HTTPS until the test ends.
-func (w *Env) ServeHTTPS(t testing.TB) (*httptest.Server, *http.Client) {
+func (env *Env) ServeHTTPS(t testing.TB) (*httptest.Server, *http.Client) {
 	t.Helper()
-	server := rest.Server(w.API.Handler())
-	server.RegisterOnShutdown(w.API.Close)
+	server := rest.Server(env.API.Handler())
+	server.RegisterOnShutdown(env.API.Close)
 	return apitest.Front(t, server)
 }

@@ -10,27 +10,27 @@ import (
 )
 
 // ThreeManagers sets up a cluster of three managers with the given failure tolerance.
-func (w *Env) ThreeManagers(tolerance int) {
-	w.Mu.Lock()
-	defer w.Mu.Unlock()
-	w.ClusterStatus.Members = []backend.Member{
+func (env *Env) ThreeManagers(tolerance int) {
+	env.Mu.Lock()
+	defer env.Mu.Unlock()
+	env.ClusterStatus.Members = []backend.Member{
 		{ID: "m1", Name: "manager-1", Voter: true},
 		{ID: "m2", Name: "manager-2", Voter: true},
 		{ID: "m3", Name: "manager-3", Voter: true},
 	}
 
-	w.ClusterStatus.FailureTolerance = tolerance
+	env.ClusterStatus.FailureTolerance = tolerance
 }
 
 // TwoStorages gives c1 a second storage, storage-9, and finishes copies there with these results.
-func TwoStorages(t *testing.T, w *Env, results ...fsm.Outcome) {
+func TwoStorages(t *testing.T, env *Env, results ...fsm.Outcome) {
 	t.Helper()
 	two := 2
-	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
-	w.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
-	a, _ := w.Current().Assignments.Get("cl1")
+	env.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	env.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
+	a, _ := env.Current().Assignments.Get("cl1")
 
-	w.Must(t, "plan:assign", &command.PutAssignment{
+	env.Must(t, "plan:assign", &command.PutAssignment{
 		Client:   "cl1",
 		From:     a.Index,
 		Managers: a.Managers,
@@ -39,7 +39,7 @@ func TwoStorages(t *testing.T, w *Env, results ...fsm.Outcome) {
 
 	for i, out := range results {
 		id := fmt.Sprint("copy", i)
-		w.Must(t, "plan:copy", &command.CreateJob{
+		env.Must(t, "plan:copy", &command.CreateJob{
 			ID:         id,
 			Kind:       fsm.CopyJob,
 			Repository: "r1",
@@ -48,46 +48,46 @@ func TwoStorages(t *testing.T, w *Env, results ...fsm.Outcome) {
 			Trim:       fsm.TrimBounded,
 		})
 
-		w.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
-		w.Must(t, "node:s9", &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
+		env.Must(t, "plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "s9"})
+		env.Must(t, "node:s9", &command.FinishJob{ID: id, Attempt: 1, Outcome: out})
 	}
 }
 
 // ReportUsage lets a storage report what it has of the repository.
-func ReportUsage(t *testing.T, w *Env, storage string, r fsm.UsageReport) {
+func ReportUsage(t *testing.T, env *Env, storage string, r fsm.UsageReport) {
 	t.Helper()
 
 	r.Repository, r.Blobs = "r1", 3
-	w.Must(t, "node:"+storage, &command.ReportUsage{Reports: []fsm.UsageReport{r}})
+	env.Must(t, "node:"+storage, &command.ReportUsage{Reports: []fsm.UsageReport{r}})
 }
 
 // LeaveOldCopy adds a full storage with an old copy that the cluster knows nothing about.
-func LeaveOldCopy(t *testing.T, w *Env) {
+func LeaveOldCopy(t *testing.T, env *Env) {
 	t.Helper()
 
-	w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
-	w.Must(t, "node:s9", &command.ReportNode{
+	env.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	env.Must(t, "node:s9", &command.ReportNode{
 		ID:          "s9",
 		Understands: fsm.Version,
 		Capacity:    fsm.Capacity{Total: 100, Free: 4},
 	})
 
-	ReportUsage(t, w, "s9", fsm.UsageReport{Bytes: 62e6})
-	ReportUsage(t, w, "n2", fsm.UsageReport{Bytes: 62e6})
+	ReportUsage(t, env, "s9", fsm.UsageReport{Bytes: 62e6})
+	ReportUsage(t, env, "n2", fsm.UsageReport{Bytes: 62e6})
 }
 
 // FindRepository lets storage-9 report a repository. Without a name, it has no description.
-func (w *Env) FindRepository(t *testing.T, id, name string) {
+func (env *Env) FindRepository(t *testing.T, id, name string) {
 	t.Helper()
-	if !w.Current().Nodes.Has("s9") {
-		w.Admit(t, "s9", "storage-9", fsm.RoleStorage)
+	if !env.Current().Nodes.Has("s9") {
+		env.Admit(t, "s9", "storage-9", fsm.RoleStorage)
 	}
 
-	w.FindRepositoryOn(t, "s9", id, name)
+	env.FindRepositoryOn(t, "s9", id, name)
 }
 
 // FindRepositoryOn is like [Env.FindRepository] for another storage.
-func (w *Env) FindRepositoryOn(t *testing.T, storage, id, name string) {
+func (env *Env) FindRepositoryOn(t *testing.T, storage, id, name string) {
 	t.Helper()
 	read := &command.DescribeRepository{ID: id, Obstacle: fsm.UndescribedRepository}
 	if name != "" {
@@ -96,15 +96,15 @@ func (w *Env) FindRepositoryOn(t *testing.T, storage, id, name string) {
 	}
 
 	report := fsm.UsageReport{Repository: id, Blobs: 9, Bytes: 3 << 30}
-	w.Must(t, "node:"+storage, &command.ReportUsage{Reports: []fsm.UsageReport{report}})
-	w.Must(t, "system:adopt", read)
+	env.Must(t, "node:"+storage, &command.ReportUsage{Reports: []fsm.UsageReport{report}})
+	env.Must(t, "system:adopt", read)
 }
 
 // UpdateBackupManagers lets all backup managers report that they run this program.
-func (w *Env) UpdateBackupManagers(t *testing.T) {
+func (env *Env) UpdateBackupManagers(t *testing.T) {
 	t.Helper()
 
-	for n := range w.Current().Nodes.By("role", fsm.RoleBackupManager) {
-		w.Must(t, "node:"+n.ID, &command.ReportNode{ID: n.ID, Addresses: n.Addresses, Understands: fsm.Version})
+	for n := range env.Current().Nodes.By("role", fsm.RoleBackupManager) {
+		env.Must(t, "node:"+n.ID, &command.ReportNode{ID: n.ID, Addresses: n.Addresses, Understands: fsm.Version})
 	}
 }

@@ -42,11 +42,11 @@ func (w *tap) WriteHeader(status int) { w.status = status }
 func (w *tap) Flush()                 {}
 
 // Listen opens a stream. Headers are pairs of name and value.
-func (w *Env) Listen(t *testing.T, query string, headers ...string) *Listener {
+func (env *Env) Listen(t *testing.T, query string, headers ...string) *Listener {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	r := httptest.NewRequestWithContext(ctx, "GET", "/v1/stream"+query, nil)
-	r.Header.Set("Authorization", "Bearer "+w.Token)
+	r.Header.Set("Authorization", "Bearer "+env.Token)
 
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
@@ -62,7 +62,7 @@ func (w *Env) Listen(t *testing.T, query string, headers ...string) *Listener {
 	}
 
 	go func() {
-		w.API.Handler().ServeHTTP(&tap{make(http.Header), 200, to}, r)
+		env.API.Handler().ServeHTTP(&tap{make(http.Header), 200, to}, r)
 		to.Close()
 		close(l.Done)
 	}()

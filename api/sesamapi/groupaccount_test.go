@@ -14,23 +14,23 @@ import (
 )
 
 func TestProxyUsesAccountOfGroup(t *testing.T) {
-	w, c := resttest.WithServer(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
-	w.Must(t, "system:test", &command.CreateUser{
+	env, c := resttest.WithServer(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
+	env.Must(t, "system:test", &command.CreateUser{
 		ID:       "low",
 		Name:     "low",
 		Groups:   []string{fsm.BackupUsers},
 		Password: resttest.AdminHash(),
 	})
 
-	node := w.Want(t, 200, "PATCH", "/v1/nodes/sesam-1",
+	node := env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1",
 		`{"accounts":[{"group":"Backup users","user":"starter","password":"pass"}]}`)
 	said := fmt.Sprint(node)
 	if !strings.Contains(said, "starter") || strings.Contains(said, "pass}") {
 		t.Errorf("%s", said)
 	}
 
-	rec := w.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/backups/start", "[]",
-		"Authorization", "Bearer "+w.SpeaksFor(t, "low"))
+	rec := env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/backups/start", "[]",
+		"Authorization", "Bearer "+env.SpeaksFor(t, "low"))
 	if rec.Code != 200 ||
 		len(c.Accounts) != 1 ||
 		c.Accounts[0].Account != "starter" ||
@@ -42,24 +42,24 @@ func TestProxyUsesAccountOfGroup(t *testing.T) {
 // Groups with the same account must use the same password. Otherwise, each request would end
 // the session of the other group.
 func TestGroupsWithSameAccountSharePassword(t *testing.T) {
-	w, c := resttest.WithServer(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
+	env, c := resttest.WithServer(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
 	for _, accounts := range []string{
 		`{"group":"Backup users","user":"starter","password":"old"}`,
 		`{"group":"Backup users","user":"starter"},{"group":"Restore users","user":"starter","password":"new"}`,
 	} {
-		w.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"accounts":[`+accounts+`]}`)
+		env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"accounts":[`+accounts+`]}`)
 	}
 
 	for name, group := range map[string]string{"low": fsm.BackupUsers, "lower": fsm.RestoreUsers} {
-		w.Must(t, "system:test", &command.CreateUser{
+		env.Must(t, "system:test", &command.CreateUser{
 			ID:       name,
 			Name:     name,
 			Groups:   []string{group},
 			Password: resttest.AdminHash(),
 		})
 
-		w.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients", "", "Authorization",
-			"Bearer "+w.SpeaksFor(t, name))
+		env.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients", "", "Authorization",
+			"Bearer "+env.SpeaksFor(t, name))
 	}
 
 	if len(c.Accounts) != 2 ||
@@ -73,16 +73,16 @@ func TestGroupsWithSameAccountSharePassword(t *testing.T) {
 // Some old calls of the server change objects by GET. They need the same rights, audit events
 // and cross-origin checks as other changes.
 func TestChangesByGET(t *testing.T) {
-	w, c := resttest.WithServer(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
-	w.Must(t, "system:test", &command.CreateUser{
+	env, c := resttest.WithServer(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
+	env.Must(t, "system:test", &command.CreateUser{
 		ID:       "aud",
 		Name:     "aud",
 		Groups:   []string{fsm.Auditors},
 		Password: resttest.AdminHash(),
 	})
 
-	reader := "Bearer " + w.SpeaksFor(t, "aud")
-	cookie := rest.CookieName + "=" + w.Login(t, "admin", resttest.AdminPassword)
+	reader := "Bearer " + env.SpeaksFor(t, "aud")
+	cookie := rest.CookieName + "=" + env.Login(t, "admin", resttest.AdminPassword)
 	recorded := 0.0
 	for path, changes := range map[string]bool{
 		"tasks/web-files/forceRemove":    true,
@@ -102,18 +102,18 @@ func TestChangesByGET(t *testing.T) {
 		if changes {
 			recorded++
 		}
-		if rec := w.Ask(t, "GET", path, ""); rec.Code != 200 {
+		if rec := env.Ask(t, "GET", path, ""); rec.Code != 200 {
 			t.Errorf("%s: %d %s", path, rec.Code, rec.Body)
 		}
-		if events := w.Want(t, 200, "GET", "/v1/events?action=server.call", ""); events["total"] != recorded {
+		if events := env.Want(t, 200, "GET", "/v1/events?action=server.call", ""); events["total"] != recorded {
 			t.Fatalf("%s: %v audit events, want %v", path, events["total"], recorded)
 		}
 
 		asked := len(c.Accounts)
-		if rec := w.Ask(t, "GET", path, "", "Authorization", reader); rec.Code != 403 {
+		if rec := env.Ask(t, "GET", path, "", "Authorization", reader); rec.Code != 403 {
 			t.Errorf("%s for a user with read rights only: %d", path, rec.Code)
 		}
-		rec := w.Ask(t, "GET", path, "", "Authorization", "", "Cookie", cookie, "Sec-Fetch-Site", "cross-site")
+		rec := env.Ask(t, "GET", path, "", "Authorization", "", "Cookie", cookie, "Sec-Fetch-Site", "cross-site")
 		if changes && (rec.Code != 403 || len(c.Accounts) != asked) {
 			t.Errorf("%s from another origin: %d", path, rec.Code)
 		}

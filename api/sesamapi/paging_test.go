@@ -14,10 +14,10 @@ import (
 // Pages with many objects of the cluster and some of servers follow each other without gaps,
 // with and without an index.
 func TestPagesIncludeServerObjects(t *testing.T) {
-	w := resttest.Populated(t)
-	w.AddServer(t, "v1", "sesam-1")
+	env := resttest.Populated(t)
+	env.AddServer(t, "v1", "sesam-1")
 	const own, seen = listing.MaxRowsToSort + 10, 25
-	w.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	env.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 
 	cmds := make([]fsm.Command, own)
 	for i := range cmds {
@@ -28,8 +28,8 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 		}
 	}
 
-	w.ApplyMany(t, cmds)
-	v, err := w.View(t.Context(), fsm.Local())
+	env.ApplyMany(t, cmds)
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 		})
 	}
 
-	w.Must(t, "node:"+resttest.MonitorOf(t, w, "v1"), &command.ObserveObjects{
+	env.Must(t, "node:"+resttest.MonitorOf(t, env, "v1"), &command.ObserveObjects{
 		Server:   "v1",
 		Kind:     fsm.ServerResult,
 		Complete: true,
@@ -54,7 +54,7 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 	for _, sort := range []string{"-created_at", "status"} {
 		got, theirs := make(map[string]bool), 0
 		for next := ""; ; {
-			page := w.Want(t, 200, "GET", "/v1/backups?limit=1000&sort="+sort+"&next="+next, "")
+			page := env.Want(t, 200, "GET", "/v1/backups?limit=1000&sort="+sort+"&next="+next, "")
 			items, _ := page["items"].([]any)
 			for _, item := range items {
 				row, _ := item.(map[string]any)

@@ -43,7 +43,7 @@ func (p *pool) Put(b []byte) { p.Pool.Put((*[64 << 10]byte)(b)) }
 // sides. For comparison, "library" does the same with only the proxy of the standard library.
 func BenchmarkPassThrough(b *testing.B) {
 	small := `{"name":"` + strings.Repeat("x", 288) + `"}`
-	w := resttest.Populated(b)
+	env := resttest.Populated(b)
 	to := &http.Transport{
 		TLSClientConfig:     &tls.Config{InsecureSkipVerify: true},
 		MaxIdleConnsPerHost: 256,
@@ -51,13 +51,13 @@ func BenchmarkPassThrough(b *testing.B) {
 	} //nolint:gosec // a test's own server
 	defer to.CloseIdleConnections()
 
-	w.SetServers(b, keepAlive{transport: to})
-	server := w.AddSesam(b, w.Key, "v1", "sesam-1", func(rw http.ResponseWriter, _ *http.Request) {
+	env.SetServers(b, keepAlive{transport: to})
+	server := env.AddSesam(b, env.Key, "v1", "sesam-1", func(rw http.ResponseWriter, _ *http.Request) {
 		rw.Header().Set("Content-Type", "application/json")
 		_, _ = io.WriteString(rw, small)
 	})
 
-	front, _ := w.ServeHTTPS(b)
+	front, _ := env.ServeHTTPS(b)
 	at, err := url.Parse(server.URL)
 	if err != nil {
 		b.Fatal(err)

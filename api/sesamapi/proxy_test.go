@@ -22,14 +22,14 @@ const proxied = "/v1/nodes/sesam-1/proxy/ws"
 
 func TestProxyUsesAccountOfServer(t *testing.T) {
 	var got *http.Request
-	w, c := resttest.WithServer(t, func(rw http.ResponseWriter, r *http.Request) {
+	env, c := resttest.WithServer(t, func(rw http.ResponseWriter, r *http.Request) {
 		got = r
 		rw.Header().Set("X-SEP-Session", "of the account")
 		rw.Header().Set("Set-Cookie", "session=of-the-account")
 		_, _ = io.WriteString(rw, "[]")
 	})
 
-	rec := w.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients?redirect=x&wait=y", "",
+	rec := env.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients?redirect=x&wait=y", "",
 		"X-SEP-Session", "forged", "Cookie", "a=b", "Origin", "https://example.com")
 	if rec.Code != 200 || rec.Body.String() != "[]" || got.RequestURI != "/sep/api/v2/clients?redirect=x&wait=y" {
 		t.Fatalf("%d %s %v", rec.Code, rec.Body, got)
@@ -49,57 +49,57 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 	if a.Account != "bcm" || a.Password != "s3cret" || a.Fingerprint != resttest.Fingerprint || a.ID != "v1" {
 		t.Errorf("the server was called with %+v", a)
 	}
-	if events := w.Want(t, 200, "GET", "/v1/events?action=server.call", ""); events["total"] != 0.0 {
+	if events := env.Want(t, 200, "GET", "/v1/events?action=server.call", ""); events["total"] != 0.0 {
 		t.Errorf("the audit trail records a read request: %v", events)
 	}
 
-	w.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create?secret=1", `{}`)
-	events := w.Want(t, 200, "GET", "/v1/events?action=server.call", "")
+	env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create?secret=1", `{}`)
+	events := env.Want(t, 200, "GET", "/v1/events?action=server.call", "")
 	row, _ := events["items"].([]any)[0].(map[string]any)
 	if events["total"] != 1.0 || row["by"] != "user:admin" || row["detail"] != "POST /sep/api/v2/clients/create" {
 		t.Errorf("%v", events)
 	}
 
-	w.Refuse = fsm.Errorf(fsm.Unavailable, "no leader")
+	env.Refuse = fsm.Errorf(fsm.Unavailable, "no leader")
 	got = nil
-	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create", `{}`))
+	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create", `{}`))
 	if p.Status != 503 || got != nil {
 		t.Errorf("a change that can't be audited: %+v, sent to the server: %v", p, got)
 	}
 }
 
 func TestRightsToTheProxy(t *testing.T) {
-	w, _ := resttest.WithServer(t, func(http.ResponseWriter, *http.Request) {
+	env, _ := resttest.WithServer(t, func(http.ResponseWriter, *http.Request) {
 		t.Error("a request without the right reached the server")
 	})
 	for group, right := range map[string]string{fsm.Auditors: "nodes:write", fsm.Operators: "users:write"} {
 		name := "of-" + strings.ToLower(group)
-		w.Must(t, "system:test", &command.CreateUser{
+		env.Must(t, "system:test", &command.CreateUser{
 			ID:       name,
 			Name:     name,
 			Groups:   []string{group},
 			Password: resttest.AdminHash(),
 		})
 
-		p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/users/create", "",
-			"Authorization", "Bearer "+w.SpeaksFor(t, name)))
+		p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/users/create", "",
+			"Authorization", "Bearer "+env.SpeaksFor(t, name)))
 		if p.Status != 403 || !strings.Contains(p.Detail, right) {
 			t.Errorf("%s: %+v", group, p)
 		}
 	}
 
 	for path, status := range map[string]int{"/v1/nodes/backup-1/proxy/x": 409, "/v1/nodes/nope/proxy/x": 404} {
-		if p := resttest.ProblemIn(t, w.Ask(t, "GET", path, "")); p.Status != status {
+		if p := resttest.ProblemIn(t, env.Ask(t, "GET", path, "")); p.Status != status {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}
 
-	cookie := rest.CookieName + "=" + w.Login(t, "admin", resttest.AdminPassword)
+	cookie := rest.CookieName + "=" + env.Login(t, "admin", resttest.AdminPassword)
 	for name, header := range map[string][]string{
 		"a form":      {"POST", "", ""},
 		"a WebSocket": {"GET", "Upgrade", "websocket"},
 	} {
-		rec := w.Ask(t, header[0], "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",
+		rec := env.Ask(t, header[0], "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",
 			cookie, "Sec-Fetch-Site", "cross-site", "Upgrade", header[2])
 		if rec.Code != 403 {
 			t.Errorf("%s from another origin: %d", name, rec.Code)
@@ -108,9 +108,9 @@ func TestRightsToTheProxy(t *testing.T) {
 }
 
 // sockets returns a function that opens upgraded connections through the API.
-func sockets(t *testing.T, w *resttest.Env) func(path, token string) *apitest.Socket {
+func sockets(t *testing.T, env *resttest.Env) func(path, token string) *apitest.Socket {
 	t.Helper()
-	front, client := w.ServeHTTPS(t)
+	front, client := env.ServeHTTPS(t)
 	return func(path, token string) *apitest.Socket {
 		t.Helper()
 		return apitest.OpenSocket(
@@ -126,11 +126,11 @@ func sockets(t *testing.T, w *resttest.Env) func(path, token string) *apitest.So
 // Upgraded connections are authenticated only once, so they must end when the user loses the
 // right to them.
 func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
-	w, _ := resttest.WithServer(t, apitest.Echo)
-	w.Want(t, 200, "PATCH", "/v1/nodes/sesam-1",
+	env, _ := resttest.WithServer(t, apitest.Echo)
+	env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1",
 		`{"accounts":[{"group":"Backup users","user":"starter","password":"pass"}]}`)
-	open := sockets(t, w)
-	mine := open(proxied, w.Token)
+	open := sockets(t, env)
+	mine := open(proxied, env.Token)
 
 	ended := make(map[string]*apitest.Socket)
 	for who, end := range map[string]func(token string) fsm.Command{
@@ -143,25 +143,25 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 		"revoked":    func(token string) fsm.Command { return &command.RevokeToken{ID: token} },
 		"logged-out": func(token string) fsm.Command { return &command.EndSession{ID: token} },
 	} {
-		w.Must(t, "system:test", &command.CreateUser{
+		env.Must(t, "system:test", &command.CreateUser{
 			ID:       who,
 			Name:     who,
 			Groups:   []string{fsm.Administrators},
 			Password: resttest.AdminHash(),
 		})
 
-		secret, by := w.SpeaksFor(t, who), "user:admin"
+		secret, by := env.SpeaksFor(t, who), "user:admin"
 		if who == "logged-out" {
-			secret, by = w.Login(t, who, resttest.AdminPassword), "user:"+who
+			secret, by = env.Login(t, who, resttest.AdminPassword), "user:"+who
 		}
-		token, _, err := command.Authenticate(w.State.Now(), pki.HashSecret(secret), table.At(w.Clock()))
+		token, _, err := command.Authenticate(env.State.Now(), pki.HashSecret(secret), table.At(env.Clock()))
 		if err != nil {
 			t.Fatal(err)
 		}
 
 		ended[who] = open(proxied, secret)
 		ended[who].AssertEchoes(t, who)
-		w.Must(t, by, end(token.ID))
+		env.Must(t, by, end(token.ID))
 	}
 
 	for who, s := range ended {
@@ -169,50 +169,50 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 	}
 
 	mine.AssertEchoes(t, "a user who keeps the right")
-	w.Must(t, "user:admin", &command.RemoveNode{ID: "v1"})
+	env.Must(t, "user:admin", &command.RemoveNode{ID: "v1"})
 	mine.AssertClosed(t, "the server is removed")
 }
 
 func TestUpgradedConnectionsEndWithTheSession(t *testing.T) {
-	w, _ := resttest.WithServer(t, apitest.Echo)
-	s := sockets(t, w)(proxied, w.Login(t, "admin", resttest.AdminPassword))
+	env, _ := resttest.WithServer(t, apitest.Echo)
+	s := sockets(t, env)(proxied, env.Login(t, "admin", resttest.AdminPassword))
 	s.AssertEchoes(t, "at first")
-	w.Tick(fsm.SessionIdle)
+	env.Tick(fsm.SessionIdle)
 	s.AssertClosed(t, "half an hour later")
 }
 
 // The base address that the API returns must be a valid URL for any server name.
 func TestBaseAddressIsValidURL(t *testing.T) {
-	w, _ := resttest.WithServer(t, nil)
-	w.AddSesam(t, w.Key, "v9", "Büro 2", func(rw http.ResponseWriter, _ *http.Request) {
+	env, _ := resttest.WithServer(t, nil)
+	env.AddSesam(t, env.Key, "v9", "Büro 2", func(rw http.ResponseWriter, _ *http.Request) {
 		rw.WriteHeader(http.StatusTeapot)
 	})
-	ways := w.Want(t, 200, "GET", "/v1/nodes/v9", "")["server"].(map[string]any)["ways"].([]any)
+	ways := env.Want(t, 200, "GET", "/v1/nodes/v9", "")["server"].(map[string]any)["ways"].([]any)
 	at, _ := ways[0].(map[string]any)["at"].([]any)[0].(string)
 
 	u, err := url.Parse(at)
 	if err != nil || u.String() != at {
 		t.Fatalf("%q is not a valid URL: %v", at, err)
 	}
-	if rec := w.Ask(t, "GET", u.EscapedPath()+"/sep/api/", ""); rec.Code != http.StatusTeapot {
+	if rec := env.Ask(t, "GET", u.EscapedPath()+"/sep/api/", ""); rec.Code != http.StatusTeapot {
 		t.Errorf("%s: %d %s", at, rec.Code, rec.Body)
 	}
 }
 
 // A port that a manager could not open is shown by the server and by an alert.
 func TestClosedPortsAreShown(t *testing.T) {
-	w, _ := resttest.WithServer(t, nil)
-	w.Must(t, "user:admin", &command.UpdateServer{
+	env, _ := resttest.WithServer(t, nil)
+	env.Must(t, "user:admin", &command.UpdateServer{
 		ID:        "v1",
 		Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}},
 	})
 
 	shown := func() string {
-		out := w.Want(t, 200, "GET", "/v1/nodes/sesam-1", "")
-		return fmt.Sprint(out["server"].(map[string]any)["ways"], w.Ask(t, "GET", "/v1/alerts", "").Body)
+		out := env.Want(t, 200, "GET", "/v1/nodes/sesam-1", "")
+		return fmt.Sprint(out["server"].(map[string]any)["ways"], env.Ask(t, "GET", "/v1/alerts", "").Body)
 	}
 
-	w.Must(t, "node:m1", &command.ReportEntrances{
+	env.Must(t, "node:m1", &command.ReportEntrances{
 		ID:     "m1",
 		Closed: map[int]string{18401: "another program listens at it"},
 	})
@@ -226,7 +226,7 @@ func TestClosedPortsAreShown(t *testing.T) {
 		}
 	}
 
-	w.Must(t, "node:m1", &command.ReportEntrances{ID: "m1"})
+	env.Must(t, "node:m1", &command.ReportEntrances{ID: "m1"})
 	for _, address := range []string{
 		"https://127.0.0.1:7443/sesam/sesam-1",
 		"https://127.0.0.1:18401",
@@ -240,14 +240,14 @@ func TestClosedPortsAreShown(t *testing.T) {
 }
 
 func TestTunnelsAreShown(t *testing.T) {
-	w, _ := resttest.WithServer(t, nil)
-	w.Admit(t, "n7", "near-1", fsm.RoleSesam)
-	w.NodeTunnels = map[string][]string{"n7": {"n1"}}
-	if n := w.Want(t, 200, "GET", "/v1/nodes/near-1", ""); fmt.Sprint(n["tunnels"]) != "[backup-1]" {
+	env, _ := resttest.WithServer(t, nil)
+	env.Admit(t, "n7", "near-1", fsm.RoleSesam)
+	env.NodeTunnels = map[string][]string{"n7": {"n1"}}
+	if n := env.Want(t, 200, "GET", "/v1/nodes/near-1", ""); fmt.Sprint(n["tunnels"]) != "[backup-1]" {
 		t.Errorf("the node's tunnels: %v", n["tunnels"])
 	}
 
-	page := w.Ask(t, "GET", "/metrics", "").Body.String()
+	page := env.Ask(t, "GET", "/metrics", "").Body.String()
 	for _, line := range []string{
 		`bcm_tunnel_open{node="backup-1"} 1`,
 		`bcm_tunnel_streams{node="backup-1"} 3`,
@@ -261,7 +261,7 @@ func TestTunnelsAreShown(t *testing.T) {
 }
 
 func TestInvalidEntrances(t *testing.T) {
-	w, _ := resttest.WithServer(t, nil)
+	env, _ := resttest.WithServer(t, nil)
 	for name, c := range map[string]struct {
 		body   string
 		status int
@@ -275,25 +275,25 @@ func TestInvalidEntrances(t *testing.T) {
 		"of another node": {`{"sni":"a","mode":"active"}`, 422, "send two requests"},
 		"words":           {`{"entrances":[{"listen":"x"}]}`, 422, "listen"},
 	} {
-		p := resttest.ProblemIn(t, w.Ask(t, "PATCH", "/v1/nodes/sesam-1", c.body))
+		p := resttest.ProblemIn(t, env.Ask(t, "PATCH", "/v1/nodes/sesam-1", c.body))
 		if p.Status != c.status || !strings.Contains(fmt.Sprintf("%+v", p), c.says) {
 			t.Errorf("%s: %+v", name, p)
 		}
 	}
 
-	out := w.Want(t, 200, "PATCH", "/v1/nodes/sesam-1",
+	out := env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1",
 		`{"sni":"sesam-1.example.org","entrances":[{"listen":18401},{"listen":21000,"to":11000}]}`)
 	s := fmt.Sprint(out["server"])
 	if !strings.Contains(s, "sesam-1.example.org") || !strings.Contains(s, "listen.sesam") {
 		t.Error(s)
 	}
-	if p := resttest.ProblemIn(t, w.Ask(t, "PATCH", "/v1/nodes/backup-1", `{"sni":"a"}`)); p.Status != 409 {
+	if p := resttest.ProblemIn(t, env.Ask(t, "PATCH", "/v1/nodes/backup-1", `{"sni":"a"}`)); p.Status != 409 {
 		t.Errorf("%+v", p)
 	}
 }
 
 func TestInvalidServersOfClients(t *testing.T) {
-	w, _ := resttest.WithServer(t, nil)
+	env, _ := resttest.WithServer(t, nil)
 	for name, c := range map[string]struct {
 		path, body string
 		status     int
@@ -304,7 +304,7 @@ func TestInvalidServersOfClients(t *testing.T) {
 		"another node": {"c1", `{"server":"backup-1"}`, 422, "not a SEP sesam server"},
 		"no body":      {"c1", `{}`, 422, "server"},
 	} {
-		p := resttest.ProblemIn(t, w.Ask(t, "PUT", "/v1/assignments/"+c.path, c.body))
+		p := resttest.ProblemIn(t, env.Ask(t, "PUT", "/v1/assignments/"+c.path, c.body))
 		if p.Status != c.status || !strings.Contains(fmt.Sprint(p), c.says) {
 			t.Errorf("%s: %+v", name, p)
 		}

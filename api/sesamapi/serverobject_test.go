@@ -16,16 +16,16 @@ import (
 // Lists contain the objects of servers in addition to the cluster's own. A user who exists in
 // both places is listed once.
 func TestListsIncludeServerObjects(t *testing.T) {
-	w := resttest.Populated(t)
-	w.AddServer(t, "v1", "sesam-1")
-	v, err := w.View(t.Context(), fsm.Local())
+	env := resttest.Populated(t)
+	env.AddServer(t, "v1", "sesam-1")
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	s, _ := v.Servers.Get("v1")
 	by := "node:" + s.Monitor
-	w.Must(
+	env.Must(
 		t,
 		by,
 		&command.ObserveObjects{
@@ -73,7 +73,7 @@ func TestListsIncludeServerObjects(t *testing.T) {
 		},
 	)
 
-	w.AddServer(t, "v2", "sesam-2")
+	env.AddServer(t, "v2", "sesam-2")
 	for path, names := range map[string][]string{
 		"/v1/clients":                        {"c1", "far-away"},
 		"/v1/clients?origin=cluster":         {"c1"},
@@ -93,7 +93,7 @@ func TestListsIncludeServerObjects(t *testing.T) {
 		"/v1/clients?origin=sesam-2&q=far":   {},
 		"/v1/schedules?origin=v1&limit=1000": {"EVENING", "LATER", "ODD"},
 	} {
-		items, _ := w.Want(t, 200, "GET", path, "")["items"].([]any)
+		items, _ := env.Want(t, 200, "GET", path, "")["items"].([]any)
 		var got []string
 		for _, item := range items {
 			row, _ := item.(map[string]any)
@@ -112,12 +112,12 @@ func TestListsIncludeServerObjects(t *testing.T) {
 		}
 	}
 
-	if p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/clients?origin=nowhere", "")); p.Status != 422 {
+	if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/clients?origin=nowhere", "")); p.Status != 422 {
 		t.Errorf("unknown origin: %+v", p)
 	}
 
 	id := fsm.RemoteObjectID("v1", fsm.ServerClient, "far-away")
-	row := w.Want(t, 200, "GET", "/v1/clients/"+id, "")
+	row := env.Want(t, 200, "GET", "/v1/clients/"+id, "")
 	if row["origin"] != "sesam-1" || row["stale"] != nil || row["seen_at"] == nil {
 		t.Errorf("%v", row)
 	}
@@ -129,14 +129,14 @@ func TestListsIncludeServerObjects(t *testing.T) {
 		"groups/Tape": "Tape",
 		"users/local": "local",
 	} {
-		row := w.Want(t, 200, "GET", "/v1/"+path, "")
+		row := env.Want(t, 200, "GET", "/v1/"+path, "")
 		if row["name"] != name || row["origin"] != "sesam-1" || row["seen_at"] == nil {
 			t.Errorf("%s: %v", path, row)
 		}
 	}
 
 	for name, when := range map[string]string{"EVENING": "[map[at:[22:00] weekdays:[sat]]]", "ODD": "[]"} {
-		row := w.Want(t, 200, "GET", "/v1/schedules/"+fsm.RemoteObjectID("v1", fsm.ServerSchedule, name), "")
+		row := env.Want(t, 200, "GET", "/v1/schedules/"+fsm.RemoteObjectID("v1", fsm.ServerSchedule, name), "")
 		known := when != "[]"
 		if fmt.Sprint(row["calendar"]) != when || (row["next_at"] != nil) != known {
 			t.Errorf("schedule %s: calendar %v, next start %v", name, row["calendar"], row["next_at"])
@@ -145,29 +145,29 @@ func TestListsIncludeServerObjects(t *testing.T) {
 		}
 	}
 
-	ada := w.Want(t, 200, "GET", "/v1/users/ada", "")
+	ada := env.Want(t, 200, "GET", "/v1/users/ada", "")
 	origins, _ := ada["origins"].([]any)
 	if len(origins) != 3 || origins[0] != "cluster" || ada["origin"] != "cluster" {
 		t.Errorf("a user of the cluster and of servers: %v", ada)
 	}
 
-	w.Must(t, by, &command.ObserveServer{ID: "v1", Error: "no route to host"})
-	if row := w.Want(t, 200, "GET", "/v1/clients/"+id, ""); row["stale"] != true {
+	env.Must(t, by, &command.ObserveServer{ID: "v1", Error: "no route to host"})
+	if row := env.Want(t, 200, "GET", "/v1/clients/"+id, ""); row["stale"] != true {
 		t.Errorf("a client of an unreachable server is not stale: %v", row)
 	}
-	if p := resttest.ProblemIn(t, w.Ask(t, "PATCH", "/v1/clients/"+id, `{"name":"x"}`)); p.Status != 404 {
+	if p := resttest.ProblemIn(t, env.Ask(t, "PATCH", "/v1/clients/"+id, `{"name":"x"}`)); p.Status != 404 {
 		t.Errorf("an object of a server was changed: %+v", p)
 	}
 }
 
 // Users can be filtered by their synchronisation state with managed servers.
 func TestFilterUsersBySyncState(t *testing.T) {
-	w := resttest.Populated(t)
-	w.AddServer(t, "v1", "sesam-1")
-	w.AddServer(t, "v2", "sesam-2")
+	env := resttest.Populated(t)
+	env.AddServer(t, "v1", "sesam-1")
+	env.AddServer(t, "v2", "sesam-2")
 	found := func(query, wanted string) {
 		t.Helper()
-		items, _ := w.Want(t, 200, "GET", "/v1/users?sort=name&"+query, "")["items"].([]any)
+		items, _ := env.Want(t, 200, "GET", "/v1/users?sort=name&"+query, "")["items"].([]any)
 		var got []string
 		for _, item := range items {
 			row, _ := item.(map[string]any)
@@ -180,13 +180,13 @@ func TestFilterUsersBySyncState(t *testing.T) {
 	}
 
 	found("", "ada standalone, admin standalone, bob standalone, local standalone")
-	w.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
+	env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
 	found("sync=drift", "ada drift, admin drift, bob drift, local drift")
 	has := func(name, fullName string, enabled bool, groups ...string) fsm.Observed {
 		return fsm.Observed{Name: name, Facts: fsm.Facts{Enabled: enabled, Comment: fullName, Groups: groups}}
 	}
 
-	w.Must(t, "node:"+resttest.MonitorOf(t, w, "v1"), &command.ObserveObjects{
+	env.Must(t, "node:"+resttest.MonitorOf(t, env, "v1"), &command.ObserveObjects{
 		Server:   "v1",
 		Kind:     fsm.ServerUser,
 		Complete: true,
@@ -199,12 +199,12 @@ func TestFilterUsersBySyncState(t *testing.T) {
 	})
 
 	found("", "ada in-step, admin in-step, bob drift, local in-step")
-	w.Want(t, 200, "PATCH", "/v1/users/ada", `{"password":"a new long password"}`)
+	env.Want(t, 200, "PATCH", "/v1/users/ada", `{"password":"a new long password"}`)
 	found("sync=waiting", "ada waiting")
 	found("sync=waiting&sync=drift", "ada waiting, bob drift")
 	found("sync=in-step&origin=cluster", "admin in-step")
 
-	p := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/users?sync=drifted", ""))
+	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/users?sync=drifted", ""))
 	if p.Status != 422 || !strings.Contains(p.Detail, "in-step, waiting, drift, standalone") {
 		t.Errorf("unknown state: %+v", p)
 	}
@@ -213,10 +213,10 @@ func TestFilterUsersBySyncState(t *testing.T) {
 // The list of backups contains those of the cluster and those of servers, each once,
 // regardless of who started them.
 func TestBackupsIncludeThoseOfServers(t *testing.T) {
-	w := resttest.Populated(t)
-	w.AddServer(t, "v1", "sesam-1")
-	w.AddServer(t, "v2", "sesam-2")
-	v, err := w.View(t.Context(), fsm.Local())
+	env := resttest.Populated(t)
+	env.AddServer(t, "v1", "sesam-1")
+	env.AddServer(t, "v2", "sesam-2")
+	v, err := env.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -236,7 +236,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		}
 	}
 
-	w.Must(
+	env.Must(
 		t,
 		by,
 		&command.ObserveObjects{
@@ -266,14 +266,14 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		},
 	)
 
-	w.Must(t, "node:"+resttest.MonitorOf(t, w, "v2"), &command.ObserveObjects{
+	env.Must(t, "node:"+resttest.MonitorOf(t, env, "v2"), &command.ObserveObjects{
 		Server:   "v2",
 		Kind:     fsm.ServerTask,
 		Complete: true,
 		Objects:  []fsm.Observed{{Name: "both"}},
 	})
 
-	made := w.Want(t, 201, "POST", "/v1/backups", `{"task":"far","level":"incremental"}`)
+	made := env.Want(t, 201, "POST", "/v1/backups", `{"task":"far","level":"incremental"}`)
 	id, _ := made["id"].(string)
 	if made["status"] != "queued" ||
 		made["origin"] != "sesam-1" ||
@@ -289,18 +289,18 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		`{"task":"nowhere"}`:             404,
 		`{"task":"near","level":"half"}`: 422,
 	} {
-		if p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/backups", body)); p.Status != status {
+		if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/backups", body)); p.Status != status {
 			t.Errorf("%s: %+v", body, p)
 		}
 	}
 
-	p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/backups", `{"task":"files"}`))
+	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/backups", `{"task":"files"}`))
 	if !strings.Contains(p.Detail, "as backup b2") {
 		t.Errorf("a task that the cluster has, too: %+v", p)
 	}
 
-	w.Must(t, "plan:sync", &command.AssignJob{ID: id, From: fsm.Queued, Node: s.Monitor})
-	w.Must(t, by, &command.StartJob{ID: id, Attempt: 1},
+	env.Must(t, "plan:sync", &command.AssignJob{ID: id, From: fsm.Queued, Node: s.Monitor})
+	env.Must(t, by, &command.StartJob{ID: id, Attempt: 1},
 		&command.ObserveObjects{
 			Server:  "v1",
 			Kind:    fsm.ServerResult,
@@ -308,7 +308,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		})
 
 	ids := func(path string) (all []string) {
-		items, _ := w.Want(t, 200, "GET", path, "")["items"].([]any)
+		items, _ := env.Want(t, 200, "GET", path, "")["items"].([]any)
 		for _, item := range items {
 			row, _ := item.(map[string]any)
 			all = append(all, fmt.Sprint(row["snapshot"], " ", row["status"]))
@@ -323,7 +323,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		"tasks?client=c1&origin=cluster":  1,
 		"tasks?client=cl1&origin=sesam-1": 0,
 	} {
-		if items, _ := w.Want(t, 200, "GET", "/v1/"+path, "")["items"].([]any); len(items) != n {
+		if items, _ := env.Want(t, 200, "GET", "/v1/"+path, "")["items"].([]any); len(items) != n {
 			t.Errorf("%s: %d tasks, want %d", path, len(items), n)
 		}
 	}
@@ -333,7 +333,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		t.Errorf("while the backup runs: %v", got)
 	}
 
-	w.Must(
+	env.Must(
 		t,
 		by,
 		&command.FinishJob{
@@ -357,7 +357,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		t.Errorf("after the backup has finished: %v", got)
 	}
 
-	row := w.Want(t, 200, "GET", "/v1/backups/"+id, "")
+	row := env.Want(t, 200, "GET", "/v1/backups/"+id, "")
 	if row["status"] != "succeeded" ||
 		row["snapshot"] != "SV3" ||
 		row["node"] != "sesam-1" ||
@@ -365,12 +365,12 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		t.Errorf("the finished backup by its first id: %v", row)
 	}
 
-	job := w.Want(t, 200, "GET", "/v1/jobs/"+id, "")
+	job := env.Want(t, 200, "GET", "/v1/jobs/"+id, "")
 	if job["error"] != nil || job["task"] != "far" || job["server"] != "sesam-1" {
 		t.Errorf("the job of the backup: %v", job)
 	}
 
-	row = w.Want(t, 200, "GET", "/v1/backups/"+fsm.RemoteObjectID("v1", fsm.ServerResult, "SV2"), "")
+	row = env.Want(t, 200, "GET", "/v1/backups/"+fsm.RemoteObjectID("v1", fsm.ServerResult, "SV2"), "")
 	stats, _ := row["stats"].(map[string]any)
 	if stats["bytes"] != 4096.0 || row["error"] != "the message" || row["finished_at"] != "2026-01-01T00:05:00Z" {
 		t.Errorf("a backup of the server: %v", row)
@@ -386,7 +386,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		"/v1/repositories?origin=sesam-1": 1,
 		"/v1/backups?origin=sesam-2":      0,
 	} {
-		if got := w.Want(t, 200, "GET", path, "")["total"]; got != float64(n) {
+		if got := env.Want(t, 200, "GET", path, "")["total"]; got != float64(n) {
 			t.Errorf("%s: %v rows, want %d", path, got, n)
 		}
 	}
@@ -394,11 +394,11 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 
 // A user or group of several servers is listed once, and the filter finds it by each of them.
 func TestOriginsOfUsersAndGroups(t *testing.T) {
-	w := resttest.Populated(t)
+	env := resttest.Populated(t)
 	for _, server := range []string{"v1", "v2"} {
-		w.AddServer(t, server, strings.Replace(server, "v", "sesam-", 1))
-		s, _ := w.Current().Servers.Get(server)
-		w.Must(
+		env.AddServer(t, server, strings.Replace(server, "v", "sesam-", 1))
+		s, _ := env.Current().Servers.Get(server)
+		env.Must(
 			t,
 			"node:"+s.Monitor,
 			&command.ObserveObjects{
@@ -420,7 +420,7 @@ func TestOriginsOfUsersAndGroups(t *testing.T) {
 		"users?origin=sesam-1", "users?origin=sesam-2", "users?group=Both", "groups?origin=sesam-1",
 		"groups?origin=sesam-2",
 	} {
-		items, _ := w.Want(t, 200, "GET", "/v1/"+path, "")["items"].([]any)
+		items, _ := env.Want(t, 200, "GET", "/v1/"+path, "")["items"].([]any)
 		if len(items) != 1 || !strings.Contains(fmt.Sprint(items), "origins:[sesam-1 sesam-2]") {
 			t.Errorf("%s: %v", path, items)
 		}

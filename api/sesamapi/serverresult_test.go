@@ -11,11 +11,11 @@ import (
 
 // A result in an unknown state is listed, raises an alert, and is no success in the statistics.
 func TestUnknownResultsOfServers(t *testing.T) {
-	w := resttest.Populated(t)
-	w.AddServer(t, "v1", "sesam-1")
+	env := resttest.Populated(t)
+	env.AddServer(t, "v1", "sesam-1")
 
 	succeeded := func() any {
-		backups, _ := w.Want(t, 200, "GET", "/v1/stats", "")["backups"].(map[string]any)
+		backups, _ := env.Want(t, 200, "GET", "/v1/stats", "")["backups"].(map[string]any)
 		byStatus, _ := backups["by_status"].(map[string]any)
 		return byStatus["succeeded"]
 	}
@@ -30,17 +30,17 @@ func TestUnknownResultsOfServers(t *testing.T) {
 		Facts:  fsm.Facts{Comment: "state d"},
 	}
 
-	w.Must(t, "node:"+resttest.MonitorOf(t, w, "v1"),
+	env.Must(t, "node:"+resttest.MonitorOf(t, env, "v1"),
 		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{task}},
 		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerResult, Objects: []fsm.Observed{result}})
 
-	w.Want(t, 201, "POST", "/v1/backups", `{"task":"far"}`) // a new run must not hide the result
+	env.Want(t, 201, "POST", "/v1/backups", `{"task":"far"}`) // a new run must not hide the result
 
 	for path, want := range map[string]string{
 		"/v1/backups?status=unknown": `"error":"state d"`,
 		"/v1/alerts":                 "task far on sesam-1 may not be backed up",
 	} {
-		if got := w.Ask(t, "GET", path, "").Body.String(); !strings.Contains(got, want) {
+		if got := env.Ask(t, "GET", path, "").Body.String(); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s in it", path, got, want)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 )
 
 func TestEnrolClient(t *testing.T) {
-	w := resttest.New(t)
-	made := w.Enrol(t, "web", `{"labels":{"os":"linux"}}`)
+	env := resttest.New(t)
+	made := env.Enrol(t, "web", `{"labels":{"os":"linux"}}`)
 	token := made["token"].(string)
 	if made["client"] != "web" ||
 		!strings.HasPrefix(made["service_command"].(string),
@@ -22,17 +22,17 @@ func TestEnrolClient(t *testing.T) {
 	}
 
 	n := resttest.NewNewcomer(t, token, "n9", fsm.RoleClient)
-	joined := w.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
+	joined := env.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
 	if joined["gossip_key"] != nil || joined["cluster_key"] != nil {
 		t.Error("the agent of a client got a key of the cluster")
 	}
 
-	client := w.Want(t, 200, "GET", "/v1/clients/web", "")
+	client := env.Want(t, 200, "GET", "/v1/clients/web", "")
 	if client["node"] != "name of n9" || client["labels"].(map[string]any)["os"] != "linux" {
 		t.Errorf("%v", client)
 	}
 
-	task, ok := w.Current().Tasks.Find("web")
+	task, ok := env.Current().Tasks.Find("web")
 	if !ok ||
 		task.Source.Paths[0] != "/" ||
 		len(task.Source.Exclude) == 0 ||
@@ -41,25 +41,25 @@ func TestEnrolClient(t *testing.T) {
 		t.Fatalf("%+v", task)
 	}
 
-	r, _ := w.Current().Repositories.Find("web")
-	plain, err := pki.Open(w.Key, "repository/"+r.ID, r.Password)
+	r, _ := env.Current().Repositories.Find("web")
+	plain, err := pki.Open(env.Key, "repository/"+r.ID, r.Password)
 	if err != nil || len(plain) == 0 {
 		t.Errorf("the password of the repository is %q, %v", plain, err)
 	}
 }
 
 func TestEnrolmentChoices(t *testing.T) {
-	w := resttest.New(t)
-	w.Want(t, 201, "POST", "/v1/clients", `{"name":"db"}`)
-	w.Want(t, 201, "POST", "/v1/schedules", `{"name":"hourly","cron":"@hourly"}`)
+	env := resttest.New(t)
+	env.Want(t, 201, "POST", "/v1/clients", `{"name":"db"}`)
+	env.Want(t, 201, "POST", "/v1/schedules", `{"name":"hourly","cron":"@hourly"}`)
 
 	for body, want := range map[string]string{
 		`{"no_task":true}`: "",
 		`{"task":{"name":"etc","paths":["/etc"],` +
 			`"schedule":"hourly","retention":{"last":3}}}`: "etc [/etc] [] hourly 3 last",
 	} {
-		id := w.Enrol(t, "db", body)["id"].(string)
-		token, _ := w.Current().Tokens.Get(id)
+		id := env.Enrol(t, "db", body)["id"].(string)
+		token, _ := env.Current().Tokens.Get(id)
 		got := ""
 		if task := token.Enrolment.Task; task != nil {
 			got = strings.Join(
@@ -78,7 +78,7 @@ func TestEnrolmentChoices(t *testing.T) {
 		}
 	}
 
-	command := w.Enrol(t, "manager-1", `{}`)["command"].(string)
+	command := env.Enrol(t, "manager-1", `{}`)["command"].(string)
 	if !strings.Contains(command, "--name manager-1-agent ") {
 		t.Errorf("the agent gets the name of another node: %s", command)
 	}
@@ -90,42 +90,42 @@ func TestEnrolmentChoices(t *testing.T) {
 		`{"task":{"schedule":"never"}}`:   422,
 		`{"task":{"paths":["relative"]}}`: 422,
 	} {
-		w.Want(t, status, "POST", "/v1/clients/db/enroll", body)
+		env.Want(t, status, "POST", "/v1/clients/db/enroll", body)
 	}
 
-	w.Want(t, 422, "PATCH", "/v1/clients/db", `{"node":"n1"}`)
+	env.Want(t, 422, "PATCH", "/v1/clients/db", `{"node":"n1"}`)
 }
 
 // A node whose clock is wrong is refused before anything is saved.
 func TestJoinWithWrongClock(t *testing.T) {
-	w := resttest.New(t)
-	n := resttest.NewNewcomer(t, w.JoinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
+	env := resttest.New(t)
+	n := resttest.NewNewcomer(t, env.JoinToken(t, "1", `["backup-storage"]`), "n9", fsm.RoleStorage)
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
-		at := w.Clock().Add(off)
+		at := env.Clock().Add(off)
 		n.Node.Clock = &at
-		p := resttest.ProblemIn(t, w.Ask(t, "POST", "/v1/join", n.Body(t), "Authorization", ""))
-		_, joined := w.Current().Nodes.Get("n9")
+		p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/join", n.Body(t), "Authorization", ""))
+		_, joined := env.Current().Nodes.Get("n9")
 		if p.Status != 422 || !strings.Contains(p.Detail, "clock") || joined {
 			t.Errorf("off by %v: %+v", off, p)
 		}
 	}
 
-	at := w.Clock().Add(time.Minute)
+	at := env.Clock().Add(time.Minute)
 	n.Node.Clock = &at
-	w.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
+	env.Want(t, 200, "POST", "/v1/join", n.Body(t), "Authorization", "")
 }
 
 func TestEnrolmentOfWholeMachine(t *testing.T) {
-	w := resttest.New(t)
-	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env := resttest.New(t)
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
 	for task, want := range map[string]bool{
 		`{}`:                          true,
 		`{"exclude_snapshots":false}`: false,
 		`{"paths":["/a"]}`:            false,
 	} {
-		id := w.Enrol(t, "web", `{"zone":"Asia/Tokyo","task":`+task+`}`)["id"].(string)
-		token, _ := w.Current().Tokens.Get(id)
+		id := env.Enrol(t, "web", `{"zone":"Asia/Tokyo","task":`+task+`}`)["id"].(string)
+		token, _ := env.Current().Tokens.Get(id)
 
 		skips := token.Enrolment.Task.Source.ExcludeSnapshots
 		zone := token.Enrolment.Schedule.Zone
@@ -135,6 +135,6 @@ func TestEnrolmentOfWholeMachine(t *testing.T) {
 	}
 
 	for _, body := range []string{`{"zone":"Mars"}`, `{"zone":"Local"}`, `{"task":{"exclude":["[a"]}}`} {
-		w.Want(t, 422, "POST", "/v1/clients/web/enroll", body)
+		env.Want(t, 422, "POST", "/v1/clients/web/enroll", body)
 	}
 }

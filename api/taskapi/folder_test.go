@@ -16,8 +16,8 @@ import (
 )
 
 func TestListFolder(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Folders = func(_ context.Context, node, path string) (fsm.FolderListing, error) {
+	env := resttest.Populated(t)
+	env.Folders = func(_ context.Context, node, path string) (fsm.FolderListing, error) {
 		if node != "n1" || path == "/nope" {
 			return fsm.FolderListing{Missing: true}, nil
 		}
@@ -38,7 +38,7 @@ func TestListFolder(t *testing.T) {
 	}
 
 	for _, path := range []string{"/v1/nodes/backup-1/files?path=/srv/", "/v1/clients/c1/folder?path=/srv"} {
-		rec := w.Ask(t, "GET", path, "")
+		rec := env.Ask(t, "GET", path, "")
 		var got model.Folder
 		err := json.Unmarshal(rec.Body.Bytes(), &got)
 		if err != nil || rec.Code != 200 {
@@ -80,7 +80,7 @@ func TestListFolder(t *testing.T) {
 		"/v1/nodes/nobody/files":                                                 {404, "nobody"},
 		"/v1/clients/nobody/folder":                                              {404, "nobody"},
 	} {
-		got := resttest.ProblemIn(t, w.Ask(t, "GET", path, ""))
+		got := resttest.ProblemIn(t, env.Ask(t, "GET", path, ""))
 		if got.Status != want.status || !strings.Contains(got.Detail, want.says) {
 			t.Errorf("%.60s: %+v", path, got)
 		}
@@ -90,14 +90,14 @@ func TestListFolder(t *testing.T) {
 // A node that can't answer is reported within seconds, with the reason.
 func TestFolderOfSilentNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := resttest.Populated(t)
-		w.Folders = func(ctx context.Context, _, _ string) (fsm.FolderListing, error) {
+		env := resttest.Populated(t)
+		env.Folders = func(ctx context.Context, _, _ string) (fsm.FolderListing, error) {
 			<-ctx.Done()
 			return fsm.FolderListing{}, ctx.Err()
 		}
 
 		report := func(node string, understands int) {
-			w.Must(t, "node:"+node, &command.ReportNode{ID: node, Version: "1.2", Understands: understands})
+			env.Must(t, "node:"+node, &command.ReportNode{ID: node, Version: "1.2", Understands: understands})
 		}
 		for _, c := range []struct {
 			name   string
@@ -129,7 +129,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 			{
 				name: "an offline node",
 				do: func() {
-					w.Must(t, "plan:members", &command.MarkNode{ID: "n1", From: fsm.Online, To: fsm.Offline})
+					env.Must(t, "plan:members", &command.MarkNode{ID: "n1", From: fsm.Online, To: fsm.Offline})
 				},
 				status: 409,
 				says:   "backup-1 is offline",
@@ -137,14 +137,14 @@ func TestFolderOfSilentNode(t *testing.T) {
 		} {
 			c.do()
 			began := time.Now()
-			got := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/nodes/backup-1/files", ""))
+			got := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/nodes/backup-1/files", ""))
 			took := time.Since(began)
 			if got.Status != c.status || !strings.Contains(got.Detail, c.says) || took > taskapi.FolderTimeout {
 				t.Errorf("%s: %+v after %v", c.name, got, took)
 			}
 		}
 
-		got := resttest.ProblemIn(t, w.Ask(t, "GET", "/v1/clients/c1/folder", ""))
+		got := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/clients/c1/folder", ""))
 		if got.Status != 409 || !strings.Contains(got.Detail, "no backup manager") {
 			t.Errorf("a client without a reader: %+v", got)
 		}

@@ -11,17 +11,17 @@ import (
 // The preview shows which backups a retention policy keeps and why, for the task's own policy
 // or another. It changes nothing.
 func TestPreviewRetention(t *testing.T) {
-	w := resttest.Populated(t)
-	w.Must(t, "node:n1", &command.FinishBackup{
+	env := resttest.Populated(t)
+	env.Must(t, "node:n1", &command.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2"},
 	})
 
-	rows := resttest.CountRows(w.State.Now())
+	rows := resttest.CountRows(env.State.Now())
 	preview := func(body string) (kept, gone float64, reasons []any) {
 		t.Helper()
-		out := w.Want(t, 200, "POST", "/v1/tasks/files/retention/preview", body)
+		out := env.Want(t, 200, "POST", "/v1/tasks/files/retention/preview", body)
 		items := out["items"].([]any)
 		if len(items) != 2 || items[0].(map[string]any)["backup"] != "b2" {
 			t.Fatalf("%v", items)
@@ -43,15 +43,15 @@ func TestPreviewRetention(t *testing.T) {
 	if kept != 2 || gone != 0 {
 		t.Errorf("no policy: %v kept, %v deleted", kept, gone)
 	}
-	if resttest.CountRows(w.State.Now()) != rows {
+	if resttest.CountRows(env.State.Now()) != rows {
 		t.Error("the preview changed the state")
 	}
 }
 
 // A backup that is pinned or on hold can't be deleted, and the error says why.
 func TestProtectedBackupsAreNotDeleted(t *testing.T) {
-	w := resttest.Populated(t)
-	out := w.Want(t, 200, "PATCH", "/v1/backups/b1",
+	env := resttest.Populated(t)
+	out := env.Want(t, 200, "PATCH", "/v1/backups/b1",
 		`{"pinned":true,"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`)
 	hold := out["hold"].(map[string]any)
 	if out["pinned"] != true || hold["by"] != "user:admin" {
@@ -60,18 +60,18 @@ func TestProtectedBackupsAreNotDeleted(t *testing.T) {
 
 	refused := func(says string) {
 		t.Helper()
-		p := resttest.ProblemIn(t, w.Ask(t, "DELETE", "/v1/backups/b1", ""))
+		p := resttest.ProblemIn(t, env.Ask(t, "DELETE", "/v1/backups/b1", ""))
 		if p.Status != 409 || p.Detail != says {
 			t.Errorf("%d %s, not one that says %q", p.Status, p.Detail, says)
 		}
 	}
 
 	refused("backup b1 is pinned: it cannot be deleted")
-	w.Want(t, 200, "PATCH", "/v1/backups/b1", `{"pinned":false}`)
+	env.Want(t, 200, "PATCH", "/v1/backups/b1", `{"pinned":false}`)
 	refused("backup b1 is on hold until 2027-01-01T00:00:00Z by user:admin (audit): it cannot be deleted")
-	w.Want(t, 200, "PATCH", "/v1/backups/b1", `{"hold":{}}`)
+	env.Want(t, 200, "PATCH", "/v1/backups/b1", `{"hold":{}}`)
 
-	if rec := w.Ask(t, "DELETE", "/v1/backups/b1", ""); rec.Code != 204 {
+	if rec := env.Ask(t, "DELETE", "/v1/backups/b1", ""); rec.Code != 204 {
 		t.Errorf("%d %s", rec.Code, rec.Body)
 	}
 }

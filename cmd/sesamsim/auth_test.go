@@ -25,16 +25,16 @@ func TestLoginShapes(t *testing.T) {
 		},
 	} {
 		t.Run(release, func(t *testing.T) {
-			x := newTestEnv(t, "--release="+release)
+			env := newTestEnv(t, "--release="+release)
 			for _, kind := range []string{"CLASSIC", "DEFAULT", "WEB"} {
-				id := shape(x.as(nil).post("auth/login", strings.Replace(goodLogin, "CLASSIC", kind, 1)).json())
+				id := shape(env.as(nil).post("auth/login", strings.Replace(goodLogin, "CLASSIC", kind, 1)).json())
 				if len(id) < 16 {
 					t.Fatalf("no session: %q", id)
 				}
-				x.as(header("x-sep-session", id)).get("clients").wantColumn("id", `[0]`)
+				env.as(header("x-sep-session", id)).get("clients").wantColumn("id", `[0]`)
 			}
 
-			full := x.get("server/info").object()["release"].(string)
+			full := env.get("server/info").object()["release"].(string)
 			if !strings.HasPrefix(full, release+".") {
 				t.Errorf("release %s", full)
 			}
@@ -43,27 +43,27 @@ func TestLoginShapes(t *testing.T) {
 }
 
 func TestSessions(t *testing.T) {
-	x := newTestEnv(t)
-	first, second := x.session(t), x.session(t)
-	x.as(first).get("auth/logout").wantJSON("null")
-	x.as(first).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.as(first).get("auth/logout").wantJSON("null")
-	x.clock.advance(29 * time.Minute)
-	x.as(second).get("clients").wantColumn("id", `[0]`)
-	x.clock.advance(29 * time.Minute) // the session is alive because it was used in between
-	x.as(second).get("clients").wantColumn("id", `[0]`)
-	x.clock.advance(31 * time.Minute)
-	x.as(second).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	env := newTestEnv(t)
+	first, second := env.session(t), env.session(t)
+	env.as(first).get("auth/logout").wantJSON("null")
+	env.as(first).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	env.as(first).get("auth/logout").wantJSON("null")
+	env.clock.advance(29 * time.Minute)
+	env.as(second).get("clients").wantColumn("id", `[0]`)
+	env.clock.advance(29 * time.Minute) // the session is alive because it was used in between
+	env.as(second).get("clients").wantColumn("id", `[0]`)
+	env.clock.advance(31 * time.Minute)
+	env.as(second).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 
 	// An expired session together with valid credentials is accepted.
-	x.do("GET", "clients", "", header(sessionHeader, "dead")).wantColumn("id", `[0]`)
-	x.as(nil).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	env.do("GET", "clients", "", header(sessionHeader, "dead")).wantColumn("id", `[0]`)
+	env.as(nil).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 }
 
 // session logs in as the superuser.
-func (x *testEnv) session(t *testing.T) func(*http.Request) {
+func (env *testEnv) session(t *testing.T) func(*http.Request) {
 	t.Helper()
-	id, _ := x.as(nil).post("auth/login", goodLogin).object()["sessionId"].(string)
+	id, _ := env.as(nil).post("auth/login", goodLogin).object()["sessionId"].(string)
 	if id == "" {
 		t.Fatal("no session")
 	}
@@ -72,48 +72,49 @@ func (x *testEnv) session(t *testing.T) func(*http.Request) {
 }
 
 func TestOldLogin(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	for _, body := range []string{`["Administrator","sesam"]`, `[["Administrator","sesam"]]`} {
-		a := x.as(nil).post(v1+"server/login", body)
+		a := env.as(nil).post(v1+"server/login", body)
 		if a.status != http.StatusOK ||
 			strings.ContainsAny(a.text, `"{ `) ||
 			!strings.HasPrefix(a.header.Get("Content-Type"), "text/plain") {
 			t.Fatalf("%d %q", a.status, a.text)
 		}
 
-		x.as(header(sessionHeader, a.text)).get("clients").wantColumn("id", `[0]`)
-		x.as(header(sessionHeader, `"`+a.text+`"`)).get(v1 + "server/getInfo").wantMembers(`{"restPort":11401}`)
+		env.as(header(sessionHeader, a.text)).get("clients").wantColumn("id", `[0]`)
+		env.as(header(sessionHeader, `"`+a.text+`"`)).get(v1 + "server/getInfo").wantMembers(`{"restPort":11401}`)
 	}
 
-	x.as(nil).post(v1+"server/login", `["Administrator","x"]`).
+	env.as(nil).post(v1+"server/login", `["Administrator","x"]`).
 		wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.as(nil).post(v1+"server/login", `["Administrator"]`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	env.as(nil).post(v1+"server/login", `["Administrator"]`).wantError(http.StatusBadRequest,
+		"CLIENT_ERROR_BAD_REQUEST")
 }
 
 func TestWrongCredentials(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	for _, body := range []string{
 		`{"username":"Administrator","secret":"x"}`,
 		`{"username":"nobody","secret":"sesam"}`,
 		`{"username":"","secret":""}`,
 	} {
-		x.as(nil).post("auth/login", body).wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+		env.as(nil).post("auth/login", body).wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	}
 
-	x.as(basic("Administrator", "x")).get(v1+"roles").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.as(basic("Administrator", "")).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	env.as(basic("Administrator", "x")).get(v1+"roles").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	env.as(basic("Administrator", "")).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 
 	// A user without a password can't log in with an empty one.
-	x.post("users/create", `{"name":"bare","groups":["ADMIN"]}`)
-	x.as(basic("bare", "")).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	env.post("users/create", `{"name":"bare","groups":["ADMIN"]}`)
+	env.as(basic("bare", "")).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 }
 
 func TestAccountLock(t *testing.T) {
-	x := newTestEnv(t, "--lock-after=3")
-	x.post("users/create", `{"name":"ada","password":"right","groups":["ADMIN"]}`)
-	ada := x.as(basic("ada", "right"))
-	wrong := x.as(basic("ada", "wrong"))
-	session := x.as(nil).post("auth/login", `{"username":"ada","secret":"right"}`).object()["sessionId"].(string)
+	env := newTestEnv(t, "--lock-after=3")
+	env.post("users/create", `{"name":"ada","password":"right","groups":["ADMIN"]}`)
+	ada := env.as(basic("ada", "right"))
+	wrong := env.as(basic("ada", "wrong"))
+	session := env.as(nil).post("auth/login", `{"username":"ada","secret":"right"}`).object()["sessionId"].(string)
 
 	for range 2 {
 		wrong.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
@@ -125,19 +126,20 @@ func TestAccountLock(t *testing.T) {
 	}
 
 	ada.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.as(header(sessionHeader, session)).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.post(controlPath+"users/unlock", `{"user":"ada"}`).wantJSON(`{"locked":false}`)
+	env.as(header(sessionHeader, session)).get("clients").wantError(http.StatusUnauthorized,
+		"CLIENT_ERROR_UNAUTHORIZED")
+	env.post(controlPath+"users/unlock", `{"user":"ada"}`).wantJSON(`{"locked":false}`)
 	ada.get("clients").wantColumn("id", `[0]`)
-	x.post(controlPath+"users/lock", `{"user":"ada"}`).wantJSON(`{"locked":true}`)
+	env.post(controlPath+"users/lock", `{"user":"ada"}`).wantJSON(`{"locked":true}`)
 	ada.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	password, _ := x.post("users/ada/resetPassword", "").json().(string)
-	x.as(basic("ada", password)).get("clients").wantColumn("id", `[0]`)
-	x.post(controlPath+"users/lock", `{"user":"nobody"}`).wantError(http.StatusNotFound, "object.not.found.id")
+	password, _ := env.post("users/ada/resetPassword", "").json().(string)
+	env.as(basic("ada", password)).get("clients").wantColumn("id", `[0]`)
+	env.post(controlPath+"users/lock", `{"user":"nobody"}`).wantError(http.StatusNotFound, "object.not.found.id")
 }
 
 func TestUsers(t *testing.T) {
-	x := newTestEnv(t)
-	u := x.post("users/create",
+	env := newTestEnv(t)
+	u := env.post("users/create",
 		`{"name":"ada","password":"one","groups":["ADMIN",{"id":4},2,{"name":"ADMIN"}]}`).object()
 	for _, never := range []string{"password", "hash", "locked", "made"} {
 		if _, there := u[never]; there {
@@ -145,36 +147,37 @@ func TestUsers(t *testing.T) {
 		}
 	}
 
-	x.get("users/2").wantMembers(`{"enabled":true,"groups":[{"id":1,"name":"ADMIN"},{"id":4,` +
+	env.get("users/2").wantMembers(`{"enabled":true,"groups":[{"id":1,"name":"ADMIN"},{"id":4,` +
 		`"name":"BACKUP"},{"id":2,"name":"OPERATOR"}]}`)
-	ada := x.as(basic("ada", "one"))
+	ada := env.as(basic("ada", "one"))
 	ada.get("clients").wantColumn("id", `[0]`)
 	ada.post("users/update", `{"id":2,"groups":["SUPERUSER"]}`).
 		wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
-	x.post("users/update", `{"id":2,"password":"two"}`)
+	env.post("users/update", `{"id":2,"password":"two"}`)
 	ada.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	ada = x.as(basic("ada", "two"))
+	ada = env.as(basic("ada", "two"))
 	ada.get("clients").wantColumn("id", `[0]`)
-	x.post("users/update", `{"name":"ada","enabled":false}`)
+	env.post("users/update", `{"name":"ada","enabled":false}`)
 	ada.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.post("users/update", `{"name":"ada","enabled":true,"password":null}`)
-	session := x.as(nil).post("auth/login", `{"username":"ada","secret":"two"}`).object()["sessionId"].(string)
-	reset := x.post("users/2/resetPassword", `{}`).json().(string)
-	x.as(basic("ada", reset)).get("clients").wantColumn("id", `[0]`)
-	x.post("users/delete", "2").wantJSON("2")
+	env.post("users/update", `{"name":"ada","enabled":true,"password":null}`)
+	session := env.as(nil).post("auth/login", `{"username":"ada","secret":"two"}`).object()["sessionId"].(string)
+	reset := env.post("users/2/resetPassword", `{}`).json().(string)
+	env.as(basic("ada", reset)).get("clients").wantColumn("id", `[0]`)
+	env.post("users/delete", "2").wantJSON("2")
 
 	// The next user gets the same id but must not get the old session.
-	x.clock.advance(time.Second)
-	x.post("users/create", `{"name":"bob","password":"b","groups":["SUPERUSER"]}`).wantMembers(`{"id":2}`)
-	x.as(header(sessionHeader, session)).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.post("users/9/resetPassword", "").wantError(http.StatusNotFound, "object.not.found.id")
+	env.clock.advance(time.Second)
+	env.post("users/create", `{"name":"bob","password":"b","groups":["SUPERUSER"]}`).wantMembers(`{"id":2}`)
+	env.as(header(sessionHeader, session)).get("clients").wantError(http.StatusUnauthorized,
+		"CLIENT_ERROR_UNAUTHORIZED")
+	env.post("users/9/resetPassword", "").wantError(http.StatusNotFound, "object.not.found.id")
 
 	for _, c := range [][2]string{
 		{"delete", "1"},
 		{"update", `{"id":1,"enabled":false}`},
 		{"update", `{"id":1,"name":"x"}`},
 	} {
-		a := x.post("users/"+c[0], c[1])
+		a := env.post("users/"+c[0], c[1])
 		a.wantError(http.StatusMethodNotAllowed, "CLIENT_ERROR_METHOD_NOT_ALLOWED")
 		if !strings.Contains(a.text, `"type":"NOT_EDITABLE"`) {
 			t.Error(a.text)
@@ -183,31 +186,31 @@ func TestUsers(t *testing.T) {
 }
 
 func TestWithoutUsers(t *testing.T) {
-	x := newTestEnv(t, "--users=false", "--cluster-mode=false")
+	env := newTestEnv(t, "--users=false", "--cluster-mode=false")
 	for _, p := range []string{"users", "users/1", "/bcm-ext/v1/cluster-mode"} {
-		x.get(p).wantError(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
+		env.get(p).wantError(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
 	}
 
-	x.post("users/create", `{"name":"a"}`).wantError(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
-	x.get("clients").wantColumn("id", `[0]`)
+	env.post("users/create", `{"name":"a"}`).wantError(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
+	env.get("clients").wantColumn("id", `[0]`)
 }
 
 func TestPasswordPolicy(t *testing.T) {
-	x := newTestEnv(t, "--password-policy=complex")
+	env := newTestEnv(t, "--password-policy=complex")
 	for _, p := range []string{"short1A", "alllower1", "ALLUPPER1", "NoDigitsHere"} {
-		x.post("users/create", fmt.Sprintf(`{"name":"ada","password":%q}`, p)).
+		env.post("users/create", fmt.Sprintf(`{"name":"ada","password":%q}`, p)).
 			wantError(http.StatusBadRequest, "password.policy")
 	}
 
-	x.post("users/create", `{"name":"ada","password":"Good-Enough-1"}`).wantMembers(`{"id":2}`)
-	x.post("users/update", `{"id":2,"password":"bad","usercomment":"x"}`).
+	env.post("users/create", `{"name":"ada","password":"Good-Enough-1"}`).wantMembers(`{"id":2}`)
+	env.post("users/update", `{"id":2,"password":"bad","usercomment":"x"}`).
 		wantError(http.StatusBadRequest, "password.policy")
-	x.get("users/2").wantMembers(`{"usercomment":null}`)
+	env.get("users/2").wantMembers(`{"usercomment":null}`)
 }
 
 func TestLocalAccess(t *testing.T) {
-	x := newTestEnv(t, "--local-full-access")
-	x.as(nil).get("users").wantColumn("id", `[1]`)
+	env := newTestEnv(t, "--local-full-access")
+	env.as(nil).get("users").wantColumn("id", `[1]`)
 	dir := t.TempDir()
 	err := os.WriteFile(filepath.Join(dir, "sm.ini"), []byte("; settings\n[UI]\nlocalFullAccess = true\n"), 0o600)
 	if err != nil {
@@ -227,23 +230,24 @@ func TestDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	x := newTestEnv(t, "--profile="+path)
-	eve := x.as(basic("eve", "e"))
+	env := newTestEnv(t, "--profile="+path)
+	eve := env.as(basic("eve", "e"))
 	none := func() {
 		t.Helper()
 		eve.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	}
 
 	none()
-	x.post("credentials/create", `{"name":"ldap","type":"LDAP"}`)
+	env.post("credentials/create", `{"name":"ldap","type":"LDAP"}`)
 	none()
-	x.post("externalgroups/create", `{"externalId":"cn=ops"}`)
+	env.post("externalgroups/create", `{"externalId":"cn=ops"}`)
 	none()
-	x.post("externalgroups/1/groups", `[["OPERATOR"]]`)
+	env.post("externalgroups/1/groups", `[["OPERATOR"]]`)
 	eve.get("clients").wantColumn("id", `[0]`)
 	eve.post("clients/create", `{"name":"a"}`).wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
-	x.as(basic("Administrator", "other")).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.post("credentials/update", `{"id":1,"enabled":false}`)
+	env.as(basic("Administrator", "other")).get("clients").wantError(http.StatusUnauthorized,
+		"CLIENT_ERROR_UNAUTHORIZED")
+	env.post("credentials/update", `{"id":1,"enabled":false}`)
 	none()
-	x.get(v1+"roles").wantColumn("name", `["Custom"]`)
+	env.get(v1+"roles").wantColumn("name", `["Custom"]`)
 }

@@ -11,48 +11,49 @@ import (
 )
 
 func TestTasks(t *testing.T) {
-	x := newTestEnv(t)
-	x.post("clients/create", `{"name":"a"}`)
-	x.post("backups/createTask", `{"name":"t","client":"sesam","source":"/etc"}`).
+	env := newTestEnv(t)
+	env.post("clients/create", `{"name":"a"}`)
+	env.post("backups/createTask", `{"name":"t","client":"sesam","source":"/etc"}`).
 		wantMembers(`{"name":"t","client":{"id":0,"name":"sesam"},"type":{"name":"Path"},` +
 			`"exec":true,"resultsSts":"NONE"}`)
 
 	for i, client := range []string{`1`, `"1"`, `"a"`, `{"id":1}`, `{"name":"a"}`} {
-		x.post("backups/createTask",
+		env.post("backups/createTask",
 			fmt.Sprintf(`{"name":"t%d","client":%s,"type":"MySQL","groupName":"G"}`, i, client)).
 			wantMembers(`{"client":{"id":1,"name":"a"},"type":{"name":"MySQL"}}`)
 	}
 
-	x.post("backups/createTask", `{"name":"u","client":"nobody"}`).wantError(http.StatusNotFound, "object.not.found.id")
-	x.post("backups/createTask", `{"name":"u"}`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("backups/createTask", `{"name":"t","client":0}`).wantError(http.StatusConflict, "duplicate.entry")
-	x.post("backups/updateTask", `{"name":"t","exec":"false","comment":"c"}`).
+	env.post("backups/createTask", `{"name":"u","client":"nobody"}`).wantError(http.StatusNotFound,
+		"object.not.found.id")
+	env.post("backups/createTask", `{"name":"u"}`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	env.post("backups/createTask", `{"name":"t","client":0}`).wantError(http.StatusConflict, "duplicate.entry")
+	env.post("backups/updateTask", `{"name":"t","exec":"false","comment":"c"}`).
 		wantMembers(`{"exec":false,"comment":"c","source":"/etc"}`)
-	x.get("backups/findTasks").wantColumn("name", `["t","t0","t1","t2","t3","t4"]`)
-	x.post("backups/findTasks/", `{}`).wantColumn("name", `["t","t0","t1","t2","t3","t4"]`)
-	x.get("backups/tasks/t").wantMembers(`{"name":"t","client":{"id":0,"name":"sesam"}}`)
-	x.get("backupgroups/G/tasks").wantColumn("name", `["t0","t1","t2","t3","t4"]`)
-	x.post("clients/delete", "1").wantError(http.StatusConflict, "object.in.use")
-	x.post("clients/update", `{"id":1,"name":"renamed"}`)
-	x.get("backups/tasks/t0").wantMembers(`{"client":{"id":1,"name":"renamed"}}`)
+	env.get("backups/findTasks").wantColumn("name", `["t","t0","t1","t2","t3","t4"]`)
+	env.post("backups/findTasks/", `{}`).wantColumn("name", `["t","t0","t1","t2","t3","t4"]`)
+	env.get("backups/tasks/t").wantMembers(`{"name":"t","client":{"id":0,"name":"sesam"}}`)
+	env.get("backupgroups/G/tasks").wantColumn("name", `["t0","t1","t2","t3","t4"]`)
+	env.post("clients/delete", "1").wantError(http.StatusConflict, "object.in.use")
+	env.post("clients/update", `{"id":1,"name":"renamed"}`)
+	env.get("backups/tasks/t0").wantMembers(`{"client":{"id":1,"name":"renamed"}}`)
 
 	for i := range 5 {
-		x.post(fmt.Sprintf("backups/t%d/deleteTask", i), `{}`).wantJSON(fmt.Sprintf(`"t%d"`, i))
+		env.post(fmt.Sprintf("backups/t%d/deleteTask", i), `{}`).wantJSON(fmt.Sprintf(`"t%d"`, i))
 	}
 
-	x.get("backupgroups").wantJSON("[]")
-	x.post("clients/delete", "1").wantJSON("1")
-	x.post("backups/t/deleteTask", ``).wantJSON(`"t"`)
-	x.get("backups/tasks/t").wantError(http.StatusNotFound, "object.not.found.id")
-	x.get(v1 + "tasks").wantJSON("[]")
-	x.post(v1+"tasks", `{"name":"old","client":0}`)
-	x.get(v1 + "tasks/old/forceRemove").wantJSON(`"old"`)
+	env.get("backupgroups").wantJSON("[]")
+	env.post("clients/delete", "1").wantJSON("1")
+	env.post("backups/t/deleteTask", ``).wantJSON(`"t"`)
+	env.get("backups/tasks/t").wantError(http.StatusNotFound, "object.not.found.id")
+	env.get(v1 + "tasks").wantJSON("[]")
+	env.post(v1+"tasks", `{"name":"old","client":0}`)
+	env.get(v1 + "tasks/old/forceRemove").wantJSON(`"old"`)
 }
 
 // TestOddNames checks that literal paths win over parameters and that names may have any
 // characters.
 func TestOddNames(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	for _, name := range []string{"tasks", "find", "findTasks", "a/b", "a b", "ä%41", "..", "x?y#z", "'\"<>&"} {
 		b, err := api.JSON(map[string]any{"name": name, "client": 0})
 		if err != nil {
@@ -63,12 +64,12 @@ func TestOddNames(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		x.post("backups/createTask", string(b))
-		x.get("backups/tasks/" + escape(name)).wantMembers(`{"name":` + string(want) + `}`)
-		x.post("backups/"+escape(name)+"/deleteTask", "{}").wantJSON(string(want))
+		env.post("backups/createTask", string(b))
+		env.get("backups/tasks/" + escape(name)).wantMembers(`{"name":` + string(want) + `}`)
+		env.post("backups/"+escape(name)+"/deleteTask", "{}").wantJSON(string(want))
 	}
 
-	x.get("backups/findTasks").wantJSON("[]")
+	env.get("backups/findTasks").wantJSON("[]")
 }
 
 // escape escapes every byte, so that the client doesn't normalise the path.
@@ -81,13 +82,13 @@ func escape(s string) string {
 }
 
 func TestEvents(t *testing.T) {
-	x := newTestEnv(t, "--demo")
-	x.post("backupevents/create",
+	env := newTestEnv(t, "--demo")
+	env.post("backupevents/create",
 		`{"object":"mail","name":"e","scheduleName":"DAILY-INCR","fdiType":{"value":"F",`+
 			`"cfdi":"FULL"},"mediaPool":"DISK"}`).
 		wantMembers(`{"id":3,"fdiType":{"value":"F","cfdi":"FULL"},"priority":1}`)
 
-	x.post("backupevents/update", `{"id":3,"fdiType":"COPY","priority":"0"}`).
+	env.post("backupevents/update", `{"id":3,"fdiType":"COPY","priority":"0"}`).
 		wantMembers(`{"fdiType":{"value":"C","cfdi":"COPY"},"priority":0}`)
 
 	for _, bad := range []string{
@@ -95,7 +96,7 @@ func TestEvents(t *testing.T) {
 		`{"object":"mail","scheduleName":"x"}`,
 		`{"object":"mail","mediaPool":"x"}`,
 	} {
-		x.post("backupevents/create", bad).wantError(http.StatusNotFound, "object.not.found.id")
+		env.post("backupevents/create", bad).wantError(http.StatusNotFound, "object.not.found.id")
 	}
 
 	for _, bad := range []string{
@@ -104,45 +105,45 @@ func TestEvents(t *testing.T) {
 		`{"object":"mail","fdiType":{}}`,
 		`{"object":"mail","name":"` + strings.Repeat("x", 256) + `"}`,
 	} {
-		x.post("backupevents/create", bad).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		env.post("backupevents/create", bad).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
 
-	x.post("schedules/delete", `"DAILY-INCR"`).wantJSON(`"DAILY-INCR"`)
-	x.get("backupevents/3").wantMembers(`{"scheduleName":null,"object":"mail"}`)
-	x.post("backups/mail/deleteTask", "{}")
-	x.get("backupevents").wantColumn("object", `["DAILY"]`)
-	x.post("backups/web-files/deleteTask", "{}")
-	x.get("backupevents").wantColumn("object", `["DAILY"]`)
-	x.post("backups/db-dump/deleteTask", "{}") // the last task of its group
-	x.get("backupevents").wantJSON("[]")
+	env.post("schedules/delete", `"DAILY-INCR"`).wantJSON(`"DAILY-INCR"`)
+	env.get("backupevents/3").wantMembers(`{"scheduleName":null,"object":"mail"}`)
+	env.post("backups/mail/deleteTask", "{}")
+	env.get("backupevents").wantColumn("object", `["DAILY"]`)
+	env.post("backups/web-files/deleteTask", "{}")
+	env.get("backupevents").wantColumn("object", `["DAILY"]`)
+	env.post("backups/db-dump/deleteTask", "{}") // the last task of its group
+	env.get("backupevents").wantJSON("[]")
 }
 
 func TestCommandEvents(t *testing.T) {
-	x := newTestEnv(t)
-	x.post("commands/create", `{"name":"c","owner":"root","type":"EXECUTE","command":"ls"}`).
+	env := newTestEnv(t)
+	env.post("commands/create", `{"name":"c","owner":"root","type":"EXECUTE","command":"ls"}`).
 		wantMembers(`{"name":"c","owner":"root","type":"EXECUTE","command":"ls"}`)
-	x.post("schedules/create", `{"name":"s"}`)
-	x.post("commandevents/create", `{"name":"e","commandName":"c","clientId":0}`).
+	env.post("schedules/create", `{"name":"s"}`)
+	env.post("commandevents/create", `{"name":"e","commandName":"c","clientId":0}`).
 		wantMembers(`{"id":1,"object":"c","clientId":0}`)
-	x.post("commandevents/find", `{"commandName":"c"}`).wantColumn("id", `[]`) // the event has no schedule
-	x.post("commandevents/update", `{"id":1,"name":"e","scheduleName":"s"}`).
+	env.post("commandevents/find", `{"commandName":"c"}`).wantColumn("id", `[]`) // the event has no schedule
+	env.post("commandevents/update", `{"id":1,"name":"e","scheduleName":"s"}`).
 		wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("commandevents/update", `{"id":"1","name":"f","clientId":"0","scheduleName":"s"}`).
+	env.post("commandevents/update", `{"id":"1","name":"f","clientId":"0","scheduleName":"s"}`).
 		wantMembers(`{"name":"f","scheduleName":"s"}`)
-	x.post("commandevents/find", `{"commandName":"c"}`).wantColumn("id", `[1]`)
-	x.post("commandevents/find", `{"commandName":"d"}`).wantColumn("id", `[]`)
-	x.post("commandevents/create", `{"id":0,"name":"zero","commandName":"c"}`).wantMembers(`{"id":0}`)
-	x.post("commandevents/create", `{"name":"g","commandName":"nothing"}`).
+	env.post("commandevents/find", `{"commandName":"c"}`).wantColumn("id", `[1]`)
+	env.post("commandevents/find", `{"commandName":"d"}`).wantColumn("id", `[]`)
+	env.post("commandevents/create", `{"id":0,"name":"zero","commandName":"c"}`).wantMembers(`{"id":0}`)
+	env.post("commandevents/create", `{"name":"g","commandName":"nothing"}`).
 		wantError(http.StatusNotFound, "object.not.found.id")
-	x.post("commandevents/delete", "0").wantJSON("0")
-	x.post("commands/delete", `c`).wantJSON(`"c"`)
-	x.get("commandevents").wantJSON("[]")
+	env.post("commandevents/delete", "0").wantJSON("0")
+	env.post("commands/delete", `c`).wantJSON(`"c"`)
+	env.get("commandevents").wantJSON("[]")
 }
 
 // TestRun follows a backup from the queue to its end.
 func TestRun(t *testing.T) {
-	x := newTestEnv(t, "--demo", "--queue-time=10s", "--run-time=100s")
-	started := x.post("backups/start",
+	env := newTestEnv(t, "--demo", "--queue-time=10s", "--run-time=100s")
+	started := env.post("backups/start",
 		`[{"taskName":"mail","mediaPoolName":"DISK","backupLevel":"I"}]`).json().([]any)[0].(map[string]any)
 	id, _ := started["savesetId"].(string)
 	if id == "" || started["taskName"] != "mail" || started["state"] != "IN_QUEUE" {
@@ -158,14 +159,14 @@ func TestRun(t *testing.T) {
 		{time.Second, "ACTIVE", "a", "ACTIVE", 0}, {50 * time.Second, "ACTIVE", "a", "ACTIVE", 0.5},
 		{50 * time.Second, "SUCCESSFUL", "0", "SUCCESSFUL", 1}, {time.Hour, "SUCCESSFUL", "0", "SUCCESSFUL", 1},
 	} {
-		x.clock.advance(step.wait)
-		r := x.get("backups/" + id).object()
+		env.clock.advance(step.wait)
+		r := env.get("backups/" + id).object()
 		if r["state"] != step.state || r["resultsSts"] != step.sts {
 			t.Fatalf("after %v: %v", step.wait, r)
 		}
 
-		x.get("backups/tasks/mail").wantMembers(`{"resultsSts":"` + step.group + `"}`)
-		x.post("backups/find", `{"task":"mail","state":["`+step.state+`"],"savesetId":"`+id+`"}`).
+		env.get("backups/tasks/mail").wantMembers(`{"resultsSts":"` + step.group + `"}`)
+		env.post("backups/find", `{"task":"mail","state":["`+step.state+`"],"savesetId":"`+id+`"}`).
 			wantColumn("savesetId", `["`+id+`"]`)
 
 		if step.size == 1 && (r["stopTime"] == nil || r["dataSize"].(float64) <= 0 || r["blocks"].(float64) <= 0) {
@@ -176,58 +177,58 @@ func TestRun(t *testing.T) {
 		}
 	}
 
-	x.get("backups/" + id).wantMembers(`{"task":"mail","mediaPool":"DISK","backupLevel":"INCR",` +
+	env.get("backups/" + id).wantMembers(`{"task":"mail","mediaPool":"DISK","backupLevel":"INCR",` +
 		`"fdiType":{"value":"I","cfdi":"INCR"},"client":{"id":3,"name":"mail-1"}}`)
-	x.post("clients/find", `{"matchWithSavesetID":"`+id+`"}`).wantColumn("name", `["mail-1"]`)
+	env.post("clients/find", `{"matchWithSavesetID":"`+id+`"}`).wantColumn("name", `["mail-1"]`)
 }
 
 func TestFinalStates(t *testing.T) {
-	x := newTestEnv(t, "--demo", "--queue-time=0s", "--run-time=1s", "--backup-ends=ERROR=1")
-	x.do("PUT", controlPath+"runs",
+	env := newTestEnv(t, "--demo", "--queue-time=0s", "--run-time=1s", "--backup-ends=ERROR=1")
+	env.do("PUT", controlPath+"runs",
 		`{"queue_time":"0s","run_time":"2s","ends":{"ERROR":3},"next":["INFO","CANCELLED"]}`).json()
-	x.post("backups/start", `[[{"taskName":"mail"},{"taskName":"web-files"}]]`).
+	env.post("backups/start", `[[{"taskName":"mail"},{"taskName":"web-files"}]]`).
 		wantColumn("taskName", `["mail","web-files"]`)
-	x.post("backups/start", `{"taskName":"db-dump"}`)
-	x.clock.advance(3 * time.Second)
+	env.post("backups/start", `{"taskName":"db-dump"}`)
+	env.clock.advance(3 * time.Second)
 
 	for task, state := range map[string]string{"mail": "INFO", "web-files": "CANCELLED", "db-dump": "ERROR"} {
-		x.get("backups/tasks/" + task).wantMembers(`{"resultsSts":"` + state + `"}`)
+		env.get("backups/tasks/" + task).wantMembers(`{"resultsSts":"` + state + `"}`)
 	}
 
-	x.get("backupgroups/DAILY").wantMembers(`{"resultsSts":"ERROR"}`) // the worst state in the group
-	x.post("backups/start", `[{"taskName":"mail"},{"taskName":"nothing"}]`).
+	env.get("backupgroups/DAILY").wantMembers(`{"resultsSts":"ERROR"}`) // the worst state in the group
+	env.post("backups/start", `[{"taskName":"mail"},{"taskName":"nothing"}]`).
 		wantError(http.StatusNotFound, "object.not.found.id")
-	x.post("backups/start", `[{"taskName":"mail","mediaPoolName":"nothing"}]`).
+	env.post("backups/start", `[{"taskName":"mail","mediaPoolName":"nothing"}]`).
 		wantError(http.StatusNotFound, "object.not.found.id")
-	x.post("backups/start", `[{"taskName":"mail","backupLevel":"X"}]`).
+	env.post("backups/start", `[{"taskName":"mail","backupLevel":"X"}]`).
 		wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 
-	if n := len(x.post("backups/find", `{"state":["IN_QUEUE","ACTIVE"]}`).column("id")); n != 0 {
+	if n := len(env.post("backups/find", `{"state":["IN_QUEUE","ACTIVE"]}`).column("id")); n != 0 {
 		t.Errorf("%d backups were started by refused requests", n)
 	}
 
-	x.get("backups/tasks/mail").wantMembers(`{"resultsSts":"INFO"}`)
+	env.get("backups/tasks/mail").wantMembers(`{"resultsSts":"INFO"}`)
 }
 
 func TestResults(t *testing.T) {
-	x := newTestEnv(t, "--demo")
-	x.post("backups/create", `{"savesetId":"EXT-1","task":"foreign","state":"d","startTime":"1585004400000"}`).
+	env := newTestEnv(t, "--demo")
+	env.post("backups/create", `{"savesetId":"EXT-1","task":"foreign","state":"d","startTime":"1585004400000"}`).
 		wantMembers(`{"savesetId":"EXT-1","state":"d","resultsSts":"d","startTime":1585004400000,` +
 			`"sesamDate":1585004400000}`)
-	x.post("backups/update", `{"savesetId":"EXT-1","sepcomment":"seen"}`).
+	env.post("backups/update", `{"savesetId":"EXT-1","sepcomment":"seen"}`).
 		wantMembers(`{"sepcomment":"seen","task":"foreign"}`)
-	x.post("backups/create", `{"savesetId":"EXT-1"}`).wantError(http.StatusConflict, "duplicate.entry")
-	x.post("backups/create", `{"state":"nonsense"}`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("backups/find", `{"sesamDate":["2020-03-24","2020-03-25"]}`).wantColumn("savesetId", `["EXT-1"]`)
-	x.post("backups/find", `{"task":{"name":"foreign"}}`).wantColumn("savesetId", `["EXT-1"]`)
-	x.post("backups/find", `{"client":{"name":"web-1"},"state":"INFO"}`).
+	env.post("backups/create", `{"savesetId":"EXT-1"}`).wantError(http.StatusConflict, "duplicate.entry")
+	env.post("backups/create", `{"state":"nonsense"}`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	env.post("backups/find", `{"sesamDate":["2020-03-24","2020-03-25"]}`).wantColumn("savesetId", `["EXT-1"]`)
+	env.post("backups/find", `{"task":{"name":"foreign"}}`).wantColumn("savesetId", `["EXT-1"]`)
+	env.post("backups/find", `{"client":{"name":"web-1"},"state":"INFO"}`).
 		wantColumn("task", `["web-files","web-files","web-files"]`)
 
 	with := header("X-Sesam-Dateformat", "yyyy-MM-dd HH:mm:ss")
-	if at := x.do("GET", "backups/EXT-1", "", with).object()["startTime"]; at != "2020-03-24 00:00:00" {
+	if at := env.do("GET", "backups/EXT-1", "", with).object()["startTime"]; at != "2020-03-24 00:00:00" {
 		t.Errorf("startTime %v", at)
 	}
-	old := x.do("POST", v1+"migrationResults/filter", `{"sesamDate":["2026-02-28"]}`, with).json().([]any)
+	old := env.do("POST", v1+"migrationResults/filter", `{"sesamDate":["2026-02-28"]}`, with).json().([]any)
 	if len(old) != 1 {
 		t.Fatalf("migration results: %v", old)
 	}
@@ -239,7 +240,7 @@ func TestResults(t *testing.T) {
 		t.Errorf("migration result: %v", m)
 	}
 
-	r := x.post(v1+"results/filter", `{"savesetId":"EXT-1"}`).json().([]any)[0].(map[string]any)
+	r := env.post(v1+"results/filter", `{"savesetId":"EXT-1"}`).json().([]any)[0].(map[string]any)
 	if r["task"].(map[string]any)["name"] != "foreign" {
 		t.Errorf("old result: %v", r)
 	}

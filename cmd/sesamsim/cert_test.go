@@ -57,20 +57,20 @@ func write(t *testing.T, path, content string) {
 }
 
 // servedFingerprint returns the fingerprint that a new connection gets.
-func (x *testEnv) servedFingerprint() string {
-	x.Helper()
-	return x.fingerprintAt(x.url())
+func (env *testEnv) servedFingerprint() string {
+	env.Helper()
+	return env.fingerprintAt(env.url())
 }
 
-func (x *testEnv) fingerprintAt(url string) string {
-	x.Helper()
+func (env *testEnv) fingerprintAt(url string) string {
+	env.Helper()
 	d := tls.Dialer{
 		Config: &tls.Config{InsecureSkipVerify: true},
 	} //nolint:gosec // the test compares the certificate itself
 
 	conn, err := d.DialContext(context.Background(), "tcp", strings.TrimPrefix(url, "https://"))
 	if err != nil {
-		x.Fatal(err)
+		env.Fatal(err)
 	}
 	defer conn.Close()
 
@@ -83,13 +83,13 @@ func TestSelfSignedCertificatePerStart(t *testing.T) {
 	dir := t.TempDir()
 	seen := map[string]bool{}
 	for range 3 {
-		x := newTestEnv(t, "--data-dir="+dir)
-		seen[x.servedFingerprint()] = true
-		if f := x.servedFingerprint(); !seen[f] {
+		env := newTestEnv(t, "--data-dir="+dir)
+		seen[env.servedFingerprint()] = true
+		if f := env.servedFingerprint(); !seen[f] {
 			t.Error("the certificate changes while the server runs")
 		}
 
-		x.end()
+		env.end()
 	}
 
 	if len(seen) != 3 {
@@ -146,7 +146,7 @@ func TestUnusableCertificate(t *testing.T) {
 	dir := t.TempDir()
 	ssl := filepath.Join(dir, "ini", "ssl")
 	good := writePair(t, ssl)
-	x := newTestEnv(t, "--data-dir="+dir)
+	env := newTestEnv(t, "--data-dir="+dir)
 
 	key, err := os.ReadFile(filepath.Join(ssl, "sesam.https.key"))
 	if err != nil {
@@ -166,14 +166,14 @@ func TestUnusableCertificate(t *testing.T) {
 		},
 	} {
 		sendWrong()
-		x.post(controlPath+"reload", "").wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-		if x.servedFingerprint() != good {
+		env.post(controlPath+"reload", "").wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		if env.servedFingerprint() != good {
 			t.Errorf("%s: the old certificate is gone", name)
 		}
 	}
 
-	x.end()
-	if x = newTestEnv(t, "--data-dir="+dir); x.servedFingerprint() == good {
+	env.end()
+	if env = newTestEnv(t, "--data-dir="+dir); env.servedFingerprint() == good {
 		t.Error("an unusable certificate is in use")
 	}
 }
@@ -181,13 +181,13 @@ func TestUnusableCertificate(t *testing.T) {
 // TestNoResumption checks that TLS sessions aren't resumed, because they would keep the old
 // certificate.
 func TestNoResumption(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	tr := &http.Transport{
 		DisableKeepAlives: true,
 		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true, ClientSessionCache: tls.NewLRUClientSessionCache(8)},
 	} //nolint:gosec // self-signed
 	for range 3 {
-		r, err := http.NewRequestWithContext(context.Background(), "GET", x.base+v1, nil)
+		r, err := http.NewRequestWithContext(context.Background(), "GET", env.base+v1, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -207,17 +207,17 @@ func TestNoResumption(t *testing.T) {
 }
 
 func TestOnePortForBoth(t *testing.T) {
-	x := newTestEnv(t)
-	plain := *x
-	plain.base = "http" + strings.TrimPrefix(x.base, "https")
+	env := newTestEnv(t)
+	plain := *env
+	plain.base = "http" + strings.TrimPrefix(env.base, "https")
 	for range 3 {
-		x.get("clients").wantColumn("id", `[0]`)
+		env.get("clients").wantColumn("id", `[0]`)
 		plain.get("clients").wantColumn("id", `[0]`)
 		plain.post("clients/find/", `{"id":0}`).wantColumn("id", `[0]`)
 	}
 
 	id := plain.as(nil).post("auth/login", goodLogin).object()["sessionId"].(string)
-	x.as(header(sessionHeader, id)).get("clients").wantColumn("id", `[0]`)
+	env.as(header(sessionHeader, id)).get("clients").wantColumn("id", `[0]`)
 
 	only := newTestEnv(t, "--https-only")
 	only.get("clients").wantColumn("id", `[0]`)
@@ -230,8 +230,8 @@ func TestOnePortForBoth(t *testing.T) {
 // TestInvalidConnections checks that garbage and silent connections block neither the server nor
 // its shutdown.
 func TestInvalidConnections(t *testing.T) {
-	x := newTestEnv(t)
-	address := strings.TrimPrefix(x.url(), "https://")
+	env := newTestEnv(t)
+	address := strings.TrimPrefix(env.url(), "https://")
 	var d net.Dialer
 	for _, first := range []string{"", "\x16", "\x16\x03\x01garbage garbage", "\x00\x01", "GET", "NONSENSE\r\n\r\n"} {
 		conn, err := d.DialContext(context.Background(), "tcp", address)
@@ -244,14 +244,14 @@ func TestInvalidConnections(t *testing.T) {
 		}
 	}
 
-	x.get("clients").wantColumn("id", `[0]`)
+	env.get("clients").wantColumn("id", `[0]`)
 	silent, err := d.DialContext(context.Background(), "tcp", address)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer silent.Close()
 
-	x.end()
+	env.end()
 	if err := silent.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
 		t.Fatal(err)
 	}
@@ -268,9 +268,9 @@ func isTimeout(err error) bool {
 
 // TestSlowRequest checks that a request may arrive byte by byte.
 func TestSlowRequest(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	var d net.Dialer
-	conn, err := d.DialContext(context.Background(), "tcp", strings.TrimPrefix(x.url(), "https://"))
+	conn, err := d.DialContext(context.Background(), "tcp", strings.TrimPrefix(env.url(), "https://"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -290,9 +290,9 @@ func TestSlowRequest(t *testing.T) {
 }
 
 func TestListenFails(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	o := defaults(t, "--data-dir="+t.TempDir())
-	o.listen = strings.TrimPrefix(x.url(), "https://")
+	o.listen = strings.TrimPrefix(env.url(), "https://")
 	if _, err := newServer(o, time.Now, nullLogger()); err == nil {
 		t.Fatal("two servers share a port")
 	}

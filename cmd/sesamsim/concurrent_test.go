@@ -14,7 +14,7 @@ func TestConcurrentClients(t *testing.T) {
 	t.Parallel()
 
 	dir := t.TempDir()
-	x := newTestEnv(t, "--data-dir="+dir, "--demo", "--queue-time=0s", "--run-time=1s")
+	env := newTestEnv(t, "--data-dir="+dir, "--demo", "--queue-time=0s", "--run-time=1s")
 	const workers, each = 8, 10
 	var mu sync.Mutex
 	given := map[float64]int{}
@@ -23,9 +23,9 @@ func TestConcurrentClients(t *testing.T) {
 	var wg sync.WaitGroup
 	for w := range workers {
 		wg.Go(func() {
-			mine := x.as(x.session(t))
+			mine := env.as(env.session(t))
 			if w%2 == 0 {
-				mine = x.as(basic("Administrator", "sesam"))
+				mine = env.as(basic("Administrator", "sesam"))
 			}
 
 			for i := range each {
@@ -37,7 +37,7 @@ func TestConcurrentClients(t *testing.T) {
 				mine.get("backups")
 				mine.post("backups/start", `[{"taskName":"mail"}]`)
 				mine.post("acls/find", `{}`)
-				x.clock.advance(100 * time.Millisecond)
+				env.clock.advance(100 * time.Millisecond)
 				mu.Lock()
 				given[u["id"].(float64)]++
 
@@ -58,9 +58,9 @@ func TestConcurrentClients(t *testing.T) {
 		t.Errorf("%d clients refused as duplicates, want %d", refused, (workers-1)*each)
 	}
 
-	x.clock.advance(time.Minute)
-	x.get("clients")
-	x.end()
+	env.clock.advance(time.Minute)
+	env.get("clients")
+	env.end()
 	y := newTestEnv(t, "--data-dir="+dir)
 	if n := len(y.post("users/find", `{"name":"u-*"}`).column("id")); n != workers*each {
 		t.Errorf("%d users after a restart, want %d", n, workers*each)
@@ -76,21 +76,21 @@ func TestConcurrentClients(t *testing.T) {
 func TestConcurrentEverything(t *testing.T) {
 	t.Parallel()
 
-	x := newTestEnv(t, "--lock-after=3", "--session-ttl=1s", "--demo")
+	env := newTestEnv(t, "--lock-after=3", "--session-ttl=1s", "--demo")
 	var wg sync.WaitGroup
 	for _, do := range []func(int){
-		func(int) { x.do("PUT", controlPath+"faults", `{"jitter":"1ms","error_rate":0.1}`) },
-		func(int) { x.do("PUT", controlPath+"runs", `{"run_time":"1s","next":["ERROR"]}`) },
-		func(int) { x.post(controlPath+"sessions/expire", "") },
-		func(int) { x.post(controlPath+"reload", "") },
-		func(int) { x.get(controlPath + "requests") },
-		func(i int) { x.post(controlPath+[]string{"users/lock", "users/unlock"}[i%2], `{"user":"otto"}`) },
-		func(int) { x.as(basic("otto", "wrong")).get("clients") },
-		func(int) { x.as(basic("rosa", "Rosa-Luxemburg-1")).get("clients") },
-		func(int) { x.as(nil).post("auth/login", goodLogin) },
+		func(int) { env.do("PUT", controlPath+"faults", `{"jitter":"1ms","error_rate":0.1}`) },
+		func(int) { env.do("PUT", controlPath+"runs", `{"run_time":"1s","next":["ERROR"]}`) },
+		func(int) { env.post(controlPath+"sessions/expire", "") },
+		func(int) { env.post(controlPath+"reload", "") },
+		func(int) { env.get(controlPath + "requests") },
+		func(i int) { env.post(controlPath+[]string{"users/lock", "users/unlock"}[i%2], `{"user":"otto"}`) },
+		func(int) { env.as(basic("otto", "wrong")).get("clients") },
+		func(int) { env.as(basic("rosa", "Rosa-Luxemburg-1")).get("clients") },
+		func(int) { env.as(nil).post("auth/login", goodLogin) },
 		func(int) {
-			x.post("backups/start", `[{"taskName":"mail"}]`)
-			x.clock.advance(time.Second)
+			env.post("backups/start", `[{"taskName":"mail"}]`)
+			env.clock.advance(time.Second)
 		},
 	} {
 		wg.Go(func() {
@@ -101,29 +101,29 @@ func TestConcurrentEverything(t *testing.T) {
 	}
 
 	wg.Wait()
-	x.setFaults(`{}`)
-	x.get("locations").wantColumn("name", `["LOCAL","GERMANY","FRANCE","MUC"]`)
+	env.setFaults(`{}`)
+	env.get("locations").wantColumn("name", `["LOCAL","GERMANY","FRANCE","MUC"]`)
 }
 
 // TestThousandUsers has about the load of the first synchronisation of a server.
 func TestThousandUsers(t *testing.T) {
 	t.Parallel()
 
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	started := time.Now()
 	const users, workers = 1000, 8
 	var wg sync.WaitGroup
 	for w := range workers {
 		wg.Go(func() {
 			for i := w; i < users; i += workers {
-				x.post("users/create", fmt.Sprintf(`{"name":"user-%04d","password":"p-%d","groups":["BACKUP"]}`,
+				env.post("users/create", fmt.Sprintf(`{"name":"user-%04d","password":"p-%d","groups":["BACKUP"]}`,
 					i, i)).object()
 			}
 		})
 	}
 
 	wg.Wait()
-	if n := len(x.get("users").column("id")); n != users+1 {
+	if n := len(env.get("users").column("id")); n != users+1 {
 		t.Errorf("%d users, want %d", n, users+1)
 	}
 

@@ -16,17 +16,17 @@ import (
 // TestRestart checks that after a restart everything acknowledged exists, and nothing else.
 func TestRestart(t *testing.T) {
 	dir := t.TempDir()
-	x := newTestEnv(t, "--data-dir="+dir, "--demo")
-	x.post("users/create", `{"name":"eve","password":"e","groups":["ADMIN",4]}`)
-	x.post("credentials/create", `{"type":"LDAP","secret":"s","port":389}`)
-	x.post("externalgroups/create", `{"externalId":"e"}`)
-	x.post("externalgroups/1/groups", `[["OPERATOR"]]`)
-	x.post("groups/create", `{"name":"g","rolesList":["All"]}`)
-	x.post("schedules/delete", `"WEEKLY-FULL"`)
-	x.post("/bcm-ext/v1/cluster-mode", `{"mode":"managed"}`)
-	x.post("clients/create", `{"id":9007199254740993,"name":"big"}`) // too large for a float64
-	id := x.post("backups/start", `[{"taskName":"mail"}]`).column("savesetId")[0].(string)
-	session := x.session(t)
+	env := newTestEnv(t, "--data-dir="+dir, "--demo")
+	env.post("users/create", `{"name":"eve","password":"e","groups":["ADMIN",4]}`)
+	env.post("credentials/create", `{"type":"LDAP","secret":"s","port":389}`)
+	env.post("externalgroups/create", `{"externalId":"e"}`)
+	env.post("externalgroups/1/groups", `[["OPERATOR"]]`)
+	env.post("groups/create", `{"name":"g","rolesList":["All"]}`)
+	env.post("schedules/delete", `"WEEKLY-FULL"`)
+	env.post("/bcm-ext/v1/cluster-mode", `{"mode":"managed"}`)
+	env.post("clients/create", `{"id":9007199254740993,"name":"big"}`) // too large for a float64
+	id := env.post("backups/start", `[{"taskName":"mail"}]`).column("savesetId")[0].(string)
+	session := env.session(t)
 
 	paths := []string{
 		"users",
@@ -52,11 +52,11 @@ func TestRestart(t *testing.T) {
 
 	before := map[string]string{}
 	for _, p := range paths {
-		before[p] = x.get(p).text
+		before[p] = env.get(p).text
 	}
 
-	results := len(x.get("backups").column("id"))
-	x.end()
+	results := len(env.get("backups").column("id"))
+	env.end()
 
 	y := newTestEnv(t, "--data-dir="+dir) // without --demo, as everything is in the file
 	y.clock.advance(time.Hour)
@@ -83,12 +83,12 @@ func TestRestart(t *testing.T) {
 
 func TestOneServerPerDirectory(t *testing.T) {
 	dir := t.TempDir()
-	x := newTestEnv(t, "--data-dir="+dir)
+	env := newTestEnv(t, "--data-dir="+dir)
 	if _, err := newServer(defaults(t, "--data-dir="+dir), time.Now, nullLogger()); err == nil {
 		t.Fatal("two servers share a directory")
 	}
 
-	x.get("clients").wantColumn("id", `[0]`)
+	env.get("clients").wantColumn("id", `[0]`)
 }
 
 func TestBadDataFile(t *testing.T) {
@@ -121,14 +121,14 @@ func TestBadDataFile(t *testing.T) {
 // refused.
 func TestChangesAreAppended(t *testing.T) {
 	dir := t.TempDir()
-	x := newTestEnv(t, "--data-dir="+dir, "--demo")
+	env := newTestEnv(t, "--data-dir="+dir, "--demo")
 	file := filepath.Join(dir, "sesam.json")
 	document := read(t, file)
-	x.post("clients/create", `{"name":"a"}`)
-	x.post("clients/delete", `4`)
-	x.post("users/create", `{"name":"eve","password":"e","groups":["ADMIN"]}`)
-	before := string(x.sim.DB.Document())
-	added := x.post("clients/create", `{"id":8,"name":"last"}`).text
+	env.post("clients/create", `{"name":"a"}`)
+	env.post("clients/delete", `4`)
+	env.post("users/create", `{"name":"eve","password":"e","groups":["ADMIN"]}`)
+	before := string(env.sim.DB.Document())
+	added := env.post("clients/create", `{"id":8,"name":"last"}`).text
 
 	changes, ok := strings.CutPrefix(read(t, file), document)
 	if !ok || len(changes) > 10*len(added) {
@@ -136,19 +136,19 @@ func TestChangesAreAppended(t *testing.T) {
 	}
 
 	for _, c := range []struct{ what, content, want string }{
-		{"all", document + changes, string(x.sim.DB.Document())},
+		{"all", document + changes, string(env.sim.DB.Document())},
 		{"cut off", document + changes[:len(changes)-len(added)/2], before},
 		{"no JSON", document + "x" + changes, ""},
 		{"unknown table", document + `[{"table":"nope","gone":1}]`, ""},
 	} {
-		db, err := openDataFile(t, x, t.TempDir(), c.content)
+		db, err := openDataFile(t, env, t.TempDir(), c.content)
 		if (err != nil) != (c.want == "") || (err == nil && string(db.Document()) != c.want) {
 			t.Errorf("%s: error %v, or the state differs", c.what, err)
 		}
 	}
 
 	for range 3 * len(document) / len(added) {
-		x.post("clients/update", `{"id":8,"usercomment":"again"}`)
+		env.post("clients/update", `{"id":8,"usercomment":"again"}`)
 	}
 
 	if n := len(read(t, file)); n > 3*len(document) {
@@ -157,10 +157,10 @@ func TestChangesAreAppended(t *testing.T) {
 }
 
 // openDataFile returns a database with the content of a data file, which it writes to dir.
-func openDataFile(t *testing.T, x *testEnv, dir, content string) (*table.DB, error) {
+func openDataFile(t *testing.T, env *testEnv, dir, content string) (*table.DB, error) {
 	t.Helper()
 	write(t, filepath.Join(dir, "sesam.json"), content)
-	db := table.New(x.sim.Tables(), nullLogger())
+	db := table.New(env.sim.Tables(), nullLogger())
 	_, err := db.Open(dir)
 	if err := db.Close(); err != nil {
 		t.Error(err)
@@ -182,7 +182,7 @@ func read(t *testing.T, path string) string {
 // TestWriteFails checks that a change that can't be written isn't acknowledged.
 func TestWriteFails(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
-	x := newTestEnv(t, "--data-dir="+dir)
+	env := newTestEnv(t, "--data-dir="+dir)
 	move := func(from, to string) {
 		t.Helper()
 		if err := os.Rename(from, to); err != nil {
@@ -191,16 +191,16 @@ func TestWriteFails(t *testing.T) {
 	}
 
 	move(dir, dir+"-gone")
-	x.post("clients/create", `{"name":"a"}`).wantError(http.StatusInternalServerError, "SERVER_ERROR_INTERNAL")
-	x.get("clients/0").wantMembers(`{"id":0}`)
+	env.post("clients/create", `{"name":"a"}`).wantError(http.StatusInternalServerError, "SERVER_ERROR_INTERNAL")
+	env.get("clients/0").wantMembers(`{"id":0}`)
 	move(dir+"-gone", dir)
-	x.post("clients/create", `{"name":"b"}`)
+	env.post("clients/create", `{"name":"b"}`)
 }
 
 // TestChangeIsAtomic checks that a change that fails halfway has no effect.
 func TestChangeIsAtomic(t *testing.T) {
-	x := newTestEnv(t, "--data-dir="+t.TempDir(), "--demo")
-	content := x.sim.DB.Document()
+	env := newTestEnv(t, "--data-dir="+t.TempDir(), "--demo")
+	content := env.sim.DB.Document()
 	before := string(content)
 	boom := errors.New("boom")
 	for i, do := range []func(*table.Tx) error{
@@ -220,30 +220,30 @@ func TestChangeIsAtomic(t *testing.T) {
 	} {
 		func() {
 			defer func() { _ = recover() }()
-			err := x.sim.DB.Change(x.now(), func(t *table.Tx) error { return errors.Join(do(t), boom) })
+			err := env.sim.DB.Change(env.now(), func(t *table.Tx) error { return errors.Join(do(t), boom) })
 			if !errors.Is(err, boom) {
 				t.Errorf("%d: %v", i, err)
 			}
 		}()
 
-		if content := x.sim.DB.Document(); string(content) != before {
+		if content := env.sim.DB.Document(); string(content) != before {
 			t.Errorf("%d: the state has changed", i)
 		}
 	}
 
 	// Ids are released as well: the next one is the same as without the failed changes.
-	x.post("users/create", `{"name":"next"}`).wantMembers(`{"id":5}`)
+	env.post("users/create", `{"name":"next"}`).wantMembers(`{"id":5}`)
 }
 
 // TestFileIsAtomic checks that the file is complete at any moment.
 func TestFileIsAtomic(t *testing.T) {
 	dir := t.TempDir()
-	x := newTestEnv(t, "--data-dir="+dir)
+	env := newTestEnv(t, "--data-dir="+dir)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		for i := range 200 {
-			if _, err := x.try("POST", "clients/create", fmt.Sprintf(`{"name":"c%d"}`, i)); err != nil {
+			if _, err := env.try("POST", "clients/create", fmt.Sprintf(`{"name":"c%d"}`, i)); err != nil {
 				t.Error(err)
 			}
 		}
@@ -257,7 +257,7 @@ func TestFileIsAtomic(t *testing.T) {
 		default:
 		}
 
-		db, err := openDataFile(t, x, copied, read(t, filepath.Join(dir, "sesam.json")))
+		db, err := openDataFile(t, env, copied, read(t, filepath.Join(dir, "sesam.json")))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,9 +11,9 @@ import (
 
 // TestRequestForms sends requests in the forms that programs for real servers use.
 func TestRequestForms(t *testing.T) {
-	x := newTestEnv(t, "--demo")
-	x.post("commands/create", `{"name":"c","command":"ls"}`)
-	x.post("commands/create", `{"command":{"name":"other","command":"df"}}`).
+	env := newTestEnv(t, "--demo")
+	env.post("commands/create", `{"name":"c","command":"ls"}`)
+	env.post("commands/create", `{"command":{"name":"other","command":"df"}}`).
 		wantMembers(`{"name":"other","command":"df"}`)
 
 	for _, c := range []struct{ path, body, want string }{
@@ -65,19 +65,19 @@ func TestRequestForms(t *testing.T) {
 		},
 		{"mediapools/update", `{"name":"P","driveGroupId":1,"driveGroupName":"ds-STORE-1"}`, `{"driveGroupId":1}`},
 	} {
-		x.post(c.path, c.body).wantMembers(c.want)
+		env.post(c.path, c.body).wantMembers(c.want)
 	}
 
-	x.get("commandevents").wantColumn("commandName", `["c"]`)
-	x.post("media/create", `{"label":"N"}`).wantError(http.StatusConflict, "duplicate.entry")
-	x.post("media/create", `{"slot":1}`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("media/create", `{"name":"O","sesamDate":"soon"}`).
+	env.get("commandevents").wantColumn("commandName", `["c"]`)
+	env.post("media/create", `{"label":"N"}`).wantError(http.StatusConflict, "duplicate.entry")
+	env.post("media/create", `{"slot":1}`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	env.post("media/create", `{"name":"O","sesamDate":"soon"}`).
 		wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("backups/start", `[{"task":{"name":"t1"},"mediaPool":{"name":"P"}}]`).wantColumn("taskName", `["t1"]`)
+	env.post("backups/start", `[{"task":{"name":"t1"},"mediaPool":{"name":"P"}}]`).wantColumn("taskName", `["t1"]`)
 }
 
 func TestFilterForms(t *testing.T) {
-	x := newTestEnv(t, "--demo")
+	env := newTestEnv(t, "--demo")
 
 	for _, c := range []struct{ path, filter, want string }{
 		{"clients/find", `{"filter":{"name":"db-1"}}`, `["db-1"]`},
@@ -93,62 +93,63 @@ func TestFilterForms(t *testing.T) {
 		{"backupevents/find", `{"taskName":"mail"}`, `["weekly-mail"]`},
 		{"backupgroups/find", `{"resultsSts":"ERROR"}`, `[]`},
 	} {
-		x.post(c.path, c.filter).wantColumn("name", c.want)
+		env.post(c.path, c.filter).wantColumn("name", c.want)
 	}
 }
 
 func TestNamesInsteadOfIDs(t *testing.T) {
-	x := newTestEnv(t, "--demo")
+	env := newTestEnv(t, "--demo")
 
-	x.get("clients/web-1").wantMembers(`{"id":1}`)
-	x.get("clients/nobody").wantJSON("null")
-	x.get("groups/ADMIN/roles").wantJSON("[]")
-	x.post("users/delete", `"rosa"`).wantJSON("4")
-	x.post("users/deleteByEntity", `{"user":{"name":"otto"}}`).wantJSON("3")
-	x.post("users/delete", `nobody`).wantError(http.StatusNotFound, "object.not.found.id")
+	env.get("clients/web-1").wantMembers(`{"id":1}`)
+	env.get("clients/nobody").wantJSON("null")
+	env.get("groups/ADMIN/roles").wantJSON("[]")
+	env.post("users/delete", `"rosa"`).wantJSON("4")
+	env.post("users/deleteByEntity", `{"user":{"name":"otto"}}`).wantJSON("3")
+	env.post("users/delete", `nobody`).wantError(http.StatusNotFound, "object.not.found.id")
 
-	x.post("locations/create", `{"name":"MUC","parentId":2}`)
-	x.post("locations/delete", `"MUC"`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	env.post("locations/create", `{"name":"MUC","parentId":2}`)
+	env.post("locations/delete", `"MUC"`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 }
 
 func TestDriveGroups(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 
-	x.post("drivegroups/create", `{"name":"dg","usercomment":"x"}`).
+	env.post("drivegroups/create", `{"name":"dg","usercomment":"x"}`).
 		wantMembers(`{"id":2,"name":"dg","usercomment":"x"}`)
-	x.post("drivegroups/delete", `1`).wantJSON("1")
-	x.get("drives").wantJSON("[]")
+	env.post("drivegroups/delete", `1`).wantJSON("1")
+	env.get("drives").wantJSON("[]")
 
-	x.post("mediapools/create", `{"name":"P","driveGroupId":2}`)
-	x.post("drivegroups/delete", `2`).wantError(http.StatusConflict, "object.in.use")
+	env.post("mediapools/create", `{"name":"P","driveGroupId":2}`)
+	env.post("drivegroups/delete", `2`).wantError(http.StatusConflict, "object.in.use")
 
-	x.post("datastores/create", `{"name":"X"}`)
-	x.post("drivegroups/delete", `"ds-X"`).wantError(http.StatusConflict, "object.in.use")
-	x.post("drivegroups/update", `{"id":3,"name":"y"}`).wantError(http.StatusConflict, "object.in.use")
-	x.get("datastores/X/drives").wantColumn("name", `["ds-X"]`)
+	env.post("datastores/create", `{"name":"X"}`)
+	env.post("drivegroups/delete", `"ds-X"`).wantError(http.StatusConflict, "object.in.use")
+	env.post("drivegroups/update", `{"id":3,"name":"y"}`).wantError(http.StatusConflict, "object.in.use")
+	env.get("datastores/X/drives").wantColumn("name", `["ds-X"]`)
 }
 
 func TestTaskGroups(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 
-	x.post("backupgroups/create", `{"name":"kept"}`)
-	x.post("backupevents/create", `{"object":"kept"}`)
-	x.post("backups/createTask", `{"name":"t","client":0,"groupName":"implied"}`)
-	x.get("backupgroups").wantColumn("name", `["implied","kept"]`)
+	env.post("backupgroups/create", `{"name":"kept"}`)
+	env.post("backupevents/create", `{"object":"kept"}`)
+	env.post("backups/createTask", `{"name":"t","client":0,"groupName":"implied"}`)
+	env.get("backupgroups").wantColumn("name", `["implied","kept"]`)
 
-	x.post("backups/updateTask", `{"name":"t","groupName":"kept"}`)
-	x.get("backupgroups").wantColumn("name", `["kept"]`)
-	x.get("backupgroups/kept/tasks").wantColumn("name", `["t"]`)
+	env.post("backups/updateTask", `{"name":"t","groupName":"kept"}`)
+	env.get("backupgroups").wantColumn("name", `["kept"]`)
+	env.get("backupgroups/kept/tasks").wantColumn("name", `["t"]`)
 
-	x.post("backupgroups/delete", `"kept"`).wantJSON(`"kept"`)
-	x.get("backups/tasks/t").wantMembers(`{"groupName":null}`)
-	x.get("backupevents").wantJSON("[]")
+	env.post("backupgroups/delete", `"kept"`).wantJSON(`"kept"`)
+	env.get("backups/tasks/t").wantMembers(`{"groupName":null}`)
+	env.get("backupevents").wantJSON("[]")
 }
 
 func TestSavesets(t *testing.T) {
-	x := newTestEnv(t, "--demo")
+	env := newTestEnv(t, "--demo")
 
-	ids := x.post("backups/start", `[{"taskName":"mail","backupLevel":"COPY"},{"taskName":"mail","backupLevel":"C"}]`).
+	ids := env.post("backups/start",
+		`[{"taskName":"mail","backupLevel":"COPY"},{"taskName":"mail","backupLevel":"C"}]`).
 		column("savesetId")
 	form := regexp.MustCompile(`^SC20260301130000000@[0-9A-Za-z]{11}$`)
 	for _, id := range ids {
@@ -158,31 +159,31 @@ func TestSavesets(t *testing.T) {
 	}
 
 	id := ids[1].(string)
-	if all := x.get("backups").column("savesetId"); all[len(all)-1] != id {
+	if all := env.get("backups").column("savesetId"); all[len(all)-1] != id {
 		t.Errorf("got %v as the last result, want the newest, %s", all[len(all)-1], id)
 	}
 
-	x.get("backups/" + escape(id)).wantMembers(`{"backupLevel":"COPY"}`)
-	x.post("backups/delete", id).wantJSON(`"` + id + `"`)
-	x.get("backups/" + id).wantJSON("null")
+	env.get("backups/" + escape(id)).wantMembers(`{"backupLevel":"COPY"}`)
+	env.post("backups/delete", id).wantJSON(`"` + id + `"`)
+	env.get("backups/" + id).wantJSON("null")
 }
 
 func TestUndocumentedStates(t *testing.T) {
-	x := newTestEnv(t, "--demo", "--backup-ends=z=1")
+	env := newTestEnv(t, "--demo", "--backup-ends=z=1")
 
-	x.post("backups/create", `{"task":"db-dump","state":"d"}`).
+	env.post("backups/create", `{"task":"db-dump","state":"d"}`).
 		wantMembers(`{"state":"d","client":{"id":2,"name":"db-1"}}`)
-	x.post("backups/create", `{"task":"db-dump","state":"0","startTime":5}`) // older, so it doesn't count
-	x.get("backups/tasks/db-dump").wantMembers(`{"resultsSts":"d"}`)
-	x.get("backupgroups/DAILY").wantMembers(`{"resultsSts":"d"}`)
+	env.post("backups/create", `{"task":"db-dump","state":"0","startTime":5}`) // older, so it doesn't count
+	env.get("backups/tasks/db-dump").wantMembers(`{"resultsSts":"d"}`)
+	env.get("backupgroups/DAILY").wantMembers(`{"resultsSts":"d"}`)
 
-	ids := x.post("backups/start", `[{"taskName":"mail"},{"taskName":"web-files"}]`).column("savesetId")
-	x.post("backups/update", `{"savesetId":"`+ids[1].(string)+`","state":"X"}`).
+	ids := env.post("backups/start", `[{"taskName":"mail"},{"taskName":"web-files"}]`).column("savesetId")
+	env.post("backups/update", `{"savesetId":"`+ids[1].(string)+`","state":"X"}`).
 		wantMembers(`{"stopTime":1772366400000}`)
-	x.clock.advance(time.Minute)
+	env.clock.advance(time.Minute)
 
-	x.get("backups/" + ids[0].(string)).wantMembers(`{"state":"z"}`)
-	x.get("backups/" + ids[1].(string)).wantMembers(`{"state":"ERROR"}`)
+	env.get("backups/" + ids[0].(string)).wantMembers(`{"state":"z"}`)
+	env.get("backups/" + ids[1].(string)).wantMembers(`{"state":"ERROR"}`)
 }
 
 // Earlier versions stored no task groups, and backup days as text.
@@ -200,7 +201,7 @@ func TestDataOfEarlierVersions(t *testing.T) {
 		}
 	}
 
-	x := newTestEnv(t, "--data-dir="+dir, "--ini-dir="+dir).as(nil)
-	x.get("backupgroups/G/tasks").wantColumn("name", `["t"]`)
-	x.get("backups/S1").wantMembers(`{"sesamDate":1585004400000}`)
+	env := newTestEnv(t, "--data-dir="+dir, "--ini-dir="+dir).as(nil)
+	env.get("backupgroups/G/tasks").wantColumn("name", `["t"]`)
+	env.get("backups/S1").wantMembers(`{"sesamDate":1585004400000}`)
 }

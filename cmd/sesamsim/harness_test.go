@@ -119,7 +119,7 @@ func newTestEnv(t *testing.T, args ...string) *testEnv {
 	}
 
 	s.serve()
-	x := &testEnv{
+	env := &testEnv{
 		T:      t,
 		server: s,
 		clock:  c,
@@ -127,15 +127,15 @@ func newTestEnv(t *testing.T, args ...string) *testEnv {
 		base:   s.url(),
 	}
 
-	x.auth = basic("Administrator", "sesam")
-	t.Cleanup(x.end)
-	return x
+	env.auth = basic("Administrator", "sesam")
+	t.Cleanup(env.end)
+	return env
 }
 
-func (x *testEnv) end() {
-	x.http.CloseIdleConnections()
-	if err := x.close(); err != nil {
-		x.Error(err)
+func (env *testEnv) end() {
+	env.http.CloseIdleConnections()
+	if err := env.close(); err != nil {
+		env.Error(err)
 	}
 }
 
@@ -148,8 +148,8 @@ func header(name, value string) func(*http.Request) {
 }
 
 // as returns the same server with other credentials; nil for none.
-func (x *testEnv) as(auth func(*http.Request)) *testEnv {
-	c := *x
+func (env *testEnv) as(auth func(*http.Request)) *testEnv {
+	c := *env
 	c.auth = auth
 	return &c
 }
@@ -164,50 +164,50 @@ type response struct {
 }
 
 // do sends a request. Paths without a leading slash are relative to v2.
-func (x *testEnv) do(method, path, body string, with ...func(*http.Request)) response {
-	x.Helper()
-	a, err := x.try(method, path, body, with...)
+func (env *testEnv) do(method, path, body string, with ...func(*http.Request)) response {
+	env.Helper()
+	a, err := env.try(method, path, body, with...)
 	if err != nil {
-		x.Fatal(err)
+		env.Fatal(err)
 	}
 
 	return a
 }
 
-func (x *testEnv) try(method, path, body string, with ...func(*http.Request)) (response, error) {
+func (env *testEnv) try(method, path, body string, with ...func(*http.Request)) (response, error) {
 	if !strings.HasPrefix(path, "/") {
 		path = v2 + path
 	}
-	r, err := http.NewRequestWithContext(context.Background(), method, x.base+path, bytes.NewReader([]byte(body)))
+	r, err := http.NewRequestWithContext(context.Background(), method, env.base+path, bytes.NewReader([]byte(body)))
 	if err != nil {
 		return response{}, err
 	}
-	if x.auth != nil {
-		x.auth(r)
+	if env.auth != nil {
+		env.auth(r)
 	}
 
 	for _, w := range with {
 		w(r)
 	}
 
-	resp, err := x.http.Do(r)
+	resp, err := env.http.Do(r)
 	if err != nil {
 		return response{}, err
 	}
 	defer resp.Body.Close()
 
 	b, err := io.ReadAll(resp.Body)
-	return response{x.T, resp.StatusCode, resp.Header, string(b), method + " " + path + " " + body}, err
+	return response{env.T, resp.StatusCode, resp.Header, string(b), method + " " + path + " " + body}, err
 }
 
-func (x *testEnv) get(path string) response {
-	x.Helper()
-	return x.do("GET", path, "")
+func (env *testEnv) get(path string) response {
+	env.Helper()
+	return env.do("GET", path, "")
 }
 
-func (x *testEnv) post(path, body string) response {
-	x.Helper()
-	return x.do("POST", path, body)
+func (env *testEnv) post(path, body string) response {
+	env.Helper()
+	return env.do("POST", path, body)
 }
 
 // json decodes the body. Any status but 200 fails the test.

@@ -11,7 +11,7 @@ import (
 
 // TestMethods checks HEAD and OPTIONS, which clients use to explore a path.
 func TestMethods(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	for _, c := range []struct {
 		method, path string
 		status       int
@@ -31,7 +31,7 @@ func TestMethods(t *testing.T) {
 		{"GET", "auth/login", 405, "POST, OPTIONS"},
 		{"POST", "clients/", 405, "GET, HEAD, OPTIONS"},
 	} {
-		a := x.do(c.method, c.path, "")
+		a := env.do(c.method, c.path, "")
 		got := a.header.Get("Allow")
 		if a.status != c.status || got != c.allow {
 			t.Errorf("%s: status %d, Allow %q, want %d, %q", a.what, a.status, got, c.status, c.allow)
@@ -45,8 +45,8 @@ func TestMethods(t *testing.T) {
 		}
 	}
 
-	x.as(nil).do("HEAD", "clients", "").wantBareError(http.StatusUnauthorized)
-	x.as(nil).do("OPTIONS", "clients", "").wantJSON("null") // clients ask before they have credentials
+	env.as(nil).do("HEAD", "clients", "").wantBareError(http.StatusUnauthorized)
+	env.as(nil).do("OPTIONS", "clients", "").wantJSON("null") // clients ask before they have credentials
 }
 
 func (a response) wantBareError(status int) {
@@ -59,10 +59,11 @@ func (a response) wantBareError(status int) {
 // TestChallenge checks the header WWW-Authenticate, without which many clients send no
 // password.
 func TestChallenge(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	for _, a := range []response{
-		x.as(nil).get("clients"), x.as(nil).get(v1 + "roles"), x.as(basic("Administrator", "wrong")).get("clients"),
-		x.as(header(sessionHeader, "dead")).get("clients"),
+		env.as(nil).get("clients"), env.as(nil).get(v1 + "roles"), env.as(basic("Administrator",
+			"wrong")).get("clients"),
+		env.as(header(sessionHeader, "dead")).get("clients"),
 	} {
 		a.wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 		if got, want := a.header.Get("WWW-Authenticate"), `Basic realm="SEP sesam", charset="UTF-8"`; got != want {
@@ -74,23 +75,23 @@ func TestChallenge(t *testing.T) {
 // TestInvalidUTF8 checks that invalid UTF-8 is refused rather than stored with replaced
 // characters.
 func TestInvalidUTF8(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	latin := header("Content-Type", "application/json;charset=ISO-8859-1")
-	x.do("POST", "clients/create", "{\"name\":\"M\xfcnchen\"}", latin).
+	env.do("POST", "clients/create", "{\"name\":\"M\xfcnchen\"}", latin).
 		wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("schedules/delete", "M\xfcnchen").wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("clients/create", `{"name":"München"}`).wantMembers(`{"name":"München"}`)
+	env.post("schedules/delete", "M\xfcnchen").wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	env.post("clients/create", `{"name":"München"}`).wantMembers(`{"name":"München"}`)
 }
 
 // TestRefusedBodyIsRead checks that the whole body is read even if the request is refused.
 func TestRefusedBodyIsRead(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	for path, status := range map[string]int{"clients/create": 400, "nope": 404, "clients": 405} {
 		body := strings.NewReader(strings.Repeat(" ", api.MaxBody+1<<20))
 		r := httptest.NewRequestWithContext(t.Context(), "POST", v2+path, body)
 		r.SetBasicAuth("Administrator", "sesam")
 		w := httptest.NewRecorder()
-		x.ServeHTTP(w, r)
+		env.ServeHTTP(w, r)
 
 		if w.Code != status || body.Len() > 0 {
 			t.Errorf("%s: status %d, want %d; %d bytes were not read", path, w.Code, status, body.Len())
@@ -100,8 +101,8 @@ func TestRefusedBodyIsRead(t *testing.T) {
 
 // TestDateRoundTrip checks that a date can be written in the format in which it was read.
 func TestDateRoundTrip(t *testing.T) {
-	x := newTestEnv(t)
-	x.post("schedules/create", `{"name":"s","startDate":1585004400000}`)
+	env := newTestEnv(t)
+	env.post("schedules/create", `{"name":"s","startDate":1585004400000}`)
 
 	for _, c := range [][2]string{
 		{"yyyy-MM-dd HH:mm:ss", "2020-03-24 00:00:00"},
@@ -111,13 +112,13 @@ func TestDateRoundTrip(t *testing.T) {
 		{"EEE MMM dd HH:mm:ss Z yyyy", "Tue Mar 24 00:00:00 +0100 2020"},
 	} {
 		as := header("X-Sesam-Dateformat", c[0])
-		read := x.do("GET", "schedules/s", "", as)
+		read := env.do("GET", "schedules/s", "", as)
 		read.wantMembers(`{"startDate":"` + c[1] + `"}`)
-		x.do("POST", "schedules/update", read.text, as).wantMembers(`{"startDate":"` + c[1] + `"}`)
-		x.do("POST", "schedules/find", `{"startDate":"`+c[1]+`"}`, as).wantColumn("name", `["s"]`)
-		x.get("schedules/s").wantMembers(`{"startDate":1585004400000}`)
+		env.do("POST", "schedules/update", read.text, as).wantMembers(`{"startDate":"` + c[1] + `"}`)
+		env.do("POST", "schedules/find", `{"startDate":"`+c[1]+`"}`, as).wantColumn("name", `["s"]`)
+		env.get("schedules/s").wantMembers(`{"startDate":1585004400000}`)
 	}
 
-	x.post("schedules/update", `{"name":"s","startDate":"2020-03-24"}`).
+	env.post("schedules/update", `{"name":"s","startDate":"2020-03-24"}`).
 		wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 }

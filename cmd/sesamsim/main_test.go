@@ -187,8 +187,8 @@ func TestReloadBySignal(t *testing.T) {
 }
 
 // eventually waits for a condition in another process, which has a real clock.
-func (x *testEnv) eventually(what string, holds func() bool) {
-	x.Helper()
+func (env *testEnv) eventually(what string, holds func() bool) {
+	env.Helper()
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 
@@ -197,7 +197,7 @@ func (x *testEnv) eventually(what string, holds func() bool) {
 		select {
 		case <-tick.C:
 		case <-late:
-			x.Fatalf("not seen in time: %s", what)
+			env.Fatalf("not seen in time: %s", what)
 		}
 	}
 }

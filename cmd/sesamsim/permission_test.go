@@ -10,17 +10,17 @@ import (
 )
 
 func TestRanks(t *testing.T) {
-	x := newTestEnv(t, "--demo")
+	env := newTestEnv(t, "--demo")
 	for _, u := range []string{"SUPERUSER", "ADMIN", "OPERATOR", "RESTORE", "BACKUP"} {
-		x.post("users/create", `{"name":"`+u+`","password":"p","groups":["`+u+`"]}`)
+		env.post("users/create", `{"name":"`+u+`","password":"p","groups":["`+u+`"]}`)
 	}
 
-	x.post("users/create", `{"name":"NONE","password":"p"}`)
-	x.post("groups/create", `{"name":"readers","rolesList":["ReadOnly"]}`)
-	x.post("groups/create", `{"name":"doers","rolesList":["All"]}`)
-	x.post("users/create", `{"name":"READER","password":"p","groups":["readers"]}`)
-	x.post("users/create", `{"name":"DOER","password":"p","groups":["doers","RESTORE"]}`)
-	x.post("acls/create",
+	env.post("users/create", `{"name":"NONE","password":"p"}`)
+	env.post("groups/create", `{"name":"readers","rolesList":["ReadOnly"]}`)
+	env.post("groups/create", `{"name":"doers","rolesList":["All"]}`)
+	env.post("users/create", `{"name":"READER","password":"p","groups":["readers"]}`)
+	env.post("users/create", `{"name":"DOER","password":"p","groups":["doers","RESTORE"]}`)
+	env.post("acls/create",
 		`{"object":"-1","origin":"Tasks","value":"[{\"id\":4,\"type\":\"GROUP\",`+
 			`\"permissions\":{\"allow\":\"f---\"}}]"}`)
 
@@ -35,7 +35,7 @@ func TestRanks(t *testing.T) {
 		{"POST", "backups/start", `[{"taskName":"mail"}]`, "SUPERUSER ADMIN BACKUP DOER"},
 	} {
 		for _, who := range []string{"SUPERUSER", "ADMIN", "OPERATOR", "RESTORE", "BACKUP", "READER", "DOER", "NONE"} {
-			a := x.as(basic(who, "p")).do(c.method, c.path, c.body)
+			a := env.as(basic(who, "p")).do(c.method, c.path, c.body)
 			want := http.StatusForbidden
 			if slices.Contains(strings.Fields(c.who), who) {
 				want = http.StatusOK
@@ -50,9 +50,9 @@ func TestRanks(t *testing.T) {
 // TestAccessLists checks that restore users see what is granted and operators what isn't
 // denied, and that lists are inherited from locations and their parents.
 func TestAccessLists(t *testing.T) {
-	x := newTestEnv(t, "--demo") // grants location 3 (MUC) to the group RESTORE
-	rosa := x.as(basic("rosa", "Rosa-Luxemburg-1"))
-	otto := x.as(basic("otto", "Otto-Lilienthal-1"))
+	env := newTestEnv(t, "--demo") // grants location 3 (MUC) to the group RESTORE
+	rosa := env.as(basic("rosa", "Rosa-Luxemburg-1"))
+	otto := env.as(basic("otto", "Otto-Lilienthal-1"))
 	rosa.get("locations").wantColumn("name", `["MUC"]`)
 	rosa.get("clients").wantColumn("name", `["web-1","db-1"]`)
 	rosa.get("clients/3").wantJSON("null")
@@ -61,20 +61,20 @@ func TestAccessLists(t *testing.T) {
 	rosa.post("locations/resolveLocationToId", `"FRANCE"`).wantError(http.StatusNotFound, "object.not.found.id")
 
 	// A denial wins over a grant, and a list of the object itself over an inherited one.
-	x.post("acls/create",
+	env.post("acls/create",
 		`{"object":1,"origin":"ClientsDao","value":"[{\"id\":4,\"type\":\"USER\",`+
 			`\"permissions\":{\"deny\":\"f\"}},{\"id\":3,\"type\":\"GROUP\",\"permissions\":{\"allow\":\"f\"}}]"}`)
 	rosa.get("clients").wantColumn("name", `["db-1"]`)
 
 	// Inherited from further up, for operators, who see everything else.
-	x.post("acls/create",
+	env.post("acls/create",
 		`{"object":"1","origin":"Locations","value":"[{\"id\":2,\"type\":\"GROUP\",`+
 			`\"permissions\":{\"deny\":\"f---\"}}]"}`)
 	otto.get("clients").wantColumn("name", `["sesam","mail-1"]`)
 	otto.get("locations").wantColumn("name", `["LOCAL","FRANCE"]`)
 
 	// The default list of an origin.
-	x.post("acls/create",
+	env.post("acls/create",
 		`{"object":"-1","origin":"Tasks","value":[{"id":4,"type":"USER","permissions":{"allow":"f---"}}]}`)
 	rosa.get("backups/findTasks").wantColumn("name", `["db-dump","mail","web-files"]`)
 
@@ -83,28 +83,28 @@ func TestAccessLists(t *testing.T) {
 	}
 
 	// Denials apply to administrators but not to superusers.
-	x.post("acls/create",
+	env.post("acls/create",
 		`{"object":"mail","origin":"Tasks","value":"[{\"id\":1,\"type\":\"GROUP\",`+
 			`\"permissions\":{\"deny\":\"f---\"}}]"}`)
-	ada := x.as(basic("ada", "Ada-Lovelace-1"))
+	ada := env.as(basic("ada", "Ada-Lovelace-1"))
 	ada.post("backups/updateTask", `{"name":"mail","comment":"x"}`).
 		wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
 	ada.post("backups/mail/deleteTask", `{}`).wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
 	ada.post("backups/start", `[{"taskName":"mail"}]`).wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
-	x.get("backups/tasks/mail").wantMembers(`{"comment":null}`)
-	x.post("backups/mail/deleteTask", `{}`).wantJSON(`"mail"`)
+	env.get("backups/tasks/mail").wantMembers(`{"comment":null}`)
+	env.post("backups/mail/deleteTask", `{}`).wantJSON(`"mail"`)
 }
 
 func TestACLValues(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	kept := `[ {"type":"USER", "id": 5, "permissions":{"allow":"f---","other":1}, "x-unknown":[1,2]} ]`
 	body, err := api.JSON(map[string]any{"object": 3, "origin": "Locations", "value": kept})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	x.post("acls/create", string(body))
-	if got := x.get("acls/1").object()["value"]; got != kept {
+	env.post("acls/create", string(body))
+	if got := env.get("acls/1").object()["value"]; got != kept {
 		t.Errorf("the value came back as %v", got)
 	}
 
@@ -120,9 +120,10 @@ func TestACLValues(t *testing.T) {
 		`"[{\"id\":1,\"permissions\":{\"allow\":\"fffffffff\"}}]"`,
 		`"[{\"id\":1,\"permissions\":{\"allow\":7}}]"`,
 	} {
-		x.post("acls/update", `{"id":1,"value":`+value+`}`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		env.post("acls/update", `{"id":1,"value":`+value+`}`).wantError(http.StatusBadRequest,
+			"CLIENT_ERROR_BAD_REQUEST")
 	}
 
-	x.post("acls/create", `{"object":"3","origin":"Locations"}`).wantError(http.StatusConflict, "duplicate.entry")
-	x.post("acls/create", `{"object":"3","origin":"Clients"}`).wantMembers(`{"value":"[]"}`)
+	env.post("acls/create", `{"object":"3","origin":"Locations"}`).wantError(http.StatusConflict, "duplicate.entry")
+	env.post("acls/create", `{"object":"3","origin":"Clients"}`).wantMembers(`{"value":"[]"}`)
 }

@@ -145,88 +145,89 @@ func TestUniformPattern(t *testing.T) {
 		},
 	} {
 		t.Run(c.path, func(t *testing.T) {
-			x := newTestEnv(t)
+			env := newTestEnv(t)
 			keyName := c.keyName
 			if keyName == "" {
 				keyName = "id"
 			}
 
-			before := len(x.get(c.path).column(keyName))
-			x.post(c.path+"/create", c.first).wantMembers(fmt.Sprintf(`{%q:%s}`, keyName, c.key))
-			x.post(c.path+"/create", c.second)
+			before := len(env.get(c.path).column(keyName))
+			env.post(c.path+"/create", c.first).wantMembers(fmt.Sprintf(`{%q:%s}`, keyName, c.key))
+			env.post(c.path+"/create", c.second)
 			path := c.path + "/" + strings.Trim(c.key, `"`)
-			x.get(path).wantMembers(fmt.Sprintf(`{%q:%s}`, keyName, c.key))
-			x.post(c.path+"/find", fmt.Sprintf(`{%q:%s}`, keyName, c.key)).wantColumn(keyName, "["+c.key+"]")
-			x.post(c.path+"/update", c.change).wantMembers(c.has)
-			x.get(path).wantMembers(c.has)
+			env.get(path).wantMembers(fmt.Sprintf(`{%q:%s}`, keyName, c.key))
+			env.post(c.path+"/find", fmt.Sprintf(`{%q:%s}`, keyName, c.key)).wantColumn(keyName, "["+c.key+"]")
+			env.post(c.path+"/update", c.change).wantMembers(c.has)
+			env.get(path).wantMembers(c.has)
 
-			if n := len(x.get(c.path).column(keyName)); n != before+2 {
+			if n := len(env.get(c.path).column(keyName)); n != before+2 {
 				t.Errorf("%d in the list, want %d", n, before+2)
 			}
 
 			for i, body := range []string{"{}", "", "null", "[{}]"} {
-				if n := len(x.post(c.path+"/find", body).column(keyName)); n != before+2 {
+				if n := len(env.post(c.path+"/find", body).column(keyName)); n != before+2 {
 					t.Errorf("%d found by %d, want %d", n, i, before+2)
 				}
 			}
 
-			x.post(c.path+"/create", c.first).wantError(http.StatusConflict, "duplicate.entry")
-			x.post(c.path+"/delete", c.key).wantJSON(c.key)
-			x.get(path).wantJSON("null")
-			x.post(c.path+"/delete", c.key).wantError(http.StatusNotFound, "object.not.found.id")
-			x.post(c.path+"/update", c.change).wantError(http.StatusNotFound, "object.not.found.id")
+			env.post(c.path+"/create", c.first).wantError(http.StatusConflict, "duplicate.entry")
+			env.post(c.path+"/delete", c.key).wantJSON(c.key)
+			env.get(path).wantJSON("null")
+			env.post(c.path+"/delete", c.key).wantError(http.StatusNotFound, "object.not.found.id")
+			env.post(c.path+"/update", c.change).wantError(http.StatusNotFound, "object.not.found.id")
 
 			// A released id is used again, because clients with fixed ids repeat their tests on
 			// one server.
-			x.post(c.path+"/delete", lastKey(x, c.path, keyName))
-			x.post(c.path+"/create", c.first).wantMembers(fmt.Sprintf(`{%q:%s}`, keyName, c.key))
+			env.post(c.path+"/delete", lastKey(env, c.path, keyName))
+			env.post(c.path+"/create", c.first).wantMembers(fmt.Sprintf(`{%q:%s}`, keyName, c.key))
 		})
 	}
 }
 
-func lastKey(x *testEnv, path, keyName string) string {
-	keys := x.get(path).column(keyName)
+func lastKey(env *testEnv, path, keyName string) string {
+	keys := env.get(path).column(keyName)
 	return fmt.Sprint(keys[len(keys)-1])
 }
 
 // TestLeniency checks requests that are slightly wrong but that existing clients send.
 func TestLeniency(t *testing.T) {
-	x := newTestEnv(t)
-	x.post("groups/create", `{"id":5,"name":"five","enabled":"true"}`).wantMembers(`{"id":5,"enabled":true}`)
-	x.post("groups/update", `{"id":"5","usercomment":7}`).wantMembers(`{"id":5,"usercomment":"7"}`)
-	x.post("clients/create",
+	env := newTestEnv(t)
+	env.post("groups/create", `{"id":5,"name":"five","enabled":"true"}`).wantMembers(`{"id":5,"enabled":true}`)
+	env.post("groups/update", `{"id":"5","usercomment":7}`).wantMembers(`{"id":5,"usercomment":"7"}`)
+	env.post("clients/create",
 		`{"name":"a","location":{"id":0},"accessmode":"SMSSH","userComment":"c","nonsense":{"deep":[1]}}`).
 		wantMembers(`{"location":{"id":0,"name":"LOCAL"},"accessMode":"SMSSH","usercomment":"c","nonsense":null}`)
 
-	if _, there := x.get("clients/1").object()["nonsense"]; there {
+	if _, there := env.get("clients/1").object()["nonsense"]; there {
 		t.Error("an unknown member is in the response")
 	}
 
-	x.post("clients/create", `[{"name":"in a list"}]`).wantMembers(`{"id":2}`)
-	x.post("clients/create", `[[{"name":"in two lists","id":7.0}]]`).wantMembers(`{"id":7}`)
-	x.post("clients/create", "\ufeff"+` {"name":"with a mark"} `).wantMembers(`{"id":8}`)
-	x.do("POST", "clients/find", `{"id":1}`, header("Content-Type", "text/plain"), header("Accept", "*/*")).wantColumn(
+	env.post("clients/create", `[{"name":"in a list"}]`).wantMembers(`{"id":2}`)
+	env.post("clients/create", `[[{"name":"in two lists","id":7.0}]]`).wantMembers(`{"id":7}`)
+	env.post("clients/create", "\ufeff"+` {"name":"with a mark"} `).wantMembers(`{"id":8}`)
+	env.do("POST", "clients/find", `{"id":1}`, header("Content-Type", "text/plain"),
+		header("Accept", "*/*")).wantColumn(
 		"id", `[1]`)
-	x.do("GET", "locations/0", `{"id":0}`, header("Content-Type", "application/json")).wantMembers(`{"name":"LOCAL"}`)
+	env.do("GET", "locations/0", `{"id":0}`, header("Content-Type", "application/json")).wantMembers(`{"name":"LOCAL"}`)
 
 	for _, p := range []string{"clients/", "clients//", "//sep/api/v2/clients", "/sep/api/v2//clients/"} {
-		a := x.get(p)
+		a := env.get(p)
 		a.wantColumn("id", `[0,1,2,7,8]`)
 		if kind := a.header.Get("Content-Type"); kind != "application/json" {
 			t.Errorf("%s: Content-Type %q", p, kind)
 		}
 	}
 
-	x.post("clients/find/", `{"id":"1"}`).wantColumn("id", `[1]`)
-	x.post("clients/update/", `{"name":"a","permit":0}`).wantMembers(`{"permit":false,"id":1}`)
-	x.get("clients/07").wantMembers(`{"id":7}`)
+	env.post("clients/find/", `{"id":"1"}`).wantColumn("id", `[1]`)
+	env.post("clients/update/", `{"name":"a","permit":0}`).wantMembers(`{"permit":false,"id":1}`)
+	env.get("clients/07").wantMembers(`{"id":7}`)
 }
 
 func TestDeleteBodies(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	for _, name := range []string{`"a"`, `a`, `["a"]`, `{"name":"a"}`, "a\n", `"a`, ` a `} {
-		x.post("datastores/create", `{"name":"a"}`)
-		x.post("datastores/delete", name).wantJSON(`"a"`)
+		env.post("datastores/create", `{"name":"a"}`)
+		env.post("datastores/delete", name).wantJSON(`"a"`)
 	}
 
 	// These names would be other values if they were parsed as JSON.
@@ -236,29 +237,29 @@ func TestDeleteBodies(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		x.post("datastores/create", string(b))
+		env.post("datastores/create", string(b))
 		want, err := api.JSON(name)
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		x.post("datastores/delete", name).wantJSON(string(want))
+		env.post("datastores/delete", name).wantJSON(string(want))
 	}
 
 	for i, id := range []string{`1`, `"1"`, `[1]`, `{"id":1}`, " 1\n"} {
-		x.post("clients/create", fmt.Sprintf(`{"name":"c%d"}`, i)).wantMembers(`{"id":1}`)
-		x.post("clients/delete", id).wantJSON(`1`)
+		env.post("clients/create", fmt.Sprintf(`{"name":"c%d"}`, i)).wantMembers(`{"id":1}`)
+		env.post("clients/delete", id).wantJSON(`1`)
 	}
 
 	for _, id := range []string{``, `{}`, `true`, `[1,2]`, `null`} {
-		x.post("clients/delete", id).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		env.post("clients/delete", id).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
 }
 
 // TestMissingObjects checks the responses for missing objects, which aren't uniform on a real
 // server.
 func TestMissingObjects(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	for _, p := range []string{
 		"clients/9", "locations/9", "acls/9", "users/9", "groups/9", "externalgroups/9",
 		"credentials/9", "backupevents/9",
@@ -266,33 +267,33 @@ func TestMissingObjects(t *testing.T) {
 		"datastores/x", "media/x",
 		"backups/x", "backupgroups/x", v1 + "roleRelations/9", v1 + "groups/9",
 	} {
-		x.get(p).wantJSON("null")
+		env.get(p).wantJSON("null")
 	}
 
 	for _, p := range []string{
 		"backups/tasks/x", "groups/9/roles", "externalgroups/9/groups", "datastores/x/drives", "backupgroups/x/tasks",
 	} {
-		x.get(p).wantError(http.StatusNotFound, "object.not.found.id")
+		env.get(p).wantError(http.StatusNotFound, "object.not.found.id")
 	}
 
 	for _, p := range []string{
 		"nope", "clients/1/2", "/sep/api/nope", "/", "/sep", "taskEvents", v1 + "taskEvents", "/sep/api/v3/clients",
 	} {
-		x.get(p).wantError(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
-		x.as(nil).get(p).wantError(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
+		env.get(p).wantError(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
+		env.as(nil).get(p).wantError(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
 	}
 
 	for _, m := range []string{"PUT", "DELETE", "PATCH"} {
-		x.do(m, "clients", "").wantError(http.StatusMethodNotAllowed, "CLIENT_ERROR_METHOD_NOT_ALLOWED")
+		env.do(m, "clients", "").wantError(http.StatusMethodNotAllowed, "CLIENT_ERROR_METHOD_NOT_ALLOWED")
 	}
 
 	for _, p := range []string{"acls/x", "acls/1.5"} {
-		x.get(p).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		env.get(p).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
 }
 
 func TestBadBodies(t *testing.T) {
-	x := newTestEnv(t)
+	env := newTestEnv(t)
 	for _, c := range [][2]string{
 		{"clients/create", `{"name":`},
 		{"clients/create", `{"name":"a"} x`},
@@ -327,18 +328,19 @@ func TestBadBodies(t *testing.T) {
 		{"auth/login", `{}`},
 		{"auth/login", `[]`},
 	} {
-		x.post(c[0], c[1]).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		env.post(c[0], c[1]).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
 
-	x.post("datastores/create", `{"name":"`+strings.Repeat("ü", 32)+`"}`).wantMembers(`{"status":"OK"}`)
-	x.post("clients/create", strings.Repeat(" ", api.MaxBody+1)+`{}`).
+	env.post("datastores/create", `{"name":"`+strings.Repeat("ü", 32)+`"}`).wantMembers(`{"status":"OK"}`)
+	env.post("clients/create", strings.Repeat(" ", api.MaxBody+1)+`{}`).
 		wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("clients/create", strings.Repeat("[", 100_000)).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.get("clients").wantColumn("id", `[0]`)
+	env.post("clients/create", strings.Repeat("[", 100_000)).wantError(http.StatusBadRequest,
+		"CLIENT_ERROR_BAD_REQUEST")
+	env.get("clients").wantColumn("id", `[0]`)
 }
 
 func TestFilters(t *testing.T) {
-	x := newTestEnv(t, "--demo")
+	env := newTestEnv(t, "--demo")
 	for _, c := range []struct{ path, filter, name, want string }{
 		{"clients", `{"name":"*"}`, "id", `[0,1,2,3]`},
 		{"clients", `{"name":"*-1"}`, "id", `[1,2,3]`},
@@ -381,6 +383,6 @@ func TestFilters(t *testing.T) {
 		if !strings.HasSuffix(path, "Tasks") {
 			path += "/find"
 		}
-		x.post(path, c.filter).wantColumn(c.name, c.want)
+		env.post(path, c.filter).wantColumn(c.name, c.want)
 	}
 }

@@ -113,7 +113,7 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 		id := fmt.Sprintf("v%02d", i)
 		host := fmt.Sprintf("h%02d", i)
 		ini := t.TempDir()
-		x := newTestEnv(t, "--ini-dir", ini)
+		env := newTestEnv(t, "--ini-dir", ini)
 		first := fsm.Certificate{Meta: table.Meta{ID: "first-" + id}, Node: id}
 		f.sign(&first)
 
@@ -129,7 +129,7 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 		f.apply("user:admin", &command.AddServer{
 			ID:          id,
 			Name:        id,
-			Address:     x.url(),
+			Address:     env.url(),
 			Account:     "Administrator",
 			Password:    []byte("x"),
 			Fingerprint: first.Fingerprint,
@@ -138,12 +138,12 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 
 		f.apply("plan:sync", &command.AssignMonitor{ID: id, To: host})
 		f.apply("node:"+host, &command.ObserveServer{ID: id})
-		f.sims[id] = x
+		f.sims[id] = env
 		f.hosts[host] = sesam.New(sesam.Config{
 			Log:          hclog.NewNullLogger(),
 			ReadInterval: time.Hour,
 			Report:       func(context.Context, fsm.Command) error { return nil },
-			Host:         sesam.Host{IniDir: ini, Reload: reload(id, x.url()), PresentTimeout: 20 * time.Second},
+			Host:         sesam.Host{IniDir: ini, Reload: reload(id, env.url()), PresentTimeout: 20 * time.Second},
 		})
 		t.Cleanup(f.hosts[host].Close)
 		f.apply("user:admin", &command.InstallKeyPair{Job: "job-" + id, Certificate: first})

@@ -9,8 +9,8 @@ import (
 )
 
 func TestBadAccessLists(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply(
+	env := fsmtest.Populated(t)
+	env.MustApply(
 		"user:root",
 		&command.CreateGroup{
 			ID:     "g-lists",
@@ -26,7 +26,7 @@ func TestBadAccessLists(t *testing.T) {
 		},
 	)
 
-	l.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ru"}})
+	env.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "c1", Users: []string{"ru"}})
 	for name, c := range map[string]struct {
 		by   string
 		cmd  fsm.Command
@@ -67,9 +67,9 @@ func TestBadAccessLists(t *testing.T) {
 			want: fsm.Precondition,
 		},
 	} {
-		before := l.View().ACLs.Len()
-		_, err := l.Try(c.by, c.cmd)
-		if fsm.CodeOf(err) != c.want || l.View().ACLs.Len() != before {
+		before := env.View().ACLs.Len()
+		_, err := env.Try(c.by, c.cmd)
+		if fsm.CodeOf(err) != c.want || env.View().ACLs.Len() != before {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -77,8 +77,8 @@ func TestBadAccessLists(t *testing.T) {
 
 // An access list is removed with its object.
 func TestAccessListsAreRemovedWithObjects(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply(
+	env := fsmtest.Populated(t)
+	env.MustApply(
 		"user:adm",
 		&command.CreateClient{
 			ID:         "c3",
@@ -98,7 +98,7 @@ func TestAccessListsAreRemovedWithObjects(t *testing.T) {
 		&command.RemoveClient{ID: "c3"},
 	)
 
-	if n := l.View().ACLs.Len(); n != 0 {
+	if n := env.View().ACLs.Len(); n != 0 {
 		t.Errorf("%d lists are left", n)
 	}
 }

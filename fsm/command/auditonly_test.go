@@ -13,7 +13,7 @@ import (
 
 // Actions on the raft group change no row, but are recorded in the audit trail.
 func TestActionsWithoutRows(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	for _, c := range []struct {
 		by, object, detail string
 		cmd                fsm.Command
@@ -23,45 +23,45 @@ func TestActionsWithoutRows(t *testing.T) {
 		{"user:root", "nodes/gone/", "", &command.RemoveMember{ID: "gone"}},
 		{"system:restore", "cluster/cl/", "asked for by user root", &command.RestoreSnapshot{User: "root"}},
 	} {
-		before := fsmtest.Rows(l.View())
-		l.MustApply(c.by, c.cmd)
-		e := l.LastEvent()
+		before := fsmtest.Rows(env.View())
+		env.MustApply(c.by, c.cmd)
+		e := env.LastEvent()
 		object := e.Object.Noun + "/" + e.Object.ID + "/" + e.Object.Name
 		if object != c.object || e.Detail != c.detail ||
 			e.By != c.by || e.Action != machine.KindOf(c.cmd) {
 			t.Errorf("%s: %+v", machine.KindOf(c.cmd), e)
 		}
-		if after := fsmtest.Rows(l.View()); fmt.Sprint(before) != fmt.Sprint(after) {
+		if after := fsmtest.Rows(env.View()); fmt.Sprint(before) != fmt.Sprint(after) {
 			t.Errorf("%s changes the state", machine.KindOf(c.cmd))
 		}
 	}
 
-	_, err := l.Try("user:adm", &command.RemoveMember{ID: "m1"})
-	if fsm.CodeOf(err) != fsm.Denied || l.LastEvent().Result != fsm.Denied {
+	_, err := env.Try("user:adm", &command.RemoveMember{ID: "m1"})
+	if fsm.CodeOf(err) != fsm.Denied || env.LastEvent().Result != fsm.Denied {
 		t.Errorf("an administrator removed a manager: %v", err)
 	}
-	if _, err := l.Try("user:root", &command.RemoveMember{}); fsm.CodeOf(err) != fsm.Invalid {
+	if _, err := env.Try("user:root", &command.RemoveMember{}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("removed a manager without an id: %v", err)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 func TestRefusedLogins(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply("system:login", &command.RefuseLogins{Tries: []fsm.RefusedLogins{{
+	env := fsmtest.Populated(t)
+	env.MustApply("system:login", &command.RefuseLogins{Tries: []fsm.RefusedLogins{{
 		User:           "u-op",
 		From:           "10.0.0.9",
 		WrongPasswords: 5,
 		RateLimited:    2,
 	}}})
 
-	e := l.LastEvent()
+	e := env.LastEvent()
 	if e.Object.Name != "op" || e.Detail != "op from 10.0.0.9: 5 wrong, 2 put off" {
 		t.Errorf("%+v", e)
 	}
 
-	l.MustApply("system:login", &command.RefuseLogins{
+	env.MustApply("system:login", &command.RefuseLogins{
 		Tries: []fsm.RefusedLogins{
 			{User: "u-op", From: "10.0.0.9", WrongPasswords: 1},
 			{From: "10.0.0.8", WrongPasswords: 4},
@@ -69,14 +69,14 @@ func TestRefusedLogins(t *testing.T) {
 		Omitted: 7,
 	})
 
-	e = l.LastEvent()
+	e = env.LastEvent()
 	if e.Object.ID != "" ||
 		e.Detail != "op from 10.0.0.9: 1 wrong, 0 put off; unknown names from 10.0.0.8: 4 wrong, 0 put off; 7 others" {
 		t.Errorf("%+v", e)
 	}
 
 	for _, tries := range [][]fsm.RefusedLogins{nil, make([]fsm.RefusedLogins, command.MaxRefusedTries+1)} {
-		if _, err := l.Try("system:login", &command.RefuseLogins{Tries: tries}); fsm.CodeOf(err) != fsm.Invalid {
+		if _, err := env.Try("system:login", &command.RefuseLogins{Tries: tries}); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%d rows: %v", len(tries), err)
 		}
 	}
@@ -84,24 +84,24 @@ func TestRefusedLogins(t *testing.T) {
 
 // The first warnings of a run are kept, within limits, and are dropped with its row.
 func TestWarningsAreKept(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	long := make([]string, 80)
 	for i := range long {
 		long[i] = fmt.Sprintf("/f%d: %s", i, strings.Repeat("x", 90))
 	}
 
-	l.MustApply("node:b1", &command.FinishBackup{
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Warnings: long},
 	})
 
-	w, ok := l.View().Warnings.Get("live")
+	w, ok := env.View().Warnings.Get("live")
 	if !ok || len(w.Texts) != fsm.MaxWarningsPerRun || w.Texts[49] != long[49] {
 		t.Fatalf("kept: %+v", w)
 	}
 
-	l.MustApply("node:b2", &command.StartJob{ID: "restore", Attempt: 1},
+	env.MustApply("node:b2", &command.StartJob{ID: "restore", Attempt: 1},
 		&command.FinishJob{
 			ID:      "restore",
 			Attempt: 1,
@@ -111,7 +111,7 @@ func TestWarningsAreKept(t *testing.T) {
 			},
 		})
 
-	w, ok = l.View().Warnings.Get("restore")
+	w, ok = env.View().Warnings.Get("restore")
 	if !ok ||
 		len(w.Texts) != 2 ||
 		len(w.Texts[0]) != fsm.MaxWarningBytes ||
@@ -119,35 +119,35 @@ func TestWarningsAreKept(t *testing.T) {
 		t.Fatalf("kept: %+v", w)
 	}
 
-	if l.View().Warnings.Len() != 2 {
+	if env.View().Warnings.Len() != 2 {
 		t.Error("a run without warnings has some")
 	}
 
-	l.MustApply("user:adm", &command.DeleteBackup{ID: "live", Job: "forget"})
-	l.MustApply("plan:place", &command.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
-	l.MustApply(
+	env.MustApply("user:adm", &command.DeleteBackup{ID: "live", Job: "forget"})
+	env.MustApply("plan:place", &command.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
+	env.MustApply(
 		"node:b1",
 		&command.StartJob{ID: "forget", Attempt: 1},
 		&command.FinishJob{ID: "forget", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}},
 	)
 
-	l.Now = l.Now.Add(fsm.KeepDeleted)
-	l.MustApply("user:bu", &command.CreateBackup{ID: "later", Task: "t1"})
-	if n := l.View().Warnings.Len(); n != 0 {
+	env.Now = env.Now.Add(fsm.KeepDeleted)
+	env.MustApply("user:bu", &command.CreateBackup{ID: "later", Task: "t1"})
+	if n := env.View().Warnings.Len(); n != 0 {
 		t.Errorf("%d rows of warnings are left of deleted runs", n)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 func TestOldWarningsAreDropped(t *testing.T) {
-	l := fsmtest.New(t)
+	env := fsmtest.New(t)
 	for i := range fsm.MaxRunsWithWarnings + 2 {
-		tx := l.State.Begin(uint64(i+1), 0, l.Now, "")
+		tx := env.State.Begin(uint64(i+1), 0, env.Now, "")
 		command.StoreWarnings(tx, fmt.Sprintf("run-%05d", i), []string{"x"})
 	}
 
-	table := l.State.Begin(0, 0, 0, "").Warnings
+	table := env.State.Begin(0, 0, 0, "").Warnings
 	_, ok := table.Get("run-00001")
 	if ok || table.Len() != fsm.MaxRunsWithWarnings {
 		t.Errorf("%d rows are kept", table.Len())
@@ -157,10 +157,10 @@ func TestOldWarningsAreDropped(t *testing.T) {
 // Requests to a server under the cluster's account are recorded in the audit trail, and
 // need the right to change users.
 func TestServerCallsAreRecorded(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	before := fsmtest.Rows(l.View())
-	l.MustApply("user:adm", &command.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/users/create"})
-	e := l.LastEvent()
+	env := fsmtest.WithServer(t)
+	before := fsmtest.Rows(env.View())
+	env.MustApply("user:adm", &command.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/users/create"})
+	e := env.LastEvent()
 	if e.By != "user:adm" ||
 		e.Object.Name != "sesam-1" ||
 		e.Object.Noun != "nodes" ||
@@ -168,20 +168,20 @@ func TestServerCallsAreRecorded(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 
-	if after := fsmtest.Rows(l.View()); fmt.Sprint(before) != fmt.Sprint(after) {
+	if after := fsmtest.Rows(env.View()); fmt.Sprint(before) != fmt.Sprint(after) {
 		t.Error("the command changes the state")
 	}
-	_, err := l.Try("user:op", &command.CallServer{ID: "v1", Method: "POST", Path: "/"})
+	_, err := env.Try("user:op", &command.CallServer{ID: "v1", Method: "POST", Path: "/"})
 	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "users:write") {
 		t.Errorf("an operator used the cluster's account: %v", err)
 	}
 
 	for id, code := range map[string]fsm.Code{"nope": fsm.NotFound, "m1": fsm.Conflict} {
-		_, err := l.Try("user:adm", &command.CallServer{ID: id, Method: "POST", Path: "/"})
+		_, err := env.Try("user:adm", &command.CallServer{ID: id, Method: "POST", Path: "/"})
 		if fsm.CodeOf(err) != code {
 			t.Errorf("%s: %v", id, err)
 		}
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }

@@ -12,7 +12,7 @@ import (
 func TestBackupCommands(t *testing.T) {
 	src := &fsm.Source{Paths: []string{"/x"}}
 	slot := fsmtest.StartTime.Add(10 * time.Minute)
-	runCases(t, []Case{
+	runCases(t, []commandCase{
 		{
 			name: "of a task",
 			by:   "user:bu",

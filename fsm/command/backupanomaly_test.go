@@ -66,17 +66,17 @@ func TestAnomalies(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := fsmtest.Populated(t)
-			l.Upgrade()
-			l.MustApply("user:op", &command.CreateTask{
+			env := fsmtest.Populated(t)
+			env.Upgrade()
+			env.MustApply("user:op", &command.CreateTask{
 				ID:     "x",
 				Name:   "x",
 				Client: "c1",
 				Source: c.source,
 			})
 
-			l.RunBackups("x", append(slices.Clone(c.before), c.now)...)
-			b := l.Backup("x" + string(rune('a'+len(c.before))))
+			env.RunBackups("x", append(slices.Clone(c.before), c.now)...)
+			b := env.Backup("x" + string(rune('a'+len(c.before))))
 			status := fsm.Succeeded
 			if c.want != "" {
 				status = fsm.Warning
@@ -90,58 +90,58 @@ func TestAnomalies(t *testing.T) {
 
 // Later results are compared with the one that was accepted.
 func TestAcceptBackup(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	l.AcceptAnomaly()
-	b := l.Backup("oddb")
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.AcceptAnomaly()
+	b := env.Backup("oddb")
 	if b.Anomaly != "" || b.Status != fsm.Succeeded {
 		t.Errorf("%+v", b)
 	}
 
-	b = l.Backup("odda")
+	b = env.Backup("odda")
 	if b.Status != fsm.Deleted || b.StatusBeforeDeletion != fsm.Succeeded {
 		t.Errorf("%+v", b)
 	}
-	if _, err := l.Try("user:op", &command.AcceptBackup{ID: "oddb"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("user:op", &command.AcceptBackup{ID: "oddb"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("accepted twice: %v", err)
 	}
 
-	l.StartTask("again", "odd")
+	env.StartTask("again", "odd")
 	finish := &command.FinishBackup{
 		ID:      "again",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 1, Bytes: 10}},
 	}
 
-	l.MustApply("node:b1", finish)
-	if b := l.Backup("again"); b.Anomaly != "" {
+	env.MustApply("node:b1", finish)
+	if b := env.Backup("again"); b.Anomaly != "" {
 		t.Errorf("compared with what was before: %+v", b)
 	}
 }
 
 // A repeated report of a suspicious result changes nothing.
 func TestRepeatedAnomalyReport(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	l.MustApply("user:op", &command.CreateTask{
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.MustApply("user:op", &command.CreateTask{
 		ID:     "x",
 		Name:   "x",
 		Client: "c1",
 		Source: fsm.Source{Paths: []string{"/srv"}},
 	})
 
-	l.StartTask("b", "x")
+	env.StartTask("b", "x")
 	finish := &command.FinishBackup{ID: "b", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}}
-	l.MustApply("node:b1", finish)
-	before := *l.Backup("b")
+	env.MustApply("node:b1", finish)
+	before := *env.Backup("b")
 
-	l.MustApply("node:b1", &command.FinishBackup{
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "b",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
 	})
 
-	after := l.Backup("b")
+	after := env.Backup("b")
 	if after.Status != before.Status || after.Anomaly != before.Anomaly || after.FinishedAt != before.FinishedAt {
 		t.Errorf("%+v, then %+v", before, after)
 	}
@@ -166,13 +166,13 @@ func TestEachPathIsCompared(t *testing.T) {
 		"removal and a loss": {func(s *sizes) { s.Paths = []fsm.PathSize{{Path: "/b", Files: 1}} }, "/b: only 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := fsmtest.Populated(t)
-			l.Upgrade()
-			l.AddSizedTask()
-			l.FinishSized("whole", fsmtest.TwoShares())
+			env := fsmtest.Populated(t)
+			env.Upgrade()
+			env.AddSizedTask()
+			env.FinishSized("whole", fsmtest.TwoShares())
 
 			for _, id := range []string{"first", "second"} {
-				got := l.FinishSized(id, fsmtest.TwoShares(c.change)).Anomaly
+				got := env.FinishSized(id, fsmtest.TwoShares(c.change)).Anomaly
 				if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
 					t.Fatalf("the %s backup: got the anomaly %q, want %q", id, got, c.want)
 				}
@@ -182,15 +182,15 @@ func TestEachPathIsCompared(t *testing.T) {
 				return
 			}
 
-			good, later := l.View().GoodBackups("sized"), l.Now.Add(1000*time.Hour)
+			good, later := env.View().GoodBackups("sized"), env.Now.Add(1000*time.Hour)
 			for _, d := range fsm.ApplyRetention(fsm.Retention{Last: 1}, good, time.UTC, later) {
 				if !d.Keep {
 					t.Errorf("the retention deletes backup %s", d.Backup.ID)
 				}
 			}
 
-			l.MustApply("user:root", &command.AcceptBackup{ID: "second"})
-			if got := l.FinishSized("third", fsmtest.TwoShares(c.change)).Anomaly; got != "" {
+			env.MustApply("user:root", &command.AcceptBackup{ID: "second"})
+			if got := env.FinishSized("third", fsmtest.TwoShares(c.change)).Anomaly; got != "" {
 				t.Errorf("got the anomaly %q after it was accepted", got)
 			}
 		})
@@ -198,14 +198,14 @@ func TestEachPathIsCompared(t *testing.T) {
 }
 
 func TestSizesDoNotGrowWithTheHistory(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	l.AddSizedTask()
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.AddSizedTask()
 	for i := range 5 {
-		l.FinishSized(fmt.Sprint("sized-", i), fsmtest.TwoShares())
+		env.FinishSized(fmt.Sprint("sized-", i), fsmtest.TwoShares())
 	}
 
-	for b := range l.View().Backups.By("task", "sized") {
+	for b := range env.View().Backups.By("task", "sized") {
 		if (b.Sizes != nil) != (b.ID == "sized-4") {
 			t.Errorf("backup %s has the sizes %+v", b.ID, b.Sizes)
 		}

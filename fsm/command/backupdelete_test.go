@@ -143,7 +143,7 @@ func TestProtection(t *testing.T) {
 		return &fsm.Hold{Until: until, Reason: reason, By: "user:forged"}
 	}
 
-	runCases(t, []Case{
+	runCases(t, []commandCase{
 		{
 			name: "pin",
 			by:   "user:op",
@@ -187,43 +187,43 @@ func TestProtection(t *testing.T) {
 
 // A protected backup can't be deleted, and operators can't remove the protection.
 func TestProtectedBackupStays(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply("user:ru", &command.CancelJob{ID: "restore"})
-	l.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	l.MustApply("user:bu", &command.CancelJob{ID: "verify"})
+	env := fsmtest.Populated(t)
+	env.MustApply("user:ru", &command.CancelJob{ID: "restore"})
+	env.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	env.MustApply("user:bu", &command.CancelJob{ID: "verify"})
 
 	refused := func(by, says string, code fsm.Code, cmd fsm.Command) {
 		t.Helper()
-		_, err := l.Try(by, cmd)
+		_, err := env.Try(by, cmd)
 		if fsm.CodeOf(err) != code || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s by %s: %v", machine.KindOf(cmd), by, err)
 		}
 	}
 
-	l.MustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: new(true)})
+	env.MustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: new(true)})
 	refused("user:adm", "pinned", fsm.Conflict, &command.DeleteBackup{ID: "done", Job: "f"})
 	refused("plan:retain", "pinned", fsm.Conflict, &command.DeleteBackup{ID: "done", Job: "f"})
 	refused("user:op", "backups:delete", fsm.Denied, &command.ProtectBackup{ID: "done", Pinned: new(false)})
 
-	l.MustApply("user:op", &command.ProtectBackup{
+	env.MustApply("user:op", &command.ProtectBackup{
 		ID:   "done",
-		Hold: &fsm.Hold{Until: l.Now.Add(time.Hour), Reason: "audit"},
+		Hold: &fsm.Hold{Until: env.Now.Add(time.Hour), Reason: "audit"},
 	})
 
-	l.MustApply("user:adm", &command.ProtectBackup{ID: "done", Pinned: new(false)})
+	env.MustApply("user:adm", &command.ProtectBackup{ID: "done", Pinned: new(false)})
 	refused("user:adm", "audit", fsm.Conflict, &command.DeleteBackup{ID: "done", Job: "f"})
 	refused("user:op", "backups:delete", fsm.Denied, &command.ProtectBackup{ID: "done", Hold: &fsm.Hold{}})
 	refused("user:op", "backups:delete", fsm.Denied, &command.ProtectBackup{
 		ID:   "done",
-		Hold: &fsm.Hold{Until: l.Now.Add(time.Minute), Reason: "shorter"},
+		Hold: &fsm.Hold{Until: env.Now.Add(time.Minute), Reason: "shorter"},
 	})
 
-	l.MustApply("user:op", &command.ProtectBackup{
+	env.MustApply("user:op", &command.ProtectBackup{
 		ID:   "done",
-		Hold: &fsm.Hold{Until: l.Now.Add(2 * time.Hour), Reason: "longer"},
+		Hold: &fsm.Hold{Until: env.Now.Add(2 * time.Hour), Reason: "longer"},
 	})
 
-	l.Now = l.Now.Add(2 * time.Hour)
-	l.MustApply("plan:retain", &command.DeleteBackup{ID: "done", Job: "f"})
-	fsmtest.CheckInvariants(l)
+	env.Now = env.Now.Add(2 * time.Hour)
+	env.MustApply("plan:retain", &command.DeleteBackup{ID: "done", Job: "f"})
+	fsmtest.CheckInvariants(env)
 }

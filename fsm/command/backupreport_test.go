@@ -13,24 +13,24 @@ import (
 )
 
 func TestCleanupFailureOutlastsItsAttempt(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
+	env := fsmtest.Populated(t)
+	env.Upgrade()
 	check := func(when string, want bool) {
 		t.Helper()
-		if task, _ := l.View().Tasks.Get("t3"); (task.CleanupFailure != nil) != want {
+		if task, _ := env.View().Tasks.Get("t3"); (task.CleanupFailure != nil) != want {
 			t.Errorf("%s: got the failure %+v, want one: %t", when, task.CleanupFailure, want)
 		}
 	}
 
 	for node, attempt := range fsmtest.SortedByKey(map[string]int32{"b1": 2, "b2": 1}) {
-		_, err := l.Try("node:"+node, &command.ReportCleanup{ID: "live", Attempt: attempt, Error: "x"})
+		_, err := env.Try("node:"+node, &command.ReportCleanup{ID: "live", Attempt: attempt, Error: "x"})
 		if fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("attempt %d by %s: got %v, want a conflict", attempt, node, err)
 		}
 	}
 
-	l.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1})
-	l.MustApply("plan:place", &command.AssignBackup{
+	env.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1})
+	env.MustApply("plan:place", &command.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  1,
@@ -38,34 +38,34 @@ func TestCleanupFailureOutlastsItsAttempt(t *testing.T) {
 		Storages: []string{"s1"},
 	})
 
-	l.MustApply("node:b2", &command.FinishBackup{
+	env.MustApply("node:b2", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 2,
 		Outcome: fsm.Outcome{Status: fsm.Cancelled},
 	})
 
-	l.MustApply("node:b1", &command.ReportCleanup{ID: "live", Attempt: 1, Error: "exit status 1"})
+	env.MustApply("node:b1", &command.ReportCleanup{ID: "live", Attempt: 1, Error: "exit status 1"})
 	check("after the end of the backup", true)
 
-	l.MustApply("node:b2", &command.ReportCleanup{ID: "live", Attempt: 2})
+	env.MustApply("node:b2", &command.ReportCleanup{ID: "live", Attempt: 2})
 	check("after a success on another node", true)
 
-	l.StartTask("next", "t3")
+	env.StartTask("next", "t3")
 	success := &command.ReportCleanup{ID: "next", Attempt: 1}
-	if machine.IsReported(l.View(), "b1", success) {
+	if machine.IsReported(env.View(), "b1", success) {
 		t.Error("the first success after a failure would not get into the log")
 	}
 
-	l.MustApply("node:b1", success)
+	env.MustApply("node:b1", success)
 	check("after the next backup", false)
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 func TestWarningLists(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
+	env := fsmtest.Populated(t)
+	env.Upgrade()
 	end := func(id string, attempt int32, all *fsm.PackedWarnings) {
-		l.MustApply("node:b1", &command.FinishBackup{
+		env.MustApply("node:b1", &command.FinishBackup{
 			ID:      id,
 			Attempt: attempt,
 			Outcome: fsm.Outcome{
@@ -77,7 +77,7 @@ func TestWarningLists(t *testing.T) {
 		})
 	}
 
-	l.MustApply("user:op", &command.CreateTask{
+	env.MustApply("user:op", &command.CreateTask{
 		ID:     "x",
 		Name:   "x",
 		Client: "c1",
@@ -94,11 +94,11 @@ func TestWarningLists(t *testing.T) {
 	runs := fsm.MaxTotalListBytes/fsm.MaxPackedWarnings + 3
 	for i := range runs {
 		id := fmt.Sprintf("x%04d", i)
-		l.StartTask(id, "x")
+		env.StartTask(id, "x")
 		end(id, 1, full)
 	}
 
-	lists := l.View().WarningLists
+	lists := env.View().WarningLists
 	if lists.Len() != fsm.MaxTotalListBytes/fsm.MaxPackedWarnings {
 		t.Errorf("%d lists are kept", lists.Len())
 	}
@@ -115,33 +115,33 @@ func TestWarningLists(t *testing.T) {
 		t.Errorf("%v %+v", ok, last)
 	}
 
-	l.StartTask("large", "x")
+	env.StartTask("large", "x")
 	end("large", 1, &fsm.PackedWarnings{Count: 7, Omitted: 2, Packed: make([]byte, fsm.MaxPackedWarnings+1)})
-	w, ok := l.View().WarningLists.Get("large")
+	w, ok := env.View().WarningLists.Get("large")
 	if !ok || w.Count != 0 || w.Omitted != 9 || len(w.Packed) != 0 {
 		t.Errorf("%v %+v", ok, w)
 	}
 
-	l.StartTask("whole", "x")
+	env.StartTask("whole", "x")
 	end("whole", 1, nil)
-	if _, ok := l.View().WarningLists.Get("whole"); ok {
+	if _, ok := env.View().WarningLists.Get("whole"); ok {
 		t.Error("a run without warnings has a list")
 	}
 
-	l.MustApply("user:adm", &command.DeleteBackup{ID: "large", Job: "forget-large"})
-	l.MustApply("plan:place", &command.AssignJob{ID: "forget-large", From: fsm.Queued, Node: "b1"})
-	l.MustApply("node:b1", &command.FinishJob{
+	env.MustApply("user:adm", &command.DeleteBackup{ID: "large", Job: "forget-large"})
+	env.MustApply("plan:place", &command.AssignJob{ID: "forget-large", From: fsm.Queued, Node: "b1"})
+	env.MustApply("node:b1", &command.FinishJob{
 		ID:      "forget-large",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded},
 	})
 
-	l.Now = l.Now.Add(fsm.KeepDeleted)
-	l.MustApply("user:bu", &command.CreateBackup{ID: "later", Task: "t1"})
+	env.Now = env.Now.Add(fsm.KeepDeleted)
+	env.MustApply("user:bu", &command.CreateBackup{ID: "later", Task: "t1"})
 
-	if _, ok := l.View().WarningLists.Get("large"); ok {
+	if _, ok := env.View().WarningLists.Get("large"); ok {
 		t.Error("the list of a deleted backup is kept")
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }

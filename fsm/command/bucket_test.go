@@ -14,11 +14,11 @@ import (
 )
 
 func bucketEnv(t *testing.T) *fsmtest.Env {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	l.FillBucket()
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.FillBucket()
 
-	return l
+	return env
 }
 
 func TestBucketCommandsAreRefused(t *testing.T) {
@@ -32,14 +32,15 @@ func TestBucketCommandsAreRefused(t *testing.T) {
 	}
 
 	always := func(c fsm.Command) func(*fsmtest.Env) fsm.Command { return func(*fsmtest.Env) fsm.Command { return c } }
-	removeAll := func(l *fsmtest.Env) fsm.Command {
-		l.MustApply("user:root", &command.RemoveNode{ID: "k1", Force: true}, &command.RemoveNode{ID: "k2", Force: true})
+	removeAll := func(env *fsmtest.Env) fsm.Command {
+		env.MustApply("user:root", &command.RemoveNode{ID: "k1", Force: true},
+			&command.RemoveNode{ID: "k2", Force: true})
 		return &command.RemoveBucket{ID: "store"}
 	}
 
 	for name, c := range map[string]struct {
 		by      string
-		prepare func(l *fsmtest.Env) fsm.Command
+		prepare func(env *fsmtest.Env) fsm.Command
 		code    fsm.Code
 		text    string
 	}{
@@ -51,10 +52,12 @@ func TestBucketCommandsAreRefused(t *testing.T) {
 			"node:k1", report(func(r *fsm.BucketReport) { r.Prices.Reads = math.Inf(1) }), fsm.Invalid, "prices",
 		},
 		"living owner": {
-			"plan:elect", func(l *fsmtest.Env) fsm.Command { return l.Election("k2") }, fsm.Conflict, "online",
+			"plan:elect", func(env *fsmtest.Env) fsm.Command { return env.Election("k2") }, fsm.Conflict, "online",
 		},
 		"disk as the owner": {
-			"plan:elect", func(l *fsmtest.Env) fsm.Command { return l.Election("s1") }, fsm.Conflict, "does not use",
+			"plan:elect", func(env *fsmtest.Env) fsm.Command {
+				return env.Election("s1")
+			}, fsm.Conflict, "does not use",
 		},
 		"late election": {
 			"plan:elect", always(&command.ElectOwner{ID: "store", Node: "k2"}), fsm.Conflict, "changed",
@@ -69,17 +72,17 @@ func TestBucketCommandsAreRefused(t *testing.T) {
 		"acknowledging twice": {"user:op", acknowledgeOnce, fsm.Conflict, "nothing to acknowledge"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := bucketEnv(t)
-			l.JoinBucket("k2")
-			cmd := c.prepare(l)
-			before := fsmtest.Rows(l.View())
+			env := bucketEnv(t)
+			env.JoinBucket("k2")
+			cmd := c.prepare(env)
+			before := fsmtest.Rows(env.View())
 
-			_, err := l.Try(c.by, cmd)
+			_, err := env.Try(c.by, cmd)
 			if fsm.CodeOf(err) != c.code || !strings.Contains(err.Error(), c.text) {
 				t.Errorf("got %q (%v), want %q with %q", fsm.CodeOf(err), err, c.code, c.text)
 			}
 
-			fsmtest.CheckDifference(t, fsmtest.Difference(before, fsmtest.Rows(l.View())), nil)
+			fsmtest.CheckDifference(t, fsmtest.Difference(before, fsmtest.Rows(env.View())), nil)
 		})
 	}
 }
@@ -91,24 +94,24 @@ var fullVerification = &command.CreateJob{
 	Full:   true,
 }
 
-func acknowledgeOnce(l *fsmtest.Env) fsm.Command {
-	l.MustApply("user:op", &command.AcknowledgeTampering{ID: "store"})
+func acknowledgeOnce(env *fsmtest.Env) fsm.Command {
+	env.MustApply("user:op", &command.AcknowledgeTampering{ID: "store"})
 	return &command.AcknowledgeTampering{ID: "store"}
 }
 
 func TestOnlyTheOwnersReportCounts(t *testing.T) {
-	l := bucketEnv(t)
-	l.JoinBucket("k2")
-	l.MustApply("user:op", &command.AcknowledgeTampering{ID: "store"})
+	env := bucketEnv(t)
+	env.JoinBucket("k2")
+	env.MustApply("user:op", &command.AcknowledgeTampering{ID: "store"})
 
 	again := fsmtest.BucketReport()
-	again.Report.Tampering.LastSeen = l.Now
+	again.Report.Tampering.LastSeen = env.Now
 	again.Report.Tampering.Examples = make([]string, 1000)
 
 	for _, node := range []string{"k2", "k1"} {
-		l.MustApply("node:"+node, again)
+		env.MustApply("node:"+node, again)
 
-		b, _ := l.View().Buckets.Get("store")
+		b, _ := env.View().Buckets.Get("store")
 		if got, want := b.IsTamperedWith(), node == "k1"; got != want {
 			t.Errorf("after the report of %s: got new tampering %v, want %v", node, got, want)
 		}
@@ -117,12 +120,12 @@ func TestOnlyTheOwnersReportCounts(t *testing.T) {
 		}
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 func TestCapacityOfBuckets(t *testing.T) {
-	l := bucketEnv(t)
-	l.JoinBucket("k2")
+	env := bucketEnv(t)
+	env.JoinBucket("k2")
 	limited := fsm.Capacity{Total: 100, Used: 30, Free: 70}
 
 	for _, step := range []struct {
@@ -135,8 +138,8 @@ func TestCapacityOfBuckets(t *testing.T) {
 		{"k1", fsm.PendingBucket, limited}, // a restart
 		{"k2", limited, fsm.Capacity{}},
 	} {
-		l.MustApply("node:"+step.node, &command.ReportNode{ID: step.node, Capacity: step.reported})
-		if n, _ := l.View().Nodes.Get(step.node); n.Capacity != step.want {
+		env.MustApply("node:"+step.node, &command.ReportNode{ID: step.node, Capacity: step.reported})
+		if n, _ := env.View().Nodes.Get(step.node); n.Capacity != step.want {
 			t.Errorf("%s reported %+v: got %+v, want %+v", step.node, step.reported, n.Capacity, step.want)
 		}
 	}
@@ -144,14 +147,14 @@ func TestCapacityOfBuckets(t *testing.T) {
 
 // The state is restored from before an election, and is then recovered twice.
 func TestFencesOfBucketsGrow(t *testing.T) {
-	l := bucketEnv(t)
-	older := l.View()
+	env := bucketEnv(t)
+	older := env.View()
 
-	l.MustApply("user:root", &command.RemoveNode{ID: "k1", Force: true})
-	l.JoinBucket("k2")
-	l.MustApply("plan:elect", l.Election("k2"))
+	env.MustApply("user:root", &command.RemoveNode{ID: "k1", Force: true})
+	env.JoinBucket("k2")
+	env.MustApply("plan:elect", env.Election("k2"))
 
-	last := dispatch.Ownership(l.View(), "k2").Fence
+	last := dispatch.Ownership(env.View(), "k2").Fence
 	if first := dispatch.Ownership(older, "k1").Fence; !first.Less(last) {
 		t.Errorf("got fence %v for the second owner, want more than %v", last, first)
 	}
@@ -159,7 +162,7 @@ func TestFencesOfBucketsGrow(t *testing.T) {
 	for day := range 2 {
 		v, err := fsmtest.Fork(older).Recover(machine.Recovery{
 			Manager: "m1",
-			At:      l.Now.Add(time.Duration(day) * 24 * time.Hour),
+			At:      env.Now.Add(time.Duration(day) * 24 * time.Hour),
 		})
 		if err != nil {
 			t.Fatal(err)

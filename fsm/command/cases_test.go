@@ -11,8 +11,8 @@ import (
 	"bcm/fsm/machine"
 )
 
-// Case is a command for a populated state, with the expected result.
-type Case struct {
+// commandCase is a command for a populated state, with the expected result.
+type commandCase struct {
 	name string
 	by   string
 	cmd  fsm.Command
@@ -20,29 +20,29 @@ type Case struct {
 	want []string // beginnings of the expected lines of the difference
 }
 
-func runCases(t *testing.T, cases []Case) {
+func runCases(t *testing.T, cases []commandCase) {
 	t.Helper()
 	before := fsmtest.Rows(fsmtest.Populated(t).View())
 	for _, c := range cases {
 		t.Run(machine.KindOf(c.cmd)+"/"+c.name, func(t *testing.T) {
-			l := fsmtest.Populated(t)
-			result, err := l.Try(c.by, c.cmd)
+			env := fsmtest.Populated(t)
+			result, err := env.Try(c.by, c.cmd)
 			if fsm.CodeOf(err) != c.code {
 				t.Fatalf("refused with %q (%v), want %q", fsm.CodeOf(err), err, c.code)
 			}
 
-			fsmtest.CheckDifference(t, fsmtest.Difference(before, fsmtest.Rows(l.View())), c.want)
-			if err == nil && (result.Index != uint64(len(l.Log)) || result.ID == "") {
-				t.Errorf("got the result %+v, want an id and the index %d", result, len(l.Log))
+			fsmtest.CheckDifference(t, fsmtest.Difference(before, fsmtest.Rows(env.View())), c.want)
+			if err == nil && (result.Index != uint64(len(env.Log)) || result.ID == "") {
+				t.Errorf("got the result %+v, want an id and the index %d", result, len(env.Log))
 			}
 
-			checkEvent(t, l, c)
+			checkEvent(t, env, c)
 			if err != nil {
-				fsmtest.CheckCoherent(l) // nothing has changed, so a snapshot need not be checked
+				fsmtest.CheckCoherent(env) // nothing has changed, so a snapshot need not be checked
 				return
 			}
 
-			fsmtest.CheckInvariants(l)
+			fsmtest.CheckInvariants(env)
 		})
 	}
 }
@@ -53,7 +53,7 @@ var nameless = map[string]bool{"setting.change": true, "gossip.rotate": true, "c
 
 // checkEvent checks the audit row. There is one for each command that succeeded, and for
 // each that was refused to a user.
-func checkEvent(t *testing.T, l *fsmtest.Env, c Case) {
+func checkEvent(t *testing.T, env *fsmtest.Env, c commandCase) {
 	t.Helper()
 	name := machine.KindOf(c.cmd)
 	kind := command.Kinds[slices.IndexFunc(command.Kinds, func(k fsm.CommandKind) bool { return k.Name == name })]
@@ -62,8 +62,8 @@ func checkEvent(t *testing.T, l *fsmtest.Env, c Case) {
 		wantRow = strings.HasPrefix(c.by, "user:")
 	}
 
-	row := l.View().Events.Last()
-	hasRow := row != nil && row.Index == uint64(len(l.Log))
+	row := env.View().Events.Last()
+	hasRow := row != nil && row.Index == uint64(len(env.Log))
 	if hasRow != wantRow {
 		t.Fatalf("an audit row was written: %v, want %v", hasRow, wantRow)
 	}

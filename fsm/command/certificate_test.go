@@ -13,34 +13,34 @@ import (
 // Expired certificates are dropped. Revoked ones are kept until they can no longer be used
 // for a renewal, and the current certificate of a node is always kept.
 func TestOldCertificatesAreDropped(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply("user:adm", &command.RevokeCertificate{ID: "cert-b2"})
+	env := fsmtest.Populated(t)
+	env.MustApply("user:adm", &command.RevokeCertificate{ID: "cert-b2"})
 	issue := func(id string) {
-		l.MustApply("node:b1", &command.IssueCertificate{
-			Certificate: fsm.Certificate{Meta: table.Meta{ID: id}, Node: "b1", NotAfter: l.Now.Add(time.Hour)},
+		env.MustApply("node:b1", &command.IssueCertificate{
+			Certificate: fsm.Certificate{Meta: table.Meta{ID: id}, Node: "b1", NotAfter: env.Now.Add(time.Hour)},
 		})
 	}
 
 	has := func(id string) bool {
-		_, ok := l.View().Certificates.Get(id)
+		_, ok := env.View().Certificates.Get(id)
 		return ok
 	}
 
 	issue("c1")
-	l.Now = l.Now.Add(30 * time.Hour)
+	env.Now = env.Now.Add(30 * time.Hour)
 	issue("c2")
 
 	if has("c1") || has("cert-b1") || !has("cert-b2") || !has("cert-s1") {
 		t.Error("wrong certificates are stored after a day")
 	}
 
-	l.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
-	l.Now = l.Now.Add(15 * 24 * time.Hour)
+	env.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
+	env.Now = env.Now.Add(15 * 24 * time.Hour)
 	issue("c3")
 
 	if has("c2") || has("cert-s1") || !has("cert-b2") || !has("c3") {
 		t.Error("wrong certificates are stored after two weeks")
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }

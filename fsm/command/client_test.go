@@ -11,7 +11,7 @@ import (
 
 func TestClientCommands(t *testing.T) {
 	repo := fsm.NewRepository{ID: "r9", Password: []byte("sealed")}
-	runCases(t, []Case{
+	runCases(t, []commandCase{
 		{
 			name: "",
 			by:   "user:op",
@@ -245,30 +245,30 @@ func TestClientCommands(t *testing.T) {
 
 // A repository with data moves only when all of its storages are gone for good.
 func TestDataDoesNotMove(t *testing.T) {
-	l := fsmtest.Populated(t)
-	a, _ := l.View().Assignments.Get("c1")
+	env := fsmtest.Populated(t)
+	a, _ := env.View().Assignments.Get("c1")
 	move := &command.PutAssignment{
 		Client:   "c1",
 		From:     a.Index,
 		Managers: []string{"b1"},
 		Storages: []string{"s2"},
 	}
-	if _, err := l.Try("plan:assign", move); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("plan:assign", move); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("data was moved: %v", err)
 	}
 
-	l.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
-	l.MustApply("plan:assign", move)
+	env.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
+	env.MustApply("plan:assign", move)
 }
 
 // Copies can be added and removed. When the primary storage is lost, a remaining one
 // replaces it.
 func TestChangingCopies(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Join("s3", fsm.RoleStorage)
+	env := fsmtest.Populated(t)
+	env.Join("s3", fsm.RoleStorage)
 	put := func(storages ...string) error {
-		a, _ := l.View().Assignments.Get("c1")
-		_, err := l.Try("plan:assign", &command.PutAssignment{
+		a, _ := env.View().Assignments.Get("c1")
+		_, err := env.Try("plan:assign", &command.PutAssignment{
 			Client:   "c1",
 			From:     a.Index,
 			Managers: []string{"b1"},
@@ -282,7 +282,7 @@ func TestChangingCopies(t *testing.T) {
 		if err := put(storages...); err != nil {
 			t.Fatalf("to %v: %v", storages, err)
 		}
-		if r, _ := l.View().Repositories.Get("r1"); !slices.Equal(r.Storages, storages) {
+		if r, _ := env.View().Repositories.Get("r1"); !slices.Equal(r.Storages, storages) {
 			t.Errorf("the repository is on %v", r.Storages)
 		}
 	}
@@ -293,61 +293,61 @@ func TestChangingCopies(t *testing.T) {
 		}
 	}
 
-	l.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
+	env.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
 	if err := put("s3"); err != nil {
 		t.Error(err)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // A client can be removed once its backups are deleted. It can be created again under the
 // same name, although its old repository still exists.
 func TestClientCreatedAgain(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply("user:bu", &command.CancelBackup{ID: "live"}, &command.CancelBackup{ID: "wait"})
-	l.MustApply("node:b1", &command.FinishBackup{
+	env := fsmtest.Populated(t)
+	env.MustApply("user:bu", &command.CancelBackup{ID: "live"}, &command.CancelBackup{ID: "wait"})
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Cancelled},
 	})
 
-	l.MustApply(
+	env.MustApply(
 		"user:op",
 		&command.RemoveTask{ID: "t1"},
 		&command.RemoveTask{ID: "t2"},
 		&command.RemoveTask{ID: "t3"},
 	)
 
-	l.MustApply("user:ru", &command.CancelJob{ID: "restore"})
-	l.MustApply("user:bu", &command.CancelJob{ID: "verify"})
-	l.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	env.MustApply("user:ru", &command.CancelJob{ID: "restore"})
+	env.MustApply("user:bu", &command.CancelJob{ID: "verify"})
+	env.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 
-	if _, err := l.Try("user:op", &command.RemoveClient{ID: "c1"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("user:op", &command.RemoveClient{ID: "c1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a client with backups was removed: %v", err)
 	}
 
-	l.MustApply(
+	env.MustApply(
 		"user:adm",
 		&command.DeleteBackup{ID: "done", Job: "f1"},
 		&command.DeleteBackup{ID: "live", Job: "f2"},
 		&command.DeleteBackup{ID: "wait", Job: "f3"},
 	)
 
-	l.MustApply("user:op", &command.RemoveClient{ID: "c1"}, &command.RemoveClient{ID: "c2"},
+	env.MustApply("user:op", &command.RemoveClient{ID: "c1"}, &command.RemoveClient{ID: "c2"},
 		&command.CreateClient{
 			ID:         "c1again",
 			Name:       "web",
 			Repository: fsm.NewRepository{ID: "r1again", Password: []byte("x")},
 		})
 
-	if _, ok := l.View().Repositories.Get("r2"); ok {
+	if _, ok := env.View().Repositories.Get("r2"); ok {
 		t.Error("an empty repository was not removed")
 	}
-	r, ok := l.View().Repositories.Get("r1again")
+	r, ok := env.View().Repositories.Get("r1again")
 	if !ok || r.Name != "web-r1again" {
 		t.Errorf("repository %+v", r)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func TestBadCredentials(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	good := command.CreateCredential{
 		ID:        "cr1",
 		Name:      "ldap",
@@ -37,26 +37,26 @@ func TestBadCredentials(t *testing.T) {
 	} {
 		c := good
 		bad(&c)
-		if _, err := l.Try("user:adm", &c); fsm.CodeOf(err) != fsm.Invalid {
+		if _, err := env.Try("user:adm", &c); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 
-	if _, err := l.Try("user:op", &good); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := env.Try("user:op", &good); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by an operator: %v", err)
 	}
 
-	l.MustApply("user:adm", &good)
-	_, err := l.Try("user:adm", &command.CreateCredential{ID: "cr2", Name: "ldap", Directory: good.Directory})
+	env.MustApply("user:adm", &good)
+	_, err := env.Try("user:adm", &command.CreateCredential{ID: "cr2", Name: "ldap", Directory: good.Directory})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the name is taken: %v", err)
 	}
 
-	_, err = l.Try("user:adm", &command.UpdateCredential{ID: "cr1", IfIndex: 1, Rank: new(1)})
+	_, err = env.Try("user:adm", &command.UpdateCredential{ID: "cr1", IfIndex: 1, Rank: new(1)})
 	if fsm.CodeOf(err) != fsm.Precondition {
 		t.Errorf("changed since it was read: %v", err)
 	}
-	if _, err := l.Try("user:adm", &command.UpdateCredential{ID: "none"}); fsm.CodeOf(err) != fsm.NotFound {
+	if _, err := env.Try("user:adm", &command.UpdateCredential{ID: "none"}); fsm.CodeOf(err) != fsm.NotFound {
 		t.Errorf("none: %v", err)
 	}
 }
@@ -64,14 +64,14 @@ func TestBadCredentials(t *testing.T) {
 // A user who chooses a directory also chooses the members of its groups, and therefore needs
 // the rights of those groups.
 func TestDirectoriesNeedTheRightsOfTheirGroups(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.MustApply("user:adm", &command.CreateCredential{
+	env := fsmtest.WithServer(t)
+	env.MustApply("user:adm", &command.CreateCredential{
 		ID:        "cr1",
 		Name:      "ldap",
 		Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"},
 	})
 
-	l.MustApply("user:root", &command.UpdateGroup{ID: fsm.SuperusersID, External: &[]string{"domain admins"}})
+	env.MustApply("user:root", &command.UpdateGroup{ID: fsm.SuperusersID, External: &[]string{"domain admins"}})
 	for name, cmd := range map[string]fsm.Command{
 		"give superusers to a group of one's own": &command.UpdateGroup{
 			ID:       fsm.SuperusersID,
@@ -85,14 +85,14 @@ func TestDirectoriesNeedTheRightsOfTheirGroups(t *testing.T) {
 		},
 		"remove it": &command.RemoveCredential{ID: "cr1"},
 	} {
-		if _, err := l.Try("user:adm", cmd); fsm.CodeOf(err) != fsm.Denied {
+		if _, err := env.Try("user:adm", cmd); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
 func TestBadExternalGroups(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	many := make([]string, fsm.MaxExternalGroups+1)
 	for i := range many {
 		many[i] = strings.Repeat("x", i+1)
@@ -118,7 +118,7 @@ func TestBadExternalGroups(t *testing.T) {
 		"nothing at all":      {&command.UpdateGroup{ID: "operators"}, fsm.Conflict},
 		"remove a predefined": {&command.RemoveGroup{ID: "operators"}, fsm.Conflict},
 	} {
-		if _, err := l.Try("user:root", c.cmd); fsm.CodeOf(err) != c.want {
+		if _, err := env.Try("user:root", c.cmd); fsm.CodeOf(err) != c.want {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -127,22 +127,22 @@ func TestBadExternalGroups(t *testing.T) {
 // The secret of a credential cannot be read back from a server, so each server gets each
 // version of it once.
 func TestSecretsAreSentOnce(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
-	l.Sync("s1")
-	l.MustApply("user:adm", &command.CreateCredential{
+	env := fsmtest.WithServer(t)
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
+	env.Sync("s1")
+	env.MustApply("user:adm", &command.CreateCredential{
 		ID:        "cr1",
 		Name:      "ldap",
 		Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"},
 		Sealed:    []byte("one"),
 	})
 
-	if got := l.Steps(); len(got) > 0 {
+	if got := env.Steps(); len(got) > 0 {
 		t.Fatalf("steps for a credential without servers: %v", got)
 	}
 
-	l.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Servers: &[]string{"v1"}})
-	steps := sesamsync.Differences(l.View(), l.Server())
+	env.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Servers: &[]string{"v1"}})
+	steps := sesamsync.Differences(env.View(), env.Server())
 	if len(steps) != 1 ||
 		steps[0].Place() != "credential/cr1" ||
 		string(steps[0].Sealed) != "one" ||
@@ -150,46 +150,46 @@ func TestSecretsAreSentOnce(t *testing.T) {
 		t.Fatalf("%+v", steps)
 	}
 
-	l.Sync("s2")
-	row, _ := l.View().Credentials.Get("cr1")
-	got := l.Steps()
-	if len(got) > 0 || row.SecretPending(l.Server()) {
+	env.Sync("s2")
+	row, _ := env.View().Credentials.Get("cr1")
+	got := env.Steps()
+	if len(got) > 0 || row.SecretPending(env.Server()) {
 		t.Fatalf("steps after the credential was sent: %v", got)
 	}
-	if j, _ := l.View().Jobs.Get("s2"); len(j.Steps[0].Sealed) > 0 {
+	if j, _ := env.View().Jobs.Get("s2"); len(j.Steps[0].Sealed) > 0 {
 		t.Error("the secret stays in the order that has ended")
 	}
 
-	l.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Sealed: []byte("two")})
-	if got := l.Steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
+	env.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Sealed: []byte("two")})
+	if got := env.Steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
 		t.Fatalf("steps for a new secret: %v", got)
 	}
 
-	l.MustApply("plan:sync", &command.CreateSync{
+	env.MustApply("plan:sync", &command.CreateSync{
 		ID:       "s3",
 		Server:   "v1",
-		Revision: sesamsync.Revision(l.View().Tables),
-		Steps:    sesamsync.Differences(l.View(), l.Server()),
+		Revision: sesamsync.Revision(env.View().Tables),
+		Steps:    sesamsync.Differences(env.View(), env.Server()),
 	})
 
-	l.MustApply("plan:sync", &command.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
-	l.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Sealed: []byte("three")}) // while it is on its way
-	l.MustApply("node:m1", &command.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	env.MustApply("plan:sync", &command.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
+	env.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Sealed: []byte("three")}) // while it is on its way
+	env.MustApply("node:m1", &command.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 
-	if got := l.Steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
+	if got := env.Steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
 		t.Fatalf("steps for a newer secret: %v", got)
 	}
 
-	l.Sync("s4")
-	l.MustApply("node:m1", &command.ObserveObjects{Server: "v1", Kind: fsm.ServerCredential, Gone: []string{"ldap"}})
-	steps = sesamsync.Differences(l.View(), l.Server())
+	env.Sync("s4")
+	env.MustApply("node:m1", &command.ObserveObjects{Server: "v1", Kind: fsm.ServerCredential, Gone: []string{"ldap"}})
+	steps = sesamsync.Differences(env.View(), env.Server())
 	if len(steps) != 1 || steps[0].Do != fsm.CreateStep || string(steps[0].Sealed) != "three" {
 		t.Fatalf("made anew there, it needs the secret again: %+v", steps)
 	}
 
-	l.Sync("s5")
-	l.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
-	l.MustApply("node:m1", &command.ObserveObjects{
+	env.Sync("s5")
+	env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
+	env.MustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerCredential,
 		Objects: []fsm.Observed{
@@ -197,22 +197,22 @@ func TestSecretsAreSentOnce(t *testing.T) {
 		},
 	})
 
-	l.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Servers: &[]string{}})
-	if got := l.Steps(); !slices.Equal(got, []string{"remove credential ldap"}) {
+	env.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Servers: &[]string{}})
+	if got := env.Steps(); !slices.Equal(got, []string{"remove credential ldap"}) {
 		t.Errorf("steps for an unwanted credential beside one of the server's own: %v", got)
 	}
 
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Standalone)})
-	if len(l.Server().SecretVersions) > 0 {
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Standalone)})
+	if len(env.Server().SecretVersions) > 0 {
 		t.Error("the secrets of a standalone server are still recorded")
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 func TestExternalGroupsAreTakenOver(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.MustApply("node:m1", &command.ObserveObjects{
+	env := fsmtest.WithServer(t)
+	env.MustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerExternal,
 		Objects: []fsm.Observed{
@@ -220,21 +220,21 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 			{Name: "off", Remote: "2", Facts: fsm.Facts{Groups: []string{"OPERATOR"}}}},
 	})
 
-	l.MustApply("user:adm", &command.UpdateServer{
+	env.MustApply("user:adm", &command.UpdateServer{
 		ID:       "v1",
 		Mode:     new(fsm.Managed),
 		Policy:   new(fsm.AdoptDrift),
 		TakeOver: true,
 	})
 
-	external := sesamsync.ExternalGroups(l.View().Tables)
+	external := sesamsync.ExternalGroups(env.View().Tables)
 	if !slices.Equal(external["ops"], []string{"OPERATOR", "Tape"}) || external["off"] != nil {
 		t.Fatalf("taken over: %v", external)
 	}
 
-	l.Sync("s1")
-	l.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
-	l.MustApply("node:m1", &command.ObserveObjects{
+	env.Sync("s1")
+	env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
+	env.MustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerExternal,
 		Objects: []fsm.Observed{
@@ -242,8 +242,8 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 			{Name: "new", Remote: "3", Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}}}},
 	})
 
-	l.MustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
-	external = sesamsync.ExternalGroups(l.View().Tables)
+	env.MustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
+	external = sesamsync.ExternalGroups(env.View().Tables)
 	if !slices.Equal(external["ops"], []string{"BACKUP"}) || !slices.Equal(external["new"], []string{"RESTORE"}) {
 		t.Errorf("adopted: %v", external)
 	}

@@ -15,14 +15,14 @@ import (
 
 // newDividedEnv returns an environment in which d1 runs a backup that has queued three parts.
 func newDividedEnv(t *testing.T, taskOptions fsm.TaskOptions) *fsmtest.Divided {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
+	base := fsmtest.Populated(t)
+	base.Upgrade()
 
-	e := fsmtest.AddNAS(l, taskOptions)
-	e.StartBackup()
-	e.MustApply("node:d1", e.Add(1, 2, 3))
+	env := fsmtest.AddNAS(base, taskOptions)
+	env.StartBackup()
+	env.MustApply("node:d1", env.Add(1, 2, 3))
 
-	return e
+	return env
 }
 
 var threeReaders = fsm.TaskOptions{Readers: 3}
@@ -56,13 +56,13 @@ func TestReaderOptionsAreValidated(t *testing.T) {
 		{job(fsm.VerifyJob, 65), "between 1 and 64"},
 		{job(fsm.DrillJob, 2), "only restores and verifications"},
 	} {
-		l := fsmtest.Populated(t)
-		if err := machine.CheckVersion(l.View(), c.cmd); fsm.CodeOf(err) != fsm.Unavailable {
+		env := fsmtest.Populated(t)
+		if err := machine.CheckVersion(env.View(), c.cmd); fsm.CodeOf(err) != fsm.Unavailable {
 			t.Errorf("%+v before the upgrade: got %v, want unavailable", c.cmd, err)
 		}
 
-		l.Upgrade()
-		if _, err := l.Try("user:root", c.cmd); !strings.Contains(fmt.Sprint(err), c.want) {
+		env.Upgrade()
+		if _, err := env.Try("user:root", c.cmd); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v: got %v, want %s", c.cmd, err, c.want)
 		}
 	}
@@ -71,13 +71,13 @@ func TestReaderOptionsAreValidated(t *testing.T) {
 func TestClusterExplainsUndividedBackups(t *testing.T) {
 	update := func(c command.UpdateTask) func(*fsmtest.Divided) {
 		c.ID = "nas"
-		return func(e *fsmtest.Divided) { e.MustApply("user:root", &c) }
+		return func(env *fsmtest.Divided) { env.MustApply("user:root", &c) }
 	}
 
 	downgrade := func(ids ...string) func(*fsmtest.Divided) {
-		return func(e *fsmtest.Divided) {
+		return func(env *fsmtest.Divided) {
 			for _, id := range ids {
-				e.MustApply("node:"+id, &command.ReportNode{ID: id, Version: "0.2", Understands: 6})
+				env.MustApply("node:"+id, &command.ReportNode{ID: id, Version: "0.2", Understands: 6})
 			}
 		}
 	}
@@ -97,25 +97,25 @@ func TestClusterExplainsUndividedBackups(t *testing.T) {
 		{downgrade("d2", "d3"), fsm.UndividedNoOtherNode},
 		{downgrade("d1"), "node name-d1 runs version 0.2, which can't divide runs; update it"},
 	} {
-		l := fsmtest.Populated(t)
-		l.Upgrade()
+		base := fsmtest.Populated(t)
+		base.Upgrade()
 
-		e := fsmtest.AddNAS(l, threeReaders)
-		c.change(e)
-		e.StartBackup()
+		env := fsmtest.AddNAS(base, threeReaders)
+		c.change(env)
+		env.StartBackup()
 
-		got := fsm.WhyNoDivision(e.View().Tables, e.Run)
-		if d, ok := e.View().Divisions.Get(e.Run); ok {
+		got := fsm.WhyNoDivision(env.View().Tables, env.Run)
+		if d, ok := env.View().Divisions.Get(env.Run); ok {
 			got = d.Explanation
 		}
 
 		if got != c.want {
 			t.Errorf("got the reason %q, want %q", got, c.want)
 		}
-		if o := e.Order("d1", fsm.BackupOrder); o.Division != nil {
+		if o := env.Order("d1", fsm.BackupOrder); o.Division != nil {
 			t.Errorf("%s: got the division %+v in the order, want none", c.want, o.Division)
 		}
-		if _, err := e.Try("node:d1", e.Add(1)); fsm.CodeOf(err) != fsm.Conflict {
+		if _, err := env.Try("node:d1", env.Add(1)); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s: adding a part: got %v, want a conflict", c.want, err)
 		}
 	}
@@ -136,14 +136,14 @@ func TestCommandsOfParts(t *testing.T) {
 		"number 513":      {"d1", func(c *command.AddParts) { c.Parts[2].Number = 513 }, fsm.Invalid},
 		"large":           {"d1", func(c *command.AddParts) { c.Parts[2].Spec = make([]byte, 16<<10+1) }, fsm.Invalid},
 	} {
-		e := newDividedEnv(t, threeReaders)
-		cmd := e.Add(3, 4, 5)
+		env := newDividedEnv(t, threeReaders)
+		cmd := env.Add(3, 4, 5)
 		c.change(cmd)
 
-		if _, err := e.Try("node:"+c.by, cmd); fsm.CodeOf(err) != c.want {
+		if _, err := env.Try("node:"+c.by, cmd); fsm.CodeOf(err) != c.want {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
-		rows, count := e.View().Parts.Len(), e.Division().Parts
+		rows, count := env.View().Parts.Len(), env.Division().Parts
 		if rows != 3 || count != 3 {
 			t.Errorf("%s: got %d rows and a count of %d, want 3 parts", name, rows, count)
 		}
@@ -163,15 +163,15 @@ func TestEndsOfAPart(t *testing.T) {
 		{[]fsm.PartEnd{fsm.EndFailed, fsm.EndComplete}, "ended, 1 done, 0 failed, 1 repeats, refused false"},
 		{slices.Repeat([]fsm.PartEnd{fsm.EndFailed}, 3), "ended, 0 done, 1 failed, 2 repeats, refused true"},
 	} {
-		e := newDividedEnv(t, threeReaders)
+		env := newDividedEnv(t, threeReaders)
 		for _, end := range c.ends {
-			e.Assign(1, "d2")
-			_, _ = e.Try("node:d2", e.Finish(1, end)) // a repeated report must change nothing
+			env.Assign(1, "d2")
+			_, _ = env.Try("node:d2", env.Finish(1, end)) // a repeated report must change nothing
 		}
 
-		d := e.Division()
+		d := env.Division()
 		got := fmt.Sprintf("%s, %d done, %d failed, %d repeats, refused %t",
-			e.Part(1).Status, d.Done, d.Failed, d.RepeatCount, d.IsRefused("d2"))
+			env.Part(1).Status, d.Done, d.Failed, d.RepeatCount, d.IsRefused("d2"))
 		if got != c.want {
 			t.Errorf("after %v: got %s, want %s", c.ends, got, c.want)
 		}
@@ -189,58 +189,58 @@ func TestPartsEndWithTheirAttempt(t *testing.T) {
 		finish(fsm.Cancelled),
 		&command.InterruptBackup{ID: "divided", Attempt: 1, Reason: "lost"},
 	} {
-		e := newDividedEnv(t, threeReaders)
-		events := e.View().Events.Len()
-		e.Assign(1, "d2")
-		e.Assign(2, "d2")
-		e.Finish(1, fsm.EndComplete)
+		env := newDividedEnv(t, threeReaders)
+		events := env.View().Events.Len()
+		env.Assign(1, "d2")
+		env.Assign(2, "d2")
+		env.Finish(1, fsm.EndComplete)
 
-		if got := e.View().Events.Len(); got != events {
+		if got := env.View().Events.Len(); got != events {
 			t.Errorf("got %d audit rows after the commands of parts, want %d", got, events)
 		}
 
-		before := e.View()
-		e.MustApply("node:d1", end)
+		before := env.View()
+		env.MustApply("node:d1", end)
 
-		rows, o := e.View().Parts.Len(), e.Order("d2", fsm.PartsOrder)
+		rows, o := env.View().Parts.Len(), env.Order("d2", fsm.PartsOrder)
 		if rows != 0 || o != nil {
 			t.Errorf("%+v: got %d parts and the order %+v, want neither", end, rows, o)
 		}
-		if got := e.Permissions("d2"); got != "[]" {
+		if got := env.Permissions("d2"); got != "[]" {
 			t.Errorf("%+v: got the permissions %s for the reader, want none", end, got)
 		}
-		if woken, _ := dispatch.NodesWithChangedOrders(before, e.View()); !woken["d2"] {
+		if woken, _ := dispatch.NodesWithChangedOrders(before, env.View()); !woken["d2"] {
 			t.Errorf("%+v: got new orders for %v, want them for d2", end, woken)
 		}
 
-		d := e.Division()
+		d := env.Division()
 		if d.Open || d.Done != 1 || d.Reader("d2").Done.Files != 10 || d.LongestPart != "folder-1" {
 			t.Errorf("%+v: got the summary %+v, want a closed one with the first part", end, d)
 		}
 
-		fsmtest.CheckInvariants(e.Env)
+		fsmtest.CheckInvariants(env.Env)
 	}
 }
 
 func TestNewSessionStartsWithoutOldParts(t *testing.T) {
-	e := newDividedEnv(t, threeReaders)
-	e.Assign(1, "d2")
-	e.Finish(1, fsm.EndComplete)
+	env := newDividedEnv(t, threeReaders)
+	env.Assign(1, "d2")
+	env.Finish(1, fsm.EndComplete)
 
-	second := e.Add(1)
+	second := env.Add(1)
 	second.Session, second.Replaces = "second", "first"
-	e.MustApply("node:d1", second)
+	env.MustApply("node:d1", second)
 
-	if _, err := e.Try("node:d1", e.Add(4)); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("node:d1", env.Add(4)); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a late report of the first session: got %v, want a conflict", err)
 	}
-	d := e.Division()
-	if d.Parts != 1 || d.Done != 0 || e.Part(1).Status != fsm.PartQueued {
+	d := env.Division()
+	if d.Parts != 1 || d.Done != 0 || env.Part(1).Status != fsm.PartQueued {
 		t.Errorf("got %+v, want one queued part", d.DivisionSummary)
 	}
 
-	e.Assign(1, "d2")
-	if got := e.Order("d2", fsm.PartsOrder).Attempt; got != 2 {
+	env.Assign(1, "d2")
+	if got := env.Order("d2", fsm.PartsOrder).Attempt; got != 2 {
 		t.Errorf("got attempt %d in the reader's order, want 2", got)
 	}
 }

@@ -12,16 +12,16 @@ import (
 )
 
 func TestEnrol(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply("user:adm", fsmtest.Enrolling("mail", ""))
-	if _, ok := l.View().Clients.Get("c-mail"); ok {
+	env := fsmtest.Populated(t)
+	env.MustApply("user:adm", fsmtest.Enrolling("mail", ""))
+	if _, ok := env.View().Clients.Get("c-mail"); ok {
 		t.Fatal("the client exists before its machine has joined")
 	}
 
-	before := fsmtest.Rows(l.View())
-	join := l.Joining("mail", "jt-mail", "mail", fsm.RoleClient)
-	l.MustApply("system:join", join)
-	changes := fsmtest.Difference(before, fsmtest.Rows(l.View()))
+	before := fsmtest.Rows(env.View())
+	join := env.Joining("mail", "jt-mail", "mail", fsm.RoleClient)
+	env.MustApply("system:join", join)
+	changes := fsmtest.Difference(before, fsmtest.Rows(env.View()))
 	for _, want := range []string{
 		"+ clients/c-mail", "+ nodes/mail", "+ repositories/r-mail", "+ tasks/t-mail", "~ tokens/jt-mail",
 	} {
@@ -30,57 +30,57 @@ func TestEnrol(t *testing.T) {
 		}
 	}
 
-	if c, _ := l.View().Clients.Get("c-mail"); c.Node != "mail" {
+	if c, _ := env.View().Clients.Get("c-mail"); c.Node != "mail" {
 		t.Errorf("the client's agent is %q", c.Node)
 	}
-	task, _ := l.View().Tasks.Get("t-mail")
-	if task.Schedule != "nightly" || l.View().Schedules.Len() != 1 {
+	task, _ := env.View().Tasks.Get("t-mail")
+	if task.Schedule != "nightly" || env.View().Schedules.Len() != 1 {
 		t.Errorf("the task has schedule %q instead of the one that there was", task.Schedule)
 	}
 
-	after := fsmtest.Rows(l.View())
-	l.MustApply("system:join", join) // because the answer was lost
-	if changes := fsmtest.Difference(after, fsmtest.Rows(l.View())); len(changes) > 0 {
+	after := fsmtest.Rows(env.View())
+	env.MustApply("system:join", join) // because the answer was lost
+	if changes := fsmtest.Difference(after, fsmtest.Rows(env.View())); len(changes) > 0 {
 		t.Errorf("a repeated join changed %q", changes)
 	}
 
-	_, err := l.Try("system:join", l.Joining("other", "jt-mail", "mail", fsm.RoleClient))
+	_, err := env.Try("system:join", env.Joining("other", "jt-mail", "mail", fsm.RoleClient))
 	if fsm.CodeOf(err) != fsm.Unauthorized || !strings.Contains(err.Error(), "has been used") {
 		t.Errorf("a second machine: %v", err)
 	}
 
-	l.MustApply("user:adm", fsmtest.Enrolling("files", ""))
-	again := l.Joining("mail", "jt-files", "files", fsm.RoleClient)
+	env.MustApply("user:adm", fsmtest.Enrolling("files", ""))
+	again := env.Joining("mail", "jt-files", "files", fsm.RoleClient)
 	again.Certificate.ID = "cert-again"
-	_, err = l.Try("system:join", again)
+	_, err = env.Try("system:join", again)
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "agent of client mail") {
 		t.Errorf("a machine with two clients: %v", err)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // An existing client keeps its data and its tasks. Backup managers no longer read it.
 func TestEnrolExistingClient(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Enrol("db-1", "c2")
-	if task, _ := l.View().Tasks.Get("t2"); len(task.Nodes) > 0 {
+	env := fsmtest.Populated(t)
+	env.Enrol("db-1", "c2")
+	if task, _ := env.View().Tasks.Get("t2"); len(task.Nodes) > 0 {
 		t.Errorf("the task may still only run on %v", task.Nodes)
 	}
 
-	c, _ := l.View().Clients.Get("c2")
+	c, _ := env.View().Clients.Get("c2")
 	if c.Node != "db-1" || c.Repository != "r2" {
 		t.Errorf("%+v", c)
 	}
 
-	l.MustApply("plan:assign", &command.PutAssignment{
+	env.MustApply("plan:assign", &command.PutAssignment{
 		Client:   "c2",
 		Managers: []string{"db-1"},
 		Storages: []string{"s1"},
 	})
 
 	assign := func(id, node string) error {
-		_, err := l.Try("plan:place", &command.AssignBackup{
+		_, err := env.Try("plan:place", &command.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,
 			Node:     node,
@@ -90,7 +90,7 @@ func TestEnrolExistingClient(t *testing.T) {
 		return err
 	}
 
-	l.MustApply("user:bu", &command.CreateBackup{ID: "web", Task: "t1"})
+	env.MustApply("user:bu", &command.CreateBackup{ID: "web", Task: "t1"})
 	if err := assign("wait", "b2"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a backup manager reads the paths of another machine: %v", err)
 	}
@@ -101,20 +101,20 @@ func TestEnrolExistingClient(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	orders := dispatch.Orders(l.View(), "db-1")
+	orders := dispatch.Orders(env.View(), "db-1")
 	if len(orders.Items) != 1 ||
 		orders.Items[0].Role != fsm.RoleClient ||
 		orders.Items[0].Repository.Namespace != "r2" {
 		t.Errorf("%+v", orders.Items)
 	}
 
-	for _, g := range dispatch.Orders(l.View(), "s1").Items[0].Grants {
+	for _, g := range dispatch.Orders(env.View(), "s1").Items[0].Grants {
 		if g.Peer == "db-1" && (g.Namespace != "r2" || slices.Contains(g.May, fsm.MayDelete)) {
 			t.Errorf("it gets the grant %+v", g)
 		}
 	}
 
-	l.MustApply("node:db-1", &command.FinishBackup{
+	env.MustApply("node:db-1", &command.FinishBackup{
 		ID:      "wait",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-db"},
@@ -126,12 +126,12 @@ func TestEnrolExistingClient(t *testing.T) {
 		"pruning":                 {Kind: fsm.PruneJob, Repository: "r2"},
 	} {
 		c.ID, c.Node = "job", "db-1"
-		if _, err := l.Try("user:root", c); fsm.CodeOf(err) != fsm.Invalid {
+		if _, err := env.Try("user:root", c); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 
-	l.MustApply(
+	env.MustApply(
 		"user:ru",
 		&command.CreateJob{
 			ID:      "back",
@@ -148,11 +148,11 @@ func TestEnrolExistingClient(t *testing.T) {
 		},
 	)
 
-	if j, _ := l.View().Jobs.Get("back"); j.RequestedNode != "db-1" {
+	if j, _ := env.View().Jobs.Get("back"); j.RequestedNode != "db-1" {
 		t.Errorf("it is restored to %s", j.RequestedNode)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 func TestRefusedEnrolments(t *testing.T) {
@@ -211,16 +211,16 @@ func TestRefusedEnrolments(t *testing.T) {
 		"has an agent":      {change("x", "c2", nothing), "user:adm", "bcm node remove name-db-1"},
 		"without the right": {change("x", "", nothing), "user:op", "tokens:write"},
 	} {
-		l := fsmtest.Populated(t)
-		l.MustApply("user:op", &command.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"})
-		l.Enrol("db-1", "c2")
-		before := fsmtest.Rows(l.View())
+		env := fsmtest.Populated(t)
+		env.MustApply("user:op", &command.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"})
+		env.Enrol("db-1", "c2")
+		before := fsmtest.Rows(env.View())
 
-		_, err := l.Try(c.by, c.cmd)
+		_, err := env.Try(c.by, c.cmd)
 		if err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: %v", name, err)
 		}
-		if changes := fsmtest.Difference(before, fsmtest.Rows(l.View())); len(changes) > 0 {
+		if changes := fsmtest.Difference(before, fsmtest.Rows(env.View())); len(changes) > 0 {
 			t.Errorf("%s changed %q", name, changes)
 		}
 	}
@@ -229,8 +229,8 @@ func TestRefusedEnrolments(t *testing.T) {
 // While a client has an agent, nobody shares its repository, and the client can't be removed. When
 // the agent was removed, backup managers read the client only if somebody says so.
 func TestClientWithAgent(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Enrol("db-1", "c2")
+	env := fsmtest.Populated(t)
+	env.Enrol("db-1", "c2")
 
 	for name, cmd := range map[string]fsm.Command{
 		"share its repository":    &command.CreateClient{ID: "c9", Name: "c9", SharedRepository: "db"},
@@ -238,44 +238,44 @@ func TestClientWithAgent(t *testing.T) {
 		"let others read it":      &command.UpdateClient{ID: "c2", Detach: true},
 		"choose a backup manager": &command.UpdateTask{ID: "t2", Nodes: &[]string{"b1"}},
 	} {
-		if _, err := l.Try("user:op", cmd); err == nil {
+		if _, err := env.Try("user:op", cmd); err == nil {
 			t.Errorf("it is possible to %s", name)
 		}
 	}
 
-	l.MustApply("user:op", &command.RemoveNode{ID: "db-1", Force: true})
-	_, err := l.Try("plan:place", &command.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
+	env.MustApply("user:op", &command.RemoveNode{ID: "db-1", Force: true})
+	_, err := env.Try("plan:place", &command.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a backup manager reads the paths of another machine: %v", err)
 	}
 
-	l.MustApply("user:op", &command.UpdateClient{ID: "c2", Detach: true})
-	l.MustApply("plan:place", &command.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
+	env.MustApply("user:op", &command.UpdateClient{ID: "c2", Detach: true})
+	env.MustApply("plan:place", &command.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
 }
 
 // A machine that was installed anew takes the place of its former agent once that is offline.
 func TestEnrolAgain(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Enrol("db-1", "c2")
-	l.MustApply("plan:members", &command.MarkNode{ID: "db-1", From: fsm.Online, To: fsm.Offline})
-	l.MustApply("user:adm", fsmtest.Enrolling("db-2", "c2"))
-	join := l.Joining("db-2", "jt-db-2", "db-2", fsm.RoleClient)
+	env := fsmtest.Populated(t)
+	env.Enrol("db-1", "c2")
+	env.MustApply("plan:members", &command.MarkNode{ID: "db-1", From: fsm.Online, To: fsm.Offline})
+	env.MustApply("user:adm", fsmtest.Enrolling("db-2", "c2"))
+	join := env.Joining("db-2", "jt-db-2", "db-2", fsm.RoleClient)
 	join.Node.Name = "name-db-1"
-	l.MustApply("system:join", join)
+	env.MustApply("system:join", join)
 
-	c, _ := l.View().Clients.Get("c2")
-	if c.Node != "db-2" || l.Node("db-1") != nil {
+	c, _ := env.View().Clients.Get("c2")
+	if c.Node != "db-2" || env.Node("db-1") != nil {
 		t.Errorf("the agent is %s", c.Node)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // An agent can't let the retention delete an older backup by reporting its snapshot as a new one.
 func TestAgentReportsItsOwnSnapshot(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Enrol("db-1", "c2")
-	l.MustApply("plan:assign", &command.PutAssignment{
+	env := fsmtest.Populated(t)
+	env.Enrol("db-1", "c2")
+	env.MustApply("plan:assign", &command.PutAssignment{
 		Client:   "c2",
 		Managers: []string{"db-1"},
 		Storages: []string{"s1"},
@@ -283,20 +283,20 @@ func TestAgentReportsItsOwnSnapshot(t *testing.T) {
 
 	for i, snapshot := range []string{"one", "one", "two"} {
 		id := "run-" + string(rune('a'+i))
-		l.MustApply("user:op", &command.CreateBackup{
+		env.MustApply("user:op", &command.CreateBackup{
 			ID:     id,
 			Client: "db",
 			Source: &fsm.Source{Paths: []string{"/srv"}},
 		})
 
-		l.MustApply("plan:place", &command.AssignBackup{
+		env.MustApply("plan:place", &command.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,
 			Node:     "db-1",
 			Storages: []string{"s1"},
 		})
 
-		_, err := l.Try("node:db-1", &command.FinishBackup{
+		_, err := env.Try("node:db-1", &command.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: snapshot},

@@ -18,7 +18,7 @@ func keyIDs(r fsm.GossipRing) (ids []string) {
 }
 
 func TestGossipKeyIsChangedStepByStep(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	key := func(id string) fsm.GossipKey { return fsm.GossipKey{ID: id, Sealed: []byte("sealed " + id)} }
 	steps := []struct {
 		by   string
@@ -48,14 +48,14 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 	}
 
 	for i, s := range steps {
-		_, err := l.Try(s.by, s.cmd)
-		got := keyIDs(l.View().GossipRing())
+		_, err := env.Try(s.by, s.cmd)
+		got := keyIDs(env.View().GossipRing())
 		if fsm.CodeOf(err) != s.code || !slices.Equal(got, s.keys) {
 			t.Errorf("%d, %s by %s: %v, keys %v", i, machine.KindOf(s.cmd), s.by, err, got)
 		}
 	}
 
-	_, err := l.Try("user:root", &command.PutSetting{Name: fsm.GossipSetting, Value: []byte("x")})
+	_, err := env.Try("user:root", &command.PutSetting{Name: fsm.GossipSetting, Value: []byte("x")})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("put as a setting: %v", err)
 	}
@@ -63,26 +63,26 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 
 // A removed manager still knows the key, so the key has to be changed.
 func TestGossipKeyIsDueWhenAManagerIsRemoved(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Join("b9", fsm.RoleBackupManager)
-	l.MustApply("user:root", &command.RemoveNode{ID: "b9", Force: true})
+	env := fsmtest.Populated(t)
+	env.Join("b9", fsm.RoleBackupManager)
+	env.MustApply("user:root", &command.RemoveNode{ID: "b9", Force: true})
 
-	if r := l.View().GossipRing(); r.Due() {
+	if r := env.View().GossipRing(); r.Due() {
 		t.Error("the key is due although only managers have it")
 	}
 
-	l.Join("m9", fsm.RoleManager)
-	l.MustApply("user:root", &command.RemoveNode{ID: "m9", Force: true})
-	if r := l.View().GossipRing(); !r.Due() {
+	env.Join("m9", fsm.RoleManager)
+	env.MustApply("user:root", &command.RemoveNode{ID: "m9", Force: true})
+	if r := env.View().GossipRing(); !r.Due() {
 		t.Error("the key is not due although a removed manager has it")
 	}
 
-	l.MustApply("node:m1", &command.RotateGossip{
+	env.MustApply("node:m1", &command.RotateGossip{
 		Key: fsm.GossipKey{ID: "b", Sealed: []byte("x")},
 		Old: fsm.GossipKey{ID: "a", Sealed: []byte("x")},
 	})
 
-	r := l.View().GossipRing()
+	r := env.View().GossipRing()
 	if r.Due() || !r.Changing() {
 		t.Errorf("%+v", r)
 	}

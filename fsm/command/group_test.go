@@ -9,7 +9,7 @@ import (
 )
 
 func TestGroupCommands(t *testing.T) {
-	runCases(t, []Case{
+	runCases(t, []commandCase{
 		{
 			name: "",
 			by:   "user:adm",
@@ -72,9 +72,9 @@ func TestGroupCommands(t *testing.T) {
 		{"unknown", "user:root", &command.RemoveGroup{ID: "x"}, fsm.NotFound, nil},
 	})
 
-	l := fsmtest.Populated(t)
-	l.MustApply("user:root", &command.RemoveUser{ID: "u-night"}, &command.RemoveGroup{ID: "g-night"})
-	if _, ok := l.View().Groups.Get("g-night"); ok {
+	env := fsmtest.Populated(t)
+	env.MustApply("user:root", &command.RemoveUser{ID: "u-night"}, &command.RemoveGroup{ID: "g-night"})
+	if _, ok := env.View().Groups.Get("g-night"); ok {
 		t.Error("a group without members stays")
 	}
 }

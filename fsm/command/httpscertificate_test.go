@@ -13,12 +13,12 @@ import (
 )
 
 func TestServerGetsCertificate(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.AddAgent()
-	first := l.PairFor("p1")
-	l.MustApply("user:adm", first)
-	l.MustApply("plan:certify", &command.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "h1"})
-	orders := dispatch.Orders(l.View(), "h1").Items
+	env := fsmtest.WithServer(t)
+	env.AddAgent()
+	first := env.PairFor("p1")
+	env.MustApply("user:adm", first)
+	env.MustApply("plan:certify", &command.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "h1"})
+	orders := dispatch.Orders(env.View(), "h1").Items
 
 	at := slices.IndexFunc(orders, func(o fsm.Order) bool { return o.Kind == fsm.CertifyOrder })
 	if at < 0 ||
@@ -29,18 +29,18 @@ func TestServerGetsCertificate(t *testing.T) {
 		t.Fatalf("orders: %+v", orders)
 	}
 
-	_, err := l.Try("user:adm", &command.UpdateServer{ID: "v1", Fingerprint: new(strings.Repeat("a", 64))})
+	_, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Fingerprint: new(strings.Repeat("a", 64))})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("another certificate was trusted during the installation: %v", err)
 	}
-	if _, err := l.Try("user:adm", &command.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("user:adm", &command.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the installation was cancelled: %v", err)
 	}
 
-	l.MustApply("node:h1", &command.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
-	s := l.Server()
-	n := l.Node("v1")
-	c := certificate(l, "p1")
+	env.MustApply("node:h1", &command.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	s := env.Server()
+	n := env.Node("v1")
+	c := certificate(env, "p1")
 
 	if s.Fingerprint != first.Certificate.Fingerprint ||
 		s.KeyPair.Certificate != "p1" ||
@@ -49,18 +49,18 @@ func TestServerGetsCertificate(t *testing.T) {
 		t.Errorf("the server: %+v, its node %+v", s, n)
 	}
 
-	if c == nil || c.InstalledAt != l.Now || len(c.Sealed) > 0 {
+	if c == nil || c.InstalledAt != env.Now || len(c.Sealed) > 0 {
 		t.Errorf("the certificate: %+v", c)
 	}
 
-	l.MustApply("user:adm", l.PairFor("p2"))
-	l.Install("p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
-	s, c = l.Server(), certificate(l, "p2")
+	env.MustApply("user:adm", env.PairFor("p2"))
+	env.Install("p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
+	s, c = env.Server(), certificate(env, "p2")
 	if s.Fingerprint != first.Certificate.Fingerprint ||
 		s.KeyPair.Certificate != "p1" ||
 		s.KeyPair.Failures != 1 ||
 		s.KeyPair.Error != "it shows another one" ||
-		s.KeyPair.RetryAt <= l.Now {
+		s.KeyPair.RetryAt <= env.Now {
 		t.Errorf("after a failure: %+v", s)
 	}
 
@@ -68,36 +68,36 @@ func TestServerGetsCertificate(t *testing.T) {
 		t.Errorf("one that was not installed: %+v", c)
 	}
 
-	l.MustApply("user:adm", l.PairFor("p3"))
-	if certificate(l, "p2") != nil || certificate(l, "p1") == nil {
+	env.MustApply("user:adm", env.PairFor("p3"))
+	if certificate(env, "p2") != nil || certificate(env, "p1") == nil {
 		t.Error("the next certificate must replace the failed one, but not the one in use")
 	}
 
-	l.Install("p3", fsm.Outcome{Status: fsm.Succeeded})
-	s = l.Server()
-	if s.KeyPair.Certificate != "p3" || s.KeyPair.Failures != 0 || certificate(l, "p1") != nil {
+	env.Install("p3", fsm.Outcome{Status: fsm.Succeeded})
+	s = env.Server()
+	if s.KeyPair.Certificate != "p3" || s.KeyPair.Failures != 0 || certificate(env, "p1") != nil {
 		t.Errorf("after the next one: %+v", s)
 	}
 
-	fsmtest.CheckInvariants(l)
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Fingerprint: new(strings.Repeat("b", 64))})
-	if l.Server().KeyPair != (fsm.KeyPairState{}) || certificate(l, "p3") != nil || l.Node("v1").NotAfter != 0 {
+	fsmtest.CheckInvariants(env)
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Fingerprint: new(strings.Repeat("b", 64))})
+	if env.Server().KeyPair != (fsm.KeyPairState{}) || certificate(env, "p3") != nil || env.Node("v1").NotAfter != 0 {
 		t.Error("the cluster still has a certificate for a server that got one from elsewhere")
 	}
 
-	l.MustApply("user:adm", l.PairFor("p4"))
-	l.MustApply("plan:certify", &command.AssignJob{ID: "job-p4", From: fsm.Queued, Node: "h1"})
-	l.MustApply("user:adm", &command.RemoveNode{ID: "v1", Force: true})
+	env.MustApply("user:adm", env.PairFor("p4"))
+	env.MustApply("plan:certify", &command.AssignJob{ID: "job-p4", From: fsm.Queued, Node: "h1"})
+	env.MustApply("user:adm", &command.RemoveNode{ID: "v1", Force: true})
 
-	if certificate(l, "p4") != nil {
+	if certificate(env, "p4") != nil {
 		t.Error("the certificate of a removed server is still stored")
 	}
 
-	l.MustApply("node:h1", &command.FinishJob{ID: "job-p4", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	env.MustApply("node:h1", &command.FinishJob{ID: "job-p4", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 }
 
-func certificate(l *fsmtest.Env, id string) *fsm.Certificate {
-	c, ok := l.View().Certificates.Get(id)
+func certificate(env *fsmtest.Env, id string) *fsm.Certificate {
+	c, ok := env.View().Certificates.Get(id)
 	if !ok {
 		return nil
 	}
@@ -105,67 +105,67 @@ func certificate(l *fsmtest.Env, id string) *fsm.Certificate {
 }
 
 func TestBadPairs(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	_, err := l.Try("user:adm", l.PairFor("p1"))
+	env := fsmtest.WithServer(t)
+	_, err := env.Try("user:adm", env.PairFor("p1"))
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "via") {
 		t.Errorf("no agent on the host: %v", err)
 	}
 
-	l.AddAgent()
-	l.MustApply("node:h1", &command.ObserveServer{
+	env.AddAgent()
+	env.MustApply("node:h1", &command.ObserveServer{
 		ID:                  "v1",
 		MissingCapabilities: map[string]string{fsm.CanCertificates: "no sesam.ini_dir"},
 	})
 
-	_, err = l.Try("user:adm", l.PairFor("p1"))
+	_, err = env.Try("user:adm", env.PairFor("p1"))
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "no sesam.ini_dir") {
 		t.Errorf("an agent that does not know the server's directory: %v", err)
 	}
 
-	l.MustApply("node:h1", &command.ObserveServer{ID: "v1"})
+	env.MustApply("node:h1", &command.ObserveServer{ID: "v1"})
 	for name, bad := range map[string]func(c *command.InstallKeyPair){
 		"no server":       func(c *command.InstallKeyPair) { c.Certificate.Node = "b1" },
 		"nobody":          func(c *command.InstallKeyPair) { c.Certificate.Node = "nobody" },
 		"no PEM":          func(c *command.InstallKeyPair) { c.Certificate.PEM = nil },
 		"no key":          func(c *command.InstallKeyPair) { c.Certificate.Sealed = nil },
 		"odd fingerprint": func(c *command.InstallKeyPair) { c.Certificate.Fingerprint = "AB" },
-		"it has ended":    func(c *command.InstallKeyPair) { c.Certificate.NotAfter = l.Now },
+		"it has ended":    func(c *command.InstallKeyPair) { c.Certificate.NotAfter = env.Now },
 		"renews none":     func(c *command.InstallKeyPair) { c.RenewedID = "p0" },
 		"an id in use":    func(c *command.InstallKeyPair) { c.Certificate.ID = "cert-m1" },
 		"a job in use":    func(c *command.InstallKeyPair) { c.Job = "verify" },
 	} {
-		cmd := l.PairFor("p1")
+		cmd := env.PairFor("p1")
 		bad(cmd)
-		if _, err := l.Try("user:adm", cmd); err == nil {
+		if _, err := env.Try("user:adm", cmd); err == nil {
 			t.Errorf("%s is taken", name)
 		}
 	}
 
-	if _, err := l.Try("user:op", l.PairFor("p1")); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := env.Try("user:op", env.PairFor("p1")); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by an operator: %v", err)
 	}
 
-	l.MustApply("user:adm", l.PairFor("p1"))
-	if _, err := l.Try("user:adm", l.PairFor("p2")); fsm.CodeOf(err) != fsm.Conflict {
+	env.MustApply("user:adm", env.PairFor("p1"))
+	if _, err := env.Try("user:adm", env.PairFor("p2")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("two at once: %v", err)
 	}
-	if _, err := l.Try("user:op", &command.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := env.Try("user:op", &command.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("cancelled by an operator: %v", err)
 	}
 
-	l.Install("p1", fsm.Outcome{Status: fsm.Succeeded})
+	env.Install("p1", fsm.Outcome{Status: fsm.Succeeded})
 	for node, code := range map[string]fsm.Code{"v1": fsm.Conflict, "b1": fsm.Conflict, "nobody": fsm.NotFound} {
-		_, err := l.Try("plan:certify", &command.PostponeKeyPair{Node: node, RenewedID: "p0"})
+		_, err := env.Try("plan:certify", &command.PostponeKeyPair{Node: node, RenewedID: "p0"})
 		if fsm.CodeOf(err) != code {
 			t.Errorf("%s with the renewal of another certificate: %v", node, err)
 		}
 	}
 
-	if _, err := l.Try("user:adm", &command.RevokeCertificate{ID: "p1"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("user:adm", &command.RevokeCertificate{ID: "p1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("revoked: %v", err)
 	}
 
-	if _, err := l.Try("user:root", &command.ChangeSettings{
+	if _, err := env.Try("user:root", &command.ChangeSettings{
 		RenewalPercent: new(0),
 	}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a renewal limit of 0 percent: %v", err)

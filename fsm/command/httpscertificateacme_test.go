@@ -13,46 +13,46 @@ import (
 const acmeDirectory = "https://ca.example/dir"
 
 // recordACME records a result of requesting a certificate for two domains.
-func recordACME(l *fsmtest.Env, cmd command.RecordACME) fsm.ACME {
-	l.T.Helper()
+func recordACME(env *fsmtest.Env, cmd command.RecordACME) fsm.ACME {
+	env.T.Helper()
 	cmd.Directory = acmeDirectory
 	cmd.Domains = []string{"a.example.org", "b.example.org"}
-	l.MustApply("system:acme", &cmd)
-	return l.View().ACME()
+	env.MustApply("system:acme", &cmd)
+	return env.View().ACME()
 }
 
 func TestExternalAuthority(t *testing.T) {
-	l := fsmtest.Populated(t)
-	is := l.View().ACME()
+	env := fsmtest.Populated(t)
+	is := env.View().ACME()
 	if is.Directory != "" || is.DueAt() != 0 {
 		t.Fatalf("before all: %+v", is)
 	}
 
-	is = recordACME(l, command.RecordACME{RequestStarted: true})
-	if is.DueAt() != l.Now.Add(command.ACMEMinDelay) || is.Failures != 0 {
+	is = recordACME(env, command.RecordACME{RequestStarted: true})
+	if is.DueAt() != env.Now.Add(command.ACMEMinDelay) || is.Failures != 0 {
 		t.Errorf("a try that is broken off is not made again at once: %+v", is)
 	}
-	is = recordACME(l, command.RecordACME{Account: []byte("sealed"), Tokens: map[string]string{"a.example.org": "t"}})
+	is = recordACME(env, command.RecordACME{Account: []byte("sealed"), Tokens: map[string]string{"a.example.org": "t"}})
 	if string(is.Account) != "sealed" || is.Tokens["a.example.org"] != "t" || is.RetryAt == 0 {
 		t.Errorf("the account: %+v", is)
 	}
 
-	is = recordACME(l, command.RecordACME{Error: strings.Repeat("x", 2*fsm.MaxMessage)})
+	is = recordACME(env, command.RecordACME{Error: strings.Repeat("x", 2*fsm.MaxMessage)})
 	if is.Failures != 1 ||
 		len(is.Error) > fsm.MaxMessage ||
 		len(is.Tokens) > 0 ||
-		is.DueAt() != l.Now.Add(command.ACMEMinDelay) {
+		is.DueAt() != env.Now.Add(command.ACMEMinDelay) {
 		t.Errorf("after a failure: %+v", is)
 	}
 
-	until := l.Now.Add(48 * time.Hour)
-	is = recordACME(l, command.RecordACME{Error: "x", NotBefore: until})
+	until := env.Now.Add(48 * time.Hour)
+	is = recordACME(env, command.RecordACME{Error: "x", NotBefore: until})
 	if is.Failures != 2 || is.DueAt() != until {
 		t.Errorf("an authority that says when: %+v", is)
 	}
 
-	cert := l.PairFor("p1").Certificate
-	is = recordACME(l, command.RecordACME{Certificate: &cert})
+	cert := env.PairFor("p1").Certificate
+	is = recordACME(env, command.RecordACME{Certificate: &cert})
 	if is.Failures != 0 ||
 		is.Error != "" ||
 		is.Certificate.Directory != acmeDirectory ||
@@ -60,23 +60,23 @@ func TestExternalAuthority(t *testing.T) {
 		t.Errorf("signed: %+v", is)
 	}
 
-	is = recordACME(l, command.RecordACME{Error: "x"})
+	is = recordACME(env, command.RecordACME{Error: "x"})
 	if is.Certificate == nil || is.Failures != 1 {
 		t.Errorf("a failure takes the certificate: %+v", is)
 	}
 
-	l.MustApply("system:acme", &command.RecordACME{Directory: acmeDirectory, Domains: []string{"c.example.org"}})
-	is = l.View().ACME()
+	env.MustApply("system:acme", &command.RecordACME{Directory: acmeDirectory, Domains: []string{"c.example.org"}})
+	is = env.View().ACME()
 	if is.Certificate != nil || is.Failures != 0 || string(is.Account) != "sealed" {
 		t.Errorf("other domains: %+v", is)
 	}
 
-	l.MustApply("system:acme", &command.RecordACME{
+	env.MustApply("system:acme", &command.RecordACME{
 		Directory: "https://other.example/dir",
 		Domains:   []string{"c.example.org"},
 	})
 
-	if is = l.View().ACME(); is.Account != nil {
+	if is = env.View().ACME(); is.Account != nil {
 		t.Errorf("another authority: %+v", is)
 	}
 
@@ -89,16 +89,16 @@ func TestExternalAuthority(t *testing.T) {
 			Certificate: &fsm.Certificate{PEM: []byte("x")},
 		},
 	} {
-		if _, err := l.Try("system:acme", bad); fsm.CodeOf(err) != fsm.Invalid {
+		if _, err := env.Try("system:acme", bad); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
 
-	_, err := l.Try("user:root", &command.RecordACME{Directory: acmeDirectory, Domains: []string{"x"}})
+	_, err := env.Try("user:root", &command.RecordACME{Directory: acmeDirectory, Domains: []string{"x"}})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by a user: %v", err)
 	}
-	if _, err := l.Try("user:root", &command.PutSetting{Name: fsm.ACMESetting}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := env.Try("user:root", &command.PutSetting{Name: fsm.ACMESetting}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("as a whole: %v", err)
 	}
 

@@ -14,24 +14,24 @@ import (
 )
 
 // managerPair returns the command that gives manager m1 a certificate for thirty days.
-func managerPair(l *fsmtest.Env, id string) *command.InstallKeyPair {
-	cmd := l.PairFor(id)
+func managerPair(env *fsmtest.Env, id string) *command.InstallKeyPair {
+	cmd := env.PairFor(id)
 	cmd.Certificate.Node = "m1"
 	return cmd
 }
 
 // installOnManager makes m1 carry out the order.
-func installOnManager(l *fsmtest.Env, id string, out fsm.Outcome) {
-	l.T.Helper()
-	l.FinishPair("m1", id, out)
+func installOnManager(env *fsmtest.Env, id string, out fsm.Outcome) {
+	env.T.Helper()
+	env.FinishPair("m1", id, out)
 }
 
 func TestManagerGetsCertificate(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	before := l.Node("m1")
-	l.MustApply("user:adm", managerPair(l, "p1"))
-	l.MustApply("plan:certify", &command.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "m1"})
-	orders := dispatch.Orders(l.View(), "m1").Items
+	env := fsmtest.WithServer(t)
+	before := env.Node("m1")
+	env.MustApply("user:adm", managerPair(env, "p1"))
+	env.MustApply("plan:certify", &command.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "m1"})
+	orders := dispatch.Orders(env.View(), "m1").Items
 
 	at := slices.IndexFunc(orders, func(o fsm.Order) bool { return o.Kind == fsm.CertifyOrder })
 	if at < 0 ||
@@ -42,55 +42,55 @@ func TestManagerGetsCertificate(t *testing.T) {
 		t.Fatalf("orders: %+v", orders)
 	}
 
-	l.MustApply("node:m1", &command.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
-	n, c := l.Node("m1"), certificate(l, "p1")
+	env.MustApply("node:m1", &command.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	n, c := env.Node("m1"), certificate(env, "p1")
 	if n.KeyPair != (fsm.KeyPairState{Certificate: "p1"}) ||
 		n.Certificate != before.Certificate ||
 		n.NotAfter != before.NotAfter {
 		t.Errorf("the manager: %+v", n)
 	}
 
-	if c == nil || c.InstalledAt != l.Now || len(c.Sealed) > 0 || certificate(l, "cert-m1") == nil {
+	if c == nil || c.InstalledAt != env.Now || len(c.Sealed) > 0 || certificate(env, "cert-m1") == nil {
 		t.Errorf("its certificates: %+v", c)
 	}
 
-	l.MustApply("user:adm", managerPair(l, "p2"))
-	if _, err := l.Try("user:adm", managerPair(l, "p3")); fsm.CodeOf(err) != fsm.Conflict {
+	env.MustApply("user:adm", managerPair(env, "p2"))
+	if _, err := env.Try("user:adm", managerPair(env, "p3")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("two at once: %v", err)
 	}
 
-	installOnManager(l, "p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
-	n = l.Node("m1")
+	installOnManager(env, "p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
+	n = env.Node("m1")
 	if n.KeyPair.Certificate != "p1" ||
 		n.KeyPair.Failures != 1 ||
 		n.KeyPair.Error != "it shows another one" ||
-		n.KeyPair.RetryAt <= l.Now {
+		n.KeyPair.RetryAt <= env.Now {
 		t.Errorf("after a failure: %+v", n.KeyPair)
 	}
 
-	l.MustApply("user:adm", managerPair(l, "p3"))
-	installOnManager(l, "p3", fsm.Outcome{Status: fsm.Succeeded})
-	if certificate(l, "p1") != nil || certificate(l, "p2") != nil || certificate(l, "cert-m1") == nil {
+	env.MustApply("user:adm", managerPair(env, "p3"))
+	installOnManager(env, "p3", fsm.Outcome{Status: fsm.Succeeded})
+	if certificate(env, "p1") != nil || certificate(env, "p2") != nil || certificate(env, "cert-m1") == nil {
 		t.Error("the next certificate must replace the others, but not the manager's member certificate")
 	}
 
 	// The manager renews its member certificate long after the HTTPS certificate has
 	// expired.
-	l.Now = l.Now.Add(40 * fsm.Day)
-	l.MustApply("node:m1", &command.IssueCertificate{
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: "next-m1"}, Node: "m1", NotAfter: l.Now.Add(fsm.Day)},
+	env.Now = env.Now.Add(40 * fsm.Day)
+	env.MustApply("node:m1", &command.IssueCertificate{
+		Certificate: fsm.Certificate{Meta: table.Meta{ID: "next-m1"}, Node: "m1", NotAfter: env.Now.Add(fsm.Day)},
 	})
 
-	if certificate(l, "p3") == nil || certificate(l, "cert-m1") != nil {
+	if certificate(env, "p3") == nil || certificate(env, "cert-m1") != nil {
 		t.Error("the HTTPS certificate must be kept, and the old member certificate must not")
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 func TestCertificateTargets(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.AddAgent()
+	env := fsmtest.WithServer(t)
+	env.AddAgent()
 
 	for id, want := range map[string]string{
 		"v1":     fsm.RoleSesam,
@@ -99,13 +99,13 @@ func TestCertificateTargets(t *testing.T) {
 		"h1":     "",
 		"nobody": "",
 	} {
-		h, err := l.View().CertificateTarget(id)
+		h, err := env.View().CertificateTarget(id)
 		if (err == nil) != (want != "") || err == nil && h.InstallerRole() != want {
 			t.Errorf("%s: %+v, %v", id, h, err)
 		}
 	}
 
-	_, err := l.Try("user:adm", &command.InstallKeyPair{
+	_, err := env.Try("user:adm", &command.InstallKeyPair{
 		Job:         "j",
 		Certificate: fsm.Certificate{Meta: table.Meta{ID: "p"}, Node: "b1"},
 	})
@@ -115,27 +115,27 @@ func TestCertificateTargets(t *testing.T) {
 
 	for wave, want := range map[string]int{fsm.RoleSesam: 1, fsm.RoleManager: 1} {
 		got := 0
-		for h := range l.View().CertificateTargets(wave) {
+		for h := range env.View().CertificateTargets(wave) {
 			if got++; h.InstallerRole() != wave {
 				t.Errorf("%s in the wave of %s", h.Description(), wave)
 			}
 		}
 
-		if got != want || l.View().RenewalLimit(wave) != 1 {
-			t.Errorf("%s: %d, room for %d", wave, got, l.View().RenewalLimit(wave))
+		if got != want || env.View().RenewalLimit(wave) != 1 {
+			t.Errorf("%s: %d, room for %d", wave, got, env.View().RenewalLimit(wave))
 		}
 	}
 
-	l.Join("m2", fsm.RoleManager)
-	cmd := managerPair(l, "gone")
+	env.Join("m2", fsm.RoleManager)
+	cmd := managerPair(env, "gone")
 	cmd.Certificate.Node = "m2"
-	l.MustApply("user:adm", cmd)
-	l.MustApply("plan:certify", &command.AssignJob{ID: "job-gone", From: fsm.Queued, Node: "m1"})
-	l.MustApply("user:adm", &command.RemoveNode{ID: "m2", Force: true})
+	env.MustApply("user:adm", cmd)
+	env.MustApply("plan:certify", &command.AssignJob{ID: "job-gone", From: fsm.Queued, Node: "m1"})
+	env.MustApply("user:adm", &command.RemoveNode{ID: "m2", Force: true})
 
-	if certificate(l, "gone") != nil {
+	if certificate(env, "gone") != nil {
 		t.Error("the key of a removed manager is still stored")
 	}
 
-	l.MustApply("node:m1", &command.FinishJob{ID: "job-gone", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	env.MustApply("node:m1", &command.FinishJob{ID: "job-gone", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 }

@@ -21,7 +21,7 @@ func TestJobCommands(t *testing.T) {
 		}
 	}
 
-	runCases(t, []Case{
+	runCases(t, []commandCase{
 		{
 			name: "restore",
 			by:   "user:ru",
@@ -391,7 +391,7 @@ func TestJobCommands(t *testing.T) {
 
 // When somebody asks for a job that only the cluster creates, the error says so.
 func TestInternalJobKinds(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	for kind, want := range map[fsm.JobKind]string{
 		fsm.SyncJob:    "only the cluster itself creates",
 		fsm.ForgetJob:  "only the cluster itself creates",
@@ -399,7 +399,7 @@ func TestInternalJobKinds(t *testing.T) {
 		fsm.CertifyJob: "only the cluster itself creates",
 		"odd":          `"odd" is not one of`,
 	} {
-		_, err := l.Try("user:root", &command.CreateJob{ID: "j9", Kind: kind})
+		_, err := env.Try("user:root", &command.CreateJob{ID: "j9", Kind: kind})
 		if fsm.CodeOf(err) != fsm.Invalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", kind, err)
 		}

@@ -12,13 +12,13 @@ import (
 
 // The changes of a restore are stored, with as many paths as there is room for.
 func TestChangesAreKeptWithinBounds(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	long := fsm.Change{Kind: fsm.ReplacedFile, Count: 5000}
 	for range 100 {
 		long.Paths = append(long.Paths, strings.Repeat("x", 1000))
 	}
 
-	l.MustApply("node:b2", &command.StartJob{ID: "restore", Attempt: 1}, &command.FinishJob{
+	env.MustApply("node:b2", &command.StartJob{ID: "restore", Attempt: 1}, &command.FinishJob{
 		ID:      "restore",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -27,7 +27,7 @@ func TestChangesAreKeptWithinBounds(t *testing.T) {
 		},
 	})
 
-	j, _ := l.View().Jobs.Get("restore")
+	j, _ := env.View().Jobs.Get("restore")
 	if len(j.Changes) != 2 ||
 		j.Changes[0].Count != 5000 ||
 		len(j.Changes[0].Paths) != 8<<10/fsm.MaxWarningBytes ||
@@ -35,7 +35,7 @@ func TestChangesAreKeptWithinBounds(t *testing.T) {
 		t.Errorf("%+v", j.Changes)
 	}
 
-	if got := dispatch.Orders(l.View(), "b2"); len(got.Items) != 0 {
+	if got := dispatch.Orders(env.View(), "b2"); len(got.Items) != 0 {
 		t.Errorf("%+v", got)
 	}
 }

@@ -11,9 +11,9 @@ import (
 )
 
 func TestNodeCommands(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	joining := func(change func(*command.JoinNode)) *command.JoinNode {
-		c := l.Joining("n9", "jt", "jt-hash", fsm.RoleBackupManager)
+		c := env.Joining("n9", "jt", "jt-hash", fsm.RoleBackupManager)
 		if change != nil {
 			change(c)
 		}
@@ -30,7 +30,7 @@ func TestNodeCommands(t *testing.T) {
 		}
 	}
 
-	runCases(t, []Case{
+	runCases(t, []commandCase{
 		{
 			name: "",
 			by:   "system:join",

@@ -63,9 +63,9 @@ func (l claims) beside() []fsm.InstanceCopy {
 }
 
 func newClaims(t *testing.T) claims {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	return claims{l, t}
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	return claims{env, t}
 }
 
 var (

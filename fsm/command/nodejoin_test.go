@@ -14,9 +14,9 @@ import (
 // A node whose certificate has expired can join again with a new token. It shows its old
 // key and keeps its settings. With another key, it would be another node.
 func TestNodeJoinsAgain(t *testing.T) {
-	l := fsmtest.New(t)
+	env := fsmtest.New(t)
 	join := func(token, key, certificate string, roles ...string) error {
-		_, err := l.Try("system:join", &command.JoinNode{
+		_, err := env.Try("system:join", &command.JoinNode{
 			Token:  token,
 			Secret: []byte(token),
 			Key:    []byte(key),
@@ -34,7 +34,7 @@ func TestNodeJoinsAgain(t *testing.T) {
 	}
 
 	for _, id := range []string{"t1", "t2"} {
-		l.MustApply("system:test", &command.CreateToken{
+		env.MustApply("system:test", &command.CreateToken{
 			ID:    id,
 			Kind:  fsm.JoinToken,
 			Hash:  []byte(id),
@@ -61,7 +61,7 @@ func TestNodeJoinsAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	v := l.View()
+	v := env.View()
 	n, ok := v.Nodes.Get("n1")
 	if !ok || n.Certificate != "c3" || n.Slots != 7 || n.Addresses.Storage != "c3" || v.Nodes.Len() != 1 {
 		t.Errorf("%+v", n)
@@ -79,9 +79,9 @@ func TestNodeJoinsAgain(t *testing.T) {
 
 // A new manager can take over the name of one that is offline, but not of any other node.
 func TestManagerNameIsTakenOver(t *testing.T) {
-	l := fsmtest.New(t)
+	env := fsmtest.New(t)
 	join := func(id, name, role, replaces string) error {
-		_, err := l.Try("system:join", &command.JoinNode{
+		_, err := env.Try("system:join", &command.JoinNode{
 			Token:    "t",
 			Secret:   []byte("t"),
 			Key:      []byte(id),
@@ -102,7 +102,7 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 		return err
 	}
 
-	l.MustApply("system:test", &command.CreateToken{
+	env.MustApply("system:test", &command.CreateToken{
 		ID:    "t",
 		Kind:  fsm.JoinToken,
 		Hash:  []byte("t"),
@@ -115,14 +115,14 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 		if err := join(id, "manager-"+id, fsm.RoleManager, ""); err != nil {
 			t.Fatal(err)
 		}
-		l.MustApply("plan:members", &command.MarkNode{ID: id, From: fsm.Joining, To: fsm.Online})
+		env.MustApply("plan:members", &command.MarkNode{ID: id, From: fsm.Joining, To: fsm.Online})
 	}
 
 	if err := join("m4", "manager-m3", fsm.RoleManager, "m3"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("one that is online was replaced: %v", err)
 	}
 
-	l.MustApply("plan:members", &command.MarkNode{ID: "m3", From: fsm.Online, To: fsm.Offline})
+	env.MustApply("plan:members", &command.MarkNode{ID: "m3", From: fsm.Online, To: fsm.Offline})
 	if err := join("s1", "manager-m3", fsm.RoleStorage, "m3"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a storage took the name of a manager: %v", err)
 	}
@@ -130,7 +130,7 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	v := l.View()
+	v := env.View()
 	n, ok := v.Nodes.Get("m4")
 	if !ok || n.Name != "manager-m3" || v.Nodes.Len() != 3 {
 		t.Errorf("%+v, %d nodes", n, v.Nodes.Len())
@@ -147,10 +147,10 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 
 // All certificates of a removed node are revoked and no longer accepted.
 func TestRemovedNodeIsNotAdmitted(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	for i := range 40 { // enough to change the index while it is being walked
 		id := fmt.Sprint("c", i)
-		l.MustApply("node:b1", &command.IssueCertificate{
+		env.MustApply("node:b1", &command.IssueCertificate{
 			Certificate: fsm.Certificate{
 				Meta:     table.Meta{ID: id},
 				Node:     "b1",
@@ -159,13 +159,13 @@ func TestRemovedNodeIsNotAdmitted(t *testing.T) {
 		})
 	}
 
-	if err := l.View().CheckNodeCertificate("b1", "c0"); err != nil {
+	if err := env.View().CheckNodeCertificate("b1", "c0"); err != nil {
 		t.Error(err)
 	}
 
-	l.MustApply("user:root", &command.RemoveNode{ID: "b1", Force: true})
+	env.MustApply("user:root", &command.RemoveNode{ID: "b1", Force: true})
 	n := 0
-	for c := range l.View().Certificates.By("node", "b1") {
+	for c := range env.View().Certificates.By("node", "b1") {
 		n++
 		if c.RevokedAt == 0 {
 			t.Errorf("certificate %s is not revoked", c.ID)
@@ -175,33 +175,33 @@ func TestRemovedNodeIsNotAdmitted(t *testing.T) {
 	if n != 41 {
 		t.Errorf("%d certificates", n)
 	}
-	if err := l.View().CheckNodeCertificate("b1", "c0"); fsm.CodeOf(err) != fsm.Denied {
+	if err := env.View().CheckNodeCertificate("b1", "c0"); fsm.CodeOf(err) != fsm.Denied {
 		t.Error(err)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // A token admits as many keys as it allows. A repeated request with the same key does not
 // count.
 func TestJoinTwice(t *testing.T) {
-	l := fsmtest.Populated(t)
-	first, err := l.Try("system:join", l.Joining("n8", "jt", "jt-hash", fsm.RoleBackupManager))
+	env := fsmtest.Populated(t)
+	first, err := env.Try("system:join", env.Joining("n8", "jt", "jt-hash", fsm.RoleBackupManager))
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	again := l.Joining("n8", "jt", "jt-hash", fsm.RoleBackupManager)
+	again := env.Joining("n8", "jt", "jt-hash", fsm.RoleBackupManager)
 	again.Certificate.ID = "another"
-	second, err := l.Try("system:join", again)
+	second, err := env.Try("system:join", again)
 	if err != nil || first.ID != second.ID || first.ID != "cert-n8" {
 		t.Errorf("%v then %v, %v", first, second, err)
 	}
 
-	_, err = l.Try("system:join", l.Joining("n9", "jt", "jt-hash", fsm.RoleBackupManager))
+	_, err = env.Try("system:join", env.Joining("n9", "jt", "jt-hash", fsm.RoleBackupManager))
 	if fsm.CodeOf(err) != fsm.Unauthorized {
 		t.Errorf("a token used up: %v", err)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }

@@ -44,13 +44,13 @@ func TestRollbackIsDetected(t *testing.T) {
 		"started again, whole": {copied: true, whole: true, sameImage: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := fsmtest.WithCopy(t)
-			l.Upgrade()
-			began, image := l.Now, l.Now.Add(time.Second)
-			l.MustApply("node:s1", storageReport("s1", 0, began, image)) // the first timestamp is not a rollback
+			env := fsmtest.WithCopy(t)
+			env.Upgrade()
+			began, image := env.Now, env.Now.Add(time.Second)
+			env.MustApply("node:s1", storageReport("s1", 0, began, image)) // the first timestamp is not a rollback
 
 			sync := func(id string) {
-				runJob(l, command.CreateJob{
+				runJob(env, command.CreateJob{
 					ID:      id,
 					Kind:    fsm.CopyJob,
 					Node:    "s2",
@@ -61,10 +61,10 @@ func TestRollbackIsDetected(t *testing.T) {
 				sync("copy1")
 			}
 
-			l.Now = l.Now.Add(time.Minute)
-			l.BackupOf("second")
-			l.MustApply("node:s1", storageReport("s1", 0, began, l.Now))
-			newest := l.Now
+			env.Now = env.Now.Add(time.Minute)
+			env.BackupOf("second")
+			env.MustApply("node:s1", storageReport("s1", 0, began, env.Now))
+			newest := env.Now
 
 			if c.whole {
 				sync("copy2")
@@ -74,16 +74,16 @@ func TestRollbackIsDetected(t *testing.T) {
 				found = newest
 			}
 
-			next := l.Now.Add(time.Minute)
+			next := env.Now.Add(time.Minute)
 			for range 2 { // the storage repeats its report
-				l.MustApply("node:s1", storageReport("s1", found, next, next))
+				env.MustApply("node:s1", storageReport("s1", found, next, next))
 			}
 
-			h := holding(l, "s1")
+			h := holding(env, "s1")
 			if h.RefillFrom != c.heal {
 				t.Errorf("the missing data comes from %q, not %q", h.RefillFrom, c.heal)
 			}
-			lost := lostBackups(l)
+			lost := lostBackups(env)
 			if len(lost) != len(c.lost) || len(lost) > 0 && lost[0] != c.lost[0] {
 				t.Errorf("the lost backups are %q, not %q", lost, c.lost)
 			}
@@ -91,14 +91,14 @@ func TestRollbackIsDetected(t *testing.T) {
 				return
 			}
 
-			runJob(l, command.CreateJob{
+			runJob(env, command.CreateJob{
 				ID:      "heal",
 				Kind:    fsm.CopyJob,
 				Node:    "s1",
 				Storage: c.heal,
 			}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}})
 
-			if h := holding(l, "s1"); h.RefillFrom != "" {
+			if h := holding(env, "s1"); h.RefillFrom != "" {
 				t.Errorf("after it was copied back: %+v", h)
 			}
 		})
@@ -108,43 +108,43 @@ func TestRollbackIsDetected(t *testing.T) {
 // A storage whose copies were rolled back gets them again, and must not become the primary
 // before.
 func TestRolledBackCopyIsRepeated(t *testing.T) {
-	l := fsmtest.WithCopy(t)
-	l.Upgrade()
-	began := l.Now
-	l.MustApply("node:s2", storageReport("s2", 0, began, began))
+	env := fsmtest.WithCopy(t)
+	env.Upgrade()
+	began := env.Now
+	env.MustApply("node:s2", storageReport("s2", 0, began, began))
 
-	runJob(l, command.CreateJob{
+	runJob(env, command.CreateJob{
 		ID:      "copy1",
 		Kind:    fsm.CopyJob,
 		Node:    "s2",
 		Storage: "s1",
 	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}})
 
-	l.MustApply("node:s2", storageReport("s2", 0, began, l.Now))
-	r, _ := l.View().Repositories.Get("r4")
-	if !l.View().HasCompleteCopy(r, "s2") {
+	env.MustApply("node:s2", storageReport("s2", 0, began, env.Now))
+	r, _ := env.View().Repositories.Get("r4")
+	if !env.View().HasCompleteCopy(r, "s2") {
 		t.Fatal("the storage should have a complete copy")
 	}
 
-	l.MustApply("node:s2", storageReport("s2", 0, l.Now.Add(time.Hour), l.Now.Add(time.Hour))) // its disk was emptied
-	h := holding(l, "s2")
-	if h.AsOf != 0 || h.RefillFrom != "" || l.View().HasCompleteCopy(r, "s2") {
+	env.MustApply("node:s2", storageReport("s2", 0, env.Now.Add(time.Hour), env.Now.Add(time.Hour))) // its disk was emptied
+	h := holding(env, "s2")
+	if h.AsOf != 0 || h.RefillFrom != "" || env.View().HasCompleteCopy(r, "s2") {
 		t.Errorf("it counts as whole: %+v", h)
 	}
-	if lost := lostBackups(l); len(lost) > 0 {
+	if lost := lostBackups(env); len(lost) > 0 {
 		t.Errorf("lost: %v", lost)
 	}
 }
 
 func TestVerificationListsExpectedSnapshots(t *testing.T) {
-	l := fsmtest.WithCopy(t)
-	l.Upgrade()
-	l.BackupOf("second")
-	l.MustApply("user:bu", &command.CreateJob{ID: "look", Kind: fsm.VerifyJob, Repository: "r4"})
-	l.MustApply("plan:place", &command.AssignJob{ID: "look", From: fsm.Queued, Node: "b2"})
+	env := fsmtest.WithCopy(t)
+	env.Upgrade()
+	env.BackupOf("second")
+	env.MustApply("user:bu", &command.CreateJob{ID: "look", Kind: fsm.VerifyJob, Repository: "r4"})
+	env.MustApply("plan:place", &command.AssignJob{ID: "look", From: fsm.Queued, Node: "b2"})
 
 	expected := func() []string {
-		for _, o := range dispatch.Orders(l.View(), "b2").Items {
+		for _, o := range dispatch.Orders(env.View(), "b2").Items {
 			if o.ID == "look" {
 				return o.Expected
 			}
@@ -155,23 +155,23 @@ func TestVerificationListsExpectedSnapshots(t *testing.T) {
 	}
 
 	report := &command.ReportNode{ID: "b2", Version: "test", Understands: 2}
-	l.MustApply("node:b2", report)
+	env.MustApply("node:b2", report)
 	got := expected()
 	if len(got) != 2 || got[0] != "snap-far" || got[1] != "snap-second" {
 		t.Errorf("the expected snapshots are %q", got)
 	}
 
 	report.Understands = 1 // an older program refuses what it does not know
-	l.MustApply("node:b2", report)
+	env.MustApply("node:b2", report)
 	if got := expected(); got != nil {
 		t.Errorf("an older program gets the list %q", got)
 	}
 }
 
 // lostBackups returns the ids of the lost backups, the oldest first.
-func lostBackups(l *fsmtest.Env) (ids []string) {
-	for _, b := range l.View().Backups.Walk(table.CreatedIndex, false, nil) {
-		if l.View().IsBackupLost(b) {
+func lostBackups(env *fsmtest.Env) (ids []string) {
+	for _, b := range env.View().Backups.Walk(table.CreatedIndex, false, nil) {
+		if env.View().IsBackupLost(b) {
 			ids = append(ids, b.ID)
 		}
 	}

@@ -11,10 +11,10 @@ import (
 )
 
 // assignStorage gives a client a storage, as the plan does.
-func assignStorage(l *fsmtest.Env, client, storage string) {
-	l.T.Helper()
-	a, _ := l.View().Assignments.Get(client)
-	l.MustApply("plan:assign", &command.PutAssignment{
+func assignStorage(env *fsmtest.Env, client, storage string) {
+	env.T.Helper()
+	a, _ := env.View().Assignments.Get(client)
+	env.MustApply("plan:assign", &command.PutAssignment{
 		Client:   client,
 		From:     a.Index,
 		Managers: []string{"b1"},
@@ -23,14 +23,14 @@ func assignStorage(l *fsmtest.Env, client, storage string) {
 }
 
 func TestNewRepositoryKeepsTheEarlierBackups(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	l.MustApply("user:root",
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.MustApply("user:root",
 		&command.UpdateRepository{ID: "r1", Quota: new(int64(5 << 30))},
 		&command.PutACL{Noun: "repositories", Object: "r1", Users: []string{"op"}},
 		fsmtest.NewRepository("c1", "fresh"))
 
-	v := l.View()
+	v := env.View()
 	old, _ := v.Repositories.Get("r1")
 	fresh, _ := v.Repositories.Get("fresh")
 	if old.Name != "web-old" || fresh.Name != "web" || fresh.Quota != old.Quota || fresh.HasData {
@@ -43,30 +43,30 @@ func TestNewRepositoryKeepsTheEarlierBackups(t *testing.T) {
 		t.Error("the access list of the old repository doesn't protect the new one")
 	}
 
-	l.MustApply("user:root", &command.CreateJob{ID: "all", Kind: fsm.VerifyJob, Repository: "web-old"})
-	l.MustApply("plan:place", &command.AssignJob{ID: "all", From: fsm.Queued, Node: "b2"})
-	job, _ := l.View().Jobs.Get("all")
-	if got := dispatch.JobOrder(l.View(), job).Expected; !slices.Equal(got, []string{"snap"}) {
+	env.MustApply("user:root", &command.CreateJob{ID: "all", Kind: fsm.VerifyJob, Repository: "web-old"})
+	env.MustApply("plan:place", &command.AssignJob{ID: "all", From: fsm.Queued, Node: "b2"})
+	job, _ := env.View().Jobs.Get("all")
+	if got := dispatch.JobOrder(env.View(), job).Expected; !slices.Equal(got, []string{"snap"}) {
 		t.Errorf("a verification of the old repository expects %v", got)
 	}
 
-	if _, err := l.Try("user:root", fsmtest.NewRepository("c1", "again")); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("user:root", fsmtest.NewRepository("c1", "again")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("replacing an unused repository: %v", err)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 func TestAttemptStaysInItsRepositoryAndTheNextMoves(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	l.StartTask("late", "t1")
-	l.MustApply("user:op", fsmtest.NewRepository("c1", "fresh"))
-	l.MustApply("plan:fail",
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.StartTask("late", "t1")
+	env.MustApply("user:op", fsmtest.NewRepository("c1", "fresh"))
+	env.MustApply("plan:fail",
 		&command.InterruptBackup{ID: "live", Attempt: 1},
 		&command.InterruptBackup{ID: "late", Attempt: 1})
 
-	l.MustApply("node:b1", &command.FinishBackup{
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "late",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "in-old", Stats: fsm.Stats{Files: 3}},
@@ -79,39 +79,39 @@ func TestAttemptStaysInItsRepositoryAndTheNextMoves(t *testing.T) {
 		Node:     "b1",
 		Storages: []string{"s1"},
 	}
-	if _, err := l.Try("plan:place", again); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("plan:place", again); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a decision from before the change: %v", err)
 	}
 
-	assignStorage(l, "c1", "s2")
+	assignStorage(env, "c1", "s2")
 	again.Storages = []string{"s2"}
-	l.MustApply("plan:place", again)
+	env.MustApply("plan:place", again)
 
 	for id, want := range map[string]string{"late": "r1", "live": "fresh"} {
-		if b, _ := l.View().Backups.Get(id); b.Repository != want {
+		if b, _ := env.View().Backups.Get(id); b.Repository != want {
 			t.Errorf("backup %s is in %s, want %s", id, b.Repository, want)
 		}
 	}
 
-	l.MustApply("user:op", fsmtest.NewRepository("c1", "third"))
-	if r, _ := l.View().Repositories.Get("fresh"); r.Name != "web-old-2" {
+	env.MustApply("user:op", fsmtest.NewRepository("c1", "third"))
+	if r, _ := env.View().Repositories.Get("fresh"); r.Name != "web-old-2" {
 		t.Errorf("the second former repository is called %s", r.Name)
 	}
 }
 
 func TestOwnAgentCannotReadAFormerRepositoryThatIsShared(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	l.MustApply("user:op",
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.MustApply("user:op",
 		&command.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"},
 		fsmtest.NewRepository("c3", "own"))
-	l.Enrol("mail-agent", "c3")
+	env.Enrol("mail-agent", "c3")
 
-	if r, _ := l.View().Repositories.Get("r1"); r.Name != "web" {
+	if r, _ := env.View().Repositories.Get("r1"); r.Name != "web" {
 		t.Errorf("the shared repository is now called %s", r.Name)
 	}
 
-	_, err := l.Try("user:root", &command.CreateJob{
+	_, err := env.Try("user:root", &command.CreateJob{
 		ID:      "steal",
 		Kind:    fsm.RestoreJob,
 		Backup:  "done",

@@ -15,7 +15,7 @@ import (
 )
 
 func TestGiveUpLostData(t *testing.T) {
-	l := fsmtest.WithCopy(t)
+	env := fsmtest.WithCopy(t)
 	giveUp := command.CreateJob{
 		ID:         "gone",
 		Kind:       fsm.ScrubJob,
@@ -31,14 +31,14 @@ func TestGiveUpLostData(t *testing.T) {
 			do(&c)
 		}
 
-		_, err := l.Try("user:op", &c)
+		_, err := env.Try("user:op", &c)
 		if fsm.CodeOf(err) != code || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: %v", why, err)
 		}
 	}
 
 	refused("nothing is lost", fsm.Conflict, "has no known losses")
-	runJob(l, command.CreateJob{
+	runJob(env, command.CreateJob{
 		ID:      "copy",
 		Kind:    fsm.CopyJob,
 		Node:    "s2",
@@ -46,12 +46,12 @@ func TestGiveUpLostData(t *testing.T) {
 	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
 
 	runJob(
-		l,
+		env,
 		command.CreateJob{ID: "scrub", Kind: fsm.ScrubJob, Node: "s1"},
 		fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Blobs: 2, Lost: 1, Found: 1}},
 	)
 
-	read := holding(l, "s1").ScrubbedAt
+	read := holding(env, "s1").ScrubbedAt
 	refused("a copy", fsm.Invalid, "is a copy", func(c *command.CreateJob) { c.Node = "s2" })
 	refused("a verification", fsm.Invalid, "cannot give up", func(c *command.CreateJob) {
 		c.Kind, c.Node = fsm.VerifyJob, ""
@@ -60,11 +60,11 @@ func TestGiveUpLostData(t *testing.T) {
 		c.Kind, c.Storage = fsm.CopyJob, "s2"
 	})
 	refused("a copy may have it", fsm.Conflict, "asked for it automatically")
-	l.MustApply("plan:members", &command.MarkNode{ID: "s2", From: fsm.Online, To: fsm.Offline})
+	env.MustApply("plan:members", &command.MarkNode{ID: "s2", From: fsm.Online, To: fsm.Offline})
 	refused("a copy that is away may have it", fsm.Conflict, "is offline")
-	l.MustApply("plan:members", &command.MarkNode{ID: "s2", From: fsm.Offline, To: fsm.Online})
+	env.MustApply("plan:members", &command.MarkNode{ID: "s2", From: fsm.Offline, To: fsm.Online})
 
-	runJob(l, command.CreateJob{
+	runJob(env, command.CreateJob{
 		ID:      "mend",
 		Kind:    fsm.CopyJob,
 		Node:    "s1",
@@ -73,168 +73,168 @@ func TestGiveUpLostData(t *testing.T) {
 	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 2, Lost: 1}})
 
 	refused("without a verification", fsm.Conflict, "verify repository")
-	l.MustApply("plan:verify", &command.CreateJob{ID: "look", Kind: fsm.VerifyJob, Repository: "r4"})
-	l.MustApply("plan:place", &command.AssignJob{ID: "look", From: fsm.Queued, Node: "b1"})
-	l.MustApply("node:b1", &command.FinishJob{
+	env.MustApply("plan:verify", &command.CreateJob{ID: "look", Kind: fsm.VerifyJob, Repository: "r4"})
+	env.MustApply("plan:place", &command.AssignJob{ID: "look", From: fsm.Queued, Node: "b1"})
+	env.MustApply("node:b1", &command.FinishJob{
 		ID:      "look",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", DamagedSnapshots: []string{"snap-far"}},
 	})
 
-	if _, err := l.Try("user:bu", &giveUp); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := env.Try("user:bu", &giveUp); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("without the right: %v", err)
 	}
 
-	l.Upgrade()
-	l.MustApply("node:s2", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r4", Blobs: 3, Bytes: 30}}})
-	l.MustApply("user:op", &giveUp)
-	l.MustApply("plan:place", &command.AssignJob{ID: "gone", From: fsm.Queued, Node: "s1"})
+	env.Upgrade()
+	env.MustApply("node:s2", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r4", Blobs: 3, Bytes: 30}}})
+	env.MustApply("user:op", &giveUp)
+	env.MustApply("plan:place", &command.AssignJob{ID: "gone", From: fsm.Queued, Node: "s1"})
 
-	orders := dispatch.Orders(l.View(), "s1").Items
+	orders := dispatch.Orders(env.View(), "s1").Items
 	if len(orders) != 2 || orders[0].ID != "gone" || !orders[0].GiveUp {
 		t.Errorf("orders: %+v", orders)
 	}
 
-	l.MustApply("node:s1", &command.FinishJob{
+	env.MustApply("node:s1", &command.FinishJob{
 		ID:      "gone",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 2}, Stats: fsm.Stats{Deleted: 1}},
 	})
 
-	h := holding(l, "s1")
+	h := holding(env, "s1")
 	if h.Lost != 0 || h.ScrubbedAt != read || h.Failures != 0 {
 		t.Errorf("after it: %+v", h)
 	}
-	if got := l.View().UsageOf("r4", "s2").KeepReason; got != fsm.KeptAfterLoss {
+	if got := env.View().UsageOf("r4", "s2").KeepReason; got != fsm.KeptAfterLoss {
 		t.Errorf("the other copy is kept for the reason %q, want %q", got, fsm.KeptAfterLoss)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
-func mover(l *fsmtest.Env) *fsm.Repository {
-	r, _ := l.View().Repositories.Get("r-mover")
+func mover(env *fsmtest.Env) *fsm.Repository {
+	r, _ := env.View().Repositories.Get("r-mover")
 	return r
 }
 
 // runOnMover runs a job about the repository of the client "mover" on a node.
-func runOnMover(l *fsmtest.Env, node string, job command.CreateJob, o fsm.Outcome) {
-	l.Now = l.Now.Add(time.Second)
-	job.ID, job.Repository = fmt.Sprint("job-", l.View().Index), "r-mover"
-	l.MustApply("plan:copy", &job)
-	l.MustApply("plan:place", &command.AssignJob{ID: job.ID, From: fsm.Queued, Node: node})
-	l.MustApply("node:"+node, &command.FinishJob{ID: job.ID, Attempt: 1, Outcome: o})
+func runOnMover(env *fsmtest.Env, node string, job command.CreateJob, o fsm.Outcome) {
+	env.Now = env.Now.Add(time.Second)
+	job.ID, job.Repository = fmt.Sprint("job-", env.View().Index), "r-mover"
+	env.MustApply("plan:copy", &job)
+	env.MustApply("plan:place", &command.AssignJob{ID: job.ID, From: fsm.Queued, Node: node})
+	env.MustApply("node:"+node, &command.FinishJob{ID: job.ID, Attempt: 1, Outcome: o})
 }
 
-func fetchToSpare(l *fsmtest.Env, status fsm.Status) {
-	runOnMover(l, "spare", command.CreateJob{Kind: fsm.CopyJob, Node: "spare", Storage: "from"},
+func fetchToSpare(env *fsmtest.Env, status fsm.Status) {
+	runOnMover(env, "spare", command.CreateJob{Kind: fsm.CopyJob, Node: "spare", Storage: "from"},
 		fsm.Outcome{Status: status, Stats: fsm.Stats{Files: 3}, Copy: &fsm.CopyReport{Blobs: 3}})
 }
 
 // verifyMover runs a verification that finds these snapshots damaged.
-func verifyMover(l *fsmtest.Env, storage string, damaged ...string) {
+func verifyMover(env *fsmtest.Env, storage string, damaged ...string) {
 	o := fsm.Outcome{Status: fsm.Succeeded, DamagedSnapshots: damaged}
 	if len(damaged) > 0 {
 		o.Status, o.Error = fsm.Failed, "repository damaged: 1 problem"
 	}
 
-	l.MustApply("node:reader", &command.ReportNode{ID: "reader", Version: "test", Understands: fsm.Version})
-	runOnMover(l, "reader", command.CreateJob{Kind: fsm.VerifyJob, Storage: storage}, o)
+	env.MustApply("node:reader", &command.ReportNode{ID: "reader", Version: "test", Understands: fsm.Version})
+	runOnMover(env, "reader", command.CreateJob{Kind: fsm.VerifyJob, Storage: storage}, o)
 }
 
 // lossEnv has two lost backups, of which the old copy on "from" has the first.
-func lossEnv(t *testing.T) (l *fsmtest.Env, lost []string) {
-	l = moverEnv(t)
-	l.Move("from", "to")
-	l.BackUpMover("to")
-	l.MustApply("user:root", &command.RemoveNode{ID: "to", Force: true})
+func lossEnv(t *testing.T) (env *fsmtest.Env, lost []string) {
+	env = moverEnv(t)
+	env.Move("from", "to")
+	env.BackUpMover("to")
+	env.MustApply("user:root", &command.RemoveNode{ID: "to", Force: true})
 
-	if lost = lostBackups(l); len(lost) != 2 {
+	if lost = lostBackups(env); len(lost) != 2 {
 		t.Fatalf("right after the removal, the lost backups are %q", lost)
 	}
 
-	l.AssignMover("spare")
-	return l, lost
+	env.AssignMover("spare")
+	return env, lost
 }
 
 func TestOldCopyBringsLostBackupsBack(t *testing.T) {
-	l, lost := lossEnv(t)
-	if from := l.View().RefillFrom(mover(l), "spare"); from != "from" {
+	env, lost := lossEnv(t)
+	if from := env.View().RefillFrom(mover(env), "spare"); from != "from" {
 		t.Fatalf("the new storage fetches from %q", from)
 	}
-	if placement.RefillWait(l.View(), "r-mover").Text == "" {
+	if placement.RefillWait(env.View(), "r-mover").Text == "" {
 		t.Error("backups don't wait for the refill")
 	}
 
-	verifyMover(l, "from")
-	if got := lostBackups(l); !slices.Equal(got, lost) {
+	verifyMover(env, "from")
+	if got := lostBackups(env); !slices.Equal(got, lost) {
 		t.Errorf("after a verification of the old copy, the lost backups are %q", got)
 	}
 
-	fetchToSpare(l, fsm.Succeeded)
-	if !mover(l).AwaitsVerification() || placement.RefillWait(l.View(), "r-mover").Text != "" {
-		t.Errorf("after the refill: %+v", mover(l))
+	fetchToSpare(env, fsm.Succeeded)
+	if !mover(env).AwaitsVerification() || placement.RefillWait(env.View(), "r-mover").Text != "" {
+		t.Errorf("after the refill: %+v", mover(env))
 	}
 
-	verifyMover(l, "", lost[1])
-	if got := lostBackups(l); !slices.Equal(got, lost[1:]) {
+	verifyMover(env, "", lost[1])
+	if got := lostBackups(env); !slices.Equal(got, lost[1:]) {
 		t.Errorf("the lost backups are %q, want %q", got, lost[1:])
 	}
 
-	l.MustApply("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
-	verifyMover(l, "")
-	got := lostBackups(l)
-	if len(got) > 0 || mover(l).LostAt != 0 {
-		t.Errorf("after a verification of all, %q are lost: %+v", got, mover(l))
+	env.MustApply("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+	verifyMover(env, "")
+	got := lostBackups(env)
+	if len(got) > 0 || mover(env).LostAt != 0 {
+		t.Errorf("after a verification of all, %q are lost: %+v", got, mover(env))
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 func TestFailedRefillFromAnOldCopyBlocksNothingAndKeepsIt(t *testing.T) {
-	l, _ := lossEnv(t)
-	fetchToSpare(l, fsm.Failed)
-	l.ReportUsage("from", fsm.UsageReport{Blobs: 3})
+	env, _ := lossEnv(t)
+	fetchToSpare(env, fsm.Failed)
+	env.ReportUsage("from", fsm.UsageReport{Blobs: 3})
 
-	if w := placement.RefillWait(l.View(), "r-mover"); w.Text != "" {
+	if w := placement.RefillWait(env.View(), "r-mover"); w.Text != "" {
 		t.Errorf("backups wait: %s", w.Text)
 	}
 
-	_, err := l.Try("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+	_, err := env.Try("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the release of the only data returns %v", err)
 	}
 }
 
 func TestRemovalLosesOnlyWhatNoCopyHas(t *testing.T) {
-	l := moverEnv(t)
-	l.AddCopy("from", "to", fsm.CopyReport{})
-	l.BackUpMover("from")
-	l.MustApply("user:root", &command.RemoveNode{ID: "from", Force: true})
-	lost := lostBackups(l)
+	env := moverEnv(t)
+	env.AddCopy("from", "to", fsm.CopyReport{})
+	env.BackUpMover("from")
+	env.MustApply("user:root", &command.RemoveNode{ID: "from", Force: true})
+	lost := lostBackups(env)
 
-	l.MustApply("plan:copy", &command.PromoteCopy{Repository: "r-mover", From: mover(l).Index, Storage: "to"})
-	l.BackUpMover("to")
+	env.MustApply("plan:copy", &command.PromoteCopy{Repository: "r-mover", From: mover(env).Index, Storage: "to"})
+	env.BackUpMover("to")
 
-	got := lostBackups(l)
+	got := lostBackups(env)
 	if len(lost) != 1 || !slices.Equal(got, lost) {
 		t.Errorf("lost after the removal: %q; after the promotion and a backup: %q", lost, got)
 	}
 }
 
 func TestDamageIsRepairedWithoutWaitingForTheNextScrub(t *testing.T) {
-	l := moverEnv(t)
+	env := moverEnv(t)
 	primary := func() *fsm.RepositoryCopy {
-		c, _ := l.View().RepositoryCopies.Get(fsm.RepositoryCopyID("r-mover", "from"))
+		c, _ := env.View().RepositoryCopies.Get(fsm.RepositoryCopyID("r-mover", "from"))
 		return c
 	}
 
-	l.ReportUsage("from", fsm.UsageReport{Blobs: 2, Lost: 1})
+	env.ReportUsage("from", fsm.UsageReport{Blobs: 2, Lost: 1})
 	if primary().Lost != 1 || primary().Suspect {
 		t.Errorf("after the storage has noticed a loss: %+v", primary())
 	}
 
-	verifyMover(l, "", "any")
+	verifyMover(env, "", "any")
 	if !primary().Suspect {
 		t.Error("damage that a reader has found causes no scrub")
 	}
@@ -242,9 +242,9 @@ func TestDamageIsRepairedWithoutWaitingForTheNextScrub(t *testing.T) {
 
 // Retention counts and deletes only these.
 func TestDamagedBackupsAreNotGood(t *testing.T) {
-	l := fsmtest.WithCopy(t)
-	l.Upgrade()
-	l.MustApply("user:root",
+	env := fsmtest.WithCopy(t)
+	env.Upgrade()
+	env.MustApply("user:root",
 		&command.CreateTask{
 			ID:     "t4",
 			Name:   "far",
@@ -253,27 +253,27 @@ func TestDamagedBackupsAreNotGood(t *testing.T) {
 		},
 		&command.CreateBackup{ID: "second", Task: "t4"})
 
-	l.MustApply("plan:place", &command.AssignBackup{
+	env.MustApply("plan:place", &command.AssignBackup{
 		ID:       "second",
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: []string{"s1"},
 	})
 
-	l.MustApply("node:b1",
+	env.MustApply("node:b1",
 		&command.FinishBackup{ID: "second", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}})
 
-	b, _ := l.View().Backups.Get("second")
+	b, _ := env.View().Backups.Get("second")
 	isGood := func() bool {
-		return slices.ContainsFunc(l.View().GoodBackups(b.Task), func(g *fsm.Backup) bool { return g.ID == b.ID })
+		return slices.ContainsFunc(env.View().GoodBackups(b.Task), func(g *fsm.Backup) bool { return g.ID == b.ID })
 	}
 
-	l.MustApply("node:b2", &command.ReportNode{ID: "b2", Version: "test", Understands: fsm.Version})
+	env.MustApply("node:b2", &command.ReportNode{ID: "b2", Version: "test", Understands: fsm.Version})
 	for i, o := range []fsm.Outcome{
 		{Status: fsm.Failed, Error: "repository damaged", DamagedSnapshots: []string{b.Snapshot}},
 		{Status: fsm.Succeeded},
 	} {
-		runJob(l, command.CreateJob{ID: fmt.Sprint("look", i), Kind: fsm.VerifyJob, Node: "b2"}, o)
+		runJob(env, command.CreateJob{ID: fmt.Sprint("look", i), Kind: fsm.VerifyJob, Node: "b2"}, o)
 		if isGood() != (o.Status == fsm.Succeeded) {
 			t.Errorf("after a verification that has %s, the backup is good: %t", o.Status, isGood())
 		}

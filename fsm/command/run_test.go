@@ -14,10 +14,10 @@ import (
 // When an attempt was given up, the next one has a greater fence, and reports about the
 // first one are refused.
 func TestAttemptsAreFenced(t *testing.T) {
-	l := fsmtest.Populated(t)
-	before, _ := l.View().Backups.Get("live")
-	l.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
-	l.MustApply("plan:place", &command.AssignBackup{
+	env := fsmtest.Populated(t)
+	before, _ := env.View().Backups.Get("live")
+	env.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	env.MustApply("plan:place", &command.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  1,
@@ -25,7 +25,7 @@ func TestAttemptsAreFenced(t *testing.T) {
 		Storages: []string{"s1"},
 	})
 
-	b, _ := l.View().Backups.Get("live")
+	b, _ := env.View().Backups.Get("live")
 	if b.Attempt != 2 || !before.Fence.Less(b.Fence) || b.Error != "" || b.StartedAt != 0 {
 		t.Errorf("%+v", b.Run)
 	}
@@ -34,14 +34,14 @@ func TestAttemptsAreFenced(t *testing.T) {
 		&command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}},
 		&command.StartBackup{ID: "live", Attempt: 1}, &command.InterruptBackup{ID: "live", Attempt: 1},
 	} {
-		if _, err := l.Try("node:b1", cmd); fsm.CodeOf(err) != fsm.Conflict {
+		if _, err := env.Try("node:b1", cmd); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s of the first attempt: %v", machine.KindOf(cmd), err)
 		}
 	}
 
-	l.MustApply("system:recover", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
-	l.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 2, Reason: "lost"})
-	l.MustApply("plan:place", &command.AssignBackup{
+	env.MustApply("system:recover", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+	env.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 2, Reason: "lost"})
+	env.MustApply("plan:place", &command.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  2,
@@ -49,34 +49,34 @@ func TestAttemptsAreFenced(t *testing.T) {
 		Storages: []string{"s1"},
 	})
 
-	again, _ := l.View().Backups.Get("live")
+	again, _ := env.View().Backups.Get("live")
 	if again.Fence.Epoch != 1 || !b.Fence.Less(again.Fence) {
 		t.Errorf("after a recovery: %+v", again.Fence)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // A result that arrives after the node was given up counts while no other node has the run.
 // A run that a user cancelled ends as cancelled.
 func TestLateResults(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
-	l.MustApply("node:b1", &command.FinishBackup{
+	env := fsmtest.Populated(t)
+	env.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "late"},
 	})
 
-	b, _ := l.View().Backups.Get("live")
+	b, _ := env.View().Backups.Get("live")
 	if b.Status != fsm.Succeeded || b.Snapshot != "late" {
 		t.Errorf("%+v", b)
 	}
 
-	l = fsmtest.Populated(t)
-	l.MustApply("user:bu", &command.CancelBackup{ID: "live"})
-	l.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
-	b, _ = l.View().Backups.Get("live")
+	env = fsmtest.Populated(t)
+	env.MustApply("user:bu", &command.CancelBackup{ID: "live"})
+	env.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	b, _ = env.View().Backups.Get("live")
 	if b.Status != fsm.Cancelled || b.FinishedAt == 0 {
 		t.Errorf("%+v", b.Run)
 	}
@@ -84,36 +84,36 @@ func TestLateResults(t *testing.T) {
 
 // A long message is cut between characters.
 func TestMessagesAreBounded(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply("node:b1", &command.FinishBackup{
+	env := fsmtest.Populated(t)
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: strings.Repeat("ä\xff", 5000)},
 	})
 
-	b, _ := l.View().Backups.Get("live")
+	b, _ := env.View().Backups.Get("live")
 	if len(b.Error) > fsm.MaxMessage || len(b.Error) < fsm.MaxMessage-4 || !strings.HasPrefix(b.Error, "ä\xffä") {
 		t.Errorf("a message of %d bytes", len(b.Error))
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // Deleting a backup creates a job that removes its snapshot. When the job has failed, the
 // deletion can be repeated. After a success, there is nothing left to delete.
 func TestDeleteAndForget(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply("user:bu", &command.CancelJob{ID: "verify"})
-	l.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	env := fsmtest.Populated(t)
+	env.MustApply("user:bu", &command.CancelJob{ID: "verify"})
+	env.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	remove := func(job string) error {
-		_, err := l.Try("user:adm", &command.DeleteBackup{ID: "done", Job: job})
+		_, err := env.Try("user:adm", &command.DeleteBackup{ID: "done", Job: job})
 		return err
 	}
 
 	forget := func(job string, status fsm.Status) {
 		t.Helper()
-		l.MustApply("plan:place", &command.AssignJob{ID: job, From: fsm.Queued, Node: "b1"})
-		l.MustApply(
+		env.MustApply("plan:place", &command.AssignJob{ID: job, From: fsm.Queued, Node: "b1"})
+		env.MustApply(
 			"node:b1",
 			&command.StartJob{ID: job, Attempt: 1},
 			&command.FinishJob{ID: job, Attempt: 1, Outcome: fsm.Outcome{Status: status}},
@@ -123,7 +123,7 @@ func TestDeleteAndForget(t *testing.T) {
 	if err := remove("f1"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := l.Try("user:root", &command.CancelJob{ID: "f1"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("user:root", &command.CancelJob{ID: "f1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a deletion was cancelled: %v", err)
 	}
 	if err := remove("f2"); fsm.CodeOf(err) != fsm.Conflict {
@@ -136,7 +136,7 @@ func TestDeleteAndForget(t *testing.T) {
 	}
 
 	forget("f2", fsm.Succeeded)
-	b, _ := l.View().Backups.Get("done")
+	b, _ := env.View().Backups.Get("done")
 	if b.Status != fsm.Deleted || b.Snapshot != "" {
 		t.Errorf("%+v", b)
 	}
@@ -144,18 +144,18 @@ func TestDeleteAndForget(t *testing.T) {
 		t.Errorf("deleted a third time: %v", err)
 	}
 
-	l.Now = l.Now.Add(91 * 24 * time.Hour)
-	l.MustApply("user:bu", &command.CreateBackup{ID: "new", Task: "t1"})
+	env.Now = env.Now.Add(91 * 24 * time.Hour)
+	env.MustApply("user:bu", &command.CreateBackup{ID: "new", Task: "t1"})
 
 	for _, id := range []string{"f1", "f2", "restore"} {
-		if _, ok := l.View().Jobs.Get(id); ok {
+		if _, ok := env.View().Jobs.Get(id); ok {
 			t.Errorf("job %s is still there after three months", id)
 		}
 	}
 
-	if _, ok := l.View().Backups.Get("done"); ok {
+	if _, ok := env.View().Backups.Get("done"); ok {
 		t.Error("the row of a deleted backup is still there after three months")
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }

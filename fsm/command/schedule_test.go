@@ -69,7 +69,7 @@ func TestDelay(t *testing.T) {
 }
 
 func TestScheduleChecks(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	at := []string{"02:30"}
 	for _, c := range []struct {
 		field string
@@ -91,7 +91,7 @@ func TestScheduleChecks(t *testing.T) {
 		{"jitter", command.CreateSchedule{Cron: "@daily", Jitter: time.Hour, Window: time.Hour}},
 	} {
 		c.cmd.ID, c.cmd.Name = "bad", "bad"
-		_, err := l.Try("user:adm", &c.cmd)
+		_, err := env.Try("user:adm", &c.cmd)
 		e, ok := errors.AsType[*fsm.Error](err)
 		if !ok || len(e.Fields) != 1 || e.Fields[0].Field != c.field {
 			t.Errorf("%+v: %v", c.cmd, err)
@@ -102,51 +102,54 @@ func TestScheduleChecks(t *testing.T) {
 // A calendar replaces a cron expression, and the other way round. Slots during a pause are
 // not caught up.
 func TestUpdateSchedule(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	row := func() *fsm.Schedule {
-		s, _ := l.View().Schedules.Get("nightly")
+		s, _ := env.View().Schedules.Get("nightly")
 		return s
 	}
 
-	l.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Calendar: &[]calendar.Rule{{At: []string{"02:30"}}}})
+	env.MustApply("user:adm", &command.UpdateSchedule{
+		ID:       "nightly",
+		Calendar: &[]calendar.Rule{{At: []string{"02:30"}}},
+	})
 	s := row()
 	if s.Cron != "" || len(s.Calendar) != 1 {
 		t.Errorf("%+v", s)
 	}
 
-	l.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Cron: new("@daily"), Window: new(time.Hour)})
+	env.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Cron: new("@daily"), Window: new(time.Hour)})
 	s = row()
 	if s.Cron != "@daily" || len(s.Calendar) != 0 || s.Window != time.Hour {
 		t.Errorf("%+v", s)
 	}
 
-	_, err := l.Try("user:adm", &command.UpdateSchedule{
+	_, err := env.Try("user:adm", &command.UpdateSchedule{
 		ID:          "nightly",
 		Paused:      new(true),
-		PausedUntil: new(l.Now.Add(-time.Hour)),
+		PausedUntil: new(env.Now.Add(-time.Hour)),
 	})
 	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a pause until an hour ago: %v", err)
 	}
 
-	l.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Paused: new(true)})
-	l.Now = l.Now.Add(100 * time.Hour)
-	if s := row(); !s.PausedAt(l.Now) {
+	env.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Paused: new(true)})
+	env.Now = env.Now.Add(100 * time.Hour)
+	if s := row(); !s.PausedAt(env.Now) {
 		t.Errorf("%+v", s)
 	}
 
-	l.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Paused: new(false)})
-	for task := range l.View().Tasks.By("schedule", "nightly") {
-		if task.LastSlot < l.Now {
+	env.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Paused: new(false)})
+	for task := range env.View().Tasks.By("schedule", "nightly") {
+		if task.LastSlot < env.Now {
 			t.Errorf("task %s would catch up slots since %s", task.Name, task.LastSlot)
 		}
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 func TestScheduleCommands(t *testing.T) {
-	runCases(t, []Case{
+	runCases(t, []commandCase{
 		{
 			name: "",
 			by:   "user:op",
@@ -204,12 +207,12 @@ func TestScheduleCommands(t *testing.T) {
 		{"unknown", "user:op", &command.RemoveSchedule{ID: "x"}, fsm.NotFound, nil},
 	})
 
-	l := fsmtest.Populated(t)
-	l.MustApply(
+	env := fsmtest.Populated(t)
+	env.MustApply(
 		"user:op",
 		&command.UpdateTask{ID: "t1", Schedule: new("")},
 		&command.RemoveSchedule{ID: "nightly"},
 	)
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }

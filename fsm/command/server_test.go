@@ -14,16 +14,16 @@ import (
 )
 
 func TestStandaloneServerIsMonitored(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	n, _ := l.View().Nodes.Get("v1")
+	env := fsmtest.WithServer(t)
+	n, _ := env.View().Nodes.Get("v1")
 	if n.Status != fsm.Online ||
 		n.Version != "5.2.0.3" ||
 		!n.Has(fsm.RoleSesam) ||
-		l.Server().Mode != fsm.Standalone {
+		env.Server().Mode != fsm.Standalone {
 		t.Errorf("%+v", n)
 	}
 
-	o := dispatch.Orders(l.View(), "m1")
+	o := dispatch.Orders(env.View(), "m1")
 	if len(o.Items) != 1 ||
 		o.Items[0].Kind != fsm.WatchOrder ||
 		o.Items[0].Servers[0].Address != "https://sesam-1:11401" {
@@ -34,35 +34,35 @@ func TestStandaloneServerIsMonitored(t *testing.T) {
 		"another node":  &command.ObserveServer{ID: "v1"},
 		"objects of it": &command.ObserveObjects{Server: "v1", Kind: fsm.ServerUser},
 	} {
-		if _, err := l.Try("node:b1", cmd); fsm.CodeOf(err) != fsm.Conflict {
+		if _, err := env.Try("node:b1", cmd); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 
-	l.Now = l.Now.Add(time.Hour)
-	l.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"})
-	n, _ = l.View().Nodes.Get("v1")
+	env.Now = env.Now.Add(time.Hour)
+	env.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"})
+	n, _ = env.View().Nodes.Get("v1")
 	if n.Status != fsm.Offline ||
-		n.LastSeen < l.Now ||
+		n.LastSeen < env.Now ||
 		n.Reason != "no route" ||
-		len(sesamsync.RemoteObjectsOf(l.View().Tables, "v1", fsm.ServerUser)) != 3 {
+		len(sesamsync.RemoteObjectsOf(env.View().Tables, "v1", fsm.ServerUser)) != 3 {
 		t.Errorf("a server that is away: %+v, its rows %d",
-			n, len(sesamsync.RemoteObjectsOf(l.View().Tables, "v1", fsm.ServerUser)))
+			n, len(sesamsync.RemoteObjectsOf(env.View().Tables, "v1", fsm.ServerUser)))
 	}
 
 	managed := fsm.Managed
-	if _, err := l.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("managed while away: %v", err)
 	}
 
-	l.MustApply("user:adm", &command.RemoveNode{ID: "v1"})
-	if l.View().Servers.Len()+l.View().RemoteObjects.Len() > 0 {
+	env.MustApply("user:adm", &command.RemoveNode{ID: "v1"})
+	if env.View().Servers.Len()+env.View().RemoteObjects.Len() > 0 {
 		t.Error("some rows of the removed server are left")
 	}
 }
 
 func TestBadServers(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	good := command.AddServer{
 		ID:          "v2",
 		Name:        "sesam-2",
@@ -86,7 +86,7 @@ func TestBadServers(t *testing.T) {
 	} {
 		c := good
 		bad(&c)
-		_, err := l.Try("user:adm", &c)
+		_, err := env.Try("user:adm", &c)
 		if fsm.CodeOf(err) != fsm.Invalid && fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -94,22 +94,22 @@ func TestBadServers(t *testing.T) {
 
 	managed := fsm.Managed
 	odd := fsm.ClusterMode("odd")
-	if _, err := l.Try("user:op", &command.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := env.Try("user:op", &command.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an operator made a server managed: %v", err)
 	}
-	if _, err := l.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: &odd}); fsm.CodeOf(err) != fsm.Invalid {
+	if _, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: &odd}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("an unknown mode: %v", err)
 	}
 
-	l.MustApply("user:adm", &good)
+	env.MustApply("user:adm", &good)
 }
 
 func TestServerUpdatesAreAudited(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 
 	// changes users first
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
-	l.MustApply("user:adm", &command.UpdateServer{
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
+	env.MustApply("user:adm", &command.UpdateServer{
 		ID:        "v1",
 		Account:   new("other"),
 		Password:  new([]byte("anew")),
@@ -117,7 +117,7 @@ func TestServerUpdatesAreAudited(t *testing.T) {
 	})
 
 	var said []string
-	for e := range l.View().Events.By("object", "v1") {
+	for e := range env.View().Events.By("object", "v1") {
 		if e.Action == "server.update" {
 			said = append(said, e.Object.Noun+" "+e.Object.Name+": "+e.Detail)
 		}
@@ -133,21 +133,21 @@ func TestServerUpdatesAreAudited(t *testing.T) {
 }
 
 func TestServerLastSeen(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.Now = l.Now.Add(time.Hour)
-	l.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"})
-	went := l.Now
-	l.Now = l.Now.Add(time.Hour)
-	l.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "refused"})
+	env := fsmtest.WithServer(t)
+	env.Now = env.Now.Add(time.Hour)
+	env.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"})
+	went := env.Now
+	env.Now = env.Now.Add(time.Hour)
+	env.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "refused"})
 
-	if n, _ := l.View().Nodes.Get("v1"); n.LastSeen != went {
+	if n, _ := env.View().Nodes.Get("v1"); n.LastSeen != went {
 		t.Errorf("seen at %v, went away at %v", n.LastSeen, went)
 	}
 }
 
 func TestLaunches(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.MustApply("node:m1", &command.ObserveObjects{
+	env := fsmtest.WithServer(t)
+	env.MustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerTask,
 		Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}, {Name: "other"}},
@@ -173,34 +173,34 @@ func TestLaunches(t *testing.T) {
 		},
 		"no right": {"user:ru", command.CreateLaunch{ID: "x", Server: "v1", Task: "nightly"}, fsm.Denied},
 	} {
-		if _, err := l.Try(c.by, &c.cmd); fsm.CodeOf(err) != c.want {
+		if _, err := env.Try(c.by, &c.cmd); fsm.CodeOf(err) != c.want {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 
-	l.MustApply("user:bu", &command.CreateLaunch{ID: "l1", Server: "sesam-1", Task: "nightly"})
-	_, err := l.Try("user:bu", &command.CreateLaunch{ID: "l2", Server: "v1", Task: "nightly"})
+	env.MustApply("user:bu", &command.CreateLaunch{ID: "l1", Server: "sesam-1", Task: "nightly"})
+	_, err := env.Try("user:bu", &command.CreateLaunch{ID: "l2", Server: "v1", Task: "nightly"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("twice at once: %v", err)
 	}
 
-	l.MustApply("plan:sync", &command.AssignJob{ID: "l1", From: fsm.Queued, Node: "m1"})
-	o := l.Order("l1")
+	env.MustApply("plan:sync", &command.AssignJob{ID: "l1", From: fsm.Queued, Node: "m1"})
+	o := env.Order("l1")
 	if o.Kind != fsm.LaunchOrder || o.Launch.Task != "nightly" || o.Launch.Level != fsm.Full || len(o.Servers) != 1 {
 		t.Errorf("%+v", o)
 	}
 
-	l.MustApply("plan:fail", &command.InterruptJob{ID: "l1", Attempt: 1, Reason: "node manager-1 is offline"})
-	j, _ := l.View().Jobs.Get("l1")
+	env.MustApply("plan:fail", &command.InterruptJob{ID: "l1", Attempt: 1, Reason: "node manager-1 is offline"})
+	j, _ := env.View().Jobs.Get("l1")
 	if j.Status != fsm.Failed || !strings.Contains(j.Error, "offline") {
 		t.Errorf("a launch that nobody follows: %+v", j.Run)
 	}
 
-	l.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "web"})
-	_, err = l.Try("user:bu", &command.CreateLaunch{ID: "l3", Server: "v1", Task: "nightly"})
+	env.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "web"})
+	_, err = env.Try("user:bu", &command.CreateLaunch{ID: "l3", Server: "v1", Task: "nightly"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a launch for a client with an access list: %v", err)
 	}
 
-	l.MustApply("user:bu", &command.CreateLaunch{ID: "l4", Server: "v1", Task: "other"}, &command.CancelJob{ID: "l4"})
+	env.MustApply("user:bu", &command.CreateLaunch{ID: "l4", Server: "v1", Task: "other"}, &command.CancelJob{ID: "l4"})
 }

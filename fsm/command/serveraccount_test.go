@@ -15,7 +15,7 @@ import (
 // Only users with the rights of the cluster's account may change where its password is
 // sent. Others could send it to an address of their own.
 func TestRedirectNeedsTheRightsOfTheAccount(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	for what, cmd := range map[string]command.UpdateServer{
 		"address":     {Address: new("https://mine:1")},
 		"account":     {Account: new("root")},
@@ -23,23 +23,23 @@ func TestRedirectNeedsTheRightsOfTheAccount(t *testing.T) {
 		"accounts":    {Accounts: &[]fsm.GroupAccount{}},
 	} {
 		cmd.ID = "v1"
-		if _, err := l.Try("user:op", &cmd); fsm.CodeOf(err) != fsm.Denied {
+		if _, err := env.Try("user:op", &cmd); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s by an operator: %v", what, err)
 		}
 	}
 
-	l.MustApply("user:op", &command.UpdateServer{ID: "v1", PassThrough: new(true)})
-	_, err := l.Try("user:op", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
+	env.MustApply("user:op", &command.UpdateServer{ID: "v1", PassThrough: new(true)})
+	_, err := env.Try("user:op", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
 	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "on server sesam-1") {
 		t.Errorf("managed by an operator: %v", err)
 	}
 }
 
 func TestGroupAccounts(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	account := func(user string) string {
-		u, _ := l.View().Users.Find(user)
-		a, err := sesamsync.AccountOf(l.View().Tables, l.Server(), l.View().Access(u))
+		u, _ := env.View().Users.Find(user)
+		a, err := sesamsync.AccountOf(env.View().Tables, env.Server(), env.View().Access(u))
 		if err != nil {
 			return string(fsm.CodeOf(err))
 		}
@@ -48,7 +48,7 @@ func TestGroupAccounts(t *testing.T) {
 	}
 
 	set := func(all ...fsm.GroupAccount) error {
-		_, err := l.Try("user:adm", &command.UpdateServer{ID: "v1", Accounts: &all})
+		_, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Accounts: &all})
 		return err
 	}
 	for what, all := range map[string][]fsm.GroupAccount{
@@ -82,7 +82,7 @@ func TestGroupAccounts(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	e := l.LastEvent()
+	e := env.LastEvent()
 	if !strings.HasSuffix(e.Detail, ", password of low") || strings.Contains(e.Detail, "password of local") {
 		t.Errorf("the audit row names the wrong passwords: %q", e.Detail)
 	}
@@ -98,17 +98,17 @@ func TestGroupAccounts(t *testing.T) {
 		}
 	}
 
-	l.MustApply("user:op", &command.CallServer{ID: "v1", Method: "POST", Path: "/x"})
-	if e := l.LastEvent(); e.Detail != "POST /x as local" {
+	env.MustApply("user:op", &command.CallServer{ID: "v1", Method: "POST", Path: "/x"})
+	if e := env.LastEvent(); e.Detail != "POST /x as local" {
 		t.Errorf("the audit trail says %q", e.Detail)
 	}
-	_, err = l.Try("user:ru", &command.CallServer{ID: "v1", Method: "POST", Path: "/x"})
+	_, err = env.Try("user:ru", &command.CallServer{ID: "v1", Method: "POST", Path: "/x"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("without an account: %v", err)
 	}
 
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
-	if slices.ContainsFunc(sesamsync.Differences(l.View(), l.Server()), func(s fsm.Step) bool {
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
+	if slices.ContainsFunc(sesamsync.Differences(env.View(), env.Server()), func(s fsm.Step) bool {
 		return s.Name == "local"
 	}) {
 		t.Error("an account with which the cluster logs in would be disabled")
@@ -116,9 +116,9 @@ func TestGroupAccounts(t *testing.T) {
 }
 
 func TestAccountsOfServersAreNoNamesForUsers(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	for _, name := range []string{"Administrator", "SESAM", "bcm"} {
-		err := machine.CheckLookalikeName(l.View(), &command.CreateUser{ID: "new", Name: name})
+		err := machine.CheckLookalikeName(env.View(), &command.CreateUser{ID: "new", Name: name})
 		if fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%s: got %v, want a refusal", name, err)
 		}

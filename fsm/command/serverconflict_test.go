@@ -14,8 +14,8 @@ import (
 // conflictEnv returns a test environment with a second server, whose users op and local have other
 // data.
 func conflictEnv(t *testing.T) *fsmtest.Env {
-	l := fsmtest.WithServer(t)
-	l.MustApply("user:adm", &command.AddServer{
+	env := fsmtest.WithServer(t)
+	env.MustApply("user:adm", &command.AddServer{
 		ID:          "v2",
 		Name:        "sesam-2",
 		Address:     "https://sesam-2:11401",
@@ -24,8 +24,8 @@ func conflictEnv(t *testing.T) *fsmtest.Env {
 		Fingerprint: fsmtest.Fingerprint,
 	})
 
-	l.MustApply("plan:sync", &command.AssignMonitor{ID: "v2", To: "m1"})
-	l.MustApply("node:m1", &command.ObserveServer{ID: "v2", Release: "5.1"},
+	env.MustApply("plan:sync", &command.AssignMonitor{ID: "v2", To: "m1"})
+	env.MustApply("node:m1", &command.ObserveServer{ID: "v2", Release: "5.1"},
 		&command.ObserveObjects{
 			Server:   "v2",
 			Kind:     fsm.ServerUser,
@@ -43,13 +43,13 @@ func conflictEnv(t *testing.T) *fsmtest.Env {
 			},
 		})
 
-	return l
+	return env
 }
 
 // conflicts describes the conflicts, one in each text.
-func conflicts(l *fsmtest.Env) []string {
+func conflicts(env *fsmtest.Env) []string {
 	var all []string
-	for _, c := range sesamsync.SyncConflicts(l.View().Tables) {
+	for _, c := range sesamsync.SyncConflicts(env.View().Tables) {
 		var sides []string
 		for _, s := range c.Sides {
 			sides = append(sides, s.Origin)
@@ -61,13 +61,13 @@ func conflicts(l *fsmtest.Env) []string {
 }
 
 func TestConflictsBetweenOrigins(t *testing.T) {
-	l := conflictEnv(t)
+	env := conflictEnv(t)
 	want := []string{"user local comment+groups v1/v2", "user op enabled cluster/v1"}
-	if got := conflicts(l); !slices.Equal(got, want) {
+	if got := conflicts(env); !slices.Equal(got, want) {
 		t.Fatalf("%q", got)
 	}
 
-	c := sesamsync.SyncConflict(l.View().Tables, fsm.ServerUser, "local")
+	c := sesamsync.SyncConflict(env.View().Tables, fsm.ServerUser, "local")
 	if c.Sides[1].Changed != fsmtest.StartTime || c.Sides[1].ChangedBy != "ada" || c.Sides[0].Changed != 0 {
 		t.Errorf("who changed it: %+v", c.Sides)
 	}
@@ -124,12 +124,12 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 			want: fsm.Conflict,
 		},
 	} {
-		if _, err := l.Try(b.by, &b.cmd); fsm.CodeOf(err) != b.want {
+		if _, err := env.Try(b.by, &b.cmd); fsm.CodeOf(err) != b.want {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 
-	l.MustApply("user:adm", &command.ResolveConflict{
+	env.MustApply("user:adm", &command.ResolveConflict{
 		Kind:   fsm.ServerUser,
 		Name:   "local",
 		Winner: "sesam-2",
@@ -137,7 +137,7 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 	},
 		&command.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: fsm.OriginCluster})
 
-	u, ok := l.View().Users.Find("local")
+	u, ok := env.View().Users.Find("local")
 	if !ok ||
 		u.FullName != "Loc" ||
 		!slices.Equal(u.Groups, []string{"backup-users"}) ||
@@ -146,28 +146,28 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 		t.Errorf("taken: %+v", u)
 	}
 
-	if got := conflicts(l); len(got) > 0 {
+	if got := conflicts(env); len(got) > 0 {
 		t.Errorf("resolved conflicts are back: %q", got)
 	}
 
-	l.MustApply("node:m1", &command.ObserveObjects{
+	env.MustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerUser,
 		Objects: []fsm.Observed{{Name: "op", Facts: fsm.Facts{Enabled: true, Comment: "other"}}},
 	})
 
-	if got := conflicts(l); !slices.Equal(got, []string{"user op comment+groups cluster/v1"}) {
+	if got := conflicts(env); !slices.Equal(got, []string{"user op comment+groups cluster/v1"}) {
 		t.Errorf("after a change on the server: %q", got)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // Resolving a conflict gives nobody more rights than the author has, and the last superuser
 // stays one.
 func TestConflictsRespectRanks(t *testing.T) {
-	l := conflictEnv(t)
-	l.MustApply("node:m1", &command.ObserveObjects{
+	env := conflictEnv(t)
+	env.MustApply("node:m1", &command.ObserveObjects{
 		Server: "v2",
 		Kind:   fsm.ServerUser,
 		Objects: []fsm.Observed{
@@ -177,26 +177,26 @@ func TestConflictsRespectRanks(t *testing.T) {
 	})
 
 	for _, name := range []string{"adm", "local"} {
-		_, err := l.Try("user:adm", &command.ResolveConflict{Kind: fsm.ServerUser, Name: name, Winner: "v2"})
+		_, err := env.Try("user:adm", &command.ResolveConflict{Kind: fsm.ServerUser, Name: name, Winner: "v2"})
 		if fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s rises: %v", name, err)
 		}
 	}
 
-	l.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Winner: "v2"})
-	l.MustApply(
+	env.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Winner: "v2"})
+	env.MustApply(
 		"user:root",
 		&command.UpdateUser{ID: "u-root2", Enabled: new(false)},
 		&command.UpdateUser{ID: "u-root", Enabled: new(false)},
 	)
 
-	l.MustApply("node:m1", &command.ObserveObjects{
+	env.MustApply("node:m1", &command.ObserveObjects{
 		Server:  "v2",
 		Kind:    fsm.ServerUser,
 		Objects: []fsm.Observed{{Name: "adm", Facts: fsm.Facts{}}},
 	})
 
-	_, err := l.Try("user:adm", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Winner: "v2"})
+	_, err := env.Try("user:adm", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Winner: "v2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the last superuser was disabled: %v", err)
 	}

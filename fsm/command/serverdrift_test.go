@@ -12,8 +12,8 @@ import (
 )
 
 func TestDriftNeedsTheRightToChangeUsers(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.MustApply("user:root", &command.CreateUser{
+	env := fsmtest.WithServer(t)
+	env.MustApply("user:root", &command.CreateUser{
 		ID:       "u-olga",
 		Name:     "olga",
 		Groups:   []string{fsm.Operators},
@@ -26,7 +26,7 @@ func TestDriftNeedsTheRightToChangeUsers(t *testing.T) {
 		{TakeOver: true},
 	} {
 		c.ID = "v1"
-		if _, err := l.Try("user:olga", &c); fsm.CodeOf(err) != fsm.Denied {
+		if _, err := env.Try("user:olga", &c); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("an operator decides about users: %+v: %v", c, err)
 		}
 	}
@@ -34,8 +34,8 @@ func TestDriftNeedsTheRightToChangeUsers(t *testing.T) {
 
 // The differences of a server with the policy report are resolved object by object.
 func TestDriftIsResolvedByObject(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.MustApply(
+	env := fsmtest.WithServer(t)
+	env.MustApply(
 		"user:root",
 		&command.UpdateGroup{ID: "operators", External: &[]string{"ops"}},
 		&command.PutACL{Noun: "clients", Object: "web", Groups: []string{fsm.Operators}},
@@ -48,20 +48,20 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 		},
 	)
 
-	l.MustApply("user:root", &command.UpdateServer{
+	env.MustApply("user:root", &command.UpdateServer{
 		ID:     "v1",
 		Mode:   new(fsm.Managed),
 		Policy: new(fsm.ReportDrift),
 	})
 
-	l.Sync("s1")
-	l.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
+	env.Sync("s1")
+	env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
 	there := func(kind fsm.RemoteKind, gone string, objects ...fsm.Observed) {
 		o := &command.ObserveObjects{Server: "v1", Kind: kind, Objects: objects}
 		if gone != "" {
 			o.Gone = []string{gone}
 		}
-		l.MustApply("node:m1", o)
+		env.MustApply("node:m1", o)
 	}
 
 	there(
@@ -88,35 +88,35 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	})
 
 	note := func() {
-		l.MustApply("plan:sync", &command.RecordDrift{
+		env.MustApply("plan:sync", &command.RecordDrift{
 			ID:       "v1",
-			Revision: sesamsync.Revision(l.View().Tables),
-			Drift:    sesamsync.Differences(l.View(), l.Server()),
+			Revision: sesamsync.Revision(env.View().Tables),
+			Drift:    sesamsync.Differences(env.View(), env.Server()),
 		})
 	}
 
 	note()
-	if got := conflicts(l); len(got) != 7 {
+	if got := conflicts(env); len(got) != 7 {
 		t.Fatalf("%q", got)
 	}
-	_, err := l.Try("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Winner: "v1"})
+	_, err := env.Try("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Winner: "v1"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a user was removed because one server lacks them: %v", err)
 	}
 
 	late := &command.RecordDrift{
 		ID:       "v1",
-		Revision: sesamsync.Revision(l.View().Tables),
-		Drift:    sesamsync.Differences(l.View(), l.Server()),
-		From:     l.Server().Index,
+		Revision: sesamsync.Revision(env.View().Tables),
+		Drift:    sesamsync.Differences(env.View(), env.Server()),
+		From:     env.Server().Index,
 	}
 
 	// repair this one
-	l.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "bu", Winner: fsm.OriginCluster})
-	if _, err := l.Try("plan:sync", late); fsm.CodeOf(err) != fsm.Conflict {
+	env.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "bu", Winner: fsm.OriginCluster})
+	if _, err := env.Try("plan:sync", late); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("an outdated plan replaced a person's decision: %v", err)
 	}
-	s := l.Server().Sync
+	s := env.Server().Sync
 	if !s.NeedsComparison || len(s.Drift) != 6 {
 		t.Errorf("%+v", s)
 	}
@@ -127,59 +127,59 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 		fsm.ServerACL:        "clients/web",
 		fsm.ServerCredential: "ldap",
 	} {
-		l.MustApply("user:root", &command.ResolveConflict{Kind: kind, Name: name, Winner: "sesam-1"})
+		env.MustApply("user:root", &command.ResolveConflict{Kind: kind, Name: name, Winner: "sesam-1"})
 	}
 
-	l.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "fresh", Winner: "sesam-1"})
-	op, _ := l.View().Users.Find("op")
-	fresh, known := l.View().Users.Find("fresh")
-	acl, _ := l.View().ACLs.Get("clients/c1")
+	env.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "fresh", Winner: "sesam-1"})
+	op, _ := env.View().Users.Find("op")
+	fresh, known := env.View().Users.Find("fresh")
+	acl, _ := env.View().ACLs.Get("clients/c1")
 
-	cr, _ := l.View().Credentials.Get("cr1")
+	cr, _ := env.View().Credentials.Get("cr1")
 	if op.Enabled ||
 		!slices.Equal(op.Groups, []string{"backup-users"}) ||
 		!known ||
 		!fresh.Enabled ||
-		!slices.Equal(sesamsync.ExternalGroups(l.View().Tables)["ops"], []string{"RESTORE"}) ||
+		!slices.Equal(sesamsync.ExternalGroups(env.View().Tables)["ops"], []string{"RESTORE"}) ||
 		!slices.Equal(acl.UserIDs, []string{"u-ru"}) ||
 		cr.Directory.URL != "ldaps://other" ||
 		string(cr.Sealed) != "sealed" {
 		t.Errorf("adopted: %+v %+v %+v %+v", op, fresh, acl, cr)
 	}
 
-	if got := conflicts(l); !slices.Equal(got, []string{"user ru exists cluster/v1"}) {
+	if got := conflicts(env); !slices.Equal(got, []string{"user ru exists cluster/v1"}) {
 		t.Errorf("left: %q", got)
 	}
-	if got := l.Steps(); !slices.Equal(got, []string{"change user bu comment", "create user ru"}) {
+	if got := env.Steps(); !slices.Equal(got, []string{"change user bu comment", "create user ru"}) {
 		t.Errorf("remaining steps: %q", got)
 	}
 
-	e := l.LastEvent()
+	e := env.LastEvent()
 	if e.Action != "sync.resolve" || e.Object.Name != "fresh" || !strings.Contains(e.Detail, "sesam-1") {
 		t.Errorf("in the audit trail: %+v", e)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 func TestDisablingAgainOverrulesDrift(t *testing.T) {
-	l := fsmtest.WithSyncedUser(t, fsm.ReportDrift)
+	env := fsmtest.WithSyncedUser(t, fsm.ReportDrift)
 	disable := &command.UpdateUser{ID: "ada", Enabled: new(false)}
-	l.MustApply("user:root", disable)
-	l.Sync("disable")
+	env.MustApply("user:root", disable)
+	env.Sync("disable")
 
-	l.SeeAda("r-ada", 200, true)
-	steps := sesamsync.Differences(l.View(), l.Server())
-	l.MustApply("plan:sync", &command.RecordDrift{
+	env.SeeAda("r-ada", 200, true)
+	steps := sesamsync.Differences(env.View(), env.Server())
+	env.MustApply("plan:sync", &command.RecordDrift{
 		ID:       "v1",
 		Drift:    fsm.Drift(steps),
-		Revision: sesamsync.Revision(l.View().Tables),
+		Revision: sesamsync.Revision(env.View().Tables),
 	})
 
 	for _, want := range []int{0, 1} {
-		if got := sesamsync.ClusterChanges(l.View().Tables, l.Server(), steps); len(got) != want {
+		if got := sesamsync.ClusterChanges(env.View().Tables, env.Server(), steps); len(got) != want {
 			t.Errorf("got the changes %+v, want %d", got, want)
 		}
-		l.MustApply("user:root", disable)
+		env.MustApply("user:root", disable)
 	}
 }

@@ -12,10 +12,10 @@ import (
 )
 
 func TestEntrances(t *testing.T) {
-	l := fsmtest.WithTwoServers(t)
+	env := fsmtest.WithTwoServers(t)
 	want := []fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}, {Listen: 443, To: 11443}}
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v2", SNI: new("sesam-2.example.org"), Entrances: &want})
-	s, _ := l.View().Servers.Get("v2")
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v2", SNI: new("sesam-2.example.org"), Entrances: &want})
+	s, _ := env.View().Servers.Get("v2")
 	if !slices.Equal(s.Entrances, want) || s.SNI != "sesam-2.example.org" {
 		t.Errorf("%+v", s)
 	}
@@ -86,8 +86,8 @@ func TestEntrances(t *testing.T) {
 		"a dot at the end":     {command.UpdateServer{SNI: new("sesam-1.")}, fsm.Invalid, "not a host name"},
 	} {
 		c.cmd.ID = "v1"
-		before := l.View().Servers.LastIndex()
-		_, err := l.Try("user:adm", &c.cmd)
+		before := env.View().Servers.LastIndex()
+		_, err := env.Try("user:adm", &c.cmd)
 		refused, _ := errors.AsType[*fsm.Error](err)
 		if fsm.CodeOf(err) != c.code || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: got %v, want code %q with %q", name, err, c.code, c.says)
@@ -95,21 +95,21 @@ func TestEntrances(t *testing.T) {
 			t.Errorf("%s: got field errors %+v, want one with %q", name, refused.Fields, c.says)
 		}
 
-		if l.View().Servers.LastIndex() != before {
+		if env.View().Servers.LastIndex() != before {
 			t.Errorf("%s: something has changed", name)
 		}
 	}
 
 	for _, to := range []fsm.Entrance{{Listen: 11000, To: 11000}, {Listen: 11401}} {
-		l.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "sesam-1:7443"}})
-		l.MustApply("user:adm", &command.UpdateServer{ID: "v2", Entrances: &[]fsm.Entrance{}})
-		_, err := l.Try("user:adm", &command.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}})
+		env.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "sesam-1:7443"}})
+		env.MustApply("user:adm", &command.UpdateServer{ID: "v2", Entrances: &[]fsm.Entrance{}})
+		_, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}})
 		if fsm.CodeOf(err) != fsm.Invalid || !strings.Contains(err.Error(), "back to itself") {
 			t.Errorf("a loop: %v", err)
 		}
 
-		l.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:7443"}})
-		l.MustApply(
+		env.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:7443"}})
+		env.MustApply(
 			"user:adm",
 			&command.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}},
 			&command.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{}},
@@ -117,12 +117,12 @@ func TestEntrances(t *testing.T) {
 		)
 	}
 
-	l.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:18401"}})
+	env.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:18401"}})
 
 	// other settings can be changed although a manager uses the port by now
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v2", Policy: new(fsm.AdoptDrift)})
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v2", SNI: new(""), Entrances: &[]fsm.Entrance{}})
-	l.MustApply("user:adm", &command.UpdateServer{
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v2", Policy: new(fsm.AdoptDrift)})
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v2", SNI: new(""), Entrances: &[]fsm.Entrance{}})
+	env.MustApply("user:adm", &command.UpdateServer{
 		ID:        "v1",
 		SNI:       new("sesam-2.example.org"),
 		Entrances: &[]fsm.Entrance{{Listen: 443}},
@@ -130,13 +130,13 @@ func TestEntrances(t *testing.T) {
 }
 
 func TestClosedEntrances(t *testing.T) {
-	l := fsmtest.WithTwoServers(t)
+	env := fsmtest.WithTwoServers(t)
 	closed := func() map[int]string {
-		n, _ := l.View().Nodes.Get("m1")
+		n, _ := env.View().Nodes.Get("m1")
 		return n.FailedEntrances
 	}
 
-	l.MustApply("node:m1", &command.ReportEntrances{
+	env.MustApply("node:m1", &command.ReportEntrances{
 		ID:     "m1",
 		Closed: map[int]string{443: strings.Repeat("x", fsm.MaxMessage+1)},
 	})
@@ -144,16 +144,16 @@ func TestClosedEntrances(t *testing.T) {
 	if why := closed()[443]; len(why) != fsm.MaxMessage {
 		t.Errorf("%d bytes are kept", len(why))
 	}
-	if _, err := l.Try("node:b1", &command.ReportEntrances{ID: "m1"}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := env.Try("node:b1", &command.ReportEntrances{ID: "m1"}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("another node: %v", err)
 	}
 
-	l.MustApply("node:m1", &command.ReportNode{ID: "m1", Version: "2"})
+	env.MustApply("node:m1", &command.ReportNode{ID: "m1", Version: "2"})
 	if len(closed()) != 1 {
 		t.Error("another report removed the closed entrance")
 	}
 
-	l.MustApply("node:m1", &command.ReportEntrances{ID: "m1"})
+	env.MustApply("node:m1", &command.ReportEntrances{ID: "m1"})
 	if len(closed()) != 0 {
 		t.Error("an entrance that was opened still counts as closed")
 	}

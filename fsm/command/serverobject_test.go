@@ -11,9 +11,9 @@ import (
 )
 
 func TestTakeOverAndAdopt(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	managed, adopt := fsm.Managed, fsm.AdoptDrift
-	l.MustApply("user:adm", &command.UpdateServer{
+	env.MustApply("user:adm", &command.UpdateServer{
 		ID:       "v1",
 		Mode:     &managed,
 		Policy:   &adopt,
@@ -21,7 +21,7 @@ func TestTakeOverAndAdopt(t *testing.T) {
 	})
 
 	var said []string
-	for e := range l.View().Events.Since(l.View().Index - 1) {
+	for e := range env.View().Events.Since(env.View().Index - 1) {
 		said = append(said, e.Object.Noun+" "+e.Object.Name+": "+e.Detail)
 	}
 
@@ -33,21 +33,21 @@ func TestTakeOverAndAdopt(t *testing.T) {
 		t.Errorf("the audit trail says %q", said)
 	}
 
-	u, ok := l.View().Users.Find("local")
+	u, ok := env.View().Users.Find("local")
 	if !ok || u.Origin != "sesam-1" || u.Password != fsm.NoPassword || len(u.Groups) != 2 {
 		t.Fatalf("taken over: %+v", u)
 	}
-	g, ok := l.View().Groups.Find("Tape")
+	g, ok := env.View().Groups.Find("Tape")
 	if !ok || len(g.Rights) > 0 {
 		t.Errorf("group: %+v", g)
 	}
-	if _, ok := l.View().Users.Find("Administrator"); ok {
+	if _, ok := env.View().Users.Find("Administrator"); ok {
 		t.Error("the server's own account was taken over")
 	}
 
-	l.Sync("s1")
-	l.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
-	l.MustApply("node:m1", &command.ObserveObjects{
+	env.Sync("s1")
+	env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
+	env.MustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerUser,
 		Objects: []fsm.Observed{
@@ -57,10 +57,10 @@ func TestTakeOverAndAdopt(t *testing.T) {
 		Gone: []string{"night"},
 	})
 
-	l.MustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
-	local, _ := l.View().Users.Find("local")
-	fresh, ok := l.View().Users.Find("fresh")
-	night, _ := l.View().Users.Find("night")
+	env.MustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
+	local, _ := env.View().Users.Find("local")
+	fresh, ok := env.View().Users.Find("fresh")
+	night, _ := env.View().Users.Find("night")
 	if local.Enabled || !ok || fresh.FullName != "New here" || !night.Enabled {
 		t.Errorf("adopted: %+v %+v %+v", local, fresh, night)
 	}
@@ -69,46 +69,46 @@ func TestTakeOverAndAdopt(t *testing.T) {
 // A user who was removed while a server was standalone is removed there, too, and does not
 // come back when its users are taken over.
 func TestRemovedUsersAreNotTakenOver(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)}, &command.CreateUser{
+	env := fsmtest.WithServer(t)
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)}, &command.CreateUser{
 		ID:       "u-gone",
 		Name:     "gone",
 		Groups:   []string{fsm.Operators},
 		Password: "hash",
 	})
 
-	l.Sync("s1")
-	l.MustApply(
+	env.Sync("s1")
+	env.MustApply(
 		"user:adm",
 		&command.UpdateServer{ID: "v1", Mode: new(fsm.Standalone)},
 		&command.RemoveUser{ID: "u-gone"},
 	)
 
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
-	_, back := l.View().Users.Named("gone")
-	if back || !slices.Contains(l.Steps(), "remove user gone") {
-		t.Errorf("the removed user is back: %v; steps: %v", back, l.Steps())
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
+	_, back := env.View().Users.Named("gone")
+	if back || !slices.Contains(env.Steps(), "remove user gone") {
+		t.Errorf("the removed user is back: %v; steps: %v", back, env.Steps())
 	}
 }
 
 // Users can also be taken over later. Those that the cluster has disabled in the meantime
 // are enabled again.
 func TestLateTakeOver(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
-	l.Sync("s1")
+	env := fsmtest.WithServer(t)
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
+	env.Sync("s1")
 
-	if m, _ := l.View().RemoteObject("v1", fsm.ServerUser, "local"); m.Facts.Enabled {
+	if m, _ := env.View().RemoteObject("v1", fsm.ServerUser, "local"); m.Facts.Enabled {
 		t.Fatal("what only the server has was not disabled")
 	}
 
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", TakeOver: true})
-	u, ok := l.View().Users.Named("local")
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", TakeOver: true})
+	u, ok := env.View().Users.Named("local")
 	if !ok || !u.Enabled || len(u.Groups) != 2 {
 		t.Errorf("taken over: %+v", u)
 	}
 
-	_, err := l.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Standalone), TakeOver: true})
+	_, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Standalone), TakeOver: true})
 	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("taken over from a server that is its own master: %v", err)
 	}
@@ -118,28 +118,28 @@ func TestLateTakeOver(t *testing.T) {
 // next one, which is requested at once. Users who would manage other users are left to a
 // person.
 func TestTakeOverOfNewObjects(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	said := l.Server().LoginIndex
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
-	s := l.Server()
+	env := fsmtest.WithServer(t)
+	said := env.Server().LoginIndex
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
+	s := env.Server()
 	if s.LoginIndex == said || !s.Sync.TakingOver {
 		t.Errorf("no new look at it is wanted: %+v", s)
 	}
 
-	l.Observe(fsm.ServerUser, fsm.Observed{Name: "late", Facts: fsm.Facts{Enabled: true, Groups: []string{"Night"}}},
+	env.Observe(fsm.ServerUser, fsm.Observed{Name: "late", Facts: fsm.Facts{Enabled: true, Groups: []string{"Night"}}},
 		fsm.Observed{Name: "boss", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}})
-	l.Observe(fsm.ServerGroup, fsm.Observed{Name: "Night", Facts: fsm.Facts{Enabled: true}})
-	l.MustApply("node:m1", &command.ObserveServer{ID: "v1"})
-	late, ok := l.View().Users.Named("late")
+	env.Observe(fsm.ServerGroup, fsm.Observed{Name: "Night", Facts: fsm.Facts{Enabled: true}})
+	env.MustApply("node:m1", &command.ObserveServer{ID: "v1"})
+	late, ok := env.View().Users.Named("late")
 
-	_, boss := l.View().Users.Named("boss")
-	if !ok || len(late.Groups) != 1 || boss || l.Server().Sync.TakingOver {
-		t.Errorf("taken over: %+v; boss: %v; %+v", late, boss, l.Server().Sync)
+	_, boss := env.View().Users.Named("boss")
+	if !ok || len(late.Groups) != 1 || boss || env.Server().Sync.TakingOver {
+		t.Errorf("taken over: %+v; boss: %v; %+v", late, boss, env.Server().Sync)
 	}
 
-	l.Observe(fsm.ServerUser, fsm.Observed{Name: "later", Facts: fsm.Facts{Enabled: true}})
-	l.MustApply("node:m1", &command.ObserveServer{ID: "v1"})
-	if _, ok := l.View().Users.Named("later"); ok {
+	env.Observe(fsm.ServerUser, fsm.Observed{Name: "later", Facts: fsm.Facts{Enabled: true}})
+	env.MustApply("node:m1", &command.ObserveServer{ID: "v1"})
+	if _, ok := env.View().Users.Named("later"); ok {
 		t.Error("new objects are still taken over")
 	}
 }

@@ -18,27 +18,27 @@ import (
 // no longer wants them by then, it removes them. Objects that it only disabled stay the
 // server's own.
 func TestUnwantedObjectsOfAnOrderAreRemoved(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)}, &command.CreateUser{
+	env := fsmtest.WithServer(t)
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)}, &command.CreateUser{
 		ID:       "u-x",
 		Name:     "brief",
 		Groups:   []string{fsm.Operators},
 		Password: "hash",
 	})
 
-	l.MustApply("plan:sync", &command.CreateSync{
+	env.MustApply("plan:sync", &command.CreateSync{
 		ID:       "s1",
 		Server:   "v1",
-		Revision: sesamsync.Revision(l.View().Tables),
-		Steps:    sesamsync.Differences(l.View(), l.Server()),
+		Revision: sesamsync.Revision(env.View().Tables),
+		Steps:    sesamsync.Differences(env.View(), env.Server()),
 	})
 
-	l.MustApply("plan:sync", &command.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
-	l.MustApply("user:adm", &command.RemoveUser{ID: "u-x"})
-	l.CarryOut(l.Order("s1").Steps)
-	l.MustApply("node:m1", &command.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	env.MustApply("plan:sync", &command.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
+	env.MustApply("user:adm", &command.RemoveUser{ID: "u-x"})
+	env.CarryOut(env.Order("s1").Steps)
+	env.MustApply("node:m1", &command.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 
-	if got := l.Steps(); !slices.Equal(got, []string{"remove user brief"}) {
+	if got := env.Steps(); !slices.Equal(got, []string{"remove user brief"}) {
 		t.Errorf("steps: %q", got)
 	}
 }
@@ -46,8 +46,8 @@ func TestUnwantedObjectsOfAnOrderAreRemoved(t *testing.T) {
 // A password that a server has accepted is not sent again because the server refused
 // another one. The server may refuse a password that was used before.
 func TestFailedOrdersKeepTheirProgress(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.MustApply(
+	env := fsmtest.WithServer(t)
+	env.MustApply(
 		"user:adm",
 		&command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)},
 		&command.CreateUser{
@@ -64,8 +64,8 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 		},
 	)
 
-	l.Sync("s1")
-	l.MustApply(
+	env.Sync("s1")
+	env.MustApply(
 		"user:adm",
 		&command.UpdateUser{ID: "u-x", Password: new("hash2"), Secret: []byte("for x")},
 		&command.UpdateUser{ID: "u-y", Password: new("hash2"), Secret: []byte("for y")},
@@ -81,21 +81,21 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 		{"s3", []int32{1}, []string{"change user y password"}},
 		{"s4", []int32{0}, []string{"change user y password"}},
 	} {
-		l.MustApply("plan:sync", &command.CreateSync{
+		env.MustApply("plan:sync", &command.CreateSync{
 			ID:       order.id,
 			Server:   "v1",
-			Revision: sesamsync.Revision(l.View().Tables),
-			Steps:    sesamsync.Differences(l.View(), l.Server()),
+			Revision: sesamsync.Revision(env.View().Tables),
+			Steps:    sesamsync.Differences(env.View(), env.Server()),
 		})
 
-		l.MustApply("plan:sync", &command.AssignJob{ID: order.id, From: fsm.Queued, Node: "m1"})
-		l.MustApply("node:m1", &command.FinishJob{
+		env.MustApply("plan:sync", &command.AssignJob{ID: order.id, From: fsm.Queued, Node: "m1"})
+		env.MustApply("node:m1", &command.FinishJob{
 			ID:      order.id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "too simple", UndoneSteps: order.undone},
 		})
 
-		if got := l.Steps(); !slices.Equal(got, order.left) {
+		if got := env.Steps(); !slices.Equal(got, order.left) {
 			t.Errorf("after %s: %q", order.id, got)
 		}
 	}
@@ -104,35 +104,35 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 // The cluster counts as the author of its own changes on a server, until somebody else
 // changes the object there.
 func TestChangesByTheCluster(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	by := func() string {
-		m, _ := l.View().RemoteObject("v1", fsm.ServerUser, "op")
+		m, _ := env.View().RemoteObject("v1", fsm.ServerUser, "op")
 		return m.ChangedBy
 	}
 
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
-	l.Sync("s1")
-	there, _ := l.View().RemoteObject("v1", fsm.ServerUser, "op")
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
+	env.Sync("s1")
+	there, _ := env.View().RemoteObject("v1", fsm.ServerUser, "op")
 	same := there.Observed
 	same.ChangedBy, same.Doc = "", []byte(`{"seen":"anew"}`)
-	l.Observe(fsm.ServerUser, same)
-	l.MustApply("user:adm", &command.UpdateUser{ID: "u-op", Enabled: new(false)})
+	env.Observe(fsm.ServerUser, same)
+	env.MustApply("user:adm", &command.UpdateUser{ID: "u-op", Enabled: new(false)})
 
-	if len(l.Steps()) != 1 || by() != fsm.OriginCluster {
-		t.Errorf("after a change in the cluster, the steps are %q and the object was changed by %q", l.Steps(), by())
+	if len(env.Steps()) != 1 || by() != fsm.OriginCluster {
+		t.Errorf("after a change in the cluster, the steps are %q and the object was changed by %q", env.Steps(), by())
 	}
 
-	same.Changed = l.Now
-	l.Observe(fsm.ServerUser, same)
+	same.Changed = env.Now
+	env.Observe(fsm.ServerUser, same)
 	if by() != "" {
 		t.Errorf("after a change on the server, the object was changed by %q", by())
 	}
 }
 
 func TestManagedServerIsSynced(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	managed, alone := fsm.Managed, fsm.Standalone
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	want := []string{
 		"create group Night shift",
 		"create user adm",
@@ -148,17 +148,17 @@ func TestManagedServerIsSynced(t *testing.T) {
 	}
 
 	// root is the server's own
-	got := slices.DeleteFunc(l.Steps(), func(s string) bool { return s == "create user root" })
+	got := slices.DeleteFunc(env.Steps(), func(s string) bool { return s == "create user root" })
 	if !slices.Equal(got, want) {
 		t.Fatalf("steps:\n%s", strings.Join(got, "\n"))
 	}
 
-	l.Sync("s1")
-	if left := l.Steps(); len(left) > 0 {
+	env.Sync("s1")
+	if left := env.Steps(); len(left) > 0 {
 		t.Fatalf("left: %v", left)
 	}
 
-	l.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
+	env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
 	for _, stale := range []fsm.Command{
 		&command.CreateSync{
 			ID:       "s9",
@@ -166,35 +166,35 @@ func TestManagedServerIsSynced(t *testing.T) {
 			Revision: 0,
 			Steps:    []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "op"}},
 		},
-		&command.RecordDrift{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)},
+		&command.RecordDrift{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)},
 	} {
-		_, err := l.Try("plan:sync", stale)
-		if fsm.CodeOf(err) != fsm.Conflict && l.Server().Sync.ReachedRevision > 0 {
+		_, err := env.Try("plan:sync", stale)
+		if fsm.CodeOf(err) != fsm.Conflict && env.Server().Sync.ReachedRevision > 0 {
 			t.Errorf("%s: %v", machine.KindOf(stale), err)
 		}
 	}
 
-	l.MustApply("user:adm", &command.RemoveUser{ID: "u-bu"})
-	got = l.Steps()
-	if !slices.Equal(got, []string{"remove user bu"}) || sesamsync.Revision(l.View().Tables) == 0 {
+	env.MustApply("user:adm", &command.RemoveUser{ID: "u-bu"})
+	got = env.Steps()
+	if !slices.Equal(got, []string{"remove user bu"}) || sesamsync.Revision(env.View().Tables) == 0 {
 		t.Errorf("steps for a user that the cluster created there: %v at revision %d",
-			got, sesamsync.Revision(l.View().Tables))
+			got, sesamsync.Revision(env.View().Tables))
 	}
-	if _, err := l.Try("user:adm", &command.RemoveNode{ID: "v1"}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("user:adm", &command.RemoveNode{ID: "v1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("removed while managed: %v", err)
 	}
 
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &alone})
-	s := l.Server()
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &alone})
+	s := env.Server()
 	if s.Sync.ReachedRevision != 0 || s.Mode != fsm.Standalone {
 		t.Errorf("handed back: %+v", s)
 	}
 }
 
 func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	managed := fsm.Managed
-	l.MustApply(
+	env.MustApply(
 		"user:adm",
 		&command.CreateUser{
 			ID:       "u-x",
@@ -212,136 +212,137 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 		},
 	)
 
-	if l.View().Passwords.Len() != 1 {
+	if env.View().Passwords.Len() != 1 {
 		t.Error("a password waits for a server that never has the user")
 	}
 
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	hash := "hash2"
-	l.MustApply("user:adm", &command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed2")})
-	l.MustApply("plan:sync", &command.CreateSync{
+	env.MustApply("user:adm", &command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed2")})
+	env.MustApply("plan:sync", &command.CreateSync{
 		ID:       "s1",
 		Server:   "v1",
-		Revision: sesamsync.Revision(l.View().Tables),
-		Steps:    sesamsync.Differences(l.View(), l.Server()),
+		Revision: sesamsync.Revision(env.View().Tables),
+		Steps:    sesamsync.Differences(env.View(), env.Server()),
 	})
 
-	l.MustApply("plan:sync", &command.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
+	env.MustApply("plan:sync", &command.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
 
 	// while it is on its way
-	l.MustApply("user:adm", &command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed3")})
-	l.CarryOut(l.Order("s1").Steps)
-	l.MustApply("node:m1", &command.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
-	p, ok := l.View().Passwords.Get("u-x")
+	env.MustApply("user:adm", &command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed3")})
+	env.CarryOut(env.Order("s1").Steps)
+	env.MustApply("node:m1", &command.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	p, ok := env.View().Passwords.Get("u-x")
 	if !ok || string(p.Sealed) != "sealed3" || !slices.Equal(p.Waiting, []string{"v1"}) {
 		t.Fatalf("the newest password: %+v", p)
 	}
-	if got := l.Steps(); !slices.Equal(got, []string{"change user x password"}) {
+	if got := env.Steps(); !slices.Equal(got, []string{"change user x password"}) {
 		t.Errorf("steps: %v", got)
 	}
 
-	j, _ := l.View().Jobs.Get("s1")
+	j, _ := env.View().Jobs.Get("s1")
 	for _, step := range j.Steps {
 		if len(step.Sealed) > 0 {
 			t.Error("a password stays in the order that has ended")
 		}
 	}
 
-	l.Sync("s2")
-	if l.View().Passwords.Len() > 0 || len(l.Steps()) > 0 {
-		t.Errorf("still waiting: %v", l.Steps())
+	env.Sync("s2")
+	if env.View().Passwords.Len() > 0 || len(env.Steps()) > 0 {
+		t.Errorf("still waiting: %v", env.Steps())
 	}
 
-	l.MustApply("user:adm", &command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed4")})
-	if _, err := l.Try("plan:sync", &command.ExpirePassword{ID: "u-x"}); fsm.CodeOf(err) != fsm.Conflict {
+	env.MustApply("user:adm", &command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed4")})
+	if _, err := env.Try("plan:sync", &command.ExpirePassword{ID: "u-x"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("expired early: %v", err)
 	}
 
-	l.Now = l.Now.Add(fsm.KeepPasswords)
-	l.MustApply("plan:sync", &command.ExpirePassword{ID: "u-x"})
-	late, until := sesamsync.ServersLackingPassword(l.View().Tables, "u-x")
-	if !slices.Equal(late, []string{"v1"}) || until != 0 || len(l.Steps()) > 0 {
-		t.Errorf("the server has an old password and counts as in step: %v until %v, steps %v", late, until, l.Steps())
+	env.Now = env.Now.Add(fsm.KeepPasswords)
+	env.MustApply("plan:sync", &command.ExpirePassword{ID: "u-x"})
+	late, until := sesamsync.ServersLackingPassword(env.View().Tables, "u-x")
+	if !slices.Equal(late, []string{"v1"}) || until != 0 || len(env.Steps()) > 0 {
+		t.Errorf("the server has an old password and counts as in step: %v until %v, steps %v",
+			late, until, env.Steps())
 	}
 
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Standalone)})
-	if late, _ := sesamsync.ServersLackingPassword(l.View().Tables, "u-x"); len(late) > 0 {
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Standalone)})
+	if late, _ := sesamsync.ServersLackingPassword(env.View().Tables, "u-x"); len(late) > 0 {
 		t.Errorf("the standalone servers %v should get a password", late)
 	}
 
-	l.MustApply(
+	env.MustApply(
 		"user:adm",
 		&command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed5")},
 		&command.UpdateServer{ID: "v1", Mode: &managed},
 	)
 
-	if got := l.Steps(); !slices.Contains(got, "change user x password") {
+	if got := env.Steps(); !slices.Contains(got, "change user x password") {
 		t.Errorf("a password that was set while the server was standalone is not sent: %v", got)
 	}
 
-	l.MustApply("user:adm", &command.RemoveNode{ID: "v1", Force: true})
-	if l.View().Passwords.Len() > 0 {
+	env.MustApply("user:adm", &command.RemoveNode{ID: "v1", Force: true})
+	if env.View().Passwords.Len() > 0 {
 		t.Error("a password waits for a server that was removed")
 	}
 }
 
 func TestServerFailuresBackOff(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	managed := fsm.Managed
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	var last table.Time
 	for i := range 3 {
 		id := fmt.Sprint("s", i)
-		l.MustApply("plan:sync", &command.CreateSync{
+		env.MustApply("plan:sync", &command.CreateSync{
 			ID:       id,
 			Server:   "v1",
-			Revision: sesamsync.Revision(l.View().Tables),
-			Steps:    sesamsync.Differences(l.View(), l.Server()),
+			Revision: sesamsync.Revision(env.View().Tables),
+			Steps:    sesamsync.Differences(env.View(), env.Server()),
 		})
 
-		l.MustApply("plan:sync", &command.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
-		l.MustApply("node:m1", &command.FinishJob{
+		env.MustApply("plan:sync", &command.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
+		env.MustApply("node:m1", &command.FinishJob{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"},
 		})
 
-		s := l.Server().Sync
-		if s.Failures != i+1 || s.Error != "no room" || s.RetryAt-l.Now <= last {
+		s := env.Server().Sync
+		if s.Failures != i+1 || s.Error != "no room" || s.RetryAt-env.Now <= last {
 			t.Errorf("after %d: %+v", i+1, s)
 		}
 
-		last = s.RetryAt - l.Now
+		last = s.RetryAt - env.Now
 	}
 
-	l.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"}, &command.ObserveServer{ID: "v1"})
-	s := l.Server().Sync
+	env.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"}, &command.ObserveServer{ID: "v1"})
+	s := env.Server().Sync
 	if s.RetryAt != 0 || s.Failures != 3 {
 		t.Errorf("when it is back: %+v", s)
 	}
 
-	l.MustApply("plan:sync", &command.CreateSync{
+	env.MustApply("plan:sync", &command.CreateSync{
 		ID:       "s3",
 		Server:   "v1",
-		Revision: sesamsync.Revision(l.View().Tables),
-		Steps:    sesamsync.Differences(l.View(), l.Server()),
+		Revision: sesamsync.Revision(env.View().Tables),
+		Steps:    sesamsync.Differences(env.View(), env.Server()),
 	})
 
-	l.MustApply("plan:sync", &command.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
-	l.CarryOut(l.Order("s3").Steps[:1])
-	l.MustApply("node:m1", &command.FinishJob{
+	env.MustApply("plan:sync", &command.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
+	env.CarryOut(env.Order("s3").Steps[:1])
+	env.MustApply("node:m1", &command.FinishJob{
 		ID:      "s3",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"},
 	})
 
-	if s := l.Server().Sync; s.Failures != 1 {
+	if s := env.Server().Sync; s.Failures != 1 {
 		t.Errorf("when some of it was done: %+v", s)
 	}
 
-	reached := l.Server().Sync.ReachedRevision
-	l.MustApply("user:adm", &command.RetrySync{IDs: []string{"v1"}})
-	s = l.Server().Sync
+	reached := env.Server().Sync.ReachedRevision
+	env.MustApply("user:adm", &command.RetrySync{IDs: []string{"v1"}})
+	s = env.Server().Sync
 	if s.RetryAt != 0 || !s.NeedsComparison || s.ReachedRevision != reached {
 		t.Errorf("%+v, and %d was reached", s, reached)
 	}

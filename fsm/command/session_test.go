@@ -10,31 +10,31 @@ import (
 
 // The use of a session is recorded every few minutes, but not in the audit trail.
 func TestSessionUseIsRecorded(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	session := func() *fsm.Token {
-		s, _ := l.View().Tokens.Get("ses")
+		s, _ := env.View().Tokens.Get("ses")
 		return s
 	}
 
-	events := l.View().Events.Len()
-	l.MustApply("system:session", &command.TouchSession{ID: "ses"})
+	events := env.View().Events.Len()
+	env.MustApply("system:session", &command.TouchSession{ID: "ses"})
 	s := session()
 	if s.SeenAt != 0 || s.LastUse() != s.CreatedAt {
 		t.Errorf("seen at once: %+v", s)
 	}
 
-	l.Now = l.Now.Add(fsm.SessionTouchInterval)
-	l.MustApply("system:session", &command.TouchSession{ID: "ses"})
-	seen := l.Now
-	l.MustApply("system:session", &command.TouchSession{ID: "ses"})
+	env.Now = env.Now.Add(fsm.SessionTouchInterval)
+	env.MustApply("system:session", &command.TouchSession{ID: "ses"})
+	seen := env.Now
+	env.MustApply("system:session", &command.TouchSession{ID: "ses"})
 
 	s = session()
 	if s.SeenAt != seen || s.LastUse() != seen {
 		t.Errorf("the last use is %v, not %v", s.SeenAt, seen)
 	}
-	if n := l.View().Events.Len(); n != events {
+	if n := env.View().Events.Len(); n != events {
 		t.Errorf("%d new rows in the audit trail", n-events)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }

@@ -13,7 +13,7 @@ func TestSettings(t *testing.T) {
 	change := func(c fsm.MaintenanceChange) *command.ChangeSettings {
 		return &command.ChangeSettings{Maintenance: c}
 	}
-	runCases(t, []Case{
+	runCases(t, []commandCase{
 		{
 			name: "upkeep",
 			by:   "user:root",
@@ -36,8 +36,8 @@ func TestSettings(t *testing.T) {
 		},
 	})
 
-	l := fsmtest.Populated(t)
-	l.MustApply(
+	env := fsmtest.Populated(t)
+	env.MustApply(
 		"user:root",
 		change(fsm.MaintenanceChange{PruneEvery: new(time.Hour)}),
 		change(fsm.MaintenanceChange{DrillEvery: new(time.Duration(0))}),
@@ -45,12 +45,12 @@ func TestSettings(t *testing.T) {
 
 	want := fsm.DefaultMaintenance()
 	want.PruneEvery, want.DrillEvery = time.Hour, 0
-	if got := l.View().Maintenance(); got != want {
+	if got := env.View().Maintenance(); got != want {
 		t.Errorf("%+v, not %+v", got, want)
 	}
 
-	l.MustApply("user:root", &command.UpdateUser{ID: "u-root2", Enabled: new(false)})
-	if _, err := l.Try("user:root", &command.ChangeSettings{Approval: new(true)}); fsm.CodeOf(err) != fsm.Conflict {
+	env.MustApply("user:root", &command.UpdateUser{ID: "u-root2", Enabled: new(false)})
+	if _, err := env.Try("user:root", &command.ChangeSettings{Approval: new(true)}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("approvals were required with only one user who could grant them: %v", err)
 	}
 }

@@ -12,32 +12,32 @@ import (
 )
 
 func TestStateCopies(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	s := l.View().StateCopies()
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	s := env.View().StateCopies()
 	_, due := s.CopyDueAt()
 	if due || s.Every != time.Hour || s.RehearseEvery != 7*fsm.Day {
 		t.Fatalf("before a passphrase was set: %+v", s)
 	}
-	if _, err := l.Try("user:root", &command.ChangeStateCopies{Copy: true}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("user:root", &command.ChangeStateCopies{Copy: true}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a copy without a passphrase: %v", err)
 	}
-	if _, err := l.Try("user:adm", &command.ChangeStateCopies{Key: fsmtest.StateKey("k1")}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := env.Try("user:adm", &command.ChangeStateCopies{Key: fsmtest.StateKey("k1")}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by an administrator: %v", err)
 	}
-	if len(grantsIn(l.View(), fsm.StateNamespace)) != 0 {
+	if len(grantsIn(env.View(), fsm.StateNamespace)) != 0 {
 		t.Error("managers may write to storages before there are copies")
 	}
 
-	l.MustApply("user:root", &command.ChangeStateCopies{Key: fsmtest.StateKey("k1")})
-	g := grantsIn(l.View(), fsm.StateNamespace)
+	env.MustApply("user:root", &command.ChangeStateCopies{Key: fsmtest.StateKey("k1")})
+	g := grantsIn(env.View(), fsm.StateNamespace)
 	if len(g) != 1 || g[0].Peer != "m1" || len(g[0].May) != 3 {
 		t.Errorf("grants: %+v", g)
 	}
 
-	s = l.View().StateCopies()
+	s = env.View().StateCopies()
 	at, due := s.CopyDueAt()
-	if !due || at > l.Now {
+	if !due || at > env.Now {
 		t.Errorf("the first copy is due at %v", at)
 	}
 	if _, due := s.RehearsalDueAt(); due {
@@ -47,61 +47,61 @@ func TestStateCopies(t *testing.T) {
 		t.Errorf("the first copy is late at %v", at)
 	}
 
-	l.MustApply("system:state", &command.RecordStateCopy{
+	env.MustApply("system:state", &command.RecordStateCopy{
 		Recipient: "k1",
 		Copy:      &fsm.StateCopy{Name: "c1", Index: 7, Storages: []string{"s1"}},
 	})
 
-	s = l.View().StateCopies()
+	s = env.View().StateCopies()
 	at, _ = s.CopyDueAt()
-	if at != l.Now.Add(time.Hour) || s.Copy.At != l.Now {
+	if at != env.Now.Add(time.Hour) || s.Copy.At != env.Now {
 		t.Errorf("the next copy is due at %v", at)
 	}
 
 	at, due = s.RehearsalDueAt()
-	if !due || at > l.Now {
+	if !due || at > env.Now {
 		t.Errorf("the first rehearsal is due at %v", at)
 	}
 
-	l.MustApply("system:state", &command.RecordRehearsal{
+	env.MustApply("system:state", &command.RecordRehearsal{
 		Recipient: "k1",
 		Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: strings.Repeat("x", 2*fsm.MaxMessage)},
 	})
 
-	s = l.View().StateCopies()
+	s = env.View().StateCopies()
 	at, _ = s.RehearsalDueAt()
-	if at != l.Now.Add(10*time.Minute) || len(s.Rehearsal.Error) > fsm.MaxMessage || s.Rehearsed != 0 {
+	if at != env.Now.Add(10*time.Minute) || len(s.Rehearsal.Error) > fsm.MaxMessage || s.Rehearsed != 0 {
 		t.Errorf("after a failure the next rehearsal is due at %v", at)
 	}
 
-	l.MustApply("system:state", &command.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
-	s = l.View().StateCopies()
+	env.MustApply("system:state", &command.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
+	s = env.View().StateCopies()
 	at, _ = s.RehearsalDueAt()
-	if at != l.Now.Add(7*fsm.Day) || s.Rehearsing != (fsm.StateCopyAttempts{}) {
+	if at != env.Now.Add(7*fsm.Day) || s.Rehearsing != (fsm.StateCopyAttempts{}) {
 		t.Errorf("after a success the next rehearsal is due at %v", at)
 	}
 
-	l.MustApply("user:root", &command.ChangeStateCopies{Copy: true, Rehearse: true})
-	s = l.View().StateCopies()
+	env.MustApply("user:root", &command.ChangeStateCopies{Copy: true, Rehearse: true})
+	s = env.View().StateCopies()
 	copyAt, _ := s.CopyDueAt()
 	rehearsalAt, _ := s.RehearsalDueAt()
-	if copyAt > l.Now || rehearsalAt > l.Now {
+	if copyAt > env.Now || rehearsalAt > env.Now {
 		t.Errorf("the requested copy and rehearsal are due at %v and %v", copyAt, rehearsalAt)
 	}
 
-	l.MustApply("user:root", &command.ChangeStateCopies{Key: fsmtest.StateKey("k2")})
-	_, err := l.Try("system:state", &command.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}})
+	env.MustApply("user:root", &command.ChangeStateCopies{Key: fsmtest.StateKey("k2")})
+	_, err := env.Try("system:state", &command.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a copy with a key that was replaced: %v", err)
 	}
 
-	s = l.View().StateCopies()
-	if at, _ := s.CopyDueAt(); at > l.Now {
+	s = env.View().StateCopies()
+	if at, _ := s.CopyDueAt(); at > env.Now {
 		t.Errorf("the first copy with a new passphrase is due at %v", at)
 	}
 
-	l.MustApply("user:root", &command.ChangeStateCopies{Off: true})
-	s = l.View().StateCopies()
+	env.MustApply("user:root", &command.ChangeStateCopies{Off: true})
+	s = env.View().StateCopies()
 	_, due = s.CopyDueAt()
 	if due || s.Copy.Name != "c1" {
 		t.Errorf("switched off: %+v", s)
@@ -109,8 +109,8 @@ func TestStateCopies(t *testing.T) {
 }
 
 func TestBadStateCopySettings(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
+	env := fsmtest.Populated(t)
+	env.Upgrade()
 	second := time.Second
 	none := 0
 
@@ -123,16 +123,16 @@ func TestBadStateCopySettings(t *testing.T) {
 		"half a key":     {Key: &fsm.StateKey{Recipient: "k"}},
 		"no key to copy": {Rehearse: true},
 	} {
-		_, err := l.Try("user:root", &cmd)
+		_, err := env.Try("user:root", &cmd)
 		if fsm.CodeOf(err) != fsm.Invalid && fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 
-	if _, err := l.Try("user:root", &command.SaveRecoveryKit{Index: 5}); err != nil {
+	if _, err := env.Try("user:root", &command.SaveRecoveryKit{Index: 5}); err != nil {
 		t.Error(err)
 	}
-	last := l.View().Events.Last()
+	last := env.View().Events.Last()
 	if last.Action != "recovery.kit" || last.Object.ID != "cl" || last.Detail != "with the state of index 5" {
 		t.Errorf("the audit trail says %+v", last)
 	}

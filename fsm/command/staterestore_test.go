@@ -16,27 +16,27 @@ import (
 )
 
 func TestReplaceState(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	saved := l.View()
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	saved := env.View()
 	pieces, sum := fsmtest.SnapshotPieces(t, saved, 1<<10)
 
-	l.MustApply("user:root", &command.CreateClient{
+	env.MustApply("user:root", &command.CreateClient{
 		ID:         "later",
 		Name:       "later",
 		Repository: fsm.NewRepository{ID: "r-later", Password: []byte("sealed")},
 	})
 
-	l.Join("m2", fsm.RoleManager)
-	l.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
-	l.Stage("up", pieces)
-	before := l.View()
+	env.Join("m2", fsm.RoleManager)
+	env.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
+	env.Stage("up", pieces)
+	before := env.View()
 	if before.Pieces.Len() != len(pieces) || len(pieces) < 3 {
 		t.Fatalf("%d pieces of %d are staged", before.Pieces.Len(), len(pieces))
 	}
 
-	l.MustApply("system:restore", &command.ReplaceState{Upload: "up", Sum: sum})
-	v := l.View()
+	env.MustApply("system:restore", &command.ReplaceState{Upload: "up", Sum: sum})
+	v := env.View()
 	if _, ok := v.Clients.Get("later"); ok {
 		t.Error("a client that was made later is still there")
 	}
@@ -60,11 +60,11 @@ func TestReplaceState(t *testing.T) {
 	if _, broken := v.VerifyChain(); broken != "" {
 		t.Errorf("the audit trail is broken at %s", broken)
 	}
-	if twin := l.Replay().Now(); twin.Digest() != v.Digest() {
+	if twin := env.Replay().Now(); twin.Digest() != v.Digest() {
 		t.Error("the state of another replica differs")
 	}
 
-	l.MustApply("user:root", &command.CreateClient{
+	env.MustApply("user:root", &command.CreateClient{
 		ID:         "next",
 		Name:       "next",
 		Repository: fsm.NewRepository{ID: "r-next", Password: []byte("sealed")},
@@ -73,45 +73,45 @@ func TestReplaceState(t *testing.T) {
 
 // A replica that restarts from a snapshot between two pieces continues like the others.
 func TestReplaceStateAfterRestart(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	pieces, sum := fsmtest.SnapshotPieces(t, l.View(), 1<<10)
-	l.Stage("up", pieces[:2])
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	pieces, sum := fsmtest.SnapshotPieces(t, env.View(), 1<<10)
+	env.Stage("up", pieces[:2])
 
 	late := machine.New(hclog.NewNullLogger())
-	if err := late.Restore(io.NopCloser(bytes.NewReader(fsmtest.SnapshotOf(t, l.View())))); err != nil {
+	if err := late.Restore(io.NopCloser(bytes.NewReader(fsmtest.SnapshotOf(t, env.View())))); err != nil {
 		t.Fatal(err)
 	}
 
-	from := len(l.Log)
+	from := len(env.Log)
 	for i, p := range pieces[2:] {
 		// no piece is marked as the last one
-		l.MustApply("system:restore", &command.StagePiece{Upload: "up", Number: i + 2, Data: p})
+		env.MustApply("system:restore", &command.StagePiece{Upload: "up", Number: i + 2, Data: p})
 	}
 
-	l.MustApply("system:restore", &command.ReplaceState{Upload: "up", Sum: sum})
-	for i, e := range l.Log[from:] {
+	env.MustApply("system:restore", &command.ReplaceState{Upload: "up", Sum: sum})
+	for i, e := range env.Log[from:] {
 		if _, err := late.Replay(uint64(from+i+1), e); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	if late.Now().Digest() != l.View().Digest() {
+	if late.Now().Digest() != env.View().Digest() {
 		t.Error("the state differs")
 	}
 }
 
 func TestReplaceStateRefuses(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	pieces, sum := fsmtest.SnapshotPieces(t, l.View(), 1<<10)
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	pieces, sum := fsmtest.SnapshotPieces(t, env.View(), 1<<10)
 	refuse := func(what string, code fsm.Code, cmd fsm.Command) {
 		t.Helper()
-		before := l.View().Digest()
-		if _, err := l.Try("system:restore", cmd); fsm.CodeOf(err) != code {
+		before := env.View().Digest()
+		if _, err := env.Try("system:restore", cmd); fsm.CodeOf(err) != code {
 			t.Errorf("%s: %v, want %s", what, err, code)
 		}
-		if l.View().Digest() != before {
+		if env.View().Digest() != before {
 			t.Errorf("%s: the state changed", what)
 		}
 	}
@@ -128,12 +128,12 @@ func TestReplaceStateRefuses(t *testing.T) {
 	})
 
 	refuse("nothing was staged", fsm.Conflict, &command.ReplaceState{Upload: "up", Sum: sum})
-	l.Stage("up", pieces[:2])
+	env.Stage("up", pieces[:2])
 	refuse("pieces are missing", fsm.Conflict, &command.ReplaceState{Upload: "up", Sum: sum})
-	l.Stage("other", pieces[:1])
+	env.Stage("other", pieces[:1])
 	refuse("another one has begun", fsm.Conflict, &command.StagePiece{Upload: "up", Number: 2, Data: pieces[2]})
 	noise := sha256.Sum256([]byte("noise"))
-	l.Stage("noise", [][]byte{[]byte("noise")})
+	env.Stage("noise", [][]byte{[]byte("noise")})
 	refuse("no snapshot", fsm.Invalid, &command.ReplaceState{Upload: "noise", Sum: noise[:]})
 	foreign := fsmtest.New(t)
 
@@ -150,6 +150,6 @@ func TestReplaceStateRefuses(t *testing.T) {
 	})
 
 	pieces, sum = fsmtest.SnapshotPieces(t, foreign.View(), fsm.MaxPiece)
-	l.Stage("foreign", pieces)
+	env.Stage("foreign", pieces)
 	refuse("a snapshot of another cluster", fsm.Invalid, &command.ReplaceState{Upload: "foreign", Sum: sum})
 }

@@ -26,7 +26,7 @@ func TestTaskCommands(t *testing.T) {
 	source := func(s fsm.Source) *command.CreateTask {
 		return task(func(c *command.CreateTask) { c.Source = s })
 	}
-	runCases(t, []Case{
+	runCases(t, []commandCase{
 		{"", "user:op", task(nil), "", []string{"+ tasks/t9 client=c1, enabled=true, last_slot="}},
 		{"with all", "user:op", task(func(c *command.CreateTask) {
 			c.Client = "c2"
@@ -121,7 +121,7 @@ func TestTaskCommands(t *testing.T) {
 		{"unknown", "user:op", &command.RemoveTask{ID: "x"}, fsm.NotFound, nil},
 	})
 
-	l := fsmtest.Populated(t)
-	l.MustApply("user:root", &command.RemoveNode{ID: "b2", Force: true})
-	l.MustApply("user:op", &command.UpdateTask{ID: "t2", Enabled: new(false)}) // though its node is gone
+	env := fsmtest.Populated(t)
+	env.MustApply("user:root", &command.RemoveNode{ID: "b2", Force: true})
+	env.MustApply("user:op", &command.UpdateTask{ID: "t2", Enabled: new(false)}) // though its node is gone
 }

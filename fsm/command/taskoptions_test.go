@@ -13,7 +13,7 @@ import (
 )
 
 func TestConductChecks(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	for field, c := range map[string]fsm.TaskOptionsChange{
 		"priority":        {Priority: new(int8(101))},
 		"max_runtime":     {MaxRuntime: new(time.Second)},
@@ -26,7 +26,7 @@ func TestConductChecks(t *testing.T) {
 		"command_user":    {User: new("a b")},
 		"secrets":         {Secrets: []fsm.Secret{{Name: "PG-PASSWORD", ID: "s", Sealed: []byte("x")}}},
 	} {
-		_, err := l.Try("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: c})
+		_, err := env.Try("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: c})
 		e, ok := errors.AsType[*fsm.Error](err)
 		if !ok || len(e.Fields) != 1 || e.Fields[0].Field != field {
 			t.Errorf("%s: %v", field, err)
@@ -38,7 +38,7 @@ func TestConductChecks(t *testing.T) {
 		{Rate: 1 << 20, From: "08:00"},
 		{Rate: 1 << 20, From: "08:00", To: "08:00"},
 	} {
-		_, err := l.Try("user:adm", &command.UpdateTask{
+		_, err := env.Try("user:adm", &command.UpdateTask{
 			ID:                "t1",
 			TaskOptionsChange: fsm.TaskOptionsChange{Bandwidth: &[]fsm.Bandwidth{b}},
 		})
@@ -47,12 +47,12 @@ func TestConductChecks(t *testing.T) {
 		}
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // Secrets are changed one by one, and only orders for backups contain them.
 func TestCommandOptions(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	secrets := func(names ...string) (all []fsm.Secret) {
 		for _, name := range names {
 			name, value, _ := strings.Cut(name, "=")
@@ -70,9 +70,9 @@ func TestCommandOptions(t *testing.T) {
 		{fsm.TaskOptionsChange{Priority: new(int8(5))}, "postgres A=3 B=1 C=4"},
 		{fsm.TaskOptionsChange{User: new(""), Secrets: secrets("B=", "D=")}, " A=3 C=4"},
 	} {
-		l.MustApply("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: c.change})
-		task, _ := l.View().Tasks.Get("t1")
-		o := dispatch.BackupOrder(l.View(), &fsm.Backup{Task: "t1"})
+		env.MustApply("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: c.change})
+		task, _ := env.View().Tasks.Get("t1")
+		o := dispatch.BackupOrder(env.View(), &fsm.Backup{Task: "t1"})
 		got := o.Commands.User
 		for _, s := range o.Commands.Secrets {
 			got += " " + s.Name + "=" + string(s.Sealed)
@@ -85,25 +85,25 @@ func TestCommandOptions(t *testing.T) {
 		}
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // retryEnv returns a populated test environment in which backup "live" belongs to a task with three
 // attempts.
 func retryEnv(t *testing.T) *fsmtest.Env {
-	l := fsmtest.Populated(t)
-	l.MustApply("user:adm", &command.UpdateTask{
+	env := fsmtest.Populated(t)
+	env.MustApply("user:adm", &command.UpdateTask{
 		ID:                "t3",
 		TaskOptionsChange: fsm.TaskOptionsChange{Retry: &fsm.Retry{Attempts: 3, Pause: time.Minute}},
 	})
 
-	return l
+	return env
 }
 
 // After a failed attempt there is another one, as often as the task allows. The pause
 // doubles each time. A repeated report of the failure changes nothing.
 func TestRetry(t *testing.T) {
-	l := retryEnv(t)
+	env := retryEnv(t)
 	for attempt, pause := range map[int32]time.Duration{1: time.Minute, 2: 2 * time.Minute} {
 		if r := (fsm.Retry{Attempts: 3, Pause: time.Minute}); r.Delay(attempt) != pause {
 			t.Errorf("after attempt %d: %v", attempt, r.Delay(attempt))
@@ -116,24 +116,24 @@ func TestRetry(t *testing.T) {
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"},
 	}
 
-	l.MustApply("node:b1", fail)
-	b := l.Backup("live")
+	env.MustApply("node:b1", fail)
+	b := env.Backup("live")
 	if b.Status != fsm.Interrupted ||
-		b.RetryAt != l.Now.Add(time.Minute) ||
+		b.RetryAt != env.Now.Add(time.Minute) ||
 		b.Error != "no such host" ||
 		b.FinishedAt != 0 {
 		t.Fatalf("%+v", b.Run)
 	}
 
 	at := b.RetryAt
-	l.Now = l.Now.Add(10 * time.Second)
-	l.MustApply("node:b1", fail)
+	env.Now = env.Now.Add(10 * time.Second)
+	env.MustApply("node:b1", fail)
 
-	if b := l.Backup("live"); b.RetryAt != at {
+	if b := env.Backup("live"); b.RetryAt != at {
 		t.Errorf("a repeated report moved the next attempt from %s to %s", at, b.RetryAt)
 	}
 
-	_, err := l.Try("node:b1", &command.FinishBackup{
+	_, err := env.Try("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "x"},
@@ -143,7 +143,7 @@ func TestRetry(t *testing.T) {
 	}
 
 	for attempt := int32(1); attempt < 3; attempt++ {
-		l.MustApply("plan:place", &command.AssignBackup{
+		env.MustApply("plan:place", &command.AssignBackup{
 			ID:       "live",
 			From:     fsm.Interrupted,
 			Attempt:  attempt,
@@ -151,37 +151,37 @@ func TestRetry(t *testing.T) {
 			Storages: []string{"s1"},
 		})
 
-		l.MustApply("node:b1", &command.FinishBackup{
+		env.MustApply("node:b1", &command.FinishBackup{
 			ID:      "live",
 			Attempt: attempt + 1,
 			Outcome: fsm.Outcome{Status: fsm.Failed},
 		})
 	}
 
-	b = l.Backup("live")
+	b = env.Backup("live")
 	if b.Status != fsm.Failed || b.RetryAt != 0 || b.FinishedAt == 0 {
 		t.Errorf("after three attempts: %+v", b.Run)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // A backup that waits for its next attempt can be cancelled. There is no further attempt
 // after the end of the time window.
 func TestRetryEnds(t *testing.T) {
-	l := retryEnv(t)
-	l.MustApply("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
-	l.MustApply("user:bu", &command.CancelBackup{ID: "live"})
-	b := l.Backup("live")
+	env := retryEnv(t)
+	env.MustApply("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	env.MustApply("user:bu", &command.CancelBackup{ID: "live"})
+	b := env.Backup("live")
 	if b.Status != fsm.Cancelled || b.RetryAt != 0 {
 		t.Errorf("%+v", b.Run)
 	}
 
-	l = retryEnv(t)
-	l.MustApply("user:bu", &command.CancelBackup{ID: "live"})
-	l.MustApply("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	env = retryEnv(t)
+	env.MustApply("user:bu", &command.CancelBackup{ID: "live"})
+	env.MustApply("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 
-	if b := l.Backup("live"); b.Status != fsm.Failed {
+	if b := env.Backup("live"); b.Status != fsm.Failed {
 		t.Errorf("one that was to be cancelled is tried again: %+v", b.Run)
 	}
 
@@ -195,68 +195,68 @@ func TestRetryEnds(t *testing.T) {
 // A running backup that takes too long is asked to stop, and then fails with the reason. A
 // waiting one fails at once.
 func TestStopBackup(t *testing.T) {
-	l := retryEnv(t)
+	env := retryEnv(t)
 	stop := &command.StopBackup{ID: "live", Attempt: 1, Reason: "too long"}
-	l.MustApply("plan:fail", stop)
-	b := l.Backup("live")
+	env.MustApply("plan:fail", stop)
+	b := env.Backup("live")
 	if !b.Cancel || !b.Status.Live() {
 		t.Fatalf("%+v", b.Run)
 	}
-	if _, err := l.Try("plan:fail", stop); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("plan:fail", stop); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("stopped twice: %v", err)
 	}
 
 	end := &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}}
-	l.MustApply("node:b1", end, end)
-	b = l.Backup("live")
+	env.MustApply("node:b1", end, end)
+	b = env.Backup("live")
 	if b.Status != fsm.Failed || b.Error != "too long" {
 		t.Errorf("%+v", b.Run)
 	}
 
-	l = fsmtest.Populated(t)
-	l.MustApply("plan:fail", stop)
-	l.MustApply("node:b1", &command.FinishBackup{
+	env = fsmtest.Populated(t)
+	env.MustApply("plan:fail", stop)
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "just in time"},
 	})
 
-	b = l.Backup("live")
+	b = env.Backup("live")
 	if b.Status != fsm.Succeeded || b.Error != "" {
 		t.Errorf("%+v", b.Run)
 	}
 
-	l = fsmtest.Populated(t)
-	l.MustApply("plan:fail", stop, &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "the node is gone"})
-	b = l.Backup("live")
+	env = fsmtest.Populated(t)
+	env.MustApply("plan:fail", stop, &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "the node is gone"})
+	b = env.Backup("live")
 	if b.Status != fsm.Failed || b.Error != "too long" {
 		t.Errorf("%+v", b.Run)
 	}
 
-	l.MustApply("plan:fail", &command.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
-	b = l.Backup("wait")
+	env.MustApply("plan:fail", &command.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
+	b = env.Backup("wait")
 	if b.Status != fsm.Failed || b.Error != "the window has passed" || b.FinishedAt == 0 {
 		t.Errorf("%+v", b.Run)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // The output of a run is stored beside its warnings. A new attempt replaces both.
 func TestOutputOfRuns(t *testing.T) {
-	l := retryEnv(t)
-	l.MustApply("node:b1", &command.FinishBackup{
+	env := retryEnv(t)
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Warnings: []string{"w"}, Log: []string{"before: hello"}},
 	})
 
-	w, _ := l.View().Warnings.Get("live")
+	w, _ := env.View().Warnings.Get("live")
 	if len(w.Texts) != 1 || len(w.Log) != 1 {
 		t.Fatalf("%+v", w)
 	}
 
-	l.MustApply("plan:place", &command.AssignBackup{
+	env.MustApply("plan:place", &command.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  1,
@@ -264,18 +264,18 @@ func TestOutputOfRuns(t *testing.T) {
 		Storages: []string{"s1"},
 	})
 
-	l.MustApply("node:b1", &command.FinishBackup{
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "live",
 		Attempt: 2,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
 	})
 
-	w, _ = l.View().Warnings.Get("live")
+	w, _ = env.View().Warnings.Get("live")
 	if len(w.Texts) != 0 || len(w.Log) != 0 {
 		t.Errorf("%+v", w)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // An empty list must not stay in a row, or its digest would change on the way through a snapshot.
@@ -286,10 +286,10 @@ func TestEmptiedListsSurviveASnapshot(t *testing.T) {
 		"options":   &command.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Pre: &[]string{}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := fsmtest.Populated(t)
-			l.Upgrade()
-			l.MustApply("user:adm", cmd)
-			fsmtest.CheckInvariants(l)
+			env := fsmtest.Populated(t)
+			env.Upgrade()
+			env.MustApply("user:adm", cmd)
+			fsmtest.CheckInvariants(env)
 		})
 	}
 }

@@ -42,23 +42,23 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 		"an exclude":  {fsm.Source{Paths: []string{"/a", "/b"}, Exclude: []string{"*.jpg"}}, true},
 		"more paths":  {fsm.Source{Paths: []string{"/c", "/b", "/a"}}, false},
 	} {
-		l := fsmtest.Populated(t)
-		l.Upgrade()
-		l.MustApply("user:op", &command.CreateTask{
+		env := fsmtest.Populated(t)
+		env.Upgrade()
+		env.MustApply("user:op", &command.CreateTask{
 			ID:     "x",
 			Name:   "x",
 			Client: "c1",
 			Source: fsm.Source{Paths: []string{"/a", "/b"}},
 		})
 
-		l.RunBackups("x", fsm.Stats{Files: 90})
-		l.MustApply("user:op", &command.UpdateTask{ID: "x", Source: &c.source})
+		env.RunBackups("x", fsm.Stats{Files: 90})
+		env.MustApply("user:op", &command.UpdateTask{ID: "x", Source: &c.source})
 
-		l.StartTask("next", "x")
+		env.StartTask("next", "x")
 		outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 30}}
-		l.MustApply("node:b1", &command.FinishBackup{ID: "next", Attempt: 1, Outcome: outcome})
+		env.MustApply("node:b1", &command.FinishBackup{ID: "next", Attempt: 1, Outcome: outcome})
 
-		got := l.Backup("next").Anomaly
+		got := env.Backup("next").Anomaly
 		if got == "" || strings.Contains(got, "were changed") != c.want {
 			t.Errorf("%s: got %q, want the change named: %v", name, got, c.want)
 		}
@@ -67,25 +67,25 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 
 func TestOldAgentIgnoresOriginalPath(t *testing.T) {
 	for understands, want := range map[int]fsm.Status{5: fsm.Warning, 6: fsm.Succeeded} {
-		l := fsmtest.Populated(t)
-		l.Upgrade()
-		l.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "v", Understands: understands})
+		env := fsmtest.Populated(t)
+		env.Upgrade()
+		env.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "v", Understands: understands})
 		source := fsm.Source{Paths: []string{"/snap"}, As: []string{"/srv"}}
 
-		l.MustApply("user:op", &command.CreateTask{
+		env.MustApply("user:op", &command.CreateTask{
 			ID:     "x",
 			Name:   "x",
 			Client: "c1",
 			Source: source,
 		})
 
-		l.StartTask("b", "x")
+		env.StartTask("b", "x")
 		for range 2 { // nodes repeat reports
 			outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 1}}
-			l.MustApply("node:b1", &command.FinishBackup{ID: "b", Attempt: 1, Outcome: outcome})
+			env.MustApply("node:b1", &command.FinishBackup{ID: "b", Attempt: 1, Outcome: outcome})
 		}
 
-		if b := l.Backup("b"); b.Status != want {
+		if b := env.Backup("b"); b.Status != want {
 			t.Errorf("version %d: got %s (%s), want %s", understands, b.Status, b.Error, want)
 		}
 	}

@@ -27,7 +27,7 @@ func TestTokenCommands(t *testing.T) {
 		return c
 	}
 
-	runCases(t, []Case{
+	runCases(t, []commandCase{
 		{"join", "user:adm", join(nil), "", []string{"+ tokens/tk expires_at="}},
 		{
 			name: "for managers",
@@ -186,42 +186,42 @@ func TestTokenCommands(t *testing.T) {
 		{"not a session", "user:op", &command.EndSession{ID: "at"}, fsm.NotFound, nil},
 	})
 
-	l := fsmtest.Populated(t)
-	l.MustApply("user:root", &command.CreateToken{ID: "root-token", Kind: fsm.APIToken, Hash: []byte("rt")})
-	if _, err := l.Try("user:adm", &command.RevokeToken{ID: "root-token"}); fsm.CodeOf(err) != fsm.Denied {
+	env := fsmtest.Populated(t)
+	env.MustApply("user:root", &command.CreateToken{ID: "root-token", Kind: fsm.APIToken, Hash: []byte("rt")})
+	if _, err := env.Try("user:adm", &command.RevokeToken{ID: "root-token"}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an administrator revoked a superuser's token: %v", err)
 	}
 }
 
 func TestBearer(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	for _, c := range []struct {
 		hash string
 		now  table.Time
 		code fsm.Code
 	}{
-		{"ses-hash", l.Now, ""}, {"at-hash", l.Now, ""},
-		{"ses-hash", l.Now.Add(2 * time.Hour), fsm.Unauthorized},
-		{"jt-hash", l.Now, fsm.Unauthorized}, {"nothing", l.Now, fsm.Unauthorized}, {"", l.Now, fsm.Unauthorized},
+		{"ses-hash", env.Now, ""}, {"at-hash", env.Now, ""},
+		{"ses-hash", env.Now.Add(2 * time.Hour), fsm.Unauthorized},
+		{"jt-hash", env.Now, fsm.Unauthorized}, {"nothing", env.Now, fsm.Unauthorized}, {"", env.Now, fsm.Unauthorized},
 	} {
-		_, u, err := command.Authenticate(l.View(), []byte(c.hash), c.now)
+		_, u, err := command.Authenticate(env.View(), []byte(c.hash), c.now)
 		if fsm.CodeOf(err) != c.code || err == nil && u.Name != "op" {
 			t.Errorf("%s at %s: %v %v", c.hash, c.now, u, err)
 		}
 	}
 
-	l.MustApply("user:root", &command.UpdateUser{ID: "u-op", Enabled: new(false)})
-	if _, _, err := command.Authenticate(l.View(), []byte("at-hash"), l.Now); fsm.CodeOf(err) != fsm.Unauthorized {
+	env.MustApply("user:root", &command.UpdateUser{ID: "u-op", Enabled: new(false)})
+	if _, _, err := command.Authenticate(env.View(), []byte("at-hash"), env.Now); fsm.CodeOf(err) != fsm.Unauthorized {
 		t.Errorf("the token of a disabled user: %v", err)
 	}
 }
 
 // Tokens that expired long ago are dropped; those that never expire are kept.
 func TestExpiredTokensAreDropped(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply("user:adm", &command.CreateToken{ID: "for-ever", Kind: fsm.APIToken, Hash: []byte("e")})
-	l.Now = l.Now.Add(26 * time.Hour)
-	l.MustApply("user:adm", &command.CreateToken{
+	env := fsmtest.Populated(t)
+	env.MustApply("user:adm", &command.CreateToken{ID: "for-ever", Kind: fsm.APIToken, Hash: []byte("e")})
+	env.Now = env.Now.Add(26 * time.Hour)
+	env.MustApply("user:adm", &command.CreateToken{
 		ID:   "new",
 		Kind: fsm.APIToken,
 		Hash: []byte("n"),
@@ -229,10 +229,10 @@ func TestExpiredTokensAreDropped(t *testing.T) {
 	})
 
 	for id, want := range map[string]bool{"jt": false, "at": false, "ses": false, "for-ever": true, "new": true} {
-		if _, ok := l.View().Tokens.Get(id); ok != want {
+		if _, ok := env.View().Tokens.Get(id); ok != want {
 			t.Errorf("token %s is there: %v", id, ok)
 		}
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestUserCommands(t *testing.T) {
-	runCases(t, []Case{
+	runCases(t, []commandCase{
 		{
 			name: "by name",
 			by:   "user:root",
@@ -154,13 +154,13 @@ func TestLastSuperuserStays(t *testing.T) {
 			&command.RemoveUser{ID: "u-root2"},
 			&command.UpdateUser{ID: "u-root2", Enabled: new(false)},
 		} {
-			l := fsmtest.Populated(t)
-			l.MustApply("user:root", other)
-			if _, err := l.Try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
+			env := fsmtest.Populated(t)
+			env.MustApply("user:root", other)
+			if _, err := env.Try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
 				t.Errorf("%s after %s: %v", machine.KindOf(cmd), machine.KindOf(other), err)
 			}
 
-			_, err := l.Try("system:x", cmd)
+			_, err := env.Try("system:x", cmd)
 			if machine.KindOf(cmd) == "user.update" && fsm.CodeOf(err) != fsm.Conflict {
 				t.Errorf("%s by the system: %v", machine.KindOf(cmd), err)
 			}

@@ -12,12 +12,12 @@ import (
 
 // Changed names all nodes whose orders have changed. It leaves out most of the others.
 func TestOrdersChanged(t *testing.T) {
-	l := fsmtest.Populated(t)
-	old, same := l.View(), 0
+	env := fsmtest.Populated(t)
+	old, same := env.View(), 0
 	step := func(by string, cmd fsm.Command) {
 		t.Helper()
-		l.MustApply(by, cmd)
-		now := l.View()
+		env.MustApply(by, cmd)
+		now := env.View()
 		changed, all := dispatch.NodesWithChangedOrders(old, now)
 		for n := range now.Nodes.All() {
 			if all || changed[n.ID] {
@@ -58,8 +58,8 @@ func TestOrdersChanged(t *testing.T) {
 	step("node:s1", &command.ReportNode{ID: "s1", Addresses: fsm.Addresses{Storage: "elsewhere:1"}})
 	step("user:bu", &command.CreateBackup{ID: "next", Task: "t1"})
 
-	l.Upgrade()
-	old = l.View()
+	env.Upgrade()
+	old = env.View()
 	step("node:s2", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "r1", Blobs: 1}}})
 	step("node:b2", &command.FinishBackup{
 		ID:      "wait",

@@ -11,13 +11,13 @@ import (
 )
 
 func TestGrants(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	for _, storage := range []string{"s1", "s2"} { // their programs do not understand grants for all namespaces
-		l.MustApply("node:"+storage, &command.ReportNode{ID: storage, Understands: fsm.AnyNamespaceSince - 1})
+		env.MustApply("node:"+storage, &command.ReportNode{ID: storage, Understands: fsm.AnyNamespaceSince - 1})
 	}
 
 	of := func(storage string) (lines []string) {
-		for _, g := range dispatch.Orders(l.View(), storage).Items[0].Grants {
+		for _, g := range dispatch.Orders(env.View(), storage).Items[0].Grants {
 			line := g.Peer + " " + g.Namespace
 			for _, p := range g.May {
 				line += " " + string(p)
@@ -36,7 +36,7 @@ func TestGrants(t *testing.T) {
 		t.Errorf("grants on a storage without data: %v", got)
 	}
 
-	l.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	env.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
 	if got := of("s1"); !slices.Equal(got, want[1:]) {
 		t.Errorf("after the attempt was given up: %v", got)
 	}
@@ -45,9 +45,9 @@ func TestGrants(t *testing.T) {
 // A storage that understands grants for all namespaces gets one for a single repository
 // only while a node works on it, or when the repository has a quota.
 func TestGrantsForAllNamespaces(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply("node:s1", &command.ReportNode{ID: "s1", Understands: fsm.AnyNamespaceSince})
-	grants := func() []fsm.Grant { return dispatch.Orders(l.View(), "s1").Items[0].Grants }
+	env := fsmtest.Populated(t)
+	env.MustApply("node:s1", &command.ReportNode{ID: "s1", Understands: fsm.AnyNamespaceSince})
+	grants := func() []fsm.Grant { return dispatch.Orders(env.View(), "s1").Items[0].Grants }
 	named := func(g fsm.Grant) string { return g.Peer + " " + g.Namespace }
 
 	got := grants()
@@ -56,7 +56,7 @@ func TestGrantsForAllNamespaces(t *testing.T) {
 	}
 
 	quota := int64(1 << 30)
-	l.MustApply("user:adm", &command.UpdateRepository{ID: "r1", Quota: &quota})
+	env.MustApply("user:adm", &command.UpdateRepository{ID: "r1", Quota: &quota})
 	got = grants()
 	if len(got) != 4 || got[3].Quota != quota || named(got[3]) != "m1 r1" {
 		t.Errorf("grants with a quota %v", got)

@@ -12,9 +12,9 @@ import (
 // Jobs read from the storage that they name, otherwise from any storage with the data, those that
 // are online first.
 func TestOrdersOfJobs(t *testing.T) {
-	l := maintenanceEnv(t)
+	env := maintenanceEnv(t)
 	storages := func(node, id string) (names []string) {
-		for _, o := range dispatch.Orders(l.View(), node).Items {
+		for _, o := range dispatch.Orders(env.View(), node).Items {
 			if o.ID == id {
 				for _, p := range o.Repository.Storages {
 					names = append(names, p.ID)
@@ -25,7 +25,7 @@ func TestOrdersOfJobs(t *testing.T) {
 		return names
 	}
 
-	l.MustApply(
+	env.MustApply(
 		"plan:maintain",
 		&command.CreateJob{
 			ID:         "c1",
@@ -48,7 +48,7 @@ func TestOrdersOfJobs(t *testing.T) {
 		},
 	)
 
-	l.MustApply(
+	env.MustApply(
 		"plan:place",
 		&command.AssignJob{ID: "c1", From: fsm.Queued, Node: "s2"},
 		&command.AssignJob{ID: "s1", From: fsm.Queued, Node: "s1"},
@@ -69,14 +69,14 @@ func TestOrdersOfJobs(t *testing.T) {
 		}
 	}
 
-	for _, o := range dispatch.Orders(l.View(), "s2").Items {
+	for _, o := range dispatch.Orders(env.View(), "s2").Items {
 		if o.ID == "c1" && (o.Role != fsm.RoleStorage || o.Repository.Sealed != nil) {
 			t.Errorf("the order of a storage: %+v", o)
 		}
 	}
 
-	s1, _ := l.View().Nodes.Get("s1")
-	grants := dispatch.Grants(l.View(), s1)
+	s1, _ := env.View().Nodes.Get("s1")
+	grants := dispatch.Grants(env.View(), s1)
 	if !slices.ContainsFunc(grants, func(g fsm.Grant) bool {
 		return g.Peer == "s2" && slices.Equal(g.May, []fsm.Permission{fsm.MayRead})
 	}) {
@@ -84,13 +84,13 @@ func TestOrdersOfJobs(t *testing.T) {
 	}
 
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}}
-	l.MustApply(
+	env.MustApply(
 		"node:s2",
 		&command.StartJob{ID: "c1", Attempt: 1},
 		&command.FinishJob{ID: "c1", Attempt: 1, Outcome: copied},
 	)
 
-	l.MustApply("plan:members", &command.MarkNode{ID: "s1", From: fsm.Online, To: fsm.Offline})
+	env.MustApply("plan:members", &command.MarkNode{ID: "s1", From: fsm.Online, To: fsm.Offline})
 
 	if got := storages("b2", "r0"); !slices.Equal(got, []string{"s2", "s1"}) {
 		t.Errorf("with s1 offline it reads %v", got)

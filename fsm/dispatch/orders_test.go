@@ -11,8 +11,8 @@ import (
 )
 
 func TestOrders(t *testing.T) {
-	l := fsmtest.Populated(t)
-	o := dispatch.Orders(l.View(), "b1")
+	env := fsmtest.Populated(t)
+	o := dispatch.Orders(env.View(), "b1")
 	if len(o.Items) != 1 || o.Items[0].ID != "live" || o.Items[0].Task != "web logs" || o.Items[0].Client != "web" ||
 		!slices.Equal(o.Items[0].Source.Paths, []string{"/var/log"}) || o.Items[0].Repository.Namespace != "r1" ||
 		!slices.Equal(o.Items[0].Repository.Storages, []fsm.Peer{{ID: "s1", Address: "s1:7446"}}) ||
@@ -24,23 +24,23 @@ func TestOrders(t *testing.T) {
 		t.Errorf("managers %v, version %d", o.Managers, o.Version)
 	}
 
-	l.MustApply("user:op", &command.CreateSchedule{ID: "x", Name: "x", Cron: "@daily"})
-	same := dispatch.Orders(l.View(), "b1")
+	env.MustApply("user:op", &command.CreateSchedule{ID: "x", Name: "x", Cron: "@daily"})
+	same := dispatch.Orders(env.View(), "b1")
 	if same.Version != o.Version || same.Index == o.Index {
 		t.Error("an unrelated change changed the version of a node's orders")
 	}
 
-	l.MustApply("user:bu", &command.CancelBackup{ID: "live"})
-	c := dispatch.Orders(l.View(), "b1")
+	env.MustApply("user:bu", &command.CancelBackup{ID: "live"})
+	c := dispatch.Orders(env.View(), "b1")
 	if c.Version == o.Version || !c.Items[0].Cancel {
 		t.Error("the order is not marked as cancelled")
 	}
 
-	o = dispatch.Orders(l.View(), "b2")
+	o = dispatch.Orders(env.View(), "b2")
 	if len(o.Items) != 1 || o.Items[0].Restore.Target != "/tmp/r" || o.Items[0].Snapshot != "snap" {
 		t.Errorf("orders of b2: %+v", o)
 	}
-	o = dispatch.Orders(l.View(), "nobody")
+	o = dispatch.Orders(env.View(), "nobody")
 	if len(o.Items) != 0 || o.Version != 0 {
 		t.Errorf("orders of nobody: %+v", o)
 	}
@@ -49,28 +49,28 @@ func TestOrders(t *testing.T) {
 // maintenanceEnv returns a populated test environment in which repository r2 is on two storages and
 // has one backup.
 func maintenanceEnv(t *testing.T) *fsmtest.Env {
-	l := fsmtest.Populated(t)
-	l.MustApply("plan:assign", &command.PutAssignment{
+	env := fsmtest.Populated(t)
+	env.MustApply("plan:assign", &command.PutAssignment{
 		Client:   "c2",
 		Managers: []string{"b2"},
 		Storages: []string{"s1", "s2"},
 	})
 
-	l.MustApply("plan:place", &command.AssignBackup{
+	env.MustApply("plan:place", &command.AssignBackup{
 		ID:       "wait",
 		From:     fsm.Queued,
 		Node:     "b2",
 		Storages: []string{"s1"},
 	})
 
-	l.MustApply("node:b2", &command.FinishBackup{
+	env.MustApply("node:b2", &command.FinishBackup{
 		ID:      "wait",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "dump"},
 	})
 
-	l.MustApply("user:bu", &command.CreateJob{ID: "v0", Kind: fsm.VerifyJob, Backup: "wait"})
-	l.MustApply("user:ru", &command.CreateJob{
+	env.MustApply("user:bu", &command.CreateJob{ID: "v0", Kind: fsm.VerifyJob, Backup: "wait"})
+	env.MustApply("user:ru", &command.CreateJob{
 		ID:      "r0",
 		Kind:    fsm.RestoreJob,
 		Backup:  "wait",
@@ -78,30 +78,30 @@ func maintenanceEnv(t *testing.T) *fsmtest.Env {
 		Restore: fsm.Restore{Target: "/r"},
 	})
 
-	l.MustApply("plan:place", &command.AssignJob{ID: "r0", From: fsm.Queued, Node: "b2"})
-	return l
+	env.MustApply("plan:place", &command.AssignJob{ID: "r0", From: fsm.Queued, Node: "b2"})
+	return env
 }
 
 // One job at a time maintains a repository, and only the grant of that job allows deleting.
 func TestLease(t *testing.T) {
-	l := maintenanceEnv(t)
-	l.MustApply("user:op", &command.CreateJob{ID: "p1", Kind: fsm.PruneJob, Repository: "db"})
-	l.MustApply(
+	env := maintenanceEnv(t)
+	env.MustApply("user:op", &command.CreateJob{ID: "p1", Kind: fsm.PruneJob, Repository: "db"})
+	env.MustApply(
 		"plan:maintain",
 		&command.CreateJob{ID: "p2", Kind: fsm.PruneJob, Repository: "r2"},
 		&command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r2"},
 	)
 
-	l.MustApply("plan:place", &command.AssignJob{ID: "p1", From: fsm.Queued, Node: "b1"})
+	env.MustApply("plan:place", &command.AssignJob{ID: "p1", From: fsm.Queued, Node: "b1"})
 	for _, id := range []string{"p2", "v1", "v0"} {
-		_, err := l.Try("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "b2"})
+		_, err := env.Try("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "b2"})
 		if fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s beside p1: %v", id, err)
 		}
 	}
 
 	var may []string
-	for _, g := range dispatch.Orders(l.View(), "s1").Items[0].Grants {
+	for _, g := range dispatch.Orders(env.View(), "s1").Items[0].Grants {
 		if slices.Contains(g.May, fsm.MayDelete) {
 			may = append(may, g.Peer)
 		}
@@ -111,9 +111,9 @@ func TestLease(t *testing.T) {
 		t.Errorf("%v may delete", may)
 	}
 
-	l.MustApply("plan:fail", &command.InterruptJob{ID: "p1", Attempt: 1, Reason: "lost"})
-	l.MustApply("plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "b2"})
-	_, err := l.Try("plan:place", &command.AssignJob{
+	env.MustApply("plan:fail", &command.InterruptJob{ID: "p1", Attempt: 1, Reason: "lost"})
+	env.MustApply("plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "b2"})
+	_, err := env.Try("plan:place", &command.AssignJob{
 		ID:      "p1",
 		From:    fsm.Interrupted,
 		Attempt: 1,
@@ -123,8 +123,8 @@ func TestLease(t *testing.T) {
 		t.Errorf("p1 beside v1: %v", err)
 	}
 
-	l.MustApply("node:b2", &command.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
-	l.MustApply("plan:place", &command.AssignJob{
+	env.MustApply("node:b2", &command.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	env.MustApply("plan:place", &command.AssignJob{
 		ID:      "p1",
 		From:    fsm.Interrupted,
 		Attempt: 1,

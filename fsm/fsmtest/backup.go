@@ -6,12 +6,12 @@ import (
 )
 
 // RunBackups runs backups of a task with those results, one after the other.
-func (l *Env) RunBackups(name string, all ...fsm.Stats) {
-	l.T.Helper()
+func (env *Env) RunBackups(name string, all ...fsm.Stats) {
+	env.T.Helper()
 	for i, stats := range all {
 		id := name + string(rune('a'+i))
-		l.StartTask(id, name)
-		l.MustApply("node:b1", &command.FinishBackup{
+		env.StartTask(id, name)
+		env.MustApply("node:b1", &command.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Stats: stats},
@@ -21,9 +21,9 @@ func (l *Env) RunBackups(name string, all ...fsm.Stats) {
 
 // AcceptAnomaly makes a backup with a suspicious result, accepts it, and deletes the one
 // before.
-func (l *Env) AcceptAnomaly() {
-	l.T.Helper()
-	l.MustApply("user:op", &command.CreateTask{
+func (env *Env) AcceptAnomaly() {
+	env.T.Helper()
+	env.MustApply("user:op", &command.CreateTask{
 		ID:     "odd",
 		Name:   "odd",
 		Client: "c1",
@@ -31,26 +31,26 @@ func (l *Env) AcceptAnomaly() {
 		Level:  fsm.Full,
 	})
 
-	l.RunBackups("odd", fsm.Stats{Files: 500, Bytes: 5e6}, fsm.Stats{Files: 1, Bytes: 10})
-	l.MustApply("user:op", &command.AcceptBackup{ID: "oddb"})
-	l.MustApply("user:adm", &command.DeleteBackup{ID: "odda", Job: "forget-odda"})
+	env.RunBackups("odd", fsm.Stats{Files: 500, Bytes: 5e6}, fsm.Stats{Files: 1, Bytes: 10})
+	env.MustApply("user:op", &command.AcceptBackup{ID: "oddb"})
+	env.MustApply("user:adm", &command.DeleteBackup{ID: "odda", Job: "forget-odda"})
 }
 
 // AddKeyedClient adds a client with an empty repository, and nodes for it.
-func (l *Env) AddKeyedClient() {
-	l.Join("vault", fsm.RoleStorage)
-	l.Join("keyer", fsm.RoleBackupManager)
+func (env *Env) AddKeyedClient() {
+	env.Join("vault", fsm.RoleStorage)
+	env.Join("keyer", fsm.RoleBackupManager)
 
 	repository := fsm.NewRepository{ID: "r-keyed", Password: []byte("sealed")}
-	l.MustApply("user:root", &command.CreateClient{ID: "keyed", Name: "keyed", Repository: repository})
-	l.MustApply("plan:assign", &command.PutAssignment{Client: "keyed", Storages: []string{"vault"}})
+	env.MustApply("user:root", &command.CreateClient{ID: "keyed", Name: "keyed", Repository: repository})
+	env.MustApply("plan:assign", &command.PutAssignment{Client: "keyed", Storages: []string{"vault"}})
 }
 
 // StartKeyed starts a backup of the client of [Env.AddKeyedClient].
-func (l *Env) StartKeyed(id string) {
+func (env *Env) StartKeyed(id string) {
 	source := &fsm.Source{Paths: []string{"/x"}}
-	l.MustApply("user:root", &command.CreateBackup{ID: id, Client: "keyed", Source: source})
-	l.MustApply("plan:place", &command.AssignBackup{
+	env.MustApply("user:root", &command.CreateBackup{ID: id, Client: "keyed", Source: source})
+	env.MustApply("plan:place", &command.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
 		Node:     "keyer",
@@ -59,31 +59,31 @@ func (l *Env) StartKeyed(id string) {
 }
 
 // FinishKeyed ends that backup successfully, with or without a proof of the key.
-func (l *Env) FinishKeyed(id string, proved bool) {
+func (env *Env) FinishKeyed(id string, proved bool) {
 	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Proved: proved}
-	l.MustApply("node:keyer", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
+	env.MustApply("node:keyer", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
 }
 
 // StartVerification starts a verification of a backup or, without one, of the repository.
-func (l *Env) StartVerification(id, backup string) {
+func (env *Env) StartVerification(id, backup string) {
 	create := &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Backup: backup}
 	if backup == "" {
 		create.Repository = "r-keyed"
 	}
 
-	l.MustApply("user:root", create)
-	l.MustApply("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "keyer"})
+	env.MustApply("user:root", create)
+	env.MustApply("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "keyer"})
 }
 
 // FinishVerification ends a verification.
-func (l *Env) FinishVerification(id string, status fsm.Status) {
-	l.MustApply("node:keyer", &command.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
+func (env *Env) FinishVerification(id string, status fsm.Status) {
+	env.MustApply("node:keyer", &command.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
 }
 
 // AddSizedTask adds a task whose backups report the sizes of their paths.
-func (l *Env) AddSizedTask() {
+func (env *Env) AddSizedTask() {
 	source := fsm.Source{Paths: []string{"/a", "/b"}}
-	l.MustApply("user:root", &command.CreateTask{
+	env.MustApply("user:root", &command.CreateTask{
 		ID:     "sized",
 		Name:   "sized",
 		Client: "c1",
@@ -109,27 +109,27 @@ func TwoShares(changes ...func(*fsm.Sizes)) *fsm.Sizes {
 }
 
 // FinishSized runs a backup of the task of [Env.AddSizedTask], and returns it.
-func (l *Env) FinishSized(id string, sizes *fsm.Sizes) *fsm.Backup {
+func (env *Env) FinishSized(id string, sizes *fsm.Sizes) *fsm.Backup {
 	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Sizes: sizes}
 	for _, p := range sizes.Paths {
 		outcome.Stats.Files += p.Files
 	}
 
-	l.StartTask(id, "sized")
-	l.MustApply("node:b1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
-	return l.Backup(id)
+	env.StartTask(id, "sized")
+	env.MustApply("node:b1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
+	return env.Backup(id)
 }
 
 // StartTask starts a new backup of a task on b1.
-func (l *Env) StartTask(id, task string) {
-	l.T.Helper()
-	l.MustApply("user:bu", &command.CreateBackup{ID: id, Task: task})
-	l.MustApply("plan:place", &command.AssignBackup{
+func (env *Env) StartTask(id, task string) {
+	env.T.Helper()
+	env.MustApply("user:bu", &command.CreateBackup{ID: id, Task: task})
+	env.MustApply("plan:place", &command.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: []string{"s1"},
 	})
 
-	l.MustApply("node:b1", &command.StartBackup{ID: id, Attempt: 1})
+	env.MustApply("node:b1", &command.StartBackup{ID: id, Attempt: 1})
 }

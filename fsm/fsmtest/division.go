@@ -11,8 +11,8 @@ import (
 )
 
 // Order returns the order of a kind that a node has, nil if it has none.
-func (e *Divided) Order(node string, kind fsm.OrderKind) *fsm.Order {
-	all := dispatch.Orders(e.View(), node).Items
+func (env *Divided) Order(node string, kind fsm.OrderKind) *fsm.Order {
+	all := dispatch.Orders(env.View(), node).Items
 	if i := slices.IndexFunc(all, func(o fsm.Order) bool { return o.Kind == kind }); i >= 0 {
 		return &all[i]
 	}
@@ -21,8 +21,8 @@ func (e *Divided) Order(node string, kind fsm.OrderKind) *fsm.Order {
 }
 
 // Permissions returns what a node may do in the repository on its storage.
-func (e *Divided) Permissions(node string) string {
-	for _, g := range e.Order("ds", fsm.StoreOrder).Grants {
+func (env *Divided) Permissions(node string) string {
+	for _, g := range env.Order("ds", fsm.StoreOrder).Grants {
 		if g.Peer == node {
 			return fmt.Sprint(g.May)
 		}
@@ -38,14 +38,14 @@ type Divided struct {
 }
 
 // AddNAS adds the nodes, the client and the task of a divided environment.
-func AddNAS(l *Env, taskOptions fsm.TaskOptions) *Divided {
-	l.T.Helper()
+func AddNAS(env *Env, taskOptions fsm.TaskOptions) *Divided {
+	env.T.Helper()
 	for _, id := range []string{"d1", "d2", "d3"} {
-		l.Join(id, fsm.RoleBackupManager)
+		env.Join(id, fsm.RoleBackupManager)
 	}
 
-	l.Join("ds", fsm.RoleStorage)
-	l.MustApply("user:root",
+	env.Join("ds", fsm.RoleStorage)
+	env.MustApply("user:root",
 		&command.CreateClient{
 			ID:         "c-nas",
 			Name:       "nas",
@@ -61,80 +61,80 @@ func AddNAS(l *Env, taskOptions fsm.TaskOptions) *Divided {
 		},
 	)
 
-	l.MustApply("plan:assign", &command.PutAssignment{
+	env.MustApply("plan:assign", &command.PutAssignment{
 		Client:   "c-nas",
 		Managers: []string{"d1"},
 		Storages: []string{"ds"},
 	})
 
-	return &Divided{l, "divided"}
+	return &Divided{env, "divided"}
 }
 
 // StartBackup starts the backup of the task "nas".
-func (e *Divided) StartBackup() {
-	e.T.Helper()
-	e.MustApply("user:root", &command.CreateBackup{ID: e.Run, Task: "nas"})
-	e.MustApply("plan:place", &command.AssignBackup{
-		ID:       e.Run,
+func (env *Divided) StartBackup() {
+	env.T.Helper()
+	env.MustApply("user:root", &command.CreateBackup{ID: env.Run, Task: "nas"})
+	env.MustApply("plan:place", &command.AssignBackup{
+		ID:       env.Run,
 		From:     fsm.Queued,
 		Node:     "d1",
 		Storages: []string{"ds"},
 	})
 
-	e.MustApply("node:d1", &command.StartBackup{ID: e.Run, Attempt: 1})
+	env.MustApply("node:d1", &command.StartBackup{ID: env.Run, Attempt: 1})
 }
 
 // FinishBackup ends that backup successfully.
-func (e *Divided) FinishBackup() {
-	e.T.Helper()
-	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + e.Run}
-	e.MustApply("node:d1", &command.FinishBackup{ID: e.Run, Attempt: 1, Outcome: outcome})
+func (env *Divided) FinishBackup() {
+	env.T.Helper()
+	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + env.Run}
+	env.MustApply("node:d1", &command.FinishBackup{ID: env.Run, Attempt: 1, Outcome: outcome})
 }
 
 // StartVerification lets d1 verify the backup, and makes that the run of the environment.
-func (e *Divided) StartVerification() {
-	e.T.Helper()
-	e.MustApply("user:root", &command.CreateJob{
+func (env *Divided) StartVerification() {
+	env.T.Helper()
+	env.MustApply("user:root", &command.CreateJob{
 		ID:      "divided-job",
 		Kind:    fsm.VerifyJob,
-		Backup:  e.Run,
+		Backup:  env.Run,
 		Readers: fsm.AutoReaders,
 	})
 
-	e.Run = "divided-job"
-	e.MustApply("plan:place", &command.AssignJob{ID: e.Run, From: fsm.Queued, Node: "d1"})
+	env.Run = "divided-job"
+	env.MustApply("plan:place", &command.AssignJob{ID: env.Run, From: fsm.Queued, Node: "d1"})
 }
 
 // Division returns the division of the run.
-func (e *Divided) Division() *fsm.Division {
-	e.T.Helper()
-	d, ok := e.View().Divisions.Get(e.Run)
+func (env *Divided) Division() *fsm.Division {
+	env.T.Helper()
+	d, ok := env.View().Divisions.Get(env.Run)
 	if !ok {
-		e.T.Fatalf("got no division of run %s, want one", e.Run)
+		env.T.Fatalf("got no division of run %s, want one", env.Run)
 	}
 
 	return d
 }
 
 // Part returns a part of the run.
-func (e *Divided) Part(number int) *fsm.Part {
-	e.T.Helper()
-	p, ok := e.View().Parts.Get(fsm.PartID(e.Run, number))
+func (env *Divided) Part(number int) *fsm.Part {
+	env.T.Helper()
+	p, ok := env.View().Parts.Get(fsm.PartID(env.Run, number))
 	if !ok {
-		e.T.Fatalf("got no part %d, want one", number)
+		env.T.Fatalf("got no part %d, want one", number)
 	}
 
 	return p
 }
 
 // Coordinator returns what identifies the coordinator in its commands.
-func (e *Divided) Coordinator() command.Coordinator {
-	return command.Coordinator{Run: e.Run, Attempt: 1, Session: "first"}
+func (env *Divided) Coordinator() command.Coordinator {
+	return command.Coordinator{Run: env.Run, Attempt: 1, Session: "first"}
 }
 
 // Add returns the command that adds parts.
-func (e *Divided) Add(numbers ...int) *command.AddParts {
-	cmd := &command.AddParts{Coordinator: e.Coordinator(), Epoch: e.View().Epoch(), Storage: "ds"}
+func (env *Divided) Add(numbers ...int) *command.AddParts {
+	cmd := &command.AddParts{Coordinator: env.Coordinator(), Epoch: env.View().Epoch(), Storage: "ds"}
 	for _, number := range numbers {
 		cmd.Parts = append(cmd.Parts, fsm.PartWork{
 			Number: number,
@@ -149,33 +149,33 @@ func (e *Divided) Add(numbers ...int) *command.AddParts {
 }
 
 // Seen returns what identifies the current try of a part in commands.
-func (e *Divided) Seen(number int) command.SeenPart {
+func (env *Divided) Seen(number int) command.SeenPart {
 	return command.SeenPart{
-		Run:     e.Run,
-		Session: e.Division().Session,
+		Run:     env.Run,
+		Session: env.Division().Session,
 		Number:  number,
-		Try:     e.Part(number).Try,
+		Try:     env.Part(number).Try,
 	}
 }
 
 // Assign gives a part to a reader.
-func (e *Divided) Assign(number int, node string) {
-	e.T.Helper()
-	e.MustApply("plan:divide", &command.AssignPart{SeenPart: e.Seen(number), Node: node})
+func (env *Divided) Assign(number int, node string) {
+	env.T.Helper()
+	env.MustApply("plan:divide", &command.AssignPart{SeenPart: env.Seen(number), Node: node})
 }
 
 // ReaderOrder returns what identifies a reader in its commands.
-func (e *Divided) ReaderOrder(node string) command.ReaderOrder {
-	d := e.Division()
+func (env *Divided) ReaderOrder(node string) command.ReaderOrder {
+	d := env.Division()
 	return command.ReaderOrder{ID: d.ReaderID(node), Attempt: d.Reader(node).Attempt}
 }
 
 // Finish lets the reader of a part report its end, and returns the report.
-func (e *Divided) Finish(number int, end fsm.PartEnd) *command.FinishPart {
-	e.T.Helper()
-	p := e.Part(number)
+func (env *Divided) Finish(number int, end fsm.PartEnd) *command.FinishPart {
+	env.T.Helper()
+	p := env.Part(number)
 	cmd := &command.FinishPart{
-		ReaderOrder: e.ReaderOrder(p.Node),
+		ReaderOrder: env.ReaderOrder(p.Node),
 		Number:      number,
 		Try:         p.Try,
 		Result: fsm.PartResult{
@@ -187,6 +187,6 @@ func (e *Divided) Finish(number int, end fsm.PartEnd) *command.FinishPart {
 		},
 	}
 
-	e.MustApply("node:"+p.Node, cmd)
+	env.MustApply("node:"+p.Node, cmd)
 	return cmd
 }

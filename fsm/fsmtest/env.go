@@ -49,12 +49,12 @@ func Fork(v *fsm.View) *machine.FSM {
 }
 
 // Replay returns the state of another replica with the same log.
-func (l *Env) Replay() *machine.FSM {
-	l.T.Helper()
-	twin := Fork(l.twin)
-	for i, e := range l.Log[l.twin.Index:] {
-		if _, err := twin.Replay(l.twin.Index+uint64(i)+1, e); err != nil {
-			l.T.Fatal(err)
+func (env *Env) Replay() *machine.FSM {
+	env.T.Helper()
+	twin := Fork(env.twin)
+	for i, e := range env.Log[env.twin.Index:] {
+		if _, err := twin.Replay(env.twin.Index+uint64(i)+1, e); err != nil {
+			env.T.Fatal(err)
 		}
 	}
 
@@ -62,72 +62,73 @@ func (l *Env) Replay() *machine.FSM {
 }
 
 // View returns the current state.
-func (l *Env) View() *fsm.View { return l.State.Now() }
+func (env *Env) View() *fsm.View { return env.State.Now() }
 
 // Try applies a command in an entry of its own, a second after the last.
-func (l *Env) Try(by string, cmd fsm.Command) (fsm.Result, error) {
-	l.T.Helper()
+func (env *Env) Try(by string, cmd fsm.Command) (fsm.Result, error) {
+	env.T.Helper()
 	e, err := machine.NewEntry(context.Background(), by, cmd)
 	if err != nil {
-		l.T.Fatal(err)
+		env.T.Fatal(err)
 	}
 
-	return l.Apply(e)
+	return env.Apply(e)
 }
 
 // Apply applies an entry a second after the last.
-func (l *Env) Apply(e fsm.Entry) (fsm.Result, error) {
-	l.T.Helper()
-	l.Now = l.Now.Add(time.Second)
-	e.At = l.Now
-	l.Log = append(l.Log, e)
+func (env *Env) Apply(e fsm.Entry) (fsm.Result, error) {
+	env.T.Helper()
+	env.Now = env.Now.Add(time.Second)
+	e.At = env.Now
+	env.Log = append(env.Log, e)
 
-	answers, err := l.State.Replay(uint64(len(l.Log)), e)
+	answers, err := env.State.Replay(uint64(len(env.Log)), e)
 	if err != nil {
-		l.T.Fatal(err)
+		env.T.Fatal(err)
 	}
 
 	return answers.At(0)
 }
 
 // MustApply applies commands, and fails the test if one is refused.
-func (l *Env) MustApply(by string, cmds ...fsm.Command) {
-	l.T.Helper()
+func (env *Env) MustApply(by string, cmds ...fsm.Command) {
+	env.T.Helper()
 	for _, cmd := range cmds {
-		if _, err := l.Try(by, cmd); err != nil {
-			l.T.Fatalf("%s by %s: %v", machine.KindOf(cmd), by, err)
+		if _, err := env.Try(by, cmd); err != nil {
+			env.T.Fatalf("%s by %s: %v", machine.KindOf(cmd), by, err)
 		}
 	}
 }
 
 // RequestApproval puts a change on hold.
-func (l *Env) RequestApproval(id, by string, cmd fsm.Command) error {
-	l.T.Helper()
+func (env *Env) RequestApproval(id, by string, cmd fsm.Command) error {
+	env.T.Helper()
 	ask, err := machine.NewApproval(id, cmd)
 	if err != nil {
-		l.T.Fatal(err)
+		env.T.Fatal(err)
 	}
 
-	_, err = l.Try(by, ask)
+	_, err = env.Try(by, ask)
 	return err
 }
 
 // Expect checks the result of a command: the code of its error, and a part of the message.
-func (l *Env) Expect(by string, cmd fsm.Command, code fsm.Code, says string) {
-	l.T.Helper()
+func (env *Env) Expect(by string, cmd fsm.Command, code fsm.Code, says string) {
+	env.T.Helper()
 
-	_, err := l.Try(by, cmd)
+	_, err := env.Try(by, cmd)
 	if fsm.CodeOf(err) != code || err != nil && !strings.Contains(err.Error(), says) {
-		l.T.Errorf("%s by %s: got %v (%q), want %q with %q", machine.KindOf(cmd), by, err, fsm.CodeOf(err), code, says)
+		env.T.Errorf("%s by %s: got %v (%q), want %q with %q",
+			machine.KindOf(cmd), by, err, fsm.CodeOf(err), code, says)
 	}
 }
 
 // LastEvent returns the newest audit row.
-func (l *Env) LastEvent() *fsm.Event { return l.View().Events.Last() }
+func (env *Env) LastEvent() *fsm.Event { return env.View().Events.Last() }
 
 // Backup returns a backup by its id.
-func (l *Env) Backup(id string) *fsm.Backup {
-	b, _ := l.View().Backups.Get(id)
+func (env *Env) Backup(id string) *fsm.Backup {
+	b, _ := env.View().Backups.Get(id)
 	return b
 }
 
@@ -135,22 +136,22 @@ func (l *Env) Backup(id string) *fsm.Backup {
 const Year = 365 * 24 * time.Hour
 
 // Skip sets the leader's clock forward.
-func (l *Env) Skip(step time.Duration) {
-	l.Now = l.Now.Add(step)
-	l.MustApply("plan:clock", &command.SkipTime{Step: step})
+func (env *Env) Skip(step time.Duration) {
+	env.Now = env.Now.Add(step)
+	env.MustApply("plan:clock", &command.SkipTime{Step: step})
 }
 
 // Node returns a node by its id.
-func (l *Env) Node(id string) *fsm.Node {
-	n, _ := l.View().Nodes.Get(id)
+func (env *Env) Node(id string) *fsm.Node {
+	n, _ := env.View().Nodes.Get(id)
 	return n
 }
 
 // Upgrade makes the newest version the active one.
-func (l *Env) Upgrade() {
-	l.T.Helper()
-	for m := range l.View().Nodes.By("role", fsm.RoleManager) {
-		l.MustApply("node:"+m.ID, &command.ReportNode{
+func (env *Env) Upgrade() {
+	env.T.Helper()
+	for m := range env.View().Nodes.By("role", fsm.RoleManager) {
+		env.MustApply("node:"+m.ID, &command.ReportNode{
 			ID:          m.ID,
 			Addresses:   m.Addresses,
 			Version:     "test",
@@ -158,5 +159,5 @@ func (l *Env) Upgrade() {
 		})
 	}
 
-	l.MustApply("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.MustApply("plan:members", &fsm.RaiseVersion{To: fsm.Version})
 }

@@ -42,22 +42,22 @@ func Enrolling(id, client string) *command.CreateToken {
 }
 
 // Enrol lets a machine join as the agent of a client, and marks it online.
-func (l *Env) Enrol(id, client string) {
-	l.T.Helper()
-	l.MustApply("user:adm", Enrolling(id, client))
-	l.MustApply("system:join", l.Joining(id, "jt-"+id, id, fsm.RoleClient))
-	l.MustApply("plan:members", &command.MarkNode{
+func (env *Env) Enrol(id, client string) {
+	env.T.Helper()
+	env.MustApply("user:adm", Enrolling(id, client))
+	env.MustApply("system:join", env.Joining(id, "jt-"+id, id, fsm.RoleClient))
+	env.MustApply("plan:members", &command.MarkNode{
 		ID:       id,
 		From:     fsm.Joining,
 		To:       fsm.Online,
-		LastSeen: l.Now,
+		LastSeen: env.Now,
 	})
 }
 
 // Join admits a node by a token and marks it online.
-func (l *Env) Join(id string, roles ...string) {
-	l.T.Helper()
-	l.MustApply("system:test", &command.CreateToken{
+func (env *Env) Join(id string, roles ...string) {
+	env.T.Helper()
+	env.MustApply("system:test", &command.CreateToken{
 		ID:    "jt-" + id,
 		Kind:  fsm.JoinToken,
 		Hash:  []byte(id),
@@ -66,17 +66,17 @@ func (l *Env) Join(id string, roles ...string) {
 		TTL:   time.Hour,
 	})
 
-	l.MustApply("system:join", l.Joining(id, "jt-"+id, id, roles...))
-	l.MustApply("plan:members", &command.MarkNode{
+	env.MustApply("system:join", env.Joining(id, "jt-"+id, id, roles...))
+	env.MustApply("plan:members", &command.MarkNode{
 		ID:       id,
 		From:     fsm.Joining,
 		To:       fsm.Online,
-		LastSeen: l.Now,
+		LastSeen: env.Now,
 	})
 }
 
 // Joining returns the command with which a node joins.
-func (l *Env) Joining(id, token, secret string, roles ...string) *command.JoinNode {
+func (env *Env) Joining(id, token, secret string, roles ...string) *command.JoinNode {
 	return &command.JoinNode{
 		Token:  token,
 		Secret: []byte(secret),
@@ -105,30 +105,30 @@ func BucketReport() *command.ReportBucket {
 }
 
 // JoinBucket adds a storage that reports the bucket "store".
-func (l *Env) JoinBucket(id string) {
-	l.T.Helper()
-	l.Join(id, fsm.RoleStorage)
-	l.MustApply("node:"+id, BucketReport())
+func (env *Env) JoinBucket(id string) {
+	env.T.Helper()
+	env.Join(id, fsm.RoleStorage)
+	env.MustApply("node:"+id, BucketReport())
 }
 
 // Election returns the command that makes a storage the owner of the bucket "store".
-func (l *Env) Election(node string) *command.ElectOwner {
-	b, _ := l.View().Buckets.Get("store")
+func (env *Env) Election(node string) *command.ElectOwner {
+	b, _ := env.View().Buckets.Get("store")
 	return &command.ElectOwner{ID: b.ID, Node: node, From: b.Fence}
 }
 
 // FillBucket adds k1 as the owner of the bucket "store", which has a backup in repository r-cloud.
-func (l *Env) FillBucket() {
-	l.T.Helper()
-	l.JoinBucket("k1")
-	l.MustApply("plan:elect", l.Election("k1"))
-	l.MustApply("user:root", &command.CreateClient{
+func (env *Env) FillBucket() {
+	env.T.Helper()
+	env.JoinBucket("k1")
+	env.MustApply("plan:elect", env.Election("k1"))
+	env.MustApply("user:root", &command.CreateClient{
 		ID:         "c-cloud",
 		Name:       "cloud",
 		Repository: fsm.NewRepository{ID: "r-cloud", Password: []byte("sealed")},
 	}, &command.CreateBackup{ID: "in-cloud", Client: "cloud", Source: &fsm.Source{Paths: []string{"/x"}}})
 
-	l.MustApply("plan:test", &command.PutAssignment{Client: "c-cloud", Storages: []string{"k1"}},
+	env.MustApply("plan:test", &command.PutAssignment{Client: "c-cloud", Storages: []string{"k1"}},
 		&command.AssignBackup{
 			ID:       "in-cloud",
 			From:     fsm.Queued,
@@ -136,13 +136,13 @@ func (l *Env) FillBucket() {
 			Storages: []string{"k1"},
 		})
 
-	l.MustApply("node:b1", &command.FinishBackup{
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "in-cloud",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-cloud"},
 	})
 
-	l.MustApply("node:k1", &command.ReportUsage{Reports: []fsm.UsageReport{{
+	env.MustApply("node:k1", &command.ReportUsage{Reports: []fsm.UsageReport{{
 		Repository: "r-cloud",
 		Blobs:      3,
 		Bucket:     fsm.BucketShare{Locked: 7},
@@ -150,16 +150,16 @@ func (l *Env) FillBucket() {
 }
 
 // AddAgent adds an agent on the server's host, h1.
-func (l *Env) AddAgent() {
-	l.T.Helper()
-	l.Join("h1", fsm.RoleSesam)
-	l.MustApply("user:root", &command.UpdateServer{ID: "v1", Via: new("name-h1")})
-	l.MustApply("plan:sync", &command.AssignMonitor{ID: "v1", From: l.Server().Monitor, To: "h1"})
-	l.MustApply("node:h1", &command.ObserveServer{ID: "v1", Release: "5.2"})
+func (env *Env) AddAgent() {
+	env.T.Helper()
+	env.Join("h1", fsm.RoleSesam)
+	env.MustApply("user:root", &command.UpdateServer{ID: "v1", Via: new("name-h1")})
+	env.MustApply("plan:sync", &command.AssignMonitor{ID: "v1", From: env.Server().Monitor, To: "h1"})
+	env.MustApply("node:h1", &command.ObserveServer{ID: "v1", Release: "5.2"})
 }
 
 // PairFor returns the command that gives the server a certificate for thirty days.
-func (l *Env) PairFor(id string) *command.InstallKeyPair {
+func (env *Env) PairFor(id string) *command.InstallKeyPair {
 	return &command.InstallKeyPair{
 		Job: "job-" + id,
 		Certificate: fsm.Certificate{
@@ -167,22 +167,22 @@ func (l *Env) PairFor(id string) *command.InstallKeyPair {
 			Node:        "v1",
 			PEM:         []byte("pem " + id),
 			Sealed:      []byte("sealed"),
-			NotBefore:   l.Now,
-			NotAfter:    l.Now.Add(30 * fsm.Day),
-			Fingerprint: fmt.Sprintf("%064x", len(l.Log)),
+			NotBefore:   env.Now,
+			NotAfter:    env.Now.Add(30 * fsm.Day),
+			Fingerprint: fmt.Sprintf("%064x", len(env.Log)),
 		},
 	}
 }
 
 // Install makes h1 carry out the order.
-func (l *Env) Install(id string, out fsm.Outcome) {
-	l.T.Helper()
-	l.FinishPair("h1", id, out)
+func (env *Env) Install(id string, out fsm.Outcome) {
+	env.T.Helper()
+	env.FinishPair("h1", id, out)
 }
 
 // FinishPair lets a node report how the installation of a certificate ended.
-func (l *Env) FinishPair(node, id string, out fsm.Outcome) {
-	l.T.Helper()
-	l.MustApply("plan:certify", &command.AssignJob{ID: "job-" + id, From: fsm.Queued, Node: node})
-	l.MustApply("node:"+node, &command.FinishJob{ID: "job-" + id, Attempt: 1, Outcome: out})
+func (env *Env) FinishPair(node, id string, out fsm.Outcome) {
+	env.T.Helper()
+	env.MustApply("plan:certify", &command.AssignJob{ID: "job-" + id, From: fsm.Queued, Node: node})
+	env.MustApply("node:"+node, &command.FinishJob{ID: "job-" + id, Attempt: 1, Outcome: out})
 }

@@ -22,17 +22,17 @@ func Populated(t testing.TB) *Env {
 		furnishedOnce.begun, furnishedOnce.twin = furnishedOnce.View(), furnishedOnce.Replay().Now()
 	}
 
-	l := *furnishedOnce
-	l.T = t
-	l.State = Fork(l.begun)
-	l.Log = slices.Clip(l.Log)
+	env := *furnishedOnce
+	env.T = t
+	env.State = Fork(env.begun)
+	env.Log = slices.Clip(env.Log)
 
-	return &l
+	return &env
 }
 
 func buildPopulatedEnv(t testing.TB) *Env {
-	l := New(t)
-	l.MustApply("system:init", &command.InitCluster{
+	env := New(t)
+	env.MustApply("system:init", &command.InitCluster{
 		Cluster:       "cl",
 		CACertificate: []byte("ca"),
 		CAKey:         []byte("sealed"),
@@ -61,7 +61,7 @@ func buildPopulatedEnv(t testing.TB) *Env {
 			"aud":   fsm.Auditors,
 		},
 	) {
-		l.MustApply("user:root", &command.CreateUser{
+		env.MustApply("user:root", &command.CreateUser{
 			ID:       "u-" + name,
 			Name:     name,
 			Groups:   []string{group},
@@ -69,7 +69,7 @@ func buildPopulatedEnv(t testing.TB) *Env {
 		})
 	}
 
-	l.MustApply(
+	env.MustApply(
 		"user:root",
 		&command.CreateUser{
 			ID:       "u-off",
@@ -96,10 +96,10 @@ func buildPopulatedEnv(t testing.TB) *Env {
 		map[string][]string{"b1": {fsm.RoleBackupManager}, "b2": {fsm.RoleBackupManager}, "s1": {fsm.RoleStorage},
 			"s2": {fsm.RoleStorage, fsm.RoleBackupManager}},
 	) {
-		l.Join(id, roles...)
+		env.Join(id, roles...)
 	}
 
-	l.MustApply(
+	env.MustApply(
 		"user:root",
 		&command.CreateToken{
 			ID:    "jt",
@@ -119,7 +119,7 @@ func buildPopulatedEnv(t testing.TB) *Env {
 		},
 	)
 
-	l.MustApply("system:login", &command.CreateSession{
+	env.MustApply("system:login", &command.CreateSession{
 		ID:   "ses",
 		User: "u-op",
 		Hash: []byte("ses-hash"),
@@ -127,7 +127,7 @@ func buildPopulatedEnv(t testing.TB) *Env {
 		TTL:  time.Hour,
 	})
 
-	l.MustApply(
+	env.MustApply(
 		"user:op",
 		&command.CreateClient{
 			ID:         "c1",
@@ -169,22 +169,22 @@ func buildPopulatedEnv(t testing.TB) *Env {
 		},
 	)
 
-	l.MustApply("plan:assign", &command.PutAssignment{
+	env.MustApply("plan:assign", &command.PutAssignment{
 		Client:   "c1",
 		Managers: []string{"b1", "b2"},
 		Storages: []string{"s1"},
 	})
 
-	l.StartTask("done", "t1")
-	l.MustApply("node:b1", &command.FinishBackup{
+	env.StartTask("done", "t1")
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "done",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap", Stats: fsm.Stats{Files: 3}},
 	})
 
-	l.StartTask("live", "t3")
-	l.MustApply("user:bu", &command.CreateBackup{ID: "wait", Task: "t2"})
-	l.MustApply("user:ru", &command.CreateJob{
+	env.StartTask("live", "t3")
+	env.MustApply("user:bu", &command.CreateBackup{ID: "wait", Task: "t2"})
+	env.MustApply("user:ru", &command.CreateJob{
 		ID:      "restore",
 		Kind:    fsm.RestoreJob,
 		Backup:  "done",
@@ -192,7 +192,7 @@ func buildPopulatedEnv(t testing.TB) *Env {
 		Restore: fsm.Restore{Target: "/tmp/r"},
 	})
 
-	l.MustApply("user:bu", &command.CreateJob{ID: "verify", Kind: fsm.VerifyJob, Backup: "done"})
-	l.MustApply("plan:place", &command.AssignJob{ID: "restore", From: fsm.Queued, Node: "b2"})
-	return l
+	env.MustApply("user:bu", &command.CreateJob{ID: "verify", Kind: fsm.VerifyJob, Backup: "done"})
+	env.MustApply("plan:place", &command.AssignJob{ID: "restore", From: fsm.Queued, Node: "b2"})
+	return env
 }

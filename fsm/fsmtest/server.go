@@ -15,8 +15,8 @@ import (
 
 // WithServer returns a populated test environment with a SEP sesam server that m1 monitors.
 func WithServer(t testing.TB) *Env {
-	l := Populated(t)
-	l.MustApply("user:adm", &command.AddServer{
+	env := Populated(t)
+	env.MustApply("user:adm", &command.AddServer{
 		ID:          "v1",
 		Name:        "sesam-1",
 		Address:     "https://sesam-1:11401",
@@ -25,21 +25,21 @@ func WithServer(t testing.TB) *Env {
 		Fingerprint: Fingerprint,
 	})
 
-	l.MustApply("plan:members", &command.MarkNode{
+	env.MustApply("plan:members", &command.MarkNode{
 		ID:       "m1",
 		From:     fsm.Joining,
 		To:       fsm.Online,
-		LastSeen: l.Now,
+		LastSeen: env.Now,
 	})
 
-	l.MustApply("plan:sync", &command.AssignMonitor{ID: "v1", To: "m1"})
-	l.MustApply("node:m1", &command.ObserveServer{
+	env.MustApply("plan:sync", &command.AssignMonitor{ID: "v1", To: "m1"})
+	env.MustApply("node:m1", &command.ObserveServer{
 		ID:                  "v1",
 		Release:             "5.2.0.3",
 		MissingCapabilities: map[string]string{fsm.CanClusterMode: "not offered"},
 	})
 
-	l.MustApply(
+	env.MustApply(
 		"node:m1",
 		&command.ObserveObjects{
 			Server:   "v1",
@@ -67,24 +67,24 @@ func WithServer(t testing.TB) *Env {
 		},
 	)
 
-	return l
+	return env
 }
 
 // Server returns the server of [WithServer].
-func (l *Env) Server() *fsm.SesamServer {
-	l.T.Helper()
-	s, ok := l.View().Servers.Get("v1")
+func (env *Env) Server() *fsm.SesamServer {
+	env.T.Helper()
+	s, ok := env.View().Servers.Get("v1")
 	if !ok {
-		l.T.Fatal("the server is gone")
+		env.T.Fatal("the server is gone")
 	}
 
 	return s
 }
 
 // Steps describes the steps for the server, one in each text.
-func (l *Env) Steps() []string {
+func (env *Env) Steps() []string {
 	var said []string
-	for _, s := range sesamsync.Differences(l.View(), l.Server()) {
+	for _, s := range sesamsync.Differences(env.View(), env.Server()) {
 		said = append(said, strings.TrimSpace(fmt.Sprintf("%s %s %s %s",
 			s.Do, s.Kind, s.Name, strings.Join(s.Fields, "+"))))
 	}
@@ -93,8 +93,8 @@ func (l *Env) Steps() []string {
 }
 
 // CarryOut changes the server's objects as the steps say.
-func (l *Env) CarryOut(steps []fsm.Step) {
-	l.T.Helper()
+func (env *Env) CarryOut(steps []fsm.Step) {
+	env.T.Helper()
 	for _, s := range steps {
 		o := command.ObserveObjects{Server: "v1", Kind: s.Kind}
 		if s.Do == fsm.RemoveStep {
@@ -103,48 +103,48 @@ func (l *Env) CarryOut(steps []fsm.Step) {
 			o.Objects = []fsm.Observed{{Name: s.Name, Remote: "r-" + s.Name, Facts: s.Facts}}
 		}
 
-		l.MustApply("node:m1", &o)
+		env.MustApply("node:m1", &o)
 	}
 }
 
 // Order returns one of the orders of m1.
-func (l *Env) Order(id string) fsm.Order {
-	l.T.Helper()
-	all := dispatch.Orders(l.View(), "m1").Items
+func (env *Env) Order(id string) fsm.Order {
+	env.T.Helper()
+	all := dispatch.Orders(env.View(), "m1").Items
 	i := slices.IndexFunc(all, func(o fsm.Order) bool { return o.ID == id })
 	if i < 0 {
-		l.T.Fatalf("m1 has no order %s", id)
+		env.T.Fatalf("m1 has no order %s", id)
 	}
 
 	return all[i]
 }
 
 // Sync carries out one order for all differences.
-func (l *Env) Sync(id string) {
-	l.T.Helper()
-	l.MustApply("plan:sync", &command.CreateSync{
+func (env *Env) Sync(id string) {
+	env.T.Helper()
+	env.MustApply("plan:sync", &command.CreateSync{
 		ID:       id,
 		Server:   "v1",
-		Revision: sesamsync.Revision(l.View().Tables),
-		Steps:    sesamsync.Differences(l.View(), l.Server()),
+		Revision: sesamsync.Revision(env.View().Tables),
+		Steps:    sesamsync.Differences(env.View(), env.Server()),
 	})
 
-	l.MustApply("plan:sync", &command.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
-	l.CarryOut(l.Order(id).Steps)
-	l.MustApply("node:m1", &command.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	env.MustApply("plan:sync", &command.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
+	env.CarryOut(env.Order(id).Steps)
+	env.MustApply("node:m1", &command.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 }
 
 // Observe makes the server v1 show more objects of a kind.
-func (l *Env) Observe(kind fsm.RemoteKind, objects ...fsm.Observed) {
-	l.T.Helper()
-	l.MustApply("node:m1", &command.ObserveObjects{Server: "v1", Kind: kind, Objects: objects})
+func (env *Env) Observe(kind fsm.RemoteKind, objects ...fsm.Observed) {
+	env.T.Helper()
+	env.MustApply("node:m1", &command.ObserveObjects{Server: "v1", Kind: kind, Objects: objects})
 }
 
 // WithTwoServers returns a test environment with a second server. Both servers accept connections of
 // their own clients.
 func WithTwoServers(t testing.TB) *Env {
-	l := WithServer(t)
-	l.MustApply("user:adm", &command.AddServer{
+	env := WithServer(t)
+	env.MustApply("user:adm", &command.AddServer{
 		ID:          "v2",
 		Name:        "sesam-2",
 		Address:     "https://sesam-2:11401",
@@ -155,16 +155,16 @@ func WithTwoServers(t testing.TB) *Env {
 	},
 		&command.UpdateServer{ID: "v1", PassThrough: new(true)})
 
-	l.MustApply("plan:sync", &command.AssignMonitor{ID: "v2", To: "m1"})
-	l.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:7443", Sesam: "m1:7447"}})
-	return l
+	env.MustApply("plan:sync", &command.AssignMonitor{ID: "v2", To: "m1"})
+	env.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:7443", Sesam: "m1:7447"}})
+	return env
 }
 
 // WithSyncedUser returns a managed server that has got the user ada with her password.
 func WithSyncedUser(t *testing.T, policy fsm.DriftPolicy) *Env {
-	l := WithServer(t)
-	l.Upgrade()
-	l.MustApply("user:root",
+	env := WithServer(t)
+	env.Upgrade()
+	env.MustApply("user:root",
 		&command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), Policy: &policy},
 		&command.CreateUser{
 			ID:       "ada",
@@ -173,16 +173,16 @@ func WithSyncedUser(t *testing.T, policy fsm.DriftPolicy) *Env {
 			Secret:   []byte("sealed"),
 		})
 
-	l.Sync("first")
-	l.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
-	l.SeeAda("r-ada", 100, true)
+	env.Sync("first")
+	env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
+	env.SeeAda("r-ada", 100, true)
 
-	return l
+	return env
 }
 
 // SeeAda makes the server show the user ada.
-func (l *Env) SeeAda(id string, changed table.Time, enabled bool) {
-	l.Observe(fsm.ServerUser, fsm.Observed{
+func (env *Env) SeeAda(id string, changed table.Time, enabled bool) {
+	env.Observe(fsm.ServerUser, fsm.Observed{
 		Name:    "ada",
 		Remote:  id,
 		Changed: changed,

@@ -31,10 +31,10 @@ func SnapshotPieces(t testing.TB, v *fsm.View, size int) (pieces [][]byte, sum [
 }
 
 // Stage writes the pieces of an upload to the log.
-func (l *Env) Stage(upload string, pieces [][]byte) {
-	l.T.Helper()
+func (env *Env) Stage(upload string, pieces [][]byte) {
+	env.T.Helper()
 	for i, p := range pieces {
-		l.MustApply("system:restore", &command.StagePiece{
+		env.MustApply("system:restore", &command.StagePiece{
 			Upload: upload,
 			Number: i,
 			Last:   i == len(pieces)-1,
@@ -44,13 +44,13 @@ func (l *Env) Stage(upload string, pieces [][]byte) {
 }
 
 // RestoreSnapshot aborts the restore of one snapshot, and restores another one.
-func (l *Env) RestoreSnapshot() {
-	l.T.Helper()
-	pieces, sum := SnapshotPieces(l.T, l.View(), 16<<10)
-	l.Stage("first", pieces[:1])
-	l.MustApply("plan:members", &command.DropPieces{Upload: "first"})
-	l.Stage("second", pieces)
-	l.MustApply("system:restore", &command.ReplaceState{Upload: "second", Sum: sum})
+func (env *Env) RestoreSnapshot() {
+	env.T.Helper()
+	pieces, sum := SnapshotPieces(env.T, env.View(), 16<<10)
+	env.Stage("first", pieces[:1])
+	env.MustApply("plan:members", &command.DropPieces{Upload: "first"})
+	env.Stage("second", pieces)
+	env.MustApply("system:restore", &command.ReplaceState{Upload: "second", Sum: sum})
 }
 
 // StateKey returns a key for copies of the state.
@@ -59,10 +59,10 @@ func StateKey(recipient string) *fsm.StateKey {
 }
 
 // CopyState records a copy of the state, a rehearsal and a recovery kit.
-func (l *Env) CopyState() {
-	l.T.Helper()
-	l.MustApply("user:root", &command.ChangeStateCopies{Key: StateKey("k1"), KeepLast: new(12)})
-	l.MustApply(
+func (env *Env) CopyState() {
+	env.T.Helper()
+	env.MustApply("user:root", &command.ChangeStateCopies{Key: StateKey("k1"), KeepLast: new(12)})
+	env.MustApply(
 		"system:state",
 		&command.RecordStateCopy{
 			Recipient: "k1",
@@ -77,11 +77,11 @@ func (l *Env) CopyState() {
 		},
 		&command.RecordRehearsal{
 			Recipient: "k1",
-			Rehearsal: fsm.StateRehearsal{Copy: "c1", CopyAt: l.Now, Storage: "s1"},
+			Rehearsal: fsm.StateRehearsal{Copy: "c1", CopyAt: env.Now, Storage: "s1"},
 		},
 	)
 
-	l.MustApply("user:root", &command.SaveRecoveryKit{Index: 8})
+	env.MustApply("user:root", &command.SaveRecoveryKit{Index: 8})
 }
 
 // SnapshotOf returns the snapshot of a view.

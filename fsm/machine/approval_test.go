@@ -14,9 +14,9 @@ import (
 // approvalEnv returns a populated test environment that requires approvals and has a second
 // administrator.
 func approvalEnv(t testing.TB) *fsmtest.Env {
-	l := fsmtest.Populated(t)
-	l.MustApply("user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}})
-	l.MustApply("user:root", &command.CreateUser{
+	env := fsmtest.Populated(t)
+	env.MustApply("user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}})
+	env.MustApply("user:root", &command.CreateUser{
 		ID:       "u-adm2",
 		Name:     "adm2",
 		Groups:   []string{fsm.Administrators},
@@ -24,11 +24,11 @@ func approvalEnv(t testing.TB) *fsmtest.Env {
 	},
 		&command.ChangeSettings{Approval: new(true)})
 
-	l.MustApply("user:ru", &command.CancelJob{ID: "restore"})
-	l.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	l.MustApply("user:bu", &command.CancelJob{ID: "verify"})
+	env.MustApply("user:ru", &command.CancelJob{ID: "restore"})
+	env.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	env.MustApply("user:bu", &command.CancelJob{ID: "verify"})
 
-	return l
+	return env
 }
 
 func TestDestructive(t *testing.T) {
@@ -36,7 +36,7 @@ func TestDestructive(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		by    string
-		given func(l *fsmtest.Env)
+		given func(env *fsmtest.Env)
 		cmd   fsm.Command
 		says  string // "" for what one person may do alone
 	}{
@@ -52,33 +52,33 @@ func TestDestructive(t *testing.T) {
 		{"another name", "user:op", nil, &command.UpdateTask{ID: "t1", Name: new("www")}, ""},
 		{"the last good backup", "user:adm", nil, &command.DeleteBackup{ID: "done", Job: "f"}, "last good backup"},
 		{"one of two", "user:adm", secondBackup, &command.DeleteBackup{ID: "done", Job: "f"}, ""},
-		{"the second within minutes", "user:adm", func(l *fsmtest.Env) {
-			secondBackup(l)
-			l.StartTask("third", "t1")
-			l.MustApply("node:b1", &command.FinishBackup{
+		{"the second within minutes", "user:adm", func(env *fsmtest.Env) {
+			secondBackup(env)
+			env.StartTask("third", "t1")
+			env.MustApply("node:b1", &command.FinishBackup{
 				ID:      "third",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
 			})
 
-			l.MustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
+			env.MustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
 		}, &command.DeleteBackup{ID: "done", Job: "f"}, "within 10m0s of another"},
-		{"the second by another person", "user:adm2", func(l *fsmtest.Env) {
-			secondBackup(l)
-			l.StartTask("third", "t1")
-			l.MustApply("node:b1", &command.FinishBackup{
+		{"the second by another person", "user:adm2", func(env *fsmtest.Env) {
+			secondBackup(env)
+			env.StartTask("third", "t1")
+			env.MustApply("node:b1", &command.FinishBackup{
 				ID:      "third",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
 			})
 
-			l.MustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
+			env.MustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
 		}, &command.DeleteBackup{ID: "done", Job: "f"}, ""},
 		{
 			name: "giving up a pin",
 			by:   "user:adm",
-			given: func(l *fsmtest.Env) {
-				l.MustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: new(true)})
+			given: func(env *fsmtest.Env) {
+				env.MustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: new(true)})
 			},
 			cmd:  &command.ProtectBackup{ID: "done", Pinned: new(false)},
 			says: "gives up the protection",
@@ -101,13 +101,13 @@ func TestDestructive(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := approvalEnv(t)
+			env := approvalEnv(t)
 			if c.given != nil {
-				c.given(l)
+				c.given(env)
 			}
 
-			before := l.View()
-			_, err := l.Try(c.by, c.cmd)
+			before := env.View()
+			_, err := env.Try(c.by, c.cmd)
 			if c.says == "" {
 				if err != nil {
 					t.Errorf("refused: %v", err)
@@ -119,26 +119,26 @@ func TestDestructive(t *testing.T) {
 				t.Errorf("%q: %v", fsm.CodeOf(err), err)
 			}
 
-			fsmtest.CheckDifference(t, fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(l.View())), nil)
-			if err := l.RequestApproval("a", c.by, c.cmd); err != nil {
+			fsmtest.CheckDifference(t, fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(env.View())), nil)
+			if err := env.RequestApproval("a", c.by, c.cmd); err != nil {
 				t.Fatal(err)
 			}
-			a, ok := l.View().Approvals.Get("a")
+			a, ok := env.View().Approvals.Get("a")
 			if !ok || a.By != c.by || a.Object.ID == "" || !strings.Contains(a.Reason, c.says) {
 				t.Errorf("%+v", a)
 			}
 
-			fsmtest.CheckDifference(t, fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(l.View())),
+			fsmtest.CheckDifference(t, fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(env.View())),
 				[]string{"+ approvals/a"})
-			fsmtest.CheckInvariants(l)
+			fsmtest.CheckInvariants(env)
 		})
 	}
 }
 
 // secondBackup makes a second good backup of t1.
-func secondBackup(l *fsmtest.Env) {
-	l.StartTask("more", "t1")
-	l.MustApply("node:b1", &command.FinishBackup{
+func secondBackup(env *fsmtest.Env) {
+	env.StartTask("more", "t1")
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "more",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s2"},
@@ -146,34 +146,34 @@ func secondBackup(l *fsmtest.Env) {
 }
 
 func TestApprovalNeedsAnotherUser(t *testing.T) {
-	l := approvalEnv(t)
+	env := approvalEnv(t)
 	change := &command.DeleteBackup{ID: "done", Job: "f"}
 	refused := func(code fsm.Code, by string, cmd fsm.Command) {
 		t.Helper()
-		if _, err := l.Try(by, cmd); fsm.CodeOf(err) != code {
+		if _, err := env.Try(by, cmd); fsm.CodeOf(err) != code {
 			t.Errorf("%s by %s: %v, not %s", machine.KindOf(cmd), by, err, code)
 		}
 	}
 
 	for range 2 { // a repetition has no further effect
-		if err := l.RequestApproval("a", "user:adm", change); err != nil {
+		if err := env.RequestApproval("a", "user:adm", change); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	if err := l.RequestApproval("a", "user:adm2", change); fsm.CodeOf(err) != fsm.Conflict {
+	if err := env.RequestApproval("a", "user:adm2", change); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("with the id of another user's approval: %v", err)
 	}
-	if err := l.RequestApproval("b", "user:op", change); fsm.CodeOf(err) != fsm.Denied {
+	if err := env.RequestApproval("b", "user:op", change); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("requested without the right: %v", err)
 	}
 
-	err := l.RequestApproval("b", "user:adm", &command.DeleteBackup{ID: "live", Job: "f"})
+	err := env.RequestApproval("b", "user:adm", &command.DeleteBackup{ID: "live", Job: "f"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("requested for an impossible change: %v", err)
 	}
 
-	l.MustApply("user:root", &command.CreateUser{
+	env.MustApply("user:root", &command.CreateUser{
 		ID:       "u-new",
 		Name:     "new",
 		Groups:   []string{fsm.Administrators},
@@ -186,18 +186,18 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 	refused(fsm.Denied, "plan:x", &machine.GrantApproval{ID: "a"})
 	refused(fsm.NotFound, "user:adm2", &machine.GrantApproval{ID: "x"})
 
-	if b, _ := l.View().Backups.Get("done"); b.Status != fsm.Succeeded {
+	if b, _ := env.View().Backups.Get("done"); b.Status != fsm.Succeeded {
 		t.Fatalf("the backup is %s", b.Status)
 	}
 
-	l.MustApply("user:adm2", &machine.GrantApproval{ID: "a"})
-	if b, _ := l.View().Backups.Get("done"); b.Status != fsm.Deleted {
+	env.MustApply("user:adm2", &machine.GrantApproval{ID: "a"})
+	if b, _ := env.View().Backups.Get("done"); b.Status != fsm.Deleted {
 		t.Errorf("granted, and the backup is %s", b.Status)
 	}
 
 	var rows []string
-	for e := range l.View().Events.All() {
-		if e.Index == l.View().Index {
+	for e := range env.View().Events.All() {
+		if e.Index == env.View().Index {
 			rows = append(rows, e.Action+" by "+e.By+" on "+e.Object.ID)
 		}
 	}
@@ -208,7 +208,7 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 
 	refused(fsm.Conflict, "user:adm2", &machine.GrantApproval{ID: "a"})
 	refused(fsm.Conflict, "user:adm2", &machine.DenyApproval{ID: "a"})
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // Users cannot grant a change when somebody else may have got access to their account or
@@ -310,88 +310,88 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := approvalEnv(t)
-			l.MustApply("user:adm", own, c.before)
-			if err := l.RequestApproval("a", "user:adm", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+			env := approvalEnv(t)
+			env.MustApply("user:adm", own, c.before)
+			if err := env.RequestApproval("a", "user:adm", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 				t.Fatal(err)
 			}
 
-			l.MustApply(c.by, c.after)
-			if _, err := l.Try("user:peer", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != c.code {
+			env.MustApply(c.by, c.after)
+			if _, err := env.Try("user:peer", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != c.code {
 				t.Errorf("granted: %v", err)
 			}
 
-			fsmtest.CheckInvariants(l)
+			fsmtest.CheckInvariants(env)
 		})
 	}
 }
 
 func TestApprovalsEnd(t *testing.T) {
 	ask := func(t *testing.T) *fsmtest.Env {
-		l := approvalEnv(t)
-		if err := l.RequestApproval("a", "user:adm", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+		env := approvalEnv(t)
+		if err := env.RequestApproval("a", "user:adm", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 			t.Fatal(err)
 		}
-		return l
+		return env
 	}
 
-	left := func(l *fsmtest.Env, want fsm.ApprovalDecision) {
-		l.T.Helper()
-		if a, _ := l.View().Approvals.Get("a"); a.StatusAt(l.Now) != want {
-			l.T.Errorf("the approval is %s, not %s", a.StatusAt(l.Now), want)
+	left := func(env *fsmtest.Env, want fsm.ApprovalDecision) {
+		env.T.Helper()
+		if a, _ := env.View().Approvals.Get("a"); a.StatusAt(env.Now) != want {
+			env.T.Errorf("the approval is %s, not %s", a.StatusAt(env.Now), want)
 		}
-		if b, _ := l.View().Backups.Get("done"); b.Status != fsm.Succeeded {
-			l.T.Errorf("the backup is %s", b.Status)
+		if b, _ := env.View().Backups.Get("done"); b.Status != fsm.Succeeded {
+			env.T.Errorf("the backup is %s", b.Status)
 		}
 
-		fsmtest.CheckInvariants(l)
+		fsmtest.CheckInvariants(env)
 	}
 
 	for name, by := range map[string]string{"denied": "user:adm2", "taken back": "user:adm"} {
 		t.Run(name, func(t *testing.T) {
-			l := ask(t)
-			if _, err := l.Try("user:op", &machine.DenyApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
+			env := ask(t)
+			if _, err := env.Try("user:op", &machine.DenyApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("denied by one without the right: %v", err)
 			}
 
-			l.MustApply(by, &machine.DenyApproval{ID: "a"})
-			left(l, fsm.ApprovalRefused)
+			env.MustApply(by, &machine.DenyApproval{ID: "a"})
+			left(env, fsm.ApprovalRefused)
 		})
 	}
 
 	t.Run("expired", func(t *testing.T) {
-		l := ask(t)
-		l.Now = l.Now.Add(24 * time.Hour)
-		if _, err := l.Try("user:adm2", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
+		env := ask(t)
+		env.Now = env.Now.Add(24 * time.Hour)
+		if _, err := env.Try("user:adm2", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("granted a day later: %v", err)
 		}
 
-		left(l, fsm.ApprovalExpired)
+		left(env, fsm.ApprovalExpired)
 	})
 
 	t.Run("the right is gone", func(t *testing.T) {
-		l := ask(t)
-		l.MustApply("user:root", &command.UpdateUser{ID: "u-adm", Groups: &[]string{fsm.Auditors}})
-		if _, err := l.Try("user:adm2", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
+		env := ask(t)
+		env.MustApply("user:root", &command.UpdateUser{ID: "u-adm", Groups: &[]string{fsm.Auditors}})
+		if _, err := env.Try("user:adm2", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("granted to one who lost the right: %v", err)
 		}
 
-		left(l, fsm.ApprovalPending)
+		left(env, fsm.ApprovalPending)
 	})
 
 	t.Run("it cannot be done any more", func(t *testing.T) {
-		l := ask(t)
-		l.MustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: new(true)})
-		if _, err := l.Try("user:adm2", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
+		env := ask(t)
+		env.MustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: new(true)})
+		if _, err := env.Try("user:adm2", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("a pinned backup was deleted: %v", err)
 		}
 
-		left(l, fsm.ApprovalPending)
+		left(env, fsm.ApprovalPending)
 	})
 
 	t.Run("nothing needs them", func(t *testing.T) {
-		l := fsmtest.Populated(t)
-		err := l.RequestApproval("a", "user:adm", &command.RemoveNode{ID: "s1", Force: true})
+		env := fsmtest.Populated(t)
+		err := env.RequestApproval("a", "user:adm", &command.RemoveNode{ID: "s1", Force: true})
 		if fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("requested although no approval is needed: %v", err)
 		}

@@ -16,10 +16,10 @@ import (
 func controlEnv(t *testing.T) *fsmtest.Env {
 	t.Helper()
 
-	l := approvalEnv(t)
-	l.Upgrade()
+	env := approvalEnv(t)
+	env.Upgrade()
 
-	return l
+	return env
 }
 
 func newAdministrator(name string) *command.CreateUser {
@@ -112,16 +112,16 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 		one, other, _ := strings.Cut(c.pair, " ")
 		for author, granter := range fsmtest.SortedByKey(map[string]string{one: other, other: one}) {
 			t.Run(c.name+"/requested by "+author, func(t *testing.T) {
-				l := controlEnv(t)
+				env := controlEnv(t)
 				for _, step := range c.before {
 					if step.cmd == nil {
-						l.Now = l.Now.Add(command.ControlTTL)
+						env.Now = env.Now.Add(command.ControlTTL)
 					} else {
-						l.MustApply("user:"+step.by, step.cmd)
+						env.MustApply("user:"+step.by, step.cmd)
 					}
 				}
 
-				checkGrant(l, author, granter, c.says)
+				checkGrant(env, author, granter, c.says)
 			})
 		}
 	}
@@ -129,56 +129,56 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 
 // checkGrant requests a deletion and grants it just before the request expires. It expects a
 // refusal with a text, or a success for "".
-func checkGrant(l *fsmtest.Env, author, granter, says string) {
-	l.T.Helper()
+func checkGrant(env *fsmtest.Env, author, granter, says string) {
+	env.T.Helper()
 
-	if err := l.RequestApproval("a", "user:"+author, &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
-		l.T.Fatal(err)
+	if err := env.RequestApproval("a", "user:"+author, &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+		env.T.Fatal(err)
 	}
 
-	l.Now = l.Now.Add(fsm.ApprovalTTL - time.Minute)
+	env.Now = env.Now.Add(fsm.ApprovalTTL - time.Minute)
 
 	want := fsm.Denied
 	if says == "" {
 		want = ""
 	}
 
-	l.Expect("user:"+granter, &machine.GrantApproval{ID: "a"}, want, says)
+	env.Expect("user:"+granter, &machine.GrantApproval{ID: "a"}, want, says)
 }
 
 // Revoking a token doesn't hide that it may have made a request.
 func TestRequestWithRevokedToken(t *testing.T) {
-	l := controlEnv(t)
-	l.MustApply("user:adm", newAPIToken("k", "adm2"))
-	if err := l.RequestApproval("a", "user:adm2", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
+	env := controlEnv(t)
+	env.MustApply("user:adm", newAPIToken("k", "adm2"))
+	if err := env.RequestApproval("a", "user:adm2", &command.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 		t.Fatal(err)
 	}
 
-	l.MustApply("user:adm", &command.RevokeToken{ID: "k"})
-	l.Expect("user:adm", &machine.GrantApproval{ID: "a"}, fsm.Denied, "API token k")
-	l.Expect("user:root", &machine.GrantApproval{ID: "a"}, "", "")
-	fsmtest.CheckInvariants(l)
+	env.MustApply("user:adm", &command.RevokeToken{ID: "k"})
+	env.Expect("user:adm", &machine.GrantApproval{ID: "a"}, fsm.Denied, "API token k")
+	env.Expect("user:root", &machine.GrantApproval{ID: "a"}, "", "")
+	fsmtest.CheckInvariants(env)
 }
 
 func TestDeletionsOfAllUsersCount(t *testing.T) {
-	l := controlEnv(t)
-	l.RunBackups("t1", fsm.Stats{Files: 3}, fsm.Stats{Files: 3}, fsm.Stats{Files: 3})
+	env := controlEnv(t)
+	env.RunBackups("t1", fsm.Stats{Files: 3}, fsm.Stats{Files: 3}, fsm.Stats{Files: 3})
 
-	l.MustApply("plan:retention", &command.DeleteBackup{ID: "t1a", Job: "f1"})
-	l.Expect("user:adm", &command.DeleteBackup{ID: "t1b", Job: "f2"}, "", "")
-	l.Expect("user:adm2", &command.DeleteBackup{ID: "t1c", Job: "f3"}, fsm.ApprovalRequired,
+	env.MustApply("plan:retention", &command.DeleteBackup{ID: "t1a", Job: "f1"})
+	env.Expect("user:adm", &command.DeleteBackup{ID: "t1b", Job: "f2"}, "", "")
+	env.Expect("user:adm2", &command.DeleteBackup{ID: "t1c", Job: "f3"}, fsm.ApprovalRequired,
 		"within 10m0s of another")
 
-	l.Now = l.Now.Add(command.SoloDeletionInterval)
-	l.Expect("user:adm2", &command.DeleteBackup{ID: "t1c", Job: "f3"}, "", "")
+	env.Now = env.Now.Add(command.SoloDeletionInterval)
+	env.Expect("user:adm2", &command.DeleteBackup{ID: "t1c", Job: "f3"}, "", "")
 }
 
 // A retention without a number of newest backups keeps three.
 func TestFewerThanDefaultNeedsApproval(t *testing.T) {
-	l := controlEnv(t)
+	env := controlEnv(t)
 
-	l.Expect("user:op",
+	env.Expect("user:op",
 		&command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1, Daily: 7}},
 		fsm.ApprovalRequired, "shortens")
-	l.Expect("user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 3, Daily: 7}}, "", "")
+	env.Expect("user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 3, Daily: 7}}, "", "")
 }

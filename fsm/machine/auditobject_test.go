@@ -11,7 +11,7 @@ import (
 
 // The audit trail names the object of a refused command.
 func TestRefusalsNameTheirObject(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	held, err := machine.NewApproval("a", &command.RemoveClient{ID: "c1"})
 	if err != nil {
 		t.Fatal(err)
@@ -59,14 +59,14 @@ func TestRefusalsNameTheirObject(t *testing.T) {
 		{"user:aud", held, fsm.ObjectRef{Noun: "clients", ID: "c1", Name: "web"}},
 		{"user:aud", &command.ChangeSettings{Approval: new(true)}, fsm.ObjectRef{}},
 	} {
-		if _, err := l.Try(c.by, c.cmd); err == nil {
+		if _, err := env.Try(c.by, c.cmd); err == nil {
 			t.Errorf("%s by %s was done", machine.KindOf(c.cmd), c.by)
 		}
-		e := l.LastEvent()
+		e := env.LastEvent()
 		if e.Object != c.ObjectRef || e.Result == "" {
 			t.Errorf("%s: %+v, wanted %+v", machine.KindOf(c.cmd), e, c.ObjectRef)
 		}
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }

@@ -13,28 +13,28 @@ import (
 )
 
 // writeGridEvents makes a plan write n rows to the audit trail.
-func writeGridEvents(l *fsmtest.Env, n int) {
-	l.T.Helper()
+func writeGridEvents(env *fsmtest.Env, n int) {
+	env.T.Helper()
 	for i := 0; i < n; {
 		var batch []fsm.Entry
 		for ; i < n && len(batch) < 1000; i++ {
-			e, err := machine.NewEntry(l.T.Context(), "plan:mark", &command.MarkNode{
+			e, err := machine.NewEntry(env.T.Context(), "plan:mark", &command.MarkNode{
 				ID:       "b2",
 				From:     fsm.Online,
 				To:       fsm.Online,
 				LastSeen: table.Time(i + 1),
 			})
 			if err != nil {
-				l.T.Fatal(err)
+				env.T.Fatal(err)
 			}
 
-			l.Now = l.Now.Add(time.Millisecond)
-			e.At = l.Now
+			env.Now = env.Now.Add(time.Millisecond)
+			e.At = env.Now
 			batch = append(batch, e)
 		}
 
-		if _, err := l.State.Replay(l.View().Index+1, batch...); err != nil {
-			l.T.Fatal(err)
+		if _, err := env.State.Replay(env.View().Index+1, batch...); err != nil {
+			env.T.Fatal(err)
 		}
 	}
 }
@@ -42,17 +42,17 @@ func writeGridEvents(l *fsmtest.Env, n int) {
 // Actions of nodes and plans don't push those of people out of the audit trail, and each of its
 // two parts can be verified.
 func TestTrailKeepsActionsOfPeople(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	l.MustApply("user:adm", &command.CreateClient{
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.MustApply("user:adm", &command.CreateClient{
 		ID:         "mine",
 		Name:       "mine",
 		Repository: fsm.NewRepository{ID: "r-mine", Password: []byte("x")},
 	})
 
-	writeGridEvents(l, fsm.MaxGridEvents+5000)
-	l.MustApply("user:adm", &command.RemoveClient{ID: "mine"})
-	v := l.View()
+	writeGridEvents(env, fsm.MaxGridEvents+5000)
+	env.MustApply("user:adm", &command.RemoveClient{ID: "mine"})
+	v := env.View()
 	var found []string
 	for e := range v.Events.By("object", "mine") {
 		found = append(found, e.Action)
@@ -77,26 +77,26 @@ func TestTrailKeepsActionsOfPeople(t *testing.T) {
 
 // A missing or changed row in the middle of a part is found.
 func TestTrailFindsMissingRows(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
+	env := fsmtest.Populated(t)
+	env.Upgrade()
 
 	for i := range 3 {
-		l.MustApply("user:adm", &command.CreateClient{
+		env.MustApply("user:adm", &command.CreateClient{
 			ID:         fmt.Sprint("n", i),
 			Name:       fmt.Sprint("n", i),
 			Repository: fsm.NewRepository{ID: fmt.Sprint("r-n", i), Password: []byte("x")},
 		})
 
-		writeGridEvents(l, 2)
+		writeGridEvents(env, 2)
 	}
 
 	for id := range map[string]bool{"n1": true} {
-		f := fsmtest.Fork(l.View())
-		for e := range l.View().Events.By("object", id) {
+		f := fsmtest.Fork(env.View())
+		for e := range env.View().Events.By("object", id) {
 			f.Begin(0, 0, 0, "").Events.Delete(e.ID)
 		}
 
-		f.Publish(l.View().Index+1, 0, l.Now)
+		f.Publish(env.View().Index+1, 0, env.Now)
 		if _, broken := f.Now().VerifyChain(); broken == "" {
 			t.Errorf("the chain is valid although the row about %s is missing", id)
 		}
@@ -105,33 +105,33 @@ func TestTrailFindsMissingRows(t *testing.T) {
 
 // Actions of people are deleted when they are older than the settings say.
 func TestTrailDropsOldRows(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
+	env := fsmtest.Populated(t)
+	env.Upgrade()
 	keep := 30 * fsm.Day
 
-	if _, err := l.Try("user:root", &command.ChangeSettings{Audit: new(time.Hour)}); fsm.CodeOf(err) != fsm.Invalid {
+	if _, err := env.Try("user:root", &command.ChangeSettings{Audit: new(time.Hour)}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("accepted a limit of one hour: %v", err)
 	}
 
-	l.MustApply("user:root", &command.ChangeSettings{Audit: &keep})
-	l.MustApply("user:adm", &command.CreateClient{
+	env.MustApply("user:root", &command.ChangeSettings{Audit: &keep})
+	env.MustApply("user:adm", &command.CreateClient{
 		ID:         "old",
 		Name:       "old",
 		Repository: fsm.NewRepository{ID: "r-old", Password: []byte("x")},
 	})
 
-	l.Now = l.Now.Add(31 * fsm.Day)
+	env.Now = env.Now.Add(31 * fsm.Day)
 	for i := range 2 * fsm.TrimTrailEvery {
-		l.MustApply("user:adm", &command.UpdateClient{ID: "old", Address: new(fmt.Sprint("a", i))})
+		env.MustApply("user:adm", &command.UpdateClient{ID: "old", Address: new(fmt.Sprint("a", i))})
 	}
 
-	for e := range l.View().Events.By("object", "old") {
+	for e := range env.View().Events.By("object", "old") {
 		if e.Action == "client.create" {
 			t.Error("a row from 31 days ago still exists")
 		}
 	}
 
-	if _, broken := l.View().VerifyChain(); broken != "" {
+	if _, broken := env.View().VerifyChain(); broken != "" {
 		t.Errorf("the trail is broken at %s", broken)
 	}
 }

@@ -15,9 +15,9 @@ import (
 // Each command refuses the authors that the list of commands does not allow. The commands
 // in this test have no content.
 func TestAuthorization(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	refused := func(by string, k fsm.CommandKind) bool {
-		_, err := l.Try(by, k.New())
+		_, err := env.Try(by, k.New())
 		return fsm.CodeOf(err) == fsm.Denied
 	}
 	for _, k := range machine.Kinds {
@@ -49,7 +49,7 @@ func TestAuthorization(t *testing.T) {
 		}
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // Each name and each type is in the list once and has an existing version. Every field has
@@ -83,16 +83,16 @@ func TestKinds(t *testing.T) {
 // A right that was taken away is missing from the next entry on, even if the API has
 // checked it before.
 func TestRevokedRightsCountAtOnce(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply("user:night", &command.ChangePassword{ID: "u-night", Password: "a"})
-	l.MustApply("user:root", &command.UpdateUser{ID: "u-op", Groups: &[]string{fsm.Auditors}})
-	_, err := l.Try("user:op", &command.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
+	env := fsmtest.Populated(t)
+	env.MustApply("user:night", &command.ChangePassword{ID: "u-night", Password: "a"})
+	env.MustApply("user:root", &command.UpdateUser{ID: "u-op", Groups: &[]string{fsm.Auditors}})
+	_, err := env.Try("user:op", &command.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a right that was taken away: %v", err)
 	}
 
-	l.MustApply("user:root", &command.UpdateUser{ID: "u-night", Enabled: new(false)})
-	_, err = l.Try("user:night", &command.ChangePassword{ID: "u-night", Password: "b"})
+	env.MustApply("user:root", &command.UpdateUser{ID: "u-night", Enabled: new(false)})
+	_, err = env.Try("user:night", &command.ChangePassword{ID: "u-night", Password: "b"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a user who was disabled: %v", err)
 	}
@@ -168,35 +168,35 @@ func TestAgentOfClientChangesNothingElse(t *testing.T) {
 		}
 
 		if i > 0 {
-			l := &fsmtest.Env{
+			env := &fsmtest.Env{
 				T:     t,
 				State: fsmtest.Fork(state.Now()),
 				Log:   slices.Clip(whole.Log[:i]),
 				Now:   e.At,
 			}
 
-			l.MustApply("system:test", fsmtest.Enrolling("spy", ""))
-			l.MustApply("system:join", l.Joining("spy", "jt-spy", "spy", fsm.RoleClient))
-			l.MustApply("plan:members", &command.MarkNode{
+			env.MustApply("system:test", fsmtest.Enrolling("spy", ""))
+			env.MustApply("system:join", env.Joining("spy", "jt-spy", "spy", fsm.RoleClient))
+			env.MustApply("plan:members", &command.MarkNode{
 				ID:       "spy",
 				From:     fsm.Joining,
 				To:       fsm.Online,
-				LastSeen: l.Now,
+				LastSeen: env.Now,
 			})
 
-			l.MustApply("plan:assign", &command.PutAssignment{Client: "c-spy", Managers: []string{"spy"}})
-			l.MustApply("plan:schedule", &command.CreateBackup{
+			env.MustApply("plan:assign", &command.PutAssignment{Client: "c-spy", Managers: []string{"spy"}})
+			env.MustApply("plan:schedule", &command.CreateBackup{
 				ID:     "spying",
 				Client: "spy",
 				Source: &fsm.Source{Paths: []string{"/"}},
 			})
 
-			l.MustApply("plan:place", &command.AssignBackup{ID: "spying", From: fsm.Queued, Node: "spy"})
-			l.MustApply("node:spy", &command.StartBackup{ID: "spying", Attempt: 1})
-			before := fsmtest.Rows(l.View())
-			_, err := l.Try("node:spy", cmd)
+			env.MustApply("plan:place", &command.AssignBackup{ID: "spying", From: fsm.Queued, Node: "spy"})
+			env.MustApply("node:spy", &command.StartBackup{ID: "spying", Attempt: 1})
+			before := fsmtest.Rows(env.View())
+			_, err := env.Try("node:spy", cmd)
 
-			changes := fsmtest.Difference(before, fsmtest.Rows(l.View()))
+			changes := fsmtest.Difference(before, fsmtest.Rows(env.View()))
 			if len(changes) > 0 || err == nil {
 				t.Errorf("%s: %v, and changed %q", e.Kind, err, changes)
 			}

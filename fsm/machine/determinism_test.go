@@ -14,7 +14,7 @@ import (
 // These commands have several errors at once. Replicas store why they refused a command, so
 // all of them must report the same error.
 func TestRefusalsAreEqualOnAllReplicas(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	long := strings.Repeat("x", 64)
 	labels := map[string]string{"a" + long: "", "b" + long: "", "c" + long: "", "d": strings.Repeat("v", 256), "": ""}
 	for name, cmd := range map[string]fsm.Command{
@@ -42,11 +42,11 @@ func TestRefusalsAreEqualOnAllReplicas(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		e.At = l.Now
+		e.At = env.Now
 		said, chains := map[string]bool{}, map[string]bool{}
 		for range 16 {
-			twin := l.Replay()
-			out, err := twin.Replay(uint64(len(l.Log))+1, e)
+			twin := env.Replay()
+			out, err := twin.Replay(uint64(len(env.Log))+1, e)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -49,15 +49,15 @@ func TestMajorityIsKept(t *testing.T) {
 		{"remove the only one", 1, nil, remove("m1"), "the only manager"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := managersEnv(t, c.managers)
+			env := managersEnv(t, c.managers)
 			for _, cmd := range c.before {
 				switch cmd.(type) {
 				case *command.MarkNode:
-					l.MustApply("plan:members", cmd)
+					env.MustApply("plan:members", cmd)
 				case *command.IssueCertificate:
-					l.MustApply("node:m1", cmd)
+					env.MustApply("node:m1", cmd)
 				default:
-					l.MustApply("user:root", cmd)
+					env.MustApply("user:root", cmd)
 				}
 			}
 
@@ -66,7 +66,7 @@ func TestMajorityIsKept(t *testing.T) {
 				want = ""
 			}
 
-			l.Expect("user:root", c.cmd, want, c.says)
+			env.Expect("user:root", c.cmd, want, c.says)
 		})
 	}
 }
@@ -75,22 +75,22 @@ func TestMajorityIsKept(t *testing.T) {
 func managersEnv(t *testing.T, managers int) *fsmtest.Env {
 	t.Helper()
 
-	l := fsmtest.Populated(t)
-	l.Upgrade()
+	env := fsmtest.Populated(t)
+	env.Upgrade()
 
-	m, _ := l.View().Nodes.Get("m1")
-	l.MustApply("plan:members", &command.MarkNode{ID: m.ID, From: m.Status, To: fsm.Online})
+	m, _ := env.View().Nodes.Get("m1")
+	env.MustApply("plan:members", &command.MarkNode{ID: m.ID, From: m.Status, To: fsm.Online})
 
 	for i := 2; i <= managers; i++ {
-		l.Join(fmt.Sprint("m", i), fsm.RoleManager)
+		env.Join(fmt.Sprint("m", i), fsm.RoleManager)
 	}
 
-	return l
+	return env
 }
 
 func TestCancelCertificateOfManager(t *testing.T) {
-	l := managersEnv(t, 1)
-	tx := &fsm.Tx{Tables: l.State.Writable}
+	env := managersEnv(t, 1)
+	tx := &fsm.Tx{Tables: env.State.Writable}
 	fsm.Put(tx, tx.Jobs, &fsm.Job{
 		Meta:   table.Meta{ID: "j"},
 		Run:    fsm.Run{Status: fsm.Queued},
@@ -98,27 +98,27 @@ func TestCancelCertificateOfManager(t *testing.T) {
 		Server: "m1",
 	})
 
-	l.Expect("user:adm", &command.CancelJob{ID: "j"}, fsm.Denied, "cluster:write")
-	l.Expect("user:root", &command.CancelJob{ID: "j"}, "", "")
+	env.Expect("user:adm", &command.CancelJob{ID: "j"}, fsm.Denied, "cluster:write")
+	env.Expect("user:root", &command.CancelJob{ID: "j"}, "", "")
 }
 
 func TestTrimsThatLoseData(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	l.Join("s3", fsm.RoleStorage)
-	l.MustApply("user:root", &command.CreateClient{
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.Join("s3", fsm.RoleStorage)
+	env.MustApply("user:root", &command.CreateClient{
 		ID:         "c4",
 		Name:       "far",
 		Repository: fsm.NewRepository{ID: "r4", Password: []byte("x")},
 	})
 
-	l.MustApply("plan:assign", &command.PutAssignment{
+	env.MustApply("plan:assign", &command.PutAssignment{
 		Client:   "c4",
 		Managers: []string{"b1"},
 		Storages: []string{"s1", "s2", "s3"},
 	})
 
-	l.BackupOf("far")
+	env.BackupOf("far")
 
 	trim := func(from, to string) fsm.Command {
 		job := &command.CreateJob{ID: "trim", Kind: fsm.CopyJob, Repository: "r4"}
@@ -128,24 +128,24 @@ func TestTrimsThatLoseData(t *testing.T) {
 		return job
 	}
 
-	l.Expect("user:op", trim("s3", "s2"), fsm.Conflict, "the copy on name-s3 is incomplete")
-	l.Expect("user:op", trim("s2", "s1"), fsm.Invalid, "only gets back what it has lost")
-	l.Expect("user:op", trim("s1", "s2"), "", "")
+	env.Expect("user:op", trim("s3", "s2"), fsm.Conflict, "the copy on name-s3 is incomplete")
+	env.Expect("user:op", trim("s2", "s1"), fsm.Invalid, "only gets back what it has lost")
+	env.Expect("user:op", trim("s1", "s2"), "", "")
 }
 
 func TestRestoresAreConfined(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
+	env := fsmtest.Populated(t)
+	env.Upgrade()
 
 	for user, want := range fsmtest.SortedByKey(map[string]bool{"ru": true, "op": false}) {
 		job := &command.CreateJob{ID: user, Kind: fsm.RestoreJob, Backup: "done"}
 		job.Node = "b1"
 		job.Restore = fsm.Restore{Target: "/srv/r", Confined: !want}
-		l.MustApply("user:"+user, job)
-		l.MustApply("plan:place", &command.AssignJob{ID: user, From: fsm.Queued, Node: "b1"})
+		env.MustApply("user:"+user, job)
+		env.MustApply("plan:place", &command.AssignJob{ID: user, From: fsm.Queued, Node: "b1"})
 
-		j, _ := l.View().Jobs.Get(user)
-		if got := dispatch.JobOrder(l.View(), j).Restore.Confined; got != want {
+		j, _ := env.View().Jobs.Get(user)
+		if got := dispatch.JobOrder(env.View(), j).Restore.Confined; got != want {
 			t.Errorf("the restore of %s: got confined %v, want %v", user, got, want)
 		}
 	}
@@ -153,9 +153,9 @@ func TestRestoresAreConfined(t *testing.T) {
 
 // The files of a machine with its own agent must not replace those of a backup manager.
 func TestOriginOfEnrolledClient(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	l.Enrol("web-1", "c1")
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.Enrol("web-1", "c1")
 
 	toOrigin := func(node string) fsm.Command {
 		job := &command.CreateJob{ID: node, Kind: fsm.RestoreJob, Backup: "done"}
@@ -164,6 +164,6 @@ func TestOriginOfEnrolledClient(t *testing.T) {
 		return job
 	}
 
-	l.Expect("user:ru", toOrigin("web-1"), "", "")
-	l.Expect("user:ru", toOrigin("b2"), fsm.Denied, "data:write")
+	env.Expect("user:ru", toOrigin("web-1"), "", "")
+	env.Expect("user:ru", toOrigin("b2"), fsm.Denied, "data:write")
 }

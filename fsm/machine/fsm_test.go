@@ -42,8 +42,8 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 		"a batch of something else":  []int{1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := fsmtest.Populated(t)
-			before := l.View()
+			env := fsmtest.Populated(t)
+			before := env.View()
 			data, err := table.Encode(bad)
 			if err != nil {
 				t.Fatal(err)
@@ -51,22 +51,22 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 
 			next, _ := fsm.EncodeBatch([]fsm.Entry{good})
 			index := before.Index
-			answers := l.State.ApplyBatch([]*raft.Log{{Index: index + 1, Data: data}, {Index: index + 2, Data: next}})
+			answers := env.State.ApplyBatch([]*raft.Log{{Index: index + 1, Data: data}, {Index: index + 2, Data: next}})
 			for i, answer := range answers {
 				if _, ok := answer.(error); !ok {
 					t.Errorf("record %d was answered with %v", i, answer)
 				}
 			}
 
-			if l.View() != before {
+			if env.View() != before {
 				t.Error("a state was published")
 			}
-			if _, ok := l.State.Begin(0, 0, 0, "").Schedules.Get("s9"); ok {
+			if _, ok := env.State.Begin(0, 0, 0, "").Schedules.Get("s9"); ok {
 				t.Error("a part of an unreadable record was applied")
 			}
 
 			select {
-			case err := <-l.State.Failed():
+			case err := <-env.State.Failed():
 				if !strings.Contains(err.Error(), "log index") {
 					t.Error(err)
 				}
@@ -74,7 +74,7 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 				t.Error("Failed reported no error")
 			}
 
-			if _, err := l.State.Snapshot(); err == nil {
+			if _, err := env.State.Snapshot(); err == nil {
 				t.Error("a snapshot was taken")
 			}
 		})
@@ -84,8 +84,8 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 // A batch publishes one view for all of its records. Records without commands only change
 // the index.
 func TestBatches(t *testing.T) {
-	l := fsmtest.Populated(t)
-	before := l.View()
+	env := fsmtest.Populated(t)
+	before := env.View()
 	batch := func(names ...string) []byte {
 		var entries []fsm.Entry
 		for _, n := range names {
@@ -98,7 +98,7 @@ func TestBatches(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			e.At = l.Now
+			e.At = env.Now
 			entries = append(entries, e)
 		}
 
@@ -111,7 +111,7 @@ func TestBatches(t *testing.T) {
 	}
 
 	index := before.Index
-	answers := l.State.ApplyBatch([]*raft.Log{{Index: index + 1, Data: batch("a", "b")},
+	answers := env.State.ApplyBatch([]*raft.Log{{Index: index + 1, Data: batch("a", "b")},
 		{Index: index + 2, Type: raft.LogConfiguration}, {Index: index + 3, Data: batch("c", "a")}})
 	r, err := answers[0].(machine.Outcomes).At(1)
 	if err != nil || r != (fsm.Result{Index: index + 1, ID: "b"}) {
@@ -121,7 +121,7 @@ func TestBatches(t *testing.T) {
 		t.Error(err)
 	}
 
-	v := l.View()
+	v := env.View()
 	if v.Index != index+3 || v.Schedules.Len() != before.Schedules.Len()+3 {
 		t.Errorf("at %d with %d schedules", v.Index, v.Schedules.Len())
 	}
@@ -140,11 +140,11 @@ func TestBatches(t *testing.T) {
 
 func TestViewWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := fsmtest.Populated(t)
-		want := l.View().Index + 2
+		env := fsmtest.Populated(t)
+		want := env.View().Index + 2
 		got := make(chan *fsm.View)
 		go func() {
-			v, err := l.State.View(context.Background(), want)
+			v, err := env.State.View(context.Background(), want)
 			if err != nil {
 				t.Error(err)
 			}
@@ -159,7 +159,7 @@ func TestViewWaits(t *testing.T) {
 			default:
 			}
 
-			l.MustApply("user:op", &command.CreateSchedule{ID: name, Name: name, Cron: "@daily"})
+			env.MustApply("user:op", &command.CreateSchedule{ID: name, Name: name, Cron: "@daily"})
 		}
 
 		if v := <-got; v.Index != want {
@@ -169,7 +169,7 @@ func TestViewWaits(t *testing.T) {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 
-		if _, err := l.State.View(ctx, want+1); !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := env.State.View(ctx, want+1); !errors.Is(err, context.DeadlineExceeded) {
 			t.Error(err)
 		}
 	})
@@ -177,14 +177,14 @@ func TestViewWaits(t *testing.T) {
 
 // Time never runs backwards, even if the clock of a leader does.
 func TestTimeIsMonotonic(t *testing.T) {
-	l := fsmtest.Populated(t)
-	at := l.View().At
-	l.Now = fsmtest.StartTime.Add(-time.Hour)
-	l.MustApply("user:op", &command.CreateSchedule{ID: "a", Name: "a", Cron: "@daily"})
+	env := fsmtest.Populated(t)
+	at := env.View().At
+	env.Now = fsmtest.StartTime.Add(-time.Hour)
+	env.MustApply("user:op", &command.CreateSchedule{ID: "a", Name: "a", Cron: "@daily"})
 
-	s, _ := l.View().Schedules.Get("a")
-	if l.View().At != at || s.CreatedAt != at {
-		t.Errorf("%s, then %s", at, l.View().At)
+	s, _ := env.View().Schedules.Get("a")
+	if env.View().At != at || s.CreatedAt != at {
+		t.Errorf("%s, then %s", at, env.View().At)
 	}
 }
 
@@ -197,22 +197,22 @@ func (faulty) Apply(tx *fsm.Tx) (string, error) {
 }
 
 func TestPanicIsARefusal(t *testing.T) {
-	l := fsmtest.Populated(t)
-	before := l.View()
-	tx := l.State.Begin(before.Index+1, 0, before.At, "system:x")
+	env := fsmtest.Populated(t)
+	before := env.View()
+	tx := env.State.Begin(before.Index+1, 0, before.At, "system:x")
 	_, err := machine.ApplyEntry(tx, fsm.Entry{Kind: "schedule.create", By: "system:x"}, faulty{})
-	l.State.Publish(before.Index+1, 0, before.At)
+	env.State.Publish(before.Index+1, 0, before.At)
 
 	if fsm.CodeOf(err) != fsm.Internal ||
-		l.View().Digest() != before.Digest() ||
-		len(fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(l.View()))) != 0 {
-		t.Errorf("%v; %v", err, fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(l.View())))
+		env.View().Digest() != before.Digest() ||
+		len(fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(env.View()))) != 0 {
+		t.Errorf("%v; %v", err, fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(env.View())))
 	}
 }
 
 // A view never changes, and can be read in every way while entries are applied.
 func TestViewsWhileApplying(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	stop := make(chan struct{})
 	var readers sync.WaitGroup
 	for range 3 {
@@ -224,7 +224,7 @@ func TestViewsWhileApplying(t *testing.T) {
 				default:
 				}
 
-				v := l.State.Now()
+				v := env.State.Now()
 				digest, backups := v.Digest(), v.Backups.Len()
 				readAll(v)
 
@@ -237,33 +237,33 @@ func TestViewsWhileApplying(t *testing.T) {
 
 	for i := range 100 {
 		id := "w" + strings.Repeat("x", i%7) + time.Duration(i).String()
-		l.MustApply("user:bu", &command.CreateBackup{
+		env.MustApply("user:bu", &command.CreateBackup{
 			ID:     id,
 			Client: "web",
 			Source: &fsm.Source{Paths: []string{"/x"}},
 		})
 
-		l.MustApply("plan:place", &command.AssignBackup{
+		env.MustApply("plan:place", &command.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,
 			Node:     "b1",
 			Storages: []string{"s1"},
 		})
 
-		l.MustApply("node:b1", &command.FinishBackup{
+		env.MustApply("node:b1", &command.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id},
 		})
 
 		if i%10 == 0 {
-			l.MustApply("user:adm", &command.DeleteBackup{ID: id, Job: "job-" + id})
+			env.MustApply("user:adm", &command.DeleteBackup{ID: id, Job: "job-" + id})
 		}
 	}
 
 	close(stop)
 	readers.Wait()
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // readAll reads a view in every way.

@@ -17,9 +17,9 @@ import (
 // Every record of the log is either applied or stops the member. It never causes a panic,
 // and two members always do the same.
 func FuzzDecodeBatch(f *testing.F) {
-	l := eventfulEnv(f)
-	for i := range l.Log {
-		data, err := fsm.EncodeBatch(l.Log[i:min(i+2, len(l.Log))])
+	env := eventfulEnv(f)
+	for i := range env.Log {
+		data, err := fsm.EncodeBatch(env.Log[i:min(i+2, len(env.Log))])
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -28,7 +28,7 @@ func FuzzDecodeBatch(f *testing.F) {
 
 	f.Add([]byte{0x80})
 	f.Add([]byte{0x9b, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff})
-	v := l.View()
+	v := env.View()
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var digests [2]string
 		for i := range digests {
@@ -60,10 +60,10 @@ func FuzzDecodeBatch(f *testing.F) {
 // part between the magic text and the checksum, because it could not guess these.
 func FuzzReadSnapshot(f *testing.F) {
 	body := func(snapshot []byte) []byte { return snapshot[len(snapshotMagic) : len(snapshot)-sha256.Size] }
-	l := fsmtest.New(f)
-	f.Add(body(fsmtest.SnapshotOf(f, l.View())))
-	l.MustApply("system:x", &command.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
-	f.Add(body(fsmtest.SnapshotOf(f, l.View())))
+	env := fsmtest.New(f)
+	f.Add(body(fsmtest.SnapshotOf(f, env.View())))
+	env.MustApply("system:x", &command.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
+	f.Add(body(fsmtest.SnapshotOf(f, env.View())))
 
 	f.Add(body(snapshotWith(
 		f,

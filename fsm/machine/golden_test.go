@@ -51,10 +51,10 @@ type goldenRecord struct {
 // eventfulEnv returns a populated test environment in which all other kinds of commands were used,
 // too.
 func eventfulEnv(t testing.TB) *fsmtest.Env {
-	l := fsmtest.Populated(t)
-	l.Now = l.Now.Add(fsm.SessionTouchInterval)
-	l.MustApply("system:session", &command.TouchSession{ID: "ses"})
-	l.MustApply("system:login", &command.RefuseLogins{
+	env := fsmtest.Populated(t)
+	env.Now = env.Now.Add(fsm.SessionTouchInterval)
+	env.MustApply("system:session", &command.TouchSession{ID: "ses"})
+	env.MustApply("system:login", &command.RefuseLogins{
 		Tries: []fsm.RefusedLogins{
 			{
 				User:           "u-op",
@@ -67,9 +67,9 @@ func eventfulEnv(t testing.TB) *fsmtest.Env {
 		Omitted: 3,
 	})
 
-	l.MustApply("user:op", &command.UpdateNode{ID: "m1", Mode: new(fsm.Draining)})
-	l.MustApply("plan:drain", &command.DrainNode{ID: "m1"})
-	l.MustApply(
+	env.MustApply("user:op", &command.UpdateNode{ID: "m1", Mode: new(fsm.Draining)})
+	env.MustApply("plan:drain", &command.DrainNode{ID: "m1"})
+	env.MustApply(
 		"user:op",
 		&command.UpdateNode{ID: "m1", Mode: new(fsm.Active)},
 		&command.UpdateNode{ID: "b1", Mode: new(fsm.Draining), Site: new("fra")},
@@ -106,7 +106,7 @@ func eventfulEnv(t testing.TB) *fsmtest.Env {
 		&command.EndSession{ID: "ses"},
 	)
 
-	l.MustApply("user:adm", &command.PutACL{
+	env.MustApply("user:adm", &command.PutACL{
 		Noun:   "clients",
 		Object: "db",
 		Users:  []string{"op", "u-ru"},
@@ -114,22 +114,22 @@ func eventfulEnv(t testing.TB) *fsmtest.Env {
 	},
 		&command.PutACL{Noun: "repositories", Object: "r2"}, &command.RemoveACL{Noun: "repositories", Object: "db"})
 
-	l.MustApply("user:root",
+	env.MustApply("user:root",
 		&command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")},
 		&command.TransferLeadership{To: "m1"}, &command.TransferLeadership{}, &command.RemoveMember{ID: "m9"},
 		&command.UpdateUser{ID: "u-night", Enabled: new(false)}, &command.RemoveUser{ID: "u-night"},
 		&command.UpdateGroup{ID: "g-night", Rank: new(11)}, &command.RemoveGroup{ID: "g-night"},
 		&command.RevokeToken{ID: "jt"}, &command.RevokeCertificate{ID: "cert-s2"})
 
-	l.MustApply("system:restore", &command.RestoreSnapshot{User: "root"})
-	l.MustApply("node:s1", &command.ReportNode{
+	env.MustApply("system:restore", &command.RestoreSnapshot{User: "root"})
+	env.MustApply("node:s1", &command.ReportNode{
 		ID:          "s1",
 		Version:     "1.1",
 		Understands: 1,
 		Capacity:    fsm.Capacity{Total: 100, Used: 30, Free: 70},
 	})
 
-	l.MustApply("node:b2", &command.IssueCertificate{
+	env.MustApply("node:b2", &command.IssueCertificate{
 		Certificate: fsm.Certificate{
 			Meta:     table.Meta{ID: "c0ffee"},
 			Node:     "b2",
@@ -137,7 +137,7 @@ func eventfulEnv(t testing.TB) *fsmtest.Env {
 		},
 	})
 
-	l.MustApply(
+	env.MustApply(
 		"node:b2",
 		&command.StartJob{ID: "restore", Attempt: 1},
 		&command.FinishJob{
@@ -147,38 +147,38 @@ func eventfulEnv(t testing.TB) *fsmtest.Env {
 		},
 	)
 
-	l.MustApply("user:root", &command.CreateClient{
+	env.MustApply("user:root", &command.CreateClient{
 		ID:         "c4",
 		Name:       "far",
 		Repository: fsm.NewRepository{ID: "r4", Password: []byte("sealed")},
 	})
 
-	l.MustApply("plan:assign", &command.PutAssignment{
+	env.MustApply("plan:assign", &command.PutAssignment{
 		Client:   "c4",
 		Managers: []string{"b1"},
 		Storages: []string{"s2", "s1"},
 	})
 
-	l.MustApply("user:bu", &command.CreateBackup{
+	env.MustApply("user:bu", &command.CreateBackup{
 		ID:     "far",
 		Client: "far",
 		Source: &fsm.Source{Paths: []string{"/x"}},
 	})
 
-	l.MustApply("plan:place", &command.AssignBackup{
+	env.MustApply("plan:place", &command.AssignBackup{
 		ID:       "far",
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: []string{"s2"},
 	})
 
-	l.MustApply("node:b1", &command.FinishBackup{
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "far",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-far"},
 	})
 
-	l.MustApply("plan:copy", &command.CreateJob{
+	env.MustApply("plan:copy", &command.CreateJob{
 		ID:         "copy",
 		Kind:       fsm.CopyJob,
 		Repository: "r4",
@@ -187,57 +187,57 @@ func eventfulEnv(t testing.TB) *fsmtest.Env {
 		Trim:       fsm.TrimBounded,
 	})
 
-	l.MustApply("plan:place", &command.AssignJob{ID: "copy", From: fsm.Queued, Node: "s1"})
-	l.MustApply("node:s1", &command.FinishJob{
+	env.MustApply("plan:place", &command.AssignJob{ID: "copy", From: fsm.Queued, Node: "s1"})
+	env.MustApply("node:s1", &command.FinishJob{
 		ID:      "copy",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Bytes: 30, Extra: 1}},
 	})
 
-	l.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "node b1 is offline"})
-	l.MustApply("plan:place", &command.AssignJob{ID: "verify", From: fsm.Queued, Node: "s2"})
-	l.MustApply("plan:fail", &command.InterruptJob{ID: "verify", Attempt: 1, Reason: "node s2 is offline"})
-	l.MustApply(
+	env.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "node b1 is offline"})
+	env.MustApply("plan:place", &command.AssignJob{ID: "verify", From: fsm.Queued, Node: "s2"})
+	env.MustApply("plan:fail", &command.InterruptJob{ID: "verify", Attempt: 1, Reason: "node s2 is offline"})
+	env.MustApply(
 		"user:bu",
 		&command.CancelJob{ID: "verify"},
 		&command.CancelBackup{ID: "wait"},
 		&command.CreateBackup{ID: "late", Task: "t1"},
 	)
 
-	l.MustApply("plan:fail", &command.StopBackup{ID: "late", Reason: "its window has passed"})
-	l.MustApply("user:op", &command.ProtectBackup{
+	env.MustApply("plan:fail", &command.StopBackup{ID: "late", Reason: "its window has passed"})
+	env.MustApply("user:op", &command.ProtectBackup{
 		ID:     "done",
 		Pinned: new(true),
-		Hold:   &fsm.Hold{Until: l.Now.Add(time.Hour), Reason: "audit"},
+		Hold:   &fsm.Hold{Until: env.Now.Add(time.Hour), Reason: "audit"},
 	})
 
-	l.MustApply("user:adm", &command.ProtectBackup{ID: "done", Pinned: new(false), Hold: &fsm.Hold{}})
-	l.MustApply("user:root", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{PruneEvery: new(time.Hour)}})
-	l.MustApply("user:root", &command.ChangeSettings{Approval: new(true)})
+	env.MustApply("user:adm", &command.ProtectBackup{ID: "done", Pinned: new(false), Hold: &fsm.Hold{}})
+	env.MustApply("user:root", &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{PruneEvery: new(time.Hour)}})
+	env.MustApply("user:root", &command.ChangeSettings{Approval: new(true)})
 
 	for id, keep := range fsmtest.SortedByKey(map[string]int{"deny": 1, "grant": 2}) {
-		err := l.RequestApproval(id, "user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: keep}})
+		err := env.RequestApproval(id, "user:op", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: keep}})
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	l.MustApply("user:adm", &machine.DenyApproval{ID: "deny"}, &machine.GrantApproval{ID: "grant"})
-	l.MustApply("user:root", &command.CreateUser{
+	env.MustApply("user:adm", &machine.DenyApproval{ID: "deny"}, &machine.GrantApproval{ID: "grant"})
+	env.MustApply("user:root", &command.CreateUser{
 		ID:       "u-two",
 		Name:     "two",
 		Groups:   []string{fsm.Superusers},
 		Password: "hash",
 	})
 
-	if err := l.RequestApproval("free", "user:root", &command.ChangeSettings{Approval: new(false)}); err != nil {
+	if err := env.RequestApproval("free", "user:root", &command.ChangeSettings{Approval: new(false)}); err != nil {
 		t.Fatal(err)
 	}
 
-	l.MustApply("user:root2", &machine.GrantApproval{ID: "free"})
-	l.MustApply("user:bu", &command.CreateJob{ID: "drill", Kind: fsm.DrillJob, Backup: "done"})
-	l.MustApply("plan:place", &command.AssignJob{ID: "drill", From: fsm.Queued, Node: "b1"})
-	l.MustApply("node:b1", &command.FinishJob{
+	env.MustApply("user:root2", &machine.GrantApproval{ID: "free"})
+	env.MustApply("user:bu", &command.CreateJob{ID: "drill", Kind: fsm.DrillJob, Backup: "done"})
+	env.MustApply("plan:place", &command.AssignJob{ID: "drill", From: fsm.Queued, Node: "b1"})
+	env.MustApply("node:b1", &command.FinishJob{
 		ID:      "drill",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -247,7 +247,7 @@ func eventfulEnv(t testing.TB) *fsmtest.Env {
 				Backup:      "done",
 				Snapshot:    "snap",
 				Node:        "b1",
-				At:          l.Now,
+				At:          env.Now,
 				Took:        time.Second,
 				Files:       3,
 				Bytes:       9,
@@ -257,14 +257,14 @@ func eventfulEnv(t testing.TB) *fsmtest.Env {
 		},
 	})
 
-	l.MustApply("user:adm", &command.DeleteBackup{ID: "done", Job: "forget"})
-	l.MustApply("node:s2", &command.LeaveNode{ID: "s2"})
-	l.MustApply("user:op", &command.RemoveNode{ID: "s2", Force: true})
-	far, _ := l.View().Repositories.Get("r4")
-	l.MustApply("plan:copy", &command.PromoteCopy{Repository: "r4", From: far.Index, Storage: "s1"})
+	env.MustApply("user:adm", &command.DeleteBackup{ID: "done", Job: "forget"})
+	env.MustApply("node:s2", &command.LeaveNode{ID: "s2"})
+	env.MustApply("user:op", &command.RemoveNode{ID: "s2", Force: true})
+	far, _ := env.View().Repositories.Get("r4")
+	env.MustApply("plan:copy", &command.PromoteCopy{Repository: "r4", From: far.Index, Storage: "s1"})
 
 	for range 2 {
-		_, err := request(l, "user:op", "request-1", "sum", &command.CreateSchedule{
+		_, err := request(env, "user:op", "request-1", "sum", &command.CreateSchedule{
 			ID:   "asked",
 			Name: "asked",
 			Cron: "@daily",
@@ -274,13 +274,13 @@ func eventfulEnv(t testing.TB) *fsmtest.Env {
 		}
 	}
 
-	_, err := request(l, "user:aud", "request-2", "sum", &command.RemoveNode{ID: "b1"})
+	_, err := request(env, "user:aud", "request-2", "sum", &command.RemoveNode{ID: "b1"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Fatal(err)
 	}
 
-	useServer(l)
-	l.MustApply(
+	useServer(env)
+	env.MustApply(
 		"system:acme",
 		&command.RecordACME{
 			Directory:      "https://ca.example/dir",
@@ -300,15 +300,15 @@ func eventfulEnv(t testing.TB) *fsmtest.Env {
 		},
 	)
 
-	useEntrances(l)
-	l.MustApply("user:root", &command.RotateGossip{
+	useEntrances(env)
+	env.MustApply("user:root", &command.RotateGossip{
 		Key: fsm.GossipKey{ID: "new", Sealed: []byte("sealed")},
 		Old: fsm.GossipKey{ID: "old", Sealed: []byte("sealed")},
 	})
 
-	l.MustApply("node:m1", &command.ReportGossipVersion{Version: 1})
-	l.MustApply("plan:gossip", &command.AdvanceGossipRotation{From: 1}, &command.AdvanceGossipRotation{From: 2})
-	return l
+	env.MustApply("node:m1", &command.ReportGossipVersion{Version: 1})
+	env.MustApply("plan:gossip", &command.AdvanceGossipRotation{From: 1}, &command.AdvanceGossipRotation{From: 2})
+	return env
 }
 
 func TestGolden(t *testing.T) {
@@ -421,13 +421,13 @@ func writeGolden(t *testing.T) {
 			released, released+1)
 	}
 
-	l := raised(t)
-	fsmtest.CheckInvariants(l)
+	env := raised(t)
+	fsmtest.CheckInvariants(env)
 	state := machine.New(hclog.NewNullLogger())
 	var records []goldenRecord
 
 	var digests strings.Builder
-	for i, e := range l.Log {
+	for i, e := range env.Log {
 		data, err := fsm.EncodeBatch([]fsm.Entry{e})
 		if err != nil {
 			t.Fatal(err)

@@ -7,49 +7,49 @@ import (
 )
 
 func init() {
-	addGoldenStep("new repository", func(l *fsmtest.Env) {
-		l.MustApply("user:root", &command.CreateClient{ID: "c-left", Name: "left", SharedRepository: "r1"})
-		l.MustApply("user:root", fsmtest.NewRepository("c-left", "r-left"))
+	addGoldenStep("new repository", func(env *fsmtest.Env) {
+		env.MustApply("user:root", &command.CreateClient{ID: "c-left", Name: "left", SharedRepository: "r1"})
+		env.MustApply("user:root", fsmtest.NewRepository("c-left", "r-left"))
 	})
 }
 
 func init() {
-	addGoldenStep("interruption", func(l *fsmtest.Env) {
-		l.Enrol("laptop", "")
-		l.MustApply("user:bu", &command.CreateBackup{ID: "asleep", Task: "t-laptop"})
-		l.MustApply("plan:place", &command.AssignBackup{ID: "asleep", From: fsm.Queued, Node: "laptop"})
-		l.MustApply("node:laptop",
+	addGoldenStep("interruption", func(env *fsmtest.Env) {
+		env.Enrol("laptop", "")
+		env.MustApply("user:bu", &command.CreateBackup{ID: "asleep", Task: "t-laptop"})
+		env.MustApply("plan:place", &command.AssignBackup{ID: "asleep", From: fsm.Queued, Node: "laptop"})
+		env.MustApply("node:laptop",
 			&command.ReportCleanup{ID: "asleep", Attempt: 1, Error: "exit status 1"},
 			&command.InterruptBackup{ID: "asleep", Attempt: 1, Reason: fsm.AgentStopped})
 	})
 }
 
 func init() {
-	addGoldenStep("keys", func(l *fsmtest.Env) {
-		l.AddKeyedClient()
-		l.StartKeyed("keyed-1")
-		l.MustApply("node:keyer",
+	addGoldenStep("keys", func(env *fsmtest.Env) {
+		env.AddKeyedClient()
+		env.StartKeyed("keyed-1")
+		env.MustApply("node:keyer",
 			&command.ProposeKey{Backup: "keyed-1", Key: []byte("key")},
 			&command.ReportKey{Run: "keyed-1", Storage: "vault", Key: []byte("key")},
 			&command.ReportKey{Run: "keyed-1", Storage: "vault", Problem: fsm.KeyBypassed})
-		l.FinishKeyed("keyed-1", true)
-		l.StartVerification("keyed-check", "")
-		l.FinishVerification("keyed-check", fsm.Succeeded)
+		env.FinishKeyed("keyed-1", true)
+		env.StartVerification("keyed-check", "")
+		env.FinishVerification("keyed-check", fsm.Succeeded)
 	})
 }
 
 // listWarnings ends a backup with a list of all its warnings.
-func listWarnings(l *fsmtest.Env) {
-	l.T.Helper()
-	l.MustApply("user:op", &command.CreateTask{
+func listWarnings(env *fsmtest.Env) {
+	env.T.Helper()
+	env.MustApply("user:op", &command.CreateTask{
 		ID:     "listed",
 		Name:   "listed",
 		Client: "c1",
 		Source: fsm.Source{Paths: []string{"/listed"}},
 	})
 
-	l.StartTask("listed", "listed")
-	l.MustApply("node:b1", &command.FinishBackup{
+	env.StartTask("listed", "listed")
+	env.MustApply("node:b1", &command.FinishBackup{
 		ID:      "listed",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -67,7 +67,7 @@ func listWarnings(l *fsmtest.Env) {
 		},
 	})
 
-	l.MustApply("user:op", &command.CreateJob{
+	env.MustApply("user:op", &command.CreateJob{
 		ID:      "by-name",
 		Kind:    fsm.RestoreJob,
 		Backup:  "listed",
@@ -78,17 +78,17 @@ func listWarnings(l *fsmtest.Env) {
 
 // The tests of prunes are in package plan, because their commands and plans work together.
 func init() {
-	addGoldenStep("prune forgets snapshots", func(l *fsmtest.Env) {
-		l.Join("pruner", fsm.RoleBackupManager)
-		l.Join("pruned-shelf", fsm.RoleStorage)
+	addGoldenStep("prune forgets snapshots", func(env *fsmtest.Env) {
+		env.Join("pruner", fsm.RoleBackupManager)
+		env.Join("pruned-shelf", fsm.RoleStorage)
 
 		repository := fsm.NewRepository{ID: "r-pruned", Password: []byte("sealed")}
-		l.MustApply("user:root",
+		env.MustApply("user:root",
 			&command.CreateClient{ID: "pruned", Name: "pruned", Repository: repository},
 			&command.CreateBackup{ID: "pruned-1", Client: "pruned", Source: &fsm.Source{Paths: []string{"/x"}}})
 
-		l.MustApply("plan:assign", &command.PutAssignment{Client: "pruned", Storages: []string{"pruned-shelf"}})
-		l.MustApply("plan:place", &command.AssignBackup{
+		env.MustApply("plan:assign", &command.PutAssignment{Client: "pruned", Storages: []string{"pruned-shelf"}})
+		env.MustApply("plan:place", &command.AssignBackup{
 			ID:       "pruned-1",
 			From:     fsm.Queued,
 			Node:     "pruner",
@@ -96,10 +96,10 @@ func init() {
 		})
 
 		failed := fsm.Outcome{Status: fsm.Failed}
-		l.MustApply("node:pruner", &command.FinishBackup{ID: "pruned-1", Attempt: 1, Outcome: failed})
-		l.MustApply("user:root", &command.CreateJob{ID: "prune-9", Kind: fsm.PruneJob, Repository: "r-pruned"})
-		l.MustApply("plan:place", &command.AssignJob{ID: "prune-9", From: fsm.Queued, Node: "pruner"})
-		l.MustApply("node:pruner", &command.FinishJob{
+		env.MustApply("node:pruner", &command.FinishBackup{ID: "pruned-1", Attempt: 1, Outcome: failed})
+		env.MustApply("user:root", &command.CreateJob{ID: "prune-9", Kind: fsm.PruneJob, Repository: "r-pruned"})
+		env.MustApply("plan:place", &command.AssignJob{ID: "prune-9", From: fsm.Queued, Node: "pruner"})
+		env.MustApply("node:pruner", &command.FinishJob{
 			ID:      "prune-9",
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Forgotten: 2},
@@ -108,17 +108,17 @@ func init() {
 }
 
 func init() {
-	addGoldenStep("sizes", func(l *fsmtest.Env) {
-		l.AddSizedTask()
-		l.FinishSized("sized-1", fsmtest.TwoShares())
-		l.FinishSized("sized-2", fsmtest.TwoShares(fsmtest.EmptyB))
+	addGoldenStep("sizes", func(env *fsmtest.Env) {
+		env.AddSizedTask()
+		env.FinishSized("sized-1", fsmtest.TwoShares())
+		env.FinishSized("sized-2", fsmtest.TwoShares(fsmtest.EmptyB))
 	})
 }
 
 func init() {
-	addGoldenStep("source", func(l *fsmtest.Env) {
+	addGoldenStep("source", func(env *fsmtest.Env) {
 		machine := fsm.Source{Paths: []string{"/", "/home"}, OneFileSystem: true, ExcludeSnapshots: true}
-		l.MustApply("user:op",
+		env.MustApply("user:op",
 			&command.CreateTask{
 				ID:     "snap",
 				Name:   "snap",
@@ -130,39 +130,43 @@ func init() {
 }
 
 func init() {
-	addGoldenStep("divided runs", func(l *fsmtest.Env) {
-		e := fsmtest.AddNAS(l, fsm.TaskOptions{Readers: 2})
+	addGoldenStep("divided runs", func(base *fsmtest.Env) {
+		env := fsmtest.AddNAS(base, fsm.TaskOptions{Readers: 2})
 		change := fsm.TaskOptionsChange{Readers: new(fsm.Readers(3)), MaxReads: new(12)}
-		e.MustApply("user:root", &command.UpdateTask{ID: "nas", TaskOptionsChange: change})
+		env.MustApply("user:root", &command.UpdateTask{ID: "nas", TaskOptionsChange: change})
 
-		e.StartBackup()
-		e.MustApply("node:d1", &command.ExplainDivision{Coordinator: e.Coordinator(), Text: "large"}, e.Add(1, 2, 3, 4))
+		env.StartBackup()
+		env.MustApply("node:d1", &command.ExplainDivision{Coordinator: env.Coordinator(), Text: "large"},
+			env.Add(1, 2, 3, 4))
 
-		e.Assign(1, "d1")
-		e.Assign(2, "d2")
-		e.Assign(3, "d3")
-		e.Assign(4, "d1")
-		e.MustApply("node:d2", &command.StartReader{ReaderOrder: e.ReaderOrder("d2")})
-		e.MustApply("plan:divide", &command.RecallPart{SeenPart: e.Seen(4)})
+		env.Assign(1, "d1")
+		env.Assign(2, "d2")
+		env.Assign(3, "d3")
+		env.Assign(4, "d1")
+		env.MustApply("node:d2", &command.StartReader{ReaderOrder: env.ReaderOrder("d2")})
+		env.MustApply("plan:divide", &command.RecallPart{SeenPart: env.Seen(4)})
 
-		e.Finish(4, fsm.EndReturned)
-		e.Finish(1, fsm.EndComplete)
-		e.Finish(3, fsm.EndOtherFiles)
-		e.MustApply("node:d2", &command.StallReader{ReaderOrder: e.ReaderOrder("d2"), Cause: "/srv does not respond"})
-		e.MustApply("plan:divide",
-			&command.EndReader{ReaderOrder: e.ReaderOrder("d2"), Fault: "node d2 is offline"},
-			&command.FailPart{SeenPart: e.Seen(3), Reason: "no node can take it"},
+		env.Finish(4, fsm.EndReturned)
+		env.Finish(1, fsm.EndComplete)
+		env.Finish(3, fsm.EndOtherFiles)
+		env.MustApply("node:d2", &command.StallReader{
+			ReaderOrder: env.ReaderOrder("d2"),
+			Cause:       "/srv does not respond",
+		})
+		env.MustApply("plan:divide",
+			&command.EndReader{ReaderOrder: env.ReaderOrder("d2"), Fault: "node d2 is offline"},
+			&command.FailPart{SeenPart: env.Seen(3), Reason: "no node can take it"},
 		)
 
-		e.MustApply("node:d1",
-			&command.StopParts{Coordinator: e.Coordinator(), Numbers: []int{2}},
-			&command.CollectParts{Coordinator: e.Coordinator(), Numbers: []int{1}},
+		env.MustApply("node:d1",
+			&command.StopParts{Coordinator: env.Coordinator(), Numbers: []int{2}},
+			&command.CollectParts{Coordinator: env.Coordinator(), Numbers: []int{1}},
 		)
 
-		e.FinishBackup()
+		env.FinishBackup()
 
-		e.StartVerification()
-		e.MustApply("node:d1", e.Add(1, 2))
-		e.Assign(1, "d2")
+		env.StartVerification()
+		env.MustApply("node:d1", env.Add(1, 2))
+		env.Assign(1, "d2")
 	})
 }

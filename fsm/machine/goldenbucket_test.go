@@ -10,19 +10,19 @@ import (
 )
 
 func init() {
-	addGoldenStep("weakened locks", func(l *fsmtest.Env) {
-		l.JoinBucket("k-weak")
-		reportLocks(l, "k-weak", fsm.BucketLocks{})
+	addGoldenStep("weakened locks", func(env *fsmtest.Env) {
+		env.JoinBucket("k-weak")
+		reportLocks(env, "k-weak", fsm.BucketLocks{})
 	})
 }
 
-func reportLocks(l *fsmtest.Env, node string, locks fsm.BucketLocks) *fsm.Bucket {
-	l.T.Helper()
+func reportLocks(env *fsmtest.Env, node string, locks fsm.BucketLocks) *fsm.Bucket {
+	env.T.Helper()
 	report := fsmtest.BucketReport()
 	report.Report.Locks, report.Report.Tampering = locks, fsm.Tampering{}
-	l.MustApply("node:"+node, report)
+	env.MustApply("node:"+node, report)
 
-	b, _ := l.View().Buckets.Get("store")
+	b, _ := env.View().Buckets.Get("store")
 
 	return b
 }
@@ -30,9 +30,9 @@ func reportLocks(l *fsmtest.Env, node string, locks fsm.BucketLocks) *fsm.Bucket
 func TestWeakerLocksAreRecorded(t *testing.T) {
 	const prefix = "the locks were changed from compliance for 1h0m0s to "
 
-	l := eventfulEnv(t)
-	l.Upgrade()
-	l.JoinBucket("k1")
+	env := eventfulEnv(t)
+	env.Upgrade()
+	env.JoinBucket("k1")
 
 	for _, step := range []struct {
 		mode      fsm.LockMode
@@ -47,17 +47,17 @@ func TestWeakerLocksAreRecorded(t *testing.T) {
 		{fsm.NoLock, 0, prefix + "none", true},
 		{fsm.NoLock, 0, prefix + "none", false},
 	} {
-		events := l.View().Events.Len()
-		got := reportLocks(l, "k1", fsm.BucketLocks{Mode: step.mode, Period: step.period}).WeakeningText()
+		events := env.View().Events.Len()
+		got := reportLocks(env, "k1", fsm.BucketLocks{Mode: step.mode, Period: step.period}).WeakeningText()
 
-		audited := l.View().Events.Len() > events
+		audited := env.View().Events.Len() > events
 		if got != step.want || audited != step.isAudited {
 			t.Errorf("%+v: got %q and an audit entry: %v", step, got, audited)
 		}
 	}
 
-	l.MustApply("user:op", &command.AcknowledgeTampering{ID: "store"})
-	if got := reportLocks(l, "k1", fsm.BucketLocks{}).WeakeningText(); got != "" {
+	env.MustApply("user:op", &command.AcknowledgeTampering{ID: "store"})
+	if got := reportLocks(env, "k1", fsm.BucketLocks{}).WeakeningText(); got != "" {
 		t.Errorf("after the acknowledgement: got %q, want nothing", got)
 	}
 }

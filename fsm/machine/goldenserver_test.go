@@ -8,9 +8,9 @@ import (
 )
 
 // useServer uses every command about servers.
-func useServer(l *fsmtest.Env) {
-	l.T.Helper()
-	l.MustApply("user:root", &command.AddServer{
+func useServer(env *fsmtest.Env) {
+	env.T.Helper()
+	env.MustApply("user:root", &command.AddServer{
 		ID:          "v1",
 		Name:        "sesam-1",
 		Address:     "https://sesam-1:11401",
@@ -19,8 +19,8 @@ func useServer(l *fsmtest.Env) {
 		Fingerprint: fsmtest.Fingerprint,
 	})
 
-	l.MustApply("plan:sync", &command.AssignMonitor{ID: "v1", To: "m1"})
-	l.MustApply(
+	env.MustApply("plan:sync", &command.AssignMonitor{ID: "v1", To: "m1"})
+	env.MustApply(
 		"node:m1",
 		&command.ObserveServer{
 			ID:                  "v1",
@@ -35,7 +35,7 @@ func useServer(l *fsmtest.Env) {
 		},
 	)
 
-	l.MustApply(
+	env.MustApply(
 		"user:root",
 		&command.UpdateServer{
 			ID:       "v1",
@@ -52,45 +52,45 @@ func useServer(l *fsmtest.Env) {
 		},
 	)
 
-	l.Sync("sync")
-	l.MustApply(
+	env.Sync("sync")
+	env.MustApply(
 		"plan:sync",
-		&command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)},
+		&command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)},
 		&command.RecordDrift{
 			ID:       "v1",
-			Revision: sesamsync.Revision(l.View().Tables),
+			Revision: sesamsync.Revision(env.View().Tables),
 			Drift:    []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "x"}},
 		},
-		&command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)},
+		&command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)},
 	)
 
-	l.MustApply(
+	env.MustApply(
 		"user:root",
 		&command.RetrySync{IDs: []string{"v1"}},
 		&command.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/clients/create"},
 		&command.UpdateUser{ID: "u-three", Password: new("hash"), Secret: []byte("sealed")},
 	)
 
-	l.MustApply("node:m1", &command.ObserveObjects{
+	env.MustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerTask,
 		Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}},
 	})
 
-	l.MustApply("user:root", &command.CreateLaunch{ID: "launch", Server: "sesam-1", Task: "nightly"})
-	l.Now = l.Now.Add(fsm.KeepPasswords)
-	l.MustApply("plan:sync", &command.ExpirePassword{ID: "u-three"})
-	useDirectories(l)
-	l.AddAgent()
-	l.MustApply("user:root", l.PairFor("p1"))
-	l.Install("p1", fsm.Outcome{Status: fsm.Succeeded})
-	l.MustApply("plan:certify", &command.PostponeKeyPair{Node: "v1", RenewedID: "p1", Error: "odd name"})
+	env.MustApply("user:root", &command.CreateLaunch{ID: "launch", Server: "sesam-1", Task: "nightly"})
+	env.Now = env.Now.Add(fsm.KeepPasswords)
+	env.MustApply("plan:sync", &command.ExpirePassword{ID: "u-three"})
+	useDirectories(env)
+	env.AddAgent()
+	env.MustApply("user:root", env.PairFor("p1"))
+	env.Install("p1", fsm.Outcome{Status: fsm.Succeeded})
+	env.MustApply("plan:certify", &command.PostponeKeyPair{Node: "v1", RenewedID: "p1", Error: "odd name"})
 }
 
 // useDirectories uses every command about directories.
-func useDirectories(l *fsmtest.Env) {
-	l.T.Helper()
-	l.MustApply(
+func useDirectories(env *fsmtest.Env) {
+	env.T.Helper()
+	env.MustApply(
 		"user:root",
 		&command.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x", "ops"}},
 		&command.CreateGroup{ID: "g-ext", Name: "From outside", External: []string{"guests"}},
@@ -120,8 +120,8 @@ func useDirectories(l *fsmtest.Env) {
 		&command.PutACL{Noun: "schedules", Object: "nightly", Groups: []string{fsm.Operators}},
 	)
 
-	l.Sync("sync-directory")
-	l.MustApply("node:m1", &command.ObserveObjects{
+	env.Sync("sync-directory")
+	env.MustApply("node:m1", &command.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerUser,
 		Objects: []fsm.Observed{{
@@ -132,9 +132,9 @@ func useDirectories(l *fsmtest.Env) {
 		}},
 	})
 
-	l.MustApply("plan:sync", &command.RecordDrift{
+	env.MustApply("plan:sync", &command.RecordDrift{
 		ID:       "v1",
-		Revision: sesamsync.Revision(l.View().Tables),
+		Revision: sesamsync.Revision(env.View().Tables),
 		Drift: []fsm.Step{{
 			Do:     fsm.ChangeStep,
 			Kind:   fsm.ServerUser,
@@ -143,19 +143,22 @@ func useDirectories(l *fsmtest.Env) {
 		}},
 	})
 
-	l.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "three", Winner: "sesam-1"})
+	env.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "three", Winner: "sesam-1"})
 }
 
 // useEntrances uses every command about entrances.
-func useEntrances(l *fsmtest.Env) {
-	l.T.Helper()
-	l.MustApply("user:root", &command.UpdateServer{
+func useEntrances(env *fsmtest.Env) {
+	env.T.Helper()
+	env.MustApply("user:root", &command.UpdateServer{
 		ID:          "v1",
 		PassThrough: new(true),
 		SNI:         new("sesam-1.example.org"),
 		Entrances:   &[]fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}},
 	})
 
-	l.MustApply("node:m1", &command.ReportEntrances{ID: "m1", Closed: map[int]string{11000: "address already in use"}})
-	l.MustApply("user:root", &command.AssignServer{Client: "c1", Server: "sesam-1"})
+	env.MustApply("node:m1", &command.ReportEntrances{
+		ID:     "m1",
+		Closed: map[int]string{11000: "address already in use"},
+	})
+	env.MustApply("user:root", &command.AssignServer{Client: "c1", Server: "sesam-1"})
 }

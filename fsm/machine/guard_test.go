@@ -28,41 +28,41 @@ func TestAccessListsAreEnforced(t *testing.T) {
 		"repository": {Noun: "repositories", Object: "r1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := fsmtest.Populated(t)
-			l.MustApply("user:adm", &list)
+			env := fsmtest.Populated(t)
+			env.MustApply("user:adm", &list)
 
 			for by, cmd := range map[string]fsm.Command{
 				"user:ru": restore(),
 				"user:bu": &command.CreateBackup{ID: "b9", Task: "t1"},
 				"user:op": &command.UpdateTask{ID: "t1", Level: new(fsm.Full)},
 			} {
-				if _, err := l.Try(by, cmd); fsm.CodeOf(err) != fsm.Denied {
+				if _, err := env.Try(by, cmd); fsm.CodeOf(err) != fsm.Denied {
 					t.Errorf("%s by %s: %v", machine.KindOf(cmd), by, err)
 				}
 			}
 
-			if _, err := l.Try("user:ru", &command.CancelJob{ID: "restore"}); fsm.CodeOf(err) != fsm.Denied {
+			if _, err := env.Try("user:ru", &command.CancelJob{ID: "restore"}); fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("cancelled: %v", err)
 			}
 
-			l.MustApply("user:bu", &command.CreateBackup{ID: "b8", Task: "t2", Slot: l.Now}) // another client
+			env.MustApply("user:bu", &command.CreateBackup{ID: "b8", Task: "t2", Slot: env.Now}) // another client
 			with := list
 			with.Users = []string{"ru"}
 			with.Groups = []string{fsm.Operators}
-			l.MustApply("user:adm", &with)
-			l.MustApply("user:ru", restore())
-			l.MustApply("user:op", &command.UpdateTask{ID: "t1", Level: new(fsm.Full)})
-			l.MustApply("user:root", &command.UpdateTask{ID: "t1", Level: new(fsm.Incremental)})
-			l.MustApply("plan:place", &command.AssignJob{ID: "j9", From: fsm.Queued, Node: "b1"})
+			env.MustApply("user:adm", &with)
+			env.MustApply("user:ru", restore())
+			env.MustApply("user:op", &command.UpdateTask{ID: "t1", Level: new(fsm.Full)})
+			env.MustApply("user:root", &command.UpdateTask{ID: "t1", Level: new(fsm.Incremental)})
+			env.MustApply("plan:place", &command.AssignJob{ID: "j9", From: fsm.Queued, Node: "b1"})
 
-			_, err := l.Try("user:bu", &command.CreateBackup{ID: "b9", Task: "t1"})
+			_, err := env.Try("user:bu", &command.CreateBackup{ID: "b9", Task: "t1"})
 			if fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("a user who is not on the list: %v", err)
 			}
 
-			l.MustApply("user:adm", &command.RemoveACL{Noun: list.Noun, Object: list.Object})
-			l.MustApply("user:bu", &command.CreateBackup{ID: "b9", Task: "t1"})
-			fsmtest.CheckInvariants(l)
+			env.MustApply("user:adm", &command.RemoveACL{Noun: list.Noun, Object: list.Object})
+			env.MustApply("user:bu", &command.CreateBackup{ID: "b9", Task: "t1"})
+			fsmtest.CheckInvariants(env)
 		})
 	}
 }
@@ -71,7 +71,7 @@ func TestAccessListsAreEnforced(t *testing.T) {
 // them.
 func TestAccessListsGuardSharedRepositories(t *testing.T) {
 	for _, list := range []command.PutACL{{Noun: "clients", Object: "web"}, {Noun: "repositories", Object: "r1"}} {
-		l := fsmtest.Populated(t)
+		env := fsmtest.Populated(t)
 		share := func(id string) *command.CreateClient {
 			return &command.CreateClient{
 				ID:               id,
@@ -82,15 +82,15 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 			}
 		}
 
-		l.MustApply("user:adm", &list)
-		if _, err := l.Try("user:op", share("c7")); fsm.CodeOf(err) != fsm.Denied {
+		env.MustApply("user:adm", &list)
+		if _, err := env.Try("user:op", share("c7")); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s: %v", list.Noun, err)
 		}
 
 		list.Users = []string{"op"}
-		l.MustApply("user:adm", &list)
-		l.MustApply("user:op", share("c8"))
-		l.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "c8"})
+		env.MustApply("user:adm", &list)
+		env.MustApply("user:op", share("c8"))
+		env.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "c8"})
 
 		whole := &command.CreateJob{
 			ID:         "j8",
@@ -100,19 +100,19 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 			Node:       "b1",
 			Restore:    fsm.Restore{Target: "/r"},
 		}
-		if _, err := l.Try("user:op", whole); fsm.CodeOf(err) != fsm.Denied {
+		if _, err := env.Try("user:op", whole); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("restoring a snapshot that may belong to another client: %v", err)
 		}
 
-		fsmtest.CheckInvariants(l)
+		fsmtest.CheckInvariants(env)
 	}
 }
 
 // Rows about a hidden object are hidden as well, even when the object is gone.
 func TestGuardsOfRowsAboutObjects(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}})
-	l.MustApply("user:root", &command.CreateTask{
+	env := fsmtest.Populated(t)
+	env.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}})
+	env.MustApply("user:root", &command.CreateTask{
 		ID:     "t7",
 		Name:   "brief",
 		Client: "web",
@@ -120,11 +120,11 @@ func TestGuardsOfRowsAboutObjects(t *testing.T) {
 	}, &command.RemoveTask{ID: "t7"},
 		&command.PutACL{Noun: "tasks", Object: "t1"}, &command.RemoveACL{Noun: "tasks", Object: "t1"})
 
-	if _, err := l.Try("user:root", &command.CreateBackup{ID: "b9", Task: "web logs"}); err == nil {
+	if _, err := env.Try("user:root", &command.CreateBackup{ID: "b9", Task: "web logs"}); err == nil {
 		t.Fatal("two backups of a task at once")
 	}
 
-	v := l.View()
+	v := env.View()
 	aud, _ := v.Users.Find("aud")
 	adm, _ := v.Users.Find("adm")
 	hidden := map[string]bool{
@@ -177,21 +177,21 @@ func TestGuardsOfRowsAboutObjects(t *testing.T) {
 // A server's object is hidden with the cluster's object of the same name. Runs of a task
 // that is gone are hidden by every list.
 func TestGuardsOfServerObjects(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.MustApply(
+	env := fsmtest.WithServer(t)
+	env.MustApply(
 		"user:adm",
 		&command.PutACL{Noun: "clients", Object: "web"},
 		&command.PutACL{Noun: "schedules", Object: "nightly"},
 		&command.PutACL{Noun: "tasks", Object: "web files"},
 	)
 
-	l.MustApply("node:m1", &command.ObserveObjects{
+	env.MustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerTask,
 		Objects: []fsm.Observed{{Name: "of web", Parent: "web"}, {Name: "of db", Parent: "db"}},
 	})
 
-	v := l.View()
+	v := env.View()
 	aud, _ := v.Users.Find("aud")
 	for _, c := range []struct {
 		kind         fsm.RemoteKind

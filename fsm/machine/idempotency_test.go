@@ -15,69 +15,69 @@ import (
 )
 
 // request applies a command that belongs to a request.
-func request(l *fsmtest.Env, by, id, sum string, cmd fsm.Command) (fsm.Result, error) {
-	l.T.Helper()
+func request(env *fsmtest.Env, by, id, sum string, cmd fsm.Command) (fsm.Result, error) {
+	env.T.Helper()
 	e, err := machine.NewEntry(fsm.WithRequest(context.Background(), id, []byte(sum)), by, cmd)
 	if err != nil {
-		l.T.Fatal(err)
+		env.T.Fatal(err)
 	}
 
-	return l.Apply(e)
+	return env.Apply(e)
 }
 
 // A repeated request has no further effect and gets the same answer, even if it was
 // refused.
 func TestRequestsHaveOneEffect(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	make9 := func(id string) fsm.Command { return &command.CreateUser{ID: id, Name: "ada"} }
-	first, err := request(l, "user:root", "q1", "s", make9("u9"))
+	first, err := request(env, "user:root", "q1", "s", make9("u9"))
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	events := l.View().Events.Len()
-	second, err := request(l, "user:root", "q1", "s", make9("another"))
-	if err != nil || second != first || l.View().Events.Len() != events {
+	events := env.View().Events.Len()
+	second, err := request(env, "user:root", "q1", "s", make9("another"))
+	if err != nil || second != first || env.View().Events.Len() != events {
 		t.Errorf("asked again: %v, %v", second, err)
 	}
-	if _, err := request(l, "user:root", "q1", "other", make9("another")); fsm.CodeOf(err) != fsm.Mismatch {
+	if _, err := request(env, "user:root", "q1", "other", make9("another")); fsm.CodeOf(err) != fsm.Mismatch {
 		t.Errorf("another request under the same id: %v", err)
 	}
-	if _, err := request(l, "user:root2", "q1", "other", &command.CreateUser{ID: "u8", Name: "bob"}); err != nil {
+	if _, err := request(env, "user:root2", "q1", "other", &command.CreateUser{ID: "u8", Name: "bob"}); err != nil {
 		t.Errorf("the same id of another user: %v", err)
 	}
-	if _, err := request(l, "user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := request(env, "user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a name that is taken: %v", err)
 	}
 
-	l.MustApply("user:root", &command.RemoveUser{ID: "u9"})
-	if _, err := request(l, "user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
+	env.MustApply("user:root", &command.RemoveUser{ID: "u9"})
+	if _, err := request(env, "user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the repetition of a refused request: %v", err)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // A request that was refused because of a missing right can be repeated, because the user
 // may have got the right since.
 func TestDeniedRequestsCanBeRepeated(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	cmd := &command.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"}
-	if _, err := request(l, "user:bu", "q", "s", cmd); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := request(env, "user:bu", "q", "s", cmd); fsm.CodeOf(err) != fsm.Denied {
 		t.Fatal(err)
 	}
 
-	l.MustApply("user:root", &command.UpdateUser{ID: "u-bu", Groups: &[]string{fsm.Operators}})
-	if _, err := request(l, "user:bu", "q", "s", cmd); err != nil {
+	env.MustApply("user:root", &command.UpdateUser{ID: "u-bu", Groups: &[]string{fsm.Operators}})
+	if _, err := request(env, "user:bu", "q", "s", cmd); err != nil {
 		t.Error(err)
 	}
 }
 
 // Answers are dropped after a day, the oldest first, and not earlier.
 func TestOldAnswersAreDropped(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	ask := func(i int) error {
-		_, err := request(l, "user:op", fmt.Sprint("q", i), "s", &command.CreateSchedule{
+		_, err := request(env, "user:op", fmt.Sprint("q", i), "s", &command.CreateSchedule{
 			ID:   fmt.Sprint("s", i),
 			Name: fmt.Sprint("s", i),
 			Cron: "@daily",
@@ -92,32 +92,32 @@ func TestOldAnswersAreDropped(t *testing.T) {
 		}
 	}
 
-	l.Now = l.Now.Add(machine.KeepAnswersFor - time.Minute)
-	if ask(40) != nil || l.View().Requests.Len() != 41 {
-		t.Errorf("%d answers are stored within a day", l.View().Requests.Len())
+	env.Now = env.Now.Add(machine.KeepAnswersFor - time.Minute)
+	if ask(40) != nil || env.View().Requests.Len() != 41 {
+		t.Errorf("%d answers are stored within a day", env.View().Requests.Len())
 	}
 
-	l.Now = l.Now.Add(time.Hour)
+	env.Now = env.Now.Add(time.Hour)
 	for i := 41; i < 45; i++ {
 		if err := ask(i); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	if n := l.View().Requests.Len(); n != 5 {
+	if n := env.View().Requests.Len(); n != 5 {
 		t.Errorf("%d answers are stored after a day", n)
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // The number of stored answers is limited. The oldest ones are dropped first.
 func TestAnswersAreBounded(t *testing.T) {
-	l := fsmtest.Populated(t)
-	tx := l.State.Begin(0, 0, l.Now, "")
+	env := fsmtest.Populated(t)
+	tx := env.State.Begin(0, 0, env.Now, "")
 	for i := range 50 {
 		tx.Requests.Set(&fsm.StoredAnswer{
-			Meta: table.Meta{ID: fmt.Sprintf("user:x/%06d", 49-i), Index: uint64(i) + 1, CreatedAt: l.Now},
+			Meta: table.Meta{ID: fmt.Sprintf("user:x/%06d", 49-i), Index: uint64(i) + 1, CreatedAt: env.Now},
 		})
 	}
 
@@ -135,16 +135,16 @@ func TestAnswersAreBounded(t *testing.T) {
 
 // The audit trail has all rows in order, and reveals when one was changed or removed.
 func TestAuditTrail(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	for _, cmd := range []fsm.Command{
 		&command.UpdateUser{ID: "u-op", Enabled: new(false)},
 		&command.RemoveUser{ID: "nobody"},
 	} {
-		_, _ = l.Try("user:root", cmd)
+		_, _ = env.Try("user:root", cmd)
 	}
 
 	var lines []string
-	for e := range l.View().Events.All() {
+	for e := range env.View().Events.All() {
 		lines = append(lines, fmt.Sprint(e.By, " ", e.Action, " ", e.Object.Noun, "/", e.Object.Name,
 			" ", e.Result, " ", e.Detail))
 	}
@@ -155,7 +155,7 @@ func TestAuditTrail(t *testing.T) {
 		t.Errorf("the trail ends with\n%s", tail)
 	}
 
-	v := l.View()
+	v := env.View()
 	verify := func(change func(table.Table[fsm.Event])) string {
 		all := v.Events.Fork().(table.Table[fsm.Event])
 		change(all)

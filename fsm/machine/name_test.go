@@ -15,7 +15,7 @@ import (
 // No new object gets a name that the command line would take for something else. Existing
 // states and logs with such names stay valid.
 func TestMistakableNamesAreRefused(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	for name, cmd := range map[string]fsm.Command{
 		"a client":  &command.CreateClient{ID: "c9", Name: "-1"},
 		"a group":   &command.CreateGroup{ID: "g9", Name: "*"},
@@ -33,23 +33,27 @@ func TestMistakableNamesAreRefused(t *testing.T) {
 		Name:       "-1",
 		Repository: fsm.NewRepository{ID: "r9", Password: []byte("sealed")},
 	}
-	if _, err := l.Apply(fsm.Entry{Kind: machine.KindOf(old), By: "user:op", Body: table.MustEncode(old)}); err != nil {
+	if _, err := env.Apply(fsm.Entry{
+		Kind: machine.KindOf(old),
+		By:   "user:op",
+		Body: table.MustEncode(old),
+	}); err != nil {
 		t.Errorf("an entry of an older log: %v", err)
 	}
 
-	l.MustApply(
+	env.MustApply(
 		"user:op",
 		&command.UpdateClient{ID: "c9", Address: new("10.1.1.9")},
 		&command.UpdateClient{ID: "c9", Name: new("one")},
 	)
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // No new object gets a name that looks like that of another one. A change may keep such a name.
 func TestLookalikesAreRefused(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.MustApply(
+	env := fsmtest.Populated(t)
+	env.MustApply(
 		"user:op",
 		&command.CreateClient{
 			ID:         "c8",
@@ -63,8 +67,8 @@ func TestLookalikesAreRefused(t *testing.T) {
 		},
 	)
 
-	user := l.View().Users.First()
-	group := l.View().Groups.First()
+	user := env.View().Users.First()
+	group := env.View().Groups.First()
 	for what, c := range map[string]struct {
 		cmd  fsm.Command
 		code fsm.Code
@@ -87,7 +91,7 @@ func TestLookalikesAreRefused(t *testing.T) {
 		// refused when it is applied, so that a retry gets the first result
 		"an equal name": {cmd: &command.CreateClient{ID: "c7", Name: "WEB-1"}, code: ""},
 	} {
-		if err := machine.CheckLookalikeName(l.View(), c.cmd); fsm.CodeOf(err) != c.code {
+		if err := machine.CheckLookalikeName(env.View(), c.cmd); fsm.CodeOf(err) != c.code {
 			t.Errorf("%s: %v, want %q", what, err, c.code)
 		}
 	}
@@ -95,12 +99,15 @@ func TestLookalikesAreRefused(t *testing.T) {
 
 // A server's group with the same name as one of the cluster's is a different group.
 func TestGroupNamesGiveNoRights(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.Observe(fsm.ServerGroup, fsm.Observed{Name: "Operators", Facts: fsm.Facts{Enabled: true}})
-	l.Observe(fsm.ServerUser, fsm.Observed{Name: "lee", Facts: fsm.Facts{Enabled: true, Groups: []string{"Operators"}}})
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
+	env := fsmtest.WithServer(t)
+	env.Observe(fsm.ServerGroup, fsm.Observed{Name: "Operators", Facts: fsm.Facts{Enabled: true}})
+	env.Observe(fsm.ServerUser, fsm.Observed{
+		Name:  "lee",
+		Facts: fsm.Facts{Enabled: true, Groups: []string{"Operators"}},
+	})
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
 
-	lee, ok := l.View().Users.Named("lee")
+	lee, ok := env.View().Users.Named("lee")
 	if !ok || len(lee.Groups) > 0 {
 		t.Errorf("lee is in the servers' own group Operators, and in the cluster's: %+v", lee)
 	}

@@ -15,14 +15,14 @@ import (
 )
 
 func TestRecover(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Join("m2", fsm.RoleManager)
-	cert := &fsm.Certificate{Meta: table.Meta{ID: "fresh"}, Key: []byte("another key"), NotAfter: l.Now.Add(1 << 50)}
-	old, _ := l.View().Nodes.Get("m1")
+	env := fsmtest.Populated(t)
+	env.Join("m2", fsm.RoleManager)
+	cert := &fsm.Certificate{Meta: table.Meta{ID: "fresh"}, Key: []byte("another key"), NotAfter: env.Now.Add(1 << 50)}
+	old, _ := env.View().Nodes.Get("m1")
 	was := old.Certificate
-	before := l.View()
+	before := env.View()
 
-	v, err := l.State.Recover(machine.Recovery{Manager: "m1", Certificate: cert, At: l.Now})
+	v, err := env.State.Recover(machine.Recovery{Manager: "m1", Certificate: cert, At: env.Now})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,9 +57,9 @@ func TestRecover(t *testing.T) {
 // A snapshot may be recovered more than once. Nodes that followed the first cluster must
 // see the orders of the second one as newer.
 func TestRecoverTwiceFromOneSnapshot(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	var saved bytes.Buffer
-	if err := l.View().WriteSnapshot(&saved); err != nil {
+	if err := env.View().WriteSnapshot(&saved); err != nil {
 		t.Fatal(err)
 	}
 
@@ -69,7 +69,7 @@ func TestRecoverTwiceFromOneSnapshot(t *testing.T) {
 		if err := state.Restore(io.NopCloser(bytes.NewReader(saved.Bytes()))); err != nil {
 			t.Fatal(err)
 		}
-		v, err := state.Recover(machine.Recovery{Manager: "m1", At: l.Now.Add(later)})
+		v, err := state.Recover(machine.Recovery{Manager: "m1", At: env.Now.Add(later)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -46,29 +46,29 @@ func TestReportsToOlderManagers(t *testing.T) {
 // Reported recognises repeated reports of a node, and no others.
 func TestReportedOnce(t *testing.T) {
 	for _, end := range []fsm.Status{fsm.Succeeded, fsm.Warning, fsm.Failed, fsm.Cancelled} {
-		l := fsmtest.WithCopy(t)
+		env := fsmtest.WithCopy(t)
 		start := &command.StartBackup{ID: "run", Attempt: 1}
 		finish := &command.FinishBackup{ID: "run", Attempt: 1, Outcome: fsm.Outcome{Status: end}}
 		tell := func(by string, cmd fsm.Command, before, after bool) {
 			t.Helper()
-			if got := machine.IsReported(l.View(), by, cmd); got != before {
+			if got := machine.IsReported(env.View(), by, cmd); got != before {
 				t.Errorf("%s: %T by %s is known: %v", end, cmd, by, got)
 			}
 			if by == "b1" {
-				l.MustApply("node:b1", cmd)
+				env.MustApply("node:b1", cmd)
 			}
-			if got := machine.IsReported(l.View(), by, cmd); got != after {
+			if got := machine.IsReported(env.View(), by, cmd); got != after {
 				t.Errorf("%s: then %T by %s is known: %v", end, cmd, by, got)
 			}
 		}
 
-		l.MustApply("user:bu", &command.CreateBackup{
+		env.MustApply("user:bu", &command.CreateBackup{
 			ID:     "run",
 			Client: "c4",
 			Source: &fsm.Source{Paths: []string{"/x"}},
 		})
 
-		l.MustApply("plan:place", &command.AssignBackup{
+		env.MustApply("plan:place", &command.AssignBackup{
 			ID:       "run",
 			From:     fsm.Queued,
 			Node:     "b1",
@@ -82,8 +82,8 @@ func TestReportedOnce(t *testing.T) {
 		other := *finish
 		other.Attempt++
 
-		if machine.IsReported(l.View(), "b1", &other) ||
-			machine.IsReported(l.View(), "b1", &command.FinishBackup{ID: "none", Attempt: 1}) {
+		if machine.IsReported(env.View(), "b1", &other) ||
+			machine.IsReported(env.View(), "b1", &command.FinishBackup{ID: "none", Attempt: 1}) {
 			t.Error("a run that does not exist counts as reported")
 		}
 	}

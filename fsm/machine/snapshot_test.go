@@ -23,10 +23,10 @@ import (
 // snapshot changes nothing.
 func restoreInto(t testing.TB, data []byte) error {
 	t.Helper()
-	l := fsmtest.Populated(t)
-	before := l.View()
-	err := l.State.Restore(io.NopCloser(bytes.NewReader(data)))
-	if err != nil && (l.View() != before || l.State.Begin(0, 0, 0, "").Schedules.Len() != 1) {
+	env := fsmtest.Populated(t)
+	before := env.View()
+	err := env.State.Restore(io.NopCloser(bytes.NewReader(data)))
+	if err != nil && (env.View() != before || env.State.Begin(0, 0, 0, "").Schedules.Len() != 1) {
 		t.Error("a snapshot that was refused changed the state")
 	}
 
@@ -43,26 +43,26 @@ func restoreInto(t testing.TB, data []byte) error {
 
 // A restored state continues like the one that was saved.
 func TestRestoredStateContinues(t *testing.T) {
-	l := eventfulEnv(t)
+	env := eventfulEnv(t)
 	restored := machine.New(hclog.NewNullLogger())
-	if err := restored.Restore(io.NopCloser(bytes.NewReader(fsmtest.SnapshotOf(t, l.View())))); err != nil {
+	if err := restored.Restore(io.NopCloser(bytes.NewReader(fsmtest.SnapshotOf(t, env.View())))); err != nil {
 		t.Fatal(err)
 	}
 
-	if restored.Now().Index != l.View().Index ||
-		restored.Now().At != l.View().At ||
-		restored.Now().Digest() != l.View().Digest() {
+	if restored.Now().Index != env.View().Index ||
+		restored.Now().At != env.View().At ||
+		restored.Now().Digest() != env.View().Digest() {
 		t.Fatal("the restored state differs")
 	}
 
 	twin := &fsmtest.Env{
 		T:     t,
 		State: restored,
-		Log:   slices.Clip(l.Log),
-		Now:   l.Now,
+		Log:   slices.Clip(env.Log),
+		Now:   env.Now,
 	}
 
-	for _, each := range []*fsmtest.Env{l, twin} {
+	for _, each := range []*fsmtest.Env{env, twin} {
 		each.MustApply("user:bu", &command.CreateBackup{ID: "more", Task: "t1"})
 		_, err := request(each, "user:op", "request-1", "sum", &command.CreateSchedule{
 			ID:   "again",
@@ -82,12 +82,12 @@ func TestRestoredStateContinues(t *testing.T) {
 		})
 	}
 
-	if l.View().Digest() != twin.View().Digest() {
+	if env.View().Digest() != twin.View().Digest() {
 		t.Errorf("they differ:\n%s",
-			strings.Join(fsmtest.Difference(fsmtest.Rows(l.View()), fsmtest.Rows(twin.View())), "\n"))
+			strings.Join(fsmtest.Difference(fsmtest.Rows(env.View()), fsmtest.Rows(twin.View())), "\n"))
 	}
 
-	fsmtest.CheckInvariants(l)
+	fsmtest.CheckInvariants(env)
 }
 
 // A snapshot is refused when any of its bytes is damaged, or when it was cut off anywhere.
@@ -235,14 +235,14 @@ func (s *sink) Cancel() error {
 // A snapshot has the state of the moment when it was taken, even if it is written later.
 // When it cannot be written, it is cancelled.
 func TestPersist(t *testing.T) {
-	l := eventfulEnv(t)
-	want := fsmtest.SnapshotOf(t, l.View())
-	taken, err := l.State.Snapshot()
+	env := eventfulEnv(t)
+	want := fsmtest.SnapshotOf(t, env.View())
+	taken, err := env.State.Snapshot()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	l.MustApply("user:bu", &command.CreateBackup{ID: "more", Task: "t1"})
+	env.MustApply("user:bu", &command.CreateBackup{ID: "more", Task: "t1"})
 	good := &sink{room: 1 << 20}
 	err = taken.Persist(good)
 	if err != nil || !good.closed || good.cancelled || !bytes.Equal(good.Bytes(), want) {

@@ -27,38 +27,38 @@ func addGoldenStep(name string, step func(*fsmtest.Env)) { goldenSteps[name] = s
 // raised returns an eventful test environment in which the newest version is active and all
 // commands that it introduced were used. Add new commands with addGoldenStep.
 func raised(t testing.TB) *fsmtest.Env {
-	l := eventfulEnv(t)
-	l.Upgrade()
-	l.CopyState()
-	claimTwice(l)
-	l.RestoreSnapshot()
-	l.AcceptAnomaly()
-	listWarnings(l)
-	l.MustApply("user:adm", &command.CreateSchedule{ID: "steps", Name: "steps", Cron: "0 3 */2 * mon"})
-	notify(l)
+	env := eventfulEnv(t)
+	env.Upgrade()
+	env.CopyState()
+	claimTwice(env)
+	env.RestoreSnapshot()
+	env.AcceptAnomaly()
+	listWarnings(env)
+	env.MustApply("user:adm", &command.CreateSchedule{ID: "steps", Name: "steps", Cron: "0 3 */2 * mon"})
+	notify(env)
 	age := 26 * time.Hour
-	l.MustApply("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &age}})
-	l.Enrol("mail", "")
+	env.MustApply("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &age}})
+	env.Enrol("mail", "")
 
-	l.MustApply(
+	env.MustApply(
 		"user:op",
 		&command.RemoveNode{ID: "mail", Force: true},
 		&command.UpdateClient{ID: "c-mail", Detach: true},
 	)
 
-	l.Enrol("mail-2", "c-mail")
+	env.Enrol("mail-2", "c-mail")
 
 	for _, step := range fsmtest.SortedByKey(goldenSteps) {
-		step(l)
+		step(env)
 	}
 
-	return l
+	return env
 }
 
 // notify tells a receiver about alerts.
-func notify(l *fsmtest.Env) {
-	l.T.Helper()
-	l.MustApply(
+func notify(env *fsmtest.Env) {
+	env.T.Helper()
+	env.MustApply(
 		"user:root",
 		&command.SetMailServer{Server: fsm.MailServer{
 			Address:  "mail:587",
@@ -111,8 +111,8 @@ func notify(l *fsmtest.Env) {
 		Text:     "b2 is offline",
 	}
 
-	l.MustApply("user:root", &command.SilenceAlert{Alert: two.ID, Until: l.Now.Add(time.Hour), Reason: "known"})
-	l.MustApply("system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{
+	env.MustApply("user:root", &command.SilenceAlert{Alert: two.ID, Until: env.Now.Add(time.Hour), Reason: "known"})
+	env.MustApply("system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{
 		{
 			ID:       "n1",
 			Receiver: "ops",
@@ -231,33 +231,33 @@ func plainType(t reflect.Type) string {
 }
 
 func TestRaiseVersion(t *testing.T) {
-	l := fsmtest.Populated(t)
-	if got := l.View().Version(); got != 1 {
+	env := fsmtest.Populated(t)
+	if got := env.View().Version(); got != 1 {
 		t.Fatalf("version %d is active in a new state", got)
 	}
-	if next := l.View().NextVersion(); next != 0 {
+	if next := env.View().NextVersion(); next != 0 {
 		t.Errorf("version %d is proposed though a manager does not understand it", next)
 	}
-	if _, err := l.Try("plan:members", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("plan:members", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("raised before every manager understands it: %v", err)
 	}
-	if _, err := l.Try("user:root", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Denied {
+	if _, err := env.Try("user:root", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("raised by a user: %v", err)
 	}
 
-	l.Upgrade()
-	if got := l.View().Version(); got != fsm.Version {
+	env.Upgrade()
+	if got := env.View().Version(); got != fsm.Version {
 		t.Errorf("version %d is active, not %d", got, fsm.Version)
 	}
-	if _, err := l.Try("plan:members", &fsm.RaiseVersion{To: 1}); fsm.CodeOf(err) != fsm.Conflict {
+	if _, err := env.Try("plan:members", &fsm.RaiseVersion{To: 1}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("lowered: %v", err)
 	}
 
-	_, err := l.Try("user:root", &command.PutSetting{Name: fsm.VersionSetting, Value: []byte("1")})
+	_, err := env.Try("user:root", &command.PutSetting{Name: fsm.VersionSetting, Value: []byte("1")})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("lowered by a setting: %v", err)
 	}
-	v, err := fsm.ReadSnapshot(strings.NewReader(string(fsmtest.SnapshotOf(t, l.View()))))
+	v, err := fsm.ReadSnapshot(strings.NewReader(string(fsmtest.SnapshotOf(t, env.View()))))
 	if err != nil || v.Version() != fsm.Version {
 		t.Errorf("a snapshot does not carry the version: %v", err)
 	}
@@ -289,7 +289,7 @@ func TestReportsOfNewerNodes(t *testing.T) {
 
 // Managers that don't know a value refuse a command with it, so others must not write it.
 func TestValuesHaveVersions(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	rule := fsm.JobRules[fsm.DrillJob]
 	defer func() { fsm.JobRules[fsm.DrillJob] = rule }()
 
@@ -304,7 +304,7 @@ func TestValuesHaveVersions(t *testing.T) {
 	}
 
 	for _, cmd := range values {
-		if err := machine.CheckVersion(l.View(), cmd); fsm.CodeOf(err) != fsm.Unavailable {
+		if err := machine.CheckVersion(env.View(), cmd); fsm.CodeOf(err) != fsm.Unavailable {
 			t.Errorf("%T with a value of the next version: %v", cmd, err)
 		}
 	}
@@ -313,14 +313,14 @@ func TestValuesHaveVersions(t *testing.T) {
 		&command.CreateToken{Kind: fsm.JoinToken, Roles: fsm.Roles()[:4]},
 		&command.CreateJob{Kind: fsm.VerifyJob, Backup: "done"},
 	} {
-		if err := machine.CheckVersion(l.View(), cmd); err != nil {
+		if err := machine.CheckVersion(env.View(), cmd); err != nil {
 			t.Errorf("%T with old values: %v", cmd, err)
 		}
 	}
 
-	l.Upgrade()
+	env.Upgrade()
 	for _, cmd := range values {
-		if err := machine.CheckVersion(l.View(), cmd); err != nil {
+		if err := machine.CheckVersion(env.View(), cmd); err != nil {
 			t.Errorf("%T: %v", cmd, err)
 		}
 	}

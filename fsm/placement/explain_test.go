@@ -24,8 +24,8 @@ type lab struct {
 // newTestEnv returns a state with a manager, the backup managers b1 and b2, the storage s1, and s2,
 // which is both. Client c1 has data on s1, and c2 has none.
 func newLab(t *testing.T) *lab {
-	l := &lab{t, machine.New(hclog.NewNullLogger()), time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC)}
-	l.do("system:init", &command.InitCluster{
+	env := &lab{t, machine.New(hclog.NewNullLogger()), time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC)}
+	env.do("system:init", &command.InitCluster{
 		Cluster: "cl",
 		Admin: command.CreateUser{
 			ID:       "u",
@@ -37,12 +37,12 @@ func newLab(t *testing.T) *lab {
 		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-m1"}},
 	})
 
-	l.join("b1", fsm.RoleBackupManager)
-	l.join("b2", fsm.RoleBackupManager)
-	l.join("s1", fsm.RoleStorage)
-	l.join("s2", fsm.RoleStorage, fsm.RoleBackupManager)
+	env.join("b1", fsm.RoleBackupManager)
+	env.join("b2", fsm.RoleBackupManager)
+	env.join("s1", fsm.RoleStorage)
+	env.join("s2", fsm.RoleStorage, fsm.RoleBackupManager)
 
-	l.do(
+	env.do(
 		"user:op",
 		&command.CreateClient{
 			ID:         "c1",
@@ -57,53 +57,53 @@ func newLab(t *testing.T) *lab {
 		&command.CreateBackup{ID: "done", Client: "web", Source: &fsm.Source{Paths: []string{"/srv"}}},
 	)
 
-	l.do("plan:assign", &command.PutAssignment{
+	env.do("plan:assign", &command.PutAssignment{
 		Client:   "c1",
 		Managers: []string{"b1", "b2"},
 		Storages: []string{"s1"},
 	})
 
-	l.do("plan:place", &command.AssignBackup{
+	env.do("plan:place", &command.AssignBackup{
 		ID:       "done",
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: []string{"s1"},
 	})
 
-	l.do("node:b1", &command.FinishBackup{
+	env.do("node:b1", &command.FinishBackup{
 		ID:      "done",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap"},
 	})
 
-	return l
+	return env
 }
 
 // do applies commands, each a second after the last.
-func (l *lab) do(by string, cmds ...fsm.Command) {
-	l.t.Helper()
+func (env *lab) do(by string, cmds ...fsm.Command) {
+	env.t.Helper()
 	for _, cmd := range cmds {
-		e, err := machine.NewEntry(l.t.Context(), by, cmd)
+		e, err := machine.NewEntry(env.t.Context(), by, cmd)
 		if err != nil {
-			l.t.Fatal(err)
+			env.t.Fatal(err)
 		}
 
-		l.now = l.now.Add(time.Second)
-		e.At = table.At(l.now)
-		answers, err := l.state.Replay(l.state.Now().Index+1, e)
+		env.now = env.now.Add(time.Second)
+		e.At = table.At(env.now)
+		answers, err := env.state.Replay(env.state.Now().Index+1, e)
 		if err != nil {
-			l.t.Fatal(err)
+			env.t.Fatal(err)
 		}
 		if _, err := answers.At(0); err != nil {
-			l.t.Fatalf("%s by %s: %v", e.Kind, by, err)
+			env.t.Fatalf("%s by %s: %v", e.Kind, by, err)
 		}
 	}
 }
 
 // join admits a node and marks it online.
-func (l *lab) join(id string, roles ...string) {
-	l.t.Helper()
-	l.do("system:test", &command.CreateToken{
+func (env *lab) join(id string, roles ...string) {
+	env.t.Helper()
+	env.do("system:test", &command.CreateToken{
 		ID:    "token-" + id,
 		Kind:  fsm.JoinToken,
 		Hash:  []byte(id),
@@ -112,7 +112,7 @@ func (l *lab) join(id string, roles ...string) {
 		TTL:   time.Hour,
 	})
 
-	l.do("system:join", &command.JoinNode{
+	env.do("system:join", &command.JoinNode{
 		Token:       "token-" + id,
 		Secret:      []byte(id),
 		Key:         []byte(id),
@@ -120,29 +120,29 @@ func (l *lab) join(id string, roles ...string) {
 		Certificate: fsm.Certificate{Meta: table.Meta{ID: "cert-" + id}},
 	})
 
-	l.do("plan:members", &command.MarkNode{
+	env.do("plan:members", &command.MarkNode{
 		ID:       id,
 		From:     fsm.Joining,
 		To:       fsm.Online,
-		LastSeen: table.At(l.now),
+		LastSeen: table.At(env.now),
 	})
 }
 
 // verdicts returns what each node does for a client and why, such as "primary chosen" for
 // "s1 backup-storage".
-func verdicts(l *lab, client string) map[string]string {
-	l.t.Helper()
-	c, ok := l.state.Now().Clients.Get(client)
+func verdicts(env *lab, client string) map[string]string {
+	env.t.Helper()
+	c, ok := env.state.Now().Clients.Get(client)
 	if !ok {
-		l.t.Fatalf("no client %s", client)
+		env.t.Fatalf("no client %s", client)
 	}
 
 	all := make(map[string]string)
-	for _, v := range placement.New(l.state.Now(), l.now).Explain(c) {
+	for _, v := range placement.New(env.state.Now(), env.now).Explain(c) {
 		all[v.Node+" "+v.Role] = strings.TrimSpace(v.Duty + " " + v.Reason)
 		if v.Detail == "" ||
 			(v.Duty != "") != (v.Reason == placement.ReasonChosen || v.Reason == placement.ReasonLeaving) {
-			l.t.Errorf("verdict %+v", v)
+			env.t.Errorf("verdict %+v", v)
 		}
 	}
 
@@ -150,13 +150,13 @@ func verdicts(l *lab, client string) map[string]string {
 }
 
 func TestExplain(t *testing.T) {
-	l := newLab(t)
-	l.join("s3", fsm.RoleStorage)
-	l.join("s4", fsm.RoleStorage)
-	l.join("s5", fsm.RoleStorage)
-	l.join("s6", fsm.RoleStorage)
-	l.do("plan:members", &command.MarkNode{ID: "b1", From: fsm.Online, To: fsm.Offline})
-	l.do("node:s5", &command.ReportNode{ID: "s5", Capacity: fsm.Capacity{Total: 100, Free: 1}})
+	env := newLab(t)
+	env.join("s3", fsm.RoleStorage)
+	env.join("s4", fsm.RoleStorage)
+	env.join("s5", fsm.RoleStorage)
+	env.join("s6", fsm.RoleStorage)
+	env.do("plan:members", &command.MarkNode{ID: "b1", From: fsm.Online, To: fsm.Offline})
+	env.do("node:s5", &command.ReportNode{ID: "s5", Capacity: fsm.Capacity{Total: 100, Free: 1}})
 
 	for node, site := range map[string]string{
 		"s1": "fra",
@@ -166,10 +166,10 @@ func TestExplain(t *testing.T) {
 		"s5": "nue",
 		"s6": "nue",
 	} {
-		l.do("user:op", &command.UpdateNode{ID: node, Site: &site})
+		env.do("user:op", &command.UpdateNode{ID: node, Site: &site})
 	}
 
-	l.do("user:op",
+	env.do("user:op",
 		&command.UpdateNode{ID: "s6", Mode: new(fsm.Draining)},
 		&command.UpdateClient{
 			ID:     "c1",
@@ -180,8 +180,8 @@ func TestExplain(t *testing.T) {
 			},
 		})
 
-	l.now = l.now.Add(5 * time.Minute) // b1 loses its clients
-	is := verdicts(l, "c1")
+	env.now = env.now.Add(5 * time.Minute) // b1 loses its clients
+	is := verdicts(env, "c1")
 	for key, want := range map[string]string{
 		"m1 backup-manager": "role",
 		"b2 backup-manager": "preferred chosen",
@@ -206,16 +206,16 @@ func TestExplain(t *testing.T) {
 		}
 	}
 
-	l.do("user:op", &command.UpdateClient{ID: "c1", Copies: new(1)})
-	if got := verdicts(l, "c1")["s2 backup-storage"]; got != placement.ReasonSettled {
+	env.do("user:op", &command.UpdateClient{ID: "c1", Copies: new(1)})
+	if got := verdicts(env, "c1")["s2 backup-storage"]; got != placement.ReasonSettled {
 		t.Errorf("a storage that is not needed: %q", got)
 	}
 
-	l.do("user:op", &command.UpdateNode{ID: "s1", Mode: new(fsm.Draining)})
-	if got := verdicts(l, "c1"); got["s1 backup-storage"] != "primary "+placement.ReasonLeaving {
+	env.do("user:op", &command.UpdateNode{ID: "s1", Mode: new(fsm.Draining)})
+	if got := verdicts(env, "c1"); got["s1 backup-storage"] != "primary "+placement.ReasonLeaving {
 		t.Errorf("a draining storage: %q", got["s1 backup-storage"])
 	}
-	if got := verdicts(l, "c2"); got["s1 backup-storage"] != placement.ReasonMode {
+	if got := verdicts(env, "c2"); got["s1 backup-storage"] != placement.ReasonMode {
 		t.Errorf("a draining storage for an empty repository: %q", got["s1 backup-storage"])
 	}
 }

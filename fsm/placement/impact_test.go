@@ -11,10 +11,10 @@ import (
 )
 
 func TestImpact(t *testing.T) {
-	l := fsmtest.Populated(t)
+	env := fsmtest.Populated(t)
 	impact := func(id string) placement.Impact {
-		n, _ := l.View().Nodes.Get(id)
-		return placement.ImpactOf(l.View(), n)
+		n, _ := env.View().Nodes.Get(id)
+		return placement.ImpactOf(env.View(), n)
 	}
 
 	i := impact("s1")
@@ -38,7 +38,7 @@ func TestImpact(t *testing.T) {
 		t.Errorf("of the only one that may: %+v", i)
 	}
 
-	l.MustApply(
+	env.MustApply(
 		"user:op",
 		&command.UpdateClient{
 			ID:        "c1",
@@ -53,22 +53,22 @@ func TestImpact(t *testing.T) {
 }
 
 func TestImpactOnServers(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.AddAgent()
-	if i := placement.ImpactOf(l.View(), l.Node("h1")); !slices.Equal(i.Servers, []string{"v1"}) {
+	env := fsmtest.WithServer(t)
+	env.AddAgent()
+	if i := placement.ImpactOf(env.View(), env.Node("h1")); !slices.Equal(i.Servers, []string{"v1"}) {
 		t.Errorf("%+v", i)
 	}
-	if i := placement.ImpactOf(l.View(), l.Node("m1")); len(i.Servers) > 0 {
+	if i := placement.ImpactOf(env.View(), env.Node("m1")); len(i.Servers) > 0 {
 		t.Errorf("of one that is not the only way: %+v", i)
 	}
 }
 
 func TestImpactOfOwnAgent(t *testing.T) {
-	l := fsmtest.Populated(t)
-	l.Upgrade()
-	l.Enrol("db-1", "c2")
-	node, _ := l.View().Nodes.Get("db-1")
-	if i := placement.ImpactOf(l.View(), node); !slices.Equal(i.StrandedClients, []string{"c2"}) {
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.Enrol("db-1", "c2")
+	node, _ := env.View().Nodes.Get("db-1")
+	if i := placement.ImpactOf(env.View(), node); !slices.Equal(i.StrandedClients, []string{"c2"}) {
 		t.Errorf("%+v", i)
 	}
 }

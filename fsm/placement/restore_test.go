@@ -12,10 +12,10 @@ import (
 )
 
 // enrol lets a machine join as the own agent of a client.
-func (l *lab) enrol(id, client string) {
-	l.t.Helper()
+func (env *lab) enrol(id, client string) {
+	env.t.Helper()
 	roles := []string{fsm.RoleClient}
-	l.do("user:op", &command.CreateToken{
+	env.do("user:op", &command.CreateToken{
 		ID:        id,
 		Kind:      fsm.JoinToken,
 		Hash:      []byte(id),
@@ -25,7 +25,7 @@ func (l *lab) enrol(id, client string) {
 		Enrolment: &fsm.Enrolment{Client: client},
 	})
 
-	l.do("system:join", &command.JoinNode{
+	env.do("system:join", &command.JoinNode{
 		Token:       id,
 		Secret:      []byte(id),
 		Key:         []byte(id),
@@ -35,18 +35,18 @@ func (l *lab) enrol(id, client string) {
 }
 
 func TestRestoreNode(t *testing.T) {
-	l := newLab(t)
+	env := newLab(t)
 	for _, id := range []string{"m1", "s2"} {
-		l.do("node:"+id, &command.ReportNode{ID: id, Understands: fsm.Version})
+		env.do("node:"+id, &command.ReportNode{ID: id, Understands: fsm.Version})
 	}
 
-	l.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	env.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
-	remove := func(id string) { l.do("user:op", &command.RemoveNode{ID: id, Force: true}) }
+	remove := func(id string) { env.do("user:op", &command.RemoveNode{ID: id, Force: true}) }
 	expect := func(wanted, node, advice string) {
 		t.Helper()
-		b, _ := l.state.Now().Backups.Get("done")
-		got, err := placement.RestoreNode(l.state.Now(), b, wanted, true)
+		b, _ := env.state.Now().Backups.Get("done")
+		got, err := placement.RestoreNode(env.state.Now(), b, wanted, true)
 		if got != node || err != nil && !strings.Contains(err.Error(), advice) {
 			t.Errorf("got %q, %v; want %q, %s", got, err, node, advice)
 		}
@@ -58,12 +58,12 @@ func TestRestoreNode(t *testing.T) {
 	remove("b2")
 	expect("", "", "such as s2")
 
-	l.enrol("old", "c1")
+	env.enrol("old", "c1")
 	remove("old")
 	expect("", "", "bcm client enroll web), or restore to a folder of a backup manager, such as s2")
-	l.enrol("new", "c1")
+	env.enrol("new", "c1")
 	expect("", "new", "")
 
-	l.enrol("other", "c2")
+	env.enrol("other", "c2")
 	expect("other", "", "enroll web), download the files (bcm backup download), or restore")
 }

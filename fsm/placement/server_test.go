@@ -11,9 +11,9 @@ import (
 )
 
 func TestResponsibleServers(t *testing.T) {
-	l := fsmtest.WithTwoServers(t)
+	env := fsmtest.WithTwoServers(t)
 	responsible := func(client string) (ids []string) {
-		for _, s := range placement.ResponsibleServers(l.View(), client) {
+		for _, s := range placement.ResponsibleServers(env.View(), client) {
 			ids = append(ids, s.ID)
 		}
 		return ids
@@ -26,12 +26,12 @@ func TestResponsibleServers(t *testing.T) {
 		}
 	}
 
-	client, _ := l.View().Clients.Get("c1")
-	other, _ := l.View().Clients.Get("c2")
+	client, _ := env.View().Clients.Get("c1")
+	other, _ := env.View().Clients.Get("c2")
 	expect("nobody knows it", "nope")
 	expect("one knows it", "web", "v1")
 
-	l.MustApply(
+	env.MustApply(
 		"node:m1",
 		&command.ObserveObjects{
 			Server:  "v2",
@@ -45,15 +45,15 @@ func TestResponsibleServers(t *testing.T) {
 	expect("one is not let through to", "nope")
 	expect("by id", "c2", "v2")
 
-	before, _ := l.View().Assignments.Get("c1")
-	l.MustApply("user:adm", &command.AssignServer{Client: "c1", Server: "sesam-1"})
+	before, _ := env.View().Assignments.Get("c1")
+	env.MustApply("user:adm", &command.AssignServer{Client: "c1", Server: "sesam-1"})
 	expect("assigned", client.Name, "v1")
-	a, _ := l.View().Assignments.Get("c1")
-	if !slices.Equal(a.Managers, before.Managers) || l.View().Assignments.Count("node", "v1") != 1 {
+	a, _ := env.View().Assignments.Get("c1")
+	if !slices.Equal(a.Managers, before.Managers) || env.View().Assignments.Count("node", "v1") != 1 {
 		t.Errorf("%+v", a)
 	}
 
-	l.MustApply("plan:assign", &command.PutAssignment{
+	env.MustApply("plan:assign", &command.PutAssignment{
 		Client:   "c1",
 		From:     a.Index,
 		Managers: []string{"b2"},
@@ -61,23 +61,23 @@ func TestResponsibleServers(t *testing.T) {
 	})
 
 	expect("after the plan has chosen anew", client.Name, "v1")
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", PassThrough: new(false)})
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", PassThrough: new(false)})
 	expect("the one that it is assigned to lets nobody through", client.Name)
-	l.MustApply("user:adm", &command.AssignServer{Client: "c1"})
+	env.MustApply("user:adm", &command.AssignServer{Client: "c1"})
 	expect("no longer assigned", client.Name, "v2") // it knows that client, too
 
-	l.MustApply(
+	env.MustApply(
 		"user:adm",
 		&command.AssignServer{Client: "c1", Server: "v1"},
 		&command.AssignServer{Client: "c2", Server: "v1"},
 		&command.RemoveNode{ID: "v1"},
 	)
 
-	kept, ok := l.View().Assignments.Get("c1")
+	kept, ok := env.View().Assignments.Get("c1")
 	if !ok || kept.Server != "" {
 		t.Errorf("assignment after its server was removed: got %+v, want one without a server", kept)
 	}
-	if _, ok := l.View().Assignments.Get("c2"); ok {
+	if _, ok := env.View().Assignments.Get("c2"); ok {
 		t.Error("an assignment without nodes is left")
 	}
 
@@ -92,7 +92,7 @@ func TestResponsibleServers(t *testing.T) {
 		"without the right": {"user:aud", command.AssignServer{Client: "c1", Server: "v2"}, fsm.Denied},
 		"by a plan":         {"plan:assign", command.AssignServer{Client: "c1", Server: "v2"}, fsm.Denied},
 	} {
-		if _, err := l.Try(c.by, &c.cmd); fsm.CodeOf(err) != c.code {
+		if _, err := env.Try(c.by, &c.cmd); fsm.CodeOf(err) != c.code {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -15,9 +15,9 @@ import (
 // older ones, whatever changes: what is wanted, what the server has, the server itself, or
 // the whole state.
 func TestDifferencesAreCached(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	managed := fsm.Managed
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
 	changes := []struct {
 		by     string
 		cmd    fsm.Command
@@ -49,17 +49,17 @@ func TestDifferencesAreCached(t *testing.T) {
 
 	first := func(steps []fsm.Step) *fsm.Step { return &steps[0] }
 	for _, c := range changes {
-		before := l.View()
-		was := sesamsync.Differences(before, l.Server())
-		l.MustApply(c.by, c.cmd)
-		is := sesamsync.Differences(l.View(), l.Server())
+		before := env.View()
+		was := sesamsync.Differences(before, env.Server())
+		env.MustApply(c.by, c.cmd)
+		is := sesamsync.Differences(env.View(), env.Server())
 		if (first(was) == first(is)) == c.worked {
 			t.Errorf("after %s: computed again %t", machine.KindOf(c.cmd), first(was) != first(is))
 		}
 
 		old, _ := before.Servers.Get("v1")
-		for _, v := range []*fsm.View{l.View(), before} {
-			s := l.Server()
+		for _, v := range []*fsm.View{env.View(), before} {
+			s := env.Server()
 			if v == before {
 				s = old
 			}
@@ -69,7 +69,7 @@ func TestDifferencesAreCached(t *testing.T) {
 		}
 	}
 
-	a, b := sesamsync.Differences(l.View(), l.Server()), sesamsync.Differences(l.View(), l.Server())
+	a, b := sesamsync.Differences(env.View(), env.Server()), sesamsync.Differences(env.View(), env.Server())
 	if first(a) != first(b) {
 		t.Error("the differences were computed twice without a change")
 	}
@@ -77,20 +77,20 @@ func TestDifferencesAreCached(t *testing.T) {
 
 // The users in which servers differ are cached for one state only.
 func TestDifferingUsersBelongToTheView(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	if sesamsync.UserDiffers(l.View(), "ru") {
+	env := fsmtest.WithServer(t)
+	if sesamsync.UserDiffers(env.View(), "ru") {
 		t.Error("a server that is its own master differs")
 	}
 
 	managed := fsm.Managed
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
-	before := l.View()
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
+	before := env.View()
 	if !sesamsync.UserDiffers(before, "ru") || sesamsync.UserDiffers(before, "new") {
 		t.Error("the server lacks ru and does not differ in new")
 	}
 
-	l.MustApply("user:root", &command.CreateUser{ID: "u-new", Name: "new", Password: "hash"})
-	if !sesamsync.UserDiffers(l.View(), "new") || sesamsync.UserDiffers(before, "new") {
+	env.MustApply("user:root", &command.CreateUser{ID: "u-new", Name: "new", Password: "hash"})
+	if !sesamsync.UserDiffers(env.View(), "new") || sesamsync.UserDiffers(before, "new") {
 		t.Error("the server lacks new, but only in the newer view")
 	}
 }

@@ -17,12 +17,12 @@ import (
 func TestStepsLeadToTheWantedState(t *testing.T) {
 	for seed := range uint64(16) {
 		rnd := rand.New(rand.NewPCG(seed, 7))
-		l := fsmtest.WithServer(t)
+		env := fsmtest.WithServer(t)
 		managed := fsm.Managed
-		l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed, TakeOver: rnd.IntN(2) == 0})
+		env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed, TakeOver: rnd.IntN(2) == 0})
 		groups := []string{fsm.Operators, fsm.BackupUsers, fsm.RestoreUsers, fsm.Auditors, "Night shift"}
 
-		l.MustApply(
+		env.MustApply(
 			"node:m1",
 			&command.ObserveObjects{
 				Server:  "v1",
@@ -39,15 +39,15 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 		for round := range 4 {
 			for i := range 6 {
 				name := fmt.Sprint("p", rnd.IntN(8))
-				if u, ok := l.View().Users.Find(name); ok {
+				if u, ok := env.View().Users.Find(name); ok {
 					enabled := rnd.IntN(2) == 0
 					in := []string{groups[rnd.IntN(5)], groups[rnd.IntN(5)]}
-					_, _ = l.Try("user:root", &command.UpdateUser{ID: u.ID, Enabled: &enabled, Groups: &in})
+					_, _ = env.Try("user:root", &command.UpdateUser{ID: u.ID, Enabled: &enabled, Groups: &in})
 					if rnd.IntN(3) == 0 {
-						_, _ = l.Try("user:root", &command.RemoveUser{ID: u.ID})
+						_, _ = env.Try("user:root", &command.RemoveUser{ID: u.ID})
 					}
 				} else {
-					_, _ = l.Try("user:root", &command.CreateUser{
+					_, _ = env.Try("user:root", &command.CreateUser{
 						ID:       fmt.Sprint("u", seed, round, i),
 						Name:     name,
 						Groups:   groups[:rnd.IntN(3)],
@@ -60,7 +60,7 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 					Facts: fsm.Facts{Enabled: rnd.IntN(2) == 0, Groups: []string{"OPERATOR"}},
 				}
 
-				l.MustApply("node:m1", &command.ObserveObjects{
+				env.MustApply("node:m1", &command.ObserveObjects{
 					Server:  "v1",
 					Kind:    fsm.ServerUser,
 					Objects: []fsm.Observed{there},
@@ -69,48 +69,49 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 			}
 
 			for range 6 {
-				changeWanted(l, rnd, groups)
-				changeServer(l, rnd)
+				changeWanted(env, rnd, groups)
+				changeServer(env, rnd)
 			}
 
 			id := fmt.Sprintf("sync%d-%d", seed, round)
-			if steps := sesamsync.Differences(l.View(), l.Server()); len(steps) > 0 {
-				l.Sync(id)
+			if steps := sesamsync.Differences(env.View(), env.Server()); len(steps) > 0 {
+				env.Sync(id)
 			}
-			if left := l.Steps(); len(left) > 0 {
+			if left := env.Steps(); len(left) > 0 {
 				t.Fatalf("seed %d: left %v", seed, left)
 			}
 
 			for _, k := range fsm.SyncedKinds {
-				for name, want := range sesamsync.WantedObjects(l.View().Tables, l.Server(), k.Kind) {
-					m, ok := l.View().RemoteObject("v1", k.Kind, name)
+				for name, want := range sesamsync.WantedObjects(env.View().Tables, env.Server(), k.Kind) {
+					m, ok := env.View().RemoteObject("v1", k.Kind, name)
 					if !ok || len(m.Facts.Diff(&want.Facts)) > 0 {
 						t.Fatalf("seed %d: %s %s is %+v, wanted %+v", seed, k.Kind, name, m, want.Facts)
 					}
 				}
 			}
 
-			got, want := sesamsync.Differences(l.View(), l.Server()), sesamsync.Compare(l.View().Tables, l.Server())
+			got, want := sesamsync.Differences(env.View(), env.Server()), sesamsync.Compare(env.View().Tables,
+				env.Server())
 			if len(got)+len(want) > 0 {
 				t.Fatalf("seed %d: the cached steps are %v, the real ones %v", seed, got, want)
 			}
 
-			l.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.View().Tables)})
+			env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
 		}
 
-		fsmtest.CheckInvariants(l)
+		fsmtest.CheckInvariants(env)
 	}
 }
 
 // changeWanted changes at random what the cluster wants, apart from users.
-func changeWanted(l *fsmtest.Env, rnd *rand.Rand, groups []string) {
+func changeWanted(env *fsmtest.Env, rnd *rand.Rand, groups []string) {
 	external := []string{"CN=Ops,DC=x", "ldap-backup", "ünï", "none"}
 	name := fmt.Sprint("dir", rnd.IntN(3))
-	group, _ := l.View().Groups.Find(groups[rnd.IntN(5)])
+	group, _ := env.View().Groups.Find(groups[rnd.IntN(5)])
 	some := external[:rnd.IntN(4)]
 	switch rnd.IntN(5) {
 	case 0:
-		_, _ = l.Try("user:root", &command.UpdateGroup{ID: group.ID, External: &some})
+		_, _ = env.Try("user:root", &command.UpdateGroup{ID: group.ID, External: &some})
 	case 1:
 		object := []fsm.ObjectRef{
 			{Noun: "clients", ID: "c1", Name: ""},
@@ -120,31 +121,31 @@ func changeWanted(l *fsmtest.Env, rnd *rand.Rand, groups []string) {
 			{Noun: "repositories", ID: "r1", Name: ""},
 		}[rnd.IntN(5)]
 
-		_, _ = l.Try("user:root", &command.PutACL{
+		_, _ = env.Try("user:root", &command.PutACL{
 			Noun:   object.Noun,
 			Object: object.ID,
 			Groups: groups[:rnd.IntN(5)],
 			Users:  []string{"ru"},
 		})
 		if rnd.IntN(3) == 0 {
-			_, _ = l.Try("user:root", &command.RemoveACL{Noun: object.Noun, Object: object.ID})
+			_, _ = env.Try("user:root", &command.RemoveACL{Noun: object.Noun, Object: object.ID})
 		}
 	default:
 		servers := [][]string{nil, {"*"}, {"sesam-1"}}[rnd.IntN(3)]
-		c, ok := l.View().Credentials.Find(name)
+		c, ok := env.View().Credentials.Find(name)
 		switch {
 		case !ok:
-			l.MustApply("user:root", &command.CreateCredential{
-				ID:        fmt.Sprintf("cr%d", l.Now),
+			env.MustApply("user:root", &command.CreateCredential{
+				ID:        fmt.Sprintf("cr%d", env.Now),
 				Name:      name,
 				Servers:   servers,
 				Sealed:    []byte("sealed")[:rnd.IntN(2)*6],
 				Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap:636", Rank: rnd.IntN(3)},
 			})
 		case rnd.IntN(3) == 0:
-			l.MustApply("user:root", &command.RemoveCredential{ID: c.ID})
+			env.MustApply("user:root", &command.RemoveCredential{ID: c.ID})
 		default:
-			l.MustApply("user:root", &command.UpdateCredential{
+			env.MustApply("user:root", &command.UpdateCredential{
 				ID:      c.ID,
 				Servers: &servers,
 				Enabled: new(rnd.IntN(2) == 0),
@@ -156,7 +157,7 @@ func changeWanted(l *fsmtest.Env, rnd *rand.Rand, groups []string) {
 }
 
 // changeServer changes at random what the server has, apart from users.
-func changeServer(l *fsmtest.Env, rnd *rand.Rand) {
+func changeServer(env *fsmtest.Env, rnd *rand.Rand) {
 	kind := fsm.ServerExternal
 	name := []string{"CN=Ops,DC=x", "ldap-backup", "there"}[rnd.IntN(3)]
 	facts := fsm.Facts{Enabled: rnd.IntN(2) == 0, Groups: []string{"OPERATOR", "SUPERUSER"}[:rnd.IntN(3)]}
@@ -181,16 +182,16 @@ func changeServer(l *fsmtest.Env, rnd *rand.Rand) {
 		o.Objects, o.Gone = nil, []string{name}
 	}
 
-	l.MustApply("node:m1", o)
+	env.MustApply("node:m1", o)
 }
 
 func TestAccessListsOnServersGoByName(t *testing.T) {
-	l := fsmtest.WithServer(t)
+	env := fsmtest.WithServer(t)
 	managed := fsm.Managed
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
-	l.Sync("s1")
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed})
+	env.Sync("s1")
 
-	l.MustApply("user:adm", &command.PutACL{
+	env.MustApply("user:adm", &command.PutACL{
 		Noun:   "clients",
 		Object: "web",
 		Users:  []string{"ru"},
@@ -199,20 +200,20 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		// which the server does not have
 		&command.PutACL{Noun: "clients", Object: "db", Groups: []string{fsm.Operators}})
 
-	steps := sesamsync.Differences(l.View(), l.Server())
+	steps := sesamsync.Differences(env.View(), env.Server())
 	if len(steps) != 1 ||
 		steps[0].Name != "clients/web" ||
 		!slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR", "USER/ru"}) {
 		t.Fatalf("%+v", steps)
 	}
 
-	l.MustApply(
+	env.MustApply(
 		"node:m1",
 		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "web files"}}},
 		&command.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "nightly"}}},
 	)
 
-	l.MustApply(
+	env.MustApply(
 		"user:adm",
 		&command.PutACL{Noun: "tasks", Object: "t1", Groups: []string{fsm.Operators}},
 		&command.PutACL{Noun: "tasks", Object: "t2"},
@@ -220,37 +221,37 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		&command.PutACL{Noun: "repositories", Object: "r1"},
 	)
 
-	got, want := l.Steps(),
+	got, want := env.Steps(),
 		[]string{"create acl clients/web", "create acl schedules/nightly", "create acl tasks/web files"}
 	if !slices.Equal(got, want) {
 		t.Errorf("of all kinds: %v", got)
 	}
 
-	l.MustApply("node:m1", &command.ObserveServer{
+	env.MustApply("node:m1", &command.ObserveServer{
 		ID:                  "v1",
 		MissingCapabilities: map[string]string{fsm.ACLCapability("tasks"): "too old"},
 	})
 
-	if got := l.Steps(); len(got) != 2 {
+	if got := env.Steps(); len(got) != 2 {
 		t.Errorf("without lists of tasks: %v", got)
 	}
 
-	l.MustApply("node:m1", &command.ObserveServer{
+	env.MustApply("node:m1", &command.ObserveServer{
 		ID:                  "v1",
 		MissingCapabilities: map[string]string{fsm.CanUsers: "not offered"},
 	})
 
-	steps = sesamsync.Differences(l.View(), l.Server())
+	steps = sesamsync.Differences(env.View(), env.Server())
 	if steps[0].Name != "clients/web" || !slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR"}) {
 		t.Errorf("where users cannot be asked for: %+v", steps)
 	}
 
-	l.MustApply("node:m1", &command.ObserveServer{
+	env.MustApply("node:m1", &command.ObserveServer{
 		ID:                  "v1",
 		MissingCapabilities: map[string]string{fsm.CanACLs: "too old"},
 	})
 
-	if steps := l.Steps(); len(steps) > 0 {
+	if steps := env.Steps(); len(steps) > 0 {
 		t.Errorf("steps for what the server lacks: %v", steps)
 	}
 }
@@ -258,11 +259,14 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 // The cluster does not disable its own account on a server that spells the name in other
 // letter case.
 func TestClusterAccountIsSparedInAnyCase(t *testing.T) {
-	l := fsmtest.WithServer(t)
-	l.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
-	l.Observe(fsm.ServerUser, fsm.Observed{Name: "BCM", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}})
+	env := fsmtest.WithServer(t)
+	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
+	env.Observe(fsm.ServerUser, fsm.Observed{
+		Name:  "BCM",
+		Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}},
+	})
 
-	if got := l.Steps(); slices.Contains(got, "disable user BCM enabled") {
+	if got := env.Steps(); slices.Contains(got, "disable user BCM enabled") {
 		t.Errorf("steps: %q", got)
 	}
 }
