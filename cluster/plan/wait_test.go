@@ -29,11 +29,6 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 			says:  "s1, which has the data of c1, is in maintenance",
 			mend:  func(g *testGrid) { g.mode("s1", fsm.Active) },
 		},
-		"no assignment": {
-			given: func(*testGrid) {},
-			says:  "no storage is available for the data of c1; bcm client explain c1",
-			mend:  prefer,
-		},
 		"its task is running": {func(g *testGrid) {
 			g.queue("r0", "t1")
 			g.assign("r0", "b1")
@@ -91,48 +86,75 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 			"no backup manager meets the requirements",
 			func(g *testGrid) { g.do("user:admin", &command.UpdateNode{ID: "b1", Site: new("fra")}) },
 		},
-		"interruption": {
-			given: func(g *testGrid) {
-				g.queue("r", "t1")
-				g.assign("r", "b1")
-				interrupt(g, "r")
-			},
-			says: "the last attempt was interrupted",
-			mend: func(g *testGrid) { g.now = g.now.Add(time.Minute) },
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newGrid(t)
-			if name != "no assignment" {
-				prefer(g)
-			}
-
+			prefer(g)
 			c.given(g)
 			if _, ok := g.view().Backups.Get("r"); !ok {
 				g.queue("r", "t1")
 			}
 
-			why := func() placement.Wait {
-				b, _ := g.view().Backups.Get("r")
-				return placement.BackupWait(g.view(), b)
-			}
-
-			do := g.apply(plan.Place)
-			if len(do) > 0 || !strings.Contains(why().Text, c.says) {
-				t.Errorf("the plan does %q, and the run waits for %+v, want %s", do, why(), c.says)
-			}
+			checkRunWaits(t, g, c.says)
 
 			c.mend(g)
-			w := why()
-			if w.Text != "" && name != "interruption" {
-				t.Errorf("without the reason, it still waits for %+v", w)
-			}
-
-			do = g.apply(plan.Place)
-			if len(do) != 1 || !strings.HasPrefix(do[0], "backup.assign r ") {
-				t.Errorf("without the reason, the plan does %q", do)
-			}
+			checkRunHasNoReason(t, g)
+			checkRunIsPlaced(t, g)
 		})
+	}
+}
+
+func TestRunWaitsForAnAssignment(t *testing.T) {
+	g := newGrid(t)
+	g.queue("r", "t1")
+	checkRunWaits(t, g, "no storage is available for the data of c1; bcm client explain c1")
+
+	prefer(g)
+	checkRunHasNoReason(t, g)
+	checkRunIsPlaced(t, g)
+}
+
+// Time alone ends this wait. A view has no clock, so the reason stays until the run is placed.
+func TestRunWaitsAfterAnInterruption(t *testing.T) {
+	g := newGrid(t)
+	prefer(g)
+	g.queue("r", "t1")
+	g.assign("r", "b1")
+	interrupt(g, "r")
+	checkRunWaits(t, g, "the last attempt was interrupted")
+
+	g.now = g.now.Add(time.Minute)
+	checkRunIsPlaced(t, g)
+}
+
+// reasonOfRun returns why the backup "r" waits.
+func reasonOfRun(g *testGrid) string {
+	b, _ := g.view().Backups.Get("r")
+	return placement.BackupWait(g.view(), b).Text
+}
+
+func checkRunWaits(t *testing.T, g *testGrid, want string) {
+	t.Helper()
+	if do := g.apply(plan.Place); len(do) > 0 {
+		t.Errorf("the plan does %q, want nothing", do)
+	}
+	if got := reasonOfRun(g); !strings.Contains(got, want) {
+		t.Errorf("the run waits because %q, want %q", got, want)
+	}
+}
+
+func checkRunHasNoReason(t *testing.T, g *testGrid) {
+	t.Helper()
+	if got := reasonOfRun(g); got != "" {
+		t.Errorf("the run still waits because %q, want no reason", got)
+	}
+}
+
+func checkRunIsPlaced(t *testing.T, g *testGrid) {
+	t.Helper()
+	do := g.apply(plan.Place)
+	if len(do) != 1 || !strings.HasPrefix(do[0], "backup.assign r ") {
+		t.Errorf("the plan does %q, want it to assign the run", do)
 	}
 }
 
@@ -165,12 +187,15 @@ func TestWaitingJobsSayWhy(t *testing.T) {
 	} {
 		c.given()
 		j, _ := g.view().Jobs.Get("j")
-		w := placement.JobWait(g.view(), j)
-		if w.Text != c.says || w.Node != c.node || (w.Since != 0) != strings.Contains(c.says, "offline") {
-			t.Errorf("the job waits for %+v, want %s", w, c.says)
+		wait := placement.JobWait(g.view(), j)
+		if wait.Text != c.says || wait.Node != c.node {
+			t.Errorf("the job waits for %q because %q, want %q and %q", wait.Node, wait.Text, c.node, c.says)
 		}
-		if do := g.apply(plan.Place); (len(do) == 0) != (c.says != "") {
-			t.Errorf("%s: the plan does %q", c.says, do)
+		if got, want := wait.Since != 0, strings.Contains(c.says, "offline"); got != want {
+			t.Errorf("%q: the wait has a beginning: %v, want %v", c.says, got, want)
+		}
+		if placed, want := len(g.apply(plan.Place)) > 0, c.says == ""; placed != want {
+			t.Errorf("%q: the plan places the job: %v, want %v", c.says, placed, want)
 		}
 	}
 }
