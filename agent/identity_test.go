@@ -175,15 +175,19 @@ func TestOpenIdentityRefuses(t *testing.T) {
 		spoil func(dir string) error
 		says  string
 	}{
-		"newer": {func(dir string) error { return edit(dir, func(f *nodeFile) { f.Format = 9 }) }, "newer version"},
+		"newer": {
+			spoil: func(dir string) error { return edit(dir, func(f *nodeFile) { f.Format = 9 }) },
+			says:  "newer version",
+		},
 		"other": {
 			spoil: func(dir string) error { return edit(dir, func(f *nodeFile) { f.ID = "other" }) },
 			says:  "directory of another node",
 		},
-		"keyless": {func(dir string) error { return os.Remove(filepath.Join(dir, "key.pem")) },
-			"is gone"},
-		"broken": {func(dir string) error { return os.WriteFile(filepath.Join(dir, "node.json"), []byte("{"), 0o600) },
-			"node.json"},
+		"keyless": {spoil: func(dir string) error { return os.Remove(filepath.Join(dir, "key.pem")) }, says: "is gone"},
+		"broken": {
+			spoil: func(dir string) error { return os.WriteFile(filepath.Join(dir, "node.json"), []byte("{"), 0o600) },
+			says:  "node.json",
+		},
 	} {
 		dir := t.TempDir()
 		i, err := OpenIdentity(dir, "n")

@@ -223,16 +223,16 @@ func TestParseCARefuses(t *testing.T) {
 		"key in the bundle":    {join(ca.CertPEM(), ca.KeyPEM()), ca.KeyPEM(), ErrKey},
 		"damaged block":        {join(ca.CertPEM(), damaged), ca.KeyPEM(), ErrKey},
 		"garbage certificate": {
-			cert: pem.EncodeToMemory(&pem.Block{Type: pemCert, Bytes: []byte("x")}),
-			key:  ca.KeyPEM(),
-			want: ErrKey,
+			pem.EncodeToMemory(&pem.Block{Type: pemCert, Bytes: []byte("x")}),
+			ca.KeyPEM(),
+			ErrKey,
 		},
 		"no bundle": {nil, ca.KeyPEM(), ErrKey},
 		"no key":    {ca.CertPEM(), nil, ErrKey},
 		"garbage instead of key": {
-			cert: ca.CertPEM(),
-			key:  pem.EncodeToMemory(&pem.Block{Type: pemKey, Bytes: []byte("x")}),
-			want: ErrKey,
+			ca.CertPEM(),
+			pem.EncodeToMemory(&pem.Block{Type: pemKey, Bytes: []byte("x")}),
+			ErrKey,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

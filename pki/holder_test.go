@@ -160,11 +160,13 @@ func TestServerRefusesConnections(t *testing.T) {
 				c.MinVersion = tls.VersionTLS12
 				c.MaxVersion = tls.VersionTLS12
 			}),
-			want: nil,
 		},
-		"no certificate": {with(func(c *tls.Config) { c.GetClientCertificate = nil }), nil},
-		"other protocol": {with(func(c *tls.Config) { c.NextProtos = []string{"other/1"} }), nil},
-		"no protocol":    {with(func(c *tls.Config) { c.NextProtos, c.VerifyConnection = nil, nil }), ErrPeer},
+		"no certificate": {client: with(func(c *tls.Config) { c.GetClientCertificate = nil })},
+		"other protocol": {client: with(func(c *tls.Config) { c.NextProtos = []string{"other/1"} })},
+		"no protocol": {
+			client: with(func(c *tls.Config) { c.NextProtos, c.VerifyConnection = nil, nil }),
+			want:   ErrPeer,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			atServer, _ := connect(t, server.ServerTLS(alpn), c.client)
@@ -329,7 +331,10 @@ func TestHTTPS(t *testing.T) {
 		client *tls.Config
 		ok     bool
 	}{
-		"TLS 1.3": {&tls.Config{RootCAs: roots, ServerName: "grid.example", GetClientCertificate: unasked}, true},
+		"TLS 1.3": {
+			client: &tls.Config{RootCAs: roots, ServerName: "grid.example", GetClientCertificate: unasked},
+			ok:     true,
+		},
 		"TLS 1.2": {
 			client: &tls.Config{
 				RootCAs:              roots,
@@ -348,7 +353,7 @@ func TestHTTPS(t *testing.T) {
 			},
 			ok: false,
 		},
-		"another host": {&tls.Config{RootCAs: roots, ServerName: "other.example"}, false},
+		"another host": {client: &tls.Config{RootCAs: roots, ServerName: "other.example"}, ok: false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, atClient := connect(t, server.HTTPSTLS(nil), c.client); (atClient.err == nil) != c.ok {

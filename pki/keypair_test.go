@@ -175,10 +175,10 @@ func TestParsePairRefuses(t *testing.T) {
 		"cut in the chain": {good.leaf + cut, good.key, ErrChain, "damaged"},
 		"a key instead":    {good.key, good.key, ErrChain, "PRIVATE KEY"},
 		"odd content": {
-			cert: "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n",
-			key:  good.key,
-			is:   ErrChain,
-			says: "cannot be read",
+			"-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n",
+			good.key,
+			ErrChain,
+			"cannot be read",
 		},
 		"a gap":                    {good.leaf + good.root, good.key, ErrChain, "issued by CN=middle; add the missing"},
 		"of another authority":     {good.leaf + other.middle, good.key, ErrChain, "not part of the chain"},
@@ -195,10 +195,10 @@ func TestParsePairRefuses(t *testing.T) {
 		"two keys":                 {good.leaf, good.key + other.key, ErrPairKey, "2 private keys"},
 		"a key under a passphrase": {good.leaf, locked, ErrPairKey, "passphrase"},
 		"an odd key": {
-			cert: good.leaf,
-			key:  "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n",
-			is:   ErrPairKey,
-			says: "neither",
+			good.leaf,
+			"-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n",
+			ErrPairKey,
+			"neither",
 		},
 	} {
 		_, err := ParsePair([]byte(c.cert), []byte(c.key), "sesam-1", time.Now())

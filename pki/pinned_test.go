@@ -73,32 +73,48 @@ func TestPinnedRefuses(t *testing.T) {
 		pin   string
 		want  error
 	}{
-		"man in the middle":               {chain(by(mitm, manager), mitm.signer), ca.Pin(), ErrPin},
-		"his certificate, our authority":  {chain(by(mitm, manager), ca.signer), ca.Pin(), ErrPeer},
-		"his authority slipped in behind": {chain(by(mitm, manager), ca.signer, mitm.signer), ca.Pin(), ErrPin},
-		"his authority slipped in before": {chain(by(mitm, manager), mitm.signer, ca.signer), ca.Pin(), ErrPin},
+		"man in the middle":              {shown: chain(by(mitm, manager), mitm.signer), pin: ca.Pin(), want: ErrPin},
+		"his certificate, our authority": {shown: chain(by(mitm, manager), ca.signer), pin: ca.Pin(), want: ErrPeer},
+		"his authority slipped in behind": {
+			shown: chain(by(mitm, manager), ca.signer, mitm.signer),
+			pin:   ca.Pin(),
+			want:  ErrPin,
+		},
+		"his authority slipped in before": {
+			shown: chain(by(mitm, manager), mitm.signer, ca.signer),
+			pin:   ca.Pin(),
+			want:  ErrPin,
+		},
 		"our authority alone": {
 			shown: tls.Certificate{Certificate: [][]byte{ca.signer.Raw}, PrivateKey: ca.key},
 			pin:   ca.Pin(),
 			want:  ErrPin,
 		},
-		"no authority":           {member, ca.Pin(), ErrPin},
-		"an agent in the middle": {chain(by(ca, "bcm://c1/agent/n1"), ca.signer), ca.Pin(), ErrPeer},
-		"an old manager":         {chain(expired, ca.signer), ca.Pin(), ErrPeer},
+		"no authority":           {shown: member, pin: ca.Pin(), want: ErrPin},
+		"an agent in the middle": {shown: chain(by(ca, "bcm://c1/agent/n1"), ca.signer), pin: ca.Pin(), want: ErrPeer},
+		"an old manager":         {shown: chain(expired, ca.signer), pin: ca.Pin(), want: ErrPeer},
 		"two nodes": {
 			shown: chain(by(ca, manager, "bcm://c1/manager/n2"), ca.signer),
 			pin:   ca.Pin(),
 			want:  ErrIdentity,
 		},
-		"a manager of another cluster": {chain(by(ca, "bcm://c2/manager/n1"), ca.signer), ca.Pin(), ErrPin},
+		"a manager of another cluster": {
+			shown: chain(by(ca, "bcm://c2/manager/n1"), ca.signer),
+			pin:   ca.Pin(),
+			want:  ErrPin,
+		},
 		"pin of a node's certificate": {
 			shown: chain(by(ca, manager), member.Leaf),
 			pin:   pinOf([]*x509.Certificate{member.Leaf}),
 			want:  ErrIdentity,
 		},
-		"another cluster's token": {chain(by(ca, manager), ca.signer), other.Pin(), ErrPin},
-		"no pin":                  {chain(by(ca, manager), ca.signer), "", ErrPin},
-		"a pin in upper case":     {chain(by(ca, manager), ca.signer), strings.ToUpper(ca.Pin()), ErrPin},
+		"another cluster's token": {shown: chain(by(ca, manager), ca.signer), pin: other.Pin(), want: ErrPin},
+		"no pin":                  {shown: chain(by(ca, manager), ca.signer), pin: "", want: ErrPin},
+		"a pin in upper case": {
+			shown: chain(by(ca, manager), ca.signer),
+			pin:   strings.ToUpper(ca.Pin()),
+			want:  ErrPin,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			called := false

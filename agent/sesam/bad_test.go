@@ -93,23 +93,32 @@ func TestUnexpectedResponses(t *testing.T) {
 		answer http.HandlerFunc
 		says   string
 	}{
-		"a web page":   {text(200, "<html><body>Welcome</body></html>"), "not that of a SEP sesam server"},
-		"cut-off JSON": {text(200, `{"release":"5.2`), "not that of a SEP sesam server"},
-		"another form": {text(200, `"5.2"`), "the response is not a list"},
-		"a far redirect": {func(w http.ResponseWriter, r *http.Request) {
-			http.Redirect(w, r, elsewhere.URL, http.StatusFound)
-		}, "redirects are not followed"},
+		"a web page": {
+			answer: text(200, "<html><body>Welcome</body></html>"),
+			says:   "not that of a SEP sesam server",
+		},
+		"cut-off JSON": {answer: text(200, `{"release":"5.2`), says: "not that of a SEP sesam server"},
+		"another form": {answer: text(200, `"5.2"`), says: "the response is not a list"},
+		"a far redirect": {
+			answer: func(w http.ResponseWriter, r *http.Request) {
+				http.Redirect(w, r, elsewhere.URL, http.StatusFound)
+			},
+			says: "redirects are not followed",
+		},
 		"its own error": {
 			answer: text(500,
 				`{"error":"server.busy","message":"come back later","parameter":null,"type":"X","url":""}`),
 			says: "come back later",
 		},
-		"hanging up": {func(w http.ResponseWriter, _ *http.Request) {
-			conn, _, err := http.NewResponseController(w).Hijack()
-			if err == nil {
-				_ = conn.Close()
-			}
-		}, "cannot be reached"},
+		"hanging up": {
+			answer: func(w http.ResponseWriter, _ *http.Request) {
+				conn, _, err := http.NewResponseController(w).Hijack()
+				if err == nil {
+					_ = conn.Close()
+				}
+			},
+			says: "cannot be reached",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)
@@ -128,12 +137,15 @@ func TestRefusedLoginIsNotRepeated(t *testing.T) {
 		login http.HandlerFunc
 		says  string
 	}{
-		"a wrong password": {func(w http.ResponseWriter, _ *http.Request) {
-			w.WriteHeader(401)
-			fmt.Fprint(w,
-				`{"error":"CLIENT_ERROR_UNAUTHORIZED","message":"no such `+
-					`password","parameter":null,"type":"X","url":""}`)
-		}, "no such password"},
+		"a wrong password": {
+			login: func(w http.ResponseWriter, _ *http.Request) {
+				w.WriteHeader(401)
+				fmt.Fprint(w,
+					`{"error":"CLIENT_ERROR_UNAUTHORIZED","message":"no such `+
+						`password","parameter":null,"type":"X","url":""}`)
+			},
+			says: "no such password",
+		},
 		"no reason": {
 			login: func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(401) },
 			says:  "its name or password is wrong",
@@ -142,7 +154,7 @@ func TestRefusedLoginIsNotRepeated(t *testing.T) {
 			login: func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"mfa":"required"}`) },
 			says:  "the response has no session; does the account need a second factor?",
 		},
-		"a session that ends": {letIn, "the session has expired"},
+		"a session that ends": {login: letIn, says: "the session has expired"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)

@@ -35,8 +35,8 @@ func TestCheckLogin(t *testing.T) {
 		"wrong password":  {func(to *fsm.ServerAccess) { to.Password = "wrong" }, rest.ErrLogin},
 		"unknown account": {func(to *fsm.ServerAccess) { to.Account = "nobody" }, rest.ErrLogin},
 		"another certificate": {
-			change: func(to *fsm.ServerAccess) { to.Fingerprint = strings.Repeat("ab", 32) },
-			want:   rest.ErrFingerprint,
+			func(to *fsm.ServerAccess) { to.Fingerprint = strings.Repeat("ab", 32) },
+			rest.ErrFingerprint,
 		},
 		"nothing listens": {func(to *fsm.ServerAccess) { to.Address = nobody }, rest.ErrUnreachable},
 	} {

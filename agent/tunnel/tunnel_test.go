@@ -214,7 +214,7 @@ func TestRefusals(t *testing.T) {
 		port   uint16
 		want   string
 	}{
-		{server: "v9", port: port, want: "server v9 is not reached through this node"},
+		{"v9", port, "server v9 is not reached through this node"},
 		{"v1", nobody, "connection refused"},
 		{strings.Repeat("x", 1<<13), port, "longer"},
 	} {

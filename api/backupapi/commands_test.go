@@ -22,16 +22,16 @@ func TestSecretsOfCommands(t *testing.T) {
 				`"command_user":"postgres","secrets":{"PGPASSWORD":"` +
 				word + `"}}`,
 		},
-		{"PATCH", "/v1/tasks/dump", `{"secrets":{"PGPASSWORD":"` + word + `"}}`},
+		{method: "PATCH", path: "/v1/tasks/dump", body: `{"secrets":{"PGPASSWORD":"` + word + `"}}`},
 		{
 			method: "POST",
 			path:   "/v1/backups",
 			body: `{"client":"db-1","source":{"command":["pg_dump"],"name":"x"},"secrets":{"PGPASSWORD":"` +
 				word + `"}}`,
 		},
-		{"GET", "/v1/tasks/dump", ""},
-		{"GET", "/v1/tasks", ""},
-		{"GET", "/v1/backups", ""},
+		{method: "GET", path: "/v1/tasks/dump", body: ""},
+		{method: "GET", path: "/v1/tasks", body: ""},
+		{method: "GET", path: "/v1/backups", body: ""},
 	} {
 		answer := env.Ask(t, c.method, c.path, c.body)
 		if answer.Code >= 300 || strings.Contains(answer.Body.String(), word) {

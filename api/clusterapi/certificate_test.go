@@ -160,24 +160,36 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 
 	far := bring("sesam-2", env.Clock())
 	for what, c := range map[string]struct{ body, field, says string }{
-		"a key that does not belong": {body("sesam-1", good.CertPEM, other.KeyPEM()), "key", "does not belong"},
-		"no key":                     {body("sesam-1", good.CertPEM, nil), "key", "private key"},
-		"no certificate":             {body("sesam-1", nil, good.KeyPEM()), "key", "private key"},
-		"garbage":                    {body("sesam-1", []byte("garbage"), good.KeyPEM()), "certificate", "PEM"},
-		"a garbled key":              {body("sesam-1", good.CertPEM, []byte("garbage")), "key", "PEM"},
+		"a key that does not belong": {
+			body:  body("sesam-1", good.CertPEM, other.KeyPEM()),
+			field: "key",
+			says:  "does not belong",
+		},
+		"no key":         {body: body("sesam-1", good.CertPEM, nil), field: "key", says: "private key"},
+		"no certificate": {body: body("sesam-1", nil, good.KeyPEM()), field: "key", says: "private key"},
+		"garbage": {
+			body:  body("sesam-1", []byte("garbage"), good.KeyPEM()),
+			field: "certificate",
+			says:  "PEM",
+		},
+		"a garbled key": {
+			body:  body("sesam-1", good.CertPEM, []byte("garbage")),
+			field: "key",
+			says:  "PEM",
+		},
 		"two servers": {
 			body:  body("sesam-1", append(far.CertPEM, good.CertPEM...), good.KeyPEM()),
 			field: "certificate",
 			says:  "not part of",
 		},
-		"another name": {body("sesam-1", far.CertPEM, far.KeyPEM()), "certificate", "sesam-2"},
-		"no such node": {body("nobody", good.CertPEM, good.KeyPEM()), "node", "nobody"},
+		"another name": {body: body("sesam-1", far.CertPEM, far.KeyPEM()), field: "certificate", says: "sesam-2"},
+		"no such node": {body: body("nobody", good.CertPEM, good.KeyPEM()), field: "node", says: "nobody"},
 		"another node": {
 			body:  body("backup-1", good.CertPEM, good.KeyPEM()),
 			field: "node",
 			says:  "neither a SEP sesam server",
 		},
-		"an odd host": {`{"node":"sesam-1","hosts":["*.example.org"]}`, "hosts", "example.org"},
+		"an odd host": {body: `{"node":"sesam-1","hosts":["*.example.org"]}`, field: "hosts", says: "example.org"},
 		"names for an import": {
 			body:  strings.Replace(body("sesam-1", good.CertPEM, good.KeyPEM()), `"node"`, `"hosts":["x"],"node"`, 1),
 			field: "hosts",

@@ -81,8 +81,11 @@ func TestRefusedJoins(t *testing.T) {
 		change func(n *resttest.Newcomer)
 		status int
 	}{
-		"unknown token":  {func(n *resttest.Newcomer) { n.Token = pki.NewToken(false, parsed.Pin).String() }, 401},
-		"another secret": {func(n *resttest.Newcomer) { n.Token = forged.String() }, 401},
+		"unknown token": {
+			change: func(n *resttest.Newcomer) { n.Token = pki.NewToken(false, parsed.Pin).String() },
+			status: 401,
+		},
+		"another secret": {change: func(n *resttest.Newcomer) { n.Token = forged.String() }, status: 401},
 		"as a manager": {
 			change: func(n *resttest.Newcomer) {
 				n.Token = raised.String()
@@ -90,21 +93,30 @@ func TestRefusedJoins(t *testing.T) {
 			},
 			status: 403,
 		},
-		"another role": {func(n *resttest.Newcomer) { n.Node.Roles = []string{fsm.RoleBackupManager} }, 403},
-		"a manager's role": {
-			func(n *resttest.Newcomer) { n.Node.Roles = []string{fsm.RoleStorage, fsm.RoleManager} },
-			403,
+		"another role": {
+			change: func(n *resttest.Newcomer) { n.Node.Roles = []string{fsm.RoleBackupManager} },
+			status: 403,
 		},
-		"no role": {func(n *resttest.Newcomer) {
-			n.Node.Roles = nil
-			n.Node.Roles = []string{}
-		}, 403},
-		"no request":          {func(n *resttest.Newcomer) { n.CSR = "x" }, 422},
-		"a damaged request":   {func(n *resttest.Newcomer) { n.CSR = strings.Replace(n.CSR, "M", "N", 1) }, 422},
-		"an address of noise": {func(n *resttest.Newcomer) { n.Node.Addresses.Storage = "here" }, 422},
-		"another's id":        {func(n *resttest.Newcomer) { n.Node.ID = "m1" }, 409},
-		"another's name":      {func(n *resttest.Newcomer) { n.Node.Name = "manager-1" }, 409},
-		"an id with a slash":  {func(n *resttest.Newcomer) { n.Node.ID = "a/b" }, 422},
+		"a manager's role": {
+			change: func(n *resttest.Newcomer) { n.Node.Roles = []string{fsm.RoleStorage, fsm.RoleManager} },
+			status: 403,
+		},
+		"no role": {
+			change: func(n *resttest.Newcomer) {
+				n.Node.Roles = nil
+				n.Node.Roles = []string{}
+			},
+			status: 403,
+		},
+		"no request": {change: func(n *resttest.Newcomer) { n.CSR = "x" }, status: 422},
+		"a damaged request": {
+			change: func(n *resttest.Newcomer) { n.CSR = strings.Replace(n.CSR, "M", "N", 1) },
+			status: 422,
+		},
+		"an address of noise": {change: func(n *resttest.Newcomer) { n.Node.Addresses.Storage = "here" }, status: 422},
+		"another's id":        {change: func(n *resttest.Newcomer) { n.Node.ID = "m1" }, status: 409},
+		"another's name":      {change: func(n *resttest.Newcomer) { n.Node.Name = "manager-1" }, status: 409},
+		"an id with a slash":  {change: func(n *resttest.Newcomer) { n.Node.ID = "a/b" }, status: 422},
 	} {
 		n := resttest.NewNewcomer(t, token, "n9", fsm.RoleStorage)
 		c.change(n)

@@ -58,7 +58,6 @@ func TestRequests(t *testing.T) {
 		want       string
 	}{
 		"no trust": {
-			trust:   nil,
 			from:    "10.0.0.5:1",
 			path:    "/",
 			headers: []string{"X-Forwarded-For", "1.1.1.1", PrefixHeader, "/x"},
@@ -80,7 +79,12 @@ func TestRequests(t *testing.T) {
 			},
 			want: `1.1.1.1 example.org:444 /nodes "/backup"`,
 		},
-		"no headers": {removing, "10.0.0.5:1", "/nodes", nil, `10.0.0.5 manager-1:7443 /nodes ""`},
+		"no headers": {
+			trust: removing,
+			from:  "10.0.0.5:1",
+			path:  "/nodes",
+			want:  `10.0.0.5 manager-1:7443 /nodes ""`,
+		},
 		"forged first hop": {
 			trust:   removing,
 			from:    "10.0.0.5:1",
@@ -131,26 +135,28 @@ func TestRequests(t *testing.T) {
 			want:    `10.0.0.5 manager-1:7443 /backups/b1 "/backups"`,
 		},
 		"configured path": {
-			trust:   passing,
-			from:    "10.0.0.5:1",
-			path:    "/backups/backups/a%2Fb",
-			headers: nil,
-			want:    `10.0.0.5 manager-1:7443 /backups/a%2Fb "/backups"`,
+			trust: passing,
+			from:  "10.0.0.5:1",
+			path:  "/backups/backups/a%2Fb",
+			want:  `10.0.0.5 manager-1:7443 /backups/a%2Fb "/backups"`,
 		},
-		"configured path, root": {passing, "10.0.0.5:1", "/backups", nil, `10.0.0.5 manager-1:7443 / "/backups"`},
+		"configured path, root": {
+			trust: passing,
+			from:  "10.0.0.5:1",
+			path:  "/backups",
+			want:  `10.0.0.5 manager-1:7443 / "/backups"`,
+		},
 		"configured path, direct": {
-			trust:   passing,
-			from:    "10.0.0.6:1",
-			path:    "/backups/b1",
-			headers: nil,
-			want:    `10.0.0.6 manager-1:7443 /backups/b1 ""`,
+			trust: passing,
+			from:  "10.0.0.6:1",
+			path:  "/backups/b1",
+			want:  `10.0.0.6 manager-1:7443 /backups/b1 ""`,
 		},
 		"configured path, another": {
-			trust:   passing,
-			from:    "10.0.0.5:1",
-			path:    "/backupsets",
-			headers: nil,
-			want:    `10.0.0.5 manager-1:7443 /backupsets ""`,
+			trust: passing,
+			from:  "10.0.0.5:1",
+			path:  "/backupsets",
+			want:  `10.0.0.5 manager-1:7443 /backupsets ""`,
 		},
 	} {
 		if got := ask(t, c.trust, c.from, c.path, c.headers...).Body.String(); got != c.want {

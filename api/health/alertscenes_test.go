@@ -32,7 +32,7 @@ func managerScenes() []scene {
 				env.ClusterStatus.Leader = ""
 			},
 		},
-		{"one of three managers is down", []string{"no_failure_tolerance"}, member(backend.Member{})},
+		{name: "one of three managers is down", kinds: []string{"no_failure_tolerance"}, do: member(backend.Member{})},
 		{
 			name:  "there is one manager",
 			kinds: []string{"single_manager"},
@@ -41,7 +41,11 @@ func managerScenes() []scene {
 				env.ClusterStatus.Members = env.ClusterStatus.Members[:1]
 			},
 		},
-		{"a manager has faulty memory", []string{"state_differs"}, member(backend.Member{Damaged: true})},
+		{
+			name:  "a manager has faulty memory",
+			kinds: []string{"state_differs"},
+			do:    member(backend.Member{Damaged: true}),
+		},
 		{
 			name:  "the disk of a manager is full",
 			kinds: []string{"manager_disk_full"},
@@ -57,58 +61,81 @@ func managerScenes() []scene {
 			kinds: []string{"clock_ahead"},
 			do:    func(_ *testing.T, env *resttest.Env) { env.Tick(-26 * time.Minute) },
 		},
-		{"the time has jumped", []string{"clock_unconfirmed"}, func(t *testing.T, env *resttest.Env) {
-			env.Must(t, "plan:clock", &command.SkipTime{Step: 3 * time.Hour})
-		}},
-		{"the clock of a node is behind", []string{"node_clock"}, func(_ *testing.T, env *resttest.Env) {
-			env.ClockOffsets = map[string]time.Duration{"n1": -10 * time.Minute}
-		}},
-		{"a manager has created a second cluster", []string{"other_cluster"},
-			member(backend.Member{Address: "10.0.0.3:7444", OtherCluster: true})},
-		{"an external authority refuses a certificate", []string{"acme_failing"}, func(t *testing.T, env *resttest.Env) {
-			env.API.ACME = true
-			env.Must(t, "system:acme", &command.RecordACME{
-				Directory: "https://ca.example/dir",
-				Domains:   []string{"backup.example.org"},
-				Error:     "the domain has no address",
-			})
-		}},
-		{"the mail server is down", []string{"notifications_failing"}, func(t *testing.T, env *resttest.Env) {
-			env.Must(t, "user:admin", &command.PutReceiver{
-				ID:      "r1",
-				New:     true,
-				Name:    "ops",
-				Enabled: true,
-				Type:    fsm.EmailReceiver,
-				To:      []string{"ops@example.org"},
-				Rule:    fsm.ReceiverRule{Severity: fsm.SeverityWarning, Report: -1},
-			})
-
-			env.Must(t, "system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{{
-				ID:       "n1",
-				Receiver: "r1",
-				Type:     fsm.ReportNotification,
-				Report:   "all is well",
-			}}})
-
-			for range 5 {
-				env.Must(t, "system:notify", &command.RecordNotification{
-					ID:    "n1",
-					Error: "mail.example.org:587: connection refused",
+		{
+			name:  "the time has jumped",
+			kinds: []string{"clock_unconfirmed"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Must(t, "plan:clock", &command.SkipTime{Step: 3 * time.Hour})
+			},
+		},
+		{
+			name:  "the clock of a node is behind",
+			kinds: []string{"node_clock"},
+			do: func(_ *testing.T, env *resttest.Env) {
+				env.ClockOffsets = map[string]time.Duration{"n1": -10 * time.Minute}
+			},
+		},
+		{
+			name:  "a manager has created a second cluster",
+			kinds: []string{"other_cluster"},
+			do:    member(backend.Member{Address: "10.0.0.3:7444", OtherCluster: true}),
+		},
+		{
+			name:  "an external authority refuses a certificate",
+			kinds: []string{"acme_failing"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.API.ACME = true
+				env.Must(t, "system:acme", &command.RecordACME{
+					Directory: "https://ca.example/dir",
+					Domains:   []string{"backup.example.org"},
+					Error:     "the domain has no address",
 				})
-			}
-		}},
-		{"a deletion needs a second person", []string{"approval_pending"}, func(t *testing.T, env *resttest.Env) {
-			env.Must(t, "user:admin", &command.CreateUser{
-				ID:       "u-eve",
-				Name:     "eve",
-				Groups:   []string{fsm.Superusers},
-				Password: resttest.AdminHash(),
-			})
+			},
+		},
+		{
+			name:  "the mail server is down",
+			kinds: []string{"notifications_failing"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Must(t, "user:admin", &command.PutReceiver{
+					ID:      "r1",
+					New:     true,
+					Name:    "ops",
+					Enabled: true,
+					Type:    fsm.EmailReceiver,
+					To:      []string{"ops@example.org"},
+					Rule:    fsm.ReceiverRule{Severity: fsm.SeverityWarning, Report: -1},
+				})
 
-			env.Want(t, 200, "PATCH", "/v1/settings", `{"approval":{"required":true}}`)
-			env.Want(t, 202, "DELETE", "/v1/backups/b1", "")
-		}},
+				env.Must(t, "system:notify", &command.QueueNotifications{Items: []fsm.NewNotification{{
+					ID:       "n1",
+					Receiver: "r1",
+					Type:     fsm.ReportNotification,
+					Report:   "all is well",
+				}}})
+
+				for range 5 {
+					env.Must(t, "system:notify", &command.RecordNotification{
+						ID:    "n1",
+						Error: "mail.example.org:587: connection refused",
+					})
+				}
+			},
+		},
+		{
+			name:  "a deletion needs a second person",
+			kinds: []string{"approval_pending"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Must(t, "user:admin", &command.CreateUser{
+					ID:       "u-eve",
+					Name:     "eve",
+					Groups:   []string{fsm.Superusers},
+					Password: resttest.AdminHash(),
+				})
+
+				env.Want(t, 200, "PATCH", "/v1/settings", `{"approval":{"required":true}}`)
+				env.Want(t, 202, "DELETE", "/v1/backups/b1", "")
+			},
+		},
 	}
 }
 
@@ -131,37 +158,50 @@ func nodeScenes() []scene {
 	}
 
 	return []scene{
-		{"the storage with the only copy is offline", []string{"node_offline"}, offline("n2")},
-		{"the only backup manager is offline", []string{"node_offline"}, offline("n1")},
-		{"a node has a problem", []string{"node_degraded"}, func(t *testing.T, env *resttest.Env) {
-			env.Must(t, "plan:fail", &command.MarkNode{
-				ID:     "n1",
-				From:   fsm.Online,
-				To:     fsm.Degraded,
-				Reason: "its clock is off by 3m",
-			})
-		}},
-		{"the disk of a storage is read-only", []string{"node_degraded"}, func(t *testing.T, env *resttest.Env) {
-			env.Must(t, "plan:members", &command.MarkNode{
-				ID:     "n2",
-				From:   fsm.Online,
-				To:     fsm.Degraded,
-				Reason: "the disk of /srv/bcm is read-only",
-				Sick:   true,
-			})
-		}},
-		{"a node was cloned", []string{"node_copied"}, func(t *testing.T, env *resttest.Env) {
-			env.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
-				&fsm.ClaimNode{
-					ID:       "n1",
-					Instance: "i2",
-					Before:   "i1",
-					Place:    "host-2 (10.0.0.2, /var/lib/bcm)",
+		{name: "the storage with the only copy is offline", kinds: []string{"node_offline"}, do: offline("n2")},
+		{name: "the only backup manager is offline", kinds: []string{"node_offline"}, do: offline("n1")},
+		{
+			name:  "a node has a problem",
+			kinds: []string{"node_degraded"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Must(t, "plan:fail", &command.MarkNode{
+					ID:     "n1",
+					From:   fsm.Online,
+					To:     fsm.Degraded,
+					Reason: "its clock is off by 3m",
 				})
+			},
+		},
+		{
+			name:  "the disk of a storage is read-only",
+			kinds: []string{"node_degraded"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Must(t, "plan:members", &command.MarkNode{
+					ID:     "n2",
+					From:   fsm.Online,
+					To:     fsm.Degraded,
+					Reason: "the disk of /srv/bcm is read-only",
+					Sick:   true,
+				})
+			},
+		},
+		{
+			name:  "a node was cloned",
+			kinds: []string{"node_copied"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Must(t, "node:n1",
+					&fsm.ClaimNode{ID: "n1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
+					&fsm.ClaimNode{
+						ID:       "n1",
+						Instance: "i2",
+						Before:   "i1",
+						Place:    "host-2 (10.0.0.2, /var/lib/bcm)",
+					})
 
-			env.Tick(time.Second)
-			env.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1"})
-		}},
+				env.Tick(time.Second)
+				env.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1"})
+			},
+		},
 		{
 			name:  "a storage is nearly full",
 			kinds: []string{"storage_nearly_full"},
@@ -187,7 +227,11 @@ func nodeScenes() []scene {
 				FreeFiles: 50,
 			}),
 		},
-		{"a disk has lost data", []string{"storage_damaged"}, full(fsm.Capacity{Total: 100, Free: 100, Lost: 2})},
+		{
+			name:  "a disk has lost data",
+			kinds: []string{"storage_damaged"},
+			do:    full(fsm.Capacity{Total: 100, Free: 100, Lost: 2}),
+		},
 		{
 			name:  "a certificate was not renewed",
 			kinds: []string{"certificate_ends"},
@@ -219,16 +263,20 @@ func taskScenes() []scene {
 			kinds: []string{"backup_overdue"},
 			do:    func(_ *testing.T, env *resttest.Env) { env.Tick(50 * time.Hour) },
 		},
-		{"the source of a backup hangs", []string{"run_stalled"}, func(_ *testing.T, env *resttest.Env) {
-			env.SetProgress([]fsm.Progress{{
-				Run:     "b2",
-				Node:    "n1",
-				Attempt: 1,
-				Phase:   fsm.WaitingPhase,
-				Item:    "the file system of /srv/data does not respond",
-				Stalled: 12 * time.Minute,
-			}})
-		}},
+		{
+			name:  "the source of a backup hangs",
+			kinds: []string{"run_stalled"},
+			do: func(_ *testing.T, env *resttest.Env) {
+				env.SetProgress([]fsm.Progress{{
+					Run:     "b2",
+					Node:    "n1",
+					Attempt: 1,
+					Phase:   fsm.WaitingPhase,
+					Item:    "the file system of /srv/data does not respond",
+					Stalled: 12 * time.Minute,
+				}})
+			},
+		},
 		{
 			name:  "a folder of a task is gone",
 			kinds: []string{"source_missing"},
@@ -255,47 +303,75 @@ func taskScenes() []scene {
 				AllWarnings: &fsm.PackedWarnings{Missing: 7, Paths: []string{"home/ada", "home/bob"}},
 			}),
 		},
-		{"all backups of a client were deleted", []string{"client_without_backup"}, func(t *testing.T, env *resttest.Env) {
-			env.Must(
-				t,
-				"user:admin",
-				&command.CancelBackup{ID: "b2"},
-				&command.DeleteBackup{ID: "b1", Job: "forget"},
-			)
-		}},
-		{"a client has no task", []string{"client_without_task"}, func(t *testing.T, env *resttest.Env) {
-			env.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
-			env.Tick(25 * time.Hour)
-		}},
-		{"a task has no schedule", []string{"task_without_schedule"}, func(t *testing.T, env *resttest.Env) {
-			env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":""}`)
-			env.Tick(25 * time.Hour)
-		}},
-		{"a service was not started again", []string{"post_command_failed"}, func(t *testing.T, env *resttest.Env) {
-			const failure = "the command after the backup, systemctl: exit status 1: Job for shop.service failed"
-			env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"post":["systemctl","start","shop"]}`)
-			env.Must(t, "node:n1", &command.ReportCleanup{ID: "b2", Attempt: 1, Error: failure})
-		}},
-		{"the only node of a task was removed", []string{"task_without_node"}, func(t *testing.T, env *resttest.Env) {
-			env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"nodes":["n1"]}`)
-			env.Must(t, "user:admin", &command.RemoveNode{ID: "n1", Force: true})
-		}},
-		{"a restore drill failed", []string{"restore_drill_failed"}, func(t *testing.T, env *resttest.Env) {
-			env.StartJob(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
-			env.Must(t, "node:n1", &command.FinishJob{
-				ID:      "d1",
-				Attempt: 1,
-				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "3 of 20 files differ"},
-			})
-		}},
-		{"a verification found damage", []string{"backups_damaged"}, func(t *testing.T, env *resttest.Env) {
-			env.Must(t, "user:admin", &command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
-			env.Must(t, "plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
-			env.Must(t, "node:n1", &command.FinishJob{
-				ID:      "v1",
-				Attempt: 1,
-				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", DamagedSnapshots: []string{"snap-1"}},
-			})
-		}},
+		{
+			name:  "all backups of a client were deleted",
+			kinds: []string{"client_without_backup"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Must(
+					t,
+					"user:admin",
+					&command.CancelBackup{ID: "b2"},
+					&command.DeleteBackup{ID: "b1", Job: "forget"},
+				)
+			},
+		},
+		{
+			name:  "a client has no task",
+			kinds: []string{"client_without_task"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
+				env.Tick(25 * time.Hour)
+			},
+		},
+		{
+			name:  "a task has no schedule",
+			kinds: []string{"task_without_schedule"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":""}`)
+				env.Tick(25 * time.Hour)
+			},
+		},
+		{
+			name:  "a service was not started again",
+			kinds: []string{"post_command_failed"},
+			do: func(t *testing.T, env *resttest.Env) {
+				const failure = "the command after the backup, systemctl: exit status 1: Job for shop.service failed"
+				env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"post":["systemctl","start","shop"]}`)
+				env.Must(t, "node:n1", &command.ReportCleanup{ID: "b2", Attempt: 1, Error: failure})
+			},
+		},
+		{
+			name:  "the only node of a task was removed",
+			kinds: []string{"task_without_node"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"nodes":["n1"]}`)
+				env.Must(t, "user:admin", &command.RemoveNode{ID: "n1", Force: true})
+			},
+		},
+		{
+			name:  "a restore drill failed",
+			kinds: []string{"restore_drill_failed"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.StartJob(t, "d1", &command.CreateJob{Kind: fsm.DrillJob})
+				env.Must(t, "node:n1", &command.FinishJob{
+					ID:      "d1",
+					Attempt: 1,
+					Outcome: fsm.Outcome{Status: fsm.Failed, Error: "3 of 20 files differ"},
+				})
+			},
+		},
+		{
+			name:  "a verification found damage",
+			kinds: []string{"backups_damaged"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Must(t, "user:admin", &command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
+				env.Must(t, "plan:place", &command.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
+				env.Must(t, "node:n1", &command.FinishJob{
+					ID:      "v1",
+					Attempt: 1,
+					Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", DamagedSnapshots: []string{"snap-1"}},
+				})
+			},
+		},
 	}
 }

@@ -163,10 +163,14 @@ func copyScenes() []scene {
 	}
 
 	return []scene{
-		{"no storage is suitable for a second copy", []string{"copy_missing"}, func(t *testing.T, env *resttest.Env) {
-			two := 2
-			env.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
-		}},
+		{
+			name:  "no storage is suitable for a second copy",
+			kinds: []string{"copy_missing"},
+			do: func(t *testing.T, env *resttest.Env) {
+				two := 2
+				env.Must(t, "user:admin", &command.UpdateClient{ID: "cl1", Copies: &two})
+			},
+		},
 		{
 			name:  "a copy was never made",
 			kinds: []string{"copy_missing"},
@@ -175,23 +179,31 @@ func copyScenes() []scene {
 				env.Tick(25 * time.Hour)
 			},
 		},
-		{"a copy is outdated", []string{"copy_behind"}, func(t *testing.T, env *resttest.Env) {
-			resttest.TwoStorages(t, env, copied)
-			env.Tick(time.Hour)
-			another(t, env)
-			env.Tick(25 * time.Hour)
-		}},
+		{
+			name:  "a copy is outdated",
+			kinds: []string{"copy_behind"},
+			do: func(t *testing.T, env *resttest.Env) {
+				resttest.TwoStorages(t, env, copied)
+				env.Tick(time.Hour)
+				another(t, env)
+				env.Tick(25 * time.Hour)
+			},
+		},
 		{
 			name:  "copies fail",
 			kinds: []string{"copy_failed"},
 			do:    func(t *testing.T, env *resttest.Env) { resttest.TwoStorages(t, env, failed, failed, failed) },
 		},
-		{"a copy differs and has more", []string{"copy_differs", "copy_untrimmed"}, func(t *testing.T, env *resttest.Env) {
-			resttest.TwoStorages(t, env, fsm.Outcome{
-				Status: fsm.Succeeded,
-				Copy:   &fsm.CopyReport{Blobs: 3, Extra: 9, Differing: 1},
-			})
-		}},
+		{
+			name:  "a copy differs and has more",
+			kinds: []string{"copy_differs", "copy_untrimmed"},
+			do: func(t *testing.T, env *resttest.Env) {
+				resttest.TwoStorages(t, env, fsm.Outcome{
+					Status: fsm.Succeeded,
+					Copy:   &fsm.CopyReport{Blobs: 3, Extra: 9, Differing: 1},
+				})
+			},
+		},
 		{
 			name:  "a storage was restored from an image, and another one has a copy",
 			kinds: []string{"storage_put_back"},
@@ -200,14 +212,26 @@ func copyScenes() []scene {
 				image(t, env)
 			},
 		},
-		{"a storage was restored from an image, and there is no copy", []string{"backups_lost"}, image},
-		{"the only storage was removed", []string{"backups_lost"}, func(t *testing.T, env *resttest.Env) {
-			env.Must(t, "user:admin", &command.RemoveNode{ID: "n2", Force: true})
-		}},
-		{"the disk of a storage is not mounted", []string{"storage_disk_missing"}, func(t *testing.T, env *resttest.Env) {
-			missing := fsm.MissingDisk{Dir: "/srv/bcm", ConfirmFile: "/var/lib/bcm-agent/confirm-new-disk"}
-			env.Must(t, "node:n2", &command.LeaveNode{ID: "n2", MissingDisk: missing})
-		}},
+		{
+			name:  "a storage was restored from an image, and there is no copy",
+			kinds: []string{"backups_lost"},
+			do:    image,
+		},
+		{
+			name:  "the only storage was removed",
+			kinds: []string{"backups_lost"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Must(t, "user:admin", &command.RemoveNode{ID: "n2", Force: true})
+			},
+		},
+		{
+			name:  "the disk of a storage is not mounted",
+			kinds: []string{"storage_disk_missing"},
+			do: func(t *testing.T, env *resttest.Env) {
+				missing := fsm.MissingDisk{Dir: "/srv/bcm", ConfirmFile: "/var/lib/bcm-agent/confirm-new-disk"}
+				env.Must(t, "node:n2", &command.LeaveNode{ID: "n2", MissingDisk: missing})
+			},
+		},
 	}
 }
 
@@ -219,79 +243,107 @@ func serverScenes() []scene {
 	}
 
 	return []scene{
-		{"a SEP sesam server is offline", []string{"node_offline"}, func(t *testing.T, env *resttest.Env) {
-			env.AddServer(t, "v1", "sesam-1")
-			env.Must(t, "node:m1", &command.ObserveServer{ID: "v1", Error: "no route to host"})
-		}},
-		{"a server can't be synchronised", []string{"sync_failing"}, func(t *testing.T, env *resttest.Env) {
-			managed(t, env)
-			env.Must(t, "plan:sync", &command.CreateSync{
-				ID:       "sync",
-				Server:   "v1",
-				Revision: sesamsync.Revision(env.Current().Tables),
-				Steps:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
-			})
+		{
+			name:  "a SEP sesam server is offline",
+			kinds: []string{"node_offline"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.AddServer(t, "v1", "sesam-1")
+				env.Must(t, "node:m1", &command.ObserveServer{ID: "v1", Error: "no route to host"})
+			},
+		},
+		{
+			name:  "a server can't be synchronised",
+			kinds: []string{"sync_failing"},
+			do: func(t *testing.T, env *resttest.Env) {
+				managed(t, env)
+				env.Must(t, "plan:sync", &command.CreateSync{
+					ID:       "sync",
+					Server:   "v1",
+					Revision: sesamsync.Revision(env.Current().Tables),
+					Steps:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
+				})
 
-			env.Must(t, "plan:place", &command.AssignJob{ID: "sync", From: fsm.Queued, Node: "m1"})
-			env.Must(t, "node:m1", &command.FinishJob{
-				ID:      "sync",
-				Attempt: 1,
-				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "the account bcm may not change users"},
-			})
-		}},
-		{"a server lacks a password", []string{"sync_passwords"}, func(t *testing.T, env *resttest.Env) {
-			managed(t, env)
-			hash := "set on a manager's console"
-			admin, _ := env.Current().Users.Named("admin")
-			env.Must(t, "system:reset", &command.UpdateUser{ID: admin.ID, Password: &hash})
-		}},
-		{"somebody changed users on a managed server", []string{"sync_drift"}, func(t *testing.T, env *resttest.Env) {
-			managed(t, env)
-			env.Must(t, "plan:sync", &command.RecordDrift{
-				ID:       "v1",
-				Revision: sesamsync.Revision(env.Current().Tables),
-				Drift:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
-			})
-		}},
+				env.Must(t, "plan:place", &command.AssignJob{ID: "sync", From: fsm.Queued, Node: "m1"})
+				env.Must(t, "node:m1", &command.FinishJob{
+					ID:      "sync",
+					Attempt: 1,
+					Outcome: fsm.Outcome{Status: fsm.Failed, Error: "the account bcm may not change users"},
+				})
+			},
+		},
+		{
+			name:  "a server lacks a password",
+			kinds: []string{"sync_passwords"},
+			do: func(t *testing.T, env *resttest.Env) {
+				managed(t, env)
+				hash := "set on a manager's console"
+				admin, _ := env.Current().Users.Named("admin")
+				env.Must(t, "system:reset", &command.UpdateUser{ID: admin.ID, Password: &hash})
+			},
+		},
+		{
+			name:  "somebody changed users on a managed server",
+			kinds: []string{"sync_drift"},
+			do: func(t *testing.T, env *resttest.Env) {
+				managed(t, env)
+				env.Must(t, "plan:sync", &command.RecordDrift{
+					ID:       "v1",
+					Revision: sesamsync.Revision(env.Current().Tables),
+					Drift:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
+				})
+			},
+		},
 		{
 			name:  "a standalone server and the cluster have different users",
 			kinds: []string{"sync_conflict"},
 			do:    func(t *testing.T, env *resttest.Env) { env.AddServer(t, "v1", "sesam-1") },
 		},
-		{"a port is in use", []string{"entrance_closed"}, func(t *testing.T, env *resttest.Env) {
-			on := true
-			env.AddServer(t, "v1", "sesam-1")
-			env.Must(t, "user:admin", &command.UpdateServer{
-				ID:          "v1",
-				PassThrough: &on,
-				Entrances:   &[]fsm.Entrance{{Listen: 18401}},
-			})
+		{
+			name:  "a port is in use",
+			kinds: []string{"entrance_closed"},
+			do: func(t *testing.T, env *resttest.Env) {
+				on := true
+				env.AddServer(t, "v1", "sesam-1")
+				env.Must(t, "user:admin", &command.UpdateServer{
+					ID:          "v1",
+					PassThrough: &on,
+					Entrances:   &[]fsm.Entrance{{Listen: 18401}},
+				})
 
-			env.Must(t, "node:m1", &command.ReportEntrances{
-				ID:     "m1",
-				Closed: map[int]string{18401: "address already in use"},
-			})
-		}},
-		{"a task of a SEP sesam server failed", []string{"backup_failed"}, func(t *testing.T, env *resttest.Env) {
-			env.AddServer(t, "v1", "sesam-1")
-			env.Must(t, "node:m1", &command.ObserveObjects{
-				Server:   "v1",
-				Kind:     fsm.ServerTask,
-				Complete: true,
-				Objects: []fsm.Observed{{
-					Name:   "nightly",
-					Parent: "far",
-					State:  "failed",
-					Facts:  fsm.Facts{Enabled: true},
-				}},
-			})
-		}},
-		{"a server refuses its new certificate", []string{"certificate_not_installed"}, func(t *testing.T, env *resttest.Env) {
-			env.AddServer(t, "v1", "sesam-1")
-			env.InstallPair(t, "v1", "pair-1")
-			env.Want(t, 201, "POST", "/v1/certificates/pair-1/rotate", "")
-			env.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the server did not start again"})
-		}},
+				env.Must(t, "node:m1", &command.ReportEntrances{
+					ID:     "m1",
+					Closed: map[int]string{18401: "address already in use"},
+				})
+			},
+		},
+		{
+			name:  "a task of a SEP sesam server failed",
+			kinds: []string{"backup_failed"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.AddServer(t, "v1", "sesam-1")
+				env.Must(t, "node:m1", &command.ObserveObjects{
+					Server:   "v1",
+					Kind:     fsm.ServerTask,
+					Complete: true,
+					Objects: []fsm.Observed{{
+						Name:   "nightly",
+						Parent: "far",
+						State:  "failed",
+						Facts:  fsm.Facts{Enabled: true},
+					}},
+				})
+			},
+		},
+		{
+			name:  "a server refuses its new certificate",
+			kinds: []string{"certificate_not_installed"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.AddServer(t, "v1", "sesam-1")
+				env.InstallPair(t, "v1", "pair-1")
+				env.Want(t, 201, "POST", "/v1/certificates/pair-1/rotate", "")
+				env.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Failed, Error: "the server did not start again"})
+			},
+		},
 	}
 }
 
@@ -316,7 +368,11 @@ func stateCopyScenes() []scene {
 	}
 
 	return []scene{
-		{"no passphrase for copies of the state", []string{"no_state_copies"}, func(*testing.T, *resttest.Env) {}},
+		{
+			name:  "no passphrase for copies of the state",
+			kinds: []string{"no_state_copies"},
+			do:    func(*testing.T, *resttest.Env) {},
+		},
 		{
 			name:  "a storage misses copies of the state",
 			kinds: []string{"state_copy_failed"},

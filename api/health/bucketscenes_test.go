@@ -25,12 +25,23 @@ func bucketScenes() []scene {
 	ending := []string{"bucket_locks_ending"}
 
 	return []scene{
-		{"a bucket doesn't answer", []string{"bucket_unreachable"}, reported(func(r *fsm.BucketReport) {
-			r.Outage = fsm.BucketOutage{Since: r.Check.At, Reason: "the server is unavailable: connection refused"}
-		})},
-		{"a bucket got a lifecycle rule", []string{"bucket_check_failed"}, reported(func(r *fsm.BucketReport) {
-			r.Check.Problems = []string{"the rule cold archives objects; remove it", "versions are off; enable them"}
-		})},
+		{
+			name:  "a bucket doesn't answer",
+			kinds: []string{"bucket_unreachable"},
+			do: reported(func(r *fsm.BucketReport) {
+				r.Outage = fsm.BucketOutage{Since: r.Check.At, Reason: "the server is unavailable: connection refused"}
+			}),
+		},
+		{
+			name:  "a bucket got a lifecycle rule",
+			kinds: []string{"bucket_check_failed"},
+			do: reported(func(r *fsm.BucketReport) {
+				r.Check.Problems = []string{
+					"the rule cold archives objects; remove it",
+					"versions are off; enable them",
+				}
+			}),
+		},
 		{
 			name:  "the keys may not set locks",
 			kinds: []string{"bucket_locks_ending", "bucket_locks_missing"},
@@ -39,7 +50,11 @@ func bucketScenes() []scene {
 				r.Locks.Unlocked, r.Locks.Failure = 3, "access denied"
 			}),
 		},
-		{"the owner of a bucket has been dead for two weeks", ending, later(14*resttest.Day, resttest.StopStorage9)},
+		{
+			name:  "the owner of a bucket has been dead for two weeks",
+			kinds: ending,
+			do:    later(14*resttest.Day, resttest.StopStorage9),
+		},
 		{
 			name:  "the owner of a bucket was removed three weeks ago",
 			kinds: []string{"bucket_locks_ending", "bucket_without_storage"},
@@ -54,18 +69,33 @@ func bucketScenes() []scene {
 				env.Must(t, "node:s9", &command.ReportBucket{Report: report})
 			}),
 		},
-		{"somebody has changed objects", []string{"bucket_tampered"}, reported(resttest.Tamper)},
-		{"two storages have the same bucket", []string{"bucket_not_owned"}, func(t *testing.T, env *resttest.Env) {
-			resttest.CopyInBucket(t, env, resttest.Healthy)
-			env.Admit(t, "s10", "storage-10", fsm.RoleStorage)
-			env.Must(t, "node:s10", &command.ReportBucket{Report: env.BucketReport()})
-		}},
-		{"a week of backups at Wasabi", []string{"bucket_retention_short"}, reported(func(r *fsm.BucketReport) {
-			r.Location.Endpoint = "https://s3.eu-central-2.wasabisys.com"
-		})},
-		{"a storage has used its share of a bucket", []string{"storage_nearly_full"}, func(t *testing.T, env *resttest.Env) {
-			resttest.CopyInBucket(t, env, resttest.Healthy)
-			env.Must(t, "node:s9", &command.ReportNode{ID: "s9", Capacity: fsm.Capacity{Total: 100, Used: 95, Free: 5}})
-		}},
+		{name: "somebody has changed objects", kinds: []string{"bucket_tampered"}, do: reported(resttest.Tamper)},
+		{
+			name:  "two storages have the same bucket",
+			kinds: []string{"bucket_not_owned"},
+			do: func(t *testing.T, env *resttest.Env) {
+				resttest.CopyInBucket(t, env, resttest.Healthy)
+				env.Admit(t, "s10", "storage-10", fsm.RoleStorage)
+				env.Must(t, "node:s10", &command.ReportBucket{Report: env.BucketReport()})
+			},
+		},
+		{
+			name:  "a week of backups at Wasabi",
+			kinds: []string{"bucket_retention_short"},
+			do: reported(func(r *fsm.BucketReport) {
+				r.Location.Endpoint = "https://s3.eu-central-2.wasabisys.com"
+			}),
+		},
+		{
+			name:  "a storage has used its share of a bucket",
+			kinds: []string{"storage_nearly_full"},
+			do: func(t *testing.T, env *resttest.Env) {
+				resttest.CopyInBucket(t, env, resttest.Healthy)
+				env.Must(t, "node:s9", &command.ReportNode{
+					ID:       "s9",
+					Capacity: fsm.Capacity{Total: 100, Used: 95, Free: 5},
+				})
+			},
+		},
 	}
 }

@@ -79,15 +79,18 @@ func TestProtection(t *testing.T) {
 		then time.Duration
 		want string
 	}{
-		"a good backup":   {nil, 0, "protected:"},
-		"one missed slot": {nil, 30 * time.Hour, "protected:"},
+		"a good backup":   {then: 0, want: "protected:"},
+		"one missed slot": {then: 30 * time.Hour, want: "protected:"},
 		"two missed slots": {
-			do:   nil,
 			then: 40 * time.Hour,
 			want: "overdue: The newest good backup of files is from 2026-03-01 12:00 UTC. " +
 				"A newer one was due by 2026-03-03 01:30 UTC.",
 		},
-		"younger than the maximum age": {[]fsm.Command{age(50 * time.Hour)}, 40 * time.Hour, "protected:"},
+		"younger than the maximum age": {
+			do:   []fsm.Command{age(50 * time.Hour)},
+			then: 40 * time.Hour,
+			want: "protected:",
+		},
 		"older than the maximum age": {
 			do:   []fsm.Command{age(time.Hour)},
 			then: 2 * time.Hour,

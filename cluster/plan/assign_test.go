@@ -17,29 +17,43 @@ func TestAssign(t *testing.T) {
 		given func(g *testGrid)
 		want  []string
 	}{
-		{"a client with a task", func(*testGrid) {}, []string{"assignment.put c1 [b2 b1] [s1]"}},
+		{name: "a client with a task", given: func(*testGrid) {}, want: []string{"assignment.put c1 [b2 b1] [s1]"}},
 		{
 			name:  "a client with nothing gets nothing",
 			given: func(g *testGrid) { g.client("c2") },
 			want:  []string{"assignment.put c1 [b2 b1] [s1]"},
 		},
-		{"a client with a backup and no task", func(g *testGrid) {
-			g.client("c2")
-			g.queueOf("r", "c2")
+		{
+			name: "a client with a backup and no task",
+			given: func(g *testGrid) {
+				g.client("c2")
+				g.queueOf("r", "c2")
+			},
+			want: []string{"assignment.put c1 [b2 b1] [s1]", "assignment.put c2 [b2 b1] [s1]"},
 		},
-			[]string{"assignment.put c1 [b2 b1] [s1]", "assignment.put c2 [b2 b1] [s1]"}},
-		{"nodes that are not ready", func(g *testGrid) {
-			g.mode("b1", fsm.Draining)
-			g.mark("s1", fsm.Offline)
-		}, []string{"assignment.put c1 [b2] []"}},
-		{"no node is online", func(g *testGrid) {
-			for _, id := range []string{"b1", "b2", "s1"} {
-				g.mark(id, fsm.Offline)
-			}
-		}, nil},
-		{"a nearly full storage gets no new repository", func(g *testGrid) {
-			g.do("node:s1", &command.ReportNode{ID: "s1", Capacity: fsm.Capacity{Total: 100, Free: 4}})
-		}, []string{"assignment.put c1 [b2 b1] []"}},
+		{
+			name: "nodes that are not ready",
+			given: func(g *testGrid) {
+				g.mode("b1", fsm.Draining)
+				g.mark("s1", fsm.Offline)
+			},
+			want: []string{"assignment.put c1 [b2] []"},
+		},
+		{
+			name: "no node is online",
+			given: func(g *testGrid) {
+				for _, id := range []string{"b1", "b2", "s1"} {
+					g.mark(id, fsm.Offline)
+				}
+			},
+		},
+		{
+			name: "a nearly full storage gets no new repository",
+			given: func(g *testGrid) {
+				g.do("node:s1", &command.ReportNode{ID: "s1", Capacity: fsm.Capacity{Total: 100, Free: 4}})
+			},
+			want: []string{"assignment.put c1 [b2 b1] []"},
+		},
 	}
 
 	for _, c := range cases {

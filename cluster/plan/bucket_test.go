@@ -45,14 +45,24 @@ func TestLostBucketNodeIsReplaced(t *testing.T) {
 		create     func(t *testing.T) *bucketGrid
 		soon, late []string // the storages afterwards, if the new node comes at once or after days
 	}{
-		{"only copy", func(t *testing.T) *bucketGrid { return newBucketPrimary(t) }, []string{"k2"}, []string{"k2"}},
+		{
+			name:   "only copy",
+			create: func(t *testing.T) *bucketGrid { return newBucketPrimary(t) },
+			soon:   []string{"k2"},
+			late:   []string{"k2"},
+		},
 		{
 			name:   "primary",
 			create: func(t *testing.T) *bucketGrid { return newBucketPrimary(t, "s1") },
 			soon:   []string{"k2", "s1"},
 			late:   []string{"s1", "k2"},
 		},
-		{"copy", newBucketCopy, []string{"s1", "k2"}, []string{"s1", "k2"}},
+		{
+			name:   "copy",
+			create: newBucketCopy,
+			soon:   []string{"s1", "k2"},
+			late:   []string{"s1", "k2"},
+		},
 	} {
 		for name, loss := range losses {
 			for _, late := range []bool{false, true} {

@@ -359,33 +359,48 @@ func TestFailTimeouts(t *testing.T) {
 			want:  "backup.stop w/0 not started: the window of its schedule ended at 2026-01-15T14:00:00Z",
 		},
 		{
-			"a window that passes after an interruption",
-			func(g *testGrid) {
+			name: "a window that passes after an interruption",
+			given: func(g *testGrid) {
 				queueWithWindow(g)
 				g.assign("w", "b1")
 				interrupt(g, "w")
 			},
-			time.Hour,
-			"backup.stop w/1 not tried again: the window of its schedule ended at " +
+			early: time.Hour,
+			want: "backup.stop w/1 not tried again: the window of its schedule ended at " +
 				"2026-01-15T14:00:00Z; attempt 1: test",
 		},
-		{"a backup that takes too long", func(g *testGrid) {
-			g.do("user:admin", &command.UpdateTask{ID: "t1", TaskOptionsChange: most})
-			g.queue("r", "t1")
-			g.assign("r", "b1")
-			g.do("node:b1", &command.StartBackup{ID: "r", Attempt: 1})
-		}, 2*time.Hour - 1, "backup.stop r/1 stopped: it took longer than 2h0m0s, the most that its task allows"},
-		{"a node that does not start it", func(g *testGrid) {
-			g.queue("r", "t1")
-			g.assign("r", "b1")
-		}, 5*time.Minute - 1, "backup.interrupt r/1 the node did not start it within 5m0s"},
-		{"a node that does not stop it", func(g *testGrid) {
-			g.queue("r", "t1")
-			g.assign("r", "b1")
-			g.do("node:b1", &command.StartBackup{ID: "r", Attempt: 1})
-			g.now = g.now.Add(time.Hour)
-			g.do("user:admin", &command.CancelBackup{ID: "r"})
-		}, 5*time.Minute - 1, "backup.interrupt r/1 the node did not stop it within 5m0s"},
+		{
+			name: "a backup that takes too long",
+			given: func(g *testGrid) {
+				g.do("user:admin", &command.UpdateTask{ID: "t1", TaskOptionsChange: most})
+				g.queue("r", "t1")
+				g.assign("r", "b1")
+				g.do("node:b1", &command.StartBackup{ID: "r", Attempt: 1})
+			},
+			early: 2*time.Hour - 1,
+			want:  "backup.stop r/1 stopped: it took longer than 2h0m0s, the most that its task allows",
+		},
+		{
+			name: "a node that does not start it",
+			given: func(g *testGrid) {
+				g.queue("r", "t1")
+				g.assign("r", "b1")
+			},
+			early: 5*time.Minute - 1,
+			want:  "backup.interrupt r/1 the node did not start it within 5m0s",
+		},
+		{
+			name: "a node that does not stop it",
+			given: func(g *testGrid) {
+				g.queue("r", "t1")
+				g.assign("r", "b1")
+				g.do("node:b1", &command.StartBackup{ID: "r", Attempt: 1})
+				g.now = g.now.Add(time.Hour)
+				g.do("user:admin", &command.CancelBackup{ID: "r"})
+			},
+			early: 5*time.Minute - 1,
+			want:  "backup.interrupt r/1 the node did not stop it within 5m0s",
+		},
 	}
 
 	for _, c := range cases {

@@ -56,7 +56,6 @@ func TestRetain(t *testing.T) {
 			name:  "all zero keeps all",
 			rule:  fsm.Retention{},
 			given: func(g *testGrid) { createBackups(g, hours(1, 2, 3, 1000, 20000)...) },
-			gone:  nil,
 		},
 		{
 			name:  "the last ones",
@@ -64,37 +63,67 @@ func TestRetain(t *testing.T) {
 			given: func(g *testGrid) { createBackups(g, hours(1, 2, 3, 4)...) },
 			gone:  []string{"4h", "3h"},
 		},
-		{"one an hour", fsm.Retention{Last: 1, Hourly: 2}, func(g *testGrid) {
-			createBackups(g, time.Hour, time.Hour+10*time.Minute, time.Hour+20*time.Minute, 3*time.Hour, 4*time.Hour)
-		}, []string{"4h", "3h", "1h20m0s"}},
-		{"one a day, skipping days without backups", fsm.Retention{Last: 1, Daily: 3}, func(g *testGrid) {
-			createBackups(g, hours(1, 2, day, day+1, 9*day, 10*day)...)
-		}, []string{"240h", "25h", "2h"}},
+		{
+			name: "one an hour",
+			rule: fsm.Retention{Last: 1, Hourly: 2},
+			given: func(g *testGrid) {
+				createBackups(g, time.Hour, time.Hour+10*time.Minute, time.Hour+20*time.Minute, 3*time.Hour,
+					4*time.Hour)
+			},
+			gone: []string{"4h", "3h", "1h20m0s"},
+		},
+		{
+			name: "one a day, skipping days without backups",
+			rule: fsm.Retention{Last: 1, Daily: 3},
+			given: func(g *testGrid) {
+				createBackups(g, hours(1, 2, day, day+1, 9*day, 10*day)...)
+			},
+			gone: []string{"240h", "25h", "2h"},
+		},
 		{
 			name:  "one a week",
 			rule:  fsm.Retention{Last: 1, Weekly: 2},
 			given: func(g *testGrid) { createBackups(g, hours(day, 2*day, 4*day, 6*day, 20*day)...) },
 			gone:  []string{"480h", "144h", "48h"},
 		},
-		{"one a month and one a year", fsm.Retention{Last: 1, Monthly: 2, Yearly: 2}, func(g *testGrid) {
-			createBackups(g, hours(day, 2*day, 20*day, 30*day, 60*day, 400*day)...)
-		}, []string{"9600h", "1440h", "720h", "48h"}},
+		{
+			name: "one a month and one a year",
+			rule: fsm.Retention{Last: 1, Monthly: 2, Yearly: 2},
+			given: func(g *testGrid) {
+				createBackups(g, hours(day, 2*day, 20*day, 30*day, 60*day, 400*day)...)
+			},
+			gone: []string{"9600h", "1440h", "720h", "48h"},
+		},
 		{
 			name:  "rules add up",
 			rule:  fsm.Retention{Last: 1, Daily: 2},
 			given: func(g *testGrid) { createBackups(g, hours(1, 2, day, day+2)...) },
 			gone:  []string{"26h", "2h"},
 		},
-		{"failed backups do not count and stay", fsm.Retention{Last: 1}, func(g *testGrid) {
-			createBackups(g, hours(5, 6)...)
-			g.queue("bad", "t1")
-			g.run("bad", fsm.Failed)
-		}, []string{"6h"}},
-		{"a backup that is being restored stays", fsm.Retention{Last: 1}, func(g *testGrid) {
-			createBackups(g, hours(1, 2, 3)...)
-			job(g, "j", fsm.RestoreJob, "3h", "b1")
-		}, []string{"2h"}},
-		{"the only backup stays", fsm.Retention{Daily: 1}, func(g *testGrid) { createBackups(g, hours(9000)...) }, nil},
+		{
+			name: "failed backups do not count and stay",
+			rule: fsm.Retention{Last: 1},
+			given: func(g *testGrid) {
+				createBackups(g, hours(5, 6)...)
+				g.queue("bad", "t1")
+				g.run("bad", fsm.Failed)
+			},
+			gone: []string{"6h"},
+		},
+		{
+			name: "a backup that is being restored stays",
+			rule: fsm.Retention{Last: 1},
+			given: func(g *testGrid) {
+				createBackups(g, hours(1, 2, 3)...)
+				job(g, "j", fsm.RestoreJob, "3h", "b1")
+			},
+			gone: []string{"2h"},
+		},
+		{
+			name:  "the only backup stays",
+			rule:  fsm.Retention{Daily: 1},
+			given: func(g *testGrid) { createBackups(g, hours(9000)...) },
+		},
 	}
 
 	for _, c := range cases {

@@ -57,108 +57,197 @@ func TestSchedule(t *testing.T) {
 		want  []string
 		next  string // of the plan, before its commands are applied; RFC 3339
 	}{
-		{"no schedule", func(*testGrid) {}, nil, ""},
-		{"not yet", func(g *testGrid) { createCron(g, "0 13 * * *", "", "") }, nil, "2026-01-15T13:00:00Z"},
-		{"the slot has come", func(g *testGrid) {
-			createCron(g, "0 13 * * *", "", "")
-			g.now = noon.Add(time.Hour)
-		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
+		{name: "no schedule", given: func(*testGrid) {}},
+		{
+			name:  "not yet",
+			given: func(g *testGrid) { createCron(g, "0 13 * * *", "", "") },
+			next:  "2026-01-15T13:00:00Z",
+		},
+		{
+			name: "the slot has come",
+			given: func(g *testGrid) {
+				createCron(g, "0 13 * * *", "", "")
+				g.now = noon.Add(time.Hour)
+			},
+			want: []string{"backup.create t1 2026-01-15T13:00:00Z"},
+			next: "2026-01-16T13:00:00Z",
+		},
 		{
 			name:  "a slot before the schedule was assigned",
 			given: func(g *testGrid) { createCron(g, "0 11 * * *", "", "") },
-			want:  nil,
 			next:  "2026-01-16T11:00:00Z",
 		},
-		{"its time zone", func(g *testGrid) {
-			createCron(g, "0 8 * * *", "America/New_York", "")
-			g.now = noon.Add(61 * time.Minute)
-		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
-		{"the slot of summer time", func(g *testGrid) {
-			createCron(g, "30 3 * * *", "Europe/Berlin", "")
-			g.now = time.Date(2026, 3, 29, 1, 30, 0, 0, time.UTC)
-		}, []string{"backup.create t1 2026-03-29T01:30:00Z"}, "2026-03-30T01:30:00Z"},
-		{"many missed slots make one backup", func(g *testGrid) {
-			createCron(g, "*/10 * * * *", "", fsm.RunMissedOnce)
-			g.now = noon.Add(50*time.Hour + 7*time.Minute)
-		}, []string{"backup.create t1 2026-01-17T14:00:00Z"}, "2026-01-17T14:10:00Z"},
-		{"a year later", func(g *testGrid) {
-			createCron(g, "* * 1 2 *", "", fsm.RunMissedOnce)
-			g.now = noon.AddDate(1, 0, 0)
-		}, []string{"backup.create t1 2026-02-01T23:59:00Z"}, "2027-02-01T00:00:00Z"},
-		{"missed slots are skipped", func(g *testGrid) {
-			createCron(g, "0 13 * * *", "", fsm.SkipMissed)
-			g.now = noon.Add(66 * time.Minute)
-		}, nil, "2026-01-16T13:00:00Z"},
-		{"a little late is not missed", func(g *testGrid) {
-			createCron(g, "0 13 * * *", "", fsm.SkipMissed)
-			g.now = noon.Add(64 * time.Minute)
-		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
-		{"the previous backup is still open", func(g *testGrid) {
-			createCron(g, "0 13 * * *", "", "")
-			g.queue("r", "t1")
-			g.now = noon.Add(time.Hour)
-		}, nil, "2026-01-16T13:00:00Z"},
-		{"a task that is off", func(g *testGrid) {
-			createCron(g, "0 13 * * *", "", "")
-			g.do("user:admin", &command.UpdateTask{ID: "t1", Enabled: &off})
-			g.now = noon.Add(time.Hour)
-		}, nil, ""},
-		{"a schedule that is off", func(g *testGrid) {
-			createCron(g, "0 13 * * *", "", "")
-			g.do("user:admin", &command.UpdateSchedule{ID: "sch", Enabled: &off})
-			g.now = noon.Add(time.Hour)
-		}, nil, ""},
-		{"a fixed interval, counted from the assignment", func(g *testGrid) {
-			createCron(g, "@every 90m", "", "")
-			g.now = noon.Add(200 * time.Minute)
-		}, []string{"backup.create t1 2026-01-15T15:00:00Z"}, "2026-01-15T16:30:00Z"},
-		{"an invalid expression is ignored", func(g *testGrid) {
-			createCron(g, "soon", "Nowhere/Atlantis", "")
-			g.now = noon.Add(time.Hour)
-		}, nil, ""},
-		{"a day that never comes", func(g *testGrid) { createCron(g, "0 0 30 2 *", "", "") }, nil, ""},
-		{"the clock was set back", func(g *testGrid) {
-			createCron(g, "0 * * * *", "", "")
-			g.now = noon.Add(time.Hour)
-			g.apply(plan.Schedule)
-			g.cancelOpen("t1")
-			g.now = noon.Add(-10 * time.Hour)
-		}, nil, "2026-01-15T14:00:00Z"},
-		{"a calendar", func(g *testGrid) {
-			createSchedule(g, command.CreateSchedule{
-				Calendar: []calendar.Rule{{Weekdays: []string{"fri"}, Nth: 3, At: []string{"02:30"}}},
-				Zone:     "Europe/Berlin",
-			})
-			g.now = noon.Add(14 * time.Hour)
-		}, []string{"backup.create t1 2026-01-16T01:30:00Z"}, "2026-02-20T01:30:00Z"},
-		{"within its window", func(g *testGrid) {
-			createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
-			g.now = noon.Add(3 * time.Hour)
-		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
-		{"after its window", func(g *testGrid) {
-			createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
-			g.now = noon.Add(3*time.Hour + time.Second)
-		}, nil, "2026-01-16T13:00:00Z"},
-		{"paused", func(g *testGrid) {
-			createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *"})
-			pause(g, 0)
-			g.now = noon.Add(3 * time.Hour)
-		}, nil, ""},
-		{"paused until later", func(g *testGrid) {
-			createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *"})
-			pause(g, 90*time.Minute)
-			g.now = noon.Add(61 * time.Minute)
-		}, nil, "2026-01-15T13:30:00Z"},
-		{"slots during a pause are not caught up", func(g *testGrid) {
-			createSchedule(g, command.CreateSchedule{Cron: "0 13,14 * * *"})
-			pause(g, 90*time.Minute)
-			g.now = noon.Add(100 * time.Minute)
-		}, nil, "2026-01-15T14:00:00Z"},
-		{"a slot at the end of a pause", func(g *testGrid) {
-			createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *"})
-			pause(g, time.Hour)
-			g.now = noon.Add(time.Hour)
-		}, []string{"backup.create t1 2026-01-15T13:00:00Z"}, "2026-01-16T13:00:00Z"},
+		{
+			name: "its time zone",
+			given: func(g *testGrid) {
+				createCron(g, "0 8 * * *", "America/New_York", "")
+				g.now = noon.Add(61 * time.Minute)
+			},
+			want: []string{"backup.create t1 2026-01-15T13:00:00Z"},
+			next: "2026-01-16T13:00:00Z",
+		},
+		{
+			name: "the slot of summer time",
+			given: func(g *testGrid) {
+				createCron(g, "30 3 * * *", "Europe/Berlin", "")
+				g.now = time.Date(2026, 3, 29, 1, 30, 0, 0, time.UTC)
+			},
+			want: []string{"backup.create t1 2026-03-29T01:30:00Z"},
+			next: "2026-03-30T01:30:00Z",
+		},
+		{
+			name: "many missed slots make one backup",
+			given: func(g *testGrid) {
+				createCron(g, "*/10 * * * *", "", fsm.RunMissedOnce)
+				g.now = noon.Add(50*time.Hour + 7*time.Minute)
+			},
+			want: []string{"backup.create t1 2026-01-17T14:00:00Z"},
+			next: "2026-01-17T14:10:00Z",
+		},
+		{
+			name: "a year later",
+			given: func(g *testGrid) {
+				createCron(g, "* * 1 2 *", "", fsm.RunMissedOnce)
+				g.now = noon.AddDate(1, 0, 0)
+			},
+			want: []string{"backup.create t1 2026-02-01T23:59:00Z"},
+			next: "2027-02-01T00:00:00Z",
+		},
+		{
+			name: "missed slots are skipped",
+			given: func(g *testGrid) {
+				createCron(g, "0 13 * * *", "", fsm.SkipMissed)
+				g.now = noon.Add(66 * time.Minute)
+			},
+			next: "2026-01-16T13:00:00Z",
+		},
+		{
+			name: "a little late is not missed",
+			given: func(g *testGrid) {
+				createCron(g, "0 13 * * *", "", fsm.SkipMissed)
+				g.now = noon.Add(64 * time.Minute)
+			},
+			want: []string{"backup.create t1 2026-01-15T13:00:00Z"},
+			next: "2026-01-16T13:00:00Z",
+		},
+		{
+			name: "the previous backup is still open",
+			given: func(g *testGrid) {
+				createCron(g, "0 13 * * *", "", "")
+				g.queue("r", "t1")
+				g.now = noon.Add(time.Hour)
+			},
+			next: "2026-01-16T13:00:00Z",
+		},
+		{
+			name: "a task that is off",
+			given: func(g *testGrid) {
+				createCron(g, "0 13 * * *", "", "")
+				g.do("user:admin", &command.UpdateTask{ID: "t1", Enabled: &off})
+				g.now = noon.Add(time.Hour)
+			},
+		},
+		{
+			name: "a schedule that is off",
+			given: func(g *testGrid) {
+				createCron(g, "0 13 * * *", "", "")
+				g.do("user:admin", &command.UpdateSchedule{ID: "sch", Enabled: &off})
+				g.now = noon.Add(time.Hour)
+			},
+		},
+		{
+			name: "a fixed interval, counted from the assignment",
+			given: func(g *testGrid) {
+				createCron(g, "@every 90m", "", "")
+				g.now = noon.Add(200 * time.Minute)
+			},
+			want: []string{"backup.create t1 2026-01-15T15:00:00Z"},
+			next: "2026-01-15T16:30:00Z",
+		},
+		{
+			name: "an invalid expression is ignored",
+			given: func(g *testGrid) {
+				createCron(g, "soon", "Nowhere/Atlantis", "")
+				g.now = noon.Add(time.Hour)
+			},
+		},
+		{name: "a day that never comes", given: func(g *testGrid) { createCron(g, "0 0 30 2 *", "", "") }},
+		{
+			name: "the clock was set back",
+			given: func(g *testGrid) {
+				createCron(g, "0 * * * *", "", "")
+				g.now = noon.Add(time.Hour)
+				g.apply(plan.Schedule)
+				g.cancelOpen("t1")
+				g.now = noon.Add(-10 * time.Hour)
+			},
+			next: "2026-01-15T14:00:00Z",
+		},
+		{
+			name: "a calendar",
+			given: func(g *testGrid) {
+				createSchedule(g, command.CreateSchedule{
+					Calendar: []calendar.Rule{{Weekdays: []string{"fri"}, Nth: 3, At: []string{"02:30"}}},
+					Zone:     "Europe/Berlin",
+				})
+				g.now = noon.Add(14 * time.Hour)
+			},
+			want: []string{"backup.create t1 2026-01-16T01:30:00Z"},
+			next: "2026-02-20T01:30:00Z",
+		},
+		{
+			name: "within its window",
+			given: func(g *testGrid) {
+				createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
+				g.now = noon.Add(3 * time.Hour)
+			},
+			want: []string{"backup.create t1 2026-01-15T13:00:00Z"},
+			next: "2026-01-16T13:00:00Z",
+		},
+		{
+			name: "after its window",
+			given: func(g *testGrid) {
+				createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *", Window: 2 * time.Hour})
+				g.now = noon.Add(3*time.Hour + time.Second)
+			},
+			next: "2026-01-16T13:00:00Z",
+		},
+		{
+			name: "paused",
+			given: func(g *testGrid) {
+				createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *"})
+				pause(g, 0)
+				g.now = noon.Add(3 * time.Hour)
+			},
+		},
+		{
+			name: "paused until later",
+			given: func(g *testGrid) {
+				createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *"})
+				pause(g, 90*time.Minute)
+				g.now = noon.Add(61 * time.Minute)
+			},
+			next: "2026-01-15T13:30:00Z",
+		},
+		{
+			name: "slots during a pause are not caught up",
+			given: func(g *testGrid) {
+				createSchedule(g, command.CreateSchedule{Cron: "0 13,14 * * *"})
+				pause(g, 90*time.Minute)
+				g.now = noon.Add(100 * time.Minute)
+			},
+			next: "2026-01-15T14:00:00Z",
+		},
+		{
+			name: "a slot at the end of a pause",
+			given: func(g *testGrid) {
+				createSchedule(g, command.CreateSchedule{Cron: "0 13 * * *"})
+				pause(g, time.Hour)
+				g.now = noon.Add(time.Hour)
+			},
+			want: []string{"backup.create t1 2026-01-15T13:00:00Z"},
+			next: "2026-01-16T13:00:00Z",
+		},
 	}
 
 	for _, c := range cases {

@@ -29,40 +29,52 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 			says:  "s1, which has the data of c1, is in maintenance",
 			mend:  func(g *testGrid) { g.mode("s1", fsm.Active) },
 		},
-		"its task is running": {func(g *testGrid) {
-			g.queue("r0", "t1")
-			g.assign("r0", "b1")
-			g.do("plan:schedule", &command.CreateBackup{ID: "r", Task: "t1", Slot: table.At(g.now.Add(time.Minute))})
-		}, "another backup of this task is running", func(g *testGrid) {
-			g.do("node:b1", &command.FinishBackup{ID: "r0", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
-		}},
+		"its task is running": {
+			given: func(g *testGrid) {
+				g.queue("r0", "t1")
+				g.assign("r0", "b1")
+				g.do("plan:schedule", &command.CreateBackup{
+					ID:   "r",
+					Task: "t1",
+					Slot: table.At(g.now.Add(time.Minute)),
+				})
+			},
+			says: "another backup of this task is running",
+			mend: func(g *testGrid) {
+				g.do("node:b1", &command.FinishBackup{ID: "r0", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+			},
+		},
 		"limit of the storage": {
-			func(g *testGrid) {
+			given: func(g *testGrid) {
 				g.do("user:admin", &command.UpdateNode{ID: "s1", Parallel: new(1)})
 				g.queueOf("r0", "c1")
 				g.assign("r0", "b1")
 			},
-			"s1 already receives a backup, which is its limit",
-			func(g *testGrid) { g.do("user:admin", &command.UpdateNode{ID: "s1", Parallel: new(0)}) },
+			says: "s1 already receives a backup, which is its limit",
+			mend: func(g *testGrid) { g.do("user:admin", &command.UpdateNode{ID: "s1", Parallel: new(0)}) },
 		},
 		"limit of the client": {
-			func(g *testGrid) {
+			given: func(g *testGrid) {
 				g.do("user:admin", &command.UpdateClient{ID: "c1", Parallel: new(1)})
 				g.queueOf("r0", "c1")
 				g.assign("r0", "b1")
 			},
-			"c1 already has a backup running, which is its limit",
-			func(g *testGrid) { g.do("user:admin", &command.UpdateClient{ID: "c1", Parallel: new(0)}) },
+			says: "c1 already has a backup running, which is its limit",
+			mend: func(g *testGrid) { g.do("user:admin", &command.UpdateClient{ID: "c1", Parallel: new(0)}) },
 		},
-		"busy nodes": {func(g *testGrid) {
-			for i, node := range []string{"b1", "b1", "b2", "b2"} {
-				id := string(rune('a' + i))
-				g.queueOf(id, "c1")
-				g.assign(id, node)
-			}
-		}, "all available backup managers are busy", func(g *testGrid) {
-			g.do("node:b1", &command.FinishBackup{ID: "a", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
-		}},
+		"busy nodes": {
+			given: func(g *testGrid) {
+				for i, node := range []string{"b1", "b1", "b2", "b2"} {
+					id := string(rune('a' + i))
+					g.queueOf(id, "c1")
+					g.assign(id, node)
+				}
+			},
+			says: "all available backup managers are busy",
+			mend: func(g *testGrid) {
+				g.do("node:b1", &command.FinishBackup{ID: "a", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+			},
+		},
 		"dead backup managers": {
 			given: func(g *testGrid) {
 				g.mark("b1", fsm.Offline)
@@ -71,20 +83,23 @@ func TestWaitingRunsSayWhy(t *testing.T) {
 			says: "none of the 2 backup managers for this work is available",
 			mend: func(g *testGrid) { g.mark("b2", fsm.Online) },
 		},
-		"the task's node is dead": {func(g *testGrid) {
-			g.do("user:admin", &command.UpdateTask{ID: "t1", Nodes: &[]string{"b2"}})
-			g.mark("b2", fsm.Offline)
-		}, "b2 is offline",
-			func(g *testGrid) { g.mark("b2", fsm.Online) }},
+		"the task's node is dead": {
+			given: func(g *testGrid) {
+				g.do("user:admin", &command.UpdateTask{ID: "t1", Nodes: &[]string{"b2"}})
+				g.mark("b2", fsm.Offline)
+			},
+			says: "b2 is offline",
+			mend: func(g *testGrid) { g.mark("b2", fsm.Online) },
+		},
 		"requirements": {
-			func(g *testGrid) {
+			given: func(g *testGrid) {
 				g.do("user:admin", &command.UpdateClient{
 					ID:        "c1",
 					Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: &[]string{"fra"}}},
 				})
 			},
-			"no backup manager meets the requirements",
-			func(g *testGrid) { g.do("user:admin", &command.UpdateNode{ID: "b1", Site: new("fra")}) },
+			says: "no backup manager meets the requirements",
+			mend: func(g *testGrid) { g.do("user:admin", &command.UpdateNode{ID: "b1", Site: new("fra")}) },
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -170,11 +185,15 @@ func TestWaitingJobsSayWhy(t *testing.T) {
 		says  string
 		node  string
 	}{
-		{func() { g.mark("s1", fsm.Offline) }, "s1, which has the data of c1, is offline", "s1"},
-		{func() {
-			g.mark("s1", fsm.Online)
-			g.mark("b2", fsm.Offline)
-		}, "b2 is offline", "b2"},
+		{given: func() { g.mark("s1", fsm.Offline) }, says: "s1, which has the data of c1, is offline", node: "s1"},
+		{
+			given: func() {
+				g.mark("s1", fsm.Online)
+				g.mark("b2", fsm.Offline)
+			},
+			says: "b2 is offline",
+			node: "b2",
+		},
 		{
 			given: func() {
 				g.mark("b2", fsm.Online)
@@ -183,7 +202,7 @@ func TestWaitingJobsSayWhy(t *testing.T) {
 			says: "b2 is draining and gets no new work",
 			node: "b2",
 		},
-		{func() { g.mode("b2", fsm.Active) }, "", ""},
+		{given: func() { g.mode("b2", fsm.Active) }, says: "", node: ""},
 	} {
 		c.given()
 		j, _ := g.view().Jobs.Get("j")

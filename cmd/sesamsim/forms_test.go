@@ -18,38 +18,62 @@ func TestRequestForms(t *testing.T) {
 
 	for _, c := range []struct{ path, body, want string }{
 		// wrapped bodies
-		{"backups/createTask", `{"backupTask":{"name":"t1","client":"web-1"},"option":true}`, `{"name":"t1"}`},
 		{
-			"backups/updateTask", `{"backupTask":{"name":"t1","client":{"id":0,"name":"sesam"},"source":"/"}}`,
-			`{"client":{"id":0,"name":"sesam"},"source":"/"}`,
+			path: "backups/createTask",
+			body: `{"backupTask":{"name":"t1","client":"web-1"},"option":true}`,
+			want: `{"name":"t1"}`,
 		},
-		{"clients/update", `{"client":{"id":1,"usercomment":"x"}}`, `{"name":"web-1","usercomment":"x"}`},
-		{"backups/create", `{"result":{"savesetId":"x","task":{"name":"t1"}}}`, `{"task":"t1"}`},
+		{
+			path: "backups/updateTask",
+			body: `{"backupTask":{"name":"t1","client":{"id":0,"name":"sesam"},"source":"/"}}`,
+			want: `{"client":{"id":0,"name":"sesam"},"source":"/"}`,
+		},
+		{
+			path: "clients/update",
+			body: `{"client":{"id":1,"usercomment":"x"}}`,
+			want: `{"name":"web-1","usercomment":"x"}`,
+		},
+		{path: "backups/create", body: `{"result":{"savesetId":"x","task":{"name":"t1"}}}`, want: `{"task":"t1"}`},
 
 		// fields that are kept
-		{"mediapools/create", `{"name":"P","descript":"d"}`, `{"descript":"d"}`},
-		{"locations/create", `{"name":"L1","contact":"c"}`, `{"contact":"c"}`},
+		{path: "mediapools/create", body: `{"name":"P","descript":"d"}`, want: `{"descript":"d"}`},
+		{path: "locations/create", body: `{"name":"L1","contact":"c"}`, want: `{"contact":"c"}`},
 		{
-			"media/create", `{"name":"M","label":"L","sesamDate":1503698400000,"locked":"LOCKED","idNum":"4","slot":2}`,
-			`{"name":"M","label":"L","sesamDate":1503698400000,"locked":"LOCKED","idNum":4,"slot":2}`,
+			path: "media/create",
+			body: `{"name":"M","label":"L","sesamDate":1503698400000,"locked":"LOCKED","idNum":"4","slot":2}`,
+			want: `{"name":"M","label":"L","sesamDate":1503698400000,"locked":"LOCKED","idNum":4,"slot":2}`,
 		},
-		{"media/create", `{"label":"N","sesamDate":"2017-08-26"}`, `{"name":"N","sesamDate":1503698400000}`},
-		{"media/update", `{"label":"L","loaderNum":1}`, `{"name":"M","loaderNum":1}`},
+		{
+			path: "media/create",
+			body: `{"label":"N","sesamDate":"2017-08-26"}`,
+			want: `{"name":"N","sesamDate":1503698400000}`,
+		},
+		{path: "media/update", body: `{"label":"L","loaderNum":1}`, want: `{"name":"M","loaderNum":1}`},
 
 		// names and objects as references
-		{"mediapools/update", `{"name":"P","driveGroupId":"Test-Drives"}`, `{"driveGroupId":1}`},
-		{"mediapools/update", `{"id":3,"driveGroup":{"name":"ds-STORE-1"}}`, `{"name":"P","driveGroupId":2}`},
-		{"locations/update", `{"name":"L1","parent":{"name":"FRANCE"}}`, `{"parentId":2}`},
-		{"media/update", `{"name":"M","poolName":{"id":1},"mediaType":{"name":"LTO"}}`, `{"poolName":"DISK"}`},
-		{"groups/create", `{"name":"g","rolesList":[2]}`, `{"rolesList":["All"]}`},
-		{v1 + "roleRelations", `{"groupId":"g","roleId":"ReadOnly"}`, `{"groupId":5,"roleId":1}`},
+		{path: "mediapools/update", body: `{"name":"P","driveGroupId":"Test-Drives"}`, want: `{"driveGroupId":1}`},
 		{
-			"backupevents/create", `{"task":{"name":"t1"},"schedule":{"name":"DAILY-INCR"},"mediaPool":{"name":"P"}}`,
-			`{"object":"t1","scheduleName":"DAILY-INCR","mediaPool":"P"}`,
+			path: "mediapools/update",
+			body: `{"id":3,"driveGroup":{"name":"ds-STORE-1"}}`,
+			want: `{"name":"P","driveGroupId":2}`,
+		},
+		{path: "locations/update", body: `{"name":"L1","parent":{"name":"FRANCE"}}`, want: `{"parentId":2}`},
+		{
+			path: "media/update",
+			body: `{"name":"M","poolName":{"id":1},"mediaType":{"name":"LTO"}}`,
+			want: `{"poolName":"DISK"}`,
+		},
+		{path: "groups/create", body: `{"name":"g","rolesList":[2]}`, want: `{"rolesList":["All"]}`},
+		{path: v1 + "roleRelations", body: `{"groupId":"g","roleId":"ReadOnly"}`, want: `{"groupId":5,"roleId":1}`},
+		{
+			path: "backupevents/create",
+			body: `{"task":{"name":"t1"},"schedule":{"name":"DAILY-INCR"},"mediaPool":{"name":"P"}}`,
+			want: `{"object":"t1","scheduleName":"DAILY-INCR","mediaPool":"P"}`,
 		},
 		{
-			"commandevents/create", `{"name":"e","commandName":"c","clientId":"db-1"}`,
-			`{"object":"c","commandName":"c","clientId":2}`,
+			path: "commandevents/create",
+			body: `{"name":"e","commandName":"c","clientId":"db-1"}`,
+			want: `{"object":"c","commandName":"c","clientId":2}`,
 		},
 
 		// an answer is sent back with a change in one of two spellings
@@ -63,7 +87,11 @@ func TestRequestForms(t *testing.T) {
 			body: `{"id":1,"name":"e","clientId":2,"object":"c","commandName":"other"}`,
 			want: `{"object":"c"}`,
 		},
-		{"mediapools/update", `{"name":"P","driveGroupId":1,"driveGroupName":"ds-STORE-1"}`, `{"driveGroupId":1}`},
+		{
+			path: "mediapools/update",
+			body: `{"name":"P","driveGroupId":1,"driveGroupName":"ds-STORE-1"}`,
+			want: `{"driveGroupId":1}`,
+		},
 	} {
 		env.post(c.path, c.body).wantMembers(c.want)
 	}

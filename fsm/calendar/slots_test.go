@@ -60,8 +60,12 @@ func TestCalendar(t *testing.T) {
 			s:    rule(Rule{Weekdays: []string{"mon", "fri"}, At: at}),
 			want: []string{"01-16 02:30", "01-19 02:30", "01-23 02:30"},
 		},
-		{"monthly", rule(Rule{Day: 31, At: at}), []string{"01-31 02:30", "03-31 02:30", "05-31 02:30"}},
-		{"the last of the month", rule(Rule{Day: -1, At: at}), []string{"01-31 02:30", "02-28 02:30", "03-31 02:30"}},
+		{name: "monthly", s: rule(Rule{Day: 31, At: at}), want: []string{"01-31 02:30", "03-31 02:30", "05-31 02:30"}},
+		{
+			name: "the last of the month",
+			s:    rule(Rule{Day: -1, At: at}),
+			want: []string{"01-31 02:30", "02-28 02:30", "03-31 02:30"},
+		},
 		{
 			name: "the first Sunday",
 			s:    rule(Rule{Weekdays: []string{"sun"}, Nth: 1, At: at}),

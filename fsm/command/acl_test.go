@@ -32,8 +32,8 @@ func TestBadAccessLists(t *testing.T) {
 		cmd  fsm.Command
 		want fsm.Code
 	}{
-		"no such kind":   {"user:adm", &command.PutACL{Noun: "nodes", Object: "b1"}, fsm.Invalid},
-		"no such object": {"user:adm", &command.PutACL{Noun: "clients", Object: "nobody"}, fsm.NotFound},
+		"no such kind":   {by: "user:adm", cmd: &command.PutACL{Noun: "nodes", Object: "b1"}, want: fsm.Invalid},
+		"no such object": {by: "user:adm", cmd: &command.PutACL{Noun: "clients", Object: "nobody"}, want: fsm.NotFound},
 		"no such user": {
 			by:   "user:adm",
 			cmd:  &command.PutACL{Noun: "clients", Object: "web", Users: []string{"nobody"}},
@@ -54,8 +54,8 @@ func TestBadAccessLists(t *testing.T) {
 			cmd:  &command.PutACL{Noun: "clients", Object: "web", Users: []string{"li"}},
 			want: fsm.Denied,
 		},
-		"away with it": {"user:li", &command.RemoveACL{Noun: "clients", Object: "web"}, fsm.Denied},
-		"has none":     {"user:adm", &command.RemoveACL{Noun: "clients", Object: "db"}, fsm.NotFound},
+		"away with it": {by: "user:li", cmd: &command.RemoveACL{Noun: "clients", Object: "web"}, want: fsm.Denied},
+		"has none":     {by: "user:adm", cmd: &command.RemoveACL{Noun: "clients", Object: "db"}, want: fsm.NotFound},
 		"changed since": {
 			by:   "user:adm",
 			cmd:  &command.PutACL{Noun: "clients", Object: "web", IfIndex: 1},

@@ -48,35 +48,41 @@ func TestRetentionReasons(t *testing.T) {
 		change func(newestFirst []*fsm.Backup)
 		want   string
 	}{
-		{"all zero keeps all", fsm.Retention{}, time.UTC, nil,
-			"the retention keeps all; the retention keeps all; the retention keeps all; " +
-				"the retention keeps all; the retention keeps all"},
 		{
-			name:   "days of UTC",
-			keep:   fsm.Retention{Last: 1, Daily: 2},
-			zone:   time.UTC,
-			change: nil,
-			want:   "last 1 of 1, daily 1 of 2; daily 2 of 2; -; -; -",
+			name: "all zero keeps all",
+			keep: fsm.Retention{},
+			zone: time.UTC,
+			want: "the retention keeps all; the retention keeps all; the retention keeps all; " +
+				"the retention keeps all; the retention keeps all",
 		},
 		{
-			name:   "days of Berlin",
-			keep:   fsm.Retention{Last: 1, Daily: 2},
-			zone:   berlin,
-			change: nil,
-			want:   "last 1 of 1, daily 1 of 2; -; daily 2 of 2; -; -",
+			name: "days of UTC",
+			keep: fsm.Retention{Last: 1, Daily: 2},
+			zone: time.UTC,
+			want: "last 1 of 1, daily 1 of 2; daily 2 of 2; -; -; -",
 		},
 		{
-			name:   "the newest three unless said otherwise",
-			keep:   fsm.Retention{Daily: 1},
-			zone:   time.UTC,
-			change: nil,
-			want:   "last 1 of 3, daily 1 of 1; last 2 of 3; last 3 of 3; -; -",
+			name: "days of Berlin",
+			keep: fsm.Retention{Last: 1, Daily: 2},
+			zone: berlin,
+			want: "last 1 of 1, daily 1 of 2; -; daily 2 of 2; -; -",
 		},
-		{"young ones", fsm.Retention{Last: 1}, time.UTC, func(b []*fsm.Backup) {
-			b[1].StartedAt = now.Add(-time.Hour)
-			b[2].StartedAt = now.Add(-24 * time.Hour)
+		{
+			name: "the newest three unless said otherwise",
+			keep: fsm.Retention{Daily: 1},
+			zone: time.UTC,
+			want: "last 1 of 3, daily 1 of 1; last 2 of 3; last 3 of 3; -; -",
 		},
-			"last 1 of 1; less than a day old; -; -; -"},
+		{
+			name: "young ones",
+			keep: fsm.Retention{Last: 1},
+			zone: time.UTC,
+			change: func(b []*fsm.Backup) {
+				b[1].StartedAt = now.Add(-time.Hour)
+				b[2].StartedAt = now.Add(-24 * time.Hour)
+			},
+			want: "last 1 of 1; less than a day old; -; -; -",
+		},
 		{
 			name:   "an odd result of the newest",
 			keep:   fsm.Retention{Last: 1},
@@ -91,25 +97,40 @@ func TestRetentionReasons(t *testing.T) {
 			change: func(b []*fsm.Backup) { b[1].Anomaly = "no file" },
 			want:   "last 1 of 2; -; last 2 of 2; -; -",
 		},
-		{"several rules for one", fsm.Retention{Last: 1, Monthly: 2, Yearly: 9}, time.UTC, nil,
-			"last 1 of 1, monthly 1 of 2, yearly 1 of 9; -; -; monthly 2 of 2; yearly 2 of 9"},
 		{
-			"a pin, and it counts for the rules",
-			fsm.Retention{Last: 2},
-			time.UTC,
-			func(b []*fsm.Backup) { b[1].Pinned, b[4].Pinned = true, true },
-			"last 1 of 2; last 2 of 2, pinned; -; -; pinned",
+			name: "several rules for one",
+			keep: fsm.Retention{Last: 1, Monthly: 2, Yearly: 9},
+			zone: time.UTC,
+			want: "last 1 of 1, monthly 1 of 2, yearly 1 of 9; -; -; monthly 2 of 2; yearly 2 of 9",
 		},
-		{"a hold, and one that has run out", fsm.Retention{Last: 1}, time.UTC, func(b []*fsm.Backup) {
-			b[2].Hold = &fsm.Hold{Until: now + 1, Reason: "audit", By: "user:ada"}
-			b[3].Hold = &fsm.Hold{Until: now, Reason: "audit", By: "user:ada"}
-		}, "last 1 of 1; -; on hold until 2026-03-15T12:00:00Z by user:ada (audit); -; -"},
-		{"the newest without warnings, though two newer ones count", fsm.Retention{Last: 2}, time.UTC,
-			func(b []*fsm.Backup) {
+		{
+			name:   "a pin, and it counts for the rules",
+			keep:   fsm.Retention{Last: 2},
+			zone:   time.UTC,
+			change: func(b []*fsm.Backup) { b[1].Pinned, b[4].Pinned = true, true },
+			want:   "last 1 of 2; last 2 of 2, pinned; -; -; pinned",
+		},
+		{
+			name: "a hold, and one that has run out",
+			keep: fsm.Retention{Last: 1},
+			zone: time.UTC,
+			change: func(b []*fsm.Backup) {
+				b[2].Hold = &fsm.Hold{Until: now + 1, Reason: "audit", By: "user:ada"}
+				b[3].Hold = &fsm.Hold{Until: now, Reason: "audit", By: "user:ada"}
+			},
+			want: "last 1 of 1; -; on hold until 2026-03-15T12:00:00Z by user:ada (audit); -; -",
+		},
+		{
+			name: "the newest without warnings, though two newer ones count",
+			keep: fsm.Retention{Last: 2},
+			zone: time.UTC,
+			change: func(b []*fsm.Backup) {
 				b[0].Status = fsm.Warning
 				b[1].Status = fsm.Warning
 				b[2].Status = fsm.Warning
-			}, "last 1 of 2; last 2 of 2; -; the newest without warnings; -"},
+			},
+			want: "last 1 of 2; last 2 of 2; -; the newest without warnings; -",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			backups := backupsAt(all...)
@@ -148,14 +169,12 @@ func TestProtection(t *testing.T) {
 			name: "pin",
 			by:   "user:op",
 			cmd:  &command.ProtectBackup{ID: "done", Pinned: new(true)},
-			code: "",
 			want: []string{"~ backups/done pinned: <nil> → true"},
 		},
 		{
 			name: "hold",
 			by:   "user:op",
 			cmd:  &command.ProtectBackup{ID: "done", Hold: hold(until, "audit")},
-			code: "",
 			want: []string{"~ backups/done hold: <nil> → map[by:user:op"},
 		},
 		{
@@ -163,25 +182,37 @@ func TestProtection(t *testing.T) {
 			by:   "user:op",
 			cmd:  &command.ProtectBackup{ID: "done", Hold: hold(fsmtest.StartTime, "audit")},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "a hold without a reason",
 			by:   "user:op",
 			cmd:  &command.ProtectBackup{ID: "done", Hold: hold(until, "")},
 			code: fsm.Invalid,
-			want: nil,
 		},
-		{"nothing stored", "user:op", &command.ProtectBackup{ID: "live", Pinned: new(true)}, fsm.Conflict, nil},
-		{"without the right", "user:bu", &command.ProtectBackup{ID: "done", Pinned: new(true)}, fsm.Denied, nil},
+		{
+			name: "nothing stored",
+			by:   "user:op",
+			cmd:  &command.ProtectBackup{ID: "live", Pinned: new(true)},
+			code: fsm.Conflict,
+		},
+		{
+			name: "without the right",
+			by:   "user:bu",
+			cmd:  &command.ProtectBackup{ID: "done", Pinned: new(true)},
+			code: fsm.Denied,
+		},
 		{
 			name: "stale",
 			by:   "user:op",
 			cmd:  &command.ProtectBackup{ID: "done", IfIndex: 1, Pinned: new(true)},
 			code: fsm.Precondition,
-			want: nil,
 		},
-		{"unknown", "user:op", &command.ProtectBackup{ID: "x", Pinned: new(true)}, fsm.NotFound, nil},
+		{
+			name: "unknown",
+			by:   "user:op",
+			cmd:  &command.ProtectBackup{ID: "x", Pinned: new(true)},
+			code: fsm.NotFound,
+		},
 	})
 }
 

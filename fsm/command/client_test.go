@@ -13,33 +13,33 @@ func TestClientCommands(t *testing.T) {
 	repo := fsm.NewRepository{ID: "r9", Password: []byte("sealed")}
 	runCases(t, []commandCase{
 		{
-			name: "",
 			by:   "user:op",
 			cmd:  &command.CreateClient{ID: "c9", Name: "new", Repository: repo},
-			code: "",
 			want: []string{"+ clients/c9 name=new, repository=r9", "+ repositories/r9 name=new"},
 		},
 		{
 			name: "sharing",
 			by:   "user:op",
 			cmd:  &command.CreateClient{ID: "c9", Name: "new", SharedRepository: "web"},
-			code: "",
 			want: []string{"+ clients/c9 name=new, repository=r1"},
 		},
 		{
-			"sharing nothing",
-			"user:op",
-			&command.CreateClient{ID: "c9", Name: "new", SharedRepository: "x"},
-			fsm.Invalid,
-			nil,
+			name: "sharing nothing",
+			by:   "user:op",
+			cmd:  &command.CreateClient{ID: "c9", Name: "new", SharedRepository: "x"},
+			code: fsm.Invalid,
 		},
-		{"name taken", "user:op", &command.CreateClient{ID: "c9", Name: "web", Repository: repo}, fsm.Conflict, nil},
+		{
+			name: "name taken",
+			by:   "user:op",
+			cmd:  &command.CreateClient{ID: "c9", Name: "web", Repository: repo},
+			code: fsm.Conflict,
+		},
 		{
 			name: "no password",
 			by:   "user:op",
 			cmd:  &command.CreateClient{ID: "c9", Name: "new", Repository: fsm.NewRepository{ID: "r9"}},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "negative quota",
@@ -50,7 +50,6 @@ func TestClientCommands(t *testing.T) {
 				Repository: fsm.NewRepository{ID: "r9", Password: []byte("x"), Quota: -1},
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "repository taken",
@@ -61,21 +60,17 @@ func TestClientCommands(t *testing.T) {
 				Repository: fsm.NewRepository{ID: "r1", Password: []byte("x")},
 			},
 			code: fsm.Conflict,
-			want: nil,
 		},
 		{
 			name: "without the right",
 			by:   "user:bu",
 			cmd:  &command.CreateClient{ID: "c9", Name: "new", Repository: repo},
 			code: fsm.Denied,
-			want: nil,
 		},
 
 		{
-			name: "",
 			by:   "user:op",
 			cmd:  &command.UpdateClient{ID: "c1", Name: new("www"), Address: new("")},
-			code: "",
 			want: []string{"~ clients/c1 name: web → www, address: 10.1.1.1 → <nil>"},
 		},
 		{
@@ -88,7 +83,6 @@ func TestClientCommands(t *testing.T) {
 				Copies:           2,
 				Placement:        fsm.Placement{Spread: "label:rack"},
 			},
-			code: "",
 			want: []string{"+ clients/c9 copies=2, name=new, placement=map[spread:label:rack], repository=r1"},
 		},
 		{
@@ -101,21 +95,23 @@ func TestClientCommands(t *testing.T) {
 				Copies:           9,
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "copies",
 			by:   "user:op",
 			cmd:  &command.UpdateClient{ID: "c1", Copies: new(3)},
-			code: "",
 			want: []string{"~ clients/c1 copies: <nil> → 3"},
 		},
-		{"fewer than none", "user:op", &command.UpdateClient{ID: "c1", Copies: new(-1)}, fsm.Invalid, nil},
+		{
+			name: "fewer than none",
+			by:   "user:op",
+			cmd:  &command.UpdateClient{ID: "c1", Copies: new(-1)},
+			code: fsm.Invalid,
+		},
 		{
 			name: "spread",
 			by:   "user:op",
 			cmd:  &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: new("site")}},
-			code: "",
 			want: []string{"~ clients/c1 placement: <nil> → map[spread:site]"},
 		},
 		{
@@ -125,7 +121,6 @@ func TestClientCommands(t *testing.T) {
 				ID:        "c1",
 				Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: new([]string{"fra"})}},
 			},
-			code: "",
 			want: []string{"~ clients/c1 placement: <nil> → map[managers:map[sites:[fra]]]"},
 		},
 		{
@@ -133,14 +128,12 @@ func TestClientCommands(t *testing.T) {
 			by:   "user:op",
 			cmd:  &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: new("rack")}},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "spread over a label without a key",
 			by:   "user:op",
 			cmd:  &command.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: new("label:")}},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "no site",
@@ -150,7 +143,6 @@ func TestClientCommands(t *testing.T) {
 				Placement: fsm.PlacementChange{Storages: fsm.ConstraintChange{Sites: new([]string{""})}},
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "no label",
@@ -160,33 +152,79 @@ func TestClientCommands(t *testing.T) {
 				Placement: fsm.PlacementChange{Storages: fsm.ConstraintChange{Labels: new(map[string]string{"": "x"})}},
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
-		{"name taken", "user:op", &command.UpdateClient{ID: "c1", Name: new("db")}, fsm.Conflict, nil},
-		{"stale", "user:op", &command.UpdateClient{ID: "c1", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &command.UpdateClient{ID: "x"}, fsm.NotFound, nil},
-
-		{"with tasks", "user:op", &command.RemoveClient{ID: "c1"}, fsm.Conflict, nil},
-		{"stale", "user:op", &command.RemoveClient{ID: "c1", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &command.RemoveClient{ID: "x"}, fsm.NotFound, nil},
+		{
+			name: "name taken",
+			by:   "user:op",
+			cmd:  &command.UpdateClient{ID: "c1", Name: new("db")},
+			code: fsm.Conflict,
+		},
+		{
+			name: "stale",
+			by:   "user:op",
+			cmd:  &command.UpdateClient{ID: "c1", IfIndex: 1},
+			code: fsm.Precondition,
+		},
+		{
+			name: "unknown",
+			by:   "user:op",
+			cmd:  &command.UpdateClient{ID: "x"},
+			code: fsm.NotFound,
+		},
 
 		{
-			name: "",
+			name: "with tasks",
+			by:   "user:op",
+			cmd:  &command.RemoveClient{ID: "c1"},
+			code: fsm.Conflict,
+		},
+		{
+			name: "stale",
+			by:   "user:op",
+			cmd:  &command.RemoveClient{ID: "c1", IfIndex: 1},
+			code: fsm.Precondition,
+		},
+		{
+			name: "unknown",
+			by:   "user:op",
+			cmd:  &command.RemoveClient{ID: "x"},
+			code: fsm.NotFound,
+		},
+
+		{
 			by:   "user:op",
 			cmd:  &command.UpdateRepository{ID: "r1", Quota: new(int64(7)), Name: new("pool")},
-			code: "",
 			want: []string{"~ repositories/r1 name: web → pool, quota: <nil> → 7"},
 		},
-		{"name taken", "user:op", &command.UpdateRepository{ID: "r1", Name: new("db")}, fsm.Conflict, nil},
-		{"negative", "user:op", &command.UpdateRepository{ID: "r1", Quota: new(int64(-1))}, fsm.Invalid, nil},
-		{"stale", "user:op", &command.UpdateRepository{ID: "r1", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &command.UpdateRepository{ID: "x"}, fsm.NotFound, nil},
+		{
+			name: "name taken",
+			by:   "user:op",
+			cmd:  &command.UpdateRepository{ID: "r1", Name: new("db")},
+			code: fsm.Conflict,
+		},
+		{
+			name: "negative",
+			by:   "user:op",
+			cmd:  &command.UpdateRepository{ID: "r1", Quota: new(int64(-1))},
+			code: fsm.Invalid,
+		},
+		{
+			name: "stale",
+			by:   "user:op",
+			cmd:  &command.UpdateRepository{ID: "r1", IfIndex: 1},
+			code: fsm.Precondition,
+		},
+		{
+			name: "unknown",
+			by:   "user:op",
+			cmd:  &command.UpdateRepository{ID: "x"},
+			code: fsm.NotFound,
+		},
 
 		{
 			name: "first",
 			by:   "plan:assign",
 			cmd:  &command.PutAssignment{Client: "c2", Managers: []string{"b2"}, Storages: []string{"s2"}},
-			code: "",
 			want: []string{"+ assignments/c2 managers=[b2], storages=[s2]", "~ repositories/r2 storages: <nil> → [s2]"},
 		},
 		{
@@ -194,37 +232,42 @@ func TestClientCommands(t *testing.T) {
 			by:   "plan:assign",
 			cmd:  &command.PutAssignment{Client: "c1", Managers: []string{"b2"}, Storages: []string{"s1"}},
 			code: fsm.Conflict,
-			want: nil,
 		},
 		{
 			name: "a storage twice",
 			by:   "plan:assign",
 			cmd:  &command.PutAssignment{Client: "c2", Managers: []string{"b2"}, Storages: []string{"s2", "s2"}},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "nodes that are not there",
 			by:   "plan:assign",
 			cmd:  &command.PutAssignment{Client: "c2", Managers: []string{"x"}},
 			code: fsm.NotFound,
-			want: nil,
 		},
-		{"no such client", "plan:assign", &command.PutAssignment{Client: "x"}, fsm.NotFound, nil},
-		{"by a user", "user:root", &command.PutAssignment{Client: "c2"}, fsm.Denied, nil},
+		{
+			name: "no such client",
+			by:   "plan:assign",
+			cmd:  &command.PutAssignment{Client: "x"},
+			code: fsm.NotFound,
+		},
+		{
+			name: "by a user",
+			by:   "user:root",
+			cmd:  &command.PutAssignment{Client: "c2"},
+			code: fsm.Denied,
+		},
 
 		{
 			name: "epoch",
 			by:   "system:recover",
 			cmd:  &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("2")},
-			code: "",
 			want: []string{"+ settings/recovery.epoch value=2"},
 		},
 		{
 			name: "any",
 			by:   "user:root",
 			cmd:  &command.PutSetting{Name: "x", Value: []byte("2")},
-			code: "",
 			want: []string{"+ settings/x value=2"},
 		},
 		{
@@ -232,14 +275,38 @@ func TestClientCommands(t *testing.T) {
 			by:   "user:root",
 			cmd:  &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("two")},
 			code: fsm.Conflict,
-			want: nil,
 		},
-		{"what is fixed", "user:root", &command.PutSetting{Name: fsm.CAKey}, fsm.Denied, nil},
-		{"no name", "user:root", &command.PutSetting{}, fsm.Invalid, nil},
-		{"without the right", "user:adm", &command.PutSetting{Name: "x"}, fsm.Denied, nil},
+		{
+			name: "what is fixed",
+			by:   "user:root",
+			cmd:  &command.PutSetting{Name: fsm.CAKey},
+			code: fsm.Denied,
+		},
+		{
+			name: "no name",
+			by:   "user:root",
+			cmd:  &command.PutSetting{},
+			code: fsm.Invalid,
+		},
+		{
+			name: "without the right",
+			by:   "user:adm",
+			cmd:  &command.PutSetting{Name: "x"},
+			code: fsm.Denied,
+		},
 
-		{"twice", "system:init", &command.InitCluster{Cluster: "other"}, fsm.Conflict, nil},
-		{"by a user", "user:root", &command.InitCluster{Cluster: "other"}, fsm.Denied, nil},
+		{
+			name: "twice",
+			by:   "system:init",
+			cmd:  &command.InitCluster{Cluster: "other"},
+			code: fsm.Conflict,
+		},
+		{
+			name: "by a user",
+			by:   "user:root",
+			cmd:  &command.InitCluster{Cluster: "other"},
+			code: fsm.Denied,
+		},
 	})
 }
 

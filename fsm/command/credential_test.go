@@ -102,21 +102,27 @@ func TestBadExternalGroups(t *testing.T) {
 		cmd  fsm.Command
 		want fsm.Code
 	}{
-		"empty":              {&command.UpdateGroup{ID: "operators", External: &[]string{""}}, fsm.Invalid},
-		"a space at the end": {&command.UpdateGroup{ID: "operators", External: &[]string{"x "}}, fsm.Invalid},
-		"a control code":     {&command.UpdateGroup{ID: "operators", External: &[]string{"x\ny"}}, fsm.Invalid},
+		"empty": {cmd: &command.UpdateGroup{ID: "operators", External: &[]string{""}}, want: fsm.Invalid},
+		"a space at the end": {
+			cmd:  &command.UpdateGroup{ID: "operators", External: &[]string{"x "}},
+			want: fsm.Invalid,
+		},
+		"a control code": {
+			cmd:  &command.UpdateGroup{ID: "operators", External: &[]string{"x\ny"}},
+			want: fsm.Invalid,
+		},
 		"too long": {
 			cmd:  &command.CreateGroup{ID: "g9", Name: "g9", External: []string{strings.Repeat("x", 513)}},
 			want: fsm.Invalid,
 		},
-		"too many":       {&command.UpdateGroup{ID: "operators", External: &many}, fsm.Invalid},
-		"no counterpart": {&command.UpdateGroup{ID: "auditors", External: &[]string{"x"}}, fsm.Invalid},
+		"too many":       {cmd: &command.UpdateGroup{ID: "operators", External: &many}, want: fsm.Invalid},
+		"no counterpart": {cmd: &command.UpdateGroup{ID: "auditors", External: &[]string{"x"}}, want: fsm.Invalid},
 		"rank of predefined": {
 			cmd:  &command.UpdateGroup{ID: "operators", Rank: new(1), External: &[]string{"x"}},
 			want: fsm.Conflict,
 		},
-		"nothing at all":      {&command.UpdateGroup{ID: "operators"}, fsm.Conflict},
-		"remove a predefined": {&command.RemoveGroup{ID: "operators"}, fsm.Conflict},
+		"nothing at all":      {cmd: &command.UpdateGroup{ID: "operators"}, want: fsm.Conflict},
+		"remove a predefined": {cmd: &command.RemoveGroup{ID: "operators"}, want: fsm.Conflict},
 	} {
 		if _, err := env.Try("user:root", c.cmd); fsm.CodeOf(err) != c.want {
 			t.Errorf("%s: %v", name, err)

@@ -168,9 +168,13 @@ func TestRefusedEnrolments(t *testing.T) {
 		by   string
 		says string
 	}{
-		"shared repository": {change("x", "c1", nothing), "user:adm", "shares its repository with client mail"},
-		"removed client":    {change("x", "gone", nothing), "user:adm", "was removed"},
-		"name taken":        {change("web", "", nothing), "user:adm", "client web exists already"},
+		"shared repository": {
+			cmd:  change("x", "c1", nothing),
+			by:   "user:adm",
+			says: "shares its repository with client mail",
+		},
+		"removed client": {cmd: change("x", "gone", nothing), by: "user:adm", says: "was removed"},
+		"name taken":     {cmd: change("web", "", nothing), by: "user:adm", says: "client web exists already"},
 		"task's name taken": {
 			cmd:  change("x", "", func(c *command.CreateToken) { c.Enrolment.Task.Name = "db dump" }),
 			by:   "user:adm",
@@ -208,8 +212,8 @@ func TestRefusedEnrolments(t *testing.T) {
 			by:   "user:adm",
 			says: "bcm client enroll",
 		},
-		"has an agent":      {change("x", "c2", nothing), "user:adm", "bcm node remove name-db-1"},
-		"without the right": {change("x", "", nothing), "user:op", "tokens:write"},
+		"has an agent":      {cmd: change("x", "c2", nothing), by: "user:adm", says: "bcm node remove name-db-1"},
+		"without the right": {cmd: change("x", "", nothing), by: "user:op", says: "tokens:write"},
 	} {
 		env := fsmtest.Populated(t)
 		env.MustApply("user:op", &command.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"})

@@ -26,12 +26,7 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 		code fsm.Code // "" when it is done
 		keys []string
 	}{
-		{
-			by:   "user:root",
-			cmd:  &command.RotateGossip{Key: key("b")},
-			code: fsm.Invalid,
-			keys: nil,
-		}, // the state does not have the old key yet
+		{"user:root", &command.RotateGossip{Key: key("b")}, fsm.Invalid, nil}, // the state does not have the old key yet
 		{"user:root", &command.RotateGossip{Key: key("a"), Old: key("a")}, fsm.Invalid, nil},
 		{"plan:gossip", &command.AdvanceGossipRotation{}, fsm.Conflict, nil},
 		{"user:root", &command.RotateGossip{Key: key("b"), Old: key("a")}, "", []string{"a", "b"}},

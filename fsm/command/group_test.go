@@ -11,65 +11,113 @@ import (
 func TestGroupCommands(t *testing.T) {
 	runCases(t, []commandCase{
 		{
-			name: "",
-			by:   "user:adm",
+			by: "user:adm",
 			cmd: &command.CreateGroup{
 				ID:     "g9",
 				Name:   "g",
 				Rank:   80,
 				Rights: []fsm.Right{fsm.NodesRead},
 			},
-			code: "",
 			want: []string{"+ groups/g9 name=g"},
 		},
-		{"above one's rank", "user:adm", &command.CreateGroup{ID: "g9", Name: "g", Rank: 81}, fsm.Denied, nil},
+		{
+			name: "above one's rank",
+			by:   "user:adm",
+			cmd:  &command.CreateGroup{ID: "g9", Name: "g", Rank: 81},
+			code: fsm.Denied,
+		},
 		{
 			name: "a right one lacks",
 			by:   "user:adm",
 			cmd:  &command.CreateGroup{ID: "g9", Name: "g", Rights: []fsm.Right{fsm.ClusterWrite}},
 			code: fsm.Denied,
-			want: nil,
 		},
 		{
 			name: "everything",
 			by:   "user:adm",
 			cmd:  &command.CreateGroup{ID: "g9", Name: "g", Rights: []fsm.Right{fsm.AllRights}},
 			code: fsm.Denied,
-			want: nil,
 		},
 		{
 			name: "unknown right",
 			by:   "user:root",
 			cmd:  &command.CreateGroup{ID: "g9", Name: "g", Rights: []fsm.Right{"fly"}},
 			code: fsm.Invalid,
-			want: nil,
 		},
-		{"rank out of bounds", "user:root", &command.CreateGroup{ID: "g9", Name: "g", Rank: 101}, fsm.Invalid, nil},
-		{"name taken", "user:root", &command.CreateGroup{ID: "g9", Name: "Operators"}, fsm.Conflict, nil},
-		{"without the right", "user:op", &command.CreateGroup{ID: "g9", Name: "g"}, fsm.Denied, nil},
+		{
+			name: "rank out of bounds",
+			by:   "user:root",
+			cmd:  &command.CreateGroup{ID: "g9", Name: "g", Rank: 101},
+			code: fsm.Invalid,
+		},
+		{
+			name: "name taken",
+			by:   "user:root",
+			cmd:  &command.CreateGroup{ID: "g9", Name: "Operators"},
+			code: fsm.Conflict,
+		},
+		{
+			name: "without the right",
+			by:   "user:op",
+			cmd:  &command.CreateGroup{ID: "g9", Name: "g"},
+			code: fsm.Denied,
+		},
 
 		{
 			name: "rights",
 			by:   "user:adm",
 			cmd:  &command.UpdateGroup{ID: "g-night", Rights: &[]fsm.Right{fsm.DataRead}},
-			code: "",
 			want: []string{"~ groups/g-night rights"},
 		},
-		{"predefined", "user:root", &command.UpdateGroup{ID: "operators", Rank: new(1)}, fsm.Conflict, nil},
+		{
+			name: "predefined",
+			by:   "user:root",
+			cmd:  &command.UpdateGroup{ID: "operators", Rank: new(1)},
+			code: fsm.Conflict,
+		},
 		{
 			name: "a right one lacks",
 			by:   "user:adm",
 			cmd:  &command.UpdateGroup{ID: "g-night", Rights: &[]fsm.Right{fsm.ClusterWrite}},
 			code: fsm.Denied,
-			want: nil,
 		},
-		{"stale", "user:root", &command.UpdateGroup{ID: "g-night", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:root", &command.UpdateGroup{ID: "x"}, fsm.NotFound, nil},
+		{
+			name: "stale",
+			by:   "user:root",
+			cmd:  &command.UpdateGroup{ID: "g-night", IfIndex: 1},
+			code: fsm.Precondition,
+		},
+		{
+			name: "unknown",
+			by:   "user:root",
+			cmd:  &command.UpdateGroup{ID: "x"},
+			code: fsm.NotFound,
+		},
 
-		{"with members", "user:root", &command.RemoveGroup{ID: "g-night"}, fsm.Conflict, nil},
-		{"predefined", "user:root", &command.RemoveGroup{ID: "auditors"}, fsm.Conflict, nil},
-		{"stale", "user:root", &command.RemoveGroup{ID: "g-night", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:root", &command.RemoveGroup{ID: "x"}, fsm.NotFound, nil},
+		{
+			name: "with members",
+			by:   "user:root",
+			cmd:  &command.RemoveGroup{ID: "g-night"},
+			code: fsm.Conflict,
+		},
+		{
+			name: "predefined",
+			by:   "user:root",
+			cmd:  &command.RemoveGroup{ID: "auditors"},
+			code: fsm.Conflict,
+		},
+		{
+			name: "stale",
+			by:   "user:root",
+			cmd:  &command.RemoveGroup{ID: "g-night", IfIndex: 1},
+			code: fsm.Precondition,
+		},
+		{
+			name: "unknown",
+			by:   "user:root",
+			cmd:  &command.RemoveGroup{ID: "x"},
+			code: fsm.NotFound,
+		},
 	})
 
 	env := fsmtest.Populated(t)

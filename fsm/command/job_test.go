@@ -26,7 +26,6 @@ func TestJobCommands(t *testing.T) {
 			name: "restore",
 			by:   "user:ru",
 			cmd:  restore(fsm.Restore{Target: "/r"}, "name-b1"),
-			code: "",
 			want: []string{"+ jobs/j9 attempt=0, backup=done, by=user:ru"},
 		},
 		{
@@ -38,23 +37,25 @@ func TestJobCommands(t *testing.T) {
 				Backup:  "done",
 				Percent: 10,
 			},
-			code: "",
 			want: []string{"+ jobs/j9"},
 		},
-		{"restore without the right", "user:bu", restore(fsm.Restore{Target: "/r"}, "b1"), fsm.Denied, nil},
+		{
+			name: "restore without the right",
+			by:   "user:bu",
+			cmd:  restore(fsm.Restore{Target: "/r"}, "b1"),
+			code: fsm.Denied,
+		},
 		{
 			name: "verify without the right",
 			by:   "user:ru",
 			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.VerifyJob, Backup: "done"},
 			code: fsm.Denied,
-			want: nil,
 		},
 		{
 			name: "another kind",
 			by:   "user:root",
 			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.ForgetJob, Backup: "done"},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "nothing stored",
@@ -67,24 +68,41 @@ func TestJobCommands(t *testing.T) {
 				Restore: fsm.Restore{Target: "/r"},
 			},
 			code: fsm.Conflict,
-			want: nil,
 		},
-		{"no backup", "user:ru", &command.CreateJob{ID: "j9", Kind: fsm.RestoreJob, Backup: "x"}, fsm.NotFound, nil},
-		{"no node", "user:ru", restore(fsm.Restore{Target: "/r"}, ""), fsm.Invalid, nil},
-		{"not a backup manager", "user:ru", restore(fsm.Restore{Target: "/r"}, "s1"), fsm.Invalid, nil},
-		{"a relative target", "user:ru", restore(fsm.Restore{Target: "r"}, "b1"), fsm.Invalid, nil},
+		{
+			name: "no backup",
+			by:   "user:ru",
+			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.RestoreJob, Backup: "x"},
+			code: fsm.NotFound,
+		},
+		{
+			name: "no node",
+			by:   "user:ru",
+			cmd:  restore(fsm.Restore{Target: "/r"}, ""),
+			code: fsm.Invalid,
+		},
+		{
+			name: "not a backup manager",
+			by:   "user:ru",
+			cmd:  restore(fsm.Restore{Target: "/r"}, "s1"),
+			code: fsm.Invalid,
+		},
+		{
+			name: "a relative target",
+			by:   "user:ru",
+			cmd:  restore(fsm.Restore{Target: "r"}, "b1"),
+			code: fsm.Invalid,
+		},
 		{
 			name: "a path that climbs",
 			by:   "user:ru",
 			cmd:  restore(fsm.Restore{Target: "/r", Path: "/a/../../b"}, "b1"),
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "restore to the origin",
 			by:   "user:ru",
 			cmd:  restore(fsm.Restore{Origin: true, Overwrite: fsm.Beside, DryRun: true}, ""),
-			code: "",
 			want: []string{"+ jobs/j9 attempt=0, backup=done, by=user:ru"},
 		},
 		{
@@ -92,23 +110,25 @@ func TestJobCommands(t *testing.T) {
 			by:   "user:ru",
 			cmd:  restore(fsm.Restore{Origin: true, Target: "/r"}, ""),
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "one of several paths climbs",
 			by:   "user:ru",
 			cmd:  restore(fsm.Restore{Target: "/r", Only: []string{"a", "b/../../c"}}, "b1"),
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "too many paths",
 			by:   "user:ru",
 			cmd:  restore(fsm.Restore{Target: "/r", Only: make([]string, fsm.MaxOnlyPaths+1)}, "b1"),
 			code: fsm.Invalid,
-			want: nil,
 		},
-		{"overwrite", "user:ru", restore(fsm.Restore{Target: "/r", Overwrite: "perhaps"}, "b1"), fsm.Invalid, nil},
+		{
+			name: "overwrite",
+			by:   "user:ru",
+			cmd:  restore(fsm.Restore{Target: "/r", Overwrite: "perhaps"}, "b1"),
+			code: fsm.Invalid,
+		},
 		{
 			name: "percent",
 			by:   "user:bu",
@@ -119,13 +139,11 @@ func TestJobCommands(t *testing.T) {
 				Percent: 101,
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "of a repository",
 			by:   "user:bu",
 			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.VerifyJob, Repository: "web"},
-			code: "",
 			want: []string{"+ jobs/j9"},
 		},
 		{
@@ -133,16 +151,19 @@ func TestJobCommands(t *testing.T) {
 			by:   "user:bu",
 			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.VerifyJob, Repository: "db"},
 			code: fsm.Conflict,
-			want: nil,
 		},
 		{
 			name: "of none",
 			by:   "user:bu",
 			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.VerifyJob, Repository: "x"},
 			code: fsm.NotFound,
-			want: nil,
 		},
-		{"of nothing", "user:bu", &command.CreateJob{ID: "j9", Kind: fsm.VerifyJob}, fsm.Invalid, nil},
+		{
+			name: "of nothing",
+			by:   "user:bu",
+			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.VerifyJob},
+			code: fsm.Invalid,
+		},
 		{
 			name: "of both",
 			by:   "user:bu",
@@ -153,7 +174,6 @@ func TestJobCommands(t *testing.T) {
 				Repository: "web",
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "a restore from a repository",
@@ -167,7 +187,6 @@ func TestJobCommands(t *testing.T) {
 				Node:       "b1",
 				Restore:    fsm.Restore{Target: "/r"},
 			},
-			code: "",
 			want: []string{"+ jobs/j9"},
 		},
 		{
@@ -182,7 +201,6 @@ func TestJobCommands(t *testing.T) {
 				Restore:    fsm.Restore{Target: "/r"},
 			},
 			code: fsm.Denied,
-			want: nil,
 		},
 		{
 			name: "a restore as of a time to come",
@@ -197,7 +215,6 @@ func TestJobCommands(t *testing.T) {
 				Restore:    fsm.Restore{Target: "/r"},
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "a verify of a snapshot",
@@ -209,7 +226,6 @@ func TestJobCommands(t *testing.T) {
 				Snapshot:   "s",
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "a restore of all",
@@ -221,21 +237,18 @@ func TestJobCommands(t *testing.T) {
 				Node:       "b1",
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "a prune of one",
 			by:   "user:op",
 			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.PruneJob, Backup: "done"},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "a prune without the right",
 			by:   "user:bu",
 			cmd:  &command.CreateJob{ID: "j9", Kind: fsm.PruneJob, Repository: "web"},
 			code: fsm.Denied,
-			want: nil,
 		},
 		{
 			name: "a copy to nowhere",
@@ -247,7 +260,6 @@ func TestJobCommands(t *testing.T) {
 				Storage:    "s1",
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "a copy from nowhere",
@@ -259,7 +271,6 @@ func TestJobCommands(t *testing.T) {
 				Node:       "s2",
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "a copy to itself",
@@ -272,7 +283,6 @@ func TestJobCommands(t *testing.T) {
 				Storage:    "s1",
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "a copy to where it does not belong",
@@ -285,7 +295,6 @@ func TestJobCommands(t *testing.T) {
 				Storage:    "s1",
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "a scrub of nothing",
@@ -297,7 +306,6 @@ func TestJobCommands(t *testing.T) {
 				Node:       "s2",
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "a scrub",
@@ -308,7 +316,6 @@ func TestJobCommands(t *testing.T) {
 				Repository: "web",
 				Node:       "s1",
 			},
-			code: "",
 			want: []string{"+ jobs/j9"},
 		},
 		{
@@ -322,7 +329,6 @@ func TestJobCommands(t *testing.T) {
 				Trim:       fsm.TrimAll,
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "a copy to no storage",
@@ -335,14 +341,11 @@ func TestJobCommands(t *testing.T) {
 				Storage:    "s1",
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 
 		{
-			name: "",
 			by:   "plan:place",
 			cmd:  &command.AssignJob{ID: "verify", From: fsm.Queued, Node: "b1"},
-			code: "",
 			want: []string{"~ jobs/verify assigned_at"},
 		},
 		{
@@ -350,20 +353,27 @@ func TestJobCommands(t *testing.T) {
 			by:   "plan:place",
 			cmd:  &command.AssignJob{ID: "verify", From: fsm.Interrupted, Node: "b1"},
 			code: fsm.Conflict,
-			want: nil,
 		},
-		{"unknown", "plan:place", &command.AssignJob{ID: "x", From: fsm.Queued, Node: "b1"}, fsm.NotFound, nil},
-		{"", "node:b2", &command.StartJob{ID: "restore", Attempt: 1}, "", []string{"~ jobs/restore started_at"}},
-		{"not its node", "node:b1", &command.StartJob{ID: "restore", Attempt: 1}, fsm.Conflict, nil},
 		{
-			name: "",
-			by:   "node:b2",
+			name: "unknown",
+			by:   "plan:place",
+			cmd:  &command.AssignJob{ID: "x", From: fsm.Queued, Node: "b1"},
+			code: fsm.NotFound,
+		},
+		{by: "node:b2", cmd: &command.StartJob{ID: "restore", Attempt: 1}, want: []string{"~ jobs/restore started_at"}},
+		{
+			name: "not its node",
+			by:   "node:b1",
+			cmd:  &command.StartJob{ID: "restore", Attempt: 1},
+			code: fsm.Conflict,
+		},
+		{
+			by: "node:b2",
 			cmd: &command.FinishJob{
 				ID:      "restore",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"},
 			},
-			code: "",
 			want: []string{"~ jobs/restore error: <nil> → no room"},
 		},
 		{
@@ -371,21 +381,48 @@ func TestJobCommands(t *testing.T) {
 			by:   "node:b2",
 			cmd:  &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Deleted}},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
-			name: "",
 			by:   "plan:fail",
 			cmd:  &command.InterruptJob{ID: "restore", Attempt: 1, Reason: "gone"},
-			code: "",
 			want: []string{"~ jobs/restore error: <nil> → gone"},
 		},
-		{"not at work", "plan:fail", &command.InterruptJob{ID: "verify"}, fsm.Conflict, nil},
-		{"waiting", "user:bu", &command.CancelJob{ID: "verify"}, "", []string{"~ jobs/verify finished_at"}},
-		{"at work", "user:ru", &command.CancelJob{ID: "restore"}, "", []string{"~ jobs/restore cancel"}},
-		{"without the right", "user:bu", &command.CancelJob{ID: "restore"}, fsm.Denied, nil},
-		{"stale", "user:ru", &command.CancelJob{ID: "restore", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:ru", &command.CancelJob{ID: "x"}, fsm.NotFound, nil},
+		{
+			name: "not at work",
+			by:   "plan:fail",
+			cmd:  &command.InterruptJob{ID: "verify"},
+			code: fsm.Conflict,
+		},
+		{
+			name: "waiting",
+			by:   "user:bu",
+			cmd:  &command.CancelJob{ID: "verify"},
+			want: []string{"~ jobs/verify finished_at"},
+		},
+		{
+			name: "at work",
+			by:   "user:ru",
+			cmd:  &command.CancelJob{ID: "restore"},
+			want: []string{"~ jobs/restore cancel"},
+		},
+		{
+			name: "without the right",
+			by:   "user:bu",
+			cmd:  &command.CancelJob{ID: "restore"},
+			code: fsm.Denied,
+		},
+		{
+			name: "stale",
+			by:   "user:ru",
+			cmd:  &command.CancelJob{ID: "restore", IfIndex: 1},
+			code: fsm.Precondition,
+		},
+		{
+			name: "unknown",
+			by:   "user:ru",
+			cmd:  &command.CancelJob{ID: "x"},
+			code: fsm.NotFound,
+		},
 	})
 }
 

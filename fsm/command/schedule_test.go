@@ -151,13 +151,16 @@ func TestUpdateSchedule(t *testing.T) {
 func TestScheduleCommands(t *testing.T) {
 	runCases(t, []commandCase{
 		{
-			name: "",
 			by:   "user:op",
 			cmd:  &command.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"},
-			code: "",
 			want: []string{"+ schedules/s9 cron=@daily, enabled=true, missed=run_once, name=new, zone=UTC"},
 		},
-		{"no expression", "user:op", &command.CreateSchedule{ID: "s9", Name: "new"}, fsm.Invalid, nil},
+		{
+			name: "no expression",
+			by:   "user:op",
+			cmd:  &command.CreateSchedule{ID: "s9", Name: "new"},
+			code: fsm.Invalid,
+		},
 		{
 			name: "rule",
 			by:   "user:op",
@@ -168,43 +171,63 @@ func TestScheduleCommands(t *testing.T) {
 				Missed: "twice",
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "name taken",
 			by:   "user:op",
 			cmd:  &command.CreateSchedule{ID: "s9", Name: "nightly", Cron: "@daily"},
 			code: fsm.Conflict,
-			want: nil,
 		},
 		{
 			name: "without the right",
 			by:   "user:aud",
 			cmd:  &command.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"},
 			code: fsm.Denied,
-			want: nil,
 		},
 
 		{
 			name: "its tasks begin with the next slot",
 			by:   "user:op",
 			cmd:  &command.UpdateSchedule{ID: "nightly", Cron: new("@hourly")},
-			code: "",
 			want: []string{"~ schedules/nightly cron", "~ tasks/t1 last_slot"},
 		},
 		{
 			name: "name",
 			by:   "user:op",
 			cmd:  &command.UpdateSchedule{ID: "nightly", Name: new("late")},
-			code: "",
 			want: []string{"~ schedules/nightly name"},
 		},
-		{"stale", "user:op", &command.UpdateSchedule{ID: "nightly", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &command.UpdateSchedule{ID: "x"}, fsm.NotFound, nil},
+		{
+			name: "stale",
+			by:   "user:op",
+			cmd:  &command.UpdateSchedule{ID: "nightly", IfIndex: 1},
+			code: fsm.Precondition,
+		},
+		{
+			name: "unknown",
+			by:   "user:op",
+			cmd:  &command.UpdateSchedule{ID: "x"},
+			code: fsm.NotFound,
+		},
 
-		{"in use", "user:op", &command.RemoveSchedule{ID: "nightly"}, fsm.Conflict, nil},
-		{"stale", "user:op", &command.RemoveSchedule{ID: "nightly", IfIndex: 1}, fsm.Precondition, nil},
-		{"unknown", "user:op", &command.RemoveSchedule{ID: "x"}, fsm.NotFound, nil},
+		{
+			name: "in use",
+			by:   "user:op",
+			cmd:  &command.RemoveSchedule{ID: "nightly"},
+			code: fsm.Conflict,
+		},
+		{
+			name: "stale",
+			by:   "user:op",
+			cmd:  &command.RemoveSchedule{ID: "nightly", IfIndex: 1},
+			code: fsm.Precondition,
+		},
+		{
+			name: "unknown",
+			by:   "user:op",
+			cmd:  &command.RemoveSchedule{ID: "x"},
+			code: fsm.NotFound,
+		},
 	})
 
 	env := fsmtest.Populated(t)

@@ -162,14 +162,14 @@ func TestLaunches(t *testing.T) {
 		"no such server": {"user:bu", command.CreateLaunch{ID: "x", Server: "v9", Task: "nightly"}, fsm.NotFound},
 		"not a server":   {"user:bu", command.CreateLaunch{ID: "x", Server: "b1", Task: "nightly"}, fsm.Conflict},
 		"no such level": {
-			by: "user:bu",
-			cmd: command.CreateLaunch{
+			"user:bu",
+			command.CreateLaunch{
 				ID:     "x",
 				Server: "v1",
 				Task:   "nightly",
 				Level:  "odd",
 			},
-			want: fsm.Invalid,
+			fsm.Invalid,
 		},
 		"no right": {"user:ru", command.CreateLaunch{ID: "x", Server: "v1", Task: "nightly"}, fsm.Denied},
 	} {

@@ -102,7 +102,11 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 			cmd:  command.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: "sesam-2"},
 			want: fsm.Invalid,
 		},
-		"nothing taken": {"user:adm", command.ResolveConflict{Kind: fsm.ServerUser, Name: "op"}, fsm.Invalid},
+		"nothing taken": {
+			by:   "user:adm",
+			cmd:  command.ResolveConflict{Kind: fsm.ServerUser, Name: "op"},
+			want: fsm.Invalid,
+		},
 		"seen otherwise": {
 			by: "user:adm",
 			cmd: command.ResolveConflict{

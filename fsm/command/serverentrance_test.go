@@ -26,7 +26,11 @@ func TestEntrances(t *testing.T) {
 		code fsm.Code
 		says string
 	}{
-		"no port": {command.UpdateServer{Entrances: &[]fsm.Entrance{{}}}, fsm.Invalid, "0 is not a port"},
+		"no port": {
+			cmd:  command.UpdateServer{Entrances: &[]fsm.Entrance{{}}},
+			code: fsm.Invalid,
+			says: "0 is not a port",
+		},
 		"a negative port": {
 			cmd:  command.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: -1}}},
 			code: fsm.Invalid,
@@ -77,13 +81,33 @@ func TestEntrances(t *testing.T) {
 			code: fsm.Conflict,
 			says: "server sesam-2",
 		},
-		"an address":           {command.UpdateServer{SNI: new("192.0.2.1")}, fsm.Invalid, "not a host name"},
-		"an IPv6 address":      {command.UpdateServer{SNI: new("::1")}, fsm.Invalid, "not a host name"},
-		"capitals":             {command.UpdateServer{SNI: new("Sesam-1")}, fsm.Invalid, "lower case"},
-		"a port in the name":   {command.UpdateServer{SNI: new("sesam-1:443")}, fsm.Invalid, "not a host name"},
-		"a wildcard":           {command.UpdateServer{SNI: new("*.example.org")}, fsm.Invalid, "not a host name"},
-		"a label that is long": {command.UpdateServer{SNI: &long}, fsm.Invalid, "not a host name"},
-		"a dot at the end":     {command.UpdateServer{SNI: new("sesam-1.")}, fsm.Invalid, "not a host name"},
+		"an address": {
+			cmd:  command.UpdateServer{SNI: new("192.0.2.1")},
+			code: fsm.Invalid,
+			says: "not a host name",
+		},
+		"an IPv6 address": {
+			cmd:  command.UpdateServer{SNI: new("::1")},
+			code: fsm.Invalid,
+			says: "not a host name",
+		},
+		"capitals": {cmd: command.UpdateServer{SNI: new("Sesam-1")}, code: fsm.Invalid, says: "lower case"},
+		"a port in the name": {
+			cmd:  command.UpdateServer{SNI: new("sesam-1:443")},
+			code: fsm.Invalid,
+			says: "not a host name",
+		},
+		"a wildcard": {
+			cmd:  command.UpdateServer{SNI: new("*.example.org")},
+			code: fsm.Invalid,
+			says: "not a host name",
+		},
+		"a label that is long": {cmd: command.UpdateServer{SNI: &long}, code: fsm.Invalid, says: "not a host name"},
+		"a dot at the end": {
+			cmd:  command.UpdateServer{SNI: new("sesam-1.")},
+			code: fsm.Invalid,
+			says: "not a host name",
+		},
 	} {
 		c.cmd.ID = "v1"
 		before := env.View().Servers.LastIndex()

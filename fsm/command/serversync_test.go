@@ -77,7 +77,7 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 		left   []string
 	}{
 		// from an agent that does not report which steps failed
-		{id: "s2", undone: nil, left: []string{"change user x password", "change user y password"}},
+		{"s2", nil, []string{"change user x password", "change user y password"}},
 		{"s3", []int32{1}, []string{"change user y password"}},
 		{"s4", []int32{0}, []string{"change user y password"}},
 	} {

@@ -28,12 +28,16 @@ func TestTokenCommands(t *testing.T) {
 	}
 
 	runCases(t, []commandCase{
-		{"join", "user:adm", join(nil), "", []string{"+ tokens/tk expires_at="}},
+		{
+			name: "join",
+			by:   "user:adm",
+			cmd:  join(nil),
+			want: []string{"+ tokens/tk expires_at="},
+		},
 		{
 			name: "for managers",
 			by:   "user:root",
 			cmd:  join(func(c *command.CreateToken) { c.Roles = []string{fsm.RoleManager} }),
-			code: "",
 			want: []string{"+ tokens/tk"},
 		},
 		{
@@ -41,38 +45,53 @@ func TestTokenCommands(t *testing.T) {
 			by:   "user:adm",
 			cmd:  join(func(c *command.CreateToken) { c.Roles = []string{fsm.RoleManager} }),
 			code: fsm.Denied,
-			want: nil,
 		},
 		{
 			name: "too long a life",
 			by:   "user:adm",
 			cmd:  join(func(c *command.CreateToken) { c.TTL = 25 * time.Hour }),
 			code: fsm.Invalid,
-			want: nil,
 		},
-		{"no uses", "user:adm", join(func(c *command.CreateToken) { c.Uses = 0 }), fsm.Invalid, nil},
+		{
+			name: "no uses",
+			by:   "user:adm",
+			cmd:  join(func(c *command.CreateToken) { c.Uses = 0 }),
+			code: fsm.Invalid,
+		},
 		{
 			name: "unknown role",
 			by:   "user:adm",
 			cmd:  join(func(c *command.CreateToken) { c.Roles = []string{"king"} }),
 			code: fsm.Invalid,
-			want: nil,
 		},
-		{"no secret", "user:adm", join(func(c *command.CreateToken) { c.Hash = nil }), fsm.Invalid, nil},
+		{
+			name: "no secret",
+			by:   "user:adm",
+			cmd:  join(func(c *command.CreateToken) { c.Hash = nil }),
+			code: fsm.Invalid,
+		},
 		{
 			name: "the secret of another",
 			by:   "user:adm",
 			cmd:  join(func(c *command.CreateToken) { c.Hash = []byte("jt-hash") }),
 			code: fsm.Conflict,
-			want: nil,
 		},
-		{"a session", "user:adm", join(func(c *command.CreateToken) { c.Kind = fsm.Session }), fsm.Invalid, nil},
-		{"without the right", "user:op", join(nil), fsm.Denied, nil},
+		{
+			name: "a session",
+			by:   "user:adm",
+			cmd:  join(func(c *command.CreateToken) { c.Kind = fsm.Session }),
+			code: fsm.Invalid,
+		},
+		{
+			name: "without the right",
+			by:   "user:op",
+			cmd:  join(nil),
+			code: fsm.Denied,
+		},
 		{
 			name: "api, own",
 			by:   "user:adm",
 			cmd:  &command.CreateToken{ID: "tk", Kind: fsm.APIToken, Hash: []byte("h")},
-			code: "",
 			want: []string{"+ tokens/tk expires_at=0, hash=h, kind=api, user=u-adm"},
 		},
 		{
@@ -85,7 +104,6 @@ func TestTokenCommands(t *testing.T) {
 				User: "u-root",
 			},
 			code: fsm.Denied,
-			want: nil,
 		},
 		{
 			name: "api, of nobody",
@@ -97,7 +115,6 @@ func TestTokenCommands(t *testing.T) {
 				User: "x",
 			},
 			code: fsm.NotFound,
-			want: nil,
 		},
 		{
 			name: "api, negative life",
@@ -109,22 +126,24 @@ func TestTokenCommands(t *testing.T) {
 				TTL:  -1,
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 
-		{"", "user:adm", &command.RevokeToken{ID: "jt"}, "", []string{"~ tokens/jt revoked: <nil> → true"}},
-		{"unknown", "user:adm", &command.RevokeToken{ID: "x"}, fsm.NotFound, nil},
+		{by: "user:adm", cmd: &command.RevokeToken{ID: "jt"}, want: []string{"~ tokens/jt revoked: <nil> → true"}},
+		{
+			name: "unknown",
+			by:   "user:adm",
+			cmd:  &command.RevokeToken{ID: "x"},
+			code: fsm.NotFound,
+		},
 
 		{
-			name: "",
-			by:   "system:login",
+			by: "system:login",
 			cmd: &command.CreateSession{
 				ID:   "s9",
 				User: "u-op",
 				Hash: []byte("h"),
 				TTL:  time.Hour,
 			},
-			code: "",
 			want: []string{"+ tokens/s9"},
 		},
 		{
@@ -137,7 +156,6 @@ func TestTokenCommands(t *testing.T) {
 				TTL:  time.Hour,
 			},
 			code: fsm.Unauthorized,
-			want: nil,
 		},
 		{
 			name: "too long",
@@ -149,7 +167,6 @@ func TestTokenCommands(t *testing.T) {
 				TTL:  25 * time.Hour,
 			},
 			code: fsm.Invalid,
-			want: nil,
 		},
 		{
 			name: "the secret of another",
@@ -161,7 +178,6 @@ func TestTokenCommands(t *testing.T) {
 				TTL:  time.Hour,
 			},
 			code: fsm.Conflict,
-			want: nil,
 		},
 		{
 			name: "by a user",
@@ -173,17 +189,46 @@ func TestTokenCommands(t *testing.T) {
 				TTL:  time.Hour,
 			},
 			code: fsm.Denied,
-			want: nil,
 		},
 
-		{"just begun", "system:session", &command.TouchSession{ID: "ses"}, "", nil},
-		{"an API token", "system:session", &command.TouchSession{ID: "at"}, fsm.NotFound, nil},
-		{"by a user", "user:root", &command.TouchSession{ID: "ses"}, fsm.Denied, nil},
+		{name: "just begun", by: "system:session", cmd: &command.TouchSession{ID: "ses"}},
+		{
+			name: "an API token",
+			by:   "system:session",
+			cmd:  &command.TouchSession{ID: "at"},
+			code: fsm.NotFound,
+		},
+		{
+			name: "by a user",
+			by:   "user:root",
+			cmd:  &command.TouchSession{ID: "ses"},
+			code: fsm.Denied,
+		},
 
-		{"own", "user:op", &command.EndSession{ID: "ses"}, "", []string{"- tokens/ses"}},
-		{"by the system", "system:logout", &command.EndSession{ID: "ses"}, "", []string{"- tokens/ses"}},
-		{"another's", "user:root", &command.EndSession{ID: "ses"}, fsm.Denied, nil},
-		{"not a session", "user:op", &command.EndSession{ID: "at"}, fsm.NotFound, nil},
+		{
+			name: "own",
+			by:   "user:op",
+			cmd:  &command.EndSession{ID: "ses"},
+			want: []string{"- tokens/ses"},
+		},
+		{
+			name: "by the system",
+			by:   "system:logout",
+			cmd:  &command.EndSession{ID: "ses"},
+			want: []string{"- tokens/ses"},
+		},
+		{
+			name: "another's",
+			by:   "user:root",
+			cmd:  &command.EndSession{ID: "ses"},
+			code: fsm.Denied,
+		},
+		{
+			name: "not a session",
+			by:   "user:op",
+			cmd:  &command.EndSession{ID: "at"},
+			code: fsm.NotFound,
+		},
 	})
 
 	env := fsmtest.Populated(t)

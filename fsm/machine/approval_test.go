@@ -41,39 +41,59 @@ func TestDestructive(t *testing.T) {
 		says  string // "" for what one person may do alone
 	}{
 		{
-			name:  "a retention that keeps less",
-			by:    "user:op",
-			given: nil,
-			cmd:   keep(fsm.Retention{Daily: 6, Weekly: 9}),
-			says:  "shortens the retention of task web files from 7 daily to 6 daily, 9 weekly",
+			name: "a retention that keeps less",
+			by:   "user:op",
+			cmd:  keep(fsm.Retention{Daily: 6, Weekly: 9}),
+			says: "shortens the retention of task web files from 7 daily to 6 daily, 9 weekly",
 		},
-		{"one that keeps more", "user:op", nil, keep(fsm.Retention{Daily: 7, Weekly: 9}), ""},
-		{"one that keeps all", "user:op", nil, keep(fsm.Retention{}), ""},
-		{"another name", "user:op", nil, &command.UpdateTask{ID: "t1", Name: new("www")}, ""},
-		{"the last good backup", "user:adm", nil, &command.DeleteBackup{ID: "done", Job: "f"}, "last good backup"},
-		{"one of two", "user:adm", secondBackup, &command.DeleteBackup{ID: "done", Job: "f"}, ""},
-		{"the second within minutes", "user:adm", func(env *fsmtest.Env) {
-			secondBackup(env)
-			env.StartTask("third", "t1")
-			env.MustApply("node:b1", &command.FinishBackup{
-				ID:      "third",
-				Attempt: 1,
-				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
-			})
+		{name: "one that keeps more", by: "user:op", cmd: keep(fsm.Retention{Daily: 7, Weekly: 9})},
+		{name: "one that keeps all", by: "user:op", cmd: keep(fsm.Retention{})},
+		{name: "another name", by: "user:op", cmd: &command.UpdateTask{ID: "t1", Name: new("www")}},
+		{
+			name: "the last good backup",
+			by:   "user:adm",
+			cmd:  &command.DeleteBackup{ID: "done", Job: "f"},
+			says: "last good backup",
+		},
+		{
+			name:  "one of two",
+			by:    "user:adm",
+			given: secondBackup,
+			cmd:   &command.DeleteBackup{ID: "done", Job: "f"},
+		},
+		{
+			name: "the second within minutes",
+			by:   "user:adm",
+			given: func(env *fsmtest.Env) {
+				secondBackup(env)
+				env.StartTask("third", "t1")
+				env.MustApply("node:b1", &command.FinishBackup{
+					ID:      "third",
+					Attempt: 1,
+					Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
+				})
 
-			env.MustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
-		}, &command.DeleteBackup{ID: "done", Job: "f"}, "within 10m0s of another"},
-		{"the second by another person", "user:adm2", func(env *fsmtest.Env) {
-			secondBackup(env)
-			env.StartTask("third", "t1")
-			env.MustApply("node:b1", &command.FinishBackup{
-				ID:      "third",
-				Attempt: 1,
-				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
-			})
+				env.MustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
+			},
+			cmd:  &command.DeleteBackup{ID: "done", Job: "f"},
+			says: "within 10m0s of another",
+		},
+		{
+			name: "the second by another person",
+			by:   "user:adm2",
+			given: func(env *fsmtest.Env) {
+				secondBackup(env)
+				env.StartTask("third", "t1")
+				env.MustApply("node:b1", &command.FinishBackup{
+					ID:      "third",
+					Attempt: 1,
+					Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
+				})
 
-			env.MustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
-		}, &command.DeleteBackup{ID: "done", Job: "f"}, ""},
+				env.MustApply("user:adm", &command.DeleteBackup{ID: "third", Job: "f3"})
+			},
+			cmd: &command.DeleteBackup{ID: "done", Job: "f"},
+		},
 		{
 			name: "giving up a pin",
 			by:   "user:adm",
@@ -83,21 +103,23 @@ func TestDestructive(t *testing.T) {
 			cmd:  &command.ProtectBackup{ID: "done", Pinned: new(false)},
 			says: "gives up the protection",
 		},
-		{"a storage with data", "user:adm", nil, &command.RemoveNode{ID: "s1", Force: true}, "storage name-s1"},
-		{"a node without", "user:adm", nil, &command.RemoveNode{ID: "b2", Force: true}, ""},
 		{
-			name:  "asking for one person again",
-			by:    "user:root",
-			given: nil,
-			cmd:   &command.ChangeSettings{Approval: new(false)},
-			says:  "one person alone",
+			name: "a storage with data",
+			by:   "user:adm",
+			cmd:  &command.RemoveNode{ID: "s1", Force: true},
+			says: "storage name-s1",
+		},
+		{name: "a node without", by: "user:adm", cmd: &command.RemoveNode{ID: "b2", Force: true}},
+		{
+			name: "asking for one person again",
+			by:   "user:root",
+			cmd:  &command.ChangeSettings{Approval: new(false)},
+			says: "one person alone",
 		},
 		{
-			name:  "other settings",
-			by:    "user:root",
-			given: nil,
-			cmd:   &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{DrillFiles: new(3)}},
-			says:  "",
+			name: "other settings",
+			by:   "user:root",
+			cmd:  &command.ChangeSettings{Maintenance: fsm.MaintenanceChange{DrillFiles: new(3)}},
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -57,57 +57,127 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 		pair   string // the two accounts; each of them requests once, and the other one grants
 		says   string // "" if the grant succeeds
 	}{
-		{"old accounts", nil, "adm adm2", ""},
-		{"a new account", []change{{"adm", newAdministrator("a")}}, "adm a", "groups of a,"},
-		{"a new account of a third user", []change{{"root", newAdministrator("a")}}, "adm a", ""},
-		{"an account of yesterday", []change{{"adm", newAdministrator("a")}, day}, "adm a", ""},
-		{"two new accounts", []change{
-			{"adm", newAdministrator("a")}, {"adm", newAdministrator("b")},
-		}, "a b", "groups of b,"},
-		{"a chain without its middle", []change{
-			{"adm", newAdministrator("a")}, {"a", newAdministrator("b")}, {"b", newAdministrator("c")},
-			{"adm", &command.RemoveUser{ID: "u-a"}}, {"adm", &command.RemoveUser{ID: "u-b"}},
-		}, "adm c", "groups of c,"},
-		{"a password", []change{{"adm", password("adm2")}}, "adm adm2", "groups of adm2,"},
-		{"a password that was changed again", []change{
-			{"adm", password("adm2")}, {"adm2", &command.ChangePassword{ID: "u-adm2", Password: "own"}},
-		}, "adm adm2", "groups of adm2,"},
-		{"an own password and token of a new user", []change{
-			{"adm", newAdministrator("a")}, {"a", password("a")}, {"a", newAPIToken("k", "a")}, day,
-		}, "adm a", ""},
-		{"an enabled account", []change{
-			{"adm", &command.UpdateUser{ID: "u-off", Enabled: new(true)}},
-		}, "adm off", "groups of off,"},
-		{"a promoted account", []change{
-			{"adm", &command.UpdateUser{ID: "u-aud", Groups: &[]string{fsm.Administrators}}},
-		}, "adm aud", "groups of aud,"},
-		{"a promoted group", []change{
-			{"root", group}, {"root", &command.UpdateUser{ID: "u-aud", Groups: &[]string{"own"}}}, day,
-			{"adm", &command.UpdateGroup{ID: "own", Rights: &[]fsm.Right{fsm.BackupsDelete}}},
-		}, "adm aud", "adm gave more rights to a group of aud"},
+		{name: "old accounts", pair: "adm adm2"},
+		{
+			name:   "a new account",
+			before: []change{{"adm", newAdministrator("a")}},
+			pair:   "adm a",
+			says:   "groups of a,",
+		},
+		{name: "a new account of a third user", before: []change{{"root", newAdministrator("a")}}, pair: "adm a"},
+		{name: "an account of yesterday", before: []change{{"adm", newAdministrator("a")}, day}, pair: "adm a"},
+		{
+			name: "two new accounts",
+			before: []change{
+				{"adm", newAdministrator("a")}, {"adm", newAdministrator("b")},
+			},
+			pair: "a b",
+			says: "groups of b,",
+		},
+		{
+			name: "a chain without its middle",
+			before: []change{
+				{"adm", newAdministrator("a")}, {"a", newAdministrator("b")}, {"b", newAdministrator("c")},
+				{"adm", &command.RemoveUser{ID: "u-a"}}, {"adm", &command.RemoveUser{ID: "u-b"}},
+			},
+			pair: "adm c",
+			says: "groups of c,",
+		},
+		{
+			name:   "a password",
+			before: []change{{"adm", password("adm2")}},
+			pair:   "adm adm2",
+			says:   "groups of adm2,",
+		},
+		{
+			name: "a password that was changed again",
+			before: []change{
+				{"adm", password("adm2")}, {"adm2", &command.ChangePassword{ID: "u-adm2", Password: "own"}},
+			},
+			pair: "adm adm2",
+			says: "groups of adm2,",
+		},
+		{
+			name: "an own password and token of a new user",
+			before: []change{
+				{"adm", newAdministrator("a")}, {"a", password("a")}, {"a", newAPIToken("k", "a")}, day,
+			},
+			pair: "adm a",
+		},
+		{
+			name: "an enabled account",
+			before: []change{
+				{"adm", &command.UpdateUser{ID: "u-off", Enabled: new(true)}},
+			},
+			pair: "adm off",
+			says: "groups of off,",
+		},
+		{
+			name: "a promoted account",
+			before: []change{
+				{"adm", &command.UpdateUser{ID: "u-aud", Groups: &[]string{fsm.Administrators}}},
+			},
+			pair: "adm aud",
+			says: "groups of aud,",
+		},
+		{
+			name: "a promoted group",
+			before: []change{
+				{"root", group}, {"root", &command.UpdateUser{ID: "u-aud", Groups: &[]string{"own"}}}, day,
+				{"adm", &command.UpdateGroup{ID: "own", Rights: &[]fsm.Right{fsm.BackupsDelete}}},
+			},
+			pair: "adm aud",
+			says: "adm gave more rights to a group of aud",
+		},
 		{
 			name:   "an e-mail address",
 			before: []change{{by: "adm", cmd: &command.UpdateUser{ID: "u-adm2", Email: new("a@b.c")}}},
 			pair:   "adm adm2",
-			says:   "",
 		},
-		{"an old token", []change{{"adm", newAPIToken("k", "adm2")}, day, day, day}, "adm adm2", "API token k of adm2"},
-		{"a revoked token", []change{
-			{"adm", newAPIToken("k", "adm2")}, {"adm2", &command.RevokeToken{ID: "k"}},
-		}, "adm adm2", ""},
-		{"a token made with a token", []change{
-			{"adm", newAPIToken("k", "adm2")}, {"adm2", newAPIToken("next", "adm2")},
-			{"adm", &command.RevokeToken{ID: "k"}}, day,
-		}, "adm adm2", "API token next of adm2"},
-		{"a password set with a token", []change{
-			{"adm", newAPIToken("k", "adm2")}, day, {"adm2", password("adm2")}, {"adm", &command.RevokeToken{ID: "k"}},
-		}, "adm adm2", "groups of adm2,"},
-		{"a token made by a new account", []change{
-			{"adm", newAdministrator("a")},
-			{"a", newAPIToken("k", "adm2")},
-			{"adm", &command.RemoveUser{ID: "u-a"}},
-			day,
-		}, "adm adm2", "adm may have API token k"},
+		{
+			name:   "an old token",
+			before: []change{{"adm", newAPIToken("k", "adm2")}, day, day, day},
+			pair:   "adm adm2",
+			says:   "API token k of adm2",
+		},
+		{
+			name: "a revoked token",
+			before: []change{
+				{"adm", newAPIToken("k", "adm2")}, {"adm2", &command.RevokeToken{ID: "k"}},
+			},
+			pair: "adm adm2",
+		},
+		{
+			name: "a token made with a token",
+			before: []change{
+				{"adm", newAPIToken("k", "adm2")}, {"adm2", newAPIToken("next", "adm2")},
+				{"adm", &command.RevokeToken{ID: "k"}}, day,
+			},
+			pair: "adm adm2",
+			says: "API token next of adm2",
+		},
+		{
+			name: "a password set with a token",
+			before: []change{
+				{"adm", newAPIToken("k", "adm2")}, day, {"adm2", password("adm2")}, {
+					"adm",
+					&command.RevokeToken{ID: "k"},
+				},
+			},
+			pair: "adm adm2",
+			says: "groups of adm2,",
+		},
+		{
+			name: "a token made by a new account",
+			before: []change{
+				{"adm", newAdministrator("a")},
+				{"a", newAPIToken("k", "adm2")},
+				{"adm", &command.RemoveUser{ID: "u-a"}},
+				day,
+			},
+			pair: "adm adm2",
+			says: "adm may have API token k",
+		},
 	} {
 		one, other, _ := strings.Cut(c.pair, " ")
 		for author, granter := range fsmtest.SortedByKey(map[string]string{one: other, other: one}) {

@@ -27,15 +27,27 @@ func TestRefusalsNameTheirObject(t *testing.T) {
 			cmd:       &command.UpdateUser{ID: "u-op", Enabled: new(false)},
 			ObjectRef: fsm.ObjectRef{Noun: "users", ID: "u-op", Name: "op"},
 		},
-		{"user:aud", &command.CreateUser{ID: "u-new", Name: "new"}, fsm.ObjectRef{Noun: "users", ID: "", Name: "new"}},
+		{
+			by:        "user:aud",
+			cmd:       &command.CreateUser{ID: "u-new", Name: "new"},
+			ObjectRef: fsm.ObjectRef{Noun: "users", ID: "", Name: "new"},
+		},
 		// there is one
 		{
 			by:        "user:root",
 			cmd:       &command.CreateUser{ID: "u-new", Name: "op"},
 			ObjectRef: fsm.ObjectRef{Noun: "users", ID: "u-op", Name: "op"},
 		},
-		{"user:aud", &command.UpdateServer{ID: "m1"}, fsm.ObjectRef{Noun: "nodes", ID: "m1", Name: "manager-1"}},
-		{"user:aud", &command.RemoveNode{ID: "gone"}, fsm.ObjectRef{Noun: "nodes", ID: "gone", Name: ""}},
+		{
+			by:        "user:aud",
+			cmd:       &command.UpdateServer{ID: "m1"},
+			ObjectRef: fsm.ObjectRef{Noun: "nodes", ID: "m1", Name: "manager-1"},
+		},
+		{
+			by:        "user:aud",
+			cmd:       &command.RemoveNode{ID: "gone"},
+			ObjectRef: fsm.ObjectRef{Noun: "nodes", ID: "gone", Name: ""},
+		},
 		{
 			by:        "user:aud",
 			cmd:       &command.PutACL{Noun: "clients", Object: "web"},
@@ -56,8 +68,8 @@ func TestRefusalsNameTheirObject(t *testing.T) {
 			cmd:       &command.CreateJob{ID: "j9", Kind: fsm.RestoreJob, Backup: "done"},
 			ObjectRef: fsm.ObjectRef{Noun: "backups", ID: "done", Name: ""},
 		},
-		{"user:aud", held, fsm.ObjectRef{Noun: "clients", ID: "c1", Name: "web"}},
-		{"user:aud", &command.ChangeSettings{Approval: new(true)}, fsm.ObjectRef{}},
+		{by: "user:aud", cmd: held, ObjectRef: fsm.ObjectRef{Noun: "clients", ID: "c1", Name: "web"}},
+		{by: "user:aud", cmd: &command.ChangeSettings{Approval: new(true)}, ObjectRef: fsm.ObjectRef{}},
 	} {
 		if _, err := env.Try(c.by, c.cmd); err == nil {
 			t.Errorf("%s by %s was done", machine.KindOf(c.cmd), c.by)

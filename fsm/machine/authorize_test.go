@@ -106,7 +106,7 @@ func TestAccess(t *testing.T) {
 		not  []fsm.Right
 		rank int
 	}{
-		{"root", append(fsm.Rights(), fsm.AllRights, fsm.SelfRight), nil, 100},
+		{user: "root", may: append(fsm.Rights(), fsm.AllRights, fsm.SelfRight), rank: 100},
 		{
 			user: "adm",
 			may:  []fsm.Right{fsm.UsersWrite, fsm.BackupsDelete, fsm.EventsRead},
@@ -125,15 +125,25 @@ func TestAccess(t *testing.T) {
 			not:  []fsm.Right{fsm.BackupsRestore, fsm.DataWrite},
 			rank: 40,
 		},
-		{"ru", []fsm.Right{fsm.BackupsRestore}, []fsm.Right{fsm.BackupsRun}, 30},
+		{
+			user: "ru",
+			may:  []fsm.Right{fsm.BackupsRestore},
+			not:  []fsm.Right{fsm.BackupsRun},
+			rank: 30,
+		},
 		{
 			user: "aud",
 			may:  []fsm.Right{fsm.EventsRead, fsm.TokensRead},
 			not:  []fsm.Right{fsm.NodesWrite, fsm.BackupsRun},
 			rank: 20,
 		},
-		{"night", []fsm.Right{fsm.BackupsRead}, []fsm.Right{fsm.DataRead}, 10},
-		{"off", nil, append(fsm.Rights(), fsm.SelfRight), 0},
+		{
+			user: "night",
+			may:  []fsm.Right{fsm.BackupsRead},
+			not:  []fsm.Right{fsm.DataRead},
+			rank: 10,
+		},
+		{user: "off", not: append(fsm.Rights(), fsm.SelfRight)},
 	} {
 		u, _ := v.Users.Find(c.user)
 		a := v.Access(u)

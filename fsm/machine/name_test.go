@@ -77,8 +77,8 @@ func TestLookalikesAreRefused(t *testing.T) {
 		"another way to store ü": {&command.CreateClient{ID: "c7", Name: "Ju\u0308rgen"}, fsm.Conflict},
 		"both":                   {&command.CreateClient{ID: "c7", Name: "JU\u0308RGEN"}, fsm.Conflict},
 		"to enrol a client": {
-			cmd:  &command.CreateToken{Enrolment: &fsm.Enrolment{New: &fsm.NewClient{Name: "web-1"}}},
-			code: fsm.Conflict,
+			&command.CreateToken{Enrolment: &fsm.Enrolment{New: &fsm.NewClient{Name: "web-1"}}},
+			fsm.Conflict,
 		},
 		"a user":                  {&command.CreateUser{ID: "u7", Name: strings.ToUpper(user.Name)}, fsm.Conflict},
 		"a group":                 {&command.CreateGroup{ID: "g7", Name: strings.ToUpper(group.Name)}, fsm.Conflict},
@@ -89,7 +89,7 @@ func TestLookalikesAreRefused(t *testing.T) {
 		"the beginning of a name": {&command.CreateClient{ID: "c7", Name: "web"}, ""},
 		"a longer name":           {&command.CreateClient{ID: "c7", Name: "web-10"}, ""},
 		// refused when it is applied, so that a retry gets the first result
-		"an equal name": {cmd: &command.CreateClient{ID: "c7", Name: "WEB-1"}, code: ""},
+		"an equal name": {&command.CreateClient{ID: "c7", Name: "WEB-1"}, ""},
 	} {
 		if err := machine.CheckLookalikeName(env.View(), c.cmd); fsm.CodeOf(err) != c.code {
 			t.Errorf("%s: %v, want %q", what, err, c.code)

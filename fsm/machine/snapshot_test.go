@@ -149,9 +149,9 @@ func TestForeignSnapshotIsRefused(t *testing.T) {
 		name, says string
 		data       []byte
 	}{
-		{"empty", "not a bcm snapshot", nil},
-		{"another file", "not a bcm snapshot", []byte("SQLite format 3\x00 and more")},
-		{"newer", "newer version", snapshotWith(t, head(fsm.Version+1))},
+		{name: "empty", says: "not a bcm snapshot"},
+		{name: "another file", says: "not a bcm snapshot", data: []byte("SQLite format 3\x00 and more")},
+		{name: "newer", says: "newer version", data: snapshotWith(t, head(fsm.Version+1))},
 		{
 			name: "a table of a newer version",
 			says: "update this member",
@@ -199,8 +199,12 @@ func TestForeignSnapshotIsRefused(t *testing.T) {
 				"moon": 1,
 			}),
 		},
-		{"absurd rows", "damaged", snapshotWith(t, head(fsm.Version, table.TableSize{Name: "schedules", Rows: -1}))},
-		{"an absurd record", "claims", huge},
+		{
+			name: "absurd rows",
+			says: "damaged",
+			data: snapshotWith(t, head(fsm.Version, table.TableSize{Name: "schedules", Rows: -1})),
+		},
+		{name: "an absurd record", says: "claims", data: huge},
 	} {
 		err := restoreInto(t, c.data)
 		if err == nil || !strings.Contains(err.Error(), c.says) {

@@ -23,8 +23,8 @@ func TestDifferencesAreCached(t *testing.T) {
 		cmd    fsm.Command
 		worked bool // the differences have to be computed again
 	}{
-		{"user:op", &command.UpdateClient{ID: "c1", Address: new("10.1.1.2")}, false},
-		{"user:root", &command.UpdateUser{ID: "u-ru", Enabled: new(false)}, true},
+		{by: "user:op", cmd: &command.UpdateClient{ID: "c1", Address: new("10.1.1.2")}, worked: false},
+		{by: "user:root", cmd: &command.UpdateUser{ID: "u-ru", Enabled: new(false)}, worked: true},
 		{
 			by: "node:m1",
 			cmd: &command.ObserveObjects{
@@ -34,16 +34,24 @@ func TestDifferencesAreCached(t *testing.T) {
 			},
 			worked: true,
 		},
-		{"user:root", &command.CreateGroup{ID: "g-new", Name: "New"}, true},
-		{"node:m1", &command.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Gone: []string{"local"}}, true},
-		{"user:adm", &command.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}}, true},
-		{"user:adm", &command.UpdateClient{ID: "c1", Name: new("other")}, true},
-		{"user:adm", &command.UpdateClient{ID: "c1", Name: new("web")}, true},
-		{"user:root", &command.UpdateUser{ID: "u-op", Password: new("hash"), Secret: []byte("sealed")}, true},
+		{by: "user:root", cmd: &command.CreateGroup{ID: "g-new", Name: "New"}, worked: true},
 		{
-			"node:m1",
-			&command.ObserveServer{ID: "v1", MissingCapabilities: map[string]string{fsm.CanGroups: "too old"}},
-			true,
+			by:     "node:m1",
+			cmd:    &command.ObserveObjects{Server: "v1", Kind: fsm.ServerUser, Gone: []string{"local"}},
+			worked: true,
+		},
+		{by: "user:adm", cmd: &command.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}}, worked: true},
+		{by: "user:adm", cmd: &command.UpdateClient{ID: "c1", Name: new("other")}, worked: true},
+		{by: "user:adm", cmd: &command.UpdateClient{ID: "c1", Name: new("web")}, worked: true},
+		{
+			by:     "user:root",
+			cmd:    &command.UpdateUser{ID: "u-op", Password: new("hash"), Secret: []byte("sealed")},
+			worked: true,
+		},
+		{
+			by:     "node:m1",
+			cmd:    &command.ObserveServer{ID: "v1", MissingCapabilities: map[string]string{fsm.CanGroups: "too old"}},
+			worked: true,
 		},
 	}
 
