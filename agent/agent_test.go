@@ -28,11 +28,15 @@ func TestBackupRunsOnceAndIsReported(t *testing.T) {
 		}
 
 		ends := cluster.finishes("b1")
-		if len(ends) == 0 ||
-			ends[0].Attempt != 1 ||
-			ends[0].Outcome.Status != fsm.Succeeded ||
-			ends[0].Outcome.Snapshot != "snap-b1" {
-			t.Errorf("reported %+v", ends)
+		switch {
+		case len(ends) == 0:
+			t.Error("ends is empty, want some")
+		case ends[0].Attempt != 1:
+			t.Errorf("ends[0].Attempt = %v, want 1", ends[0].Attempt)
+		case ends[0].Outcome.Status != fsm.Succeeded:
+			t.Errorf("ends[0].Outcome.Status = %q, want %q", ends[0].Outcome.Status, fsm.Succeeded)
+		case ends[0].Outcome.Snapshot != "snap-b1":
+			t.Errorf("ends[0].Outcome.Snapshot = %q, want snap-b1", ends[0].Outcome.Snapshot)
 		}
 	})
 }

@@ -82,8 +82,13 @@ func TestIdentityIsStored(t *testing.T) {
 	}
 
 	renamed, err := OpenIdentity(dir, "m")
-	if err != nil || renamed.Name() != "m" || renamed.ID() != i.ID() {
-		t.Errorf("renamed before it is admitted: %v", err)
+	switch {
+	case err != nil:
+		t.Errorf("renamed before it is admitted: got %v, want no error", err)
+	case renamed.Name() != "m":
+		t.Errorf("renamed before it is admitted: Name() = %q, want m", renamed.Name())
+	case renamed.ID() != i.ID():
+		t.Errorf("renamed before it is admitted: ID() = %q, want %q", renamed.ID(), i.ID())
 	}
 	if i, err = OpenIdentity(dir, "n"); err != nil {
 		t.Fatal(err)
@@ -95,11 +100,15 @@ func TestIdentityIsStored(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if again.ID() != i.ID() ||
-		again.Name() != "n" ||
-		again.Cluster() != "c1" ||
-		!slices.Equal(again.Managers(), i.Managers()) {
-		t.Errorf("got %+v, want %+v", again.file, i.file)
+	switch {
+	case again.ID() != i.ID():
+		t.Errorf("again.ID() = %q, want %q", again.ID(), i.ID())
+	case again.Name() != "n":
+		t.Errorf("again.Name() = %q, want n", again.Name())
+	case again.Cluster() != "c1":
+		t.Errorf("again.Cluster() = %q, want c1", again.Cluster())
+	case !slices.Equal(again.Managers(), i.Managers()):
+		t.Errorf("again.Managers() = %+v, want %+v", again.Managers(), i.Managers())
 	}
 
 	if err := again.CheckUsable(time.Now()); err != nil {
@@ -165,8 +174,14 @@ func TestAcceptRefuses(t *testing.T) {
 	}
 
 	again, err := OpenIdentity(dir, "")
-	if err != nil || again.Cluster() != "c1" || again.Holder.Certificate().SerialNumber.Cmp(before) != 0 {
-		t.Errorf("changed: %v", err)
+	switch {
+	case err != nil:
+		t.Errorf("changed: got %v, want no error", err)
+	case again.Cluster() != "c1":
+		t.Errorf("changed: again.Cluster() = %q, want c1", again.Cluster())
+	case again.Holder.Certificate().SerialNumber.Cmp(before) != 0:
+		t.Errorf("changed: again.Holder.Certificate() = %v, want 0",
+			again.Holder.Certificate().SerialNumber.Cmp(before))
 	}
 }
 

@@ -86,8 +86,13 @@ func TestTornTail(t *testing.T) {
 
 	zeros := append(bytes.Clone(data), make([]byte, 4096)...)
 	records, whole, err := readJournal(zeros)
-	if err != nil || len(records) != 5 || whole != len(data) {
-		t.Errorf("a tail of zeros: %d records, %v", len(records), err)
+	switch {
+	case err != nil:
+		t.Errorf("a tail of zeros: got %v, want no error", err)
+	case len(records) != 5:
+		t.Errorf("a tail of zeros: records = %+v, want a length of 5", records)
+	case whole != len(data):
+		t.Errorf("a tail of zeros: whole = %v, want %v", whole, len(data))
 	}
 }
 
@@ -126,8 +131,13 @@ func TestOpenJournalSaysWhatIsWrong(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := openJournal(dir, time.Now())
-		if err == nil || !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), dir) {
-			t.Errorf("%s: %v", name, err)
+		switch {
+		case err == nil:
+			t.Errorf("%s: got no error, want one", name)
+		case !strings.Contains(err.Error(), c.says):
+			t.Errorf("%s: err = %q, want it to contain %q", name, err.Error(), c.says)
+		case !strings.Contains(err.Error(), dir):
+			t.Errorf("%s: err = %q, want it to contain %q", name, err.Error(), dir)
 		}
 
 		after, err := os.ReadFile(filepath.Join(dir, "journal"))
@@ -206,8 +216,15 @@ func TestForgetting(t *testing.T) {
 		t.Fatal(err)
 	}
 	records, _, err := readJournal(data)
-	if err != nil || len(records) != 1 || records[0].ID != "b2" || records[0].Fence.Index != 9 {
-		t.Errorf("on disk: %+v %v", records, err)
+	switch {
+	case err != nil:
+		t.Errorf("on disk: got %v, want no error", err)
+	case len(records) != 1:
+		t.Errorf("on disk: records = %+v, want a length of 1", records)
+	case records[0].ID != "b2":
+		t.Errorf("on disk: records[0].ID = %q, want b2", records[0].ID)
+	case records[0].Fence.Index != 9:
+		t.Errorf("on disk: records[0].Fence.Index = %v, want 9", records[0].Fence.Index)
 	}
 }
 
@@ -238,19 +255,28 @@ func TestRecordsOfNewerVersions(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := j.get("b2", 3)
-	if a == nil || a.Event != eventStarted || j.get("b1", 1) != nil {
-		t.Errorf("read: %+v", a)
+	switch {
+	case a == nil:
+		t.Error("read: a is nil, want a value")
+	case a.Event != eventStarted:
+		t.Errorf("read: a.Event = %q, want %q", a.Event, eventStarted)
+	case j.get("b1", 1) != nil:
+		t.Errorf("read: j.get(b1, 1) = %+v, want nil", j.get("b1", 1))
 	}
 	if err := j.close(); err != nil {
 		t.Fatal(err)
 	}
 
 	after, err := os.ReadFile(path)
-	if err != nil ||
-		!bytes.Contains(after, []byte("tomorrow")) ||
-		!bytes.Contains(after, []byte("speed")) ||
-		bytes.Contains(after, []byte("b1")) {
-		t.Errorf("the file became %q, %v", after, err)
+	switch {
+	case err != nil:
+		t.Errorf("got %v, want no error", err)
+	case !bytes.Contains(after, []byte("tomorrow")):
+		t.Errorf("the file became %q, want it with tomorrow", after)
+	case !bytes.Contains(after, []byte("speed")):
+		t.Errorf("the file became %q, want it with speed", after)
+	case bytes.Contains(after, []byte("b1")):
+		t.Errorf("the file became %q, want it without b1", after)
 	}
 }
 
@@ -296,8 +322,13 @@ func FuzzReadJournal(f *testing.F) {
 		}
 
 		again, size, err := readJournal(data[:whole])
-		if err != nil || size != whole || len(again) != len(records) {
-			t.Fatalf("again: %d records of %d, %v", len(again), len(records), err)
+		switch {
+		case err != nil:
+			t.Fatalf("again: got %v, want no error", err)
+		case size != whole:
+			t.Fatalf("again: size = %v, want %v", size, whole)
+		case len(again) != len(records):
+			t.Fatalf("again: records = %+v, want a length of %v", again, len(records))
 		}
 
 		for _, r := range records {

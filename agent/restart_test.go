@@ -142,11 +142,15 @@ func TestJournalIsWrittenBeforeTheStart(t *testing.T) {
 			}
 
 			records, _, err := readJournal(data)
-			if err != nil ||
-				len(records) != 2 ||
-				records[0].Event != eventAccepted ||
-				records[1].Event != eventStarted {
-				t.Errorf("journal at the start: %+v %v", records, err)
+			switch {
+			case err != nil:
+				t.Errorf("journal at the start: got %v, want no error", err)
+			case len(records) != 2:
+				t.Errorf("journal at the start: records = %+v, want a length of 2", records)
+			case records[0].Event != eventAccepted:
+				t.Errorf("journal at the start: records[0].Event = %q, want %q", records[0].Event, eventAccepted)
+			case records[1].Event != eventStarted:
+				t.Errorf("journal at the start: records[1].Event = %q, want %q", records[1].Event, eventStarted)
 			}
 
 			return fsm.Outcome{}, nil
@@ -224,12 +228,17 @@ func TestStandingOrders(t *testing.T) {
 		stop()
 
 		n := len(k.got)
-		if n < 4 ||
-			len(k.got[0].Grants) != 1 ||
-			len(k.got[n-2].Grants) != 1 ||
-			len(k.got[n-1].Grants) != 0 ||
-			k.got[n-1].ID != "store" {
-			t.Errorf("kept %+v", k.got)
+		switch {
+		case n < 4:
+			t.Errorf("n = %v, want at least 4", n)
+		case len(k.got[0].Grants) != 1:
+			t.Errorf("k.got[0].Grants = %+v, want a length of 1", k.got[0].Grants)
+		case len(k.got[n-2].Grants) != 1:
+			t.Errorf("k.got[n-2].Grants = %+v, want a length of 1", k.got[n-2].Grants)
+		case len(k.got[n-1].Grants) != 0:
+			t.Errorf("k.got[n-1].Grants = %+v, want none", k.got[n-1].Grants)
+		case k.got[n-1].ID != "store":
+			t.Errorf("k.got[n-1].ID = %q, want store", k.got[n-1].ID)
 		}
 	})
 }
@@ -271,8 +280,17 @@ func testProgress(t *testing.T, files, left int64) {
 			t.Errorf("%d messages for 10 seconds", n)
 		}
 		p := cluster.progress[len(cluster.progress)-1]
-		if p.Run != "b1" || p.Node != "n1" || p.Attempt != 1 || p.Rate < 90_000 || p.Rate > 110_000 {
-			t.Errorf("last: %+v", p)
+		switch {
+		case p.Run != "b1":
+			t.Errorf("last: p.Run = %q, want b1", p.Run)
+		case p.Node != "n1":
+			t.Errorf("last: p.Node = %q, want n1", p.Node)
+		case p.Attempt != 1:
+			t.Errorf("last: p.Attempt = %v, want 1", p.Attempt)
+		case p.Rate < 90_000:
+			t.Errorf("last: p.Rate = %v, want at least 90_000", p.Rate)
+		case p.Rate > 110_000:
+			t.Errorf("last: p.Rate = %v, want at most 110_000", p.Rate)
 		}
 
 		half := cluster.progress[len(cluster.progress)/2]

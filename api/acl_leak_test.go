@@ -220,18 +220,31 @@ func TestStatsOmitHiddenObjects(t *testing.T) {
 		}
 	}
 
-	if all.Clients != 3 || all.Backups.Total != 7 || all.Backups.LastDay.Failed != 1 || all.Backups.LastDay.Bytes == 0 {
-		t.Errorf("stats for an administrator: %+v", all)
+	switch {
+	case all.Clients != 3:
+		t.Errorf("stats for an administrator: all.Clients = %v, want 3", all.Clients)
+	case all.Backups.Total != 7:
+		t.Errorf("stats for an administrator: all.Backups.Total = %v, want 7", all.Backups.Total)
+	case all.Backups.LastDay.Failed != 1:
+		t.Errorf("stats for an administrator: all.Backups.LastDay.Failed = %v, want 1", all.Backups.LastDay.Failed)
+	case all.Backups.LastDay.Bytes == 0:
+		t.Error("stats for an administrator: all.Backups.LastDay.Bytes is 0, want a value")
 	}
 
 	b := hers.Backups
-	if hers.Clients != 1 ||
-		hers.Tasks != all.Tasks-2 ||
-		b.Total != 1 ||
-		b.Queued != 1 ||
-		len(b.ByStatus) != 1 ||
-		b.LastDay != (health.DayStats{}) {
-		t.Errorf("stats for eve count hidden objects: %+v", hers)
+	switch {
+	case hers.Clients != 1:
+		t.Errorf("stats for eve: hers.Clients = %v, want 1", hers.Clients)
+	case hers.Tasks != all.Tasks-2:
+		t.Errorf("stats for eve: hers.Tasks = %v, want %v", hers.Tasks, all.Tasks-2)
+	case b.Total != 1:
+		t.Errorf("stats for eve: b.Total = %v, want 1", b.Total)
+	case b.Queued != 1:
+		t.Errorf("stats for eve: b.Queued = %v, want 1", b.Queued)
+	case len(b.ByStatus) != 1:
+		t.Errorf("stats for eve: b.ByStatus = %v, want a length of 1", b.ByStatus)
+	case b.LastDay != (health.DayStats{}):
+		t.Errorf("stats for eve: b.LastDay = %+v, want %+v", b.LastDay, (health.DayStats{}))
 	}
 
 	if total := env.Want(t, 200, "GET", "/v1/tasks", "", "Authorization", eve)["total"]; total != float64(hers.Tasks) {

@@ -82,8 +82,14 @@ func TestRequiredParameters(t *testing.T) {
 
 		checked++
 		p := resttest.ProblemIn(t, env.Ask(t, r.Method, strings.Replace(r.Path, "{client}", "c1", 1), ""))
-		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != r.RequiredParam {
-			t.Errorf("%s without %s: %+v", r.ID, r.RequiredParam, p)
+		switch {
+		case p.Status != 422:
+			t.Errorf("%s without %s: status %d, want 422: %s", r.ID, r.RequiredParam, p.Status, p.Detail)
+		case len(p.Errors) != 1:
+			t.Errorf("%s without %s: p.Errors = %+v, want a length of 1", r.ID, r.RequiredParam, p.Errors)
+		case p.Errors[0].Field != r.RequiredParam:
+			t.Errorf("%s without %s: p.Errors[0].Field = %q, want %q",
+				r.ID, r.RequiredParam, p.Errors[0].Field, r.RequiredParam)
 		}
 	}
 

@@ -53,9 +53,13 @@ func TestEarlyResponsesAreDelivered(t *testing.T) {
 			r.Header.Set("Authorization", "Bearer "+env.Token)
 			env.API.Handler().ServeHTTP(&apitest.Recorder{ResponseRecorder: rec}, r)
 
-			if rec.Code != status || body.early || int64(body.n) != size {
-				t.Errorf("HTTP/%d %s: status %d, %d of %d bytes were read, before the response: %v",
-					major, path, rec.Code, body.n, size, body.early)
+			switch {
+			case rec.Code != status:
+				t.Errorf("HTTP/%d %s: status %d, want %v: %s", major, path, rec.Code, status, rec.Body)
+			case body.early:
+				t.Errorf("HTTP/%d %s: body.early = true, want false", major, path)
+			case int64(body.n) != size:
+				t.Errorf("HTTP/%d %s: bytes read = %v, want %v", major, path, int64(body.n), size)
 			}
 		}
 	}

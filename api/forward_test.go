@@ -57,17 +57,27 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	}
 
 	rec = env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e", "body", "Authorization", "", "Cookie", cookie)
-	if rec.Code != 200 ||
-		rec.Body.String() != "from the leader" ||
-		fmt.Sprint(rec.Header()[rest.ServedByHeader]) != "[manager-2]" {
-		t.Fatalf("request of the console: %d %s %v", rec.Code, rec.Body, rec.Header())
+	switch {
+	case rec.Code != 200:
+		t.Fatalf("request of the console: status %d, want 200: %s", rec.Code, rec.Body)
+	case rec.Body.String() != "from the leader":
+		t.Fatalf("request of the console: rec.Body = %q, want %q", rec.Body.String(), "from the leader")
+	case fmt.Sprint(rec.Header()[rest.ServedByHeader]) != "[manager-2]":
+		t.Fatalf("request of the console: served by = %q, want %q",
+			fmt.Sprint(rec.Header()[rest.ServedByHeader]), "[manager-2]")
 	}
 
-	if got.RequestURI != "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e" ||
-		got.Host != "example.com" ||
-		got.Header.Get("Cookie") != cookie ||
-		got.Header.Get(proxy.ForwardedHeader) != "manager-1" {
-		t.Errorf("the leader gets a request for %s of host %s: %v", got.RequestURI, got.Host, got.Header)
+	switch {
+	case got.RequestURI != "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e":
+		t.Errorf("at the leader: got.RequestURI = %q, want %q",
+			got.RequestURI, "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e")
+	case got.Host != "example.com":
+		t.Errorf("at the leader: got.Host = %q, want example.com", got.Host)
+	case got.Header.Get("Cookie") != cookie:
+		t.Errorf("at the leader: Cookie = %q, want %q", got.Header.Get("Cookie"), cookie)
+	case got.Header.Get(proxy.ForwardedHeader) != "manager-1":
+		t.Errorf("at the leader: got.Header.Get(proxy.ForwardedHeader) = %q, want manager-1",
+			got.Header.Get(proxy.ForwardedHeader))
 	}
 
 	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",

@@ -288,7 +288,8 @@ func watchRequests() []goldenRequest {
 		{"getStats", "GET", "/v1/stats", ""},
 		{"livez", "GET", "/livez", ""},
 		{"readyz", "GET", "/readyz?verbose", ""},
-		{"assignServer", "PUT", "/v1/assignments/c1", `{"server":"sesam-1"}`}, // add new requests at the end, so that the indexes in the other golden files don't change
+		{"assignServer", "PUT", "/v1/assignments/c1", `{"server":"sesam-1"}`},
+		// Add new requests at the end, so that the indexes in the other golden files don't change.
 		{"getGossip", "GET", "/v1/cluster/gossip", ""},
 		{"rotateGossip", "POST", "/v1/cluster/gossip/rotate", ""},
 		{"listBackupWarnings", "GET", "/v1/backups/b1/warnings?limit=1", ""},

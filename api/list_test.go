@@ -54,8 +54,13 @@ func TestFilters(t *testing.T) {
 func TestCursorOfARemovedRow(t *testing.T) {
 	env := resttest.Populated(t)
 	first, total, next := env.Page(t, "/v1/users?limit=1&sort=name")
-	if total != 3 || len(first) != 1 || first[0] != "u-ada" {
-		t.Fatalf("first page: %v of %d", first, total)
+	switch {
+	case total != 3:
+		t.Fatalf("first page: total = %v, want 3", total)
+	case len(first) != 1:
+		t.Fatalf("first page: first = %q, want a length of 1", first)
+	case first[0] != "u-ada":
+		t.Fatalf("first page: first[0] = %q, want u-ada", first[0])
 	}
 
 	env.Want(t, 204, "DELETE", "/v1/users/ada", "")

@@ -189,8 +189,15 @@ func TestRightOfRouteIsSufficient(t *testing.T) {
 
 		rec := env.Ask(t, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), "",
 			"Authorization", "Bearer "+token)
-		if rec.Code == http.StatusForbidden || rec.Code == http.StatusUnauthorized || rec.Code >= 500 {
-			t.Errorf("%s %s with %s: %d %s", r.Method, r.Path, r.Right, rec.Code, rec.Body)
+		switch {
+		case rec.Code == http.StatusForbidden:
+			t.Errorf("%s %s with %s: status %d, want anything but %v: %s",
+				r.Method, r.Path, r.Right, rec.Code, http.StatusForbidden, rec.Body)
+		case rec.Code == http.StatusUnauthorized:
+			t.Errorf("%s %s with %s: status %d, want anything but %v: %s",
+				r.Method, r.Path, r.Right, rec.Code, http.StatusUnauthorized, rec.Body)
+		case rec.Code >= 500:
+			t.Errorf("%s %s with %s: status %d, want less than 500: %s", r.Method, r.Path, r.Right, rec.Code, rec.Body)
 		}
 	}
 }

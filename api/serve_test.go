@@ -109,12 +109,17 @@ func TestResponseHeaders(t *testing.T) {
 	env := resttest.New(t)
 	for _, path := range []string{"/v1/users", "/v1/nope", "/livez", "/v1/users?colour=red"} {
 		h := env.Ask(t, "GET", path, "").Header()
-		if h.Get("X-Content-Type-Options") != "nosniff" ||
-			h.Get("Strict-Transport-Security") == "" ||
-			h.Get(rest.ServedByHeader) != "manager-1" ||
-			h.Get(problem.RequestHeader) == "" ||
-			h.Get("Access-Control-Allow-Origin") != "" {
-			t.Errorf("%s: wrong headers: %v", path, h)
+		switch {
+		case h.Get("X-Content-Type-Options") != "nosniff":
+			t.Errorf("%s: X-Content-Type-Options = %q, want nosniff", path, h.Get("X-Content-Type-Options"))
+		case h.Get("Strict-Transport-Security") == "":
+			t.Errorf("%s: Strict-Transport-Security is empty, want a value", path)
+		case h.Get(rest.ServedByHeader) != "manager-1":
+			t.Errorf("%s: h.Get(rest.ServedByHeader) = %q, want manager-1", path, h.Get(rest.ServedByHeader))
+		case h.Get(problem.RequestHeader) == "":
+			t.Errorf("%s: h.Get(problem.RequestHeader) is empty, want a value", path)
+		case h.Get("Access-Control-Allow-Origin") != "":
+			t.Errorf("%s: Access-Control-Allow-Origin = %q, want none", path, h.Get("Access-Control-Allow-Origin"))
 		}
 	}
 

@@ -33,11 +33,15 @@ func TestRepeatedRequest(t *testing.T) {
 			first := env.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine-1")
 			rows := resttest.CountRows(env.State.Now())
 			again := env.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine-1")
-			if first.Code != again.Code ||
-				first.Body.String() != again.Body.String() ||
-				first.Header().Get("Location") != again.Header().Get("Location") {
-				t.Errorf("first response: %d %s\nsecond response: %d %s",
-					first.Code, first.Body, again.Code, again.Body)
+			switch {
+			case first.Code != again.Code:
+				t.Errorf("first response: status %d, want %v: %s", first.Code, again.Code, first.Body)
+			case first.Body.String() != again.Body.String():
+				t.Errorf("the first response is %q, want the same as the second, %q",
+					first.Body.String(), again.Body.String())
+			case first.Header().Get("Location") != again.Header().Get("Location"):
+				t.Errorf("first response: Location = %q, want %q",
+					first.Header().Get("Location"), again.Header().Get("Location"))
 			}
 
 			if got := resttest.CountRows(env.State.Now()); got != rows {
@@ -260,11 +264,15 @@ func TestStatusOfErrors(t *testing.T) {
 		env.Refuse = fsm.Errorf(code, "as the cluster says")
 		rec := env.Ask(t, "POST", "/v1/clients", `{"name":"c1"}`)
 		p := resttest.ProblemIn(t, rec)
-		if p.Status != status ||
-			p.Code != code ||
-			p.Detail != "as the cluster says" ||
-			p.Type != "urn:bcm:problem:"+string(code) {
-			t.Errorf("%s: %+v", code, p)
+		switch {
+		case p.Status != status:
+			t.Errorf("%s: status %d, want %v: %s", code, p.Status, status, p.Detail)
+		case p.Code != code:
+			t.Errorf("%s: p.Code = %q, want %q", code, p.Code, code)
+		case p.Detail != "as the cluster says":
+			t.Errorf("%s: p.Detail = %q, want %q", code, p.Detail, "as the cluster says")
+		case p.Type != "urn:bcm:problem:"+string(code):
+			t.Errorf("%s: p.Type = %q, want %q", code, p.Type, "urn:bcm:problem:"+string(code))
 		}
 
 		again := rec.Header().Get("Retry-After")

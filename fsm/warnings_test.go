@@ -45,11 +45,13 @@ func TestPack(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			if !slices.Equal(got, c.all[:len(got)]) ||
-				int(packed.Count) != len(got) ||
-				int(packed.Count+packed.Omitted) != len(c.all) {
-				t.Errorf("%d of %d warnings came back; the list has %d and says that there are %d more",
-					len(got), len(c.all), packed.Count, packed.Omitted)
+			switch {
+			case !slices.Equal(got, c.all[:len(got)]):
+				t.Errorf("got %+v, want %+v", got, c.all[:len(got)])
+			case int(packed.Count) != len(got):
+				t.Errorf("listed = %v, want %v", int(packed.Count), len(got))
+			case int(packed.Count+packed.Omitted) != len(c.all):
+				t.Errorf("listed and omitted = %v, want %v", int(packed.Count+packed.Omitted), len(c.all))
 			}
 
 			whole := len(got) == len(c.all)

@@ -48,9 +48,14 @@ func TestHandshake(t *testing.T) {
 				if id.ID != want.ID || id.Kind != want.Kind || !slices.Equal(id.Roles, want.Roles) {
 					t.Errorf("peer is %+v, want %+v", id, want)
 				}
-				if end.at.Version != tls.VersionTLS13 || end.at.NegotiatedProtocol != c.alpn || end.at.DidResume {
-					t.Errorf("version %x, protocol %q, resumed %v",
-						end.at.Version, end.at.NegotiatedProtocol, end.at.DidResume)
+
+				switch {
+				case end.at.Version != tls.VersionTLS13:
+					t.Errorf("end.at.Version = %v, want %v", end.at.Version, tls.VersionTLS13)
+				case end.at.NegotiatedProtocol != c.alpn:
+					t.Errorf("end.at.NegotiatedProtocol = %q, want %q", end.at.NegotiatedProtocol, c.alpn)
+				case end.at.DidResume:
+					t.Error("end.at.DidResume = true, want false")
 				}
 			}
 		})

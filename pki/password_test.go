@@ -30,8 +30,13 @@ func TestPassword(t *testing.T) {
 		"wrong and cheap":  {reference, "Password", false, true},
 	} {
 		ok, rehash, err := CheckPassword(c.hash, c.password)
-		if ok != c.ok || rehash != c.rehash || err != nil {
-			t.Errorf("%s: %v, %v, %v", name, ok, rehash, err)
+		switch {
+		case ok != c.ok:
+			t.Errorf("%s: ok = %v, want %v", name, ok, c.ok)
+		case rehash != c.rehash:
+			t.Errorf("%s: rehash = %v, want %v", name, rehash, c.rehash)
+		case err != nil:
+			t.Errorf("%s: got %v, want no error", name, err)
 		}
 	}
 }
@@ -106,8 +111,13 @@ func TestCheckPasswordRefuses(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			began := time.Now()
 			ok, rehash, err := CheckPassword(hash, "x")
-			if ok || rehash || !errors.Is(err, ErrHash) {
-				t.Errorf("%v, %v, %v", ok, rehash, err)
+			switch {
+			case ok:
+				t.Error("ok = true, want false")
+			case rehash:
+				t.Error("rehash = true, want false")
+			case !errors.Is(err, ErrHash):
+				t.Errorf("err = %v, want %v", err, ErrHash)
 			}
 			if took := time.Since(began); took > 5*time.Second {
 				t.Errorf("refused after %v of work", took)
@@ -185,13 +195,19 @@ func FuzzParsePHC(f *testing.F) {
 			t.Errorf("%q was read as %q", in, h)
 		}
 
-		if h.memory > maxMemory ||
-			h.passes > maxPasses ||
-			h.lanes > maxLanes ||
-			h.memory < 8*uint32(h.lanes) ||
-			h.passes == 0 ||
-			h.lanes == 0 {
-			t.Errorf("%q is out of bounds", in)
+		switch {
+		case h.memory > maxMemory:
+			t.Errorf("h.memory = %v, want at most %v", h.memory, maxMemory)
+		case h.passes > maxPasses:
+			t.Errorf("h.passes = %v, want at most %v", h.passes, maxPasses)
+		case h.lanes > maxLanes:
+			t.Errorf("h.lanes = %v, want at most %v", h.lanes, maxLanes)
+		case h.memory < 8*uint32(h.lanes):
+			t.Errorf("h.memory = %v, want at least %v", h.memory, 8*uint32(h.lanes))
+		case h.passes == 0:
+			t.Error("h.passes is 0, want a value")
+		case h.lanes == 0:
+			t.Error("h.lanes is 0, want a value")
 		}
 	})
 }

@@ -227,11 +227,16 @@ func TestUnknownReleasesAndNames(t *testing.T) {
 
 	n, _ := c.view().Nodes.Get("v1")
 	m, ok := c.view().RemoteObject("v1", fsm.ServerClient, "a/b?c#d%20 é")
-	if n.Version != "99.0-next" ||
-		!ok ||
-		m.Remote != "1" ||
-		len(sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerClient)) != 2 {
-		t.Errorf("%q, %+v", n.Version, m)
+	switch {
+	case n.Version != "99.0-next":
+		t.Errorf("n.Version = %q, want 99.0-next", n.Version)
+	case !ok:
+		t.Error("the object of the server is missing")
+	case m.Remote != "1":
+		t.Errorf("m.Remote = %q, want 1", m.Remote)
+	case len(sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerClient)) != 2:
+		t.Errorf("objects = %+v, want a length of 2",
+			sesamsync.RemoteObjectsOf(c.view().Tables, "v1", fsm.ServerClient))
 	}
 }
 

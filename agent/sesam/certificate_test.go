@@ -200,10 +200,13 @@ func TestCertificateRollback(t *testing.T) {
 	ca, self := newCA(t), c.fingerprint(s)
 	toggle()
 	_, job := c.issue(ca, "p1")
-	if job.Status != fsm.Failed ||
-		!strings.Contains(job.Error, "did not present") ||
-		!strings.Contains(job.Error, "continues with its own") {
-		t.Fatalf("%s: %s", job.Status, job.Error)
+	switch {
+	case job.Status != fsm.Failed:
+		t.Fatalf("job.Status = %q, want %q: %s", job.Status, fsm.Failed, job.Error)
+	case !strings.Contains(job.Error, "did not present"):
+		t.Fatalf("job.Error = %q, want it to contain %q", job.Error, "did not present")
+	case !strings.Contains(job.Error, "continues with its own"):
+		t.Fatalf("job.Error = %q, want it to contain %q", job.Error, "continues with its own")
 	}
 
 	left, err := os.ReadDir(filepath.Join(host.IniDir, "ssl"))
@@ -232,10 +235,13 @@ func TestCertificateRollback(t *testing.T) {
 	}
 
 	server, _ := c.view().Servers.Get("v1")
-	if c.fingerprint(s) != good.Fingerprint() ||
-		server.Fingerprint != good.Fingerprint() ||
-		server.KeyPair.Failures != 1 {
-		t.Errorf("the cluster has %s, %+v", server.Fingerprint, server.KeyPair)
+	switch {
+	case c.fingerprint(s) != good.Fingerprint():
+		t.Errorf("c.fingerprint(s) = %q, want %q", c.fingerprint(s), good.Fingerprint())
+	case server.Fingerprint != good.Fingerprint():
+		t.Errorf("server.Fingerprint = %q, want %q", server.Fingerprint, good.Fingerprint())
+	case server.KeyPair.Failures != 1:
+		t.Errorf("server.KeyPair.Failures = %v, want 1", server.KeyPair.Failures)
 	}
 
 	toggle()
@@ -304,8 +310,13 @@ func TestCertificateBackup(t *testing.T) {
 	for i, want := range []fsm.Status{fsm.Warning, fsm.Succeeded} {
 		p, job := c.issue(ca, fmt.Sprint("p", i))
 		server, _ := c.view().Servers.Get("v1")
-		if job.Status != want || c.fingerprint(s) != p.Fingerprint() || server.Fingerprint != p.Fingerprint() {
-			t.Errorf("%d: %s %s, the cluster has %s", i, job.Status, job.Error, server.Fingerprint)
+		switch {
+		case job.Status != want:
+			t.Errorf("%d: job.Status = %q, want %q: %s", i, job.Status, want, job.Error)
+		case c.fingerprint(s) != p.Fingerprint():
+			t.Errorf("%d: c.fingerprint(s) = %q, want %q", i, c.fingerprint(s), p.Fingerprint())
+		case server.Fingerprint != p.Fingerprint():
+			t.Errorf("%d: server.Fingerprint = %q, want %q", i, server.Fingerprint, p.Fingerprint())
 		}
 	}
 

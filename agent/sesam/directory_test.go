@@ -78,8 +78,13 @@ func TestExternalGroupsAreSynced(t *testing.T) {
 			c.inSync("v1")
 
 			ops, gives := s.external("CN=Ops,DC=x")
-			if ops == nil || !ops.Enabled || !slices.Equal(gives, []string{"Night shift", "OPERATOR"}) {
-				t.Fatalf("created: %+v with %q", ops, gives)
+			switch {
+			case ops == nil:
+				t.Fatal("created: ops is nil, want a value")
+			case !ops.Enabled:
+				t.Fatal("created: ops.Enabled = false, want true")
+			case !slices.Equal(gives, []string{"Night shift", "OPERATOR"}):
+				t.Fatalf("created: gives = %q, want %q", gives, []string{"Night shift", "OPERATOR"})
 			}
 			if _, gives := s.external("theirs"); !slices.Equal(gives, []string{"BACKUP", "RESTORE"}) {
 				t.Errorf("after the takeover: %q", gives)
@@ -171,15 +176,23 @@ func TestCredentialsAreSynced(t *testing.T) {
 			c.do("user:chief", &command.UpdateCredential{ID: "cr1", Servers: &[]string{"*"}})
 			c.inSync("v1")
 			got := s.credential("ldap")
-			if got == nil ||
-				got.Type != "LDAP" ||
-				got.Path != "ldaps://ldap:636" ||
-				got.AccessName != "ou=people" ||
-				got.PublicKey != "ou=groups" ||
-				got.OSAccessName != "cn=bcm" ||
-				got.Rank != 2 ||
-				!got.Enabled {
-				t.Fatalf("on the server: %+v", got)
+			switch {
+			case got == nil:
+				t.Fatal("on the server: got is nil, want a value")
+			case got.Type != "LDAP":
+				t.Fatalf("on the server: got.Type = %q, want LDAP", got.Type)
+			case got.Path != "ldaps://ldap:636":
+				t.Fatalf("on the server: got.Path = %q, want ldaps://ldap:636", got.Path)
+			case got.AccessName != "ou=people":
+				t.Fatalf("on the server: got.AccessName = %q, want %q", got.AccessName, "ou=people")
+			case got.PublicKey != "ou=groups":
+				t.Fatalf("on the server: got.PublicKey = %q, want %q", got.PublicKey, "ou=groups")
+			case got.OSAccessName != "cn=bcm":
+				t.Fatalf("on the server: got.OSAccessName = %q, want %q", got.OSAccessName, "cn=bcm")
+			case got.Rank != 2:
+				t.Fatalf("on the server: got.Rank = %v, want 2", got.Rank)
+			case !got.Enabled:
+				t.Fatal("on the server: got.Enabled = false, want true")
 			}
 
 			first, _ := c.view().Credentials.Get("cr1")
@@ -296,10 +309,13 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 			}
 
 			l := byOrigin["ClientsDao"]
-			if !strings.Contains(l.Value, "keep me") ||
-				strings.Contains(l.Value, "deny") ||
-				!strings.Contains(l.Value, `"USER"`) {
-				t.Errorf("client: %+v", l)
+			switch {
+			case !strings.Contains(l.Value, "keep me"):
+				t.Errorf("client: l.Value = %q, want it to contain %q", l.Value, "keep me")
+			case strings.Contains(l.Value, "deny"):
+				t.Errorf("client: l.Value = %q, want it without deny", l.Value)
+			case !strings.Contains(l.Value, `"USER"`):
+				t.Errorf("client: l.Value = %q, want it to contain %q", l.Value, `"USER"`)
 			}
 
 			// in the server's spelling
@@ -339,8 +355,13 @@ func TestConflictShowsTimeOfChange(t *testing.T) {
 	})
 
 	side := sesamsync.SyncConflict(c.view().Tables, fsm.ServerUser, "ada").Sides[1]
-	if side.Changed <= before.Changed || side.Changed == 0 || side.ChangedBy != "" {
-		t.Errorf("changed at %v by %q, before at %v", side.Changed, side.ChangedBy, before.Changed)
+	switch {
+	case side.Changed <= before.Changed:
+		t.Errorf("side.Changed = %v, want more than %v", side.Changed, before.Changed)
+	case side.Changed == 0:
+		t.Error("side.Changed is 0, want a value")
+	case side.ChangedBy != "":
+		t.Errorf("side.ChangedBy = %q, want none", side.ChangedBy)
 	}
 
 	c.do("user:chief", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Winner: fsm.OriginCluster})

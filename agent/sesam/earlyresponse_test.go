@@ -76,7 +76,12 @@ func TestResponseBeforeEndOfRequest(t *testing.T) {
 
 	body := io.MultiReader(strings.NewReader(strings.Repeat("x", 16*firstPart)))
 	status, answer, err := c.ask(c.Transport(c.access), "POST", "/x", body)
-	if err != nil || status != http.StatusRequestEntityTooLarge || answer != "too large" {
-		t.Errorf("%d %q %v", status, answer, err)
+	switch {
+	case err != nil:
+		t.Errorf("got %v, want no error", err)
+	case status != http.StatusRequestEntityTooLarge:
+		t.Errorf("status = %v, want %v", status, http.StatusRequestEntityTooLarge)
+	case answer != "too large":
+		t.Errorf("answer = %q, want %q", answer, "too large")
 	}
 }

@@ -85,8 +85,13 @@ func TestForwardWithAccount(t *testing.T) {
 			}
 
 			status, body, err := c.ask(c.SessionTransport(c.access), "GET", "/sep/api/v2/clients", nil)
-			if err != nil || status != 200 || !strings.HasPrefix(body, "[") {
-				t.Fatalf("%d %s %v", status, body, err)
+			switch {
+			case err != nil:
+				t.Fatalf("got %v, want no error", err)
+			case status != 200:
+				t.Fatalf("status = %v, want 200", status)
+			case !strings.HasPrefix(body, "["):
+				t.Fatalf("body = %q, want it to begin with %q", body, "[")
 			}
 
 			for range 5 {
@@ -100,15 +105,26 @@ func TestForwardWithAccount(t *testing.T) {
 			c.control("POST", "sessions/expire", map[string]any{"user": "Administrator"})
 			status, body, err = c.ask(c.SessionTransport(c.access), "POST", "/sep/api/v2/clients/create",
 				strings.NewReader(`{"name":"after-the-end"}`))
-			if err != nil || status >= 300 || !strings.Contains(body, "after-the-end") {
-				t.Errorf("after the session expired: %d %s %v", status, body, err)
+			switch {
+			case err != nil:
+				t.Errorf("after the session expired: got %v, want no error", err)
+			case status >= 300:
+				t.Errorf("after the session expired: status = %v, want less than 300", status)
+			case !strings.Contains(body, "after-the-end"):
+				t.Errorf("after the session expired: body = %q, want it to contain after-the-end", body)
 			}
 
 			c.control("POST", "sessions/expire", map[string]any{"user": "Administrator"})
 			status, body, err = c.ask(c.SessionTransport(c.access), "POST", "/sep/api/v2/clients/create",
 				io.MultiReader(strings.NewReader(`{"name":"of-no-known-length"}`)))
-			if err != nil || status >= 300 || !strings.Contains(body, "of-no-known-length") {
-				t.Errorf("a body that can't be repeated, after the session expired: %d %s %v", status, body, err)
+			switch {
+			case err != nil:
+				t.Errorf("a body that can't be repeated, after the session expired: got %v, want no error", err)
+			case status >= 300:
+				t.Errorf("a body that can't be repeated, after the session expired: status = %v, want less than 300",
+					status)
+			case !strings.Contains(body, "of-no-known-length"):
+				t.Errorf("a body that can't be repeated, after the session expired: body = %q, want it to contain of-no-known-length", body)
 			}
 
 			c.Close(t.Context())

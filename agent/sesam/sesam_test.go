@@ -53,9 +53,14 @@ func TestServerIsMonitored(t *testing.T) {
 			}
 
 			m, _ := v.RemoteObject("v1", fsm.ServerSchedule, "WEEKLY-FULL")
-			if m == nil || m.Zone != "Europe/Berlin" ||
-				!reflect.DeepEqual(m.Calendar, []calendar.Rule{{Weekdays: []string{"sat"}, At: []string{"17:00"}}}) {
-				t.Errorf("start times: %+v", m)
+			switch {
+			case m == nil:
+				t.Error("start times: m is nil, want a value")
+			case m.Zone != "Europe/Berlin":
+				t.Errorf("start times: m.Zone = %q, want Europe/Berlin", m.Zone)
+			case !reflect.DeepEqual(m.Calendar, []calendar.Rule{{Weekdays: []string{"sat"}, At: []string{"17:00"}}}):
+				t.Errorf("start times: m.Calendar = %+v, want %+v",
+					m.Calendar, []calendar.Rule{{Weekdays: []string{"sat"}, At: []string{"17:00"}}})
 			}
 
 			// the second through its group
@@ -96,8 +101,17 @@ func TestManagedServerFollows(t *testing.T) {
 	c.inSync("v1")
 
 	u := s.user("ada")
-	if u == nil || !u.Enabled || len(u.Groups) != 1 || u.Groups[0].Name != "OPERATOR" || !s.letsIn("ada", horse) {
-		t.Fatalf("on the server: %+v", u)
+	switch {
+	case u == nil:
+		t.Fatal("on the server: u is nil, want a value")
+	case !u.Enabled:
+		t.Fatal("on the server: u.Enabled = false, want true")
+	case len(u.Groups) != 1:
+		t.Fatalf("on the server: u.Groups = %+v, want a length of 1", u.Groups)
+	case u.Groups[0].Name != "OPERATOR":
+		t.Fatalf("on the server: u.Groups[0].Name = %q, want OPERATOR", u.Groups[0].Name)
+	case !s.letsIn("ada", horse):
+		t.Fatal("on the server: s.letsIn(ada, horse) = false, want true")
 	}
 	if c.view().Passwords.Len() > 0 {
 		t.Error("the password is still stored")
@@ -305,8 +319,13 @@ func TestAccessListsAreSynced(t *testing.T) {
 	}
 
 	all := lists()
-	if len(all) != 1 || !strings.Contains(all[0].Value, `"f---"`) || strings.Count(all[0].Value, `"type"`) != 2 {
-		t.Fatalf("%+v", all)
+	switch {
+	case len(all) != 1:
+		t.Fatalf("all = %+v, want a length of 1", all)
+	case !strings.Contains(all[0].Value, `"f---"`):
+		t.Fatalf("all[0].Value = %q, want it to contain %q", all[0].Value, `"f---"`)
+	case strings.Count(all[0].Value, `"type"`) != 2:
+		t.Fatalf("strings.Count(all[0].Value, `type`) = %v, want 2", strings.Count(all[0].Value, `"type"`))
 	}
 
 	s.call(http.MethodPost, "/sep/api/v2/acls/update", map[string]any{"id": all[0].ID, "value": "[]"}, nil)
@@ -459,7 +478,12 @@ func TestTakeOverIncludesNewUsers(t *testing.T) {
 	c.inSync("v1")
 
 	late, ok := c.view().Users.Named("late")
-	if !ok || !late.Enabled || !s.user("late").Enabled {
-		t.Errorf("in the cluster: %v %+v; on the server: %+v", ok, late, s.user("late"))
+	switch {
+	case !ok:
+		t.Error("in the cluster: Users.Named(late) finds nothing")
+	case !late.Enabled:
+		t.Error("in the cluster: late.Enabled = false, want true")
+	case !s.user("late").Enabled:
+		t.Error("on the server: late is disabled, want enabled")
 	}
 }

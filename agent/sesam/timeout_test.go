@@ -126,8 +126,14 @@ func TestResponseTimeouts(t *testing.T) {
 		begin := time.Now()
 		_, err := ask("first=2h")
 		late, ok := errors.AsType[net.Error](err)
-		if !ok || !late.Timeout() || time.Since(begin) > 61*time.Second {
-			t.Errorf("a response that does not start: %v after %v", err, time.Since(begin))
+		switch {
+		case !ok:
+			t.Errorf("a response that does not start: got %v, want a net.Error", err)
+		case !late.Timeout():
+			t.Error("a response that does not start: late.Timeout() = false, want true")
+		case time.Since(begin) > 61*time.Second:
+			t.Errorf("a response that does not start: time.Since(begin) = %v, want at most %v",
+				time.Since(begin), 61*time.Second)
 		}
 
 		body, err := ask("first=0s")

@@ -208,8 +208,13 @@ func TestRequestTimeoutOnIdleConnection(t *testing.T) {
 		t.Fatal(err)
 	}
 	status, body = s.whole(t, "GET", "/second")
-	if status != http.StatusRequestTimeout || body != "" || s.conns.Load() != 2 {
-		t.Errorf("%d %q after %d connections", status, body, s.conns.Load())
+	switch {
+	case status != http.StatusRequestTimeout:
+		t.Errorf("status = %v, want %v", status, http.StatusRequestTimeout)
+	case body != "":
+		t.Errorf("body = %q, want none", body)
+	case s.conns.Load() != 2:
+		t.Errorf("s.conns = %v, want 2", s.conns.Load())
 	}
 }
 

@@ -103,15 +103,25 @@ func TestForwardThroughNode(t *testing.T) {
 		t.Errorf("unchanged: %d %v", status, err)
 	}
 	status, body, err := c.ask(c.SessionTransport(c.access), "GET", "/sep/api/v2/clients", nil)
-	if err != nil || status != 200 || !strings.HasPrefix(body, "[") {
-		t.Errorf("under the account: %d %s %v", status, body, err)
+	switch {
+	case err != nil:
+		t.Errorf("under the account: got %v, want no error", err)
+	case status != 200:
+		t.Errorf("under the account: status = %v, want 200", status)
+	case !strings.HasPrefix(body, "["):
+		t.Errorf("under the account: body = %q, want it to begin with %q", body, "[")
 	}
 
 	s := hub.Stats()
 
 	// one unchanged, one in the account's session, one for the login
-	if len(s) != 1 || s[0].Streams != 3 || s[0].From == 0 {
-		t.Errorf("streams in the tunnel: %+v", s)
+	switch {
+	case len(s) != 1:
+		t.Errorf("streams in the tunnel: s = %+v, want a length of 1", s)
+	case s[0].Streams != 3:
+		t.Errorf("streams in the tunnel: s[0].Streams = %v, want 3", s[0].Streams)
+	case s[0].From == 0:
+		t.Error("streams in the tunnel: s[0].From is 0, want a value")
 	}
 
 	wrong := c.access
@@ -231,8 +241,13 @@ func TestForwardStreamsThroughNode(t *testing.T) {
 	_, sentErr := io.Copy(sent, noise())
 	resp.Body.Close()
 
-	if err != nil || sentErr != nil || !bytes.Equal(sent.Sum(nil), got.Sum(nil)) {
-		t.Errorf("the response differs from the request: %v %v", err, sentErr)
+	switch {
+	case err != nil:
+		t.Errorf("the response differs from the request: got %v, want no error", err)
+	case sentErr != nil:
+		t.Errorf("the response differs from the request: got %v, want no error", sentErr)
+	case !bytes.Equal(sent.Sum(nil), got.Sum(nil)):
+		t.Error("the response differs from the request: the checksums differ")
 	}
 
 	resp = send(nil, "Upgrade", "echo", "Connection", "Upgrade")

@@ -71,8 +71,17 @@ func TestBothDirections(t *testing.T) {
 		t.Error("the received data differs")
 	}
 	s := env.hub.Stats()
-	if len(s) != 1 || !s[0].Open || s[0].Streams != 1 || s[0].To < size || s[0].From < size {
-		t.Errorf("counted %+v", s)
+	switch {
+	case len(s) != 1:
+		t.Errorf("s = %+v, want a length of 1", s)
+	case !s[0].Open:
+		t.Error("s[0].Open = false, want true")
+	case s[0].Streams != 1:
+		t.Errorf("s[0].Streams = %v, want 1", s[0].Streams)
+	case s[0].To < size:
+		t.Errorf("s[0].To = %v, want at least %v", s[0].To, size)
+	case s[0].From < size:
+		t.Errorf("s[0].From = %v, want at least %v", s[0].From, size)
 	}
 }
 
@@ -220,8 +229,13 @@ func TestRefusals(t *testing.T) {
 	} {
 		_, err := env.hub.Dial(t.Context(), "n1", tt.server, tt.port)
 		op, ok := errors.AsType[*net.OpError](err)
-		if !ok || op.Op != "dial" || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%.9s: %v", tt.server, err)
+		switch {
+		case !ok:
+			t.Errorf("%.9s: got %v, want a *net.OpError", tt.server, err)
+		case op.Op != "dial":
+			t.Errorf("%.9s: op.Op = %q, want dial", tt.server, op.Op)
+		case !strings.Contains(err.Error(), tt.want):
+			t.Errorf("%.9s: err = %q, want it to contain %q", tt.server, err.Error(), tt.want)
 		}
 	}
 
@@ -325,8 +339,13 @@ func TestTunnelTimeout(t *testing.T) {
 		env := newTestEnv(t, time.Minute, p)
 		begun := time.Now()
 		_, err := env.hub.Dial(t.Context(), "n1", "v1", 1)
-		if err == nil || !strings.Contains(err.Error(), "no tunnel within 3s") || time.Since(begun) != openTimeout {
-			t.Errorf("%v after %v", err, time.Since(begun))
+		switch {
+		case err == nil:
+			t.Error("got no error, want one")
+		case !strings.Contains(err.Error(), "no tunnel within 3s"):
+			t.Errorf("err = %q, want it to contain %q", err.Error(), "no tunnel within 3s")
+		case time.Since(begun) != openTimeout:
+			t.Errorf("time.Since(begun) = %v, want %v", time.Since(begun), openTimeout)
 		}
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

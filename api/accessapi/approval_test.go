@@ -41,8 +41,13 @@ func TestChangeNeedsApproval(t *testing.T) {
 			env, second := newApprovalEnv(t)
 			rec := env.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
 			id := rec.Header().Get(rest.ApprovalHeader)
-			if rec.Code != 202 || id == "" || rec.Header().Get("Location") != "/v1/approvals/"+id {
-				t.Fatalf("%d %v %s", rec.Code, rec.Header(), rec.Body)
+			switch {
+			case rec.Code != 202:
+				t.Fatalf("status %d, want 202: %s", rec.Code, rec.Body)
+			case id == "":
+				t.Fatal("id is empty, want a value")
+			case rec.Header().Get("Location") != "/v1/approvals/"+id:
+				t.Fatalf("Location = %q, want %q", rec.Header().Get("Location"), "/v1/approvals/"+id)
 			}
 
 			again := env.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
@@ -63,8 +68,13 @@ func TestChangeNeedsApproval(t *testing.T) {
 			}
 
 			out := env.Want(t, 200, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second)
-			if out["status"] != "granted" || out["decided_by"] != "user:eve" || out["by"] != "user:admin" {
-				t.Errorf("%v", out)
+			switch {
+			case out["status"] != "granted":
+				t.Errorf("out.status = %v, want granted", out["status"])
+			case out["decided_by"] != "user:eve":
+				t.Errorf("out.decided_by = %v, want user:eve", out["decided_by"])
+			case out["by"] != "user:admin":
+				t.Errorf("out.by = %v, want user:admin", out["by"])
 			}
 			p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second))
 			if p.Status != 409 {

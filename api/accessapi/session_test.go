@@ -23,13 +23,19 @@ func TestSession(t *testing.T) {
 	}
 
 	c := cookies[0]
-	if c.Name != rest.CookieName ||
-		!c.Secure ||
-		!c.HttpOnly ||
-		c.SameSite != http.SameSiteStrictMode ||
-		c.Path != "/" ||
-		c.Domain != "" {
-		t.Errorf("the cookie is %+v", c)
+	switch {
+	case c.Name != rest.CookieName:
+		t.Errorf("c.Name = %q, want %q", c.Name, rest.CookieName)
+	case !c.Secure:
+		t.Error("c.Secure = false, want true")
+	case !c.HttpOnly:
+		t.Error("c.HttpOnly = false, want true")
+	case c.SameSite != http.SameSiteStrictMode:
+		t.Errorf("c.SameSite = %v, want %v", c.SameSite, http.SameSiteStrictMode)
+	case c.Path != "/":
+		t.Errorf("c.Path = %q, want /", c.Path)
+	case c.Domain != "":
+		t.Errorf("c.Domain = %q, want none", c.Domain)
 	}
 
 	by := []string{"Authorization", "", "Cookie", c.Name + "=" + c.Value}
@@ -184,8 +190,13 @@ func TestLoginsAreLimited(t *testing.T) {
 	rec := env.Ask(t, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword), spoofed...)
 
 	p := resttest.ProblemIn(t, rec)
-	if p.Status != 429 || p.Code != fsm.Exhausted || rec.Header().Get("Retry-After") != "2" {
-		t.Errorf("%+v, Retry-After %q", p, rec.Header().Get("Retry-After"))
+	switch {
+	case p.Status != 429:
+		t.Errorf("status %d, want 429: %s", p.Status, p.Detail)
+	case p.Code != fsm.Exhausted:
+		t.Errorf("p.Code = %q, want %q", p.Code, fsm.Exhausted)
+	case rec.Header().Get("Retry-After") != "2":
+		t.Errorf("Retry-After = %q, want 2", rec.Header().Get("Retry-After"))
 	}
 	rec = env.Ask(t, "POST", "/v1/me/password", `{"old_password":"x","new_password":"correct horse battery"}`)
 	if p := resttest.ProblemIn(t, rec); p.Status != 429 {

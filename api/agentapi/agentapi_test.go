@@ -43,8 +43,13 @@ func TestCalls(t *testing.T) {
 
 	var orders fsm.Orders
 	_, err := env.call(t, h, n.cert, "orders", ordersRequest{}, &orders)
-	if err != nil || len(orders.Items) != 1 || orders.Items[0].ID != "b9" {
-		t.Fatalf("orders: %+v %v", orders, err)
+	switch {
+	case err != nil:
+		t.Fatalf("orders: err = %+v, want nil", err)
+	case len(orders.Items) != 1:
+		t.Fatalf("orders: orders.Items = %+v, want a length of 1", orders.Items)
+	case orders.Items[0].ID != "b9":
+		t.Fatalf("orders: orders.Items[0].ID = %q, want b9", orders.Items[0].ID)
 	}
 
 	report := func(cmd fsm.Command) reportRequest {
@@ -72,8 +77,13 @@ func TestCalls(t *testing.T) {
 		t.Errorf("a report on the run of another node: %v", err)
 	}
 	status, err := env.call(t, h, n.cert, "report", report(&command.UpdateUser{ID: "u-admin"}), nil)
-	if err == nil || err.Code != fsm.Denied || status != 403 {
-		t.Errorf("a node that changes a user: %v", err)
+	switch {
+	case err == nil:
+		t.Error("a node that changes a user: err is nil, want a value")
+	case err.Code != fsm.Denied:
+		t.Errorf("a node that changes a user: err.Code = %q, want %q", err.Code, fsm.Denied)
+	case status != 403:
+		t.Errorf("a node that changes a user: status = %v, want 403", status)
 	}
 
 	forged := fsm.Certificate{Meta: table.Meta{ID: "forged"}, Node: "n9", Roles: []string{fsm.RoleManager}}
@@ -94,9 +104,18 @@ func TestCalls(t *testing.T) {
 	if status != http.StatusNoContent {
 		t.Errorf("progress: %d %v", status, err)
 	}
-	if len(env.runs) != 1 || env.runs[0].Node != "n9" || env.runs[0].Files != 3 || len(env.seen) != 1 ||
-		env.seen[0] != "n9" {
-		t.Errorf("the progress is %+v, seen were %v", env.runs, env.seen)
+
+	switch {
+	case len(env.runs) != 1:
+		t.Errorf("env.runs = %+v, want a length of 1", env.runs)
+	case env.runs[0].Node != "n9":
+		t.Errorf("env.runs[0].Node = %q, want n9", env.runs[0].Node)
+	case env.runs[0].Files != 3:
+		t.Errorf("env.runs[0].Files = %v, want 3", env.runs[0].Files)
+	case len(env.seen) != 1:
+		t.Errorf("env.seen = %q, want a length of 1", env.seen)
+	case env.seen[0] != "n9":
+		t.Errorf("env.seen[0] = %q, want n9", env.seen[0])
 	}
 
 	var fresh renewResponse

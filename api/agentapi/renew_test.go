@@ -31,8 +31,13 @@ func TestLateRenewal(t *testing.T) {
 
 	next := pkitest.Leaf(t, got.Certificate)
 	id, err := pki.IdentityOf(next)
-	if err != nil || id.ID != "n9" || !next.NotAfter.After(env.Clock()) {
-		t.Errorf("renewed as %+v until %v, %v", id, next.NotAfter, err)
+	switch {
+	case err != nil:
+		t.Errorf("got %v, want no error", err)
+	case id.ID != "n9":
+		t.Errorf("id.ID = %q, want n9", id.ID)
+	case !next.NotAfter.After(env.Clock()):
+		t.Error("next.NotAfter.After(env.Clock()) = false, want true")
 	}
 
 	recorded := func(e *fsm.Event) bool { return e.Action == "certificate.issue" && e.By == lateRenewalActor }
@@ -46,8 +51,13 @@ func TestLateRenewal(t *testing.T) {
 	denied := func(name string, csr []byte, part string) {
 		t.Helper()
 		_, refused := renew(csr)
-		if refused == nil || refused.Code != fsm.Denied || !strings.Contains(refused.Message, part) {
-			t.Errorf("%s: %v", name, refused)
+		switch {
+		case refused == nil:
+			t.Errorf("%s: refused is nil, want a value", name)
+		case refused.Code != fsm.Denied:
+			t.Errorf("%s: refused.Code = %q, want %q", name, refused.Code, fsm.Denied)
+		case !strings.Contains(refused.Message, part):
+			t.Errorf("%s: refused.Message = %q, want it to contain %q", name, refused.Message, part)
 		}
 	}
 

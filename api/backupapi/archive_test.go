@@ -19,10 +19,13 @@ import (
 func TestArchiveAsTar(t *testing.T) {
 	env := resttest.Populated(t)
 	rec := env.Ask(t, "GET", "/v1/backups/b1/files/archive?path=/d", "")
-	if rec.Code != 200 ||
-		rec.Header().Get("Content-Type") != "application/gzip" ||
-		!strings.Contains(rec.Header().Get("Content-Disposition"), "d.tar.gz") {
-		t.Fatalf("%d %v", rec.Code, rec.Header())
+	switch {
+	case rec.Code != 200:
+		t.Fatalf("status %d, want 200: %s", rec.Code, rec.Body)
+	case rec.Header().Get("Content-Type") != "application/gzip":
+		t.Fatalf("Content-Type = %q, want application/gzip", rec.Header().Get("Content-Type"))
+	case !strings.Contains(rec.Header().Get("Content-Disposition"), "d.tar.gz"):
+		t.Fatalf("Content-Disposition = %q, want it to contain d.tar.gz", rec.Header().Get("Content-Disposition"))
 	}
 
 	unpacked, err := gzip.NewReader(rec.Body)
@@ -47,8 +50,13 @@ func TestArchiveAsTar(t *testing.T) {
 		}
 
 		got = append(got, strings.Join([]string{h.Name, h.FileInfo().Mode().String(), h.Linkname, string(text)}, " "))
-		if h.Uid != 7 || h.Gid != 8 || h.ModTime.Nanosecond() != 123 {
-			t.Errorf("%+v", h)
+		switch {
+		case h.Uid != 7:
+			t.Errorf("h.Uid = %v, want 7", h.Uid)
+		case h.Gid != 8:
+			t.Errorf("h.Gid = %v, want 8", h.Gid)
+		case h.ModTime.Nanosecond() != 123:
+			t.Errorf("h.ModTime.Nanosecond() = %v, want 123", h.ModTime.Nanosecond())
 		}
 	}
 

@@ -40,8 +40,13 @@ func TestSecretsOfCommands(t *testing.T) {
 	}
 
 	task, ok := env.Current().Tasks.Find("dump")
-	if !ok || task.Commands.User != "postgres" || len(task.Commands.Secrets) != 1 {
-		t.Fatalf("%+v", task)
+	switch {
+	case !ok:
+		t.Fatal("Tasks.Find(dump) finds nothing")
+	case task.Commands.User != "postgres":
+		t.Fatalf("task.Commands.User = %q, want postgres", task.Commands.User)
+	case len(task.Commands.Secrets) != 1:
+		t.Fatalf("task.Commands.Secrets = %+v, want a length of 1", task.Commands.Secrets)
 	}
 
 	secret := task.Commands.Secrets[0]

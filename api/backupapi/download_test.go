@@ -12,12 +12,17 @@ func TestDownloadInParts(t *testing.T) {
 	const path = "/v1/backups/b1/files/content?path=/a.txt"
 	whole := env.Ask(t, "GET", path, "")
 	etag := whole.Header().Get("ETag")
-	if whole.Code != 200 ||
-		whole.Body.String() != "hello" ||
-		etag == "" ||
-		whole.Header().Get("Accept-Ranges") != "bytes" ||
-		whole.Header().Get("Content-Length") != "5" {
-		t.Fatalf("%d %s %v", whole.Code, whole.Body, whole.Header())
+	switch {
+	case whole.Code != 200:
+		t.Fatalf("status %d, want 200: %s", whole.Code, whole.Body)
+	case whole.Body.String() != "hello":
+		t.Fatalf("whole.Body = %q, want hello", whole.Body.String())
+	case etag == "":
+		t.Fatal("etag is empty, want a value")
+	case whole.Header().Get("Accept-Ranges") != "bytes":
+		t.Fatalf("Accept-Ranges = %q, want bytes", whole.Header().Get("Accept-Ranges"))
+	case whole.Header().Get("Content-Length") != "5":
+		t.Fatalf("Content-Length = %q, want 5", whole.Header().Get("Content-Length"))
 	}
 
 	for _, c := range []struct {

@@ -12,18 +12,27 @@ import (
 func TestDrills(t *testing.T) {
 	env := resttest.Populated(t)
 	out := env.Want(t, 202, "POST", "/v1/backups/b1/drill", `{"files":3}`)
-	if out["kind"] != "drill" || out["files"].(float64) != 3 || out["report"] != nil {
-		t.Errorf("%v", out)
+	switch {
+	case out["kind"] != "drill":
+		t.Errorf("out.kind = %v, want drill", out["kind"])
+	case out["files"].(float64) != 3:
+		t.Errorf("out.files = %v, want 3", out["files"].(float64))
+	case out["report"] != nil:
+		t.Errorf("out.report = %v, want nil", out["report"])
 	}
 
 	env.FinishDrill(t, "d1", nil)
 	out = env.Want(t, 200, "GET", "/v1/drills/d1", "")
 	report := out["report"].(map[string]any)
-	if report["signature_valid"] != true ||
-		report["node"] != "backup-1" ||
-		report["files"].(float64) != 20 ||
-		report["seconds"].(float64) != 3 {
-		t.Errorf("%v", report)
+	switch {
+	case report["signature_valid"] != true:
+		t.Errorf("report.signature_valid = %v, want true", report["signature_valid"])
+	case report["node"] != "backup-1":
+		t.Errorf("report.node = %v, want backup-1", report["node"])
+	case report["files"].(float64) != 20:
+		t.Errorf("report.files = %v, want 20", report["files"].(float64))
+	case report["seconds"].(float64) != 3:
+		t.Errorf("report.seconds = %v, want 3", report["seconds"].(float64))
 	}
 
 	if out := env.Want(t, 200, "GET", "/v1/backups/b1", ""); out["restore_tested_at"] == nil {

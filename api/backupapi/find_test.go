@@ -62,8 +62,15 @@ func TestFoundFilesInPages(t *testing.T) {
 	query := url.Values{"name": {"txt"}, "limit": {"2"}}
 	for pages := 0; pages < 10; pages++ {
 		page := search(t, env, query)
-		if page.Total != 9 || page.Backups != 3 || page.Searched != 3 || page.Partial {
-			t.Errorf("%+v", page)
+		switch {
+		case page.Total != 9:
+			t.Errorf("page.Total = %v, want 9", page.Total)
+		case page.Backups != 3:
+			t.Errorf("page.Backups = %v, want 3", page.Backups)
+		case page.Searched != 3:
+			t.Errorf("page.Searched = %v, want 3", page.Searched)
+		case page.Partial:
+			t.Error("page.Partial = true, want false")
 		}
 
 		for _, f := range page.Items {
@@ -91,8 +98,13 @@ func TestFoundFilesInPages(t *testing.T) {
 		t.Errorf("search in one task: %+v", page)
 	}
 	page = search(t, env, url.Values{"name": {"a.txt"}, "to": {"2020-01-01T00:00:00Z"}})
-	if page.Total != 0 || page.Backups != 0 || page.Items == nil {
-		t.Errorf("search before the first backup: %+v", page)
+	switch {
+	case page.Total != 0:
+		t.Errorf("search before the first backup: page.Total = %v, want 0", page.Total)
+	case page.Backups != 0:
+		t.Errorf("search before the first backup: page.Backups = %v, want 0", page.Backups)
+	case page.Items == nil:
+		t.Error("search before the first backup: page.Items is nil, want a value")
 	}
 	if page := search(t, env, url.Values{"name": {"partial"}}); !page.Partial {
 		t.Errorf("an incomplete search is not marked as partial: %+v", page)
@@ -119,8 +131,13 @@ func TestBadSearches(t *testing.T) {
 		"history?path=/a&to=x":                   "to",
 	} {
 		p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/clients/c1/"+query, ""))
-		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != field {
-			t.Errorf("%s: %+v", query, p)
+		switch {
+		case p.Status != 422:
+			t.Errorf("%s: status %d, want 422: %s", query, p.Status, p.Detail)
+		case len(p.Errors) != 1:
+			t.Errorf("%s: p.Errors = %+v, want a length of 1", query, p.Errors)
+		case p.Errors[0].Field != field:
+			t.Errorf("%s: p.Errors[0].Field = %q, want %q", query, p.Errors[0].Field, field)
 		}
 	}
 

@@ -126,9 +126,12 @@ func TestFindAnywhereNamesMissedClients(t *testing.T) {
 	})
 
 	wait, _ := env.Want(t, 200, "GET", "/v1/backups/waits", "")["waits_for"].(map[string]any)
-	if wait["node"] != "storage-2" ||
-		wait["since"] == nil ||
-		wait["text"] != "storage-2, which has the data of web-1, is offline" {
-		t.Errorf("the backup waits for %v", wait)
+	switch {
+	case wait["node"] != "storage-2":
+		t.Errorf("wait.node = %v, want storage-2", wait["node"])
+	case wait["since"] == nil:
+		t.Error("wait.since is nil, want a value")
+	case wait["text"] != "storage-2, which has the data of web-1, is offline":
+		t.Errorf("wait.text = %v, want %q", wait["text"], "storage-2, which has the data of web-1, is offline")
 	}
 }

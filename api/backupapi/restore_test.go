@@ -96,8 +96,13 @@ func TestBadRestores(t *testing.T) {
 	} {
 		rec := env.Ask(t, "POST", "/v1/backups/b1/restore", body)
 		p := resttest.ProblemIn(t, rec)
-		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != field {
-			t.Errorf("%.80s: %+v", body, p)
+		switch {
+		case p.Status != 422:
+			t.Errorf("%.80s: status %d, want 422: %s", body, p.Status, p.Detail)
+		case len(p.Errors) != 1:
+			t.Errorf("%.80s: p.Errors = %+v, want a length of 1", body, p.Errors)
+		case p.Errors[0].Field != field:
+			t.Errorf("%.80s: p.Errors[0].Field = %q, want %q", body, p.Errors[0].Field, field)
 		}
 	}
 

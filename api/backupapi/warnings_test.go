@@ -62,8 +62,17 @@ func TestAllWarningsOfAJob(t *testing.T) {
 		var page backupapi.RunWarnings
 		rec := env.Ask(t, "GET", "/v1/jobs/r/warnings?limit=100&next="+next, "")
 		err := json.Unmarshal(rec.Body.Bytes(), &page)
-		if err != nil || rec.Code != 200 || page.Total != 301 || page.More != 7 || page.Node != "backup-1" {
-			t.Fatalf("%d %s", rec.Code, rec.Body)
+		switch {
+		case err != nil:
+			t.Fatalf("got %v, want no error", err)
+		case rec.Code != 200:
+			t.Fatalf("status %d, want 200: %s", rec.Code, rec.Body)
+		case page.Total != 301:
+			t.Fatalf("page.Total = %v, want 301", page.Total)
+		case page.More != 7:
+			t.Fatalf("page.More = %v, want 7", page.More)
+		case page.Node != "backup-1":
+			t.Fatalf("page.Node = %q, want backup-1", page.Node)
 		}
 
 		for _, one := range page.Items {

@@ -32,8 +32,15 @@ func TestIssueServerCertificate(t *testing.T) {
 	block, _ := pem.Decode([]byte(text))
 
 	leaf, err := x509.ParseCertificate(block.Bytes)
-	if err != nil || made["kind"] != "https" || made["status"] != "installing" || made["node"] != "sesam-1" {
-		t.Fatalf("%v, %v", made, err)
+	switch {
+	case err != nil:
+		t.Fatalf("got %v, want no error", err)
+	case made["kind"] != "https":
+		t.Fatalf("made.kind = %v, want https", made["kind"])
+	case made["status"] != "installing":
+		t.Fatalf("made.status = %v, want installing", made["status"])
+	case made["node"] != "sesam-1":
+		t.Fatalf("made.node = %v, want sesam-1", made["node"])
 	}
 	if leaf.VerifyHostname("sesam-1") != nil || leaf.VerifyHostname("10.0.0.9") != nil {
 		t.Errorf("the certificate is valid for %v %v", leaf.DNSNames, leaf.IPAddresses)
@@ -58,8 +65,13 @@ func TestIssueServerCertificate(t *testing.T) {
 
 	env.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
 	got := env.Want(t, 200, "GET", "/v1/certificates/"+id, "")
-	if got["status"] != "active" || got["current"] != true || got["renew_at"] == nil {
-		t.Errorf("after the installation: %v", got)
+	switch {
+	case got["status"] != "active":
+		t.Errorf("after the installation: got.status = %v, want active", got["status"])
+	case got["current"] != true:
+		t.Errorf("after the installation: got.current = %v, want true", got["current"])
+	case got["renew_at"] == nil:
+		t.Error("after the installation: got.renew_at is nil, want a value")
 	}
 
 	node := env.Want(t, 200, "GET", "/v1/nodes/sesam-1", "")
@@ -81,8 +93,13 @@ func TestIssueServerCertificate(t *testing.T) {
 		states = append(states, row["status"].(string))
 	}
 
-	if len(states) != 2 || !slices.Contains(states, "active") || !slices.Contains(states, "failed") {
-		t.Errorf("after a failed installation: %v", states)
+	switch {
+	case len(states) != 2:
+		t.Errorf("after a failed installation: states = %q, want a length of 2", states)
+	case !slices.Contains(states, "active"):
+		t.Errorf("after a failed installation: states = %q, want it to contain active", states)
+	case !slices.Contains(states, "failed"):
+		t.Errorf("after a failed installation: states = %q, want it to contain failed", states)
 	}
 	if got := env.Alerts(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
 		t.Errorf("alerts: %q", got)
@@ -197,11 +214,15 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 		},
 	} {
 		p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/certificates", c.body))
-		if p.Status != 422 ||
-			!strings.Contains(p.Detail, c.says) ||
-			len(p.Errors) != 1 ||
-			p.Errors[0].Field != c.field {
-			t.Errorf("%s: %+v", what, p)
+		switch {
+		case p.Status != 422:
+			t.Errorf("%s: status %d, want 422: %s", what, p.Status, p.Detail)
+		case !strings.Contains(p.Detail, c.says):
+			t.Errorf("%s: p.Detail = %q, want it to contain %q", what, p.Detail, c.says)
+		case len(p.Errors) != 1:
+			t.Errorf("%s: p.Errors = %+v, want a length of 1", what, p.Errors)
+		case p.Errors[0].Field != c.field:
+			t.Errorf("%s: p.Errors[0].Field = %q, want %q", what, p.Errors[0].Field, c.field)
 		}
 
 		if strings.Contains(p.Detail, strings.Split(string(good.KeyPEM()), "\n")[1]) {
@@ -278,8 +299,13 @@ func TestImportManagerCertificate(t *testing.T) {
 	env.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
 	id, _ := brought["id"].(string)
 	got := env.Want(t, 200, "GET", "/v1/certificates/"+id, "")
-	if got["status"] != "active" || got["current"] != true || got["imported"] != true {
-		t.Errorf("imported certificate: %v", got)
+	switch {
+	case got["status"] != "active":
+		t.Errorf("imported certificate: got.status = %v, want active", got["status"])
+	case got["current"] != true:
+		t.Errorf("imported certificate: got.current = %v, want true", got["current"])
+	case got["imported"] != true:
+		t.Errorf("imported certificate: got.imported = %v, want true", got["imported"])
 	}
 	if got := env.Want(t, 200, "GET", "/v1/certificates/c1", ""); got["current"] != true {
 		t.Errorf("the manager's own certificate: %v", got)
@@ -368,8 +394,15 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 	}
 
 	key, err := pki.Open(env.Key, "pair/mine", cmd.Certificate.Sealed)
-	if err != nil || string(key) != string(p.KeyPEM()) || cmd.Certificate.ID != "mine" || cmd.Certificate.Node != "m1" {
-		t.Errorf("the shared certificate for a manager: %+v, %v", cmd.Certificate, err)
+	switch {
+	case err != nil:
+		t.Errorf("the shared certificate for a manager: got %v, want no error", err)
+	case string(key) != string(p.KeyPEM()):
+		t.Errorf("the shared certificate for a manager: key = %q, want %q", string(key), string(p.KeyPEM()))
+	case cmd.Certificate.ID != "mine":
+		t.Errorf("the shared certificate for a manager: cmd.Certificate.ID = %q, want mine", cmd.Certificate.ID)
+	case cmd.Certificate.Node != "m1":
+		t.Errorf("the shared certificate for a manager: cmd.Certificate.Node = %q, want m1", cmd.Certificate.Node)
 	}
 
 	env.Must(t, "plan:share", cmd)

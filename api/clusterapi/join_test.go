@@ -24,20 +24,39 @@ func TestNodeJoins(t *testing.T) {
 	}
 
 	id, err := pki.IdentityOf(pkitest.Leaf(t, []byte(first["certificate"].(string))))
-	if err != nil || id.ID != "n9" || id.Kind != pki.Agent || id.Cluster != "grid" || !id.HasRole(fsm.RoleStorage) {
-		t.Errorf("the identity is %+v, %v", id, err)
+	switch {
+	case err != nil:
+		t.Errorf("got %v, want no error", err)
+	case id.ID != "n9":
+		t.Errorf("id.ID = %q, want n9", id.ID)
+	case id.Kind != pki.Agent:
+		t.Errorf("id.Kind = %q, want %q", id.Kind, pki.Agent)
+	case id.Cluster != "grid":
+		t.Errorf("id.Cluster = %q, want grid", id.Cluster)
+	case !id.HasRole(fsm.RoleStorage):
+		t.Error("id.HasRole(fsm.RoleStorage) = false, want true")
 	}
 
-	if first["ca"] != string(env.CA.CertPEM()) ||
-		first["gossip_key"] != base64.StdEncoding.EncodeToString(env.SoloCluster.GossipKey()) ||
-		first["cluster_key"] != nil ||
-		len(first["managers"].([]any)) != 1 {
-		t.Errorf("the answer is %v", first)
+	switch {
+	case first["ca"] != string(env.CA.CertPEM()):
+		t.Errorf("first.ca = %v, want %q", first["ca"], string(env.CA.CertPEM()))
+	case first["gossip_key"] != base64.StdEncoding.EncodeToString(env.SoloCluster.GossipKey()):
+		t.Errorf("first.gossip_key = %v, want %q",
+			first["gossip_key"], base64.StdEncoding.EncodeToString(env.SoloCluster.GossipKey()))
+	case first["cluster_key"] != nil:
+		t.Errorf("first.cluster_key = %v, want nil", first["cluster_key"])
+	case len(first["managers"].([]any)) != 1:
+		t.Errorf("first.managers = %v, want a length of 1", first["managers"].([]any))
 	}
 
 	node, ok := env.State.Now().Nodes.Get("n9")
-	if !ok || node.Status != fsm.Joining || node.Addresses.Storage != "127.0.0.1:7446" {
-		t.Errorf("the node is %+v", node)
+	switch {
+	case !ok:
+		t.Error("Nodes.Get(n9) finds nothing")
+	case node.Status != fsm.Joining:
+		t.Errorf("node.Status = %q, want %q", node.Status, fsm.Joining)
+	case node.Addresses.Storage != "127.0.0.1:7446":
+		t.Errorf("node.Addresses.Storage = %q, want 127.0.0.1:7446", node.Addresses.Storage)
 	}
 	other := resttest.NewNewcomer(t, n.Token, "n10", fsm.RoleStorage)
 	if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/join", other.Body(t), "Authorization", "")); p.Status != 401 {

@@ -27,9 +27,13 @@ func TestAddServerNeedsFingerprint(t *testing.T) {
 
 	env.SetServers(t, resttest.FakeServers{})
 	p = resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes", in+"}"))
-	if p.Status != 422 || !strings.Contains(p.Detail, resttest.Fingerprint) ||
-		!strings.Contains(p.Detail, "CN=sesam-2") {
-		t.Errorf("without a fingerprint: %+v", p)
+	switch {
+	case p.Status != 422:
+		t.Errorf("without a fingerprint: status %d, want 422: %s", p.Status, p.Detail)
+	case !strings.Contains(p.Detail, resttest.Fingerprint):
+		t.Errorf("without a fingerprint: p.Detail = %q, want it to contain %q", p.Detail, resttest.Fingerprint)
+	case !strings.Contains(p.Detail, "CN=sesam-2"):
+		t.Errorf("without a fingerprint: p.Detail = %q, want it to contain %q", p.Detail, "CN=sesam-2")
 	}
 
 	env.SetServers(t, resttest.FakeServers{Err: errors.New("no route to host")})
@@ -40,8 +44,13 @@ func TestAddServerNeedsFingerprint(t *testing.T) {
 
 	env.SetServers(t, resttest.FakeServers{Login: rest.Invalid("password", "is wrong")})
 	p = resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes", in+`,"fingerprint":"`+resttest.Fingerprint+`"}`))
-	if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != "password" {
-		t.Errorf("a wrong password: %+v", p)
+	switch {
+	case p.Status != 422:
+		t.Errorf("a wrong password: status %d, want 422: %s", p.Status, p.Detail)
+	case len(p.Errors) != 1:
+		t.Errorf("a wrong password: p.Errors = %+v, want a length of 1", p.Errors)
+	case p.Errors[0].Field != "password":
+		t.Errorf("a wrong password: p.Errors[0].Field = %q, want password", p.Errors[0].Field)
 	}
 
 	env.Want(t, http.StatusNotFound, "GET", "/v1/nodes/sesam-2", "")
@@ -90,8 +99,13 @@ func TestServersBecomeManaged(t *testing.T) {
 
 	diff := env.Want(t, 200, "GET", "/v1/sync/sesam-1/diff", "")
 	takes, ok := diff["take_over"].([]any)
-	if !ok || len(takes) != 1 || takes[0] != "user/local" {
-		t.Errorf("the difference before the server is managed: %v", diff)
+	switch {
+	case !ok:
+		t.Errorf("the difference before the server is managed: diff.take_over is a %T, want a []any", diff["take_over"])
+	case len(takes) != 1:
+		t.Errorf("the difference before the server is managed: takes = %v, want a length of 1", takes)
+	case takes[0] != "user/local":
+		t.Errorf("the difference before the server is managed: takes[0] = %v, want user/local", takes[0])
 	}
 
 	node := env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed","take_over":true}`)

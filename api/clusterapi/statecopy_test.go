@@ -112,9 +112,13 @@ func TestStateCopiesAreShown(t *testing.T) {
 	input.Secret = key.Secret()
 	every := "2h"
 	got := env.Want(t, 200, "PATCH", path, resttest.JSONOf(t, clusterapi.StateCopiesChange{Key: &input, Every: &every}))
-	if got["status"] != "waiting" || got["every"] != "2h0m0s" ||
-		strings.Contains(resttest.JSONOf(t, got), "AGE-SECRET") {
-		t.Errorf("%v", got)
+	switch {
+	case got["status"] != "waiting":
+		t.Errorf("got.status = %v, want waiting", got["status"])
+	case got["every"] != "2h0m0s":
+		t.Errorf("got.every = %v, want 2h0m0s", got["every"])
+	case strings.Contains(resttest.JSONOf(t, got), "AGE-SECRET"):
+		t.Errorf("the answer = %q, want it without AGE-SECRET", resttest.JSONOf(t, got))
 	}
 	if strings.Contains(string(env.Current().Setting(fsm.StateCopiesSetting)), "AGE-SECRET") {
 		t.Error("the private key is stored unencrypted")

@@ -70,10 +70,14 @@ func TestStreamSendsChanges(t *testing.T) {
 		})
 
 		events, got = l.All()
-		if got != "progress b2" ||
-			events[0].Data["progress"].(map[string]any)["eta"] != "2s" ||
-			events[0].Data["topic"] != "backups" {
-			t.Errorf("events: %s %v", got, events)
+		switch {
+		case got != "progress b2":
+			t.Errorf("events: got %q, want %q", got, "progress b2")
+		case events[0].Data["progress"].(map[string]any)["eta"] != "2s":
+			t.Errorf("events: events[0].Data.progress.eta = %v, want 2s",
+				events[0].Data["progress"].(map[string]any)["eta"])
+		case events[0].Data["topic"] != "backups":
+			t.Errorf("events: events[0].Data.topic = %v, want backups", events[0].Data["topic"])
 		}
 
 		l.Close()
@@ -263,8 +267,17 @@ func TestTopicsNeedTheirRights(t *testing.T) {
 			seen[e.Name] = true
 		}
 
-		if !seen["backups"] || !seen["nodes"] || seen["users"] || seen["events"] || seen["certificates"] {
-			t.Errorf("events of the topics %v", seen)
+		switch {
+		case !seen["backups"]:
+			t.Error("seen.backups = false, want true")
+		case !seen["nodes"]:
+			t.Error("seen.nodes = false, want true")
+		case seen["users"]:
+			t.Error("seen.users = true, want false")
+		case seen["events"]:
+			t.Error("seen.events = true, want false")
+		case seen["certificates"]:
+			t.Error("seen.certificates = true, want false")
 		}
 	})
 }

@@ -254,11 +254,16 @@ func TestResponses(t *testing.T) {
 	}
 
 	root := answer("Cookie", "__Host-bcm=mine", "X-Forwarded-Proto", "https")
-	if root.Get("Location") != "/v1/clients/c1" ||
-		!strings.HasPrefix(root.Get("Set-Cookie"), "__Host-bcm=secret; Path=/;") ||
-		root.Get("Seen") != "__Host-bcm=mine" ||
-		root.Get("Strict-Transport-Security") == "" {
-		t.Errorf("at the root: %v", root)
+	switch {
+	case root.Get("Location") != "/v1/clients/c1":
+		t.Errorf("at the root: Location = %q, want /v1/clients/c1", root.Get("Location"))
+	case !strings.HasPrefix(root.Get("Set-Cookie"), "__Host-bcm=secret; Path=/;"):
+		t.Errorf("at the root: Set-Cookie = %q, want it to begin with %q",
+			root.Get("Set-Cookie"), "__Host-bcm=secret; Path=/;")
+	case root.Get("Seen") != "__Host-bcm=mine":
+		t.Errorf("at the root: Seen = %q, want %q", root.Get("Seen"), "__Host-bcm=mine")
+	case root.Get("Strict-Transport-Security") == "":
+		t.Error("at the root: Strict-Transport-Security is empty, want a value")
 	}
 
 	if plain := answer("X-Forwarded-Proto", "http"); plain.Get("Strict-Transport-Security") != "" {

@@ -52,8 +52,13 @@ func TestTimelineCoversLastDay(t *testing.T) {
 	}
 
 	last := spans[48]
-	if last.Succeeded != 1 || last.Warning != 1 || last.Failed != 0 {
-		t.Errorf("the last span is %+v", last)
+	switch {
+	case last.Succeeded != 1:
+		t.Errorf("last.Succeeded = %v, want 1", last.Succeeded)
+	case last.Warning != 1:
+		t.Errorf("last.Warning = %v, want 1", last.Warning)
+	case last.Failed != 0:
+		t.Errorf("last.Failed = %v, want 0", last.Failed)
 	}
 	if spans[3].Failed+spans[4].Failed != 1 {
 		t.Errorf("the failure is not in the span in which it happened: %+v", spans[:6])
@@ -190,8 +195,13 @@ func TestDeletedBackupsCount(t *testing.T) {
 	}
 
 	got := stats(t, env).Backups.LastDay
-	if got != before.LastDay || got.Succeeded != 1 || got.Failed != 1 {
-		t.Errorf("%+v after the deletion, %+v before", got, before.LastDay)
+	switch {
+	case got != before.LastDay:
+		t.Errorf("got %+v, want %+v", got, before.LastDay)
+	case got.Succeeded != 1:
+		t.Errorf("got.Succeeded = %v, want 1", got.Succeeded)
+	case got.Failed != 1:
+		t.Errorf("got.Failed = %v, want 1", got.Failed)
 	}
 
 	for range 2 { // a second scrape must not count them again

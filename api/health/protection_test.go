@@ -231,11 +231,22 @@ func TestProtectionList(t *testing.T) {
 	env := resttest.Populated(t)
 	env.Want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
 	got, counts := protected(t, env, "")
-	if len(got) != 2 || got[0] != "db-1 unprotected: No task backs it up." || got[1] != "c1 protected:" {
-		t.Errorf("%q", got)
+	switch {
+	case len(got) != 2:
+		t.Errorf("got %q, want a length of 2", got)
+	case got[0] != "db-1 unprotected: No task backs it up.":
+		t.Errorf("got[0] = %q, want %q", got[0], "db-1 unprotected: No task backs it up.")
+	case got[1] != "c1 protected:":
+		t.Errorf("got[1] = %q, want %q", got[1], "c1 protected:")
 	}
-	if counts["unprotected"] != 1.0 || counts["protected"] != 1.0 || counts["overdue"] != 0.0 {
-		t.Errorf("%v", counts)
+
+	switch {
+	case counts["unprotected"] != 1.0:
+		t.Errorf("counts.unprotected = %v, want 1", counts["unprotected"])
+	case counts["protected"] != 1.0:
+		t.Errorf("counts.protected = %v, want 1", counts["protected"])
+	case counts["overdue"] != 0.0:
+		t.Errorf("counts.overdue = %v, want 0", counts["overdue"])
 	}
 
 	got, counts = protected(t, env, "?status=protected")

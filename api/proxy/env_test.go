@@ -124,8 +124,13 @@ func (env *testEnv) ask(t testing.TB, method, path, body string, headers ...stri
 func refusal(t testing.TB, rec *httptest.ResponseRecorder) (p problem.Problem) {
 	t.Helper()
 	err := json.Unmarshal(rec.Body.Bytes(), &p)
-	if err != nil || p.Status != rec.Code || rec.Header().Get("Content-Type") != problem.MediaType {
-		t.Errorf("no problem: %d %q %v", rec.Code, rec.Body, err)
+	switch {
+	case err != nil:
+		t.Errorf("no problem: got %v, want no error", err)
+	case p.Status != rec.Code:
+		t.Errorf("no problem: status %d, want %v: %s", p.Status, rec.Code, p.Detail)
+	case rec.Header().Get("Content-Type") != problem.MediaType:
+		t.Errorf("no problem: Content-Type = %q, want %q", rec.Header().Get("Content-Type"), problem.MediaType)
 	}
 
 	return p

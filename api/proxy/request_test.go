@@ -30,15 +30,24 @@ func TestPassThroughChangesNothing(t *testing.T) {
 		`{"name":"*"}`, "Content-Type", "application/json",
 		"Authorization", "Basic QWRt", "X-SEP-Session", "mine", "X-Sesam-Dateformat", "yyyy", "Bcm-Mine", "secret",
 		"Cookie", "theirs=\"a b\"; __Host-bcm=secret; x=y", "X-Forwarded-Host", "evil", "Forwarded", "host=evil")
-	if rec.Code != http.StatusTeapot || rec.Body.String() != "null" || rec.Header().Get("X-Theirs") != "yes" {
-		t.Fatalf("the answer: %d %s %v", rec.Code, rec.Body, rec.Header())
+	switch {
+	case rec.Code != http.StatusTeapot:
+		t.Fatalf("the answer: status %d, want %v: %s", rec.Code, http.StatusTeapot, rec.Body)
+	case rec.Body.String() != "null":
+		t.Fatalf("the answer: rec.Body = %q, want null", rec.Body.String())
+	case rec.Header().Get("X-Theirs") != "yes":
+		t.Fatalf("the answer: X-Theirs = %q, want yes", rec.Header().Get("X-Theirs"))
 	}
 
-	if got.RequestURI != "/sep/api/v2/locations/find/?a=1;b&c=%zz" ||
-		got.Method != "POST" ||
-		body != `{"name":"*"}` ||
-		got.Host != strings.TrimPrefix(server.URL, "https://") {
-		t.Errorf("%s %s %s %q", got.Method, got.Host, got.RequestURI, body)
+	switch {
+	case got.RequestURI != "/sep/api/v2/locations/find/?a=1;b&c=%zz":
+		t.Errorf("got.RequestURI = %q, want %q", got.RequestURI, "/sep/api/v2/locations/find/?a=1;b&c=%zz")
+	case got.Method != "POST":
+		t.Errorf("got.Method = %q, want POST", got.Method)
+	case body != `{"name":"*"}`:
+		t.Errorf("body = %q, want %q", body, `{"name":"*"}`)
+	case got.Host != strings.TrimPrefix(server.URL, "https://"):
+		t.Errorf("got.Host = %q, want %q", got.Host, strings.TrimPrefix(server.URL, "https://"))
 	}
 
 	for name, want := range map[string]string{
@@ -158,12 +167,19 @@ func TestFailuresOfTheServer(t *testing.T) {
 
 	front, client := env.serve(t)
 	rec := env.ask(t, "GET", "/sesam/sesam-1/html", "")
-	if rec.Code != 200 ||
-		!strings.HasPrefix(rec.Header().Get("Content-Security-Policy"), "sandbox") ||
-		rec.Header().Get("Clear-Site-Data") != "" ||
-		rec.Header().Get("Strict-Transport-Security") != "" ||
-		fmt.Sprint(rec.Header()["Set-Cookie"]) != "[id=7; Path=/sesam/sesam-1/sep]" {
-		t.Errorf("a page: %d %v", rec.Code, rec.Header())
+	switch {
+	case rec.Code != 200:
+		t.Errorf("a page: status %d, want 200: %s", rec.Code, rec.Body)
+	case !strings.HasPrefix(rec.Header().Get("Content-Security-Policy"), "sandbox"):
+		t.Errorf("a page: Content-Security-Policy = %q, want it to begin with sandbox",
+			rec.Header().Get("Content-Security-Policy"))
+	case rec.Header().Get("Clear-Site-Data") != "":
+		t.Errorf("a page: Clear-Site-Data = %q, want none", rec.Header().Get("Clear-Site-Data"))
+	case rec.Header().Get("Strict-Transport-Security") != "":
+		t.Errorf("a page: Strict-Transport-Security = %q, want none", rec.Header().Get("Strict-Transport-Security"))
+	case fmt.Sprint(rec.Header()["Set-Cookie"]) != "[id=7; Path=/sesam/sesam-1/sep]":
+		t.Errorf("a page: Set-Cookie = %q, want %q",
+			fmt.Sprint(rec.Header()["Set-Cookie"]), "[id=7; Path=/sesam/sesam-1/sep]")
 	}
 
 	if resp, err := client.Get(front.URL + "/sesam/sesam-1/truncated"); err == nil {
@@ -175,20 +191,30 @@ func TestFailuresOfTheServer(t *testing.T) {
 
 	env.servers.ResponseTimeout = time.Millisecond
 	p := refusal(t, env.ask(t, "GET", "/v1/nodes/sesam-1/proxy/slow", ""))
-	if p.Status != 504 || p.Code != problem.GatewayTimeout || !strings.Contains(p.Detail, "sesam-1") {
-		t.Errorf("slow: %+v", p)
+	switch {
+	case p.Status != 504:
+		t.Errorf("slow: status %d, want 504: %s", p.Status, p.Detail)
+	case p.Code != problem.GatewayTimeout:
+		t.Errorf("slow: p.Code = %q, want %q", p.Code, problem.GatewayTimeout)
+	case !strings.Contains(p.Detail, "sesam-1"):
+		t.Errorf("slow: p.Detail = %q, want it to contain sesam-1", p.Detail)
 	}
 
 	server.CloseClientConnections()
 	server.Listener.Close()
 	begin := time.Now()
 	p = refusal(t, env.ask(t, "GET", "/sesam/sesam-1/x", ""))
-	if p.Status != 502 ||
-		p.Code != problem.BadGateway ||
-		!strings.Contains(p.Detail, "sesam-1") ||
-		strings.Contains(p.Detail, "127.0.0.1") ||
-		time.Since(begin) > 5*time.Second {
-		t.Errorf("stopped: %+v after %v", p, time.Since(begin))
+	switch {
+	case p.Status != 502:
+		t.Errorf("stopped: status %d, want 502: %s", p.Status, p.Detail)
+	case p.Code != problem.BadGateway:
+		t.Errorf("stopped: p.Code = %q, want %q", p.Code, problem.BadGateway)
+	case !strings.Contains(p.Detail, "sesam-1"):
+		t.Errorf("stopped: p.Detail = %q, want it to contain sesam-1", p.Detail)
+	case strings.Contains(p.Detail, "127.0.0.1"):
+		t.Errorf("stopped: p.Detail = %q, want it without 127.0.0.1", p.Detail)
+	case time.Since(begin) > 5*time.Second:
+		t.Errorf("stopped: time.Since(begin) = %v, want at most %v", time.Since(begin), 5*time.Second)
 	}
 
 	p = refusal(t, env.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", ""))
@@ -214,8 +240,15 @@ func TestServersBehindANode(t *testing.T) {
 
 	env.Must(t, "plan:members", &command.MarkNode{ID: "n7", From: fsm.Offline, To: fsm.Online})
 	rec := env.ask(t, "GET", "/v1/nodes/sesam-1/proxy/", "")
-	if rec.Code != 200 || asked != 1 || len(env.servers.Accounts) != 1 || env.servers.Accounts[0].Via != "n7" {
-		t.Errorf("%d, asked %d times, by %+v", rec.Code, asked, env.servers.Accounts)
+	switch {
+	case rec.Code != 200:
+		t.Errorf("status %d, want 200: %s", rec.Code, rec.Body)
+	case asked != 1:
+		t.Errorf("asked = %v, want 1", asked)
+	case len(env.servers.Accounts) != 1:
+		t.Errorf("env.servers.Accounts = %+v, want a length of 1", env.servers.Accounts)
+	case env.servers.Accounts[0].Via != "n7":
+		t.Errorf("env.servers.Accounts[0].Via = %q, want n7", env.servers.Accounts[0].Via)
 	}
 
 	server.Close()

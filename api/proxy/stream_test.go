@@ -37,8 +37,13 @@ func TestDeadlinesOfStreams(t *testing.T) {
 		}
 	}
 
-	if out.bytesWritten != 4*httpBufferSize || body.bytesRead.Load() != 4*httpBufferSize || body.failed.Load() {
-		t.Errorf("counted %d and %d", out.bytesWritten, body.bytesRead.Load())
+	switch {
+	case out.bytesWritten != 4*httpBufferSize:
+		t.Errorf("out.bytesWritten = %v, want %v", out.bytesWritten, 4*httpBufferSize)
+	case body.bytesRead.Load() != 4*httpBufferSize:
+		t.Errorf("body.bytesRead = %v, want %v", body.bytesRead.Load(), 4*httpBufferSize)
+	case body.failed.Load():
+		t.Error("body.failed = true, want false")
 	}
 
 	before := len(rec.Reads)
@@ -92,8 +97,13 @@ func TestLargeBodiesInBothDirections(t *testing.T) {
 
 		n, err := io.Copy(got, resp.Body)
 		resp.Body.Close()
-		if err != nil || n != size || fmt.Sprint(sent.Sum(nil)) != fmt.Sprint(got.Sum(nil)) {
-			t.Errorf("%s: %d of %d bytes came back: %v", path, n, size, err)
+		switch {
+		case err != nil:
+			t.Errorf("%s: got %v, want no error", path, err)
+		case n != size:
+			t.Errorf("%s: n = %v, want %v", path, n, size)
+		case fmt.Sprint(sent.Sum(nil)) != fmt.Sprint(got.Sum(nil)):
+			t.Errorf("%s: checksum = %q, want %q", path, fmt.Sprint(sent.Sum(nil)), fmt.Sprint(got.Sum(nil)))
 		}
 	}
 }

@@ -69,8 +69,13 @@ func TestBytesAreRelayedUnchanged(t *testing.T) {
 
 		n, err := io.Copy(got, resp.Body)
 		resp.Body.Close()
-		if err != nil || n != size || !bytes.Equal(sent.Sum(nil), got.Sum(nil)) {
-			t.Errorf("%s: %d of %d bytes came back: %v", kind, n, size, err)
+		switch {
+		case err != nil:
+			t.Errorf("%s: got %v, want no error", kind, err)
+		case n != size:
+			t.Errorf("%s: n = %v, want %v", kind, n, size)
+		case !bytes.Equal(sent.Sum(nil), got.Sum(nil)):
+			t.Errorf("%s: the checksums differ", kind)
 		}
 
 		client.CloseIdleConnections()

@@ -31,11 +31,15 @@ func TestProxyUsesAccountOfGroup(t *testing.T) {
 
 	rec := env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/backups/start", "[]",
 		"Authorization", "Bearer "+env.SpeaksFor(t, "low"))
-	if rec.Code != 200 ||
-		len(c.Accounts) != 1 ||
-		c.Accounts[0].Account != "starter" ||
-		c.Accounts[0].Password != "pass" {
-		t.Errorf("%d %s, the server was called with %+v", rec.Code, rec.Body, c.Accounts)
+	switch {
+	case rec.Code != 200:
+		t.Errorf("status %d, want 200: %s", rec.Code, rec.Body)
+	case len(c.Accounts) != 1:
+		t.Errorf("c.Accounts = %+v, want a length of 1", c.Accounts)
+	case c.Accounts[0].Account != "starter":
+		t.Errorf("c.Accounts[0].Account = %q, want starter", c.Accounts[0].Account)
+	case c.Accounts[0].Password != "pass":
+		t.Errorf("c.Accounts[0].Password = %q, want pass", c.Accounts[0].Password)
 	}
 }
 
@@ -62,11 +66,15 @@ func TestGroupsWithSameAccountSharePassword(t *testing.T) {
 			"Bearer "+env.SpeaksFor(t, name))
 	}
 
-	if len(c.Accounts) != 2 ||
-		c.Accounts[0].Password != "new" ||
-		c.Accounts[0].Password != c.Accounts[1].Password ||
-		c.Accounts[0].Said != c.Accounts[1].Said {
-		t.Errorf("the server was called with %+v", c.Accounts)
+	switch {
+	case len(c.Accounts) != 2:
+		t.Errorf("c.Accounts = %+v, want a length of 2", c.Accounts)
+	case c.Accounts[0].Password != "new":
+		t.Errorf("c.Accounts[0].Password = %q, want new", c.Accounts[0].Password)
+	case c.Accounts[0].Password != c.Accounts[1].Password:
+		t.Errorf("c.Accounts[0].Password = %q, want %q", c.Accounts[0].Password, c.Accounts[1].Password)
+	case c.Accounts[0].Said != c.Accounts[1].Said:
+		t.Errorf("c.Accounts[0].Said = %v, want %v", c.Accounts[0].Said, c.Accounts[1].Said)
 	}
 }
 

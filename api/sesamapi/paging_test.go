@@ -71,9 +71,13 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 
 			if next, _ = page["next"].(string); next == "" {
 				total, _ := page["total"].(float64)
-				if int(total) != len(got) || len(got) < own+seen || theirs != seen {
-					t.Errorf("%s: total %v, but %d rows listed, %d of them from the server",
-						sort, total, len(got), theirs)
+				switch {
+				case int(total) != len(got):
+					t.Errorf("%s: total = %v, want %v", sort, int(total), len(got))
+				case len(got) < own+seen:
+					t.Errorf("%s: got %v, want at least %v", sort, got, own+seen)
+				case theirs != seen:
+					t.Errorf("%s: theirs = %v, want %v", sort, theirs, seen)
 				}
 
 				break

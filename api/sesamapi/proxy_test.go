@@ -31,23 +31,39 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 
 	rec := env.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients?redirect=x&wait=y", "",
 		"X-SEP-Session", "forged", "Cookie", "a=b", "Origin", "https://example.com")
-	if rec.Code != 200 || rec.Body.String() != "[]" || got.RequestURI != "/sep/api/v2/clients?redirect=x&wait=y" {
-		t.Fatalf("%d %s %v", rec.Code, rec.Body, got)
+	switch {
+	case rec.Code != 200:
+		t.Fatalf("status %d, want 200: %s", rec.Code, rec.Body)
+	case rec.Body.String() != "[]":
+		t.Fatalf("rec.Body = %q, want %q", rec.Body.String(), "[]")
+	case got.RequestURI != "/sep/api/v2/clients?redirect=x&wait=y":
+		t.Fatalf("got.RequestURI = %q, want %q", got.RequestURI, "/sep/api/v2/clients?redirect=x&wait=y")
 	}
 
-	if got.Header.Get("X-SEP-Session") != "of the account" ||
-		got.Header.Get("Authorization") != "" ||
-		got.Header.Get("Cookie") != "" ||
-		got.Header.Get("Origin") != "" {
-		t.Errorf("the server received the headers %v", got.Header)
+	switch {
+	case got.Header.Get("X-SEP-Session") != "of the account":
+		t.Errorf("X-SEP-Session = %q, want %q", got.Header.Get("X-SEP-Session"), "of the account")
+	case got.Header.Get("Authorization") != "":
+		t.Errorf("Authorization = %q, want none", got.Header.Get("Authorization"))
+	case got.Header.Get("Cookie") != "":
+		t.Errorf("Cookie = %q, want none", got.Header.Get("Cookie"))
+	case got.Header.Get("Origin") != "":
+		t.Errorf("Origin = %q, want none", got.Header.Get("Origin"))
 	}
 
 	if strings.Contains(fmt.Sprint(rec.Header()), "account") {
 		t.Errorf("the user received the headers %v", rec.Header())
 	}
 	a := c.Accounts[0]
-	if a.Account != "bcm" || a.Password != "s3cret" || a.Fingerprint != resttest.Fingerprint || a.ID != "v1" {
-		t.Errorf("the server was called with %+v", a)
+	switch {
+	case a.Account != "bcm":
+		t.Errorf("a.Account = %q, want bcm", a.Account)
+	case a.Password != "s3cret":
+		t.Errorf("a.Password = %q, want s3cret", a.Password)
+	case a.Fingerprint != resttest.Fingerprint:
+		t.Errorf("a.Fingerprint = %q, want %q", a.Fingerprint, resttest.Fingerprint)
+	case a.ID != "v1":
+		t.Errorf("a.ID = %q, want v1", a.ID)
 	}
 	if events := env.Want(t, 200, "GET", "/v1/events?action=server.call", ""); events["total"] != 0.0 {
 		t.Errorf("the audit trail records a read request: %v", events)
@@ -56,8 +72,13 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 	env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create?secret=1", `{}`)
 	events := env.Want(t, 200, "GET", "/v1/events?action=server.call", "")
 	row, _ := events["items"].([]any)[0].(map[string]any)
-	if events["total"] != 1.0 || row["by"] != "user:admin" || row["detail"] != "POST /sep/api/v2/clients/create" {
-		t.Errorf("%v", events)
+	switch {
+	case events["total"] != 1.0:
+		t.Errorf("events.total = %v, want 1", events["total"])
+	case row["by"] != "user:admin":
+		t.Errorf("row.by = %v, want user:admin", row["by"])
+	case row["detail"] != "POST /sep/api/v2/clients/create":
+		t.Errorf("row.detail = %v, want %q", row["detail"], "POST /sep/api/v2/clients/create")
 	}
 
 	env.Refuse = fsm.Errorf(fsm.Unavailable, "no leader")

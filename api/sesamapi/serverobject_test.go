@@ -118,8 +118,13 @@ func TestListsIncludeServerObjects(t *testing.T) {
 
 	id := fsm.RemoteObjectID("v1", fsm.ServerClient, "far-away")
 	row := env.Want(t, 200, "GET", "/v1/clients/"+id, "")
-	if row["origin"] != "sesam-1" || row["stale"] != nil || row["seen_at"] == nil {
-		t.Errorf("%v", row)
+	switch {
+	case row["origin"] != "sesam-1":
+		t.Errorf("row.origin = %v, want sesam-1", row["origin"])
+	case row["stale"] != nil:
+		t.Errorf("row.stale = %v, want nil", row["stale"])
+	case row["seen_at"] == nil:
+		t.Error("row.seen_at is nil, want a value")
 	}
 
 	for path, name := range map[string]string{
@@ -130,8 +135,13 @@ func TestListsIncludeServerObjects(t *testing.T) {
 		"users/local": "local",
 	} {
 		row := env.Want(t, 200, "GET", "/v1/"+path, "")
-		if row["name"] != name || row["origin"] != "sesam-1" || row["seen_at"] == nil {
-			t.Errorf("%s: %v", path, row)
+		switch {
+		case row["name"] != name:
+			t.Errorf("%s: row.name = %v, want %q", path, row["name"], name)
+		case row["origin"] != "sesam-1":
+			t.Errorf("%s: row.origin = %v, want sesam-1", path, row["origin"])
+		case row["seen_at"] == nil:
+			t.Errorf("%s: row.seen_at is nil, want a value", path)
 		}
 	}
 
@@ -147,8 +157,13 @@ func TestListsIncludeServerObjects(t *testing.T) {
 
 	ada := env.Want(t, 200, "GET", "/v1/users/ada", "")
 	origins, _ := ada["origins"].([]any)
-	if len(origins) != 3 || origins[0] != "cluster" || ada["origin"] != "cluster" {
-		t.Errorf("a user of the cluster and of servers: %v", ada)
+	switch {
+	case len(origins) != 3:
+		t.Errorf("a user of the cluster and of servers: origins = %v, want a length of 3", origins)
+	case origins[0] != "cluster":
+		t.Errorf("a user of the cluster and of servers: origins[0] = %v, want cluster", origins[0])
+	case ada["origin"] != "cluster":
+		t.Errorf("a user of the cluster and of servers: ada.origin = %v, want cluster", ada["origin"])
 	}
 
 	env.Must(t, by, &command.ObserveServer{ID: "v1", Error: "no route to host"})
@@ -275,12 +290,17 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 
 	made := env.Want(t, 201, "POST", "/v1/backups", `{"task":"far","level":"incremental"}`)
 	id, _ := made["id"].(string)
-	if made["status"] != "queued" ||
-		made["origin"] != "sesam-1" ||
-		made["task"] != "far" ||
-		made["client"] != "far-away" ||
-		made["level"] != "incremental" {
-		t.Errorf("backup started on a server: %v", made)
+	switch {
+	case made["status"] != "queued":
+		t.Errorf("backup started on a server: made.status = %v, want queued", made["status"])
+	case made["origin"] != "sesam-1":
+		t.Errorf("backup started on a server: made.origin = %v, want sesam-1", made["origin"])
+	case made["task"] != "far":
+		t.Errorf("backup started on a server: made.task = %v, want far", made["task"])
+	case made["client"] != "far-away":
+		t.Errorf("backup started on a server: made.client = %v, want far-away", made["client"])
+	case made["level"] != "incremental":
+		t.Errorf("backup started on a server: made.level = %v, want incremental", made["level"])
 	}
 
 	for body, status := range map[string]int{
@@ -366,14 +386,24 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	}
 
 	job := env.Want(t, 200, "GET", "/v1/jobs/"+id, "")
-	if job["error"] != nil || job["task"] != "far" || job["server"] != "sesam-1" {
-		t.Errorf("the job of the backup: %v", job)
+	switch {
+	case job["error"] != nil:
+		t.Errorf("the job of the backup: job.error = %v, want nil", job["error"])
+	case job["task"] != "far":
+		t.Errorf("the job of the backup: job.task = %v, want far", job["task"])
+	case job["server"] != "sesam-1":
+		t.Errorf("the job of the backup: job.server = %v, want sesam-1", job["server"])
 	}
 
 	row = env.Want(t, 200, "GET", "/v1/backups/"+fsm.RemoteObjectID("v1", fsm.ServerResult, "SV2"), "")
 	stats, _ := row["stats"].(map[string]any)
-	if stats["bytes"] != 4096.0 || row["error"] != "the message" || row["finished_at"] != "2026-01-01T00:05:00Z" {
-		t.Errorf("a backup of the server: %v", row)
+	switch {
+	case stats["bytes"] != 4096.0:
+		t.Errorf("a backup of the server: stats.bytes = %v, want 4096", stats["bytes"])
+	case row["error"] != "the message":
+		t.Errorf("a backup of the server: row.error = %v, want %q", row["error"], "the message")
+	case row["finished_at"] != "2026-01-01T00:05:00Z":
+		t.Errorf("a backup of the server: row.finished_at = %v, want 2026-01-01T00:05:00Z", row["finished_at"])
 	}
 
 	for path, n := range map[string]int{

@@ -33,12 +33,17 @@ func TestEnrolClient(t *testing.T) {
 	}
 
 	task, ok := env.Current().Tasks.Find("web")
-	if !ok ||
-		task.Source.Paths[0] != "/" ||
-		len(task.Source.Exclude) == 0 ||
-		task.Schedule == "" ||
-		task.Retention.Daily != 14 {
-		t.Fatalf("%+v", task)
+	switch {
+	case !ok:
+		t.Fatal("Tasks.Find(web) finds nothing")
+	case task.Source.Paths[0] != "/":
+		t.Fatalf("task.Source.Paths[0] = %q, want /", task.Source.Paths[0])
+	case len(task.Source.Exclude) == 0:
+		t.Fatal("task.Source.Exclude is empty, want some")
+	case task.Schedule == "":
+		t.Fatal("task.Schedule is empty, want a value")
+	case task.Retention.Daily != 14:
+		t.Fatalf("task.Retention.Daily = %v, want 14", task.Retention.Daily)
 	}
 
 	r, _ := env.Current().Repositories.Find("web")
@@ -105,8 +110,13 @@ func TestJoinWithWrongClock(t *testing.T) {
 		n.Node.Clock = &at
 		p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/join", n.Body(t), "Authorization", ""))
 		_, joined := env.Current().Nodes.Get("n9")
-		if p.Status != 422 || !strings.Contains(p.Detail, "clock") || joined {
-			t.Errorf("off by %v: %+v", off, p)
+		switch {
+		case p.Status != 422:
+			t.Errorf("off by %v: status %d, want 422: %s", off, p.Status, p.Detail)
+		case !strings.Contains(p.Detail, "clock"):
+			t.Errorf("off by %v: p.Detail = %q, want it to contain clock", off, p.Detail)
+		case joined:
+			t.Errorf("off by %v: joined = true, want false", off)
 		}
 	}
 

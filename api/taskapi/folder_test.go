@@ -45,23 +45,42 @@ func TestListFolder(t *testing.T) {
 			t.Fatalf("%s: %d %s", path, rec.Code, rec.Body)
 		}
 
-		if got.Node != "backup-1" ||
-			got.Path != "/srv" ||
-			got.Name != "srv" ||
-			got.Target != "/real" ||
-			!got.Readable ||
-			got.Total != 5000 ||
-			len(got.Items) != 2 {
-			t.Fatalf("%s: %+v", path, got)
+		switch {
+		case got.Node != "backup-1":
+			t.Fatalf("%s: got.Node = %q, want backup-1", path, got.Node)
+		case got.Path != "/srv":
+			t.Fatalf("%s: got.Path = %q, want /srv", path, got.Path)
+		case got.Name != "srv":
+			t.Fatalf("%s: got.Name = %q, want srv", path, got.Name)
+		case got.Target != "/real":
+			t.Fatalf("%s: got.Target = %q, want /real", path, got.Target)
+		case !got.Readable:
+			t.Fatalf("%s: got.Readable = false, want true", path)
+		case got.Total != 5000:
+			t.Fatalf("%s: got.Total = %v, want 5000", path, got.Total)
+		case len(got.Items) != 2:
+			t.Fatalf("%s: got.Items = %+v, want a length of 2", path, got.Items)
 		}
 
 		web := got.Items[0]
-		if web.Path != "/srv/web" || web.Readable || web.Problem != "permission denied" || web.ModifiedAt != nil {
-			t.Errorf("%+v", web)
+		switch {
+		case web.Path != "/srv/web":
+			t.Errorf("web.Path = %q, want /srv/web", web.Path)
+		case web.Readable:
+			t.Error("web.Readable = true, want false")
+		case web.Problem != "permission denied":
+			t.Errorf("web.Problem = %q, want %q", web.Problem, "permission denied")
+		case web.ModifiedAt != nil:
+			t.Errorf("web.ModifiedAt = %+v, want nil", web.ModifiedAt)
 		}
 		odd := got.Items[1]
-		if odd.Path != "" || !odd.Readable || odd.Size != 7 {
-			t.Errorf("%+v", odd)
+		switch {
+		case odd.Path != "":
+			t.Errorf("odd.Path = %q, want none", odd.Path)
+		case !odd.Readable:
+			t.Error("odd.Readable = false, want true")
+		case odd.Size != 7:
+			t.Errorf("odd.Size = %v, want 7", odd.Size)
 		}
 	}
 
@@ -139,8 +158,13 @@ func TestFolderOfSilentNode(t *testing.T) {
 			began := time.Now()
 			got := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/nodes/backup-1/files", ""))
 			took := time.Since(began)
-			if got.Status != c.status || !strings.Contains(got.Detail, c.says) || took > taskapi.FolderTimeout {
-				t.Errorf("%s: %+v after %v", c.name, got, took)
+			switch {
+			case got.Status != c.status:
+				t.Errorf("%s: status %d, want %v: %s", c.name, got.Status, c.status, got.Detail)
+			case !strings.Contains(got.Detail, c.says):
+				t.Errorf("%s: got.Detail = %q, want it to contain %q", c.name, got.Detail, c.says)
+			case took > taskapi.FolderTimeout:
+				t.Errorf("%s: took = %v, want at most %v", c.name, took, taskapi.FolderTimeout)
 			}
 		}
 

@@ -31,12 +31,22 @@ func TestPreviewRetention(t *testing.T) {
 	}
 
 	kept, gone, reasons := preview("")
-	if kept != 2 || gone != 0 || reasons[1] != "daily 1 of 7" {
-		t.Errorf("the task's own policy: %v kept, %v deleted, %v", kept, gone, reasons)
+	switch {
+	case kept != 2:
+		t.Errorf("the task's own policy: kept = %v, want 2", kept)
+	case gone != 0:
+		t.Errorf("the task's own policy: gone = %v, want 0", gone)
+	case reasons[1] != "daily 1 of 7":
+		t.Errorf("the task's own policy: reasons[1] = %v, want %q", reasons[1], "daily 1 of 7")
 	}
 	kept, gone, reasons = preview(`{"retention":{"last":2}}`)
-	if kept != 2 || gone != 0 || reasons[0] != "last 1 of 2" {
-		t.Errorf("another policy: %v kept, %v deleted, %v", kept, gone, reasons)
+	switch {
+	case kept != 2:
+		t.Errorf("another policy: kept = %v, want 2", kept)
+	case gone != 0:
+		t.Errorf("another policy: gone = %v, want 0", gone)
+	case reasons[0] != "last 1 of 2":
+		t.Errorf("another policy: reasons[0] = %v, want %q", reasons[0], "last 1 of 2")
 	}
 
 	kept, gone, _ = preview(`{"retention":{}}`)

@@ -73,8 +73,13 @@ func TestAdoptionCreatesGroupsFirst(t *testing.T) {
 	ada, _ := g.view().Users.Named("ada")
 
 	night, ok := g.view().Groups.Named("Night shift")
-	if !ok || len(ada.Groups) != 2 || !slices.Contains(ada.Groups, night.ID) {
-		t.Errorf("ada is in %q", ada.Groups)
+	switch {
+	case !ok:
+		t.Error("Groups.Named(Night shift) finds nothing")
+	case len(ada.Groups) != 2:
+		t.Errorf("ada.Groups = %q, want a length of 2", ada.Groups)
+	case !slices.Contains(ada.Groups, night.ID):
+		t.Errorf("ada.Groups = %q, want it to contain %q", ada.Groups, night.ID)
 	}
 
 	g.user(id, "-kurt", "OPERATOR")
@@ -112,8 +117,13 @@ func TestRefusedChangesKeepDriftPolicy(t *testing.T) {
 		g.do("user:admin", &command.RemoveUser{ID: "odd"})
 		g.refuseSome(id)
 		s := g.server(id).Sync
-		if s.Failures > 0 || s.Error != "" || len(s.Drift) == 0 {
-			t.Errorf("policy %s: after the refused user was removed: %+v", policy, s)
+		switch {
+		case s.Failures > 0:
+			t.Errorf("policy %s: s.Failures = %v, want 0", policy, s.Failures)
+		case s.Error != "":
+			t.Errorf("policy %s: s.Error = %q, want none", policy, s.Error)
+		case len(s.Drift) == 0:
+			t.Errorf("policy %s: s.Drift is empty, want some", policy)
 		}
 	}
 }

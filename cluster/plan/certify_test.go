@@ -135,8 +135,15 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 		g.now = g.now.Add(time.Second)
 	}
 
-	if most != 5 || waves < 10 || waves > 11 || !lost {
-		t.Errorf("%d waves, at most %d at once, a host went offline: %t", waves, most, lost)
+	switch {
+	case most != 5:
+		t.Errorf("most = %v, want 5", most)
+	case waves < 10:
+		t.Errorf("waves = %v, want at least 10", waves)
+	case waves > 11:
+		t.Errorf("waves = %v, want at most 11", waves)
+	case !lost:
+		t.Error("no host went offline, want one")
 	}
 
 	for _, id := range ids {
@@ -332,8 +339,15 @@ func TestManagersAreRenewedOneByOne(t *testing.T) {
 	for _, id := range []string{"m1", "m2", "m3"} {
 		h, err := g.view().CertificateTarget(id)
 		c, ok := g.view().Certificates.Get(h.KeyPair().Certificate)
-		if err != nil || !ok || c.ID == "first-"+id || c.InstalledAt == 0 {
-			t.Errorf("%s has %+v, %v", id, c, err)
+		switch {
+		case err != nil:
+			t.Errorf("got %v, want no error", err)
+		case !ok:
+			t.Error("the certificate is missing")
+		case c.ID == "first-"+id:
+			t.Errorf("c.ID = %q, want anything but %q", c.ID, "first-"+id)
+		case c.InstalledAt == 0:
+			t.Error("c.InstalledAt is 0, want a value")
 		}
 	}
 }
@@ -381,8 +395,15 @@ func TestManagersShareACertificate(t *testing.T) {
 		for _, name := range names {
 			h, err := g.view().CertificateTarget(name)
 			c, ok := g.view().Certificates.Get(h.KeyPair().Certificate)
-			if err != nil || !ok || c.Fingerprint != want || c.Directory == "" {
-				t.Errorf("%s has %+v, %v", name, c, err)
+			switch {
+			case err != nil:
+				t.Errorf("got %v, want no error", err)
+			case !ok:
+				t.Error("the certificate is missing")
+			case c.Fingerprint != want:
+				t.Errorf("c.Fingerprint = %q, want %q", c.Fingerprint, want)
+			case c.Directory == "":
+				t.Error("c.Directory is empty, want a value")
 			}
 		}
 	}

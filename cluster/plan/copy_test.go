@@ -182,8 +182,13 @@ func TestRemovedStorageInterruptsRuns(t *testing.T) {
 	g.now = g.now.Add(time.Minute)
 	runPlans(g, plan.All())
 	b, _ := g.view().Backups.Get("two")
-	if b.Attempt != 2 || b.Status != fsm.Assigned || !slices.Equal(b.Storages, []string{"s2"}) {
-		t.Errorf("the backup is %s in attempt %d, on %v", b.Status, b.Attempt, b.Storages)
+	switch {
+	case b.Attempt != 2:
+		t.Errorf("b.Attempt = %v, want 2", b.Attempt)
+	case b.Status != fsm.Assigned:
+		t.Errorf("b.Status = %q, want %q", b.Status, fsm.Assigned)
+	case !slices.Equal(b.Storages, []string{"s2"}):
+		t.Errorf("b.Storages = %v, want [s2]", b.Storages)
 	}
 
 	j, _ := g.view().Jobs.Get("forget")

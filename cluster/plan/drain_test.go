@@ -141,10 +141,13 @@ func (g *testGrid) removeDrained(manager string) {
 
 	g.mark("s2", fsm.Offline)
 	err := g.try("user:admin", &command.RemoveNode{ID: "s2"})
-	if fsm.CodeOf(err) != fsm.Conflict ||
-		!strings.Contains(err.Error(), "only complete copy") ||
-		!strings.Contains(err.Error(), "d0") {
-		g.t.Errorf("removing the last copies: %v", err)
+	switch {
+	case fsm.CodeOf(err) != fsm.Conflict:
+		g.t.Errorf("removing the last copies: got %v, want the code %q", err, fsm.Conflict)
+	case !strings.Contains(err.Error(), "only complete copy"):
+		g.t.Errorf("removing the last copies: err = %q, want it to contain %q", err.Error(), "only complete copy")
+	case !strings.Contains(err.Error(), "d0"):
+		g.t.Errorf("removing the last copies: err = %q, want it to contain d0", err.Error())
 	}
 
 	g.do("user:admin", &command.RemoveNode{ID: "s2", Force: true})

@@ -364,7 +364,12 @@ func TestTakeOverWaitsForNextObservation(t *testing.T) {
 	late, ok := g.view().Users.Named("late")
 
 	m, _ := g.view().RemoteObject(id, fsm.ServerUser, "late")
-	if !ok || !late.Enabled || !m.Facts.Enabled {
-		t.Errorf("taken over: %v %+v; on the server: %+v", ok, late, m.Facts)
+	switch {
+	case !ok:
+		t.Error("taken over: Users.Named(late) finds nothing")
+	case !late.Enabled:
+		t.Error("taken over: late.Enabled = false, want true")
+	case !m.Facts.Enabled:
+		t.Error("taken over: m.Facts.Enabled = false, want true")
 	}
 }

@@ -81,8 +81,15 @@ func TestMaintainVerifies(t *testing.T) {
 	}
 
 	j, _ := g.view().Jobs.Get(ids[0])
-	if j.Kind != fsm.VerifyJob || j.Percent != 5 || j.Repository != repo || j.Backup != "" {
-		t.Errorf("%+v", j)
+	switch {
+	case j.Kind != fsm.VerifyJob:
+		t.Errorf("j.Kind = %q, want %q", j.Kind, fsm.VerifyJob)
+	case j.Percent != 5:
+		t.Errorf("j.Percent = %v, want 5", j.Percent)
+	case j.Repository != repo:
+		t.Errorf("j.Repository = %q, want %q", j.Repository, repo)
+	case j.Backup != "":
+		t.Errorf("j.Backup = %q, want none", j.Backup)
 	}
 	// While a job is unfinished, no further one is created.
 	if more, _ := runFor(g, 3*week, plan.Maintain); len(more) != 0 {
@@ -175,8 +182,13 @@ func TestMaintainDrills(t *testing.T) {
 		t.Fatalf("in the first week %v", ids)
 	}
 	j, _ := g.view().Jobs.Get(ids[0])
-	if j.Kind != fsm.DrillJob || j.Backup != "newest" || j.Files != 3 {
-		t.Errorf("%+v", j)
+	switch {
+	case j.Kind != fsm.DrillJob:
+		t.Errorf("j.Kind = %q, want %q", j.Kind, fsm.DrillJob)
+	case j.Backup != "newest":
+		t.Errorf("j.Backup = %q, want newest", j.Backup)
+	case j.Files != 3:
+		t.Errorf("j.Files = %v, want 3", j.Files)
 	}
 	if more, _ := runFor(g, 2*week, plan.Maintain); len(more) != 0 {
 		t.Errorf("while a job is waiting: %v", more)
@@ -264,8 +276,15 @@ func TestLeaseMovesToAnotherNode(t *testing.T) {
 	second, fence := holder()
 
 	peers = deleters()
-	if second != "b2" || !old.Less(fence) || len(peers) != 1 || peers[0] != "b2" {
-		t.Errorf("%s with fence %v after %v, and %v may delete", second, fence, old, peers)
+	switch {
+	case second != "b2":
+		t.Errorf("second = %q, want b2", second)
+	case !old.Less(fence):
+		t.Error("old.Less(fence) = false, want true")
+	case len(peers) != 1:
+		t.Errorf("peers = %q, want a length of 1", peers)
+	case peers[0] != "b2":
+		t.Errorf("peers[0] = %q, want b2", peers[0])
 	}
 	// Reports of the first node are refused when it returns.
 	err := g.try("node:b1", &command.FinishJob{ID: "prune", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})

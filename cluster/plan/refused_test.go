@@ -139,7 +139,13 @@ func TestIneffectiveChangesAreDelayed(t *testing.T) {
 	g.do("user:admin", &command.RemoveUser{ID: "Ada"})
 	g.refuseSome(id)
 	s = g.server(id).Sync
-	if s.Failures != 0 || s.Error != "" || s.ReachedRevision != sesamsync.Revision(g.view().Tables) {
-		t.Errorf("after the user was removed: %+v", s)
+	switch {
+	case s.Failures != 0:
+		t.Errorf("after the user was removed: s.Failures = %v, want 0", s.Failures)
+	case s.Error != "":
+		t.Errorf("after the user was removed: s.Error = %q, want none", s.Error)
+	case s.ReachedRevision != sesamsync.Revision(g.view().Tables):
+		t.Errorf("after the user was removed: s.ReachedRevision = %v, want %v",
+			s.ReachedRevision, sesamsync.Revision(g.view().Tables))
 	}
 }

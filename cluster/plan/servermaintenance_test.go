@@ -56,7 +56,12 @@ func TestServerInMaintenanceGetsNoOrders(t *testing.T) {
 		got[j.Kind] = true
 	}
 
-	if !got[fsm.SyncJob] || !got[fsm.LaunchJob] || !got[fsm.CertifyJob] {
-		t.Errorf("after the maintenance, the server gets %v", got)
+	switch {
+	case !got[fsm.SyncJob]:
+		t.Error("got[fsm.SyncJob] = false, want true")
+	case !got[fsm.LaunchJob]:
+		t.Error("got[fsm.LaunchJob] = false, want true")
+	case !got[fsm.CertifyJob]:
+		t.Error("got[fsm.CertifyJob] = false, want true")
 	}
 }

@@ -75,10 +75,13 @@ func TestOldLogin(t *testing.T) {
 	env := newTestEnv(t)
 	for _, body := range []string{`["Administrator","sesam"]`, `[["Administrator","sesam"]]`} {
 		a := env.as(nil).post(v1+"server/login", body)
-		if a.status != http.StatusOK ||
-			strings.ContainsAny(a.text, `"{ `) ||
-			!strings.HasPrefix(a.header.Get("Content-Type"), "text/plain") {
-			t.Fatalf("%d %q", a.status, a.text)
+		switch {
+		case a.status != http.StatusOK:
+			t.Fatalf("a.status = %v, want %v", a.status, http.StatusOK)
+		case strings.ContainsAny(a.text, `"{ `):
+			t.Fatal("strings.ContainsAny(a.text, `{ `) = true, want false")
+		case !strings.HasPrefix(a.header.Get("Content-Type"), "text/plain"):
+			t.Fatalf("Content-Type = %q, want it to begin with text/plain", a.header.Get("Content-Type"))
 		}
 
 		env.as(header(sessionHeader, a.text)).get("clients").wantColumn("id", `[0]`)

@@ -146,8 +146,13 @@ func TestRun(t *testing.T) {
 	started := env.post("backups/start",
 		`[{"taskName":"mail","mediaPoolName":"DISK","backupLevel":"I"}]`).json().([]any)[0].(map[string]any)
 	id, _ := started["savesetId"].(string)
-	if id == "" || started["taskName"] != "mail" || started["state"] != "IN_QUEUE" {
-		t.Fatalf("started %v", started)
+	switch {
+	case id == "":
+		t.Fatal("id is empty, want a value")
+	case started["taskName"] != "mail":
+		t.Fatalf("started.taskName = %v, want mail", started["taskName"])
+	case started["state"] != "IN_QUEUE":
+		t.Fatalf("started.state = %v, want IN_QUEUE", started["state"])
 	}
 
 	for _, step := range []struct {
@@ -234,10 +239,13 @@ func TestResults(t *testing.T) {
 	}
 
 	m := old[0].(map[string]any)
-	if m["state"] != "SUCCESSFUL" ||
-		m["task"].(map[string]any)["name"] != "copy-to-tape" ||
-		m["mtime"] != "2026-03-01 13:00:00" {
-		t.Errorf("migration result: %v", m)
+	switch {
+	case m["state"] != "SUCCESSFUL":
+		t.Errorf("migration result: m.state = %v, want SUCCESSFUL", m["state"])
+	case m["task"].(map[string]any)["name"] != "copy-to-tape":
+		t.Errorf("migration result: m.task.name = %v, want copy-to-tape", m["task"].(map[string]any)["name"])
+	case m["mtime"] != "2026-03-01 13:00:00":
+		t.Errorf("migration result: m.mtime = %v, want %q", m["mtime"], "2026-03-01 13:00:00")
 	}
 
 	r := env.post(v1+"results/filter", `{"savesetId":"EXT-1"}`).json().([]any)[0].(map[string]any)

@@ -163,9 +163,13 @@ func TestRecordIsLimited(t *testing.T) {
 	}
 
 	l := rec.list()
-	if len(l) != requestLogLength ||
-		l[0].Path != "/10" ||
-		l[requestLogLength-1].Path != fmt.Sprintf("/%d", requestLogLength+9) {
-		t.Errorf("%d requests, from %s to %s", len(l), l[0].Path, l[len(l)-1].Path)
+	switch {
+	case len(l) != requestLogLength:
+		t.Errorf("l = %+v, want a length of %v", l, requestLogLength)
+	case l[0].Path != "/10":
+		t.Errorf("l[0].Path = %q, want /10", l[0].Path)
+	case l[requestLogLength-1].Path != fmt.Sprintf("/%d", requestLogLength+9):
+		t.Errorf("l[requestLogLength-1].Path = %q, want %q",
+			l[requestLogLength-1].Path, fmt.Sprintf("/%d", requestLogLength+9))
 	}
 }

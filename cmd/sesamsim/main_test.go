@@ -120,11 +120,15 @@ func TestProcess(t *testing.T) {
 		t.Errorf("the file has %v, the line %v", again, p.ready)
 	}
 
-	if p.ready.PID != p.cmd.Process.Pid ||
-		p.ready.Admin != "root" ||
-		p.ready.Password != "pass" ||
-		!strings.HasPrefix(p.ready.URL, "https://127.0.0.1:") {
-		t.Errorf("ready: %v", p.ready)
+	switch {
+	case p.ready.PID != p.cmd.Process.Pid:
+		t.Errorf("ready: p.ready.PID = %v, want %v", p.ready.PID, p.cmd.Process.Pid)
+	case p.ready.Admin != "root":
+		t.Errorf("ready: p.ready.Admin = %q, want root", p.ready.Admin)
+	case p.ready.Password != "pass":
+		t.Errorf("ready: p.ready.Password = %q, want pass", p.ready.Password)
+	case !strings.HasPrefix(p.ready.URL, "https://127.0.0.1:"):
+		t.Errorf("ready: p.ready.URL = %q, want it to begin with https://127.0.0.1:", p.ready.URL)
 	}
 
 	p.get("server/info").wantMembers(`{"name":"s1"}`)

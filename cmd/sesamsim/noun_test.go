@@ -50,10 +50,13 @@ func TestFreshServer(t *testing.T) {
 func TestHelpAndLicense(t *testing.T) {
 	env := newTestEnv(t, "--demo")
 	help := env.as(nil).get("/sep/api/")
-	if help.status != http.StatusOK ||
-		!strings.Contains(help.text, v2+"clients/find") ||
-		!strings.HasPrefix(help.header.Get("Content-Type"), "text/html") {
-		t.Errorf("help: %d %s", help.status, help.text)
+	switch {
+	case help.status != http.StatusOK:
+		t.Errorf("help: help.status = %v, want %v", help.status, http.StatusOK)
+	case !strings.Contains(help.text, v2+"clients/find"):
+		t.Errorf("help: help.text = %q, want it to contain %q", help.text, v2+"clients/find")
+	case !strings.HasPrefix(help.header.Get("Content-Type"), "text/html"):
+		t.Errorf("help: Content-Type = %q, want it to begin with text/html", help.header.Get("Content-Type"))
 	}
 
 	lines := env.post("licenses/info", `{}`).json().([]any)

@@ -27,9 +27,15 @@ func TestActionsWithoutRows(t *testing.T) {
 		env.MustApply(c.by, c.cmd)
 		e := env.LastEvent()
 		object := e.Object.Noun + "/" + e.Object.ID + "/" + e.Object.Name
-		if object != c.object || e.Detail != c.detail ||
-			e.By != c.by || e.Action != machine.KindOf(c.cmd) {
-			t.Errorf("%s: %+v", machine.KindOf(c.cmd), e)
+		switch {
+		case object != c.object:
+			t.Errorf("%s: object = %q, want %q", machine.KindOf(c.cmd), object, c.object)
+		case e.Detail != c.detail:
+			t.Errorf("%s: e.Detail = %q, want %q", machine.KindOf(c.cmd), e.Detail, c.detail)
+		case e.By != c.by:
+			t.Errorf("%s: e.By = %q, want %q", machine.KindOf(c.cmd), e.By, c.by)
+		case e.Action != machine.KindOf(c.cmd):
+			t.Errorf("%s: e.Action = %q, want %q", machine.KindOf(c.cmd), e.Action, machine.KindOf(c.cmd))
 		}
 		if after := fsmtest.Rows(env.View()); fmt.Sprint(before) != fmt.Sprint(after) {
 			t.Errorf("%s changes the state", machine.KindOf(c.cmd))
@@ -97,8 +103,13 @@ func TestWarningsAreKept(t *testing.T) {
 	})
 
 	w, ok := env.View().Warnings.Get("live")
-	if !ok || len(w.Texts) != fsm.MaxWarningsPerRun || w.Texts[49] != long[49] {
-		t.Fatalf("kept: %+v", w)
+	switch {
+	case !ok:
+		t.Fatal("kept: Warnings.Get(live) finds nothing")
+	case len(w.Texts) != fsm.MaxWarningsPerRun:
+		t.Fatalf("kept: w.Texts = %q, want a length of %v", w.Texts, fsm.MaxWarningsPerRun)
+	case w.Texts[49] != long[49]:
+		t.Fatalf("kept: w.Texts[49] = %q, want %q", w.Texts[49], long[49])
 	}
 
 	env.MustApply("node:b2", &command.StartJob{ID: "restore", Attempt: 1},
@@ -112,11 +123,15 @@ func TestWarningsAreKept(t *testing.T) {
 		})
 
 	w, ok = env.View().Warnings.Get("restore")
-	if !ok ||
-		len(w.Texts) != 2 ||
-		len(w.Texts[0]) != fsm.MaxWarningBytes ||
-		len(w.Texts[1]) > fsm.MaxWarningBytes {
-		t.Fatalf("kept: %+v", w)
+	switch {
+	case !ok:
+		t.Fatal("kept: Warnings.Get(restore) finds nothing")
+	case len(w.Texts) != 2:
+		t.Fatalf("kept: w.Texts = %q, want a length of 2", w.Texts)
+	case len(w.Texts[0]) != fsm.MaxWarningBytes:
+		t.Fatalf("kept: len(w.Texts[0]) = %v, want %v", len(w.Texts[0]), fsm.MaxWarningBytes)
+	case len(w.Texts[1]) > fsm.MaxWarningBytes:
+		t.Fatalf("kept: len(w.Texts[1]) = %v, want at most %v", len(w.Texts[1]), fsm.MaxWarningBytes)
 	}
 
 	if env.View().Warnings.Len() != 2 {
@@ -161,11 +176,15 @@ func TestServerCallsAreRecorded(t *testing.T) {
 	before := fsmtest.Rows(env.View())
 	env.MustApply("user:adm", &command.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/users/create"})
 	e := env.LastEvent()
-	if e.By != "user:adm" ||
-		e.Object.Name != "sesam-1" ||
-		e.Object.Noun != "nodes" ||
-		e.Detail != "POST /sep/api/v2/users/create" {
-		t.Errorf("%+v", e)
+	switch {
+	case e.By != "user:adm":
+		t.Errorf("e.By = %q, want user:adm", e.By)
+	case e.Object.Name != "sesam-1":
+		t.Errorf("e.Object.Name = %q, want sesam-1", e.Object.Name)
+	case e.Object.Noun != "nodes":
+		t.Errorf("e.Object.Noun = %q, want nodes", e.Object.Noun)
+	case e.Detail != "POST /sep/api/v2/users/create":
+		t.Errorf("e.Detail = %q, want %q", e.Detail, "POST /sep/api/v2/users/create")
 	}
 
 	if after := fsmtest.Rows(env.View()); fmt.Sprint(before) != fmt.Sprint(after) {

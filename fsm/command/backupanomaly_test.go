@@ -100,8 +100,14 @@ func TestAnomalies(t *testing.T) {
 			if c.want != "" {
 				status = fsm.Warning
 			}
-			if b.Anomaly != c.want || b.Error != c.want || b.Status != status {
-				t.Errorf("%q, %q, %s", b.Anomaly, b.Error, b.Status)
+
+			switch {
+			case b.Anomaly != c.want:
+				t.Errorf("b.Anomaly = %q, want %q", b.Anomaly, c.want)
+			case b.Error != c.want:
+				t.Errorf("b.Error = %q, want %q", b.Error, c.want)
+			case b.Status != status:
+				t.Errorf("b.Status = %q, want %q", b.Status, status)
 			}
 		})
 	}
@@ -161,8 +167,13 @@ func TestRepeatedAnomalyReport(t *testing.T) {
 	})
 
 	after := env.Backup("b")
-	if after.Status != before.Status || after.Anomaly != before.Anomaly || after.FinishedAt != before.FinishedAt {
-		t.Errorf("%+v, then %+v", before, after)
+	switch {
+	case after.Status != before.Status:
+		t.Errorf("after.Status = %q, want %q", after.Status, before.Status)
+	case after.Anomaly != before.Anomaly:
+		t.Errorf("after.Anomaly = %q, want %q", after.Anomaly, before.Anomaly)
+	case after.FinishedAt != before.FinishedAt:
+		t.Errorf("after.FinishedAt = %v, want %v", after.FinishedAt, before.FinishedAt)
 	}
 }
 

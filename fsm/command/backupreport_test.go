@@ -107,19 +107,31 @@ func TestWarningLists(t *testing.T) {
 	}
 
 	last, ok := lists.Get(fmt.Sprintf("x%04d", runs-1))
-	if !ok ||
-		last.Count != 7 ||
-		last.Missing != 9 ||
-		len(last.Paths) != fsm.MaxMissingPaths ||
-		len(last.Paths[0]) != fsm.MaxWarningBytes {
-		t.Errorf("%v %+v", ok, last)
+	switch {
+	case !ok:
+		t.Error("the newest run has no list")
+	case last.Count != 7:
+		t.Errorf("last.Count = %v, want 7", last.Count)
+	case last.Missing != 9:
+		t.Errorf("last.Missing = %v, want 9", last.Missing)
+	case len(last.Paths) != fsm.MaxMissingPaths:
+		t.Errorf("last.Paths = %q, want a length of %v", last.Paths, fsm.MaxMissingPaths)
+	case len(last.Paths[0]) != fsm.MaxWarningBytes:
+		t.Errorf("len(last.Paths[0]) = %v, want %v", len(last.Paths[0]), fsm.MaxWarningBytes)
 	}
 
 	env.StartTask("large", "x")
 	end("large", 1, &fsm.PackedWarnings{Count: 7, Omitted: 2, Packed: make([]byte, fsm.MaxPackedWarnings+1)})
 	w, ok := env.View().WarningLists.Get("large")
-	if !ok || w.Count != 0 || w.Omitted != 9 || len(w.Packed) != 0 {
-		t.Errorf("%v %+v", ok, w)
+	switch {
+	case !ok:
+		t.Error("WarningLists.Get(large) finds nothing")
+	case w.Count != 0:
+		t.Errorf("w.Count = %v, want 0", w.Count)
+	case w.Omitted != 9:
+		t.Errorf("w.Omitted = %v, want 9", w.Omitted)
+	case len(w.Packed) != 0:
+		t.Errorf("w.Packed = %q, want none", w.Packed)
 	}
 
 	env.StartTask("whole", "x")

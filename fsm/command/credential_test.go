@@ -149,11 +149,15 @@ func TestSecretsAreSentOnce(t *testing.T) {
 
 	env.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Servers: &[]string{"v1"}})
 	steps := sesamsync.Differences(env.View(), env.Server())
-	if len(steps) != 1 ||
-		steps[0].Place() != "credential/cr1" ||
-		string(steps[0].Sealed) != "one" ||
-		!slices.Contains(steps[0].Fields, "secret") {
-		t.Fatalf("%+v", steps)
+	switch {
+	case len(steps) != 1:
+		t.Fatalf("steps = %+v, want a length of 1", steps)
+	case steps[0].Place() != "credential/cr1":
+		t.Fatalf("steps[0].Place() = %q, want credential/cr1", steps[0].Place())
+	case string(steps[0].Sealed) != "one":
+		t.Fatalf("steps[0].Sealed = %q, want one", string(steps[0].Sealed))
+	case !slices.Contains(steps[0].Fields, "secret"):
+		t.Fatalf("steps[0].Fields = %q, want it to contain secret", steps[0].Fields)
 	}
 
 	env.Sync("s2")
@@ -189,8 +193,13 @@ func TestSecretsAreSentOnce(t *testing.T) {
 	env.Sync("s4")
 	env.MustApply("node:m1", &command.ObserveObjects{Server: "v1", Kind: fsm.ServerCredential, Gone: []string{"ldap"}})
 	steps = sesamsync.Differences(env.View(), env.Server())
-	if len(steps) != 1 || steps[0].Do != fsm.CreateStep || string(steps[0].Sealed) != "three" {
-		t.Fatalf("made anew there, it needs the secret again: %+v", steps)
+	switch {
+	case len(steps) != 1:
+		t.Fatalf("after the server lost it: steps = %+v, want a length of 1", steps)
+	case steps[0].Do != fsm.CreateStep:
+		t.Fatalf("after the server lost it: steps[0].Do = %q, want %q", steps[0].Do, fsm.CreateStep)
+	case string(steps[0].Sealed) != "three":
+		t.Fatalf("after the server lost it: steps[0].Sealed = %q, want three", string(steps[0].Sealed))
 	}
 
 	env.Sync("s5")

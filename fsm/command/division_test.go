@@ -214,8 +214,15 @@ func TestPartsEndWithTheirAttempt(t *testing.T) {
 		}
 
 		d := env.Division()
-		if d.Open || d.Done != 1 || d.Reader("d2").Done.Files != 10 || d.LongestPart != "folder-1" {
-			t.Errorf("%+v: got the summary %+v, want a closed one with the first part", end, d)
+		switch {
+		case d.Open:
+			t.Errorf("%+v: d.Open = true, want false", end)
+		case d.Done != 1:
+			t.Errorf("%+v: d.Done = %v, want 1", end, d.Done)
+		case d.Reader("d2").Done.Files != 10:
+			t.Errorf("%+v: d.Reader(d2).Done.Files = %v, want 10", end, d.Reader("d2").Done.Files)
+		case d.LongestPart != "folder-1":
+			t.Errorf("%+v: d.LongestPart = %q, want folder-1", end, d.LongestPart)
 		}
 
 		fsmtest.CheckInvariants(env.Env)

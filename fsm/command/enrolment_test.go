@@ -102,10 +102,13 @@ func TestEnrolExistingClient(t *testing.T) {
 	}
 
 	orders := dispatch.Orders(env.View(), "db-1")
-	if len(orders.Items) != 1 ||
-		orders.Items[0].Role != fsm.RoleClient ||
-		orders.Items[0].Repository.Namespace != "r2" {
-		t.Errorf("%+v", orders.Items)
+	switch {
+	case len(orders.Items) != 1:
+		t.Errorf("orders.Items = %+v, want a length of 1", orders.Items)
+	case orders.Items[0].Role != fsm.RoleClient:
+		t.Errorf("orders.Items[0].Role = %q, want %q", orders.Items[0].Role, fsm.RoleClient)
+	case orders.Items[0].Repository.Namespace != "r2":
+		t.Errorf("orders.Items[0].Repository.Namespace = %q, want r2", orders.Items[0].Repository.Namespace)
 	}
 
 	for _, g := range dispatch.Orders(env.View(), "s1").Items[0].Grants {

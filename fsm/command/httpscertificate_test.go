@@ -21,12 +21,18 @@ func TestServerGetsCertificate(t *testing.T) {
 	orders := dispatch.Orders(env.View(), "h1").Items
 
 	at := slices.IndexFunc(orders, func(o fsm.Order) bool { return o.Kind == fsm.CertifyOrder })
-	if at < 0 ||
-		orders[at].Role != fsm.RoleSesam ||
-		orders[at].Pair == nil ||
-		string(orders[at].Pair.Sealed) != "sealed" ||
-		orders[at].Servers[0].Fingerprint != fsmtest.Fingerprint {
-		t.Fatalf("orders: %+v", orders)
+	switch {
+	case at < 0:
+		t.Fatalf("no order installs the certificate: %+v", orders)
+	case orders[at].Role != fsm.RoleSesam:
+		t.Fatalf("orders: orders[at].Role = %q, want %q", orders[at].Role, fsm.RoleSesam)
+	case orders[at].Pair == nil:
+		t.Fatal("orders: orders[at].Pair is nil, want a value")
+	case string(orders[at].Pair.Sealed) != "sealed":
+		t.Fatalf("orders: orders[at].Pair.Sealed = %q, want sealed", string(orders[at].Pair.Sealed))
+	case orders[at].Servers[0].Fingerprint != fsmtest.Fingerprint:
+		t.Fatalf("orders: orders[at].Servers[0].Fingerprint = %q, want %q",
+			orders[at].Servers[0].Fingerprint, fsmtest.Fingerprint)
 	}
 
 	_, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Fingerprint: new(strings.Repeat("a", 64))})
@@ -42,30 +48,49 @@ func TestServerGetsCertificate(t *testing.T) {
 	n := env.Node("v1")
 	c := certificate(env, "p1")
 
-	if s.Fingerprint != first.Certificate.Fingerprint ||
-		s.KeyPair.Certificate != "p1" ||
-		n.NotAfter != first.Certificate.NotAfter ||
-		n.Certificate != "" {
-		t.Errorf("the server: %+v, its node %+v", s, n)
+	switch {
+	case s.Fingerprint != first.Certificate.Fingerprint:
+		t.Errorf("the server: s.Fingerprint = %q, want %q", s.Fingerprint, first.Certificate.Fingerprint)
+	case s.KeyPair.Certificate != "p1":
+		t.Errorf("the server: s.KeyPair.Certificate = %q, want p1", s.KeyPair.Certificate)
+	case n.NotAfter != first.Certificate.NotAfter:
+		t.Errorf("the server: n.NotAfter = %v, want %v", n.NotAfter, first.Certificate.NotAfter)
+	case n.Certificate != "":
+		t.Errorf("the server: n.Certificate = %q, want none", n.Certificate)
 	}
 
-	if c == nil || c.InstalledAt != env.Now || len(c.Sealed) > 0 {
-		t.Errorf("the certificate: %+v", c)
+	switch {
+	case c == nil:
+		t.Error("the certificate: c is nil, want a value")
+	case c.InstalledAt != env.Now:
+		t.Errorf("the certificate: c.InstalledAt = %v, want %v", c.InstalledAt, env.Now)
+	case len(c.Sealed) > 0:
+		t.Errorf("the certificate: c.Sealed = %q, want none", c.Sealed)
 	}
 
 	env.MustApply("user:adm", env.PairFor("p2"))
 	env.Install("p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
 	s, c = env.Server(), certificate(env, "p2")
-	if s.Fingerprint != first.Certificate.Fingerprint ||
-		s.KeyPair.Certificate != "p1" ||
-		s.KeyPair.Failures != 1 ||
-		s.KeyPair.Error != "it shows another one" ||
-		s.KeyPair.RetryAt <= env.Now {
-		t.Errorf("after a failure: %+v", s)
+	switch {
+	case s.Fingerprint != first.Certificate.Fingerprint:
+		t.Errorf("after a failure: s.Fingerprint = %q, want %q", s.Fingerprint, first.Certificate.Fingerprint)
+	case s.KeyPair.Certificate != "p1":
+		t.Errorf("after a failure: s.KeyPair.Certificate = %q, want p1", s.KeyPair.Certificate)
+	case s.KeyPair.Failures != 1:
+		t.Errorf("after a failure: s.KeyPair.Failures = %v, want 1", s.KeyPair.Failures)
+	case s.KeyPair.Error != "it shows another one":
+		t.Errorf("after a failure: s.KeyPair.Error = %q, want %q", s.KeyPair.Error, "it shows another one")
+	case s.KeyPair.RetryAt <= env.Now:
+		t.Errorf("after a failure: s.KeyPair.RetryAt = %v, want more than %v", s.KeyPair.RetryAt, env.Now)
 	}
 
-	if c == nil || c.Error != "it shows another one" || len(c.Sealed) > 0 {
-		t.Errorf("one that was not installed: %+v", c)
+	switch {
+	case c == nil:
+		t.Error("one that was not installed: c is nil, want a value")
+	case c.Error != "it shows another one":
+		t.Errorf("one that was not installed: c.Error = %q, want %q", c.Error, "it shows another one")
+	case len(c.Sealed) > 0:
+		t.Errorf("one that was not installed: c.Sealed = %q, want none", c.Sealed)
 	}
 
 	env.MustApply("user:adm", env.PairFor("p3"))
@@ -75,8 +100,13 @@ func TestServerGetsCertificate(t *testing.T) {
 
 	env.Install("p3", fsm.Outcome{Status: fsm.Succeeded})
 	s = env.Server()
-	if s.KeyPair.Certificate != "p3" || s.KeyPair.Failures != 0 || certificate(env, "p1") != nil {
-		t.Errorf("after the next one: %+v", s)
+	switch {
+	case s.KeyPair.Certificate != "p3":
+		t.Errorf("after the next one: s.KeyPair.Certificate = %q, want p3", s.KeyPair.Certificate)
+	case s.KeyPair.Failures != 0:
+		t.Errorf("after the next one: s.KeyPair.Failures = %v, want 0", s.KeyPair.Failures)
+	case certificate(env, "p1") != nil:
+		t.Errorf("after the next one: certificate(env, p1) = %+v, want nil", certificate(env, "p1"))
 	}
 
 	fsmtest.CheckInvariants(env)
@@ -189,8 +219,13 @@ func TestRenewalTimes(t *testing.T) {
 	var last time.Duration
 	for failures := range 40 {
 		pause := fsm.InstallRetryDelay(failures + 1)
-		if pause < last || pause < time.Hour || pause > fsm.Day {
-			t.Errorf("after %d failures: %s", failures+1, pause)
+		switch {
+		case pause < last:
+			t.Errorf("after %d failures: pause = %v, want at least %v", failures+1, pause, last)
+		case pause < time.Hour:
+			t.Errorf("after %d failures: pause = %v, want at least %v", failures+1, pause, time.Hour)
+		case pause > fsm.Day:
+			t.Errorf("after %d failures: pause = %v, want at most %v", failures+1, pause, fsm.Day)
 		}
 		last = pause
 	}

@@ -33,16 +33,25 @@ func TestExternalAuthority(t *testing.T) {
 		t.Errorf("a try that is broken off is not made again at once: %+v", is)
 	}
 	is = recordACME(env, command.RecordACME{Account: []byte("sealed"), Tokens: map[string]string{"a.example.org": "t"}})
-	if string(is.Account) != "sealed" || is.Tokens["a.example.org"] != "t" || is.RetryAt == 0 {
-		t.Errorf("the account: %+v", is)
+	switch {
+	case string(is.Account) != "sealed":
+		t.Errorf("the account: is.Account = %q, want sealed", string(is.Account))
+	case is.Tokens["a.example.org"] != "t":
+		t.Errorf("the account: is.Tokens[a.example.org] = %q, want t", is.Tokens["a.example.org"])
+	case is.RetryAt == 0:
+		t.Error("the account: is.RetryAt is 0, want a value")
 	}
 
 	is = recordACME(env, command.RecordACME{Error: strings.Repeat("x", 2*fsm.MaxMessage)})
-	if is.Failures != 1 ||
-		len(is.Error) > fsm.MaxMessage ||
-		len(is.Tokens) > 0 ||
-		is.DueAt() != env.Now.Add(command.ACMEMinDelay) {
-		t.Errorf("after a failure: %+v", is)
+	switch {
+	case is.Failures != 1:
+		t.Errorf("after a failure: is.Failures = %v, want 1", is.Failures)
+	case len(is.Error) > fsm.MaxMessage:
+		t.Errorf("after a failure: len(is.Error) = %v, want at most %v", len(is.Error), fsm.MaxMessage)
+	case len(is.Tokens) > 0:
+		t.Errorf("after a failure: is.Tokens = %v, want none", is.Tokens)
+	case is.DueAt() != env.Now.Add(command.ACMEMinDelay):
+		t.Errorf("after a failure: is.DueAt() = %v, want %v", is.DueAt(), env.Now.Add(command.ACMEMinDelay))
 	}
 
 	until := env.Now.Add(48 * time.Hour)
@@ -53,11 +62,15 @@ func TestExternalAuthority(t *testing.T) {
 
 	cert := env.PairFor("p1").Certificate
 	is = recordACME(env, command.RecordACME{Certificate: &cert})
-	if is.Failures != 0 ||
-		is.Error != "" ||
-		is.Certificate.Directory != acmeDirectory ||
-		is.DueAt() != cert.NotBefore+(cert.NotAfter-cert.NotBefore)/3*2 {
-		t.Errorf("signed: %+v", is)
+	switch {
+	case is.Failures != 0:
+		t.Errorf("signed: is.Failures = %v, want 0", is.Failures)
+	case is.Error != "":
+		t.Errorf("signed: is.Error = %q, want none", is.Error)
+	case is.Certificate.Directory != acmeDirectory:
+		t.Errorf("signed: is.Certificate.Directory = %q, want %q", is.Certificate.Directory, acmeDirectory)
+	case is.DueAt() != cert.NotBefore+(cert.NotAfter-cert.NotBefore)/3*2:
+		t.Errorf("signed: is.DueAt() = %v, want %v", is.DueAt(), cert.NotBefore+(cert.NotAfter-cert.NotBefore)/3*2)
 	}
 
 	is = recordACME(env, command.RecordACME{Error: "x"})
@@ -67,8 +80,13 @@ func TestExternalAuthority(t *testing.T) {
 
 	env.MustApply("system:acme", &command.RecordACME{Directory: acmeDirectory, Domains: []string{"c.example.org"}})
 	is = env.View().ACME()
-	if is.Certificate != nil || is.Failures != 0 || string(is.Account) != "sealed" {
-		t.Errorf("other domains: %+v", is)
+	switch {
+	case is.Certificate != nil:
+		t.Errorf("other domains: is.Certificate = %+v, want nil", is.Certificate)
+	case is.Failures != 0:
+		t.Errorf("other domains: is.Failures = %v, want 0", is.Failures)
+	case string(is.Account) != "sealed":
+		t.Errorf("other domains: is.Account = %q, want sealed", string(is.Account))
 	}
 
 	env.MustApply("system:acme", &command.RecordACME{
@@ -105,8 +123,13 @@ func TestExternalAuthority(t *testing.T) {
 	var last time.Duration
 	for failures := range 40 {
 		pause := command.ACMERetryDelay(failures + 1)
-		if pause < last || pause < command.ACMEMinDelay || pause > command.ACMEMaxDelay {
-			t.Errorf("after %d failures: %s", failures+1, pause)
+		switch {
+		case pause < last:
+			t.Errorf("after %d failures: pause = %v, want at least %v", failures+1, pause, last)
+		case pause < command.ACMEMinDelay:
+			t.Errorf("after %d failures: pause = %v, want at least %v", failures+1, pause, command.ACMEMinDelay)
+		case pause > command.ACMEMaxDelay:
+			t.Errorf("after %d failures: pause = %v, want at most %v", failures+1, pause, command.ACMEMaxDelay)
 		}
 		last = pause
 	}

@@ -34,24 +34,39 @@ func TestManagerGetsCertificate(t *testing.T) {
 	orders := dispatch.Orders(env.View(), "m1").Items
 
 	at := slices.IndexFunc(orders, func(o fsm.Order) bool { return o.Kind == fsm.CertifyOrder })
-	if at < 0 ||
-		orders[at].Role != fsm.RoleManager ||
-		orders[at].Pair == nil ||
-		string(orders[at].Pair.Sealed) != "sealed" ||
-		len(orders[at].Servers) > 0 {
-		t.Fatalf("orders: %+v", orders)
+	switch {
+	case at < 0:
+		t.Fatalf("no order installs the certificate: %+v", orders)
+	case orders[at].Role != fsm.RoleManager:
+		t.Fatalf("orders: orders[at].Role = %q, want %q", orders[at].Role, fsm.RoleManager)
+	case orders[at].Pair == nil:
+		t.Fatal("orders: orders[at].Pair is nil, want a value")
+	case string(orders[at].Pair.Sealed) != "sealed":
+		t.Fatalf("orders: orders[at].Pair.Sealed = %q, want sealed", string(orders[at].Pair.Sealed))
+	case len(orders[at].Servers) > 0:
+		t.Fatalf("orders: orders[at].Servers = %+v, want none", orders[at].Servers)
 	}
 
 	env.MustApply("node:m1", &command.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	n, c := env.Node("m1"), certificate(env, "p1")
-	if n.KeyPair != (fsm.KeyPairState{Certificate: "p1"}) ||
-		n.Certificate != before.Certificate ||
-		n.NotAfter != before.NotAfter {
-		t.Errorf("the manager: %+v", n)
+	switch {
+	case n.KeyPair != (fsm.KeyPairState{Certificate: "p1"}):
+		t.Errorf("the manager: n.KeyPair = %+v, want %+v", n.KeyPair, (fsm.KeyPairState{Certificate: "p1"}))
+	case n.Certificate != before.Certificate:
+		t.Errorf("the manager: n.Certificate = %q, want %q", n.Certificate, before.Certificate)
+	case n.NotAfter != before.NotAfter:
+		t.Errorf("the manager: n.NotAfter = %v, want %v", n.NotAfter, before.NotAfter)
 	}
 
-	if c == nil || c.InstalledAt != env.Now || len(c.Sealed) > 0 || certificate(env, "cert-m1") == nil {
-		t.Errorf("its certificates: %+v", c)
+	switch {
+	case c == nil:
+		t.Error("its certificates: c is nil, want a value")
+	case c.InstalledAt != env.Now:
+		t.Errorf("its certificates: c.InstalledAt = %v, want %v", c.InstalledAt, env.Now)
+	case len(c.Sealed) > 0:
+		t.Errorf("its certificates: c.Sealed = %q, want none", c.Sealed)
+	case certificate(env, "cert-m1") == nil:
+		t.Error("its certificates: certificate(env, cert-m1) is nil, want a value")
 	}
 
 	env.MustApply("user:adm", managerPair(env, "p2"))
@@ -61,11 +76,15 @@ func TestManagerGetsCertificate(t *testing.T) {
 
 	installOnManager(env, "p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
 	n = env.Node("m1")
-	if n.KeyPair.Certificate != "p1" ||
-		n.KeyPair.Failures != 1 ||
-		n.KeyPair.Error != "it shows another one" ||
-		n.KeyPair.RetryAt <= env.Now {
-		t.Errorf("after a failure: %+v", n.KeyPair)
+	switch {
+	case n.KeyPair.Certificate != "p1":
+		t.Errorf("after a failure: n.KeyPair.Certificate = %q, want p1", n.KeyPair.Certificate)
+	case n.KeyPair.Failures != 1:
+		t.Errorf("after a failure: n.KeyPair.Failures = %v, want 1", n.KeyPair.Failures)
+	case n.KeyPair.Error != "it shows another one":
+		t.Errorf("after a failure: n.KeyPair.Error = %q, want %q", n.KeyPair.Error, "it shows another one")
+	case n.KeyPair.RetryAt <= env.Now:
+		t.Errorf("after a failure: n.KeyPair.RetryAt = %v, want more than %v", n.KeyPair.RetryAt, env.Now)
 	}
 
 	env.MustApply("user:adm", managerPair(env, "p3"))

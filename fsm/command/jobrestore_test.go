@@ -28,11 +28,15 @@ func TestChangesAreKeptWithinBounds(t *testing.T) {
 	})
 
 	j, _ := env.View().Jobs.Get("restore")
-	if len(j.Changes) != 2 ||
-		j.Changes[0].Count != 5000 ||
-		len(j.Changes[0].Paths) != 8<<10/fsm.MaxWarningBytes ||
-		j.Changes[1].Count != 2 {
-		t.Errorf("%+v", j.Changes)
+	switch {
+	case len(j.Changes) != 2:
+		t.Errorf("j.Changes = %+v, want a length of 2", j.Changes)
+	case j.Changes[0].Count != 5000:
+		t.Errorf("j.Changes[0].Count = %v, want 5000", j.Changes[0].Count)
+	case len(j.Changes[0].Paths) != 8<<10/fsm.MaxWarningBytes:
+		t.Errorf("j.Changes[0].Paths = %q, want a length of %v", j.Changes[0].Paths, 8<<10/fsm.MaxWarningBytes)
+	case j.Changes[1].Count != 2:
+		t.Errorf("j.Changes[1].Count = %v, want 2", j.Changes[1].Count)
 	}
 
 	if got := dispatch.Orders(env.View(), "b2"); len(got.Items) != 0 {

@@ -197,8 +197,17 @@ func TestClaimHeader(t *testing.T) {
 	}
 
 	got := command.ReadClaim("b1", c.Header())
-	if got.Instance != c.Instance || got.Before != c.Before || !got.Ended || got.Place != c.Place || got.ID != "b1" {
-		t.Errorf("read %+v", got)
+	switch {
+	case got.Instance != c.Instance:
+		t.Errorf("got.Instance = %q, want %q", got.Instance, c.Instance)
+	case got.Before != c.Before:
+		t.Errorf("got.Before = %q, want %q", got.Before, c.Before)
+	case !got.Ended:
+		t.Error("got.Ended = false, want true")
+	case got.Place != c.Place:
+		t.Errorf("got.Place = %q, want %q", got.Place, c.Place)
+	case got.ID != "b1":
+		t.Errorf("got.ID = %q, want b1", got.ID)
 	}
 
 	for _, text := range []string{"", "nonsense", `{"id":7}`} {

@@ -63,8 +63,17 @@ func TestNodeJoinsAgain(t *testing.T) {
 
 	v := env.View()
 	n, ok := v.Nodes.Get("n1")
-	if !ok || n.Certificate != "c3" || n.Slots != 7 || n.Addresses.Storage != "c3" || v.Nodes.Len() != 1 {
-		t.Errorf("%+v", n)
+	switch {
+	case !ok:
+		t.Error("v.Nodes.Get(n1) finds nothing")
+	case n.Certificate != "c3":
+		t.Errorf("n.Certificate = %q, want c3", n.Certificate)
+	case n.Slots != 7:
+		t.Errorf("n.Slots = %v, want 7", n.Slots)
+	case n.Addresses.Storage != "c3":
+		t.Errorf("n.Addresses.Storage = %q, want c3", n.Addresses.Storage)
+	case v.Nodes.Len() != 1:
+		t.Errorf("v.Nodes.Len() = %v, want 1", v.Nodes.Len())
 	}
 
 	c, ok := v.Certificates.Get("c3")
@@ -132,8 +141,13 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 
 	v := env.View()
 	n, ok := v.Nodes.Get("m4")
-	if !ok || n.Name != "manager-m3" || v.Nodes.Len() != 3 {
-		t.Errorf("%+v, %d nodes", n, v.Nodes.Len())
+	switch {
+	case !ok:
+		t.Error("v.Nodes.Get(m4) finds nothing")
+	case n.Name != "manager-m3":
+		t.Errorf("n.Name = %q, want manager-m3", n.Name)
+	case v.Nodes.Len() != 3:
+		t.Errorf("v.Nodes.Len() = %v, want 3", v.Nodes.Len())
 	}
 	if _, ok := v.Nodes.Get("m3"); ok {
 		t.Error("the lost one is still there")
@@ -194,8 +208,13 @@ func TestJoinTwice(t *testing.T) {
 	again := env.Joining("n8", "jt", "jt-hash", fsm.RoleBackupManager)
 	again.Certificate.ID = "another"
 	second, err := env.Try("system:join", again)
-	if err != nil || first.ID != second.ID || first.ID != "cert-n8" {
-		t.Errorf("%v then %v, %v", first, second, err)
+	switch {
+	case err != nil:
+		t.Errorf("got %v, want no error", err)
+	case first.ID != second.ID:
+		t.Errorf("first.ID = %q, want %q", first.ID, second.ID)
+	case first.ID != "cert-n8":
+		t.Errorf("first.ID = %q, want cert-n8", first.ID)
 	}
 
 	_, err = env.Try("system:join", env.Joining("n9", "jt", "jt-hash", fsm.RoleBackupManager))

@@ -17,8 +17,13 @@ func TestRemovingTheOnlyConnectionNeedsForce(t *testing.T) {
 	env.AddAgent()
 	env.MustApply("node:h1", &command.LeaveNode{ID: "h1"})
 	_, err := env.Try("user:adm", &command.RemoveNode{ID: "h1"})
-	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "sesam-1") || env.Server().Via != "h1" {
-		t.Errorf("%v; the server is reached through %q", err, env.Server().Via)
+	switch {
+	case fsm.CodeOf(err) != fsm.Conflict:
+		t.Errorf("got %v, want the code %q", err, fsm.Conflict)
+	case !strings.Contains(err.Error(), "sesam-1"):
+		t.Errorf("err = %q, want it to contain sesam-1", err.Error())
+	case env.Server().Via != "h1":
+		t.Errorf("env.Server().Via = %q, want h1", env.Server().Via)
 	}
 
 	env.MustApply("user:adm", &command.RemoveNode{ID: "h1", Force: true})

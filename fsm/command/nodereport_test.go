@@ -128,8 +128,13 @@ func TestRolledBackCopyIsRepeated(t *testing.T) {
 
 	env.MustApply("node:s2", storageReport("s2", 0, env.Now.Add(time.Hour), env.Now.Add(time.Hour))) // its disk was emptied
 	h := holding(env, "s2")
-	if h.AsOf != 0 || h.RefillFrom != "" || env.View().HasCompleteCopy(r, "s2") {
-		t.Errorf("it counts as whole: %+v", h)
+	switch {
+	case h.AsOf != 0:
+		t.Errorf("the copy that went back: h.AsOf = %v, want 0", h.AsOf)
+	case h.RefillFrom != "":
+		t.Errorf("the copy that went back: h.RefillFrom = %q, want none", h.RefillFrom)
+	case env.View().HasCompleteCopy(r, "s2"):
+		t.Error("the copy that went back: HasCompleteCopy(r, s2) = true, want false")
 	}
 	if lost := lostBackups(env); len(lost) > 0 {
 		t.Errorf("lost: %v", lost)
@@ -157,8 +162,13 @@ func TestVerificationListsExpectedSnapshots(t *testing.T) {
 	report := &command.ReportNode{ID: "b2", Version: "test", Understands: 2}
 	env.MustApply("node:b2", report)
 	got := expected()
-	if len(got) != 2 || got[0] != "snap-far" || got[1] != "snap-second" {
-		t.Errorf("the expected snapshots are %q", got)
+	switch {
+	case len(got) != 2:
+		t.Errorf("got %q, want a length of 2", got)
+	case got[0] != "snap-far":
+		t.Errorf("got[0] = %q, want snap-far", got[0])
+	case got[1] != "snap-second":
+		t.Errorf("got[1] = %q, want snap-second", got[1])
 	}
 
 	report.Understands = 1 // an older program refuses what it does not know

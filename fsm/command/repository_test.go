@@ -33,8 +33,15 @@ func TestNewRepositoryKeepsTheEarlierBackups(t *testing.T) {
 	v := env.View()
 	old, _ := v.Repositories.Get("r1")
 	fresh, _ := v.Repositories.Get("fresh")
-	if old.Name != "web-old" || fresh.Name != "web" || fresh.Quota != old.Quota || fresh.HasData {
-		t.Errorf("old %+v, new %+v", old, fresh)
+	switch {
+	case old.Name != "web-old":
+		t.Errorf("old.Name = %q, want web-old", old.Name)
+	case fresh.Name != "web":
+		t.Errorf("fresh.Name = %q, want web", fresh.Name)
+	case fresh.Quota != old.Quota:
+		t.Errorf("fresh.Quota = %v, want %v", fresh.Quota, old.Quota)
+	case fresh.HasData:
+		t.Error("fresh.HasData = true, want false")
 	}
 
 	client, _ := v.Clients.Get("c1")

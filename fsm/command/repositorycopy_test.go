@@ -46,8 +46,15 @@ func TestHoldingsFollowJobs(t *testing.T) {
 	})
 
 	h = holding(env, "s2")
-	if h.Failures != 1 || h.Error != "no room" || h.AsOf != 0 || h.Blobs != 1 {
-		t.Errorf("after a copy that failed: %+v", h)
+	switch {
+	case h.Failures != 1:
+		t.Errorf("after a copy that failed: h.Failures = %v, want 1", h.Failures)
+	case h.Error != "no room":
+		t.Errorf("after a copy that failed: h.Error = %q, want %q", h.Error, "no room")
+	case h.AsOf != 0:
+		t.Errorf("after a copy that failed: h.AsOf = %v, want 0", h.AsOf)
+	case h.Blobs != 1:
+		t.Errorf("after a copy that failed: h.Blobs = %v, want 1", h.Blobs)
 	}
 	if !holding(env, "s1").Suspect {
 		t.Error("a source that sent wrong content is not suspect")
@@ -57,8 +64,17 @@ func TestHoldingsFollowJobs(t *testing.T) {
 	runJob(env, copyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Bytes: 30, Extra: 2}})
 	h = holding(env, "s2")
 	j, _ := env.View().Jobs.Get("copy2")
-	if h.AsOf != j.AssignedAt || h.TrimmedAt != h.AsOf || h.Extra != 2 || h.Failures != 0 || h.Error != "" {
-		t.Errorf("after a copy: %+v", h)
+	switch {
+	case h.AsOf != j.AssignedAt:
+		t.Errorf("after a copy: h.AsOf = %v, want %v", h.AsOf, j.AssignedAt)
+	case h.TrimmedAt != h.AsOf:
+		t.Errorf("after a copy: h.TrimmedAt = %v, want %v", h.TrimmedAt, h.AsOf)
+	case h.Extra != 2:
+		t.Errorf("after a copy: h.Extra = %v, want 2", h.Extra)
+	case h.Failures != 0:
+		t.Errorf("after a copy: h.Failures = %v, want 0", h.Failures)
+	case h.Error != "":
+		t.Errorf("after a copy: h.Error = %q, want none", h.Error)
 	}
 	if h.AsOf <= holding(env, "s1").ChangedAt {
 		t.Error("a copy that began after the last backup counts as outdated")
@@ -76,8 +92,15 @@ func TestHoldingsFollowJobs(t *testing.T) {
 	)
 
 	h = holding(env, "s1")
-	if h.Suspect || h.Lost != 1 || h.ScrubbedAt == 0 || h.ChangedAt == 0 {
-		t.Errorf("after a scrub: %+v", h)
+	switch {
+	case h.Suspect:
+		t.Error("after a scrub: h.Suspect = true, want false")
+	case h.Lost != 1:
+		t.Errorf("after a scrub: h.Lost = %v, want 1", h.Lost)
+	case h.ScrubbedAt == 0:
+		t.Error("after a scrub: h.ScrubbedAt is 0, want a value")
+	case h.ChangedAt == 0:
+		t.Error("after a scrub: h.ChangedAt is 0, want a value")
 	}
 
 	repair := command.CreateJob{
@@ -90,8 +113,13 @@ func TestHoldingsFollowJobs(t *testing.T) {
 
 	runJob(env, repair, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
 	h = holding(env, "s1")
-	if h.Lost != 0 || h.AsOf != 0 || h.Failures != 0 {
-		t.Errorf("after a repair: %+v", h)
+	switch {
+	case h.Lost != 0:
+		t.Errorf("after a repair: h.Lost = %v, want 0", h.Lost)
+	case h.AsOf != 0:
+		t.Errorf("after a repair: h.AsOf = %v, want 0", h.AsOf)
+	case h.Failures != 0:
+		t.Errorf("after a repair: h.Failures = %v, want 0", h.Failures)
 	}
 
 	env.MustApply("user:op", &command.CreateJob{
@@ -160,8 +188,13 @@ func TestPromoteCopy(t *testing.T) {
 
 	r, _ := env.View().Repositories.Get("r4")
 	a, _ := env.View().Assignments.Get("c4")
-	if len(r.Storages) != 2 || r.Storages[0] != "s2" || a.Storages[0] != "s2" {
-		t.Errorf("written to %v, assigned %v", r.Storages, a.Storages)
+	switch {
+	case len(r.Storages) != 2:
+		t.Errorf("r.Storages = %q, want a length of 2", r.Storages)
+	case r.Storages[0] != "s2":
+		t.Errorf("r.Storages[0] = %q, want s2", r.Storages[0])
+	case a.Storages[0] != "s2":
+		t.Errorf("a.Storages[0] = %q, want s2", a.Storages[0])
 	}
 
 	h := holding(env, "s1")

@@ -91,8 +91,13 @@ func TestGiveUpLostData(t *testing.T) {
 	env.MustApply("plan:place", &command.AssignJob{ID: "gone", From: fsm.Queued, Node: "s1"})
 
 	orders := dispatch.Orders(env.View(), "s1").Items
-	if len(orders) != 2 || orders[0].ID != "gone" || !orders[0].GiveUp {
-		t.Errorf("orders: %+v", orders)
+	switch {
+	case len(orders) != 2:
+		t.Errorf("orders: orders = %+v, want a length of 2", orders)
+	case orders[0].ID != "gone":
+		t.Errorf("orders: orders[0].ID = %q, want gone", orders[0].ID)
+	case !orders[0].GiveUp:
+		t.Error("orders: orders[0].GiveUp = false, want true")
 	}
 
 	env.MustApply("node:s1", &command.FinishJob{
@@ -102,8 +107,13 @@ func TestGiveUpLostData(t *testing.T) {
 	})
 
 	h := holding(env, "s1")
-	if h.Lost != 0 || h.ScrubbedAt != read || h.Failures != 0 {
-		t.Errorf("after it: %+v", h)
+	switch {
+	case h.Lost != 0:
+		t.Errorf("after it: h.Lost = %v, want 0", h.Lost)
+	case h.ScrubbedAt != read:
+		t.Errorf("after it: h.ScrubbedAt = %v, want %v", h.ScrubbedAt, read)
+	case h.Failures != 0:
+		t.Errorf("after it: h.Failures = %v, want 0", h.Failures)
 	}
 	if got := env.View().UsageOf("r4", "s2").KeepReason; got != fsm.KeptAfterLoss {
 		t.Errorf("the other copy is kept for the reason %q, want %q", got, fsm.KeptAfterLoss)

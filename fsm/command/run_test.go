@@ -26,8 +26,15 @@ func TestAttemptsAreFenced(t *testing.T) {
 	})
 
 	b, _ := env.View().Backups.Get("live")
-	if b.Attempt != 2 || !before.Fence.Less(b.Fence) || b.Error != "" || b.StartedAt != 0 {
-		t.Errorf("%+v", b.Run)
+	switch {
+	case b.Attempt != 2:
+		t.Errorf("b.Attempt = %v, want 2", b.Attempt)
+	case !before.Fence.Less(b.Fence):
+		t.Error("before.Fence.Less(b.Fence) = false, want true")
+	case b.Error != "":
+		t.Errorf("b.Error = %q, want none", b.Error)
+	case b.StartedAt != 0:
+		t.Errorf("b.StartedAt = %v, want 0", b.StartedAt)
 	}
 
 	for _, cmd := range []fsm.Command{
@@ -92,8 +99,13 @@ func TestMessagesAreBounded(t *testing.T) {
 	})
 
 	b, _ := env.View().Backups.Get("live")
-	if len(b.Error) > fsm.MaxMessage || len(b.Error) < fsm.MaxMessage-4 || !strings.HasPrefix(b.Error, "ä\xffä") {
-		t.Errorf("a message of %d bytes", len(b.Error))
+	switch {
+	case len(b.Error) > fsm.MaxMessage:
+		t.Errorf("len(b.Error) = %v, want at most %v", len(b.Error), fsm.MaxMessage)
+	case len(b.Error) < fsm.MaxMessage-4:
+		t.Errorf("len(b.Error) = %v, want at least %v", len(b.Error), fsm.MaxMessage-4)
+	case !strings.HasPrefix(b.Error, "ä\xffä"):
+		t.Errorf("b.Error = %q, want it to begin with %q", b.Error, "ä\xffä")
 	}
 
 	fsmtest.CheckInvariants(env)

@@ -52,8 +52,13 @@ func TestDelay(t *testing.T) {
 	var early, late int
 	for i := range 1000 {
 		d := s.Delay(fmt.Sprint("task", i), fsmtest.StartTime)
-		if d < 0 || d >= s.Jitter || d != s.Delay(fmt.Sprint("task", i), fsmtest.StartTime) {
-			t.Fatalf("delay %v", d)
+		switch {
+		case d < 0:
+			t.Fatalf("d = %v, want at least 0", d)
+		case d >= s.Jitter:
+			t.Fatalf("d = %v, want less than %v", d, s.Jitter)
+		case d != s.Delay(fmt.Sprint("task", i), fsmtest.StartTime):
+			t.Fatalf("d = %v, want %v", d, s.Delay(fmt.Sprint("task", i), fsmtest.StartTime))
 		}
 
 		if d < s.Jitter/2 {
@@ -93,8 +98,13 @@ func TestScheduleChecks(t *testing.T) {
 		c.cmd.ID, c.cmd.Name = "bad", "bad"
 		_, err := env.Try("user:adm", &c.cmd)
 		e, ok := errors.AsType[*fsm.Error](err)
-		if !ok || len(e.Fields) != 1 || e.Fields[0].Field != c.field {
-			t.Errorf("%+v: %v", c.cmd, err)
+		switch {
+		case !ok:
+			t.Errorf("%+v: got %v, want a *fsm.Error", c.cmd, err)
+		case len(e.Fields) != 1:
+			t.Errorf("%+v: e.Fields = %+v, want a length of 1", c.cmd, e.Fields)
+		case e.Fields[0].Field != c.field:
+			t.Errorf("%+v: e.Fields[0].Field = %q, want %q", c.cmd, e.Fields[0].Field, c.field)
 		}
 	}
 }
@@ -119,8 +129,13 @@ func TestUpdateSchedule(t *testing.T) {
 
 	env.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Cron: new("@daily"), Window: new(time.Hour)})
 	s = row()
-	if s.Cron != "@daily" || len(s.Calendar) != 0 || s.Window != time.Hour {
-		t.Errorf("%+v", s)
+	switch {
+	case s.Cron != "@daily":
+		t.Errorf("s.Cron = %q, want %q", s.Cron, "@daily")
+	case len(s.Calendar) != 0:
+		t.Errorf("s.Calendar = %+v, want none", s.Calendar)
+	case s.Window != time.Hour:
+		t.Errorf("s.Window = %v, want %v", s.Window, time.Hour)
 	}
 
 	_, err := env.Try("user:adm", &command.UpdateSchedule{

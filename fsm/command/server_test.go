@@ -16,18 +16,26 @@ import (
 func TestStandaloneServerIsMonitored(t *testing.T) {
 	env := fsmtest.WithServer(t)
 	n, _ := env.View().Nodes.Get("v1")
-	if n.Status != fsm.Online ||
-		n.Version != "5.2.0.3" ||
-		!n.Has(fsm.RoleSesam) ||
-		env.Server().Mode != fsm.Standalone {
-		t.Errorf("%+v", n)
+	switch {
+	case n.Status != fsm.Online:
+		t.Errorf("n.Status = %q, want %q", n.Status, fsm.Online)
+	case n.Version != "5.2.0.3":
+		t.Errorf("n.Version = %q, want 5.2.0.3", n.Version)
+	case !n.Has(fsm.RoleSesam):
+		t.Error("n.Has(fsm.RoleSesam) = false, want true")
+	case env.Server().Mode != fsm.Standalone:
+		t.Errorf("env.Server().Mode = %q, want %q", env.Server().Mode, fsm.Standalone)
 	}
 
 	o := dispatch.Orders(env.View(), "m1")
-	if len(o.Items) != 1 ||
-		o.Items[0].Kind != fsm.WatchOrder ||
-		o.Items[0].Servers[0].Address != "https://sesam-1:11401" {
-		t.Errorf("orders: %+v", o.Items)
+	switch {
+	case len(o.Items) != 1:
+		t.Errorf("orders: o.Items = %+v, want a length of 1", o.Items)
+	case o.Items[0].Kind != fsm.WatchOrder:
+		t.Errorf("orders: o.Items[0].Kind = %q, want %q", o.Items[0].Kind, fsm.WatchOrder)
+	case o.Items[0].Servers[0].Address != "https://sesam-1:11401":
+		t.Errorf("orders: o.Items[0].Servers[0].Address = %q, want https://sesam-1:11401",
+			o.Items[0].Servers[0].Address)
 	}
 
 	for name, cmd := range map[string]fsm.Command{
@@ -42,12 +50,16 @@ func TestStandaloneServerIsMonitored(t *testing.T) {
 	env.Now = env.Now.Add(time.Hour)
 	env.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"})
 	n, _ = env.View().Nodes.Get("v1")
-	if n.Status != fsm.Offline ||
-		n.LastSeen < env.Now ||
-		n.Reason != "no route" ||
-		len(sesamsync.RemoteObjectsOf(env.View().Tables, "v1", fsm.ServerUser)) != 3 {
-		t.Errorf("a server that is away: %+v, its rows %d",
-			n, len(sesamsync.RemoteObjectsOf(env.View().Tables, "v1", fsm.ServerUser)))
+	switch {
+	case n.Status != fsm.Offline:
+		t.Errorf("a server that is away: n.Status = %q, want %q", n.Status, fsm.Offline)
+	case n.LastSeen < env.Now:
+		t.Errorf("a server that is away: n.LastSeen = %v, want at least %v", n.LastSeen, env.Now)
+	case n.Reason != "no route":
+		t.Errorf("a server that is away: n.Reason = %q, want %q", n.Reason, "no route")
+	case len(sesamsync.RemoteObjectsOf(env.View().Tables, "v1", fsm.ServerUser)) != 3:
+		t.Errorf("a server that is away: objects = %+v, want a length of 3",
+			sesamsync.RemoteObjectsOf(env.View().Tables, "v1", fsm.ServerUser))
 	}
 
 	managed := fsm.Managed
@@ -186,8 +198,15 @@ func TestLaunches(t *testing.T) {
 
 	env.MustApply("plan:sync", &command.AssignJob{ID: "l1", From: fsm.Queued, Node: "m1"})
 	o := env.Order("l1")
-	if o.Kind != fsm.LaunchOrder || o.Launch.Task != "nightly" || o.Launch.Level != fsm.Full || len(o.Servers) != 1 {
-		t.Errorf("%+v", o)
+	switch {
+	case o.Kind != fsm.LaunchOrder:
+		t.Errorf("o.Kind = %q, want %q", o.Kind, fsm.LaunchOrder)
+	case o.Launch.Task != "nightly":
+		t.Errorf("o.Launch.Task = %q, want nightly", o.Launch.Task)
+	case o.Launch.Level != fsm.Full:
+		t.Errorf("o.Launch.Level = %q, want %q", o.Launch.Level, fsm.Full)
+	case len(o.Servers) != 1:
+		t.Errorf("o.Servers = %+v, want a length of 1", o.Servers)
 	}
 
 	env.MustApply("plan:fail", &command.InterruptJob{ID: "l1", Attempt: 1, Reason: "node manager-1 is offline"})

@@ -68,8 +68,13 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 	}
 
 	c := sesamsync.SyncConflict(env.View().Tables, fsm.ServerUser, "local")
-	if c.Sides[1].Changed != fsmtest.StartTime || c.Sides[1].ChangedBy != "ada" || c.Sides[0].Changed != 0 {
-		t.Errorf("who changed it: %+v", c.Sides)
+	switch {
+	case c.Sides[1].Changed != fsmtest.StartTime:
+		t.Errorf("who changed it: c.Sides[1].Changed = %v, want %v", c.Sides[1].Changed, fsmtest.StartTime)
+	case c.Sides[1].ChangedBy != "ada":
+		t.Errorf("who changed it: c.Sides[1].ChangedBy = %q, want ada", c.Sides[1].ChangedBy)
+	case c.Sides[0].Changed != 0:
+		t.Errorf("who changed it: c.Sides[0].Changed = %v, want 0", c.Sides[0].Changed)
 	}
 
 	for name, b := range map[string]struct {
@@ -142,12 +147,17 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 		&command.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: fsm.OriginCluster})
 
 	u, ok := env.View().Users.Find("local")
-	if !ok ||
-		u.FullName != "Loc" ||
-		!slices.Equal(u.Groups, []string{"backup-users"}) ||
-		u.Password != fsm.NoPassword ||
-		u.Origin != "sesam-2" {
-		t.Errorf("taken: %+v", u)
+	switch {
+	case !ok:
+		t.Error("taken: Users.Find(local) finds nothing")
+	case u.FullName != "Loc":
+		t.Errorf("taken: u.FullName = %q, want Loc", u.FullName)
+	case !slices.Equal(u.Groups, []string{"backup-users"}):
+		t.Errorf("taken: u.Groups = %v, want [backup-users]", u.Groups)
+	case u.Password != fsm.NoPassword:
+		t.Errorf("taken: u.Password = %q, want %q", u.Password, fsm.NoPassword)
+	case u.Origin != "sesam-2":
+		t.Errorf("taken: u.Origin = %q, want sesam-2", u.Origin)
 	}
 
 	if got := conflicts(env); len(got) > 0 {

@@ -136,15 +136,24 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	acl, _ := env.View().ACLs.Get("clients/c1")
 
 	cr, _ := env.View().Credentials.Get("cr1")
-	if op.Enabled ||
-		!slices.Equal(op.Groups, []string{"backup-users"}) ||
-		!known ||
-		!fresh.Enabled ||
-		!slices.Equal(sesamsync.ExternalGroups(env.View().Tables)["ops"], []string{"RESTORE"}) ||
-		!slices.Equal(acl.UserIDs, []string{"u-ru"}) ||
-		cr.Directory.URL != "ldaps://other" ||
-		string(cr.Sealed) != "sealed" {
-		t.Errorf("adopted: %+v %+v %+v %+v", op, fresh, acl, cr)
+	switch {
+	case op.Enabled:
+		t.Error("adopted: op.Enabled = true, want false")
+	case !slices.Equal(op.Groups, []string{"backup-users"}):
+		t.Errorf("adopted: op.Groups = %v, want [backup-users]", op.Groups)
+	case !known:
+		t.Error("adopted: known = false, want true")
+	case !fresh.Enabled:
+		t.Error("adopted: fresh.Enabled = false, want true")
+	case !slices.Equal(sesamsync.ExternalGroups(env.View().Tables)["ops"], []string{"RESTORE"}):
+		t.Errorf("adopted: sesamsync.ExternalGroups().ops = %v, want [RESTORE]",
+			sesamsync.ExternalGroups(env.View().Tables)["ops"])
+	case !slices.Equal(acl.UserIDs, []string{"u-ru"}):
+		t.Errorf("adopted: acl.UserIDs = %v, want [u-ru]", acl.UserIDs)
+	case cr.Directory.URL != "ldaps://other":
+		t.Errorf("adopted: cr.Directory.URL = %q, want ldaps://other", cr.Directory.URL)
+	case string(cr.Sealed) != "sealed":
+		t.Errorf("adopted: cr.Sealed = %q, want sealed", string(cr.Sealed))
 	}
 
 	if got := conflicts(env); !slices.Equal(got, []string{"user ru exists cluster/v1"}) {
@@ -155,8 +164,13 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	}
 
 	e := env.LastEvent()
-	if e.Action != "sync.resolve" || e.Object.Name != "fresh" || !strings.Contains(e.Detail, "sesam-1") {
-		t.Errorf("in the audit trail: %+v", e)
+	switch {
+	case e.Action != "sync.resolve":
+		t.Errorf("in the audit trail: e.Action = %q, want sync.resolve", e.Action)
+	case e.Object.Name != "fresh":
+		t.Errorf("in the audit trail: e.Object.Name = %q, want fresh", e.Object.Name)
+	case !strings.Contains(e.Detail, "sesam-1"):
+		t.Errorf("in the audit trail: e.Detail = %q, want it to contain sesam-1", e.Detail)
 	}
 
 	fsmtest.CheckInvariants(env)

@@ -34,8 +34,15 @@ func TestTakeOverAndAdopt(t *testing.T) {
 	}
 
 	u, ok := env.View().Users.Find("local")
-	if !ok || u.Origin != "sesam-1" || u.Password != fsm.NoPassword || len(u.Groups) != 2 {
-		t.Fatalf("taken over: %+v", u)
+	switch {
+	case !ok:
+		t.Fatal("taken over: Users.Find(local) finds nothing")
+	case u.Origin != "sesam-1":
+		t.Fatalf("taken over: u.Origin = %q, want sesam-1", u.Origin)
+	case u.Password != fsm.NoPassword:
+		t.Fatalf("taken over: u.Password = %q, want %q", u.Password, fsm.NoPassword)
+	case len(u.Groups) != 2:
+		t.Fatalf("taken over: u.Groups = %q, want a length of 2", u.Groups)
 	}
 	g, ok := env.View().Groups.Find("Tape")
 	if !ok || len(g.Rights) > 0 {
@@ -61,8 +68,15 @@ func TestTakeOverAndAdopt(t *testing.T) {
 	local, _ := env.View().Users.Find("local")
 	fresh, ok := env.View().Users.Find("fresh")
 	night, _ := env.View().Users.Find("night")
-	if local.Enabled || !ok || fresh.FullName != "New here" || !night.Enabled {
-		t.Errorf("adopted: %+v %+v %+v", local, fresh, night)
+	switch {
+	case local.Enabled:
+		t.Error("adopted: local.Enabled = true, want false")
+	case !ok:
+		t.Error("adopted: Users.Find(fresh) finds nothing")
+	case fresh.FullName != "New here":
+		t.Errorf("adopted: fresh.FullName = %q, want %q", fresh.FullName, "New here")
+	case !night.Enabled:
+		t.Error("adopted: night.Enabled = false, want true")
 	}
 }
 
@@ -104,8 +118,13 @@ func TestLateTakeOver(t *testing.T) {
 
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", TakeOver: true})
 	u, ok := env.View().Users.Named("local")
-	if !ok || !u.Enabled || len(u.Groups) != 2 {
-		t.Errorf("taken over: %+v", u)
+	switch {
+	case !ok:
+		t.Error("taken over: Users.Named(local) finds nothing")
+	case !u.Enabled:
+		t.Error("taken over: u.Enabled = false, want true")
+	case len(u.Groups) != 2:
+		t.Errorf("taken over: u.Groups = %q, want a length of 2", u.Groups)
 	}
 
 	_, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Standalone), TakeOver: true})
@@ -133,8 +152,15 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 	late, ok := env.View().Users.Named("late")
 
 	_, boss := env.View().Users.Named("boss")
-	if !ok || len(late.Groups) != 1 || boss || env.Server().Sync.TakingOver {
-		t.Errorf("taken over: %+v; boss: %v; %+v", late, boss, env.Server().Sync)
+	switch {
+	case !ok:
+		t.Error("taken over: Users.Named(late) finds nothing")
+	case len(late.Groups) != 1:
+		t.Errorf("taken over: late.Groups = %q, want a length of 1", late.Groups)
+	case boss:
+		t.Error("taken over: boss = true, want false")
+	case env.Server().Sync.TakingOver:
+		t.Error("taken over: env.Server().Sync.TakingOver = true, want false")
 	}
 
 	env.Observe(fsm.ServerUser, fsm.Observed{Name: "later", Facts: fsm.Facts{Enabled: true}})

@@ -233,8 +233,13 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 	env.CarryOut(env.Order("s1").Steps)
 	env.MustApply("node:m1", &command.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	p, ok := env.View().Passwords.Get("u-x")
-	if !ok || string(p.Sealed) != "sealed3" || !slices.Equal(p.Waiting, []string{"v1"}) {
-		t.Fatalf("the newest password: %+v", p)
+	switch {
+	case !ok:
+		t.Fatal("the newest password: Passwords.Get(u-x) finds nothing")
+	case string(p.Sealed) != "sealed3":
+		t.Fatalf("the newest password: p.Sealed = %q, want sealed3", string(p.Sealed))
+	case !slices.Equal(p.Waiting, []string{"v1"}):
+		t.Fatalf("the newest password: p.Waiting = %v, want [v1]", p.Waiting)
 	}
 	if got := env.Steps(); !slices.Equal(got, []string{"change user x password"}) {
 		t.Errorf("steps: %v", got)
@@ -260,9 +265,13 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 	env.Now = env.Now.Add(fsm.KeepPasswords)
 	env.MustApply("plan:sync", &command.ExpirePassword{ID: "u-x"})
 	late, until := sesamsync.ServersLackingPassword(env.View().Tables, "u-x")
-	if !slices.Equal(late, []string{"v1"}) || until != 0 || len(env.Steps()) > 0 {
-		t.Errorf("the server has an old password and counts as in step: %v until %v, steps %v",
-			late, until, env.Steps())
+	switch {
+	case !slices.Equal(late, []string{"v1"}):
+		t.Errorf("with an old password on the server: late = %v, want [v1]", late)
+	case until != 0:
+		t.Errorf("with an old password on the server: until = %v, want 0", until)
+	case len(env.Steps()) > 0:
+		t.Errorf("with an old password on the server: env.Steps() = %q, want none", env.Steps())
 	}
 
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Standalone)})
@@ -343,7 +352,12 @@ func TestServerFailuresBackOff(t *testing.T) {
 	reached := env.Server().Sync.ReachedRevision
 	env.MustApply("user:adm", &command.RetrySync{IDs: []string{"v1"}})
 	s = env.Server().Sync
-	if s.RetryAt != 0 || !s.NeedsComparison || s.ReachedRevision != reached {
-		t.Errorf("%+v, and %d was reached", s, reached)
+	switch {
+	case s.RetryAt != 0:
+		t.Errorf("s.RetryAt = %v, want 0", s.RetryAt)
+	case !s.NeedsComparison:
+		t.Error("s.NeedsComparison = false, want true")
+	case s.ReachedRevision != reached:
+		t.Errorf("s.ReachedRevision = %v, want %v", s.ReachedRevision, reached)
 	}
 }

@@ -16,8 +16,13 @@ func TestStateCopies(t *testing.T) {
 	env.Upgrade()
 	s := env.View().StateCopies()
 	_, due := s.CopyDueAt()
-	if due || s.Every != time.Hour || s.RehearseEvery != 7*fsm.Day {
-		t.Fatalf("before a passphrase was set: %+v", s)
+	switch {
+	case due:
+		t.Fatal("before a passphrase was set: due = true, want false")
+	case s.Every != time.Hour:
+		t.Fatalf("before a passphrase was set: s.Every = %v, want %v", s.Every, time.Hour)
+	case s.RehearseEvery != 7*fsm.Day:
+		t.Fatalf("before a passphrase was set: s.RehearseEvery = %v, want %v", s.RehearseEvery, 7*fsm.Day)
 	}
 	if _, err := env.Try("user:root", &command.ChangeStateCopies{Copy: true}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a copy without a passphrase: %v", err)
@@ -31,8 +36,13 @@ func TestStateCopies(t *testing.T) {
 
 	env.MustApply("user:root", &command.ChangeStateCopies{Key: fsmtest.StateKey("k1")})
 	g := grantsIn(env.View(), fsm.StateNamespace)
-	if len(g) != 1 || g[0].Peer != "m1" || len(g[0].May) != 3 {
-		t.Errorf("grants: %+v", g)
+	switch {
+	case len(g) != 1:
+		t.Errorf("grants: g = %+v, want a length of 1", g)
+	case g[0].Peer != "m1":
+		t.Errorf("grants: g[0].Peer = %q, want m1", g[0].Peer)
+	case len(g[0].May) != 3:
+		t.Errorf("grants: g[0].May = %q, want a length of 3", g[0].May)
 	}
 
 	s = env.View().StateCopies()
@@ -70,8 +80,13 @@ func TestStateCopies(t *testing.T) {
 
 	s = env.View().StateCopies()
 	at, _ = s.RehearsalDueAt()
-	if at != env.Now.Add(10*time.Minute) || len(s.Rehearsal.Error) > fsm.MaxMessage || s.Rehearsed != 0 {
-		t.Errorf("after a failure the next rehearsal is due at %v", at)
+	switch {
+	case at != env.Now.Add(10*time.Minute):
+		t.Errorf("at = %v, want %v", at, env.Now.Add(10*time.Minute))
+	case len(s.Rehearsal.Error) > fsm.MaxMessage:
+		t.Errorf("len(s.Rehearsal.Error) = %v, want at most %v", len(s.Rehearsal.Error), fsm.MaxMessage)
+	case s.Rehearsed != 0:
+		t.Errorf("s.Rehearsed = %v, want 0", s.Rehearsed)
 	}
 
 	env.MustApply("system:state", &command.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
@@ -133,8 +148,13 @@ func TestBadStateCopySettings(t *testing.T) {
 		t.Error(err)
 	}
 	last := env.View().Events.Last()
-	if last.Action != "recovery.kit" || last.Object.ID != "cl" || last.Detail != "with the state of index 5" {
-		t.Errorf("the audit trail says %+v", last)
+	switch {
+	case last.Action != "recovery.kit":
+		t.Errorf("last.Action = %q, want recovery.kit", last.Action)
+	case last.Object.ID != "cl":
+		t.Errorf("last.Object.ID = %q, want cl", last.Object.ID)
+	case last.Detail != "with the state of index 5":
+		t.Errorf("last.Detail = %q, want %q", last.Detail, "with the state of index 5")
 	}
 }
 

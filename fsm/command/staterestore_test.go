@@ -49,12 +49,15 @@ func TestReplaceState(t *testing.T) {
 		t.Error("a manager that joined later is gone, or its certificate is")
 	}
 
-	if v.Version() != fsm.Version ||
-		v.Epoch() != saved.Epoch()+1 ||
-		v.ReplacedAtIndex() != v.Index ||
-		v.Pieces.Len() != 0 {
-		t.Errorf("version %d, epoch %d, replaced at %d of %d, %d pieces",
-			v.Version(), v.Epoch(), v.ReplacedAtIndex(), v.Index, v.Pieces.Len())
+	switch {
+	case v.Version() != fsm.Version:
+		t.Errorf("v.Version() = %v, want %v", v.Version(), fsm.Version)
+	case v.Epoch() != saved.Epoch()+1:
+		t.Errorf("v.Epoch() = %v, want %v", v.Epoch(), saved.Epoch()+1)
+	case v.ReplacedAtIndex() != v.Index:
+		t.Errorf("v.ReplacedAtIndex() = %v, want %v", v.ReplacedAtIndex(), v.Index)
+	case v.Pieces.Len() != 0:
+		t.Errorf("v.Pieces.Len() = %v, want 0", v.Pieces.Len())
 	}
 
 	if _, broken := v.VerifyChain(); broken != "" {

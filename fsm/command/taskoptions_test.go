@@ -28,8 +28,13 @@ func TestConductChecks(t *testing.T) {
 	} {
 		_, err := env.Try("user:adm", &command.UpdateTask{ID: "t1", TaskOptionsChange: c})
 		e, ok := errors.AsType[*fsm.Error](err)
-		if !ok || len(e.Fields) != 1 || e.Fields[0].Field != field {
-			t.Errorf("%s: %v", field, err)
+		switch {
+		case !ok:
+			t.Errorf("%s: got %v, want a *fsm.Error", field, err)
+		case len(e.Fields) != 1:
+			t.Errorf("%s: e.Fields = %+v, want a length of 1", field, e.Fields)
+		case e.Fields[0].Field != field:
+			t.Errorf("%s: e.Fields[0].Field = %q, want %q", field, e.Fields[0].Field, field)
 		}
 	}
 
@@ -118,11 +123,15 @@ func TestRetry(t *testing.T) {
 
 	env.MustApply("node:b1", fail)
 	b := env.Backup("live")
-	if b.Status != fsm.Interrupted ||
-		b.RetryAt != env.Now.Add(time.Minute) ||
-		b.Error != "no such host" ||
-		b.FinishedAt != 0 {
-		t.Fatalf("%+v", b.Run)
+	switch {
+	case b.Status != fsm.Interrupted:
+		t.Fatalf("b.Status = %q, want %q", b.Status, fsm.Interrupted)
+	case b.RetryAt != env.Now.Add(time.Minute):
+		t.Fatalf("b.RetryAt = %v, want %v", b.RetryAt, env.Now.Add(time.Minute))
+	case b.Error != "no such host":
+		t.Fatalf("b.Error = %q, want %q", b.Error, "no such host")
+	case b.FinishedAt != 0:
+		t.Fatalf("b.FinishedAt = %v, want 0", b.FinishedAt)
 	}
 
 	at := b.RetryAt
@@ -159,8 +168,13 @@ func TestRetry(t *testing.T) {
 	}
 
 	b = env.Backup("live")
-	if b.Status != fsm.Failed || b.RetryAt != 0 || b.FinishedAt == 0 {
-		t.Errorf("after three attempts: %+v", b.Run)
+	switch {
+	case b.Status != fsm.Failed:
+		t.Errorf("after three attempts: b.Status = %q, want %q", b.Status, fsm.Failed)
+	case b.RetryAt != 0:
+		t.Errorf("after three attempts: b.RetryAt = %v, want 0", b.RetryAt)
+	case b.FinishedAt == 0:
+		t.Error("after three attempts: b.FinishedAt is 0, want a value")
 	}
 
 	fsmtest.CheckInvariants(env)
@@ -235,8 +249,13 @@ func TestStopBackup(t *testing.T) {
 
 	env.MustApply("plan:fail", &command.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
 	b = env.Backup("wait")
-	if b.Status != fsm.Failed || b.Error != "the window has passed" || b.FinishedAt == 0 {
-		t.Errorf("%+v", b.Run)
+	switch {
+	case b.Status != fsm.Failed:
+		t.Errorf("b.Status = %q, want %q", b.Status, fsm.Failed)
+	case b.Error != "the window has passed":
+		t.Errorf("b.Error = %q, want %q", b.Error, "the window has passed")
+	case b.FinishedAt == 0:
+		t.Error("b.FinishedAt is 0, want a value")
 	}
 
 	fsmtest.CheckInvariants(env)

@@ -51,14 +51,26 @@ func TestGrantsForAllNamespaces(t *testing.T) {
 	named := func(g fsm.Grant) string { return g.Peer + " " + g.Namespace }
 
 	got := grants()
-	if len(got) != 3 || named(got[0]) != "m1 *" || named(got[1]) != "b1 r1" || named(got[2]) != "b2 r1" {
-		t.Errorf("grants %v", got)
+	switch {
+	case len(got) != 3:
+		t.Errorf("got %+v, want a length of 3", got)
+	case named(got[0]) != "m1 *":
+		t.Errorf("named(got[0]) = %q, want %q", named(got[0]), "m1 *")
+	case named(got[1]) != "b1 r1":
+		t.Errorf("named(got[1]) = %q, want %q", named(got[1]), "b1 r1")
+	case named(got[2]) != "b2 r1":
+		t.Errorf("named(got[2]) = %q, want %q", named(got[2]), "b2 r1")
 	}
 
 	quota := int64(1 << 30)
 	env.MustApply("user:adm", &command.UpdateRepository{ID: "r1", Quota: &quota})
 	got = grants()
-	if len(got) != 4 || got[3].Quota != quota || named(got[3]) != "m1 r1" {
-		t.Errorf("grants with a quota %v", got)
+	switch {
+	case len(got) != 4:
+		t.Errorf("got %+v, want a length of 4", got)
+	case got[3].Quota != quota:
+		t.Errorf("got[3].Quota = %v, want %v", got[3].Quota, quota)
+	case named(got[3]) != "m1 r1":
+		t.Errorf("named(got[3]) = %q, want %q", named(got[3]), "m1 r1")
 	}
 }

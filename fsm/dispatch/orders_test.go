@@ -13,11 +13,24 @@ import (
 func TestOrders(t *testing.T) {
 	env := fsmtest.Populated(t)
 	o := dispatch.Orders(env.View(), "b1")
-	if len(o.Items) != 1 || o.Items[0].ID != "live" || o.Items[0].Task != "web logs" || o.Items[0].Client != "web" ||
-		!slices.Equal(o.Items[0].Source.Paths, []string{"/var/log"}) || o.Items[0].Repository.Namespace != "r1" ||
-		!slices.Equal(o.Items[0].Repository.Storages, []fsm.Peer{{ID: "s1", Address: "s1:7446"}}) ||
-		o.Items[0].Fence.Index == 0 {
-		t.Errorf("orders of b1: %+v", o)
+	switch {
+	case len(o.Items) != 1:
+		t.Errorf("orders of b1: o.Items = %+v, want a length of 1", o.Items)
+	case o.Items[0].ID != "live":
+		t.Errorf("orders of b1: o.Items[0].ID = %q, want live", o.Items[0].ID)
+	case o.Items[0].Task != "web logs":
+		t.Errorf("orders of b1: o.Items[0].Task = %q, want %q", o.Items[0].Task, "web logs")
+	case o.Items[0].Client != "web":
+		t.Errorf("orders of b1: o.Items[0].Client = %q, want web", o.Items[0].Client)
+	case !slices.Equal(o.Items[0].Source.Paths, []string{"/var/log"}):
+		t.Errorf("orders of b1: o.Items[0].Source.Paths = %v, want [/var/log]", o.Items[0].Source.Paths)
+	case o.Items[0].Repository.Namespace != "r1":
+		t.Errorf("orders of b1: o.Items[0].Repository.Namespace = %q, want r1", o.Items[0].Repository.Namespace)
+	case !slices.Equal(o.Items[0].Repository.Storages, []fsm.Peer{{ID: "s1", Address: "s1:7446"}}):
+		t.Errorf("orders of b1: o.Items[0].Repository.Storages = %+v, want %+v",
+			o.Items[0].Repository.Storages, []fsm.Peer{{ID: "s1", Address: "s1:7446"}})
+	case o.Items[0].Fence.Index == 0:
+		t.Error("orders of b1: o.Items[0].Fence.Index is 0, want a value")
 	}
 
 	if !slices.Equal(o.Managers, []fsm.Peer{{ID: "m1", Address: "m1:7444"}}) || o.Version == 0 {
@@ -37,8 +50,13 @@ func TestOrders(t *testing.T) {
 	}
 
 	o = dispatch.Orders(env.View(), "b2")
-	if len(o.Items) != 1 || o.Items[0].Restore.Target != "/tmp/r" || o.Items[0].Snapshot != "snap" {
-		t.Errorf("orders of b2: %+v", o)
+	switch {
+	case len(o.Items) != 1:
+		t.Errorf("orders of b2: o.Items = %+v, want a length of 1", o.Items)
+	case o.Items[0].Restore.Target != "/tmp/r":
+		t.Errorf("orders of b2: o.Items[0].Restore.Target = %q, want /tmp/r", o.Items[0].Restore.Target)
+	case o.Items[0].Snapshot != "snap":
+		t.Errorf("orders of b2: o.Items[0].Snapshot = %q, want snap", o.Items[0].Snapshot)
 	}
 	o = dispatch.Orders(env.View(), "nobody")
 	if len(o.Items) != 0 || o.Version != 0 {

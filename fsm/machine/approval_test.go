@@ -146,8 +146,15 @@ func TestDestructive(t *testing.T) {
 				t.Fatal(err)
 			}
 			a, ok := env.View().Approvals.Get("a")
-			if !ok || a.By != c.by || a.Object.ID == "" || !strings.Contains(a.Reason, c.says) {
-				t.Errorf("%+v", a)
+			switch {
+			case !ok:
+				t.Error("Approvals.Get(a) finds nothing")
+			case a.By != c.by:
+				t.Errorf("a.By = %q, want %q", a.By, c.by)
+			case a.Object.ID == "":
+				t.Error("a.Object.ID is empty, want a value")
+			case !strings.Contains(a.Reason, c.says):
+				t.Errorf("a.Reason = %q, want it to contain %q", a.Reason, c.says)
 			}
 
 			fsmtest.CheckDifference(t, fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(env.View())),

@@ -70,8 +70,17 @@ func TestTrailKeepsActionsOfPeople(t *testing.T) {
 	}
 
 	people, grid := v.AuditReach()
-	if people.Full || !grid.Full || people.Since >= grid.Since || people.Index != 0 || grid.Index == 0 {
-		t.Errorf("the trail reaches back to %+v and %+v", people, grid)
+	switch {
+	case people.Full:
+		t.Error("people.Full = true, want false")
+	case !grid.Full:
+		t.Error("grid.Full = false, want true")
+	case people.Since >= grid.Since:
+		t.Errorf("people.Since = %v, want less than %v", people.Since, grid.Since)
+	case people.Index != 0:
+		t.Errorf("people.Index = %v, want 0", people.Index)
+	case grid.Index == 0:
+		t.Error("grid.Index is 0, want a value")
 	}
 }
 

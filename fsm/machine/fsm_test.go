@@ -203,10 +203,13 @@ func TestPanicIsARefusal(t *testing.T) {
 	_, err := machine.ApplyEntry(tx, fsm.Entry{Kind: "schedule.create", By: "system:x"}, faulty{})
 	env.State.Publish(before.Index+1, 0, before.At)
 
-	if fsm.CodeOf(err) != fsm.Internal ||
-		env.View().Digest() != before.Digest() ||
-		len(fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(env.View()))) != 0 {
-		t.Errorf("%v; %v", err, fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(env.View())))
+	switch {
+	case fsm.CodeOf(err) != fsm.Internal:
+		t.Errorf("got %v, want the code %q", err, fsm.Internal)
+	case env.View().Digest() != before.Digest():
+		t.Errorf("Digest() = %q, want %q", env.View().Digest(), before.Digest())
+	case len(fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(env.View()))) != 0:
+		t.Errorf("changes = %q, want none", fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(env.View())))
 	}
 }
 

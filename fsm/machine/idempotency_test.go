@@ -37,8 +37,13 @@ func TestRequestsHaveOneEffect(t *testing.T) {
 
 	events := env.View().Events.Len()
 	second, err := request(env, "user:root", "q1", "s", make9("another"))
-	if err != nil || second != first || env.View().Events.Len() != events {
-		t.Errorf("asked again: %v, %v", second, err)
+	switch {
+	case err != nil:
+		t.Errorf("asked again: got %v, want no error", err)
+	case second != first:
+		t.Errorf("asked again: second = %+v, want %+v", second, first)
+	case env.View().Events.Len() != events:
+		t.Errorf("asked again: Events.Len() = %v, want %v", env.View().Events.Len(), events)
 	}
 	if _, err := request(env, "user:root", "q1", "other", make9("another")); fsm.CodeOf(err) != fsm.Mismatch {
 		t.Errorf("another request under the same id: %v", err)

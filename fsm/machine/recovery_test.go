@@ -38,8 +38,14 @@ func TestRecover(t *testing.T) {
 	if err := v.CheckNodeCertificate("m1", "fresh"); err != nil {
 		t.Error(err)
 	}
-	if v.Index <= before.Index || v.Epoch() <= before.Epoch() || v.Generation() != v.Epoch() {
-		t.Errorf("index %d, epoch %d, generation %d", v.Index, v.Epoch(), v.Generation())
+
+	switch {
+	case v.Index <= before.Index:
+		t.Errorf("v.Index = %v, want more than %v", v.Index, before.Index)
+	case v.Epoch() <= before.Epoch():
+		t.Errorf("v.Epoch() = %v, want more than %v", v.Epoch(), before.Epoch())
+	case v.Generation() != v.Epoch():
+		t.Errorf("v.Generation() = %v, want %v", v.Generation(), v.Epoch())
 	}
 
 	e := v.Events.Last()
@@ -73,8 +79,14 @@ func TestRecoverTwiceFromOneSnapshot(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Epoch() <= before.Epoch || v.Index <= before.Index+1000 || v.Index >= 1<<53 {
-			t.Errorf("%s later: epoch %d, index %d come after %+v", later, v.Epoch(), v.Index, before)
+
+		switch {
+		case v.Epoch() <= before.Epoch:
+			t.Errorf("%s later: v.Epoch() = %v, want more than %v", later, v.Epoch(), before.Epoch)
+		case v.Index <= before.Index+1000:
+			t.Errorf("%s later: v.Index = %v, want more than %v", later, v.Index, before.Index+1000)
+		case v.Index >= 1<<53:
+			t.Errorf("%s later: v.Index = %v, want less than %v", later, v.Index, 1<<53)
 		}
 
 		before = fsm.Fence{Epoch: v.Epoch(), Index: v.Index}

@@ -21,8 +21,15 @@ func TestReportsToOlderManagers(t *testing.T) {
 
 		back, err := machine.DecodeCommand(e)
 		r, ok := back.(*command.ReportNode)
-		if err != nil || !ok || r.Capacity.Total != 9 || r.Capacity.Files != files {
-			t.Errorf("at version %d: %+v, %v", active, back, err)
+		switch {
+		case err != nil:
+			t.Errorf("at version %d: got %v, want no error", active, err)
+		case !ok:
+			t.Errorf("at version %d: back is a %T, want a *command.ReportNode", active, back)
+		case r.Capacity.Total != 9:
+			t.Errorf("at version %d: r.Capacity.Total = %v, want 9", active, r.Capacity.Total)
+		case r.Capacity.Files != files:
+			t.Errorf("at version %d: r.Capacity.Files = %v, want %v", active, r.Capacity.Files, files)
 		}
 	}
 

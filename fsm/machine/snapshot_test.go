@@ -249,15 +249,30 @@ func TestPersist(t *testing.T) {
 	env.MustApply("user:bu", &command.CreateBackup{ID: "more", Task: "t1"})
 	good := &sink{room: 1 << 20}
 	err = taken.Persist(good)
-	if err != nil || !good.closed || good.cancelled || !bytes.Equal(good.Bytes(), want) {
-		t.Errorf("%v, closed %v", err, good.closed)
+	switch {
+	case err != nil:
+		t.Errorf("got %v, want no error", err)
+	case !good.closed:
+		t.Error("good.closed = false, want true")
+	case good.cancelled:
+		t.Error("good.cancelled = true, want false")
+	case !bytes.Equal(good.Bytes(), want):
+		t.Error("the sink has other bytes than the snapshot")
 	}
 
 	full := &sink{room: 100}
 	err = taken.Persist(full)
-	if err == nil || full.closed || !full.cancelled || !strings.Contains(err.Error(), "no space left") ||
-		strings.Contains(err.Error(), "%!") {
-		t.Errorf("a full disk: %v", err)
+	switch {
+	case err == nil:
+		t.Error("a full disk: got no error, want one")
+	case full.closed:
+		t.Error("a full disk: full.closed = true, want false")
+	case !full.cancelled:
+		t.Error("a full disk: full.cancelled = false, want true")
+	case !strings.Contains(err.Error(), "no space left"):
+		t.Errorf("a full disk: err = %q, want it to contain %q", err.Error(), "no space left")
+	case strings.Contains(err.Error(), "%!"):
+		t.Errorf("a full disk: err = %q, want it without %q", err.Error(), "%!")
 	}
 
 	taken.Release()

@@ -276,8 +276,13 @@ func TestReportsOfNewerNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := cmd.(*command.FinishBackup)
-	if f.ID != "live" || f.Outcome.Status != fsm.Succeeded || f.Outcome.Stats.Files != 3 {
-		t.Errorf("what is known of the report was lost: %+v", f)
+	switch {
+	case f.ID != "live":
+		t.Errorf("the report: f.ID = %q, want live", f.ID)
+	case f.Outcome.Status != fsm.Succeeded:
+		t.Errorf("the report: f.Outcome.Status = %q, want %q", f.Outcome.Status, fsm.Succeeded)
+	case f.Outcome.Stats.Files != 3:
+		t.Errorf("the report: f.Outcome.Stats.Files = %v, want 3", f.Outcome.Stats.Files)
 	}
 	if _, err := machine.NewEntry(context.Background(), "node:b1", cmd); err != nil {
 		t.Error(err)

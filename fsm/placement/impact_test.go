@@ -18,19 +18,27 @@ func TestImpact(t *testing.T) {
 	}
 
 	i := impact("s1")
-	if !slices.Equal(i.OnlyCopies, []string{"r1"}) ||
-		!slices.Equal(i.Clients, []string{"c1"}) ||
-		!slices.Equal(i.Waiting, []string{"c1"}) ||
-		len(i.StrandedClients) != 0 {
-		t.Errorf("of the storage: %+v", i)
+	switch {
+	case !slices.Equal(i.OnlyCopies, []string{"r1"}):
+		t.Errorf("of the storage: i.OnlyCopies = %v, want [r1]", i.OnlyCopies)
+	case !slices.Equal(i.Clients, []string{"c1"}):
+		t.Errorf("of the storage: i.Clients = %v, want [c1]", i.Clients)
+	case !slices.Equal(i.Waiting, []string{"c1"}):
+		t.Errorf("of the storage: i.Waiting = %v, want [c1]", i.Waiting)
+	case len(i.StrandedClients) != 0:
+		t.Errorf("of the storage: i.StrandedClients = %q, want none", i.StrandedClients)
 	}
 
 	i = impact("b1")
-	if !slices.Equal(i.Backups, []string{"live"}) ||
-		len(i.Waiting) != 0 ||
-		len(i.OnlyCopies) != 0 ||
-		len(i.StrandedClients) != 0 {
-		t.Errorf("of a backup manager: %+v", i)
+	switch {
+	case !slices.Equal(i.Backups, []string{"live"}):
+		t.Errorf("of a backup manager: i.Backups = %v, want [live]", i.Backups)
+	case len(i.Waiting) != 0:
+		t.Errorf("of a backup manager: i.Waiting = %q, want none", i.Waiting)
+	case len(i.OnlyCopies) != 0:
+		t.Errorf("of a backup manager: i.OnlyCopies = %q, want none", i.OnlyCopies)
+	case len(i.StrandedClients) != 0:
+		t.Errorf("of a backup manager: i.StrandedClients = %q, want none", i.StrandedClients)
 	}
 
 	i = impact("b2") // only b2 may run the task of c2

@@ -201,10 +201,13 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		&command.PutACL{Noun: "clients", Object: "db", Groups: []string{fsm.Operators}})
 
 	steps := sesamsync.Differences(env.View(), env.Server())
-	if len(steps) != 1 ||
-		steps[0].Name != "clients/web" ||
-		!slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR", "USER/ru"}) {
-		t.Fatalf("%+v", steps)
+	switch {
+	case len(steps) != 1:
+		t.Fatalf("steps = %+v, want a length of 1", steps)
+	case steps[0].Name != "clients/web":
+		t.Fatalf("steps[0].Name = %q, want clients/web", steps[0].Name)
+	case !slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR", "USER/ru"}):
+		t.Fatalf("steps[0].Facts.Rights = %v, want [GROUP/OPERATOR USER/ru]", steps[0].Facts.Rights)
 	}
 
 	env.MustApply(

@@ -27,8 +27,15 @@ func TestShorten(t *testing.T) {
 
 			shown := strings.Count(got, "- c")
 			want := fmt.Sprintf("and %d more", 500-shown)
-			if len(got) > limit || shown == 0 || !utf8.ValidString(got) || !strings.Contains(got, want) {
-				t.Errorf("%s: got %q, want at most %d bytes with %q", service, got, limit, want)
+			switch {
+			case len(got) > limit:
+				t.Errorf("%s: len(got) = %v, want at most %v", service, len(got), limit)
+			case shown == 0:
+				t.Errorf("%s: shown is 0, want a value", service)
+			case !utf8.ValidString(got):
+				t.Errorf("%s: utf8.ValidString(got) = false, want true", service)
+			case !strings.Contains(got, want):
+				t.Errorf("%s: got %q, want it to contain %q", service, got, want)
 			}
 		}
 	}

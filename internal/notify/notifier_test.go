@@ -436,8 +436,13 @@ func TestLostLeaders(t *testing.T) {
 			twice += n - 1
 		}
 
-		if len(count) != alerts || twice > alerts/100 || lost != 3 {
-			t.Errorf("%d of %d alerts arrived, %d of them twice, with %d lost leaders", len(count), alerts, twice, lost)
+		switch {
+		case len(count) != alerts:
+			t.Errorf("count = %v, want a length of %v", count, alerts)
+		case twice > alerts/100:
+			t.Errorf("twice = %v, want at most %v", twice, alerts/100)
+		case lost != 3:
+			t.Errorf("lost = %v, want 3", lost)
 		}
 	})
 }

@@ -188,10 +188,13 @@ func TestMail(t *testing.T) {
 				}
 
 				body, err := io.ReadAll(part)
-				if err != nil ||
-					!strings.HasPrefix(part.Header.Get("Content-Type"), kind) ||
-					!strings.Contains(string(body), "tests a receiver") {
-					t.Errorf("%v %q, %v", part.Header, body, err)
+				switch {
+				case err != nil:
+					t.Errorf("got %v, want no error", err)
+				case !strings.HasPrefix(part.Header.Get("Content-Type"), kind):
+					t.Errorf("Content-Type = %q, want it to begin with %q", part.Header.Get("Content-Type"), kind)
+				case !strings.Contains(string(body), "tests a receiver"):
+					t.Errorf("body = %q, want it to contain %q", string(body), "tests a receiver")
 				}
 			}
 
@@ -276,8 +279,15 @@ func TestWebhook(t *testing.T) {
 
 	target := Target{Type: fsm.WebhookReceiver, URL: hook.URL, Key: key}
 	err = Send(t.Context(), target, m)
-	if err != nil || got.Type != "alert" || len(got.Data.Alerts) != 1 || got.Data.Alerts[0].Since == nil {
-		t.Errorf("%+v, %v", got, err)
+	switch {
+	case err != nil:
+		t.Errorf("got %v, want no error", err)
+	case got.Type != "alert":
+		t.Errorf("got.Type = %q, want alert", got.Type)
+	case len(got.Data.Alerts) != 1:
+		t.Errorf("got.Data.Alerts = %+v, want a length of 1", got.Data.Alerts)
+	case got.Data.Alerts[0].Since == nil:
+		t.Error("got.Data.Alerts[0].Since is nil, want a value")
 	}
 
 	for _, status = range []int{http.StatusFound, http.StatusForbidden, http.StatusBadGateway} {
@@ -296,8 +306,13 @@ func TestErrorsHaveNoSecrets(t *testing.T) {
 		fsm.ChatReceiver:    "generic+" + closed + "/secret?token=secret",
 	} {
 		err := Send(t.Context(), Target{Type: kind, URL: url, Key: NewKey()}, TestMessage("n1", "grid", time.Now()))
-		if err == nil || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), "refused") {
-			t.Errorf("%s: %v", kind, err)
+		switch {
+		case err == nil:
+			t.Errorf("%s: got no error, want one", kind)
+		case strings.Contains(err.Error(), "secret"):
+			t.Errorf("%s: err = %q, want it without secret", kind, err.Error())
+		case !strings.Contains(err.Error(), "refused"):
+			t.Errorf("%s: err = %q, want it to contain refused", kind, err.Error())
 		}
 	}
 
@@ -307,8 +322,13 @@ func TestErrorsHaveNoSecrets(t *testing.T) {
 		"nonsense://secret":          "unknown service",
 	} {
 		err := Send(t.Context(), Target{Type: fsm.ChatReceiver, URL: url}, Message{})
-		if err == nil || strings.Contains(err.Error(), "secret") || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", url, err)
+		switch {
+		case err == nil:
+			t.Errorf("%s: got no error, want one", url)
+		case strings.Contains(err.Error(), "secret"):
+			t.Errorf("%s: err = %q, want it without secret", url, err.Error())
+		case !strings.Contains(err.Error(), want):
+			t.Errorf("%s: err = %q, want it to contain %q", url, err.Error(), want)
 		}
 	}
 }
