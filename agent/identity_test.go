@@ -180,8 +180,8 @@ func TestAcceptRefuses(t *testing.T) {
 	case again.Cluster() != "c1":
 		t.Errorf("changed: again.Cluster() = %q, want c1", again.Cluster())
 	case again.Holder.Certificate().SerialNumber.Cmp(before) != 0:
-		t.Errorf("changed: again.Holder.Certificate() = %v, want 0",
-			again.Holder.Certificate().SerialNumber.Cmp(before))
+		t.Errorf("changed: serial number %v, want %v",
+			again.Holder.Certificate().SerialNumber, before)
 	}
 }
 

@@ -180,8 +180,13 @@ func TestWritingAfterATornTail(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if j.get("b1", 1) == nil || j.get("b3", 1) == nil || j.highestFence("b3").Index != 11 {
-		t.Error("records are missing")
+	switch {
+	case j.get("b1", 1) == nil:
+		t.Error("the record of b1 is missing")
+	case j.get("b3", 1) == nil:
+		t.Error("the record of b3 is missing")
+	case j.highestFence("b3").Index != 11:
+		t.Errorf("the fence of b3 has the index %d, want 11", j.highestFence("b3").Index)
 	}
 	if err := j.close(); err != nil {
 		t.Fatal(err)

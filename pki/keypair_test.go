@@ -52,10 +52,13 @@ func TestNewPair(t *testing.T) {
 	}
 
 	again := must[Pair](t)(ParsePair(p.CertPEM, p.KeyPEM(), "sesam-1.example", time.Now()))
-	if again.Fingerprint() != p.Fingerprint() ||
-		len(p.Fingerprint()) != 64 ||
-		!bytes.Equal(again.KeyPEM(), p.KeyPEM()) {
-		t.Error("the parsed pair is different")
+	switch {
+	case again.Fingerprint() != p.Fingerprint():
+		t.Errorf("the parsed pair has the fingerprint %s, want %s", again.Fingerprint(), p.Fingerprint())
+	case len(p.Fingerprint()) != 64:
+		t.Errorf("got the fingerprint %q, want 64 digits", p.Fingerprint())
+	case !bytes.Equal(again.KeyPEM(), p.KeyPEM()):
+		t.Error("the parsed pair has another key")
 	}
 
 	if hosts := must[[]string](t)(CertHosts(p.CertPEM)); strings.Join(hosts, " ") != "sesam-1.example 10.0.0.7" {

@@ -124,7 +124,8 @@ func TestForwardWithAccount(t *testing.T) {
 				t.Errorf("a body that can't be repeated, after the session expired: status = %v, want less than 300",
 					status)
 			case !strings.Contains(body, "of-no-known-length"):
-				t.Errorf("a body that can't be repeated, after the session expired: body = %q, want it to contain of-no-known-length", body)
+				t.Errorf("a body that can't be repeated, after the session expired: body = %q, want the echo",
+					body)
 			}
 
 			c.Close(t.Context())

@@ -191,8 +191,13 @@ func TestConcurrentLogins(t *testing.T) {
 					resp.Body.Close()
 				}
 				took := time.Since(begin)
-				if !errors.Is(err, rest.ErrUnreachable) || i%2 == 0 && took > time.Second || took > 5*time.Second {
-					t.Errorf("request %d: %v after %v", i, err, took)
+				switch {
+				case !errors.Is(err, rest.ErrUnreachable):
+					t.Errorf("request %d: got %v, want %v", i, err, rest.ErrUnreachable)
+				case i%2 == 0 && took > time.Second:
+					t.Errorf("request %d took %v, want at most 1s", i, took)
+				case took > 5*time.Second:
+					t.Errorf("request %d took %v, want at most 5s", i, took)
 				}
 			})
 		}

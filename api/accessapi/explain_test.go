@@ -19,8 +19,13 @@ func TestExplainAccess(t *testing.T) {
 		"right=self":                                 "admin may: everybody who is logged in has the right self",
 	} {
 		x := env.Want(t, 200, "GET", "/v1/access/explain?"+query, "")
-		if x["text"] != want || x["allowed"] != !strings.Contains(want, "lacks") && !strings.Contains(want, "not") {
-			t.Errorf("%s: %v", query, x)
+		if x["text"] != want {
+			t.Errorf("%s: got %q, want %q", query, x["text"], want)
+		}
+
+		allowed := !strings.Contains(want, "lacks") && !strings.Contains(want, "not")
+		if x["allowed"] != allowed {
+			t.Errorf("%s: allowed = %v, want %v", query, x["allowed"], allowed)
 		}
 	}
 
@@ -57,9 +62,11 @@ func TestExplainAppliesAccessLists(t *testing.T) {
 		"clients/none":    true,
 	} {
 		body := env.Ask(t, "GET", "/v1/access/explain?user=ada&right=backups:restore&object="+object, "").Body.String()
-		if strings.Contains(body, `"allowed":true`) != allowed ||
-			!allowed && !strings.Contains(body, "access list of clients/c1") {
-			t.Errorf("%s: %s", object, body)
+		if strings.Contains(body, `"allowed":true`) != allowed {
+			t.Errorf("%s: got %s, want allowed = %v", object, body, allowed)
+		}
+		if !allowed && !strings.Contains(body, "access list of clients/c1") {
+			t.Errorf("%s: got %s, want the access list of clients/c1 as the reason", object, body)
 		}
 	}
 

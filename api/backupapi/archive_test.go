@@ -152,7 +152,8 @@ func TestBadArchives(t *testing.T) {
 		"path=%00":           422,
 		"path=/nothing":      404,
 	} {
-		if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/backups/b1/files/archive?"+query, "")); p.Status != status {
+		p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/backups/b1/files/archive?"+query, ""))
+		if p.Status != status {
 			t.Errorf("%s: %+v", query, p)
 		}
 	}

@@ -45,11 +45,15 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 			t.Errorf("%s: %s on %s, want %s", body, a, j.RequestedNode, b)
 		}
 
-		if (shown.Note != "") != want.DryRun ||
-			len(shown.Paths) != len(want.Only) ||
-			shown.DryRun != want.DryRun ||
-			shown.Origin != want.Origin {
-			t.Errorf("%s is shown as %+v", body, shown)
+		switch {
+		case (shown.Note != "") != want.DryRun:
+			t.Errorf("%s: got the note %q, want one for dry runs only", body, shown.Note)
+		case len(shown.Paths) != len(want.Only):
+			t.Errorf("%s: got the paths %v, want %d", body, shown.Paths, len(want.Only))
+		case shown.DryRun != want.DryRun:
+			t.Errorf("%s: DryRun = %v, want %v", body, shown.DryRun, want.DryRun)
+		case shown.Origin != want.Origin:
+			t.Errorf("%s: Origin = %v, want %v", body, shown.Origin, want.Origin)
 		}
 	}
 }

@@ -68,7 +68,8 @@ func TestBucketCosts(t *testing.T) {
 	env := resttest.WithBucket(t)
 	resttest.CopyInBucket(t, env, resttest.WithPrices)
 	reportCosts(t, env, "r1")
-	env.Tick(resttest.MonthStart(time.March).Time().Add(31 * resttest.Day / 2).Sub(env.Clock())) // half of March has passed
+	// half of March has passed
+	env.Tick(resttest.MonthStart(time.March).Time().Add(31 * resttest.Day / 2).Sub(env.Clock()))
 
 	const repository = `"stored_bytes":2000000000000,` +
 		`"cost":{"amount":29.07,"currency":"USD","storage":20,"requests":0.07,"download":9}`

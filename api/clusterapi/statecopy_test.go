@@ -27,10 +27,13 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 		Proof:     key.Proof(),
 	})
 	rec := env.Ask(t, "POST", "/v1/cluster/recovery-kit", body)
-	if rec.Code != 200 ||
-		rec.Header().Get("Content-Type") != rest.BinaryType ||
-		bytes.Contains(rec.Body.Bytes(), []byte("hidden")) {
-		t.Fatalf("%d %v", rec.Code, rec.Header())
+	switch {
+	case rec.Code != 200:
+		t.Fatalf("status %d, want 200: %s", rec.Code, rec.Body)
+	case rec.Header().Get("Content-Type") != rest.BinaryType:
+		t.Fatalf("Content-Type = %q, want %q", rec.Header().Get("Content-Type"), rest.BinaryType)
+	case bytes.Contains(rec.Body.Bytes(), []byte("hidden")):
+		t.Fatal("the kit contains plain text, want it encrypted")
 	}
 
 	f, err := kit.Read(rec.Body)

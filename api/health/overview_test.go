@@ -44,10 +44,11 @@ func TestTimelineCoversLastDay(t *testing.T) {
 	}
 
 	for i, span := range spans {
-		if span.From.Minute()%30 != 0 ||
-			span.From.Second() != 0 ||
-			i > 0 && span.From.Sub(spans[i-1].From) != health.SpanLength {
-			t.Fatalf("span %d begins at %v", i, span.From)
+		if span.From.Minute()%30 != 0 || span.From.Second() != 0 {
+			t.Fatalf("span %d begins at %v, want a full or half hour", i, span.From)
+		}
+		if i > 0 && span.From.Sub(spans[i-1].From) != health.SpanLength {
+			t.Fatalf("span %d begins at %v, want %v after %v", i, span.From, health.SpanLength, spans[i-1].From)
 		}
 	}
 

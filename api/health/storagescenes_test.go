@@ -62,9 +62,10 @@ func spaceScenes() []scene {
 
 func olderStateScenes() []scene {
 	unknown := []string{"repository_unknown"}
+	wentBack := []string{"state_went_back"}
 
 	return []scene{
-		{"the only manager was reverted to an image", []string{"state_went_back"}, func(t *testing.T, env *resttest.Env) {
+		{"the only manager was reverted to an image", wentBack, func(t *testing.T, env *resttest.Env) {
 			env.Admit(t, "s9", "storage-9", fsm.RoleStorage)
 			seen := env.Current().Witness()
 			seen.Event += "later"

@@ -151,8 +151,13 @@ func TestRedirectsStayWithTheServer(t *testing.T) {
 		for _, path := range paths {
 			rec := env.ask(t, "GET", path+"/sep/here", "")
 			leads := rec.Header().Get("Location")
-			if rec.Code != c.answer || c.leads == "" && leads != "" || c.leads != "" && leads != path+c.leads {
-				t.Errorf("%d to %s: %d to %q", c.status, c.location, rec.Code, leads)
+			want := ""
+			if c.leads != "" {
+				want = path + c.leads
+			}
+
+			if rec.Code != c.answer || leads != want {
+				t.Errorf("%d to %s: got %d to %q, want %d to %q", c.status, c.location, rec.Code, leads, c.answer, want)
 			}
 		}
 	}

@@ -378,11 +378,14 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	}
 
 	row := env.Want(t, 200, "GET", "/v1/backups/"+id, "")
-	if row["status"] != "succeeded" ||
-		row["snapshot"] != "SV3" ||
-		row["node"] != "sesam-1" ||
-		row["error"] != "" && row["error"] != nil {
-		t.Errorf("the finished backup by its first id: %v", row)
+	for field, want := range map[string]string{"status": "succeeded", "snapshot": "SV3", "node": "sesam-1"} {
+		if row[field] != want {
+			t.Errorf("the finished backup by its first id: %s = %v, want %s", field, row[field], want)
+		}
+	}
+
+	if row["error"] != "" && row["error"] != nil {
+		t.Errorf("the finished backup has the error %v, want none", row["error"])
 	}
 
 	job := env.Want(t, 200, "GET", "/v1/jobs/"+id, "")

@@ -224,9 +224,15 @@ func TestChooseMovesLittle(t *testing.T) {
 	t.Logf("a join as the 21st: %d of %d clients have another preferred manager, %d another storage (1/21 is %.1f)",
 		managers, clients, storages, float64(clients)/(nodes+1))
 
-	if wrong+wrongly > 0 || managers == 0 || managers > 20 || storages > 20 {
-		t.Errorf("moved %d and %d; of them %d and %d to nodes other than the new one",
-			managers, storages, wrong, wrongly)
+	if wrong+wrongly > 0 {
+		t.Errorf("%d clients moved to other managers and %d to other storages than the new one, want none",
+			wrong, wrongly)
+	}
+	if managers == 0 || managers > 20 {
+		t.Errorf("%d clients have another manager, want 1 to 20", managers)
+	}
+	if storages > 20 {
+		t.Errorf("%d clients have another storage, want at most 20", storages)
 	}
 
 	for c := range s1 {

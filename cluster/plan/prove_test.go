@@ -68,8 +68,13 @@ func TestProveSpreadsItsVerifications(t *testing.T) {
 	burst, _ := g.plan(plan.Prove)
 	rest, _ := runFor(g, time.Hour, plan.Prove)
 
-	if len(early) > 20 || len(burst) > 32 || len(early)+len(rest) != clients {
-		t.Errorf("%d verifications at first, %d at %v, %d in all", len(early), len(burst), atOnce, len(early)+len(rest))
+	switch {
+	case len(early) > 20:
+		t.Errorf("%d verifications at first, want at most 20", len(early))
+	case len(burst) > 32:
+		t.Errorf("%d verifications at %v, want at most 32", len(burst), atOnce)
+	case len(early)+len(rest) != clients:
+		t.Errorf("%d verifications in all, want %d", len(early)+len(rest), clients)
 	}
 }
 

@@ -103,23 +103,23 @@ func TestCertificatePlaces(t *testing.T) {
 	flag := filepath.Join(dir, "flag")
 	ini := filepath.Join(dir, "ini", "ssl")
 	named := filepath.Join(dir, "named")
-	env := filepath.Join(dir, "env")
-	x := newTestEnv(t, "--data-dir="+dir)
-	own := x.servedFingerprint()
+	envDir := filepath.Join(dir, "env")
+	env := newTestEnv(t, "--data-dir="+dir)
+	own := env.servedFingerprint()
 
 	reload := func(want, where string) {
 		t.Helper()
-		x.post(controlPath+"reload", "").wantJSON(`{"fingerprint":"` + want + `"}`)
-		if got := x.servedFingerprint(); got != want {
+		env.post(controlPath+"reload", "").wantJSON(`{"fingerprint":"` + want + `"}`)
+		if got := env.servedFingerprint(); got != want {
 			t.Errorf("%s: served %s, want %s", where, got, want)
 		}
 	}
 
-	fEnv := writePair(t, env)
-	t.Setenv("SESAM_SSL_CERT", filepath.Join(env, "sesam.https.crt"))
-	t.Setenv("SESAM_SSL_KEY", filepath.Join(env, "sesam.https.key"))
+	fEnv := writePair(t, envDir)
+	t.Setenv("SESAM_SSL_CERT", filepath.Join(envDir, "sesam.https.crt"))
+	t.Setenv("SESAM_SSL_KEY", filepath.Join(envDir, "sesam.https.key"))
 
-	if x.servedFingerprint() != own {
+	if env.servedFingerprint() != own {
 		t.Error("a pair was taken before the reload")
 	}
 
@@ -129,13 +129,13 @@ func TestCertificatePlaces(t *testing.T) {
 	reload(fNamed, "sm.ini")
 	reload(writePair(t, ini), "ini directory")
 	reload(writePair(t, ini), "ini directory, replaced")
-	x.get("clients").wantColumn("id", `[0]`) // sessions and connections survive
-	x.end()
+	env.get("clients").wantColumn("id", `[0]`) // sessions and connections survive
+	env.end()
 	fFlag := writePair(t, flag)
 
-	x = newTestEnv(t, "--data-dir="+dir, "-z="+filepath.Join(flag, "sesam.https.crt"),
+	env = newTestEnv(t, "--data-dir="+dir, "-z="+filepath.Join(flag, "sesam.https.crt"),
 		"-k="+filepath.Join(flag, "sesam.https.key"))
-	if got := x.servedFingerprint(); got != fFlag {
+	if got := env.servedFingerprint(); got != fFlag {
 		t.Errorf("flag: served %s, want %s", got, fFlag)
 	}
 }

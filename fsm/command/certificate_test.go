@@ -21,26 +21,26 @@ func TestOldCertificatesAreDropped(t *testing.T) {
 		})
 	}
 
-	has := func(id string) bool {
-		_, ok := env.View().Certificates.Get(id)
-		return ok
+	checkStored := func(when string, stored map[string]bool) {
+		t.Helper()
+		for id, want := range stored {
+			if _, got := env.View().Certificates.Get(id); got != want {
+				t.Errorf("%s: %s is stored: %v, want %v", when, id, got, want)
+			}
+		}
 	}
 
 	issue("c1")
 	env.Now = env.Now.Add(30 * time.Hour)
 	issue("c2")
 
-	if has("c1") || has("cert-b1") || !has("cert-b2") || !has("cert-s1") {
-		t.Error("wrong certificates are stored after a day")
-	}
+	checkStored("after a day", map[string]bool{"c1": false, "cert-b1": false, "cert-b2": true, "cert-s1": true})
 
 	env.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
 	env.Now = env.Now.Add(15 * 24 * time.Hour)
 	issue("c3")
 
-	if has("c2") || has("cert-s1") || !has("cert-b2") || !has("c3") {
-		t.Error("wrong certificates are stored after two weeks")
-	}
+	checkStored("after two weeks", map[string]bool{"c2": false, "cert-s1": false, "cert-b2": true, "c3": true})
 
 	fsmtest.CheckInvariants(env)
 }

@@ -26,7 +26,8 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 		code fsm.Code // "" when it is done
 		keys []string
 	}{
-		{"user:root", &command.RotateGossip{Key: key("b")}, fsm.Invalid, nil}, // the state does not have the old key yet
+		// the state does not have the old key yet
+		{"user:root", &command.RotateGossip{Key: key("b")}, fsm.Invalid, nil},
 		{"user:root", &command.RotateGossip{Key: key("a"), Old: key("a")}, fsm.Invalid, nil},
 		{"plan:gossip", &command.AdvanceGossipRotation{}, fsm.Conflict, nil},
 		{"user:root", &command.RotateGossip{Key: key("b"), Old: key("a")}, "", []string{"a", "b"}},

@@ -126,7 +126,8 @@ func TestRolledBackCopyIsRepeated(t *testing.T) {
 		t.Fatal("the storage should have a complete copy")
 	}
 
-	env.MustApply("node:s2", storageReport("s2", 0, env.Now.Add(time.Hour), env.Now.Add(time.Hour))) // its disk was emptied
+	// its disk was emptied
+	env.MustApply("node:s2", storageReport("s2", 0, env.Now.Add(time.Hour), env.Now.Add(time.Hour)))
 	h := holding(env, "s2")
 	switch {
 	case h.AsOf != 0:

@@ -198,8 +198,11 @@ func TestPromoteCopy(t *testing.T) {
 	}
 
 	h := holding(env, "s1")
-	if h.AsOf != 0 || h.ChangedAt != 0 || holding(env, "s2").ChangedAt == 0 {
-		t.Error("the old primary counts as a complete copy before it was compared")
+	if h.AsOf != 0 || h.ChangedAt != 0 {
+		t.Errorf("the old primary is %+v, want no AsOf and no ChangedAt before it was compared", h)
+	}
+	if holding(env, "s2").ChangedAt == 0 {
+		t.Error("the new primary has no ChangedAt, want one")
 	}
 
 	fsmtest.CheckInvariants(env)

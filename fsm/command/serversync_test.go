@@ -317,8 +317,13 @@ func TestServerFailuresBackOff(t *testing.T) {
 		})
 
 		s := env.Server().Sync
-		if s.Failures != i+1 || s.Error != "no room" || s.RetryAt-env.Now <= last {
-			t.Errorf("after %d: %+v", i+1, s)
+		switch {
+		case s.Failures != i+1:
+			t.Errorf("got %d failures, want %d", s.Failures, i+1)
+		case s.Error != "no room":
+			t.Errorf("after %d failures: got the error %q, want no room", i+1, s.Error)
+		case s.RetryAt-env.Now <= last:
+			t.Errorf("after %d failures: the pause is %v, want more than %v", i+1, s.RetryAt-env.Now, last)
 		}
 
 		last = s.RetryAt - env.Now

@@ -27,7 +27,9 @@ func TestStateCopies(t *testing.T) {
 	if _, err := env.Try("user:root", &command.ChangeStateCopies{Copy: true}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a copy without a passphrase: %v", err)
 	}
-	if _, err := env.Try("user:adm", &command.ChangeStateCopies{Key: fsmtest.StateKey("k1")}); fsm.CodeOf(err) != fsm.Denied {
+
+	_, err := env.Try("user:adm", &command.ChangeStateCopies{Key: fsmtest.StateKey("k1")})
+	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("by an administrator: %v", err)
 	}
 	if len(grantsIn(env.View(), fsm.StateNamespace)) != 0 {
@@ -105,7 +107,7 @@ func TestStateCopies(t *testing.T) {
 	}
 
 	env.MustApply("user:root", &command.ChangeStateCopies{Key: fsmtest.StateKey("k2")})
-	_, err := env.Try("system:state", &command.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}})
+	_, err = env.Try("system:state", &command.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a copy with a key that was replaced: %v", err)
 	}

@@ -83,10 +83,14 @@ func TestCommandOptions(t *testing.T) {
 			got += " " + s.Name + "=" + string(s.Sealed)
 		}
 
-		if got != c.want ||
-			len(o.Conduct.Commands.Secrets) > 0 ||
-			len(task.Commands.Secrets) != len(o.Commands.Secrets) {
-			t.Errorf("%q, wanted %q", got, c.want)
+		switch {
+		case got != c.want:
+			t.Errorf("got %q, want %q", got, c.want)
+		case len(o.Conduct.Commands.Secrets) > 0:
+			t.Errorf("%s: the options of the order have secrets, want none", c.want)
+		case len(task.Commands.Secrets) != len(o.Commands.Secrets):
+			t.Errorf("%s: the order has %d secrets, want %d",
+				c.want, len(o.Commands.Secrets), len(task.Commands.Secrets))
 		}
 	}
 

@@ -291,10 +291,17 @@ func readAll(v *fsm.View) {
 }
 
 func TestErrors(t *testing.T) {
-	if fsm.CodeOf(nil) != "" ||
-		fsm.CodeOf(errors.New("x")) != fsm.Internal ||
-		fsm.CodeOf(errors.Join(errors.New("x"), fsm.MissingObject("a", "b"))) != fsm.NotFound {
-		t.Error("codes")
+	for _, c := range []struct {
+		err  error
+		want fsm.Code
+	}{
+		{err: nil, want: ""},
+		{err: errors.New("x"), want: fsm.Internal},
+		{err: errors.Join(errors.New("x"), fsm.MissingObject("a", "b")), want: fsm.NotFound},
+	} {
+		if got := fsm.CodeOf(c.err); got != c.want {
+			t.Errorf("CodeOf(%v) = %q, want %q", c.err, got, c.want)
+		}
 	}
 
 	if _, err := machine.NewEntry(context.Background(), "user:x", nil); fsm.CodeOf(err) != fsm.Internal {

@@ -55,7 +55,9 @@ func TestRecover(t *testing.T) {
 	if _, broken := v.VerifyChain(); broken != "" {
 		t.Errorf("the audit trail is broken at %s", broken)
 	}
-	if _, err := machine.New(hclog.NewNullLogger()).Recover(machine.Recovery{Manager: "m1"}); fsm.CodeOf(err) != fsm.NotFound {
+
+	_, err = machine.New(hclog.NewNullLogger()).Recover(machine.Recovery{Manager: "m1"})
+	if fsm.CodeOf(err) != fsm.NotFound {
 		t.Errorf("an empty state: %v", err)
 	}
 }

@@ -49,10 +49,13 @@ func TestRestoredStateContinues(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if restored.Now().Index != env.View().Index ||
-		restored.Now().At != env.View().At ||
-		restored.Now().Digest() != env.View().Digest() {
-		t.Fatal("the restored state differs")
+	switch got, want := restored.Now(), env.View(); {
+	case got.Index != want.Index:
+		t.Fatalf("the restored state has the index %d, want %d", got.Index, want.Index)
+	case got.At != want.At:
+		t.Fatalf("the restored state has the time %v, want %v", got.At, want.At)
+	case got.Digest() != want.Digest():
+		t.Fatalf("the restored state has the digest %s, want %s", got.Digest(), want.Digest())
 	}
 
 	twin := &fsmtest.Env{
