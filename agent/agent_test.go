@@ -133,7 +133,8 @@ func TestCancel(t *testing.T) {
 
 		ends = cluster.finishes("b2")
 		if len(ends) != 1 || ends[0].Outcome.Status != fsm.Cancelled {
-			t.Errorf("cancelled before its start: %+v", ends)
+			t.Errorf("cancelled before its start: got %+v, want len(ends) 1 and ends[0].Outcome.Status %q",
+				ends, fsm.Cancelled)
 		}
 		if role.count() != 1 {
 			t.Errorf("started %d times", role.count())

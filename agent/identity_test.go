@@ -78,7 +78,7 @@ func TestIdentityIsStored(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := i.CheckUsable(time.Now()); !errors.Is(err, pki.ErrNoIdentity) {
-		t.Errorf("before it is admitted: %v", err)
+		t.Errorf("before it is admitted: got %v, want %v", err, pki.ErrNoIdentity)
 	}
 
 	renamed, err := OpenIdentity(dir, "m")
@@ -115,12 +115,12 @@ func TestIdentityIsStored(t *testing.T) {
 		t.Error(err)
 	}
 	if err := again.CheckUsable(time.Now().Add(2 * time.Hour)); !errors.Is(err, ErrExpired) {
-		t.Errorf("after its expiry: %v", err)
+		t.Errorf("after its expiry: got %v, want %v", err, ErrExpired)
 	}
 
 	info, err := os.Stat(filepath.Join(dir, "key.pem"))
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("key.pem: %v %v", info.Mode(), err)
+		t.Errorf("key.pem: got %v %v, want no error and info.Mode().Perm() 0o600", info.Mode(), err)
 	}
 	want := []fsm.Peer{{ID: "m2", Address: "m2:7444"}}
 	if err := again.SetManagers(want); err != nil {
@@ -216,7 +216,7 @@ func TestOpenIdentityRefuses(t *testing.T) {
 		}
 		_, err = OpenIdentity(dir, "n")
 		if err == nil || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want an error and %q in the error", name, err, c.says)
 		}
 	}
 }

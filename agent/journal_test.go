@@ -294,7 +294,7 @@ func TestLockDir(t *testing.T) {
 
 	_, err = LockDir(dir)
 	if !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), dir) {
-		t.Errorf("second lock: %v", err)
+		t.Errorf("second lock: got %v, want %v and %q in the error", err, ErrLocked, dir)
 	}
 	if err := l.Unlock(); err != nil {
 		t.Fatal(err)
@@ -392,7 +392,7 @@ func TestJournalOmitsWarningLists(t *testing.T) {
 
 	o := j.get("b", 1).Outcome
 	if o.AllWarnings != nil || o.Status != fsm.Warning {
-		t.Errorf("after the report: %+v", o)
+		t.Errorf("after the report: got %+v, want no AllWarnings and Status %q", o, fsm.Warning)
 	}
 	if err := j.close(); err != nil {
 		t.Fatal(err)
@@ -403,7 +403,7 @@ func TestJournalOmitsWarningLists(t *testing.T) {
 
 	o = j.get("b", 1).Outcome
 	if o.AllWarnings != nil || o.Status != fsm.Warning {
-		t.Errorf("read again: %+v", o)
+		t.Errorf("read again: got %+v, want no AllWarnings and Status %q", o, fsm.Warning)
 	}
 	if err := j.close(); err != nil {
 		t.Fatal(err)

@@ -234,7 +234,7 @@ func TestBadInput(t *testing.T) {
 				t.Fatalf("%d %s, want %d %s: %s", rec.Code, p.Code, b.status, b.code, p.Detail)
 			}
 			if !strings.Contains(p.Detail, b.says) {
-				t.Errorf("the detail does not contain %q: %s", b.says, p.Detail)
+				t.Errorf("the detail does not contain %q: got %s, want %q in it", b.says, p.Detail, b.says)
 			}
 
 			names := fieldsOf(p)
@@ -268,7 +268,7 @@ func TestErrorsDoNotRepeatInput(t *testing.T) {
 		`"` + canary + `"`,
 	} {
 		if rec := env.Ask(t, "POST", "/v1/users", body); strings.Contains(rec.Body.String(), canary) {
-			t.Errorf("the error for %s repeats the input: %s", body, rec.Body)
+			t.Errorf("the error for %s repeats the input: got %s, want no %q in the body", body, rec.Body, canary)
 		}
 	}
 }
@@ -316,7 +316,7 @@ func FuzzBody(f *testing.F) {
 		for _, path := range paths {
 			rec := env.Ask(t, "POST", path, string(body))
 			if rec.Code >= 500 {
-				t.Errorf("POST %s %q: %d %s", path, body, rec.Code, rec.Body)
+				t.Errorf("POST %s %q: got %d %s, want status less than 500", path, body, rec.Code, rec.Body)
 			}
 			if rec.Body.Len() > 0 && !json.Valid(rec.Body.Bytes()) {
 				t.Errorf("POST %s %q: the response is not JSON: %s", path, body, rec.Body)

@@ -66,7 +66,7 @@ func TestResponsesMatchDocument(t *testing.T) {
 		mismatch := documentMismatch(t, schemas, doc, routeOf(env, q.id),
 			env.Ask(t, q.method, q.path, q.body, headers...))
 		if mismatch != "" {
-			t.Errorf("%s: %s", q.id, mismatch)
+			t.Errorf("%s: got %s, want none", q.id, mismatch)
 		}
 	}
 }

@@ -88,6 +88,6 @@ func TestUnfinishedRequestTimesOut(t *testing.T) {
 
 	got, err := io.ReadAll(conn)
 	if err != nil || !strings.HasPrefix(string(got), "HTTP/1.1 401") {
-		t.Errorf("%q %v", got, err)
+		t.Errorf("got %q %v, want no error and it to begin with %q", got, err, "HTTP/1.1 401")
 	}
 }

@@ -53,7 +53,7 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	cookie := rest.CookieName + "=" + env.Login(t, "admin", resttest.AdminPassword)
 	rec := env.Ask(t, "POST", "https://grid/v1/nodes/sesam-1/proxy/x?y", "body", "Authorization", "", "Cookie", cookie)
 	if rec.Code != 422 || got != nil {
-		t.Errorf("request with a host in its target: %d", rec.Code)
+		t.Errorf("request with a host in its target: got %d, want status 422 and nil", rec.Code)
 	}
 
 	rec = env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e", "body", "Authorization", "", "Cookie", cookie)
@@ -83,22 +83,22 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",
 		cookie, proxy.ForwardedHeader, "manager-3"))
 	if p.Status != 503 {
-		t.Errorf("forwarded twice: %+v", p)
+		t.Errorf("forwarded twice: got %+v, want status 503", p)
 	}
 
 	rec = env.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", rest.CookieName+"=wrong")
 	if rec.Code != 401 {
-		t.Errorf("without a session: %d", rec.Code)
+		t.Errorf("without a session: got %d, want 401", rec.Code)
 	}
 
 	leader.Close()
 	p = resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie", cookie))
 	if p.Code != fsm.Unavailable {
-		t.Errorf("the leader is down: %+v", p)
+		t.Errorf("the leader is down: got %+v, want Code %q", p, fsm.Unavailable)
 	}
 
 	env.ClusterStatus.LeaderAPI = ""
 	if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/sesam/sesam-1/x", "")); p.Status != 503 {
-		t.Errorf("without a leader: %+v", p)
+		t.Errorf("without a leader: got %+v, want status 503", p)
 	}
 }

@@ -71,6 +71,7 @@ func TestCursorOfARemovedRow(t *testing.T) {
 
 	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/users?sort=-name&next="+next, ""))
 	if p.Code != fsm.Invalid || !strings.Contains(p.Detail, "sorted by name") {
-		t.Errorf("cursor with another sort order: %s", p.Detail)
+		t.Errorf("cursor with another sort order: got %s, want p.Code %q and %q in p.Detail",
+			p.Detail, fsm.Invalid, "sorted by name")
 	}
 }

@@ -51,7 +51,7 @@ func TestDocuments(t *testing.T) {
 
 	err := json.Unmarshal(rec.Body.Bytes(), &doc)
 	if err != nil || doc.OpenAPI != "3.1.0" {
-		t.Fatalf("%v %s", err, doc.OpenAPI)
+		t.Fatalf("got %v %s, want no error and doc.OpenAPI 3.1.0", err, doc.OpenAPI)
 	}
 
 	page := env.Ask(t, "GET", "/docs", "", "Authorization", "").Body.String()
@@ -76,7 +76,7 @@ func TestDocuments(t *testing.T) {
 func TestConsoleRoutes(t *testing.T) {
 	env := resttest.New(t)
 	if rec := env.Ask(t, "GET", "/nodes", ""); rec.Code != 404 {
-		t.Errorf("without a console: %d", rec.Code)
+		t.Errorf("without a console: got %d, want 404", rec.Code)
 	}
 
 	cfg := env.API.Config
@@ -94,13 +94,13 @@ func TestConsoleRoutes(t *testing.T) {
 	for _, path := range []string{"/", "/nodes", "/backups/b1", "/v1x", "/livezz"} {
 		rec := env.Ask(t, "GET", path, "", "Authorization", "")
 		if rec.Code != 200 || rec.Body.String() != "console "+path {
-			t.Errorf("%s: %d %s", path, rec.Code, rec.Body)
+			t.Errorf("%s: got %d %s, want status 200 and the body %q", path, rec.Code, rec.Body, "console "+path)
 		}
 	}
 
 	for _, path := range []string{"/v1", "/v1/", "/v1/nope", "/v1/users/"} {
 		if p := resttest.ProblemIn(t, env.Ask(t, "GET", path, "")); p.Status != 404 {
-			t.Errorf("%s: %+v", path, p)
+			t.Errorf("%s: got %+v, want status 404", path, p)
 		}
 	}
 }
@@ -175,10 +175,10 @@ func TestPanicReturnsInternalError(t *testing.T) {
 	env.API = api
 	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/cluster", ""))
 	if p.Status != 500 || strings.Contains(p.Detail, "fell") {
-		t.Errorf("%+v", p)
+		t.Errorf("got %+v, want status 500 and no %q in Detail", p, "fell")
 	}
 	if rec := env.Ask(t, "GET", "/livez", ""); rec.Code != 200 {
-		t.Errorf("a request after the panic: %d", rec.Code)
+		t.Errorf("a request after the panic: got %d, want 200", rec.Code)
 	}
 }
 

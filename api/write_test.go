@@ -71,7 +71,8 @@ func TestReusedRequestID(t *testing.T) {
 	for name, path := range map[string]string{"c9": "/v1/clients", "c8": "/v1/groups"} {
 		p := resttest.ProblemIn(t, env.Ask(t, "POST", path, `{"name":"`+name+`"}`, problem.RequestHeader, "mine"))
 		if p.Status != 422 || p.Code != fsm.Mismatch {
-			t.Errorf("%s at %s: %d %s %s", name, path, p.Status, p.Code, p.Detail)
+			t.Errorf("%s at %s: got %d %s %s, want status 422 and p.Code %q",
+				name, path, p.Status, p.Code, p.Detail, fsm.Mismatch)
 		}
 	}
 
@@ -80,7 +81,7 @@ func TestReusedRequestID(t *testing.T) {
 		"Authorization", "Bearer "+env.SpeaksFor(t, "u-ada"))
 	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/me", "", problem.RequestHeader, "two words"))
 	if p.Code != fsm.Invalid || strings.Contains(p.RequestID, " ") {
-		t.Errorf("a request id with a space: %+v", p)
+		t.Errorf("a request id with a space: got %+v, want Code %q and no %q in RequestID", p, fsm.Invalid, " ")
 	}
 }
 
@@ -104,7 +105,8 @@ func TestIfMatch(t *testing.T) {
 		for _, q := range [][3]string{{"PATCH", "/v1/users/ada", `{"email":""}`}, {"DELETE", "/v1/users/ada", ""}} {
 			p := resttest.ProblemIn(t, env.Ask(t, q[0], q[1], q[2], "If-Match", stale))
 			if p.Status != 412 || p.Code != fsm.Precondition {
-				t.Errorf("%s with %s: %d %s", q[0], stale, p.Status, p.Detail)
+				t.Errorf("%s with %s: got %d %s, want status 412 and p.Code %q",
+					q[0], stale, p.Status, p.Detail, fsm.Precondition)
 			}
 		}
 	}
@@ -170,11 +172,11 @@ func TestUnknownTokenWithoutALeader(t *testing.T) {
 
 	env.API = api
 	if rec := env.Ask(t, "GET", "/v1/me", ""); rec.Code != 200 {
-		t.Errorf("known token: %d", rec.Code)
+		t.Errorf("known token: got %d, want 200", rec.Code)
 	}
 	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/me", "", "Authorization", "Bearer bcmt_unknown"))
 	if p.Status != 503 || p.Code != fsm.Unavailable {
-		t.Errorf("unknown token: %+v", p)
+		t.Errorf("unknown token: got %+v, want status 503 and Code %q", p, fsm.Unavailable)
 	}
 }
 
@@ -196,7 +198,7 @@ func TestConsistent(t *testing.T) {
 		seen.asked = nil
 		env.Want(t, 200, "GET", "/v1/users"+query, "")
 		if got := seen.asked[len(seen.asked)-1].IsLinearizable(); got != want {
-			t.Errorf("%q: the view is linearizable: %v", query, got)
+			t.Errorf("%q: the view is linearizable: got %v, want %v", query, got, want)
 		}
 	}
 
@@ -230,7 +232,7 @@ func TestRedirect(t *testing.T) {
 
 	to := rec.Header().Get("Location")
 	if rec.Code != 307 || to != "https://10.0.0.9:7443/v1/clients?redirect" {
-		t.Errorf("%d %s", rec.Code, to)
+		t.Errorf("got %d %s, want status 307 and to %q", rec.Code, to, "https://10.0.0.9:7443/v1/clients?redirect")
 	}
 	if _, ok := env.State.Now().Clients.Find("c3"); ok {
 		t.Error("the redirected request was also carried out")
@@ -240,7 +242,7 @@ func TestRedirect(t *testing.T) {
 	env.ClusterStatus.LeaderAPI = ""
 	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/clients?redirect", `{"name":"c3"}`))
 	if p.Status != 503 || p.Code != fsm.Unavailable {
-		t.Errorf("without a leader: %d %s", p.Status, p.Code)
+		t.Errorf("without a leader: got %d %s, want status 503 and p.Code %q", p.Status, p.Code, fsm.Unavailable)
 	}
 }
 
@@ -283,13 +285,13 @@ func TestStatusOfErrors(t *testing.T) {
 
 	env.Refuse = context.DeadlineExceeded
 	if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/clients", `{"name":"c1"}`)); p.Status != 503 {
-		t.Errorf("timeout: %+v", p)
+		t.Errorf("timeout: got %+v, want status 503", p)
 	}
 
 	env.Refuse = errString("disk secrets/4711 is on fire")
 	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/clients", `{"name":"c1"}`))
 	if p.Status != 500 || strings.Contains(p.Detail, "4711") {
-		t.Errorf("internal error: %+v", p)
+		t.Errorf("internal error: got %+v, want status 500 and no %q in Detail", p, "4711")
 	}
 }
 

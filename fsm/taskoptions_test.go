@@ -34,7 +34,7 @@ func TestOwnersOfRestores(t *testing.T) {
 		r := Restore{Target: "/to", Owners: owners}
 		err := r.Check()
 		if err != nil || r.Owners != want {
-			t.Errorf("%q: %q, %v", owners, r.Owners, err)
+			t.Errorf("%q: got %q, %v, want no error and r.Owners %q", owners, r.Owners, err, want)
 		}
 	}
 

@@ -252,7 +252,7 @@ func TestParseCARefuses(t *testing.T) {
 func TestNewCARefusesBadNames(t *testing.T) {
 	for _, cluster := range []string{"", "C1", "a.b", "a/b", "-a", "ü", strings.Repeat("a", 64)} {
 		if _, err := NewCA(cluster, time.Now()); !errors.Is(err, ErrIdentity) {
-			t.Errorf("NewCA(%q): %v", cluster, err)
+			t.Errorf("NewCA(%q): got %v, want %v", cluster, err, ErrIdentity)
 		}
 	}
 }
@@ -272,7 +272,7 @@ func TestPinCoversWholeBundle(t *testing.T) {
 		t.Errorf("the authority's pin is %s, the bundle's %s", got, pin)
 	}
 	if _, err := Pin([]byte("no PEM")); !errors.Is(err, ErrKey) {
-		t.Errorf("Pin of no bundle: %v", err)
+		t.Errorf("Pin of no bundle: got %v, want %v", err, ErrKey)
 	}
 }
 
@@ -287,7 +287,7 @@ func TestSecretsDoNotPrint(t *testing.T) {
 				string(secret), numbers(secret), fmt.Sprintf("%x", secret), fmt.Sprintf("%X", secret),
 			} {
 				if strings.Contains(out, form) {
-					t.Errorf("%s prints a key: %s", verb, out)
+					t.Errorf("%s prints a key: got %s, want no %q in it", verb, out, form)
 				}
 			}
 		}

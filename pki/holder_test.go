@@ -36,7 +36,7 @@ func TestHandshake(t *testing.T) {
 				atServer, atClient = connect(t, c.server.ServerTLS(), c.client.ClientTLS("", c.expect))
 			}
 			if atServer.err != nil || atClient.err != nil {
-				t.Fatalf("server: %v, client: %v", atServer.err, atClient.err)
+				t.Fatalf("server: %v, client: %v, want no errors", atServer.err, atClient.err)
 			}
 
 			for _, end := range []struct {
@@ -225,10 +225,10 @@ func TestVerifyHasTheLastWord(t *testing.T) {
 	n2 := holderOf(t, ca, Manager, "n2")
 	n1.Verify = judge
 	if atServer, _ := connect(t, n1.ServerTLS(alpn), n2.ClientTLS(alpn, "")); !errors.Is(atServer.err, revoked) {
-		t.Errorf("as a server: %v", atServer.err)
+		t.Errorf("as a server: got %v, want %v", atServer.err, revoked)
 	}
 	if _, atClient := connect(t, n2.ServerTLS(alpn), n1.ClientTLS(alpn, "")); !errors.Is(atClient.err, revoked) {
-		t.Errorf("as a client: %v", atClient.err)
+		t.Errorf("as a client: got %v, want %v", atClient.err, revoked)
 	}
 	if atServer, _ := connect(t, n1.ServerTLS(alpn), n1.ClientTLS(alpn, "")); atServer.err != nil {
 		t.Errorf("a member: %v", atServer.err)
@@ -245,14 +245,14 @@ func TestRenewalNeedsNoRestart(t *testing.T) {
 
 	renew(t, client, ca, client.Identity(), time.Now().Add(-2*AgentLifetime))
 	if atServer, _ := connect(t, serverTLS, clientTLS); !errors.Is(atServer.err, ErrPeer) {
-		t.Fatalf("an expired client: %v", atServer.err)
+		t.Fatalf("an expired client: got %v, want %v", atServer.err, ErrPeer)
 	}
 
 	renew(t, client, ca, client.Identity(), time.Now())
 	renew(t, server, ca, server.Identity(), time.Now())
 	atServer, atClient := connect(t, serverTLS, clientTLS)
 	if atServer.err != nil || atClient.err != nil {
-		t.Fatalf("after renewal, server: %v, client: %v", atServer.err, atClient.err)
+		t.Fatalf("after renewal, server: %v, client: got %v, want no error", atServer.err, atClient.err)
 	}
 	if !atClient.state.PeerCertificates[0].Equal(server.Certificate()) ||
 		!atServer.state.PeerCertificates[0].Equal(client.Certificate()) {
@@ -275,7 +275,7 @@ func TestSetRefuses(t *testing.T) {
 
 	atServer, _ := connect(t, h.ServerTLS(), holderOf(t, ca, Agent, "n2").ClientTLS("", ""))
 	if !errors.Is(atServer.err, ErrNoIdentity) {
-		t.Errorf("a handshake without a certificate: %v", atServer.err)
+		t.Errorf("a handshake without a certificate: got %v, want %v", atServer.err, ErrNoIdentity)
 	}
 
 	key := must[[]byte](t)(NewKey())
@@ -370,7 +370,7 @@ func TestHTTPS(t *testing.T) {
 	var none Holder
 	atServer, _ := connect(t, none.HTTPSTLS(nil), PinnedTLS(ca.Pin(), nil))
 	if !errors.Is(atServer.err, ErrNoIdentity) {
-		t.Errorf("HTTPS without a certificate: %v", atServer.err)
+		t.Errorf("HTTPS without a certificate: got %v, want %v", atServer.err, ErrNoIdentity)
 	}
 }
 
@@ -431,7 +431,7 @@ func TestHolderIsConcurrent(t *testing.T) {
 				renew(t, server, ca, server.Identity(), time.Now())
 				atServer, atClient := connect(t, server.ServerTLS(alpn), client.ClientTLS(alpn, "n1"))
 				if atServer.err != nil || atClient.err != nil {
-					t.Errorf("server: %v, client: %v", atServer.err, atClient.err)
+					t.Errorf("server: %v, client: %v, want no errors", atServer.err, atClient.err)
 				}
 			}
 		})
@@ -453,7 +453,7 @@ func TestRenewalTLS(t *testing.T) {
 		renew(t, node, ca, id, at)
 		atServer, atClient := connect(t, manager.RenewalTLS(alpn), node.ClientTLS(alpn, "m1"))
 		if atServer.err != nil || atClient.err != nil {
-			t.Errorf("%s: %v, %v", name, atServer.err, atClient.err)
+			t.Errorf("%s: got %v, %v, want no error", name, atServer.err, atClient.err)
 		}
 
 		atServer, _ = connect(t, manager.ServerTLS(alpn), node.ClientTLS(alpn, "m1"))

@@ -76,7 +76,7 @@ func TestIdentityOfRefuses(t *testing.T) {
 	}
 
 	if _, err := PeerOf(tls.ConnectionState{}); !errors.Is(err, ErrIdentity) {
-		t.Errorf("a peer without a certificate: %v", err)
+		t.Errorf("a peer without a certificate: got %v, want %v", err, ErrIdentity)
 	}
 }
 

@@ -28,12 +28,12 @@ func TestNewPair(t *testing.T) {
 		server, client := connect(t, &tls.Config{Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12},
 			&tls.Config{RootCAs: roots, ServerName: host, MinVersion: tls.VersionTLS12})
 		if server.err != nil || client.err != nil {
-			t.Errorf("%s: %v, %v", host, server.err, client.err)
+			t.Errorf("%s: got %v, %v, want no error", host, server.err, client.err)
 		}
 	}
 
 	if _, err := IdentityOf(p.Leaf); !errors.Is(err, ErrIdentity) {
-		t.Errorf("it contains a node: %v", err)
+		t.Errorf("it contains a node: got %v, want %v", err, ErrIdentity)
 	}
 
 	holder := holderOf(t, ca, Manager, "m1")
@@ -67,12 +67,12 @@ func TestNewPair(t *testing.T) {
 
 	for _, hosts := range [][]string{nil, {"*.example"}, {"a b"}} {
 		if _, err := ca.NewPair(hosts, time.Now(), HTTPSLifetime); !errors.Is(err, ErrIdentity) {
-			t.Errorf("%q: %v", hosts, err)
+			t.Errorf("%q: got %v, want %v", hosts, err, ErrIdentity)
 		}
 	}
 
 	if _, err := ca.NewPair([]string{"x"}, time.Now().AddDate(20, 0, 0), HTTPSLifetime); !errors.Is(err, ErrKey) {
-		t.Errorf("after the end of the authority: %v", err)
+		t.Errorf("after the end of the authority: got %v, want %v", err, ErrKey)
 	}
 }
 
@@ -206,7 +206,7 @@ func TestParsePairRefuses(t *testing.T) {
 	} {
 		_, err := ParsePair([]byte(c.cert), []byte(c.key), "sesam-1", time.Now())
 		if !errors.Is(err, c.is) || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v and %q in the error", name, err, c.is, c.says)
 		}
 		if err != nil && strings.Contains(err.Error(), strings.Split(good.key, "\n")[1]) {
 			t.Errorf("%s: the error repeats the key", name)

@@ -61,14 +61,14 @@ func TestOpenRefuses(t *testing.T) {
 	} {
 		got, err := Open(c.key, c.aad, c.sealed)
 		if !errors.Is(err, ErrSealed) || got != nil {
-			t.Errorf("%s: %q, %v", name, got, err)
+			t.Errorf("%s: got %q, %v, want %v and nil", name, got, err, ErrSealed)
 		}
 	}
 
 	for i := range sealed {
 		got, err := Open(key, "repository/r1", sealed[:i])
 		if !errors.Is(err, ErrSealed) || got != nil {
-			t.Errorf("cut to %d bytes: %q, %v", i, got, err)
+			t.Errorf("cut to %d bytes: got %q, %v, want %v and nil", i, got, err, ErrSealed)
 		}
 
 		for bit := range 8 {
@@ -76,7 +76,7 @@ func TestOpenRefuses(t *testing.T) {
 			changed[i] ^= 1 << bit
 			got, err := Open(key, "repository/r1", changed)
 			if !errors.Is(err, ErrSealed) || got != nil {
-				t.Errorf("byte %d changed: %q, %v", i, got, err)
+				t.Errorf("byte %d changed: got %q, %v, want %v and nil", i, got, err, ErrSealed)
 			}
 		}
 	}

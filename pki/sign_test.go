@@ -35,7 +35,7 @@ func TestSignedText(t *testing.T) {
 
 	var h Holder
 	if _, _, err := h.Sign([]byte("x")); !errors.Is(err, ErrNoIdentity) {
-		t.Errorf("signing without a certificate: %v", err)
+		t.Errorf("signing without a certificate: got %v, want %v", err, ErrNoIdentity)
 	}
 	if err := h.Set(cert, key, ca.CertPEM()); err != nil {
 		t.Fatal(err)
@@ -47,7 +47,7 @@ func TestSignedText(t *testing.T) {
 	}
 	who, err := VerifySignature(ca.CertPEM(), der, []byte("text"), sig, now)
 	if err != nil || who.ID != "n1" {
-		t.Errorf("%+v, %v", who, err)
+		t.Errorf("got %+v, %v, want no error and ID n1", who, err)
 	}
 
 	for name, check := range map[string]func() error{
@@ -77,7 +77,7 @@ func TestSignedText(t *testing.T) {
 		},
 	} {
 		if err := check(); !errors.Is(err, ErrSignature) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ErrSignature)
 		}
 	}
 }

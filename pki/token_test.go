@@ -107,7 +107,7 @@ func TestEqualHash(t *testing.T) {
 		"both empty": {nil, []byte{}, false},
 	} {
 		if got := EqualHash(c.a, c.b); got != c.want {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }
@@ -124,7 +124,7 @@ func FuzzParseToken(f *testing.F) {
 		token, err := ParseToken(in)
 		if err != nil {
 			if !errors.Is(err, ErrToken) || token != (Token{}) {
-				t.Errorf("%+v, %v", token, err)
+				t.Errorf("got %+v, %v, want %v and token %+v", token, err, ErrToken, (Token{}))
 			}
 			return
 		}

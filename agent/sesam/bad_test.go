@@ -308,7 +308,7 @@ func TestProbeRefuses(t *testing.T) {
 		secure(plain): "does not use TLS", gone: "cannot be reached: nothing listens on this port"} {
 		_, err := rest.Probe(t.Context(), address)
 		if err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%q: %v", address, err)
+			t.Errorf("%q: got %v, want an error and %q in the error", address, err, says)
 		}
 	}
 }

@@ -119,7 +119,7 @@ func TestCertificateInstallation(t *testing.T) {
 	for _, id := range []string{"p1", "p2"} {
 		p, job := c.issue(ca, id)
 		if job.Status != fsm.Succeeded {
-			t.Fatalf("%s: %s: %s", id, job.Status, job.Error)
+			t.Fatalf("%s: %s: got %s, want job.Status %q", id, job.Status, job.Error, fsm.Succeeded)
 		}
 		if got := c.fingerprint(s); got != p.Fingerprint() {
 			t.Errorf("%s: the server presents %s, want %s", id, got, p.Fingerprint())
@@ -152,20 +152,21 @@ func TestCertificateInstallation(t *testing.T) {
 		info, err := os.Stat(filepath.Join(host.IniDir, "ssl", name))
 		if want == 0 {
 			if !errors.Is(err, fs.ErrNotExist) {
-				t.Errorf("%s still exists: %v", name, err)
+				t.Errorf("%s still exists: got %v, want %v", name, err, fs.ErrNotExist)
 			}
 			continue
 		}
 
 		if err != nil || info.Mode() != 0o600 {
-			t.Errorf("%s: %v, %v", name, info, err)
+			t.Errorf("%s: got %v, %v, want no error and info.Mode() 0o600", name, info, err)
 		}
 	}
 
 	s.kill()
 	_, job := c.issue(ca, "p3")
 	if job.Status != fsm.Failed || !strings.Contains(job.Error, "nothing was installed") {
-		t.Errorf("with the server stopped: %+v", job)
+		t.Errorf("with the server stopped: got %+v, want Status %q and %q in Error",
+			job, fsm.Failed, "nothing was installed")
 	}
 }
 
@@ -211,7 +212,7 @@ func TestCertificateRollback(t *testing.T) {
 
 	left, err := os.ReadDir(filepath.Join(host.IniDir, "ssl"))
 	if err != nil || len(left) > 0 {
-		t.Errorf("left over: %v, %v", left, err)
+		t.Errorf("left over: got %v, %v, want no error and no left", left, err)
 	}
 	if got := c.fingerprint(s); got != self {
 		t.Errorf("the server presents %s, want its own %s", got, self)
@@ -226,12 +227,13 @@ func TestCertificateRollback(t *testing.T) {
 	toggle()
 	_, job = c.issue(ca, "p3")
 	if job.Status != fsm.Failed || !strings.Contains(job.Error, "was restored and is in use") {
-		t.Errorf("%s: %s", job.Status, job.Error)
+		t.Errorf("%s: got %s, want job.Status %q and %q in job.Error",
+			job.Status, job.Error, fsm.Failed, "was restored and is in use")
 	}
 
 	data, err := os.ReadFile(filepath.Join(host.IniDir, "ssl", "sesam.https.crt"))
 	if err != nil || string(data) != string(good.CertPEM) {
-		t.Errorf("the certificate file was not restored: %v", err)
+		t.Errorf("the certificate file was not restored: got %v, want no error and data %q", err, string(good.CertPEM))
 	}
 
 	server, _ := c.view().Servers.Get("v1")
@@ -246,7 +248,7 @@ func TestCertificateRollback(t *testing.T) {
 
 	toggle()
 	if _, job = c.issue(ca, "p4"); job.Status != fsm.Succeeded {
-		t.Errorf("the next certificate: %s", job.Error)
+		t.Errorf("the next certificate: got %s, want job.Status %q", job.Error, fsm.Succeeded)
 	}
 }
 
@@ -286,7 +288,8 @@ func TestCertificateInstallationAfterCrash(t *testing.T) {
 
 	data, err := os.ReadFile(filepath.Join(ssl, "bcm-previous", "sesam.https.crt"))
 	if err != nil || string(data) != string(first.CertPEM) {
-		t.Errorf("the backup is not the previous certificate: %v", err)
+		t.Errorf("the backup is not the previous certificate: got %v, want no error and data %q",
+			err, string(first.CertPEM))
 	}
 }
 
@@ -342,7 +345,7 @@ func TestReloadWithBackgroundProcess(t *testing.T) {
 		h.Reload = []string{"sh", "-c", "sleep 60 & exec " + strings.Join(h.Reload, " ")}
 	})
 	if _, job := c.issue(newCA(t), "p1"); job.Status != fsm.Succeeded {
-		t.Errorf("%s: %s", job.Status, job.Error)
+		t.Errorf("%s: got %s, want job.Status %q", job.Status, job.Error, fsm.Succeeded)
 	}
 }
 
@@ -376,7 +379,8 @@ func TestCertificateInstallationErrors(t *testing.T) {
 
 			_, job := cl.issue(newCA(t), "p1")
 			if job.Status != fsm.Failed || !strings.Contains(job.Error, c.says) {
-				t.Errorf("%s: %s", job.Status, job.Error)
+				t.Errorf("%s: got %s, want job.Status %q and %q in job.Error",
+					job.Status, job.Error, fsm.Failed, c.says)
 			}
 			_, err := os.Stat(filepath.Join(host.IniDir, "ssl", "sesam.https.key"))
 			if !errors.Is(err, fs.ErrNotExist) || cl.fingerprint(s) != self {

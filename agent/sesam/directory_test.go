@@ -87,7 +87,7 @@ func TestExternalGroupsAreSynced(t *testing.T) {
 				t.Fatalf("created: gives = %q, want %q", gives, []string{"Night shift", "OPERATOR"})
 			}
 			if _, gives := s.external("theirs"); !slices.Equal(gives, []string{"BACKUP", "RESTORE"}) {
-				t.Errorf("after the takeover: %q", gives)
+				t.Errorf("after the takeover: got %q, want %q", gives, []string{"BACKUP", "RESTORE"})
 			}
 
 			s.call(
@@ -198,7 +198,7 @@ func TestCredentialsAreSynced(t *testing.T) {
 			first, _ := c.view().Credentials.Get("cr1")
 			sv, _ := c.view().Servers.Get("v1")
 			if sv.SecretVersions["cr1"] != first.Version {
-				t.Errorf("its secret was not written: %v", sv.SecretVersions)
+				t.Errorf("its secret was not written: got %v, want cr1 %v", sv.SecretVersions, first.Version)
 			}
 
 			s.call(http.MethodPost, "/sep/api/v2/credentials/update",
@@ -268,7 +268,8 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 			c.add("v1", s)
 			sv, _ := c.view().Servers.Get("v1")
 			if !strings.Contains(sv.MissingCapabilities[fsm.ACLCapability("locations")], "stay unchanged") {
-				t.Errorf("the missing capability is not reported: %v", sv.MissingCapabilities)
+				t.Errorf("the missing capability is not reported: got %v, want %q for access lists",
+					sv.MissingCapabilities, "stay unchanged")
 			}
 
 			c.do("user:chief", &command.CreateClient{
@@ -305,7 +306,7 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 			}
 
 			if len(byOrigin) != 4 || byOrigin["Locations"].Value != "[]" {
-				t.Fatalf("%+v", byOrigin)
+				t.Fatalf("got %+v, want len(byOrigin) 4 and byOrigin.Locations.Value %q", byOrigin, "[]")
 			}
 
 			l := byOrigin["ClientsDao"]
@@ -322,7 +323,7 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 			for origin, typ := range map[string]string{"TasksDao": "GROUP", "SchedulesDao": "USER"} {
 				l := byOrigin[origin]
 				if !strings.Contains(l.Value, typ) || !strings.Contains(l.Value, `"f---"`) {
-					t.Errorf("%s: %+v", origin, l)
+					t.Errorf("%s: got %+v, want %q in Value and %q in Value", origin, l, typ, `"f---"`)
 				}
 			}
 

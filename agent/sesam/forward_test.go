@@ -81,7 +81,8 @@ func TestForwardWithAccount(t *testing.T) {
 			c := newForwardTest(t, "--release", release)
 			status, _, err := c.ask(c.Transport(c.access), "GET", "/sep/api/v2/clients", nil)
 			if err != nil || status != http.StatusUnauthorized {
-				t.Errorf("without a session: %d %v", status, err)
+				t.Errorf("without a session: got %d %v, want no error and status %v",
+					status, err, http.StatusUnauthorized)
 			}
 
 			status, body, err := c.ask(c.SessionTransport(c.access), "GET", "/sep/api/v2/clients", nil)
@@ -159,12 +160,12 @@ func TestForwardWithRefusedAccount(t *testing.T) {
 	for range 3 {
 		if _, _, err := c.ask(c.SessionTransport(wrong), "GET", "/sep/api/v2/clients",
 			nil); !errors.Is(err, rest.ErrLogin) {
-			t.Errorf("a wrong password: %v", err)
+			t.Errorf("a wrong password: got %v, want %v", err, rest.ErrLogin)
 		}
 		once := io.MultiReader(strings.NewReader("{}")) // without a length, so it can't be repeated
 		if _, _, err := c.ask(c.SessionTransport(wrong), "POST", "/sep/api/v2/clients/find",
 			once); !errors.Is(err, rest.ErrLogin) {
-			t.Errorf("a wrong password and a body that can't be repeated: %v", err)
+			t.Errorf("a wrong password and a body that can't be repeated: got %v, want %v", err, rest.ErrLogin)
 		}
 	}
 
@@ -173,7 +174,7 @@ func TestForwardWithRefusedAccount(t *testing.T) {
 	}
 	status, _, err := c.ask(c.SessionTransport(c.access), "GET", "/sep/api/v2/clients", nil)
 	if err != nil || status != 200 {
-		t.Errorf("with the right password: %d %v", status, err)
+		t.Errorf("with the right password: got %d %v, want no error and status 200", status, err)
 	}
 }
 
@@ -218,7 +219,7 @@ func TestReplacedSessionIsClosed(t *testing.T) {
 	slow.Go(func() {
 		status, _, err := c.ask(c.SessionTransport(c.access), "GET", "/slow", nil)
 		if err != nil || status != 200 {
-			t.Errorf("the earlier request: %d %v", status, err)
+			t.Errorf("the earlier request: got %d %v, want no error and status 200", status, err)
 		}
 	})
 
@@ -227,7 +228,7 @@ func TestReplacedSessionIsClosed(t *testing.T) {
 	other.Password, other.Said = "new", 1
 	status, _, err := c.ask(c.SessionTransport(other), "GET", "/x", nil)
 	if err != nil || status != 200 {
-		t.Errorf("in the new session: %d %v", status, err)
+		t.Errorf("in the new session: got %d %v, want no error and status 200", status, err)
 	}
 
 	close(goOn)

@@ -19,7 +19,7 @@ func (s *server) refuses(path string) {
 		"paths":        []string{"/sep/api/v2/" + path},
 	}
 	if code := s.call(http.MethodPut, "/sesamsim/v1/faults", fault, nil); code != http.StatusOK {
-		s.t.Fatalf("faults: %d", code)
+		s.t.Fatalf("faults: got %d, want %v", code, http.StatusOK)
 	}
 }
 

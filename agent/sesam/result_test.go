@@ -84,7 +84,7 @@ func TestManyResults(t *testing.T) {
 		a.err = io.ErrUnexpectedEOF
 		time.Sleep(time.Minute)
 		if _, err := readResults(t.Context(), c, nil); !errors.Is(err, rest.ErrUnreachable) {
-			t.Errorf("with the server gone: %v", err)
+			t.Errorf("with the server gone: got %v, want %v", err, rest.ErrUnreachable)
 		}
 
 		a.err = nil

@@ -28,7 +28,8 @@ func TestServerIsMonitored(t *testing.T) {
 			s := startServer(t, "--release", release, "--demo")
 			shown, err := rest.Probe(t.Context(), s.URL)
 			if err != nil || !strings.HasPrefix(shown.Release, release) {
-				t.Errorf("before it is trusted: %+v, %v", shown, err)
+				t.Errorf("before it is trusted: got %+v, %v, want no error and Release to begin with %q",
+					shown, err, release)
 			}
 
 			c.add("v1", s)
@@ -48,7 +49,8 @@ func TestServerIsMonitored(t *testing.T) {
 
 			for _, m := range sesamsync.RemoteObjectsOf(v.Tables, "v1", fsm.ServerUser) {
 				if strings.Contains(string(m.Doc), "password") || strings.Contains(string(m.Doc), "hash") {
-					t.Errorf("the state has a secret: %s", m.Doc)
+					t.Errorf("the state has a secret: got %s, want no %q in m.Doc and no %q in m.Doc",
+						m.Doc, "password", "hash")
 				}
 			}
 
@@ -272,7 +274,7 @@ func TestFailingCallBlocksNoOther(t *testing.T) {
 
 			fault["paths"] = []string{"/sep/api/v2/groups/create"}
 			if code := s.call(http.MethodPut, "/sesamsim/v1/faults", fault, nil); code != http.StatusOK {
-				t.Fatalf("faults: %d", code)
+				t.Fatalf("faults: got %d, want %v", code, http.StatusOK)
 			}
 
 			c.do("user:chief", &command.CreateGroup{ID: "g1", Name: "Night shift"})
@@ -371,7 +373,7 @@ func TestFaultyServerComesInStep(t *testing.T) {
 
 	code := s.call(http.MethodPut, "/sesamsim/v1/faults", map[string]any{"error_rate": 0.1}, nil)
 	if code != http.StatusOK {
-		t.Fatalf("faults: %d", code)
+		t.Fatalf("faults: got %d, want %v", code, http.StatusOK)
 	}
 
 	for i := range 8 {
@@ -415,7 +417,7 @@ func TestLaunch(t *testing.T) {
 		})
 
 		if j, _ := c.view().Jobs.Get(id); j.Status != end {
-			t.Errorf("launch %d is %s: %s", i, j.Status, j.Error)
+			t.Errorf("launch %d is %s: got %s, want j.Status %q", i, j.Status, j.Error, end)
 		}
 	}
 

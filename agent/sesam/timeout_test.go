@@ -119,7 +119,7 @@ func TestResponseTimeouts(t *testing.T) {
 		for _, query := range []string{"first=0s", "first=99ms", "first=101ms", "first=59s", "first=59s&second"} {
 			body, err := ask(query)
 			if err != nil || body != "ab" {
-				t.Errorf("%s: %q %v", query, body, err)
+				t.Errorf("%s: got %q %v, want no error and body ab", query, body, err)
 			}
 		}
 
@@ -138,7 +138,7 @@ func TestResponseTimeouts(t *testing.T) {
 
 		body, err := ask("first=0s")
 		if err != nil || body != "ab" {
-			t.Errorf("after the timeout: %q %v", body, err)
+			t.Errorf("after the timeout: got %q %v, want no error and body ab", body, err)
 		}
 
 		time.Sleep(3 * time.Hour)

@@ -103,17 +103,17 @@ func TestConnectionsAreReused(t *testing.T) {
 		} {
 			status, body := s.whole(t, "GET", path)
 			if status != 200 || body != want {
-				t.Errorf("%s: %d %.20q", path, status, body)
+				t.Errorf("%s: got %d %.20q, want status 200 and body %q", path, status, body, want)
 			}
 		}
 
 		status, body := s.whole(t, "GET", "/none")
 		if status != 204 || body != "" {
-			t.Errorf("%d %q", status, body)
+			t.Errorf("got %d %q, want status 204 and no body", status, body)
 		}
 		status, body = s.whole(t, "HEAD", "/a")
 		if status != 200 || body != "" {
-			t.Errorf("%d %q", status, body)
+			t.Errorf("got %d %q, want status 200 and no body", status, body)
 		}
 	}
 
@@ -151,7 +151,7 @@ func TestClosedConnections(t *testing.T) {
 		body, err := io.ReadAll(resp.Body)
 		resp.Body.Close()
 		if err != nil || string(body) != "ok" {
-			t.Errorf("a header of %d bytes: %q %v", size<<15, body, err)
+			t.Errorf("a header of %d bytes: got %q %v, want no error and body ok", size<<15, body, err)
 		}
 
 		s.CloseClientConnections()
@@ -161,7 +161,7 @@ func TestClosedConnections(t *testing.T) {
 	before := s.conns.Load()
 	_, err := s.get(t.Context(), "GET", "/")
 	if err == nil || !strings.Contains(err.Error(), "without an answer") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error and %q in the error", err, "without an answer")
 	}
 	if n := s.conns.Load() - before; n != 1 {
 		t.Errorf("%d connections for a server that closes them", n)
@@ -200,7 +200,7 @@ func TestRequestTimeoutOnIdleConnection(t *testing.T) {
 
 	status, body := s.whole(t, "GET", "/first")
 	if status != 200 || body != "ok" {
-		t.Errorf("%d %q", status, body)
+		t.Errorf("got %d %q, want status 200 and body ok", status, body)
 	}
 
 	close(idle)

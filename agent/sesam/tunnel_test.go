@@ -100,7 +100,7 @@ func TestForwardThroughNode(t *testing.T) {
 
 	status, _, err := c.ask(c.Transport(c.access), "GET", "/sep/api/v2/clients", nil)
 	if err != nil || status != http.StatusUnauthorized {
-		t.Errorf("unchanged: %d %v", status, err)
+		t.Errorf("unchanged: got %d %v, want no error and status %v", status, err, http.StatusUnauthorized)
 	}
 	status, body, err := c.ask(c.SessionTransport(c.access), "GET", "/sep/api/v2/clients", nil)
 	switch {
@@ -127,14 +127,14 @@ func TestForwardThroughNode(t *testing.T) {
 	wrong := c.access
 	wrong.Fingerprint = strings.Repeat("0", 64)
 	if _, _, err := c.ask(c.Transport(wrong), "GET", "/x", nil); !errors.Is(err, rest.ErrFingerprint) {
-		t.Errorf("another certificate: %v", err)
+		t.Errorf("another certificate: got %v, want %v", err, rest.ErrFingerprint)
 	}
 
 	here := c.access
 	here.Via = "m1" // the manager itself reaches the server
 	status, _, err = c.ask(c.Transport(here), "GET", "/sep/api/v2/clients", nil)
 	if err != nil || status != http.StatusUnauthorized {
-		t.Errorf("without a tunnel: %d %v", status, err)
+		t.Errorf("without a tunnel: got %d %v, want no error and status %v", status, err, http.StatusUnauthorized)
 	}
 }
 
@@ -265,7 +265,7 @@ func TestForwardStreamsThroughNode(t *testing.T) {
 		back := make([]byte, len(word))
 		_, err := io.ReadFull(conn, back)
 		if err != nil || string(back) != word {
-			t.Errorf("%q came back: %v", back, err)
+			t.Errorf("%q came back: got %v, want no error and back %q", back, err, word)
 		}
 	}
 }

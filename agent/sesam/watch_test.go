@@ -26,7 +26,8 @@ func TestReportsFitIntoLogEntries(t *testing.T) {
 			w := newWatch(fsm.ServerAccess{ID: "v1"}, Config{Report: func(ctx context.Context, cmd fsm.Command) error {
 				e, err := machine.NewEntry(ctx, "node:m1", cmd)
 				if err != nil || len(e.Body) > maxEntry {
-					t.Fatalf("a report of %d bytes: %v", len(e.Body), err)
+					t.Fatalf("a report of %d bytes: got %v, want no error and len(e.Body) at most %v",
+						len(e.Body), err, maxEntry)
 				}
 				o := cmd.(*command.ObserveObjects)
 				if o.Complete {

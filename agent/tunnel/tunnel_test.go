@@ -97,7 +97,7 @@ func TestResponseAfterHalfClose(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := all(t, c); got != "got a question" {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want %q", got, "got a question")
 	}
 }
 
@@ -255,11 +255,11 @@ func TestUnrequestedTunnel(t *testing.T) {
 	defer conn.Close()
 
 	if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-		t.Errorf("it was accepted: %v", err)
+		t.Errorf("it was accepted: got %v, want %v", err, io.EOF)
 	}
 	s := env.hub.Stats()
 	if len(s) != 1 || s[0].Node != "n1" {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want len(s) 1 and s[0].Node n1", s)
 	}
 }
 
@@ -276,7 +276,7 @@ func TestIdleTunnelIsClosed(t *testing.T) {
 		time.Sleep(10 * time.Second)
 
 		if s := env.hub.Stats(); len(s) != 0 {
-			t.Errorf("%+v", s)
+			t.Errorf("got %+v, want none", s)
 		}
 
 		begun := time.Now()
@@ -378,7 +378,7 @@ func TestSilentNode(t *testing.T) {
 		defer cancel()
 
 		if _, err := env.hub.Dial(ctx, "n1", "v1", 1); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want %v", err, context.DeadlineExceeded)
 		}
 
 		begun := time.Now()
@@ -422,7 +422,7 @@ func FuzzReadMessage(f *testing.F) {
 		var again request
 		err := readMessage(&b, &again)
 		if err != nil || again != got {
-			t.Errorf("%+v became %+v: %v", got, again, err)
+			t.Errorf("%+v became %+v: got %v, want no error and again %+v", got, again, err, got)
 		}
 	})
 }

@@ -52,19 +52,20 @@ func TestChangeNeedsApproval(t *testing.T) {
 
 			again := env.Ask(t, c.method, c.path, c.body, problem.RequestHeader, "mine")
 			if again.Code != 202 || again.Header().Get(rest.ApprovalHeader) != id {
-				t.Errorf("repeated request: %d %s", again.Code, again.Body)
+				t.Errorf("repeated request: got %d %s, want status 202 and again.Header().Get(rest.ApprovalHeader) %q",
+					again.Code, again.Body, id)
 			}
 			waiting := env.Want(t, 200, "GET", "/v1/approvals?status=pending", "")
 			if waiting["total"].(float64) != 1 {
-				t.Errorf("%v", waiting)
+				t.Errorf("got %v, want waiting.total.(float64) 1", waiting)
 			}
 
 			alerts := env.Ask(t, "GET", "/v1/alerts", "").Body.String()
 			if !strings.Contains(alerts, "approval_pending") {
-				t.Errorf("no alert for the pending approval: %s", alerts)
+				t.Errorf("no alert for the pending approval: got %s, want %q in it", alerts, "approval_pending")
 			}
 			if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/approvals/"+id+"/grant", "")); p.Status != 403 {
-				t.Errorf("approved by the same user: %+v", p)
+				t.Errorf("approved by the same user: got %+v, want status 403", p)
 			}
 
 			out := env.Want(t, 200, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second)
@@ -78,10 +79,10 @@ func TestChangeNeedsApproval(t *testing.T) {
 			}
 			p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/approvals/"+id+"/grant", "", "Authorization", second))
 			if p.Status != 409 {
-				t.Errorf("approved twice: %+v", p)
+				t.Errorf("approved twice: got %+v, want status 409", p)
 			}
 			if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/approvals/nope", "")); p.Status != 404 {
-				t.Errorf("%+v", p)
+				t.Errorf("got %+v, want status 404", p)
 			}
 		})
 	}
@@ -99,6 +100,6 @@ func TestDeniedAndExpiredApprovals(t *testing.T) {
 	env.Ask(t, "DELETE", "/v1/backups/b1", "")
 	env.Tick(25 * time.Hour)
 	if out := env.Want(t, 200, "GET", "/v1/approvals?status=expired", ""); out["total"].(float64) != 1 {
-		t.Errorf("the approval has not expired after a day: %v", out)
+		t.Errorf("the approval has not expired after a day: got %v, want out.total.(float64) 1", out)
 	}
 }

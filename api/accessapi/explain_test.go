@@ -72,6 +72,6 @@ func TestExplainAppliesAccessLists(t *testing.T) {
 
 	body := env.Ask(t, "GET", "/v1/access/explain?right=backups:restore&object=clients/c1", "").Body.String()
 	if !strings.Contains(body, `"allowed":true`) {
-		t.Errorf("explanation for an administrator: %s", body)
+		t.Errorf("explanation for an administrator: got %s, want %q in it", body, `"allowed":true`)
 	}
 }

@@ -19,7 +19,7 @@ func TestSession(t *testing.T) {
 	rec := env.Ask(t, "POST", "/v1/login", resttest.LoginBody("ada", resttest.AdminPassword), "Authorization", "")
 	cookies := rec.Result().Cookies()
 	if len(cookies) != 1 || rec.Code != 200 {
-		t.Fatalf("%d %s", rec.Code, rec.Body)
+		t.Fatalf("got %d %s, want len(cookies) 1 and status 200", rec.Code, rec.Body)
 	}
 
 	c := cookies[0]
@@ -41,7 +41,7 @@ func TestSession(t *testing.T) {
 	by := []string{"Authorization", "", "Cookie", c.Name + "=" + c.Value}
 	me := env.Want(t, 200, "GET", "/v1/me", "", by...)
 	if me["user"].(map[string]any)["name"] != "ada" || me["served_by"] != "manager-1" {
-		t.Errorf("me: %v", me)
+		t.Errorf("me: got %v, want me.user.(map[string]any).name ada and served_by manager-1", me)
 	}
 
 	got := env.Ask(t, "POST", "/v1/logout", "", by...)
@@ -51,7 +51,7 @@ func TestSession(t *testing.T) {
 
 	env.Want(t, 401, "GET", "/v1/me", "", by...)
 	if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/logout", "")); p.Code != fsm.Conflict {
-		t.Errorf("logging out with an API token: %+v", p)
+		t.Errorf("logging out with an API token: got %+v, want Code %q", p, fsm.Conflict)
 	}
 
 	token := env.Login(t, "ada", resttest.AdminPassword)
@@ -80,7 +80,7 @@ func TestWrongLogins(t *testing.T) {
 		rec := env.Ask(t, "POST", "/v1/login", resttest.LoginBody(c[0], c[1]), "Authorization", "")
 		p := resttest.ProblemIn(t, rec)
 		if p.Status != 401 || len(rec.Result().Cookies()) > 0 {
-			t.Errorf("%v: %d", c, p.Status)
+			t.Errorf("%v: got %d, want status 401 and no rec.Result().Cookies()", c, p.Status)
 		} else {
 			details = append(details, p.Detail)
 		}
@@ -109,7 +109,7 @@ func TestCrossOrigin(t *testing.T) {
 		rec := env.Ask(t, "POST", "/v1/clients", `{"name":"`+c.name+`"}`, "Authorization", "",
 			"Cookie", cookie, c.header, c.value)
 		if rec.Code != c.status {
-			t.Errorf("%s: %d %s", c.name, rec.Code, rec.Body)
+			t.Errorf("%s: got %d %s, want status %v", c.name, rec.Code, rec.Body, c.status)
 		}
 	}
 }
@@ -169,7 +169,7 @@ func TestRanks(t *testing.T) {
 	} {
 		p := resttest.ProblemIn(t, env.Ask(t, "PATCH", path, body, by...))
 		if p.Status != 403 || p.Code != fsm.Denied {
-			t.Errorf("%s %s: %+v", path, body, p)
+			t.Errorf("%s %s: got %+v, want status 403 and Code %q", path, body, p, fsm.Denied)
 		}
 	}
 
@@ -200,7 +200,7 @@ func TestLoginsAreLimited(t *testing.T) {
 	}
 	rec = env.Ask(t, "POST", "/v1/me/password", `{"old_password":"x","new_password":"correct horse battery"}`)
 	if p := resttest.ProblemIn(t, rec); p.Status != 429 {
-		t.Errorf("changing the password: %+v", p)
+		t.Errorf("changing the password: got %+v, want status 429", p)
 	}
 
 	want := []string{
@@ -208,7 +208,7 @@ func TestLoginsAreLimited(t *testing.T) {
 		"ada 192.0.2.1 put off", "admin 192.0.2.1 put off",
 	}
 	if !slices.Equal(env.Logins, want) {
-		t.Errorf("wrong login attempts were reported: %q", env.Logins)
+		t.Errorf("wrong login attempts were reported: got %q, want %q", env.Logins, want)
 	}
 }
 
@@ -251,7 +251,7 @@ func TestIdleSessionsEnd(t *testing.T) {
 	env.Tick(20 * time.Minute)
 	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/me", "", "Authorization", "Bearer "+idle))
 	if p.Status != 401 || !strings.Contains(p.Detail, "30 minutes") {
-		t.Errorf("an idle session: %+v", p)
+		t.Errorf("an idle session: got %+v, want status 401 and %q in Detail", p, "30 minutes")
 	}
 
 	env.Mu.Lock()

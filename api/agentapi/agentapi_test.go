@@ -63,7 +63,7 @@ func TestCalls(t *testing.T) {
 	var result fsm.Result
 	_, err = env.call(t, h, n.cert, "report", report(&command.StartBackup{ID: "b9", Attempt: 1}), &result)
 	if err != nil || result.ID != "b9" {
-		t.Errorf("report: %+v %v", result, err)
+		t.Errorf("report: got %+v %v, want no err and ID b9", result, err)
 	}
 
 	events := env.State.Now().Events.Len()
@@ -89,7 +89,7 @@ func TestCalls(t *testing.T) {
 	forged := fsm.Certificate{Meta: table.Meta{ID: "forged"}, Node: "n9", Roles: []string{fsm.RoleManager}}
 	status, err = env.call(t, h, n.cert, "report", report(&command.IssueCertificate{Certificate: forged}), nil)
 	if status != 403 {
-		t.Errorf("a node that issues itself a certificate: %v", err)
+		t.Errorf("a node that issues itself a certificate: got %v, want status 403", err)
 	}
 
 	status, err = env.call(t, h, n.cert, "progress", []fsm.Progress{
@@ -102,7 +102,7 @@ func TestCalls(t *testing.T) {
 		{Run: "b1", Attempt: 1, Files: 9},
 	}, nil)
 	if status != http.StatusNoContent {
-		t.Errorf("progress: %d %v", status, err)
+		t.Errorf("progress: got %d %v, want status %v", status, err, http.StatusNoContent)
 	}
 
 	switch {
@@ -135,7 +135,7 @@ func TestCalls(t *testing.T) {
 		t.Errorf("the node's certificate is %s", row.Certificate)
 	}
 	if _, err := env.call(t, h, other.cert, "orders", ordersRequest{}, nil); err != nil {
-		t.Errorf("another node: %v", err)
+		t.Errorf("another node: got %v, want nil", err)
 	}
 }
 
@@ -145,7 +145,7 @@ func TestRefusedCalls(t *testing.T) {
 	n := env.join(t, "n9", fsm.RoleBackupManager)
 
 	if status, err := env.call(t, h, nil, "orders", ordersRequest{}, nil); status != 401 {
-		t.Errorf("without a certificate: %d %v", status, err)
+		t.Errorf("without a certificate: got %d %v, want status 401", status, err)
 	}
 	foreign, err := pki.NewCA("another", env.Clock())
 	if err != nil {
@@ -163,24 +163,24 @@ func TestRefusedCalls(t *testing.T) {
 		t.Fatal(err)
 	}
 	if status, err := env.call(t, h, pkitest.Leaf(t, text), "orders", ordersRequest{}, nil); status != 401 {
-		t.Errorf("of another cluster: %d %v", status, err)
+		t.Errorf("of another cluster: got %d %v, want status 401", status, err)
 	}
 	if status, err := env.call(t, h, n.cert, "report", "nonsense", nil); status != 422 {
-		t.Errorf("nonsense: %d %v", status, err)
+		t.Errorf("nonsense: got %d %v, want status 422", status, err)
 	}
 	if status, err := env.call(t, h, n.cert, "report", reportRequest{fsm.Entry{Kind: "moon.walk"}},
 		nil); status != 422 {
-		t.Errorf("an unknown kind: %d %v", status, err)
+		t.Errorf("an unknown kind: got %d %v, want status 422", status, err)
 	}
 
 	env.Must(t, "user:admin", &command.RevokeCertificate{ID: n.cert.SerialNumber.Text(16)})
 	if status, err := env.call(t, h, n.cert, "orders", ordersRequest{}, nil); status != 403 {
-		t.Errorf("with a revoked certificate: %d %v", status, err)
+		t.Errorf("with a revoked certificate: got %d %v, want status 403", status, err)
 	}
 
 	env.Must(t, "user:admin", &command.RemoveNode{ID: "n9", Force: true})
 	if status, err := env.call(t, h, n.cert, "orders", ordersRequest{}, nil); status != 403 {
-		t.Errorf("of a removed node: %d %v", status, err)
+		t.Errorf("of a removed node: got %d %v, want status 403", status, err)
 	}
 }
 

@@ -45,7 +45,7 @@ func TestLateRenewal(t *testing.T) {
 		t.Error("the audit trail does not have it")
 	}
 	if _, refused = renew(n.csr); refused != nil {
-		t.Errorf("again, because the answer was lost: %v", refused)
+		t.Errorf("again, because the answer was lost: got %v, want nil", refused)
 	}
 
 	denied := func(name string, csr []byte, part string) {

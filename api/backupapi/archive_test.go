@@ -86,7 +86,7 @@ func TestArchiveAsZip(t *testing.T) {
 
 		got = append(got, f.Name+" "+f.Mode().String()+" "+string(text))
 		if f.Modified.Unix() != 1769904000 {
-			t.Errorf("%s: %v", f.Name, f.Modified)
+			t.Errorf("%s: got %v, want f.Modified.Unix() 1769904000", f.Name, f.Modified)
 		}
 	}
 
@@ -154,7 +154,7 @@ func TestBadArchives(t *testing.T) {
 	} {
 		p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/backups/b1/files/archive?"+query, ""))
 		if p.Status != status {
-			t.Errorf("%s: %+v", query, p)
+			t.Errorf("%s: got %+v, want status %v", query, p, status)
 		}
 	}
 }

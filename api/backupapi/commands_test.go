@@ -35,7 +35,8 @@ func TestSecretsOfCommands(t *testing.T) {
 	} {
 		answer := env.Ask(t, c.method, c.path, c.body)
 		if answer.Code >= 300 || strings.Contains(answer.Body.String(), word) {
-			t.Errorf("%s %s: %d %s", c.method, c.path, answer.Code, answer.Body)
+			t.Errorf("%s %s: got %d %s, want status less than 300 and no %q in the body",
+				c.method, c.path, answer.Code, answer.Body, word)
 		}
 	}
 
@@ -52,6 +53,6 @@ func TestSecretsOfCommands(t *testing.T) {
 	secret := task.Commands.Secrets[0]
 	plain, err := pki.Open(env.Key, "command/"+secret.ID, secret.Sealed)
 	if err != nil || string(plain) != word {
-		t.Errorf("%q, %v", plain, err)
+		t.Errorf("got %q, %v, want no error and plain %q", plain, err, word)
 	}
 }

@@ -43,7 +43,7 @@ func TestDrills(t *testing.T) {
 		t.Error("the metric of the last restore test is missing")
 	}
 	if out := env.Want(t, 200, "GET", "/v1/drills?backup=b1", ""); out["total"].(float64) != 2 {
-		t.Errorf("%v", out)
+		t.Errorf("got %v, want out.total.(float64) 2", out)
 	}
 }
 
@@ -54,7 +54,7 @@ func TestForgedReport(t *testing.T) {
 	env.FinishDrill(t, "d1", func(r *fsm.Report) { r.Files = 2000 })
 	out := env.Want(t, 200, "GET", "/v1/drills/d1", "")
 	if report := out["report"].(map[string]any); report["signature_valid"] != false {
-		t.Errorf("%v", report)
+		t.Errorf("got %v, want signature_valid false", report)
 	}
 
 	metrics := env.Ask(t, "GET", "/metrics", "").Body.String()
@@ -73,11 +73,11 @@ func TestFailedDrillRaisesAlert(t *testing.T) {
 	})
 
 	if alerts := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(alerts, "restore_drill_failed") {
-		t.Errorf("%s", alerts)
+		t.Errorf("got %s, want %q in it", alerts, "restore_drill_failed")
 	}
 
 	env.FinishDrill(t, "d2", nil)
 	if alerts := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); strings.Contains(alerts, "restore_drill_failed") {
-		t.Errorf("the alert remains after a successful drill: %s", alerts)
+		t.Errorf("the alert remains after a successful drill: got %s, want no %q in it", alerts, "restore_drill_failed")
 	}
 }

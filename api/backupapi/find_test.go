@@ -49,7 +49,7 @@ func search(t *testing.T, env *resttest.Env, query url.Values) backupapi.FoundFi
 	rec := env.Ask(t, "GET", "/v1/clients/c1/files?"+query.Encode(), "")
 	err := json.Unmarshal(rec.Body.Bytes(), &page)
 	if err != nil || rec.Code != 200 {
-		t.Fatalf("%v: %d %s", query, rec.Code, rec.Body)
+		t.Fatalf("%v: got %d %s, want no error and status 200", query, rec.Code, rec.Body)
 	}
 
 	return page
@@ -95,7 +95,7 @@ func TestFoundFilesInPages(t *testing.T) {
 
 	page := search(t, env, url.Values{"name": {"a.txt"}, "task": {"files"}})
 	if len(page.Items) != 1 || page.Items[0].Task != "files" {
-		t.Errorf("search in one task: %+v", page)
+		t.Errorf("search in one task: got %+v, want len(Items) 1 and page.Items[0].Task files", page)
 	}
 	page = search(t, env, url.Values{"name": {"a.txt"}, "to": {"2020-01-01T00:00:00Z"}})
 	switch {
@@ -142,10 +142,11 @@ func TestBadSearches(t *testing.T) {
 	}
 
 	if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/clients/nobody/files?name=a", "")); p.Status != 404 {
-		t.Errorf("unknown client: %+v", p)
+		t.Errorf("unknown client: got %+v, want status 404", p)
 	}
 	rec := env.Ask(t, "GET", "/v1/clients/c1/history?path=/nothing", "")
 	if rec.Code != 200 || !strings.Contains(rec.Body.String(), `"items":[]`) {
-		t.Errorf("a path without history: %d %s", rec.Code, rec.Body)
+		t.Errorf("a path without history: got %d %s, want status 200 and %q in the body",
+			rec.Code, rec.Body, `"items":[]`)
 	}
 }

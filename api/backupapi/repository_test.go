@@ -31,7 +31,7 @@ func TestGiveUpLostData(t *testing.T) {
 
 	const path, body = "/v1/repositories/r1/scrub", `{"give_up":true}`
 	if got := fmt.Sprint(env.Want(t, 409, "POST", path, body)); !strings.Contains(got, "verify repository c1 first") {
-		t.Errorf("given up before a verification: %s", got)
+		t.Errorf("given up before a verification: got %s, want %q in it", got, "verify repository c1 first")
 	}
 
 	env.Must(t, "user:admin", &command.CreateJob{ID: "v1", Kind: fsm.VerifyJob, Repository: "r1"})
@@ -52,11 +52,11 @@ func TestGiveUpLostData(t *testing.T) {
 	env.Want(t, 403, "POST", path, body, "Authorization", "Bearer "+env.SpeaksFor(t, "u-ru"))
 	env.Want(t, 422, "POST", path, `{"give_up":"all"}`)
 	if got := env.Want(t, 202, "POST", path, body); got["give_up"] != true {
-		t.Errorf("%v", got)
+		t.Errorf("got %v, want give_up true", got)
 	}
 
 	got := fmt.Sprint(env.Want(t, 200, "GET", "/v1/events?limit=5", ""))
 	if !strings.Contains(got, "gives up what is lost") {
-		t.Errorf("the audit trail does not record it: %s", got)
+		t.Errorf("the audit trail does not record it: got %s, want %q in it", got, "gives up what is lost")
 	}
 }

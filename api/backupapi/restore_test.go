@@ -34,7 +34,7 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 		var shown backupapi.Job
 		err := json.Unmarshal(rec.Body.Bytes(), &shown)
 		if err != nil || rec.Code != 202 {
-			t.Fatalf("%s: %d %s", body, rec.Code, rec.Body)
+			t.Fatalf("%s: got %d %s, want no error and status 202", body, rec.Code, rec.Body)
 		}
 
 		j, _ := env.State.Now().Jobs.Get(shown.ID)
@@ -73,7 +73,7 @@ func TestRestoreOwners(t *testing.T) {
 		}
 		for owners, want := range map[string]any{"name": "name", "number": nil} {
 			if out := env.Want(t, 202, "POST", path, body(owners)); out["owners"] != want {
-				t.Errorf("%s by %s: %v", path, owners, out)
+				t.Errorf("%s by %s: got %v, want owners %v", path, owners, out, want)
 			}
 		}
 

@@ -64,7 +64,7 @@ func TestBackupLog(t *testing.T) {
 
 	env.RunBackup(t, "b2", fsm.Failed)
 	if got := logOf(t, env, "b2"); !slices.Contains(got, "error failed, reported by node:manager-1") {
-		t.Errorf("log of a failed backup: %q", got)
+		t.Errorf("log of a failed backup: got %q, want %q in it", got, "error failed, reported by node:manager-1")
 	}
 
 	env.Want(t, 404, "GET", "/v1/backups/nope/log", "")
@@ -77,7 +77,7 @@ func logOf(t *testing.T, env *resttest.Env, id string) (says []string) {
 	rec := env.Ask(t, "GET", "/v1/backups/"+id+"/log", "")
 	err := json.Unmarshal(rec.Body.Bytes(), &out)
 	if err != nil || rec.Code != 200 {
-		t.Fatalf("%d %s", rec.Code, rec.Body)
+		t.Fatalf("got %d %s, want no error and status 200", rec.Code, rec.Body)
 	}
 
 	for i, l := range out.Items {

@@ -23,7 +23,8 @@ func TestIssueServerCertificate(t *testing.T) {
 	env.AddServer(t, "v1", "sesam-1")
 	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/certificates", `{"node":"sesam-1"}`))
 	if p.Status != 409 || !strings.Contains(p.Detail, "via") {
-		t.Errorf("a certificate for a server without an agent on its host: %+v", p)
+		t.Errorf("a certificate for a server without an agent on its host: got %+v, want status 409 and %q in Detail",
+			p, "via")
 	}
 
 	env.AddHost(t, "v1")
@@ -55,12 +56,13 @@ func TestIssueServerCertificate(t *testing.T) {
 	row, _ := v.Certificates.Get(id)
 	key, err := pki.Open(env.Key, "pair/"+id, row.Sealed)
 	if err != nil || !strings.Contains(string(key), "PRIVATE KEY") {
-		t.Errorf("the key can't be decrypted under the certificate's id: %v", err)
+		t.Errorf("the key can't be decrypted under the certificate's id: got %v, want no error and %q in key",
+			err, "PRIVATE KEY")
 	}
 
 	body := env.Ask(t, "GET", "/v1/certificates/"+id, "").Body.String()
 	if strings.Contains(body, "PRIVATE") || strings.Contains(body, "sealed") {
-		t.Errorf("the response contains a key: %s", body)
+		t.Errorf("the response contains a key: got %s, want no %q in body and no %q in it", body, "PRIVATE", "sealed")
 	}
 
 	env.FinishPair(t, "v1", fsm.Outcome{Status: fsm.Succeeded})
@@ -76,7 +78,7 @@ func TestIssueServerCertificate(t *testing.T) {
 
 	node := env.Want(t, 200, "GET", "/v1/nodes/sesam-1", "")
 	if node["certificate_not_after"] != made["not_after"] {
-		t.Errorf("the server's node: %v", node)
+		t.Errorf("the server's node: got %v, want certificate_not_after %v", node, made["not_after"])
 	}
 
 	next := env.Want(t, http.StatusCreated, "POST", "/v1/certificates/"+id+"/rotate", "")
@@ -102,12 +104,12 @@ func TestIssueServerCertificate(t *testing.T) {
 		t.Errorf("after a failed installation: states = %q, want it to contain failed", states)
 	}
 	if got := env.Alerts(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
-		t.Errorf("alerts: %q", got)
+		t.Errorf("alerts: got %q, want %q in it", got, "warning certificate_not_installed sesam-1")
 	}
 
 	env.Tick(80 * 24 * time.Hour)
 	if got := env.Alerts(t); !slices.Contains(got, "warning certificate_ends sesam-1") {
-		t.Errorf("alerts shortly before it expires: %q", got)
+		t.Errorf("alerts shortly before it expires: got %q, want %q in it", got, "warning certificate_ends sesam-1")
 	}
 }
 
@@ -143,7 +145,7 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 
 	env.Must(t, "plan:certify", renewed("https://odd!name:11401"))
 	if got := env.Alerts(t); !slices.Contains(got, "warning certificate_not_installed sesam-1") {
-		t.Errorf("alerts: %q", got)
+		t.Errorf("alerts: got %q, want %q in it", got, "warning certificate_not_installed sesam-1")
 	}
 }
 
@@ -236,19 +238,19 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 	id, _ := brought["id"].(string)
 
 	if brought["imported"] != true || brought["renew_at"] != nil {
-		t.Errorf("imported certificate: %v", brought)
+		t.Errorf("imported certificate: got %v, want imported true and no renew_at", brought)
 	}
 
 	for what, path := range map[string]string{"an imported certificate": id, "a member's certificate": "cert-n1"} {
 		if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/certificates/"+path+"/rotate", "")); p.Status != 409 {
-			t.Errorf("%s was rotated: %+v", what, p)
+			t.Errorf("%s was rotated: got %+v, want status 409", what, p)
 		}
 	}
 
 	env.Tick(25 * time.Hour)
 	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/certificates", body("sesam-1", good.CertPEM, good.KeyPEM())))
 	if p.Status != 422 || !strings.Contains(p.Detail, "expired") {
-		t.Errorf("expired certificate: %+v", p)
+		t.Errorf("expired certificate: got %+v, want status 422 and %q in Detail", p, "expired")
 	}
 }
 
@@ -287,13 +289,13 @@ func TestImportManagerCertificate(t *testing.T) {
 
 	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/certificates", bring("192.0.2.77")))
 	if p.Status != 422 || p.Errors[0].Field != "certificate" {
-		t.Errorf("a certificate for an unknown address: %+v", p)
+		t.Errorf("a certificate for an unknown address: got %+v, want status 422 and p.Errors[0].Field certificate", p)
 	}
 
 	brought := env.Want(t, 201, "POST", "/v1/certificates", bring("backup.example.org"))
 	if p := resttest.ProblemIn(t,
 		env.Ask(t, "POST", "/v1/certificates", bring("backup.example.org"))); p.Status != 409 {
-		t.Errorf("a second import while the first is being installed: %+v", p)
+		t.Errorf("a second import while the first is being installed: got %+v, want status 409", p)
 	}
 
 	env.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
@@ -308,7 +310,7 @@ func TestImportManagerCertificate(t *testing.T) {
 		t.Errorf("imported certificate: got.imported = %v, want true", got["imported"])
 	}
 	if got := env.Want(t, 200, "GET", "/v1/certificates/c1", ""); got["current"] != true {
-		t.Errorf("the manager's own certificate: %v", got)
+		t.Errorf("the manager's own certificate: got %v, want current true", got)
 	}
 
 	ends := `bcm_certificate_not_after_timestamp_seconds{kind="https",node="` + manager.Name + `"}`
@@ -320,13 +322,14 @@ func TestImportManagerCertificate(t *testing.T) {
 
 	env.Tick(16 * 24 * time.Hour)
 	if got := env.Alerts(t); !slices.Contains(got, "warning certificate_ends "+manager.Name) {
-		t.Errorf("alerts shortly before it expires: %q", got)
+		t.Errorf("alerts shortly before it expires: got %q, want %q in it",
+			got, "warning certificate_ends "+manager.Name)
 	}
 
 	issued := env.Want(t, 201, "POST", "/v1/certificates", `{"node":"`+manager.Name+`","hosts":["backup.example.org"]}`)
 	env.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Failed, Error: "the port shows another one"})
 	if got := env.Alerts(t); !slices.Contains(got, "warning certificate_not_installed "+manager.Name) {
-		t.Errorf("alerts: %q", got)
+		t.Errorf("alerts: got %q, want %q in it", got, "warning certificate_not_installed "+manager.Name)
 	}
 
 	again, _ := issued["id"].(string)
@@ -370,11 +373,12 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 
 	record(command.RecordACME{Error: "it is down"})
 	if got := env.Alerts(t); slices.Contains(got, "warning acme_failing") {
-		t.Errorf("an alert for an authority that is no longer configured: %q", got)
+		t.Errorf("an alert for an authority that is no longer configured: got %q, want no %q in it",
+			got, "warning acme_failing")
 	}
 	env.API.ACME = true
 	if got := env.Alerts(t); !slices.Contains(got, "warning acme_failing") {
-		t.Errorf("alerts: %q", got)
+		t.Errorf("alerts: got %q, want %q in it", got, "warning acme_failing")
 	}
 	if text := env.Ask(t, "GET", "/metrics", "").Body.String(); !strings.Contains(text, "bcm_acme_failures 1") {
 		t.Error("the metrics lack the ACME failure")
@@ -390,7 +394,7 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 		Certificate: fsm.Certificate{Meta: table.Meta{ID: "mine"}, Node: "m1", Directory: "https://ca.example/dir"},
 	}
 	if got := clusterapi.RenewHTTPSCertificate(env.API, v, cmd); got != fsm.Command(cmd) {
-		t.Fatalf("%+v", got)
+		t.Fatalf("got %+v, want %v", got, fsm.Command(cmd))
 	}
 
 	key, err := pki.Open(env.Key, "pair/mine", cmd.Certificate.Sealed)
@@ -409,13 +413,14 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 	env.FinishPair(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
 	got := env.Want(t, 200, "GET", "/v1/certificates/mine", "")
 	if got["directory"] != "https://ca.example/dir" || got["status"] != "active" {
-		t.Errorf("the installed shared certificate: %v", got)
+		t.Errorf("the installed shared certificate: got %v, want directory https://ca.example/dir and status active",
+			got)
 	}
 
 	for path, body := range map[string]string{"/v1/certificates": `{"node":"m1"}`, "/v1/certificates/mine/rotate": ""} {
 		p := resttest.ProblemIn(t, env.Ask(t, "POST", path, body))
 		if p.Status != 409 || !strings.Contains(p.Detail, "https.acme") {
-			t.Errorf("%s: %+v", path, p)
+			t.Errorf("%s: got %+v, want status 409 and %q in Detail", path, p, "https.acme")
 		}
 	}
 }

@@ -20,10 +20,10 @@ func TestClusterOperationsAreAudited(t *testing.T) {
 
 	for _, a := range acts {
 		if rec := env.Ask(t, a[0], a[1], "", "Content-Type", ""); rec.Code >= 300 {
-			t.Errorf("%s: %d %s", a[1], rec.Code, rec.Body)
+			t.Errorf("%s: got %d %s, want status less than 300", a[1], rec.Code, rec.Body)
 		}
 		if list := env.Want(t, 200, "GET", "/v1/events?action="+a[2], ""); list["total"] != 1.0 {
-			t.Errorf("%s: %v", a[2], list)
+			t.Errorf("%s: got %v, want total 1", a[2], list)
 		}
 	}
 
@@ -31,7 +31,7 @@ func TestClusterOperationsAreAudited(t *testing.T) {
 	for _, a := range acts {
 		p := resttest.ProblemIn(t, env.Ask(t, a[0], a[1], "", "Content-Type", ""))
 		if p.Code != fsm.OutcomeUnknown || !strings.Contains(p.Detail, "could not be recorded") {
-			t.Errorf("%s: %+v", a[1], p)
+			t.Errorf("%s: got %+v, want Code %q and %q in Detail", a[1], p, fsm.OutcomeUnknown, "could not be recorded")
 		}
 	}
 }

@@ -14,7 +14,7 @@ func TestHealth(t *testing.T) {
 		t.Helper()
 		rec := env.Ask(t, "GET", path, "", "Authorization", "")
 		if rec.Code != status || !strings.Contains(rec.Body.String(), says) {
-			t.Errorf("%s: %d %q", path, rec.Code, rec.Body)
+			t.Errorf("%s: got %d %q, want status %v and %q in the body", path, rec.Code, rec.Body, status, says)
 		}
 	}
 
@@ -30,6 +30,6 @@ func TestHealth(t *testing.T) {
 	ask("/livez", 200, "ok")
 
 	if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/status/leader", "")); p.Status != 503 {
-		t.Errorf("without a leader: %+v", p)
+		t.Errorf("without a leader: got %+v, want status 503", p)
 	}
 }

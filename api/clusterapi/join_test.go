@@ -60,7 +60,7 @@ func TestNodeJoins(t *testing.T) {
 	}
 	other := resttest.NewNewcomer(t, n.Token, "n10", fsm.RoleStorage)
 	if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/join", other.Body(t), "Authorization", "")); p.Status != 401 {
-		t.Errorf("a second node joined with a token for one node: %+v", p)
+		t.Errorf("a second node joined with a token for one node: got %+v, want status 401", p)
 	}
 }
 
@@ -153,7 +153,7 @@ func TestRefusedJoins(t *testing.T) {
 	p := resttest.ProblemIn(t,
 		env.Ask(t, "POST", "/v1/join", resttest.NewNewcomer(t, token, "n9", fsm.RoleStorage).Body(t)))
 	if p.Status != 401 {
-		t.Errorf("a revoked token: %+v", p)
+		t.Errorf("a revoked token: got %+v, want status 401", p)
 	}
 
 	late := env.JoinToken(t, "1", `["backup-storage"]`)
@@ -161,7 +161,7 @@ func TestRefusedJoins(t *testing.T) {
 	p = resttest.ProblemIn(t,
 		env.Ask(t, "POST", "/v1/join", resttest.NewNewcomer(t, late, "n9", fsm.RoleStorage).Body(t)))
 	if p.Status != 401 {
-		t.Errorf("an expired token: %+v", p)
+		t.Errorf("an expired token: got %+v, want status 401", p)
 	}
 }
 
@@ -179,7 +179,7 @@ func TestRequestedNames(t *testing.T) {
 		cert := pkitest.Leaf(t, []byte(env.Want(t, 200, "POST", "/v1/join", n.Body(t))["certificate"].(string)))
 		for _, host := range []string{"manager-9.example.org", "2001:db8::9"} {
 			if got := cert.VerifyHostname(host) == nil; got != want {
-				t.Errorf("%s: the certificate is valid for %s: %v", role, host, got)
+				t.Errorf("%s: the certificate is valid for %s: got %v, want %v", role, host, got, want)
 			}
 		}
 	}
@@ -196,7 +196,7 @@ func TestReplaceLostManager(t *testing.T) {
 		n.Node.Name = name
 		p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/join", n.Body(t)))
 		if p.Status != 409 || !strings.Contains(p.Detail, part) {
-			t.Errorf("%s: %+v", name, p)
+			t.Errorf("%s: got %+v, want status 409 and %q in Detail", name, p, part)
 		}
 	}
 

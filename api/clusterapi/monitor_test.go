@@ -48,7 +48,7 @@ func TestProfiles(t *testing.T) {
 	env := resttest.New(t)
 	rec := env.Ask(t, "GET", "/v1/cluster/profile?of=goroutine", "")
 	if !strings.HasPrefix(rec.Body.String(), "goroutine profile:") {
-		t.Errorf("goroutines: %d %.80s", rec.Code, rec.Body)
+		t.Errorf("goroutines: got %d %.80s, want the body to begin with %q", rec.Code, rec.Body, "goroutine profile:")
 	}
 
 	for _, of := range []string{"heap", "cpu&for=10ms"} {
@@ -60,11 +60,11 @@ func TestProfiles(t *testing.T) {
 
 	for _, bad := range []string{"", "?of=secrets", "?of=cpu&for=2m", "?of=cpu&for=x"} {
 		if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/cluster/profile"+bad, "")); p.Status != 422 {
-			t.Errorf("%q: %+v", bad, p)
+			t.Errorf("%q: got %+v, want status 422", bad, p)
 		}
 	}
 
 	if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/cluster/log?level=loud", "")); p.Status != 422 {
-		t.Errorf("unknown level: %+v", p)
+		t.Errorf("unknown level: got %+v, want status 422", p)
 	}
 }

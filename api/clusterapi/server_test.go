@@ -22,7 +22,7 @@ func TestAddServerNeedsFingerprint(t *testing.T) {
 		`"user":"bcm","password":"s3cret"`
 	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes", in+"}"))
 	if p.Status != 422 || !strings.Contains(p.Detail, "SHA-256") {
-		t.Errorf("without a connection to servers: %+v", p)
+		t.Errorf("without a connection to servers: got %+v, want status 422 and %q in Detail", p, "SHA-256")
 	}
 
 	env.SetServers(t, resttest.FakeServers{})
@@ -39,7 +39,7 @@ func TestAddServerNeedsFingerprint(t *testing.T) {
 	env.SetServers(t, resttest.FakeServers{Err: errors.New("no route to host")})
 	p = resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes", in+"}"))
 	if p.Status != 422 || !strings.Contains(p.Detail, "no route") {
-		t.Errorf("an unreachable server: %+v", p)
+		t.Errorf("an unreachable server: got %+v, want status 422 and %q in Detail", p, "no route")
 	}
 
 	env.SetServers(t, resttest.FakeServers{Login: rest.Invalid("password", "is wrong")})
@@ -58,7 +58,7 @@ func TestAddServerNeedsFingerprint(t *testing.T) {
 	node := env.Want(t, http.StatusCreated, "POST", "/v1/nodes", in+`,"fingerprint":"`+resttest.Fingerprint+`"}`)
 	if node["cluster_mode"] != "standalone" ||
 		strings.Contains(env.Ask(t, "GET", "/v1/nodes/sesam-2", "").Body.String(), "s3cret") {
-		t.Errorf("%v", node)
+		t.Errorf("got %v, want cluster_mode standalone and no %q in the body", node, "s3cret")
 	}
 
 	v, err := env.View(t.Context(), fsm.Local())
@@ -69,7 +69,7 @@ func TestAddServerNeedsFingerprint(t *testing.T) {
 	for s := range v.Servers.All() {
 		plain, err := pki.Open(env.Key, "server/"+s.ID, s.Password)
 		if err != nil || string(plain) != "s3cret" {
-			t.Errorf("the stored password: %q %v", plain, err)
+			t.Errorf("the stored password: got %q %v, want no error and plain s3cret", plain, err)
 		}
 	}
 }
@@ -85,16 +85,16 @@ func TestServersBecomeManaged(t *testing.T) {
 		"an odd address":    `{"address":"ftp://x"}`,
 	} {
 		if p := resttest.ProblemIn(t, env.Ask(t, "PATCH", "/v1/nodes/sesam-1", bad)); p.Status != 422 {
-			t.Errorf("%s: %+v", what, p)
+			t.Errorf("%s: got %+v, want status 422", what, p)
 		}
 	}
 
 	if p := resttest.ProblemIn(t,
 		env.Ask(t, "PATCH", "/v1/nodes/backup-1", `{"cluster_mode":"managed"}`)); p.Status != 409 {
-		t.Errorf("a node that is not a server: %+v", p)
+		t.Errorf("a node that is not a server: got %+v, want status 409", p)
 	}
 	if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/sync", `{"nodes":["sesam-1"]}`)); p.Status != 409 {
-		t.Errorf("synchronised while standalone: %+v", p)
+		t.Errorf("synchronised while standalone: got %+v, want status 409", p)
 	}
 
 	diff := env.Want(t, 200, "GET", "/v1/sync/sesam-1/diff", "")
@@ -110,14 +110,14 @@ func TestServersBecomeManaged(t *testing.T) {
 
 	node := env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed","take_over":true}`)
 	if node["cluster_mode"] != "managed" {
-		t.Errorf("%v", node)
+		t.Errorf("got %v, want cluster_mode managed", node)
 	}
 	local := env.Want(t, 200, "GET", "/v1/users/local", "")
 	if local["origin"] != "sesam-1" {
-		t.Errorf("the user that was taken over: %v", local)
+		t.Errorf("the user that was taken over: got %v, want origin sesam-1", local)
 	}
 	if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/login", `{"name":"local","password":"-"}`)); p.Status != 401 {
-		t.Errorf("login of a user without a password: %+v", p)
+		t.Errorf("login of a user without a password: got %+v, want status 401", p)
 	}
 
 	env.Want(t, 201, "POST", "/v1/users", `{"name":"zoe","password":"correct horse battery","groups":["Operators"]}`)
@@ -145,13 +145,13 @@ func TestServersBecomeManaged(t *testing.T) {
 	state := env.Want(t, 200, "GET", "/v1/sync", "")
 	row, _ := state["items"].([]any)[0].(map[string]any)
 	if row["status"] != "syncing" || row["waiting_passwords"] != 1.0 {
-		t.Errorf("%v", row)
+		t.Errorf("got %v, want status syncing and waiting_passwords 1", row)
 	}
 
 	env.Want(t, 200, "POST", "/v1/sync", `{}`)
 	p := resttest.ProblemIn(t, env.Ask(t, "DELETE", "/v1/nodes/sesam-1", ""))
 	if p.Status != 409 || !strings.Contains(p.Detail, "standalone") {
-		t.Errorf("removed while managed: %+v", p)
+		t.Errorf("removed while managed: got %+v, want status 409 and %q in Detail", p, "standalone")
 	}
 
 	env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"standalone"}`)
@@ -179,7 +179,7 @@ func TestServersInMaintenanceAreQuiet(t *testing.T) {
 	})
 
 	if got := env.Alerts(t); !slices.Equal(got, []string{"warning sync_drift sesam-1"}) {
-		t.Errorf("alerts in normal mode: %q", got)
+		t.Errorf("alerts in normal mode: got %q, want %q", got, []string{"warning sync_drift sesam-1"})
 	}
 	if said := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, "in 1 object. ") {
 		t.Errorf("the alert says %s", said)
@@ -187,10 +187,11 @@ func TestServersInMaintenanceAreQuiet(t *testing.T) {
 
 	env.Want(t, 200, "PATCH", "/v1/nodes/v1", `{"mode":"maintenance"}`)
 	if got := env.Alerts(t); len(got) > 0 {
-		t.Errorf("alerts in maintenance: %q", got)
+		t.Errorf("alerts in maintenance: got %q, want none", got)
 	}
 	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes/v1/start", `{"task":"nightly"}`))
 	if p.Status != 409 || !strings.Contains(p.Detail, "it is in maintenance") {
-		t.Errorf("a task was started in maintenance: %+v", p)
+		t.Errorf("a task was started in maintenance: got %+v, want status 409 and %q in Detail",
+			p, "it is in maintenance")
 	}
 }

@@ -48,11 +48,11 @@ func TestRecoveryKitNeedsPassphrase(t *testing.T) {
 
 	v, err := fsm.ReadSnapshot(state)
 	if err != nil || v.Digest() != c.Digest {
-		t.Errorf("the state in the kit: %v", err)
+		t.Errorf("the state in the kit: got %v, want no error and v.Digest() %q", err, c.Digest)
 	}
 	said := env.Ask(t, "GET", "/v1/events?action=recovery.kit", "").Body.String()
 	if !strings.Contains(said, "user:admin") {
-		t.Errorf("the audit trail does not name the user: %s", said)
+		t.Errorf("the audit trail does not name the user: got %s, want %q in it", said, "user:admin")
 	}
 
 	env.Must(t, "system:test", &command.CreateUser{
@@ -80,7 +80,7 @@ func TestStateCopiesAreShown(t *testing.T) {
 	alerts := func(want string) {
 		t.Helper()
 		if said := env.Ask(t, "GET", "/v1/alerts", "").Body.String(); !strings.Contains(said, want) {
-			t.Errorf("the alerts lack %q: %s", want, said)
+			t.Errorf("the alerts lack %q: got %s, want %q in it", want, said, want)
 		}
 	}
 
@@ -109,7 +109,8 @@ func TestStateCopiesAreShown(t *testing.T) {
 
 	rec := env.Ask(t, "PATCH", path, resttest.JSONOf(t, clusterapi.StateCopiesChange{Key: &input}))
 	if rec.Code < 400 || strings.Contains(rec.Body.String(), "NONSENSE") {
-		t.Errorf("an invalid private key gets status %d: %s", rec.Code, rec.Body)
+		t.Errorf("an invalid private key gets status %d: got %s, want status at least 400 and no %q in the body",
+			rec.Code, rec.Body, "NONSENSE")
 	}
 
 	input.Secret = key.Secret()

@@ -30,7 +30,7 @@ func TestStreamSendsChanges(t *testing.T) {
 		env := resttest.Populated(t)
 		l := env.Listen(t, "?topics=users,backups&topics=nodes")
 		if _, got := l.All(); got != "ready, progress b2" {
-			t.Fatalf("first events: %s", got)
+			t.Fatalf("first events: got %s, want %q", got, "ready, progress b2")
 		}
 
 		env.Want(t, 200, "PATCH", "/v1/users/ada", `{"email":"x@y.z"}`)
@@ -40,7 +40,7 @@ func TestStreamSendsChanges(t *testing.T) {
 
 		events, got := l.All()
 		if got != "users u-ada, removed u-bob" {
-			t.Errorf("events: %s", got)
+			t.Errorf("events: got %s, want %q", got, "users u-ada, removed u-bob")
 		}
 		shown := env.Want(t, 200, "GET", "/v1/users/ada", "")
 		if a, b := resttest.JSONOf(t, events[0].Data), resttest.JSONOf(t, shown); a != b {
@@ -98,7 +98,7 @@ func TestStreamSendsServerBackups(t *testing.T) {
 
 		events, got := l.All()
 		if got != "backups "+id {
-			t.Fatalf("events: %s", got)
+			t.Fatalf("events: got %s, want %q", got, "backups "+id)
 		}
 		if a, b := resttest.JSONOf(t, events[0].Data), resttest.JSONOf(t,
 			env.Want(t, 200, "GET", "/v1/backups/"+id, "")); a != b {
@@ -139,7 +139,7 @@ func TestStreamResumes(t *testing.T) {
 		whole := env.Listen(t, "?topics=users", "Last-Event-ID", from)
 		events, got := whole.All()
 		if got != "users x2, users x3, users x4, removed x1" {
-			t.Fatalf("events: %s", got)
+			t.Fatalf("events: got %s, want %q", got, "users x2, users x3, users x4, removed x1")
 		}
 
 		for cut := range events {
@@ -166,7 +166,7 @@ func TestStreamResumes(t *testing.T) {
 			"?topics=users&index=" + lastID(events): "",
 		} {
 			if _, got := env.Listen(t, query).All(); got != want {
-				t.Errorf("%s: %q", query, got)
+				t.Errorf("%s: got %q, want %q", query, got, want)
 			}
 		}
 	})
@@ -178,7 +178,7 @@ func TestStreamSendsClusterStatus(t *testing.T) {
 		l := env.Listen(t, "?topics=cluster")
 		events, got := l.All()
 		if got != "ready, cluster grid" || events[1].Data["leader"] != "manager-1" {
-			t.Errorf("events: %s", got)
+			t.Errorf("events: got %s, want %q and events[1].Data.leader manager-1", got, "ready, cluster grid")
 		}
 
 		env.Mu.Lock()
@@ -188,7 +188,8 @@ func TestStreamSendsClusterStatus(t *testing.T) {
 
 		events, got = l.All()
 		if got != "cluster grid" || events[0].Data["term"] != 4.0 {
-			t.Errorf("events after a change of the leader: %s", got)
+			t.Errorf("events after a change of the leader: got %s, want %q and events[0].Data.term 4",
+				got, "cluster grid")
 		}
 		if len(l.Beats) > 0 {
 			t.Error("the heartbeat came too early")
@@ -248,7 +249,7 @@ func TestTopicsNeedTheirRights(t *testing.T) {
 	token := "Bearer " + env.SpeaksFor(t, "u-run")
 	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/stream?topics=backups,users", "", "Authorization", token))
 	if p.Status != 403 || !strings.Contains(p.Detail, "users:read on users") {
-		t.Errorf("%+v", p)
+		t.Errorf("got %+v, want status 403 and %q in Detail", p, "users:read on users")
 	}
 
 	synctest.Test(t, func(t *testing.T) {

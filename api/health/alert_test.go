@@ -97,7 +97,8 @@ func TestAlerts(t *testing.T) {
 
 	said := env.Ask(t, "GET", "/v1/alerts", "").Body.String()
 	if !strings.Contains(said, "storage-1 has 50 free inodes left of 1000") {
-		t.Errorf("no alert for few free inodes: %s", said)
+		t.Errorf("no alert for few free inodes: got %s, want %q in it",
+			said, "storage-1 has 50 free inodes left of 1000")
 	}
 
 	env.Must(t, "node:n2", &command.ReportNode{
@@ -180,7 +181,8 @@ func TestAlertsOfTasks(t *testing.T) {
 	expect("a folder could not be read", "warning files_unread web")
 	said := env.Ask(t, "GET", "/v1/alerts", "").Body.String()
 	if !strings.Contains(said, "manager-1 could not read: home/ada, home/bob and 5 more") {
-		t.Errorf("no alert for unreadable folders: %s", said)
+		t.Errorf("no alert for unreadable folders: got %s, want %q in it",
+			said, "manager-1 could not read: home/ada, home/bob and 5 more")
 	}
 
 	run("b3", fsm.Failed)
@@ -224,7 +226,7 @@ func TestAlertsOfDamage(t *testing.T) {
 	expect := func(what string, want bool) {
 		t.Helper()
 		if got := slices.Contains(env.Alerts(t), "critical backups_damaged c1"); got != want {
-			t.Errorf("%s: %v", what, env.Alerts(t))
+			t.Errorf("%s: got %v, want %v", what, env.Alerts(t), want)
 		}
 	}
 
@@ -233,7 +235,7 @@ func TestAlertsOfDamage(t *testing.T) {
 	expect("damage", true)
 	body := env.Ask(t, "GET", "/v1/verifications/v1", "").Body.String()
 	if !strings.Contains(body, `"damaged_backups":["b1"]`) {
-		t.Errorf("%s", body)
+		t.Errorf("got %s, want %q in it", body, `"damaged_backups":["b1"]`)
 	}
 
 	verify("v2", fsm.Succeeded)

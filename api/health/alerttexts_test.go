@@ -44,7 +44,7 @@ func TestAlertTexts(t *testing.T) {
 
 		rec := env.Ask(t, "GET", "/v1/alerts", "")
 		if json.Unmarshal(rec.Body.Bytes(), &all) != nil || rec.Code != 200 {
-			t.Fatalf("%s: %d %s", s.name, rec.Code, rec.Body)
+			t.Fatalf("%s: got %d %s, want no error and status 200", s.name, rec.Code, rec.Body)
 		}
 
 		fmt.Fprintf(&out, "=== %s\n\n", s.name)

@@ -202,7 +202,8 @@ func TestProtectionOfNewTasks(t *testing.T) {
 
 	got, _ := protected(t, env, "?q=db-1")
 	if len(got) != 1 || got[0] != "db-1 new: The first backup of dump is due by 2026-03-03 01:30 UTC." {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want 1 of them and got[0] %q",
+			got, "db-1 new: The first backup of dump is due by 2026-03-03 01:30 UTC.")
 	}
 
 	env.StartBackup(t, "first", "dump")
@@ -215,14 +216,16 @@ func TestProtectionOfNewTasks(t *testing.T) {
 	got, _ = protected(t, env, "?q=db-1")
 	if len(got) != 1 ||
 		!strings.HasPrefix(got[0], "db-1 unprotected: dump has no backup yet: the last attempt failed at ") {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want 1 of them and got[0] to begin with %q",
+			got, "db-1 unprotected: dump has no backup yet: the last attempt failed at ")
 	}
 
 	env.Tick(40 * time.Hour)
 	got, _ = protected(t, env, "?q=db-1")
 	if len(got) != 1 ||
 		got[0] != "db-1 unprotected: dump has no backup that can be restored. One was due by 2026-03-03 01:30 UTC." {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want 1 of them and got[0] %q",
+			got, "db-1 unprotected: dump has no backup that can be restored. One was due by 2026-03-03 01:30 UTC.")
 	}
 }
 
@@ -251,7 +254,7 @@ func TestProtectionList(t *testing.T) {
 
 	got, counts = protected(t, env, "?status=protected")
 	if len(got) != 1 || counts["unprotected"] != 1.0 {
-		t.Errorf("%q, %v", got, counts)
+		t.Errorf("got %q, %v, want 1 of them and counts.unprotected 1", got, counts)
 	}
 
 	env.Want(t, 422, "GET", "/v1/protection?status=fine", "")

@@ -56,7 +56,7 @@ func TestAccessListsHideObjects(t *testing.T) {
 			t.Errorf("%s: got %+v, want a denial with %q", path, p, want)
 		}
 		if rec := env.Ask(t, "GET", path, "", "Authorization", ada); rec.Code != 200 {
-			t.Errorf("%s for a user on the list: %d %s", path, rec.Code, rec.Body)
+			t.Errorf("%s for a user on the list: got %d %s, want status 200", path, rec.Code, rec.Body)
 		}
 	}
 
@@ -67,23 +67,23 @@ func TestAccessListsHideObjects(t *testing.T) {
 		"/v1/restores": `"j1"`,
 	} {
 		if body := env.Ask(t, "GET", path, "", "Authorization", re).Body.String(); strings.Contains(body, hidden) {
-			t.Errorf("%s shows %s: %s", path, hidden, body)
+			t.Errorf("%s shows %s: got %s, want no %q in it", path, hidden, body, hidden)
 		}
 		if body := env.Ask(t, "GET", path, "", "Authorization", ada).Body.String(); !strings.Contains(body, hidden) {
-			t.Errorf("%s for a user on the list: %s", path, body)
+			t.Errorf("%s for a user on the list: got %s, want %q in it", path, body, hidden)
 		}
 	}
 
 	body := env.Ask(t, "GET", "/v1/clients", "", "Authorization", re).Body.String()
 	if !strings.Contains(body, `"open"`) || !strings.Contains(body, `"total":1`) {
-		t.Errorf("clients without an access list: %s", body)
+		t.Errorf("clients without an access list: got %s, want %q in body and %q in it", body, `"open"`, `"total":1`)
 	}
 	body = `{"node":"backup-1","target":"/t"}`
 	if p := resttest.ProblemIn(t,
 		env.Ask(t, "POST", "/v1/backups/b1/restore", body, "Authorization", re)); p.Status != 403 {
-		t.Errorf("%+v", p)
+		t.Errorf("got %+v, want status 403", p)
 	}
 	if rec := env.Ask(t, "POST", "/v1/backups/b1/restore", body, "Authorization", ada); rec.Code != 202 {
-		t.Errorf("%d %s", rec.Code, rec.Body)
+		t.Errorf("got %d %s, want status 202", rec.Code, rec.Body)
 	}
 }

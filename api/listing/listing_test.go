@@ -279,7 +279,7 @@ func TestBadQueries(t *testing.T) {
 		}
 		_, err = backups().ParseQuery(v, params, nil)
 		if fsm.CodeOf(err) != fsm.Invalid || !strings.HasPrefix(err.Error(), want) {
-			t.Errorf("%s: %v", query, err)
+			t.Errorf("%s: got %v, want the code %q and the error to begin with %q", query, err, fsm.Invalid, want)
 		}
 	}
 }
@@ -295,7 +295,7 @@ func FuzzCursor(f *testing.F) {
 		q, err := backups().ParseQuery(v, url.Values{"next": {s}}, nil)
 		if err != nil {
 			if fsm.CodeOf(err) != fsm.Invalid {
-				t.Errorf("%q: %v", s, err)
+				t.Errorf("%q: got %v, want the code %q", s, err, fsm.Invalid)
 			}
 			return
 		}

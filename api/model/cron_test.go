@@ -26,7 +26,7 @@ func TestReadCron(t *testing.T) {
 	} {
 		got, err := NormaliseCron(text)
 		if err != nil || got != want {
-			t.Errorf("%q: %q, %v", text, got, err)
+			t.Errorf("%q: got %q, %v, want no error and %q", text, got, err, want)
 		}
 	}
 
@@ -43,7 +43,7 @@ func TestReadCron(t *testing.T) {
 	} {
 		got, err := NormaliseCron(text)
 		if err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%q: %q, %v", text, got, err)
+			t.Errorf("%q: got %q, %v, want an error and %q in the error", text, got, err, says)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func TestReceiverIsTestedFirst(t *testing.T) {
 
 	key, _ := hook["key"].(string)
 	if !strings.HasPrefix(key, "whsec_") || hook["url"] != "https://hooks/…" {
-		t.Errorf("%v", hook)
+		t.Errorf("got %v, want key to begin with whsec_ and url %q", hook, "https://hooks/…")
 	}
 
 	// the address stays
@@ -39,7 +39,7 @@ func TestReceiverIsTestedFirst(t *testing.T) {
 		t.Errorf("sent %q", got)
 	}
 	if text := env.Ask(t, "GET", "/v1/receivers", "").Body.String(); strings.Contains(text, "secret") {
-		t.Errorf("the list shows secrets: %s", text)
+		t.Errorf("the list shows secrets: got %s, want no %q in it", text, "secret")
 	}
 }
 
@@ -66,7 +66,7 @@ func TestBadReceivers(t *testing.T) {
 	} {
 		answer := env.Ask(t, "POST", "/v1/receivers", body)
 		if answer.Code != 422 || !strings.Contains(answer.Body.String(), want) {
-			t.Errorf("%s: %d %s", body, answer.Code, answer.Body)
+			t.Errorf("%s: got %d %s, want status 422 and %q in the body", body, answer.Code, answer.Body, want)
 		}
 	}
 

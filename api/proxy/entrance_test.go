@@ -118,7 +118,7 @@ func (env *testEnv) open(t *testing.T, taken ...int) (p *ports, shared string) {
 			t.Error(err)
 		}
 		if len(p.open) > 0 {
-			t.Errorf("open after the end: %v", p.open)
+			t.Errorf("open after the end: got %v, want none", p.open)
 		}
 	})
 	t.Cleanup(p.end)

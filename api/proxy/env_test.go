@@ -151,7 +151,7 @@ func (env *testEnv) counted(t testing.TB, lines ...string) {
 
 	for _, line := range lines {
 		if !strings.Contains(rec.Body.String(), "\nbcm_proxy_"+line) {
-			t.Errorf("not counted: %s", line)
+			t.Errorf("not counted: got %s, want %q in the body", line, "\nbcm_proxy_"+line)
 		}
 	}
 }

@@ -41,6 +41,6 @@ func TestLimit(t *testing.T) {
 	}
 
 	if len(l.inFlight) != 0 {
-		t.Errorf("left behind: %v", l.inFlight)
+		t.Errorf("left behind: got %v, want none", l.inFlight)
 	}
 }

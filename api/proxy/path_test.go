@@ -76,7 +76,7 @@ func TestPathsThatLeadElsewhere(t *testing.T) {
 	}
 
 	if rec := env.ask(t, "GET", "https://"+other+"/sesam/sesam-1/x", ""); rec.Code != 422 {
-		t.Errorf("another host: %d", rec.Code)
+		t.Errorf("another host: got %d, want 422", rec.Code)
 	}
 }
 

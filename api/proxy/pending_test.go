@@ -21,7 +21,8 @@ func TestPending(t *testing.T) {
 		in[step.enters], leave[step.enters] = p.enter(t.Context(), step.from)
 		for name, ctx := range in {
 			if dropped := ctx.Err() != nil; dropped != (name == step.dropped) {
-				t.Errorf("%s enters: %s is dropped: %v", step.enters, name, dropped)
+				t.Errorf("%s enters: %s is dropped: got %v, want %v",
+					step.enters, name, dropped, (name == step.dropped))
 			}
 		}
 
@@ -33,7 +34,7 @@ func TestPending(t *testing.T) {
 	}
 
 	if len(p.all) > 0 || len(p.counts) > 0 {
-		t.Errorf("left behind: %v %v", p.all, p.counts)
+		t.Errorf("left behind: got %v %v, want no p.all and no p.counts", p.all, p.counts)
 	}
 }
 

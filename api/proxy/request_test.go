@@ -61,7 +61,7 @@ func TestPassThroughChangesNothing(t *testing.T) {
 		"X-Forwarded-For":    "192.0.2.1",
 	} {
 		if have := got.Header.Get(name); have != want {
-			t.Errorf("%s: %q", name, have)
+			t.Errorf("%s: got %q, want %q", name, have, want)
 		}
 	}
 
@@ -72,7 +72,8 @@ func TestPassThroughChangesNothing(t *testing.T) {
 
 	env.ask(t, "GET", "/sesam/v1/sep/api/x%20y", "", "Authorization", "Bearer "+pki.NewBearer(pki.BearerAPI))
 	if got.Header.Get("Authorization") != "" || got.RequestURI != "/sep/api/x%20y" {
-		t.Errorf("a token of the cluster: %q %s", got.Header.Get("Authorization"), got.RequestURI)
+		t.Errorf("a token of the cluster: got %q %s, want no Authorization and got.RequestURI %q",
+			got.Header.Get("Authorization"), got.RequestURI, "/sep/api/x%20y")
 	}
 	if len(env.servers.Accounts) > 0 {
 		t.Error("the cluster's account was used")
@@ -89,13 +90,13 @@ func TestPassThroughIsOffByDefault(t *testing.T) {
 	for _, node := range []string{"sesam-1", "sesam-9", "manager-1"} {
 		p := refusal(t, env.ask(t, "GET", "/sesam/"+node+"/sep/api/", ""))
 		if p.Status != 404 {
-			t.Errorf("%s: %+v", node, p)
+			t.Errorf("%s: got %+v, want status 404", node, p)
 		}
 		texts[strings.ReplaceAll(p.Detail, node, "")] = true
 	}
 
 	if len(texts) != 1 {
-		t.Errorf("the answers tell which nodes exist: %v", texts)
+		t.Errorf("the answers tell which nodes exist: got %v, want 1 of them", texts)
 	}
 }
 
@@ -103,14 +104,14 @@ func TestPassThroughRefuses(t *testing.T) {
 	env, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) { t.Error("the server was asked") })
 	for _, path := range []string{"/sesam/", "/sesam/sesam-1"} {
 		if p := refusal(t, env.ask(t, "GET", path, "")); p.Status != 404 {
-			t.Errorf("%s: %+v", path, p)
+			t.Errorf("%s: got %+v, want status 404", path, p)
 		}
 	}
 
 	rec := env.ask(t, "PROPFIND", "/sesam/sesam-1/x", "")
 	p := refusal(t, rec)
 	if p.Status != 405 || !strings.Contains(rec.Header().Get("Allow"), "GET") {
-		t.Errorf("%+v %v", p, rec.Header())
+		t.Errorf("got %+v %v, want status 405 and %q in Allow", p, rec.Header(), "GET")
 	}
 
 	env.counted(t, `requests_total{code="404",node="",way="passthrough"} 2`,
@@ -219,7 +220,7 @@ func TestFailuresOfTheServer(t *testing.T) {
 
 	p = refusal(t, env.ask(t, "GET", "/v1/nodes/sesam-1/proxy/x", ""))
 	if p.Status != 502 || !strings.Contains(p.Detail, "refused") {
-		t.Errorf("stopped, for a user: %+v", p)
+		t.Errorf("stopped, for a user: got %+v, want status 502 and %q in Detail", p, "refused")
 	}
 }
 
@@ -234,7 +235,8 @@ func TestServersBehindANode(t *testing.T) {
 		p := refusal(t, env.ask(t, "GET", path+"/", ""))
 		if p.Status != 502 ||
 			!strings.Contains(p.Detail, "server sesam-1 can only be reached through node near-1, which is offline") {
-			t.Errorf("%s while the node is offline: %+v", path, p)
+			t.Errorf("%s while the node is offline: got %+v, want status 502 and %q in Detail",
+				path, p, "server sesam-1 can only be reached through node near-1, which is offline")
 		}
 	}
 
@@ -255,7 +257,8 @@ func TestServersBehindANode(t *testing.T) {
 	for _, path := range paths {
 		p := refusal(t, env.ask(t, "GET", path+"/", ""))
 		if p.Status != 502 || !strings.Contains(p.Detail, "server sesam-1 cannot be reached through node near-1") {
-			t.Errorf("%s when no tunnel leads to the server: %+v", path, p)
+			t.Errorf("%s when no tunnel leads to the server: got %+v, want status 502 and %q in Detail",
+				path, p, "server sesam-1 cannot be reached through node near-1")
 		}
 	}
 }

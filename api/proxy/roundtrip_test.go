@@ -124,7 +124,7 @@ func TestAnswersBeforeTheEndOfTheRequest(t *testing.T) {
 
 		resp, err := http.ReadResponse(in, nil)
 		if err != nil || resp.StatusCode != want {
-			t.Fatalf("%v instead of %d: %v", resp, want, err)
+			t.Fatalf("%v instead of %d: got %v, want no error and status %v", resp, want, err, want)
 		}
 		if _, err := io.WriteString(conn, "0\r\n\r\nGET / HTTP/1.1\r\nHost: h\r\n\r\n"); err != nil {
 			t.Error(err)
@@ -169,13 +169,13 @@ func TestEventStreamsAreNotDelayed(t *testing.T) {
 		buffer := make([]byte, len(part))
 		_, err := io.ReadFull(resp.Body, buffer)
 		if err != nil || string(buffer) != part {
-			t.Errorf("%q %v", buffer, err)
+			t.Errorf("got %q %v, want no error and buffer %q", buffer, err, part)
 		}
 	}
 
 	close(more)
 	rest, err := io.ReadAll(resp.Body)
 	if err != nil || len(rest) > 0 {
-		t.Errorf("%q %v", rest, err)
+		t.Errorf("got %q %v, want no error and no rest", rest, err)
 	}
 }

@@ -68,7 +68,7 @@ func (env *testEnv) login(t *testing.T, client, user string) (session string) {
 	t.Helper()
 	rec := env.ask(t, "POST", "/sesam/-/"+client+"/sep/api/v2/auth/login", user)
 	if rec.Code != 200 {
-		t.Fatalf("login as %s: %d %s", user, rec.Code, rec.Body)
+		t.Fatalf("login as %s: got %d %s, want status 200", user, rec.Code, rec.Body)
 	}
 
 	return strings.Trim(strings.TrimPrefix(rec.Body.String(), `{"sessionId":`), `"}`)
@@ -89,7 +89,7 @@ func TestClientsReachTheResponsibleServer(t *testing.T) {
 
 	p := refusal(t, env.ask(t, "GET", "/sesam/-/both/x", ""))
 	if p.Status != 409 || !strings.Contains(p.Detail, "sesam-1, sesam-2") {
-		t.Errorf("a client that two servers know: %+v", p)
+		t.Errorf("a client that two servers know: got %+v, want status 409 and %q in Detail", p, "sesam-1, sesam-2")
 	}
 
 	for _, unknown := range []string{"nobody", "..", "%2e%2e", "web%2f..", "-"} {
@@ -122,7 +122,7 @@ func TestClientsReachTheResponsibleServer(t *testing.T) {
 	}
 
 	if got := answer("web", "sesam-2-0"); !strings.HasPrefix(got, "401") {
-		t.Errorf("a session of another client: %s", got)
+		t.Errorf("a session of another client: got %s, want it to begin with 401", got)
 	}
 
 	env.proxy.sessions.cache.Purge() // as after a change of leader
@@ -132,7 +132,7 @@ func TestClientsReachTheResponsibleServer(t *testing.T) {
 
 	env.Must(t, "user:admin", &command.UpdateServer{ID: "v2", PassThrough: new(false)})
 	if got := answer("c1", "x"); !strings.HasPrefix(got, "404") {
-		t.Errorf("a server without passthrough: %s", got)
+		t.Errorf("a server without passthrough: got %s, want it to begin with 404", got)
 	}
 
 	env.counted(t, `requests_total{code="200",node="sesam-2",way="client"}`)
@@ -144,12 +144,12 @@ func TestSessionsExpire(t *testing.T) {
 	env.Tick(sessionExpiry)
 
 	if got := env.proxy.sessions.server("c1", "s"); got != "v1" {
-		t.Errorf("too early: %q", got)
+		t.Errorf("too early: got %q, want v1", got)
 	}
 
 	env.Tick(1)
 	if got := env.proxy.sessions.server("c1", "s"); got != "" {
-		t.Errorf("too late: %q", got)
+		t.Errorf("too late: got %q, want none", got)
 	}
 }
 
@@ -179,7 +179,7 @@ func TestSessionsOfClientsDoNotMix(t *testing.T) {
 
 		data, err := io.ReadAll(resp.Body)
 		if err != nil || resp.StatusCode != 200 {
-			t.Errorf("%s: %d %s %v", path, resp.StatusCode, data, err)
+			t.Errorf("%s: got %d %s %v, want no error and status 200", path, resp.StatusCode, data, err)
 		}
 
 		return string(data)

@@ -88,12 +88,12 @@ func TestBytesAreRelayedUnchanged(t *testing.T) {
 		in := bufio.NewReader(conn)
 		resp, err = http.ReadResponse(in, nil)
 		if err != nil || resp.StatusCode != 101 {
-			t.Errorf("%s: %v %v", kind, resp, err)
+			t.Errorf("%s: got %v %v, want no error and status 101", kind, resp, err)
 		}
 
 		line, err := in.ReadString('\n')
 		if err != nil || line != "word\n" {
-			t.Errorf("%s: %q %v", kind, line, err)
+			t.Errorf("%s: got %q %v, want no error and line %q", kind, line, err, "word\n")
 		}
 
 		conn.Close()
@@ -151,7 +151,7 @@ func TestPortsRelayPlainHTTP(t *testing.T) {
 
 	data, err := io.ReadAll(resp.Body)
 	if err != nil || string(data) != "in clear" {
-		t.Errorf("%q %v", data, err)
+		t.Errorf("got %q %v, want no error and data %q", data, err, "in clear")
 	}
 }
 
@@ -199,7 +199,7 @@ func TestDataPorts(t *testing.T) {
 
 	answer, err := io.ReadAll(conn)
 	if err != nil || string(answer) != "1048576 bytes are stored" {
-		t.Errorf("%q %v", answer, err)
+		t.Errorf("got %q %v, want no error and answer %q", answer, err, "1048576 bytes are stored")
 	}
 }
 

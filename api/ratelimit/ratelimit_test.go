@@ -36,7 +36,7 @@ func TestHashesAreBounded(t *testing.T) {
 			t.Errorf("%d hashes run at the same time, want %d", n, parallel)
 		}
 		if err := l.RunHash(t.Context(), func() {}); fsm.CodeOf(err) != fsm.Exhausted {
-			t.Errorf("with a full queue: %v", err)
+			t.Errorf("with a full queue: got %v, want the code %q", err, fsm.Exhausted)
 		}
 
 		close(release)

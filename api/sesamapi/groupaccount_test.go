@@ -26,7 +26,7 @@ func TestProxyUsesAccountOfGroup(t *testing.T) {
 		`{"accounts":[{"group":"Backup users","user":"starter","password":"pass"}]}`)
 	said := fmt.Sprint(node)
 	if !strings.Contains(said, "starter") || strings.Contains(said, "pass}") {
-		t.Errorf("%s", said)
+		t.Errorf("got %s, want %q in said and no %q in it", said, "starter", "pass}")
 	}
 
 	rec := env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/backups/start", "[]",
@@ -111,7 +111,7 @@ func TestChangesByGET(t *testing.T) {
 			recorded++
 		}
 		if rec := env.Ask(t, "GET", path, ""); rec.Code != 200 {
-			t.Errorf("%s: %d %s", path, rec.Code, rec.Body)
+			t.Errorf("%s: got %d %s, want status 200", path, rec.Code, rec.Body)
 		}
 		if events := env.Want(t, 200, "GET", "/v1/events?action=server.call", ""); events["total"] != recorded {
 			t.Fatalf("%s: %v audit events, want %v", path, events["total"], recorded)
@@ -119,7 +119,7 @@ func TestChangesByGET(t *testing.T) {
 
 		asked := len(c.Accounts)
 		if rec := env.Ask(t, "GET", path, "", "Authorization", reader); rec.Code != 403 {
-			t.Errorf("%s for a user with read rights only: %d", path, rec.Code)
+			t.Errorf("%s for a user with read rights only: got %d, want 403", path, rec.Code)
 		}
 		rec := env.Ask(t, "GET", path, "", "Authorization", "", "Cookie", cookie, "Sec-Fetch-Site", "cross-site")
 		if changes && (rec.Code != 403 || len(c.Accounts) != asked) {

@@ -100,7 +100,7 @@ func sendMany(b *testing.B, to *httptest.Server, path string) {
 
 			resp, err := http.ReadResponse(in, nil)
 			if err != nil || resp.StatusCode != http.StatusOK {
-				b.Errorf("%v %v", resp, err)
+				b.Errorf("got %v %v, want no error and status %v", resp, err, http.StatusOK)
 				return
 			}
 

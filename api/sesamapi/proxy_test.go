@@ -66,7 +66,7 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 		t.Errorf("a.ID = %q, want v1", a.ID)
 	}
 	if events := env.Want(t, 200, "GET", "/v1/events?action=server.call", ""); events["total"] != 0.0 {
-		t.Errorf("the audit trail records a read request: %v", events)
+		t.Errorf("the audit trail records a read request: got %v, want total 0", events)
 	}
 
 	env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create?secret=1", `{}`)
@@ -85,7 +85,7 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 	got = nil
 	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/clients/create", `{}`))
 	if p.Status != 503 || got != nil {
-		t.Errorf("a change that can't be audited: %+v, sent to the server: %v", p, got)
+		t.Errorf("a change that can't be audited: %+v, sent to the server: got %v, want status 503 and nil", p, got)
 	}
 }
 
@@ -105,13 +105,13 @@ func TestRightsToTheProxy(t *testing.T) {
 		p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/api/v2/users/create", "",
 			"Authorization", "Bearer "+env.SpeaksFor(t, name)))
 		if p.Status != 403 || !strings.Contains(p.Detail, right) {
-			t.Errorf("%s: %+v", group, p)
+			t.Errorf("%s: got %+v, want status 403 and %q in Detail", group, p, right)
 		}
 	}
 
 	for path, status := range map[string]int{"/v1/nodes/backup-1/proxy/x": 409, "/v1/nodes/nope/proxy/x": 404} {
 		if p := resttest.ProblemIn(t, env.Ask(t, "GET", path, "")); p.Status != status {
-			t.Errorf("%s: %+v", path, p)
+			t.Errorf("%s: got %+v, want status %v", path, p, status)
 		}
 	}
 
@@ -123,7 +123,7 @@ func TestRightsToTheProxy(t *testing.T) {
 		rec := env.Ask(t, header[0], "/v1/nodes/sesam-1/proxy/x", "", "Authorization", "", "Cookie",
 			cookie, "Sec-Fetch-Site", "cross-site", "Upgrade", header[2])
 		if rec.Code != 403 {
-			t.Errorf("%s from another origin: %d", name, rec.Code)
+			t.Errorf("%s from another origin: got %d, want 403", name, rec.Code)
 		}
 	}
 }
@@ -213,10 +213,10 @@ func TestBaseAddressIsValidURL(t *testing.T) {
 
 	u, err := url.Parse(at)
 	if err != nil || u.String() != at {
-		t.Fatalf("%q is not a valid URL: %v", at, err)
+		t.Fatalf("%q is not a valid URL: got %v, want no error and u %q", at, err, at)
 	}
 	if rec := env.Ask(t, "GET", u.EscapedPath()+"/sep/api/", ""); rec.Code != http.StatusTeapot {
-		t.Errorf("%s: %d %s", at, rec.Code, rec.Body)
+		t.Errorf("%s: got %d %s, want status %v", at, rec.Code, rec.Body, http.StatusTeapot)
 	}
 }
 
@@ -243,7 +243,7 @@ func TestClosedPortsAreShown(t *testing.T) {
 		"Port 18401 is not open there: another program listens at it",
 	} {
 		if got := shown(); !strings.Contains(got, want) {
-			t.Errorf("%q is missing: %s", want, got)
+			t.Errorf("%q is missing: got %s, want %q in it", want, got, want)
 		}
 	}
 
@@ -255,7 +255,8 @@ func TestClosedPortsAreShown(t *testing.T) {
 	} {
 		got := shown()
 		if !strings.Contains(got, address) || strings.Contains(got, "another program") {
-			t.Errorf("%s is missing, or a port still counts as closed: %s", address, got)
+			t.Errorf("%s is missing, or a port still counts as closed: got %s, want %q in it and no %q in it",
+				address, got, address, "another program")
 		}
 	}
 }
@@ -309,7 +310,7 @@ func TestInvalidEntrances(t *testing.T) {
 		t.Error(s)
 	}
 	if p := resttest.ProblemIn(t, env.Ask(t, "PATCH", "/v1/nodes/backup-1", `{"sni":"a"}`)); p.Status != 409 {
-		t.Errorf("%+v", p)
+		t.Errorf("got %+v, want status 409", p)
 	}
 }
 

@@ -113,7 +113,7 @@ func TestListsIncludeServerObjects(t *testing.T) {
 	}
 
 	if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/clients?origin=nowhere", "")); p.Status != 422 {
-		t.Errorf("unknown origin: %+v", p)
+		t.Errorf("unknown origin: got %+v, want status 422", p)
 	}
 
 	id := fsm.RemoteObjectID("v1", fsm.ServerClient, "far-away")
@@ -168,10 +168,10 @@ func TestListsIncludeServerObjects(t *testing.T) {
 
 	env.Must(t, by, &command.ObserveServer{ID: "v1", Error: "no route to host"})
 	if row := env.Want(t, 200, "GET", "/v1/clients/"+id, ""); row["stale"] != true {
-		t.Errorf("a client of an unreachable server is not stale: %v", row)
+		t.Errorf("a client of an unreachable server is not stale: got %v, want stale true", row)
 	}
 	if p := resttest.ProblemIn(t, env.Ask(t, "PATCH", "/v1/clients/"+id, `{"name":"x"}`)); p.Status != 404 {
-		t.Errorf("an object of a server was changed: %+v", p)
+		t.Errorf("an object of a server was changed: got %+v, want status 404", p)
 	}
 }
 
@@ -221,7 +221,7 @@ func TestFilterUsersBySyncState(t *testing.T) {
 
 	p := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/users?sync=drifted", ""))
 	if p.Status != 422 || !strings.Contains(p.Detail, "in-step, waiting, drift, standalone") {
-		t.Errorf("unknown state: %+v", p)
+		t.Errorf("unknown state: got %+v, want status 422 and %q in Detail", p, "in-step, waiting, drift, standalone")
 	}
 }
 
@@ -310,13 +310,13 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		`{"task":"near","level":"half"}`: 422,
 	} {
 		if p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/backups", body)); p.Status != status {
-			t.Errorf("%s: %+v", body, p)
+			t.Errorf("%s: got %+v, want status %v", body, p, status)
 		}
 	}
 
 	p := resttest.ProblemIn(t, env.Ask(t, "POST", "/v1/backups", `{"task":"files"}`))
 	if !strings.Contains(p.Detail, "as backup b2") {
-		t.Errorf("a task that the cluster has, too: %+v", p)
+		t.Errorf("a task that the cluster has, too: got %+v, want %q in Detail", p, "as backup b2")
 	}
 
 	env.Must(t, "plan:sync", &command.AssignJob{ID: id, From: fsm.Queued, Node: s.Monitor})
@@ -350,7 +350,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 
 	here := "/v1/backups?origin=sesam-1&sort=started_at"
 	if got := fmt.Sprint(ids(here)); got != "[SV1 succeeded SV2 failed  running]" {
-		t.Errorf("while the backup runs: %v", got)
+		t.Errorf("while the backup runs: got %v, want %q", got, "[SV1 succeeded SV2 failed  running]")
 	}
 
 	env.Must(
@@ -374,7 +374,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	)
 
 	if got := fmt.Sprint(ids(here)); got != "[SV1 succeeded SV2 failed SV3 succeeded]" {
-		t.Errorf("after the backup has finished: %v", got)
+		t.Errorf("after the backup has finished: got %v, want %q", got, "[SV1 succeeded SV2 failed SV3 succeeded]")
 	}
 
 	row := env.Want(t, 200, "GET", "/v1/backups/"+id, "")

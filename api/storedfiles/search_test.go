@@ -57,6 +57,6 @@ func TestSearchStopsInTime(t *testing.T) {
 
 	r := runQueries(t.Context(), library{}, []backend.FileQuery{{Name: "broken"}}, time.Second)
 	if len(r) != 1 || r[0].Err == nil {
-		t.Errorf("a damaged repository: %+v", r)
+		t.Errorf("a damaged repository: got %+v, want len(r) 1 and an error", r)
 	}
 }

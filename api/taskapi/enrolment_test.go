@@ -29,7 +29,7 @@ func TestEnrolClient(t *testing.T) {
 
 	client := env.Want(t, 200, "GET", "/v1/clients/web", "")
 	if client["node"] != "name of n9" || client["labels"].(map[string]any)["os"] != "linux" {
-		t.Errorf("%v", client)
+		t.Errorf("got %v, want node %q and client.labels.(map[string]any).os linux", client, "name of n9")
 	}
 
 	task, ok := env.Current().Tasks.Find("web")
@@ -79,13 +79,13 @@ func TestEnrolmentChoices(t *testing.T) {
 		}
 
 		if got != want || token.Enrolment.New != nil {
-			t.Errorf("%s: %q", body, got)
+			t.Errorf("%s: got %q, want %q and no token.Enrolment.New", body, got, want)
 		}
 	}
 
 	command := env.Enrol(t, "manager-1", `{}`)["command"].(string)
 	if !strings.Contains(command, "--name manager-1-agent ") {
-		t.Errorf("the agent gets the name of another node: %s", command)
+		t.Errorf("the agent gets the name of another node: got %s, want %q in it", command, "--name manager-1-agent ")
 	}
 
 	for body, status := range map[string]int{

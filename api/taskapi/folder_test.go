@@ -42,7 +42,7 @@ func TestListFolder(t *testing.T) {
 		var got model.Folder
 		err := json.Unmarshal(rec.Body.Bytes(), &got)
 		if err != nil || rec.Code != 200 {
-			t.Fatalf("%s: %d %s", path, rec.Code, rec.Body)
+			t.Fatalf("%s: got %d %s, want no error and status 200", path, rec.Code, rec.Body)
 		}
 
 		switch {
@@ -170,7 +170,7 @@ func TestFolderOfSilentNode(t *testing.T) {
 
 		got := resttest.ProblemIn(t, env.Ask(t, "GET", "/v1/clients/c1/folder", ""))
 		if got.Status != 409 || !strings.Contains(got.Detail, "no backup manager") {
-			t.Errorf("a client without a reader: %+v", got)
+			t.Errorf("a client without a reader: got %+v, want status 409 and %q in Detail", got, "no backup manager")
 		}
 	})
 }

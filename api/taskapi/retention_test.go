@@ -24,7 +24,7 @@ func TestPreviewRetention(t *testing.T) {
 		out := env.Want(t, 200, "POST", "/v1/tasks/files/retention/preview", body)
 		items := out["items"].([]any)
 		if len(items) != 2 || items[0].(map[string]any)["backup"] != "b2" {
-			t.Fatalf("%v", items)
+			t.Fatalf("got %v, want len(items) 2 and items[0].(map[string]any).backup b2", items)
 		}
 
 		return out["kept"].(float64), out["gone"].(float64), items[0].(map[string]any)["reasons"].([]any)
@@ -65,7 +65,7 @@ func TestProtectedBackupsAreNotDeleted(t *testing.T) {
 		`{"pinned":true,"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`)
 	hold := out["hold"].(map[string]any)
 	if out["pinned"] != true || hold["by"] != "user:admin" {
-		t.Errorf("%v", out)
+		t.Errorf("got %v, want pinned true and hold.by user:admin", out)
 	}
 
 	refused := func(says string) {
@@ -82,6 +82,6 @@ func TestProtectedBackupsAreNotDeleted(t *testing.T) {
 	env.Want(t, 200, "PATCH", "/v1/backups/b1", `{"hold":{}}`)
 
 	if rec := env.Ask(t, "DELETE", "/v1/backups/b1", ""); rec.Code != 204 {
-		t.Errorf("%d %s", rec.Code, rec.Body)
+		t.Errorf("got %d %s, want status 204", rec.Code, rec.Body)
 	}
 }

@@ -111,7 +111,7 @@ func TestRefusedChangesKeepDriftPolicy(t *testing.T) {
 			t.Errorf("policy %s: a user created on the server was disabled there", policy)
 		}
 		if _, ok := g.view().Users.Named("night"); ok != (policy == fsm.AdoptDrift) {
-			t.Errorf("policy %s: adopted: %v", policy, ok)
+			t.Errorf("policy %s: adopted: got %v, want %v", policy, ok, (policy == fsm.AdoptDrift))
 		}
 
 		g.do("user:admin", &command.RemoveUser{ID: "odd"})

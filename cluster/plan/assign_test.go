@@ -104,7 +104,7 @@ func TestAssignKeepsData(t *testing.T) {
 	g.do("user:admin", &command.RemoveNode{ID: "s1", Force: true})
 
 	if do := g.apply(plan.Assign); len(do) != 1 {
-		t.Fatalf("after its storage was removed: %v", do)
+		t.Fatalf("after its storage was removed: got %v, want 1 of them", do)
 	}
 }
 

@@ -150,7 +150,7 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 		s := g.server(id)
 		renewed := s.KeyPair.Certificate != "first-"+id
 		if want := id != broken && id != away; renewed != want {
-			t.Errorf("%s is renewed: %t", id, renewed)
+			t.Errorf("%s is renewed: got %t, want %v", id, renewed, want)
 		}
 
 		c, ok := g.view().Certificates.Get(s.KeyPair.Certificate)
@@ -169,7 +169,7 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 	runPlans(g, plans)
 	hosts := g.certifying()
 	if len(hosts) != 1 || hosts[0] != "h-"+away {
-		t.Errorf("after its host returned: %v", hosts)
+		t.Errorf("after its host returned: got %v, want len(hosts) 1 and hosts[0] %q", hosts, "h-"+away)
 	}
 
 	g.finishOn("h-"+away, fsm.Succeeded)
@@ -257,7 +257,7 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 			runPlans(g, plan.All())
 
 			if err := g.try("user:admin", &command.CancelJob{ID: "job"}); fsm.CodeOf(err) != fsm.Conflict {
-				t.Errorf("cancelled while it is installed: %v", err)
+				t.Errorf("cancelled while it is installed: got %v, want the code %q", err, fsm.Conflict)
 			}
 
 			g.mark("h-"+id, fsm.Offline)
@@ -275,7 +275,8 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 			trust := &command.UpdateServer{ID: id, Fingerprint: &shown}
 			err := g.try("user:admin", trust)
 			if err == nil || !strings.Contains(err.Error(), "cancel job job") {
-				t.Errorf("the error does not say what to do: %v", err)
+				t.Errorf("the error does not say what to do: got %v, want an error and %q in the error",
+					err, "cancel job job")
 			}
 
 			g.do("user:admin", &command.CancelJob{ID: "job"})
@@ -287,7 +288,8 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 			g.do("user:admin", trust)
 			s := g.server(id)
 			if s.Fingerprint != shown || s.KeyPair != (fsm.KeyPairState{Certificate: known}) {
-				t.Errorf("the server: %+v", s)
+				t.Errorf("the server: got %+v, want Fingerprint %q and KeyPair %+v",
+					s, shown, (fsm.KeyPairState{Certificate: known}))
 			}
 		})
 	}

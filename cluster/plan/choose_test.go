@@ -332,7 +332,7 @@ func TestDrainStorage(t *testing.T) {
 	g.expect(plan.Drain, "node.drain s1")
 
 	if err := g.try("user:admin", &command.RemoveNode{ID: "s2"}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("removed the storage with the only complete copy: %v", err)
+		t.Errorf("removed the storage with the only complete copy: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	g.do("node:s1", &command.LeaveNode{ID: "s1"})

@@ -218,7 +218,7 @@ func TestScrubRegularlyAndAfterDamage(t *testing.T) {
 
 	g.now = g.now.Add(7 * 24 * time.Hour)
 	if got := g.apply(plan.Scrub); len(got) != 2 {
-		t.Fatalf("after a week: %v", got)
+		t.Fatalf("after a week: got %v, want 2 of them", got)
 	}
 
 	g.finishNext(fsm.ScrubJob, copySucceeded(fsm.CopyReport{}))
@@ -234,7 +234,7 @@ func TestScrubRegularlyAndAfterDamage(t *testing.T) {
 
 	g.now = g.now.Add(7 * 24 * time.Hour)
 	if got := g.apply(plan.Scrub); len(got) != 2 {
-		t.Errorf("a week later: %v", got)
+		t.Errorf("a week later: got %v, want 2 of them", got)
 	}
 }
 
@@ -266,7 +266,7 @@ func TestScrubInterval(t *testing.T) {
 
 	g.now = g.now.Add(24 * time.Hour)
 	if do, _ := g.plan(plan.Scrub); len(do) != 2 {
-		t.Errorf("after a day: %v", describe(do))
+		t.Errorf("after a day: got %v, want len(do) 2", describe(do))
 	}
 
 	set(0)

@@ -164,16 +164,16 @@ func TestDrainingTheOnlyStorage(t *testing.T) {
 		return placement.WhyDrainStuck(g.view(), s1)
 	}
 	if why := stuck(); why != "" {
-		t.Errorf("before draining: %s", why)
+		t.Errorf("before draining: got %s, want none", why)
 	}
 
 	g.mode("s1", fsm.Draining)
 	if why := stuck(); !strings.Contains(why, "no other storage will do") {
-		t.Errorf("while the only storage is draining: %q", why)
+		t.Errorf("while the only storage is draining: got %q, want %q in it", why, "no other storage will do")
 	}
 
 	g.node("s2", fsm.RoleStorage)
 	if why := stuck(); why != "" {
-		t.Errorf("with another storage: %s", why)
+		t.Errorf("with another storage: got %s, want none", why)
 	}
 }

@@ -81,7 +81,7 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 	}
 
 	if want := []string{"boss", "odd/name", "op"}; !slices.Equal(left, want) {
-		t.Errorf("conflicts: %q", left)
+		t.Errorf("conflicts: got %q, want %q", left, want)
 	}
 	if _, known := g.view().Users.Find("boss"); known {
 		t.Error("a change on a server created a superuser of the cluster")
@@ -102,18 +102,18 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 		"server.adopt: as on v00 now: enabled, groups BACKUP",
 	}
 	if !slices.Equal(said, want) {
-		t.Errorf("the audit trail of the user: %q", said)
+		t.Errorf("the audit trail of the user: got %q, want %q", said, want)
 	}
 
 	g.do("user:admin", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: id})
 	if op, _ = g.view().Users.Find("op"); !slices.Equal(op.Groups, []string{"administrators"}) {
-		t.Errorf("after the conflict was resolved: %+v", op)
+		t.Errorf("after the conflict was resolved: got %+v, want Groups %q", op, []string{"administrators"})
 	}
 
 	g.do("user:admin", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "boss", Winner: fsm.OriginCluster})
 	for e := range g.view().Events.Since(g.view().Index - 1) {
 		if e.Object.Name != "boss" {
-			t.Errorf("the audit trail names the wrong object: %+v", e.Object)
+			t.Errorf("the audit trail names the wrong object: got %+v, want Name boss", e.Object)
 		}
 	}
 }
@@ -309,7 +309,7 @@ func TestGroupChangesKeepDrift(t *testing.T) {
 	g.completeSync(id)
 
 	if ada, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); !slices.Contains(ada.Facts.Groups, "OPERATOR") {
-		t.Errorf("the drift was undone: %+v", ada.Facts)
+		t.Errorf("the drift was undone: got %+v, want %q in Groups", ada.Facts, "OPERATOR")
 	}
 
 	name := "Tapes"
@@ -347,7 +347,7 @@ func TestDriftOfUsersOlderThanTheFirstServer(t *testing.T) {
 	g.completeSync(id)
 
 	if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); len(m.Facts.Groups) != 2 {
-		t.Errorf("undone, although ada has not changed in the cluster: %q", m.Facts.Groups)
+		t.Errorf("undone, although ada has not changed in the cluster: got %q, want 2 of them", m.Facts.Groups)
 	}
 }
 

@@ -93,12 +93,12 @@ func TestMaintainVerifies(t *testing.T) {
 	}
 	// While a job is unfinished, no further one is created.
 	if more, _ := runFor(g, 3*week, plan.Maintain); len(more) != 0 {
-		t.Errorf("while a job is waiting: %v", more)
+		t.Errorf("while a job is waiting: got %v, want none", more)
 	}
 
 	finish(g, ids[0], fsm.Failed)
 	if more, _ := runFor(g, 3*week, plan.Maintain); len(more) != 1 {
-		t.Errorf("after a failed job: %v", more)
+		t.Errorf("after a failed job: got %v, want 1 of them", more)
 	}
 }
 
@@ -191,7 +191,7 @@ func TestMaintainDrills(t *testing.T) {
 		t.Errorf("j.Files = %v, want 3", j.Files)
 	}
 	if more, _ := runFor(g, 2*week, plan.Maintain); len(more) != 0 {
-		t.Errorf("while a job is waiting: %v", more)
+		t.Errorf("while a job is waiting: got %v, want none", more)
 	}
 
 	finish(g, ids[0], fsm.Succeeded)
@@ -289,6 +289,6 @@ func TestLeaseMovesToAnotherNode(t *testing.T) {
 	// Reports of the first node are refused when it returns.
 	err := g.try("node:b1", &command.FinishJob{ID: "prune", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a pruner without its lease: %v", err)
+		t.Errorf("a pruner without its lease: got %v, want the code %q", err, fsm.Conflict)
 	}
 }

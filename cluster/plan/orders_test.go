@@ -48,7 +48,7 @@ func TestStandaloneServerGetsNoOldOrder(t *testing.T) {
 
 			g.finishOn("h-"+id, fsm.Cancelled)
 			if s := g.server(id); s.Sync.Failures > 0 {
-				t.Errorf("the cancelled order counts as a failure: %+v", s.Sync)
+				t.Errorf("the cancelled order counts as a failure: got %+v, want Failures at most 0", s.Sync)
 			}
 
 			for j := range g.view().Jobs.By("kind", string(fsm.SyncJob)) {

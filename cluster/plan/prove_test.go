@@ -32,7 +32,7 @@ func TestProveVerifiesNewestBackupWithoutProof(t *testing.T) {
 	id := expect("after the upgrade", time.Minute, 1)[0]
 	j, _ := g.view().Jobs.Get(id)
 	if j.Backup != "newest" || j.Percent != 0 {
-		t.Errorf("%+v", j)
+		t.Errorf("got %+v, want Backup newest and Percent 0", j)
 	}
 
 	finish(g, id, fsm.Failed)
@@ -104,6 +104,6 @@ func TestProveFindsKeyInCopy(t *testing.T) {
 	g.expect(plan.Prove)
 	r, _ := g.view().Repositories.Get(repo)
 	if string(r.Key) != "key" || len(r.KeyFaults) > 0 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want r.Key key and no KeyFaults", r)
 	}
 }

@@ -48,7 +48,8 @@ func (g *testGrid) refuseSome(server string) (orders [][]string) {
 		}
 
 		if len(orders) > 20 {
-			g.t.Fatalf("the server gets the same orders again and again: %q", orders[10:])
+			g.t.Fatalf("the server gets the same orders again and again: got %q, want len(orders) at most 20",
+				orders[10:])
 		}
 	}
 
@@ -96,7 +97,7 @@ func TestRefusedChangesBlockNoOthers(t *testing.T) {
 
 			g.do("user:admin", &command.RemoveUser{ID: "leaver"})
 			if orders := fmt.Sprint(g.refuseSome(id)); orders != "[[leaver]]" {
-				t.Errorf("orders after a user was removed: %s", orders)
+				t.Errorf("orders after a user was removed: got %s, want %q", orders, "[[leaver]]")
 			}
 			s := g.server(id).Sync
 			if s.Failures == 0 || s.Error != "no such names" {
@@ -124,16 +125,16 @@ func TestIneffectiveChangesAreDelayed(t *testing.T) {
 	}
 
 	if orders := fmt.Sprint(g.refuseSome(id)); orders != "[[Ada admin bob]]" {
-		t.Errorf("orders: %s", orders)
+		t.Errorf("orders: got %s, want %q", orders, "[[Ada admin bob]]")
 	}
 	s := g.server(id).Sync
 	if s.Failures != 1 || !strings.Contains(s.Error, "create user Ada") {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want Failures 1 and %q in Error", s, "create user Ada")
 	}
 
 	g.now = g.server(id).Sync.RetryAt.Time()
 	if orders := fmt.Sprint(g.refuseSome(id)); orders != "[[Ada]]" {
-		t.Errorf("orders after the pause: %s", orders)
+		t.Errorf("orders after the pause: got %s, want %q", orders, "[[Ada]]")
 	}
 
 	g.do("user:admin", &command.RemoveUser{ID: "Ada"})

@@ -164,7 +164,7 @@ func TestRetainOnlyAfterChanges(t *testing.T) {
 	}
 	g.now = g.now.Add(time.Hour)
 	if do, _ := g.plan(plan.Retain); len(do) != 0 {
-		t.Errorf("an hour later: %v", describe(do))
+		t.Errorf("an hour later: got %v, want no do", describe(do))
 	}
 
 	g.queue("new", "t1")

@@ -29,7 +29,8 @@ func TestServerInMaintenanceGetsNoOrders(t *testing.T) {
 		g.mode(id, mode)
 		err := g.try("user:admin", &command.CreateLaunch{ID: "late", Server: id, Task: "other"})
 		if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "it is ") {
-			t.Errorf("a launch on a server in mode %s: %v", mode, err)
+			t.Errorf("a launch on a server in mode %s: got %v, want the code %q and %q in the error",
+				mode, err, fsm.Conflict, "it is ")
 		}
 	}
 

@@ -235,7 +235,7 @@ func TestResults(t *testing.T) {
 	}
 	old := env.do("POST", v1+"migrationResults/filter", `{"sesamDate":["2026-02-28"]}`, with).json().([]any)
 	if len(old) != 1 {
-		t.Fatalf("migration results: %v", old)
+		t.Fatalf("migration results: got %v, want 1 of them", old)
 	}
 
 	m := old[0].(map[string]any)
@@ -250,6 +250,6 @@ func TestResults(t *testing.T) {
 
 	r := env.post(v1+"results/filter", `{"savesetId":"EXT-1"}`).json().([]any)[0].(map[string]any)
 	if r["task"].(map[string]any)["name"] != "foreign" {
-		t.Errorf("old result: %v", r)
+		t.Errorf("old result: got %v, want r.task.(map[string]any).name foreign", r)
 	}
 }

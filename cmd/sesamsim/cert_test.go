@@ -285,7 +285,7 @@ func TestSlowRequest(t *testing.T) {
 
 	all, err := io.ReadAll(conn)
 	if err != nil || !strings.HasPrefix(string(all), "HTTP/1.1 200 OK") {
-		t.Errorf("%v %.80s", err, all)
+		t.Errorf("got %v %.80s, want no error and all to begin with %q", err, all, "HTTP/1.1 200 OK")
 	}
 }
 

@@ -110,7 +110,7 @@ func TestBadDataFile(t *testing.T) {
 			}
 			b, err := os.ReadFile(path)
 			if err != nil || string(b) != content {
-				t.Errorf("an unreadable file was changed: %v %q", err, b)
+				t.Errorf("an unreadable file was changed: got %v %q, want no error and b %q", err, b, content)
 			}
 		})
 	}
@@ -222,7 +222,7 @@ func TestChangeIsAtomic(t *testing.T) {
 			defer func() { _ = recover() }()
 			err := env.sim.DB.Change(env.now(), func(t *table.Tx) error { return errors.Join(do(t), boom) })
 			if !errors.Is(err, boom) {
-				t.Errorf("%d: %v", i, err)
+				t.Errorf("%d: got %v, want %v", i, err, boom)
 			}
 		}()
 

@@ -78,7 +78,7 @@ func check(t *testing.T, s *server, method, path, body string) {
 		t.Fatalf("%s %s %q: %q is not JSON", method, path, body, a.Body)
 	}
 	if a.Status >= 500 {
-		t.Fatalf("%s %s %q: %d %s", method, path, body, a.Status, a.Body)
+		t.Fatalf("%s %s %q: got %d %s, want a status below 500", method, path, body, a.Status, a.Body)
 	}
 	if a.Status != http.StatusOK {
 		checkErrorBody(t, path, string(a.Body))

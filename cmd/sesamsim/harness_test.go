@@ -214,7 +214,7 @@ func (env *testEnv) post(path, body string) response {
 func (a response) json() any {
 	a.Helper()
 	if a.status != http.StatusOK {
-		a.Fatalf("%s: status %d: %s", a.what, a.status, a.text)
+		a.Fatalf("%s: status %d: got %s, want a.status %v", a.what, a.status, a.text, http.StatusOK)
 	}
 	return decode(a.T, a.text)
 }

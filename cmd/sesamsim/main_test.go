@@ -111,7 +111,7 @@ func TestProcess(t *testing.T) {
 	var keys map[string]any
 	err = json.Unmarshal(written, &keys)
 	if err != nil || len(keys) != 4 {
-		t.Errorf("ready file %s: %v", written, err)
+		t.Errorf("ready file %s: got %v, want no error and len(keys) 4", written, err)
 	}
 
 	var again readyLine
@@ -152,7 +152,7 @@ func TestProcess(t *testing.T) {
 
 	p = spawn(t, "--data-dir="+dir, "--admin=root", "--password=pass")
 	if p.ready.Password != "" {
-		t.Errorf("an outdated password is in the ready line: %v", p.ready)
+		t.Errorf("an outdated password is in the ready line: got %v, want no Password", p.ready)
 	}
 
 	p.as(basic("root", "new")).get("clients").wantColumn("name", `["s1","web-1","db-1","mail-1","kept"]`)

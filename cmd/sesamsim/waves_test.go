@@ -237,7 +237,8 @@ func TestFiftyServersAreRenewed(t *testing.T) {
 
 		for id := range f.sims {
 			if s, _ := f.state.Now().Servers.Get(id); s.Fingerprint != shown(id) {
-				t.Fatalf("%s presents %s, the cluster has %s: %s", id, shown(id), s.Fingerprint, s.KeyPair.Error)
+				t.Fatalf("%s presents %s, the cluster has %s: got %s, want s.Fingerprint %q",
+					id, shown(id), s.Fingerprint, s.KeyPair.Error, shown(id))
 			}
 		}
 
@@ -256,7 +257,7 @@ func TestFiftyServersAreRenewed(t *testing.T) {
 	for id := range f.sims {
 		s, _ := f.state.Now().Servers.Get(id)
 		if renewed := s.KeyPair.Certificate != "first-"+id; renewed != (id != broken) {
-			t.Errorf("%s is renewed: %t", id, renewed)
+			t.Errorf("%s is renewed: got %t, want %v", id, renewed, (id != broken))
 		}
 	}
 

@@ -70,7 +70,7 @@ func TestBadAccessLists(t *testing.T) {
 		before := env.View().ACLs.Len()
 		_, err := env.Try(c.by, c.cmd)
 		if fsm.CodeOf(err) != c.want || env.View().ACLs.Len() != before {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want the code %q and ACLs.Len() %v", name, err, c.want, before)
 		}
 	}
 }

@@ -44,10 +44,11 @@ func TestActionsWithoutRows(t *testing.T) {
 
 	_, err := env.Try("user:adm", &command.RemoveMember{ID: "m1"})
 	if fsm.CodeOf(err) != fsm.Denied || env.LastEvent().Result != fsm.Denied {
-		t.Errorf("an administrator removed a manager: %v", err)
+		t.Errorf("an administrator removed a manager: got %v, want the code %q and env.LastEvent().Result %q",
+			err, fsm.Denied, fsm.Denied)
 	}
 	if _, err := env.Try("user:root", &command.RemoveMember{}); fsm.CodeOf(err) != fsm.Invalid {
-		t.Errorf("removed a manager without an id: %v", err)
+		t.Errorf("removed a manager without an id: got %v, want the code %q", err, fsm.Invalid)
 	}
 
 	fsmtest.CheckInvariants(env)
@@ -64,7 +65,7 @@ func TestRefusedLogins(t *testing.T) {
 
 	e := env.LastEvent()
 	if e.Object.Name != "op" || e.Detail != "op from 10.0.0.9: 5 wrong, 2 put off" {
-		t.Errorf("%+v", e)
+		t.Errorf("got %+v, want e.Object.Name op and Detail %q", e, "op from 10.0.0.9: 5 wrong, 2 put off")
 	}
 
 	env.MustApply("system:login", &command.RefuseLogins{
@@ -78,12 +79,13 @@ func TestRefusedLogins(t *testing.T) {
 	e = env.LastEvent()
 	if e.Object.ID != "" ||
 		e.Detail != "op from 10.0.0.9: 1 wrong, 0 put off; unknown names from 10.0.0.8: 4 wrong, 0 put off; 7 others" {
-		t.Errorf("%+v", e)
+		t.Errorf("got %+v, want no e.Object.ID and Detail %q",
+			e, "op from 10.0.0.9: 1 wrong, 0 put off; unknown names from 10.0.0.8: 4 wrong, 0 put off; 7 others")
 	}
 
 	for _, tries := range [][]fsm.RefusedLogins{nil, make([]fsm.RefusedLogins, command.MaxRefusedTries+1)} {
 		if _, err := env.Try("system:login", &command.RefuseLogins{Tries: tries}); fsm.CodeOf(err) != fsm.Invalid {
-			t.Errorf("%d rows: %v", len(tries), err)
+			t.Errorf("%d rows: got %v, want the code %q", len(tries), err, fsm.Invalid)
 		}
 	}
 }
@@ -192,13 +194,14 @@ func TestServerCallsAreRecorded(t *testing.T) {
 	}
 	_, err := env.Try("user:op", &command.CallServer{ID: "v1", Method: "POST", Path: "/"})
 	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "users:write") {
-		t.Errorf("an operator used the cluster's account: %v", err)
+		t.Errorf("an operator used the cluster's account: got %v, want the code %q and %q in the error",
+			err, fsm.Denied, "users:write")
 	}
 
 	for id, code := range map[string]fsm.Code{"nope": fsm.NotFound, "m1": fsm.Conflict} {
 		_, err := env.Try("user:adm", &command.CallServer{ID: id, Method: "POST", Path: "/"})
 		if fsm.CodeOf(err) != code {
-			t.Errorf("%s: %v", id, err)
+			t.Errorf("%s: got %v, want the code %q", id, err, code)
 		}
 	}
 

@@ -120,15 +120,15 @@ func TestAcceptBackup(t *testing.T) {
 	env.AcceptAnomaly()
 	b := env.Backup("oddb")
 	if b.Anomaly != "" || b.Status != fsm.Succeeded {
-		t.Errorf("%+v", b)
+		t.Errorf("got %+v, want no Anomaly and Status %q", b, fsm.Succeeded)
 	}
 
 	b = env.Backup("odda")
 	if b.Status != fsm.Deleted || b.StatusBeforeDeletion != fsm.Succeeded {
-		t.Errorf("%+v", b)
+		t.Errorf("got %+v, want Status %q and StatusBeforeDeletion %q", b, fsm.Deleted, fsm.Succeeded)
 	}
 	if _, err := env.Try("user:op", &command.AcceptBackup{ID: "oddb"}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("accepted twice: %v", err)
+		t.Errorf("accepted twice: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.StartTask("again", "odd")
@@ -140,7 +140,7 @@ func TestAcceptBackup(t *testing.T) {
 
 	env.MustApply("node:b1", finish)
 	if b := env.Backup("again"); b.Anomaly != "" {
-		t.Errorf("compared with what was before: %+v", b)
+		t.Errorf("compared with what was before: got %+v, want no Anomaly", b)
 	}
 }
 

@@ -141,7 +141,7 @@ func TestRetentionReasons(t *testing.T) {
 			var got []string
 			for _, k := range fsm.ApplyRetention(c.keep, backups, c.zone, now) {
 				if k.Keep != (len(k.Reasons) > 0) {
-					t.Errorf("%+v", k)
+					t.Errorf("got %+v, want Keep %v", k, (len(k.Reasons) > 0))
 				}
 				why := strings.Join(k.Reasons, ", ")
 				if !k.Keep {
@@ -227,7 +227,7 @@ func TestProtectedBackupStays(t *testing.T) {
 		t.Helper()
 		_, err := env.Try(by, cmd)
 		if fsm.CodeOf(err) != code || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s by %s: %v", machine.KindOf(cmd), by, err)
+			t.Errorf("%s by %s: got %v, want the code %q and %q in the error", machine.KindOf(cmd), by, err, code, says)
 		}
 	}
 

@@ -321,7 +321,7 @@ func TestDataDoesNotMove(t *testing.T) {
 		Storages: []string{"s2"},
 	}
 	if _, err := env.Try("plan:assign", move); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("data was moved: %v", err)
+		t.Errorf("data was moved: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})
@@ -356,7 +356,7 @@ func TestChangingCopies(t *testing.T) {
 
 	for _, storages := range [][]string{{"s3", "s1"}, {"s2"}, nil} {
 		if err := put(storages...); fsm.CodeOf(err) != fsm.Conflict {
-			t.Errorf("to %v: %v", storages, err)
+			t.Errorf("to %v: got %v, want the code %q", storages, err, fsm.Conflict)
 		}
 	}
 
@@ -391,7 +391,7 @@ func TestClientCreatedAgain(t *testing.T) {
 	env.MustApply("node:b2", &command.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 
 	if _, err := env.Try("user:op", &command.RemoveClient{ID: "c1"}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a client with backups was removed: %v", err)
+		t.Errorf("a client with backups was removed: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply(

@@ -86,7 +86,7 @@ func TestSmallStepsAddUp(t *testing.T) {
 		}
 
 		if got := env.View().Clock().Unconfirmed(); got != want {
-			t.Errorf("with %v between the steps, the time is unconfirmed: %v", pause, got)
+			t.Errorf("with %v between the steps, the time is unconfirmed: got %v, want %v", pause, got, want)
 		}
 	}
 }

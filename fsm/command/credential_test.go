@@ -38,26 +38,26 @@ func TestBadCredentials(t *testing.T) {
 		c := good
 		bad(&c)
 		if _, err := env.Try("user:adm", &c); fsm.CodeOf(err) != fsm.Invalid {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want the code %q", name, err, fsm.Invalid)
 		}
 	}
 
 	if _, err := env.Try("user:op", &good); fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("by an operator: %v", err)
+		t.Errorf("by an operator: got %v, want the code %q", err, fsm.Denied)
 	}
 
 	env.MustApply("user:adm", &good)
 	_, err := env.Try("user:adm", &command.CreateCredential{ID: "cr2", Name: "ldap", Directory: good.Directory})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("the name is taken: %v", err)
+		t.Errorf("the name is taken: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	_, err = env.Try("user:adm", &command.UpdateCredential{ID: "cr1", IfIndex: 1, Rank: new(1)})
 	if fsm.CodeOf(err) != fsm.Precondition {
-		t.Errorf("changed since it was read: %v", err)
+		t.Errorf("changed since it was read: got %v, want the code %q", err, fsm.Precondition)
 	}
 	if _, err := env.Try("user:adm", &command.UpdateCredential{ID: "none"}); fsm.CodeOf(err) != fsm.NotFound {
-		t.Errorf("none: %v", err)
+		t.Errorf("none: got %v, want the code %q", err, fsm.NotFound)
 	}
 }
 
@@ -86,7 +86,7 @@ func TestDirectoriesNeedTheRightsOfTheirGroups(t *testing.T) {
 		"remove it": &command.RemoveCredential{ID: "cr1"},
 	} {
 		if _, err := env.Try("user:adm", cmd); fsm.CodeOf(err) != fsm.Denied {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want the code %q", name, err, fsm.Denied)
 		}
 	}
 }
@@ -125,7 +125,7 @@ func TestBadExternalGroups(t *testing.T) {
 		"remove a predefined": {cmd: &command.RemoveGroup{ID: "operators"}, want: fsm.Conflict},
 	} {
 		if _, err := env.Try("user:root", c.cmd); fsm.CodeOf(err) != c.want {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want the code %q", name, err, c.want)
 		}
 	}
 }
@@ -144,7 +144,7 @@ func TestSecretsAreSentOnce(t *testing.T) {
 	})
 
 	if got := env.Steps(); len(got) > 0 {
-		t.Fatalf("steps for a credential without servers: %v", got)
+		t.Fatalf("steps for a credential without servers: got %v, want none", got)
 	}
 
 	env.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Servers: &[]string{"v1"}})
@@ -172,7 +172,7 @@ func TestSecretsAreSentOnce(t *testing.T) {
 
 	env.MustApply("user:adm", &command.UpdateCredential{ID: "cr1", Sealed: []byte("two")})
 	if got := env.Steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
-		t.Fatalf("steps for a new secret: %v", got)
+		t.Fatalf("steps for a new secret: got %v, want %q", got, []string{"change credential ldap secret"})
 	}
 
 	env.MustApply("plan:sync", &command.CreateSync{
@@ -187,7 +187,7 @@ func TestSecretsAreSentOnce(t *testing.T) {
 	env.MustApply("node:m1", &command.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 
 	if got := env.Steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
-		t.Fatalf("steps for a newer secret: %v", got)
+		t.Fatalf("steps for a newer secret: got %v, want %q", got, []string{"change credential ldap secret"})
 	}
 
 	env.Sync("s4")
@@ -244,7 +244,7 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 
 	external := sesamsync.ExternalGroups(env.View().Tables)
 	if !slices.Equal(external["ops"], []string{"OPERATOR", "Tape"}) || external["off"] != nil {
-		t.Fatalf("taken over: %v", external)
+		t.Fatalf("taken over: got %v, want ops %q and no off", external, []string{"OPERATOR", "Tape"})
 	}
 
 	env.Sync("s1")
@@ -260,7 +260,7 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 	env.MustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
 	external = sesamsync.ExternalGroups(env.View().Tables)
 	if !slices.Equal(external["ops"], []string{"BACKUP"}) || !slices.Equal(external["new"], []string{"RESTORE"}) {
-		t.Errorf("adopted: %v", external)
+		t.Errorf("adopted: got %v, want ops %q and new %q", external, []string{"BACKUP"}, []string{"RESTORE"})
 	}
 
 	other := fsmtest.WithServer(t)
@@ -272,6 +272,7 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 
 	_, err := other.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
 	if fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("an administrator made the members of an external group superusers: %v", err)
+		t.Errorf("an administrator made the members of an external group superusers: got %v, want the code %q",
+			err, fsm.Denied)
 	}
 }

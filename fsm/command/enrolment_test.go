@@ -46,7 +46,8 @@ func TestEnrol(t *testing.T) {
 
 	_, err := env.Try("system:join", env.Joining("other", "jt-mail", "mail", fsm.RoleClient))
 	if fsm.CodeOf(err) != fsm.Unauthorized || !strings.Contains(err.Error(), "has been used") {
-		t.Errorf("a second machine: %v", err)
+		t.Errorf("a second machine: got %v, want the code %q and %q in the error",
+			err, fsm.Unauthorized, "has been used")
 	}
 
 	env.MustApply("user:adm", fsmtest.Enrolling("files", ""))
@@ -54,7 +55,8 @@ func TestEnrol(t *testing.T) {
 	again.Certificate.ID = "cert-again"
 	_, err = env.Try("system:join", again)
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "agent of client mail") {
-		t.Errorf("a machine with two clients: %v", err)
+		t.Errorf("a machine with two clients: got %v, want the code %q and %q in the error",
+			err, fsm.Conflict, "agent of client mail")
 	}
 
 	fsmtest.CheckInvariants(env)
@@ -70,7 +72,7 @@ func TestEnrolExistingClient(t *testing.T) {
 
 	c, _ := env.View().Clients.Get("c2")
 	if c.Node != "db-1" || c.Repository != "r2" {
-		t.Errorf("%+v", c)
+		t.Errorf("got %+v, want Node db-1 and Repository r2", c)
 	}
 
 	env.MustApply("plan:assign", &command.PutAssignment{
@@ -92,10 +94,10 @@ func TestEnrolExistingClient(t *testing.T) {
 
 	env.MustApply("user:bu", &command.CreateBackup{ID: "web", Task: "t1"})
 	if err := assign("wait", "b2"); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a backup manager reads the paths of another machine: %v", err)
+		t.Errorf("a backup manager reads the paths of another machine: got %v, want the code %q", err, fsm.Conflict)
 	}
 	if err := assign("web", "db-1"); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("the agent reads another client: %v", err)
+		t.Errorf("the agent reads another client: got %v, want the code %q", err, fsm.Conflict)
 	}
 	if err := assign("wait", "db-1"); err != nil {
 		t.Fatal(err)
@@ -130,7 +132,7 @@ func TestEnrolExistingClient(t *testing.T) {
 	} {
 		c.ID, c.Node = "job", "db-1"
 		if _, err := env.Try("user:root", c); fsm.CodeOf(err) != fsm.Invalid {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want the code %q", name, err, fsm.Invalid)
 		}
 	}
 
@@ -225,7 +227,7 @@ func TestRefusedEnrolments(t *testing.T) {
 
 		_, err := env.Try(c.by, c.cmd)
 		if err == nil || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want an error and %q in the error", name, err, c.says)
 		}
 		if changes := fsmtest.Difference(before, fsmtest.Rows(env.View())); len(changes) > 0 {
 			t.Errorf("%s changed %q", name, changes)
@@ -253,7 +255,7 @@ func TestClientWithAgent(t *testing.T) {
 	env.MustApply("user:op", &command.RemoveNode{ID: "db-1", Force: true})
 	_, err := env.Try("plan:place", &command.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a backup manager reads the paths of another machine: %v", err)
+		t.Errorf("a backup manager reads the paths of another machine: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("user:op", &command.UpdateClient{ID: "c2", Detach: true})
@@ -309,7 +311,7 @@ func TestAgentReportsItsOwnSnapshot(t *testing.T) {
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: snapshot},
 		})
 		if want := map[int]fsm.Code{1: fsm.Denied}[i]; fsm.CodeOf(err) != want {
-			t.Errorf("backup %d with snapshot %s: %v", i, snapshot, err)
+			t.Errorf("backup %d with snapshot %s: got %v, want the code %q", i, snapshot, err, want)
 		}
 	}
 }

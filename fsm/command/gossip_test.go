@@ -53,7 +53,7 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 
 	_, err := env.Try("user:root", &command.PutSetting{Name: fsm.GossipSetting, Value: []byte("x")})
 	if fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("put as a setting: %v", err)
+		t.Errorf("put as a setting: got %v, want the code %q", err, fsm.Denied)
 	}
 }
 

@@ -37,10 +37,10 @@ func TestServerGetsCertificate(t *testing.T) {
 
 	_, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Fingerprint: new(strings.Repeat("a", 64))})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("another certificate was trusted during the installation: %v", err)
+		t.Errorf("another certificate was trusted during the installation: got %v, want the code %q", err, fsm.Conflict)
 	}
 	if _, err := env.Try("user:adm", &command.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("the installation was cancelled: %v", err)
+		t.Errorf("the installation was cancelled: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("node:h1", &command.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
@@ -138,7 +138,7 @@ func TestBadPairs(t *testing.T) {
 	env := fsmtest.WithServer(t)
 	_, err := env.Try("user:adm", env.PairFor("p1"))
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "via") {
-		t.Errorf("no agent on the host: %v", err)
+		t.Errorf("no agent on the host: got %v, want the code %q and %q in the error", err, fsm.Conflict, "via")
 	}
 
 	env.AddAgent()
@@ -149,7 +149,8 @@ func TestBadPairs(t *testing.T) {
 
 	_, err = env.Try("user:adm", env.PairFor("p1"))
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "no sesam.ini_dir") {
-		t.Errorf("an agent that does not know the server's directory: %v", err)
+		t.Errorf("an agent that does not know the server's directory: got %v, want the code %q and %q in the error",
+			err, fsm.Conflict, "no sesam.ini_dir")
 	}
 
 	env.MustApply("node:h1", &command.ObserveServer{ID: "v1"})
@@ -172,33 +173,33 @@ func TestBadPairs(t *testing.T) {
 	}
 
 	if _, err := env.Try("user:op", env.PairFor("p1")); fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("by an operator: %v", err)
+		t.Errorf("by an operator: got %v, want the code %q", err, fsm.Denied)
 	}
 
 	env.MustApply("user:adm", env.PairFor("p1"))
 	if _, err := env.Try("user:adm", env.PairFor("p2")); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("two at once: %v", err)
+		t.Errorf("two at once: got %v, want the code %q", err, fsm.Conflict)
 	}
 	if _, err := env.Try("user:op", &command.CancelJob{ID: "job-p1"}); fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("cancelled by an operator: %v", err)
+		t.Errorf("cancelled by an operator: got %v, want the code %q", err, fsm.Denied)
 	}
 
 	env.Install("p1", fsm.Outcome{Status: fsm.Succeeded})
 	for node, code := range map[string]fsm.Code{"v1": fsm.Conflict, "b1": fsm.Conflict, "nobody": fsm.NotFound} {
 		_, err := env.Try("plan:certify", &command.PostponeKeyPair{Node: node, RenewedID: "p0"})
 		if fsm.CodeOf(err) != code {
-			t.Errorf("%s with the renewal of another certificate: %v", node, err)
+			t.Errorf("%s with the renewal of another certificate: got %v, want the code %q", node, err, code)
 		}
 	}
 
 	if _, err := env.Try("user:adm", &command.RevokeCertificate{ID: "p1"}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("revoked: %v", err)
+		t.Errorf("revoked: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	if _, err := env.Try("user:root", &command.ChangeSettings{
 		RenewalPercent: new(0),
 	}); fsm.CodeOf(err) != fsm.Invalid {
-		t.Errorf("a renewal limit of 0 percent: %v", err)
+		t.Errorf("a renewal limit of 0 percent: got %v, want the code %q", err, fsm.Invalid)
 	}
 }
 

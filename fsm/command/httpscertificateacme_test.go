@@ -25,12 +25,13 @@ func TestExternalAuthority(t *testing.T) {
 	env := fsmtest.Populated(t)
 	is := env.View().ACME()
 	if is.Directory != "" || is.DueAt() != 0 {
-		t.Fatalf("before all: %+v", is)
+		t.Fatalf("before all: got %+v, want no Directory and is.DueAt() 0", is)
 	}
 
 	is = recordACME(env, command.RecordACME{RequestStarted: true})
 	if is.DueAt() != env.Now.Add(command.ACMEMinDelay) || is.Failures != 0 {
-		t.Errorf("a try that is broken off is not made again at once: %+v", is)
+		t.Errorf("a try that is broken off is not made again at once: got %+v, want is.DueAt() %v and Failures 0",
+			is, env.Now.Add(command.ACMEMinDelay))
 	}
 	is = recordACME(env, command.RecordACME{Account: []byte("sealed"), Tokens: map[string]string{"a.example.org": "t"}})
 	switch {
@@ -57,7 +58,7 @@ func TestExternalAuthority(t *testing.T) {
 	until := env.Now.Add(48 * time.Hour)
 	is = recordACME(env, command.RecordACME{Error: "x", NotBefore: until})
 	if is.Failures != 2 || is.DueAt() != until {
-		t.Errorf("an authority that says when: %+v", is)
+		t.Errorf("an authority that says when: got %+v, want Failures 2 and is.DueAt() %v", is, until)
 	}
 
 	cert := env.PairFor("p1").Certificate
@@ -95,7 +96,7 @@ func TestExternalAuthority(t *testing.T) {
 	})
 
 	if is = env.View().ACME(); is.Account != nil {
-		t.Errorf("another authority: %+v", is)
+		t.Errorf("another authority: got %+v, want no Account", is)
 	}
 
 	for what, bad := range map[string]*command.RecordACME{
@@ -108,16 +109,16 @@ func TestExternalAuthority(t *testing.T) {
 		},
 	} {
 		if _, err := env.Try("system:acme", bad); fsm.CodeOf(err) != fsm.Invalid {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: got %v, want the code %q", what, err, fsm.Invalid)
 		}
 	}
 
 	_, err := env.Try("user:root", &command.RecordACME{Directory: acmeDirectory, Domains: []string{"x"}})
 	if fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("by a user: %v", err)
+		t.Errorf("by a user: got %v, want the code %q", err, fsm.Denied)
 	}
 	if _, err := env.Try("user:root", &command.PutSetting{Name: fsm.ACMESetting}); fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("as a whole: %v", err)
+		t.Errorf("as a whole: got %v, want the code %q", err, fsm.Denied)
 	}
 
 	var last time.Duration

@@ -71,7 +71,7 @@ func TestManagerGetsCertificate(t *testing.T) {
 
 	env.MustApply("user:adm", managerPair(env, "p2"))
 	if _, err := env.Try("user:adm", managerPair(env, "p3")); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("two at once: %v", err)
+		t.Errorf("two at once: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	installOnManager(env, "p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})

@@ -438,7 +438,7 @@ func TestInternalJobKinds(t *testing.T) {
 	} {
 		_, err := env.Try("user:root", &command.CreateJob{ID: "j9", Kind: kind})
 		if fsm.CodeOf(err) != fsm.Invalid || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", kind, err)
+			t.Errorf("%s: got %v, want the code %q and %q in the error", kind, err, fsm.Invalid, want)
 		}
 	}
 }

@@ -40,6 +40,6 @@ func TestChangesAreKeptWithinBounds(t *testing.T) {
 	}
 
 	if got := dispatch.Orders(env.View(), "b2"); len(got.Items) != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want no Items", got)
 	}
 }

@@ -76,7 +76,7 @@ var (
 func TestCopiedDirectoryIsRefused(t *testing.T) {
 	l := newClaims(t)
 	if code := l.ask(original); code != "" {
-		t.Fatalf("the first: %s", code)
+		t.Fatalf("the first: got %s, want none", code)
 	}
 	if code := l.ask(clone); code != fsm.Unavailable {
 		t.Errorf("the second is answered %q before it is known whether the first has ended", code)
@@ -127,7 +127,7 @@ func TestCopiedDirectoryIsRefused(t *testing.T) {
 	l.Now = l.Now.Add(time.Hour) // the copied directory was emptied
 	l.ask(next)
 	if all := l.beside(); len(all) > 0 {
-		t.Errorf("a copy that is gone is told of: %+v", all)
+		t.Errorf("a copy that is gone is told of: got %+v, want none", all)
 	}
 }
 
@@ -157,7 +157,7 @@ func TestNodeContinuesAfterRestart(t *testing.T) {
 				t.Errorf("answered %q after %v", code, c.within)
 			}
 			if all := l.beside(); len(all) > 0 {
-				t.Errorf("told as a copy: %+v", all)
+				t.Errorf("told as a copy: got %+v, want none", all)
 			}
 		})
 	}
@@ -172,7 +172,7 @@ func TestCopyThatStartsFirst(t *testing.T) {
 	l.mark(fsm.Online, fsm.Left)
 
 	if code := l.ask(clone); code != "" {
-		t.Fatalf("the copy: %s", code)
+		t.Fatalf("the copy: got %s, want none", code)
 	}
 
 	l.mark(fsm.Left, fsm.Online)
@@ -217,6 +217,6 @@ func TestClaimHeader(t *testing.T) {
 	}
 
 	if got := command.ReadClaim("b1", `{"id":"i1","newer":true}`); got.Instance != "i1" {
-		t.Errorf("a newer program is not understood: %+v", got)
+		t.Errorf("a newer program is not understood: got %+v, want Instance i1", got)
 	}
 }

@@ -128,12 +128,12 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 	}
 
 	if err := join("m4", "manager-m3", fsm.RoleManager, "m3"); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("one that is online was replaced: %v", err)
+		t.Errorf("one that is online was replaced: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("plan:members", &command.MarkNode{ID: "m3", From: fsm.Online, To: fsm.Offline})
 	if err := join("s1", "manager-m3", fsm.RoleStorage, "m3"); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a storage took the name of a manager: %v", err)
+		t.Errorf("a storage took the name of a manager: got %v, want the code %q", err, fsm.Conflict)
 	}
 	if err := join("m4", "manager-m3", fsm.RoleManager, "m3"); err != nil {
 		t.Fatal(err)
@@ -219,7 +219,7 @@ func TestJoinTwice(t *testing.T) {
 
 	_, err = env.Try("system:join", env.Joining("n9", "jt", "jt-hash", fsm.RoleBackupManager))
 	if fsm.CodeOf(err) != fsm.Unauthorized {
-		t.Errorf("a token used up: %v", err)
+		t.Errorf("a token used up: got %v, want the code %q", err, fsm.Unauthorized)
 	}
 
 	fsmtest.CheckInvariants(env)

@@ -43,7 +43,8 @@ func TestOnlyCopiesAreNamed(t *testing.T) {
 	_, err := env.Try("user:op", &command.RemoveNode{ID: "s1"})
 	if fsm.CodeOf(err) != fsm.Conflict ||
 		!strings.Contains(err.Error(), "the only complete copy of repository web (of client web)") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want the code %q and %q in the error",
+			err, fsm.Conflict, "the only complete copy of repository web (of client web)")
 	}
 
 	a, _ := env.View().Assignments.Get("c1")
@@ -55,7 +56,7 @@ func TestOnlyCopiesAreNamed(t *testing.T) {
 	})
 
 	if _, err := env.Try("user:op", &command.RemoveNode{ID: "s1"}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("before the copy is complete: %v", err)
+		t.Errorf("before the copy is complete: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("user:op", &command.CreateJob{
@@ -87,7 +88,7 @@ func TestBackupsNeedThePrimaryStorage(t *testing.T) {
 		Storages: []string{"s2"},
 	})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("to another storage: %v", err)
+		t.Errorf("to another storage: got %v, want the code %q", err, fsm.Conflict)
 	}
 }
 
@@ -98,7 +99,7 @@ func TestStorageWithData(t *testing.T) {
 
 	for _, cmd := range []fsm.Command{&command.RemoveNode{ID: "s1"}} {
 		if _, err := env.Try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
-			t.Errorf("%s: %v", machine.KindOf(cmd), err)
+			t.Errorf("%s: got %v, want the code %q", machine.KindOf(cmd), err, fsm.Conflict)
 		}
 	}
 
@@ -110,7 +111,7 @@ func TestStorageWithData(t *testing.T) {
 
 	_, err := env.Try("user:root", &command.UpdateNode{ID: "s2", Roles: &fsm.RoleNames{fsm.RoleBackupManager}})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a storage with data lost its role: %v", err)
+		t.Errorf("a storage with data lost its role: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("user:root", &command.RemoveNode{ID: "s1", Force: true})

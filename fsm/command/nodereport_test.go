@@ -99,7 +99,7 @@ func TestRollbackIsDetected(t *testing.T) {
 			}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}})
 
 			if h := holding(env, "s1"); h.RefillFrom != "" {
-				t.Errorf("after it was copied back: %+v", h)
+				t.Errorf("after it was copied back: got %+v, want no RefillFrom", h)
 			}
 		})
 	}
@@ -138,7 +138,7 @@ func TestRolledBackCopyIsRepeated(t *testing.T) {
 		t.Error("the copy that went back: HasCompleteCopy(r, s2) = true, want false")
 	}
 	if lost := lostBackups(env); len(lost) > 0 {
-		t.Errorf("lost: %v", lost)
+		t.Errorf("lost: got %v, want none", lost)
 	}
 }
 

@@ -58,7 +58,7 @@ func TestNewRepositoryKeepsTheEarlierBackups(t *testing.T) {
 	}
 
 	if _, err := env.Try("user:root", fsmtest.NewRepository("c1", "again")); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("replacing an unused repository: %v", err)
+		t.Errorf("replacing an unused repository: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	fsmtest.CheckInvariants(env)
@@ -87,7 +87,7 @@ func TestAttemptStaysInItsRepositoryAndTheNextMoves(t *testing.T) {
 		Storages: []string{"s1"},
 	}
 	if _, err := env.Try("plan:place", again); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a decision from before the change: %v", err)
+		t.Errorf("a decision from before the change: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	assignStorage(env, "c1", "s2")
@@ -126,6 +126,6 @@ func TestOwnAgentCannotReadAFormerRepositoryThatIsShared(t *testing.T) {
 		Restore: fsm.Restore{Target: "/tmp/r"},
 	})
 	if fsm.CodeOf(err) != fsm.Invalid {
-		t.Errorf("the agent gets the password of another client's data: %v", err)
+		t.Errorf("the agent gets the password of another client's data: got %v, want the code %q", err, fsm.Invalid)
 	}
 }

@@ -148,7 +148,7 @@ func TestPromoteCopy(t *testing.T) {
 	refused := func(env *fsmtest.Env, why string) {
 		t.Helper()
 		if err := promote(env); fsm.CodeOf(err) != fsm.Conflict {
-			t.Errorf("%s: %v", why, err)
+			t.Errorf("%s: got %v, want the code %q", why, err, fsm.Conflict)
 		}
 	}
 
@@ -180,7 +180,7 @@ func TestPromoteCopy(t *testing.T) {
 	env.MustApply("plan:members", &command.MarkNode{ID: "s1", From: fsm.Online, To: fsm.Offline})
 	_, err := env.Try("plan:copy", &command.PromoteCopy{Repository: "r4", From: 1, Storage: "s2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a repository that has changed since: %v", err)
+		t.Errorf("a repository that has changed since: got %v, want the code %q", err, fsm.Conflict)
 	}
 	if err := promote(env); err != nil {
 		t.Fatal(err)

@@ -78,7 +78,7 @@ func TestAdoptionFindsAllCopiesAndVolumes(t *testing.T) {
 	})
 	c, _ := env.View().Clients.Get("c9")
 	if c.Repository != "x" || c.Copies != 2 {
-		t.Errorf("the client that was added again: %+v", c)
+		t.Errorf("the client that was added again: got %+v, want Repository x and Copies 2", c)
 	}
 
 	fsmtest.CheckInvariants(env)
@@ -145,7 +145,7 @@ func TestForeignRepositoryIsOnlyDeletedOnRequest(t *testing.T) {
 	}
 
 	if left := slices.Collect(env.View().UnknownRepositories()); len(left) > 0 {
-		t.Errorf("still listed: %+v", left[0])
+		t.Errorf("still listed: got %+v, want no left", left[0])
 	}
 }
 
@@ -227,7 +227,7 @@ func TestStateThatWentBackBeginsAnEpoch(t *testing.T) {
 		reverted.Now = reverted.Now.Add(time.Hour)
 		change(reverted, changesSince)
 		if _, err := reverted.Try("node:b1", report); fsm.CodeOf(err) != fsm.Denied {
-			t.Errorf("the report of a backup manager: %v", err)
+			t.Errorf("the report of a backup manager: got %v, want the code %q", err, fsm.Denied)
 		}
 
 		reverted.MustApply("node:s1", report, report)

@@ -59,7 +59,7 @@ func TestNoNewKeyForBackups(t *testing.T) {
 
 	_, err := env.Try("node:keyer", &command.ProposeKey{Backup: "new", Key: []byte("new")})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a new key for a repository with backups: %v", err)
+		t.Errorf("a new key for a repository with backups: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("node:keyer", &command.ReportKey{Run: "new", Storage: "vault", Key: []byte("old")})
@@ -106,7 +106,7 @@ func TestOldAgentMayNotCreateAgain(t *testing.T) {
 		env.StartKeyed(id)
 		b, _ := env.View().Backups.Get(id)
 		if got := dispatch.BackupOrder(env.View(), b).Repository.Refilling; got != (i > 0) {
-			t.Errorf("the order of the %s backup forbids the creation: %t", id, got)
+			t.Errorf("the order of the %s backup forbids the creation: got %t, want %v", id, got, (i > 0))
 		}
 
 		env.FinishKeyed(id, false)

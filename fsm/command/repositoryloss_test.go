@@ -33,7 +33,7 @@ func TestGiveUpLostData(t *testing.T) {
 
 		_, err := env.Try("user:op", &c)
 		if fsm.CodeOf(err) != code || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: %v", why, err)
+			t.Errorf("%s: got %v, want the code %q and %q in the error", why, err, code, says)
 		}
 	}
 
@@ -82,7 +82,7 @@ func TestGiveUpLostData(t *testing.T) {
 	})
 
 	if _, err := env.Try("user:bu", &giveUp); fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("without the right: %v", err)
+		t.Errorf("without the right: got %v, want the code %q", err, fsm.Denied)
 	}
 
 	env.Upgrade()
@@ -195,7 +195,7 @@ func TestOldCopyBringsLostBackupsBack(t *testing.T) {
 	verifyMover(env, "")
 	got := lostBackups(env)
 	if len(got) > 0 || mover(env).LostAt != 0 {
-		t.Errorf("after a verification of all, %q are lost: %+v", got, mover(env))
+		t.Errorf("after a verification of all, %q are lost: got %+v, want none and LostAt 0", got, mover(env))
 	}
 
 	fsmtest.CheckInvariants(env)
@@ -207,7 +207,7 @@ func TestFailedRefillFromAnOldCopyBlocksNothingAndKeepsIt(t *testing.T) {
 	env.ReportUsage("from", fsm.UsageReport{Blobs: 3})
 
 	if w := placement.RefillWait(env.View(), "r-mover"); w.Text != "" {
-		t.Errorf("backups wait: %s", w.Text)
+		t.Errorf("backups wait: got %s, want none", w.Text)
 	}
 
 	_, err := env.Try("user:root", &command.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
@@ -228,7 +228,8 @@ func TestRemovalLosesOnlyWhatNoCopyHas(t *testing.T) {
 
 	got := lostBackups(env)
 	if len(lost) != 1 || !slices.Equal(got, lost) {
-		t.Errorf("lost after the removal: %q; after the promotion and a backup: %q", lost, got)
+		t.Errorf("lost after the removal: %q; after the promotion and a backup: got %q, want len(lost) 1 and %q",
+			lost, got, lost)
 	}
 }
 
@@ -285,7 +286,8 @@ func TestDamagedBackupsAreNotGood(t *testing.T) {
 	} {
 		runJob(env, command.CreateJob{ID: fmt.Sprint("look", i), Kind: fsm.VerifyJob, Node: "b2"}, o)
 		if isGood() != (o.Status == fsm.Succeeded) {
-			t.Errorf("after a verification that has %s, the backup is good: %t", o.Status, isGood())
+			t.Errorf("after a verification that has %s, the backup is good: got %t, want %v",
+				o.Status, isGood(), (o.Status == fsm.Succeeded))
 		}
 	}
 }

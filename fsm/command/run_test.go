@@ -42,7 +42,7 @@ func TestAttemptsAreFenced(t *testing.T) {
 		&command.StartBackup{ID: "live", Attempt: 1}, &command.InterruptBackup{ID: "live", Attempt: 1},
 	} {
 		if _, err := env.Try("node:b1", cmd); fsm.CodeOf(err) != fsm.Conflict {
-			t.Errorf("%s of the first attempt: %v", machine.KindOf(cmd), err)
+			t.Errorf("%s of the first attempt: got %v, want the code %q", machine.KindOf(cmd), err, fsm.Conflict)
 		}
 	}
 
@@ -77,7 +77,7 @@ func TestLateResults(t *testing.T) {
 
 	b, _ := env.View().Backups.Get("live")
 	if b.Status != fsm.Succeeded || b.Snapshot != "late" {
-		t.Errorf("%+v", b)
+		t.Errorf("got %+v, want Status %q and Snapshot late", b, fsm.Succeeded)
 	}
 
 	env = fsmtest.Populated(t)
@@ -136,10 +136,10 @@ func TestDeleteAndForget(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := env.Try("user:root", &command.CancelJob{ID: "f1"}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a deletion was cancelled: %v", err)
+		t.Errorf("a deletion was cancelled: got %v, want the code %q", err, fsm.Conflict)
 	}
 	if err := remove("f2"); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("deleted twice at once: %v", err)
+		t.Errorf("deleted twice at once: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	forget("f1", fsm.Failed)
@@ -150,10 +150,10 @@ func TestDeleteAndForget(t *testing.T) {
 	forget("f2", fsm.Succeeded)
 	b, _ := env.View().Backups.Get("done")
 	if b.Status != fsm.Deleted || b.Snapshot != "" {
-		t.Errorf("%+v", b)
+		t.Errorf("got %+v, want Status %q and no Snapshot", b, fsm.Deleted)
 	}
 	if err := remove("f3"); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("deleted a third time: %v", err)
+		t.Errorf("deleted a third time: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.Now = env.Now.Add(91 * 24 * time.Hour)

@@ -124,7 +124,7 @@ func TestUpdateSchedule(t *testing.T) {
 	})
 	s := row()
 	if s.Cron != "" || len(s.Calendar) != 1 {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want no Cron and len(Calendar) 1", s)
 	}
 
 	env.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Cron: new("@daily"), Window: new(time.Hour)})
@@ -144,7 +144,7 @@ func TestUpdateSchedule(t *testing.T) {
 		PausedUntil: new(env.Now.Add(-time.Hour)),
 	})
 	if fsm.CodeOf(err) != fsm.Invalid {
-		t.Errorf("a pause until an hour ago: %v", err)
+		t.Errorf("a pause until an hour ago: got %v, want the code %q", err, fsm.Invalid)
 	}
 
 	env.MustApply("user:adm", &command.UpdateSchedule{ID: "nightly", Paused: new(true)})

@@ -43,7 +43,7 @@ func TestStandaloneServerIsMonitored(t *testing.T) {
 		"objects of it": &command.ObserveObjects{Server: "v1", Kind: fsm.ServerUser},
 	} {
 		if _, err := env.Try("node:b1", cmd); fsm.CodeOf(err) != fsm.Conflict {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want the code %q", name, err, fsm.Conflict)
 		}
 	}
 
@@ -64,7 +64,7 @@ func TestStandaloneServerIsMonitored(t *testing.T) {
 
 	managed := fsm.Managed
 	if _, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("managed while away: %v", err)
+		t.Errorf("managed while away: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("user:adm", &command.RemoveNode{ID: "v1"})
@@ -107,10 +107,10 @@ func TestBadServers(t *testing.T) {
 	managed := fsm.Managed
 	odd := fsm.ClusterMode("odd")
 	if _, err := env.Try("user:op", &command.UpdateServer{ID: "v1", Mode: &managed}); fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("an operator made a server managed: %v", err)
+		t.Errorf("an operator made a server managed: got %v, want the code %q", err, fsm.Denied)
 	}
 	if _, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: &odd}); fsm.CodeOf(err) != fsm.Invalid {
-		t.Errorf("an unknown mode: %v", err)
+		t.Errorf("an unknown mode: got %v, want the code %q", err, fsm.Invalid)
 	}
 
 	env.MustApply("user:adm", &good)
@@ -140,7 +140,7 @@ func TestServerUpdatesAreAudited(t *testing.T) {
 		"nodes sesam-1: account bcm → other, entrances none → 18401 11000:11000, password",
 	}
 	if !slices.Equal(said, want) {
-		t.Errorf("%q", said)
+		t.Errorf("got %q, want %q", said, want)
 	}
 }
 
@@ -186,14 +186,14 @@ func TestLaunches(t *testing.T) {
 		"no right": {"user:ru", command.CreateLaunch{ID: "x", Server: "v1", Task: "nightly"}, fsm.Denied},
 	} {
 		if _, err := env.Try(c.by, &c.cmd); fsm.CodeOf(err) != c.want {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want the code %q", name, err, c.want)
 		}
 	}
 
 	env.MustApply("user:bu", &command.CreateLaunch{ID: "l1", Server: "sesam-1", Task: "nightly"})
 	_, err := env.Try("user:bu", &command.CreateLaunch{ID: "l2", Server: "v1", Task: "nightly"})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("twice at once: %v", err)
+		t.Errorf("twice at once: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("plan:sync", &command.AssignJob{ID: "l1", From: fsm.Queued, Node: "m1"})
@@ -212,13 +212,14 @@ func TestLaunches(t *testing.T) {
 	env.MustApply("plan:fail", &command.InterruptJob{ID: "l1", Attempt: 1, Reason: "node manager-1 is offline"})
 	j, _ := env.View().Jobs.Get("l1")
 	if j.Status != fsm.Failed || !strings.Contains(j.Error, "offline") {
-		t.Errorf("a launch that nobody follows: %+v", j.Run)
+		t.Errorf("a launch that nobody follows: got %+v, want j.Status %q and %q in j.Error",
+			j.Run, fsm.Failed, "offline")
 	}
 
 	env.MustApply("user:adm", &command.PutACL{Noun: "clients", Object: "web"})
 	_, err = env.Try("user:bu", &command.CreateLaunch{ID: "l3", Server: "v1", Task: "nightly"})
 	if fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("a launch for a client with an access list: %v", err)
+		t.Errorf("a launch for a client with an access list: got %v, want the code %q", err, fsm.Denied)
 	}
 
 	env.MustApply("user:bu", &command.CreateLaunch{ID: "l4", Server: "v1", Task: "other"}, &command.CancelJob{ID: "l4"})

@@ -24,14 +24,15 @@ func TestRedirectNeedsTheRightsOfTheAccount(t *testing.T) {
 	} {
 		cmd.ID = "v1"
 		if _, err := env.Try("user:op", &cmd); fsm.CodeOf(err) != fsm.Denied {
-			t.Errorf("%s by an operator: %v", what, err)
+			t.Errorf("%s by an operator: got %v, want the code %q", what, err, fsm.Denied)
 		}
 	}
 
 	env.MustApply("user:op", &command.UpdateServer{ID: "v1", PassThrough: new(true)})
 	_, err := env.Try("user:op", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})
 	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "on server sesam-1") {
-		t.Errorf("managed by an operator: %v", err)
+		t.Errorf("managed by an operator: got %v, want the code %q and %q in the error",
+			err, fsm.Denied, "on server sesam-1")
 	}
 }
 
@@ -62,12 +63,12 @@ func TestGroupAccounts(t *testing.T) {
 		},
 	} {
 		if err := set(all...); fsm.CodeOf(err) != fsm.Invalid {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: got %v, want the code %q", what, err, fsm.Invalid)
 		}
 	}
 
 	if got := account("op"); got != string(fsm.Denied) {
-		t.Errorf("without an account: %s", got)
+		t.Errorf("without an account: got %s, want %q", got, string(fsm.Denied))
 	}
 	err := set(fsm.GroupAccount{Group: fsm.Operators, Account: "local", Password: []byte("first")})
 	if err != nil {
@@ -104,7 +105,7 @@ func TestGroupAccounts(t *testing.T) {
 	}
 	_, err = env.Try("user:ru", &command.CallServer{ID: "v1", Method: "POST", Path: "/x"})
 	if fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("without an account: %v", err)
+		t.Errorf("without an account: got %v, want the code %q", err, fsm.Denied)
 	}
 
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)})

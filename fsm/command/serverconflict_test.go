@@ -64,7 +64,7 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 	env := conflictEnv(t)
 	want := []string{"user local comment+groups v1/v2", "user op enabled cluster/v1"}
 	if got := conflicts(env); !slices.Equal(got, want) {
-		t.Fatalf("%q", got)
+		t.Fatalf("got %q, want %q", got, want)
 	}
 
 	c := sesamsync.SyncConflict(env.View().Tables, fsm.ServerUser, "local")
@@ -134,7 +134,7 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 		},
 	} {
 		if _, err := env.Try(b.by, &b.cmd); fsm.CodeOf(err) != b.want {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want the code %q", name, err, b.want)
 		}
 	}
 
@@ -161,7 +161,7 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 	}
 
 	if got := conflicts(env); len(got) > 0 {
-		t.Errorf("resolved conflicts are back: %q", got)
+		t.Errorf("resolved conflicts are back: got %q, want none", got)
 	}
 
 	env.MustApply("node:m1", &command.ObserveObjects{
@@ -171,7 +171,7 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 	})
 
 	if got := conflicts(env); !slices.Equal(got, []string{"user op comment+groups cluster/v1"}) {
-		t.Errorf("after a change on the server: %q", got)
+		t.Errorf("after a change on the server: got %q, want %q", got, []string{"user op comment+groups cluster/v1"})
 	}
 
 	fsmtest.CheckInvariants(env)
@@ -193,7 +193,7 @@ func TestConflictsRespectRanks(t *testing.T) {
 	for _, name := range []string{"adm", "local"} {
 		_, err := env.Try("user:adm", &command.ResolveConflict{Kind: fsm.ServerUser, Name: name, Winner: "v2"})
 		if fsm.CodeOf(err) != fsm.Denied {
-			t.Errorf("%s rises: %v", name, err)
+			t.Errorf("%s rises: got %v, want the code %q", name, err, fsm.Denied)
 		}
 	}
 
@@ -212,6 +212,6 @@ func TestConflictsRespectRanks(t *testing.T) {
 
 	_, err := env.Try("user:adm", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Winner: "v2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("the last superuser was disabled: %v", err)
+		t.Errorf("the last superuser was disabled: got %v, want the code %q", err, fsm.Conflict)
 	}
 }

@@ -27,7 +27,7 @@ func TestDriftNeedsTheRightToChangeUsers(t *testing.T) {
 	} {
 		c.ID = "v1"
 		if _, err := env.Try("user:olga", &c); fsm.CodeOf(err) != fsm.Denied {
-			t.Errorf("an operator decides about users: %+v: %v", c, err)
+			t.Errorf("an operator decides about users: %+v: got %v, want the code %q", c, err, fsm.Denied)
 		}
 	}
 }
@@ -97,11 +97,11 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 
 	note()
 	if got := conflicts(env); len(got) != 7 {
-		t.Fatalf("%q", got)
+		t.Fatalf("got %q, want 7 of them", got)
 	}
 	_, err := env.Try("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Winner: "v1"})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a user was removed because one server lacks them: %v", err)
+		t.Errorf("a user was removed because one server lacks them: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	late := &command.RecordDrift{
@@ -114,7 +114,7 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	// repair this one
 	env.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "bu", Winner: fsm.OriginCluster})
 	if _, err := env.Try("plan:sync", late); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("an outdated plan replaced a person's decision: %v", err)
+		t.Errorf("an outdated plan replaced a person's decision: got %v, want the code %q", err, fsm.Conflict)
 	}
 	s := env.Server().Sync
 	if !s.NeedsComparison || len(s.Drift) != 6 {
@@ -157,10 +157,10 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	}
 
 	if got := conflicts(env); !slices.Equal(got, []string{"user ru exists cluster/v1"}) {
-		t.Errorf("left: %q", got)
+		t.Errorf("left: got %q, want %q", got, []string{"user ru exists cluster/v1"})
 	}
 	if got := env.Steps(); !slices.Equal(got, []string{"change user bu comment", "create user ru"}) {
-		t.Errorf("remaining steps: %q", got)
+		t.Errorf("remaining steps: got %q, want %q", got, []string{"change user bu comment", "create user ru"})
 	}
 
 	e := env.LastEvent()

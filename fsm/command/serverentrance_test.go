@@ -17,7 +17,7 @@ func TestEntrances(t *testing.T) {
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v2", SNI: new("sesam-2.example.org"), Entrances: &want})
 	s, _ := env.View().Servers.Get("v2")
 	if !slices.Equal(s.Entrances, want) || s.SNI != "sesam-2.example.org" {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want Entrances %+v and SNI sesam-2.example.org", s, want)
 	}
 
 	long := strings.Repeat("a", 64)
@@ -129,7 +129,7 @@ func TestEntrances(t *testing.T) {
 		env.MustApply("user:adm", &command.UpdateServer{ID: "v2", Entrances: &[]fsm.Entrance{}})
 		_, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}})
 		if fsm.CodeOf(err) != fsm.Invalid || !strings.Contains(err.Error(), "back to itself") {
-			t.Errorf("a loop: %v", err)
+			t.Errorf("a loop: got %v, want the code %q and %q in the error", err, fsm.Invalid, "back to itself")
 		}
 
 		env.MustApply("node:m1", &command.ReportNode{ID: "m1", Addresses: fsm.Addresses{API: "m1:7443"}})
@@ -169,7 +169,7 @@ func TestClosedEntrances(t *testing.T) {
 		t.Errorf("%d bytes are kept", len(why))
 	}
 	if _, err := env.Try("node:b1", &command.ReportEntrances{ID: "m1"}); fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("another node: %v", err)
+		t.Errorf("another node: got %v, want the code %q", err, fsm.Denied)
 	}
 
 	env.MustApply("node:m1", &command.ReportNode{ID: "m1", Version: "2"})

@@ -129,7 +129,7 @@ func TestLateTakeOver(t *testing.T) {
 
 	_, err := env.Try("user:adm", &command.UpdateServer{ID: "v1", Mode: new(fsm.Standalone), TakeOver: true})
 	if fsm.CodeOf(err) != fsm.Invalid {
-		t.Errorf("taken over from a server that is its own master: %v", err)
+		t.Errorf("taken over from a server that is its own master: got %v, want the code %q", err, fsm.Invalid)
 	}
 }
 

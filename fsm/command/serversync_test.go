@@ -39,7 +39,7 @@ func TestUnwantedObjectsOfAnOrderAreRemoved(t *testing.T) {
 	env.MustApply("node:m1", &command.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 
 	if got := env.Steps(); !slices.Equal(got, []string{"remove user brief"}) {
-		t.Errorf("steps: %q", got)
+		t.Errorf("steps: got %q, want %q", got, []string{"remove user brief"})
 	}
 }
 
@@ -96,7 +96,7 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 		})
 
 		if got := env.Steps(); !slices.Equal(got, order.left) {
-			t.Errorf("after %s: %q", order.id, got)
+			t.Errorf("after %s: got %q, want %q", order.id, got, order.left)
 		}
 	}
 }
@@ -155,7 +155,7 @@ func TestManagedServerIsSynced(t *testing.T) {
 
 	env.Sync("s1")
 	if left := env.Steps(); len(left) > 0 {
-		t.Fatalf("left: %v", left)
+		t.Fatalf("left: got %v, want none", left)
 	}
 
 	env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
@@ -181,13 +181,13 @@ func TestManagedServerIsSynced(t *testing.T) {
 			got, sesamsync.Revision(env.View().Tables))
 	}
 	if _, err := env.Try("user:adm", &command.RemoveNode{ID: "v1"}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("removed while managed: %v", err)
+		t.Errorf("removed while managed: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("user:adm", &command.UpdateServer{ID: "v1", Mode: &alone})
 	s := env.Server()
 	if s.Sync.ReachedRevision != 0 || s.Mode != fsm.Standalone {
-		t.Errorf("handed back: %+v", s)
+		t.Errorf("handed back: got %+v, want s.Sync.ReachedRevision 0 and Mode %q", s, fsm.Standalone)
 	}
 }
 
@@ -242,7 +242,7 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 		t.Fatalf("the newest password: p.Waiting = %v, want [v1]", p.Waiting)
 	}
 	if got := env.Steps(); !slices.Equal(got, []string{"change user x password"}) {
-		t.Errorf("steps: %v", got)
+		t.Errorf("steps: got %v, want %q", got, []string{"change user x password"})
 	}
 
 	j, _ := env.View().Jobs.Get("s1")
@@ -254,12 +254,12 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 
 	env.Sync("s2")
 	if env.View().Passwords.Len() > 0 || len(env.Steps()) > 0 {
-		t.Errorf("still waiting: %v", env.Steps())
+		t.Errorf("still waiting: got %v, want Passwords.Len() at most 0 and no env.Steps()", env.Steps())
 	}
 
 	env.MustApply("user:adm", &command.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed4")})
 	if _, err := env.Try("plan:sync", &command.ExpirePassword{ID: "u-x"}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("expired early: %v", err)
+		t.Errorf("expired early: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.Now = env.Now.Add(fsm.KeepPasswords)
@@ -286,7 +286,8 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 	)
 
 	if got := env.Steps(); !slices.Contains(got, "change user x password") {
-		t.Errorf("a password that was set while the server was standalone is not sent: %v", got)
+		t.Errorf("a password that was set while the server was standalone is not sent: got %v, want %q in it",
+			got, "change user x password")
 	}
 
 	env.MustApply("user:adm", &command.RemoveNode{ID: "v1", Force: true})
@@ -332,7 +333,7 @@ func TestServerFailuresBackOff(t *testing.T) {
 	env.MustApply("node:m1", &command.ObserveServer{ID: "v1", Error: "no route"}, &command.ObserveServer{ID: "v1"})
 	s := env.Server().Sync
 	if s.RetryAt != 0 || s.Failures != 3 {
-		t.Errorf("when it is back: %+v", s)
+		t.Errorf("when it is back: got %+v, want RetryAt 0 and Failures 3", s)
 	}
 
 	env.MustApply("plan:sync", &command.CreateSync{
@@ -351,7 +352,7 @@ func TestServerFailuresBackOff(t *testing.T) {
 	})
 
 	if s := env.Server().Sync; s.Failures != 1 {
-		t.Errorf("when some of it was done: %+v", s)
+		t.Errorf("when some of it was done: got %+v, want Failures 1", s)
 	}
 
 	reached := env.Server().Sync.ReachedRevision

@@ -79,6 +79,7 @@ func TestSettings(t *testing.T) {
 
 	env.MustApply("user:root", &command.UpdateUser{ID: "u-root2", Enabled: new(false)})
 	if _, err := env.Try("user:root", &command.ChangeSettings{Approval: new(true)}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("approvals were required with only one user who could grant them: %v", err)
+		t.Errorf("approvals were required with only one user who could grant them: got %v, want the code %q",
+			err, fsm.Conflict)
 	}
 }

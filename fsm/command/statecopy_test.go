@@ -25,12 +25,12 @@ func TestStateCopies(t *testing.T) {
 		t.Fatalf("before a passphrase was set: s.RehearseEvery = %v, want %v", s.RehearseEvery, 7*fsm.Day)
 	}
 	if _, err := env.Try("user:root", &command.ChangeStateCopies{Copy: true}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a copy without a passphrase: %v", err)
+		t.Errorf("a copy without a passphrase: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	_, err := env.Try("user:adm", &command.ChangeStateCopies{Key: fsmtest.StateKey("k1")})
 	if fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("by an administrator: %v", err)
+		t.Errorf("by an administrator: got %v, want the code %q", err, fsm.Denied)
 	}
 	if len(grantsIn(env.View(), fsm.StateNamespace)) != 0 {
 		t.Error("managers may write to storages before there are copies")
@@ -109,7 +109,7 @@ func TestStateCopies(t *testing.T) {
 	env.MustApply("user:root", &command.ChangeStateCopies{Key: fsmtest.StateKey("k2")})
 	_, err = env.Try("system:state", &command.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a copy with a key that was replaced: %v", err)
+		t.Errorf("a copy with a key that was replaced: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	s = env.View().StateCopies()

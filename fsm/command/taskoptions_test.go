@@ -48,7 +48,7 @@ func TestConductChecks(t *testing.T) {
 			TaskOptionsChange: fsm.TaskOptionsChange{Bandwidth: &[]fsm.Bandwidth{b}},
 		})
 		if fsm.CodeOf(err) != fsm.Invalid {
-			t.Errorf("%+v: %v", b, err)
+			t.Errorf("%+v: got %v, want the code %q", b, err, fsm.Invalid)
 		}
 	}
 
@@ -115,7 +115,7 @@ func TestRetry(t *testing.T) {
 	env := retryEnv(t)
 	for attempt, pause := range map[int32]time.Duration{1: time.Minute, 2: 2 * time.Minute} {
 		if r := (fsm.Retry{Attempts: 3, Pause: time.Minute}); r.Delay(attempt) != pause {
-			t.Errorf("after attempt %d: %v", attempt, r.Delay(attempt))
+			t.Errorf("after attempt %d: got %v, want %v", attempt, r.Delay(attempt), pause)
 		}
 	}
 
@@ -152,7 +152,7 @@ func TestRetry(t *testing.T) {
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "x"},
 	})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("another result for the same attempt: %v", err)
+		t.Errorf("another result for the same attempt: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	for attempt := int32(1); attempt < 3; attempt++ {
@@ -192,7 +192,7 @@ func TestRetryEnds(t *testing.T) {
 	env.MustApply("user:bu", &command.CancelBackup{ID: "live"})
 	b := env.Backup("live")
 	if b.Status != fsm.Cancelled || b.RetryAt != 0 {
-		t.Errorf("%+v", b.Run)
+		t.Errorf("got %+v, want b.Status %q and b.RetryAt 0", b.Run, fsm.Cancelled)
 	}
 
 	env = retryEnv(t)
@@ -200,7 +200,7 @@ func TestRetryEnds(t *testing.T) {
 	env.MustApply("node:b1", &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 
 	if b := env.Backup("live"); b.Status != fsm.Failed {
-		t.Errorf("one that was to be cancelled is tried again: %+v", b.Run)
+		t.Errorf("one that was to be cancelled is tried again: got %+v, want b.Status %q", b.Run, fsm.Failed)
 	}
 
 	r := fsm.Run{Status: fsm.Failed, Attempt: 1}
@@ -221,14 +221,14 @@ func TestStopBackup(t *testing.T) {
 		t.Fatalf("%+v", b.Run)
 	}
 	if _, err := env.Try("plan:fail", stop); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("stopped twice: %v", err)
+		t.Errorf("stopped twice: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	end := &command.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}}
 	env.MustApply("node:b1", end, end)
 	b = env.Backup("live")
 	if b.Status != fsm.Failed || b.Error != "too long" {
-		t.Errorf("%+v", b.Run)
+		t.Errorf("got %+v, want b.Status %q and b.Error %q", b.Run, fsm.Failed, "too long")
 	}
 
 	env = fsmtest.Populated(t)
@@ -241,14 +241,14 @@ func TestStopBackup(t *testing.T) {
 
 	b = env.Backup("live")
 	if b.Status != fsm.Succeeded || b.Error != "" {
-		t.Errorf("%+v", b.Run)
+		t.Errorf("got %+v, want b.Status %q and no b.Error", b.Run, fsm.Succeeded)
 	}
 
 	env = fsmtest.Populated(t)
 	env.MustApply("plan:fail", stop, &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "the node is gone"})
 	b = env.Backup("live")
 	if b.Status != fsm.Failed || b.Error != "too long" {
-		t.Errorf("%+v", b.Run)
+		t.Errorf("got %+v, want b.Status %q and b.Error %q", b.Run, fsm.Failed, "too long")
 	}
 
 	env.MustApply("plan:fail", &command.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
@@ -276,7 +276,7 @@ func TestOutputOfRuns(t *testing.T) {
 
 	w, _ := env.View().Warnings.Get("live")
 	if len(w.Texts) != 1 || len(w.Log) != 1 {
-		t.Fatalf("%+v", w)
+		t.Fatalf("got %+v, want len(Texts) 1 and len(Log) 1", w)
 	}
 
 	env.MustApply("plan:place", &command.AssignBackup{
@@ -295,7 +295,7 @@ func TestOutputOfRuns(t *testing.T) {
 
 	w, _ = env.View().Warnings.Get("live")
 	if len(w.Texts) != 0 || len(w.Log) != 0 {
-		t.Errorf("%+v", w)
+		t.Errorf("got %+v, want no Texts and no Log", w)
 	}
 
 	fsmtest.CheckInvariants(env)

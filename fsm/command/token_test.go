@@ -234,7 +234,7 @@ func TestTokenCommands(t *testing.T) {
 	env := fsmtest.Populated(t)
 	env.MustApply("user:root", &command.CreateToken{ID: "root-token", Kind: fsm.APIToken, Hash: []byte("rt")})
 	if _, err := env.Try("user:adm", &command.RevokeToken{ID: "root-token"}); fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("an administrator revoked a superuser's token: %v", err)
+		t.Errorf("an administrator revoked a superuser's token: got %v, want the code %q", err, fsm.Denied)
 	}
 }
 
@@ -257,7 +257,7 @@ func TestBearer(t *testing.T) {
 
 	env.MustApply("user:root", &command.UpdateUser{ID: "u-op", Enabled: new(false)})
 	if _, _, err := command.Authenticate(env.View(), []byte("at-hash"), env.Now); fsm.CodeOf(err) != fsm.Unauthorized {
-		t.Errorf("the token of a disabled user: %v", err)
+		t.Errorf("the token of a disabled user: got %v, want the code %q", err, fsm.Unauthorized)
 	}
 }
 
@@ -275,7 +275,7 @@ func TestExpiredTokensAreDropped(t *testing.T) {
 
 	for id, want := range map[string]bool{"jt": false, "at": false, "ses": false, "for-ever": true, "new": true} {
 		if _, ok := env.View().Tokens.Get(id); ok != want {
-			t.Errorf("token %s is there: %v", id, ok)
+			t.Errorf("token %s is there: got %v, want %v", id, ok, want)
 		}
 	}
 

@@ -221,7 +221,8 @@ func TestLastSuperuserStays(t *testing.T) {
 			env := fsmtest.Populated(t)
 			env.MustApply("user:root", other)
 			if _, err := env.Try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
-				t.Errorf("%s after %s: %v", machine.KindOf(cmd), machine.KindOf(other), err)
+				t.Errorf("%s after %s: got %v, want the code %q",
+					machine.KindOf(cmd), machine.KindOf(other), err, fsm.Conflict)
 			}
 
 			_, err := env.Try("system:x", cmd)

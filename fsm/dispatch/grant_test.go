@@ -33,12 +33,12 @@ func TestGrants(t *testing.T) {
 		t.Errorf("grants %v", got)
 	}
 	if got := of("s2"); len(got) != 0 {
-		t.Errorf("grants on a storage without data: %v", got)
+		t.Errorf("grants on a storage without data: got %v, want none", got)
 	}
 
 	env.MustApply("plan:fail", &command.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
 	if got := of("s1"); !slices.Equal(got, want[1:]) {
-		t.Errorf("after the attempt was given up: %v", got)
+		t.Errorf("after the attempt was given up: got %v, want %q", got, want[1:])
 	}
 }
 

@@ -60,7 +60,7 @@ func TestOrders(t *testing.T) {
 	}
 	o = dispatch.Orders(env.View(), "nobody")
 	if len(o.Items) != 0 || o.Version != 0 {
-		t.Errorf("orders of nobody: %+v", o)
+		t.Errorf("orders of nobody: got %+v, want no Items and Version 0", o)
 	}
 }
 
@@ -114,7 +114,7 @@ func TestLease(t *testing.T) {
 	for _, id := range []string{"p2", "v1", "v0"} {
 		_, err := env.Try("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: "b2"})
 		if fsm.CodeOf(err) != fsm.Conflict {
-			t.Errorf("%s beside p1: %v", id, err)
+			t.Errorf("%s beside p1: got %v, want the code %q", id, err, fsm.Conflict)
 		}
 	}
 
@@ -138,7 +138,7 @@ func TestLease(t *testing.T) {
 		Node:    "b2",
 	})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("p1 beside v1: %v", err)
+		t.Errorf("p1 beside v1: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("node:b2", &command.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})

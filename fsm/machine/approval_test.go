@@ -138,7 +138,8 @@ func TestDestructive(t *testing.T) {
 			}
 
 			if fsm.CodeOf(err) != fsm.ApprovalRequired || !strings.Contains(err.Error(), c.says) {
-				t.Errorf("%q: %v", fsm.CodeOf(err), err)
+				t.Errorf("%q: got %v, want the code %q and %q in the error",
+					fsm.CodeOf(err), err, fsm.ApprovalRequired, c.says)
 			}
 
 			fsmtest.CheckDifference(t, fsmtest.Difference(fsmtest.Rows(before), fsmtest.Rows(env.View())), nil)
@@ -191,15 +192,15 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 	}
 
 	if err := env.RequestApproval("a", "user:adm2", change); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("with the id of another user's approval: %v", err)
+		t.Errorf("with the id of another user's approval: got %v, want the code %q", err, fsm.Conflict)
 	}
 	if err := env.RequestApproval("b", "user:op", change); fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("requested without the right: %v", err)
+		t.Errorf("requested without the right: got %v, want the code %q", err, fsm.Denied)
 	}
 
 	err := env.RequestApproval("b", "user:adm", &command.DeleteBackup{ID: "live", Job: "f"})
 	if fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("requested for an impossible change: %v", err)
+		t.Errorf("requested for an impossible change: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("user:root", &command.CreateUser{
@@ -232,7 +233,8 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 	}
 
 	if got := strings.Join(rows, "; "); got != "approval.grant by user:adm2 on a; backup.delete by user:adm on done" {
-		t.Errorf("audit rows: %s", got)
+		t.Errorf("audit rows: got %s, want %q",
+			got, "approval.grant by user:adm2 on a; backup.delete by user:adm on done")
 	}
 
 	refused(fsm.Conflict, "user:adm2", &machine.GrantApproval{ID: "a"})
@@ -347,7 +349,7 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 
 			env.MustApply(c.by, c.after)
 			if _, err := env.Try("user:peer", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != c.code {
-				t.Errorf("granted: %v", err)
+				t.Errorf("granted: got %v, want the code %q", err, c.code)
 			}
 
 			fsmtest.CheckInvariants(env)
@@ -380,7 +382,7 @@ func TestApprovalsEnd(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			env := ask(t)
 			if _, err := env.Try("user:op", &machine.DenyApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
-				t.Errorf("denied by one without the right: %v", err)
+				t.Errorf("denied by one without the right: got %v, want the code %q", err, fsm.Denied)
 			}
 
 			env.MustApply(by, &machine.DenyApproval{ID: "a"})
@@ -392,7 +394,7 @@ func TestApprovalsEnd(t *testing.T) {
 		env := ask(t)
 		env.Now = env.Now.Add(24 * time.Hour)
 		if _, err := env.Try("user:adm2", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
-			t.Errorf("granted a day later: %v", err)
+			t.Errorf("granted a day later: got %v, want the code %q", err, fsm.Conflict)
 		}
 
 		left(env, fsm.ApprovalExpired)
@@ -402,7 +404,7 @@ func TestApprovalsEnd(t *testing.T) {
 		env := ask(t)
 		env.MustApply("user:root", &command.UpdateUser{ID: "u-adm", Groups: &[]string{fsm.Auditors}})
 		if _, err := env.Try("user:adm2", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
-			t.Errorf("granted to one who lost the right: %v", err)
+			t.Errorf("granted to one who lost the right: got %v, want the code %q", err, fsm.Denied)
 		}
 
 		left(env, fsm.ApprovalPending)
@@ -412,7 +414,7 @@ func TestApprovalsEnd(t *testing.T) {
 		env := ask(t)
 		env.MustApply("user:op", &command.ProtectBackup{ID: "done", Pinned: new(true)})
 		if _, err := env.Try("user:adm2", &machine.GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
-			t.Errorf("a pinned backup was deleted: %v", err)
+			t.Errorf("a pinned backup was deleted: got %v, want the code %q", err, fsm.Conflict)
 		}
 
 		left(env, fsm.ApprovalPending)
@@ -422,7 +424,7 @@ func TestApprovalsEnd(t *testing.T) {
 		env := fsmtest.Populated(t)
 		err := env.RequestApproval("a", "user:adm", &command.RemoveNode{ID: "s1", Force: true})
 		if fsm.CodeOf(err) != fsm.Conflict {
-			t.Errorf("requested although no approval is needed: %v", err)
+			t.Errorf("requested although no approval is needed: got %v, want the code %q", err, fsm.Conflict)
 		}
 	})
 }

@@ -119,7 +119,7 @@ func TestTrailDropsOldRows(t *testing.T) {
 	keep := 30 * fsm.Day
 
 	if _, err := env.Try("user:root", &command.ChangeSettings{Audit: new(time.Hour)}); fsm.CodeOf(err) != fsm.Invalid {
-		t.Errorf("accepted a limit of one hour: %v", err)
+		t.Errorf("accepted a limit of one hour: got %v, want the code %q", err, fsm.Invalid)
 	}
 
 	env.MustApply("user:root", &command.ChangeSettings{Audit: &keep})

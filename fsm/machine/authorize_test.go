@@ -88,13 +88,13 @@ func TestRevokedRightsCountAtOnce(t *testing.T) {
 	env.MustApply("user:root", &command.UpdateUser{ID: "u-op", Groups: &[]string{fsm.Auditors}})
 	_, err := env.Try("user:op", &command.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
 	if fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("a right that was taken away: %v", err)
+		t.Errorf("a right that was taken away: got %v, want the code %q", err, fsm.Denied)
 	}
 
 	env.MustApply("user:root", &command.UpdateUser{ID: "u-night", Enabled: new(false)})
 	_, err = env.Try("user:night", &command.ChangePassword{ID: "u-night", Password: "b"})
 	if fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("a user who was disabled: %v", err)
+		t.Errorf("a user who was disabled: got %v, want the code %q", err, fsm.Denied)
 	}
 }
 

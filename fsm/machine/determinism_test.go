@@ -61,7 +61,8 @@ func TestRefusalsAreEqualOnAllReplicas(t *testing.T) {
 		}
 
 		if len(said) != 1 || len(chains) != 1 {
-			t.Errorf("%s: %d refusals and %d audit chains on 16 replicas: %v", name, len(said), len(chains), said)
+			t.Errorf("%s: %d refusals and %d audit chains on 16 replicas: got %v, want len(said) 1 and len(chains) 1",
+				name, len(said), len(chains), said)
 		}
 	}
 }

@@ -115,7 +115,7 @@ func TestBatches(t *testing.T) {
 		{Index: index + 2, Type: raft.LogConfiguration}, {Index: index + 3, Data: batch("c", "a")}})
 	r, err := answers[0].(machine.Outcomes).At(1)
 	if err != nil || r != (fsm.Result{Index: index + 1, ID: "b"}) {
-		t.Errorf("%v, %v", r, err)
+		t.Errorf("got %v, %v, want no error and r %+v", r, err, (fsm.Result{Index: index + 1, ID: "b"}))
 	}
 	if _, err := answers[2].(machine.Outcomes).At(1); fsm.CodeOf(err) != fsm.Conflict {
 		t.Error(err)

@@ -37,12 +37,12 @@ func TestAccessListsAreEnforced(t *testing.T) {
 				"user:op": &command.UpdateTask{ID: "t1", Level: new(fsm.Full)},
 			} {
 				if _, err := env.Try(by, cmd); fsm.CodeOf(err) != fsm.Denied {
-					t.Errorf("%s by %s: %v", machine.KindOf(cmd), by, err)
+					t.Errorf("%s by %s: got %v, want the code %q", machine.KindOf(cmd), by, err, fsm.Denied)
 				}
 			}
 
 			if _, err := env.Try("user:ru", &command.CancelJob{ID: "restore"}); fsm.CodeOf(err) != fsm.Denied {
-				t.Errorf("cancelled: %v", err)
+				t.Errorf("cancelled: got %v, want the code %q", err, fsm.Denied)
 			}
 
 			env.MustApply("user:bu", &command.CreateBackup{ID: "b8", Task: "t2", Slot: env.Now}) // another client
@@ -57,7 +57,7 @@ func TestAccessListsAreEnforced(t *testing.T) {
 
 			_, err := env.Try("user:bu", &command.CreateBackup{ID: "b9", Task: "t1"})
 			if fsm.CodeOf(err) != fsm.Denied {
-				t.Errorf("a user who is not on the list: %v", err)
+				t.Errorf("a user who is not on the list: got %v, want the code %q", err, fsm.Denied)
 			}
 
 			env.MustApply("user:adm", &command.RemoveACL{Noun: list.Noun, Object: list.Object})
@@ -84,7 +84,7 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 
 		env.MustApply("user:adm", &list)
 		if _, err := env.Try("user:op", share("c7")); fsm.CodeOf(err) != fsm.Denied {
-			t.Errorf("%s: %v", list.Noun, err)
+			t.Errorf("%s: got %v, want the code %q", list.Noun, err, fsm.Denied)
 		}
 
 		list.Users = []string{"op"}
@@ -101,7 +101,8 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 			Restore:    fsm.Restore{Target: "/r"},
 		}
 		if _, err := env.Try("user:op", whole); fsm.CodeOf(err) != fsm.Denied {
-			t.Errorf("restoring a snapshot that may belong to another client: %v", err)
+			t.Errorf("restoring a snapshot that may belong to another client: got %v, want the code %q",
+				err, fsm.Denied)
 		}
 
 		fsmtest.CheckInvariants(env)

@@ -46,18 +46,18 @@ func TestRequestsHaveOneEffect(t *testing.T) {
 		t.Errorf("asked again: Events.Len() = %v, want %v", env.View().Events.Len(), events)
 	}
 	if _, err := request(env, "user:root", "q1", "other", make9("another")); fsm.CodeOf(err) != fsm.Mismatch {
-		t.Errorf("another request under the same id: %v", err)
+		t.Errorf("another request under the same id: got %v, want the code %q", err, fsm.Mismatch)
 	}
 	if _, err := request(env, "user:root2", "q1", "other", &command.CreateUser{ID: "u8", Name: "bob"}); err != nil {
 		t.Errorf("the same id of another user: %v", err)
 	}
 	if _, err := request(env, "user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("a name that is taken: %v", err)
+		t.Errorf("a name that is taken: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	env.MustApply("user:root", &command.RemoveUser{ID: "u9"})
 	if _, err := request(env, "user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("the repetition of a refused request: %v", err)
+		t.Errorf("the repetition of a refused request: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	fsmtest.CheckInvariants(env)

@@ -24,7 +24,7 @@ func TestMistakableNamesAreRefused(t *testing.T) {
 		"a renamed": &command.UpdateClient{ID: "c1", Name: new("-1")},
 	} {
 		if _, err := machine.NewEntry(context.Background(), "user:root", cmd); fsm.CodeOf(err) != fsm.Invalid {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want the code %q", name, err, fsm.Invalid)
 		}
 	}
 
@@ -114,10 +114,10 @@ func TestGroupNamesGiveNoRights(t *testing.T) {
 
 	for _, name := range []string{"SUPERUSER", "Admin"} {
 		if err := machine.CheckNewName(&command.CreateGroup{Name: name}); fsm.CodeOf(err) != fsm.Invalid {
-			t.Errorf("a group may be called %s: %v", name, err)
+			t.Errorf("a group may be called %s: got %v, want the code %q", name, err, fsm.Invalid)
 		}
 		if err := machine.CheckNewName(&command.UpdateGroup{Name: new(name)}); fsm.CodeOf(err) != fsm.Invalid {
-			t.Errorf("a group may be renamed to %s: %v", name, err)
+			t.Errorf("a group may be renamed to %s: got %v, want the code %q", name, err, fsm.Invalid)
 		}
 		if old := (&fsm.Group{Name: name}).ServerName(); old != "" {
 			t.Errorf("group %s of an older version is %s on servers", name, old)

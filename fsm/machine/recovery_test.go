@@ -58,7 +58,7 @@ func TestRecover(t *testing.T) {
 
 	_, err = machine.New(hclog.NewNullLogger()).Recover(machine.Recovery{Manager: "m1"})
 	if fsm.CodeOf(err) != fsm.NotFound {
-		t.Errorf("an empty state: %v", err)
+		t.Errorf("an empty state: got %v, want the code %q", err, fsm.NotFound)
 	}
 }
 

@@ -39,7 +39,7 @@ func TestReportsToOlderManagers(t *testing.T) {
 	first := func() (int, error) { return 1, nil }
 	_, err := machine.NewReport(t.Context(), "node:n", &fsm.RaiseVersion{To: 2}, first)
 	if fsm.CodeOf(err) != fsm.Unavailable {
-		t.Errorf("a kind that is newer than the managers: %v", err)
+		t.Errorf("a kind that is newer than the managers: got %v, want the code %q", err, fsm.Unavailable)
 	}
 
 	unasked := func() (int, error) {
@@ -60,13 +60,13 @@ func TestReportedOnce(t *testing.T) {
 		tell := func(by string, cmd fsm.Command, before, after bool) {
 			t.Helper()
 			if got := machine.IsReported(env.View(), by, cmd); got != before {
-				t.Errorf("%s: %T by %s is known: %v", end, cmd, by, got)
+				t.Errorf("%s: %T by %s is known: got %v, want %v", end, cmd, by, got, before)
 			}
 			if by == "b1" {
 				env.MustApply("node:b1", cmd)
 			}
 			if got := machine.IsReported(env.View(), by, cmd); got != after {
-				t.Errorf("%s: then %T by %s is known: %v", end, cmd, by, got)
+				t.Errorf("%s: then %T by %s is known: got %v, want %v", end, cmd, by, got, after)
 			}
 		}
 

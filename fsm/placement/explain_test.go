@@ -208,14 +208,15 @@ func TestExplain(t *testing.T) {
 
 	env.do("user:op", &command.UpdateClient{ID: "c1", Copies: new(1)})
 	if got := verdicts(env, "c1")["s2 backup-storage"]; got != placement.ReasonSettled {
-		t.Errorf("a storage that is not needed: %q", got)
+		t.Errorf("a storage that is not needed: got %q, want %q", got, placement.ReasonSettled)
 	}
 
 	env.do("user:op", &command.UpdateNode{ID: "s1", Mode: new(fsm.Draining)})
 	if got := verdicts(env, "c1"); got["s1 backup-storage"] != "primary "+placement.ReasonLeaving {
-		t.Errorf("a draining storage: %q", got["s1 backup-storage"])
+		t.Errorf("a draining storage: got %q, want %q", got["s1 backup-storage"], "primary "+placement.ReasonLeaving)
 	}
 	if got := verdicts(env, "c2"); got["s1 backup-storage"] != placement.ReasonMode {
-		t.Errorf("a draining storage for an empty repository: %q", got["s1 backup-storage"])
+		t.Errorf("a draining storage for an empty repository: got %q, want %q",
+			got["s1 backup-storage"], placement.ReasonMode)
 	}
 }

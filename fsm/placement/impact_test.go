@@ -43,7 +43,8 @@ func TestImpact(t *testing.T) {
 
 	i = impact("b2") // only b2 may run the task of c2
 	if !slices.Equal(i.StrandedClients, []string{"c2"}) || !slices.Equal(i.Jobs, []string{"restore"}) {
-		t.Errorf("of the only one that may: %+v", i)
+		t.Errorf("of the only one that may: got %+v, want StrandedClients %q and Jobs %q",
+			i, []string{"c2"}, []string{"restore"})
 	}
 
 	env.MustApply(
@@ -56,7 +57,7 @@ func TestImpact(t *testing.T) {
 	)
 
 	if i := impact("b1"); !slices.Equal(i.StrandedClients, []string{"c1"}) {
-		t.Errorf("of the only one at its site: %+v", i)
+		t.Errorf("of the only one at its site: got %+v, want StrandedClients %q", i, []string{"c1"})
 	}
 }
 
@@ -64,10 +65,10 @@ func TestImpactOnServers(t *testing.T) {
 	env := fsmtest.WithServer(t)
 	env.AddAgent()
 	if i := placement.ImpactOf(env.View(), env.Node("h1")); !slices.Equal(i.Servers, []string{"v1"}) {
-		t.Errorf("%+v", i)
+		t.Errorf("got %+v, want Servers %q", i, []string{"v1"})
 	}
 	if i := placement.ImpactOf(env.View(), env.Node("m1")); len(i.Servers) > 0 {
-		t.Errorf("of one that is not the only way: %+v", i)
+		t.Errorf("of one that is not the only way: got %+v, want no Servers", i)
 	}
 }
 
@@ -77,6 +78,6 @@ func TestImpactOfOwnAgent(t *testing.T) {
 	env.Enrol("db-1", "c2")
 	node, _ := env.View().Nodes.Get("db-1")
 	if i := placement.ImpactOf(env.View(), node); !slices.Equal(i.StrandedClients, []string{"c2"}) {
-		t.Errorf("%+v", i)
+		t.Errorf("got %+v, want StrandedClients %q", i, []string{"c2"})
 	}
 }

@@ -93,7 +93,7 @@ func TestResponsibleServers(t *testing.T) {
 		"by a plan":         {"plan:assign", command.AssignServer{Client: "c1", Server: "v2"}, fsm.Denied},
 	} {
 		if _, err := env.Try(c.by, &c.cmd); fsm.CodeOf(err) != c.code {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want the code %q", name, err, c.code)
 		}
 	}
 }

@@ -72,7 +72,7 @@ func TestDifferencesAreCached(t *testing.T) {
 				s = old
 			}
 			if got := sesamsync.Differences(v, s); !reflect.DeepEqual(got, sesamsync.Compare(v.Tables, s)) {
-				t.Fatalf("after %s: %+v", machine.KindOf(c.cmd), got)
+				t.Fatalf("after %s: got %+v, want %+v", machine.KindOf(c.cmd), got, sesamsync.Compare(v.Tables, s))
 			}
 		}
 	}

@@ -227,7 +227,7 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 	got, want := env.Steps(),
 		[]string{"create acl clients/web", "create acl schedules/nightly", "create acl tasks/web files"}
 	if !slices.Equal(got, want) {
-		t.Errorf("of all kinds: %v", got)
+		t.Errorf("of all kinds: got %v, want %q", got, want)
 	}
 
 	env.MustApply("node:m1", &command.ObserveServer{
@@ -236,7 +236,7 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 	})
 
 	if got := env.Steps(); len(got) != 2 {
-		t.Errorf("without lists of tasks: %v", got)
+		t.Errorf("without lists of tasks: got %v, want 2 of them", got)
 	}
 
 	env.MustApply("node:m1", &command.ObserveServer{
@@ -246,7 +246,10 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 
 	steps = sesamsync.Differences(env.View(), env.Server())
 	if steps[0].Name != "clients/web" || !slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR"}) {
-		t.Errorf("where users cannot be asked for: %+v", steps)
+		t.Errorf("where users cannot be asked for: got %+v, want clients/web with the rights %q",
+			steps, []string{
+				"GROUP/OPERATOR",
+			})
 	}
 
 	env.MustApply("node:m1", &command.ObserveServer{
@@ -255,7 +258,7 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 	})
 
 	if steps := env.Steps(); len(steps) > 0 {
-		t.Errorf("steps for what the server lacks: %v", steps)
+		t.Errorf("steps for what the server lacks: got %v, want none", steps)
 	}
 }
 
@@ -270,6 +273,6 @@ func TestClusterAccountIsSparedInAnyCase(t *testing.T) {
 	})
 
 	if got := env.Steps(); slices.Contains(got, "disable user BCM enabled") {
-		t.Errorf("steps: %q", got)
+		t.Errorf("steps: got %q, want no %q in it", got, "disable user BCM enabled")
 	}
 }

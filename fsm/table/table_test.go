@@ -122,7 +122,7 @@ func compareTable(t *testing.T, rows Table[job], plain map[string]*job, rnd *ran
 
 		for b := range rows.Search(q) {
 			if plain[b.ID] != b {
-				t.Fatalf("a search gives a row that is gone: %s", b.ID)
+				t.Fatalf("a search gives a row that is gone: got %s, want plain[b.ID] %+v", b.ID, b)
 			}
 			got++
 		}
@@ -159,12 +159,12 @@ func TestCursorOutlivesItsRow(t *testing.T) {
 	rows.Set(&job{Meta: Meta{ID: "b4a"}, Status: "succeeded"})
 	got := take(rows, "status", false, from)
 	if len(got) != 4 || got[0].ID != "b6" {
-		t.Errorf("up: %d", len(got))
+		t.Errorf("up: got %d, want 4 of them and got[0].ID b6", len(got))
 	}
 
 	got = take(rows, "status", true, from)
 	if len(got) != 6 || got[0].ID != "b4a" {
-		t.Errorf("down: %d", len(got))
+		t.Errorf("down: got %d, want 6 of them and got[0].ID b4a", len(got))
 	}
 }
 

@@ -34,7 +34,7 @@ func TestAwake(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := inActiveHours(&c.rule, at); got != c.want {
-			t.Errorf("%+v at %s: %v", c.rule, c.at, got)
+			t.Errorf("%+v at %s: got %v, want %v", c.rule, c.at, got, c.want)
 		}
 	}
 }

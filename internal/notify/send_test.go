@@ -177,7 +177,7 @@ func TestMail(t *testing.T) {
 
 			kind, parameters, err := mime.ParseMediaType(got.Header.Get("Content-Type"))
 			if err != nil || kind != "multipart/alternative" {
-				t.Fatalf("%s, %v", kind, err)
+				t.Fatalf("got %s, %v, want no error and kind multipart/alternative", kind, err)
 			}
 
 			parts := multipart.NewReader(got.Body, parameters["boundary"])
@@ -237,7 +237,7 @@ func TestWrongMailServer(t *testing.T) {
 		c.change(&bad)
 		err := bad.Check(t.Context())
 		if err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want an error and %q in the error", name, err, c.want)
 		}
 	}
 }
@@ -293,7 +293,7 @@ func TestWebhook(t *testing.T) {
 	for _, status = range []int{http.StatusFound, http.StatusForbidden, http.StatusBadGateway} {
 		err := Send(t.Context(), target, m)
 		if err == nil || !strings.Contains(err.Error(), http.StatusText(status)) {
-			t.Errorf("%d: %v", status, err)
+			t.Errorf("%d: got %v, want an error and %q in the error", status, err, http.StatusText(status))
 		}
 	}
 }
@@ -350,7 +350,7 @@ func TestChat(t *testing.T) {
 		t.Fatal(err)
 	}
 	if body := <-got; !strings.Contains(body, "tests a receiver") {
-		t.Errorf("%q", body)
+		t.Errorf("got %q, want %q in it", body, "tests a receiver")
 	}
 	if err := Send(t.Context(), Target{Type: fsm.ChatReceiver, URL: "nonsense://x"}, Message{}); err == nil {
 		t.Error("an unknown service was accepted")
