@@ -252,7 +252,7 @@ func TestRenewalNeedsNoRestart(t *testing.T) {
 	renew(t, server, ca, server.Identity(), time.Now())
 	atServer, atClient := connect(t, serverTLS, clientTLS)
 	if atServer.err != nil || atClient.err != nil {
-		t.Fatalf("after renewal, server: %v, client: got %v, want no error", atServer.err, atClient.err)
+		t.Fatalf("after renewal, server: %v, client: %v, want no errors", atServer.err, atClient.err)
 	}
 	if !atClient.state.PeerCertificates[0].Equal(server.Certificate()) ||
 		!atServer.state.PeerCertificates[0].Equal(client.Certificate()) {

@@ -28,7 +28,7 @@ type scene struct {
 	do    func(t *testing.T, env *resttest.Env)
 }
 
-// TestAlertTexts compares the texts of all alerts with testdata/alerts.txt, which people can read
+// TestAlertTexts compares the texts of all alerts with api/testdata/alerts.txt, which people can read
 // in one go. Every kind of alert must appear there.
 func TestAlertTexts(t *testing.T) {
 	var out strings.Builder
@@ -66,7 +66,7 @@ func TestAlertTexts(t *testing.T) {
 		}
 	}
 
-	path := filepath.Join("testdata", "alerts.txt")
+	path := filepath.Join("..", "testdata", "alerts.txt") // the tests of the console read it, too
 	if *update {
 		if err := os.WriteFile(path, []byte(out.String()), 0o644); err != nil { //nolint:gosec // it is no secret
 			t.Fatal(err)
@@ -98,15 +98,19 @@ func writeAlert(out *strings.Builder, a *health.Alert) {
 	out.WriteString("\n")
 }
 
-// kindsOfAlerts returns the kinds that the sources of the package alerts contain.
+// kindsOfAlerts returns the kinds that the sources of the alerts contain.
 func kindsOfAlerts(t *testing.T) (kinds []string) {
 	t.Helper()
-	files, err := filepath.Glob("health/alert*.go")
+	files, err := filepath.Glob("alert*.go")
 	if err != nil || len(files) == 0 {
-		t.Fatal(files, err)
+		t.Fatalf("got the sources %q, %v, want some", files, err)
 	}
 
 	for _, f := range files {
+		if strings.HasSuffix(f, "_test.go") {
+			continue
+		}
+
 		source, err := os.ReadFile(f)
 		if err != nil {
 			t.Fatal(err)

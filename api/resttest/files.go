@@ -42,6 +42,7 @@ func NumberedFiles() []backend.File {
 // FakeFiles is a mock of the stored backups.
 type FakeFiles struct{}
 
+// List returns a page of a fixed directory.
 func (FakeFiles) List(
 	_ context.Context,
 	s backend.Stored,
@@ -79,6 +80,7 @@ func (FakeFiles) List(
 	}), nil
 }
 
+// Snapshots returns fixed snapshots.
 func (FakeFiles) Snapshots(_ context.Context, s backend.Stored) ([]backend.Snapshot, error) {
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
 	all := []backend.Snapshot{
@@ -110,6 +112,7 @@ func (FakeFiles) Snapshots(_ context.Context, s backend.Stored) ([]backend.Snaps
 	return all, nil
 }
 
+// Open returns a file with fixed content.
 func (FakeFiles) Open(_ context.Context, _ backend.Stored, path string) (io.ReadSeekCloser, backend.File, error) {
 	if path != "/a.txt" {
 		return nil, backend.File{}, fsm.Errorf(fsm.NotFound, "the backup has no %s", path)
@@ -183,6 +186,7 @@ type endless struct{ ctx context.Context }
 
 func (e endless) Read(p []byte) (int, error) { return len(p), e.ctx.Err() }
 
+// Find returns fixed findings.
 func (FakeFiles) Find(_ context.Context, q backend.FileQuery) (backend.FileFindings, error) {
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
 	out := backend.FileFindings{Searched: len(q.Backups)}
@@ -209,6 +213,7 @@ func (FakeFiles) Find(_ context.Context, q backend.FileQuery) (backend.FileFindi
 	return out, nil
 }
 
+// History returns fixed versions of a path.
 func (FakeFiles) History(_ context.Context, in []backend.Stored, path string) ([]backend.FileVersion, error) {
 	if path != "/a.txt" {
 		return nil, nil

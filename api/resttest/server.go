@@ -93,6 +93,7 @@ type FakeServers struct {
 // CheckLogin returns the configured error of logins.
 func (s FakeServers) CheckLogin(context.Context, fsm.ServerAccess) error { return s.Login }
 
+// Tunnels returns fixed tunnels.
 func (FakeServers) Tunnels() []backend.Tunnel {
 	return []backend.Tunnel{{
 		Node:    "n1",

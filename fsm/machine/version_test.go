@@ -239,10 +239,10 @@ func TestRaiseVersion(t *testing.T) {
 		t.Errorf("version %d is proposed though a manager does not understand it", next)
 	}
 	if _, err := env.Try("plan:members", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("raised before every manager understands it: %v", err)
+		t.Errorf("raised before every manager understands it: got %v, want the code %q", err, fsm.Conflict)
 	}
 	if _, err := env.Try("user:root", &fsm.RaiseVersion{To: fsm.Version}); fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("raised by a user: %v", err)
+		t.Errorf("raised by a user: got %v, want the code %q", err, fsm.Denied)
 	}
 
 	env.Upgrade()
@@ -250,12 +250,12 @@ func TestRaiseVersion(t *testing.T) {
 		t.Errorf("version %d is active, not %d", got, fsm.Version)
 	}
 	if _, err := env.Try("plan:members", &fsm.RaiseVersion{To: 1}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("lowered: %v", err)
+		t.Errorf("lowered: got %v, want the code %q", err, fsm.Conflict)
 	}
 
 	_, err := env.Try("user:root", &command.PutSetting{Name: fsm.VersionSetting, Value: []byte("1")})
 	if fsm.CodeOf(err) != fsm.Denied {
-		t.Errorf("lowered by a setting: %v", err)
+		t.Errorf("lowered by a setting: got %v, want the code %q", err, fsm.Denied)
 	}
 	v, err := fsm.ReadSnapshot(strings.NewReader(string(fsmtest.SnapshotOf(t, env.View()))))
 	if err != nil || v.Version() != fsm.Version {
@@ -288,7 +288,7 @@ func TestReportsOfNewerNodes(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := machine.DecodeReport((fsm.Entry{Kind: "backup.praise"})); fsm.CodeOf(err) != fsm.Invalid {
-		t.Errorf("an unknown kind: %v", err)
+		t.Errorf("an unknown kind: got %v, want the code %q", err, fsm.Invalid)
 	}
 }
 
