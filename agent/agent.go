@@ -52,6 +52,8 @@ type Config struct {
 	ListFolder func(ctx context.Context, path string) fsm.FolderListing
 	// Prober, when set, tries the addresses of storages for the managers.
 	Prober *Prober
+	// Gossip, when set, gets the keys of the gossip ring with each answer of a manager. It must not block.
+	Gossip func(*fsm.GossipAccess)
 	// RetryMax is the longest pause between failed requests for orders. The default is three
 	// seconds.
 	RetryMax time.Duration
@@ -228,6 +230,10 @@ func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 		failures, knownVersion = 0, orders.Version
 		a.listFolders(ctx, &requests, orders.Folders)
 		a.probeStorages(ctx, &requests, orders.Probes)
+		if a.cfg.Gossip != nil {
+			a.cfg.Gossip(orders.Gossip)
+		}
+
 		a.reconcile(workCtx, reportCtx, orders)
 	}
 

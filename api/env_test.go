@@ -38,6 +38,7 @@ type soloCluster struct {
 	untried  string              // id of a storage that no other node has reached
 	folders  func(ctx context.Context, node, path string) (fsm.FolderListing, error)
 
+	gossip      map[string]fsm.GossipStatus
 	wrongClocks map[string]time.Duration
 }
 
@@ -101,6 +102,8 @@ func (s *soloCluster) RecordDiskFault(_, _ string) {}
 func (s *soloCluster) RecordProbe(string, fsm.AddressProbe) {}
 
 func (s *soloCluster) HasReached(storage string) bool { return storage != s.untried }
+
+func (s *soloCluster) Gossip(node string) fsm.GossipStatus { return s.gossip[node] }
 
 func (s *soloCluster) Tunnels(node string) []string { return s.tunnels[node] }
 

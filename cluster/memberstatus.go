@@ -60,6 +60,8 @@ type ReconcilerConfig struct {
 	Disk        DiskState
 	// WrongClocks returns how far the wrong clocks are ahead, by node id. It may be nil.
 	WrongClocks func() map[string]time.Duration
+	// HasEnded reports whether the process of a node is known to have ended. It may be nil.
+	HasEnded func(n *fsm.Node) bool
 }
 
 // memberReconciler compares raft's configuration and the status of nodes with the state and the last
@@ -92,6 +94,9 @@ func newMemberReconciler(cfg ReconcilerConfig, termStart time.Time) *memberRecon
 // lateContactWindow is how long contacts from before a node left may still arrive.
 const lateContactWindow = 2 * time.Second
 
+// usualSilence is a little more than the time between two calls of a node that runs.
+const usualSilence = 4 * time.Second
+
 // restartGrace is how long a node that was shut down may stay away before it is offline. It allows
 // for a reboot, and leaves time to notify people within three minutes.
 const restartGrace = 150 * time.Second
@@ -111,7 +116,7 @@ func (r *memberReconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Comma
 			seen = now
 		}
 
-		to := observedStatus(n, seen, r.termStart, now, offlineAfter(n, r.NodeTimeout))
+		to := observedStatus(n, seen, r.termStart, now, r.offlineAfter(n))
 		to, reason, sick := r.health(v, n, to, now)
 		if n.Status == fsm.Left && to == fsm.Offline {
 			seen = leftAt(n, seen)
@@ -167,12 +172,16 @@ type departure struct {
 }
 
 // offlineAfter returns how long a node may be silent before it counts as offline. Agents of clients
-// call less often than other nodes, so they may get longer than timeout.
-func offlineAfter(n *fsm.Node, timeout time.Duration) time.Duration {
-	if n.Has(fsm.RoleClient) {
-		return max(timeout, 3*fsm.ClientPollTimeout)
+// call less often than other nodes, so they may get longer than the usual timeout.
+func (r *memberReconciler) offlineAfter(n *fsm.Node) time.Duration {
+	switch {
+	case n.Has(fsm.RoleClient):
+		return max(r.NodeTimeout, 3*fsm.ClientPollTimeout)
+	case r.HasEnded != nil && r.HasEnded(n):
+		return max(r.NodeTimeout/2, min(r.NodeTimeout, usualSilence))
 	}
-	return timeout
+
+	return r.NodeTimeout
 }
 
 // observedStatus returns the status of a node, given when it was last seen.

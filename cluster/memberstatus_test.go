@@ -83,7 +83,8 @@ func TestOfflineAfter(t *testing.T) {
 		{fsm.RoleClient, 9 * time.Second, 30 * time.Second},
 		{fsm.RoleClient, 2 * time.Minute, 2 * time.Minute},
 	} {
-		if got := offlineAfter(&fsm.Node{Roles: []string{tt.role}}, tt.timeout); got != tt.want {
+		r := newMemberReconciler(ReconcilerConfig{NodeTimeout: tt.timeout}, time.Time{})
+		if got := r.offlineAfter(&fsm.Node{Roles: []string{tt.role}}); got != tt.want {
 			t.Errorf("%s with a timeout of %v: %v, want %v", tt.role, tt.timeout, got, tt.want)
 		}
 	}

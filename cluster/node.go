@@ -171,7 +171,7 @@ func (n *Node) open() (err error) {
 			Seeds:       n.cfg.Seeds,
 			Network:     n.cfg.Network,
 			CurrentView: n.state.Now,
-			OnChange:    n.wakeReconciler,
+			Managers:    func() []fsm.Peer { return gossip.Managers(n.state.Now()) },
 		},
 		gossip.Metadata{
 			Manager: true,
@@ -205,6 +205,7 @@ func (n *Node) Run(ctx context.Context) error {
 		n.leader.Follow(n.raft),
 		n.runLeaderLoop,
 		n.gossip.Run,
+		func(ctx context.Context) { n.gossip.Watch(ctx, n.wakeReconciler) },
 		n.heartbeats.Run,
 		n.orders.Run,
 		n.exchangeAddresses,
@@ -324,16 +325,6 @@ func (n *Node) Listener(alpn string) net.Listener { return n.port.Listener(alpn)
 
 // Address returns the address at which others reach the members' port of this node.
 func (n *Node) Address() string { return n.cfg.Advertise }
-
-// GossipAddress returns the address at which others reach this node by gossip.
-func (n *Node) GossipAddress() string { return n.gossip.Address() }
-
-// GossipKey returns the key that currently encrypts gossip.
-func (n *Node) GossipKey() []byte { return n.gossip.Key() }
-
-// SetGossipKeys replaces the keys of gossip. Each has 32 bytes. The first one encrypts from
-// now on; all of them decrypt.
-func (n *Node) SetGossipKeys(keys [][]byte) error { return n.gossip.SetKeys(keys) }
 
 // closed reports whether the node is closed or closing.
 func (n *Node) closed() bool {

@@ -50,6 +50,7 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 		o.Version = version
 		addTunnels(&o, v, n.heartbeats.TunnelsWanted(node))
 		addFolders(&o, n.heartbeats.FolderRequests(node))
+		n.addGossip(&o, node)
 
 		if o.Version != after || timedOut || n.closed() {
 			o.Probes = n.heartbeats.ProbesFor(node)

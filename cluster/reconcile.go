@@ -22,6 +22,9 @@ const (
 // reconcileMembers updates the status of nodes and raft's configuration until the term ends. It
 // runs when it is woken, when the state changes, and every second.
 func (n *Node) reconcileMembers(term context.Context) {
+	ports := &portChecks{node: n, term: term, last: make(map[string]portCheck)}
+	defer ports.running.Wait()
+
 	r := newMemberReconciler(ReconcilerConfig{
 		ID:          n.cfg.ID,
 		NodeTimeout: n.cfg.NodeTimeout,
@@ -29,6 +32,7 @@ func (n *Node) reconcileMembers(term context.Context) {
 		Heartbeats:  n.heartbeats,
 		Disk:        n.store,
 		WrongClocks: n.WrongClocks,
+		HasEnded:    ports.hasEnded,
 	}, time.Now())
 
 	for term.Err() == nil {

@@ -1,6 +1,37 @@
 package fsm
 
-// GossipRing has the keys with which the managers encrypt their gossip. A key is changed in
+import "slices"
+
+// GossipStatus is what the other members of the gossip ring say about a node. It is not stored.
+type GossipStatus string
+
+// The states of a node in the ring.
+const (
+	GossipAlive   GossipStatus = "alive"
+	GossipSuspect GossipStatus = "suspect" // it has missed a probe, and may still object
+	GossipFailed  GossipStatus = "failed"
+	GossipLeft    GossipStatus = "left"
+)
+
+// AgentGossipSince is the first version in which agents stay in the ring, and their removal changes the key.
+const AgentGossipSince = 9
+
+// RoleGossips reports whether agents with a role stay in the ring. Those of clients learn nothing about
+// other nodes.
+func RoleGossips(role string) bool { return role == RoleBackupManager || role == RoleStorage }
+
+// AgentMayGossip reports whether a node other than a manager gets the keys of the ring.
+func (t *Tables) AgentMayGossip(n *Node) bool {
+	return t.Version() >= AgentGossipSince && !n.Has(RoleManager) && slices.ContainsFunc(n.Allowed, RoleGossips)
+}
+
+// GossipAccess lets an agent into the ring.
+type GossipAccess struct {
+	Keys     [][]byte `cbor:"keys"`     // the first one encrypts, all of them decrypt
+	Managers []Peer   `cbor:"managers"` // with their addresses for gossip
+}
+
+// GossipRing has the keys with which gossip is encrypted. A key is changed in
 // steps, and each step waits until all managers have taken the one before: first all of
 // them know the new key, then it encrypts, then the old key is dropped. So no manager ever
 // gets a message that it cannot decrypt.
@@ -10,10 +41,10 @@ type GossipRing struct {
 	Next             string            `cbor:"next,omitempty"`    // id of the key that will stay, while there are two
 	Version          uint64            `cbor:"version,omitempty"` // counts the changes of Keys
 	VersionByManager map[string]uint64 `cbor:"held,omitempty"`    // the version that each manager uses, by its id
-	Known            bool              `cbor:"known,omitempty"`   // a removed manager knows the key
+	Known            bool              `cbor:"known,omitempty"`   // a removed node knows the key
 }
 
-// GossipKey is a key for the gossip of the managers.
+// GossipKey is a key for gossip.
 type GossipKey struct {
 	ID     string `cbor:"id"`
 	Sealed []byte `cbor:"sealed"` // the key, sealed under "gossip/ID"

@@ -136,6 +136,8 @@ type Orders struct {
 	Folders []FolderRequest `cbor:"folders,omitempty"`
 	// storages whose addresses the node should try; added by the manager, and not part of Version
 	Probes []Peer `cbor:"probes,omitempty"`
+	// for backup managers and storages; added by the manager, and never written to disk
+	Gossip *GossipAccess `cbor:"gossip,omitempty"`
 }
 
 // At identifies the state that the answer was read from. Another epoch than before means

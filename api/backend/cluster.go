@@ -12,6 +12,8 @@ import (
 type Observer interface {
 	// Leadership returns the current leader.
 	Leadership() Leadership
+	// Gossip returns what the gossip ring says about a node, or "" if the node takes no part in it.
+	Gossip(node string) fsm.GossipStatus
 	// HasReached reports whether another node has lately connected to a storage.
 	HasReached(storage string) bool
 	// Progresses returns the progress of all runs.

@@ -2798,6 +2798,9 @@ type Node struct {
 	// Drained Whether draining is complete: the node has no runs, no clients and no data left
 	Drained bool `json:"drained"`
 
+	// Gossip What the other nodes say in gossip: alive, suspect, failed or left; null if the node takes no part in it. A node that is offline but alive runs, and only can't talk to the managers
+	Gossip *string `json:"gossip"`
+
 	// Id Unique id that never changes
 	Id string `json:"id"`
 

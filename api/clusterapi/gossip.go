@@ -22,6 +22,13 @@ type GossipState struct {
 	Version uint64 `json:"version"`
 }
 
+func gossipStatus(a *rest.API, node string) *string {
+	if status := a.Cluster.Gossip(node); status != "" {
+		return new(string(status))
+	}
+	return nil
+}
+
 func getGossip(c *rest.Call) (GossipState, error) {
 	key, err := gossipKey(c.API, c.View)
 	if err != nil {

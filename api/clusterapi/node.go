@@ -35,6 +35,10 @@ type Node struct {
 	// Reason why the node is degraded, or can't use its bucket
 	Reason string `json:"reason"`
 
+	// What the other nodes say in gossip: alive, suspect, failed or left; null if the node takes no part in
+	// it. A node that is offline but alive runs, and only can't talk to the managers
+	Gossip *string `json:"gossip"`
+
 	// Requested mode: active, draining or maintenance
 	Mode string `json:"mode"`
 
@@ -132,6 +136,7 @@ func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 		Allowed:     model.List(n.Allowed),
 		Status:      string(n.Status),
 		Reason:      cmp.Or(n.Reason, n.WhyBucketUnusable(), placement.WhyDrainStuck(v, n), clockFault(a, n.ID)),
+		Gossip:      gossipStatus(a, n.ID),
 		Mode:        string(n.Mode),
 		Drained:     v.Drained(n),
 		Site:        n.Site,

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -102,11 +103,24 @@ func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 	}
 
 	a.describeOutage(&p, n)
+	a.explainByGossip(&p, n)
 	if _, wrong := a.Cluster.WrongClocks()[n.ID]; wrong {
 		p.nextStep, p.command = "Set its clock", ""
 	}
 
 	a.add(p)
+}
+
+// explainByGossip tells a node that is down from one that only the managers don't hear.
+func (a *collector) explainByGossip(p *problem, n *fsm.Node) {
+	switch status := a.Cluster.Gossip(n.ID); {
+	case status == fsm.GossipAlive:
+		p.cause = cmp.Or(p.cause, "It runs and answers other nodes, but doesn't call the managers")
+		p.nextStep = "Check that it can connect to the managers, and read its log"
+		p.command = "journalctl -u " + systemdUnit(n)
+	case status == fsm.GossipFailed && p.cause == "":
+		p.cause = "No other node reaches it either"
+	}
 }
 
 // describeOutage sets the harm that an offline node causes, and adjusts the severity and the next

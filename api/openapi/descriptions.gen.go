@@ -788,6 +788,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Node.Drained": "Whether draining is complete: the node has no runs, no clients and no data left",
 
+	"bcm/api/clusterapi.Node.Gossip": "What the other nodes say in gossip: alive, suspect, failed or left; null if the node takes no part in it. A node that is offline but alive runs, and only can't talk to the managers",
+
 	"bcm/api/clusterapi.Node.LastSeen": "Time of the last contact, as of the last change of status",
 
 	"bcm/api/clusterapi.Node.Mode": "Requested mode: active, draining or maintenance",

@@ -17,7 +17,7 @@ import (
 )
 
 // Gossip announces IP addresses, not names. Debian and Ubuntu map the name of a host to 127.0.1.1
-// on that host, so a manager may not know the address that its name has for the others. It then
+// on that host, so a member may not know the address that its name has for the others. It then
 // announces the loopback address, and the others look up its name themselves.
 
 const (
@@ -59,11 +59,11 @@ func preferRoutable(ips []net.IP) net.IP {
 	return ips[max(0, slices.IndexFunc(ips, net.IP.IsGlobalUnicast))]
 }
 
-// peerAddresses finds the addresses of managers that announce a loopback address.
+// peerAddresses finds the addresses of members that announce a loopback address.
 type peerAddresses struct {
-	currentView   func() *fsm.View
-	memberAddress func(id string) string // returns the address of the members' port in a manager's metadata
-	lookup        func(ctx context.Context, network, host string) ([]net.IP, error)
+	currentView func() *fsm.View
+	published   func(id string) string // returns an address in a member's metadata
+	lookup      func(ctx context.Context, network, host string) ([]net.IP, error)
 
 	mu    sync.Mutex
 	cache map[string]lookupResult // by host name
@@ -77,17 +77,17 @@ type lookupResult struct {
 
 func newPeerAddresses(currentView func() *fsm.View) *peerAddresses {
 	return &peerAddresses{
-		currentView:   currentView,
-		memberAddress: func(string) string { return "" },
-		lookup:        net.DefaultResolver.LookupIP,
-		cache:         make(map[string]lookupResult),
+		currentView: currentView,
+		published:   func(string) string { return "" },
+		lookup:      net.DefaultResolver.LookupIP,
+		cache:       make(map[string]lookupResult),
 	}
 }
 
 // dialAddress returns the address at which this member reaches another one.
 func (p *peerAddresses) dialAddress(peer memberlist.Address) string {
 	announced, err := netip.ParseAddrPort(peer.Addr)
-	if err != nil || !announced.Addr().IsLoopback() || p.currentView == nil {
+	if err != nil || !announced.Addr().IsLoopback() {
 		return peer.Addr
 	}
 
@@ -104,14 +104,17 @@ func (p *peerAddresses) dialAddress(peer memberlist.Address) string {
 	return net.JoinHostPort(ip.String(), strconv.Itoa(int(announced.Port())))
 }
 
-// advertisedBy returns an address that a manager advertises, or "". A member that is still joining
-// has no state, and only knows the metadata of the others.
+// advertisedBy returns an address that a member advertises, or "". An agent and a manager that is
+// still joining have no state, and only know the metadata of the others.
 func (p *peerAddresses) advertisedBy(id string) string {
+	if p.currentView == nil {
+		return p.published(id)
+	}
 	if node, ok := p.currentView().Nodes.Get(id); ok {
 		return node.Addresses.Gossip
 	}
 
-	return p.memberAddress(id)
+	return p.published(id)
 }
 
 // resolve returns the address of a host. After a failed lookup it returns the previous one, or nil.

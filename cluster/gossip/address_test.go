@@ -47,7 +47,7 @@ func TestPeerWithLoopbackAddress(t *testing.T) {
 		var answer string
 
 		peers := newPeerAddresses(c.State.Now)
-		peers.memberAddress = func(id string) string { return map[string]string{"new": "m1.example.org:7444"}[id] }
+		peers.published = func(id string) string { return map[string]string{"new": "m1.example.org:7444"}[id] }
 		peers.lookup = func(_ context.Context, _, host string) ([]net.IP, error) {
 			if host != "m1.example.org" || answer == "" {
 				return nil, errors.New("no such host")

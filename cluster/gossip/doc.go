@@ -1,6 +1,7 @@
-// Package gossip lets managers find each other, and other nodes find the managers. Managers form a
-// ring, in which each one publishes its addresses. Other nodes join it briefly to read them.
+// Package gossip detects nodes that join and leave, and lets nodes find the managers. Managers, backup
+// managers and storages form a [Ring], in which they probe each other and publish their addresses. A
+// node that has no identity yet joins it briefly to [Discover] the managers.
 //
-// Gossip is only a hint: whoever has the key can publish addresses. So no permission follows from
-// it, and the caller must verify the identity of a manager that it finds.
+// Gossip is only a hint, because each member can speak for the others. No permission and no status
+// follows from it alone, and the caller must verify the identity of a manager that it finds.
 package gossip

@@ -18,6 +18,7 @@ type Metadata struct {
 	Manager bool   `cbor:"m,omitempty"`
 	Member  string `cbor:"p,omitempty"` // address of its members' port, host:port
 	API     string `cbor:"a,omitempty"` // address of its HTTPS API, host:port
+	Gossip  string `cbor:"g,omitempty"` // of an agent: its address for gossip, which may have a host name
 	Version int    `cbor:"v"`           // newest version of the stored formats that it supports
 }
 
@@ -49,7 +50,7 @@ func decodeMetadata(data []byte) (Metadata, error) {
 		return Metadata{}, fmt.Errorf("metadata cannot be decoded: %w", err)
 	}
 
-	for _, addr := range []string{m.Member, m.API} {
+	for _, addr := range []string{m.Member, m.API, m.Gossip} {
 		if addr == "" {
 			continue
 		}

@@ -2,10 +2,12 @@ package gossip
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -18,6 +20,10 @@ import (
 const (
 	rejoinEvery  = 5 * time.Second
 	leaveTimeout = time.Second
+
+	// With these, a ring of 200 members finds a failed one within ten seconds.
+	probeInterval = 600 * time.Millisecond
+	probeTimeout  = 300 * time.Millisecond
 )
 
 // Config configures a member of the ring.
@@ -26,21 +32,25 @@ type Config struct {
 	Bind        string   // host:port, UDP and TCP
 	Advertise   string   // address at which others reach it; Bind if empty
 	Keys        [][]byte // 32 bytes each; the first encrypts, all decrypt
-	Seeds       []string // addresses for the first contact; the state contains the others
+	Seeds       []string // addresses for the first contact; Managers has the others
 	Network     transport.Network
 
-	CurrentView func() *fsm.View // returns the state, which lists the nodes allowed in the ring
-	OnChange    func()           // called after each change of the ring; must not block
+	Managers    func() []fsm.Peer // returns the managers, with their addresses for gossip
+	CurrentView func() *fsm.View  // returns the state, which lists the nodes allowed in the ring; nil for agents
 }
 
-// Ring is the ring in which members find each other.
+// Ring is the ring in which members find and probe each other.
 type Ring struct {
 	ring     *memberlist.Memberlist
-	keys     *memberlist.Keyring
 	delegate *delegate
 	metas    *metadataStore
+	statuses *statuses
+	managers func() []fsm.Peer
 	seeds    []string
 	log      hclog.Logger
+
+	keysMu sync.Mutex // memberlist changes the list of keys in place
+	keys   *memberlist.Keyring
 }
 
 // delegate describes this member to memberlist, and decides who may be in the ring.
@@ -75,15 +85,22 @@ func New(cfg Config, m Metadata, log hclog.Logger) (*Ring, error) {
 		log:         log,
 	}
 
+	statuses := newStatuses()
 	g := &Ring{
 		delegate: own,
 		keys:     keys,
-		metas:    newMetadataStore(cfg.OnChange),
+		metas:    newMetadataStore(statuses.readSoon),
+		statuses: statuses,
+		managers: cfg.Managers,
 		seeds:    cfg.Seeds,
 		log:      log,
 	}
 
-	net.peers.memberAddress = g.MemberAddress
+	net.peers.published = func(id string) string {
+		m := g.metas.get(id)
+		return cmp.Or(m.Gossip, m.Member)
+	}
+
 	c := memberlist.DefaultLANConfig()
 	c.Name = cfg.ID
 	c.Label = cfg.Cluster // otherwise, two clusters with the same key would merge
@@ -92,15 +109,18 @@ func New(cfg Config, m Metadata, log hclog.Logger) (*Ring, error) {
 	c.EnableCompression = false
 	c.BindPort, c.AdvertisePort = net.port, net.port
 	c.TCPTimeout = 3 * time.Second
-	c.DeadNodeReclaimTime = 30 * time.Second
+	c.ProbeInterval, c.ProbeTimeout = probeInterval, probeTimeout
+	c.SuspicionMaxTimeoutMult = 2
+	c.DeadNodeReclaimTime = time.Second // a node may return with another port
 	c.Transport = net
 	c.Delegate = own
 	c.Events = g.metas
+	c.Merge = statuses
 	c.Alive = own
 	c.Conflict = own
-	c.Logger = log.StandardLogger(&hclog.StandardLoggerOptions{InferLevels: true})
-
+	c.Logger = log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Trace}) // it warns of each lost packet
 	c.LogOutput = nil
+
 	if g.ring, err = memberlist.Create(c); err != nil {
 		return nil, errors.Join(fmt.Errorf("gossip: %w", err), net.Shutdown())
 	}
@@ -137,9 +157,9 @@ func (g *Ring) addressesToJoin() []string {
 	}
 
 	var addrs []string
-	for n := range g.delegate.currentView().Nodes.By("role", fsm.RoleManager) {
-		if n.ID != g.delegate.id && !inRing[n.ID] && n.Addresses.Gossip != "" {
-			addrs = append(addrs, n.ID+"/"+n.Addresses.Gossip)
+	for _, m := range g.managers() {
+		if m.ID != g.delegate.id && !inRing[m.ID] {
+			addrs = append(addrs, m.ID+"/"+m.Address)
 		}
 	}
 
@@ -148,6 +168,17 @@ func (g *Ring) addressesToJoin() []string {
 	}
 
 	return addrs
+}
+
+// Managers returns the managers of a state, with their addresses for gossip.
+func Managers(v *fsm.View) (managers []fsm.Peer) {
+	for n := range v.Nodes.By("role", fsm.RoleManager) {
+		if n.Addresses.Gossip != "" {
+			managers = append(managers, fsm.Peer{ID: n.ID, Address: n.Addresses.Gossip})
+		}
+	}
+
+	return managers
 }
 
 // MemberAddress returns the address of the members' port that a manager has published, or "".
@@ -159,12 +190,20 @@ func (g *Ring) Address() string {
 	return me.Address()
 }
 
-// Key returns the key that currently encrypts gossip.
-func (g *Ring) Key() []byte { return g.keys.GetPrimaryKey() }
+// Keys returns the keys. The first one encrypts.
+func (g *Ring) Keys() [][]byte {
+	g.keysMu.Lock()
+	defer g.keysMu.Unlock()
+
+	return slices.Clone(g.keys.GetKeys())
+}
 
 // SetKeys replaces the keys. Each has 32 bytes. The first one encrypts from now on; all of them
 // decrypt.
 func (g *Ring) SetKeys(keys [][]byte) error {
+	g.keysMu.Lock()
+	defer g.keysMu.Unlock()
+
 	ring := g.keys
 	for _, key := range keys {
 		if err := ring.AddKey(key); err != nil {
@@ -176,7 +215,7 @@ func (g *Ring) SetKeys(keys [][]byte) error {
 		return fmt.Errorf("gossip: %w", err)
 	}
 
-	for _, old := range ring.GetKeys() {
+	for _, old := range slices.Clone(ring.GetKeys()) {
 		if !slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, old) }) {
 			if err := ring.RemoveKey(old); err != nil {
 				return fmt.Errorf("gossip: %w", err)
@@ -193,16 +232,20 @@ func (g *Ring) Leave() error { return g.ring.Leave(leaveTimeout) }
 // Close closes the member's gossip port.
 func (g *Ring) Close() error { return g.ring.Shutdown() }
 
-// checkAdmission returns an error if a node may not be in the ring. While the state is empty, as in
-// a member that is still joining, the key is the only requirement.
+// checkAdmission returns an error if a node may not be in the ring. Without a state, as in an agent
+// or in a manager that is still joining, the key is the only requirement.
 func (d *delegate) checkAdmission(id string, data []byte) error {
 	m, err := decodeMetadata(data)
 	if err != nil {
 		return fmt.Errorf("node %s: %w", id, err)
 	}
 
+	if id == d.id || d.currentView == nil {
+		return nil
+	}
+
 	v := d.currentView()
-	if id == d.id || v.Nodes.Len() == 0 {
+	if v.Nodes.Len() == 0 {
 		return nil
 	}
 
@@ -222,7 +265,7 @@ func (d *delegate) NotifyAlive(n *memberlist.Node) error { return d.checkAdmissi
 
 // NotifyConflict implements [memberlist.ConflictDelegate].
 func (d *delegate) NotifyConflict(known, other *memberlist.Node) {
-	d.log.Warn("two members use the same id", "id", known.Name, "known", known.Address(), "other", other.Address())
+	d.log.Debug("two members use the same id", "id", known.Name, "known", known.Address(), "other", other.Address())
 }
 
 // NodeMeta implements [memberlist.Delegate].

@@ -78,7 +78,7 @@ func newRing(t *testing.T, c *apitest.Cluster, key []byte) *Ring {
 		Keys:        [][]byte{key},
 		Network:     transport.Network{}.OrSystem(),
 		CurrentView: c.State.Now,
-		OnChange:    func() {},
+		Managers:    func() []fsm.Peer { return Managers(c.State.Now()) },
 	}, Metadata{Manager: true, Member: "127.0.0.1:7444", Version: fsm.Version}, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
@@ -186,7 +186,7 @@ func TestGossipKeepsStrangersOut(t *testing.T) {
 		}
 	}
 
-	if !bytes.Equal(n.Key(), next[:]) {
+	if !bytes.Equal(n.Keys()[0], next[:]) {
 		t.Error("joining nodes do not get the current key")
 	}
 	if err := joinRing(t, n, "grid", late, key[:], honest); err == nil {

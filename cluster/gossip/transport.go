@@ -22,6 +22,7 @@ const (
 
 // wire carries memberlist's packets and streams over a [transport.Network].
 type wire struct {
+	id      string // of this member
 	network transport.Network
 	ln      net.Listener
 	udp     net.PacketConn
@@ -32,7 +33,8 @@ type wire struct {
 
 	packets chan *memberlist.Packet
 	streams chan net.Conn
-	done    chan struct{}
+	open    context.Context // ends with Shutdown
+	close   context.CancelFunc
 	once    sync.Once
 	tasks   sync.WaitGroup
 }
@@ -44,6 +46,7 @@ func newWire(cfg Config, log hclog.Logger) (*wire, error) {
 	}
 
 	g := &wire{
+		id:      cfg.ID,
 		network: cfg.Network,
 		ln:      ln,
 		udp:     udp,
@@ -51,7 +54,6 @@ func newWire(cfg Config, log hclog.Logger) (*wire, error) {
 		log:     log,
 		packets: make(chan *memberlist.Packet),
 		streams: make(chan net.Conn),
-		done:    make(chan struct{}),
 	}
 	if g.ip, g.port, err = resolveAdvertised(cfg.Advertise, ln.Addr()); err != nil {
 		return nil, errors.Join(fmt.Errorf("gossip: %w", err), ln.Close(), udp.Close())
@@ -63,6 +65,7 @@ func newWire(cfg Config, log hclog.Logger) (*wire, error) {
 		}
 	}
 
+	g.open, g.close = context.WithCancel(context.Background())
 	g.tasks.Add(2)
 	go g.readPackets()
 	go g.acceptStreams()
@@ -103,8 +106,9 @@ func listenTCPAndUDP(n transport.Network, addr string) (net.Listener, net.Packet
 
 func (g *wire) readPackets() {
 	defer g.tasks.Done()
+
+	buf := make([]byte, maxPacketBytes)
 	for {
-		buf := make([]byte, maxPacketBytes)
 		n, from, err := g.udp.ReadFrom(buf)
 		if err != nil {
 			if g.shouldStop(err) {
@@ -121,7 +125,7 @@ func (g *wire) readPackets() {
 
 		select {
 		case g.packets <- p:
-		case <-g.done:
+		case <-g.open.Done():
 			return
 		}
 	}
@@ -140,7 +144,7 @@ func (g *wire) acceptStreams() {
 
 		select {
 		case g.streams <- conn:
-		case <-g.done:
+		case <-g.open.Done():
 			conn.Close()
 			return
 		}
@@ -155,7 +159,7 @@ func (g *wire) shouldStop(err error) bool {
 
 	g.log.Debug("cannot read gossip", "error", err)
 	select {
-	case <-g.done:
+	case <-g.open.Done():
 		return true
 	case <-time.After(100 * time.Millisecond):
 		return false
@@ -186,14 +190,29 @@ func (g *wire) PacketCh() <-chan *memberlist.Packet { return g.packets }
 
 // DialTimeout implements [memberlist.Transport].
 func (g *wire) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	ctx, cancel := context.WithTimeout(g.open, timeout)
 	defer cancel()
 	return g.network.Dial(ctx, addr)
 }
 
 // DialAddressTimeout implements [memberlist.NodeAwareTransport].
 func (g *wire) DialAddressTimeout(addr memberlist.Address, timeout time.Duration) (net.Conn, error) {
+	if addr.Name != "" && addr.Name == g.id {
+		return g.dialSelf()
+	}
+
 	return g.DialTimeout(g.peers.dialAddress(addr), timeout)
+}
+
+// dialSelf needs no network, in which a member may not reach its own advertised address.
+func (g *wire) dialSelf() (net.Conn, error) {
+	near, far := net.Pipe()
+	select {
+	case g.streams <- far:
+		return near, nil
+	case <-g.open.Done():
+		return nil, net.ErrClosed
+	}
 }
 
 // StreamCh implements [memberlist.Transport].
@@ -203,7 +222,7 @@ func (g *wire) StreamCh() <-chan net.Conn { return g.streams }
 func (g *wire) Shutdown() error {
 	var err error
 	g.once.Do(func() {
-		close(g.done)
+		g.close()
 		err = errors.Join(g.ln.Close(), g.udp.Close())
 		g.tasks.Wait()
 	})

@@ -171,14 +171,21 @@ func (s *State) SetPeer(id string, p Peer) {
 	}
 }
 
-// wakeNodes wakes the nodes that wait for orders. The caller holds the lock.
+// WakeNodes wakes the nodes that wait for orders.
+func (s *State) WakeNodes() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.wakeNodes()
+}
+
+// wakeNodes is [State.WakeNodes] for a caller that holds the lock.
 func (s *State) wakeNodes() {
 	close(s.requestsChanged)
 	s.requestsChanged = make(chan struct{})
 }
 
-// RequestsChanged returns a channel that is closed when the set of wanted tunnels changes, or a
-// manager requests another folder listing.
+// RequestsChanged returns a channel that is closed when the set of wanted tunnels changes, a manager
+// requests another folder listing, or [State.WakeNodes] is called.
 func (s *State) RequestsChanged() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -14,6 +14,7 @@ import (
 	"bcm/agent"
 	"bcm/agent/sim"
 	"bcm/api/client"
+	"bcm/cluster/gossip"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/service"
@@ -79,6 +80,7 @@ type node struct {
 	identity   *agent.Identity
 	managers   *client.AgentClient
 	components *roleComponents
+	gossip     *gossip.Agent // nil if the node takes no part in gossip
 }
 
 // runAgent runs a node until ctx ends.
@@ -175,7 +177,7 @@ func (n *node) run(ctx context.Context, ports *service.Ports) (err error) {
 	}
 	defer func() { err = errors.Join(err, n.components.close()) }()
 
-	a, err := agent.New(agent.Config{
+	cfg := agent.Config{
 		Node:       n.identity.ID(),
 		Dir:        filepath.Join(n.cfg.DataDir, "agent"),
 		Cluster:    n.managers,
@@ -186,7 +188,12 @@ func (n *node) run(ctx context.Context, ports *service.Ports) (err error) {
 		Prober:     newProber(n.identity.Holder, n.managers.ReportProbe),
 		Leave:      true,
 		RetryMax:   pollTimeout(n.roles()),
-	})
+	}
+	if n.gossip = n.openGossip(ctx, ports); n.gossip != nil {
+		cfg.Gossip = n.gossip.Update
+	}
+
+	a, err := agent.New(cfg)
 	if err != nil {
 		return err
 	}
@@ -237,6 +244,13 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *service.Ports) 
 	group.Go(func() error {
 		return n.identity.RunRenewal(ctx, n.managers, n.managers.Refresh, n.log.Named("identity"))
 	})
+
+	if n.gossip != nil {
+		group.Go(func() error {
+			n.gossip.Run(ctx)
+			return nil
+		})
+	}
 
 	if ports.Storage != nil && n.components.storageServer != nil {
 		group.Go(func() error {

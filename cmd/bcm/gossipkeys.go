@@ -14,7 +14,7 @@ import (
 const keyRotationStepInterval = time.Second
 
 // syncGossipKeys applies the cluster's gossip keys to this manager until ctx ends, and rotates
-// the key after a manager was removed.
+// the key after a member of the ring was removed.
 func (m *manager) syncGossipKeys(ctx context.Context) {
 	tick := time.NewTicker(keyRotationStepInterval)
 	defer tick.Stop()

@@ -52,7 +52,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 		fsm.Put(tx, tx.Certificates, &revoked)
 	}
 
-	if n.Has(fsm.RoleManager) {
+	if n.Has(fsm.RoleManager) || tx.AgentMayGossip(n) {
 		markGossipKeyCompromised(tx, n.ID)
 	}
 
@@ -132,12 +132,12 @@ func removeFromCredentials(tx *fsm.Tx, server string) {
 	}
 }
 
-// markGossipKeyCompromised records that a removed manager knows the key.
-func markGossipKeyCompromised(tx *fsm.Tx, manager string) {
+// markGossipKeyCompromised records that a removed node knows the key.
+func markGossipKeyCompromised(tx *fsm.Tx, node string) {
 	r := tx.GossipRing()
 	r.Known = true
 	r.VersionByManager = maps.Clone(r.VersionByManager)
-	delete(r.VersionByManager, manager)
+	delete(r.VersionByManager, node)
 	tx.PutGossipRing(r)
 }
 

@@ -143,7 +143,7 @@ func Default() Config {
 		Listen: Addresses{
 			API:     ":7443",
 			Member:  ":" + MemberPort,
-			Gossip:  ":7445",
+			Gossip:  managerGossipAddress,
 			Storage: ":7446",
 		},
 		Slots: fsm.DefaultSlots,

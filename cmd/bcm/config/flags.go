@@ -58,6 +58,10 @@ func bindFlags(f *pflag.FlagSet, c *Config, manager bool) {
 		"address for the blob service of a storage (mTLS)")
 	f.StringVar(&c.Advertise.Storage, "advertise-storage", c.Advertise.Storage,
 		"address of the blob service for others")
+	f.StringVar(&c.Listen.Gossip, "listen-gossip", c.Listen.Gossip,
+		"address for gossip (TCP and UDP), or \"\" for none; if its port is taken, a free one is used")
+	f.Lookup("listen-gossip").DefValue = ":" + agentGossipPort
+	f.StringVar(&c.Advertise.Gossip, "advertise-gossip", c.Advertise.Gossip, "address for gossip from others")
 	f.StringVar(&c.Listen.Metrics, "listen-metrics", c.Listen.Metrics, "address for Prometheus metrics (default: none)")
 	f.StringVar(&c.Storage.Dir, "storage-dir", c.Storage.Dir, "directory for blobs (default: DATA_DIR/storage)")
 	f.StringVar(&c.Gossip.KeyFile, "gossip-key-file", c.Gossip.KeyFile,

@@ -46,7 +46,8 @@ func (g *localGrid) planNodes() error {
 	}
 
 	node := func(name, role string) {
-		add("agent", name, []string{role}, "--roles", role, "--listen-storage", anyPort, "--listen-metrics", anyPort)
+		add("agent", name, []string{role}, "--roles", role,
+			"--listen-storage", anyPort, "--listen-gossip", anyPort, "--listen-metrics", anyPort)
 	}
 	for i := range g.options.backupManagers {
 		node(fmt.Sprintf("backup-%d", i+1), fsm.RoleBackupManager)

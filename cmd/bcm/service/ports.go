@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"syscall"
 
 	"bcm/cluster/transport"
 	"bcm/cmd/bcm/config"
@@ -59,6 +60,23 @@ func OpenPorts(
 	}
 
 	return p, nil
+}
+
+// OpenGossip opens the gossip port of an agent. If that port is taken, it uses the one of the last start,
+// or else a free one.
+func (p *Ports) OpenGossip(ctx context.Context, dir, listen, advertise, advertiseHost string) error {
+	saved, _ := LoadEndpoints(dir) // OpenPorts has reported a file that can't be read
+	gossip := port{"gossip", listen, advertise, saved.Gossip, &p.Endpoints.Gossip, &p.Gossip, &p.gossipUDP}
+
+	err := gossip.open(ctx, advertiseHost)
+	for _, last := range []Endpoint{saved.Gossip, {}} {
+		if errors.Is(err, syscall.EADDRINUSE) {
+			gossip.listen, gossip.saved = net.JoinHostPort(AdvertisedHost(listen), anyPort), last
+			err = gossip.open(ctx, advertiseHost)
+		}
+	}
+
+	return err
 }
 
 // openingOrder returns the ports that are used. Those with a known number come first, so that

@@ -5518,6 +5518,8 @@ export interface components {
             created_at: string;
             /** @description Whether draining is complete: the node has no runs, no clients and no data left */
             drained: boolean;
+            /** @description What the other nodes say in gossip: alive, suspect, failed or left; null if the node takes no part in it. A node that is offline but alive runs, and only can't talk to the managers */
+            gossip: string | null;
             /** @description Unique id that never changes */
             id: string;
             /**

@@ -39,6 +39,7 @@ export function createGrid(size = 8999, seed = 7) {
     labels: { rack: String(1 + Math.floor(rnd() * 40)) },
     address: `10.2${sites.indexOf(site)}.${Math.floor(rnd() * 9)}.${Math.floor(rnd() * 250)}:7443`,
     version: rnd() < 0.05 ? '0.1.1' : '0.1.2',
+    gossip: status === 'offline' ? 'failed' : 'alive',
     last_seen: iso(now - (status === 'offline' ? rnd() * 120 * minute : rnd() * 9000)),
     certificate_not_after: iso(now + 20 * 3_600_000),
     capacity: roles.includes('backup-storage') ? capacity(rnd, status) : undefined,

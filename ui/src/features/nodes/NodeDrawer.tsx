@@ -96,6 +96,13 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
   )
 }
 
+const gossipTexts: Record<string, string> = {
+  alive: 'Alive: other nodes reach it',
+  suspect: 'Suspect: it has missed a probe',
+  failed: 'Failed: no other node reaches it',
+  left: 'Left: it was shut down',
+}
+
 function facts(node: Node): [string, React.ReactNode][] {
   const rows: [string, React.ReactNode][] = [
     ['Role', roleList(node.roles)],
@@ -106,6 +113,7 @@ function facts(node: Node): [string, React.ReactNode][] {
     [node.server ? 'Release' : 'Version', node.version || '–'],
     ['Last seen', <LastSeen key="seen" node={node} />],
   ]
+  if (node.gossip) rows.push(['Gossip', gossipTexts[node.gossip] ?? node.gossip])
   if (node.server) {
     rows.push(...serverFacts(node, node.server))
   } else {

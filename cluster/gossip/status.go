@@ -1,0 +1,122 @@
+package gossip
+
+import (
+	"context"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+
+	"bcm/fsm"
+)
+
+// memberlist has no event for a suspicion, and doesn't tell a member that has left from one that has
+// failed. It shows these states only to a member that joins. So a manager joins itself to read them.
+
+const readEvery = time.Second
+
+var statusOfState = map[memberlist.NodeStateType]fsm.GossipStatus{
+	memberlist.StateAlive:   fsm.GossipAlive,
+	memberlist.StateSuspect: fsm.GossipSuspect,
+	memberlist.StateDead:    fsm.GossipFailed,
+	memberlist.StateLeft:    fsm.GossipLeft,
+}
+
+// Observation is what the ring says about a member. It is empty for a node that was never in the ring.
+type Observation struct {
+	Status fsm.GossipStatus
+	Since  time.Time
+}
+
+// statuses keeps the status of each member, also after memberlist has forgotten it.
+type statuses struct {
+	readNow chan struct{} // has room for one signal
+
+	mu      sync.Mutex
+	reading bool // the list of a member that joins is this member's own
+	changed bool // by the last list
+	byID    map[string]Observation
+}
+
+func newStatuses() *statuses {
+	return &statuses{readNow: make(chan struct{}, 1), byID: make(map[string]Observation)}
+}
+
+// NotifyMerge implements [memberlist.MergeDelegate].
+func (s *statuses) NotifyMerge(members []*memberlist.Node) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if !s.reading {
+		return nil
+	}
+
+	s.reading = false
+	for _, m := range members {
+		if status := statusOfState[m.State]; status != s.byID[m.Name].Status {
+			s.byID[m.Name] = Observation{status, time.Now()}
+			s.changed = true
+		}
+	}
+
+	return nil
+}
+
+// read calls joinSelf, forgets nodes that the grid doesn't have, and reports whether a status has changed.
+func (s *statuses) read(v *fsm.View, joinSelf func()) (changed bool) {
+	s.mu.Lock()
+	s.reading, s.changed = true, false
+	s.mu.Unlock()
+
+	joinSelf()
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.reading = false
+	maps.DeleteFunc(s.byID, func(id string, _ Observation) bool {
+		_, known := v.Nodes.Get(id)
+		return !known
+	})
+
+	return s.changed
+}
+
+func (s *statuses) readSoon() {
+	select {
+	case s.readNow <- struct{}{}:
+	default: // a signal is pending already
+	}
+}
+
+// Watch keeps the results of [Ring.Status] up to date until ctx ends, and calls onChange after each
+// change. Only managers call it.
+func (g *Ring) Watch(ctx context.Context, onChange func()) {
+	tick := time.NewTicker(readEvery)
+	defer tick.Stop()
+
+	self := []string{g.delegate.id + "/" + g.Address()}
+	joinSelf := func() { _, _ = g.ring.Join(self) } // fails only while the ring is closed
+
+	for {
+		if g.statuses.read(g.delegate.currentView(), joinSelf) {
+			onChange()
+		}
+
+		select {
+		case <-tick.C:
+		case <-g.statuses.readNow:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Status returns what the ring says about a node.
+func (g *Ring) Status(id string) Observation {
+	g.statuses.mu.Lock()
+	defer g.statuses.mu.Unlock()
+
+	return g.statuses.byID[id]
+}

@@ -1,0 +1,28 @@
+package config
+
+import "net"
+
+// The default ports for gossip differ, so that an agent never takes that of a manager on its host.
+const (
+	managerGossipAddress = ":7445"
+	agentGossipPort      = "7448"
+)
+
+// AgentGossip returns the addresses of an agent's gossip. By default, it uses the hosts of the storage's
+// port, so that one setting keeps an agent on one interface.
+func (c *Config) AgentGossip() (listen, advertise string) {
+	listen, advertise = c.Listen.Gossip, c.Advertise.Gossip
+	if listen != managerGossipAddress {
+		return listen, advertise
+	}
+
+	host, _, _ := net.SplitHostPort(c.Listen.Storage) // empty, and thus all interfaces, if there is none
+	listen = net.JoinHostPort(host, agentGossipPort)
+
+	host, _, _ = net.SplitHostPort(c.Advertise.Storage)
+	if advertise == "" && host != "" {
+		advertise = net.JoinHostPort(host, "0")
+	}
+
+	return listen, advertise
+}
