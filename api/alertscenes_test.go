@@ -130,6 +130,15 @@ func nodeScenes() []scene {
 	return []scene{
 		{"the storage with the only copy is offline", []string{"node_offline"}, offline("n2")},
 		{"the only backup manager is offline", []string{"node_offline"}, offline("n1")},
+		{"only the managers don't hear a node", []string{"node_offline"}, func(t *testing.T, w *testEnv) {
+			w.Must(t, "plan:members", &command.MarkNode{ID: "n1", From: fsm.Online, To: fsm.Offline})
+			w.gossip = map[string]fsm.GossipStatus{"n1": fsm.GossipAlive}
+		}},
+		{"a storage was forgotten in maintenance", []string{"run_queued"}, func(t *testing.T, w *testEnv) {
+			w.want(t, 200, "PATCH", "/v1/nodes/n2", `{"mode":"maintenance"}`)
+			w.want(t, 202, "POST", "/v1/backups/b1/restore", `{"node":"n1","target":"/tmp/r"}`)
+			w.Tick(2 * time.Hour)
+		}},
 		{"a node has a problem", []string{"node_degraded"}, func(t *testing.T, w *testEnv) {
 			w.Must(t, "plan:fail", &command.MarkNode{
 				ID:     "n1",

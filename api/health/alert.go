@@ -180,6 +180,7 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 		a.checkFailedReads(last)
 		a.checkDrills(last)
 		a.checkWaitingRuns()
+		a.checkQueuedRuns()
 	}
 
 	for i := range a.items {

@@ -68,7 +68,7 @@ func (a *collector) checkClient(c *JudgedClient) {
 	p.since = c.Client.CreatedAt
 	p.harm = c.Client.Name + " is not protected"
 	p.cause = c.Reason
-	p.nextStep = "Create a task for it, or delete the client"
+	p.nextStep = "Create a task for it, or silence this alert if the machine is retired"
 	p.command = fmt.Sprintf("bcm task add NAME --client %s --path PATH", shellQuote(c.Client.Name))
 	a.add(p)
 }

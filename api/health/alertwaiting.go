@@ -8,6 +8,7 @@ import (
 
 	"bcm/api/model"
 	"bcm/fsm"
+	"bcm/fsm/placement"
 	"bcm/fsm/table"
 )
 
@@ -46,6 +47,59 @@ func (a *collector) checkWaitingRuns() {
 			command:  fmt.Sprintf("bcm %s show %s", noun, p.Run),
 		})
 	}
+}
+
+// lastingQueue is how long a backup or a restore may be unable to start before it raises an alert.
+const lastingQueue = time.Hour
+
+// checkQueuedRuns reports, for each client, a backup or restore that can't start until somebody acts.
+func (a *collector) checkQueuedRuns() {
+	reported := make(map[string]bool)
+	before := table.At(a.Now.Add(-lastingQueue))
+
+	for _, b := range a.View.Backups.Walk("waiting", false, nil) {
+		if b.UpdatedAt < before && !reported[b.Client] && a.Sees(b) {
+			reported[b.Client] = a.reportQueued("backup", &b.Meta, b.Client, placement.BackupWait(a.View, b))
+		}
+	}
+
+	for _, j := range a.View.Jobs.Walk("waiting", false, nil) {
+		b, ok := a.View.Backups.Get(j.Backup)
+		if !ok || j.Kind != fsm.RestoreJob {
+			continue
+		}
+		if j.UpdatedAt < before && !reported[b.Client] && a.Sees(j) {
+			reported[b.Client] = a.reportQueued("restore", &j.Meta, b.Client, placement.JobWait(a.View, j))
+		}
+	}
+}
+
+// reportQueued reports a run, unless it waits for its turn or for a node that has an alert of its own.
+func (a *collector) reportQueued(kind string, run *table.Meta, client string, w placement.Wait) bool {
+	n, known := a.View.Nodes.Get(w.Node)
+	hasAlert := known && n.Mode != fsm.Maintenance && n.Status != fsm.Online
+	if w.Text == "" || w.InTurn || hasAlert {
+		return false
+	}
+
+	name, noun := model.ClientName(a.View, client), "job"
+	if kind == "backup" {
+		noun = kind
+	}
+
+	a.add(problem{
+		severity: warning,
+		kind:     "run_queued",
+		impact:   ImpactAtRisk,
+		object:   model.ObjectOf(a.View.Clients.Name(), client, name),
+		since:    run.UpdatedAt,
+		harm:     fmt.Sprintf("A %s of %s can't start", kind, name),
+		cause:    "It waits: " + w.Text,
+		nextStep: "Fix the cause, and it starts by itself; or cancel it",
+		command:  fmt.Sprintf("bcm %s show %s", noun, run.ID),
+	})
+
+	return true
 }
 
 func (a *collector) seesRun(id string) bool {

@@ -92,7 +92,9 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		cfg.Notify = notify.Send
 	}
 	if cfg.Files != nil {
-		cfg.Files = storedfiles.New(cfg.Files, cfg.Cluster, cfg.Now)
+		cfg.Files = storedfiles.New(cfg.Files, cfg.Cluster, cfg.Now, func(storage string) bool {
+			return cfg.Cluster.Leadership().Leader == "" && !cfg.Cluster.HasReached(storage)
+		})
 	}
 	if cfg.Log == nil {
 		cfg.Log = hclog.NewNullLogger()

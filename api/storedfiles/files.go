@@ -14,6 +14,7 @@ type Files struct {
 	files   backend.Files
 	cluster Cluster
 	now     func() time.Time
+	isLost  func(storage string) bool
 }
 
 // Cluster returns the state, which says which storages are online, and starts verifications.
@@ -22,9 +23,10 @@ type Cluster interface {
 	Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error)
 }
 
-// New returns Files that read with files.
-func New(files backend.Files, cluster Cluster, now func() time.Time) *Files {
-	return &Files{files, cluster, now}
+// New returns Files that read with files. isLost reports whether nobody reaches a storage while there is
+// no leader that could record it in the state.
+func New(files backend.Files, cluster Cluster, now func() time.Time, isLost func(storage string) bool) *Files {
+	return &Files{files, cluster, now, isLost}
 }
 
 // List implements [backend.Files].

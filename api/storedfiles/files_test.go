@@ -127,7 +127,7 @@ func TestOfflineStorages(t *testing.T) {
 					time.AfterFunc(9*time.Second, func() { mark("s1") })
 				}
 
-				files := storedfiles.New(slow{after: c.after}, cluster, cluster.Clock)
+				files := storedfiles.New(slow{after: c.after}, cluster, cluster.Clock, neverLost)
 				began := time.Now()
 				_, err := files.List(t.Context(), s, "/", backend.FilePage{Limit: 1})
 
@@ -143,12 +143,36 @@ func TestOfflineStorages(t *testing.T) {
 	}
 }
 
+func neverLost(string) bool { return false }
+
+// Without a leader, the state still says that a dead storage is online.
+func TestReadWithoutALeaderEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := apitest.NewCluster()
+		cluster.Init(t, pki.Key{1})
+		cluster.Admit(t, "s1", "storage-1", fsm.RoleStorage)
+
+		lostAt := time.Now().Add(30 * time.Second)
+		isLost := func(string) bool { return time.Now().After(lostAt) }
+		files := storedfiles.New(slow{after: time.Hour}, cluster, cluster.Clock, isLost)
+		s := backend.Stored{Repository: fsm.RepositoryAccess{Storages: []fsm.Peer{{ID: "s1"}}}}
+
+		_, err := files.List(t.Context(), s, "/", backend.FilePage{Limit: 1})
+		if want := "storage-1 doesn't answer"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+		if late := time.Since(lostAt); late > 10*time.Second {
+			t.Errorf("the read ended %v after the storage was lost, want at most 10s", late)
+		}
+	})
+}
+
 // A download that has begun outlasts a short failure of the storage.
 func TestDownloadsWaitForStorages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := apitest.NewCluster()
 		cluster.Init(t, pki.Key{1})
-		files := storedfiles.New(slow{after: time.Minute}, cluster, cluster.Clock)
+		files := storedfiles.New(slow{after: time.Minute}, cluster, cluster.Clock, neverLost)
 		s := backend.Stored{Repository: fsm.RepositoryAccess{Storages: []fsm.Peer{{ID: "gone"}}}}
 
 		visit := func(string, backend.File, func() (io.ReadCloser, error)) error { return nil }

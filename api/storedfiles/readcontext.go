@@ -68,7 +68,8 @@ func (f *Files) waitUntilOffline(ctx context.Context, s backend.Stored) error {
 		}
 
 		n, ok := v.Nodes.Get(s.Repository.Storages[0].ID)
-		if ok && n.Up() {
+		lost := ok && n.Up() && f.isLost(n.ID)
+		if ok && n.Up() && !lost {
 			late = nil
 		} else if late == nil {
 			late = time.After(offlineGrace)
@@ -76,8 +77,13 @@ func (f *Files) waitUntilOffline(ctx context.Context, s backend.Stored) error {
 
 		select {
 		case <-late:
+			if lost {
+				return fsm.Errorf(fsm.Unavailable, "%s doesn't answer, and without a leader no other copy is chosen; "+
+					"start it or the missing managers, then try again", n.Name)
+			}
 			return f.offlineError(v, s)
 		case <-v.Stale():
+		case <-time.After(offlineGrace):
 		case <-ctx.Done():
 			return nil
 		}

@@ -40,7 +40,7 @@ func agentWait(v *fsm.View, client *fsm.Client, r *fsm.Run) Wait {
 	}
 
 	if isBusy(v, n) {
-		return Wait{Text: n.Name + " is busy with other work", Node: n.ID}
+		return Wait{Text: n.Name + " is busy with other work", Node: n.ID, InTurn: true}
 	}
 
 	return retryWait(r)

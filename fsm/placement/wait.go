@@ -16,9 +16,16 @@ type Wait struct {
 	Text  string     // a clause such as "storage-2, which has the data of web-1, is offline"
 	Node  string     // id of the node that the run waits for, if it is only one
 	Since table.Time // when this node was last online
+
+	InTurn bool // it only waits for other runs, so nobody needs to act
 }
 
 func waitf(format string, args ...any) Wait { return Wait{Text: fmt.Sprintf(format, args...)} }
+
+func inTurn(w Wait) Wait {
+	w.InTurn = true
+	return w
+}
 
 // BackupWait returns why no node has started a queued or interrupted backup yet. It follows the
 // rules by which the leader assigns backups to nodes.
@@ -42,19 +49,21 @@ func BackupWait(v *fsm.View, b *fsm.Backup) Wait {
 		return w
 	}
 	if b.Task != "" && hasRunningBackup(v, b.Task) {
-		return waitf("another backup of this task is running")
+		return inTurn(waitf("another backup of this task is running"))
 	}
 
 	n, ok := v.Nodes.Get(storage)
 	if ok && n.Parallel > 0 && v.Backups.Count("writing", storage) >= n.Parallel {
 		return Wait{
-			Text: fmt.Sprintf("%s already receives %s, which is its limit", n.Name, backupCountText(n.Parallel)),
-			Node: n.ID,
+			Text:   fmt.Sprintf("%s already receives %s, which is its limit", n.Name, backupCountText(n.Parallel)),
+			Node:   n.ID,
+			InTurn: true,
 		}
 	}
 
 	if client.Parallel > 0 && v.Backups.Count("busy", client.ID) >= client.Parallel {
-		return waitf("%s already has %s running, which is its limit", client.Name, backupCountText(client.Parallel))
+		limit := backupCountText(client.Parallel)
+		return inTurn(waitf("%s already has %s running, which is its limit", client.Name, limit))
 	}
 	if client.Node != "" {
 		return cmp.Or(outdatedWait(v, client.Node, b.Repository), agentWait(v, client, &b.Run))
@@ -106,7 +115,7 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 		return retryWait(&j.Run)
 	}
 	if j.Kind.NeedsLease() && v.Jobs.Count("lease", r.ID) > 0 {
-		return waitf("another maintenance job of this repository is running")
+		return inTurn(waitf("another maintenance job of this repository is running"))
 	}
 
 	refill := RefillWait(v, r.ID)
@@ -145,7 +154,7 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 	} else if w = unavailability(v, j.RequestedNode, ""); w.Text == "" {
 		n, ok := v.Nodes.Get(j.RequestedNode)
 		if ok && isBusy(v, n) {
-			w = Wait{Text: n.Name + " is busy with other work", Node: n.ID}
+			w = Wait{Text: n.Name + " is busy with other work", Node: n.ID, InTurn: true}
 		}
 	}
 
@@ -278,7 +287,7 @@ func backupManagerWait(v *fsm.View, fits func(*fsm.Node) bool) Wait {
 	case eligible == 0:
 		return waitf("no backup manager meets the requirements of the task and its client")
 	case full > 0:
-		return waitf("all available backup managers are busy")
+		return inTurn(waitf("all available backup managers are busy"))
 	case eligible == 1:
 		return absent
 	}
@@ -306,7 +315,7 @@ func retryWait(r *fsm.Run) Wait {
 	if r.Status != fsm.Interrupted {
 		return Wait{}
 	}
-	return waitf("the last attempt was interrupted; the next one begins soon")
+	return inTurn(waitf("the last attempt was interrupted; the next one begins soon"))
 }
 
 func backupCountText(n int) string {

@@ -129,6 +129,7 @@ var all = []AlertType{
 		"Keep its copies online, or give the client a new repository"},
 	{"repository_unknown", Other, "A storage has a repository that the state lacks", "Adopt it, or remove it"},
 	{"restore_drill_failed", Other, "A restore drill failed", "Fix the cause and repeat the drill"},
+	{"run_queued", Other, "A backup or restore can't start for an hour", "Fix what it waits for"},
 	{"run_stalled", Other, "A run has made no progress for ten minutes", "Fix what it waits for"},
 	{"single_manager", Other, "There is only one manager", "Add two managers"},
 	{"source_missing", Other, "A path of a task does not exist", "Restore it or remove it from the task"},

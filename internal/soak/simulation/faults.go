@@ -28,6 +28,7 @@ var faults = map[string]cause{
 	"freeze":      onMachine((*world.Machine).Freeze),
 	"unplug":      onMachine((*world.Machine).Unplug),
 	"cut":         cutLink,
+	"no-gossip":   blockGossip,
 	"time-server": disturbTimeServer,
 	"clock":       setClock,
 	"disk-full":   onDisk(world.Fill),
@@ -183,6 +184,13 @@ func unmountStorage(s *Simulation, r *rand.Rand) (fault, error) {
 // cutLink drops the packets between two machines, in one direction.
 func cutLink(s *Simulation, r *rand.Rand) (f fault, err error) {
 	f.repair, err = s.world.Cut(s.pickMachine(r), s.pickMachine(r))
+	return f, err
+}
+
+func blockGossip(s *Simulation, r *rand.Rand) (fault, error) {
+	f, err := onMachine((*world.Machine).BlockGossip)(s, r)
+	f.harmless = true
+
 	return f, err
 }
 

@@ -101,6 +101,16 @@ func (m *Machine) Unplug() (repair func() error, err error) {
 	return func() error { return set("del") }, set("add")
 }
 
+// BlockGossip drops the gossip that is sent to a machine, as a firewall does, until repair is called.
+func (m *Machine) BlockGossip() (repair func() error, err error) {
+	set := func(action string) error {
+		rule := "rule " + action + " to " + m.Address + " blackhole dport "
+		return ip("", rule+"7445", rule+"7448")
+	}
+
+	return func() error { return set("del") }, set("add")
+}
+
 // connect gives a machine a network of its own, with a cable to the router.
 func (m *Machine) connect() error {
 	return errors.Join(
