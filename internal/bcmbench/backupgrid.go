@@ -2,247 +2,151 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
-	"slices"
 	"time"
 
 	"bcm/internal/backoff"
 	"bcm/internal/bcmbench/benchgrid"
+	"bcm/internal/bcmbench/process"
 	"bcm/internal/bcmbench/rival"
 )
 
-// backupGrid is a grid for real backups, with one manager, some backup managers and one storage,
-// all in separate processes.
+const runTimeout = time.Hour // for one backup, restore or verification
+
+// backupGrid is a grid for real backups, with one manager.
 type backupGrid struct {
 	*benchgrid.Grid
-	leader *benchgrid.Manager
+	clients int // so far
 }
 
-const operationTimeout = 30 * time.Minute // for one backup, restore or verification
-
-func (b *bench) startBackupGrid(ctx context.Context, backupManagers int) (*backupGrid, error) {
-	return b.startBackupGridOf(ctx, benchgrid.Shape{
-		Managers:       1,
-		BackupManagers: backupManagers,
-		Storages:       1,
-	})
+func (b *bench) startBackupGrid(ctx context.Context, backupManagers, storages int) (*backupGrid, error) {
+	g, err := b.startGrid(ctx, benchgrid.Shape{Managers: 1, BackupManagers: backupManagers, Storages: storages})
+	return &backupGrid{Grid: g}, err
 }
 
-func (b *bench) startBackupGridOf(ctx context.Context, shape benchgrid.Shape) (*backupGrid, error) {
-	g, err := benchgrid.Start(ctx, b.bcm, shape)
+// addClient adds a client and returns its name and its first backup. That small backup runs on one of
+// the nodes, or on any. It creates the repository, since the other programs also begin with one.
+func (g *backupGrid) addClient(ctx context.Context, nodes ...string) (string, benchgrid.Run, error) {
+	g.clients++
+	name := fmt.Sprint("client-", g.clients)
+	if err := g.Call(ctx, http.MethodPost, "/v1/clients", fields{"name": name}, nil); err != nil {
+		return "", benchgrid.Run{}, err
+	}
+
+	small := fields{
+		"name":   name,
+		"client": name,
+		"source": fields{"command": []string{"seq", "1000"}, "name": "numbers"},
+		"nodes":  append([]string{}, nodes...),
+	}
+	if err := g.Call(ctx, http.MethodPost, "/v1/tasks", small, nil); err != nil {
+		return "", benchgrid.Run{}, err
+	}
+
+	first, err := g.backUp(ctx, name)
+	return name, first, err
+}
+
+// addTask adds a task for a folder and returns its name. Its repository has none of the folder's data.
+func (g *backupGrid) addTask(ctx context.Context, folder string) (string, error) {
+	client, _, err := g.addClient(ctx)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 
-	s := &backupGrid{Grid: g}
-	if s.leader, err = g.Leader(ctx, false); err != nil {
-		return nil, errors.Join(err, g.Stop())
-	}
+	name := client + "-files"
+	task := fields{"name": name, "client": client, "source": fields{"paths": []string{folder}}}
 
-	return s, nil
+	return name, g.Call(ctx, http.MethodPost, "/v1/tasks", task, nil)
 }
 
-// cpuTimes returns the CPU time of the nodes that move data, and that of the manager.
-func (s *backupGrid) cpuTimes() (data, manager time.Duration, err error) {
-	for _, n := range s.Nodes {
-		one, err := n.CPU()
-		if err != nil {
-			return 0, 0, err
-		}
-		data += one
-	}
-
-	manager, err = s.CPU()
-	return data, manager, err
+func (g *backupGrid) backUp(ctx context.Context, task string) (benchgrid.Run, error) {
+	return g.run(ctx, "/v1/backups", fields{"task": task}, "/v1/backups/")
 }
 
-// operation is a backup or a job.
-type operation struct {
-	ID, Node, Error string
-	benchgrid.BackupTimes
-}
-
-// submit requests a backup or a job.
-func (s *backupGrid) submit(ctx context.Context, path string, in any) (operation, error) {
-	var w operation
-	return w, s.leader.Call(ctx, http.MethodPost, path, in, &w)
-}
-
-// awaitSuccess waits until a backup or job has succeeded.
-func (s *backupGrid) awaitSuccess(ctx context.Context, kind, id string) (operation, error) {
-	ctx, cancel := context.WithTimeout(ctx, operationTimeout)
+// run requests a backup or a job at a path, and waits until it has succeeded. It then appears below
+// list.
+func (g *backupGrid) run(ctx context.Context, path string, in fields, list string) (r benchgrid.Run, err error) {
+	ctx, cancel := context.WithTimeout(ctx, runTimeout)
 	defer cancel()
-	for {
-		var w operation
-		if err := s.leader.Call(ctx, http.MethodGet, "/v1/"+kind+"/"+id, nil, &w); err != nil {
-			return w, err
-		}
-		if w.FinishedAt != nil && w.Status != "succeeded" {
-			return w, fmt.Errorf("%s %s: %s: %s", kind, id, w.Status, w.Error)
-		}
-		if w.FinishedAt != nil && w.StartedAt != nil {
-			return w, nil
-		}
-		if err := backoff.Sleep(ctx, 50*time.Millisecond); err != nil {
-			return w, err
+
+	// The pause grows, because each request adds to the manager's CPU time. The elapsed time comes from
+	// the manager.
+	err = g.Call(ctx, http.MethodPost, path, in, &r)
+	for pause := 20 * time.Millisecond; err == nil && r.FinishedAt.IsZero(); pause = min(pause*5/4, time.Second/2) {
+		if err = backoff.Sleep(ctx, pause); err == nil {
+			err = g.Call(ctx, http.MethodGet, list+r.ID, nil, &r)
 		}
 	}
+
+	if err == nil && r.Status != "succeeded" {
+		err = fmt.Errorf("%s%s: %s: %s", list, r.ID, r.Status, r.Error)
+	}
+
+	return r, err
 }
 
-// bcmContender is bcm as a contender. It has one client, whose sources are backed up in parallel by
-// one task each.
+// bcmContender is bcm as a contender. Its CPU time is that of the backup manager and the storage.
 type bcmContender struct {
-	*backupGrid
-	sources       [][]string
-	pinToNodes    bool // each source has its own backup manager; otherwise the cluster chooses
-	tasks         []string
-	latestBackups []operation // newest backup of each task
-	managerCPU    time.Duration
+	grid      *backupGrid
+	folder    string
+	aftermath time.Duration // in which the work that follows an operation counts
+	task      string
+	latest    benchgrid.Run // backup
 }
 
-func (o *bcmContender) Name() string { return "bcm" }
-
-// Reset creates a new client. A small backup then makes its repository, as the programs to compare
-// with also begin with an empty one.
-func (o *bcmContender) Reset(ctx context.Context, round int) error {
-	client := fmt.Sprintf("round-%d", round)
-	if err := o.leader.Call(ctx, http.MethodPost, "/v1/clients", map[string]any{"name": client}, nil); err != nil {
-		return err
-	}
-
-	small := map[string]any{
-		"name":   client,
-		"client": client,
-		"source": map[string]any{"command": []string{"seq", "1000"}, "name": "numbers"},
-	}
-	if err := o.leader.Call(ctx, http.MethodPost, "/v1/tasks", small, nil); err != nil {
-		return err
-	}
-
-	first, err := o.submit(ctx, "/v1/backups", map[string]any{"task": client})
-	if err != nil {
-		return err
-	}
-	if _, err := o.awaitSuccess(ctx, "backups", first.ID); err != nil {
-		return err
-	}
-
-	o.tasks = nil
-	for i, paths := range o.sources {
-		task := fmt.Sprintf("%s-%d", client, i)
-		o.tasks = append(o.tasks, task)
-		in := map[string]any{"name": task, "client": client, "source": map[string]any{"paths": paths}}
-		if o.pinToNodes {
-			in["nodes"] = []string{fmt.Sprintf("backup-%d", i+1)}
-		}
-		if err := o.leader.Call(ctx, http.MethodPost, "/v1/tasks", in, nil); err != nil {
-			return err
-		}
-	}
-
-	return nil
+func (b *bench) newContender(g *backupGrid, folder string) *bcmContender {
+	return &bcmContender{grid: g, folder: folder, aftermath: min(b.roundLength, time.Second)}
 }
 
-// measure returns the cost of some work, from the first request to the end of the last item.
-func (o *bcmContender) measure(
-	ctx context.Context,
-	kind string,
-	begin func() ([]operation, error),
-) (rival.Cost, []operation, error) {
-	before, manager, err := o.cpuTimes()
-	if err != nil {
-		return rival.Cost{}, nil, err
-	}
+func (c *bcmContender) Name() string { return "bcm" }
 
-	begun, err := begin()
-	if err != nil {
-		return rival.Cost{}, nil, err
-	}
-
-	var first, last time.Time
-	for i, w := range begun {
-		if begun[i], err = o.awaitSuccess(ctx, kind, w.ID); err != nil {
-			return rival.Cost{}, nil, err
-		}
-
-		w = begun[i]
-		if i == 0 || w.CreatedAt.Before(first) {
-			first = w.CreatedAt
-		}
-		if w.FinishedAt.After(last) {
-			last = *w.FinishedAt
-		}
-	}
-
-	if err := backoff.Sleep(ctx, time.Second); err != nil { // include the work that follows a backup
-		return rival.Cost{}, nil, err
-	}
-
-	after, managerAfter, err := o.cpuTimes()
-	o.managerCPU = managerAfter - manager
-	return rival.Cost{CPU: after - before, Wall: last.Sub(first)}, begun, err
+func (c *bcmContender) Reset(ctx context.Context, _ int) (err error) {
+	c.task, err = c.grid.addTask(ctx, c.folder)
+	return err
 }
 
-func (o *bcmContender) Backup(ctx context.Context) (rival.Cost, error) {
-	took, done, err := o.measure(ctx, "backups", func() (all []operation, err error) {
-		for _, task := range o.tasks {
-			w, err := o.submit(ctx, "/v1/backups", map[string]any{"task": task})
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, w)
-		}
-
-		return all, nil
-	})
-
-	o.latestBackups = done
-	return took, err
+func (c *bcmContender) Backup(ctx context.Context) (cost rival.Cost, err error) {
+	cost, c.latest, err = c.measure(ctx, "/v1/backups", fields{"task": c.task}, "/v1/backups/")
+	return cost, err
 }
 
-func (o *bcmContender) Restore(ctx context.Context, dir string) (rival.Cost, error) {
+func (c *bcmContender) Restore(ctx context.Context, dir string) (rival.Cost, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return rival.Cost{}, err
 	}
 
-	return o.runJobs(ctx, "restores", "restore", map[string]any{
-		"path":   "/",
-		"node":   o.latestBackups[0].Node,
-		"target": dir,
-	})
+	in := fields{"path": "/", "node": c.latest.Node, "target": dir}
+	cost, _, err := c.measure(ctx, "/v1/backups/"+c.latest.ID+"/restore", in, "/v1/restores/")
+
+	return cost, err
 }
 
-func (o *bcmContender) Verify(ctx context.Context) (rival.Cost, error) {
-	return o.runJobs(ctx, "verifications", "verify", map[string]any{})
+func (c *bcmContender) Verify(ctx context.Context) (rival.Cost, error) {
+	cost, _, err := c.measure(ctx, "/v1/backups/"+c.latest.ID+"/verify", fields{}, "/v1/verifications/")
+	return cost, err
 }
 
-// runJobs runs a job for each of the newest backups.
-func (o *bcmContender) runJobs(ctx context.Context, kind, verb string, in map[string]any) (rival.Cost, error) {
-	took, _, err := o.measure(ctx, kind, func() (all []operation, err error) {
-		for _, b := range o.latestBackups {
-			w, err := o.submit(ctx, "/v1/backups/"+b.ID+"/"+verb, in)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, w)
-		}
-
-		return all, nil
-	})
-
-	return took, err
-}
-
-// nodesUsed returns the number of nodes that made the newest backups.
-func (o *bcmContender) nodesUsed() int {
-	var nodes []string
-	for _, w := range o.latestBackups {
-		nodes = append(nodes, w.Node)
+// measure is like [backupGrid.run], and also returns the cost from the request to the end.
+func (c *bcmContender) measure(
+	ctx context.Context,
+	path string,
+	in fields,
+	list string,
+) (cost rival.Cost, r benchgrid.Run, err error) {
+	before, err := process.CPU(c.grid.Nodes...)
+	if err != nil {
+		return cost, r, err
+	}
+	if r, err = c.grid.run(ctx, path, in, list); err != nil {
+		return cost, r, err
+	}
+	if err := backoff.Sleep(ctx, c.aftermath); err != nil {
+		return cost, r, err
 	}
 
-	slices.Sort(nodes)
-	return len(slices.Compact(nodes))
+	after, err := process.CPU(c.grid.Nodes...)
+	return rival.Cost{CPU: after - before, Wall: r.FinishedAt.Sub(r.CreatedAt)}, r, err
 }

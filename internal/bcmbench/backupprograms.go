@@ -5,12 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 
 	"bcm/internal/bcmbench/benchgrid"
-	"bcm/internal/bcmbench/report"
 	"bcm/internal/bcmbench/rival"
+	"bcm/internal/testenv/s3server"
 )
 
 // contender is a backup program to compare.
@@ -22,205 +21,209 @@ type contender interface {
 	Verify(ctx context.Context) (rival.Cost, error)
 }
 
-// Names of steps.
-const (
-	stepUnchanged = "unchanged"
-	stepChanged   = "1 % changed" // the files are changed before it
-)
-
 // step is one operation. All contenders complete it before the next one begins.
 type step struct {
-	name string
-	run  func(ctx context.Context, c contender) (rival.Cost, error)
+	name    string
+	prepare func() error // may be nil
+	run     func(context.Context, contender) (rival.Cost, error)
+	costs   map[contender][]rival.Cost // of each round
 }
 
-// resticPath returns the path of restic. It builds restic unless a flag names it.
-func (b *bench) resticPath(ctx context.Context) (string, error) {
-	if b.restic != "" {
-		return b.restic, nil
-	}
-	return rival.BuildRestic(ctx)
-}
+func backUp(ctx context.Context, c contender) (rival.Cost, error) { return c.Backup(ctx) }
 
-// kopiaPath returns the path of kopia's own program. It builds kopia unless a flag names it.
-func (b *bench) kopiaPath(ctx context.Context) (string, error) {
-	if b.kopia != "" {
-		return b.kopia, nil
-	}
-	return rival.BuildKopia(ctx, b.bcm)
-}
+func verify(ctx context.Context, c contender) (rival.Cost, error) { return c.Verify(ctx) }
 
 // measureRestic compares bcm, restic and kopia: all back up, restore and verify the same tree.
-func (b *bench) measureRestic(ctx context.Context) (err error) {
-	restic, err := b.resticPath(ctx)
-	kopia, kopiaErr := b.kopiaPath(ctx)
-	if err := errors.Join(err, kopiaErr); err != nil {
-		b.report.Note("SKIPPED the comparison with restic and kopia: " + err.Error())
-		return nil
-	}
-
-	dir, err := os.MkdirTemp("", "bcmbench-")
+func (b *bench) measureRestic(ctx context.Context) error {
+	t, contenders, err := b.startOnDisk(ctx, b.files, b.mib, "restic", "kopia")
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-
-	t, err := generateTree(filepath.Join(dir, "tree"), b.files, b.mib<<20)
-	if err != nil {
-		return err
-	}
-
-	s, err := b.startBackupGrid(ctx, 1)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, s.Stop()) }()
-
-	contenders := []contender{
-		&bcmContender{backupGrid: s, sources: [][]string{{t.dir}}},
-		&rival.Restic{
-			Binary: restic,
-			Dir:    dir,
-			Tree:   t.dir,
-		},
-		&rival.Kopia{
-			Binary: kopia,
-			Dir:    dir,
-			Tree:   t.dir,
-		},
-	}
-
-	if server, err := exec.LookPath(b.restServer); err == nil {
-		contenders = append(contenders, &rival.Restic{
-			Binary: restic,
-			Server: server,
-			Dir:    dir,
-			Tree:   t.dir,
-		})
-	} else {
-		b.report.Note(
-			"restic with rest-server: SKIPPED, not found: " + err.Error() + "; give its path with -rest-server")
-	}
-
-	b.report.Note(fmt.Sprintf(
-		"%d files of %d MiB; %s; kopia %s; their repositories are on the same disk, their fastest case; "+
-			"bcm's CPU seconds are those of the agent and of the storage",
-		len(t.files), t.bytes>>20, rival.VersionOf(ctx, restic, "version"), rival.VersionOf(ctx, kopia, "--version")))
 
 	return b.compareContenders(ctx, t, contenders)
 }
 
-// compareContenders runs the rounds and reports the results. Files are restored to memory: on a
-// disk's file system, creating files gets slower after many deletions, so the second contender
-// would be at a disadvantage.
-func (b *bench) compareContenders(ctx context.Context, t *tree, contenders []contender) (err error) {
-	dir, err := os.MkdirTemp(benchgrid.MemoryDir(), "bcmbench-")
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-
-	steps := roundSteps(t, filepath.Join(dir, "restored"))
-	costs, err := b.runRounds(ctx, t, contenders, steps)
+// measureUnchanged compares bcm and restic on repeated backups of many unchanged files.
+func (b *bench) measureUnchanged(ctx context.Context) error {
+	_, contenders, err := b.startOnDisk(ctx, b.unchangedFiles, 1, "restic")
 	if err != nil {
 		return err
 	}
 
-	for i, s := range steps {
-		b.reportCosts(s.name, contenders, costs[i])
-		if _, counted := contenders[0].(inBucket); counted {
-			b.reportRequests(s.name, contenders, costs[i])
+	for _, c := range contenders {
+		if err := c.Reset(ctx, 0); err != nil {
+			return fmt.Errorf("%s: %w", c.Name(), err)
+		}
+		if _, err := c.Backup(ctx); err != nil {
+			return fmt.Errorf("%s, first backup: %w", c.Name(), err)
 		}
 	}
 
-	return nil
-}
-
-// roundSteps returns the steps of a round.
-func roundSteps(t *tree, to string) []step {
-	backup := func(ctx context.Context, c contender) (rival.Cost, error) { return c.Backup(ctx) }
-	return []step{
-		{"first backup", backup},
-		{stepUnchanged, backup},
-		{stepChanged, backup},
-		{"restore", func(ctx context.Context, c contender) (rival.Cost, error) {
-			costs, err := c.Restore(ctx, to)
-			if err == nil {
-				err = t.checkRestored(to)
-			}
-			return costs, errors.Join(err, os.RemoveAll(to))
-		}},
-		{"verify all", func(ctx context.Context, c contender) (rival.Cost, error) { return c.Verify(ctx) }},
+	s := &step{name: fmt.Sprintf("%d unchanged files", b.unchangedFiles), run: backUp}
+	for round := range b.rounds {
+		if err := s.runRound(ctx, contenders, round); err != nil {
+			return err
+		}
 	}
+
+	s.addTo(&b.report, contenders)
+
+	own, _ := contenders[0].(*bcmContender)
+	peak, err := own.grid.BackupManagers()[0].PeakResident()
+	b.add("  memory of the agent", "MiB", peak)
+
+	return err
 }
 
-// runRounds runs the rounds and returns the costs by step, contender and round.
-func (b *bench) runRounds(
-	ctx context.Context,
-	t *tree,
-	contenders []contender,
-	steps []step,
-) ([][][]rival.Cost, error) {
-	costs := make([][][]rival.Cost, len(steps))
-	for i := range costs {
-		costs[i] = make([][]rival.Cost, len(contenders))
+// startOnDisk creates a tree and returns its contenders: bcm, and those of the rivals that exist.
+func (b *bench) startOnDisk(ctx context.Context, files, mib int, rivals ...string) (*tree, []contender, error) {
+	t, err := b.newTree(files, mib)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	g, err := b.startBackupGrid(ctx, 1, 1)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	contenders := []contender{b.newContender(g, t.dir)}
+	for _, name := range rivals {
+		if c := b.newRival(ctx, name, t, nil); c != nil {
+			contenders = append(contenders, c)
+		}
+	}
+
+	return t, contenders, nil
+}
+
+// newTree creates a tree that exists until the part ends.
+func (b *bench) newTree(files, mib int) (*tree, error) {
+	dir, err := b.tempDir("")
+	if err != nil {
+		return nil, err
+	}
+
+	t, err := generateTree(filepath.Join(dir, "tree"), files, int64(mib)<<20)
+	if err != nil {
+		return nil, err
+	}
+
+	b.note("%d files of %d MiB", len(t.files), t.bytes>>20)
+	return t, nil
+}
+
+// newRival returns restic or kopia, with its files beside the tree; nil if it doesn't exist.
+func (b *bench) newRival(ctx context.Context, name string, t *tree, bucket *s3server.Bucket) contender {
+	setup := rival.Setup{
+		Binary: b.findRival(ctx, name),
+		Tree:   t.dir,
+		Dir:    t.dir + "-" + name,
+		Bucket: bucket,
+	}
+
+	switch {
+	case setup.Binary == "":
+		return nil
+	case name == "kopia":
+		return &rival.Kopia{Setup: setup}
+	}
+
+	return &rival.Restic{Setup: setup}
+}
+
+// compareContenders runs all steps in each round and reports the results. bcm is the first contender.
+func (b *bench) compareContenders(ctx context.Context, t *tree, contenders []contender) error {
+	// Files are restored to memory. On a disk, creating files gets slower after many deletions, so the
+	// second contender would be at a disadvantage.
+	dir, err := b.tempDir(benchgrid.MemoryDir())
+	if err != nil {
+		return err
+	}
+
+	restore := func(ctx context.Context, c contender) (rival.Cost, error) {
+		target := filepath.Join(dir, "restored")
+		cost, err := c.Restore(ctx, target)
+		if err == nil {
+			err = t.checkRestored(target)
+		}
+
+		return cost, errors.Join(err, os.RemoveAll(target))
+	}
+
+	steps := []*step{
+		{name: "first backup", run: backUp},
+		{name: "nothing changed", run: backUp},
+		{name: "1 % changed", prepare: t.modifyFiles, run: backUp},
+		{name: "restore", run: restore},
+		{name: "verify", run: verify},
 	}
 
 	for round := range b.rounds {
 		for _, c := range contenders {
 			if err := c.Reset(ctx, round); err != nil {
-				return nil, fmt.Errorf("%s: %w", c.Name(), err)
+				return fmt.Errorf("%s: %w", c.Name(), err)
 			}
 		}
 
-		for i, s := range steps {
-			if s.name == stepChanged {
-				if err := t.modifyFiles(); err != nil {
-					return nil, err
-				}
-			}
-
-			for k := range contenders {
-				at := (k + round) % len(contenders) // alternate, because the first one reads from a colder disk cache
-				cost, err := s.run(ctx, contenders[at])
-				if err != nil {
-					return nil, fmt.Errorf("%s, %s: %w", contenders[at].Name(), s.name, err)
-				}
-
-				costs[i][at] = append(costs[i][at], cost)
+		for _, s := range steps {
+			if err := s.runRound(ctx, contenders, round); err != nil {
+				return err
 			}
 		}
 	}
 
-	return costs, nil
+	for _, s := range steps {
+		s.addTo(&b.report, contenders)
+	}
+
+	return nil
 }
 
-// reportCosts reports the costs of one step, and bcm's as a multiple of the others'.
-func (b *bench) reportCosts(step string, contenders []contender, costs [][]rival.Cost) {
-	cpu := func(c rival.Cost) float64 { return c.CPU.Seconds() }
-	wall := func(c rival.Cost) float64 { return c.Wall.Seconds() }
-	metrics := []struct {
-		name    string
-		seconds func(rival.Cost) float64
-	}{{"CPU", cpu}, {"wall", wall}}
+// runRound lets each contender do the step once.
+func (s *step) runRound(ctx context.Context, contenders []contender, round int) error {
+	if s.costs == nil {
+		s.costs = make(map[contender][]rival.Cost)
+	}
 
-	for _, kind := range metrics {
-		for i, c := range contenders {
-			var values []float64
-			for _, cost := range costs[i] {
-				values = append(values, kind.seconds(cost))
-			}
-			b.report.Add(fmt.Sprintf("%s, %s of %s", step, kind.name, c.Name()), "s", report.Goal{}, values...)
+	if s.prepare != nil {
+		if err := s.prepare(); err != nil {
+			return err
+		}
+	}
+
+	for i := range contenders {
+		c := contenders[(i+round)%len(contenders)] // rotate, because the first one reads from a colder disk cache
+		cost, err := s.run(ctx, c)
+		if err != nil {
+			return fmt.Errorf("%s, %s: %w", c.Name(), s.name, err)
 		}
 
-		for i := 1; i < len(contenders); i++ {
-			var ratios []float64
-			for round, cost := range costs[i] {
-				ratios = append(ratios, kind.seconds(costs[0][round])/max(kind.seconds(cost), 1e-3))
-			}
+		s.costs[c] = append(s.costs[c], cost)
+	}
 
-			b.report.Add(fmt.Sprintf("  %s of %s / of %s", kind.name, contenders[0].Name(), contenders[i].Name()),
-				"x", report.Goal{Max: 1}, ratios...)
+	return nil
+}
+
+// addTo reports the costs of the step, and those of bcm as a multiple of the others.
+func (s *step) addTo(r *report, contenders []contender) {
+	own := s.costs[contenders[0]]
+	for i, c := range contenders {
+		costs := s.costs[c]
+		r.add(s.name+", "+c.Name(), "s", column(costs, wallSeconds)...)
+		r.add("  CPU", "s", column(costs, cpuSeconds)...)
+
+		if _, counted := c.(inBucket); counted {
+			r.add("  requests", "", column(costs, func(c rival.Cost) float64 { return float64(c.Requests) })...)
+		}
+
+		if i > 0 {
+			r.addRatio("  time, bcm / "+c.Name(), column(own, wallSeconds), column(costs, wallSeconds)).atMost(1)
+			r.addRatio("  CPU, bcm / "+c.Name(), column(own, cpuSeconds), column(costs, cpuSeconds)).atMost(1)
 		}
 	}
 }
+
+func wallSeconds(c rival.Cost) float64 { return c.Wall.Seconds() }
+
+func cpuSeconds(c rival.Cost) float64 { return c.CPU.Seconds() }

@@ -1,63 +1,42 @@
 package main
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
 	"bcm/internal/backoff"
 	"bcm/internal/bcmbench/benchgrid"
-	"bcm/internal/bcmbench/report"
+	"bcm/internal/bcmbench/process"
 )
 
+// Idle managers do little, so their times are multiples of the length of a round.
 const (
-	clientsSettleTime = 20 * time.Second // until the managers have handled the first reports of new nodes
-	clientsRoundTime  = 15 * time.Second // length of a round
+	idleSettling = 7 // until the managers have handled the first reports of new nodes
+	idleRound    = 5
 )
 
-// measureClients measures what idle clients with an agent cost the managers. Each client has a
-// scheduled task. One grid grows from 100 clients to 10,000. The first measurement, without
-// clients, is subtracted from the others.
-func (b *bench) measureClients(ctx context.Context) (err error) {
-	c, err := benchgrid.StartSimulated(ctx, b.bcm, benchgrid.Simulation{
-		Slots: 1,
-		Speed: scaleSpeed,
-		Size:  scaleSize,
-	})
+// measureClients measures what idle clients with an agent cost the managers, in one growing grid.
+// Each client has a scheduled task.
+func (b *bench) measureClients(ctx context.Context) error {
+	g, err := b.startSimulated(ctx, 0, 1)
 	if err != nil {
 		return err
 	}
-	defer func() { err = cmp.Or(err, c.Stop()) }()
-
-	base, err := b.measureIdleManagers(ctx, c)
-	if err != nil {
+	if err := addIdleSchedule(ctx, g.Grid); err != nil {
 		return err
 	}
 
-	b.report.Add("memory of a manager without clients", "MiB", report.Goal{}, base.memory...)
-	b.report.Add("  CPU", "ms/s", report.Goal{}, base.cpu...)
-
-	for _, n := range []int{100, 1000, 3000, 10_000} {
+	for _, n := range []int{0, 100, 1000, 3000, b.clients} {
 		n = min(n, b.clients)
-		if err := c.Enrol(ctx, n); err != nil {
+		if err := g.Enrol(ctx, n, scheduleName); err != nil {
 			return fmt.Errorf("with %d clients: %w", n, err)
 		}
-
-		u, err := b.measureIdleManagers(ctx, c)
-		if err != nil {
-			return fmt.Errorf("with %d clients: %w", n, err)
+		if err := b.measureIdleManagers(ctx, g.Managers, n); err != nil {
+			return err
 		}
-
-		var cpuPerClient []float64
-		for _, cpu := range u.cpu {
-			cpuPerClient = append(cpuPerClient, float64(len(c.Managers))*(cpu-report.Median(base.cpu))/float64(n))
-		}
-
-		b.report.Add(fmt.Sprintf("memory of a manager, %d idle clients", n), "MiB", report.Goal{}, u.memory...)
-		b.report.Add("  traffic", "KiB/s", report.Goal{}, u.traffic...)
-		b.report.Add("  CPU", "ms/s", report.Goal{}, u.cpu...)
-		b.report.Add("  CPU of all managers for each client", "ms/s", report.Goal{Max: 0.1}, cpuPerClient...)
 
 		if n == b.clients {
 			break
@@ -67,67 +46,68 @@ func (b *bench) measureClients(ctx context.Context) (err error) {
 	return nil
 }
 
-// managerUsage is what a manager uses on average, by round.
-type managerUsage struct {
-	cpu     []float64 // milliseconds a second
-	memory  []float64 // MiB
-	traffic []float64 // KiB a second, in both directions
+const scheduleName = "bench"
+
+// addIdleSchedule adds a schedule that starts nothing while a benchmark runs.
+func addIdleSchedule(ctx context.Context, g *benchgrid.Grid) error {
+	return g.Call(ctx, http.MethodPost, "/v1/schedules", fields{"name": scheduleName, "cron": "0 0 29 2 *"}, nil)
 }
 
-// measureIdleManagers measures the managers of a grid in which nothing happens.
-func (b *bench) measureIdleManagers(ctx context.Context, c *benchgrid.SimulatedGrid) (u managerUsage, err error) {
-	if err := backoff.Sleep(ctx, clientsSettleTime); err != nil {
-		return u, err
+// measureIdleManagers reports what a manager uses on average while nothing happens.
+func (b *bench) measureIdleManagers(ctx context.Context, managers []*benchgrid.Manager, clients int) error {
+	if err := backoff.Sleep(ctx, idleSettling*b.roundLength); err != nil {
+		return err
 	}
 
+	var memory, cpu, traffic []float64
 	for range b.rounds {
-		cpu, traffic, _, err := totalUsage(c.Managers)
+		before, err := meanUsage(managers)
 		if err != nil {
-			return u, err
+			return err
 		}
 
-		began := time.Now()
-		if err := backoff.Sleep(ctx, clientsRoundTime); err != nil {
-			return u, err
+		begin := time.Now()
+		if err := backoff.Sleep(ctx, idleRound*b.roundLength); err != nil {
+			return err
 		}
 
-		cpuAfter, trafficAfter, memory, err := totalUsage(c.Managers)
+		after, err := meanUsage(managers)
 		if err != nil {
-			return u, err
+			return err
 		}
 
-		managerSeconds := time.Since(began).Seconds() * float64(len(c.Managers))
-		u.cpu = append(u.cpu, 1000*(cpuAfter-cpu).Seconds()/managerSeconds)
-		u.traffic = append(u.traffic, float64(trafficAfter-traffic)/1024/managerSeconds)
-		u.memory = append(u.memory, memory/float64(len(c.Managers)))
+		seconds := time.Since(begin).Seconds()
+		memory = append(memory, after.memory)
+		cpu = append(cpu, 100*(after.cpu-before.cpu)/seconds)
+		traffic = append(traffic, (after.traffic-before.traffic)/seconds)
 	}
 
-	return u, nil
+	b.add(fmt.Sprintf("memory of a manager with %d idle clients", clients), "MiB", memory...)
+	b.add("  CPU, of one core", "%", cpu...)
+	b.add("  traffic", "KiB/s", traffic...)
+
+	return nil
 }
 
-// totalUsage returns what managers have used since their start, and their present memory in MiB.
-// All are sums.
-func totalUsage(managers []*benchgrid.Manager) (cpu time.Duration, traffic int64, memory float64, err error) {
+// usage is what a manager uses.
+type usage struct {
+	memory  float64 // MiB at present
+	cpu     float64 // seconds since its start
+	traffic float64 // KiB since its start, in both directions
+}
+
+func meanUsage(managers []*benchgrid.Manager) (mean usage, err error) {
+	n := float64(len(managers))
 	for _, m := range managers {
-		used, err := m.CPU()
-		if err != nil {
-			return 0, 0, 0, err
-		}
+		memory, memoryErr := m.Resident()
+		cpu, cpuErr := process.CPU(m)
+		traffic, trafficErr := m.Traffic()
+		err = errors.Join(err, memoryErr, cpuErr, trafficErr)
 
-		moved, err := m.Traffic()
-		if err != nil {
-			return 0, 0, 0, err
-		}
-
-		size, err := m.Resident()
-		if err != nil {
-			return 0, 0, 0, err
-		}
-
-		cpu += used
-		traffic += moved
-		memory += size
+		mean.memory += memory / n
+		mean.cpu += cpu.Seconds() / n
+		mean.traffic += float64(traffic) / 1024 / n
 	}
 
-	return cpu, traffic, memory, nil
+	return mean, err
 }

@@ -3,40 +3,284 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"time"
 
-	"bcm/internal/bcmbench/nas"
-	"bcm/internal/bcmbench/report"
-	"bcm/internal/testenv/slowfs"
+	"bcm/internal/bcmbench/rival"
 )
 
-// nasMeasurement is a measurement on a slow file server.
-type nasMeasurement func(context.Context, nas.Options, *report.Report) error
+const fewReads, manyReads = 2, 32
 
-// onNAS makes a part of a measurement. The part is skipped if this process may not mount.
-func onNAS(measure nasMeasurement) func(*bench, context.Context) error {
-	return func(b *bench, ctx context.Context) error {
-		o := b.nas
-		o.Bcm, o.Rounds = b.bcm, b.rounds
+// series are the costs of one variant of a backup, one for each round.
+type series []nasCost
 
-		err := measure(ctx, o, &b.report)
-		if errors.Is(err, slowfs.ErrUnavailable) {
-			b.report.Note("SKIPPED: " + err.Error())
-			return nil
+func (s series) wall() []float64 {
+	return column(s, func(c nasCost) float64 { return c.Wall.Seconds() })
+}
+
+func (s series) cpu() []float64 {
+	return column(s, func(c nasCost) float64 { return c.CPU.Seconds() })
+}
+
+// inTurns measures each variant of a backup once in each round, and returns a series for each.
+func inTurns[V any](rounds int, variants []V, backUp func(V) (nasCost, error)) ([]series, error) {
+	all := make([]series, len(variants))
+	for range rounds {
+		for i, v := range variants {
+			cost, err := backUp(v)
+			if err != nil {
+				return nil, err
+			}
+
+			all[i] = append(all[i], cost)
 		}
+	}
 
+	return all, nil
+}
+
+// measureReaders compares 1, 2, 4 and more readers, for a first backup and for an unchanged tree.
+func (b *bench) measureReaders(ctx context.Context) error {
+	s, err := b.startSite(ctx, nasShape{backupManagers: b.readers, mountLimit: operationsPerMount})
+	if err != nil {
 		return err
+	}
+
+	var counts []int
+	for n := 1; n <= b.readers; n *= 2 {
+		counts = append(counts, n)
+	}
+
+	t, err := s.addTree("first", b.nasFiles, evenFolders)
+	if err != nil {
+		return err
+	}
+
+	first, err := inTurns(b.rounds, counts, func(n int) (nasCost, error) {
+		return s.firstBackup(ctx, t, taskOptions{Readers: n})
+	})
+	if err != nil {
+		return err
+	}
+
+	b.reportReaders("first backup", counts, first, map[int]float64{2: 1.8, 4: 3.3, 8: 5.5})
+
+	unchanged, err := s.unchangedBackups(ctx, counts)
+	if err != nil {
+		return err
+	}
+
+	b.reportReaders("nothing changed", counts, unchanged, map[int]float64{2: 1.7, 4: 3, 8: 4.5})
+	return nil
+}
+
+// unchangedBackups measures backups of an unchanged tree with each number of readers.
+func (s *nasSite) unchangedBackups(ctx context.Context, counts []int) ([]series, error) {
+	t, err := s.addTree("unchanged", s.nasFiles*3/2, evenFolders) // larger, since a file needs fewer operations
+	if err != nil {
+		return nil, err
+	}
+
+	task, err := s.grid.addTask(ctx, t.path)
+	if err != nil {
+		return nil, err
+	}
+
+	backUp := func(readers int) (nasCost, error) { return s.backUp(ctx, task, t, taskOptions{Readers: readers}) }
+
+	// The first backup isn't measured, so it needs no delay.
+	if err := s.setDelay(0); err != nil {
+		return nil, err
+	}
+
+	_, err = backUp(s.readers)
+	if err := errors.Join(err, s.setDelay(s.nasDelay)); err != nil {
+		return nil, err
+	}
+
+	return inTurns(s.rounds, counts, backUp)
+}
+
+// reportReaders adds the figures for each number of readers. goals has the speeds by that number.
+func (b *bench) reportReaders(what string, counts []int, all []series, goals map[int]float64) {
+	one := all[0]
+	b.add(what+", 1 reader", "s", one.wall()...)
+
+	for i := 1; i < len(all); i++ {
+		b.add(fmt.Sprintf("%s, %d readers", what, counts[i]), "s", all[i].wall()...)
+		b.addRatio("  speed, compared with one", one.wall(), all[i].wall()).atLeast(goals[counts[i]])
+		b.addRatio("  CPU of the grid, compared with one", all[i].cpu(), one.cpu()).atMost(1.25)
+		b.add("  cutting and joining", "s", column(all[i], func(c nasCost) float64 { return c.serial })...)
 	}
 }
 
-// measureResticOnNAS compares one node with restic on a slow file server.
-func (b *bench) measureResticOnNAS(ctx context.Context) error {
-	restic, err := b.resticPath(ctx)
+// measureBusyServer compares first backups by few and by many readers, from a server that the few
+// saturate.
+func (b *bench) measureBusyServer(ctx context.Context) error {
+	few := max(b.readers/4, 1)
+	s, err := b.startSite(ctx, nasShape{
+		backupManagers: b.readers,
+		mountLimit:     operationsPerMount,
+		serverLimit:    few * operationsPerMount,
+	})
 	if err != nil {
-		b.report.Note("SKIPPED the comparison with restic: " + err.Error())
-		return nil //nolint:nilerr // the report says so
+		return err
 	}
 
-	return onNAS(func(ctx context.Context, o nas.Options, r *report.Report) error {
-		return nas.MeasureRestic(ctx, o, restic, r)
-	})(b, ctx)
+	t, err := s.addTree("files", b.nasFiles, evenFolders)
+	if err != nil {
+		return err
+	}
+
+	all, err := inTurns(b.rounds, []int{few, b.readers}, func(n int) (nasCost, error) {
+		return s.firstBackup(ctx, t, taskOptions{Readers: n})
+	})
+	if err != nil {
+		return err
+	}
+
+	b.add(fmt.Sprintf("busy server, readers: %d", few), "s", all[0].wall()...)
+	b.add(fmt.Sprintf("busy server, readers: %d", b.readers), "s", all[1].wall()...)
+	b.addRatio("  compared with fewer", all[1].wall(), all[0].wall()).atMost(1)
+
+	return nil
+}
+
+// measureUneven measures first backups of a tree with most files in one folder, by readers of which
+// one is slow. It compares them with an even tree and equal readers of the same total speed.
+func (b *bench) measureUneven(ctx context.Context) error {
+	const slowFactor = 4
+	readers := max(b.readers/2, 2)
+	totalSpeed := float64(readers-1) + 1.0/slowFactor // in fast readers
+	equalDelay := time.Duration(float64(b.nasDelay) * float64(readers) / totalSpeed)
+
+	s, err := b.startSite(ctx, nasShape{backupManagers: readers, mountLimit: operationsPerMount})
+	if err != nil {
+		return err
+	}
+
+	even, evenErr := s.addTree("even", b.nasFiles, evenFolders)
+	uneven, unevenErr := s.addTree("uneven", b.nasFiles, unevenFolders)
+	if err := errors.Join(evenErr, unevenErr); err != nil {
+		return err
+	}
+
+	type variant struct {
+		tree               nasTree
+		delay, delayOfLast time.Duration
+	}
+
+	variants := []variant{{even, equalDelay, equalDelay}, {uneven, b.nasDelay, slowFactor * b.nasDelay}}
+	all, err := inTurns(b.rounds, variants, func(v variant) (nasCost, error) {
+		if err := errors.Join(s.setDelay(v.delay), s.mounts[readers-1].SetDelay(v.delayOfLast)); err != nil {
+			return nasCost{}, err
+		}
+		return s.firstBackup(ctx, v.tree, taskOptions{Readers: readers})
+	})
+	if err != nil {
+		return err
+	}
+
+	b.add("even tree, equal readers", "s", all[0].wall()...)
+	b.add("uneven tree, one slow reader", "s", all[1].wall()...)
+	b.addRatio("  compared with the even case", all[1].wall(), all[0].wall()).atMost(1.3)
+
+	return nil
+}
+
+// measureMaxReads compares first backups by one node with few and with many reads at once, on a mount
+// without a limit.
+func (b *bench) measureMaxReads(ctx context.Context) error {
+	s, err := b.startSite(ctx, nasShape{backupManagers: 1})
+	if err != nil {
+		return err
+	}
+
+	for _, l := range []struct {
+		name     string
+		folderOf layout
+	}{{"many folders", evenFolders}, {"one folder", flatFolder}} {
+		t, err := s.addTree(l.name, b.nasFiles/6, l.folderOf) // smaller, since few reads are slow
+		if err != nil {
+			return err
+		}
+
+		all, err := inTurns(b.rounds, []int{fewReads, manyReads}, func(n int) (nasCost, error) {
+			return s.firstBackup(ctx, t, taskOptions{Readers: 1, MaxReads: n})
+		})
+		if err != nil {
+			return err
+		}
+
+		b.add(fmt.Sprintf("%s, %d reads at once", l.name, fewReads), "s", all[0].wall()...)
+		b.add(fmt.Sprintf("%s, %d reads at once", l.name, manyReads), "s", all[1].wall()...)
+		b.addRatio("  speed, compared with fewer", all[0].wall(), all[1].wall()).atLeast(12)
+	}
+
+	return nil
+}
+
+// measureResticOnNAS compares first backups by one node and by restic, on the same mount. Restic runs
+// with few reads at once, which is its default, and with many.
+func (b *bench) measureResticOnNAS(ctx context.Context) error {
+	s, err := b.startSite(ctx, nasShape{backupManagers: 1, mountLimit: operationsPerMount})
+	if err != nil {
+		return err
+	}
+
+	t, err := s.addTree("files", b.nasFiles/30, evenFolders) // smaller, since restic is slow here
+	if err != nil {
+		return err
+	}
+
+	variants := map[string]func() (nasCost, error){
+		"bcm": func() (nasCost, error) { return s.firstBackup(ctx, t, taskOptions{Readers: 1}) },
+	}
+
+	restic := rival.Restic{Setup: rival.Setup{
+		Binary:  b.findRival(ctx, "restic"),
+		Tree:    ".", // the kernel caches no names here, so relative paths save a lookup for each operation
+		WorkDir: filepath.Join(s.mounts[0].Dir, "files"),
+		Dir:     filepath.Join(s.dir, "restic"),
+	}}
+	if restic.Binary != "" {
+		variants["restic"] = firstByRestic(ctx, restic)
+		restic.Reads = manyReads
+
+		if restic.CanSetReads(ctx) {
+			variants[fmt.Sprintf("restic with %d reads at once", manyReads)] = firstByRestic(ctx, restic)
+		} else {
+			b.note("SKIPPED restic with %d reads at once: this version is too old", manyReads)
+		}
+	}
+
+	names := slices.Sorted(maps.Keys(variants)) // bcm is the first
+	all, err := inTurns(b.rounds, names, func(name string) (nasCost, error) { return variants[name]() })
+	if err != nil {
+		return err
+	}
+
+	for i, name := range names {
+		b.add("slow file server, "+name, "s", all[i].wall()...)
+		if i > 0 {
+			b.addRatio("  time, restic / bcm", all[i].wall(), all[0].wall()).atLeast(2)
+		}
+	}
+
+	return nil
+}
+
+// firstByRestic returns the variant in which restic backs up into an empty repository.
+func firstByRestic(ctx context.Context, restic rival.Restic) func() (nasCost, error) {
+	return func() (nasCost, error) {
+		if err := restic.Reset(ctx, 0); err != nil {
+			return nasCost{}, err
+		}
+
+		cost, err := restic.Backup(ctx)
+		return nasCost{Cost: cost}, err
+	}
 }

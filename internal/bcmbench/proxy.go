@@ -1,397 +1,277 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"crypto/tls"
-	"errors"
+	"crypto/x509"
 	"fmt"
 	"io"
-	"net"
+	"log"
 	"net/http"
 	"net/http/httptest"
-	"strconv"
+	"net/netip"
 	"strings"
 	"time"
 
 	"bcm/api/client"
-	"bcm/internal/backoff"
+	"bcm/fsm"
 	"bcm/internal/bcmbench/benchgrid"
-	"bcm/internal/bcmbench/load"
 	"bcm/internal/bcmbench/process"
-	"bcm/internal/bcmbench/report"
 	"bcm/internal/bcmbench/rival"
 	"bcm/pki"
 )
 
-// proxyTarget is a reverse proxy under test, in front of the benchmark's origin server.
-type proxyTarget struct {
+// route is a way to the origin server through a proxy, with TLS on both sides.
+type route struct {
 	name, host, prefix string
-	tlsConfig          *tls.Config
-	processes          []*process.Process
+	trust              *tls.Config
+
+	requests *load
+	streams  []float64 // MiB a second, in each round
 }
+
+// Address implements [system].
+func (r *route) Address(context.Context, bool) (string, *tls.Config, error) {
+	return r.host, r.trust, nil
+}
+
+// CPU implements [system]. The CPU time of proxies isn't reported.
+func (r *route) CPU() (time.Duration, error) { return 0, nil }
 
 // smallResponse has about the size of a SEP sesam server's most frequent responses.
 var smallResponse = `{"name":"` + strings.Repeat("x", 288) + `"}`
 
-// measureProxy compares bcm's proxy for SEP sesam servers with nginx: requests, streams and
-// memory, with TLS on both sides.
+// measureProxy compares bcm's ways to SEP sesam servers with nginx, for small requests and a stream.
 func (b *bench) measureProxy(ctx context.Context) error {
-	origin := httptest.NewTLSServer(http.HandlerFunc(handleOrigin))
-	defer origin.Close()
-
-	g, err := b.sharedGrid(ctx)
+	routes, err := b.openRoutes(ctx, b.startOrigin(b.serveData))
 	if err != nil {
 		return err
 	}
 
-	all, err := b.registerOrigin(ctx, g, origin)
-	if err != nil {
+	var loads []*load
+	for _, r := range routes {
+		r.requests = &load{
+			name:    "requests, " + r.name,
+			system:  r,
+			clients: usualClients,
+			request: func(int, int) string { return r.get("/small") },
+		}
+		loads = append(loads, r.requests)
+
+		// A port or a tunnel opens a moment after it was requested.
+		if err := process.Await(ctx, func() error { return r.fetch(ctx, "/small", len(smallResponse)) }); err != nil {
+			return fmt.Errorf("%s: %w", r.name, err)
+		}
+	}
+
+	if err := b.runLoads(ctx, loads...); err != nil {
 		return err
 	}
 
-	port, err := openPort(ctx, g, origin)
-	if err != nil {
-		return err
-	}
-
-	all = append(all, port)
-	if n, err := rival.StartNginx(ctx, g.Dir, b.nginx, origin); err != nil {
-		b.report.Note("proxy: SKIPPED the comparison with nginx: " + err.Error())
-	} else {
-		defer n.Stop()
-		all = append(all, &proxyTarget{
-			name:      nginxName,
-			host:      n.Host,
-			prefix:    "",
-			tlsConfig: n.TLSConfig,
-			processes: n.Processes,
-		})
-	}
-
-	rates := make(map[string][]float64)
 	for range b.rounds {
-		for _, p := range all {
-			if err := b.proxyRound(ctx, p, rates); err != nil {
-				return fmt.Errorf("%s: %w", p.name, err)
+		for _, r := range routes {
+			begin := time.Now()
+			if err := r.fetch(ctx, "/stream", b.mib<<20); err != nil {
+				return fmt.Errorf("stream, %s: %w", r.name, err)
 			}
+
+			r.streams = append(r.streams, float64(b.mib)/time.Since(begin).Seconds())
 		}
 	}
 
-	for _, what := range proxyFigures {
-		for _, p := range all {
-			b.report.Add(what.name+", "+p.name, what.unit, report.Goal{}, rates[p.name+what.name]...)
-		}
-	}
-
-	b.compareProxies(rates)
-
+	b.reportRoutes(routes)
 	return nil
 }
 
-// compareProxies reports the figures of one proxy as a share of those of another.
-func (b *bench) compareProxies(rates map[string][]float64) {
-	comparisons := []struct {
-		proxy, baseline string
-		figure          int
-		minShare        float64
-	}{
-		{directName, nginxName, figureManyClients, 0.7},
-		{portName, nginxName, figureManyClients, 0.7},
-		{directName, nginxName, figureStream, 0.9},
-		{portName, nginxName, figureStream, 0.9},
-		{tunnelName, directName, figureOneClient, 0.5},
-		{tunnelName, directName, figureManyClients, 0.5},
-		{tunnelName, directName, figureStream, 0.5},
+// reportRoutes reports the routes, which are in the order of [bench.openRoutes].
+func (b *bench) reportRoutes(routes []*route) {
+	for _, r := range routes {
+		b.add(r.requests.name, "/s", r.requests.rates...)
+		b.add("stream, "+r.name, "MiB/s", r.streams...)
 	}
 
-	for _, c := range comparisons {
-		name := proxyFigures[c.figure].name
+	compare := func(r, baseline *route, requestsGoal, streamGoal float64) {
+		names := r.name + " / " + baseline.name
+		b.addRatio("requests, "+names, r.requests.rates, baseline.requests.rates).atLeast(requestsGoal)
+		b.addRatio("stream, "+names, r.streams, baseline.streams).atLeast(streamGoal)
+	}
 
-		var shares []float64
-		for i, baseline := range rates[c.baseline+name] {
-			shares = append(shares, rates[c.proxy+name][i]/baseline)
-		}
+	proxy, entrance := routes[0], routes[1]
+	compare(routes[2], proxy, 0.5, 0.5)
 
-		title := fmt.Sprintf("%s, %s of %s", name, c.proxy, c.baseline)
-		b.report.Add(title, "", report.Goal{Min: c.minShare}, shares...)
+	for _, nginx := range routes[3:] {
+		compare(proxy, nginx, 0.7, 0.9)
+		compare(entrance, nginx, 0.7, 0.9)
 	}
 }
 
-// Names of the proxies in the report.
-const (
-	directName = "bcm"
-	tunnelName = "bcm through a tunnel"
-	portName   = "bcm by a port"
-	nginxName  = "nginx"
-)
-
-// Indexes of proxyFigures.
-const (
-	figureOneClient = iota
-	figureManyClients
-	figureCPU
-	figureStream
-	figureStreamMemory
-)
-
-var proxyFigures = []struct{ name, unit string }{
-	{"proxied requests, 1 client", "/s"},
-	{"proxied requests, 64 clients", "/s"},
-	{"  CPU of the proxy, 64 clients", "µs/op"},
-	{"proxied stream", "MiB/s"},
-	{"  memory gained while streaming", "MiB"},
-}
-
-// handleOrigin is the origin's handler. It sends a small response, or as many MiB as the path
-// says.
-func handleOrigin(w http.ResponseWriter, r *http.Request) {
-	n, err := strconv.Atoi(strings.TrimPrefix(r.URL.Path, "/stream/"))
+// openRoutes returns the routes through the proxy, an entrance, a tunnel and, if it exists, nginx.
+func (b *bench) openRoutes(ctx context.Context, origin *httptest.Server) ([]*route, error) {
+	g, err := b.startGrid(ctx, benchgrid.Shape{Managers: 3})
 	if err != nil {
+		return nil, err
+	}
+
+	leader, err := g.Leader(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := addServer(ctx, g, "near", origin, ""); err != nil {
+		return nil, err
+	}
+	if err := addServer(ctx, g, "far", origin, g.OtherManagers(leader)[0].Name); err != nil {
+		return nil, err
+	}
+
+	entrance, err := openEntrance(ctx, g, "near")
+	if err != nil {
+		return nil, err
+	}
+
+	atLeader := func(name, server string) *route {
+		return &route{
+			name:   name,
+			host:   leader.Host,
+			prefix: "/sesam/" + server,
+			trust:  g.TLSConfig,
+		}
+	}
+
+	trustOrigin := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13}
+	trustOrigin.RootCAs.AddCert(origin.Certificate())
+	routes := []*route{
+		atLeader("proxy", "near"),
+		{name: "entrance", host: entrance, trust: trustOrigin},
+		atLeader("tunnel", "far"),
+	}
+
+	nginx, err := b.startNginx(ctx, origin)
+	if nginx != "" {
+		routes = append(routes, &route{name: "nginx", host: nginx, trust: trustOrigin})
+	}
+
+	return routes, err
+}
+
+// openEntrance requests a port for a server and returns its address. The managers share a host, so
+// only one of them gets the port.
+func openEntrance(ctx context.Context, g *benchgrid.Grid, server string) (string, error) {
+	host, err := process.ReserveAddress(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	entrances := []client.Entrance{{Listen: int64(netip.MustParseAddrPort(host).Port())}}
+	return host, g.Call(ctx, http.MethodPatch, "/v1/nodes/"+server, fields{"entrances": entrances}, nil)
+}
+
+// startNginx starts nginx until the part ends, and returns its address; "" if it isn't installed.
+func (b *bench) startNginx(ctx context.Context, origin *httptest.Server) (string, error) {
+	binary := b.findRival(ctx, "nginx")
+	if binary == "" {
+		return "", nil
+	}
+
+	dir, err := b.tempDir("")
+	if err != nil {
+		return "", err
+	}
+
+	nginx, host, err := rival.StartNginx(ctx, binary, dir, origin)
+	if err == nil {
+		b.atEnd(nginx.Stop)
+	}
+
+	return host, err
+}
+
+func (r *route) get(path string) string {
+	return "GET " + r.prefix + path + " HTTP/1.1\r\nHost: bench\r\n\r\n"
+}
+
+// fetch reads a response on a new connection and checks its size.
+func (r *route) fetch(ctx context.Context, path string, want int) error {
+	conn, err := dial(ctx, r.host, r.trust)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+
+	got, err := conn.roundTrip(r.get(path), process.StartTimeout)
+	if err == nil && got != int64(want) {
+		return fmt.Errorf("got %d of %d bytes", got, want)
+	}
+
+	return err
+}
+
+// serveData sends a stream or a small response.
+func (b *bench) serveData(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path != "/stream" {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = io.WriteString(w, smallResponse)
 		return
 	}
 
 	part := make([]byte, 1<<20)
-	for range n {
+	for range b.mib {
 		if _, err := w.Write(part); err != nil {
 			return // the client has disconnected
 		}
 	}
 }
 
-// registerOrigin registers the origin as a server of the grid, once directly and once through a
-// node.
-func (b *bench) registerOrigin(
-	ctx context.Context,
-	g *benchgrid.Grid,
-	origin *httptest.Server,
-) ([]*proxyTarget, error) {
-	leader, err := g.Leader(ctx, true)
-	if err != nil {
-		return nil, err
-	}
+// startOrigin starts a server that stands for a SEP sesam server until the part ends. A simulated
+// one would be the bottleneck. Of the real API it has only the login, because bcm checks that before
+// it adds a server.
+func (b *bench) startOrigin(handler http.HandlerFunc) *httptest.Server {
+	origin := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Path == "/sep/api/v2/auth/login":
+			w.Header().Set("Content-Type", "application/json")
+			_, _ = io.WriteString(w, `{"sessionId":"bench"}`)
+		case strings.HasPrefix(r.URL.Path, "/sep/"):
+			http.NotFound(w, r)
+		default:
+			handler(w, r)
+		}
+	}))
 
-	via := g.OtherManagers(leader)[0] // its agent works like any other
-	server := map[string]any{
-		"name":        "origin",
-		"roles":       []string{"sesam-server"},
+	origin.Config.ErrorLog = log.New(io.Discard, "", 0) // a killed leader leaves unfinished handshakes
+	origin.StartTLS()
+	b.atEnd(func() error {
+		origin.Close()
+		return nil
+	})
+
+	return origin
+}
+
+// addServer adds an origin to the grid, with pass-through, and waits until all managers know it. The
+// managers reach it through the node via, or directly.
+func addServer(ctx context.Context, g *benchgrid.Grid, name string, origin *httptest.Server, via string) error {
+	server := fields{
+		"name":        name,
+		"roles":       []string{fsm.RoleSesam},
 		"address":     origin.URL,
 		"user":        "bench",
 		"password":    "bench",
 		"fingerprint": pki.Fingerprint(origin.Certificate()),
 		"passthrough": true,
 	}
+	if via != "" {
+		server["via"] = via
+		server["address"] = strings.Replace(origin.URL, "127.0.0.1", "localhost", 1) // addresses must differ
+	}
 	if err := g.Call(ctx, http.MethodPost, "/v1/nodes", server, nil); err != nil {
-		return nil, err
-	}
-
-	server["name"] = "far"
-	server["via"] = via.Name
-	server["address"] = strings.Replace(origin.URL, "127.0.0.1", "localhost", 1)
-	if err := g.Call(ctx, http.MethodPost, "/v1/nodes", server, nil); err != nil {
-		return nil, err
-	}
-
-	trust := g.TLSConfig.Clone()
-	trust.ServerName, _, _ = strings.Cut(leader.Host, ":")
-	direct := &proxyTarget{
-		name:      directName,
-		host:      leader.Host,
-		prefix:    "/sesam/origin",
-		tlsConfig: trust,
-		processes: []*process.Process{leader.Process},
-	}
-
-	tunnelled := &proxyTarget{
-		name:      tunnelName,
-		host:      leader.Host,
-		prefix:    "/sesam/far",
-		tlsConfig: trust,
-		processes: []*process.Process{leader.Process, via.Process},
-	}
-
-	return []*proxyTarget{direct, tunnelled}, nil
-}
-
-// proxyRound runs one round for one proxy.
-func (b *bench) proxyRound(ctx context.Context, p *proxyTarget, rates map[string][]float64) error {
-	note := func(i int, v float64) {
-		rates[p.name+proxyFigures[i].name] = append(rates[p.name+proxyFigures[i].name], v)
-	}
-	for i, clients := range []int{1, 64} {
-		lines := make([]*load.Connection, clients)
-		for j := range lines {
-			var err error
-			if lines[j], err = load.Dial(ctx, p.tlsConfig, p.host); err != nil {
-				return err
-			}
-			defer lines[j].Conn.Close()
-		}
-
-		before, err := p.cpu()
-		if err != nil {
-			return err
-		}
-
-		l := &load.Load{
-			Request: func(int, int) string { return "GET " + p.prefix + "/small HTTP/1.1\r\nHost: bench\r\n\r\n" },
-		}
-		begin := time.Now()
-
-		times, last := l.Send(lines, begin, b.roundLength)
-		if len(times) == 0 || l.Failed > 0 {
-			return fmt.Errorf("%d of %d clients failed: %w", l.Failed, clients, last)
-		}
-
-		took := time.Since(begin)
-		after, err := p.cpu()
-		if err != nil {
-			return err
-		}
-
-		note(i, float64(len(times))/took.Seconds())
-		if clients > 1 {
-			note(figureCPU, float64((after-before).Microseconds())/float64(len(times)))
-		}
-	}
-
-	rate, gained, err := b.measureStream(ctx, p)
-	if err != nil {
 		return err
 	}
 
-	note(figureStream, rate)
-	note(figureStreamMemory, gained)
+	for _, m := range g.Managers {
+		if err := m.Call(ctx, http.MethodGet, "/v1/nodes/"+name+"?consistent", nil, nil); err != nil {
+			return err
+		}
+	}
+
 	return nil
-}
-
-// measureStream reads a response of b.mib MiB and returns the rate and the growth of the proxy's
-// memory.
-func (b *bench) measureStream(ctx context.Context, p *proxyTarget) (rate, gained float64, err error) {
-	l, err := load.Dial(ctx, p.tlsConfig, p.host)
-	if err != nil {
-		return 0, 0, err
-	}
-	defer l.Conn.Close()
-
-	before, err := p.resident()
-	if err != nil {
-		return 0, 0, err
-	}
-
-	begin := time.Now()
-	if _, err := fmt.Fprintf(l.Conn, "GET %s/stream/%d HTTP/1.1\r\nHost: bench\r\n\r\n", p.prefix, b.mib); err != nil {
-		return 0, 0, err
-	}
-
-	resp, err := http.ReadResponse(l.Reader, nil)
-	if err != nil {
-		return 0, 0, err
-	}
-	defer resp.Body.Close()
-
-	highest, read := before, int64(0)
-	for in := bufio.NewReader(resp.Body); ; {
-		n, err := io.CopyN(io.Discard, in, 16<<20)
-		read += n
-		if errors.Is(err, io.EOF) {
-			break
-		}
-
-		if err != nil {
-			return 0, 0, err
-		}
-
-		now, err := p.resident()
-		if err != nil {
-			return 0, 0, err
-		}
-
-		highest = max(highest, now)
-	}
-
-	if read != b.mib<<20 {
-		return 0, 0, fmt.Errorf("got %d of %d bytes", read, b.mib<<20)
-	}
-
-	return float64(b.mib) / time.Since(begin).Seconds(), highest - before, nil
-}
-
-func (p *proxyTarget) cpu() (sum time.Duration, err error) {
-	for _, one := range p.processes {
-		used, err := one.CPU()
-		if err != nil {
-			return 0, err
-		}
-		sum += used
-	}
-
-	return sum, nil
-}
-
-func (p *proxyTarget) resident() (sum float64, err error) {
-	for _, one := range p.processes {
-		size, err := one.Resident()
-		if err != nil {
-			return 0, err
-		}
-		sum += size
-	}
-
-	return sum, nil
-}
-
-// openPort opens a port for the origin on the managers. As they share a host, only one of them
-// gets it.
-func openPort(ctx context.Context, g *benchgrid.Grid, origin *httptest.Server) (*proxyTarget, error) {
-	host, err := process.ReserveAddress(ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	_, port, _ := net.SplitHostPort(host)
-	listen, err := strconv.Atoi(port)
-	if err != nil {
-		return nil, err
-	}
-
-	err = g.Call(ctx, http.MethodPatch, "/v1/nodes/origin",
-		map[string]any{"entrances": []client.Entrance{{Listen: int64(listen)}}}, nil)
-	if err != nil {
-		return nil, err
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, process.StartTimeout)
-	defer cancel()
-
-	for {
-		var n struct{ Server client.SesamServer }
-		if err := g.Call(ctx, http.MethodGet, "/v1/nodes/origin", nil, &n); err != nil {
-			return nil, err
-		}
-
-		for _, w := range n.Server.Ways {
-			if w.Listen != int64(listen) || len(w.Closed) != len(g.Managers)-1 {
-				continue
-			}
-
-			for _, m := range g.Managers {
-				if w.Closed[m.Name] == "" {
-					return &proxyTarget{
-						name:      portName,
-						host:      host,
-						prefix:    "",
-						tlsConfig: load.TLSConfig(origin),
-						processes: []*process.Process{m.Process},
-					}, nil
-				}
-			}
-		}
-
-		if err := backoff.Sleep(ctx, 50*time.Millisecond); err != nil {
-			return nil, fmt.Errorf("the port was not opened in time: %w", err)
-		}
-	}
 }

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,62 +14,43 @@ import (
 	"bcm/internal/backoff"
 	"bcm/internal/bcmbench/benchgrid"
 	"bcm/internal/bcmbench/process"
-	"bcm/internal/bcmbench/report"
-	"bcm/pki"
 )
 
 // The load on the proxy while leaders are killed.
 const (
-	proxyClients = 64
 	proxyServers = 4
 	proxyPause   = 5 * time.Millisecond // of a client between two requests
-	proxyKills   = 3
-	killInterval = 4 * time.Second // between two kills
 )
 
 // measureProxyFailover kills leaders while 64 clients use SEP sesam servers through the proxy, each
 // in its own session. It reports which requests fail and checks that every client gets the
 // responses of its own session and server.
-func (b *bench) measureProxyFailover(ctx context.Context) (err error) {
-	g, err := benchgrid.Start(ctx, b.bcm, benchgrid.Shape{Managers: 3})
+func (b *bench) measureProxyFailover(ctx context.Context) error {
+	g, err := b.startGrid(ctx, benchgrid.Shape{Managers: 3})
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, g.Stop()) }()
 
-	if _, err := g.Leader(ctx, true); err != nil {
-		return err
-	}
-
-	c := &proxyTest{Grid: g}
 	for i := range proxyServers {
-		origin := newSessionEchoServer(fmt.Sprint("origin-", i))
-		defer origin.Close()
-		err := g.Call(ctx, http.MethodPost, "/v1/nodes",
-			map[string]any{
-				"name":        origin.name,
-				"roles":       []string{"sesam-server"},
-				"address":     origin.URL,
-				"user":        "bench",
-				"password":    "bench",
-				"fingerprint": pki.Fingerprint(origin.Certificate()),
-				"passthrough": true,
-			},
-			nil)
-		if err != nil {
+		name := fmt.Sprint("origin-", i)
+		origin := b.startOrigin(func(w http.ResponseWriter, r *http.Request) {
+			_, _ = io.WriteString(w, name+" "+r.Header.Get("X-Sep-Session"))
+		})
+		if err := addServer(ctx, g, name, origin, ""); err != nil {
 			return err
 		}
 	}
 
+	c := &proxyTest{Grid: g}
 	working, stopClients := context.WithCancel(ctx)
 	defer stopClients()
 
 	var wg sync.WaitGroup
-	for i := range proxyClients {
+	for i := range usualClients {
 		wg.Go(func() { c.runClient(working, i) })
 	}
 
-	err = c.killLeaders(ctx)
+	err = c.killLeaders(ctx, b.rounds, b.roundLength)
 	stopClients()
 	wg.Wait()
 
@@ -79,41 +58,43 @@ func (b *bench) measureProxyFailover(ctx context.Context) (err error) {
 		return err
 	}
 
-	return c.addToReport(b)
+	return c.addTo(&b.report)
 }
 
 // proxyTest collects the results of the clients.
 type proxyTest struct {
 	*benchgrid.Grid
-	mu           sync.Mutex
 	killTimes    []time.Time
+	mu           sync.Mutex
 	failureTimes []time.Time
 	answered     atomic.Int64
 	misrouted    atomic.Int64 // responses of another session or server
 }
 
-// killLeaders kills the leader several times.
-func (c *proxyTest) killLeaders(ctx context.Context) error {
-	for range proxyKills {
-		if err := backoff.Sleep(ctx, killInterval); err != nil {
+// killLeaders kills and restarts the leader several times. Before and after each kill, the grid is
+// healthy for some time.
+func (c *proxyTest) killLeaders(ctx context.Context, kills int, calm time.Duration) error {
+	for {
+		if _, err := c.Leader(ctx); err != nil {
 			return err
 		}
+		if err := backoff.Sleep(ctx, calm); err != nil {
+			return err
+		}
+		if len(c.killTimes) == kills {
+			return nil
+		}
 
-		leader, err := c.Leader(ctx, true)
+		leader, err := c.Leader(ctx)
 		if err != nil {
 			return err
 		}
 
-		c.mu.Lock()
 		c.killTimes = append(c.killTimes, time.Now())
-		c.mu.Unlock()
-
 		if err := errors.Join(leader.Kill(ctx), leader.Start()); err != nil {
 			return err
 		}
 	}
-
-	return backoff.Sleep(ctx, killInterval)
 }
 
 // runClient sends requests in one session until ctx ends. Like a real client it follows redirects
@@ -131,7 +112,7 @@ func (c *proxyTest) runClient(ctx context.Context, client int) {
 	at := client % len(c.Managers)
 	host := c.Managers[at].Host
 	for backoff.Sleep(ctx, proxyPause) == nil {
-		next, body, err := c.request(ctx, api, host, "/sesam/"+origin+"/sep/api/v2/whoami", session)
+		next, body, err := c.request(ctx, api, host, "/sesam/"+origin+"/whoami", session)
 		switch {
 		case ctx.Err() != nil:
 			return
@@ -187,8 +168,8 @@ func (c *proxyTest) request(
 	return "", string(data), nil
 }
 
-// addToReport reports the time from each kill to the last failed request.
-func (c *proxyTest) addToReport(b *bench) error {
+// addTo reports the time from each kill to the last failed request.
+func (c *proxyTest) addTo(r *report) error {
 	last := make([]float64, len(c.killTimes))
 	beforeFirstKill := 0
 	for _, at := range c.failureTimes {
@@ -207,16 +188,8 @@ func (c *proxyTest) addToReport(b *bench) error {
 		last[kill] = max(last[kill], at.Sub(c.killTimes[kill]).Seconds())
 	}
 
-	b.report.Add(
-		fmt.Sprintf("last failed request of %d clients after the leader was killed", proxyClients),
-		"s",
-		report.Goal{Max: 0.7, Worst: 1},
-		last...,
-	)
-
-	b.report.Add("  requests that failed before the first kill", "", report.Goal{Zero: true}, float64(beforeFirstKill))
-	b.report.Add("  responses of another session or server", "", report.Goal{Zero: true}, float64(c.misrouted.Load()))
-	b.report.Note(fmt.Sprintf("carry: %d requests were answered, %d failed", c.answered.Load(), len(c.failureTimes)))
+	r.add("last failed request through the proxy after a killed leader", "s", last...).atMost(0.7).neverAbove(1)
+	r.note("proxy-failover: %d requests were answered, %d failed", c.answered.Load(), len(c.failureTimes))
 
 	if c.misrouted.Load() > 0 || beforeFirstKill > 0 || c.answered.Load() == 0 {
 		return fmt.Errorf("%d responses of another session or server, %d failures before the first kill, %d responses",
@@ -224,23 +197,4 @@ func (c *proxyTest) addToReport(b *bench) error {
 	}
 
 	return nil
-}
-
-// sessionEchoServer is a server whose responses contain its name and the request's session.
-type sessionEchoServer struct {
-	*httptest.Server
-	name string
-}
-
-func newSessionEchoServer(name string) *sessionEchoServer {
-	return &sessionEchoServer{
-		name: name,
-		Server: httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if !strings.HasSuffix(r.URL.Path, "/whoami") {
-				http.NotFound(w, r)
-				return
-			}
-			_, _ = io.WriteString(w, name+" "+r.Header.Get("X-Sep-Session"))
-		})),
-	}
 }

@@ -5,179 +5,237 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
 
 	"bcm/internal/bcmbench/benchgrid"
-	"bcm/internal/bcmbench/load"
-	"bcm/internal/bcmbench/report"
+	"bcm/internal/bcmbench/process"
 	"bcm/internal/bcmbench/rival"
 )
 
-// measureWrites measures durable, authenticated writes over HTTPS.
-func (b *bench) measureWrites(ctx context.Context) (err error) {
-	g, err := b.gridWithLoadObjects(ctx)
-	if err != nil {
-		return err
-	}
+// Numbers of clients. Each one writes and reads an object of its own.
+const (
+	usualClients = 64
+	manyClients  = 256
+)
 
-	e := b.startEtcd(ctx)
-	defer func() { err = errors.Join(err, e.Stop()) }()
+// comparison is a load on bcm, and how it compares with the same load on etcd.
+type comparison struct {
+	name        string
+	clients     int
+	follower    bool
+	request     func(client, call int) string
+	etcdRequest func(e *rival.Etcd, client, call int) string
+	plainEtcd   bool    // without TLS and token
+	minRate     float64 // goal, as a multiple of etcd's
+	maxP99      float64 // likewise
 
-	write := func(client, call int) string {
-		return g.RawRequest(
-			http.MethodPatch,
-			fmt.Sprintf("/v1/clients/load-%d", client%load.Objects),
-			fmt.Sprintf(`{"labels":{"call":"%d"}}`, call),
-		)
-	}
-
-	return b.measureLoads(ctx, g, e, []*load.Load{
-		{
-			Name:        "writes, 1 client",
-			Clients:     1,
-			Request:     write,
-			EtcdRequest: e.Put,
-			LatencyGoal: report.Goal{Max: 1},
-		},
-		{
-			Name:        "writes, 64 clients",
-			Clients:     64,
-			Request:     write,
-			EtcdRequest: e.Put,
-			RateGoal:    report.Goal{Min: 1.6},
-		},
-		{
-			Name:        "writes through a follower, 64 clients",
-			Clients:     64,
-			Follower:    true,
-			Request:     write,
-			EtcdRequest: e.Put,
-			RateGoal:    report.Goal{Min: 1.2},
-		},
-		{
-			Name:    "writes, 256 clients",
-			Clients: 256,
-			Request: write,
-		},
-		{
-			Name:     "writes through a follower, 256 clients",
-			Clients:  256,
-			Follower: true,
-			Request:  write,
-		},
-	})
+	own, etcd *load // etcd is nil if it isn't installed
 }
 
-// measureReads measures authenticated reads over HTTPS from the leader.
-func (b *bench) measureReads(ctx context.Context) (err error) {
-	g, err := b.gridWithLoadObjects(ctx)
-	if err != nil {
-		return err
+// comparisons returns the loads. It begins with writes, which create the keys that etcd's clients read later.
+func comparisons(g *benchgrid.Grid) []*comparison {
+	write := func(client, call int) string {
+		return g.RawRequest(http.MethodPatch, fmt.Sprint("/v1/clients/load-", client),
+			fmt.Sprintf(`{"labels":{"call":"%d"}}`, call))
 	}
-
-	e := b.startEtcd(ctx)
-	defer func() { err = errors.Join(err, e.Stop()) }()
-
 	read := func(query string) func(int, int) string {
 		return func(client, _ int) string {
-			return g.RawRequest(http.MethodGet, fmt.Sprintf("/v1/clients/load-%d%s", client%load.Objects, query), "")
+			return g.RawRequest(http.MethodGet, fmt.Sprint("/v1/clients/load-", client, query), "")
 		}
 	}
 
-	return b.measureLoads(ctx, g, e, []*load.Load{
+	return []*comparison{
 		{
-			Name:        "linearizable reads, 64 clients",
-			Clients:     64,
-			Request:     read("?consistent"),
-			EtcdRequest: e.Get,
-			RateGoal:    report.Goal{Min: 2.2},
+			name:        "writes at the leader",
+			clients:     usualClients,
+			request:     write,
+			etcdRequest: (*rival.Etcd).Put,
+			minRate:     1.6,
 		},
 		{
-			Name:        "local reads, 64 clients",
-			Clients:     64,
-			Request:     read(""),
-			EtcdRequest: e.GetLocal,
-			RateGoal:    report.Goal{Min: 2.5},
+			name:        "writes through a follower",
+			clients:     usualClients,
+			follower:    true,
+			request:     write,
+			etcdRequest: (*rival.Etcd).Put,
+			minRate:     1.2,
 		},
+		{
+			name:        "linearizable reads",
+			clients:     usualClients,
+			request:     read("?consistent"),
+			etcdRequest: (*rival.Etcd).Get,
+			minRate:     2.2,
+		},
+		{
+			name:        "local reads",
+			clients:     usualClients,
+			request:     read(""),
+			etcdRequest: (*rival.Etcd).GetLocal,
+			minRate:     2.5,
+		},
+		{
+			name:        "256 writers",
+			clients:     manyClients,
+			request:     write,
+			etcdRequest: (*rival.Etcd).Put,
+			plainEtcd:   true,
+			maxP99:      1,
+		},
+	}
+}
+
+// measureRequests measures durable writes and reads with TLS and a token, in turns with etcd.
+func (b *bench) measureRequests(ctx context.Context) error {
+	g, err := b.startGrid(ctx, benchgrid.Shape{Managers: 3})
+	if err != nil {
+		return err
+	}
+
+	err = process.ForEachParallel(manyClients, func(i int) error {
+		return g.Call(ctx, http.MethodPost, "/v1/clients", fields{"name": fmt.Sprint("load-", i)}, nil)
 	})
-}
-
-// startEtcd starts an etcd cluster for comparison. If that fails, it notes the reason in the
-// report and returns nil.
-func (b *bench) startEtcd(ctx context.Context) *rival.Etcd {
-	var err error
-	if b.etcd == "" {
-		b.etcd, err = rival.BuildEtcd(ctx)
-	}
-
-	var e *rival.Etcd
-	if err == nil {
-		e, err = rival.StartEtcd(ctx, b.etcd)
-	}
 	if err != nil {
-		b.report.Note("SKIPPED the comparison with etcd: " + err.Error())
+		return err
 	}
 
-	return e
-}
-
-// gridWithLoadObjects returns the shared grid with the objects that the load uses.
-func (b *bench) gridWithLoadObjects(ctx context.Context) (*benchgrid.Grid, error) {
-	g, err := b.sharedGrid(ctx)
+	secure, plain, err := b.startEtcds(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 
-	leader, err := g.Leader(ctx, true)
-	if err != nil {
-		return nil, err
+	all := comparisons(g)
+	var loads []*load
+	for _, c := range all {
+		loads = append(loads, c.prepare(g, secure, plain)...)
 	}
 
-	var list struct{ Total int }
-	err = leader.Call(ctx, http.MethodGet, "/v1/clients", nil, &list)
-	if err != nil || list.Total > 0 {
-		return g, err
+	if err := b.runLoads(ctx, loads...); err != nil {
+		return err
 	}
 
-	for i := range load.Objects {
-		err := leader.Call(ctx, http.MethodPost, "/v1/clients", map[string]any{"name": fmt.Sprintf("load-%d", i)}, nil)
-		if err != nil {
-			return nil, err
+	for _, c := range all {
+		c.addTo(&b.report)
+	}
+
+	for _, c := range all {
+		if err := b.profileLeader(ctx, g, c.own); err != nil {
+			return fmt.Errorf("profile of %s: %w", c.name, err)
 		}
-	}
-
-	return g, nil
-}
-
-// measureLoads runs interleaved rounds of all loads, each followed by the same load on etcd.
-func (b *bench) measureLoads(ctx context.Context, g *benchgrid.Grid, e *rival.Etcd, loads []*load.Load) error {
-	rivals := make([]*load.Load, len(loads))
-	for i, l := range loads {
-		rivals[i] = &load.Load{
-			Name:     "  etcd",
-			Clients:  l.Clients,
-			Follower: l.Follower,
-			Request:  l.EtcdRequest,
-		}
-	}
-
-	for range b.rounds {
-		for i, l := range loads {
-			if err := l.Round(ctx, g, b.roundLength); err != nil {
-				return fmt.Errorf("%s: %w", l.Name, err)
-			}
-			if e == nil || l.EtcdRequest == nil {
-				continue
-			}
-			if err := rivals[i].Round(ctx, e, b.roundLength); err != nil {
-				return fmt.Errorf("%s at etcd: %w", l.Name, err)
-			}
-		}
-	}
-
-	for i, l := range loads {
-		l.AddTo(&b.report)
-		l.Compare(&b.report, rivals[i])
 	}
 
 	return nil
+}
+
+// startEtcds starts a cluster with TLS and a token, and a plain one. Both are nil without etcd.
+func (b *bench) startEtcds(ctx context.Context) (secure, plain *rival.Etcd, err error) {
+	binary := b.findRival(ctx, "etcd")
+	if binary == "" {
+		return nil, nil, nil
+	}
+
+	start := func(secure bool) (*rival.Etcd, error) {
+		dir, err := b.tempDir("")
+		if err != nil {
+			return nil, err
+		}
+
+		e, err := rival.StartEtcd(ctx, binary, dir, secure)
+		if err == nil {
+			b.atEnd(e.Stop)
+		}
+
+		return e, err
+	}
+
+	if secure, err = start(true); err == nil {
+		plain, err = start(false)
+	}
+
+	return secure, plain, err
+}
+
+// prepare creates the loads of the comparison and returns them.
+func (c *comparison) prepare(g *benchgrid.Grid, secure, plain *rival.Etcd) []*load {
+	c.own = &load{
+		name:     c.name,
+		system:   g,
+		clients:  c.clients,
+		follower: c.follower,
+		request:  c.request,
+	}
+
+	e, name := secure, "etcd"
+	if c.plainEtcd {
+		e, name = plain, "plain etcd"
+	}
+	if e == nil {
+		return []*load{c.own}
+	}
+
+	c.etcd = &load{
+		name:     c.name + ", " + name,
+		system:   e,
+		clients:  c.clients,
+		follower: c.follower,
+		request:  func(client, call int) string { return c.etcdRequest(e, client, call) },
+	}
+
+	return []*load{c.own, c.etcd}
+}
+
+// addTo adds the results to a report.
+func (c *comparison) addTo(r *report) {
+	add := func(l *load) {
+		r.add(l.name, "/s", l.rates...)
+		r.add("  99th percentile", "ms", l.p99s...)
+		r.add("  CPU of all members for a request", "µs", l.cpu...)
+	}
+
+	add(c.own)
+	if c.etcd != nil {
+		add(c.etcd)
+		r.addRatio("  rate, bcm / etcd", c.own.rates, c.etcd.rates).atLeast(c.minRate)
+		r.addRatio("  99th percentile, bcm / etcd", c.own.p99s, c.etcd.p99s).atMost(c.maxP99)
+	}
+}
+
+// profileLeader writes a CPU profile of the leader under a load, if the flag asks for profiles. That
+// takes a round of its own, because profiling slows the leader down.
+func (b *bench) profileLeader(ctx context.Context, g *benchgrid.Grid, l *load) error {
+	if b.profiles == "" {
+		return nil
+	}
+
+	leader, err := g.Leader(ctx)
+	if err != nil {
+		return err
+	}
+
+	conns, err := l.connect(ctx)
+	for _, conn := range conns {
+		defer conn.Close()
+	}
+
+	if err != nil {
+		return err
+	}
+
+	loaded := make(chan error)
+	go func() {
+		_, errs := l.send(conns, time.Now().Add(b.roundLength))
+		loaded <- errors.Join(errs...)
+	}()
+
+	profile, err := leader.Download(ctx, "/v1/cluster/profile",
+		url.Values{"of": {"cpu"}, "for": {b.roundLength.String()}})
+	if err := errors.Join(err, <-loaded, os.MkdirAll(b.profiles, 0o755)); err != nil {
+		return err
+	}
+
+	return os.WriteFile(filepath.Join(b.profiles, strings.ReplaceAll(l.name, " ", "-")+".pprof"), profile, 0o644)
 }

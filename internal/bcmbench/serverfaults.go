@@ -11,35 +11,24 @@ import (
 
 	"bcm/internal/backoff"
 	"bcm/internal/bcmbench/benchgrid"
-	"bcm/internal/bcmbench/process"
-	"bcm/internal/bcmbench/report"
 )
 
 // Number of servers that fail while users are created, and of users per round.
 const (
 	faultyServers      = 10 // half of them are killed, the others return errors
 	usersPerFaultRound = 20
-	faultyMaxDowntime  = 3 * time.Second
 )
 
 // measureRecovery creates and removes users while servers are killed or fail at random and the
 // leader is killed. It measures how long after the last fault the servers are synchronised.
-func (s *syncTest) measureRecovery(ctx context.Context, _ *benchgrid.Server) error {
-	random := rand.New(rand.NewPCG(s.bench.seed, 1)) //nolint:gosec // not security-relevant
-	var chosen []*benchgrid.Server
-	for _, i := range random.Perm(len(s.Servers))[:min(faultyServers, len(s.Servers))] {
-		chosen = append(chosen, s.Servers[i])
-	}
-
+func (s *syncTest) measureRecovery(ctx context.Context) error {
+	chosen := s.Servers[:min(faultyServers, len(s.Servers))]
 	dying := chosen[:len(chosen)/2]
 	failing := chosen[len(chosen)/2:]
 	for i, one := range failing {
 		when := []string{"before", "after"}[i%2]
-		err := s.setFaults(
-			[]*benchgrid.Server{one},
-			map[string]any{"latency": "20ms", "error_rate": 0.2, "disconnect_rate": 0.1, "when": when},
-		)
-		if err != nil {
+		faults := fields{"latency": serverLatency, "error_rate": 0.2, "disconnect_rate": 0.1, "when": when}
+		if err := setFaults(ctx, faults, one); err != nil {
 			return err
 		}
 	}
@@ -51,7 +40,7 @@ func (s *syncTest) measureRecovery(ctx context.Context, _ *benchgrid.Server) err
 	errs := make([]error, len(dying))
 	kills := make([]int, len(dying))
 	for i, one := range dying {
-		wg.Go(func() { kills[i], errs[i] = killRepeatedly(killing, one, random.Uint64()) })
+		wg.Go(func() { kills[i], errs[i] = killRepeatedly(killing, one, s.bench.roundLength) })
 	}
 
 	err := s.changeUsers(ctx)
@@ -63,7 +52,7 @@ func (s *syncTest) measureRecovery(ctx context.Context, _ *benchgrid.Server) err
 	}
 
 	begin := time.Now()
-	if err := s.setFaults(s.Servers, map[string]any{"latency": "20ms"}); err != nil {
+	if err := setFaults(ctx, fields{"latency": serverLatency}, s.Servers...); err != nil {
 		return err
 	}
 	if err := s.awaitSync(ctx); err != nil {
@@ -75,10 +64,9 @@ func (s *syncTest) measureRecovery(ctx context.Context, _ *benchgrid.Server) err
 		total += n
 	}
 
-	s.bench.report.Note(fmt.Sprintf(
-		"servers: %d were killed %d times in total, %d failed at random, the leader was killed once",
-		len(dying), total, len(failing)))
-	s.bench.report.Add("synchronised after the last fault", "s", report.Goal{}, time.Since(begin).Seconds())
+	s.bench.note("servers: %d were killed %d times in total, %d failed at random, the leader was killed once",
+		len(dying), total, len(failing))
+	s.bench.add("all servers are right again after the last fault", "s", time.Since(begin).Seconds())
 
 	return nil
 }
@@ -99,7 +87,7 @@ func (s *syncTest) changeUsers(ctx context.Context) error {
 		}
 
 		if i == s.bench.rounds*usersPerFaultRound/2 {
-			leader, err := s.Leader(ctx, true)
+			leader, err := s.Leader(ctx)
 			if err != nil {
 				return err
 			}
@@ -113,27 +101,26 @@ func (s *syncTest) changeUsers(ctx context.Context) error {
 		}
 	}
 
-	_, err := s.Leader(ctx, true)
+	_, err := s.Leader(ctx)
 	return err
 }
 
-// killRepeatedly kills and restarts a server at random until ctx ends. When it returns, the
-// server is running.
-func killRepeatedly(ctx context.Context, s *benchgrid.Server, seed uint64) (kills int, err error) {
-	random := rand.New(rand.NewPCG(seed, 2)) //nolint:gosec // not security-relevant
-	for err == nil && backoff.Sleep(ctx, time.Duration(random.Int64N(int64(faultyMaxDowntime)))) == nil {
-		err = s.Kill(context.WithoutCancel(ctx))
-		_ = backoff.Sleep(ctx, time.Duration(random.Int64N(int64(faultyMaxDowntime)))) // shorter if ctx ends
-		err = errors.Join(err, s.Start())
-		kills++
+// killRepeatedly kills and restarts a server, with random pauses up to maxPause, until ctx ends. When it
+// returns, the server responds.
+func killRepeatedly(ctx context.Context, s *benchgrid.Server, maxPause time.Duration) (kills int, err error) {
+	lasting := context.WithoutCancel(ctx)
+	for ; backoff.Sleep(ctx, rand.N(maxPause)) == nil; kills++ {
+		if err := s.Kill(lasting); err != nil {
+			return kills, err
+		}
+
+		_ = backoff.Sleep(ctx, rand.N(maxPause)) // shorter if ctx ends
+		if err := s.Start(); err != nil {
+			return kills, err
+		}
 	}
 
-	return kills, errors.Join(err, awaitServer(s))
-}
-
-// awaitServer waits until a server responds.
-func awaitServer(s *benchgrid.Server) error {
-	return process.RetryUntilSuccess(context.Background(), process.StartTimeout, func() error {
-		return s.Call(http.MethodGet, "/sesamsim/v1/status", nil, nil)
+	return kills, s.AwaitReady(lasting, func() error {
+		return s.Call(lasting, http.MethodGet, "/sesamsim/v1/status", nil, nil)
 	})
 }

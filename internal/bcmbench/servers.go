@@ -2,60 +2,50 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"time"
 
-	"bcm/internal/backoff"
 	"bcm/internal/bcmbench/benchgrid"
 	"bcm/internal/bcmbench/process"
-	"bcm/internal/bcmbench/report"
 )
 
 // syncTimeout is how long the servers may take to be synchronised.
 const syncTimeout = 5 * time.Minute
 
+const serverLatency = "20ms"
+
 // groupSize is the number of users per group in the test of a new server.
 const groupSize = 5
 
-// measureServers measures how fast changes of the cluster reach its SEP sesam servers, with a
-// latency of 20 ms, and checks that they all arrive despite faults.
-func (b *bench) measureServers(ctx context.Context) (err error) {
-	g, err := benchgrid.Start(ctx, b.bcm, benchgrid.Shape{Managers: 3, Servers: b.servers})
+// measureServers measures how fast changes of the cluster reach its SEP sesam servers, and checks
+// that they all arrive despite faults.
+func (b *bench) measureServers(ctx context.Context) error {
+	g, err := b.startGrid(ctx, benchgrid.Shape{Managers: 3, Servers: b.servers})
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, g.Stop()) }()
-
-	s := &syncTest{
-		Grid:  g,
-		bench: b,
-		users: make(map[string]string),
+	if len(g.Servers) != b.servers {
+		return fmt.Errorf("the grid has %d of %d servers; is sesamsim beside bcm?", len(g.Servers), b.servers)
 	}
 
-	last := g.Servers[len(g.Servers)-1]
-	begin := time.Now()
-	if err := s.manage(ctx, g.Servers[:len(g.Servers)-1]...); err != nil {
+	s := &syncTest{Grid: g, bench: b, users: make(map[string]string)}
+	fresh, others := g.Servers[0], g.Servers[1:]
+	if err := s.manage(ctx, others...); err != nil {
 		return err
 	}
-
-	b.report.Add(fmt.Sprintf("%d servers taken over and synchronised", len(g.Servers)-1), "s",
-		report.Goal{}, time.Since(begin).Seconds())
-	if err := s.setFaults(g.Servers, map[string]any{"latency": "20ms"}); err != nil {
+	if err := setFaults(ctx, fields{"latency": serverLatency}, g.Servers...); err != nil {
 		return err
 	}
-
-	for _, measure := range []func(context.Context, *benchgrid.Server) error{
-		s.measureOneUser,
-		s.measureNewServer,
-		s.measureRecovery,
-	} {
-		if err := measure(ctx, last); err != nil {
-			return err
-		}
+	if err := s.measureOneUser(ctx); err != nil {
+		return err
+	}
+	if err := s.measureNewServer(ctx, fresh, others); err != nil {
+		return err
+	}
+	if err := s.measureRecovery(ctx); err != nil {
+		return err
 	}
 
 	return s.verify(ctx)
@@ -72,9 +62,9 @@ type syncTest struct {
 func (s *syncTest) manage(ctx context.Context, servers ...*benchgrid.Server) error {
 	for _, server := range servers {
 		// a new server becomes known after a moment
-		err := process.RetryUntilSuccess(ctx, process.StartTimeout, func() error {
+		err := process.Await(ctx, func() error {
 			return s.Call(ctx, http.MethodPatch, "/v1/nodes/"+server.Name,
-				map[string]any{"cluster_mode": "managed", "take_over": true}, nil)
+				fields{"cluster_mode": "managed", "take_over": true}, nil)
 		})
 		if err != nil {
 			return err
@@ -87,9 +77,7 @@ func (s *syncTest) manage(ctx context.Context, servers ...*benchgrid.Server) err
 // awaitSync waits until no managed server has differences, and all lack only the password of the first
 // administrator, which is older than they are.
 func (s *syncTest) awaitSync(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
-	defer cancel()
-	for {
+	return process.Retry(ctx, syncTimeout, 20*time.Millisecond, func() error {
 		var status struct {
 			Items []struct {
 				Node, Status, Error string
@@ -105,19 +93,14 @@ func (s *syncTest) awaitSync(ctx context.Context) error {
 			}
 		}
 
-		if err == nil {
-			return nil
-		}
-		if backoff.Sleep(ctx, 20*time.Millisecond) != nil {
-			return fmt.Errorf("not synchronised in time: %w", err)
-		}
-	}
+		return err
+	})
 }
 
 // addUser creates a user in the cluster.
 func (s *syncTest) addUser(ctx context.Context, name, group string) error {
 	err := s.Call(ctx, http.MethodPost, "/v1/users",
-		map[string]any{"name": name, "password": syncUserPassword, "groups": []string{group}}, nil)
+		fields{"name": name, "password": syncUserPassword, "groups": []string{group}}, nil)
 	s.users[name] = group
 	return err
 }
@@ -125,7 +108,7 @@ func (s *syncTest) addUser(ctx context.Context, name, group string) error {
 const syncUserPassword = "Correct-horse-7-battery"
 
 // measureOneUser measures how long it takes until a new user is on all servers.
-func (s *syncTest) measureOneUser(ctx context.Context, _ *benchgrid.Server) error {
+func (s *syncTest) measureOneUser(ctx context.Context) error {
 	var took []float64
 	for i := range s.bench.rounds {
 		begin := time.Now()
@@ -139,27 +122,23 @@ func (s *syncTest) measureOneUser(ctx context.Context, _ *benchgrid.Server) erro
 		took = append(took, time.Since(begin).Seconds())
 	}
 
-	s.bench.report.Add(fmt.Sprintf("one user on %d servers, latency 20 ms", len(s.Servers)-1), "s",
-		report.Goal{Max: 2}, took...)
+	s.bench.add(fmt.Sprintf("a new user exists on %d servers", len(s.Servers)-1), "s", took...).atMost(2)
 	return nil
 }
 
 // measureNewServer measures how long it takes until a new server has all users and groups of the
 // cluster.
-func (s *syncTest) measureNewServer(ctx context.Context, fresh *benchgrid.Server) error {
-	for _, server := range s.Servers { // exclude the other servers from the measurement
-		if server != fresh {
-			err := s.Call(ctx, http.MethodPatch, "/v1/nodes/"+server.Name,
-				map[string]any{"cluster_mode": "standalone"}, nil)
-			if err != nil {
-				return err
-			}
+func (s *syncTest) measureNewServer(ctx context.Context, fresh *benchgrid.Server, others []*benchgrid.Server) error {
+	for _, server := range others { // exclude them from the measurement
+		err := s.Call(ctx, http.MethodPatch, "/v1/nodes/"+server.Name, fields{"cluster_mode": "standalone"}, nil)
+		if err != nil {
+			return err
 		}
 	}
 
-	for i := range s.bench.users / groupSize {
-		err := s.Call(ctx, http.MethodPost, "/v1/groups", map[string]any{"name": fmt.Sprint("group-", i)}, nil)
-		if err != nil {
+	groups := (s.bench.users + groupSize - 1) / groupSize
+	for i := range groups {
+		if err := s.Call(ctx, http.MethodPost, "/v1/groups", fields{"name": fmt.Sprint("group-", i)}, nil); err != nil {
 			return err
 		}
 	}
@@ -175,27 +154,16 @@ func (s *syncTest) measureNewServer(ctx context.Context, fresh *benchgrid.Server
 		return err
 	}
 
-	s.bench.report.Add(
-		fmt.Sprintf("%d users and %d groups on a new server", s.bench.users, s.bench.users/groupSize),
-		"s",
-		report.Goal{Max: 30},
-		time.Since(begin).Seconds(),
-	)
+	name := fmt.Sprintf("%d users and %d groups on a new server", s.bench.users, groups)
+	s.bench.add(name, "s", time.Since(begin).Seconds()).atMost(30)
 
-	begin = time.Now()
-	if err := s.manage(ctx, s.Servers...); err != nil {
-		return err
-	}
-
-	s.bench.report.Add(fmt.Sprintf("  and on the %d others together", len(s.Servers)-1), "s",
-		report.Goal{}, time.Since(begin).Seconds())
-	return nil
+	return s.manage(ctx, s.Servers...)
 }
 
 // setFaults configures the faults of simulated servers.
-func (s *syncTest) setFaults(servers []*benchgrid.Server, faults map[string]any) error {
+func setFaults(ctx context.Context, faults fields, servers ...*benchgrid.Server) error {
 	for _, server := range servers {
-		if err := server.Call(http.MethodPut, "/sesamsim/v1/faults", faults, nil); err != nil {
+		if err := server.Call(ctx, http.MethodPut, "/sesamsim/v1/faults", faults, nil); err != nil {
 			return err
 		}
 	}
@@ -211,7 +179,7 @@ func (s *syncTest) verify(ctx context.Context) error {
 			Name   string
 			Groups []struct{ Name string }
 		}
-		if err := server.Call(http.MethodGet, "/sep/api/v2/users", nil, &users); err != nil {
+		if err := server.Call(ctx, http.MethodGet, "/sep/api/v2/users", nil, &users); err != nil {
 			return err
 		}
 
@@ -234,15 +202,12 @@ func (s *syncTest) verify(ctx context.Context) error {
 		}
 	}
 
-	s.bench.report.Add(
-		"users missing, duplicated or different on a server, of "+strconv.Itoa(len(s.users)*len(s.Servers)),
-		"", report.Goal{Zero: true}, float64(wrong))
-
 	if wrong > 0 {
 		return fmt.Errorf("%d users are missing, duplicated or different", wrong)
 	}
 
-	return ctx.Err()
+	s.bench.note("servers: all %d users on servers are right", len(s.users)*len(s.Servers))
+	return nil
 }
 
 // groupNameOnServer returns the servers' name of a group of the cluster.

@@ -1,143 +1,83 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"sync/atomic"
-	"time"
 
 	"bcm/internal/bcmbench/benchgrid"
-	"bcm/internal/bcmbench/load"
-	"bcm/internal/bcmbench/report"
 )
 
-// largeState is a large state, with the goal for the write rate in percent of an empty grid's.
-type largeState struct {
-	benchgrid.Size
-	minShare float64
-}
-
-// measureSize compares the write rate of grids with a large state with that of an empty one, in
-// interleaved rounds.
-func (b *bench) measureSize(ctx context.Context) (err error) {
-	empty, err := benchgrid.Start(ctx, b.bcm, largeStateShape)
-	if err != nil {
-		return err
-	}
-	defer func() { err = cmp.Or(err, empty.Stop()) }()
-
-	medium := benchgrid.Size{Clients: 10_000, Tasks: 10_000}
-	large := benchgrid.Size{
-		Clients: b.objects,
-		Tasks:   (b.objects + 4) / 5,
-		Backups: b.records,
-	}
-
-	for _, s := range []largeState{{medium, 80}, {large, 50}} {
-		if err := b.measureLargeState(ctx, empty, s); err != nil {
-			return fmt.Errorf("with %d clients: %w", s.Clients, err)
-		}
-	}
-
-	return nil
-}
-
 // largeStateShape has nodes to which clients can be assigned.
-var largeStateShape = benchgrid.Shape{
-	Managers:       3,
-	BackupManagers: 1,
-	Storages:       2,
-}
+var largeStateShape = benchgrid.Shape{Managers: 3, BackupManagers: 1, Storages: 2}
 
-// measureLargeState measures a grid of one size together with an empty one.
-func (b *bench) measureLargeState(ctx context.Context, empty *benchgrid.Grid, s largeState) (err error) {
-	g, err := benchgrid.Start(ctx, b.bcm, largeStateShape)
-	if err != nil {
-		return err
-	}
-	defer func() { err = cmp.Or(err, g.Stop()) }()
-
-	if err := g.Grow(ctx, s.Size); err != nil {
-		return err
-	}
-
-	before, err := g.Leader(ctx, true)
+// measureSize measures a grid with a medium state and one with a large state.
+func (b *bench) measureSize(ctx context.Context) error {
+	empty, err := b.startGrid(ctx, largeStateShape)
 	if err != nil {
 		return err
 	}
 
-	what := fmt.Sprintf("%d clients, %d tasks, %d backups", s.Clients, s.Tasks, s.Backups)
-	emptyLoad := newWriteLoad(empty, "an empty grid")
-	largeLoad := newWriteLoad(g, what)
-	for range b.rounds {
-		if err := emptyLoad.Round(ctx, empty, b.roundLength); err != nil {
-			return err
-		}
-		if err := largeLoad.Round(ctx, g, b.roundLength); err != nil {
-			return err
-		}
+	medium := benchgrid.Size{Clients: b.objects / 10, Tasks: b.objects / 10}
+	if err := b.measureLargeState(ctx, empty, medium, 0.8); err != nil {
+		return err
 	}
 
-	emptyLoad.AddTo(&b.report)
-	largeLoad.AddTo(&b.report)
-	b.report.Add("  writes, share of an empty grid", "%",
-		report.Goal{Min: s.minShare}, percentages(largeLoad.Rates, emptyLoad.Rates)...)
-	b.report.Add("  CPU of a write, share of an empty grid", "%",
-		report.Goal{}, percentages(largeLoad.ServerCPU, emptyLoad.ServerCPU)...)
+	large := benchgrid.Size{Clients: b.objects, Tasks: b.objects / 5, Backups: b.records}
+	return b.measureLargeState(ctx, empty, large, 0.5)
+}
 
-	after, err := g.Leader(ctx, false)
+// measureLargeState compares the writes of a grid of one size with those of an empty one, and measures
+// its memory and its restart.
+func (b *bench) measureLargeState(ctx context.Context, empty *benchgrid.Grid, s benchgrid.Size, goal float64) error {
+	g, err := b.startGrid(ctx, largeStateShape)
 	if err != nil {
 		return err
 	}
-	if after != before {
-		b.report.Note("the leader changed while writes were measured with " + what)
+	if err := g.Grow(ctx, s); err != nil {
+		return err
 	}
 
-	return b.measureMemoryAndRestart(ctx, g)
-}
-
-// percentages returns each value in percent of that of the same round.
-func percentages(values, baseline []float64) []float64 {
-	out := make([]float64, len(values))
-	for i := range values {
-		out[i] = 100 * values[i] / baseline[i]
+	name := fmt.Sprintf("writes with %d clients, %d tasks, %d backups", s.Clients, s.Tasks, s.Backups)
+	baseline, large := creations(empty, "writes in an empty grid", s), creations(g, name, s)
+	if err := b.runLoads(ctx, baseline, large); err != nil {
+		return err
 	}
-	return out
-}
 
-// measureMemoryAndRestart measures the memory of the managers and the time from killing all of them
-// to the next accepted write.
-func (b *bench) measureMemoryAndRestart(ctx context.Context, g *benchgrid.Grid) error {
-	var sizes []float64
+	var memory []float64
 	for _, m := range g.Managers {
 		resident, err := m.Resident()
 		if err != nil {
 			return err
 		}
-		sizes = append(sizes, resident)
+		memory = append(memory, resident)
 	}
 
-	b.report.Add("  resident memory of a manager", "MiB", report.Goal{Max: 1536}, sizes...)
-	took, err := g.RestartAll(ctx)
+	restart, err := g.RestartAll(ctx)
 	if err != nil {
 		return err
 	}
 
-	b.report.Add("  kill -9 of all, to the next write", "s", report.Goal{Max: 10}, took)
-	return nil
+	b.add(name, "/s", large.rates...)
+	b.addRatio("  compared with an empty grid", large.rates, baseline.rates).atLeast(goal)
+	b.add("  memory of a manager", "MiB", memory...).atMost(1536)
+	b.add("  next write after kill -9 of all managers", "s", restart).atMost(10)
+
+	return g.Stop() // so that it doesn't slow the next one down
 }
 
-// newWriteLoad returns a load that creates clients.
-func newWriteLoad(g *benchgrid.Grid, what string) *load.Load {
+// creations returns a load that creates clients. Their names differ for each size.
+func creations(g *benchgrid.Grid, name string, s benchgrid.Size) *load {
 	var created atomic.Int64
-	return &load.Load{
-		Name:    "writes with " + what,
-		Clients: 8,
-		Request: func(int, int) string {
-			return g.RawRequest(http.MethodPost, "/v1/clients",
-				fmt.Sprintf(`{"name":"w-%d-%d"}`, time.Now().Unix(), created.Add(1)))
+
+	return &load{
+		name:    name,
+		system:  g,
+		clients: 8,
+		request: func(int, int) string {
+			body := fmt.Sprintf(`{"name":"w-%d-%d"}`, s.Clients, created.Add(1))
+			return g.RawRequest(http.MethodPost, "/v1/clients", body)
 		},
 	}
 }

@@ -23,7 +23,7 @@ type tree struct {
 
 const (
 	largeFileSize   = 16 << 20
-	topLevelFolders = 16 // at the top level, so that a tree can be backed up in parts
+	topLevelFolders = 16
 	filesPerFolder  = 200
 )
 
@@ -120,15 +120,6 @@ func (t *tree) modifyFiles() error {
 	}
 
 	return nil
-}
-
-// split divides the top-level folders into n lists.
-func (t *tree) split(n int) [][]string {
-	lists := make([][]string, n)
-	for i := range min(topLevelFolders, len(t.files)) {
-		lists[i%n] = append(lists[i%n], filepath.Join(t.dir, fmt.Sprintf("part-%02d", i)))
-	}
-	return lists
 }
 
 // checkRestored checks that a directory has the same files as the tree.

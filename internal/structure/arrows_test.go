@@ -84,7 +84,7 @@ var arrows = []struct{ folder, mayImport string }{
 	{"internal/sesamsim", ""},
 	{"internal/testenv", "agent/storage fsm"},
 	{"internal/soak", "api/client pki internal/testenv"},
-	{"internal/bcmbench", "agent api cluster fsm pki internal/testenv"},
+	{"internal/bcmbench", "api/client cluster/plan fsm pki internal/testenv"},
 }
 
 func TestAllowedImports(t *testing.T) {

@@ -1,49 +1,46 @@
 package benchgrid
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
+	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"bcm/api/client"
-	"bcm/internal/backoff"
+	"bcm/fsm"
 	"bcm/internal/bcmbench/process"
 )
 
-// Shape is the number of members of a grid by role, and their address.
+// Shape is the number of members of a grid by role.
 type Shape struct {
 	Managers, BackupManagers, Storages int
 
-	Servers int    // simulated SEP sesam servers
-	Host    string // a loopback address; 127.0.0.1 by default
+	Servers int // simulated SEP sesam servers
 }
 
 // Grid is a running `bcm dev`.
 type Grid struct {
-	Dir       string
-	cmd       *exec.Cmd
-	log       bytes.Buffer
-	TLSConfig *tls.Config
-	token     string
-	api       *client.Grid // connects to any manager that answers
-	slowAPI   *client.Grid // like api, with a long timeout
 	Managers  []*Manager
 	Nodes     []*Node
 	Servers   []*Server
+	TLSConfig *tls.Config // trusts the managers
+
+	bcm   string // the program
+	dir   string
+	dev   *process.Process
+	token string
+	api   *client.Grid // connects to any manager that answers
 }
 
 // Node is a member of the grid that isn't a manager.
@@ -57,11 +54,12 @@ type Node struct {
 type Manager struct {
 	*process.Process
 	Name string
-	Host string       // host:port of its API
-	api  *client.Grid // connects only to this manager
+	Host string // host:port of its API
+
+	api, slowAPI *client.Grid // connect only to this manager
 }
 
-const snapshotTimeout = 10 * time.Minute // for the download of a complete state
+const downloadTimeout = 10 * time.Minute // enough for a complete state
 
 // Start starts a grid on free ports and waits until it is healthy. bcm is the program.
 func Start(ctx context.Context, bcm string, shape Shape) (*Grid, error) {
@@ -70,39 +68,39 @@ func Start(ctx context.Context, bcm string, shape Shape) (*Grid, error) {
 		return nil, err
 	}
 
-	g := &Grid{Dir: dir}
-	g.cmd = exec.CommandContext(ctx, bcm, "dev", "--data-dir", filepath.Join(dir, "grid"), "--api-port", "0",
+	g := &Grid{bcm: bcm, dir: dir}
+	g.dev, err = process.Launch(dir, bcm, "dev", "--data-dir", filepath.Join(dir, "grid"), "--api-port", "0",
 		"--managers", strconv.Itoa(shape.Managers), "--backup-managers", strconv.Itoa(shape.BackupManagers),
-		"--storages", strconv.Itoa(shape.Storages), "--sesam", strconv.Itoa(shape.Servers), "--demo=false",
-		"--host", cmp.Or(shape.Host, "127.0.0.1"))
-	g.cmd.Stdout, g.cmd.Stderr = &g.log, &g.log
-	g.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM} // it then stops its nodes
-	g.cmd.Cancel = func() error { return g.cmd.Process.Signal(syscall.SIGTERM) }
-
-	g.cmd.WaitDelay = process.StopTimeout
-	if err := g.cmd.Start(); err != nil {
-		return nil, errors.Join(fmt.Errorf("starting %s: %w", bcm, err), os.RemoveAll(dir))
+		"--storages", strconv.Itoa(shape.Storages), "--sesam", strconv.Itoa(shape.Servers), "--demo=false")
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	if err := g.awaitHealthy(ctx); err != nil {
-		return nil, errors.Join(err, g.Stop(), fmt.Errorf("its output:\n%s", g.log.String()))
+	if err := g.connect(ctx); err != nil {
+		return nil, errors.Join(err, g.Stop())
 	}
 
 	return g, nil
 }
 
-// awaitHealthy waits for dev.json, which `bcm dev` writes when the grid is healthy.
-func (g *Grid) awaitHealthy(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, process.StartTimeout)
-	defer cancel()
-	for {
-		data, err := os.ReadFile(filepath.Join(g.Dir, "grid", "dev.json"))
-		if err == nil {
-			return g.readInfo(data)
+// connect waits for dev.json, which `bcm dev` writes when the grid is healthy.
+func (g *Grid) connect(ctx context.Context) error {
+	var info devFile
+	err := g.dev.AwaitReady(ctx, func() error {
+		data, err := os.ReadFile(filepath.Join(g.dir, "grid", "dev.json"))
+		if err != nil {
+			return err
 		}
-		if err := backoff.Sleep(ctx, 100*time.Millisecond); err != nil {
-			return fmt.Errorf("the grid was not healthy in time: %w", err)
-		}
+		return json.Unmarshal(data, &info)
+	})
+	if err != nil {
+		return err
 	}
+
+	if err := errors.Join(g.findManagers(info), g.findOthers(info)); err != nil {
+		return err
+	}
+
+	return g.Call(ctx, http.MethodPost, "/v1/clients", map[string]any{"name": probeClient}, nil)
 }
 
 // devFile has the parts of dev.json that matter here.
@@ -126,55 +124,53 @@ type devFile struct {
 	CA    string
 }
 
-// readInfo reads the addresses, credentials and processes from dev.json.
-func (g *Grid) readInfo(data []byte) error {
-	var info devFile
-	if err := json.Unmarshal(data, &info); err != nil {
-		return err
-	}
-
+// findManagers finds the processes of the managers and creates the clients of their API.
+func (g *Grid) findManagers(info devFile) error {
 	pem, err := os.ReadFile(info.CA)
 	if err != nil {
 		return err
 	}
 
-	g.TLSConfig = &tls.Config{
-		RootCAs:    x509.NewCertPool(),
-		MinVersion: tls.VersionTLS13,
-		NextProtos: []string{"http/1.1"},
-	}
+	g.token = info.Admin.Token
+	g.TLSConfig = &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13}
 	if !g.TLSConfig.RootCAs.AppendCertsFromPEM(pem) {
 		return fmt.Errorf("%s contains no certificate", info.CA)
 	}
 
-	g.token = info.Admin.Token
-	var all []string
-	for _, m := range info.Managers {
-		p, err := process.Find(m.PID, m.Dir)
-		if err != nil {
-			return err
-		}
-
-		api, err := client.New(client.Config{
-			Addresses: []string{m.URL},
+	newClient := func(timeout time.Duration, addresses ...string) (*client.Grid, error) {
+		return client.New(client.Config{
+			Addresses: addresses,
 			Token:     g.token,
 			CA:        pem,
-			Timeout:   process.CallTimeout,
+			Timeout:   timeout,
 		})
-		if err != nil {
+	}
+
+	var all []string
+	for _, m := range info.Managers {
+		p, findErr := process.Find(m.PID, m.Dir)
+		api, apiErr := newClient(process.CallTimeout, m.URL)
+		slowAPI, err := newClient(downloadTimeout, m.URL)
+		if err := errors.Join(findErr, apiErr, err); err != nil {
 			return err
 		}
 
+		all = append(all, m.URL)
 		g.Managers = append(g.Managers, &Manager{
 			Process: p,
 			Name:    m.Name,
 			Host:    strings.TrimPrefix(m.URL, "https://"),
 			api:     api,
+			slowAPI: slowAPI,
 		})
-
-		all = append(all, m.URL)
 	}
 
+	g.api, err = newClient(process.CallTimeout, all...)
+	return err
+}
+
+// findOthers finds the processes of the other nodes and of the SEP sesam servers.
+func (g *Grid) findOthers(info devFile) error {
 	for _, n := range info.Nodes {
 		p, err := process.Find(n.PID, n.Dir)
 		if err != nil {
@@ -184,7 +180,7 @@ func (g *Grid) readInfo(data []byte) error {
 	}
 
 	for _, s := range info.Sesam {
-		p, err := process.Find(s.PID, filepath.Join(g.Dir, "grid", s.Name))
+		p, err := process.Find(s.PID, filepath.Join(g.dir, "grid", s.Name))
 		if err != nil {
 			return err
 		}
@@ -192,46 +188,23 @@ func (g *Grid) readInfo(data []byte) error {
 		g.Servers = append(g.Servers, &Server{
 			Process:  p,
 			Name:     s.Name,
-			URL:      s.URL,
-			Admin:    s.Admin,
-			Password: s.Password,
+			url:      s.URL,
+			admin:    s.Admin,
+			password: s.Password,
 		})
 	}
 
-	return g.connect(all, pem)
+	return nil
 }
 
-// connect creates the clients that use any manager.
-func (g *Grid) connect(addresses []string, pem []byte) (err error) {
-	g.api, err = client.New(client.Config{
-		Addresses: addresses,
-		Token:     g.token,
-		CA:        pem,
-		Timeout:   process.CallTimeout,
-	})
-
-	if err == nil {
-		g.slowAPI, err = client.New(client.Config{
-			Addresses: addresses,
-			Token:     g.token,
-			CA:        pem,
-			Timeout:   snapshotTimeout,
-		})
-	}
-
-	return err
-}
-
-// Stop stops the grid and deletes its data.
+// Stop stops the grid and deletes its data. It may be called again.
 func (g *Grid) Stop() error {
-	var errs []error
 	if g.api != nil {
 		g.api.Close()
 	}
-	if g.slowAPI != nil {
-		g.slowAPI.Close()
-	}
 
+	// `bcm dev` doesn't know the processes that were added or restarted.
+	var errs []error
 	for _, n := range g.Nodes {
 		errs = append(errs, n.Stop())
 	}
@@ -242,34 +215,22 @@ func (g *Grid) Stop() error {
 
 	for _, m := range g.Managers {
 		m.api.Close()
+		m.slowAPI.Close()
 		errs = append(errs, m.Stop())
 	}
 
-	err := g.cmd.Process.Signal(syscall.SIGTERM)
-	if err != nil && !errors.Is(err, os.ErrProcessDone) {
-		errs = append(errs, err)
-	}
-
-	var exit *exec.ExitError
-	err = g.cmd.Wait()
-	if err != nil && !errors.As(err, &exit) {
-		errs = append(errs, err)
-	}
-
-	return errors.Join(append(errs, os.RemoveAll(g.Dir))...)
+	return errors.Join(append(errs, g.dev.Stop(), os.RemoveAll(g.dir))...)
 }
 
-// State is the state of the cluster as reported by one manager.
-type State struct {
-	Leader    string
-	Tolerance int `json:"failure_tolerance"`
-	Digest    string
-}
+// Download returns the body of a response of this manager, which may take minutes.
+func (m *Manager) Download(ctx context.Context, path string, query url.Values) ([]byte, error) {
+	res, err := m.slowAPI.Call(ctx, http.MethodGet, path, query, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
 
-// State returns what this manager reports about the cluster.
-func (m *Manager) State(ctx context.Context) (s State, err error) {
-	err = m.Call(ctx, http.MethodGet, "/v1/cluster", nil, &s)
-	return s, err
+	return io.ReadAll(res.Body)
 }
 
 // Call sends a request to this manager and decodes the response unless out is nil.
@@ -282,36 +243,35 @@ func (g *Grid) Call(ctx context.Context, method, path string, in, out any) error
 	return g.api.Ask(ctx, method, path, in, out)
 }
 
-// Leader waits until a manager reports itself as the leader and, if redundant is set, the grid can
-// lose a manager without an interruption.
-func (g *Grid) Leader(ctx context.Context, redundant bool) (*Manager, error) {
-	ctx, cancel := context.WithTimeout(ctx, process.StartTimeout)
-	defer cancel()
-	for {
-		m, s := g.CurrentLeader(ctx)
-		if m != nil && (!redundant || s.Tolerance > 0) {
-			return m, nil
+// Leader waits until a manager reports itself as the leader. In a grid with several managers, it
+// also waits until the grid can lose one without an interruption.
+func (g *Grid) Leader(ctx context.Context) (leader *Manager, err error) {
+	err = process.Await(ctx, func() error {
+		for _, leader = range g.Managers {
+			var cluster struct {
+				Leader    string
+				Tolerance int `json:"failure_tolerance"`
+			}
+
+			once, done := context.WithTimeout(ctx, 2*time.Second)
+			err := leader.Call(once, http.MethodGet, "/v1/cluster", nil, &cluster)
+			done()
+
+			healthy := cluster.Tolerance > 0 || len(g.Managers) == 1
+			if err == nil && cluster.Leader == leader.Name && healthy {
+				return nil
+			}
 		}
-		if err := backoff.Sleep(ctx, 50*time.Millisecond); err != nil {
-			return nil, fmt.Errorf("the grid was not healthy in time: %w", err)
-		}
-	}
+
+		return errors.New("the grid has no leader, or can't lose a manager")
+	})
+
+	return leader, err
 }
 
-// CurrentLeader returns the manager that reports itself as the leader, with its view of the
-// cluster; nil if there is none.
-func (g *Grid) CurrentLeader(ctx context.Context) (*Manager, State) {
-	for _, m := range g.Managers {
-		once, done := context.WithTimeout(ctx, 2*time.Second)
-		s, err := m.State(once)
-		done()
-
-		if err == nil && s.Leader == m.Name {
-			return m, s
-		}
-	}
-
-	return nil, State{}
+// BackupManagers returns the nodes that have this role.
+func (g *Grid) BackupManagers() []*Node {
+	return slices.DeleteFunc(slices.Clone(g.Nodes), func(n *Node) bool { return n.Role != fsm.RoleBackupManager })
 }
 
 // OtherManagers returns all managers except one.
@@ -320,17 +280,7 @@ func (g *Grid) OtherManagers(one *Manager) []*Manager {
 }
 
 // CPU returns the CPU time of all managers.
-func (g *Grid) CPU() (sum time.Duration, err error) {
-	for _, m := range g.Managers {
-		one, err := m.CPU()
-		if err != nil {
-			return 0, err
-		}
-		sum += one
-	}
-
-	return sum, nil
-}
+func (g *Grid) CPU() (time.Duration, error) { return process.CPU(g.Managers...) }
 
 // RawRequest returns a complete HTTP request as text, so that the load generator needs little CPU
 // time per request.
@@ -346,7 +296,7 @@ func (g *Grid) RawRequest(method, path, body string) string {
 
 // Address returns the address of the leader or, if follower is set, of another manager.
 func (g *Grid) Address(ctx context.Context, follower bool) (string, *tls.Config, error) {
-	at, err := g.Leader(ctx, true)
+	at, err := g.Leader(ctx)
 	if err != nil {
 		return "", nil, err
 	}
@@ -354,7 +304,5 @@ func (g *Grid) Address(ctx context.Context, follower bool) (string, *tls.Config,
 		at = g.OtherManagers(at)[0]
 	}
 
-	trust := g.TLSConfig.Clone()
-	trust.ServerName, _, _ = strings.Cut(at.Host, ":")
-	return at.Host, trust, nil
+	return at.Host, g.TLSConfig, nil
 }

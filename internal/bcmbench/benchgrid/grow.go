@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -23,26 +22,16 @@ import (
 // Size is the number of objects in a grid's state.
 type Size struct{ Clients, Tasks, Backups int }
 
-// downloadState downloads the grid's state.
-func (g *Grid) downloadState(ctx context.Context) ([]byte, error) {
-	res, err := g.slowAPI.Call(ctx, http.MethodGet, "/v1/cluster/snapshot", nil, nil)
-	if err != nil {
-		return nil, err
-	}
-	defer res.Body.Close()
-	return io.ReadAll(res.Body)
-}
-
 // Grow fills the grid's state with objects. The new state is created separately and installed
 // in the managers' directories while they are stopped.
 func (g *Grid) Grow(ctx context.Context, s Size) error {
-	from, err := g.downloadState(ctx)
+	snapshot, err := g.Managers[0].Download(ctx, "/v1/cluster/snapshot", nil)
 	if err != nil {
 		return err
 	}
 
 	state := machine.New(hclog.NewNullLogger())
-	if err := state.Restore(io.NopCloser(bytes.NewReader(from))); err != nil {
+	if err := state.Restore(io.NopCloser(bytes.NewReader(snapshot))); err != nil {
 		return err
 	}
 
@@ -152,12 +141,6 @@ func (w *stateBuilder) flush() {
 }
 
 func (w *stateBuilder) grow(s Size) {
-	w.enqueue("user:admin", &command.CreateClient{
-		ID:         "load-0",
-		Name:       "load-0",
-		Repository: fsm.NewRepository{ID: "r-load-0", Password: []byte("sealed")},
-	})
-
 	for i := 0; i < s.Clients && w.err == nil; i++ {
 		name := fmt.Sprintf("c%07d", i)
 		w.enqueue("user:admin", &command.CreateClient{

@@ -6,8 +6,11 @@ import (
 	"net/http"
 	"time"
 
-	"bcm/internal/backoff"
+	"bcm/internal/bcmbench/process"
 )
+
+// probeClient is the client that [Grid.AwaitWrite] changes. Each grid has it.
+const probeClient = "probe"
 
 // RestartAll kills and restarts all managers and returns the seconds until a write was
 // accepted.
@@ -47,26 +50,19 @@ func (g *Grid) startAll() error {
 // AwaitWrite tries the managers in turn, each with a short deadline, until one has accepted a
 // change.
 func (g *Grid) AwaitWrite(ctx context.Context, managers []*Manager) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-
 	change := map[string]any{"labels": map[string]string{"at": time.Now().String()}}
-	var last error
-	for ctx.Err() == nil {
+
+	return process.Retry(ctx, process.StartTimeout, time.Millisecond, func() (err error) {
 		for _, m := range managers {
 			once, done := context.WithTimeout(ctx, 3*time.Second)
-			last = m.Call(once, http.MethodPatch, "/v1/clients/load-0", change, nil)
+			err = m.Call(once, http.MethodPatch, "/v1/clients/"+probeClient, change, nil)
 			done()
 
-			if last == nil {
+			if err == nil {
 				return nil
 			}
 		}
 
-		if err := backoff.Sleep(ctx, time.Millisecond); err != nil {
-			break
-		}
-	}
-
-	return fmt.Errorf("no write was accepted within a minute: %w", last)
+		return fmt.Errorf("no write was accepted: %w", err)
+	})
 }

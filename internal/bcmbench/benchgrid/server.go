@@ -15,26 +15,27 @@ import (
 // Server is a simulated SEP sesam server of the grid.
 type Server struct {
 	*process.Process
-	Name, URL       string
-	Admin, Password string
+	Name string
+
+	url, admin, password string
 }
 
 // Call sends a request directly to the server, as its superuser.
-func (s *Server) Call(method, path string, in, out any) error {
+func (s *Server) Call(ctx context.Context, method, path string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(context.Background(), process.CallTimeout)
+	ctx, cancel := context.WithTimeout(ctx, process.CallTimeout)
 	defer cancel()
 
-	req, err := http.NewRequestWithContext(ctx, method, s.URL+path, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, method, s.url+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
 
-	req.SetBasicAuth(s.Admin, s.Password)
+	req.SetBasicAuth(s.admin, s.password)
 	trustAny := &tls.Config{InsecureSkipVerify: true} //nolint:gosec // the server belongs to this benchmark
 	c := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: trustAny}}
 

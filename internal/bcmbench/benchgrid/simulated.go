@@ -1,55 +1,50 @@
 package benchgrid
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
-	"syscall"
 	"time"
 
-	"bcm/internal/backoff"
+	"bcm/fsm"
 	"bcm/internal/bcmbench/process"
 )
 
-// SimulatedGrid is a grid with simulated nodes, which run in separate processes, and a client for
-// their backups.
-type SimulatedGrid struct {
-	Leader         *Manager
-	Managers       []*Manager
-	grid           *Grid
-	bcmPath        string
-	simulation     Simulation
-	simulatedNodes int // without the storages
-	dir            string
-	procs          []*exec.Cmd
-	logs           []*bytes.Buffer
-}
+// SimulatedClient is the client for the backups of a [SimulatedGrid].
+const SimulatedClient = "crowd"
 
-// Simulation configures the simulated nodes.
-type Simulation struct {
-	Nodes int
-	Slots int
-	Speed int64 // bytes per second
-	Size  int64 // of each backup
-}
-
-// simProgressInterval is the interval of progress reports. It is long, because all simulated nodes
-// share one machine.
 const (
-	simProgressInterval = 30 * time.Second
-	joinTimeout         = 15 * time.Minute
-	simStorages         = 2
-	maxNodesPerProcess  = 2500 // each node needs several open files
+	simulatedSpeed     = 1 << 20 // bytes a second
+	simulatedStorages  = 2
+	maxNodesPerProcess = 2500 // each node needs several open files
+	joinTimeout        = 15 * time.Minute
+
+	// progressInterval is long, because all simulated nodes share one machine.
+	progressInterval = 30 * time.Second
 )
+
+// SimulatedGrid is a grid with three real managers and many simulated nodes.
+type SimulatedGrid struct {
+	*Grid
+	simulation Simulation
+	leader     *Manager
+	nodesDir   string
+	hosts      []*process.Process // each simulates many nodes
+	nodes      int                // simulated ones, of all roles
+	enrolled   int                // clients with an agent
+}
+
+// Simulation configures the simulated backup managers.
+type Simulation struct {
+	Nodes      int
+	Slots      int
+	BackupTime time.Duration
+}
 
 // StartSimulated starts a grid with simulated nodes and waits until all are online.
 func StartSimulated(ctx context.Context, bcm string, s Simulation) (*SimulatedGrid, error) {
@@ -58,70 +53,41 @@ func StartSimulated(ctx context.Context, bcm string, s Simulation) (*SimulatedGr
 		return nil, err
 	}
 
-	c := &SimulatedGrid{
-		grid:       g,
-		Managers:   g.Managers,
-		bcmPath:    bcm,
-		simulation: s,
-	}
-	if c.dir, err = os.MkdirTemp(MemoryDir(), "bcmbench-"); err != nil {
-		return nil, errors.Join(err, c.Stop())
-	}
-	if c.Leader, err = g.Leader(ctx, true); err != nil {
-		return nil, errors.Join(err, c.Stop())
-	}
-
-	token, err := c.joinToken(ctx, "backup-storage", simStorages)
-	if err == nil {
-		err = c.start(ctx, "store", simStorages, "backup-storage", token)
-	}
-	if err == nil {
-		err = c.Grow(ctx, s.Nodes)
-	}
-	if err == nil {
-		err = c.Leader.Call(ctx, http.MethodPost, "/v1/clients", map[string]any{"name": "crowd"}, nil)
-	}
-	if err != nil {
+	c := &SimulatedGrid{Grid: g, simulation: s}
+	if err := c.populate(ctx); err != nil {
 		return nil, errors.Join(err, c.Stop())
 	}
 
 	return c, nil
 }
 
-// Grow adds simulated nodes until there are as many as requested, and waits until all are online.
-func (c *SimulatedGrid) Grow(ctx context.Context, nodes int) error {
-	return c.grow(ctx, nodes, "backup-manager", func(more int) ([]string, error) {
-		token, err := c.joinToken(ctx, "backup-manager", more)
-		return []string{token}, err
-	})
-}
-
-// grow starts processes with simulated nodes of a role. tokens returns the join tokens for a number
-// of them.
-func (c *SimulatedGrid) grow(
-	ctx context.Context,
-	nodes int,
-	role string,
-	tokens func(more int) ([]string, error),
-) error {
-	for c.simulatedNodes < nodes {
-		more := min(nodes-c.simulatedNodes, maxNodesPerProcess)
-		all, err := tokens(more)
-		if err == nil {
-			err = c.start(ctx, fmt.Sprintf("run%d", len(c.procs)), more, role, all...)
-		}
-		if err != nil {
-			return err
-		}
-
-		c.simulatedNodes += more
+// populate adds the storages, the backup managers and the client.
+func (c *SimulatedGrid) populate(ctx context.Context) (err error) {
+	// Real nodes have a disk each for their journals, but simulated ones would share a single disk.
+	if c.nodesDir, err = os.MkdirTemp(MemoryDir(), "bcmbench-"); err != nil {
+		return err
+	}
+	if c.leader, err = c.Leader(ctx); err != nil {
+		return err
 	}
 
-	return c.awaitOnline(ctx, c.simulatedNodes+simStorages)
+	join := func(role string, nodes int) error {
+		return c.addNodes(ctx, role, nodes, func(more int) ([]string, error) {
+			token, err := c.joinToken(ctx, role, more)
+			return []string{token}, err
+		})
+	}
+	if err := join(fsm.RoleStorage, simulatedStorages); err != nil {
+		return err
+	}
+	if err := join(fsm.RoleBackupManager, c.simulation.Nodes); err != nil {
+		return err
+	}
+
+	return c.Call(ctx, http.MethodPost, "/v1/clients", map[string]any{"name": SimulatedClient}, nil)
 }
 
-// MemoryDir returns a directory in memory, "" if there is none. Real nodes have a disk each for
-// their journals, but a thousand simulated ones would share a single disk.
+// MemoryDir returns a directory in memory, "" if there is none.
 func MemoryDir() string {
 	const dir = "/dev/shm"
 	info, err := os.Stat(dir)
@@ -132,140 +98,142 @@ func MemoryDir() string {
 	return ""
 }
 
-// joinToken returns a join token for a number of nodes.
-func (c *SimulatedGrid) joinToken(ctx context.Context, role string, nodes int) (string, error) {
-	var created struct{ Token string }
-	err := c.Leader.Call(ctx, http.MethodPost, "/v1/join-tokens",
-		map[string]any{"roles": []string{role}, "uses": nodes, "ttl": "1h"}, &created)
-	return created.Token, err
+// Enrol adds clients with a simulated agent and a task on the schedule, until there are as many as
+// requested. It waits until all are online.
+func (c *SimulatedGrid) Enrol(ctx context.Context, clients int, schedule string) error {
+	return c.addNodes(ctx, "backup-client", clients-c.enrolled, func(more int) ([]string, error) {
+		first := c.enrolled
+		c.enrolled += more
+		tokens := make([]string, more)
+
+		return tokens, process.ForEachParallel(more, func(i int) error {
+			var created struct{ Token string }
+			err := c.leader.Call(ctx, http.MethodPost, fmt.Sprintf("/v1/clients/client-%d/enroll", first+i),
+				map[string]any{"task": map[string]any{"schedule": schedule}}, &created)
+			tokens[i] = created.Token
+
+			return err
+		})
+	})
 }
 
-// start starts a process that simulates a number of nodes. They share one join token, or have one
-// each.
-func (c *SimulatedGrid) start(ctx context.Context, name string, nodes int, role string, tokens ...string) error {
-	args := []string{"agent", "--join", c.Leader.Host}
+// addNodes starts simulated nodes of a role and waits until they are online. tokens returns one join
+// token for a number of nodes, or one for each.
+func (c *SimulatedGrid) addNodes(ctx context.Context, role string, n int, tokens func(int) ([]string, error)) error {
+	for ; n > 0; n -= maxNodesPerProcess {
+		more := min(n, maxNodesPerProcess)
+		all, err := tokens(more)
+		if err != nil {
+			return err
+		}
+		if err := c.launch(role, more, all); err != nil {
+			return err
+		}
+	}
+
+	return process.Retry(ctx, joinTimeout, 200*time.Millisecond, func() error {
+		var online struct{ Total int }
+		err := c.leader.Call(ctx, http.MethodGet, "/v1/nodes?status=online&limit=1", nil, &online)
+
+		want := c.nodes + len(c.Managers)
+		if err == nil && online.Total < want {
+			return fmt.Errorf("%d of %d nodes are online", online.Total, want)
+		}
+
+		return err
+	})
+}
+
+// launch starts a process that simulates a number of nodes.
+func (c *SimulatedGrid) launch(role string, nodes int, tokens []string) error {
+	name := fmt.Sprint("run", len(c.hosts))
+	dir := filepath.Join(c.nodesDir, name)
+	size := max(int(c.simulation.BackupTime.Seconds()*simulatedSpeed), 1)
+
+	args := []string{
+		c.bcm, "agent",
+		"--join", c.leader.Host,
+		"--name", name,
+		"--roles", role,
+		"--data-dir", filepath.Join(dir, "data"),
+		"--slots", strconv.Itoa(c.simulation.Slots),
+		"--log-level", "error",
+		"--sim", strconv.Itoa(nodes),
+		"--sim-speed", strconv.Itoa(simulatedSpeed),
+		"--sim-size", strconv.Itoa(size),
+		"--sim-spread", "0",
+		"--sim-failures", "0",
+		"--sim-step", progressInterval.String(),
+	}
 	for _, t := range tokens {
 		args = append(args, "--join", t)
 	}
 
-	args = append(args,
-		"--sim", strconv.Itoa(nodes),
-		"--name", name,
-		"--roles", role,
-		"--data-dir", filepath.Join(c.dir, name),
-		"--slots", strconv.Itoa(c.simulation.Slots),
-		"--log-level", "error",
-		"--sim-speed", strconv.FormatInt(c.simulation.Speed, 10),
-		"--sim-size", strconv.FormatInt(c.simulation.Size, 10),
-		"--sim-spread", "0",
-		"--sim-failures", "0",
-		"--sim-step", simProgressInterval.String(),
-	)
-
-	cmd := exec.CommandContext(ctx, c.bcmPath, args...)
-
-	log := &bytes.Buffer{}
-	cmd.Stdout, cmd.Stderr = log, log
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = process.StopTimeout
-	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("starting %s: %w", c.bcmPath, err)
+	p, err := process.Launch(dir, args...)
+	if err != nil {
+		return err
 	}
 
-	c.procs, c.logs = append(c.procs, cmd), append(c.logs, log)
+	c.hosts = append(c.hosts, p)
+	c.nodes += nodes
 	return nil
 }
 
-// awaitOnline waits until that many nodes, in addition to the managers, are online.
-func (c *SimulatedGrid) awaitOnline(ctx context.Context, nodes int) error {
-	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
-	defer cancel()
-	for {
-		var list struct{ Total int }
-		err := c.Leader.Call(ctx, http.MethodGet, "/v1/nodes?status=online&limit=1", nil, &list)
-		if err == nil && list.Total >= nodes+len(c.Managers) {
-			return nil
-		}
-
-		if backoff.Sleep(ctx, 200*time.Millisecond) != nil {
-			log := c.logs[len(c.logs)-1].Bytes()
-			return fmt.Errorf("%d of %d nodes were online in time (%w); the last ones logged:\n%s",
-				list.Total, nodes+len(c.Managers), cmp.Or(err, ctx.Err()), log[max(0, len(log)-4096):])
-		}
-	}
-}
-
-// Stop kills the simulated nodes and stops the grid.
-func (c *SimulatedGrid) Stop() error {
-	var errs []error
-	for _, p := range c.procs {
-		err := p.Process.Kill()
-		if err != nil && !errors.Is(err, os.ErrProcessDone) {
-			errs = append(errs, err)
-		}
-		_ = p.Wait() // killed, so the error is expected
+// Stop kills the simulated nodes and stops the grid. If simulated nodes had ended by themselves, the
+// error contains their log.
+func (c *SimulatedGrid) Stop() (err error) {
+	for _, p := range c.hosts {
+		err = errors.Join(err, p.Kill(context.Background()))
 	}
 
-	if c.dir != "" {
-		errs = append(errs, os.RemoveAll(c.dir))
-	}
-
-	return errors.Join(append(errs, c.grid.Stop())...)
+	c.hosts = nil
+	return errors.Join(err, os.RemoveAll(c.nodesDir), c.Grid.Stop())
 }
 
-// BackupTimes has the times of a backup.
-type BackupTimes struct {
-	Status     string
-	Slot       *time.Time
-	CreatedAt  time.Time  `json:"created_at"`
-	StartedAt  *time.Time `json:"started_at"`
-	FinishedAt *time.Time `json:"finished_at"`
+// Run is a backup or a job.
+type Run struct {
+	ID, Node, Status, Error string
+
+	Slot       time.Time
+	CreatedAt  time.Time `json:"created_at"`
+	StartedAt  time.Time `json:"started_at"`
+	FinishedAt time.Time `json:"finished_at"`
+	Stats      struct{ Files, Bytes, Warnings int64 }
 }
 
-// Finished reports whether the backup has ended.
-func (b BackupTimes) Finished() bool { return b.FinishedAt != nil }
+// AwaitBackups waits until n backups have succeeded, and returns them.
+func (c *SimulatedGrid) AwaitBackups(ctx context.Context, n int) (all []Run, err error) {
+	limit := process.StartTimeout + 30*c.simulation.BackupTime
+	err = process.Retry(ctx, limit, min(c.simulation.BackupTime, time.Second), func() (err error) {
+		if all, err = c.succeededBackups(ctx); err != nil {
+			return err
+		}
+		if len(all) < n {
+			return fmt.Errorf("%d of %d backups have succeeded", len(all), n)
+		}
 
-// backups returns all backups.
-func (c *SimulatedGrid) backups(ctx context.Context) (all []BackupTimes, err error) {
-	next := ""
+		return nil
+	})
+
+	return all, err
+}
+
+func (c *SimulatedGrid) succeededBackups(ctx context.Context) (all []Run, err error) {
+	query := url.Values{"status": {"succeeded"}, "limit": {"1000"}}
 	for {
 		var page struct {
-			Items []BackupTimes
+			Items []Run
 			Next  string
 		}
-
-		path := "/v1/backups?limit=1000"
-		if next != "" {
-			path += "&next=" + url.QueryEscape(next)
-		}
-		if err := c.Leader.Call(ctx, http.MethodGet, path, nil, &page); err != nil {
+		if err := c.leader.Call(ctx, http.MethodGet, "/v1/backups?"+query.Encode(), nil, &page); err != nil {
 			return nil, err
 		}
 
 		all = append(all, page.Items...)
-		if next = page.Next; next == "" {
+		if page.Next == "" {
 			return all, nil
 		}
-	}
-}
 
-// AwaitBackups waits until there are n backups and done accepts all of them, and returns them.
-func (c *SimulatedGrid) AwaitBackups(
-	ctx context.Context,
-	n int,
-	limit time.Duration,
-	done func(BackupTimes) bool,
-) ([]BackupTimes, error) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	for {
-		all, err := c.backups(ctx)
-		unfinished := slices.ContainsFunc(all, func(r BackupTimes) bool { return !done(r) })
-		if err == nil && len(all) >= n && !unfinished {
-			return all, nil
-		}
-		if backoff.Sleep(ctx, time.Second) != nil {
-			return all, fmt.Errorf("%d backups were not finished within %v: %w", n, limit, cmp.Or(err, ctx.Err()))
-		}
+		query.Set("next", page.Next)
 	}
 }

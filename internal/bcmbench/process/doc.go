@@ -1,3 +1,3 @@
-// Package process kills, restarts and measures processes of the operating system, and waits for
+// Package process starts, kills and measures processes of the operating system, and waits for
 // them. It needs Linux.
 package process

@@ -2,28 +2,27 @@ package process
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"bcm/internal/backoff"
 )
 
-// Process is a process of the operating system. PID is enough to measure it; to restart it, use
-// [Find].
+// Process is a process of the operating system.
 type Process struct {
-	PID   int
 	Dir   string // for its log
+	pid   int
 	args  []string
-	child *exec.Cmd // set if this program has restarted it
+	child *exec.Cmd // set while it runs, if this program has started it
 }
 
 // Find returns a running process with its command line.
@@ -33,42 +32,39 @@ func Find(pid int, dir string) (*Process, error) {
 		return nil, err
 	}
 
-	return &Process{
-		PID:  pid,
-		Dir:  dir,
-		args: strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00"),
-	}, nil
+	args := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
+	return &Process{Dir: dir, pid: pid, args: args}, nil
 }
 
-// Launch runs a command line as a new process, with its log in dir.
+// Launch runs a command line as a new process, with its log in dir. It creates dir if necessary.
 func Launch(dir string, args ...string) (*Process, error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+
 	p := &Process{Dir: dir, args: args}
 	return p, p.Start()
 }
 
 // Kill kills the process and waits until it has released its resources.
 func (p *Process) Kill(ctx context.Context) error {
-	if err := syscall.Kill(p.PID, syscall.SIGKILL); err != nil {
-		return fmt.Errorf("killing %d: %w", p.PID, err)
+	if err := syscall.Kill(p.pid, syscall.SIGKILL); err != nil {
+		return fmt.Errorf("killing %d: %w", p.pid, err)
 	}
 
-	if p.child != nil {
-		var exit *exec.ExitError
-		err := p.child.Wait()
+	if child := p.child; child != nil {
 		p.child = nil
-		if !errors.As(err, &exit) {
-			return fmt.Errorf("%s had ended before it was killed: %w", p.Dir, cmp.Or(err, errors.New("exit status 0")))
-		}
+		_ = child.Wait() // the status says how it ended
 
-		status, ok := exit.Sys().(syscall.WaitStatus)
-		if ok && status.Signal() != syscall.SIGKILL {
-			return fmt.Errorf("%s had ended before it was killed: %w", p.Dir, err)
+		status, _ := child.ProcessState.Sys().(syscall.WaitStatus)
+		if status.Signal() != syscall.SIGKILL {
+			return p.withLog(fmt.Errorf("it had ended before it was killed: %v", child.ProcessState))
 		}
 
 		return nil
 	}
 
-	for p.Alive() {
+	for p.alive() {
 		if err := backoff.Sleep(ctx, time.Millisecond); err != nil {
 			return err
 		}
@@ -77,15 +73,15 @@ func (p *Process) Kill(ctx context.Context) error {
 	return nil
 }
 
-// Alive reports whether the process is alive. Its first thread may have ended while others
+// alive reports whether the process is alive. Its first thread may have ended while others
 // still have open files.
-func (p *Process) Alive() bool {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID))
+func (p *Process) alive() bool {
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.pid))
 	if err != nil {
 		return false
 	}
 
-	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", p.PID))
+	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", p.pid))
 	zombie := bytes.Contains(stat, []byte(") Z "))
 	hasOtherThreads := err == nil && len(threads) > 1
 
@@ -117,71 +113,77 @@ func (p *Process) start(args []string, unshare uintptr) error {
 		return err
 	}
 
-	p.PID, p.child = cmd.Process.Pid, cmd
+	p.pid, p.child = cmd.Process.Pid, cmd
 	return nil
 }
 
-// Stop stops the process if this program has started it.
+// Stop stops the process if this program has started it, regardless of its exit status.
 func (p *Process) Stop() error {
-	if p.child == nil {
+	child := p.child
+	if child == nil {
 		return nil
 	}
 
-	err := p.child.Process.Signal(syscall.SIGTERM)
-	if err != nil && !errors.Is(err, os.ErrProcessDone) {
+	p.child = nil
+	if err := child.Process.Signal(syscall.SIGTERM); err != nil {
 		return err
 	}
 
-	late := time.AfterFunc(StopTimeout, func() { _ = p.child.Process.Kill() })
+	late := time.AfterFunc(stopTimeout, func() { _ = child.Process.Kill() })
 	defer late.Stop()
 
-	var exit *exec.ExitError
-	err = p.child.Wait()
-	if err != nil && !errors.As(err, &exit) {
-		return err
+	err := child.Wait()
+	if _, ended := errors.AsType[*exec.ExitError](err); ended {
+		return nil
 	}
 
-	return nil
+	return err
 }
 
-// clockTick is the unit of CPU times in /proc.
-const clockTick = 10 * time.Millisecond
+// withLog adds the name of the program and the end of its log to an error.
+func (p *Process) withLog(err error) error {
+	log, readErr := os.ReadFile(filepath.Join(p.Dir, "log"))
+	end := log[max(0, len(log)-4096):]
 
-// CPU returns the CPU time of the process.
-func (p *Process) CPU() (time.Duration, error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID))
-	if err != nil {
-		return 0, err
-	}
+	return errors.Join(fmt.Errorf("%s: %w; its log ends with:\n%s", p.args[0], err, end), readErr)
+}
 
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	if len(fields) < 13 {
-		return 0, fmt.Errorf("/proc/%d/stat: %q cannot be read", p.PID, stat)
-	}
-
-	var sum time.Duration
-	for _, f := range fields[11:13] {
-		n, err := strconv.Atoi(f)
+// CPU returns the CPU time of some processes together.
+func CPU[P interface{ cpu() (time.Duration, error) }](processes ...P) (sum time.Duration, err error) {
+	for _, p := range processes {
+		one, err := p.cpu()
 		if err != nil {
 			return 0, err
 		}
-		sum += time.Duration(n) * clockTick
+		sum += one
 	}
 
 	return sum, nil
 }
 
+// cpu reads the clock of the process, because /proc counts only steps of 10 ms.
+func (p *Process) cpu() (time.Duration, error) {
+	clock := int32(^p.pid<<3 | 2) // as from clock_getcpuclockid(3)
+
+	var used unix.Timespec
+	if err := unix.ClockGettime(clock, &used); err != nil {
+		return 0, fmt.Errorf("reading the CPU time of process %d: %w", p.pid, err)
+	}
+
+	return time.Duration(used.Nano()), nil
+}
+
 // Traffic returns how many bytes the process has read and written: from and to connections, files
 // and pipes.
 func (p *Process) Traffic() (sum int64, err error) {
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", p.PID))
+	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", p.pid))
 	if err != nil {
 		return 0, err
 	}
 
 	var in, out int64
 	if _, err := fmt.Sscanf(string(data), "rchar: %d\nwchar: %d", &in, &out); err != nil {
-		return 0, fmt.Errorf("/proc/%d/io: %w", p.PID, err)
+		return 0, fmt.Errorf("/proc/%d/io: %w", p.pid, err)
 	}
 
 	return in + out, nil
@@ -196,12 +198,12 @@ func (p *Process) PeakResident() (float64, error) { return p.statusMiB("VmHWM") 
 
 // ResetPeak restarts the measurement of the peak memory.
 func (p *Process) ResetPeak() error {
-	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", p.PID), []byte("5"), 0)
+	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", p.pid), []byte("5"), 0)
 }
 
 // statusMiB returns a size in MiB from /proc/PID/status.
 func (p *Process) statusMiB(field string) (float64, error) {
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID))
+	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid))
 	if err != nil {
 		return 0, err
 	}
@@ -214,5 +216,5 @@ func (p *Process) statusMiB(field string) (float64, error) {
 		}
 	}
 
-	return 0, fmt.Errorf("/proc/%d/status has no %s", p.PID, field)
+	return 0, fmt.Errorf("/proc/%d/status has no %s", p.pid, field)
 }

@@ -3,6 +3,7 @@ package process
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -14,12 +15,12 @@ import (
 // Timeouts, long enough for a busy machine.
 const (
 	StartTimeout = 2 * time.Minute  // for a program to start
-	StopTimeout  = 30 * time.Second // for a program to stop
+	stopTimeout  = 30 * time.Second // for a program to stop
 	CallTimeout  = 15 * time.Second // for a request
 )
 
-// RetryUntilSuccess repeats check until it returns nil. After the limit it returns the last error.
-func RetryUntilSuccess(ctx context.Context, limit time.Duration, check func() error) error {
+// Retry repeats check with a pause until it returns nil. After the limit it returns the last error.
+func Retry(ctx context.Context, limit, pause time.Duration, check func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for {
@@ -27,10 +28,34 @@ func RetryUntilSuccess(ctx context.Context, limit time.Duration, check func() er
 		if err == nil {
 			return nil
 		}
-		if backoff.Sleep(ctx, 500*time.Millisecond) != nil {
-			return fmt.Errorf("after %v: %w", limit, err)
+		if cause := backoff.Sleep(ctx, pause); cause != nil {
+			return fmt.Errorf("%w: %w", cause, err)
 		}
 	}
+}
+
+// Await is [Retry] for things that are starting.
+func Await(ctx context.Context, check func() error) error {
+	return Retry(ctx, StartTimeout, 50*time.Millisecond, check)
+}
+
+// AwaitReady is like [Await], but gives up when the process ends. Its error contains the log.
+func (p *Process) AwaitReady(ctx context.Context, check func() error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	err := Await(ctx, func() error {
+		if !p.alive() {
+			cancel()
+			return errors.New("the process has ended")
+		}
+		return check()
+	})
+	if err != nil {
+		return p.withLog(err)
+	}
+
+	return nil
 }
 
 // ReserveAddress returns an address on this host for a program that needs a fixed port. The kernel

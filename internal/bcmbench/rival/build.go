@@ -2,6 +2,7 @@ package rival
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"debug/buildinfo"
 	"errors"
@@ -18,21 +19,26 @@ const buildTimeout = 15 * time.Minute
 
 // Versions to build.
 const (
-	etcdVersion   = "v3.6.17"
+	etcdVersion   = "v3.7.5"
 	resticVersion = "v0.19.1"
 )
 
 // kopiaModule is the module of the backup engine, which also contains kopia's own program.
 const kopiaModule = "github.com/kopia/kopia"
 
-// BuildEtcd returns the path of etcd, and builds it if necessary.
-func BuildEtcd(ctx context.Context) (string, error) {
-	return build(ctx, "etcd", "go.etcd.io/etcd/server/v3", etcdVersion)
-}
+// Build returns the path of etcd, restic or kopia, and builds it if necessary. bcm is the program
+// to compare it with.
+func Build(ctx context.Context, name, bcm string) (string, error) {
+	switch name {
+	case "etcd":
+		return build(ctx, name, "go.etcd.io/etcd/server/v3", etcdVersion)
+	case "restic":
+		return build(ctx, name, "github.com/restic/restic/cmd/restic", resticVersion)
+	case "kopia":
+		return BuildKopia(ctx, bcm)
+	}
 
-// BuildRestic returns the path of restic, and builds it if necessary.
-func BuildRestic(ctx context.Context) (string, error) {
-	return build(ctx, "restic", "github.com/restic/restic/cmd/restic", resticVersion)
+	return "", fmt.Errorf("%s cannot be built; install it", name)
 }
 
 // BuildKopia returns the path of kopia's own program in the version that bcm contains, and builds
@@ -63,26 +69,27 @@ func linkedVersion(program, module string) (string, error) {
 
 // build returns the path of a program. It builds it from the Go module proxy unless an earlier
 // run has done so.
-func build(ctx context.Context, name, source, version string) (string, error) {
+func build(ctx context.Context, name, source, version string) (_ string, err error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", err
 	}
 
-	binary := filepath.Join(cache, "bcmbench", name+"-"+version)
+	cache = filepath.Join(cache, "bcmbench")
+	binary := filepath.Join(cache, name+"-"+version)
 	if _, err := os.Stat(binary); err == nil {
 		return binary, nil
 	}
+	if err := os.MkdirAll(cache, 0o755); err != nil {
+		return "", err
+	}
 
-	dir, err := os.MkdirTemp("", "bcmbench-"+name+"-")
+	// Build in a folder of its own, so that an interrupted run leaves no incomplete binary.
+	dir, err := os.MkdirTemp(cache, "building-")
 	if err != nil {
 		return "", err
 	}
-	defer func() {
-		if err := os.RemoveAll(dir); err != nil {
-			fmt.Fprintf(os.Stderr, "the sources of %s were not deleted: %v\n", name, err)
-		}
-	}()
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
 	fmt.Fprintf(os.Stderr, "building %s %s, which takes some minutes …\n", name, version)
 	ctx, cancel := context.WithTimeout(ctx, buildTimeout)
@@ -102,24 +109,17 @@ func build(ctx context.Context, name, source, version string) (string, error) {
 		}
 	}
 
-	if err := os.MkdirAll(filepath.Dir(binary), 0o755); err != nil {
-		return "", err
-	}
-
-	built, err := os.ReadFile(filepath.Join(dir, name))
-	if err != nil {
-		return "", err
-	}
-
-	// Write to another name first, so that an interrupted run leaves no incomplete binary.
-	return binary, errors.Join(os.WriteFile(binary+".new", built, 0o755), os.Rename(binary+".new", binary))
+	return binary, os.Rename(filepath.Join(dir, name), binary)
 }
 
-// VersionOf returns what a program prints with the flag for its version.
-func VersionOf(ctx context.Context, binary, flag string) string {
-	out, err := exec.CommandContext(ctx, binary, flag).Output()
+// Version returns the line in which the program of that name reports its version.
+func Version(ctx context.Context, name, binary string) string {
+	flag := cmp.Or(map[string]string{"restic": "version", "nginx": "-v"}[name], "--version")
+	out, err := exec.CommandContext(ctx, binary, flag).CombinedOutput()
 	if err != nil {
 		return binary + " did not report its version: " + err.Error()
 	}
-	return strings.TrimSpace(string(out))
+
+	line, _, _ := strings.Cut(string(out), "\n")
+	return line
 }

@@ -11,45 +11,36 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
-	"bcm/internal/backoff"
-	"bcm/internal/bcmbench/load"
 	"bcm/internal/bcmbench/process"
 )
 
-// Etcd is a cluster of three members. Its clients use TLS and a token, like those of bcm.
+// Etcd is a cluster of three members.
 type Etcd struct {
 	dir       string
-	tlsConfig *tls.Config
+	scheme    string
+	tlsConfig *tls.Config // nil for a plain cluster
 	client    *http.Client
 	token     string
-	members   []*exec.Cmd
+	members   []*process.Process
 	hosts     []string // of the members, in the same order
 }
 
-// StartEtcd starts a cluster and waits until it accepts authenticated writes.
-func StartEtcd(ctx context.Context, binary string) (*Etcd, error) {
-	dir, err := os.MkdirTemp("", "bcmbench-etcd-")
-	if err != nil {
-		return nil, err
-	}
-
-	e := &Etcd{
-		dir: dir,
-		tlsConfig: &tls.Config{
-			RootCAs:    x509.NewCertPool(),
-			MinVersion: tls.VersionTLS13,
-			NextProtos: []string{"http/1.1"},
-		},
+// StartEtcd starts a cluster with its data in dir, and waits until it accepts writes. The clients
+// of a secure cluster use TLS and a token, like those of bcm; those of a plain one use neither.
+func StartEtcd(ctx context.Context, binary, dir string, secure bool) (*Etcd, error) {
+	e := &Etcd{dir: dir, scheme: "http://"}
+	if secure {
+		e.scheme = "https://"
+		e.tlsConfig = &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13}
 	}
 
 	e.client = &http.Client{Timeout: process.CallTimeout, Transport: &http.Transport{TLSClientConfig: e.tlsConfig}}
-	if err = e.start(ctx, binary); err == nil {
+	err := e.start(ctx, binary, secure)
+	if err == nil && secure {
 		err = e.authorize(ctx)
 	}
 	if err != nil {
@@ -60,16 +51,12 @@ func StartEtcd(ctx context.Context, binary string) (*Etcd, error) {
 }
 
 // start starts the members and waits for a leader.
-func (e *Etcd) start(ctx context.Context, binary string) error {
+func (e *Etcd) start(ctx context.Context, binary string, secure bool) error {
 	var peers, cluster []string
 	for i := range 3 {
-		host, err := process.ReserveAddress(ctx)
-		if err != nil {
-			return err
-		}
-
-		peer, err := process.ReserveAddress(ctx)
-		if err != nil {
+		host, hostErr := process.ReserveAddress(ctx)
+		peer, peerErr := process.ReserveAddress(ctx)
+		if err := errors.Join(hostErr, peerErr); err != nil {
 			return err
 		}
 
@@ -79,47 +66,35 @@ func (e *Etcd) start(ctx context.Context, binary string) error {
 
 	for i, host := range e.hosts {
 		name := fmt.Sprintf("member-%d", i)
-		cmd := exec.CommandContext(ctx, binary, "--name", name, "--data-dir", filepath.Join(e.dir, name), "--auto-tls",
-			"--listen-client-urls", "https://"+host, "--advertise-client-urls", "https://"+host,
+		dir := filepath.Join(e.dir, name)
+		member, err := process.Launch(dir, binary, "--name", name, "--data-dir", filepath.Join(dir, "data"),
+			fmt.Sprint("--auto-tls=", secure), "--auth-token-ttl", "3600", "--log-level", "fatal",
+			"--listen-client-urls", e.scheme+host, "--advertise-client-urls", e.scheme+host,
 			"--listen-peer-urls", peers[i], "--initial-advertise-peer-urls", peers[i],
-			"--initial-cluster", strings.Join(cluster, ","), "--auth-token-ttl", "3600", "--log-level", "panic")
-
-		cmd.Stderr = os.Stderr
-		if err := cmd.Start(); err != nil {
+			"--initial-cluster", strings.Join(cluster, ","))
+		if err != nil {
 			return err
 		}
 
-		e.members = append(e.members, cmd)
+		e.members = append(e.members, member)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, process.StartTimeout)
-	defer cancel()
-
-	for {
-		err := e.loadCertificates()
-		if err == nil {
-			_, _, err = e.Address(ctx, false)
-		}
-		if err == nil {
-			return nil
-		}
-
-		for _, m := range e.members {
-			if !(&process.Process{PID: m.Process.Pid}).Alive() {
-				return fmt.Errorf("%s ended unexpectedly: %w", binary, err)
-			}
-		}
-
-		if backoff.Sleep(ctx, 100*time.Millisecond) != nil {
-			return fmt.Errorf("etcd has no leader: %w", err)
+	if secure {
+		if err := e.members[0].AwaitReady(ctx, e.loadCertificates); err != nil {
+			return err
 		}
 	}
+
+	return e.members[0].AwaitReady(ctx, func() error {
+		_, _, err := e.Address(ctx, false)
+		return err
+	})
 }
 
 // loadCertificates loads the self-signed certificates of the members.
 func (e *Etcd) loadCertificates() error {
-	for i := range e.hosts {
-		pem, err := os.ReadFile(filepath.Join(e.dir, fmt.Sprintf("member-%d", i), "fixtures", "client", "cert.pem"))
+	for i, m := range e.members {
+		pem, err := os.ReadFile(filepath.Join(m.Dir, "data", "fixtures", "client", "cert.pem"))
 		if err != nil {
 			return err
 		}
@@ -151,12 +126,15 @@ func (e *Etcd) authorize(ctx context.Context) error {
 
 // call sends a request to one member and decodes the response unless out is nil.
 func (e *Etcd) call(ctx context.Context, host, path, in string, out any) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+host+path, strings.NewReader(in))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.scheme+host+path, strings.NewReader(in))
 	if err != nil {
 		return err
 	}
 
-	req.Header.Set("Authorization", e.token)
+	if e.token != "" {
+		req.Header.Set("Authorization", e.token)
+	}
+
 	resp, err := e.client.Do(req)
 	if err != nil {
 		return err
@@ -174,7 +152,7 @@ func (e *Etcd) call(ctx context.Context, host, path, in string, out any) error {
 	return json.Unmarshal(text, out)
 }
 
-// Address implements [load.System].
+// Address returns the address of the leader or, if follower is set, of another member.
 func (e *Etcd) Address(ctx context.Context, follower bool) (string, *tls.Config, error) {
 	for _, host := range e.hosts {
 		var status struct {
@@ -197,20 +175,10 @@ func (e *Etcd) Address(ctx context.Context, follower bool) (string, *tls.Config,
 	return "", nil, errors.New("etcd has no leader")
 }
 
-// CPU implements [load.System].
-func (e *Etcd) CPU() (sum time.Duration, err error) {
-	for _, m := range e.members {
-		one, err := (&process.Process{PID: m.Process.Pid}).CPU()
-		if err != nil {
-			return 0, err
-		}
-		sum += one
-	}
+// CPU returns the CPU time of all members.
+func (e *Etcd) CPU() (time.Duration, error) { return process.CPU(e.members...) }
 
-	return sum, nil
-}
-
-// Put returns a request that writes 200 bytes.
+// Put returns a request that writes 200 bytes to the key of a client.
 func (e *Etcd) Put(client, _ int) string {
 	return e.request("put", fmt.Sprintf(`{"key":%q,"value":%q}`,
 		etcdKey(client), base64.StdEncoding.EncodeToString(make([]byte, 200))))
@@ -227,31 +195,25 @@ func (e *Etcd) GetLocal(client, _ int) string {
 }
 
 func etcdKey(client int) string {
-	return base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "load-%d", client%load.Objects))
+	return base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "load-%d", client))
 }
 
 func (e *Etcd) request(operation, body string) string {
+	var authorization string
+	if e.token != "" {
+		authorization = "Authorization: " + e.token + "\r\n"
+	}
+
 	return fmt.Sprintf(
-		"POST /v3/kv/%s HTTP/1.1\r\nHost: bench\r\nAuthorization: %s\r\n"+
-			"Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
-		operation, e.token, len(body), body)
+		"POST /v3/kv/%s HTTP/1.1\r\nHost: bench\r\n%sContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
+		operation, authorization, len(body), body)
 }
 
-// Stop stops the members, if there are any, regardless of their exit status.
-func (e *Etcd) Stop() error {
-	if e == nil {
-		return nil
-	}
-
+// Stop kills the members. A leader that is asked to stop waits for a successor.
+func (e *Etcd) Stop() (err error) {
 	for _, m := range e.members {
-		_ = m.Process.Signal(syscall.SIGTERM)
+		err = errors.Join(err, m.Kill(context.Background()))
 	}
 
-	for _, m := range e.members {
-		late := time.AfterFunc(process.StopTimeout, func() { _ = m.Process.Kill() })
-		_ = m.Wait()
-		late.Stop()
-	}
-
-	return os.RemoveAll(e.dir)
+	return err
 }

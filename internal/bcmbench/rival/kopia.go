@@ -3,8 +3,6 @@ package rival
 import (
 	"context"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,34 +10,20 @@ import (
 	"bcm/internal/testenv/s3server"
 )
 
-// Kopia is kopia's own program with a repository on the same disk or in a bucket, in the format
-// that bcm uses.
-type Kopia struct {
-	Binary   string
-	Bucket   *s3server.Bucket // nil for a local repository
-	Dir      string           // for its repositories
-	Tree     string           // to back up
-	roundDir string           // directory of the round
-}
+// Kopia is kopia's own program, with repositories in the format that bcm uses.
+type Kopia struct{ Setup }
 
 // Name returns the name for the report.
 func (k *Kopia) Name() string { return "kopia" }
 
 // Reset starts with an empty repository.
 func (k *Kopia) Reset(ctx context.Context, round int) error {
-	if k.roundDir != "" {
-		if err := os.RemoveAll(k.roundDir); err != nil {
-			return err
-		}
-	}
-
-	k.roundDir = filepath.Join(k.Dir, "kopia", fmt.Sprint(round))
-	if err := os.MkdirAll(k.roundDir, 0o700); err != nil {
+	if err := k.empty(); err != nil {
 		return err
 	}
 
 	create := slices.Concat([]string{"repository", "create"}, k.location(round),
-		[]string{"--cache-directory", filepath.Join(k.roundDir, "cache"), "--block-hash", "BLAKE3-256-128"})
+		[]string{"--cache-directory", filepath.Join(k.Dir, "cache"), "--block-hash", "BLAKE3-256-128"})
 	if _, err := k.run(ctx, create...); err != nil {
 		return err
 	}
@@ -51,7 +35,7 @@ func (k *Kopia) Reset(ctx context.Context, round int) error {
 // location returns the arguments that say where the repository of a round is.
 func (k *Kopia) location(round int) []string {
 	if k.Bucket == nil {
-		return []string{"filesystem", "--path", filepath.Join(k.roundDir, "repository")}
+		return []string{"filesystem", "--path", filepath.Join(k.Dir, "repository")}
 	}
 
 	return []string{
@@ -64,16 +48,12 @@ func (k *Kopia) location(round int) []string {
 func (k *Kopia) run(ctx context.Context, args ...string) (Cost, error) {
 	flags := []string{
 		"--no-progress", "--no-auto-maintenance",
-		"--config-file", filepath.Join(k.roundDir, "config"),
-		"--log-dir", filepath.Join(k.roundDir, "log"),
+		"--config-file", filepath.Join(k.Dir, "config"),
+		"--log-dir", filepath.Join(k.Dir, "log"),
 	}
 
-	cmd := exec.CommandContext(ctx, k.Binary, append(flags, args...)...)
-
-	cmd.Env = append(os.Environ(), "KOPIA_PASSWORD=measured", "KOPIA_CHECK_FOR_UPDATES=false", "HOME="+k.roundDir)
-	cmd.Env = append(cmd.Env, keyVariables(k.Bucket)...)
-
-	return runTimed(cmd)
+	return k.runTimed(ctx, append(flags, args...),
+		"KOPIA_PASSWORD=measured", "KOPIA_CHECK_FOR_UPDATES=false", "HOME="+k.Dir)
 }
 
 // Backup backs up the tree.

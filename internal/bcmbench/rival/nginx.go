@@ -2,40 +2,24 @@ package rival
 
 import (
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"net"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
-	"strconv"
-	"strings"
-	"syscall"
-	"time"
 
-	"bcm/internal/backoff"
-	"bcm/internal/bcmbench/load"
 	"bcm/internal/bcmbench/process"
 )
 
-// Nginx is a reverse proxy for the benchmark's origin server, with persistent connections,
-// configured for performance.
-type Nginx struct {
-	Host      string
-	TLSConfig *tls.Config
-	Processes []*process.Process
-	cmd       *exec.Cmd
-}
-
-// nginxConf is a format string for the directory, the address to listen on and the origin.
+// nginxConf configures a fast reverse proxy with persistent connections. It is a format string for
+// the directory, the address to listen on and the origin.
 const nginxConf = `daemon off;
 worker_processes auto;
 pid %[1]s/nginx.pid;
-error_log %[1]s/error.log;
+error_log stderr;
 
 events { worker_connections 2048; }
 
@@ -68,22 +52,13 @@ http {
 }
 `
 
-// StartNginx starts nginx on a free port with the origin's certificate.
-func StartNginx(ctx context.Context, dir, binary string, origin *httptest.Server) (*Nginx, error) {
-	path, err := exec.LookPath(binary)
-	if err != nil {
-		return nil, fmt.Errorf("%w; apt-get install nginx-light", err)
-	}
-
-	dir = filepath.Join(dir, "nginx")
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, err
-	}
-
+// StartNginx starts nginx as a proxy for origin, with the origin's certificate, and returns its
+// address. Its files are in dir.
+func StartNginx(ctx context.Context, binary, dir string, origin *httptest.Server) (*process.Process, string, error) {
 	pair := origin.TLS.Certificates[0]
 	key, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 
 	both := append(
@@ -93,74 +68,33 @@ func StartNginx(ctx context.Context, dir, binary string, origin *httptest.Server
 
 	host, err := process.ReserveAddress(ctx)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 
-	conf := fmt.Sprintf(nginxConf, dir, host, strings.TrimPrefix(origin.URL, "https://"))
+	conf := filepath.Join(dir, "nginx.conf")
 	err = errors.Join(
 		os.WriteFile(filepath.Join(dir, "pair.pem"), both, 0o600),
-		os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(conf), 0o600),
+		os.WriteFile(conf, fmt.Appendf(nil, nginxConf, dir, host, origin.Listener.Addr()), 0o600),
 	)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 
-	n := &Nginx{Host: host, TLSConfig: load.TLSConfig(origin)}
-	n.cmd = exec.CommandContext(ctx, path, "-p", dir, "-e", filepath.Join(dir, "error.log"), "-c",
-		filepath.Join(dir, "nginx.conf"))
-	n.cmd.Stderr = os.Stderr
-	if err := n.cmd.Start(); err != nil {
-		return nil, err
-	}
-
-	if err := n.awaitReady(ctx); err != nil {
-		n.Stop()
-		return nil, err
-	}
-
-	return n, nil
-}
-
-func (n *Nginx) awaitReady(ctx context.Context) (err error) {
-	for range 100 {
-		var probe *load.Connection
-		if probe, err = load.Dial(ctx, n.TLSConfig, n.Host); err == nil {
-			if err = probe.Conn.Close(); err == nil {
-				n.Processes, err = children(n.cmd.Process.Pid)
-				n.Processes = append(n.Processes, &process.Process{PID: n.cmd.Process.Pid})
-			}
-			return err
-		}
-
-		if err := backoff.Sleep(ctx, 50*time.Millisecond); err != nil {
-			return err
-		}
-	}
-
-	return err
-}
-
-// Stop stops nginx, regardless of its exit status.
-func (n *Nginx) Stop() {
-	_ = n.cmd.Process.Signal(syscall.SIGTERM)
-	_ = n.cmd.Wait()
-}
-
-// children returns the child processes of a process.
-func children(pid int) ([]*process.Process, error) {
-	out, err := exec.CommandContext(context.Background(), "pgrep", "-P", strconv.Itoa(pid)).Output()
+	p, err := process.Launch(dir, binary, "-p", dir, "-e", "stderr", "-c", conf)
 	if err != nil {
-		return nil, fmt.Errorf("listing the workers of nginx: %w", err)
+		return nil, "", err
 	}
 
-	var all []*process.Process
-	for _, field := range slices.Sorted(strings.FieldsSeq(string(out))) {
-		child, err := strconv.Atoi(field)
+	err = p.AwaitReady(ctx, func() error {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", host)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		all = append(all, &process.Process{PID: child})
+		return conn.Close()
+	})
+	if err != nil {
+		return nil, "", errors.Join(err, p.Stop())
 	}
 
-	return all, nil
+	return p, host, nil
 }

@@ -80,9 +80,6 @@ func (s *Server) Close() error { return errors.Join(s.requests.Close(), s.proces
 // Counters returns the counters of all mounts together.
 func (s *Server) Counters() (Counters, error) { return s.call(request{Action: readCounters}) }
 
-// ResetCounters resets the counters of all mounts together, but not those of each mount.
-func (s *Server) ResetCounters() error { return s.do(request{Action: resetCounters}) }
-
 // Mount shows a folder at an existing directory. Both paths must be absolute. The error is
 // [ErrUnavailable] if this process may not mount.
 func (s *Server) Mount(folder, at string, o Options) (*Mount, error) {

@@ -1,2 +1,0 @@
-// Package report collects figures and prints them beside their goals.
-package report
