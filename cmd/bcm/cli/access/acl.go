@@ -1,6 +1,7 @@
 package access
 
 import (
+	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,23 +14,22 @@ import (
 )
 
 func acls(a *command.App) *cobra.Command {
+	var filter client.ListACLsParams
 	return usage.Group("acl", "Manage access lists of clients, tasks, schedules and repositories",
 		command.List(a, command.Listing[client.ACL]{
 			Noun:    "access lists",
-			Path:    command.Path("acls"),
+			Request: command.Query(command.API.ListACLs, &filter),
 			Columns: aclColumns,
 			ID:      func(l client.ACL) string { return l.Id },
-			Filters: []command.Filter{{
-				Name:   "kind",
-				Usage:  "filter by kind of object",
-				Values: fsm.ACLNouns(),
-			}},
+			Filters: []command.Filter{
+				command.TextFilter(&filter.Kind, "kind", "filter by kind of object", fsm.ACLNouns()...),
+			},
 		}),
 		aclShow(a),
 		aclSet(a),
 		command.Remove(a, command.Removal{
 			Noun:     "object",
-			Path:     aclPath,
+			Request:  removeACL,
 			Short:    "Remove an access list: every user with the right may then use the object",
 			Question: "let every user with the right use %s",
 			Done:     "no longer restricted",
@@ -37,10 +37,15 @@ func acls(a *command.App) *cobra.Command {
 	)
 }
 
-// aclPath returns the API path of an object's access list. ref has the form clients/web-1.
-func aclPath(ref string) string {
+// getACL requests the access list of an object. ref has the form clients/web-1.
+func getACL(ctx context.Context, api command.API, ref string, _ ...command.Editor) (command.Response, error) {
 	kind, object, _ := strings.Cut(ref, "/")
-	return command.Path("acls", kind, object)
+	return api.GetACL(ctx, kind, object, nil)
+}
+
+func removeACL(ctx context.Context, api command.API, ref string, _ ...command.Editor) (command.Response, error) {
+	kind, object, _ := strings.Cut(ref, "/")
+	return api.RemoveACL(ctx, kind, object, nil)
 }
 
 func aclColumns(*command.App) []format.Column[client.ACL] {
@@ -62,9 +67,9 @@ func aclFields(a *command.App, l client.ACL) []format.Field {
 
 func aclShow(a *command.App) *cobra.Command {
 	cmd := command.Show(a, command.Object[client.ACL]{
-		Noun:   "object",
-		Path:   aclPath,
-		Fields: aclFields,
+		Noun:    "object",
+		Request: getACL,
+		Fields:  aclFields,
 	})
 
 	cmd.Short = "Show the access list of an object"
@@ -83,8 +88,13 @@ and above always keep access. The new list replaces the previous one.`,
 		Example: "  bcm acl set clients/web-1 --user ada --group 'Restore users'",
 		Args:    usage.Args("OBJECT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := command.Changes{"users": append([]string{}, users...), "groups": append([]string{}, groups...)}
-			data, err := a.Send(cmd, "PUT", aclPath(args[0]), body)
+			body := client.ACLInput{
+				Users:  new(append([]string{}, users...)),
+				Groups: new(append([]string{}, groups...)),
+			}
+
+			kind, object, _ := strings.Cut(args[0], "/")
+			data, err := command.Read(a.API(cmd).PutACL(cmd.Context(), kind, object, nil, body))
 			if err != nil {
 				return err
 			}

@@ -12,33 +12,38 @@ import (
 )
 
 func approvals(a *command.App) *cobra.Command {
+	var filter client.ListApprovalsParams
 	return usage.Group("approval", "Grant or deny destructive changes that other users requested",
 		command.List(a, command.Listing[client.Approval]{
 			Noun:    "approvals",
-			Path:    command.Path("approvals"),
+			Request: command.Query(command.API.ListApprovals, &filter),
 			Columns: approvalColumns,
 			ID:      func(p client.Approval) string { return p.Id },
 			Filters: []command.Filter{
-				{
-					Name:   "status",
-					Usage:  "filter by status",
-					Values: []string{"pending", "granted", "denied", "expired"},
-				},
-				{Name: "by", Usage: "filter by the user who requested the change, such as user:ada"},
+				command.TextFilter(&filter.Status, "status", "filter by status",
+					"pending", "granted", "denied", "expired"),
+				command.TextFilter(&filter.By, "by", "filter by the user who requested the change, such as user:ada"),
 			},
 		}),
 		command.Show(a, command.Object[client.Approval]{
-			Noun:   "approval",
-			Path:   approvalPath,
-			Fields: approvalFields,
+			Noun:    "approval",
+			Request: command.ByRef(command.API.GetApproval),
+			Fields:  approvalFields,
 		}),
-		approvalDecision(a, "grant", "Grant a change that another user requested; it is made immediately",
-			"granted; the change was made"),
-		approvalDecision(a, "deny", "Deny a requested change, or withdraw your own request", "denied"),
+		command.Act(a, command.Action{
+			Use:     "grant APPROVAL",
+			Short:   "Grant a change that another user requested; it is made immediately",
+			Request: command.ByRef(command.API.GrantApproval),
+			Done:    "granted; the change was made",
+		}),
+		command.Act(a, command.Action{
+			Use:     "deny APPROVAL",
+			Short:   "Deny a requested change, or withdraw your own request",
+			Request: command.ByRef(command.API.DenyApproval),
+			Done:    "denied",
+		}),
 	)
 }
-
-func approvalPath(ref string) string { return command.Path("approvals", ref) }
 
 func approvalColumns(a *command.App) []format.Column[client.Approval] {
 	return []format.Column[client.Approval]{
@@ -69,23 +74,4 @@ func approvalFields(a *command.App, p client.Approval) []format.Field {
 		{"Decided by", p.DecidedBy},
 		{"Decided", a.Time(format.Value(p.DecidedAt))},
 	}
-}
-
-func approvalDecision(a *command.App, verb, short, done string) *cobra.Command {
-	var r command.Output
-	cmd := &cobra.Command{
-		Use:   verb + " APPROVAL",
-		Short: short,
-		Args:  usage.Args("APPROVAL"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := a.Send(cmd, "POST", command.Path("approvals", args[0], verb), nil)
-			if err != nil {
-				return err
-			}
-			return r.Write(cmd, data, "approval %s is %s", args[0], done)
-		},
-	}
-
-	r.Flags(cmd)
-	return cmd
 }

@@ -3,7 +3,6 @@ package access
 import (
 	"encoding/json"
 	"fmt"
-	"net/url"
 
 	"github.com/spf13/cobra"
 
@@ -29,12 +28,11 @@ The exit code is 3 if the user does not have the right.`,
 				return err
 			}
 
-			query := url.Values{"user": {args[0]}, "right": {args[1]}}
-			if object != "" {
-				query.Set("object", object)
-			}
-
-			data, err := g.Call(cmd.Context(), "GET", command.Path("access", "explain"), query, nil)
+			data, err := command.Read(g.API.ExplainAccess(cmd.Context(), &client.ExplainAccessParams{
+				User:   &args[0],
+				Right:  args[1],
+				Object: command.Optional(object),
+			}))
 			if err != nil {
 				return err
 			}

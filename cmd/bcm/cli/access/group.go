@@ -15,36 +15,32 @@ import (
 )
 
 func groups(a *command.App) *cobra.Command {
+	var filter client.ListGroupsParams
 	return usage.Group("group", "Manage groups of users and their rights",
 		command.List(a, command.Listing[client.Group]{
 			Noun:    "groups",
-			Path:    command.Path("groups"),
+			Request: command.Query(command.API.ListGroups, &filter),
 			Columns: groupColumns,
 			ID:      func(g client.Group) string { return g.Id },
 			Filters: []command.Filter{
-				{
-					Name:  "predefined",
-					Usage: "true: only predefined groups; false: only others",
-					YesNo: true,
-				},
-				command.OriginFilter,
+				command.YesNoFilter(&filter.Predefined, "predefined",
+					"true: only predefined groups; false: only others"),
+				command.OriginFilter(&filter.Origin),
 			},
 		}),
 		command.Show(a, command.Object[client.Group]{
-			Noun:   "group",
-			Path:   groupPath,
-			Fields: groupFields,
+			Noun:    "group",
+			Request: command.ByRef(command.API.GetGroup),
+			Fields:  groupFields,
 		}),
 		groupCreate(a), groupUpdate(a),
 		command.Remove(a, command.Removal{
-			Noun:  "group",
-			Path:  groupPath,
-			Short: "Remove a group without members",
+			Noun:    "group",
+			Request: command.ByRef(command.API.RemoveGroup),
+			Short:   "Remove a group without members",
 		}),
 	)
 }
-
-func groupPath(ref string) string { return command.Path("groups", ref) }
 
 func groupColumns(*command.App) []format.Column[client.Group] {
 	return []format.Column[client.Group]{
@@ -129,15 +125,14 @@ func (g *groupFlags) flags(cmd *cobra.Command) {
 	command.FlagValues(cmd, "right", rights)
 }
 
-func (g *groupFlags) body(cmd *cobra.Command) command.Changes {
-	body := make(command.Changes)
-	body.AddFlag(cmd, "description", "description", g.description)
-	body.AddFlag(cmd, "right", "rights", append([]string{}, g.rights...))
-	body.AddFlag(cmd, "rank", "rank", g.rank)
-	body.AddFlag(cmd, "external", "external",
-		slices.DeleteFunc(append([]string{}, g.external...), func(name string) bool { return name == "" }))
-
-	return body
+func (g *groupFlags) body(cmd *cobra.Command) client.GroupChange {
+	return client.GroupChange{
+		Description: command.Given(cmd, "description", g.description),
+		Rights:      command.GivenList(cmd, "right", g.rights),
+		Rank:        command.Given(cmd, "rank", int64(g.rank)),
+		External: command.Given(cmd, "external",
+			slices.DeleteFunc(append([]string{}, g.external...), func(name string) bool { return name == "" })),
+	}
 }
 
 func groupCreate(a *command.App) *cobra.Command {
@@ -149,10 +144,16 @@ func groupCreate(a *command.App) *cobra.Command {
 		Example: "  bcm group create 'Night shift' --right backups:read,backups:run --rank 30",
 		Args:    usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := g.body(cmd)
-			body["name"] = args[0]
-			body["rights"] = append([]string{}, g.rights...)
-			data, err := a.Send(cmd, "POST", command.Path("groups"), body)
+			given := g.body(cmd)
+			body := client.GroupInput{
+				Name:        args[0],
+				Description: given.Description,
+				Rights:      new(append([]string{}, g.rights...)),
+				Rank:        given.Rank,
+				External:    given.External,
+			}
+
+			data, err := command.Read(a.API(cmd).CreateGroup(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -179,8 +180,8 @@ group, only the external groups can be changed.`,
 		Args: usage.Args("GROUP"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := g.body(cmd)
-			body.AddFlag(cmd, "name", "name", g.name)
-			return a.Update(cmd, groupPath(args[0]), body, &r, "group "+args[0])
+			body.Name = command.Given(cmd, "name", g.name)
+			return command.Update(a, cmd, command.API.UpdateGroup, "group", args[0], body, &r)
 		},
 	}
 

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -111,7 +112,7 @@ func splitGroups(ctx context.Context, g *command.Grid, all []importedUser) {
 	isList := func(name string) bool {
 		_, asked := unknown[name]
 		if !asked && strings.Contains(name, ",") {
-			_, err := g.Call(ctx, "GET", command.Path("groups", name), nil, nil)
+			_, err := command.Read(g.API.GetGroup(ctx, name, nil))
 			unknown[name] = fsm.CodeOf(err) == fsm.NotFound
 		}
 
@@ -183,12 +184,17 @@ func createUsers(ctx context.Context, g *command.Grid, all []importedUser) iter.
 
 // createUser creates a user. It retries while the managers are overloaded.
 func createUser(ctx context.Context, g *command.Grid, n importedUser) (json.RawMessage, error) {
+	body, err := json.Marshal(n) // a file has the fields of the API
+	if err != nil {
+		return nil, err
+	}
+
 	for {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 
-		data, err := g.Call(ctx, "POST", command.Path("users"), nil, n)
+		data, err := command.Read(g.API.CreateUserWithBody(ctx, nil, "application/json", bytes.NewReader(body)))
 		if fsm.CodeOf(err) != fsm.Exhausted {
 			return data, err
 		}

@@ -104,7 +104,7 @@ func whoami(a *command.App) *cobra.Command {
 		Short: "Show your user, groups and rights",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			data, err := a.Send(cmd, "GET", command.Path("me"), nil)
+			data, err := command.Read(a.API(cmd).GetMe(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -146,10 +146,8 @@ func userPasswd(a *command.App) *cobra.Command {
 				return err
 			}
 
-			data, err := a.Send(cmd, "POST", command.Path("me", "password"), map[string]string{
-				"old_password": before,
-				"new_password": after,
-			})
+			body := client.PasswordChange{OldPassword: before, NewPassword: after}
+			data, err := command.Read(a.API(cmd).ChangePassword(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}

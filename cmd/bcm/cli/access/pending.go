@@ -50,11 +50,11 @@ func namePending(a *command.App, cmd *cobra.Command) *cobra.Command {
 // result is empty after an error, because the change itself has succeeded.
 func currentUser(a *command.App, cmd *cobra.Command, ref string) client.User {
 	if ref == "" {
-		me, _, _ := command.Decode[client.Me](a.Send(cmd, "GET", command.Path("me"), nil))
+		me, _, _ := command.Decode[client.Me](a.API(cmd).GetMe(cmd.Context(), nil))
 		return me.User
 	}
 
-	u, _, _ := command.Decode[client.User](a.Send(cmd, "GET", userPath(ref), nil))
+	u, _, _ := command.Decode[client.User](a.API(cmd).GetUser(cmd.Context(), ref, nil))
 	return u
 }
 

@@ -2,32 +2,25 @@ package access
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
 )
 
-// token is either a [client.JoinToken], which has roles and uses, or a [client.APIToken],
-// which has a user.
+// token is a join token, or a [client.APIToken], which has a user instead of roles and uses.
 type token struct {
-	ID        string    `json:"id"`
-	Name      string    `json:"name"`
-	Roles     []string  `json:"roles"`
-	Uses      int       `json:"uses"`
-	Used      int       `json:"used"`
-	User      string    `json:"user"`
-	Revoked   bool      `json:"revoked"`
-	ExpiresAt time.Time `json:"expires_at"`
-	CreatedAt time.Time `json:"created_at"`
+	client.JoinToken
+	User string `json:"user"`
 }
 
 func tokens(a *command.App) *cobra.Command {
@@ -35,12 +28,14 @@ func tokens(a *command.App) *cobra.Command {
 		tokenCreate(a), tokenList(a), tokenRevoke(a))
 }
 
-// tokenPath returns the API path of API tokens or join tokens.
-func tokenPath(api bool) string {
-	if api {
-		return command.Path("api-tokens")
+// byKind returns a request about API tokens if the flag --api is set, and otherwise about join tokens.
+func byKind(isAPI *bool, apiTokens, joinTokens command.Request) command.Request {
+	return func(ctx context.Context, api command.API, ref string, edit ...command.Editor) (command.Response, error) {
+		if *isAPI {
+			return apiTokens(ctx, api, ref, edit...)
+		}
+		return joinTokens(ctx, api, ref, edit...)
 	}
-	return command.Path("join-tokens")
 }
 
 func apiFlag(cmd *cobra.Command, api *bool) {
@@ -50,23 +45,16 @@ func apiFlag(cmd *cobra.Command, api *bool) {
 func tokenList(a *command.App) *cobra.Command {
 	var api bool
 	cmd := command.List(a, command.Listing[token]{
-		Noun:        "tokens",
-		Short:       "List join tokens, or with --api, API tokens",
-		DynamicPath: func() string { return tokenPath(api) },
-		Columns:     tokenColumns,
-		ID:          func(t token) string { return t.ID },
-		Filters: []command.Filter{
-			{
-				Name:   "role",
-				Usage:  "filter by role",
-				Values: fsm.Roles(),
-			},
-			{Name: "user", Usage: "filter by user (with --api)"},
-			{
-				Name:  "revoked",
-				Usage: "true: only revoked tokens; false: only others",
-				YesNo: true,
-			},
+		Noun:  "tokens",
+		Short: "List join tokens, or with --api, API tokens",
+		Request: byKind(&api,
+			command.Query(command.API.ListAPITokens, nil), command.Query(command.API.ListJoinTokens, nil)),
+		Columns: tokenColumns,
+		ID:      func(t token) string { return t.Id },
+		Filters: []command.Filter{ // sent by name, so that the managers refuse those of the other kind
+			command.TextFilter(nil, "role", "filter by role", fsm.Roles()...),
+			command.TextFilter(nil, "user", "filter by user (with --api)"),
+			command.YesNoFilter(nil, "revoked", "true: only revoked tokens; false: only others"),
 		},
 	})
 
@@ -76,7 +64,7 @@ func tokenList(a *command.App) *cobra.Command {
 
 func tokenColumns(a *command.App) []format.Column[token] {
 	return []format.Column[token]{
-		{Title: "id", Cell: func(t token) string { return t.ID }},
+		{Title: "id", Cell: func(t token) string { return t.Id }},
 		{Title: "name", Cell: func(t token) string { return t.Name }},
 		{Title: "for", Cell: func(t token) string { return cmp.Or(t.User, strings.Join(t.Roles, ",")) }},
 		{Title: "used", Cell: token.usesText},
@@ -94,7 +82,7 @@ func (t token) usesText() string {
 	if t.Uses == 0 {
 		return ""
 	}
-	return strconv.Itoa(t.Used) + " of " + strconv.Itoa(t.Uses)
+	return fmt.Sprintf("%d of %d", t.Used, t.Uses)
 }
 
 func (t token) state(now time.Time) string {
@@ -130,21 +118,29 @@ pass it in BCM_TOKEN or an Authorization header.`,
   bcm token create --api --name nightly-report --ttl 90d`,
 		Args: usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			body := make(command.Changes)
-			body.AddFlag(cmd, "name", "name", name)
+			var lifetime *string
 			if cmd.Flags().Changed("ttl") {
 				d, err := usage.Duration(ttl)
 				if err != nil {
 					return usage.Errorf("--ttl %q: write a duration as 90m, 24h or 7d", ttl)
 				}
-				body["ttl"] = d.String()
+				lifetime = new(d.String())
 			}
 
 			if api {
-				return createAPIToken(a, cmd, body, user, &r)
+				return createAPIToken(a, cmd, client.APITokenInput{
+					Name: command.Given(cmd, "name", name),
+					Ttl:  lifetime,
+					User: command.Given(cmd, "user", user),
+				}, &r)
 			}
 
-			return createJoinToken(a, cmd, body, roles, uses, &r)
+			return createJoinToken(a, cmd, client.JoinTokenInput{
+				Name:  command.Given(cmd, "name", name),
+				Roles: roles,
+				Ttl:   cmp.Or(lifetime, new(time.Hour.String())),
+				Uses:  new(int64(uses)),
+			}, &r)
 		},
 	}
 
@@ -161,24 +157,7 @@ pass it in BCM_TOKEN or an Authorization header.`,
 	return cmd
 }
 
-// createdToken is a new token: a [client.MadeJoinToken], or a [client.MadeAPIToken], which has no
-// command.
-type createdToken struct {
-	ID        string    `json:"id"`
-	Token     string    `json:"token"`
-	Command   string    `json:"command"`
-	Service   string    `json:"service_command"`
-	ExpiresAt time.Time `json:"expires_at"`
-}
-
-func createJoinToken(
-	a *command.App,
-	cmd *cobra.Command,
-	body command.Changes,
-	roles []string,
-	uses int,
-	r *command.Output,
-) error {
+func createJoinToken(a *command.App, cmd *cobra.Command, body client.JoinTokenInput, r *command.Output) error {
 	if cmd.Flags().Changed("user") {
 		return usage.Errorf("%s: --user needs --api", cmd.CommandPath())
 	}
@@ -186,43 +165,44 @@ func createJoinToken(
 		return err
 	}
 
-	body["roles"], body["uses"] = roles, uses
-	if body["ttl"] == nil {
-		body["ttl"] = "1h0m0s"
-	}
-
-	m, err := createToken(a, cmd, false, body, r)
-	if m == nil || err != nil {
+	m, data, err := command.Decode[client.MadeJoinToken](a.API(cmd).CreateJoinToken(cmd.Context(), nil, body))
+	if err != nil {
 		return err
+	}
+	if r.JSON || r.Quiet {
+		return printToken(cmd, r, data, m.Token)
 	}
 
 	fmt.Fprintf(cmd.ErrOrStderr(), "valid for %s until %s; run this on the new host:\n",
-		format.Plural(uses, "node"), a.Time(m.ExpiresAt))
+		format.Plural(*body.Uses, "node"), a.Time(m.ExpiresAt))
 	fmt.Fprintln(cmd.OutOrStdout(), format.Line(cmp.Or(m.Command, m.Token)))
 
-	if m.Service != "" {
-		fmt.Fprintf(cmd.ErrOrStderr(), "or this, if bcm was installed from a package:\n%s\n", format.Line(m.Service))
+	if m.ServiceCommand != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "or this, if bcm was installed from a package:\n%s\n",
+			format.Line(m.ServiceCommand))
 	}
 
 	return nil
 }
 
-func createAPIToken(a *command.App, cmd *cobra.Command, body command.Changes, user string, r *command.Output) error {
+func createAPIToken(a *command.App, cmd *cobra.Command, body client.APITokenInput, r *command.Output) error {
 	for _, flag := range []string{"roles", "uses"} {
 		if cmd.Flags().Changed(flag) {
 			return usage.Errorf("%s: --%s is for join tokens; leave out --api", cmd.CommandPath(), flag)
 		}
 	}
 
-	body.AddFlag(cmd, "user", "user", user)
-	m, err := createToken(a, cmd, true, body, r)
-	if m == nil || err != nil {
+	m, data, err := command.Decode[client.MadeAPIToken](a.API(cmd).CreateAPIToken(cmd.Context(), nil, body))
+	if err != nil {
 		return err
+	}
+	if r.JSON || r.Quiet {
+		return printToken(cmd, r, data, m.Token)
 	}
 
 	end := "without expiry"
-	if !m.ExpiresAt.IsZero() {
-		end = "until " + a.Time(m.ExpiresAt)
+	if m.ExpiresAt != nil {
+		end = "until " + a.Time(*m.ExpiresAt)
 	}
 
 	fmt.Fprintf(cmd.ErrOrStderr(), "valid %s; store it safely, it is not shown again:\n", end)
@@ -230,34 +210,14 @@ func createAPIToken(a *command.App, cmd *cobra.Command, body command.Changes, us
 	return nil
 }
 
-// createToken creates a token. It returns nil if it has already printed the result, with
-// --json or -q.
-func createToken(
-	a *command.App,
-	cmd *cobra.Command,
-	api bool,
-	body command.Changes,
-	r *command.Output,
-) (*createdToken, error) {
-	data, err := a.Send(cmd, "POST", tokenPath(api), body)
-	if err != nil {
-		return nil, err
-	}
+// printToken prints a new token for programs.
+func printToken(cmd *cobra.Command, r *command.Output, data []byte, token string) error {
 	if r.JSON {
-		return nil, format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
+		return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 	}
 
-	m := new(createdToken)
-	if err := command.Unmarshal(data, m); err != nil {
-		return nil, err
-	}
-
-	if r.Quiet {
-		fmt.Fprintln(cmd.OutOrStdout(), format.Line(m.Token))
-		return nil, nil
-	}
-
-	return m, nil
+	fmt.Fprintln(cmd.OutOrStdout(), format.Line(token))
+	return nil
 }
 
 func tokenRevoke(a *command.App) *cobra.Command {
@@ -268,7 +228,7 @@ func tokenRevoke(a *command.App) *cobra.Command {
 		Short:    "Revoke a token; nodes that joined with it stay",
 		Question: "revoke token %s",
 		Done:     "revoked",
-		Path:     func(ref string) string { return tokenPath(api) + "/" + command.Path(ref)[len("/v1/"):] },
+		Request:  byKind(&api, command.ByRef(command.API.RevokeAPIToken), command.ByRef(command.API.RevokeJoinToken)),
 	})
 
 	apiFlag(cmd, &api)

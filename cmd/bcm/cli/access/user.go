@@ -15,58 +15,48 @@ import (
 )
 
 func users(a *command.App) *cobra.Command {
+	var filter client.ListUsersParams
 	return usage.Group("user", "Manage users",
 		command.List(a, command.Listing[client.User]{
 			Noun:    "users",
-			Path:    command.Path("users"),
+			Request: command.Query(command.API.ListUsers, &filter),
 			Columns: userColumns,
 			ID:      func(u client.User) string { return u.Id },
 			Filters: []command.Filter{
-				{
-					Name:  "enabled",
-					Usage: "true: only enabled users; false: only disabled ones",
-					YesNo: true,
-				},
-				{Name: "group", Usage: "filter by group"},
-				command.OriginFilter,
-				{
-					Name:   "sync",
-					Usage:  "filter by sync status with managed SEP sesam servers",
-					Values: []string{"in-step", "waiting", "drift", "unreachable", "reserved", "standalone"},
-				},
+				command.YesNoFilter(&filter.Enabled, "enabled", "true: only enabled users; false: only disabled ones"),
+				command.TextFilter(&filter.Group, "group", "filter by group"),
+				command.OriginFilter(&filter.Origin),
+				command.TextFilter(&filter.Sync, "sync", "filter by sync status with managed SEP sesam servers",
+					"in-step", "waiting", "drift", "unreachable", "reserved", "standalone"),
 			},
 		}),
 		command.Show(a, command.Object[client.User]{
-			Noun:   "user",
-			Path:   userPath,
-			Fields: userFields,
+			Noun:    "user",
+			Request: command.ByRef(command.API.GetUser),
+			Fields:  userFields,
 		}),
 		namePending(a, userCreate(a)), namePending(a, userUpdate(a)), namePending(a, userPasswd(a)),
 		userImport(a), userExplain(a),
-		namePending(a, command.Set(a, command.Setter{
-			Use:   "enable USER",
-			Short: "Let a user log in again",
-			Path:  userPath,
-			Body:  command.Changes{"enabled": true},
-			Done:  "enabled",
+		namePending(a, command.Act(a, command.Action{
+			Use:     "enable USER",
+			Short:   "Let a user log in again",
+			Request: command.SendByRef(command.API.UpdateUser, client.UserChange{Enabled: new(true)}),
+			Done:    "enabled",
 		})),
-		namePending(a, command.Set(a, command.Setter{
-			Use:   "disable USER",
-			Short: "Lock out a user and end all sessions",
-			Path:  userPath,
-			Body:  command.Changes{"enabled": false},
-			Done:  "disabled",
+		namePending(a, command.Act(a, command.Action{
+			Use:     "disable USER",
+			Short:   "Lock out a user and end all sessions",
+			Request: command.SendByRef(command.API.UpdateUser, client.UserChange{Enabled: new(false)}),
+			Done:    "disabled",
 		})),
 		namePending(a, command.Remove(a, command.Removal{
 			Noun:     "user",
-			Path:     userPath,
+			Request:  command.ByRef(command.API.RemoveUser),
 			Short:    "Remove a user with all sessions and tokens",
 			Question: "remove user %s with all sessions and tokens",
 		})),
 	)
 }
-
-func userPath(ref string) string { return command.Path("users", ref) }
 
 func userColumns(a *command.App) []format.Column[client.User] {
 	return []format.Column[client.User]{
@@ -147,16 +137,16 @@ func userCreate(a *command.App) *cobra.Command {
 				return err
 			}
 
-			body := command.Changes{
-				"name":     args[0],
-				"password": password,
-				"enabled":  !disabled,
-				"groups":   append([]string{}, p.groups...),
+			body := client.UserInput{
+				Name:     args[0],
+				Password: password,
+				Enabled:  new(!disabled),
+				Groups:   new(append([]string{}, p.groups...)),
+				FullName: command.Given(cmd, "full-name", p.fullName),
+				Email:    command.Given(cmd, "email", p.email),
 			}
 
-			body.AddFlag(cmd, "full-name", "full_name", p.fullName)
-			body.AddFlag(cmd, "email", "email", p.email)
-			data, err := a.Send(cmd, "POST", command.Path("users"), body)
+			data, err := command.Read(a.API(cmd).CreateUser(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -182,20 +172,21 @@ func userUpdate(a *command.App) *cobra.Command {
 		Long:  "Change a user. New groups replace the present ones.",
 		Args:  usage.Args("USER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := make(command.Changes)
-			body.AddFlag(cmd, "full-name", "full_name", p.fullName)
-			body.AddFlag(cmd, "email", "email", p.email)
-			body.AddFlag(cmd, "group", "groups", append([]string{}, p.groups...))
+			body := client.UserChange{
+				FullName: command.Given(cmd, "full-name", p.fullName),
+				Email:    command.Given(cmd, "email", p.email),
+				Groups:   command.GivenList(cmd, "group", p.groups),
+			}
 
 			if newPassword || p.passwordFile != "" {
 				password, err := a.Password(cmd, p.passwordFile, "New password of "+format.Line(args[0])+": ", true)
 				if err != nil {
 					return err
 				}
-				body["password"] = password
+				body.Password = &password
 			}
 
-			return a.Update(cmd, userPath(args[0]), body, &r, "user "+args[0])
+			return command.Update(a, cmd, command.API.UpdateUser, "user", args[0], body, &r)
 		},
 	}
 

@@ -2,7 +2,6 @@ package backup
 
 import (
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,56 +17,40 @@ import (
 )
 
 func backups(a *command.App) *cobra.Command {
+	var filter client.ListBackupsParams
 	cmd := usage.Group("backup", "Run, inspect and restore backups",
 		command.List(a, command.Listing[client.Backup]{
 			Noun:    "backups",
-			Path:    command.Path("backups"),
+			Request: command.Query(command.API.ListBackups, &filter),
 			Columns: backupColumns,
 			ID:      func(b client.Backup) string { return b.Id },
 			Filters: []command.Filter{
-				{
-					Name:   "status",
-					Usage:  "filter by status",
-					Values: statuses(),
-				},
-				{Name: "client", Usage: "filter by client"},
-				{Name: "task", Usage: "filter by task"},
-				{Name: "node", Usage: "filter by the node that ran it"},
-				{
-					Name:  "pinned",
-					Usage: "true: only pinned backups; false: only others",
-					YesNo: true,
-				},
-				{
-					Name:  "lost",
-					Usage: "true: only backups whose data is lost on all storages; false: only others",
-					YesNo: true,
-				},
-				{
-					Name:  "from",
-					Usage: "started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d",
-					Time:  true,
-				},
-				{
-					Name:  "to",
-					Usage: "started before this time",
-					Time:  true,
-				},
-				command.OriginFilter,
+				command.TextFilter(&filter.Status, "status", "filter by status", statuses()...),
+				command.TextFilter(&filter.Client, "client", "filter by client"),
+				command.TextFilter(&filter.Task, "task", "filter by task"),
+				command.TextFilter(&filter.Node, "node", "filter by the node that ran it"),
+				command.YesNoFilter(&filter.Pinned, "pinned", "true: only pinned backups; false: only others"),
+				command.YesNoFilter(&filter.Lost, "lost",
+					"true: only backups whose data is lost on all storages; false: only others"),
+				command.TimeFilter(&filter.From, "from",
+					"started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d"),
+				command.TimeFilter(&filter.To, "to", "started before this time"),
+				command.OriginFilter(&filter.Origin),
 			},
 		}),
 		command.Show(a, command.Object[client.Backup]{
-			Noun:   "backup",
-			Path:   backupPath,
-			Fields: backupFields,
+			Noun:    "backup",
+			Request: command.ByRef(command.API.GetBackup),
+			Fields:  backupFields,
 		}),
 		RunCommand(a, "run [TASK]", "Start a backup now, of a task or of a client's paths"),
-		backupLog(a), backupWatch(a), cancelCommand(a, "backup"), backupRerun(a), backupRestore(a),
+		backupLog(a), backupWatch(a), cancelCommand(a, "backup", command.ByRef(command.API.CancelBackup)),
+		backupRerun(a), backupRestore(a),
 		backupDownload(a), backupFiles(a), backupFind(a), backupHistory(a), backupVerify(a), backupDrill(a),
-		explainCommand(a, "backup"),
+		explainCommand(a, "backup", command.ByRef(command.API.GetBackupDivision)),
 		command.Remove(a, command.Removal{
 			Noun:     "backup",
-			Path:     backupPath,
+			Request:  command.ByRef(command.API.DeleteBackup),
 			Short:    "Delete a backup and its data",
 			Question: "delete backup %s and its data",
 			Warn:     lastBackupsWarning,
@@ -88,23 +71,17 @@ func anomalyText(b client.Backup) string {
 
 // lastBackupsWarning returns a warning if refs are all the restorable backups of a client.
 func lastBackupsWarning(cmd *cobra.Command, g *command.Grid, refs []string) (string, error) {
-	b, _, err := command.Decode[client.Backup](g.Call(cmd.Context(), "GET", backupPath(refs[0]), nil, nil))
+	b, _, err := command.Decode[client.Backup](g.API.GetBackup(cmd.Context(), refs[0], nil))
 	if err != nil {
 		return "", err
 	}
 
-	query := url.Values{
-		"client": {b.Client},
-		"status": {string(fsm.Succeeded), string(fsm.Warning)},
-		"lost":   {"false"},
-		"limit":  {strconv.Itoa(len(refs) + 1)},
-	}
-
-	type backupList struct {
-		Items []client.Backup `json:"items"`
-	}
-
-	good, _, err := command.Decode[backupList](g.Call(cmd.Context(), "GET", command.Path("backups"), query, nil))
+	good, _, err := command.Decode[client.ListBackup](g.API.ListBackups(cmd.Context(), &client.ListBackupsParams{
+		Client: &[]string{b.Client},
+		Status: &[]string{string(fsm.Succeeded), string(fsm.Warning)},
+		Lost:   &[]string{"false"},
+		Limit:  new(len(refs) + 1),
+	}))
 	if err != nil {
 		return "", err
 	}
@@ -116,8 +93,6 @@ func lastBackupsWarning(cmd *cobra.Command, g *command.Grid, refs []string) (str
 
 	return "Client " + b.Client + " has no other backup: afterwards none of its data can be restored.", nil
 }
-
-func backupPath(ref string) string { return command.Path("backups", ref) }
 
 func statuses() []string {
 	all := []fsm.Status{

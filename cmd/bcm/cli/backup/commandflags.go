@@ -34,9 +34,8 @@ func (c *CommandFlags) RemoveFlag(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&c.removedSecrets, "no-secret", nil, "remove the secret with this name; may be repeated")
 }
 
-// Body adds the values of the flags, and reads or asks for secrets.
-func (c *CommandFlags) Body(a *command.App, cmd *cobra.Command, body command.Changes) error {
-	body.AddFlag(cmd, "command-user", "command_user", c.user)
+// Values returns the user and the secrets for a request. It reads or asks for the secrets.
+func (c *CommandFlags) Values(a *command.App, cmd *cobra.Command) (user *string, secrets *map[string]string, _ error) {
 	values := make(map[string]string)
 	for _, name := range c.removedSecrets {
 		values[name] = ""
@@ -45,14 +44,14 @@ func (c *CommandFlags) Body(a *command.App, cmd *cobra.Command, body command.Cha
 	for _, name := range c.secrets {
 		// The text after = may be the secret itself, so it is not repeated.
 		if name, _, given := strings.Cut(name, "="); given {
-			return usage.Errorf(
+			return nil, nil, usage.Errorf(
 				"%s: --secret %s takes only the name, because other users can see the value in the process list",
 				cmd.CommandPath(), name)
 		}
 
 		value, err := readSecret(a, cmd, name)
 		if err != nil {
-			return err
+			return nil, nil, err
 		}
 
 		values[name] = value
@@ -61,22 +60,22 @@ func (c *CommandFlags) Body(a *command.App, cmd *cobra.Command, body command.Cha
 	for _, text := range c.secretFiles {
 		name, file, ok := strings.Cut(text, "=")
 		if !ok || name == "" || file == "" {
-			return usage.Errorf("%s: --secret-file %q: write it as NAME=FILE", cmd.CommandPath(), text)
+			return nil, nil, usage.Errorf("%s: --secret-file %q: write it as NAME=FILE", cmd.CommandPath(), text)
 		}
 
 		value, err := a.Password(cmd, file, "", true)
 		if err != nil {
-			return err
+			return nil, nil, err
 		}
 
 		values[name] = value
 	}
 
 	if len(values) > 0 {
-		body["secrets"] = values
+		secrets = &values
 	}
 
-	return nil
+	return command.Given(cmd, "command-user", c.user), secrets, nil
 }
 
 // readSecret reads the value of a secret from the environment, or asks for it.

@@ -13,36 +13,26 @@ import (
 )
 
 func drills(a *command.App) *cobra.Command {
+	var filter client.ListDrillsParams
 	return usage.Group("drill", "Show restore drills, which test a sample of a backup",
 		command.List(a, command.Listing[client.Job]{
 			Noun:    "drills",
-			Path:    command.Path("drills"),
+			Request: command.Query(command.API.ListDrills, &filter),
 			Columns: drillColumns,
 			ID:      func(j client.Job) string { return j.Id },
 			Filters: []command.Filter{
-				{
-					Name:   "status",
-					Usage:  "filter by status",
-					Values: statuses(),
-				},
-				{Name: "backup", Usage: "filter by backup"},
-				{Name: "node", Usage: "filter by node"},
-				{
-					Name:  "from",
-					Usage: "started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d",
-					Time:  true,
-				},
-				{
-					Name:  "to",
-					Usage: "started before this time",
-					Time:  true,
-				},
+				command.TextFilter(&filter.Status, "status", "filter by status", statuses()...),
+				command.TextFilter(&filter.Backup, "backup", "filter by backup"),
+				command.TextFilter(&filter.Node, "node", "filter by node"),
+				command.TimeFilter(&filter.From, "from",
+					"started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d"),
+				command.TimeFilter(&filter.To, "to", "started before this time"),
 			},
 		}),
 		command.Show(a, command.Object[client.Job]{
-			Noun:   "drill",
-			Path:   func(ref string) string { return command.Path("drills", ref) },
-			Fields: drillFields,
+			Noun:    "drill",
+			Request: command.ByRef(command.API.GetDrill),
+			Fields:  drillFields,
 		}),
 	)
 }
@@ -131,20 +121,23 @@ with the repository, and keep a report that the node signs.`,
 		Args:        usage.Args("BACKUP"),
 		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := make(command.Changes)
-			body.AddFlag(cmd, "files", "files", files)
-			body.AddFlag(cmd, "node", "node", node)
+			body := client.DrillInput{
+				Files: command.Given(cmd, "files", int64(files)),
+				Node:  command.Given(cmd, "node", node),
+			}
+
 			done := func(j command.Run) string {
 				return fmt.Sprintf("a sample of backup %s was restored: %s", args[0], j.Summary())
 			}
 
 			job := command.FollowedJob{
-				Noun:       "drill",
-				Path:       command.Path("backups", args[0], "drill"),
-				Collection: "drills",
+				Noun:  "drill",
+				Ref:   args[0],
+				Start: command.SendByRef(command.API.DrillBackup, body),
+				Get:   command.ByRef(command.API.GetDrill),
 			}
 
-			return command.StartRun(a, cmd, job, body, wait, &r, done)
+			return command.StartRun(a, cmd, job, wait, &r, done)
 		},
 	}
 

@@ -16,7 +16,7 @@ import (
 )
 
 // explainCommand returns the command that shows how a backup or a job was divided among readers.
-func explainCommand(a *command.App, noun string) *cobra.Command {
+func explainCommand(a *command.App, noun string, get command.Request) *cobra.Command {
 	var asJSON bool
 	argument := strings.ToUpper(noun)
 	cmd := &cobra.Command{
@@ -27,7 +27,7 @@ the readers that were refused, the parts that were repeated, and an estimate of 
 further reader would bring. It works while the ` + noun + ` runs and afterwards.`,
 		Args: usage.Args(argument),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := a.Send(cmd, "GET", command.Path(noun+"s", args[0], "division"), nil)
+			data, err := command.Read(get(cmd.Context(), a.API(cmd), args[0]))
 			if err != nil {
 				return err
 			}

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,9 +33,17 @@ func backupFiles(a *command.App) *cobra.Command {
 				return err
 			}
 
-			query := url.Values{"path": {path}}
 			if get != "" {
-				return command.Download(cmd, g, command.Path("backups", args[0], "files", "content"), query, get)
+				res, err := g.API.GetFile(cmd.Context(), args[0], &client.GetFileParams{Path: &path})
+				if err != nil {
+					return err
+				}
+				return command.Download(cmd, g, res, get)
+			}
+
+			res, err := g.API.ListFiles(cmd.Context(), args[0], &client.ListFilesParams{Path: &path})
+			if err != nil {
+				return err
 			}
 
 			l := command.Listing[client.File]{
@@ -45,7 +52,7 @@ func backupFiles(a *command.App) *cobra.Command {
 				ID:      func(f client.File) string { return f.Path },
 			}
 
-			return l.PrintAll(a, cmd, g, command.Path("backups", args[0], "files"), query, o)
+			return l.PrintAll(a, cmd, res, o)
 		},
 	}
 

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -35,42 +33,24 @@ func (s *searchFlags) flags(cmd *cobra.Command, quiet string) {
 	command.JSONFlag(cmd, &s.output.JSON)
 }
 
-// search sends a search request for the client's backups.
-func (s *searchFlags) search(a *command.App, cmd *cobra.Command, what string, query url.Values) ([]byte, error) {
-	if err := usage.RequireFlags(cmd, "client"); err != nil {
-		return nil, err
-	}
-	if err := s.addTimeRange(a, query); err != nil {
-		return nil, err
-	}
-	if s.task != "" {
-		query.Set("task", s.task)
+// timeRange returns the values of --from and --to for a request.
+func (s *searchFlags) timeRange(a *command.App) (from, to *string, err error) {
+	if from, err = optionalTime(a, "from", s.from); err != nil {
+		return nil, nil, err
 	}
 
-	g, err := a.Grid()
-	if err != nil {
-		return nil, err
-	}
-
-	return g.Call(cmd.Context(), "GET", command.Path("clients", s.client, what), query, nil)
+	to, err = optionalTime(a, "to", s.to)
+	return from, to, err
 }
 
-// addTimeRange adds the time range to a query.
-func (s *searchFlags) addTimeRange(a *command.App, query url.Values) error {
-	for name, text := range map[string]string{"from": s.from, "to": s.to} {
-		if text == "" {
-			continue
-		}
-
-		at, err := usage.PastTime(a.Now(), name, text)
-		if err != nil {
-			return err
-		}
-
-		query.Set(name, at)
+// optionalTime returns the time of a flag as a parameter, or nil if the flag is empty.
+func optionalTime(a *command.App, flag, text string) (*string, error) {
+	if text == "" {
+		return nil, nil
 	}
 
-	return nil
+	at, err := usage.PastTime(a.Now(), flag, text)
+	return &at, err
 }
 
 func backupFind(a *command.App) *cobra.Command {
@@ -94,7 +74,23 @@ the other until it has found --limit files, and says which ones it hasn't search
 				return s.findInAllClients(a, cmd, args[0], limit)
 			}
 
-			data, err := s.search(a, cmd, "files", url.Values{"name": {args[0]}, "limit": {strconv.Itoa(limit)}})
+			from, to, err := s.timeRange(a)
+			if err != nil {
+				return err
+			}
+
+			g, err := a.Grid()
+			if err != nil {
+				return err
+			}
+
+			data, err := command.Read(g.API.FindFiles(cmd.Context(), s.client, &client.FindFilesParams{
+				Name:  args[0],
+				Task:  command.Optional(s.task),
+				From:  from,
+				To:    to,
+				Limit: &limit,
+			}))
 			if err != nil {
 				return err
 			}
@@ -114,17 +110,12 @@ func (s *searchFlags) printMatches(a *command.App, cmd *cobra.Command, data []by
 		return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 	}
 
-	var p struct {
-		command.Page
-		Backups  int  `json:"backups"`
-		Searched int  `json:"searched"`
-		Partial  bool `json:"partial"`
-	}
-	if err := command.Unmarshal(data, &p); err != nil {
+	var p client.FoundFiles
+	var shown command.Page
+	if err := cmp.Or(command.Unmarshal(data, &p), command.Unmarshal(data, &shown)); err != nil {
 		return err
 	}
 
-	shown := p.Page
 	shown.Next = ""
 	l := command.Listing[client.FoundFile]{
 		Noun:    "files of that name",
@@ -134,16 +125,16 @@ func (s *searchFlags) printMatches(a *command.App, cmd *cobra.Command, data []by
 	if err := l.Print(a, cmd, s.output, shown); err != nil {
 		return err
 	}
-	if p.Next != "" {
+	if format.Value(p.Next) != "" {
 		fmt.Fprintf(cmd.ErrOrStderr(), "showing %d of %s matches; use --limit, or give more of the name\n",
-			len(p.Items), format.Count(int64(p.Total)))
+			len(p.Items), format.Count(p.Total))
 	}
 
 	if p.Partial {
 		fmt.Fprintf(cmd.ErrOrStderr(),
 			"the search stopped after %d of %s, so there may be more matches; "+
 				"give more of the name, or use --from and --to\n",
-			p.Searched, format.Plural(int64(p.Backups), "backup"))
+			p.Searched, format.Plural(p.Backups, "backup"))
 	}
 
 	return nil
@@ -189,7 +180,28 @@ the client or within the backups. The command fails if no backup has the file.`,
 		Example: "  bcm backup history /etc/hosts --client web-1",
 		Args:    usage.Args("PATH"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, _, err := command.Decode[command.Page](s.search(a, cmd, "history", url.Values{"path": {args[0]}}))
+			if err := usage.RequireFlags(cmd, "client"); err != nil {
+				return err
+			}
+
+			from, to, err := s.timeRange(a)
+			if err != nil {
+				return err
+			}
+
+			g, err := a.Grid()
+			if err != nil {
+				return err
+			}
+
+			query := &client.GetFileHistoryParams{
+				Path: args[0],
+				Task: command.Optional(s.task),
+				From: from,
+				To:   to,
+			}
+
+			p, _, err := command.Decode[command.Page](g.API.GetFileHistory(cmd.Context(), s.client, query))
 			if err != nil {
 				return err
 			}

@@ -4,9 +4,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,8 +21,8 @@ func (s *searchFlags) findInAllClients(a *command.App, cmd *cobra.Command, name 
 		return usage.Errorf("--task: give its client, too: --client CLIENT")
 	}
 
-	query := url.Values{"name": {name}, "limit": {strconv.Itoa(limit)}}
-	if err := s.addTimeRange(a, query); err != nil {
+	from, to, err := s.timeRange(a)
+	if err != nil {
 		return err
 	}
 
@@ -33,10 +31,16 @@ func (s *searchFlags) findInAllClients(a *command.App, cmd *cobra.Command, name 
 		return err
 	}
 
+	query := &client.FindFilesAnywhereParams{
+		Name:  name,
+		From:  from,
+		To:    to,
+		Limit: &limit,
+	}
+
 	all := client.FoundAnywhere{Items: []client.ClientFile{}, Missed: []client.MissedClient{}}
 	for more := true; more && len(all.Items) < limit; {
-		part, _, err := command.Decode[client.FoundAnywhere](g.Call(cmd.Context(), "GET",
-			command.Path("files"), query, nil))
+		part, _, err := command.Decode[client.FoundAnywhere](g.API.FindFilesAnywhere(cmd.Context(), query))
 		if err != nil {
 			return err
 		}
@@ -44,9 +48,8 @@ func (s *searchFlags) findInAllClients(a *command.App, cmd *cobra.Command, name 
 		part.Items = append(all.Items, part.Items...)
 		part.Missed = append(all.Missed, part.Missed...)
 		all = part
-		next := format.Value(part.Next)
-		query.Set("next", next)
-		more = next != ""
+		query.Next = part.Next
+		more = format.Value(part.Next) != ""
 	}
 
 	slices.SortStableFunc(all.Items, func(a, b client.ClientFile) int { return b.StartedAt.Compare(a.StartedAt) })

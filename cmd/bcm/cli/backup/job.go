@@ -14,50 +14,34 @@ import (
 )
 
 func jobs(a *command.App) *cobra.Command {
+	var filter client.ListJobsParams
 	return usage.Group("job", "Manage restores, verifications and other jobs",
 		command.List(a, command.Listing[client.Job]{
 			Noun:    "jobs",
-			Path:    command.Path("jobs"),
+			Request: command.Query(command.API.ListJobs, &filter),
 			Columns: jobColumns,
 			ID:      func(j client.Job) string { return j.Id },
 			Filters: []command.Filter{
-				{
-					Name:  "kind",
-					Usage: "filter by kind",
-					Values: []string{
-						"restore", "verify", "forget", "prune", "copy", "scrub", "sync", "certify", "launch",
-					},
-				},
-				{
-					Name:   "status",
-					Usage:  "filter by status",
-					Values: statuses(),
-				},
-				{Name: "repository", Usage: "filter by repository"},
-				{Name: "backup", Usage: "filter by backup"},
-				{Name: "node", Usage: "filter by the node that runs it"},
-				{
-					Name:  "from",
-					Usage: "started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d",
-					Time:  true,
-				},
-				{
-					Name:  "to",
-					Usage: "started before this time",
-					Time:  true,
-				},
+				command.TextFilter(&filter.Kind, "kind", "filter by kind",
+					"restore", "verify", "forget", "prune", "copy", "scrub", "sync", "certify", "launch"),
+				command.TextFilter(&filter.Status, "status", "filter by status", statuses()...),
+				command.TextFilter(&filter.Repository, "repository", "filter by repository"),
+				command.TextFilter(&filter.Backup, "backup", "filter by backup"),
+				command.TextFilter(&filter.Node, "node", "filter by the node that runs it"),
+				command.TimeFilter(&filter.From, "from",
+					"started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d"),
+				command.TimeFilter(&filter.To, "to", "started before this time"),
 			},
 		}),
 		command.Show(a, command.Object[client.Job]{
-			Noun:   "job",
-			Path:   jobPath,
-			Fields: jobFields,
+			Noun:    "job",
+			Request: command.ByRef(command.API.GetJob),
+			Fields:  jobFields,
 		}),
-		jobLog(a), jobWatch(a), cancelCommand(a, "job"), explainCommand(a, "job"),
+		jobLog(a), jobWatch(a), cancelCommand(a, "job", command.ByRef(command.API.CancelJob)),
+		explainCommand(a, "job", command.ByRef(command.API.GetJobDivision)),
 	)
 }
-
-func jobPath(ref string) string { return command.Path("jobs", ref) }
 
 func jobColumns(a *command.App) []format.Column[client.Job] {
 	return []format.Column[client.Job]{
@@ -144,7 +128,7 @@ func jobWatch(a *command.App) *cobra.Command {
 			return command.Follow(a, cmd, g, command.Watched{
 				Noun:        "job",
 				ID:          args[0],
-				Path:        jobPath(args[0]),
+				Get:         command.ByRef(command.API.GetJob),
 				SuccessText: done,
 			}, &r)
 		},
@@ -155,23 +139,15 @@ func jobWatch(a *command.App) *cobra.Command {
 }
 
 // cancelCommand returns the command that cancels a backup or a job.
-func cancelCommand(a *command.App, noun string) *cobra.Command {
-	var r command.Output
+func cancelCommand(a *command.App, noun string, cancel command.Request) *cobra.Command {
 	argument := strings.ToUpper(noun)
-	cmd := &cobra.Command{
-		Use:         "cancel " + argument,
-		Short:       "Cancel a queued or running " + noun,
-		Args:        usage.Args(argument),
-		Annotations: command.ArgumentNouns{argument: "active " + noun},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := a.Send(cmd, "POST", command.Path(noun+"s", args[0], "cancel"), nil)
-			if err != nil {
-				return err
-			}
-			return r.Write(cmd, data, "%s %s is being cancelled", noun, args[0])
-		},
-	}
+	cmd := command.Act(a, command.Action{
+		Use:     "cancel " + argument,
+		Short:   "Cancel a queued or running " + noun,
+		Request: cancel,
+		Done:    "being cancelled",
+	})
 
-	r.Flags(cmd)
+	cmd.Annotations = command.ArgumentNouns{argument: "active " + noun}
 	return cmd
 }

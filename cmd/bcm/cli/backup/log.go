@@ -3,7 +3,6 @@ package backup
 import (
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"strings"
 	"time"
 
@@ -16,19 +15,20 @@ import (
 )
 
 func backupLog(a *command.App) *cobra.Command {
-	cmd := logCommand(a, "backup", "backups")
+	cmd := logCommand(a, "backup",
+		command.QueryByRef(command.API.GetBackupLog, &client.GetBackupLogParams{All: new(true)}))
 	cmd.Short = "Show the log of a backup: its attempts, its result and all skipped files"
 	return cmd
 }
 
 func jobLog(a *command.App) *cobra.Command {
-	cmd := logCommand(a, "job", "jobs")
+	cmd := logCommand(a, "job", command.QueryByRef(command.API.GetJobLog, &client.GetJobLogParams{All: new(true)}))
 	cmd.Short = "Show the log of a job, such as the files that a restore could not restore"
 	return cmd
 }
 
 // logCommand returns the command that shows the log of a backup or job.
-func logCommand(a *command.App, noun, path string) *cobra.Command {
+func logCommand(a *command.App, noun string, get command.Request) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:  "log " + strings.ToUpper(noun),
@@ -39,8 +39,7 @@ func logCommand(a *command.App, noun, path string) *cobra.Command {
 				return err
 			}
 
-			data, err := g.Call(cmd.Context(), "GET", command.Path(path, args[0], "log"),
-				url.Values{"all": {"true"}}, nil)
+			data, err := command.Read(get(cmd.Context(), g.API, args[0]))
 			if err != nil {
 				return err
 			}

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,13 +13,12 @@ import (
 
 // protectionCommands returns the commands that protect a backup from deletion.
 func protectionCommands(a *command.App) []*cobra.Command {
-	setter := func(use, short string, body command.Changes, done string) *cobra.Command {
-		cmd := command.Set(a, command.Setter{
-			Use:   use + " BACKUP",
-			Short: short,
-			Path:  backupPath,
-			Body:  body,
-			Done:  done,
+	setter := func(use, short string, body client.BackupChange, done string) *cobra.Command {
+		cmd := command.Act(a, command.Action{
+			Use:     use + " BACKUP",
+			Short:   short,
+			Request: command.SendByRef(command.API.ProtectBackup, body),
+			Done:    done,
 		})
 
 		cmd.Annotations = command.ArgumentNouns{"BACKUP": "restorable backup"}
@@ -27,34 +27,27 @@ func protectionCommands(a *command.App) []*cobra.Command {
 
 	return []*cobra.Command{
 		setter("pin", "Keep a backup for good: it never expires and can't be deleted",
-			command.Changes{"pinned": true}, "pinned"),
-		setter("unpin", "Let a backup expire again", command.Changes{"pinned": false}, "no longer pinned"),
-		setter("release", "Release the hold on a backup", command.Changes{"hold": command.Changes{}},
+			client.BackupChange{Pinned: new(true)}, "pinned"),
+		setter("unpin", "Let a backup expire again", client.BackupChange{Pinned: new(false)}, "no longer pinned"),
+		setter("release", "Release the hold on a backup", client.BackupChange{Hold: &client.HoldChange{}},
 			"no longer on hold"),
 		backupHold(a), backupAccept(a),
 	}
 }
 
 func backupAccept(a *command.App) *cobra.Command {
-	var r command.Output
-	cmd := &cobra.Command{
-		Use:   "accept BACKUP",
-		Short: "Accept a suspicious result of a backup",
-		Long: `Accept a suspicious result of a backup: that a source has far fewer files than before, or a
-command far less output. Later backups are compared with this one, and the task's
-retention resumes deleting older ones.`,
-		Args:        usage.Args("BACKUP"),
-		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := a.Send(cmd, "POST", command.Path("backups", args[0], "accept"), nil)
-			if err != nil {
-				return err
-			}
-			return r.Write(cmd, data, "backup %s is accepted", args[0])
-		},
-	}
+	cmd := command.Act(a, command.Action{
+		Use:     "accept BACKUP",
+		Short:   "Accept a suspicious result of a backup",
+		Request: command.ByRef(command.API.AcceptBackup),
+		Done:    "accepted",
+	})
 
-	r.Flags(cmd)
+	cmd.Annotations = command.ArgumentNouns{"BACKUP": "restorable backup"}
+	cmd.Long = `Accept a suspicious result of a backup: that a source has far fewer files than before, or a
+command far less output. Later backups are compared with this one, and the task's
+retention resumes deleting older ones.`
+
 	return cmd
 }
 
@@ -77,14 +70,13 @@ func backupHold(a *command.App) *cobra.Command {
 				return err
 			}
 
-			data, err := a.Send(cmd, "PATCH", backupPath(args[0]), command.Changes{
-				"hold": command.Changes{"until": end, "reason": reason},
-			})
+			body := client.BackupChange{Hold: &client.HoldChange{Until: &end, Reason: &reason}}
+			data, err := command.Read(a.API(cmd).ProtectBackup(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}
 
-			return r.Write(cmd, data, "backup %s is on hold until %s", args[0], end)
+			return r.Write(cmd, data, "backup %s is on hold until %s", args[0], end.Format(time.RFC3339))
 		},
 	}
 

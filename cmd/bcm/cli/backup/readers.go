@@ -21,23 +21,22 @@ func (r *ReadersFlag) Add(cmd *cobra.Command, work string) {
 	command.FlagValues(cmd, "readers", []string{"auto", "1", "2", "4", "8"})
 }
 
-// Body adds the value of the flag to a request, if the flag is set.
-func (r *ReadersFlag) Body(cmd *cobra.Command, body command.Changes) error {
+// Value returns the value for a request, or nil if the flag is not set.
+func (r *ReadersFlag) Value(cmd *cobra.Command) (*client.Readers, error) {
+	readers := new(client.Readers)
 	switch {
 	case !cmd.Flags().Changed("readers"):
-		return nil
+		return nil, nil
 	case r.text == "auto":
-		body["readers"] = r.text
-		return nil
+		return readers, readers.FromReaders1("auto")
 	}
 
 	count, err := strconv.Atoi(r.text)
 	if err != nil || count < 1 {
-		return usage.Errorf("--readers %q: write a number such as 4, or auto; 1 turns dividing off", r.text)
+		return nil, usage.Errorf("--readers %q: write a number such as 4, or auto; 1 turns dividing off", r.text)
 	}
 
-	body["readers"] = count
-	return nil
+	return readers, readers.FromReaders0(count)
 }
 
 // ReadersText formats a number of readers as the flag takes it. It returns "" for a single reader.

@@ -2,7 +2,6 @@ package backup
 
 import (
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -15,27 +14,24 @@ import (
 )
 
 func repositories(a *command.App) *cobra.Command {
+	var filter client.ListRepositoriesParams
 	return usage.Group(
 		"repository",
 		"Manage repositories and their copies",
 		command.List(a, command.Listing[client.Repository]{
 			Noun:    "repositories",
-			Path:    command.Path("repositories"),
+			Request: command.Query(command.API.ListRepositories, &filter),
 			Columns: repositoryColumns,
 			ID:      func(r client.Repository) string { return r.Id },
 			Filters: []command.Filter{
-				{
-					Name:  "node",
-					Usage: "filter by storage",
-					Noun:  "storage",
-				},
-				command.OriginFilter,
+				command.TextFilter(&filter.Node, "node", "filter by storage").WithNoun("storage"),
+				command.OriginFilter(&filter.Origin),
 			},
 		}),
 		command.Show(a, command.Object[client.Repository]{
-			Noun:   "repository",
-			Path:   repositoryPath,
-			Fields: repositoryFields,
+			Noun:    "repository",
+			Request: command.ByRef(command.API.GetRepository),
+			Fields:  repositoryFields,
 		}),
 		repositoryUpdate(a),
 		repositoryExtend(a),
@@ -50,8 +46,6 @@ func repositories(a *command.App) *cobra.Command {
 		repositoryRemove(a),
 	)
 }
-
-func repositoryPath(ref string) string { return command.Path("repositories", ref) }
 
 func repositoryColumns(_ *command.App) []format.Column[client.Repository] {
 	return []format.Column[client.Repository]{
@@ -188,18 +182,20 @@ func repositoryUpdate(a *command.App) *cobra.Command {
 		Short: "Change a repository",
 		Args:  usage.Args("REPOSITORY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := make(command.Changes)
-			body.AddFlag(cmd, "name", "name", name)
-			body.AddFlag(cmd, "auto-extend", "auto_extend", autoExtend)
+			body := client.RepositoryChange{
+				Name:       command.Given(cmd, "name", name),
+				AutoExtend: command.Given(cmd, "auto-extend", autoExtend),
+			}
+
 			if cmd.Flags().Changed("quota") {
 				n, err := usage.Size("quota", quota)
 				if err != nil {
 					return err
 				}
-				body["quota"] = n
+				body.Quota = &n
 			}
 
-			return a.Update(cmd, repositoryPath(args[0]), body, &r, "repository "+args[0])
+			return command.Update(a, cmd, command.API.UpdateRepository, "repository", args[0], body, &r)
 		},
 	}
 
@@ -230,10 +226,11 @@ longer reported. Run "bcm repository verify" first to see which backups are affe
 			`They stay damaged, and an alert lists them until they are deleted.`,
 		Args: usage.Args("REPOSITORY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := make(command.Changes)
-			body.AddFlag(cmd, "storage", "storage", storage)
-			body.AddFlag(cmd, "give-up", "give_up", giveUp)
-			body.AddFlag(cmd, "full", "full", full)
+			body := client.ScrubInput{
+				Storage: command.Given(cmd, "storage", storage),
+				GiveUp:  command.Given(cmd, "give-up", giveUp),
+				Full:    command.Given(cmd, "full", full),
+			}
 
 			var err error
 			switch {
@@ -264,12 +261,13 @@ longer reported. Run "bcm repository verify" first to see which backups are affe
 			}
 
 			job := command.FollowedJob{
-				Noun:       "scrub",
-				Path:       command.Path("repositories", args[0], "scrub"),
-				Collection: "jobs",
+				Noun:  "scrub",
+				Ref:   args[0],
+				Start: command.SendByRef(command.API.ScrubRepository, body),
+				Get:   command.ByRef(command.API.GetJob),
 			}
 
-			return command.StartRun(a, cmd, job, body, wait, &r, done)
+			return command.StartRun(a, cmd, job, wait, &r, done)
 		},
 	}
 
@@ -295,10 +293,11 @@ source has lost or deleted suspiciously many blobs, the copy keeps them until yo
 the deletion with --trim.`,
 		Args: usage.Args("REPOSITORY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := make(command.Changes)
-			body.AddFlag(cmd, "to", "to", to)
-			body.AddFlag(cmd, "from", "from", from)
-			body.AddFlag(cmd, "trim", "trim", trim)
+			body := client.CopyInput{
+				To:   command.Given(cmd, "to", to),
+				From: command.Given(cmd, "from", from),
+				Trim: command.Given(cmd, "trim", trim),
+			}
 
 			done := func(j command.Run) string {
 				return fmt.Sprintf("the copy of %s is up to date: %s fetched (%s)",
@@ -306,12 +305,13 @@ the deletion with --trim.`,
 			}
 
 			job := command.FollowedJob{
-				Noun:       "copy",
-				Path:       command.Path("repositories", args[0], "copy"),
-				Collection: "jobs",
+				Noun:  "copy",
+				Ref:   args[0],
+				Start: command.SendByRef(command.API.CopyRepository, body),
+				Get:   command.ByRef(command.API.GetJob),
 			}
 
-			return command.StartRun(a, cmd, job, body, wait, &r, done)
+			return command.StartRun(a, cmd, job, wait, &r, done)
 		},
 	}
 
@@ -339,15 +339,12 @@ func confirmGiveUp(a *command.App, cmd *cobra.Command, yes bool, repository stri
 		return err
 	}
 
-	query := url.Values{
-		"kind":       {"verify"},
-		"repository": {repository},
-		"status":     {"succeeded", "failed"},
-		"sort":       {"-finished_at"},
-	}
-
-	jobs, _, err := command.Decode[struct{ Items []client.Job }](g.Call(cmd.Context(), "GET",
-		command.Path("jobs"), query, nil))
+	jobs, _, err := command.Decode[client.ListJob](g.API.ListJobs(cmd.Context(), &client.ListJobsParams{
+		Kind:       &[]string{"verify"},
+		Repository: &[]string{repository},
+		Status:     &[]string{"succeeded", "failed"},
+		Sort:       new("-finished_at"),
+	}))
 	if err != nil {
 		return err
 	}

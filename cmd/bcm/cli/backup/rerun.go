@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -61,8 +60,7 @@ repeat the last backup of each task where it failed.`,
 
 // rerun repeats one backup. description names it in the message, and may be empty.
 func rerun(cmd *cobra.Command, g *command.Grid, id, description string, r *command.Output) error {
-	repeated, data, err := command.Decode[client.Backup](g.Call(cmd.Context(), "POST",
-		command.Path("backups", id, "rerun"), nil, nil))
+	repeated, data, err := command.Decode[client.Backup](g.API.RerunBackup(cmd.Context(), id, nil))
 	if err != nil {
 		return err
 	}
@@ -76,8 +74,11 @@ func rerun(cmd *cobra.Command, g *command.Grid, id, description string, r *comma
 // rerunFailed repeats the last backup of each task if it failed. It skips tasks that are
 // already running.
 func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Output) error {
-	query := url.Values{"status": {string(fsm.Failed)}, "from": {from}, "sort": {"-created_at"}}
-	rows, err := g.Rows(cmd.Context(), command.Path("backups"), query, 0)
+	rows, err := g.Rows(cmd.Context(), command.Query(command.API.ListBackups, &client.ListBackupsParams{
+		Status: &[]string{string(fsm.Failed)},
+		From:   &[]string{from},
+		Sort:   new("-created_at"),
+	}), 0)
 	if err != nil {
 		return err
 	}
@@ -122,6 +123,8 @@ func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Ou
 // hasNewerBackup reports whether there is a newer backup of the task than the failed one.
 func hasNewerBackup(ctx context.Context, g *command.Grid, task string, failed time.Time) (bool, error) {
 	after := failed.Add(time.Second).UTC().Format(time.RFC3339)
-	rows, err := g.Rows(ctx, command.Path("backups"), url.Values{"task": {task}, "from": {after}}, 1)
+	query := &client.ListBackupsParams{Task: &[]string{task}, From: &[]string{after}}
+	rows, err := g.Rows(ctx, command.Query(command.API.ListBackups, query), 1)
+
 	return err == nil && len(rows.Items) > 0, err
 }

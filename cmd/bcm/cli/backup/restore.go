@@ -3,13 +3,12 @@ package backup
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
@@ -58,9 +57,8 @@ mounted at the same path; "bcm job explain" shows which of them took part.`,
 				return err
 			}
 
-			path := command.Path("backups", args[0], "restore")
 			if w.exact && !w.dryRun && !w.yes {
-				if err := w.confirmExact(a, cmd, path, body); err != nil {
+				if err := w.confirmExact(a, cmd, args[0], &body); err != nil {
 					return err
 				}
 			}
@@ -70,13 +68,7 @@ mounted at the same path; "bcm job explain" shows which of them took part.`,
 				what = "dry run"
 			}
 
-			job := command.FollowedJob{
-				Noun:       what,
-				Path:       path,
-				Collection: "restores",
-			}
-
-			return command.StartRun(a, cmd, job, body, wait, &r, w.resultText)
+			return command.StartRun(a, cmd, restoreJob(what, args[0], body), wait, &r, w.resultText)
 		},
 	}
 
@@ -103,6 +95,15 @@ mounted at the same path; "bcm job explain" shows which of them took part.`,
 	return cmd
 }
 
+func restoreJob(noun, backup string, body client.RestoreInput) command.FollowedJob {
+	return command.FollowedJob{
+		Noun:  noun,
+		Ref:   backup,
+		Start: command.SendByRef(command.API.RestoreBackup, body),
+		Get:   command.ByRef(command.API.GetRestore),
+	}
+}
+
 func ownersFlag(cmd *cobra.Command, owners *string) {
 	cmd.Flags().StringVar(owners, "owners", "",
 		"owners of restored files: number for the same IDs as on the client (default), "+
@@ -110,60 +111,56 @@ func ownersFlag(cmd *cobra.Command, owners *string) {
 	command.FlagValues(cmd, "owners", []string{"name", "number"})
 }
 
-func (w *restoreFlags) body(cmd *cobra.Command) (command.Changes, error) {
+func (w *restoreFlags) body(cmd *cobra.Command) (body client.RestoreInput, err error) {
 	if w.toOrigin && w.target != "" {
-		return nil, usage.Errorf("%s takes --origin or --target, not both", cmd.CommandPath())
+		return body, usage.Errorf("%s takes --origin or --target, not both", cmd.CommandPath())
 	}
 
 	if !w.toOrigin {
 		if err := usage.RequireFlags(cmd, "node", "target"); err != nil {
-			return nil, err
+			return body, err
 		}
 	}
 
 	if slices.Contains(w.paths, "") {
-		return nil, usage.Errorf("%s: --path is empty; leave it out to restore everything", cmd.CommandPath())
+		return body, usage.Errorf("%s: --path is empty; leave it out to restore everything", cmd.CommandPath())
 	}
 
-	body := command.Changes{}
+	body = client.RestoreInput{
+		Node:      command.Given(cmd, "node", w.node),
+		Target:    command.Given(cmd, "target", w.target),
+		Origin:    command.Given(cmd, "origin", w.toOrigin),
+		Overwrite: command.Given(cmd, "overwrite", w.overwrite),
+		Owners:    command.Given(cmd, "owners", w.owners),
+		Exact:     command.Given(cmd, "exact", w.exact),
+		DryRun:    command.Given(cmd, "dry-run", w.dryRun),
+	}
+
 	switch len(w.paths) {
 	case 0:
-		body["path"] = "/"
+		body.Path = new("/")
 	case 1:
-		body["path"] = w.paths[0]
+		body.Path = &w.paths[0]
 	default:
-		body["paths"] = w.paths
+		body.Paths = &w.paths
 	}
 
-	body.AddFlag(cmd, "node", "node", w.node)
-	body.AddFlag(cmd, "target", "target", w.target)
-	body.AddFlag(cmd, "origin", "origin", w.toOrigin)
-	body.AddFlag(cmd, "overwrite", "overwrite", w.overwrite)
-	body.AddFlag(cmd, "owners", "owners", w.owners)
-	body.AddFlag(cmd, "exact", "exact", w.exact)
-	body.AddFlag(cmd, "dry-run", "dry_run", w.dryRun)
-
-	return body, w.readers.Body(cmd, body)
+	body.Readers, err = w.readers.Value(cmd)
+	return body, err
 }
 
 // confirmExact shows a dry run of an exact restore and asks whether to continue. It sets the node
 // in the body, so that the restore runs where the dry run did.
-func (w *restoreFlags) confirmExact(a *command.App, cmd *cobra.Command, path string, body command.Changes) error {
-	dry := maps.Clone(body)
-	dry["dry_run"] = true
+func (w *restoreFlags) confirmExact(a *command.App, cmd *cobra.Command, ref string, body *client.RestoreInput) error {
+	dry := *body
+	dry.DryRun = new(true)
 
-	job := command.FollowedJob{
-		Noun:       "dry run",
-		Path:       path,
-		Collection: "restores",
-	}
-
-	run, err := command.PrintPreview(a, cmd, job, dry, w.preview)
+	run, err := command.PrintPreview(a, cmd, restoreJob("dry run", ref, dry), w.preview)
 	if err != nil {
 		return err
 	}
 
-	body["node"] = run.Node
+	body.Node = &run.Node
 	return a.Confirm(cmd, false, "remove %s and replace %s on %s",
 		format.Plural(countChanges(run, fsm.RemovedFile), "item"),
 		format.Plural(countChanges(run, fsm.ReplacedFile), "file"),
@@ -262,8 +259,13 @@ file appears under its name only when it is complete.`,
 				return usage.Errorf("%s: --path is empty; leave it out to download everything", cmd.CommandPath())
 			}
 
-			query := url.Values{"path": {path}, "format": {cmp.Or(format, "tar.gz")}}
-			return command.Download(cmd, g, command.Path("backups", args[0], "files", "archive"), query, to)
+			query := &client.GetArchiveParams{Path: &path, Format: new(cmp.Or(format, "tar.gz"))}
+			res, err := g.API.GetArchive(cmd.Context(), args[0], query)
+			if err != nil {
+				return err
+			}
+
+			return command.Download(cmd, g, res, to)
 		},
 	}
 

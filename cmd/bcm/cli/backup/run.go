@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
@@ -26,13 +27,14 @@ func RunCommand(a *command.App, use, short string) *cobra.Command {
 		Short: short,
 		Args:  usage.Args(strings.Fields(use)[1]),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := backupRequestBody(cmd, args, clientName, &source)
-			if err != nil {
+			var body backupRequest
+			if err := body.setSource(cmd, args, clientName, &source); err != nil {
 				return err
 			}
 
-			body.AddFlag(cmd, "level", "level", level)
-			if err := commands.Body(a, cmd, body); err != nil {
+			var err error
+			body.Level = command.Given(cmd, "level", level)
+			if body.CommandUser, body.Secrets, err = commands.Values(a, cmd); err != nil {
 				return err
 			}
 
@@ -60,38 +62,43 @@ func completeFlag(cmd *cobra.Command, complete *bool) {
 	cmd.Flags().BoolVar(complete, "complete", false, "like --wait, and exits with 3 also if any file was skipped")
 }
 
-func backupRequestBody(
-	cmd *cobra.Command,
-	args []string,
-	clientName string,
-	flags *SourceFlags,
-) (command.Changes, error) {
+// backupRequest is the body of a request for a backup.
+type backupRequest struct {
+	client.BackupInput
+	nested command.Nested
+}
+
+// setSource sets what to back up: a task, or a client and a source.
+func (b *backupRequest) setSource(cmd *cobra.Command, args []string, clientName string, flags *SourceFlags) error {
 	source, given, err := flags.Source(cmd)
 	WarnAboutExcludes(cmd, fsm.Source{}, source)
 
 	switch {
 	case err != nil:
-		return nil, err
+		return err
 	case len(args) == 1 && (given || clientName != ""):
-		return nil, usage.Errorf(
+		return usage.Errorf(
 			"%s: a task defines its own client and source; give either the task, or --client and --path",
 			cmd.CommandPath())
 	case len(args) == 1:
-		return command.Changes{"task": args[0]}, nil
+		b.Task = &args[0]
+		return nil
 	case clientName == "" || !given:
-		return nil, usage.Errorf("%s needs a task, or --client and --path\nUsage: %s", cmd.CommandPath(), cmd.UseLine())
+		return usage.Errorf("%s needs a task, or --client and --path\nUsage: %s", cmd.CommandPath(), cmd.UseLine())
 	}
 
-	return command.Changes{"client": clientName, "source": source}, nil
+	b.Client, b.nested.Source = &clientName, &source
+	return nil
 }
 
-func runBackup(a *command.App, cmd *cobra.Command, body command.Changes, wait, complete bool, r *command.Output) error {
+func runBackup(a *command.App, cmd *cobra.Command, body backupRequest, wait, complete bool, r *command.Output) error {
 	g, err := a.Grid()
 	if err != nil {
 		return err
 	}
 
-	queued, data, err := command.Decode[command.Run](g.Call(cmd.Context(), "POST", command.Path("backups"), nil, body))
+	queued, data, err := command.Decode[command.Run](
+		g.API.CreateBackup(cmd.Context(), nil, body.BackupInput, body.nested.Add))
 	if err != nil {
 		return err
 	}
@@ -113,7 +120,7 @@ func watchedBackup(id string) command.Watched {
 	return command.Watched{
 		Noun: "backup",
 		ID:   id,
-		Path: backupPath(id),
+		Get:  command.ByRef(command.API.GetBackup),
 		SuccessText: func(r command.Run) string {
 			return fmt.Sprintf("backup %s %s: %s", r.ID, r.Status, r.Summary())
 		},

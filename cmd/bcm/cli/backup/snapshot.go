@@ -1,8 +1,8 @@
 package backup
 
 import (
+	"context"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -22,23 +22,6 @@ func (p *snapshotFlags) flags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&p.storage, "storage", "", "storage to read from (default: any that is online)")
 }
 
-func (p *snapshotFlags) query(a *command.App) (url.Values, error) {
-	query := make(url.Values)
-	if p.storage != "" {
-		query.Set("storage", p.storage)
-	}
-
-	if p.asOf != "" {
-		at, err := usage.PastTime(a.Now(), "as-of", p.asOf)
-		if err != nil {
-			return nil, err
-		}
-		query.Set("as_of", at)
-	}
-
-	return query, nil
-}
-
 func repositorySnapshots(a *command.App) *cobra.Command {
 	l := command.Listing[client.Snapshot]{
 		Noun:    "snapshots",
@@ -47,9 +30,11 @@ func repositorySnapshots(a *command.App) *cobra.Command {
 		Columns: snapshotColumns,
 	}
 
-	cmd := repositoryListCommand(a, l, func(args []string, _ url.Values) string {
-		return command.Path("repositories", args[0], "snapshots")
-	})
+	list := func(ctx context.Context, api command.API, q snapshotQuery) (command.Response, error) {
+		return api.ListSnapshots(ctx, q.args[0], &client.ListSnapshotsParams{AsOf: q.asOf, Storage: q.storage})
+	}
+
+	cmd := repositoryListCommand(a, l, list)
 	cmd.Long = `List the snapshots that a repository contains, even those unknown to the cluster. With
 --as-of, list those of an earlier time, for example before an attack. This works for as
 long as the storages keep deleted data.`
@@ -65,21 +50,31 @@ func repositoryFiles(a *command.App) *cobra.Command {
 		Columns: snapshotFileColumns,
 	}
 
-	cmd := repositoryListCommand(a, l, func(args []string, query url.Values) string {
-		query.Set("path", args[2])
-		return command.Path("repositories", args[0], "snapshots", args[1], "files")
-	})
+	list := func(ctx context.Context, api command.API, q snapshotQuery) (command.Response, error) {
+		return api.ListSnapshotFiles(ctx, q.args[0], q.args[1], &client.ListSnapshotFilesParams{
+			Path:    &q.args[2],
+			AsOf:    q.asOf,
+			Storage: q.storage,
+		})
+	}
+
+	cmd := repositoryListCommand(a, l, list)
 
 	cmd.Long = "List a directory in a snapshot of a repository, now or at an earlier time."
 	return cmd
 }
 
+// snapshotQuery has the arguments and flags of a command that reads a repository.
+type snapshotQuery struct {
+	args          []string
+	asOf, storage *string
+}
+
 // repositoryListCommand returns a command that reads a repository, now or as of an earlier time.
-// request returns the path of the API, and may add to the query.
 func repositoryListCommand[T any](
 	a *command.App,
 	l command.Listing[T],
-	request func(args []string, query url.Values) string,
+	list func(context.Context, command.API, snapshotQuery) (command.Response, error),
 ) *cobra.Command {
 	var flags snapshotFlags
 	var asJSON bool
@@ -88,7 +83,7 @@ func repositoryListCommand[T any](
 		Short: l.Short,
 		Args:  usage.Args(strings.Fields(l.Use)[1:]...),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			query, err := flags.query(a)
+			asOf, err := optionalTime(a, "as-of", flags.asOf)
 			if err != nil {
 				return err
 			}
@@ -98,8 +93,12 @@ func repositoryListCommand[T any](
 				return err
 			}
 
-			path := request(args, query)
-			return l.PrintAll(a, cmd, g, path, query, command.Output{JSON: asJSON})
+			res, err := list(cmd.Context(), g.API, snapshotQuery{args, asOf, command.Optional(flags.storage)})
+			if err != nil {
+				return err
+			}
+
+			return l.PrintAll(a, cmd, res, command.Output{JSON: asJSON})
 		},
 	}
 
@@ -169,19 +168,26 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 				return err
 			}
 
-			query, err := p.query(a)
-			if err != nil {
-				return err
+			body := client.RepositoryRestoreInput{
+				Snapshot:  args[1],
+				Node:      node,
+				Target:    target,
+				Path:      &path,
+				Storage:   command.Optional(p.storage),
+				Overwrite: command.Given(cmd, "overwrite", overwrite),
+				Owners:    command.Given(cmd, "owners", owners),
 			}
 
-			body := command.Changes{"snapshot": args[1], "node": node, "target": target, "path": path}
-			for name := range query {
-				body[name] = query.Get(name)
+			if p.asOf != "" {
+				at, err := usage.Time(a.Now(), "as-of", p.asOf)
+				if err != nil {
+					return err
+				}
+				body.AsOf = &at
 			}
 
-			body.AddFlag(cmd, "overwrite", "overwrite", overwrite)
-			body.AddFlag(cmd, "owners", "owners", owners)
-			if err := readers.Body(cmd, body); err != nil {
+			var err error
+			if body.Readers, err = readers.Value(cmd); err != nil {
 				return err
 			}
 
@@ -190,12 +196,13 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 			}
 
 			job := command.FollowedJob{
-				Noun:       "restore",
-				Path:       command.Path("repositories", args[0], "restore"),
-				Collection: "restores",
+				Noun:  "restore",
+				Ref:   args[0],
+				Start: command.SendByRef(command.API.RestoreRepository, body),
+				Get:   command.ByRef(command.API.GetRestore),
 			}
 
-			return command.StartRun(a, cmd, job, body, wait, &r, done)
+			return command.StartRun(a, cmd, job, wait, &r, done)
 		},
 	}
 

@@ -21,7 +21,8 @@ type SourceFlags struct {
 // Flags adds the flags to a command.
 func (s *SourceFlags) Flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringArrayVar(&s.paths, "path", nil, "absolute path to back up, on the backup manager; may be repeated")
+	f.StringArrayVar(&s.paths, "path", nil,
+		"absolute path to back up, on the node that reads the data; may be repeated")
 	f.StringArrayVar(&s.originalPaths, "as", nil,
 		"original path of a --path that is a snapshot or copy; one for each --path")
 	f.StringArrayVar(&s.exclude, "exclude", nil, "pattern of files to exclude; may be repeated")
@@ -30,7 +31,7 @@ func (s *SourceFlags) Flags(cmd *cobra.Command) {
 		"exclude snapshots, read-only images and mounts of containers below the paths")
 	f.StringArrayVar(&s.command, "command", nil, "back up the output of this command; repeat for arguments")
 	f.StringVar(&s.shell, "shell", "",
-		"back up the output of this shell script, such as 'pg_dump shop | gzip'; it fails if any part of a pipe fails")
+		"back up the output of this shell script, such as 'pg_dump shop'; it fails if any part of a pipe fails")
 	f.StringVar(&s.outputName, "file", "", "file name for the output of --command or --shell")
 }
 

@@ -14,7 +14,7 @@ import (
 func repositoryUnknown(a *command.App) *cobra.Command {
 	cmd := command.List(a, command.Listing[client.UnknownRepository]{
 		Noun:    "unknown repositories",
-		Path:    command.Path("unknown-repositories"),
+		Request: command.Query(command.API.ListUnknownRepositories, nil),
 		Columns: unknownColumns,
 		ID:      func(r client.UnknownRepository) string { return r.Id },
 	})
@@ -62,10 +62,9 @@ restored, and are kept until you remove the repository.`,
 				return usage.Errorf("--name is empty; give one, or leave it out to keep the repository's name")
 			}
 
-			body := make(command.Changes)
-			body.AddFlag(cmd, "name", "name", name)
-			path := command.Path("repositories", args[0], "adopt")
-			adopted, data, err := command.Decode[client.Repository](a.Send(cmd, "POST", path, body))
+			body := client.AdoptInput{Name: command.Given(cmd, "name", name)}
+			adopted, data, err := command.Decode[client.Repository](
+				a.API(cmd).AdoptRepository(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}
@@ -84,7 +83,7 @@ restored, and are kept until you remove the repository.`,
 func repositoryRemove(a *command.App) *cobra.Command {
 	cmd := command.Remove(a, command.Removal{
 		Noun:     "repository",
-		Path:     repositoryPath,
+		Request:  command.ByRef(command.API.RemoveRepository),
 		Short:    "Delete an unknown repository, or one without clients and backups",
 		Question: "delete repository %s with all its snapshots on all storages",
 		Done:     "removed; see when its space is freed: bcm repository unknown",

@@ -6,19 +6,20 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
 )
 
 func backupVerify(a *command.App) *cobra.Command {
-	cmd := verifyCommand(a, "backup", "backups")
+	cmd := verifyCommand(a, "backup", command.API.VerifyBackup)
 	cmd.Annotations = command.ArgumentNouns{"BACKUP": "restorable backup"}
 	cmd.Short = "Verify that the data of a backup is readable"
 	return cmd
 }
 
 func repositoryVerify(a *command.App) *cobra.Command {
-	cmd := verifyCommand(a, "repository", "repositories")
+	cmd := verifyCommand(a, "repository", command.API.VerifyRepository)
 	cmd.Short = "Verify that all data of a repository is readable"
 	cmd.Long = `Verify that all data of a repository is readable. With --percent 0, only check that it is
 complete. If data is missing or damaged, "bcm job show" of the verification lists the
@@ -31,7 +32,11 @@ of reading all of it, as for a full scrub.`
 }
 
 // verifyCommand returns the command that verifies a backup or a repository.
-func verifyCommand(a *command.App, noun, path string) *cobra.Command {
+func verifyCommand[P any](
+	a *command.App,
+	noun string,
+	verify command.BodyMethod[P, client.VerificationInput],
+) *cobra.Command {
 	var r command.Output
 	var node string
 	var percent int
@@ -42,10 +47,13 @@ func verifyCommand(a *command.App, noun, path string) *cobra.Command {
 		Use:  "verify " + strings.ToUpper(noun),
 		Args: usage.Args(strings.ToUpper(noun)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := make(command.Changes)
-			body.AddFlag(cmd, "percent", "percent", percent)
-			body.AddFlag(cmd, "node", "node", node)
-			if err := readers.Body(cmd, body); err != nil {
+			body := client.VerificationInput{
+				Percent: command.Given(cmd, "percent", int64(percent)),
+				Node:    command.Given(cmd, "node", node),
+			}
+
+			var err error
+			if body.Readers, err = readers.Value(cmd); err != nil {
 				return err
 			}
 
@@ -54,12 +62,13 @@ func verifyCommand(a *command.App, noun, path string) *cobra.Command {
 			}
 
 			job := command.FollowedJob{
-				Noun:       "verification",
-				Path:       command.Path(path, args[0], "verify"),
-				Collection: "verifications",
+				Noun:  "verification",
+				Ref:   args[0],
+				Start: command.SendByRef(verify, body),
+				Get:   command.ByRef(command.API.GetVerification),
 			}
 
-			return command.StartRun(a, cmd, job, body, wait, &r, done)
+			return command.StartRun(a, cmd, job, wait, &r, done)
 		},
 	}
 

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -25,17 +24,14 @@ storages of all volumes. A volume can't be removed, but it moves when its storag
 		Example: "  bcm repository extend nas --storage storage-2",
 		Args:    usage.Args("REPOSITORY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := make(command.Changes)
-			body.AddFlag(cmd, "storage", "storage", storage)
-			body.AddFlag(cmd, "volume", "volume", volume)
-
-			data, err := a.Send(cmd, "POST", command.Path("repositories", args[0], "extend"), body)
-			if err != nil {
-				return err
+			body := client.ExtendInput{
+				Storage: command.Given(cmd, "storage", storage),
+				Volume:  command.Given(cmd, "volume", volume),
 			}
 
-			var r client.Repository
-			if err := json.Unmarshal(data, &r); err != nil {
+			r, data, err := command.Decode[client.Repository](
+				a.API(cmd).ExtendRepository(cmd.Context(), args[0], nil, body))
+			if err != nil {
 				return err
 			}
 

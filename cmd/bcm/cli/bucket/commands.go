@@ -2,8 +2,6 @@ package bucket
 
 import (
 	"fmt"
-	"net/url"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,19 +15,17 @@ const aboutArgument = `BUCKET is the name or ID of a bucket, or the name of its 
 
 // Commands returns the commands of this package.
 func Commands(a *command.App) []*cobra.Command {
+	var filter client.ListBucketsParams
 	list := command.List(a, command.Listing[client.Bucket]{
 		Noun:    "buckets",
-		Path:    command.Path("buckets"),
+		Request: command.Query(command.API.ListBuckets, &filter),
 		Columns: columns,
 		ID:      func(b client.Bucket) string { return b.Id },
-		Filters: []command.Filter{{
-			Name:  "status",
-			Usage: "filter by status",
-			Values: []string{
+		Filters: []command.Filter{
+			command.TextFilter(&filter.Status, "status", "filter by status",
 				"tampered", "no_storage", "offline", "unreachable", "locks_ending", "locks_weakened",
-				"check_failed", "unused", "ok",
-			},
-		}},
+				"check_failed", "unused", "ok"),
+		},
 	})
 
 	return []*cobra.Command{
@@ -38,11 +34,11 @@ func Commands(a *command.App) []*cobra.Command {
 	}
 }
 
-// pathOf returns the API's path of a bucket. A name with a prefix can't be part of a path, so it is
+// refOf returns what names a bucket in a URL. A name with a prefix can't be part of a path, so it is
 // replaced by the id.
-func pathOf(a *command.App, cmd *cobra.Command, ref string) (string, error) {
+func refOf(a *command.App, cmd *cobra.Command, ref string) (string, error) {
 	if !strings.Contains(ref, "/") {
-		return command.Path("buckets", ref), nil
+		return ref, nil
 	}
 
 	g, err := a.Grid()
@@ -51,9 +47,8 @@ func pathOf(a *command.App, cmd *cobra.Command, ref string) (string, error) {
 	}
 
 	name := strings.TrimRight(ref, "/")
-	query := url.Values{"q": {name}, "limit": {strconv.Itoa(command.MaxPageSize)}}
-	found, _, err := command.Decode[struct{ Items []client.Bucket }](
-		g.Call(cmd.Context(), "GET", command.Path("buckets"), query, nil))
+	query := &client.ListBucketsParams{Q: &name, Limit: new(command.MaxPageSize)}
+	found, _, err := command.Decode[client.ListBucket](g.API.ListBuckets(cmd.Context(), query))
 	if err != nil {
 		return "", err
 	}
@@ -69,20 +64,20 @@ func pathOf(a *command.App, cmd *cobra.Command, ref string) (string, error) {
 	case 0:
 		return "", fmt.Errorf("no bucket %q; list them with: bcm bucket list", ref)
 	case 1:
-		return command.Path("buckets", ids[0]), nil
+		return ids[0], nil
 	}
 
 	return "", fmt.Errorf("%d buckets match %q; use one of their ids: %s", len(ids), ref, strings.Join(ids, ", "))
 }
 
-// send sends a request about a bucket. suffix continues the bucket's path.
-func send(a *command.App, cmd *cobra.Command, method, ref, suffix string) ([]byte, error) {
-	path, err := pathOf(a, cmd, ref)
+// send sends a request about a bucket.
+func send(a *command.App, cmd *cobra.Command, request command.Request, ref string) ([]byte, error) {
+	ref, err := refOf(a, cmd, ref)
 	if err != nil {
 		return nil, err
 	}
 
-	return a.Send(cmd, method, path+suffix, nil)
+	return command.Read(request(cmd.Context(), a.API(cmd), ref))
 }
 
 func show(a *command.App) *cobra.Command {
@@ -93,7 +88,7 @@ func show(a *command.App) *cobra.Command {
 		Long:  "Show one bucket with its owner, locks and last check.\n\n" + aboutArgument,
 		Args:  usage.Args("BUCKET"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := send(a, cmd, "GET", args[0], "")
+			data, err := send(a, cmd, command.ByRef(command.API.GetBucket), args[0])
 			if err != nil {
 				return err
 			}
@@ -119,7 +114,7 @@ them again. To see the changes, run: bcm bucket show BUCKET
 ` + aboutArgument,
 		Args: usage.Args("BUCKET"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := send(a, cmd, "POST", args[0], "/acknowledge")
+			data, err := send(a, cmd, command.ByRef(command.API.AcknowledgeTampering), args[0])
 			if err != nil {
 				return err
 			}
@@ -152,7 +147,7 @@ Nothing in the bucket is deleted, and the provider keeps charging for it.
 				return err
 			}
 
-			data, err := send(a, cmd, "DELETE", args[0], "")
+			data, err := send(a, cmd, command.ByRef(command.API.RemoveBucket), args[0])
 			if err != nil {
 				return err
 			}

@@ -3,8 +3,6 @@ package bucket
 import (
 	"fmt"
 	"io"
-	"net/url"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -75,11 +73,14 @@ func (o *costOptions) fetch(a *command.App, cmd *cobra.Command, buckets []string
 		return nil, err
 	}
 
-	query := url.Values{"bucket": buckets, "month": {o.month}}
-	for name, value := range map[string]string{"repository": o.repository, "sort": o.sort} {
-		if cmd.Flags().Changed(name) {
-			query.Set(name, value)
-		}
+	query := &client.ListBucketCostsParams{
+		Month:      &o.month,
+		Repository: command.Given(cmd, "repository", []string{o.repository}),
+		Sort:       command.Given(cmd, "sort", o.sort),
+	}
+
+	if len(buckets) > 0 {
+		query.Bucket = &buckets
 	}
 
 	items := []client.RepositoryCost{}
@@ -89,9 +90,8 @@ func (o *costOptions) fetch(a *command.App, cmd *cobra.Command, buckets []string
 			size = min(size, o.limit-len(items))
 		}
 
-		query.Set("limit", strconv.Itoa(size))
-		page, _, err := command.Decode[client.BucketCosts](
-			g.Call(cmd.Context(), "GET", command.Path("bucket-costs"), query, nil))
+		query.Limit = &size
+		page, _, err := command.Decode[client.BucketCosts](g.API.ListBucketCosts(cmd.Context(), query))
 		if err != nil {
 			return nil, err
 		}
@@ -102,8 +102,7 @@ func (o *costOptions) fetch(a *command.App, cmd *cobra.Command, buckets []string
 			return &page, nil
 		}
 
-		query.Set("month", page.Month)
-		query.Set("next", *page.Next)
+		query.Month, query.Next = &page.Month, page.Next
 	}
 }
 

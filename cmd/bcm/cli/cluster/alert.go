@@ -54,7 +54,7 @@ func alertList(a *command.App) *cobra.Command {
 				return err
 			}
 
-			all, _, err := command.Decode[command.Page](a.Send(cmd, "GET", command.Path("alerts"), nil))
+			all, _, err := command.Decode[command.Page](a.API(cmd).ListAlerts(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -76,7 +76,7 @@ func alertObject(w client.Alert) string {
 // alertID returns the id of a current alert, given its type and its object: as the list shows it,
 // or by name or id.
 func alertID(a *command.App, cmd *cobra.Command, kind, object string) (string, error) {
-	page, _, err := command.Decode[struct{ Items []client.Alert }](a.Send(cmd, "GET", command.Path("alerts"), nil))
+	page, _, err := command.Decode[client.Alerts](a.API(cmd).ListAlerts(cmd.Context(), nil))
 	if err != nil {
 		return "", err
 	}
@@ -114,7 +114,7 @@ func alertSilence(a *command.App) *cobra.Command {
 
 		ValidArgsFunction: completeAlertType,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := command.Changes{"reason": reason}
+			body := client.SilenceInput{Reason: &reason}
 			until := "its problem is solved"
 			if length != "" {
 				d, err := usage.Duration(length)
@@ -123,7 +123,7 @@ func alertSilence(a *command.App) *cobra.Command {
 				}
 
 				end := a.Now().Add(d)
-				body["until"] = end.UTC().Format(time.RFC3339)
+				body.Until = new(end.UTC().Truncate(time.Second))
 				until = a.Time(end)
 			}
 
@@ -131,7 +131,7 @@ func alertSilence(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if _, err := a.Send(cmd, "PUT", command.Path("alerts", id, "silence"), body); err != nil {
+			if _, err := command.Read(a.API(cmd).SilenceAlert(cmd.Context(), id, nil, body)); err != nil {
 				return err
 			}
 
@@ -157,7 +157,7 @@ func alertUnsilence(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if _, err := a.Send(cmd, "DELETE", command.Path("alerts", id, "silence"), nil); err != nil {
+			if _, err := command.Read(a.API(cmd).EndSilence(cmd.Context(), id, nil)); err != nil {
 				return err
 			}
 

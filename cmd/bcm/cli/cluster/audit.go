@@ -15,34 +15,26 @@ import (
 )
 
 func audit(a *command.App) *cobra.Command {
+	var filter client.ListEventsParams
 	return usage.Group("audit", "Show who did what, and check the audit trail",
 		command.List(a, command.Listing[client.Event]{
 			Noun:    "events",
 			Short:   "List the audit trail",
-			Path:    command.Path("events"),
+			Request: command.Query(command.API.ListEvents, &filter),
 			Columns: eventColumns,
 			ID:      func(e client.Event) string { return e.Id },
 			Note:    printAuditCoverage,
 			Filters: []command.Filter{
-				{
-					Name: "by",
-					Usage: "filter by who did it, such as user:ada, node:ID, " +
-						"or plan:NAME for an automatic action of the leader",
-				},
-				{Name: "action", Usage: "filter by action, such as user.create"},
-				{Name: "kind", Usage: "filter by kind of object, such as users"},
-				{Name: "object", Usage: "filter by the ID of the object"},
-				{Name: "result", Usage: "filter by result: ok, or the error code"},
-				{
-					Name:  "from",
-					Usage: "at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d",
-					Time:  true,
-				},
-				{
-					Name:  "to",
-					Usage: "before this time",
-					Time:  true,
-				},
+				command.TextFilter(&filter.By, "by",
+					"filter by who did it, such as user:ada, node:ID, "+
+						"or plan:NAME for an automatic action of the leader"),
+				command.TextFilter(&filter.Action, "action", "filter by action, such as user.create"),
+				command.TextFilter(&filter.Kind, "kind", "filter by kind of object, such as users"),
+				command.TextFilter(&filter.Object, "object", "filter by the ID of the object"),
+				command.TextFilter(&filter.Result, "result", "filter by result: ok, or the error code"),
+				command.TimeFilter(&filter.From, "from",
+					"at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d"),
+				command.TimeFilter(&filter.To, "to", "before this time"),
 			},
 		}),
 		auditVerify(a),
@@ -52,18 +44,12 @@ func audit(a *command.App) *cobra.Command {
 // printAuditCoverage prints how far back the audit trail goes, because older events are deleted.
 // Managers of older versions don't support this.
 func printAuditCoverage(cmd *cobra.Command, g *command.Grid) {
-	type part struct {
-		Since *time.Time `json:"since"`
-		Full  bool       `json:"full"`
-	}
-
-	reach, _, err := command.Decode[struct{ People, Grid part }](g.Call(cmd.Context(), "GET",
-		command.Path("events", "reach"), nil, nil))
+	reach, _, err := command.Decode[client.AuditReach](g.API.GetAuditReach(cmd.Context(), nil))
 	if err != nil {
 		return
 	}
 
-	printCoverage := func(who string, r part) {
+	printCoverage := func(who string, r client.TrailReach) {
 		if r.Since == nil {
 			return
 		}
@@ -105,8 +91,7 @@ func auditVerify(a *command.App) *cobra.Command {
 includes a hash of itself and the one before. The exit code is 3 if a hash doesn't match.`,
 		Args: usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			found, data, err := command.Decode[client.Verified](a.Send(cmd, "GET",
-				command.Path("events", "verify"), nil))
+			found, data, err := command.Decode[client.Verified](a.API(cmd).VerifyEvents(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}

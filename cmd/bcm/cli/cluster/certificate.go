@@ -16,30 +16,23 @@ import (
 )
 
 func certificates(a *command.App) *cobra.Command {
+	var filter client.ListCertificatesParams
 	return usage.Group("cert", "Manage the certificates of nodes and servers",
 		command.List(a, command.Listing[client.Certificate]{
 			Noun:    "certificates",
-			Path:    command.Path("certificates"),
+			Request: command.Query(command.API.ListCertificates, &filter),
 			Columns: certColumns,
 			ID:      func(c client.Certificate) string { return c.Id },
 			Filters: []command.Filter{
-				{Name: "node", Usage: "filter by node"},
-				{
-					Name:   "kind",
-					Usage:  "filter by kind",
-					Values: []string{"member", "https"},
-				},
-				{
-					Name:  "revoked",
-					Usage: "true: only revoked certificates; false: only others",
-					YesNo: true,
-				},
+				command.TextFilter(&filter.Node, "node", "filter by node"),
+				command.TextFilter(&filter.Kind, "kind", "filter by kind", "member", "https"),
+				command.YesNoFilter(&filter.Revoked, "revoked", "true: only revoked certificates; false: only others"),
 			},
 		}),
 		command.Show(a, command.Object[client.Certificate]{
-			Noun:   "certificate",
-			Path:   func(ref string) string { return command.Path("certificates", ref) },
-			Fields: certFields,
+			Noun:    "certificate",
+			Request: command.ByRef(command.API.GetCertificate),
+			Fields:  certFields,
 		}),
 		certIssue(a), certImport(a), certRotate(a), certRevoke(a),
 	)
@@ -57,7 +50,7 @@ func certRevoke(a *command.App) *cobra.Command {
 				return err
 			}
 
-			data, err := a.Send(cmd, "POST", command.Path("certificates", args[0], "revoke"), nil)
+			data, err := command.Read(a.API(cmd).RevokeCertificate(cmd.Context(), args[0], nil))
 			if err != nil {
 				return err
 			}
@@ -121,9 +114,8 @@ A manager uses it for the host names it contains, and its own certificate for al
 		Example: "  bcm cert issue sesam-1\n  bcm cert issue manager-1 --host backup.example.org",
 		Args:    usage.Args("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := command.Changes{"node": args[0]}
-			body.AddFlag(cmd, "host", "hosts", hosts)
-			return installCertificate(a, cmd, command.Path("certificates"), body, wait, &r)
+			body := client.PairInput{Node: args[0], Hosts: command.Given(cmd, "host", hosts)}
+			return createCertificate(a, cmd, body, wait, &r)
 		},
 	}
 
@@ -153,16 +145,21 @@ automatically: import a new one in time.`,
 				return usage.Errorf("give --cert and --key: PEM files with the certificate and its private key")
 			}
 
-			body := command.Changes{"node": args[0]}
-			for name, file := range map[string]string{"certificate": cert, "key": key} {
-				text, err := readPEM(cmd, file)
-				if err != nil {
-					return err
-				}
-				body[name] = text
+			certPEM, err := readPEM(cmd, cert)
+			if err != nil {
+				return err
 			}
 
-			return installCertificate(a, cmd, command.Path("certificates"), body, wait, &r)
+			keyPEM, err := readPEM(cmd, key)
+			if err != nil {
+				return err
+			}
+
+			return createCertificate(a, cmd, client.PairInput{
+				Node:        args[0],
+				Certificate: &certPEM,
+				Key:         &keyPEM,
+			}, wait, &r)
 		},
 	}
 
@@ -183,7 +180,13 @@ func certRotate(a *command.App) *cobra.Command {
 		Short: "Replace an HTTPS certificate and its key now, for the same host names",
 		Args:  usage.Args("CERTIFICATE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return installCertificate(a, cmd, command.Path("certificates", args[0], "rotate"), nil, wait, &r)
+			c, data, err := command.Decode[client.Certificate](
+				a.API(cmd).RotateCertificate(cmd.Context(), args[0], nil))
+			if err != nil {
+				return err
+			}
+
+			return awaitCertificate(a, cmd, c, data, wait, &r)
 		},
 	}
 
@@ -208,29 +211,25 @@ func readPEM(cmd *cobra.Command, file string) (string, error) {
 	return string(text), nil
 }
 
-// installCertificate requests a certificate and, if wait is set, waits until the node uses it.
-func installCertificate(
+func createCertificate(a *command.App, cmd *cobra.Command, body client.PairInput, wait bool, r *command.Output) error {
+	c, data, err := command.Decode[client.Certificate](a.API(cmd).CreateCertificate(cmd.Context(), nil, body))
+	if err != nil {
+		return err
+	}
+
+	return awaitCertificate(a, cmd, c, data, wait, r)
+}
+
+// awaitCertificate prints a new certificate, whose JSON is data. If wait is set, it first waits until
+// the node uses it.
+func awaitCertificate(
 	a *command.App,
 	cmd *cobra.Command,
-	path string,
-	body command.Changes,
+	c client.Certificate,
+	data []byte,
 	wait bool,
 	r *command.Output,
 ) error {
-	g, err := a.Grid()
-	if err != nil {
-		return err
-	}
-
-	var in any
-	if body != nil {
-		in = body
-	}
-
-	c, data, err := command.Decode[client.Certificate](g.Call(cmd.Context(), "POST", path, nil, in))
-	if err != nil {
-		return err
-	}
 	if c.Warning != nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", format.Line(*c.Warning))
 	}
@@ -238,9 +237,14 @@ func installCertificate(
 		return r.Write(cmd, data, "certificate %s is being installed on %s", c.Id, c.Node)
 	}
 
+	g, err := a.Grid()
+	if err != nil {
+		return err
+	}
+
 	lastDelay := ""
 	err = a.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
-		if data, err = g.Call(cmd.Context(), "GET", command.Path("certificates", c.Id), nil, nil); err != nil {
+		if data, err = command.Read(g.API.GetCertificate(cmd.Context(), c.Id, nil)); err != nil {
 			return false, err
 		}
 		if err := command.Unmarshal(data, &c); err != nil {

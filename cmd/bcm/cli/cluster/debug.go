@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/url"
 	"slices"
 	"sync"
 	"time"
@@ -39,7 +38,7 @@ func operatorLog(a *command.App) *cobra.Command {
 				}
 			}
 
-			res, err := g.Open(cmd.Context(), "GET", command.Path("cluster", "log"), url.Values{"level": {level}}, nil)
+			res, err := g.API.FollowLog(cmd.Context(), &client.FollowLogParams{Level: &level})
 			if err != nil {
 				return err
 			}
@@ -55,46 +54,24 @@ func operatorLog(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// diagnosticRequest is a request to a manager, and the file for the response.
-type diagnosticRequest struct {
-	file, path string
-	query      url.Values
-}
+// diagnosticRequests returns the requests to a manager, by the file for the response.
+func diagnosticRequests(duration time.Duration) map[string]command.Request {
+	profile := func(of string, length *string) command.Request {
+		return command.Query(command.API.GetProfile, &client.GetProfileParams{Of: of, For: length})
+	}
 
-func diagnosticRequests(duration time.Duration) []diagnosticRequest {
-	profile := command.Path("cluster", "profile")
-	return []diagnosticRequest{
-		{"cluster.json", command.Path("cluster"), nil},
-		{"alerts.json", command.Path("alerts"), nil},
-		{
-			file:  "nodes.json",
-			path:  command.Path("nodes"),
-			query: url.Values{"limit": {"1000"}},
-		},
-		{"settings.json", command.Path("settings"), nil},
-		{"stats.json", command.Path("stats"), nil},
-		{"ready.txt", "/readyz", url.Values{"verbose": {"true"}}},
-		{"metrics.txt", "/metrics", nil},
-		{
-			file:  "goroutines.txt",
-			path:  profile,
-			query: url.Values{"of": {"goroutine"}},
-		},
-		{
-			file:  "heap.pprof",
-			path:  profile,
-			query: url.Values{"of": {"heap"}},
-		},
-		{
-			file:  "cpu.pprof",
-			path:  profile,
-			query: url.Values{"of": {"cpu"}, "for": {duration.String()}},
-		},
-		{
-			file:  logFile,
-			path:  command.Path("cluster", "log"),
-			query: url.Values{"level": {"debug"}},
-		},
+	return map[string]command.Request{
+		"cluster.json":   command.Query(command.API.GetCluster, nil),
+		"alerts.json":    command.Query(command.API.ListAlerts, nil),
+		"nodes.json":     command.Query(command.API.ListNodes, &client.ListNodesParams{Limit: new(1000)}),
+		"settings.json":  command.Query(command.API.GetSettings, nil),
+		"stats.json":     command.Query(command.API.GetStats, nil),
+		"ready.txt":      command.Query(command.API.Readyz, &client.ReadyzParams{Verbose: new(true)}),
+		"metrics.txt":    command.Query(command.API.Metrics, nil),
+		"goroutines.txt": profile("goroutine", nil),
+		"heap.pprof":     profile("heap", nil),
+		"cpu.pprof":      profile("cpu", new(duration.String())),
+		logFile:          command.Query(command.API.FollowLog, &client.FollowLogParams{Level: new("debug")}),
 	}
 }
 
@@ -121,8 +98,7 @@ included; names of nodes, clients and tasks are.`,
 				return err
 			}
 
-			c, _, err := command.Decode[client.ClusterState](g.Call(cmd.Context(), "GET",
-				command.Path("cluster"), nil, nil))
+			c, _, err := command.Decode[client.ClusterState](g.API.GetCluster(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -185,19 +161,19 @@ func collectDiagnostics(
 	}
 
 	single.RetryFor = 0 // don't retry: the bundle should show that a manager is unreachable
-	if _, err := single.Call(ctx, "GET", "/livez", nil, nil); err != nil {
+	if _, err := command.Read(single.API.Livez(ctx)); err != nil {
 		b.add(manager, nil, err)
 		return
 	}
 
 	var requests sync.WaitGroup
-	for _, q := range diagnosticRequests(duration) {
+	for file, request := range diagnosticRequests(duration) {
 		requests.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, duration+30*time.Second)
 			defer cancel()
 
-			name := manager + "/" + q.file
-			res, err := single.Open(ctx, "GET", q.path, q.query, nil)
+			name := manager + "/" + file
+			res, err := request(ctx, single.API, "")
 			r, ok := errors.AsType[*client.Refusal](err)
 			if ok && r.Text != "" {
 				b.add(name, []byte(r.Text), nil) // the reasons why the manager is not ready
@@ -210,12 +186,12 @@ func collectDiagnostics(
 			}
 			defer res.Body.Close()
 
-			if q.file == logFile {
+			if file == logFile {
 				defer time.AfterFunc(duration, cancel).Stop()
 			}
 
 			data, err := io.ReadAll(res.Body)
-			if q.file == logFile && errors.Is(err, context.Canceled) {
+			if file == logFile && errors.Is(err, context.Canceled) {
 				err = nil
 			}
 

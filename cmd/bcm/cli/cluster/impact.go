@@ -19,7 +19,7 @@ func nodeImpact(a *command.App) *cobra.Command {
 		Short: "Show what depends on a node, and what would be lost if it failed",
 		Args:  usage.Args("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := a.Send(cmd, "GET", command.Path("nodes", args[0], "impact"), nil)
+			data, err := command.Read(a.API(cmd).GetNodeImpact(cmd.Context(), args[0], nil))
 			if err != nil {
 				return err
 			}

@@ -1,9 +1,9 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,35 +20,25 @@ import (
 )
 
 func nodes(a *command.App) *cobra.Command {
+	var filter client.ListNodesParams
 	cmd := usage.Group("node", "Manage the nodes of the grid",
 		command.List(a, command.Listing[client.Node]{
 			Noun:    "nodes",
-			Path:    command.Path("nodes"),
+			Request: command.Query(command.API.ListNodes, &filter),
 			Columns: nodeColumns,
 			ID:      func(n client.Node) string { return n.Id },
 			Filters: []command.Filter{
-				{
-					Name:   "status",
-					Usage:  "filter by status",
-					Values: []string{"joining", "online", "degraded", "offline", "left"},
-				},
-				{
-					Name:   "role",
-					Usage:  "filter by role",
-					Values: fsm.Roles(),
-				},
-				{
-					Name:   "mode",
-					Usage:  "filter by mode",
-					Values: modes(),
-				},
-				{Name: "site", Usage: "filter by site"},
+				command.TextFilter(&filter.Status, "status", "filter by status",
+					"joining", "online", "degraded", "offline", "left"),
+				command.TextFilter(&filter.Role, "role", "filter by role", fsm.Roles()...),
+				command.TextFilter(&filter.Mode, "mode", "filter by mode", modes()...),
+				command.TextFilter(&filter.Site, "site", "filter by site"),
 			},
 		}),
 		command.Show(a, command.Object[client.Node]{
-			Noun:   "node",
-			Path:   func(ref string) string { return command.Path("nodes", ref) },
-			Fields: nodeFields,
+			Noun:    "node",
+			Request: command.ByRef(command.API.GetNode),
+			Fields:  nodeFields,
 		}),
 		nodeFiles(a), nodeMode(a), nodeDrain(a), nodeImpact(a), nodeLimit(a), nodeReclaim(a),
 		nodeEvents(a), nodeRemove(a),
@@ -179,14 +169,16 @@ change, run: bcm sync diff NODE`,
 				return usage.Errorf("%s: --take-over and --drift need the mode managed", cmd.CommandPath())
 			}
 
-			body := command.Changes{"mode": args[1]}
+			body := client.NodeChange{Mode: &args[1]}
 			if slices.Contains(clusterModes(), args[1]) {
-				body = command.Changes{"cluster_mode": args[1]}
-				body.AddFlag(cmd, "take-over", "take_over", takeOver)
-				body.AddFlag(cmd, "drift", "drift_policy", policy)
+				body = client.NodeChange{
+					ClusterMode: &args[1],
+					TakeOver:    command.Given(cmd, "take-over", takeOver),
+					DriftPolicy: command.Given(cmd, "drift", policy),
+				}
 			}
 
-			data, err := a.Send(cmd, "PATCH", command.Path("nodes", args[0]), body)
+			data, err := command.Read(a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}
@@ -227,7 +219,8 @@ func nodeLimit(a *command.App) *cobra.Command {
 				return usage.Errorf("%s: %q is not a number of backups", cmd.CommandPath(), args[1])
 			}
 
-			data, err := a.Send(cmd, "PATCH", command.Path("nodes", args[0]), command.Changes{"parallel": n})
+			body := client.NodeChange{Parallel: new(int64(n))}
+			data, err := command.Read(a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}
@@ -264,8 +257,7 @@ bcm node impact NODE`,
 				return err
 			}
 
-			n, data, err := command.Decode[client.Node](g.Call(cmd.Context(), "POST",
-				command.Path("nodes", args[0], "drain"), nil, nil))
+			n, data, err := command.Decode[client.Node](g.API.DrainNode(cmd.Context(), args[0], nil))
 			if err != nil {
 				return err
 			}
@@ -329,7 +321,7 @@ func nodeEvents(a *command.App) *cobra.Command {
 		Noun:    "events",
 		Use:     "events NODE",
 		Short:   "List the events of a node",
-		Path:    "/v1/nodes/%s/events",
+		Request: command.ByRef(command.API.ListNodeEvents),
 		Columns: eventColumns,
 		ID:      func(e client.Event) string { return e.Id },
 	})
@@ -337,17 +329,15 @@ func nodeEvents(a *command.App) *cobra.Command {
 
 func nodeRemove(a *command.App) *cobra.Command {
 	var force bool
+	remove := func(ctx context.Context, api command.API, ref string, _ ...command.Editor) (command.Response, error) {
+		return api.RemoveNode(ctx, ref, &client.RemoveNodeParams{Force: command.Optional(force)})
+	}
+
 	cmd := command.Remove(a, command.Removal{
 		Noun:     "node",
-		Path:     func(ref string) string { return command.Path("nodes", ref) },
+		Request:  remove,
 		Short:    "Remove a node for good and revoke its certificates",
 		Question: "remove node %s for good",
-		Query: func() url.Values {
-			if force {
-				return url.Values{"force": {"true"}}
-			}
-			return nil
-		},
 		Check: func(cmd *cobra.Command, g *command.Grid, ref string) error {
 			if !force {
 				return nil
@@ -364,8 +354,7 @@ func nodeRemove(a *command.App) *cobra.Command {
 // confirmDataLoss asks the user to type the node's name if its removal takes the only copy of data
 // out of the grid. Without a terminal, --yes has confirmed that.
 func confirmDataLoss(a *command.App, cmd *cobra.Command, g *command.Grid, ref string) error {
-	i, _, err := command.Decode[client.Impact](g.Call(cmd.Context(), "GET",
-		command.Path("nodes", ref, "impact"), nil, nil))
+	i, _, err := command.Decode[client.Impact](g.API.GetNodeImpact(cmd.Context(), ref, nil))
 	if err != nil {
 		return err
 	}

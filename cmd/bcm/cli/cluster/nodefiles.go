@@ -3,7 +3,6 @@ package cluster
 import (
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -28,7 +27,7 @@ the agent can't read. To list the files in a backup, run: bcm backup files BACKU
 			case 0:
 				return a.Suggest(cmd, "backup manager", prefix)
 			case 1:
-				return a.SuggestPaths(cmd, command.Path("nodes", args[0], "files"), prefix)
+				return a.SuggestPaths(cmd, command.NodeFolders(args[0]), prefix)
 			}
 
 			return nil, cobra.ShellCompDirectiveNoFileComp
@@ -47,8 +46,7 @@ the agent can't read. To list the files in a backup, run: bcm backup files BACKU
 				return err
 			}
 
-			f, data, err := command.Decode[client.Folder](g.Call(cmd.Context(), "GET",
-				command.Path("nodes", args[0], "files"), url.Values{"path": {path}}, nil))
+			f, data, err := command.Decode[client.Folder](command.NodeFolders(args[0])(cmd.Context(), g.API, path))
 			if err != nil {
 				return err
 			}

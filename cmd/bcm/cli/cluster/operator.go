@@ -38,7 +38,7 @@ func raftPeers(a *command.App) *cobra.Command {
 		Short: "List the managers with their state, and how many may fail",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, data, err := command.Decode[client.ClusterState](a.Send(cmd, "GET", command.Path("cluster"), nil))
+			c, data, err := command.Decode[client.ClusterState](a.API(cmd).GetCluster(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -158,7 +158,7 @@ func raftRemove(a *command.App) *cobra.Command {
 		Done:     "no longer a member",
 		Short:    "Remove a manager from the raft group for good",
 		Question: "remove manager %s from the raft group for good; it can't rejoin under the same ID",
-		Path:     func(ref string) string { return command.Path("cluster", "members", ref) },
+		Request:  command.ByRef(command.API.RemoveMember),
 	})
 }
 
@@ -169,12 +169,12 @@ func raftTransfer(a *command.App) *cobra.Command {
 		Short: "Transfer the leadership to another manager",
 		Args:  usage.Args("[MANAGER]"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := make(command.Changes)
+			var body client.LeaderInput
 			if len(args) == 1 {
-				body["to"] = args[0]
+				body.To = &args[0]
 			}
 
-			data, err := a.Send(cmd, "POST", command.Path("cluster", "transfer-leadership"), body)
+			data, err := command.Read(a.API(cmd).TransferLeadership(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -203,8 +203,7 @@ secret: it lets its holder read the managers' gossip, but does not grant access.
   bcm agent --gossip-key-file gossip.key --gossip manager-1:7445 --join TOKEN --roles backup-manager`,
 		Args: usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			g, data, err := command.Decode[client.GossipState](a.Send(cmd, "GET",
-				command.Path("cluster", "gossip"), nil))
+			g, data, err := command.Decode[client.GossipState](a.API(cmd).GetGossip(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -237,7 +236,7 @@ nodes that have not joined yet then become invalid. The key is also rotated auto
 after a manager is removed.`,
 		Args: usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			data, err := a.Send(cmd, "POST", command.Path("cluster", "gossip", "rotate"), nil)
+			data, err := command.Read(a.API(cmd).RotateGossip(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}

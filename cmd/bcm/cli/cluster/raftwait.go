@@ -96,13 +96,11 @@ func (w *healthWatch) wait(ctx context.Context, a *command.App, timeout time.Dur
 
 // check asks for the state once, and reports whether the wait is over.
 func (w *healthWatch) check(ctx context.Context) (done bool, err error) {
-	data, err := w.grid.Call(ctx, "GET", command.Path("cluster"), nil, nil)
+	state, data, err := command.Decode[client.ClusterState](w.grid.API.GetCluster(ctx, nil))
 	if command.IsTemporary(err) { // the only known manager may be the one that restarts
 		w.report(format.Line(err.Error()))
 		return false, nil
 	}
-
-	state, _, err := command.Decode[client.ClusterState](data, err)
 	if err != nil {
 		return false, err
 	}

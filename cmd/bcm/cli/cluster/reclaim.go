@@ -39,10 +39,9 @@ To delete a whole repository, such as one that the cluster doesn't know, see
 				return err
 			}
 
-			body := make(command.Changes)
-			body.AddFlag(cmd, "repository", "repository", repository)
-			path := command.Path("nodes", storage, "reclaim")
-			done, data, err := command.Decode[client.Reclaimed](a.Send(cmd, "POST", path, body))
+			body := client.ReclaimInput{Repository: command.Given(cmd, "repository", repository)}
+			done, data, err := command.Decode[client.Reclaimed](
+				a.API(cmd).ReclaimNode(cmd.Context(), storage, nil, body))
 			if err != nil {
 				return err
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
@@ -94,8 +95,11 @@ func saveKit(a *command.App, cmd *cobra.Command, path, file string, force bool) 
 		return err
 	}
 
-	res, err := g.Open(cmd.Context(), "POST", command.Path("cluster", "recovery-kit"), nil,
-		map[string]any{"recipient": key.Recipient, "identity": key.Identity, "proof": key.Proof()})
+	res, err := g.API.SaveRecoveryKit(cmd.Context(), nil, client.RecoveryKitInput{
+		Recipient: key.Recipient,
+		Identity:  key.Identity,
+		Proof:     key.Proof(),
+	})
 	if err != nil {
 		return err
 	}

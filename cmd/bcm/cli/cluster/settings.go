@@ -22,7 +22,7 @@ func settingsShow(a *command.App) *cobra.Command {
 		Short: "Show the settings",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			data, err := a.Send(cmd, "GET", command.Path("settings"), nil)
+			data, err := command.Read(a.API(cmd).GetSettings(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -34,15 +34,7 @@ func settingsShow(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// settings are the cluster's settings, with those that api/client lacks.
-type settings struct {
-	client.Settings
-	Audit struct {
-		Keep string `json:"keep"`
-	} `json:"audit"`
-}
-
-func settingFields(_ *command.App, s settings) []format.Field {
+func settingFields(_ *command.App, s client.Settings) []format.Field {
 	approval := "need no approval"
 	if s.Approval.Required {
 		approval = "need approval"
@@ -110,51 +102,37 @@ func settingsSet(a *command.App) *cobra.Command {
 		Example: "  bcm settings set --drill-every 1d --drill-files 50\n  bcm settings set --approval-required",
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			maintenance := make(command.Changes)
-			audit := make(command.Changes)
-			body := make(command.Changes)
-
-			durations := []struct {
-				flag, name, text string
-				to               command.Changes
-			}{
-				{"prune-every", "prune_every", s.prune, maintenance},
-				{"verify-every", "verify_every", s.verify, maintenance},
-				{"drill-every", "drill_every", s.drill, maintenance},
-				{"scrub-every", "scrub_every", s.scrub, maintenance},
-				{"audit-keep", "keep", s.auditKeep, audit},
+			var audit client.AuditChange
+			maintenance := client.MaintenanceChange{
+				VerifyPercent: command.Given(cmd, "verify-percent", int64(s.verifyPercent)),
+				DrillFiles:    command.Given(cmd, "drill-files", int64(s.drillFiles)),
+				AutoExtend:    command.Given(cmd, "auto-extend", s.autoExtend),
 			}
 
-			for _, f := range durations {
-				if !cmd.Flags().Changed(f.flag) {
-					continue
-				}
-
-				d, err := usage.Duration(f.text)
-				if err != nil {
-					return usage.Errorf("--%s %q: write a duration as 12h or 7d, or 0 for never", f.flag, f.text)
-				}
-
-				f.to[f.name] = d.String()
-			}
-
-			maintenance.AddFlag(cmd, "verify-percent", "verify_percent", s.verifyPercent)
-			maintenance.AddFlag(cmd, "drill-files", "drill_files", s.drillFiles)
-			maintenance.AddFlag(cmd, "auto-extend", "auto_extend", s.autoExtend)
-			if len(maintenance) > 0 {
-				body["maintenance"] = maintenance
-			}
-
-			body.AddFlag(cmd, "approval-required", "approval", command.Changes{"required": s.approval})
-			body.AddFlag(cmd, "renew-percent", "renewal", command.Changes{"percent": s.renewPercent})
-			if len(audit) > 0 {
-				body["audit"] = audit
-			}
-			if err := body.Check(cmd); err != nil {
+			err := setDurations(cmd, "12h", []durationFlag{
+				{"prune-every", s.prune, &maintenance.PruneEvery},
+				{"verify-every", s.verify, &maintenance.VerifyEvery},
+				{"drill-every", s.drill, &maintenance.DrillEvery},
+				{"scrub-every", s.scrub, &maintenance.ScrubEvery},
+				{"audit-keep", s.auditKeep, &audit.Keep},
+			})
+			if err != nil {
 				return err
 			}
 
-			data, err := a.Send(cmd, "PATCH", command.Path("settings"), body)
+			body := client.SettingsChange{
+				Maintenance: command.Optional(maintenance),
+				Audit:       command.Optional(audit),
+				Approval:    command.Given(cmd, "approval-required", client.ApprovalChange{Required: &s.approval}),
+				Renewal: command.Given(cmd, "renew-percent",
+					client.RenewalChange{Percent: new(int64(s.renewPercent))}),
+			}
+
+			if err := command.CheckChange(cmd, body); err != nil {
+				return err
+			}
+
+			data, err := command.Read(a.API(cmd).ChangeSettings(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -165,6 +143,30 @@ func settingsSet(a *command.App) *cobra.Command {
 
 	s.define(cmd)
 	return cmd
+}
+
+// durationFlag is a flag with a duration, and its field in a request.
+type durationFlag struct {
+	name, text string
+	field      **string
+}
+
+// setDurations sets the fields of the flags that were given. example is for the error message.
+func setDurations(cmd *cobra.Command, example string, flags []durationFlag) error {
+	for _, f := range flags {
+		if !cmd.Flags().Changed(f.name) {
+			continue
+		}
+
+		d, err := usage.Duration(f.text)
+		if err != nil {
+			return usage.Errorf("--%s %q: write a duration as %s or 7d, or 0 for never", f.name, f.text, example)
+		}
+
+		*f.field = new(d.String())
+	}
+
+	return nil
 }
 
 func (s *settingFlags) define(cmd *cobra.Command) {

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"strconv"
 	"time"
@@ -33,7 +32,7 @@ that answers, which may lack the newest changes.`,
 				return err
 			}
 
-			res, err := g.Open(cmd.Context(), "GET", command.Path("cluster", "snapshot"), nil, nil)
+			res, err := g.API.SaveSnapshot(cmd.Context(), nil)
 			if err != nil {
 				return err
 			}
@@ -151,7 +150,7 @@ func snapshotInspect(a *command.App) *cobra.Command {
 
 // fateOfRepositories says what a restore does with the repositories that the snapshot lacks.
 func fateOfRepositories(a *command.App, cmd *cobra.Command) string {
-	state, _, err := command.Decode[client.ClusterState](a.Send(cmd, "GET", command.Path("cluster"), nil))
+	state, _, err := command.Decode[client.ClusterState](a.API(cmd).GetCluster(cmd.Context(), nil))
 	if err == nil && state.FormatVersion >= fsm.FoundSince {
 		return "Newer repositories are kept, and their backups can be restored"
 	}
@@ -190,7 +189,7 @@ func snapshotRestore(a *command.App) *cobra.Command {
 				return err
 			}
 
-			_, err = g.Call(cmd.Context(), "POST", command.Path("cluster", "snapshot"), nil, io.Reader(f))
+			_, err = command.Read(g.API.RestoreSnapshotWithBody(cmd.Context(), nil, "application/octet-stream", f))
 			if err != nil {
 				return err
 			}

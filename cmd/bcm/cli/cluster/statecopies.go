@@ -14,8 +14,6 @@ import (
 	"bcm/internal/backoff"
 )
 
-const stateCopiesPath = "/v1/cluster/state-copies"
-
 func stateCopiesShow(a *command.App) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
@@ -23,7 +21,7 @@ func stateCopiesShow(a *command.App) *cobra.Command {
 		Short: "Show the last copy of the state and the last recovery rehearsal; exits with 3 if either failed",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, data, err := command.Decode[client.StateCopies](a.Send(cmd, "GET", stateCopiesPath, nil))
+			s, data, err := command.Decode[client.StateCopies](a.API(cmd).GetStateCopies(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -99,40 +97,33 @@ If only other flags are set, the passphrase stays as it is.`,
 		Example: "  bcm operator state-copies set\n  bcm operator state-copies set --every 30m --keep-last 48",
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			body := make(command.Changes)
-			durations := []struct{ flag, name, text string }{
-				{"every", "every", s.every},
-				{"rehearse-every", "rehearse_every", s.rehearse},
-			}
-			for _, f := range durations {
-				if !cmd.Flags().Changed(f.flag) {
-					continue
-				}
-
-				d, err := usage.Duration(f.text)
-				if err != nil {
-					return usage.Errorf("--%s %q: write a duration as 1h or 7d, or 0 for never", f.flag, f.text)
-				}
-
-				body[f.name] = d.String()
+			body := client.StateCopiesChange{
+				KeepLast:  command.Given(cmd, "keep-last", int64(s.last)),
+				KeepDaily: command.Given(cmd, "keep-daily", int64(s.daily)),
 			}
 
-			body.AddFlag(cmd, "keep-last", "keep_last", s.last)
-			body.AddFlag(cmd, "keep-daily", "keep_daily", s.daily)
-			if len(body) == 0 || cmd.Flags().Changed("passphrase-file") {
+			err := setDurations(cmd, "1h", []durationFlag{
+				{"every", s.every, &body.Every},
+				{"rehearse-every", s.rehearse, &body.RehearseEvery},
+			})
+			if err != nil {
+				return err
+			}
+
+			if body == (client.StateCopiesChange{}) || cmd.Flags().Changed("passphrase-file") {
 				key, err := newKey(a, cmd, s.file)
 				if err != nil {
 					return err
 				}
 
-				body["key"] = command.Changes{
-					"recipient": key.Recipient,
-					"identity":  key.Identity,
-					"secret":    key.Secret(),
+				body.Key = &client.StateKeyInput{
+					Recipient: key.Recipient,
+					Identity:  key.Identity,
+					Secret:    key.Secret(),
 				}
 			}
 
-			data, err := a.Send(cmd, "PATCH", stateCopiesPath, body)
+			data, err := command.Read(a.API(cmd).ChangeStateCopies(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -162,7 +153,9 @@ func stateCopiesOff(a *command.App) *cobra.Command {
 			if err := a.Confirm(cmd, yes, "stop copying the cluster's state"); err != nil {
 				return err
 			}
-			if _, err := a.Send(cmd, "PATCH", stateCopiesPath, command.Changes{"off": true}); err != nil {
+
+			body := client.StateCopiesChange{Off: new(true)}
+			if _, err := command.Read(a.API(cmd).ChangeStateCopies(cmd.Context(), nil, body)); err != nil {
 				return err
 			}
 
@@ -209,14 +202,18 @@ func stateCopiesAction(
 		Short: short,
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, _, err := command.Decode[client.StateCopies](a.Send(cmd, "PATCH", stateCopiesPath,
-				command.Changes{action: true}))
+			body := client.StateCopiesChange{
+				Copy:     command.Optional(action == "copy"),
+				Rehearse: command.Optional(action == "rehearse"),
+			}
+
+			s, _, err := command.Decode[client.StateCopies](a.API(cmd).ChangeStateCopies(cmd.Context(), nil, body))
 			for err == nil && isPending(s, action) {
 				if err := backoff.Sleep(cmd.Context(), a.PollInterval); err != nil {
 					return err
 				}
 
-				s, _, err = command.Decode[client.StateCopies](a.Send(cmd, "GET", stateCopiesPath, nil))
+				s, _, err = command.Decode[client.StateCopies](a.API(cmd).GetStateCopies(cmd.Context(), nil))
 			}
 
 			if err != nil {

@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,49 +11,37 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// Changes are the fields of a request body that were set on the command line.
-type Changes map[string]any
-
-// AddFlag adds the value of a flag under the name of its field, if the flag was set.
-func (c Changes) AddFlag(cmd *cobra.Command, flag, field string, value any) {
-	if cmd.Flags().Changed(flag) {
-		c[field] = value
-	}
-}
-
-// Check returns an error if an update changes nothing.
-func (c Changes) Check(cmd *cobra.Command) error {
-	if len(c) == 0 {
-		return usage.Errorf("%s: nothing to change; see %s --help", cmd.CommandPath(), cmd.CommandPath())
-	}
-	return nil
-}
-
-// Update changes fields of an object. what names it in the message, such as "user ada".
-func (a *App) Update(cmd *cobra.Command, path string, body Changes, o *Output, what string) error {
-	if err := body.Check(cmd); err != nil {
+// Update changes fields of an object.
+func Update[P any, B comparable](
+	a *App,
+	cmd *cobra.Command,
+	call BodyMethod[P, B],
+	noun, ref string,
+	body B,
+	o *Output,
+) error {
+	if err := CheckChange(cmd, body); err != nil {
 		return err
 	}
 
-	data, err := a.Send(cmd, "PATCH", path, body)
+	data, err := Read(call(a.API(cmd), cmd.Context(), ref, nil, body))
 	if err != nil {
 		return err
 	}
 
-	return o.Write(cmd, data, "%s is changed", what)
+	return o.Write(cmd, data, "%s %s is changed", noun, ref)
 }
 
-// Setter describes a command that sets fields of an object to fixed values.
-type Setter struct {
-	Use   string // "enable USER"
-	Short string
-	Path  func(ref string) string
-	Body  Changes
-	Done  string // the new state in the message: "enabled"
+// Action describes a command that sends a fixed request about one object.
+type Action struct {
+	Use     string // "enable USER"
+	Short   string
+	Request Request
+	Done    string // the new state in the message: "enabled"
 }
 
-// Set returns a command that sets fields of an object to fixed values.
-func Set(a *App, s Setter) *cobra.Command {
+// Act returns a command that sends a fixed request about one object.
+func Act(a *App, s Action) *cobra.Command {
 	var o Output
 	_, argument, _ := strings.Cut(s.Use, " ")
 	cmd := &cobra.Command{
@@ -62,7 +49,7 @@ func Set(a *App, s Setter) *cobra.Command {
 		Short: s.Short,
 		Args:  usage.Args(argument),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := a.Send(cmd, "PATCH", s.Path(args[0]), s.Body)
+			data, err := Read(s.Request(cmd.Context(), a.API(cmd), args[0]))
 			if err != nil {
 				return err
 			}
@@ -81,8 +68,7 @@ type Removal struct {
 	Short    string
 	Question string // what to confirm, with %s for the objects; "remove NODE" when empty
 	Done     string // the new state in the message; "removed" when empty
-	Path     func(ref string) string
-	Query    func() url.Values // may be nil
+	Request  Request
 	// Warn returns a warning to print before the confirmation; may be nil.
 	Warn func(cmd *cobra.Command, g *Grid, refs []string) (string, error)
 	// Check is an additional check before each deletion; may be nil.
@@ -159,17 +145,12 @@ func (m Removal) remove(cmd *cobra.Command, g *Grid, ref string, o Output) error
 		}
 	}
 
-	var query url.Values
-	if m.Query != nil {
-		query = m.Query()
-	}
-
 	done := cmp.Or(m.Done, "removed")
 	if m.Leftovers != nil {
 		done = strings.TrimSuffix(done+"; "+m.Leftovers(cmd, g, ref), "; ")
 	}
 
-	data, err := g.Call(cmd.Context(), "DELETE", m.Path(ref), query, nil)
+	data, err := Read(m.Request(cmd.Context(), g.API, ref))
 	if err != nil {
 		return err
 	}

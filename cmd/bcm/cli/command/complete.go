@@ -16,8 +16,8 @@ import (
 
 // noun says how the API lists the objects that an argument or a flag can name.
 type noun struct {
-	path, query string
-	byID        bool // their names are not unique
+	list Request
+	byID bool // their names are not unique
 }
 
 // nouns has everything that the command line completes from the grid. The keys are the words
@@ -25,37 +25,45 @@ type noun struct {
 // a flag that the usage line doesn't mention, the key is the name of the flag. For exceptions,
 // see [ArgumentNouns] and [FlagNoun].
 var nouns = map[string]noun{
-	"approval":          {path: "approvals", query: "status=pending"},
-	"backup":            {path: "backups"},
-	"active backup":     {path: "backups", query: activeQuery},
-	"restorable backup": {path: "backups", query: "status=succeeded&status=warning"},
-	"bucket":            {path: "buckets"},
-	"certificate":       {path: "certificates"},
-	"client":            {path: "clients"},
-	"credential":        {path: "credentials"},
-	"drill":             {path: "drills"},
-	"group":             {path: "groups"},
-	"job":               {path: "jobs"},
-	"active job":        {path: "jobs", query: activeQuery},
-	"receiver":          {path: "receivers"},
-	"repository":        {path: "repositories"},
-	"unknown":           {path: "unknown-repositories", byID: true},
-	"schedule":          {path: "schedules"},
-	"task":              {path: "tasks"},
-	"token":             {path: "join-tokens", byID: true},
-	"api token":         {path: "api-tokens", byID: true},
-	"user":              {path: "users"},
+	"approval":          {list: Query(API.ListApprovals, &client.ListApprovalsParams{Status: &pending})},
+	"backup":            {list: Query(API.ListBackups, nil)},
+	"active backup":     {list: Query(API.ListBackups, &client.ListBackupsParams{Status: &active})},
+	"restorable backup": {list: Query(API.ListBackups, &client.ListBackupsParams{Status: &restorable})},
+	"bucket":            {list: Query(API.ListBuckets, nil)},
+	"certificate":       {list: Query(API.ListCertificates, nil)},
+	"client":            {list: Query(API.ListClients, nil)},
+	"credential":        {list: Query(API.ListCredentials, nil)},
+	"drill":             {list: Query(API.ListDrills, nil)},
+	"group":             {list: Query(API.ListGroups, nil)},
+	"job":               {list: Query(API.ListJobs, nil)},
+	"active job":        {list: Query(API.ListJobs, &client.ListJobsParams{Status: &active})},
+	"receiver":          {list: Query(API.ListReceivers, nil)},
+	"repository":        {list: Query(API.ListRepositories, nil)},
+	"unknown":           {list: Query(API.ListUnknownRepositories, nil), byID: true},
+	"schedule":          {list: Query(API.ListSchedules, nil)},
+	"task":              {list: Query(API.ListTasks, nil)},
+	"token":             {list: Query(API.ListJoinTokens, nil), byID: true},
+	"api token":         {list: Query(API.ListAPITokens, nil), byID: true},
+	"user":              {list: Query(API.ListUsers, nil)},
 
-	"node":           {path: "nodes"},
-	"manager":        {path: "nodes", query: "role=cluster-manager"},
-	"backup manager": {path: "nodes", query: "role=backup-manager"},
-	"storage":        {path: "nodes", query: "role=backup-storage"},
-	"server":         {path: "nodes", query: "role=sesam-server"},
-	"origin":         {path: "nodes", query: "role=sesam-server"},
+	"node":           {list: Query(API.ListNodes, nil)},
+	"manager":        {list: nodesWithRole("cluster-manager")},
+	"backup manager": {list: nodesWithRole("backup-manager")},
+	"storage":        {list: nodesWithRole("backup-storage")},
+	"server":         {list: nodesWithRole("sesam-server")},
+	"origin":         {list: nodesWithRole("sesam-server")},
 }
 
-// activeQuery selects backups and jobs that have not ended.
-const activeQuery = "status=queued&status=assigned&status=running&status=interrupted"
+// The statuses by which nouns select objects.
+var (
+	pending    = []string{"pending"}
+	active     = []string{"queued", "assigned", "running", "interrupted"}
+	restorable = []string{"succeeded", "warning"}
+)
+
+func nodesWithRole(role string) Request {
+	return Query(API.ListNodes, &client.ListNodesParams{Role: &[]string{role}})
+}
 
 // maxSuggestions bounds the number of suggestions.
 const maxSuggestions = "200"
@@ -180,16 +188,14 @@ func (a *App) Suggest(cmd *cobra.Command, name, prefix string) ([]string, cobra.
 	ctx, cancel := context.WithTimeout(cmd.Context(), a.CompletionTimeout)
 	defer cancel()
 
-	query, err := url.ParseQuery(n.query)
-	must(err)
-	query.Set("limit", maxSuggestions)
+	query := url.Values{"limit": {maxSuggestions}}
 
 	if prefix != "" {
 		query.Set("q", prefix)
 	}
 
 	type row struct{ ID, Name, Status, Task, Client, Origin string }
-	p, _, err := Decode[struct{ Items []row }](g.Call(ctx, "GET", Path(n.path), query, nil))
+	p, _, err := Decode[struct{ Items []row }](n.list(ctx, g.API, "", withQuery(query)))
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
@@ -215,8 +221,18 @@ func (a *App) Suggest(cmd *cobra.Command, name, prefix string) ([]string, cobra.
 	return suggestions, cobra.ShellCompDirectiveNoFileComp
 }
 
-// SuggestPaths completes a path on a node. from is the API's path that lists its folders.
-func (a *App) SuggestPaths(cmd *cobra.Command, from, prefix string) ([]string, cobra.ShellCompDirective) {
+// FolderReader lists a folder on a node.
+type FolderReader func(ctx context.Context, api API, path string) (Response, error)
+
+// NodeFolders returns a reader for the folders of a node.
+func NodeFolders(node string) FolderReader {
+	return func(ctx context.Context, api API, path string) (Response, error) {
+		return api.ListNodeFiles(ctx, node, &client.ListNodeFilesParams{Path: &path})
+	}
+}
+
+// SuggestPaths completes a path on a node.
+func (a *App) SuggestPaths(cmd *cobra.Command, from FolderReader, prefix string) ([]string, cobra.ShellCompDirective) {
 	g, err := a.Grid()
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
@@ -226,7 +242,7 @@ func (a *App) SuggestPaths(cmd *cobra.Command, from, prefix string) ([]string, c
 	defer cancel()
 
 	dir := prefix[:strings.LastIndex(prefix, "/")+1]
-	f, _, err := Decode[client.Folder](g.Call(ctx, "GET", from, url.Values{"path": {cmp.Or(dir, "/")}}, nil))
+	f, _, err := Decode[client.Folder](from(ctx, g.API, cmp.Or(dir, "/")))
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}

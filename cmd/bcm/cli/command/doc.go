@@ -4,6 +4,9 @@
 // [App] is the environment of a command, such as variables, terminal and clock. [App.Grid]
 // returns a client for the grid that flags, variables or the last login select.
 //
+// Commands call the generated client, from [App.API] or a [Grid], and pass its results to [Read] or
+// [Decode]. [Given] fills the optional fields of a body from flags. Generic commands take a [Request].
+//
 // Completion needs no code in a command: the usage line says what its arguments name, and
 // the table in complete.go says how to list that.
 //

@@ -16,18 +16,12 @@ import (
 	"bcm/internal/backoff"
 )
 
-// Download saves the response of a call to a new file, or writes it to standard output.
-func Download(cmd *cobra.Command, g *Grid, path string, query url.Values, to string) error {
-	res, err := g.Open(cmd.Context(), "GET", path, query, nil) //nolint:bodyclose // content closes it
-	if err != nil {
-		return err
-	}
-
+// Download saves a response to a new file, or writes it to standard output. It closes the body.
+func Download(cmd *cobra.Command, g *Grid, res Response, to string) error {
 	content := &resumableBody{
 		ctx:    cmd.Context(),
 		grid:   g,
-		path:   path,
-		query:  query,
+		url:    res.Request.URL,
 		body:   res.Body,
 		etag:   res.Header.Get("ETag"),
 		length: res.ContentLength,
@@ -93,8 +87,7 @@ const maxResumes = 10
 type resumableBody struct {
 	ctx      context.Context
 	grid     *Grid
-	path     string
-	query    url.Values
+	url      *url.URL
 	body     io.ReadCloser
 	etag     string
 	length   int64 // of the whole file; -1 if unknown
@@ -138,7 +131,7 @@ func (r *resumableBody) resume(cause error) error {
 			return err
 		}
 
-		res, err := r.grid.managers.Continue(r.ctx, r.path, r.query, r.offset, r.etag)
+		res, err := r.grid.managers.Continue(r.ctx, r.url.EscapedPath(), r.url.Query(), r.offset, r.etag)
 		if err != nil {
 			cause = r.grid.networkError(r.ctx, err)
 			if !IsTemporary(cause) {

@@ -37,7 +37,7 @@ type Run struct {
 type Watched struct {
 	Noun           string // "backup", "restore"
 	ID             string
-	Path           string
+	Get            Request
 	SuccessText    func(r Run) string // returns the message for success
 	FailOnWarnings bool               // treat warnings as a failure
 }
@@ -53,12 +53,7 @@ func Follow(a *App, cmd *cobra.Command, g *Grid, f Watched, o *Output) error {
 	var data []byte
 	err := a.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
 		var err error
-		if data, err = g.Call(cmd.Context(), "GET", f.Path, nil, nil); err != nil {
-			return false, err
-		}
-
-		last = Run{}
-		if err := Unmarshal(data, &last); err != nil {
+		if last, data, err = Decode[Run](f.Get(cmd.Context(), g.API, f.ID)); err != nil {
 			return false, err
 		}
 
@@ -148,27 +143,22 @@ func RunSummary(s client.Stats, from, to time.Time) string {
 	return text
 }
 
-// FollowedJob describes a job to start: its name in messages, the path that starts it, and the
-// collection that it belongs to.
-type FollowedJob struct{ Noun, Path, Collection string }
+// FollowedJob describes a job to start.
+type FollowedJob struct {
+	Noun       string // its name in messages
+	Ref        string // the object that it works on
+	Start, Get Request
+}
 
 // StartRun starts a job and, if wait is set, waits until it finishes. done returns the message
 // for success.
-func StartRun(
-	a *App,
-	cmd *cobra.Command,
-	j FollowedJob,
-	body Changes,
-	wait bool,
-	o *Output,
-	done func(Run) string,
-) error {
+func StartRun(a *App, cmd *cobra.Command, j FollowedJob, wait bool, o *Output, done func(Run) string) error {
 	g, err := a.Grid()
 	if err != nil {
 		return err
 	}
 
-	started, data, err := Decode[Run](g.Call(cmd.Context(), "POST", j.Path, nil, body))
+	started, data, err := Decode[Run](j.Start(cmd.Context(), g.API, j.Ref))
 	if err != nil {
 		return err
 	}
@@ -182,7 +172,7 @@ func StartRun(
 	return Follow(a, cmd, g, Watched{
 		Noun:        j.Noun,
 		ID:          started.ID,
-		Path:        Path(j.Collection, started.ID),
+		Get:         j.Get,
 		SuccessText: done,
 	}, o)
 }

@@ -3,14 +3,10 @@ package command
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"net/url"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -25,10 +21,12 @@ import (
 
 // Grid is a client for the managers of a grid.
 type Grid struct {
+	API        API
 	RetryFor   time.Duration // how long a command retries while there is no leader
 	RetryPause time.Duration // between attempts
 
 	managers *client.Grid
+	sender   client.HttpRequestDoer // of managers: tries one after the other
 	target   target
 	stale    atomic.Pointer[staleState] // set once a manager without a leader has answered
 }
@@ -42,6 +40,28 @@ func (a *App) Grid() (*Grid, error) {
 	}
 	return newGrid(t, a.PollInterval)
 }
+
+// API returns a client that selects the grid for each request. It warns about answers from a manager
+// without a leader.
+func (a *App) API(cmd *cobra.Command) API {
+	return newAPI(func(req *http.Request) (Response, error) {
+		g, err := a.Grid()
+		if err != nil {
+			return nil, err
+		}
+		defer g.warnIfStale(a, cmd)
+
+		return g.send(req)
+	})
+}
+
+// doer sends the requests of the generated client.
+type doer func(*http.Request) (Response, error)
+
+func (d doer) Do(req *http.Request) (Response, error) { return d(req) }
+
+// newAPI returns a client whose URLs have no host, because send chooses the manager.
+func newAPI(send doer) API { return &client.Raw{Server: "/", Client: send} }
 
 // newGrid returns a client for a grid. It pauses this long between attempts.
 func newGrid(t target, pause time.Duration) (*Grid, error) {
@@ -71,17 +91,21 @@ func newGrid(t target, pause time.Duration) (*Grid, error) {
 		c.Identity = &pair
 	}
 
-	g, err := client.New(c)
+	managers, err := client.New(c)
 	if err != nil {
 		return nil, err
 	}
 
-	return &Grid{
+	g := &Grid{
 		RetryFor:   20 * pause,
 		RetryPause: pause,
-		managers:   g,
+		managers:   managers,
+		sender:     managers.ClientInterface.(API).Client,
 		target:     t,
-	}, nil
+	}
+	g.API = newAPI(g.send)
+
+	return g, nil
 }
 
 // Manager returns a client for a single manager, given by name or ID.
@@ -104,35 +128,25 @@ func (g *Grid) Manager(ctx context.Context, ref string) (*Grid, error) {
 
 // Node returns a node, and its raw JSON.
 func (g *Grid) Node(ctx context.Context, ref string) (n client.Node, data []byte, err error) {
-	return Decode[client.Node](g.Call(ctx, "GET", Path("nodes", ref), nil, nil))
+	return Decode[client.Node](g.API.GetNode(ctx, ref, nil))
 }
 
 // longestElection is the longest Retry-After that an election explains. A longer one means
 // that the majority is lost, so retrying does not help.
 const longestElection = 10 * time.Second
 
-// Path joins and escapes the parts of an API path.
-func Path(parts ...string) string {
-	var b strings.Builder
-	b.WriteString("/v1")
+// send sends a request. It retries while the managers elect a leader, which is safe because a
+// request that failed as unavailable was not carried out.
+func (g *Grid) send(req *http.Request) (Response, error) {
+	ctx := req.Context()
+	isStream := req.Body != nil && req.GetBody == nil
+	req.URL.RawQuery = req.URL.Query().Encode() // sorts the parameters
 
-	for _, part := range parts {
-		b.WriteString("/" + url.PathEscape(part))
-	}
-
-	return b.String()
-}
-
-// Open sends a request and returns the response, whose body the caller closes. It retries
-// while the managers elect a leader, which is safe because a request that failed as
-// unavailable was not carried out.
-func (g *Grid) Open(ctx context.Context, method, path string, query url.Values, body any) (*http.Response, error) {
-	_, isStream := body.(io.Reader)
 	for waited := time.Duration(0); ; waited += g.RetryPause {
-		res, err := g.managers.Call(ctx, method, path, query, body)
+		res, err := g.sender.Do(req.Clone(ctx)) // the sender gives each copy a new request ID
 		if err == nil {
 			s := staleStateOf(res.Header)
-			if s != nil && method == http.MethodGet {
+			if s != nil && req.Method == http.MethodGet {
 				g.stale.Store(s)
 			}
 
@@ -153,69 +167,11 @@ func (g *Grid) Open(ctx context.Context, method, path string, query url.Values, 
 		if err := backoff.Sleep(ctx, g.RetryPause); err != nil {
 			return nil, err
 		}
+
+		if req.GetBody != nil {
+			if req.Body, err = req.GetBody(); err != nil {
+				return nil, err
+			}
+		}
 	}
-}
-
-// Call sends a request and returns the response body.
-func (g *Grid) Call(ctx context.Context, method, path string, query url.Values, body any) ([]byte, error) {
-	res, err := g.Open(ctx, method, path, query, body)
-	if err != nil {
-		return nil, err
-	}
-	defer res.Body.Close()
-
-	data, err := io.ReadAll(res.Body)
-	if err != nil {
-		return nil, fmt.Errorf("reading the response: %w", err)
-	}
-
-	return data, pendingApproval(res, data)
-}
-
-// approvalHeader names the approval that a change is waiting for. The API sends it when it
-// did not make the change.
-const approvalHeader = "Bcm-Approval"
-
-// pendingApproval returns an error if the response says that the change needs the approval of
-// another user, and nil otherwise.
-func pendingApproval(res *http.Response, body []byte) error {
-	id := res.Header.Get(approvalHeader)
-	if id == "" || res.StatusCode != http.StatusAccepted {
-		return nil
-	}
-
-	var approval client.Approval
-	if err := Unmarshal(body, &approval); err != nil {
-		return err
-	}
-
-	return usage.Unmetf("nothing has changed yet: %s. Another user must approve it: bcm approval grant %s",
-		approval.Reason, id)
-}
-
-// Send sends one request and returns the response body.
-func (a *App) Send(cmd *cobra.Command, method, path string, body any) ([]byte, error) {
-	g, err := a.Grid()
-	if err != nil {
-		return nil, err
-	}
-	defer g.warnIfStale(a, cmd)
-
-	return g.Call(cmd.Context(), method, path, nil, body)
-}
-
-// Unmarshal decodes a JSON response.
-func Unmarshal(data []byte, out any) error {
-	if err := json.Unmarshal(data, out); err != nil {
-		return fmt.Errorf("reading the response: %w", err)
-	}
-	return nil
-}
-
-// Decode decodes the response of a call, and returns the raw JSON as well.
-func Decode[T any](data []byte, err error) (out T, raw []byte, _ error) {
-	if err != nil {
-		return out, nil, err
-	}
-	return out, data, Unmarshal(data, &out)
 }

@@ -22,33 +22,19 @@ import (
 // Listing describes a list command: the source of its rows, its filters and its table
 // columns.
 type Listing[T any] struct {
-	Noun        string // "nodes"
-	Use         string // "list" when empty
-	Short       string
-	Path        string        // %s stands for the argument of a nested listing
-	DynamicPath func() string // returns the path if it depends on flags
-	Filters     []Filter
-	Columns     func(a *App) []format.Column[T]
-	ID          func(row T) string
+	Noun    string // "nodes"
+	Use     string // "list" when empty
+	Short   string
+	Request Request // its ref is the argument of a nested listing
+	Filters []Filter
+	Columns func(a *App) []format.Column[T]
+	ID      func(row T) string
 	// CheckState, if set, returns an error if the rows are not in the desired state. The
 	// command still prints them, and exits with 3.
 	CheckState func(rows []T) error
 	// Note, if set, prints additional information to standard error.
 	Note func(cmd *cobra.Command, g *Grid)
 }
-
-// Filter is a filter of a listing. Its flag has the same name as the API's parameter.
-type Filter struct {
-	Name   string
-	Usage  string
-	Values []string // values for completion
-	Noun   string   // noun to complete, if it differs from the flag's name
-	YesNo  bool     // takes true or false
-	Time   bool     // takes a time or an age
-}
-
-// OriginFilter filters by origin, because lists include the objects of SEP sesam servers.
-var OriginFilter = Filter{Name: "origin", Usage: "filter by origin: cluster, or the name of a SEP sesam server"}
 
 const (
 	// MaxPageSize is the maximum number of rows that the API returns at once.
@@ -93,7 +79,7 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 		Short: cmp.Or(l.Short, "List "+l.Noun),
 		Args:  usage.Args(arguments...),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			query, err := l.query(a, cmd, o)
+			request, err := l.request(a, cmd, o, args)
 			if err != nil {
 				return err
 			}
@@ -107,10 +93,10 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 
 			forPrograms := o.JSON || o.Quiet
 			if forPrograms && l.CheckState == nil {
-				return l.stream(cmd, g, l.requestPath(args), query, o)
+				return l.stream(cmd, g, request, o)
 			}
 
-			rows, err := g.Rows(cmd.Context(), l.requestPath(args), query, o.rowLimit(cmd))
+			rows, err := g.Rows(cmd.Context(), request, o.rowLimit(cmd))
 			if err != nil {
 				return err
 			}
@@ -151,37 +137,8 @@ func normalizeSearchFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	return pflag.NormalizedName(name)
 }
 
-// requestPath returns the path of the listing, below the object in args if it takes one.
-func (l Listing[T]) requestPath(args []string) string {
-	if l.DynamicPath != nil {
-		return l.DynamicPath()
-	}
-	if len(args) == 0 {
-		return l.Path
-	}
-
-	return fmt.Sprintf(l.Path, url.PathEscape(args[0]))
-}
-
-func (f Filter) add(cmd *cobra.Command) {
-	if f.YesNo || f.Time {
-		cmd.Flags().String(f.Name, "", f.Usage)
-	} else {
-		cmd.Flags().StringSlice(f.Name, nil, f.Usage)
-	}
-
-	switch {
-	case f.YesNo:
-		FlagValues(cmd, f.Name, []string{"true", "false"})
-	case len(f.Values) > 0:
-		FlagValues(cmd, f.Name, f.Values)
-	case f.Noun != "":
-		FlagNoun(cmd, f.Name, f.Noun)
-	}
-}
-
-// query builds the API's query from the flags.
-func (l Listing[T]) query(a *App, cmd *cobra.Command, o listOptions) (url.Values, error) {
+// request returns the request for the flags and the argument.
+func (l Listing[T]) request(a *App, cmd *cobra.Command, o listOptions, args []string) (Request, error) {
 	if o.limit < 0 {
 		return nil, usage.Errorf("--limit %d: must not be negative", o.limit)
 	}
@@ -202,44 +159,24 @@ func (l Listing[T]) query(a *App, cmd *cobra.Command, o listOptions) (url.Values
 		if err != nil {
 			return nil, err
 		}
-		if len(values) > 0 {
-			query[f.Name] = values
+		switch {
+		case len(values) == 0:
+		case f.field == nil:
+			query[f.name] = values
+		default:
+			*f.field = &values
 		}
 	}
 
-	return query, nil
-}
-
-// queryValues returns the filter's values in the form that the API takes.
-func (f Filter) queryValues(a *App, cmd *cobra.Command) ([]string, error) {
-	if !cmd.Flags().Changed(f.Name) {
-		return nil, nil
-	}
-	if !f.YesNo && !f.Time {
-		return cmd.Flags().GetStringSlice(f.Name)
-	}
-
-	text, err := cmd.Flags().GetString(f.Name)
-	if err != nil {
-		return nil, err
-	}
-
-	if f.Time {
-		text, err = usage.PastTime(a.Now(), f.Name, text)
-		return []string{text}, err
-	}
-
-	if _, err := strconv.ParseBool(text); err != nil {
-		return nil, usage.Errorf("--%s %q: must be true or false", f.Name, text)
-	}
-
-	return []string{text}, nil
+	return func(ctx context.Context, api API, _ string, edit ...Editor) (Response, error) {
+		return l.Request(ctx, api, strings.Join(args, ""), append(edit, withQuery(query))...)
+	}, nil
 }
 
 // Rows reads pages until it has limit rows, or all if limit is 0.
-func (g *Grid) Rows(ctx context.Context, path string, query url.Values, limit int) (Page, error) {
+func (g *Grid) Rows(ctx context.Context, list Request, limit int) (Page, error) {
 	var all Page
-	err := g.forEachPage(ctx, path, query, limit, func(p Page) error {
+	err := g.forEachPage(ctx, list, limit, func(p Page) error {
 		all.Items = append(all.Items, p.Items...)
 		all.Total, all.Next = p.Total, p.Next
 		return nil
@@ -249,13 +186,8 @@ func (g *Grid) Rows(ctx context.Context, path string, query url.Values, limit in
 }
 
 // forEachPage calls visit with each page, up to limit rows in all; 0 means no limit.
-func (g *Grid) forEachPage(
-	ctx context.Context,
-	path string,
-	query url.Values,
-	limit int,
-	visit func(Page) error,
-) error {
+func (g *Grid) forEachPage(ctx context.Context, list Request, limit int, visit func(Page) error) error {
+	query := make(url.Values)
 	for received := 0; ; {
 		pageSize := MaxPageSize
 		if limit > 0 {
@@ -263,7 +195,7 @@ func (g *Grid) forEachPage(
 		}
 
 		query.Set("limit", strconv.Itoa(pageSize))
-		p, _, err := Decode[Page](g.Call(ctx, "GET", path, query, nil))
+		p, _, err := Decode[Page](list(ctx, g.API, "", withQuery(query)))
 		if err != nil {
 			return err
 		}
@@ -283,10 +215,10 @@ func (g *Grid) forEachPage(
 
 // stream prints a listing for programs page by page, because it may not fit in memory. If a
 // later page fails, the output ends early and the exit code reports the error.
-func (l Listing[T]) stream(cmd *cobra.Command, g *Grid, path string, query url.Values, o listOptions) error {
+func (l Listing[T]) stream(cmd *cobra.Command, g *Grid, list Request, o listOptions) error {
 	out := bufio.NewWriter(cmd.OutOrStdout())
 	rows := 0
-	err := g.forEachPage(cmd.Context(), path, query, o.rowLimit(cmd), func(p Page) error {
+	err := g.forEachPage(cmd.Context(), list, o.rowLimit(cmd), func(p Page) error {
 		for _, item := range p.Items {
 			if err := l.streamRow(out, o, item, rows == 0); err != nil {
 				return err

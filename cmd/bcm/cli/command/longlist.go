@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 
 	"github.com/spf13/cobra"
 )
@@ -17,11 +15,7 @@ const rowsPerTable = 50_000
 
 // PrintAll prints a list that the API sends in one response, however long it is. If the response
 // breaks off, the output ends early and the exit code reports the error.
-func (l Listing[T]) PrintAll(a *App, cmd *cobra.Command, g *Grid, path string, query url.Values, o Output) error {
-	res, err := g.Open(cmd.Context(), http.MethodGet, path, query, nil)
-	if err != nil {
-		return err
-	}
+func (l Listing[T]) PrintAll(a *App, cmd *cobra.Command, res Response, o Output) error {
 	defer res.Body.Close()
 
 	if o.JSON || o.Quiet {
@@ -29,7 +23,7 @@ func (l Listing[T]) PrintAll(a *App, cmd *cobra.Command, g *Grid, path string, q
 	}
 
 	var table Page
-	err = forEachItem(res.Body, func(item json.RawMessage) error {
+	err := forEachItem(res.Body, func(item json.RawMessage) error {
 		if len(table.Items) == rowsPerTable {
 			if err := l.Print(a, cmd, o, table); err != nil {
 				return err

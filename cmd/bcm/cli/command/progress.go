@@ -244,19 +244,13 @@ func (b *bar) end() {
 
 // PrintPreview runs a dry run before a confirmation prompt, and returns its result. Like the prompt, the
 // description goes to standard error, because standard output is for the job that follows.
-func PrintPreview(
-	a *App,
-	cmd *cobra.Command,
-	j FollowedJob,
-	body Changes,
-	describe func(Run) string,
-) (Run, error) {
+func PrintPreview(a *App, cmd *cobra.Command, j FollowedJob, describe func(Run) string) (Run, error) {
 	defer cmd.SetOut(cmd.OutOrStdout())
 
 	cmd.SetOut(cmd.ErrOrStderr())
 
 	var result Run
-	err := StartRun(a, cmd, j, body, true, &Output{}, func(r Run) string {
+	err := StartRun(a, cmd, j, true, &Output{}, func(r Run) string {
 		result = r
 		return describe(r)
 	})

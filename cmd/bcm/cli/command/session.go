@@ -108,10 +108,7 @@ func (a *App) deleteSession() error {
 
 // LogIn starts a session, and stores it for later commands.
 func (a *App) LogIn(ctx context.Context, g *Grid, name, password string) (client.LoggedIn, error) {
-	in, _, err := Decode[client.LoggedIn](g.Call(ctx, "POST", Path("login"), nil, map[string]string{
-		"name":     name,
-		"password": password,
-	}))
+	in, _, err := Decode[client.LoggedIn](g.API.Login(ctx, nil, client.Login{Name: name, Password: password}))
 	if err != nil {
 		return in, err
 	}
@@ -141,7 +138,7 @@ func (a *App) LogOut(ctx context.Context) (bool, error) {
 		return true, err
 	}
 
-	_, err = g.Call(ctx, "POST", Path("logout"), nil, nil)
+	_, err = Read(g.API.Logout(ctx, nil))
 	if fsm.CodeOf(err) == fsm.Unauthorized {
 		err = nil // already ended
 	}

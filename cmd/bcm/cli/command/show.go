@@ -11,9 +11,9 @@ import (
 
 // Object describes a show command.
 type Object[T any] struct {
-	Noun   string // "node"
-	Path   func(ref string) string
-	Fields func(a *App, row T) []format.Field
+	Noun    string // "node"
+	Request Request
+	Fields  func(a *App, row T) []format.Field
 }
 
 // Show returns a show command.
@@ -24,7 +24,7 @@ func Show[T any](a *App, s Object[T]) *cobra.Command {
 		Short: "Show one " + s.Noun + ", given by name or ID",
 		Args:  usage.Args(strings.ToUpper(s.Noun)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := a.Send(cmd, "GET", s.Path(args[0]), nil)
+			data, err := Read(s.Request(cmd.Context(), a.API(cmd), args[0]))
 			if err != nil {
 				return err
 			}

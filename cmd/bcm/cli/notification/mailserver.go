@@ -2,7 +2,6 @@ package notification
 
 import (
 	"fmt"
-	"net/url"
 	"os"
 	"strings"
 
@@ -26,7 +25,7 @@ func mailServerShow(a *command.App) *cobra.Command {
 		Short: "Show the mail server",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			data, err := a.Send(cmd, "GET", command.Path("mail-server"), nil)
+			data, err := command.Read(a.API(cmd).GetMailServer(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -67,13 +66,19 @@ func mailServerSet(a *command.App) *cobra.Command {
 				security = "tls"
 			}
 
-			body := command.Changes{"address": args[0], "from": from, "security": security, "user": user}
+			body := client.MailServerInput{
+				Address:  args[0],
+				From:     from,
+				Security: &security,
+				User:     &user,
+			}
+
 			if ca != "" {
 				data, err := os.ReadFile(ca)
 				if err != nil {
 					return usage.Errorf("--ca: %v", err)
 				}
-				body["ca"] = string(data)
+				body.Ca = new(string(data))
 			}
 
 			if user != "" {
@@ -81,14 +86,16 @@ func mailServerSet(a *command.App) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				body["password"] = password
+				body.Password = &password
 			}
 
-			data, err := sendTested(a, cmd, "PUT", command.Path("mail-server"), body, untested)
+			query := &client.SetMailServerParams{Untested: command.Optional(untested)}
+			s, data, err := command.Decode[client.MailServer](a.API(cmd).SetMailServer(cmd.Context(), query, body))
 			if err != nil {
 				return err
 			}
 
+			printWarnings(cmd, s.Warnings)
 			return o.Write(cmd, data, "e-mails are sent through %s", args[0])
 		},
 	}
@@ -107,24 +114,11 @@ func mailServerSet(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// sendTested sends a change that the managers test first, and prints the warnings of the test.
-func sendTested(a *command.App, cmd *cobra.Command, method, path string, body any, untested bool) ([]byte, error) {
-	g, err := a.Grid()
-	if err != nil {
-		return nil, err
-	}
-
-	query := make(url.Values)
-	if untested {
-		query.Set("untested", "true")
-	}
-
-	result, data, err := command.Decode[struct{ Warnings []string }](g.Call(cmd.Context(), method, path, query, body))
-	for _, warning := range result.Warnings {
+// printWarnings prints the warnings of the test that the managers run before a change.
+func printWarnings(cmd *cobra.Command, warnings *[]string) {
+	for _, warning := range format.Value(warnings) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: "+format.Line(warning))
 	}
-
-	return data, err
 }
 
 func mailServerRemove(a *command.App) *cobra.Command {
@@ -133,7 +127,7 @@ func mailServerRemove(a *command.App) *cobra.Command {
 		Short: "Remove the mail server",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if _, err := a.Send(cmd, "DELETE", command.Path("mail-server"), nil); err != nil {
+			if _, err := command.Read(a.API(cmd).RemoveMailServer(cmd.Context(), nil)); err != nil {
 				return err
 			}
 			cmd.Println("the mail server is removed")

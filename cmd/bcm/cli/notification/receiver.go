@@ -1,6 +1,7 @@
 package notification
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,33 +14,30 @@ import (
 )
 
 func receivers(a *command.App) *cobra.Command {
+	var filter client.ListReceiversParams
 	return usage.Group("receiver", "Manage who is told about alerts",
 		command.List(a, command.Listing[client.Receiver]{
 			Noun:    "receivers",
-			Path:    command.Path("receivers"),
+			Request: command.Query(command.API.ListReceivers, &filter),
 			Columns: receiverColumns,
 			ID:      func(r client.Receiver) string { return r.Id },
-			Filters: []command.Filter{{
-				Name:   "type",
-				Usage:  "filter by type",
-				Values: []string{"email", "webhook", "chat"},
-			}},
+			Filters: []command.Filter{
+				command.TextFilter(&filter.Type, "type", "filter by type", "email", "webhook", "chat"),
+			},
 		}),
 		command.Show(a, command.Object[client.Receiver]{
-			Noun:   "receiver",
-			Path:   receiverPath,
-			Fields: receiverFields,
+			Noun:    "receiver",
+			Request: command.ByRef(command.API.GetReceiver),
+			Fields:  receiverFields,
 		}),
 		receiverCreate(a), receiverUpdate(a), receiverTest(a),
 		command.Remove(a, command.Removal{
-			Noun:  "receiver",
-			Path:  receiverPath,
-			Short: "Remove a receiver",
+			Noun:    "receiver",
+			Request: command.ByRef(command.API.RemoveReceiver),
+			Short:   "Remove a receiver",
 		}),
 	)
 }
-
-func receiverPath(ref string) string { return command.Path("receivers", ref) }
 
 // destination returns where the notifications of a receiver go.
 func destination(r client.Receiver) string { return strings.Join(append(r.To, r.Url), " ") }
@@ -101,20 +99,18 @@ func (d *receiverFlags) flags(cmd *cobra.Command) {
 	cmd.MarkFlagsMutuallyExclusive("email", "webhook", "chat")
 }
 
-func (d *receiverFlags) body(cmd *cobra.Command) command.Changes {
-	body := make(command.Changes)
-	body.AddFlag(cmd, "email", "to", append([]string{}, d.email...))
-	body.AddFlag(cmd, "webhook", "url", d.webhook)
-	body.AddFlag(cmd, "chat", "url", d.chat)
-	body.AddFlag(cmd, "severity", "severity", d.severity)
-	body.AddFlag(cmd, "alert", "alerts", append([]string{}, d.alerts...))
-	body.AddFlag(cmd, "weekday", "weekdays", append([]string{}, d.weekdays...))
-	body.AddFlag(cmd, "hours", "hours", d.hours)
-	body.AddFlag(cmd, "report-at", "report_at", d.report)
-	body.AddFlag(cmd, "zone", "zone", d.zone)
-	body.AddFlag(cmd, "enabled", "enabled", d.enabled)
-
-	return body
+func (d *receiverFlags) body(cmd *cobra.Command) client.ReceiverChange {
+	return client.ReceiverChange{
+		To:       command.GivenList(cmd, "email", d.email),
+		Url:      cmp.Or(command.Given(cmd, "chat", d.chat), command.Given(cmd, "webhook", d.webhook)),
+		Severity: command.Given(cmd, "severity", d.severity),
+		Alerts:   command.GivenList(cmd, "alert", d.alerts),
+		Weekdays: command.GivenList(cmd, "weekday", d.weekdays),
+		Hours:    command.Given(cmd, "hours", d.hours),
+		ReportAt: command.Given(cmd, "report-at", d.report),
+		Zone:     command.Given(cmd, "zone", d.zone),
+		Enabled:  command.Given(cmd, "enabled", d.enabled),
+	}
 }
 
 func receiverCreate(a *command.App) *cobra.Command {
@@ -127,24 +123,37 @@ func receiverCreate(a *command.App) *cobra.Command {
   bcm receiver create on-call --chat ntfy://ntfy.sh/my-topic --severity critical`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := d.body(cmd)
-			body["name"] = args[0]
-			for flag, kind := range map[string]string{"email": "email", "webhook": "webhook", "chat": "chat"} {
-				if cmd.Flags().Changed(flag) {
-					body["type"] = kind
+			given := d.body(cmd)
+			body := client.ReceiverInput{
+				Name:     args[0],
+				To:       given.To,
+				Url:      given.Url,
+				Severity: given.Severity,
+				Alerts:   given.Alerts,
+				Weekdays: given.Weekdays,
+				Hours:    given.Hours,
+				ReportAt: given.ReportAt,
+				Zone:     given.Zone,
+				Enabled:  given.Enabled,
+			}
+
+			for _, kind := range []string{"email", "webhook", "chat"} {
+				if cmd.Flags().Changed(kind) {
+					body.Type = kind
 				}
 			}
 
-			if body["type"] == nil {
+			if body.Type == "" {
 				return usage.Errorf("say where to send notifications: --email, --webhook or --chat")
 			}
 
-			path := command.Path("receivers")
-			r, data, err := command.Decode[client.Receiver](sendTested(a, cmd, "POST", path, body, d.untested))
+			query := &client.CreateReceiverParams{Untested: command.Optional(d.untested)}
+			r, data, err := command.Decode[client.Receiver](a.API(cmd).CreateReceiver(cmd.Context(), query, body))
 			if err != nil {
 				return err
 			}
 
+			printWarnings(cmd, r.Warnings)
 			if key := format.Value(r.Key); key != "" {
 				return o.Write(cmd, data,
 					"receiver %s is created; check its messages with the key %s, which is shown only once",
@@ -170,16 +179,19 @@ func receiverUpdate(a *command.App) *cobra.Command {
 		Args:  usage.Args("RECEIVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := d.body(cmd)
-			body.AddFlag(cmd, "name", "name", name)
-			if err := body.Check(cmd); err != nil {
+			body.Name = command.Given(cmd, "name", name)
+			if err := command.CheckChange(cmd, body); err != nil {
 				return err
 			}
 
-			data, err := sendTested(a, cmd, "PATCH", receiverPath(args[0]), body, d.untested)
+			query := &client.UpdateReceiverParams{Untested: command.Optional(d.untested)}
+			r, data, err := command.Decode[client.Receiver](
+				a.API(cmd).UpdateReceiver(cmd.Context(), args[0], query, body))
 			if err != nil {
 				return err
 			}
 
+			printWarnings(cmd, r.Warnings)
 			return o.Write(cmd, data, "receiver %s is changed", args[0])
 		},
 	}
@@ -197,7 +209,7 @@ func receiverTest(a *command.App) *cobra.Command {
 		Short: "Send a test message to a receiver",
 		Args:  usage.Args("RECEIVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if _, err := a.Send(cmd, "POST", command.Path("receivers", args[0], "test"), nil); err != nil {
+			if _, err := command.Read(a.API(cmd).TestReceiver(cmd.Context(), args[0], nil)); err != nil {
 				return err
 			}
 			cmd.Printf("a test message is sent to %s\n", args[0])
@@ -207,18 +219,16 @@ func receiverTest(a *command.App) *cobra.Command {
 }
 
 func notifications(a *command.App) *cobra.Command {
+	var filter client.ListNotificationsParams
 	return usage.Group("notification", "Show the notifications that were sent",
 		command.List(a, command.Listing[client.Notification]{
-			Noun: "notifications",
-			Path: command.Path("notifications"),
-			ID:   func(n client.Notification) string { return n.Id },
+			Noun:    "notifications",
+			Request: command.Query(command.API.ListNotifications, &filter),
+			ID:      func(n client.Notification) string { return n.Id },
 			Filters: []command.Filter{
-				{Name: "receiver", Usage: "filter by receiver"},
-				{
-					Name:   "status",
-					Usage:  "filter by delivery",
-					Values: []string{"queued", "delivered", "failed", "withdrawn"},
-				},
+				command.TextFilter(&filter.Receiver, "receiver", "filter by receiver"),
+				command.TextFilter(&filter.Status, "status", "filter by delivery",
+					"queued", "delivered", "failed", "withdrawn"),
 			},
 			Columns: func(a *command.App) []format.Column[client.Notification] {
 				return []format.Column[client.Notification]{

@@ -22,8 +22,7 @@ func syncConflicts(a *command.App) *cobra.Command {
 		Short: "Show conflicts between the cluster and servers; exits with 3 if there are any",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, data, err := command.Decode[client.Conflicts](a.Send(cmd, "GET",
-				command.Path("sync", "conflicts"), nil))
+			all, data, err := command.Decode[client.Conflicts](a.API(cmd).ListConflicts(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
@@ -112,11 +111,11 @@ func syncResolve(a *command.App) *cobra.Command {
 					cmd.CommandPath())
 			}
 
-			data, err := a.Send(cmd, "POST", command.Path("sync", "conflicts", "resolve"), command.Changes{
-				"kind": args[0],
-				"name": args[1],
-				"take": origin,
-			})
+			data, err := command.Read(a.API(cmd).ResolveConflict(cmd.Context(), nil, client.ConflictDecision{
+				Kind: args[0],
+				Name: args[1],
+				Take: origin,
+			}))
 			if err != nil {
 				return err
 			}

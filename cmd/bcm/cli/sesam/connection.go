@@ -35,11 +35,11 @@ func (in *connectionFlags) flags(cmd *cobra.Command) {
 }
 
 // addTo adds the values of the flags to a request body.
-func (in *connectionFlags) addTo(a *command.App, cmd *cobra.Command, ref string, body command.Changes) error {
-	body.AddFlag(cmd, "address", "address", in.address)
-	body.AddFlag(cmd, "user", "user", in.user)
-	body.AddFlag(cmd, "fingerprint", "fingerprint", in.fingerprint)
-	body.AddFlag(cmd, "via", "via", in.via)
+func (in *connectionFlags) addTo(a *command.App, cmd *cobra.Command, ref string, body *client.NodeChange) error {
+	body.Address = command.Given(cmd, "address", in.address)
+	body.User = command.Given(cmd, "user", in.user)
+	body.Fingerprint = command.Given(cmd, "fingerprint", in.fingerprint)
+	body.Via = command.Given(cmd, "via", in.via)
 
 	if in.trust {
 		address := in.address
@@ -65,7 +65,7 @@ func (in *connectionFlags) addTo(a *command.App, cmd *cobra.Command, ref string,
 			return err
 		}
 
-		body["fingerprint"] = fingerprint
+		body.Fingerprint = &fingerprint
 	}
 
 	if in.askPassword || in.passwordFile != "" {
@@ -73,7 +73,7 @@ func (in *connectionFlags) addTo(a *command.App, cmd *cobra.Command, ref string,
 		if err != nil {
 			return err
 		}
-		body["password"] = password
+		body.Password = &password
 	}
 
 	return nil
@@ -103,21 +103,21 @@ code is 3 if the connection fails.`,
 				return err
 			}
 
-			body := make(command.Changes)
-			if err := in.addTo(a, cmd, args[0], body); err != nil {
+			var body client.NodeChange
+			if err := in.addTo(a, cmd, args[0], &body); err != nil {
 				return err
 			}
 
-			changesConnection := len(body) > 0
-			body.AddFlag(cmd, "site", "site", site)
+			changesConnection := body != client.NodeChange{}
+			body.Site = command.Given(cmd, "site", site)
 			pairs, err := usage.Pairs("label", labels)
 			if err != nil {
 				return err
 			}
 
-			body.AddFlag(cmd, "label", "labels", pairs)
+			body.Labels = command.Given(cmd, "label", pairs)
 			if !changesConnection || !wait {
-				return a.Update(cmd, command.Path("nodes", args[0]), body, &r, "node "+args[0])
+				return command.Update(a, cmd, command.API.UpdateNode, "node", args[0], body, &r)
 			}
 
 			g, err := a.Grid()
@@ -130,13 +130,12 @@ code is 3 if the connection fails.`,
 				return err
 			}
 
-			now, data, err := command.Decode[client.Node](g.Call(cmd.Context(), "PATCH",
-				command.Path("nodes", args[0]), nil, body))
+			now, data, err := command.Decode[client.Node](g.API.UpdateNode(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}
 
-			unchanged := body["password"] == nil && sameConnection(before.Server, now.Server)
+			unchanged := body.Password == nil && sameConnection(before.Server, now.Server)
 			return awaitServer(a, cmd, data, unchanged, &r)
 		},
 	}

@@ -13,35 +13,28 @@ import (
 )
 
 func credentials(a *command.App) *cobra.Command {
+	var filter client.ListCredentialsParams
 	return usage.Group("credential", "Manage the LDAP and AD credentials of SEP sesam servers",
 		command.List(a, command.Listing[client.Credential]{
 			Noun:    "credentials",
-			Path:    command.Path("credentials"),
+			Request: command.Query(command.API.ListCredentials, &filter),
 			Columns: credentialColumns,
 			ID:      func(c client.Credential) string { return c.Id },
 			Filters: []command.Filter{
-				{
-					Name:   "type",
-					Usage:  "filter by type",
-					Values: directoryTypes(),
-				},
-				{
-					Name:  "enabled",
-					Usage: "true: only enabled credentials; false: only others",
-					YesNo: true,
-				},
+				command.TextFilter(&filter.Type, "type", "filter by type", directoryTypes()...),
+				command.YesNoFilter(&filter.Enabled, "enabled", "true: only enabled credentials; false: only others"),
 			},
 		}),
 		command.Show(a, command.Object[client.Credential]{
-			Noun:   "credential",
-			Path:   credentialPath,
-			Fields: credentialFields,
+			Noun:    "credential",
+			Request: command.ByRef(command.API.GetCredential),
+			Fields:  credentialFields,
 		}),
 		credentialCreate(a), credentialUpdate(a),
 		command.Remove(a, command.Removal{
-			Noun:  "credential",
-			Path:  credentialPath,
-			Short: "Remove a credential from the cluster and its SEP sesam servers",
+			Noun:    "credential",
+			Request: command.ByRef(command.API.RemoveCredential),
+			Short:   "Remove a credential from the cluster and its SEP sesam servers",
 		}),
 	)
 }
@@ -53,8 +46,6 @@ func directoryTypes() []string {
 	}
 	return names
 }
-
-func credentialPath(ref string) string { return command.Path("credentials", ref) }
 
 func credentialColumns(*command.App) []format.Column[client.Credential] {
 	return []format.Column[client.Credential]{
@@ -123,24 +114,25 @@ func (options *credentialFlags) flags(cmd *cobra.Command) {
 	command.FlagNoun(cmd, "manager", "directory entry")
 }
 
-func (options *credentialFlags) body(a *command.App, cmd *cobra.Command, name string) (command.Changes, error) {
-	body := make(command.Changes)
-	body.AddFlag(cmd, "type", "type", options.kind)
-	body.AddFlag(cmd, "url", "url", options.url)
-	body.AddFlag(cmd, "domain", "domain", options.domain)
-	body.AddFlag(cmd, "user-base", "user_base", options.userBase)
-	body.AddFlag(cmd, "base", "base", options.base)
-	body.AddFlag(cmd, "manager", "manager", options.manager)
-	body.AddFlag(cmd, "rank", "rank", options.rank)
-	body.AddFlag(cmd, "server", "servers", append([]string{}, options.servers...))
-	body.AddFlag(cmd, "enabled", "enabled", options.enabled)
+func (options *credentialFlags) body(a *command.App, cmd *cobra.Command, name string) (client.CredentialChange, error) {
+	body := client.CredentialChange{
+		Type:     command.Given(cmd, "type", options.kind),
+		Url:      command.Given(cmd, "url", options.url),
+		Domain:   command.Given(cmd, "domain", options.domain),
+		UserBase: command.Given(cmd, "user-base", options.userBase),
+		Base:     command.Given(cmd, "base", options.base),
+		Manager:  command.Given(cmd, "manager", options.manager),
+		Rank:     command.Given(cmd, "rank", int64(options.rank)),
+		Servers:  command.GivenList(cmd, "server", options.servers),
+		Enabled:  command.Given(cmd, "enabled", options.enabled),
+	}
 
 	if options.askSecret || options.secretFile != "" {
 		secret, err := a.Password(cmd, options.secretFile, "Secret of "+format.Line(name)+": ", true)
 		if err != nil {
-			return nil, err
+			return body, err
 		}
-		body["secret"] = secret
+		body.Secret = &secret
 	}
 
 	return body, nil
@@ -157,15 +149,26 @@ func credentialCreate(a *command.App) *cobra.Command {
     --base ou=groups,dc=example,dc=org --manager cn=bcm,dc=example,dc=org --secret --server '*'`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := options.body(a, cmd, args[0])
+			given, err := options.body(a, cmd, args[0])
 			if err != nil {
 				return err
 			}
 
-			body["name"] = args[0]
-			body["type"] = options.kind
-			body["url"] = options.url
-			data, err := a.Send(cmd, "POST", command.Path("credentials"), body)
+			body := client.CredentialInput{
+				Name:     args[0],
+				Type:     options.kind,
+				Url:      options.url,
+				Domain:   given.Domain,
+				UserBase: given.UserBase,
+				Base:     given.Base,
+				Manager:  given.Manager,
+				Rank:     given.Rank,
+				Servers:  given.Servers,
+				Enabled:  given.Enabled,
+				Secret:   given.Secret,
+			}
+
+			data, err := command.Read(a.API(cmd).CreateCredential(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -194,8 +197,8 @@ func credentialUpdate(a *command.App) *cobra.Command {
 				return err
 			}
 
-			body.AddFlag(cmd, "name", "name", name)
-			return a.Update(cmd, credentialPath(args[0]), body, &output, "credential "+args[0])
+			body.Name = command.Given(cmd, "name", name)
+			return command.Update(a, cmd, command.API.UpdateCredential, "credential", args[0], body, &output)
 		},
 	}
 

@@ -41,20 +41,22 @@ name. To see what to configure on a client, run: bcm node show SERVER`,
   bcm node entrances sesam-1 --passthrough=false`,
 		Args: usage.Args("SERVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := make(command.Changes)
-			body.AddFlag(cmd, "passthrough", "passthrough", through)
-			body.AddFlag(cmd, "sni", "sni", name)
+			body := client.NodeChange{
+				Passthrough: command.Given(cmd, "passthrough", through),
+				Sni:         command.Given(cmd, "sni", name),
+			}
+
 			opened, err := parseEntrances(ports)
 			if err != nil {
 				return err
 			}
 
-			body.AddFlag(cmd, "port", "entrances", opened)
-			if len(body) == 0 {
+			body.Entrances = command.Given(cmd, "port", opened)
+			if body == (client.NodeChange{}) {
 				return usage.Errorf("%s: give at least one of --passthrough, --port and --sni", cmd.CommandPath())
 			}
 
-			n, data, err := command.Decode[client.Node](a.Send(cmd, "PATCH", command.Path("nodes", args[0]), body))
+			n, data, err := command.Decode[client.Node](a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}

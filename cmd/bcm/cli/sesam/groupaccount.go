@@ -38,7 +38,8 @@ change nodes and users act with the cluster's own account and need no other.`,
 			}
 
 			if none {
-				data, err := a.Send(cmd, "PATCH", command.Path("nodes", args[0]), command.Changes{"accounts": all})
+				body := client.NodeChange{Accounts: &all}
+				data, err := command.Read(a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
 				if err != nil {
 					return err
 				}
@@ -50,9 +51,14 @@ change nodes and users act with the cluster's own account and need no other.`,
 				return err
 			}
 
-			data, err := a.Send(cmd, "PATCH", command.Path("nodes", args[0]), command.Changes{
-				"accounts": append(all, command.Changes{"group": args[1], "user": user, "password": password}),
+			all = append(all, client.GroupAccountInput{
+				Group:    args[1],
+				User:     user,
+				Password: &password,
 			})
+
+			body := client.NodeChange{Accounts: &all}
+			data, err := command.Read(a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}
@@ -71,17 +77,17 @@ change nodes and users act with the cluster's own account and need no other.`,
 
 // otherAccounts returns a server's accounts of all groups but one. They keep their
 // passwords.
-func otherAccounts(a *command.App, cmd *cobra.Command, server, group string) ([]command.Changes, error) {
-	n, _, err := command.Decode[client.Node](a.Send(cmd, "GET", command.Path("nodes", server), nil))
+func otherAccounts(a *command.App, cmd *cobra.Command, server, group string) ([]client.GroupAccountInput, error) {
+	n, _, err := command.Decode[client.Node](a.API(cmd).GetNode(cmd.Context(), server, nil))
 	if err != nil {
 		return nil, err
 	}
 
-	all := []command.Changes{}
+	all := []client.GroupAccountInput{}
 	if n.Server != nil {
 		for _, other := range n.Server.Accounts {
 			if other.Group != group {
-				all = append(all, command.Changes{"group": other.Group, "user": other.User})
+				all = append(all, client.GroupAccountInput{Group: other.Group, User: other.User})
 			}
 		}
 	}

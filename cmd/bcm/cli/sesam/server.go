@@ -87,19 +87,20 @@ bcm node update NAME`,
 				return err
 			}
 
-			data, err := a.Send(cmd, "POST", command.Path("nodes"),
-				command.Changes{
-					"name":        args[0],
-					"roles":       in.roles,
-					"address":     in.address,
-					"user":        in.user,
-					"password":    password,
-					"fingerprint": fingerprint,
-					"via":         in.via,
-					"site":        in.site,
-					"labels":      labels,
-					"passthrough": in.passThrough,
-				})
+			body := client.ServerInput{
+				Name:        args[0],
+				Roles:       in.roles,
+				Address:     in.address,
+				User:        in.user,
+				Password:    password,
+				Fingerprint: &fingerprint,
+				Via:         &in.via,
+				Site:        &in.site,
+				Labels:      &labels,
+				Passthrough: &in.passThrough,
+			}
+
+			data, err := command.Read(a.API(cmd).AddNode(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -120,8 +121,8 @@ bcm node update NAME`,
 
 // confirmCertificate shows a server's certificate and asks the user whether to trust it.
 func confirmCertificate(a *command.App, cmd *cobra.Command, address string, yes bool) (fingerprint string, err error) {
-	cert, _, err := command.Decode[client.ServerCertificate](a.Send(cmd, "POST",
-		command.Path("nodes", "probe"), command.Changes{"address": address}))
+	body := client.ProbeInput{Address: address}
+	cert, _, err := command.Decode[client.ServerCertificate](a.API(cmd).ProbeServer(cmd.Context(), nil, body))
 	if err != nil {
 		return "", err
 	}
@@ -170,6 +171,7 @@ func ServerFields(n client.Node) []format.Field {
 
 // nodeObjects returns the command that lists a server's objects.
 func nodeObjects(a *command.App) *cobra.Command {
+	var filter client.ListNodeObjectsParams
 	kinds := make([]string, 0, len(fsm.RemoteKinds()))
 	for _, k := range fsm.RemoteKinds() {
 		kinds = append(kinds, string(k))
@@ -179,21 +181,13 @@ func nodeObjects(a *command.App) *cobra.Command {
 		Noun:    "objects",
 		Use:     "objects SERVER",
 		Short:   "List the objects of a SEP sesam server, as last seen",
-		Path:    "/v1/nodes/%s/objects",
+		Request: command.QueryByRef(command.API.ListNodeObjects, &filter),
 		Columns: objectColumns,
 		ID:      func(o client.ServerObject) string { return o.Id },
 		Filters: []command.Filter{
-			{
-				Name:   "kind",
-				Usage:  "filter by kind",
-				Values: kinds,
-			},
-			{Name: "status", Usage: "filter by status"},
-			{
-				Name:  "enabled",
-				Usage: "true: only enabled objects; false: only others",
-				YesNo: true,
-			},
+			command.TextFilter(&filter.Kind, "kind", "filter by kind", kinds...),
+			command.TextFilter(&filter.Status, "status", "filter by status"),
+			command.YesNoFilter(&filter.Enabled, "enabled", "true: only enabled objects; false: only others"),
 		},
 	})
 }
@@ -233,13 +227,15 @@ func nodeStart(a *command.App) *cobra.Command {
 		Args:  usage.Args("SERVER", "TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			done := func(command.Run) string { return fmt.Sprintf("server %s finished task %s", args[0], args[1]) }
+			body := client.LaunchInput{Task: args[1], Level: &level}
 			job := command.FollowedJob{
-				Noun:       "launch",
-				Path:       command.Path("nodes", args[0], "start"),
-				Collection: "jobs",
+				Noun:  "launch",
+				Ref:   args[0],
+				Start: command.SendByRef(command.API.StartTask, body),
+				Get:   command.ByRef(command.API.GetJob),
 			}
 
-			return command.StartRun(a, cmd, job, command.Changes{"task": args[1], "level": level}, wait, &r, done)
+			return command.StartRun(a, cmd, job, wait, &r, done)
 		},
 	}
 

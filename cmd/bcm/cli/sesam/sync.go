@@ -24,19 +24,18 @@ func syncs(a *command.App) *cobra.Command {
 // syncStatus returns "sync status", which exits with 3 if a managed server is not in sync,
 // so that scripts can test for it.
 func syncStatus(a *command.App) *cobra.Command {
+	var filter client.ListSyncParams
 	var status *cobra.Command
 	status = command.List(a, command.Listing[client.SyncState]{
 		Noun:    "servers",
 		Use:     "status",
 		Short:   "List the servers with their sync status; exits with 3 if a managed one is not in sync",
-		Path:    command.Path("sync"),
+		Request: command.Query(command.API.ListSync, &filter),
 		Columns: syncColumns,
 		ID:      func(s client.SyncState) string { return s.Id },
-		Filters: []command.Filter{{
-			Name:   "cluster_mode",
-			Usage:  "filter by mode",
-			Values: []string{"standalone", "managed"},
-		}},
+		Filters: []command.Filter{
+			command.TextFilter(&filter.ClusterMode, "cluster_mode", "filter by mode", "standalone", "managed"),
+		},
 		CheckState: func(all []client.SyncState) error {
 			var behind []string
 			for _, s := range all {
@@ -62,7 +61,7 @@ func statusText(a *command.App, cmd *cobra.Command, s client.SyncState) string {
 		return s.Status
 	}
 
-	d, _, err := command.Decode[client.SyncDiff](a.Send(cmd, "GET", command.Path("sync", s.Id, "diff"), nil))
+	d, _, err := command.Decode[client.SyncDiff](a.API(cmd).GetSyncDiff(cmd.Context(), s.Id, nil))
 	if err != nil || d.MissingPasswords == nil { // the caller may not see users
 		return "waiting for passwords"
 	}
@@ -119,8 +118,7 @@ func syncDiff(a *command.App) *cobra.Command {
 		Short: "Show how a server differs from the cluster, or would change if managed",
 		Args:  usage.Args("SERVER"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			d, data, err := command.Decode[client.SyncDiff](a.Send(cmd, "GET",
-				command.Path("sync", args[0], "diff"), nil))
+			d, data, err := command.Decode[client.SyncDiff](a.API(cmd).GetSyncDiff(cmd.Context(), args[0], nil))
 			if err != nil {
 				return err
 			}
@@ -206,8 +204,8 @@ func syncRun(a *command.App) *cobra.Command {
 		Short: "Sync managed servers now, including differences that the drift policy only reports",
 		Args:  cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			answer, data, err := command.Decode[client.SyncAnswer](a.Send(cmd, "POST",
-				command.Path("sync"), command.Changes{"nodes": args, "dry_run": dry}))
+			body := client.SyncInput{Nodes: &args, DryRun: &dry}
+			answer, data, err := command.Decode[client.SyncAnswer](a.API(cmd).RunSync(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}

@@ -15,15 +15,16 @@ import (
 )
 
 func assignments(a *command.App) *cobra.Command {
+	var filter client.ListAssignmentsParams
 	return usage.Group("assignment", "Show which nodes back up and store each client's data",
 		command.List(a, command.Listing[client.Assignment]{
 			Noun:    "assignments",
-			Path:    command.Path("assignments"),
+			Request: command.Query(command.API.ListAssignments, &filter),
 			Columns: assignmentColumns,
 			ID:      func(s client.Assignment) string { return s.Id },
 			Filters: []command.Filter{
-				{Name: "client", Usage: "filter by client"},
-				{Name: "node", Usage: "filter by a node that takes part"},
+				command.TextFilter(&filter.Client, "client", "filter by client"),
+				command.TextFilter(&filter.Node, "node", "filter by a node that takes part"),
 			},
 		}),
 	)
@@ -53,8 +54,9 @@ func clientExplain(a *command.App) *cobra.Command {
 decision were made now. Roles that a node doesn't have are only shown with --json.`,
 		Args: usage.Args("CLIENT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			e, data, err := command.Decode[client.PlacementExplanation](a.Send(cmd, "POST",
-				command.Path("assignments", "explain"), command.Changes{"client": args[0]}))
+			body := client.ExplainInput{Client: args[0]}
+			e, data, err := command.Decode[client.PlacementExplanation](
+				a.API(cmd).ExplainAssignment(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -97,7 +99,8 @@ of this name; --none restores the default.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			server := strings.Join(args[1:], "")
-			data, err := a.Send(cmd, "PUT", command.Path("assignments", args[0]), command.Changes{"server": server})
+			body := client.ServerAssignment{Server: server}
+			data, err := command.Read(a.API(cmd).AssignServer(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}

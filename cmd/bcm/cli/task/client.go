@@ -13,29 +13,31 @@ import (
 )
 
 func clients(a *command.App) *cobra.Command {
+	var filter client.ListClientsParams
 	return usage.Group("client", "Manage clients: machines and data sources to back up",
 		command.List(a, command.Listing[client.Client]{
 			Noun:    "clients",
-			Path:    command.Path("clients"),
+			Request: command.Query(command.API.ListClients, &filter),
 			Columns: clientColumns,
 			ID:      func(c client.Client) string { return c.Id },
-			Filters: []command.Filter{{Name: "repository", Usage: "filter by repository"}, command.OriginFilter},
+			Filters: []command.Filter{
+				command.TextFilter(&filter.Repository, "repository", "filter by repository"),
+				command.OriginFilter(&filter.Origin),
+			},
 		}),
 		command.Show(a, command.Object[client.Client]{
-			Noun:   "client",
-			Path:   clientPath,
-			Fields: clientFields,
+			Noun:    "client",
+			Request: command.ByRef(command.API.GetClient),
+			Fields:  clientFields,
 		}),
 		clientAdd(a), clientEnroll(a), clientUpdate(a), clientAssign(a), clientExplain(a),
 		command.Remove(a, command.Removal{
-			Noun:  "client",
-			Path:  clientPath,
-			Short: "Remove a client without tasks and backups",
+			Noun:    "client",
+			Request: command.ByRef(command.API.RemoveClient),
+			Short:   "Remove a client without tasks and backups",
 		}),
 	)
 }
-
-func clientPath(ref string) string { return command.Path("clients", ref) }
 
 func clientColumns(a *command.App) []format.Column[client.Client] {
 	return []format.Column[client.Client]{
@@ -91,18 +93,20 @@ func (c *clientFlags) flags(cmd *cobra.Command) {
 	c.placement.flags(cmd)
 }
 
-func (c *clientFlags) body(cmd *cobra.Command) (command.Changes, error) {
-	body := make(command.Changes)
-	body.AddFlag(cmd, "address", "address", c.address)
-	body.AddFlag(cmd, "parallel", "parallel", c.parallel)
+func (c *clientFlags) body(cmd *cobra.Command) (client.ClientChange, error) {
 	pairs, err := usage.Pairs("label", c.labels)
-	body.AddFlag(cmd, "label", "labels", pairs)
-
 	if err != nil {
-		return nil, err
+		return client.ClientChange{}, err
 	}
 
-	return body, c.placement.addTo(body, cmd)
+	placement, err := c.placement.change(cmd)
+	return client.ClientChange{
+		Address:   command.Given(cmd, "address", c.address),
+		Parallel:  command.Given(cmd, "parallel", int64(c.parallel)),
+		Labels:    command.Given(cmd, "label", pairs),
+		Copies:    command.Given(cmd, "copies", int64(c.placement.copies)),
+		Placement: placement,
+	}, err
 }
 
 func clientAdd(a *command.App) *cobra.Command {
@@ -123,20 +127,30 @@ restore from one of them can restore from all.`,
 				return err
 			}
 
-			body, err := c.body(cmd)
+			given, err := c.body(cmd)
 			if err != nil {
 				return err
 			}
 
-			body["name"] = args[0]
-			body.AddFlag(cmd, "repository", "repository", repository)
-			if quota != "" {
-				if body["quota"], err = usage.Size("quota", quota); err != nil {
-					return err
-				}
+			body := client.ClientInput{
+				Name:       args[0],
+				Repository: command.Given(cmd, "repository", repository),
+				Address:    given.Address,
+				Parallel:   given.Parallel,
+				Labels:     given.Labels,
+				Copies:     given.Copies,
+				Placement:  given.Placement,
 			}
 
-			data, err := a.Send(cmd, "POST", command.Path("clients"), body)
+			if quota != "" {
+				size, err := usage.Size("quota", quota)
+				if err != nil {
+					return err
+				}
+				body.Quota = &size
+			}
+
+			data, err := command.Read(a.API(cmd).CreateClient(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
@@ -174,17 +188,18 @@ before. It is renamed to CLIENT-old, unless other clients use it. Nothing is del
 				return err
 			}
 
-			body.AddFlag(cmd, "name", "name", c.name)
+			body.Name = command.Given(cmd, "name", c.name)
 			if detach {
-				body["node"] = ""
+				body.Node = new("")
 			}
 
 			if !newRepository {
-				return a.Update(cmd, clientPath(args[0]), body, &r, "client "+args[0])
+				return command.Update(a, cmd, command.API.UpdateClient, "client", args[0], body, &r)
 			}
 
-			body["new_repository"] = true
-			changed, data, err := command.Decode[client.Client](a.Send(cmd, "PATCH", clientPath(args[0]), body))
+			body.NewRepository = new(true)
+			changed, data, err := command.Decode[client.Client](
+				a.API(cmd).UpdateClient(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}

@@ -48,48 +48,55 @@ func (e *enrollFlags) flags(cmd *cobra.Command) {
 	f.IntVar(&e.copies, "copies", 1, "of a new client: number of storages that should have its data")
 }
 
-func (e *enrollFlags) body(a *command.App, cmd *cobra.Command) (command.Changes, error) {
-	task := make(command.Changes)
-	task.AddFlag(cmd, "task", "name", e.task.name)
-	task.AddFlag(cmd, "path", "paths", e.paths)
-	task.AddFlag(cmd, "exclude", "exclude", e.exclude)
-	task.AddFlag(cmd, "one-file-system", "one_file_system", e.oneFileSystem)
-	task.AddFlag(cmd, "exclude-snapshots", "exclude_snapshots", e.excludeSnapshots)
-	task.AddFlag(cmd, "schedule", "schedule", e.task.schedule)
-
-	for _, k := range e.task.retentionFlags() {
-		task.AddFlag(cmd, k.flag, "retention", e.task.retention)
+func (e *enrollFlags) body(a *command.App, cmd *cobra.Command) (body client.EnrolmentInput, _ error) {
+	task := client.EnrolmentTask{
+		Name:             command.Given(cmd, "task", e.task.name),
+		Paths:            command.Given(cmd, "path", e.paths),
+		Exclude:          command.Given(cmd, "exclude", e.exclude),
+		OneFileSystem:    command.Given(cmd, "one-file-system", e.oneFileSystem),
+		ExcludeSnapshots: command.Given(cmd, "exclude-snapshots", e.excludeSnapshots),
+		Schedule:         command.Given(cmd, "schedule", e.task.schedule),
 	}
 
-	if e.noTask && len(task) > 0 {
-		return nil, usage.Errorf("%s: --no-task can't be combined with the flags of a task", cmd.CommandPath())
+	if r := e.task.givenRetention(cmd); r != nil {
+		task.Retention = &client.Retention{
+			Last:    command.Optional(int64(r.Last)),
+			Hourly:  command.Optional(int64(r.Hourly)),
+			Daily:   command.Optional(int64(r.Daily)),
+			Weekly:  command.Optional(int64(r.Weekly)),
+			Monthly: command.Optional(int64(r.Monthly)),
+			Yearly:  command.Optional(int64(r.Yearly)),
+		}
+	}
+
+	if e.noTask && task != (client.EnrolmentTask{}) {
+		return body, usage.Errorf("%s: --no-task can't be combined with the flags of a task", cmd.CommandPath())
 	}
 
 	ttl, err := usage.Duration(e.ttl)
 	if err != nil {
-		return nil, usage.Errorf("--ttl %q: write a duration as 90m or 24h", e.ttl)
+		return body, usage.Errorf("--ttl %q: write a duration as 90m or 24h", e.ttl)
 	}
 
 	labels, err := usage.Pairs("label", e.labels)
 	if err != nil {
-		return nil, err
+		return body, err
 	}
 
-	body := command.Changes{"ttl": ttl.String()}
-	body.AddFlag(cmd, "node", "node", e.node)
-	body.AddFlag(cmd, "address", "address", e.address)
-	body.AddFlag(cmd, "label", "labels", labels)
-	body.AddFlag(cmd, "copies", "copies", e.copies)
-	body.AddFlag(cmd, "no-task", "no_task", e.noTask)
-
-	if len(task) > 0 {
-		body["task"] = task
+	body = client.EnrolmentInput{
+		Ttl:     new(ttl.String()),
+		Node:    command.Given(cmd, "node", e.node),
+		Address: command.Given(cmd, "address", e.address),
+		Labels:  command.Given(cmd, "label", labels),
+		Copies:  command.Given(cmd, "copies", int64(e.copies)),
+		NoTask:  command.Given(cmd, "no-task", e.noTask),
+		Task:    command.Optional(task),
 	}
 
 	if !e.noTask && e.task.schedule == "" {
-		body["zone"] = cmp.Or(e.zone, localZone(a.Env("TZ"), "/etc"), "UTC")
+		body.Zone = new(cmp.Or(e.zone, localZone(a.Env("TZ"), "/etc"), "UTC"))
 	} else if e.zone != "" {
-		return nil, usage.Errorf("%s: --zone can't be combined with --schedule or --no-task", cmd.CommandPath())
+		return body, usage.Errorf("%s: --zone can't be combined with --schedule or --no-task", cmd.CommandPath())
 	}
 
 	backup.WarnAboutExcludes(cmd, fsm.Source{}, fsm.Source{Exclude: e.exclude})
@@ -120,8 +127,8 @@ leaves out temporary files, snapshots, read-only images and mounts of containers
 				return err
 			}
 
-			m, data, err := command.Decode[client.MadeJoinToken](a.Send(cmd, "POST",
-				command.Path("clients", args[0], "enroll"), body))
+			m, data, err := command.Decode[client.MadeJoinToken](
+				a.API(cmd).EnrollClient(cmd.Context(), args[0], nil, body))
 			switch {
 			case err != nil:
 				return err

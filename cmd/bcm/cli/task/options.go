@@ -40,7 +40,7 @@ func (c *taskOptionFlags) flags(cmd *cobra.Command) {
 		`bandwidth limit per second, optionally for some hours: `+
 			`'10MiB', '10MiB 08:00-18:00 Europe/Berlin'; may be repeated; "" for none`)
 	f.StringArrayVar(&c.pre, "pre", nil,
-		`command to run on the backup manager before the backup, which fails if the command does; `+
+		`command to run on the node that reads the data before the backup, which fails if the command does; `+
 			`repeat for arguments; "" for none`)
 	f.StringArrayVar(&c.post, "post", nil,
 		`command to run after the backup, even if it failed; repeat for arguments; "" for none`)
@@ -55,30 +55,31 @@ func (c *taskOptionFlags) flags(cmd *cobra.Command) {
 }
 
 // body adds the values of the flags.
-func (c *taskOptionFlags) body(cmd *cobra.Command, body command.Changes) error {
+func (c *taskOptionFlags) body(cmd *cobra.Command, body *taskBody) error {
 	pairs, err := usage.Pairs("label", c.labels)
 	if err != nil {
 		return err
 	}
 
-	body.AddFlag(cmd, "label", "labels", pairs)
-	body.AddFlag(cmd, "priority", "priority", c.priority)
-	body.AddFlag(cmd, "max-runtime", "max_runtime", c.maxRuntime)
+	body.Labels = command.Given(cmd, "label", pairs)
+	body.Priority = command.Given(cmd, "priority", int32(c.priority))
+	body.MaxRuntime = command.Given(cmd, "max-runtime", c.maxRuntime)
 
 	if cmd.Flags().Changed("retry-pause") && !cmd.Flags().Changed("retry") {
 		return usage.Errorf("%s: --retry-pause needs --retry", cmd.CommandPath())
 	}
 
-	body.AddFlag(cmd, "retry", "retry", client.Retry{Attempts: c.maxAttempts, Pause: nilIfEmpty(c.retryPause)})
+	body.Retry = command.Given(cmd, "retry",
+		client.Retry{Attempts: c.maxAttempts, Pause: command.Optional(c.retryPause)})
 	limits, err := parseLimits(c.bandwidthLimits)
 	if err != nil {
 		return err
 	}
 
-	body.AddFlag(cmd, "limit", "bandwidth", limits)
-	body.AddFlag(cmd, "pre", "pre", commandArguments(c.pre))
-	body.AddFlag(cmd, "post", "post", commandArguments(c.post))
-	body.AddFlag(cmd, "command-timeout", "command_timeout", c.commandTimeout)
+	body.nested.Bandwidth = command.Given(cmd, "limit", limits)
+	body.Pre = command.Given(cmd, "pre", commandArguments(c.pre))
+	body.Post = command.Given(cmd, "post", commandArguments(c.post))
+	body.CommandTimeout = command.Given(cmd, "command-timeout", c.commandTimeout)
 
 	if c.maxAge != "" {
 		age, err := usage.Duration(c.maxAge)
@@ -88,15 +89,17 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body command.Changes) error {
 		c.maxAge = age.String()
 	}
 
-	body.AddFlag(cmd, "max-age", "max_age", c.maxAge)
+	body.MaxAge = command.Given(cmd, "max-age", c.maxAge)
 
 	maxReads, err := parseMaxReads(c.maxReads)
 	if err != nil {
 		return err
 	}
 
-	body.AddFlag(cmd, "max-reads", "max_reads", maxReads)
-	return c.readers.Body(cmd, body)
+	body.MaxReads = command.Given(cmd, "max-reads", int64(maxReads))
+	body.Readers, err = c.readers.Value(cmd)
+
+	return err
 }
 
 // parseMaxReads parses the value of --max-reads. The API takes 0 for auto.
@@ -111,14 +114,6 @@ func parseMaxReads(text string) (int, error) {
 	}
 
 	return count, nil
-}
-
-// nilIfEmpty returns nil for an empty string.
-func nilIfEmpty(text string) *string {
-	if text == "" {
-		return nil
-	}
-	return &text
 }
 
 // commandArguments returns a command and its arguments. One empty word means no command.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,16 +17,19 @@ import (
 // pathCheckTimeout is how long "task add" waits for the check of all paths.
 const pathCheckTimeout = 5 * time.Second
 
-// folderListingPath returns the API path that lists the folders available to a task.
-func folderListingPath(client string, nodes []string) string {
+// taskFolders returns a reader for the folders that are available to a task.
+func taskFolders(clientName string, nodes []string) command.FolderReader {
 	if len(nodes) > 0 {
-		return command.Path("nodes", nodes[0], "files")
+		return command.NodeFolders(nodes[0])
 	}
-	return command.Path("clients", client, "folder")
+
+	return func(ctx context.Context, api command.API, path string) (command.Response, error) {
+		return api.ListClientFolder(ctx, clientName, &client.ListClientFolderParams{Path: &path})
+	}
 }
 
 // completePaths completes --path from the folders of the node that reads them.
-func completePaths(a *command.App, cmd *cobra.Command, from func() string) {
+func completePaths(a *command.App, cmd *cobra.Command, from func() command.FolderReader) {
 	err := cmd.RegisterFlagCompletionFunc("path",
 		func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 			return a.SuggestPaths(cmd, from(), prefix)
@@ -39,7 +41,7 @@ func completePaths(a *command.App, cmd *cobra.Command, from func() string) {
 
 // warnAboutUnreadablePaths prints a warning for each path of a new task that the agent can't read
 // now. If the agent can't be asked, it prints one warning with the reason.
-func warnAboutUnreadablePaths(a *command.App, cmd *cobra.Command, from string, paths []string) {
+func warnAboutUnreadablePaths(a *command.App, cmd *cobra.Command, from command.FolderReader, paths []string) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), pathCheckTimeout)
 	defer cancel()
 
@@ -52,7 +54,7 @@ func warnAboutUnreadablePaths(a *command.App, cmd *cobra.Command, from string, p
 	}
 
 	for _, path := range paths {
-		f, _, err := command.Decode[client.Folder](g.Call(ctx, "GET", from, url.Values{"path": {path}}, nil))
+		f, _, err := command.Decode[client.Folder](from(ctx, g.API, path))
 		refusal, _ := errors.AsType[*client.Refusal](err)
 		switch {
 		case refusal != nil && refusal.Err.Code == fsm.NotFound:

@@ -3,6 +3,7 @@ package task
 import (
 	"github.com/spf13/cobra"
 
+	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
 )
@@ -16,16 +17,21 @@ func schedulePause(a *command.App) *cobra.Command {
 		Example: "  bcm schedule pause nightly --until 2026-12-27\n  bcm schedule pause nightly --until 12h",
 		Args:    usage.Args("SCHEDULE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := command.Changes{"paused": true}
+			body := client.ScheduleChange{Paused: new(true)}
 			if until != "" {
 				at, err := usage.FutureTime(a.Now(), "until", until)
 				if err != nil {
 					return err
 				}
-				body["paused_until"] = at
+				body.PausedUntil = &at
 			}
 
-			return patch(a, cmd, schedulePath(args[0]), body, &r, "schedule "+args[0]+" is paused")
+			data, err := command.Read(a.API(cmd).UpdateSchedule(cmd.Context(), args[0], nil, body))
+			if err != nil {
+				return err
+			}
+
+			return r.Write(cmd, data, "schedule %s is paused", args[0])
 		},
 	}
 
@@ -37,33 +43,10 @@ func schedulePause(a *command.App) *cobra.Command {
 }
 
 func scheduleResume(a *command.App) *cobra.Command {
-	var r command.Output
-	cmd := &cobra.Command{
-		Use:   "resume SCHEDULE",
-		Short: "Resume a paused schedule with its next planned run",
-		Args:  usage.Args("SCHEDULE"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return patch(a, cmd, schedulePath(args[0]), command.Changes{"paused": false}, &r,
-				"schedule "+args[0]+" is resumed")
-		},
-	}
-
-	r.Flags(cmd)
-	return cmd
-}
-
-// patch changes an object and prints the message.
-func patch(
-	a *command.App,
-	cmd *cobra.Command,
-	path string,
-	body command.Changes,
-	r *command.Output,
-	message string,
-) error {
-	data, err := a.Send(cmd, "PATCH", path, body)
-	if err != nil {
-		return err
-	}
-	return r.Write(cmd, data, "%s", message)
+	return command.Act(a, command.Action{
+		Use:     "resume SCHEDULE",
+		Short:   "Resume a paused schedule with its next planned run",
+		Request: command.SendByRef(command.API.UpdateSchedule, client.ScheduleChange{Paused: new(false)}),
+		Done:    "resumed",
+	})
 }

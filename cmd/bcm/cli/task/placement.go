@@ -1,6 +1,7 @@
 package task
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -39,47 +40,26 @@ func (c *constraintFlags) flags(cmd *cobra.Command, usagePrefix string) {
 		usagePrefix+" with this label, name=value; may be repeated")
 }
 
-// addTo adds the values of the flags to a request body.
-func (p *placementFlags) addTo(body command.Changes, cmd *cobra.Command) error {
-	body.AddFlag(cmd, "copies", "copies", p.copies)
-	placement := make(command.Changes)
-	placement.AddFlag(cmd, "spread", "spread", p.spread)
-
-	for _, c := range []*constraintFlags{&p.managers, &p.storages} {
-		if err := c.addTo(placement, cmd); err != nil {
-			return err
-		}
+// change returns the placement for a request, or nil if none of its flags was set.
+func (p *placementFlags) change(cmd *cobra.Command) (_ *client.PlacementChange, err error) {
+	placement := client.PlacementChange{Spread: command.Given(cmd, "spread", p.spread)}
+	if placement.Managers, err = p.managers.change(cmd); err != nil {
+		return nil, err
 	}
 
-	if len(placement) > 0 {
-		body["placement"] = placement
-	}
-
-	return nil
+	placement.Storages, err = p.storages.change(cmd)
+	return command.Optional(placement), err
 }
 
-func (c *constraintFlags) addTo(placement command.Changes, cmd *cobra.Command) error {
-	sites := []string{}
-	for _, site := range c.sites {
-		if site != "" { // --storage-site "" removes all sites
-			sites = append(sites, site)
-		}
-	}
-
+func (c *constraintFlags) change(cmd *cobra.Command) (*client.ConstraintChange, error) {
+	// --storage-site "" removes all sites.
+	sites := slices.DeleteFunc(slices.Clone(c.sites), func(site string) bool { return site == "" })
 	pairs, err := usage.Pairs(c.prefix+"-label", c.labels)
-	if err != nil {
-		return err
-	}
 
-	constraint := make(command.Changes)
-	constraint.AddFlag(cmd, c.prefix+"-site", "sites", sites)
-	constraint.AddFlag(cmd, c.prefix+"-label", "labels", pairs)
-
-	if len(constraint) > 0 {
-		placement[c.prefix+"s"] = constraint
-	}
-
-	return nil
+	return command.Optional(client.ConstraintChange{
+		Sites:  command.GivenList(cmd, c.prefix+"-site", sites),
+		Labels: command.Given(cmd, c.prefix+"-label", pairs),
+	}), err
 }
 
 // constraintText describes a constraint, or returns "" if there is none.

@@ -20,18 +20,16 @@ func protection(a *command.App) *cobra.Command {
 // protectionList returns "protection list", which exits with 3 while a client needs attention, so
 // that scripts can test for it.
 func protectionList(a *command.App) *cobra.Command {
+	var filter client.ListProtectionParams
 	return command.List(a, command.Listing[client.ClientProtection]{
 		Noun:    "clients",
-		Path:    command.Path("protection"),
+		Request: command.Query(command.API.ListProtection, &filter),
 		Columns: protectionColumns,
 		ID:      func(p client.ClientProtection) string { return p.Id },
 		Short:   "List the clients by their protection, worst first; exits with 3 if any needs attention",
 		Filters: []command.Filter{
-			{
-				Name:   "status",
-				Usage:  "filter by status",
-				Values: []string{"unprotected", "overdue", "at_risk", "unscheduled", "new", "protected"},
-			},
+			command.TextFilter(&filter.Status, "status", "filter by status",
+				"unprotected", "overdue", "at_risk", "unscheduled", "new", "protected"),
 		},
 		CheckState: func(rows []client.ClientProtection) error {
 			problems := 0

@@ -25,12 +25,9 @@ func taskRetention(a *command.App) *cobra.Command {
 		Example: "  bcm task retention web-data\n  bcm task retention web-data --keep-daily 7 --keep-weekly 4",
 		Args:    usage.Args("TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := make(command.Changes)
-			for _, k := range t.retentionFlags() {
-				body.AddFlag(cmd, k.flag, "retention", t.retention)
-			}
-
-			data, err := a.Send(cmd, "POST", command.Path("tasks", args[0], "retention", "preview"), body)
+			nested := command.Nested{Retention: t.givenRetention(cmd)}
+			data, err := command.Read(
+				a.API(cmd).PreviewRetention(cmd.Context(), args[0], nil, client.RetentionInput{}, nested.Add))
 			if err != nil {
 				return err
 			}

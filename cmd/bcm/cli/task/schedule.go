@@ -14,36 +14,32 @@ import (
 )
 
 func schedules(a *command.App) *cobra.Command {
+	var filter client.ListSchedulesParams
 	return usage.Group("schedule", "Manage schedules, which start tasks",
 		command.List(a, command.Listing[client.Schedule]{
 			Noun:    "schedules",
-			Path:    command.Path("schedules"),
+			Request: command.Query(command.API.ListSchedules, &filter),
 			Columns: scheduleColumns,
 			ID:      func(s client.Schedule) string { return s.Id },
 			Filters: []command.Filter{
-				{
-					Name:  "enabled",
-					Usage: "true: only enabled schedules; false: only disabled ones",
-					YesNo: true,
-				},
-				command.OriginFilter,
+				command.YesNoFilter(&filter.Enabled, "enabled",
+					"true: only enabled schedules; false: only disabled ones"),
+				command.OriginFilter(&filter.Origin),
 			},
 		}),
 		command.Show(a, command.Object[client.Schedule]{
-			Noun:   "schedule",
-			Path:   schedulePath,
-			Fields: scheduleFields,
+			Noun:    "schedule",
+			Request: command.ByRef(command.API.GetSchedule),
+			Fields:  scheduleFields,
 		}),
 		scheduleAdd(a), scheduleUpdate(a), schedulePause(a), scheduleResume(a), scheduleNext(a), schedulePreview(a),
 		command.Remove(a, command.Removal{
-			Noun:  "schedule",
-			Path:  schedulePath,
-			Short: "Remove a schedule that no task uses",
+			Noun:    "schedule",
+			Request: command.ByRef(command.API.RemoveSchedule),
+			Short:   "Remove a schedule that no task uses",
 		}),
 	)
 }
-
-func schedulePath(ref string) string { return command.Path("schedules", ref) }
 
 func scheduleColumns(a *command.App) []format.Column[client.Schedule] {
 	return []format.Column[client.Schedule]{
@@ -131,34 +127,53 @@ func (s *scheduleFlags) flags(cmd *cobra.Command) {
 	command.FlagValues(cmd, "missed", []string{string(fsm.RunMissedOnce), string(fsm.SkipMissed)})
 }
 
-func (s *scheduleFlags) body(cmd *cobra.Command) (command.Changes, error) {
-	body := make(command.Changes)
+// scheduleBody is the body of a request that changes a schedule.
+type scheduleBody struct {
+	client.ScheduleChange
+	nested command.Nested
+}
+
+// input returns the body for a new schedule.
+func (b scheduleBody) input(name string) client.ScheduleInput {
+	return client.ScheduleInput{
+		Name:    name,
+		Cron:    b.Cron,
+		Zone:    b.Zone,
+		Window:  b.Window,
+		Jitter:  b.Jitter,
+		Missed:  b.Missed,
+		Enabled: b.Enabled,
+	}
+}
+
+func (s *scheduleFlags) body(cmd *cobra.Command) (scheduleBody, error) {
+	var body scheduleBody
 	if err := usage.ExclusiveFlags(cmd, "cron", "on"); err != nil {
-		return nil, err
+		return body, err
 	}
 
-	body.AddFlag(cmd, "cron", "cron", s.cron)
+	body.Cron = command.Given(cmd, "cron", s.cron)
 	if len(s.calendarRules) > 0 {
 		rules, err := parseRules(s.calendarRules)
 		if err != nil {
-			return nil, err
+			return body, err
 		}
-		body["calendar"] = rules
+		body.nested.Calendar = &rules
 	}
 
-	body.AddFlag(cmd, "zone", "zone", s.zone)
-	body.AddFlag(cmd, "window", "window", s.window)
-	body.AddFlag(cmd, "jitter", "jitter", s.jitter)
-	body.AddFlag(cmd, "missed", "missed", s.missed)
-	body.AddFlag(cmd, "enabled", "enabled", s.enabled)
+	body.Zone = command.Given(cmd, "zone", s.zone)
+	body.Window = command.Given(cmd, "window", s.window)
+	body.Jitter = command.Given(cmd, "jitter", s.jitter)
+	body.Missed = command.Given(cmd, "missed", s.missed)
+	body.Enabled = command.Given(cmd, "enabled", s.enabled)
 
 	return body, nil
 }
 
 // creationBody returns the request body for a new schedule.
-func (s *scheduleFlags) creationBody(cmd *cobra.Command) (command.Changes, error) {
+func (s *scheduleFlags) creationBody(cmd *cobra.Command) (scheduleBody, error) {
 	body, err := s.body(cmd)
-	if err == nil && body["cron"] == nil && body["calendar"] == nil {
+	if err == nil && body.Cron == nil && body.nested.Calendar == nil {
 		err = usage.Errorf("%s needs --cron or --on\nUsage: %s", cmd.CommandPath(), cmd.UseLine())
 	}
 	return body, err
@@ -184,8 +199,8 @@ time that has passed.`,
 				return err
 			}
 
-			body["name"] = args[0]
-			data, err := a.Send(cmd, "POST", command.Path("schedules"), body)
+			data, err := command.Read(
+				a.API(cmd).CreateSchedule(cmd.Context(), nil, body.input(args[0]), body.nested.Add))
 			if err != nil {
 				return err
 			}
@@ -212,8 +227,18 @@ func scheduleUpdate(a *command.App) *cobra.Command {
 				return err
 			}
 
-			body.AddFlag(cmd, "name", "name", s.name)
-			return a.Update(cmd, schedulePath(args[0]), body, &r, "schedule "+args[0])
+			body.Name = command.Given(cmd, "name", s.name)
+			if err := command.CheckChange(cmd, body); err != nil {
+				return err
+			}
+
+			data, err := command.Read(
+				a.API(cmd).UpdateSchedule(cmd.Context(), args[0], nil, body.ScheduleChange, body.nested.Add))
+			if err != nil {
+				return err
+			}
+
+			return r.Write(cmd, data, "schedule %s is changed", args[0])
 		},
 	}
 

@@ -2,8 +2,6 @@ package task
 
 import (
 	"fmt"
-	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -26,19 +24,8 @@ func (s *slotFlags) flags(cmd *cobra.Command) {
 	cmd.Flags().IntVarP(&s.count, "count", "n", 10, "number of times to list, at most 100")
 }
 
-// list requests the planned times and prints them.
-func (s *slotFlags) list(a *command.App, cmd *cobra.Command, method, path string, body any) error {
-	g, err := a.Grid()
-	if err != nil {
-		return err
-	}
-
-	query := url.Values{"count": {strconv.Itoa(s.count)}}
-	p, _, err := command.Decode[command.Page](g.Call(cmd.Context(), method, path, query, body))
-	if err != nil {
-		return err
-	}
-
+// print prints the planned times.
+func (s *slotFlags) print(a *command.App, cmd *cobra.Command, p command.Page) error {
 	listing := command.Listing[client.Slot]{Noun: "slots", Columns: slotColumns}
 	return listing.Print(a, cmd, command.Output{JSON: s.json}, p)
 }
@@ -73,7 +60,18 @@ func scheduleNext(a *command.App) *cobra.Command {
 		Short: "Show when a schedule starts its tasks next, and which others start then",
 		Args:  usage.Args("SCHEDULE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return s.list(a, cmd, "GET", command.Path("schedules", args[0], "next"), nil)
+			g, err := a.Grid()
+			if err != nil {
+				return err
+			}
+
+			query := &client.NextSlotsParams{Count: &s.count}
+			p, _, err := command.Decode[command.Page](g.API.NextSlots(cmd.Context(), args[0], query))
+			if err != nil {
+				return err
+			}
+
+			return s.print(a, cmd, p)
 		},
 	}
 
@@ -95,8 +93,14 @@ func schedulePreview(a *command.App) *cobra.Command {
 				return err
 			}
 
-			body["name"] = "preview"
-			return s.list(a, cmd, "POST", command.Path("schedules", "preview"), body)
+			query := &client.PreviewScheduleParams{Count: &s.count}
+			p, _, err := command.Decode[command.Page](
+				a.API(cmd).PreviewSchedule(cmd.Context(), query, body.input("preview"), body.nested.Add))
+			if err != nil {
+				return err
+			}
+
+			return s.print(a, cmd, p)
 		},
 	}
 

@@ -49,7 +49,7 @@ func (t *taskFlags) currentSource(a *command.App, cmd *cobra.Command, task strin
 
 	present, _, err := command.Decode[struct {
 		Source fsm.Source `json:"source"`
-	}](a.Send(cmd, "GET", taskPath(task), nil))
+	}](a.API(cmd).GetTask(cmd.Context(), task, nil))
 
 	return present.Source, err
 }

@@ -2,6 +2,7 @@ package task
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,49 +17,42 @@ import (
 )
 
 func tasks(a *command.App) *cobra.Command {
+	var filter client.ListTasksParams
 	return usage.Group("task", "Manage tasks, which define what to back up",
 		command.List(a, command.Listing[client.Task]{
 			Noun:    "tasks",
-			Path:    command.Path("tasks"),
+			Request: command.Query(command.API.ListTasks, &filter),
 			Columns: taskColumns,
 			ID:      func(t client.Task) string { return t.Id },
 			Filters: []command.Filter{
-				{Name: "client", Usage: "filter by client"},
-				{Name: "schedule", Usage: "filter by schedule"},
-				{
-					Name:  "enabled",
-					Usage: "true: only enabled tasks; false: only disabled ones",
-					YesNo: true,
-				},
-				command.OriginFilter,
+				command.TextFilter(&filter.Client, "client", "filter by client"),
+				command.TextFilter(&filter.Schedule, "schedule", "filter by schedule"),
+				command.YesNoFilter(&filter.Enabled, "enabled", "true: only enabled tasks; false: only disabled ones"),
+				command.OriginFilter(&filter.Origin),
 			},
 		}),
 		command.Show(a, command.Object[client.Task]{
-			Noun:   "task",
-			Path:   taskPath,
-			Fields: taskFields,
+			Noun:    "task",
+			Request: command.ByRef(command.API.GetTask),
+			Fields:  taskFields,
 		}),
 		taskAdd(a), taskUpdate(a), taskRetention(a),
 		backup.RunCommand(a, "run TASK", "Run a task now"),
-		command.Set(a, command.Setter{
-			Use:   "enable TASK",
-			Short: "Let a task's schedule start it again",
-			Path:  taskPath,
-			Body:  command.Changes{"enabled": true},
-			Done:  "enabled",
+		command.Act(a, command.Action{
+			Use:     "enable TASK",
+			Short:   "Let a task's schedule start it again",
+			Request: command.SendByRef(command.API.UpdateTask, client.TaskChange{Enabled: new(true)}),
+			Done:    "enabled",
 		}),
-		command.Set(a, command.Setter{
-			Use:   "disable TASK",
-			Short: "Stop a task's schedule from starting it",
-			Path:  taskPath,
-			Body:  command.Changes{"enabled": false},
-			Done:  "disabled",
+		command.Act(a, command.Action{
+			Use:     "disable TASK",
+			Short:   "Stop a task's schedule from starting it",
+			Request: command.SendByRef(command.API.UpdateTask, client.TaskChange{Enabled: new(false)}),
+			Done:    "disabled",
 		}),
 		taskRemove(a),
 	)
 }
-
-func taskPath(ref string) string { return command.Path("tasks", ref) }
 
 func taskColumns(a *command.App) []format.Column[client.Task] {
 	return []format.Column[client.Task]{
@@ -175,32 +169,69 @@ func (t *taskFlags) retentionFlags() []retentionFlag {
 	}
 }
 
+// givenRetention returns the retention of the flags, or nil if none of them was set.
+func (t *taskFlags) givenRetention(cmd *cobra.Command) *fsm.Retention {
+	isSet := func(k retentionFlag) bool { return cmd.Flags().Changed(k.flag) }
+	if !slices.ContainsFunc(t.retentionFlags(), isSet) {
+		return nil
+	}
+
+	return &t.retention
+}
+
+// taskBody is the body of a request that changes a task.
+type taskBody struct {
+	client.TaskChange
+	nested command.Nested
+}
+
+// input returns the body for a new task.
+func (b taskBody) input(name, clientName string, enabled bool) client.TaskInput {
+	return client.TaskInput{
+		Name:           name,
+		Client:         clientName,
+		Enabled:        &enabled,
+		Level:          b.Level,
+		Schedule:       b.Schedule,
+		Nodes:          b.Nodes,
+		Labels:         b.Labels,
+		Priority:       b.Priority,
+		MaxRuntime:     b.MaxRuntime,
+		Retry:          b.Retry,
+		Pre:            b.Pre,
+		Post:           b.Post,
+		CommandTimeout: b.CommandTimeout,
+		CommandUser:    b.CommandUser,
+		Secrets:        b.Secrets,
+		MaxAge:         b.MaxAge,
+		MaxReads:       b.MaxReads,
+		Readers:        b.Readers,
+	}
+}
+
 // body returns the request for the flags. old is the source that they change.
-func (t *taskFlags) body(a *command.App, cmd *cobra.Command, old fsm.Source) (command.Changes, error) {
-	body := make(command.Changes)
+func (t *taskFlags) body(a *command.App, cmd *cobra.Command, old fsm.Source) (body taskBody, err error) {
 	if t.source.IsSet(cmd) {
 		source, err := t.source.ApplyTo(cmd, old)
 		if err != nil {
-			return nil, err
+			return body, err
 		}
 
 		backup.WarnAboutExcludes(cmd, old, source)
-		body["source"] = source
+		body.nested.Source = &source
 	}
 
-	body.AddFlag(cmd, "level", "level", t.level)
-	body.AddFlag(cmd, "schedule", "schedule", t.schedule)
-	body.AddFlag(cmd, "node", "nodes", append([]string{}, t.nodes...))
+	body.Level = command.Given(cmd, "level", t.level)
+	body.Schedule = command.Given(cmd, "schedule", t.schedule)
+	body.Nodes = command.GivenList(cmd, "node", t.nodes)
+	body.nested.Retention = t.givenRetention(cmd)
 
-	for _, k := range t.retentionFlags() {
-		body.AddFlag(cmd, k.flag, "retention", t.retention)
+	if err := t.options.body(cmd, &body); err != nil {
+		return body, err
 	}
 
-	if err := t.options.body(cmd, body); err != nil {
-		return nil, err
-	}
-
-	return body, t.commands.Body(a, cmd, body)
+	body.CommandUser, body.Secrets, err = t.commands.Values(a, cmd)
+	return body, err
 }
 
 func taskAdd(a *command.App) *cobra.Command {
@@ -214,7 +245,7 @@ func taskAdd(a *command.App) *cobra.Command {
 		Short: "Add a task",
 		Example: `  bcm task add web-data --client web-1 --path /srv/data --exclude '*.tmp' ` +
 			`--schedule nightly --keep-daily 7
-  bcm task add db --client db-1 --shell 'pg_dump shop | gzip' --file shop.sql.gz`,
+  bcm task add db --client db-1 --shell 'pg_dump shop' --file shop.sql`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := usage.RequireFlags(cmd, "client"); err != nil {
@@ -225,15 +256,13 @@ func taskAdd(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if body["source"] == nil {
+			if body.nested.Source == nil {
 				return usage.Errorf("%s needs --path, or --shell or --command with --file\nUsage: %s",
 					cmd.CommandPath(), cmd.UseLine())
 			}
 
-			body["name"] = args[0]
-			body["client"] = client
-			body["enabled"] = !disabled
-			data, err := a.Send(cmd, "POST", command.Path("tasks"), body)
+			input := body.input(args[0], client, !disabled)
+			data, err := command.Read(a.API(cmd).CreateTask(cmd.Context(), nil, input, body.nested.Add))
 			if err != nil {
 				return err
 			}
@@ -241,14 +270,14 @@ func taskAdd(a *command.App) *cobra.Command {
 				return err
 			}
 
-			warnAboutUnreadablePaths(a, cmd, folderListingPath(client, t.nodes), t.source.PersistentPaths(cmd))
+			warnAboutUnreadablePaths(a, cmd, taskFolders(client, t.nodes), t.source.PersistentPaths(cmd))
 			return nil
 		},
 	}
 
 	t.flags(cmd)
 	cmd.Flags().StringVar(&client, "client", "", "client to back up")
-	completePaths(a, cmd, func() string { return folderListingPath(client, t.nodes) })
+	completePaths(a, cmd, func() command.FolderReader { return taskFolders(client, t.nodes) })
 	cmd.Flags().BoolVar(&disabled, "disabled", false,
 		"create the task disabled, so that its schedule does not start it")
 	r.Flags(cmd)
@@ -256,19 +285,18 @@ func taskAdd(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// changedRetention returns the present retention of a task, changed by the flags that were
-// set.
-func changedRetention(a *command.App, cmd *cobra.Command, task string, t *taskFlags) (fsm.Retention, error) {
+// completeRetention takes the numbers that no flag gives from the present retention of a task.
+func (t *taskFlags) completeRetention(a *command.App, cmd *cobra.Command, task string) error {
 	g, err := a.Grid()
 	if err != nil {
-		return fsm.Retention{}, err
+		return err
 	}
 
 	current, _, err := command.Decode[struct {
 		Retention fsm.Retention `json:"retention"`
-	}](g.Call(cmd.Context(), "GET", taskPath(task), nil, nil))
+	}](g.API.GetTask(cmd.Context(), task, nil))
 	if err != nil {
-		return fsm.Retention{}, err
+		return err
 	}
 
 	given := (&taskFlags{retention: t.retention}).retentionFlags()
@@ -279,7 +307,7 @@ func changedRetention(a *command.App, cmd *cobra.Command, task string, t *taskFl
 		}
 	}
 
-	return t.retention, nil
+	return nil
 }
 
 func taskUpdate(a *command.App) *cobra.Command {
@@ -305,14 +333,24 @@ each replace their whole list; --as "" and --exclude "" empty it.`,
 				return err
 			}
 
-			body.AddFlag(cmd, "name", "name", t.name)
-			if _, given := body["retention"]; given {
-				if body["retention"], err = changedRetention(a, cmd, args[0], &t); err != nil {
+			body.Name = command.Given(cmd, "name", t.name)
+			if body.nested.Retention != nil { // points to t.retention
+				if err := t.completeRetention(a, cmd, args[0]); err != nil {
 					return err
 				}
 			}
 
-			return a.Update(cmd, taskPath(args[0]), body, &r, "task "+args[0])
+			if err := command.CheckChange(cmd, body); err != nil {
+				return err
+			}
+
+			data, err := command.Read(
+				a.API(cmd).UpdateTask(cmd.Context(), args[0], nil, body.TaskChange, body.nested.Add))
+			if err != nil {
+				return err
+			}
+
+			return r.Write(cmd, data, "task %s is changed", args[0])
 		},
 	}
 

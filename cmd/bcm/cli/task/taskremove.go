@@ -2,7 +2,6 @@ package task
 
 import (
 	"fmt"
-	"net/url"
 
 	"github.com/spf13/cobra"
 
@@ -14,7 +13,7 @@ import (
 func taskRemove(a *command.App) *cobra.Command {
 	return command.Remove(a, command.Removal{
 		Noun:      "task",
-		Path:      taskPath,
+		Request:   command.ByRef(command.API.RemoveTask),
 		Short:     "Remove a task; its backups stay",
 		Question:  "remove task %s (its backups stay)",
 		Leftovers: remainingBackups,
@@ -24,25 +23,21 @@ func taskRemove(a *command.App) *cobra.Command {
 // remainingBackups says how many backups of a task stay, and how to delete them. It returns "" if
 // there are none, or if the user may not list them.
 func remainingBackups(cmd *cobra.Command, g *command.Grid, ref string) string {
-	task, _, err := command.Decode[client.Task](g.Call(cmd.Context(), "GET", taskPath(ref), nil, nil))
+	task, _, err := command.Decode[client.Task](g.API.GetTask(cmd.Context(), ref, nil))
 	if err != nil {
 		return ""
 	}
 
-	query := url.Values{
-		"task":   {task.Id},
-		"status": {string(fsm.Succeeded), string(fsm.Warning)},
-		"limit":  {"1"},
-	}
-
-	list, _, err := command.Decode[struct {
-		Total int `json:"total"`
-	}](g.Call(cmd.Context(), "GET", command.Path("backups"), query, nil))
+	list, _, err := command.Decode[client.ListBackup](g.API.ListBackups(cmd.Context(), &client.ListBackupsParams{
+		Task:   &[]string{task.Id},
+		Status: &[]string{string(fsm.Succeeded), string(fsm.Warning)},
+		Limit:  new(1),
+	}))
 	if err != nil || list.Total == 0 {
 		return ""
 	}
 
-	stay := fsm.Plural(list.Total, "backup") + " stay until you remove them"
+	stay := fsm.Plural(int(list.Total), "backup") + " stay until you remove them"
 	if list.Total == 1 {
 		stay = "1 backup stays until you remove it"
 	}

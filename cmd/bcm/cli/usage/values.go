@@ -6,31 +6,41 @@ import (
 	"time"
 )
 
-// PastTime parses a time from the command line: RFC 3339, a date, or an age such as "90m",
-// "24h" or "7d". It returns RFC 3339 in UTC.
+// PastTime is like [Time], and returns RFC 3339.
 func PastTime(now time.Time, flag, text string) (string, error) {
+	t, err := Time(now, flag, text)
+	if err != nil {
+		return "", err
+	}
+
+	return t.Format(time.RFC3339), nil
+}
+
+// Time parses a time from the command line: RFC 3339, a date, or an age such as "90m", "24h" or
+// "7d". It returns whole seconds in UTC.
+func Time(now time.Time, flag, text string) (time.Time, error) {
 	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04", "2006-01-02 15:04", time.DateOnly} {
 		if t, err := time.ParseInLocation(layout, text, time.Local); err == nil {
-			return t.UTC().Format(time.RFC3339), nil
+			return t.UTC().Truncate(time.Second), nil
 		}
 	}
 
 	d, err := Duration(text)
 	if err == nil && d >= 0 {
-		return now.Add(-d).UTC().Format(time.RFC3339), nil
+		return now.Add(-d).UTC().Truncate(time.Second), nil
 	}
 
-	return "", Errorf("--%s %q: write a time as 2026-01-31T18:00:00Z, a date as 2026-01-31, or an age as 24h or 7d",
-		flag, text)
+	return time.Time{}, Errorf(
+		"--%s %q: write a time as 2026-01-31T18:00:00Z, a date as 2026-01-31, or an age as 24h or 7d", flag, text)
 }
 
-// FutureTime parses a time like [PastTime], but a duration counts from now on.
-func FutureTime(now time.Time, flag, text string) (string, error) {
+// FutureTime parses a time like [Time], but a duration counts from now on.
+func FutureTime(now time.Time, flag, text string) (time.Time, error) {
 	d, err := Duration(text)
 	if err == nil && d > 0 {
-		return now.Add(d).UTC().Format(time.RFC3339), nil
+		return now.Add(d).UTC().Truncate(time.Second), nil
 	}
-	return PastTime(now, flag, text)
+	return Time(now, flag, text)
 }
 
 // Duration parses a Go duration, or a number of days such as 7d.
