@@ -89,8 +89,10 @@ func TestBucketChanges(t *testing.T) {
 			t.Errorf("%s: got %+v, want exit code %d and %q", c.args, got, c.code, c.says)
 		}
 
-		sent := len(w.Requests) > 0
-		if sent != (c.last != "") || sent && !strings.HasPrefix(w.LastRequest(), c.last) {
+		if c.last == "" && len(w.Requests) > 0 {
+			t.Errorf("%s: got the requests %q, want none", c.args, w.Requests)
+		}
+		if !strings.HasPrefix(w.LastRequest(), c.last) {
 			t.Errorf("%s: got the requests %q, want %q as the last", c.args, w.Requests, c.last)
 		}
 	}

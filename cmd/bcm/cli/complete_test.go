@@ -67,7 +67,8 @@ func TestFlagsAreCompleted(t *testing.T) {
 			})
 
 			flag := cmd.CommandPath() + " --" + f.Name
-			if !names || f.Value.Type() == "bool" || slices.Contains(accounts, flag) {
+			takesName := names && f.Value.Type() != "bool"
+			if !takesName || slices.Contains(accounts, flag) {
 				return
 			}
 			if got := suggestions(w, append(strings.Fields(flag), "")); len(got) == 0 {

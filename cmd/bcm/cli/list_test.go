@@ -17,12 +17,42 @@ var listings = []struct {
 	path string
 	rows []string
 }{
-	{"nodes", []string{"node", "list"}, "/v1/nodes", []string{clitest.NodeRow, clitest.OfflineNodeRow}},
-	{"users", []string{"user", "list"}, "/v1/users", []string{clitest.UserRow}},
-	{"groups", []string{"group", "list"}, "/v1/groups", []string{clitest.GroupRow}},
-	{"clients", []string{"client", "list"}, "/v1/clients", []string{clitest.ClientRow, clitest.SesamClientRow}},
-	{"tasks", []string{"task", "list"}, "/v1/tasks", []string{clitest.TaskRow, clitest.CommandTaskRow}},
-	{"schedules", []string{"schedule", "list"}, "/v1/schedules", []string{clitest.ScheduleRow}},
+	{
+		name: "nodes",
+		args: []string{"node", "list"},
+		path: "/v1/nodes",
+		rows: []string{clitest.NodeRow, clitest.OfflineNodeRow},
+	},
+	{
+		name: "users",
+		args: []string{"user", "list"},
+		path: "/v1/users",
+		rows: []string{clitest.UserRow},
+	},
+	{
+		name: "groups",
+		args: []string{"group", "list"},
+		path: "/v1/groups",
+		rows: []string{clitest.GroupRow},
+	},
+	{
+		name: "clients",
+		args: []string{"client", "list"},
+		path: "/v1/clients",
+		rows: []string{clitest.ClientRow, clitest.SesamClientRow},
+	},
+	{
+		name: "tasks",
+		args: []string{"task", "list"},
+		path: "/v1/tasks",
+		rows: []string{clitest.TaskRow, clitest.CommandTaskRow},
+	},
+	{
+		name: "schedules",
+		args: []string{"schedule", "list"},
+		path: "/v1/schedules",
+		rows: []string{clitest.ScheduleRow},
+	},
 	{
 		name: "backups",
 		args: []string{"backup", "list"},
@@ -31,11 +61,36 @@ var listings = []struct {
 			clitest.SucceededBackupRow, clitest.RunningBackupRow, clitest.FailedBackupRow, clitest.LostBackupRow,
 		},
 	},
-	{"join-tokens", []string{"token", "list"}, "/v1/join-tokens", []string{clitest.JoinTokenRow}},
-	{"api-tokens", []string{"token", "list", "--api"}, "/v1/api-tokens", []string{clitest.APITokenRow}},
-	{"certificates", []string{"cert", "list"}, "/v1/certificates", []string{clitest.CertRow}},
-	{"events", []string{"audit", "list"}, "/v1/events", []string{clitest.EventRow}},
-	{"node-events", []string{"node", "events", "backup 1"}, "/v1/nodes/backup%201/events", []string{clitest.EventRow}},
+	{
+		name: "join-tokens",
+		args: []string{"token", "list"},
+		path: "/v1/join-tokens",
+		rows: []string{clitest.JoinTokenRow},
+	},
+	{
+		name: "api-tokens",
+		args: []string{"token", "list", "--api"},
+		path: "/v1/api-tokens",
+		rows: []string{clitest.APITokenRow},
+	},
+	{
+		name: "certificates",
+		args: []string{"cert", "list"},
+		path: "/v1/certificates",
+		rows: []string{clitest.CertRow},
+	},
+	{
+		name: "events",
+		args: []string{"audit", "list"},
+		path: "/v1/events",
+		rows: []string{clitest.EventRow},
+	},
+	{
+		name: "node-events",
+		args: []string{"node", "events", "backup 1"},
+		path: "/v1/nodes/backup%201/events",
+		rows: []string{clitest.EventRow},
+	},
 }
 
 func TestTables(t *testing.T) {

@@ -31,30 +31,38 @@ func TestCommandsWithoutAMajority(t *testing.T) {
 	}
 
 	got := w.Run("group", "create", "g1")
-	if got.Code != 1 || requests != 1 || !strings.Contains(got.Err, "bcm: 2 of 3 managers cannot be reached\n") ||
-		!strings.Contains(got.Err, "  manager-2: not reached\n") {
-		t.Errorf("a change, after %d requests: %+v", requests, got)
+	if requests != 1 {
+		t.Errorf("got %d requests for a change, want 1", requests)
+	}
+	if got.Code != 1 {
+		t.Errorf("a change: got %+v, want exit code 1", got)
+	}
+
+	for _, want := range []string{"bcm: 2 of 3 managers cannot be reached\n", "  manager-2: not reached\n"} {
+		if !strings.Contains(got.Err, want) {
+			t.Errorf("a change: got the message %q, want %q in it", got.Err, want)
+		}
 	}
 
 	got = w.Run("node", "list")
 	if got.Code != 0 || !strings.Contains(got.Out, "manager-1") {
-		t.Errorf("reading: %+v", got)
+		t.Errorf("reading: got %+v, want exit code 0 and %q in the output", got, "manager-1")
 	}
 
 	file := filepath.Join(t.TempDir(), "s")
 	got = w.Run("operator", "snapshot", "save", file)
 	if got.Code != 0 || !strings.Contains(got.Err, "may lack the newest changes") {
-		t.Errorf("saving: %+v", got)
+		t.Errorf("saving: got %+v, want exit code 0 and %q in the message", got, "may lack the newest changes")
 	}
 
 	got = w.Run("operator", "snapshot", "inspect", file)
 	if got.Code != 0 || !strings.Contains(got.Out, "grid") {
-		t.Errorf("what was saved: %+v", got)
+		t.Errorf("what was saved: got %+v, want exit code 0 and %q in the output", got, "grid")
 	}
 
 	s.alone = nil
 	got = w.Run("operator", "snapshot", "save", file+"2")
 	if got.Code != 0 || got.Err != "" {
-		t.Errorf("saving with a leader: %+v", got)
+		t.Errorf("saving with a leader: got %+v, want exit code 0 and no message", got)
 	}
 }

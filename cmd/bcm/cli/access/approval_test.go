@@ -21,16 +21,19 @@ func TestApprovals(t *testing.T) {
 	clitest.Golden(t, "approval-show.txt", w.Run("approval", "show", "a1").Out)
 
 	if got := w.Run("approval", "list", "-q"); got.Out != "a1\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want the output %q", got, "a1\n")
 	}
 	got := w.Run("approval", "grant", "a1")
-	if got.Code != 0 || got.Out != "approval a1 is granted; the change was made\n" {
-		t.Errorf("%+v", got)
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+	if want := "approval a1 is granted; the change was made\n"; got.Out != want {
+		t.Errorf("got %+v, want the output %q", got, want)
 	}
 
 	got = w.Run("approval", "deny", "a1")
 	if got.Code != 0 || got.Out != "approval a1 is denied\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 0 and the output %q", got, "approval a1 is denied\n")
 	}
 	if got := w.Run("approval", "grant", "a1", "--json"); !clitest.SameJSON(t, got.Out, approvalRow) {
 		t.Errorf("wrote %s", got.Out)
@@ -39,14 +42,17 @@ func TestApprovals(t *testing.T) {
 	w = clitest.New(t).On("POST /v1/approvals/a1/grant", 403,
 		`{"status":403,"code":"denied","detail":"approval a1 must be granted by another user"}`)
 	got = w.Run("approval", "grant", "a1")
-	if got.Code != 1 || got.Err != "bcm: approval a1 must be granted by another user\n" {
-		t.Errorf("%+v", got)
+	if got.Code != 1 {
+		t.Errorf("got %+v, want exit code 1", got)
+	}
+	if want := "bcm: approval a1 must be granted by another user\n"; got.Err != want {
+		t.Errorf("got %+v, want the message %q", got, want)
 	}
 
 	for _, bad := range []string{"approval grant", "approval deny a1 a2", "approval show"} {
 		got := clitest.New(t).Run(strings.Fields(bad)...)
 		if got.Code != usage.ExitUsage || got.Err == "" {
-			t.Errorf("%s: %+v", bad, got)
+			t.Errorf("%s: got %+v, want exit code %d and a message", bad, got, usage.ExitUsage)
 		}
 	}
 }

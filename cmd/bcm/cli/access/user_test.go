@@ -19,8 +19,11 @@ import (
 func TestUserExplainDenied(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/access/explain", 200, `{"allowed":false,"text":"ada lacks it"}`)
 	got := w.Run("user", "explain", "ada", "cluster:write")
-	if got.Code != usage.ExitUnmet || !strings.Contains(got.Err, "ada lacks it") || got.Out != "" {
-		t.Errorf("%+v", got)
+	if got.Code != usage.ExitUnmet || !strings.Contains(got.Err, "ada lacks it") {
+		t.Errorf("got %+v, want exit code %d and %q in the message", got, usage.ExitUnmet, "ada lacks it")
+	}
+	if got.Out != "" {
+		t.Errorf("got %+v, want no output", got)
 	}
 }
 
@@ -29,17 +32,21 @@ func TestUserPasswd(t *testing.T) {
 	w.Terminal = true
 	w.Secrets = []string{"old one", "a new secret", "a new secret"}
 	got := w.Run("user", "passwd")
-	if got.Code != 0 ||
-		w.Requests[0] != `POST /v1/me/password {"new_password":"a new secret","old_password":"old one"}` {
-		t.Errorf("%+v, asked %s", got, w.LastRequest())
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+
+	wantRequest := `POST /v1/me/password {"new_password":"a new secret","old_password":"old one"}`
+	if w.Requests[0] != wantRequest {
+		t.Errorf("got %q, want the first request %q", w.Requests, wantRequest)
 	}
 
 	w.Terminal = false
 	if got := w.Run("user", "passwd", "--old-password-file", "-", "--password-file", "-"); got.Code != usage.ExitUsage {
-		t.Errorf("both from standard input: %+v", got)
+		t.Errorf("both from standard input: got %+v, want exit code %d", got, usage.ExitUsage)
 	}
 	if got := w.Run("user", "passwd"); got.Code != usage.ExitUsage {
-		t.Errorf("without a terminal: %+v", got)
+		t.Errorf("without a terminal: got %+v, want exit code %d", got, usage.ExitUsage)
 	}
 }
 
@@ -60,12 +67,24 @@ func TestUserImport(t *testing.T) {
 		"bob,second secret,,false\n")
 	slices.Sort(w.Requests) // created concurrently, so in any order
 
-	if got.Code != 0 ||
-		got.Out != "line 2: user ada is created\nline 3: user bob is created\n" ||
-		len(w.Requests) != 2 ||
-		w.Requests[0] != `POST /v1/users {"name":"ada","password":"first secret","groups":["Operators","Auditors"]}` ||
-		w.Requests[1] != `POST /v1/users {"name":"bob","password":"second secret","groups":[],"enabled":false}` {
-		t.Errorf("CSV: %+v, asked %q", got, w.Requests)
+	if got.Code != 0 {
+		t.Errorf("CSV: got %+v, want exit code 0", got)
+	}
+	if want := "line 2: user ada is created\nline 3: user bob is created\n"; got.Out != want {
+		t.Errorf("CSV: got %+v, want the output %q", got, want)
+	}
+	if len(w.Requests) != 2 {
+		t.Fatalf("CSV: got %q, want 2 requests", w.Requests)
+	}
+
+	wantRequest := `POST /v1/users {"name":"ada","password":"first secret","groups":["Operators","Auditors"]}`
+	if w.Requests[0] != wantRequest {
+		t.Errorf("CSV: got %q, want the first request %q", w.Requests, wantRequest)
+	}
+
+	wantSecondRequest := `POST /v1/users {"name":"bob","password":"second secret","groups":[],"enabled":false}`
+	if w.Requests[1] != wantSecondRequest {
+		t.Errorf("CSV: got %q, want the second request %q", w.Requests, wantSecondRequest)
 	}
 
 	utf16 := []byte{0xff, 0xfe}
@@ -80,18 +99,27 @@ func TestUserImport(t *testing.T) {
 		"Unicode text": string(utf16),
 	} {
 		got := load(text)
-		if got.Code != 0 ||
-			len(w.Requests) != 1 ||
-			w.Requests[0] != `POST /v1/users {"name":"ada","password":"first `+
-				`secret","full_name":"Ada Müller","groups":[],"enabled":true}` {
-			t.Errorf("%s: %+v, asked %q", name, got, w.Requests)
+		if got.Code != 0 {
+			t.Errorf("%s: got %+v, want exit code 0", name, got)
+		}
+		if len(w.Requests) != 1 {
+			t.Fatalf("%s: got %q, want 1 request", name, w.Requests)
+		}
+
+		wantRequest := `POST /v1/users {"name":"ada","password":"first ` +
+			`secret","full_name":"Ada Müller","groups":[],"enabled":true}`
+		if w.Requests[0] != wantRequest {
+			t.Errorf("%s: got %q, want the first request %q", name, w.Requests, wantRequest)
 		}
 	}
 
 	got = load("{\"name\":\"ada\",\"password\":\"first secret\"}\n\n" +
 		"{\"name\":\"bob\",\"password\":\"second secret\",\"email\":\"b@x\"}\n")
-	if got.Code != 0 || got.Out != "line 1: user ada is created\nline 3: user bob is created\n" {
-		t.Errorf("JSON: %+v", got)
+	if got.Code != 0 {
+		t.Errorf("JSON: got %+v, want exit code 0", got)
+	}
+	if want := "line 1: user ada is created\nline 3: user bob is created\n"; got.Out != want {
+		t.Errorf("JSON: got %+v, want the output %q", got, want)
 	}
 
 	for name, text := range map[string]string{
@@ -112,13 +140,19 @@ func TestUserImport(t *testing.T) {
 		"a nameless cell":  "name,password,\nada,first secret,x\n",
 	} {
 		got := load(text)
-		if got.Code != usage.ExitUsage || len(w.Requests) > 0 || strings.Contains(got.Err+got.Out, "first secret") {
-			t.Errorf("%s: %+v, asked %q", name, got, w.Requests)
+		if got.Code != usage.ExitUsage {
+			t.Errorf("%s: got %+v, want exit code %d", name, got, usage.ExitUsage)
+		}
+		if len(w.Requests) > 0 {
+			t.Errorf("%s: got %q, want no request", name, w.Requests)
+		}
+		if strings.Contains(got.Err+got.Out, "first secret") {
+			t.Errorf("%s: got %+v, want no %q in the text", name, got, "first secret")
 		}
 	}
 
 	if got := w.Run("user", "import", file+"-gone"); got.Code != usage.ExitFailed {
-		t.Errorf("no file: %+v", got)
+		t.Errorf("no file: got %+v, want exit code %d", got, usage.ExitFailed)
 	}
 }
 
@@ -132,10 +166,14 @@ func TestUserImportRefusesSpacesAroundPasswords(t *testing.T) {
 	} {
 		w.Stdin = text
 		got := w.Run("user", "import", "-")
-		if got.Code != usage.ExitUsage ||
-			len(w.Requests) > 0 ||
-			!strings.Contains(got.Err, "line 2: the password begins or ends with a space") {
-			t.Errorf("%q: %+v, asked %q", text, got, w.Requests)
+		if got.Code != usage.ExitUsage {
+			t.Errorf("%q: got %+v, want exit code %d", text, got, usage.ExitUsage)
+		}
+		if len(w.Requests) > 0 {
+			t.Errorf("%q: got %q, want no request", text, w.Requests)
+		}
+		if want := "line 2: the password begins or ends with a space"; !strings.Contains(got.Err, want) {
+			t.Errorf("%q: got %+v, want %q in the message", text, got, want)
 		}
 	}
 }
@@ -172,8 +210,14 @@ func TestUserImportFormats(t *testing.T) {
 
 		w.Requests = nil
 		got := w.Run("user", "import", file)
-		if got.Code != 0 || len(w.Requests) != 1 || w.Requests[0] != want {
-			t.Errorf("%s: %+v, asked %q", name, got, w.Requests)
+		if got.Code != 0 {
+			t.Errorf("%s: got %+v, want exit code 0", name, got)
+		}
+		if len(w.Requests) != 1 {
+			t.Fatalf("%s: got %q, want 1 request", name, w.Requests)
+		}
+		if w.Requests[0] != want {
+			t.Errorf("%s: got %q, want the first request %q", name, w.Requests, want)
 		}
 	}
 
@@ -184,8 +228,14 @@ func TestUserImportFormats(t *testing.T) {
 
 		w.Requests = nil
 		got := w.Run("user", "import", file)
-		if got.Code != 0 || len(w.Requests) != 1 || !strings.Contains(w.Requests[0], `"enabled":true`) {
-			t.Errorf("%s: %+v, asked %q", yes, got, w.Requests)
+		if got.Code != 0 {
+			t.Errorf("%s: got %+v, want exit code 0", yes, got)
+		}
+		if len(w.Requests) != 1 {
+			t.Fatalf("%s: got %q, want 1 request", yes, w.Requests)
+		}
+		if !strings.Contains(w.Requests[0], `"enabled":true`) {
+			t.Errorf("%s: got %q, want %q in the first request", yes, w.Requests, `"enabled":true`)
 		}
 	}
 }
@@ -207,12 +257,20 @@ func TestUserImportContinuesAfterError(t *testing.T) {
 
 	w.Stdin = "name,password\nada,first secret\nbob,second secret\n"
 	got := w.Run("user", "import", "-")
-	if got.Code != usage.ExitFailed ||
-		got.Out != "line 3: user bob is created\n" ||
-		!strings.Contains(got.Err, "line 2: user ada is not created: user ada exists already") ||
-		!strings.Contains(got.Err, "1 of 2 users") ||
-		strings.Contains(got.Err, "secret") {
-		t.Errorf("%+v", got)
+	if got.Code != usage.ExitFailed {
+		t.Errorf("got %+v, want exit code %d", got, usage.ExitFailed)
+	}
+	if want := "line 3: user bob is created\n"; got.Out != want {
+		t.Errorf("got %+v, want the output %q", got, want)
+	}
+	if want := "line 2: user ada is not created: user ada exists already"; !strings.Contains(got.Err, want) {
+		t.Errorf("got %+v, want %q in the message", got, want)
+	}
+	if !strings.Contains(got.Err, "1 of 2 users") {
+		t.Errorf("got %+v, want %q in the message", got, "1 of 2 users")
+	}
+	if strings.Contains(got.Err, "secret") {
+		t.Errorf("got %+v, want no %q in the message", got, "secret")
 	}
 }
 
@@ -240,8 +298,12 @@ func TestUserImportIsParallel(t *testing.T) {
 
 	w.Stdin = "name,password\nada,first secret\nbob,second secret\neve,third secret\n"
 	got := w.Run("user", "import", "-")
-	if got.Code != 0 ||
-		got.Out != "line 2: user ada is created\nline 3: user bob is created\nline 4: user eve is created\n" {
-		t.Errorf("%+v", got)
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+
+	wantOutput := "line 2: user ada is created\nline 3: user bob is created\nline 4: user eve is created\n"
+	if got.Out != wantOutput {
+		t.Errorf("got %+v, want the output %q", got, wantOutput)
 	}
 }

@@ -16,7 +16,7 @@ func TestWatchComplete(t *testing.T) {
 			`{"id":"b1","status":"warning","error":"d/f: permission denied","stats":{"warnings":1}}`)
 		got := w.Run(strings.Fields("backup watch b1" + flags)...)
 		if got.Code != code || !strings.Contains(got.Out+got.Err, "permission denied") {
-			t.Errorf("%q: %+v", flags, got)
+			t.Errorf("%q: got %+v, want exit code %d and %q in the text", flags, got, code, "permission denied")
 		}
 	}
 }

@@ -38,7 +38,7 @@ func TestDrills(t *testing.T) {
 		t.Errorf("wrote %s", got.Out)
 	}
 	if got := w.Run("drill", "list", "-q"); got.Out != "d2\nd1\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want the output %q", got, "d2\nd1\n")
 	}
 }
 
@@ -46,21 +46,26 @@ func TestDrills(t *testing.T) {
 func TestBackupDrill(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/backups/b1/drill", 202, drillRow).On("GET /v1/drills/d1", 200, drillRow)
 	got := w.Run("backup", "drill", "b1", "--files", "20", "--node", "backup-1")
-	if got.Code != 0 || !strings.Contains(got.Out, "a sample of backup b1 was restored") ||
-		w.Requests[0] != `POST /v1/backups/b1/drill {"files":20,"node":"backup-1"}` {
-		t.Errorf("%+v, asked %q", got, w.Requests)
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+	if want := "a sample of backup b1 was restored"; !strings.Contains(got.Out, want) {
+		t.Errorf("got %+v, want %q in the output", got, want)
+	}
+	if want := `POST /v1/backups/b1/drill {"files":20,"node":"backup-1"}`; w.Requests[0] != want {
+		t.Errorf("got %q, want the first request %q", w.Requests, want)
 	}
 
 	w = clitest.New(t).On("POST /v1/backups/b1/drill", 202, failedDrill).On("GET /v1/drills/d2", 200, failedDrill)
 	got = w.Run("backup", "drill", "b1")
 	if got.Code != usage.ExitUnmet || !strings.Contains(got.Err, "2 of 20 files differ") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code %d and %q in the message", got, usage.ExitUnmet, "2 of 20 files differ")
 	}
 
 	for _, bad := range []string{"backup drill", "backup drill b1 b2", "backup drill b1 --files many", "drill show"} {
 		got := clitest.New(t).Run(strings.Fields(bad)...)
 		if got.Code != usage.ExitUsage || got.Err == "" {
-			t.Errorf("%s: %+v", bad, got)
+			t.Errorf("%s: got %+v, want exit code %d and a message", bad, got, usage.ExitUsage)
 		}
 	}
 }

@@ -68,8 +68,12 @@ func TestBadReadersFlagsSendNothing(t *testing.T) {
 	} {
 		w := clitest.New(t)
 		got := w.Run(strings.Fields(line)...)
-		if got.Code != usage.ExitUsage || !strings.Contains(got.Err, "write a number") || len(w.Requests) > 0 {
-			t.Errorf("%s: got %+v after %q, want a usage error and no request", line, got, w.Requests)
+		if got.Code != usage.ExitUsage || !strings.Contains(got.Err, "write a number") {
+			t.Errorf("%s: got %+v, want exit code %d and %q in the message",
+				line, got, usage.ExitUsage, "write a number")
+		}
+		if len(w.Requests) > 0 {
+			t.Errorf("%s: got %q, want no request", line, w.Requests)
 		}
 	}
 }

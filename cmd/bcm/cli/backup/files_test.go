@@ -24,11 +24,14 @@ func TestFiles(t *testing.T) {
 	clitest.Golden(t, "files.txt", got.Out)
 
 	if !strings.Contains(w.LastRequest(), "path=%2Fetc") {
-		t.Errorf("asked %s", w.LastRequest())
+		t.Errorf("got %q, want %q in the last request", w.Requests, "path=%2Fetc")
 	}
 	got = w.Run("backup", "files", "b1", "-q")
-	if got.Out != "/etc/ssl\n/etc/hosts\n/etc/mtab\n" || w.LastRequest() != "GET /v1/backups/b1/files?path=%2F" {
-		t.Errorf("%+v, asked %s", got, w.LastRequest())
+	if want := "/etc/ssl\n/etc/hosts\n/etc/mtab\n"; got.Out != want {
+		t.Errorf("got %+v, want the output %q", got, want)
+	}
+	if want := "GET /v1/backups/b1/files?path=%2F"; w.LastRequest() != want {
+		t.Errorf("got %q, want the last request %q", w.Requests, want)
 	}
 }
 
@@ -48,15 +51,15 @@ func TestGetFile(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/backups/b1/files/content", 200, "line\x00\n")
 	got := w.Run("backup", "files", "b1", "/etc/hosts", "--get", "-")
 	if got.Out != "line\x00\n" || got.Code != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want the output %q and exit code 0", got, "line\x00\n")
 	}
-	if w.LastRequest() != "GET /v1/backups/b1/files/content?path=%2Fetc%2Fhosts" {
-		t.Errorf("asked %s", w.LastRequest())
+	if want := "GET /v1/backups/b1/files/content?path=%2Fetc%2Fhosts"; w.LastRequest() != want {
+		t.Errorf("got %q, want the last request %q", w.Requests, want)
 	}
 
 	to := filepath.Join(t.TempDir(), "hosts")
 	if got := w.Run("backup", "files", "b1", "/etc/hosts", "--get", to); got.Code != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 0", got)
 	}
 	data, err := os.ReadFile(to)
 	if err != nil || string(data) != "line\x00\n" {
@@ -65,6 +68,6 @@ func TestGetFile(t *testing.T) {
 
 	got = w.Run("backup", "files", "b1", "/etc/hosts", "--get", to)
 	if got.Code != 2 || !strings.Contains(got.Err, "already exists") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 2 and %q in the message", got, "already exists")
 	}
 }

@@ -27,18 +27,23 @@ func TestFind(t *testing.T) {
 	got := w.Run("backup", "find", "hosts", "--client", "web-1", "--from", "30d", "--task", "files")
 	clitest.Golden(t, "find.txt", got.Out)
 
-	if w.LastRequest() != "GET /v1/clients/web-1/files?from=2026-01-30T12%3A00%3A00Z&limit=100&name=hosts&task=files" ||
-		got.Err != "" ||
-		got.Code != 0 {
-		t.Errorf("asked %s, %+v", w.LastRequest(), got)
+	wantRequest := "GET /v1/clients/web-1/files?from=2026-01-30T12%3A00%3A00Z&limit=100&name=hosts&task=files"
+	if w.LastRequest() != wantRequest {
+		t.Errorf("got %q, want the last request %q", w.Requests, wantRequest)
+	}
+	if got.Err != "" {
+		t.Errorf("got %+v, want no message", got)
+	}
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
 	}
 
 	if got := w.Run("backup", "find", "hosts", "--client", "web-1", "-q"); got.Out != "/etc/hosts\n/etc/hosts.d\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want the output %q", got, "/etc/hosts\n/etc/hosts.d\n")
 	}
 	got = w.Run("backup", "find", "hosts", "--client", "web-1", "--json")
 	if !strings.Contains(got.Out, `"searched": 42`) {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want %q in the output", got, `"searched": 42`)
 	}
 }
 
@@ -59,11 +64,14 @@ func TestFindReportsPartialResults(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/clients/web-1/files", 200,
 		`{"items":[`+foundRow+`],"total":300,"next":"x","backups":42,"searched":7,"partial":true}`)
 	got := w.Run("backup", "find", "hosts", "--client", "web-1")
-	if got.Code != 0 ||
-		!strings.Contains(got.Err, "showing 1 of 300 matches") ||
-		!strings.Contains(got.Err, "7 of 42 backups") ||
-		!strings.Contains(got.Err, "there may be more matches") {
-		t.Errorf("%+v", got)
+	if got.Code != 0 || !strings.Contains(got.Err, "showing 1 of 300 matches") {
+		t.Errorf("got %+v, want exit code 0 and %q in the message", got, "showing 1 of 300 matches")
+	}
+	if !strings.Contains(got.Err, "7 of 42 backups") {
+		t.Errorf("got %+v, want %q in the message", got, "7 of 42 backups")
+	}
+	if !strings.Contains(got.Err, "there may be more matches") {
+		t.Errorf("got %+v, want %q in the message", got, "there may be more matches")
 	}
 }
 
@@ -82,19 +90,26 @@ func TestFindAnywhere(t *testing.T) {
 	got := w.Run("backup", "find", "hosts")
 	clitest.Golden(t, "findall.txt", got.Out)
 
-	if w.LastRequest() != "GET /v1/files?limit=100&name=hosts" ||
-		got.Err != "client far was not searched completely: storage-2 is offline\n" ||
-		got.Code != 0 {
-		t.Errorf("asked %s, %+v", w.LastRequest(), got)
+	if want := "GET /v1/files?limit=100&name=hosts"; w.LastRequest() != want {
+		t.Errorf("got %q, want the last request %q", w.Requests, want)
+	}
+	if want := "client far was not searched completely: storage-2 is offline\n"; got.Err != want {
+		t.Errorf("got %+v, want the message %q", got, want)
+	}
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
 	}
 
 	got = w.Run("backup", "find", "hosts", "--limit", "1", "-q")
-	if got.Out != "new:/etc/hosts\n" || !strings.Contains(got.Err, "showing 1 file; 3 of 3 clients searched") {
-		t.Errorf("%+v", got)
+	if got.Out != "new:/etc/hosts\n" {
+		t.Errorf("got %+v, want the output %q", got, "new:/etc/hosts\n")
+	}
+	if want := "showing 1 file; 3 of 3 clients searched"; !strings.Contains(got.Err, want) {
+		t.Errorf("got %+v, want %q in the message", got, want)
 	}
 	got = w.Run("backup", "find", "hosts", "--task", "files")
 	if got.Code != 2 || !strings.Contains(got.Err, "--client") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 2 and %q in the message", got, "--client")
 	}
 }
 
@@ -103,11 +118,11 @@ func TestHistory(t *testing.T) {
 	got := w.Run("backup", "history", "/etc/hosts", "--client", "web-1")
 	clitest.Golden(t, "history.txt", got.Out)
 
-	if w.LastRequest() != "GET /v1/clients/web-1/history?path=%2Fetc%2Fhosts" {
-		t.Errorf("asked %s", w.LastRequest())
+	if want := "GET /v1/clients/web-1/history?path=%2Fetc%2Fhosts"; w.LastRequest() != want {
+		t.Errorf("got %q, want the last request %q", w.Requests, want)
 	}
 	if got := w.Run("backup", "history", "/etc/hosts", "--client", "web-1", "-q"); got.Out != "b7\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want the output %q", got, "b7\n")
 	}
 }
 
@@ -119,10 +134,14 @@ func TestHistoryNotFound(t *testing.T) {
 			[]string{"backup", "history", "/etc/hots", "--client", "web-1"},
 			strings.Fields(format)...,
 		)...)
-		if got.Code != 1 ||
-			!strings.Contains(got.Err, "no searched backup of client web-1 has /etc/hots") ||
-			!strings.Contains(got.Err, "bcm backup find") {
-			t.Errorf("%q: %+v", format, got)
+		if got.Code != 1 {
+			t.Errorf("%q: got %+v, want exit code 1", format, got)
+		}
+		if want := "no searched backup of client web-1 has /etc/hots"; !strings.Contains(got.Err, want) {
+			t.Errorf("%q: got %+v, want %q in the message", format, got, want)
+		}
+		if !strings.Contains(got.Err, "bcm backup find") {
+			t.Errorf("%q: got %+v, want %q in the message", format, got, "bcm backup find")
 		}
 
 		if want := map[string]string{"--json": "[]\n"}[format]; got.Out != want {
@@ -137,7 +156,7 @@ func TestInvalidFind(t *testing.T) {
 		{"find", "x", "--client", "c", "--from", "soon"}} {
 		got := w.Run(append([]string{"backup"}, args...)...)
 		if got.Code != 2 || len(w.Requests) > 0 {
-			t.Errorf("%v: %+v, asked %v", args, got, w.Requests)
+			t.Errorf("%v: got %+v after %q, want exit code 2 and no request", args, got, w.Requests)
 		}
 	}
 }
@@ -155,17 +174,17 @@ func TestDryRun(t *testing.T) {
 		"          and 9 more\nsame      1\n" +
 		"files added after the backup stay; --exact removes them\n"
 	if got.Code != 0 || got.Out != want {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 0 and the output %q", got, want)
 	}
 
 	want = `POST /v1/backups/b9/restore {"dry_run":true,"origin":true,"overwrite":"beside","paths":["/etc/a","/etc/b"]}`
 	if w.Requests[0] != want {
-		t.Errorf("asked %s", w.Requests[0])
+		t.Errorf("got %q, want the first request %q", w.Requests, want)
 	}
 
 	for _, args := range [][]string{{"--origin", "--target", "/t"}, {"--target", "/t"}, {}} {
 		if got := w.Run(append([]string{"backup", "restore", "b9"}, args...)...); got.Code != 2 {
-			t.Errorf("%v: %+v", args, got)
+			t.Errorf("%v: got %+v, want exit code 2", args, got)
 		}
 	}
 }
@@ -174,8 +193,11 @@ func TestDownload(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/backups/b1/files/archive", 200, "packed")
 	to := filepath.Join(t.TempDir(), "etc.zip")
 	got := w.Run("backup", "download", "b1", "--path", "/etc", "-o", to)
-	if got.Code != 0 || w.LastRequest() != "GET /v1/backups/b1/files/archive?format=zip&path=%2Fetc" {
-		t.Errorf("%+v, asked %s", got, w.LastRequest())
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+	if want := "GET /v1/backups/b1/files/archive?format=zip&path=%2Fetc"; w.LastRequest() != want {
+		t.Errorf("got %q, want the last request %q", w.Requests, want)
 	}
 
 	data, err := os.ReadFile(to)
@@ -183,7 +205,7 @@ func TestDownload(t *testing.T) {
 		t.Errorf("%q %v", data, err)
 	}
 	if got := w.Run("backup", "download", "b1"); got.Code != 2 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 2", got)
 	}
 }
 
@@ -199,8 +221,11 @@ func TestInterruptedDownloadLeavesNoFile(t *testing.T) {
 	dir := t.TempDir()
 	got := w.Run("backup", "download", "b1", "-o", filepath.Join(dir, "all.tar.gz"))
 	left, err := os.ReadDir(dir)
-	if got.Code != 1 || err != nil || len(left) > 0 {
-		t.Errorf("%+v, left %v, %v", got, left, err)
+	if got.Code != 1 {
+		t.Errorf("%+v", got)
+	}
+	if err != nil || len(left) > 0 {
+		t.Errorf("got the files %v (%v), want none", left, err)
 	}
 }
 

@@ -40,6 +40,6 @@ func TestGiveUpListsAffectedBackups(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/jobs", 200, hit)
 	got := w.Run("repository", "scrub", "r", "--give-up")
 	if got.Code != 2 || !strings.Contains(got.Err, "to confirm, add --yes") {
-		t.Errorf("without a terminal: %+v", got)
+		t.Errorf("without a terminal: got %+v, want exit code 2 and %q in the message", got, "to confirm, add --yes")
 	}
 }

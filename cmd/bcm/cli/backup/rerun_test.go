@@ -27,8 +27,14 @@ func TestRerunFailed(t *testing.T) {
 	w.On("POST /v1/backups/b2/rerun", 409, `{"code":"conflict","detail":"task mail is running already"}`)
 
 	got := w.Run("backup", "rerun", "--failed", "--since", "12h")
-	if got.Code != 0 || got.Out != "task web is repeated as backup b7\n" || !strings.Contains(got.Err, "task mail: ") {
-		t.Errorf("%+v", got)
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+	if want := "task web is repeated as backup b7\n"; got.Out != want {
+		t.Errorf("got %+v, want the output %q", got, want)
+	}
+	if !strings.Contains(got.Err, "task mail: ") {
+		t.Errorf("got %+v, want %q in the message", got, "task mail: ")
 	}
 	first := w.Requests[0]
 	if !strings.Contains(first, "status=failed") || !strings.Contains(first, "from=2026-03-01T00") {
@@ -39,7 +45,7 @@ func TestRerunFailed(t *testing.T) {
 	w.On("GET /v1/backups", 200, none)
 	got = w.Run("backup", "rerun", "--failed")
 	if got.Code != 0 || !strings.Contains(got.Out, "no task") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 0 and %q in the output", got, "no task")
 	}
 
 	for _, bad := range []string{
@@ -49,7 +55,7 @@ func TestRerunFailed(t *testing.T) {
 		"backup rerun --failed --since soon",
 	} {
 		if got := clitest.New(t).Run(strings.Fields(bad)...); got.Code != usage.ExitUsage {
-			t.Errorf("%s: %+v", bad, got)
+			t.Errorf("%s: got %+v, want exit code %d", bad, got, usage.ExitUsage)
 		}
 	}
 }

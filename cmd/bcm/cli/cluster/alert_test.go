@@ -18,28 +18,38 @@ func TestAlerts(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/alerts", 200, rows)
 
 	got := w.Run("alert", "list")
-	if got.Code != 3 || !strings.Contains(got.Err, "2 alerts") || w.LastRequest() != "GET /v1/alerts" {
-		t.Errorf("asked %s: %+v", w.LastRequest(), got)
+	if got.Code != 3 || !strings.Contains(got.Err, "2 alerts") {
+		t.Errorf("got %+v, want exit code 3 and %q in the message", got, "2 alerts")
+	}
+	if w.LastRequest() != "GET /v1/alerts" {
+		t.Errorf("got %q, want the last request %q", w.Requests, "GET /v1/alerts")
 	}
 
 	clitest.Golden(t, "list-alerts.txt", got.Out)
 	got = w.Run("alert", "list", "-q")
 	if got.Out != "n2\ncl\n" || got.Code != 3 {
-		t.Errorf("ids: %+v", got)
+		t.Errorf("ids: got %+v, want the output %q and exit code 3", got, "n2\ncl\n")
 	}
 
 	got = w.Run("alert", "list", "--json")
-	if !strings.HasPrefix(got.Out, "[") || !strings.Contains(got.Out, `"kind": "node_offline"`) || got.Code != 3 {
-		t.Errorf("JSON: %+v", got)
+	if !strings.HasPrefix(got.Out, "[") || !strings.Contains(got.Out, `"kind": "node_offline"`) {
+		t.Errorf("JSON: got %+v, want %q at the start of the output and %q in the output",
+			got, "[", `"kind": "node_offline"`)
+	}
+	if got.Code != 3 {
+		t.Errorf("JSON: got %+v, want exit code 3", got)
 	}
 	if got := w.Run("alert", "list", "--json", "-q"); got.Code != 2 {
-		t.Errorf("both: %+v", got)
+		t.Errorf("both: got %+v, want exit code 2", got)
 	}
 
 	well := clitest.New(t).On("GET /v1/alerts", 200, `{"items":[],"total":0}`)
 	got = well.Run("alert", "list")
-	if got.Code != 0 || got.Out != "" || got.Err != "no alerts\n" {
-		t.Errorf("nothing is wrong: %+v", got)
+	if got.Code != 0 || got.Out != "" {
+		t.Errorf("nothing is wrong: got %+v, want exit code 0 and no output", got)
+	}
+	if got.Err != "no alerts\n" {
+		t.Errorf("nothing is wrong: got %+v, want the message %q", got, "no alerts\n")
 	}
 }
 
@@ -51,20 +61,24 @@ func TestSilenceAlerts(t *testing.T) {
 		On("PUT /v1/alerts/a1/silence", 200, "{}").On("DELETE /v1/alerts/a2/silence", 204, "")
 	for _, object := range []string{"backup-2", "n2", "nodes/backup-2"} {
 		got := w.Run("alert", "silence", "node_offline", object, "--reason", "known")
-		if got.Code != 0 || w.LastRequest() != `PUT /v1/alerts/a1/silence {"reason":"known"}` {
-			t.Errorf("%s: %+v, asked %s", object, got, w.LastRequest())
+		if got.Code != 0 {
+			t.Errorf("%s: got %+v, want exit code 0", object, got)
+		}
+		if want := `PUT /v1/alerts/a1/silence {"reason":"known"}`; w.LastRequest() != want {
+			t.Errorf("%s: got %q, want the last request %q", object, w.Requests, want)
 		}
 	}
 
 	got := w.Run("alert", "unsilence", "single_manager", "cluster")
 	if got.Code != 0 || w.LastRequest() != "DELETE /v1/alerts/a2/silence" {
-		t.Errorf("%+v, asked %s", got, w.LastRequest())
+		t.Errorf("got %+v after %q, want exit code 0 and the last request %q",
+			got, w.Requests, "DELETE /v1/alerts/a2/silence")
 	}
 	got = w.Run("alert", "silence", "node_offline", "backup-9")
 	if got.Code != 1 || !strings.Contains(got.Err, "bcm alert list shows") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 1 and %q in the message", got, "bcm alert list shows")
 	}
 	if got := w.Run("alert", "silence", "node_offline", "backup-2", "--for", "soon"); got.Code != 2 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 2", got)
 	}
 }

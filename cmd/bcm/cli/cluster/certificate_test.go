@@ -20,15 +20,18 @@ func TestWaitForCertificate(t *testing.T) {
 		On("GET /v1/certificates/p1", 200, served)
 
 	got := w.Run("cert", "issue", "sesam-1")
-	if got.Code != 0 || got.Out != "sesam-1 now uses certificate p1, valid until 2026-03-31T12:00:00Z (in 30d)\n" {
-		t.Errorf("%+v", got)
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+	if want := "sesam-1 now uses certificate p1, valid until 2026-03-31T12:00:00Z (in 30d)\n"; got.Out != want {
+		t.Errorf("got %+v, want the output %q", got, want)
 	}
 
 	w = clitest.New(t).On("POST /v1/certificates/p0/rotate", 201, clitest.HTTPSCertRow).
 		On("GET /v1/certificates/p1", 200, failed)
 	got = w.Run("cert", "rotate", "p0")
 	if got.Code != usage.ExitUnmet || !strings.Contains(got.Err, "it shows another one") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code %d and %q in the message", got, usage.ExitUnmet, "it shows another one")
 	}
 }
 
@@ -52,7 +55,7 @@ func TestCertificateDelayIsReported(t *testing.T) {
 		}
 		got := w.Run("cert", "issue", "sesam-1")
 		if got.Code != 0 || got.Err != wantText {
-			t.Errorf("%s: %+v", row, got)
+			t.Errorf("%s: got %+v, want exit code 0 and the message %q", row, got, wantText)
 		}
 	}
 }
@@ -73,9 +76,11 @@ func TestCertificateImport(t *testing.T) {
 	w.Stdin = "K"
 
 	got := w.Run("cert", "import", "sesam-1", "--cert", cert, "--key", "-", "--wait=false")
-	if got.Code != 0 ||
-		w.LastRequest() != `POST /v1/certificates {"certificate":"C","key":"K","node":"sesam-1"}` {
-		t.Errorf("%+v, asked %s", got, w.LastRequest())
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+	if want := `POST /v1/certificates {"certificate":"C","key":"K","node":"sesam-1"}`; w.LastRequest() != want {
+		t.Errorf("got %q, want the last request %q", w.Requests, want)
 	}
 
 	for _, bad := range []string{
@@ -89,8 +94,11 @@ func TestCertificateImport(t *testing.T) {
 	} {
 		w := clitest.New(t)
 		got := w.Run(strings.Fields(bad)...)
-		if got.Code != usage.ExitUsage || got.Err == "" || len(w.Requests) > 0 {
-			t.Errorf("%s: %+v, asked %q", bad, got, w.Requests)
+		if got.Code != usage.ExitUsage || got.Err == "" {
+			t.Errorf("%s: got %+v, want exit code %d and a message", bad, got, usage.ExitUsage)
+		}
+		if len(w.Requests) > 0 {
+			t.Errorf("%s: got %q, want no request", bad, w.Requests)
 		}
 	}
 }

@@ -38,8 +38,11 @@ func TestDebugWithUnavailableManagers(t *testing.T) {
 
 	file := filepath.Join(t.TempDir(), "debug.tar.gz")
 	got := w.Run("operator", "debug", file, "--for", "1ms")
-	if got.Code != 0 || strings.Count(got.Err, "m2: no manager answers") != 1 || strings.Count(got.Err, "\n") != 2 {
+	if got.Code != 0 {
 		t.Errorf("%+v", got)
+	}
+	if strings.Count(got.Err, "m2: no manager answers") != 1 || strings.Count(got.Err, "\n") != 2 {
+		t.Errorf("got the message %q, want two lines, one of them about m2", got.Err)
 	}
 
 	f, err := os.Open(file)
@@ -67,9 +70,10 @@ func TestDebugWithUnavailableManagers(t *testing.T) {
 		files[h.Name] = string(data)
 	}
 
-	if files["bcm-debug/m1/ready.txt"] != "[-]leader term 2\n" ||
-		files["bcm-debug/missing.txt"] == "" ||
-		len(files) != cluster.DiagnosticFiles+1 {
-		t.Errorf("%q", files)
+	if got, want := files["bcm-debug/m1/ready.txt"], "[-]leader term 2\n"; got != want {
+		t.Errorf("ready.txt has %q, want %q", got, want)
+	}
+	if files["bcm-debug/missing.txt"] == "" || len(files) != cluster.DiagnosticFiles+1 {
+		t.Errorf("got the files %q, want %d and missing.txt", files, cluster.DiagnosticFiles)
 	}
 }

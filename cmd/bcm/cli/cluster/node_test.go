@@ -61,10 +61,14 @@ func TestDrainWaits(t *testing.T) {
 		On("GET /v1/nodes/n1", 200, `{"mode":"draining","running":0,"drained":true}`)
 
 	got := w.Run("node", "drain", "n1", "--wait")
-	if got.Code != 0 ||
-		got.Err != "2 runs left\nnothing is running; its clients and data are moving to other nodes\n" ||
-		got.Out != "node n1 is drained: nothing runs on it, and it has no data\n" {
-		t.Errorf("%+v, asked %q", got, w.Requests)
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+	if want := "2 runs left\nnothing is running; its clients and data are moving to other nodes\n"; got.Err != want {
+		t.Errorf("got %+v, want the message %q", got, want)
+	}
+	if want := "node n1 is drained: nothing runs on it, and it has no data\n"; got.Out != want {
+		t.Errorf("got %+v, want the output %q", got, want)
 	}
 }
 
@@ -75,12 +79,12 @@ func TestDrainReportsReason(t *testing.T) {
 		On("GET /v1/nodes/n1", 200, `{"mode":"draining","running":0,"drained":true}`)
 	got := w.Run("node", "drain", "n1")
 	if got.Code != 0 || got.Err != "no other storage will do\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 0 and the message %q", got, "no other storage will do\n")
 	}
 
 	got = w.Run("node", "drain", "n1", "--wait")
-	if got.Err != "nothing is running, but data is left: no other storage will do\n" {
-		t.Errorf("%+v", got)
+	if want := "nothing is running, but data is left: no other storage will do\n"; got.Err != want {
+		t.Errorf("got %+v, want the message %q", got, want)
 	}
 }
 
@@ -89,7 +93,10 @@ func TestDrainCancelled(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/nodes/n1/drain", 200, clitest.NodeRow).
 		On("GET /v1/nodes/n1", 200, `{"mode":"active"}`)
 	got := w.Run("node", "drain", "n1", "--wait")
-	if got.Code != 1 || !strings.Contains(got.Err, "node n1 is now in mode active") {
-		t.Errorf("%+v", got)
+	if got.Code != 1 {
+		t.Errorf("got %+v, want exit code 1", got)
+	}
+	if want := "node n1 is now in mode active"; !strings.Contains(got.Err, want) {
+		t.Errorf("got %+v, want %q in the message", got, want)
 	}
 }

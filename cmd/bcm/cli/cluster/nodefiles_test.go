@@ -20,14 +20,15 @@ func TestNodeFiles(t *testing.T) {
 	got := w.Run("node", "files", "backup-1", "/srv")
 	clitest.Golden(t, "node-files.txt", got.Out)
 
-	if got.Code != 0 ||
-		!strings.Contains(got.Err, "4 of 70,000 entries") ||
-		w.LastRequest() != "GET /v1/nodes/backup-1/files?path=%2Fsrv" {
-		t.Errorf("%+v, asked %s", got, w.LastRequest())
+	if got.Code != 0 || !strings.Contains(got.Err, "4 of 70,000 entries") {
+		t.Errorf("got %+v, want exit code 0 and %q in the message", got, "4 of 70,000 entries")
+	}
+	if want := "GET /v1/nodes/backup-1/files?path=%2Fsrv"; w.LastRequest() != want {
+		t.Errorf("got %q, want the last request %q", w.Requests, want)
 	}
 
 	if got := w.Run("node", "files", "backup-1", "-q"); !strings.HasPrefix(got.Out, "/srv/web\n/srv/old\n") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want %q at the start of the output", got, "/srv/web\n/srv/old\n")
 	}
 
 	for prefix, want := range map[string]string{
@@ -36,7 +37,7 @@ func TestNodeFiles(t *testing.T) {
 		"/srv/":  "/srv/web/\n/srv/old/\n/srv/a.txt\n/srv/www\n",
 	} {
 		if got := w.Run("__complete", "node", "files", "backup-1", prefix); !strings.HasPrefix(got.Out, want+":") {
-			t.Errorf("completion of %q: %+v", prefix, got)
+			t.Errorf("completion of %q: got %+v, want %q at the start of the output", prefix, got, want+":")
 		}
 	}
 }
@@ -46,7 +47,10 @@ func TestUnreadableFolder(t *testing.T) {
 		`{"node":"backup-1","name":"root","path":"/root","type":"directory","readable":false,`+
 			`"problem":"permission denied","total":0,"items":[]}`)
 	got := w.Run("node", "files", "backup-1", "/root")
-	if got.Code != 1 || !strings.Contains(got.Err, "/root can't be read on backup-1: permission denied") {
-		t.Errorf("%+v", got)
+	if got.Code != 1 {
+		t.Errorf("got %+v, want exit code 1", got)
+	}
+	if want := "/root can't be read on backup-1: permission denied"; !strings.Contains(got.Err, want) {
+		t.Errorf("got %+v, want %q in the message", got, want)
 	}
 }

@@ -21,6 +21,6 @@ func TestRaftPeers(t *testing.T) {
 		t.Errorf("wrote %s", got.Out)
 	}
 	if got := w.Run("operator", "raft", "list-peers", "-q"); got.Out != "m1\nm2\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want the output %q", got, "m1\nm2\n")
 	}
 }

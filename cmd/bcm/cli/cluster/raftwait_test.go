@@ -46,8 +46,11 @@ func TestRaftWait(t *testing.T) {
 		}
 
 		got := w.Run("operator", "raft", "wait")
-		if got.Code != 0 || len(w.Requests) != c.requests || !strings.Contains(got.Err+got.Out, c.want) {
-			t.Errorf("%s: got %+v after %d requests, want %q after %d", name, got, len(w.Requests), c.want, c.requests)
+		if got.Code != 0 || !strings.Contains(got.Err+got.Out, c.want) {
+			t.Errorf("%s: got %+v, want success and %q", name, got, c.want)
+		}
+		if len(w.Requests) != c.requests {
+			t.Errorf("%s: got %d requests, want %d", name, len(w.Requests), c.requests)
 		}
 	}
 }

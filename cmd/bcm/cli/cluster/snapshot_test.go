@@ -58,7 +58,7 @@ func TestSnapshotSaveAndInspect(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "state")
 	got := w.Run("operator", "snapshot", "save", path)
 	if got.Code != 0 || !strings.Contains(got.Out, "state at index 1") {
-		t.Fatalf("%+v", got)
+		t.Fatalf("got %+v, want exit code 0 and %q in the output", got, "state at index 1")
 	}
 
 	saved, err := os.ReadFile(path)
@@ -71,17 +71,18 @@ func TestSnapshotSaveAndInspect(t *testing.T) {
 	}
 
 	got = w.Run("operator", "snapshot", "inspect", path)
-	if got.Code != 0 ||
-		!strings.Contains(got.Out, "groups        6\n") ||
-		!strings.Contains(got.Out, "Cluster       c1\n") {
-		t.Errorf("%+v", got)
+	if got.Code != 0 || !strings.Contains(got.Out, "groups        6\n") {
+		t.Errorf("got %+v, want exit code 0 and %q in the output", got, "groups        6\n")
+	}
+	if !strings.Contains(got.Out, "Cluster       c1\n") {
+		t.Errorf("got %+v, want %q in the output", got, "Cluster       c1\n")
 	}
 
 	if got := w.Run("operator", "snapshot", "inspect", path, "--json"); !strings.Contains(got.Out, `"groups": 6`) {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want %q in the output", got, `"groups": 6`)
 	}
 	if got := w.Run("operator", "snapshot", "save", path); got.Code != 2 {
-		t.Errorf("wrote over it: %+v", got)
+		t.Errorf("wrote over it: got %+v, want exit code 2", got)
 	}
 }
 
@@ -97,7 +98,7 @@ func TestDamagedSnapshots(t *testing.T) {
 			dir := t.TempDir()
 			w := clitest.New(t).On("GET /v1/cluster/snapshot", 200, string(data))
 			if got := w.Run("operator", "snapshot", "save", filepath.Join(dir, "state")); got.Code != 1 {
-				t.Errorf("%+v", got)
+				t.Errorf("got %+v, want exit code 1", got)
 			}
 
 			left, err := os.ReadDir(dir)
@@ -113,7 +114,7 @@ func TestDamagedSnapshots(t *testing.T) {
 			for _, verb := range []string{"inspect", "restore"} {
 				got := w.Run("operator", "snapshot", verb, path)
 				if got.Code != 1 || !strings.Contains(got.Err, "snapshot") {
-					t.Errorf("%s: %+v", verb, got)
+					t.Errorf("%s: got %+v, want exit code 1 and %q in the message", verb, got, "snapshot")
 				}
 			}
 
@@ -134,10 +135,11 @@ func TestSnapshotRestore(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/cluster/snapshot", 204, "")
 	got := w.Run("operator", "snapshot", "restore", path)
 	if got.Code != 2 || !strings.HasPrefix(w.LastRequest(), "GET ") {
-		t.Errorf("did not ask: %+v", got)
+		t.Errorf("did not ask: got %+v after %q, want exit code 2 and %q at the start of the last request",
+			got, w.Requests, "GET ")
 	}
 	if got := w.Run("operator", "snapshot", "restore", path, "--yes"); got.Code != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 0", got)
 	}
 	if want := "POST /v1/cluster/snapshot " + string(data); w.LastRequest() != want {
 		t.Errorf("sent %d bytes, wanted %d", len(w.LastRequest()), len(want))

@@ -11,7 +11,13 @@ func TestRemoveSeveral(t *testing.T) {
 		On("DELETE /v1/users/b", 409, `{"status":409,"code":"conflict","detail":"not b"}`).
 		On("DELETE /v1/users/c", 204, "")
 	got := w.Run("user", "remove", "a", "b", "c", "-y")
-	if got.Code != 1 || got.Out != "user a is removed\n" || got.Err != "bcm: not b\n" || len(w.Requests) != 2 {
-		t.Errorf("%+v, asked %q", got, w.Requests)
+	if got.Code != 1 || got.Out != "user a is removed\n" {
+		t.Errorf("got %+v, want exit code 1 and the output %q", got, "user a is removed\n")
+	}
+	if got.Err != "bcm: not b\n" {
+		t.Errorf("got %+v, want the message %q", got, "bcm: not b\n")
+	}
+	if len(w.Requests) != 2 {
+		t.Errorf("got %q, want 2 requests", w.Requests)
 	}
 }

@@ -29,7 +29,10 @@ func TestCompletion(t *testing.T) {
 			want:     "backup-1\tonline\n",
 			requests: "GET /v1/nodes?limit=200&q=ba",
 		},
-		{[]string{"node", "mode", "backup-1", ""}, "", "", "active\ndraining\nmaintenance\nstandalone\nmanaged\n", ""},
+		{
+			args: []string{"node", "mode", "backup-1", ""},
+			want: "active\ndraining\nmaintenance\nstandalone\nmanaged\n",
+		},
 		{
 			args:     []string{"user", "show", ""},
 			on:       "GET /v1/users",
@@ -58,10 +61,21 @@ func TestCompletion(t *testing.T) {
 			want:     "backup-1\tonline\n",
 			requests: "GET /v1/nodes?limit=200&role=backup-manager",
 		},
-		{[]string{"backup", "restore", "b1", "--overwrite", ""}, "", "", "never\nalways\nif-newer\nbeside\n", ""},
-		{[]string{"node", "list", "--status", ""}, "", "", "joining\nonline\ndegraded\noffline\nleft\n", ""},
-		{[]string{"node", "show", "x", ""}, "", "", "", ""},
-		{[]string{"user", "show", ""}, "GET /v1/users", "not JSON", "", "GET /v1/users?limit=200"},
+		{
+			args: []string{"backup", "restore", "b1", "--overwrite", ""},
+			want: "never\nalways\nif-newer\nbeside\n",
+		},
+		{
+			args: []string{"node", "list", "--status", ""},
+			want: "joining\nonline\ndegraded\noffline\nleft\n",
+		},
+		{args: []string{"node", "show", "x", ""}},
+		{
+			args:     []string{"user", "show", ""},
+			on:       "GET /v1/users",
+			body:     "not JSON",
+			requests: "GET /v1/users?limit=200",
+		},
 	} {
 		t.Run(strings.Join(c.args, " "), func(t *testing.T) {
 			w := clitest.New(t)

@@ -69,12 +69,18 @@ func TestDownloadResumes(t *testing.T) {
 			got := w.Run("backup", "files", "b1", "/f", "--get", to)
 
 			data, err := os.ReadFile(to)
-			if got.Code != c.code || c.code == 0 && string(data) != content || c.code != 0 && err == nil {
-				t.Errorf("%+v, %q, %v", got, data, err)
+			if got.Code != c.code {
+				t.Errorf("got %+v, want exit code %d", got, c.code)
+			}
+			if c.code == 0 && string(data) != content {
+				t.Errorf("got the file %q (%v), want %q", data, err, content)
 			}
 			left, err := os.ReadDir(filepath.Dir(to))
-			if err != nil || len(left) > 1 || c.code != 0 && len(left) > 0 {
-				t.Errorf("left behind: %v, %v", left, err)
+			if err != nil || len(left) > 1 {
+				t.Errorf("got the files %v (%v), want at most one", left, err)
+			}
+			if c.code != 0 && len(left) > 0 {
+				t.Errorf("got the files %v, want none after a failure", left)
 			}
 		})
 	}

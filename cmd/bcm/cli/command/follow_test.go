@@ -52,11 +52,11 @@ func TestWatch(t *testing.T) {
 				"128 B/s, 4s left\nbackup b9: succeeded\n",
 		},
 		{
-			"to a warning",
-			[]string{status("warning", `,"error":"one file was busy"`)},
-			0,
-			"backup b9 warning: 3 files, 2.00 KiB (1.00 KiB new) in 3s\nwith 1 warning: one file was busy\n",
-			"backup b9: warning\n",
+			name:   "to a warning",
+			states: []string{status("warning", `,"error":"one file was busy"`)},
+			code:   0,
+			out:    "backup b9 warning: 3 files, 2.00 KiB (1.00 KiB new) in 3s\nwith 1 warning: one file was busy\n",
+			errs:   "backup b9: warning\n",
 		},
 		{
 			name: "to several warnings",
@@ -68,12 +68,25 @@ func TestWatch(t *testing.T) {
 				"with 3 warnings: /a: gone; see all with: bcm backup log b9\n",
 			errs: "backup b9: warning\n",
 		},
-		{"to failure", []string{status("running"), status("failed", `,"error":"disk\u0007 full"`)}, 3, "",
-			"backup b9: running on backup-1\nbackup b9: failed\nbcm: backup b9: failed: disk\ufffd full\n"},
-		{"to cancellation", []string{status("cancelled")}, 3, "", "backup b9: cancelled\nbcm: backup b9: cancelled\n"},
-		{"over an interruption", []string{status("interrupted", `,"error":"node lost"`), status("succeeded")}, 0,
-			"backup b9 succeeded: 3 files, 2.00 KiB (1.00 KiB new) in 3s\n",
-			"backup b9: interrupted on backup-1: node lost\nbackup b9: succeeded\n"},
+		{
+			name:   "to failure",
+			states: []string{status("running"), status("failed", `,"error":"disk\u0007 full"`)},
+			code:   3,
+			errs:   "backup b9: running on backup-1\nbackup b9: failed\nbcm: backup b9: failed: disk\ufffd full\n",
+		},
+		{
+			name:   "to cancellation",
+			states: []string{status("cancelled")},
+			code:   3,
+			errs:   "backup b9: cancelled\nbcm: backup b9: cancelled\n",
+		},
+		{
+			name:   "over an interruption",
+			states: []string{status("interrupted", `,"error":"node lost"`), status("succeeded")},
+			code:   0,
+			out:    "backup b9 succeeded: 3 files, 2.00 KiB (1.00 KiB new) in 3s\n",
+			errs:   "backup b9: interrupted on backup-1: node lost\nbackup b9: succeeded\n",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := clitest.New(t)
@@ -82,9 +95,11 @@ func TestWatch(t *testing.T) {
 			}
 
 			got := w.Run("backup", "watch", "b9")
-			if got.Code != c.code || got.Out != c.out || got.Err != c.errs {
-				t.Errorf("code %d\nwrote  %q\nwanted %q\nsaid   %q\nwanted %q",
-					got.Code, got.Out, c.out, got.Err, c.errs)
+			if got.Code != c.code || got.Out != c.out {
+				t.Errorf("got %+v, want exit code %d and the output %q", got, c.code, c.out)
+			}
+			if got.Err != c.errs {
+				t.Errorf("got %+v, want the message %q", got, c.errs)
 			}
 		})
 	}
@@ -108,7 +123,7 @@ func TestWatchNotFound(t *testing.T) {
 		`{"status":404,"code":"not_found","detail":"no backup \"b9\"","request_id":"r"}`)
 	got := w.Run("backup", "watch", "b9")
 	if got.Code != 1 || got.Err != "bcm: no backup \"b9\"\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 1 and the message %q", got, "bcm: no backup \"b9\"\n")
 	}
 }
 
@@ -123,8 +138,11 @@ func TestWatchJSON(t *testing.T) {
 func TestRunAndWait(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/backups", 201, status("queued")).On("GET /v1/backups/b9", 200, status("succeeded"))
 	got := w.Run("backup", "run", "t1", "--wait", "-q")
-	if got.Code != 0 || got.Out != "b9\n" || got.Err != "" {
-		t.Errorf("%+v", got)
+	if got.Code != 0 || got.Out != "b9\n" {
+		t.Errorf("got %+v, want exit code 0 and the output %q", got, "b9\n")
+	}
+	if got.Err != "" {
+		t.Errorf("got %+v, want no message", got)
 	}
 }
 
@@ -136,8 +154,11 @@ func TestRestoreWaits(t *testing.T) {
 
 	got := w.Run("backup", "restore", "b9", "--node", "backup-1", "--target", "/t", "--path", "/etc",
 		"--overwrite", "if-newer")
-	if got.Code != 0 || got.Out != "restored to /t on backup-1: 3 files, 2.00 KiB (1.00 KiB new) in 3s\n" {
-		t.Errorf("%+v", got)
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+	if want := "restored to /t on backup-1: 3 files, 2.00 KiB (1.00 KiB new) in 3s\n"; got.Out != want {
+		t.Errorf("got %+v, want the output %q", got, want)
 	}
 
 	want := `POST /v1/backups/b9/restore {"node":"backup-1","overwrite":"if-newer","path":"/etc","target":"/t"}`
@@ -151,9 +172,13 @@ func TestRestoreSkipsExistingFiles(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/backups/b9/restore", 202, `{"id":"j1","status":"queued"}`).
 		On("GET /v1/restores/j1", 200, `{"id":"j1","status":"succeeded","stats":{"files":0,"bytes":0,"skipped":3}}`)
 	got := w.Run("backup", "restore", "b9", "--node", "backup-1", "--target", "/t")
-	if got.Code != 0 ||
-		got.Out != "restored to /t on backup-1: 0 files, 0 B; 3 existed and were not changed (see --overwrite)\n" {
-		t.Errorf("%+v", got)
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+
+	wantOutput := "restored to /t on backup-1: 0 files, 0 B; 3 existed and were not changed (see --overwrite)\n"
+	if got.Out != wantOutput {
+		t.Errorf("got %+v, want the output %q", got, wantOutput)
 	}
 	if got := w.Run("backup", "restore", "b9", "--node", "backup-1", "--target", "/t", "-q"); got.Out != "j1\n" {
 		t.Errorf("-q wrote %q", got.Out)
@@ -165,7 +190,10 @@ func TestVerifyFails(t *testing.T) {
 		On("GET /v1/verifications/j1", 200,
 			strings.ReplaceAll(status("failed", `,"error":"3 blobs are missing"`), "b9", "j1"))
 	got := w.Run("backup", "verify", "b9")
-	if got.Code != 3 || !strings.HasSuffix(got.Err, "bcm: verification j1: failed: 3 blobs are missing\n") {
-		t.Errorf("%+v", got)
+	if got.Code != 3 {
+		t.Errorf("got %+v, want exit code 3", got)
+	}
+	if want := "bcm: verification j1: failed: 3 blobs are missing\n"; !strings.HasSuffix(got.Err, want) {
+		t.Errorf("got %+v, want %q at the end of the message", got, want)
 	}
 }

@@ -12,7 +12,7 @@ func TestNextManagerIsTried(t *testing.T) {
 	w.Env["BCM_ADDR"] = clitest.UnusedAddress(t) + "," + w.Env["BCM_ADDR"]
 	got := w.Run("node", "list", "-q")
 	if got.Code != 0 || got.Out != "n1\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 0 and the output %q", got, "n1\n")
 	}
 }
 
@@ -23,11 +23,17 @@ func TestNoManagerAnswers(t *testing.T) {
 	w.Env["BCM_ADDR"] = one + "," + two
 
 	got := w.Run("node", "list")
-	if got.Code != 1 ||
-		!strings.HasPrefix(got.Err, "bcm: no manager answers\n  "+one[len("https://"):]+": ") ||
-		!strings.Contains(got.Err, "\n  "+two[len("https://"):]+": ") ||
-		!strings.Contains(got.Err, "connection refused") {
-		t.Errorf("%+v", got)
+	if got.Code != 1 {
+		t.Errorf("got %+v, want exit code 1", got)
+	}
+	if want := "bcm: no manager answers\n  " + one[len("https://"):] + ": "; !strings.HasPrefix(got.Err, want) {
+		t.Errorf("got %+v, want %q at the start of the message", got, want)
+	}
+	if want := "\n  " + two[len("https://"):] + ": "; !strings.Contains(got.Err, want) {
+		t.Errorf("got %+v, want %q in the message", got, want)
+	}
+	if !strings.Contains(got.Err, "connection refused") {
+		t.Errorf("got %+v, want %q in the message", got, "connection refused")
 	}
 }
 
@@ -35,14 +41,20 @@ func TestUnknownAuthority(t *testing.T) {
 	w := clitest.New(t)
 	delete(w.Env, "BCM_CACERT")
 	got := w.Run("node", "list")
-	if got.Code != 1 || !strings.Contains(got.Err, "Give the cluster's CA certificate with --cacert FILE") {
-		t.Errorf("%+v", got)
+	if got.Code != 1 {
+		t.Errorf("got %+v, want exit code 1", got)
+	}
+	if want := "Give the cluster's CA certificate with --cacert FILE"; !strings.Contains(got.Err, want) {
+		t.Errorf("got %+v, want %q in the message", got, want)
 	}
 
 	w.Env["BCM_CACERT"] = "/nonexistent"
 	got = w.Run("node", "list")
-	if got.Code != 1 || !strings.Contains(got.Err, "reading the certificate authority") {
-		t.Errorf("%+v", got)
+	if got.Code != 1 {
+		t.Errorf("got %+v, want exit code 1", got)
+	}
+	if want := "reading the certificate authority"; !strings.Contains(got.Err, want) {
+		t.Errorf("got %+v, want %q in the message", got, want)
 	}
 }
 
@@ -92,10 +104,21 @@ func TestErrorResponses(t *testing.T) {
 			code:     1,
 			wantText: "bcm: the name is taken\n",
 		},
-		{"fault", 500, `{"status":500,"code":"internal","detail":"a fault of ours","request_id":"r5"}`, 1,
-			"bcm: a fault of ours\n  (request r5; see the log of the manager)\n"},
-		{"no leader", 503, clitest.NoLeaderResponse, 1,
-			"bcm: the managers have no leader at the moment; try again\n  (request r7; see the log of the manager)\n"},
+		{
+			name:     "fault",
+			status:   500,
+			body:     `{"status":500,"code":"internal","detail":"a fault of ours","request_id":"r5"}`,
+			code:     1,
+			wantText: "bcm: a fault of ours\n  (request r5; see the log of the manager)\n",
+		},
+		{
+			name:   "no leader",
+			status: 503,
+			body:   clitest.NoLeaderResponse,
+			code:   1,
+			wantText: "bcm: the managers have no leader at the moment; try again\n" +
+				"  (request r7; see the log of the manager)\n",
+		},
 		{
 			name:   "perhaps done",
 			status: 504,
@@ -104,13 +127,21 @@ func TestErrorResponses(t *testing.T) {
 			wantText: "bcm: no answer came in time\n  (request r8; see the log of the manager)\n" +
 				"The change may have been made. Check before you try again.\n",
 		},
-		{"another server", 502, `<html>`, 1, ""},
+		{
+			name:   "another server",
+			status: 502,
+			body:   `<html>`,
+			code:   1,
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := clitest.New(t).On("PATCH /v1/users/ada", c.status, c.body)
 			got := w.Run("user", "disable", "ada")
-			if got.Code != c.code || got.Out != "" || c.wantText != "" && got.Err != c.wantText {
-				t.Errorf("code %d\nsaid   %q\nwanted %q", got.Code, got.Err, c.wantText)
+			if got.Code != c.code || got.Out != "" {
+				t.Errorf("got %+v, want exit code %d and no output", got, c.code)
+			}
+			if c.wantText != "" && got.Err != c.wantText {
+				t.Errorf("got the message %q, want %q", got.Err, c.wantText)
 			}
 			if got.Err == "" {
 				t.Error("said nothing")

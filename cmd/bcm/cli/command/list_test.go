@@ -12,20 +12,23 @@ func TestListQuiet(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/backups", 200, clitest.ListOf(clitest.SucceededBackupRow, clitest.RunningBackupRow))
 	got := w.Run("backup", "list", "-q")
 	if got.Out != "b1\nb2\n" || got.Code != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want the output %q and exit code 0", got, "b1\nb2\n")
 	}
 }
 
 func TestEmptyList(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/nodes", 200, `{"items":[],"total":0}`)
 	got := w.Run("node", "list")
-	if got.Out != "" || got.Err != "no nodes\n" || got.Code != 0 {
-		t.Errorf("%+v", got)
+	if got.Out != "" || got.Err != "no nodes\n" {
+		t.Errorf("got %+v, want no output and the message %q", got, "no nodes\n")
+	}
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
 	}
 
 	got = w.Run("node", "list", "--json")
 	if got.Out != "[]\n" || got.Code != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want the output %q and exit code 0", got, "[]\n")
 	}
 }
 
@@ -45,10 +48,18 @@ func TestListQueries(t *testing.T) {
 			args: []string{"node", "list", "--search", "b&1", "--sort", "-name,id", "--limit", "5"},
 			want: "/v1/nodes?limit=5&q=b%261&sort=-name%2Cid",
 		},
-		{[]string{"user", "list", "--enabled", "true", "--q", "ada"}, "/v1/users?enabled=true&limit=100&q=ada"},
-		{[]string{"user", "list", "--enabled=false", "--group", "Backup users", "--origin", "cluster"},
-			"/v1/users?enabled=false&group=Backup+users&limit=100&origin=cluster"},
-		{[]string{"user", "list", "--sync", "drift,waiting"}, "/v1/users?limit=100&sync=drift&sync=waiting"},
+		{
+			args: []string{"user", "list", "--enabled", "true", "--q", "ada"},
+			want: "/v1/users?enabled=true&limit=100&q=ada",
+		},
+		{
+			args: []string{"user", "list", "--enabled=false", "--group", "Backup users", "--origin", "cluster"},
+			want: "/v1/users?enabled=false&group=Backup+users&limit=100&origin=cluster",
+		},
+		{
+			args: []string{"user", "list", "--sync", "drift,waiting"},
+			want: "/v1/users?limit=100&sync=drift&sync=waiting",
+		},
 		{
 			args: []string{"task", "list", "--client", "a", "--client", "b", "--schedule", "s"},
 			want: "/v1/tasks?client=a&client=b&limit=100&schedule=s",
@@ -75,7 +86,7 @@ func TestListQueries(t *testing.T) {
 			args: []string{"backup", "list", "--from", "7d", "--limit", "0"},
 			want: "/v1/backups?from=2026-02-22T12%3A00%3A00Z&limit=1000",
 		},
-		{[]string{"cert", "list", "--node", "n"}, "/v1/certificates?limit=100&node=n"},
+		{args: []string{"cert", "list", "--node", "n"}, want: "/v1/certificates?limit=100&node=n"},
 		{
 			args: []string{"audit", "list", "--by", "user:ada", "--action", "user.create"},
 			want: "/v1/events?action=user.create&by=user%3Aada&limit=100",
@@ -113,8 +124,11 @@ func TestListFollowsCursors(t *testing.T) {
 
 	w := pages(t)
 	got := w.Run("node", "list", "--limit", "2")
-	if len(w.Requests) != 2 || w.Requests[1] != "GET /v1/nodes?limit=1&next=p2" {
-		t.Errorf("asked %q", w.Requests)
+	if len(w.Requests) != 2 {
+		t.Fatalf("got %q, want 2 requests", w.Requests)
+	}
+	if want := "GET /v1/nodes?limit=1&next=p2"; w.Requests[1] != want {
+		t.Errorf("got %q, want the second request %q", w.Requests, want)
 	}
 	if want := "2 of 3 nodes; use --limit 0 to list all\n"; got.Err != want {
 		t.Errorf("said %q, wanted %q", got.Err, want)

@@ -27,8 +27,11 @@ func TestPollTimeout(t *testing.T) {
 		looks++
 		return false, gone
 	})
-	if !errors.Is(err, gone) || looks < 3 || looks > 10 {
-		t.Errorf("%v after %d looks", err, looks)
+	if !errors.Is(err, gone) {
+		t.Errorf("got %v, want %v", err, gone)
+	}
+	if looks < 3 || looks > 10 {
+		t.Errorf("got %d checks, want 3 to 10", looks)
 	}
 
 	ctx, cancel := context.WithCancel(t.Context())

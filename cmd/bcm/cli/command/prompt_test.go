@@ -20,10 +20,14 @@ func TestDestructiveCommandsNeedTerminal(t *testing.T) {
 			w := clitest.New(t)
 			w.Stdin = "y\n"
 			got := w.Run(clitest.SplitArgs(line)...)
-			if got.Code != 2 ||
-				!strings.Contains(got.Err, "there is no terminal to ask on; to confirm, add --yes") ||
-				len(w.Requests) > 0 {
-				t.Errorf("%+v, asked %q", got, w.Requests)
+			if got.Code != 2 {
+				t.Errorf("got %+v, want exit code 2", got)
+			}
+			if want := "there is no terminal to ask on; to confirm, add --yes"; !strings.Contains(got.Err, want) {
+				t.Errorf("got %+v, want %q in the message", got, want)
+			}
+			if len(w.Requests) > 0 {
+				t.Errorf("got %q, want no request", w.Requests)
 			}
 		})
 	}
@@ -38,8 +42,10 @@ func TestDestructiveCommandsAsk(t *testing.T) {
 			w := clitest.New(t).On("DELETE /v1/users/ada", 204, "")
 			w.Terminal, w.Stdin = true, c.typed
 			got := w.Run("user", "remove", "ada")
-			if !strings.HasPrefix(got.Err, "This will remove user ada with all sessions and tokens. Continue? [y/N] ") {
-				t.Errorf("asked %q", got.Err)
+
+			wantMessage := "This will remove user ada with all sessions and tokens. Continue? [y/N] "
+			if !strings.HasPrefix(got.Err, wantMessage) {
+				t.Errorf("got %+v, want %q at the start of the message", got, wantMessage)
 			}
 
 			done := len(w.Requests) > 0
@@ -65,7 +71,7 @@ func TestPasswordTypedTwice(t *testing.T) {
 		w.Terminal, w.Secrets = true, c.typed
 		got := w.Run("user", "create", "ada")
 		if got.Code != c.code || !strings.Contains(got.Err, c.wantText) {
-			t.Errorf("%q: %+v", c.typed, got)
+			t.Errorf("%q: got %+v, want exit code %d and %q in the message", c.typed, got, c.code, c.wantText)
 		}
 		if made := len(w.Requests) > 0; made != (c.code == 0) {
 			t.Errorf("%q: asked %q", c.typed, w.Requests)
@@ -76,13 +82,16 @@ func TestPasswordTypedTwice(t *testing.T) {
 func TestMissingPassword(t *testing.T) {
 	w := clitest.New(t)
 	got := w.Run("user", "create", "ada", "--password-file", "-")
-	if got.Code != 2 || !strings.Contains(got.Err, "standard input has no password in its first line") {
-		t.Errorf("%+v", got)
+	if got.Code != 2 {
+		t.Errorf("got %+v, want exit code 2", got)
+	}
+	if want := "standard input has no password in its first line"; !strings.Contains(got.Err, want) {
+		t.Errorf("got %+v, want %q in the message", got, want)
 	}
 
 	got = w.Run("user", "create", "ada", "--password-file", "/nonexistent")
 	if got.Code != 1 || !strings.Contains(got.Err, "reading the password") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 1 and %q in the message", got, "reading the password")
 	}
 }
 
@@ -100,10 +109,14 @@ func TestPasswordFiles(t *testing.T) {
 	} {
 		w.Requests, w.Stdin = nil, text
 		got := w.Run("user", "create", "ada", "--password-file", "-")
-		if (got.Code == 0) != (sent != "") ||
-			sent != "" && !strings.Contains(w.Requests[0], `"password":"`+sent+`"`) ||
-			sent == "" && len(w.Requests) > 0 {
-			t.Errorf("%q: %+v, asked %q", text, got, w.Requests)
+		if accepted := sent != ""; (got.Code == 0) != accepted {
+			t.Errorf("%q: got %+v, want success: %v", text, got, accepted)
+		}
+		if sent != "" && !strings.Contains(w.Requests[0], `"password":"`+sent+`"`) {
+			t.Errorf("%q: got the requests %q, want the password %q in the first", text, w.Requests, sent)
+		}
+		if sent == "" && len(w.Requests) > 0 {
+			t.Errorf("%q: got the requests %q, want none", text, w.Requests)
 		}
 	}
 
@@ -115,9 +128,17 @@ func TestPasswordFiles(t *testing.T) {
 	w.Stdin = "Long pass 42 \n"
 
 	got := w.Run("login", "ada", "--password-file", "-")
-	if got.Code != 0 || len(w.Requests) != 2 ||
-		!strings.Contains(w.Requests[0], `"Long pass 42 "`) || !strings.Contains(w.Requests[1], `"Long pass 42"`) {
-		t.Errorf("%+v, asked %q", got, w.Requests)
+	if got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+	if len(w.Requests) != 2 {
+		t.Fatalf("got %q, want 2 requests", w.Requests)
+	}
+	if !strings.Contains(w.Requests[0], `"Long pass 42 "`) {
+		t.Errorf("got %q, want %q in the first request", w.Requests, `"Long pass 42 "`)
+	}
+	if !strings.Contains(w.Requests[1], `"Long pass 42"`) {
+		t.Errorf("got %q, want %q in the second request", w.Requests, `"Long pass 42"`)
 	}
 }
 

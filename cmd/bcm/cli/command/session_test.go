@@ -22,11 +22,17 @@ func TestLoginKeepsTheSession(t *testing.T) {
 	w.Secrets = []string{"pass word"}
 
 	got := w.Run("login")
-	if got.Code != 0 || got.Out != "logged in as ada; the session ends in 12h\n" || got.Err != "Name: Password: \n" {
-		t.Fatalf("%+v", got)
+	if got.Code != 0 {
+		t.Fatalf("got %+v, want exit code 0", got)
 	}
-	if w.LastRequest() != `POST /v1/login {"name":"ada","password":"pass word"}` {
-		t.Errorf("asked %s", w.LastRequest())
+	if want := "logged in as ada; the session ends in 12h\n"; got.Out != want {
+		t.Fatalf("got %+v, want the output %q", got, want)
+	}
+	if got.Err != "Name: Password: \n" {
+		t.Fatalf("got %+v, want the message %q", got, "Name: Password: \n")
+	}
+	if want := `POST /v1/login {"name":"ada","password":"pass word"}`; w.LastRequest() != want {
+		t.Errorf("got %q, want the last request %q", w.Requests, want)
 	}
 
 	info, err := os.Stat(sessionPath(w))
@@ -35,12 +41,12 @@ func TestLoginKeepsTheSession(t *testing.T) {
 	}
 	w.Env = map[string]string{} // the session has the address and the CA
 	if got := w.Run("node", "list", "-q"); got.Code != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 0", got)
 	}
 
 	got = w.Run("logout")
 	if got.Code != 0 || got.Out != "logged out\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 0 and the output %q", got, "logged out\n")
 	}
 	if _, err := os.Stat(sessionPath(w)); !os.IsNotExist(err) {
 		t.Errorf("the session is still there: %v", err)
@@ -48,7 +54,7 @@ func TestLoginKeepsTheSession(t *testing.T) {
 
 	got = w.Run("logout")
 	if got.Code != 0 || got.Out != "there is no session\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 0 and the output %q", got, "there is no session\n")
 	}
 }
 
@@ -57,8 +63,11 @@ func TestLoginRefused(t *testing.T) {
 		`{"status":401,"code":"unauthorized","detail":"the name or the password is wrong","request_id":"r"}`)
 	w.Stdin = "nonsense\n"
 	got := w.Run("login", "ada", "--password-file", "-")
-	if got.Code != 1 || got.Err != "bcm: the name or the password is wrong\n" {
-		t.Errorf("%+v", got)
+	if got.Code != 1 {
+		t.Errorf("got %+v, want exit code 1", got)
+	}
+	if want := "bcm: the name or the password is wrong\n"; got.Err != want {
+		t.Errorf("got %+v, want the message %q", got, want)
 	}
 	if _, err := os.Stat(sessionPath(w)); !os.IsNotExist(err) {
 		t.Errorf("there is a session: %v", err)
@@ -73,7 +82,7 @@ func TestLogoutOfAnEndedSession(t *testing.T) {
 
 	got := w.Run("logout")
 	if got.Code != 0 || got.Out != "logged out\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 0 and the output %q", got, "logged out\n")
 	}
 }
 
@@ -89,7 +98,7 @@ func TestReadableSessionFile(t *testing.T) {
 	w.Env = map[string]string{}
 	got := w.Run("node", "list")
 	if got.Code != 1 || !strings.Contains(got.Err, "is readable by other users") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 1 and %q in the message", got, "is readable by other users")
 	}
 }
 
@@ -97,7 +106,10 @@ func TestClientCertificateNeedsItsKey(t *testing.T) {
 	w := clitest.New(t)
 	w.Env["BCM_CLIENT_CERT"] = "c.pem"
 	got := w.Run("node", "list")
-	if got.Code != 2 || !strings.Contains(got.Err, "BCM_CLIENT_CERT and BCM_CLIENT_KEY are needed together") {
-		t.Errorf("%+v", got)
+	if got.Code != 2 {
+		t.Errorf("got %+v, want exit code 2", got)
+	}
+	if want := "BCM_CLIENT_CERT and BCM_CLIENT_KEY are needed together"; !strings.Contains(got.Err, want) {
+		t.Errorf("got %+v, want %q in the message", got, want)
 	}
 }

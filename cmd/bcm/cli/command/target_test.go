@@ -116,8 +116,14 @@ func TestTarget(t *testing.T) {
 				t.Fatal(err)
 			}
 			addrs := strings.Join(got.addrs, " ")
-			if addrs != c.addrs || got.token != c.token || string(got.ca) != c.ca {
-				t.Errorf("addresses %s, token %q, CA %q", addrs, got.token, got.ca)
+			if addrs != c.addrs {
+				t.Errorf("got the addresses %q, want %q", addrs, c.addrs)
+			}
+			if got.token != c.token {
+				t.Errorf("got the token %q, want %q", got.token, c.token)
+			}
+			if string(got.ca) != c.ca {
+				t.Errorf("got the CA %q, want %q", string(got.ca), c.ca)
 			}
 		})
 	}

@@ -75,7 +75,8 @@ func TestNoWaitWithUnchangedConnection(t *testing.T) {
 			On("GET /v1/nodes/s1", 200, sesamRow(7, status, ""))
 		got := w.Run("node", "update", "sesam-1", "--user", "a")
 		if got.Code != code || strings.Contains(got.Err, "has not been contacted yet") {
-			t.Errorf("%s: %+v", status, got)
+			t.Errorf("%s: got %+v, want exit code %d and no %q in the message",
+				status, got, code, "has not been contacted yet")
 		}
 	}
 }
@@ -89,8 +90,11 @@ func TestInvalidNodeUpdates(t *testing.T) {
 	} {
 		w := clitest.New(t)
 		got := w.Run(strings.Fields(bad)...)
-		if got.Code != usage.ExitUsage || got.Err == "" || len(w.Requests) > 0 {
-			t.Errorf("%s: %+v, asked %q", bad, got, w.Requests)
+		if got.Code != usage.ExitUsage || got.Err == "" {
+			t.Errorf("%s: got %+v, want exit code %d and a message", bad, got, usage.ExitUsage)
+		}
+		if len(w.Requests) > 0 {
+			t.Errorf("%s: got %q, want no request", bad, w.Requests)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func TestEntranceConflict(t *testing.T) {
 
 	got := w.Run("node", "entrances", "sesam-1", "--port", "18401")
 	if got.Code != usage.ExitFailed || got.Err != "bcm: "+wantText+"\n" {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code %d and the message %q", got, usage.ExitFailed, "bcm: "+wantText+"\n")
 	}
 }
 
@@ -65,8 +65,11 @@ func TestInvalidEntrances(t *testing.T) {
 	} {
 		w := clitest.New(t)
 		got := w.Run(strings.Fields(bad)...)
-		if got.Code != usage.ExitUsage || got.Err == "" || len(w.Requests) > 0 {
-			t.Errorf("%s: %+v, asked %q", bad, got, w.Requests)
+		if got.Code != usage.ExitUsage || got.Err == "" {
+			t.Errorf("%s: got %+v, want exit code %d and a message", bad, got, usage.ExitUsage)
+		}
+		if len(w.Requests) > 0 {
+			t.Errorf("%s: got %q, want no request", bad, w.Requests)
 		}
 	}
 }

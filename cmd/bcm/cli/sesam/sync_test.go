@@ -52,6 +52,6 @@ func TestSyncDiff(t *testing.T) {
 remove group old changed there at an unknown time by the cluster
 `
 	if got.Out != want {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want the output %q", got, want)
 	}
 }

@@ -16,7 +16,7 @@ func TestAssignments(t *testing.T) {
 		t.Errorf("code %d\n%s%s", got.Code, got.Out, got.Err)
 	}
 	if !strings.Contains(w.LastRequest(), "node=storage-1") {
-		t.Errorf("asked %s", w.LastRequest())
+		t.Errorf("got %q, want %q in the last request", w.Requests, "node=storage-1")
 	}
 }
 

@@ -20,7 +20,7 @@ func TestProtection(t *testing.T) {
 
 	got := w.Run("protection", "list")
 	if got.Code != 3 || !strings.Contains(got.Err, "1 client needs attention") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 3 and %q in the message", got, "1 client needs attention")
 	}
 
 	for _, want := range []string{
@@ -40,7 +40,7 @@ func TestProtection(t *testing.T) {
 	w = clitest.New(t).On("GET /v1/protection", 200, `{"items":[`+good+`],"total":1,"clients":1,"by_status":{}}`)
 	got = w.Run("protection", "list", "-q")
 	if got.Code != 0 || got.Out != "c2\n" {
-		t.Errorf("all is well: %+v", got)
+		t.Errorf("all is well: got %+v, want exit code 0 and the output %q", got, "c2\n")
 	}
 }
 
@@ -62,13 +62,16 @@ func TestMaxAge(t *testing.T) {
 	w := clitest.New(t).On("PATCH /v1/tasks/files", 200, "{}")
 	for age, want := range map[string]string{"26h": "26h0m0s", "2d": "48h0m0s", "": ""} {
 		got := w.Run("task", "update", "files", "--max-age", age)
-		if got.Code != 0 || w.LastRequest() != `PATCH /v1/tasks/files {"max_age":"`+want+`"}` {
-			t.Errorf("%q: %+v, asked %s", age, got, w.LastRequest())
+		if got.Code != 0 {
+			t.Errorf("%q: got %+v, want exit code 0", age, got)
+		}
+		if want := `PATCH /v1/tasks/files {"max_age":"` + want + `"}`; w.LastRequest() != want {
+			t.Errorf("%q: got %q, want the last request %q", age, w.Requests, want)
 		}
 	}
 
 	got := w.Run("task", "update", "files", "--max-age", "soon")
 	if got.Code != 2 || !strings.Contains(got.Err, "26h or 8d") {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want exit code 2 and %q in the message", got, "26h or 8d")
 	}
 }

@@ -34,7 +34,13 @@ func TestAddWarnsOfPaths(t *testing.T) {
 		status     int
 		body, want string
 	}{
-		{"a readable path", add, "clients/web-1/folder", 200, folder("true", ""), ""},
+		{
+			name:   "a readable path",
+			args:   add,
+			from:   "clients/web-1/folder",
+			status: 200,
+			body:   folder("true", ""),
+		},
 		{
 			name:   "an unreadable path",
 			args:   add,
@@ -70,8 +76,12 @@ func TestAddWarnsOfPaths(t *testing.T) {
 	} {
 		w := clitest.New(t).On("POST /v1/tasks", 201, `{"id":"t1"}`).On("GET /v1/"+c.from, c.status, c.body)
 		got := w.Run(strings.Fields(c.args)...)
-		if got.Code != usage.ExitOK || got.Out != "task web is added\n" || got.Err != c.want {
-			t.Errorf("%s: %+v", c.name, got)
+		if got.Code != usage.ExitOK || got.Out != "task web is added\n" {
+			t.Errorf("%s: got %+v, want exit code %d and the output %q",
+				c.name, got, usage.ExitOK, "task web is added\n")
+		}
+		if got.Err != c.want {
+			t.Errorf("%s: got %+v, want the message %q", c.name, got, c.want)
 		}
 	}
 
@@ -79,6 +89,6 @@ func TestAddWarnsOfPaths(t *testing.T) {
 		`{"items":[{"path":"/srv/data","type":"directory"},{"path":"/srv/x"}]}`)
 	got := w.Run(strings.Fields("__complete task add web --client web-1 --path /srv/d")...)
 	if !strings.HasPrefix(got.Out, "/srv/data/\n:") {
-		t.Errorf("completion: %+v", got)
+		t.Errorf("completion: got %+v, want %q at the start of the output", got, "/srv/data/\n:")
 	}
 }

@@ -9,8 +9,11 @@ func TestSuggestions(t *testing.T) {
 	} {
 		got := DidYouMean(c.given, []string{"list", "show", "remove"}, "")
 		want := ""
-		if c.want == "" && got != want || c.want != "" && got != "; did you mean "+c.want+"?" {
-			t.Errorf("%q: %q", c.given, got)
+		if c.want != "" {
+			want = "; did you mean " + c.want + "?"
+		}
+		if got != want {
+			t.Errorf("%q: got %q, want %q", c.given, got, want)
 		}
 	}
 }
