@@ -25,7 +25,12 @@ func acls(a *command.App) *cobra.Command {
 				command.TextFilter(&filter.Kind, "kind", "filter by kind of object", fsm.ACLNouns()...),
 			},
 		}),
-		aclShow(a),
+		command.Show(a, command.Object[client.ACL]{
+			Noun:    "object",
+			Short:   "Show the access list of an object",
+			Request: getACL,
+			Fields:  aclFields,
+		}),
 		aclSet(a),
 		command.Remove(a, command.Removal{
 			Noun:     "object",
@@ -63,17 +68,6 @@ func aclFields(a *command.App, l client.ACL) []format.Field {
 		{"Groups", strings.Join(l.Groups, "\n")},
 		{"Changed", a.Time(l.UpdatedAt)},
 	}
-}
-
-func aclShow(a *command.App) *cobra.Command {
-	cmd := command.Show(a, command.Object[client.ACL]{
-		Noun:    "object",
-		Request: getACL,
-		Fields:  aclFields,
-	})
-
-	cmd.Short = "Show the access list of an object"
-	return cmd
 }
 
 func aclSet(a *command.App) *cobra.Command {

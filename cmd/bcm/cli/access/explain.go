@@ -28,16 +28,13 @@ The exit code is 3 if the user does not have the right.`,
 				return err
 			}
 
-			data, err := command.Read(g.API.ExplainAccess(cmd.Context(), &client.ExplainAccessParams{
-				User:   &args[0],
-				Right:  args[1],
-				Object: command.Optional(object),
-			}))
+			query := &client.ExplainAccessParams{User: &args[0], Right: args[1], Object: command.Optional(object)}
+			x, data, err := command.Decode[client.Explanation](g.API.ExplainAccess(cmd.Context(), query))
 			if err != nil {
 				return err
 			}
 
-			return printExplanation(cmd, data, asJSON)
+			return printExplanation(cmd, x, data, asJSON)
 		},
 	}
 
@@ -46,12 +43,7 @@ The exit code is 3 if the user does not have the right.`,
 	return cmd
 }
 
-func printExplanation(cmd *cobra.Command, data []byte, asJSON bool) error {
-	var x client.Explanation
-	if err := command.Unmarshal(data, &x); err != nil {
-		return err
-	}
-
+func printExplanation(cmd *cobra.Command, x client.Explanation, data []byte, asJSON bool) error {
 	if asJSON {
 		if err := format.JSON(cmd.OutOrStdout(), json.RawMessage(data)); err != nil {
 			return err

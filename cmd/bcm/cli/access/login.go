@@ -98,22 +98,12 @@ func logout(a *command.App) *cobra.Command {
 }
 
 func whoami(a *command.App) *cobra.Command {
-	var asJSON bool
-	cmd := &cobra.Command{
-		Use:   "whoami",
-		Short: "Show your user, groups and rights",
-		Args:  usage.Args(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			data, err := command.Read(a.API(cmd).GetMe(cmd.Context(), nil))
-			if err != nil {
-				return err
-			}
-			return command.PrintObject(a, cmd, asJSON, data, meFields)
-		},
-	}
-
-	command.JSONFlag(cmd, &asJSON)
-	return cmd
+	return command.Show(a, command.Object[client.Me]{
+		Use:     "whoami",
+		Short:   "Show your user, groups and rights",
+		Request: command.Query(command.API.GetMe, nil),
+		Fields:  meFields,
+	})
 }
 
 func meFields(_ *command.App, m client.Me) []format.Field {

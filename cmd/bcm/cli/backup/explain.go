@@ -27,17 +27,12 @@ the readers that were refused, the parts that were repeated, and an estimate of 
 further reader would bring. It works while the ` + noun + ` runs and afterwards.`,
 		Args: usage.Args(argument),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := command.Read(get(cmd.Context(), a.API(cmd), args[0]))
+			division, data, err := command.Decode[client.Division](get(cmd.Context(), a.API(cmd), args[0]))
 			if err != nil {
 				return err
 			}
 			if asJSON {
 				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
-			}
-
-			var division client.Division
-			if err := command.Unmarshal(data, &division); err != nil {
-				return err
 			}
 
 			return printDivision(a, cmd, division)

@@ -33,14 +33,17 @@ func (s *searchFlags) flags(cmd *cobra.Command, quiet string) {
 	command.JSONFlag(cmd, &s.output.JSON)
 }
 
-// timeRange returns the values of --from and --to for a request.
-func (s *searchFlags) timeRange(a *command.App) (from, to *string, err error) {
+// prepare returns the grid to search, and the values of --from and --to for a request.
+func (s *searchFlags) prepare(a *command.App) (g *command.Grid, from, to *string, err error) {
 	if from, err = optionalTime(a, "from", s.from); err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
+	}
+	if to, err = optionalTime(a, "to", s.to); err != nil {
+		return nil, nil, nil, err
 	}
 
-	to, err = optionalTime(a, "to", s.to)
-	return from, to, err
+	g, err = a.Grid()
+	return g, from, to, err
 }
 
 // optionalTime returns the time of a flag as a parameter, or nil if the flag is empty.
@@ -74,12 +77,7 @@ the other until it has found --limit files, and says which ones it hasn't search
 				return s.findInAllClients(a, cmd, args[0], limit)
 			}
 
-			from, to, err := s.timeRange(a)
-			if err != nil {
-				return err
-			}
-
-			g, err := a.Grid()
+			g, from, to, err := s.prepare(a)
 			if err != nil {
 				return err
 			}
@@ -184,12 +182,7 @@ the client or within the backups. The command fails if no backup has the file.`,
 				return err
 			}
 
-			from, to, err := s.timeRange(a)
-			if err != nil {
-				return err
-			}
-
-			g, err := a.Grid()
+			g, from, to, err := s.prepare(a)
 			if err != nil {
 				return err
 			}

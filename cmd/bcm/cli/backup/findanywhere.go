@@ -21,12 +21,7 @@ func (s *searchFlags) findInAllClients(a *command.App, cmd *cobra.Command, name 
 		return usage.Errorf("--task: give its client, too: --client CLIENT")
 	}
 
-	from, to, err := s.timeRange(a)
-	if err != nil {
-		return err
-	}
-
-	g, err := a.Grid()
+	g, from, to, err := s.prepare(a)
 	if err != nil {
 		return err
 	}

@@ -115,7 +115,7 @@ A manager uses it for the host names it contains, and its own certificate for al
 		Args:    usage.Args("NODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := client.PairInput{Node: args[0], Hosts: command.Given(cmd, "host", hosts)}
-			return createCertificate(a, cmd, body, wait, &r)
+			return installCertificate(a, cmd, creation(body), "", wait, &r)
 		},
 	}
 
@@ -155,11 +155,8 @@ automatically: import a new one in time.`,
 				return err
 			}
 
-			return createCertificate(a, cmd, client.PairInput{
-				Node:        args[0],
-				Certificate: &certPEM,
-				Key:         &keyPEM,
-			}, wait, &r)
+			body := client.PairInput{Node: args[0], Certificate: &certPEM, Key: &keyPEM}
+			return installCertificate(a, cmd, creation(body), "", wait, &r)
 		},
 	}
 
@@ -180,13 +177,7 @@ func certRotate(a *command.App) *cobra.Command {
 		Short: "Replace an HTTPS certificate and its key now, for the same host names",
 		Args:  usage.Args("CERTIFICATE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, data, err := command.Decode[client.Certificate](
-				a.API(cmd).RotateCertificate(cmd.Context(), args[0], nil))
-			if err != nil {
-				return err
-			}
-
-			return awaitCertificate(a, cmd, c, data, wait, &r)
+			return installCertificate(a, cmd, command.ByRef(command.API.RotateCertificate), args[0], wait, &r)
 		},
 	}
 
@@ -211,35 +202,37 @@ func readPEM(cmd *cobra.Command, file string) (string, error) {
 	return string(text), nil
 }
 
-func createCertificate(a *command.App, cmd *cobra.Command, body client.PairInput, wait bool, r *command.Output) error {
-	c, data, err := command.Decode[client.Certificate](a.API(cmd).CreateCertificate(cmd.Context(), nil, body))
+// creation returns the request for a new certificate.
+func creation(body client.PairInput) command.Request {
+	return func(ctx context.Context, api command.API, _ string, _ ...command.Editor) (command.Response, error) {
+		return api.CreateCertificate(ctx, nil, body)
+	}
+}
+
+// installCertificate requests a certificate and, if wait is set, waits until the node uses it.
+func installCertificate(
+	a *command.App,
+	cmd *cobra.Command,
+	request command.Request,
+	ref string,
+	wait bool,
+	r *command.Output,
+) error {
+	g, err := a.Grid()
 	if err != nil {
 		return err
 	}
 
-	return awaitCertificate(a, cmd, c, data, wait, r)
-}
+	c, data, err := command.Decode[client.Certificate](request(cmd.Context(), g.API, ref))
+	if err != nil {
+		return err
+	}
 
-// awaitCertificate prints a new certificate, whose JSON is data. If wait is set, it first waits until
-// the node uses it.
-func awaitCertificate(
-	a *command.App,
-	cmd *cobra.Command,
-	c client.Certificate,
-	data []byte,
-	wait bool,
-	r *command.Output,
-) error {
 	if c.Warning != nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", format.Line(*c.Warning))
 	}
 	if !wait {
 		return r.Write(cmd, data, "certificate %s is being installed on %s", c.Id, c.Node)
-	}
-
-	g, err := a.Grid()
-	if err != nil {
-		return err
 	}
 
 	lastDelay := ""

@@ -9,26 +9,15 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/cmd/bcm/cli/usage"
 )
 
 func nodeImpact(a *command.App) *cobra.Command {
-	var asJSON bool
-	cmd := &cobra.Command{
-		Use:   "impact NODE",
-		Short: "Show what depends on a node, and what would be lost if it failed",
-		Args:  usage.Args("NODE"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := command.Read(a.API(cmd).GetNodeImpact(cmd.Context(), args[0], nil))
-			if err != nil {
-				return err
-			}
-			return command.PrintObject(a, cmd, asJSON, data, impactFields)
-		},
-	}
-
-	command.JSONFlag(cmd, &asJSON)
-	return cmd
+	return command.Show(a, command.Object[client.Impact]{
+		Use:     "impact NODE",
+		Short:   "Show what depends on a node, and what would be lost if it failed",
+		Request: command.ByRef(command.API.GetNodeImpact),
+		Fields:  impactFields,
+	})
 }
 
 func impactFields(_ *command.App, i client.Impact) []format.Field {

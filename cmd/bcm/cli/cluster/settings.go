@@ -16,22 +16,12 @@ func settingsCommands(a *command.App) *cobra.Command {
 }
 
 func settingsShow(a *command.App) *cobra.Command {
-	var asJSON bool
-	cmd := &cobra.Command{
-		Use:   "show",
-		Short: "Show the settings",
-		Args:  usage.Args(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			data, err := command.Read(a.API(cmd).GetSettings(cmd.Context(), nil))
-			if err != nil {
-				return err
-			}
-			return command.PrintObject(a, cmd, asJSON, data, settingFields)
-		},
-	}
-
-	command.JSONFlag(cmd, &asJSON)
-	return cmd
+	return command.Show(a, command.Object[client.Settings]{
+		Use:     "show",
+		Short:   "Show the settings",
+		Request: command.Query(command.API.GetSettings, nil),
+		Fields:  settingFields,
+	})
 }
 
 func settingFields(_ *command.App, s client.Settings) []format.Field {

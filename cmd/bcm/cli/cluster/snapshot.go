@@ -184,12 +184,7 @@ func snapshotRestore(a *command.App) *cobra.Command {
 			}
 			defer f.Close()
 
-			g, err := a.Grid()
-			if err != nil {
-				return err
-			}
-
-			_, err = command.Read(g.API.RestoreSnapshotWithBody(cmd.Context(), nil, "application/octet-stream", f))
+			_, err = command.Read(a.API(cmd).RestoreSnapshotWithBody(cmd.Context(), nil, "application/octet-stream", f))
 			if err != nil {
 				return err
 			}

@@ -229,6 +229,11 @@ func (l Listing[T]) stream(cmd *cobra.Command, g *Grid, list Request, o listOpti
 		return out.Flush()
 	})
 
+	return endStream(out, o.Output, rows, err)
+}
+
+// endStream closes the JSON array of a complete stream, and writes what is buffered.
+func endStream(out *bufio.Writer, o Output, rows int, err error) error {
 	switch {
 	case err != nil || o.Quiet:
 	case rows == 0:

@@ -52,15 +52,7 @@ func (l Listing[T]) streamItems(cmd *cobra.Command, body io.Reader, o Output) er
 		return l.streamRow(out, listOptions{Output: o}, item, rows == 1)
 	})
 
-	switch {
-	case err != nil || o.Quiet:
-	case rows == 0:
-		_, err = out.WriteString("[]\n")
-	default:
-		_, err = out.WriteString("\n]\n")
-	}
-
-	return errors.Join(err, out.Flush())
+	return endStream(out, o, rows, err)
 }
 
 // forEachItem calls visit for each item of a list while it reads the response.

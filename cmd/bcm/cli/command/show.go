@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,20 +12,22 @@ import (
 
 // Object describes a show command.
 type Object[T any] struct {
-	Noun    string // "node"
-	Request Request
-	Fields  func(a *App, row T) []format.Field
+	Noun       string // "node"
+	Use, Short string // derived from Noun when empty
+	Request    Request
+	Fields     func(a *App, row T) []format.Field
 }
 
 // Show returns a show command.
 func Show[T any](a *App, s Object[T]) *cobra.Command {
 	var asJSON bool
+	use := cmp.Or(s.Use, "show "+strings.ToUpper(s.Noun))
 	cmd := &cobra.Command{
-		Use:   "show " + strings.ToUpper(s.Noun),
-		Short: "Show one " + s.Noun + ", given by name or ID",
-		Args:  usage.Args(strings.ToUpper(s.Noun)),
+		Use:   use,
+		Short: cmp.Or(s.Short, "Show one "+s.Noun+", given by name or ID"),
+		Args:  usage.Args(strings.Fields(use)[1:]...),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := Read(s.Request(cmd.Context(), a.API(cmd), args[0]))
+			data, err := Read(s.Request(cmd.Context(), a.API(cmd), strings.Join(args, "")))
 			if err != nil {
 				return err
 			}

@@ -19,22 +19,12 @@ func mailServer(a *command.App) *cobra.Command {
 }
 
 func mailServerShow(a *command.App) *cobra.Command {
-	var asJSON bool
-	cmd := &cobra.Command{
-		Use:   "show",
-		Short: "Show the mail server",
-		Args:  usage.Args(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			data, err := command.Read(a.API(cmd).GetMailServer(cmd.Context(), nil))
-			if err != nil {
-				return err
-			}
-			return command.PrintObject(a, cmd, asJSON, data, mailServerFields)
-		},
-	}
-
-	command.JSONFlag(cmd, &asJSON)
-	return cmd
+	return command.Show(a, command.Object[client.MailServer]{
+		Use:     "show",
+		Short:   "Show the mail server",
+		Request: command.Query(command.API.GetMailServer, nil),
+		Fields:  mailServerFields,
+	})
 }
 
 func mailServerFields(_ *command.App, s client.MailServer) []format.Field {

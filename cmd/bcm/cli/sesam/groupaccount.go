@@ -37,25 +37,16 @@ change nodes and users act with the cluster's own account and need no other.`,
 				return err
 			}
 
-			if none {
-				body := client.NodeChange{Accounts: &all}
-				data, err := command.Read(a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
+			done := fmt.Sprintf("group %s no longer has an account on %s", args[1], args[0])
+			if !none {
+				password, err := a.Password(cmd, file, fmt.Sprintf("Password of %s on the server: ", user), false)
 				if err != nil {
 					return err
 				}
-				return r.Write(cmd, data, "group %s no longer has an account on %s", args[1], args[0])
-			}
 
-			password, err := a.Password(cmd, file, fmt.Sprintf("Password of %s on the server: ", user), false)
-			if err != nil {
-				return err
+				all = append(all, client.GroupAccountInput{Group: args[1], User: user, Password: &password})
+				done = fmt.Sprintf("members of %s use the account %s on %s", args[1], user, args[0])
 			}
-
-			all = append(all, client.GroupAccountInput{
-				Group:    args[1],
-				User:     user,
-				Password: &password,
-			})
 
 			body := client.NodeChange{Accounts: &all}
 			data, err := command.Read(a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
@@ -63,7 +54,7 @@ change nodes and users act with the cluster's own account and need no other.`,
 				return err
 			}
 
-			return r.Write(cmd, data, "members of %s use the account %[3]s on %[2]s", args[1], args[0], user)
+			return r.Write(cmd, data, "%s", done)
 		},
 	}
 

@@ -71,10 +71,7 @@ func clientFields(a *command.App, c client.Client) []format.Field {
 }
 
 func formerRepositories(c client.Client) string {
-	if c.FormerRepositories == nil {
-		return ""
-	}
-	return strings.Join(*c.FormerRepositories, ", ")
+	return strings.Join(format.Value(c.FormerRepositories), ", ")
 }
 
 // clientFlags are the flags of "client add" and "client update".

@@ -26,7 +26,7 @@ func taskRetention(a *command.App) *cobra.Command {
 		Args:    usage.Args("TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			nested := command.Nested{Retention: t.givenRetention(cmd)}
-			data, err := command.Read(
+			p, data, err := command.Decode[client.RetentionPreview](
 				a.API(cmd).PreviewRetention(cmd.Context(), args[0], nil, client.RetentionInput{}, nested.Add))
 			if err != nil {
 				return err
@@ -35,7 +35,7 @@ func taskRetention(a *command.App) *cobra.Command {
 				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 			}
 
-			return writePreview(a, cmd, data)
+			return writePreview(a, cmd, p)
 		},
 	}
 
@@ -44,12 +44,7 @@ func taskRetention(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func writePreview(a *command.App, cmd *cobra.Command, data []byte) error {
-	var p client.RetentionPreview
-	if err := command.Unmarshal(data, &p); err != nil {
-		return err
-	}
-
+func writePreview(a *command.App, cmd *cobra.Command, p client.RetentionPreview) error {
 	out := cmd.OutOrStdout()
 	if len(p.Items) > 0 {
 		columns := []format.Column[client.KeptBackup]{
