@@ -98,22 +98,12 @@ func logout(a *command.App) *cobra.Command {
 }
 
 func whoami(a *command.App) *cobra.Command {
-	var asJSON bool
-	cmd := &cobra.Command{
-		Use:   "whoami",
-		Short: "Show your user, groups and rights",
-		Args:  usage.Args(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			data, err := a.Send(cmd, "GET", command.Path("me"), nil)
-			if err != nil {
-				return err
-			}
-			return command.PrintObject(a, cmd, asJSON, data, meFields)
-		},
-	}
-
-	command.JSONFlag(cmd, &asJSON)
-	return cmd
+	return command.Show(a, command.Object[client.Me]{
+		Use:     "whoami",
+		Short:   "Show your user, groups and rights",
+		Request: command.Query(command.API.GetMe, nil),
+		Fields:  meFields,
+	})
 }
 
 func meFields(_ *command.App, m client.Me) []format.Field {
@@ -146,10 +136,8 @@ func userPasswd(a *command.App) *cobra.Command {
 				return err
 			}
 
-			data, err := a.Send(cmd, "POST", command.Path("me", "password"), map[string]string{
-				"old_password": before,
-				"new_password": after,
-			})
+			body := client.PasswordChange{OldPassword: before, NewPassword: after}
+			data, err := command.Read(a.API(cmd).ChangePassword(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}

@@ -25,12 +25,9 @@ func taskRetention(a *command.App) *cobra.Command {
 		Example: "  bcm task retention web-data\n  bcm task retention web-data --keep-daily 7 --keep-weekly 4",
 		Args:    usage.Args("TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := make(command.Changes)
-			for _, k := range t.retentionFlags() {
-				body.AddFlag(cmd, k.flag, "retention", t.retention)
-			}
-
-			data, err := a.Send(cmd, "POST", command.Path("tasks", args[0], "retention", "preview"), body)
+			nested := command.Nested{Retention: t.givenRetention(cmd)}
+			p, data, err := command.Decode[client.RetentionPreview](
+				a.API(cmd).PreviewRetention(cmd.Context(), args[0], nil, client.RetentionInput{}, nested.Add))
 			if err != nil {
 				return err
 			}
@@ -38,7 +35,7 @@ func taskRetention(a *command.App) *cobra.Command {
 				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 			}
 
-			return writePreview(a, cmd, data)
+			return writePreview(a, cmd, p)
 		},
 	}
 
@@ -47,12 +44,7 @@ func taskRetention(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func writePreview(a *command.App, cmd *cobra.Command, data []byte) error {
-	var p client.RetentionPreview
-	if err := command.Unmarshal(data, &p); err != nil {
-		return err
-	}
-
+func writePreview(a *command.App, cmd *cobra.Command, p client.RetentionPreview) error {
 	out := cmd.OutOrStdout()
 	if len(p.Items) > 0 {
 		columns := []format.Column[client.KeptBackup]{
