@@ -188,7 +188,7 @@ func (h *Housekeeper) updateCountdowns(items []fsm.Release) {
 		return r.Countdown != fsm.ReleaseCountdown{} && !released[r.Repository]
 	}
 	for _, r := range h.store.Reports(withdrawn) {
-		if err := h.store.Retain(r.Repository); err != nil {
+		if err := h.store.CancelCountdown(r.Repository); err != nil {
 			h.log.Error("could not take back a release", "namespace", r.Repository, "error", err)
 		}
 	}

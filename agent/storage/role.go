@@ -160,7 +160,7 @@ func (r *Role) doCopy(
 	if h := r.cfg.Housekeeper; h != nil {
 		// The repository may have moved back to this storage, so its existing blobs must not be
 		// purged.
-		if err := h.store.Retain(ns); err != nil {
+		if err := h.store.CancelCountdown(ns); err != nil {
 			return fsm.CopyReport{}, err
 		}
 	}

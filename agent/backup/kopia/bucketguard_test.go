@@ -208,7 +208,7 @@ func testLockedBackupsSurviveAnIntruder(t *testing.T, server *s3server.Server) {
 	check("after the attack with the keys", time.Time{})
 
 	// The node itself is made to remove everything. The operator empties its directory.
-	forgedCopy := intruder.forgeIndex()
+	forgedSnapshot := intruder.forgeIndex()
 	w.Reopen()
 	w.awaitOwnership()
 	_, err := w.bucket().Maintenance().Reap(t.Context())
@@ -216,7 +216,7 @@ func testLockedBackupsSurviveAnIntruder(t *testing.T, server *s3server.Server) {
 
 	intruder.wipe()
 	intruder.overwriteAndHide()
-	intruder.put("index/copy", forgedCopy, nil)
+	intruder.put("index/copy", forgedSnapshot, nil)
 	w.Reopen()
 	check("after the attack on the node", time.Time{})
 

@@ -61,7 +61,7 @@ func testDeletedBlobsComeBack(t *testing.T, seed uint64) {
 	}
 
 	prune()
-	noError(t, w.bucket().Maintenance().SaveCopy(t.Context()))
+	noError(t, w.bucket().Maintenance().SaveIndexSnapshot(t.Context()))
 
 	// The locks of all deleted packs have ended. Except with the first seed, so have some others.
 	random, admin := rand.New(rand.NewPCG(seed, 0)), b.AdminClient(t, "bcm/")

@@ -68,7 +68,7 @@ type Upload struct {
 	Sum             [32]byte // SHA-256 of the content
 	Replace         bool     // replace an existing blob of that name
 	Quota           int64    // maximum size of the namespace in bytes; 0 means unlimited
-	Headroom        bool     // leave a share of the storage free; see [Upload.CheckHeadroom]
+	Headroom        bool     // leave a tenth of the storage free; see [Upload.CheckHeadroom]
 	// Created is when the source of a copy stored the blob; zero means now.
 	Created time.Time
 }

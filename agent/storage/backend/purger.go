@@ -16,9 +16,9 @@ type Purger interface {
 	// in the namespace takes the release back.
 	StartCountdown(ns string, fence fsm.Fence) error
 
-	// Retain takes back a release. When it returns, the namespace is either purged already, or will
-	// be kept.
-	Retain(ns string) error
+	// CancelCountdown takes back the release of a namespace. When it returns, the namespace is either
+	// purged already, or will be kept.
+	CancelCountdown(ns string) error
 
 	// Purge deletes all blobs of a released namespace. It fails unless the countdown has ended.
 	Purge(ns string) error

@@ -68,7 +68,7 @@ func CopyChecked(out io.Writer, body io.Reader, size int64, want [32]byte) error
 	return nil
 }
 
-// headroomDivisor is the share (1/headroomDivisor) of a storage that uploads with Headroom leave free.
+// headroomDivisor is the fraction (1/headroomDivisor) of a storage that uploads with Headroom leave free.
 const headroomDivisor = 10
 
 // CheckHeadroom returns a [*NoRoomError] if the upload asks for headroom, and too little of the

@@ -311,7 +311,7 @@ func TestMovedBucket(t *testing.T) {
 			t.Run(fmt.Sprint(machine, " machine, metadata ", withMetadata), func(t *testing.T) {
 				n := newNode(t, s3server.Versioned).start()
 				n.put("p1", []byte("one"))
-				wantError(t, "saving the index", n.Maintenance().SaveCopy(t.Context()), nil)
+				wantError(t, "saving the index", n.Maintenance().SaveIndexSnapshot(t.Context()), nil)
 				n.put("p2", []byte("two"))
 				n.stop()
 

@@ -11,23 +11,24 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
-// A file is named after the SHA-256 of its content, so it never becomes outdated. Files aren't
+// A file in the cache is named after the SHA-256 of its content, so it never becomes outdated. Files aren't
 // synced; one that an earlier process wrote is compared with its name before its first use.
 
-// maxFiles limits the inodes that the cache takes, and the time to open it.
-const maxFiles = 20_000
+// maxCachedBlobs limits the inodes that the cache takes, and the time to open it.
+const maxCachedBlobs = 20_000
 
-// blobCache is an open cache. Its methods are safe for concurrent use.
+// blobCache keeps blobs on the node's disk, and drops the least recently used. Its methods are safe for
+// concurrent use.
 type blobCache struct {
 	dir   string
 	limit int64
 
 	mu    sync.Mutex
-	files *simplelru.LRU[[32]byte, *entry]
+	files *simplelru.LRU[[32]byte, *cachedBlob]
 	size  int64
 }
 
-type entry struct {
+type cachedBlob struct {
 	size     int64
 	verified bool
 }
@@ -35,7 +36,7 @@ type entry struct {
 // openBlobCache opens the cache in dir, creating it if needed. It holds at most limit bytes, or one larger blob.
 func openBlobCache(dir string, limit int64) (c *blobCache, err error) {
 	c = &blobCache{dir: dir, limit: limit}
-	c.files, err = simplelru.NewLRU(maxFiles, func(sum [32]byte, e *entry) {
+	c.files, err = simplelru.NewLRU(maxCachedBlobs, func(sum [32]byte, e *cachedBlob) {
 		c.size -= e.size
 		_ = os.Remove(c.path(sum)) // a file that stays is counted again at the next start
 	})
@@ -51,7 +52,7 @@ func openBlobCache(dir string, limit int64) (c *blobCache, err error) {
 		sum, nameErr := hex.DecodeString(file.Name())
 		info, infoErr := file.Info()
 		if nameErr == nil && infoErr == nil && len(sum) == sha256.Size {
-			c.insert([32]byte(sum), &entry{size: info.Size()})
+			c.insert([32]byte(sum), &cachedBlob{size: info.Size()})
 		}
 	}
 
@@ -63,7 +64,7 @@ func (c *blobCache) path(sum [32]byte) string {
 }
 
 // insert records a file and makes room for it. The caller holds the lock.
-func (c *blobCache) insert(sum [32]byte, e *entry) {
+func (c *blobCache) insert(sum [32]byte, e *cachedBlob) {
 	if old, ok := c.files.Peek(sum); ok {
 		c.size -= old.size
 	}
@@ -84,7 +85,7 @@ func (c *blobCache) Add(path string, sum [32]byte, size int64) error {
 		return err
 	}
 
-	c.insert(sum, &entry{size: size, verified: true})
+	c.insert(sum, &cachedBlob{size: size, verified: true})
 
 	return nil
 }

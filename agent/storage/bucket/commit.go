@@ -18,27 +18,27 @@ func (s *Store) commit(ctx context.Context, u *upload) (blob.Info, error) {
 		return blob.Info{}, err
 	}
 
-	others, err := s.verifiedObjects(ctx, u.Namespace, u.Name)
+	existing, err := s.verifiedObjects(ctx, u.Namespace, u.Name)
 	if err != nil {
 		return blob.Info{}, err
 	}
 
-	i := slices.IndexFunc(others, index.Object.InUse)
+	i := slices.IndexFunc(existing, index.Object.InUse)
 	if i >= 0 && !replaces(u.Upload) {
-		return others[i].Info(), existsError(u.Name)
+		return existing[i].Info(), existsError(u.Name)
 	}
 
 	if index.NeedsLock(u.Name) {
-		if others, err = s.clearName(ctx, u, others); err != nil {
+		if existing, err = s.resolveNameConflicts(ctx, u, existing); err != nil {
 			return blob.Info{}, err
 		}
 	}
 
-	o, err := s.storeOrRevive(ctx, u, others)
+	o, err := s.storeOrRevive(ctx, u, existing)
 	if err != nil {
 		return blob.Info{}, err
 	}
-	if err := s.publish(o, others); err != nil {
+	if err := s.publish(o, existing); err != nil {
 		return blob.Info{}, err
 	}
 	if o.Sum != u.Sum {
@@ -77,20 +77,20 @@ func (s *Store) verifiedObjects(ctx context.Context, ns, name string) ([]index.O
 	return s.index.Get(ns, name)
 }
 
-// storeOrRevive returns the object that has the upload's name from now on. It is a deleted one with
-// the same content if there is any.
-func (s *Store) storeOrRevive(ctx context.Context, u *upload, others []index.Object) (index.Object, error) {
+// storeOrRevive returns the object that has the upload's name from now on. If a deleted object has the
+// same content, it is revived, and nothing is uploaded. existing are all objects of the name.
+func (s *Store) storeOrRevive(ctx context.Context, u *upload, existing []index.Object) (index.Object, error) {
 	created := u.Created
 	if created.IsZero() {
 		created = s.now()
 	}
 
-	i := slices.IndexFunc(others, func(o index.Object) bool { return o.Lost == "" })
+	i := slices.IndexFunc(existing, func(o index.Object) bool { return o.Lost == "" })
 	if i < 0 || !index.NeedsLock(u.Name) {
-		return s.store(ctx, u, created, len(others) == 0 && index.NeedsLock(u.Name))
+		return s.store(ctx, u, created, len(existing) == 0 && index.NeedsLock(u.Name))
 	}
 
-	o, err := s.worker.Reviving(ctx, others[i])
+	o, err := s.worker.PrepareRevival(ctx, existing[i])
 	if err != nil {
 		return o, err
 	}
@@ -127,7 +127,7 @@ func (s *Store) store(ctx context.Context, u *upload, created time.Time, ifAbsen
 		request.Lock = s.newLock()
 	}
 
-	s.worker.Uploading(o)
+	s.worker.AnnounceUpload(o)
 
 	stored, err := s.client.Put(ctx, request)
 	if errors.Is(err, s3.ErrExists) && stored.ETag == "" { // some servers count a delete marker as an object
@@ -197,8 +197,8 @@ func (s *Store) ensureLock(ctx context.Context, o index.Object) (index.Object, e
 }
 
 // publish makes an object the blob of its name. The blob that it replaces, or the lost one that it
-// heals, counts as deleted.
-func (s *Store) publish(o index.Object, others []index.Object) error {
+// repairs, counts as deleted. existing are the objects that the name had before, and may include o.
+func (s *Store) publish(o index.Object, existing []index.Object) error {
 	// A new owner wouldn't know of a blob that is acknowledged after its election.
 	if err := s.checkOwner(); err != nil {
 		return err
@@ -209,7 +209,7 @@ func (s *Store) publish(o index.Object, others []index.Object) error {
 	}
 
 	var change index.Change
-	for _, old := range others {
+	for _, old := range existing {
 		switch {
 		case cmp.Or(old.Version, nullVersion) == cmp.Or(o.Version, nullVersion): // revived or overwritten
 			change.Remove = append(change.Remove, old)

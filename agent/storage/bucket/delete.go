@@ -24,7 +24,7 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 
 	unlock, err := s.index.Lock(ctx, ns, name)
 	if err != nil {
-		return s.explain(err)
+		return s.classify(err)
 	}
 	defer unlock()
 

@@ -5,9 +5,9 @@
 // These objects lie below the configured prefix:
 //
 //	store                     version of the format, and the ids of the store and its cluster
-//	owner                     fence of the node that may change the bucket; see package owner
+//	owner                     fence of the node that may change the bucket; see owner.go
 //	blobs/{namespace}/{blob}  the plain bytes of a blob; time and checksums are user metadata
-//	index/…                   copies of the index; see package maintenance
+//	index/…                   the index snapshot; see package maintenance
 //	check/…                   test objects; see package check
 //
 // # The directory
@@ -18,10 +18,10 @@
 //	{dir}/format    marks the directory as that of a bucket
 //	{dir}/index.db  names, versions, locks and deletions; see package index
 //	{dir}/tmp/…     uploads and downloads in progress; emptied at start
-//	{dir}/cache/…   the blobs that every backup reads; see package cache
-//	{dir}/growth    the stored bytes, hour by hour; see package trend
+//	{dir}/cache/…   the blobs that every backup reads; see cache.go
+//	{dir}/growth    the stored bytes, hour by hour; see [backend.SpaceTrend]
 //
-// Package release keeps its files there, too.
+// [backend.Releases] keeps its files there, too. Package index lists the states of an object.
 //
 // # Guarantees
 //

@@ -18,8 +18,8 @@ const maxDownloads = 4
 var errDamaged = errors.New("the content does not match the checksum")
 
 // download returns a whole blob as a file in the cache. Concurrent calls share one transfer, which
-// goes on if patience ends first. A blob that is missing or damaged counts as lost afterwards.
-func (s *Store) download(patience context.Context, o index.Object) (*os.File, error) {
+// goes on if deadline ends first. A blob that is missing or damaged counts as lost afterwards.
+func (s *Store) download(deadline context.Context, o index.Object) (*os.File, error) {
 	for {
 		finished := make(chan error, 1)
 		s.startTransfer(func() {
@@ -32,8 +32,8 @@ func (s *Store) download(patience context.Context, o index.Object) (*os.File, er
 			if err != nil {
 				return nil, err
 			}
-		case <-patience.Done():
-			return nil, patience.Err()
+		case <-deadline.Done():
+			return nil, deadline.Err()
 		}
 
 		if file := s.cache.Get(o.Sum); file != nil { // unless other blobs have displaced it at once

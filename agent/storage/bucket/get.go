@@ -29,7 +29,7 @@ func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*backend.Reader, error
 
 	all, err := s.index.Get(ns, name)
 	if err != nil {
-		return nil, s.explain(err)
+		return nil, s.classify(err)
 	}
 
 	for _, o := range all {
@@ -65,13 +65,15 @@ func (s *Store) recovered(o index.Object) (index.Object, error) {
 
 	o, err := s.worker.Recover(ctx, o)
 
-	return o, s.explain(err)
+	return o, s.classify(err)
 }
 
 // checkDescribed returns an error for an object that may have been a blob at a time, but which the
 // bucket has refused to describe. Anybody who may write can add one, so earlier times aren't affected.
 func (s *Store) checkDescribed(o index.Object, asOf time.Time) error {
-	if !o.IsUndescribed() || o.Lost != index.Refused || !asOf.IsZero() && asOf.Before(o.Arrived) {
+	isRefused := o.IsUndescribed() && o.Lost == index.Refused
+	arrivedLater := !asOf.IsZero() && asOf.Before(o.Arrived)
+	if !isRefused || arrivedLater {
 		return nil
 	}
 
@@ -87,7 +89,7 @@ func (s *Store) confirm(ns, prefix string, asOf time.Time) error {
 	proof := asOf.IsZero() && (prefix == "" || prefix == "p")
 	err := s.worker.Confirm(ctx, ns, proof)
 	if err != nil || s.index.Totals(ns).Refused <= 0 {
-		return s.explain(err)
+		return s.classify(err)
 	}
 
 	// The whole namespace waits, so that no prune works with a part of it.
@@ -96,7 +98,7 @@ func (s *Store) confirm(ns, prefix string, asOf time.Time) error {
 			err = s.checkDescribed(o, asOf)
 		}
 		if err != nil {
-			return s.explain(err)
+			return s.classify(err)
 		}
 	}
 
@@ -104,7 +106,7 @@ func (s *Store) confirm(ns, prefix string, asOf time.Time) error {
 }
 
 // verified returns an object with a checksum that can be trusted. This costs one request for an
-// object that is known only from a copy of the index.
+// object that is known only from an index snapshot.
 func (s *Store) verified(o index.Object) (index.Object, error) {
 	if !o.Unverified {
 		return o, nil
@@ -115,7 +117,7 @@ func (s *Store) verified(o index.Object) (index.Object, error) {
 
 	o, err := s.worker.Verify(ctx, o)
 
-	return o, s.explain(err)
+	return o, s.classify(err)
 }
 
 // List implements [backend.Backend]. It answers from the index, once that is confirmed.
@@ -135,7 +137,7 @@ func (s *Store) List(ns, prefix string, asOf time.Time) (all []blob.Info, err er
 
 	for o, err := range s.index.All(ns, prefix) {
 		if err != nil {
-			return nil, s.explain(err)
+			return nil, s.classify(err)
 		}
 
 		info, exists := o.AsOf(asOf)

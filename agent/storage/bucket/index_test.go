@@ -101,7 +101,7 @@ func TestIndexAgreesWithModel(t *testing.T) {
 	}
 
 	limit := time.Unix(0, 500)
-	compare("ending", x.Ending(limit), func(o index.Object) bool {
+	compare("ending", x.LocksEndingBefore(limit), func(o index.Object) bool {
 		return o.InUse() && o.Name[0] == 'p' && o.LockedUntil.Before(limit)
 	})
 

@@ -17,26 +17,28 @@ const averageEvery = time.Hour
 // concurrent use. It is saved as JSON.
 type CostMeter struct {
 	mu    sync.Mutex
-	state state
+	state meterState
 }
 
-type state struct {
-	Month     time.Time           `json:"month"` // start of the current month
-	CountedTo time.Time           `json:"counted_to"`
-	Accounts  map[string]*account `json:"accounts"`
+// meterState is the saved form of a [CostMeter].
+type meterState struct {
+	Month     time.Time                `json:"month"` // start of the current month
+	CountedTo time.Time                `json:"counted_to"`
+	Accounts  map[string]*meterAccount `json:"accounts"`
 }
 
-type account struct {
-	Current  month `json:"current"`
-	Previous month `json:"previous"`
+// meterAccount is the use of one repository, or of the overhead.
+type meterAccount struct {
+	Current  monthlyUse `json:"current"`
+	Previous monthlyUse `json:"previous"`
 
 	Stored      int64     `json:"stored"`       // bytes at the last sample
-	ByteSeconds float64   `json:"byte_seconds"` // in the current month, until state.CountedTo
+	ByteSeconds float64   `json:"byte_seconds"` // in the current month, until meterState.CountedTo
 	AveragedAt  time.Time `json:"averaged_at"`
 }
 
-// month is the saved form of [fsm.BucketMonth].
-type month struct {
+// monthlyUse is the saved form of [fsm.BucketMonth].
+type monthlyUse struct {
 	Writes        int64 `json:"writes"`
 	Lists         int64 `json:"lists"`
 	Reads         int64 `json:"reads"`
@@ -46,8 +48,8 @@ type month struct {
 	AverageStored int64 `json:"stored"`
 }
 
-func (m month) report(start time.Time) fsm.BucketMonth {
-	if m == (month{}) {
+func (m monthlyUse) report(start time.Time) fsm.BucketMonth {
+	if m == (monthlyUse{}) {
 		return fsm.BucketMonth{}
 	}
 
@@ -140,19 +142,19 @@ func (m *CostMeter) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, &m.state)
 }
 
-func (s *state) account(name string) *account {
+func (s *meterState) account(name string) *meterAccount {
 	if s.Accounts == nil {
-		s.Accounts = map[string]*account{}
+		s.Accounts = map[string]*meterAccount{}
 	}
 	if s.Accounts[name] == nil {
-		s.Accounts[name] = new(account)
+		s.Accounts[name] = new(meterAccount)
 	}
 
 	return s.Accounts[name]
 }
 
 // turnMonths closes the months that have ended.
-func (s *state) turnMonths(now time.Time) {
+func (s *meterState) turnMonths(now time.Time) {
 	if s.Month.IsZero() {
 		year, number, _ := now.UTC().Date()
 		s.Month = time.Date(year, number, 1, 0, 0, 0, 0, time.UTC)
@@ -162,8 +164,8 @@ func (s *state) turnMonths(now time.Time) {
 		s.countStored(end)
 		for name, a := range s.Accounts {
 			a.average(s.Month, end)
-			*a = account{Current: month{AverageStored: a.Stored}, Previous: a.Current, Stored: a.Stored}
-			if a.Stored == 0 && a.Previous == (month{}) {
+			*a = meterAccount{Current: monthlyUse{AverageStored: a.Stored}, Previous: a.Current, Stored: a.Stored}
+			if a.Stored == 0 && a.Previous == (monthlyUse{}) {
 				delete(s.Accounts, name)
 			}
 		}
@@ -173,7 +175,7 @@ func (s *state) turnMonths(now time.Time) {
 }
 
 // countStored adds the stored bytes from the last sample until a time of the current month.
-func (s *state) countStored(until time.Time) {
+func (s *meterState) countStored(until time.Time) {
 	if s.CountedTo.IsZero() {
 		s.CountedTo = s.Month
 	}
@@ -188,7 +190,7 @@ func (s *state) countStored(until time.Time) {
 	s.CountedTo = until
 }
 
-func (a *account) average(start, now time.Time) {
+func (a *meterAccount) average(start, now time.Time) {
 	if now.After(start) {
 		a.Current.AverageStored = int64(a.ByteSeconds/now.Sub(start).Seconds() + 0.5)
 		a.AveragedAt = now

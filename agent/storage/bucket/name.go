@@ -11,18 +11,20 @@ import (
 	"bcm/agent/storage/bucket/s3"
 )
 
-// clearName prepares a name whose objects are all deleted or lost. It returns those that the index
-// still has, and fails if one of them has other content and must stay.
-func (s *Store) clearName(ctx context.Context, u *upload, others []index.Object) (kept []index.Object, err error) {
+// resolveNameConflicts prepares an upload to a name whose objects are all deleted or lost. It removes
+// those with other content, and fails if one of them must stay. It returns the objects that remain.
+func (s *Store) resolveNameConflicts(
+	ctx context.Context, u *upload, existing []index.Object,
+) (remaining []index.Object, err error) {
 	if u.Name == blob.KeyName {
-		if err := s.checkKey(ctx, u, others); err != nil {
+		if err := s.checkKey(ctx, u, existing); err != nil {
 			return nil, err
 		}
 	}
 
-	for _, old := range others {
+	for _, old := range existing {
 		if old.IsUndescribed() {
-			if old, err = s.identify(ctx, u, old); err != nil {
+			if old, err = s.matchUndescribed(ctx, u, old); err != nil {
 				return nil, err
 			}
 		}
@@ -34,7 +36,7 @@ func (s *Store) clearName(ctx context.Context, u *upload, others []index.Object)
 		case gone && old.IsDeleted():
 			err = s.index.Remove(old)
 		case gone, old.Sum == u.Sum:
-			kept = append(kept, old)
+			remaining = append(remaining, old)
 		default:
 			err = s.removeOtherContent(ctx, old)
 		}
@@ -44,7 +46,7 @@ func (s *Store) clearName(ctx context.Context, u *upload, others []index.Object)
 		}
 	}
 
-	return kept, nil
+	return remaining, nil
 }
 
 // isGone reports whether the bucket lacks an object. If the upload has other content, a listing must
@@ -68,9 +70,9 @@ func (s *Store) isGone(ctx context.Context, old index.Object, u *upload) (bool, 
 
 // checkKey returns an error unless an upload may have the name of the repository's key file. Other
 // content would make all backups unreadable, whatever has happened to the object.
-func (s *Store) checkKey(ctx context.Context, u *upload, others []index.Object) error {
+func (s *Store) checkKey(ctx context.Context, u *upload, existing []index.Object) error {
 	key := u.object().Key()
-	if len(others) == 0 {
+	if len(existing) == 0 {
 		return s.checkUnknownKey(ctx, u)
 	}
 
@@ -79,10 +81,10 @@ func (s *Store) checkKey(ctx context.Context, u *upload, others []index.Object) 
 	mayMatch := func(old index.Object) bool { return old.Sum == u.Sum || old.IsUndescribed() }
 
 	// Once the index has a current object, the deleted ones are duplicates or forgeries.
-	if i := slices.IndexFunc(others, func(old index.Object) bool { return !old.IsDeleted() }); i >= 0 {
-		others = others[i : i+1]
+	if i := slices.IndexFunc(existing, func(old index.Object) bool { return !old.IsDeleted() }); i >= 0 {
+		existing = existing[i : i+1]
 	}
-	if isPurged || slices.ContainsFunc(others, mayMatch) {
+	if isPurged || slices.ContainsFunc(existing, mayMatch) {
 		return nil
 	}
 
@@ -119,9 +121,9 @@ func (s *Store) otherKeyError(key string) error {
 		"repair it from a copy, or run: bcm client update CLIENT --new-repository", key)
 }
 
-// identify gives an undescribed object the checksum of an upload with the same content. Other content
+// matchUndescribed gives an undescribed object the checksum of an upload with the same content. Other content
 // may only replace an empty object, or come from another storage's copy.
-func (s *Store) identify(ctx context.Context, u *upload, old index.Object) (index.Object, error) {
+func (s *Store) matchUndescribed(ctx context.Context, u *upload, old index.Object) (index.Object, error) {
 	same := old
 	same.Sum, same.Unverified = u.Sum, false
 

@@ -68,7 +68,7 @@ type ownerGuard struct {
 	elected     *fsm.Fence // nil unless the cluster has elected this node
 	confirmedAt time.Time
 	claimed     bool          // the bucket has the elected fence
-	ready       bool          // Config.TakeOver has succeeded since
+	tookOver    bool          // ownerConfig.TakeOver has succeeded since
 	failure     error         // of the last attempt to claim the bucket and take over
 	changed     chan struct{} // closed and replaced when any of the above changes
 
@@ -77,7 +77,7 @@ type ownerGuard struct {
 	rivalSeenAt time.Time // since when the object has had a greater fence
 }
 
-// newOwnerGuard returns an owner that isn't elected yet.
+// newOwnerGuard returns the guard of a node that isn't elected yet.
 func newOwnerGuard(cfg ownerConfig) *ownerGuard {
 	return &ownerGuard{cfg: cfg, wake: make(chan struct{}, 1), changed: make(chan struct{})}
 }
@@ -91,7 +91,7 @@ func (o *ownerGuard) Set(fence *fsm.Fence) {
 			return
 		}
 
-		o.claimed, o.ready = false, false
+		o.claimed, o.tookOver = false, false
 		o.failure = nil
 		if fence != nil {
 			select {
@@ -146,7 +146,7 @@ func (o *ownerGuard) Failure() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	if o.ready || o.failure == nil {
+	if o.tookOver || o.failure == nil {
 		return nil
 	}
 
@@ -168,7 +168,7 @@ func (o *ownerGuard) check() (changed <-chan struct{}, err error) {
 		err = errNotElected
 	case time.Since(o.confirmedAt) >= confirmationLasts:
 		err = errUnconfirmed
-	case o.ready:
+	case o.tookOver:
 	case o.failure != nil:
 		err = takeOverError(o.failure)
 	default:
@@ -178,12 +178,12 @@ func (o *ownerGuard) check() (changed <-chan struct{}, err error) {
 	return o.changed, err
 }
 
-// Wait waits until [ownerGuard.Check] succeeds or ctx ends. It asks needless after each attempt to take
-// over, and returns if that is true.
-func (o *ownerGuard) Wait(ctx context.Context, needless func() bool) {
+// Wait waits until [ownerGuard.Check] succeeds or ctx ends. It also returns if isUnnecessary reports
+// true, which it calls after each attempt to take over.
+func (o *ownerGuard) Wait(ctx context.Context, isUnnecessary func() bool) {
 	for {
 		changed, err := o.check()
-		if err == nil || needless() {
+		if err == nil || isUnnecessary() {
 			return
 		}
 
@@ -208,7 +208,7 @@ func (o *ownerGuard) Run(ctx context.Context) {
 			return
 		}
 
-		pause := min(time.Minute, o.rewriteEvery())
+		pause := min(time.Minute, o.claimInterval())
 
 		err := o.step(ctx)
 		if err == nil || ctx.Err() != nil {
@@ -228,7 +228,7 @@ func (o *ownerGuard) Run(ctx context.Context) {
 func (o *ownerGuard) step(ctx context.Context) (err error) {
 	o.mu.Lock()
 	elected, confirmedAt := o.elected, o.confirmedAt
-	claimed, ready := o.claimed, o.ready
+	claimed, tookOver := o.claimed, o.tookOver
 	o.mu.Unlock()
 
 	if elected == nil || time.Since(confirmedAt) >= confirmationLasts {
@@ -248,9 +248,9 @@ func (o *ownerGuard) step(ctx context.Context) (err error) {
 	quick := s3.WithPatience(ctx, s3.Patience{RetryFor: retryAfter})
 	interrupted, err := o.claim(quick, fence, confirmedAt)
 	if interrupted {
-		o.updateFor(fence, func() { o.claimed, o.ready = false, false })
+		o.updateFor(fence, func() { o.claimed, o.tookOver = false, false })
 	}
-	if err != nil || ready && !interrupted {
+	if err != nil || tookOver && !interrupted {
 		return err
 	}
 
@@ -259,7 +259,7 @@ func (o *ownerGuard) step(ctx context.Context) (err error) {
 		return err
 	}
 
-	o.updateFor(fence, func() { o.ready = o.claimed })
+	o.updateFor(fence, func() { o.tookOver = o.claimed })
 	o.cfg.Log.Info("this node owns the bucket", "epoch", fence.Epoch, "index", fence.Index)
 
 	return nil

@@ -21,7 +21,7 @@ const (
 	clockTolerance = time.Hour
 )
 
-// claim is the content of the object.
+// claim is the content of the object "owner".
 type claim struct {
 	Epoch uint64 `json:"epoch"`
 	Index uint64 `json:"index"`
@@ -30,8 +30,8 @@ type claim struct {
 
 func (c claim) fence() fsm.Fence { return fsm.Fence{Epoch: c.Epoch, Index: c.Index} }
 
-// rewriteEvery is the interval in which the owner writes the object anew.
-func (o *ownerGuard) rewriteEvery() time.Duration {
+// claimInterval is the interval in which the owner writes its claim again.
+func (o *ownerGuard) claimInterval() time.Duration {
 	return min(max(o.cfg.LockPeriod/24, 2*time.Second), time.Hour)
 }
 
@@ -54,7 +54,7 @@ func (o *ownerGuard) claim(ctx context.Context, fence fsm.Fence, confirmedAt tim
 	}
 
 	o.rivalSeenAt = time.Time{}
-	if found.fence() == fence && age < o.rewriteEvery() {
+	if found.fence() == fence && age < o.claimInterval() {
 		return false, nil
 	}
 
@@ -94,8 +94,8 @@ func (o *ownerGuard) read(ctx context.Context, own fsm.Fence) (found claim, curr
 	return found, current, nil
 }
 
-// judgeRival returns an error if this node has to yield to a greater fence; see the package
-// documentation.
+// judgeRival returns an error if this node has to yield to a greater fence; owner.go has the
+// rules.
 func (o *ownerGuard) judgeRival(rival claim, own fsm.Fence, age time.Duration, confirmedAt time.Time) error {
 	if o.rivalSeenAt.IsZero() {
 		o.rivalSeenAt = time.Now()
@@ -106,9 +106,9 @@ func (o *ownerGuard) judgeRival(rival claim, own fsm.Fence, age time.Duration, c
 	case rival.Epoch > max(own.Epoch+1, uint64(latest.Unix())):
 		forged = true
 	case rival.Epoch == own.Epoch: // a manager may lag behind the election for a moment
-		forged = confirmedAt.Sub(o.rivalSeenAt) > min(2*time.Minute, o.rewriteEvery())
+		forged = confirmedAt.Sub(o.rivalSeenAt) > min(2*time.Minute, o.claimInterval())
 	default:
-		forged = age > 3*o.rewriteEvery()
+		forged = age > 3*o.claimInterval()
 	}
 
 	if forged {

@@ -108,11 +108,11 @@ func (s *Store) waitOwner() error {
 }
 
 // wait waits a little until the node is the owner, or needn't be.
-func (s *Store) wait(needless func() bool) {
+func (s *Store) wait(isUnnecessary func() bool) {
 	ctx, cancel := context.WithTimeout(s.lifetime, s.opt.Patience/4)
 	defer cancel()
 
-	s.owner.Wait(ctx, needless)
+	s.owner.Wait(ctx, isUnnecessary)
 }
 
 // checkOwner returns an error unless the node may store and delete blobs now.
@@ -144,5 +144,5 @@ func (s *Store) finalOutage() error {
 		return nil
 	}
 
-	return s.explain(reason)
+	return s.classify(reason)
 }

@@ -42,8 +42,8 @@ func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
 	return s.releases.Start(ns, fence, newest)
 }
 
-// Retain implements [backend.Purger].
-func (s *Store) Retain(ns string) error {
+// CancelCountdown implements [backend.Purger].
+func (s *Store) CancelCountdown(ns string) error {
 	commits := &s.namespace(ns).commits
 	commits.RLock()
 	defer commits.RUnlock()
@@ -80,14 +80,14 @@ func (s *Store) Purge(ns string) error {
 	return s.releases.SaveTombstone(ns)
 }
 
-// discardAll notes the deletion of the blobs of a namespace that selected selects.
-func (s *Store) discardAll(ns string, selected func(name string) bool) error {
+// discardAll discards the blobs of a namespace whose names match.
+func (s *Store) discardAll(ns string, matches func(name string) bool) error {
 	var names []string
 	for o, err := range s.index.All(ns, "") {
 		if err != nil {
 			return err
 		}
-		if o.IsDeleted() || !selected(o.Name) {
+		if o.IsDeleted() || !matches(o.Name) {
 			continue
 		}
 
@@ -112,7 +112,7 @@ func (s *Store) discard(ns string, names []string) error {
 	for _, name := range names {
 		unlock, err := s.index.Lock(ctx, ns, name)
 		if err != nil {
-			return s.explain(err)
+			return s.classify(err)
 		}
 		defer unlock()
 

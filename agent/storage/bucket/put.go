@@ -75,7 +75,7 @@ func (s *Store) waitWritable() error {
 func (s *Store) checkNameFree(o backend.Upload) (blob.Info, error) {
 	current, found, err := s.index.Current(o.Namespace, o.Name)
 	if err != nil || !found || !current.InUse() || current.Unverified || replaces(o) {
-		return blob.Info{}, s.explain(err)
+		return blob.Info{}, s.classify(err)
 	}
 
 	return current.Info(), existsError(o.Name)
@@ -109,7 +109,7 @@ func (s *Store) commitInTime(u *upload, cleanUp func()) (blob.Info, error) {
 	unlock, err := s.lockForUpload(ctx, u.Upload)
 	if err != nil {
 		cleanUp()
-		return blob.Info{}, s.explain(err)
+		return blob.Info{}, s.classify(err)
 	}
 
 	var stored blob.Info
@@ -125,7 +125,7 @@ func (s *Store) commitInTime(u *upload, cleanUp func()) (blob.Info, error) {
 
 	select {
 	case err := <-done:
-		return stored, s.explain(err)
+		return stored, s.classify(err)
 	case <-ctx.Done():
 		return blob.Info{}, s.tooSlow()
 	}

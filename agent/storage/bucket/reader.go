@@ -106,17 +106,17 @@ func (r *reader) load(offset int64) error {
 		return nil
 	}
 
-	patience, cancel := context.WithTimeout(r.ctx, r.store.opt.Patience)
+	deadline, cancel := context.WithTimeout(r.ctx, r.store.opt.Patience)
 	defer cancel()
 
-	return r.store.explain(r.fetch(patience, offset))
+	return r.store.classify(r.fetch(deadline, offset))
 }
 
-func (r *reader) fetch(patience context.Context, offset int64) (err error) {
+func (r *reader) fetch(deadline context.Context, offset int64) (err error) {
 	if r.block == nil { // the first read
 		r.file = r.store.cache.Get(r.object.Sum)
 		if r.file == nil && isCached(r.object.Name) {
-			r.file, err = r.store.download(patience, r.object)
+			r.file, err = r.store.download(deadline, r.object)
 		}
 
 		_, diskFailed := errors.AsType[*fs.PathError](err) // restores must work with a full disk, too
@@ -126,7 +126,7 @@ func (r *reader) fetch(patience context.Context, offset int64) (err error) {
 	}
 
 	for range 2 {
-		if err = r.readBlock(patience, offset); err == nil {
+		if err = r.readBlock(deadline, offset); err == nil {
 			return nil
 		}
 
@@ -139,7 +139,7 @@ func (r *reader) fetch(patience context.Context, offset int64) (err error) {
 	// Only the whole blob's SHA-256 can tell whether it is damaged.
 	for _, doubt := range []error{errBadBlock, s3.ErrMissing, s3.ErrRange, s3.ErrChanged} {
 		if errors.Is(err, doubt) {
-			r.file, err = r.store.download(patience, r.object)
+			r.file, err = r.store.download(deadline, r.object)
 			break
 		}
 	}
@@ -148,7 +148,7 @@ func (r *reader) fetch(patience context.Context, offset int64) (err error) {
 }
 
 // readBlock reads and verifies the block that has an offset.
-func (r *reader) readBlock(patience context.Context, offset int64) error {
+func (r *reader) readBlock(deadline context.Context, offset int64) error {
 	blockSize := blockSizeFor(r.object.Size)
 	start := offset - offset%blockSize
 
@@ -160,7 +160,7 @@ func (r *reader) readBlock(patience context.Context, offset int64) error {
 			end = min(end, (r.wantedTo+blockSize-1)/blockSize*blockSize)
 		}
 
-		if err := r.openStream(patience, start, end); err != nil {
+		if err := r.openStream(deadline, start, end); err != nil {
 			return err
 		}
 	}
@@ -172,7 +172,7 @@ func (r *reader) readBlock(patience context.Context, offset int64) error {
 	block := r.block[:min(blockSize, r.object.Size-start)]
 	r.block = r.block[:0]
 
-	stop := context.AfterFunc(patience, r.stream.cancel)
+	stop := context.AfterFunc(deadline, r.stream.cancel)
 	_, err := io.ReadFull(r.stream.body, block)
 	stop()
 
@@ -189,11 +189,11 @@ func (r *reader) readBlock(patience context.Context, offset int64) error {
 	return nil
 }
 
-// openStream requests a range. The stream outlives patience, which only limits the wait for it.
-func (r *reader) openStream(patience context.Context, start, end int64) error {
+// openStream requests a range. The stream outlives deadline, which only limits the wait for it.
+func (r *reader) openStream(deadline context.Context, start, end int64) error {
 	ctx, cancel := context.WithCancel(r.store.requestContext(r.ctx, r.object.Namespace))
 
-	stop := context.AfterFunc(patience, cancel)
+	stop := context.AfterFunc(deadline, cancel)
 	body, found, err := r.store.client.Get(ctx, r.object.Key(), r.store.versionID(r.object), start, end-start)
 	stop()
 

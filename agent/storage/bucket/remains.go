@@ -16,7 +16,7 @@ func (s *Store) Remains(ctx context.Context, ns, name string, offset, length int
 
 	o, found, err := s.index.Current(ns, name)
 	if err != nil {
-		return nil, s.explain(err)
+		return nil, s.classify(err)
 	}
 	if !found || o.Lost == "" || o.IsMissing() {
 		return nil, missingError(name)
@@ -31,7 +31,7 @@ func (s *Store) Remains(ctx context.Context, ns, name string, offset, length int
 
 	switch {
 	case s3.IsOutage(err):
-		return nil, s.explain(err)
+		return nil, s.classify(err)
 	case body == nil:
 		return nil, missingError(name)
 	}

@@ -18,7 +18,7 @@ func (s *Store) GiveUp(ctx context.Context, ns string, names []string, t backend
 
 	n, err := s.worker.GiveUp(ctx, ns, names, t)
 
-	return n, s.explainUnlessEnded(ctx, err)
+	return n, s.classifyUnlessEnded(ctx, err)
 }
 
 // Scrub implements [backend.Backend]. It compares the bucket's listing with the index and reads a
@@ -58,14 +58,14 @@ func (s *Store) scrub(
 
 	report, err := s.worker.Scrub(ctx, ns, run, full, t, progress)
 
-	return report, s.explainUnlessEnded(ctx, err)
+	return report, s.classifyUnlessEnded(ctx, err)
 }
 
-// explainUnlessEnded is like explain, for calls whose context may end.
-func (s *Store) explainUnlessEnded(ctx context.Context, err error) error {
+// classifyUnlessEnded is like classify, for calls whose context may end.
+func (s *Store) classifyUnlessEnded(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 
-	return s.explain(err)
+	return s.classify(err)
 }

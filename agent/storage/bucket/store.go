@@ -105,7 +105,7 @@ func Open(ctx context.Context, dir string, opt Options, log hclog.Logger) (_ *St
 		namespaces: map[string]*namespace{},
 	}
 
-	opt.S3.OnUse, opt.S3.OnNoBucket = s.count, s.doubt
+	opt.S3.OnUse, opt.S3.OnNoBucket = s.count, s.suspectEmptied
 	if s.client, err = s3.New(opt.S3); err != nil {
 		return nil, fmt.Errorf("storage.bucket: %w", err)
 	}
@@ -161,17 +161,17 @@ func (s *Store) startWorker(ctx context.Context) (err error) {
 	return nil
 }
 
-// doubt takes note of a sign that the bucket was emptied. Before the worker exists, the takeover
+// suspectEmptied takes note of a sign that the bucket was emptied. Before the worker exists, the takeover
 // is still to come, and notices that by itself.
-func (s *Store) doubt() {
+func (s *Store) suspectEmptied() {
 	if s.worker != nil {
-		s.worker.Doubt()
+		s.worker.SuspectEmptied()
 	}
 }
 
 // tampered reports a change of one of the store's own objects.
 func (s *Store) tampered(key, what string) {
-	s.doubt()
+	s.suspectEmptied()
 	s.worker.Tampered(key, what)
 }
 
@@ -248,9 +248,9 @@ func (s *Store) callContext(ns string) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(s.requestContext(s.lifetime, ns), s.opt.Patience)
 }
 
-// explain turns the error of a request into the one that tells a client whether to try again. It
+// classify turns the error of a request into the one that tells a client whether to try again. It
 // leaves other errors as they are.
-func (s *Store) explain(err error) error {
+func (s *Store) classify(err error) error {
 	_, fromBucket := errors.AsType[*s3.Error](err)
 	cause := fmt.Errorf("bucket %s: %w", s.opt.S3.Bucket, err)
 
@@ -272,7 +272,7 @@ func (s *Store) explain(err error) error {
 	}
 }
 
-// tooSlow returns the error of a call whose patience has ended.
+// tooSlow returns the error of a call that has waited for [Options.Patience].
 func (s *Store) tooSlow() error {
 	if _, reason := s.client.Outage(); reason != nil {
 		return s.tryAgain("%w", reason)

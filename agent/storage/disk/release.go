@@ -74,9 +74,9 @@ func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
 	return s.releases.Start(ns, fence, newest)
 }
 
-// Retain takes back the release of a namespace. When it returns, the namespace is either purged
+// CancelCountdown takes back the release of a namespace. When it returns, the namespace is either purged
 // already, or stays.
-func (s *Store) Retain(ns string) error {
+func (s *Store) CancelCountdown(ns string) error {
 	lock := s.commitLock(ns, "")
 	lock.Lock()
 	defer lock.Unlock()

@@ -101,8 +101,8 @@ func (b *backendEnv) testRetain() {
 	b.put("p1", "data")
 
 	for what, takeBack := range map[string]func(){
-		"Retain":     func() { b.wantError("retaining", b.Retain(namespace), nil) },
-		"a new blob": func() { b.put("p2", "data") },
+		"CancelCountdown": func() { b.wantError("cancelling", b.CancelCountdown(namespace), nil) },
+		"a new blob":      func() { b.put("p2", "data") },
 	} {
 		b.wantError("releasing", b.StartCountdown(namespace, released), nil)
 		b.advance(KeepDeleted)

@@ -24,14 +24,14 @@ type Options struct {
 	Lock    fsm.LockMode
 	LockFor time.Duration
 
-	// Patience applies to all requests. If it is zero, a dead or silent endpoint fails the check
+	// Patience has the timeouts of all requests. If it is zero, a dead or silent endpoint fails the check
 	// within ten seconds.
 	Patience s3.Patience
 }
 
 var (
-	firstContact = s3.Patience{RetryFor: 2 * time.Second, Stall: 3500 * time.Millisecond}
-	afterContact = s3.Patience{RetryFor: 5 * time.Second, Stall: 4 * time.Second}
+	timeoutsOfFirstRequest  = s3.Patience{RetryFor: 2 * time.Second, Stall: 3500 * time.Millisecond}
+	timeoutsOfLaterRequests = s3.Patience{RetryFor: 5 * time.Second, Stall: 4 * time.Second}
 )
 
 // Run checks the client's bucket and gives the client the capabilities of the result. It stores
@@ -63,15 +63,15 @@ type checker struct {
 func (c *checker) run(ctx context.Context) {
 	var err error
 
-	impatient := s3.WithPatience(ctx, cmp.Or(c.options.Patience, firstContact))
+	firstRequest := s3.WithPatience(ctx, cmp.Or(c.options.Patience, timeoutsOfFirstRequest))
 
-	c.leftovers, err = firstEntries(c.client.List(impatient, Folder))
+	c.leftovers, err = firstEntries(c.client.List(firstRequest, Folder))
 	if err != nil {
 		c.failed(err, Unusable, "list the objects", "s3:ListBucket")
 		return
 	}
 
-	ctx = s3.WithPatience(ctx, cmp.Or(c.options.Patience, afterContact))
+	ctx = s3.WithPatience(ctx, cmp.Or(c.options.Patience, timeoutsOfLaterRequests))
 
 	c.checkClock()
 
@@ -115,8 +115,8 @@ func (c *checker) listLeftovers(ctx context.Context) {
 		c.leftovers = versions
 	}
 
-	// Until a probe knows better: listing versions does no harm in a bucket without them, and finds
-	// the blobs that delete markers hide.
+	// Assume versions until a test object shows whether the bucket has them. Listing versions does no
+	// harm in a bucket without them, and finds the blobs that delete markers hide.
 	if err == nil && c.result.Capabilities == (fsm.BucketCapabilities{}) {
 		c.result.Capabilities.Versions = true
 	}

@@ -26,20 +26,20 @@ func (c *checker) failed(err error, kind Kind, action, right string) {
 		c.problem(Unusable, "%s%s", c.explainRefusal(failure), proxyHint(failure))
 	case errors.Is(err, s3.ErrDenied):
 		c.problem(kind, "the keys may not %s in the bucket %s (%s); allow %s in their policy",
-			action, c.place(), failure.Detail(), right)
+			action, c.bucketPath(), failure.Detail(), right)
 	case errors.Is(err, s3.ErrChecksum):
 		c.problem(Unavailable, "%s returns other data than was stored; check the server and the proxies in front of it",
 			c.client.Location().Endpoint)
 	case errors.Is(err, s3.ErrFull):
-		c.problem(kind, "the bucket %s is full (%s); raise its quota at the provider", c.place(), failure.Detail())
+		c.problem(kind, "the bucket %s is full (%s); raise its quota at the provider", c.bucketPath(), failure.Detail())
 	default:
 		c.problem(kind, "the server refuses to %s in the bucket %s (%s); check the bucket's settings at the provider",
-			action, c.place(), failure.Detail())
+			action, c.bucketPath(), failure.Detail())
 	}
 }
 
-// place returns the bucket's name with the prefix.
-func (c *checker) place() string {
+// bucketPath returns the bucket's name with the prefix.
+func (c *checker) bucketPath() string {
 	location := c.client.Location()
 
 	return strings.TrimSuffix(location.Name+"/"+location.Prefix, "/")

@@ -41,7 +41,7 @@ func (p *probe) tryLock(ctx context.Context) {
 	switch {
 	case err == nil:
 		p.tryDelete(ctx, object)
-	case isHidden(err) && !errors.Is(err, s3.ErrDenied):
+	case isRefusal(err) && !errors.Is(err, s3.ErrDenied):
 		p.lacksLock(failure.Detail())
 	default:
 		p.failed(err, Unsafe, "lock objects", lockRight)
@@ -63,7 +63,7 @@ func (p *probe) extend(ctx context.Context, object s3.Object) error {
 	longer := s3.Lock{Mode: object.Lock.Mode, Until: object.Lock.Until.Add(time.Second)}
 
 	err := p.client.ExtendLock(ctx, object.Key, object.VersionID, longer)
-	if !isHidden(err) {
+	if !isRefusal(err) {
 		return err
 	}
 
@@ -83,7 +83,7 @@ func (p *probe) tryDelete(ctx context.Context, object s3.Object) {
 	switch {
 	case err == nil && p.client.Now().Before(object.Lock.Until):
 		p.lacksLock("the server deleted a locked object")
-	case err != nil && !isHidden(err):
+	case err != nil && !isRefusal(err):
 		p.failed(err, Unsafe, "delete objects", "s3:DeleteObjectVersion")
 	default:
 		p.found.ObjectLock = true

@@ -59,7 +59,7 @@ func (p *probe) put(ctx context.Context, features fsm.BucketCapabilities, upload
 // try is put for optional features. It records only failures that say nothing about the feature.
 func (p *probe) try(ctx context.Context, features fsm.BucketCapabilities, upload s3.Upload) error {
 	err := p.put(ctx, features, upload)
-	if err != nil && !isHidden(err) {
+	if err != nil && !isRefusal(err) {
 		p.failed(err, ReadOnly, "store objects", "s3:PutObject")
 	}
 
@@ -83,7 +83,7 @@ func (p *probe) write(ctx context.Context) {
 
 	if object.Expires {
 		p.problem(Unsafe, "a lifecycle rule deletes objects in %s, which would destroy backups; %s",
-			p.place(), removeRule)
+			p.bucketPath(), removeRule)
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	"bcm/fsm"
 )
 
-// isHidden reports whether the server works, but doesn't show a setting.
-func isHidden(err error) bool {
+// isRefusal reports whether the server works, but refuses this request or doesn't support it.
+func isRefusal(err error) bool {
 	_, isAnswer := errors.AsType[*s3.Error](err)
 
 	return isAnswer && (!s3.IsOutage(err) || errors.Is(err, s3.ErrNotS3))
@@ -25,7 +25,7 @@ func (c *checker) checkLockSettings(ctx context.Context) {
 	switch {
 	case errors.Is(err, s3.ErrDenied):
 		c.note("the keys may not %s, so a default retention may go unnoticed; allow %s", action, right)
-	case isHidden(err): // the probe finds out whether locks work
+	case isRefusal(err): // the probe finds out whether locks work
 	case err != nil:
 		c.failed(err, Unusable, action, right)
 	case settings.DefaultDays > 0:
@@ -60,7 +60,7 @@ func (c *checker) checkLifecycle(ctx context.Context) {
 	switch {
 	case errors.Is(err, s3.ErrDenied):
 		c.note("the keys may not %s, so rules that delete or archive backups may go unnoticed; allow %s", action, right)
-	case isHidden(err):
+	case isRefusal(err):
 		c.note("the server doesn't show lifecycle rules; make sure that none deletes or archives the backups")
 	case err != nil:
 		c.failed(err, Unusable, action, right)
@@ -93,13 +93,14 @@ func (c *checker) checkRule(rule s3.LifecycleRule) {
 	switch {
 	case rule.DeletesCurrent:
 		c.problem(Unsafe, "the lifecycle rule %q deletes objects in %s, which would destroy backups; %s",
-			rule.ID, c.place(), removeRule)
+			rule.ID, c.bucketPath(), removeRule)
 	case archive >= 0:
 		c.problem(Unsafe, "the lifecycle rule %q moves objects in %s to the archive class %s, "+
-			"where they can't be read; %s", rule.ID, c.place(), rule.Transitions[archive], removeRule)
+			"where they can't be read; %s", rule.ID, c.bucketPath(), rule.Transitions[archive], removeRule)
 	case rule.DeletesNoncurrent && c.options.Lock == fsm.NoLock:
 		c.problem(Unsafe, "the lifecycle rule %q deletes noncurrent versions in %s, "+
-			"which would destroy backups that somebody has overwritten or hidden; %s", rule.ID, c.place(), removeRule)
+			"which would destroy backups that somebody has overwritten or hidden; %s",
+			rule.ID, c.bucketPath(), removeRule)
 	case rule.Unknown != "":
 		c.note("the lifecycle rule %q has the unknown element %s; "+
 			"make sure that it neither deletes nor archives the backups", rule.ID, rule.Unknown)

@@ -56,8 +56,8 @@ type Totals struct {
 	DeletedBytes int64 `json:"deleted_bytes"`
 	Lost         int64 `json:"lost"`
 	Unlocked     int64 `json:"unlocked"`          // blobs in use that need a lock and never had one
-	Refused      int64 `json:"refused,omitempty"` // part of Lost, like Bare
-	Bare         int64 `json:"bare,omitempty"`
+	Refused      int64 `json:"refused,omitempty"` // included in Lost
+	NoMetadata   int64 `json:"bare,omitempty"`    // included in Lost
 }
 
 // add counts an object (sign 1) or takes it back (sign -1).
@@ -68,8 +68,8 @@ func (t *Totals) add(o Object, sign int64) {
 		t.DeletedBytes += sign * o.Size
 	case o.Lost == Refused:
 		t.Lost, t.Refused = t.Lost+sign, t.Refused+sign
-	case o.Lost == Bare:
-		t.Lost, t.Bare = t.Lost+sign, t.Bare+sign
+	case o.Lost == NoMetadata:
+		t.Lost, t.NoMetadata = t.Lost+sign, t.NoMetadata+sign
 	case o.Lost != "":
 		t.Lost += sign
 	default:

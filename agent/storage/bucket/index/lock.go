@@ -12,8 +12,9 @@ type nameLocks struct {
 	held map[string]chan struct{} // closed on release
 }
 
-// Lock waits until nobody else changes the objects of a name, or ctx ends. Callers that hold several
-// locks take them in the order of the names.
+// Lock waits until nobody else changes the objects of a name, or ctx ends. This is a mutex of this
+// process, not an object lock in the bucket. Callers that hold several take them in the order of the
+// names.
 func (x *Index) Lock(ctx context.Context, ns, name string) (unlock func(), err error) {
 	key := ns + "/" + name
 	for {

@@ -11,7 +11,7 @@ import (
 	"bcm/fsm"
 )
 
-// Object is one version of a blob in the bucket.
+// Object is one version of a blob in the bucket. The package documentation lists its states.
 type Object struct {
 	Namespace, Name string
 	Version         string // empty in a bucket without versions
@@ -23,7 +23,7 @@ type Object struct {
 	// Arrived is when the bucket received an object that the index learnt of from a listing. Reads as
 	// of a time go by it, because anybody with the bucket's keys can choose Created.
 	Arrived time.Time
-	// Unverified is set while Sum and Created are known only from a copy of the index.
+	// Unverified is set while Sum and Created are known only from an index snapshot.
 	Unverified bool
 
 	Mode        fsm.LockMode
@@ -43,18 +43,20 @@ type Period struct {
 	Until int64 `cbor:"2,keyasint"`
 }
 
-// Reasons why an object is lost that say nothing against its content. They are stored.
+// Values of [Object.Lost] for objects whose content may be intact. They are stored, so they must not change.
 const (
-	Missing = "missing"
-	Refused = "the server refuses to serve it"
-	Bare    = "lacks the metadata; copy with `rclone copy -M`"
+	Missing    = "missing"
+	Refused    = "the server refuses to serve it"
+	NoMetadata = "lacks the metadata; copy with `rclone copy -M`"
 )
 
 // IsMissing reports whether the bucket has answered that it lacks the object.
 func (o Object) IsMissing() bool { return o.Lost == Missing }
 
 // IsUndescribed reports whether only a listing knows the object, so that it has no checksum.
-func (o Object) IsUndescribed() bool { return !o.IsDeleted() && (o.Lost == Refused || o.Lost == Bare) }
+func (o Object) IsUndescribed() bool {
+	return !o.IsDeleted() && (o.Lost == Refused || o.Lost == NoMetadata)
+}
 
 // NeedsLock reports whether blobs of this name get an object lock. Session markers and the one
 // replaceable blob don't, because they live only for minutes and no backup depends on them.
@@ -179,7 +181,7 @@ func decode(key, value []byte) (Object, error) {
 	return o, nil
 }
 
-// MarshalBinary encodes the whole object, for copies of the index.
+// MarshalBinary encodes the whole object, for index snapshots.
 func (o Object) MarshalBinary() ([]byte, error) {
 	value, err := o.encode()
 

@@ -78,9 +78,9 @@ func (x *Index) Lost(ns string) iter.Seq2[Object, error] {
 	return x.scan(prefixRange(lostTable, ns, ""))
 }
 
-// Ending returns the blobs in use that need a lock, and whose lock ends before a time. Those without
-// a lock come first, and the others follow by the end of their lock.
-func (x *Index) Ending(before time.Time) iter.Seq2[Object, error] {
+// LocksEndingBefore returns the blobs in use that need a lock, and whose lock ends before a time. Those
+// without a lock come first, and the others follow by the end of their lock.
+func (x *Index) LocksEndingBefore(before time.Time) iter.Seq2[Object, error] {
 	limit := encodeEnd(before)
 
 	return x.scan(keyRange{

@@ -15,7 +15,7 @@ import (
 	"bcm/fsm"
 )
 
-// A storage keeps a snapshot of its index in its bucket.
+// A storage keeps an index snapshot in its bucket, so that a new machine needn't ask about each object.
 //
 // It is a zstd stream of records, each preceded by its length as a varint. The first record is the
 // header in JSON. The others are the objects, in the order of their keys, so that a reader can
@@ -30,22 +30,22 @@ const (
 	windowBytes     = 1 << 20
 )
 
-// ErrNewerSnapshot is returned for a copy that a newer version of bcm wrote.
-var ErrNewerSnapshot = errors.New("the copy of the index was written by a newer version of bcm")
+// ErrNewerSnapshot is returned for an index snapshot that a newer version of bcm wrote.
+var ErrNewerSnapshot = errors.New("the index snapshot was written by a newer version of bcm")
 
 type header struct {
 	Format    int           `json:"format"`
 	Tampering fsm.Tampering `json:"tampering,omitzero"`
 }
 
-// SnapshotWriter writes a copy.
+// SnapshotWriter writes an index snapshot.
 type SnapshotWriter struct {
 	compressor *zstd.Encoder
 	digest     hash.Hash
 }
 
-// NewSnapshotWriter begins a copy. The copy includes the tampering that the storage has seen, so that its
-// replacement reports it too.
+// NewSnapshotWriter begins an index snapshot. It includes the tampering that the storage has seen, so
+// that its replacement reports it too.
 func NewSnapshotWriter(out io.Writer, tampering fsm.Tampering) (*SnapshotWriter, error) {
 	compressor, err := zstd.NewWriter(out, zstd.WithEncoderLevel(zstd.SpeedFastest),
 		zstd.WithWindowSize(windowBytes), zstd.WithEncoderConcurrency(1))
@@ -81,21 +81,21 @@ func (w *SnapshotWriter) write(record []byte) error {
 	return err
 }
 
-// Close ends the copy. It returns a digest that is equal for copies with the same content.
+// Close ends the snapshot. It returns a digest that is equal for snapshots with the same content.
 func (w *SnapshotWriter) Close() (digest []byte, err error) {
 	return w.digest.Sum(nil), w.compressor.Close()
 }
 
-// SnapshotReader reads a copy.
+// SnapshotReader reads an index snapshot.
 type SnapshotReader struct {
-	// Tampering is what the writer of the copy had seen.
+	// Tampering is what the writer of the snapshot had seen.
 	Tampering fsm.Tampering
 
 	decompressor *zstd.Decoder
 	records      *bufio.Reader
 }
 
-// NewSnapshotReader reads the header of a copy. The caller must close the reader.
+// NewSnapshotReader reads the header of an index snapshot. The caller must close the reader.
 func NewSnapshotReader(in io.Reader) (*SnapshotReader, error) {
 	decompressor, err := zstd.NewReader(in, zstd.WithDecoderMaxWindow(windowBytes), zstd.WithDecoderConcurrency(1))
 	if err != nil {

@@ -13,22 +13,25 @@ import (
 // surplus is the reason why a version that only waits for its removal is never served.
 const surplus = "not the version in use"
 
-// errNoBlob is returned for an object that lacks the metadata of a blob.
-var errNoBlob = errors.New("the object has no time and checksum")
+// errNoMetadata is returned for an object that lacks the metadata of a blob.
+var errNoMetadata = errors.New("the object has no time and checksum")
 
-// isPlainAdoption reports whether a name that the index lacks can be adopted without looking closer,
+// isSimpleAdoption reports whether a name that the index lacks can be adopted without looking closer,
 // as nearly all names can in a rebuild.
-func (e *examination) isPlainAdoption() bool {
-	if !e.catchUp || len(e.versions) != 1 || len(e.markers) > 0 || !index.NeedsLock(e.blob.Name) {
+func (e *examination) isSimpleAdoption() bool {
+	hasOneVersion := len(e.versions) == 1 && len(e.markers) == 0
+	if !e.comparison.catchUp || !hasOneVersion || !index.NeedsLock(e.blob.Name) {
 		return false
 	}
 
 	listed := e.versions[0]
 
-	return !e.isForeign(listed) && !isArchived(listed) && (e.copied == nil || e.copied.Lost == "")
+	return !e.comparison.isForeign(listed) && !isArchived(listed) && (e.inSnapshot == nil || e.inSnapshot.Lost == "")
 }
 
-func (e *examination) adoptPlain(ctx context.Context) error {
+// adoptSimple adopts the only version of a name with one request. After a refusal, it examines the name
+// fully.
+func (e *examination) adoptSimple(ctx context.Context) error {
 	listed := e.versions[0]
 
 	o, err := e.fromBucket(s3.WithAccount(ctx, e.blob.Namespace), listed)
@@ -39,32 +42,33 @@ func (e *examination) adoptPlain(ctx context.Context) error {
 		return e.run(ctx)
 	}
 
-	e.compareWithCopy(o)
+	e.compareWithSnapshot(o)
 
-	return e.adoptLater(o)
+	return e.comparison.adoptLater(o)
 }
 
 // reject reports a version of a name for which the index has no blob.
 func (e *examination) reject(listed s3.Object) {
-	e.reportForeign(listed, notOurs)
-	e.displace()
+	e.comparison.reportForeign(listed, notOurs)
+	e.noteUnusableVersion()
 }
 
-// displace notes that a listed version can't stand for the blob that the copy of the index knows.
-func (e *examination) displace() {
-	e.mu.Lock()
-	defer e.mu.Unlock()
+// noteUnusableVersion notes that a listed version can't be served. If the index snapshot has a blob of
+// that name and no other version is adopted, the blob counts as lost at the end of the comparison.
+func (e *examination) noteUnusableVersion() {
+	e.comparison.mu.Lock()
+	defer e.comparison.mu.Unlock()
 
-	if e.copied != nil {
-		e.displaced = append(e.displaced, *e.copied)
+	if e.inSnapshot != nil {
+		e.comparison.unusable = append(e.comparison.unusable, *e.inSnapshot)
 	}
 }
 
-// compareWithCopy reports a blob that the copy of the index knows with other content. One of the two is
+// compareWithSnapshot reports a blob that the index snapshot knows with other content. One of the two is
 // forged, and only the object can be protected by a lock.
-func (e *examination) compareWithCopy(o index.Object) {
-	if e.copied != nil && e.copied.Sum != o.Sum {
-		e.findings.add(e.key, differsFromCopy)
+func (e *examination) compareWithSnapshot(o index.Object) {
+	if e.inSnapshot != nil && e.inSnapshot.Sum != o.Sum {
+		e.worker.findings.add(e.key, differsFromSnapshot)
 	}
 }
 
@@ -81,34 +85,34 @@ func (e *examination) fromListing(listed s3.Object) index.Object {
 	}
 }
 
-// fromCopy describes a version without a request, if the copy of the index knows it.
-func (e *examination) fromCopy(listed s3.Object) (index.Object, bool) {
-	if e.copied == nil || !isVersionOf(*e.copied, listed) || looksChanged(*e.copied, listed) {
+// fromSnapshot describes a version without a request, if the index snapshot knows it.
+func (e *examination) fromSnapshot(listed s3.Object) (index.Object, bool) {
+	if e.inSnapshot == nil || !isVersionOf(*e.inSnapshot, listed) || looksChanged(*e.inSnapshot, listed) {
 		return index.Object{}, false
 	}
 
-	o := e.copy.distrust(*e.copied, arrivalOf(listed))
+	o := e.comparison.snapshot.sanitise(*e.inSnapshot, arrivalOf(listed))
 	o.Version, o.ETag = listed.VersionID, listed.ETag
 	o.Size = listed.Size
 
 	return o, true
 }
 
-// fromBucket asks the bucket to describe a version. With [errNoBlob], the result lacks only the metadata.
+// fromBucket asks the bucket to describe a version. With [errNoMetadata], the result lacks only the metadata.
 func (e *examination) fromBucket(ctx context.Context, listed s3.Object) (index.Object, error) {
-	return e.described(ctx, e.fromListing(listed))
+	return e.worker.describe(ctx, e.fromListing(listed))
 }
 
 // examineUnknown examines a listed version that the index lacks. Versions come oldest first.
 func (e *examination) examineUnknown(ctx context.Context, listed s3.Object) error {
-	if e.isForeign(listed) {
-		e.reportForeign(listed, notOurs)
+	if e.comparison.isForeign(listed) {
+		e.comparison.reportForeign(listed, notOurs)
 		return nil
 	}
 
 	o, err := e.fromBucket(ctx, listed)
 	isBlob := err == nil
-	if !isBlob && !errors.Is(err, errNoBlob) {
+	if !isBlob && !errors.Is(err, errNoMetadata) {
 		return err
 	}
 
@@ -122,9 +126,9 @@ func (e *examination) examineUnknown(ctx context.Context, listed s3.Object) erro
 		o.Unverified = !isBlob
 		return e.examineSuccessor(original, o, listed)
 	case found && index.NeedsLock(o.Name):
-		return e.examineRival(ctx, original, o, listed)
+		return e.examineFurtherVersion(ctx, original, o, listed)
 	case !isBlob:
-		return e.examineBare(ctx, o, listed)
+		return e.examineWithoutMetadata(ctx, o, listed)
 	case e.mayBeOurs(o):
 		return e.adopt(ctx, o, listed)
 	}
@@ -137,7 +141,7 @@ func (e *examination) examineUnknown(ctx context.Context, listed s3.Object) erro
 // original returns the object that defines the content of the name: the one that isn't deleted, or
 // else a deleted one.
 func (e *examination) original() (index.Object, bool, error) {
-	known, err := e.index.Get(e.blob.Namespace, e.blob.Name)
+	known, err := e.worker.index.Get(e.blob.Namespace, e.blob.Name)
 
 	i := slices.IndexFunc(known, func(o index.Object) bool { return !o.IsDeleted() })
 	if i < 0 {
@@ -152,26 +156,27 @@ func (e *examination) original() (index.Object, bool, error) {
 
 // mayBeOurs reports whether an owner of the bucket may have stored an object that the index lacks.
 func (e *examination) mayBeOurs(o index.Object) bool {
-	return e.catchUp || !o.Arrived.After(e.readState().WatchedSince) || e.uploads.contains(o)
+	return e.comparison.catchUp || !o.Arrived.After(e.worker.readState().WatchedSince) || e.worker.uploads.contains(o)
 }
 
+// adopt adds a listed version to the index as the blob of its name.
 func (e *examination) adopt(ctx context.Context, o index.Object, listed s3.Object) error {
 	if isArchived(listed) {
-		e.reportListed(listed, archived)
+		e.comparison.reportListed(listed, archived)
 	}
 
-	e.compareWithCopy(o)
-	if err := e.index.Put(o); err != nil {
+	e.compareWithSnapshot(o)
+	if err := e.worker.index.Put(o); err != nil {
 		return err
 	}
-	if e.copied == nil || e.copied.Lost == "" || !e.copy.mayDownload() {
+	if e.inSnapshot == nil || e.inSnapshot.Lost == "" || !e.comparison.snapshot.mayCheckLost() {
 		return nil
 	}
 
-	// The copy alone must not make a blob count as lost.
-	result, err := e.download(ctx, o, noThrottle)
+	// The index snapshot alone must not make a blob count as lost.
+	result, err := e.worker.download(ctx, o, noThrottle)
 	if err == nil {
-		_, err = e.record(ctx, o, result)
+		_, err = e.worker.record(ctx, o, result)
 	}
 
 	return err
@@ -180,75 +185,77 @@ func (e *examination) adopt(ctx context.Context, o index.Object, listed s3.Objec
 // examineReplaceable examines an unknown version of a name without a lock. Uploads that seemed to fail
 // leave such versions behind, so they aren't tampering.
 func (e *examination) examineReplaceable(o index.Object) error {
-	current, taken, err := e.index.Current(o.Namespace, o.Name)
+	current, taken, err := e.worker.index.Current(o.Namespace, o.Name)
 	if err != nil {
 		return err
 	}
 
 	isNewest := o.Version == e.versions[len(e.versions)-1].VersionID
-	isWanted := e.catchUp || !taken && blob.IsReplaceable(o.Name)
+	isWanted := e.comparison.catchUp || !taken && blob.IsReplaceable(o.Name)
 
 	switch {
 	case !isNewest || !isWanted:
-		return e.index.Put(e.discarded(o))
+		return e.worker.index.Put(e.worker.discarded(o))
 	case taken:
-		return e.index.Put(e.discarded(current), o)
+		return e.worker.index.Put(e.worker.discarded(current), o)
 	}
 
-	return e.index.Put(o)
+	return e.worker.index.Put(o)
 }
 
-// examineRival examines a further version of a blob. It is a duplicate from a retry or a repair if it
-// has the same content, and tampering otherwise.
-func (e *examination) examineRival(ctx context.Context, original, rival index.Object, listed s3.Object) (err error) {
+// examineFurtherVersion examines a further version of a blob. It is a duplicate from a retry or a
+// repair if it has the same content, and tampering otherwise.
+func (e *examination) examineFurtherVersion(
+	ctx context.Context, original, further index.Object, listed s3.Object,
+) (err error) {
 	if original.Unverified && original.Lost == "" {
-		if original, err = e.VerifyLocked(ctx, original); errors.Is(err, blob.ErrMissing) {
-			return nil // the next comparison examines the rival without it
+		if original, err = e.worker.VerifyLocked(ctx, original); errors.Is(err, blob.ErrMissing) {
+			return nil // the next comparison examines the further version without it
 		}
 		if err != nil {
 			return err
 		}
 	}
 
-	// Only the copy of the index describes a lost original, and it must not decide against a real object.
+	// Only the index snapshot describes a lost original, and it must not decide against a real object.
 	if original.Unverified {
-		if err := e.index.Remove(original); err != nil {
+		if err := e.worker.index.Remove(original); err != nil {
 			return err
 		}
 
 		return e.examineUnknown(ctx, listed)
 	}
 
-	isDuplicate, err := e.hasSameContent(ctx, original, rival)
+	isDuplicate, err := e.hasSameContent(ctx, original, further)
 	if err != nil {
 		return err
 	}
 	if isDuplicate {
-		return e.keepIntact(ctx, original, rival)
+		return e.keepIntact(ctx, original, further)
 	}
 
-	// The original may itself be foreign if it was adopted, so the rival is then left alone.
+	// The original may itself be foreign if it was adopted, so the further version is then left alone.
 	if !original.Arrived.IsZero() || original.Lost != "" {
-		e.reportForeign(listed, overwritten)
+		e.comparison.reportForeign(listed, overwritten)
 		return nil
 	}
 
-	e.reportListed(listed, overwritten)
+	e.comparison.reportListed(listed, overwritten)
 
-	return e.index.Put(e.discarded(rival))
+	return e.worker.index.Put(e.worker.discarded(further))
 }
 
-// hasSameContent doesn't go by the rival's metadata, which anybody can choose.
-func (e *examination) hasSameContent(ctx context.Context, original, rival index.Object) (bool, error) {
-	if rival.Size != original.Size {
+// hasSameContent doesn't go by the further version's metadata, which anybody can choose.
+func (e *examination) hasSameContent(ctx context.Context, original, further index.Object) (bool, error) {
+	if further.Size != original.Size {
 		return false, nil
 	}
-	if rival.ETag == original.ETag {
+	if further.ETag == original.ETag {
 		return true, nil
 	}
 
-	rival.Sum = original.Sum
-	result, err := e.download(ctx, rival, noThrottle)
+	further.Sum = original.Sum
+	result, err := e.worker.download(ctx, further, noThrottle)
 	if err == nil && result.damage == missing {
 		err = &s3.Error{Kind: s3.ErrMissing, Key: e.key}
 	}
@@ -259,17 +266,17 @@ func (e *examination) hasSameContent(ctx context.Context, original, rival index.
 // keepIntact keeps the original if it is intact, and otherwise an intact duplicate.
 func (e *examination) keepIntact(ctx context.Context, original, duplicate index.Object) error {
 	if original.InUse() {
-		result, err := e.download(ctx, original, noThrottle)
+		result, err := e.worker.download(ctx, original, noThrottle)
 		if err != nil {
 			return err
 		}
-		if original, err = e.record(ctx, original, result); err != nil {
+		if original, err = e.worker.record(ctx, original, result); err != nil {
 			return err
 		}
 	}
 
 	if original.Lost == "" {
-		return e.index.Put(e.discarded(duplicate))
+		return e.worker.index.Put(e.worker.discarded(duplicate))
 	}
 
 	replacement := original
@@ -277,17 +284,17 @@ func (e *examination) keepIntact(ctx context.Context, original, duplicate index.
 	replacement.Mode, replacement.LockedUntil = duplicate.Mode, duplicate.LockedUntil
 	replacement.Lost = ""
 
-	result, err := e.download(ctx, replacement, noThrottle)
+	result, err := e.worker.download(ctx, replacement, noThrottle)
 	if err != nil {
 		return err
 	}
 	if result.damage != "" {
-		return e.index.Put(e.discarded(duplicate))
+		return e.worker.index.Put(e.worker.discarded(duplicate))
 	}
 
-	e.log.Info("a lost blob was found in another version", "key", e.key)
+	e.worker.log.Info("a lost blob was found in another version", "key", e.key)
 
-	return e.index.Put(e.discarded(original), replacement)
+	return e.worker.index.Put(e.worker.discarded(original), replacement)
 }
 
 // discarded returns an object that is removed as soon as its lock allows, and never served.

@@ -26,19 +26,19 @@ const (
 // comparison is one pass over a listing and the index. Most keys match and cost no request. The
 // others are examined under the lock of their name, because the listing is older than the index.
 type comparison struct {
-	*Worker
+	worker *Worker
 
 	namespace string // empty for all
 	catchUp   bool   // the index may lack objects, so they are adopted
 	undelete  bool   // another owner may have stored deleted blobs again
 	readOnly  bool
 
-	copy   *copyCursor     // nil unless a copy may know more than the index
-	listed map[uint64]bool // fingerprints of the listed keys
+	snapshot *snapshotCursor // nil unless an index snapshot may know more than the index
+	listed   map[uint64]bool // fingerprints of the listed keys
 
 	mu         sync.Mutex
 	adopted    []index.Object  // not yet in the index
-	displaced  []index.Object  // in the copy, while a listed version of their key is unusable
+	unusable   []index.Object  // blobs of the index snapshot whose listed versions can't be served
 	seen       map[uint64]bool // fingerprints of the findings that the listing shows
 	foreign    backend.ScrubReport
 	unreadable error // the last refusal to describe an object
@@ -50,7 +50,7 @@ func (w *Worker) Compare(ctx context.Context) error {
 		return errNotOwner
 	}
 
-	return (&comparison{Worker: w}).run(ctx)
+	return (&comparison{worker: w}).run(ctx)
 }
 
 func (w *Worker) compareIfDue(ctx context.Context) error {
@@ -70,50 +70,50 @@ func (w *Worker) compareIfDue(ctx context.Context) error {
 func (c *comparison) run(ctx context.Context) (err error) {
 	// The owner's comparison of one namespace needs only the locks of names. Backups wait for it.
 	if c.namespace == "" || c.catchUp {
-		if err := c.comparing.Acquire(ctx, 1); err != nil {
+		if err := c.worker.comparing.Acquire(ctx, 1); err != nil {
 			return err
 		}
-		defer c.comparing.Release(1)
+		defer c.worker.comparing.Release(1)
 	}
 
-	defer func() { err = errors.Join(err, c.findings.save()) }()
+	defer func() { err = errors.Join(err, c.worker.findings.save()) }()
 
 	began := time.Now()
 	c.listed, c.seen = map[uint64]bool{}, map[uint64]bool{}
 
 	if c.catchUp && c.namespace == "" {
-		if c.copy, err = c.openCopy(ctx); err != nil {
+		if c.snapshot, err = c.worker.openSnapshot(ctx); err != nil {
 			return err
 		}
-		defer c.copy.close()
+		defer c.snapshot.close()
 	}
 
-	for _, step := range []func(context.Context) error{c.examineListed, c.examineUnlisted, c.addLacking} {
+	for _, step := range []func(context.Context) error{c.examineListed, c.examineUnlisted, c.recordLostFromSnapshot} {
 		if err := step(ctx); err != nil {
 			return err
 		}
 	}
 
-	c.doubts.noteComparison(c.namespace, began)
+	c.worker.doubts.noteComparison(c.namespace, began)
 	if c.namespace != "" {
 		return nil
 	}
 
-	if c.catchUp && c.unreadable != nil && c.objectCount() == c.refusedCount() {
+	if c.catchUp && c.unreadable != nil && c.worker.objectCount() == c.worker.refusedCount() {
 		return fmt.Errorf("no object can be read: %w", c.unreadable)
 	}
 
-	c.uploads.forget(began)
-	c.comparedAt.Store(new(time.Now()))
+	c.worker.uploads.forget(began)
+	c.worker.comparedAt.Store(new(time.Now()))
 
-	// This takes a listing of its own, which would double the price of comparing a small store.
-	if c.catchUp || time.Since(c.storeComparedAt) >= c.copyInterval() {
+	// The object "store" needs a listing of its own, which would double the price of comparing a small store.
+	if c.catchUp || time.Since(c.worker.storeComparedAt) >= c.worker.snapshotInterval() {
 		if err := c.examineStore(ctx); err != nil {
 			return err
 		}
 
-		c.findings.keepListed(c.seen)
-		c.storeComparedAt = time.Now()
+		c.worker.findings.keepListed(c.seen)
+		c.worker.storeComparedAt = time.Now()
 	}
 
 	return nil
@@ -130,7 +130,7 @@ func (c *comparison) examineListed(ctx context.Context) error {
 	examinations.SetLimit(parallelExaminations)
 
 	var failure error
-	for h, err := range c.histories(ctx, prefix, c.catchUp) {
+	for h, err := range c.worker.histories(ctx, prefix, c.catchUp) {
 		if err == nil {
 			err = c.triage(ctx, h, examinations)
 		}
@@ -143,7 +143,7 @@ func (c *comparison) examineListed(ctx context.Context) error {
 		return err
 	}
 
-	c.copy.finish()
+	c.snapshot.finish()
 
 	return errors.Join(failure, c.flushAdopted(0))
 }
@@ -157,26 +157,22 @@ func (c *comparison) triage(ctx context.Context, h history, examinations *errgro
 	}
 
 	c.listed[fingerprint(h.key)] = true
-	e := &examination{
-		comparison: c,
-		history:    h,
-		blob:       index.Object{Namespace: ns, Name: name},
-	}
+	e := c.newExamination(index.Object{Namespace: ns, Name: name}, h)
 	if len(h.versions) > 0 {
-		e.copied = c.copy.seek(h.key)
+		e.inSnapshot = c.snapshot.seek(h.key)
 	}
 
-	known, err := c.index.Get(ns, name)
+	known, err := c.worker.index.Get(ns, name)
 	if err != nil || e.matches(known) {
 		return err
 	}
 
-	if len(known) == 0 && e.isPlainAdoption() {
-		if o, ok := e.fromCopy(h.versions[0]); ok {
+	if len(known) == 0 && e.isSimpleAdoption() {
+		if o, ok := e.fromSnapshot(h.versions[0]); ok {
 			return c.adoptLater(o)
 		}
 
-		examinations.Go(func() error { return e.adoptPlain(ctx) })
+		examinations.Go(func() error { return e.adoptSimple(ctx) })
 
 		return ctx.Err()
 	}
@@ -194,7 +190,7 @@ func (c *comparison) examineStray(ctx context.Context, h history) error {
 		}
 
 		if !c.isForeign(listed) {
-			confirmed, err := c.isListedAgain(ctx, listed)
+			confirmed, err := c.isStillListed(ctx, listed)
 			if err != nil || !confirmed {
 				return err
 			}
@@ -206,10 +202,10 @@ func (c *comparison) examineStray(ctx context.Context, h history) error {
 	return nil
 }
 
-// isListedAgain confirms a version that can't be asked about by itself. A listing has no checksum, so it
-// may have changed on the way.
-func (c *comparison) isListedAgain(ctx context.Context, listed s3.Object) (bool, error) {
-	h, err := c.historyOf(ctx, listed.Key)
+// isStillListed lists the key of a version again. Listings have no checksum, so the first one may have
+// been damaged in transit.
+func (c *comparison) isStillListed(ctx context.Context, listed s3.Object) (bool, error) {
+	h, err := c.worker.historyOf(ctx, listed.Key)
 	if isTemporary(ctx, err) {
 		return false, err
 	}
@@ -224,15 +220,16 @@ func (c *comparison) examineUnlisted(ctx context.Context) error {
 	examinations, ctx := errgroup.WithContext(ctx)
 	examinations.SetLimit(parallelExaminations)
 
-	for o, err := range c.index.All(c.namespace, "") {
+	for o, err := range c.worker.index.All(c.namespace, "") {
 		if err != nil || ctx.Err() != nil {
 			return errors.Join(examinations.Wait(), err)
 		}
-		if c.listed[fingerprint(o.Key())] || o.Lost != "" && !o.IsUndescribed() && !c.copy.hasDropped(o.Key()) {
+		staysLost := o.Lost != "" && !o.IsUndescribed() && !c.snapshot.showsDeletionOf(o.Key())
+		if staysLost || c.listed[fingerprint(o.Key())] {
 			continue
 		}
 
-		e := &examination{comparison: c, history: history{key: o.Key()}, blob: o}
+		e := c.newExamination(o, history{key: o.Key()})
 		examinations.Go(func() error { return e.run(ctx) })
 	}
 
@@ -257,7 +254,7 @@ func (c *comparison) flushAdopted(least int) error {
 		return nil
 	}
 
-	err := c.index.Put(c.adopted...)
+	err := c.worker.index.Put(c.adopted...)
 	c.adopted = slices.Delete(c.adopted, 0, len(c.adopted))
 
 	return err
@@ -292,11 +289,11 @@ func (c *comparison) reportForeign(listed s3.Object, what string) {
 }
 
 func (c *comparison) isForeign(listed s3.Object) bool {
-	return c.findings.isListed(listedFingerprint(listed, ""))
+	return c.worker.findings.isListed(listedFingerprint(listed, ""))
 }
 
 func (c *comparison) reportOnce(id uint64, key, what string) {
-	c.findings.addListed(id, key, what)
+	c.worker.findings.addListed(id, key, what)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -311,13 +308,13 @@ func (c *comparison) unhide(ctx context.Context, h history) {
 		c.reportListed(marker, hidden)
 
 		id := fingerprint(h.key, marker.VersionID)
-		if c.readOnly || !c.cfg.Owner() || c.removal.isPostponed(id) {
+		if c.readOnly || !c.worker.cfg.Owner() || c.worker.removal.isPostponed(id) {
 			continue
 		}
 
-		if err := c.client.Delete(ctx, h.key, marker.VersionID); err != nil {
-			c.log.Debug("could not remove a delete marker", "key", h.key, "error", err)
-			c.removal.postpone(id, c.refusalInterval())
+		if err := c.worker.client.Delete(ctx, h.key, marker.VersionID); err != nil {
+			c.worker.log.Debug("could not remove a delete marker", "key", h.key, "error", err)
+			c.worker.removal.postpone(id, c.worker.refusalInterval())
 		}
 	}
 }

@@ -135,7 +135,7 @@ func TestOverwriteWithoutVersions(t *testing.T) {
 		b := newFakeBucket(false)
 		n := startOwner(t, Config{Client: b})
 		n.put("p1", "p2")
-		noError(t, n.SaveCopy(t.Context()))
+		noError(t, n.SaveIndexSnapshot(t.Context()))
 
 		putForeign(t, b, blobs+"p1", strings.ToUpper(contentOf("p1")), nil)
 		openNode(t, Config{Client: b}).wantLost("p1")
@@ -263,7 +263,7 @@ func TestListingThatArrivesChanged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
 				n.put("p1", "p2", "p3")
-				noError(t, n.SaveCopy(t.Context()))
+				noError(t, n.SaveIndexSnapshot(t.Context()))
 
 				for _, list := range []func(){n.compare, func() { n = openNode(t, locked(b)) }} {
 					var once sync.Once

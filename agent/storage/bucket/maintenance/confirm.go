@@ -23,9 +23,9 @@ type doubts struct {
 	lostAt     map[string]time.Time // of the last loss, for the namespaces with lost blobs
 }
 
-// Doubt takes note of a sign that the bucket was emptied. Each namespace is compared before it is
+// SuspectEmptied takes note of a sign that the bucket was emptied. Each namespace is compared before it is
 // listed again.
-func (w *Worker) Doubt() {
+func (w *Worker) SuspectEmptied() {
 	w.doubts.mu.Lock()
 	defer w.doubts.mu.Unlock()
 
@@ -120,7 +120,7 @@ func (w *Worker) hasSample(ctx context.Context, ns string) (bool, error) {
 func (w *Worker) compareNamespace(ctx context.Context, ns string) error {
 	// Only the owner can tell tampering from the work of another owner.
 	follows := !w.mayChange()
-	c := &comparison{Worker: w, namespace: ns}
+	c := &comparison{worker: w, namespace: ns}
 	c.catchUp, c.readOnly = follows, follows
 
 	return c.run(ctx)
@@ -157,7 +157,7 @@ func (w *Worker) dueRetries() (due []string) {
 // Recover asks the bucket again for a blob that it has denied or refused, because somebody needs it.
 // It returns the blob as the index has it afterwards.
 func (w *Worker) Recover(ctx context.Context, o index.Object) (index.Object, error) {
-	if !mayReturn(o) {
+	if !mayReappear(o) {
 		return o, nil
 	}
 
@@ -172,7 +172,7 @@ func (w *Worker) Recover(ctx context.Context, o index.Object) (index.Object, err
 // RecoverLocked is like [Worker.Recover], for callers that hold the lock of the name.
 func (w *Worker) RecoverLocked(ctx context.Context, o index.Object) (index.Object, error) {
 	switch {
-	case !mayReturn(o):
+	case !mayReappear(o):
 		return o, nil
 	case o.IsUndescribed():
 		return w.describeAgain(ctx, o)
@@ -186,7 +186,8 @@ func (w *Worker) RecoverLocked(ctx context.Context, o index.Object) (index.Objec
 	return w.record(ctx, o, result)
 }
 
-// mayReturn reports whether a blob is lost only because of what the bucket has answered.
-func mayReturn(o index.Object) bool {
+// mayReappear reports whether a blob is lost only because the bucket has denied or refused it. A later
+// request may succeed.
+func mayReappear(o index.Object) bool {
 	return !o.IsDeleted() && (o.Lost == missing || o.IsUndescribed())
 }

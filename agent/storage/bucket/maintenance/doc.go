@@ -4,20 +4,24 @@
 //
 // It owns two objects in the bucket. Neither is locked, and neither is trusted:
 //
-//	index/copy     a copy of the index; see package indexcopy
-//	index/session  a random text that changes whenever older images of the index become outdated
+//	index/copy     the index snapshot; see [index.SnapshotWriter]
+//	index/session  a random text that changes whenever older index files become outdated
+//
+// A comparison is one pass over a listing of the bucket and the index. It examines each name on which
+// they differ. It adopts an object by adding it to the index as a blob, and reports a change that this
+// storage didn't make as a finding of tampering. Package index lists the states of an object.
 //
 // # Trust
 //
 // An attacker with the bucket's keys and the node's directory can add versions, delete markers and
-// objects, and can write any index and any copy of it. A rebuild therefore relies only on facts
+// objects, and can write any index and any index snapshot. A rebuild therefore relies only on facts
 // that the bucket decides: which versions exist, their order, and when they arrived.
 //
 //   - The oldest version of a name is the blob. Only names without a lock use the newest version.
-//   - A copy of the index saves the request for a blob's metadata until the blob is first read.
+//   - An index snapshot saves the request for a blob's metadata until the blob is first read.
 //     Within an eighth of the lock period, all of them are compared with the bucket, because a
 //     forged end of a lock would prevent its renewal.
-//   - A copy never says that a blob is deleted. Deleted blobs come back, and the next prune deletes
+//   - An index snapshot never says that a blob is deleted. Deleted blobs come back, and the next prune deletes
 //     them again. The engine ignores superseded index blobs and checks that packs exist, so it
 //     doesn't matter which of them come back.
 //   - Reads as of a time see an adopted blob from its arrival in the bucket on. An attacker can add
@@ -40,7 +44,7 @@
 // tampering only if a listing agrees.
 //
 // A rebuild keeps objects that the bucket refuses to describe, or that lack their metadata, as lost
-// blobs without a checksum, unless the copy of the index has one that fits.
+// blobs without a checksum, unless the index snapshot has one that fits.
 //
 // # Locks
 //

@@ -161,7 +161,7 @@ func (n *node) upload(o index.Object, content string) index.Object {
 		upload.Lock = s3.Lock{Mode: n.cfg.Mode, Until: n.client.Now().Add(n.cfg.Period)}
 	}
 
-	n.Uploading(o)
+	n.AnnounceUpload(o)
 	stored, err := n.client.Put(n.t.Context(), upload)
 	noError(n.t, err)
 
@@ -220,7 +220,7 @@ func (n *node) revive(name string) {
 	known, err := n.index.Get(ns, name)
 	noError(n.t, err)
 
-	o, err := n.Reviving(n.t.Context(), known[0])
+	o, err := n.PrepareRevival(n.t.Context(), known[0])
 	o.Deleted = time.Time{}
 	noError(n.t, err, n.index.Put(o))
 }
@@ -302,8 +302,8 @@ func putForeign(t testing.TB, client Client, key, content string, claimed *index
 	noError(t, err)
 }
 
-// forgeCopy stores a copy of a node's index in which change has edited the objects.
-func (n *node) forgeCopy(change func(*index.Object)) {
+// forgeSnapshot stores an index snapshot of a node in which change has edited the objects.
+func (n *node) forgeSnapshot(change func(*index.Object)) {
 	n.t.Helper()
 
 	var data bytes.Buffer
@@ -317,7 +317,7 @@ func (n *node) forgeCopy(change func(*index.Object)) {
 
 	_, err = writer.Close()
 	noError(n.t, err)
-	putForeign(n.t, n.client, copyKey, data.String(), nil)
+	putForeign(n.t, n.client, snapshotKey, data.String(), nil)
 }
 
 func wantRequests(t testing.TB, b *fakeBucket, kind, prefix string, want int) {

@@ -12,23 +12,34 @@ import (
 
 // The kinds of tampering, as reports describe them.
 const (
-	hidden          = "hidden by a delete marker"
-	overwritten     = "overwritten with other content"
-	removed         = "removed from the bucket"
-	archived        = "moved to an archive class"
-	notOurs         = "not stored by this storage"
-	unreadable      = "can't be read with the storage's keys"
-	differsFromCopy = "has other content than the copy of the index says"
-	forged          = "doesn't match the objects in the bucket"
+	hidden              = "hidden by a delete marker"
+	overwritten         = "overwritten with other content"
+	removed             = "removed from the bucket"
+	archived            = "moved to an archive class"
+	notOurs             = "not stored by this storage"
+	unreadable          = "can't be read with the storage's keys"
+	differsFromSnapshot = "has other content than the index snapshot says"
+	forged              = "doesn't match the objects in the bucket"
 )
 
 // examination brings the index and the bucket into agreement about one name.
 type examination struct {
-	*comparison
-	history
+	history // what the listing shows for the name
 
-	blob   index.Object  // only namespace and name count
-	copied *index.Object // what the copy of the index says about the name, if anything
+	worker     *Worker
+	comparison *comparison   // to which the examination belongs
+	blob       index.Object  // only its namespace and name are used
+	inSnapshot *index.Object // what the index snapshot says about the name; nil if nothing
+}
+
+// newExamination returns the examination of a blob's name.
+func (c *comparison) newExamination(blob index.Object, listed history) *examination {
+	return &examination{
+		history:    listed,
+		worker:     c.worker,
+		comparison: c,
+		blob:       blob,
+	}
 }
 
 // matches reports whether the listing shows exactly the objects of the index.
@@ -42,7 +53,7 @@ func (e *examination) matches(known []index.Object) bool {
 		if !found || looksChanged(o, listed) || isArchived(listed) {
 			return false
 		}
-		if mayReturn(o) || e.mustUndelete(o) || lacksVersion(o, listed) {
+		if mayReappear(o) || e.mustUndelete(o) || lacksVersion(o, listed) {
 			return false
 		}
 	}
@@ -56,13 +67,13 @@ func lacksVersion(o index.Object, listed s3.Object) bool {
 }
 
 func (e *examination) mustUndelete(o index.Object) bool {
-	return e.undelete && o.IsDeleted() && o.Lost == "" && index.NeedsLock(o.Name)
+	return e.comparison.undelete && o.IsDeleted() && o.Lost == "" && index.NeedsLock(o.Name)
 }
 
 func (e *examination) run(ctx context.Context) error {
 	ctx = s3.WithAccount(ctx, e.blob.Namespace)
 
-	unlock, err := e.index.Lock(ctx, e.blob.Namespace, e.blob.Name)
+	unlock, err := e.worker.index.Lock(ctx, e.blob.Namespace, e.blob.Name)
 	if err != nil {
 		return err
 	}
@@ -72,22 +83,22 @@ func (e *examination) run(ctx context.Context) error {
 		return err
 	}
 
-	known, err := e.index.Get(e.blob.Namespace, e.blob.Name)
+	known, err := e.worker.index.Get(e.blob.Namespace, e.blob.Name)
 	if len(known) > 0 {
-		e.unhide(ctx, e.history)
+		e.comparison.unhide(ctx, e.history)
 		return nil
 	}
 
 	// Markers without a blob stay, because the operator may have hidden a foreign object with one.
 	for _, marker := range e.markers {
-		e.reportListed(marker, hidden)
+		e.comparison.reportListed(marker, hidden)
 	}
 
 	return err
 }
 
 func (e *examination) examineVersions(ctx context.Context) error {
-	known, err := e.index.Get(e.blob.Namespace, e.blob.Name)
+	known, err := e.worker.index.Get(e.blob.Namespace, e.blob.Name)
 	if err != nil {
 		return err
 	}
@@ -107,7 +118,7 @@ func (e *examination) examineVersions(ctx context.Context) error {
 		}
 	}
 
-	if known, err = e.index.Get(e.blob.Namespace, e.blob.Name); err != nil {
+	if known, err = e.worker.index.Get(e.blob.Namespace, e.blob.Name); err != nil {
 		return err
 	}
 
@@ -130,20 +141,20 @@ func (e *examination) tolerate(ctx context.Context, listed s3.Object, err error)
 		return err
 	}
 
-	e.displace()
+	e.noteUnusableVersion()
 	if errors.Is(err, s3.ErrMissing) {
 		return nil // removed since the listing
 	}
 
-	if !e.findings.isListed(listedFingerprint(listed, unreadable)) {
-		confirmed, err := e.isListedAgain(ctx, listed)
+	if !e.worker.findings.isListed(listedFingerprint(listed, unreadable)) {
+		confirmed, err := e.comparison.isStillListed(ctx, listed)
 		if err != nil || !confirmed {
 			return err
 		}
 	}
 
-	e.reportListed(listed, unreadable)
-	e.noteRefusal(err)
+	e.comparison.reportListed(listed, unreadable)
+	e.comparison.noteRefusal(err)
 
 	return nil
 }
@@ -160,18 +171,18 @@ func (e *examination) tolerateUnknown(ctx context.Context, listed s3.Object, ref
 		return err
 	}
 
-	isReported := e.findings.isListed(listedFingerprint(listed, unreadable))
+	isReported := e.worker.findings.isListed(listedFingerprint(listed, unreadable))
 	if taken || isReported || !index.NeedsLock(e.blob.Name) || !e.mayBeOurs(e.fromListing(listed)) {
 		return e.tolerate(ctx, listed, refusal)
 	}
 
-	confirmed, err := e.isListedAgain(ctx, listed)
+	confirmed, err := e.comparison.isStillListed(ctx, listed)
 	if err != nil || !confirmed {
-		e.displace()
+		e.noteUnusableVersion()
 		return err
 	}
 
-	e.noteRefusal(refusal)
+	e.comparison.noteRefusal(refusal)
 
 	return e.keepUndescribed(listed, index.Refused)
 }
@@ -186,13 +197,14 @@ func isRefusal(ctx context.Context, err error) bool {
 // examineKnown examines an object that is in the index and in the listing.
 func (e *examination) examineKnown(ctx context.Context, o index.Object, listed s3.Object) (err error) {
 	if isArchived(listed) {
-		e.reportListed(listed, archived)
+		e.comparison.reportListed(listed, archived)
 	}
 
 	if lacksVersion(o, listed) {
 		before := o
 		o.Version = listed.VersionID
-		if err := e.index.Apply(index.Change{Remove: []index.Object{before}, Put: []index.Object{o}}); err != nil {
+		change := index.Change{Remove: []index.Object{before}, Put: []index.Object{o}}
+		if err := e.worker.index.Apply(change); err != nil {
 			return err
 		}
 	}
@@ -204,49 +216,49 @@ func (e *examination) examineKnown(ctx context.Context, o index.Object, listed s
 	}
 
 	if o.IsUndescribed() {
-		_, err = e.describeAgain(ctx, o)
+		_, err = e.worker.describeAgain(ctx, o)
 		return err
 	}
-	if !looksChanged(o, listed) && !mayReturn(o) {
+	if !looksChanged(o, listed) && !mayReappear(o) {
 		return nil
 	}
 
-	result, err := e.download(ctx, o, noThrottle)
+	result, err := e.worker.download(ctx, o, noThrottle)
 	switch {
 	case err != nil:
 		return err
 	case result.damage != "" && !index.NeedsLock(o.Name):
-		return e.index.Remove(o) // replaced by an upload that seemed to fail
+		return e.worker.index.Remove(o) // replaced by an upload that seemed to fail
 	case result.damage == damaged && o.Lost == "":
-		e.findings.add(e.key, overwritten)
+		e.worker.findings.add(e.key, overwritten)
 	}
 
-	_, err = e.record(ctx, o, result)
+	_, err = e.worker.record(ctx, o, result)
 
 	return err
 }
 
 // undeleted puts a deleted object back into use, unless its name has another.
 func (e *examination) undeleted(o index.Object) (index.Object, error) {
-	_, taken, err := e.index.Current(o.Namespace, o.Name)
+	_, taken, err := e.worker.index.Current(o.Namespace, o.Name)
 	if err != nil || taken {
 		return o, err
 	}
 
 	o.Deleted, o.Discarded = time.Time{}, false
 
-	return o, e.index.Put(o)
+	return o, e.worker.index.Put(o)
 }
 
 // examineAbsent examines an object of the index that the listing lacks.
 func (e *examination) examineAbsent(ctx context.Context, o index.Object) error {
-	dropped := len(e.versions)+len(e.markers) == 0 && e.copy.hasDropped(e.key)
-	if o.Lost != "" && !o.IsUndescribed() && !dropped {
+	deletedByLaterOwner := len(e.versions)+len(e.markers) == 0 && e.comparison.snapshot.showsDeletionOf(e.key)
+	if o.Lost != "" && !o.IsUndescribed() && !deletedByLaterOwner {
 		return nil
 	}
 
 	// The object may have been stored after the listing passed its key.
-	_, refusal := e.client.Head(ctx, e.key, e.versionID(o))
+	_, refusal := e.worker.client.Head(ctx, e.key, e.worker.versionID(o))
 	if !isRefusal(ctx, refusal) {
 		return refusal
 	}
@@ -258,28 +270,28 @@ func (e *examination) examineAbsent(ctx context.Context, o index.Object) error {
 	switch {
 	case !errors.Is(refusal, s3.ErrMissing):
 		return refusal
-	case dropped || !index.NeedsLock(o.Name) || o.IsUndescribed():
-		return e.index.Remove(o)
+	case deletedByLaterOwner || !index.NeedsLock(o.Name) || o.IsUndescribed():
+		return e.worker.index.Remove(o)
 	case o.IsDeleted():
-		if !e.catchUp && !e.isRemovable(o) {
-			e.findings.add(e.key, removed)
+		if !e.comparison.catchUp && !e.worker.isRemovable(o) {
+			e.worker.findings.add(e.key, removed)
 		}
 
-		return e.index.Remove(o)
+		return e.worker.index.Remove(o)
 	}
 
 	// Another owner may have kept a duplicate instead, which the rest of the examination finds.
-	if !e.catchUp || len(e.versions) == 0 {
-		e.findings.add(e.key, removed)
+	if !e.comparison.catchUp || len(e.versions) == 0 {
+		e.worker.findings.add(e.key, removed)
 	}
 
-	return e.setLost(o, missing)
+	return e.worker.setLost(o, missing)
 }
 
 // followMove looks for the content of an object that is gone in a version that the index lacks. A bucket
 // that was copied to another server has other version IDs, and other locks.
 func (e *examination) followMove(ctx context.Context, o index.Object) (moved bool, err error) {
-	known, err := e.index.Get(o.Namespace, o.Name)
+	known, err := e.worker.index.Get(o.Namespace, o.Name)
 	if err != nil || o.Lost != "" {
 		return false, err
 	}
@@ -290,7 +302,7 @@ func (e *examination) followMove(ctx context.Context, o index.Object) (moved boo
 		}
 
 		found, err := e.fromBucket(ctx, listed)
-		if err == nil || errors.Is(err, errNoBlob) {
+		if err == nil || errors.Is(err, errNoMetadata) {
 			moved, err = e.hasSameContent(ctx, o, found)
 		}
 		if err != nil {
@@ -301,7 +313,7 @@ func (e *examination) followMove(ctx context.Context, o index.Object) (moved boo
 			next := withLock(o, s3.Lock{Mode: found.Mode, Until: found.LockedUntil})
 			next.Version, next.ETag = found.Version, found.ETag
 
-			return true, e.index.Apply(index.Change{Remove: []index.Object{o}, Put: []index.Object{next}})
+			return true, e.worker.index.Apply(index.Change{Remove: []index.Object{o}, Put: []index.Object{next}})
 		}
 	}
 

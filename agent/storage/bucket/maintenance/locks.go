@@ -54,24 +54,24 @@ func (w *Worker) Locks() fsm.BucketLocks {
 	return locks
 }
 
-// surveyLocks sums up the locks that are left after a pass, and forgets the setbacks of all others.
+// surveyLocks sums up the locks that are left after a pass, and forgets the delays of all others.
 func (w *Worker) surveyLocks() error {
 	now, storeID := w.client.Now(), fingerprint(storeKey)
 	status := renewalStatus{firstEnd: now.Add(w.cfg.Period / 2)}
 
-	store, _ := w.renewal.setbackOf(storeID)
-	setbacks := map[uint64]setback{storeID: store}
+	store, _ := w.renewal.delayOf(storeID)
+	delays := map[uint64]renewalDelay{storeID: store}
 	failed, failure := 0, store.failure
 
-	for o, err := range w.index.Ending(status.firstEnd) {
+	for o, err := range w.index.LocksEndingBefore(status.firstEnd) {
 		if err != nil {
 			return err
 		}
 
 		id := fingerprintOf(o)
-		earlier, found := w.renewal.setbackOf(id)
+		earlier, found := w.renewal.delayOf(id)
 		if found {
-			setbacks[id] = earlier
+			delays[id] = earlier
 		}
 		if earlier.failure != nil {
 			failed, failure = failed+1, earlier.failure
@@ -88,7 +88,7 @@ func (w *Worker) surveyLocks() error {
 	defer w.renewal.mu.Unlock()
 
 	status.renewedAt = w.renewal.status.renewedAt
-	w.renewal.status, w.renewal.setbacks = status, setbacks
+	w.renewal.status, w.renewal.delays = status, delays
 
 	return nil
 }

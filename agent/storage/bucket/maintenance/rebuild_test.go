@@ -25,7 +25,7 @@ func TestRebuild(t *testing.T) {
 
 				n.put("p1", "p2", "p3")
 				n.delete("p3")
-				noError(t, n.SaveCopy(t.Context()))
+				noError(t, n.SaveIndexSnapshot(t.Context()))
 
 				n.put("p4")
 				n.upload(newObject("kopia.maintenance", "replaced"), "replaced")
@@ -52,7 +52,7 @@ func TestRebuild(t *testing.T) {
 func TestRebuildRenewsNothingNeedlessly(t *testing.T) {
 	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
 		n.put(packNames(20)...)
-		noError(t, n.SaveCopy(t.Context()))
+		noError(t, n.SaveIndexSnapshot(t.Context()))
 		n.put("q1")
 		b.forgetRequests()
 
@@ -68,7 +68,7 @@ func TestRebuildCountsLackingBlobsAsLost(t *testing.T) {
 		n.put("p1", "p2", "p3", "p4", "p5")
 		b.rot(blobs + "p4")
 		n.scrub("run", true)
-		noError(t, n.SaveCopy(t.Context()))
+		noError(t, n.SaveIndexSnapshot(t.Context()))
 
 		b.destroy(blobs + "p1")
 		b.destroy(blobs + "p3")
@@ -87,11 +87,11 @@ func TestRebuildTakesTheOldestVersion(t *testing.T) {
 	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
 		n.put("p1")
 		foreign := n.upload(newObject("p1", "foreign"), "foreign")
-		n.forgeCopy(func(o *index.Object) { *o = foreign })
+		n.forgeSnapshot(func(o *index.Object) { *o = foreign })
 
 		rebuilt := startOwner(t, locked(b))
 		rebuilt.wantServed("p1")
-		rebuilt.wantTampering(finding("p1", overwritten), finding("p1", differsFromCopy))
+		rebuilt.wantTampering(finding("p1", overwritten), finding("p1", differsFromSnapshot))
 	})
 }
 
@@ -107,8 +107,8 @@ func TestRebuildPrefersAnIntactDuplicate(t *testing.T) {
 	})
 }
 
-// No copy of the index hides or changes a blob, or makes its lock end.
-func TestForgedCopies(t *testing.T) {
+// No index snapshot hides or changes a blob, or makes its lock end.
+func TestForgedIndexSnapshots(t *testing.T) {
 	forgeries := map[string]func(*index.Object){
 		"deleted":        func(o *index.Object) { o.Deleted, o.Discarded = time.Now(), true },
 		"lost":           func(o *index.Object) { o.Lost = missing },
@@ -127,7 +127,7 @@ func TestForgedCopies(t *testing.T) {
 				time.Sleep(period * 2 / 3)
 
 				beforeAttack := time.Now().Add(-time.Second)
-				n.forgeCopy(forge)
+				n.forgeSnapshot(forge)
 
 				rebuilt := startOwner(t, locked(b))
 				for _, name := range packNames(5) {
@@ -145,21 +145,21 @@ func TestForgedCopies(t *testing.T) {
 	}
 }
 
-func TestUnreadableCopyIsIgnored(t *testing.T) {
+func TestUnreadableIndexSnapshotIsIgnored(t *testing.T) {
 	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
 		n.put("p1")
-		putForeign(t, b, copyKey, "no copy", nil)
+		putForeign(t, b, snapshotKey, "no index snapshot", nil)
 
 		rebuilt := openNode(t, locked(b))
 		rebuilt.wantServed("p1")
-		rebuilt.wantTampering(copyKey + ": " + notOurs)
+		rebuilt.wantTampering(snapshotKey + ": " + notOurs)
 	})
 }
 
-func TestCopyThatArrivesChangedIsFetchedAgain(t *testing.T) {
+func TestIndexSnapshotThatArrivesChangedIsFetchedAgain(t *testing.T) {
 	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
 		n.put("p1")
-		noError(t, n.SaveCopy(t.Context()))
+		noError(t, n.SaveIndexSnapshot(t.Context()))
 		b.garble = 2
 
 		openNode(t, locked(b)).wantTampering()
@@ -223,7 +223,7 @@ func TestFailedRebuildStaysIncomplete(t *testing.T) {
 	}
 }
 
-func TestUnchangedIndexIsNotCopiedAgain(t *testing.T) {
+func TestUnchangedIndexIsNotSavedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBucket(true)
 		n := startOwner(t, Config{Client: b})
@@ -231,16 +231,16 @@ func TestUnchangedIndexIsNotCopiedAgain(t *testing.T) {
 		n.run()
 
 		time.Sleep(2*time.Hour + time.Minute)
-		wantRequests(t, b, putRequest, copyKey, 1)
+		wantRequests(t, b, putRequest, snapshotKey, 1)
 
 		n.put("p2")
 		time.Sleep(time.Hour)
-		wantRequests(t, b, putRequest, copyKey, 2)
-		wantVersions(t, b, copyKey, 1)
+		wantRequests(t, b, putRequest, snapshotKey, 2)
+		wantVersions(t, b, snapshotKey, 1)
 
-		b.destroy(copyKey)
+		b.destroy(snapshotKey)
 		time.Sleep(time.Hour)
-		wantVersions(t, b, copyKey, 1)
+		wantVersions(t, b, snapshotKey, 1)
 	})
 }
 
@@ -313,7 +313,7 @@ func TestOutdatedIndex(t *testing.T) {
 			withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
 				n.put("p1", "p2", "p3")
 				n.delete("p2")
-				noError(t, n.SaveCopy(t.Context()))
+				noError(t, n.SaveIndexSnapshot(t.Context()))
 
 				outdate(b, n)
 				n.run()

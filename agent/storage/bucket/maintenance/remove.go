@@ -38,7 +38,9 @@ type waitingSpace struct {
 }
 
 // refusalInterval is how long a removal that the bucket has refused isn't tried again.
-func (w *Worker) refusalInterval() time.Duration { return w.partOfPeriod(4, time.Second, 6*time.Hour) }
+func (w *Worker) refusalInterval() time.Duration {
+	return w.fractionOfLockPeriod(4, time.Second, 6*time.Hour)
+}
 
 // isRemovable reports whether a deleted object has been kept for long enough, and its lock has ended.
 func (w *Worker) isRemovable(o index.Object) bool {
@@ -61,7 +63,7 @@ func (w *Worker) Reap(ctx context.Context) (int, error) {
 
 	var count atomic.Int64
 
-	removals := w.newBatch(ctx)
+	removals := w.newRequestGroup(ctx)
 	err := w.startRemovals(removals, &count)
 	failure := removals.wait()
 
@@ -76,8 +78,8 @@ func (w *Worker) Reap(ctx context.Context) (int, error) {
 	return int(count.Load()), errors.Join(err, failure)
 }
 
-func (w *Worker) startRemovals(removals *batch, count *atomic.Int64) error {
-	copyIsCurrent := sync.OnceValue(func() bool { return w.updateCopyForRemoval(removals.ctx) })
+func (w *Worker) startRemovals(removals *requestGroup, count *atomic.Int64) error {
+	snapshotIsCurrent := sync.OnceValue(func() bool { return w.updateSnapshotForRemoval(removals.ctx) })
 
 	for o, err := range w.index.Deleted("") {
 		if err != nil {
@@ -86,7 +88,7 @@ func (w *Worker) startRemovals(removals *batch, count *atomic.Int64) error {
 		if !w.isRemovable(o) || w.removal.isPostponed(fingerprintOf(o)) {
 			continue
 		}
-		if w.copies.mayList(o) && !copyIsCurrent() {
+		if w.saver.mayInclude(o) && !snapshotIsCurrent() {
 			continue
 		}
 
@@ -128,7 +130,7 @@ func (w *Worker) remove(ctx context.Context, o index.Object) (gone bool, err err
 		return true, w.index.Remove(o)
 	}
 	if isTemporary(ctx, err) {
-		return false, errors.Join(err, w.distrustRemoved(o))
+		return false, errors.Join(err, w.retireAfterUnansweredRemoval(o))
 	}
 
 	lock, readErr := w.client.GetLock(ctx, o.Key(), w.versionID(o))
@@ -178,9 +180,9 @@ func (w *Worker) removeMissing(ctx context.Context, o index.Object) (gone bool, 
 	return false, w.index.Put(o)
 }
 
-// distrustRemoved keeps an object from being used again after a removal without an answer, which the
-// bucket may still carry out.
-func (w *Worker) distrustRemoved(o index.Object) error {
+// retireAfterUnansweredRemoval keeps an object from being revived, because the bucket may still carry
+// out the request to remove it.
+func (w *Worker) retireAfterUnansweredRemoval(o index.Object) error {
 	if o.Lost != "" {
 		return nil
 	}
@@ -204,7 +206,7 @@ func (w *Worker) Locked(ns string) (bytes int64, until time.Time) {
 		return space.bytes, space.until
 	}
 
-	space = waitingSpace{totals: totals, validUntil: now.Add(w.partOfPeriod(60, 0, 5*time.Minute))}
+	space = waitingSpace{totals: totals, validUntil: now.Add(w.fractionOfLockPeriod(60, 0, 5*time.Minute))}
 	for o, err := range w.index.Deleted(ns) {
 		if err != nil { // the removal reports a damaged index
 			break

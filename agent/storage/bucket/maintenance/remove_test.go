@@ -31,7 +31,7 @@ func TestRemovalWaitsForKeepingAndLock(t *testing.T) {
 
 				n := startOwner(t, cfg)
 				n.put("p1", "p2", "p3")
-				noError(t, n.SaveCopy(t.Context()))
+				noError(t, n.SaveIndexSnapshot(t.Context()))
 				n.delete("p1", "p2", "p3")
 				n.revive("p3")
 				n.run()
@@ -45,7 +45,7 @@ func TestRemovalWaitsForKeepingAndLock(t *testing.T) {
 				wantVersions(t, b, ownPrefix, 2)
 				n.wantTampering()
 
-				// The copy of the index no longer lists the removed blobs.
+				// The index snapshot no longer lists the removed blobs.
 				rebuilt := openNode(t, cfg)
 				rebuilt.wantServed("p3")
 				rebuilt.wantLost()

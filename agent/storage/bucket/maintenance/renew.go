@@ -17,13 +17,13 @@ type renewal struct {
 	pass  sync.Mutex // held during a pass
 	store s3.Object  // the oldest version of the store's object, once it is known; guarded by pass
 
-	mu       sync.Mutex
-	setbacks map[uint64]setback // by fingerprint of the object
-	status   renewalStatus
+	mu     sync.Mutex
+	delays map[uint64]renewalDelay // by fingerprint of the object
+	status renewalStatus
 }
 
-// setback is why a due lock wasn't renewed.
-type setback struct {
+// renewalDelay says why a lock that is due wasn't renewed, and when to try again.
+type renewalDelay struct {
 	retryAt time.Time // by the bucket's clock
 	failure error     // nil if the lock has another mode and must end first
 }
@@ -34,7 +34,7 @@ func (w *Worker) renewalInterval() time.Duration {
 	w.renewal.mu.Lock()
 	defer w.renewal.mu.Unlock()
 
-	interval := w.partOfPeriod(60, shortestInterval, 5*time.Minute)
+	interval := w.fractionOfLockPeriod(60, shortestInterval, 5*time.Minute)
 	if next := w.renewal.status.nextModeChange; !next.IsZero() {
 		least := w.pages() * shortestInterval // a pass reads up to the whole index
 		return min(max(next.Sub(w.client.Now()), least), interval)
@@ -62,7 +62,7 @@ func (w *Worker) Renew(ctx context.Context) error {
 	w.renewal.pass.Lock()
 	defer w.renewal.pass.Unlock()
 
-	renewals := w.newBatch(ctx)
+	renewals := w.newRequestGroup(ctx)
 	renewals.start(w.renewStore)
 	err := w.startRenewals(renewals)
 
@@ -71,7 +71,7 @@ func (w *Worker) Renew(ctx context.Context) error {
 
 // startRenewals begins with the locks that end first. Renewals that have failed before come last and in
 // random order, so that they can't keep others from their turn.
-func (w *Worker) startRenewals(renewals *batch) error {
+func (w *Worker) startRenewals(renewals *requestGroup) error {
 	start := func(o index.Object) bool {
 		return renewals.start(func(ctx context.Context) error { return w.renew(ctx, o) })
 	}
@@ -79,13 +79,13 @@ func (w *Worker) startRenewals(renewals *batch) error {
 	var retries []index.Object
 
 	now := w.client.Now()
-	for o, err := range w.index.Ending(now.Add(w.cfg.Period / 2)) {
+	for o, err := range w.index.LocksEndingBefore(now.Add(w.cfg.Period / 2)) {
 		if err != nil {
 			return err
 		}
 
 		id := fingerprintOf(o)
-		earlier, found := w.renewal.setbackOf(id)
+		earlier, found := w.renewal.delayOf(id)
 
 		switch {
 		case !w.isDue(id, o.LockedUntil, now) || now.Before(earlier.retryAt):
@@ -115,10 +115,10 @@ func (w *Worker) renew(ctx context.Context, o index.Object) error {
 	case errors.Is(err, s3.ErrMissing) && w.isGone(ctx, o):
 		return w.MarkLost(ctx, o, missing)
 	case err != nil:
-		w.renewal.noteSetback(id, setback{retryAt: w.client.Now().Add(w.retryInterval()), failure: err})
+		w.renewal.noteDelay(id, renewalDelay{retryAt: w.client.Now().Add(w.retryInterval()), failure: err})
 		return err
 	case mustEndFirst:
-		w.renewal.noteSetback(id, setback{retryAt: retryAt})
+		w.renewal.noteDelay(id, renewalDelay{retryAt: retryAt})
 	default:
 		w.renewal.succeed(id, w.client.Now())
 	}
@@ -192,30 +192,30 @@ func (w *Worker) nextAttempt(lock s3.Lock) (at time.Time, mustEndFirst bool) {
 // clockTolerance is how far the bucket's clock may differ from the client's idea of it.
 const clockTolerance = 3 * time.Second
 
-func (r *renewal) setbackOf(id uint64) (setback, bool) {
+func (r *renewal) delayOf(id uint64) (renewalDelay, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	earlier, found := r.setbacks[id]
+	earlier, found := r.delays[id]
 
 	return earlier, found
 }
 
-func (r *renewal) noteSetback(id uint64, s setback) {
+func (r *renewal) noteDelay(id uint64, s renewalDelay) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if r.setbacks == nil {
-		r.setbacks = map[uint64]setback{}
+	if r.delays == nil {
+		r.delays = map[uint64]renewalDelay{}
 	}
 
-	r.setbacks[id] = s
+	r.delays[id] = s
 }
 
 func (r *renewal) succeed(id uint64, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	delete(r.setbacks, id)
+	delete(r.delays, id)
 	r.status.renewedAt = now
 }

@@ -40,7 +40,7 @@ func (w *Worker) Run(ctx context.Context) {
 		{"removal", reap, w.removalInterval},
 		{"comparison", w.compareIfDue, w.pollInterval},
 		{"lost blobs", w.retryLost, func() time.Duration { return firstRetry }},
-		{"index copy", w.saveCopyIfDue, w.pollInterval},
+		{"index snapshot", w.saveSnapshotIfDue, w.pollInterval},
 		{"findings", func(context.Context) error { return w.findings.save() }, w.pollInterval},
 	}
 	if w.cfg.Mode != fsm.NoLock {
@@ -77,9 +77,9 @@ func (w *Worker) repeat(ctx context.Context, j job) {
 	}
 }
 
-// partOfPeriod returns a fraction of the lock period within limits, and the upper limit if there are
+// fractionOfLockPeriod returns a fraction of the lock period within limits, and the upper limit if there are
 // no locks.
-func (w *Worker) partOfPeriod(divisor int, least, most time.Duration) time.Duration {
+func (w *Worker) fractionOfLockPeriod(divisor int, least, most time.Duration) time.Duration {
 	if w.cfg.Period == 0 {
 		return most
 	}
@@ -89,12 +89,12 @@ func (w *Worker) partOfPeriod(divisor int, least, most time.Duration) time.Durat
 
 // pollInterval is how often jobs look whether they are due.
 func (w *Worker) pollInterval() time.Duration {
-	return w.partOfPeriod(60, shortestInterval, 10*time.Second)
+	return w.fractionOfLockPeriod(60, shortestInterval, 10*time.Second)
 }
 
 // retryInterval is the time after which a failed request is made again.
 func (w *Worker) retryInterval() time.Duration {
-	return w.partOfPeriod(60, shortestInterval, time.Hour)
+	return w.fractionOfLockPeriod(60, shortestInterval, time.Hour)
 }
 
 // pages returns the number of requests that a listing of the bucket takes.
@@ -103,12 +103,12 @@ func (w *Worker) pages() time.Duration { return time.Duration(w.objectCount()/ob
 // comparisonInterval grows with the store, so that comparisons cost about the same at any size until
 // they are daily.
 func (w *Worker) comparisonInterval() time.Duration {
-	return min(w.pages()*w.partOfPeriod(4, time.Second, 2*time.Minute), day)
+	return min(w.pages()*w.fractionOfLockPeriod(4, time.Second, 2*time.Minute), day)
 }
 
-// copyInterval is an hour for small stores, and a day for large ones.
-func (w *Worker) copyInterval() time.Duration {
-	return min(w.pages()*w.partOfPeriod(1, time.Second, time.Hour), day)
+// snapshotInterval is an hour for small stores, and a day for large ones.
+func (w *Worker) snapshotInterval() time.Duration {
+	return min(w.pages()*w.fractionOfLockPeriod(1, time.Second, time.Hour), day)
 }
 
 func (w *Worker) removalInterval() time.Duration {

@@ -114,23 +114,23 @@ func measureSteps(b *testing.B, client Client, requests func() any) {
 	}
 
 	var n *node
-	measure("rebuild without a copy", func() {
+	measure("rebuild without an index snapshot", func() {
 		n = openNode(b, Config{Client: client, Mode: fsm.ComplianceLock, Period: 30 * day})
 	})
 	measure("takeover with a comparison", n.takeOver)
-	measure("copy", func() { noError(b, n.SaveCopy(b.Context())) })
+	measure("index snapshot", func() { noError(b, n.SaveIndexSnapshot(b.Context())) })
 	measure("start after a clean stop", n.restart)
 
 	file, err := os.Stat(n.indexFile())
 	noError(b, err)
-	copied, err := client.Head(b.Context(), copyKey, "")
+	saved, err := client.Head(b.Context(), snapshotKey, "")
 	noError(b, err)
-	b.Logf("index: %d kB, copy: %d kB", file.Size()/1000, copied.Size/1000)
+	b.Logf("index: %d kB, index snapshot: %d kB", file.Size()/1000, saved.Size/1000)
 
 	n.crash()
 	noError(b, os.Remove(n.indexFile()))
 	requests()
-	measure("rebuild with a copy", n.open)
+	measure("rebuild with an index snapshot", n.open)
 }
 
 func cpuTime(b *testing.B) time.Duration {

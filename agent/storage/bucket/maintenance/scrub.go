@@ -36,7 +36,7 @@ type scrubState struct {
 
 // scrub is a running scrub.
 type scrub struct {
-	*Worker
+	worker *Worker
 	scrubState
 
 	namespace string
@@ -60,7 +60,7 @@ func (w *Worker) Scrub(
 	}
 
 	s := &scrub{
-		Worker:    w,
+		worker:    w,
 		namespace: ns,
 		throttle:  t,
 		progress:  progress,
@@ -103,17 +103,17 @@ func (s *scrub) start() string {
 func (s *scrub) save() error {
 	s.savedAt = time.Now()
 
-	return s.index.SetValue(s.valueName(), s.scrubState)
+	return s.worker.index.SetValue(s.valueName(), s.scrubState)
 }
 
 func (s *scrub) run(ctx context.Context) (backend.ScrubReport, error) {
 	// Only the owner can tell tampering from the work of another owner.
-	c := &comparison{Worker: s.Worker, namespace: s.namespace}
-	if s.mayChange() {
+	c := &comparison{worker: s.worker, namespace: s.namespace}
+	if s.worker.mayChange() {
 		if err := c.run(ctx); err != nil {
 			return s.Report, err
 		}
-	} else if err := s.Confirm(ctx, s.namespace, false); err != nil {
+	} else if err := s.worker.Confirm(ctx, s.namespace, false); err != nil {
 		return s.Report, err
 	}
 
@@ -122,7 +122,7 @@ func (s *scrub) run(ctx context.Context) (backend.ScrubReport, error) {
 	}
 
 	report := backend.ScrubReport{Blobs: s.Report.Blobs, Bytes: s.Report.Bytes, StrayFiles: c.foreign.StrayFiles}
-	for o, err := range s.index.Lost(s.namespace) {
+	for o, err := range s.worker.index.Lost(s.namespace) {
 		if err != nil {
 			return report, err
 		}
@@ -140,9 +140,9 @@ func (s *scrub) run(ctx context.Context) (backend.ScrubReport, error) {
 // recheckLost reads the lost blobs again, because the provider may have restored them. The comparison
 // finds the missing ones that are back.
 func (s *scrub) recheckLost(ctx context.Context) error {
-	for o, err := range s.index.Lost(s.namespace) {
-		if err == nil && !mayReturn(o) {
-			_, err = s.check(ctx, o, s.throttle)
+	for o, err := range s.worker.index.Lost(s.namespace) {
+		if err == nil && !mayReappear(o) {
+			_, err = s.worker.check(ctx, o, s.throttle)
 		}
 		if err != nil {
 			return err
@@ -153,7 +153,7 @@ func (s *scrub) recheckLost(ctx context.Context) error {
 }
 
 func (s *scrub) readSample(ctx context.Context) error {
-	totals := s.index.Totals(s.namespace)
+	totals := s.worker.index.Totals(s.namespace)
 	all := backend.ScrubReport{Blobs: totals.Blobs, Bytes: totals.Bytes}
 
 	budget := max(totals.Bytes/sampleDivisor, leastSampleBytes)
@@ -181,7 +181,7 @@ func (s *scrub) readSample(ctx context.Context) error {
 }
 
 func (s *scrub) read(ctx context.Context, o index.Object) error {
-	lost, err := s.check(ctx, o, s.throttle)
+	lost, err := s.worker.check(ctx, o, s.throttle)
 	if err != nil {
 		return err
 	}
@@ -209,7 +209,7 @@ func (s *scrub) remaining() iter.Seq2[index.Object, error] {
 		after := s.After
 
 		if !s.Wrapped {
-			for o, err := range s.index.After(s.namespace, after) {
+			for o, err := range s.worker.index.After(s.namespace, after) {
 				if !yield(o, err) {
 					return
 				}
@@ -218,7 +218,7 @@ func (s *scrub) remaining() iter.Seq2[index.Object, error] {
 			after = ""
 		}
 
-		for o, err := range s.index.After(s.namespace, after) {
+		for o, err := range s.worker.index.After(s.namespace, after) {
 			if o.Name > s.start() || !yield(o, err) {
 				return
 			}

@@ -100,7 +100,7 @@ func TestMaintenanceThroughFaultyProxy(t *testing.T) {
 
 		n.scrub("run", true)
 		if seed%2 == 1 {
-			noError(t, n.SaveCopy(t.Context()))
+			noError(t, n.SaveIndexSnapshot(t.Context()))
 		}
 
 		n = startOwner(t, locked(client))

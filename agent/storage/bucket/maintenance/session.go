@@ -27,13 +27,13 @@ type session struct {
 // Rebuild fills the index from the bucket, which it only reads. It also brings an existing index up
 // to date on a node that isn't the owner.
 func (w *Worker) Rebuild(ctx context.Context) error {
-	w.current.Store(false)
+	w.isCurrent.Store(false)
 	if err := w.changeState(func(s *state) { s.CleanStop = false }); err != nil {
 		return err
 	}
 
 	began := time.Now()
-	c := &comparison{Worker: w, catchUp: true, readOnly: true}
+	c := &comparison{worker: w, catchUp: true, readOnly: true}
 	if err := c.run(ctx); err != nil {
 		return fmt.Errorf("rebuilding the index from the bucket: %w", err)
 	}
@@ -46,7 +46,7 @@ func (w *Worker) Rebuild(ctx context.Context) error {
 // TakeOver makes sure that the index is current. A node calls it whenever it has become the owner,
 // before it stores or deletes a blob. After a clean stop, it needs no listing.
 func (w *Worker) TakeOver(ctx context.Context) error {
-	w.active.Store(false)
+	w.hasTakenOver.Store(false)
 
 	w.session.mu.Lock()
 	defer w.session.mu.Unlock()
@@ -58,7 +58,7 @@ func (w *Worker) TakeOver(ctx context.Context) error {
 	known, text := w.readState(), w.session.text
 	outdated := text == "" || text != known.Session && text != known.PreviousSession
 
-	if outdated || !w.current.Load() {
+	if outdated || !w.isCurrent.Load() {
 		if err := w.catchUp(ctx, outdated); err != nil {
 			return fmt.Errorf("comparing the index with the bucket: %w", err)
 		}
@@ -68,19 +68,19 @@ func (w *Worker) TakeOver(ctx context.Context) error {
 		return err
 	}
 
-	w.active.Store(true)
+	w.hasTakenOver.Store(true)
 
 	return nil
 }
 
 // catchUp adopts the objects that were stored without the knowledge of the index.
 func (w *Worker) catchUp(ctx context.Context, outdated bool) error {
-	w.current.Store(false)
+	w.isCurrent.Store(false)
 
 	// The last uploads of an earlier process may still be on their way.
-	watchedSince := w.client.Now().Add(w.partOfPeriod(10, 2*time.Second, time.Minute))
+	watchedSince := w.client.Now().Add(w.fractionOfLockPeriod(10, 2*time.Second, time.Minute))
 
-	c := &comparison{Worker: w, catchUp: true, undelete: outdated}
+	c := &comparison{worker: w, catchUp: true, undelete: outdated}
 	if err := c.run(ctx); err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (w *Worker) catchUp(ctx context.Context, outdated bool) error {
 	}
 
 	err := w.changeState(func(s *state) { s.WatchedSince, s.Complete = watchedSince, true })
-	w.current.Store(err == nil)
+	w.isCurrent.Store(err == nil)
 
 	return err
 }
@@ -113,7 +113,8 @@ func isTemporary(ctx context.Context, err error) bool {
 	return err != nil && (s3.IsOutage(err) || ctx.Err() != nil)
 }
 
-// replaceSession makes all older images of the index outdated. The caller holds the session's lock.
+// replaceSession makes all older index files outdated, such as that in an image of the machine. The
+// caller holds the session's lock.
 func (w *Worker) replaceSession(ctx context.Context) error {
 	text := rand.Text()
 	err := w.changeState(func(s *state) {
@@ -130,7 +131,7 @@ func (w *Worker) replaceSession(ctx context.Context) error {
 	}
 
 	if !isUnversioned(w.session.version) {
-		_ = w.client.Delete(ctx, sessionKey, w.session.version) // the next copy of the index tries again
+		_ = w.client.Delete(ctx, sessionKey, w.session.version) // the next index snapshot tries again
 	}
 
 	w.session.text, w.session.version = text, stored.VersionID
@@ -138,10 +139,10 @@ func (w *Worker) replaceSession(ctx context.Context) error {
 	return w.changeState(func(s *state) { s.PreviousSession = "" })
 }
 
-// Reviving prepares a deleted object for being used again, and returns it with its new lock. Without
-// this call, an older image of the index would later remove the object. The caller holds the lock of
+// PrepareRevival prepares a deleted object for being used again, and returns it with its new lock. Without
+// this call, a node with an older index file would later remove the object. The caller holds the lock of
 // the name.
-func (w *Worker) Reviving(ctx context.Context, o index.Object) (index.Object, error) {
+func (w *Worker) PrepareRevival(ctx context.Context, o index.Object) (index.Object, error) {
 	w.session.mu.Lock()
 	err := w.replaceSession(ctx)
 	w.session.mu.Unlock()

@@ -12,7 +12,7 @@ const storeKey = "store"
 
 // examineStore reports attempts to hide or replace the object that identifies the store.
 func (c *comparison) examineStore(ctx context.Context) error {
-	h, err := c.historyOf(ctx, storeKey)
+	h, err := c.worker.historyOf(ctx, storeKey)
 	if err != nil {
 		return err
 	}
@@ -31,14 +31,14 @@ func (c *comparison) examineStore(ctx context.Context) error {
 // renewStore renews the lock of the object that identifies the store.
 func (w *Worker) renewStore(ctx context.Context) error {
 	id, now := fingerprint(storeKey), w.client.Now()
-	if earlier, _ := w.renewal.setbackOf(id); now.Before(earlier.retryAt) {
+	if earlier, _ := w.renewal.delayOf(id); now.Before(earlier.retryAt) {
 		return nil
 	}
 
 	err := w.extendStore(ctx)
 	lock := w.renewal.store.Lock
 	retryAt, mustEndFirst := w.nextAttempt(lock)
-	next := setback{retryAt: retryAt, failure: err}
+	next := renewalDelay{retryAt: retryAt, failure: err}
 
 	switch {
 	case err != nil:
@@ -50,7 +50,7 @@ func (w *Worker) renewStore(ctx context.Context) error {
 		next.retryAt = lock.Until.Add(-w.cfg.Period / 2)
 	}
 
-	w.renewal.noteSetback(id, next)
+	w.renewal.noteDelay(id, next)
 
 	return err
 }

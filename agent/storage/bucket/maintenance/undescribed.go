@@ -10,33 +10,33 @@ import (
 )
 
 // keepUndescribed records a listed object that may be a blob, but whose checksum the bucket doesn't
-// tell. It counts as lost, so its name is taken, a copy can repair it, and it is asked for again.
+// tell. It counts as lost, so its name is taken, another storage can repair it, and it is asked for again.
 func (e *examination) keepUndescribed(listed s3.Object, why string) error {
 	o := e.fromListing(listed)
 	o.Unverified = true
 
-	return e.setLost(o, why)
+	return e.worker.setLost(o, why)
 }
 
-// examineBare examines a version without the metadata of a blob, of a name that the index lacks. Tools
-// that copy a bucket drop metadata, and the copy of the index may still have the checksum.
-func (e *examination) examineBare(ctx context.Context, o index.Object, listed s3.Object) error {
+// examineWithoutMetadata examines a version without the metadata of a blob, of a name that the index
+// lacks. Tools that copy a bucket drop metadata, and the index snapshot may still have the checksum.
+func (e *examination) examineWithoutMetadata(ctx context.Context, o index.Object, listed s3.Object) error {
 	switch {
-	case !e.catchUp:
+	case !e.comparison.catchUp:
 		e.reject(listed)
 		return nil
 	case !index.NeedsLock(o.Name):
-		return e.index.Put(e.discarded(o)) // no backup depends on it
-	case e.copied == nil:
-		return e.keepUndescribed(listed, index.Bare)
+		return e.worker.index.Put(e.worker.discarded(o)) // no backup depends on it
+	case e.inSnapshot == nil:
+		return e.keepUndescribed(listed, index.NoMetadata)
 	}
 
-	isSame, err := e.hasSameContent(ctx, *e.copied, o)
+	isSame, err := e.hasSameContent(ctx, *e.inSnapshot, o)
 	if err != nil {
 		return err
 	}
 
-	o.Sum, o.Created = e.copied.Sum, notAfter(e.copied.Created, o.Arrived)
+	o.Sum, o.Created = e.inSnapshot.Sum, notAfter(e.inSnapshot.Created, o.Arrived)
 	if isSame {
 		return e.adopt(ctx, o, listed)
 	}
@@ -48,15 +48,15 @@ func (e *examination) examineBare(ctx context.Context, o index.Object, listed s3
 
 // describeAgain asks for the metadata of an undescribed object. The caller holds the lock of the name.
 func (w *Worker) describeAgain(ctx context.Context, o index.Object) (index.Object, error) {
-	described, err := w.described(s3.WithAccount(ctx, o.Namespace), o)
+	described, err := w.describe(s3.WithAccount(ctx, o.Namespace), o)
 	_, isAnswer := errors.AsType[*s3.Error](err)
 
 	switch {
 	case err == nil:
 		described.Lost = ""
-	case errors.Is(err, errNoBlob) && o.Lost != index.Bare:
-		described.Lost = index.Bare
-	case errors.Is(err, errNoBlob), isAnswer && !isTemporary(ctx, err):
+	case errors.Is(err, errNoMetadata) && o.Lost != index.NoMetadata:
+		described.Lost = index.NoMetadata
+	case errors.Is(err, errNoMetadata), isAnswer && !isTemporary(ctx, err):
 		return o, nil
 	default:
 		return o, err
@@ -72,11 +72,11 @@ func (e *examination) examineSuccessor(original, successor index.Object, listed 
 	case original.Lost == index.Refused: // the oldest version decides, once it can be read
 		return nil
 	case successor.Unverified || successor.ETag != original.ETag:
-		e.reportForeign(listed, overwritten)
+		e.comparison.reportForeign(listed, overwritten)
 		return nil
 	}
 
-	return e.index.Put(e.discarded(original), successor)
+	return e.worker.index.Put(e.worker.discarded(original), successor)
 }
 
 // forgetUndescribed gives up an undescribed object. It stays in the bucket, because nobody knows what
@@ -91,7 +91,7 @@ func (w *Worker) forgetUndescribed(o index.Object) error {
 func (w *Worker) Problems() (problems []string) {
 	var bare, refused int64
 	for _, totals := range w.index.Namespaces() {
-		bare, refused = bare+totals.Bare, refused+totals.Refused
+		bare, refused = bare+totals.NoMetadata, refused+totals.Refused
 	}
 
 	if bare > 0 {

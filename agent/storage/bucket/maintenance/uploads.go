@@ -18,8 +18,8 @@ type uploads struct {
 	begun map[uint64]time.Time // by fingerprint of key and checksum
 }
 
-// Uploading announces an upload. The store calls it before it sends an object to the bucket.
-func (w *Worker) Uploading(o index.Object) {
+// AnnounceUpload announces an upload. The store calls it before it sends an object to the bucket.
+func (w *Worker) AnnounceUpload(o index.Object) {
 	if !index.NeedsLock(o.Name) {
 		return
 	}

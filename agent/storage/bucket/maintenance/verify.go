@@ -29,9 +29,9 @@ const maxDownloads = 4
 // noThrottle is for downloads that are no part of a scrub.
 var noThrottle backend.Throttle
 
-// described asks the bucket for the time, checksum and lock of an object. With [errNoBlob], the result
-// lacks only the first two.
-func (w *Worker) described(ctx context.Context, o index.Object) (index.Object, error) {
+// describe asks the bucket for the storing time, checksum and lock of an object. If the error is
+// [errNoMetadata], the result has the lock, but no storing time and no checksum.
+func (w *Worker) describe(ctx context.Context, o index.Object) (index.Object, error) {
 	head, err := w.client.Head(ctx, o.Key(), w.versionID(o))
 	if err != nil {
 		return o, err
@@ -44,7 +44,7 @@ func (w *Worker) described(ctx context.Context, o index.Object) (index.Object, e
 		}
 	}
 
-	// A listing has no checksum, so it may have changed on the way. Its times are more precise, though.
+	// These values replace those of the listing, which has no checksum. Only its times are more precise.
 	o = withLock(o, head.Lock)
 	o.Size, o.ETag = head.Size, head.ETag
 
@@ -56,7 +56,7 @@ func (w *Worker) described(ctx context.Context, o index.Object) (index.Object, e
 
 	created, sum, ok := index.ParseMetadata(head.Metadata)
 	if !ok {
-		return o, errNoBlob
+		return o, errNoMetadata
 	}
 
 	o.Created, o.Sum = notAfter(created, o.Arrived), sum
@@ -81,7 +81,7 @@ func withLock(o index.Object, lock s3.Lock) index.Object {
 	return o
 }
 
-// Verify replaces what a copy of the index says about an object with the bucket's own metadata. The
+// Verify replaces what an index snapshot says about an object with the bucket's own metadata. The
 // error wraps [blob.ErrMissing] if the object is gone.
 func (w *Worker) Verify(ctx context.Context, o index.Object) (index.Object, error) {
 	unlock, err := w.index.Lock(ctx, o.Namespace, o.Name)
@@ -107,24 +107,24 @@ func (w *Worker) VerifyLocked(ctx context.Context, o index.Object) (index.Object
 		return o, nil
 	}
 
-	verified, err := w.described(s3.WithAccount(ctx, o.Namespace), o)
+	verified, err := w.describe(s3.WithAccount(ctx, o.Namespace), o)
 	gone := fmt.Errorf("%w: %s", blob.ErrMissing, o.Name)
 
 	switch {
 	case errors.Is(err, s3.ErrMissing):
 		return o, errors.Join(gone, w.setMissing(ctx, o))
-	case errors.Is(err, errNoBlob):
-		verified.Unverified = false // each read compares the content with the checksum of the copy
+	case errors.Is(err, errNoMetadata):
+		verified.Unverified = false // each read compares the content with the checksum of the index snapshot
 	case err != nil:
 		return o, err
 	case verified.Sum != o.Sum:
-		w.Tampered(copyKey, forged)
+		w.Tampered(snapshotKey, forged)
 	}
 
 	return verified, w.index.Put(verified)
 }
 
-// verifyDue verifies the objects that were taken from a copy of the index, spread over an eighth of
+// verifyDue verifies the objects that were taken from an index snapshot, spread over an eighth of
 // the lock period.
 func (w *Worker) verifyDue(ctx context.Context) error {
 	since := w.readState().UnverifiedSince
@@ -133,7 +133,7 @@ func (w *Worker) verifyDue(ctx context.Context) error {
 	}
 
 	elapsed, pending := w.client.Now().Sub(since), false
-	verifications := w.newBatch(ctx)
+	verifications := w.newRequestGroup(ctx)
 
 	for o, err := range w.index.All("", "") {
 		if err != nil {

@@ -41,7 +41,7 @@ type Client interface {
 type Config struct {
 	Client  Client
 	Index   *index.Index
-	TempDir string // for copies of the index on their way to or from the bucket
+	TempDir string // for index snapshots on their way to or from the bucket
 
 	Mode        fsm.LockMode
 	Period      time.Duration // of the locks; ignored without a mode
@@ -62,8 +62,8 @@ type Worker struct {
 	index  *index.Index
 	log    hclog.Logger
 
-	active  atomic.Bool // the last call of TakeOver has succeeded
-	current atomic.Bool // the index knows all uploads that were made under its session
+	hasTakenOver atomic.Bool // the last call of TakeOver has succeeded
+	isCurrent    atomic.Bool // the index knows all uploads that were made under its session
 
 	stateMu sync.Mutex
 	state   state
@@ -78,7 +78,7 @@ type Worker struct {
 	findings findings
 	renewal  renewal
 	removal  removal
-	copies   copies
+	saver    snapshotSaver
 }
 
 // stateValue is the name of the worker's state in the index.
@@ -95,14 +95,14 @@ type state struct {
 
 	// WatchedSince is the time from which this node knows all uploads, by the bucket's clock.
 	WatchedSince time.Time `json:"watched_since,omitzero"`
-	// UnverifiedSince is when objects were taken from a copy of the index; zero once all are verified.
+	// UnverifiedSince is when objects were taken from an index snapshot; zero once all are verified.
 	UnverifiedSince time.Time `json:"unverified_since,omitzero"`
 
 	// ModesAreFinal is set once the bucket has refused to change the mode of a lock that had ended.
 	ModesAreFinal bool `json:"modes_are_final,omitempty"`
 
-	Copy    copyState            `json:"copy,omitzero"`
-	Uploads map[uint64]time.Time `json:"uploads,omitempty"` // set by a clean stop
+	Snapshot snapshotState        `json:"copy,omitzero"`
+	Uploads  map[uint64]time.Time `json:"uploads,omitempty"` // set by a clean stop
 }
 
 // errNotOwner is returned for work that only the owner of the bucket may do.
@@ -128,7 +128,7 @@ func New(cfg Config) (*Worker, error) {
 		return nil, err
 	}
 
-	w.current.Store(w.state.CleanStop)
+	w.isCurrent.Store(w.state.CleanStop)
 	w.uploads.begun, w.state.Uploads = w.state.Uploads, nil
 
 	w.doubts.comparedAt, w.doubts.lostAt = map[string]time.Time{}, map[string]time.Time{}
@@ -144,10 +144,10 @@ func New(cfg Config) (*Worker, error) {
 // Close records a clean stop, which saves the next process a listing. Neither [Worker.Run] nor an
 // upload may be in progress.
 func (w *Worker) Close() error {
-	w.active.Store(false)
+	w.hasTakenOver.Store(false)
 
 	return errors.Join(w.findings.save(), w.changeState(func(s *state) {
-		s.CleanStop, s.Uploads = w.current.Load(), w.uploads.all()
+		s.CleanStop, s.Uploads = w.isCurrent.Load(), w.uploads.all()
 	}))
 }
 
@@ -176,8 +176,9 @@ func (w *Worker) changeState(change func(*state)) error {
 	return nil
 }
 
-// mayChange reports whether this node may change the bucket now.
-func (w *Worker) mayChange() bool { return w.active.Load() && w.cfg.Owner() }
+// mayChange reports whether this node is the confirmed owner and has taken over, so that it may change
+// the bucket.
+func (w *Worker) mayChange() bool { return w.hasTakenOver.Load() && w.cfg.Owner() }
 
 // update changes an object in the index under the lock of its name, unless it is gone.
 func (w *Worker) update(ctx context.Context, o index.Object, change func(index.Object) error) error {
