@@ -9,7 +9,7 @@ import (
 // that divided the run. The part goes to another reader, and this one gets no more parts of the run.
 var ErrOtherFiles = errors.New("this node does not see the same files")
 
-// Division lets a backup, a restore or a verification share its work with other nodes, the readers.
+// Division lets a backup, a restore or a verification spread its work over other nodes, the readers.
 // The run's own node is one of them.
 type Division struct {
 	// Readers is how many nodes may work on the run at once. It is at least 2.
@@ -34,7 +34,7 @@ type Parts interface {
 	Next(ctx context.Context) (PartResult, error)
 }
 
-// Part is a share of the work of a run.
+// Part is a piece of the work of a run.
 type Part struct {
 	Number       int
 	Name         string // for people, such as "projects/2024"

@@ -30,14 +30,14 @@ const (
 // ErrLost means that the cluster no longer knows the parts of the run.
 var ErrLost = errors.New("the state of the cluster was restored, and the parts of this run were lost")
 
-// progress is how far a part is, as the coordinator knows it.
-type progress int
+// partState is how far a part is, as the coordinator knows it.
+type partState int
 
 const (
-	unknown  progress = iota
-	adding            // the managers may or may not have it
-	pending           // they have it
-	returned          // Next has returned its result
+	unknown  partState = iota
+	adding             // the managers may or may not have it
+	pending            // they have it
+	returned           // Next has returned its result
 )
 
 // Coordinator passes the parts of one attempt to the cluster. It is safe for concurrent use.
@@ -48,8 +48,8 @@ type Coordinator struct {
 	add    command.AddParts // without parts
 
 	mu          sync.Mutex
-	parts       map[int]progress // by number
-	uncollected []int            // returned, but still in the order
+	parts       map[int]partState // by number
+	uncollected []int             // returned, but still in the order
 }
 
 // NewCoordinator returns the coordinator for an order that has a division and a storage. The caller
@@ -59,7 +59,7 @@ func NewCoordinator(ctx context.Context, link agent.Link, o fsm.Order, log hclog
 		link:   link,
 		outbox: newOutbox(ctx, link, func(err error) { log.Info("report refused", "reason", err) }),
 		log:    log,
-		parts:  make(map[int]progress),
+		parts:  make(map[int]partState),
 		add: command.AddParts{
 			Coordinator: command.Coordinator{Run: o.ID, Attempt: o.Attempt, Session: rand.Text()},
 			Replaces:    o.Division.Session,
@@ -123,6 +123,7 @@ func (c *Coordinator) reserve(parts []fsm.PartWork) error {
 	return nil
 }
 
+// confirm notes that the managers have some parts, unless their results have arrived already.
 func (c *Coordinator) confirm(parts []fsm.PartWork) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -190,7 +191,7 @@ func (c *Coordinator) take(d *fsm.Coordination) (fsm.EndedPart, bool) {
 }
 
 // numbers returns the parts that are in one of the states.
-func (c *Coordinator) numbers(states ...progress) (numbers []int) {
+func (c *Coordinator) numbers(states ...partState) (numbers []int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 

@@ -15,9 +15,10 @@ import (
 	"bcm/internal/panics"
 )
 
-// Worker does the work of one part. shares is the number by which it must divide the limits of the
-// source. It returns soon after ctx ends, with [fsm.EndStopped] unless the part is complete.
-type Worker func(ctx context.Context, part fsm.PartWork, shares int) fsm.PartResult
+// Worker does the work of one part. The limits of the source apply to all readers together, so it must
+// divide them by limitDivisor. It returns soon after ctx ends, with [fsm.EndStopped] unless the part is
+// complete.
+type Worker func(ctx context.Context, part fsm.PartWork, limitDivisor int) fsm.PartResult
 
 // tryID identifies a part that a reader was given. It may get the same part again after it has
 // returned it.
@@ -110,14 +111,16 @@ func (r *reader) follow(ctx context.Context, reading *fsm.Reading) {
 	}
 }
 
-func (r *reader) start(ctx context.Context, p fsm.HeldPart, shares int) {
+func (r *reader) start(ctx context.Context, p fsm.HeldPart, limitDivisor int) {
 	ctx, r.stop = context.WithCancel(ctx)
 	r.current = tryID{p.Number, p.Try}
 	r.log.Debug("part started", "part", p.Number, "name", p.Name)
 
 	go func() {
 		begin := time.Now()
-		result, err := panics.Catch(func() (fsm.PartResult, error) { return r.work(ctx, p.PartWork, shares), nil })
+		result, err := panics.Catch(func() (fsm.PartResult, error) {
+			return r.work(ctx, p.PartWork, limitDivisor), nil
+		})
 
 		if caught, ok := errors.AsType[*panics.Error](err); ok {
 			r.log.Error("part panicked", "part", p.Number, "panic", caught.Value, "stack", caught.Stack)

@@ -72,11 +72,11 @@ func TestReadersThatSeeOtherFiles(t *testing.T) {
 func TestProofRefusesCopies(t *testing.T) {
 	testenv.Long(t, dividedIsLong)
 
-	changes := map[string]func(*source.Proof){
-		"another machine": func(p *source.Proof) { p.FileSystem += " cloned" },
-		"another user":    func(p *source.Proof) { p.User++ },
-		"an older state":  func(p *source.Proof) { p.Marks[len(p.Marks)-1].Changed++ },
-		"a lacking file":  func(p *source.Proof) { p.Marks[len(p.Marks)-1].Path += "-new" },
+	changes := map[string]func(*source.IdentityProof){
+		"another machine": func(p *source.IdentityProof) { p.FileSystem += " cloned" },
+		"another user":    func(p *source.IdentityProof) { p.User++ },
+		"an older state":  func(p *source.IdentityProof) { p.States[len(p.States)-1].Changed++ },
+		"a lacking file":  func(p *source.IdentityProof) { p.States[len(p.States)-1].Path += "-new" },
 	}
 
 	d := newDividedEnv(t, 2, Options{}, gridOfFiles(t, 2, 5))
@@ -98,7 +98,7 @@ func TestCoordinatorDoubtsParts(t *testing.T) {
 	testenv.Long(t, dividedIsLong)
 
 	doubts := map[string]func(*divide.Report){
-		"different states":   func(r *divide.Report) { r.Tops[0].Changed-- },
+		"different states":   func(r *divide.Report) { r.Uppermost[0].Changed-- },
 		"in the last backup": func(r *divide.Report) { r.Files = 4 },
 		"may not read":       func(r *divide.Report) { r.Denied = []string{"gone", "d0/f00"} },
 	}
@@ -210,7 +210,7 @@ func TestMountsThatDifferAmongReaders(t *testing.T) {
 	d := newDividedEnv(t, 2, Options{}, dir)
 	d.read = func(ctx context.Context, node string, p backup.Part) (backup.PartResult, error) {
 		// The proof would refuse the readers if it happened to have a file in one of the mounts.
-		return d.readPart(ctx, node, changeSpec(t, p, func(s *divide.Spec) { s.Proof.Marks = s.Proof.Marks[:1] }))
+		return d.readPart(ctx, node, changeSpec(t, p, func(s *divide.Spec) { s.Proof.States = s.Proof.States[:1] }))
 	}
 
 	for _, oneFileSystem := range []bool{false, true} {

@@ -11,7 +11,7 @@
 //   - filedata reads the data of files from packs
 //   - restore selects and downloads the files of a restore
 //   - target writes them to the disk
-//   - divide shares a backup among several nodes, with the help of cut, probe and share
+//   - divide spreads a backup over several nodes, and cut divides a tree into ranges of paths
 //   - verify checks that snapshots can be restored
 //
 // All of them except attributes, inflight and target import the kopia library. Its version is pinned because

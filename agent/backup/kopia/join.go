@@ -150,7 +150,7 @@ func (j *joinRun) warnings() []backup.Warning {
 
 // addTo makes a pass over the source take the results of the parts.
 func (j *joinRun) addTo(o *source.Options) {
-	o.Share, o.Adopted = j.Begin(), j.Findings
+	o.Divided, o.PartSummaries = j.Begin(), j.Summaries
 
 	warn := o.Warn
 	o.Warn = func(w backup.Warning) {

@@ -66,8 +66,8 @@ func finishIfNearlyDone(ctx context.Context, p backup.Part, meter *backup.Meter)
 
 	stop := context.AfterFunc(ctx, func() {
 		files, _ := meter.Done()
-		share := float64(files) / float64(max(p.Files, 1))
-		nearlyDone := share >= 0.75 && share <= 1.25 // beyond that, the estimate was wrong
+		fraction := float64(files) / float64(max(p.Files, 1))
+		nearlyDone := fraction >= 0.75 && fraction <= 1.25 // beyond that, the estimate was wrong
 
 		cause := context.Cause(ctx)
 		if nearlyDone && !errors.Is(cause, agent.ErrWithdrawn) {
@@ -142,7 +142,7 @@ func (p *partRun) openSource(ctx context.Context) (*source.Source, error) {
 	}
 
 	src.LimitReads(p.opt.MaxReads, p.engine.opt.Parallel, stall.Of(ctx))
-	if err := p.spec.Check(src.View()); err != nil {
+	if err := p.spec.Check(src.Inspector()); err != nil {
 		src.Close()
 		return nil, err
 	}
@@ -172,7 +172,7 @@ func (p *partRun) store(ctx context.Context, direct repo.DirectRepositoryWriter)
 	checkpoints := &manifests.CheckpointWriter{RepositoryWriter: p.flushEarly(w), IsPart: true}
 	manifest, report, err := read(ctx, checkpoints, stored)
 	if p.op.Err() == nil { // a lost mount also explains an error of the source
-		err = cmp.Or(p.spec.Check(p.src.View()), err)
+		err = cmp.Or(p.spec.Check(p.src.Inspector()), err)
 	}
 	if err != nil {
 		return nil, err
@@ -210,7 +210,7 @@ func (p *partRun) readPaths(
 		return isBase || !manifests.Range(m).Intersects(p.spec.Range)
 	})
 
-	reader := divide.NewReader(p.src.View(), w, p.spec, bases)
+	reader := divide.NewReader(p.src.Inspector(), w, p.spec, bases)
 	p.warnings.OnAdd = func(warning backup.Warning) {
 		reader.Warn(warning)
 		if p.opt.Warn != nil && !warning.Missing { // the join tries those again
@@ -220,7 +220,7 @@ func (p *partRun) readPaths(
 
 	manifests.SetRange(p.tags, p.spec.Range)
 	o := p.sourceOptions(p.previousRoots(stored))
-	o.Share, o.IsPart = reader, true
+	o.Divided, o.IsPart = reader, true
 
 	manifest, err := p.readSource(ctx, w, o)
 	if err := p.explainFailure(ctx, manifest, err); err != nil {
@@ -230,7 +230,7 @@ func (p *partRun) readPaths(
 	manifest.Tags = p.tags
 	report := reader.Report()
 	report.Stopped = manifest.IncompleteReason != ""
-	report.Findings = p.src.Findings()
+	report.Summary = p.src.PartSummary()
 	report.Files = manifest.RootEntry.DirSummary.TotalFileCount
 	report.Stored, report.Unchanged = p.src.FileCounts()
 

@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	// maxFound limits the memory for the volumes of packs. Reads of one pack follow each other closely.
-	maxFound = 1 << 14
+	// maxRemembered is the number of packs whose volume is remembered. Reads of one pack follow each
+	// other closely.
+	maxRemembered = 1 << 14
 	// lookupGrace is how long the other volumes may still answer after one has found a pack. Cancelling
 	// their requests at once would close their connections.
 	lookupGrace = time.Second
@@ -131,7 +132,7 @@ func (r *Router) recall(volumes []Location, name string) (volume Location, known
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if i := indexOf(volumes, r.found[name]); i >= 0 {
+	if i := indexOf(volumes, r.packVolumes[name]); i >= 0 {
 		return volumes[i], true
 	}
 
@@ -142,18 +143,18 @@ func (r *Router) remember(name string, volume Location) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if len(r.found) >= maxFound {
-		clear(r.found)
+	if len(r.packVolumes) >= maxRemembered {
+		clear(r.packVolumes)
 	}
 
-	r.found[name] = volume.Namespace
+	r.packVolumes[name] = volume.Namespace
 }
 
 func (r *Router) forget(name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	delete(r.found, name)
+	delete(r.packVolumes, name)
 }
 
 // List is like [blob.Client.List]. It fails unless it has the packs of all volumes.

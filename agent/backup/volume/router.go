@@ -25,20 +25,20 @@ type Router struct {
 	namespace string // of the first volume
 	options   blob.Options
 
-	mu      sync.Mutex
-	clients map[Location]*blob.Client
-	found   map[string]string // namespaces of the packs that were read lately
+	mu          sync.Mutex
+	clients     map[Location]*blob.Client
+	packVolumes map[string]string // by name: the namespaces of the packs that were read lately
 }
 
 // NewRouter returns a router for the repository whose first volume has the given client and
 // namespace. The clients of further volumes get the options.
 func NewRouter(first *blob.Client, namespace string, options blob.Options) *Router {
 	return &Router{
-		first:     first,
-		namespace: namespace,
-		options:   options,
-		clients:   make(map[Location]*blob.Client),
-		found:     make(map[string]string),
+		first:       first,
+		namespace:   namespace,
+		options:     options,
+		clients:     make(map[Location]*blob.Client),
+		packVolumes: make(map[string]string),
 	}
 }
 

@@ -43,8 +43,8 @@ type operation struct {
 
 	marked sync.Map // namespaces whose markers this operation has stored
 
-	requestMu sync.Mutex // held during a request, so that parallel uploads send only one
-	lastOnes  sync.Map   // namespaces after which the cluster has no further volume to offer
+	requestMu   sync.Mutex // held during a request, so that parallel uploads send only one
+	noSuccessor sync.Map   // namespaces after which the cluster has no further volume to offer
 }
 
 type operationKey struct{}

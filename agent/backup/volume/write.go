@@ -24,9 +24,9 @@ func (r *Router) Put(ctx context.Context, name string, body blob.Body, replace b
 		further, _ := o.current()
 		newest := r.withFirst(further)[len(further)]
 
-		// A storage that is filled to the brim couldn't take the indexes any more. So the last of its
+		// A storage that is completely full couldn't take the indexes any more. So the last of its
 		// space is used only if there is no other storage.
-		_, isLast := o.lastOnes.Load(newest.Namespace)
+		_, isLast := o.noSuccessor.Load(newest.Namespace)
 		headroom := o.set.Request != nil && !isLast
 
 		info, err := r.putPack(ctx, newest, name, body, headroom)
@@ -76,7 +76,7 @@ func (r *Router) putPack(
 	body blob.Body,
 	headroom bool,
 ) (info blob.Info, err error) {
-	if err := r.mark(ctx, volume); err != nil {
+	if err := r.putMarker(ctx, volume); err != nil {
 		return blob.Info{}, err
 	}
 	if headroom {
@@ -91,8 +91,8 @@ func (r *Router) putPack(
 	return info, err
 }
 
-// mark stores the marker of a further volume, once in each operation.
-func (r *Router) mark(ctx context.Context, volume Location) error {
+// putMarker stores the marker of a further volume, once in each operation.
+func (r *Router) putMarker(ctx context.Context, volume Location) error {
 	marked := &operationOf(ctx).marked
 	_, done := marked.Load(volume.Namespace)
 	if done || volume.Namespace == r.namespace {
@@ -120,7 +120,7 @@ func (o *operation) extend(ctx context.Context, full string, count int, hadHeadr
 		return true
 	}
 
-	_, refusedMeanwhile := o.lastOnes.Load(full)
+	_, refusedMeanwhile := o.noSuccessor.Load(full)
 	if o.set.Request == nil || hadHeadroom && refusedMeanwhile {
 		return false
 	}
@@ -134,7 +134,7 @@ func (o *operation) extend(ctx context.Context, full string, count int, hadHeadr
 		}
 	}
 
-	o.lastOnes.Store(full, true)
+	o.noSuccessor.Store(full, true)
 	return false
 }
 

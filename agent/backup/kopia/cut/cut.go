@@ -44,19 +44,19 @@ func Measure(root Item, r Range) (total Size, err error) {
 	return total, err
 }
 
-// Divide cuts a range of a tree into pieces whose costs are in proportion to shares. total is the
-// cost of the range. There are fewer pieces than shares if items are too large and can't be cut.
-func Divide(root Item, r Range, total int64, shares []int64) ([]Piece, error) {
+// Divide cuts a range of a tree into pieces whose costs are in the given proportions. total is the
+// cost of the range. There are fewer pieces than proportions if items are too large and can't be cut.
+func Divide(root Item, r Range, total int64, proportions []int64) ([]Piece, error) {
 	c := &cutter{pieces: []Piece{{Range: r}}, tolerance: total}
 
 	var all, sum int64
-	for _, share := range shares {
-		all += share
+	for _, proportion := range proportions {
+		all += proportion
 	}
 
-	for _, share := range shares {
-		sum += share
-		c.tolerance = min(c.tolerance, int64(float64(total)*float64(share)/float64(all))/precision)
+	for _, proportion := range proportions {
+		sum += proportion
+		c.tolerance = min(c.tolerance, int64(float64(total)*float64(proportion)/float64(all))/precision)
 		if sum < all {
 			c.targets = append(c.targets, int64(float64(total)*float64(sum)/float64(all)))
 		}

@@ -13,8 +13,8 @@ import (
 const (
 	folderCost = 3
 	readCost   = 4 // of a file that is read, and of each MiB
-	// changedShare says that one in so many bytes is expected to have changed since a snapshot.
-	changedShare = 100
+	// changedDivisor says that one in so many bytes is expected to have changed since a snapshot.
+	changedDivisor = 100
 )
 
 // costOf returns the cost of a backup of so many entries. readAll says that no file is unchanged.
@@ -24,7 +24,7 @@ func costOf(files, folders, bytes int64, readAll bool) int64 {
 		return readCost*files + folderCost*folders + reading
 	}
 
-	return files + folderCost*folders + reading/changedShare
+	return files + folderCost*folders + reading/changedDivisor
 }
 
 // OfSnapshot returns the tree below an entry of a snapshot. It reads only the folders that are

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// idleShare lets readers be idle for this fraction of the time so far before a part is split.
-	idleShare = 10
+	// idleDivisor lets readers be idle for a tenth of the time so far before a part is split.
+	idleDivisor = 10
 	// maxIdle is the longest time for which readers are idle before a running part is split.
 	maxIdle = 2 * time.Minute
 	// maxFailureNotes is how many failed parts the log of the run names.
@@ -28,8 +28,8 @@ const (
 // Coordinator gives the parts of a backup to readers and collects their results.
 type Coordinator struct {
 	Config
-	view *source.View
-	spec Spec // the fields that all parts have in common
+	inspector *source.Inspector
+	spec      Spec // the fields that all parts have in common
 
 	mu    sync.Mutex
 	parts []*part // by number, from 1; appended under mu
@@ -132,7 +132,7 @@ func (c *Coordinator) loop(ctx context.Context, w *waiter, stop <-chan struct{})
 		if c.idleReaders() == 0 {
 			split = nil
 		} else if split == nil {
-			split = time.After(max(min(time.Since(began)/idleShare, maxIdle), c.SplitAfter))
+			split = time.After(max(min(time.Since(began)/idleDivisor, maxIdle), c.SplitAfter))
 		}
 
 		select {

@@ -30,47 +30,47 @@ func (c *Coordinator) inspect(ctx context.Context, p *part) {
 		return
 	}
 
-	p.problem = c.compareMarks(p)
+	p.problem = c.compareStates(p)
 	if p.problem == "" {
 		p.problem = c.checkShrinking(ctx, p)
 	}
 
 	readable := make([]bool, len(report.Denied))
-	c.view.Each(len(readable), func(i int) { readable[i] = c.view.CanOpen(report.Denied[i]) })
+	c.inspector.InParallel(len(readable), func(i int) { readable[i] = c.inspector.CanOpen(report.Denied[i]) })
 	p.denied = slices.Contains(readable, true)
 }
 
-// compareMarks returns a problem if the reader has seen entries in another state than the coordinator
+// compareStates returns a problem if the reader has seen entries in another state than the coordinator
 // sees them. It passes over mounts: the join reads those itself if they differ.
-func (c *Coordinator) compareMarks(p *part) (problem string) {
+func (c *Coordinator) compareStates(p *part) (problem string) {
 	r := p.report
-	mounts := slices.Concat(r.MountPoints, c.view.Mounts())
+	mounts := slices.Concat(r.MountPoints, c.inspector.Mounts())
 	for _, m := range r.Mounts {
 		mounts = append(mounts, m.Path)
 	}
 
 	n := int(max(r.Files/filesPerCheck/2, 2))
-	marks := slices.Concat(r.Newest[:min(n, len(r.Newest))], r.Tops[:min(n, len(r.Tops))])
-	marks = slices.DeleteFunc(marks, func(m source.Mark) bool {
+	states := slices.Concat(r.Newest[:min(n, len(r.Newest))], r.Uppermost[:min(n, len(r.Uppermost))])
+	states = slices.DeleteFunc(states, func(m source.EntryState) bool {
 		return slices.ContainsFunc(mounts, func(at string) bool {
-			return (m.Path == at || cut.IsBelow(m.Path, at)) && !c.sharesMount(p, at)
+			return (m.Path == at || cut.IsBelow(m.Path, at)) && !c.seesSameMount(p, at)
 		})
 	})
 
-	if err := c.view.Compare(marks, c.spec.since(), false); err != nil {
+	if err := c.inspector.Compare(states, c.spec.since(), false); err != nil {
 		return err.Error()
 	}
 
 	return ""
 }
 
-// sharesMount reports whether a part, or one that it continues, has entered a mount point, and has
+// seesSameMount reports whether a part, or one that it continues, has entered a mount point, and has
 // always found the file system there that the coordinator sees.
-func (c *Coordinator) sharesMount(p *part, at string) bool {
+func (c *Coordinator) seesSameMount(p *part, at string) bool {
 	entered := false
 	for ; p != nil; p = p.base {
 		for _, m := range p.report.Mounts {
-			if m.Path == at && !c.view.SeesMount(m, c.spec.since()) {
+			if m.Path == at && !c.inspector.SeesMount(m, c.spec.since()) {
 				return false
 			}
 

@@ -22,9 +22,9 @@ type Join struct {
 	Repaired          int64         // contents that the storage had lost
 	Work              time.Duration // that the readers have spent, added up
 
-	Findings []source.Findings
-	Warnings []backup.Warning
-	Notes    []string
+	Summaries []source.PartSummary
+	Warnings  []backup.Warning
+	Notes     []string
 
 	coordinator *Coordinator
 	parts       []*storedPart
@@ -51,22 +51,22 @@ func (c *Coordinator) Join(stored []*snapshot.Manifest) *Join {
 		byID[m.ID] = m
 	}
 
-	doubts := make([]doubts, len(c.accepted))
-	mounts := c.view.Mounts()
-	c.view.Each(len(doubts), func(i int) { doubts[i] = c.doubtMounts(c.accepted[i], mounts) })
+	differing := make([]exceptions, len(c.accepted))
+	mounts := c.inspector.Mounts()
+	c.inspector.InParallel(len(differing), func(i int) { differing[i] = c.differingMounts(c.accepted[i], mounts) })
 
 	// A later part has more of its range than the one that it continues.
 	for i, p := range slices.Backward(c.accepted) {
 		if isStored(p, byID) {
-			j.add(p, &storedPart{tree.Root(byID[p.report.Snapshot]), p.spec.Range, doubts[i]})
+			j.add(p, &storedPart{tree.Root(byID[p.report.Snapshot]), p.spec.Range, differing[i]})
 		} else {
 			c.noteFailure(p, "the storage has lost its data")
 		}
 	}
 
 	for at, f := range c.files {
-		doubted := slices.ContainsFunc(j.parts, func(p *storedPart) bool { return p.doubts.isReread(at) })
-		if len(f.parts) > 0 && !doubted {
+		isReread := slices.ContainsFunc(j.parts, func(p *storedPart) bool { return p.exceptions.isReread(at) })
+		if len(f.parts) > 0 && !isReread {
 			j.joined[at] = f.joined(func(id manifest.ID) bool { return byID[id] != nil })
 		}
 	}
@@ -91,12 +91,12 @@ func (c *Coordinator) Join(stored []*snapshot.Manifest) *Join {
 // read. The join finds only the empty mount point. now are its current mount points.
 func (c *Coordinator) lostMounts(now []string) (warnings []backup.Warning) {
 	for _, at := range c.mounts {
-		if c.OneFileSystem || slices.Contains(now, at) || c.view.LeftOut(at, true) {
+		if c.OneFileSystem || slices.Contains(now, at) || c.inspector.LeftOut(at, true) {
 			continue
 		}
 
 		// Opening the folder brings back a mount that has only expired.
-		if c.view.CanOpen(at) && !slices.Contains(c.view.Mounts(), at) {
+		if c.inspector.CanOpen(at) && !slices.Contains(c.inspector.Mounts(), at) {
 			warnings = append(warnings, backup.Warning{
 				Path:    at,
 				Reason:  "its file system was unmounted during the backup",
@@ -119,9 +119,9 @@ func isStored(p *part, byID map[manifest.ID]*snapshot.Manifest) bool {
 	return true
 }
 
-// doubtMounts returns the mount points in the range of a part where the reader may have seen other
+// differingMounts returns the mount points in the range of a part where the reader may have seen other
 // files than the coordinator. own are the coordinator's mount points.
-func (c *Coordinator) doubtMounts(p *part, own []string) (d doubts) {
+func (c *Coordinator) differingMounts(p *part, own []string) (d exceptions) {
 	points := slices.Clone(own)
 	for from := p; from != nil; from = from.base {
 		points = append(points, from.report.MountPoints...)
@@ -131,7 +131,7 @@ func (c *Coordinator) doubtMounts(p *part, own []string) (d doubts) {
 	}
 
 	for _, at := range mountsIn(p.spec.Range, points) {
-		if !c.sharesMount(p, at) {
+		if !c.seesSameMount(p, at) {
 			d.addReread(at)
 		}
 	}
@@ -145,18 +145,18 @@ func (j *Join) add(p *part, stored *storedPart) {
 	j.parts, j.reports = append(j.parts, stored), append(j.reports, r)
 	j.Stored += r.Stored
 	j.Unchanged += r.Unchanged
-	j.Findings = append(j.Findings, r.Findings.Without(stored.doubts.isReread))
+	j.Summaries = append(j.Summaries, r.Summary.Without(stored.exceptions.isReread))
 
 	for _, w := range r.Warnings {
-		if !stored.doubts.isReread(w.Path) && !j.warned[w] { // several parts open the same folders
+		if !stored.exceptions.isReread(w.Path) && !j.warned[w] { // several parts open the same folders
 			j.warned[w] = true
 			j.Warnings = append(j.Warnings, w)
 		}
 	}
 
-	for _, at := range slices.Sorted(maps.Keys(stored.doubts.reread)) {
-		entered := slices.ContainsFunc(r.Mounts, func(m source.Mark) bool { return m.Path == at })
-		differs := entered || (!slices.Contains(r.MountPoints, at) && !j.coordinator.view.LeftOut(at, true))
+	for _, at := range slices.Sorted(maps.Keys(stored.exceptions.reread)) {
+		entered := slices.ContainsFunc(r.Mounts, func(m source.EntryState) bool { return m.Path == at })
+		differs := entered || (!slices.Contains(r.MountPoints, at) && !j.coordinator.inspector.LeftOut(at, true))
 		note := at + ": read by the backup's own node, because a reader does not have the same mount there"
 
 		if differs && !slices.Contains(j.Notes, note) && len(j.Notes) < maxFailureNotes {
@@ -173,14 +173,15 @@ func (j *Join) UsesSnapshot(id manifest.ID) bool {
 // HasWarning reports whether a warning is among those of the parts.
 func (j *Join) HasWarning(w backup.Warning) bool { return j.warned[w] }
 
-// Begin returns the share with which the join reads the source once.
-func (j *Join) Begin() source.Share {
+// Begin starts a pass of the join over the source. The result tells it which entries the parts have
+// finished.
+func (j *Join) Begin() source.DividedBackup {
 	c := j.coordinator
 	j.reader = &Reader{
-		view:   c.view,
-		spec:   &c.spec,
-		ready:  newReadySet(c.Repo, j.parts),
-		joined: j.joined,
+		inspector: c.inspector,
+		spec:      &c.spec,
+		finished:  newFinishedSet(c.Repo, j.parts),
+		joined:    j.joined,
 	}
 
 	return j.reader

@@ -33,16 +33,16 @@ const noCreationTimes = "folders changed during the backup, and this file system
 // result of its last pass.
 func (j *Join) FindMoved(ctx context.Context, root *tree.Entry) (folder string, found bool) {
 	reports := append([]*Report{&j.reader.report}, j.reports...)
-	if !slices.ContainsFunc(reports, func(r *Report) bool { return r.Active }) {
+	if !slices.ContainsFunc(reports, func(r *Report) bool { return r.SawChange }) {
 		return "", false
 	}
 
 	c := j.coordinator
 	s := &search{
-		view:  c.view,
-		repo:  c.Repo,
-		began: c.Began,
-		since: c.spec.since(),
+		inspector: c.inspector,
+		repo:      c.Repo,
+		began:     c.Began,
+		since:     c.spec.since(),
 	}
 
 	for _, r := range reports {
@@ -66,7 +66,7 @@ func (j *Join) FindMoved(ctx context.Context, root *tree.Entry) (folder string, 
 	}
 
 	for _, p := range j.parts {
-		s.addDoubts(p)
+		s.excludeMoved(p)
 	}
 
 	return path.Dir(slices.Min(s.moved)), true
@@ -74,11 +74,11 @@ func (j *Join) FindMoved(ctx context.Context, root *tree.Entry) (folder string, 
 
 // search compares the folders of a snapshot with the source.
 type search struct {
-	view    *source.View
-	repo    repo.Repository
-	began   time.Time
-	since   time.Time // see Spec.Since
-	skipped []string  // folders whose content was left out, sorted
+	inspector *source.Inspector
+	repo      repo.Repository
+	began     time.Time
+	since     time.Time // see Spec.Since
+	skipped   []string  // folders whose content was left out, sorted
 
 	mu               sync.Mutex
 	read             []uint64 // the IDs of all files and folders that were read
@@ -100,19 +100,19 @@ func (s *search) run(ctx context.Context, root *tree.Entry) {
 		s.skipped = r.Coverage.Skipped
 	}
 
-	waiting := []folder{{".", root, s.view.Tops[0].Device}}
+	waiting := []folder{{".", root, s.inspector.Paths[0].Device}}
 	for len(waiting) > 0 && ctx.Err() == nil {
 		rest := max(len(waiting)-searchBatch, 0)
 		batch := slices.Clone(waiting[rest:])
 		below := make([][]folder, len(batch))
 
-		s.view.Each(len(batch), func(i int) { below[i] = s.visit(ctx, batch[i]) })
+		s.inspector.InParallel(len(batch), func(i int) { below[i] = s.visit(ctx, batch[i]) })
 		waiting = append(waiting[:rest], slices.Concat(below...)...)
 	}
 
 	slices.Sort(s.read)
-	list := s.view.Lister()
-	s.view.Each(len(s.changed), func(i int) {
+	list := s.inspector.Lister()
+	s.inspector.InParallel(len(s.changed), func(i int) {
 		var names []string
 		list(s.changed[i].path, func(name string, _ bool) bool {
 			if names = append(names, name); len(names) == searchBatch {
@@ -128,13 +128,13 @@ func (s *search) run(ctx context.Context, root *tree.Entry) {
 
 // visit records the files of a folder and whether it has changed. It returns the subfolders.
 func (s *search) visit(ctx context.Context, f folder) (below []folder) {
-	st, err := s.view.Stat(f.path, 0)
+	st, err := s.inspector.Stat(f.path, 0)
 	if err == nil {
 		f.device = unix.Mkdev(st.Dev_major, st.Dev_minor)
 	}
 
 	var read []uint64
-	first := fileID(s.view, f.device, 0)
+	first := fileID(s.inspector, f.device, 0)
 	for e, err := range tree.Entries(ctx, s.repo, f.entry) {
 		switch {
 		case err != nil: // the files of the folder count as unread
@@ -161,9 +161,9 @@ func (s *search) visit(ctx context.Context, f folder) (below []folder) {
 
 // checkNames looks for entries of a changed folder that were elsewhere when the backup began.
 func (s *search) checkNames(ctx context.Context, f folder, names []string) {
-	s.view.Each(len(names), func(i int) {
+	s.inspector.InParallel(len(names), func(i int) {
 		at := cut.Join(f.path, names[i])
-		st, err := s.view.Stat(at, unix.STATX_BTIME)
+		st, err := s.inspector.Stat(at, unix.STATX_BTIME)
 		if err != nil || !source.IsSince(source.Nanoseconds(st.Ctime), s.since) {
 			return
 		}
@@ -205,13 +205,13 @@ func (s *search) judge(ctx context.Context, f folder, name string, st *unix.Stat
 // pass lists its old parent again after the move, and takes its new parent from a part. The folder
 // is safe if the snapshot has its files under any name.
 func (s *search) isMissingFolder(ctx context.Context, at string) bool {
-	st, err := s.view.Stat(at, 0)
+	st, err := s.inspector.Stat(at, 0)
 	if err != nil || s.lacksTimes || st.Mode&unix.S_IFMT != unix.S_IFDIR {
 		return false
 	}
 
 	var stored, missing atomic.Bool
-	list := s.view.Lister()
+	list := s.inspector.Lister()
 
 	for waiting := []string{at}; len(waiting) > 0 && !missing.Load() && ctx.Err() == nil; waiting = waiting[1:] {
 		var files []string
@@ -224,8 +224,8 @@ func (s *search) isMissingFolder(ctx context.Context, at string) bool {
 			return ctx.Err() == nil
 		})
 
-		s.view.Each(len(files), func(i int) {
-			st, err := s.view.Stat(files[i], unix.STATX_BTIME)
+		s.inspector.InParallel(len(files), func(i int) {
+			st, err := s.inspector.Stat(files[i], unix.STATX_BTIME)
 			switch {
 			case err != nil, st.Mode&unix.S_IFMT != unix.S_IFREG, s.isNew(&st):
 			case s.wasRead(&st):
@@ -241,7 +241,7 @@ func (s *search) isMissingFolder(ctx context.Context, at string) bool {
 
 // wasRead reports whether a file is in the snapshot, or a folder was read, under any name.
 func (s *search) wasRead(st *unix.Statx_t) bool {
-	_, found := slices.BinarySearch(s.read, fileID(s.view, unix.Mkdev(st.Dev_major, st.Dev_minor), st.Ino))
+	_, found := slices.BinarySearch(s.read, fileID(s.inspector, unix.Mkdev(st.Dev_major, st.Dev_minor), st.Ino))
 	return found
 }
 
@@ -254,17 +254,17 @@ func hasCreationTime(st *unix.Statx_t) bool {
 	return st.Mask&unix.STATX_BTIME != 0 && st.Btime.Sec != 0
 }
 
-// addDoubts makes the next pass list the changed folders of a part, and read the moved entries.
-func (s *search) addDoubts(p *storedPart) {
+// excludeMoved makes the next pass list the changed folders of a part, and read the moved entries.
+func (s *search) excludeMoved(p *storedPart) {
 	for _, f := range s.changed {
 		if p.within.Overlaps(f.path) {
-			p.doubts.addRelist(f.path)
+			p.exceptions.addRelist(f.path)
 		}
 	}
 
 	for _, at := range s.moved {
 		if p.within.Overlaps(at) {
-			p.doubts.addReread(at)
+			p.exceptions.addReread(at)
 		}
 	}
 }

@@ -42,7 +42,7 @@ const (
 
 // Tuning has the thresholds of a divided backup. A zero field means its default.
 type Tuning struct {
-	// HugeFileBytes is the least size of a file that several readers share; default 1 GiB.
+	// HugeFileBytes is the least size of a file that is read in ranges by several readers; default 1 GiB.
 	HugeFileBytes int64
 	// RangeBytes is the least size of a range of such a file; default 256 MiB. Each seam costs about
 	// 10 MiB of deduplication.
@@ -112,7 +112,7 @@ func (c *Coordinator) plan(ctx context.Context) (reason string, divided bool) {
 		return "the output of a command can't be divided", false
 	}
 
-	c.view = c.Source.View()
+	c.inspector = c.Source.Inspector()
 	reason = fmt.Sprintf("%d readers are set", c.Division.Readers)
 	if c.Division.Auto {
 		if reason, divided = c.decideByHistory(); !divided {
@@ -150,7 +150,7 @@ func (c *Coordinator) plan(ctx context.Context) (reason string, divided bool) {
 	}
 
 	c.Meter.SetTotal(total.Files, total.Bytes)
-	c.mounts = c.view.Mounts()
+	c.mounts = c.inspector.Mounts()
 	c.queuePieces(pieces, total, part{})
 	for _, p := range c.queued {
 		if bySnapshot {
@@ -164,7 +164,7 @@ func (c *Coordinator) plan(ctx context.Context) (reason string, divided bool) {
 // decideByHistory decides by the previous snapshot. A first backup is decided after its listing.
 func (c *Coordinator) decideByHistory() (reason string, divided bool) {
 	if c.Previous == nil {
-		return "this is a first backup, and its source is not on a network file system", c.view.IsShared()
+		return "this is a first backup, and its source is not on a network file system", c.inspector.IsShared()
 	}
 
 	var size cut.Size
@@ -197,12 +197,12 @@ func (c *Coordinator) cutBySnapshot(ctx context.Context) ([]cut.Piece, cut.Size)
 	}
 
 	root := cut.OfSnapshot(ctx, c.Repo, c.Previous.Root, c.Full)
-	pieces, err := cut.Divide(root, cut.Range{}, root.Cost, c.shares(root.Cost))
+	pieces, err := cut.Divide(root, cut.Range{}, root.Cost, c.proportions(root.Cost))
 	if err != nil || len(pieces) < 2 {
 		return nil, cut.Size{}
 	}
 
-	n := c.proofMarks(root.Files)
+	n := c.proofSize(root.Files)
 	candidates := cut.Newest(ctx, c.Repo, c.Previous.Root)
 	candidates = candidates[:min(len(candidates), n)]
 	for _, p := range pieces[1:min(len(pieces), 1+n)] {
@@ -210,7 +210,7 @@ func (c *Coordinator) cutBySnapshot(ctx context.Context) ([]cut.Piece, cut.Size)
 	}
 
 	// If only the top folder is left, the source has little in common with the snapshot.
-	if c.spec.Proof, _ = c.view.Prove(candidates, n); len(c.spec.Proof.Marks) < 2 {
+	if c.spec.Proof, _ = c.inspector.Prove(candidates, n); len(c.spec.Proof.States) < 2 {
 		return nil, cut.Size{}
 	}
 
@@ -219,14 +219,14 @@ func (c *Coordinator) cutBySnapshot(ctx context.Context) ([]cut.Piece, cut.Size)
 
 // cutByListing cuts the source by a short listing, and makes the proof.
 func (c *Coordinator) cutByListing(ctx context.Context) ([]cut.Piece, cut.Size) {
-	survey := c.survey(ctx, cut.Range{}, c.view.Lister())
-	n := c.proofMarks(survey.Tree(0, true).Files)
+	survey := c.survey(ctx, cut.Range{}, c.inspector.Lister())
+	n := c.proofSize(survey.Tree(0, true).Files)
 
 	var fileBytes int64
-	c.spec.Proof, fileBytes = c.view.Prove(survey.Sample(4*n), n)
+	c.spec.Proof, fileBytes = c.inspector.Prove(survey.Sample(4*n), n)
 
 	root := survey.Tree(fileBytes, true)
-	pieces, _ := cut.Divide(root, cut.Range{}, root.Cost, c.shares(root.Cost)) // a tree in memory has no errors
+	pieces, _ := cut.Divide(root, cut.Range{}, root.Cost, c.proportions(root.Cost)) // a tree in memory has no errors
 	return pieces, root.Size
 }
 
@@ -235,39 +235,39 @@ func (c *Coordinator) survey(ctx context.Context, r cut.Range, list func(string,
 		Range:   r,
 		Readers: c.Division.Readers,
 		List:    list,
-		Each:    c.view.Each,
+		Each:    c.inspector.InParallel,
 	}
 
 	s.Run(ctx, surveyBatch)
 	return s
 }
 
-// proofMarks returns how many entries a proof has. Each part checks it twice, which must cost little
+// proofSize returns how many entries a proof has. Each part checks it twice, which must cost little
 // compared with its files.
-func (c *Coordinator) proofMarks(files int64) int {
-	const filesPerMark = 200
-	return int(min(max(files/int64(c.Division.Readers)/filesPerMark, 4), 16))
+func (c *Coordinator) proofSize(files int64) int {
+	const filesPerState = 200
+	return int(min(max(files/int64(c.Division.Readers)/filesPerState, 4), 16))
 }
 
-// shares returns the relative sizes of the first parts. If readers get several, the later ones are
+// proportions returns the relative sizes of the first parts. If readers get several, the later ones are
 // smaller, so that all readers end at about the same time.
-func (c *Coordinator) shares(cost int64) (shares []int64) {
+func (c *Coordinator) proportions(cost int64) (sizes []int64) {
 	readers := int64(c.Division.Readers)
 	rounds := max(min(cost/readers/c.PartCost, maxRounds, maxFirstParts/readers), 1)
 
 	for round := range rounds {
-		shares = append(shares, slices.Repeat([]int64{rounds + 1 - round}, int(readers))...)
+		sizes = append(sizes, slices.Repeat([]int64{rounds + 1 - round}, int(readers))...)
 	}
 
-	return shares
+	return sizes
 }
 
-// queuePieces makes a part of each piece, the largest first. The parts are copies of model.
-func (c *Coordinator) queuePieces(pieces []cut.Piece, total cut.Size, model part) {
+// queuePieces makes a part of each piece, the largest first. The parts are copies of template.
+func (c *Coordinator) queuePieces(pieces []cut.Piece, total cut.Size, template part) {
 	slices.SortStableFunc(pieces, func(a, b cut.Piece) int { return cmp.Compare(b.Cost, a.Cost) })
 
 	for _, piece := range pieces {
-		p := model
+		p := template
 		p.spec, p.canSplit = c.spec, len(pieces) > 1 && !c.Throttled
 		p.spec.Range = piece.Range
 		p.spec.HugeBytes = max(c.HugeFileBytes, total.Bytes/int64(4*c.Division.Readers))

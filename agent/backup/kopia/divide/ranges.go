@@ -96,7 +96,7 @@ func (c *Coordinator) handleRange(p *part) {
 	}
 
 	f.repeated, f.parts = true, nil
-	st, err := c.view.Stat(f.Path, 0)
+	st, err := c.inspector.Stat(f.Path, 0)
 	if err == nil && st.Ino == f.Inode {
 		f.Size, f.Changed = int64(st.Size), source.Nanoseconds(st.Ctime)
 		f.Modified = source.Nanoseconds(st.Mtime)

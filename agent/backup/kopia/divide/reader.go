@@ -19,7 +19,7 @@ import (
 
 // Limits of a report.
 const (
-	maxMarks    = 32 // of each kind
+	maxStates   = 32 // of each kind
 	maxDenied   = 16
 	maxHuge     = 16 // the reader reads further huge files itself
 	maxWarnings = 100_000
@@ -27,10 +27,10 @@ const (
 
 // Reader follows the reading of a source for one part, or for the join, and writes the report.
 type Reader struct {
-	view   *source.View
-	spec   *Spec
-	ready  *readySet
-	joined map[string]*source.JoinedFile
+	inspector *source.Inspector
+	spec      *Spec
+	finished  *finishedSet
+	joined    map[string]*source.JoinedFile
 
 	mu           sync.Mutex
 	report       Report
@@ -38,18 +38,18 @@ type Reader struct {
 }
 
 // NewReader returns the reader of a part. bases are the roots of the snapshots in Spec.Bases.
-func NewReader(view *source.View, rep repo.Repository, spec *Spec, bases []*tree.Entry) *Reader {
+func NewReader(inspector *source.Inspector, rep repo.Repository, spec *Spec, bases []*tree.Entry) *Reader {
 	var parts []*storedPart
 	for _, root := range bases {
 		parts = append(parts, &storedPart{root: root, within: spec.Range})
 	}
 
-	r := &Reader{view: view, spec: spec, ready: newReadySet(rep, parts)}
-	r.report.MountPoints = view.Mounts()
+	r := &Reader{inspector: inspector, spec: spec, finished: newFinishedSet(rep, parts)}
+	r.report.MountPoints = inspector.Mounts()
 	return r
 }
 
-// Wants implements [source.Share].
+// Wants implements [source.DividedBackup].
 func (r *Reader) Wants(folder string) func(name string) bool {
 	if r.spec.Range.Contains(folder) {
 		return nil
@@ -57,15 +57,15 @@ func (r *Reader) Wants(folder string) func(name string) bool {
 	return func(name string) bool { return r.spec.Range.Overlaps(cut.Join(folder, name)) }
 }
 
-// Ready implements [source.Share].
-func (r *Reader) Ready(ctx context.Context, folder string) func(name string) *tree.Entry {
-	return r.ready.open(ctx, folder)
+// Finished implements [source.DividedBackup].
+func (r *Reader) Finished(ctx context.Context, folder string) func(name string) *tree.Entry {
+	return r.finished.open(ctx, folder)
 }
 
-// Joined implements [source.Share].
+// Joined implements [source.DividedBackup].
 func (r *Reader) Joined(at string) *source.JoinedFile { return r.joined[at] }
 
-// Postpone implements [source.Share].
+// Postpone implements [source.DividedBackup].
 func (r *Reader) Postpone(f source.HugeFile) bool {
 	if r.spec.HugeBytes == 0 || f.Size < r.spec.HugeBytes || len(f.Path) > maxFilePathBytes {
 		return false
@@ -82,50 +82,50 @@ func (r *Reader) Postpone(f source.HugeFile) bool {
 	return true
 }
 
-// SawFile implements [source.Share].
+// SawFile implements [source.DividedBackup].
 func (r *Reader) SawFile(folder, name string, st *unix.Stat_t) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	if r.isAmongNewest(st) {
-		r.addNewest(source.MarkOf(cut.Join(folder, name), st))
+		r.addNewest(source.StateOf(cut.Join(folder, name), st))
 	}
 }
 
-// SawFolder implements [source.Share].
+// SawFolder implements [source.DividedBackup].
 func (r *Reader) SawFolder(at string, st *unix.Stat_t, isMount, changed bool) {
-	id := fileID(r.view, st.Dev, st.Ino)
+	id := fileID(r.inspector, st.Dev, st.Ino)
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	r.report.Folders = append(r.report.Folders, id)
-	r.report.Active = r.report.Active || changed || source.IsSince(st.Ctim.Nano(), r.spec.since())
+	r.report.SawChange = r.report.SawChange || changed || source.IsSince(st.Ctim.Nano(), r.spec.since())
 
 	switch {
 	case isMount:
-		r.report.Mounts = append(r.report.Mounts, r.view.MountMarkOf(at, st))
+		r.report.Mounts = append(r.report.Mounts, r.inspector.MountStateOf(at, st))
 	case at == ".": // it is part of the proof
-	case !r.spec.Range.Contains(path.Dir(at)) && len(r.report.Tops) < maxMarks:
-		r.report.Tops = append(r.report.Tops, source.MarkOf(at, st))
+	case !r.spec.Range.Contains(path.Dir(at)) && len(r.report.Uppermost) < maxStates:
+		r.report.Uppermost = append(r.report.Uppermost, source.StateOf(at, st))
 	case r.isAmongNewest(st):
-		r.addNewest(source.MarkOf(at, st))
+		r.addNewest(source.StateOf(at, st))
 	}
 }
 
 func (r *Reader) isAmongNewest(st *unix.Stat_t) bool {
 	newest := r.report.Newest
-	return len(newest) < maxMarks || st.Ctim.Nano() > newest[maxMarks-1].Changed
+	return len(newest) < maxStates || st.Ctim.Nano() > newest[maxStates-1].Changed
 }
 
-// addNewest adds a mark to those that are sorted by their change times, the latest first.
-func (r *Reader) addNewest(m source.Mark) {
-	i, _ := slices.BinarySearchFunc(r.report.Newest, m, func(a, b source.Mark) int {
+// addNewest adds a state to those that are sorted by their change times, the latest first.
+func (r *Reader) addNewest(m source.EntryState) {
+	i, _ := slices.BinarySearchFunc(r.report.Newest, m, func(a, b source.EntryState) int {
 		return cmp.Compare(b.Changed, a.Changed)
 	})
 
 	newest := slices.Insert(r.report.Newest, i, m)
-	r.report.Newest = newest[:min(len(newest), maxMarks)]
+	r.report.Newest = newest[:min(len(newest), maxStates)]
 }
 
 // Warn records a warning of the part.
@@ -154,7 +154,7 @@ func (r *Reader) Report() *Report {
 		})
 	}
 
-	report.MountPoints = slices.Concat(report.MountPoints, r.view.Mounts())
+	report.MountPoints = slices.Concat(report.MountPoints, r.inspector.Mounts())
 	report.MountPoints = mountsIn(r.spec.Range, report.MountPoints)
 	return &report
 }
@@ -167,13 +167,13 @@ func mountsIn(r cut.Range, points []string) []string {
 }
 
 // fileID identifies a file or folder in the same way on all nodes.
-func fileID(view *source.View, device, inode uint64) uint64 {
-	return view.FileSystemNumber(device) + inode
+func fileID(inspector *source.Inspector, device, inode uint64) uint64 {
+	return inspector.FileSystemNumber(device) + inode
 }
 
 // Check returns [backup.ErrOtherFiles] unless this node sees the source of the part.
-func (s *Spec) Check(view *source.View) error {
-	if err := view.Check(s.Proof, s.since()); err != nil {
+func (s *Spec) Check(inspector *source.Inspector) error {
+	if err := inspector.Check(s.Proof, s.since()); err != nil {
 		return fmt.Errorf("%w: %w", backup.ErrOtherFiles, err)
 	}
 	return nil

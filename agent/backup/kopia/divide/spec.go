@@ -21,13 +21,14 @@ import (
 )
 
 // version is the version of specs and reports. Increase it when nodes of different versions would
-// misunderstand each other, or would store the same file differently.
+// misunderstand each other, or would store the same file differently. The encoded names of their
+// fields must not change.
 const version = 1
 
 // Spec tells a reader what to read.
 type Spec struct {
 	Version int
-	Proof   source.Proof
+	Proof   source.IdentityProof
 	Since   int64          // in nanoseconds: the least change time that a file gets during the backup
 	Roots   []exclude.Root // for the excludes, which must mean the same on all nodes
 	Repair  bool           // the storage has lost data
@@ -51,16 +52,17 @@ type Report struct {
 	Files             int64 // in the snapshot
 	Stored, Unchanged int64 // files that this part has looked at
 
-	Findings source.Findings
-	Warnings []backup.Warning // without unreadable files, which the join tries again
-	Denied   []string         // the first paths that the reader had no right to read
+	Summary  source.PartSummary `cbor:"Findings"`
+	Warnings []backup.Warning   // without unreadable files, which the join tries again
+	Denied   []string           // the first paths that the reader had no right to read
 	Huge     []source.HugeFile
 
-	Newest, Tops []source.Mark // the most recently changed entries, and the uppermost folders
-	Mounts       []source.Mark // the mount points that were entered
-	MountPoints  []string      // those in the reader's table of mounts, before or after the part
-	Folders      []uint64      // see fileID
-	Active       bool          // a folder has changed since the backup began
+	Newest      []source.EntryState // the most recently changed entries
+	Uppermost   []source.EntryState `cbor:"Tops"` // the uppermost folders of the range
+	Mounts      []source.EntryState // the mount points that were entered
+	MountPoints []string            // those in the reader's table of mounts, before or after the part
+	Folders     []uint64            // the IDs of the folders that were read; see fileID
+	SawChange   bool                `cbor:"Active"` // a folder has changed since the backup began
 
 	Range source.StoredRange // of a part with Spec.File
 }

@@ -66,7 +66,7 @@ func (c *Coordinator) isSlow(p *part) bool {
 	return 2*faster > others
 }
 
-// stopLongest asks the oldest running parts to stop, so that the idle readers can share their rest.
+// stopLongest asks the oldest running parts to stop, so that the idle readers can take over their rest.
 func (c *Coordinator) stopLongest(ctx context.Context) {
 	idle := c.idleReaders()
 	var chosen []*part
@@ -94,7 +94,7 @@ func (c *Coordinator) stopLongest(ctx context.Context) {
 // baseAfter returns the part from which others continue the range of p. They can't take the entries
 // of a reader that had other mounts.
 func (c *Coordinator) baseAfter(p *part) *part {
-	if p.report == nil || !slices.Equal(p.report.MountPoints, mountsIn(p.spec.Range, c.view.Mounts())) {
+	if p.report == nil || !slices.Equal(p.report.MountPoints, mountsIn(p.spec.Range, c.inspector.Mounts())) {
 		return p.base
 	}
 	return p
@@ -104,20 +104,20 @@ func (c *Coordinator) baseAfter(p *part) *part {
 func (c *Coordinator) split(ctx context.Context, p *part) {
 	base, within := c.baseAfter(p), p.spec.Range
 	finished := c.finishedBy(ctx, base)
-	list := c.view.Lister()
+	list := c.inspector.Lister()
 
 	survey := c.survey(ctx, within, func(folder string, found func(string, bool) bool) {
-		ready := finished.open(ctx, folder)
+		findFinished := finished.open(ctx, folder)
 		list(folder, func(name string, isFolder bool) bool {
-			return (ready != nil && ready(name) != nil) || found(name, isFolder)
+			return (findFinished != nil && findFinished(name) != nil) || found(name, isFolder)
 		})
 	})
 
-	_, fileBytes := c.view.Prove(survey.Sample(sizeSample), 0)
+	_, fileBytes := c.inspector.Prove(survey.Sample(sizeSample), 0)
 	root := survey.Tree(fileBytes, c.Previous == nil || c.Full)
 
-	model := part{base: base}
-	model.Reason = fmt.Sprintf("part %d was split, because readers were idle", p.Number)
+	template := part{base: base}
+	template.Reason = fmt.Sprintf("part %d was split, because readers were idle", p.Number)
 
 	n := p.splitInto
 	switch {
@@ -125,16 +125,16 @@ func (c *Coordinator) split(ctx context.Context, p *part) {
 	case len(c.firstParts) < 2: // the reader that seemed to be idle was its own
 		n = 1
 	case n > 2 && c.isSlow(p): // the others would wait for it again
-		n, model.NotOn = n-1, p.result.Node
+		n, template.NotOn = n-1, p.result.Node
 	}
 
 	pieces, _ := cut.Divide(root, within, root.Cost, slices.Repeat([]int64{1}, n)) // a tree in memory has no errors
-	c.queuePieces(pieces, root.Size, model)
+	c.queuePieces(pieces, root.Size, template)
 }
 
 // finishedBy returns the entries that a part and its bases have finished. It leaves out snapshots
 // that can't be loaded.
-func (c *Coordinator) finishedBy(ctx context.Context, p *part) *readySet {
+func (c *Coordinator) finishedBy(ctx context.Context, p *part) *finishedSet {
 	var parts []*storedPart
 	if p != nil && c.Repo.Refresh(ctx) == nil {
 		for ; p != nil; p = p.base {
@@ -144,5 +144,5 @@ func (c *Coordinator) finishedBy(ctx context.Context, p *part) *readySet {
 		}
 	}
 
-	return newReadySet(c.Repo, parts)
+	return newFinishedSet(c.Repo, parts)
 }

@@ -30,11 +30,11 @@ const (
 
 // setConcurrency decides how much is done at once. On a network file system, most time is spent
 // waiting for the server, so its files aren't sorted by their packs.
-func (r *restorer) setConcurrency(req Request, parts []restorePart) {
+func (r *restorer) setConcurrency(req Request, destinations []destination) {
 	r.writers, r.queue = req.Writers, make(chan job, shortQueue)
 
 	switch {
-	case slices.ContainsFunc(parts, restorePart.isRemote):
+	case slices.ContainsFunc(destinations, destination.isRemote):
 		r.writers = max(req.Writers, remoteWriters)
 		r.walkerSlots = make(chan struct{}, remoteWalkers)
 	case !r.dryRun:
@@ -44,8 +44,8 @@ func (r *restorer) setConcurrency(req Request, parts []restorePart) {
 }
 
 // isRemote reports whether the target directory is, or will be, on a network file system.
-func (p restorePart) isRemote() bool {
-	for dir := p.dest.Dir; filepath.IsAbs(dir); dir = filepath.Dir(dir) {
+func (d destination) isRemote() bool {
+	for dir := d.target.Dir; filepath.IsAbs(dir); dir = filepath.Dir(dir) {
 		fd, err := unix.Open(dir, unix.O_PATH|unix.O_CLOEXEC, 0)
 		if err == nil {
 			remote := inflight.IsRemote(fd)
@@ -119,16 +119,17 @@ func (d pendingDir) depth() int {
 	return 1 + strings.Count(d.rel, "/")
 }
 
-// finishDir sets the attributes of a directory, unless a reader has to leave that to the run's own
-// node.
+// finishDir sets the attributes of a directory, unless a reader has to leave that to the coordinator.
 func (r *restorer) finishDir(d pendingDir) {
-	if r.reader.isUnfinished(d.rel) {
-		r.reader.postponeDir(d)
+	if r.isReader() && r.handover.isUnfinished(d.rel) {
+		r.handover.addDir(d)
 		return
 	}
 
 	err := d.dest.FinishDir(d.dir, r.targetFile(d.job, ""))
-	if err != nil && !r.reader.postponeDir(d) {
+	if err != nil && r.isReader() {
+		r.handover.addDir(d)
+	} else if err != nil {
 		r.recordFailure(d.job, err, 0)
 	}
 }

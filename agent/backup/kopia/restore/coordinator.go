@@ -29,7 +29,7 @@ const (
 	maxEvenParts = fsm.MaxParts / 4
 )
 
-// coordinator runs a divided restore on the run's own node. Its methods do nothing if it is nil.
+// coordinator runs a divided restore on the run's own node.
 type coordinator struct {
 	*restorer
 
@@ -40,21 +40,21 @@ type coordinator struct {
 }
 
 // newCoordinator returns nil if the restore isn't divided, and explains why.
-func newCoordinator(r *restorer, req Request, parts []restorePart) *coordinator {
+func newCoordinator(r *restorer, req Request, destinations []destination) *coordinator {
 	d := req.Target.Division
 	if d == nil {
 		return nil
 	}
 
 	var total int64
-	for _, part := range parts {
-		total += backup.Weight(part.selection.Size())
+	for _, dest := range destinations {
+		total += backup.Weight(dest.selection.Size())
 	}
 
 	switch {
 	case r.dryRun:
 		d.Explain("A dry run is never divided, because it can't write the file that proves a common target.")
-	case hasNestedTargets(parts):
+	case hasNestedTargets(destinations):
 		d.Explain("The restore is not divided, because one of its source paths is inside another.")
 	case d.Auto && total < backup.MinAutoWeight:
 		d.Explain("The restore is too small to gain from more readers.")
@@ -71,10 +71,10 @@ func newCoordinator(r *restorer, req Request, parts []restorePart) *coordinator 
 }
 
 // hasNestedTargets reports whether a restore writes to the same directory for two source paths.
-func hasNestedTargets(parts []restorePart) bool {
-	paths := make([]string, len(parts))
-	for i, part := range parts {
-		paths[i] = strings.TrimSuffix(path.Join(part.dest.Dir, part.name), "/") + "/"
+func hasNestedTargets(destinations []destination) bool {
+	paths := make([]string, len(destinations))
+	for i, dest := range destinations {
+		paths[i] = strings.TrimSuffix(path.Join(dest.target.Dir, dest.name), "/") + "/"
 	}
 
 	slices.Sort(paths)
@@ -88,12 +88,12 @@ func hasNestedTargets(parts []restorePart) bool {
 }
 
 // newCutter returns the cutter for a target, or nil if this node restores it alone.
-func (c *coordinator) newCutter(index int, part restorePart, out *target.Target) *cutter {
-	if c == nil || backup.Weight(part.selection.Size()) < c.limit {
+func (c *coordinator) newCutter(index int, dest destination, out *target.Target) *cutter {
+	if backup.Weight(dest.selection.Size()) < c.limit {
 		return nil
 	}
 
-	if c.division.Auto && !part.isRemote() {
+	if c.division.Auto && !dest.isRemote() {
 		c.obstacle = "the target is not on a network file system"
 		return nil
 	}
@@ -104,7 +104,7 @@ func (c *coordinator) newCutter(index int, part restorePart, out *target.Target)
 
 	cut := &cutter{
 		index:      index,
-		root:       part.selection,
+		root:       dest.selection,
 		out:        out,
 		extraFiles: c.extraFiles,
 		limit:      c.limit,
@@ -117,10 +117,6 @@ func (c *coordinator) newCutter(index int, part restorePart, out *target.Target)
 
 // runParts lets the readers restore the parts, and queues everything that they haven't done.
 func (c *coordinator) runParts(ctx context.Context) error {
-	if c == nil {
-		return nil
-	}
-
 	var planned []*plannedPart
 	for _, cut := range c.cutters {
 		planned = append(planned, cut.planned...)

@@ -14,7 +14,7 @@ import (
 	"bcm/agent/backup/kopia/tree"
 )
 
-// plannedPart is a part of a divided restore, as the run's own node knows it.
+// plannedPart is a part of a divided restore, as the coordinator knows it.
 type plannedPart struct {
 	number               int
 	cutter               *cutter
@@ -33,8 +33,8 @@ func (part *plannedPart) name() string {
 	return name
 }
 
-// cutter cuts the files of one target into parts while the run's own node walks the directories
-// that are too large for a part. Its methods do nothing if it is nil.
+// cutter cuts the files of one target into parts while the coordinator walks the directories
+// that are too large for a part.
 type cutter struct {
 	index      int // of the target
 	root       *tree.Selection
@@ -58,10 +58,6 @@ type walkedDir struct {
 // take adds an entry of a walked directory to a part. It returns false for a directory that has to
 // be walked, too.
 func (c *cutter) take(parent *tree.Selection, dir target.Dir, child *tree.Selection) bool {
-	if c == nil {
-		return false
-	}
-
 	files, others, bytes := child.Size()
 	weight := backup.Weight(files, others, bytes)
 	name := child.Entry.Name
@@ -73,14 +69,14 @@ func (c *cutter) take(parent *tree.Selection, dir target.Dir, child *tree.Select
 	tooLarge := weight > c.limit && child.Entry.Type == snapshot.EntryTypeDirectory
 	if tooLarge || !child.Whole() {
 		c.walked[child] = walkedDir{append(slices.Clip(in.names), name), exposed}
-		c.endRange()
+		c.openDir = nil
 
 		return false
 	}
 
 	if len(c.planned) == 0 || c.planned[len(c.planned)-1].weight+weight > c.limit {
 		c.planned = append(c.planned, &plannedPart{cutter: c})
-		c.endRange()
+		c.openDir = nil
 	}
 
 	part := c.planned[len(c.planned)-1]
@@ -103,10 +99,10 @@ func (c *cutter) take(parent *tree.Selection, dir target.Dir, child *tree.Select
 	return true
 }
 
-// endRange makes the next entry begin a new range, because one in between belongs to no part.
-func (c *cutter) endRange() {
-	if c != nil {
-		c.openDir = nil
+// skipInPlan notes an entry that belongs to no part, so that the next one begins a new range.
+func (r *restorer) skipInPlan() {
+	if r.cutter != nil {
+		r.cutter.openDir = nil
 	}
 }
 
@@ -145,8 +141,9 @@ func (r *restorer) walkRange(ctx context.Context, dir *tree.Selection, out *targ
 		}
 
 		rel := path.Join(names.Path, name)
-		if names.Exposed && child.Entry.Type == snapshot.EntryTypeDirectory {
-			r.reader.keepUnfinished(rel)
+		isExposedDir := names.Exposed && child.Entry.Type == snapshot.EntryTypeDirectory
+		if isExposedDir && r.isReader() {
+			r.handover.keepUnfinished(rel)
 		}
 
 		err = r.walkEntry(ctx, child, job{

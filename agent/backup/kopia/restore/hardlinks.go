@@ -24,6 +24,10 @@ func (r *restorer) saveHardLink(j job) bool {
 	if a.LinkKey == "" {
 		return false
 	}
+	if r.isReader() { // the other names may be in other parts
+		r.handover.addEntry(j)
+		return true
+	}
 
 	candidates := strconv.Quote(a.LinkKey) // equal for all names that may belong to one file
 	if a.HasOldLinkKey() {

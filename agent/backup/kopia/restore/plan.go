@@ -31,7 +31,7 @@ type partReceipt struct {
 // plan is the file in a workspace that tells the readers what to restore into its target.
 type plan struct {
 	Nonce      string // makes the plan a proof that a reader sees the target of this attempt
-	Privileged bool   // the run's own node is root
+	Privileged bool   // the coordinator is root
 	FileSystem uint32 // its type of the target; with another protocol, files get other attributes
 	Owners     attributes.OwnerTable
 	Parts      map[int][]nameRange // by number
@@ -46,7 +46,7 @@ type nameRange struct {
 	New  bool   // see [target.Target.IsNew]
 
 	// Exposed says that a directory above is open to more users than it will be at the end. The
-	// directories in the range then stay private until the run's own node finishes them.
+	// directories in the range then stay private until the coordinator finishes them.
 	Exposed bool
 }
 

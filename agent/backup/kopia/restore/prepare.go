@@ -87,48 +87,48 @@ func (r *restorer) warnOfAmbiguity(ctx context.Context, m *snapshot.Manifest, at
 	}
 }
 
-// followSourceLink redirects a part whose source path is a symbolic link to the file behind the
+// followSourceLink redirects a destination whose source path is a symbolic link to the file behind the
 // link, which the backup has read. Otherwise the restore would replace the link and leave the file
 // as it is.
-func (r *restorer) followSourceLink(part restorePart) restorePart {
-	if !part.dest.ToOrigin || part.name == "" {
-		return part
+func (r *restorer) followSourceLink(dest destination) destination {
+	if !dest.target.ToOrigin || dest.name == "" {
+		return dest
 	}
 
-	if file, ok := r.scope.LinkedFile(path.Join(part.dest.Dir, part.name)); ok {
-		part.dest.Dir, part.name = path.Split(file)
+	if file, ok := r.scope.LinkedFile(path.Join(dest.target.Dir, dest.name)); ok {
+		dest.target.Dir, dest.name = path.Split(file)
 	}
 
-	return part
+	return dest
 }
 
-// openTarget opens the directory that a part is restored into.
-func (r *restorer) openTarget(part restorePart) (*target.Target, error) {
+// openTarget opens the directory of a destination.
+func (r *restorer) openTarget(dest destination) (*target.Target, error) {
 	folders := target.FoldersOf(r.parents)
-	top := r.targetFile(job{entry: cmp.Or(part.parent, part.selection.Entry), rel: "."}, "")
+	top := r.targetFile(job{entry: cmp.Or(dest.parent, dest.selection.Entry), rel: "."}, "")
 	if top.Mode.IsDir() && !top.Virtual {
-		folders[path.Clean(part.dest.Dir)] = top
+		folders[path.Clean(dest.target.Dir)] = top
 	}
 
-	if part.dest.Exact && part.selection.Entry.Mode().IsDir() {
-		if err := r.scope.CheckLinks(path.Clean(part.dest.Dir)); err != nil {
+	if dest.target.Exact && dest.selection.Entry.Mode().IsDir() {
+		if err := r.scope.CheckLinks(path.Clean(dest.target.Dir)); err != nil {
 			return nil, fmt.Errorf("%w: %w", backup.ErrTarget, err)
 		}
 	}
 
-	out, err := target.Open(part.dest, folders, r.owners, &r.omissions)
+	out, err := target.Open(dest.target, folders, r.owners, &r.omissions)
 	if err != nil {
 		return nil, err
 	}
 
-	r.attachScope(part, out)
+	r.attachScope(dest, out)
 	return out, nil
 }
 
 // attachScope tells an open target what the backup has covered, and prepares an exact restore.
-func (r *restorer) attachScope(part restorePart, out *target.Target) {
-	out.WasMountRead = func(rel string) bool { return r.scope.WasMountRead(path.Join(part.snapshotPath, rel)) }
-	if !part.dest.Exact {
+func (r *restorer) attachScope(dest destination, out *target.Target) {
+	out.WasMountRead = func(rel string) bool { return r.scope.WasMountRead(path.Join(dest.snapshotPath, rel)) }
+	if !dest.target.Exact {
 		return
 	}
 
@@ -136,8 +136,8 @@ func (r *restorer) attachScope(part restorePart, out *target.Target) {
 		Target:   out,
 		Changes:  &r.changes,
 		List:     r.sortedNames,
-		LeftOut:  func(rel string, dir bool) bool { return r.scope.LeftOut(path.Join(part.snapshotPath, rel), dir) },
-		WasMount: func(rel string) bool { return r.scope.WasMount(path.Join(part.snapshotPath, rel)) },
+		LeftOut:  func(rel string, dir bool) bool { return r.scope.LeftOut(path.Join(dest.snapshotPath, rel), dir) },
+		WasMount: func(rel string) bool { return r.scope.WasMount(path.Join(dest.snapshotPath, rel)) },
 		Fail: func(rel string, err error) {
 			r.recordFailure(job{dest: out, rel: rel}, fmt.Errorf("can't remove it: %s", provider.Reason(err)), 1)
 		},

@@ -24,28 +24,28 @@ var (
 )
 
 // RunPart restores a part of a divided restore. It writes nothing unless it sees the workspace of the
-// run's own node in the target.
+// coordinator in the target.
 func RunPart(ctx context.Context, rep repo.DirectRepository, req Request, part backup.Part) (backup.PartResult, error) {
 	var spec partSpec
 	if json.Unmarshal(part.Spec, &spec) != nil || spec.Version != formatVersion {
 		return backup.PartResult{}, fmt.Errorf("part %d has an unknown format; upgrade this node", part.Number)
 	}
 
-	req.Target.Warn = nil // the run's own node reports the problems
-	r, targets, err := newRestorer(ctx, rep, req)
+	req.Target.Warn = nil // the coordinator reports the problems
+	r, destinations, err := newRestorer(ctx, rep, req)
 	if err != nil {
 		return backup.PartResult{}, err
 	}
-	if spec.Target < 0 || spec.Target >= len(targets) || r.dryRun {
+	if spec.Target < 0 || spec.Target >= len(destinations) || r.dryRun {
 		return backup.PartResult{}, fmt.Errorf("part %d doesn't belong to this restore", part.Number)
 	}
 
 	r.problems.Reset(nil)
-	r.reader = &reader{unfinished: map[string]bool{}}
+	r.handover = &handover{unfinished: map[string]bool{}}
 	r.meter.SetTotal(part.Files, part.Bytes)
 
-	dest := targets[spec.Target]
-	out, err := target.OpenExisting(dest.dest, r.owners, &r.omissions)
+	dest := destinations[spec.Target]
+	out, err := target.OpenExisting(dest.target, r.owners, &r.omissions)
 	if err != nil {
 		return backup.PartResult{}, refusal(dest, err)
 	}
@@ -57,13 +57,13 @@ func RunPart(ctx context.Context, rep repo.DirectRepository, req Request, part b
 }
 
 // refusal returns the error of a reader that can't take part in a restore.
-func refusal(dest restorePart, err error) error {
-	return fmt.Errorf("%w: %s: %s", backup.ErrOtherFiles, dest.dest.Dir, provider.Reason(err))
+func refusal(dest destination, err error) error {
+	return fmt.Errorf("%w: %s: %s", backup.ErrOtherFiles, dest.target.Dir, provider.Reason(err))
 }
 
 // claimAndRestore checks the proof, claims the part and restores it.
 func (r *restorer) claimAndRestore(
-	ctx context.Context, dest restorePart, out *target.Target, spec partSpec, number int,
+	ctx context.Context, dest destination, out *target.Target, spec partSpec, number int,
 ) (result backup.PartResult, err error) {
 	workspace, encoded, err := out.OpenWorkspace(r.workspaceID, spec.Plan)
 	if err != nil {
@@ -138,51 +138,41 @@ func (r *restorer) awaitLostReaders(ctx context.Context) error {
 	}
 }
 
-// reader collects what a reader leaves to the run's own node: files with several names, which may
-// be in other parts, and everything that has failed. The directories above them stay unfinished.
-// Its methods do nothing and return false if it is nil.
-type reader struct {
+// handover collects what a reader leaves to the coordinator: files with several names, which may be in
+// other parts, and everything that has failed. The directories above them stay unfinished.
+type handover struct {
 	mu            sync.Mutex
 	entries, dirs []pendingDir
 	unfinished    map[string]bool // by path
 }
 
-// postpone leaves an entry, with everything below it, to the run's own node.
-func (r *reader) postpone(j job) bool {
-	return r != nil && r.add(&r.entries, pendingDir{job: j})
-}
-
-// postponeDir leaves the attributes of a directory to the run's own node.
-func (r *reader) postponeDir(d pendingDir) bool { return r != nil && r.add(&r.dirs, d) }
-
-func (r *reader) add(list *[]pendingDir, d pendingDir) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (h *handover) add(list *[]pendingDir, d pendingDir) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 
 	*list = append(*list, d)
-	r.unfinished[path.Dir(d.rel)] = true // postponing this directory marks the next one
-
-	return true
+	h.unfinished[path.Dir(d.rel)] = true // handing over that directory marks the next one
 }
 
-// keepUnfinished leaves the attributes of a directory that has yet to be restored to the run's own node.
-func (r *reader) keepUnfinished(rel string) {
-	if r == nil {
-		return
-	}
+// addEntry leaves an entry, with everything below it, to the coordinator.
+func (h *handover) addEntry(j job) { h.add(&h.entries, pendingDir{job: j}) }
 
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.unfinished[rel] = true
+// addDir leaves the attributes of a directory to the coordinator.
+func (h *handover) addDir(d pendingDir) { h.add(&h.dirs, d) }
+
+// keepUnfinished leaves the attributes of a directory that has yet to be restored to the coordinator.
+func (h *handover) keepUnfinished(rel string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.unfinished[rel] = true
 }
 
-// isUnfinished reports whether the attributes of a directory are left to the run's own node.
-func (r *reader) isUnfinished(rel string) bool {
-	if r == nil {
-		return false
-	}
-
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.unfinished[rel]
+// isUnfinished reports whether the attributes of a directory are left to the coordinator.
+func (h *handover) isUnfinished(rel string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.unfinished[rel]
 }
+
+// isReader reports whether this node restores a part for the coordinator.
+func (r *restorer) isReader() bool { return r.handover != nil }

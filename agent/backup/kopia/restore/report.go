@@ -12,7 +12,7 @@ import (
 	"bcm/agent/backup/kopia/tree"
 )
 
-// report is what a reader has done in a part, and what it has left to the run's own node.
+// report is what a reader has done in a part, and what it has left to the coordinator.
 type report struct {
 	Stats                       backup.RestoreStats
 	Corrupt, Omitted, KeptBytes int64
@@ -76,11 +76,11 @@ func (r *restorer) report() (rep report, err error) {
 		UnknownOwners: r.owners.Unknown(),
 	}
 
-	if rep.Entries, err = encodeJobs(r.reader.entries); err != nil {
+	if rep.Entries, err = encodeJobs(r.handover.entries); err != nil {
 		return rep, err
 	}
 
-	rep.Dirs, err = encodeJobs(r.reader.dirs)
+	rep.Dirs, err = encodeJobs(r.handover.dirs)
 	return rep, err
 }
 
@@ -115,7 +115,7 @@ func (r *restorer) addCounts(rep report) {
 	}
 }
 
-// walkPostponed takes on what a reader has left to the run's own node.
+// walkPostponed takes on what a reader has left to the coordinator.
 func (r *restorer) walkPostponed(ctx context.Context, out *target.Target, rep report) error {
 	defer r.walking.Wait()
 

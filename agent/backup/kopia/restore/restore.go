@@ -39,20 +39,20 @@ type Request struct {
 // Run restores a file, or the content of a directory, to the target directory. It returns only
 // when all its goroutines have stopped.
 func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.RestoreStats, error) {
-	r, parts, err := newRestorer(ctx, rep, req)
+	r, destinations, err := newRestorer(ctx, rep, req)
 	if err != nil {
 		return backup.RestoreStats{}, err
 	}
 
-	r.coordinator = newCoordinator(r, req, parts)
-	err = r.run(ctx, parts)
+	r.coordinator = newCoordinator(r, req, destinations)
+	err = r.run(ctx, destinations)
 
 	return r.stats(), err
 }
 
 // newRestorer selects what to restore, without changing the target.
-func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*restorer, []restorePart, error) {
-	parts, err := selectParts(ctx, rep, req.Snapshot, req.Path, req.Target)
+func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*restorer, []destination, error) {
+	destinations, err := selectDestinations(ctx, rep, req.Snapshot, req.Path, req.Target)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -76,8 +76,8 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 	context.AfterFunc(ctx, r.pendingDirs.close)
 	context.AfterFunc(ctx, r.hardLinks.close)
 
-	r.setConcurrency(req, parts)
-	return r, parts, r.prepare(ctx, req.Snapshot, req.Path, req.Target)
+	r.setConcurrency(req, destinations)
+	return r, destinations, r.prepare(ctx, req.Snapshot, req.Path, req.Target)
 }
 
 // restorer is a running restore.
@@ -98,7 +98,7 @@ type restorer struct {
 
 	coordinator   *coordinator // nil unless this node divides the restore
 	cutter        *cutter      // nil unless it is walking a target that it divides
-	reader        *reader      // nil unless it restores a part
+	handover      *handover    // nil unless this node is a reader and restores a part
 	workspaceID   string
 	claimInterval time.Duration
 
@@ -162,22 +162,26 @@ func (r *restorer) targetFile(j job, link string) *target.File {
 	}
 }
 
-// run restores all parts and compares the result with the expected number of entries.
-func (r *restorer) run(ctx context.Context, parts []restorePart) error {
+// run restores all destinations and compares the result with the expected number of entries.
+func (r *restorer) run(ctx context.Context, destinations []destination) error {
 	var expected int64
-	for _, part := range parts {
-		files, others, bytes := part.selection.Size()
+	for _, dest := range destinations {
+		files, others, bytes := dest.selection.Size()
 		r.meter.AddTotal(files, bytes)
 		expected += files + others
 	}
 
 	var targets []*target.Target
 	err := r.write(ctx, func(ctx context.Context) (err error) {
-		if targets, err = r.walkAll(ctx, parts); err != nil {
+		if targets, err = r.walkAll(ctx, destinations); err != nil {
 			return err
 		}
 		if err := r.packOrder.Flush(ctx); err != nil { // these files needn't wait for the readers
 			return err
+		}
+
+		if r.coordinator == nil {
+			return nil
 		}
 
 		return r.coordinator.runParts(ctx)

@@ -47,11 +47,10 @@ func locateAll(
 	return folder, below, nil
 }
 
-// partsByOrigin returns the parts of a snapshot with their original directories, for a restore
-// to the origin. Each source path is one part.
-func partsByOrigin(
+// destinationsByOrigin returns the original directory of each source path, for a restore to the origin.
+func destinationsByOrigin(
 	ctx context.Context, rep repo.Repository, m *snapshot.Manifest, all *tree.Selection, t backup.Target,
-) ([]restorePart, error) {
+) ([]destination, error) {
 	paths := manifests.SourcePaths(m)
 	if len(paths) == 0 {
 		return nil, fmt.Errorf("%w: %w", backup.ErrTarget, errNoOrigin)
@@ -59,17 +58,17 @@ func partsByOrigin(
 
 	if m.RootEntry.Name != tree.VirtualRoot {
 		t.Dir = paths[0]
-		return []restorePart{{selection: all, dest: t}}, nil
+		return []destination{{selection: all, target: t}}, nil
 	}
 
 	names := source.RootEntryNames(paths)
-	parts, err := all.Children(ctx, rep)
+	sourcePaths, err := all.Children(ctx, rep)
 	if err != nil {
 		return nil, err
 	}
 
-	var found []restorePart
-	for p, err := range parts {
+	var found []destination
+	for p, err := range sourcePaths {
 		if err != nil {
 			return nil, err
 		}
@@ -80,31 +79,31 @@ func partsByOrigin(
 			return nil, fmt.Errorf("%w: %q: %w", backup.ErrTarget, p.Entry.Name, errNoOrigin)
 		}
 
-		part := restorePart{
+		dest := destination{
 			selection:    p,
-			dest:         t,
+			target:       t,
 			snapshotPath: name,
 		}
 
-		part.dest.Dir = paths[i]
+		dest.target.Dir = paths[i]
 		if p.Entry.Type != snapshot.EntryTypeDirectory {
-			part.dest.Dir, part.name = filepath.Split(filepath.Clean(paths[i]))
+			dest.target.Dir, dest.name = filepath.Split(filepath.Clean(paths[i]))
 		}
 
-		found = append(found, part)
+		found = append(found, dest)
 	}
 
 	return found, nil
 }
 
-// selectParts returns what to restore and the target directory of each part.
-func selectParts(
+// selectDestinations returns what to restore into which directories.
+func selectDestinations(
 	ctx context.Context,
 	rep repo.Repository,
 	id backup.SnapshotID,
 	at string,
 	t backup.Target,
-) ([]restorePart, error) {
+) ([]destination, error) {
 	m, err := manifests.LoadComplete(ctx, rep, id)
 	if err != nil {
 		return nil, err
@@ -126,19 +125,19 @@ func selectParts(
 		return nil, err
 	}
 	if t.ToOrigin {
-		return partsByOrigin(ctx, rep, m, p, t)
+		return destinationsByOrigin(ctx, rep, m, p, t)
 	}
 
-	part := restorePart{
+	dest := destination{
 		selection:    p,
-		dest:         t,
+		target:       t,
 		snapshotPath: tree.DiskPath(at),
 	}
 	if p.Entry.Type != snapshot.EntryTypeDirectory && !t.Scratch {
-		part.parent, err = tree.Find(ctx, rep, root, path.Dir(path.Clean("/"+at)))
+		dest.parent, err = tree.Find(ctx, rep, root, path.Dir(path.Clean("/"+at)))
 	}
 
-	return []restorePart{part}, err
+	return []destination{dest}, err
 }
 
 // selectEntries selects the entries to restore. For a restore to the origin, the selection starts
@@ -169,10 +168,11 @@ func selectEntries(
 	return tree.Select(ctx, rep, root, "/", only)
 }
 
-// restorePart is the part of a restore that goes to one directory.
-type restorePart struct {
+// destination is a target directory with the entries that are restored into it. A restore to the origin
+// has one for each source path.
+type destination struct {
 	selection *tree.Selection
-	dest      backup.Target
+	target    backup.Target
 	name      string // new name of a single file or link; empty for its own name
 
 	snapshotPath string      // its path in the snapshot, with the names on disk

@@ -17,19 +17,19 @@ import (
 
 // walkAll creates the directories and queues their content. The caller must close the returned
 // targets.
-func (r *restorer) walkAll(ctx context.Context, parts []restorePart) (targets []*target.Target, err error) {
-	for i, part := range parts {
-		part = r.followSourceLink(part)
-		out, err := r.openTarget(part)
+func (r *restorer) walkAll(ctx context.Context, destinations []destination) (targets []*target.Target, err error) {
+	for i, dest := range destinations {
+		dest = r.followSourceLink(dest)
+		out, err := r.openTarget(dest)
 		if err != nil {
 			return targets, err
 		}
 
 		targets = append(targets, out)
-		if part.selection.Entry.Type == snapshot.EntryTypeDirectory {
-			err = r.walkTarget(ctx, i, part, out)
+		if dest.selection.Entry.Type == snapshot.EntryTypeDirectory {
+			err = r.walkTarget(ctx, i, dest, out)
 		} else {
-			err = r.enqueueSingle(ctx, part, out)
+			err = r.enqueueSingle(ctx, dest, out)
 		}
 
 		if err != nil {
@@ -40,39 +40,42 @@ func (r *restorer) walkAll(ctx context.Context, parts []restorePart) (targets []
 	return targets, nil
 }
 
-// walkTarget walks the directory that is restored into a target. index is that of the part.
-func (r *restorer) walkTarget(ctx context.Context, index int, part restorePart, out *target.Target) error {
+// walkTarget walks the directory that is restored into a target. index is that of the destination.
+func (r *restorer) walkTarget(ctx context.Context, index int, dest destination, out *target.Target) error {
 	if !r.dryRun {
 		if err := r.removeWorkspace(ctx, out); err != nil { // an attempt that crashed may have left it
 			return err
 		}
 	}
 
-	r.cutter = r.coordinator.newCutter(index, part, out)
+	if r.coordinator != nil {
+		r.cutter = r.coordinator.newCutter(index, dest, out)
+	}
+
 	defer func() {
 		r.walking.Wait() // the cutter and r.extraFiles belong to this target
 		r.cutter = nil
 	}()
 
-	return r.walkDir(ctx, part.selection, job{
-		entry: part.selection.Entry,
+	return r.walkDir(ctx, dest.selection, job{
+		entry: dest.selection.Entry,
 		dest:  out,
 		rel:   ".",
 	})
 }
 
 // enqueueSingle queues a single file or link.
-func (r *restorer) enqueueSingle(ctx context.Context, part restorePart, out *target.Target) error {
-	name := part.name
+func (r *restorer) enqueueSingle(ctx context.Context, dest destination, out *target.Target) error {
+	name := dest.name
 	if name == "" {
 		var err error
-		if name, err = tree.DiskName(part.selection.Entry.Name); err != nil {
+		if name, err = tree.DiskName(dest.selection.Entry.Name); err != nil {
 			return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
 		}
 	}
 
 	return r.enqueue(ctx, job{
-		entry: part.selection.Entry,
+		entry: dest.selection.Entry,
 		dest:  out,
 		rel:   name,
 	})
@@ -93,7 +96,9 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 	}
 
 	if err != nil {
-		if !r.reader.postpone(dir) {
+		if r.isReader() {
+			r.handover.addEntry(dir)
+		} else {
 			r.recordSubtreeFailure(dir, p, err)
 		}
 		return nil
@@ -128,9 +133,9 @@ func (r *restorer) walkChildren(
 	remaining := files + others - 1
 	last := ""
 
-	for part, err := range children {
+	for selected, err := range children {
 		if err != nil {
-			r.cutter.endRange()
+			r.skipInPlan()
 			if ctx.Err() == nil {
 				r.recordFailure(dir.job, err, max(remaining, 1))
 			}
@@ -138,29 +143,29 @@ func (r *restorer) walkChildren(
 			return context.Cause(ctx)
 		}
 
-		files, others, _ := part.Size()
+		files, others, _ := selected.Size()
 		remaining -= files + others
 
-		name, err := checkedName(part.Entry.Name, last)
-		last = part.Entry.Name
+		name, err := checkedName(selected.Entry.Name, last)
+		last = selected.Entry.Name
 		child := job{
-			entry:    part.Entry,
+			entry:    selected.Entry,
 			dest:     dir.dest,
 			rel:      path.Join(dir.rel, name),
 			inNewDir: dir.dir.New || vacated[name],
 		}
 
 		if err != nil {
-			r.cutter.endRange()
-			child.rel = path.Join(dir.rel, fmt.Sprintf("%q", part.Entry.Name))
-			r.recordSubtreeFailure(child, part, fmt.Errorf("%w: %w", backup.ErrCorrupt, err))
+			r.skipInPlan()
+			child.rel = path.Join(dir.rel, fmt.Sprintf("%q", selected.Entry.Name))
+			r.recordSubtreeFailure(child, selected, fmt.Errorf("%w: %w", backup.ErrCorrupt, err))
 			continue
 		}
 
-		if r.cutter.take(p, dir.dir, part) {
+		if r.cutter != nil && r.cutter.take(p, dir.dir, selected) {
 			continue
 		}
-		if err := r.walkEntry(ctx, part, child); err != nil {
+		if err := r.walkEntry(ctx, selected, child); err != nil {
 			return err
 		}
 	}

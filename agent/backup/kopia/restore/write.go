@@ -55,8 +55,7 @@ func (r *restorer) runWriter(ctx context.Context, abort context.CancelCauseFunc)
 		}
 	}()
 	for j := range r.queue {
-		hardLinked := j.entry.Attributes.LinkKey != ""
-		if ctx.Err() != nil || hardLinked && r.reader.postpone(j) || r.saveHardLink(j) {
+		if ctx.Err() != nil || r.saveHardLink(j) {
 			continue
 		}
 
@@ -65,7 +64,9 @@ func (r *restorer) runWriter(ctx context.Context, abort context.CancelCauseFunc)
 		switch {
 		case err != nil && (ctx.Err() != nil || isFatal(err)):
 			abort(err)
-		case err != nil && !r.reader.postpone(j):
+		case err != nil && r.isReader():
+			r.handover.addEntry(j)
+		case err != nil:
 			r.recordFailure(j, err, 1)
 		}
 	}

@@ -19,34 +19,12 @@ import (
 // don't leave kopia's workers idle.
 const batchesAtOnce = 4
 
-// BatchReader reads the entries of a huge directory. All names are those in the repository, sorted.
-type BatchReader interface {
-	// Prepare is called for one batch after the other, before its entries are read.
-	Prepare(names []string)
-	// Entries returns the entries of a batch. Several batches are read concurrently.
-	Entries(names []string) fs.DirectoryIterator
-	// Finish is called after kopia has stored a batch.
-	Finish(names []string)
-}
+// batchIterator returns the entries that kopia gets for a huge directory. kopia holds all entries of a
+// directory in memory, so it gets them in batches, as subdirectories that [tree.Batches] joins again.
+type batchIterator struct {
+	loader *entryLoader
+	names  *spill.Sorter // the names in the repository
 
-// BatchedDirectory is a huge directory.
-type BatchedDirectory struct {
-	Names    *spill.Sorter // the iterator closes it
-	Size     int           // names in a batch
-	Modified time.Time
-	Reader   BatchReader
-	Batches  *tree.Batches
-}
-
-// Iterate returns the entries that kopia gets for the directory.
-func (d BatchedDirectory) Iterate() fs.DirectoryIterator {
-	it := &iterator{BatchedDirectory: d, running: make(chan struct{}, batchesAtOnce)}
-	it.nextName, it.stop = iter.Pull2(d.Names.All())
-	return it
-}
-
-type iterator struct {
-	BatchedDirectory
 	nextName func() (string, error, bool)
 	stop     func()
 	lastName string
@@ -56,8 +34,15 @@ type iterator struct {
 	ended   bool
 }
 
+// newBatchIterator returns an iterator over the names in a sorter, which it closes.
+func newBatchIterator(loader *entryLoader, names *spill.Sorter) *batchIterator {
+	it := &batchIterator{loader: loader, names: names, running: make(chan struct{}, batchesAtOnce)}
+	it.nextName, it.stop = iter.Pull2(names.All())
+	return it
+}
+
 // Next returns the next batch, and after the last one the correction of the summary.
-func (it *iterator) Next(ctx context.Context) (fs.Entry, error) {
+func (it *batchIterator) Next(ctx context.Context) (fs.Entry, error) {
 	if it.ended {
 		return nil, nil // how kopia expects the end
 	}
@@ -77,11 +62,11 @@ func (it *iterator) Next(ctx context.Context) (fs.Entry, error) {
 		return nil, err
 	}
 
-	it.Reader.Prepare(names)
-	next := &directory{
-		entry:  entry{tree.BatchName(it.batches)},
-		parent: it,
-		names:  names,
+	it.loader.preload(names)
+	next := &batchDir{
+		virtualEntry: virtualEntry{tree.BatchName(it.batches)},
+		parent:       it,
+		names:        names,
 	}
 
 	it.batches++
@@ -91,9 +76,9 @@ func (it *iterator) Next(ctx context.Context) (fs.Entry, error) {
 
 // readNames returns the names of the next batch. A directory that changes while it is listed can
 // return a name twice.
-func (it *iterator) readNames() ([]string, error) {
+func (it *batchIterator) readNames() ([]string, error) {
 	var names []string
-	for len(names) < it.Size {
+	for size := max(it.loader.dir.reader.HugeFolder/batchesAtOnce, 1); len(names) < size; {
 		name, err, ok := it.nextName()
 		if !ok || err != nil {
 			return names, err
@@ -107,7 +92,7 @@ func (it *iterator) readNames() ([]string, error) {
 	return names, nil
 }
 
-func (it *iterator) waitForTurn(ctx context.Context) error {
+func (it *batchIterator) waitForTurn(ctx context.Context) error {
 	select {
 	case it.running <- struct{}{}:
 		return nil
@@ -117,7 +102,7 @@ func (it *iterator) waitForTurn(ctx context.Context) error {
 }
 
 // summaryCorrection waits for all batches and returns the last entry.
-func (it *iterator) summaryCorrection(ctx context.Context) (fs.Entry, error) {
+func (it *batchIterator) summaryCorrection(ctx context.Context) (fs.Entry, error) {
 	for range batchesAtOnce {
 		if err := it.waitForTurn(ctx); err != nil {
 			return nil, err
@@ -125,49 +110,54 @@ func (it *iterator) summaryCorrection(ctx context.Context) (fs.Entry, error) {
 	}
 
 	var newest fs.UTCTimestamp
-	if it.Batches.IsEmpty() { // the summary of an empty directory has its own time
-		newest = fs.UTCTimestampFromTime(it.Modified)
+	if it.loader.dir.batches.IsEmpty() { // the summary of an empty directory has its own time
+		newest = fs.UTCTimestampFromTime(it.loader.dir.modified)
 	}
 
 	stored := tree.BatchCorrection(it.batches, newest)
-	return &readyEntry{entry{stored.Name}, stored}, nil
+	return &summaryEntry{virtualEntry{stored.Name}, stored}, nil
 }
 
-func (it *iterator) Close() {
+func (it *batchIterator) Close() {
 	it.stop()
-	it.Names.Close()
+	it.names.Close()
 }
 
-// entry is an entry that doesn't exist on disk. Its time doesn't affect the summary.
-type entry struct{ name string }
+// virtualEntry is an entry that doesn't exist on disk. Its time doesn't affect the summary.
+type virtualEntry struct{ name string }
 
-func (e entry) Name() string              { return e.name }
-func (entry) Size() int64                 { return 0 }
-func (entry) Mode() os.FileMode           { return os.ModeDir }
-func (entry) ModTime() time.Time          { return time.Unix(0, 0) }
-func (entry) IsDir() bool                 { return true }
-func (entry) Sys() any                    { return nil }
-func (entry) Owner() fs.OwnerInfo         { return fs.OwnerInfo{} }
-func (entry) Device() fs.DeviceInfo       { return fs.DeviceInfo{} }
-func (entry) LocalFilesystemPath() string { return "" }
+func (e virtualEntry) Name() string              { return e.name }
+func (virtualEntry) Size() int64                 { return 0 }
+func (virtualEntry) Mode() os.FileMode           { return os.ModeDir }
+func (virtualEntry) ModTime() time.Time          { return time.Unix(0, 0) }
+func (virtualEntry) IsDir() bool                 { return true }
+func (virtualEntry) Sys() any                    { return nil }
+func (virtualEntry) Owner() fs.OwnerInfo         { return fs.OwnerInfo{} }
+func (virtualEntry) Device() fs.DeviceInfo       { return fs.DeviceInfo{} }
+func (virtualEntry) LocalFilesystemPath() string { return "" }
 
-// directory is a batch.
-type directory struct {
-	entry
-	parent *iterator
+// batchDir presents a batch to kopia as a subdirectory.
+type batchDir struct {
+	virtualEntry
+	parent *batchIterator
 	names  []string
 }
 
-func (*directory) SupportsMultipleIterations() bool { return false }
+func (*batchDir) SupportsMultipleIterations() bool { return false }
 
-func (*directory) Child(context.Context, string) (fs.Entry, error) { return nil, fs.ErrEntryNotFound }
+func (*batchDir) Child(context.Context, string) (fs.Entry, error) { return nil, fs.ErrEntryNotFound }
 
-func (d *directory) Iterate(context.Context) (fs.DirectoryIterator, error) {
-	return failingIterator{d.parent.Reader.Entries(d.names)}, nil
+func (d *batchDir) Iterate(context.Context) (fs.DirectoryIterator, error) {
+	onDisk := make([]string, len(d.names))
+	for i, name := range d.names {
+		onDisk[i], _ = tree.DiskName(name) // it came from the disk
+	}
+
+	return failingIterator{d.parent.loader.entries(onDisk)}, nil
 }
 
-func (d *directory) Close() {
-	d.parent.Reader.Finish(d.names)
+func (d *batchDir) Close() {
+	d.parent.loader.forget(d.names)
 	<-d.parent.running
 }
 
@@ -184,19 +174,22 @@ func (it failingIterator) Next(ctx context.Context) (fs.Entry, error) {
 	return e, err
 }
 
-// readyEntry is a file for kopia, which takes its directory entry as it is.
-type readyEntry struct {
-	entry
+// summaryEntry corrects the summary of a huge directory, in which kopia has counted the batches as
+// directories. It is a file to kopia, which takes its directory entry as it is.
+type summaryEntry struct {
+	virtualEntry
 	stored *snapshot.DirEntry
 }
 
-func (*readyEntry) Open(context.Context) (fs.Reader, error) { return nil, errors.ErrUnsupported }
-func (*readyEntry) Close()                                  {}
+func (*summaryEntry) Open(context.Context) (fs.Reader, error) { return nil, errors.ErrUnsupported }
+func (*summaryEntry) Close()                                  {}
 
-func (e *readyEntry) DirEntryOrNil(context.Context) (*snapshot.DirEntry, error) { return e.stored, nil }
+func (e *summaryEntry) DirEntryOrNil(context.Context) (*snapshot.DirEntry, error) {
+	return e.stored, nil
+}
 
 var (
-	_ fs.Directory              = (*directory)(nil)
-	_ fs.File                   = (*readyEntry)(nil)
-	_ snapshot.HasDirEntryOrNil = (*readyEntry)(nil)
+	_ fs.Directory              = (*batchDir)(nil)
+	_ fs.File                   = (*summaryEntry)(nil)
+	_ snapshot.HasDirEntryOrNil = (*summaryEntry)(nil)
 )

@@ -70,7 +70,7 @@ func (s *reader) rootAttributes() attributes.Root {
 	}
 
 	if s.top != nil { // kopia closes it only after it is stored
-		s.top.settleDoubts(0)
+		s.top.recheckUnreadable(0)
 	}
 
 	skipped := s.unreadable()

@@ -33,19 +33,19 @@ func (n *diskNode) warnOfDatabase() {
 	file, isLog := strings.CutSuffix(n.diskName, "-wal")
 
 	switch {
-	case !isServer && !isLog, n.source.writer == nil, from.origin != path.Clean(from.path):
+	case !isServer && !isLog, n.reader.onlyCounts(), from.origin != path.Clean(from.path):
 	case isServer && n.hasNeighbour(server.running):
-		n.source.warn(n.parent.rel, fmt.Sprintf("a database server runs in this folder, "+advice, server.name))
+		n.reader.warn(n.parent.rel, fmt.Sprintf("a database server runs in this folder, "+advice, server.name))
 	case isLog && n.size > 0 && time.Since(n.modified) < liveLogAge && n.hasNeighbour(file+"-shm"):
-		n.source.warn(strings.TrimSuffix(n.snapshotPath(), "-wal"),
+		n.reader.warn(strings.TrimSuffix(n.snapshotPath(), "-wal"),
 			fmt.Sprintf("a program writes to this database, "+advice, "SQLite"))
 	}
 }
 
 // hasNeighbour reports whether the directory of the entry has a name.
 func (n *diskNode) hasNeighbour(name string) bool {
-	n.lane().enter()
-	defer n.lane().leave()
+	n.limiter().acquire()
+	defer n.limiter().release()
 
 	var st unix.Stat_t
 	return unix.Fstatat(int(n.fd.Fd()), name, &st, unix.AT_SYMLINK_NOFOLLOW) == nil

@@ -51,7 +51,7 @@ func (n *node) Close()                      {}
 // or moving directories above it has no effect.
 type diskNode struct {
 	node
-	source   *reader
+	reader   *reader
 	parent   *dirNode // nil for a source path itself
 	fd       *os.File // the parent directory, open until all of it is done
 	diskName string   // name in that directory
@@ -85,7 +85,7 @@ func (n *diskNode) applyStat(st *unix.Stat_t) {
 // openFD opens the file without following links. Otherwise users with write access to a
 // directory could replace a file with a link to another user's file.
 func (n *diskNode) openFD(flags int) (fd int, err error) {
-	n.lane().timed(func() {
+	n.limiter().timed(func() {
 		fd, err = unix.Openat(int(n.fd.Fd()), n.diskName, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_CLOEXEC|flags, 0)
 	})
 
@@ -99,8 +99,8 @@ func (n *diskNode) openFD(flags int) (fd int, err error) {
 // entryAt returns the entry for a file of any type on disk.
 func (s *reader) entryAt(in *dirNode, fd *os.File, diskName, name string) (fs.Entry, error) {
 	n := s.nodeAt(in, fd, diskName, name)
-	n.lane().enter()
-	defer n.lane().leave()
+	n.limiter().acquire()
+	defer n.limiter().release()
 
 	var st unix.Stat_t
 	if err := unix.Fstatat(int(fd.Fd()), diskName, &st, unix.AT_SYMLINK_NOFOLLOW); err != nil {
@@ -113,7 +113,7 @@ func (s *reader) entryAt(in *dirNode, fd *os.File, diskName, name string) (fs.En
 // nodeAt returns the node for a name, still without its properties.
 func (s *reader) nodeAt(in *dirNode, fd *os.File, diskName, name string) diskNode {
 	n := diskNode{
-		source:   s,
+		reader:   s,
 		parent:   in,
 		fd:       fd,
 		diskName: diskName,
@@ -136,7 +136,7 @@ func (n *diskNode) statError(err error) error {
 // newEntry returns the entry for a node with the given state.
 func (s *reader) newEntry(n diskNode, st *unix.Stat_t) fs.Entry {
 	n.applyStat(st)
-	if s.writer != nil {
+	if !s.onlyCounts() {
 		s.recordListed(inodeOf(st))
 	}
 
@@ -161,14 +161,16 @@ func (s *reader) newEntry(n diskNode, st *unix.Stat_t) fs.Entry {
 // dirNode is a directory. Its entries must not be used after it was closed.
 type dirNode struct {
 	diskNode
-	rel       string // path in the snapshot
-	opened    *os.File
-	previous  previousDirs // entries of the directory in earlier snapshots
-	record    *tree.DirAttributes
-	batches   *tree.Batches // nil unless it is huge
-	doubts    doubts
-	once      sync.Once
-	published atomic.Pointer[node] // properties for kopia, which also reads them while the directory is being opened
+	rel             string // path in the snapshot
+	opened          *os.File
+	previous        previousVersions    // entries of the directory in earlier snapshots
+	entryAttributes *tree.DirAttributes // collected until the directory is stored
+	batches         *tree.Batches       // nil unless it is huge
+	unreadable      unreadableEntries
+	once            sync.Once
+
+	// published are the properties for kopia, which also reads them while the directory is being opened.
+	published atomic.Pointer[node]
 
 	sourcePath         *sourcePath // the source path that it belongs to
 	relToSource        string      // the directory's path relative to sourcePath
@@ -210,55 +212,55 @@ func (d *dirNode) iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 		return nil, err
 	}
 
-	more := d.readNames
-	names, err := more()
+	readMore := d.readNames
+	names, err := readMore()
 	if errors.Is(err, io.EOF) {
-		more = nil
+		readMore = nil
 	} else if err != nil {
 		return nil, err
 	}
 
-	if d.source.skipContent(d, names) {
+	if d.reader.skipContent(d, names) {
 		return fs.StaticIterator(nil, nil), nil
 	}
 
-	if d.source.writer != nil {
-		d.source.recordOpened(found, inodeOf(&d.stat))
-		d.source.recordDir(d)
+	if !d.reader.onlyCounts() {
+		d.reader.recordOpened(found, inodeOf(&d.stat))
+		d.reader.recordDir(d)
 		if err := d.waitIfLarge(ctx, names); err != nil {
 			return nil, err
 		}
 
-		d.source.loadPrevious(ctx, d)
-		return d.listEntries(ctx, names, more)
+		d.reader.loadPrevious(ctx, d)
+		return d.listEntries(ctx, names, readMore)
 	}
 
-	return d.admit(newDirIterator(d, names, more)), nil
+	return d.withTickets(newDirIterator(d, names, readMore)), nil
 }
 
 // open opens the directory and records its attributes.
 func (d *dirNode) open() error {
-	lane := d.lane() // a mount point may belong to another one afterwards
-	lane.enter()
-	defer lane.leave()
+	limiter := d.limiter() // a mount point may have another limiter once it is open
+	limiter.acquire()
+	defer limiter.release()
 
 	fd, err := d.openFD(unix.O_DIRECTORY)
 	if err != nil {
-		if d.source.writer != nil {
-			d.source.recordVanished(inodeOf(&d.stat))
+		if !d.reader.onlyCounts() {
+			d.reader.recordVanished(inodeOf(&d.stat))
 		}
 		return err
 	}
 
 	d.opened = os.NewFile(uintptr(fd), d.diskName)
-	return d.source.enterDir(d)
+	return d.reader.enterDir(d)
 }
 
 // Close closes the directory after everything in it was read.
 func (d *dirNode) Close() {
 	d.once.Do(func() {
-		d.settleDoubts(0)
-		d.source.leaveDir(d)
+		d.recheckUnreadable(0)
+		d.reader.leaveDir(d)
 		if d.opened != nil {
 			_ = d.opened.Close() // it was only read from
 		}
@@ -276,7 +278,7 @@ func (f *fileNode) Open(context.Context) (fs.Reader, error) { return nil, errors
 
 // DirEntryOrNil returns the file's entry and stores its content if necessary.
 func (f *fileNode) DirEntryOrNil(ctx context.Context) (*snapshot.DirEntry, error) {
-	return f.source.fileEntry(ctx, f)
+	return f.reader.fileEntry(ctx, f)
 }
 
 // kindOf returns the name of a special file's type.
@@ -299,26 +301,26 @@ func (s *specialNode) Open(context.Context) (fs.Reader, error) { return nil, err
 
 // DirEntryOrNil stores an empty file with the type in its attributes.
 func (s *specialNode) DirEntryOrNil(context.Context) (*snapshot.DirEntry, error) {
-	return s.source.storeSpecial(s)
+	return s.reader.storeSpecial(s)
 }
 
 type linkNode struct{ diskNode }
 
 // Readlink returns the target of the link and records its attributes.
 func (l *linkNode) Readlink(context.Context) (string, error) {
-	l.lane().enter()
-	defer l.lane().leave()
+	l.limiter().acquire()
+	defer l.limiter().release()
 
 	buf := make([]byte, max(l.stat.Size+1, 256))
 	for {
 		n, err := unix.Readlinkat(int(l.fd.Fd()), l.diskName, buf)
 		if err != nil {
-			l.source.recordVanished(inodeOf(&l.stat))
+			l.reader.recordVanished(inodeOf(&l.stat))
 			return "", l.readError(&os.PathError{Op: "readlink", Path: l.snapshotPath(), Err: err})
 		}
 
 		if n < len(buf) {
-			l.source.recordAttributes(&l.diskNode, l.source.attributesByName(&l.diskNode))
+			l.reader.recordAttributes(&l.diskNode, l.reader.attributesByName(&l.diskNode))
 			return string(buf[:n]), nil
 		}
 

@@ -70,7 +70,7 @@ func (s *reader) skipContent(d *dirNode, names []string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.skipped = append(s.skipped, Skipped{Path: d.rel, Origin: d.origin(), Reason: string(why)})
+	s.skipped = append(s.skipped, SkippedFolder{Path: d.rel, Origin: d.origin(), Reason: string(why)})
 	d.onlyForNestedPaths = d.sourcePath.includesBelow(d.relToSource)
 
 	return !d.onlyForNestedPaths
@@ -80,8 +80,8 @@ func (s *reader) skipContent(d *dirNode, names []string) bool {
 func (s *reader) whyLeftOut(d *dirNode, names []string) skipReason {
 	fd := int(d.opened.Fd())
 	if d.stat.Dev != d.parent.stat.Dev || d.stat.Ino == placeholderInode { // only then it asks the file system
-		d.lane().enter()
-		defer d.lane().leave()
+		d.limiter().acquire()
+		defer d.limiter().release()
 	}
 
 	switch {

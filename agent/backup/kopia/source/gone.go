@@ -21,20 +21,21 @@ import (
 var ErrLeftOut = errors.New("left out")
 
 const (
-	// maxDoubts is how many names a directory collects before it is listed again early.
-	maxDoubts = 100_000
+	// maxUnreadable is how many names a directory collects before it is listed again early.
+	maxUnreadable = 100_000
 	// maxListings is how often a directory is listed again while it keeps changing. Names such as those
 	// of lock files come and go between a listing and a lookup.
 	maxListings = 3
 )
 
-// doubts are the entries of a directory that may have been deleted.
-type doubts struct {
+// unreadableEntries are the entries of a directory that were listed, but not found afterwards. They may
+// have been deleted.
+type unreadableEntries struct {
 	mu     sync.Mutex
-	byName map[string]doubt
+	byName map[string]unreadableEntry
 }
 
-type doubt struct {
+type unreadableEntry struct {
 	warning backup.Warning // applies unless the entry was deleted
 	changed unix.Timespec  // the entry's change time; zero if the lookup failed
 }
@@ -44,11 +45,11 @@ func isGone(err error) bool { return errors.Is(err, os.ErrNotExist) || errors.Is
 
 // readError returns the error for kopia after the entry couldn't be read. err may be nil.
 func (n *diskNode) readError(err error) error {
-	if !isGone(err) || n.parent == nil || n.source.writer == nil {
+	if !isGone(err) || n.parent == nil || n.reader.onlyCounts() {
 		return err
 	}
 
-	if !n.source.IsPart {
+	if !n.reader.IsPart {
 		n.warnUnlessDeleted(n.unread(err))
 	}
 	return ErrLeftOut
@@ -62,78 +63,78 @@ func (n *diskNode) unread(err error) backup.Warning {
 // attributesFailed reports that the entry is stored without some of its attributes.
 func (n *diskNode) attributesFailed(path string, err error) {
 	w := backup.Warning{Path: path, Reason: provider.Reason(err), Partial: true}
-	if isGone(err) && !n.source.IsPart {
+	if isGone(err) && !n.reader.IsPart {
 		n.warnUnlessDeleted(w)
 	} else {
-		n.source.Warn(w)
+		n.reader.Warn(w)
 	}
 }
 
 // warnUnlessDeleted leaves a warning to the directory of the entry.
 func (n *diskNode) warnUnlessDeleted(w backup.Warning) {
 	if n.parent == nil {
-		n.source.Warn(w)
+		n.reader.Warn(w)
 		return
 	}
 
-	d := &n.parent.doubts
+	d := &n.parent.unreadable
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	if d.byName == nil {
-		d.byName = map[string]doubt{}
+		d.byName = map[string]unreadableEntry{}
 	}
-	d.byName[n.diskName] = doubt{w, n.stat.Ctim}
+	d.byName[n.diskName] = unreadableEntry{w, n.stat.Ctim}
 }
 
-// settleDoubts warns of the collected entries that the directory still lists, if they are more than
-// a number.
-func (d *dirNode) settleDoubts(moreThan int) {
-	d.doubts.mu.Lock()
-	count := len(d.doubts.byName)
-	d.doubts.mu.Unlock()
+// recheckUnreadable lists the directory again, and warns of the unreadable entries that it still has.
+// It does nothing unless it has collected more entries than moreThan.
+func (d *dirNode) recheckUnreadable(moreThan int) {
+	d.unreadable.mu.Lock()
+	count := len(d.unreadable.byName)
+	d.unreadable.mu.Unlock()
 
 	if count <= moreThan {
 		return
 	}
 
-	d.lane().enter() // first, because others hold the lane while they add a name
-	defer d.lane().leave()
-	d.doubts.mu.Lock()
-	defer d.doubts.mu.Unlock()
+	d.limiter().acquire() // first, because others hold the limiter while they add a name
+	defer d.limiter().release()
+	d.unreadable.mu.Lock()
+	defer d.unreadable.mu.Unlock()
 
-	open := d.doubts.byName
-	d.doubts.byName = nil
-	if err := d.dropDeleted(open); isGone(err) { // the directory itself may have been deleted
+	entries := d.unreadable.byName
+	d.unreadable.byName = nil
+	if err := d.dropDeleted(entries); isGone(err) { // the directory itself may have been deleted
 		d.warnUnlessDeleted(d.unread(err))
 		return
 	}
 
-	for _, entry := range open {
-		d.source.Meter.CountError()
-		d.source.Warn(entry.warning)
+	for _, entry := range entries {
+		d.reader.Meter.CountError()
+		d.reader.Warn(entry.warning)
 	}
 }
 
 // dropDeleted removes the entries that are gone, or whose names belong to new files.
-func (d *dirNode) dropDeleted(open map[string]doubt) error {
+func (d *dirNode) dropDeleted(entries map[string]unreadableEntry) error {
 	fd, last := int(d.opened.Fd()), d.stat.Ctim
 	for range maxListings {
-		listed, err := listedAmong(fd, open)
+		listed, err := listedAmong(fd, entries)
 		if err != nil {
 			return err
 		}
 
-		maps.DeleteFunc(open, func(name string, _ doubt) bool { return !listed[name] })
+		maps.DeleteFunc(entries, func(name string, _ unreadableEntry) bool { return !listed[name] })
 
 		var now unix.Stat_t
 		err = unix.Fstat(fd, &now)
-		if err != nil || now.Ctim == last || len(open) == 0 {
+		if err != nil || now.Ctim == last || len(entries) == 0 {
 			return err
 		}
 
 		last = now.Ctim
-		maps.DeleteFunc(open, func(name string, entry doubt) bool {
+		maps.DeleteFunc(entries, func(name string, entry unreadableEntry) bool {
 			var st unix.Stat_t
 			exists := unix.Fstatat(fd, name, &st, unix.AT_SYMLINK_NOFOLLOW) == nil
 			return exists && st.Ctim != entry.changed && st.Ctim.Nano() >= d.stat.Ctim.Nano()
@@ -144,7 +145,7 @@ func (d *dirNode) dropDeleted(open map[string]doubt) error {
 }
 
 // listedAmong lists an open directory, and returns those of the wanted names that it has.
-func listedAmong(dir int, wanted map[string]doubt) (map[string]bool, error) {
+func listedAmong(dir int, wanted map[string]unreadableEntry) (map[string]bool, error) {
 	fd, err := unix.Openat(dir, ".", unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, err

@@ -26,9 +26,9 @@ const (
 // dirIterator returns the entries of a directory in the order of their names in the listing. On a
 // remote file system, it lists and looks up names ahead. That has no effect until Next returns them.
 type dirIterator struct {
-	dir   *dirNode
-	names []string                 // listed, but not yet returned
-	more  func() ([]string, error) // returns further names, or io.EOF; nil after that
+	dir      *dirNode
+	names    []string   // listed, but not yet returned
+	readMore nameSource // nil after the last names
 
 	ahead   []*lookup // for the first of the names
 	listing chan nameBatch
@@ -49,10 +49,10 @@ type nameBatch struct {
 	err   error
 }
 
-// newDirIterator returns an iterator over names of an open directory, and over those that more
-// returns. more may be nil. The iterator must be closed before the directory.
-func newDirIterator(d *dirNode, names []string, more func() ([]string, error)) *dirIterator {
-	return &dirIterator{dir: d, names: names, more: more}
+// newDirIterator returns an iterator over names of an open directory, and over those that readMore
+// returns. readMore may be nil. The iterator must be closed before the directory.
+func newDirIterator(d *dirNode, names []string, readMore nameSource) *dirIterator {
+	return &dirIterator{dir: d, names: names, readMore: readMore}
 }
 
 // Next returns the next entry, or nil at the end.
@@ -81,12 +81,12 @@ func (it *dirIterator) Next(ctx context.Context) (fs.Entry, error) {
 
 // entry returns the entry for the result of a lookup in the directory, or nil if it is excluded.
 func (d *dirNode) entry(name string, st *unix.Stat_t, err error) fs.Entry {
-	d.settleDoubts(maxDoubts)
+	d.recheckUnreadable(maxUnreadable)
 
-	n := d.source.nodeAt(d, d.opened, name, name)
+	n := d.reader.nodeAt(d, d.opened, name, name)
 	if err != nil {
 		e := newUnreadableNode(name)
-		if d.source.excluded(d, name, e) {
+		if d.reader.excluded(d, name, e) {
 			return nil
 		}
 
@@ -94,8 +94,8 @@ func (d *dirNode) entry(name string, st *unix.Stat_t, err error) fs.Entry {
 		return e
 	}
 
-	e := d.source.newEntry(n, st)
-	if d.source.excluded(d, name, e) {
+	e := d.reader.newEntry(n, st)
+	if d.reader.excluded(d, name, e) {
 		return nil
 	}
 	if f, ok := e.(*fileNode); ok {
@@ -113,8 +113,8 @@ func (it *dirIterator) Close() {
 
 // list adds names until there are enough to look up, or no more.
 func (it *dirIterator) list(ctx context.Context) error {
-	ahead := it.dir.lane().ahead
-	for it.more != nil {
+	ahead := it.dir.limiter().ahead
+	for it.readMore != nil {
 		if ahead > 0 && it.listing == nil && len(it.names) <= ahead+readdirBatch {
 			it.listAhead(ctx)
 		}
@@ -126,14 +126,14 @@ func (it *dirIterator) list(ctx context.Context) error {
 
 		var batch nameBatch
 		if it.listing == nil {
-			batch.names, batch.err = it.more()
+			batch.names, batch.err = it.readMore()
 		} else {
 			batch, it.listing = <-it.listing, nil
 		}
 
 		it.names = append(it.names, batch.names...)
 		if errors.Is(batch.err, io.EOF) {
-			it.more = nil
+			it.readMore = nil
 		} else if batch.err != nil {
 			return batch.err
 		}
@@ -152,16 +152,16 @@ func (it *dirIterator) listAhead(ctx context.Context) {
 		defer func() { listing <- batch }()
 		defer provider.Recover(ctx, &batch.err)
 
-		batch.names, batch.err = it.more()
+		batch.names, batch.err = it.readMore()
 	})
 }
 
 // statFirst returns the state of the first name.
 func (it *dirIterator) statFirst(st *unix.Stat_t) error {
-	lane := it.dir.lane()
-	if lane.ahead == 0 {
-		lane.enter()
-		defer lane.leave()
+	limiter := it.dir.limiter()
+	if limiter.ahead == 0 {
+		limiter.acquire()
+		defer limiter.release()
 
 		return unix.Fstatat(int(it.dir.opened.Fd()), it.names[0], st, unix.AT_SYMLINK_NOFOLLOW)
 	}
@@ -183,29 +183,29 @@ func (it *dirIterator) statFirst(st *unix.Stat_t) error {
 
 // lookAhead starts the lookup of the first name, and further ones unless the source has enough.
 func (it *dirIterator) lookAhead() {
-	lane := it.dir.lane()
-	window := lane.ahead
-	if it.dir.source.writer == nil {
+	limiter := it.dir.limiter()
+	window := limiter.ahead
+	if it.dir.reader.onlyCounts() {
 		window = min(window, countAhead)
 	}
 
 	for len(it.ahead) < min(window, len(it.names)) {
-		if len(it.ahead) > 0 && int(lane.lookups.Load()) >= lane.ahead {
+		if len(it.ahead) > 0 && int(limiter.lookups.Load()) >= limiter.ahead {
 			return
 		}
 
 		name, l := it.names[len(it.ahead)], &lookup{done: make(chan struct{})}
 		it.ahead = append(it.ahead, l)
-		lane.lookups.Add(1)
+		limiter.lookups.Add(1)
 
 		it.running.Go(func() {
-			lane.enter()
+			limiter.acquire()
 			if !it.closed.Load() {
-				lane.timed(func() { l.err = it.dir.statRemote(name, &l.stat) })
+				limiter.timed(func() { l.err = it.dir.statRemote(name, &l.stat) })
 			}
-			lane.leave()
+			limiter.release()
 
-			lane.lookups.Add(-1)
+			limiter.lookups.Add(-1)
 			l.ended = time.Now()
 			close(l.done)
 		})
@@ -216,7 +216,7 @@ func (it *dirIterator) lookAhead() {
 // state of a directory or a small file is enough, because they are opened and asked again.
 func (d *dirNode) statRemote(name string, st *unix.Stat_t) error {
 	fd := int(d.opened.Fd())
-	if len(d.source.Previous) == 0 {
+	if len(d.reader.Previous) == 0 {
 		err := unix.Fstatat(fd, name, st, unix.AT_SYMLINK_NOFOLLOW|unix.AT_STATX_DONT_SYNC)
 		smallFile := st.Mode&unix.S_IFMT == unix.S_IFREG && st.Size < writerMemory
 		if err == nil && (smallFile || st.Mode&unix.S_IFMT == unix.S_IFDIR) {
@@ -229,8 +229,8 @@ func (d *dirNode) statRemote(name string, st *unix.Stat_t) error {
 
 // readNames returns the next batch of names of the open directory. The last batch comes with io.EOF.
 func (d *dirNode) readNames() ([]string, error) {
-	d.lane().enter()
-	defer d.lane().leave()
+	d.limiter().acquire()
+	defer d.limiter().release()
 
 	names, err := d.opened.Readdirnames(readdirBatch)
 	if err == nil && len(names) < readdirBatch {

@@ -34,7 +34,7 @@ const (
 type readLimits struct {
 	workers       int  // of kopia
 	hasRemote     bool // a part of the source may be remote
-	local, remote lane
+	local, remote ioLimiter
 
 	memory *semaphore.Weighted // bytes in object writers
 	writes tickets             // for passing data of small files to the repository
@@ -43,11 +43,11 @@ type readLimits struct {
 	largeDirs map[int]tickets // by depth
 }
 
-// lane has the limits for the local or the remote parts of a source.
-type lane struct {
-	limiter     *inflight.Limiter // the same in both lanes; nil if operations aren't limited
+// ioLimiter limits the operations on either the local or the remote file systems of a source.
+type ioLimiter struct {
+	inFlight    *inflight.Limiter // shared by the local and the remote limiter; nil if operations aren't limited
 	files, dirs tickets           // for entries that kopia works on; nil if its workers are the limit
-	ahead       int               // most lookups ahead of kopia; 0 in the local lane
+	ahead       int               // most lookups ahead of kopia; 0 for local file systems
 	lookups     atomic.Int32      // unfinished lookups ahead
 	monitor     *stall.Monitor    // each operation is progress, even if it completes no file
 }
@@ -66,8 +66,8 @@ func (s *Source) Workers() int { return s.reader.limits.workers }
 
 func newReadLimits(maxReads, parallel int, hasRemote bool) *readLimits {
 	parallel = cmp.Or(parallel, runtime.NumCPU()+1)
-	limiter := inflight.NewLimiter(maxReads)
-	ceiling := limiter.Ceiling()
+	inFlight := inflight.NewLimiter(maxReads)
+	ceiling := inFlight.Ceiling()
 
 	l := &readLimits{
 		workers:   parallel,
@@ -77,12 +77,12 @@ func newReadLimits(maxReads, parallel int, hasRemote bool) *readLimits {
 		largeDirs: map[int]tickets{},
 	}
 
-	l.remote.limiter = limiter
+	l.remote.inFlight = inFlight
 	l.remote.files, l.remote.dirs = make(tickets, 2*ceiling), make(tickets, ceiling)
 	l.remote.ahead = 2 * ceiling
 
 	if maxReads > 0 {
-		l.local.limiter = limiter
+		l.local.inFlight = inFlight
 	}
 
 	if hasRemote {
@@ -114,31 +114,31 @@ func (s *Source) mayBeRemote() bool {
 	return false
 }
 
-// lane returns the limits for a node.
-func (n *diskNode) lane() *lane {
+// limiter returns the limiter for the file system of a node.
+func (n *diskNode) limiter() *ioLimiter {
 	if n.remote {
-		return &n.source.limits.remote
+		return &n.reader.limits.remote
 	}
-	return &n.source.limits.local
+	return &n.reader.limits.local
 }
 
-// enter waits until the caller may use the source, for one operation after the other. The caller
-// must call leave before it enters again or waits for a ticket.
-func (l *lane) enter() {
-	if l.limiter != nil {
-		l.limiter.Acquire()
+// acquire waits until the caller may use the source, for one operation after the other. The caller must
+// call release before it calls acquire again or waits for a ticket.
+func (l *ioLimiter) acquire() {
+	if l.inFlight != nil {
+		l.inFlight.Acquire()
 	}
 }
 
-func (l *lane) leave() {
+func (l *ioLimiter) release() {
 	l.monitor.Moved()
-	if l.limiter != nil {
-		l.limiter.Release()
+	if l.inFlight != nil {
+		l.inFlight.Release()
 	}
 }
 
-// timed calls an operation, and adapts the limit to its latency if the lane is remote.
-func (l *lane) timed(operation func()) {
+// timed calls an operation, and adapts the limit to its latency if the file system is remote.
+func (l *ioLimiter) timed(operation func()) {
 	if l.ahead == 0 {
 		operation()
 		return
@@ -146,7 +146,7 @@ func (l *lane) timed(operation func()) {
 
 	began := time.Now()
 	operation()
-	l.limiter.Observe(time.Since(began))
+	l.inFlight.Observe(time.Since(began))
 }
 
 // forEach calls lookUp for 0 to n-1. If the source may be remote, it does so in parallel, within the
@@ -154,9 +154,9 @@ func (l *lane) timed(operation func()) {
 func (l *readLimits) forEach(n int, lookUp func(i int)) {
 	if !l.hasRemote {
 		for i := range n {
-			l.local.enter()
+			l.local.acquire()
 			lookUp(i)
-			l.local.leave()
+			l.local.release()
 		}
 
 		return
@@ -164,12 +164,12 @@ func (l *readLimits) forEach(n int, lookUp func(i int)) {
 
 	var next atomic.Int64
 	var running sync.WaitGroup
-	for range min(n, l.remote.limiter.Ceiling()) {
+	for range min(n, l.remote.inFlight.Ceiling()) {
 		running.Go(func() {
 			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
-				l.remote.enter()
+				l.remote.acquire()
 				lookUp(i)
-				l.remote.leave()
+				l.remote.release()
 			}
 		})
 	}

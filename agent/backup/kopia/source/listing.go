@@ -20,79 +20,69 @@ const spillBytesPerEntry = 400
 // spillBytes returns how much memory a list may use before it goes to a temporary file.
 func (o Options) spillBytes() int { return o.HugeFolder * spillBytesPerEntry }
 
-// listEntries lists the rest of an open directory, and returns its entries for kopia. more returns
-// the names after the given ones; it is nil if there are none.
-func (d *dirNode) listEntries(
-	ctx context.Context,
-	names []string,
-	more func() ([]string, error),
-) (fs.DirectoryIterator, error) {
-	s := d.source
-	sorter := spill.NewSorter(s.TempDir, s.spillBytes())
-	names, huge, err := d.listNames(ctx, names, more, sorter)
+// nameSource returns the next names of an open directory. The last ones come with [io.EOF].
+type nameSource func() ([]string, error)
+
+// listEntries lists the rest of an open directory, and returns its entries for kopia. first are the
+// names that were read already. readMore is nil if the directory has no others.
+func (d *dirNode) listEntries(ctx context.Context, first []string, readMore nameSource) (fs.DirectoryIterator, error) {
+	sorter := spill.NewSorter(d.reader.TempDir, d.reader.spillBytes())
+	names, isHuge, err := d.listNames(ctx, first, readMore, sorter)
 	if err != nil {
 		sorter.Close()
 		return nil, err
 	}
 
-	reader := batchReader{d, d.readyEntries(ctx)}
-	if huge {
-		d.batches = d.record.UseBatches(s.TempDir)
-		return BatchedDirectory{
-			Names:    sorter,
-			Size:     max(s.HugeFolder/batchesAtOnce, 1),
-			Modified: d.modified,
-			Reader:   reader,
-			Batches:  d.batches,
-		}.Iterate(), nil
+	loader := &entryLoader{dir: d, finished: d.finishedEntries(ctx)}
+	if isHuge {
+		d.batches = d.entryAttributes.UseBatches(d.reader.TempDir)
+		return newBatchIterator(loader, sorter), nil
 	}
 
-	if d.previous.HasHuge() || reader.ready != nil {
+	if d.previous.HasHuge() || loader.finished != nil {
 		stored := make([]string, len(names))
 		for i, name := range names {
 			stored[i] = tree.StoredName(name)
 		}
 
 		slices.Sort(stored)
-		reader.Prepare(stored)
+		loader.preload(stored)
 	}
 
-	return reader.entriesOnDisk(names), nil
+	return loader.entries(names), nil
 }
 
-// listNames returns all names of the directory. If it is huge, it adds their stored names to the
-// sorter instead.
+// listNames returns all names of the directory that this node has to read. If they are too many for
+// the memory, the directory is huge, and listNames adds them to the sorter instead.
 func (d *dirNode) listNames(
-	ctx context.Context,
-	next []string,
-	more func() ([]string, error),
-	sorter *spill.Sorter,
-) (names []string, huge bool, err error) {
+	ctx context.Context, listed []string, readMore nameSource, sorter *spill.Sorter,
+) (names []string, isHuge bool, err error) {
 	for {
-		names = append(names, d.ownNames(next)...)
-		if huge = huge || len(names) > d.source.HugeFolder; huge {
-			if err := d.sortNames(ctx, names, sorter); err != nil {
+		names = append(names, d.namesInPart(listed)...)
+		isHuge = isHuge || len(names) > d.reader.HugeFolder
+		if isHuge {
+			if err := d.addToSorter(ctx, names, sorter); err != nil {
 				return nil, true, err
 			}
 			names = names[:0]
 		}
 
-		if more == nil {
-			return names, huge, nil
+		if readMore == nil {
+			return names, isHuge, nil
 		}
 
-		next, err = more()
+		listed, err = readMore()
 		if errors.Is(err, io.EOF) {
-			more = nil
+			readMore = nil
 		} else if err != nil {
-			return nil, huge, err
+			return nil, isHuge, err
 		}
 	}
 }
 
-// sortNames adds names of a huge directory to the sorter, unless the backup has to stop.
-func (d *dirNode) sortNames(ctx context.Context, names []string, sorter *spill.Sorter) error {
-	if d.source.Stopping() || ctx.Err() != nil {
+// addToSorter adds names of a huge directory to the sorter, unless the backup has to stop.
+func (d *dirNode) addToSorter(ctx context.Context, names []string, sorter *spill.Sorter) error {
+	if d.reader.Stopping() || ctx.Err() != nil {
 		return backup.ErrCanceled
 	}
 
@@ -106,34 +96,33 @@ func (d *dirNode) sortNames(ctx context.Context, names []string, sorter *spill.S
 	return nil
 }
 
-// batchReader implements [BatchReader].
-type batchReader struct {
-	dir   *dirNode
-	ready *readyEntries // nil if other parts have finished none
+// entryLoader turns the names of a directory into entries for kopia: all at once, or one batch of a
+// huge directory after the other.
+type entryLoader struct {
+	dir      *dirNode
+	finished *finishedEntries // nil unless parts of a divided backup have stored entries of the directory
 }
 
-func (b batchReader) Prepare(names []string) {
-	b.dir.previous.Load(b.ready.Load(names))
+// preload loads what the repository has for some names: the entries that parts have finished, and for
+// the other names those of earlier snapshots. The names are in their stored form. They must be sorted,
+// and follow those of the previous call.
+func (l *entryLoader) preload(storedNames []string) {
+	unfinished := l.finished.Load(storedNames)
+	l.dir.previous.Load(unfinished)
 }
 
-func (b batchReader) Entries(names []string) fs.DirectoryIterator {
-	onDisk := make([]string, len(names))
-	for i, name := range names {
-		onDisk[i], _ = tree.DiskName(name) // it came from the disk
-	}
-
-	return b.entriesOnDisk(onDisk)
+// entries returns the entries with some names. Finished entries need no lookup on the disk. It is safe
+// for concurrent use.
+func (l *entryLoader) entries(diskNames []string) fs.DirectoryIterator {
+	finished, unfinished := l.finished.Take(diskNames)
+	fromDisk := l.dir.withTickets(newDirIterator(l.dir, unfinished, nil))
+	return &prependingIterator{DirectoryIterator: fromDisk, first: finished}
 }
 
-// entriesOnDisk returns the entries with some names on disk. It doesn't look up those that are ready.
-func (b batchReader) entriesOnDisk(names []string) fs.DirectoryIterator {
-	ready, rest := b.ready.Take(names)
-	return prependReady(ready, b.dir.admit(newDirIterator(b.dir, rest, nil)))
-}
-
-func (b batchReader) Finish(names []string) {
-	b.dir.previous.Forget(names)
-	for _, name := range names {
-		b.dir.record.Delete(name)
+// forget frees the memory for some names after kopia has stored their batch.
+func (l *entryLoader) forget(storedNames []string) {
+	l.dir.previous.Forget(storedNames)
+	for _, name := range storedNames {
+		l.dir.entryAttributes.Delete(name)
 	}
 }

@@ -90,7 +90,7 @@ func openPaths(s fsm.Source, partRoots *[]exclude.Root) (*Source, error) {
 
 	src.planned = src.plannedCoverage(s, roots)
 	src.reader.coverage = src.planned
-	src.view = sync.OnceValue(src.newView)
+	src.inspector = sync.OnceValue(src.newInspector)
 
 	return src, nil
 }

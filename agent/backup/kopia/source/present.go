@@ -15,8 +15,8 @@ func (s *Source) CheckPresent() error {
 	}
 
 	limits := s.reader.limits
-	limits.remote.enter()
-	defer limits.remote.leave()
+	limits.remote.acquire()
+	defer limits.remote.release()
 
 	// os.File would answer a second call from its buffer.
 	top := s.sourcePaths[0]

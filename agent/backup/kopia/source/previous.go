@@ -18,7 +18,7 @@ func (s *reader) loadPrevious(ctx context.Context, d *dirNode) {
 	if d.rel == "." {
 		d.previous = s.previousRoots
 	} else {
-		d.previous = readPreviousDirs(ctx, s.writer, s.previousEntries(&d.diskNode), s.HugeFolder)
+		d.previous = readPreviousVersions(ctx, s.writer, s.previousEntries(&d.diskNode), s.HugeFolder)
 	}
 }
 
@@ -30,22 +30,25 @@ func (s *reader) previousEntries(n *diskNode) []*tree.Entry {
 	return n.parent.previous.Pop(n.name)
 }
 
-// previousDirs are the versions of one directory. Pop and Forget are safe for concurrent use.
-type previousDirs []*version
+// previousVersions are the versions that one directory has in earlier snapshots. A backup looks there
+// for files that haven't changed. Pop and Forget are safe for concurrent use.
+type previousVersions []*dirVersion
 
-// version is a directory in one snapshot.
-type version struct {
+// dirVersion is a directory in one earlier snapshot.
+type dirVersion struct {
 	mu      sync.Mutex
 	entries map[string]*tree.Entry // of a huge directory, only those that Load has read
 
-	huge *hugeDir // nil if the directory is in memory
+	huge *hugeVersion // nil if the directory is in memory
 }
 
-// readPreviousDirs opens the directories among the entries that a path has in earlier snapshots. It holds those
-// with at most maxEntries entries in memory. Unreadable directories are skipped, so their files are
-// read again.
-func readPreviousDirs(ctx context.Context, rep repo.Repository, earlier []*tree.Entry, maxEntries int) previousDirs {
-	var all previousDirs
+// readPreviousVersions opens the directories among the entries that a path has in earlier snapshots. It
+// holds those with at most maxEntries entries in memory. Unreadable directories are skipped, so their
+// files are read again.
+func readPreviousVersions(
+	ctx context.Context, rep repo.Repository, earlier []*tree.Entry, maxEntries int,
+) previousVersions {
+	var all previousVersions
 	var seen []object.ID
 	for _, e := range earlier {
 		if e.Type != snapshot.EntryTypeDirectory || slices.Contains(seen, e.ObjectID) {
@@ -61,8 +64,8 @@ func readPreviousDirs(ctx context.Context, rep repo.Repository, earlier []*tree.
 	return slices.DeleteFunc(slices.Clone(all), all.isSuperseded)
 }
 
-func readVersion(ctx context.Context, rep repo.Repository, dir *tree.Entry, maxEntries int) (*version, error) {
-	v := &version{entries: map[string]*tree.Entry{}}
+func readVersion(ctx context.Context, rep repo.Repository, dir *tree.Entry, maxEntries int) (*dirVersion, error) {
+	v := &dirVersion{entries: map[string]*tree.Entry{}}
 	first := ""
 	for e, err := range tree.Entries(ctx, rep, dir) {
 		if err != nil {
@@ -76,9 +79,9 @@ func readVersion(ctx context.Context, rep repo.Repository, dir *tree.Entry, maxE
 		v.entries[e.Name] = e
 		if len(v.entries) > maxEntries {
 			from := func(name string) iter.Seq2[*tree.Entry, error] { return tree.EntriesFrom(ctx, rep, dir, name) }
-			return &version{
+			return &dirVersion{
 				entries: map[string]*tree.Entry{},
-				huge: &hugeDir{
+				huge: &hugeVersion{
 					dir:   dir,
 					first: first,
 					from:  from,
@@ -93,20 +96,20 @@ func readVersion(ctx context.Context, rep repo.Repository, dir *tree.Entry, maxE
 // isSuperseded reports whether a version is a checkpoint of a huge directory, and another
 // checkpoint got further. Such directories are read in the order of their names, so the first adds
 // little.
-func (all previousDirs) isSuperseded(v *version) bool {
-	return v.huge.isUnfinished() && slices.ContainsFunc(all, func(other *version) bool {
+func (all previousVersions) isSuperseded(v *dirVersion) bool {
+	return v.huge.isUnfinished() && slices.ContainsFunc(all, func(other *dirVersion) bool {
 		return other.huge.isUnfinished() && other.huge.first == v.huge.first && other.huge.count() > v.huge.count()
 	})
 }
 
-// HasHuge reports whether a version needs calls of [previousDirs.Load].
-func (all previousDirs) HasHuge() bool {
-	return slices.ContainsFunc(all, func(v *version) bool { return v.huge != nil })
+// HasHuge reports whether a version needs calls of [previousVersions.Load].
+func (all previousVersions) HasHuge() bool {
+	return slices.ContainsFunc(all, func(v *dirVersion) bool { return v.huge != nil })
 }
 
 // Load reads the entries with some names from the huge versions. The names must be sorted, and
 // follow those of the previous call. After the first call, Pop finds only loaded names.
-func (all previousDirs) Load(names []string) {
+func (all previousVersions) Load(names []string) {
 	for _, v := range all {
 		if v.huge == nil {
 			continue
@@ -125,7 +128,7 @@ func (all previousDirs) Load(names []string) {
 }
 
 // Pop returns the entries with a name and forgets them, because each is needed once.
-func (all previousDirs) Pop(name string) []*tree.Entry {
+func (all previousVersions) Pop(name string) []*tree.Entry {
 	var found []*tree.Entry
 	for _, v := range all {
 		if e := v.pop(name); e != nil {
@@ -136,7 +139,7 @@ func (all previousDirs) Pop(name string) []*tree.Entry {
 	return found
 }
 
-func (v *version) pop(name string) *tree.Entry {
+func (v *dirVersion) pop(name string) *tree.Entry {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 
@@ -150,7 +153,7 @@ func (v *version) pop(name string) *tree.Entry {
 }
 
 // Forget frees the entries with names that won't be popped.
-func (all previousDirs) Forget(names []string) {
+func (all previousVersions) Forget(names []string) {
 	for _, v := range all {
 		v.mu.Lock()
 		for _, name := range names {
@@ -161,7 +164,7 @@ func (all previousDirs) Forget(names []string) {
 }
 
 // Close ends the reading of the huge versions.
-func (all previousDirs) Close() {
+func (all previousVersions) Close() {
 	for _, v := range all {
 		if v.huge != nil && v.huge.stop != nil {
 			v.huge.stop()
@@ -169,8 +172,9 @@ func (all previousDirs) Close() {
 	}
 }
 
-// hugeDir reads a stored directory once, in the order of its names. A read error ends it early.
-type hugeDir struct {
+// hugeVersion reads a version that is too large for the memory. It reads it once, in the order of its
+// names. A read error ends it early.
+type hugeVersion struct {
 	dir    *tree.Entry
 	first  string // its first name
 	from   func(name string) iter.Seq2[*tree.Entry, error]
@@ -182,7 +186,7 @@ type hugeDir struct {
 }
 
 // read returns the entries with some sorted names.
-func (h *hugeDir) read(names []string) []*tree.Entry {
+func (h *hugeVersion) read(names []string) []*tree.Entry {
 	var found []*tree.Entry
 	for _, name := range names {
 		if name < h.first {
@@ -207,7 +211,7 @@ func (h *hugeDir) read(names []string) []*tree.Entry {
 }
 
 // lookup searches for one name. It returns nil if there is no such entry or it can't be read.
-func (h *hugeDir) lookup(name string) *tree.Entry {
+func (h *hugeVersion) lookup(name string) *tree.Entry {
 	if name < h.first {
 		return nil
 	}
@@ -224,12 +228,12 @@ func (h *hugeDir) lookup(name string) *tree.Entry {
 
 // isUnfinished reports whether a checkpoint or a cancelled backup has stored the directory. It is
 // false for nil.
-func (h *hugeDir) isUnfinished() bool {
+func (h *hugeVersion) isUnfinished() bool {
 	return h != nil && h.dir.DirSummary != nil && h.dir.DirSummary.IncompleteReason != ""
 }
 
 // count returns the number of entries in the directory and below.
-func (h *hugeDir) count() int64 {
+func (h *hugeVersion) count() int64 {
 	files, others, _ := h.dir.TreeSize()
 	return files + others
 }

@@ -51,15 +51,15 @@ type fileSystem struct {
 	identity string // the type if it is shared, or else the machine and the device
 	share    string // such as server:/export; other nodes may know the server by another name
 	shared   bool
-	number   uint64 // see [View.FileSystemNumber]
+	number   uint64 // see [Inspector.FileSystemNumber]
 }
 
 // fileSystemOf describes the file system with a device number.
-func (v *View) fileSystemOf(device uint64) fileSystem {
-	v.mu.Lock()
-	defer v.mu.Unlock()
+func (ins *Inspector) fileSystemOf(device uint64) fileSystem {
+	ins.mu.Lock()
+	defer ins.mu.Unlock()
 
-	if known, ok := v.fileSystems[device]; ok {
+	if known, ok := ins.fileSystems[device]; ok {
 		return known
 	}
 
@@ -72,9 +72,9 @@ func (v *View) fileSystemOf(device uint64) fileSystem {
 		f.shared = true
 	}
 
-	if i := slices.IndexFunc(v.Tops, func(t Top) bool { return t.Device == device }); i >= 0 {
-		place = v.Tops[i].Name
-	} else if inside := v.pathsOf(mounts); len(inside) > 0 {
+	if i := slices.IndexFunc(ins.Paths, func(t OpenPath) bool { return t.Device == device }); i >= 0 {
+		place = ins.Paths[i].Name
+	} else if inside := ins.pathsOf(mounts); len(inside) > 0 {
 		place = inside[0]
 	}
 
@@ -82,23 +82,23 @@ func (v *View) fileSystemOf(device uint64) fileSystem {
 	hash.Write([]byte(place))
 	f.number = hash.Sum64()
 
-	if v.fileSystems == nil {
-		v.fileSystems = map[uint64]fileSystem{}
+	if ins.fileSystems == nil {
+		ins.fileSystems = map[uint64]fileSystem{}
 	}
 
-	v.fileSystems[device] = f
+	ins.fileSystems[device] = f
 	return f
 }
 
 // FileSystemNumber returns a replacement for a device number that is the same on all nodes. It is
 // derived from the first place where the file system appears in the source. Different file systems
 // have different numbers.
-func (v *View) FileSystemNumber(device uint64) uint64 { return v.fileSystemOf(device).number }
+func (ins *Inspector) FileSystemNumber(device uint64) uint64 { return ins.fileSystemOf(device).number }
 
 // IsShared reports whether a path of the source is on a file system that other machines can mount.
-func (v *View) IsShared() bool {
-	return slices.ContainsFunc(v.Tops, func(t Top) bool { return v.fileSystemOf(t.Device).shared })
+func (ins *Inspector) IsShared() bool {
+	return slices.ContainsFunc(ins.Paths, func(t OpenPath) bool { return ins.fileSystemOf(t.Device).shared })
 }
 
 // Mounts returns the sorted paths at which something is mounted inside the source now.
-func (v *View) Mounts() []string { return v.pathsOf(readMounts()) }
+func (ins *Inspector) Mounts() []string { return ins.pathsOf(readMounts()) }

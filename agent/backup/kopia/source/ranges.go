@@ -22,6 +22,62 @@ var (
 	errReplaced  = fmt.Errorf("%w: the file was replaced or has become shorter", backup.ErrNotFound)
 )
 
+// HugeFile is one state of a file that a divided backup reads in ranges, so that several readers can
+// work on it.
+type HugeFile struct {
+	Path              string
+	Inode             uint64
+	Size              int64
+	Changed, Modified int64 // in nanoseconds
+	RangeBytes        int64 // the size of all ranges but the last; 0 until it is chosen
+}
+
+// hugeFileOf describes the file at a path.
+func hugeFileOf(path string, st *unix.Stat_t, rangeBytes int64) HugeFile {
+	return HugeFile{
+		Path:       path,
+		Inode:      st.Ino,
+		Size:       st.Size,
+		Changed:    st.Ctim.Nano(),
+		Modified:   st.Mtim.Nano(),
+		RangeBytes: rangeBytes,
+	}
+}
+
+// Matches reports whether the file is still in this state.
+func (f HugeFile) Matches(st *unix.Stat_t) bool { return f == hugeFileOf(f.Path, st, f.RangeBytes) }
+
+// Precedes reports whether st is this state of the file or a later one.
+func (f HugeFile) Precedes(st *unix.Stat_t) bool {
+	return st.Mode&unix.S_IFMT == unix.S_IFREG && st.Ino == f.Inode && st.Ctim.Nano() >= f.Changed
+}
+
+// RangeCount returns the number of ranges.
+func (f HugeFile) RangeCount() int { return int((f.Size + f.RangeBytes - 1) / f.RangeBytes) }
+
+// FileRange is a range of a huge file.
+type FileRange struct {
+	HugeFile
+	Offset       int64
+	AllowChanges bool // it is read even if the file is in a later state
+}
+
+// Length returns the number of bytes in the range.
+func (r FileRange) Length() int64 { return min(r.RangeBytes, r.Size-r.Offset) }
+
+// StoredRange is the result of reading a range.
+type StoredRange struct {
+	Object  string // empty if it wasn't read
+	Changed bool   // the file was in another state before or after
+	Recent  bool   // the file had just changed, so the next backup must read it again
+}
+
+// JoinedFile is a huge file with the ranges that were read.
+type JoinedFile struct {
+	HugeFile
+	Ranges []StoredRange
+}
+
 // StoreRange stores a range of a huge file, instead of reading the source.
 func (s *Source) StoreRange(
 	ctx context.Context,
@@ -30,7 +86,7 @@ func (s *Source) StoreRange(
 	r FileRange,
 ) (StoredRange, error) {
 	s.reader.begin(ctx, w, o)
-	fd, err := s.View().Open(r.Path, unix.O_NONBLOCK)
+	fd, err := s.Inspector().Open(r.Path, unix.O_NONBLOCK)
 	if err != nil {
 		return StoredRange{}, fmt.Errorf("%w: %s: %w", backup.ErrSource, r.Path, err)
 	}
@@ -95,7 +151,7 @@ func (s *reader) postpone(f *fileNode, earlier *tree.Entry) bool {
 	}
 
 	rechecksOnePiece := earlier != nil && huge.RangeBytes == 0 && !s.Full
-	return !rechecksOnePiece && s.Share.Postpone(huge)
+	return !rechecksOnePiece && s.Divided.Postpone(huge)
 }
 
 // earlierRanges returns the ranges in which an unchanged file was stored, or nil. A recheck reads the

@@ -34,7 +34,7 @@ type reader struct {
 
 	writer        repo.RepositoryWriter
 	dirWriter     *tree.Writer              // writes the directories
-	previousRoots previousDirs              // root entries of earlier snapshots
+	previousRoots previousVersions          // root entries of earlier snapshots
 	emptyObject   func() (object.ID, error) // returns the ID of an empty object
 	top           *dirNode                  // the root, unless it is virtual
 	zeros         *zeroObjects
@@ -54,7 +54,7 @@ type reader struct {
 	coverage attributes.Coverage
 	parents  map[string]attributes.Parent
 
-	skipped []Skipped // directories whose content was left out
+	skipped []SkippedFolder // directories whose content was left out
 }
 
 // begin prepares for reading into a repository.
@@ -68,8 +68,8 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 	s.vanishedInodes = map[inodeID]bool{}
 
 	s.skipped = nil
-	for _, findings := range o.Adopted {
-		s.adopt(findings)
+	for _, summary := range o.PartSummaries {
+		s.addPartSummary(summary)
 	}
 
 	if s.began.IsZero() {
@@ -77,10 +77,13 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 	}
 
 	s.unchangedFiles.Store(0)
-	s.previousRoots = readPreviousDirs(ctx, w, o.Previous, o.HugeFolder)
+	s.previousRoots = readPreviousVersions(ctx, w, o.Previous, o.HugeFolder)
 	s.zeros = &zeroObjects{writer: w}
 	s.emptyObject = sync.OnceValues(func() (object.ID, error) { return storeData(ctx, w, nil) })
 }
+
+// onlyCounts reports whether the source is only listed to estimate its size, and nothing is stored.
+func (s *reader) onlyCounts() bool { return s.writer == nil }
 
 // enterDir prepares for reading a directory that was just opened.
 func (s *reader) enterDir(d *dirNode) error {
@@ -95,8 +98,8 @@ func (s *reader) enterDir(d *dirNode) error {
 		d.remote = inflight.IsRemote(int(d.opened.Fd()))
 	}
 
-	if s.writer == nil {
-		return nil // only the size of the source is estimated
+	if s.onlyCounts() {
+		return nil
 	}
 
 	a, err := attributes.OfFile(int(d.opened.Fd()), &st)
@@ -116,16 +119,16 @@ func (s *reader) enterDir(d *dirNode) error {
 		s.recordAttributes(&d.diskNode, a)
 	}
 
-	d.record = s.dirWriter.AttributesOf(d.rel)
+	d.entryAttributes = s.dirWriter.AttributesOf(d.rel)
 	return nil
 }
 
 // leaveDir drops the data about a directory after it was stored.
 func (s *reader) leaveDir(d *dirNode) {
-	if d.record != nil && s.Share != nil {
+	if d.entryAttributes != nil && s.Divided != nil {
 		s.reportDir(d)
 	}
-	if d.record != nil && d.rel != "." {
+	if d.entryAttributes != nil && d.rel != "." {
 		s.dirWriter.Drop(d.rel)
 	}
 	if d.batches != nil {
@@ -133,7 +136,7 @@ func (s *reader) leaveDir(d *dirNode) {
 	}
 
 	d.previous.Close()
-	d.previous, d.record = nil, nil
+	d.previous, d.entryAttributes = nil, nil
 }
 
 // warn adds a warning about an entry that is in the backup.
@@ -152,8 +155,8 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 	earlier := s.findUnchanged(ctx, f)
 
 	var ranges *JoinedFile
-	if s.Share != nil {
-		ranges = s.Share.Joined(f.snapshotPath())
+	if s.Divided != nil {
+		ranges = s.Divided.Joined(f.snapshotPath())
 	}
 
 	if earlier != nil && ranges == nil && !s.shouldRecheck() {
@@ -191,12 +194,12 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 // recordFile records the attributes of a regular file.
 func (s *reader) recordFile(f *fileNode, a attributes.Attributes) {
 	if s.IsPart && f.parent != nil {
-		s.Share.SawFile(f.parent.rel, f.name, &f.stat)
+		s.Divided.SawFile(f.parent.rel, f.name, &f.stat)
 	}
 
 	if f.stat.Nlink > 1 { // the key of a hard link needs another lookup
-		f.lane().enter()
-		defer f.lane().leave()
+		f.limiter().acquire()
+		defer f.limiter().release()
 	}
 
 	s.recordAttributes(&f.diskNode, a)
@@ -238,8 +241,8 @@ func (f *fileNode) unchanged(e *tree.Entry) bool {
 
 // storeSpecial stores a pipe, socket or device.
 func (s *reader) storeSpecial(n *specialNode) (*snapshot.DirEntry, error) {
-	n.lane().enter()
-	defer n.lane().leave()
+	n.limiter().acquire()
+	defer n.limiter().release()
 
 	a := s.attributesByName(&n.diskNode)
 	a.SpecialType = n.stat.Mode & unix.S_IFMT
@@ -268,12 +271,12 @@ func (s *reader) attributesByName(n *diskNode) attributes.Attributes {
 
 // recordAttributes records the attributes of an entry until its directory is stored.
 func (s *reader) recordAttributes(n *diskNode, a attributes.Attributes) {
-	a.LinkKey = attributes.LinkKey(int(n.fd.Fd()), n.diskName, &n.stat, s.source.view().FileSystemNumber)
+	a.LinkKey = attributes.LinkKey(int(n.fd.Fd()), n.diskName, &n.stat, s.source.inspector().FileSystemNumber)
 	s.owners.Add(n.owner.UserID, n.owner.GroupID, a.Xattrs)
 	if n.parent == nil {
 		s.dirWriter.AttributesOf(".").Set(n.name, a)
 	} else {
-		n.parent.record.Set(n.name, a)
+		n.parent.entryAttributes.Set(n.name, a)
 	}
 }
 

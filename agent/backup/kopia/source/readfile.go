@@ -54,8 +54,8 @@ func (s *reader) store(
 	}
 	defer free()
 
-	f.lane().enter()
-	defer f.lane().leave()
+	f.limiter().acquire()
+	defer f.limiter().release()
 
 	if s.Stopping() { // many files may have waited for their turn
 		return nil, attributes.Attributes{}, backup.ErrCanceled

@@ -31,7 +31,7 @@ type Source struct {
 	singleDir   bool       // the only path is a directory, which is the root of the snapshot
 	excludes    *exclude.List
 	planned     attributes.Coverage // as far as it is known before the source is read
-	view        func() *View
+	inspector   func() *Inspector
 	reader      *reader
 }
 
@@ -53,9 +53,9 @@ type Options struct {
 	// IsIntact reports whether the repository has all data of an object. It may be nil.
 	IsIntact func(context.Context, object.ID) bool
 
-	Share   Share      // nil unless the backup is divided
-	IsPart  bool       // this is not the join
-	Adopted []Findings // of the parts, for the join
+	Divided       DividedBackup // nil unless the backup is divided
+	IsPart        bool          // false for the join and for an undivided backup
+	PartSummaries []PartSummary // only for the join
 }
 
 // Open opens the paths of a source, or prepares its command.
@@ -85,8 +85,8 @@ func (s *Source) Begin(
 
 	s.reader.begin(ctx, w, o)
 	virtual, ok := root.(*virtualDir)
-	if ok && o.Share != nil {
-		s.reader.shareRoot(ctx, virtual)
+	if ok && o.Divided != nil {
+		s.reader.narrowRoot(ctx, virtual)
 	}
 
 	return root, guardedRepository{s.reader.dirWriter}, nil
@@ -176,9 +176,9 @@ func newVirtualRoot(entries []fs.Entry) *virtualDir {
 // it shares the limit of operations. given is the argument of [Open].
 func (s *Source) Size(ctx context.Context, given fsm.Source) (files, bytes int64, err error) {
 	limits := s.reader.limits
-	limits.remote.enter()
+	limits.remote.acquire()
 	src, err := openPaths(given, nil)
-	limits.remote.leave()
+	limits.remote.release()
 
 	if err != nil {
 		return 0, 0, err

@@ -25,7 +25,7 @@ type partOutcome struct {
 }
 
 // RunPart reads the data of a part. It stops at the first damage and says so in the result, because
-// the run's own node reads such a part again.
+// the coordinator reads such a part again.
 func RunPart(ctx context.Context, rep repo.DirectRepository, req Request, part backup.Part) (backup.PartResult, error) {
 	var s span
 	if json.Unmarshal(part.Spec, &s) != nil || s.Version != spanVersion {

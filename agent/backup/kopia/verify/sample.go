@@ -20,7 +20,7 @@ type sample struct {
 	percent float64
 
 	mu     sync.Mutex
-	credit float64 // a chunk is read for each 100, so the share is exact; it starts at random
+	credit float64 // a chunk is read for each 100, so the percentage is exact; it starts at random
 	seen   *objectSet
 	chosen map[object.ID]func() error
 }

@@ -17,14 +17,15 @@ import (
 // windowSize is how many entries of a large stored folder are held at once.
 const windowSize = 1024
 
-// doubts are paths whose stored entries must not be taken.
-type doubts struct {
+// exceptions are the paths whose entries the join must not take from a part, because the reader may
+// have seen other files there.
+type exceptions struct {
 	reread map[string]bool // with everything below them
 	relist map[string]bool // only these folders; their entries may be taken
 }
 
 // addReread makes the backup read a path and everything below it.
-func (d *doubts) addReread(at string) {
+func (d *exceptions) addReread(at string) {
 	if d.reread == nil {
 		d.reread = map[string]bool{}
 	}
@@ -34,7 +35,7 @@ func (d *doubts) addReread(at string) {
 }
 
 // addRelist makes the backup list a folder, and so those above it.
-func (d *doubts) addRelist(folder string) {
+func (d *exceptions) addRelist(folder string) {
 	if d.relist == nil {
 		d.relist = map[string]bool{}
 	}
@@ -45,7 +46,7 @@ func (d *doubts) addRelist(folder string) {
 }
 
 // isReread reports whether a path or a folder above it is read again.
-func (d *doubts) isReread(at string) bool {
+func (d *exceptions) isReread(at string) bool {
 	for ; len(d.reread) > 0 && at != "." && at != "/"; at = path.Dir(at) {
 		if d.reread[at] {
 			return true
@@ -57,22 +58,22 @@ func (d *doubts) isReread(at string) bool {
 
 // storedPart is the snapshot of a part.
 type storedPart struct {
-	root   *tree.Entry
-	within cut.Range
-	doubts doubts
+	root       *tree.Entry
+	within     cut.Range
+	exceptions exceptions
 }
 
-// readySet finds the entries that parts have finished. Folders must be opened from the top down.
-type readySet struct {
+// finishedSet finds the entries that parts have finished. Folders must be opened from the top down.
+type finishedSet struct {
 	repo repo.Repository
 
 	mu      sync.Mutex
-	entered map[string][]*storedFolder // by path: folders that aren't ready and wait to be opened
+	entered map[string][]*storedFolder // by path: unfinished folders that wait to be opened
 }
 
-// newReadySet returns the entries of parts. If several have an entry, the first one counts.
-func newReadySet(rep repo.Repository, parts []*storedPart) *readySet {
-	r := &readySet{repo: rep, entered: map[string][]*storedFolder{}}
+// newFinishedSet returns the entries of parts. If several have an entry, the first one counts.
+func newFinishedSet(rep repo.Repository, parts []*storedPart) *finishedSet {
+	r := &finishedSet{repo: rep, entered: map[string][]*storedFolder{}}
 	for _, p := range parts {
 		r.entered["."] = append(r.entered["."], &storedFolder{part: p, entry: p.root})
 	}
@@ -82,7 +83,7 @@ func newReadySet(rep repo.Repository, parts []*storedPart) *readySet {
 
 // open returns a function that finds the finished entries of a folder by their names, or nil if no
 // part has the folder. The function returns nil for other names. It is not safe for concurrent use.
-func (r *readySet) open(ctx context.Context, folder string) func(name string) *tree.Entry {
+func (r *finishedSet) open(ctx context.Context, folder string) func(name string) *tree.Entry {
 	r.mu.Lock()
 	stored := r.entered[folder]
 	delete(r.entered, folder)
@@ -95,16 +96,16 @@ func (r *readySet) open(ctx context.Context, folder string) func(name string) *t
 	return func(name string) *tree.Entry { return r.find(ctx, stored, cut.Join(folder, name), name) }
 }
 
-func (r *readySet) find(ctx context.Context, stored []*storedFolder, at, name string) *tree.Entry {
+func (r *finishedSet) find(ctx context.Context, stored []*storedFolder, at, name string) *tree.Entry {
 	var unfinished []*storedFolder
 	for _, f := range stored {
-		if !f.part.within.Overlaps(at) || f.part.doubts.reread[at] {
+		if !f.part.within.Overlaps(at) || f.part.exceptions.reread[at] {
 			continue
 		}
 
 		switch e := f.lookUp(ctx, r.repo, name); {
 		case e == nil:
-		case f.part.within.Contains(at) && !f.part.doubts.relist[at] && isFinished(e):
+		case f.part.within.Contains(at) && !f.part.exceptions.relist[at] && isFinished(e):
 			return e
 		case e.Type == snapshot.EntryTypeDirectory:
 			unfinished = append(unfinished, &storedFolder{part: f.part, entry: e})

@@ -51,19 +51,19 @@ func (n *diskNode) Close() { n.ticket.giveBack() }
 // disk returns the part that all types of nodes on disk share.
 func (n *diskNode) disk() *diskNode { return n }
 
-// admit returns the iterator from which kopia gets the entries of the directory. Each entry holds a
-// ticket until it is closed.
-func (d *dirNode) admit(entries fs.DirectoryIterator) fs.DirectoryIterator {
-	if d.lane().files == nil || d.source.writer == nil {
+// withTickets returns the iterator from which kopia gets the entries of the directory. It takes a
+// ticket for each entry, which holds it until it is closed.
+func (d *dirNode) withTickets(entries fs.DirectoryIterator) fs.DirectoryIterator {
+	if d.limiter().files == nil || d.reader.onlyCounts() {
 		return entries
 	}
 
-	return &admittingIterator{DirectoryIterator: entries, lane: d.lane(), ownDir: make(tickets, 1)}
+	return &ticketIterator{DirectoryIterator: entries, limiter: d.limiter(), ownDir: make(tickets, 1)}
 }
 
-type admittingIterator struct {
+type ticketIterator struct {
 	fs.DirectoryIterator
-	lane *lane
+	limiter *ioLimiter
 	// ownDir always allows one subdirectory. Without it, directories could hold all tickets while they
 	// wait for their subdirectories.
 	ownDir tickets
@@ -71,7 +71,7 @@ type admittingIterator struct {
 }
 
 // Next waits until the next entry may be read, and returns it.
-func (it *admittingIterator) Next(ctx context.Context) (fs.Entry, error) {
+func (it *ticketIterator) Next(ctx context.Context) (fs.Entry, error) {
 	it.last = nil
 	e, err := it.DirectoryIterator.Next(ctx)
 	onDisk, ok := e.(interface{ disk() *diskNode })
@@ -81,9 +81,9 @@ func (it *admittingIterator) Next(ctx context.Context) (fs.Entry, error) {
 
 	n := onDisk.disk()
 	if e.IsDir() {
-		n.ticket, err = takeTicket(ctx, it.ownDir, it.lane.dirs)
+		n.ticket, err = takeTicket(ctx, it.ownDir, it.limiter.dirs)
 	} else {
-		n.ticket, err = takeTicket(ctx, it.lane.files, nil)
+		n.ticket, err = takeTicket(ctx, it.limiter.files, nil)
 	}
 
 	if err != nil {
@@ -96,7 +96,7 @@ func (it *admittingIterator) Next(ctx context.Context) (fs.Entry, error) {
 
 // Close also gives back the ticket of the last entry, which kopia drops if it is cancelled. After
 // passing an entry to another worker, kopia always calls Next again.
-func (it *admittingIterator) Close() {
+func (it *ticketIterator) Close() {
 	if it.last != nil {
 		it.last.Close()
 	}
@@ -107,7 +107,7 @@ func (it *admittingIterator) Close() {
 // waitIfLarge waits for the turn of a directory whose first names fill a batch. Each depth has
 // tickets of its own, so that no directory waits for one above it.
 func (d *dirNode) waitIfLarge(ctx context.Context, names []string) (err error) {
-	limits := d.source.limits
+	limits := d.reader.limits
 	if !limits.hasRemote || len(names) < readdirBatch || d.rel == "." {
 		return nil
 	}

@@ -16,15 +16,11 @@ import (
 	"bcm/internal/panics"
 )
 
-const (
-	// probeBatch is how many names of a folder are read at once.
-	probeBatch = 256
-	// maxWorkers is how many lookups wait for the source at once.
-	maxWorkers = 32
-)
+// maxParallelLookups is how many lookups wait for the source at once.
+const maxParallelLookups = 32
 
-// Top is an open path of a source.
-type Top struct {
+// OpenPath is one of the paths that make up a source.
+type OpenPath struct {
 	Name     string // in the snapshot; "." if it is the root
 	Path     string // on this host
 	Dir      int    // the open folder itself, or the folder of a file
@@ -33,24 +29,66 @@ type Top struct {
 	Device, Inode uint64
 }
 
-// View is an open source. It is safe for concurrent use.
-type View struct {
-	Tops []Top
+// Inspector looks at single entries of an open source without storing anything. A divided backup uses
+// it to cut the source into parts, and to check that all nodes see the same files. Its paths are those
+// in the snapshot. It is safe for concurrent use.
+type Inspector struct {
+	Paths []OpenPath
 
-	// Enter waits until the source may be asked. The caller calls the result when it is done.
-	Enter func() (leave func())
+	// acquire waits until the source may be asked. The caller calls the result when it is done.
+	acquire func() (release func())
 	// LeftOut reports whether the excludes leave a path out.
 	LeftOut func(path string, isFolder bool) bool
-	// SkipsMount reports whether the backup leaves out the content of an open mount point.
-	SkipsMount func(fd int) bool
+	// skipsMount reports whether the backup leaves out the content of an open mount point.
+	skipsMount func(fd int) bool
 
 	mu          sync.Mutex
 	fileSystems map[uint64]fileSystem // by device
 }
 
+// Inspector returns the inspector of the source. Call it after [Source.LimitReads].
+func (s *Source) Inspector() *Inspector { return s.inspector() }
+
+func (s *Source) newInspector() *Inspector {
+	limiter := &s.reader.limits.local
+	if s.reader.limits.hasRemote {
+		limiter = &s.reader.limits.remote
+	}
+
+	ins := &Inspector{}
+	ins.acquire = func() func() {
+		limiter.acquire()
+		return limiter.release
+	}
+	ins.skipsMount = func(fd int) bool { return s.reader.oneFileSystem || kernelFileSystems[fileSystemOf(fd)] }
+
+	scope, _ := NewScope(&s.planned) // Open has checked the excludes
+	hasExcludes := len(s.planned.Excludes) > 0 || s.planned.ExcludeSnapshots
+	ins.LeftOut = func(at string, isFolder bool) bool {
+		return hasExcludes && scope.LeftOut(tree.DiskPath(at), isFolder)
+	}
+
+	for _, t := range s.sourcePaths {
+		ins.Paths = append(ins.Paths, OpenPath{
+			Name:     tree.StoredName(t.name),
+			Path:     t.path,
+			Dir:      int(t.fd.Fd()),
+			DiskName: t.diskName,
+			Device:   t.device,
+			Inode:    t.inode,
+		})
+	}
+
+	if s.singleDir {
+		ins.Paths[0].Name = "."
+	}
+
+	return ins
+}
+
 // locate returns an open folder, and the path on disk inside it, for a path of the snapshot.
-func (v *View) locate(at string) (dir int, inside string, err error) {
-	for _, t := range v.Tops {
+func (ins *Inspector) locate(at string) (dir int, inside string, err error) {
+	for _, t := range ins.Paths {
 		if t.Name == "." {
 			return t.Dir, tree.DiskPath(at), nil
 		}
@@ -64,38 +102,38 @@ func (v *View) locate(at string) (dir int, inside string, err error) {
 
 // Stat returns the state of an entry, past the caches of a network mount. more selects fields beyond
 // the basic ones.
-func (v *View) Stat(at string, more int) (st unix.Statx_t, err error) {
-	dir, inside, err := v.locate(at)
+func (ins *Inspector) Stat(at string, more int) (st unix.Statx_t, err error) {
+	dir, inside, err := ins.locate(at)
 	if err != nil {
 		return st, err
 	}
 
-	defer v.Enter()()
+	defer ins.acquire()()
 
 	err = unix.Statx(dir, inside, unix.AT_SYMLINK_NOFOLLOW|unix.AT_STATX_FORCE_SYNC, unix.STATX_BASIC_STATS|more, &st)
 	return st, err
 }
 
 // CanOpen reports whether this node may read a file or folder.
-func (v *View) CanOpen(at string) bool {
-	st, err := v.Stat(at, 0)
+func (ins *Inspector) CanOpen(at string) bool {
+	st, err := ins.Stat(at, 0)
 	kind := st.Mode & unix.S_IFMT
 	if err != nil || (kind != unix.S_IFREG && kind != unix.S_IFDIR) {
 		return false
 	}
 
-	fd, err := v.Open(at, unix.O_NONBLOCK)
+	fd, err := ins.Open(at, unix.O_NONBLOCK)
 	return err == nil && unix.Close(fd) == nil
 }
 
 // Open opens an entry for reading, with further flags. It follows no link on the way.
-func (v *View) Open(at string, flags int) (int, error) {
-	dir, inside, err := v.locate(at)
+func (ins *Inspector) Open(at string, flags int) (int, error) {
+	dir, inside, err := ins.locate(at)
 	if err != nil {
 		return -1, err
 	}
 
-	defer v.Enter()()
+	defer ins.acquire()()
 
 	return openBelow(dir, inside, unix.O_RDONLY|flags)
 }
@@ -119,18 +157,18 @@ func openBelow(dir int, inside string, flags int) (int, error) {
 
 // Lister returns a function that calls found for the entries of a folder that belong in the backup,
 // until found returns false. It looks up no entry. An unreadable folder is empty.
-func (v *View) Lister() func(folder string, found func(name string, isFolder bool) bool) {
-	mounts := v.Mounts()
+func (ins *Inspector) Lister() func(folder string, found func(name string, isFolder bool) bool) {
+	mounts := ins.Mounts()
 
 	return func(folder string, found func(string, bool) bool) {
-		if folder == "." && v.Tops[0].Name != "." {
-			for _, t := range v.Tops {
+		if folder == "." && ins.Paths[0].Name != "." {
+			for _, t := range ins.Paths {
 				found(t.Name, t.DiskName == ".")
 			}
 			return
 		}
 
-		fd, err := v.Open(folder, unix.O_DIRECTORY)
+		fd, err := ins.Open(folder, unix.O_DIRECTORY)
 		if err != nil {
 			return
 		}
@@ -138,40 +176,40 @@ func (v *View) Lister() func(folder string, found func(name string, isFolder boo
 		dir := os.NewFile(uintptr(fd), fmt.Sprint("/proc/self/fd/", fd)) // for types that need a lookup
 		defer dir.Close()
 
-		if !slices.Contains(mounts, folder) || !v.SkipsMount(fd) {
-			v.readNames(dir, folder, found)
+		if !slices.Contains(mounts, folder) || !ins.skipsMount(fd) {
+			ins.readNames(dir, folder, found)
 		}
 	}
 }
 
-func (v *View) readNames(dir *os.File, folder string, found func(string, bool) bool) {
+func (ins *Inspector) readNames(dir *os.File, folder string, found func(string, bool) bool) {
 	for {
-		leave := v.Enter()
-		entries, err := dir.ReadDir(probeBatch)
-		leave()
+		release := ins.acquire()
+		entries, err := dir.ReadDir(readdirBatch)
+		release()
 
 		for _, e := range entries {
 			name := tree.StoredName(e.Name())
-			if !v.LeftOut(path.Join(folder, name), e.IsDir()) && !found(name, e.IsDir()) {
+			if !ins.LeftOut(path.Join(folder, name), e.IsDir()) && !found(name, e.IsDir()) {
 				return
 			}
 		}
 
-		if err != nil || len(entries) < probeBatch {
+		if err != nil || len(entries) < readdirBatch {
 			return
 		}
 	}
 }
 
-// Each calls work for the numbers from 0 to n-1, several at once. A panic continues in the caller.
-func (v *View) Each(n int, work func(i int)) {
+// InParallel calls work for the numbers from 0 to n-1, several at once. A panic continues in the caller.
+func (ins *Inspector) InParallel(n int, work func(i int)) {
 	var (
 		next     atomic.Int64
 		workers  sync.WaitGroup
 		panicked atomic.Pointer[error]
 	)
 
-	for range min(n, maxWorkers) {
+	for range min(n, maxParallelLookups) {
 		workers.Go(func() {
 			defer panics.Recover(func(err error) { panicked.Store(&err) })
 
@@ -188,8 +226,8 @@ func (v *View) Each(n int, work func(i int)) {
 }
 
 // pathsOf returns the sorted paths in the snapshot of those mounts that are inside the source.
-func (v *View) pathsOf(mounts []mounttable.Mount) (paths []string) {
-	for _, t := range v.Tops {
+func (ins *Inspector) pathsOf(mounts []mounttable.Mount) (paths []string) {
+	for _, t := range ins.Paths {
 		resolved, err := os.Readlink(fmt.Sprint("/proc/self/fd/", t.Dir))
 		if err != nil || t.DiskName != "." {
 			continue
