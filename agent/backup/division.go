@@ -59,3 +59,24 @@ type PartResult struct {
 
 	Data []byte // from the reader's engine to that of the run, at most [fsm.MaxPartData] bytes
 }
+
+// RunParts adds parts with the numbers 1 to len(parts), and returns the results of all that have
+// ended. Some are missing if ctx has ended or the cluster can't be asked. The caller must do their
+// work itself, and must expect that their readers are still running.
+func (d *Division) RunParts(ctx context.Context, parts []Part) []PartResult {
+	var results []PartResult
+	err := d.Parts.Add(ctx, parts...)
+
+	for err == nil && len(results) < len(parts) {
+		var result PartResult
+		if result, err = d.Parts.Next(ctx); err == nil {
+			results = append(results, result)
+		}
+	}
+
+	if err != nil && ctx.Err() == nil {
+		d.Explain("The run's own node did the work, because the parts could not be run: " + err.Error() + ".")
+	}
+
+	return results
+}

@@ -13,7 +13,7 @@ const (
 // Size is the size of a tree or of a range.
 type Size struct {
 	Files, Bytes int64
-	Cost         int64 // the work of a backup, in lookups of an unchanged file
+	Cost         int64 // the work, in lookups of an unchanged file
 }
 
 func (s *Size) add(other Size) {
@@ -27,6 +27,24 @@ type Item struct {
 	Name string
 	Size
 	Children iter.Seq2[Item, error] // sorted by name; nil if the item can't be cut
+}
+
+// Folder returns an item that consists of others, which must be sorted by name.
+func Folder(name string, children []Item) Item {
+	folder := Item{Name: name}
+	for _, child := range children {
+		folder.add(child.Size)
+	}
+
+	folder.Children = func(yield func(Item, error) bool) {
+		for _, child := range children {
+			if !yield(child, nil) {
+				return
+			}
+		}
+	}
+
+	return folder
 }
 
 // Piece is a range with its estimated size.
@@ -123,7 +141,7 @@ func walk(item Item, path string, r Range, open func(string, Item) bool, visit f
 		}
 
 		below := Join(path, child.Name)
-		if !r.endsAfter(below) {
+		if !r.EndsAfter(below) {
 			break
 		}
 		if err := walk(child, below, r, open, visit); err != nil {

@@ -17,7 +17,7 @@ func (r Range) Overlaps(path string) bool {
 	}
 
 	reachesFrom := compare(r.From, path) <= 0 || IsBelow(r.From, path)
-	return reachesFrom && r.endsAfter(path)
+	return reachesFrom && r.EndsAfter(path)
 }
 
 // Contains reports whether a path and everything below it is in the range.
@@ -26,15 +26,22 @@ func (r Range) Contains(path string) bool {
 		return r == Range{}
 	}
 
-	return compare(r.From, path) <= 0 && r.endsAfter(path) && !IsBelow(r.To, path)
+	return r.Has(path) && !IsBelow(r.To, path)
 }
+
+// Has reports whether a path itself is in the range. What lies below it may be in the next one.
+func (r Range) Has(path string) bool { return compare(r.From, path) <= 0 && r.EndsAfter(path) }
+
+// Splits reports whether the range begins or ends inside a folder.
+func (r Range) Splits(folder string) bool { return IsBelow(r.From, folder) || IsBelow(r.To, folder) }
 
 // Intersects reports whether two ranges have a path in common.
 func (r Range) Intersects(other Range) bool {
-	return r.endsAfter(other.From) && other.endsAfter(r.From)
+	return r.EndsAfter(other.From) && other.EndsAfter(r.From)
 }
 
-func (r Range) endsAfter(path string) bool { return r.To == "" || compare(path, r.To) < 0 }
+// EndsAfter reports whether a path comes before the end of the range.
+func (r Range) EndsAfter(path string) bool { return r.To == "" || compare(path, r.To) < 0 }
 
 // String describes the range for people.
 func (r Range) String() string {

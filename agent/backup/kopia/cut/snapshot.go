@@ -17,6 +17,13 @@ const (
 	changedDivisor = 100
 )
 
+// MinAutoCost is the least cost for which a restore or a verification is divided automatically: that
+// of reading 100,000 small files, or about 100 GB.
+const MinAutoCost = 100_000 * readCost
+
+// ReadCost returns the cost of reading or writing all of so many entries.
+func ReadCost(files, folders, bytes int64) int64 { return costOf(files, folders, bytes, true) }
+
 // costOf returns the cost of a backup of so many entries. readAll says that no file is unchanged.
 func costOf(files, folders, bytes int64, readAll bool) int64 {
 	reading := readCost * bytes >> 20
@@ -28,7 +35,7 @@ func costOf(files, folders, bytes int64, readAll bool) int64 {
 }
 
 // OfSnapshot returns the tree below an entry of a snapshot. It reads only the folders that are
-// opened. readAll says that the next backup reads unchanged files, too.
+// opened. readAll says that all files will be read, not only the changed ones.
 func OfSnapshot(ctx context.Context, rep repo.Repository, e *tree.Entry, readAll bool) Item {
 	item := Item{Name: e.Name}
 	item.Files, _, item.Bytes = e.TreeSize()

@@ -210,26 +210,17 @@ func (s *Survey) item(e *entry, depth int, readAll bool) Item {
 		return item
 	}
 
-	children := make([]Item, len(e.children))
-	for i, child := range e.children {
-		children[i] = s.item(child, depth+1, readAll)
-		item.add(children[i].Size)
-	}
-
-	if len(children) == 0 {
+	if len(e.children) == 0 {
 		item.Cost = folderCost
 		return item
 	}
 
-	item.Children = func(yield func(Item, error) bool) {
-		for _, child := range children {
-			if !yield(child, nil) {
-				return
-			}
-		}
+	children := make([]Item, len(e.children))
+	for i, child := range e.children {
+		children[i] = s.item(child, depth+1, readAll)
 	}
 
-	return item
+	return Folder(e.name, children)
 }
 
 // sample keeps all entries, or every second, fourth and so on if they are too many.

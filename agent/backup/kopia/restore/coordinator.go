@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/cut"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
@@ -34,8 +35,8 @@ type coordinator struct {
 	*restorer
 
 	division *backup.Division
-	limit    int64 // weight of a part
-	cutters  []*cutter
+	limit    int64 // the greatest cost of a part
+	planners []*planner
 	obstacle string // why a target isn't divided
 }
 
@@ -48,7 +49,7 @@ func newCoordinator(r *restorer, req Request, destinations []destination) *coord
 
 	var total int64
 	for _, dest := range destinations {
-		total += backup.Weight(dest.selection.Size())
+		total += cut.ReadCost(dest.selection.Size())
 	}
 
 	switch {
@@ -56,7 +57,7 @@ func newCoordinator(r *restorer, req Request, destinations []destination) *coord
 		d.Explain("A dry run is never divided, because it can't write the file that proves a common target.")
 	case hasNestedTargets(destinations):
 		d.Explain("The restore is not divided, because one of its source paths is inside another.")
-	case d.Auto && total < backup.MinAutoWeight:
+	case d.Auto && total < cut.MinAutoCost:
 		d.Explain("The restore is too small to gain from more readers.")
 	default:
 		return &coordinator{
@@ -87,9 +88,9 @@ func hasNestedTargets(destinations []destination) bool {
 	return false
 }
 
-// newCutter returns the cutter for a target, or nil if this node restores it alone.
-func (c *coordinator) newCutter(index int, dest destination, out *target.Target) *cutter {
-	if backup.Weight(dest.selection.Size()) < c.limit {
+// newPlanner returns the planner for a target, or nil if this node restores it alone.
+func (c *coordinator) newPlanner(index int, dest destination, out *target.Target) *planner {
+	if cut.ReadCost(dest.selection.Size()) < c.limit {
 		return nil
 	}
 
@@ -102,7 +103,7 @@ func (c *coordinator) newCutter(index int, dest destination, out *target.Target)
 		return nil
 	}
 
-	cut := &cutter{
+	p := &planner{
 		index:      index,
 		root:       dest.selection,
 		out:        out,
@@ -111,18 +112,18 @@ func (c *coordinator) newCutter(index int, dest destination, out *target.Target)
 		walked:     map[*tree.Selection]walkedDir{},
 	}
 
-	c.cutters = append(c.cutters, cut)
-	return cut
+	c.planners = append(c.planners, p)
+	return p
 }
 
 // runParts lets the readers restore the parts, and queues everything that they haven't done.
 func (c *coordinator) runParts(ctx context.Context) error {
 	var planned []*plannedPart
-	for _, cut := range c.cutters {
-		planned = append(planned, cut.planned...)
+	for _, p := range c.planners {
+		planned = append(planned, p.planned...)
 	}
 
-	slices.SortStableFunc(planned, func(a, b *plannedPart) int { return cmp.Compare(b.weight, a.weight) })
+	slices.SortStableFunc(planned, func(a, b *plannedPart) int { return cmp.Compare(b.cost, a.cost) })
 	for i, part := range planned {
 		part.number = i + 1
 	}
@@ -177,11 +178,11 @@ func (c *coordinator) createWorkspaces(planned []*plannedPart) ([]backup.Part, e
 
 	owners := c.owners.Table()
 	parts := make([]backup.Part, len(planned))
-	for _, cut := range c.cutters {
-		spec, err := c.createWorkspace(cut, plan{
+	for _, p := range c.planners {
+		spec, err := c.createWorkspace(p, plan{
 			Nonce:      rand.Text(),
 			Privileged: os.Geteuid() == 0,
-			FileSystem: cut.out.FileSystem(),
+			FileSystem: p.out.FileSystem(),
 			Owners:     owners,
 			Parts:      map[int][]nameRange{},
 		})
@@ -189,10 +190,10 @@ func (c *coordinator) createWorkspaces(planned []*plannedPart) ([]backup.Part, e
 			return nil, fmt.Errorf("no temporary folder can be created in the target: %s", provider.Reason(err))
 		}
 
-		for _, part := range cut.planned {
+		for _, part := range p.planned {
 			parts[part.number-1] = backup.Part{
 				Number: part.number,
-				Name:   cut.out.DisplayPath(part.name()),
+				Name:   p.out.DisplayPath(part.name()),
 				Files:  part.files,
 				Bytes:  part.bytes,
 				Spec:   spec,
@@ -204,33 +205,33 @@ func (c *coordinator) createWorkspaces(planned []*plannedPart) ([]backup.Part, e
 }
 
 // createWorkspace adds the parts of a target to a plan, writes it, and returns the Spec of the parts.
-func (c *coordinator) createWorkspace(cut *cutter, p plan) (spec []byte, err error) {
-	for _, part := range cut.planned {
-		p.Parts[part.number] = part.ranges
+func (c *coordinator) createWorkspace(p *planner, content plan) (spec []byte, err error) {
+	for _, part := range p.planned {
+		content.Parts[part.number] = part.ranges
 	}
 
-	encoded, err := encodeGob(p)
+	encoded, err := encodeGob(content)
 	if err != nil {
 		return nil, err
 	}
 
-	cut.workspace, err = cut.out.CreateWorkspace(c.workspaceID, encoded)
-	return encodeJSON(partSpec{Version: formatVersion, Target: cut.index, Plan: target.Checksum(encoded)}), err
+	p.workspace, err = p.out.CreateWorkspace(c.workspaceID, encoded)
+	return encodeJSON(partSpec{Version: formatVersion, Target: p.index, Plan: target.Checksum(encoded)}), err
 }
 
 // readReports seals the workspaces and returns the reports of the complete parts by number.
 func (c *coordinator) readReports(planned []*plannedPart, results []backup.PartResult) map[int]report {
-	claims := map[*cutter]map[int][]string{}
-	for _, cut := range c.cutters {
-		if sealed, err := cut.workspace.Seal(); err == nil { // otherwise, this node repeats the parts
-			claims[cut] = sealed
+	claims := map[*planner]map[int][]string{}
+	for _, p := range c.planners {
+		if sealed, err := p.workspace.Seal(); err == nil { // otherwise, this node repeats the parts
+			claims[p] = sealed
 		}
 	}
 
 	reports := map[int]report{}
 	for _, result := range results {
-		cut := planned[result.Number-1].cutter
-		if rep, ok := readReport(cut.workspace, result, claims[cut][result.Number]); ok {
+		p := planned[result.Number-1].planner
+		if rep, ok := readReport(p.workspace, result, claims[p][result.Number]); ok {
 			reports[result.Number] = rep
 		}
 	}
@@ -257,11 +258,11 @@ func readReport(workspace *target.Workspace, result backup.PartResult, claims []
 
 func (c *coordinator) removeWorkspaces() error {
 	var errs []error
-	for _, cut := range c.cutters {
-		if cut.workspace != nil {
-			cut.workspace.Close()
+	for _, p := range c.planners {
+		if p.workspace != nil {
+			p.workspace.Close()
 		}
-		if _, err := cut.out.RemoveWorkspace(c.workspaceID); err != nil {
+		if _, err := p.out.RemoveWorkspace(c.workspaceID); err != nil {
 			errs = append(errs, fmt.Errorf("%w: %w", backup.ErrTarget, err))
 		}
 	}
@@ -287,19 +288,19 @@ func (c *coordinator) join(ctx context.Context, planned []*plannedPart, reports 
 	for _, part := range planned {
 		rep, complete := reports[part.number]
 		lost := !complete || rep.TakenOver
-		if lost && part.cutter.workspace != nil {
-			part.cutter.workspace.Resume()
+		if lost && part.planner.workspace != nil {
+			part.planner.workspace.Resume()
 		}
 	}
 
 	for _, part := range planned {
 		var err error
-		c.extraFiles = part.cutter.extraFiles
+		c.extraFiles = part.planner.extraFiles
 
 		if rep, complete := reports[part.number]; complete {
-			err = c.walkPostponed(ctx, part.cutter.out, rep)
+			err = c.walkPostponed(ctx, part.planner.out, rep)
 		} else {
-			err = c.walkRanges(ctx, part.cutter.root, part.cutter.out, part.ranges)
+			err = c.walkRanges(ctx, part.planner.root, part.planner.out, part.ranges)
 		}
 
 		if err != nil {

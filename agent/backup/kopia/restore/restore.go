@@ -97,7 +97,7 @@ type restorer struct {
 	abort       context.CancelCauseFunc // stops the walkers and writers
 
 	coordinator   *coordinator // nil unless this node divides the restore
-	cutter        *cutter      // nil unless it is walking a target that it divides
+	planner       *planner     // nil unless it is walking a target that it divides
 	handover      *handover    // nil unless this node is a reader and restores a part
 	workspaceID   string
 	claimInterval time.Duration

@@ -49,12 +49,12 @@ func (r *restorer) walkTarget(ctx context.Context, index int, dest destination, 
 	}
 
 	if r.coordinator != nil {
-		r.cutter = r.coordinator.newCutter(index, dest, out)
+		r.planner = r.coordinator.newPlanner(index, dest, out)
 	}
 
 	defer func() {
-		r.walking.Wait() // the cutter and r.extraFiles belong to this target
-		r.cutter = nil
+		r.walking.Wait() // the planner and r.extraFiles belong to this target
+		r.planner = nil
 	}()
 
 	return r.walkDir(ctx, dest.selection, job{
@@ -162,7 +162,7 @@ func (r *restorer) walkChildren(
 			continue
 		}
 
-		if r.cutter != nil && r.cutter.take(p, dir.dir, selected) {
+		if r.planner != nil && r.planner.take(p, dir.dir, selected) {
 			continue
 		}
 		if err := r.walkEntry(ctx, selected, child); err != nil {
@@ -194,7 +194,7 @@ func (r *restorer) walkEntry(ctx context.Context, p *tree.Selection, j job) erro
 		return r.enqueue(ctx, j)
 	}
 
-	if r.cutter == nil && r.startWalker(func() error { return r.walkDir(ctx, p, j) }) {
+	if r.planner == nil && r.startWalker(func() error { return r.walkDir(ctx, p, j) }) {
 		return nil
 	}
 

@@ -32,9 +32,9 @@ type coordinator struct {
 	damage               map[object.ID]error
 }
 
-// runDivided lets the readers read the spans while it checks the directories and packs.
+// runDivided lets the readers read the parts while it checks the directories and packs.
 func runDivided(
-	ctx context.Context, rep repo.DirectRepository, req Request, snapshots []*snapshot.Manifest, spans []span,
+	ctx context.Context, rep repo.DirectRepository, req Request, snapshots []*snapshot.Manifest, planned []plannedPart,
 ) (backup.VerifyReport, error) {
 	c := &coordinator{
 		rep:       rep,
@@ -56,7 +56,7 @@ func runDivided(
 	})
 
 	req.Meter.SetTotal(totalSize(snapshots))
-	if err := c.readAll(ctx, spans); err != nil {
+	if err := c.readAll(ctx, planned); err != nil {
 		return backup.VerifyReport{}, err
 	}
 
@@ -97,10 +97,10 @@ func (c *coordinator) warn(w backup.Warning) {
 	}
 }
 
-// readAll has all spans read: by the readers, or else by this node.
-func (c *coordinator) readAll(ctx context.Context, spans []span) error {
+// readAll has all parts read: by the readers, or else by this node.
+func (c *coordinator) readAll(ctx context.Context, planned []plannedPart) error {
 	c.req.Meter.SetPhase(fsm.PhaseParts)
-	accepted := c.runParts(ctx, spans)
+	accepted := c.runParts(ctx, planned)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -108,11 +108,11 @@ func (c *coordinator) readAll(ctx context.Context, spans []span) error {
 	c.req.Meter.SetPhase(Phase)
 	c.req.Meter.AddDone(c.done.files, c.done.bytes)
 
-	for i, s := range spans {
+	for i, part := range planned {
 		if accepted[i] {
 			continue
 		}
-		if err := c.readHere(ctx, s); err != nil {
+		if err := c.readHere(ctx, part.spec); err != nil {
 			return err
 		}
 	}
@@ -120,36 +120,36 @@ func (c *coordinator) readAll(ctx context.Context, spans []span) error {
 	return nil
 }
 
-// runParts gives the spans to the readers, and returns for each whether it was found intact.
-func (c *coordinator) runParts(ctx context.Context, spans []span) (accepted []bool) {
-	parts := make([]backup.Part, len(spans))
-	for i, s := range spans {
-		spec, _ := json.Marshal(s) // it has only strings and numbers
+// runParts gives the parts to the readers, and returns for each whether it was found intact.
+func (c *coordinator) runParts(ctx context.Context, planned []plannedPart) (accepted []bool) {
+	parts := make([]backup.Part, len(planned))
+	for i, part := range planned {
+		spec, _ := json.Marshal(part.spec) // it has only strings and numbers
 		parts[i] = backup.Part{
 			Number: i + 1,
-			Name:   s.name,
-			Files:  s.files,
-			Bytes:  s.bytes,
+			Name:   part.name,
+			Files:  part.size.Files,
+			Bytes:  part.size.Bytes,
 			Spec:   spec,
 		}
 	}
 
-	accepted = make([]bool, len(spans))
+	accepted = make([]bool, len(planned))
 	for _, result := range c.req.Options.Division.RunParts(ctx, parts) {
 		i := result.Number - 1
-		accepted[i] = c.accept(ctx, spans[i], result)
+		accepted[i] = c.accept(ctx, planned[i].spec, result)
 	}
 
 	return accepted
 }
 
 // accept counts the result of a part if the reader has read all of it and found no damage.
-func (c *coordinator) accept(ctx context.Context, s span, result backup.PartResult) bool {
+func (c *coordinator) accept(ctx context.Context, s partSpec, result backup.PartResult) bool {
 	var outcome partOutcome
 	if result.Failure != "" || json.Unmarshal(result.Data, &outcome) != nil {
 		return false
 	}
-	if outcome.Version != spanVersion || !outcome.Intact || !c.coversAll(ctx, s, outcome) {
+	if outcome.Version != formatVersion || !outcome.Intact || !c.coversAll(ctx, s, outcome) {
 		return false
 	}
 
@@ -160,9 +160,9 @@ func (c *coordinator) accept(ctx context.Context, s span, result backup.PartResu
 	return true
 }
 
-// coversAll reports whether a reader has seen all snapshots of its span. It may lack those that
+// coversAll reports whether a reader has seen all snapshots of its part. It may lack those that
 // were deleted during the verification.
-func (c *coordinator) coversAll(ctx context.Context, s span, outcome partOutcome) bool {
+func (c *coordinator) coversAll(ctx context.Context, s partSpec, outcome partOutcome) bool {
 	wanted := s.filter(c.snapshots)
 	if digest(wanted) == outcome.Snapshots {
 		return true
@@ -179,14 +179,14 @@ func (c *coordinator) coversAll(ctx context.Context, s span, outcome partOutcome
 	return digest(remaining) == outcome.Snapshots
 }
 
-// readHere reads a span on this node and collects its damage.
-func (c *coordinator) readHere(ctx context.Context, s span) error {
+// readHere reads a part on this node and collects its damage.
+func (c *coordinator) readHere(ctx context.Context, s partSpec) error {
 	req := c.req
 	req.Options.Warn = nil
 	req.Meter = backup.NewMeter(Phase, nil)
 	v := newVerification(c.rep, req)
 
-	done, err := v.verifySpan(ctx, s, s.filter(c.snapshots))
+	done, err := v.verifyRange(ctx, s.paths(), s.filter(c.snapshots))
 	if err != nil && !errors.Is(err, backup.ErrCorrupt) {
 		return err
 	}

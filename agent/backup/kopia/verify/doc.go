@@ -3,9 +3,10 @@
 //
 // # Divided verifications
 //
-// A part is a span of paths, and covers these paths in all snapshots of a task. So a file that stays at
-// its path is read once, however many snapshots have it. Readers only read data ([RunPart]). Meanwhile,
-// the run's own node, the coordinator, walks all directories and checks the packs, which yields the
-// same counts as an undivided verification. It reads a part again if the reader has failed or found
-// damage, so the report names only damage that this node has seen.
+// A part is a range of paths, each of which begins with the name of a client and task. It covers these
+// paths in all snapshots of the task. So a file that stays at its path is read once, however many
+// snapshots have it. Readers only read data ([RunPart]). Meanwhile, the run's own node, the
+// coordinator, walks all directories and checks the packs, which yields the same counts as an undivided
+// verification. It reads a part again if the reader has failed or found damage, so the report names
+// only damage that this node has seen.
 package verify

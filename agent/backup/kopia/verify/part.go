@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"strings"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/cut"
 	"bcm/agent/backup/kopia/tree"
 )
 
@@ -27,8 +29,8 @@ type partOutcome struct {
 // RunPart reads the data of a part. It stops at the first damage and says so in the result, because
 // the coordinator reads such a part again.
 func RunPart(ctx context.Context, rep repo.DirectRepository, req Request, part backup.Part) (backup.PartResult, error) {
-	var s span
-	if json.Unmarshal(part.Spec, &s) != nil || s.Version != spanVersion {
+	var s partSpec
+	if json.Unmarshal(part.Spec, &s) != nil || s.Version != formatVersion {
 		return backup.PartResult{}, fmt.Errorf("part %d has an unknown format; upgrade this node", part.Number)
 	}
 
@@ -44,13 +46,13 @@ func RunPart(ctx context.Context, rep repo.DirectRepository, req Request, part b
 	v := newVerification(rep, req)
 	snapshots = s.filter(snapshots)
 
-	done, err := v.verifySpan(reading, s, snapshots)
+	done, err := v.verifyRange(reading, s.paths(), snapshots)
 	if err != nil && !errors.Is(err, backup.ErrCorrupt) {
 		return backup.PartResult{}, err
 	}
 
 	data, err := json.Marshal(partOutcome{
-		Version:   spanVersion,
+		Version:   formatVersion,
 		Intact:    err == nil,
 		Snapshots: digest(snapshots),
 		ReadFiles: v.readFiles.Load(),
@@ -63,61 +65,64 @@ func RunPart(ctx context.Context, rep repo.DirectRepository, req Request, part b
 // size is an amount of files. A file counts once for each snapshot that has it, as in the progress.
 type size struct{ files, bytes int64 }
 
-// verifySpan reads the files of snapshots that are in a span.
-func (v *verification) verifySpan(ctx context.Context, s span, snapshots []*snapshot.Manifest) (size, error) {
-	w := &spanWalker{
+// verifyRange reads the files of snapshots that are in a range.
+func (v *verification) verifyRange(
+	ctx context.Context, paths cut.Range, snapshots []*snapshot.Manifest,
+) (size, error) {
+	w := &rangeWalker{
 		verification: v,
-		span:         s,
+		paths:        paths,
 		splitDirs:    map[splitDir]size{},
 	}
 
 	err := v.run(ctx, func(ctx context.Context) {
 		for _, m := range snapshots {
-			w.walkSpan(ctx, rootKey(m), verifyItem{entry: tree.Root(m), path: string(m.ID) + ":/"})
+			w.walkRange(ctx, rootPath(m), verifyItem{entry: tree.Root(m), path: string(m.ID) + ":/"})
 		}
 	})
 
 	return w.done, err
 }
 
-// spanWalker queues the files that are in a span.
-type spanWalker struct {
+// rangeWalker queues the files that are in a range.
+type rangeWalker struct {
 	*verification
 
-	span      span
-	splitDirs map[splitDir]size // those walked already, with their share of the span
+	paths     cut.Range
+	splitDirs map[splitDir]size // those walked already, with what they have in the range
 	done      size
 }
 
-// splitDir is a version of a directory in which a span begins or ends. It is checked only in part,
+// splitDir is a version of a directory in which a range begins or ends. It is checked only in part,
 // so it must not count as seen at another path.
 type splitDir struct {
 	id   object.ID
 	path string
 }
 
-func (w *spanWalker) walkSpan(ctx context.Context, k key, item verifyItem) {
+func (w *rangeWalker) walkRange(ctx context.Context, at string, item verifyItem) {
 	switch {
-	case item.entry.Type == snapshot.EntryTypeDirectory && w.span.splits(k):
-		w.walkSplitDir(ctx, k, item)
-	case w.span.contains(k):
+	case item.entry.Type == snapshot.EntryTypeDirectory && w.paths.Splits(at):
+		w.walkSplitDir(ctx, at, item)
+	case w.paths.Has(at):
 		files, _, bytes := item.entry.TreeSize()
 		w.done = size{w.done.files + files, w.done.bytes + bytes}
 		w.walk(ctx, item)
 	}
 }
 
-func (w *spanWalker) walkSplitDir(ctx context.Context, k key, dir verifyItem) {
-	id := splitDir{dir.entry.ObjectID, fmt.Sprintf("%q", k)}
-	if share, ok := w.splitDirs[id]; ok {
-		w.done = size{w.done.files + share.files, w.done.bytes + share.bytes}
-		w.meter.AddDone(share.files, share.bytes)
+func (w *rangeWalker) walkSplitDir(ctx context.Context, at string, dir verifyItem) {
+	id := splitDir{dir.entry.ObjectID, at}
+	if inRange, ok := w.splitDirs[id]; ok {
+		w.done = size{w.done.files + inRange.files, w.done.bytes + inRange.bytes}
+		w.meter.AddDone(inRange.files, inRange.bytes)
 		return
 	}
 
 	first := ""
-	if k.isAbove(w.span.From) {
-		first = w.span.From[len(k)]
+	if rest, beginsInside := strings.CutPrefix(w.paths.From, at+"/"); beginsInside {
+		first, _, _ = strings.Cut(rest, "/")
+		first = strings.ReplaceAll(first, escapedSlash, "/")
 	}
 
 	before := w.done
@@ -126,11 +131,13 @@ func (w *spanWalker) walkSplitDir(ctx context.Context, k key, dir verifyItem) {
 			w.recordDamage(ctx, dir, err)
 			break
 		}
-		if k.isAbove(w.span.To) && e.Name > w.span.To[len(k)] {
+
+		child := cut.Join(at, pathOf(e.Name))
+		if !w.paths.EndsAfter(child) {
 			break
 		}
 
-		w.walkSpan(ctx, k.child(e.Name), verifyItem{entry: e, path: path.Join(dir.path, e.Name)})
+		w.walkRange(ctx, child, verifyItem{entry: e, path: path.Join(dir.path, e.Name)})
 	}
 
 	w.splitDirs[id] = size{w.done.files - before.files, w.done.bytes - before.bytes}

@@ -36,8 +36,8 @@ func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.Ve
 		return backup.VerifyReport{}, err
 	}
 
-	if spans := divide(ctx, rep, req.Options, snapshots); len(spans) > 0 {
-		return runDivided(ctx, rep, req, snapshots, spans)
+	if parts := plan(ctx, rep, req.Options, snapshots); len(parts) > 0 {
+		return runDivided(ctx, rep, req, snapshots, parts)
 	}
 
 	return newVerification(rep, req).verifyAll(ctx, snapshots, req.Options.Expected)

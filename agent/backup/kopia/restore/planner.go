@@ -10,16 +10,17 @@ import (
 	"github.com/kopia/kopia/snapshot"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/cut"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
 )
 
 // plannedPart is a part of a divided restore, as the coordinator knows it.
 type plannedPart struct {
-	number               int
-	cutter               *cutter
-	ranges               []nameRange
-	weight, files, bytes int64
+	number             int
+	planner            *planner
+	ranges             []nameRange
+	cost, files, bytes int64
 }
 
 // name returns the first path of the part, for people.
@@ -33,14 +34,15 @@ func (part *plannedPart) name() string {
 	return name
 }
 
-// cutter cuts the files of one target into parts while the coordinator walks the directories
-// that are too large for a part.
-type cutter struct {
+// planner puts the entries of one target into parts while the coordinator walks and creates the
+// directories that are too large for a part. It can't cut ahead like package cut, because a range must
+// say what has become of its directory in the target.
+type planner struct {
 	index      int // of the target
 	root       *tree.Selection
 	out        *target.Target
 	extraFiles *target.ExtraFileRemover
-	limit      int64 // weight of a part
+	limit      int64 // the greatest cost of a part
 
 	planned []*plannedPart
 	walked  map[*tree.Selection]walkedDir
@@ -57,31 +59,31 @@ type walkedDir struct {
 
 // take adds an entry of a walked directory to a part. It returns false for a directory that has to
 // be walked, too.
-func (c *cutter) take(parent *tree.Selection, dir target.Dir, child *tree.Selection) bool {
+func (p *planner) take(parent *tree.Selection, dir target.Dir, child *tree.Selection) bool {
 	files, others, bytes := child.Size()
-	weight := backup.Weight(files, others, bytes)
+	cost := cut.ReadCost(files, others, bytes)
 	name := child.Entry.Name
 
-	in := c.walked[parent]
-	isNew := c.out.IsNew(dir)
+	in := p.walked[parent]
+	isNew := p.out.IsNew(dir)
 	exposed := !isNew && (in.exposed || dir.Narrows)
 
-	tooLarge := weight > c.limit && child.Entry.Type == snapshot.EntryTypeDirectory
+	tooLarge := cost > p.limit && child.Entry.Type == snapshot.EntryTypeDirectory
 	if tooLarge || !child.Whole() {
-		c.walked[child] = walkedDir{append(slices.Clip(in.names), name), exposed}
-		c.openDir = nil
+		p.walked[child] = walkedDir{append(slices.Clip(in.names), name), exposed}
+		p.openDir = nil
 
 		return false
 	}
 
-	if len(c.planned) == 0 || c.planned[len(c.planned)-1].weight+weight > c.limit {
-		c.planned = append(c.planned, &plannedPart{cutter: c})
-		c.openDir = nil
+	if len(p.planned) == 0 || p.planned[len(p.planned)-1].cost+cost > p.limit {
+		p.planned = append(p.planned, &plannedPart{planner: p})
+		p.openDir = nil
 	}
 
-	part := c.planned[len(c.planned)-1]
-	if c.openDir != parent {
-		c.openDir = parent
+	part := p.planned[len(p.planned)-1]
+	if p.openDir != parent {
+		p.openDir = parent
 		part.ranges = append(part.ranges, nameRange{
 			Dir:     in.names,
 			First:   name,
@@ -92,7 +94,7 @@ func (c *cutter) take(parent *tree.Selection, dir target.Dir, child *tree.Select
 	}
 
 	part.ranges[len(part.ranges)-1].Last = name
-	part.weight += weight
+	part.cost += cost
 	part.files += files
 	part.bytes += bytes
 
@@ -101,8 +103,8 @@ func (c *cutter) take(parent *tree.Selection, dir target.Dir, child *tree.Select
 
 // skipInPlan notes an entry that belongs to no part, so that the next one begins a new range.
 func (r *restorer) skipInPlan() {
-	if r.cutter != nil {
-		r.cutter.openDir = nil
+	if r.planner != nil {
+		r.planner.openDir = nil
 	}
 }
 
