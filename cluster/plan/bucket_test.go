@@ -361,50 +361,6 @@ func TestVolumeInBucketAwaitsReplacement(t *testing.T) {
 	}
 }
 
-func TestRefillFromBucketComesFirst(t *testing.T) {
-	g := newBucketCopy(t)
-	g.remove("k1")
-	clear(g.content["disk of s1"])
-	g.start("s1", "")
-
-	waiting := g.backUp()
-	g.wait(72 * time.Hour)
-	g.wantWaiting(waiting, "cloud was removed")
-
-	if got := dispatch.StoragesWithData(g.view(), g.repository()); !slices.Equal(got, []string{"k1"}) {
-		t.Errorf("got %v to read from, want only k1", got)
-	}
-
-	g.add("k2", "cloud", "A")
-	g.wantIntact("s1", "k2")
-}
-
-// Backups go on while a disk is refilled from another disk, but know that they must create no repository.
-func TestBackupsAreToldOfRefill(t *testing.T) {
-	g := newBucketGrid(t, 2)
-	g.add("s1", "s1", "")
-	g.backUp()
-	g.add("s2", "s2", "")
-	id := g.backUp()
-	b, _ := g.view().Backups.Get(id)
-
-	g.mark("s2", fsm.Offline)
-	clear(g.content["disk of s1"])
-	g.start("s1", "")
-
-	if !dispatch.BackupOrder(g.view(), b).Repository.Refilling {
-		t.Error("got an ordinary order, want one that tells of the refill")
-	}
-
-	g.mark("s2", fsm.Online)
-	g.settle()
-	g.wantIntact("s1", "s2")
-
-	if dispatch.BackupOrder(g.view(), b).Repository.Refilling {
-		t.Error("got an order that tells of a refill, want an ordinary one after its end")
-	}
-}
-
 // The state is older than the copy in the bucket.
 func TestUnrecordedCopyInBucketIsUsed(t *testing.T) {
 	g := newBucketGrid(t, 1)

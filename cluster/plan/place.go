@@ -359,7 +359,7 @@ func (p *placePass) dataAvailable(j *fsm.Job) bool {
 		return false
 	case j.Kind.Role() == fsm.RoleStorage && !storageUsable(p.v, j.RequestedNode):
 		return false
-	case j.Kind.Writes() && dispatch.BucketRefill(p.v, r) != "":
+	case j.Kind.Writes() && placement.RefillWait(p.v, r.ID).Text != "":
 		return false
 	case j.Storage != "":
 		return storageUsable(p.v, j.Storage)

@@ -23,33 +23,11 @@ func percentFrom(v *fsm.View, storages []string, wanted int) int {
 		return wanted
 	}
 
-	if _, inBucket := v.BucketOf(storages[0]); inBucket {
+	if isInBucket(v, storages[0]) {
 		return min(wanted, maxBucketPercent)
 	}
 
 	return wanted
-}
-
-// BucketRefill returns the storage from which the primary of a repository is getting its data back,
-// if one of the two is in a bucket; otherwise "". Nothing may write to the primary meanwhile: a backup
-// would find no repository there, and create one whose keys don't open the older backups.
-func BucketRefill(v *fsm.View, r *fsm.Repository) string {
-	if len(r.Storages) < 2 || v.Buckets.Len() == 0 {
-		return ""
-	}
-
-	source := v.RefillFrom(r, r.Storages[0])
-	if !slices.Contains(r.Storages, source) {
-		return ""
-	}
-
-	for _, id := range []string{r.Storages[0], source} {
-		if _, inBucket := v.BucketOf(id); inBucket {
-			return source
-		}
-	}
-
-	return ""
 }
 
 // cheapestStorages returns the storages to read a repository from. A complete copy on a disk comes
@@ -97,4 +75,9 @@ func mayReadCopy(j *fsm.Job) bool {
 func isPlanned(j *fsm.Job) bool {
 	class, _ := fsm.SplitAuthor(j.By)
 	return class == "plan"
+}
+
+func isInBucket(v *fsm.View, storage string) bool {
+	_, ok := v.BucketOf(storage)
+	return ok
 }

@@ -67,10 +67,11 @@ func readableStorages(v *fsm.View, repository, wanted string) []string {
 }
 
 // StoragesWithData returns the storages from which a repository can be read, the primary one first.
-// It leaves out those that still wait for their first copy. During a [BucketRefill], only its source is
-// known to have the data.
+// It leaves out those that still wait for their first copy.
 func StoragesWithData(v *fsm.View, r *fsm.Repository) []string {
-	if source := BucketRefill(v, r); source != "" {
+	// During a refill from or into a bucket, only the source is known to have the data.
+	source := fsm.RefillSource(v.Tables, r)
+	if slices.Contains(r.Storages, source) && (isInBucket(v, source) || isInBucket(v, r.Storages[0])) {
 		return []string{source}
 	}
 
@@ -103,8 +104,8 @@ func mayReplaceKey(v *fsm.View, node string, a *fsm.RepositoryAccess) bool {
 	return ok && n.Understands < fsm.KeySince && (a.HasBackups || a.Key != nil)
 }
 
-// isRefilling reports whether one of the storages is getting a repository back from a copy that still
-// exists.
+// isRefilling reports whether one of the storages is getting a repository back from a copy. No backup
+// starts then, so this concerns only one that began before the cluster learnt of the loss.
 func isRefilling(v *fsm.View, repository string, storages []string) bool {
 	r, ok := v.Repositories.Get(repository)
 

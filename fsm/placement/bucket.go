@@ -1,13 +1,11 @@
 package placement
 
 import (
-	"cmp"
 	"fmt"
 	"iter"
 	"slices"
 
 	"bcm/fsm"
-	"bcm/fsm/dispatch"
 )
 
 // prefersBucket reports whether the next storage of a repository should be in a bucket. People add a
@@ -79,15 +77,17 @@ func bucketWait(v *fsm.View, storage, data string) Wait {
 	}
 }
 
-// RefillWait returns why nothing may write to a repository while its primary storage gets its data back,
-// or the zero value. The engine would ignore a new index once newer ones than it has seen have arrived.
+// RefillWait returns why nothing may write to a repository while its primary storage gets its data
+// back, or the zero value. This holds for backups and jobs, and for disks and buckets alike. A backup
+// that finds no repository would create one whose keys don't open the older backups, and the engine
+// would ignore a new index once newer ones than it has seen have arrived.
 func RefillWait(v *fsm.View, repository string) Wait {
 	r, ok := v.Repositories.Get(repository)
 	if !ok {
 		return Wait{}
 	}
 
-	source := cmp.Or(dispatch.BucketRefill(v, r), fsm.RefillSource(v.Tables, r))
+	source := fsm.RefillSource(v.Tables, r)
 	for j := range v.Jobs.By("open", r.ID) {
 		fetches := j.Kind == fsm.CopyJob && !j.Repair && j.Status.Live()
 		if fetches && len(r.Storages) > 0 && j.RequestedNode == r.Storages[0] {
