@@ -29,20 +29,6 @@ func (o Upload) Check() error {
 	return nil
 }
 
-// CheckQuota returns a [NoRoomError] if the upload doesn't fit into the quota of its namespace, which
-// uses the given space.
-func (o Upload) CheckQuota(u NamespaceUsage) error {
-	newUsage := u.Used + u.Reserved + o.Size
-	if o.Quota <= 0 || newUsage <= o.Quota {
-		return nil
-	}
-
-	return &NoRoomError{
-		Code:   blob.CodeQuota,
-		Detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, newUsage, o.Quota),
-	}
-}
-
 // writeBufferSize is the number of bytes written at once. A connection returns at most 16 KiB at
 // once, and the kernel needs twice as long for pieces of that size.
 const writeBufferSize = 512 << 10

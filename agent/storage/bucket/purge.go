@@ -25,7 +25,7 @@ func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
 		return err
 	}
 
-	commits := &s.namespace(ns).commits
+	commits := s.commitLock(ns)
 	commits.Lock()
 	defer commits.Unlock()
 
@@ -44,7 +44,7 @@ func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
 
 // CancelCountdown implements [backend.Purger].
 func (s *Store) CancelCountdown(ns string) error {
-	commits := &s.namespace(ns).commits
+	commits := s.commitLock(ns)
 	commits.RLock()
 	defer commits.RUnlock()
 
@@ -58,7 +58,7 @@ func (s *Store) Purge(ns string) error {
 		return err
 	}
 
-	commits := &s.namespace(ns).commits
+	commits := s.commitLock(ns)
 	commits.Lock()
 	defer commits.Unlock()
 

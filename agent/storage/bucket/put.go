@@ -133,7 +133,7 @@ func (s *Store) commitInTime(u *upload, cleanUp func()) (blob.Info, error) {
 
 // lockForUpload keeps purges away from the namespace, and all other changes from the name.
 func (s *Store) lockForUpload(ctx context.Context, o backend.Upload) (unlock func(), err error) {
-	commits := &s.namespace(o.Namespace).commits
+	commits := s.commitLock(o.Namespace)
 	if !commits.TryRLock() {
 		return nil, s.tryAgain("the old copy of %s is being released or deleted", o.Namespace)
 	}

@@ -64,6 +64,7 @@ type Store struct {
 	releases *backend.Releases
 	trend    *backend.SpaceTrend
 	meter    CostMeter
+	reserved backend.Reservations
 
 	// lifetime ends with Close. It is the context of transfers, which may outlast their calls.
 	lifetime  context.Context //nolint:containedctx // the methods of a backend have no context
@@ -74,9 +75,8 @@ type Store struct {
 	lastCheck atomic.Pointer[checkResult]
 	caughtUp  atomic.Pointer[fsm.Fence] // the election for which the index was compared with the bucket
 
-	mu         sync.Mutex
-	namespaces map[string]*namespace
-	reserved   int64 // bytes of uploads in progress in all namespaces
+	mu          sync.Mutex
+	commitLocks map[string]*sync.RWMutex // by namespace
 }
 
 var (
@@ -99,10 +99,10 @@ func Open(ctx context.Context, dir string, opt Options, log hclog.Logger) (_ *St
 	opt.CheckEvery = cmp.Or(opt.CheckEvery, 24*time.Hour)
 
 	s := &Store{
-		dir:        dir,
-		opt:        opt,
-		log:        log,
-		namespaces: map[string]*namespace{},
+		dir:         dir,
+		opt:         opt,
+		log:         log,
+		commitLocks: map[string]*sync.RWMutex{},
 	}
 
 	opt.S3.OnUse, opt.S3.OnNoBucket = s.count, s.suspectEmptied

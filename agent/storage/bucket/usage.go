@@ -13,26 +13,17 @@ import (
 	"bcm/fsm/table"
 )
 
-// namespace is what the store holds in memory about one repository.
-type namespace struct {
-	// commits is held for reading while a blob is stored, and for writing by countdowns and purges.
-	commits sync.RWMutex
-
-	// Store.mu guards these.
-	reserved         int64 // bytes of uploads in progress
-	lastQuotaRefusal fsm.WriteRefusal
-}
-
-// namespace returns a namespace, creating it if needed.
-func (s *Store) namespace(ns string) *namespace {
+// commitLock returns the lock of a namespace that is held for reading while a blob is stored, and for
+// writing by countdowns and purges.
+func (s *Store) commitLock(ns string) *sync.RWMutex {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if s.namespaces[ns] == nil {
-		s.namespaces[ns] = new(namespace)
+	if s.commitLocks[ns] == nil {
+		s.commitLocks[ns] = new(sync.RWMutex)
 	}
 
-	return s.namespaces[ns]
+	return s.commitLocks[ns]
 }
 
 // namespaceNames returns the sorted names of all namespaces that the store knows.
@@ -40,7 +31,7 @@ func (s *Store) namespaceNames() []string {
 	names := slices.AppendSeq(s.releases.Namespaces(), maps.Keys(s.index.Namespaces()))
 
 	s.mu.Lock()
-	names = slices.AppendSeq(names, maps.Keys(s.namespaces))
+	names = slices.AppendSeq(names, maps.Keys(s.commitLocks))
 	s.mu.Unlock()
 
 	slices.Sort(names)
@@ -54,38 +45,25 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 		return nil, err
 	}
 
-	space := s.namespace(o.Namespace)
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.commitLock(o.Namespace) // makes a new namespace known, so that a refusal is reported
 
-	if err := o.CheckQuota(s.storedLocked(o.Namespace)); err != nil {
-		space.lastQuotaRefusal = fsm.WriteRefusal{Quota: o.Quota, At: table.At(s.now())}
-		return nil, err
-	}
-	if err := s.checkCapacity(o); err != nil {
-		return nil, err
-	}
-
-	space.reserved += o.Size
-	s.reserved += o.Size
-
-	return func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-
-		space.reserved -= o.Size
-		s.reserved -= o.Size
-	}, nil
+	return s.reserved.Reserve(o, backend.Room{
+		Used: func() int64 {
+			t := s.index.Totals(o.Namespace)
+			return t.Bytes + t.DeletedBytes
+		},
+		Check: func(reserved int64) error { return s.checkCapacity(o, reserved) },
+	}, s.now())
 }
 
-// checkCapacity returns an error if the bucket may not take an upload. The caller holds s.mu.
-func (s *Store) checkCapacity(o backend.Upload) error {
+// checkCapacity returns an error if the bucket may not take an upload besides the reserved bytes.
+func (s *Store) checkCapacity(o backend.Upload, reserved int64) error {
 	if s.opt.Capacity == 0 {
 		return nil
 	}
 
 	used, _ := s.totals()
-	used += s.reserved
+	used += reserved
 	if used+o.Size <= s.opt.Capacity {
 		return o.CheckHeadroom(s.opt.Capacity, s.opt.Capacity-used)
 	}
@@ -99,9 +77,7 @@ func (s *Store) checkCapacity(o backend.Upload) error {
 
 // makeRoomOnDisk returns an error if an upload can't pass through the directory, even without the cache.
 func (s *Store) makeRoomOnDisk(size int64) error {
-	s.mu.Lock()
-	needed := s.reserved + size
-	s.mu.Unlock()
+	needed := s.reserved.Total() + size
 
 	free, err := s.freeOnDisk()
 	if err == nil && free < needed {
@@ -131,26 +107,17 @@ func (s *Store) totals() (used, lost int64) {
 
 // Stored implements [backend.Backend]. Deleted blobs count until their objects are removed.
 func (s *Store) Stored(ns string) backend.NamespaceUsage {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	return s.storedLocked(ns)
-}
-
-func (s *Store) storedLocked(ns string) backend.NamespaceUsage {
+	reserved := s.reserved.Of(ns) // first, so that a blob that is stored meanwhile isn't missed
 	t := s.index.Totals(ns)
-	u := backend.NamespaceUsage{
+
+	return backend.NamespaceUsage{
 		Namespace: ns,
 		Blobs:     int(t.Blobs),
 		Used:      t.Bytes + t.DeletedBytes,
 		Deleted:   t.DeletedBytes,
 		Lost:      int(t.Lost),
+		Reserved:  reserved,
 	}
-	if space := s.namespaces[ns]; space != nil {
-		u.Reserved = space.reserved
-	}
-
-	return u
 }
 
 // Namespaces implements [backend.Store].
@@ -167,13 +134,10 @@ func (s *Store) Capacity() (fsm.Capacity, error) {
 	used, lost := s.totals()
 	total := cmp.Or(s.opt.Capacity, fsm.UnlimitedBucket)
 
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
 	return fsm.Capacity{
 		Total:       total,
 		Used:        used,
-		Free:        max(0, total-used-s.reserved),
+		Free:        max(0, total-used-s.reserved.Total()),
 		Lost:        lost,
 		DailyGrowth: s.trend.GrowthPerDay(),
 	}, nil
@@ -200,13 +164,14 @@ func (s *Store) Reports(wanted func(fsm.UsageReport) bool) (all []fsm.UsageRepor
 }
 
 func (s *Store) usageReport(ns string) fsm.UsageReport {
-	t, space := s.index.Totals(ns), s.namespace(ns)
+	t := s.index.Totals(ns)
 	r := fsm.UsageReport{
 		Repository: ns,
 		Blobs:      t.Blobs,
 		Bytes:      t.Bytes,
 		Deleted:    t.DeletedBytes,
 		Lost:       t.Lost,
+		Refusal:    s.reserved.LastRefusal(ns),
 		Countdown:  s.releases.Countdown(ns),
 		Purged:     s.releases.Purged(ns, t.Blobs),
 		Bucket:     fsm.BucketShare{BucketMonths: s.meter.Months(ns)},
@@ -216,11 +181,6 @@ func (s *Store) usageReport(ns string) fsm.UsageReport {
 		locked, until := s.worker.Locked(ns)
 		r.Bucket.Locked, r.Bucket.LockedUntil = locked, table.At(until)
 	}
-
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	r.Refusal = space.lastQuotaRefusal
 
 	return r
 }

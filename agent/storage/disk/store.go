@@ -16,7 +16,6 @@ import (
 	"bcm/agent"
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
-	"bcm/fsm"
 )
 
 // Options configure a [Store].
@@ -49,6 +48,7 @@ type Store struct {
 
 	releases *backend.Releases
 	trend    *backend.SpaceTrend
+	reserved backend.Reservations
 
 	markState   markState
 	uploadCount atomic.Uint64 // blobs stored since the store was opened
@@ -58,7 +58,6 @@ type Store struct {
 
 	mu         sync.RWMutex
 	namespaces map[string]*namespace
-	reserved   int64 // bytes of uploads in progress in all namespaces
 	ledger     *ledger
 }
 
@@ -66,15 +65,13 @@ var _ backend.Store = (*Store)(nil)
 
 // namespace is what the store holds in memory about the blobs of one repository.
 type namespace struct {
-	blobs            map[string]entry
-	trash            map[string][]deletedBlob // deleted blobs that are still kept, oldest first
-	lost             map[string]string        // blobs that should exist but can't be served, with the reason
-	used             int64                    // bytes of the blobs without headers
-	deletedBytes     int64                    // bytes of the deleted blobs that are still kept
-	reserved         int64                    // bytes of uploads in progress
-	damagedFiles     int                      // files that aren't complete blobs
-	key              [32]byte                 // checksum of the key blob, even if it is gone; zero if unknown
-	lastQuotaRefusal fsm.WriteRefusal
+	blobs        map[string]entry
+	trash        map[string][]deletedBlob // deleted blobs that are still kept, oldest first
+	lost         map[string]string        // blobs that should exist but can't be served, with the reason
+	used         int64                    // bytes of the blobs without headers
+	deletedBytes int64                    // bytes of the deleted blobs that are still kept
+	damagedFiles int                      // files that aren't complete blobs
+	key          [32]byte                 // checksum of the key blob, even if it is gone; zero if unknown
 }
 
 // entry is the part of a blob's metadata that is held in memory.

@@ -10,8 +10,6 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
-	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // Put stores a blob of exactly o.Size bytes read from body. The blob is durable when Put
@@ -88,31 +86,20 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 	defer s.mu.Unlock()
 
 	sp := s.ensureNamespaceLocked(o.Namespace)
-	if err := o.CheckQuota(sp.usage(o.Namespace)); err != nil {
-		sp.lastQuotaRefusal = fsm.WriteRefusal{Quota: o.Quota, At: table.At(s.now())}
-		return nil, err
-	}
 
-	if need := s.reserved + o.Size + headerSize; avail-need < s.opt.KeepFree {
-		return nil, &backend.NoRoomError{
-			Code: blob.CodeFull,
-			Detail: fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed",
-				avail, s.opt.KeepFree, need),
-		}
-	}
-
-	if err := o.CheckHeadroom(total, avail-s.reserved-s.opt.KeepFree); err != nil {
-		return nil, err
-	}
-
-	sp.reserved += o.Size
-	s.reserved += o.Size
-	return func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		sp.reserved -= o.Size
-		s.reserved -= o.Size
-	}, nil
+	return s.reserved.Reserve(o, backend.Room{
+		Used: func() int64 { return sp.used + sp.deletedBytes },
+		Check: func(reserved int64) error {
+			if need := reserved + o.Size + headerSize; avail-need < s.opt.KeepFree {
+				return &backend.NoRoomError{
+					Code: blob.CodeFull,
+					Detail: fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed",
+						avail, s.opt.KeepFree, need),
+				}
+			}
+			return o.CheckHeadroom(total, avail-reserved-s.opt.KeepFree)
+		},
+	}, s.now())
 }
 
 // receive writes an upload to a temporary file, verifies and syncs it.

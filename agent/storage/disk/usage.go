@@ -39,7 +39,7 @@ func (s *Store) Usage() (Usage, error) {
 
 	u := Usage{
 		Capacity:     capacity,
-		Free:         max(0, avail-s.reserved-s.opt.KeepFree),
+		Free:         max(0, avail-s.reserved.Total()-s.opt.KeepFree),
 		GrowthPerDay: s.trend.GrowthPerDay(),
 	}
 
@@ -63,7 +63,7 @@ func (s *Store) Namespaces() []backend.NamespaceUsage {
 
 func (s *Store) namespacesLocked() (all []backend.NamespaceUsage) {
 	for name, sp := range s.namespaces {
-		all = append(all, sp.usage(name))
+		all = append(all, s.usageOf(name, sp))
 	}
 
 	slices.SortFunc(all, func(a, b backend.NamespaceUsage) int { return cmp.Compare(a.Namespace, b.Namespace) })
@@ -105,17 +105,17 @@ func (s *Store) Stored(ns string) backend.NamespaceUsage {
 		return backend.NamespaceUsage{Namespace: ns}
 	}
 
-	return sp.usage(ns)
+	return s.usageOf(ns, sp)
 }
 
-func (sp *namespace) usage(ns string) backend.NamespaceUsage {
+func (s *Store) usageOf(ns string, sp *namespace) backend.NamespaceUsage {
 	return backend.NamespaceUsage{
 		Namespace: ns,
 		Blobs:     len(sp.blobs),
 		Used:      sp.used + sp.deletedBytes,
 		Deleted:   sp.deletedBytes,
 		Lost:      len(sp.lost),
-		Reserved:  sp.reserved,
+		Reserved:  s.reserved.Of(ns),
 	}
 }
 
@@ -132,7 +132,7 @@ func (s *Store) Reports(wanted func(fsm.UsageReport) bool) (all []fsm.UsageRepor
 			Bytes:      sp.used,
 			Deleted:    sp.deletedBytes,
 			Lost:       int64(len(sp.lost)),
-			Refusal:    sp.lastQuotaRefusal,
+			Refusal:    s.reserved.LastRefusal(ns),
 			Countdown:  s.releases.Countdown(ns),
 			Purged:     s.releases.Purged(ns, int64(len(sp.blobs))),
 		}
