@@ -28,8 +28,12 @@ func (w *testEnv) rewriteRoot(id backup.SnapshotID, change func(*tree.Directory)
 	w.write(func(ctx context.Context, rw repo.RepositoryWriter) error {
 		m, err := manifests.LoadComplete(ctx, rw, id)
 		noError(w.t, err)
-		dir, err := tree.ReadDirectory(ctx, rw, tree.Root(m))
+		in, err := rw.OpenObject(ctx, m.RootEntry.ObjectID)
 		noError(w.t, err)
+		defer in.Close()
+
+		dir := new(tree.Directory)
+		noError(w.t, json.NewDecoder(in).Decode(dir))
 		change(dir)
 
 		out := rw.NewObjectWriter(ctx, object.WriterOptions{Prefix: "k"})

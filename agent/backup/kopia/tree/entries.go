@@ -76,9 +76,9 @@ func (l *Listing) Lookup(name string) (*Entry, error) {
 	return nil, nil
 }
 
-// Subdirectories returns the entries that are directories, sorted by name. In a large directory, it
+// subdirectories returns the entries that are directories, sorted by name. In a large directory, it
 // doesn't read the others.
-func (l *Listing) Subdirectories() iter.Seq2[*Entry, error] {
+func (l *Listing) subdirectories() iter.Seq2[*Entry, error] {
 	return func(yield func(*Entry, error) bool) {
 		if l.large == nil {
 			for _, e := range l.small.Entries {
@@ -128,17 +128,6 @@ func EntriesFrom(ctx context.Context, rep repo.Repository, dir *Entry, name stri
 			yield(nil, err)
 		} else {
 			l.From(name)(yield)
-		}
-	}
-}
-
-// Subdirectories opens a directory and calls [Listing.Subdirectories].
-func Subdirectories(ctx context.Context, rep repo.Repository, dir *Entry) iter.Seq2[*Entry, error] {
-	return func(yield func(*Entry, error) bool) {
-		if l, err := Open(ctx, rep, dir); err != nil {
-			yield(nil, err)
-		} else {
-			l.Subdirectories()(yield)
 		}
 	}
 }

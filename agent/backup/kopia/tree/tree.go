@@ -104,17 +104,6 @@ func Find(ctx context.Context, rep repo.Repository, root *Entry, path string) (*
 	return at, nil
 }
 
-// ReadDirectory reads a whole directory into memory. Its entries are sorted by name.
-func ReadDirectory(ctx context.Context, rep repo.Repository, dir *Entry) (*Directory, error) {
-	r, length, err := openDirectory(ctx, rep, dir)
-	if err != nil {
-		return nil, err
-	}
-
-	content, err := decodeSorted(io.NewSectionReader(r, 0, length))
-	return content, r.wrap(err)
-}
-
 // ReadLink returns the target of a symbolic link.
 func ReadLink(ctx context.Context, rep repo.Repository, link *Entry) (string, error) {
 	return provider.Retry(ctx, func() (string, error) {
