@@ -18,7 +18,6 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
-	"bcm/agent/backup/kopia/spill"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
 	"bcm/internal/testenv"
@@ -282,31 +281,5 @@ func TestRestoreWithTemporaryFiles(t *testing.T) {
 		if i < 0 || stats.Changes[i].Count != 2*added+1 {
 			t.Errorf("seed %d: got the changes %+v, want %d removed entries", seed, stats.Changes, 2*added+1)
 		}
-	}
-}
-
-// The set of listed inodes finds its numbers in all runs, and leaves no file behind.
-func TestSetInTemporaryFile(t *testing.T) {
-	t.Parallel()
-
-	dir := t.TempDir()
-	set := spill.NewSet(dir, 56)
-	defer set.Close()
-
-	for i := range uint64(100) {
-		noError(t, set.Add(i*37%100*2))
-	}
-
-	for n := range uint64(202) {
-		got, err := set.Contains(n)
-		want := n%2 == 0 && n < 200
-		if got != want || err != nil {
-			t.Errorf("%d: got %v, %v; want %v", n, got, err, want)
-		}
-	}
-
-	left, err := os.ReadDir(dir)
-	if len(left) > 0 || err != nil {
-		t.Errorf("got the files %v and %v, want none", left, err)
 	}
 }

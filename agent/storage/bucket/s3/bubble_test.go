@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"bcm/agent/storage/bucket/check"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/internal/testenv/s3server"
 )
@@ -374,6 +375,29 @@ func TestUnusualPages(t *testing.T) {
 
 			_, err := collect(client.List(t.Context(), ""))
 			wantError(t, name, err, s3.ErrUnavailable)
+		}
+	})
+}
+
+func TestCheckGivesUpOnASilentServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client := scripted(t, s3.Config{}, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+		client.SetCapabilities(allFeatures)
+
+		start := time.Now()
+		result := check.Run(t.Context(), client, check.Options{})
+
+		if len(result.Problems) != 1 || !result.Has(check.Unavailable) {
+			t.Fatalf("got %+v, want only that the bucket is unavailable", result.Problems)
+		}
+		if got := result.Problems[0].Text; !strings.Contains(got, "didn't respond") {
+			t.Errorf("got %q, want it to say that the server didn't respond", got)
+		}
+
+		wantDuration(t, start, 3*time.Second, 8*time.Second)
+
+		if client.Capabilities() != allFeatures {
+			t.Errorf("got %+v, want the capabilities from before", client.Capabilities())
 		}
 	})
 }

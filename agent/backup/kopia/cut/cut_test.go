@@ -1,4 +1,4 @@
-package kopia
+package cut_test
 
 import (
 	"fmt"
@@ -61,12 +61,17 @@ func TestPiecesCoverAllPaths(t *testing.T) {
 		})
 
 		pieces, err := cut.Divide(root, cut.Range{}, root.Cost, slices.Repeat([]int64{1}, readers))
-		noError(t, err)
+		if err != nil {
+			t.Fatal(err)
+		}
 
 		for range 200 {
 			at := randomPath()
-			var containing, overlapping int
+			var having, containing, overlapping int
 			for _, p := range pieces {
+				if p.Has(at) {
+					having++
+				}
 				if p.Contains(at) {
 					containing++
 				}
@@ -75,11 +80,21 @@ func TestPiecesCoverAllPaths(t *testing.T) {
 				}
 			}
 
-			atLimit := slices.ContainsFunc(pieces, func(p cut.Piece) bool { return cut.IsBelow(p.From, at) })
-			whole, shared := containing == 1 && overlapping == 1, containing == 0 && overlapping > 1
-			if atLimit != shared || atLimit == whole {
-				t.Fatalf("%q: got %d pieces that contain it and %d that overlap it in %v, want one unless it is cut",
-					at, containing, overlapping, pieces)
+			isCut := slices.ContainsFunc(pieces, func(p cut.Piece) bool { return p.Splits(at) })
+			wantContaining := 1
+			if isCut {
+				wantContaining = 0
+			}
+
+			if having != 1 {
+				t.Fatalf("%q: got %d pieces that have it in %v, want 1", at, having, pieces)
+			}
+			if containing != wantContaining {
+				t.Fatalf("%q: got %d pieces that contain it in %v, want %d", at, containing, pieces, wantContaining)
+			}
+			if overlapping == 0 || (overlapping > 1) != isCut {
+				t.Fatalf("%q: got %d pieces that overlap it in %v, want several if it is cut, and otherwise 1",
+					at, overlapping, pieces)
 			}
 		}
 	}
@@ -92,25 +107,42 @@ func TestSurveyOfLargeTrees(t *testing.T) {
 		content           func(folder string) (files, folders []string)
 		files, mostListed int
 	}{
-		{"deep", func(folder string) (files, folders []string) {
-			if strings.Count(folder, "/") == 3 {
-				return numbered("f", 5), nil
-			}
-			return nil, numbered("d", 10)
-		}, 50_000, 850},
-		{"flat", func(string) (files, folders []string) { return numbered("f", 100_000), nil }, 100_000, 1},
-		{"wide", func(folder string) (files, folders []string) {
-			if folder == "." {
-				return nil, numbered("d", 20_000)
-			}
-			return numbered("f", 2), nil
-		}, 40_000, 850},
+		{
+			name: "deep",
+			content: func(folder string) (files, folders []string) {
+				if strings.Count(folder, "/") == 3 {
+					return numbered("f", 5), nil
+				}
+				return nil, numbered("d", 10)
+			},
+			files:      50_000,
+			mostListed: 850,
+		},
+		{
+			name:       "flat",
+			content:    func(string) (files, folders []string) { return numbered("f", 100_000), nil },
+			files:      100_000,
+			mostListed: 1,
+		},
+		{
+			name: "wide",
+			content: func(folder string) (files, folders []string) {
+				if folder == "." {
+					return nil, numbered("d", 20_000)
+				}
+				return numbered("f", 2), nil
+			},
+			files:      40_000,
+			mostListed: 850,
+		},
 	}
 
 	for _, test := range tests {
 		root, listed := surveyOf(t, 8, test.content)
 		pieces, err := cut.Divide(root, cut.Range{}, root.Cost, slices.Repeat([]int64{1}, 8))
-		noError(t, err)
+		if err != nil {
+			t.Fatal(err)
+		}
 
 		if listed > test.mostListed || len(pieces) != 8 {
 			t.Errorf("%s: got %d listings and %d pieces, want at most %d and 8",
@@ -118,8 +150,8 @@ func TestSurveyOfLargeTrees(t *testing.T) {
 		}
 
 		for _, p := range pieces {
-			share := float64(p.Files) / float64(test.files/8)
-			if share < 0.9 || share > 1.1 {
+			ratio := float64(p.Files) / float64(test.files/8)
+			if ratio < 0.9 || ratio > 1.1 {
 				t.Errorf("%s: got %d files %v, want about %d", test.name, p.Files, p.Range, test.files/8)
 			}
 		}

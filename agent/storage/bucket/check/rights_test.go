@@ -1,4 +1,4 @@
-package s3_test
+package check_test
 
 import (
 	"fmt"
@@ -81,7 +81,9 @@ func TestPolicyOfTheManualIsEnough(t *testing.T) {
 	t.Parallel()
 
 	manual, err := os.ReadFile("../../../../docs/buckets.md")
-	wantError(t, "reading the manual", err, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
 
 	_, policy, _ := strings.Cut(string(manual), "```json")
 	policy, _, _ = strings.Cut(policy, "```")

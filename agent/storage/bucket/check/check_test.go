@@ -1,4 +1,4 @@
-package s3_test
+package check_test
 
 import (
 	"fmt"
@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"bcm/agent/storage/bucket/check"
@@ -24,6 +23,15 @@ var (
 	unlocked  = check.Options{Patience: s3.Patience{RetryFor: time.Millisecond}}
 	compliant = check.Options{Lock: fsm.ComplianceLock, LockFor: 720 * time.Hour, Patience: unlocked.Patience}
 )
+
+var allFeatures = fsm.BucketCapabilities{
+	ConditionalCreate:  true,
+	ConditionalReplace: true,
+	Versions:           true,
+	ObjectLock:         true,
+	SHA256:             true,
+	DeleteVersions:     true,
+}
 
 func wantProblem(t *testing.T, result check.Result, kind check.Kind, text string) {
 	t.Helper()
@@ -93,7 +101,9 @@ func TestCheckRemovesTheLockedProbeOfAnEarlierOne(t *testing.T) {
 
 	probe := b.Versions(t, "")[0]
 	lock, err := client.GetLock(t.Context(), probe.Key, probe.VersionID)
-	wantError(t, "reading the lock", err, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
 
 	backoff.Sleep(t.Context(), time.Until(lock.Until)+10*time.Millisecond)
 
@@ -144,23 +154,6 @@ func TestCheckExplainsWrongSettings(t *testing.T) {
 
 	wantProblem(t, check.Run(t.Context(), b.Client(t, ""), compliant), check.Unsafe, "create a bucket with object lock")
 	wantObjects(t, b, 0)
-}
-
-func TestCheckGivesUpOnASilentServer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		client := scripted(t, s3.Config{}, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
-		client.SetCapabilities(allFeatures)
-
-		start := time.Now()
-		result := check.Run(t.Context(), client, check.Options{})
-
-		wantProblem(t, result, check.Unavailable, "didn't respond")
-		wantDuration(t, start, 3*time.Second, 8*time.Second)
-
-		if client.Capabilities() != allFeatures {
-			t.Errorf("got %+v, want the capabilities from before", client.Capabilities())
-		}
-	})
 }
 
 func TestCheckComparesClocks(t *testing.T) {
