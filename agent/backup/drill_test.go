@@ -125,17 +125,25 @@ func TestDrill(t *testing.T) {
 	d := newDrillEnv(t, 30)
 	out, err := d.do(t)
 	r := out.Report
-	if err != nil ||
-		r == nil ||
-		r.Files != 5 ||
-		r.Bytes != out.Stats.Bytes ||
-		r.Bytes < 5*int64(len("content 0")) ||
-		r.Mismatches != 0 {
-		t.Fatalf("%+v, %v", out, err)
+	noError(t, err)
+	if r == nil {
+		t.Fatalf("got %+v, want a report", out)
 	}
+	wantEqual(t, "r.Files", r.Files, 5)
+	wantEqual(t, "r.Bytes", r.Bytes, out.Stats.Bytes)
+	if r.Bytes < 5*int64(len("content 0")) {
+		t.Fatalf("r.Bytes: got %v, want at least %v", r.Bytes, 5*int64(len("content 0")))
+	}
+	wantEqual(t, "r.Mismatches", r.Mismatches, 0)
 
-	if r.Job != "j1" || r.Backup != "b1" || r.Node != "n1" || r.Took <= 0 || r.At == 0 {
-		t.Errorf("%+v", r)
+	wantEqual(t, "r.Job", r.Job, "j1")
+	wantEqual(t, "r.Backup", r.Backup, "b1")
+	wantEqual(t, "r.Node", r.Node, "n1")
+	if r.Took <= 0 {
+		t.Fatalf("r.Took: got %v, want more than 0", r.Took)
+	}
+	if r.At == 0 {
+		t.Fatal("r.At: got 0, want more")
 	}
 	who, err := pki.VerifySignature(d.Holder("n1").Bundle(), r.Certificate, r.Signed(), r.Signature, r.At.Time())
 	if err != nil || who.ID != "n1" {

@@ -53,43 +53,45 @@ func TestCommandsBeforeAndAfter(t *testing.T) {
 		log     string // part of the log
 	}{
 		{
-			name:    "both",
-			change:  func(*fsm.Order, *fsm.TaskOptions, string) {},
-			said:    "before b1\nafter succeeded\n",
-			stored:  true,
-			fails:   "",
-			warning: "",
-			log:     "before the backup, sh, succeeded",
+			name:   "both",
+			change: func(*fsm.Order, *fsm.TaskOptions, string) {},
+			said:   "before b1\nafter succeeded\n",
+			stored: true,
+			log:    "before the backup, sh, succeeded",
 		},
-		{"output is kept", func(_ *fsm.Order, c *fsm.TaskOptions, _ string) {
-			c.Pre = []string{"sh", "-c", "echo one; echo two >&2"}
+		{
+			name: "output is kept",
+			change: func(_ *fsm.Order, c *fsm.TaskOptions, _ string) {
+				c.Pre = []string{"sh", "-c", "echo one; echo two >&2"}
+			},
+			said:   "after succeeded\n",
+			stored: true,
+			log:    "sh: two",
 		},
-			"after succeeded\n", true, "", "", "sh: two"},
 		{
 			name: "before fails",
 			change: func(_ *fsm.Order, c *fsm.TaskOptions, file string) {
 				c.Pre = script("echo locked >&2; exit 3", file)
 			},
-			said:    "after failed\n",
-			stored:  false,
-			fails:   "exit status 3: locked",
-			warning: "",
-			log:     "sh: locked",
+			said:  "after failed\n",
+			fails: "exit status 3: locked",
+			log:   "sh: locked",
 		},
 		{
-			name:    "before doesn't exist",
-			change:  func(_ *fsm.Order, c *fsm.TaskOptions, _ string) { c.Pre = []string{"/no/such/program"} },
-			said:    "after failed\n",
-			stored:  false,
-			fails:   "/no/such/program",
-			warning: "",
-			log:     "",
+			name:   "before doesn't exist",
+			change: func(_ *fsm.Order, c *fsm.TaskOptions, _ string) { c.Pre = []string{"/no/such/program"} },
+			said:   "after failed\n",
+			fails:  "/no/such/program",
 		},
-		{"before takes too long", func(_ *fsm.Order, c *fsm.TaskOptions, file string) {
-			c.Pre = script("sleep 60 & wait", file)
-			c.Post = nil
-			c.HookLimit = 100 * time.Millisecond
-		}, "", false, "longer than 100ms", "", ""},
+		{
+			name: "before takes too long",
+			change: func(_ *fsm.Order, c *fsm.TaskOptions, file string) {
+				c.Pre = script("sleep 60 & wait", file)
+				c.Post = nil
+				c.HookLimit = 100 * time.Millisecond
+			},
+			fails: "longer than 100ms",
+		},
 		{
 			name: "after fails",
 			change: func(_ *fsm.Order, c *fsm.TaskOptions, file string) {
@@ -97,14 +99,17 @@ func TestCommandsBeforeAndAfter(t *testing.T) {
 			},
 			said:    "before b1\n",
 			stored:  true,
-			fails:   "",
 			warning: "cannot thaw",
 			log:     "exit status 1",
 		},
-		{"after runs when the backup fails", func(o *fsm.Order, _ *fsm.TaskOptions, _ string) {
-			o.Source = &fsm.Source{Paths: []string{"/no/such/dir"}}
+		{
+			name: "after runs when the backup fails",
+			change: func(o *fsm.Order, _ *fsm.TaskOptions, _ string) {
+				o.Source = &fsm.Source{Paths: []string{"/no/such/dir"}}
+			},
+			said:  "before b1\nafter failed\n",
+			fails: "/no/such/dir",
 		},
-			"before b1\nafter failed\n", false, "/no/such/dir", "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			out, said, err := hooked(t.Context(), t, r, c.change)
@@ -143,7 +148,9 @@ func TestCommandsOfACancelledBackup(t *testing.T) {
 			cancel(agent.ErrCancelled)
 		}()
 	})
-	if err == nil || said != "after cancelled\n" || out.Snapshot != "" {
-		t.Errorf("%+v, %v, %q", out, err, said)
+	if err == nil {
+		t.Fatalf("got %+v, want an error", out)
 	}
+	wantEqual(t, "said", said, "after cancelled\n")
+	wantEqual(t, "out.Snapshot", out.Snapshot, "")
 }

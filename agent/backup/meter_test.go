@@ -43,13 +43,12 @@ func TestMeterReportsRegularly(t *testing.T) {
 		}
 
 		last := events[len(events)-1]
-		if last.Files != 50 ||
-			last.Bytes != 10_000 ||
-			last.TotalFiles != 100 ||
-			last.Errors != 1 ||
-			last.Item != "a" ||
-			last.Phase != "upload" {
-			t.Errorf("the last event: %+v", last)
+		want := last // the other fields don't matter
+		want.Phase, want.Item = "upload", "a"
+		want.Files, want.TotalFiles = 50, 100
+		want.Bytes, want.Errors = 10_000, 1
+		if last != want {
+			t.Errorf("got the last event %+v, want %+v", last, want)
 		}
 	})
 }

@@ -117,15 +117,17 @@ func TestRoleOrders(t *testing.T) {
 	dir := tree(t)
 
 	stored, err := do(r.backupOf("b1", dir))
-	if err != nil ||
-		stored.Snapshot == "" ||
-		stored.Stats.Files != 2 ||
-		stored.Stats.Bytes != 26 ||
-		stored.Stats.NewFiles != 2 ||
-		stored.Stats.NewBytes == 0 ||
-		len(stored.Warnings) != 0 {
-		t.Fatalf("backup: %+v, %v", stored, err)
+	noError(t, err)
+	if stored.Snapshot == "" {
+		t.Fatal("backup: stored.Snapshot: got none, want one")
 	}
+	wantEqual(t, "backup: stored.Stats.Files", stored.Stats.Files, 2)
+	wantEqual(t, "backup: stored.Stats.Bytes", stored.Stats.Bytes, 26)
+	wantEqual(t, "backup: stored.Stats.NewFiles", stored.Stats.NewFiles, 2)
+	if stored.Stats.NewBytes == 0 {
+		t.Fatal("backup: stored.Stats.NewBytes: got 0, want more")
+	}
+	wantEqual(t, "backup: len(stored.Warnings)", len(stored.Warnings), 0)
 
 	restore := r.order(fsm.RestoreOrder, "j1")
 	target := filepath.Join(t.TempDir(), "there")
@@ -134,16 +136,17 @@ func TestRoleOrders(t *testing.T) {
 	out, err := do(restore)
 
 	got, readErr := os.ReadFile(filepath.Join(target, "c"))
-	if err != nil || readErr != nil || string(got) != "content of b/c" || out.Stats.Files != 1 {
-		t.Errorf("restore: %+v, %v, %q, %v", out, err, got, readErr)
-	}
+	noError(t, err)
+	noError(t, readErr)
+	wantEqual(t, "restore: got", string(got), "content of b/c")
+	wantEqual(t, "restore: out.Stats.Files", out.Stats.Files, 1)
 
 	verify := r.order(fsm.VerifyOrder, "j2")
 	verify.Snapshot, verify.Percent = stored.Snapshot, 100
 	out, err = do(verify)
-	if err != nil || out.Stats.Files != 2 || out.Stats.Bytes != 26 {
-		t.Errorf("verify: %+v, %v", out, err)
-	}
+	noError(t, err)
+	wantEqual(t, "verify: out.Stats.Files", out.Stats.Files, 2)
+	wantEqual(t, "verify: out.Stats.Bytes", out.Stats.Bytes, 26)
 
 	forget := r.order(fsm.ForgetOrder, "j3")
 	forget.Snapshot = stored.Snapshot
@@ -173,13 +176,15 @@ func TestRoleOrders(t *testing.T) {
 func TestRoleReportsMissingPaths(t *testing.T) {
 	r := newTestEnv(t)
 	out, err := r.role.Do(t.Context(), r.backupOf("b1", tree(t), "/no/such/place"), func(fsm.Progress) {})
-	if err != nil ||
-		out.Snapshot == "" ||
-		out.Stats.Warnings != 1 ||
-		out.Missing != 1 ||
-		len(out.Warnings) != 1 ||
-		!strings.HasPrefix(out.Warnings[0], "/no/such/place: ") {
-		t.Errorf("%+v, %v", out, err)
+	noError(t, err)
+	if out.Snapshot == "" {
+		t.Fatal("out.Snapshot: got none, want one")
+	}
+	wantEqual(t, "out.Stats.Warnings", out.Stats.Warnings, 1)
+	wantEqual(t, "out.Missing", out.Missing, 1)
+	wantEqual(t, "len(out.Warnings)", len(out.Warnings), 1)
+	if !strings.HasPrefix(out.Warnings[0], "/no/such/place: ") {
+		t.Fatalf("got %q, want it to begin with %q", out.Warnings[0], "/no/such/place: ")
 	}
 
 	out, err = r.role.Do(t.Context(), r.backupOf("b2", "/no/such/place"), func(fsm.Progress) {})
@@ -299,5 +304,20 @@ func TestStorageIdentityIsChecked(t *testing.T) {
 	}
 	if got := r.Server.Traffic().Requests.Load(); got != 0 {
 		t.Errorf("%d requests reached the wrong storage", got)
+	}
+}
+
+// wantEqual ends the test unless a value is the wanted one.
+func wantEqual[T comparable](t testing.TB, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Fatalf("%s: got %v, want %v", what, got, want)
+	}
+}
+
+func noError(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatalf("got %v, want no error", err)
 	}
 }

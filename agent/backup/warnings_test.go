@@ -86,7 +86,12 @@ func TestWarningAboutLongPath(t *testing.T) {
 	r := newTestEnv(t)
 	gone := filepath.Join(t.TempDir(), strings.Repeat("x", 200), strings.Repeat("y", 200))
 	out, err := r.role.Do(t.Context(), r.backupOf("b1", t.TempDir(), gone), func(fsm.Progress) {})
-	if err != nil || len(out.Warnings) != 1 || !strings.Contains(out.Warnings[0], "x: ") || len(out.Warnings[0]) > 300 {
-		t.Errorf("%q, %v", out.Warnings, err)
+	noError(t, err)
+	wantEqual(t, "len(out.Warnings)", len(out.Warnings), 1)
+	if !strings.Contains(out.Warnings[0], "x: ") {
+		t.Fatalf("got %q, want it to contain %q", out.Warnings[0], "x: ")
+	}
+	if len(out.Warnings[0]) > 300 {
+		t.Fatalf("len(out.Warnings[0]): got %v, want at most 300", len(out.Warnings[0]))
 	}
 }

@@ -47,9 +47,11 @@ func TestClientAgainstServer(t *testing.T) {
 	stat, err := c.Stat(ctx, "p1")
 	check("look", err, nil)
 
-	if stat.Size != 11 || !stat.Created.Equal(info.Created) || stat.Sum != info.Sum {
-		t.Errorf("stored %v, there is %v", info, stat)
+	wantEqual(t, "stat.Size", stat.Size, 11)
+	if !stat.Created.Equal(info.Created) {
+		t.Fatalf("got the time %v, want %v", stat.Created, info.Created)
 	}
+	wantEqual(t, "stat.Sum", stat.Sum, info.Sum)
 
 	_, err = c.Stat(ctx, "p2")
 	check("look at nothing", err, blob.ErrMissing)

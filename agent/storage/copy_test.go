@@ -130,9 +130,10 @@ func TestCopyKeepsTimes(t *testing.T) { onEachBackend(t, copyKeepsTimes) }
 func copyKeepsTimes(t *testing.T, start startTwo) {
 	a, b := start(t, disk.Options{})
 	out, err := b.Copy(t.Context(), a, ns)
-	if err != nil || out.Copy.Blobs != 10 || out.Stats.Files != 10 || len(out.Warnings) > 0 {
-		t.Fatalf("%+v %+v %v", out, out.Copy, err)
-	}
+	noError(t, err)
+	wantEqual(t, "out.Copy.Blobs", out.Copy.Blobs, 10)
+	wantEqual(t, "out.Stats.Files", out.Stats.Files, 10)
+	wantEqual(t, "len(out.Warnings)", len(out.Warnings), 0)
 
 	want := all(t, a, time.Time{})
 	delete(want, "session")
@@ -147,9 +148,9 @@ func copyKeepsTimes(t *testing.T, start startTwo) {
 
 	same(t, "the copy as of before", want, all(t, b, middle))
 	out, err = b.Copy(t.Context(), a, ns)
-	if err != nil || out.Stats.Files != 0 || out.Copy.Blobs != 11 {
-		t.Errorf("a copy without changes: %+v %v", out.Copy, err)
-	}
+	noError(t, err)
+	wantEqual(t, "a copy without changes: out.Stats.Files", out.Stats.Files, 0)
+	wantEqual(t, "a copy without changes: out.Copy.Blobs", out.Copy.Blobs, 11)
 }
 
 func TestCopyNeedsTheRightToRead(t *testing.T) {
@@ -238,9 +239,12 @@ func TestCopyFromDamagedSource(t *testing.T) {
 	})
 
 	out, err := b.Copy(t.Context(), a, ns)
-	if !errors.Is(err, blob.ErrDamaged) || out.Copy.Refused != 1 || out.Copy.Blobs != 9 || len(out.Warnings) != 1 {
+	if !errors.Is(err, blob.ErrDamaged) {
 		t.Fatalf("from a damaged source: %+v %v", out.Copy, err)
 	}
+	wantEqual(t, "from a damaged source: out.Copy.Refused", out.Copy.Refused, 1)
+	wantEqual(t, "from a damaged source: out.Copy.Blobs", out.Copy.Blobs, 9)
+	wantEqual(t, "from a damaged source: len(out.Warnings)", len(out.Warnings), 1)
 	if _, err := b.Store.Stat(ns, "p3"); !errors.Is(err, blob.ErrMissing) {
 		t.Errorf("the damaged blob was copied: %v", err)
 	}
@@ -257,9 +261,9 @@ func TestCopyFromDamagedSource(t *testing.T) {
 
 	put(t, a, "x1", []byte("another index"))
 	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimAll })
-	if err != nil || out.Copy.Differing != 1 || len(out.Warnings) != 1 {
-		t.Errorf("a source with other bytes: %+v %v", out.Copy, err)
-	}
+	noError(t, err)
+	wantEqual(t, "a source with other bytes: out.Copy.Differing", out.Copy.Differing, 1)
+	wantEqual(t, "a source with other bytes: len(out.Warnings)", len(out.Warnings), 1)
 
 	same(t, "the copy", want, all(t, b, time.Time{}))
 }
@@ -293,9 +297,10 @@ func copyTrim(t *testing.T, start startTwo) {
 	}
 
 	out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimBounded })
-	if err != nil || out.Copy.Trimmed != 0 || out.Copy.Extra != 5 || len(out.Warnings) != 1 {
-		t.Errorf("a source that lost most: %+v %v", out.Copy, err)
-	}
+	noError(t, err)
+	wantEqual(t, "a source that lost most: out.Copy.Trimmed", out.Copy.Trimmed, 0)
+	wantEqual(t, "a source that lost most: out.Copy.Extra", out.Copy.Extra, 5)
+	wantEqual(t, "a source that lost most: len(out.Warnings)", len(out.Warnings), 1)
 	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimAll })
 	if err != nil || out.Copy.Trimmed != 5 {
 		t.Errorf("confirmed by a user: %+v %v", out.Copy, err)
@@ -326,11 +331,11 @@ func copyKeepsSomeOfEachKind(t *testing.T, start startTwo) {
 
 		bounded := func(o *fsm.Order) { o.Trim = fsm.TrimBounded }
 		out, err := b.Copy(t.Context(), a, ns, bounded)
-		if err != nil ||
-			out.Copy.Trimmed != 0 ||
-			int(out.Copy.Extra) != len(goes) ||
-			len(goes) > 0 && !strings.Contains(out.Warnings[0], kind+" blobs") {
-			t.Errorf("%s: %+v %q %v", kind, out.Copy, out.Warnings, err)
+		wantEqual(t, kind+": err", err, nil)
+		wantEqual(t, kind+": out.Copy.Trimmed", out.Copy.Trimmed, 0)
+		wantEqual(t, kind+": out.Copy.Extra", int(out.Copy.Extra), len(goes))
+		if len(goes) > 0 && !strings.Contains(out.Warnings[0], kind+" blobs") {
+			t.Fatalf("%s: got the warnings %q, want one about these blobs", kind, out.Warnings)
 		}
 
 		put(t, a, "x3", bytes.Repeat([]byte("i"), 45)) // replaces two
@@ -382,5 +387,20 @@ func TestCopyIsNotMixedWithAnotherRepository(t *testing.T) {
 		if got != want || (err != nil) != (want == 1) {
 			t.Errorf("%s: got %d blobs and error %v, want %d blobs", keys, got, err, want)
 		}
+	}
+}
+
+// wantEqual ends the test unless a value is the wanted one.
+func wantEqual[T comparable](t testing.TB, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Fatalf("%s: got %v, want %v", what, got, want)
+	}
+}
+
+func noError(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatalf("got %v, want no error", err)
 	}
 }

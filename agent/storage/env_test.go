@@ -150,3 +150,18 @@ func (m *memory) Length() int         { return m.Len() }
 func (m *memory) Open() io.ReadCloser { return io.NopCloser(bytes.NewReader(m.Bytes())) }
 
 func bodyOf(data string) *memory { return &memory{*bytes.NewBufferString(data)} }
+
+// wantEqual ends the test unless a value is the wanted one.
+func wantEqual[T comparable](t testing.TB, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Fatalf("%s: got %v, want %v", what, got, want)
+	}
+}
+
+func noError(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatalf("got %v, want no error", err)
+	}
+}

@@ -63,9 +63,9 @@ func TestGiveUp(t *testing.T) {
 		GiveUp:     true,
 		Repository: &fsm.RepositoryAccess{Namespace: ns},
 	})
-	if err != nil || out.Stats.Deleted != 2 || out.Copy.Lost != 0 {
-		t.Fatalf("%+v %+v %v", out.Stats, out.Copy, err)
-	}
+	noError(t, err)
+	wantEqual(t, "out.Stats.Deleted", out.Stats.Deleted, 2)
+	wantEqual(t, "out.Copy.Lost", out.Copy.Lost, 0)
 
 	checkLost(t, a)
 	if _, err := a.Store.Stat(ns, "p5"); err != nil {

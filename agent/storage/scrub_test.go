@@ -48,9 +48,9 @@ func TestScrubAndRepair(t *testing.T) {
 				a.Reopen()
 			}
 			out, err := a.Scrub(t.Context(), ns, "one")
-			if err != nil || out.Copy.Found != 5 || out.Copy.Lost != 5 {
-				t.Fatalf("the scrub found %+v %v %v", out.Copy, out.Warnings, err)
-			}
+			noError(t, err)
+			wantEqual(t, "out.Copy.Found", out.Copy.Found, 5)
+			wantEqual(t, "out.Copy.Lost", out.Copy.Lost, 5)
 			if q, _ := filepath.Glob(filepath.Join(a.Dir, "quarantine", ns, "*")); len(q) != 4 {
 				t.Errorf("in quarantine: %v", q)
 			}
@@ -62,19 +62,19 @@ func TestScrubAndRepair(t *testing.T) {
 			}
 
 			u, err := a.Store.Usage()
-			if err != nil || u.Lost != 5 || u.Damaged != 0 {
-				t.Errorf("usage %+v %v", u, err)
-			}
+			noError(t, err)
+			wantEqual(t, "u.Lost", u.Lost, 5)
+			wantEqual(t, "u.Damaged", u.Damaged, 0)
 			out, err = a.Copy(t.Context(), b, ns, func(o *fsm.Order) { o.Repair = true })
-			if err != nil || out.Copy.Lost != 0 || out.Stats.Files != 5 {
-				t.Fatalf("the repair: %+v %v", out.Copy, err)
-			}
+			noError(t, err)
+			wantEqual(t, "the repair: out.Copy.Lost", out.Copy.Lost, 0)
+			wantEqual(t, "the repair: out.Stats.Files", out.Stats.Files, 5)
 
 			same(t, "after the repair", whole, all(t, a, time.Time{}))
 			out, err = a.Scrub(t.Context(), ns, "two")
-			if err != nil || out.Copy.Found != 0 || len(out.Warnings) > 0 {
-				t.Errorf("the next scrub: %+v %v %v", out.Copy, out.Warnings, err)
-			}
+			noError(t, err)
+			wantEqual(t, "the next scrub: out.Copy.Found", out.Copy.Found, 0)
+			wantEqual(t, "the next scrub: len(out.Warnings)", len(out.Warnings), 0)
 		})
 	}
 }
@@ -117,11 +117,11 @@ func TestRepairWithoutIntactSource(t *testing.T) {
 	}
 
 	out, err := a.Copy(t.Context(), b, ns, func(o *fsm.Order) { o.Repair = true })
-	if err != nil ||
-		out.Copy.Lost != 1 ||
-		len(out.Warnings) != 1 ||
-		!strings.Contains(out.Warnings[0], "1 blobs are lost") {
-		t.Errorf("%+v %v %v", out.Copy, out.Warnings, err)
+	noError(t, err)
+	wantEqual(t, "out.Copy.Lost", out.Copy.Lost, 1)
+	wantEqual(t, "len(out.Warnings)", len(out.Warnings), 1)
+	if !strings.Contains(out.Warnings[0], "1 blobs are lost") {
+		t.Fatalf("got %q, want it to contain %q", out.Warnings[0], "1 blobs are lost")
 	}
 
 	put(t, a, "p4", []byte("stored anew"))
@@ -152,9 +152,10 @@ func TestScrubResumes(t *testing.T) {
 
 	a.Reopen()
 	out, err := a.Scrub(t.Context(), ns, "one")
-	if err != nil || out.Stats.Files != 10 || out.Copy.Found != 1 || len(out.Warnings) != 1 {
-		t.Errorf("resumed: %+v %+v %v", out.Stats, out.Copy, err)
-	}
+	noError(t, err)
+	wantEqual(t, "resumed: out.Stats.Files", out.Stats.Files, 10)
+	wantEqual(t, "resumed: out.Copy.Found", out.Copy.Found, 1)
+	wantEqual(t, "resumed: len(out.Warnings)", len(out.Warnings), 1)
 	if _, err := os.Stat(state); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the saved state was not removed: %v", err)
 	}
@@ -215,18 +216,19 @@ func TestReplacedBlobsAreKept(t *testing.T) {
 			t.Errorf("%s", got)
 		}
 		u, err := s.Store.Usage()
-		if err != nil || u.Used != 11 || u.Namespaces[0].Deleted != 6 || u.Lost != 0 {
-			t.Errorf("%+v %v", u, err)
-		}
+		noError(t, err)
+		wantEqual(t, "u.Used", u.Used, 11)
+		wantEqual(t, "u.Namespaces[0].Deleted", u.Namespaces[0].Deleted, 6)
+		wantEqual(t, "u.Lost", u.Lost, 0)
 
 		s.Reopen()
 	}
 
 	now = at[2].Add(time.Hour)
 	n, err := s.Store.Reap()
-	if n != 2 || err != nil || text(time.Time{}) != "three" {
-		t.Errorf("%d %v %s", n, err, text(time.Time{}))
-	}
+	wantEqual(t, "n", n, 2)
+	noError(t, err)
+	wantEqual(t, "text(time.Time{})", text(time.Time{}), "three")
 }
 
 func TestDeletedBlobsAreKept(t *testing.T) {
@@ -250,9 +252,10 @@ func TestDeletedBlobsAreKept(t *testing.T) {
 		}
 
 		u, err := s.Store.Usage()
-		if err != nil || u.Used != 21 || u.Namespaces[0].Deleted != 10 || u.Lost != 0 {
-			t.Errorf("usage %+v %v", u, err)
-		}
+		noError(t, err)
+		wantEqual(t, "u.Used", u.Used, 21)
+		wantEqual(t, "u.Namespaces[0].Deleted", u.Namespaces[0].Deleted, 10)
+		wantEqual(t, "u.Lost", u.Lost, 0)
 		n, err := s.Store.Reap()
 		if n != 0 || err != nil {
 			t.Errorf("removed %d too early: %v", n, err)

@@ -30,87 +30,84 @@ func TestServerProtocol(t *testing.T) {
 	w := newTestEnv(t, Config{}, disk.Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
 	hc := w.httpClient("n1")
-	sum := sumOf("hello world")
 
-	long := strings.Repeat("p", 201)
-	for _, c := range []struct {
-		name, method, path, body string
-		headers                  []string
-		status                   int
-		code, want               string
+	type request struct {
+		method, path, body string
+		headers            []string
+	}
+	type answer struct {
+		status     int
+		code, body string // an empty body isn't compared
+	}
+
+	get := func(path string, headers ...string) request { return request{"GET", path, "", headers} }
+	put := func(name, body, sum string, headers ...string) request {
+		return request{"PUT", "/v1/ns/" + name, body, append(headers, blob.HeaderSum, sum)}
+	}
+
+	const hello, p1 = "hello world", "/v1/ns/p1"
+	sum, create := sumOf(hello), put("p1", hello, sumOf(hello), "If-None-Match", "*")
+	invalid, noRoute := answer{400, "invalid", ""}, answer{404, "invalid", "no such route"}
+
+	// Each step sees what the earlier ones have stored.
+	steps := []struct {
+		name string
+		send request
+		want answer
 	}{
-		{"store", "PUT", "/v1/ns/p1", "hello world", []string{blob.HeaderSum, sum, "If-None-Match", "*"}, 201, "", ""},
-		{"store nothing", "PUT", "/v1/ns/p0", "", []string{blob.HeaderSum, sumOf("")}, 201, "", ""},
+		{name: "store", send: create, want: answer{status: 201}},
+		{name: "store nothing", send: put("p0", "", sumOf("")), want: answer{status: 201}},
+		{name: "store again", send: create, want: answer{412, "exists", "blob p1 exists"}},
+		{name: "overwrite", send: put("p1", "other", sumOf("other")), want: answer{409, "exists", "blob p1 exists"}},
+		{name: "read", send: get(p1), want: answer{status: 200, body: hello}},
+		{name: "read nothing", send: get("/v1/ns/p0"), want: answer{status: 200}},
+		{name: "range", send: get(p1, "Range", "bytes=6-8"), want: answer{status: 206, body: "wor"}},
+		{name: "range to the end", send: get(p1, "Range", "bytes=6-100"), want: answer{status: 206, body: "world"}},
 		{
-			name:    "store again",
-			method:  "PUT",
-			path:    "/v1/ns/p1",
-			body:    "hello world",
-			headers: []string{blob.HeaderSum, sum, "If-None-Match", "*"},
-			status:  412,
-			code:    "exists",
-			want:    "blob p1 exists",
+			name: "range outside",
+			send: get(p1, "Range", "bytes=60-100"),
+			want: answer{status: 416, body: "invalid range: failed to overlap\n"},
 		},
-		{
-			name:    "overwrite",
-			method:  "PUT",
-			path:    "/v1/ns/p1",
-			body:    "other",
-			headers: []string{blob.HeaderSum, sumOf("other")},
-			status:  409,
-			code:    "exists",
-			want:    "blob p1 exists",
-		},
-		{"read", "GET", "/v1/ns/p1", "", nil, 200, "", "hello world"},
-		{"read nothing", "GET", "/v1/ns/p0", "", nil, 200, "", ""},
-		{"range", "GET", "/v1/ns/p1", "", []string{"Range", "bytes=6-8"}, 206, "", "wor"},
-		{"range to the end", "GET", "/v1/ns/p1", "", []string{"Range", "bytes=6-100"}, 206, "", "world"},
-		{
-			name:    "range outside",
-			method:  "GET",
-			path:    "/v1/ns/p1",
-			body:    "",
-			headers: []string{"Range", "bytes=60-100"},
-			status:  416,
-			code:    "",
-			want:    "invalid range: failed to overlap\n",
-		},
-		{"missing", "GET", "/v1/ns/p2", "", nil, 404, "missing", "no such blob: p2"},
-		{"no checksum", "PUT", "/v1/ns/p2", "x", nil, 400, "invalid", ""},
-		{"half a checksum", "PUT", "/v1/ns/p2", "x", []string{blob.HeaderSum, sum[:32]}, 400, "invalid", ""},
-		{"long checksum", "PUT", "/v1/ns/p2", "x", []string{blob.HeaderSum, sum + "00"}, 400, "invalid", ""},
-		{"wrong checksum", "PUT", "/v1/ns/p2", "x", []string{blob.HeaderSum, sum}, 400, "checksum", ""},
-		{
-			name:    "condition",
-			method:  "PUT",
-			path:    "/v1/ns/p2",
-			body:    "x",
-			headers: []string{blob.HeaderSum, sumOf("x"), "If-None-Match", `"a"`},
-			status:  400,
-			code:    "invalid",
-			want:    "",
-		},
-		{"long name", "PUT", "/v1/ns/" + long, "x", []string{blob.HeaderSum, sumOf("x")}, 400, "invalid", ""},
-		{"escape", "PUT", "/v1/ns/..%2f..%2fetc", "x", []string{blob.HeaderSum, sumOf("x")}, 400, "invalid", ""},
-		{"escape read", "GET", "/v1/ns/..%2fns2%2fp", "", nil, 400, "invalid", ""},
-		{"namespace", "GET", "/v1/..%2fns/p1", "", nil, 400, "invalid", ""},
-		{"fence", "GET", "/v1/ns/p1", "", []string{blob.HeaderFence, "one"}, 400, "invalid", ""},
-		{"as of", "GET", "/v1/ns/?as_of=yesterday", "", nil, 400, "invalid", ""},
-		{"route", "GET", "/v2/ns/p1", "", nil, 404, "invalid", "no such route"},
-		{"deeper", "GET", "/v1/ns/p1/p2", "", nil, 404, "invalid", "no such route"},
-		{"method", "POST", "/v1/ns/p1", "", nil, 404, "invalid", "no such route"},
-		{"delete a pack", "DELETE", "/v1/ns/p1", "", nil, 403, "forbidden", ""},
-		{"still there", "GET", "/v1/ns/p1", "", nil, 200, "", "hello world"},
-	} {
-		status, code, body := w.ask(hc, c.method, c.path, []byte(c.body), c.headers...)
-		if status != c.status || code != c.code || c.want != "" && string(body) != c.want {
-			t.Errorf("%s: %d %q %q, want %d %q %q", c.name, status, code, body, c.status, c.code, c.want)
+		{name: "missing", send: get("/v1/ns/p2"), want: answer{404, "missing", "no such blob: p2"}},
+		{name: "no checksum", send: request{method: "PUT", path: "/v1/ns/p2", body: "x"}, want: invalid},
+		{name: "half a checksum", send: put("p2", "x", sum[:32]), want: invalid},
+		{name: "long checksum", send: put("p2", "x", sum+"00"), want: invalid},
+		{name: "wrong checksum", send: put("p2", "x", sum), want: answer{status: 400, code: "checksum"}},
+		{name: "condition", send: put("p2", "x", sumOf("x"), "If-None-Match", `"a"`), want: invalid},
+		{name: "long name", send: put(strings.Repeat("p", 201), "x", sumOf("x")), want: invalid},
+		{name: "escape", send: put("..%2f..%2fetc", "x", sumOf("x")), want: invalid},
+		{name: "escape read", send: get("/v1/ns/..%2fns2%2fp"), want: invalid},
+		{name: "namespace", send: get("/v1/..%2fns/p1"), want: invalid},
+		{name: "fence", send: get(p1, blob.HeaderFence, "one"), want: invalid},
+		{name: "as of", send: get("/v1/ns/?as_of=yesterday"), want: invalid},
+		{name: "route", send: get("/v2/ns/p1"), want: noRoute},
+		{name: "deeper", send: get("/v1/ns/p1/p2"), want: noRoute},
+		{name: "method", send: request{method: "POST", path: p1}, want: noRoute},
+		{name: "delete a pack", send: request{method: "DELETE", path: p1}, want: answer{403, "forbidden", ""}},
+		{name: "still there", send: get(p1), want: answer{status: 200, body: hello}},
+	}
+
+	for _, step := range steps {
+		status, code, body := w.ask(hc, step.send.method, step.send.path, []byte(step.send.body), step.send.headers...)
+		got := answer{status: status, code: code}
+		if step.want.body != "" {
+			got.body = string(body)
+		}
+
+		if got != step.want {
+			t.Errorf("%s: got %d %q %q, want %+v", step.name, status, code, body, step.want)
 		}
 	}
 
-	got := w.server.Traffic()
-	if got.In.Load() < 11 || got.Out.Load() < 33 || got.Refused.Load() < 10 {
-		t.Errorf("traffic: %d in, %d out, %d refused", got.In.Load(), got.Out.Load(), got.Refused.Load())
+	traffic := w.server.Traffic()
+	if got := traffic.In.Load(); got < 11 {
+		t.Errorf("got %d bytes in, want at least 11", got)
+	}
+	if got := traffic.Out.Load(); got < 33 {
+		t.Errorf("got %d bytes out, want at least 33", got)
+	}
+	if got := traffic.Refused.Load(); got < 10 {
+		t.Errorf("got %d refusals, want at least 10", got)
 	}
 }
 
@@ -130,12 +127,10 @@ func TestServerHead(t *testing.T) {
 	defer resp.Body.Close()
 
 	created, err := strconv.ParseInt(resp.Header.Get(blob.HeaderCreated), 10, 64)
-	if err != nil ||
-		created != want.Created.UnixNano() ||
-		resp.ContentLength != 5 ||
-		resp.Header.Get(blob.HeaderSum) != sumOf("hello") {
-		t.Errorf("%v, %v", resp.Header, err)
-	}
+	noError(t, err)
+	wantEqual(t, "created", created, want.Created.UnixNano())
+	wantEqual(t, "resp.ContentLength", resp.ContentLength, 5)
+	wantEqual(t, "resp.Header.Get(blob.HeaderSum)", resp.Header.Get(blob.HeaderSum), sumOf("hello"))
 }
 
 func TestServerList(t *testing.T) {
@@ -175,16 +170,19 @@ func TestServerList(t *testing.T) {
 		status, _, body := w.ask(w.httpClient("n1"), "GET", "/v1/ns/"+query, nil)
 		if want < 0 {
 			if status != 400 {
-				t.Errorf("%s: %d", query, status)
+				t.Errorf("%s: got the status %d, want 400", query, status)
 			}
 			continue
 		}
 
 		lines := strings.Split(strings.TrimSpace(string(body)), "\n")
 		end := fmt.Sprintf(`{"end":true,"count":%d}`, want)
-		if want == 0 && lines[0] != `{"end":true}` || want > 0 && (lines[len(lines)-1] != end || len(lines) != want+1) {
-			t.Errorf("%s: %d lines, the last %s", query, len(lines), lines[len(lines)-1])
+		if want == 0 {
+			end = `{"end":true}`
 		}
+
+		wantEqual(t, query+": the number of lines", len(lines), want+1)
+		wantEqual(t, query+": the last line", lines[len(lines)-1], end)
 	}
 
 	seen := 0
@@ -193,7 +191,7 @@ func TestServerList(t *testing.T) {
 		return nil
 	})
 	if err != nil || seen != 10 {
-		t.Errorf("the client lists %d blobs as of that time, %v", seen, err)
+		t.Errorf("got %d blobs as of that time and %v, want 10", seen, err)
 	}
 }
 
@@ -230,7 +228,7 @@ func TestServerAccess(t *testing.T) {
 		at     time.Time
 		tries  []try
 	}{
-		"no table yet": {Table{}, time.Time{}, []try{no(read, 503, "stale"), no(write, 503, "stale")}},
+		"no table yet": {grants: Table{}, tries: []try{no(read, 503, "stale"), no(write, 503, "stale")}},
 		"no grant": {
 			grants: Table{Version: blob.Fence{Index: 5}},
 			at:     now,
@@ -292,10 +290,18 @@ func TestServerAccess(t *testing.T) {
 			at:    now.Add(-11 * time.Minute),
 			tries: []try{no(read, 503, "stale"), no(write, 503, "stale")},
 		},
-		"order not known yet": {Table{Version: blob.Fence{Index: 5}}, now, []try{
-			no(fenced(write, "0.6"), 503, "stale"), refused(fenced(write, "0.5"))}},
-		"order of a recovered cluster": {Table{Version: blob.Fence{Epoch: 1, Index: 5}}, now, []try{
-			no(fenced(write, "2.3"), 503, "stale"), refused(fenced(write, "1.5")), refused(fenced(write, "0.9"))}},
+		"order not known yet": {
+			grants: Table{Version: blob.Fence{Index: 5}},
+			at:     now,
+			tries: []try{
+				no(fenced(write, "0.6"), 503, "stale"), refused(fenced(write, "0.5"))},
+		},
+		"order of a recovered cluster": {
+			grants: Table{Version: blob.Fence{Epoch: 1, Index: 5}},
+			at:     now,
+			tries: []try{
+				no(fenced(write, "2.3"), 503, "stale"), refused(fenced(write, "1.5")), refused(fenced(write, "0.9"))},
+		},
 		"order after this one": {
 			grants: Table{
 				Version: blob.Fence{Index: 5},
@@ -368,7 +374,7 @@ func TestServerRefusesUnknownPeers(t *testing.T) {
 	} {
 		tr := &http.Transport{TLSClientConfig: conf}
 		if resp, err := (&http.Client{Transport: tr}).Get(w.url + "/v1/ns/"); err == nil {
-			t.Errorf("%s: %s", name, resp.Status)
+			t.Errorf("%s: got %s, want a failed handshake", name, resp.Status)
 			_ = resp.Body.Close()
 		}
 
@@ -377,7 +383,7 @@ func TestServerRefusesUnknownPeers(t *testing.T) {
 
 	w.grants.Set(Table{Version: blob.Fence{Index: 11}}, time.Now())
 	if status, _, _ := w.ask(w.httpClient("n1"), "GET", "/v1/ns/", nil); status != 403 {
-		t.Errorf("a revoked node: %d", status)
+		t.Errorf("a revoked node: got the status %d, want 403", status)
 	}
 }
 
@@ -430,7 +436,7 @@ func TestServerShutdown(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := <-status; got != 201 {
-		t.Errorf("the request in progress: %d", got)
+		t.Errorf("the request in progress: got the status %d, want 201", got)
 	}
 
 	<-ended
@@ -461,7 +467,8 @@ func TestServerStalledUpload(t *testing.T) {
 	}
 
 	u, err := w.store.Usage()
-	if err != nil || len(u.Namespaces) != 1 || u.Namespaces[0].Reserved != 0 || u.Namespaces[0].Blobs != 0 {
-		t.Errorf("the space was not released: %+v, %v", u, err)
-	}
+	noError(t, err)
+	wantEqual(t, "the space was not released: len(u.Namespaces)", len(u.Namespaces), 1)
+	wantEqual(t, "the space was not released: u.Namespaces[0].Reserved", u.Namespaces[0].Reserved, 0)
+	wantEqual(t, "the space was not released: u.Namespaces[0].Blobs", u.Namespaces[0].Blobs, 0)
 }

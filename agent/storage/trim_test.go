@@ -47,9 +47,9 @@ func TestShortListOfTheSourceTrimsNothing(t *testing.T) {
 		}
 
 		out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = fsm.TrimBounded })
-		if err != nil || out.Copy.Trimmed != c.trimmed || (len(out.Warnings) == 0) != (c.trimmed > 0) {
-			t.Errorf("%s: %+v %q %v", name, out.Copy, out.Warnings, err)
-		}
+		wantEqual(t, name+": err", err, nil)
+		wantEqual(t, name+": out.Copy.Trimmed", out.Copy.Trimmed, c.trimmed)
+		wantEqual(t, name+": (len(out.Warnings) == 0)", (len(out.Warnings) == 0), (c.trimmed > 0))
 	}
 }
 

@@ -100,8 +100,12 @@ func TestSourceDisappears(t *testing.T) {
 				return
 			}
 
-			if err != nil || snap.Files == 500 || snap.Files < 150 {
+			noError(t, err)
+			if snap.Files == 500 {
 				t.Fatalf("%+v, %v", snap, err)
+			}
+			if snap.Files < 150 {
+				t.Fatalf("snap.Files: got %v, want at least 150", snap.Files)
 			}
 			got := w.restore(snap.ID)
 			if files := listTree(t, got); len(files) < 150 {

@@ -105,9 +105,9 @@ func TestDamagedCacheIsReplaced(t *testing.T) {
 					t.Errorf("browse: %v", err)
 				}
 				second := w.backup(dir)
-				if second.Files != 121 || second.NewFiles != 1 || second.WarningCount > 0 {
-					t.Errorf("the second backup: %+v", second)
-				}
+				wantEqual(t, "the second backup: second.Files", second.Files, 121)
+				wantEqual(t, "the second backup: second.NewFiles", second.NewFiles, 1)
+				wantEqual(t, "the second backup: second.WarningCount", second.WarningCount, 0)
 
 				w.verify()
 				assertSameTree(t, dir, w.restore(second.ID))

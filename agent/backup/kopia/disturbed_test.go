@@ -177,9 +177,9 @@ func TestHoles(t *testing.T) {
 		backup.BackupOptions{},
 		func(e backup.Event) { last = e },
 	)
-	if err != nil || snap.Bytes != 100<<20+7 || last.Bytes != snap.Bytes {
-		t.Fatalf("%+v, %v, %+v", snap, err, last)
-	}
+	noError(t, err)
+	wantEqual(t, "snap.Bytes", snap.Bytes, 100<<20+7)
+	wantEqual(t, "last.Bytes", last.Bytes, snap.Bytes)
 	if used := w.used(); used > 200_000 {
 		t.Errorf("%d bytes are stored", used)
 	}
@@ -205,9 +205,9 @@ func TestUnchangedFilesAreReadOnRequest(t *testing.T) {
 	} {
 		c.opt.Client, c.opt.Task = "c1", "t1"
 		snap, err := w.engine.Backup(t.Context(), w.repo, fsm.Source{Paths: []string{dir}}, c.opt, nil)
-		if err != nil || snap.NewFiles != c.new || snap.WarningCount != 0 {
-			t.Errorf("%s: %+v, %v", name, snap, err)
-		}
+		wantEqual(t, name+": err", err, nil)
+		wantEqual(t, name+": snap.NewFiles", snap.NewFiles, c.new)
+		wantEqual(t, name+": snap.WarningCount", snap.WarningCount, 0)
 	}
 }
 

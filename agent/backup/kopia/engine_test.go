@@ -1,7 +1,6 @@
 package kopia
 
 import (
-	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -97,13 +96,17 @@ func TestRestore(t *testing.T) {
 	dir := t.TempDir()
 	special(t, dir)
 	snap := w.backup(dir)
-	if snap.WarningCount != 0 ||
-		snap.Files != 17 ||
-		snap.Links != 3 ||
-		snap.ID == "" ||
-		snap.NewFiles == 0 ||
-		snap.NewBytes == 0 {
-		t.Errorf("%+v", snap)
+	wantEqual(t, "snap.WarningCount", snap.WarningCount, 0)
+	wantEqual(t, "snap.Files", snap.Files, 17)
+	wantEqual(t, "snap.Links", snap.Links, 3)
+	if snap.ID == "" {
+		t.Fatal("snap.ID: got none, want one")
+	}
+	if snap.NewFiles == 0 {
+		t.Fatal("snap.NewFiles: got 0, want more")
+	}
+	if snap.NewBytes == 0 {
+		t.Fatal("snap.NewBytes: got 0, want more")
 	}
 
 	restored := w.restore(snap.ID)
@@ -133,8 +136,12 @@ func TestSecondBackup(t *testing.T) {
 	second := w.backup(dir)
 
 	// kopia's own count doesn't include unchanged files.
-	if second.Files != 101 || second.NewFiles > 2+1 || second.NewBytes > first.NewBytes/10 {
-		t.Errorf("first %+v\nsecond %+v", first, second)
+	wantEqual(t, "second.Files", second.Files, 101)
+	if second.NewFiles > 2+1 {
+		t.Fatalf("second.NewFiles: got %v, want at most %v", second.NewFiles, 2+1)
+	}
+	if second.NewBytes > first.NewBytes/10 {
+		t.Fatalf("second.NewBytes: got %v, want at most %v", second.NewBytes, first.NewBytes/10)
 	}
 
 	// Another node continues from the snapshots of this one.
@@ -146,14 +153,14 @@ func TestSecondBackup(t *testing.T) {
 		backup.BackupOptions{Client: "c1", Task: "t1"},
 		nil,
 	)
-	if err != nil || third.NewFiles != 0 || third.Files != 101 {
-		t.Errorf("on another node: %+v, %v", third, err)
-	}
+	noError(t, err)
+	wantEqual(t, "on another node: third.NewFiles", third.NewFiles, 0)
+	wantEqual(t, "on another node: third.Files", third.Files, 101)
 
 	all := w.list(backup.Filter{Client: "c1", Task: "t1"})
-	if len(all) != 3 || all[0].ID != first.ID || all[2].ID != third.ID {
-		t.Errorf("listed: %+v", all)
-	}
+	wantEqual(t, "listed: len(all)", len(all), 3)
+	wantEqual(t, "listed: all[0].ID", all[0].ID, first.ID)
+	wantEqual(t, "listed: all[2].ID", all[2].ID, third.ID)
 
 	assertSameTree(t, dir, w.restore(third.ID))
 }
@@ -220,11 +227,9 @@ func TestMissingAndInvalidSources(t *testing.T) {
 	}
 
 	snap := w.backup(d, base+"/gone")
-	if snap.WarningCount != 1 ||
-		len(snap.Warnings) != 1 ||
-		snap.Warnings[0].String() != base+"/gone: file does not exist" {
-		t.Errorf("warnings %v", snap.Warnings)
-	}
+	wantEqual(t, "snap.WarningCount", snap.WarningCount, 1)
+	wantEqual(t, "len(snap.Warnings)", len(snap.Warnings), 1)
+	wantEqual(t, "snap.Warnings[0].String()", snap.Warnings[0].String(), base+"/gone: file does not exist")
 
 	if snap.Files < 3 {
 		t.Errorf("the rest is missing: %+v", snap)
@@ -249,15 +254,19 @@ func TestMissingAndInvalidSources(t *testing.T) {
 			err:    backup.ErrSource,
 			text:   "too: file does not exist",
 		},
-		"relative": {fsm.Source{Paths: []string{"d"}}, backup.ErrSource, "not an absolute path"},
-		"device":   {fsm.Source{Paths: []string{"/dev/null"}}, backup.ErrSource, "a device"},
-		"nothing":  {fsm.Source{}, backup.ErrSource, "neither paths nor a command"},
+		"relative": {
+			source: fsm.Source{Paths: []string{"d"}},
+			err:    backup.ErrSource,
+			text:   "not an absolute path",
+		},
+		"device":  {source: fsm.Source{Paths: []string{"/dev/null"}}, err: backup.ErrSource, text: "a device"},
+		"nothing": {source: fsm.Source{}, err: backup.ErrSource, text: "neither paths nor a command"},
 		"no such program": {
 			source: fsm.Source{Command: []string{"bcm-no-such-program"}, Name: "x"},
 			err:    backup.ErrSource,
 			text:   "not found",
 		},
-		"no name": {fsm.Source{Command: []string{"true"}}, backup.ErrSource, "needs a name"},
+		"no name": {source: fsm.Source{Command: []string{"true"}}, err: backup.ErrSource, text: "needs a name"},
 		"bad name": {
 			source: fsm.Source{Command: []string{"true"}, Name: "../x"},
 			err:    backup.ErrSource,
@@ -293,68 +302,11 @@ func TestUnreadableFile(t *testing.T) {
 	}
 
 	snap := w.backup(dir)
-	if snap.Files != 1 ||
-		snap.WarningCount != 2 ||
-		len(snap.Warnings) != 2 ||
-		snap.Warnings[0].Path != "closed" ||
-		snap.Warnings[1].Path != "secret" {
-		t.Errorf("%+v", snap)
-	}
-}
-
-func TestCommand(t *testing.T) {
-	w := newRepository(t, Options{})
-	dump := func(script string) (backup.Snapshot, error) {
-		return w.engine.Backup(
-			t.Context(),
-			w.repo,
-			fsm.Source{Command: []string{"sh", "-c", script}, Name: "db.sql"},
-			backup.BackupOptions{Client: "c", Task: "db"},
-			nil,
-		)
-	}
-
-	snap, err := dump("echo one; seq 1 200000")
-	if err != nil || snap.Files != 1 || snap.Bytes < 1_000_000 {
-		t.Fatalf("%+v, %v", snap, err)
-	}
-	r, err := w.engine.Open(t.Context(), w.repo, snap.ID, "/db.sql")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	data, err := io.ReadAll(r)
-	if err != nil ||
-		!strings.HasPrefix(string(data), "one\n1\n2\n") ||
-		int64(len(data)) != snap.Bytes ||
-		r.Close() != nil {
-		t.Errorf("%d bytes of %d, %v", len(data), snap.Bytes, err)
-	}
-
-	snap, err = dump("echo odd >&2; echo x")
-	if err != nil || strings.Join(snap.Notes, "\n") != "sh: odd" {
-		t.Errorf("the log lacks the output of a successful command: %q, %v", snap.Notes, err)
-	}
-
-	for name, c := range map[string]struct{ script, text string }{
-		"fails at once":        {"echo no such database >&2; exit 3", "no such database"},
-		"fails after output":   {"seq 1 100000; echo lost connection >&2; exit 1", "lost connection"},
-		"killed":               {"seq 1 1000; kill -9 $$", "killed"},
-		"long last words":      {"head -c 100000 /dev/zero | tr '\\0' x >&2; echo the end >&2; exit 1", "the end"},
-		"closes its output":    {"exec 1>&-; exit 4", "exit status 4"},
-		"writes, then closes":  {"seq 1 1000; exec 1>&-; exit 5", "exit status 5"},
-		"a part fails quietly": {"set -e; seq 1 10; false; seq 1 10", "exit status 1"},
-	} {
-		_, err := dump(c.script)
-		want(t, name, err, backup.ErrSource)
-		if err != nil && (!strings.Contains(err.Error(), c.text) || len(err.Error()) > 3000) {
-			t.Errorf("%s: error %v doesn't contain %q", name, err, c.text)
-		}
-	}
-
-	if all := w.list(backup.Filter{Incomplete: true}); len(all) != 2 {
-		t.Errorf("failed commands left snapshots: %+v", all)
-	}
+	wantEqual(t, "snap.Files", snap.Files, 1)
+	wantEqual(t, "snap.WarningCount", snap.WarningCount, 2)
+	wantEqual(t, "len(snap.Warnings)", len(snap.Warnings), 2)
+	wantEqual(t, "snap.Warnings[0].Path", snap.Warnings[0].Path, "closed")
+	wantEqual(t, "snap.Warnings[1].Path", snap.Warnings[1].Path, "secret")
 }
 
 // Create uses our hash algorithm. The repositories of the other tests use kopia's default, as

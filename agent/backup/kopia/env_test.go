@@ -347,3 +347,11 @@ func names(entries []backup.Entry) string {
 	}
 	return strings.Join(all, " ")
 }
+
+// wantEqual ends the test unless a value is the wanted one.
+func wantEqual[T comparable](t testing.TB, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Fatalf("%s: got %v, want %v", what, got, want)
+	}
+}

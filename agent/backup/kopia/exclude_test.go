@@ -33,7 +33,10 @@ func TestExcludes(t *testing.T) {
 		paths []string
 		want  map[string]string
 	}{
-		"one path": {[]string{a}, map[string]string{"/": "keep log sub", "/sub": "cache keep", "/log": "keep.log"}},
+		"one path": {
+			paths: []string{a},
+			want:  map[string]string{"/": "keep log sub", "/sub": "cache keep", "/log": "keep.log"},
+		},
 		"two paths": {
 			paths: []string{a, b},
 			want:  map[string]string{"/a": "keep log sub", "/b": "keep log only sub", "/b/sub": "cache keep"},

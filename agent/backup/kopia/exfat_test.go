@@ -106,9 +106,9 @@ func TestRestoreToExFAT(t *testing.T) {
 	snap := w.backup(dir)
 	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
 		backup.Target{Dir: filepath.Join(target, "to"), Overwrite: fsm.Never}, nil)
-	if err != nil || len(stats.Problems) != 1 || stats.Files != int64(len(files)) {
-		t.Fatalf("%+v, %v", stats, err)
-	}
+	noError(t, err)
+	wantEqual(t, "len(stats.Problems)", len(stats.Problems), 1)
+	wantEqual(t, "stats.Files", stats.Files, int64(len(files)))
 
 	for _, kind := range []string{
 		"owners (",
@@ -127,8 +127,11 @@ func TestRestoreToExFAT(t *testing.T) {
 		path := filepath.Join(target, "to", name)
 		got, err := os.ReadFile(path)
 		info, statErr := os.Stat(path)
-		if err != nil || statErr != nil || string(got) != want || info.ModTime().Sub(when).Abs() > 2*time.Second {
-			t.Errorf("%s: %q, %v, %v", name, got, info, err)
+		wantEqual(t, name+": err", err, nil)
+		wantEqual(t, name+": statErr", statErr, nil)
+		wantEqual(t, name+": got", string(got), want)
+		if info.ModTime().Sub(when).Abs() > 2*time.Second {
+			t.Fatalf("%s: got the time %v, want %v within two seconds", name, info.ModTime(), when)
 		}
 	}
 

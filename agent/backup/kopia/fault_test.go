@@ -225,12 +225,16 @@ func TestVerifyFindsDamage(t *testing.T) {
 				t.Errorf("hit: %v", report.Damaged)
 			}
 
-			if report.ProblemCount == 0 ||
-				len(report.Problems) == 0 ||
-				!strings.HasPrefix(report.Problems[0].Path, string(snap.ID)+":/d") ||
-				report.Files != 60 {
-				t.Errorf("%+v", report)
+			if report.ProblemCount == 0 {
+				t.Fatal("report.ProblemCount: got 0, want more")
 			}
+			if len(report.Problems) == 0 {
+				t.Fatal("len(report.Problems): got 0, want more")
+			}
+			if !strings.HasPrefix(report.Problems[0].Path, string(snap.ID)+":/d") {
+				t.Fatalf("got %q, want it to begin with %q", report.Problems[0].Path, string(snap.ID)+":/d")
+			}
+			wantEqual(t, "report.Files", report.Files, 60)
 
 			fresh := *w
 			fresh.engine = newEngine(t, Options{})
@@ -239,9 +243,11 @@ func TestVerifyFindsDamage(t *testing.T) {
 			stats, err := fresh.engine.Restore(t.Context(), fresh.repo, snap.ID, "/", backup.Target{Dir: target}, nil)
 			want(t, "restore", err, backup.ErrCorrupt)
 
-			if stats.Failed != c.failed || report.ProblemCount < c.failed || stats.Files+stats.Failed != 60 {
-				t.Errorf("verification found %d, restore %+v", report.ProblemCount, stats)
+			wantEqual(t, "stats.Failed", stats.Failed, c.failed)
+			if report.ProblemCount < c.failed {
+				t.Fatalf("report.ProblemCount: got %v, want at least %v", report.ProblemCount, c.failed)
 			}
+			wantEqual(t, "stats.Files+stats.Failed", stats.Files+stats.Failed, 60)
 
 			original := listTree(t, dir)
 			for path, text := range listTree(t, target) { // restored files are correct
@@ -317,9 +323,10 @@ func TestAttemptsOfARun(t *testing.T) {
 		t.Fatal(err)
 	}
 	first, err := attempt("r1", 1, 10)
-	if err != nil || first.Run != "r1" || first.Attempt != 1 || first.Fence.Index != 10 {
-		t.Fatalf("%+v, %v", first, err)
-	}
+	noError(t, err)
+	wantEqual(t, "first.Run", first.Run, "r1")
+	wantEqual(t, "first.Attempt", first.Attempt, 1)
+	wantEqual(t, "first.Fence.Index", first.Fence.Index, 10)
 
 	second, err := attempt("r1", 2, 20) // the result of the first one was lost
 	if err != nil {
@@ -329,14 +336,12 @@ func TestAttemptsOfARun(t *testing.T) {
 	_, err = attempt("r1", 1, 10) // it continues after a delay
 	want(t, "a late attempt", err, backup.ErrFenced)
 	all := w.list(backup.Filter{})
-	if len(all) != 2 ||
-		all[0].ID != other.ID ||
-		all[1].ID != second.ID ||
-		all[1].Attempt != 2 ||
-		all[1].Task != "t1" ||
-		all[1].Client != "c1" {
-		t.Errorf("%+v", all)
-	}
+	wantEqual(t, "len(all)", len(all), 2)
+	wantEqual(t, "all[0].ID", all[0].ID, other.ID)
+	wantEqual(t, "all[1].ID", all[1].ID, second.ID)
+	wantEqual(t, "all[1].Attempt", all[1].Attempt, 2)
+	wantEqual(t, "all[1].Task", all[1].Task, "t1")
+	wantEqual(t, "all[1].Client", all[1].Client, "c1")
 }
 
 func TestForget(t *testing.T) {
@@ -384,9 +389,10 @@ func TestForget(t *testing.T) {
 	// Other nodes see the result, too.
 	node := w.as("n2", storage.Read)
 	all := node.list(backup.Filter{})
-	if len(all) != 3 || all[0].ID != ids[4] || all[1].ID != ids[5] || all[2].ID != other.ID {
-		t.Errorf("%+v", all)
-	}
+	wantEqual(t, "len(all)", len(all), 3)
+	wantEqual(t, "all[0].ID", all[0].ID, ids[4])
+	wantEqual(t, "all[1].ID", all[1].ID, ids[5])
+	wantEqual(t, "all[2].ID", all[2].ID, other.ID)
 
 	_, err = node.engine.Forget(t.Context(), node.repo, fsm.Retention{}, ids[4])
 	want(t, "a node with read access", err, backup.ErrForbidden)

@@ -75,22 +75,23 @@ func TestFind(t *testing.T) {
 func TestFindIsBounded(t *testing.T) {
 	t.Parallel()
 
-	w, ids, name := history(t)
+	w, ids, _ := history(t)
 	got, err := w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: ids, Name: "hosts", Limit: 2})
-	if err != nil || len(got.Found) != 2 || !got.Partial || got.Searched != 0 {
-		t.Errorf("two at most: %s %+v, %v", found(got, name), got, err)
-	}
+	noError(t, err)
+	wantEqual(t, "two at most: len(got.Found)", len(got.Found), 2)
+	wantEqual(t, "two at most: got.Partial", got.Partial, true)
+	wantEqual(t, "two at most: got.Searched", got.Searched, 0)
 
 	got, err = w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: ids, Name: "hosts", Timeout: time.Nanosecond})
-	if err != nil || len(got.Found) != 0 || !got.Partial {
-		t.Errorf("no time: %s %+v, %v", found(got, name), got, err)
-	}
+	noError(t, err)
+	wantEqual(t, "no time: len(got.Found)", len(got.Found), 0)
+	wantEqual(t, "no time: got.Partial", got.Partial, true)
 
 	gone := append([]backup.SnapshotID{"0123456789abcdef0123456789abcdef"}, ids...)
 	got, err = w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: gone, Name: "gone"})
-	if err != nil || got.Searched != 3 || len(got.Found) != 1 {
-		t.Errorf("a snapshot that is gone: %+v, %v", got, err)
-	}
+	noError(t, err)
+	wantEqual(t, "a snapshot that is gone: got.Searched", got.Searched, 3)
+	wantEqual(t, "a snapshot that is gone: len(got.Found)", len(got.Found), 1)
 
 	for _, bad := range []string{""} {
 		_, err := w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: ids, Name: bad})

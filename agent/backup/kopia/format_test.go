@@ -60,8 +60,7 @@ func TestRepositoryFormat(t *testing.T) {
 	blob := w.read("kopia.repository")
 	var head format.KopiaRepositoryJSON
 	err = json.Unmarshal(blob, &head)
-	if err != nil || head.KeyDerivationAlgorithm != "pbkdf2-sha256-600000" || head.EncryptionAlgorithm != "AES256_GCM" {
-		t.Errorf("the format blob is encrypted with %s and a key from %s, %v",
-			head.EncryptionAlgorithm, head.KeyDerivationAlgorithm, err)
-	}
+	noError(t, err)
+	wantEqual(t, "head.KeyDerivationAlgorithm", head.KeyDerivationAlgorithm, "pbkdf2-sha256-600000")
+	wantEqual(t, "head.EncryptionAlgorithm", head.EncryptionAlgorithm, "AES256_GCM")
 }

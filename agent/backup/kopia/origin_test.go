@@ -95,9 +95,9 @@ func TestSnapshotPathsTakePrecedence(t *testing.T) {
 	})
 
 	entries, err := w.engine.Browse(t.Context(), w.repo, w.backup(dir).ID, dir)
-	if err != nil || len(entries) != 1 || entries[0].Size != 32 {
-		t.Errorf("%+v, %v", entries, err)
-	}
+	noError(t, err)
+	wantEqual(t, "len(entries)", len(entries), 1)
+	wantEqual(t, "entries[0].Size", entries[0].Size, 32)
 }
 
 // The history of a file continues when the source paths of the backups change.
@@ -110,11 +110,10 @@ func TestHistoryByClientPath(t *testing.T) {
 	ids := []backup.SnapshotID{other.ID, whole.ID, several.ID, one.ID}
 
 	versions, err := w.engine.History(t.Context(), w.repo, ids, base+"/srv/data/report")
-	if err != nil ||
-		len(versions) != 2 ||
-		!slices.Equal(versions[0].Snapshots, ids[1:2]) ||
-		!slices.Equal(versions[1].Snapshots, ids[2:]) {
-		t.Errorf("%+v, %v", versions, err)
+	noError(t, err)
+	wantEqual(t, "len(versions)", len(versions), 2)
+	if !slices.Equal(versions[0].Snapshots, ids[1:2]) || !slices.Equal(versions[1].Snapshots, ids[2:]) {
+		t.Fatalf("got %+v, want one version in %v and one in %v", versions, ids[1:2], ids[2:])
 	}
 }
 

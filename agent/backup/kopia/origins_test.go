@@ -16,8 +16,20 @@ func TestOriginalPaths(t *testing.T) {
 		from, path       string
 		original, source string
 	}{
-		"one source":    {one, "/", "/sub/deep", "/srv/data/sub/deep", "/srv/data"},
-		"from a folder": {one, "/sub", "/sub/deep", "/srv/data/sub/deep", "/srv/data"},
+		"one source": {
+			in:       one,
+			from:     "/",
+			path:     "/sub/deep",
+			original: "/srv/data/sub/deep",
+			source:   "/srv/data",
+		},
+		"from a folder": {
+			in:       one,
+			from:     "/sub",
+			path:     "/sub/deep",
+			original: "/srv/data/sub/deep",
+			source:   "/srv/data",
+		},
 		"by path on the client": {
 			in:       one,
 			from:     base + "/srv/data/sub",
@@ -25,9 +37,27 @@ func TestOriginalPaths(t *testing.T) {
 			original: "/srv/data/sub/deep",
 			source:   "/srv/data",
 		},
-		"several sources": {several, "/", "/etc2/hosts", "/etc2/hosts", "/etc2"},
-		"a single file":   {several, "/", "/motd", "/motd", "/motd"},
-		"equal names":     {several, base + "/old/data", base + "/old/data/f", "/old/data/f", "/old/data"},
+		"several sources": {
+			in:       several,
+			from:     "/",
+			path:     "/etc2/hosts",
+			original: "/etc2/hosts",
+			source:   "/etc2",
+		},
+		"a single file": {
+			in:       several,
+			from:     "/",
+			path:     "/motd",
+			original: "/motd",
+			source:   "/motd",
+		},
+		"equal names": {
+			in:       several,
+			from:     base + "/old/data",
+			path:     base + "/old/data/f",
+			original: "/old/data/f",
+			source:   "/old/data",
+		},
 	} {
 		origins, err := w.engine.Origins(t.Context(), w.repo, c.in.ID, c.from)
 		if err != nil {

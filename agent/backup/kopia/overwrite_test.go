@@ -102,9 +102,9 @@ func TestDryRunCreatesNoDirectory(t *testing.T) {
 	place := filepath.Join(t.TempDir(), "a", "b")
 	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: place, DryRun: true}, nil)
 	got := told(stats)
-	if err != nil || got != "new 5 equal link other sub/deep/er sub/new" || stats.Bytes != 24 {
-		t.Errorf("%s %+v, %v", got, stats, err)
-	}
+	noError(t, err)
+	wantEqual(t, "got", got, "new 5 equal link other sub/deep/er sub/new")
+	wantEqual(t, "stats.Bytes", stats.Bytes, 24)
 	if _, err := os.Lstat(filepath.Dir(place)); !os.IsNotExist(err) {
 		t.Errorf("the directory was created: %v", err)
 	}
@@ -136,9 +136,9 @@ func TestRestoreBeside(t *testing.T) {
 	assertSameTree(t, filepath.Join(dir, "sub"), filepath.Join(target, "sub.restored-T"))
 	before := listTree(t, target)
 	stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", to, nil) // repeated
-	if err != nil || stats.Unchanged != 5 || stats.Files+stats.Links != 0 {
-		t.Errorf("again: %+v, %v", stats, err)
-	}
+	noError(t, err)
+	wantEqual(t, "again: stats.Unchanged", stats.Unchanged, 5)
+	wantEqual(t, "again: stats.Files+stats.Links", stats.Files+stats.Links, 0)
 
 	assertSameListing(t, before, listTree(t, target))
 	writeFiles(t, target, map[string]string{"other.restored-T": "taken too"})
@@ -211,14 +211,6 @@ func TestContinueRestore(t *testing.T) {
 		t.Errorf("%d files existed after the interruption", cut)
 	}
 
-	var fetched atomic.Int64
-	w.Wrap(func(next http.Handler) http.Handler {
-		return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-			fetched.Add(1)
-			next.ServeHTTP(rw, r)
-		})
-	})
-
 	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
 		backup.Target{Dir: target, Overwrite: fsm.Always}, nil)
 	if err != nil ||
@@ -231,13 +223,12 @@ func TestContinueRestore(t *testing.T) {
 	was, is := listTree(t, dir), listTree(t, target)
 	is["."] = was["."] // the target directory existed before
 	assertSameListing(t, was, is)
-	before := fetched.Load()
 
 	stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
 		backup.Target{Dir: target, Overwrite: fsm.Never}, nil)
-	if err != nil || stats.Unchanged != 300 || stats.Bytes != 0 {
-		t.Errorf("once more: %+v, %v, %d requests", stats, err, fetched.Load()-before)
-	}
+	noError(t, err)
+	wantEqual(t, "once more: stats.Unchanged", stats.Unchanged, 300)
+	wantEqual(t, "once more: stats.Bytes", stats.Bytes, 0)
 }
 
 // Files with the same size and time but different modes are different.
@@ -427,8 +418,11 @@ func TestOverwriteComparesContent(t *testing.T) {
 		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
 			backup.Target{Dir: target, Overwrite: rule}, nil)
 		got, readErr := os.ReadFile(filepath.Join(target, "f"))
-		if err != nil || readErr != nil || string(got) != want || stats.Unchanged == 0 {
-			t.Errorf("%s: %q, %+v, %v, %v", rule, got, stats, err, readErr)
+		wantEqual(t, string(rule)+": err", err, nil)
+		wantEqual(t, string(rule)+": readErr", readErr, nil)
+		wantEqual(t, string(rule)+": got", string(got), want)
+		if stats.Unchanged == 0 {
+			t.Fatalf("%s: stats.Unchanged: got 0, want more", rule)
 		}
 	}
 }
@@ -456,9 +450,10 @@ func TestLongNamesBeside(t *testing.T) {
 	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
 		backup.Target{Dir: target, Overwrite: fsm.Beside, Stamp: "now"}, nil)
 	there, readErr := os.ReadDir(target)
-	if err != nil || readErr != nil || stats.Files != 3 || len(there) != 6 {
-		t.Errorf("%+v, %v, %v, %v", stats, there, err, readErr)
-	}
+	noError(t, err)
+	noError(t, readErr)
+	wantEqual(t, "stats.Files", stats.Files, 3)
+	wantEqual(t, "len(there)", len(there), 6)
 }
 
 func blocks(t *testing.T, path string) int64 {

@@ -38,8 +38,10 @@ func TestRestoreWithOwnersByName(t *testing.T) {
 			t.Fatal(err)
 		}
 		st, ok := info.Sys().(*syscall.Stat_t)
-		if !ok || int(st.Uid) != id || int(st.Gid) != id {
-			t.Errorf("%s belongs to %d:%d", name, st.Uid, st.Gid)
+		if !ok {
+			t.Fatalf("%s: got no owner, want %d", name, id)
 		}
+		wantEqual(t, "st.Uid", int(st.Uid), id)
+		wantEqual(t, "st.Gid", int(st.Gid), id)
 	}
 }

@@ -378,13 +378,13 @@ func TestPitfall11RegularEvents(t *testing.T) {
 	}
 
 	last := events[len(events)-1]
-	if last.Files != 1000 ||
-		last.Bytes != 500_000 ||
-		last.Uploaded < 500_000 ||
-		last.TotalFiles != 1000 ||
-		snap.Files != 1000 {
-		t.Errorf("the last event %+v, snapshot %+v", last, snap)
+	wantEqual(t, "last.Files", last.Files, 1000)
+	wantEqual(t, "last.Bytes", last.Bytes, 500_000)
+	if last.Uploaded < 500_000 {
+		t.Fatalf("last.Uploaded: got %v, want at least 500,000", last.Uploaded)
 	}
+	wantEqual(t, "last.TotalFiles", last.TotalFiles, 1000)
+	wantEqual(t, "snap.Files", snap.Files, 1000)
 }
 
 // onPut calls do before each blob with the prefix is stored, with the number of the call.

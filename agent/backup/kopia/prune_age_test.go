@@ -61,15 +61,24 @@ func TestPruneAfterMinimumAge(t *testing.T) {
 	for _, wait := range []time.Duration{0, 58 * time.Minute} {
 		c.advance(wait)
 		stats, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone)
-		if err != nil || stats.Deleted != 0 || stats.TooYoung == 0 || w.used() < size {
-			t.Errorf("before the minimum age: %d bytes became %d: %+v, %v", size, w.used(), stats, err)
+		noError(t, err)
+		wantEqual(t, "before the minimum age: stats.Deleted", stats.Deleted, 0)
+		if stats.TooYoung == 0 {
+			t.Fatal("before the minimum age: stats.TooYoung: got 0, want more")
+		}
+		if w.used() < size {
+			t.Fatalf("before the minimum age: w.used(): got %v, want at least %v", w.used(), size)
 		}
 	}
 
 	c.advance(3 * time.Minute)
 	stats, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone)
-	if err != nil || stats.Deleted == 0 || w.used() > size*2/3 {
-		t.Errorf("after it: %d bytes became %d: %+v, %v", size, w.used(), stats, err)
+	noError(t, err)
+	if stats.Deleted == 0 {
+		t.Fatal("after it: stats.Deleted: got 0, want more")
+	}
+	if w.used() > size*2/3 {
+		t.Fatalf("after it: w.used(): got %v, want at most %v", w.used(), size*2/3)
 	}
 
 	w.assertRestorable(keep)

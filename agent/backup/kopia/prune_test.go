@@ -173,8 +173,10 @@ func TestPruneKeepsYoungBlobs(t *testing.T) {
 	})
 
 	stats, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone)
-	if err != nil || stats.Deleted != 0 || stats.TooYoung == 0 {
-		t.Errorf("%+v, %v", stats, err)
+	noError(t, err)
+	wantEqual(t, "stats.Deleted", stats.Deleted, 0)
+	if stats.TooYoung == 0 {
+		t.Fatal("stats.TooYoung: got 0, want more")
 	}
 
 	w.Wrap(nil)

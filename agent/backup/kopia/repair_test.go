@@ -123,9 +123,14 @@ func TestBackupHealsLostData(t *testing.T) {
 					w = w.as("n2", storage.Read|storage.Write)
 				}
 				second := w.backup(dir)
-				if !healed(second) || second.WarningCount != 1 || second.NewBytes < 1000 || second.Files != 31 {
-					t.Errorf("%+v", second)
+				if !healed(second) {
+					t.Fatalf("got the warnings %v, want one that the data was stored again", second.Warnings)
 				}
+				wantEqual(t, "second.WarningCount", second.WarningCount, 1)
+				if second.NewBytes < 1000 {
+					t.Fatalf("second.NewBytes: got %v, want at least 1000", second.NewBytes)
+				}
+				wantEqual(t, "second.Files", second.Files, 31)
 
 				w.verify()
 				assertSameTree(t, dir, w.withoutCache().restore(second.ID))
@@ -134,9 +139,11 @@ func TestBackupHealsLostData(t *testing.T) {
 				}
 
 				third := w.backup(dir)
-				if third.WarningCount != 0 || third.NewBytes > 100_000 || third.NewFiles != 0 {
-					t.Errorf("after healing: %+v", third)
+				wantEqual(t, "after healing: third.WarningCount", third.WarningCount, 0)
+				if third.NewBytes > 100_000 {
+					t.Fatalf("after healing: third.NewBytes: got %v, want at most 100,000", third.NewBytes)
 				}
+				wantEqual(t, "after healing: third.NewFiles", third.NewFiles, 0)
 			})
 		}
 	}
@@ -169,9 +176,10 @@ func TestHealingWithoutSource(t *testing.T) {
 	report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Percent: 100}, nil)
 	want(t, "verify", err, backup.ErrCorrupt)
 
-	if !healed(second) || !slices.Equal(report.Damaged, []backup.SnapshotID{first.ID}) || report.ProblemCount != 2 {
-		t.Errorf("%+v, %+v", second, report)
+	if !healed(second) || !slices.Equal(report.Damaged, []backup.SnapshotID{first.ID}) {
+		t.Fatalf("got %+v and %+v, want a repair, and damage only in the first snapshot", second, report)
 	}
+	wantEqual(t, "report.ProblemCount", report.ProblemCount, 2)
 
 	assertSameTree(t, dir, w.withoutCache().restore(second.ID))
 	third := w.backup(dir)
@@ -442,11 +450,11 @@ func TestLostDirectories(t *testing.T) {
 
 	report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Percent: 100}, nil)
 	want(t, "verify", err, backup.ErrCorrupt) // no later backup has the root directory of the first one
-	if !slices.Equal(report.Damaged, []backup.SnapshotID{first.ID}) ||
-		report.ProblemCount != 1 ||
-		report.Snapshots != 3 {
-		t.Errorf("%+v", report)
+	if !slices.Equal(report.Damaged, []backup.SnapshotID{first.ID}) {
+		t.Fatalf("got the damaged snapshots %v, want only %s", report.Damaged, first.ID)
 	}
+	wantEqual(t, "report.ProblemCount", report.ProblemCount, 1)
+	wantEqual(t, "report.Snapshots", report.Snapshots, 3)
 
 	assertSameTree(t, dir, w.withoutCache().restore(snap.ID))
 	again := w.withoutCache().backup(dir)

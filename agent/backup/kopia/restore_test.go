@@ -76,9 +76,9 @@ func TestOverwriteRules(t *testing.T) {
 
 			stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
 				backup.Target{Dir: target, Overwrite: rule}, nil)
-			if err != nil || stats.Skipped != c.skipped || stats.Failed != 0 {
-				t.Errorf("%+v, %v", stats, err)
-			}
+			noError(t, err)
+			wantEqual(t, "stats.Skipped", stats.Skipped, c.skipped)
+			wantEqual(t, "stats.Failed", stats.Failed, 0)
 
 			var replaced []string
 			for _, name := range []string{"link", "missing", "newer", "older", "same", "sub/f"} {
@@ -134,8 +134,11 @@ func TestRestorePaths(t *testing.T) {
 			got = append(got, e.Name())
 		}
 
-		if err != nil || readErr != nil || strings.Join(got, " ") != c.want || stats.Files == 0 {
-			t.Errorf("%s: %v %+v %v %v", name, got, stats, err, readErr)
+		wantEqual(t, name+": err", err, nil)
+		wantEqual(t, name+": readErr", readErr, nil)
+		wantEqual(t, name+": strings.Join(got,  )", strings.Join(got, " "), c.want)
+		if stats.Files == 0 {
+			t.Fatalf("%s: stats.Files: got 0, want more", name)
 		}
 	}
 
@@ -307,9 +310,11 @@ func TestBrowseAndOpen(t *testing.T) {
 	}
 
 	b := root[1]
-	if !b.Mode.IsDir() || b.Files != 2 || b.Size != 12 {
-		t.Errorf("directory %+v", b)
+	if !b.Mode.IsDir() {
+		t.Fatalf("got %+v, want a directory", b)
 	}
+	wantEqual(t, "b.Files", b.Files, 2)
+	wantEqual(t, "b.Size", b.Size, 12)
 	c := root[2]
 	if c.Link != "b/file" || c.Mode.Type() != os.ModeSymlink {
 		t.Errorf("link %+v", c)

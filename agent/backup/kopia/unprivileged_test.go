@@ -63,11 +63,11 @@ func TestRestoreWithoutChown(t *testing.T) {
 		t.Errorf("the second restore didn't recognise the files of the first: %+v, %v", again, againErr)
 	}
 
-	if err != nil ||
-		stats.Files != 3 ||
-		len(stats.Problems) != 1 ||
-		!strings.Contains(stats.Problems[0].Reason, "owners, which requires root") {
-		t.Fatalf("%+v, %v", stats, err)
+	noError(t, err)
+	wantEqual(t, "stats.Files", stats.Files, 3)
+	wantEqual(t, "len(stats.Problems)", len(stats.Problems), 1)
+	if !strings.Contains(stats.Problems[0].Reason, "owners, which requires root") {
+		t.Fatalf("got %q, want it to contain %q", stats.Problems[0].Reason, "owners, which requires root")
 	}
 
 	for name, want := range files {

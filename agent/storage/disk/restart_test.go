@@ -143,9 +143,9 @@ func TestStoreHidesDamagedBlobs(t *testing.T) {
 
 			s = openStore(t, dir, Options{})
 			all, err := s.List("ns", "", time.Time{})
-			if err != nil || len(all) != 1 || all[0].Name != "p2" {
-				t.Errorf("listed: %v, %v", all, err)
-			}
+			noError(t, err)
+			wantEqual(t, "listed: len(all)", len(all), 1)
+			wantEqual(t, "listed: all[0].Name", all[0].Name, "p2")
 			if _, err := s.Get("ns", "p1"); !errors.Is(err, blob.ErrMissing) {
 				t.Errorf("read: %v", err)
 			}

@@ -125,21 +125,21 @@ func TestStoreKeepsAcknowledgedBlobs(t *testing.T) {
 	}
 
 	after, err := s.Stat("ns1", "p1")
-	if err != nil || !after.Created.Equal(before.Created) || after.Sum != before.Sum {
-		t.Errorf("after a restart %v, %v; before %v", after, err, before)
+	noError(t, err)
+	if !after.Created.Equal(before.Created) {
+		t.Fatalf("after a restart: got the time %v, want %v", after.Created, before.Created)
 	}
+	wantEqual(t, "after.Sum", after.Sum, before.Sum)
 	if got := content(t, s, "ns2", "p1"); string(got) != "another" {
 		t.Errorf("another namespace has %q", got)
 	}
 
 	u, err := s.Usage()
-	if err != nil ||
-		len(u.Namespaces) != 2 ||
-		u.Namespaces[0].Blobs != 3 ||
-		u.Namespaces[0].Used != 1<<20+3 ||
-		u.Used != 1<<20+10 {
-		t.Errorf("usage %+v, %v", u, err)
-	}
+	noError(t, err)
+	wantEqual(t, "len(u.Namespaces)", len(u.Namespaces), 2)
+	wantEqual(t, "u.Namespaces[0].Blobs", u.Namespaces[0].Blobs, 3)
+	wantEqual(t, "u.Namespaces[0].Used", u.Namespaces[0].Used, 1<<20+3)
+	wantEqual(t, "u.Used", u.Used, 1<<20+10)
 }
 
 func TestStoreRefuses(t *testing.T) {
@@ -253,9 +253,9 @@ func TestStoreReservesSpaceBeforeReading(t *testing.T) {
 	}
 
 	u, err := s.Usage()
-	if err != nil || u.Namespaces[0].Reserved != 0 || u.Namespaces[0].Used != 401 {
-		t.Errorf("usage %+v, %v", u, err)
-	}
+	noError(t, err)
+	wantEqual(t, "u.Namespaces[0].Reserved", u.Namespaces[0].Reserved, 0)
+	wantEqual(t, "u.Namespaces[0].Used", u.Namespaces[0].Used, 401)
 }
 
 // unreadableBody is a body that must not be read.
@@ -355,8 +355,10 @@ func TestStoreReserve(t *testing.T) {
 		t.Errorf("when only the reserve is free: %v", err)
 	}
 	u, err := s.Usage()
-	if err != nil || u.Free != 0 || u.Capacity == 0 {
-		t.Errorf("usage %+v, %v", u, err)
+	noError(t, err)
+	wantEqual(t, "u.Free", u.Free, 0)
+	if u.Capacity == 0 {
+		t.Fatal("u.Capacity: got 0, want more")
 	}
 }
 
@@ -431,5 +433,20 @@ func TestStoreListAsOf(t *testing.T) {
 	all, err := s.List("nothing", "", time.Time{})
 	if err != nil || len(all) != 0 {
 		t.Errorf("a namespace that does not exist: %v, %v", all, err)
+	}
+}
+
+// wantEqual ends the test unless a value is the wanted one.
+func wantEqual[T comparable](t testing.TB, what string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Fatalf("%s: got %v, want %v", what, got, want)
+	}
+}
+
+func noError(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatalf("got %v, want no error", err)
 	}
 }
