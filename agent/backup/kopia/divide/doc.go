@@ -6,8 +6,8 @@
 // into further parts, which are ranges of bytes.
 //
 // Then the coordinator makes an ordinary backup, the join. It lists the folders at the limits of
-// the ranges, and takes each name's finished entry from the part that has it. It reads everything else
-// itself: new names, the ranges of failed parts, files that a reader couldn't read, and mounts that
-// a reader saw differently. So a part can only save work. It never decides that a name of a listed
-// folder doesn't exist.
+// the ranges, and takes each name's finished entry from the part that has it. It reads everything
+// else itself: new names, the ranges of failed parts, files that a reader couldn't read, and mounts
+// that a reader saw differently. So a part can only save work. It never decides that a name of a
+// listed folder doesn't exist.
 package divide

@@ -100,9 +100,9 @@ func (ins *Inspector) locate(at string) (dir int, inside string, err error) {
 	return -1, "", unix.ENOENT
 }
 
-// Stat returns the state of an entry, past the caches of a network mount. more selects fields beyond
+// Stat returns the state of an entry, past the caches of a network mount. extraFields selects fields beyond
 // the basic ones.
-func (ins *Inspector) Stat(at string, more int) (st unix.Statx_t, err error) {
+func (ins *Inspector) Stat(at string, extraFields int) (st unix.Statx_t, err error) {
 	dir, inside, err := ins.locate(at)
 	if err != nil {
 		return st, err
@@ -110,7 +110,8 @@ func (ins *Inspector) Stat(at string, more int) (st unix.Statx_t, err error) {
 
 	defer ins.acquire()()
 
-	err = unix.Statx(dir, inside, unix.AT_SYMLINK_NOFOLLOW|unix.AT_STATX_FORCE_SYNC, unix.STATX_BASIC_STATS|more, &st)
+	const flags = unix.AT_SYMLINK_NOFOLLOW | unix.AT_STATX_FORCE_SYNC
+	err = unix.Statx(dir, inside, flags, unix.STATX_BASIC_STATS|extraFields, &st)
 	return st, err
 }
 

@@ -21,9 +21,9 @@
 //   - An index snapshot saves the request for a blob's metadata until the blob is first read.
 //     Within an eighth of the lock period, all of them are compared with the bucket, because a
 //     forged end of a lock would prevent its renewal.
-//   - An index snapshot never says that a blob is deleted. Deleted blobs come back, and the next prune deletes
-//     them again. The engine ignores superseded index blobs and checks that packs exist, so it
-//     doesn't matter which of them come back.
+//   - An index snapshot never says that a blob is deleted. Deleted blobs come back, and the next
+//     prune deletes them again. The engine ignores superseded index blobs and checks that packs
+//     exist, so it doesn't matter which of them come back.
 //   - Reads as of a time see an adopted blob from its arrival in the bucket on. An attacker can add
 //     blobs that make a repository unreadable, but not as of a time before the attack.
 //

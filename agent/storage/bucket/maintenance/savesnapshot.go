@@ -20,7 +20,7 @@ const (
 	snapshotKey = "index/copy" // stored, so it keeps its older name
 )
 
-// snapshotState describes the last index snapshot of the index that this node wrote or read.
+// snapshotState describes the last index snapshot that this node wrote or read.
 type snapshotState struct {
 	ETag    string    `json:"etag"`
 	Digest  []byte    `json:"digest,omitempty"`  // of the content, if this node wrote it
@@ -78,8 +78,8 @@ func (w *Worker) updateSnapshotForRemoval(ctx context.Context) bool {
 	return !isTemporary(ctx, w.SaveIndexSnapshot(ctx))
 }
 
-// SaveIndexSnapshot stores an index snapshot in the bucket, unless nothing has changed, and removes older
-// index snapshots.
+// SaveIndexSnapshot stores an index snapshot in the bucket, unless nothing has changed, and removes
+// older ones.
 func (w *Worker) SaveIndexSnapshot(ctx context.Context) error {
 	if !w.mayChange() {
 		return errNotOwner
