@@ -9,7 +9,7 @@ import (
 // that divided the run. The part goes to another reader, and this one gets no more parts of the run.
 var ErrOtherFiles = errors.New("this node does not see the same files")
 
-// Division lets a backup, a restore or a verification share its work with other nodes, the readers.
+// Division lets a backup, a restore or a verification spread its work over other nodes, the readers.
 // The run's own node is one of them.
 type Division struct {
 	// Readers is how many nodes may work on the run at once. It is at least 2.
@@ -34,7 +34,7 @@ type Parts interface {
 	Next(ctx context.Context) (PartResult, error)
 }
 
-// Part is a share of the work of a run.
+// Part is a piece of the work of a run.
 type Part struct {
 	Number       int
 	Name         string // for people, such as "projects/2024"
@@ -58,4 +58,25 @@ type PartResult struct {
 	NewFiles, NewBytes int64 // of a backup
 
 	Data []byte // from the reader's engine to that of the run, at most [fsm.MaxPartData] bytes
+}
+
+// RunParts adds parts with the numbers 1 to len(parts), and returns the results of all that have
+// ended. Some are missing if ctx has ended or the cluster can't be asked. The caller must do their
+// work itself, and must expect that their readers are still running.
+func (d *Division) RunParts(ctx context.Context, parts []Part) []PartResult {
+	var results []PartResult
+	err := d.Parts.Add(ctx, parts...)
+
+	for err == nil && len(results) < len(parts) {
+		var result PartResult
+		if result, err = d.Parts.Next(ctx); err == nil {
+			results = append(results, result)
+		}
+	}
+
+	if err != nil && ctx.Err() == nil {
+		d.Explain("The run's own node did the work, because the parts could not be run: " + err.Error() + ".")
+	}
+
+	return results
 }
