@@ -161,6 +161,23 @@ func nodeScenes() []scene {
 		{name: "the storage with the only copy is offline", kinds: []string{"node_offline"}, do: offline("n2")},
 		{name: "the only backup manager is offline", kinds: []string{"node_offline"}, do: offline("n1")},
 		{
+			name:  "only the managers don't hear a node",
+			kinds: []string{"node_offline"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Must(t, "plan:members", &command.MarkNode{ID: "n1", From: fsm.Online, To: fsm.Offline})
+				env.GossipStatus = map[string]fsm.GossipStatus{"n1": fsm.GossipAlive}
+			},
+		},
+		{
+			name:  "a storage was forgotten in maintenance",
+			kinds: []string{"run_queued"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Want(t, 200, "PATCH", "/v1/nodes/n2", `{"mode":"maintenance"}`)
+				env.Want(t, 202, "POST", "/v1/backups/b1/restore", `{"node":"n1","target":"/tmp/r"}`)
+				env.Tick(2 * time.Hour)
+			},
+		},
+		{
 			name:  "a node has a problem",
 			kinds: []string{"node_degraded"},
 			do: func(t *testing.T, env *resttest.Env) {

@@ -34,6 +34,7 @@ type SoloCluster struct {
 	Untried       string              // id of a storage that no other node has reached
 	Folders       func(ctx context.Context, node, path string) (fsm.FolderListing, error)
 
+	GossipStatus map[string]fsm.GossipStatus
 	ClockOffsets map[string]time.Duration
 }
 
@@ -105,6 +106,9 @@ func (s *SoloCluster) RecordProbe(string, fsm.AddressProbe) {}
 
 // HasReached is true for all storages but Untried.
 func (s *SoloCluster) HasReached(storage string) bool { return storage != s.Untried }
+
+// Gossip returns the node's entry in GossipStatus.
+func (s *SoloCluster) Gossip(node string) fsm.GossipStatus { return s.GossipStatus[node] }
 
 // Tunnels returns the node's entry in NodeTunnels.
 func (s *SoloCluster) Tunnels(node string) []string { return s.NodeTunnels[node] }

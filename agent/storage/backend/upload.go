@@ -29,20 +29,6 @@ func (o Upload) Check() error {
 	return nil
 }
 
-// CheckQuota returns a [NoRoomError] if the upload doesn't fit into the quota of its namespace, which
-// uses the given space.
-func (o Upload) CheckQuota(u NamespaceUsage) error {
-	newUsage := u.Used + u.Reserved + o.Size
-	if o.Quota <= 0 || newUsage <= o.Quota {
-		return nil
-	}
-
-	return &NoRoomError{
-		Code:   blob.CodeQuota,
-		Detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, newUsage, o.Quota),
-	}
-}
-
 // writeBufferSize is the number of bytes written at once. A connection returns at most 16 KiB at
 // once, and the kernel needs twice as long for pieces of that size.
 const writeBufferSize = 512 << 10
@@ -68,7 +54,7 @@ func CopyChecked(out io.Writer, body io.Reader, size int64, want [32]byte) error
 	return nil
 }
 
-// headroomDivisor is the share (1/headroomDivisor) of a storage that uploads with Headroom leave free.
+// headroomDivisor is the fraction (1/headroomDivisor) of a storage that uploads with Headroom leave free.
 const headroomDivisor = 10
 
 // CheckHeadroom returns a [*NoRoomError] if the upload asks for headroom, and too little of the

@@ -13,7 +13,7 @@ const (
 // Size is the size of a tree or of a range.
 type Size struct {
 	Files, Bytes int64
-	Cost         int64 // the work of a backup, in lookups of an unchanged file
+	Cost         int64 // the work, in lookups of an unchanged file
 }
 
 func (s *Size) add(other Size) {
@@ -27,6 +27,24 @@ type Item struct {
 	Name string
 	Size
 	Children iter.Seq2[Item, error] // sorted by name; nil if the item can't be cut
+}
+
+// Folder returns an item that consists of others, which must be sorted by name.
+func Folder(name string, children []Item) Item {
+	folder := Item{Name: name}
+	for _, child := range children {
+		folder.add(child.Size)
+	}
+
+	folder.Children = func(yield func(Item, error) bool) {
+		for _, child := range children {
+			if !yield(child, nil) {
+				return
+			}
+		}
+	}
+
+	return folder
 }
 
 // Piece is a range with its estimated size.
@@ -44,19 +62,19 @@ func Measure(root Item, r Range) (total Size, err error) {
 	return total, err
 }
 
-// Divide cuts a range of a tree into pieces whose costs are in proportion to shares. total is the
-// cost of the range. There are fewer pieces than shares if items are too large and can't be cut.
-func Divide(root Item, r Range, total int64, shares []int64) ([]Piece, error) {
+// Divide cuts a range of a tree into pieces whose costs are in the given proportions. total is the
+// cost of the range. There are fewer pieces than proportions if items are too large and can't be cut.
+func Divide(root Item, r Range, total int64, proportions []int64) ([]Piece, error) {
 	c := &cutter{pieces: []Piece{{Range: r}}, tolerance: total}
 
 	var all, sum int64
-	for _, share := range shares {
-		all += share
+	for _, proportion := range proportions {
+		all += proportion
 	}
 
-	for _, share := range shares {
-		sum += share
-		c.tolerance = min(c.tolerance, int64(float64(total)*float64(share)/float64(all))/precision)
+	for _, proportion := range proportions {
+		sum += proportion
+		c.tolerance = min(c.tolerance, int64(float64(total)*float64(proportion)/float64(all))/precision)
 		if sum < all {
 			c.targets = append(c.targets, int64(float64(total)*float64(sum)/float64(all)))
 		}
@@ -123,7 +141,7 @@ func walk(item Item, path string, r Range, open func(string, Item) bool, visit f
 		}
 
 		below := Join(path, child.Name)
-		if !r.endsAfter(below) {
+		if !r.EndsAfter(below) {
 			break
 		}
 		if err := walk(child, below, r, open, visit); err != nil {

@@ -37,27 +37,24 @@ change nodes and users act with the cluster's own account and need no other.`,
 				return err
 			}
 
-			if none {
-				data, err := a.Send(cmd, "PATCH", command.Path("nodes", args[0]), command.Changes{"accounts": all})
+			done := fmt.Sprintf("group %s no longer has an account on %s", args[1], args[0])
+			if !none {
+				password, err := a.Password(cmd, file, fmt.Sprintf("Password of %s on the server: ", user), false)
 				if err != nil {
 					return err
 				}
-				return r.Write(cmd, data, "group %s no longer has an account on %s", args[1], args[0])
+
+				all = append(all, client.GroupAccountInput{Group: args[1], User: user, Password: &password})
+				done = fmt.Sprintf("members of %s use the account %s on %s", args[1], user, args[0])
 			}
 
-			password, err := a.Password(cmd, file, fmt.Sprintf("Password of %s on the server: ", user), false)
+			body := client.NodeChange{Accounts: &all}
+			data, err := command.Read(a.API(cmd).UpdateNode(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}
 
-			data, err := a.Send(cmd, "PATCH", command.Path("nodes", args[0]), command.Changes{
-				"accounts": append(all, command.Changes{"group": args[1], "user": user, "password": password}),
-			})
-			if err != nil {
-				return err
-			}
-
-			return r.Write(cmd, data, "members of %s use the account %[3]s on %[2]s", args[1], args[0], user)
+			return r.Write(cmd, data, "%s", done)
 		},
 	}
 
@@ -71,17 +68,17 @@ change nodes and users act with the cluster's own account and need no other.`,
 
 // otherAccounts returns a server's accounts of all groups but one. They keep their
 // passwords.
-func otherAccounts(a *command.App, cmd *cobra.Command, server, group string) ([]command.Changes, error) {
-	n, _, err := command.Decode[client.Node](a.Send(cmd, "GET", command.Path("nodes", server), nil))
+func otherAccounts(a *command.App, cmd *cobra.Command, server, group string) ([]client.GroupAccountInput, error) {
+	n, _, err := command.Decode[client.Node](a.API(cmd).GetNode(cmd.Context(), server, nil))
 	if err != nil {
 		return nil, err
 	}
 
-	all := []command.Changes{}
+	all := []client.GroupAccountInput{}
 	if n.Server != nil {
 		for _, other := range n.Server.Accounts {
 			if other.Group != group {
-				all = append(all, command.Changes{"group": other.Group, "user": other.User})
+				all = append(all, client.GroupAccountInput{Group: other.Group, User: other.User})
 			}
 		}
 	}

@@ -1,0 +1,179 @@
+package restore
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"path"
+	"slices"
+
+	"github.com/kopia/kopia/snapshot"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/cut"
+	"bcm/agent/backup/kopia/target"
+	"bcm/agent/backup/kopia/tree"
+)
+
+// plannedPart is a part of a divided restore, as the coordinator knows it.
+type plannedPart struct {
+	number             int
+	planner            *planner
+	ranges             []nameRange
+	cost, files, bytes int64
+}
+
+// name returns the first path of the part, for people.
+func (part *plannedPart) name() string {
+	first := part.ranges[0]
+	name := path.Join(path.Join(first.Dir...), first.First)
+	if len(part.ranges) > 1 || first.First != first.Last {
+		name += " and following"
+	}
+
+	return name
+}
+
+// planner puts the entries of one target into parts while the coordinator walks and creates the
+// directories that are too large for a part. It can't cut ahead like package cut, because a range must
+// say what has become of its directory in the target.
+type planner struct {
+	index      int // of the target
+	root       *tree.Selection
+	out        *target.Target
+	extraFiles *target.ExtraFileRemover
+	limit      int64 // the greatest cost of a part
+
+	planned []*plannedPart
+	walked  map[*tree.Selection]walkedDir
+	openDir *tree.Selection // directory of the last range, while that may grow
+
+	workspace *target.Workspace // nil until it was created
+}
+
+// walkedDir is a directory that is too large for one part.
+type walkedDir struct {
+	names   []string // see [nameRange.Dir]
+	exposed bool     // see [nameRange.Exposed]
+}
+
+// take adds an entry of a walked directory to a part. It returns false for a directory that has to
+// be walked, too.
+func (p *planner) take(parent *tree.Selection, dir target.Dir, child *tree.Selection) bool {
+	files, others, bytes := child.Size()
+	cost := cut.ReadCost(files, others, bytes)
+	name := child.Entry.Name
+
+	in := p.walked[parent]
+	isNew := p.out.IsNew(dir)
+	exposed := !isNew && (in.exposed || dir.Narrows)
+
+	tooLarge := cost > p.limit && child.Entry.Type == snapshot.EntryTypeDirectory
+	if tooLarge || !child.Whole() {
+		p.walked[child] = walkedDir{append(slices.Clip(in.names), name), exposed}
+		p.openDir = nil
+
+		return false
+	}
+
+	if len(p.planned) == 0 || p.planned[len(p.planned)-1].cost+cost > p.limit {
+		p.planned = append(p.planned, &plannedPart{planner: p})
+		p.openDir = nil
+	}
+
+	part := p.planned[len(p.planned)-1]
+	if p.openDir != parent {
+		p.openDir = parent
+		part.ranges = append(part.ranges, nameRange{
+			Dir:     in.names,
+			First:   name,
+			Path:    dir.Path,
+			New:     isNew,
+			Exposed: exposed,
+		})
+	}
+
+	part.ranges[len(part.ranges)-1].Last = name
+	part.cost += cost
+	part.files += files
+	part.bytes += bytes
+
+	return true
+}
+
+// skipInPlan notes an entry that belongs to no part, so that the next one begins a new range.
+func (r *restorer) skipInPlan() {
+	if r.planner != nil {
+		r.planner.openDir = nil
+	}
+}
+
+// walkRanges restores ranges of the selection root to a target.
+func (r *restorer) walkRanges(ctx context.Context, root *tree.Selection, out *target.Target, all []nameRange) error {
+	defer r.walking.Wait()
+
+	for _, names := range all {
+		out.RemoveLeftovers(names.Path)
+		if err := r.walkRange(ctx, root, out, names); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (r *restorer) walkRange(ctx context.Context, dir *tree.Selection, out *target.Target, names nameRange) error {
+	for _, name := range names.Dir {
+		for child, err := range r.childrenBetween(ctx, dir, name, name) {
+			if err != nil {
+				return err
+			}
+			dir = child
+		}
+	}
+
+	for child, err := range r.childrenBetween(ctx, dir, names.First, names.Last) {
+		if err != nil {
+			return err
+		}
+
+		name, err := tree.DiskName(child.Entry.Name)
+		if err != nil {
+			return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
+		}
+
+		rel := path.Join(names.Path, name)
+		isExposedDir := names.Exposed && child.Entry.Type == snapshot.EntryTypeDirectory
+		if isExposedDir && r.isReader() {
+			r.handover.keepUnfinished(rel)
+		}
+
+		err = r.walkEntry(ctx, child, job{
+			entry:    child.Entry,
+			dest:     out,
+			rel:      rel,
+			inNewDir: names.New,
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// childrenBetween returns the selected entries of a directory from one name to another. It ends with
+// an error if there is no entry with the last name.
+func (r *restorer) childrenBetween(
+	ctx context.Context, dir *tree.Selection, first, last string,
+) iter.Seq2[*tree.Selection, error] {
+	return func(yield func(*tree.Selection, error) bool) {
+		for child, err := range dir.ChildrenFrom(ctx, r.rep, first) {
+			if !yield(child, err) || err != nil || child.Entry.Name == last {
+				return
+			}
+		}
+
+		yield(nil, fmt.Errorf("%w: the folder %s has no entry %s", backup.ErrCorrupt, dir.Entry.Name, last))
+	}
+}
