@@ -158,7 +158,8 @@ func TestReadWithoutALeaderEnds(t *testing.T) {
 		s := backend.Stored{Repository: fsm.RepositoryAccess{Storages: []fsm.Peer{{ID: "s1"}}}}
 
 		_, err := files.List(t.Context(), s, "/", backend.FilePage{Limit: 1})
-		if want := "storage-1 doesn't answer"; err == nil || !strings.Contains(err.Error(), want) {
+		want := "storage-1 doesn't answer"
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 		if late := time.Since(lostAt); late > 10*time.Second {
