@@ -28,9 +28,9 @@ var (
 	// ErrWithdrawn means that the run is no longer assigned to this node.
 	ErrWithdrawn = errors.New("the order was withdrawn")
 	// ErrStalled means that the run makes no progress here, and another node should try.
-	ErrStalled = errors.New(fsm.StalledReason)
+	ErrStalled = fsm.WithCause(fsm.CauseStall, errors.New(fsm.StalledReason))
 	// ErrStopping means that the agent is shutting down.
-	ErrStopping = errors.New(fsm.AgentStopped)
+	ErrStopping = fsm.WithCause(fsm.CauseShutdown, errors.New(fsm.AgentStopped))
 )
 
 // ErrJournal is wrapped by the error of an agent that has stopped because it couldn't write its journal.

@@ -73,7 +73,12 @@ func TestEndings(t *testing.T) {
 			func(context.Context, fsm.Order, func(fsm.Progress)) (fsm.Outcome, error) {
 				return fsm.Outcome{Stats: fsm.Stats{Files: 3}}, boom
 			},
-			fsm.Outcome{Status: fsm.Failed, Error: "boom", Stats: fsm.Stats{Files: 3}},
+			fsm.Outcome{
+				Status: fsm.Failed,
+				Error:  "boom",
+				Cause:  fsm.CauseOther,
+				Stats:  fsm.Stats{Files: 3},
+			},
 		},
 		"warnings": {
 			func(context.Context, fsm.Order, func(fsm.Progress)) (fsm.Outcome, error) {
@@ -83,7 +88,7 @@ func TestEndings(t *testing.T) {
 		},
 		"panic": {
 			func(context.Context, fsm.Order, func(fsm.Progress)) (fsm.Outcome, error) { panic("at the disco") },
-			fsm.Outcome{Status: fsm.Failed, Error: "internal error: at the disco"},
+			fsm.Outcome{Status: fsm.Failed, Error: "internal error: at the disco", Cause: fsm.CauseOther},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -167,9 +167,9 @@ func finalRecord(cause error, out fsm.Outcome, err error) record {
 
 	switch {
 	case errors.Is(err, errAgentEnded), errors.Is(err, ErrStalled):
-		return record{Event: eventInterrupted, Reason: err.Error()}
+		return record{Event: eventInterrupted, Reason: err.Error(), Cause: fsm.CauseOf(err)}
 	case errors.Is(cause, ErrStopping), errors.Is(cause, ErrWithdrawn), errors.Is(cause, errStorageMoved):
-		return record{Event: eventInterrupted, Reason: cause.Error()}
+		return record{Event: eventInterrupted, Reason: cause.Error(), Cause: fsm.CauseOf(cause)}
 	case errors.Is(cause, ErrCancelled):
 		out.Status = fsm.Cancelled
 		out.Error = ""
@@ -177,7 +177,7 @@ func finalRecord(cause error, out fsm.Outcome, err error) record {
 		return record{Event: eventFinished, Outcome: &out}
 	}
 
-	out.Status = fsm.Failed
+	out.Status, out.Cause = fsm.Failed, fsm.CauseOf(err)
 	if err != nil {
 		out.Error = err.Error()
 	}

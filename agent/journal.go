@@ -32,6 +32,7 @@ type attempt struct {
 	At      table.Time   // of the latest event
 	Outcome *fsm.Outcome // if finished
 	Reason  string       // if interrupted
+	Cause   fsm.Cause    // if interrupted
 	Refused fsm.Code     // if a manager refused the result
 
 	Cleanup       *fsm.Order   // while its cleanup is pending
@@ -55,7 +56,8 @@ func (a *attempt) report() fsm.Command {
 
 	repeated := a.Kind == fsm.BackupOrder && a.Event == eventAcknowledged
 	if repeated && time.Since(a.At.Time()) > staleResultAfter {
-		return reportCommandsFor(a.Kind).interrupt(a.ID, a.Number, "the state was restored from a time when it ran")
+		why := fsm.Failure{Text: "the state was restored from a time when it ran"}
+		return reportCommandsFor(a.Kind).interrupt(a.ID, a.Number, why)
 	}
 
 	if a.Outcome != nil {
@@ -65,7 +67,7 @@ func (a *attempt) report() fsm.Command {
 		return reportCommandsFor(a.Kind).finish(a.ID, a.Number, outcome)
 	}
 
-	return reportCommandsFor(a.Kind).interrupt(a.ID, a.Number, a.Reason)
+	return reportCommandsFor(a.Kind).interrupt(a.ID, a.Number, fsm.Failure{Text: a.Reason, Cause: a.Cause})
 }
 
 // journal records the node's attempts. Records are on disk before the agent acts on them. It
@@ -188,7 +190,7 @@ func (j *journal) applyRecord(r record) error {
 		}
 		a.Outcome = r.Outcome
 	case eventInterrupted:
-		a.Reason = r.Reason
+		a.Reason, a.Cause = r.Reason, r.Cause
 	case eventAcknowledged:
 		a.Refused = r.Refused
 		a.Outcome = withoutAllWarnings(a.Outcome)

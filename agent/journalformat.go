@@ -34,6 +34,7 @@ type record struct {
 	Fence   *fsm.Fence    `cbor:"fence,omitempty"`   // accepted only
 	Outcome *fsm.Outcome  `cbor:"outcome,omitempty"` // finished only
 	Reason  string        `cbor:"reason,omitempty"`  // interrupted only
+	Cause   fsm.Cause     `cbor:"cause,omitempty"`   // interrupted only
 	Refused fsm.Code      `cbor:"refused,omitempty"` // acknowledged only
 
 	Cleanup       *fsm.Order   `cbor:"cleanup,omitempty"` // started only, see [Cleaner]

@@ -68,7 +68,7 @@ func IsFinalCode(code fsm.Code) bool {
 type reportCommands struct {
 	start     func(id string, attempt int32) fsm.Command
 	finish    func(id string, attempt int32, o fsm.Outcome) fsm.Command
-	interrupt func(id string, attempt int32, reason string) fsm.Command
+	interrupt func(id string, attempt int32, why fsm.Failure) fsm.Command
 }
 
 func reportCommandsFor(kind fsm.OrderKind) reportCommands {
@@ -86,11 +86,12 @@ func reportCommandsFor(kind fsm.OrderKind) reportCommands {
 					Outcome: o,
 				}
 			},
-			interrupt: func(id string, n int32, why string) fsm.Command {
+			interrupt: func(id string, n int32, why fsm.Failure) fsm.Command {
 				return &command.InterruptBackup{
 					ID:      id,
 					Attempt: n,
-					Reason:  why,
+					Reason:  why.Text,
+					Cause:   why.Cause,
 				}
 			},
 		}
@@ -105,11 +106,12 @@ func reportCommandsFor(kind fsm.OrderKind) reportCommands {
 				Outcome: o,
 			}
 		},
-		interrupt: func(id string, n int32, why string) fsm.Command {
+		interrupt: func(id string, n int32, why fsm.Failure) fsm.Command {
 			return &command.InterruptJob{
 				ID:      id,
 				Attempt: n,
-				Reason:  why,
+				Reason:  why.Text,
+				Cause:   why.Cause,
 			}
 		},
 	}
@@ -122,7 +124,7 @@ var readerReports = reportCommands{
 		return &command.StartReader{ReaderOrder: command.ReaderOrder{ID: id, Attempt: n}}
 	},
 	finish:    func(id string, n int32, o fsm.Outcome) fsm.Command { return endReader(id, n, o.Error) },
-	interrupt: endReader,
+	interrupt: func(id string, n int32, why fsm.Failure) fsm.Command { return endReader(id, n, why.Text) },
 }
 
 func endReader(id string, attempt int32, reason string) fsm.Command {

@@ -39,8 +39,8 @@ func ACLNouns() []string {
 	}
 }
 
-// Allows reports whether the list includes the user, or one of the user's groups.
-func (a *ACL) Allows(u *User) bool {
-	return slices.Contains(a.UserIDs, u.ID) ||
-		slices.ContainsFunc(u.Groups, func(g string) bool { return slices.Contains(a.GroupIDs, g) })
+// Includes reports whether the list names a user or one of the groups, all by id.
+func (a *ACL) Includes(user string, groups []string) bool {
+	return slices.Contains(a.UserIDs, user) ||
+		slices.ContainsFunc(groups, func(g string) bool { return slices.Contains(a.GroupIDs, g) })
 }

@@ -18,6 +18,16 @@ type Approval struct {
 	ExpiresAt table.Time       `cbor:"expires_at"`
 	DecidedBy string           `cbor:"decided_by,omitempty"`
 	DecidedAt table.Time       `cbor:"decided_at,omitempty"`
+
+	Mentions []ObjectRef `cbor:"mentions,omitempty" since:"9"` // read it with [Approval.Mentioned]
+}
+
+// Mentioned returns the objects that the reason names, apart from the object of the change.
+func (a *Approval) Mentioned() []ObjectRef {
+	if len(a.Mentions) > 0 {
+		return a.Mentions
+	}
+	return parseMentions(a.Reason)
 }
 
 // ApprovalDecision is the state of an approval.

@@ -39,6 +39,10 @@ func (tx *Tx) RecordEntry(e Entry, refused *Error) {
 // AppendEvent appends a row to the audit trail and drops the oldest rows beyond its limits.
 func (tx *Tx) AppendEvent(row *Event) {
 	row.Detail = Truncate(row.Detail, MaxEventDetail)
+	if tx.Version() >= CausesSince {
+		row.Mentions, row.Cleanup = tx.Mentions, tx.Cleanup
+	}
+
 	newest := tx.Events.Last()
 	last := newest
 	if tx.Version() >= splitTrailSince {

@@ -18,6 +18,25 @@ type Event struct {
 	Request string    `cbor:"request,omitempty"`
 	Chain   []byte    `cbor:"chain"` // hash of this row and of the Chain of the previous one in its trail
 	Trail   Trail     `cbor:"trail,omitempty" since:"2"`
+
+	Mentions []ObjectRef `cbor:"mentions,omitempty" since:"9"` // read it with [Event.Mentioned]
+	Cleanup  Status      `cbor:"cleanup,omitempty" since:"9"`  // read it with [Event.CleanupStatus]
+}
+
+// Mentioned returns the objects that the row's texts may name, apart from its own object.
+func (e *Event) Mentioned() []ObjectRef {
+	if len(e.Mentions) > 0 {
+		return e.Mentions
+	}
+	return parseEventMentions(e)
+}
+
+// CleanupStatus returns how the command after a backup has ended, for the row that reports it.
+func (e *Event) CleanupStatus() Status {
+	if e.Cleanup != "" {
+		return e.Cleanup
+	}
+	return parseCleanup(e.Detail)
 }
 
 // ObjectRef names what an event is about.
@@ -26,6 +45,10 @@ type ObjectRef struct {
 	ID   string `cbor:"id"`
 	Name string `cbor:"name,omitempty"`
 }
+
+// AnyOf returns the mention of unknown objects of a table. It hides a row from everybody whom any
+// access list excludes.
+func AnyOf(noun string) []ObjectRef { return []ObjectRef{{Noun: noun}} }
 
 // MaxEventDetail bounds the detail of a row, in bytes.
 const MaxEventDetail = 1 << 10

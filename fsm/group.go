@@ -23,7 +23,16 @@ type Group struct {
 	External []string `cbor:"external,omitempty"`
 
 	Controls []Control `cbor:"controls,omitempty" since:"7"` // the users who raised its rights or its rank
+
+	// A disabled group gives its members nothing, but they keep its protection from lower ranks.
+	Disabled bool `cbor:"disabled,omitempty" since:"9"`
+	// EverDisabled lets the built-in counterpart of a predefined group on servers follow Disabled. Until
+	// then, the cluster must not enable a group that the administrator of a server has disabled.
+	EverDisabled bool `cbor:"ever_disabled,omitempty" since:"9"`
 }
+
+// DisabledGroupsSince is the first version of the stored formats in which groups can be disabled.
+const DisabledGroupsSince = 9
 
 // GroupSchema describes the table and its indexes.
 var GroupSchema = table.Define(table.Schema[Group]{
@@ -42,7 +51,7 @@ var GroupSchema = table.Define(table.Schema[Group]{
 // NewTable returns an empty table for these rows.
 func (*Group) NewTable() table.Any { return table.New(GroupSchema) }
 
-// Names of the groups that every cluster has. Only their external groups can be changed.
+// Names of the groups that every cluster has. Their names, rights and ranks are fixed.
 const (
 	Superusers     = "Superusers"
 	Administrators = "Administrators"

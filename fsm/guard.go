@@ -26,13 +26,18 @@ func (t *Tables) ACL(o ObjectRef) (*ACL, bool) { return t.ACLs.Get(o.Noun + "/" 
 // BlockingACL returns the first access list of the objects that doesn't include the user, nil when
 // there is none.
 func (t *Tables) BlockingACL(u *User, objects ...ObjectRef) *ACL {
-	if t.ACLs.Len() == 0 || t.Access(u).Rank >= ACLExemptRank {
+	if t.ACLs.Len() == 0 {
+		return nil
+	}
+
+	access := t.Access(u)
+	if access.Rank >= ACLExemptRank {
 		return nil
 	}
 
 	for _, o := range objects {
 		a, ok := t.ACL(o)
-		if ok && !a.Allows(u) {
+		if ok && !a.Includes(u.ID, access.Groups) {
 			return a
 		}
 	}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"time"
 
 	"bcm/fsm/table"
@@ -19,7 +20,34 @@ type Notification struct {
 	RetryAt  table.Time         `cbor:"retry_at,omitempty"`
 	Error    string             `cbor:"error,omitempty"` // of the last attempt
 	EndedAt  table.Time         `cbor:"ended_at,omitempty"`
+
+	Partial *PartialDelivery `cbor:"partial,omitempty" since:"9"` // read it with [Notification.PartialFor]
 }
+
+// PartialDelivery describes a message that has reached only some of its addresses or chats.
+type PartialDelivery struct {
+	Pending   []string `cbor:"pending,omitempty"`   // the recipients that still need it
+	Reason    string   `cbor:"reason,omitempty"`    // why they did not get it
+	Permanent bool     `cbor:"permanent,omitempty"` // a mail server has said that waiting won't help
+}
+
+// PartialFor returns what is left to do for the receiver's present recipients. It returns nil unless the
+// message has reached some recipients and not others.
+func (n *Notification) PartialFor(recipients []string) *PartialDelivery {
+	if n.Partial == nil {
+		return parsePartial(recipients, n.Error)
+	}
+
+	p := *n.Partial
+	p.Pending = slices.DeleteFunc(slices.Clone(recipients), func(address string) bool {
+		return !slices.Contains(n.Partial.Pending, address)
+	})
+
+	return &p
+}
+
+// IsPartial reports whether the message has reached some recipients and not others.
+func (n *Notification) IsPartial() bool { return n.PartialFor(nil) != nil }
 
 // NotifiedAlert is an alert as it appears in a notification.
 type NotifiedAlert struct {

@@ -39,6 +39,7 @@ type Outcome struct {
 	// of a failed sync: the server answered to the end, so all steps were tried
 	AllTried bool `cbor:"spoken,omitempty"`
 
+	Cause Cause  `cbor:"cause,omitempty" since:"9"` // of Error
 	Sizes *Sizes `cbor:"sizes,omitempty" since:"9"` // of a backup of files
 
 	AllWarnings *PackedWarnings `cbor:"all_warnings,omitempty" since:"3"`

@@ -43,8 +43,8 @@ func Rights() []Right {
 	}
 }
 
-// AccessRights is what a user may do now: the rights of all groups of the user, and the highest
-// of their ranks.
+// AccessRights is what a user may do now: the rights of all enabled groups of the user, and the
+// highest of their ranks.
 type AccessRights struct {
 	User   string
 	Groups []string

@@ -58,6 +58,7 @@ type Run struct {
 	Cancel     bool       `cbor:"cancel,omitempty"`  // a user wants it to be cancelled
 	Overdue    bool       `cbor:"overdue,omitempty"` // it was stopped for the reason in Error, and counts as failed
 	Priority   int8       `cbor:"priority,omitempty"`
+	Cause      Cause      `cbor:"cause,omitempty" since:"9"` // of Error; read it with [Run.Why]
 	Node       string     `cbor:"node,omitempty"`
 	Fence      Fence      `cbor:"fence"`
 	StartedAt  table.Time `cbor:"started_at"`
@@ -71,11 +72,7 @@ type Run struct {
 }
 
 // AgentStopped is the reason that an agent reports for the attempts that its shutdown interrupts.
-// Agents of all versions use this text.
 const AgentStopped = "the agent was stopped"
-
-// CleanedUp ends the audit detail of a successful command after a backup.
-const CleanedUp = "the command after the backup succeeded"
 
 // Counted returns the number of attempts that count towards limits and pauses.
 func (r *Run) Counted() int32 { return r.Attempt - r.Absences }
@@ -96,7 +93,7 @@ func (r *Run) Assign(from Status, attempt int32, node string, fence Fence) error
 	r.Status = Assigned
 	r.Node = node
 	r.Attempt = attempt + 1
-	r.Error = ""
+	r.SetError("")
 	r.Fence = fence
 	r.StartedAt = 0
 	r.FinishedAt = 0
@@ -164,7 +161,7 @@ func (r *Run) Finish(by string, attempt int32, status Status, message string, no
 	if r.Overdue && r.Status == Cancelled {
 		r.Status = Failed // Error has the reason
 	} else {
-		r.Error = Truncate(message, MaxMessage)
+		r.SetError(message)
 		r.Overdue = false
 	}
 
@@ -211,7 +208,7 @@ func (r *Run) Stop(attempt int32, reason string, now table.Time) error {
 		r.RetryAt = 0
 	}
 
-	r.Error = Truncate(reason, MaxMessage)
+	r.SetError(reason)
 	return nil
 }
 
@@ -231,7 +228,7 @@ func (r *Run) Interrupt(by string, attempt, maxAttempts int32, reason string, no
 	}
 
 	r.Status = Interrupted
-	r.Error = Truncate(reason, MaxMessage)
+	r.SetError(reason)
 	switch {
 	case r.Cancel:
 		r.Status, r.FinishedAt = Cancelled, now

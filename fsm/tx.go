@@ -22,6 +22,8 @@ type Tx struct {
 	undo            []func()
 	Object          ObjectRef       // object of the audit row
 	Detail          string          // detail of the audit row
+	Mentions        []ObjectRef     // other objects that the audit row names
+	Cleanup         Status          // for the audit row: how the command after a backup has ended
 	GrantedAuditRow *Event          // audit row of an approved change, in the name of its author
 	ExtraAuditRows  []extraAuditRow // further audit rows, for other objects
 }
@@ -91,6 +93,7 @@ func (tx *Tx) Rollback() {
 	tx.undo = nil
 	tx.Object = ObjectRef{}
 	tx.Detail = ""
+	tx.Mentions, tx.Cleanup = nil, ""
 	tx.ExtraAuditRows = nil
 }
 

@@ -55,15 +55,32 @@ const SuperusersID = "superusers"
 // IsSuperuser reports whether the user is enabled and belongs to the [Superusers].
 func (u *User) IsSuperuser() bool { return u.Enabled && slices.Contains(u.Groups, SuperusersID) }
 
-// Access returns what u may do in this state. A disabled user has no rights.
+// Access returns what u may do in this state. A disabled user has no rights, and a disabled group
+// gives none.
 func (t *Tables) Access(u *User) AccessRights {
-	a := AccessRights{User: u.Name, Groups: u.Groups}
-	if !u.Enabled {
-		return a
+	isDisabled := func(id string) bool {
+		g, ok := t.Groups.Find(id)
+		return ok && g.Disabled
 	}
 
-	a.Rights = []Right{SelfRight}
-	for _, name := range u.Groups {
+	groups := u.Groups
+	if slices.ContainsFunc(groups, isDisabled) {
+		groups = slices.DeleteFunc(slices.Clone(groups), isDisabled)
+	}
+	if !u.Enabled {
+		return AccessRights{User: u.Name, Groups: groups}
+	}
+
+	return t.accessThrough(u, groups)
+}
+
+// AccessIfEnabled returns what u could do if the user and all their groups were enabled. It decides
+// who may manage the user, because whoever takes over the account would get all that later.
+func (t *Tables) AccessIfEnabled(u *User) AccessRights { return t.accessThrough(u, u.Groups) }
+
+func (t *Tables) accessThrough(u *User, groups []string) AccessRights {
+	a := AccessRights{User: u.Name, Groups: groups, Rights: []Right{SelfRight}}
+	for _, name := range groups {
 		g, ok := t.Groups.Find(name)
 		if !ok {
 			continue

@@ -20,7 +20,7 @@ var (
 	// ErrExists: the repository exists already.
 	ErrExists = errors.New("repository exists")
 	// ErrNoRepository: the namespace has no repository.
-	ErrNoRepository = errors.New("no repository in the namespace")
+	ErrNoRepository = fsm.WithCause(fsm.CauseNoRepository, errors.New("no repository in the namespace"))
 	// ErrNoKey: the repository exists, but neither the storage nor the cluster has its key.
 	ErrNoKey = errors.New("the repository's key file (kopia.repository) is missing or unusable, " +
 		"and a new one would not open its backups")
@@ -30,7 +30,8 @@ var (
 	ErrRefilling = errors.New("the storage has lost this repository and is getting it back from a copy; " +
 		"run the backup again when the alert storage_put_back has ended")
 	// ErrLostMeanwhile: the snapshot of a backup was damaged before the backup ended.
-	ErrLostMeanwhile = errors.New("the storage has lost data during the backup; run the backup again to store it anew")
+	ErrLostMeanwhile = fsm.WithCause(fsm.CauseDamage,
+		errors.New("the storage has lost data during the backup; run the backup again to store it anew"))
 	// ErrCanceled: the context ended.
 	ErrCanceled = errors.New("cancelled")
 	// ErrQuota: the storage has no space left, on its disk or in the quota.
@@ -40,7 +41,7 @@ var (
 	// ErrUnavailable: the storage couldn't be reached for too long.
 	ErrUnavailable = errors.New("storage unavailable")
 	// ErrWrongKey: this is not the repository's password.
-	ErrWrongKey = errors.New("wrong repository password")
+	ErrWrongKey = fsm.WithCause(fsm.CauseDamage, errors.New("wrong repository password"))
 	// ErrCorrupt: data of the repository is missing or damaged.
 	ErrCorrupt = fsm.ErrDamaged
 	// ErrLeaseLost: this node no longer holds the lease.

@@ -22,8 +22,11 @@ type Explanation struct {
 	// Names of the user's groups that grant the right
 	Groups []string `json:"groups"`
 
-	// Names of other groups that grant the right
+	// Names of other enabled groups that grant the right
 	Others []string `json:"others"`
+
+	// Names of the user's disabled groups that would grant the right, or access to the object
+	Disabled []string `json:"disabled"`
 
 	// The explanation as a sentence
 	Text string `json:"text"`
@@ -105,26 +108,48 @@ func (x Explanation) withAccessLists(v *fsm.View, u *fsm.User) Explanation {
 	if a != nil && x.Allowed {
 		x.Allowed = false
 		x.Text += fmt.Sprintf(", but may not: %v", v.DeniedBy(u, a))
+		x.Disabled = disabledGroups(v, u, func(g *fsm.Group) bool {
+			return g.Rank >= fsm.ACLExemptRank || slices.Contains(a.GroupIDs, g.ID)
+		})
+		if len(x.Disabled) > 0 {
+			x.Text += "; disabled groups would give access: " + strings.Join(x.Disabled, ", ")
+		}
 	}
 
 	return x
 }
 
+// disabledGroups returns the names of a user's disabled groups that would help.
+func disabledGroups(v *fsm.View, u *fsm.User, helps func(*fsm.Group) bool) []string {
+	names := []string{}
+	for _, id := range u.Groups {
+		g, ok := v.Groups.Get(id)
+		if ok && g.Disabled && helps(g) {
+			names = append(names, g.Name)
+		}
+	}
+
+	return names
+}
+
 func explainRight(v *fsm.View, u *fsm.User, right fsm.Right, object string) Explanation {
+	gives := func(g *fsm.Group) bool { return fsm.AccessRights{Rights: g.Rights}.May(right) }
 	x := Explanation{
-		User:    u.Name,
-		Right:   string(right),
-		Object:  object,
-		Allowed: v.Access(u).May(right),
-		Groups:  []string{},
-		Others:  []string{},
+		User:     u.Name,
+		Right:    string(right),
+		Object:   object,
+		Allowed:  v.Access(u).May(right),
+		Groups:   []string{},
+		Others:   []string{},
+		Disabled: disabledGroups(v, u, gives),
 	}
 
 	for g := range v.Groups.All() {
-		switch gives := slices.Contains(g.Rights, fsm.AllRights) || slices.Contains(g.Rights, right); {
-		case gives && slices.Contains(u.Groups, g.ID):
+		switch {
+		case g.Disabled || !gives(g):
+		case slices.Contains(u.Groups, g.ID):
 			x.Groups = append(x.Groups, g.Name)
-		case gives:
+		default:
 			x.Others = append(x.Others, g.Name)
 		}
 	}
@@ -141,6 +166,9 @@ func explainRight(v *fsm.View, u *fsm.User, right fsm.Right, object string) Expl
 		x.Text = fmt.Sprintf("%s may: everybody who is logged in has the right %s", u.Name, what)
 	case x.Allowed:
 		x.Text = fmt.Sprintf("%s has the right %s from %s", u.Name, what, strings.Join(x.Groups, ", "))
+	case len(x.Disabled) > 0:
+		x.Text = fmt.Sprintf("%s lacks the right %s; disabled groups would give it: %s",
+			u.Name, what, strings.Join(x.Disabled, ", "))
 	case len(u.Groups) == 0:
 		x.Text = fmt.Sprintf("%s lacks the right %s: the user is in no group", u.Name, what)
 	default:

@@ -25,7 +25,10 @@ type Group struct {
 	// Number of members
 	Members int `json:"members"`
 
-	// Whether the group is built in; it cannot be removed, and only external can be changed
+	// A disabled group gives its members no rights and no access
+	Enabled bool `json:"enabled"`
+
+	// Whether the group is built in; it cannot be removed, and only external and enabled can be changed
 	Predefined bool `json:"predefined"`
 
 	// Names of LDAP and AD groups whose members get this group on SEP sesam servers
@@ -48,6 +51,9 @@ type GroupInput struct {
 
 	// Names of LDAP and AD groups whose members get this group on SEP sesam servers
 	External []string `json:"external,omitempty"`
+
+	// Default: true
+	Enabled *bool `json:"enabled,omitempty"`
 }
 
 // GroupChange changes a group. Omitted fields stay the same.
@@ -57,8 +63,11 @@ type GroupChange struct {
 	Rights      *[]string `json:"rights,omitempty"`
 	Rank        *int      `json:"rank,omitempty"`
 
-	// Names of LDAP and AD groups; the only field that can be changed in a built-in group
+	// Names of LDAP and AD groups; can be changed in a built-in group, too
 	External *[]string `json:"external,omitempty"`
+
+	// Can be changed in all groups except Superusers; enabling also needs the right users:write
+	Enabled *bool `json:"enabled,omitempty"`
 }
 
 func groupTable(v *fsm.View) table.Table[fsm.Group] { return v.Groups }
@@ -74,6 +83,7 @@ func showGroup(_ *rest.API, v *fsm.View, g *fsm.Group) Group {
 		Rights:      rest.Strings(g.Rights),
 		Rank:        g.Rank,
 		Members:     v.Users.Count("group", g.ID),
+		Enabled:     !g.Disabled,
 		Predefined:  g.Predefined,
 		External:    model.List(g.External),
 		Origins:     model.Origins(v, fsm.ServerGroup, g.Name, own),
@@ -102,6 +112,9 @@ func GroupNoun() rest.Noun[fsm.Group, Group] {
 		RemoteRows:  model.AllForeign(fsm.ServerGroup, model.ForeignGroup),
 		DefaultSort: "-rank,name",
 		Filters: []listing.Filter[fsm.Group]{
+			listing.Bool("enabled", "Only enabled or only disabled groups", func(g *fsm.Group) bool {
+				return !g.Disabled
+			}),
 			listing.Bool("predefined", "Only predefined or only custom groups", func(g *fsm.Group) bool {
 				return g.Predefined
 			}),
@@ -110,6 +123,7 @@ func GroupNoun() rest.Noun[fsm.Group, Group] {
 		Orders: []listing.Order[fsm.Group]{
 			listing.ByName("name", func(g *fsm.Group) string { return g.Name }),
 			listing.ByNumber("rank", func(g *fsm.Group) int64 { return int64(g.Rank) }),
+			listing.ByNumber("enabled", func(g *fsm.Group) int64 { return rest.BoolOrder(!g.Disabled) }),
 			{
 				Name: "members",
 				Key: func(v *fsm.View, g *fsm.Group) string {
@@ -160,6 +174,7 @@ func createGroup(c *rest.Call, in *GroupInput) (Group, error) {
 		Rights:      toRights(in.Rights),
 		Rank:        in.Rank,
 		External:    in.External,
+		Disabled:    in.Enabled != nil && !*in.Enabled,
 	})
 }
 
@@ -176,6 +191,7 @@ func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
 		Description: in.Description,
 		Rank:        in.Rank,
 		External:    in.External,
+		Enabled:     in.Enabled,
 	}
 
 	if in.Rights != nil {

@@ -126,11 +126,7 @@ func (l *runLog) addEvent(e *fsm.Event) {
 	case "finish":
 		l.add(e.CreatedAt, levelOf(fsm.Status(e.Detail)), "%s, reported by %s", cmp.Or(e.Detail, "ended"), who)
 	case "cleanup":
-		level := levelError
-		if strings.HasSuffix(e.Detail, fsm.CleanedUp) {
-			level = levelInfo
-		}
-		l.add(e.CreatedAt, level, "%s", e.Detail)
+		l.add(e.CreatedAt, levelOf(e.CleanupStatus()), "%s", e.Detail)
 	case "cancel":
 		l.add(e.CreatedAt, levelInfo, "asked to end by %s", who)
 	case "stop":

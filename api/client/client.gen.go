@@ -1547,13 +1547,16 @@ type ExplainInput struct {
 type Explanation struct {
 	Allowed bool `json:"allowed"`
 
+	// Disabled Names of the user's disabled groups that would grant the right, or access to the object
+	Disabled []string `json:"disabled"`
+
 	// Groups Names of the user's groups that grant the right
 	Groups []string `json:"groups"`
 
 	// Object The object that was checked; without an access list, a right applies to all objects
 	Object string `json:"object"`
 
-	// Others Names of other groups that grant the right
+	// Others Names of other enabled groups that grant the right
 	Others []string `json:"others"`
 	Right  string   `json:"right"`
 
@@ -1847,6 +1850,9 @@ type Group struct {
 	CreatedAt   time.Time `json:"created_at"`
 	Description string    `json:"description"`
 
+	// Enabled A disabled group gives its members no rights and no access
+	Enabled bool `json:"enabled"`
+
 	// External Names of LDAP and AD groups whose members get this group on SEP sesam servers
 	External []string `json:"external"`
 
@@ -1866,7 +1872,7 @@ type Group struct {
 	// Origins Origins of groups with this name: cluster, and names of SEP sesam servers
 	Origins []string `json:"origins"`
 
-	// Predefined Whether the group is built in; it cannot be removed, and only external can be changed
+	// Predefined Whether the group is built in; it cannot be removed, and only external and enabled can be changed
 	Predefined bool `json:"predefined"`
 
 	// Rank Rank of the members; users cannot manage others of a higher rank
@@ -1906,7 +1912,10 @@ type GroupAccountInput struct {
 type GroupChange struct {
 	Description *string `json:"description,omitempty"`
 
-	// External Names of LDAP and AD groups; the only field that can be changed in a built-in group
+	// Enabled Can be changed in all groups except Superusers; enabling also needs the right users:write
+	Enabled *bool `json:"enabled,omitempty"`
+
+	// External Names of LDAP and AD groups; can be changed in a built-in group, too
 	External *[]string `json:"external,omitempty"`
 	Name     *string   `json:"name,omitempty"`
 	Rank     *int64    `json:"rank,omitempty"`
@@ -1916,6 +1925,9 @@ type GroupChange struct {
 // GroupInput defines model for GroupInput.
 type GroupInput struct {
 	Description *string `json:"description,omitempty"`
+
+	// Enabled Default: true
+	Enabled *bool `json:"enabled,omitempty"`
 
 	// External Names of LDAP and AD groups whose members get this group on SEP sesam servers
 	External *[]string `json:"external,omitempty"`
@@ -6065,7 +6077,7 @@ type ListGroupsParams struct {
 	// Q Returns only objects whose id, name or other texts contain this, regardless of case
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
-	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, rank, members, created_at, updated_at. Default: -rank,name
+	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, rank, enabled, members, created_at, updated_at. Default: -rank,name
 	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
 
 	// Limit Maximum number of objects on a page, up to 1000; default: 100
@@ -6073,6 +6085,9 @@ type ListGroupsParams struct {
 
 	// Next Continues a list: the value of next in the previous page
 	Next *string `form:"next,omitempty" json:"next,omitempty"`
+
+	// Enabled Only enabled or only disabled groups: true, false
+	Enabled *[]string `form:"enabled,omitempty" json:"enabled,omitempty"`
 
 	// Predefined Only predefined or only custom groups: true, false
 	Predefined *[]string `form:"predefined,omitempty" json:"predefined,omitempty"`
@@ -23331,6 +23346,18 @@ func NewListGroupsRequest(server string, params *ListGroupsParams) (*http.Reques
 		if params.Next != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "next", *params.Next, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Enabled != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "enabled", *params.Enabled, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -1,13 +1,11 @@
 package health
 
 import (
-	"regexp"
 	"time"
 
 	"bcm/api/model"
 	"bcm/fsm"
 	"bcm/fsm/table"
-	"bcm/internal/notify"
 )
 
 // An undelivered notification causes an alert after this many attempts, or after this time.
@@ -15,9 +13,6 @@ const (
 	deliveryAttemptsBeforeAlert = 5
 	deliveryDelayBeforeAlert    = 15 * time.Minute
 )
-
-// permanentRefusal matches the answer of a mail server that waiting won't change.
-var permanentRefusal = regexp.MustCompile(`: 5\d\d `)
 
 // checkNotifications reports receivers whose notifications don't arrive, or not at all addresses.
 func (a *collector) checkNotifications() {
@@ -32,7 +27,7 @@ func (a *collector) checkNotifications() {
 		if n := a.oldestUndelivered(r); n != nil {
 			p.since = n.CreatedAt
 			p.harm = r.Name + " gets no messages about problems"
-			if notify.IsPartial(n.Error) {
+			if n.IsPartial() {
 				p.harm = "Some chats of " + p.object.Name + " get no messages about problems"
 			}
 
@@ -42,9 +37,9 @@ func (a *collector) checkNotifications() {
 			p.action = postAction("Send test message", fsm.ClusterWrite, "/v1/receivers/"+r.ID+"/test", nil)
 			a.add(p)
 		} else if n := a.newestRefused(r); n != nil {
-			pending, reason := notify.PendingAddresses(r.To, n.Error)
-			p.harm = "Messages about problems don't reach " + joinNames(pending)
-			p.cause = capitalise(reason)
+			partial := n.PartialFor(r.To)
+			p.harm = "Messages about problems don't reach " + joinNames(partial.Pending)
+			p.cause = capitalise(partial.Reason)
 			p.nextStep = "Repair the mailbox, or give the receiver only addresses that work"
 			p.command = "bcm receiver update " + shellQuote(r.Name) + " --email ADDRESS"
 			a.add(p)
@@ -56,7 +51,7 @@ func (a *collector) checkNotifications() {
 // that have reached somebody.
 func (a *collector) oldestUndelivered(r *fsm.Receiver) (oldest *fsm.Notification) {
 	for n := range a.View.Notifications.By("receiver", r.ID) {
-		partlyMailed := len(r.To) > 0 && notify.IsPartial(n.Error)
+		partlyMailed := len(r.To) > 0 && n.IsPartial()
 		if n.Status != fsm.NotificationQueued || n.Failures == 0 || partlyMailed {
 			continue
 		}
@@ -95,11 +90,10 @@ func (a *collector) newestRefused(r *fsm.Receiver) (newest *fsm.Notification) {
 
 // keepsBeingRefused reports whether some current addresses of a receiver keep refusing an e-mail.
 func keepsBeingRefused(r *fsm.Receiver, n *fsm.Notification) bool {
-	if !r.Enabled || !notify.IsPartial(n.Error) {
+	partial := n.PartialFor(r.To)
+	if !r.Enabled || partial == nil {
 		return false
 	}
 
-	pending, reason := notify.PendingAddresses(r.To, n.Error)
-
-	return len(pending) > 0 && (n.Failures >= deliveryAttemptsBeforeAlert || permanentRefusal.MatchString(reason))
+	return len(partial.Pending) > 0 && (n.Failures >= deliveryAttemptsBeforeAlert || partial.Permanent)
 }

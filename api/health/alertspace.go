@@ -128,12 +128,7 @@ func (a *collector) checkQuota(r *fsm.Repository, repository model.Object) {
 // applies, otherwise nil.
 func (a *collector) blockingQuota(b *fsm.Backup) *fsm.Repository {
 	r, ok := a.View.Repositories.Get(b.Repository)
-	if !ok || r.Quota == 0 || !a.Sees(r) {
-		return nil
-	}
-
-	// Agents of all versions use these words.
-	if !strings.Contains(b.Error, "no room on the storage") || !strings.Contains(b.Error, "quota") {
+	if !ok || r.Quota == 0 || !a.Sees(r) || b.Why() != fsm.CauseQuota {
 		return nil
 	}
 	if r.UpdatedAt > b.FinishedAt && !quotaFull(a.View, r) {

@@ -99,7 +99,7 @@ func isRightlyEmpty(v *fsm.View, j *fsm.Job) bool {
 		return false
 	}
 
-	return strings.Contains(j.Error, "no repository in the namespace")
+	return j.Why() == fsm.CauseNoRepository
 }
 
 // UnknownStatus is shown instead of online or degraded while there is no leader. It is never stored.

@@ -37,7 +37,7 @@ func (f *Filter) CheckChange(cmd fsm.Command) error {
 	case *machine.GrantApproval:
 		return f.checkGrant(c.ID)
 	case *command.ResolveConflict:
-		return f.Check(&fsm.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}})
+		return f.checkResolution(c)
 	case *command.CreateTask:
 		return f.checkSchedule("", &c.Schedule)
 	case *command.UpdateTask:
@@ -50,6 +50,10 @@ func (f *Filter) CheckChange(cmd fsm.Command) error {
 		return f.checkNewGroups(c.Groups, nil)
 	case *command.UpdateUser:
 		return f.checkUser(c)
+	case *command.UpdateGroup:
+		if fsm.ValueOf(c.Enabled) {
+			return f.checkEnabling(c.ID)
+		}
 	}
 
 	return nil
@@ -182,10 +186,12 @@ func (f *Filter) checkUser(c *command.UpdateUser) error {
 	return nil
 }
 
-// checkActingAs refuses to get the credentials of a user who is on more access lists.
+// checkActingAs refuses to get the credentials of a user who is on more access lists, or will be when
+// a group is enabled again.
 func (f *Filter) checkActingAs(u *fsm.User, action string) error {
+	exempt := f.view.AccessIfEnabled(u).Rank >= fsm.ACLExemptRank
 	for _, list := range f.hidden().lists {
-		if f.view.BlockingACL(u, fsm.ObjectRef{Noun: list.Noun, ID: list.Object}) == nil {
+		if exempt || list.Includes(u.ID, u.Groups) {
 			return fsm.Errorf(fsm.Denied, "user %s may not %s user %s, who has access to objects that an access "+
 				"list hides from %[1]s; ask an administrator", f.user.Name, action, u.Name)
 		}
@@ -201,12 +207,38 @@ func (f *Filter) checkNewGroups(refs, oldIDs []string) error {
 		if !ok || slices.Contains(oldIDs, g.ID) {
 			continue
 		}
-
-		listed := func(list *fsm.ACL) bool { return slices.Contains(list.GroupIDs, g.ID) }
-		if slices.ContainsFunc(f.hidden().lists, listed) {
-			return fsm.Errorf(fsm.Denied, "user %s may not add members to group %s, which has access to objects that "+
-				"an access list hides from %[1]s; ask an administrator", f.user.Name, g.Name)
+		if err := f.checkGiving(g, "add members to"); err != nil {
+			return err
 		}
+	}
+
+	return nil
+}
+
+// checkEnabling refuses to enable a group that is on more access lists than the user.
+func (f *Filter) checkEnabling(group string) error {
+	g, ok := f.view.Groups.Find(group)
+	if !ok || !g.Disabled {
+		return nil
+	}
+
+	return f.checkGiving(g, "enable")
+}
+
+// checkResolution refuses to decide about a hidden object, or to enable a group by following a server.
+func (f *Filter) checkResolution(c *command.ResolveConflict) error {
+	if c.Kind == fsm.ServerGroup && c.Winner != fsm.OriginCluster {
+		return f.checkEnabling(c.Name)
+	}
+
+	return f.Check(&fsm.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}})
+}
+
+func (f *Filter) checkGiving(g *fsm.Group, action string) error {
+	listed := func(list *fsm.ACL) bool { return slices.Contains(list.GroupIDs, g.ID) }
+	if slices.ContainsFunc(f.hidden().lists, listed) {
+		return fsm.Errorf(fsm.Denied, "user %s may not %s group %s, which has access to objects that "+
+			"an access list hides from %[1]s; ask an administrator", f.user.Name, action, g.Name)
 	}
 
 	return nil

@@ -119,6 +119,7 @@ func ForeignGroup(v *fsm.View, m *fsm.RemoteObject) *fsm.Group {
 		Name:        m.Name,
 		Description: m.Facts.Comment,
 		Origin:      NodeName(v, m.Server),
+		Disabled:    !m.Facts.Enabled,
 	}
 }
 

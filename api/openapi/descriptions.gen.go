@@ -28,13 +28,17 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.APITokenInput.User": "Id or name of the user that the token authenticates; default yourself",
 
+	"bcm/api/accessapi.Explanation.Disabled": "Names of the user's disabled groups that would grant the right, or access to the object",
+
 	"bcm/api/accessapi.Explanation.Groups": "Names of the user's groups that grant the right",
 
 	"bcm/api/accessapi.Explanation.Object": "The object that was checked; without an access list, a right applies to all objects",
 
-	"bcm/api/accessapi.Explanation.Others": "Names of other groups that grant the right",
+	"bcm/api/accessapi.Explanation.Others": "Names of other enabled groups that grant the right",
 
 	"bcm/api/accessapi.Explanation.Text": "The explanation as a sentence",
+
+	"bcm/api/accessapi.Group.Enabled": "A disabled group gives its members no rights and no access",
 
 	"bcm/api/accessapi.Group.External": "Names of LDAP and AD groups whose members get this group on SEP sesam servers",
 
@@ -42,13 +46,17 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.Group.Origins": "Origins of groups with this name: cluster, and names of SEP sesam servers",
 
-	"bcm/api/accessapi.Group.Predefined": "Whether the group is built in; it cannot be removed, and only external can be changed",
+	"bcm/api/accessapi.Group.Predefined": "Whether the group is built in; it cannot be removed, and only external and enabled can be changed",
 
 	"bcm/api/accessapi.Group.Rank": "Rank of the members; users cannot manage others of a higher rank",
 
 	"bcm/api/accessapi.Group.Rights": "Rights of the members; * means all",
 
-	"bcm/api/accessapi.GroupChange.External": "Names of LDAP and AD groups; the only field that can be changed in a built-in group",
+	"bcm/api/accessapi.GroupChange.Enabled": "Can be changed in all groups except Superusers; enabling also needs the right users:write",
+
+	"bcm/api/accessapi.GroupChange.External": "Names of LDAP and AD groups; can be changed in a built-in group, too",
+
+	"bcm/api/accessapi.GroupInput.Enabled": "Default: true",
 
 	"bcm/api/accessapi.GroupInput.External": "Names of LDAP and AD groups whose members get this group on SEP sesam servers",
 

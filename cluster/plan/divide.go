@@ -178,11 +178,13 @@ func (r *dividedRun) faultOf(reader *fsm.Reader) string {
 func (r *dividedRun) moveIfOwnNodeHangs(reader *fsm.Reader) {
 	hangs := reader.Node == r.d.Node && reader.StalledAt != 0
 	if hangs && r.d.Backup != nil && r.d.Attempt <= fsm.MaxMoves {
-		r.cmds = append(r.cmds, &command.InterruptBackup{
-			ID:      r.d.ID,
-			Attempt: r.d.Attempt,
-			Reason:  fsm.StalledReason + ": " + reader.Reason,
-		})
+		move := &command.InterruptBackup{ID: r.d.ID, Attempt: r.d.Attempt}
+		move.Reason = fsm.StalledReason + ": " + reader.Reason
+		if r.v.Version() >= fsm.CausesSince {
+			move.Cause = fsm.CauseStall
+		}
+
+		r.cmds = append(r.cmds, move)
 	}
 }
 

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -295,7 +294,7 @@ func (p *placePass) workerForBackup(b *fsm.Backup, a *fsm.Assignment) *worker {
 		return nil
 	}
 
-	if strings.HasPrefix(b.Error, fsm.StalledReason) {
+	if b.Why() == fsm.CauseStall {
 		if others := otherReaders(p.v, b); len(others) > 0 {
 			allowedNodes = others
 		}

@@ -291,7 +291,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		if b.IsGood() && tx.Version() >= 2 {
 			if b.Anomaly = detectAnomaly(tx, b, c.Outcome.Sizes); b.Anomaly != "" {
 				b.Status = fsm.Warning
-				b.Error = fsm.Truncate(b.Anomaly, fsm.MaxMessage)
+				b.SetError(b.Anomaly)
 				c.Outcome.Warnings = append([]string{b.Anomaly}, c.Outcome.Warnings...)
 			}
 		}
@@ -348,9 +348,10 @@ func (c *CancelBackup) Apply(tx *fsm.Tx) (string, error) {
 
 // InterruptBackup gives up an attempt because its node is gone or no longer runs it.
 type InterruptBackup struct {
-	ID      string `cbor:"id"`
-	Attempt int32  `cbor:"attempt"`
-	Reason  string `cbor:"reason"`
+	ID      string    `cbor:"id"`
+	Attempt int32     `cbor:"attempt"`
+	Reason  string    `cbor:"reason"`
+	Cause   fsm.Cause `cbor:"cause,omitempty" since:"9"`
 }
 
 // Apply implements [fsm.Command].
@@ -362,6 +363,6 @@ func (c *InterruptBackup) Apply(tx *fsm.Tx) (string, error) {
 			maxAttempts = max(maxAttempts, t.Retry.Attempts)
 		}
 
-		return interruptRun(tx, &b.Run, c.Attempt, maxAttempts, c.Reason)
+		return interruptRun(tx, &b.Run, c.Attempt, maxAttempts, fsm.Failure{Text: c.Reason, Cause: c.Cause})
 	})
 }

@@ -27,7 +27,12 @@ func (c *ReportCleanup) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	tx.SetObject(fsm.BackupSchema.Name, b.ID, fsm.NameOf(tx.Tombstones, tx.Clients, b.Client))
-	tx.Detail = fmt.Sprintf("attempt %d: %s", c.Attempt, cmp.Or(c.Error, fsm.CleanedUp))
+	tx.Detail = fmt.Sprintf("attempt %d: %s", c.Attempt, cmp.Or(c.Error, "the command after the backup succeeded"))
+	tx.Cleanup = fsm.Succeeded
+	if c.Error != "" {
+		tx.Cleanup = fsm.Failed
+	}
+
 	if old, ok := tx.Tasks.Get(b.Task); ok {
 		t := *old
 		t.CleanupFailure = t.CleanupFailure.After(b.ID, tx.AuthorNode(),

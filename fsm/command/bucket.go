@@ -135,7 +135,7 @@ func (c *RemoveBucket) Apply(tx *fsm.Tx) (string, error) {
 			n.Name, b.Name)
 	}
 
-	tx.Detail = c.DestructiveReason(tx)
+	tx.Detail, tx.Mentions = c.DestructiveReason(tx), ReasonMentions(tx.Tables, c)
 	fsm.Drop(tx, tx.Buckets, b.ID)
 
 	for _, u := range slices.Collect(tx.Usages.By("storage", b.Owner)) {

@@ -16,6 +16,7 @@ type CreateGroup struct {
 	Rank        int         `cbor:"rank"`
 
 	External []string `cbor:"external,omitempty"`
+	Disabled bool     `cbor:"disabled,omitempty" since:"9"`
 }
 
 // NewName returns the name of the new group.
@@ -31,6 +32,7 @@ func (c *CreateGroup) Apply(tx *fsm.Tx) (string, error) {
 		Rank:        c.Rank,
 		Origin:      fsm.OriginCluster,
 		External:    table.SortedSet(c.External),
+		Disabled:    c.Disabled,
 	}
 
 	if err := fsm.CheckNewID(tx.Groups, "group", c.ID); err != nil {
@@ -93,8 +95,7 @@ func CheckGroupRank(tx *fsm.Tx, g *fsm.Group) error {
 	return nil
 }
 
-// UpdateGroup changes a group. A predefined group keeps its name and rights; only its external
-// groups can be changed.
+// UpdateGroup changes a group. A predefined group keeps its name, description, rights and rank.
 type UpdateGroup struct {
 	ID          string               `cbor:"id"`
 	IfIndex     uint64               `cbor:"if_index,omitempty"`
@@ -104,6 +105,7 @@ type UpdateGroup struct {
 	Rank        fsm.Opt[int]         `cbor:"rank,omitempty"`
 
 	External fsm.Opt[[]string] `cbor:"external,omitempty"`
+	Enabled  fsm.Opt[bool]     `cbor:"enabled,omitempty" since:"9"`
 }
 
 // NewName returns the new name, "" when the name stays.
@@ -117,8 +119,9 @@ func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fixed := c.Name != nil || c.Description != nil || c.Rights != nil || c.Rank != nil
-	if old.Predefined && (fixed || c.External == nil) {
-		return "", fsm.Errorf(fsm.Conflict, "group %s is predefined: only its external groups can be changed", old.Name)
+	if old.Predefined && (fixed || c.External == nil && c.Enabled == nil) {
+		return "", fsm.Errorf(fsm.Conflict,
+			"group %s is predefined: only its external groups can be changed, and whether it is enabled", old.Name)
 	}
 	if err := checkGroup(tx, old); err != nil {
 		return "", err // the group already has more rights than the author
@@ -137,9 +140,41 @@ func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
+	if c.Enabled != nil {
+		if err := setGroupEnabled(tx, &g, *c.Enabled); err != nil {
+			return "", err
+		}
+	}
+
 	recordRaisedRights(tx, old, &g)
 	fsm.Put(tx, tx.Groups, &g)
+	if c.Enabled != nil {
+		overruleDrift(tx, fsm.ServerGroup, g.Name)
+	}
+
 	return g.ID, nil
+}
+
+// setGroupEnabled enables or disables a copy of a group that the author may change.
+func setGroupEnabled(tx *fsm.Tx, g *fsm.Group, enabled bool) error {
+	switch by := tx.AuthorUser(); {
+	case enabled != g.Disabled:
+		return nil
+	case g.ID == fsm.SuperusersID:
+		return fsm.Errorf(fsm.Conflict, "group %s cannot be disabled; disable its members instead", g.Name)
+	case enabled && by != nil: // it gives the group to all its members again
+		if err := tx.Access(by).Need(fsm.UsersWrite, "the members of group "+g.Name); err != nil {
+			return err
+		}
+	}
+
+	g.Disabled, g.EverDisabled = !enabled, g.Predefined
+	tx.Detail = "disabled"
+	if enabled {
+		tx.Detail = "enabled"
+	}
+
+	return nil
 }
 
 // RemoveGroup removes a group that is not predefined and has no members.
@@ -158,7 +193,8 @@ func (c *RemoveGroup) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "group %s is predefined and cannot be removed", g.Name)
 	}
 	if n := tx.Users.Count("group", g.ID); n > 0 {
-		return "", fsm.Errorf(fsm.Conflict, "group %s has %d members; remove them from it first", g.Name, n)
+		return "", fsm.Errorf(fsm.Conflict, "group %s has %s; remove them from it first",
+			g.Name, fsm.Plural(n, "member"))
 	}
 
 	fsm.Drop(tx, tx.Groups, g.ID)

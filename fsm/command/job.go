@@ -103,9 +103,10 @@ func (c *FinishJob) Apply(tx *fsm.Tx) (string, error) {
 
 // InterruptJob gives up an attempt.
 type InterruptJob struct {
-	ID      string `cbor:"id"`
-	Attempt int32  `cbor:"attempt"`
-	Reason  string `cbor:"reason"`
+	ID      string    `cbor:"id"`
+	Attempt int32     `cbor:"attempt"`
+	Reason  string    `cbor:"reason"`
+	Cause   fsm.Cause `cbor:"cause,omitempty" since:"9"`
 }
 
 // Apply implements [fsm.Command].
@@ -116,7 +117,9 @@ func (c *InterruptJob) Apply(tx *fsm.Tx) (string, error) {
 		if fsm.JobRules[j.Kind].SingleAttempt {
 			maxAttempts = 1
 		}
-		if err := interruptRun(tx, &j.Run, c.Attempt, maxAttempts, c.Reason); err != nil {
+
+		why := fsm.Failure{Text: c.Reason, Cause: c.Cause}
+		if err := interruptRun(tx, &j.Run, c.Attempt, maxAttempts, why); err != nil {
 			return err
 		}
 		if j.Status.Ended() {

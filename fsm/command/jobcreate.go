@@ -243,7 +243,7 @@ func checkJobNode(t *fsm.Tables, kind fsm.JobKind, repository string, n *fsm.Nod
 	own := t.EnrolledClient(repository)
 	if !fsm.JobRules[kind].AgentMayRun || own == nil || own.Node != n.ID {
 		return fsm.InvalidField("node",
-			"node %s is the own agent of a client, and can only restore backups of that client; choose a %s",
+			"node %s is the agent of a client, and can only restore backups of that client; choose a %s",
 			n.Name, fsm.RoleBackupManager)
 	}
 

@@ -128,6 +128,8 @@ func trimNotifications(tx *fsm.Tx) {
 type RecordNotification struct {
 	ID    string `cbor:"id"`
 	Error string `cbor:"error,omitempty"` // "" after a success
+
+	Partial *fsm.PartialDelivery `cbor:"partial,omitempty" since:"9"` // after a failure
 }
 
 // Apply schedules the next attempt after a failure, until [fsm.GiveUpAfter] has passed.
@@ -143,11 +145,11 @@ func (c *RecordNotification) Apply(tx *fsm.Tx) (string, error) {
 		return n.ID, nil
 	case c.Error == "":
 		n.Status = fsm.NotificationDelivered
-		n.Error = ""
+		n.Error, n.Partial = "", nil
 		n.EndedAt = tx.At
 	default:
 		n.Failures++
-		n.Error = fsm.Truncate(c.Error, fsm.MaxMessage)
+		n.Error, n.Partial = fsm.Truncate(c.Error, fsm.MaxMessage), c.Partial
 		n.RetryAt = tx.At.Add(backoff.Delay(fsm.MinRetryDelay, fsm.MaxRetryDelay, n.Failures))
 		if tx.At.Sub(n.CreatedAt) > fsm.GiveUpAfter {
 			n.Status, n.EndedAt = fsm.NotificationFailed, tx.At

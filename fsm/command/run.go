@@ -19,12 +19,18 @@ func assignRun(tx *fsm.Tx, r *fsm.Run, from fsm.Status, attempt int32, node stri
 
 // interruptRun gives up an attempt. The attempt doesn't count towards the limit if a client's
 // machine is asleep or switched off.
-func interruptRun(tx *fsm.Tx, r *fsm.Run, attempt, maxAttempts int32, reason string) error {
+func interruptRun(tx *fsm.Tx, r *fsm.Run, attempt, maxAttempts int32, why fsm.Failure) error {
 	n, ok := clientAgentOf(tx, r)
-	if ok && (!n.Up() || reason == fsm.AgentStopped) {
+	if ok && (!n.Up() || why.Why() == fsm.CauseShutdown) {
 		r.Absences++
 	}
-	return r.Interrupt(tx.AuthorNode(), attempt, maxAttempts, reason, tx.At)
+
+	err := r.Interrupt(tx.AuthorNode(), attempt, maxAttempts, why.Text, tx.At)
+	if err == nil && !r.Overdue { // an overdue run keeps its error
+		r.Cause = why.Cause
+	}
+
+	return err
 }
 
 // finishRun records the end of an attempt. A machine that wakes up has lost its access to the
@@ -34,7 +40,13 @@ func finishRun(tx *fsm.Tx, r *fsm.Run, attempt int32, o *fsm.Outcome) (again boo
 	if ok && r.GivenUp() && o.Status == fsm.Failed {
 		return false, fsm.Errorf(fsm.Conflict, "attempt %d was interrupted, and another one follows", attempt)
 	}
-	return r.Finish(tx.AuthorNode(), attempt, o.Status, o.Message(), tx.At)
+
+	again, err = r.Finish(tx.AuthorNode(), attempt, o.Status, o.Message(), tx.At)
+	if err == nil && !again && !r.Overdue {
+		r.Cause = o.Cause
+	}
+
+	return again, err
 }
 
 // clientAgentOf returns the node of a run, and whether it is a client's agent. Such a machine may

@@ -186,8 +186,10 @@ func adoptUser(tx *fsm.Tx, m *fsm.RemoteObject, from string) error {
 }
 
 func adoptGroup(tx *fsm.Tx, m *fsm.RemoteObject, from string) error {
-	if !m.Facts.Enabled {
-		return fsm.Errorf(fsm.Conflict, "group %s is disabled on %s; the cluster cannot disable groups", m.Name, from)
+	if !m.Facts.Enabled && tx.Version() < fsm.DisabledGroupsSince {
+		return fsm.Errorf(fsm.Conflict,
+			"group %s is disabled on %s; the cluster cannot disable groups until all managers are updated",
+			m.Name, from)
 	}
 
 	if old, ok := sesamsync.GroupByServerName(tx.Tables, m.Name); ok {
@@ -196,7 +198,11 @@ func adoptGroup(tx *fsm.Tx, m *fsm.RemoteObject, from string) error {
 		if err := CheckGroupRank(tx, &g); err != nil {
 			return err
 		}
+		if err := setGroupEnabled(tx, &g, m.Facts.Enabled); err != nil {
+			return err
+		}
 
+		recordRaisedRights(tx, old, &g)
 		fsm.Put(tx, tx.Groups, &g)
 		return nil
 	}
@@ -267,8 +273,22 @@ func adoptACL(tx *fsm.Tx, m *fsm.RemoteObject, from string) error {
 	}
 
 	a.UserIDs = table.SortedSet(a.UserIDs)
-	a.GroupIDs = table.SortedSet(a.GroupIDs)
+	a.GroupIDs = table.SortedSet(append(a.GroupIDs, disabledGroupsOn(tx.Tables, o)...))
 	fsm.Put(tx, tx.ACLs, a)
 
 	return nil
+}
+
+// disabledGroupsOn returns the ids of the disabled groups on the access list of an object. The lists on
+// servers leave them out.
+func disabledGroupsOn(t *fsm.Tables, o fsm.ObjectRef) []string {
+	a, ok := t.ACL(o)
+	if !ok {
+		return nil
+	}
+
+	return slices.DeleteFunc(slices.Clone(a.GroupIDs), func(id string) bool {
+		g, ok := t.Groups.Get(id)
+		return !ok || !g.Disabled
+	})
 }

@@ -141,6 +141,7 @@ func importGroup(tx *fsm.Tx, m *fsm.RemoteObject, origin string) *fsm.Group {
 		Name:        m.Name,
 		Description: fsm.Truncate(m.Facts.Comment, 255),
 		Origin:      origin,
+		Disabled:    !m.Facts.Enabled && !m.DisabledByCluster && tx.Version() >= fsm.DisabledGroupsSince,
 	}
 	if _, taken := tx.Groups.Get(g.ID); taken { // a group had this name before it was renamed
 		g.ID += "." + strconv.FormatUint(tx.Index, 36)
@@ -173,12 +174,10 @@ func importUser(tx *fsm.Tx, m *fsm.RemoteObject, origin string) error {
 // manage all servers.
 func escalatesPrivileges(tx *fsm.Tx, old *fsm.User, onServer *fsm.Facts) bool {
 	before := tx.Access(old)
-	after := tx.Access(&fsm.User{
-		Groups:  groupIDsByServerName(tx.Tables, onServer.Groups),
-		Enabled: onServer.Enabled,
-	})
+	after := tx.AccessIfEnabled(&fsm.User{Groups: groupIDsByServerName(tx.Tables, onServer.Groups)})
+	managesUsers := onServer.Enabled && (after.May(fsm.UsersWrite) || after.May(fsm.GroupsWrite))
 
-	return tx.AuthorUser() == nil && (after.May(fsm.UsersWrite) || after.May(fsm.GroupsWrite)) &&
+	return tx.AuthorUser() == nil && managesUsers &&
 		slices.ContainsFunc(after.Rights, func(r fsm.Right) bool { return !before.May(r) })
 }
 

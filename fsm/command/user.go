@@ -86,13 +86,11 @@ func groupIDs(tx *fsm.Tx, refs []string) ([]string, error) {
 // than u. Nodes, plans and the system may change every user.
 func checkUserRank(tx *fsm.Tx, u *fsm.User) error {
 	by := tx.AuthorUser()
-	if by == nil {
-		return nil
+	if by == nil || u.ID == by.ID && slices.Equal(u.Groups, by.Groups) {
+		return nil // members of a disabled group don't outrank themselves
 	}
 
-	enabled := *u
-	enabled.Enabled = true // a disabled user keeps the rank
-	mine, theirs := tx.Access(by), tx.Access(&enabled)
+	mine, theirs := tx.Access(by), tx.AccessIfEnabled(u)
 	if theirs.Rank > mine.Rank {
 		return fsm.Errorf(fsm.Denied,
 			"user %s has rank %d and may not change a user with rank %d, or give anyone that rank",
@@ -178,7 +176,7 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 		queuePassword(tx, u.ID, c.Secret)
 	}
 	if c.Enabled != nil || c.Groups != nil {
-		overruleDrift(tx, u.Name)
+		overruleDrift(tx, fsm.ServerUser, u.Name)
 	}
 	if c.Password != nil || !slices.Equal(old.Groups, u.Groups) || !u.Enabled {
 		endSessions(tx, u.ID, "")
@@ -188,14 +186,14 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 	return u.ID, nil
 }
 
-// overruleDrift makes the differences of servers in a user count as changes of the cluster. A person has
-// just said what the user may do, even if the cluster wanted the same before.
-func overruleDrift(tx *fsm.Tx, name string) {
-	isAboutUser := func(step fsm.Step) bool { return step.Kind == fsm.ServerUser && step.Name == name }
+// overruleDrift makes the differences of servers in a user or group count as changes of the cluster.
+// A person has just said what it may do, even if the cluster wanted the same before.
+func overruleDrift(tx *fsm.Tx, kind fsm.RemoteKind, name string) {
+	isAboutIt := func(step fsm.Step) bool { return step.Kind == kind && step.Name == name }
 	for _, old := range slices.Collect(tx.Servers.All()) {
-		if tx.Version() >= 9 && slices.ContainsFunc(old.Sync.Drift, isAboutUser) {
+		if tx.Version() >= 9 && slices.ContainsFunc(old.Sync.Drift, isAboutIt) {
 			s := *old
-			s.Sync.Drift = slices.DeleteFunc(slices.Clone(s.Sync.Drift), isAboutUser)
+			s.Sync.Drift = slices.DeleteFunc(slices.Clone(s.Sync.Drift), isAboutIt)
 			fsm.Put(tx, tx.Servers, &s)
 		}
 	}

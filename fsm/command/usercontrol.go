@@ -98,10 +98,10 @@ func addControls(tx *fsm.Tx, old []fsm.Control, account string) []fsm.Control {
 	return all
 }
 
-// recordRaisedRights records that the author gives a group more rights or a higher rank.
+// recordRaisedRights records that the author enables a group, or gives it more rights or a higher rank.
 func recordRaisedRights(tx *fsm.Tx, old, g *fsm.Group) {
 	gained := slices.ContainsFunc(g.Rights, func(r fsm.Right) bool { return !slices.Contains(old.Rights, r) })
-	if gained || g.Rank > old.Rank {
+	if gained || g.Rank > old.Rank || old.Disabled && !g.Disabled {
 		g.Controls = addControls(tx, old.Controls, "")
 	}
 }

@@ -24,6 +24,7 @@ func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Erro
 	if refused != nil {
 		tx.Rollback()
 		tx.Object = refusedObject(tx, k, cmd)
+		tx.Mentions = command.RefusalMentions(tx.Tables, cmd)
 	}
 
 	result := fsm.Result{Index: tx.Index, ID: id}

@@ -83,6 +83,7 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 		Body:      c.Body,
 		Object:    object,
 		Reason:    why,
+		Mentions:  command.ReasonMentions(tx.Tables, cmd),
 		Status:    fsm.ApprovalPending,
 		ExpiresAt: tx.At.Add(fsm.ApprovalTTL),
 	})
@@ -141,7 +142,10 @@ func changedByOtherSince(tx *fsm.Tx, u *fsm.User, since table.Time) bool {
 
 	return u.ChangedByOtherAt > since || slices.ContainsFunc(u.Groups, func(id string) bool {
 		g, ok := tx.Groups.Get(id)
-		return ok && !g.Predefined && g.UpdatedAt > since
+		if ok && g.Predefined { // only enabling it gives its members more
+			return slices.ContainsFunc(g.Controls, func(c fsm.Control) bool { return c.At > since })
+		}
+		return ok && g.UpdatedAt > since
 	})
 }
 

@@ -43,7 +43,7 @@ func enrolling(id, client string) *command.CreateToken {
 	}
 }
 
-// enrol lets a machine join as the own agent of a client, and marks it online.
+// enrol lets a machine join as the agent of a client, and marks it online.
 func (l *testEnv) enrol(id, client string) {
 	l.t.Helper()
 	l.mustApply("user:adm", enrolling(id, client))

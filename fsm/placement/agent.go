@@ -30,12 +30,12 @@ func agentVerdict(client *fsm.Client, n *fsm.Node) Verdict {
 func agentWait(v *fsm.View, client *fsm.Client, r *fsm.Run) Wait {
 	n, ok := v.Nodes.Get(client.Node)
 	if !ok {
-		return waitf("the own agent of %s was removed; enrol the machine again: bcm client enroll %s",
+		return waitf("the agent of %s was removed; enrol the machine again: bcm client enroll %s",
 			client.Name, client.Name)
 	}
 
 	if w := unavailability(v, n.ID, ""); w.Text != "" {
-		w.Text = "only the own agent of " + client.Name + " can read its data: " + w.Text
+		w.Text = "only the agent of " + client.Name + " can read its data: " + w.Text
 		return w
 	}
 

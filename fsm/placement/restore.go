@@ -17,7 +17,7 @@ func RestoreNode(v *fsm.View, b *fsm.Backup, wanted string, origin bool) (string
 	c, isClient := v.Clients.Get(b.Client)
 	if isNode && isClient && n.Has(fsm.RoleClient) && c.Node != n.ID {
 		return "", fsm.InvalidField("node",
-			"node %s is the own agent of another client, and can only restore backups of that client; "+
+			"node %s is the agent of another client, and can only restore backups of that client; "+
 				"enrol the machine as %s (bcm client enroll %[2]s), download the files (bcm backup download), or %s",
 			n.Name, c.Name, suggestManager(v))
 	}

@@ -11,7 +11,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// enrol lets a machine join as the own agent of a client.
+// enrol lets a machine join as the agent of a client.
 func (l *lab) enrol(id, client string) {
 	l.t.Helper()
 	roles := []string{fsm.RoleClient}

@@ -141,7 +141,7 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 				Name: g.Name,
 			}
 
-			return &fsm.Facts{Enabled: true, Comment: g.Description}, g.Index, object
+			return &fsm.Facts{Enabled: !g.Disabled, Comment: g.Description}, g.Index, object
 		}
 	case fsm.ServerExternal:
 		if groups := ExternalGroups(t)[name]; groups != nil {

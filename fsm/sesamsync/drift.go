@@ -29,6 +29,7 @@ func changedOnServer(t *fsm.Tables, s *fsm.SesamServer, step *fsm.Step) bool {
 	wasInStep := s.Sync.At != 0 && !s.Sync.NeedsComparison
 	fromCluster := len(step.Sealed) > 0 ||
 		step.Do == fsm.RemoveStep ||
+		s.IsProtected(step.Kind, step.Name) || // a built-in group has no conflicts that a person could decide
 		fsm.ContainsHash(s.Sync.PendingSteps, step.Wish)
 	if !wasInStep || fromCluster {
 		return false

@@ -20,6 +20,20 @@ func GroupByServerName(t *fsm.Tables, name string) (*fsm.Group, bool) {
 	return g, ok && g.ServerName() == name
 }
 
+// wantedBuiltInGroup returns a server's counterpart of a predefined group as the cluster wants it, or nil
+// if the cluster leaves it alone. The cluster only enables and disables it.
+func wantedBuiltInGroup(t *fsm.Tables, s *fsm.SesamServer, g *fsm.Group) *fsm.Step {
+	m, exists := t.RemoteObject(s.ID, fsm.ServerGroup, g.ServerName())
+	if !exists || !g.EverDisabled {
+		return nil
+	}
+
+	facts := m.Facts
+	facts.Enabled = !g.Disabled
+
+	return &fsm.Step{Kind: fsm.ServerGroup, Name: m.Name, Facts: facts}
+}
+
 // ExternalGroups returns for each external group the groups that its members get, by their
 // names on servers.
 func ExternalGroups(t *fsm.Tables) map[string][]string {
@@ -42,8 +56,8 @@ func ExternalGroups(t *fsm.Tables) map[string][]string {
 }
 
 // AccountOf returns the account with which a user acts on a server: the cluster's own for
-// users with all the rights that it implies, otherwise that of their highest group that has
-// one.
+// users with all the rights that it implies, otherwise that of their highest enabled group
+// that has one.
 func AccountOf(t *fsm.Tables, s *fsm.SesamServer, who fsm.AccessRights) (fsm.GroupAccount, error) {
 	refused := who.NeedClusterAccount(t.NodeName(s.ID))
 	if refused == nil {

@@ -30,7 +30,9 @@ func WantedObjects(t *fsm.Tables, s *fsm.SesamServer, kind fsm.RemoteKind) map[s
 	case fsm.ServerGroup:
 		for g := range t.Groups.All() {
 			if !g.Predefined {
-				add(g.Name, fsm.Facts{Enabled: true, Comment: g.Description}, "")
+				add(g.Name, fsm.Facts{Enabled: !g.Disabled, Comment: g.Description}, "")
+			} else if step := wantedBuiltInGroup(t, s, g); step != nil {
+				all[step.Name] = step
 			}
 		}
 	case fsm.ServerUser:
@@ -60,7 +62,8 @@ func WantedObjects(t *fsm.Tables, s *fsm.SesamServer, kind fsm.RemoteKind) map[s
 	return all
 }
 
-// serverGroupNames returns the names that the groups of a user have on servers.
+// serverGroupNames returns the names that the groups of a user have on servers. Users stay in disabled
+// groups, because an access list of the server may deny something to their members.
 func serverGroupNames(t *fsm.Tables, u *fsm.User) []string {
 	var names []string
 	for _, id := range u.Groups {
@@ -228,12 +231,13 @@ func wantedACLs(t *fsm.Tables, s *fsm.SesamServer) (lists []serverACL) {
 	return lists
 }
 
-// serverACLEntries returns the entries of an access list with the names that servers use.
+// serverACLEntries returns the entries of an access list with the names that servers use. It leaves
+// out disabled groups, because a server may apply an entry to their members.
 func serverACLEntries(t *fsm.Tables, a *fsm.ACL) []string {
 	var rights []string
 	for _, id := range a.GroupIDs {
 		g, ok := t.Groups.Get(id)
-		if ok && g.ServerName() != "" {
+		if ok && g.ServerName() != "" && !g.Disabled {
 			rights = append(rights, "GROUP/"+g.ServerName())
 		}
 	}

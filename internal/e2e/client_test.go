@@ -99,7 +99,7 @@ func TestClientBacksItselfUp(t *testing.T) {
 			Waits struct{ Text string } `json:"waits_for"`
 		}
 		err := g.call(http.MethodGet, path, nil, &r)
-		if err != nil || !strings.Contains(r.Waits.Text, "own agent of web") {
+		if err != nil || !strings.Contains(r.Waits.Text, "the agent of web") {
 			return fmt.Errorf("%+v, %w", r, err)
 		}
 

@@ -254,7 +254,7 @@ func resolvedAlerts(v *fsm.View, r *fsm.Receiver, ended []string) (solved []fsm.
 				continue
 			}
 
-			reachedSome := IsPartial(n.Error) && n.CreatedAt >= k.CreatedAt
+			reachedSome := n.IsPartial() && n.CreatedAt >= k.CreatedAt
 			if reachedSome || slices.Contains(k.DeliveredTo, r.ID) {
 				notified[a.ID] = a
 			}

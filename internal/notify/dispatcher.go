@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -93,7 +92,11 @@ func (d *dispatcher) deliver(
 			continue // all its alerts have ended, so the state machine withdraws it
 		}
 
-		pending, _ := PendingAddresses(all, n.Error)
+		pending := all
+		if partial := n.PartialFor(all); partial != nil {
+			pending = partial.Pending
+		}
+
 		err := unreadable
 		if err == nil {
 			err = d.send(ctx, t, pending, m)
@@ -104,7 +107,12 @@ func (d *dispatcher) deliver(
 			pending = refused.addresses
 		}
 
-		if err := d.record(ctx, r, n, failureText(all, pending, err)); err != nil {
+		result := resultOf(n.ID, all, pending, err)
+		if v.Version() < fsm.CausesSince {
+			result.Partial = nil
+		}
+
+		if err := d.record(ctx, r, result); err != nil {
 			return err
 		}
 		if err != nil && !onlyAddresses {
@@ -126,33 +134,17 @@ func (d *dispatcher) send(ctx context.Context, t Target, pending []string, m Mes
 	return d.cfg.Send(ctx, t, m)
 }
 
-// failureText describes a failed attempt, with the recipients that still need the message. It
-// returns "" after a success.
-func failureText(all, pending []string, err error) string {
-	if err == nil {
-		return ""
-	}
-
-	text := strings.ToValidUTF8(err.Error(), "?") // it quotes the server
-	if len(pending) < len(all) {
-		return describePartial(all, pending, text)
-	}
-
-	return text
-}
-
 // record stores the result of an attempt.
-func (d *dispatcher) record(ctx context.Context, r *fsm.Receiver, n *fsm.Notification, failure string) error {
-	log := d.cfg.Log.With("receiver", r.Name, "notification", n.ID)
-	record := &command.RecordNotification{ID: n.ID, Error: failure}
-	if failure != "" {
-		log.Warn("notification not delivered; trying again later", "error", failure)
+func (d *dispatcher) record(ctx context.Context, r *fsm.Receiver, result *command.RecordNotification) error {
+	log := d.cfg.Log.With("receiver", r.Name, "notification", result.ID)
+	if result.Error != "" {
+		log.Warn("notification not delivered; trying again later", "error", result.Error)
 	}
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sendTimeout)
 	defer cancel()
 
-	_, err := d.cfg.Cluster.Apply(ctx, actor, record)
+	_, err := d.cfg.Cluster.Apply(ctx, actor, result)
 	if err != nil {
 		log.Warn("delivery of a notification not recorded; it may arrive twice", "error", err)
 	}

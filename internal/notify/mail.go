@@ -29,13 +29,18 @@ const (
 // recipientsError names the addresses or chats that did not get a message. All others got it.
 type recipientsError struct {
 	addresses []string
-	reasons   []string // one for each address
+	reasons   []error  // one for each address
 	postponed []string // addresses that the server may accept in another transaction
 }
 
 // Error returns the first few reasons.
 func (e *recipientsError) Error() string {
-	reasons := slices.Compact(slices.Clone(e.reasons))
+	var reasons []string
+	for _, reason := range e.reasons {
+		reasons = append(reasons, reason.Error())
+	}
+
+	reasons = slices.Compact(reasons)
 
 	return strings.Join(reasons[:min(len(reasons), 3)], "; ")
 }
@@ -43,7 +48,7 @@ func (e *recipientsError) Error() string {
 func (e *recipientsError) add(reason error, addresses ...string) {
 	for _, address := range addresses {
 		e.addresses = append(e.addresses, address)
-		e.reasons = append(e.reasons, reason.Error())
+		e.reasons = append(e.reasons, reason)
 	}
 }
 
@@ -68,7 +73,7 @@ func (s *MailServer) send(ctx context.Context, to []string, m Message) error {
 	var failed recipientsError
 	for i, address := range refused.addresses {
 		if !slices.Contains(refused.postponed, address) {
-			failed.add(errors.New(refused.reasons[i]), address)
+			failed.add(refused.reasons[i], address)
 		}
 	}
 

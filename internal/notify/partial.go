@@ -1,60 +1,60 @@
 package notify
 
 import (
+	"errors"
+	"net/textproto"
 	"slices"
 	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
-// An e-mail may reach only some of its addresses.
-//
-// The description is stored as the error of the notification. People read it there, and any
-// later leader learns from it which addresses still need the message. Its wording is therefore
-// a stored format.
+// maxListLength keeps a list of addresses well below the 4 KiB that the state stores of an error.
+const maxListLength = 2000
 
-const (
-	allExcept = "delivered to all except "
-	onlyTo    = "delivered only to "
+// resultOf returns the record of an attempt after which the pending recipients still need the message.
+func resultOf(id string, all, pending []string, err error) *command.RecordNotification {
+	result := &command.RecordNotification{ID: id}
+	if err == nil {
+		return result
+	}
 
-	// maxListLength keeps a list of addresses well below the 4 KiB that the state stores of an
-	// error.
-	maxListLength = 2000
-)
+	reason := strings.ToValidUTF8(err.Error(), "?") // it quotes the server
+	result.Error = reason
+	if len(pending) < len(all) {
+		result.Error = describePartial(all, pending, reason)
+		result.Partial = &fsm.PartialDelivery{
+			Pending:   pending,
+			Reason:    fsm.Truncate(reason, fsm.MaxMessage),
+			Permanent: isPermanent(err),
+		}
+	}
 
-// describePartial returns the error text for an e-mail that has reached all addresses but the pending
-// ones.
+	return result
+}
+
+// describePartial returns the error text for a message that has reached all recipients but the pending
+// ones. Before version 9, the state has only this text, so its wording must stay.
 func describePartial(all, pending []string, reason string) string {
 	reached := slices.DeleteFunc(slices.Clone(all), func(a string) bool { return slices.Contains(pending, a) })
 	without := strings.Join(pending, ", ")
 	with := strings.Join(reached, ", ")
 
 	if len(without) > max(maxListLength, len(with)) {
-		return onlyTo + with + ": " + reason
+		return "delivered only to " + with + ": " + reason
 	}
 
-	return allExcept + without + ": " + reason
+	return "delivered to all except " + without + ": " + reason
 }
 
-// IsPartial reports whether an error text describes a partial delivery.
-func IsPartial(text string) bool {
-	return strings.HasPrefix(text, allExcept) || strings.HasPrefix(text, onlyTo)
-}
-
-// PendingAddresses parses the error text of a delivery. It returns the addresses that still need the e-mail,
-// and why they did not get it.
-func PendingAddresses(all []string, text string) (pending []string, reason string) {
-	if !IsPartial(text) {
-		return all, text
+// isPermanent reports whether a mail server has given an answer that waiting won't change.
+func isPermanent(err error) bool {
+	if refused, ok := errors.AsType[*recipientsError](err); ok {
+		return slices.ContainsFunc(refused.reasons, isPermanent)
 	}
 
-	list, reason, _ := strings.Cut(text, ": ")
-	list, namesPending := strings.CutPrefix(list, allExcept)
-	named := strings.Split(strings.TrimPrefix(list, onlyTo), ", ")
+	answer, ok := errors.AsType[*textproto.Error](err)
 
-	for _, address := range all {
-		if slices.Contains(named, address) == namesPending {
-			pending = append(pending, address)
-		}
-	}
-
-	return pending, reason
+	return ok && answer.Code >= 500
 }

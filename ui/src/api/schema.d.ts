@@ -4405,11 +4405,13 @@ export interface components {
         };
         Explanation: {
             allowed: boolean;
+            /** @description Names of the user's disabled groups that would grant the right, or access to the object */
+            disabled: string[];
             /** @description Names of the user's groups that grant the right */
             groups: string[];
             /** @description The object that was checked; without an access list, a right applies to all objects */
             object: string;
-            /** @description Names of other groups that grant the right */
+            /** @description Names of other enabled groups that grant the right */
             others: string[];
             right: string;
             /** @description The explanation as a sentence */
@@ -4671,6 +4673,8 @@ export interface components {
             /** Format: date-time */
             created_at: string;
             description: string;
+            /** @description A disabled group gives its members no rights and no access */
+            enabled: boolean;
             /** @description Names of LDAP and AD groups whose members get this group on SEP sesam servers */
             external: string[];
             /** @description Unique id that never changes */
@@ -4690,7 +4694,7 @@ export interface components {
             origin: string;
             /** @description Origins of groups with this name: cluster, and names of SEP sesam servers */
             origins: string[];
-            /** @description Whether the group is built in; it cannot be removed, and only external can be changed */
+            /** @description Whether the group is built in; it cannot be removed, and only external and enabled can be changed */
             predefined: boolean;
             /**
              * Format: int64
@@ -4723,7 +4727,9 @@ export interface components {
         };
         GroupChange: {
             description?: string;
-            /** @description Names of LDAP and AD groups; the only field that can be changed in a built-in group */
+            /** @description Can be changed in all groups except Superusers; enabling also needs the right users:write */
+            enabled?: boolean;
+            /** @description Names of LDAP and AD groups; can be changed in a built-in group, too */
             external?: string[];
             name?: string;
             /** Format: int64 */
@@ -4732,6 +4738,8 @@ export interface components {
         };
         GroupInput: {
             description?: string;
+            /** @description Default: true */
+            enabled?: boolean;
             /** @description Names of LDAP and AD groups whose members get this group on SEP sesam servers */
             external?: string[];
             name: string;
@@ -10963,12 +10971,14 @@ export interface operations {
             query?: {
                 /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
                 q?: string;
-                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, rank, members, created_at, updated_at. Default: -rank,name */
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, rank, enabled, members, created_at, updated_at. Default: -rank,name */
                 sort?: string;
                 /** @description Maximum number of objects on a page, up to 1000; default: 100 */
                 limit?: number;
                 /** @description Continues a list: the value of next in the previous page */
                 next?: string;
+                /** @description Only enabled or only disabled groups: true, false */
+                enabled?: string[];
                 /** @description Only predefined or only custom groups: true, false */
                 predefined?: string[];
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */

@@ -130,7 +130,7 @@ func LoadComplete(ctx context.Context, rep repo.Repository, id backup.SnapshotID
 
 	incomplete := err == nil && m.IncompleteReason != ""
 	if incomplete || errors.Is(err, snapshot.ErrSnapshotNotFound) {
-		return nil, fmt.Errorf("%w: snapshot %s", backup.ErrNotFound, id)
+		return nil, fsm.WithCause(fsm.CauseDamage, fmt.Errorf("%w: snapshot %s", backup.ErrNotFound, id))
 	}
 	if err != nil {
 		return nil, err

@@ -15,6 +15,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/storage/blob"
+	"bcm/fsm"
 	"bcm/internal/panics"
 )
 
@@ -33,7 +34,7 @@ func Classify(err error) error {
 		return nil
 	}
 	if errors.Is(err, blob.ErrQuota) { // it does not matter which blob was refused
-		return fmt.Errorf("%w: %w", backup.ErrQuota, blob.ErrQuota)
+		return fsm.WithCause(fsm.CauseQuota, fmt.Errorf("%w: %w", backup.ErrQuota, blob.ErrQuota))
 	}
 
 	for _, k := range classifiedErrors {
@@ -57,7 +58,7 @@ func Classify(err error) error {
 	case errors.Is(err, format.ErrInvalidPassword):
 		return wrap(backup.ErrWrongKey)
 	case errors.Is(err, snapshot.ErrSnapshotNotFound):
-		return wrap(backup.ErrNotFound)
+		return fsm.WithCause(fsm.CauseDamage, wrap(backup.ErrNotFound))
 	}
 
 	return err

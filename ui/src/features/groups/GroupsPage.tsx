@@ -1,4 +1,4 @@
-import { useQuery } from '@tanstack/react-query'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 import { api, unwrap } from '../../api/client'
@@ -12,10 +12,11 @@ import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { RemoveDialog } from '../../components/dialog/RemoveDialog'
 import { IconGroups, IconPlus } from '../../components/icons'
 import { type Column, DataGrid } from '../../components/list/DataGrid'
-import { FilterBar } from '../../components/list/FilterBar'
+import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { Empty } from '../../components/page/Empty'
+import { notifyError, notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
@@ -28,6 +29,8 @@ import {
   originFacts,
 } from '../../components/sesam/OriginView'
 import { isRemote, originsOf, refOf } from '../../components/sesam/origin'
+import { StateBadge } from '../../components/status/StateBadge'
+import { switchStates } from '../../components/status/states'
 import { count, dateTime, plural } from '../../text/format'
 import { GroupForm } from './GroupForm'
 import { Matrix } from './Matrix'
@@ -37,6 +40,7 @@ import './groups.css'
 
 interface Params {
   q?: string
+  enabled?: string[]
   origin?: string[]
   sort: string
 }
@@ -45,11 +49,17 @@ const listing: Listing<Group, Params> = {
   noun: 'groups',
   fetch: (query) => unwrap(api.GET('/v1/groups', { params: { query } })),
   matches: (group, p) =>
-    matchesFilter(p.origin, ...originsOf(group)) && hasText(p.q, group.name, group.id, group.description),
-  mayMoveRow: (a, b) => a.name !== b.name || a.rank !== b.rank,
+    matchesFilter(p.enabled, String(group.enabled)) &&
+    matchesFilter(p.origin, ...originsOf(group)) &&
+    hasText(p.q, group.name, group.id, group.description),
+  mayMoveRow: (a, b) => a.name !== b.name || a.rank !== b.rank || a.enabled !== b.enabled,
 }
 
 const emptyCell = <span className="cell-muted">–</span>
+
+function GroupBadge({ group }: { group: Group }) {
+  return <StateBadge look={group.enabled ? switchStates.enabled : switchStates.disabled} />
+}
 
 const columns: Column<Group>[] = [
   {
@@ -69,6 +79,7 @@ const columns: Column<Group>[] = [
       </span>
     ),
   },
+  { id: 'enabled', title: 'Status', width: '108px', sort: 'enabled', cell: (group) => <GroupBadge group={group} /> },
   {
     id: 'rank',
     title: 'Rank',
@@ -107,7 +118,7 @@ function Card({ group }: { group: Group }) {
   return (
     <>
       <span className="card-name">
-        {group.name} <OriginMark row={group} />
+        {group.name} <OriginMark row={group} /> {!group.enabled && <GroupBadge group={group} />}
       </span>
       <span>{!isRemote(group) && plural(group.members, 'member')}</span>
       <span className="card-note">
@@ -121,15 +132,18 @@ function Card({ group }: { group: Group }) {
 /** Lists the groups and their rights. */
 export function GroupsPage() {
   const [search, setSearch] = useSearchState(groupSearch)
-  const { q, origin, sort } = search
-  const params = useMemo(() => ({ q: q || undefined, origin, sort: thenByName(sort) }), [q, origin, sort])
+  const { q, enabled, origin, sort } = search
+  const params = useMemo(
+    () => ({ q: q || undefined, enabled, origin, sort: thenByName(sort) }),
+    [q, enabled, origin, sort],
+  )
   const list = useList(listing, params)
   const [editing, setEditing] = useState<Group>()
   const [removing, setRemoving] = useState<Group[]>([])
   const cannotWrite = useDisabledReason('groups:write')
   const liveText = useLiveText()
-  const filtered = q !== '' || origin.length > 0
-  const clear = () => setSearch({ q: '', origin: [] })
+  const filtered = q !== '' || enabled.length > 0 || origin.length > 0
+  const clear = () => setSearch({ q: '', enabled: [], origin: [] })
   return (
     <Page
       title="Groups & rights"
@@ -154,6 +168,15 @@ export function GroupsPage() {
           filtered={filtered}
           onClear={clear}
         >
+          <Filter
+            name="Status"
+            values={enabled}
+            choices={[
+              { value: 'true', label: 'Enabled' },
+              { value: 'false', label: 'Disabled' },
+            ]}
+            onChange={(values) => setSearch({ enabled: values as ('true' | 'false')[] })}
+          />
           <OriginFilter values={origin} onChange={setSearch} />
         </FilterBar>
         <DataGrid
@@ -220,6 +243,33 @@ function GroupDrawer({ group, onClose, onEdit, onRemove }: DrawerProps) {
   )
 }
 
+/** Disables a group, or enables it again. */
+function EnableAction({ group }: { group: Group }) {
+  const queries = useQueryClient()
+  const cannotWrite = useDisabledReason('groups:write')
+  const cannotGrant = useDisabledReason('users:write')
+  const superusersReason = group.id === 'superusers' ? 'Superusers can’t be disabled.' : undefined
+  const enabled = !group.enabled
+  const change = async () => {
+    const done = enabled ? 'enabled' : 'disabled'
+    try {
+      await unwrap(api.PATCH('/v1/groups/{group}', { params: { path: { group: group.id } }, body: { enabled } }))
+      notifySuccess(`Group ${group.name} ${done}.`)
+    } catch (thrown) {
+      notifyError(`Group ${group.name} was not ${done}`, thrown)
+    }
+    await queries.invalidateQueries({ queryKey: keys.all('groups') })
+  }
+  return (
+    <Action
+      onClick={() => void change()}
+      disabledReason={superusersReason ?? cannotWrite ?? (enabled ? cannotGrant : undefined)}
+    >
+      {enabled ? 'Enable' : 'Disable'}
+    </Action>
+  )
+}
+
 function Body({ group, onEdit, onRemove }: { group: Group } & Pick<DrawerProps, 'onEdit' | 'onRemove'>) {
   const cannotWrite = useDisabledReason('groups:write')
   const predefinedReason = group.predefined ? 'Predefined groups can’t be removed.' : undefined
@@ -230,6 +280,7 @@ function Body({ group, onEdit, onRemove }: { group: Group } & Pick<DrawerProps, 
         <Action onClick={() => onEdit(group)} disabledReason={cannotWrite}>
           Edit
         </Action>
+        <EnableAction group={group} />
         <Link to="/users" search={{ group: group.name }} className="drawer-link">
           Members
         </Link>
@@ -244,10 +295,11 @@ function Body({ group, onEdit, onRemove }: { group: Group } & Pick<DrawerProps, 
       </div>
       <Details
         rows={[
+          ['Status', group.enabled ? 'enabled' : 'disabled: it gives its members no rights and no access'],
           ['Description', group.description || '–'],
           ['Rank', String(group.rank)],
           ['Members', count(group.members)],
-          ['Type', group.predefined ? 'predefined (only external groups can be edited)' : 'custom'],
+          ['Type', group.predefined ? 'predefined (its name and rights are fixed)' : 'custom'],
           ['External groups', group.external.join('; ') || 'none'],
           ['Group ID', <Code key="id">{group.id}</Code>],
           ['Changed', dateTime(group.updated_at)],

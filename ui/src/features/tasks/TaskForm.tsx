@@ -166,7 +166,7 @@ function SourceFields({ draft, set, errors, task }: SectionProps) {
         <>
           <Checkbox
             label="Run in a shell"
-            description="For pipes such as “pg_dump shop | gzip”."
+            description="For pipes and variables, such as “pg_dump $DATABASE”."
             checked={draft.shell}
             onChange={(e) => set({ shell: e.currentTarget.checked })}
           />

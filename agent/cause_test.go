@@ -1,0 +1,38 @@
+package agent
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+)
+
+func TestReportHasCause(t *testing.T) {
+	for _, c := range []struct {
+		cancelled error
+		err       error
+		want      fsm.Cause
+	}{
+		{err: fmt.Errorf("node b1: %w", fsm.ErrDamaged), want: fsm.CauseDamage},
+		{err: errors.New("source: /repository damaged"), want: fsm.CauseOther},
+		{err: fmt.Errorf("%w: /srv", ErrStalled), want: fsm.CauseStall},
+		{cancelled: ErrStopping, err: errors.New("cancelled"), want: fsm.CauseShutdown},
+	} {
+		end := finalRecord(c.cancelled, fsm.Outcome{}, c.err)
+		a := attempt{Kind: fsm.BackupOrder, Outcome: end.Outcome, Cause: end.Cause}
+
+		var got fsm.Cause
+		switch report := a.report().(type) {
+		case *command.FinishBackup:
+			got = report.Outcome.Cause
+		case *command.InterruptBackup:
+			got = report.Cause
+		}
+
+		if got != c.want {
+			t.Errorf("%v: got cause %d, want %d", c.err, got, c.want)
+		}
+	}
+}
