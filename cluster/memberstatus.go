@@ -2,48 +2,15 @@ package cluster
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"bcm/cluster/heartbeat"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
-
-// reachStatus returns Degraded for a storage that is online, but to which no other node can connect.
-// While that is unknown, the status stays.
-func (r *memberReconciler) reachStatus(
-	v *fsm.View,
-	n *fsm.Node,
-	status fsm.NodeStatus,
-	now time.Time,
-) (to fsm.NodeStatus, reason string) {
-	reached, failure := r.Heartbeats.Reach(n.ID, now)
-	switch {
-	case reached:
-		return fsm.Online, ""
-	case failure != nil && !areBackupManagersTooOld(v):
-		return fsm.Degraded, fmt.Sprintf("%s at %s; %s says: %s",
-			fsm.UnreachableReason, failure.Address, v.NodeName(failure.Node), failure.Error)
-	}
-
-	return status, ""
-}
-
-// areBackupManagersTooOld reports whether backup managers are online, but none of them makes probes.
-// They may be the only nodes that a firewall lets through.
-func areBackupManagersTooOld(v *fsm.View) (old bool) {
-	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
-		if n.Up() && n.MayProbe() {
-			return false
-		}
-		old = old || n.Up()
-	}
-
-	return old
-}
 
 // DiskState describes the disk of the leader. [raftstore.Store] implements it.
 type DiskState interface {
@@ -101,6 +68,14 @@ const usualSilence = 4 * time.Second
 // for a reboot, and leaves time to notify people within three minutes.
 const restartGrace = 150 * time.Second
 
+// verdict is the status that a node should have, with the reason.
+type verdict struct {
+	status fsm.NodeStatus
+	reason string
+	fault  fsm.NodeFault
+	sick   bool
+}
+
 // StatusChanges returns the commands that update the status of nodes.
 func (r *memberReconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 	var cmds []fsm.Command
@@ -116,37 +91,47 @@ func (r *memberReconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Comma
 			seen = now
 		}
 
-		to := observedStatus(n, seen, r.termStart, now, r.offlineAfter(n))
-		to, reason, sick := r.health(v, n, to, now)
-		if n.Status == fsm.Left && to == fsm.Offline {
+		to := r.health(v, n, observedStatus(n, seen, r.termStart, now, r.offlineAfter(n)), now)
+		if n.Status == fsm.Left && to.status == fsm.Offline {
 			seen = leftAt(n, seen)
-			reason = "it was shut down, and is not in maintenance"
+			to.reason = "it was shut down, and is not in maintenance"
 		}
-		if n.Status == fsm.Joining && to == fsm.Offline {
-			reason = "it has joined, but has not called since"
+		if n.Status == fsm.Joining && to.status == fsm.Offline {
+			to.reason = "it has joined, but has not called since"
 		}
 
 		offset, wrong := wrongClocks[n.ID]
-		away := to == fsm.Offline || to == fsm.Left && n.Mode != fsm.Maintenance
-		lockedOut := wrong && away && now.Sub(seen) >= r.NodeTimeout
-		if lockedOut {
-			to, reason = fsm.Offline, fsm.ClockFault(offset)
+		away := to.status == fsm.Offline || to.status == fsm.Left && n.Mode != fsm.Maintenance
+		if wrong && away && now.Sub(seen) >= r.NodeTimeout {
+			to = verdict{status: fsm.Offline, reason: fsm.ClockFault(offset), fault: fsm.FaultClock}
 		}
 
-		otherCause := sick != n.Sick || sick && reason != n.Reason
-		if to != n.Status || otherCause || lockedOut && !strings.Contains(n.Reason, "clock") {
-			cmds = append(cmds, &command.MarkNode{
-				ID:       n.ID,
-				From:     n.Status,
-				To:       to,
-				Reason:   reason,
-				Sick:     sick,
-				LastSeen: table.At(seen),
-			})
+		if to.differsFrom(n) {
+			cmds = append(cmds, to.command(v, n, seen))
 		}
 	}
 
 	return cmds
+}
+
+func (to verdict) differsFrom(n *fsm.Node) bool {
+	otherDiskFault := to.sick != n.Sick || to.sick && to.reason != n.Reason
+	return to.status != n.Status || otherDiskFault || to.fault != "" && !n.HasFault(to.fault)
+}
+
+func (to verdict) command(v *fsm.View, n *fsm.Node, seen time.Time) fsm.Command {
+	mark := &command.MarkNode{
+		ID:       n.ID,
+		From:     n.Status,
+		To:       to.status,
+		Reason:   to.reason,
+		Fault:    to.fault,
+		Sick:     to.sick,
+		LastSeen: table.At(seen),
+	}
+	machine.ClearNewerFields(v, mark)
+
+	return mark
 }
 
 // byLocalClock returns a node whose time of signing off can be compared with contacts. The log's time
@@ -224,45 +209,36 @@ func leftAt(n *fsm.Node, seen time.Time) time.Time {
 }
 
 // health decides whether a node that is up is online or degraded.
-func (r *memberReconciler) health(
-	v *fsm.View,
-	n *fsm.Node,
-	status fsm.NodeStatus,
-	now time.Time,
-) (to fsm.NodeStatus, reason string, sick bool) {
+func (r *memberReconciler) health(v *fsm.View, n *fsm.Node, status fsm.NodeStatus, now time.Time) verdict {
 	if status != fsm.Online && status != fsm.Degraded {
-		return status, "", false
+		return verdict{status: status}
 	}
 
 	fault := r.Heartbeats.DiskFault(n.ID)
 	if fault != "" && v.Version() >= fsm.SickSince {
-		return fsm.Degraded, fault, true
+		return verdict{status: fsm.Degraded, reason: fault, sick: true}
 	}
 
 	if n.Sick {
 		// A new leader may not have heard of the fault yet.
 		if now.Sub(r.termStart) < r.NodeTimeout {
-			return status, n.Reason, true
+			return verdict{status: status, reason: n.Reason, sick: true}
 		}
 		status = fsm.Online
 	}
 
-	to, reason = r.spaceStatus(n, status, now)
+	to := r.spaceStatus(n, status, now)
 	if n.Has(fsm.RoleStorage) {
-		to, reason = r.reachStatus(v, n, to, now)
+		return r.reachStatus(v, n, to.status, now)
 	}
 
-	return to, reason, false
+	return to
 }
 
 // spaceStatus returns Degraded for a manager whose disk is too full for changes.
-func (r *memberReconciler) spaceStatus(
-	m *fsm.Node,
-	status fsm.NodeStatus,
-	now time.Time,
-) (to fsm.NodeStatus, reason string) {
+func (r *memberReconciler) spaceStatus(m *fsm.Node, status fsm.NodeStatus, now time.Time) verdict {
 	if !m.Has(fsm.RoleManager) {
-		return status, ""
+		return verdict{status: status}
 	}
 
 	peer, alive := r.Heartbeats.Alive(m.ID, now)
@@ -272,10 +248,39 @@ func (r *memberReconciler) spaceStatus(
 
 	switch {
 	case !alive:
-		return status, ""
+		return verdict{status: status}
 	case peer.Disk.Shortage != "":
-		return fsm.Degraded, peer.Disk.Shortage
+		return verdict{status: fsm.Degraded, reason: peer.Disk.Shortage}
 	}
 
-	return fsm.Online, ""
+	return verdict{status: fsm.Online}
+}
+
+// reachStatus returns Degraded for a storage that is online, but to which no other node can connect.
+// While that is unknown, the status stays.
+func (r *memberReconciler) reachStatus(v *fsm.View, n *fsm.Node, status fsm.NodeStatus, now time.Time) verdict {
+	reached, failure := r.Heartbeats.Reach(n.ID, now)
+	switch {
+	case reached:
+		return verdict{status: fsm.Online}
+	case failure != nil && !areBackupManagersTooOld(v):
+		reason := fmt.Sprintf("%s at %s; %s says: %s",
+			fsm.UnreachableReason, failure.Address, v.NodeName(failure.Node), failure.Error)
+		return verdict{status: fsm.Degraded, reason: reason, fault: fsm.FaultUnreachable}
+	}
+
+	return verdict{status: status}
+}
+
+// areBackupManagersTooOld reports whether backup managers are online, but none of them makes probes.
+// They may be the only nodes that a firewall lets through.
+func areBackupManagersTooOld(v *fsm.View) (old bool) {
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+		if n.Up() && n.MayProbe() {
+			return false
+		}
+		old = old || n.Up()
+	}
+
+	return old
 }

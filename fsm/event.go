@@ -31,6 +31,11 @@ func (e *Event) Mentioned() []ObjectRef {
 	return parseEventMentions(e)
 }
 
+// IsEnrolment reports whether the row records that the agent of a client has joined.
+func (e *Event) IsEnrolment() bool {
+	return e.Action == "node.join" && (len(e.Mentions) > 0 || parseAgentJoin(e.Detail))
+}
+
 // CleanupStatus returns how the command after a backup has ended, for the row that reports it.
 func (e *Event) CleanupStatus() Status {
 	if e.Cleanup != "" {

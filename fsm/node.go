@@ -1,7 +1,7 @@
 package fsm
 
 import (
-	"strings"
+	"cmp"
 
 	"bcm/fsm/table"
 )
@@ -69,8 +69,23 @@ type Node struct {
 	// Sick says that the node is degraded because it can't write to a disk. It gets no work.
 	Sick bool `cbor:"sick,omitempty" since:"9"`
 
+	// Fault is the kind of Reason, for the kinds on which something depends. Read it with [Node.HasFault].
+	Fault NodeFault `cbor:"fault,omitempty" since:"9"`
+
 	Instances // the processes that act for it, or have tried to
 }
+
+// NodeFault is a kind of reason for the status of a node.
+type NodeFault string
+
+// The faults of a node.
+const (
+	FaultUnreachable NodeFault = "unreachable" // no other node can connect to the storage
+	FaultClock       NodeFault = "clock"       // it can't call, because its clock is wrong
+)
+
+// HasFault reports whether the reason for the node's status is of a kind.
+func (n *Node) HasFault(fault NodeFault) bool { return cmp.Or(n.Fault, parseFault(n.Reason)) == fault }
 
 // MissingDisk says that a storage doesn't run because its directory is not the one with its data.
 type MissingDisk struct {
@@ -215,5 +230,5 @@ const UnreachableReason = "no other node reaches it"
 // IsUnreachable reports whether the leader has found that no other node can connect to a storage
 // that is online. Reason has the cause. Runs still try it if they have no other storage.
 func (n *Node) IsUnreachable() bool {
-	return n.Status == Degraded && strings.HasPrefix(n.Reason, UnreachableReason)
+	return n.Status == Degraded && n.HasFault(FaultUnreachable)
 }

@@ -31,6 +31,21 @@ func ParseCause(text string) Cause {
 	return CauseOther
 }
 
+// parseFault returns the kind of the reason for a node's status.
+func parseFault(reason string) NodeFault {
+	switch {
+	case strings.HasPrefix(reason, "no other node reaches it"):
+		return FaultUnreachable
+	case strings.HasPrefix(reason, "its clock is"):
+		return FaultClock
+	}
+
+	return ""
+}
+
+// parseAgentJoin reports whether the detail of a node's join has the role of a client's agent.
+func parseAgentJoin(detail string) bool { return strings.Contains(detail, "backup-client") }
+
 // parseMentions returns the repository that the reason for an approval names. Its name stands for its id.
 func parseMentions(reason string) []ObjectRef {
 	if _, name, ok := strings.Cut(reason, "has data of repository "); ok {

@@ -100,20 +100,7 @@ const (
 	UndividedNoOtherNode = "no other backup manager is online, active, up to date and allowed to process this data"
 )
 
-// WhyTaskIsUndivided returns why the cluster would not let a backup of the task be divided now, "" if it
-// would.
-func WhyTaskIsUndivided(t *Tables, task *Task) string {
-	if why := WhySettingsForbidDivision(t, task); why != "" {
-		return why
-	}
-	if len(ReadersOfTask(t, task)) < 2 {
-		return UndividedNoOtherNode
-	}
-
-	return ""
-}
-
-// WhySettingsForbidDivision is like [WhyTaskIsUndivided], but ignores which nodes are available.
+// WhySettingsForbidDivision returns why backups of a task are never divided, "" if they may be.
 func WhySettingsForbidDivision(t *Tables, task *Task) string {
 	client, ok := t.Clients.Get(task.Client)
 	switch {

@@ -24,9 +24,3 @@ func consoleFiles() (fs.FS, error) {
 
 	return fs.Sub(fallback, "fallback")
 }
-
-// Built reports whether the binary contains the console and not only the fallback page.
-func Built() bool {
-	_, err := fs.Stat(built, "dist/"+indexPage)
-	return err == nil
-}

@@ -237,7 +237,8 @@ func TestHandlerServesEmbeddedFiles(t *testing.T) {
 	if w.Code != 200 || !strings.Contains(w.Body.String(), "Backup Cluster Manager") {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
-	if strings.Contains(w.Body.String(), "no web console") == Built() {
-		t.Fatalf("Built() = %t does not match the served page", Built())
+	_, err := fs.Stat(built, "dist/"+indexPage)
+	if isBuilt := err == nil; strings.Contains(w.Body.String(), "no web console") == isBuilt {
+		t.Fatalf("the console is built: %t; want the fallback page only if it is not", isBuilt)
 	}
 }

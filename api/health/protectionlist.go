@@ -179,22 +179,3 @@ func CountProtection(all []JudgedClient) Summary {
 
 	return out
 }
-
-// CountNeedingNoAction returns the number of clients that are protected or new.
-func (s Summary) CountNeedingNoAction() (n int) {
-	for status, clients := range s {
-		if status.NeedsNoAction() {
-			n += clients
-		}
-	}
-
-	return n
-}
-
-// Total returns the number of all clients.
-func (s Summary) Total() (n int) {
-	for _, clients := range s {
-		n += clients
-	}
-	return n
-}

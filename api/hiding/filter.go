@@ -5,8 +5,6 @@ import (
 	"strings"
 
 	"bcm/fsm"
-	"bcm/fsm/command"
-	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
@@ -155,9 +153,8 @@ func wasAgent(v *fsm.View, node string) bool {
 		}
 	}
 
-	join := machine.KindOf(&command.JoinNode{})
 	for e := range v.Events.By("object", node) { // the audit trail outlasts the certificates
-		if e.Action == join && strings.Contains(e.Detail, fsm.RoleClient) {
+		if e.IsEnrolment() {
 			return true
 		}
 	}

@@ -16,7 +16,7 @@ const startTimeout = 5 * time.Second
 // noteDamage returns err. If that says that a backup is damaged, it starts a verification, at most
 // one an hour: a download leaves no trace in the state, so the client would stay protected.
 func (f *Files) noteDamage(s backend.Stored, err error) error {
-	if err == nil || s.Backup == "" || s.Repository.AsOf != 0 || !fsm.ParseCause(err.Error()).IsDamage() {
+	if err == nil || s.Backup == "" || s.Repository.AsOf != 0 || !fsm.CauseOf(err).IsDamage() {
 		return err
 	}
 

@@ -308,6 +308,10 @@ func (f storedFiles) apiError(err error, name string) error {
 
 // browseError converts an engine's error for the API.
 func browseError(err error, name string) error {
+	return fsm.WithCause(fsm.CauseOf(err), describeBrowseError(err, name))
+}
+
+func describeBrowseError(err error, name string) error {
 	switch {
 	case errors.Is(err, backup.ErrQuery):
 		return fsm.Errorf(fsm.Invalid, "%v", err)

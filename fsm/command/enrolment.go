@@ -80,6 +80,8 @@ func applyEnrolment(tx *fsm.Tx, e *fsm.Enrolment, node string) error {
 		return fsm.Errorf(fsm.Conflict, "the client to enrol was removed; start again: bcm client enroll NAME")
 	}
 
+	tx.Mentions = []fsm.ObjectRef{{Noun: tx.Clients.Name(), ID: id}}
+
 	for other := range tx.Clients.By("repository", old.Repository) {
 		if other.ID != id {
 			return fsm.Errorf(fsm.Conflict,

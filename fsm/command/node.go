@@ -17,7 +17,8 @@ type MarkNode struct {
 	Reason   string         `cbor:"reason,omitempty"`
 	LastSeen table.Time     `cbor:"last_seen"`
 
-	Sick bool `cbor:"sick,omitempty" since:"9"`
+	Sick  bool          `cbor:"sick,omitempty" since:"9"`
+	Fault fsm.NodeFault `cbor:"fault,omitempty" since:"9"`
 }
 
 // Apply implements [fsm.Command].
@@ -36,7 +37,8 @@ func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 
 	n := *old
 	n.Status = c.To
-	n.Reason, n.Sick = c.Reason, c.Sick
+	n.Reason, n.Fault = c.Reason, c.Fault
+	n.Sick = c.Sick
 	n.LastSeen = max(c.LastSeen, old.LastSeen)
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = fmt.Sprintf("%s → %s", c.From, c.To)

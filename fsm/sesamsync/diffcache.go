@@ -108,11 +108,8 @@ func (c *diffCache) store(server string, current *cachedDiff) {
 	}
 }
 
-// UserDiffers reports whether a managed server differs in the user of that name: its data is
-// different, the user is missing, or the cluster does not know the user.
-func UserDiffers(v *fsm.View, user string) bool { return len(ServersDiffering(v, user)) > 0 }
-
-// ServersDiffering returns the ids of the servers for which [UserDiffers]. The caller must not modify them.
+// ServersDiffering returns the ids of the managed servers that differ in the user of that name. The caller
+// must not modify them.
 func ServersDiffering(v *fsm.View, user string) []string {
 	cache := fsm.Cache[diffCache](v)
 	if cache == nil {

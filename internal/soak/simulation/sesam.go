@@ -74,11 +74,13 @@ func changeUser(s *Simulation, r *rand.Rand) error {
 		return errors.Join(s.post("users", user), s.setPassword(name))
 	}
 
-	switch r.IntN(4) {
+	switch r.IntN(5) {
 	case 0:
 		return s.remove("users/" + name)
 	case 1:
 		return s.patch("users/"+name, object{"enabled": r.IntN(2) == 0})
+	case 2: // the server must get in step again; the users' logins don't depend on this group
+		return s.patch("groups/backup-users", object{"enabled": r.IntN(2) == 0})
 	}
 
 	return s.setPassword(name)

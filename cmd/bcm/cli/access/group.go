@@ -23,6 +23,7 @@ func groups(a *command.App) *cobra.Command {
 			Columns: groupColumns,
 			ID:      func(g client.Group) string { return g.Id },
 			Filters: []command.Filter{
+				command.YesNoFilter(&filter.Enabled, "enabled", "true: only enabled groups; false: only disabled ones"),
 				command.YesNoFilter(&filter.Predefined, "predefined",
 					"true: only predefined groups; false: only others"),
 				command.OriginFilter(&filter.Origin),
@@ -34,6 +35,18 @@ func groups(a *command.App) *cobra.Command {
 			Fields:  groupFields,
 		}),
 		groupCreate(a), groupUpdate(a),
+		command.Act(a, command.Action{
+			Use:     "enable GROUP",
+			Short:   "Let a group give its rights again",
+			Request: command.SendByRef(command.API.UpdateGroup, client.GroupChange{Enabled: new(true)}),
+			Done:    "enabled",
+		}),
+		command.Act(a, command.Action{
+			Use:     "disable GROUP",
+			Short:   "Take a group's rights and access from its members, until it is enabled",
+			Request: command.SendByRef(command.API.UpdateGroup, client.GroupChange{Enabled: new(false)}),
+			Done:    "disabled",
+		}),
 		command.Remove(a, command.Removal{
 			Noun:    "group",
 			Request: command.ByRef(command.API.RemoveGroup),
@@ -61,6 +74,7 @@ func groupColumns(*command.App) []format.Column[client.Group] {
 			Title: "origin",
 			Cell:  func(g client.Group) string { return format.Origin(originsText(g.Origin, g.Origins), g.Stale) },
 		},
+		{Title: "state", Cell: func(g client.Group) string { return format.Enabled(g.Enabled) }},
 		{Title: "description", Cell: func(g client.Group) string { return g.Description }},
 	}
 }
@@ -90,6 +104,7 @@ func groupFields(a *command.App, g client.Group) []format.Field {
 	return []format.Field{
 		{"Name", g.Name},
 		{"ID", g.Id},
+		{"State", format.Enabled(g.Enabled)},
 		{"Description", g.Description},
 		{"Rank", format.Count(g.Rank)},
 		{"Rights", rightsText(g.Rights, "\n")},
@@ -138,6 +153,7 @@ func (g *groupFlags) body(cmd *cobra.Command) client.GroupChange {
 func groupCreate(a *command.App) *cobra.Command {
 	var g groupFlags
 	var r command.Output
+	var disabled bool
 	cmd := &cobra.Command{
 		Use:     "create NAME",
 		Short:   "Create a group",
@@ -151,6 +167,7 @@ func groupCreate(a *command.App) *cobra.Command {
 				Rights:      new(append([]string{}, g.rights...)),
 				Rank:        given.Rank,
 				External:    given.External,
+				Enabled:     command.Given(cmd, "disabled", !disabled),
 			}
 
 			data, err := command.Read(a.API(cmd).CreateGroup(cmd.Context(), nil, body))
@@ -163,6 +180,7 @@ func groupCreate(a *command.App) *cobra.Command {
 	}
 
 	g.flags(cmd)
+	cmd.Flags().BoolVar(&disabled, "disabled", false, "the group gives no rights until it is enabled")
 	r.Flags(cmd)
 	return cmd
 }

@@ -112,6 +112,7 @@ func nodeFields(a *command.App, n client.Node) []format.Field {
 		{"ID", n.Id},
 		{"Roles", strings.Join(n.Roles, ", ")},
 		{"Status", format.WithReason(n.Status, n.Reason)},
+		{"Gossip", format.Value(n.Gossip)},
 		{"Mode", modeText(n)},
 		{"Site", n.Site},
 		{"Labels", format.Labels(n.Labels)},
