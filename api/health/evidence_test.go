@@ -17,7 +17,7 @@ import (
 type damagedFiles struct{ resttest.FakeFiles }
 
 func (damagedFiles) Open(context.Context, backend.Stored, string) (io.ReadSeekCloser, backend.File, error) {
-	return nil, backend.File{}, fsm.Errorf(fsm.Unavailable, "the backup cannot be read: repository damaged")
+	return nil, backend.File{}, fsm.WithCause(fsm.CauseDamage, fsm.Errorf(fsm.Unavailable, "the backup cannot be read"))
 }
 
 func TestDownloadOfDamagedDataStartsOneVerification(t *testing.T) {

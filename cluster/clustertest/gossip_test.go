@@ -178,7 +178,8 @@ func TestNewGossipKeyLocksOutARemovedNode(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		all := addGossipers(t, c, 3)
 		removed, leader := all[0], c.Leader()
-		if _, err := leader.Apply(t.Context(), "user:admin", &command.RemoveNode{ID: removed.id, Force: true}); err != nil {
+		remove := &command.RemoveNode{ID: removed.id, Force: true}
+		if _, err := leader.Apply(t.Context(), "user:admin", remove); err != nil {
 			t.Fatal(err)
 		}
 		if ring := leader.State.Now().GossipRing(); !ring.Due() {

@@ -108,8 +108,8 @@ func (c *diffCache) store(server string, current *cachedDiff) {
 	}
 }
 
-// ServersDiffering returns the ids of the managed servers that differ in the user of that name. The caller
-// must not modify them.
+// ServersDiffering returns the ids of the managed servers that differ in the user of that name: its
+// data is different, it is missing, or the cluster doesn't know it. The caller must not modify them.
 func ServersDiffering(v *fsm.View, user string) []string {
 	cache := fsm.Cache[diffCache](v)
 	if cache == nil {
