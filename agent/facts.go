@@ -14,8 +14,8 @@ const (
 	factsMaxAge = time.Minute     // how long a small change of capacity may stay unreported
 )
 
-// reportFacts reports the node's facts when they have changed enough, and again in each new
-// epoch, because a restored cluster may not know them.
+// reportFacts reports the node's version, addresses and capacity when they have changed enough, and again
+// in each new epoch, because a restored cluster may not know them.
 func (a *Agent) reportFacts(ctx context.Context) error {
 	if a.cfg.Facts == nil {
 		return nil

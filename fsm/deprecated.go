@@ -7,19 +7,40 @@ import (
 	"bcm/fsm/table"
 )
 
-// Other names of types that the Go package api/client shows.
+// Conduct is a name that api/client has shown to other people's programs.
 //
-// Deprecated: they are kept for other people's programs. Use the names on the right.
-type (
-	Conduct    = TaskOptions
-	Pair       = KeyPair
-	MirrorKind = RemoteKind
-	Meta       = table.Meta
-	Time       = table.Time
-	Rule       = calendar.Rule
+// Deprecated: use [TaskOptions].
+type Conduct = TaskOptions
 
-	Table[T any] = table.Table[T]
-)
+// Pair is a name that api/client has shown to other people's programs.
+//
+// Deprecated: use [KeyPair].
+type Pair = KeyPair
+
+// MirrorKind is a name that api/client has shown to other people's programs.
+//
+// Deprecated: use [RemoteKind].
+type MirrorKind = RemoteKind
+
+// Meta is a name that api/client has shown to other people's programs.
+//
+// Deprecated: use [table.Meta].
+type Meta = table.Meta
+
+// Time is a name that api/client has shown to other people's programs.
+//
+// Deprecated: use [table.Time].
+type Time = table.Time
+
+// Rule is a name that api/client has shown to other people's programs.
+//
+// Deprecated: use [calendar.Rule].
+type Rule = calendar.Rule
+
+// Table is a name that api/client has shown to other people's programs.
+//
+// Deprecated: use [table.Table].
+type Table[T any] = table.Table[T]
 
 // At converts t.
 //

@@ -31,12 +31,12 @@ type PartEnd string
 
 // The ends of a part.
 const (
-	EndComplete   PartEnd = "complete"
-	EndStopped    PartEnd = "stopped"     // on request; the reader has kept what it had done
-	EndFailed     PartEnd = "failed"      // another try may succeed
-	EndHopeless   PartEnd = "hopeless"    // it has failed, and would fail on every node
-	EndOtherFiles PartEnd = "other-files" // the reader doesn't see the same files as the coordinator
-	EndReturned   PartEnd = "returned"    // it was recalled, and the reader has not begun it
+	EndComplete         PartEnd = "complete"
+	EndStopped          PartEnd = "stopped"     // on request; the reader has kept what it had done
+	EndFailed           PartEnd = "failed"      // another try may succeed
+	EndPermanentFailure PartEnd = "hopeless"    // it has failed, and would fail on every node
+	EndSourceMismatch   PartEnd = "other-files" // the reader doesn't see the same files as the coordinator
+	EndReturned         PartEnd = "returned"    // it was recalled, and the reader has not begun it
 )
 
 // IsDone reports whether the reader has done what was asked of it.

@@ -23,7 +23,7 @@ type Tx struct {
 	Object          ObjectRef       // object of the audit row
 	Detail          string          // detail of the audit row
 	Mentions        []ObjectRef     // other objects that the audit row names
-	Cleanup         Status          // for the audit row: how the command after a backup has ended
+	Cleanup         Status          // for the audit row: the result of a task's --post command
 	GrantedAuditRow *Event          // audit row of an approved change, in the name of its author
 	ExtraAuditRows  []extraAuditRow // further audit rows, for other objects
 }

@@ -219,11 +219,11 @@ func endOf(ctx context.Context, out PartResult, err error) fsm.PartEnd {
 	case err == nil && out.Failure == "":
 		return fsm.EndComplete
 	case errors.Is(err, ErrOtherFiles):
-		return fsm.EndOtherFiles
+		return fsm.EndSourceMismatch
 	case ctx.Err() != nil:
 		return fsm.EndStopped
 	case err == nil, slices.ContainsFunc(hopelessErrors, func(target error) bool { return errors.Is(err, target) }):
-		return fsm.EndHopeless
+		return fsm.EndPermanentFailure
 	}
 
 	return fsm.EndFailed

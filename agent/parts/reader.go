@@ -129,7 +129,7 @@ func (r *reader) start(ctx context.Context, p fsm.HeldPart, limitDivisor int) {
 
 		if len(result.Data) > fsm.MaxPartData {
 			failure := fmt.Sprintf("its result is larger than %d bytes", fsm.MaxPartData)
-			result = fsm.PartResult{End: fsm.EndHopeless, Failure: failure}
+			result = fsm.PartResult{End: fsm.EndPermanentFailure, Failure: failure}
 		}
 
 		result.Took = time.Since(begin)

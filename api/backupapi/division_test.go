@@ -111,7 +111,7 @@ func TestDivisionOfRunningBackup(t *testing.T) {
 	addParts(t, env, "d1", "home", "projects", "video", "mail")
 
 	givePart(t, env, 1, "n4")
-	endPart(t, env, 1, fsm.PartResult{End: fsm.EndOtherFiles, Failure: "the folder is empty"})
+	endPart(t, env, 1, fsm.PartResult{End: fsm.EndSourceMismatch, Failure: "the folder is empty"})
 	givePart(t, env, 1, "n3")
 	endPart(t, env, 1, completePart(10*time.Second))
 	givePart(t, env, 2, "n3")

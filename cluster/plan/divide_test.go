@@ -195,7 +195,7 @@ func TestDivideWhileReading(t *testing.T) {
 			g.end(fsm.EndComplete, 2)
 		}, "b1:1,6 b3:3,4 b4:5"},
 		"its slot is needed": {6, func(g dividedGrid) { g.fill("b2") }, "b1:1,6 b2:2,5! b3:3,4"},
-		"other files":        {6, func(g dividedGrid) { g.end(fsm.EndOtherFiles, 2) }, "b1:1,6 b3:3,4 b4:2,5"},
+		"other files":        {6, func(g dividedGrid) { g.end(fsm.EndSourceMismatch, 2) }, "b1:1,6 b3:3,4 b4:2,5"},
 		"a failed part goes elsewhere": {6, func(g dividedGrid) {
 			g.end(fsm.EndFailed, 2)
 			g.end(fsm.EndComplete, 3)

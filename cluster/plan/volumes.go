@@ -15,9 +15,12 @@ import (
 	"bcm/fsm/table"
 )
 
-// Volumes continues a repository on further storages when a backup writes to a full one. It also
-// chooses the storages of further volumes, as [Assign] does for the first, and has a repository
-// verified after it may have lost data or got it back.
+// A repository that outgrows its storage gets more volumes on other storages. The repository's own row
+// is its first volume. Each further volume is a [fsm.Repository] row too, with the first as its parent.
+
+// Volumes adds a volume to a repository when a backup writes to a full one. It also chooses the storages
+// of further volumes, as [Assign] does for the first. And it starts a verification of a repository that
+// may have lost data or got it back.
 func Volumes(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	return volumePlan.decideAll(v, now)
 }
@@ -59,20 +62,21 @@ var volumePlan = objectPlan{
 	},
 }
 
-// reportChangedVolumes calls touch with the whole repository of each row that has changed.
+// reportChangedVolumes calls touch with the parent repository of each row that has changed. It returns
+// false if all repositories must be considered again.
 func reportChangedVolumes(old, v *fsm.View, touch func(string)) bool {
-	touchWhole := func(id string) { touch(v.WholeRepository(id)) }
+	touchParent := func(id string) { touch(v.WholeRepository(id)) }
 
 	return v.Nodes.Same(old.Nodes) && v.Buckets.Same(old.Buckets) &&
 		v.Version() == old.Version() && v.Maintenance() == old.Maintenance() &&
 		eachChange(old.Repositories, v.Repositories, func(before, after *fsm.Repository) {
-			touchWhole(cmp.Or(after, before).ID)
+			touchParent(cmp.Or(after, before).ID)
 		}) &&
 		eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *fsm.RepositoryCopy) {
-			touchWhole(cmp.Or(after, before).Repository)
+			touchParent(cmp.Or(after, before).Repository)
 		}) &&
 		eachChange(old.Usages, v.Usages, func(before, after *fsm.RepositoryUsage) {
-			touchWhole(cmp.Or(after, before).Repository)
+			touchParent(cmp.Or(after, before).Repository)
 		}) &&
 		eachChange(old.Clients, v.Clients, func(before, after *fsm.Client) {
 			touch(cmp.Or(after, before).Repository)
@@ -81,7 +85,7 @@ func reportChangedVolumes(old, v *fsm.View, touch func(string)) bool {
 			touch(cmp.Or(after, before).Repository)
 		}) &&
 		eachChange(old.Jobs, v.Jobs, func(before, after *fsm.Job) {
-			touchWhole(cmp.Or(after, before).Repository)
+			touchParent(cmp.Or(after, before).Repository)
 		})
 }
 
@@ -111,7 +115,8 @@ func (p *volumePass) decide(r *fsm.Repository) {
 
 // extend adds a volume if a backup writes to a full one.
 func (p *volumePass) extend(r *fsm.Repository) {
-	if p.v.Backups.Count("written", r.ID) == 0 || p.v.Version() < fsm.VolumesSince {
+	isBeingWritten := p.v.Backups.Count("written", r.ID) > 0
+	if !isBeingWritten || p.v.Version() < fsm.VolumesSince {
 		return
 	}
 

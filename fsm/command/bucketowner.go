@@ -9,9 +9,9 @@ import (
 	"bcm/fsm/table"
 )
 
-// The state names data by the id of the storage that serves it. If the owner of a bucket is
-// removed, the data is still there, so its id stays in all repositories. The next node that reports
-// the same bucket is elected and takes the place of that id. [RemoveBucket] ends the wait.
+// Repositories refer to a bucket by the node id of its owner. If that node is removed, the data is still
+// there, so the id stays in the repositories. It stays until a new owner replaces it, or [RemoveBucket]
+// gives the bucket up.
 
 // ElectOwner makes a storage the owner of the bucket that it has reported. It takes the place of
 // the previous owner, if there is one.
@@ -83,22 +83,23 @@ func (c *ElectOwner) candidate(tx *fsm.Tx, b *fsm.Bucket) (*fsm.Node, error) {
 }
 
 // inherit gives a new owner the settings by which placement has chosen the previous one, so that
-// the data stays in the bucket. A node with another name keeps the settings that it has itself.
+// the data stays in the bucket. Where both have a value, that of the previous owner wins only if they
+// have the same name.
 func inherit(n, previous *fsm.Node) {
-	first, second := n, previous
+	preferred, fallback := n, previous
 	if n.Name == previous.Name {
-		first, second = previous, n
+		preferred, fallback = previous, n
 	}
 
 	if len(previous.Labels) > 0 {
 		labels := make(map[string]string)
-		maps.Copy(labels, second.Labels)
-		maps.Copy(labels, first.Labels)
+		maps.Copy(labels, fallback.Labels)
+		maps.Copy(labels, preferred.Labels)
 		n.Labels = labels
 	}
 
-	n.Site = cmp.Or(first.Site, second.Site)
-	n.Parallel = cmp.Or(first.Parallel, second.Parallel)
+	n.Site = cmp.Or(preferred.Site, fallback.Site)
+	n.Parallel = cmp.Or(preferred.Parallel, fallback.Parallel)
 	n.Capacity = previous.Capacity // until its own next report
 }
 
@@ -252,7 +253,7 @@ func (t *takeover) moveCopy(r *fsm.Repository) {
 
 	fsm.Drop(tx, tx.RepositoryCopies, old.ID)
 	if r.Storages[0] == t.to {
-		return // the primary's row says what the repository should have
+		return // the new owner is the primary already, and keeps its row
 	}
 
 	c := *old
@@ -266,8 +267,8 @@ func (t *takeover) moveCopy(r *fsm.Repository) {
 }
 
 // compareAgain makes the plans compare the bucket's copy of a repository with another one. That
-// costs a listing if nothing is missing. Without a storage to compare with, the state's knowledge
-// stays.
+// costs a listing if nothing is missing. If no other storage has a complete copy, nothing
+// changes.
 func (t *takeover) compareAgain(repository string, moved bool) {
 	tx := t.tx
 	r, _ := tx.Repositories.Get(repository)
@@ -291,7 +292,7 @@ func (t *takeover) compareAgain(repository string, moved bool) {
 	}
 }
 
-// moveUsage gives the new owner a row of the previous one.
+// moveUsage transfers a row of usage from the previous owner to the new one.
 func (t *takeover) moveUsage(u *fsm.RepositoryUsage) {
 	tx := t.tx
 	fsm.Drop(tx, tx.Usages, u.ID)

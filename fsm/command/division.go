@@ -117,30 +117,30 @@ func dropParts(tx *fsm.Tx, d *fsm.Division) {
 	}
 }
 
-// change is a copy of an open division that a command changes.
-type change struct {
+// divisionEdit is a copy of an open division that a command changes.
+type divisionEdit struct {
 	*fsm.Division
 	tx *fsm.Tx
 }
 
-// changeOpen begins a change of a run's division. It returns nil if there is no open one.
-func changeOpen(tx *fsm.Tx, run string) *change {
+// editOpenDivision begins a change of a run's division. It returns nil if there is no open one.
+func editOpenDivision(tx *fsm.Tx, run string) *divisionEdit {
 	d, ok := tx.Divisions.Get(run)
 	if !ok || !d.Open {
 		return nil
 	}
 
-	return &change{d.Clone(), tx}
+	return &divisionEdit{d.Clone(), tx}
 }
 
 // commit stores the division and returns the result of the command.
-func (c *change) commit() (string, error) {
+func (c *divisionEdit) commit() (string, error) {
 	fsm.Put(c.tx, c.tx.Divisions, c.Division)
 	return c.ID, nil
 }
 
 // part returns a copy of a part, nil if there is none with the number.
-func (c *change) part(number int) *fsm.Part {
+func (c *divisionEdit) part(number int) *fsm.Part {
 	old, ok := c.tx.Parts.Get(fsm.PartID(c.ID, number))
 	if !ok {
 		return nil
@@ -150,10 +150,10 @@ func (c *change) part(number int) *fsm.Part {
 	return &p
 }
 
-func (c *change) putPart(p *fsm.Part) { fsm.Put(c.tx, c.tx.Parts, p) }
+func (c *divisionEdit) putPart(p *fsm.Part) { fsm.Put(c.tx, c.tx.Parts, p) }
 
 // endPart records the final result of a part.
-func (c *change) endPart(p *fsm.Part, result fsm.PartResult) {
+func (c *divisionEdit) endPart(p *fsm.Part, result fsm.PartResult) {
 	if result.End.IsDone() {
 		c.Done++
 	} else {
@@ -169,7 +169,7 @@ func (c *change) endPart(p *fsm.Part, result fsm.PartResult) {
 }
 
 // requeue lets another reader have a part, unless it was asked to stop.
-func (c *change) requeue(p *fsm.Part) {
+func (c *divisionEdit) requeue(p *fsm.Part) {
 	if p.StopAt != 0 {
 		c.endPart(p, fsm.PartResult{End: fsm.EndFailed, Failure: "it was stopped before a reader had done it"})
 		return
@@ -182,7 +182,7 @@ func (c *change) requeue(p *fsm.Part) {
 }
 
 // failPart repeats a part that has failed, or gives it up.
-func (c *change) failPart(p *fsm.Part, result fsm.PartResult) {
+func (c *divisionEdit) failPart(p *fsm.Part, result fsm.PartResult) {
 	p.Failures++
 	p.FailedOn = p.Node
 	if p.Failures >= fsm.MaxPartFailures {
@@ -206,7 +206,7 @@ func (c *change) failPart(p *fsm.Part, result fsm.PartResult) {
 }
 
 // release takes a part from its reader, whose next part becomes the current one.
-func (c *change) release(r *fsm.Reader, number int) {
+func (c *divisionEdit) release(r *fsm.Reader, number int) {
 	wasCurrent := r.Held[0] == number
 	r.Held = slices.DeleteFunc(r.Held, func(held int) bool { return held == number })
 	if !wasCurrent {
@@ -225,7 +225,7 @@ func (c *change) release(r *fsm.Reader, number int) {
 }
 
 // dismiss withdraws the order of a reader, and queues its parts again.
-func (c *change) dismiss(r *fsm.Reader) {
+func (c *divisionEdit) dismiss(r *fsm.Reader) {
 	for _, number := range r.Held {
 		c.requeue(c.part(number))
 	}
@@ -236,8 +236,8 @@ func (c *change) dismiss(r *fsm.Reader) {
 	r.ChangedAt = c.tx.At
 }
 
-// refuse dismisses a reader for the rest of the attempt.
-func (c *change) refuse(r *fsm.Reader, reason string) {
+// excludeReader dismisses a reader for the rest of the attempt.
+func (c *divisionEdit) excludeReader(r *fsm.Reader, reason string) {
 	c.dismiss(r)
 	r.Refused = true
 	r.Reason = reason
@@ -248,12 +248,12 @@ func (c *change) refuse(r *fsm.Reader, reason string) {
 	}
 }
 
-// blame counts a failure of a reader. Without a limit, a broken node would fail one part after the
+// countFailure counts a failure of a reader. Without a limit, a broken node would fail one part after the
 // other, and faster than the other nodes complete them.
-func (c *change) blame(r *fsm.Reader, reason string) {
+func (c *divisionEdit) countFailure(r *fsm.Reader, reason string) {
 	r.Failures++
 	if r.Failures >= fsm.MaxPartFailures {
-		c.refuse(r, shorten("it failed several times in a row: "+reason))
+		c.excludeReader(r, shorten("it failed several times in a row: "+reason))
 	}
 }
 

@@ -157,9 +157,9 @@ func TestEndsOfAPart(t *testing.T) {
 	}{
 		{[]fsm.PartEnd{fsm.EndComplete}, "ended, 1 done, 0 failed, 0 repeats, refused false"},
 		{[]fsm.PartEnd{fsm.EndStopped}, "ended, 1 done, 0 failed, 0 repeats, refused false"},
-		{[]fsm.PartEnd{fsm.EndHopeless}, "ended, 0 done, 1 failed, 0 repeats, refused false"},
+		{[]fsm.PartEnd{fsm.EndPermanentFailure}, "ended, 0 done, 1 failed, 0 repeats, refused false"},
 		{[]fsm.PartEnd{fsm.EndReturned}, "queued, 0 done, 0 failed, 0 repeats, refused false"},
-		{[]fsm.PartEnd{fsm.EndOtherFiles}, "queued, 0 done, 0 failed, 0 repeats, refused true"},
+		{[]fsm.PartEnd{fsm.EndSourceMismatch}, "queued, 0 done, 0 failed, 0 repeats, refused true"},
 		{[]fsm.PartEnd{fsm.EndFailed, fsm.EndComplete}, "ended, 1 done, 0 failed, 1 repeats, refused false"},
 		{slices.Repeat([]fsm.PartEnd{fsm.EndFailed}, 3), "ended, 0 done, 1 failed, 2 repeats, refused true"},
 	} {

@@ -14,9 +14,9 @@ type Coordinator struct {
 	Session string `cbor:"session"`
 }
 
-// change begins a change if the author runs the current attempt of an open division.
-func (c *Coordinator) change(tx *fsm.Tx) (*change, error) {
-	d := changeOpen(tx, c.Run)
+// edit begins a change if the author runs the current attempt of an open division.
+func (c *Coordinator) edit(tx *fsm.Tx) (*divisionEdit, error) {
+	d := editOpenDivision(tx, c.Run)
 	switch {
 	case d == nil:
 		return nil, fsm.Errorf(fsm.Conflict, "run %s has ended, or may not be divided", c.Run)
@@ -28,8 +28,8 @@ func (c *Coordinator) change(tx *fsm.Tx) (*change, error) {
 }
 
 // changeParts is like change, and also requires that the parts are those of the session.
-func (c *Coordinator) changeParts(tx *fsm.Tx) (*change, error) {
-	d, err := c.change(tx)
+func (c *Coordinator) changeParts(tx *fsm.Tx) (*divisionEdit, error) {
+	d, err := c.edit(tx)
 	if err == nil && d.Session != c.Session {
 		return nil, errOtherSession(c.Run)
 	}
@@ -49,7 +49,7 @@ type ExplainDivision struct {
 
 // Apply implements [fsm.Command].
 func (c *ExplainDivision) Apply(tx *fsm.Tx) (string, error) {
-	d, err := c.change(tx)
+	d, err := c.edit(tx)
 	if err != nil {
 		return "", err
 	}
@@ -70,7 +70,7 @@ type AddParts struct {
 
 // Apply implements [fsm.Command].
 func (c *AddParts) Apply(tx *fsm.Tx) (string, error) {
-	d, err := c.change(tx)
+	d, err := c.edit(tx)
 	if err != nil {
 		return "", err
 	}
@@ -88,7 +88,7 @@ func (c *AddParts) Apply(tx *fsm.Tx) (string, error) {
 }
 
 // enterSession makes the command's session that of the division, if it isn't yet.
-func (c *AddParts) enterSession(d *change) error {
+func (c *AddParts) enterSession(d *divisionEdit) error {
 	switch {
 	case c.Session == "" || len(c.Session)+len(c.Storage) > fsm.MaxDivisionText:
 		return fsm.InvalidField("session", "is missing or too long")
@@ -114,7 +114,7 @@ func (c *AddParts) enterSession(d *change) error {
 }
 
 // add queues a part, unless it exists.
-func (c *change) add(work fsm.PartWork) error {
+func (c *divisionEdit) add(work fsm.PartWork) error {
 	switch {
 	case work.Number < 1 || work.Number > fsm.MaxParts:
 		return fsm.InvalidField("parts", "number %d does not lie between 1 and %d", work.Number, fsm.MaxParts)

@@ -11,8 +11,8 @@ type SeenPart struct {
 }
 
 // change begins a change of the part. It returns nil if the part has another status or try by now.
-func (s *SeenPart) change(tx *fsm.Tx, status fsm.PartStatus) (*change, *fsm.Part) {
-	d := changeOpen(tx, s.Run)
+func (s *SeenPart) change(tx *fsm.Tx, status fsm.PartStatus) (*divisionEdit, *fsm.Part) {
+	d := editOpenDivision(tx, s.Run)
 	if d == nil || d.Session != s.Session {
 		return nil, nil
 	}
@@ -65,7 +65,7 @@ func (c *AssignPart) Apply(tx *fsm.Tx) (string, error) {
 }
 
 // enlist gives a node an order to work on parts. It returns nil if the node may not have one.
-func (c *change) enlist(node string) *fsm.Reader {
+func (c *divisionEdit) enlist(node string) *fsm.Reader {
 	full := node != c.Node && c.Helpers() >= c.Limit-1
 	if full || c.IsRefused(node) {
 		return nil

@@ -6,6 +6,9 @@ import (
 	"bcm/fsm"
 )
 
+// A divided run is split into parts; see [fsm.Division]. A reader is a node that works on parts. Its order
+// assigns it to the run, and it reports with the commands in this file.
+
 // ReaderOrder identifies a reader's order.
 type ReaderOrder struct {
 	ID      string `cbor:"id"` // see [fsm.Division.ReaderID]
@@ -23,8 +26,8 @@ func (o *ReaderOrder) find(d *fsm.Division) *fsm.Reader {
 	return nil
 }
 
-// IsOver reports whether a view shows that the order has ended. A view that is older than the order
-// doesn't.
+// IsOver reports whether a view shows that the order has ended. It returns false if the view is older
+// than the order.
 func (o *ReaderOrder) IsOver(v *fsm.View) bool {
 	d, ok := v.Divisions.Get(fsm.RunOfDivision(o.ID))
 	if !ok {
@@ -36,9 +39,10 @@ func (o *ReaderOrder) IsOver(v *fsm.View) bool {
 	})
 }
 
-// change begins a change if the order is current. Nodes may only report about their own orders.
-func (o *ReaderOrder) change(tx *fsm.Tx) (*change, *fsm.Reader, error) {
-	if d := changeOpen(tx, fsm.RunOfDivision(o.ID)); d != nil {
+// edit begins to change the division, if the order is current. Nodes may only report about their own
+// orders.
+func (o *ReaderOrder) edit(tx *fsm.Tx) (*divisionEdit, *fsm.Reader, error) {
+	if d := editOpenDivision(tx, fsm.RunOfDivision(o.ID)); d != nil {
 		r, by := o.find(d.Division), tx.AuthorNode()
 		if r != nil && (by == "" || by == r.Node) {
 			return d, r, nil
@@ -55,7 +59,7 @@ type StartReader struct {
 
 // Apply implements [fsm.Command].
 func (c *StartReader) Apply(tx *fsm.Tx) (string, error) {
-	d, r, err := c.change(tx)
+	d, r, err := c.edit(tx)
 	if err != nil {
 		return "", err
 	}
@@ -72,7 +76,7 @@ type StallReader struct {
 
 // Apply implements [fsm.Command].
 func (c *StallReader) Apply(tx *fsm.Tx) (string, error) {
-	d, r, err := c.change(tx)
+	d, r, err := c.edit(tx)
 	if err != nil {
 		return "", err
 	}
@@ -94,7 +98,7 @@ type EndReader struct {
 
 // Apply has no effect if the order has ended already.
 func (c *EndReader) Apply(tx *fsm.Tx) (string, error) {
-	d, r, _ := c.change(tx)
+	d, r, _ := c.edit(tx)
 	if r == nil || c.Fault == "" && len(r.Held) > 0 {
 		return fsm.RunOfDivision(c.ID), nil
 	}
@@ -114,9 +118,9 @@ func (c *EndReader) Apply(tx *fsm.Tx) (string, error) {
 	r.Lost = true
 	r.Reason = fault
 	if r.StalledAt != 0 {
-		d.refuse(r, fault) // it would hang in the next part too
+		d.excludeReader(r, fault) // it would hang in the next part too
 	} else {
-		d.blame(r, fault)
+		d.countFailure(r, fault)
 	}
 
 	return d.commit()
@@ -132,7 +136,7 @@ type FinishPart struct {
 
 // Apply has no effect if the reader no longer holds the part, as when it repeats the report.
 func (c *FinishPart) Apply(tx *fsm.Tx) (string, error) {
-	d, r, err := c.change(tx)
+	d, r, err := c.edit(tx)
 	if err != nil {
 		return "", err
 	}
@@ -156,16 +160,16 @@ func (c *FinishPart) Apply(tx *fsm.Tx) (string, error) {
 
 	switch result.End {
 	case fsm.EndComplete, fsm.EndStopped:
-		d.credit(r, p, result)
+		d.recordPartDone(r, p, result)
 		d.endPart(p, result)
-	case fsm.EndHopeless:
+	case fsm.EndPermanentFailure:
 		d.endPart(p, result)
 	case fsm.EndFailed:
 		d.failPart(p, result)
-		d.blame(r, result.Failure)
-	case fsm.EndOtherFiles:
+		d.countFailure(r, result.Failure)
+	case fsm.EndSourceMismatch:
 		d.requeue(p)
-		d.refuse(r, result.Failure)
+		d.excludeReader(r, result.Failure)
 	case fsm.EndReturned:
 		d.requeue(p)
 	default:
@@ -175,8 +179,8 @@ func (c *FinishPart) Apply(tx *fsm.Tx) (string, error) {
 	return d.commit()
 }
 
-// credit counts a part that a reader has done.
-func (c *change) credit(r *fsm.Reader, p *fsm.Part, result fsm.PartResult) {
+// recordPartDone counts a part that a reader has done.
+func (c *divisionEdit) recordPartDone(r *fsm.Reader, p *fsm.Part, result fsm.PartResult) {
 	r.Failures = 0
 	r.Parts++
 	r.Done.Add(result.Amount)

@@ -105,7 +105,7 @@ func TestOrderOfAReader(t *testing.T) {
 	}
 
 	env.Assign(2, "d3")
-	env.Finish(2, fsm.EndOtherFiles)
+	env.Finish(2, fsm.EndSourceMismatch)
 	if got := env.Order("d2", fsm.PartsOrder).Reading.Shares; got != 2 {
 		t.Errorf("after a reader was refused: got %d shares, want 2", got)
 	}

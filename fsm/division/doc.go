@@ -5,16 +5,23 @@ package division
 
 import "bcm/fsm"
 
-// The types.
 type (
-	Amount       = fsm.Amount
+	// Amount is [fsm.Amount].
+	Amount = fsm.Amount
+	// Coordination is [fsm.Coordination].
 	Coordination = fsm.Coordination
-	End          = fsm.PartEnd
-	EndedPart    = fsm.EndedPart
-	HeldPart     = fsm.HeldPart
-	Reading      = fsm.Reading
-	Result       = fsm.PartResult
-	Work         = fsm.PartWork
+	// End is [fsm.PartEnd].
+	End = fsm.PartEnd
+	// EndedPart is [fsm.EndedPart].
+	EndedPart = fsm.EndedPart
+	// HeldPart is [fsm.HeldPart].
+	HeldPart = fsm.HeldPart
+	// Reading is [fsm.Reading].
+	Reading = fsm.Reading
+	// Result is [fsm.PartResult].
+	Result = fsm.PartResult
+	// Work is [fsm.PartWork].
+	Work = fsm.PartWork
 )
 
 // Their values.
@@ -22,7 +29,7 @@ const (
 	Complete   = fsm.EndComplete
 	Stopped    = fsm.EndStopped
 	Failed     = fsm.EndFailed
-	Hopeless   = fsm.EndHopeless
-	OtherFiles = fsm.EndOtherFiles
+	Hopeless   = fsm.EndPermanentFailure
+	OtherFiles = fsm.EndSourceMismatch
 	Returned   = fsm.EndReturned
 )

@@ -5,11 +5,13 @@ package grid
 
 import "bcm/fsm"
 
-// The types.
 type (
+	// Addresses is [fsm.Addresses].
 	Addresses = fsm.Addresses
-	NewNode   = fsm.NewNode
-	Probe     = fsm.AddressProbe
+	// NewNode is [fsm.NewNode].
+	NewNode = fsm.NewNode
+	// Probe is [fsm.AddressProbe].
+	Probe = fsm.AddressProbe
 )
 
 // Their values.

@@ -148,7 +148,7 @@ func init() {
 
 		env.Finish(4, fsm.EndReturned)
 		env.Finish(1, fsm.EndComplete)
-		env.Finish(3, fsm.EndOtherFiles)
+		env.Finish(3, fsm.EndSourceMismatch)
 		env.MustApply("node:d2", &command.StallReader{
 			ReaderOrder: env.ReaderOrder("d2"),
 			Cause:       "/srv does not respond",

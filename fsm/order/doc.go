@@ -5,11 +5,13 @@ package order
 
 import "bcm/fsm"
 
-// The types.
 type (
+	// VolumeAccess is [fsm.VolumeAccess].
 	VolumeAccess = fsm.VolumeAccess
-	KnownBackup  = fsm.KnownBackup
-	BackupState  = fsm.BackupState
+	// KnownBackup is [fsm.KnownBackup].
+	KnownBackup = fsm.KnownBackup
+	// BackupState is [fsm.BackupState].
+	BackupState = fsm.BackupState
 )
 
 // Their values.

@@ -66,7 +66,7 @@ func (s *Store) verifiedObjects(ctx context.Context, ns, name string) ([]index.O
 		if o.Lost == "" {
 			_, err = s.worker.VerifyLocked(ctx, o)
 		} else {
-			_, err = s.worker.RecoverLocked(ctx, o)
+			_, err = s.worker.RecoverHoldingName(ctx, o)
 		}
 
 		if err != nil && !errors.Is(err, blob.ErrMissing) {

@@ -82,11 +82,11 @@ func (s *Store) setIndexAside() error { return os.Rename(s.indexPath(), s.indexP
 
 // Names of the values that the store keeps in the index.
 const (
-	identityValue = "store"
-	checkValue    = "check"
-	locksValue    = "locks"
-	useValue      = "use"
-	caughtUpValue = "caught-up"
+	identityValue    = "store"
+	checkValue       = "check"
+	locksValue       = "locks"
+	useValue         = "use"
+	indexSyncedValue = "caught-up"
 )
 
 // loadState reads the values that an earlier process has left in the index.
@@ -99,7 +99,7 @@ func (s *Store) loadState() error {
 	_, errIdentity := s.index.Value(identityValue, &s.identity)
 	_, errCheck := s.index.Value(checkValue, &checked)
 	_, errUse := s.index.Value(useValue, &s.meter)
-	_, errElection := s.index.Value(caughtUpValue, &election)
+	_, errElection := s.index.Value(indexSyncedValue, &election)
 
 	s.lastCheck.Store(&checked)
 	s.client.SetCapabilities(checked.Capabilities)
@@ -107,7 +107,7 @@ func (s *Store) loadState() error {
 		election = savedFence{}
 	}
 
-	s.caughtUp.Store(election.fence())
+	s.indexSynced.Store(election.fence())
 
 	return errors.Join(errIdentity, errCheck, errUse, errElection)
 }

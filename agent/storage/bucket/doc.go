@@ -5,7 +5,7 @@
 // These objects lie below the configured prefix:
 //
 //	store                     version of the format, and the ids of the store and its cluster
-//	owner                     fence of the node that may change the bucket; see owner.go
+//	owner                     fence of the node that may change the bucket; see ownerguard.go
 //	blobs/{namespace}/{blob}  the plain bytes of a blob; time and checksums are user metadata
 //	index/…                   the index snapshot; see package maintenance
 //	check/…                   test objects; see package check

@@ -94,7 +94,7 @@ func (o *ownerGuard) read(ctx context.Context, own fsm.Fence) (found claim, curr
 	return found, current, nil
 }
 
-// judgeRival returns an error if this node has to yield to a greater fence; owner.go has the
+// judgeRival returns an error if this node has to yield to a greater fence; ownerguard.go has the
 // rules.
 func (o *ownerGuard) judgeRival(rival claim, own fsm.Fence, age time.Duration, confirmedAt time.Time) error {
 	if o.rivalSeenAt.IsZero() {

@@ -72,8 +72,8 @@ type Store struct {
 	transfers sync.WaitGroup
 	downloads singleflight.Group // by key and version
 
-	lastCheck atomic.Pointer[checkResult]
-	caughtUp  atomic.Pointer[fsm.Fence] // the election for which the index was compared with the bucket
+	lastCheck   atomic.Pointer[checkResult]
+	indexSynced atomic.Pointer[fsm.Fence] // the election for which the index was compared with the bucket
 
 	mu          sync.Mutex
 	commitLocks map[string]*sync.RWMutex // by namespace

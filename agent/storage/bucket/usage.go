@@ -147,7 +147,7 @@ func (s *Store) Capacity() (fsm.Capacity, error) {
 // same data on a second node for old copies.
 func (s *Store) Reports(wanted func(fsm.UsageReport) bool) (all []fsm.UsageReport) {
 	election, elected := s.owner.Election()
-	if !elected || election != *s.caughtUp.Load() {
+	if !elected || election != *s.indexSynced.Load() {
 		return nil
 	}
 
@@ -178,7 +178,7 @@ func (s *Store) usageReport(ns string) fsm.UsageReport {
 	}
 
 	if t.Deleted > 0 {
-		locked, until := s.worker.Locked(ns)
+		locked, until := s.worker.LockedDeletedBytes(ns)
 		r.Bucket.Locked, r.Bucket.LockedUntil = locked, table.At(until)
 	}
 

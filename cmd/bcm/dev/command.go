@@ -88,7 +88,7 @@ func (o options) validate() error {
 	case !inRange(o.backupManagers, 50), !inRange(o.storages, 50), !inRange(o.sesam, 200):
 		return errors.New("--backup-managers and --storages must be between 0 and 50, --sesam between 0 and 200")
 	case o.apiPort < 0 || o.apiPort+10*o.managers > 65535:
-		return fmt.Errorf("--api-port %d is too high: the last manager's port would exceed 65535", o.apiPort)
+		return fmt.Errorf("--api-port %d: the ports of all managers must be between 0 and 65535", o.apiPort)
 	}
 
 	return nil

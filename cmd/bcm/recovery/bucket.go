@@ -125,7 +125,7 @@ func (s *bucketSearch) open(ctx context.Context, version s3.Object) (*openedKit,
 	}
 
 	name := strings.TrimPrefix(version.Key, copiesPrefix)
-	download := &keptDownload{ReadCloser: body}
+	download := &recordingReader{ReadCloser: body}
 	contents, err := verifyKit(name, download, s.unlock)
 
 	switch {
@@ -181,16 +181,16 @@ func (s *bucketSearch) failure() error {
 		"The newest one: %w", s.client.Location(), s.skipped[0])
 }
 
-// keptDownload keeps the bytes that were read, and the error of the transfer, which a reader of
+// recordingReader keeps the bytes that were read, and the error of the transfer, which a reader of
 // kits would report as damage.
-type keptDownload struct {
+type recordingReader struct {
 	io.ReadCloser
 	data bytes.Buffer
 	err  error
 }
 
 // Read implements [io.Reader].
-func (d *keptDownload) Read(p []byte) (int, error) {
+func (d *recordingReader) Read(p []byte) (int, error) {
 	n, err := d.ReadCloser.Read(p)
 	d.data.Write(p[:n])
 

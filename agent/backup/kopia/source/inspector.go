@@ -23,7 +23,7 @@ const maxParallelLookups = 32
 type OpenPath struct {
 	Name     string // in the snapshot; "." if it is the root
 	Path     string // on this host
-	Dir      int    // the open folder itself, or the folder of a file
+	Dir      int    // descriptor of the folder, or of a file's parent
 	DiskName string // relative to Dir
 
 	Device, Inode uint64
@@ -100,7 +100,7 @@ func (ins *Inspector) locate(at string) (dir int, inside string, err error) {
 	return -1, "", unix.ENOENT
 }
 
-// Stat returns the state of an entry, past the caches of a network mount. extraFields selects fields beyond
+// Stat returns the state of an entry, bypassing the caches of a network mount. extraFields selects fields beyond
 // the basic ones.
 func (ins *Inspector) Stat(at string, extraFields int) (st unix.Statx_t, err error) {
 	dir, inside, err := ins.locate(at)
@@ -151,7 +151,7 @@ func openBelow(dir int, inside string, flags int) (int, error) {
 	if err != nil {
 		return -1, err
 	}
-	defer func() { _ = unix.Close(next) }() // it was only searched
+	defer func() { _ = unix.Close(next) }() // nothing was written
 
 	return openBelow(next, rest, flags)
 }

@@ -15,12 +15,12 @@ import (
 // firstRetry is the time after a loss at which the bucket is asked again.
 const firstRetry = 2 * time.Second
 
-// doubts remembers which namespaces may differ from the index.
+// doubts remembers the namespaces for which the index may be wrong, until they are compared with the bucket.
 type doubts struct {
-	mu         sync.Mutex
-	raisedAt   time.Time            // of the last sign that the bucket was emptied
-	comparedAt map[string]time.Time // start of the last comparison, by namespace; "" for the whole bucket
-	lostAt     map[string]time.Time // of the last loss, for the namespaces with lost blobs
+	mu               sync.Mutex
+	suspectedEmptyAt time.Time            // of the last sign that the bucket was emptied
+	comparedAt       map[string]time.Time // start of the last comparison, by namespace; "" for the whole bucket
+	lostAt           map[string]time.Time // of the last loss, for the namespaces with lost blobs
 }
 
 // SuspectEmptied takes note of a sign that the bucket was emptied. Each namespace is compared before it is
@@ -29,7 +29,7 @@ func (w *Worker) SuspectEmptied() {
 	w.doubts.mu.Lock()
 	defer w.doubts.mu.Unlock()
 
-	w.doubts.raisedAt = time.Now()
+	w.doubts.suspectedEmptyAt = time.Now()
 }
 
 func (d *doubts) noteLoss(ns string) {
@@ -54,7 +54,7 @@ func (d *doubts) isDoubted(ns string) bool {
 
 	compared := d.lastComparison(ns)
 
-	return d.raisedAt.After(compared) || d.lostAt[ns].After(compared)
+	return d.suspectedEmptyAt.After(compared) || d.lostAt[ns].After(compared)
 }
 
 // lastComparison returns when the last comparison of a namespace began. The caller holds the lock.
@@ -66,22 +66,22 @@ func (d *doubts) lastComparison(ns string) time.Time {
 	return d.comparedAt[""]
 }
 
-// Confirm makes sure that the index can answer a listing of a namespace. It compares the two if there
-// is a doubt, or if the namespace has lost blobs and fits into one request.
+// Confirm makes sure that the index can answer a listing of a namespace. It compares the index with the
+// bucket if there is a doubt, or if the namespace has lost blobs and fits into one request.
 //
-// With proof, the caller relies on the blobs being in the bucket. That costs one request: a small
-// namespace is compared, and a large one only if its sample is gone.
-func (w *Worker) Confirm(ctx context.Context, ns string, proof bool) error {
+// If mustExist is set, it always asks the bucket, with one request. It compares a small namespace in
+// full, and a large one only if one of its oldest blobs is missing or changed.
+func (w *Worker) Confirm(ctx context.Context, ns string, mustExist bool) error {
 	totals := w.index.Totals(ns)
 	count := totals.Blobs + totals.Deleted + totals.Lost
-	proof = proof && w.mayChange()
+	mustExist = mustExist && w.mayChange()
 	ctx = s3.WithAccount(ctx, ns)
 
 	switch {
 	case count == 0:
 		return nil
-	case w.doubts.isDoubted(ns), count < objectsPerPage && (proof || totals.Lost > 0):
-	case !proof:
+	case w.doubts.isDoubted(ns), count < objectsPerPage && (mustExist || totals.Lost > 0):
+	case !mustExist:
 		return nil
 	default:
 		intact, err := w.hasSample(ctx, ns)
@@ -119,15 +119,15 @@ func (w *Worker) hasSample(ctx context.Context, ns string) (bool, error) {
 
 func (w *Worker) compareNamespace(ctx context.Context, ns string) error {
 	// Only the owner can tell tampering from the work of another owner.
-	follows := !w.mayChange()
+	notOwner := !w.mayChange()
 	c := &comparison{worker: w, namespace: ns}
-	c.catchUp, c.readOnly = follows, follows
+	c.catchUp, c.readOnly = notOwner, notOwner
 
 	return c.run(ctx)
 }
 
-// retryLost compares the namespaces with lost blobs, because a bucket may deny for a while that it has
-// an object. The pauses grow with the age of the loss.
+// retryLost compares the namespaces with lost blobs, because a bucket may wrongly report an object
+// as missing for a while. The pauses grow with the age of the loss.
 func (w *Worker) retryLost(ctx context.Context) (err error) {
 	for _, ns := range w.dueRetries() {
 		err = errors.Join(err, w.compareNamespace(s3.WithAccount(ctx, ns), ns))
@@ -154,7 +154,7 @@ func (w *Worker) dueRetries() (due []string) {
 	return due
 }
 
-// Recover asks the bucket again for a blob that it has denied or refused, because somebody needs it.
+// Recover asks the bucket again for a lost blob that may reappear, because somebody needs it.
 // It returns the blob as the index has it afterwards.
 func (w *Worker) Recover(ctx context.Context, o index.Object) (index.Object, error) {
 	if !mayReappear(o) {
@@ -162,15 +162,15 @@ func (w *Worker) Recover(ctx context.Context, o index.Object) (index.Object, err
 	}
 
 	err := w.update(ctx, o, func(current index.Object) (err error) {
-		o, err = w.RecoverLocked(ctx, current)
+		o, err = w.RecoverHoldingName(ctx, current)
 		return err
 	})
 
 	return o, err
 }
 
-// RecoverLocked is like [Worker.Recover], for callers that hold the lock of the name.
-func (w *Worker) RecoverLocked(ctx context.Context, o index.Object) (index.Object, error) {
+// RecoverHoldingName is like [Worker.Recover], for callers that hold the mutex of the blob's name.
+func (w *Worker) RecoverHoldingName(ctx context.Context, o index.Object) (index.Object, error) {
 	switch {
 	case !mayReappear(o):
 		return o, nil
@@ -186,8 +186,8 @@ func (w *Worker) RecoverLocked(ctx context.Context, o index.Object) (index.Objec
 	return w.record(ctx, o, result)
 }
 
-// mayReappear reports whether a blob is lost only because the bucket has denied or refused it. A later
-// request may succeed.
+// mayReappear reports whether a blob is lost only because the bucket has reported it as missing, or
+// hasn't returned its metadata. A later request may succeed.
 func mayReappear(o index.Object) bool {
 	return !o.IsDeleted() && (o.Lost == missing || o.IsUndescribed())
 }

@@ -18,17 +18,17 @@ const allRemovals = 0
 // errRefused is returned if the bucket keeps an object although no lock is known to protect it.
 var errRefused = errors.New("the bucket refused to remove an object")
 
-// removal is what the passes of the removal remember.
+// removal is the state of the job that removes the objects of deleted blobs from the bucket.
 type removal struct {
 	pass sync.Mutex // held during a pass
 
 	mu        sync.Mutex
 	postponed map[uint64]time.Time // by fingerprint of the object
-	waiting   map[string]waitingSpace
+	locked    map[string]lockedSpace
 }
 
-// waitingSpace is the space that the deleted blobs of a namespace take until their locks end.
-type waitingSpace struct {
+// lockedSpace is the space that the deleted blobs of a namespace take until their locks end.
+type lockedSpace struct {
 	bytes int64
 	until time.Time
 
@@ -130,7 +130,7 @@ func (w *Worker) remove(ctx context.Context, o index.Object) (gone bool, err err
 		return true, w.index.Remove(o)
 	}
 	if isTemporary(ctx, err) {
-		return false, errors.Join(err, w.retireAfterUnansweredRemoval(o))
+		return false, errors.Join(err, w.forbidRevival(o))
 	}
 
 	lock, readErr := w.client.GetLock(ctx, o.Key(), w.versionID(o))
@@ -148,8 +148,9 @@ func (w *Worker) remove(ctx context.Context, o index.Object) (gone bool, err err
 	return false, errors.Join(errRefused, err)
 }
 
-// removeMissing forgets a blob that was given up as missing. The bucket may have been wrong, so no
-// deletion is sent: if the object is still there, the blob returns. The caller holds the lock of the name.
+// removeMissing drops the index entry of a missing blob that was given up. It sends no DELETE, because
+// the bucket may have been wrong. If the object turns out to be intact, the blob is in use again. The
+// caller holds the mutex of the name.
 func (w *Worker) removeMissing(ctx context.Context, o index.Object) (gone bool, err error) {
 	listed, err := w.IsListed(ctx, o)
 	if err != nil {
@@ -171,7 +172,7 @@ func (w *Worker) removeMissing(ctx context.Context, o index.Object) (gone bool, 
 	case err != nil:
 		return false, err
 	case taken || result.damage != "":
-		o.Lost = surplus
+		o.Lost = surplus // it can't be used, so a later pass removes it
 	default:
 		o.Lost, o.Deleted = "", time.Time{}
 		o.Discarded = false
@@ -180,9 +181,9 @@ func (w *Worker) removeMissing(ctx context.Context, o index.Object) (gone bool, 
 	return false, w.index.Put(o)
 }
 
-// retireAfterUnansweredRemoval keeps an object from being revived, because the bucket may still carry
-// out the request to remove it.
-func (w *Worker) retireAfterUnansweredRemoval(o index.Object) error {
+// forbidRevival prevents the reuse of an object after a DELETE without an answer, which may still take
+// effect.
+func (w *Worker) forbidRevival(o index.Object) error {
 	if o.Lost != "" {
 		return nil
 	}
@@ -192,13 +193,13 @@ func (w *Worker) retireAfterUnansweredRemoval(o index.Object) error {
 	return w.index.Put(o)
 }
 
-// Locked returns the bytes of the deleted blobs of a namespace that wait for the end of their lock, and
+// LockedDeletedBytes returns the bytes of a namespace's deleted blobs that are still locked, and
 // when the last of these locks ends.
-func (w *Worker) Locked(ns string) (bytes int64, until time.Time) {
+func (w *Worker) LockedDeletedBytes(ns string) (bytes int64, until time.Time) {
 	now, totals := w.client.Now(), w.index.Totals(ns)
 
 	w.removal.mu.Lock()
-	space := w.removal.waiting[ns]
+	space := w.removal.locked[ns]
 	w.removal.mu.Unlock()
 
 	unchanged := space.totals.Deleted == totals.Deleted && space.totals.DeletedBytes == totals.DeletedBytes
@@ -206,7 +207,7 @@ func (w *Worker) Locked(ns string) (bytes int64, until time.Time) {
 		return space.bytes, space.until
 	}
 
-	space = waitingSpace{totals: totals, validUntil: now.Add(w.fractionOfLockPeriod(60, 0, 5*time.Minute))}
+	space = lockedSpace{totals: totals, validUntil: now.Add(w.fractionOfLockPeriod(60, 0, 5*time.Minute))}
 	for o, err := range w.index.Deleted(ns) {
 		if err != nil { // the removal reports a damaged index
 			break
@@ -224,11 +225,11 @@ func (w *Worker) Locked(ns string) (bytes int64, until time.Time) {
 	w.removal.mu.Lock()
 	defer w.removal.mu.Unlock()
 
-	if w.removal.waiting == nil {
-		w.removal.waiting = map[string]waitingSpace{}
+	if w.removal.locked == nil {
+		w.removal.locked = map[string]lockedSpace{}
 	}
 
-	w.removal.waiting[ns] = space
+	w.removal.locked[ns] = space
 
 	return space.bytes, space.until
 }

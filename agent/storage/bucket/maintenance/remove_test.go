@@ -60,7 +60,7 @@ func TestSpaceThatWaitsForLocks(t *testing.T) {
 		size := int64(len(contentOf("p1")))
 		want := func(wantBytes int64, wantUntil time.Time) {
 			t.Helper()
-			bytes, until := n.Locked(ns)
+			bytes, until := n.LockedDeletedBytes(ns)
 			if bytes != wantBytes || !until.Equal(wantUntil) {
 				t.Errorf("got %d bytes until %v, want %d until %v", bytes, until, wantBytes, wantUntil)
 			}
@@ -90,7 +90,7 @@ func TestRemovalLearnsOfLongerLock(t *testing.T) {
 
 		time.Sleep(2*period - time.Minute)
 		wantRequests(t, b, deleteRequest, blobs, 1)
-		if _, got := n.Locked(ns); !got.Equal(longer.Until) {
+		if _, got := n.LockedDeletedBytes(ns); !got.Equal(longer.Until) {
 			t.Errorf("locked until: got %v, want %v", got, longer.Until)
 		}
 

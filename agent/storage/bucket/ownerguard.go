@@ -178,12 +178,12 @@ func (o *ownerGuard) check() (changed <-chan struct{}, err error) {
 	return o.changed, err
 }
 
-// Wait waits until [ownerGuard.Check] succeeds or ctx ends. It also returns if isUnnecessary reports
+// Wait waits until [ownerGuard.Check] succeeds or ctx ends. It also returns if done reports
 // true, which it calls after each attempt to take over.
-func (o *ownerGuard) Wait(ctx context.Context, isUnnecessary func() bool) {
+func (o *ownerGuard) Wait(ctx context.Context, done func() bool) {
 	for {
 		changed, err := o.check()
-		if err == nil || isUnnecessary() {
+		if err == nil || done() {
 			return
 		}
 

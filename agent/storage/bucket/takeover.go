@@ -9,13 +9,17 @@ import (
 	"bcm/fsm"
 )
 
+// The cluster elects the owner of a bucket, and a fence identifies that election. Before a new owner
+// serves blobs, it brings its index up to date with what earlier owners have stored. Store.indexSynced is
+// the election for which it has done that.
+
 // maxSkew is the difference between the clocks at which a bucket refuses all requests.
 const maxSkew = 15 * time.Minute
 
 var errReadOnly = errors.New("storage.bucket.read_only is set, so the storage only serves restores; " +
 	"remove the setting unless this is a test of the recovery")
 
-// savedFence is a fence in the index.
+// savedFence is the form in which the index stores a fence.
 type savedFence struct {
 	Epoch uint64 `json:"epoch"`
 	Index uint64 `json:"index"`
@@ -41,12 +45,12 @@ func (s *Store) beforeClaim(ctx context.Context, election fsm.Fence) error {
 
 	// The keys may be unable to write the fence, or a forged one may be in the way. Restores must work
 	// anyway, and must see all that other owners have stored.
-	mayFail := s.opt.S3.ReadOnly || len(s.lastCheck.Load().Problems) > 0 || s.owner.Failure() != nil
-	if mayFail && *s.caughtUp.Load() != election {
+	claimMayFail := s.opt.S3.ReadOnly || len(s.lastCheck.Load().Problems) > 0 || s.owner.Failure() != nil
+	if claimMayFail && *s.indexSynced.Load() != election {
 		if err := s.worker.Rebuild(ctx); err != nil {
 			return err
 		}
-		if err := s.setCaughtUp(election); err != nil {
+		if err := s.markIndexSynced(election); err != nil {
 			return err
 		}
 	}
@@ -66,22 +70,22 @@ func (s *Store) takeOver(ctx context.Context, election fsm.Fence) error {
 
 	s.sampleUse()
 
-	return s.setCaughtUp(election)
+	return s.markIndexSynced(election)
 }
 
-func (s *Store) setCaughtUp(election fsm.Fence) error {
-	if *s.caughtUp.Swap(&election) == election {
+func (s *Store) markIndexSynced(election fsm.Fence) error {
+	if *s.indexSynced.Swap(&election) == election {
 		return nil
 	}
 
-	return s.index.SetValue(caughtUpValue, savedFence{Epoch: election.Epoch, Index: election.Index})
+	return s.index.SetValue(indexSyncedValue, savedFence{Epoch: election.Epoch, Index: election.Index})
 }
 
 // waitReadable waits until the index has what other owners stored before this node's election.
 func (s *Store) waitReadable() error {
 	isCurrent := func() bool {
 		election, elected := s.owner.Election()
-		return !elected || election == *s.caughtUp.Load()
+		return !elected || election == *s.indexSynced.Load()
 	}
 	if isCurrent() {
 		return nil
@@ -107,12 +111,12 @@ func (s *Store) waitOwner() error {
 	return s.checkOwner()
 }
 
-// wait waits a little until the node is the owner, or needn't be.
-func (s *Store) wait(isUnnecessary func() bool) {
+// wait waits until the node owns the bucket, done returns true, or a quarter of the patience has passed.
+func (s *Store) wait(done func() bool) {
 	ctx, cancel := context.WithTimeout(s.lifetime, s.opt.Patience/4)
 	defer cancel()
 
-	s.owner.Wait(ctx, isUnnecessary)
+	s.owner.Wait(ctx, done)
 }
 
 // checkOwner returns an error unless the node may store and delete blobs now.
@@ -128,7 +132,7 @@ func (s *Store) checkOwner() error {
 		return s.tryAgain("%w", err)
 	}
 
-	// Deletions and countdowns send no request that the bucket could refuse.
+	// Deletions and countdowns only change the index, so the bucket can't notice a wrong clock for them.
 	if skew := s.client.Skew(); skew.Abs() > maxSkew {
 		return s.refuse("its clock and that of the storage node differ by %v; set the node's clock",
 			skew.Abs().Round(time.Second))
