@@ -164,10 +164,14 @@ func TestSystemd(t *testing.T) {
 				"journalctl -u bcm-manager -u bcm-agent | grep -c 'configuration reloaded'",
 			want: "2\n",
 		},
-		{"crash", `for unit in bcm-manager bcm-agent; do
+		{
+			name: "crash",
+			commands: `for unit in bcm-manager bcm-agent; do
 	kill -QUIT $(systemctl show -P MainPID $unit)
 	until [ "$(systemctl show -P NRestarts -P ActiveState $unit | xargs)" = "1 active" ]; do sleep 0.1; done
-done`, ""},
+done`,
+			want: "",
+		},
 		{
 			name: "port below 1024",
 			commands: useDropIn("bcm-manager", "low-ports") +
@@ -178,26 +182,38 @@ systemctl restart bcm-manager`,
 			want: "",
 		},
 		{
-			"commands",
-			`useradd --create-home eva
+			name: "commands",
+			commands: `useradd --create-home eva
 bcm backup files $(bcm backup run --client host-1 --shell 'id -un; echo ~' --file who \
   --command-user eva --wait --quiet) /who --get -`,
-			"eva\n/home/eva\n",
+			want: "eva\n/home/eva\n",
 		},
-		{"agent without commands", useDropIn("bcm-agent", "no-commands") + `systemctl restart bcm-agent
+		{
+			name: "agent without commands",
+			commands: useDropIn("bcm-agent", "no-commands") + `systemctl restart bcm-agent
 echo private >/home/eva/file; chmod 0 /home/eva/file; chown eva: /home/eva/file
 backup=$(bcm backup run --client host-1 --path /home --wait --quiet)
 rm /home/eva/file
 bcm backup restore $backup --origin --path /home/eva/file >/dev/null 2>&1
-stat -c '%U %a' /home/eva/file; cat /home/eva/file`, "eva 0\nprivate\n"},
-		{"refused configuration", `echo 'nonsense: 1' >>/etc/bcm/agent.yaml
+stat -c '%U %a' /home/eva/file; cat /home/eva/file`,
+			want: "eva 0\nprivate\n",
+		},
+		{
+			name: "refused configuration",
+			commands: `echo 'nonsense: 1' >>/etc/bcm/agent.yaml
 ! systemctl restart bcm-agent 2>/dev/null
 systemctl is-failed bcm-agent
 journalctl --sync; journalctl -u bcm-agent -p err -o cat | grep -o 'unknown key "nonsense"'
-sed -i /nonsense/d /etc/bcm/agent.yaml`, "failed\nunknown key \"nonsense\"\n"},
-		{"refused join token", `rm -r /var/lib/bcm-agent/*
+sed -i /nonsense/d /etc/bcm/agent.yaml`,
+			want: "failed\nunknown key \"nonsense\"\n",
+		},
+		{
+			name: "refused join token",
+			commands: `rm -r /var/lib/bcm-agent/*
 ! systemctl restart bcm-agent 2>/dev/null
-systemctl is-failed bcm-agent`, "failed\n"},
+systemctl is-failed bcm-agent`,
+			want: "failed\n",
+		},
 		{
 			name: "storage without rights, upgraded while it waits for the manager",
 			commands: useDropIn("bcm-agent", "storage-only") +

@@ -30,24 +30,40 @@ func TestFilesOfNewerVersions(t *testing.T) {
 		content string // with fields that this version does not know
 		rewrite func() error
 	}{
-		{datadir.SecretsFile, `{"format": 1, "cluster_key": "AA==", "gossip_keys": [], "later": "kept"}`, func() error {
-			s, err := datadir.LoadSecrets(dir)
-			s.Seeds = []string{"host:1"}
-			return errors.Join(err, s.Save(dir))
-		}},
-		{service.EndpointsFile, endpoints, func() error {
-			return service.Endpoints{API: service.Endpoint{Listen: "127.0.0.1:7443"}, PID: 2}.Save(dir)
-		}},
-		{"state.json", `{"format": 1, "members": [{"name": "manager-1", "pid": 1, "later": "kept"}]}`, func() error {
-			s, err := dev.LoadState(dir)
-			if err == nil {
-				s.Nodes[0].PID = 2
-			}
-			return errors.Join(err, s.Save(dir))
-		}},
-		{dev.FileName, `{"format": 1, "managers": [{"name": "manager-1", "pid": 1, "later": "kept"}]}`, func() error {
-			return dev.PublishPIDs(dir, dev.State{Nodes: []*dev.Node{{Name: "manager-1", PID: 2}}})
-		}},
+		{
+			name:    datadir.SecretsFile,
+			content: `{"format": 1, "cluster_key": "AA==", "gossip_keys": [], "later": "kept"}`,
+			rewrite: func() error {
+				s, err := datadir.LoadSecrets(dir)
+				s.Seeds = []string{"host:1"}
+				return errors.Join(err, s.Save(dir))
+			},
+		},
+		{
+			name:    service.EndpointsFile,
+			content: endpoints,
+			rewrite: func() error {
+				return service.Endpoints{API: service.Endpoint{Listen: "127.0.0.1:7443"}, PID: 2}.Save(dir)
+			},
+		},
+		{
+			name:    "state.json",
+			content: `{"format": 1, "members": [{"name": "manager-1", "pid": 1, "later": "kept"}]}`,
+			rewrite: func() error {
+				s, err := dev.LoadState(dir)
+				if err == nil {
+					s.Nodes[0].PID = 2
+				}
+				return errors.Join(err, s.Save(dir))
+			},
+		},
+		{
+			name:    dev.FileName,
+			content: `{"format": 1, "managers": [{"name": "manager-1", "pid": 1, "later": "kept"}]}`,
+			rewrite: func() error {
+				return dev.PublishPIDs(dir, dev.State{Nodes: []*dev.Node{{Name: "manager-1", PID: 2}}})
+			},
+		},
 		{
 			name:    filepath.Join(datadir.IdentityDir, "node.json"),
 			content: `{"format": 1, "id": "n", "name": "old", "later": "kept"}`,
@@ -59,10 +75,14 @@ func TestFilesOfNewerVersions(t *testing.T) {
 				return err
 			},
 		},
-		{"cluster.json", `{"format": 1, "cluster": "c", "id": "i", "name": "n", "later": "kept"}`, func() error {
-			_, err := raftstore.Load(dir)
-			return err
-		}},
+		{
+			name:    "cluster.json",
+			content: `{"format": 1, "cluster": "c", "id": "i", "name": "n", "later": "kept"}`,
+			rewrite: func() error {
+				_, err := raftstore.Load(dir)
+				return err
+			},
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			path := bcmtest.WriteFile(t, filepath.Join(dir, c.name), c.content)

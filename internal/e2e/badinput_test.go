@@ -67,14 +67,38 @@ func TestInvalidInput(t *testing.T) {
 		code     int
 		wantText []string
 	}{
-		"command":           {[]string{"manger"}, 2, []string{`"manger"`, "did you mean manager?"}},
-		"help of none":      {[]string{"help", "node", "lst"}, 2, []string{`"node lst"`, "bcm node --help"}},
-		"completion":        {[]string{"completion", "bahs"}, 2, []string{`"bahs"`, "did you mean bash?"}},
-		"flag":              {[]string{"manager", "--data-dri", dir}, 2, []string{"--data-dri", "--data-dir"}},
-		"flag of the other": {[]string{"agent", "--bootstrap-expect", "3"}, 2, []string{"--bootstrap-expect"}},
-		"value":             {[]string{"agent", "--slots", "many"}, 2, []string{"many", "--slots"}},
-		"argument":          {[]string{"manager", "start"}, 2, []string{"start"}},
-		"dev argument":      {[]string{"dev", "begin"}, 2, []string{"begin"}},
+		"command": {
+			args:     []string{"manger"},
+			code:     2,
+			wantText: []string{`"manger"`, "did you mean manager?"},
+		},
+		"help of none": {
+			args:     []string{"help", "node", "lst"},
+			code:     2,
+			wantText: []string{`"node lst"`, "bcm node --help"},
+		},
+		"completion": {
+			args:     []string{"completion", "bahs"},
+			code:     2,
+			wantText: []string{`"bahs"`, "did you mean bash?"},
+		},
+		"flag": {
+			args:     []string{"manager", "--data-dri", dir},
+			code:     2,
+			wantText: []string{"--data-dri", "--data-dir"},
+		},
+		"flag of the other": {
+			args:     []string{"agent", "--bootstrap-expect", "3"},
+			code:     2,
+			wantText: []string{"--bootstrap-expect"},
+		},
+		"value": {
+			args:     []string{"agent", "--slots", "many"},
+			code:     2,
+			wantText: []string{"many", "--slots"},
+		},
+		"argument":     {args: []string{"manager", "start"}, code: 2, wantText: []string{"start"}},
+		"dev argument": {args: []string{"dev", "begin"}, code: 2, wantText: []string{"begin"}},
 		"key": {
 			args: []string{
 				"manager",
@@ -121,13 +145,17 @@ func TestInvalidInput(t *testing.T) {
 			code:     2,
 			wantText: []string{"none.yml"},
 		},
-		"log level": {[]string{"agent", "--log-level", "loud"}, 2, []string{"loud", "debug"}},
+		"log level": {args: []string{"agent", "--log-level", "loud"}, code: 2, wantText: []string{"loud", "debug"}},
 		"even managers": {
 			args:     []string{"manager", "--data-dir", dir, "--bootstrap-expect", "2"},
 			code:     2,
 			wantText: []string{"2 managers", "3"},
 		},
-		"no beginning": {[]string{"manager", "--data-dir", dir}, 2, []string{"--bootstrap-expect", "--join"}},
+		"no beginning": {
+			args:     []string{"manager", "--data-dir", dir},
+			code:     2,
+			wantText: []string{"--bootstrap-expect", "--join"},
+		},
 		"role": {
 			args:     []string{"agent", "--data-dir", dir, "--roles", "storage"},
 			code:     2,
@@ -143,8 +171,11 @@ func TestInvalidInput(t *testing.T) {
 			code:     2,
 			wantText: []string{"bcm token create"},
 		},
-		"half a token": {[]string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", token[:40]}, 2,
-			[]string{"not a join token", "copied whole"}},
+		"half a token": {
+			args:     []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", token[:40]},
+			code:     2,
+			wantText: []string{"not a join token", "copied whole"},
+		},
 		"no address": {
 			args:     []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", token},
 			code:     2,
@@ -160,14 +191,22 @@ func TestInvalidInput(t *testing.T) {
 			code:     2,
 			wantText: []string{"nonsense"},
 		},
-		"dev managers": {[]string{"dev", "--managers", "2", "--data-dir", dir}, 2, []string{"--managers 2", "3"}},
+		"dev managers": {
+			args:     []string{"dev", "--managers", "2", "--data-dir", dir},
+			code:     2,
+			wantText: []string{"--managers 2", "3"},
+		},
 		"dev host": {
 			args:     []string{"dev", "--host", "0.0.0.0", "--data-dir", dir},
 			code:     2,
 			wantText: []string{"--host 0.0.0.0", "loopback"},
 		},
-		"dev member": {[]string{"dev", "restart", "--data-dir", dir}, 2, []string{"NAME"}},
-		"no grid":    {[]string{"dev", "restart", "manager-1", "--data-dir", dir}, 1, []string{"no grid", dir}},
+		"dev member": {args: []string{"dev", "restart", "--data-dir", dir}, code: 2, wantText: []string{"NAME"}},
+		"no grid": {
+			args:     []string{"dev", "restart", "manager-1", "--data-dir", dir},
+			code:     1,
+			wantText: []string{"no grid", dir},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, out := runToExit(t, c.args...)
@@ -254,7 +293,7 @@ func TestForeignDirectories(t *testing.T) {
 			args:     []string{"agent", "--roles", "backup-manager"},
 			wantText: []string{"bcm manager", "another directory"},
 		},
-		"newer identity": {newer, []string{"agent"}, []string{"newer version", "format 99"}},
+		"newer identity": {dir: newer, args: []string{"agent"}, wantText: []string{"newer version", "format 99"}},
 		"newer member": {
 			dir:      newerMetadata,
 			args:     append([]string{"manager"}, anyPorts()...),

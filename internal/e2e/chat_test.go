@@ -47,9 +47,19 @@ var chatServices = map[string]chatService{
 		pause:   time.Second,
 		success: "ok",
 	},
-	"discord.com":      {"discord://token@123", 6000, 2 * time.Second, ""},
-	"ntfy.sh":          {"ntfy://ntfy.sh/ops", 4096, 5 * time.Second, "{}"},
-	"api.pushover.net": {"pushover://shoutrrr:token@user/", 1024, 5 * time.Second, `{"status":1}`},
+	"discord.com": {url: "discord://token@123", size: 6000, pause: 2 * time.Second},
+	"ntfy.sh": {
+		url:     "ntfy://ntfy.sh/ops",
+		size:    4096,
+		pause:   5 * time.Second,
+		success: "{}",
+	},
+	"api.pushover.net": {
+		url:     "pushover://shoutrrr:token@user/",
+		size:    1024,
+		pause:   5 * time.Second,
+		success: `{"status":1}`,
+	},
 }
 
 // chatProxy is an HTTP proxy that answers for all chat services itself.

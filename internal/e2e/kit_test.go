@@ -107,16 +107,16 @@ func testInvalidKits(t *testing.T, h *manualEnv) {
 		wantText string
 	}{
 		{
-			args:     "--kit " + kit + " --passphrase-file " + file("wrong", []byte("five words make no sense\n")),
-			code:     1,
-			wantText: "the passphrase is wrong",
+			"--kit " + kit + " --passphrase-file " + file("wrong", []byte("five words make no sense\n")),
+			1,
+			"the passphrase is wrong",
 		},
 		{"--kit " + file("cut", good[:len(good)-9]) + " --passphrase-file " + phrase, 1, "incomplete or damaged"},
 		{
-			args: "--kit " + file("newer", bytes.Replace(good, []byte("kit 1"), []byte("kit 2"), 1)) +
+			"--kit " + file("newer", bytes.Replace(good, []byte("kit 1"), []byte("kit 2"), 1)) +
 				" --passphrase-file " + phrase,
-			code:     1,
-			wantText: "a newer version of bcm",
+			1,
+			"a newer version of bcm",
 		},
 		{"--kit " + phrase + " --passphrase-file " + phrase, 1, "this is not a recovery kit"},
 		{"--kit " + h.dir + " --passphrase-file " + phrase, 1, "is a directory"},

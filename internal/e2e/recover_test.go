@@ -61,9 +61,9 @@ func TestRecoverRefuses(t *testing.T) {
 		wantText string
 	}{
 		"half of the words": {
-			args:     []string{"--data-dir", fresh, "--snapshot", snapshot},
-			code:     2,
-			wantText: "--snapshot and --secrets are needed together",
+			[]string{"--data-dir", fresh, "--snapshot", snapshot},
+			2,
+			"--snapshot and --secrets are needed together",
 		},
 		"an argument":        {[]string{"manager-1"}, 2, "manager-1"},
 		"no such directory":  {[]string{"--data-dir", fresh}, 1, "there is no manager to recover"},
@@ -71,9 +71,9 @@ func TestRecoverRefuses(t *testing.T) {
 		"an agent":           {[]string{"--data-dir", filepath.Join(home, "agent")}, 1, "directory of an agent"},
 		"a running manager":  {[]string{"--data-dir", running}, 1, "is running: stop it first"},
 		"a new manager": {
-			args:     []string{"--data-dir", filepath.Join(home, "a", "manager-1")},
-			code:     1,
-			wantText: "never been started",
+			[]string{"--data-dir", filepath.Join(home, "a", "manager-1")},
+			1,
+			"never been started",
 		},
 		"no such snapshot":      {rebuild(fresh, filepath.Join(home, "none"), secret), 1, "no such file"},
 		"no such secrets":       {rebuild(fresh, snapshot, filepath.Join(home, "none")), 1, "no such file"},
@@ -84,9 +84,9 @@ func TestRecoverRefuses(t *testing.T) {
 		"no snapshot":           {rebuild(fresh, secret, secret), 1, "not a bcm snapshot"},
 		"no secrets":            {rebuild(fresh, snapshot, snapshot), 1, "can't be used as the secrets.json"},
 		"half a key": {
-			args:     rebuild(fresh, snapshot, filepath.Join(home, "odd", datadir.SecretsFile)),
-			code:     1,
-			wantText: "5 bytes",
+			rebuild(fresh, snapshot, filepath.Join(home, "odd", datadir.SecretsFile)),
+			1,
+			"5 bytes",
 		},
 		"secrets in the way":  {rebuild(onlySecrets, snapshot, secret), 1, "is not overwritten"},
 		"an agent in the way": {rebuild(filepath.Join(home, "agent"), snapshot, secret), 1, "is not overwritten"},

@@ -58,9 +58,13 @@ func TestReverseProxiesAsInTheManual(t *testing.T) {
 				"scgi_temp_path DIR/e;\nEXAMPLE}",
 			args: []string{"-p", "DIR", "-e", "stderr", "-c", "DIR/conf"},
 		},
-		{"caddy", example("caddy"), "{\nadmin off\nauto_https off\nskip_install_trust\ndefault_sni example.com\n" +
-			"servers {\nprotocols h1 h2\n}\n}\nEXAMPLE", // no HTTP/3: the port is reserved only for TCP
-			[]string{"run", "--adapter", "caddyfile", "--config", "DIR/conf"}},
+		{
+			program: "caddy",
+			example: example("caddy"),
+			around: "{\nadmin off\nauto_https off\nskip_install_trust\ndefault_sni example.com\n" +
+				"servers {\nprotocols h1 h2\n}\n}\nEXAMPLE", // no HTTP/3: the port is reserved only for TCP
+			args: []string{"run", "--adapter", "caddyfile", "--config", "DIR/conf"},
+		},
 	} {
 		t.Run(c.program, func(t *testing.T) {
 			program, err := exec.LookPath(c.program)

@@ -14,13 +14,15 @@ func TestSettingsChangedAfterJoining(t *testing.T) {
 		c    Config
 		want []unusedSetting
 	}{
-		"nothing configured": {Config{Name: "n"}, nil},
-		"the same": {Config{
-			Name:   "n",
-			Roles:  now.Roles,
-			Site:   now.Site,
-			Labels: now.Labels,
-		}, nil},
+		"nothing configured": {c: Config{Name: "n"}},
+		"the same": {
+			c: Config{
+				Name:   "n",
+				Roles:  now.Roles,
+				Site:   now.Site,
+				Labels: now.Labels,
+			},
+		},
 		"all others": {
 			c: Config{
 				Name:   "m",

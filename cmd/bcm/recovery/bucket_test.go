@@ -108,14 +108,54 @@ func TestNewestCopyInAChangedBucket(t *testing.T) {
 		want string // in the warnings
 	}{
 		{name: "hidden", key: copyKey(2)},
-		{"overwritten", copyKey(2), []byte("rubbish"), ""},
-		{"overwritten with an older copy", copyKey(2), older, ""},
-		{"an older copy in a folder", strings.Replace(copyKey(1), "2026", "z/2026", 1), older, ""},
-		{"an older copy under a newer name", copyKey(3), older, "from another time than its name says"},
-		{"empty", copyKey(3), []byte{}, "this is not a recovery kit"},
-		{"cut off", copyKey(3), writeCopy(t, key, 3)[:len(newest)-20], "incomplete or damaged"},
-		{"another passphrase", copyKey(3), writeCopy(t, newKitKey(t), 3), "the passphrase is wrong"},
-		{"a newer format", copyKey(3), []byte("bcm recovery kit 99\n"), "a newer version of bcm"},
+		{
+			name: "overwritten",
+			key:  copyKey(2),
+			data: []byte("rubbish"),
+			want: "",
+		},
+		{
+			name: "overwritten with an older copy",
+			key:  copyKey(2),
+			data: older,
+			want: "",
+		},
+		{
+			name: "an older copy in a folder",
+			key:  strings.Replace(copyKey(1), "2026", "z/2026", 1),
+			data: older,
+			want: "",
+		},
+		{
+			name: "an older copy under a newer name",
+			key:  copyKey(3),
+			data: older,
+			want: "from another time than its name says",
+		},
+		{
+			name: "empty",
+			key:  copyKey(3),
+			data: []byte{},
+			want: "this is not a recovery kit",
+		},
+		{
+			name: "cut off",
+			key:  copyKey(3),
+			data: writeCopy(t, key, 3)[:len(newest)-20],
+			want: "incomplete or damaged",
+		},
+		{
+			name: "another passphrase",
+			key:  copyKey(3),
+			data: writeCopy(t, newKitKey(t), 3),
+			want: "the passphrase is wrong",
+		},
+		{
+			name: "a newer format",
+			key:  copyKey(3),
+			data: []byte("bcm recovery kit 99\n"),
+			want: "a newer version of bcm",
+		},
 	} {
 		writer := bucket.Client(t, c.name)
 		putObject(t, writer, copyKey(1), older)

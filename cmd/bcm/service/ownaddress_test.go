@@ -27,25 +27,36 @@ func TestOwnAddress(t *testing.T) {
 		ipv4  bool
 		want  string // or a part of the error
 	}{
-		"bridges made first":           {[]string{bridge, eth0, four, route + "10.9.0.1"}, false, "10.9.0.5"},
-		"bridges made first, no route": {[]string{bridge, eth0, four}, false, "10.9.0.5"},
+		"bridges made first": {
+			setup: []string{bridge, eth0, four, route + "10.9.0.1"},
+			ipv4:  false,
+			want:  "10.9.0.5",
+		},
+		"bridges made first, no route": {setup: []string{bridge, eth0, four}, ipv4: false, want: "10.9.0.5"},
 		"IPv6 alone": {
 			setup: []string{bridge, eth0, six, "-6 " + route + "2001:db8::1"},
 			ipv4:  false,
 			want:  "2001:db8::5",
 		},
-		"IPv6 alone, no route":                {[]string{eth0, six}, false, "2001:db8::5"},
-		"IPv6 alone, listening to IPv4 alone": {[]string{eth0, six}, true, "--advertise-host"},
+		"IPv6 alone, no route":                {setup: []string{eth0, six}, ipv4: false, want: "2001:db8::5"},
+		"IPv6 alone, listening to IPv4 alone": {setup: []string{eth0, six}, ipv4: true, want: "--advertise-host"},
 		"both, the route of IPv6 alone": {
 			setup: []string{eth0, four, six, "-6 " + route + "2001:db8::1"},
 			ipv4:  false,
 			want:  "10.9.0.5",
 		},
-		"two networks, one with the route": {[]string{eth1, eth0, four, route + "10.9.0.1"}, false, "10.9.0.5"},
-		"two routes": {[]string{eth1, eth0, four, route + "10.8.0.1 metric 200", route + "10.9.0.1 metric 100"},
-			false, "10.9.0.5"},
-		"two networks without a route": {[]string{eth1, eth0, four}, false, "10.8.0.5 (eth1)"},
-		"nothing":                      {nil, false, "--advertise-host"},
+		"two networks, one with the route": {
+			setup: []string{eth1, eth0, four, route + "10.9.0.1"},
+			ipv4:  false,
+			want:  "10.9.0.5",
+		},
+		"two routes": {
+			setup: []string{eth1, eth0, four, route + "10.8.0.1 metric 200", route + "10.9.0.1 metric 100"},
+			ipv4:  false,
+			want:  "10.9.0.5",
+		},
+		"two networks without a route": {setup: []string{eth1, eth0, four}, ipv4: false, want: "10.8.0.5 (eth1)"},
+		"nothing":                      {ipv4: false, want: "--advertise-host"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bcmtest.NetworkNamespace(t, c.setup)
