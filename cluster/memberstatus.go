@@ -174,7 +174,8 @@ func observedStatus(n *fsm.Node, seen, termStart, now time.Time, timeout time.Du
 	heard := !seen.IsZero() && now.Sub(seen) < timeout
 	switch n.Status {
 	case fsm.Joining, fsm.Offline:
-		if heard {
+		// A node whose process has ended is offline before the timeout. Its last call must not bring it back.
+		if heard && (n.Status == fsm.Joining || now.Sub(seen) < usualSilence) {
 			return fsm.Online
 		}
 		if now.Sub(n.CreatedAt.Time()) >= restartGrace && now.Sub(termStart) >= timeout {

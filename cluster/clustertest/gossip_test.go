@@ -139,6 +139,13 @@ func TestGossipNoticesKilledAndStoppedNodes(t *testing.T) {
 			t.Errorf("offline after %v, want it before the usual timeout", took)
 		}
 
+		for range 200 {
+			time.Sleep(50 * time.Millisecond)
+			if got := killed.status(c); got != fsm.Offline {
+				t.Fatalf("the killed storage is %s again, want it to stay offline", got)
+			}
+		}
+
 		watchOnline(t, c, all[2:], 2*time.Minute) // memberlist forgets both meanwhile
 		killed.await(t, c, fsm.GossipFailed, 0)
 		stopped.await(t, c, fsm.GossipLeft, 0)

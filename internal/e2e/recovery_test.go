@@ -67,7 +67,7 @@ func newManualEnv(t *testing.T, page, managers string) *manualEnv {
 
 func newManualEnvOn(t *testing.T, g *testGrid, page string) *manualEnv {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", page))
+	data, err := os.ReadFile(filepath.Join("..", "..", "docs", page))
 	check(t, err)
 	h := &manualEnv{testGrid: g, page: string(data), dir: t.TempDir()}
 	check(t, os.WriteFile(filepath.Join(h.dir, "sudo"), []byte(sudoCommand), 0o700))

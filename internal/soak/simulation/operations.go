@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"bcm/api/client"
 	"bcm/internal/soak/world"
 )
 
@@ -114,7 +116,13 @@ var backUpSlowly = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) 
 	err := errors.Join(s.sources[firstName(t.Name)].write(r, "large", 1_000_000),
 		limit(object{"rate": 1500}), s.post("backups", object{"task": t.ID}))
 	time.Sleep(time.Minute)
-	s.faults = append(s.faults, &fault{repair: func() error { return limit() }})
+	s.faults = append(s.faults, &fault{repair: func() error {
+		err := limit()
+		if refusal, ok := errors.AsType[*client.Refusal](err); ok && refusal.Status == http.StatusNotFound {
+			return nil // the task was removed meanwhile
+		}
+		return err
+	}})
 
 	return err
 })
