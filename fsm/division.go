@@ -32,7 +32,7 @@ const (
 	MaxRepeats = 32
 	// MaxDivisionText is the greatest size in bytes of a name or a reason.
 	MaxDivisionText = 512
-	// MaxPartFailures is how often a part may fail, and how often in a row a reader may.
+	// MaxPartFailures is the number of failures after which a part is given up, or, in a row, a reader is refused.
 	MaxPartFailures = 3
 )
 
@@ -52,8 +52,9 @@ type Division struct {
 
 	// Available is how many nodes could be readers when the attempt was assigned, up to Limit.
 	Available int `cbor:"available,omitempty"`
-	// Limit is how many nodes may be readers at once, including the coordinator. Each gets this
-	// fraction of the source's limits. It never grows, so the shares never add up to more.
+	// Limit is how many nodes may be readers at once, including the coordinator. Each reader gets 1/Limit of
+	// the task's bandwidth and simultaneous reads. Limit never grows, so the readers together never exceed
+	// the task's limits.
 	Limit int `cbor:"limit,omitempty"`
 	// Backup is set while the division of a backup is open.
 	Backup *DivisionSettings `cbor:"backup,omitempty"`
@@ -135,7 +136,7 @@ type Reader struct {
 
 	// Held has the numbers of its parts: the current one, and possibly the next.
 	Held []int `cbor:"held,omitempty"`
-	// Slow is true after its next part was recalled, until the current one ends.
+	// Slow is true from when the leader asks it to return its next part until its current part ends.
 	Slow bool `cbor:"slow,omitempty"`
 
 	Failures int    `cbor:"failures,omitempty"` // in a row
@@ -241,7 +242,7 @@ func (d *Division) Clone() *Division {
 	return &c
 }
 
-// withoutTexts returns the row without the texts that programs may word differently.
+// withoutTexts returns the row without the texts that versions of bcm may word differently.
 func withoutTexts(d *Division) *Division {
 	c := d.Clone()
 	c.Explanation = ""

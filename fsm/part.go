@@ -7,6 +7,9 @@ import (
 	"bcm/fsm/table"
 )
 
+// A part is a piece of the work of a divided run; see [Division]. This file has its row, and what the orders
+// of the coordinator (the run's own node) and of the readers say about parts.
+
 // Limits of the parts of one attempt.
 const (
 	MaxParts = 512
@@ -36,7 +39,7 @@ const (
 	EndFailed           PartEnd = "failed"      // another try may succeed
 	EndPermanentFailure PartEnd = "hopeless"    // it has failed, and would fail on every node
 	EndSourceMismatch   PartEnd = "other-files" // the reader doesn't see the same files as the coordinator
-	EndReturned         PartEnd = "returned"    // it was recalled, and the reader has not begun it
+	EndReturned         PartEnd = "returned"    // the reader has given it back on request, without starting it
 )
 
 // IsDone reports whether the reader has done what was asked of it.
@@ -113,11 +116,11 @@ var PartSchema = table.Define(table.Schema[Part]{
 // NewTable returns an empty table for these rows.
 func (*Part) NewTable() table.Any { return table.New(PartSchema) }
 
-// MaxResultsInOrder is how many results an order has. Later ones follow when the coordinator has
-// collected these.
+// MaxResultsInOrder is how many results the coordinator's order carries at most. Later ones follow when the
+// coordinator has collected these.
 const MaxResultsInOrder = 32
 
-// Coordination is the part of a run's order that lets its node divide the run. It changes while the
+// Coordination is the section of a run's order that lets its node divide the run. It changes while the
 // node works on the order.
 type Coordination struct {
 	Readers int  `cbor:"readers"` // at least 2
@@ -136,7 +139,7 @@ type EndedPart struct {
 	Result PartResult `cbor:"result"`
 }
 
-// Reading is the part of a reader's order that names the run and the reader's parts. It changes
+// Reading is the section of a reader's order that names the run and the reader's parts. It changes
 // while the node works on the order.
 type Reading struct {
 	Kind    string `cbor:"kind"` // of the run's order
@@ -144,7 +147,7 @@ type Reading struct {
 	Attempt int32  `cbor:"attempt"`
 	Fence   Fence  `cbor:"fence"`
 
-	// Shares is the number by which the reader divides the limits of the source.
+	// Shares is the number by which the reader divides the task's bandwidth and simultaneous reads.
 	Shares int        `cbor:"shares"`
 	Parts  []HeldPart `cbor:"parts,omitempty"` // in the order in which to work on them
 }

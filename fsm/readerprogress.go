@@ -5,8 +5,9 @@ import "strings"
 // ReportedProgress returns the latest progress that a node has reported under an id, if there is any.
 type ReportedProgress func(id string) (Progress, bool)
 
-// DividedProgress returns the progress of a backup or job. While the run waits for its parts, that
-// includes the work of all readers, and it waits if all of them do.
+// DividedProgress returns the progress of a backup or job. While the run waits for its parts, the progress
+// includes the work of all readers. If every reader with a part is waiting, as for a storage, the run is
+// shown as waiting too.
 func DividedProgress(v *View, id string, reported ReportedProgress) (Progress, bool) {
 	sum, known := reported(id)
 	sum = NameNodes(v, sum)
@@ -65,8 +66,8 @@ func DividedProgress(v *View, id string, reported ReportedProgress) (Progress, b
 	return sum, true
 }
 
-// commonWait returns the progress of the reader that has waited for the shortest time, if all readers
-// with a part wait.
+// commonWait reports whether every reader with a part is in [WaitingPhase]. If so, it returns the progress of
+// the reader that has waited for the shortest time.
 func commonWait(d *Division, reported ReportedProgress) (shortest Progress, waits bool) {
 	for _, r := range d.ActiveReaders() {
 		p, ok := reported(d.ReaderID(r.Node))
@@ -99,8 +100,9 @@ func NameNodes(v *View, p Progress) Progress {
 	return p
 }
 
-// steadyRate returns a working reader's bytes per second in its finished parts, or else its current
-// rate. That one falls to nearly 0 at the end of each part, while the last pack is uploaded.
+// steadyRate returns a working reader's average bytes per second over its finished parts, or current if there
+// is no such average. The current rate is bad for estimates: it falls to nearly 0 at the end of each part,
+// while the last pack is uploaded.
 func steadyRate(r *Reader, current int64) int64 {
 	if len(r.Held) == 0 || r.Busy <= 0 || r.Done.Bytes == 0 {
 		return current

@@ -36,7 +36,7 @@ func (r Readers) Check() error {
 }
 
 // ReadersOfTask returns the backup managers that could be readers of a task's backups now. They may be
-// busy, and only a reader's proof shows whether it sees the source.
+// busy, and whether a node really sees the source is checked only when it gets a part.
 func ReadersOfTask(t *Tables, task *Task) []*Node {
 	client, ok := t.Clients.Get(task.Client)
 	if !ok || client.Node != "" || len(task.Source.Command) > 0 {

@@ -10,15 +10,15 @@ import (
 )
 
 // A repository is its own first volume, and keeps all indexes, directories and snapshots there. Each
-// further volume has only data packs, and new packs go to the newest one. A further volume is a row
+// additional volume has only data packs, and new packs go to the newest one. An additional volume is a row
 // of the table of repositories with a parent. So it has storages, copies, scrubs and a size of its
 // own, and the plans for these treat it like any repository. Clients, backups, leases and the
 // password belong to the parent.
 
 const (
-	// fullPercent is the use of a storage from which its repositories continue elsewhere.
+	// fullPercent is how full a storage must be for its repositories to get new volumes on other storages.
 	fullPercent = 85
-	// roomyPercent is the use up to which a storage is chosen for a new volume. The gap to
+	// roomyPercent is how full a storage may be to get a new volume. The gap to
 	// fullPercent prevents volumes that are full as soon as they exist.
 	roomyPercent = 80
 	// refusalMemory is how long a storage counts as full after it has refused data. Its reported
@@ -106,7 +106,7 @@ func NewVolumeID(t *Tables, r *Repository, now table.Time) string {
 	}
 }
 
-// VolumeParentID returns the id of the repository to which a namespace belongs as a further volume, "" if
+// VolumeParentID returns the id of the repository to which a namespace belongs as an additional volume, "" if
 // it doesn't have the form of [NewVolumeID].
 func VolumeParentID(namespace string) string {
 	i := strings.LastIndex(namespace, idSeparator)
@@ -120,7 +120,7 @@ func VolumeParentID(namespace string) string {
 	return namespace[:i]
 }
 
-// VolumesExist reports whether any repository has further volumes.
+// VolumesExist reports whether any repository has additional volumes.
 func VolumesExist(t *Tables) bool {
 	for range t.Repositories.Walk("extended", false, nil) {
 		return true
@@ -128,7 +128,7 @@ func VolumesExist(t *Tables) bool {
 	return false
 }
 
-// FurtherVolumes returns the volumes of a repository after the first, the oldest first.
+// FurtherVolumes returns the additional volumes of a repository (all but the first), the oldest first.
 func FurtherVolumes(t *Tables, r *Repository) (all []*Repository) {
 	for _, id := range r.Volumes {
 		if volume, ok := t.Repositories.Get(id); ok {
@@ -139,7 +139,7 @@ func FurtherVolumes(t *Tables, r *Repository) (all []*Repository) {
 	return all
 }
 
-// AllVolumes returns the repository itself, followed by its further volumes.
+// AllVolumes returns the repository itself, followed by its additional volumes.
 func AllVolumes(t *Tables, r *Repository) []*Repository {
 	return append([]*Repository{r}, FurtherVolumes(t, r)...)
 }
@@ -150,7 +150,7 @@ func NewestVolume(t *Tables, r *Repository) *Repository {
 	return all[len(all)-1]
 }
 
-// CheckWholeRepository returns an error if a row is a further volume, for requests that need a whole
+// CheckWholeRepository returns an error if a row is an additional volume, for requests that need a whole
 // repository.
 func CheckWholeRepository(t *Tables, r *Repository) error {
 	parent, ok := t.Repositories.Get(r.Parent)
@@ -178,7 +178,7 @@ func VolumeUpdateAdvice(n *Node) string {
 		n.Name, n.Version)
 }
 
-// CheckExtensible returns an error if a repository can't get a further volume on any storage.
+// CheckExtensible returns an error if a repository can't get an additional volume on any storage.
 func CheckExtensible(t *Tables, r *Repository) error {
 	if err := CheckWholeRepository(t, r); err != nil {
 		return err

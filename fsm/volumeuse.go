@@ -7,15 +7,21 @@ import (
 	"bcm/fsm/table"
 )
 
-// VolumeOrderSince is the version from which on commands heed the following order.
+// The volumes of a repository are copied to other storages one by one, but the indexes in the first volume
+// refer to packs in all of them. This file says when copies and prunes must wait for each other so that every
+// copy stays usable, and on which storage a run finds a volume.
+
+// VolumeOrderSince is the first version of the stored formats in which commands enforce the following sequence.
 //
-// A prune moves data to the newest volume, changes the indexes in the first, and later deletes the old
-// packs. The copies have to follow in the same order, or they would lack backups that they had in full:
-// the packs of the further volumes, then the first volume, then the trim of the further volumes.
+// A prune moves data to the newest volume, changes the indexes in the first, and later deletes the old packs.
+// The copies must be updated in the same sequence, or backups that were complete there would lose data. First
+// the packs of the additional volumes are copied, then the first volume. Only then are the copies of the
+// additional volumes trimmed, which deletes their old packs.
 const VolumeOrderSince = 9
 
-// partners returns the storages of which one completes the copy of another volume on a storage: the
-// storage itself, or else the secondary ones at its site, or else all secondary ones.
+// partners returns where to look for the copy of volume that goes with storage's copy of another volume of
+// the same repository. That is storage itself if it has volume too, or else volume's secondary storages at
+// the same site, or else all its secondary storages.
 func partners(t *Tables, volume *Repository, storage string) []string {
 	if len(volume.Storages) == 0 || slices.Contains(volume.Storages, storage) {
 		return []string{storage}
@@ -30,8 +36,8 @@ func partners(t *Tables, volume *Repository, storage string) []string {
 	return secondary
 }
 
-// isCopiedAsOf reports whether a partner of a storage has all that a volume had at a time, or whether
-// the volume has no copies.
+// isCopiedAsOf reports whether one of the [partners] of storage has all data that volume had at the given
+// time. It is also true if there are no partners, because the volume has no copies.
 func isCopiedAsOf(t *Tables, volume *Repository, storage string, at table.Time) bool {
 	all := partners(t, volume, storage)
 
@@ -42,7 +48,7 @@ func isCopiedAsOf(t *Tables, volume *Repository, storage string, at table.Time) 
 }
 
 // HasWholeVolumes reports whether a storage has all data of a volume. A copy of a first volume is whole only
-// together with the copies of the further volumes.
+// together with the copies of the additional volumes.
 func HasWholeVolumes(t *Tables, volume *Repository, storage string) bool {
 	if !t.HasCompleteCopy(volume, storage) {
 		return false
@@ -53,8 +59,8 @@ func HasWholeVolumes(t *Tables, volume *Repository, storage string) bool {
 	return storage == volume.Storages[0] || !slices.ContainsFunc(FurtherVolumes(t, volume), isBehind)
 }
 
-// lastPrune returns when the last prune of a repository ended, even without success, and whether one
-// has begun since.
+// lastPrune returns when the last prune of a repository ended, even without success, and whether a prune has
+// begun and not ended yet.
 func lastPrune(t *Tables, repository string) (ended table.Time, begun bool) {
 	for j := range t.Jobs.By("repository", repository) {
 		if j.Kind == PruneJob && j.Attempt > 0 {
@@ -66,7 +72,8 @@ func lastPrune(t *Tables, repository string) (ended table.Time, begun bool) {
 }
 
 // WhyNoCopy returns why a job must not copy a first volume to a secondary storage now, "" if it may.
-// Backups that end while it waits don't make it wait longer, or a busy repository would never be copied.
+// The additional volumes need only be copied up to the job's creation or the last prune. If later backups
+// delayed the job too, a busy repository would never be copied.
 func WhyNoCopy(t *Tables, r *Repository, j *Job) string {
 	if len(r.Volumes) == 0 || len(r.Storages) == 0 || j.RequestedNode == r.Storages[0] {
 		return ""
@@ -116,18 +123,18 @@ func whyCopiesBlockPrune(t *Tables, r *Repository) string {
 	return ""
 }
 
-// VolumeUse is what a run does with the further volumes of its repository.
+// VolumeUse is what a run does with the additional volumes of its repository.
 type VolumeUse int
 
 // The uses.
 const (
 	VolumesUnused  VolumeUse = iota // it needs no data packs
-	VolumesRead                     // it can do its best with a copy that lacks the latest data
-	VolumesChecked                  // it would report the data that a copy lacks as lost
-	VolumesChanged                  // it needs the primary storages
+	VolumesRead                     // it reads packs, and may use a copy that lacks the latest data
+	VolumesChecked                  // it needs a complete copy, or it would report missing data as lost
+	VolumesChanged                  // it writes or deletes packs, so it needs the primary storages
 )
 
-// VolumeUseOf returns what a kind of job does with further volumes.
+// VolumeUseOf returns what a kind of job does with additional volumes.
 func VolumeUseOf(kind JobKind) VolumeUse {
 	switch kind {
 	case RestoreJob:
@@ -232,9 +239,9 @@ func IsVolumeAvailable(t *Tables, storage string) bool {
 }
 
 // WhyNoPrune returns why a repository must not be pruned now, "" if it may. A prune deletes the packs
-// that the indexes on its primary storage don't name. Another storage may have newer indexes that need
+// that the indexes on its primary storage don't refer to. Another storage may have newer indexes that need
 // them: one with lost backups, the source of a refill, or an old copy whose packs are in the same
-// further volumes.
+// additional volumes.
 func WhyNoPrune(t *Tables, r *Repository) string {
 	if storage := t.StorageWithLostData(r); storage != "" {
 		return t.NodeName(storage) + " may still have backups that count as lost, and a prune could damage them; " +

@@ -18,7 +18,7 @@ type Division struct {
 	Auto bool
 	// Parts passes the work to the readers.
 	Parts Parts
-	// Explain is told in one sentence why the run is divided, or why it isn't.
+	// Explain records one sentence for the user on why the run is divided, or why it isn't.
 	Explain func(reason string)
 }
 

@@ -13,7 +13,10 @@ import (
 	"bcm/fsm"
 )
 
-// linkedRole is the role during an attempt that other nodes may share.
+// This file connects the engine with package parts, on both sides of a divided run. On the run's own node, it
+// passes the engine's parts to the cluster. On a reader, it passes the parts of the order to the engine.
+
+// linkedRole is the role with its link to the managers for one attempt, which a divided run needs.
 type linkedRole struct {
 	*Role
 	link agent.Link // nil if the node works alone
@@ -55,7 +58,7 @@ func (c clusterParts) Stop(ctx context.Context, number int) error {
 
 func (c clusterParts) Next(ctx context.Context) (PartResult, error) {
 	defer stall.Of(ctx).Moved()
-	defer stall.Of(ctx).Await(stall.Cause{})() // the readers say what they wait for
+	defer stall.Of(ctx).Await(stall.Cause{})() // no cause here: the readers report their own stalls
 
 	ended, err := c.coordinator.Next(ctx)
 	amount := ended.Result.Amount
@@ -78,7 +81,8 @@ func (r linkedRole) readParts(ctx context.Context, repo Repo, o fsm.Order, ev Ev
 		return fsm.Outcome{}, fmt.Errorf("%w: no run to work on", errIncompleteOrder)
 	}
 
-	// The engine and the log know the whole run. Only the storage sees the reader's own fence.
+	// The engine and the log get the ID, attempt and fence of the divided run. The fence of the reader's own
+	// order is used only for requests to the storage.
 	whole := o
 	whole.ID = o.Reading.Run
 	whole.Kind = fsm.OrderKind(o.Reading.Kind)
@@ -108,7 +112,7 @@ type partWorker struct {
 
 	// Parts share the throttle, since a new one would allow a burst at the start of each part.
 	throttle *Throttle
-	shares   int // for which the throttle was made
+	shares   int // the number by which the throttle's limits were divided
 }
 
 // work implements [parts.Worker]. It reports progress as the sum of all parts so far.
@@ -170,8 +174,8 @@ func (w *partWorker) callEngine(ctx context.Context, p Part, shares int, ev Even
 	return PartResult{}, fmt.Errorf("%w: parts of a %s", errUnknownKind, o.Kind)
 }
 
-// watch does a part, and blames a stall on cause. After a part that hangs, the reader counts as stalled
-// until another one ends. Otherwise each new part would hide the stall for a minute.
+// watch calls do, and reports cause if the part stalls. After a part has hung, the reader stays marked as
+// stalled until its next part ends. Otherwise each new part would hide the stall for a minute.
 func (w *partWorker) watch(ctx context.Context, cause stall.Cause, do func() (PartResult, error)) (PartResult, error) {
 	defer stall.Of(ctx).Await(cause)()
 
@@ -186,7 +190,7 @@ func (w *partWorker) watch(ctx context.Context, cause stall.Cause, do func() (Pa
 	return result, err
 }
 
-// shareLimits gives a part its share of the limits of the source.
+// shareLimits divides the task's limits of bandwidth and simultaneous reads by shares, as all readers share them.
 func (w *partWorker) shareLimits(opt *BackupOptions, shares int) error {
 	if shares != w.shares {
 		limits := slices.Clone(w.order.Conduct.Bandwidth)

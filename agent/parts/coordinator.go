@@ -19,7 +19,7 @@ import (
 const (
 	// partsPerReport keeps a report below the size that managers accept, even with the largest parts.
 	partsPerReport = 128
-	// bytesPerReport is the size of specifications from which no further part joins a report.
+	// bytesPerReport ends a report once the specs of its parts add up to this size.
 	bytesPerReport = 256 << 10
 	// collectAfter is how many results the coordinator confirms together.
 	collectAfter = fsm.MaxResultsInOrder / 4
@@ -45,11 +45,11 @@ type Coordinator struct {
 	link   agent.Link
 	outbox *outbox
 	log    hclog.Logger
-	add    command.AddParts // without parts
+	add    command.AddParts // the template of each AddParts command
 
 	mu          sync.Mutex
 	parts       map[int]partState // by number
-	uncollected []int             // returned, but still in the order
+	uncollected []int             // parts that Next has returned, but whose results are still in the order
 }
 
 // NewCoordinator returns the coordinator for an order that has a division and a storage. The caller
@@ -96,8 +96,8 @@ func (c *Coordinator) Add(ctx context.Context, parts []fsm.PartWork) error {
 	return nil
 }
 
-// reserve validates new parts and records their numbers. The cluster would take a number that is used
-// twice for a repeated report, and the second part would never run.
+// reserve validates new parts and records their numbers. It refuses a number that is used twice: the cluster
+// would ignore the second part as a repeated report, and it would never run.
 func (c *Coordinator) reserve(parts []fsm.PartWork) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 // flushGrace is how long an attempt that ends waits for its last reports.
 const flushGrace = 3 * time.Second
 
-// outbox sends reports in the background, one after the other.
+// outbox sends reports (commands for the managers) in the background, one after the other.
 type outbox struct {
 	link    agent.Link
 	refused func(error) // is called for each report that the managers refuse

@@ -20,8 +20,8 @@ import (
 // complete.
 type Worker func(ctx context.Context, part fsm.PartWork, limitDivisor int) fsm.PartResult
 
-// tryID identifies a part that a reader was given. It may get the same part again after it has
-// returned it.
+// tryID identifies one assignment of a part to a reader. A reader may get the same part again after returning
+// it.
 type tryID struct {
 	number int
 	try    int32
@@ -39,8 +39,8 @@ type reader struct {
 	results chan fsm.PartResult
 
 	reported map[tryID]bool
-	// failed is the last part if it has failed. While it is in the order, the managers have not
-	// decided whether the reader may go on.
+	// failed is the last part that has failed. As long as the order lists it, the managers have not decided
+	// whether the reader may go on, so the reader starts no other part.
 	failed tryID
 }
 

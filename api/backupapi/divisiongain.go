@@ -10,11 +10,14 @@ import (
 	"bcm/internal/textfile"
 )
 
+// This file gives the advice in [FurtherReader]: whether one more reader would make a run faster. It
+// estimates that from the run's recorded times, the task's limits, and the nodes that could be readers.
+
 // Thresholds of the advice.
 const (
 	// minUndividedTime is how long a run with one reader must take before more are recommended.
 	minUndividedTime = 10 * time.Minute
-	// fullBandwidth is the share of a bandwidth limit from which the limit determines the duration.
+	// fullBandwidth is the fraction of a bandwidth limit from which a run is taken to be held back by it.
 	fullBandwidth = 0.8
 )
 
@@ -183,11 +186,11 @@ func (r *run) updateCommand(value string) string {
 	return fmt.Sprintf("bcm task update %s --readers %s", textfile.ShellWord(r.task.Name), value)
 }
 
-// Thresholds of the estimate, as shares.
+// Thresholds of the estimate, as fractions.
 const (
-	minGain = 0.05 // of the total time, for a further reader to be worthwhile
-	maxIdle = 0.4  // of the readers' time; with more, they lack work rather than help
-	minEven = 0.8  // of the longest part, for the average one, if the parts count as equal
+	minGain = 0.05 // one more reader must save this much of the total time
+	maxIdle = 0.4  // readers that are idle for more of their time have too little work already
+	minEven = 0.8  // parts are of equal size if the average one takes this much of the longest
 )
 
 // recordedTimes are the durations of a divided run.
@@ -200,10 +203,10 @@ type recordedTimes struct {
 	count   int           // of the parts
 
 	complete  bool // the run and all its parts have ended
-	disturbed bool // parts were repeated, so that time without a result need not have been idle
+	disturbed bool // parts were repeated, so time that seems idle may have gone into failed tries
 }
 
-// gain describes how much time a further reader would save at best, and reports whether that is
+// gain describes how much time an additional reader would save at best, and reports whether that is
 // worthwhile. It assumes that the work can be shared evenly, and that no reader slows the others.
 func (t recordedTimes) gain() (text string, worthwhile bool) {
 	const condition = "if the file server and the storage keep up"

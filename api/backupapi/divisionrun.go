@@ -12,6 +12,9 @@ import (
 	"bcm/fsm/table"
 )
 
+// This file builds the [Division] that the API shows for a run, from the stored state and the progress that
+// the readers report.
+
 // run is a backup or job whose division is shown.
 type run struct {
 	*fsm.Run
@@ -22,7 +25,7 @@ type run struct {
 	reported fsm.ReportedProgress
 
 	division  *fsm.Division // nil unless the latest attempt asked for several readers
-	requested fsm.Readers   // without a division
+	requested fsm.Readers   // used only if division is nil
 	never     string        // why no number of readers would divide the run, if that is so
 
 	task     *fsm.Task // of a backup
@@ -89,7 +92,7 @@ func (r *run) reason() string {
 	return "it ended before its node had decided"
 }
 
-// sentence turns a clause of the cluster into a sentence, like those of the engine.
+// sentence capitalises a reason and ends it with a full stop. Only the agents' reasons come in that form.
 func sentence(text string) string {
 	if text[0] >= 'a' && text[0] <= 'z' {
 		text = strings.ToUpper(text[:1]) + text[1:]

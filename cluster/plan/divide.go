@@ -59,7 +59,7 @@ func Divide(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	return pass.cmds, pass.next
 }
 
-// dividePass is the state of the grid during one run of [Divide]. It counts each decision at once.
+// dividePass is the state of the grid during one run of [Divide]. Its counts include the decisions made so far.
 // A helper is a reader other than the coordinator.
 type dividePass struct {
 	v             *fsm.View
@@ -78,12 +78,12 @@ func (p *dividePass) countHelper(d *fsm.Division, node string, change int) {
 	}
 }
 
-// freeSlots returns the unused slots of a node. It is negative if readers use the slots of runs.
+// freeSlots returns the unused slots of a node. It is negative if helpers occupy slots that runs need.
 func (p *dividePass) freeSlots(n *fsm.Node) int {
 	return n.Slots - p.v.Backups.Count("active", n.ID) - p.v.Jobs.Count("active", n.ID) - p.helpersByNode[n.ID]
 }
 
-// hasPassed reports whether a time has come, and asks for another pass if it hasn't.
+// hasPassed reports whether wait has elapsed after since. If not, it schedules another pass for that time.
 func (p *dividePass) hasPassed(since table.Time, wait time.Duration) bool {
 	at := since.Add(wait).Time()
 	if at.After(p.now) {
@@ -173,8 +173,8 @@ func (r *dividedRun) faultOf(reader *fsm.Reader) string {
 	return ""
 }
 
-// moveIfOwnNodeHangs interrupts a backup whose own node has a reader that is given up as hung. That node
-// could not join the parts.
+// moveIfOwnNodeHangs interrupts a backup if the reader that hangs is on the backup's own node. That node
+// could not join the parts either, so the backup needs a new attempt.
 func (r *dividedRun) moveIfOwnNodeHangs(reader *fsm.Reader) {
 	hangs := reader.Node == r.d.Node && reader.StalledAt != 0
 	if hangs && r.d.Backup != nil && r.d.Attempt <= fsm.MaxMoves {
@@ -189,7 +189,7 @@ func (r *dividedRun) moveIfOwnNodeHangs(reader *fsm.Reader) {
 }
 
 // hasWorkingNode reports whether a node that may read parts is not known to hang. If all hang, the
-// server is to blame, and the readers wait for it.
+// file server is to blame, and the readers wait for it.
 func (r *dividedRun) hasWorkingNode() bool {
 	works := func(node string) bool {
 		reader := r.d.Reader(node)
@@ -241,7 +241,7 @@ func (r *dividedRun) failParts(reason string, matches func(*fsm.Part) bool) {
 	})
 }
 
-// readersOfOtherRuns returns how many nodes read the source of this backup for other backups.
+// readersOfOtherRuns returns how many nodes read the same files as this backup, but for other backups.
 func (r *dividedRun) readersOfOtherRuns() (n int) {
 	own, ok := r.v.Backups.Get(r.d.ID)
 	if !ok || r.d.Backup == nil {
@@ -254,7 +254,7 @@ func (r *dividedRun) readersOfOtherRuns() (n int) {
 			source = &t.Source
 		}
 
-		// On a machine that is no reader here, the same path may be something else.
+		// For another client, on a node that can't read for this run, the same path may name other files.
 		samePlace := other.Client == own.Client || other.Node == own.Node || r.isCandidate(other.Node)
 		if other.ID != own.ID && samePlace && source != nil && pathsOverlap(source, &r.d.Backup.Source) {
 			n += 1 + r.helpersByRun[other.ID]

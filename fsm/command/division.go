@@ -9,9 +9,11 @@ import (
 	"bcm/fsm/table"
 )
 
-// The commands of divided runs write no audit row, and each may be repeated. A command of the plan
-// that comes too late has no effect and is no error: parts end all the time, and a refusal would
-// pause the plan.
+// This file opens and closes the [fsm.Division] of a run, and has the changes that the commands of divided
+// runs have in common. These commands write no audit row, and each may be repeated.
+//
+// The leader's plan decides from a view that may be outdated, because parts end all the time. So if a command
+// of the plan no longer fits the state, it does nothing and returns no error. An error would pause the plan.
 
 // openBackupDivision decides whether the node of a backup's new attempt may divide it.
 func openBackupDivision(tx *fsm.Tx, b *fsm.Backup) {
@@ -33,13 +35,13 @@ func openBackupDivision(tx *fsm.Tx, b *fsm.Backup) {
 
 	d := newDivision(b.ID, &b.Run, task.Readers)
 	d.Explanation = fsm.WhySettingsForbidDivision(tx.Tables, task)
-	open(tx, d, fsm.ReadersOfTask(tx.Tables, task), settings)
+	putNewDivision(tx, d, fsm.ReadersOfTask(tx.Tables, task), settings)
 }
 
 // openJobDivision decides whether the node of a job's new attempt may divide it.
 func openJobDivision(tx *fsm.Tx, j *fsm.Job) {
 	if j.Readers.Limit() > 1 {
-		open(tx, newDivision(j.ID, &j.Run, j.Readers), fsm.ReadersOfJob(tx.Tables, j), nil)
+		putNewDivision(tx, newDivision(j.ID, &j.Run, j.Readers), fsm.ReadersOfJob(tx.Tables, j), nil)
 	}
 }
 
@@ -53,8 +55,10 @@ func newDivision(id string, r *fsm.Run, requested fsm.Readers) *fsm.Division {
 	}
 }
 
-// open stores a new division. It stays closed if it has or gets a reason against dividing.
-func open(tx *fsm.Tx, d *fsm.Division, candidates []*fsm.Node, settings *fsm.DivisionSettings) {
+// putNewDivision stores the division of a new attempt. It opens the division, which lets the coordinator add
+// parts, unless there is a reason against dividing: one that the caller has put in d.Explanation, a node that
+// can't divide runs, or the lack of a second node.
+func putNewDivision(tx *fsm.Tx, d *fsm.Division, candidates []*fsm.Node, settings *fsm.DivisionSettings) {
 	if n, ok := tx.Nodes.Get(d.Node); ok {
 		d.Explanation = cmp.Or(d.Explanation, fsm.WhyNoReader(n))
 	}
@@ -69,7 +73,7 @@ func open(tx *fsm.Tx, d *fsm.Division, candidates []*fsm.Node, settings *fsm.Div
 		d.Backup = settings
 		d.Limit = d.Requested.Limit()
 
-		if settings.HasLimits() { // a share for a missing node would stay unused
+		if settings.HasLimits() { // the readers split these limits, so don't reserve any for nodes that are missing
 			d.Limit = min(d.Limit, available, cmp.Or(settings.MaxReads, available))
 		}
 
@@ -168,7 +172,8 @@ func (c *divisionEdit) endPart(p *fsm.Part, result fsm.PartResult) {
 	c.putPart(p)
 }
 
-// requeue lets another reader have a part, unless it was asked to stop.
+// requeue puts a part back in the queue. If the coordinator has asked to stop the part, it ends as failed
+// instead.
 func (c *divisionEdit) requeue(p *fsm.Part) {
 	if p.StopAt != 0 {
 		c.endPart(p, fsm.PartResult{End: fsm.EndFailed, Failure: "it was stopped before a reader had done it"})
@@ -205,8 +210,9 @@ func (c *divisionEdit) failPart(p *fsm.Part, result fsm.PartResult) {
 	c.requeue(p)
 }
 
-// release takes a part from its reader, whose next part becomes the current one.
-func (c *divisionEdit) release(r *fsm.Reader, number int) {
+// removeHeldPart removes a part from those that a reader holds. If it was the reader's current part, the next
+// one becomes current.
+func (c *divisionEdit) removeHeldPart(r *fsm.Reader, number int) {
 	wasCurrent := r.Held[0] == number
 	r.Held = slices.DeleteFunc(r.Held, func(held int) bool { return held == number })
 	if !wasCurrent {
@@ -224,8 +230,8 @@ func (c *divisionEdit) release(r *fsm.Reader, number int) {
 	}
 }
 
-// dismiss withdraws the order of a reader, and queues its parts again.
-func (c *divisionEdit) dismiss(r *fsm.Reader) {
+// withdrawOrder ends the order of a reader, and queues its parts again.
+func (c *divisionEdit) withdrawOrder(r *fsm.Reader) {
 	for _, number := range r.Held {
 		c.requeue(c.part(number))
 	}
@@ -236,13 +242,13 @@ func (c *divisionEdit) dismiss(r *fsm.Reader) {
 	r.ChangedAt = c.tx.At
 }
 
-// excludeReader dismisses a reader for the rest of the attempt.
+// excludeReader withdraws the order of a reader, and gives the node no more parts in this attempt.
 func (c *divisionEdit) excludeReader(r *fsm.Reader, reason string) {
-	c.dismiss(r)
+	c.withdrawOrder(r)
 	r.Refused = true
 	r.Reason = reason
 
-	if c.Backup.HasLimits() { // the others get its share if no node can replace it
+	if c.Backup.HasLimits() { // if no node can replace it, the others get its share of bandwidth and reads
 		helpers := max(c.Helpers(), countHelpers(c.Division, fsm.ReadersOfRun(c.tx.Tables, c.ID)))
 		c.Limit = min(c.Limit, 1+helpers)
 	}

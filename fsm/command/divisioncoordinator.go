@@ -5,6 +5,9 @@ import (
 	"bcm/fsm/table"
 )
 
+// The coordinator of a divided run is the run's own node; see [fsm.Division]. With the commands in this file,
+// it adds parts, stops them, and confirms their results.
+
 // Coordinator identifies the author of a coordinator's command.
 type Coordinator struct {
 	Run     string `cbor:"run"`
@@ -27,7 +30,7 @@ func (c *Coordinator) edit(tx *fsm.Tx) (*divisionEdit, error) {
 	return d, nil
 }
 
-// changeParts is like change, and also requires that the parts are those of the session.
+// changeParts is like edit, and also requires that the author's session has added the division's parts.
 func (c *Coordinator) changeParts(tx *fsm.Tx) (*divisionEdit, error) {
 	d, err := c.edit(tx)
 	if err == nil && d.Session != c.Session {
@@ -102,7 +105,7 @@ func (c *AddParts) enterSession(d *divisionEdit) error {
 
 	dropParts(d.tx, d.Division)
 	for i, r := range d.Readers {
-		d.Readers[i] = fsm.Reader{Node: r.Node, Attempt: r.Attempt} // nodes never repeat an attempt
+		d.Readers[i] = fsm.Reader{Node: r.Node, Attempt: r.Attempt} // a node would not run an attempt twice
 	}
 
 	d.Session = c.Session

@@ -2,6 +2,9 @@ package command
 
 import "bcm/fsm"
 
+// The leader's plan for divided runs sends the commands in this file; see [fsm.Division]. Each names the part
+// as the plan saw it, and does nothing if the part has changed since.
+
 // SeenPart identifies a part as the plan saw it.
 type SeenPart struct {
 	Run     string `cbor:"run"`

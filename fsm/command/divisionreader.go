@@ -104,7 +104,7 @@ func (c *EndReader) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if c.Fault == "" {
-		d.dismiss(r)
+		d.withdrawOrder(r)
 		return d.commit()
 	}
 
@@ -114,7 +114,7 @@ func (c *EndReader) Apply(tx *fsm.Tx) (string, error) {
 		r.Held = r.Held[1:]
 	}
 
-	d.dismiss(r)
+	d.withdrawOrder(r)
 	r.Lost = true
 	r.Reason = fault
 	if r.StalledAt != 0 {
@@ -156,7 +156,7 @@ func (c *FinishPart) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	r.Started = true
-	d.release(r, p.Number)
+	d.removeHeldPart(r, p.Number)
 
 	switch result.End {
 	case fsm.EndComplete, fsm.EndStopped:

@@ -105,7 +105,7 @@ func volumeName(tx *fsm.Tx, repository, id string, number int) string {
 	return name
 }
 
-// updateVolumes passes the name and the quota of a repository on to its further volumes.
+// updateVolumes passes the name and the quota of a repository on to its additional volumes.
 func updateVolumes(tx *fsm.Tx, r *fsm.Repository) {
 	for i, id := range r.Volumes {
 		changeRepository(tx, id, func(volume *fsm.Repository) {
@@ -129,13 +129,13 @@ func rediscoverVolume(tx *fsm.Tx, storage string, report fsm.UsageReport) {
 	}
 }
 
-// markVolumeLost records that a further volume of a repository may have lost data.
+// markVolumeLost records that an additional volume of a repository may have lost data.
 func markVolumeLost(tx *fsm.Tx, repository string) {
 	changeRepository(tx, repository, func(r *fsm.Repository) { r.VolumeLostAt = tx.At })
 }
 
-// markVolumesChanged is like [markChanged] for the further volumes of a repository. It leaves out
-// those that had a successor before the given time already, and so got no data since.
+// markVolumesChanged is like [markChanged] for the additional volumes of a repository. Only the newest volume
+// gets data, so it skips each volume that a newer one had already replaced at the given time.
 func markVolumesChanged(tx *fsm.Tx, repository string, since table.Time, pruned bool) {
 	r, ok := tx.Repositories.Get(repository)
 	if !ok {
@@ -150,9 +150,9 @@ func markVolumesChanged(tx *fsm.Tx, repository string, since table.Time, pruned 
 	}
 }
 
-// markVolumesOfBackup records that an attempt has ended. Even a failed one may have stored packs on
-// which a later backup builds when the volume gets no new data any more. The backup may in turn
-// build on packs of those that still run.
+// markVolumesOfBackup marks the volumes as changed to which a backup's ended attempt may have written. Even a
+// failed attempt may have stored packs that a later backup reuses, when their volume no longer gets new data.
+// The backup may itself reuse packs of backups that still run, so their volumes are marked too.
 func markVolumesOfBackup(tx *fsm.Tx, b *fsm.Backup) {
 	since := b.CreatedAt
 	for running := range tx.Backups.By("written", b.Repository) {
@@ -162,7 +162,7 @@ func markVolumesOfBackup(tx *fsm.Tx, b *fsm.Backup) {
 	markVolumesChanged(tx, b.Repository, since, false)
 }
 
-// PlaceVolume sets the storages of a further volume or of a former repository, as [PutAssignment]
+// PlaceVolume sets the storages of an additional volume or of a former repository, as [PutAssignment]
 // does for the present repository of a client.
 type PlaceVolume struct {
 	ID       string   `cbor:"id"`
@@ -212,7 +212,7 @@ func (c *PlaceVolume) Apply(tx *fsm.Tx) (string, error) {
 }
 
 // RequestVolume reports that a storage has refused data of a running backup as full. The leader's
-// plan then adds a volume. If it couldn't, the request is refused before it gets into the log.
+// plan then adds a volume. If the plan couldn't add one, the request is refused before it gets into the log.
 type RequestVolume struct {
 	Backup string `cbor:"backup"`
 	Full   string `cbor:"full"` // id of the volume, or of the repository for its first one

@@ -6,7 +6,10 @@ import (
 	"bcm/fsm"
 )
 
-// addDivision lets the node of a run divide it, if the cluster allows that.
+// This file derives the orders and permissions of a divided run; see [fsm.Division]. The order of the run's
+// own node carries the results of the parts. Each reader gets an order of its own, which lists its parts.
+
+// addDivision adds to a run's order what its node needs to divide the run, if the division is open.
 func addDivision(v *fsm.View, o *fsm.Order) {
 	d, ok := v.Divisions.Get(o.ID)
 	if !ok || !d.Open {
@@ -78,7 +81,7 @@ func ReaderOrder(v *fsm.View, d *fsm.Division, r *fsm.Reader) fsm.Order {
 		o.Conduct = &fsm.TaskOptions{Bandwidth: s.Bandwidth, MaxReads: s.MaxReads}
 	}
 
-	if a := o.Repository; a != nil { // the copies on other storages may differ
+	if a := o.Repository; a != nil { // only the coordinator's storage, since other copies may differ
 		a.Storages = slices.DeleteFunc(a.Storages, func(s fsm.Peer) bool { return s.ID != d.Storage })
 	}
 
@@ -100,8 +103,8 @@ func heldParts(v *fsm.View, d *fsm.Division, r *fsm.Reader, cancel bool) (held [
 	return held
 }
 
-// grantReaders gives the readers of a run the permissions of its own node, on the storage that this
-// node uses.
+// grantReaders gives the readers of a run the same permissions as the run's own node, but only on the storage
+// that the run's own node uses.
 func grantReaders(given fsm.GrantSet, v *fsm.View, run, storage, repository string, may ...fsm.Permission) {
 	d, ok := v.Divisions.Get(run)
 	if !ok || d.Storage != storage {

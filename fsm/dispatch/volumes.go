@@ -6,7 +6,10 @@ import (
 	"bcm/fsm"
 )
 
-// sourceChoice says on which of its storages a run uses a further volume.
+// A run needs the additional volumes of its repository besides the first. This file chooses a storage for
+// each, adds it to the run's order, and grants the run's nodes access there.
+
+// sourceChoice says on which of its storages a run uses an additional volume.
 type sourceChoice struct {
 	use      fsm.VolumeUse
 	near     string // the storage on which the repository is read; "" for any
@@ -31,7 +34,7 @@ func (c sourceChoice) storageFor(v *fsm.View, volume *fsm.Repository) string {
 	return sources[0]
 }
 
-// withVolumes adds the further volumes of a repository to the access, which may be nil.
+// withVolumes adds the additional volumes of a repository to the access, which may be nil.
 func withVolumes(v *fsm.View, a *fsm.RepositoryAccess, choice sourceChoice) *fsm.RepositoryAccess {
 	if a == nil || choice.use == fsm.VolumesUnused {
 		return a
@@ -56,7 +59,8 @@ func hasVolumes(v *fsm.View, repository string) bool {
 	return ok && len(r.Volumes) > 0
 }
 
-// percentFromVolumes is like percentFrom, for the further volumes of a repository.
+// percentFromVolumes returns how much of the data a run should read, in percent. It applies [percentFrom] to
+// wanted for the chosen storage of each additional volume.
 func percentFromVolumes(v *fsm.View, repository string, choice sourceChoice, wanted int) int {
 	r, ok := v.Repositories.Get(repository)
 	if !ok {
@@ -72,7 +76,7 @@ func percentFromVolumes(v *fsm.View, repository string, choice sourceChoice, wan
 	return wanted
 }
 
-// grantVolumes lets the runs of repositories use the further volumes on a storage. They may change
+// grantVolumes lets the runs of repositories use the additional volumes on a storage. They may change
 // only primary copies.
 func grantVolumes(given fsm.GrantSet, v *fsm.View, storage string) {
 	for volume := range v.Repositories.By("volume", storage) {

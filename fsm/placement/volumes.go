@@ -6,7 +6,7 @@ import (
 	"bcm/fsm"
 )
 
-// VolumeStorages chooses the storages of a further volume, the primary first. It prefers storages
+// VolumeStorages chooses the storages of an additional volume, the primary first. It prefers storages
 // that are not full. It returns none if the volume is lost and no storage can take its place.
 func (c *Chooser) VolumeStorages(volume *fsm.Repository) []string {
 	source, refilling := c.v.StorageNode(fsm.RefillSource(c.v.Tables, volume))
@@ -29,7 +29,7 @@ func (c *Chooser) VolumeStorages(volume *fsm.Repository) []string {
 	return c.Storages(volume)
 }
 
-// AutomaticVolume chooses the storages on which a repository continues by itself. The error says why
+// AutomaticVolume chooses the storages for a volume that the cluster adds automatically. The error says why
 // it can't. The new volume is never less protected than the current one.
 func (c *Chooser) AutomaticVolume(r *fsm.Repository) ([]string, error) {
 	t := c.v.Tables
@@ -56,7 +56,7 @@ func (c *Chooser) AutomaticVolume(r *fsm.Repository) ([]string, error) {
 }
 
 // WeakerVolume says how the best volume that a repository could get now would be less protected than its
-// current one. It returns "" if it wouldn't, or if the repository gets no volumes by itself anyway.
+// current one. It returns "" if it wouldn't, or if the repository isn't extended automatically anyway.
 func (c *Chooser) WeakerVolume(r *fsm.Repository) string {
 	t := c.v.Tables
 	if r.NoAutoExtend || t.Maintenance().NoAutoExtend || fsm.CheckExtensible(t, r) != nil {
@@ -120,7 +120,7 @@ func (c *Chooser) PlannedVolume(r *fsm.Repository, primary string) ([]string, er
 	return c.withCopies(r, c.roomRequirements(r), n), nil
 }
 
-// storagesWithRoom chooses the storages for a new volume, with another primary than except. As the
+// storagesWithRoom chooses the storages for a new volume, whose primary is not the storage except. As the
 // primary, it prefers a disk at the site to which backups are written now, then any disk. Buckets
 // come last, because they cost money, unless the only copy has to stay locked.
 func (c *Chooser) storagesWithRoom(r *fsm.Repository, except string) []string {
@@ -176,7 +176,7 @@ func fitsVolume(v *fsm.View, volume *fsm.Repository) func(*fsm.Node) bool {
 	}
 }
 
-// VolumeWait returns why a run can't use the further volumes of a repository now, or the zero value
+// VolumeWait returns why a run can't use the additional volumes of a repository now, or the zero value
 // if it can.
 func VolumeWait(v *fsm.View, repository string, use fsm.VolumeUse) Wait {
 	r, ok := v.Repositories.Get(repository)
@@ -206,7 +206,8 @@ func VolumeWait(v *fsm.View, repository string, use fsm.VolumeUse) Wait {
 	return Wait{}
 }
 
-// JobVolumeWait is like [VolumeWait], for a job. It also says what the safety of prunes waits for.
+// JobVolumeWait is like [VolumeWait], for a job. It also returns the waits that keep a prune from deleting
+// needed data.
 func JobVolumeWait(v *fsm.View, j *fsm.Job) Wait {
 	if r, ok := v.Repositories.Get(j.Repository); ok {
 		if w := pruneWait(v, j, r); w.Text != "" {

@@ -22,11 +22,15 @@ import (
 	"bcm/fsm"
 )
 
+// This file has the steps of a divided backup on the backup's own node. It lets package divide cut the
+// source, waits for the parts, and prepares the join: an ordinary backup that reuses what the parts have
+// stored.
+
 // joinRun is the end of a divided backup, in which its own node joins the parts.
 type joinRun struct {
 	*divide.Join
-	started time.Time // of the whole backup, by the repository's clock
-	began   time.Time // of the join
+	backupStart time.Time // by the repository's clock
+	joinStart   time.Time // by this node's clock
 }
 
 // runParts divides the backup if that is worthwhile, and waits for its parts. It returns the writer
@@ -56,7 +60,7 @@ func (b *backupRun) runParts(
 		return nil, errors.Join(b.op.Err(), err)
 	}
 
-	w, stored, err := b.findParts(ctx, direct)
+	w, stored, err := b.prepareJoin(ctx, direct)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +80,7 @@ func (b *backupRun) runParts(
 	return w, nil
 }
 
-// planParts returns nil if the backup isn't divided.
+// planParts cuts the source into parts and returns their coordinator, or nil if the backup isn't divided.
 func (b *backupRun) planParts(ctx context.Context, w repo.RepositoryWriter) (*divide.Coordinator, error) {
 	stored, err := b.storedManifests(ctx, w)
 	if err != nil {
@@ -107,10 +111,10 @@ func (b *backupRun) planParts(ctx context.Context, w repo.RepositoryWriter) (*di
 	return divide.Plan(ctx, cfg), nil
 }
 
-// findParts returns the writer for the join, and the snapshots from which it may take entries. These
-// are none if the storage has lost further packs while the parts were read. The join then checks the
-// data of each file.
-func (b *backupRun) findParts(
+// prepareJoin returns the writer for the join, and the snapshots from which the join may take entries. It
+// returns no snapshots if the storage has lost packs while the parts were read, because the parts may refer
+// to these packs. The join then checks the data of each file.
+func (b *backupRun) prepareJoin(
 	ctx context.Context,
 	direct repo.DirectRepositoryWriter,
 ) (repo.RepositoryWriter, []*snapshot.Manifest, error) {
@@ -168,8 +172,8 @@ func (j *joinRun) finish(m *snapshot.Manifest, meter *backup.Meter) {
 		return
 	}
 
-	m.StartTime = fs.UTCTimestampFromTime(j.started)
-	manifests.SetWork(m.Tags, j.Work+time.Since(j.began))
+	m.StartTime = fs.UTCTimestampFromTime(j.backupStart)
+	manifests.SetWork(m.Tags, j.Work+time.Since(j.joinStart))
 
 	// Files that the join has looked at again were counted twice.
 	sum := m.RootEntry.DirSummary

@@ -26,6 +26,9 @@ import (
 	"bcm/internal/panics"
 )
 
+// This file has the reader's side of a divided backup. A part is a range of paths, or a range of bytes of a
+// huge file; see package divide.
+
 // BackupPart stores a part of a divided backup as an incomplete snapshot.
 func (e *Engine) BackupPart(
 	ctx context.Context,
@@ -48,7 +51,7 @@ func (e *Engine) BackupPart(
 
 	result.Number = p.Number
 	result.NewBytes = meter.UploadedBytes()
-	if result.Data != nil { // otherwise another part counts the same files
+	if result.Data != nil { // without a report, the files are read and counted again elsewhere
 		result.Files, result.Bytes = meter.Done()
 	}
 
@@ -59,7 +62,7 @@ func (e *Engine) BackupPart(
 const maxFinishTime = time.Second
 
 // finishIfNearlyDone returns a context that ends with ctx, or a moment later if the part is about to
-// end. Splitting its rest would take longer than reading it.
+// end. Splitting the little that is left would take longer than reading it.
 func finishIfNearlyDone(ctx context.Context, p backup.Part, meter *backup.Meter) (_ context.Context, release func()) {
 	began := time.Now()
 	patient, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
@@ -153,7 +156,7 @@ func (p *partRun) openSource(ctx context.Context) (*source.Source, error) {
 // store reads the part and saves its snapshot.
 func (p *partRun) store(ctx context.Context, direct repo.DirectRepositoryWriter) (report *divide.Report, err error) {
 	var w repo.RepositoryWriter = direct
-	if p.spec.Repair { // the backup's own node has compared all packs with the index
+	if p.spec.Repair { // the backup's own node has found that the storage has lost packs
 		if w, err = p.chooseWriter(ctx, direct); err != nil {
 			return nil, err
 		}
@@ -171,7 +174,7 @@ func (p *partRun) store(ctx context.Context, direct repo.DirectRepositoryWriter)
 
 	checkpoints := &manifests.CheckpointWriter{RepositoryWriter: p.flushEarly(w), IsPart: true}
 	manifest, report, err := read(ctx, checkpoints, stored)
-	if p.op.Err() == nil { // a lost mount also explains an error of the source
+	if p.op.Err() == nil { // check again: if a mount was lost, that is the cause of any read error
 		err = cmp.Or(p.spec.Check(p.src.Inspector()), err)
 	}
 	if err != nil {
@@ -213,7 +216,7 @@ func (p *partRun) readPaths(
 	reader := divide.NewReader(p.src.Inspector(), w, p.spec, bases)
 	p.warnings.OnAdd = func(warning backup.Warning) {
 		reader.Warn(warning)
-		if p.opt.Warn != nil && !warning.Missing { // the join tries those again
+		if p.opt.Warn != nil && !warning.Missing { // the join tries unreadable files again
 			p.opt.Warn(warning)
 		}
 	}
@@ -263,10 +266,10 @@ func (p *partRun) readFileRange(
 
 	var err error
 	p.meter.SetItem(r.Path)
-	p.op.OnStop(func() {}) // gives it time for the flush
+	p.op.OnStop(func() {}) // with a handler, a stop leaves time for the flush below
 
 	report.Range, err = p.src.StoreRange(ctx, w, p.sourceOptions(nil), r)
-	if errors.Is(err, backup.ErrCanceled) { // the next reader needn't upload the same data
+	if errors.Is(err, backup.ErrCanceled) { // flush, so that the next reader needn't upload the same data
 		return nil, nil, errors.Join(err, provider.Classify(w.Flush(ctx)))
 	}
 

@@ -209,8 +209,9 @@ func (r *Router) ListWithLost(ctx context.Context, prefix string) ([]blob.Info, 
 	return r.first.ListWithLost(ctx, prefix)
 }
 
-// merge returns the listings of the volumes as one, sorted by name. Of further volumes, only packs
-// count. A pack is in two volumes if the answer to its upload was lost just before a switch.
+// merge returns the listings of the volumes as one, sorted by name and without duplicates. From additional
+// volumes, it takes only packs. A pack is in two volumes if the answer to its upload was lost just before the
+// router switched to a new volume.
 func (r *Router) merge(
 	ctx context.Context,
 	volumes []Location,
@@ -229,7 +230,7 @@ func (r *Router) merge(
 	}
 
 	slices.SortFunc(all, func(a, b blob.Info) int {
-		return cmp.Or(strings.Compare(a.Name, b.Name), cmp.Compare(b.Size, a.Size)) // a lost blob has no size
+		return cmp.Or(strings.Compare(a.Name, b.Name), cmp.Compare(b.Size, a.Size)) // prefer the intact copy
 	})
 
 	return slices.CompactFunc(all, func(a, b blob.Info) bool { return a.Name == b.Name }), nil

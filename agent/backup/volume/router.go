@@ -18,7 +18,7 @@ const (
 
 func isPack(name string) bool { return strings.HasPrefix(name, packPrefix) }
 
-// Router has the methods of [blob.Client] for all volumes of a repository. They take the further
+// Router has the methods of [blob.Client] for all volumes of a repository. They take the additional
 // volumes from their context; see [WithSet]. They are safe for concurrent use.
 type Router struct {
 	first     *blob.Client
@@ -31,7 +31,7 @@ type Router struct {
 }
 
 // NewRouter returns a router for the repository whose first volume has the given client and
-// namespace. The clients of further volumes get the options.
+// namespace. The clients of additional volumes get the options.
 func NewRouter(first *blob.Client, namespace string, options blob.Options) *Router {
 	return &Router{
 		first:       first,
@@ -42,10 +42,10 @@ func NewRouter(first *blob.Client, namespace string, options blob.Options) *Rout
 	}
 }
 
-// request is a call of a client.
+// request is a call to the storage of one volume.
 type request func(context.Context, *blob.Client) error
 
-// withFirst returns the first volume, followed by the further ones.
+// withFirst returns the first volume, followed by the additional ones.
 func (r *Router) withFirst(further []Location) []Location {
 	return append([]Location{{Namespace: r.namespace}}, further...)
 }
@@ -93,8 +93,9 @@ func (r *Router) clientOf(volume Location) (*blob.Client, error) {
 	return client, err
 }
 
-// allVolumes returns all volumes of the repository. It returns an error if one of them is not in the
-// operation's set, or may lack packs there.
+// allVolumes returns all volumes of the repository, for callers that must see every pack. It fails if a
+// marker names a volume that the operation's set lacks, or if the set has only an incomplete copy of a
+// volume.
 func (r *Router) allVolumes(ctx context.Context) ([]Location, error) {
 	var unknown []string
 	err := r.first.List(ctx, markerPrefix, func(marker blob.Info) error {
@@ -139,7 +140,8 @@ func (r *Router) Skew(ctx context.Context) (time.Duration, error) {
 
 	for _, volume := range further {
 		err := r.send(ctx, volume, func(ctx context.Context, c *blob.Client) error {
-			// Every answer has the storage's time, and this one is empty.
+			// Every response carries the storage's time. This listing is cheap, since only the first volume
+			// has markers.
 			err := c.List(ctx, markerPrefix, func(blob.Info) error { return nil })
 			greatest = max(greatest, c.Skew().Abs())
 

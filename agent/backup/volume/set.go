@@ -9,21 +9,21 @@ import (
 	"bcm/agent/storage/blob"
 )
 
-// Location says where a further volume is found.
+// Location says where an additional volume is found.
 type Location struct {
 	Namespace  string
 	URL        string       // of the storage; "" if none is available
 	HTTP       *http.Client // authenticates this node and verifies the storage
-	Fence      blob.Fence   // of the volume's last change; a storage that is behind it asks to try again
-	Incomplete bool         // the storage may lack packs that another one has
+	Fence      blob.Fence   // of the volume's last change; a storage that hasn't seen it yet asks for a retry
+	Incomplete bool         // this copy of the volume may lack packs that another copy has
 }
 
-// Set has the further volumes of a repository for one operation. The zero value has none.
+// Set has the additional volumes of a repository for one operation. The zero value has none.
 type Set struct {
 	// Current returns the volumes, the oldest first, and a channel that is closed when they may have
 	// changed. The channel is nil if they never do.
 	Current func() (further []Location, changed <-chan struct{})
-	// Request asks for a further volume, because the one with the given namespace is full. It returns
+	// Request asks for an additional volume, because the one with the given namespace is full. It returns
 	// an error if none will come. It is nil if the operation can't ask.
 	Request func(ctx context.Context, full string) error
 }
@@ -44,7 +44,7 @@ type operation struct {
 	marked sync.Map // namespaces whose markers this operation has stored
 
 	requestMu   sync.Mutex // held during a request, so that parallel uploads send only one
-	noSuccessor sync.Map   // namespaces after which the cluster has no further volume to offer
+	noSuccessor sync.Map   // namespaces of full volumes for which a request brought no new volume
 }
 
 type operationKey struct{}
@@ -54,7 +54,7 @@ func WithSet(ctx context.Context, set Set, fence blob.Fence) context.Context {
 	return context.WithValue(ctx, operationKey{}, &operation{set: set, fence: fence})
 }
 
-// operationOf returns the operation of a context, or one without further volumes.
+// operationOf returns the operation of a context, or one without additional volumes.
 func operationOf(ctx context.Context) *operation {
 	if o, ok := ctx.Value(operationKey{}).(*operation); ok {
 		return o

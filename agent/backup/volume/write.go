@@ -12,7 +12,7 @@ import (
 // backup must go on when there is no leader.
 const requestTimeout = 10 * time.Second
 
-// Put is like [blob.Client.Put]. If the storage of the newest volume is full, it asks for a further
+// Put is like [blob.Client.Put]. If the storage of the newest volume is full, it asks for an additional
 // volume, and stores the pack there.
 func (r *Router) Put(ctx context.Context, name string, body blob.Body, replace bool) (blob.Info, error) {
 	if !isPack(name) {
@@ -24,8 +24,8 @@ func (r *Router) Put(ctx context.Context, name string, body blob.Body, replace b
 		further, _ := o.current()
 		newest := r.withFirst(further)[len(further)]
 
-		// A storage that is completely full couldn't take the indexes any more. So the last of its
-		// space is used only if there is no other storage.
+		// With headroom, the storage refuses a pack before it is completely full, so that the indexes still
+		// fit. That last space is used for packs only if the repository can't get another volume.
 		_, isLast := o.noSuccessor.Load(newest.Namespace)
 		headroom := o.set.Request != nil && !isLast
 
@@ -41,11 +41,11 @@ func (r *Router) Put(ctx context.Context, name string, body blob.Body, replace b
 	}
 }
 
-// isFull reports whether an upload has failed for a lack of space. A further volume doesn't help
+// isFull reports whether an upload has failed for a lack of space. An additional volume doesn't help
 // against a quota.
 func isFull(err error) bool { return errors.Is(err, blob.ErrNoRoom) && !errors.Is(err, blob.ErrQuota) }
 
-// firstFullError is the refusal of a blob that no further volume can take.
+// firstFullError says that the first volume has no room for a blob that can only be stored there.
 type firstFullError struct{ refusal error }
 
 func (e *firstFullError) Error() string {
@@ -68,7 +68,7 @@ func (r *Router) putInFirst(ctx context.Context, name string, body blob.Body, re
 	return info, err
 }
 
-// putPack stores a pack in a volume, after its marker.
+// putPack stores a pack in a volume. It first stores the volume's marker, if that is needed.
 func (r *Router) putPack(
 	ctx context.Context,
 	volume Location,
@@ -91,7 +91,7 @@ func (r *Router) putPack(
 	return info, err
 }
 
-// putMarker stores the marker of a further volume, once in each operation.
+// putMarker stores the marker of an additional volume, once in each operation.
 func (r *Router) putMarker(ctx context.Context, volume Location) error {
 	marked := &operationOf(ctx).marked
 	_, done := marked.Load(volume.Namespace)
@@ -109,8 +109,9 @@ func (r *Router) putMarker(ctx context.Context, volume Location) error {
 	return nil
 }
 
-// extend asks for a volume after a full one, and reports whether the set now has more than the given
-// number of further volumes. hadHeadroom says that the storage may not be completely full yet.
+// extend asks the cluster for a volume to follow the full one, and reports whether the set now has more than
+// count additional volumes. hadHeadroom says that the refused upload left space free, so it can be tried
+// again without headroom.
 func (o *operation) extend(ctx context.Context, full string, count int, hadHeadroom bool) bool {
 	o.requestMu.Lock()
 	defer o.requestMu.Unlock()
@@ -138,8 +139,8 @@ func (o *operation) extend(ctx context.Context, full string, count int, hadHeadr
 	return false
 }
 
-// Delete is like [blob.Client.Delete]. It deletes a pack in all volumes, because a storage doesn't
-// find a pack that it has lost, but has to forget it.
+// Delete is like [blob.Client.Delete]. It deletes a pack in all volumes without looking it up. A lookup
+// wouldn't find a pack that a storage has lost, but that storage must still drop its record of the pack.
 func (r *Router) Delete(ctx context.Context, name string) error {
 	if !isPack(name) {
 		return r.first.Delete(ctx, name)

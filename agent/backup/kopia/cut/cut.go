@@ -5,7 +5,7 @@ import "iter"
 const (
 	// maxPathBytes limits the paths at which a tree is cut, because ranges are sent to other nodes.
 	maxPathBytes = 2000
-	// precision says how far a cut may be from its ideal place: by this fraction of the smallest
+	// precision says how far a cut may be from its ideal place: by 1/precision of the smallest
 	// range. A closer cut would have to open more folders.
 	precision = 32
 )
@@ -22,7 +22,7 @@ func (s *Size) add(other Size) {
 	s.Cost += other.Cost
 }
 
-// Item is a file, a folder with its content, or several entries whose names begin at Name.
+// Item is a file, a folder with its content, or a run of neighbouring entries of which Name is the first.
 type Item struct {
 	Name string
 	Size
@@ -87,7 +87,7 @@ func Divide(root Item, r Range, total int64, proportions []int64) ([]Piece, erro
 // cutter collects items in pieces.
 type cutter struct {
 	pieces    []Piece
-	targets   []int64 // the costs before the ideal places of the remaining cuts
+	targets   []int64 // for each remaining cut, the total cost at which it would ideally be made
 	tolerance int64
 	done      int64 // the cost of all items so far
 }

@@ -5,12 +5,15 @@ import (
 	"strings"
 )
 
+// A folder can lie partly in a range, because a range may begin or end inside it. For the range from "a/m" to
+// "c/m": Overlaps is true for "a", "b" and "c"; Has for "b" and "c"; Contains only for "b".
+
 // Range contains the paths from From up to, but without, To. An empty From or To means no limit.
 type Range struct {
 	From, To string
 }
 
-// Overlaps reports whether a path or something below it is in the range.
+// Overlaps reports whether any of a subtree is in the range: the path itself, or something below it.
 func (r Range) Overlaps(path string) bool {
 	if path == "." {
 		return true
@@ -20,7 +23,7 @@ func (r Range) Overlaps(path string) bool {
 	return reachesFrom && r.EndsAfter(path)
 }
 
-// Contains reports whether a path and everything below it is in the range.
+// Contains reports whether all of a subtree is in the range: the path and everything below it.
 func (r Range) Contains(path string) bool {
 	if path == "." {
 		return r == Range{}
@@ -29,7 +32,7 @@ func (r Range) Contains(path string) bool {
 	return r.Has(path) && !IsBelow(r.To, path)
 }
 
-// Has reports whether a path itself is in the range. What lies below it may be in the next one.
+// Has reports whether the path itself is in the range. Entries below it may belong to the next range.
 func (r Range) Has(path string) bool { return compare(r.From, path) <= 0 && r.EndsAfter(path) }
 
 // Splits reports whether the range begins or ends inside a folder.

@@ -13,7 +13,7 @@ import (
 const (
 	folderCost = 3
 	readCost   = 4 // of a file that is read, and of each MiB
-	// changedDivisor says that one in so many bytes is expected to have changed since a snapshot.
+	// changedDivisor is the assumption that one byte in 100 has changed since the last snapshot.
 	changedDivisor = 100
 )
 
@@ -21,10 +21,10 @@ const (
 // of reading 100,000 small files, or about 100 GB.
 const MinAutoCost = 100_000 * readCost
 
-// ReadCost returns the cost of reading or writing all of so many entries.
+// ReadCost returns the cost of reading or writing the given numbers of files, folders and bytes.
 func ReadCost(files, folders, bytes int64) int64 { return costOf(files, folders, bytes, true) }
 
-// costOf returns the cost of a backup of so many entries. readAll says that no file is unchanged.
+// costOf returns the cost of a backup. readAll says that all files are read, not only the changed ones.
 func costOf(files, folders, bytes int64, readAll bool) int64 {
 	reading := readCost * bytes >> 20
 	if readAll {

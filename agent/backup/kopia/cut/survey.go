@@ -13,7 +13,7 @@ const (
 	maxSurveyTime = 2 * time.Minute
 	maxListed     = 20_000 // folders
 	maxBatch      = 64     // folders that are listed between two estimates
-	// entriesPerListing is how many entries the source must have for each listed folder and reader.
+	// entriesPerListing limits the survey to one listed folder for this many entries of a reader's share.
 	entriesPerListing = 10
 	// minListedPerLevel is how many folders of each depth are listed before the others are estimated.
 	minListedPerLevel = 4
@@ -47,7 +47,7 @@ type Survey struct {
 type entry struct {
 	name, path string
 	isFolder   bool
-	count      int64 // how many entries of its folder it stands for
+	count      int64 // 1, or more if it stands for entries of a large folder that weren't kept
 	listed     bool
 	children   []*entry
 }
@@ -84,8 +84,9 @@ func (s *Survey) Run(ctx context.Context, batchSize int) {
 	}
 }
 
-// nextBatch returns the folders to list next, and their depths: first some of each depth, so that
-// the others can be estimated, and then the upper ones.
+// nextBatch returns the folders to list next, and their depths. It first picks a few folders of each depth,
+// from which the others are estimated, and then those nearest to the root. It returns none when the survey is
+// done.
 func (s *Survey) nextBatch(size int) (batch []*entry, depths []int) {
 	take := func(depth, n int) {
 		l := s.levels[depth]
@@ -223,7 +224,8 @@ func (s *Survey) item(e *entry, depth int, readAll bool) Item {
 	return Folder(e.name, children)
 }
 
-// sample keeps all entries, or every second, fourth and so on if they are too many.
+// sample keeps the entries of a folder. Beyond maxKept, it keeps only every second one, then every fourth,
+// and so on.
 type sample struct {
 	kept  []*entry
 	seen  int64

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// idleDivisor lets readers be idle for a tenth of the time so far before a part is split.
+	// idleDivisor delays a split until readers have been idle for a tenth of the time that the run has taken.
 	idleDivisor = 10
 	// maxIdle is the longest time for which readers are idle before a running part is split.
 	maxIdle = 2 * time.Minute
@@ -38,12 +38,12 @@ type Coordinator struct {
 	running  int     // given to the cluster, and not yet ended
 	files    map[string]*hugeFile
 	accepted []*part
-	totals   backup.PartResult // of all results
+	totals   backup.PartResult // the sums of the results so far
 	failures int
 	notes    []string
 
 	firstParts map[string]int // by reader: the number of the first part that it has ended
-	firstWave  int            // how many parts may have begun at once
+	firstWave  int            // at most this many parts began at once, one on each reader; see noteReader
 	mounts     []string       // the coordinator's mount points when the backup began
 }
 
@@ -52,23 +52,24 @@ type part struct {
 	backup.Part
 	spec Spec
 
-	base        *part     // the part that it continues
-	file        *hugeFile // of which it reads a range
-	filesBefore *int64    // in the previous snapshot; nil until that is known
-	repeats     bool      // it is the second reading of its range
+	base        *part     // the earlier part whose finished entries this one keeps
+	file        *hugeFile // set if the part reads a range of bytes of this file
+	filesBefore *int64    // the files of its range in the previous snapshot; nil until they are counted
+	isRepeat    bool      // it reads the range of another part again, and is never repeated itself
 	canSplit    bool
-	splitInto   int // more than 0 after it was asked to stop
+	splitInto   int // how many parts its unread rest becomes; 0 until it is asked to stop
 	ended       bool
 
 	result  backup.PartResult
-	report  *Report // nil if it has failed
-	problem string  // why the report isn't believed
+	report  *Report // nil if the reader has sent no readable report
+	problem string  // why the coordinator rejects the report; empty if it doesn't
 	denied  bool    // the reader lacks rights that the coordinator has
 }
 
-// queue numbers a part. If there are too many, it drops the part, and the join does the work.
+// queue gives a part its number and adds it to the queue. It returns false if the run has reached
+// [fsm.MaxParts]; the join then reads the part's range.
 func (c *Coordinator) queue(p *part) bool {
-	if c.room() == 0 {
+	if c.partsLeft() == 0 {
 		return false
 	}
 
@@ -84,18 +85,18 @@ func (c *Coordinator) queue(p *part) bool {
 	return true
 }
 
-// room returns how many more parts there may be.
-func (c *Coordinator) room() int { return fsm.MaxParts - len(c.parts) }
+// partsLeft returns how many more parts the run may get.
+func (c *Coordinator) partsLeft() int { return fsm.MaxParts - len(c.parts) }
 
-// outcome is a part that has ended, or the reason why no more will.
+// outcome is a part that has ended, or the error that ended the wait for one.
 type outcome struct {
 	part *part
 	err  error
 }
 
-// Run waits until all parts have ended. When stop is closed, it asks the readers to keep what they
-// have, waits for them for at most grace, and returns [backup.ErrCanceled]. After any other
-// problem, it leaves the rest to the join.
+// Run waits until all parts have ended. When stop is closed, it asks the readers to save what they have read,
+// waits for them for at most grace, and returns [backup.ErrCanceled]. If the cluster fails to run the parts,
+// Run returns nil, and the join reads what is missing.
 func (c *Coordinator) Run(ctx context.Context, stop <-chan struct{}, grace time.Duration) error {
 	ctx, cancel := context.WithCancel(ctx)
 	w := &waiter{outcomes: make(chan outcome, fsm.MaxParts)}
@@ -143,7 +144,7 @@ func (c *Coordinator) loop(ctx context.Context, w *waiter, stop <-chan struct{})
 			c.handle(ctx, o.part)
 		case <-split:
 			split = nil
-			c.stopLongest(ctx)
+			c.stopOldest(ctx)
 		case <-stop:
 			return backup.ErrCanceled
 		case <-ctx.Done():
@@ -225,13 +226,13 @@ func (c *Coordinator) handle(ctx context.Context, p *part) {
 	c.totals.NewBytes += p.result.NewBytes
 
 	if p.report != nil {
-		c.countReader(p)
+		c.noteReader(p)
 	}
 
 	switch {
 	case p.file != nil:
 		c.handleRange(p)
-	case p.problem != "" && !p.repeats:
+	case p.problem != "" && !p.isRepeat:
 		c.repeat(p, p.base, p.problem)
 	case p.problem != "":
 		c.noteFailure(p, p.problem)
@@ -244,7 +245,8 @@ func (c *Coordinator) handle(ctx context.Context, p *part) {
 	}
 }
 
-// accept keeps the result of a part for the join, and makes parts of what it has left.
+// accept keeps the result of a part for the join. It queues new parts for what the reader has left out: huge
+// files, the rest of a stopped range, and files that it had no right to read.
 func (c *Coordinator) accept(ctx context.Context, p *part) {
 	c.accepted = append(c.accepted, p)
 	c.totals.Files += p.result.Files
@@ -256,7 +258,7 @@ func (c *Coordinator) accept(ctx context.Context, p *part) {
 		c.split(ctx, p)
 	case p.report.Stopped:
 		c.noteFailure(p, p.result.Failure)
-	case p.denied && !p.repeats:
+	case p.denied && !p.isRepeat:
 		c.repeat(p, c.baseAfter(p), "its reader may not read files that the backup's node can read")
 	}
 }
@@ -268,7 +270,7 @@ func (c *Coordinator) repeat(p, base *part, why string) {
 		spec:        p.spec,
 		base:        base,
 		filesBefore: p.filesBefore,
-		repeats:     true,
+		isRepeat:    true,
 	}
 
 	again.spec.Bases = nil
@@ -280,7 +282,7 @@ func (c *Coordinator) repeat(p, base *part, why string) {
 	}
 }
 
-// noteFailure tells the log of the run that the join does the work of a part.
+// noteFailure adds a note to the log of the run that a part has failed, so the join reads its range.
 func (c *Coordinator) noteFailure(p *part, why string) {
 	if c.failures++; c.failures <= maxFailureNotes {
 		c.notes = append(c.notes,
@@ -288,12 +290,13 @@ func (c *Coordinator) noteFailure(p *part, why string) {
 	}
 }
 
-// stopAll asks the running parts to keep what they have, and waits for them.
+// stopAll asks the running parts to stop and save what they have read, and waits for them.
 func (c *Coordinator) stopAll(ctx context.Context, w *waiter, grace time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, grace)
 	defer cancel()
 
-	// The last ones go first. They still wait, and would otherwise get the readers that become free.
+	// Stop the highest numbers first. Those parts are still queued, and would otherwise start on the readers
+	// that become free.
 	for _, p := range slices.Backward(c.parts) {
 		if !p.ended {
 			_ = c.Division.Parts.Stop(ctx, p.Number) // parts also end with the attempt

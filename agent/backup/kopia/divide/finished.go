@@ -14,14 +14,18 @@ import (
 	"bcm/agent/backup/kopia/tree"
 )
 
+// An entry is finished if a part has stored it completely, with everything below it. The join, and a part
+// that continues another one, copy such entries instead of reading them again. This file finds them in the
+// snapshots of the parts.
+
 // windowSize is how many entries of a large stored folder are held at once.
 const windowSize = 1024
 
 // exceptions are the paths whose entries the join must not take from a part, because the reader may
 // have seen other files there.
 type exceptions struct {
-	reread map[string]bool // with everything below them
-	relist map[string]bool // only these folders; their entries may be taken
+	reread map[string]bool // paths that are read again, with everything below them
+	relist map[string]bool // folders that are listed again; their finished entries may still be taken
 }
 
 // addReread makes the backup read a path and everything below it.
@@ -34,7 +38,7 @@ func (d *exceptions) addReread(at string) {
 	d.addRelist(path.Dir(at))
 }
 
-// addRelist makes the backup list a folder, and so those above it.
+// addRelist makes the backup list a folder and all folders above it.
 func (d *exceptions) addRelist(folder string) {
 	if d.relist == nil {
 		d.relist = map[string]bool{}
@@ -71,7 +75,7 @@ type finishedSet struct {
 	entered map[string][]*storedFolder // by path: unfinished folders that wait to be opened
 }
 
-// newFinishedSet returns the entries of parts. If several have an entry, the first one counts.
+// newFinishedSet returns the entries of parts. If several have an entry, the first part's is used.
 func newFinishedSet(rep repo.Repository, parts []*storedPart) *finishedSet {
 	r := &finishedSet{repo: rep, entered: map[string][]*storedFolder{}}
 	for _, p := range parts {
@@ -138,7 +142,7 @@ type storedFolder struct {
 	entry *tree.Entry
 
 	listing *tree.Listing
-	window  []*tree.Entry // the entries from the name from on
+	window  []*tree.Entry // consecutive entries of the listing, beginning at the name f.from
 	from    string
 	atEnd   bool // no entries follow the window
 }
@@ -154,7 +158,7 @@ func (f *storedFolder) lookUp(ctx context.Context, rep repo.Repository, name str
 		}
 
 		f.load(name, windowSize)
-	case name < f.from: // only folders that fit in memory are listed in the order of the disk
+	case name < f.from: // names come unsorted only from folders that fit in memory, so load all
 		f.load("", -1)
 	case !f.atEnd && name > f.window[len(f.window)-1].Name:
 		f.load(name, windowSize)
@@ -170,7 +174,7 @@ func (f *storedFolder) lookUp(ctx context.Context, rep repo.Repository, name str
 	return f.window[i]
 }
 
-// load replaces the window with n entries from a name on, or with all if n is negative.
+// load replaces the window with n entries that begin at the name from, or with all of them if n is negative.
 func (f *storedFolder) load(from string, n int) {
 	f.from, f.window = from, nil
 	f.atEnd = true

@@ -9,8 +9,11 @@ import (
 	"bcm/agent/backup/kopia/source"
 )
 
-// filesPerCheck is how many files a part must have for each of its entries that the coordinator
-// looks up. These lookups are work that no reader can take over.
+// A reader may see other files than the coordinator, as with an outdated copy or a missing mount. So the
+// coordinator checks samples of each report against its own view of the source before it accepts the part.
+
+// filesPerCheck limits the samples: the coordinator looks up about one entry for this many files of a part.
+// No reader can take over these lookups.
 const filesPerCheck = 100
 
 // inspect reads the report of a part, and compares it with what the coordinator sees and knows.
@@ -41,7 +44,7 @@ func (c *Coordinator) inspect(ctx context.Context, p *part) {
 }
 
 // compareStates returns a problem if the reader has seen entries in another state than the coordinator
-// sees them. It passes over mounts: the join reads those itself if they differ.
+// sees them. It skips entries in mounts that differ between the two, because the join reads those itself.
 func (c *Coordinator) compareStates(p *part) (problem string) {
 	r := p.report
 	mounts := slices.Concat(r.MountPoints, c.inspector.Mounts())
@@ -82,9 +85,10 @@ func (c *Coordinator) seesSameMount(p *part, at string) bool {
 }
 
 // checkShrinking returns a problem if a part has less than half of the files that its range had in
-// the previous snapshot. If a second reader finds the same, it is true.
+// the previous snapshot. A repeated part isn't checked: if a second reader finds as few files, they are
+// really gone.
 func (c *Coordinator) checkShrinking(ctx context.Context, p *part) (problem string) {
-	if c.Previous == nil || p.report.Stopped || p.repeats {
+	if c.Previous == nil || p.report.Stopped || p.isRepeat {
 		return ""
 	}
 

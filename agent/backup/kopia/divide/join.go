@@ -32,10 +32,10 @@ type Join struct {
 	reports     []*Report
 	warned      map[backup.Warning]bool
 	reader      *Reader // of the current pass
-	searches    int     // for moved files
+	searches    int     // how often FindMoved has searched
 }
 
-// Join returns the results of the parts. It takes only those whose snapshots are among stored.
+// Join returns the results of the parts. It leaves out parts whose snapshots are not in the list stored.
 func (c *Coordinator) Join(stored []*snapshot.Manifest) *Join {
 	j := &Join{
 		Files:       c.totals.Files,
@@ -88,7 +88,7 @@ func (c *Coordinator) Join(stored []*snapshot.Manifest) *Join {
 }
 
 // lostMounts returns a warning for each file system that the coordinator has lost while the parts were
-// read. The join finds only the empty mount point. now are its current mount points.
+// read. The join finds only the empty mount point. now has the coordinator's current mount points.
 func (c *Coordinator) lostMounts(now []string) (warnings []backup.Warning) {
 	for _, at := range c.mounts {
 		if c.OneFileSystem || slices.Contains(now, at) || c.inspector.LeftOut(at, true) {
@@ -139,7 +139,7 @@ func (c *Coordinator) differingMounts(p *part, own []string) (d exceptions) {
 	return d
 }
 
-// add takes over what a part has found, except in the mounts that are read again.
+// add adds a part's counts and warnings to the join, without the warnings in mounts that are read again.
 func (j *Join) add(p *part, stored *storedPart) {
 	r := p.report
 	j.parts, j.reports = append(j.parts, stored), append(j.reports, r)
@@ -173,7 +173,7 @@ func (j *Join) UsesSnapshot(id manifest.ID) bool {
 // HasWarning reports whether a warning is among those of the parts.
 func (j *Join) HasWarning(w backup.Warning) bool { return j.warned[w] }
 
-// Begin starts a pass of the join over the source. The result tells it which entries the parts have
+// Begin starts a pass of the join over the source. The result tells the pass which entries the parts have
 // finished.
 func (j *Join) Begin() source.DividedBackup {
 	c := j.coordinator

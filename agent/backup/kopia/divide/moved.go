@@ -17,9 +17,10 @@ import (
 	"bcm/agent/backup/kopia/tree"
 )
 
-// A file that is moved from an unread folder to a finished one is in no part. The folder that it has
-// left shows the change to its reader. So the join only looks for such files if a reader, or the
-// join itself, has seen a folder that changed during the backup.
+// A file that is moved from a folder that is still unread to one that is already stored ends up in no part.
+// This file finds such files after the join. A move changes the time of the old folder, which its reader then
+// notices. So the search only runs if a reader, or the join itself, has seen a folder that changed during the
+// backup.
 
 // searchBatch is how many folders or names are looked up at once.
 const searchBatch = 256
@@ -28,9 +29,8 @@ const searchBatch = 256
 const noCreationTimes = "folders changed during the backup, and this file system doesn't tell moved files from " +
 	"new ones: a file that was moved at that time may be missing; back up a snapshot of the file system to be sure"
 
-// FindMoved returns a folder into which unread files were moved during the backup. If there is one,
-// the join has to read the source again, and then takes no entries for those files. root is the
-// result of its last pass.
+// FindMoved returns a folder into which unread files were moved during the backup. If there is one, the join
+// needs another pass over the source, which reads those files. root is the result of the last pass.
 func (j *Join) FindMoved(ctx context.Context, root *tree.Entry) (folder string, found bool) {
 	reports := append([]*Report{&j.reader.report}, j.reports...)
 	if !slices.ContainsFunc(reports, func(r *Report) bool { return r.SawChange }) {
@@ -54,8 +54,9 @@ func (j *Join) FindMoved(ctx context.Context, root *tree.Entry) (folder string, 
 		j.Notes = append(j.Notes, noCreationTimes)
 	}
 
-	// A suspicion is worth one more pass. On a busy source, each pass would raise new ones, so later
-	// searches look closer.
+	// The first search treats every suspected entry as moved, which costs one more pass. On a busy source,
+	// each pass would find new suspects, so later searches keep only folders whose files may really be
+	// missing.
 	if j.searches++; j.searches > 1 {
 		s.suspected = slices.DeleteFunc(s.suspected, func(at string) bool { return !s.isMissingFolder(ctx, at) })
 	}
@@ -91,7 +92,7 @@ type search struct {
 type folder struct {
 	path   string
 	entry  *tree.Entry
-	device uint64 // of its parent, until it was looked up
+	device uint64 // the parent's device, until visit has looked up the folder's own
 }
 
 func (s *search) run(ctx context.Context, root *tree.Entry) {
@@ -183,8 +184,9 @@ func (s *search) checkNames(ctx context.Context, f folder, names []string) {
 	})
 }
 
-// judge reports whether an entry that has changed is older than the backup and wasn't read. It
-// suspects a folder that was read under another name, because nobody has searched it.
+// judge classifies an entry that has changed during the backup. moved means that it wasn't read, and isn't
+// known to be new. suspected means that it is a folder that the snapshot lacks under this name, so the search
+// hasn't looked inside it.
 func (s *search) judge(ctx context.Context, f folder, name string, st *unix.Statx_t) (moved, suspected bool) {
 	isFolder := st.Mode&unix.S_IFMT == unix.S_IFDIR
 	read := s.wasRead(st)

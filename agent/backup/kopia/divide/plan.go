@@ -17,6 +17,9 @@ import (
 	"bcm/fsm"
 )
 
+// This file decides whether a backup is divided, and cuts its source into the first parts. It also makes the
+// proof with which readers check that they see the same source; see [source.IdentityProof].
+
 // A backup is divided automatically if the last backup exceeded one of these thresholds. If the last
 // backup was divided, half of a threshold is enough, so that the decision doesn't change every day.
 const (
@@ -30,7 +33,7 @@ const (
 )
 
 const (
-	// maxRounds is the most parts for each reader in the first cut.
+	// maxRounds is the greatest number of parts for each reader when the source is first cut.
 	maxRounds = 8
 	// maxFirstParts leaves room for parts that repeat or continue others, and for huge files.
 	maxFirstParts = fsm.MaxParts / 4
@@ -44,8 +47,8 @@ const (
 type Tuning struct {
 	// HugeFileBytes is the least size of a file that is read in ranges by several readers; default 1 GiB.
 	HugeFileBytes int64
-	// RangeBytes is the least size of a range of such a file; default 256 MiB. Each seam costs about
-	// 10 MiB of deduplication.
+	// RangeBytes is the least size of a range of such a file; default 256 MiB. Each boundary between ranges
+	// costs about 10 MiB of deduplication.
 	RangeBytes int64
 	// PartCost is the least work, in lookups of unchanged files, for which a reader gets one more
 	// part; default 5,000.
@@ -78,7 +81,7 @@ type Config struct {
 	Repair   bool      // the storage has lost data
 
 	OneFileSystem bool // the content of mounts is left out
-	Throttled     bool // a stopped part would lack the time to upload what it has read
+	Throttled     bool // bandwidth is limited; parts aren't split, as a stopped one couldn't upload in time
 }
 
 // Plan decides whether to divide a backup, and cuts its source. It returns nil if the backup's own
@@ -209,7 +212,8 @@ func (c *Coordinator) cutBySnapshot(ctx context.Context) ([]cut.Piece, cut.Size)
 		candidates = append(candidates, p.From)
 	}
 
-	// If only the top folder is left, the source has little in common with the snapshot.
+	// If the proof has only the top folder, the candidates are gone, and the source has little in common with
+	// the snapshot.
 	if c.spec.Proof, _ = c.inspector.Prove(candidates, n); len(c.spec.Proof.States) < 2 {
 		return nil, cut.Size{}
 	}

@@ -9,8 +9,11 @@ import (
 	"bcm/agent/backup/kopia/source"
 )
 
+// Readers leave huge files out and report them. The coordinator cuts each such file into ranges of bytes, one
+// part for each, so that several readers can work on it. The join puts the ranges together.
+
 const (
-	// maxRanges is the most ranges of one file.
+	// maxRanges is the greatest number of ranges of one file.
 	maxRanges = 128
 	// maxFilePathBytes limits the path of a huge file, because it is part of specs.
 	maxFilePathBytes = 4000
@@ -19,9 +22,9 @@ const (
 // hugeFile is a file that is read in ranges.
 type hugeFile struct {
 	source.HugeFile
-	parts    []*part // of the last round, in the order of the file
+	parts    []*part // of the latest reading of the file, sorted by offset
 	waiting  int
-	repeated bool // it has changed during the first round
+	repeated bool // it changed while it was first read, so it is read a second time
 }
 
 // queueHugeFiles makes parts of the files that a reader has left out.
@@ -31,15 +34,15 @@ func (c *Coordinator) queueHugeFiles(files []source.HugeFile) {
 			continue
 		}
 
-		// Half of the room stays for the files that other parts will find.
-		most := min(maxRanges, maxRounds*c.Division.Readers, c.room()/2/len(files))
+		// Half of the remaining part numbers are kept for the files that other parts will find.
+		most := min(maxRanges, maxRounds*c.Division.Readers, c.partsLeft()/2/len(files))
 		c.files[f.Path] = &hugeFile{HugeFile: f}
 		c.queueRanges(c.files[f.Path], max(most, 1), "")
 	}
 }
 
-// queueRanges makes at most so many parts of a file. Ranges grow in powers of two, so that they
-// have the same seams in most backups.
+// queueRanges cuts a file into no more than most ranges, and queues a part for each. The size of a range is
+// only ever doubled, so that most backups cut the file at the same offsets and deduplicate its data.
 func (c *Coordinator) queueRanges(f *hugeFile, most int, reason string) {
 	f.RangeBytes = cmp.Or(f.RangeBytes, c.RangeBytes)
 	for f.RangeCount() > most {
@@ -48,7 +51,7 @@ func (c *Coordinator) queueRanges(f *hugeFile, most int, reason string) {
 
 	f.parts = nil
 	count := f.RangeCount()
-	if count > c.room() {
+	if count > c.partsLeft() {
 		return
 	}
 
@@ -100,7 +103,7 @@ func (c *Coordinator) handleRange(p *part) {
 	if err == nil && st.Ino == f.Inode {
 		f.Size, f.Changed = int64(st.Size), source.Nanoseconds(st.Ctime)
 		f.Modified = source.Nanoseconds(st.Mtime)
-		c.queueRanges(f, max(min(maxRanges, c.room()/2), 1), "the file changed while it was read")
+		c.queueRanges(f, max(min(maxRanges, c.partsLeft()/2), 1), "the file changed while it was read")
 	}
 }
 

@@ -19,13 +19,14 @@ import (
 
 // Limits of a report.
 const (
-	maxStates   = 32 // of each kind
+	maxStates   = 32 // in Report.Newest, and in Report.Uppermost
 	maxDenied   = 16
-	maxHuge     = 16 // the reader reads further huge files itself
+	maxHuge     = 16 // the reader reads any more huge files itself
 	maxWarnings = 100_000
 )
 
-// Reader follows the reading of a source for one part, or for the join, and writes the report.
+// Reader implements [source.DividedBackup] for one part, or for the join. It tells the source which entries
+// to read, and collects what the source has seen in a [Report].
 type Reader struct {
 	inspector *source.Inspector
 	spec      *Spec
@@ -118,7 +119,7 @@ func (r *Reader) isAmongNewest(st *unix.Stat_t) bool {
 	return len(newest) < maxStates || st.Ctim.Nano() > newest[maxStates-1].Changed
 }
 
-// addNewest adds a state to those that are sorted by their change times, the latest first.
+// addNewest inserts a state into Report.Newest, which is sorted by change time, the latest first.
 func (r *Reader) addNewest(m source.EntryState) {
 	i, _ := slices.BinarySearchFunc(r.report.Newest, m, func(a, b source.EntryState) int {
 		return cmp.Compare(b.Changed, a.Changed)

@@ -20,6 +20,9 @@ import (
 	"bcm/fsm"
 )
 
+// The coordinator sends a Spec with each part, and the reader answers with a Report. Both are encoded as
+// CBOR, and the cluster passes them on without reading them.
+
 // version is the version of specs and reports. Increase it when nodes of different versions would
 // misunderstand each other, or would store the same file differently. The encoded names of their
 // fields must not change.
@@ -29,15 +32,15 @@ const version = 1
 type Spec struct {
 	Version int
 	Proof   source.IdentityProof
-	Since   int64          // in nanoseconds: the least change time that a file gets during the backup
+	Since   int64          // in nanoseconds: a file that changes during the backup gets at least this change time
 	Roots   []exclude.Root // for the excludes, which must mean the same on all nodes
 	Repair  bool           // the storage has lost data
 
 	Range     cut.Range
 	Bases     []manifest.ID // snapshots of earlier parts with this range, whose finished entries are kept
-	HugeBytes int64         // the size from which a file is left to further parts; 0 for none
+	HugeBytes int64         // the size from which a file is left to parts of its own; 0 for never
 
-	File *source.FileRange // replaces Range
+	File *source.FileRange // if set, the part reads these bytes of a huge file instead of Range
 }
 
 func (s *Spec) since() time.Time { return time.Unix(0, s.Since) }
@@ -71,10 +74,10 @@ type Report struct {
 type envelope struct {
 	Version int
 	Report  cbor.RawMessage `cbor:",omitempty"`
-	Object  string          `cbor:",omitempty"` // has the report if that is too large
+	Object  string          `cbor:",omitempty"` // ID of the repository object with the report, if that is too large
 }
 
-// envelopeBytes is more than an envelope adds to its report.
+// envelopeBytes is an upper bound for the bytes that an envelope adds to its report.
 const envelopeBytes = 100
 
 var errVersion = errors.New("the nodes run different versions of bcm")

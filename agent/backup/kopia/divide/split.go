@@ -11,16 +11,20 @@ import (
 	"bcm/agent/backup/kopia/tree"
 )
 
+// Near the end of a backup, some readers are idle while others still work on large parts. The coordinator
+// then stops such a part, and splits its unread rest into new parts. The cluster doesn't say how many readers
+// there are, so the coordinator estimates that from the results.
+
 const (
-	// maxBases limits how often a range is stopped and continued.
+	// maxBases limits how often a range is stopped and continued. Each stop adds a snapshot to Spec.Bases.
 	maxBases = 12
 	// sizeSample is how many files are looked up to estimate the bytes that a part has left.
 	sizeSample = 8
 )
 
-// countReader learns from a part how many readers there are. The cluster doesn't say that, and they
-// may be fewer than are allowed.
-func (c *Coordinator) countReader(p *part) {
+// noteReader records which node has ended a part, for idleReaders. The first wave is the parts that began at
+// once, one on each reader. If a node has ended two parts, the higher number was not in that wave.
+func (c *Coordinator) noteReader(p *part) {
 	if first, known := c.firstParts[p.result.Node]; known {
 		c.firstWave = min(c.firstWave, max(first, p.Number)-1)
 	} else {
@@ -28,11 +32,11 @@ func (c *Coordinator) countReader(p *part) {
 	}
 }
 
-// idleReaders returns how many readers probably have nothing to do. A reader has either ended a part,
-// or is still busy with one of the first wave.
+// idleReaders estimates how many readers have nothing to do. Each reader has either ended a part, or is still
+// busy with a part of the first wave.
 func (c *Coordinator) idleReaders() int {
 	readers := len(c.firstParts)
-	if c.running > readers { // some of them may still wait for a reader
+	if c.running > readers { // some of the parts may still be queued
 		return 0
 	}
 
@@ -66,33 +70,34 @@ func (c *Coordinator) isSlow(p *part) bool {
 	return 2*faster > others
 }
 
-// stopLongest asks the oldest running parts to stop, so that the idle readers can take over their rest.
-func (c *Coordinator) stopLongest(ctx context.Context) {
+// stopOldest asks the oldest running parts to stop, so that the idle readers can share what these have not
+// read yet. It divides the idle readers evenly among the stopped parts.
+func (c *Coordinator) stopOldest(ctx context.Context) {
 	idle := c.idleReaders()
 	var chosen []*part
 	for _, p := range c.parts {
 		switch {
 		case p.ended:
-		case p.splitInto > 0: // its rest will need the idle readers
+		case p.splitInto > 0: // a part is already stopping, and its rest will occupy the idle readers
 			return
 		case p.canSplit && len(p.spec.Bases) < maxBases && len(chosen) < idle:
 			chosen = append(chosen, p)
 		}
 	}
 
-	if c.room() < 2*(idle+len(chosen)) {
+	if c.partsLeft() < 2*(idle+len(chosen)) {
 		return
 	}
 
 	for i, p := range chosen {
-		if c.Division.Parts.Stop(ctx, p.Number) == nil { // otherwise it just goes on
+		if c.Division.Parts.Stop(ctx, p.Number) == nil { // after an error, the part keeps running
 			p.splitInto = 1 + (idle+len(chosen)-1-i)/len(chosen)
 		}
 	}
 }
 
-// baseAfter returns the part from which others continue the range of p. They can't take the entries
-// of a reader that had other mounts.
+// baseAfter returns the base for the parts that continue the range of p. That is p itself, unless it has no
+// report or its reader had other mounts than the coordinator. Then it is the base of p, which may be nil.
 func (c *Coordinator) baseAfter(p *part) *part {
 	if p.report == nil || !slices.Equal(p.report.MountPoints, mountsIn(p.spec.Range, c.inspector.Mounts())) {
 		return p.base
@@ -113,7 +118,7 @@ func (c *Coordinator) split(ctx context.Context, p *part) {
 		})
 	})
 
-	_, fileBytes := c.inspector.Prove(survey.Sample(sizeSample), 0)
+	_, fileBytes := c.inspector.Prove(survey.Sample(sizeSample), 0) // only for the average size of a file
 	root := survey.Tree(fileBytes, c.Previous == nil || c.Full)
 
 	template := part{base: base}
@@ -122,9 +127,9 @@ func (c *Coordinator) split(ctx context.Context, p *part) {
 	n := p.splitInto
 	switch {
 	case p.report == nil:
-	case len(c.firstParts) < 2: // the reader that seemed to be idle was its own
+	case len(c.firstParts) < 2: // only this part's own reader is known, so no other could share the rest
 		n = 1
-	case n > 2 && c.isSlow(p): // the others would wait for it again
+	case n > 2 && c.isSlow(p): // leave the slow reader out, or the others would wait for it again
 		n, template.NotOn = n-1, p.result.Node
 	}
 

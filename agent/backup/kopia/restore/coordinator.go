@@ -26,7 +26,8 @@ const Phase = "restore"
 const (
 	// partsPerReader is high enough for a fast reader to take more than a slow one.
 	partsPerReader = 8
-	// maxEvenParts limits the number of parts. There are up to twice as many, and one more for each target.
+	// maxEvenParts limits how many full parts the work is divided into. Parts are not always full, so there
+	// can be up to twice as many, and one more for each target.
 	maxEvenParts = fsm.MaxParts / 4
 )
 
@@ -37,7 +38,7 @@ type coordinator struct {
 	division *backup.Division
 	limit    int64 // the greatest cost of a part
 	planners []*planner
-	obstacle string // why a target isn't divided
+	obstacle string // the reason that the user gets if there are fewer than two parts
 }
 
 // newCoordinator returns nil if the restore isn't divided, and explains why.
@@ -240,7 +241,8 @@ func (c *coordinator) readReports(planned []*plannedPart, results []backup.PartR
 }
 
 // readReport returns the report of a part if its reader has finished it and was the last to claim it.
-// A reader that was given up before it began may have claimed it later, and begun to write it again.
+// A reader that the cluster had given up may still have claimed the part later, and begun to write its files
+// again.
 func readReport(workspace *target.Workspace, result backup.PartResult, claims []string) (rep report, ok bool) {
 	var receipt partReceipt
 	if result.Failure != "" || json.Unmarshal(result.Data, &receipt) != nil {
@@ -283,7 +285,7 @@ func (r *restorer) removeWorkspace(ctx context.Context, out *target.Target) erro
 	return r.awaitLostReaders(ctx)
 }
 
-// join queues the parts that have no report, and what the readers of the others have left.
+// join queues the parts that have no report, and the entries that readers have left to the coordinator.
 func (c *coordinator) join(ctx context.Context, planned []*plannedPart, reports map[int]report) error {
 	for _, part := range planned {
 		rep, complete := reports[part.number]

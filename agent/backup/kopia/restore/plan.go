@@ -10,6 +10,9 @@ import (
 	"bcm/agent/backup/kopia/target"
 )
 
+// This file has what the coordinator and the readers of a divided restore send each other. The spec and the
+// receipt of a part go through the cluster. The plan is a file in the workspace.
+
 // formatVersion is the version of [partSpec], [partReceipt], [plan] and [report]. The last two are
 // encoded with gob, because names on disk need not be UTF-8.
 const formatVersion = 1
@@ -30,9 +33,9 @@ type partReceipt struct {
 
 // plan is the file in a workspace that tells the readers what to restore into its target.
 type plan struct {
-	Nonce      string // makes the plan a proof that a reader sees the target of this attempt
+	Nonce      string // random, so a reader that finds this plan sees the target of this very attempt
 	Privileged bool   // the coordinator is root
-	FileSystem uint32 // its type of the target; with another protocol, files get other attributes
+	FileSystem uint32 // the target's type on the coordinator; another protocol would set other attributes
 	Owners     attributes.OwnerTable
 	Parts      map[int][]nameRange // by number
 }

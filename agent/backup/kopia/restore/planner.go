@@ -34,9 +34,10 @@ func (part *plannedPart) name() string {
 	return name
 }
 
-// planner puts the entries of one target into parts while the coordinator walks and creates the
-// directories that are too large for a part. It can't cut ahead like package cut, because a range must
-// say what has become of its directory in the target.
+// planner groups the entries of one target into parts. It works during the coordinator's walk, which creates
+// the directories that are too large for one part. The parts can't be cut beforehand, as package cut does,
+// because each range tells its reader about its directory in the target: the path, whether it is new, and
+// whether other users can enter it. That is known only after the directory was created or found.
 type planner struct {
 	index      int // of the target
 	root       *tree.Selection
@@ -46,44 +47,47 @@ type planner struct {
 
 	planned []*plannedPart
 	walked  map[*tree.Selection]walkedDir
-	openDir *tree.Selection // directory of the last range, while that may grow
+	lastDir *tree.Selection // directory of the last range; nil if the next entry must begin a new range
 
 	workspace *target.Workspace // nil until it was created
 }
 
-// walkedDir is a directory that is too large for one part.
+// walkedDir is a directory that the coordinator walks itself: it is too large for a part, or only partly selected.
 type walkedDir struct {
-	names   []string // see [nameRange.Dir]
-	exposed bool     // see [nameRange.Exposed]
+	names   []string // the stored names that lead to it from the restored directory
+	exposed bool     // a directory above it admits more users now than after the restore
 }
 
-// take adds an entry of a walked directory to a part. It returns false for a directory that has to
-// be walked, too.
-func (p *planner) take(parent *tree.Selection, dir target.Dir, child *tree.Selection) bool {
+// addToPart adds child, an entry of the walked directory parent, to the last part, or to a new one if that is
+// full. dir is parent in the target. It returns false if child is a directory that the coordinator has to
+// walk itself.
+func (p *planner) addToPart(parent *tree.Selection, dir target.Dir, child *tree.Selection) bool {
 	files, others, bytes := child.Size()
 	cost := cut.ReadCost(files, others, bytes)
 	name := child.Entry.Name
 
 	in := p.walked[parent]
 	isNew := p.out.IsNew(dir)
+	// Narrows means that an existing directory gets stricter permissions when it is finished. Until then,
+	// other users could reach what is restored below it. A new directory keeps them out.
 	exposed := !isNew && (in.exposed || dir.Narrows)
 
 	tooLarge := cost > p.limit && child.Entry.Type == snapshot.EntryTypeDirectory
 	if tooLarge || !child.Whole() {
 		p.walked[child] = walkedDir{append(slices.Clip(in.names), name), exposed}
-		p.openDir = nil
+		p.lastDir = nil
 
 		return false
 	}
 
 	if len(p.planned) == 0 || p.planned[len(p.planned)-1].cost+cost > p.limit {
 		p.planned = append(p.planned, &plannedPart{planner: p})
-		p.openDir = nil
+		p.lastDir = nil
 	}
 
 	part := p.planned[len(p.planned)-1]
-	if p.openDir != parent {
-		p.openDir = parent
+	if p.lastDir != parent {
+		p.lastDir = parent
 		part.ranges = append(part.ranges, nameRange{
 			Dir:     in.names,
 			First:   name,
@@ -101,14 +105,15 @@ func (p *planner) take(parent *tree.Selection, dir target.Dir, child *tree.Selec
 	return true
 }
 
-// skipInPlan notes an entry that belongs to no part, so that the next one begins a new range.
-func (r *restorer) skipInPlan() {
+// endRange ends the current range. The walk calls it for an entry that belongs to no part, so that no range
+// includes that entry.
+func (r *restorer) endRange() {
 	if r.planner != nil {
-		r.planner.openDir = nil
+		r.planner.lastDir = nil
 	}
 }
 
-// walkRanges restores ranges of the selection root to a target.
+// walkRanges restores the given ranges, whose directories lie below root, to the target out.
 func (r *restorer) walkRanges(ctx context.Context, root *tree.Selection, out *target.Target, all []nameRange) error {
 	defer r.walking.Wait()
 

@@ -61,7 +61,9 @@ func refusal(dest destination, err error) error {
 	return fmt.Errorf("%w: %s: %s", backup.ErrOtherFiles, dest.target.Dir, provider.Reason(err))
 }
 
-// claimAndRestore checks the proof, claims the part and restores it.
+// claimAndRestore claims a part and restores it. It first checks that this node would write the same files as
+// the coordinator: it must find the coordinator's plan in the target, run as root only if the coordinator
+// does, and have the same type of file system there, without mounts inside.
 func (r *restorer) claimAndRestore(
 	ctx context.Context, dest destination, out *target.Target, spec partSpec, number int,
 ) (result backup.PartResult, err error) {
@@ -128,7 +130,8 @@ func (r *restorer) restoreRanges(
 	return result, claim.Report(encoded)
 }
 
-// awaitLostReaders waits until running readers have noticed that their claims have ended.
+// awaitLostReaders waits for one claimInterval. A reader that was given up may still be writing. It checks
+// its claim at that interval, and stops when the claim is gone.
 func (r *restorer) awaitLostReaders(ctx context.Context) error {
 	select {
 	case <-time.After(r.claimInterval):
@@ -151,7 +154,7 @@ func (h *handover) add(list *[]pendingDir, d pendingDir) {
 	defer h.mu.Unlock()
 
 	*list = append(*list, d)
-	h.unfinished[path.Dir(d.rel)] = true // handing over that directory marks the next one
+	h.unfinished[path.Dir(d.rel)] = true // when the parent is handed over in turn, its own parent is marked
 }
 
 // addEntry leaves an entry, with everything below it, to the coordinator.
@@ -160,7 +163,7 @@ func (h *handover) addEntry(j job) { h.add(&h.entries, pendingDir{job: j}) }
 // addDir leaves the attributes of a directory to the coordinator.
 func (h *handover) addDir(d pendingDir) { h.add(&h.dirs, d) }
 
-// keepUnfinished leaves the attributes of a directory that has yet to be restored to the coordinator.
+// keepUnfinished marks a directory before it is restored, so that the coordinator sets its attributes.
 func (h *handover) keepUnfinished(rel string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -24,7 +24,7 @@ type report struct {
 	Dirs    []postponed // restored, but without their attributes
 }
 
-// postponed is a [job] or a [pendingDir] in a report.
+// postponed is an entry or a directory that a reader leaves to the coordinator: an encoded [job] or [pendingDir].
 type postponed struct {
 	Entry    []byte // JSON, as in a directory of a snapshot
 	Path     string
@@ -115,7 +115,7 @@ func (r *restorer) addCounts(rep report) {
 	}
 }
 
-// walkPostponed takes on what a reader has left to the coordinator.
+// walkPostponed queues the entries and directories that a reader has left to the coordinator.
 func (r *restorer) walkPostponed(ctx context.Context, out *target.Target, rep report) error {
 	defer r.walking.Wait()
 

@@ -135,7 +135,7 @@ func (r *restorer) walkChildren(
 
 	for selected, err := range children {
 		if err != nil {
-			r.skipInPlan()
+			r.endRange()
 			if ctx.Err() == nil {
 				r.recordFailure(dir.job, err, max(remaining, 1))
 			}
@@ -156,13 +156,13 @@ func (r *restorer) walkChildren(
 		}
 
 		if err != nil {
-			r.skipInPlan()
+			r.endRange()
 			child.rel = path.Join(dir.rel, fmt.Sprintf("%q", selected.Entry.Name))
 			r.recordSubtreeFailure(child, selected, fmt.Errorf("%w: %w", backup.ErrCorrupt, err))
 			continue
 		}
 
-		if r.planner != nil && r.planner.take(p, dir.dir, selected) {
+		if r.planner != nil && r.planner.addToPart(p, dir.dir, selected) {
 			continue
 		}
 		if err := r.walkEntry(ctx, selected, child); err != nil {

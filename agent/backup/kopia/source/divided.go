@@ -25,15 +25,15 @@ type DividedBackup interface {
 	// completely, or nil if there are none. It is called once for each folder, from the top down.
 	Finished(ctx context.Context, folder string) func(name string) *tree.Entry
 
-	// Postpone reports whether a huge file is left to further parts, which read it in ranges.
+	// Postpone reports whether a huge file is left to additional parts, which read it in ranges.
 	Postpone(f HugeFile) bool
 	// Joined returns the ranges that parts have read of a file, or nil.
 	Joined(path string) *JoinedFile
 
 	// SawFile is called for each regular file that was stored or found unchanged.
 	SawFile(folder, name string, st *unix.Stat_t)
-	// SawFolder is called for each folder after its content was read. st is its state before that,
-	// and changed says that it has another one now.
+	// SawFolder is called for each folder after its content was read. st is the folder's state before the
+	// reading, and changed says that the folder has changed since.
 	SawFolder(path string, st *unix.Stat_t, isMount, changed bool)
 }
 
@@ -89,8 +89,8 @@ func (s *Source) ExcludeRoots() []exclude.Root {
 	return s.reader.coverage.Roots
 }
 
-// narrowRoot applies the division to a root that has an entry for each path of the source. It drops
-// the entries of other parts, and replaces those that are finished.
+// narrowRoot prepares the virtual root of a source with several paths, which has one entry for each path. It
+// drops the entries that belong to other parts, and replaces finished ones with their stored entries.
 func (s *reader) narrowRoot(ctx context.Context, root *virtualDir) {
 	if wants := s.Divided.Wants("."); wants != nil {
 		root.entries = slices.DeleteFunc(root.entries, func(e fs.Entry) bool { return !wants(e.Name()) })

@@ -13,9 +13,9 @@ import (
 	"bcm/agent/backup/kopia/tree"
 )
 
-// finishedEntry is a file or a whole directory that a part of a divided backup has stored already. It
-// is a file to kopia, which asks each file for its directory entry and adds the result to the directory
-// as it is.
+// finishedEntry is a file or a whole directory that a part of a divided backup has stored already. It poses
+// as a file even if it is a directory. kopia asks each file for a ready directory entry, and stores that
+// entry without reading anything.
 type finishedEntry struct {
 	entry         *tree.Entry
 	dirAttributes *tree.DirAttributes
@@ -56,8 +56,8 @@ type finishedEntries struct {
 	loaded        sync.Map // by name
 }
 
-// Load looks for some names, and returns those without a finished entry. The names must be sorted,
-// and follow those of the previous call.
+// Load looks up the finished entries with the given stored names, and keeps them for Take. It returns the
+// names that have none. The names must be sorted, and follow those of the previous call.
 func (f *finishedEntries) Load(names []string) (rest []string) {
 	if f == nil {
 		return names
@@ -74,8 +74,8 @@ func (f *finishedEntries) Load(names []string) (rest []string) {
 	return rest
 }
 
-// Take returns the loaded entries with some names on disk, and the other names. It is safe for
-// concurrent use.
+// Take removes and returns the entries that Load has kept for the given names, which are names on disk. rest
+// has the names without such an entry. It is safe for concurrent use.
 func (f *finishedEntries) Take(names []string) (finished []fs.Entry, rest []string) {
 	if f == nil {
 		return nil, names

@@ -35,7 +35,7 @@ type OpenPath struct {
 type Inspector struct {
 	Paths []OpenPath
 
-	// acquire waits until the source may be asked. The caller calls the result when it is done.
+	// acquire waits until the limit of simultaneous reads allows one more. Call release after the read.
 	acquire func() (release func())
 	// LeftOut reports whether the excludes leave a path out.
 	LeftOut func(path string, isFolder bool) bool
@@ -127,7 +127,7 @@ func (ins *Inspector) CanOpen(at string) bool {
 	return err == nil && unix.Close(fd) == nil
 }
 
-// Open opens an entry for reading, with further flags. It follows no link on the way.
+// Open opens an entry for reading, with additional flags. It follows no symbolic link in the path.
 func (ins *Inspector) Open(at string, flags int) (int, error) {
 	dir, inside, err := ins.locate(at)
 	if err != nil {
@@ -157,7 +157,8 @@ func openBelow(dir int, inside string, flags int) (int, error) {
 }
 
 // Lister returns a function that calls found for the entries of a folder that belong in the backup,
-// until found returns false. It looks up no entry. An unreadable folder is empty.
+// until found returns false. It only reads the folder, and doesn't stat its entries. An unreadable folder is
+// empty.
 func (ins *Inspector) Lister() func(folder string, found func(name string, isFolder bool) bool) {
 	mounts := ins.Mounts()
 
@@ -174,7 +175,7 @@ func (ins *Inspector) Lister() func(folder string, found func(name string, isFol
 			return
 		}
 
-		dir := os.NewFile(uintptr(fd), fmt.Sprint("/proc/self/fd/", fd)) // for types that need a lookup
+		dir := os.NewFile(uintptr(fd), fmt.Sprint("/proc/self/fd/", fd)) // ReadDir needs a path to stat entries
 		defer dir.Close()
 
 		if !slices.Contains(mounts, folder) || !ins.skipsMount(fd) {

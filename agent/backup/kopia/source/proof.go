@@ -17,7 +17,7 @@ import (
 //
 // Names prove little: a NAS has several addresses, device numbers differ between machines, and a
 // mount may be missing. So a proof consists of inode numbers and change times. Clones of a machine
-// have those in common, too, which is why a local file system counts only on the same machine.
+// have those in common, too, so a proof for a local file system is accepted only on the same machine.
 
 // maxStatePathBytes limits the paths of the states of a proof, because it is sent to other nodes.
 const maxStatePathBytes = 4000
@@ -68,7 +68,7 @@ type IdentityProof struct {
 
 // Prove returns a proof with the top folder and up to n of the given entries: the most recently
 // changed ones, which an outdated copy lacks, and the oldest ones, which are unlikely to change. It
-// also returns the average size of the files among all of them.
+// also returns the average size of the regular files among all candidates.
 func (ins *Inspector) Prove(candidates []string, n int) (p IdentityProof, fileBytes int64) {
 	paths := append([]string{ins.Paths[0].Name}, candidates...)
 	stats := make([]unix.Statx_t, len(paths))
@@ -213,7 +213,8 @@ func (ins *Inspector) hasChangedFolder(at string, since time.Time) bool {
 }
 
 // Compare returns an error if an entry differs from its recorded state, and no change after since explains
-// that. If the states are the only evidence, most entries must exist and one must be unchanged.
+// that. onlyEvidence says that nothing else identifies the source. Then most entries must also exist, and at
+// least one must be unchanged.
 func (ins *Inspector) Compare(states []EntryState, since time.Time, onlyEvidence bool) error {
 	verdicts := make([]verdict, len(states))
 	ins.InParallel(len(states), func(i int) {
@@ -241,9 +242,9 @@ func (ins *Inspector) Compare(states []EntryState, since time.Time, onlyEvidence
 	return nil
 }
 
-// SeesMount reports whether this node has the same file system at a mount point. The roots of
-// different file systems often have the same inode number, so a root that has changed only counts if
-// the share has the same name.
+// SeesMount reports whether this node has the same file system at a mount point as the node that recorded
+// want. The roots of different file systems often have the same inode number. So if the root has changed
+// since, the share must also have the same name.
 func (ins *Inspector) SeesMount(want EntryState, since time.Time) bool {
 	result, st := ins.compareOne(want, since)
 	if result != equal && result != changed {

@@ -11,6 +11,9 @@ import (
 	"bcm/internal/mounttable"
 )
 
+// Device numbers differ between machines. This file describes the file systems of a source in terms that
+// nodes can compare, for an [IdentityProof].
+
 // sharedTypes are the types of file systems that several machines can mount at once.
 var sharedTypes = []string{
 	"9p", "afs", "beegfs", "ceph", "cifs", "fuse", "gfs2", "gpfs", "lustre", "nfs", "nfs4", "ocfs2",
@@ -40,7 +43,8 @@ func isShared(m mounttable.Mount) bool {
 	return slices.Contains(sharedTypes, m.Type)
 }
 
-// readMounts returns the mounts of this process. Without the table, all file systems count as local.
+// readMounts returns the mounts of this process. If the mount table can't be read, all file systems are
+// treated as local.
 func readMounts() []mounttable.Mount {
 	mounts, _ := mounttable.Read()
 	return mounts

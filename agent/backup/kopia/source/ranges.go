@@ -16,6 +16,9 @@ import (
 	"bcm/agent/backup/kopia/tree"
 )
 
+// In a divided backup, several readers store a huge file together, each a range of its bytes. The join then
+// concatenates the ranges into one object, and reads those that are missing.
+
 var (
 	// errPostponed leaves a file out of a part.
 	errPostponed = fmt.Errorf("left to further parts: %w", ErrLeftOut)
@@ -68,7 +71,7 @@ func (r FileRange) Length() int64 { return min(r.RangeBytes, r.Size-r.Offset) }
 // StoredRange is the result of reading a range.
 type StoredRange struct {
 	Object  string // empty if it wasn't read
-	Changed bool   // the file was in another state before or after
+	Changed bool   // before or after the reading, the file differed from its HugeFile
 	Recent  bool   // the file had just changed, so the next backup must read it again
 }
 
@@ -137,7 +140,7 @@ func (s *reader) readRange(ctx context.Context, fd int, r FileRange) (stored Sto
 	return stored, nil
 }
 
-// postpone reports whether a file is left to further parts, which read it in ranges. earlier is its
+// postpone reports whether a file is left to additional parts, which read it in ranges. earlier is its
 // entry in an earlier snapshot if it is unchanged. A file with hard links is read in one piece,
 // because a restore only links names with the same object ID.
 func (s *reader) postpone(f *fileNode, earlier *tree.Entry) bool {
@@ -154,8 +157,8 @@ func (s *reader) postpone(f *fileNode, earlier *tree.Entry) bool {
 	return !rechecksOnePiece && s.Divided.Postpone(huge)
 }
 
-// earlierRanges returns the ranges in which an unchanged file was stored, or nil. A recheck reads the
-// same ones, so that the object IDs can be compared.
+// earlierRanges returns the ranges in which an unchanged file was stored, or nil. If the file is read again
+// to check it, it is cut into the same ranges, so that the object IDs can be compared.
 func earlierRanges(f *fileNode, earlier *tree.Entry) *JoinedFile {
 	if earlier == nil || earlier.Attributes.RangeBytes <= 0 || f.size == 0 {
 		return nil

@@ -61,7 +61,7 @@ func runDivided(
 	}
 
 	checking.Wait()
-	if err != nil || len(c.damage) > 0 { // only now can it tell all problems and all damaged snapshots
+	if err != nil || len(c.damage) > 0 { // check again, to report each problem and each snapshot with damage
 		report, err = c.checkStructure(ctx, c.damage, c.warn)
 	}
 
@@ -80,7 +80,7 @@ func (c *coordinator) checkStructure(
 	v := newVerification(c.rep, Request{
 		Options: backup.VerifyOptions{Warn: warn},
 		Workers: c.req.Workers,
-		Meter:   backup.NewMeter(Phase, nil), // the parts make the progress
+		Meter:   backup.NewMeter(Phase, nil), // discarded: only the parts add to the progress
 	})
 	v.knownDamage = damage
 
@@ -97,7 +97,7 @@ func (c *coordinator) warn(w backup.Warning) {
 	}
 }
 
-// readAll has all parts read: by the readers, or else by this node.
+// readAll gives the parts to the readers, and then reads on this node each part whose result wasn't accepted.
 func (c *coordinator) readAll(ctx context.Context, planned []plannedPart) error {
 	c.req.Meter.SetPhase(fsm.PhaseParts)
 	accepted := c.runParts(ctx, planned)
@@ -160,8 +160,8 @@ func (c *coordinator) accept(ctx context.Context, s partSpec, result backup.Part
 	return true
 }
 
-// coversAll reports whether a reader has seen all snapshots of its part. It may lack those that
-// were deleted during the verification.
+// coversAll reports whether a reader has checked all snapshots of its part, except for those that were
+// deleted during the verification.
 func (c *coordinator) coversAll(ctx context.Context, s partSpec, outcome partOutcome) bool {
 	wanted := s.filter(c.snapshots)
 	if digest(wanted) == outcome.Snapshots {

@@ -21,7 +21,7 @@ import (
 type partOutcome struct {
 	Version   int    `json:"version"`
 	Intact    bool   `json:"intact"`
-	Snapshots string `json:"snapshots"` // digest of those that the reader has covered
+	Snapshots string `json:"snapshots"` // digest of the snapshots that the reader has checked
 	ReadFiles int64  `json:"read_files"`
 	ReadBytes int64  `json:"read_bytes"`
 }
@@ -89,7 +89,7 @@ type rangeWalker struct {
 	*verification
 
 	paths     cut.Range
-	splitDirs map[splitDir]size // those walked already, with what they have in the range
+	splitDirs map[splitDir]size // the directories walked already, with their size inside the range
 	done      size
 }
 

@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	// partsPerReader is low, because each part reads the directories at its ends in all snapshots.
+	// partsPerReader is low, because each part must read the directories in which its range begins and ends,
+	// in all snapshots.
 	partsPerReader = 4
 	maxParts       = fsm.MaxParts / 4
 )
@@ -78,7 +79,8 @@ func plan(
 
 func byStartTime(a, b *snapshot.Manifest) int { return cmp.Compare(a.StartTime, b.StartTime) }
 
-// treeOfTasks returns a tree whose root has one snapshot for each task.
+// treeOfTasks returns a tree with one folder for each task, which has the content of the task's snapshot in
+// byPath.
 func treeOfTasks(ctx context.Context, rep repo.Repository, byPath map[string]*snapshot.Manifest) cut.Item {
 	var tasks []cut.Item
 	for _, at := range slices.Sorted(maps.Keys(byPath)) {

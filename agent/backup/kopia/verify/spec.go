@@ -13,6 +13,9 @@ import (
 	"bcm/agent/backup/kopia/tree"
 )
 
+// A verification is cut in one tree for all tasks. The first name of each path stands for a client and task,
+// and the rest is the path in that task's snapshots.
+
 // formatVersion is the version of [partSpec] and [partOutcome] in JSON.
 const formatVersion = 1
 
