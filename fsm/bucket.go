@@ -6,11 +6,13 @@ import (
 	"bcm/fsm/table"
 )
 
-// Keys, lock mode and lock period are in the storage's own configuration, so that nobody can change
-// them through the cluster. The cluster only hears about them, and never about the keys.
+// A bucket's access keys and the mode and period of its object locks are in the storage's own configuration,
+// so that nobody can change them through the cluster. The storage reports the mode and the period, but never
+// the access keys.
 
-// PendingBucket is the capacity that a storage in a bucket reports until it is the owner. It has
-// only fields that every version stores, and managers that know no buckets see a full disk.
+// PendingBucket is the capacity that a storage in a bucket reports until it is the owner. It uses only fields
+// that every version stores. Managers too old to know buckets take it for a full disk, and so place nothing
+// there.
 var PendingBucket = Capacity{Total: 1}
 
 // InBucket reports whether the node is a storage that keeps its blobs in a bucket.
@@ -20,7 +22,8 @@ func (n *Node) InBucket() bool { return n.Bucket.StoreID != "" || n.Capacity == 
 // repositories, but still serves those that it has.
 func (n *Node) Serves() bool { return n.Up() && n.Mode != Maintenance && n.WhyBucketUnusable() == "" }
 
-// TakesData reports whether runs can write to the node as a storage now. They may still read a sick one.
+// TakesData reports whether runs can write to the node as a storage now. A sick node, which can't write to its
+// disk, may still be read.
 func (n *Node) TakesData() bool { return n.Serves() && !n.Sick }
 
 // WhyBucketUnusable returns why a storage can't serve blobs from its bucket, "" if it can or if it
@@ -42,15 +45,15 @@ func (n *Node) WhyBucketUnusable() string {
 	return ""
 }
 
-// Bucket is the data below one prefix of a bucket. It outlasts the nodes that serve it.
+// Bucket is the data below one prefix of a bucket. The row stays when the node that serves it is removed.
 type Bucket struct {
 	table.Meta              // ID is the StoreID of the report
 	Name       string       `cbor:"name"` // see [BucketLocation.String]; two rows may have the same
 	Report     BucketReport `cbor:"report"`
 	ReportedAt table.Time   `cbor:"reported_at"`
 
-	// Owner is the id of the storage that the state names wherever it means this data, "" if there
-	// is none. It stays when the node is removed, until another node takes its place.
+	// Owner is the id of the one storage that may change the bucket, "" if there is none. Repositories refer
+	// to the bucket by this id, so it stays when the node is removed, until another node takes its place.
 	Owner   string        `cbor:"owner,omitempty"`
 	Fence   Fence         `cbor:"fence,omitzero"`    // of the owner's election
 	Removed *RemovedOwner `cbor:"removed,omitempty"` // set while the owner is a removed node
@@ -58,11 +61,13 @@ type Bucket struct {
 
 	// Acknowledged is the [Tampering.LastSeen] that a user has taken note of.
 	Acknowledged table.Time `cbor:"acknowledged,omitempty"`
-	// Weakened is set until a user acknowledges it, or the earlier locks are configured again.
+	// Weakened is set from when the object locks are weakened until a user acknowledges that, or the earlier
+	// locks are configured again.
 	Weakened LockWeakening `cbor:"weakened,omitzero" since:"9"`
 }
 
-// RemovedOwner keeps what placement knew about an owner, for the node that replaces it.
+// RemovedOwner keeps the settings of a removed owner that decide where repositories are placed, for the node
+// that replaces it.
 type RemovedOwner struct {
 	Name     string            `cbor:"name"`
 	Site     string            `cbor:"site,omitempty"`
@@ -101,11 +106,11 @@ var BucketSchema = table.Define(table.Schema[Bucket]{
 // NewTable returns an empty table for these rows.
 func (*Bucket) NewTable() table.Any { return table.New(BucketSchema) }
 
-// IsTamperedWith reports whether the storage has found foreign changes that no user has
-// acknowledged.
+// IsTamperedWith reports whether the storage has found changes in the bucket that it didn't make, and that no
+// user has acknowledged.
 func (b *Bucket) IsTamperedWith() bool { return b.Report.Tampering.LastSeen > b.Acknowledged }
 
-// EndOwnership makes the owner a former one.
+// EndOwnership moves the owner to the list of former owners, and leaves the bucket without one.
 func (b *Bucket) EndOwnership(now table.Time, replaced bool) {
 	kept := b.Former[max(0, len(b.Former)-maxFormerOwners+1):]
 	b.Former = append(kept[:len(kept):len(kept)], FormerOwner{
@@ -130,8 +135,9 @@ func (b *Bucket) LeftBy(node string) table.Time {
 	return 0
 }
 
-// Ownership returns the owner's mandate in a recovery epoch. A restored state doesn't know the
-// elections after its copy was made, so each new epoch raises the fence above all of them.
+// Ownership returns the part of the owner's standing order that confirms its election. A restored state
+// doesn't know of elections after its copy was made, so in a newer epoch the fence is raised above all of
+// them.
 func (b *Bucket) Ownership(epoch uint64) *BucketOwnership {
 	if b.Fence.Epoch < epoch {
 		return &BucketOwnership{StoreID: b.ID, Fence: Fence{Epoch: epoch}}
@@ -140,8 +146,8 @@ func (b *Bucket) Ownership(epoch uint64) *BucketOwnership {
 	return &BucketOwnership{StoreID: b.ID, Fence: b.Fence}
 }
 
-// BucketAttachment is the part of a node's row that says which bucket it uses. It has only what
-// placement depends on, so that the row seldom changes. It is zero for a storage on a disk.
+// BucketAttachment is the part of a node's row that says which bucket it uses. It has only what the placement
+// of repositories depends on, so that the row seldom changes. It is zero for a storage on a disk.
 type BucketAttachment struct {
 	StoreID  string         `cbor:"store"`
 	Location BucketLocation `cbor:"location"`

@@ -75,7 +75,7 @@ type BucketCapabilities struct {
 	Versions           bool `cbor:"versions,omitempty"`
 	ObjectLock         bool `cbor:"lock,omitempty"`
 	SHA256             bool `cbor:"sha256,omitempty"`          // uploads are compared with their SHA-256
-	DeleteVersions     bool `cbor:"delete_versions,omitempty"` // the keys may free the space of deleted blobs
+	DeleteVersions     bool `cbor:"delete_versions,omitempty"` // the access keys may free the space of deleted blobs
 }
 
 // BucketLocks is the state of the object locks of all blobs that are in use.
@@ -126,8 +126,8 @@ func (r *BucketReport) Validate() error {
 	return nil
 }
 
-// Truncated returns the report with its texts and lists cut to the size that the state keeps. They
-// may quote the bucket's answers and the names of foreign objects.
+// Truncated returns the report with its texts and lists cut to the size that the state keeps. The texts may
+// quote the bucket's answers and the names of foreign objects.
 func (r BucketReport) Truncated() BucketReport {
 	for _, text := range []*string{
 		&r.Location.Endpoint, &r.Location.Name, &r.Location.Prefix, &r.Location.Region,
@@ -182,8 +182,8 @@ func (l BucketLocks) Settings() string {
 	return fmt.Sprintf("%s for %v", l.Mode, l.Period)
 }
 
-// NoteLocks compares the locks of a new report with those so far. It returns true if they have become
-// weaker. Restoring the earlier settings ends a weakening.
+// NoteLocks compares the locks of a new report with those of the last report. It returns true if they have
+// become weaker. It sets Weakened then, and clears it when the earlier settings are restored.
 func (b *Bucket) NoteLocks(next BucketLocks, now table.Time) (weaker bool) {
 	last := b.Report.Locks
 	before := cmp.Or(b.Weakened.Before, BucketLocks{Mode: last.Mode, Period: last.Period})
@@ -209,8 +209,8 @@ func (b *Bucket) WeakeningText() string {
 	return "the locks were changed from " + b.Weakened.Before.Settings() + " to " + b.Report.Locks.Settings()
 }
 
-// ExpectedLocks returns the locks that users rely on: those that were switched off, until somebody has
-// acknowledged that.
+// ExpectedLocks returns the locks that users believe the bucket has. These are the reported locks. If locks
+// were switched off, they are the earlier ones until a user acknowledges the change.
 func (b *Bucket) ExpectedLocks() *BucketLocks {
 	if b.Report.Locks.Mode == NoLock {
 		return &b.Weakened.Before

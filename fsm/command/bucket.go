@@ -9,8 +9,9 @@ import (
 	"bcm/fsm/table"
 )
 
-// keepBucket lets the bucket of a node that is being removed wait for another node, and reports
-// whether it does. A bucket without repositories is dropped, unless another node is about to use it.
+// keepBucket is called when a node is removed. If the node owns a bucket, it keeps the bucket's row for a new
+// owner and returns true. It drops the row instead if a user removes the node, no repository has data in the
+// bucket, and no other node uses it.
 func keepBucket(tx *fsm.Tx, n *fsm.Node) bool {
 	old, ok := tx.BucketOf(n.ID)
 	if !ok {
@@ -41,8 +42,8 @@ func keepBucket(tx *fsm.Tx, n *fsm.Node) bool {
 	return true
 }
 
-// replaceLostStorage removes a storage in a bucket whose name a new storage has. The new one gets
-// the repositories only after it has reported the same bucket.
+// replaceLostStorage removes an offline bucket storage when a new storage joins under the same name. The new
+// node gets the repositories only after it has reported the same bucket.
 func (c *JoinNode) replaceLostStorage(tx *fsm.Tx) error {
 	old, ok := tx.Nodes.Named(c.Node.Name)
 	if !ok || old.ID == c.Node.ID || !old.InBucket() || !slices.Contains(c.Node.Roles, fsm.RoleStorage) {
@@ -66,11 +67,11 @@ func (c *JoinNode) replaceLostStorage(tx *fsm.Tx) error {
 	return replaceNode(tx, old, c.Node.ID)
 }
 
-// bucketCapacity returns the capacity that the state keeps for a storage in a bucket. Without a
-// limit, only the used bytes are set. The data counts only for the owner.
+// bucketCapacity returns the capacity that the state keeps for a storage in a bucket. For a bucket without a
+// limit, only Used and Lost are set. It is zero for any node but the owner, so that the data is counted once.
 func bucketCapacity(n *fsm.Node, reported fsm.Capacity) fsm.Capacity {
 	if reported == fsm.PendingBucket {
-		reported = n.Capacity // an owner that has restarted
+		reported = n.Capacity // an owner that has restarted keeps its last capacity
 	}
 
 	switch {
@@ -83,9 +84,9 @@ func bucketCapacity(n *fsm.Node, reported fsm.Capacity) fsm.Capacity {
 	return reported
 }
 
-// changeStore records that a storage now keeps its blobs in another place, and no longer has those
-// in its last bucket or directory. until is when it last used the new place, 0 if never. The caller
-// stores the node's row.
+// changeStore records that a storage now keeps its blobs in another place, and no longer has those in its last
+// bucket or directory. If the storage returns to a bucket that it used before, until is when it left that
+// bucket; otherwise it is 0. The caller stores the node's row.
 func changeStore(tx *fsm.Tx, n *fsm.Node, until table.Time) {
 	if old, ok := tx.BucketOf(n.ID); ok {
 		b := *old
@@ -106,7 +107,8 @@ func changeStore(tx *fsm.Tx, n *fsm.Node, until table.Time) {
 
 	for _, c := range slices.Collect(tx.RepositoryCopies.By("storage", n.ID)) {
 		if c.LostTo != 0 && c.LostTo <= until && c.CreatedAt <= until {
-			// The data counted as lost because the storage had left this place.
+			// The data was recorded as lost only because the storage had left this bucket, to which it now
+			// returns.
 			changeRepositoryCopy(tx, c.Repository, n.ID, func(c *fsm.RepositoryCopy) {
 				c.LostFrom, c.LostTo = 0, 0
 			})
@@ -210,8 +212,8 @@ type ReportBucket struct {
 	Report fsm.BucketReport `cbor:"report"`
 }
 
-// Apply stores the report, unless another node owns the bucket. A storage that had a disk or
-// another bucket before has lost its data.
+// Apply stores the report, unless another node owns the bucket. A storage that had a disk or another bucket
+// before no longer has the data that it kept there.
 func (c *ReportBucket) Apply(tx *fsm.Tx) (string, error) {
 	n, ok := tx.Nodes.Get(tx.AuthorNode())
 	if !ok || !slices.Contains(n.Allowed, fsm.RoleStorage) {
@@ -249,7 +251,7 @@ func (c *ReportBucket) Apply(tx *fsm.Tx) (string, error) {
 	return b.ID, nil
 }
 
-// attach copies the facts that placement needs from a report to the row of its node.
+// attach copies the facts that the placement of repositories needs from a report to the row of its node.
 func attach(tx *fsm.Tx, old *fsm.Node, report *fsm.BucketReport, isOwner bool) {
 	n := *old
 	n.Bucket = fsm.BucketAttachment{

@@ -6,8 +6,8 @@ import (
 	"hash/crc32"
 )
 
-// The SHA-256 of a blob can't show that a range of it arrived changed. So each object also has a
-// CRC-32C for every block, in its user metadata. They come with the answer to each GET.
+// The SHA-256 of a whole blob can't verify a read of a part of it. So each object also has a CRC-32C for every
+// block, in its user metadata. These checksums come with the answer to each GET.
 const (
 	blocksMetadata = "bcm-blocks" // 4 bytes for each block, in base64
 	minBlockSize   = 64 << 10
@@ -70,7 +70,7 @@ func (b *blockSums) Write(data []byte) (int, error) {
 
 func (b *blockSums) sumAt(offset int64) []byte { return b.sums[offset/b.blockSize*crc32.Size:] }
 
-// matches reports whether a block that begins at offset has its checksum.
+// matches reports whether a block that begins at offset matches its checksum.
 func (b *blockSums) matches(offset int64, block []byte) bool {
 	return crc32.Checksum(block, castagnoli) == binary.BigEndian.Uint32(b.sumAt(offset))
 }

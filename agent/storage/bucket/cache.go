@@ -12,7 +12,7 @@ import (
 )
 
 // A file in the cache is named after the SHA-256 of its content, so it never becomes outdated. Files aren't
-// synced; one that an earlier process wrote is compared with its name before its first use.
+// synced, so a file from an earlier process is hashed before its first use.
 
 // maxCachedBlobs limits the inodes that the cache takes, and the time to open it.
 const maxCachedBlobs = 20_000
@@ -63,7 +63,7 @@ func (c *blobCache) path(sum [32]byte) string {
 	return filepath.Join(c.dir, hex.EncodeToString(sum[:]))
 }
 
-// insert records a file and makes room for it. The caller holds the lock.
+// insert records a file and makes room for it. The caller holds the mutex.
 func (c *blobCache) insert(sum [32]byte, e *cachedBlob) {
 	if old, ok := c.files.Peek(sum); ok {
 		c.size -= old.size

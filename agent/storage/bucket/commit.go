@@ -12,7 +12,7 @@ import (
 	"bcm/agent/storage/bucket/s3"
 )
 
-// commit stores an upload in the bucket and records it in the index. The caller holds the name's lock.
+// commit stores an upload in the bucket and records it in the index. The caller holds the name's mutex.
 func (s *Store) commit(ctx context.Context, u *upload) (blob.Info, error) {
 	if err := s.checkOwner(); err != nil {
 		return blob.Info{}, err
@@ -41,6 +41,7 @@ func (s *Store) commit(ctx context.Context, u *upload) (blob.Info, error) {
 	if err := s.publish(o, existing); err != nil {
 		return blob.Info{}, err
 	}
+	// The bucket already had another blob under this name, and that blob was adopted.
 	if o.Sum != u.Sum {
 		return o.Info(), existsError(u.Name)
 	}
@@ -54,8 +55,8 @@ func (s *Store) commit(ctx context.Context, u *upload) (blob.Info, error) {
 	return o.Info(), nil
 }
 
-// verifiedObjects returns the objects of a name with checksums that can be trusted, after asking
-// again for a lost one. The caller holds the name's lock.
+// verifiedObjects returns the objects of a name. First it verifies those that are unverified, and asks the
+// bucket again for those that are lost. The caller holds the name's mutex.
 func (s *Store) verifiedObjects(ctx context.Context, ns, name string) ([]index.Object, error) {
 	all, err := s.index.Get(ns, name)
 	if err != nil {
@@ -77,8 +78,8 @@ func (s *Store) verifiedObjects(ctx context.Context, ns, name string) ([]index.O
 	return s.index.Get(ns, name)
 }
 
-// storeOrRevive returns the object that has the upload's name from now on. If a deleted object has the
-// same content, it is revived, and nothing is uploaded. existing are all objects of the name.
+// storeOrRevive returns the object that will hold the upload's content. If a deleted object has the same
+// content, it is revived, and nothing is uploaded. existing are all objects of the name.
 func (s *Store) storeOrRevive(ctx context.Context, u *upload, existing []index.Object) (index.Object, error) {
 	created := u.Created
 	if created.IsZero() {
@@ -107,7 +108,8 @@ func (s *Store) storeOrRevive(ctx context.Context, u *upload, existing []index.O
 	return o, nil
 }
 
-// store sends an upload to the bucket.
+// store sends an upload to the bucket. With ifAbsent, the PUT is conditional, and an object that the bucket
+// already has under the name is adopted instead of overwritten.
 func (s *Store) store(ctx context.Context, u *upload, created time.Time, ifAbsent bool) (index.Object, error) {
 	o := u.object()
 	o.Created = created
@@ -138,7 +140,7 @@ func (s *Store) store(ctx context.Context, u *upload, created time.Time, ifAbsen
 		request.IfAbsent = false
 		stored, err = s.client.Put(ctx, request)
 	}
-	if errors.Is(err, s3.ErrExists) && stored.Size == 0 && u.Size > 0 { // an emptied object has nothing to lose
+	if errors.Is(err, s3.ErrExists) && stored.Size == 0 && u.Size > 0 { // overwriting an empty object loses nothing
 		return s.store(ctx, u, created, false)
 	}
 	if errors.Is(err, s3.ErrExists) {
@@ -151,8 +153,8 @@ func (s *Store) store(ctx context.Context, u *upload, created time.Time, ifAbsen
 	return o, err
 }
 
-// adopt returns an object that the bucket has under the name of an upload, though the index lacks it.
-// An earlier upload leaves one if the node crashes or gives up before the bucket's answer.
+// adopt returns an object that the bucket has under the name of an upload, though the index lacks it. An
+// earlier upload leaves such an object if the node crashes or gives up before the bucket's answer.
 func (s *Store) adopt(ctx context.Context, wanted index.Object, found s3.Object) (index.Object, error) {
 	o := wanted
 	o.Version, o.ETag = found.VersionID, found.ETag
@@ -163,7 +165,7 @@ func (s *Store) adopt(ctx context.Context, wanted index.Object, found s3.Object)
 		o.Created, o.Arrived = created, found.Modified
 	}
 
-	// Anybody who may write can claim any checksum.
+	// Anybody with write access can forge the checksum in the metadata, so the content is verified.
 	err := s.fetchVerified(ctx, o)
 	if errors.Is(err, errDamaged) {
 		s.worker.Reject(o)
@@ -176,7 +178,8 @@ func (s *Store) adopt(ctx context.Context, wanted index.Object, found s3.Object)
 	return s.ensureLock(ctx, o)
 }
 
-// ensureLock gives an object a lock that lasts at least as long as that of a new one.
+// ensureLock gives an adopted object the object lock of a new upload. If the bucket refuses, an existing lock
+// with more than half of the period left is enough.
 func (s *Store) ensureLock(ctx context.Context, o index.Object) (index.Object, error) {
 	lock := s.newLock()
 	if lock.Until.IsZero() {
@@ -184,7 +187,7 @@ func (s *Store) ensureLock(ctx context.Context, o index.Object) (index.Object, e
 	}
 
 	err := s.client.ExtendLock(ctx, o.Key(), s.versionID(o), lock)
-	if err != nil && !s3.IsOutage(err) { // servers refuse a date that isn't later than the present one
+	if err != nil && !s3.IsOutage(err) { // servers refuse a date that isn't later than the lock's current end
 		present, readErr := s.client.GetLock(ctx, o.Key(), s.versionID(o))
 		if readErr == nil && present.Until.After(lock.Until.Add(-s.opt.LockFor/2)) {
 			lock, err = present, nil
@@ -199,11 +202,12 @@ func (s *Store) ensureLock(ctx context.Context, o index.Object) (index.Object, e
 // publish makes an object the blob of its name. The blob that it replaces, or the lost one that it
 // repairs, counts as deleted. existing are the objects that the name had before, and may include o.
 func (s *Store) publish(o index.Object, existing []index.Object) error {
-	// A new owner wouldn't know of a blob that is acknowledged after its election.
+	// Another node may have been elected during the upload. It wouldn't know of this blob, so the blob must
+	// not be acknowledged.
 	if err := s.checkOwner(); err != nil {
 		return err
 	}
-	// A new blob cancels the namespace's release, as it does on a disk.
+	// A new blob cancels the countdown to the namespace's purge, as it does on a disk.
 	if err := s.releases.Cancel(o.Namespace); err != nil {
 		return err
 	}

@@ -9,8 +9,8 @@ import (
 	"bcm/agent/storage/bucket/s3"
 )
 
-// Delete implements [backend.Backend]. It notes the deletion in the index; the object is removed when
-// its time has come. Deleting a lost blob gives it up.
+// Delete implements [backend.Backend]. It notes the deletion in the index; the object is removed from the
+// bucket later, when its object lock and KeepDeleted allow it. Deleting a lost blob accepts its loss.
 func (s *Store) Delete(ns, name string, anyAge bool) error {
 	if err := backend.CheckNames(ns, name); err != nil {
 		return err
@@ -47,8 +47,8 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 	return s.index.Put(o)
 }
 
-// removeAtOnce makes one attempt to remove an object, so that programs that read the bucket directly
-// don't see a finished session.
+// removeAtOnce makes one attempt to remove a session marker from the bucket, and reports whether it succeeded.
+// Otherwise programs that read the bucket directly would see the marker of a finished session.
 func (s *Store) removeAtOnce(ctx context.Context, o index.Object) bool {
 	if s.versionID(o) != "" && !s.client.Capabilities().DeleteVersions {
 		return false

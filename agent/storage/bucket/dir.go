@@ -50,7 +50,8 @@ func (s *Store) openDir(context.Context) (err error) {
 	return err
 }
 
-// openIndex opens the index. It sets a damaged one aside, because the bucket has all that matters.
+// openIndex opens the index. It sets a damaged index aside and starts an empty one, which is then rebuilt from
+// the bucket.
 func (s *Store) openIndex() error {
 	err := s.loadIndex()
 	if !errors.Is(err, index.ErrDamaged) {
@@ -103,7 +104,7 @@ func (s *Store) loadState() error {
 
 	s.lastCheck.Store(&checked)
 	s.client.SetCapabilities(checked.Capabilities)
-	if s.opt.S3.ReadOnly { // the owner has gone on working
+	if s.opt.S3.ReadOnly { // another node owns the bucket and may have changed it since
 		election = savedFence{}
 	}
 
@@ -112,8 +113,8 @@ func (s *Store) loadState() error {
 	return errors.Join(errIdentity, errCheck, errUse, errElection)
 }
 
-// warnOfWeakerLocks logs if the configuration protects less than that of the last start. The alert is
-// the cluster's business, which also remembers the configuration of a machine that was replaced.
+// warnOfWeakerLocks logs a warning if the configured object locks are weaker than at the last start. The
+// cluster raises the alert, because it also remembers the settings of a node that was replaced.
 func (s *Store) warnOfWeakerLocks(context.Context) error {
 	var before fsm.BucketLocks
 	if _, err := s.index.Value(locksValue, &before); err != nil {
@@ -128,12 +129,12 @@ func (s *Store) warnOfWeakerLocks(context.Context) error {
 	return s.index.SetValue(locksValue, fsm.BucketLocks{Mode: now.Mode, Period: now.Period})
 }
 
-// markDir makes every version of bcm refuse the directory for a storage on a disk.
+// markDir marks the directory as that of a bucket, so that no version of bcm opens it as a disk storage.
 func (s *Store) markDir() error {
 	return agent.WriteFile(filepath.Join(s.dir, "format"), []byte(backend.BucketFormat+"\n"), 0o600)
 }
 
-// freeOnDisk returns how many bytes can be written to the directory without touching the reserve.
+// freeOnDisk returns how many bytes can be written to the directory while [Options.KeepFree] bytes stay free.
 func (s *Store) freeOnDisk() (int64, error) {
 	var st unix.Statfs_t
 	if err := unix.Statfs(s.dir, &st); err != nil {

@@ -25,19 +25,19 @@
 //
 // # Guarantees
 //
-// A blob is acknowledged when the bucket has it, with its lock, and the index has recorded it. Blobs
-// are read by version, so newer versions and delete markers change nothing. Every byte that is served
-// was compared with a checksum, except by [Store.Remains]. An outage is always an error, never a missing
-// blob or a short list. So is a listing while the bucket refuses to describe an object of its namespace.
+// A blob is acknowledged when the bucket has it, with its lock, and the index has recorded it. Blobs are read
+// by version, so newer versions and delete markers change nothing. Every byte that is served was compared with
+// a checksum, except by [Store.Remains]. An outage is always an error, never a missing blob or a short list. A
+// listing also fails while the bucket refuses to return the metadata of an object in the namespace.
 //
-// A listing of all blobs or all packs asks the bucket first, so that a backup can take it as proof.
-// The name of a key file is never given to other content while its namespace has blobs.
+// A listing of all blobs or all packs asks the bucket first, so that a backup can take it as proof that they
+// exist. A repository's key file is never replaced by other content while its namespace has blobs.
 //
-// A deletion is a note in the index. The object stays until its lock has ended and deleted blobs
-// needn't be kept any longer. Until then, its name can only be given to the same content: a rebuilt
+// A deletion is a note in the index. The object stays until its S3 object lock has ended and
+// [Options.KeepDeleted] has passed. Until then, its name can only be given to the same content: a rebuilt
 // index takes the oldest version of a name for the blob.
 //
-// Blobs age by the host's clock only while that agrees with the bucket's.
+// The age of blobs is measured by the host's clock, or by the bucket's if the two differ.
 //
 // No call waits for the bucket longer than [Options.Patience], so that its client gets the reason
 // before it gives up the connection. A slow transfer goes on meanwhile, and the repeated call finds

@@ -11,14 +11,14 @@ import (
 	"bcm/agent/storage/bucket/s3"
 )
 
-// maxDownloads is how often a blob must arrive with the same wrong content to count as damaged. A
-// proxy or one bad disk at the provider spoils single downloads.
+// maxDownloads is how often a blob must arrive with the same wrong content to count as damaged. A single bad
+// download may be the fault of a proxy, or of one disk at the provider.
 const maxDownloads = 4
 
 var errDamaged = errors.New("the content does not match the checksum")
 
-// download returns a whole blob as a file in the cache. Concurrent calls share one transfer, which
-// goes on if deadline ends first. A blob that is missing or damaged counts as lost afterwards.
+// download returns a whole blob as a file in the cache. Concurrent calls share one transfer, which continues
+// in the background if deadline ends first. A blob that is missing or damaged counts as lost afterwards.
 func (s *Store) download(deadline context.Context, o index.Object) (*os.File, error) {
 	for {
 		finished := make(chan error, 1)
@@ -36,7 +36,7 @@ func (s *Store) download(deadline context.Context, o index.Object) (*os.File, er
 			return nil, deadline.Err()
 		}
 
-		if file := s.cache.Get(o.Sum); file != nil { // unless other blobs have displaced it at once
+		if file := s.cache.Get(o.Sum); file != nil { // nil if other blobs have already evicted it
 			return file, nil
 		}
 	}
@@ -59,7 +59,8 @@ func (s *Store) fetchOrLose(o index.Object) error {
 		return err
 	}
 
-	// In a bucket without versions, a replacement overwrites the object under its readers.
+	// In a bucket without versions, an upload may have replaced the blob during the download. That is no loss,
+	// so wait for such an upload and read the index again.
 	unlock, err := s.index.Lock(ctx, o.Namespace, o.Name)
 	if err != nil {
 		return err
@@ -82,7 +83,7 @@ func (s *Store) fetchOrLose(o index.Object) error {
 	return missingError(o.Name)
 }
 
-// fetchVerified downloads a blob into the cache, several times if it arrives changed.
+// fetchVerified downloads a blob into the cache, and tries again if it doesn't match its checksum.
 func (s *Store) fetchVerified(ctx context.Context, o index.Object) error {
 	wrongSums := map[[32]byte]bool{}
 	for range maxDownloads {

@@ -10,8 +10,8 @@ import (
 	"bcm/agent/storage/bucket/index"
 )
 
-// isCached reports whether a blob belongs in the cache. These hold the keys, indexes and directories
-// of a repository: they are small, and every backup manager reads them.
+// isCached reports whether a blob belongs in the cache. Blobs with these prefixes hold the key file, indexes
+// and directories of a repository. They are small, and every backup manager reads them.
 func isCached(name string) bool {
 	return strings.ContainsRune("qxnm", rune(name[0])) || strings.HasPrefix(name, "kopia.")
 }
@@ -54,7 +54,8 @@ func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*backend.Reader, error
 	return nil, missingError(name)
 }
 
-// recovered asks the bucket again for a blob that it has denied having.
+// recovered asks the bucket again for a lost blob, and returns the updated object. It returns other objects
+// unchanged.
 func (s *Store) recovered(o index.Object) (index.Object, error) {
 	if o.Lost == "" {
 		return o, nil
@@ -68,8 +69,9 @@ func (s *Store) recovered(o index.Object) (index.Object, error) {
 	return o, s.classify(err)
 }
 
-// checkDescribed returns an error for an object that may have been a blob at a time, but which the
-// bucket has refused to describe. Anybody who may write can add one, so earlier times aren't affected.
+// checkDescribed returns an error if the bucket has refused to return an object's metadata, so that it is
+// unknown whether the object is a blob. Reads as of a time before its arrival still work, because anybody with
+// write access can add such an object.
 func (s *Store) checkDescribed(o index.Object, asOf time.Time) error {
 	isRefused := o.IsUndescribed() && o.Lost == index.Refused
 	arrivedLater := !asOf.IsZero() && asOf.Before(o.Arrived)
@@ -92,7 +94,8 @@ func (s *Store) confirm(ns, prefix string, asOf time.Time) error {
 		return s.classify(err)
 	}
 
-	// The whole namespace waits, so that no prune works with a part of it.
+	// One refused object fails the listing of the whole namespace, so that no prune acts on an incomplete
+	// list.
 	for o, err := range s.index.Lost(ns) {
 		if err == nil {
 			err = s.checkDescribed(o, asOf)
@@ -120,7 +123,7 @@ func (s *Store) verified(o index.Object) (index.Object, error) {
 	return o, s.classify(err)
 }
 
-// List implements [backend.Backend]. It answers from the index, once that is confirmed.
+// List implements [backend.Backend]. It answers from the index, after [Store.confirm] has checked the index.
 func (s *Store) List(ns, prefix string, asOf time.Time) (all []blob.Info, err error) {
 	if err := blob.CheckNamespace(ns); err != nil {
 		return nil, err
@@ -128,7 +131,7 @@ func (s *Store) List(ns, prefix string, asOf time.Time) (all []blob.Info, err er
 	if err := s.waitReadable(); err != nil {
 		return nil, err
 	}
-	if strings.ContainsRune(prefix, 0) { // separates the name from the version in the index
+	if strings.ContainsRune(prefix, 0) { // no name has a NUL; in the index, it precedes the version
 		return nil, nil
 	}
 	if err := s.confirm(ns, prefix, asOf); err != nil {

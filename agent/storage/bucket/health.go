@@ -14,21 +14,25 @@ import (
 	"bcm/internal/backoff"
 )
 
+// The store checks its bucket regularly, watches for outages, and saves the counters of its use.
+// [Store.Report] gives the results to the cluster.
+
 const (
-	// A check that failed is repeated after these pauses, so that the node notices the remedy.
+	// A check that failed is repeated after these pauses, so that the node notices when the problem is fixed.
 	firstRecheck, slowestRecheck = 2 * time.Second, 5 * time.Minute
 
-	// probeEvery is how often the store tries a bucket that doesn't answer.
+	// probeEvery is how often the store sends a request to a bucket that doesn't answer.
 	probeEvery = 2 * time.Second
-	// minOutage is how long all requests must have failed before the cluster is told, because it
-	// then holds back backups and restores.
+	// minOutage is how long all requests must have failed before the cluster is told, because the cluster then
+	// holds back backups and restores.
 	minOutage = 7 * time.Second
 
-	// saveUseEvery is how much of the counted use a crash can lose.
+	// saveUseEvery is how often the counters of requests and traffic are saved. A crash loses the counts since
+	// then.
 	saveUseEvery = time.Minute
 )
 
-// checkResult is the last check that the bucket has answered.
+// checkResult is the result of the last check that no outage interrupted.
 type checkResult struct {
 	At           time.Time              `json:"at"`
 	Capabilities fsm.BucketCapabilities `json:"capabilities"`
@@ -37,7 +41,7 @@ type checkResult struct {
 	interrupted bool // an outage has cut a later check short
 }
 
-// check checks the bucket and records the result. An outage neither is a problem nor solves one.
+// check checks the bucket and records the result. During an outage, the previous result stays.
 func (s *Store) check(ctx context.Context, patience s3.Patience) check.Result {
 	result := check.Run(ctx, s.client, check.Options{Lock: s.opt.Lock, LockFor: s.opt.LockFor, Patience: patience})
 	before := *s.lastCheck.Load()
@@ -105,7 +109,8 @@ func (s *Store) repeatCheck(ctx context.Context) {
 	}
 }
 
-// probe ends an outage without waiting for other requests, which the cluster holds back.
+// probe sends requests during an outage to notice its end, and logs both start and end. The cluster holds back
+// backups meanwhile, so there may be no other requests.
 func (s *Store) probe(ctx context.Context) {
 	once := s3.WithPatience(ctx, s3.Patience{RetryFor: s3.NoRetry, Stall: minOutage})
 
@@ -131,7 +136,8 @@ func (s *Store) outage() fsm.BucketOutage {
 		return fsm.BucketOutage{}
 	}
 
-	// The reason stays the same while the requests differ, because each change is reported.
+	// The text omits the request's operation and key, because each change of the text is reported to the
+	// cluster.
 	text := reason.Error()
 	if failure, ok := errors.AsType[*s3.Error](reason); ok {
 		text = failure.Kind.Error() + ": " + failure.Detail()
@@ -145,7 +151,8 @@ func (s *Store) recordUse(ctx context.Context) {
 	for {
 		s.sampleUse()
 
-		// The configured capacity may change, so the samples count down from zero.
+		// The trend expects free bytes. The configured capacity may change, so it gets the negated used bytes
+		// instead.
 		used, _ := s.totals()
 		if err := errors.Join(s.saveUse(), s.trend.Add(s.now(), -used)); err != nil {
 			s.log.Error("could not record the use of the bucket", "error", err)
@@ -175,7 +182,7 @@ func (s *Store) Report() fsm.BucketReport {
 	}
 
 	tampering := s.worker.Tampering()
-	if s.opt.S3.ReadOnly { // the owner's work would look the same
+	if s.opt.S3.ReadOnly { // the changes of the real owner would look like tampering
 		tampering = fsm.Tampering{}
 	}
 

@@ -16,8 +16,12 @@ import (
 	"bcm/fsm"
 )
 
+// The object "store" in the bucket gives the data below the prefix an id, and names its cluster. The index
+// remembers that id and the bucket's address, so that a changed configuration can't make the node use other
+// data by mistake.
+
 const (
-	// storeKey is the key of the object that identifies the store.
+	// storeKey is the S3 key of the object that identifies the store.
 	storeKey     = "store"
 	maxStoreSize = 4 << 10
 	// formatVersion is the version of the layout of the bucket.
@@ -98,8 +102,8 @@ func (s *Store) otherStoreError(here identity) error {
 		"Nothing was changed", s.identity, here, s.opt.Node)
 }
 
-// findStore returns the store in the bucket. If there is none, it creates one, unless the check has
-// failed or the index belongs to a store elsewhere.
+// findStore returns the store in the bucket. If there is none, it creates one, unless the check has failed. If
+// the index already belongs to a store, it creates none and returns the zero value.
 func (s *Store) findStore(ctx context.Context, result check.Result) (storeObject, error) {
 	if result.Has(check.Unavailable) {
 		return storeObject{}, &backend.UnavailableError{Cause: result.Err()}
@@ -188,8 +192,7 @@ func (s *Store) oldestVersion(ctx context.Context, key string) (oldest string, e
 	return oldest, nil
 }
 
-// writeStore writes the store's object and returns the one that counts, which another node may have
-// written first.
+// writeStore writes the store's object and reads it back, because another node may have written its own first.
 func (s *Store) writeStore(ctx context.Context, object storeObject) (storeObject, error) {
 	data, err := json.Marshal(object)
 	if err != nil {
@@ -227,7 +230,7 @@ func (s *Store) verifyStore(ctx context.Context) error {
 	}
 }
 
-// newLock returns the lock for an object that is stored now.
+// newLock returns the object lock for an object that is stored now.
 func (s *Store) newLock() s3.Lock {
 	if s.opt.Lock == fsm.NoLock {
 		return s3.Lock{}

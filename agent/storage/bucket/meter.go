@@ -9,12 +9,12 @@ import (
 	"bcm/fsm/table"
 )
 
-// averageEvery is how often the average of an account with a constant size is computed anew. Each
-// change of it costs an entry in the cluster's log.
+// averageEvery is how often an account's average of stored bytes is recomputed while its size doesn't change.
+// Each new average costs an entry in the cluster's log.
 const averageEvery = time.Hour
 
-// CostMeter counts the use of a bucket. The zero value is ready for use, and all methods are safe for
-// concurrent use. It is saved as JSON.
+// CostMeter counts the requests, traffic and stored bytes of a bucket, by account and month. The zero value is
+// ready for use, and all methods are safe for concurrent use. It is saved as JSON.
 type CostMeter struct {
 	mu    sync.Mutex
 	state meterState
@@ -27,7 +27,7 @@ type meterState struct {
 	Accounts  map[string]*meterAccount `json:"accounts"`
 }
 
-// meterAccount is the use of one repository, or of the overhead.
+// meterAccount is the use of one repository, or the use that belongs to no repository.
 type meterAccount struct {
 	Current  monthlyUse `json:"current"`
 	Previous monthlyUse `json:"previous"`
@@ -83,8 +83,8 @@ func (m *CostMeter) Count(now time.Time, name string, use fsm.BucketUse) {
 	current.Downloaded += use.Downloaded
 }
 
-// Sample records how many bytes each account stores from now on. The first sample also counts for
-// the earlier part of its month, because a node that replaces another finds the data already there.
+// Sample records how many bytes each account stores from now on. The first sample is also applied to the
+// earlier part of its month, because a node that replaces another finds the data already there.
 func (m *CostMeter) Sample(now time.Time, stored map[string]int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -174,7 +174,8 @@ func (s *meterState) turnMonths(now time.Time) {
 	}
 }
 
-// countStored adds the stored bytes from the last sample until a time of the current month.
+// countStored adds the time from the last sample to until, which is in the current month, to each account's
+// ByteSeconds.
 func (s *meterState) countStored(until time.Time) {
 	if s.CountedTo.IsZero() {
 		s.CountedTo = s.Month

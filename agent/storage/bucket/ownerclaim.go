@@ -12,12 +12,16 @@ import (
 	"bcm/fsm"
 )
 
-// ownerKey is the key of the object that names the owner.
+// The owner claims the bucket by writing the fence of its election to the object "owner". A rival is another
+// node whose claim has a greater fence. See ownerguard.go for the rules.
+
+// ownerKey is the S3 key of the object that names the owner.
 const ownerKey = "owner"
 
 const (
 	maxClaimSize = 4 << 10
-	// clockTolerance is how far in the future a recovery epoch, which is a time, can really be.
+	// clockTolerance is how far a genuine epoch may lie ahead of the bucket's clock. The epoch of a recovered
+	// cluster is a Unix time.
 	clockTolerance = time.Hour
 )
 
@@ -35,8 +39,8 @@ func (o *ownerGuard) claimInterval() time.Duration {
 	return min(max(o.cfg.LockPeriod/24, 2*time.Second), time.Hour)
 }
 
-// claim writes the fence to the bucket unless a rival has a better right. interrupted reports that
-// another node may have changed the bucket since the last call.
+// claim writes the fence to the bucket unless a rival has a genuine claim. interrupted reports that another
+// node may have changed the bucket since the last call.
 func (o *ownerGuard) claim(ctx context.Context, fence fsm.Fence, confirmedAt time.Time) (interrupted bool, err error) {
 	found, current, err := o.read(ctx, fence)
 	if err != nil {
@@ -78,8 +82,8 @@ func (o *ownerGuard) read(ctx context.Context, own fsm.Fence) (found claim, curr
 		return claim{}, s3.Object{}, nil
 	case s3.IsOutage(err), errors.Is(err, s3.ErrChanged), ctx.Err() != nil:
 		return claim{}, s3.Object{}, cmp.Or(err, ctx.Err())
-	case err != nil: // such as an object that is too large, archived, or encrypted with somebody's key
-		if err := o.cfg.Verify(ctx, own); err != nil { // the keys may be unable to read anything
+	case err != nil: // such as an object that is too large, archived, or encrypted with somebody else's key
+		if err := o.cfg.Verify(ctx, own); err != nil { // the access keys may be unable to read anything
 			return claim{}, s3.Object{}, err
 		}
 
@@ -94,8 +98,7 @@ func (o *ownerGuard) read(ctx context.Context, own fsm.Fence) (found claim, curr
 	return found, current, nil
 }
 
-// judgeRival returns an error if this node has to yield to a greater fence; ownerguard.go has the
-// rules.
+// judgeRival returns an error if this node has to yield to a rival, and nil if the rival's claim is forged.
 func (o *ownerGuard) judgeRival(rival claim, own fsm.Fence, age time.Duration, confirmedAt time.Time) error {
 	if o.rivalSeenAt.IsZero() {
 		o.rivalSeenAt = time.Now()
@@ -119,7 +122,8 @@ func (o *ownerGuard) judgeRival(rival claim, own fsm.Fence, age time.Duration, c
 		"if the cluster was recovered elsewhere, stop this node", rival.Node, rival.Epoch, rival.Index)
 }
 
-// write replaces the current version, and removes the versions that it makes obsolete.
+// write replaces the current claim with this node's, and removes the older versions of the object that it
+// knows.
 func (o *ownerGuard) write(ctx context.Context, fence fsm.Fence, current s3.Object) error {
 	data, err := json.Marshal(claim{Epoch: fence.Epoch, Index: fence.Index, Node: o.cfg.Node})
 	if err != nil {

@@ -15,19 +15,19 @@ import (
 
 // Only the owner of a bucket may change it.
 //
-// The cluster elects one owner, and confirms that with every standing order. The owner writes the
-// fence of its election to the object "owner", reads it regularly, and writes it anew every hour. A
-// node that finds a greater fence there stops, because another node has been elected.
+// The cluster elects one owner, and confirms that with every standing order. The owner writes the fence of its
+// election to the object "owner", reads it regularly, and rewrites it once per claimInterval, normally an
+// hour. A node that finds a greater fence there stops, because another node has been elected.
 //
-// Anybody with the bucket's keys can write that object, too, and must not be able to stop the
-// renewal of locks for good. So a greater fence is overwritten and reported as tampering if
+// Anybody with the bucket's access keys can write that object, too, and must not be able to stop the renewal
+// of object locks for good. So a greater fence is overwritten and reported as tampering if
 //
 //   - no cluster can have issued it, because its recovery epoch lies in the future,
 //   - it is of the node's own epoch, and the cluster goes on confirming this node, or
-//   - it is of a later epoch, and nobody has written it anew for three intervals.
+//   - it is of a later epoch, and nobody has rewritten it for three times claimInterval.
 
 const (
-	// confirmationLasts is how long an election counts without a confirmation, as grants do.
+	// confirmationLasts is how long an election stays valid after the cluster last confirmed it.
 	confirmationLasts = 10 * time.Minute
 	// retryAfter is the pause after a failure.
 	retryAfter = 2 * time.Second
@@ -47,13 +47,15 @@ func takeOverError(cause error) error {
 type ownerConfig struct {
 	Client *s3.Client
 	Node   string // the node's name, for people who read the object
-	// LockPeriod shortens the intervals if it is short, so that a forged fence can't outlast the locks.
+	// LockPeriod is the period of the object locks. A short one shortens claimInterval, so that a forged fence
+	// is overwritten before the locks end.
 	LockPeriod time.Duration
 
-	// Verify is called before the node writes a new fence, or overwrites an object that it can't read.
-	// An error keeps it from doing so.
+	// Verify is called before the node writes a new fence, or overwrites an object that it can't read. An
+	// error prevents the write.
 	Verify func(context.Context, fsm.Fence) error
-	// TakeOver is called after that. Uploads and deletions wait until it has succeeded.
+	// TakeOver is called after the node has written a new fence. Uploads and deletions wait until it has
+	// succeeded.
 	TakeOver func(context.Context, fsm.Fence) error
 	Tampered func(key, what string)
 	Log      hclog.Logger
@@ -82,7 +84,7 @@ func newOwnerGuard(cfg ownerConfig) *ownerGuard {
 	return &ownerGuard{cfg: cfg, wake: make(chan struct{}, 1), changed: make(chan struct{})}
 }
 
-// Set sets or confirms the node's election; nil takes it back.
+// Set sets or confirms the node's election; nil revokes it.
 func (o *ownerGuard) Set(fence *fsm.Fence) {
 	o.update(func() {
 		same := fence != nil && o.elected != nil && *fence == *o.elected
@@ -102,7 +104,7 @@ func (o *ownerGuard) Set(fence *fsm.Fence) {
 	})
 }
 
-// update changes the state under the lock and wakes the callers of Wait.
+// update changes the state under the mutex and wakes the callers of Wait.
 func (o *ownerGuard) update(change func()) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -224,7 +226,8 @@ func (o *ownerGuard) Run(ctx context.Context) {
 	}
 }
 
-// step makes sure that the bucket has the node's fence, and takes over if that is new.
+// step makes sure that the bucket has the node's fence, and calls TakeOver if the node has newly claimed or
+// reclaimed the bucket.
 func (o *ownerGuard) step(ctx context.Context) (err error) {
 	o.mu.Lock()
 	elected, confirmedAt := o.elected, o.confirmedAt
@@ -244,7 +247,7 @@ func (o *ownerGuard) step(ctx context.Context) (err error) {
 		}
 	}
 
-	// Run repeats a failed step, and meanwhile users can see the reason.
+	// The requests give up quickly, so that users see the reason for a failure. Run repeats the step anyway.
 	quick := s3.WithPatience(ctx, s3.Patience{RetryFor: retryAfter})
 	interrupted, err := o.claim(quick, fence, confirmedAt)
 	if interrupted {

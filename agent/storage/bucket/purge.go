@@ -10,6 +10,9 @@ import (
 	"bcm/fsm"
 )
 
+// A purge deletes all blobs of a namespace that the cluster has released, such as the old copy of a repository
+// that has moved. It is allowed only after a countdown, which any new blob cancels; see [backend.Releases].
+
 // purgeBatch is the number of deletions that a purge notes at once.
 const purgeBatch = 1000
 
@@ -66,7 +69,8 @@ func (s *Store) Purge(ns string) error {
 		return backend.ErrNotDue
 	}
 
-	// Packs go last. After a crash, a repository that moves back must not find indexes of data that is gone.
+	// Packs go last. If a crash interrupts the purge and the repository later moves back here, it must not
+	// find index blobs that refer to deleted packs.
 	isPack := func(name string) bool { return strings.HasPrefix(name, "p") || strings.HasPrefix(name, "q") }
 	if err := s.discardAll(ns, func(name string) bool { return !isPack(name) }); err != nil {
 		return err
@@ -103,7 +107,8 @@ func (s *Store) discardAll(ns string, matches func(name string) bool) error {
 	return s.discard(ns, names)
 }
 
-// discard notes the deletion of some blobs in one step. The names are sorted.
+// discard notes the deletion of some blobs in one step. The names must be sorted, because their mutexes are
+// taken in that order.
 func (s *Store) discard(ns string, names []string) error {
 	ctx, cancel := context.WithTimeout(s.lifetime, s.opt.Patience)
 	defer cancel()
@@ -124,7 +129,7 @@ func (s *Store) discard(ns string, names []string) error {
 		if found {
 			o.Deleted, o.Discarded = s.now(), true
 			if o.IsMissing() {
-				o.Lost = "purged" // a missing blob would return if the bucket has it after all
+				o.Lost = "purged" // if left as missing, the blob would be restored when the bucket shows it again
 			}
 
 			discarded = append(discarded, o)
@@ -139,6 +144,6 @@ func (s *Store) PurgedAfter(ns string, fence fsm.Fence) bool {
 	return fence.Less(s.releases.Purged(ns, s.index.Totals(ns).Blobs))
 }
 
-// Reap implements [backend.Purger]. It leaves the work to [Store.Maintain], which removes each object
-// as soon as it may: a caller can't wait for one request per object.
+// Reap implements [backend.Purger]. It leaves the work to [Store.Maintain], which removes each object as soon
+// as that is allowed: a caller can't wait for one request per object.
 func (s *Store) Reap() (int, error) { return 0, nil }

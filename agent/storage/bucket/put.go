@@ -31,8 +31,8 @@ func (u *upload) object() index.Object {
 // replaces reports whether the upload may take the place of a blob in use.
 func replaces(o backend.Upload) bool { return o.Replace && !index.NeedsLock(o.Name) }
 
-// Put implements [backend.Backend]. After [blob.ErrUnavailable], the blob may still be stored, as it
-// may when the answer to a client is lost.
+// Put implements [backend.Backend]. After [blob.ErrUnavailable], the blob may have been stored anyway, just as
+// when a client doesn't receive the answer.
 func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 	if err := o.Check(); err != nil {
 		return blob.Info{}, err
@@ -70,8 +70,8 @@ func (s *Store) waitWritable() error {
 	return s.waitOwner()
 }
 
-// checkNameFree spares the transfer of a blob whose name is taken. The final decision is made under
-// the name's lock.
+// checkNameFree avoids the transfer of a blob whose name is taken. The final decision is made under the name's
+// mutex.
 func (s *Store) checkNameFree(o backend.Upload) (blob.Info, error) {
 	current, found, err := s.index.Current(o.Namespace, o.Name)
 	if err != nil || !found || !current.InUse() || current.Unverified || replaces(o) {
@@ -83,8 +83,8 @@ func (s *Store) checkNameFree(o backend.Upload) (blob.Info, error) {
 
 func existsError(name string) error { return fmt.Errorf("%w: %s", blob.ErrExists, name) }
 
-// receive writes an upload to a temporary file and verifies it. The file isn't synced, because the
-// bucket checks what it gets from there.
+// receive writes an upload to a temporary file and verifies it. The file isn't synced, because it is only a
+// buffer, and the upload from it is verified by checksum.
 func (s *Store) receive(o backend.Upload, body io.Reader) (*upload, error) {
 	file, err := os.CreateTemp(s.tmpDir(), "put-")
 	if err != nil {
@@ -100,8 +100,8 @@ func (s *Store) receive(o backend.Upload, body io.Reader) (*upload, error) {
 	return u, nil
 }
 
-// commitInTime commits an upload and calls cleanUp. If that takes longer than a call may, it goes on in
-// the background; the repeated call then waits for the name's lock and finds the blob.
+// commitInTime commits an upload and calls cleanUp. If that takes longer than [Options.Patience], the commit
+// continues in the background. The client's retry then waits for the name's mutex and finds the blob.
 func (s *Store) commitInTime(u *upload, cleanUp func()) (blob.Info, error) {
 	ctx, cancel := s.callContext(u.Namespace)
 	defer cancel()
@@ -131,7 +131,7 @@ func (s *Store) commitInTime(u *upload, cleanUp func()) (blob.Info, error) {
 	}
 }
 
-// lockForUpload keeps purges away from the namespace, and all other changes from the name.
+// lockForUpload takes the mutexes that block purges of the namespace and all other changes to the name.
 func (s *Store) lockForUpload(ctx context.Context, o backend.Upload) (unlock func(), err error) {
 	commits := s.commitLock(o.Namespace)
 	if !commits.TryRLock() {

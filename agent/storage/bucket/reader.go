@@ -13,11 +13,11 @@ import (
 	"bcm/agent/storage/bucket/s3"
 )
 
-// errBadBlock means that a block can't be shown to be intact.
+// errBadBlock means that a block doesn't match its checksum, or has none.
 var errBadBlock = errors.New("a block does not match its checksum")
 
-// reader reads one blob: from the cache if it is or belongs there, and otherwise as a stream of
-// verified blocks.
+// reader reads one blob: from the cache if the blob is cached or should be (see isCached), and otherwise as a
+// stream of verified blocks.
 type reader struct {
 	store  *Store
 	object index.Object
@@ -99,7 +99,7 @@ func (r *reader) Close() error {
 	return nil
 }
 
-// load makes the byte at an offset available in the file or the block.
+// load makes the byte at an offset available in r.file or r.block.
 func (r *reader) load(offset int64) error {
 	inBlock := offset >= r.blockOffset && offset < r.blockOffset+int64(len(r.block))
 	if r.file != nil || inBlock {
@@ -147,7 +147,7 @@ func (r *reader) fetch(deadline context.Context, offset int64) (err error) {
 	return err
 }
 
-// readBlock reads and verifies the block that has an offset.
+// readBlock reads and verifies the block that contains offset.
 func (r *reader) readBlock(deadline context.Context, offset int64) error {
 	blockSize := blockSizeFor(r.object.Size)
 	start := offset - offset%blockSize
@@ -208,7 +208,7 @@ func (r *reader) openStream(deadline context.Context, start, end int64) error {
 		next:   start,
 		end:    end,
 	}
-	if found.SHA256 == r.object.Sum { // otherwise the object was overwritten, with its checksums
+	if found.SHA256 == r.object.Sum { // otherwise it was overwritten, and so were its block checksums
 		r.stream.sums = parseBlockSums(found.Metadata, r.object.Size)
 	}
 

@@ -8,7 +8,8 @@ import (
 	"bcm/agent/storage/bucket/s3"
 )
 
-// Remains implements [backend.Backend].
+// Remains implements [backend.Backend]. It returns what is left of a lost blob whose object still exists,
+// without verifying it.
 func (s *Store) Remains(ctx context.Context, ns, name string, offset, length int64) (io.ReadCloser, error) {
 	if err := backend.CheckNames(ns, name); err != nil {
 		return nil, err

@@ -61,7 +61,7 @@ func (s *Store) scrub(
 	return report, s.classifyUnlessEnded(ctx, err)
 }
 
-// classifyUnlessEnded is like classify, for calls whose context may end.
+// classifyUnlessEnded is like classify, but returns the context's cause if ctx has ended.
 func (s *Store) classifyUnlessEnded(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)

@@ -32,7 +32,7 @@ type Options struct {
 	Capacity int64         // bytes that blobs may use in the bucket; 0 means unlimited
 	Prices   fsm.BucketPrices
 
-	MinAge      time.Duration // the age at which a blob may be deleted; 0 means 1 hour
+	MinAge      time.Duration // the age from which a blob may be deleted; 0 means 1 hour
 	KeepDeleted time.Duration // how long a deleted blob can still be read as of an earlier time
 	KeepFree    int64         // bytes of the directory's disk that uploads may not use
 	CacheSize   int64         // in bytes; 0 means 1 GiB
@@ -42,7 +42,8 @@ type Options struct {
 	Patience time.Duration
 	// CheckEvery is the time between two checks of a bucket without problems; 0 means a day.
 	CheckEvery time.Duration
-	// Clock replaces the time of blobs and deletions in tests. Locks and requests use the real time.
+	// Clock replaces the clock for the times of blobs and deletions in tests. Object locks and requests use
+	// the real time.
 	Clock func() time.Time
 }
 
@@ -161,8 +162,8 @@ func (s *Store) startWorker(ctx context.Context) (err error) {
 	return nil
 }
 
-// suspectEmptied takes note of a sign that the bucket was emptied. Before the worker exists, the takeover
-// is still to come, and notices that by itself.
+// suspectEmptied tells the worker of a sign that the bucket was emptied. During Open there may be no worker
+// yet; the takeover that follows notices an emptied bucket by itself.
 func (s *Store) suspectEmptied() {
 	if s.worker != nil {
 		s.worker.SuspectEmptied()
@@ -200,8 +201,8 @@ func (s *Store) closeParts() (err error) {
 	return errors.Join(err, s.dirLock.Unlock())
 }
 
-// startTransfer runs a transfer that Close waits for. A server that has cut its connections may
-// still call the store afterwards; such a transfer fails at once, because the lifetime has ended.
+// startTransfer runs a transfer that Close waits for. Handlers of an HTTP server that was shut down may still
+// call the store after Close; such a transfer fails at once, because the lifetime has ended.
 func (s *Store) startTransfer(transfer func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -218,11 +219,11 @@ func (s *Store) startTransfer(transfer func()) {
 // passes.
 func (s *Store) Maintenance() *maintenance.Worker { return s.worker }
 
-// maxClockDrift is the difference from the bucket's clock up to which the host's is trusted. The
-// host's is more precise, and agrees with the times by which users read the past.
+// maxClockDrift is how far the host's clock may differ from the bucket's and still be used. The host's clock
+// is preferred: it is more precise, and agrees with the times that users give for reads as of a time.
 const maxClockDrift = time.Minute
 
-// now returns the time by which blobs age.
+// now returns the current time for measuring the age of blobs and deletions.
 func (s *Store) now() time.Time {
 	switch {
 	case s.opt.Clock != nil:
@@ -234,8 +235,8 @@ func (s *Store) now() time.Time {
 	}
 }
 
-// requestContext returns the context for the requests of one call. They are counted for the
-// namespace, and give up in time for the call to report why.
+// requestContext returns the context for the requests of one call. Their cost is charged to the namespace.
+// They give up early enough for the call to report the reason within its patience.
 func (s *Store) requestContext(parent context.Context, ns string) context.Context {
 	limit := s.opt.Patience * 2 / 3
 	patience := s3.Patience{RetryFor: limit, Stall: cmp.Or(s.opt.S3.Patience.Stall, limit)}

@@ -13,8 +13,8 @@ import (
 	"bcm/fsm/table"
 )
 
-// commitLock returns the lock of a namespace that is held for reading while a blob is stored, and for
-// writing by countdowns and purges.
+// commitLock returns the mutex of a namespace. Uploads hold it for reading; the start of a countdown and a
+// purge hold it for writing.
 func (s *Store) commitLock(ns string) *sync.RWMutex {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -45,7 +45,7 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 		return nil, err
 	}
 
-	s.commitLock(o.Namespace) // makes a new namespace known, so that a refusal is reported
+	s.commitLock(o.Namespace) // adds a new namespace to namespaceNames, so that a refused upload is reported
 
 	return s.reserved.Reserve(o, backend.Room{
 		Used: func() int64 {
@@ -56,7 +56,7 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 	}, s.now())
 }
 
-// checkCapacity returns an error if the bucket may not take an upload besides the reserved bytes.
+// checkCapacity returns an error if the bucket has no room for an upload in addition to the reserved bytes.
 func (s *Store) checkCapacity(o backend.Upload, reserved int64) error {
 	if s.opt.Capacity == 0 {
 		return nil
@@ -75,7 +75,8 @@ func (s *Store) checkCapacity(o backend.Upload, reserved int64) error {
 	}
 }
 
-// makeRoomOnDisk returns an error if an upload can't pass through the directory, even without the cache.
+// makeRoomOnDisk clears the cache if the node's disk lacks room for an upload's temporary file. It returns an
+// error if that isn't enough.
 func (s *Store) makeRoomOnDisk(size int64) error {
 	needed := s.reserved.Total() + size
 
@@ -129,7 +130,8 @@ func (s *Store) Namespaces() (all []backend.NamespaceUsage) {
 	return all
 }
 
-// Capacity implements [backend.Store]. It has no marks: an older or empty directory loses no blobs.
+// Capacity implements [backend.Store]. It omits the marks by which the cluster detects a disk that was rolled
+// back, because an older or empty directory loses no blobs.
 func (s *Store) Capacity() (fsm.Capacity, error) {
 	used, lost := s.totals()
 	total := cmp.Or(s.opt.Capacity, fsm.UnlimitedBucket)
@@ -143,8 +145,8 @@ func (s *Store) Capacity() (fsm.Capacity, error) {
 	}, nil
 }
 
-// Reports implements [backend.Purger]. Only the elected owner reports: the cluster would take the
-// same data on a second node for old copies.
+// Reports implements [backend.Purger]. Only the elected owner reports: if a second node reported the same
+// data, the cluster would mistake it for old copies.
 func (s *Store) Reports(wanted func(fsm.UsageReport) bool) (all []fsm.UsageReport) {
 	election, elected := s.owner.Election()
 	if !elected || election != *s.indexSynced.Load() {

@@ -16,7 +16,8 @@ import (
 // Folder is the folder below the prefix that holds the check's objects.
 const Folder = "check/"
 
-// maxSkew leaves a margin to the 15 minutes at which all requests fail.
+// maxSkew is the greatest accepted difference between the clocks of host and bucket. At 15 minutes, all
+// requests would fail.
 const maxSkew = 5 * time.Minute
 
 // Options say what the storage needs from the bucket.
@@ -34,9 +35,8 @@ var (
 	timeoutsOfLaterRequests = s3.Patience{RetryFor: 5 * time.Second, Stall: 4 * time.Second}
 )
 
-// Run checks the client's bucket and gives the client the capabilities of the result. It stores
-// nothing if the address, the keys, the clock or the bucket's settings are wrong, or if the client is
-// read-only.
+// Run checks the client's bucket and gives the client the capabilities of the result. It stores nothing if the
+// address, the access keys, the clock or the bucket's settings are wrong, or if the client is read-only.
 func Run(ctx context.Context, client *s3.Client, options Options) Result {
 	c := &checker{
 		client:  client.WithCapabilities(fsm.BucketCapabilities{}),
@@ -56,8 +56,8 @@ type checker struct {
 	options Options
 	result  Result
 
-	leftovers  []s3.Object // of earlier checks
-	listDenied error       // set if the keys may list objects, but not versions
+	leftovers  []s3.Object // test objects of earlier checks
+	listDenied error       // set if the access keys may list objects, but not versions
 }
 
 func (c *checker) run(ctx context.Context) {

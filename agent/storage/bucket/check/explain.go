@@ -13,7 +13,10 @@ import (
 	"bcm/agent/storage/bucket/s3"
 )
 
-// failed records a failed request. The kind applies if the failure concerns only this action.
+// These functions turn a failed request into a problem whose text says what is wrong and what to do.
+
+// failed records a failed request as a problem. kind is used if only this action failed; an outage gets its
+// own kind. right is the S3 permission that the action needs.
 func (c *checker) failed(err error, kind Kind, action, right string) {
 	failure, ok := errors.AsType[*s3.Error](err)
 
@@ -76,7 +79,7 @@ func (c *checker) explainSilence(failure *s3.Error) string {
 		endpoint, failure.Detail())
 }
 
-// explainRefusal describes a failure that every request would have.
+// explainRefusal describes a lasting failure that affects every request, such as wrong access keys.
 func (c *checker) explainRefusal(failure *s3.Error) string {
 	location := c.client.Location()
 

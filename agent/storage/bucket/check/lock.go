@@ -20,7 +20,7 @@ const (
 	settleTime = 1500 * time.Millisecond
 )
 
-// tryLock stores a locked object, extends its lock, and tries to delete it.
+// tryLock tests S3 object locks: it stores a locked object, extends the lock, and tries to delete the object.
 func (p *probe) tryLock(ctx context.Context) {
 	if !p.found.Versions {
 		p.lacksLock("the bucket keeps no versions")
@@ -48,7 +48,8 @@ func (p *probe) tryLock(ctx context.Context) {
 	}
 }
 
-// putLocked falls back to MD5, which some servers demand for locked objects.
+// putLocked stores a locked object. If the server refuses, it tries again with MD5 instead of SHA-256, because
+// some servers demand MD5 for locked objects.
 func (p *probe) putLocked(ctx context.Context, upload s3.Upload) (s3.Object, error) {
 	object, err := p.client.WithCapabilities(p.found).Put(ctx, upload)
 	if errors.Is(err, s3.ErrRefused) && p.found.SHA256 {
@@ -96,7 +97,8 @@ func (p *probe) tryDelete(ctx context.Context, object s3.Object) {
 	}
 }
 
-// describeLock says what the configured lock means, before the first backup is locked.
+// describeLock adds notes on the consequences of the configured lock, so that users learn them before the
+// first backup is locked.
 func (c *checker) describeLock() {
 	const day = 24 * time.Hour
 

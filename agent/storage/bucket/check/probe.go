@@ -14,7 +14,7 @@ import (
 
 var probeData = []byte("bcm stored this object to check the bucket. You may delete it.\n")
 
-// probe tries the bucket with small objects.
+// probe finds the bucket's capabilities by storing, reading and deleting small test objects.
 type probe struct {
 	*checker
 
@@ -46,7 +46,7 @@ func (c *checker) probe(ctx context.Context) {
 	}
 }
 
-// put stores the probe with some features, and remembers it for removal.
+// put stores a test object using the given features, and remembers it for removal.
 func (p *probe) put(ctx context.Context, features fsm.BucketCapabilities, upload s3.Upload) error {
 	object, err := p.client.WithCapabilities(features).Put(ctx, upload)
 	if err == nil {
@@ -56,7 +56,8 @@ func (p *probe) put(ctx context.Context, features fsm.BucketCapabilities, upload
 	return err
 }
 
-// try is put for optional features. It records only failures that say nothing about the feature.
+// try is like put, for testing an optional feature. A refusal only shows whether the feature works; any other
+// failure is recorded as a problem.
 func (p *probe) try(ctx context.Context, features fsm.BucketCapabilities, upload s3.Upload) error {
 	err := p.put(ctx, features, upload)
 	if err != nil && !isRefusal(err) {
@@ -107,13 +108,16 @@ func (p *probe) read(ctx context.Context) {
 		}
 	}
 
-	// Amazon says that an object is missing only to those who may list the whole bucket.
+	// Amazon answers 404 for a missing object only if the access keys may list the whole bucket, and 403
+	// otherwise.
 	_, err = p.client.Head(ctx, p.key+"-missing", "")
 	if err != nil && !errors.Is(err, s3.ErrMissing) {
 		p.failed(err, Unusable, "see that an object is missing", "s3:ListBucket without a condition")
 	}
 }
 
+// tryChecksum tests whether the server verifies SHA-256: it must refuse a wrong checksum and accept the right
+// one.
 func (p *probe) tryChecksum(ctx context.Context) {
 	features := fsm.BucketCapabilities{SHA256: true}
 
@@ -125,6 +129,7 @@ func (p *probe) tryChecksum(ctx context.Context) {
 	}
 }
 
+// tryCreate tests If-None-Match. The test object exists, so the upload must fail.
 func (p *probe) tryCreate(ctx context.Context) {
 	upload := p.upload()
 	upload.IfAbsent = true
@@ -133,6 +138,8 @@ func (p *probe) tryCreate(ctx context.Context) {
 	p.found.ConditionalCreate = errors.Is(err, s3.ErrExists)
 }
 
+// tryReplace tests If-Match: a wrong ETag must fail, and the right one must succeed, with or without quotation
+// marks.
 func (p *probe) tryReplace(ctx context.Context) {
 	upload := p.upload()
 	upload.IfMatch = strings.Repeat("0", 32)

@@ -16,7 +16,7 @@ type Kind int
 // The kinds of problems.
 const (
 	Unavailable Kind = iota + 1 // the bucket doesn't answer now; it may be fine later
-	Unusable                    // nothing can be read: wrong keys, address or region, or no right to read
+	Unusable                    // nothing can be read: wrong access keys, address or region, or no right to read
 	ReadOnly                    // the bucket can be read, but refuses uploads
 	Unsafe                      // the bucket can be read, but new data wouldn't be kept as configured
 )
@@ -30,7 +30,8 @@ type Problem struct {
 // Result is the outcome of a check.
 type Result struct {
 	At time.Time
-	// Capabilities are those that the client had before, if a problem ended the check early.
+	// Capabilities are the features that the check has found. If a problem ended it early, those not yet
+	// tested keep the values from before the check.
 	Capabilities fsm.BucketCapabilities
 	Problems     []Problem
 	Notes        []string // limits that don't prevent backups

@@ -73,7 +73,7 @@ func (c *checker) checkLifecycle(ctx context.Context) {
 	}
 }
 
-// dataKeys are the beginnings of the keys that a storage needs, below its prefix.
+// dataKeys are the prefixes of the object keys that a storage needs, below its prefix.
 var dataKeys = []string{"blobs/", "index/", "owner", "store"}
 
 // touchesData reports whether a rule applies to a storage's objects, which have no tags.
@@ -85,8 +85,8 @@ func touchesData(rule s3.LifecycleRule, prefix string) bool {
 
 const removeRule = "remove the rule, or limit it to other folders"
 
-// checkRule also judges rules for noncurrent versions: anybody who may write can make a blob
-// noncurrent.
+// checkRule records a problem or a note for a lifecycle rule that endangers backups. Rules for noncurrent
+// versions matter too, because anybody with write access can make a blob noncurrent.
 func (c *checker) checkRule(rule s3.LifecycleRule) {
 	archive := slices.IndexFunc(rule.Transitions, isArchiveClass)
 

@@ -1,12 +1,13 @@
 // Package index is a storage node's record of the blobs in its bucket.
 //
-// The index answers listings without a request, and holds the facts that a bucket's listing lacks:
-// checksums, storing times, ends of locks and deletions. It is one bbolt file, so opening it takes
-// the same time and memory for any number of blobs. A change is durable when its call returns, and
-// concurrent changes share one sync.
+// The index answers listings without a request, and holds the facts that a bucket's listing lacks: checksums,
+// storing times, the ends of S3 object locks, and deletions. It is one bbolt file, so opening it takes the
+// same time and memory for any number of blobs. A change is durable when its call returns, and concurrent
+// changes share one sync.
 //
-// An [Object] is one version of a blob. A name has at most one object that isn't deleted. Callers
-// hold [Index.Lock] from reading an object until they have changed it, in the bucket and here.
+// An [Object] is one version of a blob. A name has at most one object that isn't deleted. Callers hold the
+// name's mutex ([Index.Lock]) from reading an object until they have changed it, in the bucket and here.
+//
 // # States of an object
 //
 //	state        fields of Object        served             ends when
@@ -22,9 +23,9 @@
 //	revived      Earlier                 yes                like an object in use
 //
 // An unverified object is in use, but its checksum comes from an index snapshot, which anybody with the
-// bucket's keys can forge. An undescribed object is lost because only a listing shows it, and a listing
-// has no checksums. An object is revived if its blob is stored again with the same content, unless it
-// is lost. A removed object is gone from both the bucket and the index.
+// bucket's access keys can forge. An undescribed object is lost because only a listing shows it, and a listing
+// has no checksums. An object is revived if its blob is stored again with the same content, unless it is lost.
+// A removed object is gone from both the bucket and the index.
 //
 // # The file
 //

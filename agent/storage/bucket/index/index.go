@@ -60,7 +60,7 @@ type Totals struct {
 	NoMetadata   int64 `json:"bare,omitempty"`    // included in Lost
 }
 
-// add counts an object (sign 1) or takes it back (sign -1).
+// add adds an object to the totals (sign 1) or subtracts it (sign -1).
 func (t *Totals) add(o Object, sign int64) {
 	switch {
 	case o.IsDeleted():

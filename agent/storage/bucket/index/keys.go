@@ -12,6 +12,9 @@ import (
 	"bcm/agent/storage/blob"
 )
 
+// An object has two keys: its S3 key in the bucket, and its key in the tables of the index file. Both are
+// built and parsed here, as is the user metadata that is stored with the object.
+
 // BlobsPrefix begins the keys of all blobs in the bucket, below the configured prefix.
 const BlobsPrefix = "blobs/"
 
@@ -81,7 +84,8 @@ func parseTableKey(key []byte) (Object, bool) {
 	return Object{Namespace: ns, Name: name, Version: version}, hasVersion && hasName
 }
 
-// endLength is the length of the time with which the keys of the table ends begin.
+// endLength is the number of bytes at the start of each key in the table "ends". They hold the end of the
+// object lock.
 const endLength = 8
 
 func encodeEnd(end time.Time) []byte {

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// nameLocks has a lock for each name that is being changed. Names don't share locks, because one is
-// held for a whole upload.
+// nameLocks has a mutex for each name that is being changed. Names don't share mutexes, because an upload
+// holds one until it ends.
 type nameLocks struct {
 	mu   sync.Mutex
 	held map[string]chan struct{} // closed on release

@@ -20,8 +20,8 @@ type Object struct {
 	Size    int64
 	Sum     [32]byte // SHA-256 of the content
 	Created time.Time
-	// Arrived is when the bucket received an object that the index learnt of from a listing. Reads as
-	// of a time go by it, because anybody with the bucket's keys can choose Created.
+	// Arrived is when the bucket received an object that the index learnt of from a listing. Reads as of a
+	// time use it instead of Created, which anybody with the bucket's access keys can forge.
 	Arrived time.Time
 	// Unverified is set while Sum and Created are known only from an index snapshot.
 	Unverified bool

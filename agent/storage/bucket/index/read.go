@@ -78,8 +78,8 @@ func (x *Index) Lost(ns string) iter.Seq2[Object, error] {
 	return x.scan(prefixRange(lostTable, ns, ""))
 }
 
-// LocksEndingBefore returns the blobs in use that need a lock, and whose lock ends before a time. Those
-// without a lock come first, and the others follow by the end of their lock.
+// LocksEndingBefore returns the blobs in use that need an object lock, and whose lock ends before a time.
+// Those without a lock come first, and the others follow by the end of their lock.
 func (x *Index) LocksEndingBefore(before time.Time) iter.Seq2[Object, error] {
 	limit := encodeEnd(before)
 
@@ -90,7 +90,7 @@ func (x *Index) LocksEndingBefore(before time.Time) iter.Seq2[Object, error] {
 	})
 }
 
-// FirstEnd returns when the first lock of a blob in use ends, zero if none has a lock.
+// FirstEnd returns the earliest end of an object lock among the blobs in use, zero if none has a lock.
 func (x *Index) FirstEnd() (end time.Time, err error) {
 	err = x.view(func(tx *bolt.Tx) error {
 		if key, _ := tx.Bucket(endsTable).Cursor().Seek(encodeEnd(time.Unix(0, 1))); key != nil {

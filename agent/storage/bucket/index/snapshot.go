@@ -21,8 +21,8 @@ import (
 // header in JSON. The others are the objects, in the order of their keys, so that a reader can
 // follow a listing of the bucket without holding the snapshot in memory.
 //
-// Anybody with the bucket's keys can write a snapshot. A reader therefore limits the size of
-// records, and its caller must not trust their content.
+// Anybody with the bucket's access keys can write a snapshot. A reader therefore limits the size of records,
+// and its caller must not trust their content.
 
 const (
 	snapshotVersion = 1
@@ -44,8 +44,8 @@ type SnapshotWriter struct {
 	digest     hash.Hash
 }
 
-// NewSnapshotWriter begins an index snapshot. It includes the tampering that the storage has seen, so
-// that its replacement reports it too.
+// NewSnapshotWriter begins an index snapshot. It includes the tampering that the storage has seen, so that a
+// node that replaces the storage reports it too.
 func NewSnapshotWriter(out io.Writer, tampering fsm.Tampering) (*SnapshotWriter, error) {
 	compressor, err := zstd.NewWriter(out, zstd.WithEncoderLevel(zstd.SpeedFastest),
 		zstd.WithWindowSize(windowBytes), zstd.WithEncoderConcurrency(1))

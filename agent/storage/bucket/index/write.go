@@ -161,7 +161,8 @@ func (w *writer) remove(key []byte) error {
 	return objects.Delete(key)
 }
 
-// secondaryEntry returns the further table that lists an object, nil if none does, and the key in it.
+// secondaryEntry returns the table besides "objects" that lists an object, and the object's key in that table.
+// Both are nil if there is none.
 func secondaryEntry(o Object) (table, key []byte) {
 	switch {
 	case o.IsDeleted():

@@ -10,14 +10,18 @@ import (
 	"bcm/agent/storage/bucket/s3"
 )
 
-// surplus is the reason why a version that only waits for its removal is never served.
+// These functions handle versions that the listing shows and the index lacks. Each one is adopted as a blob,
+// discarded as a duplicate, or reported as foreign, which means that no owner of the bucket stored it.
+
+// surplus is the value of [index.Object.Lost] for a version that is never served and only waits for its
+// removal.
 const surplus = "not the version in use"
 
 // errNoMetadata is returned for an object that lacks the metadata of a blob.
 var errNoMetadata = errors.New("the object has no time and checksum")
 
-// isSimpleAdoption reports whether a name that the index lacks can be adopted without looking closer,
-// as nearly all names can in a rebuild.
+// isSimpleAdoption reports whether a name that the index lacks can be adopted without a full examination. That
+// is true of nearly all names in a rebuild.
 func (e *examination) isSimpleAdoption() bool {
 	hasOneVersion := len(e.versions) == 1 && len(e.markers) == 0
 	if !e.comparison.catchUp || !hasOneVersion || !index.NeedsLock(e.blob.Name) {
@@ -26,11 +30,12 @@ func (e *examination) isSimpleAdoption() bool {
 
 	listed := e.versions[0]
 
-	return !e.comparison.isForeign(listed) && !isArchived(listed) && (e.inSnapshot == nil || e.inSnapshot.Lost == "")
+	return !e.comparison.isReportedAsForeign(listed) && !isArchived(listed) &&
+		(e.inSnapshot == nil || e.inSnapshot.Lost == "")
 }
 
-// adoptSimple adopts the only version of a name with one request. After a refusal, it examines the name
-// fully.
+// adoptSimple adopts the only version of a name with one request. If that fails for this object, it examines
+// the name fully.
 func (e *examination) adoptSimple(ctx context.Context) error {
 	listed := e.versions[0]
 
@@ -47,7 +52,7 @@ func (e *examination) adoptSimple(ctx context.Context) error {
 	return e.comparison.adoptLater(o)
 }
 
-// reject reports a version of a name for which the index has no blob.
+// reject reports a version as foreign when the index has no blob of its name.
 func (e *examination) reject(listed s3.Object) {
 	e.comparison.reportForeign(listed, notOurs)
 	e.noteUnusableVersion()
@@ -64,15 +69,15 @@ func (e *examination) noteUnusableVersion() {
 	}
 }
 
-// compareWithSnapshot reports a blob that the index snapshot knows with other content. One of the two is
-// forged, and only the object can be protected by a lock.
+// compareWithSnapshot reports a blob whose checksum differs from that in the index snapshot. One of the two is
+// forged. The object is believed, because only it can have an object lock.
 func (e *examination) compareWithSnapshot(o index.Object) {
 	if e.inSnapshot != nil && e.inSnapshot.Sum != o.Sum {
 		e.worker.findings.add(e.key, differsFromSnapshot)
 	}
 }
 
-// fromListing returns the facts about a version that a listing has.
+// fromListing returns an object with only the fields that a listing provides.
 func (e *examination) fromListing(listed s3.Object) index.Object {
 	return index.Object{
 		Namespace: e.blob.Namespace,
@@ -105,7 +110,7 @@ func (e *examination) fromBucket(ctx context.Context, listed s3.Object) (index.O
 
 // examineUnknown examines a listed version that the index lacks. Versions come oldest first.
 func (e *examination) examineUnknown(ctx context.Context, listed s3.Object) error {
-	if e.comparison.isForeign(listed) {
+	if e.comparison.isReportedAsForeign(listed) {
 		e.comparison.reportForeign(listed, notOurs)
 		return nil
 	}
@@ -126,7 +131,7 @@ func (e *examination) examineUnknown(ctx context.Context, listed s3.Object) erro
 		o.Unverified = !isBlob
 		return e.examineSuccessor(original, o, listed)
 	case found && index.NeedsLock(o.Name):
-		return e.examineFurtherVersion(ctx, original, o, listed)
+		return e.examineAdditionalVersion(ctx, original, o, listed)
 	case !isBlob:
 		return e.examineWithoutMetadata(ctx, o, listed)
 	case e.mayBeOurs(o):
@@ -162,7 +167,7 @@ func (e *examination) mayBeOurs(o index.Object) bool {
 // adopt adds a listed version to the index as the blob of its name.
 func (e *examination) adopt(ctx context.Context, o index.Object, listed s3.Object) error {
 	if isArchived(listed) {
-		e.comparison.reportListed(listed, archived)
+		e.comparison.reportVersion(listed, archived)
 	}
 
 	e.compareWithSnapshot(o)
@@ -182,8 +187,8 @@ func (e *examination) adopt(ctx context.Context, o index.Object, listed s3.Objec
 	return err
 }
 
-// examineReplaceable examines an unknown version of a name without a lock. Uploads that seemed to fail
-// leave such versions behind, so they aren't tampering.
+// examineReplaceable examines an unknown version of a name that gets no object lock. Uploads that seemed to
+// fail leave such versions behind, so they aren't tampering.
 func (e *examination) examineReplaceable(o index.Object) error {
 	current, taken, err := e.worker.index.Current(o.Namespace, o.Name)
 	if err != nil {
@@ -203,21 +208,22 @@ func (e *examination) examineReplaceable(o index.Object) error {
 	return e.worker.index.Put(o)
 }
 
-// examineFurtherVersion examines a further version of a blob. It is a duplicate from a retry or a
+// examineAdditionalVersion examines an additional version of a blob. It is a duplicate from a retry or a
 // repair if it has the same content, and tampering otherwise.
-func (e *examination) examineFurtherVersion(
-	ctx context.Context, original, further index.Object, listed s3.Object,
+func (e *examination) examineAdditionalVersion(
+	ctx context.Context, original, additional index.Object, listed s3.Object,
 ) (err error) {
 	if original.Unverified && original.Lost == "" {
 		if original, err = e.worker.VerifyLocked(ctx, original); errors.Is(err, blob.ErrMissing) {
-			return nil // the next comparison examines the further version without it
+			return nil // the next comparison examines the additional version without it
 		}
 		if err != nil {
 			return err
 		}
 	}
 
-	// Only the index snapshot describes a lost original, and it must not decide against a real object.
+	// The original is lost, and its checksum comes only from the index snapshot, which may be forged. That
+	// must not disqualify an object that exists, so the original is dropped.
 	if original.Unverified {
 		if err := e.worker.index.Remove(original); err != nil {
 			return err
@@ -226,36 +232,38 @@ func (e *examination) examineFurtherVersion(
 		return e.examineUnknown(ctx, listed)
 	}
 
-	isDuplicate, err := e.hasSameContent(ctx, original, further)
+	isDuplicate, err := e.hasSameContent(ctx, original, additional)
 	if err != nil {
 		return err
 	}
 	if isDuplicate {
-		return e.keepIntact(ctx, original, further)
+		return e.keepIntact(ctx, original, additional)
 	}
 
-	// The original may itself be foreign if it was adopted, so the further version is then left alone.
+	// If the original was adopted or is lost, the additional version may be the genuine one. It is then
+	// reported, but not removed.
 	if !original.Arrived.IsZero() || original.Lost != "" {
 		e.comparison.reportForeign(listed, overwritten)
 		return nil
 	}
 
-	e.comparison.reportListed(listed, overwritten)
+	e.comparison.reportVersion(listed, overwritten)
 
-	return e.worker.index.Put(e.worker.discarded(further))
+	return e.worker.index.Put(e.worker.discarded(additional))
 }
 
-// hasSameContent doesn't go by the further version's metadata, which anybody can choose.
-func (e *examination) hasSameContent(ctx context.Context, original, further index.Object) (bool, error) {
-	if further.Size != original.Size {
+// hasSameContent compares two versions by size and ETag, or else by a download. It ignores the additional
+// version's metadata, which can be forged.
+func (e *examination) hasSameContent(ctx context.Context, original, additional index.Object) (bool, error) {
+	if additional.Size != original.Size {
 		return false, nil
 	}
-	if further.ETag == original.ETag {
+	if additional.ETag == original.ETag {
 		return true, nil
 	}
 
-	further.Sum = original.Sum
-	result, err := e.worker.download(ctx, further, noThrottle)
+	additional.Sum = original.Sum
+	result, err := e.worker.download(ctx, additional, noThrottle)
 	if err == nil && result.damage == missing {
 		err = &s3.Error{Kind: s3.ErrMissing, Key: e.key}
 	}
@@ -297,7 +305,7 @@ func (e *examination) keepIntact(ctx context.Context, original, duplicate index.
 	return e.worker.index.Put(e.worker.discarded(original), replacement)
 }
 
-// discarded returns an object that is removed as soon as its lock allows, and never served.
+// discarded marks an object so that it is never served, and is removed as soon as its object lock ends.
 func (w *Worker) discarded(o index.Object) index.Object {
 	o.Deleted, o.Discarded = w.cfg.Now(), true
 	if o.Lost == "" {

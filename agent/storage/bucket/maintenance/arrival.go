@@ -14,13 +14,13 @@ const (
 	ulidTimeLength = 10
 )
 
-// earliestArrival is before any version of bcm, and tells the time in a ULID from random digits.
+// earliestArrival is before the first release of bcm. An ID with an earlier time only looks like a ULID.
 var earliestArrival = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // arrivalOf returns when the bucket received a version.
 //
-// versitygw changes the time of a version whenever it is overwritten or hidden, so an attacker could
-// make all blobs seem younger than the attack. Its version IDs are ULIDs, which keep the true time.
+// The S3 server versitygw changes the time of a version whenever it is overwritten or hidden, so an attacker
+// could make all blobs seem younger than the attack. Its version IDs are ULIDs, which keep the true time.
 func arrivalOf(version s3.Object) time.Time {
 	id := version.VersionID
 	if len(id) != ulidLength || strings.Trim(id, ulidDigits) != "" {

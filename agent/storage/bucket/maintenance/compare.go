@@ -17,31 +17,32 @@ import (
 )
 
 const (
-	// parallelExaminations is the number of keys for which a comparison makes requests at once.
+	// parallelExaminations is the number of S3 keys for which a comparison makes requests at once.
 	parallelExaminations = 16
 	// adoptionBatch is the number of adopted objects that are written to the index together.
 	adoptionBatch = 10_000
 )
 
-// comparison is one pass over a listing and the index. Most keys match and cost no request. The
-// others are examined under the lock of their name, because the listing is older than the index.
+// comparison is one pass over a listing and the index. Most keys match and cost no request. The others are
+// examined under the mutex of their name, because an upload or deletion may have changed the index since the
+// listing.
 type comparison struct {
 	worker *Worker
 
 	namespace string // empty for all
-	catchUp   bool   // the index may lack objects, so they are adopted
-	undelete  bool   // another owner may have stored deleted blobs again
+	catchUp   bool   // the index may lack objects, so unknown ones are adopted instead of reported
+	undelete  bool   // deleted blobs are put back into use, as another owner may have stored them again
 	readOnly  bool
 
 	snapshot *snapshotCursor // nil unless an index snapshot may know more than the index
 	listed   map[uint64]bool // fingerprints of the listed keys
 
-	mu         sync.Mutex
-	adopted    []index.Object  // not yet in the index
-	unusable   []index.Object  // blobs of the index snapshot whose listed versions can't be served
-	seen       map[uint64]bool // fingerprints of the findings that the listing shows
-	foreign    backend.ScrubReport
-	unreadable error // the last refusal to describe an object
+	mu          sync.Mutex
+	adopted     []index.Object  // not yet in the index
+	unusable    []index.Object  // blobs of the index snapshot whose listed versions can't be served
+	seen        map[uint64]bool // fingerprints of the findings that this pass has seen
+	foreign     backend.ScrubReport
+	lastRefusal error // the last refusal to describe an object
 }
 
 // Compare compares the bucket with the index, and reports the differences as tampering.
@@ -68,7 +69,9 @@ func (w *Worker) compareIfDue(ctx context.Context) error {
 }
 
 func (c *comparison) run(ctx context.Context) (err error) {
-	// The owner's comparison of one namespace needs only the locks of names. Backups wait for it.
+	// Comparisons of the whole bucket, and those that catch up, run one at a time. The owner's comparison of a
+	// single namespace skips this queue, because a backup may be waiting for it. The mutexes of the names are
+	// all that it needs.
 	if c.namespace == "" || c.catchUp {
 		if err := c.worker.comparing.Acquire(ctx, 1); err != nil {
 			return err
@@ -99,8 +102,10 @@ func (c *comparison) run(ctx context.Context) (err error) {
 		return nil
 	}
 
-	if c.catchUp && c.unreadable != nil && c.worker.objectCount() == c.worker.refusedCount() {
-		return fmt.Errorf("no object can be read: %w", c.unreadable)
+	// If the bucket has refused every object, the rebuild fails instead of leaving an index of only lost
+	// blobs.
+	if c.catchUp && c.lastRefusal != nil && c.worker.objectCount() == c.worker.refusedCount() {
+		return fmt.Errorf("no object can be read: %w", c.lastRefusal)
 	}
 
 	c.worker.uploads.forget(began)
@@ -112,7 +117,7 @@ func (c *comparison) run(ctx context.Context) (err error) {
 			return err
 		}
 
-		c.worker.findings.keepListed(c.seen)
+		c.worker.findings.forgetUnseen(c.seen)
 		c.worker.storeComparedAt = time.Now()
 	}
 
@@ -189,7 +194,7 @@ func (c *comparison) examineStray(ctx context.Context, h history) error {
 			continue
 		}
 
-		if !c.isForeign(listed) {
+		if !c.isReportedAsForeign(listed) {
 			confirmed, err := c.isStillListed(ctx, listed)
 			if err != nil || !confirmed {
 				return err
@@ -245,7 +250,7 @@ func (c *comparison) adoptLater(o index.Object) error {
 	return c.flushAdopted(adoptionBatch)
 }
 
-// flushAdopted writes the adopted objects to the index if there are enough of them.
+// flushAdopted writes the adopted objects to the index, unless there are fewer than least.
 func (c *comparison) flushAdopted(least int) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -260,26 +265,27 @@ func (c *comparison) flushAdopted(least int) error {
 	return err
 }
 
-// listedFingerprint identifies a finding about a listed version.
-func listedFingerprint(listed s3.Object, kind string) uint64 {
+// versionFingerprint identifies a finding about a listed version.
+func versionFingerprint(listed s3.Object, kind string) uint64 {
 	return fingerprint(listed.Key, listed.VersionID, listed.ETag, kind)
 }
 
-// reportListed reports a change that stays in the bucket. It counts once, however often it is listed.
-func (c *comparison) reportListed(listed s3.Object, what string) {
-	c.reportOnce(listedFingerprint(listed, what), listed.Key, what)
+// reportVersion reports a finding about a version or delete marker that stays in the bucket. The finding is
+// counted once, however many listings show it.
+func (c *comparison) reportVersion(listed s3.Object, what string) {
+	c.reportOnce(versionFingerprint(listed, what), listed.Key, what)
 }
 
 func (c *comparison) noteRefusal(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	c.unreadable = err
+	c.lastRefusal = err
 }
 
-// reportForeign reports a version that is never adopted or examined again.
+// reportForeign reports a version that somebody else has stored. It is never adopted or examined again.
 func (c *comparison) reportForeign(listed s3.Object, what string) {
-	c.reportOnce(listedFingerprint(listed, ""), listed.Key, what)
+	c.reportOnce(versionFingerprint(listed, ""), listed.Key, what)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -288,12 +294,12 @@ func (c *comparison) reportForeign(listed s3.Object, what string) {
 	c.foreign.AddProblem(printable(listed.Key), what)
 }
 
-func (c *comparison) isForeign(listed s3.Object) bool {
-	return c.worker.findings.isListed(listedFingerprint(listed, ""))
+func (c *comparison) isReportedAsForeign(listed s3.Object) bool {
+	return c.worker.findings.isReported(versionFingerprint(listed, ""))
 }
 
 func (c *comparison) reportOnce(id uint64, key, what string) {
-	c.worker.findings.addListed(id, key, what)
+	c.worker.findings.addPersistent(id, key, what)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -305,7 +311,7 @@ func (c *comparison) reportOnce(id uint64, key, what string) {
 // version, but lifecycle rules treat it as old, and other programs don't find it.
 func (c *comparison) unhide(ctx context.Context, h history) {
 	for _, marker := range h.markers {
-		c.reportListed(marker, hidden)
+		c.reportVersion(marker, hidden)
 
 		id := fingerprint(h.key, marker.VersionID)
 		if c.readOnly || !c.worker.cfg.Owner() || c.worker.removal.isPostponed(id) {

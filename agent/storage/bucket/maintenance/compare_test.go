@@ -67,7 +67,7 @@ func TestTampering(t *testing.T) {
 				putForeign(t, b, blobs+"p0", "foreign", nil)
 				b.setRefusal(refusing(headRequest, blobs+"p0", s3.ErrRefused))
 			},
-			want:     finding("p0", unreadable),
+			want:     finding("p0", readRefused),
 			versions: 3,
 		},
 	}

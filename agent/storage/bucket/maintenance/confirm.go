@@ -57,7 +57,7 @@ func (d *doubts) isDoubted(ns string) bool {
 	return d.suspectedEmptyAt.After(compared) || d.lostAt[ns].After(compared)
 }
 
-// lastComparison returns when the last comparison of a namespace began. The caller holds the lock.
+// lastComparison returns when the last comparison of a namespace began. The caller holds the mutex.
 func (d *doubts) lastComparison(ns string) time.Time {
 	if d.comparedAt[ns].After(d.comparedAt[""]) {
 		return d.comparedAt[ns]

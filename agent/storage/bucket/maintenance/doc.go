@@ -13,16 +13,16 @@
 //
 // # Trust
 //
-// An attacker with the bucket's keys and the node's directory can add versions, delete markers and
-// objects, and can write any index and any index snapshot. A rebuild therefore relies only on facts
-// that the bucket decides: which versions exist, their order, and when they arrived.
+// An attacker with the bucket's access keys and the node's directory can add versions, delete markers and
+// objects, and can write any index and any index snapshot. A rebuild therefore relies only on facts that the
+// bucket decides: which versions exist, their order, and when they arrived.
 //
-//   - The oldest version of a name is the blob. Only names without a lock use the newest version.
+//   - The oldest version of a name is the blob. Only names that get no object lock use the newest version.
 //   - An index snapshot saves the request for a blob's metadata until the blob is first read.
 //     Within an eighth of the lock period, all of them are compared with the bucket, because a
 //     forged end of a lock would prevent its renewal.
 //   - An index snapshot never says that a blob is deleted. Deleted blobs come back, and the next
-//     prune deletes them again. The engine ignores superseded index blobs and checks that packs
+//     prune deletes them again. The backup engine ignores superseded index blobs and checks that packs
 //     exist, so it doesn't matter which of them come back.
 //   - Reads as of a time see an adopted blob from its arrival in the bucket on. An attacker can add
 //     blobs that make a repository unreadable, but not as of a time before the attack.
@@ -39,17 +39,17 @@
 //
 // # Absence
 //
-// A blob that the bucket denies having is lost, but its name stays taken, and no deletion is sent for
-// it. It is asked for again after growing pauses, and whenever somebody needs it. Its removal counts as
-// tampering only if a listing agrees.
+// A blob that the bucket reports as missing is lost, but its name stays taken, and no deletion is sent for it.
+// It is asked for again after growing pauses, and whenever somebody needs it. Its removal counts as tampering
+// only if a listing agrees.
 //
 // A rebuild keeps objects that the bucket refuses to describe, or that lack their metadata, as lost
 // blobs without a checksum, unless the index snapshot has one that fits.
 //
 // # Locks
 //
-// A lock is renewed when between a half and a third of the period is left. The moment depends on a
-// hash of the blob and its lock, so the blobs of one large backup spread out further with each round.
-// If the bucket refuses to change the mode of a lock, the blob gets the new mode when its lock ends.
-// If the bucket refuses even then, all existing blobs keep their mode.
+// An object lock is renewed when between a half and a third of the period is left. The moment depends on a
+// hash of the blob and its lock, so the blobs of one large backup spread out further with each round. If the
+// bucket refuses to change the mode of a lock, the blob gets the new mode when its lock ends. If the bucket
+// refuses even then, all existing blobs keep their mode.
 package maintenance

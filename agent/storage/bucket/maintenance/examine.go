@@ -17,7 +17,7 @@ const (
 	removed             = "removed from the bucket"
 	archived            = "moved to an archive class"
 	notOurs             = "not stored by this storage"
-	unreadable          = "can't be read with the storage's keys"
+	readRefused         = "can't be read with the storage's keys"
 	differsFromSnapshot = "has other content than the index snapshot says"
 	forged              = "doesn't match the objects in the bucket"
 )
@@ -91,7 +91,7 @@ func (e *examination) run(ctx context.Context) error {
 
 	// Markers without a blob stay, because the operator may have hidden a foreign object with one.
 	for _, marker := range e.markers {
-		e.comparison.reportListed(marker, hidden)
+		e.comparison.reportVersion(marker, hidden)
 	}
 
 	return err
@@ -134,8 +134,9 @@ func (e *examination) examineVersions(ctx context.Context) error {
 	return nil
 }
 
-// tolerate keeps the comparison going if the bucket refuses a single object. Anybody who may write
-// can store one that others can't read.
+// tolerate reports it as a finding if the bucket refuses to serve a single object, and lets the comparison
+// continue. Anybody with write access can store an object that this node can't read. Other errors are
+// returned.
 func (e *examination) tolerate(ctx context.Context, listed s3.Object, err error) error {
 	if !isRefusal(ctx, err) {
 		return err
@@ -146,21 +147,21 @@ func (e *examination) tolerate(ctx context.Context, listed s3.Object, err error)
 		return nil // removed since the listing
 	}
 
-	if !e.worker.findings.isListed(listedFingerprint(listed, unreadable)) {
+	if !e.worker.findings.isReported(versionFingerprint(listed, readRefused)) {
 		confirmed, err := e.comparison.isStillListed(ctx, listed)
 		if err != nil || !confirmed {
 			return err
 		}
 	}
 
-	e.comparison.reportListed(listed, unreadable)
+	e.comparison.reportVersion(listed, readRefused)
 	e.comparison.noteRefusal(err)
 
 	return nil
 }
 
-// tolerateUnknown is like tolerate, for a version that the index lacks. If it may be a blob, it is
-// kept as lost: leaving it out would give short lists.
+// tolerateUnknown is like tolerate, for a version that the index lacks. If it may be a blob, it is kept as
+// lost: leaving it out would make listings incomplete without an error.
 func (e *examination) tolerateUnknown(ctx context.Context, listed s3.Object, refusal error) error {
 	if !isRefusal(ctx, refusal) {
 		return refusal
@@ -171,7 +172,7 @@ func (e *examination) tolerateUnknown(ctx context.Context, listed s3.Object, ref
 		return err
 	}
 
-	isReported := e.worker.findings.isListed(listedFingerprint(listed, unreadable))
+	isReported := e.worker.findings.isReported(versionFingerprint(listed, readRefused))
 	if taken || isReported || !index.NeedsLock(e.blob.Name) || !e.mayBeOurs(e.fromListing(listed)) {
 		return e.tolerate(ctx, listed, refusal)
 	}
@@ -197,7 +198,7 @@ func isRefusal(ctx context.Context, err error) bool {
 // examineKnown examines an object that is in the index and in the listing.
 func (e *examination) examineKnown(ctx context.Context, o index.Object, listed s3.Object) (err error) {
 	if isArchived(listed) {
-		e.comparison.reportListed(listed, archived)
+		e.comparison.reportVersion(listed, archived)
 	}
 
 	if lacksVersion(o, listed) {
@@ -238,7 +239,7 @@ func (e *examination) examineKnown(ctx context.Context, o index.Object, listed s
 	return err
 }
 
-// undeleted puts a deleted object back into use, unless its name has another.
+// undeleted puts a deleted object back into use, unless another object of its name isn't deleted.
 func (e *examination) undeleted(o index.Object) (index.Object, error) {
 	_, taken, err := e.worker.index.Current(o.Namespace, o.Name)
 	if err != nil || taken {
@@ -288,8 +289,9 @@ func (e *examination) examineAbsent(ctx context.Context, o index.Object) error {
 	return e.worker.setLost(o, missing)
 }
 
-// followMove looks for the content of an object that is gone in a version that the index lacks. A bucket
-// that was copied to another server has other version IDs, and other locks.
+// followMove looks for the content of a missing object among the versions that the index lacks, and records
+// the version that has it. A bucket that was copied to another server has other version IDs, and other object
+// locks.
 func (e *examination) followMove(ctx context.Context, o index.Object) (moved bool, err error) {
 	known, err := e.worker.index.Get(o.Namespace, o.Name)
 	if err != nil || o.Lost != "" {

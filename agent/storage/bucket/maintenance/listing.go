@@ -18,7 +18,7 @@ func isUnversioned(version string) bool { return version == "" || version == nul
 // archiveClasses are the storage classes whose objects can't be read at once.
 var archiveClasses = []string{"GLACIER", "DEEP_ARCHIVE"}
 
-// history is what a listing shows for one key.
+// history is what a listing shows for one S3 key.
 type history struct {
 	key      string
 	versions []s3.Object // oldest first
@@ -49,8 +49,8 @@ func (w *Worker) versionID(o index.Object) string {
 	return o.Version
 }
 
-// histories lists the keys that begin with prefix. With crossCheck, further requests make sure that
-// the server hasn't cut the listing.
+// histories lists the keys that begin with prefix. With crossCheck, additional requests make sure that the
+// server hasn't truncated the listing.
 func (w *Worker) histories(ctx context.Context, prefix string, crossCheck bool) iter.Seq2[history, error] {
 	list := w.client.ListVersions
 	if !w.hasVersions() {

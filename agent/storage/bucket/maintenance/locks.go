@@ -8,14 +8,18 @@ import (
 	"bcm/fsm/table"
 )
 
-// renewalStatus is the result of the last pass.
+// These functions summarise the state of the object locks for the storage's report. The renewal itself is in
+// renew.go.
+
+// renewalStatus is the result of the last pass of the renewal.
 type renewalStatus struct {
 	renewedAt time.Time
 	failure   string
 	expired   int64
 
-	// If locks wait for their end to change the mode, these fields have the first of these ends, and
-	// the first end that needs attention.
+	// A bucket may refuse to change the mode of a lock until the lock has ended. nextModeChange is the
+	// earliest end of such a lock, zero if there is none. While it is set, firstEnd is reported instead of the
+	// index's first end, so that these expected ends cause no alert.
 	nextModeChange time.Time
 	firstEnd       time.Time
 }
@@ -54,7 +58,8 @@ func (w *Worker) Locks() fsm.BucketLocks {
 	return locks
 }
 
-// surveyLocks sums up the locks that are left after a pass, and forgets the delays of all others.
+// surveyLocks computes the status from the locks that still have less than half of the period left after a
+// pass. It forgets the delays of all other locks.
 func (w *Worker) surveyLocks() error {
 	now, storeID := w.client.Now(), fingerprint(storeKey)
 	status := renewalStatus{firstEnd: now.Add(w.cfg.Period / 2)}
@@ -97,13 +102,14 @@ func (w *Worker) surveyLocks() error {
 func (s *renewalStatus) add(end, now time.Time, period time.Duration, changesMode bool) {
 	switch {
 	case end.IsZero():
-		return // the index counts these
+		return // the object never had a lock; the index counts it as Unlocked
 	case changesMode:
 		if s.nextModeChange.IsZero() {
 			s.nextModeChange = end
 		}
 
-		// This end is planned. It causes an alert only if no later report says that it was handled.
+		// This end is expected. A later time is reported, so that it causes an alert only if the lock isn't
+		// replaced afterwards.
 		end = end.Add(period / 3)
 	case end.Before(now):
 		s.expired++

@@ -23,7 +23,7 @@ const (
 	maxLostChecks    = 100     // blobs that are downloaded because the snapshot says that they are lost
 )
 
-// snapshotCursor reads an index snapshot alongside a listing of the bucket. Both are sorted by key, so
+// snapshotCursor reads an index snapshot alongside a listing of the bucket. Both are sorted by S3 key, so
 // neither has to fit into memory. A nil cursor stands for an empty snapshot.
 type snapshotCursor struct {
 	worker   *Worker
@@ -154,8 +154,8 @@ func (c *snapshotCursor) advance() {
 	}
 }
 
-// seek returns what the index snapshot says about a key, or nil. Keys must come in ascending order; any
-// other key is just not found.
+// seek returns what the index snapshot says about a key, or nil. Keys must come in ascending order; a key out
+// of order is found only if it is in unlisted.
 func (c *snapshotCursor) seek(key string) *index.Object {
 	if c == nil {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"bcm/fsm"
 )
 
-// renewal is what the passes of the renewal remember.
+// renewal is the state of the job that extends object locks before they end.
 type renewal struct {
 	pass  sync.Mutex // held during a pass
 	store s3.Object  // the oldest version of the store's object, once it is known; guarded by pass
@@ -28,8 +28,8 @@ type renewalDelay struct {
 	failure error     // nil if the lock has another mode and must end first
 }
 
-// renewalInterval is shorter while locks wait for their end, because their blobs are unprotected
-// until the next pass.
+// renewalInterval returns the time until the next pass. It is shorter if a lock must end before its mode can
+// change, because the blob is unprotected from that end until the next pass.
 func (w *Worker) renewalInterval() time.Duration {
 	w.renewal.mu.Lock()
 	defer w.renewal.mu.Unlock()
@@ -69,8 +69,8 @@ func (w *Worker) Renew(ctx context.Context) error {
 	return errors.Join(err, renewals.wait(), w.surveyLocks())
 }
 
-// startRenewals begins with the locks that end first. Renewals that have failed before come last and in
-// random order, so that they can't keep others from their turn.
+// startRenewals begins with the locks that end first. Renewals that have failed before come last and in random
+// order, so that they can't starve the others.
 func (w *Worker) startRenewals(renewals *requestGroup) error {
 	start := func(o index.Object) bool {
 		return renewals.start(func(ctx context.Context) error { return w.renew(ctx, o) })
@@ -126,8 +126,8 @@ func (w *Worker) renew(ctx context.Context, o index.Object) error {
 	return w.update(ctx, o, func(o index.Object) error { return w.index.Put(withLock(o, lock)) })
 }
 
-// isGone asks for an object while nothing else changes its name. Some servers don't find a version
-// while another one of its key is being removed.
+// isGone confirms that an object is missing, while holding the mutex of its name. Some servers don't find a
+// version while another version of the same key is being removed.
 func (w *Worker) isGone(ctx context.Context, o index.Object) bool {
 	unlock, err := w.index.Lock(ctx, o.Namespace, o.Name)
 	if err != nil {
@@ -140,8 +140,8 @@ func (w *Worker) isGone(ctx context.Context, o index.Object) bool {
 	return errors.Is(err, s3.ErrMissing)
 }
 
-// extend locks a version for the whole period. If the bucket refuses because of the lock that the
-// version has, extend returns that one: it is long enough, or has another mode and must end first.
+// extend locks a version for the whole period. If the bucket refuses because of the version's existing lock,
+// extend returns that lock. It either lasts long enough, or has another mode and must end first.
 func (w *Worker) extend(ctx context.Context, key, version string, mode fsm.LockMode) (s3.Lock, error) {
 	now, modesAreFinal := w.client.Now(), w.readState().ModesAreFinal
 	if !modesAreFinal || mode == fsm.NoLock {
@@ -189,7 +189,7 @@ func (w *Worker) nextAttempt(lock s3.Lock) (at time.Time, mustEndFirst bool) {
 	return now.Add(time.Second), true
 }
 
-// clockTolerance is how far the bucket's clock may differ from the client's idea of it.
+// clockTolerance is how far the bucket's clock may differ from the client's estimate of it.
 const clockTolerance = 3 * time.Second
 
 func (r *renewal) delayOf(id uint64) (renewalDelay, bool) {

@@ -13,7 +13,8 @@ import (
 const (
 	// parallelRequests is the number of requests that a group makes at once.
 	parallelRequests = 8
-	// maxFailuresInARow ends a group: the bucket is down, or the keys lack a right.
+	// maxFailuresInARow is the number of consecutive failures after which a group starts no more requests. The
+	// bucket is then probably down, or the access keys lack a permission.
 	maxFailuresInARow = 100
 )
 
@@ -41,14 +42,15 @@ func (w *Worker) newRequestGroup(ctx context.Context) *requestGroup {
 	return g
 }
 
-// start begins a request as soon as there is room. It returns false if the group has to end.
+// start begins a request as soon as fewer than parallelRequests are running. It returns false, without
+// starting it, if too many have failed, the context has ended, or the node is no longer the owner.
 func (g *requestGroup) start(request func(context.Context) error) bool {
 	if g.hasGivenUp() || !g.mayContinue() {
 		return false
 	}
 
 	g.running.Go(func() error {
-		if g.mayContinue() { // waiting for room may have taken long
+		if g.mayContinue() { // the wait for a free slot may have been long
 			g.note(request(g.ctx))
 		}
 

@@ -77,8 +77,8 @@ func (w *Worker) repeat(ctx context.Context, j job) {
 	}
 }
 
-// fractionOfLockPeriod returns a fraction of the lock period within limits, and the upper limit if there are
-// no locks.
+// fractionOfLockPeriod returns the period of the object locks divided by divisor, kept between least and most.
+// Without object locks, it returns most.
 func (w *Worker) fractionOfLockPeriod(divisor int, least, most time.Duration) time.Duration {
 	if w.cfg.Period == 0 {
 		return most
@@ -97,11 +97,12 @@ func (w *Worker) retryInterval() time.Duration {
 	return w.fractionOfLockPeriod(60, shortestInterval, time.Hour)
 }
 
-// pages returns the number of requests that a listing of the bucket takes.
+// pages returns the number of requests that a listing of the bucket takes. It is a count, typed as a Duration
+// only so that callers can multiply intervals by it.
 func (w *Worker) pages() time.Duration { return time.Duration(w.objectCount()/objectsPerPage + 1) }
 
-// comparisonInterval grows with the store, so that comparisons cost about the same at any size until
-// they are daily.
+// comparisonInterval grows with the number of objects, up to a day, so that the listings cost about the same
+// per day for a store of any size.
 func (w *Worker) comparisonInterval() time.Duration {
 	return min(w.pages()*w.fractionOfLockPeriod(4, time.Second, 2*time.Minute), day)
 }

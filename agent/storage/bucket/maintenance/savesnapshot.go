@@ -17,7 +17,7 @@ import (
 
 const (
 	ownPrefix   = "index/"
-	snapshotKey = "index/copy" // stored, so it keeps its older name
+	snapshotKey = "index/copy" // existing buckets have this key, so it must not change
 )
 
 // snapshotState describes the last index snapshot that this node wrote or read.
@@ -55,7 +55,7 @@ func (w *Worker) saveSnapshotIfDue(ctx context.Context) error {
 	savedAt := w.readState().Snapshot.SavedAt
 	age := w.client.Now().Sub(savedAt)
 
-	// New findings are saved soon, because the attacker may wipe the node next.
+	// New findings are saved soon, because the attacker may wipe the node's directory next.
 	hasNews := w.findings.foundAfter(savedAt) && age > w.leastSnapshotInterval()
 	if age < w.snapshotInterval() && !hasNews || w.saver.sinceFailure() < w.retryInterval() {
 		return nil
@@ -74,7 +74,8 @@ func (w *Worker) updateSnapshotForRemoval(ctx context.Context) bool {
 		return false
 	}
 
-	// A full bucket must not prevent the removals that make room.
+	// Only an outage delays the removal. A full bucket refuses the snapshot, and needs the removals to make
+	// room.
 	return !isTemporary(ctx, w.SaveIndexSnapshot(ctx))
 }
 

@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	// sampleDivisor makes weekly scrubs read all data once a year.
+	// A scrub reads 1/sampleDivisor of the data, so weekly scrubs read all of it in about a year.
 	sampleDivisor = 50
-	// leastSampleBytes is so little that its price doesn't matter.
+	// leastSampleBytes is the minimum size of a sample. Downloading that much costs almost nothing.
 	leastSampleBytes = 64 << 20
 
 	saveScrubEvery = 10 * time.Second
 )
 
-// scrubState is where the scrubs of a namespace stand.
+// scrubState is the saved progress of a namespace's scrubs.
 type scrubState struct {
 	// SampledUpTo is the last name of the last complete sample. The next sample begins after it.
 	SampledUpTo string `json:"sampled_up_to,omitempty"`
@@ -248,8 +248,9 @@ func (w *Worker) check(ctx context.Context, o index.Object, t backend.Throttle) 
 	return lost, err
 }
 
-// GiveUp accepts the loss of the named blobs, and returns their number. A blob that can be read again
-// is served instead. A key file is never given up, because its name would be free for another key.
+// GiveUp accepts the loss of the named blobs, and returns their number. A blob that can be read again is
+// served instead. A repository's key file is never given up, because a different one could then be stored
+// under its name.
 func (w *Worker) GiveUp(ctx context.Context, ns string, names []string, t backend.Throttle) (count int64, err error) {
 	for _, name := range names {
 		gone, err := w.giveUp(ctx, ns, name, t)

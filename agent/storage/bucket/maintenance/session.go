@@ -12,6 +12,10 @@ import (
 	"bcm/fsm"
 )
 
+// The object index/session holds a random text, and the index keeps a copy of it. The owner replaces the text
+// when it takes over, and before it revives a deleted blob. A node whose index has another text therefore
+// knows that its index is outdated.
+
 const (
 	sessionKey      = "index/session"
 	maxSessionBytes = 100
@@ -95,8 +99,8 @@ func (w *Worker) catchUp(ctx context.Context, outdated bool) error {
 	return err
 }
 
-// readSession leaves the session's text empty if the bucket has no usable one. Anybody who may write
-// can make it unreadable, which must cost no more than a listing.
+// readSession reads index/session, and leaves the text empty if the object is missing or unreadable. That is
+// no error, because anybody with write access can cause it. It only makes the takeover list the bucket.
 func (w *Worker) readSession(ctx context.Context) error {
 	text, object, err := w.client.ReadAll(ctx, sessionKey, "", maxSessionBytes)
 	w.session.text, w.session.version = string(text), object.VersionID
@@ -108,13 +112,14 @@ func (w *Worker) readSession(ctx context.Context) error {
 	return nil
 }
 
-// isTemporary reports whether an error says nothing about the object that was requested.
+// isTemporary reports whether an error is due to an outage or to the end of ctx, and so says nothing about the
+// requested object.
 func isTemporary(ctx context.Context, err error) bool {
 	return err != nil && (s3.IsOutage(err) || ctx.Err() != nil)
 }
 
-// replaceSession makes all older index files outdated, such as that in an image of the machine. The
-// caller holds the session's lock.
+// replaceSession makes all older index files outdated, such as one in a disk image of this machine. The caller
+// holds the session's mutex.
 func (w *Worker) replaceSession(ctx context.Context) error {
 	text := rand.Text()
 	err := w.changeState(func(s *state) {
@@ -139,9 +144,9 @@ func (w *Worker) replaceSession(ctx context.Context) error {
 	return w.changeState(func(s *state) { s.PreviousSession = "" })
 }
 
-// PrepareRevival prepares a deleted object for being used again, and returns it with its new lock. Without
-// this call, a node with an older index file would later remove the object. The caller holds the lock of
-// the name.
+// PrepareRevival prepares a deleted object for being used again, and returns it with its object lock, extended
+// if necessary. Without this call, a node with an older index file would later remove the object. The caller
+// holds the mutex of the name.
 func (w *Worker) PrepareRevival(ctx context.Context, o index.Object) (index.Object, error) {
 	w.session.mu.Lock()
 	err := w.replaceSession(ctx)

@@ -7,7 +7,7 @@ import (
 	"bcm/fsm"
 )
 
-// storeKey is the object that identifies the store. It is locked like a blob.
+// storeKey is the object that identifies the store. It has an object lock, like a blob.
 const storeKey = "store"
 
 // examineStore reports attempts to hide or replace the object that identifies the store.
@@ -19,7 +19,7 @@ func (c *comparison) examineStore(ctx context.Context) error {
 
 	for _, listed := range h.versions {
 		if listed.Size != h.versions[0].Size || listed.ETag != h.versions[0].ETag {
-			c.reportListed(listed, overwritten)
+			c.reportVersion(listed, overwritten)
 		}
 	}
 

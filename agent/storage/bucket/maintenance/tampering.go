@@ -36,7 +36,8 @@ type findings struct {
 
 type storedFindings struct {
 	Summary fsm.Tampering `json:"summary"`
-	// Listed has the fingerprints of the findings that each listing shows again, so that they count once.
+	// Listed has the fingerprints of the persistent findings: those about a version or delete marker that
+	// stays in the bucket. Every listing shows them again, but each is counted once.
 	Listed map[uint64]bool `json:"listed"`
 	// Other has the fingerprints of the other findings in the summary.
 	Other map[uint64]bool `json:"other"`
@@ -89,12 +90,12 @@ func (w *Worker) Tampered(key, what string) {
 // Reject reports an object that somebody else has stored under the name of an upload, and keeps
 // comparisons from taking it for that upload.
 func (w *Worker) Reject(o index.Object) {
-	w.findings.addListed(foreignFingerprint(o), o.Key(), notOurs)
+	w.findings.addPersistent(foreignFingerprint(o), o.Key(), notOurs)
 }
 
-// foreignFingerprint identifies the finding that an object is no blob.
+// foreignFingerprint identifies the finding that somebody else has stored an object.
 func foreignFingerprint(o index.Object) uint64 {
-	return listedFingerprint(s3.Object{Key: o.Key(), VersionID: o.Version, ETag: o.ETag}, "")
+	return versionFingerprint(s3.Object{Key: o.Key(), VersionID: o.Version, ETag: o.ETag}, "")
 }
 
 // add is like [Worker.Tampered], and leaves saving to the caller.
@@ -109,8 +110,8 @@ func (f *findings) add(key, what string) {
 	}
 }
 
-// addListed reports a change that listings will show again.
-func (f *findings) addListed(id uint64, key, what string) {
+// addPersistent records a finding that later listings will show again, unless it is already recorded.
+func (f *findings) addPersistent(id uint64, key, what string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
@@ -129,15 +130,15 @@ func (f *findings) ignore(id uint64) {
 	f.stored.Listed[id], f.unsaved = true, true
 }
 
-func (f *findings) isListed(id uint64) bool {
+func (f *findings) isReported(id uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
 	return f.stored.Listed[id]
 }
 
-// keepListed forgets the findings that a complete listing no longer shows.
-func (f *findings) keepListed(seen map[uint64]bool) {
+// forgetUnseen forgets the persistent findings that a complete comparison has no longer seen.
+func (f *findings) forgetUnseen(seen map[uint64]bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
@@ -166,7 +167,7 @@ func (f *findings) inherit(earlier fsm.Tampering) {
 	f.unsaved = true
 }
 
-// count adds a new finding to the summary. The caller holds the lock.
+// count adds a new finding to the summary. The caller holds the mutex.
 func (f *findings) count(key, what string) {
 	summary := &f.stored.Summary
 	summary.LastSeen = table.At(f.worker.client.Now())
@@ -182,7 +183,7 @@ func (f *findings) count(key, what string) {
 	}
 }
 
-// expire ends an old summary. The caller holds the lock.
+// expire clears the summary if its last finding is older than reportTamperingFor. The caller holds the mutex.
 func (f *findings) expire() {
 	summary := f.stored.Summary
 	if summary.Objects > 0 && f.worker.client.Now().Sub(summary.LastSeen.Time()) > reportTamperingFor {

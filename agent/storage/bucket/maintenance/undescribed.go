@@ -9,8 +9,12 @@ import (
 	"bcm/agent/storage/bucket/s3"
 )
 
-// keepUndescribed records a listed object that may be a blob, but whose checksum the bucket doesn't
-// tell. It counts as lost, so its name is taken, another storage can repair it, and it is asked for again.
+// An object is undescribed if a listing shows it but its checksum is unknown: the bucket refuses to return its
+// metadata, or the metadata is missing. It may be a genuine blob, so it is recorded as lost instead of being
+// ignored.
+
+// keepUndescribed records a listed version as undescribed. Its name then stays taken, another storage can
+// repair it, and the bucket is asked for it again.
 func (e *examination) keepUndescribed(listed s3.Object, why string) error {
 	o := e.fromListing(listed)
 	o.Unverified = true
@@ -18,8 +22,8 @@ func (e *examination) keepUndescribed(listed s3.Object, why string) error {
 	return e.worker.setLost(o, why)
 }
 
-// examineWithoutMetadata examines a version without the metadata of a blob, of a name that the index
-// lacks. Tools that copy a bucket drop metadata, and the index snapshot may still have the checksum.
+// examineWithoutMetadata examines a version that has no blob metadata and whose name the index lacks. Tools
+// that copy a bucket drop metadata, and the index snapshot may still have the checksum.
 func (e *examination) examineWithoutMetadata(ctx context.Context, o index.Object, listed s3.Object) error {
 	switch {
 	case !e.comparison.catchUp:
@@ -46,7 +50,7 @@ func (e *examination) examineWithoutMetadata(ctx context.Context, o index.Object
 	return nil
 }
 
-// describeAgain asks for the metadata of an undescribed object. The caller holds the lock of the name.
+// describeAgain asks for the metadata of an undescribed object. The caller holds the mutex of the name.
 func (w *Worker) describeAgain(ctx context.Context, o index.Object) (index.Object, error) {
 	described, err := w.describe(s3.WithAccount(ctx, o.Namespace), o)
 	_, isAnswer := errors.AsType[*s3.Error](err)
@@ -65,11 +69,11 @@ func (w *Worker) describeAgain(ctx context.Context, o index.Object) (index.Objec
 	return described, w.index.Put(described)
 }
 
-// examineSuccessor examines a further version of an undescribed object. Copying a bucket again with
+// examineSuccessor examines an additional version of an undescribed object. Copying a bucket again with
 // its metadata adds such versions.
 func (e *examination) examineSuccessor(original, successor index.Object, listed s3.Object) error {
 	switch {
-	case original.Lost == index.Refused: // the oldest version decides, once it can be read
+	case original.Lost == index.Refused: // wait until the original can be read: the oldest version is the blob
 		return nil
 	case successor.Unverified || successor.ETag != original.ETag:
 		e.comparison.reportForeign(listed, overwritten)
@@ -80,7 +84,7 @@ func (e *examination) examineSuccessor(original, successor index.Object, listed 
 }
 
 // forgetUndescribed gives up an undescribed object. It stays in the bucket, because nobody knows what
-// it is. The caller holds the lock of the name.
+// it is. The caller holds the mutex of the name.
 func (w *Worker) forgetUndescribed(o index.Object) error {
 	w.findings.ignore(foreignFingerprint(o))
 

@@ -18,7 +18,8 @@ type uploads struct {
 	begun map[uint64]time.Time // by fingerprint of key and checksum
 }
 
-// AnnounceUpload announces an upload. The store calls it before it sends an object to the bucket.
+// AnnounceUpload records an upload, so that comparisons don't report it as tampering. The store calls it
+// before it sends an object to the bucket.
 func (w *Worker) AnnounceUpload(o index.Object) {
 	if !index.NeedsLock(o.Name) {
 		return
@@ -45,7 +46,7 @@ func (u *uploads) contains(o index.Object) bool {
 	return found
 }
 
-// forget drops the uploads that had ended when a complete comparison began.
+// forget drops the uploads that can no longer have been in flight when a complete comparison began.
 func (u *uploads) forget(comparedAt time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

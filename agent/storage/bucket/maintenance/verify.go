@@ -16,6 +16,9 @@ import (
 	"bcm/fsm"
 )
 
+// These functions check single objects against the bucket, by their metadata or by a download, and record the
+// result in the index. Here "lock" means an S3 object lock.
+
 // The reasons why a blob is lost.
 const (
 	missing   = index.Missing
@@ -23,7 +26,7 @@ const (
 	inArchive = "it is in an archive class"
 )
 
-// maxDownloads is how often a blob is downloaded if each download differs from all before.
+// maxDownloads limits the downloads of a blob that arrives with different wrong content each time.
 const maxDownloads = 4
 
 // noThrottle is for downloads that are no part of a scrub.
@@ -44,11 +47,13 @@ func (w *Worker) describe(ctx context.Context, o index.Object) (index.Object, er
 		}
 	}
 
-	// These values replace those of the listing, which has no checksum. Only its times are more precise.
+	// The values of HEAD replace those of the listing, which may have been damaged in transit. Only the
+	// listing's time is kept, because it is more precise.
 	o = withLock(o, head.Lock)
 	o.Size, o.ETag = head.Size, head.ETag
 
-	// The earlier time counts, because older versions of Ceph change that of HEAD with each renewal.
+	// HEAD's time is used only if it is clearly earlier, or the only one. Older versions of Ceph advance it
+	// with each renewal of the lock.
 	arrived := arrivalOf(head)
 	if !arrived.IsZero() && (o.Arrived.IsZero() || o.Arrived.Sub(arrived) > clockTolerance) {
 		o.Arrived = arrived
@@ -101,7 +106,7 @@ func (w *Worker) Verify(ctx context.Context, o index.Object) (index.Object, erro
 	return w.VerifyLocked(ctx, current)
 }
 
-// VerifyLocked is like [Worker.Verify], for callers that hold the lock of the name.
+// VerifyLocked is like [Worker.Verify], for callers that hold the mutex of the name ([index.Index.Lock]).
 func (w *Worker) VerifyLocked(ctx context.Context, o index.Object) (index.Object, error) {
 	if !o.Unverified {
 		return o, nil
@@ -178,8 +183,8 @@ type downloadResult struct {
 	etag   string
 }
 
-// download compares an object with its checksum. A mismatch counts only if a second download has the
-// same bytes, because the damage may have happened on the way.
+// download compares an object with its checksum. A mismatch is reported as damage only if a second download
+// has the same bytes, because the damage may have happened on the way.
 func (w *Worker) download(ctx context.Context, o index.Object, t backend.Throttle) (downloadResult, error) {
 	var wrong [][32]byte
 
@@ -224,7 +229,7 @@ func (w *Worker) hashObject(ctx context.Context, o index.Object, t backend.Throt
 	return [32]byte(hash.Sum(nil)), head, err
 }
 
-// record stores the result of a download in the index. The caller holds the lock of the name.
+// record stores the result of a download in the index. The caller holds the mutex of the name.
 func (w *Worker) record(ctx context.Context, o index.Object, result downloadResult) (index.Object, error) {
 	before := o
 	if result.etag != "" {
@@ -259,8 +264,9 @@ func (w *Worker) MarkLost(ctx context.Context, o index.Object, why string) error
 	})
 }
 
-// setMissing records that the bucket has denied having an object. Only if a listing agrees is the object
-// forgotten, or its removal reported. The caller holds the lock of the name.
+// setMissing records that the bucket has reported an object as missing. A deleted object, or one that needs no
+// lock, is dropped from the index; any other becomes lost. Dropping it, or reporting tampering, requires that
+// a listing lacks it too. The caller holds the mutex of the name.
 func (w *Worker) setMissing(ctx context.Context, o index.Object) error {
 	h, err := w.historyOf(ctx, o.Key())
 	_, listed := h.find(o)
@@ -271,14 +277,14 @@ func (w *Worker) setMissing(ctx context.Context, o index.Object) error {
 		return w.index.Remove(o)
 	case isExpendable:
 		return nil
-	case gone && len(h.versions) == 0 && o.Lost == "" && w.mayChange(): // elsewhere, the index may be outdated
+	case gone && len(h.versions) == 0 && o.Lost == "" && w.mayChange(): // only the owner's index is current
 		w.findings.add(o.Key(), removed)
 	}
 
 	return w.setLost(o, missing)
 }
 
-// setLost records that an object can't be served. The caller holds the lock of the name.
+// setLost records that an object can't be served. The caller holds the mutex of the name.
 func (w *Worker) setLost(o index.Object, why string) error {
 	w.log.Error("blob lost", "namespace", o.Namespace, "blob", o.Name, "reason", why)
 	o.Lost = why

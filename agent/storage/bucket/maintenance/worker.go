@@ -44,10 +44,10 @@ type Config struct {
 	TempDir string // for index snapshots on their way to or from the bucket
 
 	Mode        fsm.LockMode
-	Period      time.Duration // of the locks; ignored without a mode
+	Period      time.Duration // of the object locks; ignored without a mode
 	KeepDeleted time.Duration
 
-	// Now is the clock by which blobs are deleted; the default is the bucket's. Locks always follow the
+	// Now is the clock for the times of deletions; the default is the bucket's. Object locks always follow the
 	// bucket's clock.
 	Now func() time.Time
 	// Owner reports whether the cluster has recently confirmed that this node may change the bucket.
@@ -63,7 +63,7 @@ type Worker struct {
 	log    hclog.Logger
 
 	hasTakenOver atomic.Bool // the last call of TakeOver has succeeded
-	isCurrent    atomic.Bool // the index knows all uploads that were made under its session
+	isCurrent    atomic.Bool // the index knows all uploads since index/session was last replaced
 
 	stateMu sync.Mutex
 	state   state
@@ -180,7 +180,7 @@ func (w *Worker) changeState(change func(*state)) error {
 // the bucket.
 func (w *Worker) mayChange() bool { return w.hasTakenOver.Load() && w.cfg.Owner() }
 
-// update changes an object in the index under the lock of its name, unless it is gone.
+// update changes an object in the index under the mutex of its name, unless the index no longer has it.
 func (w *Worker) update(ctx context.Context, o index.Object, change func(index.Object) error) error {
 	unlock, err := w.index.Lock(ctx, o.Namespace, o.Name)
 	if err != nil {

@@ -19,8 +19,8 @@ func contradiction(key string) error {
 	}
 }
 
-// ConfirmMissing returns nil if a listing agrees that a key has no current version. Servers answer
-// 404 for existing objects now and then, so callers ask before they act on that answer.
+// ConfirmMissing returns nil if a listing agrees that a key has no current version. Servers answer 404 for
+// existing objects now and then, so callers use this before they act on a 404.
 func (c *Client) ConfirmMissing(ctx context.Context, key string) error {
 	for object, err := range c.List(ctx, key) {
 		if err == nil && object.Key == key { // a key sorts before all others that begin with it
@@ -33,9 +33,9 @@ func (c *Client) ConfirmMissing(ctx context.Context, key string) error {
 	return nil
 }
 
-// ListAllVersions is like [Client.ListVersions], for callers that know nothing to compare the result
-// with. Some servers cut a listing of versions without saying so. A plain listing therefore shows
-// whether further keys follow, and their versions are listed one key at a time.
+// ListAllVersions is like [Client.ListVersions], for callers that have no index with which to notice missing
+// entries. Some servers truncate a listing of versions without saying so. A plain listing therefore shows
+// whether additional keys follow, and their versions are listed one key at a time.
 func (c *Client) ListAllVersions(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
 		var last string
@@ -47,10 +47,10 @@ func (c *Client) ListAllVersions(ctx context.Context, prefix string) iter.Seq2[O
 			last = max(last, object.Key)
 		}
 
-		for further, err := range c.list(ctx, prefix, last, false) {
+		for additional, err := range c.list(ctx, prefix, last, false) {
 			var versions []Object
-			if err == nil && further.Key > last {
-				versions, err = c.versionsOfListed(ctx, further.Key)
+			if err == nil && additional.Key > last {
+				versions, err = c.versionsOfListed(ctx, additional.Key)
 			}
 			if err != nil {
 				yield(Object{}, err)

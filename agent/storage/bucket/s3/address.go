@@ -13,8 +13,8 @@ import (
 
 const exampleEndpoint = "https://s3.eu-central-1.amazonaws.com"
 
-// ParseEndpoint returns the scheme and host of an endpoint. One without a scheme uses HTTPS. The
-// errors don't repeat the endpoint, because it may contain keys.
+// ParseEndpoint returns the scheme and host of an endpoint. One without a scheme uses HTTPS. The errors don't
+// repeat the endpoint, because it may contain access keys.
 func ParseEndpoint(endpoint, bucketName string, allowHTTP bool) (*url.URL, error) {
 	if !strings.Contains(endpoint, "://") {
 		endpoint = "https://" + endpoint
@@ -89,7 +89,7 @@ func CheckBucketName(name string) error {
 	return nil
 }
 
-const maxPrefixBytes = 512 // keys have at most 1,024
+const maxPrefixBytes = 512 // an S3 key has at most 1,024
 
 var prefixFolder = regexp.MustCompile(`^[\pL\pN_.=+@()-]([\pL\pN_.=+@() -]*[\pL\pN_.=+@()-])?$`)
 

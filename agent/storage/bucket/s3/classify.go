@@ -13,6 +13,9 @@ import (
 	"unicode"
 )
 
+// These functions map a server's error response, or a failed connection, to one of the kinds of errors in
+// error.go. The kind decides whether the request is retried.
+
 var (
 	// slowDownCodes ask for fewer requests. Some providers send them with the status 403.
 	slowDownCodes = []string{
@@ -24,7 +27,8 @@ var (
 	checksumCodes = []string{"BadDigest", "XAmzContentSHA256Mismatch", "XAmzContentChecksumMismatch"}
 )
 
-// kindsByCode decides before the status does, because providers disagree on the status.
+// kindsByCode maps S3's error codes to kinds. It takes precedence over the HTTP status, on which providers
+// disagree.
 var kindsByCode = map[string]error{
 	"NoSuchKey":                      ErrMissing,
 	"NoSuchVersion":                  ErrMissing,
@@ -61,7 +65,8 @@ var kindsByCode = map[string]error{
 }
 
 var (
-	// lockMessage tells a lock from a missing right or a bad request, which have the same codes.
+	// lockMessage matches the messages of refusals due to an object lock. Their error codes are the same as
+	// for a missing permission or a bad request.
 	lockMessage    = regexp.MustCompile(`(?i)(protected|forbidden) by object lock|WORM protected|proposed retain`)
 	expectedRegion = regexp.MustCompile(`expecting ['"‘]([\w-]+)`)
 )

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// dateResolution covers the whole seconds of the Date header and the time that an answer
-	// travels.
+	// dateResolution is the smallest skew that can be measured: the Date header has whole seconds, and an
+	// answer takes time to arrive.
 	dateResolution = 2 * time.Second
 	// maxSkew is the greatest difference between the clocks at which servers accept a signature.
 	maxSkew = 15 * time.Minute
@@ -60,8 +60,8 @@ func (c *Client) Skew() time.Duration {
 	return skew
 }
 
-// Now returns the bucket's time, for the dates of locks. It differs from this host's by at most
-// 15 minutes, so that one wrong Date header can't lock data for years.
+// Now returns the bucket's time, for the dates of object locks. It differs from this host's by at most 15
+// minutes, so that one wrong Date header can't lock data for years.
 func (c *Client) Now() time.Time {
 	return time.Now().Add(min(max(c.Skew(), -maxSkew), maxSkew))
 }

@@ -11,7 +11,7 @@ import (
 type Config struct {
 	Endpoint  string // such as https://s3.eu-central-1.amazonaws.com
 	Bucket    string
-	Prefix    string // all keys are relative to it; see [CleanPrefix]
+	Prefix    string // all object keys are relative to it; see [CleanPrefix]
 	Region    string // if it is empty, the client takes it from the endpoint or from the server's answers
 	AccessKey string
 	SecretKey Secret
@@ -31,7 +31,7 @@ type Config struct {
 	OnNoBucket func()
 }
 
-// Secret is a key that is hidden when it is printed or encoded.
+// Secret is a credential that is hidden when it is printed or encoded.
 type Secret string
 
 const hidden = "(hidden)"
@@ -67,13 +67,13 @@ type (
 	patienceKey struct{}
 )
 
-// WithAccount returns a context whose requests are counted for an account, such as a namespace.
-// Other requests are counted for the account "".
+// WithAccount returns a context whose requests are charged to an account, such as a namespace; see
+// [Config.OnUse]. Other requests are charged to the account "".
 func WithAccount(ctx context.Context, account string) context.Context {
 	return context.WithValue(ctx, accountKey{}, account)
 }
 
-// WithPatience returns a context whose calls differ from [Config.Patience].
+// WithPatience returns a context whose calls use patience instead of [Config.Patience].
 func WithPatience(ctx context.Context, patience Patience) context.Context {
 	return context.WithValue(ctx, patienceKey{}, patience)
 }

@@ -12,7 +12,7 @@ var (
 	ErrUnavailable = errors.New("the bucket is unavailable")
 
 	ErrMissing     = errors.New("the object doesn't exist")
-	ErrExists      = errors.New("another object has this key") // the condition of an upload failed
+	ErrExists      = errors.New("another object has this key") // a conditional PUT failed
 	ErrChanged     = errors.New("the object was replaced during the download")
 	ErrRange       = errors.New("the object is shorter than expected")
 	ErrTooLarge    = errors.New("the object is larger than expected")

@@ -178,7 +178,7 @@ func (d *download) readOnce(buffer []byte) (int, error) {
 	}
 
 	if err != nil && n == 0 {
-		// The cause is only text, so that no caller mistakes an early end for io.EOF.
+		// The cause isn't wrapped, so that no caller mistakes an early end for io.EOF.
 		return 0, d.request.fail(ErrUnavailable, errors.New("the download broke off: "+err.Error()))
 	}
 

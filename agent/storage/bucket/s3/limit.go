@@ -11,11 +11,11 @@ import (
 	"bcm/internal/backoff"
 )
 
-// maxParallel is the number of requests that may wait for their answers while the bucket keeps up.
+// maxParallel is the number of requests that may run in parallel, unless the bucket asks to slow down.
 const maxParallel = 32
 
-// parallelLimit halves the number of parallel requests when the bucket asks to slow down, and adds
-// one after each round of successes.
+// parallelLimit halves the number of parallel requests when the bucket asks to slow down, and raises it by one
+// after as many successes as the current limit.
 type parallelLimit struct {
 	mutex     sync.Mutex
 	limit     int
@@ -27,7 +27,8 @@ type parallelLimit struct {
 
 func newParallelLimit() *parallelLimit { return &parallelLimit{limit: maxParallel} }
 
-// acquire waits for a turn. The caller passes the result to release.
+// acquire waits for a free slot. It returns how often the limit has been halved so far, which the caller
+// passes to release.
 func (p *parallelLimit) acquire(ctx context.Context) (halvings int, err error) {
 	turn := make(chan struct{})
 
@@ -52,7 +53,7 @@ func (p *parallelLimit) acquire(ctx context.Context) (halvings int, err error) {
 	return p.halvings, nil
 }
 
-// release ends a turn. Requests that were sent together halve the limit only once.
+// release frees a slot. Requests that were sent together halve the limit only once.
 func (p *parallelLimit) release(halvings int, slowDown bool) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
@@ -100,8 +101,8 @@ func newBandwidthLimit(bytesPerSecond int64) *rate.Limiter {
 	return rate.NewLimiter(rate.Limit(bytesPerSecond), int(min(max(bytesPerSecond/20, 1), 1<<20)))
 }
 
-// waitFor takes n tokens, at most the burst. Unlike [rate.Limiter.WaitN], it only fails with the
-// context's error.
+// waitFor waits for n tokens; n must not exceed the limiter's burst. Unlike [rate.Limiter.WaitN], it only
+// fails with the context's error.
 func waitFor(ctx context.Context, limit *rate.Limiter, n int) error {
 	if limit == nil || n == 0 {
 		return nil

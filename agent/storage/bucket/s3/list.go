@@ -15,8 +15,8 @@ import (
 const (
 	maxPageSize = 1000
 
-	// emptyEndAnswers is how often the server must send an empty last page before it counts. Faulty
-	// servers send such pages too early, and the rest of the objects would seem lost.
+	// emptyEndAnswers is how often the server must send an empty last page before the client believes it.
+	// Faulty servers send such pages too early, and the rest of the objects would seem lost.
 	emptyEndAnswers = 3
 )
 
@@ -80,7 +80,7 @@ type listing struct {
 	done     bool
 }
 
-// lacksVersions reports whether the error of the first page says that the server has no versions.
+// lacksVersions reports whether the error of the first page says that the server doesn't support versions.
 func (l *listing) lacksVersions(err error) bool {
 	isFirstPage := l.position == marker{}
 
@@ -159,7 +159,7 @@ func (l *listing) fetch(ctx context.Context) (page, error) {
 		return page{}, r.fail(ErrUnsupported, errors.New("the server listed objects instead of versions"))
 	case err != nil:
 		return page{}, r.fail(ErrUnavailable, err)
-	case !document.answers(cmp.Or(l.position.key, r.query.Get("start-after"))): // versitygw returns that as a token
+	case !document.answers(cmp.Or(l.position.key, r.query.Get("start-after"))): // versitygw echoes start-after
 		return page{}, r.fail(ErrUnavailable, errors.New("the server sent another page than the requested one"))
 	case current.truncated && l.visited[current.next]:
 		return page{}, r.fail(ErrUnavailable, errors.New("the server sent a page that doesn't lead to the next one"))

@@ -15,7 +15,7 @@ import (
 	"bcm/fsm"
 )
 
-// Lock protects a version of an object from deletion. The zero value is no lock.
+// Lock is an S3 object lock, which protects a version of an object from deletion. The zero value is no lock.
 type Lock struct {
 	Mode  fsm.LockMode
 	Until time.Time // by the bucket's clock; requests round it up to a whole second
@@ -91,7 +91,8 @@ func (c *Client) ExtendLock(ctx context.Context, key, versionID string, lock Loc
 		return err
 	})
 
-	// Some servers refuse a date that the lock has already, as it does after a lost answer.
+	// Some servers refuse a date that the lock already has. That happens if an earlier attempt succeeded but
+	// its answer was lost.
 	if attempts > 1 && err != nil && !IsOutage(err) {
 		current, readErr := c.GetLock(ctx, key, versionID)
 		if readErr == nil && current.Mode == lock.Mode && !current.Until.Before(lock.Until) {

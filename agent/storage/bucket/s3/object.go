@@ -26,7 +26,7 @@ type Object struct {
 	DeleteMarker bool
 	StorageClass string
 
-	// These fields are not set in listings. Anybody who may write can claim any SHA-256.
+	// These fields are not set in listings. Anybody with write access can forge the SHA-256.
 	SHA256   [32]byte          // as given to Put; zero if the object has none
 	Metadata map[string]string // with names in lower case
 	Lock     Lock              // zero if there is none, or if the server doesn't show it; see [Client.GetLock]

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// objectsRoot is the root element of a page of objects. Servers disagree on that for versions.
+// objectsRoot is the root element of a page of objects. The root of a page of versions differs between
+// servers.
 const objectsRoot = "ListBucketResult"
 
 // page is one answer of a listing.
@@ -47,7 +48,7 @@ type pageElement struct {
 	StorageClass string
 }
 
-// parse returns the page with keys that are relative to root.
+// parse returns the page with keys that are relative to root, the client's prefix.
 func (d pageDocument) parse(root, prefix string, versions bool) (page, error) {
 	isObjects := d.XMLName.Local == objectsRoot
 	if d.IsTruncated == nil || isObjects == versions {
@@ -93,7 +94,8 @@ func (d pageDocument) parse(root, prefix string, versions bool) (page, error) {
 	return result, nil
 }
 
-// answers reports whether the page begins after a key or token. Not all servers say where it begins.
+// answers reports whether this is the requested page: the one that begins after a key or token. It also
+// returns true if the server doesn't say where the page begins.
 func (d pageDocument) answers(after string) bool {
 	echo := cmp.Or(d.KeyMarker, d.ContinuationToken)
 

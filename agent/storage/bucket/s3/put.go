@@ -45,8 +45,8 @@ func NewUpload(key string, data []byte) Upload {
 	}
 }
 
-// Put stores an object with a single request, and returns its new version. If an answer is lost,
-// Put looks whether the object has arrived before it sends it again.
+// Put stores an object with a single request, and returns its new version. If an answer is lost, Put checks
+// whether the object has arrived before it sends it again.
 //
 // If a condition fails, the error is [ErrExists], and the result describes the current version. The
 // result is zero if there is none.
@@ -193,8 +193,8 @@ func (p *putAttempts) next(ctx context.Context) (Object, error) {
 	return Object{}, err
 }
 
-// resolveConflict handles a failed condition. An earlier attempt that arrived late may be its
-// cause.
+// resolveConflict handles a failed condition. The conflicting object may be this call's own, from an earlier
+// attempt that arrived late.
 func (p *putAttempts) resolveConflict(ctx context.Context, conflict error) (Object, error) {
 	current, err := p.current(ctx)
 	if err != nil || p.isOwn(current) {
@@ -208,7 +208,7 @@ func (p *putAttempts) resolveConflict(ctx context.Context, conflict error) (Obje
 	return current, conflict
 }
 
-// current returns the current version, or zero if there is none or the keys may not see it.
+// current returns the current version, or zero if there is none or the access keys may not read it.
 func (p *putAttempts) current(ctx context.Context) (Object, error) {
 	object, err := p.client.headOnce(ctx, p.upload.Key, "")
 	if errors.Is(err, ErrMissing) || errors.Is(err, ErrDenied) {
@@ -222,8 +222,8 @@ func (p *putAttempts) current(ctx context.Context) (Object, error) {
 	return object, err
 }
 
-// isOwn reports whether this call has stored the object. The same data from another call doesn't
-// count, because its lock and metadata may differ.
+// isOwn reports whether this call has stored the object. It returns false for the same data from another call,
+// because its lock and metadata may differ.
 func (p *putAttempts) isOwn(object Object) bool {
 	sameData := object.SHA256 == p.upload.SHA256 && object.Size == p.upload.Size
 

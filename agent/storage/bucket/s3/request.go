@@ -19,7 +19,8 @@ const (
 	payloadHeader = "X-Amz-Content-Sha256"
 	emptySHA256   = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
-	// Larger bodies wait for the server's consent. Otherwise a refusal looks like a cut connection.
+	// Larger bodies are sent with "Expect: 100-continue". Otherwise an early refusal would look like a broken
+	// connection.
 	maxUnannouncedBytes = 1 << 20
 	maxDocumentBytes    = 32 << 20
 )
@@ -81,8 +82,8 @@ func regionNamedBy(err error) string {
 	return failure.Region
 }
 
-// sendInRegion applies the limits. A turn ends with the answer's header, so that a caller who reads
-// slowly doesn't block other requests.
+// sendInRegion makes one attempt within the limits on parallel requests and on their rate. The slot is freed
+// when the answer's header arrives, so that a caller who reads slowly doesn't block other requests.
 func (c *Client) sendInRegion(ctx context.Context, r request, region string) (*http.Response, error) {
 	turn, err := c.parallel.acquire(ctx)
 	if err != nil {

@@ -11,6 +11,9 @@ import (
 	"golang.org/x/time/rate"
 )
 
+// The bodies of requests and answers are wrapped to limit their bandwidth, to count their bytes, and to detect
+// a server that has stalled.
+
 // watchdog cancels an attempt that makes no progress. The total time of a transfer has no limit.
 type watchdog struct {
 	ctx    context.Context
@@ -33,7 +36,8 @@ func newWatchdog(parent context.Context, stall time.Duration) *watchdog {
 	}
 }
 
-// pause is for times in which the server isn't the one to wait for.
+// pause stops the timer while the delay is on this side: reading the data to upload, waiting for the bandwidth
+// limit, or waiting for the caller to read.
 func (w *watchdog) pause() { w.timer.Stop() }
 
 func (w *watchdog) resume() { w.timer.Reset(w.stall) }
@@ -43,7 +47,7 @@ func (w *watchdog) stop() {
 	w.cancel(nil)
 }
 
-// explain replaces the error of a transfer that the watchdog has cancelled.
+// explain returns [ErrStalled] instead of err if the watchdog has cancelled the transfer.
 func (w *watchdog) explain(err error) error {
 	if cause := context.Cause(w.ctx); errors.Is(cause, ErrStalled) {
 		return cause
@@ -52,7 +56,7 @@ func (w *watchdog) explain(err error) error {
 	return err
 }
 
-// uploadBody limits and counts the body of a request.
+// uploadBody is the body of a request. It limits the bandwidth and counts the bytes sent.
 type uploadBody struct {
 	source *io.SectionReader
 	watch  *watchdog
@@ -104,7 +108,8 @@ func (b *uploadBody) readSource(buffer []byte) (int, error) {
 	return n, err
 }
 
-// finish ends the use of the source: after an early answer, the transport may still be reading.
+// finish stops all later reads of the source. If the server answers early, the HTTP transport may still be
+// reading the body.
 func (b *uploadBody) finish() (sent int64, sourceErr error) {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
@@ -114,7 +119,7 @@ func (b *uploadBody) finish() (sent int64, sourceErr error) {
 	return b.sent, b.sourceErr
 }
 
-// downloadBody limits and counts the body of an answer.
+// downloadBody is the body of an answer. It limits the bandwidth and counts the bytes received.
 type downloadBody struct {
 	source   io.ReadCloser
 	watch    *watchdog
