@@ -65,7 +65,7 @@ func (s *Store) verifiedObjects(ctx context.Context, ns, name string) ([]index.O
 
 	for _, o := range all {
 		if o.Lost == "" {
-			_, err = s.worker.VerifyLocked(ctx, o)
+			_, err = s.worker.VerifyHoldingName(ctx, o)
 		} else {
 			_, err = s.worker.RecoverHoldingName(ctx, o)
 		}

@@ -214,7 +214,7 @@ func (e *examination) examineAdditionalVersion(
 	ctx context.Context, original, additional index.Object, listed s3.Object,
 ) (err error) {
 	if original.Unverified && original.Lost == "" {
-		if original, err = e.worker.VerifyLocked(ctx, original); errors.Is(err, blob.ErrMissing) {
+		if original, err = e.worker.VerifyHoldingName(ctx, original); errors.Is(err, blob.ErrMissing) {
 			return nil // the next comparison examines the additional version without it
 		}
 		if err != nil {

@@ -103,11 +103,11 @@ func (w *Worker) Verify(ctx context.Context, o index.Object) (index.Object, erro
 		return o, fmt.Errorf("%w: %s", blob.ErrMissing, o.Name)
 	}
 
-	return w.VerifyLocked(ctx, current)
+	return w.VerifyHoldingName(ctx, current)
 }
 
-// VerifyLocked is like [Worker.Verify], for callers that hold the mutex of the name ([index.Index.Lock]).
-func (w *Worker) VerifyLocked(ctx context.Context, o index.Object) (index.Object, error) {
+// VerifyHoldingName is like [Worker.Verify], for callers that hold the mutex of the name ([index.Index.Lock]).
+func (w *Worker) VerifyHoldingName(ctx context.Context, o index.Object) (index.Object, error) {
 	if !o.Unverified {
 		return o, nil
 	}
