@@ -11,7 +11,7 @@ import (
 
 // replayFSM is the state machine that raft uses. After a start, raft does not apply the log
 // until there is a leader, so a manager without the others would have no state to show.
-// Therefore FSM applies the entries again that were applied before, and skips them when
+// Therefore replayFSM applies the entries again that were applied before, and skips them when
 // raft reaches them.
 type replayFSM struct {
 	*machine.FSM

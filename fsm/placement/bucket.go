@@ -77,38 +77,8 @@ func bucketWait(v *fsm.View, storage, data string) Wait {
 	}
 }
 
-// RefillWait returns why nothing may write to a repository while its primary storage gets its data
-// back, or the zero value. This holds for backups and jobs, and for disks and buckets alike. A backup
-// that finds no repository would create one whose keys don't open the older backups, and the engine
-// would ignore a new index once newer ones than it has seen have arrived.
-func RefillWait(v *fsm.View, repository string) Wait {
-	r, ok := v.Repositories.Get(repository)
-	if !ok {
-		return Wait{}
-	}
-
-	source := fsm.RefillSource(v.Tables, r)
-	for j := range v.Jobs.By("open", r.ID) {
-		fetches := j.Kind == fsm.CopyJob && !j.Repair && j.Status.Live()
-		if fetches && len(r.Storages) > 0 && j.RequestedNode == r.Storages[0] {
-			source = j.Storage
-		}
-	}
-
-	if source == "" {
-		return Wait{}
-	}
-
-	what := "the data of repository " + r.Name
-	if w := unavailability(v, source, what); w.Text != "" {
-		return w
-	}
-
-	return waitf("%s is getting %s back from %s", v.NodeName(r.Storages[0]), what, v.NodeName(source))
-}
-
-// bucketWithOldCopy returns the storage whose bucket has the most data of a repository that the state
-// doesn't expect there, "" if there is none. A restored state may be older than the copy.
+// bucketWithOldCopy returns the storage whose bucket has the largest copy of a repository that the state
+// doesn't list, "" if there is none. Such a copy exists if the state was restored from before it was made.
 func bucketWithOldCopy(v *fsm.View, r *fsm.Repository) (storage string) {
 	var largest int64
 	for u := range v.Usages.By("repository", r.ID) {

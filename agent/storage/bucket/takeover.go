@@ -43,8 +43,8 @@ func (s *Store) beforeClaim(ctx context.Context, election fsm.Fence) error {
 		return err
 	}
 
-	// The keys may be unable to write the fence, or a forged one may be in the way. Restores must work
-	// anyway, and must see all that other owners have stored.
+	// The claim can fail: the access keys may not allow writing, or the bucket may have a forged fence. So the
+	// index is updated first. Restores then work anyway, and see all that other owners have stored.
 	claimMayFail := s.opt.S3.ReadOnly || len(s.lastCheck.Load().Problems) > 0 || s.owner.Failure() != nil
 	if claimMayFail && *s.indexSynced.Load() != election {
 		if err := s.worker.Rebuild(ctx); err != nil {
@@ -125,14 +125,15 @@ func (s *Store) checkOwner() error {
 		return s.refuse("%w", errReadOnly)
 	}
 	if err := s.owner.Check(); err != nil {
-		if refusal := s.finalOutage(); refusal != nil {
+		if refusal := s.permanentOutage(); refusal != nil {
 			return refusal
 		}
 
 		return s.tryAgain("%w", err)
 	}
 
-	// Deletions and countdowns only change the index, so the bucket can't notice a wrong clock for them.
+	// The bucket rejects requests from a wrong clock. But a deletion only changes the index and sends no
+	// request, so the clock is checked here.
 	if skew := s.client.Skew(); skew.Abs() > maxSkew {
 		return s.refuse("its clock and that of the storage node differ by %v; set the node's clock",
 			skew.Abs().Round(time.Second))
@@ -141,8 +142,8 @@ func (s *Store) checkOwner() error {
 	return nil
 }
 
-// finalOutage returns the error for an outage that waiting can't end, such as wrong keys.
-func (s *Store) finalOutage() error {
+// permanentOutage returns the error for an outage that waiting can't end, such as wrong keys.
+func (s *Store) permanentOutage() error {
 	_, reason := s.client.Outage()
 	if reason == nil || errors.Is(reason, s3.ErrUnavailable) {
 		return nil

@@ -8,11 +8,11 @@ const (
 	agentGossipPort      = "7448"
 )
 
-// AgentGossip returns the addresses of an agent's gossip. By default, it uses the hosts of the storage's
-// port, so that one setting keeps an agent on one interface.
+// AgentGossip returns the addresses of an agent's gossip. By default, gossip uses the hosts of the
+// storage's addresses, so that one setting keeps an agent on one interface.
 func (c *Config) AgentGossip() (listen, advertise string) {
 	listen, advertise = c.Listen.Gossip, c.Advertise.Gossip
-	if listen != managerGossipAddress {
+	if isConfigured := listen != managerGossipAddress; isConfigured {
 		return listen, advertise
 	}
 
@@ -21,7 +21,7 @@ func (c *Config) AgentGossip() (listen, advertise string) {
 
 	host, _, _ = net.SplitHostPort(c.Advertise.Storage)
 	if advertise == "" && host != "" {
-		advertise = net.JoinHostPort(host, "0")
+		advertise = net.JoinHostPort(host, "0") // 0 stands for the port that is opened
 	}
 
 	return listen, advertise

@@ -67,7 +67,7 @@ func (j *Join) FindMoved(ctx context.Context, root *tree.Entry) (folder string, 
 	}
 
 	for _, p := range j.parts {
-		s.excludeMoved(p)
+		s.markForRereading(p)
 	}
 
 	return path.Dir(slices.Min(s.moved)), true
@@ -81,11 +81,12 @@ type search struct {
 	since     time.Time // see Spec.Since
 	skipped   []string  // folders whose content was left out, sorted
 
-	mu               sync.Mutex
-	read             []uint64 // the IDs of all files and folders that were read
-	changed          []folder
-	moved, suspected []string
-	lacksTimes       bool
+	mu         sync.Mutex
+	read       []uint64 // the IDs of all files and folders that were read
+	changed    []folder
+	moved      []string // unread entries that were created before the backup
+	suspected  []string // unread entries without a creation time, and folders that the snapshot lacks
+	lacksTimes bool     // the file system has no creation times
 }
 
 // folder is a folder of the snapshot.
@@ -170,7 +171,7 @@ func (s *search) checkNames(ctx context.Context, f folder, names []string) {
 		}
 
 		hasTimes := hasCreationTime(&st)
-		moved, suspected := s.judge(ctx, f, names[i], &st)
+		moved, suspected := s.classify(ctx, f, names[i], &st)
 
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -184,10 +185,10 @@ func (s *search) checkNames(ctx context.Context, f folder, names []string) {
 	})
 }
 
-// judge classifies an entry that has changed during the backup. moved means that it wasn't read, and isn't
+// classify judges an entry that has changed during the backup. moved means that it wasn't read, and isn't
 // known to be new. suspected means that it is a folder that the snapshot lacks under this name, so the search
 // hasn't looked inside it.
-func (s *search) judge(ctx context.Context, f folder, name string, st *unix.Statx_t) (moved, suspected bool) {
+func (s *search) classify(ctx context.Context, f folder, name string, st *unix.Statx_t) (moved, suspected bool) {
 	isFolder := st.Mode&unix.S_IFMT == unix.S_IFDIR
 	read := s.wasRead(st)
 	if s.isNew(st) || (read && !isFolder) {
@@ -199,7 +200,8 @@ func (s *search) judge(ctx context.Context, f folder, name string, st *unix.Stat
 		return !read, stored == nil
 	}
 
-	// Links, special files and files that changed while they were read are stored without an inode.
+	// Links, special files and files that changed while they were read are stored without an inode, so
+	// their IDs can't be compared. For them, a stored entry of the same name shows that they were read.
 	return stored == nil || stored.Attributes.Inode != 0, false
 }
 
@@ -256,8 +258,8 @@ func hasCreationTime(st *unix.Statx_t) bool {
 	return st.Mask&unix.STATX_BTIME != 0 && st.Btime.Sec != 0
 }
 
-// excludeMoved makes the next pass list the changed folders of a part, and read the moved entries.
-func (s *search) excludeMoved(p *storedPart) {
+// markForRereading makes the next pass list the changed folders of a part, and read the moved entries.
+func (s *search) markForRereading(p *storedPart) {
 	for _, f := range s.changed {
 		if p.within.Overlaps(f.path) {
 			p.exceptions.addRelist(f.path)

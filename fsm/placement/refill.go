@@ -1,0 +1,36 @@
+package placement
+
+import "bcm/fsm"
+
+// A refill copies a repository back to its primary storage, after that storage has lost data or was put
+// back to an older image. Nothing may write to the repository meanwhile, on disks and in buckets alike:
+//
+//   - A backup that finds no repository would create one, whose keys don't open the older backups.
+//   - The engine would ignore an index that is written now, once the refill brings back later indexes.
+
+// RefillWait returns why a backup or job that writes must wait for a refill, or the zero value.
+func RefillWait(v *fsm.View, repository string) Wait {
+	r, ok := v.Repositories.Get(repository)
+	if !ok {
+		return Wait{}
+	}
+
+	source := fsm.RefillSource(v.Tables, r)
+	for j := range v.Jobs.By("open", r.ID) {
+		fetches := j.Kind == fsm.CopyJob && !j.Repair && j.Status.Live()
+		if fetches && len(r.Storages) > 0 && j.RequestedNode == r.Storages[0] {
+			source = j.Storage
+		}
+	}
+
+	if source == "" {
+		return Wait{}
+	}
+
+	what := "the data of repository " + r.Name
+	if w := unavailability(v, source, what); w.Text != "" {
+		return w
+	}
+
+	return waitf("%s is getting %s back from %s", v.NodeName(r.Storages[0]), what, v.NodeName(source))
+}
