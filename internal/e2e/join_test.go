@@ -77,12 +77,12 @@ func (g *testGrid) process(args ...string) (stop func(syscall.Signal)) {
 func (g *testGrid) statusOf(node, status string) {
 	g.t.Helper()
 	g.eventually(node+" is "+status, func() error {
-		var n struct{ Status string }
+		var n struct{ Status, Reason string }
 		if err := g.call(http.MethodGet, "/v1/nodes/"+node, nil, &n); err != nil {
 			return err
 		}
 		if n.Status != status {
-			return fmt.Errorf("it is %s", n.Status)
+			return fmt.Errorf("it is %s, with the reason %q", n.Status, n.Reason)
 		}
 
 		return nil

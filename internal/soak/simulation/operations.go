@@ -118,7 +118,8 @@ var backUpSlowly = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) 
 	time.Sleep(time.Minute)
 	s.faults = append(s.faults, &fault{repair: func() error {
 		err := limit()
-		if refusal, ok := errors.AsType[*client.Refusal](err); ok && refusal.Status == http.StatusNotFound {
+		refusal, ok := errors.AsType[*client.Refusal](err)
+		if ok && refusal.Status == http.StatusNotFound {
 			return nil // the task was removed meanwhile
 		}
 		return err
