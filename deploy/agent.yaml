@@ -35,7 +35,7 @@ log_level: info # trace, debug, info, warn or error
 
 listen:
   storage: ":7446" # mTLS: data of a backup-storage
-  #gossip: ":7448" # TCP and UDP: backup managers and storages probe each other; "" for none
+  #gossip: ":7449" # TCP and UDP: backup managers and storages probe each other; "" for none
   #metrics: "127.0.0.1:7447" # HTTP: Prometheus metrics; none by default
 
 # Current addresses of managers. Needed only if all addresses have changed and this node can't

@@ -173,7 +173,13 @@ func nodeScenes() []scene {
 			kinds: []string{"run_queued"},
 			do: func(t *testing.T, env *resttest.Env) {
 				env.Want(t, 200, "PATCH", "/v1/nodes/n2", `{"mode":"maintenance"}`)
-				env.Want(t, 202, "POST", "/v1/backups/b1/restore", `{"node":"n1","target":"/tmp/r"}`)
+				env.Must(t, "user:admin", &command.CreateJob{
+					ID:      "j1",
+					Kind:    fsm.RestoreJob,
+					Backup:  "b1",
+					Node:    "n1",
+					Restore: fsm.Restore{Target: "/tmp/r"},
+				})
 				env.Tick(2 * time.Hour)
 			},
 		},

@@ -31,7 +31,7 @@ type gossiper struct {
 func addGossiper(t *testing.T, c *Cluster, number int) *gossiper {
 	t.Helper()
 	g := &gossiper{id: c.AddNode(fmt.Sprint("s", number), fsm.RoleStorage), host: fmt.Sprint("10.9.0.", number+1)}
-	address := g.host + ":7448"
+	address := g.host + ":7449"
 
 	report := &command.ReportNode{ID: g.id, Addresses: fsm.Addresses{Gossip: address}, Understands: fsm.Version}
 	if _, err := c.Leader().Apply(t.Context(), "node:"+g.id, report); err != nil {
@@ -252,7 +252,7 @@ func TestForgedGossipMakesNoNodeOffline(t *testing.T) {
 		all := addGossipers(t, c, testenv.Size(30, 200))
 		c.Net.SetPacketLoss(0.05)
 
-		liar, err := c.Net.ForHost("10.9.1.1").ListenPacket("10.9.1.1:7448")
+		liar, err := c.Net.ForHost("10.9.1.1").ListenPacket("10.9.1.1:7449")
 		if err != nil {
 			t.Fatal(err)
 		}

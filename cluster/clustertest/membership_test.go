@@ -9,7 +9,6 @@ import (
 	"bcm/cluster"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/dispatch"
 )
 
 // voters returns which members have a vote, according to the leader.
@@ -240,9 +239,11 @@ func TestNodeLiveness(t *testing.T) {
 		silent := make(chan struct{})
 		go func() {
 			defer close(silent)
+			var known uint64
 			for i := 0; ctx.Err() == nil; i++ { // an agent asks different managers
 				node := c.Running()[i%len(c.Running())]
-				_, err := node.Orders(ctx, id, after(node, id), 3*time.Second)
+				orders, err := node.Orders(ctx, id, known, 3*time.Second)
+				known = orders.Version
 				if err != nil && ctx.Err() == nil {
 					time.Sleep(time.Second)
 				}
@@ -267,8 +268,6 @@ func TestNodeLiveness(t *testing.T) {
 		c.Await("it is back", func() bool { return status(c, id) == fsm.Online })
 	})
 }
-
-func after(m *Member, id string) uint64 { return dispatch.Orders(m.State.Now(), id).Version }
 
 // staysOnline fails the test unless the node stays online for a time.
 func staysOnline(t *testing.T, c *Cluster, id string, during time.Duration) {

@@ -103,6 +103,10 @@ func TestExampleDefaults(t *testing.T) {
 	d.DataDir, d.Listen.Metrics = c.DataDir, c.Listen.Metrics // depends on the environment; an example value
 	d.Storage.Dir, d.Storage.Bucket = c.Storage.Dir, c.Storage.Bucket
 	d.Listen.Sesam = c.Listen.Sesam // examples
+
+	// The example of an agent is read last.
+	d.Listen.Gossip, _ = d.AgentGossip()
+
 	for name, pair := range map[string][2]any{
 		"raft":          {c.Raft, d.Raft},
 		"storage":       {c.Storage, d.Storage},

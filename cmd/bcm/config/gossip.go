@@ -2,10 +2,11 @@ package config
 
 import "net"
 
-// The default ports for gossip differ, so that an agent never takes that of a manager on its host.
+// An agent has a port of its own for gossip, so that it never takes a port of a manager on its host.
+// The example of a manager uses 7448 for clients of SEP sesam servers.
 const (
 	managerGossipAddress = ":7445"
-	agentGossipPort      = "7448"
+	agentGossipPort      = "7449"
 )
 
 // AgentGossip returns the addresses of an agent's gossip. By default, gossip uses the hosts of the

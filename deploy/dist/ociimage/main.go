@@ -112,8 +112,8 @@ func newImage(arch, path, version string, created time.Time) (v1.Image, error) {
 				"7445/tcp": {},
 				"7445/udp": {},
 				"7446/tcp": {},
-				"7448/tcp": {},
-				"7448/udp": {},
+				"7449/tcp": {},
+				"7449/udp": {},
 			},
 			Labels: map[string]string{
 				"org.opencontainers.image.title":    "Backup Cluster Manager",

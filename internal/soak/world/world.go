@@ -105,7 +105,7 @@ func (m *Machine) Unplug() (repair func() error, err error) {
 func (m *Machine) BlockGossip() (repair func() error, err error) {
 	set := func(action string) error {
 		rule := "rule " + action + " to " + m.Address + " blackhole dport "
-		return ip("", rule+"7445", rule+"7448")
+		return ip("", rule+"7445", rule+"7449")
 	}
 
 	return func() error { return set("del") }, set("add")

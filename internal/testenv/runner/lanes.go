@@ -59,7 +59,12 @@ func lanes() [][]suite {
 
 // goTest returns a suite of Go tests. "make check" runs go vet.
 func goTest(name string, args ...string) suite {
-	command := []string{"go", "test", "-json", "-count=1", "-vet=off", "-timeout=40m", "-p=4"}
+	timeout := "-timeout=25m"
+	if testenv.All() {
+		timeout = "-timeout=80m"
+	}
+
+	command := []string{"go", "test", "-json", "-count=1", "-vet=off", timeout, "-p=4"}
 
 	// The compiler is faster if it collects less garbage. The tests get the usual setting.
 	command = append(command, "-exec=env -u GOGC")

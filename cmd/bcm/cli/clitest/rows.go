@@ -25,7 +25,7 @@ const (
 	GroupRow = `{"id":"operators","created_at":"2026-02-01T00:00:00Z","updated_at":"2026-02-01T00:00:00Z","index":1,
 		"name":"Operators","description":"Keep backups going",
 		"rights":["nodes:read","data:read","backups:read","backups:run"],"rank":60,"members":2,"predefined":true,
-		"origin":"cluster"}`
+		"origin":"cluster","enabled":true}`
 	ClientRow = `{"id":"c1","created_at":"2026-02-01T00:00:00Z","updated_at":"2026-02-01T00:00:00Z","index":3,
 		"name":"web-1","address":"web-1.example.org","labels":{"tier":"front"},"repository":"web-1",
 		"origin":"cluster","copies":2,"placement":{"managers":{"sites":["fra","ber"],"labels":{}},
