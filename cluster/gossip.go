@@ -19,13 +19,15 @@ const heardDespiteGossip = 2 * time.Second
 // Gossip returns what the ring says about a node, or "" if the node takes no part in it.
 func (n *Node) Gossip(node string) fsm.GossipStatus {
 	seen := n.gossip.Status(node)
-	heardSince := n.heartbeats.LastSeen(node).Sub(seen.Since) > heardDespiteGossip
+	heard := n.heartbeats.LastSeen(node)
+	heardSince := heard.Sub(seen.Since) > heardDespiteGossip
+	keepsFailing := seen.Unsteady && time.Since(heard) < usualSilence
 	row, ok := n.state.Now().Nodes.Get(node)
 
 	switch {
 	case !ok:
 		return ""
-	case seen.Status == fsm.GossipFailed && heardSince:
+	case seen.Status == fsm.GossipFailed && (heardSince || keepsFailing):
 		return ""
 	case seen.Status == fsm.GossipLeft && heardSince && row.Up(): // it may still finish its runs after leaving
 		return ""

@@ -176,8 +176,15 @@ func TestNodeWithoutGossipStaysOnline(t *testing.T) {
 		all := addGossipers(t, c, 2)
 		c.Net.Crash(all[0].host)
 
-		watchOnline(t, c, all, time.Minute)
-		all[0].await(t, c, "", 0)
+		watchOnline(t, c, all, 30*time.Second)
+		for range 120 {
+			watchOnline(t, c, all, time.Second)
+			if got := c.Leader().Gossip(all[0].id); got == fsm.GossipFailed {
+				t.Fatalf("got %q for a node that keeps calling, want another status", got)
+			}
+		}
+
+		all[0].await(t, c, "", time.Minute)
 	})
 }
 

@@ -27,6 +27,25 @@ var statusOfState = map[memberlist.NodeStateType]fsm.GossipStatus{
 type Observation struct {
 	Status fsm.GossipStatus
 	Since  time.Time
+	// Unsteady says that the member had failed shortly before. One behind a firewall keeps coming back,
+	// because it can still tell the others that it is alive.
+	Unsteady bool
+
+	failedUntil time.Time
+}
+
+// steadyAfter is how long after a failure a member counts as steady again.
+const steadyAfter = time.Minute
+
+// then returns the observation that follows on a change of the status.
+func (o Observation) then(status fsm.GossipStatus, now time.Time) Observation {
+	if o.Status == fsm.GossipFailed {
+		o.failedUntil = now
+	}
+
+	o.Status, o.Since, o.Unsteady = status, now, now.Sub(o.failedUntil) < steadyAfter
+
+	return o
 }
 
 // statuses keeps the status of each member, also after memberlist has forgotten it.
@@ -55,7 +74,7 @@ func (s *statuses) NotifyMerge(members []*memberlist.Node) error {
 	s.reading = false
 	for _, m := range members {
 		if status := statusOfState[m.State]; status != s.byID[m.Name].Status {
-			s.byID[m.Name] = Observation{status, time.Now()}
+			s.byID[m.Name] = s.byID[m.Name].then(status, time.Now())
 			s.changed = true
 		}
 	}

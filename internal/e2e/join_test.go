@@ -27,14 +27,14 @@ import (
 func TestJoining(t *testing.T) {
 	t.Parallel() // mostly waits
 	g := newTestGrid(t, "--demo=false", "--backup-managers", "0", "--storages", "0")
-	testJoinAgain(t, g) // runs first: with many nodes, busy managers also close connections of members
+	testGossip(t, g)    // before any node is removed, which changes the key
+	testJoinAgain(t, g) // runs early: with many nodes, busy managers also close connections of members
 
 	for _, part := range []struct {
 		name string
 		do   func(*testing.T, *testGrid)
 	}{
 		{"refused tokens", testRefusedTokens},
-		{"discovery by gossip", testGossip},
 		{"diagnostic data", testDebug},
 		{"many nodes at once", testSimulated},
 	} {

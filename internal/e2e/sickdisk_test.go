@@ -286,6 +286,8 @@ func (g *sickGrid) testRepairOfAFileSystem() {
 		g.t.Errorf("got %v and %v in the mount point, want nothing", entries, err)
 	}
 
+	// A namespace of another test may keep the broken file system alive, and the same image would lead to it.
+	n.disk.do(g.t, `cp --sparse=always "$0" "$0.copy" && mv "$0.copy" "$0"`)
 	n.disk.do(g.t, `e2fsck -fy "$0" || [ $? = 1 ]; mount -o loop "$0" "$1"`)
 	g.statusOf(n.name, "online")
 	g.awaitExit(0, "healthy", "operator", "raft", "wait")
