@@ -25,7 +25,7 @@ export CGO_ENABLED := 0
 export GOFLAGS     += -trimpath -buildvcs=false -gcflags=all=-dwarf=false
 BUILD = GOGC=400 $(GO) build -ldflags '$(LDFLAGS)'
 
-.PHONY: all build install dist deb run test test-all soak minio s3-servers check fix ui gen bench bench-proxy clean
+.PHONY: all build install dist deb run test test-all soak minio garage s3-servers check fix ui gen bench bench-proxy clean
 
 all: build
 
@@ -72,11 +72,11 @@ run: build
 RUN_TESTS = PATH="$$PATH:$(TOOLS)" BCM_TEST_PROGRAMS='$(CURDIR)/bin' exec .ci/test $(TOOLS)/runner
 
 ## test: the tests for every change, as CI runs them; ends with a line that counts them
-test: $(STAMPS)/system minio build $(TOOLS)/runner
+test: $(STAMPS)/system minio garage build $(TOOLS)/runner
 	@$(RUN_TESTS)
 
 ## test-all: also the long tests, and more with the race detector; see docs/testing.md
-test-all: $(STAMPS)/system s3-servers build $(TOOLS)/runner $(TOOLS)/nfpm
+test-all: $(STAMPS)/system-all s3-servers build $(TOOLS)/runner $(TOOLS)/nfpm
 	@CGO_ENABLED=1 $(BUILD) -race -o $(STAMPS)/race/ ./cmd/bcm ./cmd/sesamsim
 	@BCM_TEST_ALL=1 $(RUN_TESTS)
 
@@ -134,12 +134,16 @@ $(STAMPS)/system: .ci/system
 	@mkdir -p $(STAMPS)
 	@.ci/system && touch $@
 
+$(STAMPS)/system-all: $(STAMPS)/system
+	@.ci/system all && touch $@
+
 # The S3 servers for the tests of buckets; those on the PATH come first. MinIO takes a quarter of an
 # hour to compile, so make test only installs conda-forge's build, if micromamba is there.
-MINIO_PACKAGE := minio-server==2025.01.20.14.49.07
-MINIO_MODULE  := github.com/minio/minio@v0.0.0-20260212201848-7aac2a2c5b7c
-VERSITYGW     := github.com/versity/versitygw/cmd/versitygw@v1.8.0
-have_tool      = PATH="$$PATH:$(TOOLS)" command -v $(1) >/dev/null
+MINIO_PACKAGE  := minio-server==2025.01.20.14.49.07
+MINIO_MODULE   := github.com/minio/minio@v0.0.0-20260212201848-7aac2a2c5b7c
+GARAGE_PACKAGE := garage==2.2.0
+VERSITYGW      := github.com/versity/versitygw/cmd/versitygw@v1.8.0
+have_tool       = PATH="$$PATH:$(TOOLS)" command -v $(1) >/dev/null
 
 minio:
 	@mkdir -p $(TOOLS)
@@ -148,8 +152,15 @@ minio:
 	   ln -sf conda/bin/minio $(TOOLS)/minio; } || \
 	 echo "MinIO is not installed, so the tests of buckets will be skipped; make s3-servers builds it"
 
-## s3-servers: MinIO and versitygw, for the tests of buckets
-s3-servers: minio
+garage:
+	@mkdir -p $(TOOLS)
+	@$(call have_tool,garage) || { command -v micromamba >/dev/null && echo "installing Garage" && \
+	   micromamba create --yes --quiet --prefix $(TOOLS)/conda-garage --channel conda-forge '$(GARAGE_PACKAGE)' && \
+	   ln -sf conda-garage/bin/garage $(TOOLS)/garage; } || \
+	 echo "Garage is not installed, so its tests will be skipped"
+
+## s3-servers: MinIO, Garage and versitygw, for the tests of buckets
+s3-servers: minio garage
 	@$(call have_tool,minio) || GOBIN=$(TOOLS) $(GO) install $(MINIO_MODULE)
 	@$(call have_tool,versitygw) || GOBIN=$(TOOLS) $(GO) install $(VERSITYGW)
 

@@ -67,7 +67,7 @@ listen:
   #copy_rate: 104857600  # bytes per second to copy from other storages
 
   # Keep the data in an S3 bucket; dir then holds only an index, uploads and a cache. The bucket
-  # must exist. bcm agent --check tries it. Changes need a restart.
+  # must exist. bcm agent --check tries it. Changes need a restart, except new keys in their file.
   #bucket:
     #endpoint: https://s3.eu-central-1.amazonaws.com
     #name: company-backups
@@ -75,6 +75,11 @@ listen:
     #region: eu-central-1  # by default the one that the endpoint or the server names
     #access_key: AKIAEXAMPLE
     #secret_key_file: /etc/bcm/bucket-key # contains only the secret key
+    #credentials_file: ""  # in place of these two: a file like ~/.aws/credentials, also for temporary keys
+    #machine_role: false   # in place of all three: true takes the keys of the machine's role at Amazon
+    #virtual_host: false   # true for providers that want the bucket's name in the host name
+    #encryption: ""        # AES256 or aws:kms, if the bucket's policy demands that uploads ask for it
+    #kms_key: ""           # for aws:kms; by default the account's key
     #ca_file: /etc/bcm/ca.pem             # for a server with a certificate from your own authority
     #allow_http: false     # true allows an endpoint that begins with http://
     #read_only: false      # true for a test of the recovery: only restores, and no change of the bucket

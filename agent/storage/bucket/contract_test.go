@@ -25,14 +25,23 @@ func TestStoreIsABackend(t *testing.T) {
 		{"versions", s3server.Versioned, fsm.NoLock, true},
 	}
 
-	s3server.Each(t, func(t *testing.T, server *s3server.Server) {
+	for _, name := range []s3server.Kind{s3server.MinIO, s3server.Versitygw, s3server.Garage, s3server.Ceph} {
 		for _, kind := range kinds {
-			t.Run(kind.name, func(t *testing.T) {
+			hasUsers := name == s3server.MinIO || name == s3server.Versitygw
+			if name == s3server.Garage && kind.features != s3server.Plain || name == s3server.Ceph && kind.long {
+				continue
+			}
+
+			t.Run(string(name)+"/"+kind.name, func(t *testing.T) {
 				if kind.long {
 					testenv.Long(t, "further kinds of buckets")
 				}
 
-				b := server.NewBucket(t, kind.features).Writer(t)
+				b := s3server.Shared(t, name).NewBucket(t, kind.features)
+				if hasUsers {
+					b = b.Writer(t)
+				}
+
 				storagetest.TestBackend(t, func(t *testing.T, clock func() time.Time) backend.Store {
 					opt := storagetest.BucketOptions(b, kind.lock)
 					opt.S3.Prefix = rand.Text()
@@ -46,5 +55,5 @@ func TestStoreIsABackend(t *testing.T) {
 				})
 			})
 		}
-	})
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,15 +17,24 @@ import (
 
 // Bucket makes a storage keep its blobs in an S3 bucket instead of on its disk.
 type Bucket struct {
-	Endpoint      string `yaml:"endpoint"`
-	Name          string `yaml:"name"`
-	Prefix        string `yaml:"prefix"`
-	Region        string `yaml:"region"`
-	AccessKey     string `yaml:"access_key"`
-	SecretKeyFile string `yaml:"secret_key_file"`
-	CAFile        string `yaml:"ca_file"` // CA of the server's certificate, in addition to the system's CAs
-	AllowHTTP     bool   `yaml:"allow_http"`
-	ReadOnly      bool   `yaml:"read_only"` // serve restores, and leave the bucket to its owner
+	Endpoint    string `yaml:"endpoint"`
+	Name        string `yaml:"name"`
+	Prefix      string `yaml:"prefix"`
+	Region      string `yaml:"region"`
+	VirtualHost bool   `yaml:"virtual_host"` // the bucket's name is part of the host name, not of the path
+
+	// The keys come from one of three places.
+	AccessKey       string `yaml:"access_key"`
+	SecretKeyFile   string `yaml:"secret_key_file"`
+	CredentialsFile string `yaml:"credentials_file"`
+	MachineRole     bool   `yaml:"machine_role"`
+
+	Encryption string `yaml:"encryption"` // by the server: AES256 or aws:kms
+	KMSKey     string `yaml:"kms_key"`
+
+	CAFile    string `yaml:"ca_file"` // CA of the server's certificate, in addition to the system's CAs
+	AllowHTTP bool   `yaml:"allow_http"`
+	ReadOnly  bool   `yaml:"read_only"` // serve restores, and leave the bucket to its owner
 
 	Lock    string        `yaml:"lock"`     // compliance or governance; see LockMode
 	LockFor time.Duration `yaml:"lock_for"` // see LockPeriod
@@ -75,9 +85,14 @@ func (b Bucket) CheckOptions() check.Options {
 	return check.Options{Lock: b.LockMode(), LockFor: b.LockPeriod()}
 }
 
-// ClientConfig reads the secret key and the CA, and returns the configuration of the bucket's client.
+// ClientConfig reads the files of the keys and the CA, and returns the configuration of the bucket's client.
 func (b Bucket) ClientConfig() (s3.Config, error) {
-	secretKey, keyErr := readSecretKey(b.SecretKeyFile, b.AccessKey)
+	var keyErr error
+	source := b.keySource()
+	if !b.MachineRole { // its service may answer later
+		_, keyErr = source(false)
+	}
+
 	ca, caErr := readCA("storage.bucket.ca_file", b.CAFile)
 
 	return s3.Config{
@@ -85,8 +100,10 @@ func (b Bucket) ClientConfig() (s3.Config, error) {
 		Bucket:       b.Name,
 		Prefix:       b.Prefix,
 		Region:       b.Region,
-		AccessKey:    b.AccessKey,
-		SecretKey:    secretKey,
+		VirtualHost:  b.VirtualHost,
+		KeySource:    source,
+		Encryption:   b.Encryption,
+		KMSKey:       b.KMSKey,
 		CA:           ca,
 		AllowHTTP:    b.AllowHTTP,
 		ReadOnly:     b.ReadOnly,
@@ -94,6 +111,21 @@ func (b Bucket) ClientConfig() (s3.Config, error) {
 		UploadRate:   b.UploadRate,
 		DownloadRate: b.DownloadRate,
 	}, errors.Join(keyErr, caErr)
+}
+
+func (b Bucket) keySource() s3.KeySource {
+	if b.MachineRole {
+		return s3.MachineRole()
+	}
+
+	return func(bool) (s3.Keys, error) {
+		if b.CredentialsFile != "" {
+			return readCredentials(b.CredentialsFile)
+		}
+
+		secret, err := readSecretKey(b.SecretKeyFile, b.AccessKey)
+		return s3.Keys{Access: b.AccessKey, Secret: secret}, err
+	}
 }
 
 // bucketErrors collects the errors of the keys below storage.bucket.
@@ -154,7 +186,21 @@ func (b Bucket) validateLocation(errs *bucketErrors) {
 }
 
 func (b Bucket) validateKeys(errs *bucketErrors) {
-	errs.addIf(b.AccessKey == "", "access_key", "write the ID of the key; bcm takes keys from nowhere else")
+	errs.addIf(!slices.Contains([]string{"", "AES256", "aws:kms"}, b.Encryption), "encryption",
+		"%q is neither AES256 nor aws:kms; for the bucket's default, remove the line", b.Encryption)
+	errs.addIf(b.KMSKey != "" && b.Encryption != "aws:kms", "kms_key", "needs encryption: aws:kms")
+
+	if b.MachineRole || b.CredentialsFile != "" {
+		hasOthers := b.AccessKey != "" || b.SecretKeyFile != ""
+		errs.addIf(b.MachineRole && (hasOthers || b.CredentialsFile != ""), "machine_role",
+			"gives the keys; remove access_key, secret_key_file and credentials_file")
+		errs.addIf(!b.MachineRole && hasOthers, "credentials_file",
+			"has the keys; remove access_key and secret_key_file")
+
+		return
+	}
+
+	errs.addIf(b.AccessKey == "", "access_key", "write the ID of the key, or use credentials_file or machine_role")
 	errs.addIf(!accessKeyName.MatchString(b.AccessKey), "access_key",
 		"contains spaces or special characters; copy the ID of the key again")
 	errs.addIf(b.SecretKeyFile == "", "secret_key_file", "write the path of a file that contains the secret key")

@@ -3,7 +3,6 @@ package config
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"io"
 	"os"
@@ -62,7 +61,10 @@ func (c Config) checkBucket(ctx context.Context, manager bool) (*bucketFindings,
 	}
 	defer client.Close()
 
-	result := check.Run(ctx, client, c.Storage.Bucket.CheckOptions())
+	options := c.Storage.Bucket.CheckOptions()
+	options.TryLargeUpload = true
+
+	result := check.Run(ctx, client, options)
 
 	switch {
 	case result.Has(check.Unavailable):
@@ -101,7 +103,7 @@ func (c Config) bucketNotes(manager bool) (notes []string) {
 			fsm.RoleStorage+" does")
 	}
 
-	path := c.Storage.Bucket.SecretKeyFile
+	path := cmp.Or(c.Storage.Bucket.SecretKeyFile, c.Storage.Bucket.CredentialsFile)
 
 	info, err := os.Stat(path)
 	if err == nil && info.Mode().Perm()&0o004 != 0 {
@@ -134,12 +136,11 @@ func (f *bucketFindings) print(out io.Writer) error {
 	return w.Flush()
 }
 
-// BucketState is a bucket's settings with the contents of its files. Two states differ if a running
+// BucketState is a bucket's settings with the content of its ca_file. Two states differ if a running
 // storage needs a restart to use the second.
 type BucketState struct {
-	settings  Bucket
-	secretKey [sha256.Size]byte
-	ca        string
+	settings Bucket
+	ca       string
 }
 
 // State reads the bucket's files, if there is a bucket.
@@ -149,7 +150,6 @@ func (b Bucket) State() (BucketState, error) {
 	}
 
 	settings, err := b.ClientConfig()
-	secretKey := sha256.Sum256([]byte(settings.SecretKey))
 
-	return BucketState{settings: b, secretKey: secretKey, ca: string(settings.CA)}, err
+	return BucketState{settings: b, ca: string(settings.CA)}, err
 }

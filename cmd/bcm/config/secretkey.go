@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"bcm/agent/storage/bucket/s3"
@@ -33,6 +35,48 @@ func readSecretKey(path, accessKey string) (s3.Secret, error) {
 	}
 
 	return s3.Secret(strings.TrimSpace(string(data))), nil
+}
+
+// readCredentials reads keys from a file in the format of Amazon's ~/.aws/credentials. It takes the profile
+// default, or the only one. Its errors never show the content of the file.
+func readCredentials(path string) (s3.Keys, error) {
+	data, err := textfile.Read(path, maxSecretKeyBytes)
+	if err != nil {
+		return s3.Keys{}, fmt.Errorf("storage.bucket.credentials_file: %w", err)
+	}
+
+	profile, profiles := "default", map[string]s3.Keys{}
+	for line := range strings.Lines(string(data)) {
+		name, value, _ := strings.Cut(strings.TrimPrefix(strings.TrimSpace(line), "export "), "=")
+		keys, value := profiles[profile], strings.Trim(value, " \t\"'")
+
+		switch strings.ToLower(strings.TrimSpace(name)) {
+		case "aws_access_key_id":
+			keys.Access = value
+		case "aws_secret_access_key":
+			keys.Secret = s3.Secret(value)
+		case "aws_session_token":
+			keys.Token = s3.Secret(value)
+		default:
+			if strings.HasPrefix(name, "[") {
+				profile = strings.Trim(name, "[ ]")
+			}
+			continue
+		}
+
+		profiles[profile] = keys
+	}
+
+	keys := profiles["default"]
+	if len(profiles) == 1 {
+		keys = slices.Collect(maps.Values(profiles))[0]
+	}
+	if keys.Access == "" || keys.Secret == "" {
+		return s3.Keys{}, fmt.Errorf("storage.bucket.credentials_file: %s needs the lines aws_access_key_id = ... and "+
+			"aws_secret_access_key = ...; of several profiles, [default] is used", path)
+	}
+
+	return keys, nil
 }
 
 // looksLikePath reports whether a value may be shown. People write the secret key in place of its

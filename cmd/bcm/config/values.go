@@ -126,6 +126,7 @@ func (c *Config) validatePaths() error {
 		{"storage.dir", c.Storage.Dir},
 		{"storage.bucket.ca_file", c.Storage.Bucket.CAFile},
 		{"storage.bucket.secret_key_file", c.Storage.Bucket.SecretKeyFile},
+		{"storage.bucket.credentials_file", c.Storage.Bucket.CredentialsFile},
 	}
 
 	for _, setting := range settings {

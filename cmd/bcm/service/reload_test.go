@@ -12,7 +12,7 @@ import (
 	"bcm/cmd/bcm/config"
 )
 
-func TestReloadTellsThatNewBucketKeysNeedARestart(t *testing.T) {
+func TestReloadOnlyWarnsOfUnusableBucketKeys(t *testing.T) {
 	settings := config.Bucket{SecretKeyFile: filepath.Join(t.TempDir(), "key")}
 	writeKey := func(key string) {
 		if err := os.WriteFile(settings.SecretKeyFile, []byte(key), 0o600); err != nil {
@@ -27,7 +27,7 @@ func TestReloadTellsThatNewBucketKeysNeedARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for key, want := range map[string]string{"first\n": "", "second": "restart the agent", "": "is empty"} {
+	for key, want := range map[string]string{"first\n": "", "second": "", "": "is empty"} {
 		var log bytes.Buffer
 
 		writeKey(key)

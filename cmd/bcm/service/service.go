@@ -98,7 +98,7 @@ func reloadOnHangup(
 	}
 }
 
-// warnChangedBucket tells those who rotate keys that the old ones are still in use.
+// warnChangedBucket says that new settings need a restart. New keys in their file don't.
 func warnChangedBucket(running config.BucketState, configured config.Bucket, log hclog.Logger) {
 	state, err := configured.State()
 
@@ -106,7 +106,7 @@ func warnChangedBucket(running config.BucketState, configured config.Bucket, log
 	case err != nil:
 		log.Warn("the bucket's settings can't be used at the next start", "error", err)
 	case state != running:
-		log.Warn("storage.bucket or its files have changed; the previous settings and keys are still in use",
+		log.Warn("storage.bucket or its ca_file has changed; the previous settings are still in use",
 			"remedy", "check them with bcm agent --check, and restart the agent")
 	}
 }

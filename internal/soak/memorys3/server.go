@@ -26,6 +26,9 @@ const (
 	Denied      Fault = "403"
 	NotFound    Fault = "404" // for each third read of an object
 	Unavailable Fault = "503"
+	Throttled   Fault = "throttled"   // each third request, in the words of Wasabi
+	OverQuota   Fault = "over quota"  // for uploads, in the words of Garage
+	Capped      Fault = "capped"      // for downloads, in the words of Backblaze
 	ShortLists  Fault = "short lists" // each third list lacks its second half
 )
 
@@ -137,11 +140,9 @@ func (s *Server) answer(r *http.Request, body []byte) (version, *refusal) {
 	query := r.URL.Query()
 	found := s.find(key, query.Get("versionId"))
 
-	switch {
-	case s.fault == Denied:
-		return version{}, &refusal{http.StatusForbidden, "AccessDenied", "Access denied."}
-	case s.fault == Unavailable:
-		return version{}, &refusal{http.StatusServiceUnavailable, "ServiceUnavailable", "Try again."}
+	switch refused := s.refusalByFault(r, key); {
+	case refused != nil:
+		return version{}, refused
 	case query.Has("lifecycle"):
 		return version{}, &refusal{http.StatusNotFound, "NoSuchLifecycleConfiguration", "There are no rules."}
 	case query.Has("object-lock"):
@@ -163,6 +164,24 @@ func (s *Server) answer(r *http.Request, body []byte) (version, *refusal) {
 		data:     found.data,
 		modified: found.modified,
 	}, nil
+}
+
+// refusalByFault returns the answer that the present fault gives to a request, or nil.
+func (s *Server) refusalByFault(r *http.Request, key string) *refusal {
+	switch {
+	case s.fault == Denied:
+		return &refusal{http.StatusForbidden, "AccessDenied", "Access denied."}
+	case s.fault == Unavailable:
+		return &refusal{http.StatusServiceUnavailable, "ServiceUnavailable", "Try again."}
+	case s.strikes(Throttled):
+		return &refusal{http.StatusForbidden, "RequestRateLimitExceeded", "Too many requests."}
+	case s.fault == OverQuota && r.Method == http.MethodPut && !r.URL.Query().Has("retention"):
+		return &refusal{http.StatusForbidden, "AccessDenied", "Forbidden: Bucket size quota is reached"}
+	case s.fault == Capped && key != "" && r.Method != http.MethodPut && r.Method != http.MethodDelete:
+		return &refusal{http.StatusForbidden, "AccessDenied", "Cannot download file, download bandwidth cap exceeded."}
+	}
+
+	return nil
 }
 
 func (s *Server) strikes(f Fault) bool { return s.fault == f && s.requests%3 == 0 }

@@ -250,7 +250,10 @@ func fillQuota(s *Simulation, r *rand.Rand) (fault, error) {
 }
 
 func disturbBucket(s *Simulation, r *rand.Rand) (fault, error) {
-	f := pick(r, []memorys3.Fault{memorys3.Denied, memorys3.NotFound, memorys3.Unavailable, memorys3.ShortLists})
+	f := pick(r, []memorys3.Fault{
+		memorys3.Denied, memorys3.NotFound, memorys3.Unavailable, memorys3.ShortLists,
+		memorys3.Throttled, memorys3.OverQuota, memorys3.Capped,
+	})
 	s.note("with %s", f)
 	s.world.Bucket.SetFault(f)
 

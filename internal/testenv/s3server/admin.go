@@ -29,7 +29,7 @@ func (b Bucket) Admin() *minio.Client {
 		Creds:     credentials.NewStaticV4(b.Server.AccessKey, b.Server.SecretKey, ""),
 		Secure:    true,
 		Transport: b.Server.transport,
-		Region:    Region,
+		Region:    b.Server.region,
 	})
 	if err != nil {
 		panic(err) // Start has made the endpoint
@@ -128,7 +128,7 @@ func (s *Server) callOnce(ctx context.Context, method, path string, body []byte)
 	request.Header.Set("Content-Md5", base64.StdEncoding.EncodeToString(md5Sum[:]))
 	request.Header.Set("X-Amz-Content-Sha256", hex.EncodeToString(sha256Sum[:]))
 
-	response, err := s.send(signer.SignV4(*request, s.AccessKey, s.SecretKey, "", Region), body)
+	response, err := s.send(signer.SignV4(*request, s.AccessKey, s.SecretKey, "", s.region), body)
 	if err != nil {
 		return nil, err
 	}

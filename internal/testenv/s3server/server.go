@@ -28,9 +28,13 @@ type Kind string
 const (
 	MinIO     Kind = "minio"
 	Versitygw Kind = "versitygw" // only in make test-all
+
+	// These two are not part of [Each], and have no further users.
+	Garage Kind = "garage"  // keeps no versions
+	Ceph   Kind = "radosgw" // only in make test-all
 )
 
-// Region is the region of all servers. They refuse requests for others.
+// Region is the region of all servers but Garage. They refuse requests for others.
 const Region = "us-east-1"
 
 const startTimeout = 3 * time.Minute // on a busy machine
@@ -47,7 +51,9 @@ type Server struct {
 	SecretKey string
 
 	dir         string
-	authority   []byte // PEM
+	region      string
+	front       *http.Server // nil unless it is behind a proxy
+	authority   []byte       // PEM
 	certificate tls.Certificate
 	transport   *http.Transport
 	stop        func()
@@ -56,6 +62,8 @@ type Server struct {
 var shared = map[Kind]func() (*Server, error){
 	MinIO:     sync.OnceValues(func() (*Server, error) { return Start(MinIO) }),
 	Versitygw: sync.OnceValues(func() (*Server, error) { return Start(Versitygw) }),
+	Garage:    sync.OnceValues(func() (*Server, error) { return Start(Garage) }),
+	Ceph:      sync.OnceValues(func() (*Server, error) { return Start(Ceph) }),
 }
 
 // Shared returns the process's server of a kind. It skips the test if the server isn't installed or
@@ -63,8 +71,8 @@ var shared = map[Kind]func() (*Server, error){
 func Shared(t testing.TB, kind Kind) *Server {
 	t.Helper()
 
-	if kind == Versitygw {
-		testenv.Long(t, "a second S3 server")
+	if kind == Versitygw || kind == Ceph {
+		testenv.Long(t, "a further S3 server")
 	}
 
 	server, err := shared[kind]()
@@ -113,6 +121,7 @@ func Start(kind Kind) (*Server, error) {
 		AccessKey: "administrator",
 		SecretKey: rand.Text(),
 		dir:       dir,
+		region:    Region,
 	}
 
 	if err := s.start(program, address.String()); err != nil {
@@ -138,13 +147,14 @@ func Reopen(t testing.TB, folder, address, accessKey, secretKey string) {
 		AccessKey: accessKey,
 		SecretKey: secretKey,
 		dir:       t.TempDir(),
+		region:    Region,
 		transport: new(http.Transport),
 	}
 
 	if err := os.CopyFS(filepath.Join(s.dir, "data"), os.DirFS(folder)); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.run(program, address); err != nil {
+	if err := s.run(s.command(program, address)); err != nil {
 		t.Fatalf("starting %s: %v", program, err)
 	}
 
@@ -154,6 +164,10 @@ func Reopen(t testing.TB, folder, address, accessKey, secretKey string) {
 // Close stops the server and removes its data.
 func (s *Server) Close() {
 	s.transport.CloseIdleConnections()
+	if s.front != nil {
+		_ = s.front.Close() // nothing is lost
+	}
+
 	s.stop()
 }
 
@@ -184,18 +198,21 @@ func (s *Server) start(program, address string) error {
 		return err
 	}
 
-	return s.run(program, address)
+	if scripts[s.Kind] != "" {
+		return s.runScript(program, address)
+	}
+
+	return s.run(s.command(program, address))
 }
 
 // run starts the server on its directory, and waits until it is ready.
-func (s *Server) run(program, address string) error {
+func (s *Server) run(cmd *exec.Cmd) error {
 	log, err := os.Create(filepath.Join(s.dir, "log"))
 	if err != nil {
 		return err
 	}
 	defer log.Close()
 
-	cmd := s.command(program, address)
 	cmd.Dir = s.dir
 	cmd.Stdout, cmd.Stderr = log, log
 
@@ -297,6 +314,9 @@ func (s *Server) awaitReady(running context.Context) error {
 		_, err := s.call(ctx, http.MethodGet, "/", nil)
 		if err == nil && s.Kind == MinIO {
 			err = s.awaitMinIOUsers(ctx)
+		}
+		if err == nil && s.front != nil {
+			_, err = os.Stat(filepath.Join(s.dir, readyFile))
 		}
 		if err == nil {
 			return nil

@@ -25,6 +25,9 @@ type Options struct {
 	Lock    fsm.LockMode
 	LockFor time.Duration
 
+	// TryLargeUpload makes the check store an object of the largest size, which a proxy may refuse.
+	TryLargeUpload bool
+
 	// Patience has the timeouts of all requests. If it is zero, a dead or silent endpoint fails the check
 	// within ten seconds.
 	Patience s3.Patience
@@ -106,6 +109,8 @@ func (c *checker) listLeftovers(ctx context.Context) {
 	versions, err := firstEntries(versioned.ListVersions(ctx, Folder))
 
 	switch {
+	case errors.Is(err, s3.ErrUnsupported) && !c.result.Capabilities.Versions:
+		c.client.IgnoreVersionIDs()
 	case errors.Is(err, s3.ErrUnsupported):
 	case errors.Is(err, s3.ErrDenied): // only a problem if the bucket has versions
 		c.listDenied = err

@@ -33,6 +33,9 @@ func (c *checker) failed(err error, kind Kind, action, right string) {
 	case errors.Is(err, s3.ErrChecksum):
 		c.problem(Unavailable, "%s returns other data than was stored; check the server and the proxies in front of it",
 			c.client.Location().Endpoint)
+	case errors.Is(err, s3.ErrBodyLimit):
+		c.problem(kind, "%s refuses large uploads (%s); allow 64 MiB in the proxy in front of it, "+
+			"as client_max_body_size does in nginx", c.client.Location().Endpoint, failure.Detail())
 	case errors.Is(err, s3.ErrFull):
 		c.problem(kind, "the bucket %s is full (%s); raise its quota at the provider", c.bucketPath(), failure.Detail())
 	default:
@@ -62,6 +65,14 @@ func (c *checker) explainSilence(failure *s3.Error) string {
 	lookup, isLookup := errors.AsType[*net.DNSError](failure)
 
 	switch {
+	case errors.Is(failure, s3.ErrNoKeys):
+		return fmt.Sprintf("%s; give the machine a role, or write access_key and secret_key_file", failure.Detail())
+	case errors.Is(failure, s3.ErrThrottled):
+		return fmt.Sprintf("%s throttles requests (%s); try again later, and set max_requests if it lasts",
+			endpoint, failure.Detail())
+	case errors.Is(failure, s3.ErrCapped):
+		return fmt.Sprintf("the account's cap on downloads or requests is reached (%s); raise it at the provider",
+			failure.Detail())
 	case isLookup:
 		return fmt.Sprintf("the host name %s can't be resolved (%s); check the endpoint, the region in it, and DNS",
 			lookup.Name, lookup.Err)
@@ -87,6 +98,8 @@ func (c *checker) explainRefusal(failure *s3.Error) string {
 	case failure.Code == "SignatureDoesNotMatch":
 		return "the secret key doesn't belong to the access key (SignatureDoesNotMatch); check secret_key_file. " +
 			"If it is right, a proxy may be changing the requests"
+	case failure.Code == "ExpiredToken":
+		return "the temporary keys have expired (ExpiredToken); put new ones into credentials_file"
 	case errors.Is(failure, s3.ErrKeys):
 		return fmt.Sprintf("%s doesn't accept the access key (%s); check access_key and the endpoint",
 			location.Endpoint, failure.Detail())

@@ -27,7 +27,7 @@ func (c *checker) probe(ctx context.Context) {
 	p := &probe{checker: c, key: Folder + rand.Text()}
 	p.found.ObjectLock = c.result.Capabilities.ObjectLock
 
-	steps := []func(context.Context){p.write, p.read, p.tryChecksum, p.tryCreate, p.tryReplace}
+	steps := []func(context.Context){p.write, p.read, p.tryChecksum, p.tryCreate, p.tryReplace, p.tryLarge}
 	for _, step := range steps {
 		if len(c.result.Problems) == 0 {
 			step(ctx)
@@ -80,12 +80,22 @@ func (p *probe) write(ctx context.Context) {
 
 	if p.found.Versions && p.listDenied != nil {
 		p.failed(p.listDenied, Unusable, "list the versions of objects", "s3:ListBucketVersions")
+	} else if p.found.Versions && p.isListedWithoutVersion(ctx) {
+		p.found.Versions = false
+		p.client.IgnoreVersionIDs()
 	}
 
 	if object.Expires {
 		p.problem(Unsafe, "a lifecycle rule deletes objects in %s, which would destroy backups; %s",
 			p.bucketPath(), removeRule)
 	}
+}
+
+// isListedWithoutVersion reports whether the listing of versions contradicts the ID of the test object.
+func (p *probe) isListedWithoutVersion(ctx context.Context) bool {
+	listed, _ := firstEntries(p.client.ListVersions(ctx, p.key)) // only a positive answer counts
+
+	return len(listed) == 1 && (listed[0].VersionID == "" || listed[0].VersionID == "null")
 }
 
 func (p *probe) read(ctx context.Context) {
@@ -158,6 +168,20 @@ func (p *probe) tryReplace(ctx context.Context) {
 			p.found.ConditionalReplace, p.found.UnquotedETag = true, unquoted
 			return
 		}
+	}
+}
+
+// largeUpload is more than a pack of a repository has.
+const largeUpload = 32 << 20
+
+func (p *probe) tryLarge(ctx context.Context) {
+	if !p.options.TryLargeUpload {
+		return
+	}
+
+	ctx = s3.WithPatience(ctx, s3.Patience{RetryFor: timeoutsOfLaterRequests.RetryFor, Stall: time.Minute})
+	if err := p.put(ctx, p.found, s3.NewUpload(p.key, make([]byte, largeUpload))); err != nil {
+		p.failed(err, ReadOnly, "store an object of 32 MiB", "s3:PutObject")
 	}
 }
 

@@ -68,7 +68,7 @@ func (c *checker) checkLifecycle(ctx context.Context) {
 
 	for _, rule := range rules {
 		if touchesData(rule, c.client.Location().Prefix) {
-			c.checkRule(rule)
+			c.checkRule(ctx, rule)
 		}
 	}
 }
@@ -87,8 +87,8 @@ const removeRule = "remove the rule, or limit it to other folders"
 
 // checkRule records a problem or a note for a lifecycle rule that endangers backups. Rules for noncurrent
 // versions matter too, because anybody with write access can make a blob noncurrent.
-func (c *checker) checkRule(rule s3.LifecycleRule) {
-	archive := slices.IndexFunc(rule.Transitions, isArchiveClass)
+func (c *checker) checkRule(ctx context.Context, rule s3.LifecycleRule) {
+	archive := slices.IndexFunc(rule.Transitions, func(class string) bool { return c.mayBeArchive(ctx, class) })
 
 	switch {
 	case rule.DeletesCurrent:
@@ -96,7 +96,8 @@ func (c *checker) checkRule(rule s3.LifecycleRule) {
 			rule.ID, c.bucketPath(), removeRule)
 	case archive >= 0:
 		c.problem(Unsafe, "the lifecycle rule %q moves objects in %s to the archive class %s, "+
-			"where they can't be read; %s", rule.ID, c.bucketPath(), rule.Transitions[archive], removeRule)
+			"where they can't be read at once as far as bcm knows; %s",
+			rule.ID, c.bucketPath(), rule.Transitions[archive], removeRule)
 	case rule.DeletesNoncurrent && c.options.Lock == fsm.NoLock:
 		c.problem(Unsafe, "the lifecycle rule %q deletes noncurrent versions in %s, "+
 			"which would destroy backups that somebody has overwritten or hidden; %s",
@@ -113,10 +114,26 @@ func (c *checker) checkRule(rule s3.LifecycleRule) {
 	}
 }
 
-// isArchiveClass reports whether objects of a storage class must be restored before they can be
-// read.
-func isArchiveClass(class string) bool {
-	class = strings.ToUpper(class)
+// readableClasses are the storage classes of Amazon, Google and Scaleway whose objects can be read at
+// once. Google's ARCHIVE is not among them, because that name means a real archive elsewhere.
+var readableClasses = []string{
+	"STANDARD", "STANDARD_IA", "ONEZONE_IA", "REDUCED_REDUNDANCY", "GLACIER_IR",
+	"NEARLINE", "COLDLINE", "REGIONAL", "MULTI_REGIONAL",
+}
 
-	return class != "GLACIER_IR" && (strings.Contains(class, "GLACIER") || strings.Contains(class, "ARCHIVE"))
+// mayBeArchive reports whether objects of a storage class may have to be restored before they can be
+// read. The administrators of Ceph and MinIO can give such a class any name.
+func (c *checker) mayBeArchive(ctx context.Context, class string) bool {
+	class = strings.ToUpper(class)
+	if class != "INTELLIGENT_TIERING" {
+		return !slices.Contains(readableClasses, class)
+	}
+
+	archives, err := c.client.HasArchiveTiers(ctx)
+	if err != nil {
+		c.note("the archive tiers of INTELLIGENT_TIERING can't be read; make sure that they are off, " +
+			"or allow s3:GetIntelligentTieringConfiguration")
+	}
+
+	return archives
 }

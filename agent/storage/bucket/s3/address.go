@@ -119,7 +119,7 @@ func (c *Client) address(key string, query url.Values) *url.URL {
 	address := *c.endpoint
 	address.Path = "/"
 
-	if s3utils.IsVirtualHostSupported(address, c.config.Bucket) {
+	if c.config.VirtualHost || s3utils.IsVirtualHostSupported(address, c.config.Bucket) {
 		address.Host = c.config.Bucket + "." + address.Host
 	} else {
 		address.Path += c.config.Bucket + "/"

@@ -21,6 +21,7 @@ var (
 	slowDownCodes = []string{
 		"SlowDown", "SlowDownRead", "SlowDownWrite", "TooManyRequests", "RequestLimitExceeded",
 		"Throttling", "ThrottlingException", "RequestThrottled",
+		"RequestRateLimitExceeded", "AuthenticationLockout",
 	}
 
 	// checksumCodes say that the server received other bytes than the checksum describes.
@@ -60,6 +61,7 @@ var kindsByCode = map[string]error{
 
 	"RequestTimeout":             ErrUnavailable,
 	"IncompleteBody":             ErrUnavailable,
+	"ConnectionClosed":           ErrUnavailable,
 	"OperationAborted":           ErrUnavailable,
 	"ConditionalRequestConflict": ErrUnavailable,
 }
@@ -67,7 +69,11 @@ var kindsByCode = map[string]error{
 var (
 	// lockMessage matches the messages of refusals due to an object lock. Their error codes are the same as
 	// for a missing permission or a bad request.
-	lockMessage    = regexp.MustCompile(`(?i)(protected|forbidden) by object lock|WORM protected|proposed retain`)
+	lockMessage = regexp.MustCompile(`(?i)(protected|forbidden) by object lock|WORM protected|proposed retain`)
+	// Garage and Backblaze use that code for their limits, too.
+	quotaMessage = regexp.MustCompile(`(?i)quota (is |has been )?(reached|exceeded)|storage cap exceeded`)
+	capMessage   = regexp.MustCompile(`(?i)cap exceeded`)
+
 	expectedRegion = regexp.MustCompile(`expecting ['"‘]([\w-]+)`)
 )
 
@@ -128,12 +134,20 @@ func printable(text string) string {
 }
 
 func kindOfAnswer(answer *Error) error {
+	namesRegion := answer.Region != "" || strings.Contains(answer.Message, "region")
+
 	switch {
+	case answer.Status == http.StatusTooManyRequests || slices.Contains(slowDownCodes, answer.Code):
+		return ErrThrottled
 	case isSlowDown(answer) || slices.Contains(checksumCodes, answer.Code):
 		return ErrUnavailable
+	case answer.Code != "" && quotaMessage.MatchString(answer.Message):
+		return ErrFull
+	case answer.Code != "" && capMessage.MatchString(answer.Message):
+		return ErrCapped
 	case answer.Code != "" && lockMessage.MatchString(answer.Message):
 		return ErrLocked
-	case answer.Code == "AuthorizationHeaderMalformed" && strings.Contains(answer.Message, "region"):
+	case answer.Code == "AuthorizationHeaderMalformed" && namesRegion:
 		return ErrRegion
 	}
 
@@ -158,7 +172,7 @@ func kindOfStatus(status int, fromS3 bool) error {
 	case status < http.StatusBadRequest:
 		return ErrEndpoint
 	case status == http.StatusRequestEntityTooLarge:
-		return ErrRefused
+		return ErrBodyLimit
 	case !fromS3:
 		return ErrUnavailable
 	case status == http.StatusUnauthorized:

@@ -30,6 +30,9 @@ type connection struct {
 	transport *http.Transport
 	region    atomic.Pointer[string]
 	pageSize  int
+	keys      keyring
+
+	ignoreVersionIDs atomic.Bool
 
 	parallel *parallelLimit
 	requests *rate.Limiter
@@ -53,7 +56,7 @@ func New(config Config) (*Client, error) {
 	if config.Prefix, err = CleanPrefix(config.Prefix); err != nil {
 		return nil, fmt.Errorf("prefix: %w", err)
 	}
-	if config.AccessKey == "" || config.SecretKey == "" {
+	if config.KeySource == nil && (config.AccessKey == "" || config.SecretKey == "") {
 		return nil, errors.New("a bucket needs an access key and a secret key")
 	}
 
@@ -67,6 +70,7 @@ func New(config Config) (*Client, error) {
 		endpoint:  endpoint,
 		transport: transport,
 		pageSize:  maxPageSize,
+		keys:      keyring{source: config.KeySource, keys: Keys{Access: config.AccessKey, Secret: config.SecretKey}},
 		parallel:  newParallelLimit(),
 		requests:  newRequestLimit(config.MaxRequests),
 		upload:    newBandwidthLimit(config.UploadRate),
@@ -138,6 +142,10 @@ func (c *Client) Capabilities() fsm.BucketCapabilities { return *c.capabilities.
 func (c *Client) SetCapabilities(capabilities fsm.BucketCapabilities) {
 	c.capabilities.Store(&capabilities)
 }
+
+// IgnoreVersionIDs is for servers that keep no versions, but give each object a version ID all the same.
+// Garage ignores such an ID in a request, and Cloudflare R2 refuses it.
+func (c *Client) IgnoreVersionIDs() { c.ignoreVersionIDs.Store(true) }
 
 // WithCapabilities returns a client for trying out features. It shares connections, limits and
 // counters with c.

@@ -15,9 +15,14 @@ type Config struct {
 	Region    string // if it is empty, the client takes it from the endpoint or from the server's answers
 	AccessKey string
 	SecretKey Secret
-	CA        []byte // PEM certificates to trust besides the system's
+	KeySource KeySource // of keys that may change; nil if they don't
+	CA        []byte    // PEM certificates to trust besides the system's
 	AllowHTTP bool
 	ReadOnly  bool // the client refuses all requests that would change the bucket
+
+	VirtualHost bool   // the bucket's name is always part of the host name, not of the path
+	Encryption  string // the kind of encryption that uploads ask the server for; empty for the bucket's default
+	KMSKey      string // for the encryption "aws:kms"; empty for the account's default
 
 	MaxRequests  float64 // a second; 0 for no limit
 	UploadRate   int64   // bytes a second; 0 for no limit

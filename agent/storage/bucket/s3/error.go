@@ -20,7 +20,7 @@ var (
 	ErrArchived    = errors.New("the object is in an archive class; restore it at the provider")
 	ErrChecksum    = errors.New("the data doesn't match its SHA-256")
 	ErrDenied      = errors.New("the keys lack the right")
-	ErrFull        = errors.New("the bucket is full")
+	ErrFull        = errors.New("the bucket is full, or its quota is reached")
 	ErrUnsupported = errors.New("the server doesn't support the request")
 	ErrReadOnly    = errors.New("storage.bucket.read_only is set")
 	ErrRefused     = errors.New("the server refused the request") // for any other reason
@@ -30,6 +30,13 @@ var (
 	ErrRegion   = errors.New("the bucket is in another region")
 	ErrClock    = errors.New("the clocks of this host and the server differ too much")
 	ErrEndpoint = errors.New("the endpoint can't be used") // wrong protocol or certificate, or a redirect
+)
+
+// Special cases of these kinds.
+var (
+	ErrThrottled = fmt.Errorf("%w: the provider throttles requests", ErrUnavailable)
+	ErrCapped    = fmt.Errorf("%w: the account's cap on downloads or requests is reached", ErrUnavailable)
+	ErrBodyLimit = fmt.Errorf("%w as too large; allow uploads of 64 MiB in the proxy in front of it", ErrRefused)
 )
 
 // Error describes a failed request.

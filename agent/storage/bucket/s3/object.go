@@ -41,6 +41,7 @@ const (
 	uploadHeader     = metadataPrefix + "Upload"
 	expirationHeader = "X-Amz-Expiration"
 	versionHeader    = "X-Amz-Version-Id"
+	versionParameter = "versionId"
 )
 
 // parseObject reads the header of an answer to HEAD or GET.
@@ -83,7 +84,7 @@ func versionQuery(versionID string) url.Values {
 		return url.Values{}
 	}
 
-	return url.Values{"versionId": {versionID}}
+	return url.Values{versionParameter: {versionID}}
 }
 
 func readRequest(method, key, versionID string) request {

@@ -58,6 +58,9 @@ func (d pageDocument) parse(root, prefix string, versions bool) (page, error) {
 	result := page{truncated: *d.IsTruncated, next: marker{key: d.NextContinuationToken}}
 	if versions {
 		result.next = marker{d.decode(d.NextKeyMarker), d.NextVersionIDMarker}
+		if !strings.HasPrefix(result.next.key, root) { // Ceph doesn't encode it, so a plus has become a space
+			result.next.key = d.NextKeyMarker
+		}
 	}
 
 	for _, element := range d.Elements {

@@ -113,6 +113,13 @@ func (c *Client) putHeader(upload Upload) http.Header {
 	header.Set(sha256Header, hex.EncodeToString(upload.SHA256[:]))
 	header.Set(uploadHeader, rand.Text())
 
+	if c.config.Encryption != "" {
+		header.Set("X-Amz-Server-Side-Encryption", c.config.Encryption)
+	}
+	if c.config.KMSKey != "" {
+		header.Set("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id", c.config.KMSKey)
+	}
+
 	if upload.Lock.Mode != fsm.NoLock {
 		header.Set(lockModeHeader, upload.Lock.retention().Mode)
 		header.Set(lockUntilHeader, upload.Lock.retention().Until)

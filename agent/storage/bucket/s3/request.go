@@ -35,6 +35,10 @@ type request struct {
 	body      io.ReaderAt
 	size      int64
 	cost      fsm.BucketUse
+
+	// send sets these for each attempt.
+	keys   Keys
+	region string
 }
 
 // fail returns an error about the request that the server didn't report itself.
@@ -53,15 +57,12 @@ func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
 		return nil, r.fail(ErrRefused, ErrReadOnly)
 	}
 
-	region := *c.region.Load()
-	response, err := c.sendInRegion(ctx, r, region)
-
-	named := regionNamedBy(err)
-	if c.config.Region == "" && named != "" {
-		c.region.Store(&named)
-		response, err = c.sendInRegion(ctx, r, named)
+	if c.ignoreVersionIDs.Load() && r.query.Has(versionParameter) {
+		r.query = maps.Clone(r.query)
+		r.query.Del(versionParameter)
 	}
 
+	response, err := c.sendAndCorrect(ctx, r)
 	if ctx.Err() == nil {
 		c.outage.observe(err)
 	}
@@ -70,6 +71,38 @@ func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
 	}
 
 	return response, err
+}
+
+// sendAndCorrect sends a request again if the server names another region, or refuses keys that have
+// been replaced meanwhile.
+func (c *Client) sendAndCorrect(ctx context.Context, r request) (_ *http.Response, err error) {
+	r.region = *c.region.Load()
+	if r.keys, err = c.keys.get(nil); err != nil {
+		return nil, r.fail(ErrUnavailable, err)
+	}
+
+	response, err := c.sendWithinLimits(ctx, r)
+	if errors.Is(err, ErrKeys) || errors.Is(err, ErrDenied) { // Garage doesn't tell them apart
+		if newer, _ := c.keys.get(&r.keys); newer != r.keys {
+			r.keys = newer
+			response, err = c.sendWithinLimits(ctx, r)
+		}
+	}
+
+	named := regionNamedBy(err)
+	if c.config.Region != "" || named == "" {
+		return response, err
+	}
+
+	r.region = named
+	response, again := c.sendWithinLimits(ctx, r)
+	if errors.Is(again, ErrRegion) { // the endpoint only serves its own region, which this answer names
+		return nil, err
+	}
+
+	c.region.Store(&named)
+
+	return response, again
 }
 
 // regionNamedBy returns the right region if err says that the signature had a wrong one.
@@ -82,9 +115,9 @@ func regionNamedBy(err error) string {
 	return failure.Region
 }
 
-// sendInRegion makes one attempt within the limits on parallel requests and on their rate. The slot is freed
+// sendWithinLimits makes one attempt within the limits on parallel requests and on their rate. The slot is freed
 // when the answer's header arrives, so that a caller who reads slowly doesn't block other requests.
-func (c *Client) sendInRegion(ctx context.Context, r request, region string) (*http.Response, error) {
+func (c *Client) sendWithinLimits(ctx context.Context, r request) (*http.Response, error) {
 	turn, err := c.parallel.acquire(ctx)
 	if err != nil {
 		return nil, err
@@ -97,7 +130,7 @@ func (c *Client) sendInRegion(ctx context.Context, r request, region string) (*h
 		return nil, err
 	}
 
-	response, failure := c.exchange(ctx, r, region)
+	response, failure := c.exchange(ctx, r)
 	if failure == nil {
 		return response, nil
 	}
@@ -112,9 +145,9 @@ func (c *Client) sendInRegion(ctx context.Context, r request, region string) (*h
 	return nil, failure
 }
 
-func (c *Client) exchange(ctx context.Context, r request, region string) (*http.Response, *Error) {
+func (c *Client) exchange(ctx context.Context, r request) (*http.Response, *Error) {
 	watch := newWatchdog(ctx, c.patience(ctx).Stall)
-	signed := c.sign(r, region).WithContext(watch.ctx)
+	signed := c.sign(r).WithContext(watch.ctx)
 
 	body := &uploadBody{
 		source: io.NewSectionReader(r.body, 0, r.size),
@@ -142,6 +175,9 @@ func (c *Client) exchange(ctx context.Context, r request, region string) (*http.
 	}
 
 	c.clock.observe(response.Header)
+	if c.ignoreVersionIDs.Load() {
+		response.Header.Del(versionHeader)
+	}
 
 	response.Body = &downloadBody{
 		source:  response.Body,
@@ -159,7 +195,7 @@ func (c *Client) exchange(ctx context.Context, r request, region string) (*http.
 	return response, nil
 }
 
-func (c *Client) sign(r request, region string) *http.Request {
+func (c *Client) sign(r request) *http.Request {
 	header := http.Header{payloadHeader: {emptySHA256}, "User-Agent": {"bcm"}}
 	maps.Copy(header, r.header)
 
@@ -171,7 +207,7 @@ func (c *Client) sign(r request, region string) *http.Request {
 		Header: header,
 	}
 
-	signed := signer.SignV4(unsigned, c.config.AccessKey, string(c.config.SecretKey), "", region)
+	signed := signer.SignV4(unsigned, r.keys.Access, string(r.keys.Secret), string(r.keys.Token), r.region)
 	if r.size > maxUnannouncedBytes {
 		signed.Header.Set("Expect", "100-continue") // not signed, because proxies remove it
 	}

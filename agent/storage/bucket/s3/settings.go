@@ -3,8 +3,10 @@ package s3
 import (
 	"context"
 	"encoding/xml"
+	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 
 	"bcm/fsm"
 )
@@ -19,12 +21,32 @@ func (c *Client) readSetting(ctx context.Context, name, unsetCode string, docume
 		cost:      fsm.BucketUse{Reads: 1},
 	}
 
-	err := c.retry(ctx, func() error { return c.sendForDocument(ctx, r, document) })
+	err := c.retry(ctx, func() error {
+		err := c.sendForDocument(ctx, r, document)
+
+		failure, ok := errors.AsType[*Error](err)
+		if ok && failure.Status == http.StatusNotFound && failure.Code == "" { // as from Garage
+			return r.fail(ErrUnsupported, errors.New(failure.Detail()))
+		}
+
+		return err
+	})
 	if hasCode(err, unsetCode) {
 		return nil
 	}
 
 	return err
+}
+
+// HasArchiveTiers reports whether the class INTELLIGENT_TIERING moves objects of the bucket to an archive.
+func (c *Client) HasArchiveTiers(ctx context.Context) (bool, error) {
+	var document struct {
+		Statuses []string `xml:"IntelligentTieringConfiguration>Status"`
+	}
+
+	err := c.readSetting(ctx, "intelligent-tiering", "NoSuchConfiguration", &document)
+
+	return slices.Contains(document.Statuses, "Enabled"), err
 }
 
 // LockSettings is a bucket's configuration of object lock.
