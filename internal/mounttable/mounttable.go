@@ -14,6 +14,8 @@ type Mount struct {
 	Point  string
 	Type   string // such as nfs4 or fuse.glusterfs
 	Source string // such as server:/export
+
+	Options []string // those of the file system, such as vers=4.2
 }
 
 // Read returns the mounts of this process. It asks no file system, so it returns even if a server
@@ -35,7 +37,7 @@ func Parse(table string) (mounts []Mount) {
 	for line := range strings.Lines(table) {
 		before, after, _ := strings.Cut(line, " - ")
 		place, origin := strings.Split(before, " "), strings.Split(after, " ")
-		if len(place) < 5 || len(origin) < 2 {
+		if len(place) < 5 || len(origin) < 3 {
 			continue
 		}
 
@@ -49,6 +51,8 @@ func Parse(table string) (mounts []Mount) {
 			Point:  pathEscapes.Replace(place[4]),
 			Type:   origin[0],
 			Source: origin[1],
+
+			Options: strings.Split(strings.TrimSpace(origin[2]), ","),
 		})
 	}
 

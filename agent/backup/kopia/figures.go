@@ -7,6 +7,7 @@ import (
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/snapshot"
 
+	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/internal/panics"
 )
@@ -30,7 +31,11 @@ func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end f
 	var counting sync.WaitGroup
 	counting.Go(func() {
 		defer panics.Recover(b.op.Fail)
-		if files, bytes, err := b.src.Size(ctx, b.source); err == nil { // the backup itself reports errors
+
+		if b.src.MayBeRemote() { // a count would need a third as many requests as the backup
+			size := divide.Estimate(ctx, b.src.Inspector())
+			b.meter.SetTotal(size.Files, size.Bytes)
+		} else if files, bytes, err := b.src.Size(ctx, b.source); err == nil { // the backup reports errors
 			b.meter.SetTotal(files, bytes)
 		}
 	})

@@ -1,6 +1,8 @@
 package slowfs
 
 import (
+	"math/rand/v2"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +16,7 @@ type interrupt = <-chan struct{}
 // delayedFS delays the operations of a file system.
 type delayedFS struct {
 	fuse.RawFileSystem
+	options     Options
 	own, shared *queue
 	delay       atomic.Pointer[delaySetting]
 	hold        atomic.Pointer[hold] // nil for none
@@ -45,7 +48,12 @@ type delaySetting struct {
 }
 
 func newDelayedFS(files fuse.RawFileSystem, o Options, shared *queue) *delayedFS {
-	d := &delayedFS{RawFileSystem: files, own: newQueue(o.Limit), shared: shared}
+	d := &delayedFS{
+		RawFileSystem: files,
+		options:       o,
+		own:           newQueue(o.Limit),
+		shared:        shared,
+	}
 	d.setDelay(o.Delay)
 	return d
 }
@@ -56,8 +64,15 @@ func (d *delayedFS) setDelay(length time.Duration) {
 	}
 }
 
+// metadataKinds are the operations that [Options.OnlyMetadata] delays.
+var metadataKinds = []string{"lookup", "getattr", "statx", "open", "opendir", "readdir"}
+
 // roundTrip counts an operation, and waits for the limits and the delay.
 func (d *delayedFS) roundTrip(kind string) {
+	if d.options.OnlyMetadata && !slices.Contains(metadataKinds, kind) {
+		return
+	}
+
 	d.own.arrive(kind)
 	d.shared.arrive(kind)
 
@@ -72,11 +87,15 @@ func (d *delayedFS) roundTrip(kind string) {
 	d.shared.wait()
 	defer d.shared.leave()
 
-	began := time.Now()
+	began, divisor := time.Now(), time.Duration(1)
+	if rand.Float64() < d.options.FromMemory {
+		divisor = 100
+	}
+
 	for {
 		delay := d.delay.Load()
 		select {
-		case <-time.After(delay.length - time.Since(began)):
+		case <-time.After(delay.length/divisor - time.Since(began)):
 			return
 		case <-delay.replaced:
 		}
@@ -146,7 +165,10 @@ func (d *delayedFS) OpenDir(c interrupt, in *fuse.OpenIn, out *fuse.OpenOut) fus
 }
 
 func (d *delayedFS) ReadDir(c interrupt, in *fuse.ReadIn, out *fuse.DirEntryList) fuse.Status {
-	d.roundTrip("readdir")
+	if in.Offset == 0 || !d.options.OnlyMetadata {
+		d.roundTrip("readdir")
+	}
+
 	return d.RawFileSystem.ReadDir(c, in, out)
 }
 

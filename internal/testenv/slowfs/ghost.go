@@ -3,6 +3,7 @@ package slowfs
 import (
 	"strings"
 	"sync"
+	"syscall"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
@@ -10,7 +11,33 @@ import (
 // ghostFS implements [Options.Ghosts].
 type ghostFS struct {
 	fuse.RawFileSystem
-	names sync.Map // by node id
+	names      sync.Map // by node id
+	failedOnce sync.Map // by kind and name
+}
+
+const hostDown = fuse.Status(syscall.EHOSTDOWN)
+
+// failsOnce reports whether this is the first operation of a kind for a name with "ghost-once".
+func (g *ghostFS) failsOnce(name any, kind string) bool {
+	text, _ := name.(string)
+	if !isGhost(text, "once") {
+		return false
+	}
+
+	_, again := g.failedOnce.LoadOrStore(kind+" "+text, true)
+	return !again
+}
+
+// status returns the error of an operation on a node, or OK.
+func (g *ghostFS) status(in *fuse.InHeader, kind string) fuse.Status {
+	if name, _ := g.names.Load(in.NodeId); g.failsOnce(name, kind) {
+		return hostDown
+	}
+	if g.fails(in, kind) {
+		return fuse.ENOENT
+	}
+
+	return fuse.OK
 }
 
 // isGhost reports whether an operation fails for a name, such as "a.ghost-open.txt".
@@ -25,6 +52,9 @@ func (g *ghostFS) Lookup(c interrupt, in *fuse.InHeader, name string, out *fuse.
 	if isGhost(name, "lookup") {
 		return fuse.ENOENT
 	}
+	if g.failsOnce(name, "lookup") {
+		return hostDown
+	}
 
 	status := g.RawFileSystem.Lookup(c, in, name, out)
 	g.names.Store(out.NodeId, name)
@@ -32,22 +62,22 @@ func (g *ghostFS) Lookup(c interrupt, in *fuse.InHeader, name string, out *fuse.
 }
 
 func (g *ghostFS) Open(c interrupt, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
-	if g.fails(&in.InHeader, "open") {
-		return fuse.ENOENT
+	if status := g.status(&in.InHeader, "open"); !status.Ok() {
+		return status
 	}
 	return g.RawFileSystem.Open(c, in, out)
 }
 
 func (g *ghostFS) OpenDir(c interrupt, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
-	if g.fails(&in.InHeader, "opendir") {
-		return fuse.ENOENT
+	if status := g.status(&in.InHeader, "opendir"); !status.Ok() {
+		return status
 	}
 	return g.RawFileSystem.OpenDir(c, in, out)
 }
 
 func (g *ghostFS) ReadDir(c interrupt, in *fuse.ReadIn, out *fuse.DirEntryList) fuse.Status {
-	if g.fails(&in.InHeader, "readdir") {
-		return fuse.ENOENT
+	if status := g.status(&in.InHeader, "readdir"); !status.Ok() {
+		return status
 	}
 	return g.RawFileSystem.ReadDir(c, in, out)
 }

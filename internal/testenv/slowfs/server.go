@@ -142,8 +142,11 @@ func (s *serverState) mount(r request, answer *reply) error {
 		return errors.Join(err, unix.Close(device))
 	}
 
-	// Without timeouts in the options, the kernel caches neither names nor attributes.
-	files := fs.NewNodeFS(root, &fs.Options{NullPermissions: true})
+	cache := &r.Options.Cache
+	files := fs.NewNodeFS(root, &fs.Options{NullPermissions: true, EntryTimeout: cache, AttrTimeout: cache})
+	if r.Options.NoChangeTimes {
+		files = withoutChangeTimes{files}
+	}
 	if r.Options.Ghosts {
 		files = &ghostFS{RawFileSystem: files}
 	}

@@ -19,9 +19,19 @@ type Options struct {
 	Delay time.Duration // added to each operation, except for closing a file
 	Limit int           // operations that are served at once, while others wait; 0 means no limit
 
+	// Cache is how long the kernel keeps names and states.
+	Cache time.Duration
+	// OnlyMetadata limits the delay to lookups, stats, opening, and the start of a listing.
+	OnlyMetadata bool
+	// FromMemory is the share of operations that take only a hundredth of the delay.
+	FromMemory float64
+	// NoChangeTimes shows the modification time as the change time, as Samba and sshfs do.
+	NoChangeTimes bool
+
 	// Ghosts makes listed names fail with "no such file", as SMB does for names that it can't translate. Such
 	// a name contains "ghost-" and the kind of operation that fails: lookup, open, opendir, readdir,
 	// readlink or listxattr. An extended attribute with "ghost-" in its name is listed, but has no value.
+	// With "ghost-once", the first lookup, opening and listing of a name each fail with "host is down".
 	Ghosts bool
 }
 

@@ -94,6 +94,10 @@ func (a *Attributes) ModeWithoutACLs(mode uint32) uint32 {
 		}
 	}
 
+	if descriptor, ok := a.Xattrs[SMBACL]; ok {
+		mode &= withoutSMBACL(mode, descriptor)
+	}
+
 	return mode
 }
 

@@ -28,10 +28,19 @@ type Attributes struct {
 	// from that of the same content in one piece.
 	RangeBytes int64 `json:"range,omitempty"`
 
+	// Splitter is set if the content was cut into chunks by another splitter than that of the
+	// repository. That changes its object ID, too.
+	Splitter string `json:"splitter,omitempty"`
+
 	// Modified is the modification time if kopia can't represent it.
 	Modified *Instant `json:"mtime,omitempty"`
 
 	Xattrs map[string][]byte `json:"xattrs,omitempty"`
+}
+
+// IsCutLike reports whether equal content gets the same object ID with both attributes.
+func (a *Attributes) IsCutLike(other *Attributes) bool {
+	return a.RangeBytes == other.RangeBytes && a.Splitter == other.Splitter
 }
 
 // Instant is a time in seconds and nanoseconds since 1970.

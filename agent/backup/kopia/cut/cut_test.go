@@ -12,9 +12,9 @@ import (
 )
 
 // surveyOf returns a survey of a tree in memory, and how many folders it has listed.
-func surveyOf(t *testing.T, readers int, content func(folder string) (files, folders []string)) (cut.Item, int) {
+func surveyOf(t *testing.T, content func(folder string) (files, folders []string)) (cut.Item, int) {
 	listed := 0
-	s := &cut.Survey{Readers: readers}
+	s := &cut.Survey{}
 	s.Each = func(n int, work func(int)) {
 		for i := range n {
 			work(i)
@@ -29,7 +29,7 @@ func surveyOf(t *testing.T, readers int, content func(folder string) (files, fol
 		}
 	}
 
-	s.Run(t.Context(), 8)
+	s.Run(t.Context())
 	return s.Tree(0, true), listed
 }
 
@@ -53,7 +53,7 @@ func TestPiecesCoverAllPaths(t *testing.T) {
 	}
 
 	for readers := 2; readers < 12; readers++ {
-		root, _ := surveyOf(t, readers, func(folder string) (files, folders []string) {
+		root, _ := surveyOf(t, func(folder string) (files, folders []string) {
 			if strings.Count(folder, "/") == 1 {
 				return names[:random.IntN(len(names))], nil
 			}
@@ -116,7 +116,7 @@ func TestSurveyOfLargeTrees(t *testing.T) {
 				return nil, numbered("d", 10)
 			},
 			files:      50_000,
-			mostListed: 850,
+			mostListed: 140,
 		},
 		{
 			name:       "flat",
@@ -133,12 +133,12 @@ func TestSurveyOfLargeTrees(t *testing.T) {
 				return numbered("f", 2), nil
 			},
 			files:      40_000,
-			mostListed: 850,
+			mostListed: 140,
 		},
 	}
 
 	for _, test := range tests {
-		root, listed := surveyOf(t, 8, test.content)
+		root, listed := surveyOf(t, test.content)
 		pieces, err := cut.Divide(root, cut.Range{}, root.Cost, slices.Repeat([]int64{1}, 8))
 		if err != nil {
 			t.Fatal(err)

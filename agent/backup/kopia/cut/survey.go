@@ -11,10 +11,11 @@ import (
 // Limits that keep a survey short compared with the backup.
 const (
 	maxSurveyTime = 2 * time.Minute
-	maxListed     = 20_000 // folders
-	maxBatch      = 64     // folders that are listed between two estimates
-	// entriesPerListing limits the survey to one listed folder for this many entries of a reader's share.
-	entriesPerListing = 10
+	// batchSize is how many folders are listed at once, which takes hardly longer than listing one.
+	batchSize = 32
+	// enoughListed is after how many folders a survey ends if it has seen each depth. It doesn't grow with
+	// the source, because all readers wait for the survey. Parts that turn out too large are split later.
+	enoughListed = 64
 	// minListedPerLevel is how many folders of each depth are listed before the others are estimated.
 	minListedPerLevel = 4
 	maxDepth          = 32
@@ -25,8 +26,7 @@ const (
 
 // Survey estimates the sizes of a source by listing some of its folders.
 type Survey struct {
-	Range   Range
-	Readers int
+	Range Range
 
 	// List calls found for each entry of a folder until that returns false. An unreadable folder is
 	// empty.
@@ -58,8 +58,8 @@ type level struct {
 	listed, files, folders float64 // listed folders, and the entries in them
 }
 
-// Run lists folders until more listings would delay the backup more than they help.
-func (s *Survey) Run(ctx context.Context, batchSize int) {
+// Run lists the uppermost folders, and a sample of those below.
+func (s *Survey) Run(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, maxSurveyTime)
 	defer cancel()
 
@@ -72,7 +72,7 @@ func (s *Survey) Run(ctx context.Context, batchSize int) {
 	s.levels = []*level{{waiting: []*entry{s.root}}}
 
 	for ctx.Err() == nil {
-		batch, depths := s.nextBatch(max(batchSize, min(s.listed/4, maxBatch)))
+		batch, depths := s.nextBatch()
 		if len(batch) == 0 {
 			return
 		}
@@ -87,7 +87,7 @@ func (s *Survey) Run(ctx context.Context, batchSize int) {
 // nextBatch returns the folders to list next, and their depths. It first picks a few folders of each depth,
 // from which the others are estimated, and then those nearest to the root. It returns none when the survey is
 // done.
-func (s *Survey) nextBatch(size int) (batch []*entry, depths []int) {
+func (s *Survey) nextBatch() (batch []*entry, depths []int) {
 	take := func(depth, n int) {
 		l := s.levels[depth]
 		for ; n > 0 && len(l.waiting) > 0; n-- {
@@ -101,14 +101,12 @@ func (s *Survey) nextBatch(size int) (batch []*entry, depths []int) {
 		take(depth, minListedPerLevel-int(l.listed))
 	}
 
-	files, folders := s.estimate(0)
-	budget := min(int(files+folders)/(entriesPerListing*s.Readers), maxListed)
-	if len(batch) == 0 && (s.listed >= max(budget, size) || s.kept > maxKeptInAll) {
+	if len(batch) == 0 && (s.listed >= enoughListed || s.kept > maxKeptInAll) {
 		return nil, nil
 	}
 
 	for depth := range s.levels {
-		take(depth, size-len(batch))
+		take(depth, batchSize-len(batch))
 	}
 
 	return batch, depths

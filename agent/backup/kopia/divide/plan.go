@@ -37,8 +37,6 @@ const (
 	maxRounds = 8
 	// maxFirstParts leaves room for parts that repeat or continue others, and for huge files.
 	maxFirstParts = fsm.MaxParts / 4
-	// surveyBatch is how many folders are listed at once, at least.
-	surveyBatch = 8
 	// maxBaseSpecBytes leaves room in a spec for its range and its bases.
 	maxBaseSpecBytes = fsm.MaxPartData - 6<<10
 )
@@ -51,7 +49,7 @@ type Tuning struct {
 	// costs about 10 MiB of deduplication.
 	RangeBytes int64
 	// PartCost is the least work, in lookups of unchanged files, for which a reader gets one more
-	// part; default 5,000.
+	// part; default 20,000. On a slow share, starting and ending a part costs a tenth of that.
 	PartCost int64
 	// SplitAfter is the least time for which readers are idle before a running part is split;
 	// default 200 ms.
@@ -89,7 +87,7 @@ type Config struct {
 func Plan(ctx context.Context, cfg Config) *Coordinator {
 	cfg.HugeFileBytes = cmp.Or(cfg.HugeFileBytes, 1<<30)
 	cfg.RangeBytes = cmp.Or(cfg.RangeBytes, 256<<20)
-	cfg.PartCost = cmp.Or(cfg.PartCost, 5000)
+	cfg.PartCost = cmp.Or(cfg.PartCost, 20_000)
 	cfg.SplitAfter = cmp.Or(cfg.SplitAfter, 200*time.Millisecond)
 
 	c := &Coordinator{
@@ -227,7 +225,7 @@ func (c *Coordinator) cutByListing(ctx context.Context) ([]cut.Piece, cut.Size) 
 	n := c.proofSize(survey.Tree(0, true).Files)
 
 	var fileBytes int64
-	c.spec.Proof, fileBytes = c.inspector.Prove(survey.Sample(4*n), n)
+	c.spec.Proof, fileBytes = c.inspector.Prove(survey.Sample(2*n), n)
 
 	root := survey.Tree(fileBytes, true)
 	pieces, _ := cut.Divide(root, cut.Range{}, root.Cost, c.proportions(root.Cost)) // a tree in memory has no errors
@@ -235,15 +233,19 @@ func (c *Coordinator) cutByListing(ctx context.Context) ([]cut.Piece, cut.Size) 
 }
 
 func (c *Coordinator) survey(ctx context.Context, r cut.Range, list func(string, func(string, bool) bool)) *cut.Survey {
-	s := &cut.Survey{
-		Range:   r,
-		Readers: c.Division.Readers,
-		List:    list,
-		Each:    c.inspector.InParallel,
-	}
+	s := &cut.Survey{Range: r, List: list, Each: c.inspector.InParallel}
+	s.Run(ctx)
 
-	s.Run(ctx, surveyBatch)
 	return s
+}
+
+// Estimate returns the size of a source according to a short listing.
+func Estimate(ctx context.Context, inspector *source.Inspector) cut.Size {
+	s := &cut.Survey{List: inspector.Lister(), Each: inspector.InParallel}
+	s.Run(ctx)
+
+	_, fileBytes := inspector.Prove(s.Sample(3*sizeSample), 0)
+	return s.Tree(fileBytes, true).Size
 }
 
 // proofSize returns how many entries a proof has. Each part checks it twice, which must cost little

@@ -1,6 +1,7 @@
 package inflight
 
 import (
+	"math/rand/v2"
 	"os"
 	"slices"
 	"sync"
@@ -14,32 +15,41 @@ import (
 
 // server simulates a file server that serves a number of operations at once.
 type server struct {
-	capacity int
-	latency  time.Duration
-	cached   bool // the client's cache answers three of four operations
+	capacity   int
+	latency    time.Duration
+	cached     bool    // the client's cache answers three of four operations
+	fromMemory float64 // share of the answers that take a hundredth of the latency
 }
 
-// use keeps a server busy for a time. It returns the most operations in flight in the last second.
-func (s server) use(l *Limiter, length time.Duration) (most int) {
+// use keeps a server busy for a time, with some readers. It returns the most operations in flight in the
+// last second.
+func (s server) use(readers []*Limiter, length time.Duration) (most int) {
 	slots := make(chan struct{}, s.capacity)
 	end := time.Now().Add(length)
 
 	var mu sync.Mutex
 	var inFlight atomic.Int32
 	var clients sync.WaitGroup
-	for range 100 {
+	for client := range 100 * len(readers) {
 		clients.Go(func() {
+			l, random := readers[client%len(readers)], rand.New(rand.NewPCG(uint64(client), 0))
 			for time.Now().Before(end) {
 				l.Acquire()
 				began, now := time.Now(), int(inFlight.Add(1))
-				if time.Until(end) < time.Second {
+				left := time.Until(end)
+				if left > 0 && left < time.Second {
 					mu.Lock()
 					most = max(most, now)
 					mu.Unlock()
 				}
 
+				latency := s.latency
+				if random.Float64() < s.fromMemory {
+					latency /= 100
+				}
+
 				slots <- struct{}{}
-				time.Sleep(s.latency)
+				time.Sleep(latency)
 				<-slots
 
 				l.Observe(time.Since(began))
@@ -66,26 +76,37 @@ func TestLimitFollowsServer(t *testing.T) {
 
 	const fast, slow = 30 * time.Millisecond, 300 * time.Millisecond
 	calm := server{capacity: 1000, latency: fast}
-	loaded := server{capacity: 1000, latency: slow}
+	slowDisks := server{capacity: 1000, latency: slow}
+	small := server{capacity: 2, latency: fast}
+	quick := server{capacity: 1000, latency: 3 * time.Millisecond}
+	shared := server{capacity: 16, latency: fast}
+	mixed := func(share float64) server { return server{capacity: 1000, latency: fast, fromMemory: share} }
 
 	for _, c := range []struct {
-		name    string
-		ceiling int
-		phases  []phase
+		name             string
+		readers, ceiling int
+		phases           []phase
 	}{
-		{"a calm server", 0, []phase{{calm, 1, 64, 64}}},
-		{"a low ceiling", 3, []phase{{calm, 1, 3, 3}, {loaded, 10, 3, 3}}},
-		{"a high ceiling", 90, []phase{{calm, 1, 90, 90}}},
-		{"answers from the cache", 0, []phase{{server{1000, fast, true}, 2, 64, 64}}},
-		{"a small server", 0, []phase{{server{capacity: 2, latency: fast}, 30, 4, 28}}},
-		{"load that passes", 0, []phase{{calm, 1, 64, 64}, {loaded, 15, 4, 4}, {calm, 4, 64, 64}}},
-		{"slower disks", 0, []phase{{calm, 1, 64, 64}, {loaded, 60, 64, 64}}},
+		{"a calm server", 1, 0, []phase{{calm, 1, 64, 64}}},
+		{"a low ceiling", 1, 3, []phase{{calm, 1, 3, 3}, {slowDisks, 10, 3, 3}}},
+		{"a high ceiling", 1, 90, []phase{{calm, 1, 90, 90}}},
+		{"answers from the cache", 1, 0, []phase{{server{capacity: 1000, latency: fast, cached: true}, 2, 64, 64}}},
+		{"a third from memory", 1, 0, []phase{{mixed(0.33), 2, 64, 64}}},
+		{"first all from memory", 1, 0, []phase{{quick, 1, 64, 64}, {mixed(0.6), 2, 64, 64}}},
+		{"slower disks", 1, 0, []phase{{calm, 1, 64, 64}, {slowDisks, 4, 64, 64}}},
+		{"a small server", 1, 0, []phase{{small, 30, 4, 28}}},
+		{"load that passes", 1, 0, []phase{{calm, 1, 64, 64}, {small, 20, 4, 12}, {calm, 2, 64, 64}}},
+		{"readers share a server", 4, 0, []phase{{calm, 1, 256, 256}, {shared, 20, 16, 100}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := NewLimiter(c.ceiling)
+				var readers []*Limiter
+				for range c.readers {
+					readers = append(readers, NewLimiter(c.ceiling))
+				}
+
 				for i, p := range c.phases {
-					got := p.use(l, p.seconds*time.Second)
+					got := p.use(readers, p.seconds*time.Second)
 					if got < p.low || got > p.high {
 						t.Errorf("phase %d: got %d operations at once, want %d to %d", i, got, p.low, p.high)
 					}
@@ -93,6 +114,30 @@ func TestLimitFollowsServer(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPatientOperationsComeLast(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := NewLimiter(0)
+		l.Acquire()
+
+		var started atomic.Int32
+		for range 2 {
+			go func() {
+				l.AcquireWhenIdle()
+				started.Add(1)
+			}()
+		}
+
+		for want := range int32(3) {
+			synctest.Wait()
+			if got := started.Load(); got != want {
+				t.Errorf("after %d operations have ended: got %d patient ones, want %d", want, got, want)
+			}
+
+			l.Release()
+		}
+	})
 }
 
 func TestRemoteMounts(t *testing.T) {

@@ -22,17 +22,20 @@ const (
 	minCalmLatency = 2 * time.Millisecond
 	// overloadFactor is how many times its calm latency a server may take before the limit shrinks.
 	overloadFactor = 4
-	// rebaseAfter is how long a server may be slow at the lowest limit before that latency counts as
-	// calm. Then the cause is elsewhere: for example, the backup has reached data on slower disks.
-	rebaseAfter = 30 * time.Second
+	// trustHelpFor is how long a reduction that has helped shows that the server is at its limit. While
+	// other readers raise their limits, the next ones may show nothing.
+	trustHelpFor = 30 * time.Second
 
-	// firstSamples is small so that the first median is that of operations that met no queue.
+	// firstSamples is small so that the first latency is that of operations that met no queue.
 	firstSamples = 5
 	minSamples   = 16
 )
 
-// Limiter limits the operations in flight. The limit shrinks while their latency is several times
-// its calm value, and grows otherwise. Waiting operations are served in order.
+// Limiter limits the operations in flight. Waiting operations are served in order.
+//
+// The limit shrinks while the latency is several times its calm value, and grows otherwise. A server
+// also becomes slower when the backup reaches data on slower disks. Fewer operations don't help then,
+// so the limiter takes such a reduction back.
 type Limiter struct {
 	ceiling int
 
@@ -40,11 +43,20 @@ type Limiter struct {
 	limit     int
 	inFlight  int
 	waiting   []chan struct{}
-	saturated bool // an operation had to wait since the last adjustment
+	patient   []chan struct{} // see AcquireWhenIdle
+	saturated bool            // an operation had to wait since the last adjustment
 
 	samples   []time.Duration // latencies since the last adjustment
-	calm      time.Duration   // the lowest median; 0 before the first
-	slowSince time.Time       // start of an overload at the lowest limit
+	reducedAt time.Time       // earlier operations met the queue of the higher limit
+	calm      time.Duration   // the lowest latency; 0 before the first
+	overload  overload        // zero while the server is calm
+	helpedAt  time.Time       // when a reduction has last made the server faster
+}
+
+// overload is the state from which the limit is being reduced.
+type overload struct {
+	limit   int
+	latency time.Duration
 }
 
 // NewLimiter returns a limiter that never allows more than ceiling operations; 0 means a default.
@@ -76,6 +88,18 @@ func (l *Limiter) Acquire() {
 	<-turn
 }
 
+// AcquireWhenIdle is like [Limiter.Acquire], but waits until no other operation is left.
+func (l *Limiter) AcquireWhenIdle() {
+	turn := make(chan struct{})
+
+	l.mu.Lock()
+	l.patient = append(l.patient, turn)
+	l.startWaiting()
+	l.mu.Unlock()
+
+	<-turn
+}
+
 // Release ends an operation.
 func (l *Limiter) Release() {
 	l.mu.Lock()
@@ -92,16 +116,22 @@ func (l *Limiter) startWaiting() {
 		l.waiting = l.waiting[1:]
 		l.inFlight++
 	}
+
+	if l.inFlight == 0 && len(l.patient) > 0 {
+		close(l.patient[0])
+		l.patient = l.patient[1:]
+		l.inFlight++
+	}
 }
 
-// Observe records the latency of an operation that transfers no file content.
+// Observe records the latency of an operation that transfers no file content, and has just ended.
 func (l *Limiter) Observe(latency time.Duration) {
-	if latency < cacheLatency {
-		return
-	}
-
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
+	if latency < cacheLatency || latency > time.Since(l.reducedAt) {
+		return
+	}
 
 	needed := max(l.limit, minSamples)
 	if l.calm == 0 {
@@ -113,33 +143,61 @@ func (l *Limiter) Observe(latency time.Duration) {
 		return
 	}
 
+	// A server answers some requests from memory and others from disks. Unlike the median, a high
+	// percentile doesn't jump when their shares change.
 	slices.Sort(l.samples)
-	l.adjust(max(l.samples[len(l.samples)/2], minCalmLatency))
+	l.adjust(max(l.samples[len(l.samples)*9/10], minCalmLatency))
 	l.samples = l.samples[:0]
 	l.startWaiting()
 	l.saturated = len(l.waiting) > 0
 }
 
-// adjust changes the limit according to the median of the latest latencies.
-func (l *Limiter) adjust(median time.Duration) {
-	if l.calm == 0 {
-		l.calm = median
+// adjust changes the limit according to the latest latency.
+func (l *Limiter) adjust(latency time.Duration) {
+	if l.calm == 0 || latency < l.calm {
+		l.calm = latency
+	}
+
+	// A shorter queue explains a drop to a part of the latency. A larger one comes from other data.
+	before := l.overload.latency
+	if latency <= before*3/4 && latency >= before/8 {
+		l.helpedAt = time.Now()
+	}
+
+	if latency > overloadFactor*l.calm {
+		l.backOff(latency)
 		return
 	}
 
-	l.calm = min(l.calm, median)
+	l.overload = overload{}
+	switch {
+	case !l.saturated:
+	case latency <= l.calm*3/2:
+		l.limit = min(2*l.limit, l.ceiling)
+	default:
+		l.limit = min(l.limit+l.limit/4, l.ceiling)
+	}
+}
+
+// backOff halves the limit. After two such steps, it takes them back unless they have made the server
+// faster. One step may show nothing, because the other readers of the server need a moment to follow.
+func (l *Limiter) backOff(latency time.Duration) {
+	before := l.overload
+	isFirst := before == overload{}
+	isDone := l.limit <= max(before.limit/4, minLimit)
 
 	switch {
-	case median <= overloadFactor*l.calm:
-		l.slowSince = time.Time{}
-		if l.saturated {
-			l.limit = min(l.limit+l.limit/4, l.ceiling)
-		}
-	case l.limit > minLimit:
-		l.limit = max(l.limit*2/3, minLimit)
-	case l.slowSince.IsZero():
-		l.slowSince = time.Now()
-	case time.Since(l.slowSince) >= rebaseAfter:
-		l.calm = median
+	case isFirst:
+		l.overload = overload{l.limit, latency}
+	case isDone && time.Since(l.helpedAt) > trustHelpFor:
+		l.limit, l.calm = before.limit, latency
+		l.overload = overload{}
+		return
+	case isDone && l.limit > minLimit:
+		l.overload = overload{l.limit, latency}
+	}
+
+	if l.limit > minLimit {
+		l.limit, l.reducedAt = max(l.limit/2, minLimit), time.Now()
 	}
 }

@@ -24,7 +24,7 @@ var classifiedErrors = [...]error{
 	backup.ErrExists, backup.ErrNoRepository, backup.ErrCanceled, backup.ErrQuota, backup.ErrForbidden,
 	backup.ErrUnavailable, backup.ErrWrongKey, backup.ErrCorrupt, backup.ErrLeaseLost, backup.ErrFenced,
 	backup.ErrSource, backup.ErrTarget, backup.ErrNotFound, backup.ErrClock, backup.ErrDisk,
-	backup.ErrNoKey, backup.ErrOtherKey, backup.ErrRefilling, backup.ErrLostMeanwhile,
+	backup.ErrNoKey, backup.ErrOtherKey, backup.ErrRefilling, backup.ErrLostMeanwhile, backup.ErrOtherFiles,
 }
 
 // Classify wraps an error of kopia or the storage in the matching error of package backup.

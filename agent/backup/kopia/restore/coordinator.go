@@ -264,7 +264,10 @@ func (c *coordinator) removeWorkspaces() error {
 		if p.workspace != nil {
 			p.workspace.Close()
 		}
-		if _, err := p.out.RemoveWorkspace(c.workspaceID); err != nil {
+
+		if _, err := p.out.RemoveWorkspace(c.workspaceID); errors.Is(err, target.ErrLeftBehind) {
+			c.problems.Add(p.out.DisplayPath("."), err.Error())
+		} else if err != nil {
 			errs = append(errs, fmt.Errorf("%w: %w", backup.ErrTarget, err))
 		}
 	}
@@ -275,7 +278,7 @@ func (c *coordinator) removeWorkspaces() error {
 // removeWorkspace removes the workspace of an earlier attempt, and waits until its readers have stopped.
 func (r *restorer) removeWorkspace(ctx context.Context, out *target.Target) error {
 	existed, err := out.RemoveWorkspace(r.workspaceID)
-	if err != nil {
+	if err != nil && !errors.Is(err, target.ErrLeftBehind) {
 		return fmt.Errorf("%w: %w", backup.ErrTarget, err)
 	}
 	if !existed {

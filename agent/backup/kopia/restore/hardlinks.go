@@ -144,7 +144,7 @@ func (r *restorer) link(
 	case kind == fsm.SkippedFile, original.SameFile(name):
 	case kind == fsm.SameFile && !r.hasContent(ctx, j, name):
 		kind = fsm.SkippedFile
-	case original.Link(w, name) != nil:
+	case original.Link(w, name, kind == fsm.NewFile || kind == fsm.BesideFile) != nil:
 		return false, nil //nolint:nilerr // the caller writes a separate file instead
 	case kind == fsm.SameFile: // it had the same content, but wasn't linked
 		kind = fsm.ReplacedFile

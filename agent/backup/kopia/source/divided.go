@@ -44,6 +44,8 @@ type PartSummary struct {
 	Mounts        []string // the mount points that were entered
 	Skipped       []SkippedFolder
 	Excludes      []exclude.Effect
+
+	WithoutChangeTime, WithOtherInode int64 `cbor:",omitempty"` // see shareCounts
 }
 
 // SkippedFolder is a folder whose content was left out on purpose.
@@ -66,6 +68,9 @@ func (s *Source) PartSummary() PartSummary {
 		Mounts:   s.reader.coverage.Mounts,
 		Skipped:  s.reader.skipped,
 		Excludes: s.excludes.Effects(),
+
+		WithoutChangeTime: s.reader.shareCounts.withoutChangeTime.Load(),
+		WithOtherInode:    s.reader.shareCounts.withOtherInode.Load(),
 	}
 
 	p.Users, p.Groups = s.reader.owners.IDs()
@@ -78,6 +83,8 @@ func (s *reader) addPartSummary(p PartSummary) {
 	s.source.excludes.AddEffects(p.Excludes)
 	s.coverage.Mounts = append(s.coverage.Mounts, p.Mounts...)
 	s.skipped = append(s.skipped, p.Skipped...)
+	s.shareCounts.withoutChangeTime.Add(p.WithoutChangeTime)
+	s.shareCounts.withOtherInode.Add(p.WithOtherInode)
 }
 
 // ExcludeRoots returns the paths against which this node matches the excludes, nil if there are no
@@ -134,11 +141,9 @@ func (d *dirNode) finishedEntries(ctx context.Context) *finishedEntries {
 
 // reportDir tells the divided backup that a directory was read, and whether it has changed meanwhile.
 func (s *reader) reportDir(d *dirNode) {
-	var now unix.Stat_t
 	d.limiter().acquire()
-	err := unix.Fstat(int(d.opened.Fd()), &now)
+	same, err := isAsBefore(int(d.opened.Fd()), &d.stat, true)
 	d.limiter().release()
 
-	changed := err != nil || now.Ctim != d.stat.Ctim
-	s.Divided.SawFolder(d.rel, &d.stat, d.isMount(), changed)
+	s.Divided.SawFolder(d.rel, &d.stat, d.isMount(), err != nil || !same)
 }

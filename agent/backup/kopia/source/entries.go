@@ -7,8 +7,6 @@ import (
 	"os"
 	"path"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/kopia/kopia/fs"
@@ -151,127 +149,18 @@ func (s *reader) newEntry(n diskNode, st *unix.Stat_t) fs.Entry {
 	case unix.S_IFLNK:
 		return &linkNode{n}
 	case unix.S_IFREG:
-		return &fileNode{n}
+		return &fileNode{diskNode: n}
 	default:
 		n.size = 0
 		return &specialNode{n}
 	}
 }
 
-// dirNode is a directory. Its entries must not be used after it was closed.
-type dirNode struct {
-	diskNode
-	rel             string // path in the snapshot
-	opened          *os.File
-	previous        previousVersions    // entries of the directory in earlier snapshots
-	entryAttributes *tree.DirAttributes // collected until the directory is stored
-	batches         *tree.Batches       // nil unless it is huge
-	unreadable      unreadableEntries
-	once            sync.Once
-
-	// published are the properties for kopia, which also reads them while the directory is being opened.
-	published atomic.Pointer[node]
-
-	sourcePath         *sourcePath // the source path that it belongs to
-	relToSource        string      // the directory's path relative to sourcePath
-	onlyForNestedPaths bool        // it is left out, except for the source paths below it
-
-	largeTicket tickets // see waitIfLarge
-}
-
-// origin returns the path on this host that the directory stands for.
-func (d *dirNode) origin() string { return path.Join(d.sourcePath.origin, d.relToSource) }
-
-func (d *dirNode) IsDir() bool           { return true }
-func (d *dirNode) Size() int64           { return d.published.Load().size }
-func (d *dirNode) Mode() os.FileMode     { return d.published.Load().mode }
-func (d *dirNode) ModTime() time.Time    { return d.published.Load().modified }
-func (d *dirNode) Owner() fs.OwnerInfo   { return d.published.Load().owner }
-func (d *dirNode) Device() fs.DeviceInfo { return d.published.Load().device }
-
-// publish makes the current properties visible to kopia.
-func (d *dirNode) publish() {
-	now := d.node
-	d.published.Store(&now)
-}
-
-func (d *dirNode) SupportsMultipleIterations() bool { return false }
-
-// Child finds nothing. kopia would use it to look for ignore files.
-func (d *dirNode) Child(context.Context, string) (fs.Entry, error) { return nil, fs.ErrEntryNotFound }
-
-// Iterate opens the directory. If its content is excluded, it appears empty.
-func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
-	entries, err := d.iterate(ctx)
-	return entries, d.readError(err)
-}
-
-func (d *dirNode) iterate(ctx context.Context) (fs.DirectoryIterator, error) {
-	found := inodeOf(&d.stat)
-	if err := d.open(); err != nil {
-		return nil, err
-	}
-
-	readMore := d.readNames
-	names, err := readMore()
-	if errors.Is(err, io.EOF) {
-		readMore = nil
-	} else if err != nil {
-		return nil, err
-	}
-
-	if d.reader.skipContent(d, names) {
-		return fs.StaticIterator(nil, nil), nil
-	}
-
-	if !d.reader.onlyCounts() {
-		d.reader.recordOpened(found, inodeOf(&d.stat))
-		d.reader.recordDir(d)
-		if err := d.waitIfLarge(ctx, names); err != nil {
-			return nil, err
-		}
-
-		d.reader.loadPrevious(ctx, d)
-		return d.listEntries(ctx, names, readMore)
-	}
-
-	return d.withTickets(newDirIterator(d, names, readMore)), nil
-}
-
-// open opens the directory and records its attributes.
-func (d *dirNode) open() error {
-	limiter := d.limiter() // a mount point may have another limiter once it is open
-	limiter.acquire()
-	defer limiter.release()
-
-	fd, err := d.openFD(unix.O_DIRECTORY)
-	if err != nil {
-		if !d.reader.onlyCounts() {
-			d.reader.recordVanished(inodeOf(&d.stat))
-		}
-		return err
-	}
-
-	d.opened = os.NewFile(uintptr(fd), d.diskName)
-	return d.reader.enterDir(d)
-}
-
-// Close closes the directory after everything in it was read.
-func (d *dirNode) Close() {
-	d.once.Do(func() {
-		d.recheckUnreadable(0)
-		d.reader.leaveDir(d)
-		if d.opened != nil {
-			_ = d.opened.Close() // it was only read from
-		}
-
-		d.largeTicket.giveBack()
-		d.ticket.giveBack()
-	})
-}
-
 // fileNode is a regular file. kopia calls DirEntryOrNil to get its finished directory entry.
-type fileNode struct{ diskNode }
+type fileNode struct {
+	diskNode
+	splitter string // set before it is read; see splitterFor
+}
 
 // Open isn't used: DirEntryOrNil reads the file.
 func (f *fileNode) Open(context.Context) (fs.Reader, error) { return nil, errors.ErrUnsupported }

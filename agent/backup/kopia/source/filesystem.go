@@ -54,8 +54,10 @@ var imageFileSystems = map[uint32]bool{
 }
 
 var (
-	// snapshotPath matches where snapper, Timeshift and ZFS keep snapshots.
-	snapshotPath = regexp.MustCompile(`/(\.snapshots/\d+/snapshot|timeshift(-btrfs)?/snapshots|\.zfs/snapshot)$`)
+	// snapshotPath matches where snapper, Timeshift and ZFS keep snapshots, and where NetApp, Synology
+	// and QNAP show them.
+	snapshotPath = regexp.MustCompile(`/(\.snapshots/\d+/snapshot|timeshift(-btrfs)?/snapshots|\.zfs/snapshot|` +
+		`[.~#]snapshot|@Recently-Snapshot)$`)
 	// containerPath matches where Docker, Podman, containerd and LXC mount containers. Overlays in
 	// other places can be part of the machine itself, as /etc is on some systems.
 	containerPath = regexp.MustCompile(`/(overlay2?/[^/]+/merged|rootfs(/overlayfs/[^/]+)?)$`)
@@ -65,7 +67,7 @@ var (
 
 // isSnapshotPath reports whether a known program keeps snapshots at a path.
 func isSnapshotPath(path string) bool {
-	return strings.Contains(path, "/snapshot") && snapshotPath.MatchString(path)
+	return strings.Contains(path, "napshot") && snapshotPath.MatchString(path)
 }
 
 // Inode numbers with a fixed meaning in btrfs.

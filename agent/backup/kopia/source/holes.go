@@ -59,10 +59,10 @@ func (onlyZeros) Write(p []byte) (int, error) {
 
 // storeDense stores length bytes from an offset on, or all if length is negative, without asking for
 // holes.
-func (s *reader) storeDense(ctx context.Context, fd int, from, length int64) (object.ID, int64, error) {
-	if _, err := unix.Seek(fd, from, unix.SEEK_SET); err != nil {
+func (s *reader) storeDense(ctx context.Context, file openFile, from, length int64) (object.ID, int64, error) {
+	if _, err := unix.Seek(file.fd, from, unix.SEEK_SET); err != nil {
 		return object.EmptyID, 0, err
 	}
 
-	return s.storeRange(ctx, fd, length)
+	return s.storeRange(ctx, file, length)
 }

@@ -55,8 +55,8 @@ func NewObjectIDFunc(ctx context.Context, rep repo.DirectRepository) (ObjectIDFu
 		return nil, err
 	}
 
-	inOnePiece := func(r io.Reader) (object.ID, error) {
-		out := objects.NewWriter(ctx, fileOptions())
+	inOnePiece := func(r io.Reader, e *tree.Entry) (object.ID, error) {
+		out := objects.NewWriter(ctx, fileOptions(e.Attributes.Splitter))
 		defer func() { _ = out.Close() }()
 		if _, err := io.Copy(out, r); err != nil {
 			return object.EmptyID, err
@@ -68,14 +68,14 @@ func NewObjectIDFunc(ctx context.Context, rep repo.DirectRepository) (ObjectIDFu
 	return func(r io.Reader, e *tree.Entry) (object.ID, error) {
 		var ids []object.ID
 		for at, size := int64(0), e.Attributes.RangeBytes; size > 0 && at+size < e.FileSize; at += size {
-			id, err := inOnePiece(io.LimitReader(r, size))
+			id, err := inOnePiece(io.LimitReader(r, size), e)
 			if err != nil {
 				return id, err
 			}
 			ids = append(ids, id)
 		}
 
-		last, err := inOnePiece(r)
+		last, err := inOnePiece(r, e)
 		if err != nil {
 			return last, err
 		}

@@ -17,7 +17,7 @@ import (
 )
 
 // maxParallelLookups is how many lookups wait for the source at once.
-const maxParallelLookups = 32
+const maxParallelLookups = 64
 
 // OpenPath is one of the paths that make up a source.
 type OpenPath struct {
@@ -60,7 +60,10 @@ func (s *Source) newInspector() *Inspector {
 		limiter.acquire()
 		return limiter.release
 	}
-	ins.skipsMount = func(fd int) bool { return s.reader.oneFileSystem || kernelFileSystems[fileSystemOf(fd)] }
+	ins.skipsMount = func(fd int) bool {
+		defer ins.acquire()()
+		return s.reader.oneFileSystem || kernelFileSystems[fileSystemOf(fd)]
+	}
 
 	scope, _ := NewScope(&s.planned) // Open has checked the excludes
 	hasExcludes := len(s.planned.Excludes) > 0 || s.planned.ExcludeSnapshots

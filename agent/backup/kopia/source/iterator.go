@@ -14,14 +14,9 @@ import (
 	"bcm/agent/backup/kopia/provider"
 )
 
-const (
-	// maxLookupAge is how long the result of a lookup ahead is used. A directory can wait for hours
-	// while its subdirectories are read.
-	maxLookupAge = 30 * time.Second
-	// countAhead is how many names the count of a source looks up at once. It leaves most of the
-	// limit to the backup.
-	countAhead = 8
-)
+// maxLookupAge is how long the result of a lookup ahead is used. A directory can wait for hours
+// while its subdirectories are read.
+const maxLookupAge = 30 * time.Second
 
 // dirIterator returns the entries of a directory in the order of their names in the listing. On a
 // remote file system, it lists and looks up names ahead. That has no effect until Next returns them.
@@ -184,12 +179,7 @@ func (it *dirIterator) statFirst(st *unix.Stat_t) error {
 // lookAhead starts the lookup of the first name, and further ones unless the source has enough.
 func (it *dirIterator) lookAhead() {
 	limiter := it.dir.limiter()
-	window := limiter.ahead
-	if it.dir.reader.onlyCounts() {
-		window = min(window, countAhead)
-	}
-
-	for len(it.ahead) < min(window, len(it.names)) {
+	for len(it.ahead) < min(limiter.ahead, len(it.names)) {
 		if len(it.ahead) > 0 && int(limiter.lookups.Load()) >= limiter.ahead {
 			return
 		}
@@ -199,11 +189,12 @@ func (it *dirIterator) lookAhead() {
 		limiter.lookups.Add(1)
 
 		it.running.Go(func() {
-			limiter.acquire()
-			if !it.closed.Load() {
-				limiter.timed(func() { l.err = it.dir.statRemote(name, &l.stat) })
-			}
-			limiter.release()
+			l.err = it.dir.tryTwice(func() (err error) {
+				if !it.closed.Load() {
+					limiter.timed(func() { err = it.dir.statRemote(name, &l.stat) })
+				}
+				return err
+			})
 
 			limiter.lookups.Add(-1)
 			l.ended = time.Now()
@@ -212,27 +203,35 @@ func (it *dirIterator) lookAhead() {
 	}
 }
 
-// statRemote returns the state of a name in the directory. Without an earlier snapshot, the cached
-// state of a directory or a small file is enough, because they are opened and asked again.
+// statRemote returns the state of a name in the directory. A cached state could hide a change. Without
+// an earlier snapshot, it is enough for a directory or a small file, because opening them asks the server.
+// FUSE doesn't do that.
 func (d *dirNode) statRemote(name string, st *unix.Stat_t) error {
-	fd := int(d.opened.Fd())
-	if len(d.reader.Previous) == 0 {
-		err := unix.Fstatat(fd, name, st, unix.AT_SYMLINK_NOFOLLOW|unix.AT_STATX_DONT_SYNC)
+	fd, flags := int(d.opened.Fd()), unix.AT_SYMLINK_NOFOLLOW
+	mayBeOutdated := d.mayBeOutdated(name)
+
+	if len(d.reader.Previous) == 0 && (!mayBeOutdated || !d.share().isFUSE) {
+		err := unix.Fstatat(fd, name, st, flags|unix.AT_STATX_DONT_SYNC)
 		smallFile := st.Mode&unix.S_IFMT == unix.S_IFREG && st.Size < writerMemory
 		if err == nil && (smallFile || st.Mode&unix.S_IFMT == unix.S_IFDIR) {
 			return nil
 		}
 	}
 
-	return unix.Fstatat(fd, name, st, unix.AT_SYMLINK_NOFOLLOW)
+	if mayBeOutdated {
+		flags |= unix.AT_STATX_FORCE_SYNC
+	}
+
+	return unix.Fstatat(fd, name, st, flags)
 }
 
 // readNames returns the next batch of names of the open directory. The last batch comes with io.EOF.
-func (d *dirNode) readNames() ([]string, error) {
-	d.limiter().acquire()
-	defer d.limiter().release()
-
-	names, err := d.opened.Readdirnames(readdirBatch)
+func (d *dirNode) readNames() (names []string, err error) {
+	err = d.tryTwice(func() error {
+		more, err := d.opened.Readdirnames(readdirBatch - len(names))
+		names = append(names, more...)
+		return err
+	})
 	if err == nil && len(names) < readdirBatch {
 		err = io.EOF // saves asking the file system again
 	}

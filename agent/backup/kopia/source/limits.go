@@ -56,7 +56,7 @@ type ioLimiter struct {
 // and parallel the number of files that are read at once from local disks. Both are automatic if
 // they are 0. Call it before the source is read.
 func (s *Source) LimitReads(maxReads, parallel int, m *stall.Monitor) {
-	limits := newReadLimits(maxReads, parallel, s.mayBeRemote())
+	limits := newReadLimits(maxReads, parallel, s.reachesShare())
 	limits.local.monitor, limits.remote.monitor = m, m
 	s.reader.limits = limits
 }
@@ -93,9 +93,9 @@ func newReadLimits(maxReads, parallel int, hasRemote bool) *readLimits {
 	return l
 }
 
-// mayBeRemote reports whether a path of the source is remote, or the backup may enter a remote
+// reachesShare reports whether a path of the source is remote, or the backup may enter a remote
 // mount below it.
-func (s *Source) mayBeRemote() bool {
+func (s *Source) reachesShare() bool {
 	if slices.ContainsFunc(s.sourcePaths, func(t sourcePath) bool { return t.remote }) {
 		return true
 	}

@@ -57,7 +57,11 @@ func (d *dirNode) listEntries(ctx context.Context, first []string, readMore name
 func (d *dirNode) listNames(
 	ctx context.Context, listed []string, readMore nameSource, sorter *spill.Sorter,
 ) (names []string, isHuge bool, err error) {
+	d.vanished = d.previous.subfolders()
+	defer d.vanished.endListing()
+
 	for {
+		d.vanished.dropListed(listed)
 		names = append(names, d.namesInPart(listed)...)
 		isHuge = isHuge || len(names) > d.reader.HugeFolder
 		if isHuge {

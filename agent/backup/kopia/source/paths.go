@@ -187,6 +187,7 @@ func (s *Source) open(t sourcePath) error {
 		return fmt.Errorf("%q is not an absolute path", path)
 	}
 
+	refreshParents(path)
 	realPath, err := filepath.EvalSymlinks(path)
 	if errors.Is(err, os.ErrNotExist) {
 		// The error of EvalSymlinks may name a parent folder instead of the path.

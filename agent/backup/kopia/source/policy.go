@@ -32,7 +32,12 @@ func Policy() *policy.Policy {
 }
 
 // Policies returns the policies with which kopia has to read a source.
-func Policies() *policy.Tree { return policy.BuildTree(nil, Policy()) }
+func Policies() *policy.Tree {
+	p := Policy()
+	p.SplitterPolicy.Algorithm = fineSplitter // the only content that kopia stores itself is that of commands
+
+	return policy.BuildTree(nil, p)
+}
 
 // keepAll returns a retention that keeps all snapshots.
 func keepAll() policy.RetentionPolicy {

@@ -17,9 +17,21 @@ import (
 func (s *reader) loadPrevious(ctx context.Context, d *dirNode) {
 	if d.rel == "." {
 		d.previous = s.previousRoots
-	} else {
-		d.previous = readPreviousVersions(ctx, s.writer, s.previousEntries(&d.diskNode), s.HugeFolder)
+		return
 	}
+
+	earlier := s.previousEntries(&d.diskNode)
+	if in := d.parent; in != nil {
+		var formerNames []*tree.Entry
+		if len(earlier) < len(in.previous) {
+			formerNames = in.vanished.candidates(d.modified)
+		}
+
+		earlier = append(earlier, formerNames...)
+		d.mayBeRenamed = in.mayBeRenamed || len(formerNames) > 0
+	}
+
+	d.previous = readPreviousVersions(ctx, s.writer, earlier, s.HugeFolder)
 }
 
 // previousEntries returns the entries with the path of a node in earlier snapshots.

@@ -129,7 +129,8 @@ func (ins *Inspector) Check(p IdentityProof, since time.Time) error {
 		return fmt.Errorf("%s is on %s here, but on %s on the backup's node; "+
 			"mount the same network file system on both", ins.Paths[0].Path, own.FileSystem, p.FileSystem)
 	case !slices.Equal(own.PathsHash, p.PathsHash):
-		return errors.New("a path of the source is missing or leads to another folder; check the mounts")
+		return errors.New("a path of the source is missing or leads to another folder; " +
+			"check the mounts, and that they show the server's inode numbers")
 	case own.User != p.User:
 		return fmt.Errorf("it reads as user %d, but the backup's node as user %d", own.User, p.User)
 	}
@@ -216,9 +217,9 @@ func (ins *Inspector) hasChangedFolder(at string, since time.Time) bool {
 // that. onlyEvidence says that nothing else identifies the source. Then most entries must also exist, and at
 // least one must be unchanged.
 func (ins *Inspector) Compare(states []EntryState, since time.Time, onlyEvidence bool) error {
-	verdicts := make([]verdict, len(states))
+	verdicts, found := make([]verdict, len(states)), make([]unix.Statx_t, len(states))
 	ins.InParallel(len(states), func(i int) {
-		verdicts[i], _ = ins.compareOne(states[i], since)
+		verdicts[i], found[i] = ins.compareOne(states[i], since)
 		if verdicts[i] == gone && !ins.hasChangedFolder(states[i].Path, since) {
 			verdicts[i] = different
 		}
@@ -227,8 +228,8 @@ func (ins *Inspector) Compare(states []EntryState, since time.Time, onlyEvidence
 	count := map[verdict]int{}
 	for i, result := range verdicts {
 		if result == different {
-			return fmt.Errorf("the nodes see different states of %q: one may have mounted a copy, or lack rights",
-				states[i].Path)
+			return fmt.Errorf("the nodes see different states of %q: %s",
+				states[i].Path, explainDifference(states[i], &found[i]))
 		}
 
 		count[result]++
@@ -240,6 +241,19 @@ func (ins *Inspector) Compare(states []EntryState, since time.Time, onlyEvidence
 	}
 
 	return nil
+}
+
+// explainDifference names the likely causes for which an entry isn't in its recorded state.
+func explainDifference(want EntryState, found *unix.Statx_t) string {
+	switch now := Nanoseconds(found.Ctime); {
+	case now == want.Changed:
+		return "only its inode numbers differ, so mount the share with those of the server, " +
+			"as serverino does for SMB"
+	case found.Ino == want.Inode && now > want.Changed:
+		return "one may have mounted a copy, or the file server's clock is behind"
+	}
+
+	return "one may have mounted a copy, or lack rights"
 }
 
 // SeesMount reports whether this node has the same file system at a mount point as the node that recorded

@@ -56,6 +56,8 @@ type fileSystem struct {
 	share    string // such as server:/export; other nodes may know the server by another name
 	shared   bool
 	number   uint64 // see [Inspector.FileSystemNumber]
+
+	mount share // how this node has mounted it
 }
 
 // fileSystemOf describes the file system with a device number.
@@ -71,6 +73,9 @@ func (ins *Inspector) fileSystemOf(device uint64) fileSystem {
 	f := fileSystem{identity: fmt.Sprintf("device %x of machine %s", device, bootID())}
 	place := f.identity
 
+	if len(mounts) > 0 {
+		f.mount = shareOf(mounts[0])
+	}
 	if len(mounts) > 0 && isShared(mounts[0]) {
 		f.identity, f.share = mounts[0].Type, mounts[0].Source
 		f.shared = true

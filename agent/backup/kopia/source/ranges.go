@@ -31,24 +31,28 @@ type HugeFile struct {
 	Path              string
 	Inode             uint64
 	Size              int64
-	Changed, Modified int64 // in nanoseconds
-	RangeBytes        int64 // the size of all ranges but the last; 0 until it is chosen
+	Changed, Modified int64  // in nanoseconds
+	RangeBytes        int64  // the size of all ranges but the last; 0 until it is chosen
+	Splitter          string `cbor:",omitempty"` // see splitterFor
 }
 
-// hugeFileOf describes the file at a path.
-func hugeFileOf(path string, st *unix.Stat_t, rangeBytes int64) HugeFile {
+// hugeFileOf describes a file.
+func hugeFileOf(f *fileNode, rangeBytes int64) HugeFile {
 	return HugeFile{
-		Path:       path,
-		Inode:      st.Ino,
-		Size:       st.Size,
-		Changed:    st.Ctim.Nano(),
-		Modified:   st.Mtim.Nano(),
+		Path:       f.snapshotPath(),
+		Inode:      f.stat.Ino,
+		Size:       f.stat.Size,
+		Changed:    f.stat.Ctim.Nano(),
+		Modified:   f.stat.Mtim.Nano(),
 		RangeBytes: rangeBytes,
+		Splitter:   f.splitter,
 	}
 }
 
 // Matches reports whether the file is still in this state.
-func (f HugeFile) Matches(st *unix.Stat_t) bool { return f == hugeFileOf(f.Path, st, f.RangeBytes) }
+func (f HugeFile) Matches(st *unix.Stat_t) bool {
+	return st.Ino == f.Inode && st.Size == f.Size && st.Ctim.Nano() == f.Changed && st.Mtim.Nano() == f.Modified
+}
 
 // Precedes reports whether st is this state of the file or a later one.
 func (f HugeFile) Precedes(st *unix.Stat_t) bool {
@@ -73,6 +77,8 @@ type StoredRange struct {
 	Object  string // empty if it wasn't read
 	Changed bool   // before or after the reading, the file differed from its HugeFile
 	Recent  bool   // the file had just changed, so the next backup must read it again
+
+	Splitter string `cbor:",omitempty"` // the one that was used; readers of older versions know only one
 }
 
 // JoinedFile is a huge file with the ranges that were read.
@@ -100,7 +106,7 @@ func (s *Source) StoreRange(
 
 // readRange stores a range of an open file.
 func (s *reader) readRange(ctx context.Context, fd int, r FileRange) (stored StoredRange, err error) {
-	var before, after unix.Stat_t
+	var before unix.Stat_t
 	began, err := s.statAfterQuietPeriod(fd, &before)
 	if err != nil {
 		return stored, err
@@ -116,22 +122,25 @@ func (s *reader) readRange(ctx context.Context, fd int, r FileRange) (stored Sto
 
 	var id object.ID
 	var size int64
+	file := openFile{fd, r.Splitter}
 	if hasHoles(&before) {
-		id, size, err = s.storeSparse(ctx, fd, &before, r.Offset, r.Offset+r.Length())
+		id, size, err = s.storeSparse(ctx, file, &before, r.Offset, r.Offset+r.Length())
 	}
 
 	falseHole := errors.Is(err, errFalseHole)
 	if falseHole || !hasHoles(&before) {
-		id, size, err = s.storeDense(ctx, fd, r.Offset, r.Length())
+		id, size, err = s.storeDense(ctx, file, r.Offset, r.Length())
 	}
 	if err != nil {
 		return stored, err
 	}
-	if err := unix.Fstat(fd, &after); err != nil {
+
+	stable, err := isAsBefore(fd, &before, true)
+	if err != nil {
 		return stored, err
 	}
 
-	stored.Changed = stored.Changed || !r.Matches(&after)
+	stored.Changed, stored.Splitter = stored.Changed || !stable, r.Splitter
 	stored.Recent = falseHole || s.justChanged(&before, began)
 	if size == r.Length() {
 		stored.Object = id.String()
@@ -148,7 +157,7 @@ func (s *reader) postpone(f *fileNode, earlier *tree.Entry) bool {
 		return false
 	}
 
-	huge := hugeFileOf(f.snapshotPath(), &f.stat, 0)
+	huge := hugeFileOf(f, 0)
 	if earlier != nil {
 		huge.RangeBytes = earlier.Attributes.RangeBytes
 	}
@@ -164,7 +173,7 @@ func earlierRanges(f *fileNode, earlier *tree.Entry) *JoinedFile {
 		return nil
 	}
 
-	huge := hugeFileOf(f.snapshotPath(), &f.stat, earlier.Attributes.RangeBytes)
+	huge := hugeFileOf(f, earlier.Attributes.RangeBytes)
 	return &JoinedFile{HugeFile: huge, Ranges: make([]StoredRange, huge.RangeCount())}
 }
 
@@ -192,12 +201,13 @@ func (s *reader) storeJoined(
 	}
 
 	f.applyStat(&now)
-	if a, err = attributes.OfFile(fd, &now); err != nil {
+	if a, err = f.readAttributes(fd); err != nil {
 		f.attributesFailed(j.Path, err)
 		a.Inode = 0 // so that the next backup tries again
 	}
 
-	a.RangeBytes, a.ChangeTime = j.RangeBytes, j.Changed
+	a.RangeBytes, a.Splitter = j.RangeBytes, j.Splitter
+	a.ChangeTime = j.Changed
 	if !j.Matches(&now) { // it has changed since its ranges were read
 		f.modified, a.Modified = time.Unix(0, j.Modified), nil
 	}
@@ -229,7 +239,8 @@ func (s *reader) joinRanges(
 			}
 		}
 
-		all.Changed, all.Recent = all.Changed || r.Changed, all.Recent || r.Recent
+		all.Changed = all.Changed || r.Changed
+		all.Recent = all.Recent || r.Recent || r.Splitter != j.Splitter
 		if ids[i], err = object.ParseID(r.Object); err != nil {
 			return id, all, err
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,6 +40,7 @@ type reader struct {
 	fail          func(error) // ends the backup
 
 	unchangedFiles, storedFiles atomic.Int64
+	shareCounts                 shareCounts
 
 	mu             sync.Mutex
 	seenDirs       *spill.Sorter    // encoded values of seenDir
@@ -68,6 +68,7 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 	s.vanishedInodes = map[inodeID]bool{}
 
 	s.skipped = nil
+	s.shareCounts = shareCounts{}
 	for _, summary := range o.PartSummaries {
 		s.addPartSummary(summary)
 	}
@@ -85,24 +86,19 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 // onlyCounts reports whether the source is only listed to estimate its size, and nothing is stored.
 func (s *reader) onlyCounts() bool { return s.writer == nil }
 
-// enterDir prepares for reading a directory that was just opened.
-func (s *reader) enterDir(d *dirNode) error {
-	var st unix.Stat_t
-	if err := unix.Fstat(int(d.opened.Fd()), &st); err != nil {
-		return err
-	}
-
-	d.applyStat(&st) // at a mount point, the properties of the mounted file system count
+// enterDir prepares for reading a directory that was just opened, and has the state st.
+func (s *reader) enterDir(d *dirNode, st *unix.Stat_t) {
+	d.applyStat(st) // at a mount point, the properties of the mounted file system count
 	d.publish()
 	if d.parent != nil && st.Dev != d.parent.stat.Dev {
 		d.remote = inflight.IsRemote(int(d.opened.Fd()))
 	}
 
 	if s.onlyCounts() {
-		return nil
+		return
 	}
 
-	a, err := attributes.OfFile(int(d.opened.Fd()), &st)
+	a, err := d.readAttributes(int(d.opened.Fd()))
 	if err != nil {
 		d.attributesFailed(d.rel, err)
 	}
@@ -120,7 +116,6 @@ func (s *reader) enterDir(d *dirNode) error {
 	}
 
 	d.entryAttributes = s.dirWriter.AttributesOf(d.rel)
-	return nil
 }
 
 // leaveDir drops the data about a directory after it was stored.
@@ -162,10 +157,11 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 	if earlier != nil && ranges == nil && !s.shouldRecheck() {
 		s.unchangedFiles.Add(1)
 		s.Meter.AddUnchanged(f.size)
-		s.recordFile(f, earlier.Attributes)
+		s.recordFile(f, s.unchangedAttributes(f, earlier))
 		return dirEntry(&f.node, earlier.ObjectID, earlier.FileSize), nil
 	}
 
+	f.splitter = splitterFor(f, earlier)
 	if ranges == nil && s.postpone(f, earlier) {
 		return nil, errPostponed
 	}
@@ -183,12 +179,23 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 	s.recordFile(f, a)
 
 	rechecked := earlier != nil && earlier.Attributes.ChangeTime == a.ChangeTime
-	if rechecked && earlier.Attributes.RangeBytes == a.RangeBytes && earlier.ObjectID != e.ObjectID {
-		s.warn(f.snapshotPath(),
-			"its content has changed, but its size and times have not: check the disk and the file system")
+	if rechecked && earlier.Attributes.IsCutLike(&a) && earlier.ObjectID != e.ObjectID {
+		s.reportHiddenChange(f)
 	}
 
 	return e, nil
+}
+
+// reportHiddenChange warns of a file that looked unchanged, but wasn't.
+func (s *reader) reportHiddenChange(f *fileNode) {
+	const found = "its content has changed, but its size and times have not: "
+
+	switch {
+	case !f.lacksChangeTime():
+		s.warn(f.snapshotPath(), found+"check the disk and the file system")
+	case !s.Full:
+		s.warn(f.snapshotPath(), found+"the server reports no change times, so run a backup with --level full")
+	}
 }
 
 // recordFile records the attributes of a regular file.
@@ -203,40 +210,6 @@ func (s *reader) recordFile(f *fileNode, a attributes.Attributes) {
 	}
 
 	s.recordAttributes(&f.diskNode, a)
-}
-
-// shouldRecheck reports whether to read an unchanged file anyway.
-func (s *reader) shouldRecheck() bool {
-	if s.Full {
-		return true
-	}
-
-	return s.RecheckPercent > 0 && 100*rand.Float64() < s.RecheckPercent
-}
-
-// findUnchanged returns the entry of the unchanged file in an earlier snapshot if its content is
-// complete.
-func (s *reader) findUnchanged(ctx context.Context, f *fileNode) *tree.Entry {
-	for _, e := range s.previousEntries(&f.diskNode) {
-		if f.unchanged(e) && (s.IsIntact == nil || s.IsIntact(ctx, e.ObjectID)) {
-			return e
-		}
-	}
-
-	return nil
-}
-
-// unchanged reports whether a file is the same as in an earlier snapshot. It relies on the
-// change time of the inode: unlike the modification time, users can't set it.
-func (f *fileNode) unchanged(e *tree.Entry) bool {
-	a := &e.Attributes
-	regular := e.Type == snapshot.EntryTypeFile && a.SpecialType == 0
-	sameInode := a.Inode == f.stat.Ino && a.ChangeTime != 0 && a.ChangeTime == unix.TimespecToNsec(f.stat.Ctim)
-	sameSizeAndTime := e.FileSize == f.size && e.Modified().Equal(f.modified)
-	sameMode := e.Permissions == snapshot.Permissions(f.mode&fs.ModBits)
-	sameOwner := e.UserID == f.owner.UserID && e.GroupID == f.owner.GroupID
-
-	return regular && sameInode && sameSizeAndTime && sameMode && sameOwner
 }
 
 // storeSpecial stores a pipe, socket or device.
@@ -257,16 +230,32 @@ func (s *reader) storeSpecial(n *specialNode) (*snapshot.DirEntry, error) {
 	return dirEntry(&n.node, id, 0), err
 }
 
-// attributesByName reads the attributes of a file that can't be opened. It uses a path through the
-// open directory, because the system call doesn't accept a file descriptor and a name.
+// pathThroughDir returns a path that leads through the open directory. The system calls for extended
+// attributes don't accept a file descriptor and a name.
+func (n *diskNode) pathThroughDir() string {
+	return fmt.Sprintf("/proc/self/fd/%d/%s", n.fd.Fd(), n.diskName)
+}
+
+// attributesByName reads the attributes of a file that can't be opened.
 func (s *reader) attributesByName(n *diskNode) attributes.Attributes {
-	a, err := attributes.OfPath(fmt.Sprintf("/proc/self/fd/%d/%s", n.fd.Fd(), n.diskName), &n.stat)
+	a, err := attributes.OfPath(n.pathThroughDir(), &n.stat)
 	if err != nil {
 		n.attributesFailed(n.snapshotPath(), err)
 	}
 
 	a.Inode, a.ChangeTime = 0, 0
 	return a
+}
+
+// readAttributes returns the attributes of the node, which is open. On an error, it returns those that it
+// could read.
+func (n *diskNode) readAttributes(fd int) (attributes.Attributes, error) {
+	a, err := attributes.OfFile(fd, &n.stat)
+	if n.share().isSMB {
+		err = cmp.Or(a.AddSMBACL(fd), err)
+	}
+
+	return a, err
 }
 
 // recordAttributes records the attributes of an entry until its directory is stored.

@@ -24,15 +24,24 @@ var errNotRegular = errors.New("no longer a regular file")
 // changedWhileRead is the warning for a file whose stored content may be a mix of two states.
 const changedWhileRead = "it changed while it was read"
 
-// buffers are used for reading files.
+// bufferSize is how much of a file is read at once.
+const bufferSize = 128 << 10
+
 var buffers = sync.Pool{New: func() any {
-	b := make([]byte, 128<<10)
+	b := make([]byte, bufferSize)
 	return &b
 }}
 
+// openFile is a file that is being read.
+type openFile struct {
+	fd       int
+	splitter string // see splitterFor
+}
+
 // fileOptions returns the options for storing file content.
-func fileOptions() object.WriterOptions {
+func fileOptions(splitter string) object.WriterOptions {
 	return object.WriterOptions{
+		Splitter:           splitter,
 		Description:        "FILE",
 		Compressor:         compression,
 		MetadataCompressor: compression,
@@ -47,16 +56,26 @@ func (s *reader) store(
 	ctx context.Context,
 	f *fileNode,
 	ranges *JoinedFile,
-) (*snapshot.DirEntry, attributes.Attributes, error) {
+) (e *snapshot.DirEntry, a attributes.Attributes, err error) {
 	free, err := s.limits.reserveMemory(ctx, f.size)
 	if err != nil {
-		return nil, attributes.Attributes{}, err
+		return nil, a, err
 	}
 	defer free()
 
-	f.limiter().acquire()
-	defer f.limiter().release()
+	err = f.tryTwice(func() (err error) {
+		e, a, err = s.storeUntilStable(ctx, f, ranges)
+		return err
+	})
 
+	return e, a, err
+}
+
+func (s *reader) storeUntilStable(
+	ctx context.Context,
+	f *fileNode,
+	ranges *JoinedFile,
+) (*snapshot.DirEntry, attributes.Attributes, error) {
 	if s.Stopping() { // many files may have waited for their turn
 		return nil, attributes.Attributes{}, backup.ErrCanceled
 	}
@@ -106,14 +125,10 @@ func (s *reader) storeOnce(
 	}
 	defer func() { _ = unix.Close(fd) }() // it was only read from
 
-	var before, after unix.Stat_t
+	var before unix.Stat_t
 	began, err := s.statAfterQuietPeriod(fd, &before)
 	if err != nil {
-		return id, 0, a, false, &os.PathError{
-			Op:   "stat",
-			Path: f.snapshotPath(),
-			Err:  err,
-		}
+		return id, 0, a, false, f.statError(err)
 	}
 
 	if before.Mode&unix.S_IFMT != unix.S_IFREG {
@@ -122,35 +137,34 @@ func (s *reader) storeOnce(
 
 	s.recordOpened(inodeOf(&f.stat), inodeOf(&before))
 	f.applyStat(&before)
-	if a, err = attributes.OfFile(fd, &before); err != nil {
-		f.attributesFailed(f.snapshotPath(), err)
-		a.Inode, a.ChangeTime = 0, 0 // so that the next backup tries again
-	}
+	a, attributesErr := f.readAttributes(fd)
+	a.Splitter = f.splitter
 
-	id, size, err = s.storeContent(ctx, fd, &before)
+	file := openFile{fd, f.splitter}
+	id, size, err = s.storeContent(ctx, file, &before)
 	if errors.Is(err, errFalseHole) {
 		a.Inode, a.ChangeTime = 0, 0 // the next backup finds the true holes
-		id, size, err = s.storeDense(ctx, fd, 0, -1)
+		id, size, err = s.storeDense(ctx, file, 0, -1)
 	}
 
 	if err != nil {
 		return id, 0, a, false, err
 	}
 
-	if err := unix.Fstat(fd, &after); err != nil {
-		return id, 0, a, false, &os.PathError{
-			Op:   "stat",
-			Path: f.snapshotPath(),
-			Err:  err,
-		}
+	// One request has read a small file, so it isn't worth another. The next backup sees a change.
+	stable, err = isAsBefore(fd, &before, size >= bufferSize)
+	if err != nil {
+		return id, 0, a, false, f.statError(err)
 	}
 
-	if s.justChanged(&before, began) {
-		a.Inode, a.ChangeTime = 0, 0
+	if attributesErr != nil {
+		f.attributesFailed(f.snapshotPath(), attributesErr)
+	}
+	if attributesErr != nil || s.justChanged(&before, began) {
+		a.Inode, a.ChangeTime = 0, 0 // so that the next backup reads it again
 	}
 
-	stable = before.Ctim == after.Ctim && before.Mtim == after.Mtim && size == after.Size
-	return id, size, a, stable, nil
+	return id, size, a, stable && size == before.Size, nil
 }
 
 // statAfterQuietPeriod returns the state of a file before it is read. If the file has just changed,
@@ -180,23 +194,23 @@ func (s *reader) justChanged(st *unix.Stat_t, began time.Time) bool {
 }
 
 // storeContent stores the content of an open file.
-func (s *reader) storeContent(ctx context.Context, fd int, st *unix.Stat_t) (object.ID, int64, error) {
+func (s *reader) storeContent(ctx context.Context, file openFile, st *unix.Stat_t) (object.ID, int64, error) {
 	if hasHoles(st) {
-		return s.storeSparse(ctx, fd, st, 0, math.MaxInt64)
+		return s.storeSparse(ctx, file, st, 0, math.MaxInt64)
 	}
 	if s.limits.hasRemote && st.Size < writerMemory {
-		return s.storeSmall(ctx, fd, st.Size)
+		return s.storeSmall(ctx, file, st.Size)
 	}
 
-	return s.storeRange(ctx, fd, -1)
+	return s.storeRange(ctx, file, -1)
 }
 
 // storeRange stores the next length bytes of an open file, or all if length is negative.
-func (s *reader) storeRange(ctx context.Context, fd int, length int64) (object.ID, int64, error) {
-	out := s.writer.NewObjectWriter(ctx, fileOptions())
+func (s *reader) storeRange(ctx context.Context, file openFile, length int64) (object.ID, int64, error) {
+	out := s.writer.NewObjectWriter(ctx, fileOptions(file.splitter))
 	defer func() { _ = out.Close() }()
 
-	n, err := s.copy(ctx, out, fd, length)
+	n, err := s.copy(ctx, out, file.fd, length)
 	if err != nil {
 		return object.EmptyID, n, err
 	}
@@ -207,7 +221,7 @@ func (s *reader) storeRange(ctx context.Context, fd int, length int64) (object.I
 
 // storeData stores data as the content of a file.
 func storeData(ctx context.Context, w repo.RepositoryWriter, data []byte) (object.ID, error) {
-	out := w.NewObjectWriter(ctx, fileOptions())
+	out := w.NewObjectWriter(ctx, fileOptions(""))
 	defer func() { _ = out.Close() }()
 	if _, err := out.Write(data); err != nil {
 		return object.EmptyID, err

@@ -27,14 +27,14 @@ func (l *readLimits) reserveMemory(ctx context.Context, size int64) (free func()
 // storeSmall stores an open file that is one of many being read at once. Only a few of them write to
 // the repository at the same time, because each write may fill a pack and hold it until the storage
 // has taken it.
-func (s *reader) storeSmall(ctx context.Context, fd int, size int64) (object.ID, int64, error) {
-	options := fileOptions()
+func (s *reader) storeSmall(ctx context.Context, file openFile, size int64) (object.ID, int64, error) {
+	options := fileOptions(file.splitter)
 	options.AsyncWrites = 0
 
 	out := limitedWriter{s.writer.NewObjectWriter(ctx, options), s.limits.writes}
 	defer func() { _ = out.Close() }()
 
-	n, err := s.copyExpecting(ctx, out, fd, -1, size)
+	n, err := s.copyExpecting(ctx, out, file.fd, -1, size)
 	if err != nil {
 		return object.EmptyID, n, err
 	}

@@ -84,6 +84,10 @@ func (s *Source) Begin(
 	}
 
 	s.reader.begin(ctx, w, o)
+	if s.IsCommand {
+		s.reader.dirWriter.AttributesOf(".").Set(s.entries[0].Name(), attributes.Attributes{Splitter: fineSplitter})
+	}
+
 	virtual, ok := root.(*virtualDir)
 	if ok && o.Divided != nil {
 		s.reader.narrowRoot(ctx, virtual)
@@ -107,7 +111,7 @@ func (s *Source) FileCounts() (stored, unchanged int64) {
 // what the command wrote to its standard error. If the whole source was read, they also name the
 // excludes without effect.
 func (s *Source) Notes(complete bool) []string {
-	notes := slices.Concat(s.reader.notes, s.reader.skippedNotes())
+	notes := slices.Concat(s.reader.notes, s.reader.skippedNotes(), s.reader.shareCounts.notes())
 	if complete && s.excludes != nil {
 		notes = append(notes, s.excludes.Notes()...)
 	}
@@ -172,13 +176,16 @@ func newVirtualRoot(entries []fs.Entry) *virtualDir {
 	return f
 }
 
+// MayBeRemote reports whether a part of the source may be on a share. Call it after [Source.LimitReads].
+func (s *Source) MayBeRemote() bool { return s.reader.limits.hasRemote }
+
 // Size counts the files of the source without reading them. It may run during the backup, with which
 // it shares the limit of operations. given is the argument of [Open].
 func (s *Source) Size(ctx context.Context, given fsm.Source) (files, bytes int64, err error) {
 	limits := s.reader.limits
-	limits.remote.acquire()
+	limits.local.acquire()
 	src, err := openPaths(given, nil)
-	limits.remote.release()
+	limits.local.release()
 
 	if err != nil {
 		return 0, 0, err

@@ -20,7 +20,10 @@ func hasHoles(st *unix.Stat_t) bool { return 512*st.Blocks < st.Size-minHoleSize
 // storeSparse stores a file with holes from one offset up to another, or to its end. Instead of
 // reading the holes, it refers to objects with zeros that are stored once. Unless the holes are
 // trusted, it checks that they contain only zeros.
-func (s *reader) storeSparse(ctx context.Context, fd int, st *unix.Stat_t, from, to int64) (object.ID, int64, error) {
+func (s *reader) storeSparse(
+	ctx context.Context, file openFile, st *unix.Stat_t, from, to int64,
+) (object.ID, int64, error) {
+	fd := file.fd
 	trusted := trustsHoles(fileSystemOf(fd), time.Since(time.Unix(st.Ctim.Unix())))
 
 	var parts []object.ID
@@ -49,7 +52,7 @@ func (s *reader) storeSparse(ctx context.Context, fd int, st *unix.Stat_t, from,
 			at += hole
 		}
 
-		id, n, err := s.storeUntilHole(ctx, fd, at, data, to)
+		id, n, err := s.storeUntilHole(ctx, file, at, data, to)
 		if err != nil {
 			return object.EmptyID, at, err
 		}
@@ -72,19 +75,18 @@ func (s *reader) storeSparse(ctx context.Context, fd int, st *unix.Stat_t, from,
 
 // storeUntilHole stores the part of a file from the offset from up to the first large hole after
 // the offset beyond, but at most up to limit.
-func (s *reader) storeUntilHole(ctx context.Context, fd int, from, beyond, limit int64) (object.ID, int64, error) {
-	end, err := endOfData(fd, beyond, limit)
+func (s *reader) storeUntilHole(
+	ctx context.Context, file openFile, from, beyond, limit int64,
+) (object.ID, int64, error) {
+	end, err := endOfData(file.fd, beyond, limit)
 	if err != nil {
 		return object.EmptyID, 0, err
 	}
 	if end = min(end, limit); end <= from {
 		return object.EmptyID, 0, nil
 	}
-	if _, err := unix.Seek(fd, from, unix.SEEK_SET); err != nil {
-		return object.EmptyID, 0, err
-	}
 
-	return s.storeRange(ctx, fd, end-from)
+	return s.storeDense(ctx, file, from, end-from)
 }
 
 // endOfData returns where the next large hole begins, or the end of the file. It doesn't search

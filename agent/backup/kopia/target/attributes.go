@@ -23,11 +23,29 @@ type attributeCalls struct {
 // callsByFD returns the calls for an open file or directory.
 func callsByFD(fd int) attributeCalls {
 	return attributeCalls{
-		chown:       func(uid, gid int) error { return unix.Fchown(fd, uid, gid) },
+		chown:       func(uid, gid int) error { return chown(fd, uid, gid) },
 		chmod:       func(mode uint32) error { return chmod(fd, mode) },
 		setXattr:    func(name string, value []byte) error { return unix.Fsetxattr(fd, name, value, 0) },
 		removeXattr: func(name string) error { return unix.Fremovexattr(fd, name) },
 	}
+}
+
+// chown sets the owner and checks it, because a server that maps root to another user may still report
+// success. An ID of -1 stays as it is.
+func chown(fd, uid, gid int) error {
+	if err := unix.Fchown(fd, uid, gid); err != nil {
+		return err
+	}
+
+	var st unix.Stat_t
+	if err := unix.Fstat(fd, &st); err != nil {
+		return err
+	}
+	if (uid >= 0 && int(st.Uid) != uid) || int(st.Gid) != gid {
+		return unix.ENOTSUP
+	}
+
+	return nil
 }
 
 // chmod sets the permissions and checks them, because some file systems without permissions
@@ -85,7 +103,7 @@ func (t *Target) setAttributes(f *File, calls attributeCalls, inherits bool) err
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(f.Attributes.Xattrs)) {
-		if name == attributes.AccessACL || slices.Contains(attributes.NFS4ACLs, name) {
+		if name == attributes.AccessACL || name == attributes.SMBACL || slices.Contains(attributes.NFS4ACLs, name) {
 			continue
 		}
 
@@ -102,6 +120,9 @@ func (t *Target) setAttributes(f *File, calls attributeCalls, inherits bool) err
 	}
 
 	mode := safeMode(f, sameUser, sameGroup)
+	if descriptor, ok := f.Attributes.Xattrs[attributes.SMBACL]; ok {
+		return t.setModeAndSMB(f, calls, mode, descriptor)
+	}
 	if !hasList {
 		return t.setModeAndNFS4(f, calls, mode, sameGroup)
 	}
@@ -161,7 +182,36 @@ func (t *Target) setModeAndNFS4(f *File, calls attributeCalls, mode uint32, same
 		return nil
 	}
 
-	t.omissions.Add("access lists", f.Path)
+	saysMore := func(name string) bool { return !attributes.OnlyRepeatsMode(name, f.Attributes.Xattrs[name]) }
+	if slices.ContainsFunc(lists, saysMore) {
+		t.omissions.Add("access lists", f.Path)
+	}
+
+	return t.chmod(f, calls, mode)
+}
+
+// setModeAndSMB sets the permissions of a file from an SMB share, and then its security descriptor. On a
+// share, the mode only says whether the file is read-only.
+func (t *Target) setModeAndSMB(f *File, calls attributeCalls, mode uint32, descriptor []byte) error {
+	mode = f.Attributes.ModeWithoutACLs(mode)
+	err := calls.chmod(mode)
+	if err != nil && !attributes.IsUnsupported(err) {
+		return err
+	}
+
+	if calls.setXattr(attributes.SMBOwnerAndACL, descriptor) == nil {
+		return nil
+	}
+
+	switch err := calls.setXattr(attributes.SMBACL, descriptor); {
+	case err == nil: // the account may not give files away
+		t.omissions.Add("owners", f.Path)
+		return nil
+	case !attributes.IsUnsupported(err):
+		return fmt.Errorf("access list: %w", err)
+	}
+
+	t.omissions.Add("owners and access lists of SMB", f.Path)
 	return t.chmod(f, calls, mode)
 }
 
@@ -177,11 +227,11 @@ func (t *Target) chmod(f *File, calls attributeCalls, mode uint32) error {
 }
 
 // setOwner sets the owner of a file and reports whether its user and group are now correct.
-func (t *Target) setOwner(f *File, chown func(uid, gid int) error) (sameUser, sameGroup bool, err error) {
+func (t *Target) setOwner(f *File, setIDs func(uid, gid int) error) (sameUser, sameGroup bool, err error) {
 	if !t.canChown {
 		sameUser, sameGroup = t.ownedByProcess(f)
 		if sameGroup { // in a directory with the setgid bit, the new file has another group
-			sameGroup = chown(-1, os.Getegid()) == nil
+			sameGroup = setIDs(-1, os.Getegid()) == nil
 		}
 		if !sameUser || !sameGroup {
 			t.omissions.Add("owners", f.Path)
@@ -190,7 +240,7 @@ func (t *Target) setOwner(f *File, chown func(uid, gid int) error) (sameUser, sa
 		return sameUser, sameGroup, nil
 	}
 
-	err = chown(t.owners.IDs(f.User, f.Group))
+	err = setIDs(t.owners.IDs(f.User, f.Group))
 	if attributes.IsUnsupported(err) {
 		t.omissions.Add("owners", f.Path)
 		return false, false, nil

@@ -60,7 +60,7 @@ func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
 	}
 
 	dir, err := t.makeDir(f, whole)
-	if errors.Is(err, os.ErrExist) { // another writer was faster, with a name that differs only in case
+	if errors.Is(err, os.ErrExist) { // another writer was faster
 		return t.makeDir(f, whole)
 	}
 
@@ -74,17 +74,17 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 	}
 
 	rel := f.Path
-	existing, err := t.root.Lstat(rel)
+	existing, err := t.lookUp(rel)
 	if err == nil && !existing.IsDir() && t.overwrite == fsm.Beside {
 		rel = t.besideName(rel)
-		existing, err = t.root.Lstat(rel) // an earlier attempt may have created it
+		existing, err = t.lookUp(rel) // an earlier attempt may have created it
 	}
 
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return t.mkdir(rel)
 	case err != nil:
-		return Dir{}, targetError(err)
+		return Dir{}, err
 	case existing.IsDir() && t.holdsOwnData(rel):
 		return Dir{}, targetError(ErrOwnData)
 	case existing.IsDir() && t.resumed.Load() != nil:

@@ -42,8 +42,8 @@ func (n PathInTarget) CheckContent(test func(io.Reader) bool) bool {
 	return test(file)
 }
 
-// Link gives a file another name and replaces the file that has this name.
-func (n PathInTarget) Link(w *Worker, to PathInTarget) error {
+// Link gives a file another name. With mustBeNew, it doesn't replace a file that has this name.
+func (n PathInTarget) Link(w *Worker, to PathInTarget, mustBeNew bool) error {
 	if n.Target.dryRun {
 		return nil
 	}
@@ -63,7 +63,7 @@ func (n PathInTarget) Link(w *Worker, to PathInTarget) error {
 	if err := unix.Linkat(int(from.Fd()), path.Base(n.Path), dir, tmp, 0); err != nil {
 		return err
 	}
-	if err := unix.Renameat(dir, tmp, dir, path.Base(to.Path)); err != nil {
+	if err := rename(dir, tmp, path.Base(to.Path), mustBeNew); err != nil {
 		return errors.Join(err, unix.Unlinkat(dir, tmp, 0))
 	}
 

@@ -19,6 +19,9 @@ import (
 // maxName is the maximum length of a file name in bytes.
 const maxName = 255
 
+var errDevice = errors.New("it is a device; to write an image to it, " +
+	"use bcm backup files ID PATH --get - | dd of=DEVICE bs=1M")
+
 // besideName returns the name for a file that is restored next to an existing one. If the name is
 // too long, its end is replaced by a checksum.
 func (t *Target) besideName(rel string) string {
@@ -32,18 +35,18 @@ func (t *Target) besideName(rel string) string {
 	return dir + name + suffix
 }
 
-// Decide returns what to do with a file or link, and the path to restore it to.
+// Decide returns what to do with a file or link, and the path to restore it to. It sets f.Replaces.
 func (t *Target) Decide(f *File) (kind fsm.ChangeKind, rel string, err error) {
 	if t.dirMissing || f.InNewDir {
 		return fsm.NewFile, f.Path, nil
 	}
 
-	existing, err := t.root.Lstat(f.Path)
+	existing, err := t.lookUp(f.Path)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return fsm.NewFile, f.Path, nil
 	case err != nil:
-		return "", "", targetError(err)
+		return "", "", err
 	case t.isLeftover(f, existing):
 		return fsm.NewFile, f.Path, nil
 	case t.claim != nil && t.mayShareInode(f, existing):
@@ -56,19 +59,22 @@ func (t *Target) Decide(f *File) (kind fsm.ChangeKind, rel string, err error) {
 		return fsm.SkippedFile, f.Path, nil
 	case existing.IsDir(): // its content must not be deleted
 		return "", "", fmt.Errorf("%w: %w: it is a directory", backup.ErrTarget, errInTheWay)
+	case existing.Mode()&os.ModeDevice != 0 && f.Attributes.SpecialType == 0:
+		return "", "", fmt.Errorf("%w: %w", backup.ErrTarget, errDevice)
 	}
 
+	f.Replaces = true
 	return fsm.ReplacedFile, f.Path, nil
 }
 
 func (t *Target) decideBeside(f *File) (kind fsm.ChangeKind, rel string, err error) {
 	rel = t.besideName(f.Path)
-	existing, err := t.root.Lstat(rel)
+	existing, err := t.lookUp(rel)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return fsm.BesideFile, rel, nil
 	case err != nil:
-		return "", "", targetError(err)
+		return "", "", err
 	case t.isLeftover(f, existing):
 		return fsm.BesideFile, rel, nil
 	case t.equal(f, existing, rel): // left by an earlier attempt
@@ -99,8 +105,10 @@ func (t *Target) equal(f *File, existing os.FileInfo, rel string) bool {
 		return ok && st.Rdev == a.Device
 	}
 
-	// Inode numbers prove something only at the origin. Another file system may use the same ones.
-	untouched := ok && t.origin && a.ChangeTime != 0 && st.Ino == a.Inode && st.Ctim.Nano() == a.ChangeTime
+	// Inode numbers prove something only at the origin. Another file system may use the same ones. And
+	// some servers report the modification time as the change time.
+	hasChangeTime := a.ChangeTime != 0 && (a.ChangeTime != f.Modified.UnixNano() || !t.isShare())
+	untouched := ok && t.origin && hasChangeTime && st.Ino == a.Inode && st.Ctim.Nano() == a.ChangeTime
 	return untouched || t.overwrite != fsm.Always || t.sameContent(f, rel)
 }
 
@@ -147,8 +155,14 @@ func (t *Target) sameContent(f *File, rel string) bool {
 		want[name] = t.owners.MapXattr(name, value)
 	}
 
-	found, err := attributes.Xattrs(int(existing.Fd()))
-	return err == nil && maps.EqualFunc(found, want, bytes.Equal)
+	var found attributes.Attributes
+	found.Xattrs, err = attributes.Xattrs(int(existing.Fd()))
+	_, fromSMB := want[attributes.SMBACL]
+	if fromSMB && err == nil {
+		err = found.AddSMBACL(int(existing.Fd()))
+	}
+
+	return err == nil && maps.EqualFunc(found.Xattrs, want, bytes.Equal)
 }
 
 // sameOwner reports whether a file has the owner of the backup. It is always true if owners aren't

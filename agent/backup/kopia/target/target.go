@@ -16,6 +16,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/inflight"
 	"bcm/fsm"
 )
 
@@ -39,6 +40,7 @@ type File struct {
 	Virtual    bool                         // a directory that only groups several source paths
 	Empty      bool                         // a directory that has no entries in the backup
 	InNewDir   bool                         // its parent directory was just created; see [Dir]
+	Replaces   bool                         // [Target.Decide] has found a file that it takes the place of
 	HasContent func(content io.Reader) bool // whether this is the content of the file; only for regular files
 }
 
@@ -60,9 +62,11 @@ type Target struct {
 	canChown         bool
 	owners           *attributes.LocalOwners // nil to restore numeric IDs
 	lacksPermissions func() bool             // see probeLacksPermissions
+	isShare          func() bool             // it is on a network, cluster or FUSE file system
 	omissions        *Omissions
 	parents          []parent // to be finished by Close, the highest first
 	claimedInodes    sync.Map // see claimInode
+	listings         listings // see checkSpelling
 
 	claim   *Claim                     // nil unless this node is a reader of a divided restore
 	resumed atomic.Pointer[resumption] // nil unless it continues the work of a lost reader
@@ -146,6 +150,15 @@ func (t *Target) open() error {
 	t.root = root
 	t.wasEmpty = isEmpty(root, ".")
 	t.lacksPermissions = sync.OnceValue(t.probeLacksPermissions)
+	t.isShare = sync.OnceValue(func() bool {
+		dir, err := root.Open(".")
+		if err != nil {
+			return true
+		}
+		defer func() { _ = dir.Close() }() // it was only read from
+
+		return inflight.IsRemote(int(dir.Fd()))
+	})
 
 	return nil
 }

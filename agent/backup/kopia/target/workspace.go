@@ -16,9 +16,15 @@ import (
 // planName is the file in a workspace that says which files belong to each part.
 const planName = "plan"
 
-// removeAttempts is how often the removal of a workspace is tried. A reader that has just started
-// may create a file in it meanwhile.
-const removeAttempts = 3
+// The removal of a workspace is tried several times. A reader that has just started may create a file in it
+// meanwhile. And an SMB server only deletes a file when its clients have closed it, which they do late.
+const (
+	removeAttempts = 7
+	firstPause     = 100 * time.Millisecond // it doubles each time
+)
+
+// ErrLeftBehind says that a workspace has ended, but its folder is still there.
+var ErrLeftBehind = errors.New("the temporary folder can't be removed; you may delete it")
 
 // Workspace is the private, temporary directory of a divided restore in its target. It has the plan,
 // which also proves that a reader sees this target, and a file for each [Claim].
@@ -123,10 +129,15 @@ func (t *Target) RemoveWorkspace(id string) (existed bool, err error) {
 		return false, nil //nolint:nilerr // no reader can use a workspace that this node can't see
 	}
 
-	for range removeAttempts {
+	for attempt := range removeAttempts {
+		time.Sleep(firstPause * (1 << attempt / 2))
 		if err = t.keepingTime(func() error { return t.root.RemoveAll(name) }); err == nil {
 			return true, nil
 		}
+	}
+
+	if errors.Is(err, syscall.ENOTEMPTY) || errors.Is(err, syscall.EBUSY) {
+		return true, fmt.Errorf("%s: %w", name, ErrLeftBehind)
 	}
 
 	return true, fmt.Errorf("can't remove the temporary folder %s: %w", name, err)

@@ -1,21 +1,22 @@
 package target
 
 import (
-	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"io"
 	"math/rand/v2"
 	"path"
+	"strings"
+	"sync"
 	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 
 	"bcm/agent/backup"
+	"bcm/internal/sparse"
 )
-
-// holeSize is the number of zeros that are written as a hole.
-const holeSize = 32 << 10
 
 // WriteFile writes a file under a temporary name and then renames it. So there is never an
 // incomplete file under the final name, even if the restore is aborted. It calls onWrite with the
@@ -80,8 +81,11 @@ func (t *Target) create(w *Worker, f *File, build func(dir int, tmp string) erro
 		err = t.claim.Check()
 	}
 	if err == nil {
-		mustBeNew := f.InNewDir && !t.findsLeftover(f)
+		mustBeNew := !f.Replaces && !t.findsLeftover(f)
 		err = targetError(rename(dir, tmp, path.Base(f.Path), mustBeNew))
+	}
+	if errors.Is(err, unix.EEXIST) {
+		err = cmp.Or(t.checkSpelling(f.Path), err)
 	}
 	if err != nil {
 		err = errors.Join(err, ignoreMissing(unix.Unlinkat(dir, tmp, 0)))
@@ -90,10 +94,10 @@ func (t *Target) create(w *Worker, f *File, build func(dir int, tmp string) erro
 	return err
 }
 
-// rename gives a file its final name. In a directory that was just created, it doesn't
-// replace other files: on file systems that ignore case, two names of a backup may be the same.
-func rename(dir int, from, to string, inNewDir bool) error {
-	if !inNewDir {
+// rename gives a file its final name. A file that must be new replaces none: on file systems that ignore
+// case, two names of a backup may be the same.
+func rename(dir int, from, to string, mustBeNew bool) error {
+	if !mustBeNew {
 		return unix.Renameat(dir, from, dir, to)
 	}
 
@@ -102,13 +106,20 @@ func rename(dir int, from, to string, inNewDir bool) error {
 		return err
 	}
 
-	var st unix.Stat_t // the file system doesn't support Renameat2
+	// The file system doesn't support Renameat2. Names that it may take for the same take turns.
+	lock := &renameLocks[maphash.String(nameSeed, strings.ToLower(to))%uint64(len(renameLocks))]
+	lock.Lock()
+	defer lock.Unlock()
+
+	var st unix.Stat_t
 	if err := unix.Fstatat(dir, to, &st, unix.AT_SYMLINK_NOFOLLOW); !errors.Is(err, unix.ENOENT) {
 		return errors.Join(err, unix.EEXIST)
 	}
 
 	return unix.Renameat(dir, from, dir, to)
 }
+
+var renameLocks [256]sync.Mutex
 
 // The names of the temporary files of this process have a common prefix and a number. The prefix is
 // random, because processes on several nodes may have the same ID and write to one directory.
@@ -126,65 +137,21 @@ func (t *Target) temporaryName() string {
 }
 
 // copySparse copies a file and creates holes for blocks of zeros.
-func copySparse(fd int, content io.Reader, buf []byte, onWrite func(int64)) (int64, error) {
-	var at, end int64 // end of the last written data
+func copySparse(fd int, content io.Reader, buf []byte, onWrite func(int64)) (size int64, _ error) {
+	out := sparse.Writer{FD: fd}
 	for {
 		n, err := io.ReadFull(content, buf)
-		for piece := range chunks(buf[:n]) {
-			if !isZero(piece) {
-				if err := writeAt(fd, piece, at); err != nil {
-					return at, targetError(err)
-				}
-				end = at + int64(len(piece))
-			}
-
-			at += int64(len(piece))
+		if _, err := out.Write(buf[:n]); err != nil {
+			return size, targetError(err)
 		}
 
+		size += int64(n)
 		onWrite(int64(n))
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			if end < at {
-				return at, targetError(unix.Ftruncate(fd, at))
-			}
-			return at, nil
-		}
-
-		if err != nil {
-			return at, err
-		}
-	}
-}
-
-// writeAt writes the whole piece.
-func writeAt(fd int, piece []byte, at int64) error {
-	for len(piece) > 0 {
-		n, err := unix.Pwrite(fd, piece, at)
-		if errors.Is(err, unix.EINTR) {
-			continue
+			return size, targetError(out.Finish())
 		}
 		if err != nil {
-			return err
-		}
-
-		piece, at = piece[n:], at+int64(n)
-	}
-
-	return nil
-}
-
-func chunks(b []byte) func(yield func([]byte) bool) {
-	return func(yield func([]byte) bool) {
-		for len(b) > 0 {
-			n := min(len(b), holeSize)
-			if !yield(b[:n]) {
-				return
-			}
-			b = b[n:]
+			return size, err
 		}
 	}
-}
-
-// isZero reports whether a block contains only zeros and is large enough for a hole.
-func isZero(b []byte) bool {
-	return len(b) == holeSize && b[0] == 0 && bytes.Equal(b[:len(b)-1], b[1:])
 }

@@ -266,7 +266,8 @@ func leadingString(p []byte) (string, error) {
 
 // hasOnlyVersion reports whether only the inode and its change time are set.
 func hasOnlyVersion(a *attributes.Attributes) bool {
-	return a.SpecialType == 0 && a.LinkKey == "" && a.Modified == nil && len(a.Xattrs) == 0 && a.RangeBytes == 0
+	plainContent := a.SpecialType == 0 && a.RangeBytes == 0 && a.Splitter == ""
+	return plainContent && a.LinkKey == "" && a.Modified == nil && len(a.Xattrs) == 0
 }
 
 // writeAttributes writes the attributes as a JSON field.
