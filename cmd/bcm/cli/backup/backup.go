@@ -220,7 +220,7 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		stored, processed = figures, ""
 	case fsm.Warning: // the API returns the first warning as the error
 		stored, processed = figures, ""
-		warnings = strings.TrimSuffix(warnings+": "+errorText, ": ")
+		warnings = strings.Trim(warnings+": "+errorText, ": ")
 		errorText = ""
 	}
 

@@ -1,6 +1,8 @@
 package command
 
 import (
+	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +16,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/internal/backoff"
+	"bcm/internal/sparse"
 )
 
 // Download saves a response to a new file, or writes it to standard output. It closes the body.
@@ -45,6 +48,11 @@ func Download(cmd *cobra.Command, g *Grid, res Response, to string) error {
 // Save writes a stream to a new file with mode 0600. The file appears under its name only
 // when it is complete and check, which may be nil, has accepted it.
 func Save(path string, from io.Reader, check func(f *os.File) error) (n int64, err error) {
+	info, err := os.Stat(path)
+	if err == nil && info.Mode()&os.ModeDevice != 0 {
+		return 0, usage.Errorf("%s is a device; to overwrite it, "+
+			"write to standard output with - and add: | dd of=%[1]s bs=1M", path)
+	}
 	if _, err := os.Lstat(path); err == nil {
 		return 0, usage.Errorf("%s already exists; choose another name, or remove it first", path)
 	}
@@ -61,7 +69,11 @@ func Replace(path string, from io.Reader, check func(f *os.File) error) (n int64
 		return 0, errors.Join(err, f.Close())
 	}
 
-	n, err = io.Copy(f, from)
+	out := &sparse.Writer{FD: int(f.Fd())}
+	blocks := bufio.NewWriterSize(out, 256<<10)
+
+	n, err = io.Copy(blocks, from)
+	err = cmp.Or(err, blocks.Flush(), out.Finish())
 	if err == nil && check != nil {
 		if _, err = f.Seek(0, io.SeekStart); err == nil {
 			err = check(f)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -51,12 +52,16 @@ func Follow(a *App, cmd *cobra.Command, g *Grid, f Watched, o *Output) error {
 
 	var last Run
 	var data []byte
-	err := a.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
-		var err error
-		if last, data, err = Decode[Run](f.Get(cmd.Context(), g.API, f.ID)); err != nil {
+	var index string // of the state in the last answer
+
+	// The manager answers as soon as its state changes. In a busy grid it always does, so there is a pause.
+	err := a.pollEvery(cmd.Context(), a.PollInterval/10, cmd.ErrOrStderr(), func() (bool, error) {
+		res, err := f.Get(cmd.Context(), g.API, f.ID, awaitChange(index, a.PollInterval))
+		if last, data, err = Decode[Run](res, err); err != nil {
 			return false, err
 		}
 
+		index = res.Header.Get(indexHeader)
 		shown.update(last)
 		return last.Status.Ended(), nil
 	})
@@ -76,6 +81,22 @@ func Follow(a *App, cmd *cobra.Command, g *Grid, f Watched, o *Output) error {
 	}
 
 	return f.printResult(cmd.OutOrStdout(), last, o.JSON || o.Quiet)
+}
+
+const indexHeader = "Bcm-Index"
+
+// awaitChange makes a request wait until the state is newer than an index, unless that is empty.
+func awaitChange(index string, atMost time.Duration) Editor {
+	return func(_ context.Context, req *http.Request) error {
+		if index != "" {
+			query := req.URL.Query()
+			query.Set("index", index)
+			query.Set("wait", atMost.String())
+			req.URL.RawQuery = query.Encode()
+		}
+
+		return nil
+	}
 }
 
 // printResult prints the result of a run, or returns an error if it failed.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"time"
+
+	"bcm/internal/backoff"
 )
 
 // maxOutage bounds how long a waiting command continues while no manager answers. It is much
@@ -14,11 +16,18 @@ const maxOutage = 2 * time.Minute
 // Poll calls check at intervals until it reports done. It tolerates temporary errors for a
 // while, because managers may fail over in the meantime.
 func (a *App) Poll(ctx context.Context, errs io.Writer, check func() (done bool, err error)) error {
-	tick := time.NewTicker(a.PollInterval)
-	defer tick.Stop()
+	return a.pollEvery(ctx, a.PollInterval, errs, check)
+}
+
+func (a *App) pollEvery(ctx context.Context, interval time.Duration, errs io.Writer, check func() (bool, error)) error {
 	var outageStart time.Time
 	for {
+		began, pause := time.Now(), interval
 		done, err := check()
+		if err != nil {
+			pause = a.PollInterval
+		}
+
 		switch {
 		case err == nil && done:
 			return nil
@@ -35,9 +44,7 @@ func (a *App) Poll(ctx context.Context, errs io.Writer, check func() (done bool,
 			return err
 		}
 
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if backoff.Sleep(ctx, pause-time.Since(began)) != nil {
 			return ctx.Err()
 		}
 	}
