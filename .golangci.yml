@@ -21,6 +21,8 @@ linters:
     - revive
     - unconvert
   settings:
+    misspell:
+      ignore-rules: [exportfs]
     funlen:
       lines: -1
       statements: 40
