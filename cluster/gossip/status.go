@@ -43,7 +43,8 @@ func (o Observation) then(status fsm.GossipStatus, now time.Time) Observation {
 		o.failedUntil = now
 	}
 
-	o.Status, o.Since, o.Unsteady = status, now, now.Sub(o.failedUntil) < steadyAfter
+	o.Status, o.Since = status, now
+	o.Unsteady = now.Sub(o.failedUntil) < steadyAfter
 
 	return o
 }

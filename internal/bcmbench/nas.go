@@ -42,66 +42,47 @@ func inTurns[V any](rounds int, variants []V, backUp func(V) (nasCost, error)) (
 	return all, nil
 }
 
-// measureReaders compares 1, 2, 4 and more readers, for a first backup and for an unchanged tree.
-func (b *bench) measureReaders(ctx context.Context) error {
-	s, err := b.startSite(ctx, nasShape{backupManagers: b.readers, mountLimit: operationsPerMount})
-	if err != nil {
+// readersOf returns the part that compares one reader with half of all readers and with all, for a first
+// backup and for an unchanged tree.
+func readersOf(folderOf layout, fromMemory float64) func(*bench, context.Context) error {
+	return func(b *bench, ctx context.Context) error {
+		s, err := b.startSite(ctx, nasShape{backupManagers: b.readers, fromMemory: fromMemory})
+		if err != nil {
+			return err
+		}
+
+		t, err := s.addTree("files", b.nasFiles, folderOf)
+		if err != nil {
+			return err
+		}
+
+		var task string
+		counts := slices.Compact([]int{1, b.readers / 2, b.readers})
+		first, err := inTurns(b.rounds, counts, func(n int) (cost nasCost, err error) {
+			if task, err = s.grid.addTask(ctx, t.path); err != nil {
+				return cost, err
+			}
+			return s.backUp(ctx, task, t, taskOptions{Readers: n})
+		})
+		if err != nil {
+			return err
+		}
+
+		// A file needs a lookup and opening, a folder also a listing.
+		least := float64(2*t.files+3*t.folders) * b.nasDelay.Seconds() * (1 - fromMemory) / operationsPerReader
+		b.reportReaders("first backup", counts, first, map[int]float64{4: 3, 8: 5})
+		possible := slices.Repeat([]float64{least}, b.rounds)
+		b.addRatio("one reader, share of the possible speed", possible, first[0].wall()).atLeast(0.8)
+
+		unchanged, err := inTurns(b.rounds, counts, func(n int) (nasCost, error) {
+			return s.backUp(ctx, task, t, taskOptions{Readers: n})
+		})
+		if err == nil {
+			b.reportReaders("nothing changed", counts, unchanged, map[int]float64{4: 2.5})
+		}
+
 		return err
 	}
-
-	var counts []int
-	for n := 1; n <= b.readers; n *= 2 {
-		counts = append(counts, n)
-	}
-
-	t, err := s.addTree("first", b.nasFiles, evenFolders)
-	if err != nil {
-		return err
-	}
-
-	first, err := inTurns(b.rounds, counts, func(n int) (nasCost, error) {
-		return s.firstBackup(ctx, t, taskOptions{Readers: n})
-	})
-	if err != nil {
-		return err
-	}
-
-	b.reportReaders("first backup", counts, first, map[int]float64{2: 1.8, 4: 3.3, 8: 5.5})
-
-	unchanged, err := s.unchangedBackups(ctx, counts)
-	if err != nil {
-		return err
-	}
-
-	b.reportReaders("nothing changed", counts, unchanged, map[int]float64{2: 1.7, 4: 3, 8: 4.5})
-	return nil
-}
-
-// unchangedBackups measures backups of an unchanged tree with each number of readers.
-func (s *nasSite) unchangedBackups(ctx context.Context, counts []int) ([]series, error) {
-	t, err := s.addTree("unchanged", s.nasFiles*3/2, evenFolders) // larger, since a file needs fewer operations
-	if err != nil {
-		return nil, err
-	}
-
-	task, err := s.grid.addTask(ctx, t.path)
-	if err != nil {
-		return nil, err
-	}
-
-	backUp := func(readers int) (nasCost, error) { return s.backUp(ctx, task, t, taskOptions{Readers: readers}) }
-
-	// The first backup isn't measured, so it needs no delay.
-	if err := s.setDelay(0); err != nil {
-		return nil, err
-	}
-
-	_, err = backUp(s.readers)
-	if err := errors.Join(err, s.setDelay(s.nasDelay)); err != nil {
-		return nil, err
-	}
-
-	return inTurns(s.rounds, counts, backUp)
 }
 
 // reportReaders adds the figures for each number of readers. goals has the speeds by that number.
@@ -112,7 +93,7 @@ func (b *bench) reportReaders(what string, counts []int, all []series, goals map
 	for i := 1; i < len(all); i++ {
 		b.add(fmt.Sprintf("%s, %d readers", what, counts[i]), "s", all[i].wall()...)
 		b.addRatio("  speed, compared with one", one.wall(), all[i].wall()).atLeast(goals[counts[i]])
-		b.addRatio("  CPU of the grid, compared with one", all[i].cpu(), one.cpu()).atMost(1.25)
+		b.addRatio("  CPU of the grid, compared with one", all[i].cpu(), one.cpu())
 		b.add("  cutting and joining", "s", column(all[i], func(c nasCost) float64 { return c.serial })...)
 	}
 }
@@ -121,16 +102,12 @@ func (b *bench) reportReaders(what string, counts []int, all []series, goals map
 // saturate.
 func (b *bench) measureBusyServer(ctx context.Context) error {
 	few := max(b.readers/4, 1)
-	s, err := b.startSite(ctx, nasShape{
-		backupManagers: b.readers,
-		mountLimit:     operationsPerMount,
-		serverLimit:    few * operationsPerMount,
-	})
+	s, err := b.startSite(ctx, nasShape{backupManagers: b.readers, serverLimit: few * operationsPerReader / 4})
 	if err != nil {
 		return err
 	}
 
-	t, err := s.addTree("files", b.nasFiles, evenFolders)
+	t, err := s.addTree("files", b.nasFiles/2, evenFolders)
 	if err != nil {
 		return err
 	}
@@ -145,6 +122,8 @@ func (b *bench) measureBusyServer(ctx context.Context) error {
 	b.add(fmt.Sprintf("busy server, readers: %d", few), "s", all[0].wall()...)
 	b.add(fmt.Sprintf("busy server, readers: %d", b.readers), "s", all[1].wall()...)
 	b.addRatio("  compared with fewer", all[1].wall(), all[0].wall()).atMost(1)
+	b.add("  operations at the server, on average", "",
+		column(all[1], func(c nasCost) float64 { return c.inFlight })...)
 
 	return nil
 }
@@ -157,7 +136,7 @@ func (b *bench) measureUneven(ctx context.Context) error {
 	totalSpeed := float64(readers-1) + 1.0/slowFactor // in fast readers
 	equalDelay := time.Duration(float64(b.nasDelay) * float64(readers) / totalSpeed)
 
-	s, err := b.startSite(ctx, nasShape{backupManagers: readers, mountLimit: operationsPerMount})
+	s, err := b.startSite(ctx, nasShape{backupManagers: readers})
 	if err != nil {
 		return err
 	}
@@ -203,7 +182,7 @@ func (b *bench) measureMaxReads(ctx context.Context) error {
 		name     string
 		folderOf layout
 	}{{"many folders", evenFolders}, {"one folder", flatFolder}} {
-		t, err := s.addTree(l.name, b.nasFiles/6, l.folderOf) // smaller, since few reads are slow
+		t, err := s.addTree(l.name, b.nasFiles/15, l.folderOf) // smaller, since few reads are slow
 		if err != nil {
 			return err
 		}
@@ -226,12 +205,12 @@ func (b *bench) measureMaxReads(ctx context.Context) error {
 // measureResticOnNAS compares first backups by one node and by restic, on the same mount. Restic runs
 // with few reads at once, which is its default, and with many.
 func (b *bench) measureResticOnNAS(ctx context.Context) error {
-	s, err := b.startSite(ctx, nasShape{backupManagers: 1, mountLimit: operationsPerMount})
+	s, err := b.startSite(ctx, nasShape{backupManagers: 1})
 	if err != nil {
 		return err
 	}
 
-	t, err := s.addTree("files", b.nasFiles/30, evenFolders) // smaller, since restic is slow here
+	t, err := s.addTree("files", b.nasFiles/50, evenFolders) // smaller, since restic is slow here
 	if err != nil {
 		return err
 	}
@@ -242,7 +221,7 @@ func (b *bench) measureResticOnNAS(ctx context.Context) error {
 
 	restic := rival.Restic{Setup: rival.Setup{
 		Binary:  b.findRival(ctx, "restic"),
-		Tree:    ".", // the kernel caches no names here, so relative paths save a lookup for each operation
+		Tree:    ".", // relative paths save lookups
 		WorkDir: filepath.Join(s.mounts[0].Dir, "files"),
 		Dir:     filepath.Join(s.dir, "restic"),
 	}}

@@ -9,30 +9,35 @@ import (
 	"path/filepath"
 	"time"
 
+	"bcm/internal/backoff"
 	"bcm/internal/bcmbench/process"
 	"bcm/internal/bcmbench/rival"
 	"bcm/internal/testenv/slowfs"
 )
 
-// operationsPerMount is how many operations a mount serves at once, like the client of a real
-// server.
-const operationsPerMount = 8
+const (
+	// operationsPerReader is how many operations a reader has in flight at most.
+	operationsPerReader = 64
+	// cacheInDelays is how long the kernel keeps names, in delays: three seconds by default.
+	cacheInDelays = 50
+)
 
 // nasShape describes a site. A limit of 0 means none.
 type nasShape struct {
 	backupManagers int
-	mountLimit     int // operations at once of each mount
-	serverLimit    int // operations at once of all mounts together
+	serverLimit    int     // operations at once of all mounts together
+	fromMemory     float64 // see [slowfs.Options.FromMemory]
 }
 
 // nasSite is a slow file server and a grid whose backup managers have mounted it.
 //
-// The server is a FUSE file system that delays every operation, so it needs root. Each backup manager
-// has a mount of its own at the same path, as it would on a machine of its own. The source is the
-// limit, not the CPU, so more readers are faster even on one small machine.
+// The server is a FUSE file system that delays lookups, stats, opening and listings, so it needs root. Each
+// backup manager has a mount of its own at the same path, as it would on a machine of its own. The
+// source is the limit, not the CPU, so more readers are faster even on one small machine.
 type nasSite struct {
 	*bench
 	dir    string
+	server *slowfs.Server
 	mounts []*slowfs.Mount // one for each backup manager
 	grid   *backupGrid
 }
@@ -70,6 +75,7 @@ func (s *nasSite) mountAll(shape nasShape) error {
 		return err
 	}
 
+	s.server = server
 	s.atEnd(server.Close)
 
 	for i := range shape.backupManagers {
@@ -78,7 +84,12 @@ func (s *nasSite) mountAll(shape nasShape) error {
 			return err
 		}
 
-		m, err := server.Mount(s.export(), at, slowfs.Options{Delay: s.nasDelay, Limit: shape.mountLimit})
+		m, err := server.Mount(s.export(), at, slowfs.Options{
+			Delay:        s.nasDelay,
+			Cache:        cacheInDelays * s.nasDelay,
+			OnlyMetadata: true,
+			FromMemory:   shape.fromMemory,
+		})
 		if err != nil {
 			return err
 		}
@@ -129,7 +140,8 @@ type taskOptions struct {
 // nasCost is the cost of one backup. Its CPU time is that of all processes of the grid.
 type nasCost struct {
 	rival.Cost
-	serial float64 // seconds in which one node cuts or joins
+	serial   float64 // seconds in which one node cuts or joins
+	inFlight float64 // operations at the server, on average
 }
 
 // firstBackup measures a backup of a tree into a new repository.
@@ -148,8 +160,13 @@ func (s *nasSite) backUp(ctx context.Context, task string, t nasTree, with taskO
 		return cost, err
 	}
 
+	if err := backoff.Sleep(ctx, cacheInDelays*s.nasDelay); err != nil { // so that the caches are empty
+		return cost, err
+	}
+
+	served, servedErr := s.server.Counters()
 	before, err := s.cpu()
-	if err != nil {
+	if err := errors.Join(err, servedErr); err != nil {
 		return cost, err
 	}
 
@@ -158,8 +175,9 @@ func (s *nasSite) backUp(ctx context.Context, task string, t nasTree, with taskO
 		return cost, err
 	}
 
+	total, totalErr := s.server.Counters()
 	after, err := s.cpu()
-	if err != nil {
+	if err := errors.Join(err, totalErr); err != nil {
 		return cost, err
 	}
 
@@ -170,6 +188,7 @@ func (s *nasSite) backUp(ctx context.Context, task string, t nasTree, with taskO
 	}
 
 	cost.Cost = rival.Cost{CPU: after - before, Wall: backup.FinishedAt.Sub(backup.CreatedAt)}
+	cost.inFlight = float64(total.Total-served.Total) / float64(max(total.Busy-served.Busy, 1))
 	if with.Readers > 1 {
 		cost.serial, err = s.checkDivision(ctx, backup.ID, with.Readers)
 	}

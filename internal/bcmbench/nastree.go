@@ -2,24 +2,34 @@ package main
 
 import (
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strconv"
+	"strings"
 )
 
-const (
-	nasFileSize       = 4096 // on average
-	nasFilesPerFolder = 50
-	foldersPerParent  = 10
-)
+const nasFileSize = 4096 // on average
 
 // layout returns the folder of file i of n.
 type layout func(i, n int) string
 
-// evenFolders puts equally many files into each folder, two levels deep.
-func evenFolders(i, _ int) string {
-	folder := i / nasFilesPerFolder
-	return fmt.Sprintf("p%03d/d%d", folder/foldersPerParent, folder%foldersPerParent)
+// evenFolders puts ten files into each folder, three levels deep.
+func evenFolders(i, _ int) string { return threeLevels(i / 10) }
+
+// smallFolders puts three files into each folder, three levels deep.
+func smallFolders(i, _ int) string { return threeLevels(i / 3) }
+
+func threeLevels(folder int) string {
+	return fmt.Sprintf("p%03d/d%d/e%d", folder/100, folder/10%10, folder%10)
+}
+
+// deepFolders puts three files into each folder of a tree in which each folder has two more. That makes twelve
+// levels for 15,000 files.
+func deepFolders(i, _ int) string {
+	path := strconv.FormatInt(int64(i/3+1), 2)[1:] // one digit for each level
+	return filepath.Join(strings.Split("."+path, "")...)
 }
 
 // flatFolder puts all files into the top folder.
@@ -35,8 +45,8 @@ func unevenFolders(i, n int) string {
 
 // nasTree is a folder of the file server with small files of random content.
 type nasTree struct {
-	path         string // on the backup managers
-	files, bytes int64
+	path                  string // on the backup managers
+	files, folders, bytes int64
 }
 
 // addTree creates a tree on the file server. Equal arguments produce equal trees.
@@ -60,5 +70,12 @@ func (s *nasSite) addTree(name string, files int, folderOf layout) (nasTree, err
 		t.bytes += int64(len(data))
 	}
 
-	return t, nil
+	err := filepath.WalkDir(filepath.Join(s.export(), name), func(_ string, e fs.DirEntry, err error) error {
+		if err == nil && e.IsDir() {
+			t.folders++
+		}
+		return err
+	})
+
+	return t, err
 }

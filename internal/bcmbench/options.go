@@ -46,7 +46,7 @@ func parseOptions(args []string) (o options, err error) {
 	f.StringVar(&o.nginx, "nginx", "nginx", "nginx binary to compare the proxy with")
 	f.DurationVar(&o.roundLength, "length", 3*time.Second, "length of one round")
 	f.DurationVar(&o.simulatedTime, "backup-time", 40*time.Second, "length of a backup on a simulated node")
-	f.DurationVar(&o.nasDelay, "nas-delay", 15*time.Millisecond, "delay of each operation in the parts nas-*")
+	f.DurationVar(&o.nasDelay, "nas-delay", 60*time.Millisecond, "delay of each operation in the parts nas-*")
 
 	counts := []struct {
 		value           *int
@@ -68,7 +68,7 @@ func parseOptions(args []string) (o options, err error) {
 		{&o.repositories, "repositories", 100, 1, "repositories to browse in the part memory"},
 		{&o.servers, "servers", 50, 2, "simulated SEP sesam servers in the part servers"},
 		{&o.users, "users", 1000, 1, "users to synchronise to a new server"},
-		{&o.nasFiles, "nas-files", 6000, 30, "files of a first backup by several readers in the parts nas-*"},
+		{&o.nasFiles, "nas-files", 15000, 30, "files of a first backup by several readers in the parts nas-*"},
 		{&o.readers, "readers", 8, 2, "most readers in the parts nas-*"},
 	}
 	for _, c := range counts {

@@ -62,10 +62,17 @@ var tinyParts = map[string]struct {
 		want:      []string{"first backup, bcm on S3", "verify, bcm on S3", "requests"},
 		wantRival: map[string]string{"restic": "time, bcm / restic on S3", "kopia": "time, bcm / kopia on S3"},
 	},
+	"dumps": {
+		want:      []string{"shop.sql, first backup", "stored after the change"},
+		wantRival: map[string]string{"restic": "the same in restic"},
+	},
 	"nas-readers": {
 		want: []string{"first backup, 2 readers", "nothing changed, 2 readers", "cutting and joining"},
-		long: "it makes ten backups",
+		long: "it makes four backups",
 	},
+	"nas-small": {want: []string{"first backup, 2 readers"}, long: "it makes four backups"},
+	"nas-deep":  {want: []string{"first backup, 2 readers"}, long: "it makes four backups"},
+	"nas-mixed": {want: []string{"share of the possible speed"}, long: "it makes four backups"},
 	"nas-busy": {
 		want: []string{"busy server, readers: 2", "compared with fewer"},
 	},

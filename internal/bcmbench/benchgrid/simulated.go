@@ -198,7 +198,10 @@ type Run struct {
 	CreatedAt  time.Time `json:"created_at"`
 	StartedAt  time.Time `json:"started_at"`
 	FinishedAt time.Time `json:"finished_at"`
-	Stats      struct{ Files, Bytes, Warnings int64 }
+	Stats      struct {
+		Files, Bytes, Warnings int64
+		NewBytes               int64 `json:"new_bytes"`
+	}
 }
 
 // AwaitBackups waits until n backups have succeeded, and returns them.
