@@ -87,10 +87,11 @@ func (b Bucket) CheckOptions() check.Options {
 
 // ClientConfig reads the files of the keys and the CA, and returns the configuration of the bucket's client.
 func (b Bucket) ClientConfig() (s3.Config, error) {
+	var keys s3.Keys
 	var keyErr error
 	source := b.keySource()
 	if !b.MachineRole { // its service may answer later
-		_, keyErr = source(false)
+		keys, keyErr = source(false)
 	}
 
 	ca, caErr := readCA("storage.bucket.ca_file", b.CAFile)
@@ -101,6 +102,8 @@ func (b Bucket) ClientConfig() (s3.Config, error) {
 		Prefix:       b.Prefix,
 		Region:       b.Region,
 		VirtualHost:  b.VirtualHost,
+		AccessKey:    keys.Access, // in case the file can't be read again
+		SecretKey:    keys.Secret,
 		KeySource:    source,
 		Encryption:   b.Encryption,
 		KMSKey:       b.KMSKey,

@@ -219,7 +219,10 @@ func (d *dirNode) statRemote(name string, st *unix.Stat_t) error {
 	}
 
 	if mayBeOutdated {
-		flags |= unix.AT_STATX_FORCE_SYNC
+		err := unix.Fstatat(fd, name, st, flags|unix.AT_STATX_FORCE_SYNC)
+		if !errors.Is(err, unix.EINVAL) { // kernels before 4.11 don't know the flag
+			return err
+		}
 	}
 
 	return unix.Fstatat(fd, name, st, flags)

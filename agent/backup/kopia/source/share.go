@@ -119,6 +119,13 @@ func isAsBefore(fd int, before *unix.Stat_t, askServer bool) (bool, error) {
 
 	var now unix.Statx_t // without the access time, for which FUSE would ask the server after each read
 	err := unix.Statx(fd, "", flags, unix.STATX_SIZE|unix.STATX_CTIME|unix.STATX_MTIME, &now)
+	if errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) { // an old kernel, or a container that forbids it
+		var st unix.Stat_t
+		err = unix.Fstat(fd, &st)
+
+		return st.Ctim == before.Ctim && st.Mtim == before.Mtim && st.Size == before.Size, err
+	}
+
 	same := func(a unix.StatxTimestamp, b unix.Timespec) bool { return a.Sec == b.Sec && int64(a.Nsec) == b.Nsec }
 
 	return same(now.Ctime, before.Ctim) && same(now.Mtime, before.Mtim) && int64(now.Size) == before.Size, err
