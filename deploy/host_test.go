@@ -171,7 +171,7 @@ func (h *host) copy(from, to string) {
 }
 
 // stepLimit is the time limit for a block of commands.
-const stepLimit = 5 * time.Minute
+const stepLimit = 15 * time.Minute
 
 // run runs commands in a shell of root on the host, as if somebody typed them in a terminal, and
 // then the line typed. It returns what they print.

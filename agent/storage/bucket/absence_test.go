@@ -227,7 +227,7 @@ func TestBucketThatWasGoneIsCompared(t *testing.T) {
 }
 
 func TestRefusalInARebuildGivesNoShortList(t *testing.T) {
-	for code, status := range map[string]int{"RequestRateLimitExceeded": 403, "NoSuchKey": 404} {
+	for code, status := range map[string]int{"AccessDenied": 403, "NoSuchKey": 404} {
 		t.Run(code, func(t *testing.T) {
 			n := newNode(t, s3server.Locking).start()
 			n.put("p1", []byte("data"))
