@@ -72,7 +72,7 @@ var tinyParts = map[string]struct {
 	},
 	"nas-small": {want: []string{"first backup, 2 readers"}, long: "it makes four backups"},
 	"nas-deep":  {want: []string{"first backup, 2 readers"}, long: "it makes four backups"},
-	"nas-mixed": {want: []string{"share of the possible speed"}, long: "it makes four backups"},
+	"nas-mixed": {want: []string{"first backup, 2 readers"}, long: "it makes four backups"},
 	"nas-busy": {
 		want: []string{"busy server, readers: 2", "compared with fewer"},
 	},
