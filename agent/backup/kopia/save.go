@@ -43,7 +43,7 @@ func (b *backupRun) previousRoots(stored []*snapshot.Manifest) []*tree.Entry {
 }
 
 // save saves the manifest and deletes those that it replaces: earlier incomplete ones, and
-// those of earlier attempts of the run.
+// those of earlier attempts of the run since the last recovery.
 func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, manifest *snapshot.Manifest) error {
 	if err := w.Refresh(ctx); err != nil {
 		return provider.ClassifyRead(err)
@@ -62,7 +62,10 @@ func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, manifest 
 
 	b.evidence.complete = backup.SnapshotID(manifest.ID)
 	for _, m := range stored {
-		if m.IncompleteReason != "" || b.isOwnSnapshot(m) {
+		// A recovered cluster repeats the runs that its state shows as unfinished. The result from before the
+		// recovery may be the last one with the lost data.
+		isReplaced := b.isOwnSnapshot(m) && manifests.Fence(m).Epoch == b.opt.Fence.Epoch
+		if m.IncompleteReason != "" || isReplaced {
 			if err := w.DeleteManifest(ctx, m.ID); err != nil {
 				return provider.ClassifyRead(err)
 			}
