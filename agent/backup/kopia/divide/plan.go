@@ -221,7 +221,7 @@ func (c *Coordinator) cutBySnapshot(ctx context.Context) ([]cut.Piece, cut.Size)
 
 // cutByListing cuts the source by a short listing, and makes the proof.
 func (c *Coordinator) cutByListing(ctx context.Context) ([]cut.Piece, cut.Size) {
-	survey := c.survey(ctx, cut.Range{}, c.inspector.Lister())
+	survey := runSurvey(ctx, c.inspector, cut.Range{}, c.inspector.Lister())
 	n := c.proofSize(survey.Tree(0, true).Files)
 
 	var fileBytes int64
@@ -232,8 +232,10 @@ func (c *Coordinator) cutByListing(ctx context.Context) ([]cut.Piece, cut.Size) 
 	return pieces, root.Size
 }
 
-func (c *Coordinator) survey(ctx context.Context, r cut.Range, list func(string, func(string, bool) bool)) *cut.Survey {
-	s := &cut.Survey{Range: r, List: list, Each: c.inspector.InParallel}
+func runSurvey(
+	ctx context.Context, inspector *source.Inspector, r cut.Range, list func(string, func(string, bool) bool),
+) *cut.Survey {
+	s := &cut.Survey{Range: r, List: list, Each: inspector.InParallel}
 	s.Run(ctx)
 
 	return s
@@ -241,9 +243,7 @@ func (c *Coordinator) survey(ctx context.Context, r cut.Range, list func(string,
 
 // Estimate returns the size of a source according to a short listing.
 func Estimate(ctx context.Context, inspector *source.Inspector) cut.Size {
-	s := &cut.Survey{List: inspector.Lister(), Each: inspector.InParallel}
-	s.Run(ctx)
-
+	s := runSurvey(ctx, inspector, cut.Range{}, inspector.Lister())
 	_, fileBytes := inspector.Prove(s.Sample(3*sizeSample), 0)
 	return s.Tree(fileBytes, true).Size
 }

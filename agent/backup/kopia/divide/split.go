@@ -111,7 +111,7 @@ func (c *Coordinator) split(ctx context.Context, p *part) {
 	finished := c.finishedBy(ctx, base)
 	list := c.inspector.Lister()
 
-	survey := c.survey(ctx, within, func(folder string, found func(string, bool) bool) {
+	survey := runSurvey(ctx, c.inspector, within, func(folder string, found func(string, bool) bool) {
 		findFinished := finished.open(ctx, folder)
 		list(folder, func(name string, isFolder bool) bool {
 			return (findFinished != nil && findFinished(name) != nil) || found(name, isFolder)

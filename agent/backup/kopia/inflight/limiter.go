@@ -126,10 +126,14 @@ func (l *Limiter) startWaiting() {
 
 // Observe records the latency of an operation that transfers no file content, and has just ended.
 func (l *Limiter) Observe(latency time.Duration) {
+	if latency < cacheLatency {
+		return
+	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if latency < cacheLatency || latency > time.Since(l.reducedAt) {
+	if latency > time.Since(l.reducedAt) {
 		return
 	}
 

@@ -137,7 +137,7 @@ func kindOfAnswer(answer *Error) error {
 	namesRegion := answer.Region != "" || strings.Contains(answer.Message, "region")
 
 	switch {
-	case answer.Status == http.StatusTooManyRequests || slices.Contains(slowDownCodes, answer.Code):
+	case isThrottled(answer):
 		return ErrThrottled
 	case isSlowDown(answer) || slices.Contains(checksumCodes, answer.Code):
 		return ErrUnavailable
@@ -185,8 +185,11 @@ func kindOfStatus(status int, fromS3 bool) error {
 }
 
 func isSlowDown(answer *Error) bool {
-	return answer.Status == http.StatusServiceUnavailable || answer.Status == http.StatusTooManyRequests ||
-		slices.Contains(slowDownCodes, answer.Code)
+	return answer.Status == http.StatusServiceUnavailable || isThrottled(answer)
+}
+
+func isThrottled(answer *Error) bool {
+	return answer.Status == http.StatusTooManyRequests || slices.Contains(slowDownCodes, answer.Code)
 }
 
 // kindOfFailure classifies an attempt that got no answer.
