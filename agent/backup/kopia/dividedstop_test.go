@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -167,7 +168,18 @@ func TestMovesBetweenParts(t *testing.T) {
 		"file to the top":  {"d3/deep/file", "a"},
 	}
 
-	d := newDividedEnv(t, 2, Options{ctimeResolution: 10 * time.Millisecond})
+	for _, scan := range []string{"own node", "readers", "readers that fail"} {
+		t.Run("scan by "+scan, func(t *testing.T) { testMoves(t, moves, scan) })
+	}
+}
+
+func testMoves(t *testing.T, moves map[string][2]string, scan string) {
+	opt := Options{ctimeResolution: 10 * time.Millisecond}
+	if scan != "own node" {
+		opt.Division.PartCost = 60
+	}
+
+	d := newDividedEnv(t, 2, opt)
 	for name, move := range moves {
 		dir := gridOfFiles(t, 4, 5)
 		writeFiles(t, dir, map[string]string{"d3/deep/file": "moving", "d0/deep/old": "old"})
@@ -175,10 +187,13 @@ func TestMovesBetweenParts(t *testing.T) {
 
 		moved := make(chan struct{})
 		d.read = func(ctx context.Context, node string, p backup.Part) (backup.PartResult, error) {
-			if strings.HasPrefix(p.Name, "up to") {
+			switch {
+			case isScan(p) && scan == "readers that fail":
+				return backup.PartResult{Number: p.Number}, errors.New("failed")
+			case strings.HasPrefix(p.Name, "up to"):
 				defer close(moved)
 				defer os.Rename(dir+"/"+move[0], dir+"/"+move[1])
-			} else {
+			default:
 				<-moved
 			}
 
@@ -186,10 +201,14 @@ func TestMovesBetweenParts(t *testing.T) {
 		}
 
 		snap := d.divided()
+		wantEqual(t, "a scan by readers", slices.ContainsFunc(d.parts.Added(), isScan), scan != "own node")
+		wantEqual(t, "failures of parts", d.failures() != "", scan == "readers that fail")
 		d.wantAsUndivided(snap)
 		d.wantRefused()
 	}
 }
+
+func isScan(p backup.Part) bool { return strings.HasPrefix(p.Name, "search for moved files") }
 
 // logHook calls a function for each line of a log.
 type logHook func(line string)

@@ -119,7 +119,11 @@ func (b *backupRun) readPart(ctx context.Context, part backup.Part) (result back
 		}
 
 		b.useSource(src)
-		if report, err = p.store(ctx, w); err != nil {
+		work := p.store
+		if p.spec.Search != "" {
+			work = p.scan
+		}
+		if report, err = work(ctx, w); err != nil {
 			return err
 		}
 
@@ -151,6 +155,12 @@ func (p *partRun) openSource(ctx context.Context) (*source.Source, error) {
 	}
 
 	return src, nil
+}
+
+// scan looks for changed folders.
+func (p *partRun) scan(ctx context.Context, w repo.DirectRepositoryWriter) (*divide.Report, error) {
+	report, err := p.spec.RunScan(ctx, p.src.Inspector(), w)
+	return report, cmp.Or(p.spec.Check(p.src.Inspector()), err)
 }
 
 // store reads the part and saves its snapshot.

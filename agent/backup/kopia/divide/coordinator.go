@@ -29,7 +29,8 @@ const (
 type Coordinator struct {
 	Config
 	inspector *source.Inspector
-	spec      Spec // the fields that all parts have in common
+	spec      Spec            // the fields that all parts have in common
+	stop      <-chan struct{} // closed when the backup has to stop
 
 	mu    sync.Mutex
 	parts []*part // by number, from 1; appended under mu
@@ -45,6 +46,7 @@ type Coordinator struct {
 	firstParts map[string]int // by reader: the number of the first part that it has ended
 	firstWave  int            // at most this many parts began at once, one on each reader; see noteReader
 	mounts     []string       // the coordinator's mount points when the backup began
+	partsLost  bool           // the cluster has failed to run the parts
 }
 
 // part is a part with what the coordinator knows about it.
@@ -98,6 +100,8 @@ type outcome struct {
 // waits for them for at most grace, and returns [backup.ErrCanceled]. If the cluster fails to run the parts,
 // Run returns nil, and the join reads what is missing.
 func (c *Coordinator) Run(ctx context.Context, stop <-chan struct{}, grace time.Duration) error {
+	c.stop = stop
+
 	ctx, cancel := context.WithCancel(ctx)
 	w := &waiter{outcomes: make(chan outcome, fsm.MaxParts)}
 	defer w.running.Wait()
@@ -116,6 +120,7 @@ func (c *Coordinator) Run(ctx context.Context, stop <-chan struct{}, grace time.
 		return err
 	}
 
+	c.partsLost = true
 	c.notes = append(c.notes, fmt.Sprintf("the remaining parts were lost, so this node read them: %v", err))
 	return nil
 }
@@ -225,6 +230,9 @@ func (c *Coordinator) handle(ctx context.Context, p *part) {
 	p.ended = true
 	c.totals.NewBytes += p.result.NewBytes
 
+	if p.spec.Search != "" {
+		return
+	}
 	if p.report != nil {
 		c.noteReader(p)
 	}

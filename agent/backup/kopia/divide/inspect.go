@@ -29,7 +29,7 @@ func (c *Coordinator) inspect(ctx context.Context, p *part) {
 	}
 
 	p.report = report
-	if p.file != nil {
+	if p.file != nil || p.spec.Search != "" {
 		return
 	}
 

@@ -4,12 +4,12 @@ import (
 	"context"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/snapshot"
 	"golang.org/x/sys/unix"
 
 	"bcm/agent/backup/kopia/cut"
@@ -49,7 +49,7 @@ func (j *Join) FindMoved(ctx context.Context, root *tree.Entry) (folder string, 
 		s.read = append(s.read, r.Folders...)
 	}
 
-	s.run(ctx, root)
+	s.run(ctx, root, c.scan(ctx, root))
 	if s.lacksTimes && !slices.Contains(j.Notes, noCreationTimes) {
 		j.Notes = append(j.Notes, noCreationTimes)
 	}
@@ -79,7 +79,6 @@ type search struct {
 	repo      repo.Repository
 	began     time.Time
 	since     time.Time // see Spec.Since
-	skipped   []string  // folders whose content was left out, sorted
 
 	mu         sync.Mutex
 	read       []uint64 // the IDs of all files and folders that were read
@@ -91,28 +90,28 @@ type search struct {
 
 // folder is a folder of the snapshot.
 type folder struct {
-	path   string
-	entry  *tree.Entry
-	device uint64 // the parent's device, until visit has looked up the folder's own
+	path  string
+	entry *tree.Entry // nil if it can't be read
 }
 
-func (s *search) run(ctx context.Context, root *tree.Entry) {
+// run looks at the entries of the changed folders.
+func (s *search) run(ctx context.Context, root *tree.Entry, scan Scan) {
+	var skipped []string // folders whose content was left out, sorted
 	r, err := tree.ReadRoot(ctx, s.repo, root)
 	if err == nil && r.Coverage != nil {
-		s.skipped = r.Coverage.Skipped
+		skipped = r.Coverage.Skipped
 	}
 
-	waiting := []folder{{".", root, s.inspector.Paths[0].Device}}
-	for len(waiting) > 0 && ctx.Err() == nil {
-		rest := max(len(waiting)-searchBatch, 0)
-		batch := slices.Clone(waiting[rest:])
-		below := make([][]folder, len(batch))
-
-		s.inspector.InParallel(len(batch), func(i int) { below[i] = s.visit(ctx, batch[i]) })
-		waiting = append(waiting[:rest], slices.Concat(below...)...)
+	for _, at := range scan.Changed {
+		_, isSkipped := slices.BinarySearch(skipped, at)
+		if !isSkipped || at == "." {
+			s.changed = append(s.changed, folder{at, s.lookup(ctx, root, at)})
+		}
 	}
 
+	s.read = append(s.read, scan.Files...)
 	slices.Sort(s.read)
+
 	list := s.inspector.Lister()
 	s.inspector.InParallel(len(s.changed), func(i int) {
 		var names []string
@@ -128,37 +127,16 @@ func (s *search) run(ctx context.Context, root *tree.Entry) {
 	})
 }
 
-// visit records the files of a folder and whether it has changed. It returns the subfolders.
-func (s *search) visit(ctx context.Context, f folder) (below []folder) {
-	st, err := s.inspector.Stat(f.path, 0)
-	if err == nil {
-		f.device = unix.Mkdev(st.Dev_major, st.Dev_minor)
-	}
-
-	var read []uint64
-	first := fileID(s.inspector, f.device, 0)
-	for e, err := range tree.Entries(ctx, s.repo, f.entry) {
-		switch {
-		case err != nil: // the files of the folder count as unread
-		case e.Type == snapshot.EntryTypeDirectory:
-			below = append(below, folder{cut.Join(f.path, e.Name), e, f.device})
-		case e.Attributes.Inode != 0:
-			read = append(read, first+e.Attributes.Inode)
+// lookup returns the entry at a path below a folder. After an error it returns nil, and the entry counts as
+// unread.
+func (s *search) lookup(ctx context.Context, e *tree.Entry, at string) *tree.Entry {
+	for name := range strings.SplitSeq(at, "/") {
+		if e != nil && name != "." {
+			e, _ = tree.Lookup(ctx, s.repo, e, name)
 		}
 	}
 
-	_, skipped := slices.BinarySearch(s.skipped, f.path)
-	changed := err == nil && source.IsSince(source.Nanoseconds(st.Ctime), s.since)
-
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	s.read = append(s.read, read...)
-	if changed && (!skipped || f.path == ".") {
-		s.changed = append(s.changed, f)
-	}
-
-	return below
+	return e
 }
 
 // checkNames looks for entries of a changed folder that were elsewhere when the backup began.
@@ -195,7 +173,7 @@ func (s *search) classify(ctx context.Context, f folder, name string, st *unix.S
 		return false, false
 	}
 
-	stored, _ := tree.Lookup(ctx, s.repo, f.entry, name) // after an error, the entry counts as unread
+	stored := s.lookup(ctx, f.entry, name)
 	if isFolder {
 		return !read, stored == nil
 	}

@@ -26,7 +26,7 @@ import (
 // version is the version of specs and reports. Increase it when nodes of different versions would
 // misunderstand each other, or would store the same file differently. The encoded names of their
 // fields must not change.
-const version = 1
+const version = 2
 
 // Spec tells a reader what to read.
 type Spec struct {
@@ -41,6 +41,9 @@ type Spec struct {
 	HugeBytes int64         // the size from which a file is left to parts of its own; 0 for never
 
 	File *source.FileRange // if set, the part reads these bytes of a huge file instead of Range
+
+	// If set, the part stores nothing. It looks for changed folders in Range of the tree with this root.
+	Search string
 }
 
 func (s *Spec) since() time.Time { return time.Unix(0, s.Since) }
@@ -68,6 +71,7 @@ type Report struct {
 	SawChange   bool                `cbor:"Active"` // a folder has changed since the backup began
 
 	Range source.StoredRange // of a part with Spec.File
+	Scan  Scan               // of a part with Spec.Search
 }
 
 // envelope is the data of a part's result.

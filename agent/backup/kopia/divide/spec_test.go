@@ -30,7 +30,7 @@ func TestEncodedNamesStay(t *testing.T) {
 		value any
 		want  string
 	}{
-		{value: Spec{}, want: "Bases File HugeBytes Proof Range Repair Roots Since Version"},
+		{value: Spec{}, want: "Bases File HugeBytes Proof Range Repair Roots Search Since Version"},
 		{value: cut.Range{}, want: "From To"},
 		{value: source.IdentityProof{}, want: "FileSystem Marks Tops User"},
 		{value: source.EntryState{FileSystem: "nfs", Share: "nas:/"}, want: "Changed FileSystem Inode Path Share"},
@@ -40,7 +40,7 @@ func TestEncodedNamesStay(t *testing.T) {
 		{value: source.StoredRange{}, want: "Changed Object Recent"},
 		{
 			value: Report{},
-			want: "Active Denied Files Findings Folders Huge MountPoints Mounts Newest Range Repaired Snapshot " +
+			want: "Active Denied Files Findings Folders Huge MountPoints Mounts Newest Range Repaired Scan Snapshot " +
 				"Stopped Stored Took Tops Unchanged Warnings",
 		},
 	}
