@@ -209,6 +209,10 @@ type KnownBackup struct {
 	State    BackupState `cbor:"state"`
 	Snapshot string      `cbor:"snapshot,omitempty"` // if it is missing, the prune deletes nothing
 
+	// Only if it is erased: the recovery epoch of its last attempt. A run with the same id in another epoch
+	// is one that the state has forgotten.
+	Epoch uint64 `cbor:"epoch,omitempty"`
+
 	// Only if it is resumable: the names under which the next backup looks for its snapshots.
 	Client string `cbor:"client,omitempty"`
 	Task   string `cbor:"task,omitempty"`

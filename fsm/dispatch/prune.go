@@ -102,7 +102,7 @@ func describeForPrune(v *fsm.View, b *fsm.Backup, history taskHistory, now table
 	case b.Status == fsm.Deleted:
 		// A restored state may call a backup failed that has succeeded. Its snapshot has to stay.
 		if hasResult(b) {
-			known.State = fsm.ErasedBackup
+			known.State, known.Epoch = fsm.ErasedBackup, b.Fence.Epoch
 		}
 	case b.Snapshot != "":
 		// If the first volume gets a lost snapshot back, its packs must still be in the others.

@@ -149,7 +149,8 @@ func obsoleteSnapshots(all []*snapshot.Manifest, known []fsm.KnownBackup) (obsol
 		b := byID[s.Run]
 		renamed := b.State == fsm.ResumableBackup && (s.Client != b.Client || s.Task != b.Task)
 		abandoned := s.Incomplete && (b.State == fsm.EndedBackup || renamed)
-		if (b.State == fsm.ErasedBackup || abandoned) && !expected[string(s.ID)] {
+		erased := b.State == fsm.ErasedBackup && (s.Incomplete || manifests.Fence(m).Epoch == b.Epoch)
+		if (erased || abandoned) && !expected[string(s.ID)] {
 			obsolete = append(obsolete, m)
 		}
 	}

@@ -68,6 +68,7 @@ func TestPruneForgetsOnlyWhatTheClusterKnowsToBeUnneeded(t *testing.T) {
 	p.partOfRun("ended", large)
 	p.partOfRun("renamed", large)
 	p.backupOfRun("deleted", large)
+	p.backupOfRun("deleted after a recovery", small)
 	p.backupOfRun("unknown", small)
 	p.backupOfRun("failed after saving", small)
 	good := p.backupOfRun("wrong tag", small)
@@ -82,6 +83,7 @@ func TestPruneForgetsOnlyWhatTheClusterKnowsToBeUnneeded(t *testing.T) {
 	known := []fsm.KnownBackup{
 		{ID: "deleted", State: fsm.ErasedBackup},
 		{ID: "deleted, clock ahead", State: fsm.ErasedBackup},
+		{ID: "deleted after a recovery", State: fsm.ErasedBackup, Epoch: 2},
 		{ID: "ended", State: fsm.EndedBackup},
 		{ID: "ended, clock ahead", State: fsm.EndedBackup},
 		{ID: "failed after saving", State: fsm.EndedBackup},
@@ -99,7 +101,10 @@ func TestPruneForgetsOnlyWhatTheClusterKnowsToBeUnneeded(t *testing.T) {
 	}
 
 	p.pruneDaily(known...)
-	kept := []string{"failed after saving", "resumable", "unfinished", "unknown", "unknown part", "wrong tag"}
+	kept := []string{
+		"deleted after a recovery", "failed after saving", "resumable", "unfinished", "unknown", "unknown part",
+		"wrong tag",
+	}
 	if got := p.withoutCache().runsWithSnapshots(); !slices.Equal(got, kept) {
 		t.Errorf("got the snapshots of %q, want %q", got, kept)
 	}
