@@ -29,6 +29,8 @@ var (
 	ErrWithdrawn = errors.New("the order was withdrawn")
 	// ErrStalled means that the run makes no progress here, and another node should try.
 	ErrStalled = fsm.WithCause(fsm.CauseStall, errors.New(fsm.StalledReason))
+	// ErrTryAgain means that the attempt could not do its work, but a later one may.
+	ErrTryAgain = errors.New("it could not run")
 	// ErrStopping means that the agent is shutting down.
 	ErrStopping = fsm.WithCause(fsm.CauseShutdown, errors.New(fsm.AgentStopped))
 )

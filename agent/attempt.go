@@ -166,7 +166,7 @@ func finalRecord(cause error, out fsm.Outcome, err error) record {
 	}
 
 	switch {
-	case errors.Is(err, errAgentEnded), errors.Is(err, ErrStalled):
+	case errors.Is(err, errAgentEnded), errors.Is(err, ErrStalled), errors.Is(err, ErrTryAgain):
 		return record{Event: eventInterrupted, Reason: err.Error(), Cause: fsm.CauseOf(err)}
 	case errors.Is(cause, ErrStopping), errors.Is(cause, ErrWithdrawn), errors.Is(cause, errStorageMoved):
 		return record{Event: eventInterrupted, Reason: cause.Error(), Cause: fsm.CauseOf(cause)}

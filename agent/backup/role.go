@@ -112,6 +112,14 @@ func (r *Role) DoLinked(
 	}
 
 	out, err := execute(ctx, repo, o, func(e Event) { progress(progressOf(e)) })
+
+	// A storage refuses all nodes while the clocks jump. That says nothing about the backups, and the next
+	// regular check may be weeks away.
+	isCheck := o.Kind == fsm.DrillOrder || o.Kind == fsm.VerifyOrder
+	if isCheck && errors.Is(err, ErrForbidden) {
+		err = fmt.Errorf("%w: %w", agent.ErrTryAgain, err)
+	}
+
 	return out, WithNodeName(err, r.node)
 }
 

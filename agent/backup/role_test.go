@@ -285,6 +285,18 @@ func TestStorageLearnsOfOrderLate(t *testing.T) {
 	}
 }
 
+func TestRefusedChecksAreTriedAgain(t *testing.T) {
+	r := newTestEnv(t)
+	r.Allow("n1", "ns", 0)
+
+	for kind, want := range map[fsm.OrderKind]bool{fsm.VerifyOrder: true, fsm.PruneOrder: false} {
+		_, err := r.role.Do(t.Context(), r.order(kind, "job"), func(fsm.Progress) {})
+		if !errors.Is(err, backup.ErrForbidden) || errors.Is(err, agent.ErrTryAgain) != want {
+			t.Errorf("%s: got %v, want a refusal that is tried again: %v", kind, err, want)
+		}
+	}
+}
+
 func TestStorageIdentityIsChecked(t *testing.T) {
 	r := newTestEnv(t)
 	o := r.backupOf("b1", tree(t))

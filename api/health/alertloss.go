@@ -94,7 +94,7 @@ func (a *collector) checkDamagedBackups(last LastResults) {
 				fsm.Plural(len(damaged), "backup"), joinNames(a.clientsOf(r))),
 			cause: fmt.Sprintf("Verification %s found damaged data at %s, for example in %s",
 				j.ID, a.formatTime(j.FinishedAt), damaged[0].ID),
-			nextStep: "Keep them, because another copy or a new backup may repair them. Run new backups",
+			nextStep: "Delete them only if neither another copy nor a new backup repairs them. Run new backups",
 		}
 
 		a.adviseRepair(&p, r)
