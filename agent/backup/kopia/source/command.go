@@ -65,7 +65,13 @@ type command struct {
 	kill   func()
 	ended  bool
 	result error
+
+	readAt       time.Time     // the end of the last read
+	longestPause time.Duration // between two reads
 }
+
+// notablePause is the time without a read after which a program or its server may give up.
+const notablePause = 20 * time.Second
 
 // startCommand starts the command of a source. When it has exited, log is called with the lines
 // from its standard error.
@@ -112,6 +118,7 @@ func startCommand(
 		stderr: stderr,
 		log:    log,
 		kill:   kill,
+		readAt: time.Now(),
 	}
 
 	go func() { _ = c.exit() }() // wait gets the same result
@@ -129,7 +136,10 @@ func newCommand(ctx context.Context, s fsm.Source, runner backup.Runner) (*backu
 // Read reads the output of the command. If the command failed, Read returns that error at the
 // end.
 func (c *command) Read(p []byte) (int, error) {
+	c.longestPause = max(c.longestPause, time.Since(c.readAt))
 	n, err := c.out.Read(p)
+	c.readAt = time.Now()
+
 	if errors.Is(err, io.EOF) {
 		if failure := c.wait(); failure != nil {
 			return n, failure
@@ -160,6 +170,10 @@ func (c *command) wait() error {
 		text := strings.TrimSpace(c.stderr.String())
 		if text != "" {
 			text = ": " + text
+		}
+		if c.longestPause >= notablePause {
+			text += fmt.Sprintf("; its output was not read for %v, because the upload was slow: "+
+				"raise the time limits of the program and its server", c.longestPause.Round(time.Second))
 		}
 
 		c.result = fmt.Errorf("%w: command %s: %w%s", backup.ErrSource, c.cmd.Name, err, text)
