@@ -107,6 +107,9 @@ func (c *checker) checkClock() {
 func (c *checker) listLeftovers(ctx context.Context) {
 	versioned := c.client.WithCapabilities(fsm.BucketCapabilities{Versions: true})
 	versions, err := firstEntries(versioned.ListVersions(ctx, Folder))
+	if errors.Is(err, s3.ErrUnsupported) { // one such answer may have come from a proxy
+		versions, err = firstEntries(versioned.ListVersions(ctx, Folder))
+	}
 
 	switch {
 	case errors.Is(err, s3.ErrUnsupported) && !c.result.Capabilities.Versions:

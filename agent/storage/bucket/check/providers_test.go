@@ -52,6 +52,25 @@ func TestR2(t *testing.T) {
 	}
 }
 
+func TestOneRefusedListingHidesNoVersions(t *testing.T) {
+	t.Parallel()
+
+	var listings atomic.Int32
+
+	proxy := s3server.NewBucket(t, s3server.Versioned).Proxy(t)
+	proxy.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		refused := r.URL.Query().Has("versions") && listings.Add(1) == 1
+		if refused {
+			s3server.WriteError(w, http.StatusNotImplemented, "NotImplemented", "not implemented")
+		}
+		return refused
+	})
+
+	if got := check.Run(t.Context(), proxy.Bucket.Client(t, "bcm"), unlocked).Capabilities; !got.Versions {
+		t.Errorf("got %+v, want versions", got)
+	}
+}
+
 // refuseUploads returns a client whose uploads get an error while refusals is positive.
 func refuseUploads(t *testing.T, refusals int32, minSize int64, status int, code, message string) *s3.Client {
 	var count atomic.Int32
