@@ -47,6 +47,11 @@ func TestFindings(t *testing.T) {
 	}
 }
 
+func TestTroubleWithShares(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+	soak(t, "-steps", "swap-folders:1 new-inodes:2 same-times:3 share-fails:4 backup:5 change:6 days:0 heal:0")
+}
+
 func TestShrink(t *testing.T) {
 	steps := simulation.Plan(1, 3)
 	needed := []simulation.Step{steps[3], steps[40], steps[41], steps[len(steps)-1]}

@@ -41,6 +41,7 @@ var faults = map[string]cause{
 	"server":      disturbServer,
 	"share-hangs": onShare(world.Hang),
 	"share-gone":  onShare(world.Unmount),
+	"share-fails": onShare(world.FailNowAndThen),
 
 	"blob-missing":  damageBlob(func([]byte) []byte { return nil }),
 	"blob-changed":  damageBlob(flipBit),

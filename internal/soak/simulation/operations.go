@@ -37,6 +37,9 @@ var operations = map[string]action{
 	"users":        changeUser,
 	"advice":       func(s *Simulation, _ *rand.Rand) error { return s.followAdvice(false) },
 	"state-copies": copyState,
+	"swap-folders": onSource((*source).swapFolders),
+	"new-inodes":   onSource((*source).renumber),
+	"same-times":   onSource((*source).changeUnnoticeably),
 }
 
 var (
@@ -81,6 +84,26 @@ func withBackup(do func(*Simulation, *rand.Rand, *backup) error) action {
 
 func (s *Simulation) pickSource(r *rand.Rand) *source {
 	return s.sources[pick(r, slices.Sorted(maps.Keys(s.sources)))]
+}
+
+// onSource returns an action that changes a source between two backups.
+func onSource(do func(*source, *rand.Rand) error) action {
+	return func(s *Simulation, r *rand.Rand) error {
+		s.settle()
+
+		runs, err := s.unfinished()
+		if err != nil || slices.ContainsFunc(runs, func(r shownRun) bool { return r.Kind == "" }) {
+			return errors.Join(err, errors.New("a running backup may see half of the change"))
+		}
+
+		// After this look, the model accepts only the new version in a backup.
+		err = errors.Join(do(s.pickSource(r), r), s.observe())
+		if err != nil || len(s.faults) > 0 {
+			return err
+		}
+
+		return s.backUpAll()
+	}
 }
 
 func passDays(s *Simulation, r *rand.Rand) error {

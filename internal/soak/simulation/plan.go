@@ -1,6 +1,8 @@
 package simulation
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -65,8 +67,8 @@ func Plan(seed uint64, rounds int) (steps []Step) {
 		urn = append(urn, slices.Repeat([]string{step.name}, step.weight)...)
 	}
 
-	urn = append(urn, slices.Repeat(someNames(r, operations), operationWeight)...)
-	urn = append(urn, slices.Repeat(someNames(r, faults), faultWeight)...)
+	urn = append(urn, slices.Repeat(someNames(seed, operations), operationWeight)...)
+	urn = append(urn, slices.Repeat(someNames(seed, faults), faultWeight)...)
 
 	for range rounds {
 		for range stepsPerRound {
@@ -78,11 +80,16 @@ func Plan(seed uint64, rounds int) (steps []Step) {
 	return append(steps, Step{Name: "free"})
 }
 
-func someNames[T any](r *rand.Rand, all map[string]T) []string {
-	names := slices.Sorted(maps.Keys(all))
-	r.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+// someNames chooses by a rank that doesn't depend on the other names, so that a new operation or fault
+// leaves most plans as they are.
+func someNames[T any](seed uint64, all map[string]T) []string {
+	rank := func(name string) []byte {
+		sum := sha256.Sum256(fmt.Append(nil, seed, name))
+		return sum[:]
+	}
 
-	return names[:kindsPerPlan]
+	byRank := func(a, b string) int { return bytes.Compare(rank(a), rank(b)) }
+	return slices.SortedFunc(maps.Keys(all), byRank)[:kindsPerPlan]
 }
 
 func pick[T any](r *rand.Rand, all []T) T { return all[r.IntN(len(all))] }

@@ -8,8 +8,13 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // source is the folder that a task backs up.
@@ -38,7 +43,7 @@ func (s *source) write(r *rand.Rand, name string, size int) error {
 	next := maps.Clone(s.versions[s.newest()])
 	s.versions = append(s.versions, next)
 
-	path := filepath.Join(s.direct, "files", name)
+	path := s.path(name)
 	if size == 0 {
 		delete(next, name)
 		return os.RemoveAll(path)
@@ -63,6 +68,46 @@ func (s *source) change(r *rand.Rand, files int) (err error) {
 
 	return err
 }
+
+// swapFolders gives two folders each other's names.
+func (s *source) swapFolders(r *rand.Rand) error {
+	first := r.IntN(3)
+	a, b := fmt.Sprint(first, "/"), fmt.Sprint((first+1)%3, "/")
+
+	err := unix.Renameat2(unix.AT_FDCWD, s.path(a), unix.AT_FDCWD, s.path(b), unix.RENAME_EXCHANGE)
+	if err != nil {
+		return err
+	}
+
+	next, swap := tree{}, strings.NewReplacer(a, b, b, a)
+	for name, f := range s.versions[s.newest()] {
+		next[swap.Replace(name)] = f
+	}
+
+	s.versions = append(s.versions, next)
+	return nil
+}
+
+// renumber gives all files other inode numbers, as some servers do after a restart.
+func (s *source) renumber(*rand.Rand) error {
+	const script = `cd "$0"; cp -a files copy
+		find copy -type f -printf '%P\n' | xargs -I@ mv copy/@ files/@; rm -r copy`
+
+	return exec.Command("sh", "-ec", script, s.direct).Run()
+}
+
+// changeUnnoticeably gives a file other content with the same size and time of modification.
+func (s *source) changeUnnoticeably(r *rand.Rand) error {
+	name := pick(r, slices.Sorted(maps.Keys(s.versions[s.newest()])))
+	before, err := os.Stat(s.path(name))
+	if err != nil {
+		return err
+	}
+
+	return errors.Join(s.write(r, name, int(before.Size())), os.Chtimes(s.path(name), time.Time{}, before.ModTime()))
+}
+
+func (s *source) path(name string) string { return filepath.Join(s.direct, "files", name) }
 
 func readTree(dir string) (tree, error) {
 	t := tree{}

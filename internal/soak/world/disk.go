@@ -1,6 +1,7 @@
 package world
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -55,13 +56,47 @@ func unmounter(dir string) func() error {
 // Hang makes everybody wait who opens or reads a file on the disk of a directory, until repair is called.
 // The kernel asks this process for permission, and gets no answer.
 func Hang(dir string) (repair func() error, err error) {
-	gate, err := unix.FanotifyInit(unix.FAN_CLASS_CONTENT|unix.FAN_CLOEXEC, unix.O_RDONLY)
+	gate, err := guard(dir, unix.FAN_OPEN_PERM|unix.FAN_ACCESS_PERM)
+	return func() error { return unix.Close(gate) }, err
+}
+
+// guard returns a descriptor on which the kernel asks for permission for some events on a disk.
+func guard(dir string, events uint64) (int, error) {
+	const flags = unix.FAN_CLASS_CONTENT | unix.FAN_CLOEXEC | unix.FAN_NONBLOCK
+
+	gate, err := unix.FanotifyInit(flags, unix.O_RDONLY|unix.O_CLOEXEC)
+	if err != nil {
+		return 0, err
+	}
+
+	return gate, unix.FanotifyMark(gate, unix.FAN_MARK_ADD|unix.FAN_MARK_MOUNT, events, unix.AT_FDCWD, dir)
+}
+
+// FailNowAndThen makes each fifth opening of a file on the disk of a directory fail, until repair is called.
+func FailNowAndThen(dir string) (repair func() error, err error) {
+	fd, err := guard(dir, unix.FAN_OPEN_PERM)
 	if err != nil {
 		return nil, err
 	}
 
-	return func() error { return unix.Close(gate) }, unix.FanotifyMark(gate, unix.FAN_MARK_ADD|unix.FAN_MARK_MOUNT,
-		unix.FAN_OPEN_PERM|unix.FAN_ACCESS_PERM, unix.AT_FDCWD, dir)
+	gate := os.NewFile(uintptr(fd), "fanotify")
+	go func() {
+		for opened := 1; ; opened++ {
+			var event unix.FanotifyEventMetadata
+			if binary.Read(gate, binary.NativeEndian, &event) != nil {
+				return // it is repaired
+			}
+
+			answer := unix.FanotifyResponse{Fd: event.Fd, Response: unix.FAN_ALLOW}
+			if opened%5 == 0 {
+				answer.Response = unix.FAN_DENY
+			}
+
+			_ = errors.Join(binary.Write(gate, binary.NativeEndian, answer), unix.Close(int(event.Fd))) // likewise
+		}
+	}()
+
+	return gate.Close, nil
 }
 
 // NewShare returns a directory that all machines can read, and another mount of it in which the
