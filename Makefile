@@ -145,19 +145,14 @@ GARAGE_PACKAGE := garage==2.2.0
 VERSITYGW      := github.com/versity/versitygw/cmd/versitygw@v1.8.0
 have_tool       = PATH="$$PATH:$(TOOLS)" command -v $(1) >/dev/null
 
-minio:
+minio: PACKAGE = $(MINIO_PACKAGE)
+garage: PACKAGE = $(GARAGE_PACKAGE)
+minio garage:
 	@mkdir -p $(TOOLS)
-	@$(call have_tool,minio) || { command -v micromamba >/dev/null && echo "installing MinIO" && \
-	   micromamba create --yes --quiet --prefix $(TOOLS)/conda --channel conda-forge '$(MINIO_PACKAGE)' && \
-	   ln -sf conda/bin/minio $(TOOLS)/minio; } || \
-	 echo "MinIO is not installed, so the tests of buckets will be skipped; make s3-servers builds it"
-
-garage:
-	@mkdir -p $(TOOLS)
-	@$(call have_tool,garage) || { command -v micromamba >/dev/null && echo "installing Garage" && \
-	   micromamba create --yes --quiet --prefix $(TOOLS)/conda-garage --channel conda-forge '$(GARAGE_PACKAGE)' && \
-	   ln -sf conda-garage/bin/garage $(TOOLS)/garage; } || \
-	 echo "Garage is not installed, so its tests will be skipped"
+	@$(call have_tool,$@) || { command -v micromamba >/dev/null && echo "installing $@" && \
+	   micromamba create --yes --quiet --prefix $(TOOLS)/conda-$@ --channel conda-forge '$(PACKAGE)' && \
+	   ln -sf conda-$@/bin/$@ $(TOOLS)/$@; } || \
+	 echo "$@ is not installed, so its tests will be skipped; see docs/testing.md"
 
 ## s3-servers: MinIO, Garage and versitygw, for the tests of buckets
 s3-servers: minio garage

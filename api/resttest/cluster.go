@@ -24,8 +24,6 @@ type SoloCluster struct {
 	progress      map[string]fsm.Progress
 	changed       chan struct{}
 	Refuse        error // error of the following changes
-	seen          []string
-	moved         string
 	Removed       string
 	Restored      []byte
 	Wait          time.Duration       // until the next login attempt is allowed
@@ -80,12 +78,8 @@ func (s *SoloCluster) Orders(_ context.Context, node string, _ uint64, _ time.Du
 	return dispatch.Orders(s.State.Now(), node), nil
 }
 
-// Seen records a heartbeat.
-func (s *SoloCluster) Seen(node string) {
-	s.Mu.Lock()
-	defer s.Mu.Unlock()
-	s.seen = append(s.seen, node)
-}
+// Seen does nothing.
+func (s *SoloCluster) Seen(string) {}
 
 // ListFolder asks Folders. Without it, no folder exists.
 func (s *SoloCluster) ListFolder(ctx context.Context, node, path string) (fsm.FolderListing, error) {
@@ -175,11 +169,8 @@ func (s *SoloCluster) Status() backend.Status {
 	return status
 }
 
-// TransferLeadership records the new leader.
-func (s *SoloCluster) TransferLeadership(_ context.Context, to string) error {
-	s.moved = to
-	return nil
-}
+// TransferLeadership does nothing.
+func (s *SoloCluster) TransferLeadership(context.Context, string) error { return nil }
 
 // RemoveMember records the member in Removed.
 func (s *SoloCluster) RemoveMember(_ context.Context, id string) error {

@@ -15,7 +15,7 @@ import (
 )
 
 // Hush is a part of the name of each hidden object, and of nothing else. The ids of these objects
-// begin with hiddenID.
+// begin with HiddenID.
 const (
 	Hush     = "hush"
 	HiddenID = "h-"

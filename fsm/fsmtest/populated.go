@@ -2,6 +2,7 @@ package fsmtest
 
 import (
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -10,19 +11,22 @@ import (
 	"bcm/fsm/table"
 )
 
-// furnishedOnce is the test environment that all populated ones are copied from.
-var furnishedOnce *Env
+// populated is the test environment that all populated ones are copied from.
+var (
+	populated     *Env
+	populatedOnce sync.Once
+)
 
 // Populated returns a test environment with some rows of every kind. Its users are named after
 // their groups; root and root2 are superusers, and night is in a group that is not predefined.
 func Populated(t testing.TB) *Env {
-	if furnishedOnce == nil {
-		furnishedOnce = buildPopulatedEnv(t)
-		CheckInvariants(furnishedOnce)
-		furnishedOnce.begun, furnishedOnce.twin = furnishedOnce.View(), furnishedOnce.Replay().Now()
-	}
+	populatedOnce.Do(func() {
+		populated = buildPopulatedEnv(t)
+		CheckInvariants(populated)
+		populated.begun, populated.twin = populated.View(), populated.Replay().Now()
+	})
 
-	env := *furnishedOnce
+	env := *populated
 	env.T = t
 	env.State = Fork(env.begun)
 	env.Log = slices.Clip(env.Log)

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"bcm/fsm"
@@ -58,4 +59,22 @@ func TestProcessesThatCannotGoOn(t *testing.T) {
 	storage.process.wantExit(1, "Is its disk mounted?")
 
 	start("agent", "--data-dir", dir, "--roles", "nonsense").wantExit(2, "nonsense")
+}
+
+// Managers that return after the cluster was recovered without them end too.
+func TestFormerManagersEndAfterARecovery(t *testing.T) {
+	t.Parallel() // mostly waits
+
+	g := newTestGrid(t, "--demo=false", "--managers=3", "--backup-managers=0", "--storages=0")
+	g.end(syscall.SIGKILL, "manager-1", "manager-2", "manager-3")
+	g.mustRun("manager", "recover", "--data-dir", g.member("manager-1").DataDir, "--yes")
+	g.restart("manager-1")
+
+	for _, name := range []string{"manager-2", "manager-3"} {
+		anyPort := g.host + ":0"
+		p := g.monitor.start(t, name, g.command("manager", "--name", name, "--data-dir", g.member(name).DataDir,
+			"--listen-api", anyPort, "--listen-member", anyPort, "--listen-gossip", anyPort))
+		g.monitor.expectEnd(p.cmd.Process.Pid)
+		p.wantExit(4, "the cluster was recovered without it")
+	}
 }

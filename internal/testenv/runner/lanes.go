@@ -51,7 +51,11 @@ func lanes() [][]suite {
 	all := goTest("Go tests", slices.Concat(processTests, []string{"./..."})...)
 
 	if testenv.All() {
-		return [][]suite{{all, withRaceDetector(allRacePackages...), gridWithRaceDetector()}, {chromium()}}
+		// The kernels of these guests spin while they wait for a busy processor, so they run alone.
+		guests := goTest("real file servers", "-run=^TestRealFileServers$", "./internal/e2e")
+		all.command = append(all.command, "-skip=^TestRealFileServers$")
+
+		return [][]suite{{all, guests, withRaceDetector(allRacePackages...), gridWithRaceDetector()}, {chromium()}}
 	}
 
 	return [][]suite{{all, withRaceDetector(defaultRacePackages...)}, {chromium()}}
