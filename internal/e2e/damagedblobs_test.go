@@ -228,11 +228,13 @@ func (g *damageTable) prune() {
 		return
 	}
 
-	g.awaitZero("deletions, behind which prunes would wait", func() int {
+	queued := func(kind string) int {
 		var jobs struct{ Total int }
-		g.mustCall(http.MethodGet, "/v1/jobs?kind=forget&status=queued", nil, &jobs)
+		g.mustCall(http.MethodGet, "/v1/jobs?status=queued&kind="+kind, nil, &jobs)
 		return jobs.Total
-	})
+	}
+
+	g.awaitZero("deletions, behind which prunes would wait", func() int { return queued("forget") })
 
 	began := time.Now()
 	g.mustRun("settings", "set", "--prune-every", "1m")
@@ -240,7 +242,7 @@ func (g *damageTable) prune() {
 	pending := slices.DeleteFunc(slices.Clone(g.cases), func(c *damageCase) bool { return c.failed })
 	query := "/v1/jobs?kind=prune&limit=1000&from=" + url.QueryEscape(began.Format(time.RFC3339Nano))
 
-	g.awaitZero("repositories without a prune", func() int {
+	g.awaitZero("repositories without a prune, and verifications before them", func() int {
 		var jobs struct{ Items []shownRun }
 		g.mustCall(http.MethodGet, query, nil, &jobs)
 		for _, j := range jobs.Items {
@@ -249,7 +251,11 @@ func (g *damageTable) prune() {
 			}
 		}
 
-		return len(pending)
+		if len(pending) == 0 {
+			return 0
+		}
+
+		return len(pending) + queued("verify")
 	})
 
 	g.mustRun("settings", "set", "--prune-every", "0")

@@ -92,18 +92,20 @@ func TestRealFileServers(t *testing.T) {
 	}
 
 	for _, server := range servers {
-		for _, r := range readers {
-			r.run(t, mountScript(t, server))
-		}
-
 		for _, count := range []int{1, 3} {
-			t.Run(fmt.Sprint(server.kind, "/", count), func(t *testing.T) { g.within(t).testFileServer(server, count) })
+			t.Run(fmt.Sprint(server.kind, "/", count), func(t *testing.T) {
+				g.within(t).testFileServer(server, readers, count)
+			})
 		}
 	}
 }
 
-func (g *testGrid) testFileServer(server fileServer, readers int) {
+func (g *testGrid) testFileServer(server fileServer, nodes []*guest, readers int) {
 	t, name := g.t, fmt.Sprint(strings.ToLower(server.kind), readers)
+	for _, n := range nodes {
+		n.run(t, mountScript(t, server))
+	}
+
 	in := func(dir, script string) string { return server.run(t, "dir="+dir+script) }
 
 	g.mustCall(http.MethodPost, "/v1/clients", object{"name": name}, nil)
@@ -112,6 +114,13 @@ func (g *testGrid) testFileServer(server fileServer, readers int) {
 	var b shownRun
 	for _, script := range []string{fillShare, changeShare} {
 		in(name, script)
+		if server.kind == "SMB" && readers > 1 {
+			// Linux turns serverino off when it finds a cached folder under a new name; see the manual.
+			for _, n := range nodes {
+				n.run(t, "echo 2 >/proc/sys/vm/drop_caches")
+			}
+		}
+
 		b = g.succeeds(g.backup(name), readers)
 	}
 

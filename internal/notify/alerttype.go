@@ -75,7 +75,10 @@ var all = []AlertType{
 	{"backup_odd", Other, "A backup is far smaller than the one before", "Check its files, then accept it"},
 	{"backup_overdue", Clients, "The newest good backup is too old", "Check the task's nodes and run it"},
 	{"backup_unreadable", Other, "A restore or verification has met damaged data", "Verify the repository"},
-	{"backups_damaged", Other, "A verification found damaged backups", "Repair them from a copy, or back up again"},
+	{
+		"backups_damaged", Other, "A verification found damaged backups",
+		"Repair them from a copy, or back up again; delete those that stay damaged",
+	},
 	{"backups_lost", Other, "Backups were lost with a storage or its disk", "Bring the disk back, or back up again"},
 	{"bucket_check_failed", Other, "A bucket has failed its check", "Fix the cause; the check repeats by itself"},
 	{"bucket_locks_ending", Other, "A lock has less than a quarter of its period left",

@@ -123,12 +123,16 @@ func (ins *Inspector) describePaths() IdentityProof {
 // the open folders. Entries may have changed after since.
 func (ins *Inspector) Check(p IdentityProof, since time.Time) error {
 	own := ins.describePaths()
+	mount, differs := ins.fileSystemOf(ins.Paths[0].Device).mount, !slices.Equal(own.PathsHash, p.PathsHash)
 
 	switch {
 	case own.FileSystem != p.FileSystem:
 		return fmt.Errorf("%s is on %s here, but on %s on the backup's node; "+
 			"mount the same network file system on both", ins.Paths[0].Path, own.FileSystem, p.FileSystem)
-	case !slices.Equal(own.PathsHash, p.PathsHash):
+	case differs && mount.isSMB && mount.inventsInodes:
+		return fmt.Errorf("%s is mounted without serverino; Linux turns that off when a folder is renamed "+
+			"on the server, so mount the share again", ins.Paths[0].Path)
+	case differs:
 		return errors.New("a path of the source is missing or leads to another folder; " +
 			"check the mounts, and that they show the server's inode numbers")
 	case own.User != p.User:
