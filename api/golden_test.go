@@ -26,7 +26,8 @@ type goldenRequest struct {
 // goldenRequests returns requests that are sent in this order to a populated env, at least one
 // for each operation.
 func goldenRequests() []goldenRequest {
-	return slices.Concat(peopleRequests(), gridRequests(), serverRequests(), backupRequests(), watchRequests())
+	return slices.Concat(peopleRequests(), gridRequests(), serverRequests(), backupRequests(), watchRequests(),
+		reportRequests())
 }
 
 func peopleRequests() []goldenRequest {
@@ -219,12 +220,28 @@ func serverRequests() []goldenRequest {
 	}
 }
 
+func reportRequests() []goldenRequest {
+	month := "?month=2026-01"
+
+	return []goldenRequest{
+		{"getHistory", "GET", "/v1/history?days=2&client=c1", ""},
+		{"listUpcoming", "GET", "/v1/upcoming", ""},
+		{"getReport", "GET", "/v1/report" + month, ""},
+		{"getReportPage", "GET", "/v1/report/html" + month, ""},
+		{"getReportTable", "GET", "/v1/report/csv" + month, ""},
+		{"updateTasks", "PATCH", "/v1/tasks", `{"items":[{"task":"files","change":{"priority":2}}]}`},
+		{"applyConfig", "POST", "/v1/config/apply", `{"yaml":"clients: [{name: web-9, copies: 2}]","dry_run":true}`},
+		{"exportConfig", "GET", "/v1/config", ""},
+	}
+}
+
 func backupRequests() []goldenRequest {
 	return []goldenRequest{
 		{"listBackups", "GET", "/v1/backups", ""},
 		{"createBackup", "POST", "/v1/backups", `{"client":"c1","source":{"paths":["/etc"]}}`},
 		{"getBackup", "GET", "/v1/backups/b2", ""},
 		{"listFiles", "GET", "/v1/backups/b1/files?path=/", ""},
+		{"diffBackup", "GET", "/v1/backups/b1/diff", ""},
 		{"getFile", "GET", "/v1/backups/b1/files/content?path=/a.txt", ""},
 		{"findFiles", "GET", "/v1/clients/c1/files?name=txt&limit=2", ""},
 		{"findFilesAnywhere", "GET", "/v1/files?name=txt&limit=2", ""},

@@ -5,7 +5,9 @@ import (
 	"bcm/api/backupapi"
 	"bcm/api/bucketapi"
 	"bcm/api/clusterapi"
+	"bcm/api/configapi"
 	"bcm/api/notificationapi"
+	"bcm/api/reportapi"
 	"bcm/api/rest"
 	"bcm/api/sesamapi"
 	"bcm/api/taskapi"
@@ -33,6 +35,8 @@ func nouns(a *rest.API) []rest.Definition {
 		taskapi.ClientNoun(),
 		taskapi.TaskNoun(),
 		taskapi.ScheduleNoun(),
+		configapi.Area(),
+		reportapi.Area(),
 		backupapi.RepositoryNoun(),
 		backupapi.UnknownRepositoryNoun(),
 		backupapi.SnapshotArea(),

@@ -222,12 +222,13 @@ func TestRightsOfOrdinaryRequests(t *testing.T) {
 	}
 }
 
-// checkHarmless checks that a request changes nothing, whoever sends it.
+// checkHarmless checks that a request changes nothing, whoever sends it. It may record a download.
 func (m *matrix) checkHarmless(t *testing.T, q goldenRequest) {
 	t.Helper()
 
 	for _, who := range m.everybody {
-		if _, effects := m.send(t, who, q); len(effects) > 0 {
+		_, effects := m.send(t, who, q)
+		if len(effects) > 0 && !slices.Equal(effects, []string{"backup.download"}) {
 			t.Errorf("%s: got the effects %q, want none", who.name, effects)
 		}
 	}

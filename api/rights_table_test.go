@@ -29,10 +29,10 @@ func rightsOfOperations() map[string]fsm.Right {
 
 		fsm.CertificatesWrite: "createCertificate rotateCertificate revokeCertificate",
 
-		fsm.DataRead: "explainAssignment previewSchedule previewRetention",
+		fsm.DataRead: "explainAssignment previewSchedule previewRetention applyConfig",
 		fsm.DataWrite: `createClient updateClient removeClient createTask updateTask removeTask createSchedule
 			updateSchedule removeSchedule updateRepository extendRepository scrubRepository copyRepository reclaimNode
-			adoptRepository assignServer protectBackup acceptBackup`,
+			adoptRepository assignServer protectBackup acceptBackup updateTasks`,
 
 		fsm.BackupsRead:    "cancelJob",
 		fsm.BackupsDelete:  "deleteBackup removeRepository",
@@ -76,6 +76,8 @@ func furtherRights(v *fsm.View) map[string][]fsm.Right {
 		"createBackup":      {fsm.DataWrite},
 		"rerunBackup":       {fsm.DataWrite},
 		"restoreRepository": {fsm.DataWrite},
+		"applyConfig":       {fsm.DataWrite},
+		"updateTasks":       {fsm.DataRead},
 		"cancelJob":         {fsm.BackupsRun},
 		"silenceAlert":      {fsm.ClusterRead}, // to see the alert
 	}

@@ -20,6 +20,9 @@ type Client struct {
 	// Former has the ids of the repositories that the client had before, the oldest first. Its earlier
 	// backups are still there.
 	Former []string `cbor:"former,omitempty" since:"9"`
+
+	// Retired says that the machine is gone, so that it needs no new backups. Its backups are kept.
+	Retired bool `cbor:"retired,omitempty" since:"10"`
 }
 
 // Repositories returns the ids of all repositories with data of the client, the present one first.
@@ -42,8 +45,7 @@ var ClientSchema = table.Define(table.Schema[Client]{
 	Texts: func(c *Client, emit func(string)) {
 		emit(c.Address)
 		for k, v := range c.Labels {
-			emit(k)
-			emit(v)
+			emit(k + "=" + v)
 		}
 	},
 })

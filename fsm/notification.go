@@ -14,7 +14,7 @@ type Notification struct {
 	Receiver string             `cbor:"receiver"` // id
 	Type     NotificationType   `cbor:"type"`
 	Alerts   []NotifiedAlert    `cbor:"alerts,omitempty"` // the alerts that it reports
-	Report   string             `cbor:"report,omitempty"` // the text of a daily report
+	Report   string             `cbor:"report,omitempty"` // the text of a report
 	Status   NotificationStatus `cbor:"status"`
 	Failures int                `cbor:"failures,omitempty"`
 	RetryAt  table.Time         `cbor:"retry_at,omitempty"`
@@ -22,6 +22,7 @@ type Notification struct {
 	EndedAt  table.Time         `cbor:"ended_at,omitempty"`
 
 	Partial *PartialDelivery `cbor:"partial,omitempty" since:"9"` // read it with [Notification.PartialFor]
+	Month   string           `cbor:"month,omitempty" since:"10"`  // of a monthly report, such as 2026-01
 }
 
 // PartialDelivery describes a message that has reached only some of its addresses or chats.
@@ -151,6 +152,7 @@ type NewNotification struct {
 	Type     NotificationType `cbor:"type"`
 	Alerts   []NotifiedAlert  `cbor:"alerts,omitempty"`
 	Report   string           `cbor:"report,omitempty"`
+	Month    string           `cbor:"month,omitempty" since:"10"`
 }
 
 // UnresolvedAlerts returns the alerts of a notification whose problems have not been solved.

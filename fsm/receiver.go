@@ -47,6 +47,8 @@ type ReceiverRule struct {
 	To       int      `cbor:"to,omitempty"`     // minute of the day; the same as From means the whole day
 	Report   int      `cbor:"report"`           // minute of the day of the daily report; -1 for none
 	Zone     string   `cbor:"zone"`             // time zone of these times
+
+	Monthly bool `cbor:"monthly,omitempty" since:"10"` // it gets the report of each month
 }
 
 // MinutesOfDay is the number of minutes of a day.
@@ -114,6 +116,8 @@ type Receiver struct {
 	Rule        ReceiverRule `cbor:"rule"`
 
 	ReportedAt table.Time `cbor:"reported_at,omitempty"` // when the last daily report was queued
+	// when the last monthly report was queued, or when it was asked for
+	MonthlyAt table.Time `cbor:"monthly_at,omitempty" since:"10"`
 }
 
 // ReceiverSchema describes the table and its indexes.

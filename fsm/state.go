@@ -29,8 +29,14 @@ func NewState() *State {
 	return s
 }
 
+// forkMu guards the marks that a copy leaves on the trees of the original.
+var forkMu sync.Mutex
+
 // Fork returns a state that begins like the view and changes independently of it.
 func (v *View) Fork() *State {
+	forkMu.Lock()
+	defer forkMu.Unlock()
+
 	work := *v.Tables
 	for i, t := range work.List() {
 		work.setTable(i, t.Fork())

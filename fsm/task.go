@@ -46,8 +46,7 @@ var TaskSchema = table.Define(table.Schema[Task]{
 
 		emit(t.Source.Name)
 		for k, v := range t.Labels {
-			emit(k)
-			emit(v)
+			emit(k + "=" + v)
 		}
 	},
 })

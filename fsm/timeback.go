@@ -36,7 +36,13 @@ func (tx *Tx) TakeTimeBack() {
 	r.collectTimes(reflect.ValueOf(&copies).Elem(), false)
 
 	latest := r.move(tx.At)
+	var backups [][2]*Backup // before and after
 	for _, changed := range r.rows {
+		if b, ok := changed.row.(*Backup); ok {
+			old, _ := tx.Backups.Get(b.ID)
+			backups = append(backups, [2]*Backup{old, b})
+		}
+
 		metaOf(changed.row).Index = tx.Index
 		tx.undo = append(tx.undo, changed.table.Replace(changed.row))
 	}
@@ -47,6 +53,12 @@ func (tx *Tx) TakeTimeBack() {
 	if tx.Settings.Has(StateCopiesSetting) {
 		Put(tx, tx.Settings, &Setting{table.Meta{ID: StateCopiesSetting}, table.MustEncode(copies)})
 	}
+
+	for _, b := range backups {
+		tx.RecordResult(b[0], b[1])
+	}
+
+	tx.dropFutureHistory()
 }
 
 // timeMover collects the times that lie in the future, in copies of their rows.

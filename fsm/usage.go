@@ -71,16 +71,23 @@ func (c *CopyUsage) Record(r UsageReport, old bool, index uint64, at table.Time)
 // FullIn returns in how many days the copy reaches a quota at its recent growth. It returns false
 // when the copy does not grow, or has not been watched for long enough.
 func (c *CopyUsage) FullIn(quota int64, now table.Time) (days int64, ok bool) {
-	from := c.Trend.Older
-	period := now.Time().Sub(from.At.Time())
-	growth := c.Used() - from.Used
-	if from.At == 0 || period < minTrend || growth <= 0 {
+	perDay, known := c.GrowthPerDay(now)
+	if !known || perDay <= 0 {
 		return 0, false
 	}
 
-	perDay := float64(growth) / (period.Hours() / 24)
-
 	return int64(float64(max(0, quota-c.Used())) / max(1, perDay)), true
+}
+
+// GrowthPerDay returns the recent growth in bytes, and false if the copy has not been watched for long enough.
+func (c *CopyUsage) GrowthPerDay(now table.Time) (bytes float64, known bool) {
+	from := c.Trend.Older
+	period := now.Sub(from.At)
+	if from.At == 0 || period < minTrend {
+		return 0, false
+	}
+
+	return float64(c.Used()-from.Used) / (period.Hours() / 24), true
 }
 
 const (

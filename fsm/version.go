@@ -16,7 +16,7 @@ import (
 // a role or a kind of job, by the method Since of its type. None of them is written before that
 // version is active. The meaning of an existing command changes only
 // with the active version.
-const Version = 9
+const Version = 10
 
 // FirstVersion is the active version of a state that was never upgraded.
 const FirstVersion = 1
@@ -40,7 +40,8 @@ type RaiseVersion struct {
 
 // Apply refuses a version that is active already, or that a manager does not understand.
 func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
-	if active := tx.Version(); c.To <= active {
+	active := tx.Version()
+	if c.To <= active {
 		return "", Errorf(Conflict, "version %d of the stored formats is active already", active)
 	}
 	if m := tx.OutdatedManager(c.To); m != nil {
@@ -50,6 +51,10 @@ func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 
 	Put(tx, tx.Settings, &Setting{table.Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(c.To), 10)})
 	tx.backfillTombstones()
+	if active < HistorySince && c.To >= HistorySince {
+		tx.backfillHistory()
+	}
+
 	return VersionSetting, nil
 }
 

@@ -50,6 +50,7 @@ type Tables struct {
 	Buckets          table.Table[Bucket]
 
 	FoundRepositories table.Table[FoundRepository]
+	History           table.Table[HistoryMonth]
 }
 
 // rowType is implemented by a pointer to each type of row.

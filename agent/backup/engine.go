@@ -51,6 +51,10 @@ type Engine interface {
 	// stops at the first error, its own or one returned by visit.
 	Walk(ctx context.Context, r Repo, id SnapshotID, path string, visit Visit) error
 
+	// Compare calls visit for each entry below a path that differs between two snapshots. It doesn't read the
+	// directories that they share. older may be "" for an empty snapshot.
+	Compare(ctx context.Context, r Repo, older, newer SnapshotID, path string, visit func(Change)) error
+
 	// Find searches snapshots for names. Directories that several snapshots share are read
 	// once. An unreadable directory ends the search with an error.
 	Find(ctx context.Context, r Repo, q Query) (Findings, error)

@@ -31,6 +31,8 @@ type Files interface {
 		path string,
 		visit func(rel string, f File, open func() (io.ReadCloser, error)) error,
 	) error
+	// Compare visits what differs below a path between two backups of one repository. older may be zero.
+	Compare(ctx context.Context, older, newer Stored, path string, visit func(FileChange)) error
 	// Find searches backups for a file name.
 	Find(ctx context.Context, q FileQuery) (FileFindings, error)
 	// History returns the versions of a path across backups of one repository, in the order of
@@ -84,6 +86,21 @@ type File struct {
 
 	// The backed-up path that contains it on the client
 	SourcePath string `json:"source_path,omitempty"`
+}
+
+// FileChange is a file or folder that differs between two backups. Its fields are those in the newer backup,
+// unless it was deleted.
+type FileChange struct {
+	File
+
+	// new, changed or deleted. A new or deleted folder stands for all that is in it
+	Change string `json:"change"`
+
+	// Number of files; 1 unless it is a folder
+	Files int64 `json:"files"`
+
+	// Size of a changed file in the older backup
+	OldSize int64 `json:"old_size,omitempty"`
 }
 
 // FileQuery searches backups for files, in the order of Backups.

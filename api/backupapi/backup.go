@@ -174,6 +174,9 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 			rest.ByTask("task", func(b *fsm.Backup, key string) bool { return b.Task == key }),
 			rest.ByNode("node", func(b *fsm.Backup, key string) bool { return b.Node == key }),
 			rest.ByServer(model.ServerOfBackup),
+			rest.ByLabel(func(v *fsm.View, b *fsm.Backup) map[string]string {
+				return model.LabelsOfTask(v, b.Client, b.Task)
+			}),
 			listing.Bool("pinned", "Only pinned or only unpinned backups", func(b *fsm.Backup) bool {
 				return b.Pinned
 			}),
@@ -210,6 +213,7 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 				return model.NodeName(v, b.Node)
 			}),
 			listing.ByNumber("bytes", func(b *fsm.Backup) int64 { return b.Stats.Bytes }),
+			listing.ByNumber("new_bytes", func(b *fsm.Backup) int64 { return b.Stats.NewBytes }),
 			listing.ByNumber("files", func(b *fsm.Backup) int64 { return b.Stats.Files }),
 		},
 		MatchRelated: func(v *fsm.View, q string) func(b *fsm.Backup) bool {
@@ -239,11 +243,13 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 		Routes: []rest.Route{
 			rest.Post("/v1/backups", fsm.BackupsRun, "createBackup",
 				"Run a task, or back up a source without a task", rest.Create("/v1/backups/", createBackup)),
-			rest.Get("/v1/backups/{backup}", fsm.BackupsRead, "getBackup", "Get a backup", rest.Handle(getBackup)),
+			rest.Get("/v1/backups/{backup}", fsm.BackupsRead, "getBackup",
+				"Get a backup by its id, the start of its id, or the name of its task",
+				rest.Handle(getBackup)).ForAnyBackup(),
 			rest.Get("/v1/backups/{backup}/log", fsm.BackupsRead, "getBackupLog",
-				"Get the log of a backup", rest.Handle(backupLog), logParams()...),
+				"Get the log of a backup", rest.Handle(backupLog), logParams()...).ForAnyBackup(),
 			rest.Get("/v1/backups/{backup}/warnings", fsm.BackupsRead, "listBackupWarnings",
-				"List the warnings of a backup", rest.Handle(backupWarnings), rest.PageParams()...),
+				"List the warnings of a backup", rest.Handle(backupWarnings), rest.PageParams()...).ForAnyBackup(),
 			rest.Patch("/v1/backups/{backup}", fsm.DataWrite, "protectBackup",
 				"Change the pin or hold of a backup; releasing it needs backups:delete",
 				rest.HandleJSON(protectBackup)).Approvable(),
@@ -252,9 +258,10 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 			rest.Post("/v1/backups/{backup}/accept", fsm.DataWrite, "acceptBackup",
 				"Accept a suspicious backup and resume retention", rest.Handle(acceptBackup)),
 			rest.Post("/v1/backups/{backup}/cancel", fsm.BackupsRun, "cancelBackup",
-				"Cancel a backup", rest.Handle(cancelBackup)),
+				"Cancel a backup", rest.Handle(cancelBackup)).ForAnyBackup(),
 			rest.Post("/v1/backups/{backup}/rerun", fsm.BackupsRun, "rerunBackup",
-				"Repeat a backup that did not succeed", rest.CreateNoBody("/v1/backups/", rerunBackup)),
+				"Repeat a backup that did not succeed",
+				rest.CreateNoBody("/v1/backups/", rerunBackup)).ForAnyBackup(),
 		},
 	}
 }

@@ -61,7 +61,8 @@ func isClientAgent(v *fsm.View, nodeID string) bool {
 func DivisionArea() rest.Area {
 	return rest.Area{
 		rest.Get("/v1/backups/{backup}/division", fsm.BackupsRead, "getBackupDivision",
-			"Explain how a backup is divided among readers, or why it isn't", rest.Handle(backupDivision)),
+			"Explain how a backup is divided among readers, or why it isn't",
+			rest.Handle(backupDivision)).ForAnyBackup(),
 		rest.Get("/v1/jobs/{job}/division", fsm.BackupsRead, "getJobDivision",
 			"Explain how a job is divided among readers, or why it isn't", rest.Handle(jobDivision)),
 	}

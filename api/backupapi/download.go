@@ -4,11 +4,13 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"strings"
 
 	"bcm/api/backend"
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 // download is a response with stored data. It sends its status only with the first byte, so an error
@@ -31,6 +33,26 @@ func newDownload(c *rest.Call, s backend.Stored) *download {
 		stored:         s,
 		status:         http.StatusOK,
 	}
+}
+
+// record writes the download to the audit trail, before any data is sent. Data must stay available while the
+// managers can't record anything, so then only the log has it.
+func (d *download) record(path, form string) error {
+	c := d.call
+	var err error = fsm.Errorf(fsm.Unavailable, "the managers have no leader, or run an older version")
+	if c.Cluster.Leadership().Leader != "" && c.View.Version() >= fsm.HistorySince {
+		cmd := &command.RecordDownload{ID: d.stored.Backup, Path: strings.ToValidUTF8(path, "\uFFFD"), Form: form}
+		_, err = c.ApplyBy(c.Context(), "user:"+c.User.Name, cmd)
+	}
+
+	if err == nil || fsm.CodeOf(err) == fsm.Denied {
+		return err
+	}
+
+	c.Logger.Warn("a download is not in the audit trail",
+		"user", c.User.Name, "backup", d.stored.Backup, "path", path, "reason", err)
+
+	return nil
 }
 
 func (d *download) WriteHeader(status int) { d.status = status }

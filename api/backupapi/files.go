@@ -36,6 +36,7 @@ func BackupFileArea() rest.Area {
 	})
 
 	return rest.Area{
+		differenceRoute(pathParams[0]),
 		rest.Get("/v1/backups/{backup}/files", fsm.BackupsRestore, "listFiles",
 			"List a directory in a backup",
 			rest.HandleLongList(listFiles), append(pathParams[:1:1], directoryParams()...)...),
@@ -127,6 +128,14 @@ func sendFile(c *rest.Call) error {
 	}
 	defer content.Close()
 
+	form := ""
+	if part := c.Request.Header.Get("Range"); part != "" {
+		form = "(" + fsm.Truncate(part, 60) + ")"
+	}
+	if err := response.record(name, form); err != nil {
+		return err
+	}
+
 	c.SetHeader("Content-Type", "application/octet-stream")
 	c.SetHeader("Content-Disposition",
 		mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)}))
@@ -174,6 +183,10 @@ func sendArchive(c *rest.Call) error {
 	response := newDownload(c, s)
 	add := func(rel string, f backend.File, open func() (io.ReadCloser, error)) error {
 		if out == nil { // the path exists, so the response can begin
+			if err := response.record(name, "as "+format); err != nil {
+				return err
+			}
+
 			beginArchive(c, s, top, format)
 			response.begin()
 			out = storedfiles.NewArchiveWriter(format, response)

@@ -120,6 +120,7 @@ func RepositoryNoun() rest.Noun[fsm.Repository, Repository] {
 		RemoteRows:   model.AllForeign(fsm.ServerDatastore, model.ForeignRepository),
 		Filters: []listing.Filter[fsm.Repository]{
 			rest.ByOrigin(repositoryMeta),
+			rest.ByLabel(model.LabelsOfRepository),
 			rest.ByNode("storage", func(r *fsm.Repository, key string) bool {
 				return slices.Contains(r.Storages, key)
 			}),
@@ -128,6 +129,7 @@ func RepositoryNoun() rest.Noun[fsm.Repository, Repository] {
 			listing.ByIndexedName("name", func(r *fsm.Repository) string { return r.Name }),
 			listing.ByNumber("quota", func(r *fsm.Repository) int64 { return r.Quota }),
 			listing.ByComputedNumber("used", health.UsedBytes),
+			listing.ByComputedNumber("size", health.UsedBytes),
 			listing.ByCreation("", repositoryMeta),
 			listing.ByChange(repositoryMeta),
 		},

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/oapi-codegen/runtime"
 )
 
@@ -197,6 +199,21 @@ type Alerts struct {
 	// Items Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first
 	Items []Alert `json:"items"`
 	Total int64   `json:"total"`
+}
+
+// ApplyInput defines model for ApplyInput.
+type ApplyInput struct {
+	// Digest The digest of a dry run. If the changes are no longer the same, none is made
+	Digest *string `json:"digest,omitempty"`
+
+	// DryRun Only show what would change
+	DryRun *bool `json:"dry_run,omitempty"`
+
+	// Prune Also remove the objects that the file's sections don't have
+	Prune *bool `json:"prune,omitempty"`
+
+	// Yaml The file, in the form of the export
+	Yaml string `json:"yaml"`
 }
 
 // Approval defines model for Approval.
@@ -834,6 +851,13 @@ type Change struct {
 	Paths []string `json:"paths"`
 }
 
+// ChangeTotal defines model for ChangeTotal.
+type ChangeTotal struct {
+	// Bytes Whole size of these files. Only the pieces that differ take new space
+	Bytes int64 `json:"bytes"`
+	Files int64 `json:"files"`
+}
+
 // Client defines model for Client.
 type Client struct {
 	Address string `json:"address"`
@@ -868,6 +892,9 @@ type Client struct {
 	// Repository Name of the repository that holds the client's data
 	Repository string `json:"repository"`
 
+	// Retired Whether the machine is gone, so that it needs no new backups
+	Retired *bool `json:"retired,omitempty"`
+
 	// SeenAt For an object on a server: when this state was first seen
 	SeenAt *time.Time `json:"seen_at,omitempty"`
 
@@ -894,6 +921,9 @@ type ClientChange struct {
 
 	// Placement New placement; absent fields stay as they are
 	Placement *PlacementChange `json:"placement,omitempty"`
+
+	// Retired Say that the machine is gone, or take that back. A retired client keeps its backups, and has no tasks
+	Retired *bool `json:"retired,omitempty"`
 }
 
 // ClientFile defines model for ClientFile.
@@ -985,7 +1015,8 @@ type ClientProtection struct {
 	Failure *BackupFailure `json:"failure,omitempty"`
 
 	// Id Id of the client
-	Id string `json:"id"`
+	Id     string             `json:"id"`
+	Labels *map[string]string `json:"labels,omitempty"`
 
 	// Missing All evidence that is missing; absent if the client is protected
 	Missing *[]Gap `json:"missing,omitempty"`
@@ -999,7 +1030,7 @@ type ClientProtection struct {
 	// Reason Description of the problem, as a sentence; empty if the client is protected
 	Reason string `json:"reason"`
 
-	// Status unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup. new: there never was a backup, and the first is not due yet. protected
+	// Status unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup. new: there never was a backup, and the first is not due yet. retired: the machine is gone, and its backups can be restored. protected
 	Status string `json:"status"`
 
 	// Tasks The tasks of the client, also disabled ones
@@ -1007,6 +1038,9 @@ type ClientProtection struct {
 
 	// TooOldAt Time by which the next good backup must have ended; null without a limit
 	TooOldAt *time.Time `json:"too_old_at"`
+
+	// Used Bytes that its repository takes on a storage
+	Used *int64 `json:"used,omitempty"`
 }
 
 // ClockInput defines model for ClockInput.
@@ -1318,6 +1352,24 @@ type DayStats struct {
 	Warning   int64 `json:"warning"`
 }
 
+// Difference defines model for Difference.
+type Difference struct {
+	// Backup Id of the newer backup
+	Backup string `json:"backup"`
+
+	// Base Id of the older backup; empty if there is none, so that everything is new
+	Base    string      `json:"base"`
+	Changed ChangeTotal `json:"changed"`
+	Deleted ChangeTotal `json:"deleted"`
+
+	// Items The changes, the largest first
+	Items []FileChange `json:"items"`
+	New   ChangeTotal  `json:"new"`
+
+	// Total Number of changes, also those beyond the limit
+	Total int64 `json:"total"`
+}
+
 // Directory defines model for Directory.
 type Directory struct {
 	// Base Base DN of the groups; for AD, the root
@@ -1574,10 +1626,60 @@ type ExtendInput struct {
 	Volume *string `json:"volume,omitempty"`
 }
 
+// FieldChange defines model for FieldChange.
+type FieldChange struct {
+	Field string `json:"field"`
+	New   string `json:"new"`
+	Old   string `json:"old"`
+}
+
 // FieldError defines model for FieldError.
 type FieldError struct {
 	Field   string `json:"field"`
 	Message string `json:"message"`
+}
+
+// Figures defines model for Figures.
+type Figures struct {
+	Cancelled int64 `json:"cancelled"`
+
+	// Deleted Backups that people or the retention have deleted
+	Deleted      int64 `json:"deleted"`
+	Downloads    int64 `json:"downloads"`
+	DrillsFailed int64 `json:"drills_failed"`
+	DrillsPassed int64 `json:"drills_passed"`
+
+	// Due Scheduled times whose result is known
+	Due    int64 `json:"due"`
+	Failed int64 `json:"failed"`
+
+	// Good Backups that have stored data and are not suspicious
+	Good int64 `json:"good"`
+
+	// Growth Change of the size in the period. A first size doesn't count
+	Growth int64 `json:"growth"`
+
+	// Manual Backups that no schedule has started
+	Manual int64 `json:"manual"`
+
+	// Missed Scheduled times without a backup
+	Missed int64 `json:"missed"`
+
+	// NewBytes Bytes that backups have written to storage
+	NewBytes int64 `json:"new_bytes"`
+	Restores int64 `json:"restores"`
+
+	// Seconds Mean duration of the backups that have stored data, in seconds
+	Seconds int64 `json:"seconds"`
+
+	// Size Size at the end of the period: of the backed-up files, or of all data on a storage
+	Size int64 `json:"size"`
+
+	// Suspicious Backups that are far smaller than before, and that nobody has accepted
+	Suspicious int64 `json:"suspicious"`
+
+	// Warning Good backups with warnings
+	Warning int64 `json:"warning"`
 }
 
 // File defines model for File.
@@ -1588,6 +1690,46 @@ type File struct {
 	Mode       string    `json:"mode"`
 	ModifiedAt time.Time `json:"modified_at"`
 	Name       string    `json:"name"`
+
+	// OriginalPath Path on the client; absent for the output of a command
+	OriginalPath *string `json:"original_path,omitempty"`
+
+	// Owner User id and group id
+	Owner *string `json:"owner,omitempty"`
+
+	// Path Path in the backup, or on the client if requested
+	Path string `json:"path"`
+
+	// Size Size in bytes
+	Size int64 `json:"size"`
+
+	// SourcePath The backed-up path that contains it on the client
+	SourcePath *string `json:"source_path,omitempty"`
+
+	// Target Target of a symlink
+	Target *string `json:"target,omitempty"`
+
+	// Type file, directory, symlink or other
+	Type string `json:"type"`
+}
+
+// FileChange defines model for FileChange.
+type FileChange struct {
+	// Change new, changed or deleted. A new or deleted folder stands for all that is in it
+	Change string `json:"change"`
+
+	// Files Number of files; 1 unless it is a folder
+	Files int64 `json:"files"`
+
+	// Mode Permission bits in octal
+	//
+	// Examples: 0644
+	Mode       string    `json:"mode"`
+	ModifiedAt time.Time `json:"modified_at"`
+	Name       string    `json:"name"`
+
+	// OldSize Size of a changed file in the older backup
+	OldSize *int64 `json:"old_size,omitempty"`
 
 	// OriginalPath Path on the client; absent for the output of a command
 	OriginalPath *string `json:"original_path,omitempty"`
@@ -1936,6 +2078,62 @@ type GroupInput struct {
 	// Rank 0 to 100
 	Rank   *int64    `json:"rank,omitempty"`
 	Rights *[]string `json:"rights,omitempty"`
+}
+
+// History defines model for History.
+type History struct {
+	// CompleteSince Time of the upgrade with which the history began. Of the days before, it has only the backups that were still listed then
+	CompleteSince *time.Time `json:"complete_since,omitempty"`
+
+	// Days The oldest first
+	Days  []HistoryDay `json:"days"`
+	Total Figures      `json:"total"`
+}
+
+// HistoryDay defines model for HistoryDay.
+type HistoryDay struct {
+	Cancelled int64 `json:"cancelled"`
+
+	// Day Examples: 2026-01-31
+	Day string `json:"day"`
+
+	// Deleted Backups that people or the retention have deleted
+	Deleted      int64 `json:"deleted"`
+	Downloads    int64 `json:"downloads"`
+	DrillsFailed int64 `json:"drills_failed"`
+	DrillsPassed int64 `json:"drills_passed"`
+
+	// Due Scheduled times whose result is known
+	Due    int64 `json:"due"`
+	Failed int64 `json:"failed"`
+
+	// Good Backups that have stored data and are not suspicious
+	Good int64 `json:"good"`
+
+	// Growth Change of the size in the period. A first size doesn't count
+	Growth int64 `json:"growth"`
+
+	// Manual Backups that no schedule has started
+	Manual int64 `json:"manual"`
+
+	// Missed Scheduled times without a backup
+	Missed int64 `json:"missed"`
+
+	// NewBytes Bytes that backups have written to storage
+	NewBytes int64 `json:"new_bytes"`
+	Restores int64 `json:"restores"`
+
+	// Seconds Mean duration of the backups that have stored data, in seconds
+	Seconds int64 `json:"seconds"`
+
+	// Size Size at the end of the period: of the backed-up files, or of all data on a storage
+	Size int64 `json:"size"`
+
+	// Suspicious Backups that are far smaller than before, and that nobody has accepted
+	Suspicious int64 `json:"suspicious"`
+
+	// Warning Good backups with warnings
+	Warning int64 `json:"warning"`
 }
 
 // Hold defines model for Hold.
@@ -2524,6 +2722,17 @@ type ListUnknownRepository struct {
 	Total int64 `json:"total"`
 }
 
+// ListUpcoming defines model for ListUpcoming.
+type ListUpcoming struct {
+	Items []Upcoming `json:"items"`
+
+	// Next Cursor of the next page; absent on the last page
+	Next *string `json:"next,omitempty"`
+
+	// Total Number of items on all pages
+	Total int64 `json:"total"`
+}
+
 // ListUser defines model for ListUser.
 type ListUser struct {
 	Items []User `json:"items"`
@@ -2789,6 +2998,14 @@ type Money struct {
 	Currency string `json:"currency"`
 }
 
+// NamedTaskChange defines model for NamedTaskChange.
+type NamedTaskChange struct {
+	Change TaskChange `json:"change"`
+
+	// Task Id or name of the task
+	Task string `json:"task"`
+}
+
 // Node defines model for Node.
 type Node struct {
 	// Address Address at which users can reach the node
@@ -2973,6 +3190,29 @@ type Object struct {
 	Name string `json:"name"`
 }
 
+// ObjectChange defines model for ObjectChange.
+type ObjectChange struct {
+	// Action create, update or remove
+	Action string `json:"action"`
+
+	// Approval Id of the approval for which the change waits
+	Approval *string       `json:"approval,omitempty"`
+	Fields   []FieldChange `json:"fields"`
+
+	// Key Key that signs the messages to a new webhook; only shown once
+	Key *string `json:"key,omitempty"`
+
+	// Kind Kind of the object, such as task
+	Kind string `json:"kind"`
+
+	// Line Line of the file
+	Line *int64 `json:"line,omitempty"`
+	Name string `json:"name"`
+
+	// NeedsApproval Why a second user must approve the change first
+	NeedsApproval *string `json:"needs_approval,omitempty"`
+}
+
 // OldCopies defines model for OldCopies.
 type OldCopies struct {
 	// Bytes Space that comes back; 0 until the storage has reported it
@@ -3066,6 +3306,16 @@ type PlacementExplanation struct {
 
 	// Placement Rules for the nodes that may process and store the data
 	Placement Placement `json:"placement"`
+}
+
+// Plan defines model for Plan.
+type Plan struct {
+	// Applied Whether the changes were made; false after a dry run
+	Applied bool           `json:"applied"`
+	Changes []ObjectChange `json:"changes"`
+
+	// Digest Identifies the changes. Send it to make exactly those of a dry run
+	Digest string `json:"digest"`
 }
 
 // ProbeInput defines model for ProbeInput.
@@ -3193,8 +3443,11 @@ type Receiver struct {
 	Index int64 `json:"index"`
 
 	// Key Key that signs the messages to a webhook (standardwebhooks.com); only shown when the receiver is created
-	Key  *string `json:"key,omitempty"`
-	Name string  `json:"name"`
+	Key *string `json:"key,omitempty"`
+
+	// MonthlyReport Whether it gets the report of each month, on the first day of the next
+	MonthlyReport *bool  `json:"monthly_report,omitempty"`
+	Name          string `json:"name"`
 
 	// ReportAt Time of the daily report, such as 07:00; empty for none
 	ReportAt string `json:"report_at"`
@@ -3229,8 +3482,9 @@ type ReceiverChange struct {
 	Enabled *bool     `json:"enabled,omitempty"`
 
 	// Hours Empty for the whole day
-	Hours *string `json:"hours,omitempty"`
-	Name  *string `json:"name,omitempty"`
+	Hours         *string `json:"hours,omitempty"`
+	MonthlyReport *bool   `json:"monthly_report,omitempty"`
+	Name          *string `json:"name,omitempty"`
 
 	// ReportAt Empty for no report
 	ReportAt *string   `json:"report_at,omitempty"`
@@ -3255,7 +3509,10 @@ type ReceiverInput struct {
 	//
 	// Examples: 08:00-18:00
 	Hours *string `json:"hours,omitempty"`
-	Name  string  `json:"name"`
+
+	// MonthlyReport Whether it gets the report of each month, on the first day of the next
+	MonthlyReport *bool  `json:"monthly_report,omitempty"`
+	Name          string `json:"name"`
 
 	// ReportAt Time of the daily report; default none
 	//
@@ -3334,6 +3591,104 @@ type RepeatedPart struct {
 	Node   string `json:"node"`
 	Number int64  `json:"number"`
 	Reason string `json:"reason"`
+}
+
+// Report defines model for Report.
+type Report struct {
+	// Actions The restores, downloads and deletions by people, the oldest first. Absent without the right events:read
+	Actions *[]ReportAction `json:"actions,omitempty"`
+
+	// ActionsSince Time of the oldest entry in the audit trail, if older ones of the month were dropped
+	ActionsSince *time.Time     `json:"actions_since,omitempty"`
+	Clients      []ReportClient `json:"clients"`
+
+	// CompleteSince Time of the upgrade with which the history began, if the month lacks some figures for that reason
+	CompleteSince *time.Time `json:"complete_since,omitempty"`
+	CreatedAt     time.Time  `json:"created_at"`
+
+	// Month Examples: 2026-01
+	Month string  `json:"month"`
+	Total Figures `json:"total"`
+}
+
+// ReportAction defines model for ReportAction.
+type ReportAction struct {
+	At     time.Time `json:"at"`
+	Detail string    `json:"detail"`
+
+	// Kind restore, download or deletion
+	Kind string `json:"kind"`
+	User string `json:"user"`
+}
+
+// ReportClient defines model for ReportClient.
+type ReportClient struct {
+	// Copies Number of storages from which the newest backups could be restored
+	Copies       int64  `json:"copies"`
+	CopiesWanted int64  `json:"copies_wanted"`
+	Name         string `json:"name"`
+
+	// Reason Why it is not protected
+	Reason *string `json:"reason,omitempty"`
+
+	// Status Status of the protection, or removed
+	Status string `json:"status"`
+
+	// Storages The storages of its repository, each with its site and its lock
+	Storages []string     `json:"storages"`
+	Tasks    []ReportTask `json:"tasks"`
+	Total    Figures      `json:"total"`
+}
+
+// ReportTask defines model for ReportTask.
+type ReportTask struct {
+	Cancelled int64 `json:"cancelled"`
+
+	// Deleted Backups that people or the retention have deleted
+	Deleted      int64 `json:"deleted"`
+	Downloads    int64 `json:"downloads"`
+	DrillsFailed int64 `json:"drills_failed"`
+	DrillsPassed int64 `json:"drills_passed"`
+
+	// Due Scheduled times whose result is known
+	Due    int64 `json:"due"`
+	Failed int64 `json:"failed"`
+
+	// Good Backups that have stored data and are not suspicious
+	Good int64 `json:"good"`
+
+	// Growth Change of the size in the period. A first size doesn't count
+	Growth int64 `json:"growth"`
+
+	// Manual Backups that no schedule has started
+	Manual int64 `json:"manual"`
+
+	// Missed Scheduled times without a backup
+	Missed int64 `json:"missed"`
+
+	// Name Empty for work without a task
+	Name string `json:"name"`
+
+	// NewBytes Bytes that backups have written to storage
+	NewBytes  int64  `json:"new_bytes"`
+	Restores  int64  `json:"restores"`
+	Retention string `json:"retention"`
+	Schedule  string `json:"schedule"`
+
+	// Seconds Mean duration of the backups that have stored data, in seconds
+	Seconds int64 `json:"seconds"`
+
+	// Size Size at the end of the period: of the backed-up files, or of all data on a storage
+	Size int64 `json:"size"`
+
+	// Source Paths or name of the output of a command; empty if the task was removed
+	Source string `json:"source"`
+
+	// Suspicious Backups that are far smaller than before, and that nobody has accepted
+	Suspicious int64 `json:"suspicious"`
+
+	// Warning Good backups with warnings
+	Warning int64 `json:"warning"`
 }
 
 // Repository defines model for Repository.
@@ -4362,6 +4717,16 @@ type TaskProtection struct {
 	TooOldAt *time.Time `json:"too_old_at"`
 }
 
+// TasksChange defines model for TasksChange.
+type TasksChange struct {
+	// Digest The digest of a dry run. If the changes are no longer the same, none is made
+	Digest *string `json:"digest,omitempty"`
+
+	// DryRun Only show what would change
+	DryRun *bool             `json:"dry_run,omitempty"`
+	Items  []NamedTaskChange `json:"items"`
+}
+
 // TrailReach defines model for TrailReach.
 type TrailReach struct {
 	// Full Whether the trail is full, so that each new entry replaces the oldest
@@ -4421,6 +4786,24 @@ type UnlimitedStorage struct {
 
 	// Used Bytes in all of them
 	Used int64 `json:"used"`
+}
+
+// Upcoming defines model for Upcoming.
+type Upcoming struct {
+	// At Next start, including the task's part of the schedule's jitter
+	At     time.Time `json:"at"`
+	Client string    `json:"client"`
+
+	// Id Id of the task
+	Id string `json:"id"`
+
+	// Runs Number of starts in the period
+	Runs     int64  `json:"runs"`
+	Schedule string `json:"schedule"`
+	Task     string `json:"task"`
+
+	// UsualSeconds Median duration of the last good backups in seconds; null if there is none
+	UsualSeconds *int64 `json:"usual_seconds"`
 }
 
 // User defines model for User.
@@ -4958,7 +5341,7 @@ type ListBackupsParams struct {
 	// Q Returns only objects whose id, name or other texts contain this, regardless of case
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
-	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, started_at, finished_at, status, task, client, node, bytes, files. Default: -created_at
+	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, started_at, finished_at, status, task, client, node, bytes, new_bytes, files. Default: -created_at
 	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
 
 	// Limit Maximum number of objects on a page, up to 1000; default: 100
@@ -4981,6 +5364,9 @@ type ListBackupsParams struct {
 
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
+
+	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
 	// Pinned Only pinned or only unpinned backups: true, false
 	Pinned *[]string `form:"pinned,omitempty" json:"pinned,omitempty"`
@@ -5089,6 +5475,30 @@ type CancelBackupParams struct {
 
 	// IfMatch Refuse the request if the object no longer has this ETag
 	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// DiffBackupParams defines parameters for DiffBackup.
+type DiffBackupParams struct {
+	// Path Path in the backup or original path on the client; default: /
+	Path *string `form:"path,omitempty" json:"path,omitempty"`
+
+	// Other Backup of the same repository to compare with; default: the good one before, of the same task
+	Other *string `form:"other,omitempty" json:"other,omitempty"`
+
+	// Change List only this kind: new, changed or deleted
+	Change *string `form:"change,omitempty" json:"change,omitempty"`
+
+	// Limit Changes to list, at most 100000; default: 100
+	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 }
 
 // GetBackupDivisionParams defines parameters for GetBackupDivision.
@@ -5465,6 +5875,9 @@ type ListClientsParams struct {
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
+	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
+
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
 
@@ -5801,6 +6214,33 @@ type ChangeStateCopiesParams struct {
 
 // TransferLeadershipParams defines parameters for TransferLeadership.
 type TransferLeadershipParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// ExportConfigParams defines parameters for ExportConfig.
+type ExportConfigParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// ApplyConfigParams defines parameters for ApplyConfig.
+type ApplyConfigParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
 
@@ -6165,6 +6605,33 @@ type UpdateGroupParams struct {
 	IfMatch *string `json:"If-Match,omitempty"`
 }
 
+// GetHistoryParams defines parameters for GetHistory.
+type GetHistoryParams struct {
+	// Client Id or name of a client; may be repeated; default: all
+	Client *[]string `form:"client,omitempty" json:"client,omitempty"`
+
+	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
+
+	// Task Id or name of a task
+	Task *string `form:"task,omitempty" json:"task,omitempty"`
+
+	// Storage Id or name of a storage
+	Storage *string `form:"storage,omitempty" json:"storage,omitempty"`
+
+	// Days Number of days up to today, at most 400; default: 30
+	Days *int `form:"days,omitempty" json:"days,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
 // ListJobsParams defines parameters for ListJobs.
 type ListJobsParams struct {
 	// Q Returns only objects whose id, name or other texts contain this, regardless of case
@@ -6461,6 +6928,9 @@ type ListNodesParams struct {
 	// Next Continues a list: the value of next in the previous page
 	Next *string `form:"next,omitempty" json:"next,omitempty"`
 
+	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
+
 	// Status Observed status of the node: joining, online, degraded, offline, left
 	Status *[]string `form:"status,omitempty" json:"status,omitempty"`
 
@@ -6743,7 +7213,7 @@ type ListProtectionParams struct {
 	// Q Returns only objects whose id, name or other texts contain this, regardless of case
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
-	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, backed_up_at, newest_backup_at. Default: status,backed_up_at
+	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, used, backed_up_at, newest_backup_at. Default: status,backed_up_at
 	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
 
 	// Limit Maximum number of objects on a page, up to 1000; default: 100
@@ -6752,8 +7222,11 @@ type ListProtectionParams struct {
 	// Next Continues a list: the value of next in the previous page
 	Next *string `form:"next,omitempty" json:"next,omitempty"`
 
-	// Status Status of the protection: unprotected, overdue, at_risk, unscheduled, new, protected
+	// Status Status of the protection: unprotected, overdue, at_risk, unscheduled, new, retired, protected
 	Status *[]string `form:"status,omitempty" json:"status,omitempty"`
+
+	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
@@ -6873,12 +7346,75 @@ type TestReceiverParams struct {
 	IfMatch *string `json:"If-Match,omitempty"`
 }
 
+// GetReportParams defines parameters for GetReport.
+type GetReportParams struct {
+	// Client Id or name of a client; may be repeated; default: all
+	Client *[]string `form:"client,omitempty" json:"client,omitempty"`
+
+	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
+
+	// Month Such as 2026-01, in UTC; default: the last whole month
+	Month *string `form:"month,omitempty" json:"month,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// GetReportTableParams defines parameters for GetReportTable.
+type GetReportTableParams struct {
+	// Client Id or name of a client; may be repeated; default: all
+	Client *[]string `form:"client,omitempty" json:"client,omitempty"`
+
+	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
+
+	// Month Such as 2026-01, in UTC; default: the last whole month
+	Month *string `form:"month,omitempty" json:"month,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// GetReportPageParams defines parameters for GetReportPage.
+type GetReportPageParams struct {
+	// Client Id or name of a client; may be repeated; default: all
+	Client *[]string `form:"client,omitempty" json:"client,omitempty"`
+
+	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
+
+	// Month Such as 2026-01, in UTC; default: the last whole month
+	Month *string `form:"month,omitempty" json:"month,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
 // ListRepositoriesParams defines parameters for ListRepositories.
 type ListRepositoriesParams struct {
 	// Q Returns only objects whose id, name or other texts contain this, regardless of case
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
-	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, quota, used, created_at, updated_at. Default: name
+	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, quota, used, size, created_at, updated_at. Default: name
 	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
 
 	// Limit Maximum number of objects on a page, up to 1000; default: 100
@@ -6889,6 +7425,9 @@ type ListRepositoriesParams struct {
 
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
+
+	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
 	// Node Id or name of the node
 	Node *[]string `form:"node,omitempty" json:"node,omitempty"`
@@ -7445,6 +7984,9 @@ type ListTasksParams struct {
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
+	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
+
 	// Enabled Only enabled or only disabled tasks: true, false
 	Enabled *[]string `form:"enabled,omitempty" json:"enabled,omitempty"`
 
@@ -7462,6 +8004,21 @@ type ListTasksParams struct {
 
 	// Wait Longest time to wait for a state newer than index, such as 30s
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// UpdateTasksParams defines parameters for UpdateTasks.
+type UpdateTasksParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
 }
 
 // CreateTaskParams defines parameters for CreateTask.
@@ -7549,6 +8106,27 @@ type ListUnknownRepositoriesParams struct {
 
 	// Next Continues a list: the value of next in the previous page
 	Next *string `form:"next,omitempty" json:"next,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// ListUpcomingParams defines parameters for ListUpcoming.
+type ListUpcomingParams struct {
+	// Client Id or name of a client; may be repeated; default: all
+	Client *[]string `form:"client,omitempty" json:"client,omitempty"`
+
+	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
+
+	// Hours How far to look ahead, at most 744; default: 24
+	Hours *int `form:"hours,omitempty" json:"hours,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
@@ -7773,6 +8351,9 @@ type ChangeStateCopiesJSONRequestBody = StateCopiesChange
 // TransferLeadershipJSONRequestBody defines body for TransferLeadership for application/json ContentType.
 type TransferLeadershipJSONRequestBody = LeaderInput
 
+// ApplyConfigJSONRequestBody defines body for ApplyConfig for application/json ContentType.
+type ApplyConfigJSONRequestBody = ApplyInput
+
 // CreateCredentialJSONRequestBody defines body for CreateCredential for application/json ContentType.
 type CreateCredentialJSONRequestBody = CredentialInput
 
@@ -7859,6 +8440,9 @@ type RunSyncJSONRequestBody = SyncInput
 
 // ResolveConflictJSONRequestBody defines body for ResolveConflict for application/json ContentType.
 type ResolveConflictJSONRequestBody = ConflictDecision
+
+// UpdateTasksJSONRequestBody defines body for UpdateTasks for application/json ContentType.
+type UpdateTasksJSONRequestBody = TasksChange
 
 // CreateTaskJSONRequestBody defines body for CreateTask for application/json ContentType.
 type CreateTaskJSONRequestBody = TaskInput
@@ -8272,7 +8856,7 @@ type ClientInterface interface {
 	// Corresponds with DELETE /v1/backups/{backup} (the `DeleteBackup` operationId).
 	DeleteBackup(ctx context.Context, backup string, params *DeleteBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetBackup Get a backup
+	// GetBackup Get a backup by its id, the start of its id, or the name of its task
 	//
 	// Needs the right backups:read.
 	//
@@ -8310,6 +8894,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/backups/{backup}/cancel (the `CancelBackup` operationId).
 	CancelBackup(ctx context.Context, backup string, params *CancelBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// DiffBackup List the files that are new, changed or deleted in a backup
+	//
+	// Needs the right backups:restore.
+	//
+	// Corresponds with GET /v1/backups/{backup}/diff (the `DiffBackup` operationId).
+	DiffBackup(ctx context.Context, backup string, params *DiffBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetBackupDivision Explain how a backup is divided among readers, or why it isn't
 	//
@@ -8740,6 +9331,31 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/cluster/transfer-leadership (the `TransferLeadership` operationId).
 	TransferLeadership(ctx context.Context, params *TransferLeadershipParams, body TransferLeadershipJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ExportConfig Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML
+	//
+	// Needs the right data:read.
+	//
+	// Corresponds with GET /v1/config (the `ExportConfig` operationId).
+	ExportConfig(ctx context.Context, params *ExportConfigParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ApplyConfigWithBody Make the grid match an exported file; each change needs its own right and approval
+	//
+	// Needs the right data:read.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/config/apply (the `ApplyConfig` operationId).
+	ApplyConfigWithBody(ctx context.Context, params *ApplyConfigParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ApplyConfig Make the grid match an exported file; each change needs its own right and approval
+	//
+	// Needs the right data:read.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/config/apply (the `ApplyConfig` operationId).
+	ApplyConfig(ctx context.Context, params *ApplyConfigParams, body ApplyConfigJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListCredentials List directory credentials
 	//
 	// Needs the right users:read.
@@ -8909,6 +9525,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with PATCH /v1/groups/{group} (the `UpdateGroup` operationId).
 	UpdateGroup(ctx context.Context, group string, params *UpdateGroupParams, body UpdateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetHistory Get the results, durations and sizes of each day, for the grid, clients, a task or a storage
+	//
+	// Needs the right backups:read.
+	//
+	// Corresponds with GET /v1/history (the `GetHistory` operationId).
+	GetHistory(ctx context.Context, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListJobs List jobs
 	//
@@ -9307,6 +9930,27 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/receivers/{receiver}/test (the `TestReceiver` operationId).
 	TestReceiver(ctx context.Context, receiver string, params *TestReceiverParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetReport Get the report of a month
+	//
+	// Needs the right backups:read.
+	//
+	// Corresponds with GET /v1/report (the `GetReport` operationId).
+	GetReport(ctx context.Context, params *GetReportParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetReportTable Get the figures of a month as CSV, with a row for each task
+	//
+	// Needs the right backups:read.
+	//
+	// Corresponds with GET /v1/report/csv (the `GetReportTable` operationId).
+	GetReportTable(ctx context.Context, params *GetReportTableParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetReportPage Get the report of a month as a page to print
+	//
+	// Needs the right backups:read.
+	//
+	// Corresponds with GET /v1/report/html (the `GetReportPage` operationId).
+	GetReportPage(ctx context.Context, params *GetReportPageParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListRepositories List repositories
 	//
 	// Needs the right data:read.
@@ -9688,6 +10332,24 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/tasks (the `ListTasks` operationId).
 	ListTasks(ctx context.Context, params *ListTasksParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// UpdateTasksWithBody Update many tasks, or none if one change is refused
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PATCH /v1/tasks (the `UpdateTasks` operationId).
+	UpdateTasksWithBody(ctx context.Context, params *UpdateTasksParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// UpdateTasks Update many tasks, or none if one change is refused
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PATCH /v1/tasks (the `UpdateTasks` operationId).
+	UpdateTasks(ctx context.Context, params *UpdateTasksParams, body UpdateTasksJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// CreateTaskWithBody Create a task
 	//
 	// Needs the right data:write.
@@ -9762,6 +10424,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/unknown-repositories (the `ListUnknownRepositories` operationId).
 	ListUnknownRepositories(ctx context.Context, params *ListUnknownRepositoriesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListUpcoming List the backups that start next
+	//
+	// Needs the right data:read.
+	//
+	// Corresponds with GET /v1/upcoming (the `ListUpcoming` operationId).
+	ListUpcoming(ctx context.Context, params *ListUpcomingParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListUsers List users
 	//
@@ -10453,7 +11122,7 @@ func (c *Raw) DeleteBackup(ctx context.Context, backup string, params *DeleteBac
 	return c.Client.Do(req)
 }
 
-// GetBackup Get a backup
+// GetBackup Get a backup by its id, the start of its id, or the name of its task
 //
 // Needs the right backups:read.
 //
@@ -10532,6 +11201,23 @@ func (c *Raw) AcceptBackup(ctx context.Context, backup string, params *AcceptBac
 // Corresponds with POST /v1/backups/{backup}/cancel (the `CancelBackup` operationId).
 func (c *Raw) CancelBackup(ctx context.Context, backup string, params *CancelBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCancelBackupRequest(c.Server, backup, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DiffBackup List the files that are new, changed or deleted in a backup
+//
+// Needs the right backups:restore.
+//
+// Corresponds with GET /v1/backups/{backup}/diff (the `DiffBackup` operationId).
+func (c *Raw) DiffBackup(ctx context.Context, backup string, params *DiffBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDiffBackupRequest(c.Server, backup, params)
 	if err != nil {
 		return nil, err
 	}
@@ -11521,6 +12207,61 @@ func (c *Raw) TransferLeadership(ctx context.Context, params *TransferLeadership
 	return c.Client.Do(req)
 }
 
+// ExportConfig Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML
+//
+// Needs the right data:read.
+//
+// Corresponds with GET /v1/config (the `ExportConfig` operationId).
+func (c *Raw) ExportConfig(ctx context.Context, params *ExportConfigParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewExportConfigRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ApplyConfigWithBody Make the grid match an exported file; each change needs its own right and approval
+//
+// Needs the right data:read.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/config/apply (the `ApplyConfig` operationId).
+func (c *Raw) ApplyConfigWithBody(ctx context.Context, params *ApplyConfigParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewApplyConfigRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ApplyConfig Make the grid match an exported file; each change needs its own right and approval
+//
+// Needs the right data:read.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/config/apply (the `ApplyConfig` operationId).
+func (c *Raw) ApplyConfig(ctx context.Context, params *ApplyConfigParams, body ApplyConfigJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewApplyConfigRequest(c.Server, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListCredentials List directory credentials
 //
 // Needs the right users:read.
@@ -11901,6 +12642,23 @@ func (c *Raw) UpdateGroupWithBody(ctx context.Context, group string, params *Upd
 // Corresponds with PATCH /v1/groups/{group} (the `UpdateGroup` operationId).
 func (c *Raw) UpdateGroup(ctx context.Context, group string, params *UpdateGroupParams, body UpdateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewUpdateGroupRequest(c.Server, group, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetHistory Get the results, durations and sizes of each day, for the grid, clients, a task or a storage
+//
+// Needs the right backups:read.
+//
+// Corresponds with GET /v1/history (the `GetHistory` operationId).
+func (c *Raw) GetHistory(ctx context.Context, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetHistoryRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -12818,6 +13576,57 @@ func (c *Raw) TestReceiver(ctx context.Context, receiver string, params *TestRec
 	return c.Client.Do(req)
 }
 
+// GetReport Get the report of a month
+//
+// Needs the right backups:read.
+//
+// Corresponds with GET /v1/report (the `GetReport` operationId).
+func (c *Raw) GetReport(ctx context.Context, params *GetReportParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetReportRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetReportTable Get the figures of a month as CSV, with a row for each task
+//
+// Needs the right backups:read.
+//
+// Corresponds with GET /v1/report/csv (the `GetReportTable` operationId).
+func (c *Raw) GetReportTable(ctx context.Context, params *GetReportTableParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetReportTableRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetReportPage Get the report of a month as a page to print
+//
+// Needs the right backups:read.
+//
+// Corresponds with GET /v1/report/html (the `GetReportPage` operationId).
+func (c *Raw) GetReportPage(ctx context.Context, params *GetReportPageParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetReportPageRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListRepositories List repositories
 //
 // Needs the right data:read.
@@ -13669,6 +14478,44 @@ func (c *Raw) ListTasks(ctx context.Context, params *ListTasksParams, reqEditors
 	return c.Client.Do(req)
 }
 
+// UpdateTasksWithBody Update many tasks, or none if one change is refused
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PATCH /v1/tasks (the `UpdateTasks` operationId).
+func (c *Raw) UpdateTasksWithBody(ctx context.Context, params *UpdateTasksParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateTasksRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UpdateTasks Update many tasks, or none if one change is refused
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PATCH /v1/tasks (the `UpdateTasks` operationId).
+func (c *Raw) UpdateTasks(ctx context.Context, params *UpdateTasksParams, body UpdateTasksJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUpdateTasksRequest(c.Server, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // CreateTaskWithBody Create a task
 //
 // Needs the right data:write.
@@ -13824,6 +14671,23 @@ func (c *Raw) PreviewRetention(ctx context.Context, task string, params *Preview
 // Corresponds with GET /v1/unknown-repositories (the `ListUnknownRepositories` operationId).
 func (c *Raw) ListUnknownRepositories(ctx context.Context, params *ListUnknownRepositoriesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListUnknownRepositoriesRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListUpcoming List the backups that start next
+//
+// Needs the right data:read.
+//
+// Corresponds with GET /v1/upcoming (the `ListUpcoming` operationId).
+func (c *Raw) ListUpcoming(ctx context.Context, params *ListUpcomingParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListUpcomingRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -16529,6 +17393,18 @@ func NewListBackupsRequest(server string, params *ListBackupsParams) (*http.Requ
 
 		}
 
+		if params.Label != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Pinned != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pinned", *params.Pinned, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
@@ -17221,6 +18097,139 @@ func NewCancelBackupRequest(server string, backup string, params *CancelBackupPa
 			req.Header.Set("If-Match", headerParam1)
 		}
 
+	}
+
+	return req, nil
+}
+
+// NewDiffBackupRequest constructs an http.Request for the DiffBackup method
+func NewDiffBackupRequest(server string, backup string, params *DiffBackupParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "backup", backup, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/backups/%s/diff", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Path != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Other != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "other", *params.Other, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Change != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "change", *params.Change, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil
@@ -19551,6 +20560,18 @@ func NewListClientsRequest(server string, params *ListClientsParams) (*http.Requ
 
 		}
 
+		if params.Label != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Consistent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -21776,6 +22797,189 @@ func NewTransferLeadershipRequestWithBody(server string, params *TransferLeaders
 	return req, nil
 }
 
+// NewExportConfigRequest constructs an http.Request for the ExportConfig method
+func NewExportConfigRequest(server string, params *ExportConfigParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/config")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewApplyConfigRequest calls the generic ApplyConfig builder with application/json body
+func NewApplyConfigRequest(server string, params *ApplyConfigParams, body ApplyConfigJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewApplyConfigRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewApplyConfigRequestWithBody constructs an http.Request for the ApplyConfig method, with any body, and a specified content type
+func NewApplyConfigRequestWithBody(server string, params *ApplyConfigParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/config/apply")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewListCredentialsRequest constructs an http.Request for the ListCredentials method
 func NewListCredentialsRequest(server string, params *ListCredentialsParams) (*http.Request, error) {
 	var err error
@@ -23845,6 +25049,144 @@ func NewUpdateGroupRequestWithBody(server string, group string, params *UpdateGr
 	return req, nil
 }
 
+// NewGetHistoryRequest constructs an http.Request for the GetHistory method
+func NewGetHistoryRequest(server string, params *GetHistoryParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/history")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Client != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "client", *params.Client, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Label != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Task != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "task", *params.Task, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Storage != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "storage", *params.Storage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Days != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "days", *params.Days, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListJobsRequest constructs an http.Request for the ListJobs method
 func NewListJobsRequest(server string, params *ListJobsParams) (*http.Request, error) {
 	var err error
@@ -25654,6 +26996,18 @@ func NewListNodesRequest(server string, params *ListNodesParams) (*http.Request,
 
 		}
 
+		if params.Label != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Status != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "status", *params.Status, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
@@ -27440,6 +28794,18 @@ func NewListProtectionRequest(server string, params *ListProtectionParams) (*htt
 
 		}
 
+		if params.Label != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Consistent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -28164,6 +29530,348 @@ func NewTestReceiverRequest(server string, receiver string, params *TestReceiver
 	return req, nil
 }
 
+// NewGetReportRequest constructs an http.Request for the GetReport method
+func NewGetReportRequest(server string, params *GetReportParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/report")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Client != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "client", *params.Client, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Label != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Month != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "month", *params.Month, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetReportTableRequest constructs an http.Request for the GetReportTable method
+func NewGetReportTableRequest(server string, params *GetReportTableParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/report/csv")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Client != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "client", *params.Client, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Label != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Month != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "month", *params.Month, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetReportPageRequest constructs an http.Request for the GetReportPage method
+func NewGetReportPageRequest(server string, params *GetReportPageParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/report/html")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Client != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "client", *params.Client, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Label != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Month != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "month", *params.Month, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListRepositoriesRequest constructs an http.Request for the ListRepositories method
 func NewListRepositoriesRequest(server string, params *ListRepositoriesParams) (*http.Request, error) {
 	var err error
@@ -28243,6 +29951,18 @@ func NewListRepositoriesRequest(server string, params *ListRepositoriesParams) (
 		if params.Origin != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "origin", *params.Origin, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Label != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -31796,6 +33516,18 @@ func NewListTasksRequest(server string, params *ListTasksParams) (*http.Request,
 
 		}
 
+		if params.Label != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Enabled != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "enabled", *params.Enabled, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
@@ -31877,6 +33609,111 @@ func NewListTasksRequest(server string, params *ListTasksParams) (*http.Request,
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewUpdateTasksRequest calls the generic UpdateTasks builder with application/json body
+func NewUpdateTasksRequest(server string, params *UpdateTasksParams, body UpdateTasksJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewUpdateTasksRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewUpdateTasksRequestWithBody constructs an http.Request for the UpdateTasks method, with any body, and a specified content type
+func NewUpdateTasksRequestWithBody(server string, params *UpdateTasksParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/tasks")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPatch, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
 	}
 
 	return req, nil
@@ -32462,6 +34299,120 @@ func NewListUnknownRepositoriesRequest(server string, params *ListUnknownReposit
 		if params.Next != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "next", *params.Next, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewListUpcomingRequest constructs an http.Request for the ListUpcoming method
+func NewListUpcomingRequest(server string, params *ListUpcomingParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/upcoming")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Client != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "client", *params.Client, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Label != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "label", *params.Label, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Hours != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "hours", *params.Hours, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -33817,7 +35768,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with DELETE /v1/backups/{backup} (the `DeleteBackup` operationId).
 	DeleteBackupWithResponse(ctx context.Context, backup string, params *DeleteBackupParams, reqEditors ...RequestEditorFn) (*DeleteBackupResponse, error)
 
-	// GetBackupWithResponse Get a backup
+	// GetBackupWithResponse Get a backup by its id, the start of its id, or the name of its task
 	//
 	// Needs the right backups:read.
 	//
@@ -33861,6 +35812,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/backups/{backup}/cancel (the `CancelBackup` operationId).
 	CancelBackupWithResponse(ctx context.Context, backup string, params *CancelBackupParams, reqEditors ...RequestEditorFn) (*CancelBackupResponse, error)
+
+	// DiffBackupWithResponse List the files that are new, changed or deleted in a backup
+	//
+	// Needs the right backups:restore.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/backups/{backup}/diff (the `DiffBackup` operationId).
+	DiffBackupWithResponse(ctx context.Context, backup string, params *DiffBackupParams, reqEditors ...RequestEditorFn) (*DiffBackupResponse, error)
 
 	// GetBackupDivisionWithResponse Explain how a backup is divided among readers, or why it isn't
 	//
@@ -34355,6 +36315,33 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/cluster/transfer-leadership (the `TransferLeadership` operationId).
 	TransferLeadershipWithResponse(ctx context.Context, params *TransferLeadershipParams, body TransferLeadershipJSONRequestBody, reqEditors ...RequestEditorFn) (*TransferLeadershipResponse, error)
 
+	// ExportConfigWithResponse Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML
+	//
+	// Needs the right data:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/config (the `ExportConfig` operationId).
+	ExportConfigWithResponse(ctx context.Context, params *ExportConfigParams, reqEditors ...RequestEditorFn) (*ExportConfigResponse, error)
+
+	// ApplyConfigWithBodyWithResponse Make the grid match an exported file; each change needs its own right and approval
+	//
+	// Needs the right data:read.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/config/apply (the `ApplyConfig` operationId).
+	ApplyConfigWithBodyWithResponse(ctx context.Context, params *ApplyConfigParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ApplyConfigResponse, error)
+
+	// ApplyConfigWithResponse Make the grid match an exported file; each change needs its own right and approval
+	//
+	// Needs the right data:read.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/config/apply (the `ApplyConfig` operationId).
+	ApplyConfigWithResponse(ctx context.Context, params *ApplyConfigParams, body ApplyConfigJSONRequestBody, reqEditors ...RequestEditorFn) (*ApplyConfigResponse, error)
+
 	// ListCredentialsWithResponse List directory credentials
 	//
 	// Needs the right users:read.
@@ -34552,6 +36539,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PATCH /v1/groups/{group} (the `UpdateGroup` operationId).
 	UpdateGroupWithResponse(ctx context.Context, group string, params *UpdateGroupParams, body UpdateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateGroupResponse, error)
+
+	// GetHistoryWithResponse Get the results, durations and sizes of each day, for the grid, clients, a task or a storage
+	//
+	// Needs the right backups:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/history (the `GetHistory` operationId).
+	GetHistoryWithResponse(ctx context.Context, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*GetHistoryResponse, error)
 
 	// ListJobsWithResponse List jobs
 	//
@@ -35004,6 +37000,33 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/receivers/{receiver}/test (the `TestReceiver` operationId).
 	TestReceiverWithResponse(ctx context.Context, receiver string, params *TestReceiverParams, reqEditors ...RequestEditorFn) (*TestReceiverResponse, error)
 
+	// GetReportWithResponse Get the report of a month
+	//
+	// Needs the right backups:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/report (the `GetReport` operationId).
+	GetReportWithResponse(ctx context.Context, params *GetReportParams, reqEditors ...RequestEditorFn) (*GetReportResponse, error)
+
+	// GetReportTableWithResponse Get the figures of a month as CSV, with a row for each task
+	//
+	// Needs the right backups:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/report/csv (the `GetReportTable` operationId).
+	GetReportTableWithResponse(ctx context.Context, params *GetReportTableParams, reqEditors ...RequestEditorFn) (*GetReportTableResponse, error)
+
+	// GetReportPageWithResponse Get the report of a month as a page to print
+	//
+	// Needs the right backups:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/report/html (the `GetReportPage` operationId).
+	GetReportPageWithResponse(ctx context.Context, params *GetReportPageParams, reqEditors ...RequestEditorFn) (*GetReportPageResponse, error)
+
 	// ListRepositoriesWithResponse List repositories
 	//
 	// Needs the right data:read.
@@ -35427,6 +37450,24 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/tasks (the `ListTasks` operationId).
 	ListTasksWithResponse(ctx context.Context, params *ListTasksParams, reqEditors ...RequestEditorFn) (*ListTasksResponse, error)
 
+	// UpdateTasksWithBodyWithResponse Update many tasks, or none if one change is refused
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PATCH /v1/tasks (the `UpdateTasks` operationId).
+	UpdateTasksWithBodyWithResponse(ctx context.Context, params *UpdateTasksParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateTasksResponse, error)
+
+	// UpdateTasksWithResponse Update many tasks, or none if one change is refused
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PATCH /v1/tasks (the `UpdateTasks` operationId).
+	UpdateTasksWithResponse(ctx context.Context, params *UpdateTasksParams, body UpdateTasksJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateTasksResponse, error)
+
 	// CreateTaskWithBodyWithResponse Create a task
 	//
 	// Needs the right data:write.
@@ -35507,6 +37548,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/unknown-repositories (the `ListUnknownRepositories` operationId).
 	ListUnknownRepositoriesWithResponse(ctx context.Context, params *ListUnknownRepositoriesParams, reqEditors ...RequestEditorFn) (*ListUnknownRepositoriesResponse, error)
+
+	// ListUpcomingWithResponse List the backups that start next
+	//
+	// Needs the right data:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/upcoming (the `ListUpcoming` operationId).
+	ListUpcomingWithResponse(ctx context.Context, params *ListUpcomingParams, reqEditors ...RequestEditorFn) (*ListUpcomingResponse, error)
 
 	// ListUsersWithResponse List users
 	//
@@ -37121,6 +39171,54 @@ func (r CancelBackupResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r CancelBackupResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type DiffBackupResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Difference
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r DiffBackupResponse) GetJSON200() *Difference {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r DiffBackupResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r DiffBackupResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r DiffBackupResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r DiffBackupResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r DiffBackupResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -39183,6 +41281,102 @@ func (r TransferLeadershipResponse) ContentType() string {
 	return ""
 }
 
+type ExportConfigResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// YAML200 the response for an HTTP 200 `application/yaml` response
+	YAML200 *string
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetYAML200 returns the response for an HTTP 200 `application/yaml` response
+func (r ExportConfigResponse) GetYAML200() *string {
+	return r.YAML200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ExportConfigResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ExportConfigResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ExportConfigResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ExportConfigResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ExportConfigResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ApplyConfigResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Plan
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ApplyConfigResponse) GetJSON200() *Plan {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ApplyConfigResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ApplyConfigResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ApplyConfigResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ApplyConfigResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ApplyConfigResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type ListCredentialsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -40027,6 +42221,54 @@ func (r UpdateGroupResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r UpdateGroupResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetHistoryResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *History
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetHistoryResponse) GetJSON200() *History {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetHistoryResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetHistoryResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetHistoryResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetHistoryResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetHistoryResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -41863,6 +44105,136 @@ func (r TestReceiverResponse) ContentType() string {
 	return ""
 }
 
+type GetReportResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Report
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetReportResponse) GetJSON200() *Report {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetReportResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetReportResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetReportResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetReportResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetReportResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetReportTableResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetReportTableResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetReportTableResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetReportTableResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetReportTableResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetReportTableResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetReportPageResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetReportPageResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetReportPageResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetReportPageResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetReportPageResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetReportPageResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type ListRepositoriesResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -43488,6 +45860,54 @@ func (r ListTasksResponse) ContentType() string {
 	return ""
 }
 
+type UpdateTasksResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Plan
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r UpdateTasksResponse) GetJSON200() *Plan {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r UpdateTasksResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r UpdateTasksResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r UpdateTasksResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r UpdateTasksResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r UpdateTasksResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type CreateTaskResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -43770,6 +46190,54 @@ func (r ListUnknownRepositoriesResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ListUnknownRepositoriesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListUpcomingResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ListUpcoming
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListUpcomingResponse) GetJSON200() *ListUpcoming {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListUpcomingResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListUpcomingResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListUpcomingResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListUpcomingResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListUpcomingResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -44670,7 +47138,7 @@ func (c *ClientWithResponses) DeleteBackupWithResponse(ctx context.Context, back
 	return ParseDeleteBackupResponse(rsp)
 }
 
-// GetBackupWithResponse Get a backup
+// GetBackupWithResponse Get a backup by its id, the start of its id, or the name of its task
 //
 // Needs the right backups:read.
 //
@@ -44743,6 +47211,21 @@ func (c *ClientWithResponses) CancelBackupWithResponse(ctx context.Context, back
 		return nil, err
 	}
 	return ParseCancelBackupResponse(rsp)
+}
+
+// DiffBackupWithResponse List the files that are new, changed or deleted in a backup
+//
+// Needs the right backups:restore.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/backups/{backup}/diff (the `DiffBackup` operationId).
+func (c *ClientWithResponses) DiffBackupWithResponse(ctx context.Context, backup string, params *DiffBackupParams, reqEditors ...RequestEditorFn) (*DiffBackupResponse, error) {
+	rsp, err := c.DiffBackup(ctx, backup, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDiffBackupResponse(rsp)
 }
 
 // GetBackupDivisionWithResponse Explain how a backup is divided among readers, or why it isn't
@@ -45568,6 +48051,51 @@ func (c *ClientWithResponses) TransferLeadershipWithResponse(ctx context.Context
 	return ParseTransferLeadershipResponse(rsp)
 }
 
+// ExportConfigWithResponse Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML
+//
+// Needs the right data:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/config (the `ExportConfig` operationId).
+func (c *ClientWithResponses) ExportConfigWithResponse(ctx context.Context, params *ExportConfigParams, reqEditors ...RequestEditorFn) (*ExportConfigResponse, error) {
+	rsp, err := c.ExportConfig(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseExportConfigResponse(rsp)
+}
+
+// ApplyConfigWithBodyWithResponse Make the grid match an exported file; each change needs its own right and approval
+//
+// Needs the right data:read.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/config/apply (the `ApplyConfig` operationId).
+func (c *ClientWithResponses) ApplyConfigWithBodyWithResponse(ctx context.Context, params *ApplyConfigParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ApplyConfigResponse, error) {
+	rsp, err := c.ApplyConfigWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseApplyConfigResponse(rsp)
+}
+
+// ApplyConfigWithResponse Make the grid match an exported file; each change needs its own right and approval
+//
+// Needs the right data:read.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/config/apply (the `ApplyConfig` operationId).
+func (c *ClientWithResponses) ApplyConfigWithResponse(ctx context.Context, params *ApplyConfigParams, body ApplyConfigJSONRequestBody, reqEditors ...RequestEditorFn) (*ApplyConfigResponse, error) {
+	rsp, err := c.ApplyConfig(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseApplyConfigResponse(rsp)
+}
+
 // ListCredentialsWithResponse List directory credentials
 //
 // Needs the right users:read.
@@ -45896,6 +48424,21 @@ func (c *ClientWithResponses) UpdateGroupWithResponse(ctx context.Context, group
 		return nil, err
 	}
 	return ParseUpdateGroupResponse(rsp)
+}
+
+// GetHistoryWithResponse Get the results, durations and sizes of each day, for the grid, clients, a task or a storage
+//
+// Needs the right backups:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/history (the `GetHistory` operationId).
+func (c *ClientWithResponses) GetHistoryWithResponse(ctx context.Context, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*GetHistoryResponse, error) {
+	rsp, err := c.GetHistory(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetHistoryResponse(rsp)
 }
 
 // ListJobsWithResponse List jobs
@@ -46655,6 +49198,51 @@ func (c *ClientWithResponses) TestReceiverWithResponse(ctx context.Context, rece
 	return ParseTestReceiverResponse(rsp)
 }
 
+// GetReportWithResponse Get the report of a month
+//
+// Needs the right backups:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/report (the `GetReport` operationId).
+func (c *ClientWithResponses) GetReportWithResponse(ctx context.Context, params *GetReportParams, reqEditors ...RequestEditorFn) (*GetReportResponse, error) {
+	rsp, err := c.GetReport(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetReportResponse(rsp)
+}
+
+// GetReportTableWithResponse Get the figures of a month as CSV, with a row for each task
+//
+// Needs the right backups:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/report/csv (the `GetReportTable` operationId).
+func (c *ClientWithResponses) GetReportTableWithResponse(ctx context.Context, params *GetReportTableParams, reqEditors ...RequestEditorFn) (*GetReportTableResponse, error) {
+	rsp, err := c.GetReportTable(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetReportTableResponse(rsp)
+}
+
+// GetReportPageWithResponse Get the report of a month as a page to print
+//
+// Needs the right backups:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/report/html (the `GetReportPage` operationId).
+func (c *ClientWithResponses) GetReportPageWithResponse(ctx context.Context, params *GetReportPageParams, reqEditors ...RequestEditorFn) (*GetReportPageResponse, error) {
+	rsp, err := c.GetReportPage(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetReportPageResponse(rsp)
+}
+
 // ListRepositoriesWithResponse List repositories
 //
 // Needs the right data:read.
@@ -47360,6 +49948,36 @@ func (c *ClientWithResponses) ListTasksWithResponse(ctx context.Context, params 
 	return ParseListTasksResponse(rsp)
 }
 
+// UpdateTasksWithBodyWithResponse Update many tasks, or none if one change is refused
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PATCH /v1/tasks (the `UpdateTasks` operationId).
+func (c *ClientWithResponses) UpdateTasksWithBodyWithResponse(ctx context.Context, params *UpdateTasksParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UpdateTasksResponse, error) {
+	rsp, err := c.UpdateTasksWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUpdateTasksResponse(rsp)
+}
+
+// UpdateTasksWithResponse Update many tasks, or none if one change is refused
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PATCH /v1/tasks (the `UpdateTasks` operationId).
+func (c *ClientWithResponses) UpdateTasksWithResponse(ctx context.Context, params *UpdateTasksParams, body UpdateTasksJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateTasksResponse, error) {
+	rsp, err := c.UpdateTasks(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUpdateTasksResponse(rsp)
+}
+
 // CreateTaskWithBodyWithResponse Create a task
 //
 // Needs the right data:write.
@@ -47493,6 +50111,21 @@ func (c *ClientWithResponses) ListUnknownRepositoriesWithResponse(ctx context.Co
 		return nil, err
 	}
 	return ParseListUnknownRepositoriesResponse(rsp)
+}
+
+// ListUpcomingWithResponse List the backups that start next
+//
+// Needs the right data:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/upcoming (the `ListUpcoming` operationId).
+func (c *ClientWithResponses) ListUpcomingWithResponse(ctx context.Context, params *ListUpcomingParams, reqEditors ...RequestEditorFn) (*ListUpcomingResponse, error) {
+	rsp, err := c.ListUpcoming(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListUpcomingResponse(rsp)
 }
 
 // ListUsersWithResponse List users
@@ -48673,6 +51306,39 @@ func ParseCancelBackupResponse(rsp *http.Response) (*CancelBackupResponse, error
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest Backup
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseDiffBackupResponse parses an HTTP response from a DiffBackupWithResponse call
+func ParseDiffBackupResponse(rsp *http.Response) (*DiffBackupResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &DiffBackupResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Difference
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -50098,6 +52764,72 @@ func ParseTransferLeadershipResponse(rsp *http.Response) (*TransferLeadershipRes
 	return response, nil
 }
 
+// ParseExportConfigResponse parses an HTTP response from a ExportConfigWithResponse call
+func ParseExportConfigResponse(rsp *http.Response) (*ExportConfigResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ExportConfigResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "yaml") && rsp.StatusCode == 200:
+		var dest string
+		if err := yaml.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.YAML200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseApplyConfigResponse parses an HTTP response from a ApplyConfigWithResponse call
+func ParseApplyConfigResponse(rsp *http.Response) (*ApplyConfigResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ApplyConfigResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Plan
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseListCredentialsResponse parses an HTTP response from a ListCredentialsWithResponse call
 func ParseListCredentialsResponse(rsp *http.Response) (*ListCredentialsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -50667,6 +53399,39 @@ func ParseUpdateGroupResponse(rsp *http.Response) (*UpdateGroupResponse, error) 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest Group
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetHistoryResponse parses an HTTP response from a GetHistoryWithResponse call
+func ParseGetHistoryResponse(rsp *http.Response) (*GetHistoryResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetHistoryResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest History
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -51950,6 +54715,91 @@ func ParseTestReceiverResponse(rsp *http.Response) (*TestReceiverResponse, error
 	return response, nil
 }
 
+// ParseGetReportResponse parses an HTTP response from a GetReportWithResponse call
+func ParseGetReportResponse(rsp *http.Response) (*GetReportResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetReportResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Report
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetReportTableResponse parses an HTTP response from a GetReportTableWithResponse call
+func ParseGetReportTableResponse(rsp *http.Response) (*GetReportTableResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetReportTableResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetReportPageResponse parses an HTTP response from a GetReportPageWithResponse call
+func ParseGetReportPageResponse(rsp *http.Response) (*GetReportPageResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetReportPageResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseListRepositoriesResponse parses an HTTP response from a ListRepositoriesWithResponse call
 func ParseListRepositoriesResponse(rsp *http.Response) (*ListRepositoriesResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -53071,6 +55921,39 @@ func ParseListTasksResponse(rsp *http.Response) (*ListTasksResponse, error) {
 	return response, nil
 }
 
+// ParseUpdateTasksResponse parses an HTTP response from a UpdateTasksWithResponse call
+func ParseUpdateTasksResponse(rsp *http.Response) (*UpdateTasksResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &UpdateTasksResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Plan
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseCreateTaskResponse parses an HTTP response from a CreateTaskWithResponse call
 func ParseCreateTaskResponse(rsp *http.Response) (*CreateTaskResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -53255,6 +56138,39 @@ func ParseListUnknownRepositoriesResponse(rsp *http.Response) (*ListUnknownRepos
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest ListUnknownRepository
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseListUpcomingResponse parses an HTTP response from a ListUpcomingWithResponse call
+func ParseListUpcomingResponse(rsp *http.Response) (*ListUpcomingResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListUpcomingResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ListUpcoming
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -180,6 +180,7 @@ func NodeNoun() rest.Noun[fsm.Node, Node] {
 		Show:        showNode,
 		DefaultSort: "name",
 		Filters: []listing.Filter[fsm.Node]{
+			rest.ByLabel(func(_ *fsm.View, n *fsm.Node) map[string]string { return n.Labels }),
 			{
 				Name:          "status",
 				Summary:       "Observed status of the node",

@@ -1,8 +1,10 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"bcm/api/model"
@@ -63,6 +65,36 @@ func (a *collector) describeReclaimableSpace(old []OldCopies) string {
 	}
 
 	return text.String()
+}
+
+// describeLargestUsers names the clients that take most space on a storage, and those that grow fastest. Like
+// describeReclaimableSpace, it begins with ". ".
+func (a *collector) describeLargestUsers(n *fsm.Node) string {
+	top := func(title, unit string, measure func(u *fsm.RepositoryUsage) int64) string {
+		all := slices.SortedStableFunc(a.View.Usages.By("storage", n.ID), func(a, b *fsm.RepositoryUsage) int {
+			return cmp.Compare(measure(b), measure(a))
+		})
+
+		var names []string
+		for _, u := range all[:min(len(all), 3)] {
+			r, ok := a.View.Repositories.Get(u.Repository)
+			if ok && measure(u) > 0 && a.Access.May(fsm.DataRead) && a.Sees(r) {
+				names = append(names, joinNames(a.clientsOf(r))+" ("+bytesize.Format(measure(u))+unit+")")
+			}
+		}
+
+		if len(names) == 0 {
+			return ""
+		}
+
+		return ". " + title + ": " + strings.Join(names, ", ")
+	}
+
+	return top("Largest", "", (*fsm.RepositoryUsage).Used) +
+		top("Fastest growing", " a day", func(u *fsm.RepositoryUsage) int64 {
+			growth, _ := u.GrowthPerDay(table.At(a.Now))
+			return int64(growth)
+		})
 }
 
 // checkMovedData reports a repository whose data is not where a restored state expects it.

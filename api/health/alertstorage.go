@@ -47,7 +47,8 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 	if c.Total > 0 && float64(c.Free) < minFreeShare*float64(c.Total) {
 		p.kind = "storage_nearly_full"
 		p.harm = n.Name + " will soon store no more backups"
-		p.cause = fmt.Sprintf("Only %d%% of its space is free", c.Free*100/c.Total) + a.describeReclaimableSpace(old)
+		p.cause = fmt.Sprintf("Only %d%% of its space is free", c.Free*100/c.Total) +
+			a.describeReclaimableSpace(old) + a.describeLargestUsers(n)
 		p.nextStep = advice
 		a.add(p)
 	}
@@ -60,7 +61,8 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 
 		p.kind = "storage_fills_up"
 		p.harm = fmt.Sprintf("%s will store no more backups in %s", n.Name, fsm.Plural(int(days), "day"))
-		p.cause = "Its " + place + " fills up at the current rate" + a.describeReclaimableSpace(old)
+		p.cause = "Its " + place + " fills up at the current rate" +
+			a.describeReclaimableSpace(old) + a.describeLargestUsers(n)
 		p.nextStep = advice
 		a.add(p)
 	}

@@ -58,7 +58,7 @@ func (a *collector) checkClient(c *JudgedClient) {
 		return
 	}
 
-	if len(c.Tasks) > 0 || c.Client.CreatedAt.Add(setupGracePeriod) > table.At(a.Now) {
+	if len(c.Tasks) > 0 || c.Client.Retired || c.Client.CreatedAt.Add(setupGracePeriod) > table.At(a.Now) {
 		return
 	}
 
@@ -68,7 +68,8 @@ func (a *collector) checkClient(c *JudgedClient) {
 	p.since = c.Client.CreatedAt
 	p.harm = c.Client.Name + " is not protected"
 	p.cause = c.Reason
-	p.nextStep = "Create a task for it, or silence this alert if the machine is retired"
+	p.nextStep = fmt.Sprintf(`If the machine is gone, run "bcm client update %s --retired". `+
+		"Otherwise create a task for it", shellQuote(c.Client.Name))
 	p.command = fmt.Sprintf("bcm task add NAME --client %s --path PATH", shellQuote(c.Client.Name))
 	a.add(p)
 }

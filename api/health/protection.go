@@ -21,19 +21,20 @@ const (
 	AtRisk      ProtectionStatus = "at_risk"     // a backup exists, but other evidence is missing
 	Unscheduled ProtectionStatus = "unscheduled" // nothing starts the next backup
 	NewlyAdded  ProtectionStatus = "new"         // there never was a backup, and the first is not due yet
+	Retired     ProtectionStatus = "retired"     // the machine is gone, and its backups can be restored
 	Protected   ProtectionStatus = "protected"
 )
 
 // ProtectionStatuses returns all statuses, worst first.
 func ProtectionStatuses() []ProtectionStatus {
-	return []ProtectionStatus{Unprotected, Overdue, AtRisk, Unscheduled, NewlyAdded, Protected}
+	return []ProtectionStatus{Unprotected, Overdue, AtRisk, Unscheduled, NewlyAdded, Retired, Protected}
 }
 
 // Rank returns the position of a status in [ProtectionStatuses].
 func (s ProtectionStatus) Rank() int { return slices.Index(ProtectionStatuses(), s) }
 
-// NeedsNoAction reports whether the status is Protected or New.
-func (s ProtectionStatus) NeedsNoAction() bool { return s == Protected || s == NewlyAdded }
+// NeedsNoAction reports whether the status is Protected, Retired or NewlyAdded.
+func (s ProtectionStatus) NeedsNoAction() bool { return s.Rank() >= NewlyAdded.Rank() }
 
 // JudgedClient is the protection of a client.
 type JudgedClient struct {
@@ -167,8 +168,12 @@ func (e *evaluator) evaluateWithoutTask(c *JudgedClient) {
 		return
 	}
 
-	gap.Reason += " Its newest backup is from " + formatTime(b.FinishedAt) + "."
-	c.record(Unscheduled, gap)
+	newest := " Its newest backup is from " + formatTime(b.FinishedAt) + "."
+	if gap.Reason += newest; c.Client.Retired {
+		c.worsen(Retired, "It is retired."+newest)
+	} else {
+		c.record(Unscheduled, gap)
+	}
 
 	count := e.countCopies(b, c.WantedCopies)
 	c.BackedUpAt, c.Copies = b.FinishedAt, count.current

@@ -17,9 +17,15 @@ type ClientProtection struct {
 	// Name of the client
 	Client string `json:"client"`
 
+	Labels map[string]string `json:"labels,omitempty"`
+
+	// Bytes that its repository takes on a storage
+	Used int64 `json:"used,omitempty"`
+
 	// unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk:
 	// a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup.
-	// new: there never was a backup, and the first is not due yet. protected
+	// new: there never was a backup, and the first is not due yet. retired: the machine is gone, and
+	// its backups can be restored. protected
 	Status string `json:"status"`
 
 	// Description of the problem, as a sentence; empty if the client is protected
@@ -81,6 +87,7 @@ func (p *JudgedClient) Show(in ProtectionInput) ClientProtection {
 	out := ClientProtection{
 		ID:           p.Client.ID,
 		Client:       p.Client.Name,
+		Labels:       p.Client.Labels,
 		Status:       string(p.Status),
 		Reason:       p.Reason,
 		Missing:      p.Missing,
@@ -92,6 +99,9 @@ func (p *JudgedClient) Show(in ProtectionInput) ClientProtection {
 
 	out.NewestBackupAt = model.TimeOrNil(p.newestBackupAt(in))
 	out.Failure = p.lastFailure(in.Last)
+	if r, ok := in.View.Repositories.Get(p.Client.Repository); ok {
+		out.Used = UsedBytes(in.View, r)
+	}
 	if p.QuotaFull {
 		out.OverQuota = p.Client.Repository
 	}
@@ -151,10 +161,22 @@ func ProtectionListing(in ProtectionInput, byID map[string]*JudgedClient) *listi
 				AllowedValues: known,
 				Has:           func(c *fsm.Client, key string) bool { return string(byID[c.ID].Status) == key },
 			},
+			{
+				Name:    "label",
+				Summary: model.LabelSummary,
+				All:     true,
+				Has:     func(c *fsm.Client, key string) bool { return model.HasLabel(c.Labels, key) },
+			},
 		},
 		Orders: []listing.Order[fsm.Client]{
 			listing.ByNumber("status", func(c *fsm.Client) int64 { return int64(byID[c.ID].Status.Rank()) }),
 			listing.ByName("client", func(c *fsm.Client) string { return c.Name }),
+			listing.ByComputedNumber("used", func(v *fsm.View, c *fsm.Client) int64 {
+				if r, ok := v.Repositories.Get(c.Repository); ok {
+					return UsedBytes(v, r)
+				}
+				return 0
+			}),
 			listing.ByTime("backed_up_at", "", func(c *fsm.Client) table.Time { return byID[c.ID].BackedUpAt }),
 			listing.ByTime("newest_backup_at", "", func(c *fsm.Client) table.Time {
 				return byID[c.ID].newestBackupAt(in)

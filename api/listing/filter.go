@@ -22,6 +22,8 @@ type Filter[T any] struct {
 	AllowedValues []string // all valid values; nil if there is no fixed set
 	Index         string   // an index of the table with the same keys; "" if there is none
 
+	// All says that a row must match all values instead.
+	All bool
 	// KeyedByName is set if rows from SEP sesam servers refer to the object by its name instead of
 	// its id. If the request also filters by origin, the name then matches those rows too.
 	KeyedByName bool

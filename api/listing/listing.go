@@ -157,6 +157,10 @@ func (l *Listing[T]) parseFilters(v *fsm.View, params url.Values, all []Conditio
 				return nil, err
 			}
 
+			if f.All && len(c.Keys) > 0 {
+				all, c.Keys = append(all, c), nil
+			}
+
 			c.Keys = append(c.Keys, keys...)
 			if f.KeyedByName && params.Has(OriginFilter) {
 				c.Keys = append(c.Keys, value)

@@ -69,6 +69,9 @@ type ReceiverInput struct {
 	// Time of the daily report; default none
 	ReportAt string `json:"report_at,omitempty" example:"07:00"`
 
+	// Whether it gets the report of each month, on the first day of the next
+	MonthlyReport bool `json:"monthly_report,omitempty"`
+
 	// IANA time zone, such as Europe/Berlin; default UTC
 	Zone string `json:"zone,omitempty"`
 }
@@ -92,6 +95,8 @@ type ReceiverChange struct {
 
 	// Empty for no report
 	ReportAt *string `json:"report_at,omitempty"`
+
+	MonthlyReport *bool `json:"monthly_report,omitempty"`
 
 	Zone *string `json:"zone,omitempty"`
 }
@@ -178,6 +183,8 @@ func createReceiver(c *rest.Call, in *ReceiverInput) (Receiver, error) {
 		Hours:    in.Hours,
 		ReportAt: in.ReportAt,
 		Zone:     in.Zone,
+
+		MonthlyReport: in.MonthlyReport,
 	}
 	if rule.Severity == "" {
 		rule.Severity = string(fsm.SeverityWarning)
@@ -244,6 +251,7 @@ func updateReceiver(c *rest.Call, in *ReceiverChange) (Receiver, error) {
 	setIfPresent(&rule.Weekdays, in.Weekdays)
 	setIfPresent(&rule.Hours, in.Hours)
 	setIfPresent(&rule.ReportAt, in.ReportAt)
+	setIfPresent(&rule.MonthlyReport, in.MonthlyReport)
 	setIfPresent(&rule.Zone, in.Zone)
 	to.To = notify.ParseAddresses(to.To)
 	cmd.To = to.To

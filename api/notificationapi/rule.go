@@ -30,6 +30,9 @@ type ReceiverRule struct {
 	// Time of the daily report, such as 07:00; empty for none
 	ReportAt string `json:"report_at"`
 
+	// Whether it gets the report of each month, on the first day of the next
+	MonthlyReport bool `json:"monthly_report,omitempty"`
+
 	// Time zone of these times, and of those in messages
 	Zone string `json:"zone"`
 }
@@ -40,6 +43,8 @@ func showReceiverRule(r *fsm.ReceiverRule) ReceiverRule {
 		Alerts:   model.List(r.Alerts),
 		Weekdays: []string{},
 		Zone:     r.Zone,
+
+		MonthlyReport: r.Monthly,
 	}
 
 	for _, day := range r.Days {
@@ -78,6 +83,7 @@ func (r *ReceiverRule) toStored() (fsm.ReceiverRule, error) {
 		Severity: fsm.Severity(r.Severity),
 		Alerts:   r.Alerts,
 		Report:   -1,
+		Monthly:  r.MonthlyReport,
 		Zone:     r.Zone,
 	}
 

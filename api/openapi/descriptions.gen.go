@@ -142,6 +142,12 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.File.Type": "file, directory, symlink or other",
 
+	"bcm/api/backend.FileChange.Change": "new, changed or deleted. A new or deleted folder stands for all that is in it",
+
+	"bcm/api/backend.FileChange.Files": "Number of files; 1 unless it is a folder",
+
+	"bcm/api/backend.FileChange.OldSize": "Size of a changed file in the older backup",
+
 	"bcm/api/backend.FileVersion.Backups": "Ids of the backups with this version, newest first",
 
 	"bcm/api/backend.FileVersion.Object": "Id of the content; equal for equal content",
@@ -232,6 +238,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.BackupInput.Task": "Id or name of the task",
 
+	"bcm/api/backupapi.ChangeTotal.Bytes": "Whole size of these files. Only the pieces that differ take new space",
+
 	"bcm/api/backupapi.CommandInput.CommandUser": "User on the backup manager that runs the commands; empty means the user of the agent",
 
 	"bcm/api/backupapi.CommandInput.Secrets": "Secret environment variables of the commands, by name. Values are stored encrypted and cannot be read. Omitted variables are kept; an empty value removes one",
@@ -243,6 +251,14 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.CopyInput.Trim": "Delete all blobs that the source no longer has, however many there are",
 
 	"bcm/api/backupapi.CurrentPart.Percent": "Estimated percentage done; absent if the size of the part is unknown",
+
+	"bcm/api/backupapi.Difference.Backup": "Id of the newer backup",
+
+	"bcm/api/backupapi.Difference.Base": "Id of the older backup; empty if there is none, so that everything is new",
+
+	"bcm/api/backupapi.Difference.Items": "The changes, the largest first",
+
+	"bcm/api/backupapi.Difference.Total": "Number of changes, also those beyond the limit",
 
 	"bcm/api/backupapi.Division.Node": "Name of the run's own node, which cuts the parts and joins them",
 
@@ -960,6 +976,32 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.WrongClock.Node": "Name of the node",
 
+	"bcm/api/configapi.ApplyInput.Prune": "Also remove the objects that the file's sections don't have",
+
+	"bcm/api/configapi.ApplyInput.YAML": "The file, in the form of the export",
+
+	"bcm/api/configapi.Confirmation.Digest": "The digest of a dry run. If the changes are no longer the same, none is made",
+
+	"bcm/api/configapi.Confirmation.DryRun": "Only show what would change",
+
+	"bcm/api/configapi.NamedTaskChange.Task": "Id or name of the task",
+
+	"bcm/api/configapi.ObjectChange.Action": "create, update or remove",
+
+	"bcm/api/configapi.ObjectChange.Approval": "Id of the approval for which the change waits",
+
+	"bcm/api/configapi.ObjectChange.Key": "Key that signs the messages to a new webhook; only shown once",
+
+	"bcm/api/configapi.ObjectChange.Kind": "Kind of the object, such as task",
+
+	"bcm/api/configapi.ObjectChange.Line": "Line of the file",
+
+	"bcm/api/configapi.ObjectChange.NeedsApproval": "Why a second user must approve the change first",
+
+	"bcm/api/configapi.Plan.Applied": "Whether the changes were made; false after a dry run",
+
+	"bcm/api/configapi.Plan.Digest": "Identifies the changes. Send it to make exactly those of a dry run",
+
 	"bcm/api/health.Action.Label": "Text for a button, such as Run task",
 
 	"bcm/api/health.Action.Right": "Right that the request needs",
@@ -1042,11 +1084,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.ClientProtection.Reason": "Description of the problem, as a sentence; empty if the client is protected",
 
-	"bcm/api/health.ClientProtection.Status": "unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup. new: there never was a backup, and the first is not due yet. protected",
+	"bcm/api/health.ClientProtection.Status": "unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup. new: there never was a backup, and the first is not due yet. retired: the machine is gone, and its backups can be restored. protected",
 
 	"bcm/api/health.ClientProtection.Tasks": "The tasks of the client, also disabled ones",
 
 	"bcm/api/health.ClientProtection.TooOldAt": "Time by which the next good backup must have ended; null without a limit",
+
+	"bcm/api/health.ClientProtection.Used": "Bytes that its repository takes on a storage",
 
 	"bcm/api/health.Copy.AsOf": "The copy has all data stored up to this time",
 
@@ -1352,6 +1396,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/notificationapi.ReceiverInput.Hours": "Time of day for notifications; default the whole day",
 
+	"bcm/api/notificationapi.ReceiverInput.MonthlyReport": "Whether it gets the report of each month, on the first day of the next",
+
 	"bcm/api/notificationapi.ReceiverInput.ReportAt": "Time of the daily report; default none",
 
 	"bcm/api/notificationapi.ReceiverInput.Severity": "Least severe alerts that it gets: critical, warning (default) or notice",
@@ -1369,6 +1415,8 @@ var descriptions = map[string]string{
 	"bcm/api/notificationapi.ReceiverRule.Alerts": "Types of alerts that it gets, such as backup_failed; empty for all",
 
 	"bcm/api/notificationapi.ReceiverRule.Hours": "Time of day for notifications, such as 08:00-18:00; empty for the whole day. Alerts outside these hours are sent when the hours begin, if they still exist",
+
+	"bcm/api/notificationapi.ReceiverRule.MonthlyReport": "Whether it gets the report of each month, on the first day of the next",
 
 	"bcm/api/notificationapi.ReceiverRule.ReportAt": "Time of the daily report, such as 07:00; empty for none",
 
@@ -1397,6 +1445,60 @@ var descriptions = map[string]string{
 	"bcm/api/proxy.Way.Listen": "Port on every manager, if the route is an entrance; otherwise 0",
 
 	"bcm/api/proxy.Way.Way": "Type of the route: passthrough, port, sni or data",
+
+	"bcm/api/reportapi.Figures.Deleted": "Backups that people or the retention have deleted",
+
+	"bcm/api/reportapi.Figures.Due": "Scheduled times whose result is known",
+
+	"bcm/api/reportapi.Figures.Good": "Backups that have stored data and are not suspicious",
+
+	"bcm/api/reportapi.Figures.Growth": "Change of the size in the period. A first size doesn't count",
+
+	"bcm/api/reportapi.Figures.Manual": "Backups that no schedule has started",
+
+	"bcm/api/reportapi.Figures.Missed": "Scheduled times without a backup",
+
+	"bcm/api/reportapi.Figures.NewBytes": "Bytes that backups have written to storage",
+
+	"bcm/api/reportapi.Figures.Seconds": "Mean duration of the backups that have stored data, in seconds",
+
+	"bcm/api/reportapi.Figures.Size": "Size at the end of the period: of the backed-up files, or of all data on a storage",
+
+	"bcm/api/reportapi.Figures.Suspicious": "Backups that are far smaller than before, and that nobody has accepted",
+
+	"bcm/api/reportapi.Figures.Warning": "Good backups with warnings",
+
+	"bcm/api/reportapi.History.CompleteSince": "Time of the upgrade with which the history began. Of the days before, it has only the backups that were still listed then",
+
+	"bcm/api/reportapi.History.Days": "The oldest first",
+
+	"bcm/api/reportapi.Report.Actions": "The restores, downloads and deletions by people, the oldest first. Absent without the right events:read",
+
+	"bcm/api/reportapi.Report.ActionsSince": "Time of the oldest entry in the audit trail, if older ones of the month were dropped",
+
+	"bcm/api/reportapi.Report.CompleteSince": "Time of the upgrade with which the history began, if the month lacks some figures for that reason",
+
+	"bcm/api/reportapi.ReportAction.Kind": "restore, download or deletion",
+
+	"bcm/api/reportapi.ReportClient.Copies": "Number of storages from which the newest backups could be restored",
+
+	"bcm/api/reportapi.ReportClient.Reason": "Why it is not protected",
+
+	"bcm/api/reportapi.ReportClient.Status": "Status of the protection, or removed",
+
+	"bcm/api/reportapi.ReportClient.Storages": "The storages of its repository, each with its site and its lock",
+
+	"bcm/api/reportapi.ReportTask.Name": "Empty for work without a task",
+
+	"bcm/api/reportapi.ReportTask.Source": "Paths or name of the output of a command; empty if the task was removed",
+
+	"bcm/api/reportapi.Upcoming.At": "Next start, including the task's part of the schedule's jitter",
+
+	"bcm/api/reportapi.Upcoming.ID": "Id of the task",
+
+	"bcm/api/reportapi.Upcoming.Runs": "Number of starts in the period",
+
+	"bcm/api/reportapi.Upcoming.UsualSeconds": "Median duration of the last good backups in seconds; null if there is none",
 
 	"bcm/api/rest.Approval.Action": "The requested action, such as task.update",
 
@@ -1616,6 +1718,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Client.Repository": "Name of the repository that holds the client's data",
 
+	"bcm/api/taskapi.Client.Retired": "Whether the machine is gone, so that it needs no new backups",
+
 	"bcm/api/taskapi.ClientChange.Copies": "Number of storages that should hold the data, at most 8",
 
 	"bcm/api/taskapi.ClientChange.NewRepository": "Send new backups to a new repository. The present one stays readable, and keeps its backups",
@@ -1623,6 +1727,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.ClientChange.Node": "Only empty: backup managers read the client's data again. Remove its own agent first",
 
 	"bcm/api/taskapi.ClientChange.Placement": "New placement; absent fields stay as they are",
+
+	"bcm/api/taskapi.ClientChange.Retired": "Say that the machine is gone, or take that back. A retired client keeps its backups, and has no tasks",
 
 	"bcm/api/taskapi.ClientInput.Copies": "Number of storages that should hold the data, at most 8; default 1",
 

@@ -77,6 +77,8 @@ type API struct {
 	closeOnce   func()
 	Routes      []Route // of all nouns
 	topics      []Topic // of the event stream
+
+	steps map[string]stepHandler // by the ids of their routes
 }
 
 // MaxStreams bounds the number of open streams.
@@ -108,6 +110,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		activity:    newSessionActivity(),
 		OpenStreams: make(chan struct{}, MaxStreams),
 		Closed:      make(chan struct{}),
+		steps:       map[string]stepHandler{},
 	}
 
 	a.closeOnce = sync.OnceFunc(func() { close(a.Closed) })

@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"net/http"
@@ -68,6 +69,10 @@ func (c *Call) askApproval(cmd fsm.Command) error {
 		return err
 	}
 
+	if same := c.samePendingRequest(ask); same != nil {
+		return &pendingApproval{ShowApproval(c.API, c.View, same)}
+	}
+
 	result, err := c.ApplyBy(c.Context(), "user:"+c.User.Name, ask)
 	if err != nil {
 		return err
@@ -79,6 +84,18 @@ func (c *Call) askApproval(cmd fsm.Command) error {
 	}
 
 	return &pendingApproval{ShowApproval(c.API, c.View, row)}
+}
+
+// samePendingRequest returns the approval that an earlier run of a step has asked for, or nil.
+func (c *Call) samePendingRequest(ask *machine.CreateApproval) *fsm.Approval {
+	for a := range c.View.Approvals.All() {
+		same := c.isStep && a.By == "user:"+c.User.Name && a.Kind == ask.Kind && bytes.Equal(a.Body, ask.Body)
+		if same && a.StatusAt(table.At(c.Now())) == fsm.ApprovalPending {
+			return a
+		}
+	}
+
+	return nil
 }
 
 // ShowApproval converts an approval request to its JSON type.

@@ -81,6 +81,7 @@ func NoContentJSON[I any](h func(c *Call, in *I) error) Binder {
 
 func bindNoContent[I any](h func(c *Call, in *I) error) Binder {
 	return func(a *API, r Route) {
+		addStepHandler(a, r, func(c *Call, in *I) (any, error) { return nil, h(c, in) })
 		huma.Register(a.Huma, a.Operation(r, http.StatusNoContent), func(ctx context.Context, in *I) (*noBody, error) {
 			c := CallOf(ctx)
 			if err := c.runHandler(func() error { return h(c, in) }); err != nil {
@@ -145,6 +146,7 @@ func Forward(h func(c *Call) error) Binder {
 // bindJSON binds a handler whose answer is JSON, and sets ETag and Location for it.
 func bindJSON[I, O any](status int, base string, h func(c *Call, in *I) (O, error)) Binder {
 	return func(a *API, r Route) {
+		addStepHandler(a, r, func(c *Call, in *I) (any, error) { return h(c, in) })
 		huma.Register(a.Huma, a.Operation(r, status), func(ctx context.Context, in *I) (*jsonAnswer[O], error) {
 			c := CallOf(ctx)
 

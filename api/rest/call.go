@@ -14,6 +14,7 @@ import (
 
 	"bcm/api/hiding"
 	"bcm/fsm"
+	"bcm/fsm/machine"
 	"bcm/fsm/table"
 )
 
@@ -36,6 +37,8 @@ type Call struct {
 	sentChange         bool            // a change went to the leader
 	filter             *hiding.Filter  // see [Call.Filter]
 	watch              *watchedRequest // nil if the call is not watched
+	isStep             bool            // see [Call.Invoke]
+	rehearsal          *machine.FSM    // see [Call.Rehearsal]
 }
 
 type callKey struct{}
@@ -107,6 +110,10 @@ func (c *Call) ApplyAsSystem(system string, cmd fsm.Command) (fsm.Result, error)
 // ApplyBy makes a change for an actor, such as user:ada, and updates the view to show it. Unlike
 // [Call.Apply], it does not check access lists or ask for an approval.
 func (c *Call) ApplyBy(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
+	if c.rehearsal != nil {
+		return c.rehearse(by, cmd)
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 

@@ -62,6 +62,16 @@ func ByTask[T any](index string, has func(row *T, key string) bool) listing.Filt
 	}
 }
 
+// ByLabel returns a filter by the labels that a row has or inherits.
+func ByLabel[T any](labels func(v *fsm.View, row *T) map[string]string) listing.Filter[T] {
+	return listing.Filter[T]{
+		Name:      "label",
+		Summary:   model.LabelSummary,
+		All:       true,
+		HasInView: func(v *fsm.View, row *T, key string) bool { return model.HasLabel(labels(v, row), key) },
+	}
+}
+
 // SeverityRank returns the rank of a status in a list that begins with the most severe one. Unknown
 // statuses come last.
 func SeverityRank[S ~string](order []S, state S) int64 {

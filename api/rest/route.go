@@ -25,6 +25,7 @@ func PageParams() []Param {
 type Route struct {
 	openapi.Route
 	approvable bool // the change may need the approval of a second user
+	anyBackup  bool // a task in place of {backup} means its newest backup, even one without data
 	Download   bool // the answer to a JSON request is a file
 	bind       Binder
 }
@@ -106,6 +107,12 @@ func (r Route) Requires(name string) Route {
 // Approvable marks a change that may need the approval of a second user.
 func (r Route) Approvable() Route {
 	r.approvable = true
+	return r
+}
+
+// ForAnyBackup marks a route about a run rather than its data; see [Call.BackupID].
+func (r Route) ForAnyBackup() Route {
+	r.anyBackup = true
 	return r
 }
 

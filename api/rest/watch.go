@@ -146,6 +146,9 @@ func (c *Call) checkAccess() error {
 	}
 
 	c.User, c.Access = user, access
+	if err := c.expandShortRefs(); err != nil {
+		return err
+	}
 
 	return c.checkPathVisible()
 }

@@ -186,6 +186,17 @@ type endless struct{ ctx context.Context }
 
 func (e endless) Read(p []byte) (int, error) { return len(p), e.ctx.Err() }
 
+// Compare visits fixed changes.
+func (FakeFiles) Compare(_ context.Context, _, _ backend.Stored, _ string, visit func(backend.FileChange)) error {
+	for i, change := range []string{"new", "changed", "deleted"} {
+		file := backend.File{Name: change + ".txt", Path: "/" + change + ".txt", Type: "file"}
+		file.Size = int64(5 + i)
+		visit(backend.FileChange{File: file, Change: change, Files: 1})
+	}
+
+	return nil
+}
+
 // Find returns fixed findings.
 func (FakeFiles) Find(_ context.Context, q backend.FileQuery) (backend.FileFindings, error) {
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)

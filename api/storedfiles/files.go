@@ -50,6 +50,15 @@ func (f *Files) Snapshots(ctx context.Context, s backend.Stored) ([]backend.Snap
 	return all, r.withCause(err)
 }
 
+// Compare implements [backend.Files].
+func (f *Files) Compare(
+	ctx context.Context, older, newer backend.Stored, path string, visit func(backend.FileChange),
+) error {
+	r := f.beginRead(ctx, newer)
+	defer r.end()
+	return f.noteDamage(newer, r.withCause(f.files.Compare(r, older, newer, path, visit)))
+}
+
 // Find implements [backend.Files].
 func (f *Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindings, error) {
 	r := f.beginRead(ctx, q.Backups[0])

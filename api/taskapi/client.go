@@ -37,6 +37,9 @@ type Client struct {
 	// Name of the client's own agent, which reads its data; empty if backup managers do
 	Node string `json:"node"`
 
+	// Whether the machine is gone, so that it needs no new backups
+	Retired bool `json:"retired,omitempty"`
+
 	rest.Origin
 }
 
@@ -82,6 +85,9 @@ type ClientChange struct {
 
 	// Send new backups to a new repository. The present one stays readable, and keeps its backups
 	NewRepository bool `json:"new_repository,omitempty"`
+
+	// Say that the machine is gone, or take that back. A retired client keeps its backups, and has no tasks
+	Retired *bool `json:"retired,omitempty"`
 }
 
 func clientTable(v *fsm.View) table.Table[fsm.Client] { return v.Clients }
@@ -109,6 +115,7 @@ func showClient(_ *rest.API, v *fsm.View, c *fsm.Client) Client {
 		Placement:  model.ShowPlacement(&c.Placement),
 		Parallel:   c.Parallel,
 		Node:       node,
+		Retired:    c.Retired,
 		Origin:     rest.OriginOf(v, c.ID),
 
 		FormerRepositories: former,
@@ -143,6 +150,7 @@ func ClientNoun() rest.Noun[fsm.Client, Client] {
 				Has: func(c *fsm.Client, key string) bool { return slices.Contains(c.Repositories(), key) },
 			},
 			rest.ByOrigin(clientMeta),
+			rest.ByLabel(func(_ *fsm.View, c *fsm.Client) map[string]string { return c.Labels }),
 		},
 		Orders: []listing.Order[fsm.Client]{
 			listing.ByIndexedName("name", func(c *fsm.Client) string { return c.Name }),
@@ -255,6 +263,7 @@ func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
 		Copies:    in.Copies,
 		Placement: in.Placement.ToStored(),
 		Parallel:  in.Parallel,
+		Retired:   in.Retired,
 	}
 	if in.NewRepository {
 		cmd.NewRepository = newRepository(c)

@@ -25,7 +25,7 @@ func ListProtection(a *rest.API, r rest.Route) {
 	}
 
 	rest.Handle(func(c *rest.Call) (ProtectionList, error) {
-		in, err := protectionInput(c.API, c.View)
+		in, err := ProtectionInput(c.API, c.View)
 		if err != nil {
 			return ProtectionList{}, err
 		}
@@ -67,7 +67,8 @@ func ListProtection(a *rest.API, r rest.Route) {
 	})(a, r)
 }
 
-func protectionInput(a *rest.API, v *fsm.View) (health.ProtectionInput, error) {
+// ProtectionInput returns what is needed to judge the protection of all clients.
+func ProtectionInput(a *rest.API, v *fsm.View) (health.ProtectionInput, error) {
 	last, err := a.Metrics.Results.Read()
 	return health.ProtectionInput{
 		View:    v,
@@ -79,7 +80,7 @@ func protectionInput(a *rest.API, v *fsm.View) (health.ProtectionInput, error) {
 
 // Protection returns the protection of all clients, for the daily report.
 func Protection(a *rest.API, v *fsm.View) (notify.Protection, error) {
-	in, err := protectionInput(a, v)
+	in, err := ProtectionInput(a, v)
 	if err != nil {
 		return notify.Protection{}, err
 	}

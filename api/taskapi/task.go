@@ -115,6 +115,9 @@ func TaskNoun() rest.Noun[fsm.Task, Task] {
 		RemoteRows:  model.AllForeign(fsm.ServerTask, model.ForeignTask),
 		Filters: []listing.Filter[fsm.Task]{
 			rest.ByOrigin(taskMeta),
+			rest.ByLabel(func(v *fsm.View, t *fsm.Task) map[string]string {
+				return model.LabelsOfTask(v, t.Client, t.ID)
+			}),
 			listing.Bool("enabled", "Only enabled or only disabled tasks", func(t *fsm.Task) bool {
 				return t.Enabled
 			}),

@@ -20,7 +20,7 @@ const maxStartDelay = 5 * time.Minute
 // one backup for the last of them, or none if the schedule skips missed slots or the window has
 // passed. While a task has an unfinished backup, its slots wait; those that came before its last
 // attempt began need no backup of their own. The jitter of a schedule spreads
-// the tasks of a slot over time.
+// the tasks of a slot over time. Slots without a backup are recorded as missed.
 //
 // The backup's id is derived from the cluster, the task and the slot, so two leaders create the
 // same one. Schedule never uses a future slot, and fsm refuses a slot that was used before. So no
@@ -70,8 +70,10 @@ var schedulePlan = objectPlan{
 			}
 
 			slot, next := c.dueSlot(t)
+
+			cmds := c.recordMissed(v, t, slot)
 			if slot.IsZero() || hasUnfinishedBackup(v, t) || coveredByLateBackup(v, t, c.startTime(t, slot), now) {
-				return nil, next
+				return cmds, next
 			}
 
 			id = deriveID(cluster, t.ID, strconv.FormatInt(int64(table.At(slot)), 10))
@@ -79,11 +81,7 @@ var schedulePlan = objectPlan{
 				id = deriveID(id)
 			}
 
-			return []fsm.Command{&command.CreateBackup{
-				ID:   id,
-				Task: t.ID,
-				Slot: table.At(slot),
-			}}, next
+			return append(cmds, &command.CreateBackup{ID: id, Task: t.ID, Slot: table.At(slot)}), next
 		}
 	},
 }
@@ -167,10 +165,15 @@ func (c *schedulePass) slotUpTo(t, used time.Time) time.Time {
 	return c.lookUp(slotQuery{true, table.At(t)}, c.slots.Last)
 }
 
+// lastUsed returns the time up to which a task needs no backup.
+func (c *schedulePass) lastUsed(t *fsm.Task) table.Time {
+	return max(t.LastSlot, c.schedule.PausedUntil-1)
+}
+
 // dueSlot returns the slot for which the task needs a backup now, or zero, and when to decide
 // again.
 func (c *schedulePass) dueSlot(t *fsm.Task) (slot, next time.Time) {
-	used := max(t.LastSlot, c.schedule.PausedUntil-1)
+	used := c.lastUsed(t)
 	first := c.slotAfter(used.Time())
 	if first.IsZero() || first.After(c.now) {
 		return time.Time{}, c.startTime(t, first)

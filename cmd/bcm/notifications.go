@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"bcm/api/notificationapi"
+	"bcm/api/reportapi"
 	"bcm/api/taskapi"
 	"bcm/cluster"
 	"bcm/cluster/rpc"
@@ -27,11 +28,14 @@ func (m *manager) newNotifier() *notify.Notifier {
 		Cluster:    lazyCluster{m},
 		Alerts:     func(v *fsm.View) ([]notify.Alert, error) { return notificationapi.CurrentAlerts(m.api, v) },
 		Protection: func(v *fsm.View) (notify.Protection, error) { return taskapi.Protection(m.api, v) },
-		Unseal:     func(sealed []byte, place string) (string, error) { return m.api.Open(sealed, place) },
-		NewID:      pki.NewID,
-		Send:       notify.Send,
-		Log:        m.log.Named("notify"),
-		Timing:     notify.Timing(m.cfg.Notifications),
+		Monthly: func(v *fsm.View, month string) (notify.MonthlyReport, error) {
+			return reportapi.ForReceivers(m.api, v, month)
+		},
+		Unseal: func(sealed []byte, place string) (string, error) { return m.api.Open(sealed, place) },
+		NewID:  pki.NewID,
+		Send:   notify.Send,
+		Log:    m.log.Named("notify"),
+		Timing: notify.Timing(m.cfg.Notifications),
 	})
 }
 

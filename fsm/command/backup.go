@@ -181,6 +181,7 @@ func changeBackup(tx *fsm.Tx, id string, change func(b *fsm.Backup) error) (stri
 	}
 
 	fsm.Put(tx, tx.Backups, &b)
+	tx.RecordResult(old, &b)
 	closeDivisionIfEnded(tx, id, &b.Run)
 
 	attemptEnded := old.Status.Live() && !b.Status.Live()

@@ -43,6 +43,10 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 			b.StatusBeforeDeletion = b.Status
 		}
 
+		if b.IsGood() {
+			recordUse(tx, b, "deleted", func(d *fsm.DayFigures) { d.Deleted++ })
+		}
+
 		b.Status = fsm.Deleted
 		if b.Snapshot == "" {
 			return nil

@@ -106,6 +106,8 @@ type UpdateClient struct {
 
 	// NewRepository gets the client's backups from now on.
 	NewRepository *fsm.NewRepository `cbor:"new_repository,omitempty" since:"9"`
+
+	Retired fsm.Opt[bool] `cbor:"retired,omitempty" since:"10"`
 }
 
 // NewName returns the new name, "" when the name stays.
@@ -126,6 +128,14 @@ func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
 	n.Placement = c.Placement.Of(n.Placement)
 	fsm.Normalise(tx, &n.Placement)
 	fsm.SetIfGiven(&n.Parallel, c.Parallel)
+	fsm.SetIfGiven(&n.Retired, c.Retired)
+
+	for t := range tx.Tasks.By("client", n.ID) {
+		if n.Retired {
+			return "", fsm.Errorf(fsm.Conflict, "client %s still has task %s; remove it first, its backups stay",
+				n.Name, t.Name)
+		}
+	}
 
 	if c.Detach {
 		if err := checkNoAgent(tx.Tables, old); err != nil {

@@ -77,6 +77,8 @@ func (c *CreateJob) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Jobs, j)
+	recordRestore(tx, j)
+
 	return j.ID, nil
 }
 

@@ -77,6 +77,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[CreateSchedule]("schedule.create", 1, fsm.DataWrite, "system"),
 	fsm.DefineCommand[UpdateSchedule]("schedule.update", 1, fsm.DataWrite, ""),
 	fsm.DefineCommand[RemoveSchedule]("schedule.remove", 1, fsm.DataWrite, ""),
+	fsm.DefineCommand[MissSlots]("task.miss", fsm.HistorySince, "", "plan"),
 	fsm.DefineCommand[AssignServer]("assignment.server", 1, fsm.DataWrite, ""),
 	fsm.DefineCommand[PutAssignment]("assignment.put", 1, "", "plan"),
 
@@ -107,6 +108,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[AcceptBackup]("backup.accept", 2, fsm.DataWrite, ""),
 	fsm.DefineCommand[ProtectBackup]("backup.protect", 1, fsm.DataWrite, ""),
 	fsm.DefineCommand[DeleteBackup]("backup.delete", 1, fsm.BackupsDelete, "plan"),
+	fsm.DefineCommand[RecordDownload]("backup.download", fsm.HistorySince, fsm.BackupsRestore, ""),
 	fsm.DefineCommand[CreateJob]("job.create", 1, fsm.SelfRight, "plan"),
 	fsm.DefineCommand[AssignJob]("job.assign", 1, "", "plan"),
 	fsm.DefineCommand[StartJob]("job.start", 1, "", "node"),

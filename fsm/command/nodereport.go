@@ -71,6 +71,10 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Nodes, &n)
+	if n.Has(fsm.RoleStorage) {
+		tx.RecordUsedSpace(n.ID, n.Capacity.Used)
+	}
+
 	return n.ID, nil
 }
 

@@ -55,7 +55,12 @@ func queueNotification(tx *fsm.Tx, n *fsm.NewNotification) error {
 		}
 	case fsm.ReportNotification:
 		reported := *r
-		reported.ReportedAt = tx.At
+		if n.Month == "" {
+			reported.ReportedAt = tx.At
+		} else {
+			reported.MonthlyAt = tx.At
+		}
+
 		fsm.Put(tx, tx.Receivers, &reported)
 	}
 
@@ -65,6 +70,7 @@ func queueNotification(tx *fsm.Tx, n *fsm.NewNotification) error {
 		Type:     n.Type,
 		Alerts:   n.Alerts,
 		Report:   n.Report,
+		Month:    n.Month,
 		Status:   fsm.NotificationQueued,
 	})
 

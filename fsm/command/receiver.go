@@ -41,6 +41,10 @@ func (c *PutReceiver) Apply(tx *fsm.Tx) (string, error) {
 		row.ReportedAt = tx.At // if this time of the day has passed, the first report comes tomorrow
 	}
 
+	if c.Rule.Monthly && !row.Rule.Monthly {
+		row.MonthlyAt = tx.At
+	}
+
 	row.Name = c.Name
 	row.Enabled = c.Enabled
 	row.Type = c.Type

@@ -22,6 +22,9 @@ func checkTask(tx *fsm.Tx, t *fsm.Task) error {
 	}
 
 	t.Client = client.ID
+	if client.Retired {
+		return fsm.InvalidField("client", "client %s is retired; take that back first", client.Name)
+	}
 	if client.Node != "" && len(t.Nodes) > 0 {
 		return fsm.InvalidField("nodes",
 			"client %s has its own agent, which runs all of its tasks; leave them empty",

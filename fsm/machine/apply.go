@@ -89,12 +89,17 @@ func applyCommand(tx *fsm.Tx, cmd fsm.Command) (string, error) {
 		why = d.DestructiveReason(tx)
 	}
 
+	describeChanges := watchChanges(tx, cmd)
 	id, err := cmd.Apply(tx)
-	if err == nil && why != "" {
+	if err != nil {
+		return id, err
+	}
+	if why != "" {
 		return "", fsm.Errorf(fsm.ApprovalRequired, "%s; another user must grant that", why)
 	}
 
-	return id, err
+	describeChanges()
+	return id, nil
 }
 
 // syncedSums returns the checksums of the tables that are synced to SEP sesam servers.

@@ -98,6 +98,9 @@ func (d *dispatcher) deliver(
 		}
 
 		err := unreadable
+		if err == nil && n.Month != "" {
+			m.Files, err = d.cfg.monthlyFiles(v, n.Month)
+		}
 		if err == nil {
 			err = d.send(ctx, t, pending, m)
 		}

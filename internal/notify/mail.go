@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -131,6 +132,10 @@ func (s *MailServer) sendTransaction(ctx context.Context, to []string, m Message
 	if !ok || answer.Code != messageTooLarge {
 		return senderAccepted, err
 	}
+	if len(m.Files) > 0 {
+		m.Files, m.Text = nil, m.Text+"\nThe mail server refused the size of the attachments; run bcm report.\n"
+		return s.sendTransaction(ctx, to, m)
+	}
 	if short, ok := m.withHalfText(); ok {
 		return s.sendTransaction(ctx, to, short)
 	}
@@ -233,6 +238,10 @@ func (s *MailServer) compose(to []string, m Message) (*mail.Msg, error) {
 	msg.SetMessageIDWithValue(m.ID + "@" + m.Cluster + ".bcm") // lets mail programs detect duplicates
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")       // no automatic replies
 	msg.SetBodyString(mail.TypeTextPlain, m.Text)
+
+	for _, f := range m.Files {
+		msg.AttachReadSeeker(f.Name, bytes.NewReader(f.Data), mail.WithFileContentType(mail.ContentType(f.Type)))
+	}
 
 	return msg, msg.AddAlternativeHTMLTemplate(mailTemplate, mailContentOf(m))
 }

@@ -20,6 +20,7 @@ type Message struct {
 	Text    string
 	Alerts  []fsm.NotifiedAlert
 	At      time.Time
+	Files   []File // only e-mails have them
 }
 
 // TestMessage returns the message that tests a receiver.

@@ -28,11 +28,13 @@ type Config struct {
 	Alerts  func(v *fsm.View) ([]Alert, error) // the current alerts, the most severe first
 	// Protection returns how well the clients are protected, for the daily report.
 	Protection func(v *fsm.View) (Protection, error)
-	Unseal     UnsealFunc
-	NewID      func() string
-	Send       func(ctx context.Context, t Target, m Message) error // usually [Send]
-	Timing     Timing
-	Log        hclog.Logger
+	// Monthly returns the report of a month such as 2026-01.
+	Monthly func(v *fsm.View, month string) (MonthlyReport, error)
+	Unseal  UnsealFunc
+	NewID   func() string
+	Send    func(ctx context.Context, t Target, m Message) error // usually [Send]
+	Timing  Timing
+	Log     hclog.Logger
 }
 
 // Notifier queues and delivers notifications while its manager leads.
@@ -103,7 +105,12 @@ func (n *Notifier) runOnce(ctx context.Context, w *alertTracker, d *dispatcher) 
 		return err
 	}
 
-	changes = append(changes, reports...)
+	monthly, err := n.dueMonthlyReports(v, now)
+	if err != nil {
+		return err
+	}
+
+	changes = slices.Concat(changes, reports, monthly)
 	for _, q := range changes {
 		result, err := n.cfg.Cluster.Apply(ctx, actor, q)
 		if err != nil {

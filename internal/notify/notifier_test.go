@@ -91,7 +91,8 @@ func (g *grid) notifier() *Notifier {
 		Protection: func(*fsm.View) (Protection, error) {
 			return Protection{Clients: 3, Problems: []string{"web-1: No task backs it up."}}, nil
 		},
-		Unseal: func([]byte, string) (string, error) { return "", nil },
+		Monthly: monthlyReport,
+		Unseal:  func([]byte, string) (string, error) { return "", nil },
 		Send: func(_ context.Context, t Target, m Message) error {
 			if g.send != nil {
 				return g.send(t, m)

@@ -56,7 +56,8 @@ func packages(t *testing.T) []goPackage {
 // helpers know nothing about a grid. Every package may import them.
 var helpers = []string{
 	"internal/backoff", "internal/bytesize", "internal/dialcheck", "internal/jsonfile", "internal/logdedup",
-	"internal/mounttable", "internal/panics", "internal/sparse", "internal/spelling", "internal/textfile",
+	"internal/mounttable", "internal/panics", "internal/sparse", "internal/spelling", "internal/spreadsheet",
+	"internal/textfile",
 }
 
 // arrows says what the packages in a folder may import besides the helpers and each other. The first

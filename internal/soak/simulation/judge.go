@@ -179,7 +179,7 @@ func judgeHealing(s *Simulation, _ *rand.Rand) error {
 	}
 
 	s.damage = nil
-	if err := errors.Join(s.judgeBackups(), s.judgeServer()); err != nil {
+	if err := errors.Join(s.judgeBackups(), s.judgeServer(), s.judgeHistory()); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(s.kept(), func(b *backup) bool { return b.excused }) {

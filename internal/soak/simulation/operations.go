@@ -36,6 +36,7 @@ var operations = map[string]action{
 	"recover":      olderState(true),
 	"users":        changeUser,
 	"advice":       func(s *Simulation, _ *rand.Rand) error { return s.followAdvice(false) },
+	"all-tasks":    changeAllTasks,
 	"state-copies": copyState,
 	"swap-folders": onSource((*source).swapFolders),
 	"new-inodes":   onSource((*source).renumber),

@@ -31,6 +31,8 @@ type Simulation struct {
 	images  map[*world.Machine]time.Time
 	state   *savedState
 
+	wentBack bool // an older state was restored
+
 	server      *world.Machine // of SEP sesam; nil until a step needs it
 	serverImage bool
 	fingerprint [sha256.Size]byte

@@ -69,6 +69,8 @@ func (s *Simulation) saveState(kit bool) error {
 
 // goBack tells the model that the saved state is in effect again.
 func (s *Simulation) goBack() {
+	s.wentBack = true
+
 	running := map[*source]bool{}
 	for _, b := range s.backups {
 		running[b.source] = running[b.source] || !b.ended()

@@ -480,7 +480,7 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Get a backup
+         * Get a backup by its id, the start of its id, or the name of its task
          * @description Needs the right backups:read.
          */
         get: operations["getBackup"];
@@ -534,6 +534,26 @@ export interface paths {
          * @description Needs the right backups:run.
          */
         post: operations["cancelBackup"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/backups/{backup}/diff": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the files that are new, changed or deleted in a backup
+         * @description Needs the right backups:restore.
+         */
+        get: operations["diffBackup"];
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -1305,6 +1325,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/config": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML
+         * @description Needs the right data:read.
+         */
+        get: operations["exportConfig"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/config/apply": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Make the grid match an exported file; each change needs its own right and approval
+         * @description Needs the right data:read.
+         */
+        post: operations["applyConfig"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/credentials": {
         parameters: {
             query?: never;
@@ -1567,6 +1627,26 @@ export interface paths {
          * @description Needs the right groups:write.
          */
         patch: operations["updateGroup"];
+        trace?: never;
+    };
+    "/v1/history": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the results, durations and sizes of each day, for the grid, clients, a task or a storage
+         * @description Needs the right backups:read.
+         */
+        get: operations["getHistory"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
         trace?: never;
     };
     "/v1/jobs": {
@@ -2199,6 +2279,66 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/report": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the report of a month
+         * @description Needs the right backups:read.
+         */
+        get: operations["getReport"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/report/csv": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the figures of a month as CSV, with a row for each task
+         * @description Needs the right backups:read.
+         */
+        get: operations["getReportTable"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/report/html": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the report of a month as a page to print
+         * @description Needs the right backups:read.
+         */
+        get: operations["getReportPage"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/repositories": {
         parameters: {
             query?: never;
@@ -2768,7 +2908,11 @@ export interface paths {
         delete?: never;
         options?: never;
         head?: never;
-        patch?: never;
+        /**
+         * Update many tasks, or none if one change is refused
+         * @description Needs the right data:write.
+         */
+        patch: operations["updateTasks"];
         trace?: never;
     };
     "/v1/tasks/{task}": {
@@ -2831,6 +2975,26 @@ export interface paths {
          * @description Needs the right data:read.
          */
         get: operations["listUnknownRepositories"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/upcoming": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the backups that start next
+         * @description Needs the right data:read.
+         */
+        get: operations["listUpcoming"];
         put?: never;
         post?: never;
         delete?: never;
@@ -3089,6 +3253,16 @@ export interface components {
             items: components["schemas"]["Alert"][];
             /** Format: int64 */
             total: number;
+        };
+        ApplyInput: {
+            /** @description The digest of a dry run. If the changes are no longer the same, none is made */
+            digest?: string;
+            /** @description Only show what would change */
+            dry_run?: boolean;
+            /** @description Also remove the objects that the file's sections don't have */
+            prune?: boolean;
+            /** @description The file, in the form of the export */
+            yaml: string;
         };
         Approval: {
             /** @description The requested action, such as task.update */
@@ -3700,6 +3874,15 @@ export interface components {
             /** @description The first paths, relative to the target */
             paths: string[];
         };
+        ChangeTotal: {
+            /**
+             * Format: int64
+             * @description Whole size of these files. Only the pieces that differ take new space
+             */
+            bytes: number;
+            /** Format: int64 */
+            files: number;
+        };
         Client: {
             address: string;
             /**
@@ -3735,6 +3918,8 @@ export interface components {
             placement: components["schemas"]["Placement"];
             /** @description Name of the repository that holds the client's data */
             repository: string;
+            /** @description Whether the machine is gone, so that it needs no new backups */
+            retired?: boolean;
             /**
              * Format: date-time
              * @description For an object on a server: when this state was first seen
@@ -3764,6 +3949,8 @@ export interface components {
             parallel?: number;
             /** @description New placement; absent fields stay as they are */
             placement?: components["schemas"]["PlacementChange"];
+            /** @description Say that the machine is gone, or take that back. A retired client keeps its backups, and has no tasks */
+            retired?: boolean;
         };
         ClientFile: {
             /** @description Id of the newest backup with this version */
@@ -3861,6 +4048,9 @@ export interface components {
             failure?: components["schemas"]["BackupFailure"];
             /** @description Id of the client */
             id: string;
+            labels?: {
+                [key: string]: string;
+            };
             /** @description All evidence that is missing; absent if the client is protected */
             missing?: components["schemas"]["Gap"][];
             /**
@@ -3872,7 +4062,7 @@ export interface components {
             over_quota?: string;
             /** @description Description of the problem, as a sentence; empty if the client is protected */
             reason: string;
-            /** @description unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup. new: there never was a backup, and the first is not due yet. protected */
+            /** @description unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup. new: there never was a backup, and the first is not due yet. retired: the machine is gone, and its backups can be restored. protected */
             status: string;
             /** @description The tasks of the client, also disabled ones */
             tasks: components["schemas"]["TaskProtection"][];
@@ -3881,6 +4071,11 @@ export interface components {
              * @description Time by which the next good backup must have ended; null without a limit
              */
             too_old_at: string | null;
+            /**
+             * Format: int64
+             * @description Bytes that its repository takes on a storage
+             */
+            used?: number;
         };
         ClockInput: {
             /**
@@ -4188,6 +4383,22 @@ export interface components {
             /** Format: int64 */
             warning: number;
         };
+        Difference: {
+            /** @description Id of the newer backup */
+            backup: string;
+            /** @description Id of the older backup; empty if there is none, so that everything is new */
+            base: string;
+            changed: components["schemas"]["ChangeTotal"];
+            deleted: components["schemas"]["ChangeTotal"];
+            /** @description The changes, the largest first */
+            items: components["schemas"]["FileChange"][];
+            new: components["schemas"]["ChangeTotal"];
+            /**
+             * Format: int64
+             * @description Number of changes, also those beyond the limit
+             */
+            total: number;
+        };
         Directory: {
             /** @description Base DN of the groups; for AD, the root */
             base: string;
@@ -4424,9 +4635,83 @@ export interface components {
             /** @description Id of a volume that the cluster has forgotten in a restore of its state, to add it again */
             volume?: string;
         };
+        FieldChange: {
+            field: string;
+            new: string;
+            old: string;
+        };
         FieldError: {
             field: string;
             message: string;
+        };
+        Figures: {
+            /** Format: int64 */
+            cancelled: number;
+            /**
+             * Format: int64
+             * @description Backups that people or the retention have deleted
+             */
+            deleted: number;
+            /** Format: int64 */
+            downloads: number;
+            /** Format: int64 */
+            drills_failed: number;
+            /** Format: int64 */
+            drills_passed: number;
+            /**
+             * Format: int64
+             * @description Scheduled times whose result is known
+             */
+            due: number;
+            /** Format: int64 */
+            failed: number;
+            /**
+             * Format: int64
+             * @description Backups that have stored data and are not suspicious
+             */
+            good: number;
+            /**
+             * Format: int64
+             * @description Change of the size in the period. A first size doesn't count
+             */
+            growth: number;
+            /**
+             * Format: int64
+             * @description Backups that no schedule has started
+             */
+            manual: number;
+            /**
+             * Format: int64
+             * @description Scheduled times without a backup
+             */
+            missed: number;
+            /**
+             * Format: int64
+             * @description Bytes that backups have written to storage
+             */
+            new_bytes: number;
+            /** Format: int64 */
+            restores: number;
+            /**
+             * Format: int64
+             * @description Mean duration of the backups that have stored data, in seconds
+             */
+            seconds: number;
+            /**
+             * Format: int64
+             * @description Size at the end of the period: of the backed-up files, or of all data on a storage
+             */
+            size: number;
+            /**
+             * Format: int64
+             * @description Backups that are far smaller than before, and that nobody has accepted
+             */
+            suspicious: number;
+            /**
+             * Format: int64
+             * @description Good backups with warnings
+             */
+            warning: number;
         };
         File: {
             /**
@@ -4437,6 +4722,45 @@ export interface components {
             /** Format: date-time */
             modified_at: string;
             name: string;
+            /** @description Path on the client; absent for the output of a command */
+            original_path?: string;
+            /** @description User id and group id */
+            owner?: string;
+            /** @description Path in the backup, or on the client if requested */
+            path: string;
+            /**
+             * Format: int64
+             * @description Size in bytes
+             */
+            size: number;
+            /** @description The backed-up path that contains it on the client */
+            source_path?: string;
+            /** @description Target of a symlink */
+            target?: string;
+            /** @description file, directory, symlink or other */
+            type: string;
+        };
+        FileChange: {
+            /** @description new, changed or deleted. A new or deleted folder stands for all that is in it */
+            change: string;
+            /**
+             * Format: int64
+             * @description Number of files; 1 unless it is a folder
+             */
+            files: number;
+            /**
+             * @description Permission bits in octal
+             * @example 0644
+             */
+            mode: string;
+            /** Format: date-time */
+            modified_at: string;
+            name: string;
+            /**
+             * Format: int64
+             * @description Size of a changed file in the older backup
+             */
+            old_size?: number;
             /** @description Path on the client; absent for the output of a command */
             original_path?: string;
             /** @description User id and group id */
@@ -4749,6 +5073,87 @@ export interface components {
              */
             rank?: number;
             rights?: string[];
+        };
+        History: {
+            /**
+             * Format: date-time
+             * @description Time of the upgrade with which the history began. Of the days before, it has only the backups that were still listed then
+             */
+            complete_since?: string;
+            /** @description The oldest first */
+            days: components["schemas"]["HistoryDay"][];
+            total: components["schemas"]["Figures"];
+        };
+        HistoryDay: {
+            /** Format: int64 */
+            cancelled: number;
+            /** @example 2026-01-31 */
+            day: string;
+            /**
+             * Format: int64
+             * @description Backups that people or the retention have deleted
+             */
+            deleted: number;
+            /** Format: int64 */
+            downloads: number;
+            /** Format: int64 */
+            drills_failed: number;
+            /** Format: int64 */
+            drills_passed: number;
+            /**
+             * Format: int64
+             * @description Scheduled times whose result is known
+             */
+            due: number;
+            /** Format: int64 */
+            failed: number;
+            /**
+             * Format: int64
+             * @description Backups that have stored data and are not suspicious
+             */
+            good: number;
+            /**
+             * Format: int64
+             * @description Change of the size in the period. A first size doesn't count
+             */
+            growth: number;
+            /**
+             * Format: int64
+             * @description Backups that no schedule has started
+             */
+            manual: number;
+            /**
+             * Format: int64
+             * @description Scheduled times without a backup
+             */
+            missed: number;
+            /**
+             * Format: int64
+             * @description Bytes that backups have written to storage
+             */
+            new_bytes: number;
+            /** Format: int64 */
+            restores: number;
+            /**
+             * Format: int64
+             * @description Mean duration of the backups that have stored data, in seconds
+             */
+            seconds: number;
+            /**
+             * Format: int64
+             * @description Size at the end of the period: of the backed-up files, or of all data on a storage
+             */
+            size: number;
+            /**
+             * Format: int64
+             * @description Backups that are far smaller than before, and that nobody has accepted
+             */
+            suspicious: number;
+            /**
+             * Format: int64
+             * @description Good backups with warnings
+             */
+            warning: number;
         };
         Hold: {
             /** @description User who placed the hold */
@@ -5271,6 +5676,16 @@ export interface components {
              */
             total: number;
         };
+        ListUpcoming: {
+            items: components["schemas"]["Upcoming"][];
+            /** @description Cursor of the next page; absent on the last page */
+            next?: string;
+            /**
+             * Format: int64
+             * @description Number of items on all pages
+             */
+            total: number;
+        };
         ListUser: {
             items: components["schemas"]["User"][];
             /** @description Cursor of the next page; absent on the last page */
@@ -5509,6 +5924,11 @@ export interface components {
             /** @description Currency of the prices; empty if the configuration names none */
             currency: string;
         };
+        NamedTaskChange: {
+            change: components["schemas"]["TaskChange"];
+            /** @description Id or name of the task */
+            task: string;
+        };
         Node: {
             /** @description Address at which users can reach the node */
             address: string;
@@ -5682,6 +6102,25 @@ export interface components {
             kind: string;
             name: string;
         };
+        ObjectChange: {
+            /** @description create, update or remove */
+            action: string;
+            /** @description Id of the approval for which the change waits */
+            approval?: string;
+            fields: components["schemas"]["FieldChange"][];
+            /** @description Key that signs the messages to a new webhook; only shown once */
+            key?: string;
+            /** @description Kind of the object, such as task */
+            kind: string;
+            /**
+             * Format: int64
+             * @description Line of the file
+             */
+            line?: number;
+            name: string;
+            /** @description Why a second user must approve the change first */
+            needs_approval?: string;
+        };
         OldCopies: {
             /**
              * Format: int64
@@ -5757,6 +6196,13 @@ export interface components {
             nodes: components["schemas"]["Verdict"][];
             /** @description Rules for the nodes that may process and store the data */
             placement: components["schemas"]["Placement"];
+        };
+        Plan: {
+            /** @description Whether the changes were made; false after a dry run */
+            applied: boolean;
+            changes: components["schemas"]["ObjectChange"][];
+            /** @description Identifies the changes. Send it to make exactly those of a dry run */
+            digest: string;
         };
         ProbeInput: {
             /** @description https://host:port */
@@ -5886,6 +6332,8 @@ export interface components {
             index: number;
             /** @description Key that signs the messages to a webhook (standardwebhooks.com); only shown when the receiver is created */
             key?: string;
+            /** @description Whether it gets the report of each month, on the first day of the next */
+            monthly_report?: boolean;
             name: string;
             /** @description Time of the daily report, such as 07:00; empty for none */
             report_at: string;
@@ -5912,6 +6360,7 @@ export interface components {
             enabled?: boolean;
             /** @description Empty for the whole day */
             hours?: string;
+            monthly_report?: boolean;
             name?: string;
             /** @description Empty for no report */
             report_at?: string;
@@ -5932,6 +6381,8 @@ export interface components {
              * @example 08:00-18:00
              */
             hours?: string;
+            /** @description Whether it gets the report of each month, on the first day of the next */
+            monthly_report?: boolean;
             name: string;
             /**
              * @description Time of the daily report; default none
@@ -5996,6 +6447,127 @@ export interface components {
             /** Format: int64 */
             number: number;
             reason: string;
+        };
+        Report: {
+            /** @description The restores, downloads and deletions by people, the oldest first. Absent without the right events:read */
+            actions?: components["schemas"]["ReportAction"][];
+            /**
+             * Format: date-time
+             * @description Time of the oldest entry in the audit trail, if older ones of the month were dropped
+             */
+            actions_since?: string;
+            clients: components["schemas"]["ReportClient"][];
+            /**
+             * Format: date-time
+             * @description Time of the upgrade with which the history began, if the month lacks some figures for that reason
+             */
+            complete_since?: string;
+            /** Format: date-time */
+            created_at: string;
+            /** @example 2026-01 */
+            month: string;
+            total: components["schemas"]["Figures"];
+        };
+        ReportAction: {
+            /** Format: date-time */
+            at: string;
+            detail: string;
+            /** @description restore, download or deletion */
+            kind: string;
+            user: string;
+        };
+        ReportClient: {
+            /**
+             * Format: int64
+             * @description Number of storages from which the newest backups could be restored
+             */
+            copies: number;
+            /** Format: int64 */
+            copies_wanted: number;
+            name: string;
+            /** @description Why it is not protected */
+            reason?: string;
+            /** @description Status of the protection, or removed */
+            status: string;
+            /** @description The storages of its repository, each with its site and its lock */
+            storages: string[];
+            tasks: components["schemas"]["ReportTask"][];
+            total: components["schemas"]["Figures"];
+        };
+        ReportTask: {
+            /** Format: int64 */
+            cancelled: number;
+            /**
+             * Format: int64
+             * @description Backups that people or the retention have deleted
+             */
+            deleted: number;
+            /** Format: int64 */
+            downloads: number;
+            /** Format: int64 */
+            drills_failed: number;
+            /** Format: int64 */
+            drills_passed: number;
+            /**
+             * Format: int64
+             * @description Scheduled times whose result is known
+             */
+            due: number;
+            /** Format: int64 */
+            failed: number;
+            /**
+             * Format: int64
+             * @description Backups that have stored data and are not suspicious
+             */
+            good: number;
+            /**
+             * Format: int64
+             * @description Change of the size in the period. A first size doesn't count
+             */
+            growth: number;
+            /**
+             * Format: int64
+             * @description Backups that no schedule has started
+             */
+            manual: number;
+            /**
+             * Format: int64
+             * @description Scheduled times without a backup
+             */
+            missed: number;
+            /** @description Empty for work without a task */
+            name: string;
+            /**
+             * Format: int64
+             * @description Bytes that backups have written to storage
+             */
+            new_bytes: number;
+            /** Format: int64 */
+            restores: number;
+            retention: string;
+            schedule: string;
+            /**
+             * Format: int64
+             * @description Mean duration of the backups that have stored data, in seconds
+             */
+            seconds: number;
+            /**
+             * Format: int64
+             * @description Size at the end of the period: of the backed-up files, or of all data on a storage
+             */
+            size: number;
+            /** @description Paths or name of the output of a command; empty if the task was removed */
+            source: string;
+            /**
+             * Format: int64
+             * @description Backups that are far smaller than before, and that nobody has accepted
+             */
+            suspicious: number;
+            /**
+             * Format: int64
+             * @description Good backups with warnings
+             */
+            warning: number;
         };
         Repository: {
             /** @description Whether it continues on another storage when one is full, if the cluster's settings allow that */
@@ -6955,6 +7527,13 @@ export interface components {
              */
             too_old_at: string | null;
         };
+        TasksChange: {
+            /** @description The digest of a dry run. If the changes are no longer the same, none is made */
+            digest?: string;
+            /** @description Only show what would change */
+            dry_run?: boolean;
+            items: components["schemas"]["NamedTaskChange"][];
+        };
         TrailReach: {
             /** @description Whether the trail is full, so that each new entry replaces the oldest */
             full: boolean;
@@ -7019,6 +7598,28 @@ export interface components {
              * @description Bytes in all of them
              */
             used: number;
+        };
+        Upcoming: {
+            /**
+             * Format: date-time
+             * @description Next start, including the task's part of the schedule's jitter
+             */
+            at: string;
+            client: string;
+            /** @description Id of the task */
+            id: string;
+            /**
+             * Format: int64
+             * @description Number of starts in the period
+             */
+            runs: number;
+            schedule: string;
+            task: string;
+            /**
+             * Format: int64
+             * @description Median duration of the last good backups in seconds; null if there is none
+             */
+            usual_seconds: number | null;
         };
         User: {
             /** Format: date-time */
@@ -8209,7 +8810,7 @@ export interface operations {
             query?: {
                 /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
                 q?: string;
-                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, started_at, finished_at, status, task, client, node, bytes, files. Default: -created_at */
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, started_at, finished_at, status, task, client, node, bytes, new_bytes, files. Default: -created_at */
                 sort?: string;
                 /** @description Maximum number of objects on a page, up to 1000; default: 100 */
                 limit?: number;
@@ -8225,6 +8826,8 @@ export interface operations {
                 node?: string[];
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
+                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                label?: string[];
                 /** @description Only pinned or only unpinned backups: true, false */
                 pinned?: string[];
                 /** @description Only backups missing from every storage, or only the others: true, false */
@@ -8523,6 +9126,53 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Backup"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    diffBackup: {
+        parameters: {
+            query?: {
+                /** @description Path in the backup or original path on the client; default: / */
+                path?: string;
+                /** @description Backup of the same repository to compare with; default: the good one before, of the same task */
+                other?: string;
+                /** @description List only this kind: new, changed or deleted */
+                change?: string;
+                /** @description Changes to list, at most 100000; default: 100 */
+                limit?: number;
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path: {
+                /** @description Id or name */
+                backup: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Difference"];
                 };
             };
             /** @description Error */
@@ -9457,6 +10107,8 @@ export interface operations {
                 repository?: string[];
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
+                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                label?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
                 /** @description With wait: respond when the state is newer than this index */
@@ -10402,6 +11054,85 @@ export interface operations {
             };
         };
     };
+    exportConfig: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Export settings, groups, schedules, clients, tasks, access lists and receivers as YAML */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/yaml": string;
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    applyConfig: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ApplyInput"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Plan"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     listCredentials: {
         parameters: {
             query?: {
@@ -11186,6 +11917,52 @@ export interface operations {
             };
         };
     };
+    getHistory: {
+        parameters: {
+            query?: {
+                /** @description Id or name of a client; may be repeated; default: all */
+                client?: string[];
+                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                label?: string[];
+                /** @description Id or name of a task */
+                task?: string;
+                /** @description Id or name of a storage */
+                storage?: string;
+                /** @description Number of days up to today, at most 400; default: 30 */
+                days?: number;
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["History"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     listJobs: {
         parameters: {
             query?: {
@@ -11898,6 +12675,8 @@ export interface operations {
                 limit?: number;
                 /** @description Continues a list: the value of next in the previous page */
                 next?: string;
+                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                label?: string[];
                 /** @description Observed status of the node: joining, online, degraded, offline, left */
                 status?: string[];
                 /** @description Role of the node: cluster-manager, backup-manager, backup-storage, sesam-server, backup-client */
@@ -12576,14 +13355,16 @@ export interface operations {
             query?: {
                 /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
                 q?: string;
-                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, backed_up_at, newest_backup_at. Default: status,backed_up_at */
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, used, backed_up_at, newest_backup_at. Default: status,backed_up_at */
                 sort?: string;
                 /** @description Maximum number of objects on a page, up to 1000; default: 100 */
                 limit?: number;
                 /** @description Continues a list: the value of next in the previous page */
                 next?: string;
-                /** @description Status of the protection: unprotected, overdue, at_risk, unscheduled, new, protected */
+                /** @description Status of the protection: unprotected, overdue, at_risk, unscheduled, new, retired, protected */
                 status?: string[];
+                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                label?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
                 /** @description With wait: respond when the state is newer than this index */
@@ -12877,12 +13658,138 @@ export interface operations {
             };
         };
     };
+    getReport: {
+        parameters: {
+            query?: {
+                /** @description Id or name of a client; may be repeated; default: all */
+                client?: string[];
+                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                label?: string[];
+                /** @description Such as 2026-01, in UTC; default: the last whole month */
+                month?: string;
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Report"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getReportTable: {
+        parameters: {
+            query?: {
+                /** @description Id or name of a client; may be repeated; default: all */
+                client?: string[];
+                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                label?: string[];
+                /** @description Such as 2026-01, in UTC; default: the last whole month */
+                month?: string;
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the figures of a month as CSV, with a row for each task */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/csv": string;
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getReportPage: {
+        parameters: {
+            query?: {
+                /** @description Id or name of a client; may be repeated; default: all */
+                client?: string[];
+                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                label?: string[];
+                /** @description Such as 2026-01, in UTC; default: the last whole month */
+                month?: string;
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Get the report of a month as a page to print */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/html": string;
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     listRepositories: {
         parameters: {
             query?: {
                 /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
                 q?: string;
-                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, quota, used, created_at, updated_at. Default: name */
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, quota, used, size, created_at, updated_at. Default: name */
                 sort?: string;
                 /** @description Maximum number of objects on a page, up to 1000; default: 100 */
                 limit?: number;
@@ -12890,6 +13797,8 @@ export interface operations {
                 next?: string;
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
+                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                label?: string[];
                 /** @description Id or name of the node */
                 node?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
@@ -14322,6 +15231,8 @@ export interface operations {
                 next?: string;
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
+                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                label?: string[];
                 /** @description Only enabled or only disabled tasks: true, false */
                 enabled?: string[];
                 /** @description Id or name of the client */
@@ -14391,6 +15302,49 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Task"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    updateTasks: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["TasksChange"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Plan"];
                 };
             };
             /** @description Error */
@@ -14615,6 +15569,48 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ListUnknownRepository"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listUpcoming: {
+        parameters: {
+            query?: {
+                /** @description Id or name of a client; may be repeated; default: all */
+                client?: string[];
+                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                label?: string[];
+                /** @description How far to look ahead, at most 744; default: 24 */
+                hours?: number;
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ListUpcoming"];
                 };
             };
             /** @description Error */

@@ -1,0 +1,217 @@
+package configapi
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"bcm/api/model"
+	"bcm/api/rest"
+	"bcm/fsm"
+)
+
+// Plan lists the changes of a request. Objects that stay as they are don't appear.
+type Plan struct {
+	Changes []ObjectChange `json:"changes"`
+
+	// Whether the changes were made; false after a dry run
+	Applied bool `json:"applied"`
+
+	// Identifies the changes. Send it to make exactly those of a dry run
+	Digest string `json:"digest"`
+}
+
+// ObjectChange is the change of one object.
+type ObjectChange struct {
+	// create, update or remove
+	Action string `json:"action"`
+
+	// Kind of the object, such as task
+	Kind string `json:"kind"`
+
+	Name string `json:"name"`
+
+	// Line of the file
+	Line int `json:"line,omitempty"`
+
+	Fields []FieldChange `json:"fields"`
+
+	// Why a second user must approve the change first
+	NeedsApproval string `json:"needs_approval,omitempty"`
+
+	// Id of the approval for which the change waits
+	Approval string `json:"approval,omitempty"`
+
+	// Key that signs the messages to a new webhook; only shown once
+	Key string `json:"key,omitempty"`
+}
+
+// FieldChange has the old and the new value of a field, as texts for people. An empty text means none.
+type FieldChange struct {
+	Field string `json:"field"`
+	Old   string `json:"old"`
+	New   string `json:"new"`
+}
+
+const (
+	createAction = "create"
+	updateAction = "update"
+	removeAction = "remove"
+)
+
+// plannedChange is a change with the step that makes it.
+type plannedChange struct {
+	ObjectChange
+
+	kind    *kind
+	step    rest.Step
+	entry   *entry // nil if no file asks for it
+	before  object // nil unless it is an update
+	derived object // see kind.complete
+}
+
+// planner rehearses changes, and then makes them.
+type planner struct {
+	call, trial *rest.Call
+	changes     []*plannedChange
+}
+
+// newPlanner starts from the newest state, since an older one may lack objects.
+func newPlanner(c *rest.Call) (_ *planner, err error) {
+	latest, err := c.LatestView(rest.CallTimeout)
+	if err != nil {
+		return nil, err
+	}
+
+	c.View = latest
+	return &planner{call: c, trial: c.Rehearsal()}, nil
+}
+
+// rehearse tries a change, and keeps it if it has an effect. Values that are only written differently have none.
+func (p *planner) rehearse(change *plannedChange) error {
+	k := change.kind
+	change.Kind = k.noun
+
+	var after object
+	err := p.trial.Invoke(change.step, &after)
+	if approval := rest.PendingApproval(err); approval != nil {
+		change.NeedsApproval = approval.Reason
+		if p.call.View.Approvals.Has(approval.ID) { // it was requested before
+			change.Approval = approval.ID
+		}
+
+		requested, _ := asJSON(change.step.Body) // the step has encoded it too
+		after = object{}
+		maps.Copy(after, change.before)
+		maps.Copy(after, asObject(requested))
+	} else if err != nil {
+		return change.explain(err)
+	} else if after != nil && k.adapt != nil {
+		k.adapt(after)
+	}
+
+	change.describe(after)
+	if change.Action != updateAction || len(change.Fields) > 0 {
+		p.changes = append(p.changes, change)
+	}
+
+	return nil
+}
+
+// describe lists the fields that change.
+func (c *plannedChange) describe(after object) {
+	k := c.kind
+	if c.Action != removeAction {
+		c.Fields = k.form.compare("", k.form.fill(c.before, nil), k.form.fill(after, nil))
+	}
+
+	c.Fields = model.List(slices.DeleteFunc(c.Fields, func(f FieldChange) bool {
+		return slices.Contains(k.derived, f.Field) || c.Action == createAction && f.Field == k.key
+	}))
+
+	if c.derived["url"] != nil {
+		c.Fields = append(c.Fields, FieldChange{Field: "url", New: "(secret)"})
+	}
+	if name := c.derived.text("repository"); name != "" {
+		c.Fields = append(c.Fields, FieldChange{Field: "repository", New: name})
+	}
+}
+
+// explain adds the object and its line to the error of a change.
+func (c *plannedChange) explain(err error) error {
+	refusal, ok := errors.AsType[*fsm.Error](err)
+	if !ok {
+		return err
+	}
+
+	place := strings.TrimSpace(c.kind.noun + " " + c.Name)
+	if c.entry != nil {
+		field := ""
+		if len(refusal.Fields) > 0 {
+			field = refusal.Fields[0].Field
+		}
+
+		place = fmt.Sprintf("line %d: %s", c.entry.lineOf(field), place)
+	}
+
+	code := refusal.Code
+	if code == fsm.NotFound { // the request itself has found its route
+		code = fsm.Invalid
+	}
+
+	return fsm.Errorf(code, "%s: %s", place, refusal.Message)
+}
+
+// finish makes the changes, unless the request is a dry run.
+func (p *planner) finish(confirmed Confirmation) (Plan, error) {
+	digest := sha256.New()
+	for _, change := range p.changes {
+		fmt.Fprintf(digest, "%q %q %q %q\n", change.Action, change.Kind, change.Name, change.Fields)
+	}
+
+	plan := Plan{Changes: []ObjectChange{}, Applied: !confirmed.DryRun}
+	plan.Digest = hex.EncodeToString(digest.Sum(nil)[:12])
+	if cmp.Or(confirmed.Digest, plan.Digest) != plan.Digest {
+		return Plan{}, fsm.Errorf(fsm.Precondition, "the grid has changed since the preview; look at the changes again")
+	}
+
+	for i, change := range p.changes {
+		if plan.Applied && change.Approval == "" {
+			if err := p.makeChange(change); err != nil {
+				return Plan{}, afterSome(i, len(p.changes), change.explain(err))
+			}
+		}
+
+		plan.Changes = append(plan.Changes, change.ObjectChange)
+	}
+
+	return plan, nil
+}
+
+func (p *planner) makeChange(change *plannedChange) error {
+	var answer struct{ Key string }
+	err := p.call.Invoke(change.step, &answer)
+	if approval := rest.PendingApproval(err); approval != nil {
+		change.NeedsApproval, change.Approval = approval.Reason, approval.ID
+		return nil
+	}
+
+	change.Key = answer.Key
+	return err
+}
+
+// afterSome says that a change was refused after others were made. That happens only if the grid changes
+// meanwhile, or loses its leader.
+func afterSome(made, all int, err error) error {
+	if made == 0 {
+		return err
+	}
+
+	return fsm.Errorf(fsm.Conflict, "the first %d of %d changes were made; repeat the request for the rest: %v",
+		made, all, err)
+}

@@ -1,0 +1,223 @@
+package configapi
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"bcm/fsm"
+	"bcm/internal/spelling"
+	"bcm/internal/textfile"
+)
+
+// entry is an object of the file.
+type entry struct {
+	fields object         // only those that the file has
+	line   int            // where it begins
+	lines  map[string]int // of its fields, by their paths
+}
+
+// lineOf returns the line of a field, or of the nearest thing around it.
+func (e *entry) lineOf(field string) int {
+	for ; e != nil && field != ""; field = field[:max(0, strings.LastIndex(field, "."))] {
+		if line := e.lines[field]; line > 0 {
+			return line
+		}
+	}
+
+	return cmp.Or(e, &entry{}).line
+}
+
+func mistake(n *yaml.Node, format string, args ...any) error {
+	return fsm.Errorf(fsm.Invalid, "line %d: %s", n.Line, fmt.Sprintf(format, args...))
+}
+
+// readFile returns the entries of the sections that a file has.
+func readFile(text string) (map[*kind][]*entry, error) {
+	var document yaml.Node
+
+	decoder := yaml.NewDecoder(strings.NewReader(text))
+	err := decoder.Decode(&document)
+	if errors.Is(err, io.EOF) || err == nil && document.Content[0].ShortTag() == "!!null" {
+		return nil, fsm.Errorf(fsm.Invalid, "the file is empty; bcm export shows its form")
+	}
+	if err != nil {
+		return nil, fsm.Errorf(fsm.Invalid, "%v", textfile.ExplainYAML([]byte(text), err))
+	}
+
+	var second yaml.Node
+	err = decoder.Decode(&second)
+	if !errors.Is(err, io.EOF) && (err != nil || second.Content[0].ShortTag() != "!!null") {
+		return nil, fsm.Errorf(fsm.Invalid, "the file has several documents; join them, and remove the lines with ---")
+	}
+
+	var names []string
+	for _, k := range kinds {
+		names = append(names, k.section)
+	}
+
+	sections, err := readKeys(document.Content[0], names)
+	if err != nil {
+		return nil, err
+	}
+
+	file := map[*kind][]*entry{}
+	for _, k := range kinds {
+		if n := sections[k.section]; n != nil {
+			if file[k], err = k.readSection(n); err != nil {
+				return nil, err
+			}
+		}
+	}
+
+	return file, nil
+}
+
+// readKeys returns the values of a mapping, without the empty ones. It refuses unknown keys.
+func readKeys(n *yaml.Node, known []string) (map[string]*yaml.Node, error) {
+	if n = resolve(n); n.Kind != yaml.MappingNode {
+		return nil, mistake(n, "write keys with values here, such as %q", known[0]+": …")
+	}
+
+	var values map[string]yaml.Node
+	if err := n.Decode(&values); err != nil { // a key appears twice
+		return nil, fsm.Errorf(fsm.Invalid, "%v", textfile.ExplainYAML(nil, err))
+	}
+
+	out := map[string]*yaml.Node{}
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		value := values[key]
+		if !slices.Contains(known, key) {
+			nearest := slices.MinFunc(known, func(a, b string) int {
+				return spelling.Distance(key, a) - spelling.Distance(key, b)
+			})
+			return nil, mistake(keyNode(n, key), "unknown key %q; did you mean %q?", key, nearest)
+		}
+
+		if value := resolve(&value); value.ShortTag() != "!!null" {
+			out[key] = value
+		}
+	}
+
+	return out, nil
+}
+
+// keyNode returns a key of a mapping, or the mapping itself if the key was merged into it.
+func keyNode(mapping *yaml.Node, key string) *yaml.Node {
+	for pair := range slices.Chunk(mapping.Content, 2) {
+		if pair[0].Value == key {
+			return pair[0]
+		}
+	}
+
+	return mapping
+}
+
+func resolve(n *yaml.Node) *yaml.Node {
+	if n.Kind == yaml.AliasNode {
+		return n.Alias
+	}
+	return n
+}
+
+func (k *kind) readSection(n *yaml.Node) (entries []*entry, err error) {
+	items := []*yaml.Node{n}
+	if k.key != "" && n.Kind != yaml.SequenceNode {
+		return nil, mistake(n, "%s is a list; begin each entry with \"- %s: …\"", k.section, k.key)
+	} else if k.key != "" {
+		items = n.Content
+	}
+
+	seen := map[string]int{}
+	for _, item := range items {
+		e := &entry{line: item.Line, lines: map[string]int{}}
+		value, err := k.form.read(item, "", e.lines)
+		if err != nil {
+			return nil, err
+		}
+
+		e.fields = asObject(value)
+		name := e.fields.text(k.key)
+		switch {
+		case k.key == "":
+		case name == "":
+			return nil, mistake(item, "this %s lacks the key %s", k.noun, k.key)
+		case seen[name] > 0:
+			return nil, mistake(item, "%s %s is in line %d already", k.noun, name, seen[name])
+		}
+
+		seen[name], entries = item.Line, append(entries, e)
+	}
+
+	return entries, nil
+}
+
+// read returns a value of the file, and notes the lines of its fields.
+func (f *form) read(n *yaml.Node, path string, lines map[string]int) (any, error) {
+	if f.fields == nil {
+		return f.readValue(n, path)
+	}
+
+	var names []string
+	for _, field := range f.fields {
+		names = append(names, field.name)
+	}
+
+	values, err := readKeys(n, names)
+	if err != nil {
+		return nil, err
+	}
+
+	out := object{}
+	for _, field := range f.fields {
+		value := values[field.name]
+		if value == nil {
+			continue
+		}
+
+		below := strings.TrimPrefix(path+"."+field.name, ".")
+		lines[below] = keyNode(resolve(n), field.name).Line
+		if out[field.name], err = field.read(value, below, lines); err != nil {
+			return nil, err
+		}
+	}
+
+	return out, nil
+}
+
+// readValue reads a value with the type of the default, so that a name such as 2024 or a label such as "no"
+// needs no quotes.
+func (f *form) readValue(n *yaml.Node, path string) (any, error) {
+	to, wanted := any(new(any)), "a whole number"
+	switch f.usual.(type) {
+	case string:
+		to, wanted = new(string), "a single text"
+	case bool:
+		to, wanted = new(bool), "true or false"
+	case map[string]any:
+		to, wanted = new(map[string]string), "keys with values, such as {team: shop}"
+	case []any:
+		to, wanted = new([]string), "a list, such as [a, b]"
+		if f.name == "calendar" || f.name == "bandwidth" {
+			to = new([]map[string]any)
+		}
+	}
+
+	var value any
+	err := n.Decode(to)
+	if err == nil {
+		value, err = asJSON(to)
+	}
+
+	if err != nil {
+		return nil, mistake(n, "%s must be %s", path, wanted)
+	}
+
+	return value, nil
+}

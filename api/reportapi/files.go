@@ -1,0 +1,66 @@
+package reportapi
+
+import (
+	"bytes"
+	_ "embed"
+	"fmt"
+	"html/template"
+	"strings"
+	"time"
+
+	"bcm/fsm"
+	"bcm/internal/bytesize"
+	"bcm/internal/notify"
+	"bcm/internal/spreadsheet"
+)
+
+//go:embed report.html
+var pageText string
+
+var page = template.Must(template.New("report").Funcs(template.FuncMap{
+	"size":  bytesize.Format,
+	"count": fsm.FormatCount,
+	"join":  strings.Join,
+	"words": func(status string) string { return strings.ReplaceAll(status, "_", " ") },
+	"time":  func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04") },
+}).Parse(pageText))
+
+// htmlFile returns the report as one page without scripts or further files.
+func htmlFile(r *Report) (notify.File, error) {
+	var out bytes.Buffer
+	err := page.Execute(&out, r)
+
+	return notify.File{Name: "bcm-report-" + r.Month + ".html", Type: "text/html", Data: out.Bytes()}, err
+}
+
+// csvFile returns the figures of the report, with a row for each task and for each client without one.
+func csvFile(r *Report) (notify.File, error) {
+	rows := [][]string{strings.Fields(`month client task source schedule retention protection copies copies_wanted
+		storages due manual good warning suspicious failed cancelled missed seconds new_bytes size growth
+		drills_passed drills_failed restores downloads deleted`)}
+
+	for _, c := range r.Clients {
+		if len(c.Tasks) == 0 {
+			c.Tasks = []ReportTask{{}}
+		}
+
+		for _, t := range c.Tasks {
+			var row []string
+			for _, cell := range []any{
+				r.Month, c.Name, t.Name, t.Source, t.Schedule, t.Retention, c.Status, c.Copies, c.CopiesWanted,
+				strings.Join(c.Storages, ", "), t.Due, t.Manual, t.Good, t.Warning, t.Suspicious, t.Failed,
+				t.Cancelled, t.Missed, t.Seconds, t.NewBytes, t.Size, t.Growth,
+				t.DrillsPassed, t.DrillsFailed, t.Restores, t.Downloads, t.Deleted,
+			} {
+				row = append(row, fmt.Sprint(cell))
+			}
+
+			rows = append(rows, row)
+		}
+	}
+
+	out := bytes.NewBufferString("\uFEFF") // without this mark, Excel doesn't read UTF-8
+	err := spreadsheet.Write(out, rows)
+
+	return notify.File{Name: "bcm-report-" + r.Month + ".csv", Type: "text/csv", Data: out.Bytes()}, err
+}

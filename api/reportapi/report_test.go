@@ -1,0 +1,76 @@
+package reportapi_test
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"bcm/api/reportapi"
+	"bcm/api/resttest"
+	"bcm/fsm"
+)
+
+func get[T any](t *testing.T, env *resttest.Env, path string) (out T) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(resttest.JSONOf(t, env.Want(t, 200, "GET", path, ""))), &out); err != nil {
+		t.Fatal(err)
+	}
+
+	return out
+}
+
+func thisMonth(env *resttest.Env) string {
+	return "?month=" + env.Clock().UTC().Format(fsm.MonthLayout)
+}
+
+func TestReportAgreesWithTheAuditTrail(t *testing.T) {
+	env := resttest.Golden(t)
+	path := "/v1/report" + thisMonth(env)
+	before := get[reportapi.Report](t, env, path)
+
+	env.Ask(t, "GET", "/v1/backups/b1/files/content?path=/a.txt", "")
+	env.Want(t, 202, "POST", "/v1/backups/b1/restore", `{"path":"/","node":"backup-1","target":"/srv/restore"}`)
+
+	after := get[reportapi.Report](t, env, path)
+	if got := after.Total.Downloads - before.Total.Downloads; got != 1 {
+		t.Errorf("got %d more downloads, want 1", got)
+	}
+
+	added := (*after.Actions)[len(*before.Actions):]
+	for kind, want := range map[string]string{"download": "/a.txt", "restore": "/srv/restore"} {
+		if !slices.ContainsFunc(added, func(a reportapi.ReportAction) bool {
+			return a.Kind == kind && a.User == "admin" && strings.Contains(a.Detail, want)
+		}) {
+			t.Errorf("got %+v, want a %s by admin with %q", added, kind, want)
+		}
+	}
+
+	history := get[reportapi.History](t, env, "/v1/history?days=1")
+	if history.Total != after.Total || after.Total.Good == 0 {
+		t.Errorf("got the history %+v and the report %+v, want the same, with a good backup",
+			history.Total, after.Total)
+	}
+}
+
+func TestTypedTextStaysText(t *testing.T) {
+	env := resttest.Golden(t)
+	env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"source":{"paths":["/<script>x</script>"]}}`)
+	env.Want(t, 201, "POST", "/v1/tasks", `{"name":"dump","client":"c1","source":{"command":["true"],"name":"=1+1"}}`)
+
+	for form, want := range map[string]string{"html": "/&lt;script&gt;", "csv": "'=1+1"} {
+		if got := env.Ask(t, "GET", "/v1/report/"+form+thisMonth(env), "").Body.String(); !strings.Contains(got, want) {
+			t.Errorf("%s: got\n%s\nwant %q in it", form, got, want)
+		}
+	}
+}
+
+func TestBadSelections(t *testing.T) {
+	env := resttest.Golden(t)
+	for _, path := range []string{
+		"/v1/report?month=2099-01", "/v1/report?client=nobody", "/v1/history?days=0", "/v1/upcoming?hours=x",
+		"/v1/history?storage=backup-1", "/v1/history?storage=storage-1&client=c1",
+	} {
+		env.Want(t, 422, "GET", path, "")
+	}
+}

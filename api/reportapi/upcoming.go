@@ -1,0 +1,127 @@
+package reportapi
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/api/model"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/calendar"
+	"bcm/fsm/table"
+)
+
+// Upcoming is a task that its schedule starts soon.
+type Upcoming struct {
+	// Id of the task
+	ID string `json:"id"`
+
+	// Next start, including the task's part of the schedule's jitter
+	At time.Time `json:"at"`
+
+	Task     string `json:"task"`
+	Client   string `json:"client"`
+	Schedule string `json:"schedule"`
+
+	// Number of starts in the period
+	Runs int `json:"runs"`
+
+	// Median duration of the last good backups in seconds; null if there is none
+	UsualSeconds *int64 `json:"usual_seconds"`
+}
+
+// usualBackups is how many backups say what is usual.
+const usualBackups = 7
+
+func listUpcoming(c *rest.Call) (out rest.List[Upcoming], _ error) {
+	hours, err := numberParam(c, "hours", 24, 31*24)
+	if err != nil {
+		return out, err
+	}
+
+	selected, err := selectionOf(c)
+	if err != nil {
+		return out, err
+	}
+
+	v, now := c.View, c.Now()
+	for s := range v.Schedules.All() {
+		next := startsOf(s, now, now.Add(time.Duration(hours)*time.Hour))
+		for t := range v.Tasks.By("schedule", s.ID) {
+			at, runs := next(t)
+			if runs == 0 || !t.Enabled || !selected.has(t.Client, t.ID) {
+				continue
+			}
+
+			out.Items = append(out.Items, Upcoming{
+				ID:           t.ID,
+				At:           at.UTC(),
+				Task:         t.Name,
+				Client:       model.ClientName(v, t.Client),
+				Schedule:     s.Name,
+				Runs:         runs,
+				UsualSeconds: usualSeconds(v, t),
+			})
+		}
+	}
+
+	slices.SortFunc(out.Items, func(a, b Upcoming) int {
+		return cmp.Or(a.At.Compare(b.At), strings.Compare(a.Task, b.Task))
+	})
+	out.Items, out.Total = model.List(out.Items), len(out.Items)
+
+	return out, nil
+}
+
+// startsOf returns a function that says when a schedule first starts a task in a period, and how often.
+func startsOf(s *fsm.Schedule, now, end time.Time) func(*fsm.Task) (first time.Time, runs int) {
+	slots, err := s.Slots()
+	if err != nil || !s.Enabled || s.Paused && s.PausedUntil == 0 {
+		return func(*fsm.Task) (time.Time, int) { return time.Time{}, 0 }
+	}
+
+	// The jitter may still delay a slot that has passed.
+	begin := max(table.At(now.Add(-s.Jitter)), s.PausedUntil-1).Time()
+	shared := slotsBetween(slots, begin, end)
+
+	return func(t *fsm.Task) (time.Time, int) {
+		times := shared
+		if !slots.SameForAllTasks() {
+			last := cmp.Or(table.At(slots.LastForTask(t.LastSlot.Time(), begin)), t.LastSlot)
+			times = slotsBetween(slots, last.Time(), end)
+		}
+
+		for i, slot := range times {
+			start := slot.Add(s.Delay(t.ID, table.At(slot)))
+			if table.At(slot) > t.LastSlot && start.After(now) {
+				return start, len(times) - i
+			}
+		}
+
+		return time.Time{}, 0
+	}
+}
+
+func slotsBetween(slots *calendar.Slots, after, end time.Time) (all []time.Time) {
+	for at := slots.Next(after); !at.IsZero() && !at.After(end); at = slots.Next(at) {
+		all = append(all, at)
+	}
+	return all
+}
+
+func usualSeconds(v *fsm.View, t *fsm.Task) *int64 {
+	good := v.GoodBackups(t.ID)
+	if len(good) == 0 {
+		return nil
+	}
+
+	var durations []time.Duration
+	for _, b := range good[:min(len(good), usualBackups)] {
+		durations = append(durations, b.FinishedAt.Sub(cmp.Or(b.StartedAt, b.FinishedAt)))
+	}
+
+	slices.Sort(durations)
+	return new(int64(durations[(len(durations)-1)/2].Round(time.Second) / time.Second))
+}

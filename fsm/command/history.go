@@ -1,0 +1,135 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// MissSlots records scheduled times of a task that have passed without a backup.
+type MissSlots struct {
+	Task  string       `cbor:"task"`
+	Slots []table.Time `cbor:"slots"` // the oldest first
+}
+
+// MaxMissedSlots bounds the slots of one command.
+const MaxMissedSlots = 2000
+
+// Apply uses the slots up, so that none is recorded twice.
+func (c *MissSlots) Apply(tx *fsm.Tx) (string, error) {
+	old, ok := tx.Tasks.Get(c.Task)
+	if !ok {
+		return "", fsm.MissingObject("task", c.Task)
+	}
+	if len(c.Slots) == 0 || len(c.Slots) > MaxMissedSlots {
+		return "", fsm.InvalidField("slots", "must have 1 to %d times", MaxMissedSlots)
+	}
+
+	t := *old
+	for _, slot := range c.Slots {
+		if slot <= t.LastSlot || slot > tx.At.Add(maxSlotAhead) {
+			return "", fsm.Errorf(fsm.Conflict, "slot %s of task %s is used, or has not come", slot, t.Name)
+		}
+		t.LastSlot = slot
+	}
+
+	fsm.Put(tx, tx.Tasks, &t)
+	for _, slot := range c.Slots {
+		tx.RecordDay(t.Client, t.ID, slot, func(d *fsm.DayFigures) { d.Missed++ })
+	}
+
+	tx.Detail = fmt.Sprintf("no backup started for %s", c.Slots[0])
+	if more := len(c.Slots) - 1; more > 0 {
+		tx.Detail += fmt.Sprintf(" and %s, up to %s", fsm.Plural(more, "later time"), t.LastSlot)
+	}
+
+	return t.ID, nil
+}
+
+// RecordDownload records that a user reads data of a backup. It changes no row but the history.
+type RecordDownload struct {
+	ID   string `cbor:"id"` // of the backup
+	Path string `cbor:"path"`
+	Form string `cbor:"form,omitempty"` // such as "as zip"; "" for a whole single file
+}
+
+// Apply implements [fsm.Command].
+func (c *RecordDownload) Apply(tx *fsm.Tx) (string, error) {
+	b, ok := tx.Backups.Get(c.ID)
+	if !ok {
+		return "", fsm.MissingObject("backup", c.ID)
+	}
+	if err := tx.CheckAccess(tx.GuardsOf(b)...); err != nil {
+		return "", err
+	}
+
+	tx.SetObject(tx.Backups.Name(), b.ID, fsm.NameOf(tx.Tombstones, tx.Clients, b.Client))
+	recordUse(tx, b, strings.TrimSpace(c.Path+" "+c.Form), func(d *fsm.DayFigures) { d.Downloads++ })
+
+	return b.ID, nil
+}
+
+// recordUse records what somebody does with a backup, in the audit row and in the history. Reports find such
+// rows by the client that they mention.
+func recordUse(tx *fsm.Tx, b *fsm.Backup, what string, count func(*fsm.DayFigures)) {
+	if tx.Version() < fsm.HistorySince {
+		return
+	}
+
+	client := fsm.NameOf(tx.Tombstones, tx.Clients, b.Client)
+	tx.Detail = fmt.Sprintf("backup of %s from %s: %s", client, b.FinishedAt, what)
+	tx.Mentions = []fsm.ObjectRef{{Noun: tx.Clients.Name(), ID: b.Client}}
+	tx.RecordDay(b.Client, b.Task, tx.At, count)
+}
+
+// recordRestore records what a restore takes, and where it goes.
+func recordRestore(tx *fsm.Tx, j *fsm.Job) {
+	if j.Kind != fsm.RestoreJob || j.Restore.DryRun || tx.Version() < fsm.HistorySince {
+		return
+	}
+
+	r := &j.Restore
+	target := r.Target
+	if r.Origin {
+		target = "the original place"
+	}
+
+	// The target comes first, because a long list of paths is cut off.
+	what := fmt.Sprintf("restore to %s on %s of %s", target, tx.NodeName(j.RequestedNode), cmp.Or(r.Path, "/"))
+	if len(r.Only) > 0 {
+		what += ", only " + strings.Join(r.Only, ", ")
+	}
+
+	if b, ok := tx.Backups.Get(j.Backup); ok {
+		recordUse(tx, b, what, func(d *fsm.DayFigures) { d.Restores++ })
+		return
+	}
+
+	repository := fsm.NameOf(tx.Tombstones, tx.Repositories, j.Repository)
+	tx.Detail = fmt.Sprintf("snapshot %s of repository %s: %s", j.Snapshot, repository, what)
+	tx.Mentions = []fsm.ObjectRef{{Noun: tx.Repositories.Name(), ID: j.Repository}}
+
+	for c := range tx.Clients.By("repository", j.Repository) { // the state doesn't know whose snapshot it is
+		tx.Mentions = append(tx.Mentions, fsm.ObjectRef{Noun: tx.Clients.Name(), ID: c.ID})
+		tx.RecordDay(c.ID, "", tx.At, func(d *fsm.DayFigures) { d.Restores++ })
+		break
+	}
+}
+
+// recordDrill counts a restore drill that has just ended.
+func recordDrill(tx *fsm.Tx, old, j *fsm.Job) {
+	b, ok := tx.Backups.Get(j.Backup)
+	if !ok || j.Kind != fsm.DrillJob || old.Status.Ended() {
+		return
+	}
+
+	switch {
+	case j.Status == fsm.Failed:
+		tx.RecordDay(b.Client, b.Task, tx.At, func(d *fsm.DayFigures) { d.DrillsFailed++ })
+	case j.Status.Ended() && j.Report.Proves():
+		tx.RecordDay(b.Client, b.Task, tx.At, func(d *fsm.DayFigures) { d.DrillsPassed++ })
+	}
+}

@@ -1,0 +1,2 @@
+// Package spreadsheet writes tables as CSV that spreadsheet programs open safely.
+package spreadsheet
