@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
-	"strings"
 	"syscall"
 	_ "time/tzdata" // time zones for schedules, on any host
 
@@ -31,9 +30,13 @@ var version = "unknown"
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	root := newRoot()
-	err := root.ExecuteContext(ctx)
+	cmd, err := newRoot().ExecuteContextC(ctx)
 	stop()
+
+	if err != nil && !errors.Is(err, context.Canceled) { // a signal needs no message
+		usage.ReportError(service.ErrorWriter(os.Stderr), cmd, os.Args, err)
+	}
+
 	os.Exit(exitCode(err))
 }
 
@@ -54,6 +57,7 @@ func newRoot() *cobra.Command {
 	root.AddCommand(cli.Commands(command.New())...)
 	root.SetHelpCommand(newHelp())
 	root.InitDefaultCompletionCmd()
+	arrangeHelp(root)
 
 	for _, c := range root.Commands() {
 		if c.Name() == "completion" {
@@ -62,23 +66,6 @@ func newRoot() *cobra.Command {
 	}
 
 	return root
-}
-
-func newHelp() *cobra.Command {
-	return &cobra.Command{
-		Use:   "help [COMMAND]",
-		Short: "Show the help of a command",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			topic, rest, err := cmd.Root().Find(args)
-			if err != nil || len(rest) > 0 {
-				return usage.Errorf("there is no command %q\nSee: %s --help",
-					strings.Join(args, " "), topic.CommandPath())
-			}
-
-			topic.InitDefaultHelpFlag()
-			return topic.Help()
-		},
-	}
 }
 
 func newVersion() *cobra.Command {
@@ -141,18 +128,9 @@ func newOpenAPI() *cobra.Command {
 // unit does not restart it.
 const exitRemoved = 4
 
-// exitCode prints an error and returns its exit code.
 func exitCode(err error) int {
-	switch {
-	case err == nil:
-		return 0
-	case errors.Is(err, cluster.ErrRemoved):
-		usage.PrintError(service.ErrorWriter(os.Stderr), err)
+	if errors.Is(err, cluster.ErrRemoved) {
 		return exitRemoved
-	case errors.Is(err, context.Canceled):
-		return 1 // stopped by a signal
 	}
-
-	usage.PrintError(service.ErrorWriter(os.Stderr), err)
 	return usage.ExitCode(err)
 }

@@ -76,7 +76,7 @@ func testStatus(t *testing.T, g *testGrid, _ string) {
 	if len(g.file.Managers) != 3 || len(g.file.Nodes) != 4 {
 		t.Fatalf("%+v", g.file)
 	}
-	if !strings.Contains(g.dev.log(), "backed up /") {
+	if !strings.Contains(g.dev.log(), "ran the task share") {
 		t.Errorf("the output does not mention a sample backup:\n%s", g.dev.log())
 	}
 

@@ -155,6 +155,8 @@ func newAPIHarness(t *testing.T) (*clitest.Harness, *singleManager) {
 		},
 	})
 
+	s.must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+
 	server, err := api.New(rest.Config{
 		Cluster: s,
 		Key:     key,
@@ -389,6 +391,34 @@ var realVerbs = []struct {
 	{args: "token list --role backup-manager --revoked=false", code: 0, wantText: "0 of 2"},
 	{args: "token list --api --user admin", code: 0, wantText: "report"},
 	{args: "token list --user admin", code: 2, wantText: "unknown parameter"},
+
+	{args: "client add shop-1 --label team=shop", code: 0, wantText: "is added"},
+	{args: "schedule add late --cron @daily", code: 0, wantText: "late"},
+	{args: "task add shop --client shop-1 --path /srv --keep-weekly 2 --label a=b", code: 0, wantText: "is added"},
+	{args: "task update --where team=shop --schedule late", code: 2, wantText: "schedule: (none) -> late"},
+	{args: "task update --where team=none --schedule late -y", code: 2, wantText: "no task has these labels"},
+	{args: "task update --where team=shop --schedule none -y", code: 2, wantText: "task shop: "},
+	{args: "task update shop --keep-daily 3 --dry-run", code: 0, wantText: "1 change planned"},
+	{args: "task update --where team --schedule late --keep-daily 3 --add-label c=d -y", wantText: "1 change made"},
+	{args: "task update --where team --schedule late -y", code: 0, wantText: "nothing to change"},
+	{args: "task list --label c=d", code: 0, wantText: "3 daily, 2 weekly"},
+	{args: "task list --label a --csv", code: 0, wantText: "shop,shop-1,"},
+	{args: "audit list --since 1h --action task.update --json", wantText: "retention: 2 weekly → 3 daily, 2 weekly"},
+	{args: "export", code: 0, wantText: "schedule: late"},
+	{args: "apply -f missing.yaml", code: 2, wantText: "missing.yaml"},
+	{args: "upcoming --label team=shop", code: 0, wantText: "shop-1"},
+	{args: "history --client shop-1 --days 2", code: 0, wantText: "2026-02-28"},
+	{args: "history --days 1 --csv", code: 0, wantText: "day,cancelled,"},
+	{args: "history --days 401", code: 2, wantText: "from 1 to 400"},
+	{args: "report --month 2026-03", code: 0, wantText: "shop-1 (new)"},
+	{args: "report --month 2026-03 --html", code: 0, wantText: "<html"},
+	{args: "report --month 2026-03 --csv", code: 0, wantText: "shop-1"},
+	{args: "report --month March --json", code: 2, wantText: `"code": "invalid"`},
+	{args: "backup show shop", code: 1, wantText: "task shop has no backup yet"},
+	{args: "backup delete x", code: 2, wantText: "did you mean bcm backup remove?"},
+	{args: "restore", code: 2, wantText: "did you mean bcm backup restore"},
+	{args: "node list --json -q", code: 2, wantText: `"message": "bcm node list takes --json or -q, not both"`},
+	{args: "task list --colour --json", code: 2, wantText: `"code": "usage"`},
 
 	{args: "user explain admin cluster:write", code: 0, wantText: "from Superusers"},
 	{args: "user explain admin nothing:known", code: 2, wantText: "is not one of"},

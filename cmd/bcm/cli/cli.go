@@ -11,16 +11,17 @@ import (
 	"bcm/cmd/bcm/cli/cluster"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/notification"
+	"bcm/cmd/bcm/cli/report"
 	"bcm/cmd/bcm/cli/sesam"
 	"bcm/cmd/bcm/cli/task"
 )
 
 // Commands returns the commands that talk to a grid. Their parent should be configured by
-// usage.RequireSubcommand, print the error of Execute with usage.PrintError and exit with
+// usage.RequireSubcommand, print the error of Execute with usage.ReportError and exit with
 // usage.ExitCode.
 func Commands(a *command.App) []*cobra.Command {
 	all := slices.Concat(access.Commands(a), backup.Commands(a), bucket.Commands(a), cluster.Commands(a),
-		notification.Commands(a), sesam.Commands(a), task.Commands(a))
+		notification.Commands(a), report.Commands(a), sesam.Commands(a), task.Commands(a))
 	for _, cmd := range all {
 		a.AddCompletion(cmd)
 		a.AddFlags(cmd)

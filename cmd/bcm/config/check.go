@@ -38,6 +38,8 @@ func (c Config) Check(cmd *cobra.Command, manager, asJSON bool) error {
 		return err
 	}
 
+	notes = append(notes, c.doubtfulValues()...)
+
 	found, err := c.checkBucket(cmd.Context(), manager)
 	if err != nil {
 		return err
@@ -124,6 +126,18 @@ func (c Config) checkHost(manager bool) (notes []string, err error) {
 	}
 
 	return notes, c.CheckStart(manager)
+}
+
+// doubtfulValues returns notes about values that a start accepts, but that are rarely meant.
+func (c Config) doubtfulValues() (notes []string) {
+	if net.ParseIP(c.AdvertiseHost).IsUnspecified() {
+		notes = append(notes, "advertise_host: other nodes can't connect to "+c.AdvertiseHost+"; give this host's name")
+	}
+	if c.Storage.Dir != "" && !filepath.IsAbs(c.Storage.Dir) {
+		notes = append(notes, "storage.dir depends on the folder in which the agent starts; begin it with /")
+	}
+
+	return notes
 }
 
 // memberNotes returns what a node that belongs to a grid should know.

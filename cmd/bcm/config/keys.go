@@ -53,7 +53,8 @@ func setFields(path string, from *yaml.Node, to reflect.Value, onKey func(key st
 		value, field := values[key], fields[key]
 		switch {
 		case !field.IsValid():
-			meant := cmp.Or(synonyms[path+key], path+nearestWord(key, slices.Sorted(maps.Keys(fields))))
+			nearest := path + nearestWord(key, slices.Sorted(maps.Keys(fields)))
+			meant := cmp.Or(synonyms[path+key], keyInSection(path, key, to.Type()), nearest)
 			return fmt.Errorf("unknown key %q; did you mean %q?", path+key, meant)
 		case value.ShortTag() == "!!null":
 			continue
@@ -105,6 +106,23 @@ func decodeSection(name string, from *yaml.Node, to *section, structure reflect.
 	}
 
 	return fmt.Errorf("%s: %w", name, err)
+}
+
+// keyInSection returns the path of a key that only lacks its indentation, or "".
+func keyInSection(path, key string, parent reflect.Type) string {
+	for section := range parent.Fields() {
+		if section.Type.Kind() != reflect.Struct {
+			continue
+		}
+
+		for field := range section.Type.Fields() {
+			if field.Tag.Get("yaml") == key {
+				return path + section.Tag.Get("yaml") + "." + key
+			}
+		}
+	}
+
+	return ""
 }
 
 // nearestWord returns the word with the smallest edit distance.

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -11,6 +10,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"bcm/internal/textfile"
 
 	"bcm/cmd/bcm/cli/usage"
 )
@@ -96,13 +97,10 @@ func expectedValues(key string, field any) string {
 	return "a single value; put it in quotes if it contains brackets, braces or a colon"
 }
 
-var tabIndent = regexp.MustCompile(`(?m)^ *\t[ \t]*[^\s#]`)
-
 // syntaxHint returns advice for a file that is not YAML, or "" if there is none.
 func syntaxHint(text []byte) string {
-	if at := tabIndent.FindIndex(text); at != nil {
-		line := 1 + bytes.Count(text[:at[0]], []byte("\n"))
-		return fmt.Sprintf("; line %d is indented with a tab: use spaces", line)
+	if mistake := textfile.HiddenYAMLMistake(text); mistake != nil {
+		return "; " + mistake.Error()
 	}
 
 	return "; write each setting as key: value, indent the keys of a section equally, " +

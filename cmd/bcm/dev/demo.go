@@ -14,7 +14,7 @@ import (
 
 const demoTimeout = 5 * time.Minute
 
-// addDemoData adds sample objects to a new grid, and backs up a real directory.
+// addDemoData adds sample objects to a new grid, and backs up a real directory, once with several readers.
 func (g *localGrid) addDemoData(ctx context.Context) error {
 	source, err := demoSource(g.options.dir)
 	if err != nil {
@@ -22,6 +22,7 @@ func (g *localGrid) addDemoData(ctx context.Context) error {
 	}
 
 	type object = map[string]any
+	retention := object{"daily": 7, "weekly": 4}
 	samples := []struct {
 		path string
 		body object
@@ -31,8 +32,8 @@ func (g *localGrid) addDemoData(ctx context.Context) error {
 		{
 			path: "/v1/users",
 			body: object{
-				"name":      "ada",
-				"full_name": "Ada Lovelace",
+				"name":      "alan",
+				"full_name": "Alan Turing",
 				"password":  pki.NewBearer(""),
 				"groups":    []string{"Operators"},
 			},
@@ -50,7 +51,9 @@ func (g *localGrid) addDemoData(ctx context.Context) error {
 		{"/v1/clients", object{"name": "fileserver", "labels": object{"site": "here"}}},
 		{"/v1/schedules", object{"name": "nightly", "cron": "30 2 * * *", "zone": "UTC"}},
 		{"/v1/tasks", object{"name": "files", "client": "workstation", "source": object{"paths": []string{source}},
-			"retention": object{"daily": 7, "weekly": 4}, "schedule": "nightly"}},
+			"retention": retention, "schedule": "nightly"}},
+		{"/v1/tasks", object{"name": "share", "client": "fileserver", "source": object{"paths": []string{source}},
+			"retention": retention, "schedule": "nightly", "readers": min(g.options.backupManagers, 2)}},
 	}
 
 	for _, sample := range samples {
@@ -59,16 +62,21 @@ func (g *localGrid) addDemoData(ctx context.Context) error {
 		}
 	}
 
+	return errors.Join(g.backUp(ctx, "files"), g.backUp(ctx, "share"))
+}
+
+// backUp runs a task, and prints its result.
+func (g *localGrid) backUp(ctx context.Context, task string) error {
 	var b struct {
 		ID, Status, Error string
 		Stats             struct{ Files, Bytes int64 }
 	}
-	if err := g.api.Ask(ctx, http.MethodPost, "/v1/backups", object{"task": "files"}, &b); err != nil {
+	if err := g.api.Ask(ctx, http.MethodPost, "/v1/backups", map[string]string{"task": task}, &b); err != nil {
 		return err
 	}
 
 	begun := time.Now()
-	err = poll(ctx, demoTimeout, func(ctx context.Context) error {
+	err := poll(ctx, demoTimeout, func(ctx context.Context) error {
 		if err := g.api.Ask(ctx, http.MethodGet, "/v1/backups/"+b.ID, nil, &b); err != nil {
 			return err
 		}
@@ -86,8 +94,8 @@ func (g *localGrid) addDemoData(ctx context.Context) error {
 		return err
 	}
 
-	fmt.Printf("backed up %s: %d files, %.1f MiB in %.1f s, as backup %s\n",
-		source, b.Stats.Files, float64(b.Stats.Bytes)/(1<<20), time.Since(begun).Seconds(), b.ID)
+	fmt.Printf("ran the task %s: %d files, %.1f MiB in %.1f s, as backup %s\n",
+		task, b.Stats.Files, float64(b.Stats.Bytes)/(1<<20), time.Since(begun).Seconds(), b.ID)
 	return nil
 }
 

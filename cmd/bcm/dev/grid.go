@@ -48,7 +48,7 @@ func openGrid(o options) (*localGrid, error) {
 	}
 
 	g.isNew = true
-	g.state.Password = pki.NewBearer("")
+	g.state.Password = pki.NewBearer("")[:20] // short enough to type
 	return g, g.planNodes()
 }
 

@@ -146,6 +146,10 @@ func (g *localGrid) printAccess(w io.Writer) {
 	fmt.Fprintf(w, "\nthe grid is healthy\n\n")
 	for _, m := range g.state.Nodes {
 		where := strings.Join(m.Roles, ", ")
+		if m.Kind == "sesam" {
+			where = "a simulated SEP sesam server, whose clients and backups are made up"
+		}
+
 		e, err := m.Endpoints(g.options.dir)
 		if err == nil && m.Kind == "manager" {
 			where = "https://" + e.API.Advertise
@@ -155,7 +159,7 @@ func (g *localGrid) printAccess(w io.Writer) {
 	}
 
 	fmt.Fprintf(w, `
-  console      %s
+  console      %s (the browser warns, because the grid signs its own certificate)
   log in as    %s
   password     %s
   CA           %s

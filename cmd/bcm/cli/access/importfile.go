@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/internal/textfile"
 )
@@ -29,7 +30,8 @@ func readImport(cmd *cobra.Command, file string) ([]importedUser, error) {
 		return nil, usage.Errorf("%v; nothing was changed", err)
 	}
 
-	read := parseUsersCSV
+	warn := func(text string) { fmt.Fprintln(cmd.ErrOrStderr(), format.Line(file+": "+text)) }
+	read := func(text []byte) ([]importedUser, error) { return parseUsersCSV(text, warn) }
 	start := bytes.TrimSpace(text)
 	if bytes.HasPrefix(start, []byte("{")) || bytes.HasPrefix(start, []byte("[")) {
 		read = parseUsersJSON
@@ -97,8 +99,8 @@ func parseUsersJSON(text []byte) (all []importedUser, err error) {
 	return all, nil
 }
 
-func parseUsersCSV(text []byte) (all []importedUser, err error) {
-	t, err := readSheet(text, "name", "password", "full_name", "email", "groups", "enabled")
+func parseUsersCSV(text []byte, warn func(string)) (all []importedUser, err error) {
+	t, err := readSheet(text, warn, "name", "password", "full_name", "email", "groups", "enabled")
 	if err != nil {
 		return nil, err
 	}

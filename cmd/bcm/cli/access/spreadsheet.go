@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -22,13 +23,13 @@ type sheetRow struct {
 // readSheet parses a table saved by a spreadsheet. The separator is a comma, semicolon or
 // tab, depending on the language. A title above the table, comments, and empty rows and columns
 // are ignored. See [columnName] for the headings.
-func readSheet(text []byte, known ...string) (rows []sheetRow, err error) {
+func readSheet(text []byte, warn func(string), known ...string) (rows []sheetRow, err error) {
 	table, comma := findTable(string(text), known)
 	r := csv.NewReader(strings.NewReader(table))
 	r.Comma = comma
 	r.FieldsPerRecord = -1 // checked below, with a clearer message
 
-	head, err := readHeadings(r, known)
+	head, err := readHeadings(r, warn, known)
 	if err != nil {
 		return nil, err
 	}
@@ -62,6 +63,7 @@ func readSheet(text []byte, known ...string) (rows []sheetRow, err error) {
 			}
 		}
 
+		delete(row.cells, ignoredColumn)
 		rows = append(rows, row)
 	}
 }
@@ -158,9 +160,15 @@ func detectSeparator(text string) rune {
 	return ','
 }
 
+// ignoredColumn is the name of all columns that mean nothing to the reader.
+const ignoredColumn = "-"
+
+// restricting matches columns that can't be ignored, because a locked account would come out enabled.
+var restricting = regexp.MustCompile(`disable|lock|inactive|suspend|expire|status|accountcontrol`)
+
 // readHeadings returns the column names, or none if there is no table. Lines with at most one
 // cell above them are skipped.
-func readHeadings(r *csv.Reader, known []string) ([]string, error) {
+func readHeadings(r *csv.Reader, warn func(string), known []string) ([]string, error) {
 	var head []string
 	for filled := 0; filled < 2; {
 		var err error
@@ -181,10 +189,15 @@ func readHeadings(r *csv.Reader, known []string) ([]string, error) {
 	line, _ := r.FieldPos(0)
 	for i, column := range head {
 		name := columnName(column)
+		isUnknown, hint := name != "" && !slices.Contains(known, name), usage.DidYouMean(name, known, "")
+
 		switch {
-		case name != "" && !slices.Contains(known, name):
+		case isUnknown && (hint != "" || restricting.MatchString(name)):
 			return nil, fmt.Errorf("line %d: unknown column %q%s; the columns are %s",
-				line, column, usage.DidYouMean(column, known, ""), strings.Join(known, ", "))
+				line, column, hint, strings.Join(known, ", "))
+		case isUnknown:
+			warn(fmt.Sprintf("the column %q is ignored; the known ones are %s", column, strings.Join(known, ", ")))
+			name = ignoredColumn
 		case name != "" && slices.Contains(head[:i], name):
 			return nil, fmt.Errorf("line %d: column %s appears twice, the second time as %q; remove or rename one",
 				line, name, column)

@@ -28,6 +28,7 @@ func backups(a *command.App) *cobra.Command {
 				command.TextFilter(&filter.Status, "status", "filter by status", statuses()...),
 				command.TextFilter(&filter.Client, "client", "filter by client"),
 				command.TextFilter(&filter.Task, "task", "filter by task"),
+				command.LabelFilter(&filter.Label),
 				command.TextFilter(&filter.Node, "node", "filter by the node that ran it"),
 				command.YesNoFilter(&filter.Pinned, "pinned", "true: only pinned backups; false: only others"),
 				command.YesNoFilter(&filter.Lost, "lost",
@@ -40,13 +41,15 @@ func backups(a *command.App) *cobra.Command {
 		}),
 		command.Show(a, command.Object[client.Backup]{
 			Noun:    "backup",
+			Short:   "Show one backup, given by its ID, the start of its ID, or a task for its newest backup",
 			Request: command.ByRef(command.API.GetBackup),
 			Fields:  backupFields,
 		}),
 		RunCommand(a, "run [TASK]", "Start a backup now, of a task or of a client's paths"),
 		backupLog(a), backupWatch(a), cancelCommand(a, "backup", command.ByRef(command.API.CancelBackup)),
 		backupRerun(a), backupRestore(a),
-		backupDownload(a), backupFiles(a), backupFind(a), backupHistory(a), backupVerify(a), backupDrill(a),
+		backupDownload(a), backupFiles(a), backupDiff(a), backupFind(a), backupHistory(a),
+		backupVerify(a), backupDrill(a),
 		explainCommand(a, "backup", command.ByRef(command.API.GetBackupDivision)),
 		command.Remove(a, command.Removal{
 			Noun:     "backup",
@@ -146,6 +149,7 @@ func backupColumns(a *command.App) []format.Column[client.Backup] {
 			Cell:       func(b client.Backup) string { return format.NonZero(b.Stats.NewBytes, format.Size) },
 			AlignRight: true,
 		},
+		{Title: "problem", Cell: func(b client.Backup) string { return format.Value(b.Error) }},
 	}
 }
 

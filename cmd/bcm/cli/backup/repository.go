@@ -25,6 +25,7 @@ func repositories(a *command.App) *cobra.Command {
 			ID:      func(r client.Repository) string { return r.Id },
 			Filters: []command.Filter{
 				command.TextFilter(&filter.Node, "node", "filter by storage").WithNoun("storage"),
+				command.LabelFilter(&filter.Label),
 				command.OriginFilter(&filter.Origin),
 			},
 		}),

@@ -51,6 +51,7 @@ repeat the last backup of each task where it failed.`,
 	}
 
 	cmd.Flags().BoolVar(&failed, "failed", false, "repeat the last backup of each task where it failed")
+	command.FlagAliases(cmd, map[string]string{"from": "since"})
 	cmd.Flags().StringVar(&since, "since", "",
 		"with --failed: only backups since this time, given as a date, time or age (default 24h)")
 	r.Flags(cmd)

@@ -166,9 +166,9 @@ func (w *Harness) Run(args ...string) Result {
 	root.SetIn(strings.NewReader(w.Stdin))
 	root.SetArgs(args)
 
-	err := root.ExecuteContext(w.t.Context())
+	cmd, err := root.ExecuteContextC(w.t.Context())
 	if err != nil {
-		usage.PrintError(&errs, err)
+		usage.ReportError(&errs, cmd, args, err)
 	}
 
 	return Result{usage.ExitCode(err), out.String(), errs.String()}

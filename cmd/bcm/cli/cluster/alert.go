@@ -64,7 +64,9 @@ func alertList(a *command.App) *cobra.Command {
 	}
 
 	command.JSONFlag(cmd, &o.JSON)
+	command.CSVFlag(cmd, &o.CSV)
 	cmd.Flags().BoolVarP(&o.Quiet, "quiet", "q", false, "print only the IDs of the affected objects")
+
 	return cmd
 }
 

@@ -8,5 +8,7 @@ import (
 
 // Commands returns the commands for nodes, certificates, managers, settings, alerts and auditing.
 func Commands(a *command.App) []*cobra.Command {
-	return []*cobra.Command{nodes(a), certificates(a), operator(a), settingsCommands(a), alerts(a), audit(a)}
+	return []*cobra.Command{
+		nodes(a), certificates(a), operator(a), settingsCommands(a), export(a), apply(a), alerts(a), audit(a),
+	}
 }

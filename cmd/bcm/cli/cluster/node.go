@@ -33,6 +33,7 @@ func nodes(a *command.App) *cobra.Command {
 				command.TextFilter(&filter.Role, "role", "filter by role", fsm.Roles()...),
 				command.TextFilter(&filter.Mode, "mode", "filter by mode", modes()...),
 				command.TextFilter(&filter.Site, "site", "filter by site"),
+				command.LabelFilter(&filter.Label),
 			},
 		}),
 		command.Show(a, command.Object[client.Node]{

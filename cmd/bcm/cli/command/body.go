@@ -54,6 +54,16 @@ type Nested struct {
 	Calendar  *[]calendar.Rule `json:"calendar,omitempty"`
 }
 
+// MergeInto sets the fields in a body of any type.
+func (n Nested) MergeInto(body any) error {
+	data, err := json.Marshal(n)
+	if err != nil {
+		return err
+	}
+
+	return json.Unmarshal(data, body)
+}
+
 // Add adds the fields to the body of a request. Pass it to a method of [API] as the last argument.
 func (n Nested) Add(_ context.Context, req *http.Request) error {
 	var fields map[string]json.RawMessage
@@ -61,14 +71,11 @@ func (n Nested) Add(_ context.Context, req *http.Request) error {
 		return err
 	}
 
-	data, err := json.Marshal(n)
-	if err == nil {
-		err = json.Unmarshal(data, &fields)
-	}
-	if err == nil {
-		data, err = json.Marshal(fields)
+	if err := n.MergeInto(&fields); err != nil {
+		return err
 	}
 
+	data, err := json.Marshal(fields)
 	req.ContentLength = int64(len(data))
 	req.Body = io.NopCloser(bytes.NewReader(data))
 	req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(data)), nil }

@@ -48,6 +48,12 @@ func OriginFilter(field **[]string) Filter {
 	return TextFilter(field, "origin", "filter by origin: cluster, or the name of a SEP sesam server")
 }
 
+// LabelHelp describes a flag that selects by labels.
+const LabelHelp = "filter by label: name=value, or name for any value; if repeated, all must match"
+
+// LabelFilter filters by labels.
+func LabelFilter(field **[]string) Filter { return TextFilter(field, "label", LabelHelp) }
+
 // WithNoun sets the noun to complete.
 func (f Filter) WithNoun(noun string) Filter {
 	f.noun = noun

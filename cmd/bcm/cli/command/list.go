@@ -17,6 +17,7 @@ import (
 
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/internal/spreadsheet"
 )
 
 // Listing describes a list command: the source of its rows, its filters and its table
@@ -57,10 +58,10 @@ type listOptions struct {
 	limit        int
 }
 
-// rowLimit returns the maximum number of rows, or 0 for all. With --json or -q the default is
-// all, so that scripts don't mistake a part for the whole.
+// rowLimit returns the maximum number of rows, or 0 for all. With --json, --csv or -q the default
+// is all, so that scripts don't mistake a part for the whole.
 func (o listOptions) rowLimit(cmd *cobra.Command) int {
-	forPrograms := o.JSON || o.Quiet
+	forPrograms := o.JSON || o.Quiet || o.CSV
 	if forPrograms && !cmd.Flags().Changed("limit") {
 		return 0
 	}
@@ -116,11 +117,13 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 
 	f := cmd.Flags()
 	JSONFlag(cmd, &o.JSON)
+	CSVFlag(cmd, &o.CSV)
 	f.BoolVarP(&o.Quiet, "quiet", "q", false, "print only IDs")
 	f.StringVar(&o.search, "search", "", "only rows with this text in their name, ID or other text fields")
-	f.SetNormalizeFunc(normalizeSearchFlag)
+	FlagAliases(cmd, map[string]string{"q": "search", "since": "from"}) // q is the name in the API
 	f.StringVar(&o.sort, "sort", "", "sort by these fields, separated by commas; a minus in front reverses the order")
-	f.IntVar(&o.limit, "limit", DefaultLimit, "maximum number of rows; 0 for all, the default with --json and -q")
+	f.IntVar(&o.limit, "limit", DefaultLimit,
+		"maximum number of rows; 0 for all, the default with --json, --csv and -q")
 
 	for _, filter := range l.Filters {
 		filter.add(cmd)
@@ -129,12 +132,11 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 	return cmd
 }
 
-// normalizeSearchFlag accepts --q for --search, because the API's parameter is called q.
-func normalizeSearchFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-	if name == "q" {
-		name = "search"
-	}
-	return pflag.NormalizedName(name)
+// FlagAliases lets a command accept other names for its flags.
+func FlagAliases(cmd *cobra.Command, aliases map[string]string) {
+	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		return pflag.NormalizedName(cmp.Or(aliases[name], name))
+	})
 }
 
 // request returns the request for the flags and the argument.
@@ -295,6 +297,10 @@ func (l Listing[T]) printRows(a *App, cmd *cobra.Command, o Output, p Page, rows
 			p.Items = []json.RawMessage{}
 		}
 		return format.JSON(out, p.Items)
+	}
+
+	if o.CSV {
+		return spreadsheet.WriteObjects(out, p.Items)
 	}
 
 	if o.Quiet {

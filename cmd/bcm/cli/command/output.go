@@ -10,8 +10,9 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// Output selects how a command prints its result: as text, as the API's JSON, or only as IDs.
-type Output struct{ JSON, Quiet bool }
+// Output selects how a command prints its result: as text, as the API's JSON, or only as IDs. Lists can also
+// be CSV.
+type Output struct{ JSON, Quiet, CSV bool }
 
 // Flags adds --json and -q to a command that changes an object.
 func (o *Output) Flags(cmd *cobra.Command) {
@@ -24,11 +25,20 @@ func JSONFlag(cmd *cobra.Command, asJSON *bool) {
 	cmd.Flags().BoolVar(asJSON, "json", false, "print the JSON of the HTTP API")
 }
 
-// Check returns an error if both formats are selected.
+// CSVFlag adds --csv to a command.
+func CSVFlag(cmd *cobra.Command, asCSV *bool) {
+	cmd.Flags().BoolVar(asCSV, "csv", false, "print CSV for a spreadsheet")
+}
+
+// Check returns an error if two formats are selected.
 func (o Output) Check(cmd *cobra.Command) error {
 	if o.JSON && o.Quiet {
 		return usage.Errorf("%s takes --json or -q, not both", cmd.CommandPath())
 	}
+	if o.CSV && (o.JSON || o.Quiet) {
+		return usage.Errorf("%s: --csv can't be combined with --json or -q", cmd.CommandPath())
+	}
+
 	return nil
 }
 

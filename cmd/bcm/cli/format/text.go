@@ -23,6 +23,14 @@ func Line(s string) string {
 	return strings.Join(strings.Fields(Clean(s)), " ")
 }
 
+// Short cuts a text to a number of characters.
+func Short(s string, limit int) string {
+	if chars := []rune(Line(s)); len(chars) > limit {
+		return string(chars[:limit-1]) + "…"
+	}
+	return s
+}
+
 // Labels formats labels as on the command line, sorted.
 func Labels(m map[string]string) string {
 	pairs := make([]string, 0, len(m))

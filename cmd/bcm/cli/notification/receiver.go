@@ -66,6 +66,7 @@ func receiverFields(a *command.App, r client.Receiver) []format.Field {
 		{"Days", strings.Join(r.Weekdays, " ")},
 		{"Hours", r.Hours},
 		{"Daily report", r.ReportAt},
+		{"Monthly report", format.YesNo(format.Value(r.MonthlyReport))},
 		{"Time zone", r.Zone},
 		{"Changed", a.Time(r.UpdatedAt)},
 	}
@@ -75,7 +76,7 @@ func receiverFields(a *command.App, r client.Receiver) []format.Field {
 type receiverFlags struct {
 	email, alerts, weekdays                      []string
 	webhook, chat, severity, hours, report, zone string
-	enabled, untested                            bool
+	enabled, untested, monthly                   bool
 }
 
 func (d *receiverFlags) flags(cmd *cobra.Command) {
@@ -92,6 +93,7 @@ func (d *receiverFlags) flags(cmd *cobra.Command) {
 	f.StringVar(&d.hours, "hours", "", "time of day for notifications, such as 08:00-18:00 (default the whole day)")
 	f.StringVar(&d.report, "report-at", "", "time of the daily report, such as 07:00 (default none)")
 	f.StringVar(&d.zone, "zone", "UTC", "time zone of these times and of those in messages, such as Europe/Berlin")
+	f.BoolVar(&d.monthly, "monthly-report", false, "send the report of each month; e-mails have it as HTML and CSV")
 	f.BoolVar(&d.enabled, "enabled", true, "send notifications")
 	f.BoolVar(&d.untested, "untested", false, "save the receiver without sending a test message first")
 	command.FlagValues(cmd, "severity", []string{"critical", "warning", "notice"})
@@ -110,6 +112,8 @@ func (d *receiverFlags) body(cmd *cobra.Command) client.ReceiverChange {
 		ReportAt: command.Given(cmd, "report-at", d.report),
 		Zone:     command.Given(cmd, "zone", d.zone),
 		Enabled:  command.Given(cmd, "enabled", d.enabled),
+
+		MonthlyReport: command.Given(cmd, "monthly-report", d.monthly),
 	}
 }
 
@@ -135,6 +139,8 @@ func receiverCreate(a *command.App) *cobra.Command {
 				ReportAt: given.ReportAt,
 				Zone:     given.Zone,
 				Enabled:  given.Enabled,
+
+				MonthlyReport: given.MonthlyReport,
 			}
 
 			for _, kind := range []string{"email", "webhook", "chat"} {

@@ -22,6 +22,7 @@ func clients(a *command.App) *cobra.Command {
 			ID:      func(c client.Client) string { return c.Id },
 			Filters: []command.Filter{
 				command.TextFilter(&filter.Repository, "repository", "filter by repository"),
+				command.LabelFilter(&filter.Label),
 				command.OriginFilter(&filter.Origin),
 			},
 		}),
@@ -56,6 +57,7 @@ func clientFields(a *command.App, c client.Client) []format.Field {
 		{"ID", c.Id},
 		{"Address", c.Address},
 		{"Labels", format.Labels(c.Labels)},
+		{"Retired", format.YesNo(format.Value(c.Retired))},
 		{"Own agent", c.Node},
 		{"Repository", c.Repository},
 		{"Earlier backups in", formerRepositories(c)},
@@ -167,7 +169,7 @@ restore from one of them can restore from all.`,
 func clientUpdate(a *command.App) *cobra.Command {
 	var c clientFlags
 	var r command.Output
-	var detach, newRepository bool
+	var detach, newRepository, retired bool
 	cmd := &cobra.Command{
 		Use:   "update CLIENT",
 		Short: "Change a client",
@@ -186,6 +188,7 @@ before. It is renamed to CLIENT-old, unless other clients use it. Nothing is del
 			}
 
 			body.Name = command.Given(cmd, "name", c.name)
+			body.Retired = command.Given(cmd, "retired", retired)
 			if detach {
 				body.Node = new("")
 			}
@@ -208,6 +211,8 @@ before. It is renamed to CLIENT-old, unless other clients use it. Nothing is del
 
 	c.flags(cmd)
 	cmd.Flags().StringVar(&c.name, "name", "", "new name")
+	cmd.Flags().BoolVar(&retired, "retired", false,
+		"the machine is gone: keep its backups, and expect no new ones; remove its tasks first")
 	cmd.Flags().BoolVar(&detach, "no-agent", false,
 		"let backup managers read the client's data again, after its own agent was removed")
 	cmd.Flags().BoolVar(&newRepository, "new-repository", false,

@@ -3,6 +3,7 @@ package task
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,12 +30,13 @@ func protectionList(a *command.App) *cobra.Command {
 		Short:   "List the clients by their protection, worst first; exits with 3 if any needs attention",
 		Filters: []command.Filter{
 			command.TextFilter(&filter.Status, "status", "filter by status",
-				"unprotected", "overdue", "at_risk", "unscheduled", "new", "protected"),
+				"unprotected", "overdue", "at_risk", "unscheduled", "new", "retired", "protected"),
+			command.LabelFilter(&filter.Label),
 		},
 		CheckState: func(rows []client.ClientProtection) error {
 			problems := 0
 			for _, p := range rows {
-				if p.Status != "protected" && p.Status != "new" {
+				if !slices.Contains([]string{"protected", "retired", "new"}, p.Status) {
 					problems++
 				}
 			}

@@ -4,12 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"bcm/api/client"
-	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
-	"bcm/fsm"
 )
 
 // sourceText formats a source: its paths, or its command and the file name for the output.
@@ -39,17 +35,4 @@ func excludedText(s client.Source) string {
 	}
 
 	return strings.Join(lines, "\n")
-}
-
-// currentSource returns the source of a task if the flags change a part of it.
-func (t *taskFlags) currentSource(a *command.App, cmd *cobra.Command, task string) (fsm.Source, error) {
-	if !t.source.IsSet(cmd) || t.source.ReplacesSource() {
-		return fsm.Source{}, nil
-	}
-
-	present, _, err := command.Decode[struct {
-		Source fsm.Source `json:"source"`
-	}](a.API(cmd).GetTask(cmd.Context(), task, nil))
-
-	return present.Source, err
 }

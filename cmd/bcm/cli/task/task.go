@@ -27,6 +27,7 @@ func tasks(a *command.App) *cobra.Command {
 			Filters: []command.Filter{
 				command.TextFilter(&filter.Client, "client", "filter by client"),
 				command.TextFilter(&filter.Schedule, "schedule", "filter by schedule"),
+				command.LabelFilter(&filter.Label),
 				command.YesNoFilter(&filter.Enabled, "enabled", "true: only enabled tasks; false: only disabled ones"),
 				command.OriginFilter(&filter.Origin),
 			},
@@ -58,7 +59,7 @@ func taskColumns(a *command.App) []format.Column[client.Task] {
 	return []format.Column[client.Task]{
 		{Title: "name", Cell: func(t client.Task) string { return t.Name }},
 		{Title: "client", Cell: func(t client.Task) string { return t.Client }},
-		{Title: "source", Cell: func(t client.Task) string { return sourceText(t.Source, " ") }},
+		{Title: "source", Cell: func(t client.Task) string { return format.Short(sourceText(t.Source, " "), 50) }},
 		{Title: "level", Cell: func(t client.Task) string { return t.Level }},
 		{Title: "schedule", Cell: func(t client.Task) string { return format.Value(t.Schedule) }},
 		{
@@ -71,6 +72,7 @@ func taskColumns(a *command.App) []format.Column[client.Task] {
 			IsStatus: true,
 		},
 		{Title: "origin", Cell: func(t client.Task) string { return format.Origin(t.Origin, t.Stale) }},
+		{Title: "labels", Cell: func(t client.Task) string { return format.Labels(t.Labels) }},
 	}
 }
 
@@ -280,83 +282,6 @@ func taskAdd(a *command.App) *cobra.Command {
 	completePaths(a, cmd, func() command.FolderReader { return taskFolders(client, t.nodes) })
 	cmd.Flags().BoolVar(&disabled, "disabled", false,
 		"create the task disabled, so that its schedule does not start it")
-	r.Flags(cmd)
-
-	return cmd
-}
-
-// completeRetention takes the numbers that no flag gives from the present retention of a task.
-func (t *taskFlags) completeRetention(a *command.App, cmd *cobra.Command, task string) error {
-	g, err := a.Grid()
-	if err != nil {
-		return err
-	}
-
-	current, _, err := command.Decode[struct {
-		Retention fsm.Retention `json:"retention"`
-	}](g.API.GetTask(cmd.Context(), task, nil))
-	if err != nil {
-		return err
-	}
-
-	given := (&taskFlags{retention: t.retention}).retentionFlags()
-	t.retention = current.Retention
-	for i, k := range t.retentionFlags() {
-		if cmd.Flags().Changed(k.flag) {
-			*k.count = *given[i].count
-		}
-	}
-
-	return nil
-}
-
-func taskUpdate(a *command.App) *cobra.Command {
-	var t taskFlags
-	var r command.Output
-	cmd := &cobra.Command{
-		Use:   "update TASK",
-		Short: "Change a task",
-		Long: `Change a task. Everything that you don't name stays as it is. --path, --as and --exclude
-each replace their whole list; --as "" and --exclude "" empty it.`,
-		Example: `  bcm task update web-data --path /srv/data --path /etc
-  bcm task update web-data --one-file-system=false --keep-daily 14
-  bcm task update nas-projects --readers 4 --max-reads 64`,
-		Args: usage.Args("TASK"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			old, err := t.currentSource(a, cmd, args[0])
-			if err != nil {
-				return err
-			}
-
-			body, err := t.body(a, cmd, old)
-			if err != nil {
-				return err
-			}
-
-			body.Name = command.Given(cmd, "name", t.name)
-			if body.nested.Retention != nil { // points to t.retention
-				if err := t.completeRetention(a, cmd, args[0]); err != nil {
-					return err
-				}
-			}
-
-			if err := command.CheckChange(cmd, body); err != nil {
-				return err
-			}
-
-			data, err := command.Read(
-				a.API(cmd).UpdateTask(cmd.Context(), args[0], nil, body.TaskChange, body.nested.Add))
-			if err != nil {
-				return err
-			}
-
-			return r.Write(cmd, data, "task %s is changed", args[0])
-		},
-	}
-
-	t.flags(cmd)
-	t.commands.RemoveFlag(cmd)
-	cmd.Flags().StringVar(&t.name, "name", "", "new name")
 	r.Flags(cmd)
 
 	return cmd

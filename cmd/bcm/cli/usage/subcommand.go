@@ -46,7 +46,35 @@ func missingSubcommand(cmd *cobra.Command, args []string) error {
 		return Errorf("%s needs a %s%s", cmd.CommandPath(), what, known)
 	}
 
-	return Errorf("%s has no %s %q%s%s", cmd.CommandPath(), what, args[0], DidYouMean(args[0], names, ""), known)
+	hint := DidYouMean(args[0], names, "")
+	if found := commandsFor(cmd, args[0]); len(found) > 0 {
+		hint = "; did you mean " + strings.Join(found[:min(len(found), 3)], " or ") + "?"
+	}
+
+	return Errorf("%s has no %s %q%s%s", cmd.CommandPath(), what, args[0], hint, known)
+}
+
+// otherWords has our verbs by those that other programs use.
+var otherWords = map[string]string{
+	"delete": "remove", "del": "remove", "rm": "remove", "ls": "list", "get": "show", "describe": "show",
+	"edit": "update", "change": "update", "search": "find", "recover": "restore", "start": "run", "stop": "cancel",
+}
+
+// commandsFor returns the commands below a parent whose name is a word, or means the same. The nearest ones win.
+func commandsFor(parent *cobra.Command, word string) (found []string) {
+	for level := parent.Commands(); len(level) > 0 && len(found) == 0; {
+		var below []*cobra.Command
+		for _, c := range level {
+			if c.IsAvailableCommand() && (c.Name() == word || c.Name() == otherWords[word]) {
+				found = append(found, c.CommandPath())
+			}
+			below = append(below, c.Commands()...)
+		}
+
+		level = below
+	}
+
+	return found
 }
 
 // flagError returns a usage error for an invalid flag, with the nearest name that exists.

@@ -1,0 +1,118 @@
+package command
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
+)
+
+// PlanFlags are the flags of a command that changes many objects.
+type PlanFlags struct{ Yes, DryRun bool }
+
+// Add adds --yes and --dry-run.
+func (f *PlanFlags) Add(cmd *cobra.Command) {
+	YesFlag(cmd, &f.Yes)
+	cmd.Flags().BoolVar(&f.DryRun, "dry-run", false, "only show what would change")
+}
+
+// PlanRequest asks for a preview if digest is nil. Otherwise it makes the changes of that preview.
+type PlanRequest func(dryRun *bool, digest *string) (Response, error)
+
+// ApplyPlan shows what a request would change, asks, and makes exactly those changes.
+func (a *App) ApplyPlan(cmd *cobra.Command, f PlanFlags, asJSON bool, send PlanRequest) error {
+	plan, data, err := Decode[client.Plan](send(new(true), nil))
+	if err != nil {
+		return err
+	}
+
+	out, isFinal := cmd.OutOrStdout(), f.DryRun || len(plan.Changes) == 0
+	if !asJSON {
+		printChanges(out, plan.Changes)
+	} else if !isFinal && !f.Yes {
+		printChanges(cmd.ErrOrStderr(), plan.Changes)
+	}
+
+	if !isFinal {
+		if err := a.Confirm(cmd, f.Yes, "make %s", format.Plural(len(plan.Changes), "change")); err != nil {
+			return err
+		}
+		if plan, data, err = Decode[client.Plan](send(nil, &plan.Digest)); err != nil {
+			return err
+		}
+	}
+
+	if asJSON {
+		err = format.JSON(out, json.RawMessage(data))
+	} else {
+		printOutcome(out, plan)
+	}
+
+	return cmp.Or(err, pendingApprovals(plan))
+}
+
+var changeMarks = map[string]string{"create": "+", "update": "~", "remove": "-"}
+
+func printChanges(w io.Writer, changes []client.ObjectChange) {
+	for _, c := range changes {
+		fmt.Fprintln(w, format.Line(changeMarks[c.Action]+" "+c.Kind+" "+c.Name))
+		for _, f := range c.Fields {
+			value := cmp.Or(f.New, "(none)")
+			if c.Action == "update" {
+				value = cmp.Or(f.Old, "(none)") + " -> " + value
+			}
+
+			fmt.Fprintln(w, "    "+format.Line(f.Field+": "+value))
+		}
+
+		if c.NeedsApproval != nil {
+			fmt.Fprintln(w, "    needs the approval of another user: "+format.Line(*c.NeedsApproval))
+		}
+	}
+}
+
+func printOutcome(w io.Writer, plan client.Plan) {
+	made := 0
+	for _, c := range plan.Changes {
+		if c.Approval == nil {
+			made++
+		}
+		if c.Key != nil {
+			fmt.Fprintf(w, "check the messages to %s with the key %s, which is shown only once\n",
+				format.Line(c.Name), format.Line(*c.Key))
+		}
+	}
+
+	switch {
+	case len(plan.Changes) == 0:
+		fmt.Fprintln(w, "nothing to change")
+	case plan.Applied:
+		fmt.Fprintln(w, format.Plural(made, "change"), "made")
+	default:
+		fmt.Fprintln(w, format.Plural(len(plan.Changes), "change"), "planned; nothing was changed")
+	}
+}
+
+// pendingApprovals returns an error if some changes wait for another user.
+func pendingApprovals(plan client.Plan) error {
+	var commands []string
+	for _, c := range plan.Changes {
+		if plan.Applied && c.Approval != nil {
+			commands = append(commands, "\n  bcm approval grant "+*c.Approval)
+		}
+	}
+
+	if len(commands) == 0 {
+		return nil
+	}
+
+	return usage.Unmetf("another user must approve %s:%s",
+		format.Plural(len(commands), "change"), strings.Join(commands, ""))
+}

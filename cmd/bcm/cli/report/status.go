@@ -1,0 +1,149 @@
+package report
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/fsm"
+)
+
+// shownAlerts is how many alerts fit on the screen.
+const shownAlerts = 5
+
+// gridStatus has the answers of several routes. Those that the user may not read are nil.
+type gridStatus struct {
+	Stats      *client.GridStats      `json:"stats"`
+	Protection *client.ProtectionList `json:"protection"`
+	Upcoming   *client.ListUpcoming   `json:"upcoming"`
+	Alerts     *client.Alerts         `json:"alerts"`
+}
+
+func status(a *command.App) *cobra.Command {
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "status",
+		Short: "Show the whole grid on one screen; exits with 3 if there are alerts other than notices",
+		Args:  usage.Args(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			var s gridStatus
+			api, ctx := a.API(cmd), cmd.Context()
+
+			err := readInto(&s.Alerts)(api.ListAlerts(ctx, nil))
+			if err == nil {
+				err = cmp.Or(
+					readInto(&s.Stats)(api.GetStats(ctx, nil)),
+					readInto(&s.Protection)(api.ListProtection(ctx, &client.ListProtectionParams{Limit: new(1)})),
+					readInto(&s.Upcoming)(api.ListUpcoming(ctx, nil)))
+			}
+
+			if err != nil {
+				return err
+			}
+
+			return s.print(a, cmd, asJSON)
+		},
+	}
+
+	command.JSONFlag(cmd, &asJSON)
+	return cmd
+}
+
+// readInto decodes a response, unless the user lacks the right for it.
+func readInto[T any](to **T) func(command.Response, error) error {
+	return func(res command.Response, err error) error {
+		data, err := command.Read(res, err)
+		if fsm.CodeOf(err) == fsm.Denied {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+
+		return json.Unmarshal(data, to)
+	}
+}
+
+func (s gridStatus) print(a *command.App, cmd *cobra.Command, asJSON bool) (err error) {
+	problems := slices.DeleteFunc(slices.Clone(format.Value(s.Alerts).Items), func(alert client.Alert) bool {
+		return alert.Severity == "notice"
+	})
+
+	if asJSON {
+		err = format.JSON(cmd.OutOrStdout(), s)
+	} else {
+		err = format.Fields(cmd.OutOrStdout(), append(s.fields(a), format.Field{"Problems", problemsText(problems)}))
+	}
+
+	if err != nil || len(problems) == 0 {
+		return err
+	}
+
+	return usage.Unmetf("%s", format.Plural(len(problems), "alert"))
+}
+
+func (s gridStatus) fields(a *command.App) (all []format.Field) {
+	if st := s.Stats; st != nil {
+		day := st.Backups.Last24h
+		all = []format.Field{
+			{"Managers", fmt.Sprintf("%d, led by %s; %d may fail",
+				st.Cluster.Managers, cmp.Or(st.Cluster.Leader, "none"), st.Cluster.FailureTolerance)},
+			{"Nodes", countsText(st.Nodes.ByStatus)},
+			{"Storage", format.Size(st.Storage.Used) + " used, " + format.Size(st.Storage.Free) + " free"},
+			{"Backups now", fmt.Sprintf("%d running, %d queued", st.Backups.Running, st.Backups.Queued)},
+			{"Last 24 hours", fmt.Sprintf("%d succeeded, %d with warnings, %d failed",
+				day.Succeeded, day.Warning, day.Failed)},
+		}
+	}
+
+	if s.Upcoming != nil {
+		all = append(all, format.Field{"Next 24 hours", upcomingText(a, s.Upcoming.Items)})
+	}
+	if s.Protection != nil {
+		all = append(all, format.Field{"Clients", countsText(s.Protection.ByStatus)})
+	}
+
+	return all
+}
+
+// countsText lists numbers by status, the largest first.
+func countsText(counts map[string]int64) string {
+	var parts []string
+	for _, status := range slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
+		return cmp.Or(cmp.Compare(counts[b], counts[a]), strings.Compare(a, b))
+	}) {
+		if counts[status] > 0 {
+			parts = append(parts, format.Count(counts[status])+" "+status)
+		}
+	}
+
+	return cmp.Or(strings.Join(parts, ", "), "none")
+}
+
+func upcomingText(a *command.App, all []client.Upcoming) string {
+	if len(all) == 0 {
+		return "no task starts"
+	}
+	return fmt.Sprintf("%s, first %s %s", format.Plural(len(all), "task"), all[0].Task, a.Ago(all[0].At))
+}
+
+func problemsText(alerts []client.Alert) string {
+	var lines []string
+	for _, alert := range alerts[:min(len(alerts), shownAlerts)] {
+		lines = append(lines, format.Line(alert.Severity+": "+alert.Harm), "  "+format.Line(alert.Cause))
+	}
+	if len(alerts) > shownAlerts {
+		lines = append(lines, fmt.Sprintf("%d more; see bcm alert list", len(alerts)-shownAlerts))
+	}
+
+	return cmp.Or(strings.Join(lines, "\n"), "none")
+}

@@ -1,0 +1,68 @@
+package report
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
+)
+
+func upcoming(a *command.App) *cobra.Command {
+	var s selection
+	var hours int
+	var o command.Output
+
+	cmd := &cobra.Command{
+		Use:     "upcoming",
+		Aliases: []string{"tonight"},
+		Short:   "List the backups that start in the next 24 hours",
+		Args:    usage.Args(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := o.Check(cmd); err != nil {
+				return err
+			}
+
+			query := &client.ListUpcomingParams{
+				Client: nonEmpty(s.clients),
+				Label:  nonEmpty(s.labels),
+				Hours:  &hours,
+			}
+			page, _, err := command.Decode[command.Page](a.API(cmd).ListUpcoming(cmd.Context(), query))
+			if err != nil {
+				return err
+			}
+
+			l := command.Listing[client.Upcoming]{Noun: "upcoming backups", Columns: upcomingColumns}
+			return l.Print(a, cmd, o, page)
+		},
+	}
+
+	s.flags(cmd)
+	cmd.Flags().IntVar(&hours, "hours", 24, "how far to look ahead, at most 744")
+	command.JSONFlag(cmd, &o.JSON)
+	command.CSVFlag(cmd, &o.CSV)
+
+	return cmd
+}
+
+func upcomingColumns(a *command.App) []format.Column[client.Upcoming] {
+	return []format.Column[client.Upcoming]{
+		{Title: "start", Cell: func(u client.Upcoming) string { return a.Time(u.At) }},
+		{Title: "task", Cell: func(u client.Upcoming) string { return u.Task }},
+		{Title: "client", Cell: func(u client.Upcoming) string { return u.Client }},
+		{Title: "schedule", Cell: func(u client.Upcoming) string { return u.Schedule }},
+		{Title: "runs", Cell: func(u client.Upcoming) string { return format.Count(u.Runs) }, AlignRight: true},
+		{Title: "usual duration", Cell: usualDuration, AlignRight: true},
+	}
+}
+
+func usualDuration(u client.Upcoming) string {
+	if u.UsualSeconds == nil {
+		return ""
+	}
+	return format.Elapsed(time.Duration(*u.UsualSeconds) * time.Second)
+}
