@@ -11,7 +11,7 @@ TOOLS     := $(CURDIR)/$(STAMPS)/tools
 LINT      := $(TOOLS)/golangci-lint
 LINT_V    := v2.15.0
 HAVE_NPM  := $(shell command -v npm >/dev/null 2>&1 && echo yes)
-UI_SOURCE := $(shell find ui/src ui/public -type f 2>/dev/null) $(wildcard ui/*.ts ui/*.json ui/index.html)
+UI_SOURCE := $(shell find ui/src ui/public -type f 2>/dev/null) $(wildcard ui/*.ts ui/*.json ui/index.html *.md docs/*.md)
 
 # Where make install puts the program, and what make dist builds.
 PREFIX    ?= /usr/local

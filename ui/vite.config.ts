@@ -38,6 +38,7 @@ export default defineConfig({
   },
   server: {
     port: 5173,
+    fs: { allow: ['.', '../docs', '../README.md', '../CHANGELOG.md'] }, // the manual
     proxy: { '/v1': { target: process.env.BCM_ADDR ?? 'http://127.0.0.1:5174', secure: false } },
   },
 })

@@ -5,6 +5,7 @@ process.env.TZ = 'Europe/Berlin' // not UTC, so that tests notice times that are
 
 export default defineConfig({
   plugins: [react()],
+  server: { fs: { allow: ['..'] } }, // for the manual
   test: {
     environment: 'node', // tests of components ask for jsdom themselves,
     include: ['test/**/*.test.{ts,tsx}'],

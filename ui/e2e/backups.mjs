@@ -51,7 +51,7 @@ export async function backups(report, window, grid) {
         .catch(() => {}) // it may already have finished
       await window.picture('backup-running')
       await page.locator('.badge', { hasText: 'Succeeded' }).waitFor({ timeout: 90_000 })
-      await page.getByText('2,001').waitFor()
+      await page.getByText('2,001', { exact: true }).waitFor()
       expect(await page.evaluate(() => window.untouched === true), 'the page was reloaded')
       await window.accessible()
       await window.picture('backup-done')
@@ -59,7 +59,7 @@ export async function backups(report, window, grid) {
     await report.check('the backup is found by status, task and ID', async () => {
       await page.getByRole('link', { name: 'Backups' }).first().click()
       await window.filter('Status', 'Succeeded')
-      await window.row(id.slice(0, 8)).waitFor()
+      await page.locator(`.grid-row[data-id="${id}"]`).waitFor()
       await window.filter('Task', task)
       await window.count(1)
       await page.getByRole('button', { name: 'Clear', exact: true }).click()
@@ -104,7 +104,7 @@ export async function backups(report, window, grid) {
       await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click()
       await page.waitForURL(/\/backups$/)
       await window.filter('Status', 'Deleted')
-      await window.row(id.slice(0, 8)).waitFor()
+      await page.locator(`.grid-row[data-id="${id}"]`).waitFor()
       expect((await grid.ask('GET', `/v1/backups/${id}`)).status === 'deleted', 'the server still has it')
     })
   }

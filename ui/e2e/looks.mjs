@@ -1,20 +1,27 @@
 import { expect, thorough, Window } from './lib.mjs'
 
-/** Returns the address and title of each page in the navigation, and of those that only other pages link to. */
-async function pagesOf(browser, grid, manager) {
-  const window = await Window.open(browser, manager.url, { small: false, dark: false })
-  await window.login(grid.admin)
-  const links = window.page.locator('.rail-link')
-  await links.first().waitFor()
-  const pages = await links.evaluateAll((all) =>
+const addressesAndTitles = (links) =>
+  links.evaluateAll((all) =>
     all.map((link) => [
       link.getAttribute('href'),
       [...link.childNodes].find((node) => node.nodeType === 3).textContent,
     ]),
   )
+
+/** Returns the address and title of each page in the navigation, and of their tabs. */
+async function pagesOf(browser, grid, manager) {
+  const window = await Window.open(browser, manager.url, { small: false, dark: false })
+  await window.login(grid.admin)
+  const entries = await addressesAndTitles(window.page.locator('.rail-link'))
+  const pages = new Map(entries)
+  for (const [path, title] of entries) {
+    await window.visit(path, title)
+    for (const tab of await addressesAndTitles(window.page.locator('.page-tabs a'))) pages.set(...tab)
+  }
   await window.context.close()
-  expect(pages.length > 20, `the navigation has only ${pages.length} pages`)
-  return [...pages, ['/verifications', 'Verifications']]
+  expect(entries.length <= 14, `the navigation has ${entries.length} entries`)
+  expect(pages.size > 20, `the navigation leads to only ${pages.size} pages`)
+  return [...pages, ['/manual/daily', 'Daily questions']]
 }
 
 /** Checks every page in light and dark mode, on desktop and phone, for width, accessibility and errors. */
@@ -45,7 +52,7 @@ export async function looks(report, browser, grid, manager) {
 
 /** Checks that lists fit into a window of 1024 px, and keep their essential columns. */
 async function laptop(report, browser, grid, manager, pages) {
-  const essential = { '/protection': 'Next step', '/alerts': 'Next step', '/backups': 'Started' }
+  const essential = { '/clients': 'Next step', '/alerts': 'Next step', '/backups': 'Started' }
 
   await report.check('all pages fit into a window of 1024 px', async () => {
     const window = await Window.open(browser, manager.url, { medium: true })

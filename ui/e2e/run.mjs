@@ -6,6 +6,7 @@ import { approvals } from './approvals.mjs'
 import { backups } from './backups.mjs'
 import { buckets } from './buckets.mjs'
 import { clients } from './clients.mjs'
+import { daily } from './daily.mjs'
 import { startDev } from './dev.mjs'
 import { Grid } from './grid.mjs'
 import { leader } from './leader.mjs'
@@ -47,6 +48,7 @@ try {
   await readers(report, window, grid)
   await clients(report, window, grid)
   await protection(report, window, grid)
+  await daily(report, window, grid)
   await approvals(report, window, grid, browser, manager)
   await servers(report, window, grid)
   await operate(report, window, grid)

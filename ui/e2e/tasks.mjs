@@ -9,6 +9,7 @@ export async function tasks(report, window, grid) {
   const client = (await grid.ask('POST', '/v1/clients', { name: 'e2e-without-agent' })).name
 
   await report.check('a schedule is created after a preview of its next ten runs', async () => {
+    await page.getByRole('link', { name: 'Tasks' }).first().click()
     await page.getByRole('link', { name: 'Schedules' }).first().click()
     await page.getByRole('button', { name: 'Create schedule' }).click()
     await drawer.getByLabel('Name').fill(when)

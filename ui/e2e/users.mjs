@@ -23,7 +23,6 @@ export async function users(report, window, grid) {
     await dialog.getByLabel('Password', { exact: true }).fill(password)
     await dialog.getByPlaceholder('Choose groups').click()
     await dialog.getByRole('option', { name: 'Operators' }).click()
-    await page.keyboard.press('Escape')
     await window.picture('user-create')
     await dialog.getByRole('button', { name: 'Create' }).click()
     await dialog.waitFor({ state: 'hidden' })

@@ -51,12 +51,17 @@ const type = async (label: string, value: string) =>
 /** Opens the form of a task. By the time it is saved, the server has the version "theirs". */
 async function openTask(shown: object, answers: Answers = {}) {
   cleanup()
-  const { asked } = await openPage('/', () => <TaskFormDrawer task="files" client="" onClose={() => {}} />, '/', {
-    'GET /v1/tasks/files': shown,
-    'GET /v1/tasks/t1': theirs,
-    'PATCH /v1/tasks/t1': theirs,
-    ...answers,
-  })
+  const { asked } = await openPage(
+    '/',
+    () => <TaskFormDrawer task="files" client="" like="" onClose={() => {}} />,
+    '/',
+    {
+      'GET /v1/tasks/files': shown,
+      'GET /v1/tasks/t1': theirs,
+      'PATCH /v1/tasks/t1': theirs,
+      ...answers,
+    },
+  )
 
   return () =>
     asked.filter(({ what }) => what.startsWith('PATCH')).map(({ body, headers }) => [headers.get('If-Match'), body])

@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { Alert, Backup, Node } from '../src/api/types'
+import type { Alert, Backup, ClientProtection, Node } from '../src/api/types'
 import { targetOf } from '../src/components/alerts/alerts'
 import { type AttentionInput, attention } from '../src/features/overview/attention'
 import { headline } from '../src/features/overview/headline'
-import { hourLabels, scaleMax } from '../src/features/overview/results'
 import { successRate } from '../src/features/overview/Tiles'
 import { buildTable } from '../src/features/overview/topology'
 
@@ -131,30 +130,18 @@ describe('topology', () => {
   })
 })
 
-describe('results chart', () => {
-  it.each([
-    [0, 4],
-    [4, 4],
-    [5, 10],
-    [14, 20],
-    [21, 40],
-    [41, 100],
-    [360, 400],
-    [401, 1000],
-  ])('scales a maximum of %s to %s', (n, end) => expect(scaleMax(n)).toBe(end))
+it('lists a client that needs attention once: by its alert, or else by itself', () => {
+  const client = (name: string, status: string) =>
+    ({ id: name, client: name, status, reason: 'why', tasks: [{ task: `${name}-files` }] }) as ClientProtection
+  const clients = [client('a', 'overdue'), client('b', 'unprotected'), client('c', 'retired')]
+  const alerts = [alert('warning', 'backup_overdue', 'a-files', 'a is overdue', 'tasks')]
 
-  it('labels every third hour', () => {
-    const first = new Date(2026, 10, 23, 8, 0).getTime()
-    const buckets = Array.from({ length: 8 }, (_, i) => ({
-      from: new Date(first + i * 1_800_000).toISOString(),
-      succeeded: 0,
-      warning: 0,
-      failed: 0,
-    }))
-    expect(hourLabels(buckets)).toEqual([{ at: 0.25, label: '09:00' }])
-  })
+  expect(attention({ alerts, clients, failed: undefined }).map(({ title }) => title)).toEqual([
+    'a is overdue',
+    'b: not protected',
+  ])
+})
 
-  it('shows 100 % only without failures', () => {
-    expect([successRate(10, 10), successRate(99_999, 100_000), successRate(0, 3)]).toEqual(['100 %', '99.9 %', '0.0 %'])
-  })
+it('shows 100 % only without failures', () => {
+  expect([successRate(10, 10), successRate(99_999, 100_000), successRate(0, 3)]).toEqual(['100 %', '99.9 %', '0.0 %'])
 })

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
-import { commands, matches, pages } from '../src/app/pages'
+import { commands } from '../src/app/commands'
+import { matches, pages } from '../src/app/pages'
 
 const wordsOf = (page: string) => pages.find(({ to }) => to === page)?.words
 

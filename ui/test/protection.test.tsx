@@ -1,7 +1,7 @@
 // @vitest-environment jsdom
 import { screen, within } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { ProtectionPage } from '../src/features/protection/ProtectionPage'
+import { ClientsPage } from '../src/features/clients/ClientsPage'
 import { openPage } from './pages'
 
 const hoursAgo = (hours: number) => new Date(Date.now() - hours * 3_600_000).toISOString()
@@ -17,7 +17,9 @@ it('a client whose task fails shows its last good backup and the failure', async
     failure: { task: 'dump', backup: 'b9', at: hoursAgo(2.5), error: 'no answer since 2026-12-21 23:52 UTC' },
     tasks: [{ task: 'dump', status: 'protected' }],
   }
-  await openPage('/protection', ProtectionPage, '/protection', { 'GET /v1/protection': { items: [client], total: 1 } })
+  await openPage('/clients', ClientsPage, '/clients?sort=status', {
+    'GET /v1/protection': { items: [client], total: 1 },
+  })
 
   const row = within(await screen.findByRole('row', { name: /web-1/ }))
   expect(row.getByText('5 hr ago')).toBeInTheDocument()

@@ -56,7 +56,7 @@ describe('repository', () => {
     expect([0, 90].map((days) => daysUntilFull({ storages: ['a'], quota_full_in_days: days }, nodes))).toEqual([0, 40])
     expect(forecastText(6)).toEqual({ text: 'full in 6 days', soon: true })
     expect(forecastText(300).soon).toBe(false)
-    expect([forecastText(0).text, forecastText(undefined).text]).toEqual(['quota too small', 'not filling up'])
+    expect([forecastText(0).text, forecastText(undefined).text]).toEqual(['quota too small', 'no forecast'])
   })
 
   it('says when the space of an old copy comes back', () => {

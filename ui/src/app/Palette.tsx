@@ -22,7 +22,8 @@ import { isRemote, refOf } from '../components/sesam/origin'
 import { backupLook } from '../components/status/states'
 import { dateTime } from '../text/format'
 import { canOpen } from './access'
-import { commands, matches, pages } from './pages'
+import { commands } from './commands'
+import { matches, pages } from './pages'
 
 const [store, palette] = createSpotlight()
 

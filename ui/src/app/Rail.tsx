@@ -2,20 +2,21 @@ import { Link } from '@tanstack/react-router'
 import { useAlerts, useMe, useStats } from '../api/session'
 import type { Stats } from '../api/types'
 import { shortCount } from '../text/format'
-import { canOpen } from './access'
+import { tabsOf, usePagePath } from './access'
 import { Logo } from './Logo'
 import { pages } from './pages'
 import { RailFoot } from './RailFoot'
 
-const sectionTitles = [...new Set(pages.map(({ section }) => section))]
+const sectionTitles = [...new Set(pages.flatMap(({ section }) => section ?? []))]
 
 /** The navigation, with the manager that serves the page at the foot. */
 export function Rail({ onGo }: { onGo?: () => void }) {
   const stats = useStats().data
   const { rights } = useMe()
+  const current = tabsOf(usePagePath(), rights)[0]?.to
   const visibleSections = sectionTitles.map((title) => ({
     title,
-    entries: pages.filter(({ section, to }) => section === title && canOpen(to, rights)),
+    entries: pages.filter(({ section }) => section === title).flatMap(({ to }) => tabsOf(to, rights).slice(0, 1)),
   }))
   const renderCount = (count?: (stats: Stats) => number) => {
     const n = stats && count?.(stats)
@@ -37,7 +38,7 @@ export function Rail({ onGo }: { onGo?: () => void }) {
                 <li key={title}>
                   <Link
                     to={to}
-                    className="rail-link"
+                    className={to === current ? 'rail-link is-current' : 'rail-link'}
                     activeOptions={{ exact: to === '/', includeSearch: false }}
                     onClick={onGo}
                   >
@@ -51,7 +52,7 @@ export function Rail({ onGo }: { onGo?: () => void }) {
             </ul>
           </nav>
         ))}
-      <RailFoot />
+      <RailFoot onGo={onGo} />
     </div>
   )
 }

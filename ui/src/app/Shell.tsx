@@ -1,6 +1,6 @@
 import { Drawer } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
-import { Outlet, useLocation, useNavigate } from '@tanstack/react-router'
+import { Outlet, useNavigate } from '@tanstack/react-router'
 import { type ReactNode, useEffect } from 'react'
 import { live, topicsFor } from '../api/live'
 import { useMe } from '../api/session'
@@ -10,7 +10,8 @@ import { Banner, OutageContext, useOutage } from '../components/page/Banner'
 import { Missing } from '../components/page/Missing'
 import { Page } from '../components/page/Page'
 import { searchFieldId, shortcuts, useShortcuts } from '../components/page/shortcuts'
-import { canOpen } from './access'
+import { canOpen, usePagePath } from './access'
+import { PageTabs } from './PageTabs'
 import { Palette, palette } from './Palette'
 import { pages } from './pages'
 import { Rail } from './Rail'
@@ -20,7 +21,7 @@ import './shell.css'
 /** Renders the current page, or names the right that the user lacks for it. */
 function PageIfAllowed() {
   const { rights } = useMe()
-  const path = useLocation({ select: ({ pathname }) => `/${pathname.split('/')[1]}` })
+  const path = usePagePath()
   if (path === '/' || canOpen(path, rights)) return <Outlet />
   const { title, right } = pages.find(({ to }) => to === path)!
   return (
@@ -73,6 +74,7 @@ export function Shell() {
       <TopBar onMenu={setMenu.open} onHelp={setHelp.open} />
       <main id="main" className="shell-main" tabIndex={-1}>
         <OutageNotice>
+          <PageTabs />
           <PageIfAllowed />
         </OutageNotice>
       </main>

@@ -1,3 +1,4 @@
+import { useLocation } from '@tanstack/react-router'
 import { hasRight } from '../api/session'
 import { pages } from './pages'
 
@@ -5,6 +6,17 @@ import { pages } from './pages'
 export function canOpen(page: string, rights: string[]): boolean {
   const right = pages.find(({ to }) => to === page)?.right
   return right === undefined || hasRight(rights, right)
+}
+
+/** Returns the first part of the current path, such as /backups. */
+export function usePagePath(): string {
+  return useLocation({ select: ({ pathname }) => `/${pathname.split('/')[1]}` })
+}
+
+/** Returns the pages that share an entry of the navigation with a page, and that a user can open. */
+export function tabsOf(page: string, rights: string[]) {
+  const entry = pages.find(({ to }) => to === page)?.within ?? page
+  return pages.filter(({ to, within }) => (within ?? to) === entry && canOpen(to, rights))
 }
 
 /**

@@ -28,7 +28,7 @@ import { groupSearch } from '../features/groups/search'
 import { jobSearch } from '../features/jobs/search'
 import { nodeSearch, objectSearch } from '../features/nodes/search'
 import { notificationSearch } from '../features/notifications/search'
-import { protectionSearch } from '../features/protection/search'
+import { reportSearch } from '../features/report/search'
 import { repositorySearch } from '../features/repositories/search'
 import { scheduleSearch } from '../features/schedules/search'
 import { syncSearch } from '../features/sync/search'
@@ -80,11 +80,14 @@ const overview = createRoute({
   component: lazyRouteComponent(() => import('../features/overview/OverviewPage'), 'OverviewPage'),
 })
 
+/** An address of earlier versions. */
 const protection = createRoute({
   getParentRoute: () => authenticatedRoute,
   path: '/protection',
-  validateSearch: (raw: RawSearch) => protectionSearch.clean(raw),
-  component: lazyRouteComponent(() => import('../features/protection/ProtectionPage'), 'ProtectionPage'),
+  validateSearch: (raw: RawSearch) => clientSearch.clean(raw),
+  beforeLoad: ({ search }) => {
+    throw redirect({ to: '/clients', search: { sort: 'status', ...search }, replace: true })
+  },
 })
 
 const nodes = createRoute({
@@ -212,6 +215,13 @@ const groups = createRoute({
   component: lazyRouteComponent(() => import('../features/groups/GroupsPage'), 'GroupsPage'),
 })
 
+const report = createRoute({
+  getParentRoute: () => authenticatedRoute,
+  path: '/report',
+  validateSearch: (raw: RawSearch) => reportSearch.clean(raw),
+  component: lazyRouteComponent(() => import('../features/report/ReportPage'), 'ReportPage'),
+})
+
 const audit = createRoute({
   getParentRoute: () => authenticatedRoute,
   path: '/audit',
@@ -259,6 +269,12 @@ const settings = createRoute({
   component: lazyRouteComponent(() => import('../features/settings/SettingsPage'), 'SettingsPage'),
 })
 
+const manual = createRoute({
+  getParentRoute: () => authenticatedRoute,
+  path: '/manual/$page',
+  component: lazyRouteComponent(() => import('../features/manual/ManualPage'), 'ManualPage'),
+})
+
 const pages = [
   overview,
   protection,
@@ -285,8 +301,10 @@ const pages = [
   cluster,
   certificates,
   tokens,
+  report,
   audit,
   settings,
+  manual,
 ]
 
 /** All other addresses. The page keeps the navigation, so that it is no dead end. */

@@ -25,6 +25,7 @@ class Clock {
 
   readonly subscribe = (listener: () => void) => {
     this.listeners.add(listener)
+    if (!this.timer) this.now = Date.now() // it stood still
     this.timer ??= setInterval(() => this.tick(), 1000)
     return () => {
       this.listeners.delete(listener)

@@ -8,9 +8,10 @@ import type { ClientProtection } from '../../api/types'
 import { count, plural } from '../../text/format'
 import { Ago } from '../page/Ago'
 import { newObject } from '../page/search'
+import { isFine } from '../status/states'
 import { Remedy } from './Remedy'
 
-const query = { limit: 5 }
+const query = { limit: 100 }
 
 /** The worst protected clients, and the numbers of all clients by status. */
 export function useProtection() {
@@ -69,11 +70,6 @@ export function LastBackup({ row: { newest_backup_at: newest, failure } }: { row
       )}
     </span>
   )
-}
-
-/** Whether a protection status needs no action. */
-export function isFine(status: string): boolean {
-  return status === 'protected' || status === 'new'
 }
 
 /** Runs the first task of a client that needs a new backup, or leads to the form for a missing task or a full quota. */

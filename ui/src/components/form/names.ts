@@ -34,14 +34,18 @@ export function useTaskNames(scope: Scope = 'cluster'): Choice[] {
   return choices(useTasks(scope).data?.items)
 }
 
-export function useClientNames(scope: Scope = 'cluster'): Choice[] {
+/** Returns the clients. */
+export function useClients(scope: Scope) {
   const filter = scope === 'all' ? query : clusterObjectsQuery
-  const found = useQuery({
+  return useQuery({
     queryKey: keys.top('clients', filter),
     queryFn: () => unwrap(api.GET('/v1/clients', { params: { query: filter } })),
     staleTime: 30_000,
   })
-  return choices(found.data?.items)
+}
+
+export function useClientNames(scope: Scope = 'cluster'): Choice[] {
+  return choices(useClients(scope).data?.items)
 }
 
 /**

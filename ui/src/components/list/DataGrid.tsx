@@ -5,10 +5,12 @@ import { count, plural, pluralOf } from '../../text/format'
 import { useDelayed, useNarrow } from '../hooks'
 import { Empty } from '../page/Empty'
 import { ErrorPanel } from '../page/ErrorPanel'
+import { saveCsv } from '../page/saveFile'
 import { checkboxWidth, fitColumns, useWidth } from './fitColumns'
 import { GridHead, nextSort } from './GridHead'
 import { GridRow } from './GridRow'
 import { useGridKeys } from './gridKeys'
+import { useAllRows } from './useAllRows'
 import './grid.css'
 
 export interface Column<T> {
@@ -86,12 +88,22 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
   const items = virtual.getVirtualItems()
   const last = items.at(-1)?.index ?? 0
   const { loadUpTo } = list
-  useEffect(() => loadUpTo(last), [loadUpTo, last])
+  const { waiting, withAllRows } = useAllRows(list)
+  const lastWanted = waiting ? list.total - 1 : last
+  useEffect(() => loadUpTo(lastWanted), [loadUpTo, lastWanted])
 
-  const toggle = (row: T) => {
-    if (props.isReadOnly?.(row)) return
+  // Rows keep their first callbacks, so those must read the present values.
+  const latest = useRef({ rows: list.rows, selected, toggled: 0 })
+  latest.current = { ...latest.current, rows: list.rows, selected }
+  const selectableIds = (rows: T[]) => rows.filter((row) => !props.isReadOnly?.(row)).map((row) => row.id)
+  const toggle = (index: number, range = false) => {
+    const { rows, selected, toggled } = latest.current
+    const from = range ? toggled : index
     const next = new Set(selected)
-    if (!next.delete(row.id)) next.add(row.id)
+    for (const id of selectableIds(rows.slice(Math.min(from, index), Math.max(from, index) + 1)))
+      if (range || !next.delete(id)) next.add(id)
+
+    latest.current.toggled = index
     onSelect?.(next)
   }
   const keys = useGridKeys({
@@ -104,7 +116,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
       if (index >= 0) virtual.scrollToIndex(index)
     },
     onOpen: (index) => list.rows[index] && props.onOpen(list.rows[index]),
-    onSelect: (index) => list.rows[index] && toggle(list.rows[index]),
+    onSelect: (index) => toggle(index),
     onHead: (index) => {
       const field = columns[index]?.sort
       if (field) props.onSort(nextSort(sort, field))
@@ -195,7 +207,24 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
         first={virtual.range?.startIndex ?? 0}
         last={virtual.range?.endIndex ?? 0}
         selectable={selectable}
-      />
+      >
+        {list.total > 0 && (
+          <span className="grid-all" aria-busy={waiting}>
+            {onSelect && (
+              <button
+                type="button"
+                className="link-button"
+                onClick={() => withAllRows((rows) => onSelect(new Set(selectableIds(rows))))}
+              >
+                Select all
+              </button>
+            )}
+            <button type="button" className="link-button" onClick={() => withAllRows(saveCsv)}>
+              Save as CSV
+            </button>
+          </span>
+        )}
+      </GridFoot>
     </div>
   )
 }
@@ -221,9 +250,10 @@ interface FootProps {
   first: number
   last: number
   selectable: boolean
+  children: ReactNode
 }
 
-function GridFoot({ noun, list, first, last, selectable }: FootProps) {
+function GridFoot({ noun, list, first, last, selectable, children }: FootProps) {
   const shown = Math.min(last + 1, list.total)
   const all = plural(list.total, noun)
   return (
@@ -233,6 +263,7 @@ function GridFoot({ noun, list, first, last, selectable }: FootProps) {
           (first === 0 && shown === list.total ? all : `${count(first + 1)}–${count(shown)} of ${all}`)}
         {list.total > maxRows && `. Filter the list to see rows after the first ${count(maxRows)}.`}
       </span>
+      {children}
       {list.moved > 0 && (
         <button type="button" className="grid-moved" onClick={list.refresh}>
           Show {plural(list.moved, 'change')}

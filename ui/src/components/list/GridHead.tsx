@@ -12,9 +12,13 @@ interface Props<T> {
   selectable: boolean
 }
 
+/** People look for the largest first. */
+const sizeFields = ['used', 'bytes']
+
 /** Returns the new sort order after a click on a column. A second click reverses it. */
 export function nextSort(sort: string, field: string): string {
-  return sort === field ? `-${field}` : field
+  const [first, second] = sizeFields.includes(field) ? [`-${field}`, field] : [field, `-${field}`]
+  return sort === first ? second : first
 }
 
 function sortDirection(sort: string, field: string | undefined): 'ascending' | 'descending' | 'none' | undefined {

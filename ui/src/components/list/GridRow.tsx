@@ -17,7 +17,8 @@ interface Props<T> {
   /** The row can't be selected. */
   readOnly: boolean
   selected: boolean
-  onToggle: (row: T) => void
+  /** With range, all rows from the one that was toggled last are selected. */
+  onToggle: (index: number, range: boolean) => void
   onOpen: (row: T) => void
 }
 
@@ -65,7 +66,7 @@ function Row<T extends { id: string }>(props: Props<T>) {
               tabIndex={-1}
               aria-label={`Select ${props.nameOf(row)}`}
               checked={props.selected}
-              onChange={() => props.onToggle(row)}
+              onChange={(e) => props.onToggle(props.index, (e.nativeEvent as MouseEvent).shiftKey)}
             />
           )}
         </span>

@@ -109,8 +109,14 @@ export const protectionStates = {
   at_risk: state('At risk', 'amber', 'diamond'),
   unscheduled: state('No schedule', 'amber', 'half'),
   new: state('New', 'blue', 'ring'),
+  retired: state('Retired', 'grey', 'ring'),
   protected: state('Protected', 'green', 'circle'),
 } satisfies Record<string, StateLook>
+
+/** Whether a protection status needs no action. */
+export function isFine(status: string): boolean {
+  return ['protected', 'retired', 'new'].includes(status)
+}
 
 /** States of a notification's delivery. */
 export const deliveryStates = {

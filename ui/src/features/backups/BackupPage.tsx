@@ -4,7 +4,7 @@ import { type ReactNode, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
-import { useDisabledReason } from '../../api/session'
+import { useDisabledReason, useRight } from '../../api/session'
 import type { Backup } from '../../api/types'
 import { EventList } from '../../components/access/EventList'
 import { useDelayed, useNow } from '../../components/hooks'
@@ -31,6 +31,7 @@ import { isRemote } from '../../components/sesam/origin'
 import { Progress } from '../../components/status/Meter'
 import { bytes, capitalise, count, dateTime, duration } from '../../text/format'
 import { Anomaly } from './Anomaly'
+import { ChangesCard } from './ChangesCard'
 import { Checks } from './Checks'
 import { RunBadge } from './columns'
 import { CancelDialog, DeleteDialog } from './dialogs'
@@ -61,6 +62,7 @@ export function BackupPage() {
 
 function BackupDetails({ backup }: { backup: Backup }) {
   const remote = isRemote(backup)
+  const hasFiles = useRight('backups:restore') && !remote && isStored(backup.status) && !backup.lost
   return (
     <Page
       title={titleOf(backup)}
@@ -89,6 +91,7 @@ function BackupDetails({ backup }: { backup: Backup }) {
             <Details rows={remote ? remoteFacts(backup) : facts(backup)} />
           </div>
         </section>
+        {hasFiles && <ChangesCard backup={backup} />}
         {!remote && <Checks backup={backup} />}
         {!remote && <LogCard backup={backup} />}
         <History backup={backup} />

@@ -213,7 +213,7 @@ function Entries({ entries, backup, at, selected, onToggle, onToggleAll, onOpen 
                   )}
                 </span>
               </td>
-              <td className="cell-number">{entry.type === 'file' ? bytes(entry.size) : '–'}</td>
+              <td className="cell-number">{entry.type === 'file' || entry.size > 0 ? bytes(entry.size) : '–'}</td>
               <td className="cell-muted cell-number">{dateTime(entry.modified_at)}</td>
               <td className="cell-mono">{entry.mode}</td>
               <td>

@@ -64,7 +64,7 @@ export const backupColumns: Column<Backup>[] = [
     id: 'result',
     title: 'Result',
     essential: true,
-    width: 'minmax(190px, 1.7fr)',
+    width: 'minmax(190px, 4fr)',
     sort: 'bytes',
     cell: (backup) => <Result backup={backup} />,
   },
@@ -103,12 +103,6 @@ export const backupColumns: Column<Backup>[] = [
         <BackupDuration backup={backup} />
       </span>
     ),
-  },
-  {
-    id: 'id',
-    title: 'ID',
-    width: 'minmax(110px, 0.8fr)',
-    cell: (backup) => <span className="cell-mono">{backup.id}</span>,
   },
 ]
 

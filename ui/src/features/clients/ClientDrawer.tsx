@@ -9,6 +9,7 @@ import type { Client } from '../../api/types'
 import { AccessList } from '../../components/access/AccessList'
 import { NextStep, problemText, useProtectionOf } from '../../components/alerts/protection'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
+import { HistoryView } from '../../components/history/HistoryView'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Code, Details } from '../../components/page/Details'
@@ -79,6 +80,8 @@ function Body({ client, onEdit, onInstallAgent, onRemove }: { client: Client } &
       </div>
       <Protection client={client.name} />
       <Details rows={facts(client)} />
+      <h2>History</h2>
+      <HistoryView of={{ client: [client.id] }} />
       <h2>Assigned nodes</h2>
       <Responsible client={client} />
       <h2>Tasks</h2>

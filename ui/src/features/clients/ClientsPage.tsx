@@ -1,15 +1,16 @@
 import { useMemo, useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
+import { useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
-import type { Client } from '../../api/types'
+import { useProtection } from '../../components/alerts/protection'
 import { RemoveDialog } from '../../components/dialog/RemoveDialog'
 import { useRepositoryNames } from '../../components/form/names'
 import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { LabelFilter } from '../../components/list/labels'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -17,55 +18,46 @@ import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
+import { lookOf, protectionStates } from '../../components/status/states'
 import { AddMachine } from './AddMachine'
 import { ClientDrawer } from './ClientDrawer'
 import { ClientFormDrawer } from './ClientForm'
 import { ClientCard, clientColumns } from './columns'
-import { clientSearch } from './search'
+import { useProtectionUpdates } from './hooks'
+import { type ClientRow, listingFor } from './listing'
+import { clientSearch, statuses } from './search'
 import './clients.css'
 
-interface Params {
-  q?: string
-  repository?: string[]
-  origin?: string[]
-  sort: string
-}
-
-const listing: Listing<Client, Params> = {
-  noun: 'clients',
-  fetch: (query) => unwrap(api.GET('/v1/clients', { params: { query } })),
-  matches: (client, p) =>
-    matchesFilter(p.repository, client.repository) &&
-    matchesFilter(p.origin, client.origin) &&
-    hasText(p.q, client.name, client.id, client.address),
-  mayMoveRow: (a, b) => a.name !== b.name || a.address !== b.address,
-}
+/** The list by protection has no repositories and origins to filter by. */
+const withoutProtection = { status: [], sort: 'name' }
 
 const noSelection: ReadonlySet<string> = new Set()
 
-/** Lists the clients with their copies and assigned nodes. */
+/** Lists the clients with their protection. */
 export function ClientsPage() {
   const [search, setSearch] = useSearchState(clientSearch)
-  const { q, repository, origin, sort } = search
+  const { q, status, repository, label, origin, sort } = search
   const params = useMemo(
-    () => ({ q: q || undefined, repository, origin, sort: thenByName(sort) }),
-    [q, repository, origin, sort],
+    () => ({ q: q || undefined, status, repository, label, origin, sort }),
+    [q, status, repository, label, origin, sort],
   )
-  const list = useList(listing, params)
+  const list = useList(listingFor(params), params)
+  const counts = useProtection().data?.by_status
+  useProtectionUpdates()
   const [selected, setSelected] = useState(noSelection)
-  const [clientsToRemove, setClientsToRemove] = useState<Client[]>([])
+  const [clientsToRemove, setClientsToRemove] = useState<ClientRow[]>([])
   const cannotWrite = useDisabledReason('data:write')
   const cannotAddMachine = useDisabledReason('tokens:write')
   const liveText = useLiveText()
-  const filtered = q !== '' || repository.length + origin.length > 0
-  const clear = () => setSearch({ q: '', repository: [], origin: [] })
+  const filtered = q !== '' || status.length + repository.length + label.length + origin.length > 0
+  const clear = () => setSearch({ q: '', status: [], repository: [], label: [], origin: [] })
   const openCreateForm = () => setSearch({ edit: newObject, client: '' }, { push: true })
   const openAddMachine = () => setSearch({ machine: newObject, client: '' }, { push: true })
 
   return (
     <Page
       title="Clients"
-      note={`Protected machines and data sources · ${liveText}`}
+      note={`Machines and data sources, and how well they are protected · ${liveText}`}
       actions={
         <>
           <Action onClick={openCreateForm} disabledReason={cannotWrite}>
@@ -92,12 +84,25 @@ export function ClientsPage() {
           onClear={clear}
         >
           <Filter
+            name="Protection"
+            values={status}
+            choices={statuses.map((value) => ({
+              value,
+              label: lookOf(protectionStates, value).word,
+              count: counts?.[value],
+            }))}
+            onChange={(values) =>
+              setSearch({ status: statuses.filter((s) => values.includes(s)), repository: [], origin: [] })
+            }
+          />
+          <Filter
             name="Repository"
             values={repository}
             choices={useRepositoryNames()}
-            onChange={(values) => setSearch({ repository: values })}
+            onChange={(values) => setSearch({ repository: values, ...withoutProtection })}
           />
-          <OriginFilter values={origin} onChange={setSearch} />
+          <LabelFilter values={label} onChange={setSearch} />
+          <OriginFilter values={origin} onChange={(change) => setSearch({ ...change, ...withoutProtection })} />
         </FilterBar>
         <DataGrid
           noun="client"

@@ -9,8 +9,13 @@ import { roleName } from '../../components/nodes/roles'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, nodeStates } from '../../components/status/states'
-import { Copies } from './columns'
-import { useAssignment } from './hooks'
+import { copiesText, useAssignment } from './hooks'
+
+/** Number of complete copies of a client's data, highlighted if there are too few. */
+function Copies({ assignment }: { assignment: Assignment | undefined }) {
+  const { text, short } = copiesText(assignment)
+  return <span className={short ? 'cell-warn' : assignment ? undefined : 'cell-muted'}>{text}</span>
+}
 
 /** Shows which nodes back up and store a client, with the reasons on request. */
 export function Responsible({ client }: { client: Client }) {

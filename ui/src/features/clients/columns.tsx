@@ -1,36 +1,35 @@
-import type { Assignment, Client } from '../../api/types'
+import type { ReactNode } from 'react'
+import type { ClientProtection } from '../../api/types'
+import { LastBackup, NextStep, problemText } from '../../components/alerts/protection'
 import { IconClients } from '../../components/icons'
 import type { Column } from '../../components/list/DataGrid'
+import { labelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
 import { OriginMark } from '../../components/sesam/OriginView'
-import { isRemote } from '../../components/sesam/origin'
-import { copiesText, useAssignments } from './hooks'
+import { StateBadge } from '../../components/status/StateBadge'
+import { lookOf, protectionStates } from '../../components/status/states'
+import { bytes } from '../../text/format'
+import { useProtections } from './hooks'
+import type { ClientRow } from './listing'
 
-const emptyCell = <span className="cell-muted">–</span>
+type Show = (protection: ClientProtection) => ReactNode
 
-/** Number of complete copies of a client's data, highlighted if there are too few. */
-export function Copies({ assignment }: { assignment: Assignment | undefined }) {
-  const { text, short } = copiesText(assignment)
-  return <span className={short ? 'cell-warn' : assignment ? undefined : 'cell-muted'}>{text}</span>
+/** Shows a part of a client's protection. That of a SEP sesam server's client is not known. */
+function Protection({ client, show }: { client: ClientRow; show: Show }) {
+  const known = useProtections()
+  const protection = client.protection ?? known.get(client.id)
+  return protection ? show(protection) : <span className="cell-muted">–</span>
 }
 
-function AssignedCell({ client, part }: { client: Client; part: 'managers' | 'storages' }) {
-  const names = useAssignments().get(client.name)?.[part] ?? []
-  if (isRemote(client)) return <>{client.origin}</> // the server runs the backups and stores them
-  return names.length > 0 ? <>{names.join(', ')}</> : emptyCell
-}
-
-function CopiesCell({ client }: { client: Client }) {
-  const assignment = useAssignments().get(client.name)
-  return isRemote(client) ? emptyCell : <Copies assignment={assignment} />
-}
+const part = (show: Show) => (client: ClientRow) => <Protection client={client} show={show} />
+const status = part((row) => <StateBadge look={lookOf(protectionStates, row.status)} />)
 
 /** The columns of the list of clients. */
-export const clientColumns: Column<Client>[] = [
+export const clientColumns: Column<ClientRow>[] = [
   {
     id: 'name',
     title: 'Name',
-    width: 'minmax(150px, 1.3fr)',
+    width: 'minmax(150px, 1.4fr)',
     sort: 'name',
     cell: (client) => (
       <span className="cell-name">
@@ -40,59 +39,52 @@ export const clientColumns: Column<Client>[] = [
       </span>
     ),
   },
-  { id: 'copies', title: 'Copies', width: '130px', cell: (client) => <CopiesCell client={client} /> },
+  { id: 'status', title: 'Protection', width: '126px', sort: 'status', cell: status },
   {
-    id: 'managers',
-    title: 'Backed up by',
-    width: 'minmax(120px, 1.2fr)',
-    cell: (client) => <AssignedCell client={client} part="managers" />,
+    id: 'backup',
+    title: 'Last backup',
+    essential: true,
+    width: '104px',
+    sort: 'newest_backup_at',
+    cell: part((row) => <LastBackup row={row} />),
   },
+  { id: 'used', title: 'Used', width: '76px', sort: 'used', cell: part((row) => bytes(row.used ?? 0)) },
+  labelColumn,
   {
-    id: 'storages',
-    title: 'Stored on',
-    width: 'minmax(120px, 1.2fr)',
-    cell: (client) => <AssignedCell client={client} part="storages" />,
+    id: 'copies',
+    title: 'Copies',
+    width: '56px',
+    cell: part(({ copies, copies_wanted: wanted }) => (
+      <span className={copies < wanted ? 'cell-warn' : 'cell-number'}>{`${copies} of ${wanted}`}</span>
+    )),
   },
+  { id: 'drill', title: 'Restore drill', width: '92px', cell: part((row) => <Ago at={row.drilled_at} />) },
   {
-    id: 'repository',
-    title: 'Repository',
-    width: 'minmax(110px, 1fr)',
-    cell: (client) => client.repository || emptyCell,
+    id: 'reason',
+    title: 'Problem',
+    essential: true,
+    width: 'minmax(100px, 3fr)',
+    cell: part((row) => <span title={problemText(row)}>{problemText(row)}</span>),
   },
-  {
-    id: 'address',
-    title: 'Address',
-    width: 'minmax(110px, 1fr)',
-    sort: 'address',
-    cell: (client) => <span className="cell-mono">{client.address || '–'}</span>,
-  },
-  {
-    id: 'created',
-    title: 'Created',
-    width: '92px',
-    sort: 'created_at',
-    cell: (client) =>
-      isRemote(client) ? (
-        emptyCell
-      ) : (
-        <span className="cell-muted cell-number">
-          <Ago at={client.created_at} />
-        </span>
-      ),
-  },
+  { id: 'remedy', title: 'Next step', essential: true, width: '116px', cell: part((row) => <NextStep row={row} />) },
 ]
 
 /** Card layout for narrow screens. */
-export function ClientCard({ client }: { client: Client }) {
+export function ClientCard({ client }: { client: ClientRow }) {
   return (
     <>
-      <span className="card-name">{client.name}</span>
-      <span className="card-side">{!isRemote(client) && <Ago at={client.created_at} />}</span>
+      <span className="card-name">
+        {client.name} <OriginMark row={client} />
+      </span>
+      <span>{status(client)}</span>
       <span className="card-note">
-        {isRemote(client) ? <OriginMark row={client} /> : <AssignedCell client={client} part="storages" />}
+        <Protection client={client} show={(row) => problemText(row) || 'Last backup'} />
       </span>
       <span className="card-side">
-        <CopiesCell client={client} />
+        <Protection
+          client={client}
+          show={(row) => <NextStep row={row} otherwise={<Ago at={row.newest_backup_at} />} />}
+        />
       </span>
     </>
   )

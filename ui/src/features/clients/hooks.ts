@@ -1,19 +1,30 @@
-import { useQuery } from '@tanstack/react-query'
-import { useMemo } from 'react'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useEffect } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
-import type { Assignment } from '../../api/types'
+import { useRight } from '../../api/session'
+import type { Assignment, ClientProtection, Page } from '../../api/types'
 
 const query = { limit: 1000 }
+const none: ReadonlyMap<string, ClientProtection> = new Map()
 
-/** Returns the node assignments by client name. */
-export function useAssignments(): ReadonlyMap<string, Assignment> {
+// Each cell asks for the map, so it is built once for each response.
+const maps = new WeakMap<object, ReadonlyMap<string, ClientProtection>>()
+
+function byId(page: Page<ClientProtection>) {
+  if (!maps.has(page)) maps.set(page, new Map(page.items.map((row) => [row.id, row])))
+  return maps.get(page)
+}
+
+/** Returns the protection by client id, of the 1,000 clients that need it most. */
+export function useProtections(): ReadonlyMap<string, ClientProtection> {
   const { data } = useQuery({
-    queryKey: keys.top('assignments', query),
-    queryFn: () => unwrap(api.GET('/v1/assignments', { params: { query } })),
-    staleTime: 30_000,
+    queryKey: keys.top('protection', query),
+    queryFn: () => unwrap(api.GET('/v1/protection', { params: { query } })),
+    select: byId,
+    enabled: useRight('backups:read'),
   })
-  return useMemo(() => new Map(data?.items.map((assignment) => [assignment.client, assignment])), [data])
+  return data ?? none
 }
 
 /** Returns the node assignment of one client. */
@@ -33,4 +44,13 @@ export function copiesText(assignment: Pick<Assignment, 'complete' | 'copies'> |
   if (!assignment) return { text: 'no data yet', short: false }
   const { complete, copies } = assignment
   return { text: `${complete} of ${copies} complete`, short: complete < copies }
+}
+
+/** Reads the protection again now and then, because time alone can change it. */
+export function useProtectionUpdates() {
+  const queries = useQueryClient()
+  useEffect(() => {
+    const timer = setInterval(() => void queries.invalidateQueries({ queryKey: keys.all('protection') }), 30_000)
+    return () => clearInterval(timer)
+  }, [queries])
 }

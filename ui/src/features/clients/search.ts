@@ -1,11 +1,15 @@
-import { freeListField, Search, sortField, textField } from '../../components/page/search'
+import { freeListField, listField, Search, sortField, textField } from '../../components/page/search'
+
+export const statuses = ['unprotected', 'overdue', 'at_risk', 'unscheduled', 'new', 'retired', 'protected'] as const
 
 /** URL parameters of the list of clients. */
 export const clientSearch = new Search({
   q: textField(),
+  status: listField(statuses),
   repository: freeListField(),
+  label: freeListField(),
   origin: freeListField(),
-  sort: sortField(['name', 'address', 'created_at'], 'name'),
+  sort: sortField(['name', 'status', 'used', 'newest_backup_at'], 'name'),
   /** The client whose drawer is open. */
   client: textField(),
   /** The client that is being changed; newObject for a new one. */

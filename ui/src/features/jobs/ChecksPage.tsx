@@ -1,5 +1,4 @@
-import { SegmentedControl } from '@mantine/core'
-import { useNavigate, useSearch } from '@tanstack/react-router'
+import { useSearch } from '@tanstack/react-router'
 import { useState } from 'react'
 import { useDisabledReason } from '../../api/session'
 import { IconPlus } from '../../components/icons'
@@ -27,7 +26,6 @@ export function VerificationsPage() {
 
 /** Lists restore drills or verifications. */
 function ChecksPage({ kind }: { kind: Kind }) {
-  const navigate = useNavigate()
   const cannotRun = useDisabledReason('backups:run')
   const { job } = useSearch({ strict: false }) as { job?: string }
   const [opened, setOpened] = useState(false)
@@ -38,26 +36,14 @@ function ChecksPage({ kind }: { kind: Kind }) {
       title={drill ? 'Restore drills' : 'Verifications'}
       note={descriptions[kind]}
       actions={
-        <>
-          <SegmentedControl
-            size="xs"
-            aria-label="Type of check"
-            data={[
-              { value: 'drills', label: 'Restore drills' },
-              { value: 'verifications', label: 'Verifications' },
-            ]}
-            value={kind}
-            onChange={(to) => void navigate({ to: to === 'drills' ? '/drills' : '/verifications' })}
-          />
-          <Action
-            variant="filled"
-            leftSection={<IconPlus size={16} />}
-            onClick={() => setOpened(true)}
-            disabledReason={cannotRun}
-          >
-            {verb}
-          </Action>
-        </>
+        <Action
+          variant="filled"
+          leftSection={<IconPlus size={16} />}
+          onClick={() => setOpened(true)}
+          disabledReason={cannotRun}
+        >
+          {verb}
+        </Action>
       }
       fullHeight
     >

@@ -8,6 +8,7 @@ import type { Node } from '../../api/types'
 import { EventList } from '../../components/access/EventList'
 import { BucketLink } from '../../components/buckets/BucketLink'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
+import { HistoryView } from '../../components/history/HistoryView'
 import { OldCopies } from '../../components/nodes/OldCopies'
 import { roleList } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
@@ -88,6 +89,12 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
       {node.server && <Entrances server={node.server} />}
       {node.server && <UnsupportedFeatures server={node.server} />}
       <OldCopies all={node.old_copies} />
+      {node.roles.includes('backup-storage') && (
+        <>
+          <h2>History</h2>
+          <HistoryView of={{ storage: node.id }} />
+        </>
+      )}
       <h2>If this node fails</h2>
       <ImpactOf node={node} />
       <h2>Recent events</h2>

@@ -216,6 +216,7 @@ function ReceiverDrawer({
                 ['Days', receiver.weekdays.join(', ') || 'every day'],
                 ['Hours', receiver.hours || 'whole day'],
                 ['Daily report', receiver.report_at || 'none'],
+                ['Monthly report', receiver.monthly_report ? 'yes' : 'no'],
                 ['Time zone', receiver.zone],
               ]}
             />

@@ -164,6 +164,12 @@ function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: 
         values={draft.weekdays}
         onChange={(weekdays) => set({ weekdays })}
       />
+      <Checkbox
+        label="Monthly report"
+        description="On the first day of each month. E-mails have it as HTML and CSV."
+        checked={draft.monthly_report ?? false}
+        onChange={(e) => set({ monthly_report: e.currentTarget.checked })}
+      />
       <Checkbox label="Enabled" checked={draft.enabled} onChange={(e) => set({ enabled: e.currentTarget.checked })} />
       <FormFoot
         submitLabel={receiver ? 'Save' : 'Send test and save'}

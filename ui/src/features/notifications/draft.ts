@@ -11,6 +11,7 @@ export interface Draft {
   hours: string
   weekdays: string[]
   report_at: string
+  monthly_report?: boolean
   zone: string
   enabled: boolean
 }
@@ -30,10 +31,10 @@ export const emptyDraft: Draft = {
 }
 
 export function draftOf(r: Receiver): Draft {
-  const { name, severity, alerts, hours, weekdays, report_at, zone, enabled } = r
+  const { name, severity, alerts, hours, weekdays, report_at, monthly_report, zone, enabled } = r
   const place = { type: r.type as Draft['type'], to: r.to.join(', '), url: '' }
 
-  return { name, severity, alerts, hours, weekdays, report_at, zone, enabled, ...place }
+  return { name, severity, alerts, hours, weekdays, report_at, monthly_report, zone, enabled, ...place }
 }
 
 /** Returns the e-mail addresses in a text, which commas, spaces or lines separate. The server parses display names. */

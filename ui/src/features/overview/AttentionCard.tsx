@@ -1,19 +1,20 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { useMemo } from 'react'
+import { useMemo, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useAlerts } from '../../api/session'
+import { NextStep, useProtection } from '../../components/alerts/protection'
 import { TargetLink } from '../../components/alerts/TargetLink'
 import { useNow } from '../../components/hooks'
 import { IconAlert, IconCheck, IconError, IconInfo } from '../../components/icons'
-import { plural, span } from '../../text/format'
+import { count, plural, span } from '../../text/format'
 import { type AttentionItem, attention } from './attention'
 
 const failedQuery = { status: ['failed'], sort: '-created_at', limit: 20 }
 const day = 86_400_000
 
-/** Returns the current alerts and the backups that failed in the last 24 hours. */
+/** Returns the current alerts, the clients that need attention, and the backups that failed in the last 24 hours. */
 export function useAttention(): AttentionItem[] {
   const alerts = useAlerts().data?.items
   const failed = useQuery({
@@ -24,13 +25,16 @@ export function useAttention(): AttentionItem[] {
     },
     refetchInterval: 300_000,
   }).data
-  return useMemo(() => attention({ alerts, failed }), [alerts, failed])
+  const clients = useProtection().data?.items
+  return useMemo(() => attention({ alerts, failed, clients }), [alerts, failed, clients])
 }
 
 /** Returns the number of alerts that the overview leaves out because they are silenced. */
 export function useSilencedCount(): number {
   return useAlerts().data?.items.filter((alert) => alert.silence).length ?? 0
 }
+
+const shown = 8
 
 const icons = { bad: IconError, warn: IconAlert, info: IconInfo }
 const tones = { bad: 'red', warn: 'amber', info: 'blue' }
@@ -39,6 +43,7 @@ const names = { bad: 'Critical', warn: 'Warning', info: 'Notice' }
 /** Lists the most harmful problems. */
 export function AttentionCard({ items }: { items: AttentionItem[] }) {
   const silenced = useSilencedCount()
+  const [all, setAll] = useState(false)
   return (
     <section className="card card-pad">
       <div className="card-head">
@@ -51,10 +56,15 @@ export function AttentionCard({ items }: { items: AttentionItem[] }) {
         </p>
       )}
       <ul className="attention">
-        {items.slice(0, 8).map((item) => (
+        {items.slice(0, all ? undefined : shown).map((item) => (
           <Line key={item.key} item={item} />
         ))}
       </ul>
+      {items.length > shown && !all && (
+        <button type="button" className="link-button attention-more" onClick={() => setAll(true)}>
+          {count(items.length - shown)} more
+        </button>
+      )}
     </section>
   )
 }
@@ -69,6 +79,7 @@ function Line({ item }: { item: AttentionItem }) {
         <TargetLink to={item.to}>{item.title}</TargetLink>
         <p>{item.note}</p>
       </div>
+      {item.client && <NextStep row={item.client} />}
       {item.at && <time dateTime={item.at}>{span(now - Date.parse(item.at))}</time>}
     </li>
   )

@@ -1,7 +1,7 @@
-import { useMediaQuery } from '@mantine/hooks'
 import { useNavigate } from '@tanstack/react-router'
 import { asProblem } from '../../api/problem'
-import { useCluster, useDisabledReason, useStats } from '../../api/session'
+import { useCluster, useDisabledReason, useRight, useStats } from '../../api/session'
+import { HistoryView } from '../../components/history/HistoryView'
 import { IconPlus } from '../../components/icons'
 import { Action } from '../../components/page/Action'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
@@ -11,10 +11,10 @@ import { count, plural } from '../../text/format'
 import { AttentionCard, useAttention, useSilencedCount } from './AttentionCard'
 import { CapacityCard } from './CapacityCard'
 import { ProtectionCard } from './ProtectionCard'
-import { ResultsCard } from './ResultsCard'
 import { RunningCard } from './RunningCard'
 import { Tiles } from './Tiles'
 import { TopologyCard } from './TopologyCard'
+import { UpcomingCard } from './UpcomingCard'
 import './overview.css'
 
 /** The overview of the whole grid. */
@@ -24,8 +24,8 @@ export function OverviewPage() {
   const attention = useAttention()
   const silenced = useSilencedCount()
   const navigate = useNavigate()
-  // The breakpoint must match overview.css.
-  const singleColumn = useMediaQuery('(max-width: 1250px)', undefined, { getInitialValueInEffect: false })
+  const seesBackups = useRight('backups:read')
+  const seesTasks = useRight('data:read')
   const cannotRun = useDisabledReason('backups:run')
   const note = stats.data
     ? `${plural(stats.data.nodes.total, 'node')}. ${problemsText(attention.length, silenced)}`
@@ -47,15 +47,24 @@ export function OverviewPage() {
     >
       {stats.error && <ErrorPanel problem={asProblem(stats.error)} onRetry={() => void stats.refetch()} />}
       <div className="overview overview-first">
-        {singleColumn && <AttentionCard items={attention} />}
+        <AttentionCard items={attention} />
         <ProtectionCard />
-        {!singleColumn && <AttentionCard items={attention} />}
+      </div>
+      <div className="overview overview-first">
+        {seesBackups && (
+          <section className="card card-pad">
+            <div className="card-head">
+              <h2>History</h2>
+            </div>
+            <HistoryView />
+          </section>
+        )}
+        {seesTasks && <UpcomingCard />}
       </div>
       <Tiles stats={stats.data} cluster={cluster.data} />
       <div className="overview">
         <div className="overview-main">
           <TopologyCard stats={stats.data} cluster={cluster.data} />
-          <ResultsCard stats={stats.data} />
         </div>
         <div className="overview-side">
           <RunningCard running={stats.data?.backups.running ?? 0} />

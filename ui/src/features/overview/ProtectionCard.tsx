@@ -1,26 +1,28 @@
 import { Link } from '@tanstack/react-router'
 import { asProblem } from '../../api/problem'
-import type { ClientProtection } from '../../api/types'
-import { isFine, NextStep, useProtection, useServerClientsText } from '../../components/alerts/protection'
+import { useProtection, useServerClientsText } from '../../components/alerts/protection'
 import { IconCheck } from '../../components/icons'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { StateBadge, StateMark } from '../../components/status/StateBadge'
-import { lookOf, protectionStates } from '../../components/status/states'
+import { StateMark } from '../../components/status/StateBadge'
+import { isFine, protectionStates } from '../../components/status/states'
 import { count } from '../../text/format'
 import { headline } from './headline'
 
-/** Says whether all data is safe, and names the clients that need attention, worst first. */
+/** Says whether all data is safe, and counts the clients by their protection. */
 export function ProtectionCard() {
   const { data, error, refetch } = useProtection()
   const serverClients = useServerClientsText()
-  const problemClients = data?.items.filter((row) => !isFine(row.status)) ?? []
   const counts = data?.by_status ?? {}
   const problemCount = Object.entries(counts).reduce((sum, [status, n]) => sum + (isFine(status) ? 0 : n), 0)
   return (
     <section className="card card-pad protection">
       <div className="card-head">
         <h2>Protection</h2>
-        {data && data.clients > 0 && <Link to="/protection">Show all clients</Link>}
+        {data && data.clients > 0 && (
+          <Link to="/clients" search={{ sort: 'status' }}>
+            Show all clients
+          </Link>
+        )}
       </div>
       {error && <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />}
       {data && (
@@ -35,7 +37,7 @@ export function ProtectionCard() {
             .filter(([status]) => (counts[status] ?? 0) > 0)
             .map(([status, look]) => (
               <li key={status}>
-                <Link to="/protection" search={{ status }}>
+                <Link to="/clients" search={{ status }}>
                   <StateMark look={look} /> {count(counts[status]!)} {look.word.toLowerCase()}
                 </Link>
               </li>
@@ -43,31 +45,6 @@ export function ProtectionCard() {
         </ul>
       )}
       {serverClients && <p className="cell-muted">{serverClients}</p>}
-      {problemClients.length > 0 && (
-        <ul className="protection-list">
-          {problemClients.map((row) => (
-            <Row key={row.id} row={row} />
-          ))}
-        </ul>
-      )}
-      {problemCount > problemClients.length && (
-        <Link to="/protection">{count(problemCount - problemClients.length)} more</Link>
-      )}
     </section>
-  )
-}
-
-function Row({ row }: { row: ClientProtection }) {
-  return (
-    <li>
-      <StateBadge look={lookOf(protectionStates, row.status)} />
-      <div>
-        <Link to="/clients" search={{ client: row.client }}>
-          {row.client}
-        </Link>
-        <p>{row.reason}</p>
-      </div>
-      <NextStep row={row} />
-    </li>
   )
 }

@@ -162,12 +162,12 @@ function ManagersTile({ cluster }: Pick<Props, 'cluster'>) {
     <Tile
       title="Manager cluster"
       figure={count(healthy.length)}
-      of={`of ${count(voters.length)} voters healthy`}
+      of={`of ${count(voters.length)} healthy`}
       note={`${leader}, tolerates ${plural(toleratedFailures, 'failure')}`}
       meter={
         <Meter
           segments
-          label={`${healthy.length} of ${voters.length} voters are healthy`}
+          label={`${healthy.length} of ${voters.length} managers are healthy`}
           parts={[...voters]
             .sort((a, b) => Number(b.healthy) - Number(a.healthy))
             .map((member) => ({ key: member.id, count: 1, tone: member.healthy ? 'green' : 'red' }))}

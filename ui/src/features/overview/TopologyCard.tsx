@@ -107,7 +107,7 @@ function Bands({ table: { sites, rows }, managers, cluster }: PictureProps) {
 function quorum(cluster: Cluster | undefined): string {
   if (!cluster) return '\u00a0'
   const voters = cluster.members.filter((member) => member.voter).length
-  return `Raft, quorum ${Math.floor(voters / 2) + 1} of ${voters}`
+  return `${Math.floor(voters / 2) + 1} of ${voters} must run`
 }
 
 function Tier({ title, note }: { title: string; note: string }) {

@@ -1,5 +1,6 @@
-import type { Alert, Backup } from '../../api/types'
+import type { Alert, Backup, ClientProtection } from '../../api/types'
 import { alertKind, type Target } from '../../components/alerts/alerts'
+import { isFine, lookOf, protectionStates } from '../../components/status/states'
 import { plural } from '../../text/format'
 
 /** One entry of the "Needs attention" list. */
@@ -11,6 +12,8 @@ export interface AttentionItem {
   /** Start of the problem, if known. */
   at?: string | null
   to: Target
+  /** The client whose next step the entry offers. */
+  client?: ClientProtection
 }
 
 /** The data from which the "Needs attention" list is built. */
@@ -19,6 +22,8 @@ export interface AttentionInput {
   alerts: Alert[] | undefined
   /** Recently failed backups. */
   failed: { items: Backup[]; total: number } | undefined
+  /** The worst protected clients. */
+  clients?: ClientProtection[]
 }
 
 const severities: Record<string, AttentionItem['severity']> = { critical: 'bad', warning: 'warn', notice: 'info' }
@@ -27,15 +32,36 @@ const severities: Record<string, AttentionItem['severity']> = { critical: 'bad',
 const maxSeparate = 4
 
 /**
- * Combines alerts and failed backups. Alerts keep the order of the server, the most harmful first.
- * Hints come last. Silenced alerts are left out.
+ * Combines alerts, clients that no alert is about, and failed backups. Alerts keep the order of the
+ * server, the most harmful first. Hints come last. Silenced alerts are left out.
  */
-export function attention({ alerts = [], failed }: AttentionInput): AttentionItem[] {
+export function attention({ alerts = [], failed, clients = [] }: AttentionInput): AttentionItem[] {
   const found = [
     ...alertItems(alerts.filter((alert) => !alert.silence)),
+    ...clientItems(clients, alerts),
     ...failedBackupItems(failed, new Set(alerts.filter((a) => a.kind === 'backup_failed').map((a) => a.object.name))),
   ]
   return [...found.filter((item) => item.severity !== 'info'), ...found.filter((item) => item.severity === 'info')]
+}
+
+function clientItems(clients: ClientProtection[], alerts: Alert[]): AttentionItem[] {
+  const named = new Set(alerts.flatMap(({ object, related }) => [object, related].map((o) => `${o?.kind}/${o?.name}`)))
+  const hasAlert = ({ client, tasks }: ClientProtection) =>
+    named.has(`clients/${client}`) || tasks.some(({ task }) => named.has(`tasks/${task}`))
+
+  return clients
+    .filter((client) => !isFine(client.status) && !hasAlert(client))
+    .map((client) => {
+      const { word, tone } = lookOf(protectionStates, client.status)
+      return {
+        key: client.id,
+        severity: tone === 'red' ? 'bad' : 'warn',
+        title: `${client.client}: ${word.toLowerCase()}`,
+        note: client.reason,
+        to: { page: 'clients', search: { client: client.client } },
+        client,
+      }
+    })
 }
 
 function alertItems(alerts: Alert[]): AttentionItem[] {
@@ -63,7 +89,7 @@ function alertItems(alerts: Alert[]): AttentionItem[] {
         key: alert.id,
         severity: severities[alert.severity] ?? 'warn',
         title: alert.harm,
-        note: alert.next_step,
+        note: alert.cause || alert.next_step,
         at: alert.since,
         to,
       }

@@ -59,6 +59,6 @@ export function daysUntilFull(
 
 /** Describes the forecast: "full in 6 days". Only a quota has 0 days left; a disk has at least one. */
 export function forecastText(days: number | undefined): { text: string; soon: boolean } {
-  if (days === undefined) return { text: 'not filling up', soon: false }
+  if (days === undefined) return { text: 'no forecast', soon: false }
   return { text: days === 0 ? 'quota too small' : `full in ${plural(days, 'day')}`, soon: days <= 30 }
 }

@@ -68,7 +68,7 @@ export function MachineField({ draft, set, errors, task }: SectionProps) {
       error={errors.client}
       disabled={task !== undefined}
       searchable
-      data-autofocus
+      data-autofocus={draft.client === '' || undefined} // the focus opens the list, which hides the notes below
     />
   )
 }

@@ -7,6 +7,8 @@ import { useDisabledReason } from '../../api/session'
 import type { Task } from '../../api/types'
 import { AccessList } from '../../components/access/AccessList'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
+import { HistoryView } from '../../components/history/HistoryView'
+import { labelTexts } from '../../components/list/labels'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { newObject } from '../../components/page/search'
@@ -27,11 +29,12 @@ interface Props {
   task: string
   onClose: () => void
   onEdit: (task: Task) => void
+  onDuplicate: (task: Task) => void
   onRemove: (task: Task) => void
 }
 
 /** Drawer with the details of one task. */
-export function TaskDrawer({ task, onClose, onEdit, onRemove }: Props) {
+export function TaskDrawer({ task, onClose, ...handlers }: Props) {
   const query = useTask(task)
   return (
     <DetailsDrawer
@@ -45,13 +48,7 @@ export function TaskDrawer({ task, onClose, onEdit, onRemove }: Props) {
         </>
       )}
     >
-      {(data) =>
-        isRemote(data) ? (
-          <RemoteDetails task={data} />
-        ) : (
-          <Body key={data.id} task={data} onEdit={onEdit} onRemove={onRemove} />
-        )
-      }
+      {(data) => (isRemote(data) ? <RemoteDetails task={data} /> : <Body key={data.id} task={data} {...handlers} />)}
     </DetailsDrawer>
   )
 }
@@ -65,7 +62,7 @@ export function useTask(task: string) {
   })
 }
 
-function Body({ task, onEdit, onRemove }: { task: Task } & Pick<Props, 'onEdit' | 'onRemove'>) {
+function Body({ task, onEdit, onDuplicate, onRemove }: { task: Task } & Omit<Props, 'task' | 'onClose'>) {
   const cannotWrite = useDisabledReason('data:write')
   const cannotRun = useDisabledReason('backups:run')
   const run = useRun()
@@ -79,6 +76,9 @@ function Body({ task, onEdit, onRemove }: { task: Task } & Pick<Props, 'onEdit' 
         <Action onClick={() => onEdit(task)} disabledReason={cannotWrite}>
           Edit
         </Action>
+        <Action onClick={() => onDuplicate(task)} disabledReason={cannotWrite}>
+          Duplicate
+        </Action>
         <Action onClick={() => void setEnabled([task], !task.enabled)} disabledReason={cannotWrite}>
           {task.enabled ? 'Disable' : 'Enable'}
         </Action>
@@ -90,6 +90,8 @@ function Body({ task, onEdit, onRemove }: { task: Task } & Pick<Props, 'onEdit' 
         </Link>
       </div>
       <Details rows={facts(task)} />
+      <h2>History</h2>
+      <HistoryView of={{ task: task.id }} />
       {task.schedule && (
         <>
           <h2>Next runs</h2>
@@ -181,6 +183,7 @@ function facts(task: Task): [string, ReactNode][] {
   if (task.max_reads > 0) rows.push(['Reads at once', `at most ${count(task.max_reads)}`])
   if (task.pre.length > 0) rows.push(['Pre-backup command', <code key="pre">{task.pre.join(' ')}</code>])
   if (task.post.length > 0) rows.push(['Post-backup command', <code key="post">{task.post.join(' ')}</code>])
+  if (labelTexts(task).length > 0) rows.push(['Labels', labelTexts(task).join(', ')])
   rows.push(['Task ID', <Code key="id">{task.id}</Code>])
   return rows
 }

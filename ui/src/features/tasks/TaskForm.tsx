@@ -26,15 +26,28 @@ interface Props {
   task: string
   /** The client of a new task; "" if it is not chosen yet. */
   client: string
+  /** The task whose settings a new one begins with; "" for none. */
+  like: string
   /** Called with the name of the task if it was saved. */
   onClose: (saved?: string) => void
 }
 
 /** Form to create or edit a task. */
-export function TaskFormDrawer({ task, client, onClose }: Props) {
+export function TaskFormDrawer({ task, client, like, onClose }: Props) {
+  const original = useTask(like).data
   return (
     <FormDrawer noun="task" name={task} query={useTask(task)} size={620} onClose={() => onClose()}>
-      {(data) => <Form key={data?.id ?? client} task={data} client={client} onClose={onClose} />}
+      {(data) =>
+        (like === '' || original) && (
+          <Form
+            key={data?.id ?? original?.id ?? client}
+            task={data}
+            original={original}
+            client={client}
+            onClose={onClose}
+          />
+        )
+      }
     </FormDrawer>
   )
 }
@@ -51,14 +64,20 @@ export interface SectionProps {
   task?: Task
 }
 
-function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' | 'onClose'>) {
+function Form({
+  task,
+  original,
+  client,
+  onClose,
+}: { task?: Task; original?: Task } & Pick<Props, 'client' | 'onClose'>) {
   const queries = useQueryClient()
-  const form = useDraft(`tasks/${task?.id ?? `new/${client}`}`, () =>
-    task ? draftOf(task) : { ...emptyDraft, client },
-  )
+  const form = useDraft(`tasks/${task?.id ?? `new/${original?.id ?? client}`}`, () => {
+    if (task) return draftOf(task)
+    return original ? { ...draftOf(original), name: '' } : { ...emptyDraft, client }
+  })
   const { values: draft, set } = form
   const [submitted, setSubmitted] = useState(false)
-  const [open, setOpen] = useState(task !== undefined)
+  const [open, setOpen] = useState((task ?? original) !== undefined)
   const { busy, problem, send } = useSend()
   const cannotRun = useDisabledReason('backups:run')
   const schedules = useScheduleNames().map((s) => s.value)
@@ -77,7 +96,7 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
     void send(async (requestKey) => {
       const saved = await (task
         ? form.save(requestKey, taskEdit(task.id))
-        : createTask({ ...draft, name, run: draft.run && !cannotRun }, schedules, requestKey))
+        : createTask({ ...draft, name, run: draft.run && !cannotRun }, schedules, requestKey, original))
       for (const noun of ['tasks', 'clients', 'schedules', 'backups'] as const)
         void queries.invalidateQueries({ queryKey: keys.all(noun) })
       notifySuccess(`Task ${saved.name} ${task ? 'updated' : 'created'}.`)
@@ -89,6 +108,7 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
   const part: SectionProps = { draft, errors, task, set }
   return (
     <form onSubmit={submit} className="dialog form" noValidate>
+      {original?.secrets?.length ? <p className="drawer-note">The secrets of {original.name} are not copied.</p> : null}
       <MachineField {...part} />
       {draft.client !== '' && (
         <>

@@ -219,7 +219,7 @@ function AdvancedSection({ draft, set, errors, task }: SectionProps) {
           {entry('pause', 'Retry delay', '1m')}
         </div>
         <div className="form-row">
-          {entry('max_runtime', 'Maximum runtime', '6h', errors.max_runtime)}
+          {entry('max_runtime', 'Maximum runtime', 'No limit', errors.max_runtime)}
           {entry('max_age', 'Maximum backup age', 'From schedule', errors.max_age)}
           {task && hasTimedLimits(task)
             ? null

@@ -10,6 +10,7 @@ import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { LabelFilter, labelTexts } from '../../components/list/labels'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -17,6 +18,7 @@ import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { ownedByCluster, refOf } from '../../components/sesam/origin'
+import { BulkDialog } from './BulkDialog'
 import { TaskCard, taskColumns } from './columns'
 import { useLastBackupUpdates, useRun, useSetEnabled } from './hooks'
 import { enabledValues, taskSearch } from './search'
@@ -29,6 +31,7 @@ interface Params {
   enabled?: string[]
   client?: string[]
   schedule?: string[]
+  label?: string[]
   origin?: string[]
   sort: string
 }
@@ -41,7 +44,7 @@ const listing: Listing<Task, Params> = {
     matchesFilter(p.client, task.client) &&
     matchesFilter(p.schedule, task.schedule ?? '') &&
     matchesFilter(p.origin, task.origin) &&
-    hasText(p.q, task.name, task.id, task.client),
+    hasText(p.q, task.name, task.id, task.client, ...labelTexts(task)),
   mayMoveRow: (a, b) =>
     a.name !== b.name || a.enabled !== b.enabled || a.schedule !== b.schedule || a.priority !== b.priority,
 }
@@ -51,22 +54,23 @@ const noSelection: ReadonlySet<string> = new Set()
 /** Lists the tasks. */
 export function TasksPage() {
   const [search, setSearch] = useSearchState(taskSearch)
-  const { q, enabled, client, schedule, origin, sort } = search
+  const { q, enabled, client, schedule, label, origin, sort } = search
   const params = useMemo(
-    () => ({ q: q || undefined, enabled, client, schedule, origin, sort: thenByName(sort) }),
-    [q, enabled, client, schedule, origin, sort],
+    () => ({ q: q || undefined, enabled, client, schedule, label, origin, sort: thenByName(sort) }),
+    [q, enabled, client, schedule, label, origin, sort],
   )
   const list = useList(listing, params)
   const [selected, setSelected] = useState(noSelection)
   const [removing, setRemoving] = useState<Task[]>([])
+  const [changing, setChanging] = useState<Task[]>([])
   const cannotWrite = useDisabledReason('data:write')
   const cannotRun = useDisabledReason('backups:run')
   const setEnabled = useSetEnabled()
   const run = useRun()
   useLastBackupUpdates()
   const liveText = useLiveText()
-  const filtered = q !== '' || [enabled, client, schedule, origin].some((values) => values.length > 0)
-  const clear = () => setSearch({ q: '', enabled: [], client: [], schedule: [], origin: [] })
+  const filtered = q !== '' || [enabled, client, schedule, label, origin].some((values) => values.length > 0)
+  const clear = () => setSearch({ q: '', enabled: [], client: [], schedule: [], label: [], origin: [] })
   const chosen = list.rows.filter((task) => selected.has(task.id))
   const changeable = ownedByCluster(chosen)
   const selectFailed = (failed: string[]) => setSelected(new Set(failed))
@@ -114,6 +118,7 @@ export function TasksPage() {
             choices={useScheduleNames()}
             onChange={(values) => setSearch({ schedule: values })}
           />
+          <LabelFilter values={label} onChange={setSearch} />
           <OriginFilter values={origin} onChange={setSearch} />
         </FilterBar>
         <DataGrid
@@ -145,6 +150,9 @@ export function TasksPage() {
           </BulkAction>
           {changeable.length > 0 && (
             <>
+              <BulkAction onClick={() => setChanging(changeable)} disabledReason={cannotWrite}>
+                Change…
+              </BulkAction>
               <BulkAction
                 onClick={() => void setEnabled(changeable, true).then(selectFailed)}
                 disabledReason={cannotWrite}
@@ -168,6 +176,7 @@ export function TasksPage() {
         task={search.edit === '' ? search.task : ''}
         onClose={() => setSearch({ task: '' }, { push: true })}
         onEdit={(task) => setSearch({ edit: task.name }, { push: true })}
+        onDuplicate={(task) => setSearch({ edit: newObject, like: task.name }, { push: true })}
         onRemove={(task) => {
           setRemoving([task])
           setSearch({ task: '' }) // the drawer must not request a removed task
@@ -176,8 +185,10 @@ export function TasksPage() {
       <TaskFormDrawer
         task={search.edit}
         client={search.of}
-        onClose={(name) => setSearch({ edit: '', of: '', task: name ?? search.task }, { push: true })}
+        like={search.like}
+        onClose={(name) => setSearch({ edit: '', of: '', like: '', task: name ?? search.task }, { push: true })}
       />
+      <BulkDialog tasks={changing} onClose={() => setChanging([])} />
       <RemoveDialog
         noun="tasks"
         singularNoun="task"

@@ -2,6 +2,7 @@ import { Link } from '@tanstack/react-router'
 import type { Task } from '../../api/types'
 import { IconTasks } from '../../components/icons'
 import type { Column } from '../../components/list/DataGrid'
+import { labelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
 import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
@@ -63,6 +64,7 @@ export const taskColumns: Column<Task>[] = [
   { id: 'last', title: 'Last result', essential: true, width: '200px', cell: (task) => <LastResult task={task} /> },
   { id: 'next', title: 'Next run', essential: true, width: '92px', cell: (task) => <NextRun task={task} /> },
   { id: 'client', title: 'Client', width: 'minmax(90px, 0.8fr)', sort: 'client', cell: (task) => task.client },
+  labelColumn,
   {
     id: 'source',
     title: 'Source',

@@ -2,7 +2,7 @@ import { api, unwrap } from '../../api/client'
 import { asProblem, Problem } from '../../api/problem'
 import type { Task } from '../../api/types'
 import { notifyError } from '../../components/page/notify'
-import { type Draft, inputOf, nightly } from './draft'
+import { type Draft, hasTimedLimits, inputOf, nightly } from './draft'
 
 /**
  * Creates an object that the task needs. Others may have created it in the meantime. If its
@@ -26,9 +26,15 @@ async function createIfMissing(field: string, create: Promise<unknown>) {
 
 /**
  * Creates the client and the schedule if they are new, then the task, and starts the
- * first backup. The key makes repeated requests harmless.
+ * first backup. The key makes repeated requests harmless. A copy also gets those settings of its original
+ * that the form lacks.
  */
-export async function createTask(draft: Draft, schedules: readonly string[], key: string): Promise<Task> {
+export async function createTask(
+  draft: Draft,
+  schedules: readonly string[],
+  key: string,
+  original?: Task,
+): Promise<Task> {
   const headers = (step: string) => ({ 'Bcm-Request-Id': `${key}-${step}` })
   if (draft.new_client)
     await createIfMissing(
@@ -40,7 +46,12 @@ export async function createTask(draft: Draft, schedules: readonly string[], key
       'schedule',
       unwrap(api.POST('/v1/schedules', { body: nightly, headers: headers('schedule') })),
     )
-  const task = await unwrap(api.POST('/v1/tasks', { body: inputOf(draft), headers: headers('task') }))
+  const body = inputOf(draft)
+  if (original) {
+    const { labels, level, command_timeout, bandwidth } = original
+    Object.assign(body, { labels, level, command_timeout }, hasTimedLimits(original) && { bandwidth })
+  }
+  const task = await unwrap(api.POST('/v1/tasks', { body, headers: headers('task') }))
   if (draft.run) {
     await unwrap(api.POST('/v1/backups', { body: { task: task.id }, headers: headers('backup') })).catch(
       (thrown: unknown) => notifyError(`Task ${task.name} was created, but its backup did not start`, thrown),

@@ -8,6 +8,7 @@ export const taskSearch = new Search({
   enabled: listField(enabledValues),
   client: freeListField(),
   schedule: freeListField(),
+  label: freeListField(),
   origin: freeListField(),
   sort: sortField(['name', 'client', 'schedule', 'priority', 'enabled', 'created_at'], 'name'),
   /** The task whose drawer is open. */
@@ -16,4 +17,6 @@ export const taskSearch = new Search({
   edit: textField(),
   /** The client of the new task. */
   of: textField(),
+  /** The task that the new one is a copy of. */
+  like: textField(),
 })

@@ -33,6 +33,7 @@ function Form({ onClose }: { onClose: () => void }) {
   const form = useDraft('users/new', empty, ['password'])
   const { name, full_name, password, groups } = form.values
   const [submitted, setSubmitted] = useState(false)
+  const [choosing, setChoosing] = useState(false)
   const { busy, problem, send } = useSend()
   const errors: Record<string, string | undefined> = {
     ...problem?.fields,
@@ -89,6 +90,10 @@ function Form({ onClose }: { onClose: () => void }) {
         value={groups}
         onChange={(groups) => form.set({ groups })}
         error={errors.groups}
+        dropdownOpened={choosing}
+        onDropdownOpen={() => setChoosing(true)}
+        onDropdownClose={() => setChoosing(false)}
+        onOptionSubmit={() => setChoosing(false)} // the open list would cover the buttons
         searchable
         hidePickedOptions
       />

@@ -1,0 +1,127 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, until } from './lib.mjs'
+
+/** The daily questions: what changed, how it grew, what runs tonight, many tasks at once, and the report. */
+export async function daily(report, window, grid) {
+  const source = mkdtempSync(join(tmpdir(), 'bcm-e2e-daily-'))
+  const name = `e2e-daily-${Date.now().toString(36)}`
+  try {
+    await grid.ask('POST', '/v1/clients', { name, labels: { team: name } })
+    await grid.ask('POST', '/v1/schedules', { name, cron: '@every 5h' })
+    for (const task of ['a', 'b', 'c'])
+      await grid.ask('POST', '/v1/tasks', { name: `${name}-${task}`, client: name, source: { paths: [source] } })
+
+    await changes(report, window, grid, name, source)
+    await manyTasks(report, window, grid, name)
+    await proof(report, window, name)
+  } finally {
+    rmSync(source, { recursive: true })
+  }
+}
+
+async function changes(report, window, grid, name, source) {
+  const { page } = window
+  const backUp = async () => {
+    const { id } = await grid.ask('POST', '/v1/backups', { task: `${name}-a` })
+    await until('the backup succeeded', async () => (await grid.ask('GET', `/v1/backups/${id}`)).status === 'succeeded')
+    return id
+  }
+
+  await report.check('the page of a backup lists what changed, the largest first', async () => {
+    for (const file of ['same', 'grows', 'gone']) writeFileSync(join(source, file), file)
+    await backUp()
+    rmSync(join(source, 'gone'))
+    writeFileSync(join(source, 'grows'), 'x'.repeat(2000))
+    mkdirSync(join(source, 'videos'))
+    writeFileSync(join(source, 'videos', 'film'), 'x'.repeat(50_000))
+
+    await window.go(`/backups/${await backUp()}`)
+    const rows = page.getByRole('region', { name: 'Changes' }).locator('tbody tr')
+    await rows.first().waitFor()
+    const got = (await rows.allInnerTexts()).join(' ')
+    expect(/^New.*videos.* Changed.*grows.* Deleted.*gone/s.test(got) && !got.includes('same'), got)
+    await window.accessible()
+    await window.picture('backup-changes')
+  })
+  await report.check('a client has a chart of its history', async () => {
+    await window.go(`/clients?client=${name}`)
+    await page.getByText('2 good backups').waitFor()
+    await page.locator('.history-chart .recharts-rectangle').first().waitFor()
+    await window.accessible()
+    await window.picture('client-history')
+  })
+}
+
+async function manyTasks(report, window, grid, name) {
+  const { page } = window
+  const dialog = page.getByRole('dialog')
+
+  await report.check('all tasks with a label get a schedule after a preview', async () => {
+    await window.go('/tasks')
+    await window.filter('Label', `team=${name}`)
+    await window.count(3)
+    await page.getByLabel(`Select ${name}-a`).click()
+    await page.getByLabel(`Select ${name}-c`).click({ modifiers: ['Shift'] })
+    await page.getByText('3 selected').waitFor()
+    await page.getByRole('button', { name: 'Clear selection' }).click()
+
+    await page.getByRole('button', { name: 'Select all' }).click()
+    await page.getByRole('button', { name: 'Change…' }).click()
+    await dialog.getByRole('combobox', { name: 'Schedule' }).click()
+    await page.getByRole('option', { name }).click()
+    await dialog.getByText(`schedule: none → ${name}`).nth(2).waitFor()
+    await window.accessible()
+    await window.picture('tasks-change')
+    await dialog.getByRole('button', { name: 'Change 3 tasks' }).click()
+    await page.getByText('3 tasks changed.').waitFor()
+
+    const { total } = await grid.ask('GET', `/v1/upcoming?client=${name}`)
+    expect(total === 3, `${total} tasks start in the next 24 hours`)
+  })
+  await report.check('a list is saved as CSV', async () => {
+    const [file] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: 'Save as CSV' }).click(),
+    ])
+    const text = readFileSync(await file.path(), 'utf8')
+    expect(text.trim().split('\n').length === 4 && text.includes(`${name}-c,${name},`), text)
+  })
+  await report.check('a task is duplicated', async () => {
+    await window.go(`/tasks?task=${name}-a`)
+    await dialog.getByRole('button', { name: 'Duplicate' }).click()
+    await dialog.getByLabel('Name', { exact: true }).fill(`${name}-d`)
+    await dialog.getByRole('button', { name: 'Create task' }).click()
+    await page.getByText(`Task ${name}-d created.`).waitFor()
+
+    const copy = await grid.ask('GET', `/v1/tasks/${name}-d`)
+    expect(copy.schedule === name, `the copy has the schedule ${copy.schedule}`)
+  })
+  await report.check('the overview lists the next 24 hours', async () => {
+    await window.go('/')
+    await page
+      .getByText(/^usually /)
+      .first()
+      .waitFor()
+    await window.picture('overview-daily')
+  })
+}
+
+async function proof(report, window, name) {
+  const { page } = window
+
+  await report.check('the report has the figures of a month, and a page to print', async () => {
+    await window.go(`/report?month=${new Date().toISOString().slice(0, 7)}`)
+    await page.getByRole('cell', { name }).waitFor()
+    await window.accessible()
+    await window.picture('report-month')
+
+    await page.goto(
+      new URL(await page.getByRole('link', { name: 'Open to print' }).getAttribute('href'), page.url()).href,
+    )
+    await page.getByText(`${name}-a`).first().waitFor()
+    await window.picture('report-print')
+    await window.go('/')
+  })
+}

@@ -1,0 +1,17 @@
+// @vitest-environment jsdom
+import { expect, it } from 'vitest'
+import { pages } from '../src/app/pages'
+import { addressOf, readPage } from '../src/features/manual/manual'
+
+it.each(pages)('$title links to a section of the manual that exists', async ({ manual }) => {
+  const [page = '', section] = manual.split('#')
+  expect((await readPage(page))?.html).toContain(section ? `id="${section}"` : '<p>')
+})
+
+it.each([
+  ['backups.md#tasks', '/manual/backups#tasks'],
+  ['docs/install.md', '/manual/install'],
+  ['../CHANGELOG.md', '/manual/changelog'],
+  ['#history', '/manual/daily#history'],
+  ['https://kopia.io', 'https://kopia.io'],
+])('the link %s leads to %s', (link, want) => expect(addressOf(link, 'daily')).toBe(want))
