@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -93,7 +94,7 @@ func (s *source) renumber(*rand.Rand) error {
 	const script = `cd "$0"; cp -a files copy
 		find copy -type f -printf '%P\n' | xargs -I@ mv copy/@ files/@; rm -r copy`
 
-	return exec.Command("sh", "-ec", script, s.direct).Run()
+	return exec.CommandContext(context.Background(), "sh", "-ec", script, s.direct).Run()
 }
 
 // changeUnnoticeably gives a file other content with the same size and time of modification.
