@@ -34,7 +34,7 @@ export async function leader(report, browser, grid) {
       grid.dead.add(lost.name)
       await until('the navigation shows another leader', async () => {
         const text = await foot.innerText()
-        return /Leader,|Follower of/.test(text) && !text.includes(`Follower of ${lost.name}`)
+        return /Leader|Follower of/.test(text) && !text.includes(`Follower of ${lost.name}`)
       })
     })
     await page.locator('header').getByText('Live', { exact: true }).waitFor()
