@@ -94,10 +94,7 @@ func readKeys(n *yaml.Node, known []string) (map[string]*yaml.Node, error) {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		value := values[key]
 		if !slices.Contains(known, key) {
-			nearest := slices.MinFunc(known, func(a, b string) int {
-				return spelling.Distance(key, a) - spelling.Distance(key, b)
-			})
-			return nil, mistake(keyNode(n, key), "unknown key %q; did you mean %q?", key, nearest)
+			return nil, mistake(keyNode(n, key), "unknown key %q; did you mean %q?", key, spelling.Nearest(key, known))
 		}
 
 		if value := resolve(&value); value.ShortTag() != "!!null" {

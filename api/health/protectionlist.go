@@ -99,9 +99,7 @@ func (p *JudgedClient) Show(in ProtectionInput) ClientProtection {
 
 	out.NewestBackupAt = model.TimeOrNil(p.newestBackupAt(in))
 	out.Failure = p.lastFailure(in.Last)
-	if r, ok := in.View.Repositories.Get(p.Client.Repository); ok {
-		out.Used = UsedBytes(in.View, r)
-	}
+	out.Used = usedByClient(in.View, p.Client)
 	if p.QuotaFull {
 		out.OverQuota = p.Client.Repository
 	}
@@ -171,12 +169,7 @@ func ProtectionListing(in ProtectionInput, byID map[string]*JudgedClient) *listi
 		Orders: []listing.Order[fsm.Client]{
 			listing.ByNumber("status", func(c *fsm.Client) int64 { return int64(byID[c.ID].Status.Rank()) }),
 			listing.ByName("client", func(c *fsm.Client) string { return c.Name }),
-			listing.ByComputedNumber("used", func(v *fsm.View, c *fsm.Client) int64 {
-				if r, ok := v.Repositories.Get(c.Repository); ok {
-					return UsedBytes(v, r)
-				}
-				return 0
-			}),
+			listing.ByComputedNumber("used", usedByClient),
 			listing.ByTime("backed_up_at", "", func(c *fsm.Client) table.Time { return byID[c.ID].BackedUpAt }),
 			listing.ByTime("newest_backup_at", "", func(c *fsm.Client) table.Time {
 				return byID[c.ID].newestBackupAt(in)
@@ -200,4 +193,11 @@ func CountProtection(all []JudgedClient) Summary {
 	}
 
 	return out
+}
+
+func usedByClient(v *fsm.View, c *fsm.Client) int64 {
+	if r, ok := v.Repositories.Get(c.Repository); ok {
+		return UsedBytes(v, r)
+	}
+	return 0
 }

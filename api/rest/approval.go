@@ -88,8 +88,12 @@ func (c *Call) askApproval(cmd fsm.Command) error {
 
 // samePendingRequest returns the approval that an earlier run of a step has asked for, or nil.
 func (c *Call) samePendingRequest(ask *machine.CreateApproval) *fsm.Approval {
+	if !c.isStep {
+		return nil
+	}
+
 	for a := range c.View.Approvals.All() {
-		same := c.isStep && a.By == "user:"+c.User.Name && a.Kind == ask.Kind && bytes.Equal(a.Body, ask.Body)
+		same := a.By == "user:"+c.User.Name && a.Kind == ask.Kind && bytes.Equal(a.Body, ask.Body)
 		if same && a.StatusAt(table.At(c.Now())) == fsm.ApprovalPending {
 			return a
 		}

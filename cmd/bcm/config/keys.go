@@ -53,7 +53,7 @@ func setFields(path string, from *yaml.Node, to reflect.Value, onKey func(key st
 		value, field := values[key], fields[key]
 		switch {
 		case !field.IsValid():
-			nearest := path + nearestWord(key, slices.Sorted(maps.Keys(fields)))
+			nearest := path + spelling.Nearest(key, slices.Sorted(maps.Keys(fields)))
 			meant := cmp.Or(synonyms[path+key], keyInSection(path, key, to.Type()), nearest)
 			return fmt.Errorf("unknown key %q; did you mean %q?", path+key, meant)
 		case value.ShortTag() == "!!null":
@@ -123,11 +123,4 @@ func keyInSection(path, key string, parent reflect.Type) string {
 	}
 
 	return ""
-}
-
-// nearestWord returns the word with the smallest edit distance.
-func nearestWord(word string, words []string) string {
-	return slices.MinFunc(words, func(a, b string) int {
-		return spelling.Distance(word, a) - spelling.Distance(word, b)
-	})
 }

@@ -25,9 +25,16 @@ export function labelsOf(text: string): Record<string, string> {
   )
 }
 
+export interface Labelled {
+  labels?: Record<string, string>
+}
+
+/** Returns the labels of an object as name=value. */
+export function labelTexts({ labels }: Labelled): string[] {
+  return Object.entries(labels ?? {}).map(([name, value]) => `${name}=${value}`)
+}
+
 /** Formats labels for editing, one per line. */
 export function labelLines(labels: Record<string, string> | undefined): string {
-  return Object.entries(labels ?? {})
-    .map(([key, value]) => `${key}=${value}`)
-    .join('\n')
+  return labelTexts({ labels }).join('\n')
 }

@@ -1,15 +1,7 @@
+import { type Labelled, labelTexts } from '../../text/lines'
 import { useClients, useTasks } from '../form/names'
 import type { Column } from './DataGrid'
 import { Filter } from './FilterBar'
-
-interface Labelled {
-  labels?: Record<string, string>
-}
-
-/** Returns the labels of an object as name=value. */
-export function labelTexts({ labels }: Labelled): string[] {
-  return Object.entries(labels ?? {}).map(([name, value]) => `${name}=${value}`)
-}
 
 export const labelColumn: Column<Labelled> = {
   id: 'labels',

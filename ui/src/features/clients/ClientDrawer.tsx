@@ -19,6 +19,7 @@ import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
+import { labelTexts } from '../../text/lines'
 import { NewRepository } from './NewRepository'
 import { Responsible } from './Responsible'
 
@@ -145,7 +146,7 @@ function RemoteDetails({ client }: { client: Client }) {
 }
 
 function placementText(place: Client['placement']['managers']): string {
-  const labels = Object.entries(place.labels).map(([key, value]) => `${key}=${value}`)
+  const labels = labelTexts(place)
   return [...place.sites.map((site) => `at ${site}`), ...labels].join(', ') || 'any'
 }
 
@@ -173,8 +174,8 @@ function facts(client: Client): [string, ReactNode][] {
   ]
   if (client.former_repositories) rows.splice(2, 0, ['Earlier backups in', client.former_repositories.join(', ')])
   if (placement.spread) rows.push(['Copies spread by', placement.spread.replace(/^label:/, 'the label ')])
-  const labels = Object.entries(client.labels)
-  if (labels.length > 0) rows.push(['Labels', labels.map(([key, value]) => `${key}=${value}`).join(', ')])
+  const labels = labelTexts(client)
+  if (labels.length > 0) rows.push(['Labels', labels.join(', ')])
   rows.push(['Client ID', <Code key="id">{client.id}</Code>])
   return rows
 }

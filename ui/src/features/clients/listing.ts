@@ -1,8 +1,8 @@
 import { api, unwrap } from '../../api/client'
 import { hasText, type Listing, matchesFilter, thenByName } from '../../api/list'
 import type { Client, ClientProtection } from '../../api/types'
-import { labelTexts } from '../../components/list/labels'
 import { clusterOrigin } from '../../components/sesam/origin'
+import { labelTexts } from '../../text/lines'
 
 /** A row of the list of clients. It has its protection if the list was filtered or sorted by that. */
 export type ClientRow = Pick<Client, 'id' | 'name' | 'labels' | 'origin'> &

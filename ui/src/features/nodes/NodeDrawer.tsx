@@ -16,6 +16,7 @@ import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { fullPercent, SpaceMeter, spaceText } from '../../components/status/SpaceMeter'
 import { bytes, capitalise, dateTime, plural } from '../../text/format'
+import { labelTexts } from '../../text/lines'
 import { LastSeen, NodeBadge } from './columns'
 import { Entrances } from './Entrances'
 import { ImpactOf } from './Impact'
@@ -131,8 +132,8 @@ function facts(node: Node): [string, React.ReactNode][] {
       node.certificate_not_after ? `renewed automatically, valid until ${dateTime(node.certificate_not_after)}` : '–',
     ])
   }
-  const labels = Object.entries(node.labels ?? {})
-  if (labels.length > 0) rows.push(['Labels', labels.map(([key, value]) => `${key}=${value}`).join(', ')])
+  const labels = labelTexts(node)
+  if (labels.length > 0) rows.push(['Labels', labels.join(', ')])
   const { total = 0, used = 0, free = 0, full_in_days } = node.capacity ?? {}
   if (full_in_days !== undefined)
     rows.push(['Forecast', `full in about ${plural(full_in_days, 'day')} at the current rate`])
