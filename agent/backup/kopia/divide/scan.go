@@ -151,7 +151,8 @@ func (s *scanner) run(ctx context.Context, root *tree.Entry) {
 // visit records the files of a folder and whether it has changed. It returns the subfolders.
 func (s *scanner) visit(ctx context.Context, f scannedFolder) (below []scannedFolder) {
 	st, err := s.inspector.Stat(f.path, 0)
-	changed := err == nil && source.IsSince(source.Nanoseconds(st.Ctime), s.spec.since())
+	// A folder that can't be looked up is not known to be unchanged, and may be back in a moment.
+	changed := err != nil || source.IsSince(source.Nanoseconds(st.Ctime), s.spec.since())
 
 	var failure error
 	if err == nil {
