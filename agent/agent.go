@@ -56,6 +56,9 @@ type Config struct {
 	Prober *Prober
 	// Gossip, when set, gets the keys of the gossip ring with each answer of a manager. It must not block.
 	Gossip func(*fsm.GossipAccess)
+
+	// Identity, when set, follows the rotations of the CA.
+	Identity *Identity
 	// RetryMax is the longest pause between failed requests for orders. The default is three
 	// seconds.
 	RetryMax time.Duration
@@ -219,6 +222,10 @@ func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 				knownVersion = 0 // the next answer must not wait for a change
 			}
 
+			if a.cfg.Identity != nil {
+				a.cfg.Identity.NoticeError(err)
+			}
+
 			failures++
 			a.backOff(ctx, failures, err)
 			continue
@@ -234,6 +241,9 @@ func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 		a.probeStorages(ctx, &requests, orders.Probes)
 		if a.cfg.Gossip != nil {
 			a.cfg.Gossip(orders.Gossip)
+		}
+		if a.cfg.Identity != nil {
+			a.cfg.Identity.Want(orders.Trust)
 		}
 
 		a.reconcile(workCtx, reportCtx, orders)

@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -32,6 +34,8 @@ type Identity struct {
 	dir string
 	key []byte
 
+	outdated chan struct{} // has an entry if the certificate or the roots should be renewed
+
 	mu   sync.Mutex
 	file nodeFile
 }
@@ -46,6 +50,8 @@ type nodeFile struct {
 	// host names to look managers up by when their addresses have changed
 	ManagerNames []string `json:"manager_names,omitempty"`
 	Token        string   `json:"token,omitempty"` // id of the join token last used
+
+	FormerPins []string `json:"former_pins,omitempty"` // of the roots before each rotation
 }
 
 const nodeFormat = 1
@@ -61,7 +67,7 @@ func OpenIdentity(dir, name string) (*Identity, error) {
 		return nil, fmt.Errorf("identity: %w", err)
 	}
 
-	i := &Identity{Holder: &pki.Holder{}, dir: dir}
+	i := &Identity{Holder: &pki.Holder{}, dir: dir, outdated: make(chan struct{}, 1)}
 	var err error
 	i.file, err = i.nodeJSON().Read()
 	if errors.Is(err, fs.ErrNotExist) {
@@ -219,11 +225,25 @@ func (i *Identity) Accept(cluster string, cert, ca []byte, managers []fsm.Peer) 
 		return fmt.Errorf("identity: %s belongs to cluster %s and cannot join cluster %s; use another data directory",
 			i.dir, i.file.Cluster, cluster)
 	}
+	old := i.Holder.Bundle()
 	if err := i.install(cert, ca, cluster); err != nil {
 		return err
 	}
 
-	err := errors.Join(WriteFile(i.path("ca.pem"), ca, 0o644), WriteFile(i.path("certificate.pem"), cert, 0o644))
+	var err error
+	pin, unreadable := pki.Pin(old)
+	if unreadable == nil && !bytes.Equal(old, ca) {
+		// Whenever the process stops, the roots on the disk must verify the certificate there.
+		i.file.FormerPins = append(i.file.FormerPins, pin)
+		err = cmp.Or(i.save(), WriteFile(i.path("ca.pem"), slices.Concat(old, ca), 0o644))
+	}
+
+	if err == nil {
+		err = WriteFile(i.path("certificate.pem"), cert, 0o644)
+	}
+	if err == nil {
+		err = WriteFile(i.path("ca.pem"), ca, 0o644)
+	}
 	if err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}

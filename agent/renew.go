@@ -28,25 +28,38 @@ const (
 	renewMaxSleep = 5 * time.Minute
 	// the longest wait once the certificate has expired: the node can't work without one
 	maxPauseWhenExpired = 10 * time.Second
+	// all nodes hear of a step of a rotation at once, and spread their renewals over this time
+	rotationSpread = 3 * time.Second
 )
 
 // RunRenewal renews the certificate until ctx ends: at a random time in the second half of its
-// life, or at once if it isn't valid. Open connections stay; new ones use the new certificate.
+// life, or at once if it isn't valid or the CA has changed. Open connections stay; new ones use the new certificate.
 // renewed, if set, is called after each renewal.
 func (i *Identity) RunRenewal(ctx context.Context, renewer Renewer, renewed func(), log hclog.Logger) error {
 	at, wait := i.renewAt(), minRenewPause
 	for {
 		left := time.Until(at)
 		if left > 0 && i.CheckUsable(time.Now()) == nil {
-			if backoff.Sleep(ctx, min(left, renewMaxSleep)) != nil {
-				return nil //nolint:nilerr // the agent stops, which is no failure
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-time.After(min(left, renewMaxSleep)):
+			case <-i.outdated:
+				at = time.Now().Add(rand.N(rotationSpread))
+				_ = backoff.Sleep(ctx, time.Until(at)) // the next call notices the end of ctx
 			}
+
 			continue
 		}
 
 		err := i.renew(ctx, renewer)
 		if err == nil {
 			log.Info("certificate renewed", "not_after", i.Holder.Certificate().NotAfter.UTC())
+			select {
+			case <-i.outdated: // it was about the old certificate
+			default:
+			}
+
 			if renewed != nil {
 				renewed()
 			}

@@ -27,7 +27,22 @@ type goldenRequest struct {
 // for each operation.
 func goldenRequests() []goldenRequest {
 	return slices.Concat(peopleRequests(), gridRequests(), serverRequests(), backupRequests(), watchRequests(),
-		reportRequests())
+		reportRequests(), loginRequests())
+}
+
+// loginRequests has those that need no real provider and no session.
+func loginRequests() []goldenRequest {
+	return []goldenRequest{
+		{"getLoginMethods", "GET", "/v1/login/methods", ""},
+		{"listSessions", "GET", "/v1/sessions", ""},
+		{"listFactors", "GET", "/v1/me/factors", ""},
+		{"resetFactors", "DELETE", "/v1/users/bob/factors", ""},
+		{"createProvider", "POST", "/v1/providers", `{"name":"corp","issuer":"https://id.test","client_id":"bcm"}`},
+		{"updateProvider", "PATCH", "/v1/providers/corp", `{"groups_claim":"roles"}`},
+		{"getProvider", "GET", "/v1/providers/corp", ""},
+		{"listProviders", "GET", "/v1/providers", ""},
+		{"removeProvider", "DELETE", "/v1/providers/corp", ""},
+	}
 }
 
 func peopleRequests() []goldenRequest {
@@ -328,7 +343,10 @@ func elsewhereTested() []string {
 	return []string{"logout", "join", "saveSnapshot", "saveRecoveryKit", "getStateCopies", "changeStateCopies",
 		"getArchive", "stream", "followLog", "getProfile", "metrics", "openapi", "docs",
 		"proxyNode", "passThrough", "passClient", "getBucket", "removeBucket", "acknowledgeTampering",
-		"listUnknownRepositories", "adoptRepository", "removeRepository", "extendRepository"}
+		"listUnknownRepositories", "adoptRepository", "removeRepository", "extendRepository",
+		"finishLogin", "beginProviderLogin", "finishProviderLogin", "createLoginTicket", "revokeSession", "offerFactor",
+		"addFactor", "removeFactor", "replaceRecoveryCodes", "testProvider", "syncProvider", "getCARotation",
+		"rotateCA"}
 }
 
 // TestGolden compares the response of each operation with its golden file, so that changes of

@@ -6,6 +6,7 @@ import (
 	"bcm/api/bucketapi"
 	"bcm/api/clusterapi"
 	"bcm/api/configapi"
+	"bcm/api/loginapi"
 	"bcm/api/notificationapi"
 	"bcm/api/reportapi"
 	"bcm/api/rest"
@@ -26,7 +27,11 @@ func nouns(a *rest.API) []rest.Definition {
 		sesamapi.ProxyArea(),
 		accessapi.UserNoun(),
 		accessapi.GroupNoun(),
-		accessapi.SessionArea(),
+		loginapi.LoginArea(),
+		loginapi.AccountArea(),
+		loginapi.FactorArea(),
+		loginapi.SessionNoun(),
+		loginapi.ProviderNoun(),
 		accessapi.AccessArea(),
 		accessapi.ACLNoun(),
 		sesamapi.CredentialNoun(),
@@ -43,6 +48,7 @@ func nouns(a *rest.API) []rest.Definition {
 		bucketapi.BucketNoun(a.Now),
 		taskapi.AssignmentNoun(),
 		clusterapi.CertificateNoun(),
+		clusterapi.RotationArea(),
 		backupapi.BackupNoun(),
 		backupapi.BackupFileArea(),
 		backupapi.FileSearchArea(),

@@ -19,13 +19,14 @@ import (
 func rightsOfOperations() map[string]fsm.Right {
 	all := make(map[string]fsm.Right)
 	for right, operations := range map[fsm.Right]string{
-		fsm.SelfRight:   "grantApproval denyApproval",
+		fsm.SelfRight:   "grantApproval denyApproval createAPIToken revokeAPIToken revokeSession",
 		fsm.NodesRead:   "proxyNode",
 		fsm.NodesWrite:  "addNode probeServer updateNode drainNode removeNode removeBucket acknowledgeTampering",
 		fsm.GroupsWrite: "createGroup updateGroup removeGroup putACL removeACL",
-		fsm.TokensWrite: "createJoinToken revokeJoinToken createAPIToken revokeAPIToken enrollClient",
+		fsm.TokensWrite: "createJoinToken revokeJoinToken enrollClient",
 		fsm.UsersWrite: `createUser updateUser removeUser createCredential updateCredential removeCredential
-			runSync resolveConflict`,
+			runSync resolveConflict createProvider updateProvider removeProvider testProvider syncProvider
+			resetFactors`,
 
 		fsm.CertificatesWrite: "createCertificate rotateCertificate revokeCertificate",
 
@@ -42,7 +43,7 @@ func rightsOfOperations() map[string]fsm.Right {
 
 		fsm.ClusterWrite: `transferLeadership removeMember restoreSnapshot rotateGossip changeSettings confirmClock
 			saveRecoveryKit changeStateCopies setMailServer removeMailServer createReceiver updateReceiver
-			removeReceiver testReceiver`,
+			removeReceiver testReceiver rotateCA`,
 	} {
 		for id := range strings.FieldsSeq(operations) {
 			all[id] = right
@@ -55,7 +56,10 @@ func rightsOfOperations() map[string]fsm.Right {
 // operationsWithoutRights returns the routes that check a secret instead of a right, or change only
 // the caller's own account.
 func operationsWithoutRights() []string {
-	return []string{"login", "logout", "changePassword", "join", "passThrough", "passClient"}
+	return []string{
+		"login", "finishLogin", "createLoginTicket", "logout", "changePassword", "join", "passThrough", "passClient",
+		"offerFactor", "addFactor", "removeFactor", "replaceRecoveryCodes",
+	}
 }
 
 // furtherRights returns what golden requests need in addition to the right of their route.
@@ -70,8 +74,7 @@ func furtherRights(v *fsm.View) map[string][]fsm.Right {
 		"createGroup":       nightShift,
 		"updateGroup":       nightShift,
 		"removeGroup":       nightShift,
-		"createAPIToken":    rightsOfGroup(v, fsm.Operators),
-		"revokeAPIToken":    rightsOfGroup(v, fsm.Operators),
+		"resetFactors":      append(rightsOfGroup(v, fsm.Operators), fsm.TokensRead),
 		"enrollClient":      {fsm.DataWrite},
 		"createBackup":      {fsm.DataWrite},
 		"rerunBackup":       {fsm.DataWrite},

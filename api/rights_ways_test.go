@@ -1,11 +1,16 @@
 package api_test
 
 import (
+	"encoding/pem"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc/oidctest"
 
 	"bcm/api/apitest"
 	"bcm/api/backend"
@@ -53,6 +58,35 @@ func addManagers(t *testing.T, env *resttest.Env) {
 	}
 }
 
+// furnishLogins adds a provider, and a session and a token of ada.
+func (m *matrix) furnishLogins(t *testing.T) {
+	t.Helper()
+
+	provider := new(oidctest.Server)
+	server := httptest.NewTLSServer(provider)
+	t.Cleanup(server.Close)
+	provider.SetIssuer(server.URL)
+
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	settings := fsm.ProviderSettings{Issuer: server.URL, ClientID: "bcm", CA: string(ca)}
+	ada, _ := m.Current().Users.Named("ada")
+
+	m.Must(t, "user:admin", &command.PutProvider{ID: "id", Name: "id", Settings: settings},
+		&command.CreateToken{
+			ID:   "of-ada",
+			Kind: fsm.APIToken,
+			Hash: []byte("of-ada"),
+			User: ada.ID,
+		})
+	m.Must(t, "system:login",
+		&command.CreateSession{
+			ID:   "at-work",
+			User: ada.ID,
+			Hash: []byte("at-work"),
+			TTL:  time.Hour,
+		})
+}
+
 // furnish adds the objects that the ways need.
 func (m *matrix) furnish(t *testing.T) {
 	t.Helper()
@@ -77,6 +111,7 @@ func (m *matrix) furnish(t *testing.T) {
 		Storages: []string{"n2", "n3"},
 	})
 
+	m.furnishLogins(t)
 	m.furnishBucket(t)
 	m.FindRepositoryOn(t, "n2", "x1", "found")
 	m.FindRepositoryOn(t, "n2", "x2", "")
@@ -199,7 +234,8 @@ func accessWays(t *testing.T, v *fsm.View) []way {
 		Identity:  key.Identity,
 		Proof:     key.Proof(),
 	})
-	operator := rightsOfGroup(v, fsm.Operators)
+	operator := slices.Clip(rightsOfGroup(v, fsm.Operators))
+	forOperator := append(operator, fsm.TokensWrite)
 
 	return []way{
 		newWay("grantApproval", "only copy", "POST /v1/approvals/storage/grant", fsm.NodesWrite,
@@ -210,6 +246,12 @@ func accessWays(t *testing.T, v *fsm.View) []way {
 			append(operator, fsm.UsersWrite)...),
 		newWay("updateGroup", "more rights", `PATCH /v1/groups/Helpdesk {"rights":["data:write"]}`,
 			fsm.GroupsWrite, fsm.DataWrite, fsm.BackupsRead, fsm.BackupsRestore),
+		newWay("createAPIToken", "of another", `POST /v1/api-tokens {"user":"ada"}`, forOperator...),
+		newWay("revokeAPIToken", "of another", "DELETE /v1/api-tokens/of-ada", forOperator...),
+		newWay("revokeSession", "of another", "DELETE /v1/sessions/at-work", append(operator, fsm.UsersWrite)...),
+		newWay("testProvider", "oidc", "POST /v1/providers/id/test {}", fsm.UsersWrite),
+		newWay("syncProvider", "preview", `POST /v1/providers/id/sync {"dry_run":true}`, fsm.UsersWrite),
+		newWay("rotateCA", "begin", `POST /v1/ca/rotation {"step":"rotate","force":true}`, fsm.ClusterWrite),
 		newWay("saveRecoveryKit", "kit", "POST /v1/cluster/recovery-kit "+lock, fsm.ClusterWrite),
 		newWay("changeStateCopies", "number", `PATCH /v1/cluster/state-copies {"keep_last":2}`, fsm.ClusterWrite),
 	}

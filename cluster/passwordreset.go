@@ -22,13 +22,16 @@ const passwordResetPath = "/v1/password"
 type PasswordReset struct {
 	User     string `cbor:"user"` // name or id
 	Password string `cbor:"password"`
+
+	ClearFactors bool `cbor:"clear_factors,omitempty"`
 }
 
 // ResetResult describes the user whose password was reset.
 type ResetResult struct {
 	User        string `cbor:"user"` // name
 	WasDisabled bool   `cbor:"was_disabled"`
-	APITokens   int    `cbor:"api_tokens"` // the number of the user's API tokens, which are not revoked
+	APITokens   int    `cbor:"api_tokens"`        // the number of the user's API tokens, which are not revoked
+	Factors     int    `cbor:"factors,omitempty"` // the number of second factors that the user still has
 }
 
 // RequestPasswordReset sends a request to the manager whose identity is self, at the address of its members' port.
@@ -91,13 +94,22 @@ func applyPasswordReset(
 		update.Secret = pki.Seal(key, "secret/"+user.ID, []byte(in.Password))
 	}
 
-	if _, err := cluster.Apply(ctx, "system:reset-password@"+manager, update); err != nil {
+	author, factors := "system:reset-password@"+manager, len(v.LoginOf(user.ID).Factors)
+	if _, err := cluster.Apply(ctx, author, update); err != nil {
 		return ResetResult{}, err
+	}
+
+	if in.ClearFactors && factors > 0 {
+		if _, err := cluster.Apply(ctx, author, &command.ResetFactors{ID: user.ID}); err != nil {
+			return ResetResult{}, err
+		}
+		factors = 0
 	}
 
 	return ResetResult{
 		User:        user.Name,
 		WasDisabled: !user.Enabled,
+		Factors:     factors,
 		APITokens:   countAPITokens(v, user.ID),
 	}, nil
 }
@@ -115,7 +127,7 @@ func superusers(v *fsm.View) (names []string) {
 
 func countAPITokens(v *fsm.View, user string) (count int) {
 	for token := range v.Tokens.By("user", user) {
-		if token.Kind == fsm.APIToken {
+		if token.Kind == fsm.APIToken && !token.Revoked {
 			count++
 		}
 	}

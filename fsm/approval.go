@@ -20,6 +20,8 @@ type Approval struct {
 	DecidedAt table.Time       `cbor:"decided_at,omitempty"`
 
 	Mentions []ObjectRef `cbor:"mentions,omitempty" since:"9"` // read it with [Approval.Mentioned]
+
+	Token string `cbor:"token,omitempty" since:"11"` // as in the [Entry] of the request
 }
 
 // Mentioned returns the objects that the reason names, apart from the object of the change.

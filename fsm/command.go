@@ -25,6 +25,8 @@ type Entry struct {
 	ID   string          `cbor:"id,omitempty"`  // of the request; repeating it has no further effect
 	Sum  []byte          `cbor:"sum,omitempty"` // fingerprint of the request
 	Body cbor.RawMessage `cbor:"body"`
+
+	Token string `cbor:"token,omitempty" since:"11"` // id of the author's token, if it is limited
 }
 
 // Result is the index at which an entry was applied, and the id of the object that it is
@@ -79,6 +81,9 @@ type Request struct {
 func WithRequest(ctx context.Context, id string, sum []byte) context.Context {
 	return context.WithValue(ctx, RequestKey{}, Request{id, sum})
 }
+
+// TokenKey is the key under which a context carries the value of [Entry.Token].
+type TokenKey struct{}
 
 // EncodeBatch encodes entries that were proposed together as one record of the log.
 func EncodeBatch(entries []Entry) ([]byte, error) { return table.Encode(entries) }

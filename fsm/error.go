@@ -11,14 +11,15 @@ type Code string
 
 // The codes, and what the client should do.
 const (
-	Invalid      Code = "invalid"      // correct the request
-	NotFound     Code = "not_found"    // the named object does not exist
-	Conflict     Code = "conflict"     // the state is not what the request expects
-	Precondition Code = "precondition" // the object has changed since it was read (If-Match)
-	Denied       Code = "denied"       // the user lacks the right
-	Unauthorized Code = "unauthorized" // the client is not authenticated
-	Mismatch     Code = "mismatch"     // the request id was used for another request
-	Unavailable  Code = "unavailable"  // certainly not done; try again later
+	Invalid      Code = "invalid"                // correct the request
+	NotFound     Code = "not_found"              // the named object does not exist
+	Conflict     Code = "conflict"               // the state is not what the request expects
+	Precondition Code = "precondition"           // the object has changed since it was read (If-Match)
+	Denied       Code = "denied"                 // the user lacks the right
+	Unauthorized Code = "unauthorized"           // the client is not authenticated
+	NeedsFactor  Code = "second_factor_required" // the password is right; now give a second factor
+	Mismatch     Code = "mismatch"               // the request id was used for another request
+	Unavailable  Code = "unavailable"            // certainly not done; try again later
 	// certainly not done: the manager's disk is full; free some space, or ask another manager
 	NoRoom           Code = "no_room"
 	OutcomeUnknown   Code = "outcome_unknown"   // perhaps done; repeat the request with the same id

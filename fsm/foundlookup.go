@@ -138,5 +138,5 @@ func (t *Tables) LostClients(repository string) []string {
 // MaySeeFound reports whether a user with some access may know of an unknown repository. Its access
 // lists are lost, so only those to whom lists don't apply may see a restricted one.
 func MaySeeFound(a AccessRights, f *FoundRepository) bool {
-	return !f.Description.Restricted || a.Rank >= ACLExemptRank
+	return (!f.Description.Restricted || a.Rank >= ACLExemptRank) && a.Scope() == nil
 }

@@ -19,7 +19,7 @@ type Group struct {
 	Origin      string  `cbor:"origin"`
 
 	// External names the groups of LDAP and AD directories whose members get this group
-	// when they log in to a SEP sesam server; sorted.
+	// when they log in to the cluster or to a SEP sesam server; sorted.
 	External []string `cbor:"external,omitempty"`
 
 	Controls []Control `cbor:"controls,omitempty" since:"7"` // the users who raised its rights or its rank
@@ -29,6 +29,16 @@ type Group struct {
 	// EverDisabled lets the built-in counterpart of a predefined group on servers follow Disabled. Until
 	// then, the cluster must not enable a group that the administrator of a server has disabled.
 	EverDisabled bool `cbor:"ever_disabled,omitempty" since:"9"`
+
+	// Claims names the groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP.
+	Claims        []string `cbor:"claims,omitempty" since:"11"`
+	Limit         Limit    `cbor:"limit,omitzero" since:"11"`
+	RequireFactor bool     `cbor:"require_factor,omitempty" since:"11"` // for its members' sessions
+}
+
+// Gives reports whether the group has a right, for all clients or for some.
+func (g *Group) Gives(r Right) bool {
+	return AccessRights{Rights: g.Rights, NoDownload: g.Limit.NoDownload}.May(r)
 }
 
 // DisabledGroupsSince is the first version of the stored formats in which groups can be disabled.
@@ -72,12 +82,12 @@ const (
 )
 
 // CheckExternal returns an error for names that no group of a directory can have.
-func (g *Group) CheckExternal() error {
+func (g *Group) CheckExternal(version int) error {
 	if len(g.External) > MaxExternalGroups {
 		return InvalidField("external", "at most %d", MaxExternalGroups)
 	}
 
-	if len(g.External) > 0 && g.ServerName() == "" {
+	if len(g.External) > 0 && g.ServerName() == "" && version < LoginsSince {
 		return InvalidField("external",
 			"group %s has no counterpart on SEP sesam servers, so nobody can get it there",
 			g.Name)
@@ -104,11 +114,12 @@ func IsExternalName(name string) bool {
 
 // ServerName returns the name of the group on servers. It is "" when the group has no
 // counterpart there, or when it is called like one of the groups that every server has.
+// A group for some clients has none, because it could read all clients there.
 func (g *Group) ServerName() string {
 	switch {
 	case g.Predefined:
 		return PredefinedServerGroups[g.ID]
-	case IsBuiltInServerGroup(g.Name):
+	case IsBuiltInServerGroup(g.Name), g.Limit.Clients != nil:
 		return ""
 	}
 

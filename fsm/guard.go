@@ -54,13 +54,23 @@ func (t *Tables) DeniedBy(u *User, a *ACL) error {
 	return Errorf(Denied, "user %s is not on the access list of %s/%s", u.Name, a.Noun, name)
 }
 
-// CheckAccess returns an error when an access list of the objects doesn't include the
-// author of the entry.
+// CheckAccessOf returns an error when the objects are outside of a user's scope, or one of their access lists
+// doesn't include the user.
+func (t *Tables) CheckAccessOf(u *User, objects ...ObjectRef) error {
+	if !t.InScope(t.Access(u).Scope(), objects...) {
+		return Errorf(Denied, "user %s has this right only for some clients, and this belongs to none of them", u.Name)
+	}
+	if a := t.BlockingACL(u, objects...); a != nil {
+		return t.DeniedBy(u, a)
+	}
+
+	return nil
+}
+
+// CheckAccess is [Tables.CheckAccessOf] for the author of the entry.
 func (tx *Tx) CheckAccess(objects ...ObjectRef) error {
 	if by := tx.AuthorUser(); by != nil {
-		if a := tx.BlockingACL(by, objects...); a != nil {
-			return tx.DeniedBy(by, a)
-		}
+		return tx.CheckAccessOf(by, objects...)
 	}
 
 	return nil
@@ -148,15 +158,19 @@ func (t *Tables) guardsOfRemote(m *RemoteObject) []ObjectRef {
 		return nil
 	}
 
+	client := func(name string) []ObjectRef {
+		return append(named(ClientSchema.Name+"/"+name), ObjectRef{Noun: serverClientNoun, ID: name})
+	}
+
 	switch m.Kind {
 	case ServerACL:
-		return named(m.Name)
+		return append(named(m.Name), unknownClient)
 	case ServerClient:
-		return named(ClientSchema.Name + "/" + m.Name)
+		return client(m.Name)
 	case ServerSchedule:
-		return named(ScheduleSchema.Name + "/" + m.Name)
+		return append(named(ScheduleSchema.Name+"/"+m.Name), unknownClient)
 	case ServerTask:
-		all := named(ClientSchema.Name + "/" + m.Parent)
+		all := client(m.Parent)
 		if own, ok := t.Tasks.Find(m.Name); ok { // its client doesn't count, as it may be another one
 			all = append(all, ObjectRef{Noun: TaskSchema.Name, ID: own.ID})
 		}
@@ -165,7 +179,7 @@ func (t *Tables) guardsOfRemote(m *RemoteObject) []ObjectRef {
 		return t.guardsOfServerRun(m.Server, m.Parent)
 	}
 
-	return nil
+	return []ObjectRef{unknownClient}
 }
 
 // guardsOfServerRun returns the guards of a run of a server. When its task is gone, the client is
@@ -285,10 +299,10 @@ func (t *Tables) guardsOfMentioned(o ObjectRef) []ObjectRef {
 	return t.allGuards()
 }
 
-// allGuards returns all objects that have an access list.
+// allGuards returns the guards of data that may belong to any object.
 func (t *Tables) allGuards() (all []ObjectRef) {
 	for a := range t.ACLs.All() {
 		all = append(all, ObjectRef{Noun: a.Noun, ID: a.Object})
 	}
-	return all
+	return append(all, unknownClient)
 }

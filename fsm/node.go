@@ -72,6 +72,8 @@ type Node struct {
 	// Fault is the kind of Reason, for the kinds on which something depends. Read it with [Node.HasFault].
 	Fault NodeFault `cbor:"fault,omitempty" since:"9"`
 
+	Trust Trust `cbor:"trust,omitzero" since:"11"` // as the node has last reported it
+
 	Instances // the processes that act for it, or have tried to
 }
 

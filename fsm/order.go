@@ -132,6 +132,8 @@ type Orders struct {
 
 	Settings *NodeSettings `cbor:"settings,omitempty"` // of the node that asks; nil from older managers
 
+	Trust Trust `cbor:"trust,omitzero"` // that the node should have; see [Tables.WantedTrust]
+
 	// folders that managers want to list; added by the manager that sends the orders
 	Folders []FolderRequest `cbor:"folders,omitempty"`
 	// storages whose addresses the node should try; added by the manager, and not part of Version

@@ -120,6 +120,8 @@ type RepositoryCopy struct {
 	// blobs whose content differs from the source; they are kept as they are
 	DifferingBlobs int64 `cbor:"differ,omitempty"`
 	Extra          int64 `cbor:"extra,omitempty"` // blobs that the source no longer has
+	// Untrimmed counts those of them that the last trim kept, because the source may have lost them.
+	Untrimmed int64 `cbor:"untrimmed,omitempty" since:"11"`
 
 	ScrubbedAt table.Time `cbor:"scrubbed_at,omitempty"` // when a scrub last read all of it
 	Suspect    bool       `cbor:"suspect,omitempty"`     // a reader has found damage since then
@@ -133,6 +135,9 @@ type RepositoryCopy struct {
 	LostFrom table.Time `cbor:"lost_from,omitempty" since:"2"`
 	LostTo   table.Time `cbor:"lost_to,omitempty" since:"2"`
 }
+
+// UntrimmedSince is the first version of the stored formats with [RepositoryCopy.Untrimmed].
+const UntrimmedSince = 11
 
 // RepositoryCopyID returns the id of the row for a repository on a storage.
 func RepositoryCopyID(repository, storage string) string { return repository + "/" + storage }

@@ -1,10 +1,5 @@
 package fsm
 
-import (
-	"slices"
-	"strings"
-)
-
 // Right is something that a group may do, written as an area, a colon and a verb.
 type Right string
 
@@ -34,6 +29,9 @@ const (
 	EventsRead        Right = "events:read"
 )
 
+// BackupsDownload is the part of [BackupsRestore] that a [Limit] can take away. No group lists it.
+const BackupsDownload Right = "backups:download"
+
 // Rights returns every right that a group can be given, without [AllRights] and [SelfRight].
 func Rights() []Right {
 	return []Right{
@@ -41,49 +39,4 @@ func Rights() []Right {
 		CertificatesRead, CertificatesWrite, DataRead, DataWrite,
 		BackupsRead, BackupsRun, BackupsRestore, BackupsDelete, ClusterRead, ClusterWrite, EventsRead,
 	}
-}
-
-// AccessRights is what a user may do now: the rights of all enabled groups of the user, and the
-// highest of their ranks.
-type AccessRights struct {
-	User   string
-	Groups []string
-	Rights []Right
-	Rank   int
-}
-
-// May reports whether the user has the right.
-func (a AccessRights) May(r Right) bool {
-	return slices.Contains(a.Rights, AllRights) || slices.Contains(a.Rights, r)
-}
-
-// Need returns an error when the user lacks the right. The error names the right and the
-// object.
-func (a AccessRights) Need(r Right, object string) error {
-	if a.May(r) {
-		return nil
-	}
-	if object != "" {
-		object = " on " + object
-	}
-
-	return Errorf(Denied, "user %s needs the right %s%s, which none of the groups %s gives",
-		a.User, r, object, JoinOrNone(a.Groups))
-}
-
-// NeedClusterAccount returns an error when the user may not act on a server under the cluster's
-// account, which may change the server's users too.
-func (a AccessRights) NeedClusterAccount(server string) error {
-	if err := a.Need(NodesWrite, "node "+server); err != nil {
-		return err
-	}
-	return a.Need(UsersWrite, "node "+server+" (the account of the cluster there may change users too)")
-}
-
-// JoinOrNone joins names with commas. It returns "(none)" for an empty list.
-func JoinOrNone(names []string) string {
-	if len(names) == 0 {
-		return "(none)"
-	}
-	return strings.Join(names, ", ")
 }

@@ -176,6 +176,11 @@ func SystemFolder(dir string) string {
 	return ""
 }
 
+// Overlaps reports whether a folder is in one of the source's paths, or contains one.
+func (s *Source) Overlaps(dir string) bool {
+	return slices.ContainsFunc(s.Paths, func(p string) bool { return overlap(path.Clean(dir), path.Clean(p)) })
+}
+
 // IsWithinAny reports whether a clean path is one of the folders, or lies in one.
 func IsWithinAny(dir string, folders []string) bool {
 	return slices.ContainsFunc(folders, func(folder string) bool { return isWithin(dir, path.Clean(folder)) })

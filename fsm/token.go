@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"time"
 
 	"bcm/fsm/table"
@@ -36,6 +37,35 @@ type Token struct {
 
 	// names of other users who may have its secret; see [Control]
 	SecretHolders []string `cbor:"holders,omitempty" since:"7"`
+
+	Creator string `cbor:"creator,omitempty" since:"11"` // id of a user; a join token ends with their access
+
+	// Only of API tokens:
+	Rights []Right `cbor:"rights,omitempty" since:"11"` // none means all that the user has and the limit permits
+	Limit  Limit   `cbor:"limit,omitzero" since:"11"`
+
+	// Only of sessions:
+	From   string      `cbor:"from,omitempty" since:"11"` // network address
+	Method LoginMethod `cbor:"method,omitempty" since:"11"`
+}
+
+// LoginMethod says how a session began.
+type LoginMethod string
+
+// The methods. Sessions of older versions have none.
+const (
+	ByPassword LoginMethod = "password"
+	ByOIDC     LoginMethod = "oidc"
+	ByBrowser  LoginMethod = "browser" // a session of the console has confirmed it
+)
+
+// IsLimited reports whether the token can do less than its user. The token may be nil.
+func (t *Token) IsLimited() bool { return t != nil && (len(t.Rights) > 0 || t.Limit != Limit{}) }
+
+// permits reports whether a limited token passes a right of its user on.
+func (t *Token) permits(r Right) bool {
+	return (len(t.Rights) == 0 || slices.Contains(t.Rights, r)) && !slices.Contains(AccountRights(), r) &&
+		(t.Limit.Clients == nil || slices.Contains(ClientRights(), r))
 }
 
 // Bounds on tokens.

@@ -15,6 +15,9 @@ type Tx struct {
 	At    table.Time
 	By    string // author, as in [Entry]
 
+	Token   string // as in [Entry]
+	Purpose Right  // the right by which the author acts; it decides which clients they may concern
+
 	LeaderTime table.Time // what the leader's clock showed; earlier than At if a clock was set back
 
 	prefetch        *atomic.Pointer[prefetch] // a snapshot that is decoded before it is needed
@@ -104,8 +107,14 @@ func (tx *Tx) AuthorUser() *User {
 		return nil
 	}
 
-	u, _ := tx.Users.Named(name)
-	return u
+	u, ok := tx.Users.Named(name)
+	if !ok {
+		return nil
+	}
+
+	token, _ := tx.Tokens.Get(tx.Token)
+
+	return u.Acting(token, tx.Purpose)
 }
 
 // AuthorNode returns the id of the author if it is a node, otherwise "".

@@ -25,6 +25,20 @@ type User struct {
 	ChangedByOtherAt table.Time `cbor:"handled_at,omitempty"`
 
 	Controls []Control `cbor:"controls,omitempty" since:"7"` // other users who may be able to use the account
+
+	// Only of the users of providers, who have no password:
+	Provider  string      `cbor:"provider,omitempty" since:"11"` // id
+	Subject   string      `cbor:"subject,omitempty" since:"11"`  // the user's lasting id there
+	Suspended *Suspension `cbor:"suspended,omitempty" since:"11"`
+
+	request request // see [User.Acting]
+}
+
+// Suspension says that a user has left their provider. It ends when the provider knows them again, while
+// only a person enables a disabled user.
+type Suspension struct {
+	At     table.Time `cbor:"at"`
+	Reason string     `cbor:"reason"`
 }
 
 // UserSchema describes the table and its indexes.
@@ -38,6 +52,9 @@ var UserSchema = table.Define(table.Schema[User]{
 			for _, g := range u.Groups {
 				emit(g)
 			}
+		}),
+		table.ByText("provider", func(u *User) *string { return &u.Provider }, func(u *User) bool {
+			return u.Provider != ""
 		}),
 	},
 	Texts: func(u *User, emit func(string)) {
@@ -55,44 +72,8 @@ const SuperusersID = "superusers"
 // IsSuperuser reports whether the user is enabled and belongs to the [Superusers].
 func (u *User) IsSuperuser() bool { return u.Enabled && slices.Contains(u.Groups, SuperusersID) }
 
-// Access returns what u may do in this state. A disabled user has no rights, and a disabled group
-// gives none.
-func (t *Tables) Access(u *User) AccessRights {
-	isDisabled := func(id string) bool {
-		g, ok := t.Groups.Find(id)
-		return ok && g.Disabled
-	}
+// IsLocalSuperuser reports whether the user is a superuser who can log in while all providers are down.
+func (u *User) IsLocalSuperuser() bool { return u.IsSuperuser() && u.Provider == "" }
 
-	groups := u.Groups
-	if slices.ContainsFunc(groups, isDisabled) {
-		groups = slices.DeleteFunc(slices.Clone(groups), isDisabled)
-	}
-	if !u.Enabled {
-		return AccessRights{User: u.Name, Groups: groups}
-	}
-
-	return t.accessThrough(u, groups)
-}
-
-// AccessIfEnabled returns what u could do if the user and all their groups were enabled. It decides
-// who may manage the user, because whoever takes over the account would get all that later.
-func (t *Tables) AccessIfEnabled(u *User) AccessRights { return t.accessThrough(u, u.Groups) }
-
-func (t *Tables) accessThrough(u *User, groups []string) AccessRights {
-	a := AccessRights{User: u.Name, Groups: groups, Rights: []Right{SelfRight}}
-	for _, name := range groups {
-		g, ok := t.Groups.Find(name)
-		if !ok {
-			continue
-		}
-
-		a.Rank = max(a.Rank, g.Rank)
-		for _, r := range g.Rights {
-			if !slices.Contains(a.Rights, r) {
-				a.Rights = append(a.Rights, r)
-			}
-		}
-	}
-
-	return a
-}
+// IsActive reports whether the user is enabled, and not suspended.
+func (u *User) IsActive() bool { return u.Enabled && u.Suspended == nil }

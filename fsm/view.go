@@ -51,6 +51,8 @@ type Tables struct {
 
 	FoundRepositories table.Table[FoundRepository]
 	History           table.Table[HistoryMonth]
+	Providers         table.Table[Provider]
+	Logins            table.Table[Login]
 }
 
 // rowType is implemented by a pointer to each type of row.

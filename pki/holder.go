@@ -34,6 +34,7 @@ type Holder struct {
 	Verify func(Identity, *x509.Certificate) error
 
 	current atomic.Pointer[credentials]
+	renewal atomic.Pointer[tls.Certificate] // see [Holder.SetRenewalCertificate]
 }
 
 // credentials is the current identity of a Holder. It is never modified.
@@ -193,6 +194,12 @@ func (h *Holder) ServerTLS(alpn ...string) *tls.Config {
 // and must serve nothing else.
 func (h *Holder) RenewalTLS(alpn string) *tls.Config {
 	cfg := h.ServerTLS(alpn)
+	cfg.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+		if other := h.renewal.Load(); other != nil {
+			return other, nil
+		}
+		return h.tlsCertificate()
+	}
 	cfg.VerifyConnection = func(state tls.ConnectionState) error {
 		if _, err := h.identify(state, x509.ExtKeyUsageClientAuth, nearestValidTime); err != nil {
 			return err

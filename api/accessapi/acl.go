@@ -131,6 +131,9 @@ func getACL(c *rest.Call) (ACL, error) {
 
 func putACL(c *rest.Call, in *ACLInput) (ACL, error) {
 	index, err := c.IfMatch()
+	if err == nil && c.PathParam("kind") == fsm.ClientSchema.Name {
+		err = rest.ExplainRemote(c, fsm.ServerClient, c.PathParam("object"))
+	}
 	if err != nil {
 		return ACL{}, err
 	}

@@ -1,2 +1,2 @@
-// Package accessapi has the routes for users, groups, sessions, tokens, access lists and approvals.
+// Package accessapi has the routes for users, groups, tokens, access lists and approvals.
 package accessapi

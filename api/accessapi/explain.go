@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
 )
@@ -64,7 +65,7 @@ func AccessArea() rest.Area {
 
 // explainAccess returns which groups grant a user a right. All users may ask about themselves.
 func explainAccess(c *rest.Call) (Explanation, error) {
-	user := c.User
+	user, _ := c.View.Users.Get(c.User.ID) // whatever the token of this request may do
 	ref := c.Query.Get("user")
 	if ref != "" && ref != user.Name && ref != user.ID {
 		if err := c.Access.Need(fsm.UsersRead, "user "+ref); err != nil {
@@ -79,7 +80,7 @@ func explainAccess(c *rest.Call) (Explanation, error) {
 
 	right := fsm.Right(c.Query.Get("right"))
 	object := c.Query.Get("object")
-	if right != fsm.SelfRight && !slices.Contains(fsm.Rights(), right) {
+	if right != fsm.SelfRight && right != fsm.BackupsDownload && !slices.Contains(fsm.Rights(), right) {
 		return Explanation{}, rest.Invalid("right", "%q is not one of %s",
 			right, strings.Join(rest.Strings(fsm.Rights()), ", "))
 	}
@@ -87,24 +88,61 @@ func explainAccess(c *rest.Call) (Explanation, error) {
 		return Explanation{}, rest.Invalid("object", "must have at most %d bytes", maxObjectName)
 	}
 
-	x := explainRight(c.View, user, right, object).withAccessLists(c.View, user)
+	x := explainRight(c.View, user, right, object).withLimits(c, user).withAccessLists(c.View, user)
 	x.Text = c.Filter().Redact(x.Text, c.RequestText())
 
 	return x, nil
 }
 
-// withAccessLists applies the access lists of the object to the explanation.
-func (x Explanation) withAccessLists(v *fsm.View, u *fsm.User) Explanation {
-	noun, ref, _ := strings.Cut(x.Object, "/")
-	var guards []fsm.ObjectRef
+// guardsOf returns the objects that decide who may use an object such as tasks/web.
+func guardsOf(v *fsm.View, object string) []fsm.ObjectRef {
+	noun, ref, _ := strings.Cut(object, "/")
 	b, ok := v.Backups.Get(ref)
-	if ok && noun == "backups" {
-		guards = v.GuardsOf(b)
-	} else if o, err := v.NamedObject(noun, ref); err == nil {
-		guards = v.GuardsOfObject(o)
+	if ok && noun == v.Backups.Name() {
+		return v.GuardsOf(b)
+	}
+	if o, err := v.NamedObject(noun, ref); err == nil {
+		return v.GuardsOfObject(o)
+	}
+	if noun == v.Clients.Name() {
+		return v.GuardsOf(&fsm.RemoteObject{Kind: fsm.ServerClient, Observed: fsm.Observed{Name: ref}})
 	}
 
-	a := v.BlockingACL(u, guards...)
+	return nil
+}
+
+// withLimits names the rules of the groups that give the right only for some clients.
+func (x Explanation) withLimits(c *rest.Call, u *fsm.User) Explanation {
+	v := c.View
+	if !x.Allowed || v.Access(u).MayForAll(fsm.Right(x.Right)) {
+		return x
+	}
+
+	var rules, giving []string
+	for _, name := range x.Groups {
+		g, _ := v.Groups.Named(name)
+		if v.InScope(fsm.Scope{{g.Limit.Clients}}, guardsOf(v, x.Object)...) {
+			giving = append(giving, name)
+		}
+
+		limit := showLimit(v, g.Limit)
+		limit.redact(c)
+		rules = append(rules, name+" is for "+limit.describe())
+	}
+
+	x.Allowed, x.Groups = len(giving) > 0, model.List(giving)
+	if !x.Allowed {
+		x.Text = fmt.Sprintf("%s has the right %s, but not on %s", u.Name, x.Right, x.Object)
+	}
+
+	x.Text += ": " + strings.Join(rules, "; ")
+
+	return x
+}
+
+// withAccessLists applies the access lists of the object to the explanation.
+func (x Explanation) withAccessLists(v *fsm.View, u *fsm.User) Explanation {
+	a := v.BlockingACL(u, guardsOf(v, x.Object)...)
 	if a != nil && x.Allowed {
 		x.Allowed = false
 		x.Text += fmt.Sprintf(", but may not: %v", v.DeniedBy(u, a))
@@ -133,7 +171,7 @@ func disabledGroups(v *fsm.View, u *fsm.User, helps func(*fsm.Group) bool) []str
 }
 
 func explainRight(v *fsm.View, u *fsm.User, right fsm.Right, object string) Explanation {
-	gives := func(g *fsm.Group) bool { return fsm.AccessRights{Rights: g.Rights}.May(right) }
+	gives := func(g *fsm.Group) bool { return g.Gives(right) }
 	x := Explanation{
 		User:     u.Name,
 		Right:    string(right),
@@ -162,6 +200,8 @@ func explainRight(v *fsm.View, u *fsm.User, right fsm.Right, object string) Expl
 	switch {
 	case !u.Enabled:
 		x.Text = fmt.Sprintf("%s may not: the user is disabled", u.Name)
+	case u.Suspended != nil:
+		x.Text = fmt.Sprintf("%s may not: the user is suspended, because %s", u.Name, u.Suspended.Reason)
 	case right == fsm.SelfRight:
 		x.Text = fmt.Sprintf("%s may: everybody who is logged in has the right %s", u.Name, what)
 	case x.Allowed:

@@ -1,6 +1,8 @@
 package accessapi
 
 import (
+	"cmp"
+
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/rest"
@@ -28,15 +30,22 @@ type Group struct {
 	// A disabled group gives its members no rights and no access
 	Enabled bool `json:"enabled"`
 
-	// Whether the group is built in; it cannot be removed, and only external and enabled can be changed
+	// Whether the group is built in; it cannot be removed, and its rights can't be changed
 	Predefined bool `json:"predefined"`
 
-	// Names of LDAP and AD groups whose members get this group on SEP sesam servers
+	// Names of LDAP and AD groups whose members get this group, also on SEP sesam servers
 	External []string `json:"external"`
 
 	// Origins of groups with this name: cluster, and names of SEP sesam servers
 	Origins []string `json:"origins"`
 
+	// Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP
+	Claims []string `json:"claims"`
+
+	// Members need a second factor to log in, unless they come from OpenID Connect
+	RequireFactor bool `json:"require_factor"`
+
+	Limit
 	rest.Origin
 }
 
@@ -49,11 +58,19 @@ type GroupInput struct {
 	// 0 to 100
 	Rank int `json:"rank,omitempty"`
 
-	// Names of LDAP and AD groups whose members get this group on SEP sesam servers
+	// Names of LDAP and AD groups whose members get this group, also on SEP sesam servers
 	External []string `json:"external,omitempty"`
 
 	// Default: true
 	Enabled *bool `json:"enabled,omitempty"`
+
+	// Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP
+	Claims *[]string `json:"claims,omitempty"`
+
+	// Members need a second factor to log in, unless they come from OpenID Connect
+	RequireFactor *bool `json:"require_factor,omitempty"`
+
+	LimitChange
 }
 
 // GroupChange changes a group. Omitted fields stay the same.
@@ -68,6 +85,14 @@ type GroupChange struct {
 
 	// Can be changed in all groups except Superusers; enabling also needs the right users:write
 	Enabled *bool `json:"enabled,omitempty"`
+
+	// Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP
+	Claims *[]string `json:"claims,omitempty"`
+
+	// Members need a second factor to log in, unless they come from OpenID Connect
+	RequireFactor *bool `json:"require_factor,omitempty"`
+
+	LimitChange
 }
 
 func groupTable(v *fsm.View) table.Table[fsm.Group] { return v.Groups }
@@ -82,14 +107,20 @@ func showGroup(_ *rest.API, v *fsm.View, g *fsm.Group) Group {
 		Description: g.Description,
 		Rights:      rest.Strings(g.Rights),
 		Rank:        g.Rank,
-		Members:     v.Users.Count("group", g.ID),
+		Members:     countMembers(v, g),
 		Enabled:     !g.Disabled,
 		Predefined:  g.Predefined,
 		External:    model.List(g.External),
 		Origins:     model.Origins(v, fsm.ServerGroup, g.Name, own),
 		Origin:      groupOrigin(v, g),
+
+		Claims:        model.List(g.Claims),
+		RequireFactor: g.RequireFactor,
+		Limit:         showLimit(v, g.Limit),
 	}
 }
+
+func redactGroup(c *rest.Call, _ *fsm.Group, shown *Group) { shown.redact(c) }
 
 func groupOrigin(v *fsm.View, g *fsm.Group) rest.Origin {
 	if _, own := v.Groups.Get(g.ID); own {
@@ -109,6 +140,7 @@ func GroupNoun() rest.Noun[fsm.Group, Group] {
 		Table:       groupTable,
 		Meta:        groupMeta,
 		Show:        showGroup,
+		Redact:      redactGroup,
 		RemoteRows:  model.AllForeign(fsm.ServerGroup, model.ForeignGroup),
 		DefaultSort: "-rank,name",
 		Filters: []listing.Filter[fsm.Group]{
@@ -150,7 +182,7 @@ func applyGroupCommand(c *rest.Call, cmd fsm.Command) (Group, error) {
 	if err != nil {
 		return Group{}, err
 	}
-	return showGroup(c.API, c.View, g), nil
+	return rest.ShowTo(c, g, showGroup, redactGroup), nil
 }
 
 func getGroup(c *rest.Call) (Group, error) {
@@ -163,7 +195,7 @@ func getGroup(c *rest.Call) (Group, error) {
 		return Group{}, err
 	}
 
-	return showGroup(c.API, c.View, g), nil
+	return rest.ShowTo(c, g, showGroup, redactGroup), nil
 }
 
 func createGroup(c *rest.Call, in *GroupInput) (Group, error) {
@@ -175,11 +207,15 @@ func createGroup(c *rest.Call, in *GroupInput) (Group, error) {
 		Rank:        in.Rank,
 		External:    in.External,
 		Disabled:    in.Enabled != nil && !*in.Enabled,
+
+		Claims:        fsm.ValueOf(in.Claims),
+		RequireFactor: fsm.ValueOf(in.RequireFactor),
+		Limit:         in.from(fsm.Limit{}),
 	})
 }
 
 func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
-	id, index, err := rest.ChangeTarget(c, c.View.Groups, "group", groupID)
+	id, index, err := groupTarget(c)
 	if err != nil {
 		return Group{}, err
 	}
@@ -194,6 +230,18 @@ func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
 		Enabled:     in.Enabled,
 	}
 
+	if old, ok := c.View.Groups.Get(id); ok {
+		cmd.Limit = in.from(old.Limit)
+
+		// Older formats refuse these fields even if they are empty.
+		if len(fsm.ValueOf(in.Claims)) > 0 || c.View.Version() >= fsm.LoginsSince {
+			cmd.Claims = in.Claims
+		}
+		if fsm.ValueOf(in.RequireFactor) || c.View.Version() >= fsm.LoginsSince {
+			cmd.RequireFactor = in.RequireFactor
+		}
+	}
+
 	if in.Rights != nil {
 		list := toRights(*in.Rights)
 		cmd.Rights = &list
@@ -203,13 +251,22 @@ func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
 }
 
 func removeGroup(c *rest.Call) error {
-	id, index, err := rest.ChangeTarget(c, c.View.Groups, "group", groupID)
+	id, index, err := groupTarget(c)
 	if err != nil {
 		return err
 	}
 
 	_, err = c.Apply(&command.RemoveGroup{ID: id, IfIndex: index})
+	if fsm.CodeOf(err) == fsm.Conflict && c.View.Users.Count("group", id) > 0 {
+		return fsm.Errorf(fsm.Conflict, "%v; see bcm user list --group %q", err, c.PathParam("group"))
+	}
+
 	return err
+}
+
+func groupTarget(c *rest.Call) (id string, index uint64, err error) {
+	id, index, err = rest.ChangeTarget(c, c.View.Groups, "group", groupID)
+	return id, index, cmp.Or(rest.ExplainRemote(c, fsm.ServerGroup, c.PathParam("group")), err)
 }
 
 func toRights(names []string) []fsm.Right {

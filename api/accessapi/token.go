@@ -70,43 +70,6 @@ type MadeJoinToken struct {
 	Service string `json:"service_command"`
 }
 
-// APIToken authenticates automation as a user. Its secret is shown only once, when the token
-// is created.
-type APIToken struct {
-	rest.Meta
-
-	// Purpose of the token
-	Name string `json:"name"`
-
-	// Name of the user that the token authenticates
-	User string `json:"user"`
-
-	// Null if the token does not expire
-	ExpiresAt *time.Time `json:"expires_at"`
-
-	Revoked bool `json:"revoked"`
-}
-
-// APITokenInput creates an API token.
-type APITokenInput struct {
-	// Purpose of the token
-	Name string `json:"name,omitempty"`
-
-	// Lifetime, such as 720h; default unlimited
-	TTL string `json:"ttl,omitempty"`
-
-	// Id or name of the user that the token authenticates; default yourself
-	User string `json:"user,omitempty"`
-}
-
-// MadeAPIToken is a new API token with its secret.
-type MadeAPIToken struct {
-	APIToken
-
-	// The token with its secret; shown only once
-	Token string `json:"token"`
-}
-
 func tokenMeta(t *fsm.Token) *table.Meta { return &t.Meta }
 
 func showJoinToken(_ *rest.API, v *fsm.View, t *fsm.Token) JoinToken {
@@ -130,16 +93,6 @@ func showJoinToken(_ *rest.API, v *fsm.View, t *fsm.Token) JoinToken {
 	}
 }
 
-func showAPIToken(_ *rest.API, v *fsm.View, t *fsm.Token) APIToken {
-	return APIToken{
-		Meta:      rest.MetaOf(&t.Meta),
-		Name:      t.Name,
-		User:      model.UserName(v, t.User),
-		ExpiresAt: model.TimeOrNil(t.ExpiresAt),
-		Revoked:   t.Revoked,
-	}
-}
-
 func onlyTokensOfKind(kind fsm.TokenKind) func(*rest.Call) ([]listing.Condition[fsm.Token], error) {
 	return func(*rest.Call) ([]listing.Condition[fsm.Token], error) {
 		byKind := listing.Filter[fsm.Token]{
@@ -149,6 +102,43 @@ func onlyTokensOfKind(kind fsm.TokenKind) func(*rest.Call) ([]listing.Condition[
 
 		return listing.FixedCondition(byKind, string(kind)), nil
 	}
+}
+
+// VisibleTokens selects the tokens of a kind: all with the right tokens:read, otherwise the user's own.
+func VisibleTokens(c *rest.Call, kind fsm.TokenKind) ([]listing.Condition[fsm.Token], error) {
+	ofKind, err := onlyTokensOfKind(kind)(c)
+	if c.Access.May(fsm.TokensRead) {
+		return ofKind, err
+	}
+
+	if slices.ContainsFunc(c.Query["user"], func(ref string) bool { return ref != c.User.Name && ref != c.User.ID }) {
+		return nil, c.Access.Need(fsm.TokensRead, "other users")
+	}
+
+	return append(ofKind, listing.FixedCondition(ByTokenUser(), c.User.ID)...), c.Access.NeedWholeAccount("list tokens")
+}
+
+// ByTokenUser returns the filter by a token's user.
+func ByTokenUser() listing.Filter[fsm.Token] {
+	return listing.Filter[fsm.Token]{
+		Name:    "user",
+		Summary: "Id or name of the token's user",
+		Index:   "user",
+		Key: func(v *fsm.View, value string) (string, error) {
+			u, ok := v.Users.Find(value)
+			if !ok {
+				return "", rest.Unknown("user", "user", value)
+			}
+			return u.ID, nil
+		},
+		Has: func(t *fsm.Token, key string) bool { return t.User == key },
+	}
+}
+
+// MatchTokenUser lets a search find tokens by the names of their users.
+func MatchTokenUser(v *fsm.View, q string) func(t *fsm.Token) bool {
+	users := model.IDsMatching(v.Users, q, userID, func(u *fsm.User) string { return u.Name })
+	return func(t *fsm.Token) bool { return users[t.User] }
 }
 
 func tokenOrders() []listing.Order[fsm.Token] {
@@ -195,50 +185,6 @@ func JoinTokenNoun() rest.Noun[fsm.Token, JoinToken] {
 				"Create a join token", rest.Create("/v1/join-tokens/", createJoinToken)),
 			rest.Delete("/v1/join-tokens/{token}", fsm.TokensWrite, "revokeJoinToken",
 				"Revoke a join token", rest.NoContent(revokeToken(fsm.JoinToken))),
-		},
-	}
-}
-
-// APITokenNoun defines API tokens.
-func APITokenNoun() rest.Noun[fsm.Token, APIToken] {
-	return rest.Noun[fsm.Token, APIToken]{
-		Name:        "api-tokens",
-		Right:       fsm.TokensRead,
-		OperationID: "listAPITokens",
-		Summary:     "List API tokens",
-		Table:       tokenTable,
-		Meta:        tokenMeta,
-		Show:        showAPIToken,
-		DefaultSort: "-created_at",
-		Filters: []listing.Filter[fsm.Token]{
-			{
-				Name:    "user",
-				Summary: "Id or name of the token's user",
-				Index:   "user",
-				Key: func(v *fsm.View, value string) (string, error) {
-					u, ok := v.Users.Find(value)
-					if !ok {
-						return "", rest.Unknown("user", "user", value)
-					}
-					return u.ID, nil
-				},
-				Has: func(t *fsm.Token, key string) bool { return t.User == key },
-			},
-			revokedFilter(),
-		},
-		Orders: append(tokenOrders(), listing.ByComputedText("user", func(v *fsm.View, t *fsm.Token) string {
-			return model.UserName(v, t.User)
-		})),
-		Scope: onlyTokensOfKind(fsm.APIToken),
-		MatchRelated: func(v *fsm.View, q string) func(t *fsm.Token) bool {
-			users := model.IDsMatching(v.Users, q, userID, func(u *fsm.User) string { return u.Name })
-			return func(t *fsm.Token) bool { return users[t.User] }
-		},
-		Routes: []rest.Route{
-			rest.Post("/v1/api-tokens", fsm.TokensWrite, "createAPIToken",
-				"Create an API token for a user", rest.Create("/v1/api-tokens/", createAPIToken)),
-			rest.Delete("/v1/api-tokens/{token}", fsm.TokensWrite, "revokeAPIToken",
-				"Revoke an API token", rest.NoContent(revokeToken(fsm.APIToken))),
 		},
 	}
 }
@@ -323,40 +269,6 @@ func joinCommands(c *rest.Call, roles []string, token pki.Token, node string) (c
 	}
 
 	return "bcm agent " + flags, "bcm agent --service " + flags
-}
-
-func createAPIToken(c *rest.Call, in *APITokenInput) (MadeAPIToken, error) {
-	ttl, err := rest.ParseDuration("ttl", in.TTL, 0)
-	if err != nil {
-		return MadeAPIToken{}, err
-	}
-
-	user := ""
-	if in.User != "" {
-		u, ok := c.View.Users.Find(in.User)
-		if !ok {
-			return MadeAPIToken{}, rest.Unknown("user", "user", in.User)
-		}
-		user = u.ID
-	}
-
-	id := pki.NewID()
-	row, err := rest.ApplyAndGet(c, &command.CreateToken{
-		ID:   id,
-		Kind: fsm.APIToken,
-		Name: in.Name,
-		User: user,
-		TTL:  ttl,
-		Hash: pki.HashSecret(pki.BearerAPI + deriveSecret(c.API, fsm.APIToken, id)),
-	}, "token", tokenTable)
-	if err != nil {
-		return MadeAPIToken{}, err
-	}
-
-	return MadeAPIToken{
-		APIToken: showAPIToken(c.API, c.View, row),
-		Token:    pki.BearerAPI + deriveSecret(c.API, fsm.APIToken, row.ID),
-	}, nil
 }
 
 // revokeToken returns a handler that revokes a token of one of the kinds.

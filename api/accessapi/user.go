@@ -1,7 +1,7 @@
 package accessapi
 
 import (
-	"slices"
+	"cmp"
 	"time"
 
 	"bcm/api/listing"
@@ -43,6 +43,24 @@ type User struct {
 	// Time until which the password is kept for these servers; absent if it must be set again
 	Until *time.Time `json:"waiting_until,omitempty"`
 
+	// Name of the provider that has the password and the groups; absent for a local user
+	Provider string `json:"provider,omitempty"`
+
+	// The user's lasting id at the provider
+	Subject string `json:"subject,omitempty"`
+
+	// Why the user has lost their access at the provider; absent if they haven't
+	Suspended string `json:"suspended,omitempty"`
+
+	// When the provider last knew the user, to within a day
+	ConfirmedAt *time.Time `json:"confirmed_at,omitempty"`
+
+	// Number of second factors
+	Factors int `json:"factors,omitempty"`
+
+	// Names of the other users for whom this one has created API tokens that still work
+	LentTo []string `json:"tokens_for,omitempty"`
+
 	rest.Origin
 }
 
@@ -73,14 +91,22 @@ type UserChange struct {
 	// Ids or names of groups
 	Groups *[]string `json:"groups,omitempty"`
 
+	// Disabling a user also revokes their tokens
 	Enabled *bool `json:"enabled,omitempty"`
+
+	// Id or name of a provider that takes the account over; empty makes it local again, with a new password
+	Provider *string `json:"provider,omitempty"`
+
+	// The user's id at that provider; a directory is asked for it by the user's name
+	Subject *string `json:"subject,omitempty"`
 }
 
 func userTable(v *fsm.View) table.Table[fsm.User] { return v.Users }
 func userMeta(u *fsm.User) *table.Meta            { return &u.Meta }
 func userID(u *fsm.User) string                   { return u.ID }
 
-func showUser(_ *rest.API, v *fsm.View, u *fsm.User) User {
+// ShowUser converts a user to the JSON type.
+func ShowUser(_ *rest.API, v *fsm.View, u *fsm.User) User {
 	out := User{
 		Meta:     rest.MetaOf(&u.Meta),
 		Name:     u.Name,
@@ -90,6 +116,16 @@ func showUser(_ *rest.API, v *fsm.View, u *fsm.User) User {
 		Enabled:  u.Enabled,
 		Origins:  model.Origins(v, fsm.ServerUser, u.Name, isClusterUser(v, u.ID)),
 		Origin:   userOrigin(v, u),
+	}
+
+	login := v.LoginOf(u.ID)
+	out.Factors = len(login.Factors)
+	if u.Provider != "" {
+		out.Provider, out.Subject = fsm.NameOf(v.Tombstones, v.Providers, u.Provider), u.Subject
+		out.ConfirmedAt, out.Suspended = model.TimeOrNil(login.ConfirmedAt), fsm.ValueOf(u.Suspended).Reason
+		out.Sync = rest.SyncStandalone // servers get no copy
+
+		return out
 	}
 
 	var pending []string
@@ -115,7 +151,7 @@ func UserNoun() rest.Noun[fsm.User, User] {
 		HasTopic:    true,
 		Table:       userTable,
 		Meta:        userMeta,
-		Show:        showUser,
+		Show:        ShowUser,
 		RemoteRows:  model.AllForeign(fsm.ServerUser, model.ForeignUser),
 		DefaultSort: "name",
 		Filters: []listing.Filter[fsm.User]{
@@ -137,8 +173,22 @@ func UserNoun() rest.Noun[fsm.User, User] {
 
 					return "", rest.Unknown("group", "group", value)
 				},
-				Has: func(u *fsm.User, key string) bool { return slices.Contains(u.Groups, key) },
+				HasInView: isMember,
 			},
+			{
+				Name:    "provider",
+				Summary: "Id or name of the user's provider",
+				Index:   "provider",
+				Key: func(v *fsm.View, value string) (string, error) {
+					if p, ok := v.Providers.Find(value); ok {
+						return p.ID, nil
+					}
+					return "", rest.Unknown("provider", "provider", value)
+				},
+				Has: func(u *fsm.User, key string) bool { return u.Provider == key },
+			},
+			listing.Bool("suspended", "Only users who have left their provider, or only the others",
+				func(u *fsm.User) bool { return u.Suspended != nil }),
 			rest.ByAnyOrigin(fsm.ServerUser, func(u *fsm.User) (string, string) { return u.ID, u.Name }),
 			{
 				Name:    "sync",
@@ -162,24 +212,7 @@ func UserNoun() rest.Noun[fsm.User, User] {
 			listing.ByCreation("", userMeta),
 			listing.ByChange(userMeta),
 		},
-		MatchRelated: func(v *fsm.View, q string) func(u *fsm.User) bool {
-			groups := model.IDsMatching(
-				v.Groups,
-				q,
-				func(g *fsm.Group) string { return g.ID },
-				func(g *fsm.Group) string { return g.Name },
-			)
-
-			return func(u *fsm.User) bool {
-				for _, g := range u.Groups {
-					if groups[g] {
-						return true
-					}
-				}
-
-				return false
-			}
-		},
+		MatchRelated: matchUsers,
 		Routes: []rest.Route{
 			rest.Post("/v1/users", fsm.UsersWrite, "createUser", "Create a user",
 				rest.Create("/v1/users/", createUser)),
@@ -212,13 +245,13 @@ func applyUserCommand(c *rest.Call, cmd fsm.Command) (User, error) {
 	if err != nil {
 		return User{}, err
 	}
-	return showUser(c.API, c.View, u), nil
+	return ShowUser(c.API, c.View, u), nil
 }
 
 func getUser(c *rest.Call) (User, error) {
 	if _, own := c.View.Users.Get(c.PathParam("user")); !own {
 		if u := rest.FindRemote(c, "user", fsm.ServerUser, model.ForeignUser); u != nil {
-			return showUser(c.API, c.View, u), nil
+			return ShowUser(c.API, c.View, u), nil
 		}
 	}
 
@@ -227,11 +260,19 @@ func getUser(c *rest.Call) (User, error) {
 		return User{}, err
 	}
 
-	return showUser(c.API, c.View, u), nil
+	out := ShowUser(c.API, c.View, u)
+	for t := range c.View.Tokens.By("kind", string(fsm.APIToken)) {
+		works := !t.Revoked && (t.ExpiresAt == 0 || t.ExpiresAt > table.At(c.Now()))
+		if works && t.Creator == u.ID && t.User != u.ID {
+			out.LentTo = table.SortedSet(append(out.LentTo, model.UserName(c.View, t.User)))
+		}
+	}
+
+	return out, nil
 }
 
 func createUser(c *rest.Call, in *UserInput) (User, error) {
-	hash, err := hashPassword(c, in.Password, in.Name)
+	hash, err := HashPassword(c, in.Password, in.Name)
 	if err != nil {
 		return User{}, err
 	}
@@ -249,8 +290,13 @@ func createUser(c *rest.Call, in *UserInput) (User, error) {
 	})
 }
 
+func userTarget(c *rest.Call) (id string, index uint64, err error) {
+	id, index, err = rest.ChangeTarget(c, c.View.Users, "user", userID)
+	return id, index, cmp.Or(rest.ExplainRemote(c, fsm.ServerUser, c.PathParam("user")), err)
+}
+
 func updateUser(c *rest.Call, in *UserChange) (User, error) {
-	id, index, err := rest.ChangeTarget(c, c.View.Users, "user", userID)
+	id, index, err := userTarget(c)
 	if err != nil {
 		return User{}, err
 	}
@@ -264,8 +310,12 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 		Enabled:  in.Enabled,
 	}
 
+	if cmd.Link, err = linkOf(c, model.UserName(c.View, id), in); err != nil {
+		return User{}, err
+	}
+
 	if in.Password != nil {
-		hash, err := hashPassword(c, *in.Password, model.UserName(c.View, id))
+		hash, err := HashPassword(c, *in.Password, model.UserName(c.View, id))
 		if err != nil {
 			return User{}, err
 		}
@@ -278,7 +328,7 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 }
 
 func removeUser(c *rest.Call) error {
-	id, index, err := rest.ChangeTarget(c, c.View.Users, "user", userID)
+	id, index, err := userTarget(c)
 	if err != nil {
 		return err
 	}
@@ -287,8 +337,8 @@ func removeUser(c *rest.Call) error {
 	return err
 }
 
-// hashPassword checks a new password and returns its hash.
-func hashPassword(c *rest.Call, password, user string) (string, error) {
+// HashPassword checks a new password and returns its hash.
+func HashPassword(c *rest.Call, password, user string) (string, error) {
 	if len(password) > rest.MaxPassword {
 		return "", rest.Invalid("password", "must have at most %d bytes", rest.MaxPassword)
 	}

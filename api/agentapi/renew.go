@@ -52,7 +52,21 @@ func (a *API) issue(ctx context.Context, v *fsm.View, by, node string, csr []byt
 		return renewResponse{}, err
 	}
 
-	return renewResponse{row.PEM, v.Setting(fsm.CACertificate)}, nil
+	return renewResponse{row.PEM, v.Setting(fsm.CACertificate)}, CheckSameCA(ctx, a.Cluster, v)
+}
+
+// CheckSameCA returns an error if the CA has changed since a view. Call it after a change, which brings the
+// state up to date. A manager that lags would otherwise take a node back to an earlier stage of a rotation.
+func CheckSameCA(ctx context.Context, c interface {
+	View(ctx context.Context, f fsm.Freshness) (*fsm.View, error)
+}, signed *fsm.View,
+) error {
+	now, err := c.View(ctx, fsm.Local())
+	if err == nil && now.Rotation().Steps != signed.Rotation().Steps {
+		return fsm.Errorf(fsm.Unavailable, "the CA has just changed; ask again")
+	}
+
+	return err
 }
 
 // lateRenewalActor is the actor in the audit trail for renewals of expired certificates.

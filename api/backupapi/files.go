@@ -41,10 +41,10 @@ func BackupFileArea() rest.Area {
 			"List a directory in a backup",
 			rest.HandleLongList(listFiles), append(pathParams[:1:1], directoryParams()...)...),
 		rest.Get("/v1/backups/{backup}/files/content", fsm.BackupsRestore, "getFile",
-			"Download a file from a backup", rest.Raw(rest.BinaryType, sendFile), pathParams...).Streaming(),
+			"Download a file from a backup", rest.Raw(rest.BinaryType, sendFile), pathParams...).ForDownload(),
 		rest.Get("/v1/backups/{backup}/files/archive", fsm.BackupsRestore, "getArchive",
 			"Download a file or folder from a backup as an archive",
-			rest.Raw("application/gzip, application/zip", sendArchive), archiveParams...).Streaming(),
+			rest.Raw("application/gzip, application/zip", sendArchive), archiveParams...).ForDownload(),
 	}
 }
 

@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"crypto/x509"
+	"errors"
 	"net/http"
 	"time"
 )
@@ -25,16 +27,23 @@ func (c *AgentClient) Renew(ctx context.Context, csr []byte) (cert, ca []byte, e
 		CA          []byte `cbor:"ca"`
 	}
 
-	clientFor := func(conn *managerConn) *http.Client { return conn.http }
-	if !c.identity.Valid(time.Now()) {
-		clientFor = func(conn *managerConn) *http.Client {
-			singleUse := c.newHTTPClient(renewProtocol, conn.Peer)
-			singleUse.Transport.(*http.Transport).DisableKeepAlives = true
-			return singleUse
-		}
+	usual := func(conn *managerConn) *http.Client { return conn.http }
+	late := func(conn *managerConn) *http.Client {
+		singleUse := c.newHTTPClient(renewProtocol, conn.Peer)
+		singleUse.Transport.(*http.Transport).DisableKeepAlives = true
+		return singleUse
 	}
 
-	if err := c.callWith(ctx, agentReportTimeout, renewPath, request, &answer, clientFor); err != nil {
+	isLate := !c.identity.Valid(time.Now())
+	if !isLate {
+		err = c.callWith(ctx, agentReportTimeout, renewPath, request, &answer, usual)
+		_, isLate = errors.AsType[x509.UnknownAuthorityError](err) // the node has missed a rotation of the CA
+	}
+	if isLate {
+		err = c.callWith(ctx, agentReportTimeout, renewPath, request, &answer, late)
+	}
+
+	if err != nil {
 		return nil, nil, err
 	}
 

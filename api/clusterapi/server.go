@@ -1,7 +1,9 @@
 package clusterapi
 
 import (
+	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"bcm/api/backend"
@@ -105,7 +107,9 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 		return Node{}, rest.Invalid("roles", "only nodes with the role %s can be added; other nodes join with a token",
 			fsm.RoleSesam)
 	}
-	if in.Fingerprint == "" {
+
+	in.Address = serverURL(in.Address)
+	if in.Fingerprint = plainFingerprint(in.Fingerprint); in.Fingerprint == "" {
 		return Node{}, untrustedServerError(c, in.Address)
 	}
 
@@ -139,6 +143,25 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 	})
 }
 
+// serverURL completes HOST and HOST:PORT with the defaults of SEP sesam.
+func serverURL(address string) string {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		host, port = address, "11401"
+	}
+	if strings.Contains(address, "/") || !pki.IsHost(host) {
+		return address
+	}
+
+	return "https://" + net.JoinHostPort(host, port)
+}
+
+// plainFingerprint converts the forms of OpenSSL and of browsers, such as "SHA256 Fingerprint=3F:9A:…".
+func plainFingerprint(text string) string {
+	text = text[strings.LastIndex(text, "=")+1:]
+	return strings.ToLower(strings.NewReplacer(":", "", " ", "").Replace(strings.TrimSpace(text)))
+}
+
 // ProbeInput selects a server whose certificate is requested.
 type ProbeInput struct {
 	// https://host:port
@@ -152,7 +175,7 @@ func probeServer(c *rest.Call, in *ProbeInput) (backend.ServerCertificate, error
 			"this manager can't connect to SEP sesam servers")
 	}
 
-	cert, err := c.Servers.Probe(c.Context(), in.Address)
+	cert, err := c.Servers.Probe(c.Context(), serverURL(in.Address))
 	if err != nil {
 		return backend.ServerCertificate{}, rest.Invalid("address", "%v", err)
 	}
@@ -179,6 +202,13 @@ func updateServer(c *rest.Call, in *ServerChange) (Node, error) {
 	id, index, err := rest.ChangeTarget(c, c.View.Nodes, "node", nodeID)
 	if err != nil {
 		return Node{}, err
+	}
+
+	if in.Fingerprint != nil {
+		in.Fingerprint = new(plainFingerprint(*in.Fingerprint))
+	}
+	if in.Address != nil {
+		in.Address = new(serverURL(*in.Address))
 	}
 
 	cmd := &command.UpdateServer{

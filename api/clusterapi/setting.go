@@ -3,6 +3,7 @@ package clusterapi
 import (
 	"time"
 
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -14,6 +15,7 @@ type Settings struct {
 	Approval    ApprovalSettings    `json:"approval"`
 	Renewal     RenewalSettings     `json:"renewal"`
 	Audit       AuditSettings       `json:"audit"`
+	Console     ConsoleSettings     `json:"console"`
 }
 
 // MaintenanceSettings sets how often stored data is pruned and checked.
@@ -66,6 +68,7 @@ type SettingsChange struct {
 	Approval    *ApprovalChange    `json:"approval,omitempty"`
 	Renewal     *RenewalChange     `json:"renewal,omitempty"`
 	Audit       *AuditChange       `json:"audit,omitempty"`
+	Console     *ConsoleChange     `json:"console,omitempty"`
 }
 
 // MaintenanceChange changes how often stored data is pruned and checked.
@@ -123,6 +126,7 @@ func showSettings(v *fsm.View) Settings {
 		Approval: ApprovalSettings{Required: v.ApprovalRule().Required},
 		Renewal:  RenewalSettings{Percent: v.RenewalRule().Percent},
 		Audit:    AuditSettings{Keep: v.AuditRule().Keep.String()},
+		Console:  ConsoleSettings{model.List(v.Console().URLs), v.Console().Domain},
 	}
 }
 
@@ -186,6 +190,14 @@ func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 			return Settings{}, rest.Invalid("audit.keep", "%q is not a duration, such as 9600h", *in.Audit.Keep)
 		}
 		cmd.Audit = &d
+	}
+
+	if in.Console != nil {
+		var err error
+		if cmd.Console, err = consoleAt(in.Console.URLs, c.View.Console().Domain); err != nil {
+			return Settings{}, err
+		}
+		cmd.DropPasskeys = in.Console.Force
 	}
 
 	if _, err := c.Apply(&cmd); err != nil {

@@ -34,7 +34,7 @@ type kind struct {
 
 // kinds has the sections in the order in which they are applied: objects refer only to earlier ones. The
 // settings come last, because they may require approvals.
-var kinds = []*kind{groups, schedules, clients, tasks, accessLists, receivers, settings}
+var kinds = []*kind{schedules, clients, tasks, groups, accessLists, receivers, settings}
 
 var ownOnly = url.Values{"origin": {fsm.OriginCluster}}
 
@@ -57,7 +57,8 @@ func newKind(noun, fields string) *kind {
 }
 
 var groups = func() *kind {
-	k := newKind("group", `{name: "", description: "", rank: 0, rights: [], external: [], enabled: true}`)
+	k := newKind("group", `{name: "", description: "", rank: 0, rights: [], external: [], claims: [], enabled: true,
+		require_factor: false, clients: [], client_labels: {}, all_clients: true, download: true}`)
 	k.adapt = func(g object) {
 		if g["predefined"] == true { // the rest of it is fixed
 			delete(g, "description")
@@ -224,7 +225,8 @@ maintenance:
   auto_extend: false
 approval: {required: false}
 renewal: {percent: 0}
-audit: {keep: ""}`),
+audit: {keep: ""}
+console: {urls: []}`),
 	show:   "getSettings",
 	update: "changeSettings",
 }

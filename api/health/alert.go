@@ -159,6 +159,7 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 
 	if a.Access.May(fsm.UsersRead) {
 		a.checkConflicts()
+		a.checkProviders()
 	}
 
 	if a.Access.May(fsm.DataRead) {

@@ -261,6 +261,7 @@ func TestAlertsOfCopies(t *testing.T) {
 		Storages: append(slices.Clone(r.Storages), "s9"),
 	})
 
+	trim := fsm.TrimBounded
 	finish := func(id string, kind fsm.JobKind, out fsm.Outcome) {
 		t.Helper()
 		job := command.CreateJob{
@@ -270,7 +271,7 @@ func TestAlertsOfCopies(t *testing.T) {
 			Node:       "s9",
 		}
 		if kind == fsm.CopyJob {
-			job.Storage, job.Trim = r.Storages[0], fsm.TrimBounded
+			job.Storage, job.Trim = r.Storages[0], trim
 		}
 
 		env.Must(t, "plan:copy", &job)
@@ -321,6 +322,28 @@ func TestAlertsOfCopies(t *testing.T) {
 	expect("the source differs from its copy", "critical copy_differs", "warning copy_untrimmed")
 	finish("better", fsm.CopyJob, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
 	expect("a successful copy")
+
+	env.Must(t, "node:m1", &command.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	env.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	untrimmed := []string{"warning copy_untrimmed"}
+	extra := &fsm.CopyReport{Blobs: 12, Extra: 9}
+	for i, step := range []struct {
+		what string
+		trim fsm.Trim
+		out  fsm.Outcome
+		want []string
+	}{
+		{"a copy during a prune", fsm.TrimNone, fsm.Outcome{Status: fsm.Succeeded, Copy: extra}, nil},
+		{"a refused trim", fsm.TrimBounded, fsm.Outcome{Status: fsm.Warning, Copy: extra}, untrimmed},
+		{"the next copy", fsm.TrimNone, fsm.Outcome{Status: fsm.Succeeded, Copy: extra}, untrimmed},
+		{"the data is back", fsm.TrimNone, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 12}}, nil},
+	} {
+		env.Tick(time.Minute)
+		trim = step.trim
+		finish(fmt.Sprint("t", i), fsm.CopyJob, step.out)
+		expect(step.what, step.want...)
+	}
+
 	env.Must(t, "node:s9", &command.ReportNode{
 		ID: "s9",
 		Capacity: fsm.Capacity{

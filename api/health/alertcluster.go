@@ -16,6 +16,7 @@ func (a *collector) checkCluster() {
 	s := a.Status()
 	cluster := model.Object{Kind: "cluster", ID: string(a.View.Setting(fsm.ClusterID))}
 	a.checkACME(cluster)
+	a.checkAuthority(cluster)
 	a.checkStateCopies(cluster)
 	a.checkRewind(cluster)
 	a.checkTime(cluster, s)

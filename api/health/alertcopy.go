@@ -130,7 +130,7 @@ func (a *collector) checkCopy(r *fsm.Repository, replica *fsm.RepositoryCopy, re
 
 	secondary := replica.Storage != r.Storages[0]
 	justTrimmed := replica.TrimmedAt != 0 && replica.TrimmedAt == replica.AsOf
-	if secondary && justTrimmed && replica.Extra > 0 {
+	if secondary && (justTrimmed && replica.Extra > 0 || replica.Untrimmed > 0) {
 		p.severity = warning
 		p.kind = "copy_untrimmed"
 		p.harm = fmt.Sprintf("Data of %s was perhaps deleted by mistake or by an attacker", clients)

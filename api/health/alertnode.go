@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"bcm/api/model"
 	"bcm/fsm"
@@ -140,6 +141,10 @@ func (a *collector) describeOutage(p *problem, n *fsm.Node) {
 		p.harm = fmt.Sprintf("%s can't be managed here, because it %s", n.Name, offlinePredicate)
 		p.nextStep = "Check that the server is running and connected to the network"
 		p.command = ""
+		if strings.Contains(n.Reason, "another certificate") {
+			p.nextStep = "If the server has made itself a new certificate, as it does at a restart, trust that one"
+			p.command = "bcm node update " + shellQuote(n.Name) + " --trust"
+		}
 	case len(only) > 0:
 		p.harm = fmt.Sprintf("The only copy for %s is on %s, %s", joinNames(only), n.Name, offline)
 	case len(newest) > 0:

@@ -196,7 +196,7 @@ func (r *RecentResults) recordDrill(v *fsm.View, j *fsm.Job) {
 
 // HasValidSignature reports whether the node named in the report of a restore drill has signed it.
 func HasValidSignature(v *fsm.View, r *fsm.Report) bool {
-	signer, err := pki.VerifySignature(v.Setting(fsm.CACertificate), r.Certificate, r.Signed(),
+	signer, err := pki.VerifySignature(v.RootsAt(r.At), r.Certificate, r.Signed(),
 		r.Signature, r.At.Time())
 	return err == nil && signer.ID == r.Node
 }

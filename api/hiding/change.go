@@ -51,6 +51,10 @@ func (f *Filter) CheckChange(cmd fsm.Command) error {
 	case *command.UpdateUser:
 		return f.checkUser(c)
 	case *command.UpdateGroup:
+		g, ok := v.Groups.Find(c.ID)
+		if ok && len(fsm.ValueOf(c.External))+len(fsm.ValueOf(c.Claims)) > 0 && v.Providers.Len() > 0 {
+			return f.checkGiving(g, "add members to")
+		}
 		if fsm.ValueOf(c.Enabled) {
 			return f.checkEnabling(c.ID)
 		}
@@ -179,7 +183,7 @@ func (f *Filter) checkUser(c *command.UpdateUser) error {
 		}
 	}
 
-	if c.Password != nil {
+	if c.Password != nil || c.Link != nil {
 		return f.checkActingAs(u, "set the password of")
 	}
 

@@ -8,21 +8,26 @@ import (
 	"bcm/fsm/table"
 )
 
-// Filter applies the access lists of one state to one user. It is not safe for concurrent use.
+// Filter applies the access lists and limits of one state to one user. It is not safe for concurrent use.
 type Filter struct {
 	view   *fsm.View
 	user   *fsm.User
-	exempt bool // no access list applies to the user
+	scope  fsm.Scope // nil unless the user is limited to some clients
+	exempt bool      // neither an access list nor a limit applies to the user
 
 	index *hiddenIndex // built when it is first needed
 }
 
 // For returns the filter for a user.
 func For(v *fsm.View, u *fsm.User) *Filter {
+	access := v.Access(u)
+	scope := access.Scope()
+
 	return &Filter{
 		view:   v,
 		user:   u,
-		exempt: v.ACLs.Len() == 0 || v.Access(u).Rank >= fsm.ACLExemptRank,
+		scope:  scope,
+		exempt: scope == nil && (v.ACLs.Len() == 0 || access.Rank >= fsm.ACLExemptRank),
 	}
 }
 
@@ -31,8 +36,10 @@ func (f *Filter) IsFor(v *fsm.View, u *fsm.User) bool {
 	return f != nil && f.view == v && f.user == u
 }
 
-// HidesAnything reports whether there is an access list that doesn't include the user.
-func (f *Filter) HidesAnything() bool { return !f.exempt && len(f.hidden().lists) > 0 }
+// HidesAnything reports whether the user has a limit, or an access list doesn't include them.
+func (f *Filter) HidesAnything() bool {
+	return !f.exempt && (f.scope != nil || len(f.hidden().lists) > 0)
+}
 
 // Guards lists the objects whose access lists protect some data. A user must be on all of these
 // lists to see the data.
@@ -43,7 +50,7 @@ func (f *Filter) Sees(row any) bool {
 	if f.exempt {
 		return true
 	}
-	if f.blockingACL(row) != nil {
+	if f.isGuarded(row) {
 		return false
 	}
 
@@ -71,24 +78,26 @@ func (f *Filter) Check(row any) error {
 	if f.Sees(row) {
 		return nil
 	}
-	if list := f.blockingACL(row); list != nil {
-		return f.view.DeniedBy(f.user, list)
+	if err := f.view.CheckAccessOf(f.user, f.guardsOf(row)...); err != nil {
+		return err
 	}
 
 	return fsm.Errorf(fsm.Denied, "user %s is not on the access list of an object that this one belongs to",
 		f.user.Name)
 }
 
-func (f *Filter) blockingACL(row any) *fsm.ACL {
-	guards, ok := row.(Guards)
-	if !ok {
-		guards = f.view.GuardsOf(row)
+func (f *Filter) guardsOf(row any) Guards {
+	if guards, ok := row.(Guards); ok {
+		return guards
 	}
-	if len(guards) == 0 {
-		return nil
-	}
+	return f.view.GuardsOf(row)
+}
 
-	return f.view.BlockingACL(f.user, guards...)
+// isGuarded reports whether the guards of a row keep the user out.
+func (f *Filter) isGuarded(row any) bool {
+	guards := f.guardsOf(row)
+
+	return len(guards) > 0 && (!f.view.InScope(f.scope, guards...) || f.view.BlockingACL(f.user, guards...) != nil)
 }
 
 // SeesObject reports whether the user may see an object that a row refers to. If the object is

@@ -15,7 +15,8 @@ type hiddenIndex struct {
 // table.
 type objectName struct{ noun, name string }
 
-// hidden returns the index. Its cost depends on the number of access lists, not on that of objects.
+// hidden returns the index. Its cost depends on the number of access lists, not on that of objects,
+// unless the user has a limit.
 func (f *Filter) hidden() *hiddenIndex {
 	if f.index != nil {
 		return f.index
@@ -34,7 +35,36 @@ func (f *Filter) hidden() *hiddenIndex {
 		}
 	}
 
+	if f.scope != nil {
+		f.addOutsideScope()
+	}
+
 	return f.index
+}
+
+// addOutsideScope adds the objects of all clients that the user's limit leaves out.
+func (f *Filter) addOutsideScope() {
+	v := f.view
+	for c := range v.Clients.All() {
+		if f.isGuarded(c) {
+			f.addClient(c)
+		}
+	}
+
+	for s := range v.Schedules.All() {
+		if f.isGuarded(s) {
+			f.index.add(v.Schedules.Name(), s.Name)
+		}
+	}
+
+	remoteNouns := map[fsm.RemoteKind]string{fsm.ServerClient: v.Clients.Name(), fsm.ServerTask: v.Tasks.Name()}
+	for kind, noun := range remoteNouns {
+		for m := range v.RemoteObjects.By("kind", string(kind)) {
+			if f.isGuarded(m) {
+				f.index.add(noun, m.Name)
+			}
+		}
+	}
 }
 
 // addObject adds an object with an access list, and all that is hidden with it.
@@ -67,7 +97,7 @@ func (f *Filter) addClient(c *fsm.Client) {
 
 	for _, id := range c.Repositories() {
 		r, ok := v.Repositories.Get(id)
-		if ok && f.blockingACL(r) != nil {
+		if ok && f.isGuarded(r) {
 			f.addRepository(r)
 		}
 	}

@@ -20,11 +20,15 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.APIToken.Name": "Purpose of the token",
 
+	"bcm/api/accessapi.APIToken.Rights": "The only rights of the user that the token has; empty for all",
+
 	"bcm/api/accessapi.APIToken.User": "Name of the user that the token authenticates",
 
 	"bcm/api/accessapi.APITokenInput.Name": "Purpose of the token",
 
-	"bcm/api/accessapi.APITokenInput.TTL": "Lifetime, such as 720h; default unlimited",
+	"bcm/api/accessapi.APITokenInput.Rights": "The only rights of the user that the token gets; default all",
+
+	"bcm/api/accessapi.APITokenInput.TTL": "Lifetime, such as 720h; default unlimited. A token can't create one that outlasts it",
 
 	"bcm/api/accessapi.APITokenInput.User": "Id or name of the user that the token authenticates; default yourself",
 
@@ -38,29 +42,41 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.Explanation.Text": "The explanation as a sentence",
 
+	"bcm/api/accessapi.Group.Claims": "Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP",
+
 	"bcm/api/accessapi.Group.Enabled": "A disabled group gives its members no rights and no access",
 
-	"bcm/api/accessapi.Group.External": "Names of LDAP and AD groups whose members get this group on SEP sesam servers",
+	"bcm/api/accessapi.Group.External": "Names of LDAP and AD groups whose members get this group, also on SEP sesam servers",
 
 	"bcm/api/accessapi.Group.Members": "Number of members",
 
 	"bcm/api/accessapi.Group.Origins": "Origins of groups with this name: cluster, and names of SEP sesam servers",
 
-	"bcm/api/accessapi.Group.Predefined": "Whether the group is built in; it cannot be removed, and only external and enabled can be changed",
+	"bcm/api/accessapi.Group.Predefined": "Whether the group is built in; it cannot be removed, and its rights can't be changed",
 
 	"bcm/api/accessapi.Group.Rank": "Rank of the members; users cannot manage others of a higher rank",
 
+	"bcm/api/accessapi.Group.RequireFactor": "Members need a second factor to log in, unless they come from OpenID Connect",
+
 	"bcm/api/accessapi.Group.Rights": "Rights of the members; * means all",
+
+	"bcm/api/accessapi.GroupChange.Claims": "Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP",
 
 	"bcm/api/accessapi.GroupChange.Enabled": "Can be changed in all groups except Superusers; enabling also needs the right users:write",
 
 	"bcm/api/accessapi.GroupChange.External": "Names of LDAP and AD groups; can be changed in a built-in group, too",
 
+	"bcm/api/accessapi.GroupChange.RequireFactor": "Members need a second factor to log in, unless they come from OpenID Connect",
+
+	"bcm/api/accessapi.GroupInput.Claims": "Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP",
+
 	"bcm/api/accessapi.GroupInput.Enabled": "Default: true",
 
-	"bcm/api/accessapi.GroupInput.External": "Names of LDAP and AD groups whose members get this group on SEP sesam servers",
+	"bcm/api/accessapi.GroupInput.External": "Names of LDAP and AD groups whose members get this group, also on SEP sesam servers",
 
 	"bcm/api/accessapi.GroupInput.Rank": "0 to 100",
+
+	"bcm/api/accessapi.GroupInput.RequireFactor": "Members need a second factor to log in, unless they come from OpenID Connect",
 
 	"bcm/api/accessapi.JoinToken.Client": "Name of the client whose own agent joins with the token; empty for other nodes",
 
@@ -80,7 +96,21 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.JoinTokenInput.Uses": "Number of nodes that may join with the token; default 1",
 
-	"bcm/api/accessapi.LoggedIn.Token": "Session token, for the header Authorization: Bearer",
+	"bcm/api/accessapi.Limit.AllClients": "The rights hold for all clients, also for later ones",
+
+	"bcm/api/accessapi.Limit.ClientLabels": "And for the clients that have all of these labels",
+
+	"bcm/api/accessapi.Limit.Clients": "Otherwise they hold for the clients with these names",
+
+	"bcm/api/accessapi.Limit.Download": "The right backups:restore includes downloads",
+
+	"bcm/api/accessapi.LimitChange.AllClients": "Default: true, unless clients or labels are given",
+
+	"bcm/api/accessapi.LimitChange.ClientLabels": "Also selects the clients that have all of these labels",
+
+	"bcm/api/accessapi.LimitChange.Clients": "Ids or names of clients, or names of clients of SEP sesam servers",
+
+	"bcm/api/accessapi.LimitChange.Download": "Default: true",
 
 	"bcm/api/accessapi.MadeAPIToken.Token": "The token with its secret; shown only once",
 
@@ -90,23 +120,23 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.MadeJoinToken.Token": "The token with its secret; shown only once",
 
-	"bcm/api/accessapi.Me.ExpiresAt": "Expiry time of the session or API token",
+	"bcm/api/accessapi.User.ConfirmedAt": "When the provider last knew the user, to within a day",
 
-	"bcm/api/accessapi.Me.Groups": "Names of the user's groups",
-
-	"bcm/api/accessapi.Me.Rights": "Rights of the user; * means all",
-
-	"bcm/api/accessapi.Me.ServedBy": "Name of the manager that answered",
-
-	"bcm/api/accessapi.Me.Version": "Program version of the manager",
-
-	"bcm/api/accessapi.PasswordChange.New": "At least 12 characters",
+	"bcm/api/accessapi.User.Factors": "Number of second factors",
 
 	"bcm/api/accessapi.User.Groups": "Names of the groups",
+
+	"bcm/api/accessapi.User.LentTo": "Names of the other users for whom this one has created API tokens that still work",
 
 	"bcm/api/accessapi.User.Origins": "Origins of users with this name: cluster, and names of SEP sesam servers",
 
 	"bcm/api/accessapi.User.Pending": "Names of managed servers on which the user's present state has not taken effect, or may not have",
+
+	"bcm/api/accessapi.User.Provider": "Name of the provider that has the password and the groups; absent for a local user",
+
+	"bcm/api/accessapi.User.Subject": "The user's lasting id at the provider",
+
+	"bcm/api/accessapi.User.Suspended": "Why the user has lost their access at the provider; absent if they haven't",
 
 	"bcm/api/accessapi.User.Sync": "in-step, waiting (a managed server lacks the newest password), drift (the user differs on one), unreachable (one can't be read), reserved (the name is that of a server's own account) or standalone (on none)",
 
@@ -114,9 +144,15 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.User.Waiting": "Names of managed servers that do not have the newest password yet",
 
+	"bcm/api/accessapi.UserChange.Enabled": "Disabling a user also revokes their tokens",
+
 	"bcm/api/accessapi.UserChange.Groups": "Ids or names of groups",
 
 	"bcm/api/accessapi.UserChange.Password": "New password; ends all sessions of the user",
+
+	"bcm/api/accessapi.UserChange.Provider": "Id or name of a provider that takes the account over; empty makes it local again, with a new password",
+
+	"bcm/api/accessapi.UserChange.Subject": "The user's id at that provider; a directory is asked for it by the user's name",
 
 	"bcm/api/accessapi.UserInput.Enabled": "Default true",
 
@@ -680,6 +716,28 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.CA.Pin": "SHA-256 of the whole CA bundle, as in join tokens",
 
+	"bcm/api/clusterapi.CAHoldup.Forceable": "Whether the step can be forced in spite of it",
+
+	"bcm/api/clusterapi.CAHoldup.Node": "Name of the node; empty if an access list hides it",
+
+	"bcm/api/clusterapi.CARoot.Fingerprint": "SHA-256 of the certificate",
+
+	"bcm/api/clusterapi.CARoot.Signs": "Whether new certificates come from it",
+
+	"bcm/api/clusterapi.CARotation.Holdups": "What the next step waits for",
+
+	"bcm/api/clusterapi.CARotation.NextStep": "rotate, switch or finish",
+
+	"bcm/api/clusterapi.CARotation.Roots": "The certificates that nodes trust",
+
+	"bcm/api/clusterapi.CARotation.Since": "When the last step was taken; null if the CA has never changed",
+
+	"bcm/api/clusterapi.CARotation.Stage": "none, trusting (nodes learn the new CA) or switched (it signs)",
+
+	"bcm/api/clusterapi.CARotationStep.Force": "Take the step although nodes other than managers would be cut off",
+
+	"bcm/api/clusterapi.CARotationStep.Step": "rotate, switch, finish, or abort, which goes back by one stage",
+
 	"bcm/api/clusterapi.Certificate.Current": "Whether the node uses this certificate now",
 
 	"bcm/api/clusterapi.Certificate.Directory": "HTTPS only: ACME directory of the external authority that signed it",
@@ -725,6 +783,12 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.ClusterState.LeaderAddress": "host:port of the leader's API",
 
 	"bcm/api/clusterapi.ClusterState.Version": "Program version of the manager that answers",
+
+	"bcm/api/clusterapi.ConsoleChange.Force": "Accept that existing passkeys stop working, because the domain changes",
+
+	"bcm/api/clusterapi.ConsoleSettings.PasskeyDomain": "The domain to which passkeys belong; empty if passkeys can't be used",
+
+	"bcm/api/clusterapi.ConsoleSettings.URLs": "Addresses such as https://backup.example.org; providers return to them",
 
 	"bcm/api/clusterapi.Event.Action": "Name of the action, such as user.create",
 
@@ -1190,6 +1254,128 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.Volume.Weaker": "Reason why the volume is less protected than an earlier one, such as \"no copy in a bucket\"",
 
+	"bcm/api/loginapi.Factor.Stale": "Of a passkey: it belongs to another domain than the console has now, so it doesn't work",
+
+	"bcm/api/loginapi.Factor.Type": "totp or passkey",
+
+	"bcm/api/loginapi.FactorInput.Code": "The code that the authenticator app shows",
+
+	"bcm/api/loginapi.FactorInput.Name": "Tells the user's devices apart",
+
+	"bcm/api/loginapi.FactorInput.Passkey": "The browser's answer to the options of the offer",
+
+	"bcm/api/loginapi.FactorInput.Ticket": "From the offer",
+
+	"bcm/api/loginapi.FactorOffer.Image": "The same as a QR code, in a data URL",
+
+	"bcm/api/loginapi.FactorOffer.Passkey": "For a passkey: WebAuthn's options to create one",
+
+	"bcm/api/loginapi.FactorOffer.Secret": "For an authenticator app: the secret to type",
+
+	"bcm/api/loginapi.FactorOffer.URL": "The same as an otpauth URL",
+
+	"bcm/api/loginapi.FactorRequest.Type": "totp or passkey",
+
+	"bcm/api/loginapi.Factors.CodesLeft": "Number of unused recovery codes",
+
+	"bcm/api/loginapi.Factors.RecoveryCodes": "New recovery codes; shown only once",
+
+	"bcm/api/loginapi.LoggedIn.MustEnrol": "The session can do nothing until the user has added a second factor",
+
+	"bcm/api/loginapi.LoggedIn.Token": "Session token, for the header Authorization: Bearer",
+
+	"bcm/api/loginapi.Login.Code": "Code of an authenticator app, or a recovery code, if the user has a second factor",
+
+	"bcm/api/loginapi.Login.MayTrim": "The password comes from a file, so spaces at its ends may be no part of it. A directory gets it without them, and only once, because it counts wrong attempts",
+
+	"bcm/api/loginapi.LoginEnd.Code": "Code of an authenticator app, or a recovery code",
+
+	"bcm/api/loginapi.LoginEnd.Passkey": "The browser's answer to the passkey options of the error",
+
+	"bcm/api/loginapi.LoginEnd.Ticket": "From the error second_factor_required, or from the console",
+
+	"bcm/api/loginapi.LoginEnd.Verifier": "For a ticket from the console: the secret whose SHA-256 was the challenge",
+
+	"bcm/api/loginapi.LoginMethods.ConsoleURLs": "Addresses of the console",
+
+	"bcm/api/loginapi.LoginMethods.Providers": "Names of the providers of OpenID Connect",
+
+	"bcm/api/loginapi.Me.ExpiresAt": "Expiry time of the session or API token",
+
+	"bcm/api/loginapi.Me.Groups": "Names of the user's groups",
+
+	"bcm/api/loginapi.Me.Limited": "Some of the rights hold only for some clients",
+
+	"bcm/api/loginapi.Me.MustEnrol": "The session can do nothing until the user has added a second factor",
+
+	"bcm/api/loginapi.Me.NoDownload": "The right backups:restore doesn't include downloads",
+
+	"bcm/api/loginapi.Me.Rights": "Rights of the user; * means all",
+
+	"bcm/api/loginapi.Me.ServedBy": "Name of the manager that answered",
+
+	"bcm/api/loginapi.Me.Version": "Program version of the manager",
+
+	"bcm/api/loginapi.PasswordChange.New": "At least 12 characters",
+
+	"bcm/api/loginapi.Provider.Credential": "Of a directory: the name of its credential",
+
+	"bcm/api/loginapi.Provider.Error": "Why its users could not be confirmed the last time",
+
+	"bcm/api/loginapi.Provider.Held": "Number of users who seem to have left, but are too many to be suspended without a person",
+
+	"bcm/api/loginapi.Provider.Mappings": "Which of its groups give which groups of the cluster",
+
+	"bcm/api/loginapi.Provider.RedirectURIs": "Addresses that must be registered at a provider of OpenID Connect",
+
+	"bcm/api/loginapi.Provider.TroubleSince": "Since when it has an error, or holds users",
+
+	"bcm/api/loginapi.Provider.Type": "ldap, also for Active Directory, or oidc",
+
+	"bcm/api/loginapi.Provider.URLs": "Of a directory: further servers, for when that of the credential fails",
+
+	"bcm/api/loginapi.Provider.Users": "Number of its users who have logged in, or were linked",
+
+	"bcm/api/loginapi.ProviderChange.CA": "Certificates of the CA of its servers, in PEM; default: the authorities of the system",
+
+	"bcm/api/loginapi.ProviderChange.Credential": "For a directory: id or name of its credential",
+
+	"bcm/api/loginapi.ProviderChange.GroupsClaim": "Claim with the groups, or a path such as realm_access.roles; default: groups",
+
+	"bcm/api/loginapi.ProviderChange.Issuer": "For OpenID Connect: the issuer's URL",
+
+	"bcm/api/loginapi.ProviderChange.NameField": "Attribute or claim with the user's name; default: uid, sAMAccountName or preferred_username",
+
+	"bcm/api/loginapi.ProviderChange.Scopes": "Default: those of profile, email, groups and offline_access that the provider offers",
+
+	"bcm/api/loginapi.ProviderChange.Secret": "The client's secret; empty for a public client",
+
+	"bcm/api/loginapi.ProviderChange.URLs": "For a directory: further servers, for when that of the credential fails",
+
+	"bcm/api/loginapi.ProviderSync.Asked": "Number of users about whom the provider has answered",
+
+	"bcm/api/loginapi.ProviderSync.Error": "Why some users could not be confirmed; they stay as they are",
+
+	"bcm/api/loginapi.ProviderSyncInput.DryRun": "Only show what would change",
+
+	"bcm/api/loginapi.ProviderSyncInput.Force": "Suspend the users who seem to have left, however many they are",
+
+	"bcm/api/loginapi.ProviderTestInput.User": "Name of a user to look up in a directory; no password is tried",
+
+	"bcm/api/loginapi.ProviderUserChange.Action": "suspend, resume, update, or hold if too many users seem to have left",
+
+	"bcm/api/loginapi.ProviderUserChange.Detail": "The reason for a suspension, or else the new groups",
+
+	"bcm/api/loginapi.Session.From": "Network address of the login; empty for a session from an older version",
+
+	"bcm/api/loginapi.Session.Method": "password, oidc, or browser for a command line that the console has confirmed",
+
+	"bcm/api/loginapi.Session.SeenAt": "Last use, to within five minutes",
+
+	"bcm/api/loginapi.Session.User": "Name of the user",
+
+	"bcm/api/loginapi.TicketRequest.Challenge": "SHA-256 of the verifier that only the command line has, in hexadecimal",
+
 	"bcm/api/model.Bandwidth.From": "Start of the period, as a time of day; without from and to, the limit always applies",
 
 	"bcm/api/model.Bandwidth.Rate": "Bytes per second",
@@ -1434,9 +1620,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/problem.Problem.Errors": "Each bad field or parameter",
 
+	"bcm/api/problem.Problem.SecondFactor": "With the code second_factor_required: what POST /v1/login/finish needs",
+
 	"bcm/api/problem.Problem.Title": "The status in words",
 
 	"bcm/api/problem.Problem.Type": "urn:bcm:problem: and the code",
+
+	"bcm/api/problem.SecondFactor.Passkey": "WebAuthn's options to use a passkey; absent if the user has none",
 
 	"bcm/api/proxy.Way.At": "Addresses for the client's configuration, one per manager: a base URL, or host:port for data",
 

@@ -23,7 +23,7 @@ func Status(code fsm.Code) int {
 	switch code {
 	case Unreadable:
 		return http.StatusBadRequest
-	case fsm.Unauthorized:
+	case fsm.Unauthorized, fsm.NeedsFactor:
 		return http.StatusUnauthorized
 	case fsm.Denied:
 		return http.StatusForbidden

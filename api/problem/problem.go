@@ -32,7 +32,30 @@ type Problem struct {
 
 	// Each bad field or parameter
 	Errors []fsm.FieldError `json:"errors,omitempty"`
+
+	// With the code second_factor_required: what POST /v1/login/finish needs
+	SecondFactor *SecondFactor `json:"second_factor,omitempty"`
 }
+
+// SecondFactor continues a login whose password was right.
+type SecondFactor struct {
+	Ticket string `json:"ticket"`
+
+	// WebAuthn's options to use a passkey; absent if the user has none
+	Passkey map[string]any `json:"passkey,omitempty"`
+}
+
+// Ask returns the error that asks for the factor.
+func (s *SecondFactor) Ask(message string) error {
+	return factorError{fsm.Errorf(fsm.NeedsFactor, "%s", message), s}
+}
+
+type factorError struct {
+	error
+	factor *SecondFactor
+}
+
+func (e factorError) Unwrap() error { return e.error }
 
 // Error returns the detail.
 func (p *Problem) Error() string { return p.Detail }
@@ -60,6 +83,8 @@ const (
 func Of(log hclog.Logger, requestID string, err error) *Problem {
 	e := PublicError(log, requestID, err)
 	status := Status(e.Code)
+	asking, _ := errors.AsType[factorError](err)
+
 	return &Problem{
 		Type:      "urn:bcm:problem:" + string(e.Code),
 		Title:     http.StatusText(status),
@@ -68,6 +93,8 @@ func Of(log hclog.Logger, requestID string, err error) *Problem {
 		Code:      e.Code,
 		RequestID: requestID,
 		Errors:    e.Fields,
+
+		SecondFactor: asking.factor,
 	}
 }
 

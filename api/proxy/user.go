@@ -42,6 +42,9 @@ func (p *Proxy) Prepare(
 	if err := q.splitPath(route); err != nil {
 		return nil, err
 	}
+	if err := sesamsync.MayUseAPI(user.Access()); err != nil {
+		return nil, err
+	}
 	if err := q.findDestination(); err != nil {
 		return nil, err
 	}

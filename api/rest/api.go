@@ -16,6 +16,7 @@ import (
 	"bcm/api/agentapi"
 	"bcm/api/backend"
 	"bcm/api/forwarded"
+	"bcm/api/identity"
 	"bcm/api/metrics"
 	"bcm/api/openapi"
 	"bcm/api/problem"
@@ -72,6 +73,7 @@ type API struct {
 	SesamProxy  *proxy.Proxy
 	Issuer      agentapi.Issuer
 	HTTPSIssuer CertificateIssuer
+	Confirmer   *identity.Confirmer // of the users of providers
 	agents      *agentapi.API
 	Closed      chan struct{} // closed when the manager shuts down
 	closeOnce   func()
@@ -123,6 +125,12 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 	})
 
 	a.Issuer = agentapi.Issuer{Key: cfg.Key, Now: cfg.Now}
+	a.Confirmer = &identity.Confirmer{
+		Cluster: cfg.Cluster,
+		Key:     cfg.Key,
+		Now:     cfg.Now,
+		Log:     a.Logger,
+	}
 	a.HTTPSIssuer = CertificateIssuer{Issuer: a.Issuer}
 	a.agents = agentapi.New(agentapi.Config{
 		Cluster:          cfg.Cluster,

@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 
@@ -48,9 +49,7 @@ func (c *Call) authenticate() error {
 
 	c.markUsed(token)
 	c.Token = token
-	c.User = user
-	c.Access = view.Access(user)
-	if err := c.Access.Need(c.Route.Right, ""); err != nil {
+	if c.User, c.Access, err = c.Route.admit(view, token, user); err != nil {
 		return err
 	}
 
@@ -62,13 +61,24 @@ func (c *Call) authenticate() error {
 // Recheck authenticates the client again in a newer state, and checks the right to the route. A
 // request can outlast the session or the right.
 func (c *Call) Recheck(v *fsm.View) (*fsm.User, fsm.AccessRights, error) {
-	_, user, err := c.findToken(v, c.Token.Hash)
+	token, user, err := c.findToken(v, c.Token.Hash)
 	if err != nil {
 		return nil, fsm.AccessRights{}, err
 	}
 
-	access := v.Access(user)
-	return user, access, access.Need(c.Route.Right, "")
+	return c.Route.admit(v, token, user)
+}
+
+// admit returns the user as they act on the route, and an error if they may not use it.
+func (r Route) admit(v *fsm.View, token *fsm.Token, user *fsm.User) (*fsm.User, fsm.AccessRights, error) {
+	acting := user.Acting(token, cmp.Or(r.purpose, r.Right))
+	access := v.Access(acting)
+	if !r.enrolment && v.MustEnrol(user, token) {
+		return acting, access, fsm.Errorf(fsm.Denied, "a group of user %s requires a second factor; "+
+			"add one in the console, or with bcm factor add totp", user.Name)
+	}
+
+	return acting, access, cmp.Or(access.Need(r.Right, ""), access.Need(cmp.Or(r.purpose, r.Right), ""))
 }
 
 // requestToken returns the token from the Authorization header or the cookie.

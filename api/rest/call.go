@@ -110,8 +110,11 @@ func (c *Call) ApplyAsSystem(system string, cmd fsm.Command) (fsm.Result, error)
 // ApplyBy makes a change for an actor, such as user:ada, and updates the view to show it. Unlike
 // [Call.Apply], it does not check access lists or ask for an approval.
 func (c *Call) ApplyBy(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
+	if c.Token.IsLimited() && by == "user:"+c.User.Name {
+		ctx = context.WithValue(ctx, fsm.TokenKey{}, c.Token.ID)
+	}
 	if c.rehearsal != nil {
-		return c.rehearse(by, cmd)
+		return c.rehearse(ctx, by, cmd)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)

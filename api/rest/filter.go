@@ -95,8 +95,8 @@ func ByAnyOrigin[T any](kind fsm.RemoteKind, identify func(*T) (id, name string)
 		Key:     originKey,
 		HasInView: func(v *fsm.View, row *T, key string) bool {
 			id, name := identify(row)
-			if key == "" || model.ServerOf(id) == "" {
-				return key == model.ServerOf(id)
+			if key == "" {
+				return model.ServerOf(id) == ""
 			}
 
 			_, ok := v.RemoteObject(key, kind, name)

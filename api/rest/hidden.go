@@ -22,9 +22,9 @@ func (c *Call) Filter() *hiding.Filter {
 // Sees reports whether the access lists let the user see a row.
 func (c *Call) Sees(row any) bool { return c.Filter().Sees(row) }
 
-// IsSubjectToACLs reports whether an access list could hide anything from the user.
+// IsSubjectToACLs reports whether an access list or a limit could hide anything from the user.
 func (c *Call) IsSubjectToACLs() bool {
-	return c.View.ACLs.Len() > 0 && c.Access.Rank < fsm.ACLExemptRank
+	return c.View.ACLs.Len() > 0 && c.Access.Rank < fsm.ACLExemptRank || c.Access.Scope() != nil
 }
 
 // MustSee returns an error if an access list of one of the objects doesn't include the user.

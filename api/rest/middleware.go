@@ -131,7 +131,8 @@ func (c *Call) checkRequest(known []string) error {
 	if err := c.checkOrigin(c.Request); err != nil {
 		return err
 	}
-	if err := checkQuery(c.Query, known); err != nil {
+	err := checkQuery(c.Query, known)
+	if err != nil && !c.Route.anyQuery {
 		return err
 	}
 	if err := c.authenticate(); err != nil {

@@ -112,7 +112,8 @@ func RemoteOrigin(v *fsm.View, server string, at table.Time) Origin {
 }
 
 // FindRemote returns the object of a server that the path names by id, or nil if there is
-// none. Users and groups, which lists show only once, can also be named by name.
+// none. Users and groups, which lists show only once, can also be named by name, and so can
+// clients that the cluster lacks.
 func FindRemote[T any](
 	c *Call,
 	param string,
@@ -125,9 +126,36 @@ func FindRemote[T any](
 		return row(c.View, m)
 	}
 
-	if kind == fsm.ServerUser || kind == fsm.ServerGroup {
+	_, isOurClient := c.View.Clients.Find(ref)
+	if kind == fsm.ServerUser || kind == fsm.ServerGroup || kind == fsm.ServerClient && !isOurClient {
 		for m := range sesamsync.RemoteObjectsNamed(c.View.Tables, kind, ref) {
 			return row(c.View, m)
+		}
+	}
+
+	return nil
+}
+
+// remoteAdvice says how to change a user or a group that only a server has.
+const remoteAdvice = "only the SEP sesam server %[1]s has the %[2]s %[3]q; change it there, or import it: " +
+	"bcm node mode %[1]s managed --take-over"
+
+// ExplainRemote returns an error if a request names an object that lists show, but only a server has.
+func ExplainRemote(c *Call, kind fsm.RemoteKind, ref string) error {
+	v := c.View
+	_, isUser := v.Users.Find(ref)
+	_, isGroup := v.Groups.Find(ref)
+	_, isClient := v.Clients.Find(ref)
+
+	for m := range sesamsync.RemoteObjectsNamed(v.Tables, kind, ref) {
+		server := model.NodeName(v, m.Server)
+
+		switch {
+		case kind == fsm.ServerUser && !isUser, kind == fsm.ServerGroup && !isGroup:
+			return fsm.Errorf(fsm.NotFound, remoteAdvice, server, kind, ref)
+		case kind == fsm.ServerClient && !isClient && c.MustSee(v.GuardsOf(model.ForeignClient(v, m))) == nil:
+			return fsm.Errorf(fsm.NotFound, "only the SEP sesam server %s has the client %q; "+
+				"add a client of that name to the cluster, or limit groups with bcm group update --client", server, ref)
 		}
 	}
 

@@ -27,6 +27,10 @@ type Route struct {
 	approvable bool // the change may need the approval of a second user
 	anyBackup  bool // a task in place of {backup} means its newest backup, even one without data
 	Download   bool // the answer to a JSON request is a file
+	enrolment  bool // a session that must add a second factor may use it
+	anyQuery   bool // others choose the parameters
+	leaderOnly bool
+	purpose    fsm.Right // a part of Right that it needs
 	bind       Binder
 }
 
@@ -114,6 +118,30 @@ func (r Route) Approvable() Route {
 func (r Route) ForAnyBackup() Route {
 	r.anyBackup = true
 	return r
+}
+
+// ForEnrolment marks a route that a session may use before it has the second factor that it needs.
+func (r Route) ForEnrolment() Route {
+	r.enrolment = true
+	return r
+}
+
+// WithAnyQuery marks a route to which others add parameters of their own.
+func (r Route) WithAnyQuery() Route {
+	r.anyQuery = true
+	return r
+}
+
+// LeaderOnly marks a route that followers pass to the leader; see [Call.OnLeader].
+func (r Route) LeaderOnly() Route {
+	r.leaderOnly = true
+	return r
+}
+
+// ForDownload marks a route that sends the content of backups, which needs [fsm.BackupsDownload].
+func (r Route) ForDownload() Route {
+	r.purpose = fsm.BackupsDownload
+	return r.Streaming()
 }
 
 // Streaming marks a route whose request or answer is not JSON, and may be large or take long.

@@ -96,11 +96,24 @@ func authorise(r Route) func(c *Call) {
 		switch err := c.checkRequest(queryParams); {
 		case err != nil:
 			c.refuse(err)
+		case r.leaderOnly:
+			c.continueOnLeader()
 		case proxied || !c.handleRedirectParam():
 			c.gin.Next()
 		}
 
 		c.gin.Abort() // or gin would call the handler of a request that is answered already
+	}
+}
+
+// continueOnLeader runs the handler if this manager leads, and otherwise passes the request on.
+func (c *Call) continueOnLeader() {
+	err := c.OnLeader(func() error {
+		c.gin.Next()
+		return nil
+	})
+	if err != nil {
+		c.refuse(err)
 	}
 }
 

@@ -3,6 +3,7 @@ package rest
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -89,6 +90,8 @@ func (c *Call) Invoke(s Step, out any) error {
 
 	step := *c
 	step.Route, step.Query = h.route, s.Query
+	step.User = c.User.ActingFor(h.route.Right)
+	step.Access = c.View.Access(step.User)
 	step.isStep, step.hasClientRequestID = true, false
 	step.Request, step.Writer = c.Request.Clone(c.Context()), discardingWriter{c.Writer}
 	step.Request.Header.Del("If-Match")
@@ -103,7 +106,7 @@ func (c *Call) Invoke(s Step, out any) error {
 	}
 
 	answer, err := h.run(&step, s.Body)
-	c.View, c.filter = step.View, step.filter
+	c.View = step.View
 	c.sentChange = c.sentChange || step.sentChange
 	if err != nil || out == nil {
 		return err
@@ -137,12 +140,12 @@ func (c *Call) Rehearsal() *Call {
 }
 
 // rehearse does with a command what the leader would do.
-func (c *Call) rehearse(by string, cmd fsm.Command) (fsm.Result, error) {
+func (c *Call) rehearse(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
 	if err := cmp.Or(machine.CheckVersion(c.View, cmd), machine.CheckLookalikeName(c.View, cmd)); err != nil {
 		return fsm.Result{}, err
 	}
 
-	e, err := machine.NewEntry(c.Context(), by, cmd)
+	e, err := machine.NewEntry(ctx, by, cmd)
 	if err != nil {
 		return fsm.Result{}, err
 	}

@@ -43,6 +43,10 @@ func (c *Call) loadView() error {
 	h.Set(lastContactHeader, status.LastContact.Round(time.Millisecond).String())
 	c.setIndexHeader()
 
+	if trust := c.View.WantedTrust(); trust.Roots != "" {
+		h.Set(fsm.RootsHeader, trust.Roots)
+	}
+
 	return nil
 }
 

@@ -85,7 +85,7 @@ func TestListsIncludeServerObjects(t *testing.T) {
 		"/v1/tasks?schedule=nightly":         {"files"},
 		"/v1/schedules?sort=-name":           {"ODD", "nightly", "LATER", "EVENING"},
 		"/v1/groups?origin=v1":               {"Tape"},
-		"/v1/users?origin=sesam-1":           {"local"}, // ada is also a user of the cluster
+		"/v1/users?origin=sesam-1":           {"ada", "local"}, // ada is also a user of the cluster
 		"/v1/users?enabled=true&q=local":     {"local"},
 		"/v1/users?q=ada&sort=origin":        {"ada"},
 		"/v1/clients?limit=1":                {"c1"},
@@ -450,7 +450,7 @@ func TestOriginsOfUsersAndGroups(t *testing.T) {
 	}
 
 	for _, path := range []string{
-		"users?origin=sesam-1", "users?origin=sesam-2", "users?group=Both", "groups?origin=sesam-1",
+		"users?origin=sesam-1&q=both", "users?origin=sesam-2&q=both", "users?group=Both", "groups?origin=sesam-1",
 		"groups?origin=sesam-2",
 	} {
 		items, _ := env.Want(t, 200, "GET", "/v1/"+path, "")["items"].([]any)

@@ -132,7 +132,7 @@ func pendingInstalls(v *fsm.View, now time.Time, wave string) (pending []pending
 // dueForRenewal returns the targets of a wave whose certificates are due for renewal, in order of
 // expiry, and when the next one becomes due.
 func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []fsm.CertificateTarget, next time.Time) {
-	expiries := make(map[string]table.Time)
+	expiries, trust := make(map[string]table.Time), v.WantedTrust()
 	for target := range v.CertificateTargets(wave) {
 		installed := target.KeyPair()
 		c, ok := v.Certificates.Get(installed.Certificate)
@@ -143,6 +143,10 @@ func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []fsm.Certifica
 		renewAt := c.RenewAt()
 		if c.NotBefore.Sub(table.At(now)) > fsm.MaxClockSkew && !v.IsAheadOf(table.At(now)) {
 			renewAt = 0 // it was issued by a clock that was ahead
+		}
+
+		if c.HasOtherSigner(trust) {
+			renewAt = 0 // the CA is being rotated
 		}
 
 		if at := max(renewAt, installed.RetryAt).Time(); at.After(now) {

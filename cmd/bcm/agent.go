@@ -184,6 +184,7 @@ func (n *node) run(ctx context.Context, ports *service.Ports) (err error) {
 		Roles:      n.components.roles,
 		Log:        n.log.Named("agent"),
 		Facts:      n.nodeReport,
+		Identity:   n.identity,
 		ListFolder: n.components.listFolder,
 		Prober:     newProber(n.identity.Holder, n.managers.ReportProbe),
 		Leave:      true,
@@ -295,5 +296,6 @@ func (n *node) nodeReport() command.ReportNode {
 		Understands: fsm.Version,
 		Slots:       n.cfg.Slots,
 		Capacity:    n.components.capacity(),
+		Trust:       n.identity.Trust(),
 	}
 }

@@ -30,6 +30,11 @@ func (m *manager) syncGossipKeys(ctx context.Context) {
 		if err != nil && ctx.Err() == nil {
 			m.log.Warn("applying the cluster's gossip keys failed; retrying", "error", err)
 		}
+
+		err = m.followCA(ctx) // here, because only this goroutine writes the secrets file
+		if err != nil && ctx.Err() == nil {
+			m.log.Warn("following the cluster's CA failed; retrying", "error", err)
+		}
 	}
 }
 

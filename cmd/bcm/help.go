@@ -20,7 +20,7 @@ const examples = `  bcm dev                                  try a whole grid on
 var helpGroups = []struct{ title, commands string }{
 	{"See how things stand:", "status alert protection history upcoming report audit"},
 	{"Back up and restore:", "client task schedule backup job drill repository bucket assignment"},
-	{"People and rights:", "login logout whoami user group acl approval token"},
+	{"People and rights:", "login logout whoami user group acl approval token session factor provider"},
 	{"Operate the grid:", "export apply settings node cert operator receiver notification mail-server"},
 	{"SEP sesam servers:", "sync credential"},
 	{"Run a node:", "dev manager agent"},

@@ -177,7 +177,7 @@ const rejoinTimeout = 30 * time.Second
 // does not return with the one that is still in its configuration. If joining fails, the node
 // continues, since it may still belong to the grid.
 func (n *node) rejoin(ctx context.Context) {
-	if !n.hasNewToken() || !n.isLockedOut(ctx) {
+	if !n.hasNewToken() || !n.hasMissedRotation() && !n.isLockedOut(ctx) {
 		return
 	}
 
@@ -188,6 +188,13 @@ func (n *node) rejoin(ctx context.Context) {
 	if err := n.join(ctx); err != nil {
 		n.log.Warn("joining again failed; continuing as before", "error", err)
 	}
+}
+
+// hasMissedRotation reports whether the join token names other roots than the node knows. The start has checked
+// that it is for the same cluster.
+func (n *node) hasMissedRotation() bool {
+	token, _, err := client.SplitJoin(n.cfg.Join)
+	return err == nil && token != nil && !n.identity.Knows(*token)
 }
 
 // isLockedOut reports whether a manager closes the connection of this node after the TLS

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -57,6 +58,7 @@ type manager struct {
 	endpoints         service.Endpoints
 	identity          *agent.Identity
 	secrets           datadir.Secrets
+	savedCA           atomic.Pointer[datadir.Authority] // that of secrets, for other goroutines
 	clusterKey        pki.Key
 	node              *cluster.Node
 	api               *rest.API
@@ -133,6 +135,8 @@ func (m *manager) ensureMember(ctx context.Context) (err error) {
 	if m.clusterKey, err = m.secrets.Key(); err != nil {
 		return err
 	}
+
+	m.savedCA.Store(new(m.secrets.Authority))
 
 	return m.refreshCertificate(ctx)
 }
@@ -336,5 +340,6 @@ func (m *manager) nodeReport() command.ReportNode {
 		Version:     version,
 		Understands: fsm.Version,
 		Slots:       m.cfg.Slots,
+		Trust:       m.identity.Trust(),
 	}
 }

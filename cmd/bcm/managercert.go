@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/pem"
 	"errors"
@@ -32,17 +31,22 @@ func (r renewer) Renew(ctx context.Context, csr []byte) (cert, bundle []byte, er
 		return nil, nil, err
 	}
 
+	ca := r.m.authority(v)
 	if len(v.Setting(fsm.CAKey)) == 0 {
 		return r.m.askOthersToSign(ctx, csr)
 	}
 
-	bundle = v.Setting(fsm.CACertificate)
-	cert, err = r.m.signCertificate(bundle, v.Setting(fsm.CAKey), csr)
+	bundle = ca.CACertificate
+	cert, err = r.m.signCertificate(bundle, ca.CAKey, csr)
 	if err != nil || !r.m.identity.Holder.Valid(time.Now()) {
 		return cert, bundle, err
 	}
 
-	return cert, bundle, r.m.recordCertificate(ctx, cert)
+	if err := r.m.recordCertificate(ctx, cert); err != nil {
+		return nil, nil, err
+	}
+
+	return cert, bundle, agentapi.CheckSameCA(ctx, r.m.node, v)
 }
 
 // askOthersToSign gets a certificate for a manager that has not received the CA yet.
@@ -190,14 +194,8 @@ func (m *manager) saveCA(ctx context.Context) error {
 			return err
 		}
 
-		if key := v.Setting(fsm.CAKey); key != nil {
-			if bytes.Equal(key, m.secrets.CAKey) {
-				return nil
-			}
-
-			m.secrets.CACertificate = v.Setting(fsm.CACertificate)
-			m.secrets.CAKey = key
-			return m.secrets.Save(m.cfg.DataDir)
+		if v.Setting(fsm.CAKey) != nil {
+			return m.followCA(ctx)
 		}
 
 		select {

@@ -35,6 +35,7 @@ func (m *manager) open() error {
 	m.enableStateCopies(&cfg)
 	m.enableAdoption(&cfg)
 	m.enableNotifications(&cfg)
+	cfg.Tasks["providers"] = func(term context.Context) error { return m.api.Confirmer.Run(term) }
 
 	plans := func() map[string]cluster.Plan { return m.leaderPlans(signing) }
 	state := machine.New(m.log.Named("state"))

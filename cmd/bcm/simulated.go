@@ -165,6 +165,7 @@ func (s *simulatedNode) run(ctx context.Context) error {
 		Roles:    roles,
 		Log:      s.log,
 		Facts:    s.nodeReport,
+		Identity: s.identity,
 		Leave:    true,
 		RetryMax: pollTimeout(s.cfg.Roles),
 	})
@@ -186,6 +187,7 @@ func (s *simulatedNode) nodeReport() command.ReportNode {
 		Version:     version,
 		Understands: fsm.Version,
 		Slots:       s.cfg.Slots,
+		Trust:       s.identity.Trust(),
 	}
 	if s.storage != nil {
 		f.Capacity = s.storage.Usage()

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -169,7 +170,10 @@ func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 
 		by := tx.AuthorUser()
 		if by != nil && after.IsWeaker(&b.BackupProtection, tx.SureTime()) {
-			if err := tx.Access(by).Need(fsm.BackupsDelete, "backup "+b.ID); err != nil {
+			by = by.ActingFor(fsm.BackupsDelete)
+			missing := tx.Access(by).Need(fsm.BackupsDelete, "backup "+b.ID)
+			err := cmp.Or(missing, tx.CheckAccessOf(by, tx.GuardsOf(b)...))
+			if err != nil {
 				return err
 			}
 		}

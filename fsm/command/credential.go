@@ -144,6 +144,10 @@ func (c *UpdateCredential) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Credentials, &row)
+	for _, p := range providersWith(tx, row.ID) {
+		putChangedProvider(tx, *p)
+	}
+
 	return row.ID, nil
 }
 
@@ -158,6 +162,10 @@ func (c *RemoveCredential) Apply(tx *fsm.Tx) (string, error) {
 	row, err := findEditableCredential(tx, c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
+	}
+
+	if users := providersWith(tx, row.ID); len(users) > 0 {
+		return "", fsm.Errorf(fsm.Conflict, "provider %s uses credential %s; remove it first", users[0].Name, row.Name)
 	}
 
 	fsm.Drop(tx, tx.Credentials, row.ID)

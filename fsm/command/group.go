@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -17,6 +18,10 @@ type CreateGroup struct {
 
 	External []string `cbor:"external,omitempty"`
 	Disabled bool     `cbor:"disabled,omitempty" since:"9"`
+
+	Claims        []string    `cbor:"claims,omitempty" since:"11"`
+	Limit         LimitChange `cbor:"limit,omitzero" since:"11"`
+	RequireFactor bool        `cbor:"require_factor,omitempty" since:"11"`
 }
 
 // NewName returns the name of the new group.
@@ -33,12 +38,15 @@ func (c *CreateGroup) Apply(tx *fsm.Tx) (string, error) {
 		Origin:      fsm.OriginCluster,
 		External:    table.SortedSet(c.External),
 		Disabled:    c.Disabled,
+
+		Claims:        table.SortedSet(c.Claims),
+		RequireFactor: c.RequireFactor,
 	}
 
 	if err := fsm.CheckNewID(tx.Groups, "group", c.ID); err != nil {
 		return "", err
 	}
-	if err := checkGroup(tx, g); err != nil {
+	if err := cmp.Or(c.Limit.apply(tx, &g.Limit, g.Rights), checkGroup(tx, g)); err != nil {
 		return "", err
 	}
 
@@ -65,7 +73,7 @@ func checkGroup(tx *fsm.Tx, g *fsm.Group) error {
 	if g.Rank < 0 || g.Rank > 100 {
 		return fsm.InvalidField("rank", "must lie between 0 and 100")
 	}
-	if err := g.CheckExternal(); err != nil {
+	if err := cmp.Or(g.CheckExternal(tx.Version()), checkClaims(tx, g.Claims)); err != nil {
 		return err
 	}
 
@@ -86,16 +94,15 @@ func CheckGroupRank(tx *fsm.Tx, g *fsm.Group) error {
 			by.Name, mine.Rank, g.Rank)
 	}
 
-	for _, r := range g.Rights {
-		if !mine.May(r) {
-			return fsm.Errorf(fsm.Denied, "user %s lacks the right %s and may not give it to a group", by.Name, r)
-		}
+	if r := mine.Lacks(fsm.AccessOf(g)); r != "" {
+		return fsm.Errorf(fsm.Denied, "user %s lacks the right %s and may not give it to a group",
+			by.Name, lackedRight(mine, r))
 	}
 
 	return nil
 }
 
-// UpdateGroup changes a group. A predefined group keeps its name, description, rights and rank.
+// UpdateGroup changes a group. A predefined group keeps its name, description, rights, rank and limit.
 type UpdateGroup struct {
 	ID          string               `cbor:"id"`
 	IfIndex     uint64               `cbor:"if_index,omitempty"`
@@ -106,6 +113,10 @@ type UpdateGroup struct {
 
 	External fsm.Opt[[]string] `cbor:"external,omitempty"`
 	Enabled  fsm.Opt[bool]     `cbor:"enabled,omitempty" since:"9"`
+
+	Claims        fsm.Opt[[]string] `cbor:"claims,omitempty" since:"11"`
+	Limit         LimitChange       `cbor:"limit,omitzero" since:"11"`
+	RequireFactor fsm.Opt[bool]     `cbor:"require_factor,omitempty" since:"11"`
 }
 
 // NewName returns the new name, "" when the name stays.
@@ -119,7 +130,11 @@ func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fixed := c.Name != nil || c.Description != nil || c.Rights != nil || c.Rank != nil
-	if old.Predefined && (fixed || c.External == nil && c.Enabled == nil) {
+	open := c.External != nil || c.Enabled != nil || c.Claims != nil || c.RequireFactor != nil
+	if old.Predefined && c.Limit != (LimitChange{}) {
+		return "", fsm.Errorf(fsm.Conflict, "group %s is predefined and can't be limited; create a group", old.Name)
+	}
+	if old.Predefined && (fixed || !open) {
 		return "", fsm.Errorf(fsm.Conflict,
 			"group %s is predefined: only its external groups can be changed, and whether it is enabled", old.Name)
 	}
@@ -132,11 +147,15 @@ func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
 	fsm.SetIfGiven(&g.Description, c.Description)
 	fsm.SetIfGiven(&g.Rights, c.Rights)
 	fsm.SetIfGiven(&g.Rank, c.Rank)
+	fsm.SetIfGiven(&g.RequireFactor, c.RequireFactor)
 
 	if c.External != nil {
 		g.External = table.SortedSet(*c.External)
 	}
-	if err := checkGroup(tx, &g); err != nil {
+	if c.Claims != nil {
+		g.Claims = table.SortedSet(*c.Claims)
+	}
+	if err := cmp.Or(c.Limit.apply(tx, &g.Limit, g.Rights), checkGroup(tx, &g)); err != nil {
 		return "", err
 	}
 

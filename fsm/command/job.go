@@ -153,6 +153,9 @@ func (c *CancelJob) Apply(tx *fsm.Tx) (string, error) {
 		if err := create.checkRight(tx); err != nil {
 			return err
 		}
+		if err := tx.CheckAccess(tx.GuardsOf(j)...); err != nil { // now with the right of the job's kind
+			return err
+		}
 		if err := fsm.CheckUnchanged(&j.Meta, c.IfIndex); err != nil {
 			return err
 		}

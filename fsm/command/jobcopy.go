@@ -78,6 +78,11 @@ func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 			c.TrimmedAt = j.AssignedAt
 		}
 
+		c.Untrimmed = min(c.Untrimmed, c.Extra)
+		if refusedToTrim(j, o.Copy) && tx.Version() >= fsm.UntrimmedSince {
+			c.Untrimmed = c.Extra
+		}
+
 		return c.Lost == 0 || !followsLoss // the source lacks them too, so the next attempt can wait
 	})
 
@@ -86,6 +91,12 @@ func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	}
 
 	seekLostData(tx, j.Repository)
+}
+
+// refusedToTrim reports whether a trim has ended at one of its limits. One that only spares blobs that
+// are too young has no warning.
+func refusedToTrim(j *fsm.Job, report *fsm.CopyReport) bool {
+	return j.Trim != fsm.TrimNone && j.Status == fsm.Warning && report.Trimmed == 0
 }
 
 // recordFetch records that the primary storage of a repository has tried to get data back.

@@ -130,6 +130,8 @@ func (c *CreateJob) checkRight(tx *fsm.Tx) error {
 			}
 		}
 
+		tx.Purpose = jobRights[c.Kind]
+
 		return tx.Access(by).Need(jobRights[c.Kind], object)
 	}
 

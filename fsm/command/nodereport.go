@@ -40,6 +40,8 @@ type ReportNode struct {
 	Understands int           `cbor:"understands"`
 	Capacity    fsm.Capacity  `cbor:"capacity"`
 	Slots       int           `cbor:"slots"`
+
+	Trust fsm.Trust `cbor:"trust,omitzero" since:"11"`
 }
 
 // Apply also detects a storage that was rolled back to an older image.
@@ -65,6 +67,7 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 	n.Addresses = c.Addresses
 	n.Version = c.Version
 	n.Understands = c.Understands
+	n.Trust = fsm.Trust{Roots: fsm.Truncate(c.Trust.Roots, 255), Signer: fsm.Truncate(c.Trust.Signer, 255)}
 
 	if c.Slots > 0 && c.Slots <= 1024 {
 		n.Slots = c.Slots

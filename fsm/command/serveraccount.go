@@ -28,7 +28,7 @@ func setExternalGroup(tx *fsm.Tx, external string, ids []string) error {
 		if err := CheckGroupRank(tx, &g); err != nil {
 			return err
 		}
-		if err := g.CheckExternal(); err != nil {
+		if err := g.CheckExternal(tx.Version()); err != nil {
 			return err
 		}
 
@@ -125,7 +125,7 @@ func removePasswordRecipient(tx *fsm.Tx, old *fsm.ServerPassword, server string)
 // the password if the cluster still keeps it for another server; otherwise the user has to set it again.
 func markPasswordMissing(tx *fsm.Tx, s *fsm.SesamServer, name string) {
 	u, ok := tx.Users.Named(name)
-	if !ok || tx.Version() < 9 || s.IsProtected(fsm.ServerUser, name) {
+	if !ok || u.Provider != "" || tx.Version() < 9 || s.IsProtected(fsm.ServerUser, name) {
 		return
 	}
 

@@ -265,6 +265,10 @@ func adoptChange(tx *fsm.Tx, step *fsm.Step, from string) {
 // copyFromServer changes a user to what a server has. Groups without a counterpart on
 // servers stay.
 func copyFromServer(tx *fsm.Tx, old *fsm.User, f *fsm.Facts) error {
+	if old.Provider != "" {
+		return fsm.Errorf(fsm.Conflict, "user %s comes from a provider, and can't follow a server", old.Name)
+	}
+
 	u := *old
 	u.Enabled = f.Enabled
 	u.FullName = fsm.Truncate(f.Comment, 255)
@@ -280,7 +284,7 @@ func copyFromServer(tx *fsm.Tx, old *fsm.User, f *fsm.Facts) error {
 		return err
 	}
 
-	if old.IsSuperuser() && !u.IsSuperuser() {
+	if old.IsLocalSuperuser() && !u.IsLocalSuperuser() {
 		if err := checkOtherSuperuserExists(tx, old.ID); err != nil {
 			return err
 		}
@@ -290,6 +294,9 @@ func copyFromServer(tx *fsm.Tx, old *fsm.User, f *fsm.Facts) error {
 	fsm.Put(tx, tx.Users, &u)
 	if !u.Enabled || !slices.Equal(old.Groups, u.Groups) {
 		endSessions(tx, u.ID, "")
+	}
+	if old.Enabled && !u.Enabled {
+		revokeAllTokens(tx, u.ID)
 	}
 
 	return nil

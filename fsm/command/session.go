@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"time"
 
 	"bcm/fsm"
@@ -14,12 +15,17 @@ type CreateSession struct {
 	Hash []byte        `cbor:"hash"`
 	From string        `cbor:"from"` // network address, for the audit trail
 	TTL  time.Duration `cbor:"ttl"`
+
+	Method  fsm.LoginMethod `cbor:"method,omitempty" since:"11"`
+	Checked uint64          `cbor:"checked,omitempty" since:"11"` // index of the state in which the user was checked
+	Ticket  uint64          `cbor:"ticket,omitempty" since:"11"`  // index of the ticket that the login redeems
+	Proof   *FactorProof    `cbor:"proof,omitempty" since:"11"`
 }
 
 // Apply implements [fsm.Command].
 func (c *CreateSession) Apply(tx *fsm.Tx) (string, error) {
 	u, ok := tx.Users.Get(c.User)
-	if !ok || !u.Enabled {
+	if !ok || !u.IsActive() {
 		return "", fsm.Errorf(fsm.Unauthorized, "user does not exist or is disabled")
 	}
 	if err := fsm.CheckNewID(tx.Tokens, "session", c.ID); err != nil {
@@ -32,13 +38,23 @@ func (c *CreateSession) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.InvalidField("ttl", "must lie between 0 and 24h")
 	}
 
-	fsm.Put(tx, tx.Tokens, &fsm.Token{
+	tx.Detail = "from " + c.From
+	if err := c.redeem(tx, u); err != nil {
+		return "", err
+	}
+
+	t := &fsm.Token{
 		Meta:      table.Meta{ID: c.ID},
 		Kind:      fsm.Session,
 		Hash:      c.Hash,
 		User:      u.ID,
 		ExpiresAt: tx.At.Add(c.TTL),
-	})
+	}
+	if c.Method != "" {
+		t.From, t.Method = c.From, c.Method
+	}
+
+	fsm.Put(tx, tx.Tokens, t)
 
 	tx.Object = fsm.ObjectRef{
 		Noun: "users",
@@ -46,9 +62,37 @@ func (c *CreateSession) Apply(tx *fsm.Tx) (string, error) {
 		Name: u.Name,
 	}
 
-	tx.Detail = "from " + c.From
 	dropExpiredTokens(tx)
 	return c.ID, nil
+}
+
+// redeem uses up the ticket and the second factor of a login.
+func (c *CreateSession) redeem(tx *fsm.Tx, u *fsm.User) error {
+	l := tx.LoginOf(u.ID)
+	lacksFactor := len(l.Factors) > 0 && c.Proof == nil && (c.Method == "" || c.Method == fsm.ByPassword)
+	if lacksFactor || c.Checked != 0 && u.Index > c.Checked {
+		return fsm.Errorf(fsm.Unauthorized, "the account has just changed; log in again")
+	}
+
+	if c.Ticket == 0 {
+		return nil
+	}
+	if err := redeemTicket(tx, &l, c.Ticket); err != nil {
+		return err
+	}
+
+	with := string(c.Method)
+	if c.Proof != nil {
+		var err error
+		if with, err = c.Proof.use(tx, &l); err != nil {
+			return err
+		}
+	}
+
+	tx.Detail += " with " + with
+	fsm.Put(tx, tx.Logins, &l)
+
+	return nil
 }
 
 // TouchSession records that a session is in use, at most once in [fsm.SessionTouchInterval].
@@ -73,7 +117,7 @@ func (c *TouchSession) Apply(tx *fsm.Tx) (string, error) {
 	return n.ID, nil
 }
 
-// EndSession logs a user out. Users may only end their own sessions.
+// EndSession logs a user out. The session of another user needs the rights to change that user.
 type EndSession struct {
 	ID string `cbor:"id"`
 }
@@ -86,10 +130,40 @@ func (c *EndSession) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	by := tx.AuthorUser()
-	if by != nil && by.ID != t.User {
+	if by != nil && tx.Version() >= fsm.LoginsSince {
+		if err := checkSessionOwner(tx, by, t); err != nil {
+			return "", err
+		}
+	} else if by != nil && by.ID != t.User {
 		return "", fsm.Errorf(fsm.Denied, "the session belongs to another user")
 	}
 
 	fsm.Drop(tx, tx.Tokens, t.ID)
 	return c.ID, nil
+}
+
+// checkSessionOwner returns an error unless a user may end a session.
+func checkSessionOwner(tx *fsm.Tx, by *fsm.User, t *fsm.Token) error {
+	owner, ok := tx.Users.Get(t.User)
+	if !ok || owner.ID == by.ID {
+		return tx.Access(by).NeedWholeAccount("end sessions")
+	}
+
+	tx.SetObject(tx.Users.Name(), owner.ID, owner.Name)
+
+	return cmp.Or(tx.Access(by).Need(fsm.UsersWrite, "the sessions of other users"), checkUserRank(tx, owner))
+}
+
+// endSessions ends all sessions of a user except one.
+func endSessions(tx *fsm.Tx, user, except string) {
+	var old []string
+	for t := range tx.Tokens.By("user", user) {
+		if t.Kind == fsm.Session && t.ID != except {
+			old = append(old, t.ID)
+		}
+	}
+
+	for _, id := range old {
+		fsm.Drop(tx, tx.Tokens, id)
+	}
 }

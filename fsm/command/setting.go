@@ -1,6 +1,7 @@
 package command
 
 import (
+	"slices"
 	"time"
 
 	"bcm/fsm"
@@ -28,6 +29,10 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Denied, "setting %s cannot be replaced as a whole; change its fields", c.Name)
 	case fsm.ACMESetting, fsm.GossipSetting, fsm.VersionSetting:
 		return "", fsm.Errorf(fsm.Denied, "only the managers themselves change setting %s", c.Name)
+	case fsm.RotationSetting, fsm.ConsoleSetting:
+		if tx.Version() >= fsm.LoginsSince {
+			return "", fsm.Errorf(fsm.Denied, "setting %s has a command of its own", c.Name)
+		}
 	case fsm.ClockSetting:
 		if tx.Version() >= fsm.ClockSince {
 			return "", fsm.Errorf(fsm.Denied, "only the managers themselves change setting %s", c.Name)
@@ -50,6 +55,9 @@ type ChangeSettings struct {
 
 	// how long the audit trail keeps the actions of users
 	Audit fsm.Opt[time.Duration] `cbor:"audit,omitempty" since:"2"`
+
+	Console      *fsm.Console `cbor:"console,omitempty" since:"11"`
+	DropPasskeys bool         `cbor:"drop_passkeys,omitempty" since:"11"` // the console may leave their domain
 }
 
 // Apply implements [fsm.Command].
@@ -92,11 +100,35 @@ func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.AuditSetting}, Value: table.MustEncode(r)})
 	}
 
+	if c.Console != nil {
+		if err := c.checkPasskeys(tx); err != nil {
+			return "", err
+		}
+		putSetting(tx, fsm.ConsoleSetting, table.MustEncode(c.Console))
+	}
+
 	if tx.Object.ID == "" {
 		return "", fsm.InvalidField("settings", "nothing to change was given")
 	}
 
 	return tx.Object.ID, nil
+}
+
+// checkPasskeys refuses a domain at which passkeys would stop working, unless the author has accepted that.
+func (c *ChangeSettings) checkPasskeys(tx *fsm.Tx) error {
+	n, old := 0, tx.Console().Domain
+	for l := range tx.Logins.All() {
+		if slices.ContainsFunc(l.Factors, func(f fsm.Factor) bool { return f.Type == fsm.Passkey && f.Domain == old }) {
+			n++
+		}
+	}
+
+	if n == 0 || c.Console.Domain == old || c.DropPasskeys {
+		return nil
+	}
+
+	return fsm.Errorf(fsm.Conflict, "the passkeys of %s belong to the domain %s, and would stop working; "+
+		"keep the console's URLs in that domain, or force the change", fsm.Plural(n, "user"), old)
 }
 
 // DestructiveReason returns a reason when the command switches approvals off.

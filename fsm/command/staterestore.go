@@ -140,7 +140,12 @@ func replaceState(tx *fsm.Tx, v *fsm.View) error {
 		return err
 	}
 
-	for _, name := range []string{fsm.GossipSetting, fsm.GenerationSetting, fsm.VersionSetting, fsm.ClockSetting} {
+	kept := []string{fsm.GossipSetting, fsm.GenerationSetting, fsm.VersionSetting, fsm.ClockSetting}
+	if previous.Rotation().Steps > 0 { // the nodes have the certificates of the present CA
+		kept = append(kept, fsm.CACertificate, fsm.CAKey, fsm.RotationSetting)
+	}
+
+	for _, name := range kept {
 		if s, ok := previous.Settings.Get(name); ok {
 			fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: name}, Value: s.Value})
 		} else {

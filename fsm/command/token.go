@@ -1,6 +1,8 @@
 package command
 
 import (
+	"cmp"
+	"iter"
 	"slices"
 	"time"
 
@@ -9,7 +11,7 @@ import (
 )
 
 // Authenticate finds the token with that hash and the user for whom it acts. It returns an error
-// when the token has expired or was revoked, or the user is disabled.
+// when the token has expired or was revoked, or the user may not log in.
 func Authenticate(v *fsm.View, hash []byte, now table.Time) (*fsm.Token, *fsm.User, error) {
 	for t := range v.Tokens.By("hash", string(hash)) {
 		u, ok := v.Users.Get(t.User)
@@ -19,6 +21,11 @@ func Authenticate(v *fsm.View, hash []byte, now table.Time) (*fsm.Token, *fsm.Us
 			return nil, nil, fsm.Errorf(fsm.Unauthorized, "the session or token has ended; log in again")
 		case !u.Enabled:
 			return nil, nil, fsm.Errorf(fsm.Unauthorized, "user %s is disabled", u.Name)
+		case u.Suspended != nil:
+			return nil, nil, fsm.Errorf(fsm.Unauthorized, "user %s is suspended: %s", u.Name, u.Suspended.Reason)
+		case u.Provider != "" && now.Sub(v.LoginOf(u.ID).ConfirmedAt) > fsm.MaxUnconfirmed:
+			return nil, nil, fsm.Errorf(fsm.Unauthorized, "the provider of user %s has not confirmed them since %s; "+
+				"their tokens work again after their next login", u.Name, v.LoginOf(u.ID).ConfirmedAt)
 		default:
 			return t, u, nil
 		}
@@ -40,6 +47,10 @@ type CreateToken struct {
 
 	// needed for the role backup-client, and only for that
 	Enrolment *fsm.Enrolment `cbor:"enrols,omitempty" since:"5"`
+
+	// Only of API tokens:
+	Rights []fsm.Right `cbor:"rights,omitempty" since:"11"`
+	Limit  LimitChange `cbor:"limit,omitzero" since:"11"`
 }
 
 // NewName returns the name of the client that the token creates, "" when it creates none.
@@ -52,6 +63,10 @@ func (c *CreateToken) NewName() string {
 
 // Apply also drops a few tokens that expired long ago.
 func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
+	limited := c.Kind == fsm.APIToken && (len(c.Rights) > 0 || c.Limit != LimitChange{})
+	if err := checkTokenRight(tx, c.User, limited); err != nil {
+		return "", err
+	}
 	if err := fsm.CheckNewID(tx.Tokens, "token", c.ID); err != nil {
 		return "", err
 	}
@@ -73,6 +88,11 @@ func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
 		t.ExpiresAt = tx.At.Add(c.TTL)
 	}
 
+	by := tx.AuthorUser()
+	if by != nil && tx.Version() >= fsm.LoginsSince {
+		t.Creator = by.ID
+	}
+
 	switch c.Kind {
 	case fsm.JoinToken:
 		if err := c.checkJoin(tx); err != nil {
@@ -87,6 +107,9 @@ func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
 		if err := c.bindUser(tx, t); err != nil {
 			return "", err
 		}
+		if err := checkTokenRight(tx, c.User, t.IsLimited()); err != nil { // a limit may have no effect
+			return "", err
+		}
 	default:
 		return "", fsm.InvalidField("kind", "%q is not one of join, api", c.Kind)
 	}
@@ -94,6 +117,20 @@ func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Put(tx, tx.Tokens, t)
 	dropExpiredTokens(tx)
 	return t.ID, nil
+}
+
+// checkTokenRight returns an error unless the author may create or revoke a token of a user; "" stands for
+// the author. Some changes of one's own tokens are harmless, and need no right.
+func checkTokenRight(tx *fsm.Tx, user string, harmless bool) error {
+	by := tx.AuthorUser()
+	switch {
+	case by == nil:
+		return nil
+	case harmless && (user == "" || user == by.ID) && tx.Version() >= fsm.LoginsSince:
+		return tx.Access(by).NeedWholeAccount("change tokens")
+	}
+
+	return tx.Access(by).Need(fsm.TokensWrite, "")
 }
 
 // checkHash returns an error when a secret is missing or belongs to another token.
@@ -162,7 +199,25 @@ func (c *CreateToken) bindUser(tx *fsm.Tx, t *fsm.Token) error {
 
 	t.CreatedByOther = changesOtherUser(tx, u)
 	t.SecretHolders = possibleAuthors(tx, u.Name)
-	return checkUserRank(tx, u)
+	return cmp.Or(checkUserRank(tx, u), c.limit(tx, t, u))
+}
+
+// limit narrows a new API token of a user.
+func (c *CreateToken) limit(tx *fsm.Tx, t *fsm.Token, u *fsm.User) error {
+	for _, r := range c.Rights {
+		switch {
+		case !slices.Contains(fsm.Rights(), r):
+			return fsm.NotOneOf("rights", r, fsm.Rights())
+		case slices.Contains(fsm.AccountRights(), r):
+			return fsm.InvalidField("rights", "a limited token can't have %s, with which it could get more rights", r)
+		case !tx.AccessIfEnabled(u).May(r):
+			return fsm.InvalidField("rights", "user %s doesn't have the right %s", u.Name, r)
+		}
+	}
+
+	t.Rights = table.SortedSet(c.Rights)
+
+	return c.Limit.apply(tx, &t.Limit, t.Rights)
 }
 
 // RevokeToken ends a token at once.
@@ -174,7 +229,10 @@ type RevokeToken struct {
 func (c *RevokeToken) Apply(tx *fsm.Tx) (string, error) {
 	t, ok := tx.Tokens.Get(c.ID)
 	if !ok {
-		return "", fsm.MissingObject("token", c.ID)
+		return "", cmp.Or[error](checkTokenRight(tx, "", false), fsm.MissingObject("token", c.ID))
+	}
+	if err := checkTokenRight(tx, t.User, t.Kind == fsm.APIToken); err != nil {
+		return "", err
 	}
 
 	if u, ok := tx.Users.Get(t.User); ok {
@@ -188,6 +246,35 @@ func (c *RevokeToken) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Put(tx, tx.Tokens, &n)
 
 	return n.ID, nil
+}
+
+// isUsable reports whether a token may still let somebody in.
+func isUsable(t *fsm.Token) bool { return !t.Revoked && (t.Kind != fsm.JoinToken || t.Used < t.Uses) }
+
+// revokeTokens revokes some of the tokens.
+func revokeTokens(tx *fsm.Tx, tokens iter.Seq[*fsm.Token], chosen func(*fsm.Token) bool) {
+	for _, old := range slices.Collect(tokens) {
+		if chosen(old) {
+			t := *old
+			t.Revoked = true
+			fsm.Put(tx, tx.Tokens, &t)
+		}
+	}
+}
+
+// revokeJoinTokens revokes the join tokens that a user has created.
+func revokeJoinTokens(tx *fsm.Tx, user string) {
+	revokeTokens(tx, tx.Tokens.By("kind", string(fsm.JoinToken)), func(t *fsm.Token) bool {
+		return t.Creator == user && isUsable(t)
+	})
+}
+
+// revokeAllTokens revokes the tokens of a user who is disabled, so that enabling them revives none.
+func revokeAllTokens(tx *fsm.Tx, user string) {
+	if tx.Version() >= fsm.LoginsSince {
+		revokeTokens(tx, tx.Tokens.By("user", user), isUsable)
+		revokeJoinTokens(tx, user)
+	}
 }
 
 // keepExpired is how long an expired token is kept.

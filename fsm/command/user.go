@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -97,21 +98,33 @@ func checkUserRank(tx *fsm.Tx, u *fsm.User) error {
 			by.Name, mine.Rank, theirs.Rank)
 	}
 
-	for _, r := range theirs.Rights {
-		if !mine.May(r) {
-			return fsm.Errorf(fsm.Denied, "user %s lacks the right %s and may not give it to anyone", by.Name, r)
-		}
+	if r := mine.Lacks(theirs); r != "" {
+		return fsm.Errorf(fsm.Denied, "user %s lacks the right %s and may not give it to anyone",
+			by.Name, lackedRight(mine, r))
 	}
 
 	return nil
 }
 
-// checkOtherSuperuserExists returns an error when no other enabled superuser would be left.
+// lackedRight names a right that a user lacks, or has only for other clients.
+func lackedRight(mine fsm.AccessRights, r fsm.Right) string {
+	if mine.May(r) {
+		return string(r) + " for these clients"
+	}
+	return string(r)
+}
+
+// checkOtherSuperuserExists returns an error when no other enabled superuser with a password would be left.
 func checkOtherSuperuserExists(tx *fsm.Tx, without string) error {
 	for u := range tx.Users.By("group", fsm.SuperusersID) {
-		if u.Enabled && u.ID != without {
+		if u.IsLocalSuperuser() && u.ID != without {
 			return nil
 		}
+	}
+
+	if tx.Providers.Len() > 0 {
+		return fsm.Errorf(fsm.Conflict, "this is the last enabled superuser who can log in without a provider; "+
+			"create or enable another one first")
 	}
 
 	return fsm.Errorf(fsm.Conflict, "this is the last enabled superuser; create or enable another one first")
@@ -127,6 +140,8 @@ type UpdateUser struct {
 	Enabled  fsm.Opt[bool]     `cbor:"enabled,omitempty"`
 	Password fsm.Opt[string]   `cbor:"password,omitempty"` // hashed
 	Secret   []byte            `cbor:"secret,omitempty"`   // as in [CreateUser]
+
+	Link *Link `cbor:"link,omitempty" since:"11"`
 }
 
 // Apply ends the user's sessions when it changes the password or the groups, or disables the user.
@@ -160,11 +175,11 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 		u.Groups = ids
 	}
 
-	if err := checkUserRank(tx, &u); err != nil {
+	if err := cmp.Or(checkUserRank(tx, &u), c.applyLink(tx, old, &u)); err != nil {
 		return "", err
 	}
 
-	if old.IsSuperuser() && !u.IsSuperuser() {
+	if old.IsLocalSuperuser() && !u.IsLocalSuperuser() {
 		if err := checkOtherSuperuserExists(tx, old.ID); err != nil {
 			return "", err
 		}
@@ -178,12 +193,35 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 	if c.Enabled != nil || c.Groups != nil {
 		overruleDrift(tx, fsm.ServerUser, u.Name)
 	}
-	if c.Password != nil || !slices.Equal(old.Groups, u.Groups) || !u.Enabled {
+	if c.Password != nil || !slices.Equal(old.Groups, u.Groups) || !u.Enabled || old.Subject != u.Subject {
 		endSessions(tx, u.ID, "")
+	}
+	if old.Enabled && !u.Enabled {
+		revokeAllTokens(tx, u.ID)
 	}
 
 	tx.Detail = c.describe(old, &u)
 	return u.ID, nil
+}
+
+// applyLink links a copy of a user, and refuses changes that belong to their provider.
+func (c *UpdateUser) applyLink(tx *fsm.Tx, old, u *fsm.User) error {
+	if c.Link != nil {
+		tx.SetObject(tx.Users.Name(), u.ID, u.Name)
+		if err := c.Link.apply(tx, u); err != nil {
+			return err
+		}
+	}
+
+	switch provider := fsm.NameOf(tx.Tombstones, tx.Providers, u.Provider); {
+	case u.Provider != "" && (c.Password != nil || !slices.Equal(old.Groups, u.Groups)):
+		return fsm.Errorf(fsm.Conflict, "provider %s has the password and the groups of user %s; change them there",
+			provider, u.Name)
+	case u.Provider == "" && old.Provider != "" && c.Password == nil:
+		return fsm.InvalidField("password", "is needed for a user without a provider")
+	}
+
+	return nil
 }
 
 // overruleDrift makes the differences of servers in a user or group count as changes of the cluster.
@@ -229,7 +267,15 @@ func (c *ChangePassword) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Denied, "users can only change their own password this way")
 	}
 
-	u := *by
+	if err := tx.Access(by).NeedWholeAccount("change a password"); err != nil {
+		return "", err
+	}
+	if by.Provider != "" {
+		return "", fsm.Errorf(fsm.Conflict, "the password of user %s is that of their provider", by.Name)
+	}
+
+	stored, _ := tx.Users.Get(by.ID)
+	u := *stored
 	u.Password = c.Password
 	fsm.Put(tx, tx.Users, &u)
 	queuePassword(tx, u.ID, c.Secret)
@@ -255,7 +301,7 @@ func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	if u.IsSuperuser() {
+	if u.IsLocalSuperuser() {
 		if err := checkOtherSuperuserExists(tx, u.ID); err != nil {
 			return "", err
 		}
@@ -264,6 +310,9 @@ func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Drop(tx, tx.Users, u.ID)
 	removeFromACLs(tx, u.ID)
 	fsm.Drop(tx, tx.Passwords, u.ID)
+	fsm.Drop(tx, tx.Logins, u.ID)
+	revokeJoinTokens(tx, u.ID)
+
 	var tokenIDs []string
 	for t := range tx.Tokens.By("user", u.ID) {
 		tokenIDs = append(tokenIDs, t.ID)
@@ -299,18 +348,4 @@ func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 	}
 
 	fsm.Put(tx, tx.Passwords, p)
-}
-
-// endSessions ends all sessions of a user except one.
-func endSessions(tx *fsm.Tx, user, except string) {
-	var old []string
-	for t := range tx.Tokens.By("user", user) {
-		if t.Kind == fsm.Session && t.ID != except {
-			old = append(old, t.ID)
-		}
-	}
-
-	for _, id := range old {
-		fsm.Drop(tx, tx.Tokens, id)
-	}
 }

@@ -36,6 +36,10 @@ func Controllers(t *fsm.Tables, u *fsm.User, from, to table.Time) map[string]str
 
 	add(u.Controls, "created, enabled, or set the password or groups of")
 
+	if p, ok := t.Providers.Get(u.Provider); ok {
+		add(p.Controls, "changed the provider of")
+	}
+
 	maps.Copy(all, tokenHolders(t, u, from, to))
 	all[u.Name] = ""
 
@@ -98,9 +102,15 @@ func addControls(tx *fsm.Tx, old []fsm.Control, account string) []fsm.Control {
 	return all
 }
 
-// recordRaisedRights records that the author enables a group, or gives it more rights or a higher rank.
+// recordRaisedRights records that the author enables a group, gives it more rights or a higher rank, or changes
+// who gets it from providers.
 func recordRaisedRights(tx *fsm.Tx, old, g *fsm.Group) {
 	gained := slices.ContainsFunc(g.Rights, func(r fsm.Right) bool { return !slices.Contains(old.Rights, r) })
+	if tx.Version() >= fsm.LoginsSince {
+		gained = gained || fsm.AccessOf(old).Lacks(fsm.AccessOf(g)) != "" ||
+			!slices.Equal(old.External, g.External) || !slices.Equal(old.Claims, g.Claims)
+	}
+
 	if gained || g.Rank > old.Rank || old.Disabled && !g.Disabled {
 		g.Controls = addControls(tx, old.Controls, "")
 	}
@@ -112,16 +122,20 @@ func changesOtherUser(tx *fsm.Tx, u *fsm.User) bool {
 	return tx.By != "user:"+u.Name && tx.ApprovalRule().Required
 }
 
-// recordAccountChange records that somebody else set a user's password, enabled them or changed
+// recordAccountChange records that somebody else set a user's password, enabled them, linked them or changed
 // their groups. They may be able to log in as that user, or have given them rights.
 func recordAccountChange(tx *fsm.Tx, old, u *fsm.User) {
-	if u.Password == old.Password && u.Enabled == old.Enabled && slices.Equal(u.Groups, old.Groups) {
-		return
+	sameLogin := u.Password == old.Password && u.Provider == old.Provider && u.Subject == old.Subject
+	if !sameLogin || u.Enabled != old.Enabled || !slices.Equal(u.Groups, old.Groups) {
+		recordControl(tx, u)
 	}
+}
 
-	if changesOtherUser(tx, old) {
+// recordControl records in a copy of a user that the author may be able to use the account.
+func recordControl(tx *fsm.Tx, u *fsm.User) {
+	if changesOtherUser(tx, u) {
 		u.ChangedByOtherAt = tx.At
 	}
 
-	u.Controls = addControls(tx, old.Controls, u.Name)
+	u.Controls = addControls(tx, u.Controls, u.Name)
 }

@@ -72,8 +72,9 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 		}
 	}
 
+	o.Trust = v.WantedTrust()
 	sum := table.Digest(slices.Concat(table.MustEncode(o.Items), table.MustEncode(o.Managers),
-		table.MustEncode(o.Epoch)))
+		table.MustEncode(o.Epoch), []byte(o.Trust.Roots+o.Trust.Signer)))
 	o.Version = binary.BigEndian.Uint64(sum) | 1 // never zero: a node sends zero to get an immediate answer
 
 	return o

@@ -79,6 +79,7 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Put(tx, tx.Approvals, &fsm.Approval{
 		Meta:      table.Meta{ID: c.ID},
 		By:        tx.By,
+		Token:     tx.Token,
 		Kind:      c.Kind,
 		Body:      c.Body,
 		Object:    object,
@@ -124,6 +125,8 @@ func pendingApproval(tx *fsm.Tx, id string) (*fsm.Approval, error) {
 	if tx.By == a.By {
 		return &a, nil
 	}
+
+	tx.Purpose = kindsByName[a.Kind].Right
 	if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
 		return nil, err
 	}
@@ -189,8 +192,8 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	granter := tx.By
-	tx.By = a.By
+	granter, granterToken := tx.By, tx.Token
+	tx.By, tx.Token = a.By, a.Token
 	tx.GrantedAuditRow = &fsm.Event{By: a.By, Action: a.Kind}
 	if err := authorize(tx, kindsByName[a.Kind]); err != nil {
 		return "", err
@@ -201,7 +204,7 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 
 	tx.GrantedAuditRow.Object = tx.Object
 	tx.GrantedAuditRow.Detail = fmt.Sprintf("granted by %s as approval %s; %s", granter, a.ID, tx.Detail)
-	tx.By = granter
+	tx.By, tx.Token = granter, granterToken
 	tx.Object = fsm.ObjectRef{}
 	tx.Detail = a.Reason
 	a.Status = fsm.ApprovalGranted
@@ -233,6 +236,12 @@ func (c *DenyApproval) Apply(tx *fsm.Tx) (string, error) {
 // checkIndependent returns an error when one user could have both requested and granted an
 // approval.
 func checkIndependent(tx *fsm.Tx, a *fsm.Approval, granter *fsm.User) error {
+	from := granter.CreatedAt.Add(command.ControlTTL)
+	if granter.Provider != "" && from > a.CreatedAt {
+		return fsm.Errorf(fsm.Denied, "user %s is new, and comes from a provider where one person may have made "+
+			"both accounts; they can grant requests that are made after %s", granter.Name, from)
+	}
+
 	_, name := fsm.SplitAuthor(a.By)
 	author, ok := tx.Users.Named(name)
 	if !ok {

@@ -22,9 +22,18 @@ func authorize(tx *fsm.Tx, k fsm.CommandKind) error {
 	if u == nil || !u.Enabled {
 		return fsm.Errorf(fsm.Denied, "user %q does not exist or is disabled", name)
 	}
+	if u.Suspended != nil {
+		return fsm.Errorf(fsm.Denied, "user %s is suspended: %s", name, u.Suspended.Reason)
+	}
+	token, ok := tx.Tokens.Get(tx.Token)
+	if tx.Token != "" && (!ok || token.Revoked) {
+		return fsm.Errorf(fsm.Denied, "token %s of user %s has been revoked", tx.Token, name)
+	}
 	if k.Right == "" {
 		return fsm.Errorf(fsm.Denied, "%s is not for users", k.Name)
 	}
+
+	tx.Purpose = k.Right
 
 	return tx.Access(u).Need(k.Right, "")
 }

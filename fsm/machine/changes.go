@@ -66,6 +66,8 @@ func settingsReader(tx *fsm.Tx, cmd fsm.Command) func() []setting {
 		return rowReader(tx, tx.Users, c.ID, userSettings)
 	case *command.UpdateGroup:
 		return rowReader(tx, tx.Groups, c.ID, groupSettings)
+	case *command.PutProvider:
+		return rowReader(tx, tx.Providers, c.ID, providerSettings)
 	case *command.PutReceiver:
 		return rowReader(tx, tx.Receivers, c.ID, receiverSettings)
 	case *command.ProtectBackup:
@@ -187,13 +189,31 @@ func userSettings(tx *fsm.Tx, u *fsm.User) []setting {
 	return []setting{
 		{"name", u.Name}, {"full_name", u.FullName}, {"email", u.Email},
 		{"groups", namesOf(tx, tx.Groups, u.Groups...)}, {"enabled", u.Enabled},
+		{"provider", namesOf(tx, tx.Providers, u.Provider)}, {"subject", u.Subject},
 	}
 }
 
-func groupSettings(_ *fsm.Tx, g *fsm.Group) []setting {
+func providerSettings(tx *fsm.Tx, p *fsm.Provider) []setting {
+	return []setting{
+		{"enabled", p.Enabled}, {"credential", namesOf(tx, tx.Credentials, p.Credential)}, {"urls", p.URLs},
+		{"issuer", p.Issuer}, {"client_id", p.ClientID}, {"scopes", p.Scopes},
+		{"name_field", p.NameField}, {"groups_claim", p.GroupsClaim},
+		{"ca", fmt.Sprintf("%.4x", table.Digest([]byte(p.CA)))},
+	}
+}
+
+func groupSettings(tx *fsm.Tx, g *fsm.Group) []setting {
+	clients, labels := []string{"all"}, map[string]string(nil)
+	if set := g.Limit.Clients; set != nil {
+		clients, labels = append(namesOf(tx, tx.Clients, set.IDs...), set.OnServers...), set.Labels
+		tx.Mentions = []fsm.ObjectRef{{Noun: tx.Clients.Name()}} // only for those who see all clients
+	}
+
 	return []setting{
 		{"name", g.Name}, {"rights", g.Rights}, {"rank", g.Rank},
-		{"external", g.External}, {"description", g.Description},
+		{"external", g.External}, {"description", g.Description}, {"claims", g.Claims},
+		{"clients", clients}, {"client_labels", labels}, {"download", !g.Limit.NoDownload},
+		{"require_factor", g.RequireFactor},
 	}
 }
 
@@ -233,5 +253,6 @@ func clusterSettings(tx *fsm.Tx) []setting {
 		{"prune_every", m.PruneEvery}, {"scrub_every", m.ScrubEvery},
 		{"verify_every", m.VerifyEvery}, {"verify_percent", m.VerifyPercent},
 		{"drill_every", m.DrillEvery}, {"drill_files", m.DrillFiles},
+		{"console urls", tx.Console().URLs},
 	}
 }

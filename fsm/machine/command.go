@@ -38,6 +38,7 @@ func NewEntry(ctx context.Context, by string, cmd fsm.Command) (fsm.Entry, error
 		Body: body,
 	}
 
+	e.Token, _ = ctx.Value(fsm.TokenKey{}).(string)
 	if r, ok := ctx.Value(fsm.RequestKey{}).(fsm.Request); ok {
 		e.ID, e.Sum = r.ID, r.Sum
 		if e.Sum == nil {

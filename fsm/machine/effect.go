@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -23,7 +24,7 @@ func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 
 	rights := tx.Access(by)
 	for _, r := range requirements(tx.Tables, cmd) {
-		if !rights.May(r.right) {
+		if !rights.MayForAll(r.right) {
 			return fsm.Errorf(fsm.Denied, "user %s needs the right %s to %s; none of the groups %s gives it",
 				by.Name, r.right, r.purpose, fsm.JoinOrNone(rights.Groups))
 		}
@@ -36,7 +37,7 @@ func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 			return command.CheckGroupRank(tx, g)
 		}
 	case *command.CreateJob:
-		return checkTrimSource(tx.Tables, c)
+		return cmp.Or(checkTrimSource(tx.Tables, c), checkRestoreTarget(tx, by, c))
 	}
 
 	return command.CheckMajority(tx.Tables, cmd, knownVoters(tx.Tables))
@@ -142,6 +143,20 @@ func restoreRequirements(t *fsm.Tables, c *command.CreateJob) []requirement {
 	}
 
 	return nil
+}
+
+// checkRestoreTarget returns an error if a user who is limited to some clients would restore into the data of
+// another one. Backup managers read many clients, while an agent only gets its own client's backups.
+func checkRestoreTarget(tx *fsm.Tx, by *fsm.User, c *command.CreateJob) error {
+	scope := tx.Access(by.ActingFor(fsm.BackupsRestore)).Scope()
+	n, ok := tx.Nodes.Find(c.Node)
+	onAgent := ok && n.Has(fsm.RoleClient)
+	if scope == nil || c.Restore.Target == "" || onAgent || !tx.ReadsOutsideScope(scope, c.Restore.Target) {
+		return nil
+	}
+
+	return fsm.Errorf(fsm.Denied, "user %s may restore only some clients, and the target overlaps a folder "+
+		"outside of them; choose another target", by.Name)
 }
 
 // restoresElsewhere reports whether a restore names a node that does not read the backup's client.

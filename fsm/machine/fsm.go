@@ -128,7 +128,7 @@ func (f *FSM) apply(record *raft.Log, at table.Time) (Outcomes, table.Time) {
 		}
 
 		tx := f.Begin(record.Index, i, max(at, e.At), e.By)
-		tx.LeaderTime = e.At
+		tx.LeaderTime, tx.Token = e.At, e.Token
 		outcomes[i].Result, outcomes[i].Err = applyEntry(tx, e, cmds[i])
 		at = tx.At
 	}

@@ -1,10 +1,6 @@
 package machine
 
 import (
-	"strings"
-
-	"golang.org/x/text/unicode/norm"
-
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
@@ -74,27 +70,16 @@ func checkLookalike[T any](t table.Table[T], noun, id, name string) error {
 		return nil
 	}
 
-	for _, form := range []norm.Form{norm.NFC, norm.NFD} {
-		normalized := form.String(name)
-		for _, down := range []bool{false, true} { // names that differ only in case are neighbours in this index
-			for _, row := range t.Walk(table.SortedIndex, down, &table.Position{Key: table.SortKey(normalized)}) {
-				other := t.Label(row)
-				if !strings.EqualFold(other, normalized) {
-					break
-				}
-
-				if other != name && t.Meta(row).ID != id {
-					return &fsm.Error{
-						Code:    fsm.Conflict,
-						Message: noun + " " + other + " exists already, and the name " + name + " looks the same",
-						Fields:  []fsm.FieldError{{Field: "name", Message: "looks like " + other}},
-					}
-				}
-			}
-		}
+	other, found := fsm.FindLookalike(t, id, name)
+	if !found || other == name {
+		return nil
 	}
 
-	return nil
+	return &fsm.Error{
+		Code:    fsm.Conflict,
+		Message: noun + " " + other + " exists already, and the name " + name + " looks the same",
+		Fields:  []fsm.FieldError{{Field: "name", Message: "looks like " + other}},
+	}
 }
 
 // namer is a command that gives an object a name.

@@ -29,6 +29,10 @@ func WantedObjects(t *fsm.Tables, s *fsm.SesamServer, kind fsm.RemoteKind) map[s
 	switch kind {
 	case fsm.ServerGroup:
 		for g := range t.Groups.All() {
+			if g.Limit.Clients != nil {
+				continue
+			}
+
 			if !g.Predefined {
 				add(g.Name, fsm.Facts{Enabled: !g.Disabled, Comment: g.Description}, "")
 			} else if step := wantedBuiltInGroup(t, s, g); step != nil {
@@ -37,6 +41,10 @@ func WantedObjects(t *fsm.Tables, s *fsm.SesamServer, kind fsm.RemoteKind) map[s
 		}
 	case fsm.ServerUser:
 		for u := range t.Users.All() {
+			if u.Provider != "" {
+				continue // a copy would block the login through the directory
+			}
+
 			add(u.Name, fsm.Facts{
 				Enabled: u.Enabled,
 				Comment: u.FullName,
@@ -243,7 +251,8 @@ func serverACLEntries(t *fsm.Tables, a *fsm.ACL) []string {
 	}
 
 	for _, id := range a.UserIDs {
-		if u, ok := t.Users.Get(id); ok {
+		u, ok := t.Users.Get(id)
+		if ok && u.Provider == "" {
 			rights = append(rights, "USER/"+u.Name)
 		}
 	}

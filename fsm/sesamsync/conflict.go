@@ -118,7 +118,8 @@ func hasDrifted(s *fsm.SesamServer, kind fsm.RemoteKind, name string) bool {
 func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, uint64, fsm.ObjectRef) {
 	switch kind {
 	case fsm.ServerUser:
-		if u, ok := t.Users.Named(name); ok {
+		u, ok := t.Users.Named(name)
+		if ok && u.Provider == "" {
 			facts := &fsm.Facts{
 				Enabled: u.Enabled,
 				Comment: u.FullName,

@@ -1,6 +1,7 @@
 package sesamsync
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -55,10 +56,21 @@ func ExternalGroups(t *fsm.Tables) map[string][]string {
 	return all
 }
 
+// MayUseAPI refuses a limited user or token: a server would not keep to the limit.
+func MayUseAPI(who fsm.AccessRights) error {
+	const api = "the API of a SEP sesam server"
+
+	return cmp.Or(who.NeedWholeAccount("use "+api), who.NeedAllClients(api))
+}
+
 // AccountOf returns the account with which a user acts on a server: the cluster's own for
 // users with all the rights that it implies, otherwise that of their highest enabled group
 // that has one.
 func AccountOf(t *fsm.Tables, s *fsm.SesamServer, who fsm.AccessRights) (fsm.GroupAccount, error) {
+	if err := MayUseAPI(who); err != nil {
+		return fsm.GroupAccount{}, err
+	}
+
 	refused := who.NeedClusterAccount(t.NodeName(s.ID))
 	if refused == nil {
 		return fsm.GroupAccount{

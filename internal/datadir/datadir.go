@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"bcm/agent"
+	"bcm/fsm"
 	"bcm/internal/jsonfile"
 	"bcm/pki"
 )
@@ -35,10 +36,21 @@ type Secrets struct {
 	ClusterKey []byte   `json:"cluster_key"`
 	GossipKeys [][]byte `json:"gossip_keys"`
 	Seeds      []string `json:"seeds,omitempty"` // addresses to start gossip from
-	// The CA from the state, with its encrypted key. A manager whose certificate expired
-	// while it was offline can sign a new one with it.
+
+	Authority
+}
+
+// Authority is the CA from the state, with its encrypted key. A manager whose certificate expired
+// while it was offline can sign a new one with it.
+type Authority struct {
 	CACertificate []byte `json:"ca_certificate,omitempty"`
 	CAKey         []byte `json:"ca_key,omitempty"`
+	RotationSteps int    `json:"ca_rotation_steps,omitempty"` // tells which of two is newer
+}
+
+// AuthorityOf returns the CA of a state.
+func AuthorityOf(v *fsm.View) Authority {
+	return Authority{v.Setting(fsm.CACertificate), v.Setting(fsm.CAKey), v.Rotation().Steps}
 }
 
 // SecretsFile is the file with the secrets of the cluster, below the data directory of a manager.

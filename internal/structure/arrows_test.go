@@ -83,7 +83,7 @@ var arrows = []struct{ folder, mayImport string }{
 	// These are not part of the product.
 	{"cmd/sesamsim", "internal/sesamsim"},
 	{"internal/sesamsim", ""},
-	{"internal/testenv", "agent/storage fsm"},
+	{"internal/testenv", "agent/storage fsm pki"},
 	{"internal/soak", "api/client pki internal/testenv"},
 	{"internal/bcmbench", "api/client cluster/plan fsm pki internal/testenv"},
 }
@@ -148,6 +148,9 @@ var libraryUsers = map[string][]string{
 	"github.com/spf13/cobra":          {"bcm/cmd/..."},
 	"go.etcd.io/bbolt":                {"bcm/agent/storage/bucket/index", "bcm/cluster/raftstore"},
 	"github.com/libp2p/go-yamux":      {"bcm/agent/tunnel"},
+	"github.com/go-ldap/ldap":         {"bcm/api/identity", "bcm/internal/testenv/providers"},
+	"github.com/coreos/go-oidc":       {"bcm/api/identity"},
+	"github.com/go-webauthn/webauthn": {"bcm/api/loginapi"},
 	"filippo.io/age":                  {"bcm/internal/kit"},
 }
 

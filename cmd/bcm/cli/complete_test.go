@@ -52,6 +52,7 @@ func TestFlagsAreCompleted(t *testing.T) {
 		"node add --user",
 		"node update --user",
 		"node account --user",
+		"provider test --user",
 		"credential create --manager",
 		"credential update --manager",
 	}

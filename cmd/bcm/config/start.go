@@ -55,7 +55,7 @@ func (c Config) CheckStart(manager bool) error {
 	}
 
 	if id != nil && id.Cluster() != "" {
-		return checkMember(c, id, token, manager)
+		return checkMember(c, id, token, addresses, manager)
 	}
 	if manager {
 		return checkNewManager(c, token, addresses)
@@ -86,25 +86,18 @@ func checkSecrets(c Config, id *agent.Identity) error {
 }
 
 // checkMember checks the directory of a node that has joined a grid.
-func checkMember(c Config, id *agent.Identity, token *pki.Token, manager bool) error {
+func checkMember(c Config, id *agent.Identity, token *pki.Token, addresses []string, manager bool) error {
 	if kind := id.Holder.Identity().Kind; manager != (kind == pki.Manager) {
 		return fmt.Errorf("%s is the directory of %s %s: start it with bcm %s, or use another directory",
 			c.DataDir, kind, id.Name(), kind)
 	}
 
-	if token != nil {
-		pin, err := pki.Pin(id.Holder.Bundle())
-		if err != nil {
-			return err
-		}
-
-		if pin != token.Pin {
-			return fmt.Errorf(
-				"%s belongs to cluster %s, but the join token is for another cluster: "+
-					"to stay in this cluster, start without --join; to join the other one, stop the node, "+
-					"rename the directory (keep it: it may have the only keys of backups), and start again",
-				c.DataDir, id.Cluster())
-		}
+	if token != nil && !id.Knows(*token) && clusterOfToken(*token, addresses) != id.Cluster() {
+		return fmt.Errorf(
+			"%s belongs to cluster %s, but the join token is for another cluster: "+
+				"to stay in this cluster, start without --join; to join the other one, stop the node, "+
+				"rename the directory (keep it: it may have the only keys of backups), and start again",
+			c.DataDir, id.Cluster())
 	}
 
 	if manager {

@@ -116,7 +116,7 @@ func (g *localGrid) awaitFirstManager(ctx context.Context, first *Node) error {
 		return err
 	}
 
-	err = poll(ctx, startTimeout, func(ctx context.Context) error { return g.copyCA(first) })
+	err = poll(ctx, startTimeout, func(ctx context.Context) error { return g.linkCA(first) })
 	if err != nil {
 		return err
 	}
@@ -133,12 +133,19 @@ func (g *localGrid) awaitFirstManager(ctx context.Context, first *Node) error {
 
 func (g *localGrid) caFile() string { return filepath.Join(g.options.dir, "ca.pem") }
 
-func (g *localGrid) copyCA(first *Node) error {
-	data, err := os.ReadFile(filepath.Join(first.Dir(g.options.dir), datadir.IdentityDir, "ca.pem"))
+// linkCA gives the first manager's roots a short path. A link follows their rotations.
+func (g *localGrid) linkCA(first *Node) error {
+	target, err := filepath.Rel(g.options.dir, filepath.Join(first.Dir(g.options.dir), datadir.IdentityDir, "ca.pem"))
 	if err != nil {
 		return err
 	}
-	return agent.WriteFile(g.caFile(), data, 0o644)
+	if _, err := os.Stat(filepath.Join(g.options.dir, target)); err != nil {
+		return err
+	}
+
+	_ = os.Remove(g.caFile()) // if it exists and stays, the link fails
+
+	return os.Symlink(target, g.caFile())
 }
 
 // startOtherNodes starts all nodes except the first, each with a join token for its role.

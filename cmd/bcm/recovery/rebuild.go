@@ -251,8 +251,7 @@ func (s rebuildSource) write(
 
 	secrets := s.Secrets
 	secrets.Seeds = nil
-	secrets.CACertificate = out.State.Setting(fsm.CACertificate)
-	secrets.CAKey = out.State.Setting(fsm.CAKey)
+	secrets.Authority = datadir.AuthorityOf(out.State)
 
 	err = errors.Join(id.Accept(ca.Cluster(), cert, ca.CertPEM(), nil), secrets.Save(dir), at.Save(dir))
 	if err != nil {

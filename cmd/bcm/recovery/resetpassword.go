@@ -27,6 +27,7 @@ const resetTimeout = 30 * time.Second
 // NewResetPasswordCommand returns the command "bcm manager reset-password".
 func NewResetPasswordCommand() *cobra.Command {
 	var passwordFile string
+	var clearFactors bool
 
 	cmd := &cobra.Command{
 		Use:   "reset-password [USER]",
@@ -45,18 +46,19 @@ wrong passwords. The audit trail records the change.`,
 				user = args[0]
 			}
 
-			return resetPassword(cmd, user, passwordFile)
+			return resetPassword(cmd, user, passwordFile, clearFactors)
 		},
 	}
 
 	cmd.Flags().String("config", "", "configuration file of the manager, YAML")
 	cmd.Flags().String("data-dir", config.Default().DataDir, "directory of the manager (BCM_DATA_DIR)")
+	cmd.Flags().BoolVar(&clearFactors, "clear-factors", false, "also remove the user's second factors")
 	command.PasswordFlag(cmd, &passwordFile)
 
 	return cmd
 }
 
-func resetPassword(cmd *cobra.Command, user, passwordFile string) error {
+func resetPassword(cmd *cobra.Command, user, passwordFile string, clearFactors bool) error {
 	c, err := config.Load(cmd, true)
 	if err != nil {
 		return err
@@ -83,13 +85,16 @@ func resetPassword(cmd *cobra.Command, user, passwordFile string) error {
 		ctx,
 		identity,
 		address,
-		cluster.PasswordReset{User: user, Password: password},
+		cluster.PasswordReset{User: user, Password: password, ClearFactors: clearFactors},
 	)
 	if err != nil {
 		return withResetRemedy(err, c.DataDir)
 	}
 
 	printReset(cmd.OutOrStdout(), done)
+	if done.Factors > 0 {
+		fmt.Fprintln(cmd.OutOrStdout(), "the user still needs a second factor; if it is lost, add --clear-factors")
+	}
 
 	return nil
 }

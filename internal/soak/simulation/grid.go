@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"bcm/api/client"
 	"bcm/internal/soak/world"
 )
 
@@ -92,15 +91,9 @@ func (s *Simulation) connect(first *world.Machine, token string) error {
 		return err
 	}
 
-	caFile := filepath.Join(s.world.Root, "ca.pem")
-	s.env = []string{"BCM_ADDR=" + strings.Join(s.managers(), ","), "BCM_CACERT=" + caFile, "BCM_TOKEN=" + token}
-	s.api, err = client.New(client.Config{
-		Addresses: s.managers(),
-		Token:     token,
-		CA:        ca,
-	})
+	s.token, s.roots = token, ""
 
-	return errors.Join(err, os.WriteFile(caFile, ca, 0o600))
+	return s.trust(string(ca))
 }
 
 func (s *Simulation) managers() (addresses []string) {

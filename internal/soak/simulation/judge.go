@@ -217,7 +217,7 @@ func (s *Simulation) heal() (err error) {
 }
 
 // lastingAlerts stay in a healthy grid.
-var lastingAlerts = []string{"no_state_copies", "state_went_back"}
+var lastingAlerts = []string{"ca_rotating", "no_state_copies", "state_went_back"}
 
 func (s *Simulation) checkHealth() error {
 	failed := s.backUpAll()
@@ -225,7 +225,7 @@ func (s *Simulation) checkHealth() error {
 		return errors.Join(failed, s.observe())
 	}
 
-	return errors.Join(s.observe(), await(30*time.Second, func() error {
+	return errors.Join(s.observe(), await(leaverTime, s.checkLeavers), await(30*time.Second, func() error {
 		alerts, err := s.alerts()
 		for _, a := range alerts {
 			if !slices.Contains(lastingAlerts, a.Kind) {
@@ -283,6 +283,9 @@ func judgeSpace(s *Simulation, _ *rand.Rand) (err error) {
 			return err
 		}
 		if err := s.pass(day); err != nil {
+			return err
+		}
+		if err := s.followAdvice(false); findingOf(err) != nil { // a large trim needs a confirmation
 			return err
 		}
 	}

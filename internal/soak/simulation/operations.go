@@ -34,6 +34,8 @@ var operations = map[string]action{
 	"reclaim":      reclaim,
 	"older-state":  olderState(false),
 	"recover":      olderState(true),
+	"leaver":       leave,
+	"rotate-ca":    rotateCA,
 	"users":        changeUser,
 	"advice":       func(s *Simulation, _ *rand.Rand) error { return s.followAdvice(false) },
 	"all-tasks":    changeAllTasks,

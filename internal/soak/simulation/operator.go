@@ -17,8 +17,10 @@ func (s *Simulation) alerts() ([]shownAlert, error) {
 var (
 	// placeholder matches a word that the reader of a command must replace.
 	placeholder = regexp.MustCompile(`\b[A-Z]{4,}\b`)
-	// lastResort matches the last command that an alert suggests if its first advice doesn't help.
-	lastResort = regexp.MustCompile(`.*"(bcm [^"]+)"`)
+	// quotedCommand matches a command that an alert suggests if its first advice doesn't help.
+	quotedCommand = regexp.MustCompile(`"(bcm [^"]+)"`)
+	// lastResort matches the last of them.
+	lastResort = regexp.MustCompile(".*" + quotedCommand.String())
 )
 
 // followAdvice does what the alerts say. Bad advice is a fault of the product.
@@ -33,6 +35,9 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 		switch {
 		case slices.Contains([]string{"backups_lost", "backups_damaged", "backup_unreadable"}, a.Kind):
 			err = errors.Join(err, s.giveUpDestroyed())
+		case a.Kind == "copy_untrimmed":
+			s.settleTrim(a)
+			continue
 		case a.Kind == "sync_passwords":
 			err = errors.Join(err, s.resendPasswords())
 		case a.Kind == "bucket_tampered":
@@ -48,6 +53,22 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 	}
 
 	return errors.Join(err, s.addMissingTasks(), s.startAfresh())
+}
+
+// settleTrim verifies a repository of which a copy has more than the first storage. Then it takes the
+// alert's first advice, to fetch the data, or its second, to confirm the trim.
+func (s *Simulation) settleTrim(a shownAlert) {
+	advice := quotedCommand.FindAllStringSubmatch(a.Text, 2)
+	if len(s.faults) > 0 || len(advice) < 2 {
+		return
+	}
+
+	job, err := s.run("jobs", "repositories/"+a.Object.ID+"/verify", object{"percent": 100})
+	if err != nil || job.Status != "succeeded" {
+		s.obey(advice[0][1])
+	} else {
+		s.obey(advice[1][1])
+	}
 }
 
 // obey runs a command line if it is a complete one of bcm.

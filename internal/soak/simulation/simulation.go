@@ -19,6 +19,8 @@ import (
 type Simulation struct {
 	world *world.World
 	api   *client.Grid
+	token string         // of the API
+	roots string         // of the CA, also former ones
 	env   []string       // with which the command line reaches the grid
 	judge *world.Machine // a backup manager without faults, on which restores are judged
 	log   io.Writer
@@ -39,6 +41,9 @@ type Simulation struct {
 	passwords   map[string]string // of the users, as far as they are known
 
 	result Result
+
+	provider *world.Provider // nil until a step needs it
+	leavers  []string        // their sessions and API tokens
 }
 
 // Promise is what users can rely on.

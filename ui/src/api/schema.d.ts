@@ -272,14 +272,14 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List API tokens
-         * @description Needs the right tokens:read.
+         * List your API tokens, or with the right tokens:read, those of all users
+         * @description Needs the right self.
          */
         get: operations["listAPITokens"];
         put?: never;
         /**
-         * Create an API token for a user
-         * @description Needs the right tokens:write.
+         * Create a limited API token for yourself, or with the right tokens:write, any
+         * @description Needs the right self.
          */
         post: operations["createAPIToken"];
         delete?: never;
@@ -299,8 +299,8 @@ export interface paths {
         put?: never;
         post?: never;
         /**
-         * Revoke an API token
-         * @description Needs the right tokens:write.
+         * Revoke one of your API tokens, or with the right tokens:write, any
+         * @description Needs the right self.
          */
         delete: operations["revokeAPIToken"];
         options?: never;
@@ -855,6 +855,30 @@ export interface paths {
         get: operations["getCA"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/ca/rotation": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the state of the CA's rotation
+         * @description Needs the right cluster:read.
+         */
+        get: operations["getCARotation"];
+        put?: never;
+        /**
+         * Take a step of the CA's rotation
+         * @description Needs the right cluster:write.
+         */
+        post: operations["rotateCA"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1847,6 +1871,94 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/login/callback": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Receive a browser from a provider */
+        get: operations["finishProviderLogin"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/login/finish": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Finish a login with a second factor, or with a ticket from the console */
+        post: operations["finishLogin"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/login/methods": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the ways to log in */
+        get: operations["getLoginMethods"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/login/oidc/{provider}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Send a browser to a provider */
+        get: operations["beginProviderLogin"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/login/tickets": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Let a command line log in as you
+         * @description Needs the right self.
+         */
+        post: operations["createLoginTicket"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/logout": {
         parameters: {
             query?: never;
@@ -1915,6 +2027,70 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/me/factor-offers": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Begin to add a second factor
+         * @description Needs the right self.
+         */
+        post: operations["offerFactor"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/me/factors": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List your second factors
+         * @description Needs the right self.
+         */
+        get: operations["listFactors"];
+        put?: never;
+        /**
+         * Add a second factor; the first one brings recovery codes
+         * @description Needs the right self.
+         */
+        post: operations["addFactor"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/me/factors/{factor}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Remove one of your second factors
+         * @description Needs the right self.
+         */
+        delete: operations["removeFactor"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/me/password": {
         parameters: {
             query?: never;
@@ -1929,6 +2105,26 @@ export interface paths {
          * @description Needs the right self.
          */
         post: operations["changePassword"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/me/recovery-codes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Replace your recovery codes
+         * @description Needs the right self.
+         */
+        post: operations["replaceRecoveryCodes"];
         delete?: never;
         options?: never;
         head?: never;
@@ -2201,6 +2397,98 @@ export interface paths {
         get: operations["listProtection"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/providers": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the providers of logins
+         * @description Needs the right users:read.
+         */
+        get: operations["listProviders"];
+        put?: never;
+        /**
+         * Add a provider
+         * @description Needs the right users:write.
+         */
+        post: operations["createProvider"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/providers/{provider}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a provider
+         * @description Needs the right users:read.
+         */
+        get: operations["getProvider"];
+        put?: never;
+        post?: never;
+        /**
+         * Delete a provider without users
+         * @description Needs the right users:write.
+         */
+        delete: operations["removeProvider"];
+        options?: never;
+        head?: never;
+        /**
+         * Update a provider
+         * @description Needs the right users:write.
+         */
+        patch: operations["updateProvider"];
+        trace?: never;
+    };
+    "/v1/providers/{provider}/sync": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Confirm the users of a provider now
+         * @description Needs the right users:write.
+         */
+        post: operations["syncProvider"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/providers/{provider}/test": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Check a provider from the responding manager
+         * @description Needs the right users:write.
+         */
+        post: operations["testProvider"];
         delete?: never;
         options?: never;
         head?: never;
@@ -2699,6 +2987,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/sessions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List your sessions, or with the right tokens:read, those of all users
+         * @description Needs the right self.
+         */
+        get: operations["listSessions"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/sessions/{session}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * End one of your sessions, or with the right users:write, that of another user
+         * @description Needs the right self.
+         */
+        delete: operations["revokeSession"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/settings": {
         parameters: {
             query?: never;
@@ -3055,6 +3383,26 @@ export interface paths {
         patch: operations["updateUser"];
         trace?: never;
     };
+    "/v1/users/{user}/factors": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Remove all second factors of a user who has lost them
+         * @description Needs the right users:write.
+         */
+        delete: operations["resetFactors"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/verifications": {
         parameters: {
             query?: never;
@@ -3147,8 +3495,18 @@ export interface components {
             users?: string[];
         };
         APIToken: {
+            /** @description The rights hold for all clients, also for later ones */
+            all_clients: boolean;
+            /** @description And for the clients that have all of these labels */
+            client_labels: {
+                [key: string]: string;
+            };
+            /** @description Otherwise they hold for the clients with these names */
+            clients: string[];
             /** Format: date-time */
             created_at: string;
+            /** @description The right backups:restore includes downloads */
+            download: boolean;
             /**
              * Format: date-time
              * @description Null if the token does not expire
@@ -3164,15 +3522,29 @@ export interface components {
             /** @description Purpose of the token */
             name: string;
             revoked: boolean;
+            /** @description The only rights of the user that the token has; empty for all */
+            rights: string[];
             /** Format: date-time */
             updated_at: string;
             /** @description Name of the user that the token authenticates */
             user: string;
         };
         APITokenInput: {
+            /** @description Default: true, unless clients or labels are given */
+            all_clients?: boolean;
+            /** @description Also selects the clients that have all of these labels */
+            client_labels?: {
+                [key: string]: string;
+            };
+            /** @description Ids or names of clients, or names of clients of SEP sesam servers */
+            clients?: string[];
+            /** @description Default: true */
+            download?: boolean;
             /** @description Purpose of the token */
             name?: string;
-            /** @description Lifetime, such as 720h; default unlimited */
+            /** @description The only rights of the user that the token gets; default all */
+            rights?: string[];
+            /** @description Lifetime, such as 720h; default unlimited. A token can't create one that outlasts it */
             ttl?: string;
             /** @description Id or name of the user that the token authenticates; default yourself */
             user?: string;
@@ -3779,6 +4151,42 @@ export interface components {
             /** @description SHA-256 of the whole CA bundle, as in join tokens */
             pin: string;
         };
+        CAHoldup: {
+            /** @description Whether the step can be forced in spite of it */
+            forceable: boolean;
+            /** @description Name of the node; empty if an access list hides it */
+            node: string;
+            reason: string;
+        };
+        CARoot: {
+            /** @description SHA-256 of the certificate */
+            fingerprint: string;
+            /** Format: date-time */
+            not_after: string;
+            /** @description Whether new certificates come from it */
+            signs: boolean;
+        };
+        CARotation: {
+            /** @description What the next step waits for */
+            holdups: components["schemas"]["CAHoldup"][];
+            /** @description rotate, switch or finish */
+            next_step: string;
+            /** @description The certificates that nodes trust */
+            roots: components["schemas"]["CARoot"][];
+            /**
+             * Format: date-time
+             * @description When the last step was taken; null if the CA has never changed
+             */
+            since: string | null;
+            /** @description none, trusting (nodes learn the new CA) or switched (it signs) */
+            stage: string;
+        };
+        CARotationStep: {
+            /** @description Take the step although nodes other than managers would be cut off */
+            force?: boolean;
+            /** @description rotate, switch, finish, or abort, which goes back by one stage */
+            step: string;
+        };
         Capacity: {
             /**
              * Format: int64
@@ -4199,6 +4607,17 @@ export interface components {
             items: components["schemas"]["Conflict"][];
             /** Format: int64 */
             total: number;
+        };
+        ConsoleChange: {
+            /** @description Accept that existing passkeys stop working, because the domain changes */
+            force?: boolean;
+            urls: string[];
+        };
+        ConsoleSettings: {
+            /** @description The domain to which passkeys belong; empty if passkeys can't be used */
+            passkey_domain: string;
+            /** @description Addresses such as https://backup.example.org; providers return to them */
+            urls: string[];
         };
         Constraint: {
             /** @description Labels that a node must have */
@@ -4635,6 +5054,59 @@ export interface components {
             /** @description Id of a volume that the cluster has forgotten in a restore of its state, to add it again */
             volume?: string;
         };
+        Factor: {
+            /** Format: date-time */
+            created_at: string;
+            id: string;
+            name: string;
+            /** @description Of a passkey: it belongs to another domain than the console has now, so it doesn't work */
+            stale: boolean;
+            /** @description totp or passkey */
+            type: string;
+            /** Format: date-time */
+            used_at: string | null;
+        };
+        FactorInput: {
+            /** @description The code that the authenticator app shows */
+            code?: string;
+            /** @description Tells the user's devices apart */
+            name?: string;
+            /** @description The browser's answer to the options of the offer */
+            passkey?: {
+                [key: string]: unknown;
+            };
+            /** @description From the offer */
+            ticket: string;
+        };
+        FactorOffer: {
+            /** @description The same as a QR code, in a data URL */
+            image?: string;
+            /** @description For a passkey: WebAuthn's options to create one */
+            passkey?: {
+                [key: string]: unknown;
+            };
+            /** @description For an authenticator app: the secret to type */
+            secret?: string;
+            ticket: string;
+            /** @description The same as an otpauth URL */
+            url?: string;
+        };
+        FactorRequest: {
+            /** @description totp or passkey */
+            type: string;
+        };
+        Factors: {
+            items: components["schemas"]["Factor"][];
+            /** @description New recovery codes; shown only once */
+            recovery_codes?: string[];
+            /**
+             * Format: int64
+             * @description Number of unused recovery codes
+             */
+            recovery_codes_left: number;
+            /** Format: int64 */
+            total: number;
+        };
         FieldChange: {
             field: string;
             new: string;
@@ -4994,12 +5466,24 @@ export interface components {
             users: number;
         };
         Group: {
+            /** @description The rights hold for all clients, also for later ones */
+            all_clients: boolean;
+            /** @description Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP */
+            claims: string[];
+            /** @description And for the clients that have all of these labels */
+            client_labels: {
+                [key: string]: string;
+            };
+            /** @description Otherwise they hold for the clients with these names */
+            clients: string[];
             /** Format: date-time */
             created_at: string;
             description: string;
+            /** @description The right backups:restore includes downloads */
+            download: boolean;
             /** @description A disabled group gives its members no rights and no access */
             enabled: boolean;
-            /** @description Names of LDAP and AD groups whose members get this group on SEP sesam servers */
+            /** @description Names of LDAP and AD groups whose members get this group, also on SEP sesam servers */
             external: string[];
             /** @description Unique id that never changes */
             id: string;
@@ -5018,13 +5502,15 @@ export interface components {
             origin: string;
             /** @description Origins of groups with this name: cluster, and names of SEP sesam servers */
             origins: string[];
-            /** @description Whether the group is built in; it cannot be removed, and only external and enabled can be changed */
+            /** @description Whether the group is built in; it cannot be removed, and its rights can't be changed */
             predefined: boolean;
             /**
              * Format: int64
              * @description Rank of the members; users cannot manage others of a higher rank
              */
             rank: number;
+            /** @description Members need a second factor to log in, unless they come from OpenID Connect */
+            require_factor: boolean;
             /** @description Rights of the members; * means all */
             rights: string[];
             /**
@@ -5050,7 +5536,19 @@ export interface components {
             user: string;
         };
         GroupChange: {
+            /** @description Default: true, unless clients or labels are given */
+            all_clients?: boolean;
+            /** @description Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP */
+            claims?: string[];
+            /** @description Also selects the clients that have all of these labels */
+            client_labels?: {
+                [key: string]: string;
+            };
+            /** @description Ids or names of clients, or names of clients of SEP sesam servers */
+            clients?: string[];
             description?: string;
+            /** @description Default: true */
+            download?: boolean;
             /** @description Can be changed in all groups except Superusers; enabling also needs the right users:write */
             enabled?: boolean;
             /** @description Names of LDAP and AD groups; can be changed in a built-in group, too */
@@ -5058,13 +5556,27 @@ export interface components {
             name?: string;
             /** Format: int64 */
             rank?: number;
+            /** @description Members need a second factor to log in, unless they come from OpenID Connect */
+            require_factor?: boolean;
             rights?: string[];
         };
         GroupInput: {
+            /** @description Default: true, unless clients or labels are given */
+            all_clients?: boolean;
+            /** @description Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP */
+            claims?: string[];
+            /** @description Also selects the clients that have all of these labels */
+            client_labels?: {
+                [key: string]: string;
+            };
+            /** @description Ids or names of clients, or names of clients of SEP sesam servers */
+            clients?: string[];
             description?: string;
             /** @description Default: true */
+            download?: boolean;
+            /** @description Default: true */
             enabled?: boolean;
-            /** @description Names of LDAP and AD groups whose members get this group on SEP sesam servers */
+            /** @description Names of LDAP and AD groups whose members get this group, also on SEP sesam servers */
             external?: string[];
             name: string;
             /**
@@ -5072,6 +5584,8 @@ export interface components {
              * @description 0 to 100
              */
             rank?: number;
+            /** @description Members need a second factor to log in, unless they come from OpenID Connect */
+            require_factor?: boolean;
             rights?: string[];
         };
         History: {
@@ -5596,6 +6110,16 @@ export interface components {
              */
             total: number;
         };
+        ListProvider: {
+            items: components["schemas"]["Provider"][];
+            /** @description Cursor of the next page; absent on the last page */
+            next?: string;
+            /**
+             * Format: int64
+             * @description Number of items on all pages
+             */
+            total: number;
+        };
         ListReceiver: {
             items: components["schemas"]["Receiver"][];
             /** @description Cursor of the next page; absent on the last page */
@@ -5628,6 +6152,16 @@ export interface components {
         };
         ListServerObject: {
             items: components["schemas"]["ServerObject"][];
+            /** @description Cursor of the next page; absent on the last page */
+            next?: string;
+            /**
+             * Format: int64
+             * @description Number of items on all pages
+             */
+            total: number;
+        };
+        ListSession: {
+            items: components["schemas"]["Session"][];
             /** @description Cursor of the next page; absent on the last page */
             next?: string;
             /**
@@ -5699,17 +6233,54 @@ export interface components {
         LoggedIn: {
             /** Format: date-time */
             expires_at: string;
+            /** @description The session can do nothing until the user has added a second factor */
+            must_enrol?: boolean;
             /** @description Session token, for the header Authorization: Bearer */
             token: string;
             user: components["schemas"]["User"];
         };
         Login: {
+            /** @description Code of an authenticator app, or a recovery code, if the user has a second factor */
+            code?: string;
+            /** @description The password comes from a file, so spaces at its ends may be no part of it. A directory gets it without them, and only once, because it counts wrong attempts */
+            may_trim?: boolean;
             name: string;
             password: string;
         };
+        LoginEnd: {
+            /** @description Code of an authenticator app, or a recovery code */
+            code?: string;
+            /** @description The browser's answer to the passkey options of the error */
+            passkey?: {
+                [key: string]: unknown;
+            };
+            /** @description From the error second_factor_required, or from the console */
+            ticket: string;
+            /** @description For a ticket from the console: the secret whose SHA-256 was the challenge */
+            verifier?: string;
+        };
+        LoginMethods: {
+            /** @description Addresses of the console */
+            console_urls: string[];
+            /** @description Names of the providers of OpenID Connect */
+            providers: string[];
+        };
+        LoginTicket: {
+            ticket: string;
+        };
         MadeAPIToken: {
+            /** @description The rights hold for all clients, also for later ones */
+            all_clients: boolean;
+            /** @description And for the clients that have all of these labels */
+            client_labels: {
+                [key: string]: string;
+            };
+            /** @description Otherwise they hold for the clients with these names */
+            clients: string[];
             /** Format: date-time */
             created_at: string;
+            /** @description The right backups:restore includes downloads */
+            download: boolean;
             /**
              * Format: date-time
              * @description Null if the token does not expire
@@ -5725,6 +6296,8 @@ export interface components {
             /** @description Purpose of the token */
             name: string;
             revoked: boolean;
+            /** @description The only rights of the user that the token has; empty for all */
+            rights: string[];
             /** @description The token with its secret; shown only once */
             token: string;
             /** Format: date-time */
@@ -5853,6 +6426,10 @@ export interface components {
             id: string;
             member: string;
         };
+        Mapping: {
+            from: string;
+            group: string;
+        };
         Me: {
             /**
              * Format: date-time
@@ -5861,6 +6438,12 @@ export interface components {
             expires_at: string | null;
             /** @description Names of the user's groups */
             groups: string[];
+            /** @description Some of the rights hold only for some clients */
+            limited?: boolean;
+            /** @description The session can do nothing until the user has added a second factor */
+            must_enrol?: boolean;
+            /** @description The right backups:restore doesn't include downloads */
+            no_download?: boolean;
             /** Format: int64 */
             rank: number;
             /** @description Rights of the user; * means all */
@@ -6216,6 +6799,8 @@ export interface components {
             /** @description Each bad field or parameter */
             errors?: components["schemas"]["FieldError"][];
             request_id: string;
+            /** @description With the code second_factor_required: what POST /v1/login/finish needs */
+            second_factor?: components["schemas"]["SecondFactor"];
             /** Format: int64 */
             status: number;
             /** @description The status in words */
@@ -6282,6 +6867,132 @@ export interface components {
              * @description Number of items on all pages
              */
             total: number;
+        };
+        Provider: {
+            ca: string;
+            client_id: string;
+            /** Format: date-time */
+            created_at: string;
+            /** @description Of a directory: the name of its credential */
+            credential: string;
+            enabled: boolean;
+            /** @description Why its users could not be confirmed the last time */
+            error: string;
+            groups_claim: string;
+            has_secret: boolean;
+            /**
+             * Format: int64
+             * @description Number of users who seem to have left, but are too many to be suspended without a person
+             */
+            held: number;
+            /** @description Unique id that never changes */
+            id: string;
+            /**
+             * Format: int64
+             * @description Index of the last change
+             */
+            index: number;
+            issuer: string;
+            /** @description Which of its groups give which groups of the cluster */
+            mappings: components["schemas"]["Mapping"][];
+            name: string;
+            name_field: string;
+            /** @description Addresses that must be registered at a provider of OpenID Connect */
+            redirect_uris: string[];
+            scopes: string[];
+            /**
+             * Format: date-time
+             * @description Since when it has an error, or holds users
+             */
+            trouble_since: string | null;
+            /** @description ldap, also for Active Directory, or oidc */
+            type: string;
+            /** Format: date-time */
+            updated_at: string;
+            /** @description Of a directory: further servers, for when that of the credential fails */
+            urls: string[];
+            /**
+             * Format: int64
+             * @description Number of its users who have logged in, or were linked
+             */
+            users: number;
+        };
+        ProviderChange: {
+            /** @description Certificates of the CA of its servers, in PEM; default: the authorities of the system */
+            ca?: string;
+            client_id?: string;
+            /** @description For a directory: id or name of its credential */
+            credential?: string;
+            enabled?: boolean;
+            /** @description Claim with the groups, or a path such as realm_access.roles; default: groups */
+            groups_claim?: string;
+            /** @description For OpenID Connect: the issuer's URL */
+            issuer?: string;
+            /** @description Attribute or claim with the user's name; default: uid, sAMAccountName or preferred_username */
+            name_field?: string;
+            /** @description Default: those of profile, email, groups and offline_access that the provider offers */
+            scopes?: string[];
+            /** @description The client's secret; empty for a public client */
+            secret?: string;
+            /** @description For a directory: further servers, for when that of the credential fails */
+            urls?: string[];
+        };
+        ProviderCheck: {
+            ok: boolean;
+            text: string;
+        };
+        ProviderInput: {
+            /** @description Certificates of the CA of its servers, in PEM; default: the authorities of the system */
+            ca?: string;
+            client_id?: string;
+            /** @description For a directory: id or name of its credential */
+            credential?: string;
+            enabled?: boolean;
+            /** @description Claim with the groups, or a path such as realm_access.roles; default: groups */
+            groups_claim?: string;
+            /** @description For OpenID Connect: the issuer's URL */
+            issuer?: string;
+            name: string;
+            /** @description Attribute or claim with the user's name; default: uid, sAMAccountName or preferred_username */
+            name_field?: string;
+            /** @description Default: those of profile, email, groups and offline_access that the provider offers */
+            scopes?: string[];
+            /** @description The client's secret; empty for a public client */
+            secret?: string;
+            /** @description For a directory: further servers, for when that of the credential fails */
+            urls?: string[];
+        };
+        ProviderSync: {
+            /**
+             * Format: int64
+             * @description Number of users about whom the provider has answered
+             */
+            asked: number;
+            changes: components["schemas"]["ProviderUserChange"][];
+            /** @description Why some users could not be confirmed; they stay as they are */
+            error: string;
+        };
+        ProviderSyncInput: {
+            /** @description Only show what would change */
+            dry_run?: boolean;
+            /** @description Suspend the users who seem to have left, however many they are */
+            force?: boolean;
+        };
+        ProviderTest: {
+            checks: components["schemas"]["ProviderCheck"][];
+            manager: string;
+            ok: boolean;
+        };
+        ProviderTestInput: {
+            /** @description Name of a user to look up in a directory; no password is tried */
+            user?: string;
+        };
+        ProviderUserChange: {
+            /** @description suspend, resume, update, or hold if too many users seem to have left */
+            action: string;
+            /** @description The reason for a suspension, or else the new groups */
+            detail: string;
+            user: string;
         };
         Reader: {
             /**
@@ -6868,6 +7579,13 @@ export interface components {
             /** @description Id or name of the storage; defaults to the primary copy */
             storage?: string;
         };
+        SecondFactor: {
+            /** @description WebAuthn's options to use a passkey; absent if the user has none */
+            passkey?: {
+                [key: string]: unknown;
+            };
+            ticket: string;
+        };
         ServerAssignment: {
             /** @description Id or name of the server; empty to select the only server that has a client of this name */
             server: string;
@@ -6971,15 +7689,43 @@ export interface components {
             /** @description Addresses at which the server's clients reach it; empty if passthrough is false */
             ways: components["schemas"]["Way"][];
         };
+        Session: {
+            /** Format: date-time */
+            created_at: string;
+            /** Format: date-time */
+            expires_at: string;
+            /** @description Network address of the login; empty for a session from an older version */
+            from: string;
+            /** @description Unique id that never changes */
+            id: string;
+            /**
+             * Format: int64
+             * @description Index of the last change
+             */
+            index: number;
+            /** @description password, oidc, or browser for a command line that the console has confirmed */
+            method: string;
+            /**
+             * Format: date-time
+             * @description Last use, to within five minutes
+             */
+            seen_at: string;
+            /** Format: date-time */
+            updated_at: string;
+            /** @description Name of the user */
+            user: string;
+        };
         Settings: {
             approval: components["schemas"]["ApprovalSettings"];
             audit: components["schemas"]["AuditSettings"];
+            console: components["schemas"]["ConsoleSettings"];
             maintenance: components["schemas"]["MaintenanceSettings"];
             renewal: components["schemas"]["RenewalSettings"];
         };
         SettingsChange: {
             approval?: components["schemas"]["ApprovalChange"];
             audit?: components["schemas"]["AuditChange"];
+            console?: components["schemas"]["ConsoleChange"];
             maintenance?: components["schemas"]["MaintenanceChange"];
             renewal?: components["schemas"]["RenewalChange"];
         };
@@ -7534,6 +8280,10 @@ export interface components {
             dry_run?: boolean;
             items: components["schemas"]["NamedTaskChange"][];
         };
+        TicketRequest: {
+            /** @description SHA-256 of the verifier that only the command line has, in hexadecimal */
+            challenge: string;
+        };
         TrailReach: {
             /** @description Whether the trail is full, so that each new entry replaces the oldest */
             full: boolean;
@@ -7622,10 +8372,20 @@ export interface components {
             usual_seconds: number | null;
         };
         User: {
+            /**
+             * Format: date-time
+             * @description When the provider last knew the user, to within a day
+             */
+            confirmed_at?: string;
             /** Format: date-time */
             created_at: string;
             email: string;
             enabled: boolean;
+            /**
+             * Format: int64
+             * @description Number of second factors
+             */
+            factors?: number;
             full_name: string;
             /** @description Names of the groups */
             groups: string[];
@@ -7643,6 +8403,8 @@ export interface components {
             origins: string[];
             /** @description Names of managed servers on which the user's present state has not taken effect, or may not have */
             pending?: string[];
+            /** @description Name of the provider that has the password and the groups; absent for a local user */
+            provider?: string;
             /**
              * Format: date-time
              * @description For an object on a server: when this state was first seen
@@ -7650,8 +8412,14 @@ export interface components {
             seen_at?: string;
             /** @description Whether the server is unreachable, so that this is its last known state */
             stale?: boolean;
+            /** @description The user's lasting id at the provider */
+            subject?: string;
+            /** @description Why the user has lost their access at the provider; absent if they haven't */
+            suspended?: string;
             /** @description in-step, waiting (a managed server lacks the newest password), drift (the user differs on one), unreachable (one can't be read), reserved (the name is that of a server's own account) or standalone (on none) */
             sync: string;
+            /** @description Names of the other users for whom this one has created API tokens that still work */
+            tokens_for?: string[];
             /** Format: date-time */
             updated_at: string;
             /** @description Names of managed servers that do not have the newest password yet */
@@ -7664,12 +8432,17 @@ export interface components {
         };
         UserChange: {
             email?: string;
+            /** @description Disabling a user also revokes their tokens */
             enabled?: boolean;
             full_name?: string;
             /** @description Ids or names of groups */
             groups?: string[];
             /** @description New password; ends all sessions of the user */
             password?: string;
+            /** @description Id or name of a provider that takes the account over; empty makes it local again, with a new password */
+            provider?: string;
+            /** @description The user's id at that provider; a directory is asked for it by the user's name */
+            subject?: string;
         };
         UserInput: {
             email?: string;
@@ -9863,6 +10636,85 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["CA"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getCARotation: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CARotation"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    rotateCA: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["CARotationStep"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CARotation"];
                 };
             };
             /** @description Error */
@@ -12432,6 +13284,180 @@ export interface operations {
             };
         };
     };
+    finishProviderLogin: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Receive a browser from a provider */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/html": string;
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    finishLogin: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["LoginEnd"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["LoggedIn"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getLoginMethods: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["LoginMethods"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    beginProviderLogin: {
+        parameters: {
+            query?: {
+                /** @description Page of the console to show after the login */
+                next?: string;
+            };
+            header?: never;
+            path: {
+                /** @description Id or name */
+                provider: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Send a browser to a provider */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/html": string;
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    createLoginTicket: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["TicketRequest"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["LoginTicket"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     logout: {
         parameters: {
             query?: {
@@ -12623,6 +13649,168 @@ export interface operations {
             };
         };
     };
+    offerFactor: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["FactorRequest"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["FactorOffer"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listFactors: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Factors"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    addFactor: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["FactorInput"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Factors"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    removeFactor: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                factor: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     changePassword: {
         parameters: {
             query?: {
@@ -12652,6 +13840,45 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    replaceRecoveryCodes: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Factors"];
+                };
             };
             /** @description Error */
             default: {
@@ -13385,6 +14612,310 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ProtectionList"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listProviders: {
+        parameters: {
+            query?: {
+                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                q?: string;
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, created_at. Default: name */
+                sort?: string;
+                /** @description Maximum number of objects on a page, up to 1000; default: 100 */
+                limit?: number;
+                /** @description Continues a list: the value of next in the previous page */
+                next?: string;
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ListProvider"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    createProvider: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ProviderInput"];
+            };
+        };
+        responses: {
+            /** @description Created */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Provider"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getProvider: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path: {
+                /** @description Id or name */
+                provider: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Provider"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    removeProvider: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                provider: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    updateProvider: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                provider: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ProviderChange"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Provider"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    syncProvider: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                provider: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": components["schemas"]["ProviderSyncInput"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ProviderSync"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    testProvider: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                provider: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": components["schemas"]["ProviderTestInput"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ProviderTest"];
                 };
             };
             /** @description Error */
@@ -14777,6 +16308,92 @@ export interface operations {
             };
         };
     };
+    listSessions: {
+        parameters: {
+            query?: {
+                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                q?: string;
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: user, seen_at, created_at. Default: -created_at */
+                sort?: string;
+                /** @description Maximum number of objects on a page, up to 1000; default: 100 */
+                limit?: number;
+                /** @description Continues a list: the value of next in the previous page */
+                next?: string;
+                /** @description Id or name of the token's user */
+                user?: string[];
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ListSession"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    revokeSession: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                session: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     getSettings: {
         parameters: {
             query?: {
@@ -15639,6 +17256,10 @@ export interface operations {
                 enabled?: string[];
                 /** @description Id or name of a group that the user belongs to */
                 group?: string[];
+                /** @description Id or name of the user's provider */
+                provider?: string[];
+                /** @description Only users who have left their provider, or only the others: true, false */
+                suspended?: string[];
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
                 /** @description Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, standalone, unreachable, reserved */
@@ -15832,6 +17453,46 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["User"];
                 };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    resetFactors: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                user: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
             /** @description Error */
             default: {

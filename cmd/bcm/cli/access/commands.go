@@ -8,5 +8,8 @@ import (
 
 // Commands returns the commands for users, groups, access lists, tokens, approvals and logins.
 func Commands(a *command.App) []*cobra.Command {
-	return []*cobra.Command{login(a), logout(a), whoami(a), users(a), groups(a), acls(a), tokens(a), approvals(a)}
+	return []*cobra.Command{
+		login(a), logout(a), whoami(a), users(a), groups(a), acls(a), tokens(a), approvals(a),
+		sessions(a), factors(a), providers(a),
+	}
 }

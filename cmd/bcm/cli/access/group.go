@@ -111,6 +111,9 @@ func groupFields(a *command.App, g client.Group) []format.Field {
 		{"Members", format.Count(g.Members)},
 		{"Predefined", format.YesNo(g.Predefined)},
 		{"External groups", strings.Join(g.External, "\n")},
+		{"Claims", strings.Join(g.Claims, "\n")},
+		{"Limit", limitText(g.AllClients, g.Clients, g.ClientLabels, g.Download)},
+		{"Needs second factor", format.YesNo(g.RequireFactor)},
 		{"Origin", format.Origin(g.Origin, g.Stale)},
 		{"Exists on", strings.Join(g.Origins, ", ")},
 		{"Changed", a.Time(g.UpdatedAt)},
@@ -119,9 +122,11 @@ func groupFields(a *command.App, g client.Group) []format.Field {
 
 // groupFlags are the flags of "group create" and "group update".
 type groupFlags struct {
-	name, description string
-	rights, external  []string
-	rank              int
+	name, description        string
+	rights, external, claims []string
+	rank                     int
+	requireFactor            bool
+	limit                    limitFlags
 }
 
 func (g *groupFlags) flags(cmd *cobra.Command) {
@@ -129,7 +134,11 @@ func (g *groupFlags) flags(cmd *cobra.Command) {
 	f.StringVar(&g.description, "description", "", "what the group is for")
 	f.StringSliceVar(&g.rights, "right", nil, "right of its members, such as backups:run; may be repeated")
 	f.StringArrayVar(&g.external, "external", nil,
-		"LDAP or AD group whose members join this one on SEP sesam servers; may be repeated; '' for none")
+		"LDAP or AD group whose members get this one, also on SEP sesam servers; may be repeated; '' for none")
+	f.StringArrayVar(&g.claims, "claim", nil,
+		"PROVIDER=GROUP of OpenID Connect whose members get this one; may be repeated; '' for none")
+	f.BoolVar(&g.requireFactor, "require-factor", false, "members need a second factor to log in")
+	g.limit.flags(cmd)
 	f.IntVar(&g.rank, "rank", 0, "0 to 100; users can't manage users of a higher rank")
 
 	rights := []string{string(fsm.AllRights)}
@@ -140,14 +149,20 @@ func (g *groupFlags) flags(cmd *cobra.Command) {
 	command.FlagValues(cmd, "right", rights)
 }
 
-func (g *groupFlags) body(cmd *cobra.Command) client.GroupChange {
-	return client.GroupChange{
-		Description: command.Given(cmd, "description", g.description),
-		Rights:      command.GivenList(cmd, "right", g.rights),
-		Rank:        command.Given(cmd, "rank", int64(g.rank)),
-		External: command.Given(cmd, "external",
-			slices.DeleteFunc(append([]string{}, g.external...), func(name string) bool { return name == "" })),
+func (g *groupFlags) body(cmd *cobra.Command) (client.GroupChange, error) {
+	names := func(flag string, given []string) *[]string {
+		isEmpty := func(name string) bool { return name == "" }
+		return command.Given(cmd, flag, slices.DeleteFunc(append([]string{}, given...), isEmpty))
 	}
+
+	body, err := g.limit.change(cmd)
+	body.Description = command.Given(cmd, "description", g.description)
+	body.Rights = command.GivenList(cmd, "right", g.rights)
+	body.Rank = command.Given(cmd, "rank", int64(g.rank))
+	body.External, body.Claims = names("external", g.external), names("claim", g.claims)
+	body.RequireFactor = command.Given(cmd, "require-factor", g.requireFactor)
+
+	return body, err
 }
 
 func groupCreate(a *command.App) *cobra.Command {
@@ -160,7 +175,11 @@ func groupCreate(a *command.App) *cobra.Command {
 		Example: "  bcm group create 'Night shift' --right backups:read,backups:run --rank 30",
 		Args:    usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			given := g.body(cmd)
+			given, err := g.body(cmd)
+			if err != nil {
+				return err
+			}
+
 			body := client.GroupInput{
 				Name:        args[0],
 				Description: given.Description,
@@ -168,6 +187,13 @@ func groupCreate(a *command.App) *cobra.Command {
 				Rank:        given.Rank,
 				External:    given.External,
 				Enabled:     command.Given(cmd, "disabled", !disabled),
+
+				Claims:        given.Claims,
+				RequireFactor: given.RequireFactor,
+				AllClients:    given.AllClients,
+				Clients:       given.Clients,
+				ClientLabels:  given.ClientLabels,
+				Download:      given.Download,
 			}
 
 			data, err := command.Read(a.API(cmd).CreateGroup(cmd.Context(), nil, body))
@@ -191,13 +217,17 @@ func groupUpdate(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update GROUP",
 		Short: "Change a group",
-		Long: `Change a group. New rights and external groups replace the present ones. For a predefined
-group, only the external groups can be changed.`,
+		Long: `Change a group. Each list that you give replaces the present one. A predefined group keeps its
+rights, and can't be limited to some clients.`,
 		Example: "  bcm group update Operators --external 'CN=Backup,OU=Groups,DC=example,DC=org' " +
-			"--external backup-ops",
+			"--external backup-ops\n  bcm group update Helpdesk --client web-1 --client-label team=shop --no-download",
 		Args: usage.Args("GROUP"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body := g.body(cmd)
+			body, err := g.body(cmd)
+			if err != nil {
+				return err
+			}
+
 			body.Name = command.Given(cmd, "name", g.name)
 			return command.Update(a, cmd, command.API.UpdateGroup, "group", args[0], body, &r)
 		},

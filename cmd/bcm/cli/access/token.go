@@ -21,6 +21,12 @@ import (
 type token struct {
 	client.JoinToken
 	User string `json:"user"`
+
+	Rights       []string          `json:"rights"`
+	AllClients   bool              `json:"all_clients"`
+	Clients      []string          `json:"clients"`
+	ClientLabels map[string]string `json:"client_labels"`
+	Download     bool              `json:"download"`
 }
 
 func tokens(a *command.App) *cobra.Command {
@@ -66,7 +72,7 @@ func tokenColumns(a *command.App) []format.Column[token] {
 	return []format.Column[token]{
 		{Title: "id", Cell: func(t token) string { return t.Id }},
 		{Title: "name", Cell: func(t token) string { return t.Name }},
-		{Title: "for", Cell: func(t token) string { return cmp.Or(t.User, strings.Join(t.Roles, ",")) }},
+		{Title: "for", Cell: token.purposeText},
 		{Title: "used", Cell: token.usesText},
 		{
 			Title:    "state",
@@ -76,6 +82,16 @@ func tokenColumns(a *command.App) []format.Column[token] {
 		{Title: "expires", Cell: func(t token) string { return a.Ago(t.ExpiresAt) }},
 		{Title: "created", Cell: func(t token) string { return a.Ago(t.CreatedAt) }},
 	}
+}
+
+func (t token) purposeText() string {
+	limit := strings.TrimSpace(strings.Join(t.Rights, ",") + " " +
+		limitText(t.AllClients, t.Clients, t.ClientLabels, t.Download))
+	if limit != "" {
+		return t.User + ": " + limit
+	}
+
+	return cmp.Or(t.User, strings.Join(t.Roles, ","))
 }
 
 func (t token) usesText() string {
@@ -101,7 +117,8 @@ func (t token) state(now time.Time) string {
 func tokenCreate(a *command.App) *cobra.Command {
 	var r command.Output
 	var name, user, ttl string
-	var roles []string
+	var roles, rights []string
+	var limit limitFlags
 	var uses int
 	var api bool
 
@@ -113,9 +130,11 @@ func tokenCreate(a *command.App) *cobra.Command {
 By default this is a join token, which lets nodes join with the given roles. The output is
 the command to run on the new host: one that runs the node in the foreground, and one for the
 installed service. With --api it is an API token, which gives a program the rights of a user;
-pass it in BCM_TOKEN or an Authorization header.`,
+pass it in BCM_TOKEN or an Authorization header. Everybody can create a token for themselves
+that has fewer rights or clients.`,
 		Example: `  bcm token create --roles backup-manager,backup-storage --uses 10 --ttl 1h
-  bcm token create --api --name nightly-report --ttl 90d`,
+  bcm token create --api --name nightly-report --ttl 90d
+  bcm token create --api --right backups:run,backups:read --client web-1`,
 		Args: usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var lifetime *string
@@ -128,10 +147,21 @@ pass it in BCM_TOKEN or an Authorization header.`,
 			}
 
 			if api {
+				given, err := limit.change(cmd)
+				if err != nil {
+					return err
+				}
+
 				return createAPIToken(a, cmd, client.APITokenInput{
 					Name: command.Given(cmd, "name", name),
 					Ttl:  lifetime,
 					User: command.Given(cmd, "user", user),
+
+					Rights:       command.GivenList(cmd, "right", rights),
+					AllClients:   given.AllClients,
+					Clients:      given.Clients,
+					ClientLabels: given.ClientLabels,
+					Download:     given.Download,
 				}, &r)
 			}
 
@@ -150,6 +180,8 @@ pass it in BCM_TOKEN or an Authorization header.`,
 	f.StringVar(&ttl, "ttl", "1h", "how long the token is valid; with --api, unlimited by default")
 	f.StringVar(&name, "name", "", "name that describes the purpose")
 	f.StringVar(&user, "user", "", "user whose rights the token has, with --api (default: you)")
+	f.StringSliceVar(&rights, "right", nil, "with --api: the token has only this right; may be repeated")
+	limit.flags(cmd)
 	apiFlag(cmd, &api)
 	command.FlagValues(cmd, "roles", fsm.Roles())
 	r.Flags(cmd)
@@ -158,9 +190,12 @@ pass it in BCM_TOKEN or an Authorization header.`,
 }
 
 func createJoinToken(a *command.App, cmd *cobra.Command, body client.JoinTokenInput, r *command.Output) error {
-	if cmd.Flags().Changed("user") {
-		return usage.Errorf("%s: --user needs --api", cmd.CommandPath())
+	for _, flag := range []string{"user", "right", "client", "client-label", "all-clients", "no-download"} {
+		if cmd.Flags().Changed(flag) {
+			return usage.Errorf("%s: --%s needs --api", cmd.CommandPath(), flag)
+		}
 	}
+
 	if err := usage.RequireFlags(cmd, "roles"); err != nil {
 		return err
 	}
@@ -190,6 +225,10 @@ func createAPIToken(a *command.App, cmd *cobra.Command, body client.APITokenInpu
 		if cmd.Flags().Changed(flag) {
 			return usage.Errorf("%s: --%s is for join tokens; leave out --api", cmd.CommandPath(), flag)
 		}
+	}
+
+	if body.Rights != nil && len(*body.Rights) == 0 {
+		return usage.Errorf("%s: --right names no right; leave it out for all of them", cmd.CommandPath())
 	}
 
 	m, data, err := command.Decode[client.MadeAPIToken](a.API(cmd).CreateAPIToken(cmd.Context(), nil, body))

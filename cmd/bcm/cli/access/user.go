@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,6 +27,8 @@ func users(a *command.App) *cobra.Command {
 				command.YesNoFilter(&filter.Enabled, "enabled", "true: only enabled users; false: only disabled ones"),
 				command.TextFilter(&filter.Group, "group", "filter by group"),
 				command.OriginFilter(&filter.Origin),
+				command.TextFilter(&filter.Provider, "provider", "filter by provider"),
+				command.YesNoFilter(&filter.Suspended, "suspended", "true: only users who have left their provider"),
 				command.TextFilter(&filter.Sync, "sync", "filter by sync status with managed SEP sesam servers",
 					"in-step", "waiting", "drift", "unreachable", "reserved", "standalone"),
 			},
@@ -45,7 +48,7 @@ func users(a *command.App) *cobra.Command {
 		})),
 		namePending(a, command.Act(a, command.Action{
 			Use:     "disable USER",
-			Short:   "Lock out a user and end all sessions",
+			Short:   "Lock out a user, end their sessions and revoke their tokens",
 			Request: command.SendByRef(command.API.UpdateUser, client.UserChange{Enabled: new(false)}),
 			Done:    "disabled",
 		})),
@@ -65,31 +68,51 @@ func userColumns(a *command.App) []format.Column[client.User] {
 		{Title: "groups", Cell: func(u client.User) string { return strings.Join(u.Groups, ", ") }},
 		{
 			Title:    "state",
-			Cell:     func(u client.User) string { return format.Enabled(u.Enabled) },
+			Cell:     userState,
 			IsStatus: true,
 		},
 		{
 			Title: "origin",
-			Cell:  func(u client.User) string { return format.Origin(originsText(u.Origin, u.Origins), u.Stale) },
+			Cell: func(u client.User) string {
+				return cmp.Or(format.Value(u.Provider), format.Origin(originsText(u.Origin, u.Origins), u.Stale))
+			},
 		},
 		{Title: "changed", Cell: func(u client.User) string { return a.Ago(u.UpdatedAt) }},
 	}
 }
 
+func userState(u client.User) string {
+	if u.Enabled && u.Suspended != nil {
+		return "suspended"
+	}
+	return format.Enabled(u.Enabled)
+}
+
 func userFields(a *command.App, u client.User) []format.Field {
-	return []format.Field{
+	login := nonEmpty([]format.Field{
+		{"Provider", format.Value(u.Provider)},
+		{"ID there", format.Value(u.Subject)},
+		{"Suspended, because", format.Value(u.Suspended)},
+		{"Last confirmed", a.Time(format.Value(u.ConfirmedAt))},
+		{"Created tokens for", strings.Join(format.Value(u.TokensFor), ", ")},
+	})
+	if u.Factors != nil {
+		login = append(login, format.Field{"Second factors", format.Count(*u.Factors)})
+	}
+
+	return append([]format.Field{
 		{"Name", u.Name},
 		{"ID", u.Id},
 		{"Full name", u.FullName},
 		{"Email", u.Email},
 		{"Groups", strings.Join(u.Groups, ", ")},
-		{"State", format.Enabled(u.Enabled)},
+		{"State", userState(u)},
 		{"Origin", format.Origin(u.Origin, u.Stale)},
 		{"Exists on", strings.Join(u.Origins, ", ")},
 		{"Sync", syncText(u)},
 		{"Created", a.Time(u.CreatedAt)},
 		{"Changed", a.Time(u.UpdatedAt)},
-	}
+	}, login...)
 }
 
 // syncText returns the sync status of a user, and the servers that still lack the password.
@@ -166,6 +189,7 @@ func userUpdate(a *command.App) *cobra.Command {
 	var p userFlags
 	var r command.Output
 	var newPassword bool
+	var provider, subject string
 	cmd := &cobra.Command{
 		Use:   "update USER",
 		Short: "Change a user",
@@ -176,6 +200,8 @@ func userUpdate(a *command.App) *cobra.Command {
 				FullName: command.Given(cmd, "full-name", p.fullName),
 				Email:    command.Given(cmd, "email", p.email),
 				Groups:   command.GivenList(cmd, "group", p.groups),
+				Provider: command.Given(cmd, "provider", provider),
+				Subject:  command.Given(cmd, "subject", subject),
 			}
 
 			if newPassword || p.passwordFile != "" {
@@ -191,6 +217,8 @@ func userUpdate(a *command.App) *cobra.Command {
 	}
 
 	p.flags(cmd)
+	cmd.Flags().StringVar(&provider, "provider", "", "hand the account to this provider; '' makes it local again")
+	cmd.Flags().StringVar(&subject, "subject", "", "ID that the user has at that provider")
 	cmd.Flags().BoolVar(&newPassword, "password", false, "ask for a new password; the user's sessions end")
 	r.Flags(cmd)
 

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -43,6 +44,11 @@ func settingFields(_ *command.App, s client.Settings) []format.Field {
 		{"Audit trail of users", retentionText(s.Audit.Keep)},
 	}
 
+	if urls := s.Console.Urls; len(urls) > 0 {
+		fields = append(fields, format.Field{"Console", strings.Join(urls, "\n")},
+			format.Field{"Domain of passkeys", s.Console.PasskeyDomain})
+	}
+
 	switch {
 	case m.AutoExtend == nil: // an older manager
 	case *m.AutoExtend:
@@ -81,7 +87,8 @@ func intervalText(text string) string {
 type settingFlags struct {
 	prune, verify, drill, scrub, auditKeep  string
 	verifyPercent, drillFiles, renewPercent int
-	approval, autoExtend, json              bool
+	approval, autoExtend, force, json       bool
+	consoleURLs                             []string
 }
 
 func settingsSet(a *command.App) *cobra.Command {
@@ -114,6 +121,8 @@ func settingsSet(a *command.App) *cobra.Command {
 				Maintenance: command.Optional(maintenance),
 				Audit:       command.Optional(audit),
 				Approval:    command.Given(cmd, "approval-required", client.ApprovalChange{Required: &s.approval}),
+				Console: command.Given(cmd, "console-url",
+					client.ConsoleChange{Urls: append([]string{}, s.consoleURLs...), Force: &s.force}),
 				Renewal: command.Given(cmd, "renew-percent",
 					client.RenewalChange{Percent: new(int64(s.renewPercent))}),
 			}
@@ -172,5 +181,8 @@ func (s *settingFlags) define(cmd *cobra.Command) {
 	f.IntVar(&s.renewPercent, "renew-percent", 0,
 		"maximum percentage of SEP sesam servers whose certificates are renewed at the same time")
 	f.StringVar(&s.auditKeep, "audit-keep", "", "how long the audit trail keeps the actions of users, such as 400d")
+	f.StringSliceVar(&s.consoleURLs, "console-url", nil,
+		"address at which people open the console, for providers and passkeys; may be repeated")
+	f.BoolVar(&s.force, "force", false, "change the console's domain although passkeys then stop working")
 	command.JSONFlag(cmd, &s.json)
 }

@@ -28,7 +28,9 @@ type Grid struct {
 	managers *client.Grid
 	sender   client.HttpRequestDoer // of managers: tries one after the other
 	target   target
-	stale    atomic.Pointer[staleState] // set once a manager without a leader has answered
+	onRoots  func(ctx context.Context, roots string) // gets [fsm.RootsHeader]; may be nil
+	roots    atomic.Pointer[string]                  // its last value
+	stale    atomic.Pointer[staleState]              // set once a manager without a leader has answered
 }
 
 // Grid returns a client for the grid that flags, environment or session select. It does
@@ -38,7 +40,13 @@ func (a *App) Grid() (*Grid, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newGrid(t, a.PollInterval)
+
+	g, err := newGrid(t, a.PollInterval)
+	if err == nil {
+		g.onRoots = func(ctx context.Context, roots string) { a.followRoots(ctx, g, roots) }
+	}
+
+	return g, err
 }
 
 // API returns a client that selects the grid for each request. It warns about answers from a manager
@@ -126,6 +134,9 @@ func (g *Grid) Manager(ctx context.Context, ref string) (*Grid, error) {
 	return newGrid(t, g.RetryPause)
 }
 
+// Address returns the URL of the first manager.
+func (g *Grid) Address() string { return g.target.addrs[0] }
+
 // Node returns a node, and its raw JSON.
 func (g *Grid) Node(ctx context.Context, ref string) (n client.Node, data []byte, err error) {
 	return Decode[client.Node](g.API.GetNode(ctx, ref, nil))
@@ -148,6 +159,12 @@ func (g *Grid) send(req *http.Request) (Response, error) {
 			s := staleStateOf(res.Header)
 			if s != nil && req.Method == http.MethodGet {
 				g.stale.Store(s)
+			}
+
+			roots := res.Header.Get(fsm.RootsHeader)
+			if roots != "" && g.onRoots != nil {
+				g.roots.Store(&roots)
+				g.onRoots(ctx, roots)
 			}
 
 			return res, nil

@@ -122,23 +122,13 @@ func TestPasswordFiles(t *testing.T) {
 
 	// Existing passwords may end with a space, and files may have one that the password
 	// lacks.
-	w = clitest.New(t).On("POST /v1/login", 401,
-		`{"status":401,"code":"unauthorized","detail":"wrong","request_id":"r"}`).
-		On("POST /v1/login", 200, loggedIn)
+	w = clitest.New(t).On("POST /v1/login", 200, loggedIn)
 	w.Stdin = "Long pass 42 \n"
+	w.Run("login", "ada", "--password-file", "-")
 
-	got := w.Run("login", "ada", "--password-file", "-")
-	if got.Code != 0 {
-		t.Errorf("got %+v, want exit code 0", got)
-	}
-	if len(w.Requests) != 2 {
-		t.Fatalf("got %q, want 2 requests", w.Requests)
-	}
-	if !strings.Contains(w.Requests[0], `"Long pass 42 "`) {
-		t.Errorf("got %q, want %q in the first request", w.Requests, `"Long pass 42 "`)
-	}
-	if !strings.Contains(w.Requests[1], `"Long pass 42"`) {
-		t.Errorf("got %q, want %q in the second request", w.Requests, `"Long pass 42"`)
+	want := `POST /v1/login {"may_trim":true,"name":"ada","password":"Long pass 42 "}`
+	if len(w.Requests) != 1 || w.Requests[0] != want {
+		t.Errorf("got %q, want only %q", w.Requests, want)
 	}
 }
 

@@ -106,20 +106,20 @@ func (a *App) deleteSession() error {
 	return nil
 }
 
-// LogIn starts a session, and stores it for later commands.
-func (a *App) LogIn(ctx context.Context, g *Grid, name, password string) (client.LoggedIn, error) {
-	in, _, err := Decode[client.LoggedIn](g.API.Login(ctx, nil, client.Login{Name: name, Password: password}))
-	if err != nil {
-		return in, err
-	}
-
-	return in, a.saveSession(session{
+// StoreSession keeps the session that a login has begun for later commands.
+func (a *App) StoreSession(ctx context.Context, g *Grid, in client.LoggedIn) error {
+	err := a.saveSession(session{
 		Addr:      g.target.addrs,
-		User:      name,
+		User:      in.User.Name,
 		Token:     in.Token,
 		CA:        string(g.target.ca),
 		ExpiresAt: in.ExpiresAt,
 	})
+	if err == nil && g.roots.Load() != nil {
+		a.followRoots(ctx, g, *g.roots.Load())
+	}
+
+	return err
 }
 
 // LogOut ends the stored session and deletes it. It reports whether there was one.

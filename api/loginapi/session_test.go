@@ -1,4 +1,4 @@
-package accessapi_test
+package loginapi_test
 
 import (
 	"net/http"
@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/api/accessapi"
+	"bcm/api/loginapi"
 	"bcm/api/rest"
 	"bcm/api/resttest"
 	"bcm/fsm"
@@ -55,7 +55,7 @@ func TestSession(t *testing.T) {
 	}
 
 	token := env.Login(t, "ada", resttest.AdminPassword)
-	for lived := time.Duration(0); lived < accessapi.SessionLife-time.Minute; lived += 20 * time.Minute {
+	for lived := time.Duration(0); lived < loginapi.SessionLife-time.Minute; lived += 20 * time.Minute {
 		env.Want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
 		env.Tick(20 * time.Minute)
 	}

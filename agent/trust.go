@@ -1,0 +1,48 @@
+package agent
+
+import (
+	"crypto/x509"
+	"errors"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/pki"
+)
+
+// A node follows a rotation of the CA by renewing its certificate, because a renewal brings the roots, too.
+
+// Trust returns where the node stands in a rotation.
+func (i *Identity) Trust() fsm.Trust { return fsm.TrustOf(i.Holder.Bundle(), i.Holder.Certificate()) }
+
+// Want makes [Identity.RunRenewal] renew soon if the node doesn't have a trust. Zero wants nothing.
+func (i *Identity) Want(trust fsm.Trust) {
+	if trust != (fsm.Trust{}) && trust != i.Trust() {
+		i.renewSoon()
+	}
+}
+
+// NoticeError makes [Identity.RunRenewal] renew soon if a manager has shown a certificate of an unknown root.
+// The node may have missed the start of a rotation.
+func (i *Identity) NoticeError(err error) {
+	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
+		i.renewSoon()
+	}
+}
+
+func (i *Identity) renewSoon() {
+	select {
+	case i.outdated <- struct{}{}:
+	default:
+	}
+}
+
+// Knows reports whether a join token is certainly for the node's cluster. A token names the roots of its
+// time, so one that stays in the configuration must be recognised after a rotation.
+func (i *Identity) Knows(token pki.Token) bool {
+	pin, err := pki.Pin(i.Holder.Bundle())
+
+	i.mu.Lock()
+	defer i.mu.Unlock()
+
+	return err == nil && pin == token.Pin || slices.Contains(i.file.FormerPins, token.Pin)
+}

@@ -1,0 +1,68 @@
+package health
+
+import (
+	"fmt"
+	"time"
+
+	"bcm/api/model"
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// checkProviders reports the providers whose leavers may still have access.
+func (a *collector) checkProviders() {
+	for provider := range a.View.Providers.All() {
+		name := shellQuote(provider.Name)
+		p := problem{
+			severity: warning,
+			impact:   ImpactOther,
+			object:   model.ObjectOf(a.View.Providers.Name(), provider.ID, provider.Name),
+			since:    provider.TroubleFrom,
+		}
+
+		if provider.Enabled && provider.Error != "" {
+			p.kind = "provider_failing"
+			p.harm = "Users of " + provider.Name + " may be unable to log in, and those who have left keep their access"
+			p.cause = withReason("The provider can't be asked", provider.Error)
+			p.nextStep, p.command = "See what is wrong", "bcm provider test "+name
+			a.add(p)
+		}
+
+		if provider.Enabled && provider.Held > 0 {
+			p.kind = "provider_leavers"
+			p.harm = fmt.Sprintf("%s of %s may have left, but can still use their sessions and tokens",
+				fsm.Plural(provider.Held, "user"), provider.Name)
+			p.cause = "They have vanished, or lost all groups. So many at once may be a fault of the provider"
+			p.nextStep = fmt.Sprintf(`If they have left, suspend them with "bcm provider sync %s --force". `+
+				"See who they are", name)
+			p.command = "bcm provider sync " + name + " --dry-run"
+			a.add(p)
+		}
+	}
+}
+
+// authorityWarning is how long before its end the CA has an alert.
+const authorityWarning = 365 * 24 * time.Hour
+
+// checkAuthority reports a rotation of the CA that is unfinished, or due.
+func (a *collector) checkAuthority(cluster model.Object) {
+	r, roots := a.View.Rotation(), fsm.ParseCertificates(a.View.Setting(fsm.CACertificate))
+	p := problem{impact: ImpactOther, object: cluster}
+
+	switch {
+	case r.Stage != fsm.NotRotating:
+		p.severity, p.since = notice, r.StepAt
+		p.kind = "ca_rotating"
+		p.harm = "The rotation of the CA is not finished, so the old one is still trusted"
+		p.cause = fmt.Sprintf("Its next step, %s, needs a person", r.NextStep())
+		p.nextStep, p.command = "See whether it can be taken", "bcm operator ca status"
+		a.add(p)
+	case len(roots) > 0 && roots[0].NotAfter.Sub(a.Now) < authorityWarning:
+		p.severity = warning
+		p.kind = "ca_expiring"
+		p.harm = "No node can connect after " + a.formatTime(table.At(roots[0].NotAfter))
+		p.cause = "The cluster's CA expires then"
+		p.nextStep, p.command = "Replace it while backups go on", "bcm operator ca rotate"
+		a.add(p)
+	}
+}

@@ -1,0 +1,47 @@
+package pki
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// SetRenewalCertificate sets another certificate for the node's key, which [Holder.RenewalTLS] shows. nil
+// removes it. The error wraps [ErrKey].
+func (h *Holder) SetRenewalCertificate(certPEM []byte) error {
+	if certPEM == nil {
+		h.renewal.Store(nil)
+		return nil
+	}
+
+	der, err := decodeOnePEM(certPEM, pemCert)
+	if err != nil {
+		return err
+	}
+
+	leaf, err := x509.ParseCertificate(der)
+	if err != nil {
+		return fmt.Errorf("%w: certificate: %w", ErrKey, err)
+	}
+
+	own := h.current.Load().cert
+	h.renewal.Store(&tls.Certificate{Certificate: [][]byte{der}, PrivateKey: own.PrivateKey, Leaf: leaf})
+
+	return nil
+}
+
+// HasRenewalCertificate reports whether that certificate is set, and not due for renewal itself.
+func (h *Holder) HasRenewalCertificate() bool {
+	c := h.renewal.Load()
+	return c != nil && time.Now().Before(RenewAt(c.Leaf.NotBefore, c.Leaf.NotAfter, 0))
+}
+
+// HasRootOf reports whether the bundle still has the root of a certificate that was verified earlier.
+func (h *Holder) HasRootOf(verified *x509.Certificate) bool {
+	return slices.ContainsFunc(h.current.Load().bundle, func(root *x509.Certificate) bool {
+		return bytes.Equal(root.SubjectKeyId, verified.AuthorityKeyId)
+	})
+}
