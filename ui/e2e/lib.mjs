@@ -21,7 +21,7 @@ function findChromium() {
   return names.flatMap((name) => dirs.map((dir) => join(dir, name))).find(existsSync)
 }
 
-export function launch() {
+export function launch(...args) {
   return chromium.launch({
     timeout,
     executablePath: process.env.BCM_CHROMIUM ?? findChromium(),
@@ -34,6 +34,7 @@ export function launch() {
       '--disable-background-networking',
       '--disable-component-update',
       '--disable-sync',
+      ...args,
     ],
   })
 }

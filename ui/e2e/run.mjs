@@ -11,6 +11,7 @@ import { startDev } from './dev.mjs'
 import { Grid } from './grid.mjs'
 import { leader } from './leader.mjs'
 import { expect, launch, Window } from './lib.mjs'
+import { logins } from './logins.mjs'
 import { looks } from './looks.mjs'
 import { nodes } from './nodes.mjs'
 import { operate } from './operate.mjs'
@@ -52,6 +53,7 @@ try {
   await approvals(report, window, grid, browser, manager)
   await servers(report, window, grid)
   await operate(report, window, grid)
+  await logins(report, window, grid, manager)
   await looks(report, browser, grid, manager)
   await report.check('the browser logged no errors', async () => {
     expect(window.errors.length === 0, window.errors.join('\n'))
@@ -105,7 +107,8 @@ async function login(window) {
     await page.locator('header').getByText('Live', { exact: true }).waitFor()
     await page.getByText(`${grid.members.length} nodes.`, { exact: false }).first().waitFor()
   })
-  await report.check('the overview shows all nodes of a small grid and the leader', async () => {
+  await report.check('the cluster page shows all nodes of a small grid and the leader', async () => {
+    await window.visit('/cluster', 'Cluster')
     const card = page.locator('section', { has: page.getByRole('heading', { name: 'Topology' }) })
     for (const { name } of grid.members) await card.getByRole('link', { name }).waitFor()
     const leads = card.getByRole('link', { name: /leader/ })

@@ -39,19 +39,16 @@ export async function users(report, window, grid) {
       await window.row(name).waitFor()
     }
   })
-  await report.check('the user can log in, and actions without the right are disabled', async () => {
+  await report.check('the user can log in, and sees no action without its right', async () => {
     const context = await page.context().browser().newContext({ ignoreHTTPSErrors: true })
     const other = await context.newPage()
     await other.goto(`${window.base}/login?next=/users`)
     await other.getByLabel('Name').fill(name)
     await other.getByLabel('Password', { exact: true }).fill(password)
     await other.getByRole('button', { name: 'Log in' }).click()
-    const create = other.getByRole('button', { name: 'Create user' })
-    await create.waitFor()
-    expect((await create.getAttribute('aria-disabled')) === 'true', 'an operator can create users')
+    await other.getByRole('row', { name }).waitFor()
+    expect((await other.getByRole('button', { name: 'Create user' }).count()) === 0, 'an operator can create users')
     await other.locator('header').getByText('Live', { exact: true }).waitFor()
-    await other.goto(`${window.base}/tokens`)
-    await other.getByText('You need the right tokens:read.').waitFor()
     await context.close()
   })
   await report.check('the user is disabled', async () => {

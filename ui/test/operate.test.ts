@@ -52,6 +52,7 @@ describe('settings', () => {
     approval: { required: false },
     audit: { keep: '9600h0m0s' },
     renewal: { percent: 10 },
+    console: { urls: [], passkey_domain: '' },
   }
 
   it('send only changed fields', () => {

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import type { Alert, Backup, ClientProtection, Node } from '../src/api/types'
 import { targetOf } from '../src/components/alerts/alerts'
+import { buildTable } from '../src/features/cluster/topology'
 import { type AttentionInput, attention } from '../src/features/overview/attention'
 import { headline } from '../src/features/overview/headline'
 import { successRate } from '../src/features/overview/Tiles'
-import { buildTable } from '../src/features/overview/topology'
 
 const node = (name: string, status: string) =>
   ({ id: name, name, status, mode: 'active', roles: ['backup-manager'], site: 'fra1', reason: '' }) as Node

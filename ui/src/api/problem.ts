@@ -11,6 +11,9 @@ export class Problem extends Error {
   /** Seconds to wait before retrying, if the server sent them. */
   readonly retryAfter: number | undefined
 
+  /** How to continue a login whose password was right. */
+  readonly secondFactor: ProblemBody['second_factor']
+
   constructor(status: number, body: Partial<ProblemBody>, retryAfter?: number) {
     super(
       body.detail ||
@@ -23,6 +26,7 @@ export class Problem extends Error {
     this.requestId = body.request_id ?? ''
     this.fields = fieldsOf(body.errors ?? [])
     this.retryAfter = retryAfter
+    this.secondFactor = body.second_factor
   }
 
   /** Whether the same request may succeed later. */

@@ -66,14 +66,18 @@ export async function logout(client: QueryClient) {
   client.clear()
 }
 
-/**
- * Returns why the user can't do something that requires the right, or undefined
- * if the user can. Buttons are disabled with this reason instead of being hidden.
- */
+const missingRight = 'You need the right'
+
+/** Whether a reason of useDisabledReason will last. Buttons are then hidden instead of being disabled. */
+export function lacksRight(reason: string | undefined): boolean {
+  return reason?.startsWith(missingRight) ?? false
+}
+
+/** Returns why the user can't do something that requires the right, or undefined if the user can. */
 export function useDisabledReason(right: string): string | undefined {
   const allowed = useRight(right)
   const cluster = useCluster()
-  if (!allowed) return `You need the right ${right}.`
+  if (!allowed) return `${missingRight} ${right}.`
   if (cluster.data && !cluster.data.leader) return 'Read-only: the managers currently have no leader.'
   return undefined
 }

@@ -54,19 +54,33 @@ const login = createRoute({
   component: LoginPage,
 })
 
+/** Returns the user, or sends the browser to the login. */
+async function requireLogin({ context, location }: { context: Context; location: { href: string } }): Promise<Me> {
+  try {
+    return await context.queries.ensureQueryData(meQuery)
+  } catch (thrown) {
+    if (asProblem(thrown).status !== 401) throw thrown
+    const next = location.href === '/' ? undefined : location.href
+    throw redirect({ to: '/login', search: next ? { next } : {} })
+  }
+}
+
+const enrol = createRoute({
+  getParentRoute: () => root,
+  path: '/enrol',
+  beforeLoad: async (route) => {
+    if (!(await requireLogin(route)).must_enrol) throw redirect({ to: '/' })
+  },
+  component: lazyRouteComponent(() => import('../features/account/AccountPage'), 'EnrolPage'),
+})
+
 /** Parent of all pages that require a login. */
 const authenticatedRoute = createRoute({
   getParentRoute: () => root,
   id: 'inside',
   component: Shell,
-  beforeLoad: async ({ context, location }) => {
-    try {
-      await context.queries.ensureQueryData(meQuery)
-    } catch (thrown) {
-      if (asProblem(thrown).status !== 401) throw thrown
-      const next = location.href === '/' ? undefined : location.href
-      throw redirect({ to: '/login', search: next ? { next } : {} })
-    }
+  beforeLoad: async (route) => {
+    if ((await requireLogin(route)).must_enrol) throw redirect({ to: '/enrol' })
   },
 })
 
@@ -269,6 +283,27 @@ const settings = createRoute({
   component: lazyRouteComponent(() => import('../features/settings/SettingsPage'), 'SettingsPage'),
 })
 
+const account = createRoute({
+  getParentRoute: () => authenticatedRoute,
+  path: '/logins',
+  component: lazyRouteComponent(() => import('../features/account/AccountPage'), 'AccountPage'),
+})
+
+const providers = createRoute({
+  getParentRoute: () => authenticatedRoute,
+  path: '/providers',
+  component: lazyRouteComponent(() => import('../features/providers/ProvidersPage'), 'ProvidersPage'),
+})
+
+const commandLineSearch = new Search({ challenge: textField() })
+
+const commandLine = createRoute({
+  getParentRoute: () => authenticatedRoute,
+  path: '/command-line',
+  validateSearch: (raw: RawSearch) => commandLineSearch.clean(raw),
+  component: lazyRouteComponent(() => import('../features/auth/CommandLinePage'), 'CommandLinePage'),
+})
+
 const manual = createRoute({
   getParentRoute: () => authenticatedRoute,
   path: '/manual/$page',
@@ -304,13 +339,16 @@ const pages = [
   report,
   audit,
   settings,
+  account,
+  providers,
+  commandLine,
   manual,
 ]
 
 /** All other addresses. The page keeps the navigation, so that it is no dead end. */
 const notFoundRoute = createRoute({ getParentRoute: () => authenticatedRoute, path: '$', component: NotFound })
 
-const tree = root.addChildren([login, authenticatedRoute.addChildren([...pages, notFoundRoute])])
+const tree = root.addChildren([login, enrol, authenticatedRoute.addChildren([...pages, notFoundRoute])])
 
 export function newRouter(queries: QueryClient) {
   return createRouter({

@@ -463,6 +463,7 @@ async function answer(req, res) {
   if (url.pathname === '/livez') return reply(res, 200, 'ok')
   if (!url.pathname.startsWith('/v1/')) return serveFile(url.pathname, res)
   const body = await readBody(req)
+  if (url.pathname === '/v1/login/methods') return reply(res, 200, { providers: [], console_urls: [] })
   if (url.pathname === '/v1/login') {
     if (body.name !== 'admin' || body.password !== 'admin') return refuse(res, 401, 'wrong name or password')
     res.setHeader('Set-Cookie', 'bcm-mock=1; Path=/; HttpOnly; SameSite=Strict')

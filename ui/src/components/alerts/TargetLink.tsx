@@ -14,6 +14,7 @@ const pages = {
   buckets: '/buckets',
   approvals: '/approvals',
   sync: '/sync',
+  providers: '/providers',
   cluster: '/cluster',
   settings: '/settings',
   notifications: '/notifications',

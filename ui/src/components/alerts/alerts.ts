@@ -6,6 +6,7 @@ export interface Target {
   page:
     | 'alerts'
     | 'nodes'
+    | 'providers'
     | 'backups'
     | 'tasks'
     | 'clients'
@@ -52,6 +53,8 @@ export function pageOf(object: Alert['object']): Target {
       return { page: 'repositories', search: { repository: object.name } }
     case 'buckets':
       return { page: 'buckets', search: { bucket: object.id } }
+    case 'providers':
+      return { page: 'providers' }
     case 'receivers':
       return { page: 'notifications' }
     case 'backups':

@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
+import { useRight } from '../../api/session'
 import type { Choice } from '../list/FilterBar'
 import { clusterOrigin } from '../sesam/origin'
 
@@ -27,6 +28,7 @@ export function useTasks(scope: Scope = 'all') {
     queryKey: keys.top('tasks', filter),
     queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query: filter } })),
     staleTime: 30_000,
+    enabled: useRight('data:read'),
   })
 }
 
@@ -41,6 +43,7 @@ export function useClients(scope: Scope) {
     queryKey: keys.top('clients', filter),
     queryFn: () => unwrap(api.GET('/v1/clients', { params: { query: filter } })),
     staleTime: 30_000,
+    enabled: useRight('data:read'),
   })
 }
 

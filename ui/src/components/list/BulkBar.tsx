@@ -1,4 +1,5 @@
 import type { ReactNode } from 'react'
+import { lacksRight } from '../../api/session'
 import { count } from '../../text/format'
 import { IconX } from '../icons'
 
@@ -33,6 +34,8 @@ interface ActionProps {
 
 /** One action for all selected rows. */
 export function BulkAction({ children, onClick, disabledReason, danger }: ActionProps) {
+  if (lacksRight(disabledReason)) return null
+
   return (
     <button
       type="button"

@@ -1,5 +1,6 @@
 import { Button, type ButtonProps, Tooltip } from '@mantine/core'
 import type { ReactNode } from 'react'
+import { lacksRight } from '../../api/session'
 
 interface Props extends ButtonProps {
   children: ReactNode
@@ -8,8 +9,10 @@ interface Props extends ButtonProps {
   disabledReason?: string
 }
 
-/** A button that stays visible when it is disabled, and explains why. */
+/** A button that explains why it is disabled. Users without the right for it don't see it. */
 export function Action({ disabledReason, onClick, children, ...rest }: Props) {
+  if (lacksRight(disabledReason)) return null
+
   const button = (
     <Button
       variant="default"

@@ -1,5 +1,6 @@
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
+import { lacksRight } from '../../api/session'
 
 interface Props {
   title: string
@@ -16,7 +17,7 @@ export function Empty({ title, children, action, onAction, disabledReason }: Pro
     <div className="empty">
       <p className="empty-title">{title}</p>
       {children && <p className="empty-text">{children}</p>}
-      {action && (
+      {action && !lacksRight(disabledReason) && (
         <Button variant="default" onClick={onAction} disabled={disabledReason !== undefined} title={disabledReason}>
           {action}
         </Button>

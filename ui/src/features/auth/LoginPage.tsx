@@ -12,6 +12,7 @@ import { useNow } from '../../components/hooks'
 import { IconError } from '../../components/icons'
 import { duration } from '../../text/format'
 import { safeNext } from './next'
+import { SecondStep } from './SecondStep'
 import './login.css'
 
 function loginError(problem: Problem): string {
@@ -43,6 +44,13 @@ export function LoginPage() {
     document.title = 'Log in · Backup Cluster Manager'
   }, [])
 
+  const enter = async () => {
+    queries.removeQueries()
+    router.history.replace(
+      publicPath(next ? safeNext(next) : startPage((await queries.ensureQueryData(meQuery)).rights)),
+    )
+  }
+
   const submit = async (event: FormEvent) => {
     event.preventDefault()
     if (busy || lockRemainingMs > 0) return
@@ -50,10 +58,7 @@ export function LoginPage() {
     setProblem(undefined)
     try {
       await unwrap(api.POST('/v1/login', { body: { name: name.trim(), password } }))
-      queries.removeQueries()
-      router.history.replace(
-        publicPath(next ? safeNext(next) : startPage((await queries.ensureQueryData(meQuery)).rights)),
-      )
+      await enter()
     } catch (thrown) {
       const failed = asProblem(thrown)
       setProblem(failed)
@@ -63,6 +68,13 @@ export function LoginPage() {
       setBusy(false)
     }
   }
+
+  if (problem?.secondFactor)
+    return (
+      <main className="login">
+        <SecondStep challenge={problem.secondFactor} onDone={enter} onBack={() => setProblem(undefined)} />
+      </main>
+    )
 
   return (
     <main className="login">
@@ -114,10 +126,31 @@ export function LoginPage() {
         <Button type="submit" size="sm" loading={busy} disabled={lockRemainingMs > 0 || unencrypted}>
           Log in
         </Button>
+        <Providers next={safeNext(next)} />
         <ServedBy />
       </form>
     </main>
   )
+}
+
+/** Links to the providers of OpenID Connect. A form could not leave this site. */
+function Providers({ next }: { next: string }) {
+  const { data } = useQuery({
+    queryKey: ['login-methods'],
+    queryFn: () => unwrap(api.GET('/v1/login/methods')),
+    retry: false,
+  })
+  return data?.providers.map((name) => (
+    <Button
+      key={name}
+      component="a"
+      variant="default"
+      size="sm"
+      href={publicPath(`/v1/login/oidc/${encodeURIComponent(name)}?${new URLSearchParams({ next: publicPath(next) })}`)}
+    >
+      Continue with {name}
+    </Button>
+  ))
 }
 
 /** Shows which manager serves this page and which one is the leader, from the headers of its responses. */

@@ -11,6 +11,7 @@ import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { DayFilter } from '../../components/list/DayFilter'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { LabelFilter } from '../../components/list/labels'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -38,6 +39,7 @@ interface Params {
   origin?: string[]
   from?: string[]
   to?: string[]
+  label?: string[]
   sort: string
 }
 
@@ -61,10 +63,10 @@ const noSelection: ReadonlySet<string> = new Set()
 /** Lists all backups. */
 export function BackupsPage() {
   const [search, setSearch] = useSearchState(backupSearch)
-  const { q, status, client, task, node, origin, from, to, sort } = search
+  const { q, status, client, task, node, origin, label, from, to, sort } = search
   const params = useMemo(
-    () => ({ q: q || undefined, status, client, task, node, origin, ...dayRange(from, to), sort }),
-    [q, status, client, task, node, origin, from, to, sort],
+    () => ({ q: q || undefined, status, client, task, node, origin, label, ...dayRange(from, to), sort }),
+    [q, status, client, task, node, origin, label, from, to, sort],
   )
   const list = useList(listing, params)
   const navigate = useNavigate()
@@ -74,8 +76,10 @@ export function BackupsPage() {
   const cannotRun = useDisabledReason('backups:run')
   const cannotDelete = useDisabledReason('backups:delete')
   const stats = useStats().data
-  const filtered = q + from + to !== '' || [status, client, task, node, origin].some((values) => values.length > 0)
-  const clear = () => setSearch({ q: '', status: [], client: [], task: [], node: [], origin: [], from: '', to: '' })
+  const filtered =
+    q + from + to !== '' || [status, client, task, node, origin, label].some((values) => values.length > 0)
+  const clear = () =>
+    setSearch({ q: '', label: [], status: [], client: [], task: [], node: [], origin: [], from: '', to: '' })
   const chosen = list.rows.filter((backup) => selected.has(backup.id))
   const activeBackups = chosen.filter((backup) => isActive(backup.status))
   const finished = chosen.filter((backup) => !isActive(backup.status) && backup.status !== 'deleted')
@@ -136,6 +140,7 @@ export function BackupsPage() {
             choices={useNodeNames()}
             onChange={(values) => setSearch({ node: values })}
           />
+          <LabelFilter values={label} onChange={setSearch} />
           <OriginFilter values={origin} onChange={setSearch} />
           <DayFilter from={from} to={to} onChange={setSearch} />
         </FilterBar>

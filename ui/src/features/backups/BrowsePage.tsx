@@ -3,7 +3,7 @@ import { useDebouncedValue } from '@mantine/hooks'
 import { Link, useNavigate, useParams } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
 import { asProblem } from '../../api/problem'
-import { useDisabledReason } from '../../api/session'
+import { useDisabledReason, useMe } from '../../api/session'
 import type { FileEntry } from '../../api/types'
 import { useDelayed } from '../../components/hooks'
 import { IconDownload, IconFile, IconFolder, IconLink } from '../../components/icons'
@@ -26,6 +26,7 @@ import './backups.css'
 
 /** Browses the files of a backup. */
 export function BrowsePage() {
+  const mayDownload = !useMe().no_download
   const { id } = useParams({ strict: false }) as { id: string }
   const [{ path }, setSearch] = useSearchState(browseSearch)
   const backup = useBackup(id).data
@@ -64,15 +65,17 @@ export function BrowsePage() {
       actions={
         <>
           <Action onClick={() => void navigate({ to: '/backups/$id', params: { id } })}>Back to backup</Action>
-          <Button
-            variant="default"
-            component="a"
-            href={archiveUrl(id, at, 'tar.gz')}
-            download
-            leftSection={<IconDownload size={15} />}
-          >
-            Download as tar.gz
-          </Button>
+          {mayDownload && (
+            <Button
+              variant="default"
+              component="a"
+              href={archiveUrl(id, at, 'tar.gz')}
+              download
+              leftSection={<IconDownload size={15} />}
+            >
+              Download as tar.gz
+            </Button>
+          )}
           <Action variant="filled" onClick={() => setRestoring([at])} disabledReason={cannotRestore}>
             Restore folder
           </Action>
@@ -164,6 +167,7 @@ function foldersFirst(entries: FileEntry[]): FileEntry[] {
 }
 
 function Entries({ entries, backup, at, selected, onToggle, onToggleAll, onOpen }: EntriesProps) {
+  const mayDownload = !useMe().no_download
   return (
     <table className="file-table">
       <thead>
@@ -217,7 +221,7 @@ function Entries({ entries, backup, at, selected, onToggle, onToggleAll, onOpen 
               <td className="cell-muted cell-number">{dateTime(entry.modified_at)}</td>
               <td className="cell-mono">{entry.mode}</td>
               <td>
-                {(entry.type === 'file' || entry.type === 'directory') && (
+                {mayDownload && (entry.type === 'file' || entry.type === 'directory') && (
                   <a href={content} download={file} aria-label={`Download ${file}`}>
                     <IconDownload size={16} />
                   </a>

@@ -68,6 +68,7 @@ export function Found({ rows, onHistory, onRestore }: RowActions & { rows: Found
                     {row.original_path ?? row.path}
                   </Link>
                 </span>
+                <time className="cell-muted find-narrow">{dateTime(row.modified_at)}</time>
               </td>
               <td className={`cell-number no-wrap ${showClient ? 'find-wide' : ''}`}>
                 {row.type === 'file' ? bytes(row.size) : '–'}

@@ -4,7 +4,7 @@ import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
-import { useDisabledReason } from '../../api/session'
+import { useDisabledReason, useMe } from '../../api/session'
 import type { FileVersion } from '../../api/types'
 import { Drawer } from '../../components/dialog/Dialog'
 import { IconDownload } from '../../components/icons'
@@ -73,6 +73,7 @@ interface VersionProps {
 }
 
 function Version({ version, showPath, onRestore }: VersionProps) {
+  const mayDownload = !useMe().no_download
   const cannotRestore = useDisabledReason('backups:restore')
   const newest = version.backups[0] ?? ''
   return (
@@ -87,16 +88,18 @@ function Version({ version, showPath, onRestore }: VersionProps) {
           </Link>
         </span>
       </div>
-      <Button
-        variant="default"
-        size="compact-xs"
-        component="a"
-        href={contentUrl(newest, version.path)}
-        download={version.name}
-        leftSection={<IconDownload size={14} />}
-      >
-        Download
-      </Button>
+      {mayDownload && (
+        <Button
+          variant="default"
+          size="compact-xs"
+          component="a"
+          href={contentUrl(newest, version.path)}
+          download={version.name}
+          leftSection={<IconDownload size={14} />}
+        >
+          Download
+        </Button>
+      )}
       <Button
         variant="default"
         size="compact-xs"

@@ -1,6 +1,7 @@
 import type { Backup } from '../../api/types'
 import { useNow } from '../../components/hooks'
 import type { Column } from '../../components/list/DataGrid'
+import { ownersLabelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
 import { fraction, isActive, lostText, progressText, runDuration, titleOf, waitText } from '../../components/runs/run'
 import { OriginMark } from '../../components/sesam/OriginView'
@@ -56,6 +57,7 @@ export const backupColumns: Column<Backup>[] = [
       <span className="cell-name">
         <span>{titleOf(backup)}</span>
         <OriginMark row={backup} />
+        {backup.division && <span className="cell-muted">divided</span>}
       </span>
     ),
   },
@@ -104,6 +106,7 @@ export const backupColumns: Column<Backup>[] = [
       </span>
     ),
   },
+  ownersLabelColumn,
 ]
 
 /** Card layout for narrow screens. */

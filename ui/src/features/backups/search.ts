@@ -22,6 +22,7 @@ export const backupSearch = new Search({
   origin: freeListField(),
   from: dayField(),
   to: dayField(),
+  label: freeListField(),
   sort: sortField(['task', 'client', 'node', 'status', 'bytes', 'created_at'], '-created_at'),
   /** The task to run, which opens the dialog; noTaskSelected opens it without a task. */
   run: textField(),

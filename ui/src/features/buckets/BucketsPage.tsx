@@ -1,14 +1,18 @@
-import { useMemo } from 'react'
+import { useMemo, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
+import { useDisabledReason } from '../../api/session'
 import type { Bucket } from '../../api/types'
 import { money, useCosts } from '../../components/buckets/costs'
+import { Modal } from '../../components/dialog/Dialog'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { bucketStates } from '../../components/status/states'
+import { AddBucket } from './AddBucket'
 import { BucketDrawer } from './BucketDrawer'
 import { BucketCard, bucketColumns, totalsQuery } from './columns'
 import { bucketSearch } from './search'
@@ -41,11 +45,22 @@ export function BucketsPage() {
   const filtered = q !== '' || status.length > 0
   const clear = () => setSearch({ q: '', status: [] })
 
+  const [adding, setAdding] = useState(false)
+  const cannotAdd = useDisabledReason('tokens:write')
   const sums = useCosts(totalsQuery).data?.sums ?? []
   const spent = sums.length > 0 ? ` · ${sums.map(money).join(' and ')} so far this month` : ''
 
   return (
-    <Page title="Buckets" note={`Object storage with its locks and costs${spent}`} fullHeight>
+    <Page
+      title="Buckets"
+      note={`Object storage with its locks and costs${spent}`}
+      actions={
+        <Action variant="filled" onClick={() => setAdding(true)} disabledReason={cannotAdd}>
+          Add bucket
+        </Action>
+      }
+      fullHeight
+    >
       <div className="card card-fills">
         <FilterBar
           hint="Name, storage or endpoint"
@@ -75,11 +90,14 @@ export function BucketsPage() {
           onClear={clear}
           empty={
             <Empty title="No buckets yet">
-              A storage keeps its data in an S3 bucket if its configuration has <code>storage.bucket</code>.
+              A bucket keeps a copy of your backups off site, at a provider of S3, and can lock it against attackers.
             </Empty>
           }
         />
       </div>
+      <Modal opened={adding} onClose={() => setAdding(false)} title="Add bucket" size={560} closeOnClickOutside={false}>
+        {adding && <AddBucket onClose={() => setAdding(false)} />}
+      </Modal>
       <BucketDrawer bucket={search.bucket} onClose={() => setSearch({ bucket: '' }, { push: true })} />
     </Page>
   )

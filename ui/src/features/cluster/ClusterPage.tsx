@@ -5,7 +5,7 @@ import { publicPath } from '../../api/base'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
-import { useCluster, useDisabledReason } from '../../api/session'
+import { useCluster, useDisabledReason, useRight, useStats } from '../../api/session'
 import type { Cluster, Member } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { IconCrown, IconDownload, IconManager } from '../../components/icons'
@@ -19,6 +19,8 @@ import { saveFile } from '../../components/page/saveFile'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, memberStates } from '../../components/status/states'
 import { count, plural } from '../../text/format'
+import { Authority } from './Authority'
+import { TopologyCard } from './TopologyCard'
 import { formatText, lagText, problemText, toleranceText } from './texts'
 import './cluster.css'
 
@@ -29,6 +31,8 @@ export function ClusterPage() {
   const [newLeader, setNewLeader] = useState<Member | 'any'>()
   const [removing, setRemoving] = useState<Member>()
   const data = cluster.data
+  const stats = useStats().data
+  const seesNodes = useRight('nodes:read')
   return (
     <Page
       title="Cluster"
@@ -72,6 +76,7 @@ export function ClusterPage() {
             <Facts cluster={data} />
           </section>
           <Recovery />
+          <Authority />
           <section className="card card-pad">
             <div className="card-head">
               <h2>Snapshots</h2>
@@ -84,6 +89,7 @@ export function ClusterPage() {
           </section>
         </div>
       )}
+      {seesNodes && <TopologyCard stats={stats} cluster={data} />}
       <TransferDialog to={newLeader} onClose={() => setNewLeader(undefined)} />
       <Remove member={removing} onClose={() => setRemoving(undefined)} />
     </Page>

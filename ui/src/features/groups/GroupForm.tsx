@@ -4,6 +4,7 @@ import type { FormEvent } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Group } from '../../api/types'
+import { LimitFields, limitDraft, limitInput } from '../../components/access/LimitFields'
 import { Modal } from '../../components/dialog/Dialog'
 import type { Edit } from '../../components/form/edit'
 import { FormFoot } from '../../components/form/FormFoot'
@@ -29,18 +30,45 @@ export function GroupForm({ group, onClose }: Props) {
   )
 }
 
-const fields = ['name', 'description', 'rank', 'rights', 'external'] as const
+const fields = ['name', 'description', 'rank', 'rights', 'external', 'claims'] as const
 
 /** Converts a group to form fields. */
 function draftOf(group: Group | undefined) {
-  const { name = '', description = '', rank = 0, rights = [], external = [] } = group ?? {}
-  return { name, description, rank, rights, external: external.join('\n') }
+  const {
+    name = '',
+    description = '',
+    rank = 0,
+    rights = [],
+    external = [],
+    claims = [],
+    require_factor = false,
+  } = group ?? {}
+  return {
+    name,
+    description,
+    rank,
+    rights,
+    external: external.join('\n'),
+    claims: claims.join('\n'),
+    require_factor,
+    ...limitDraft(group),
+  }
 }
 
 type Draft = ReturnType<typeof draftOf>
 
-function inputOf({ name, description, rank, rights, external }: Draft) {
-  return { name: name.trim(), description: description.trim(), rank, rights, external: lines(external) }
+function inputOf(draft: Draft) {
+  const { name, description, rank, rights, external, claims, require_factor } = draft
+  return {
+    name: name.trim(),
+    description: description.trim(),
+    rank,
+    rights,
+    external: lines(external),
+    claims: lines(claims),
+    require_factor,
+    ...limitInput(draft),
+  }
 }
 
 function groupEdit(id: string): Edit<Draft, Group, Group> {
@@ -118,11 +146,12 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
           />
           <Matrix rights={rights} onChange={(rights) => form.set({ rights })} />
           {problem?.fields.rights && <p className="form-error">{problem.fields.rights}</p>}
+          <LimitFields values={form.values} set={form.set} />
         </>
       )}
       <Textarea
         label="External groups"
-        description="LDAP and Active Directory groups whose members get this group on SEP sesam servers, one per line"
+        description="LDAP and Active Directory groups whose members get this group, one per line"
         placeholder="CN=Backup,OU=Groups,DC=example,DC=org"
         autosize
         minRows={2}
@@ -130,6 +159,21 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
         value={external}
         onChange={(e) => form.set({ external: e.currentTarget.value })}
         error={problem?.fields.external}
+      />
+      <Textarea
+        label="Claims"
+        description="Groups of OpenID Connect providers whose members get this group, as PROVIDER=GROUP, one per line"
+        autosize
+        maxRows={6}
+        value={form.values.claims}
+        onChange={(e) => form.set({ claims: e.currentTarget.value })}
+        error={problem?.fields.claims}
+      />
+      <Checkbox
+        size="xs"
+        label="Members need a second factor"
+        checked={form.values.require_factor}
+        onChange={(e) => form.set({ require_factor: e.currentTarget.checked })}
       />
       <p className="cell-muted">
         You can’t change users of a higher rank than yours, and you can’t grant more rights than you have.

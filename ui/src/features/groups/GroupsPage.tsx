@@ -8,6 +8,7 @@ import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Group } from '../../api/types'
 import { AccessCheck } from '../../components/access/AccessCheck'
+import { limitSummary } from '../../components/access/LimitFields'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { RemoveDialog } from '../../components/dialog/RemoveDialog'
 import { IconGroups, IconPlus } from '../../components/icons'
@@ -301,6 +302,9 @@ function Body({ group, onEdit, onRemove }: { group: Group } & Pick<DrawerProps, 
           ['Members', count(group.members)],
           ['Type', group.predefined ? 'predefined (its name and rights are fixed)' : 'custom'],
           ['External groups', group.external.join('; ') || 'none'],
+          ['Claims', group.claims?.join('; ') || 'none'],
+          ['Clients', limitSummary(group)],
+          ['Second factor', group.require_factor ? 'required' : 'optional'],
           ['Group ID', <Code key="id">{group.id}</Code>],
           ['Changed', dateTime(group.updated_at)],
         ]}

@@ -8,6 +8,7 @@ import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { type Choice, Filter, FilterBar } from '../../components/list/FilterBar'
+import { LabelFilterOf } from '../../components/list/labels'
 import { roleName, roles } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
@@ -29,6 +30,7 @@ interface Params {
   role?: string[]
   mode?: string[]
   site?: string[]
+  label?: string[]
   sort: string
 }
 
@@ -49,10 +51,10 @@ const noSelection: ReadonlySet<string> = new Set()
 /** Lists all nodes of the grid. */
 export function NodesPage() {
   const [search, setSearch] = useSearchState(nodeSearch)
-  const { q, status, role, mode, site, sort } = search
+  const { q, status, role, mode, site, label, sort } = search
   const params = useMemo(
-    () => ({ q: q || undefined, status, role, mode, site, sort: thenByName(sort) }),
-    [q, status, role, mode, site, sort],
+    () => ({ q: q || undefined, status, role, mode, site, label, sort: thenByName(sort) }),
+    [q, status, role, mode, site, label, sort],
   )
   const list = useList(listing, params)
   const [selected, setSelected] = useState(noSelection)
@@ -62,8 +64,8 @@ export function NodesPage() {
   const add = (what: 'node' | 'server' | '') => setSearch({ add: what }, { push: true })
   const disabledReason = useDisabledReason('nodes:write')
   const cannotAddNode = useDisabledReason('tokens:write')
-  const filtered = q !== '' || [status, role, mode, site].some((values) => values.length > 0)
-  const clear = () => setSearch({ q: '', status: [], role: [], mode: [], site: [] })
+  const filtered = q !== '' || [status, role, mode, site, label].some((values) => values.length > 0)
+  const clear = () => setSearch({ q: '', label: [], status: [], role: [], mode: [], site: [] })
   const stats = useStats().data
   const liveText = useLiveText()
   const sites = useSites(list.rows)
@@ -124,6 +126,7 @@ export function NodesPage() {
             onChange={(values) => setSearch({ mode: modes.filter((m) => values.includes(m)) })}
           />
           <Filter name="Site" values={site} choices={sites} onChange={(values) => setSearch({ site: values })} />
+          <LabelFilterOf rows={list.rows} values={label} onChange={setSearch} />
         </FilterBar>
         <DataGrid
           noun="node"

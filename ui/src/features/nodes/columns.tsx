@@ -1,5 +1,6 @@
 import type { Node } from '../../api/types'
 import type { Column } from '../../components/list/DataGrid'
+import { labelColumn } from '../../components/list/labels'
 import { roleIcon, roleList } from '../../components/nodes/roles'
 import { Ago } from '../../components/page/Ago'
 import { fullPercent, SpaceMeter, spaceText } from '../../components/status/SpaceMeter'
@@ -98,6 +99,7 @@ export const nodeColumns: Column<Node>[] = [
     sort: 'address',
     cell: (node) => <span className="cell-mono">{node.address || '–'}</span>,
   },
+  labelColumn,
 ]
 
 /** Card layout for narrow screens. */

@@ -11,6 +11,7 @@ export const nodeSearch = new Search({
   role: listField(roles),
   mode: listField(modes),
   site: freeListField(),
+  label: freeListField(),
   sort: sortField(['name', 'status', 'mode', 'site', 'used', 'version', 'last_seen', 'address'], 'status'),
   node: textField(),
   /** Which dialog for adding is open; "" for none. */

@@ -2,12 +2,11 @@ import { Link } from '@tanstack/react-router'
 import type { Stats } from '../../api/types'
 import { SpaceMeter } from '../../components/status/SpaceMeter'
 import { bytes } from '../../text/format'
-import { hasSites } from './topology'
 
 /** Shows used storage by site. Without sites it would only repeat the storage tile. */
 export function CapacityCard({ stats }: { stats: Stats | undefined }) {
   const sites = stats?.storage.sites ?? []
-  if (!hasSites(sites.map(({ site }) => site))) return null
+  if (sites.every(({ site }) => site === '')) return null
   return (
     <section className="card card-pad">
       <div className="card-head">

@@ -13,7 +13,6 @@ import { CapacityCard } from './CapacityCard'
 import { ProtectionCard } from './ProtectionCard'
 import { RunningCard } from './RunningCard'
 import { Tiles } from './Tiles'
-import { TopologyCard } from './TopologyCard'
 import { UpcomingCard } from './UpcomingCard'
 import './overview.css'
 
@@ -62,14 +61,9 @@ export function OverviewPage() {
         {seesTasks && <UpcomingCard />}
       </div>
       <Tiles stats={stats.data} cluster={cluster.data} />
-      <div className="overview">
-        <div className="overview-main">
-          <TopologyCard stats={stats.data} cluster={cluster.data} />
-        </div>
-        <div className="overview-side">
-          <RunningCard running={stats.data?.backups.running ?? 0} />
-          <CapacityCard stats={stats.data} />
-        </div>
+      <div className="overview overview-first">
+        <RunningCard running={stats.data?.backups.running ?? 0} />
+        <CapacityCard stats={stats.data} />
       </div>
     </Page>
   )

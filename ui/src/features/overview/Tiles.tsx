@@ -1,6 +1,8 @@
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import type { Cluster, Stats } from '../../api/types'
+import type { Target } from '../../components/alerts/alerts'
+import { TargetLink } from '../../components/alerts/TargetLink'
 import { Meter, type Part } from '../../components/status/Meter'
 import { fullPercent, SpaceMeter } from '../../components/status/SpaceMeter'
 import { bytes, count, plural } from '../../text/format'
@@ -31,10 +33,21 @@ interface TileProps {
   meter: ReactNode
 }
 
+/** The page behind each figure. */
+const targets: Record<string, Target> = {
+  'Nodes online': { page: 'nodes' },
+  'Backup success, 24 h': { page: 'backups', search: { status: 'failed' } },
+  'Running now': { page: 'backups', search: { status: 'running' } },
+  'Storage used': { page: 'clients', search: { sort: '-used' } },
+  'Manager cluster': { page: 'cluster' },
+}
+
 function Tile({ title, figure, of, note, meter }: TileProps) {
   return (
     <div className="card tile">
-      <p className="tile-title">{title}</p>
+      <TargetLink to={targets[title]!} className="tile-title">
+        {title}
+      </TargetLink>
       <p className="tile-figure">
         {figure} <small>{of}</small>
       </p>

@@ -8,6 +8,7 @@ import { useStorageNames } from '../../components/form/names'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { LabelFilter } from '../../components/list/labels'
 import { Empty } from '../../components/page/Empty'
 import { runForEach } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
@@ -24,6 +25,7 @@ interface Params {
   q?: string
   node?: string[]
   origin?: string[]
+  label?: string[]
   sort: string
 }
 
@@ -43,14 +45,17 @@ const noSelection: ReadonlySet<string> = new Set()
 /** Lists the repositories with the state of their copies and a capacity forecast. */
 export function RepositoriesPage() {
   const [search, setSearch] = useSearchState(repositorySearch)
-  const { q, node, origin, sort } = search
-  const params = useMemo(() => ({ q: q || undefined, node, origin, sort: thenByName(sort) }), [q, node, origin, sort])
+  const { q, node, origin, label, sort } = search
+  const params = useMemo(
+    () => ({ q: q || undefined, node, origin, label, sort: thenByName(sort) }),
+    [q, node, origin, label, sort],
+  )
   const list = useList(listing, params)
   const [selected, setSelected] = useState(noSelection)
   const cannotWrite = useDisabledReason('data:write')
   const liveText = useLiveText()
-  const filtered = q !== '' || node.length + origin.length > 0
-  const clear = () => setSearch({ q: '', node: [], origin: [] })
+  const filtered = q !== '' || node.length + origin.length + label.length > 0
+  const clear = () => setSearch({ q: '', label: [], node: [], origin: [] })
   const scrub = async () => {
     const begin = (repository: string) =>
       unwrap(api.POST('/v1/repositories/{repository}/scrub', { params: { path: { repository } } }))
@@ -73,6 +78,7 @@ export function RepositoriesPage() {
             choices={useStorageNames()}
             onChange={(values) => setSearch({ node: values })}
           />
+          <LabelFilter values={label} onChange={setSearch} />
           <OriginFilter values={origin} onChange={setSearch} />
         </FilterBar>
         <DataGrid

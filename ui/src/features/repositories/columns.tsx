@@ -2,6 +2,7 @@ import type { Repository } from '../../api/types'
 import { useStorages } from '../../components/form/names'
 import { IconRepositories } from '../../components/icons'
 import type { Column } from '../../components/list/DataGrid'
+import { ownersLabelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
 import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
@@ -34,7 +35,7 @@ export function Used({ repository }: { repository: Repository }) {
         total={quota}
         parts={[{ key: 'used', count: size, tone: size / quota > 0.9 ? 'red' : 'accent' }]}
       />
-      {percent(size, quota)}
+      {bytes(size)}
     </span>
   )
 }
@@ -70,7 +71,7 @@ export const repositoryColumns: Column<Repository>[] = [
     id: 'used',
     title: 'Used',
     essential: true,
-    width: '112px',
+    width: '132px',
     sort: 'used',
     cell: (repository) => <Used repository={repository} />,
   },
@@ -114,6 +115,7 @@ export const repositoryColumns: Column<Repository>[] = [
       return isRemote(repository) ? emptyCell : <Scrubbed at={scrubbedAt(copies)} />
     },
   },
+  ownersLabelColumn,
 ]
 
 /** Card layout for narrow screens. */
@@ -126,7 +128,9 @@ export function RepositoryCard({ repository }: { repository: Repository }) {
       <span>
         <RepositoryBadge repository={repository} />
       </span>
-      <span className="card-note">{storagesText(repository)}</span>
+      <span className="card-note">
+        {[repository.used > 0 && bytes(repository.used), storagesText(repository)].filter(Boolean).join(' on ')}
+      </span>
       <span className="card-side">
         <FullIn repository={repository} />
       </span>

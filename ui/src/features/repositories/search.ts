@@ -5,6 +5,7 @@ export const repositorySearch = new Search({
   q: textField(),
   node: freeListField(),
   origin: freeListField(),
+  label: freeListField(),
   sort: sortField(['name', 'used', 'quota', 'created_at'], 'name'),
   /** The repository whose drawer is open. */
   repository: textField(),

@@ -1,4 +1,4 @@
-import { Checkbox, TextInput } from '@mantine/core'
+import { Checkbox, Textarea, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
 import { api, unwrap } from '../../api/client'
@@ -55,6 +55,7 @@ const fieldTexts = {
   verify_percent: { label: 'Data read per verification (%)' },
   drill_files: { label: 'Files per restore drill' },
   auto_extend: { label: 'Continue repositories on another storage' },
+  console_urls: { label: 'Addresses' },
   audit_keep: { label: 'Keep entries for' },
 }
 
@@ -135,13 +136,25 @@ function Form({ settings }: { settings: Settings }) {
           error={problem?.fields.audit}
         />
       </fieldset>
+      <fieldset className="form-section" disabled={cannotWrite !== undefined}>
+        <legend>Console</legend>
+        <Textarea
+          label="Addresses"
+          description="Where people open this console, one per line. Providers and passkeys need them."
+          inputWrapperOrder={['label', 'input', 'description', 'error']}
+          autosize
+          value={draft.console_urls}
+          onChange={(event) => set({ console_urls: event.currentTarget.value })}
+          error={problem?.fields.console}
+        />
+      </fieldset>
       {cannotWrite && <p className="cell-muted">{cannotWrite}</p>}
       <FormFoot
         submitLabel="Save"
         busy={busy}
         disabled={cannotWrite !== undefined || Object.keys(body).length === 0}
         problem={problem}
-        fields={['audit']}
+        fields={['audit', 'console']}
         draft={form}
         texts={fieldTexts}
         onCancel={form.restart}
@@ -171,7 +184,7 @@ function Account() {
           You are in no group that has rights, so you can’t see backups yet. Ask an administrator to add you to one.
         </p>
       )}
-      <Password />
+      {me.user.provider ? <p className="cell-muted">Your password is that of {me.user.provider}.</p> : <Password />}
     </section>
   )
 }

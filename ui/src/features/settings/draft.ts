@@ -1,5 +1,6 @@
 import type { Settings } from '../../api/types'
 import { apiDuration, shortDuration } from '../../text/durations'
+import { lines } from '../../text/lines'
 
 const intervalNames = ['prune_every', 'verify_every', 'drill_every', 'scrub_every'] as const
 
@@ -14,9 +15,10 @@ export interface SettingsDraft {
   auto_extend: boolean
   required: boolean
   audit_keep: string
+  console_urls: string
 }
 
-export function draftOf({ maintenance: m, approval, audit }: Settings): SettingsDraft {
+export function draftOf({ maintenance: m, approval, audit, console: place }: Settings): SettingsDraft {
   return {
     prune_every: shortDuration(m.prune_every),
     verify_every: shortDuration(m.verify_every),
@@ -27,6 +29,7 @@ export function draftOf({ maintenance: m, approval, audit }: Settings): Settings
     auto_extend: m.auto_extend ?? false,
     required: approval.required,
     audit_keep: shortDuration(audit.keep),
+    console_urls: place?.urls.join('\n') ?? '',
   }
 }
 
@@ -41,5 +44,6 @@ export function changeOf(before: SettingsDraft, draft: SettingsDraft) {
     ...(Object.keys(maintenance).length > 0 && { maintenance }),
     ...(draft.required !== before.required && { approval: { required: draft.required } }),
     ...(draft.audit_keep !== before.audit_keep && { audit: { keep: apiDuration(draft.audit_keep) } }),
+    ...(draft.console_urls !== before.console_urls && { console: { urls: lines(draft.console_urls) } }),
   }
 }

@@ -1,9 +1,10 @@
-import { Select, TextInput } from '@mantine/core'
+import { MultiSelect, Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
-import { useDisabledReason, useMe } from '../../api/session'
+import { hasRight, useMe, useRight } from '../../api/session'
+import { LimitFields, limitDraft, limitInput } from '../../components/access/LimitFields'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useUserNames } from '../../components/form/names'
@@ -11,6 +12,7 @@ import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { JoinForm } from '../../components/nodes/JoinForm'
 import { SecretOnce } from '../../components/page/Secret'
+import { changedFields } from '../../text/lines'
 
 interface Props {
   /** The type of token to create. The dialog is open while this is set. */
@@ -41,18 +43,30 @@ const apiTokenLifetimes = [
   { value: '', label: 'No expiry' },
 ]
 
+/** The rights that a limited token can have. */
+const tokenRights = `backups:read backups:run backups:restore backups:delete data:read data:write nodes:read nodes:write
+  cluster:read events:read users:read groups:read tokens:read certificates:read certificates:write`.split(/\s+/)
+
 function ApiTokenForm({ onClose }: { onClose: () => void }) {
   const queries = useQueryClient()
-  const me = useMe().user.name
-  const users = useUserNames(useDisabledReason('users:read') === undefined)
-  const form = useDraft('api-tokens/new', { name: '', user: me, ttl: '720h' })
-  const { name, user, ttl } = form.values
+  const { user: self, rights: own } = useMe()
+  const me = self.name
+  const mayCreateAny = useRight('tokens:write')
+  const users = useUserNames(useRight('users:read') && mayCreateAny)
+  const form = useDraft('api-tokens/new', { name: '', user: me, ttl: '720h', rights: [] as string[], ...limitDraft() })
+  const { name, user, ttl, rights } = form.values
   const [token, setToken] = useState('')
   const { busy, problem, send } = useSend()
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const body = { name: name.trim(), ...(ttl && { ttl }), ...(user !== me && { user }) }
+      const body = {
+        name: name.trim(),
+        ...(ttl && { ttl }),
+        ...(user !== me && { user }),
+        ...(rights.length > 0 && { rights }),
+        ...changedFields(limitInput(limitDraft()), limitInput(form.values)),
+      }
       const created = await unwrap(api.POST('/v1/api-tokens', { body, headers: { 'Bcm-Request-Id': requestKey } }))
       await queries.invalidateQueries({ queryKey: keys.all('api-tokens') })
       form.forget()
@@ -96,8 +110,16 @@ function ApiTokenForm({ onClose }: { onClose: () => void }) {
           error={problem?.fields.ttl}
         />
       </div>
+      <MultiSelect
+        label="Only these rights"
+        placeholder={rights.length === 0 && mayCreateAny ? 'All rights of the user' : undefined}
+        data={tokenRights.filter((right) => hasRight(own, right))}
+        value={rights}
+        onChange={(rights) => form.set({ rights })}
+      />
+      <LimitFields values={form.values} set={form.set} />
       <p className="cell-muted">
-        The token has the rights of the user. It stops working when the user is disabled or removed.
+        The token never has more rights than its user. It ends when the user is disabled or removed.
       </p>
       <FormFoot
         submitLabel="Create"

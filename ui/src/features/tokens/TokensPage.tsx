@@ -4,7 +4,7 @@ import { useMemo, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { type Listing, useList } from '../../api/list'
 import { keys } from '../../api/queries'
-import { useDisabledReason } from '../../api/session'
+import { useDisabledReason, useRight } from '../../api/session'
 import type { APIToken, JoinToken } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Drawer } from '../../components/dialog/Dialog'
@@ -50,8 +50,9 @@ const noSelection: ReadonlySet<string> = new Set()
 /** Lists join tokens and API tokens. */
 export function TokensPage() {
   const [search, setSearch] = useSearchState(tokenSearch)
-  const { kind } = search
-  const cannotWrite = useDisabledReason('tokens:write')
+  const seesAll = useRight('tokens:read')
+  const kind = seesAll ? search.kind : 'api'
+  const cannotWrite = useDisabledReason(kind === 'api' ? 'self' : 'tokens:write')
   const openCreateForm = () => setSearch({ edit: newObject }, { push: true })
   const verb = kind === 'join' ? 'Create join token' : 'Create API token'
   return (
@@ -60,16 +61,18 @@ export function TokensPage() {
       note={descriptions[kind]}
       actions={
         <>
-          <SegmentedControl
-            size="xs"
-            aria-label="Type of tokens"
-            data={[
-              { value: 'join', label: 'Join tokens' },
-              { value: 'api', label: 'API tokens' },
-            ]}
-            value={kind}
-            onChange={(value) => setSearch({ kind: value, q: '', sort: '-created_at' }, { push: true })}
-          />
+          {seesAll && (
+            <SegmentedControl
+              size="xs"
+              aria-label="Type of tokens"
+              data={[
+                { value: 'join', label: 'Join tokens' },
+                { value: 'api', label: 'API tokens' },
+              ]}
+              value={kind}
+              onChange={(value) => setSearch({ kind: value, q: '', sort: '-created_at' }, { push: true })}
+            />
+          )}
           <Action
             variant="filled"
             leftSection={<IconPlus size={16} />}
@@ -99,7 +102,7 @@ function Tokens({ kind, verb, onMake }: { kind: Kind; verb: string; onMake: () =
     [q, show, sort],
   )
   const list = useList(listings[kind], params)
-  const cannotWrite = useDisabledReason('tokens:write')
+  const cannotWrite = useDisabledReason(kind === 'api' ? 'self' : 'tokens:write')
   const [selected, setSelected] = useState(noSelection)
   const [opened, setOpened] = useState<Token>()
   const [revoking, setRevoking] = useState<Token[]>([])
@@ -156,6 +159,7 @@ function Tokens({ kind, verb, onMake }: { kind: Kind; verb: string; onMake: () =
         </BulkAction>
       </BulkBar>
       <TokenDrawer
+        cannotWrite={cannotWrite}
         token={opened}
         onClose={() => setOpened(undefined)}
         onRevoke={(token) => {
@@ -175,14 +179,15 @@ function Tokens({ kind, verb, onMake }: { kind: Kind; verb: string; onMake: () =
 
 function TokenDrawer({
   token,
+  cannotWrite,
   onClose,
   onRevoke,
 }: {
+  cannotWrite: string | undefined
   token: Token | undefined
   onClose: () => void
   onRevoke: (token: Token) => void
 }) {
-  const cannotWrite = useDisabledReason('tokens:write')
   return (
     <Drawer
       opened={token !== undefined}

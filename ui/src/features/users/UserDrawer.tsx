@@ -22,6 +22,7 @@ import { dateTime } from '../../text/format'
 import { NoGroup } from './CreateUser'
 import { UserBadge, type UserSync, userSyncText } from './columns'
 import { useGroups, useSetEnabled } from './hooks'
+import { loginFacts, ResetFactors } from './LoginActions'
 
 interface Props {
   /** Name or id; "" when the drawer is closed. */
@@ -68,12 +69,17 @@ function Body({ user, onRemove }: { user: User; onRemove: (user: User) => void }
         <Action onClick={() => void setEnabled([user], !user.enabled)} disabledReason={disabledReason}>
           {user.enabled ? 'Disable' : 'Enable'}
         </Action>
-        <Action onClick={() => setEditing('groups')} disabledReason={disabledReason}>
-          Edit groups
-        </Action>
-        <Action onClick={() => setEditing('password')} disabledReason={disabledReason}>
-          Set password
-        </Action>
+        {!user.provider && (
+          <>
+            <Action onClick={() => setEditing('groups')} disabledReason={disabledReason}>
+              Edit groups
+            </Action>
+            <Action onClick={() => setEditing('password')} disabledReason={disabledReason}>
+              Set password
+            </Action>
+          </>
+        )}
+        <ResetFactors user={user} />
         <Action variant="subtle" color="danger" onClick={() => onRemove(user)} disabledReason={disabledReason}>
           Remove…
         </Action>
@@ -90,6 +96,7 @@ function Body({ user, onRemove }: { user: User; onRemove: (user: User) => void }
           ['Exists on', allOrigins(user)],
           ['Sync', userSyncText[user.sync as UserSync] ?? user.sync],
           ...passwordFacts(user),
+          ...loginFacts(user),
           ['Created', dateTime(user.created_at)],
           ['Changed', dateTime(user.updated_at)],
         ]}

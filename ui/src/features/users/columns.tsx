@@ -7,7 +7,9 @@ import { isRemote, originName } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { switchStates } from '../../components/status/states'
 
-export function UserBadge({ user }: { user: Pick<User, 'enabled'> }) {
+export function UserBadge({ user }: { user: Pick<User, 'enabled' | 'suspended'> }) {
+  if (user.enabled && user.suspended)
+    return <StateBadge look={{ ...switchStates.paused, word: 'Suspended' }} title={user.suspended} />
   return <StateBadge look={user.enabled ? switchStates.enabled : switchStates.disabled} />
 }
 
@@ -57,7 +59,8 @@ export const userColumns: Column<User>[] = [
     sort: 'origin',
     cell: (user) => (
       <>
-        {isRemote(user) ? <OriginMark row={user} prefix="" /> : originName(user.origin)} <OtherOrigins row={user} />
+        {isRemote(user) ? <OriginMark row={user} prefix="" /> : (user.provider ?? originName(user.origin))}{' '}
+        <OtherOrigins row={user} />
       </>
     ),
   },

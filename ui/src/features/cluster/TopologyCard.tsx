@@ -8,6 +8,7 @@ import { StateMark } from '../../components/status/StateBadge'
 import { lookOf, nodeStates } from '../../components/status/states'
 import { count } from '../../text/format'
 import { buildTable, hasSites, type NodeGroup, stateOrder, type Table } from './topology'
+import './topology.css'
 
 const legend = ['offline', 'degraded', 'draining', 'joining', 'online'] as const
 
