@@ -139,12 +139,7 @@ func (a *collector) describeOutage(p *problem, n *fsm.Node) {
 	case n.Has(fsm.RoleSesam):
 		p.impact = ImpactOther
 		p.harm = fmt.Sprintf("%s can't be managed here, because it %s", n.Name, offlinePredicate)
-		p.nextStep = "Check that the server is running and connected to the network"
-		p.command = ""
-		if strings.Contains(n.Reason, "another certificate") {
-			p.nextStep = "If the server has made itself a new certificate, as it does at a restart, trust that one"
-			p.command = "bcm node update " + shellQuote(n.Name) + " --trust"
-		}
+		p.nextStep, p.command = serverRemedy(n)
 	case len(only) > 0:
 		p.harm = fmt.Sprintf("The only copy for %s is on %s, %s", joinNames(only), n.Name, offline)
 	case len(newest) > 0:
@@ -174,6 +169,16 @@ func (a *collector) describeOutage(p *problem, n *fsm.Node) {
 	default:
 		p.harm = n.Name + " " + offlinePredicate
 	}
+}
+
+// serverRemedy says what to do about a SEP sesam server that is offline.
+func serverRemedy(n *fsm.Node) (nextStep, command string) {
+	if strings.Contains(n.Reason, "another certificate") {
+		return "If the server has made itself a new certificate, as it does at a restart, trust that one",
+			"bcm node update " + shellQuote(n.Name) + " --trust"
+	}
+
+	return "Check that the server is running and connected to the network", ""
 }
 
 // anyReady reports whether a node with the role can take work.

@@ -51,13 +51,20 @@ func (f *Filter) CheckChange(cmd fsm.Command) error {
 	case *command.UpdateUser:
 		return f.checkUser(c)
 	case *command.UpdateGroup:
-		g, ok := v.Groups.Find(c.ID)
-		if ok && len(fsm.ValueOf(c.External))+len(fsm.ValueOf(c.Claims)) > 0 && v.Providers.Len() > 0 {
-			return f.checkGiving(g, "add members to")
-		}
-		if fsm.ValueOf(c.Enabled) {
-			return f.checkEnabling(c.ID)
-		}
+		return f.checkGroup(c)
+	}
+
+	return nil
+}
+
+// checkGroup refuses to open a group with more access to others, by a provider or by enabling it.
+func (f *Filter) checkGroup(c *command.UpdateGroup) error {
+	g, ok := f.view.Groups.Find(c.ID)
+	if ok && len(fsm.ValueOf(c.External))+len(fsm.ValueOf(c.Claims)) > 0 && f.view.Providers.Len() > 0 {
+		return f.checkGiving(g, "add members to")
+	}
+	if fsm.ValueOf(c.Enabled) {
+		return f.checkEnabling(c.ID)
 	}
 
 	return nil

@@ -27,7 +27,9 @@ func TestValidCertificateIsEnough(t *testing.T) {
 		identity:  id,
 		log:       hclog.NewNullLogger(),
 		endpoints: service.Endpoints{API: service.Endpoint{Advertise: "moved.example.org:7443"}},
-		secrets:   datadir.Secrets{CACertificate: id.Holder.Bundle(), CAKey: []byte("of another cluster")},
+		secrets: datadir.Secrets{
+			Authority: datadir.Authority{CACertificate: id.Holder.Bundle(), CAKey: []byte("of another cluster")},
+		},
 	}
 	if err := m.refreshCertificate(t.Context()); err != nil {
 		t.Error(err)

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -50,6 +51,12 @@ func TestFindings(t *testing.T) {
 func TestTroubleWithShares(t *testing.T) {
 	testenv.Long(t, "needs a grid")
 	soak(t, "-steps", "swap-folders:1 new-inodes:2 same-times:3 share-fails:4 backup:5 change:6 days:0 heal:0")
+}
+
+// With this seed, rotate-ca takes one step forward.
+func TestLeaversAndRecoveriesDuringARotation(t *testing.T) {
+	testenv.Long(t, "needs a grid")
+	soak(t, "-steps", "backup:1 leaver:1 "+strings.Repeat("rotate-ca:3 recover:1 recover:2 ", 3)+"leaver:2 heal:0")
 }
 
 func TestShrink(t *testing.T) {

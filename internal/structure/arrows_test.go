@@ -149,7 +149,7 @@ var libraryUsers = map[string][]string{
 	"go.etcd.io/bbolt":                {"bcm/agent/storage/bucket/index", "bcm/cluster/raftstore"},
 	"github.com/libp2p/go-yamux":      {"bcm/agent/tunnel"},
 	"github.com/go-ldap/ldap":         {"bcm/api/identity", "bcm/internal/testenv/providers"},
-	"github.com/coreos/go-oidc":       {"bcm/api/identity"},
+	"github.com/coreos/go-oidc":       {"bcm/api/identity", "bcm/internal/soak/world"},
 	"github.com/go-webauthn/webauthn": {"bcm/api/loginapi"},
 	"filippo.io/age":                  {"bcm/internal/kit"},
 }

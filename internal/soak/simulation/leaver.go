@@ -32,13 +32,16 @@ func leave(s *Simulation, r *rand.Rand) error {
 	}
 
 	var made struct{ Token string }
-	if err = s.askAs(session, http.MethodPost, "/v1/api-tokens", object{}, &made); err != nil {
+	limit := object{"rights": []string{"backups:read"}}
+	if err = s.askAs(session, http.MethodPost, "/v1/api-tokens", limit, &made); err != nil {
 		return err
 	}
 
 	s.provider.Dismiss(name)
 	s.leavers = append(s.leavers, session, made.Token)
-	if len(s.faults) > 0 || s.checkNodes() != nil {
+
+	healthy := len(s.faults) == 0 && s.checkNodes() == nil
+	if !healthy {
 		return nil // the next healing judges it
 	}
 
@@ -80,7 +83,15 @@ func (s *Simulation) logInAtProvider(console, name string) (string, error) {
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 
-	begun, err := browser.Get(console + "/v1/login/oidc/corp")
+	visit := func(address string) (*http.Response, error) {
+		request, err := http.NewRequestWithContext(context.Background(), http.MethodGet, address, nil)
+		if err != nil {
+			return nil, err
+		}
+		return browser.Do(request)
+	}
+
+	begun, err := visit(console + "/v1/login/oidc/corp")
 	if err != nil {
 		return "", err
 	}
@@ -92,7 +103,7 @@ func (s *Simulation) logInAtProvider(console, name string) (string, error) {
 	}
 
 	answer := url.Values{"state": to.Query()["state"], "code": {name + "." + to.Query().Get("nonce")}}
-	ended, err := browser.Get(console + "/v1/login/callback?" + answer.Encode())
+	ended, err := visit(console + "/v1/login/callback?" + answer.Encode())
 	if err != nil {
 		return "", err
 	}
