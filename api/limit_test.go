@@ -98,6 +98,30 @@ func TestNoRouteRevealsOtherClients(t *testing.T) {
 	}
 }
 
+func TestOtherClientsLookLikeMissingOnes(t *testing.T) {
+	env := newLimitedEnv(t)
+	reads, changes := walk(t, env)
+	for _, list := range []string{"backups", "tasks", "jobs", "history", "report"} {
+		reads = append(reads, goldenRequest{list, "GET", "/v1/" + list + "?client=h-client", ""})
+	}
+
+	other := regexp.MustCompile(`([/="])h-(client|task-h-client|client-repository|schedule|agent)([/"&?]|$)`)
+	for user, authorization := range env.Outsiders {
+		for _, q := range slices.Concat(reads, changes) {
+			if !other.MatchString(q.path) && !other.MatchString(q.body) {
+				continue
+			}
+
+			path, body := other.ReplaceAllString(q.path, "${1}none$3"), other.ReplaceAllString(q.body, "${1}none$3")
+			got := env.Ask(t, q.method, q.path, q.body, "Authorization", authorization)
+			if want := env.Ask(t, q.method, path, body, "Authorization", authorization); got.Code != want.Code {
+				t.Errorf("%s %s %s as %s: got %d %.300s, want %d %.300s",
+					q.method, q.path, q.body, user, got.Code, got.Body, want.Code, want.Body)
+			}
+		}
+	}
+}
+
 func TestNoRouteChangesOtherClients(t *testing.T) {
 	env := newLimitedEnv(t)
 	_, changes := walk(t, env)
@@ -168,6 +192,8 @@ func TestLimits(t *testing.T) {
 		{hedi, "GET /v1/clients?q=kiosk", "", 200, `"total":0`},
 		{admin, "PATCH /v1/groups/Desk", `{"clients":["kiosk"],"download":false}`, 200, ""},
 		{hedi, "GET /v1/clients?q=kiosk", "", 200, `"total":1`},
+		{hedi, "GET /v1/backups?client=kiosk", "", 200, ""},
+		{hedi, "GET /v1/backups?client=hush-remote", "", 403, "only for some clients"},
 		{hedi, "GET " + download, "", 403, "not download"},
 		{hedi, "GET /v1/backups/of-shop/files", "", 200, ""},
 

@@ -54,11 +54,16 @@ func (t *Tables) DeniedBy(u *User, a *ACL) error {
 	return Errorf(Denied, "user %s is not on the access list of %s/%s", u.Name, a.Noun, name)
 }
 
+// OutOfScope returns the error for an object that belongs to none of a limited user's clients.
+func OutOfScope(u *User) error {
+	return Errorf(Denied, "user %s has this right only for some clients, and this belongs to none of them", u.Name)
+}
+
 // CheckAccessOf returns an error when the objects are outside of a user's scope, or one of their access lists
 // doesn't include the user.
 func (t *Tables) CheckAccessOf(u *User, objects ...ObjectRef) error {
 	if !t.InScope(t.Access(u).Scope(), objects...) {
-		return Errorf(Denied, "user %s has this right only for some clients, and this belongs to none of them", u.Name)
+		return OutOfScope(u)
 	}
 	if a := t.BlockingACL(u, objects...); a != nil {
 		return t.DeniedBy(u, a)

@@ -81,6 +81,9 @@ func (f *Filter) Check(row any) error {
 	if err := f.view.CheckAccessOf(f.user, f.guardsOf(row)...); err != nil {
 		return err
 	}
+	if f.scope != nil {
+		return fsm.OutOfScope(f.user)
+	}
 
 	return fsm.Errorf(fsm.Denied, "user %s is not on the access list of an object that this one belongs to",
 		f.user.Name)

@@ -52,6 +52,10 @@ func (f *Filter) RedactError(err error, request string) error {
 		return err
 	}
 
+	if f.scope != nil && missingObject.MatchString(e.Message) {
+		return fsm.OutOfScope(f.user) // or a limited user could guess the names of other clients
+	}
+
 	redacted := *e // the state may own the original
 	redacted.Message = f.Redact(e.Message, request)
 	redacted.Fields = nil
@@ -62,6 +66,9 @@ func (f *Filter) RedactError(err error, request string) error {
 
 	return &redacted
 }
+
+// missingObject matches the errors for objects that don't exist, but could belong to a client.
+var missingObject = regexp.MustCompile(`^([\w.]+: )?no (client|task|schedule|repositor(y|ie)|node|storage) "`)
 
 // mentions reports whether a text contains the name of a hidden object as a whole word.
 func (f *Filter) mentions(text string) bool {

@@ -45,6 +45,8 @@ func withDirectory(t *testing.T, users ...string) (grid, *providers.OpenLDAP) {
 func TestDirectoryLogin(t *testing.T) {
 	g, d := withDirectory(t, "ada")
 	d.AddUsers("eve")
+	d.Add("ou=far,"+providers.People, "objectClass", "referral", "objectClass", "extensibleObject",
+		"ref", "ldap://"+testenv.ReserveAddress(t)+"/ou=far") // following it would fail
 	d.AddGroup("Prüfer")
 	d.AddGroup("outer", providers.GroupDN("ops"), providers.GroupDN("Prüfer"))
 	d.Set(providers.GroupDN("Prüfer"), "member", providers.GroupDN("outer")) // a cycle

@@ -2,11 +2,13 @@ package rest
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"bcm/api/hiding"
 	"bcm/api/listing"
 	"bcm/fsm"
+	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 )
 
@@ -70,7 +72,43 @@ func (c *Call) checkPathVisible() error {
 		}
 	}
 
+	return c.checkNamesInScope()
+}
+
+// checkNamesInScope refuses the names of other clients and unknown names alike, before anything else can tell
+// a limited user which of them exist.
+func (c *Call) checkNamesInScope() error {
+	if c.Access.Scope() == nil {
+		return nil
+	}
+
+	for _, noun := range []string{"client", "task", "schedule", "repository", "node"} {
+		refs := c.Query[noun]
+		if noun == "node" || c.Route.Method == http.MethodGet {
+			refs = append(slices.Clip(refs), c.PathParam(noun))
+		}
+
+		if slices.ContainsFunc(refs, func(ref string) bool { return ref != "" && !c.seesNamed(noun, ref) }) {
+			return fsm.OutOfScope(c.User)
+		}
+	}
+
 	return nil
+}
+
+// seesNamed reports whether the user sees an object of the cluster or of a server with an id or a name.
+func (c *Call) seesNamed(noun, ref string) bool {
+	if row := hiding.Find(c.View, pathNouns[noun], ref); row != nil {
+		return c.Sees(row)
+	}
+
+	for m := range sesamsync.RemoteObjectsNamed(c.View.Tables, fsm.RemoteKind(noun), ref) {
+		if c.Sees(m) {
+			return true
+		}
+	}
+
+	return false
 }
 
 // redacted removes the names of hidden objects from an error, except those in the request.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/pquerna/otp/totp"
 
+	"bcm/cmd/bcm/bcmtest"
 	"bcm/internal/datadir"
 	"bcm/internal/testenv"
 	"bcm/pki"
@@ -276,5 +277,14 @@ func TestFactorWorksOnceOnThreeManagers(t *testing.T) {
 	g.kill(user.leader())
 	if err := user.call(http.MethodPost, "/v1/login", login, nil); !strings.Contains(fmt.Sprint(err), "401") {
 		t.Errorf("under the new leader: got %v, want a refusal", err)
+	}
+
+	file := bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "password"), resetTo)
+	g.mustRun("manager", "reset-password", datadir.FirstAdmin, "--clear-factors",
+		"--data-dir", g.member(user.leader()).DataDir, "--password-file", file)
+
+	login = object{"name": datadir.FirstAdmin, "password": resetTo}
+	if err := g.call(http.MethodPost, "/v1/login", login, nil); err != nil {
+		t.Errorf("after the factors were cleared: got %v, want a session", err)
 	}
 }

@@ -111,6 +111,20 @@ async function helpDesk(report, window, grid) {
     await window.accessible()
     await window.picture('logins')
   })
+  await report.check('an answer of the passkey works once, also at three managers at the same moment', async () => {
+    const sent = new Promise((resolve) => page.route('**/v1/login/finish', resolve, { times: 1 }))
+    await enterPassword()
+    await page.getByRole('button', { name: 'Use a passkey' }).click()
+    const route = await sent
+    const body = route.request().postDataJSON()
+    const answers = await Promise.allSettled(grid.managers.map((m) => grid.ask('POST', '/v1/login/finish', body, m)))
+    await route.abort()
+    expect(answers.filter(({ status }) => status === 'fulfilled').length === 1, JSON.stringify(answers))
+  })
+  await report.check('the console can’t leave the domain of passkeys by mistake', async () => {
+    const refusal = await grid.ask('PATCH', '/v1/settings', { console: { urls: ['https://other.test'] } }).catch(String)
+    expect(/409.*would stop working/.test(refusal), JSON.stringify(refusal))
+  })
   await report.check('a recovery code works once', async () => {
     await enterCode(codes[0])
     await loggedIn()
