@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent"
+	"bcm/agent/stall"
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
@@ -77,6 +78,9 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 	if o.Kind == fsm.CopyOrder {
 		run = r.doCopy
 	}
+
+	// Comparisons of large repositories, and throttled ones, may show no progress for a long time.
+	defer stall.Of(ctx).Await(stall.Cause{Text: "it is still listing or reading the data", Planned: true})()
 
 	report, err := run(ctx, o, &out, progress)
 	r.setTotals(o.Repository.Namespace, &report)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"bcm/agent/storage/bucket/check"
+	"bcm/agent/stall"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/internal/testenv/s3server"
 )
@@ -129,6 +130,25 @@ func TestAnswersOfProviders(t *testing.T) {
 			wantDuration(t, start, want, want)
 		})
 	}
+}
+
+func TestRunSaysThatItWaitsForTheBucket(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client := scripted(t, s3.Config{}, func(w http.ResponseWriter, _ *http.Request) {
+			s3server.WriteError(w, 500, "InternalError", "disk on fire")
+		})
+
+		ctx, during := stall.NewContext(t.Context()), make(chan string, 1)
+		time.AfterFunc(2*stall.After, func() { during <- stall.Of(ctx).Wait().Text })
+		wantError(t, "deleting", client.Delete(ctx, "blob", ""), s3.ErrUnavailable)
+
+		if got := <-during; !strings.Contains(got, "disk on fire") {
+			t.Errorf("got the cause %q, want the bucket's answer", got)
+		}
+		if got := stall.Of(ctx).Wait().Text; got != "" {
+			t.Errorf("afterwards: got the cause %q, want none", got)
+		}
+	})
 }
 
 func TestOutageEndsWithTheFirstAnswer(t *testing.T) {

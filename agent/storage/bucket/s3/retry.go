@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"bcm/agent/stall"
 	"bcm/internal/backoff"
 )
 
@@ -32,7 +33,9 @@ func (c *Client) retry(ctx context.Context, attempt func() error) error {
 		pauses   = backoff.New(firstPause, longestPause)
 		deadline time.Time
 		last     error
+		endWait  = func() {}
 	)
+	defer func() { endWait() }()
 
 	for {
 		err := attempt()
@@ -55,6 +58,9 @@ func (c *Client) retry(ctx context.Context, attempt func() error) error {
 
 		pause := pauses.Next()
 		pause -= rand.N(pause / 2) // requests that failed together must not return together
+
+		endWait()
+		endWait = stall.Of(ctx).Await(stall.Cause{Text: err.Error()})
 
 		if backoff.Sleep(ctx, min(pause, remaining)) != nil {
 			return interrupted(ctx, last)
