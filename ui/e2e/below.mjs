@@ -25,7 +25,7 @@ await report.check('the page is updated live', () =>
   page.locator('header').getByText('Live', { exact: true }).waitFor(),
 )
 await report.check('links stay below the path, and survive a reload', async () => {
-  await page.locator('.rail-link', { hasText: 'Cluster' }).click()
+  await page.getByRole('link', { name: 'Cluster', exact: true }).click()
   await page.getByRole('heading', { name: 'Cluster', exact: true }).waitFor()
   expect(page.url() === `${base}/cluster`, page.url())
   await page.reload()

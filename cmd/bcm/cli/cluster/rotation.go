@@ -129,7 +129,8 @@ func (s rotationStep) awaitNodes(a *command.App, cmd *cobra.Command, limit time.
 	end, told := time.Now().Add(limit), false
 
 	return a.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
-		r, _, err := command.Decode[client.CARotation](a.API(cmd).GetCARotation(cmd.Context(), nil))
+		newest := &client.GetCARotationParams{Consistent: new(true)} // a manager may not know the last step yet
+		r, _, err := command.Decode[client.CARotation](a.API(cmd).GetCARotation(cmd.Context(), newest))
 		waits := slices.DeleteFunc(r.Holdups, func(h client.CAHoldup) bool { return force && h.Forceable })
 		if err != nil || r.NextStep != s.name || s.name == string(fsm.BeginRotation) || len(waits) == 0 {
 			return err == nil, err
