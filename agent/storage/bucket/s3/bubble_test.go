@@ -14,8 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"bcm/agent/storage/bucket/check"
 	"bcm/agent/stall"
+	"bcm/agent/storage/bucket/check"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/internal/testenv/s3server"
 )
