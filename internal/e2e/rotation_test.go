@@ -136,6 +136,29 @@ func TestRotationOfTheCA(t *testing.T) {
 	g.waitFor(g.backup(task), "succeeded")
 }
 
+func TestStoredSessionFollowsARotation(t *testing.T) {
+	t.Parallel() // mostly waits
+	g, home := newTestGrid(t, "--demo=false", "--sesam", "0"), t.TempDir()
+	asUser := func(args ...string) {
+		t.Helper()
+
+		cmd := g.command(args...)
+		cmd.Env = append(cmd.Env, "HOME="+home, "XDG_CONFIG_HOME="+home)
+		if out, err := output(cmd); err != nil {
+			t.Fatalf("bcm %s: got %v, want success: %s", args[0], err, out)
+		}
+	}
+
+	asUser("login", datadir.FirstAdmin, "--addr", g.file.Managers[0].URL, "--cacert", g.file.CA,
+		"--password-file", bcmtest.WriteFile(t, filepath.Join(home, "password"), g.file.Admin.Password))
+
+	for _, step := range []string{"rotate", "switch", "finish"} {
+		asUser("operator", "ca", step, "--yes", "--timeout", "3m")
+	}
+
+	asUser("whoami")
+}
+
 func TestAbortedRotationAndMissedOne(t *testing.T) {
 	testenv.Long(t, "takes seven steps")
 	t.Parallel() // mostly waits

@@ -22,7 +22,7 @@ func (a *App) followRoots(ctx context.Context, g *Grid, roots string) {
 		return
 	}
 
-	ca, _, err := Decode[client.CA](plain.API.GetCA(ctx, nil))
+	ca, _, err := Decode[client.CA](plain.API.GetCA(ctx))
 	if err != nil {
 		return // the next command tries again
 	}
