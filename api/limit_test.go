@@ -205,7 +205,7 @@ func TestLimits(t *testing.T) {
 		{hedi, "POST " + hidden + "/restore", restoreTo("/srv/restored"), 403, "only for some clients"},
 		{hedi, "POST /v1/jobs/h-job-h-client/cancel", "", 403, "only for some clients"},
 
-		// Nobody widens their own limit.
+		// Users can't widen their own limit.
 		{hedi, "PATCH /v1/groups/Desk", `{"all_clients":true}`, 403, "for these clients"},
 		{hedi, "PATCH /v1/groups/Desk", `{"clients":["kiosk","c1"]}`, 403, "for these clients"},
 		{hedi, "PATCH /v1/groups/Desk", `{"download":true}`, 403, "backups:download"},

@@ -101,7 +101,7 @@ func APITokenNoun() rest.Noun[fsm.Token, APIToken] {
 	}
 }
 
-// lifetimeOf returns the lifetime of a new API token. One that expires can't create one that outlasts it.
+// lifetimeOf returns the lifetime of a new API token. A new token can't outlast the token that creates it.
 func lifetimeOf(c *rest.Call, text string) (time.Duration, error) {
 	ttl, err := rest.ParseDuration("ttl", text, 0)
 	if err != nil || c.Token.Kind != fsm.APIToken || c.Token.ExpiresAt == 0 {

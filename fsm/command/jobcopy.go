@@ -93,8 +93,8 @@ func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	seekLostData(tx, j.Repository)
 }
 
-// refusedToTrim reports whether a trim has ended at one of its limits. One that only spares blobs that
-// are too young has no warning.
+// refusedToTrim reports whether a trim has ended at one of its limits. A trim that keeps blobs only
+// because they are too young has no warning.
 func refusedToTrim(j *fsm.Job, report *fsm.CopyReport) bool {
 	return j.Trim != fsm.TrimNone && j.Status == fsm.Warning && report.Trimmed == 0
 }
