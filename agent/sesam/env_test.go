@@ -2,11 +2,13 @@ package sesam_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -29,6 +31,8 @@ type cluster struct {
 	t     *testing.T
 	state *machine.FSM
 	role  *sesam.Role
+
+	losesReports atomic.Bool // as while a leader is elected
 
 	mu      sync.Mutex
 	index   uint64
@@ -57,6 +61,10 @@ func newClusterOn(t *testing.T, host sesam.Host) *cluster {
 		ReadInterval: 50 * time.Millisecond,
 		Host:         host,
 		Report: func(_ context.Context, cmd fsm.Command) error {
+			if c.losesReports.Load() {
+				return errors.New("no leader")
+			}
+
 			_, err := c.try("node:m1", cmd)
 			return err
 		},

@@ -39,7 +39,7 @@ func (r *Role) launch(ctx context.Context, o fsm.Order, progress func(fsm.Progre
 		return fsm.Outcome{}, err
 	}
 
-	w.refresh(ctx)
+	_ = w.refresh(ctx) // otherwise the next read reports the backup
 	return launchOutcome(result), nil
 }
 

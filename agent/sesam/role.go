@@ -200,7 +200,10 @@ func (r *Role) sync(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 		return fsm.Outcome{}, context.Cause(ctx)
 	}
 
-	w.refresh(ctx)
+	if err := w.refresh(ctx); err != nil && failUnreportedPasswords(o.Steps, errs, err) {
+		responds = false
+	}
+
 	return outcomeOf(o.Steps, errs, responds)
 }
 

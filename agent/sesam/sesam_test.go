@@ -256,6 +256,34 @@ func TestRefusedPasswordBlocksNoOther(t *testing.T) {
 	}
 }
 
+// The cluster keeps a password until it has seen the server after the change. Otherwise the
+// change could look like a reset on the server, when the password is no longer known.
+func TestPasswordIsKeptUntilTheChangeIsReported(t *testing.T) {
+	t.Parallel()
+
+	c := newCluster(t)
+	s := startServer(t)
+	c.add("v1", s)
+	c.manage("v1", nil)
+	c.user("ada", horse, fsm.Operators)
+	c.inSync("v1")
+
+	c.losesReports.Store(true)
+	c.do("user:chief", &command.UpdateUser{ID: "u-ada", Password: new("other"), Secret: c.seal(staple)})
+	c.until("the order has ended", func(*fsm.View) bool {
+		return s.letsIn("ada", staple) && c.view().Jobs.Count("sync", "v1") == 0
+	})
+	if p, ok := c.view().Passwords.Get("u-ada"); !ok || len(p.Sealed) == 0 {
+		t.Fatal("the password was forgotten before the change was reported")
+	}
+
+	c.losesReports.Store(false)
+	c.inSync("v1")
+	if _, waits := c.view().Passwords.Get("u-ada"); waits {
+		t.Error("the password still waits after the change was reported")
+	}
+}
+
 // A call that always fails doesn't block the others.
 func TestFailingCallBlocksNoOther(t *testing.T) {
 	t.Parallel()

@@ -82,6 +82,19 @@ func isResponding(ctx context.Context, c *rest.Client) bool {
 
 var errNotTried = errors.New("not tried")
 
+// failUnreportedPasswords fails the steps that have set a password, and reports whether there were any.
+// It is for orders whose effect the cluster has not seen. The cluster would forget the password, and then
+// take the late report of the change for a reset on the server.
+func failUnreportedPasswords(steps []fsm.Step, errs []error, cause error) (failed bool) {
+	for i := range steps {
+		if errs[i] == nil && steps[i].Kind == fsm.ServerUser && steps[i].Secret != "" {
+			errs[i], failed = fmt.Errorf("the new password is not confirmed, and will be sent again: %w", cause), true
+		}
+	}
+
+	return failed
+}
+
 // outcomeOf returns the outcome of an order from the errors of its steps.
 func outcomeOf(steps []fsm.Step, errs []error, responds bool) (fsm.Outcome, error) {
 	out := fsm.Outcome{AllTried: responds}

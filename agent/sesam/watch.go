@@ -25,7 +25,7 @@ const (
 type watch struct {
 	*rest.Client
 	cfg          Config
-	readRequests chan chan struct{} // requests a read; the channel received is closed after it
+	readRequests chan chan<- error // requests a read; the channel received gets its result
 	done         chan struct{}
 
 	// Used only by the watch's own goroutine:
@@ -38,7 +38,7 @@ func newWatch(access fsm.ServerAccess, cfg Config) *watch {
 	return &watch{
 		Client:       rest.NewClient(access, nil),
 		cfg:          cfg,
-		readRequests: make(chan chan struct{}),
+		readRequests: make(chan chan<- error),
 		done:         make(chan struct{}),
 		objects:      make(map[fsm.RemoteKind]map[string]*fsm.Observed),
 	}
@@ -50,7 +50,7 @@ func (w *watch) run(ctx context.Context) {
 	defer w.Close(context.WithoutCancel(ctx))
 
 	failures := 0
-	var asked chan struct{}
+	var asked chan<- error
 	for {
 		s, err := readState(ctx, w.Client)
 		if ctx.Err() != nil {
@@ -64,7 +64,7 @@ func (w *watch) run(ctx context.Context) {
 		}
 
 		if asked != nil {
-			close(asked)
+			asked <- err
 		}
 
 		pause := w.cfg.ReadInterval
@@ -88,21 +88,19 @@ func (w *watch) run(ctx context.Context) {
 	}
 }
 
-// refresh triggers another read and returns when its result has been reported.
-func (w *watch) refresh(ctx context.Context) {
-	end := make(chan struct{})
-	select {
-	case w.readRequests <- end:
-	case <-w.done:
-		return
-	case <-ctx.Done():
-		return
-	}
-
-	select {
-	case <-end:
-	case <-w.done:
-	case <-ctx.Done():
+// refresh triggers another read. It returns nil once the cluster has the result.
+func (w *watch) refresh(ctx context.Context) error {
+	result := make(chan error, 1)
+	for requests := w.readRequests; ; requests = nil {
+		select {
+		case requests <- result:
+		case err := <-result:
+			return err
+		case <-w.done:
+			return errors.New("this node no longer monitors the server")
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
 	}
 }
 
