@@ -222,7 +222,7 @@ func (c *SimulatedGrid) AwaitBackups(ctx context.Context, n int) (all []Run, err
 }
 
 func (c *SimulatedGrid) succeededBackups(ctx context.Context) (all []Run, err error) {
-	query := url.Values{"status": {"succeeded"}, "limit": {"1000"}}
+	query := url.Values{"status": {"succeeded", "warning"}, "limit": {"1000"}} // a few get simulated warnings
 	for {
 		var page struct {
 			Items []Run
