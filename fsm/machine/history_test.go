@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -199,4 +201,82 @@ func TestHistoryIsSmall(t *testing.T) {
 	if t.Logf("the history has %d bytes, the rows of backups and jobs about %d", history, rows); history*10 > rows {
 		t.Errorf("got %d bytes of history, want at most a tenth of %d", history, rows)
 	}
+}
+
+// BenchmarkHistory measures what a year of history adds to a grid with 1,000 nightly tasks. Each has the rows
+// of 110 backups: those of 90 days, and 20 older ones that its retention keeps. The state lacks the jobs of
+// a real one. The time is that for recording one result.
+func BenchmarkHistory(b *testing.B) {
+	const tasks, daysWithRows, days = 1000, 110, 365
+
+	empty, r := heap(), rand.New(rand.NewPCG(1, 1))
+	env := fsmtest.Populated(b)
+	env.Upgrade()
+	addDiary(env)
+
+	ids := make([]string, tasks)
+	for i := range ids {
+		ids[i] = randomID(r)
+		source := fsm.Source{Paths: []string{"/home"}}
+		env.MustApply("user:root", &command.CreateTask{ID: ids[i], Name: ids[i], Client: "c-diary", Source: source})
+	}
+
+	stats := func() fsm.Stats {
+		return fsm.Stats{Files: 200_000, Bytes: 50<<30 + r.Int64N(200<<20), NewBytes: r.Int64N(1 << 30)}
+	}
+	change := func(apply func(*fsm.Tx)) {
+		index := env.View().Index + 1
+		apply(env.State.Begin(index, 0, env.Now, ""))
+		env.State.Publish(index, 0, env.Now)
+	}
+	record := func(tx *fsm.Tx, task string, at table.Time) {
+		run := fsm.Run{Status: statusOf(r), StartedAt: at - table.Time(r.Int64N(1e12)), FinishedAt: at}
+		tx.RecordResult(nil, &fsm.Backup{Task: task, Run: run, Storages: []string{"s1"}, Stats: stats()})
+	}
+
+	began := env.Now
+	for i := range tasks * daysWithRows {
+		env.Now = max(env.Now, began.Add(time.Duration(i/tasks)*fsm.Day))
+		id := randomID(r)
+		env.MustApply("plan:schedule", &command.CreateBackup{ID: id, Task: ids[i%tasks]})
+		env.MustApply("plan:place", &command.AssignBackup{ID: id, From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
+		outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "000000" + id, Stats: stats()}
+		env.MustApply("node:b1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
+	}
+
+	env.Log = nil
+	for day := range days - daysWithRows {
+		change(func(tx *fsm.Tx) {
+			for _, task := range ids {
+				record(tx, task, began.Add(-time.Duration(day+1)*fsm.Day))
+			}
+		})
+	}
+
+	for b.Loop() {
+		change(func(tx *fsm.Tx) { record(tx, ids[r.IntN(tasks)], env.Now) })
+	}
+
+	sizes := func() (memory, snapshot float64) {
+		change(func(*fsm.Tx) {}) // so that nothing refers to the rows before the last change
+		n := new(counter)
+		if err := env.View().WriteSnapshot(n); err != nil {
+			b.Fatal(err)
+		}
+
+		return float64(heap() - empty), float64(*n)
+	}
+
+	memory, snapshot := sizes()
+	change(func(tx *fsm.Tx) {
+		for _, h := range slices.Collect(tx.History.All()) {
+			fsm.Drop(tx, tx.History, h.ID)
+		}
+	})
+
+	memoryWithout, snapshotWithout := sizes()
+	b.ReportMetric(100*(memory/memoryWithout-1), "%-more-memory")
+	b.ReportMetric(100*(snapshot/snapshotWithout-1), "%-larger-snapshot")
+	b.ReportMetric((memory-memoryWithout)/(1<<20), "MiB")
+	runtime.KeepAlive(env)
 }
