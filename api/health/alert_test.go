@@ -1,6 +1,7 @@
 package health_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -187,7 +188,15 @@ func TestAlertsOfTasks(t *testing.T) {
 
 	run("b3", fsm.Failed)
 	expect("the last backup failed", "critical backup_failed web")
+	first := failingSince(t, env)
+	env.Tick(10 * time.Minute)
+	run("b4", fsm.Failed)
+	if got := failingSince(t, env); !got.Equal(first) {
+		t.Errorf("got an alert since %v after another attempt, want since %v", got, first)
+	}
+
 	env.Want(t, 204, "DELETE", "/v1/backups/b3", "")
+	env.Want(t, 204, "DELETE", "/v1/backups/b4", "")
 	expect("the failed backup was deleted")
 	env.Tick(3 * time.Hour)
 	env.Want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":false}`)
@@ -206,6 +215,18 @@ func TestAlertsOfTasks(t *testing.T) {
 	if got := env.Alerts(t, "Authorization", "Bearer "+env.SpeaksFor(t, "u-blind")); len(got) != 0 {
 		t.Errorf("a user without rights sees %q", got)
 	}
+}
+
+// failingSince returns the start of the first alert.
+func failingSince(t *testing.T, env *resttest.Env) time.Time {
+	t.Helper()
+
+	var alerts struct{ Items []struct{ Since time.Time } }
+	if err := json.Unmarshal(env.Ask(t, "GET", "/v1/alerts", "").Body.Bytes(), &alerts); err != nil {
+		t.Fatal(err)
+	}
+
+	return alerts.Items[0].Since
 }
 
 // Backups that a verification found damaged have an alert until they are deleted or a later

@@ -172,7 +172,7 @@ func (a *collector) blockingQuota(b *fsm.Backup) *fsm.Repository {
 
 // adviseRaisingQuota makes a quota of twice the size the next step of a problem.
 func (a *collector) adviseRaisingQuota(p *problem, r *fsm.Repository) {
-	p.nextStep = "Raise the quota"
+	p.cause, p.nextStep = strings.TrimSuffix(p.cause, "; raise the quota"), "Raise the quota"
 	p.command = fmt.Sprintf("bcm repository update %s --quota SIZE", shellQuote(r.Name))
 	p.action = &Action{
 		Label:  "Raise the quota",

@@ -17,11 +17,11 @@ const (
 
 // freeSpaceAdvice is the next step for a full storage.
 const freeSpaceAdvice = "Add disk space. Moving clients to other storages or deleting backups frees space too, " +
-	"but only after storage.keep_deleted, three days by default"
+	"but the storage keeps deleted data for a while, three days by default"
 
 // bucketSpaceAdvice is the next step for a storage that has used up its capacity in a bucket.
 const bucketSpaceAdvice = "Raise storage.bucket.capacity in its configuration. Deleting backups frees space too, " +
-	"but only after storage.keep_deleted and the end of their locks"
+	"but deleted data stays for some days, and until its lock ends"
 
 // checkStorage reports a storage that is or will soon be full, or that has lost data.
 func (a *collector) checkStorage(n *fsm.Node, node model.Object) {

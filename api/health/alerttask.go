@@ -150,6 +150,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 	case b.Status == fsm.Failed:
 		issue.severity = critical
 		issue.kind = "backup_failed"
+		issue.since = a.failingSince(p, b)
 		issue.harm = a.describeBackupGap(p)
 		issue.cause = withReason("Its last backup failed at "+a.formatTime(b.FinishedAt), b.Error)
 
@@ -211,6 +212,18 @@ func (a *collector) checkUnreadFiles(t *fsm.Task, b *fsm.Backup, task model.Obje
 		command:  "bcm task run " + shellQuote(t.Name),
 		action:   runTaskAction(t),
 	})
+}
+
+// failingSince returns the end of the first of the failures that have followed the newest good backup.
+func (a *collector) failingSince(p *JudgedTask, last *fsm.Backup) table.Time {
+	since := last.FinishedAt
+	for b := range a.View.Backups.By("task", p.Task.ID) {
+		if b.Status == fsm.Failed && b.FinishedAt > p.BackedUpAt() {
+			since = min(since, b.FinishedAt)
+		}
+	}
+
+	return since
 }
 
 // checkDrills reports tasks whose last restore drill failed.

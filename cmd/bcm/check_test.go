@@ -98,6 +98,7 @@ func TestCheckFindsMistakes(t *testing.T) {
 		"gossip key":         {"agent", "--gossip-key-file", plain},
 		"password":           {"manager", "--bootstrap-expect", "1", "--admin-password-file", plain},
 		"is not one of":      {"agent", "--roles", "storage"},
+		"is empty":           {"agent", "--config", bcmtest.WriteFile(t, filepath.Join(dir, "blank"), "\n")},
 		"slots":              {"agent", "--slots", "0"},
 		"other kind of node": {"manager", "--join", pki.NewToken(false, strings.Repeat("ab", 32)).String() + ",m1"},
 		"--json needs":       {"manager", "--json"},

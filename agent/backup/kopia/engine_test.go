@@ -247,12 +247,12 @@ func TestMissingAndInvalidSources(t *testing.T) {
 		"vanished": {
 			source: fsm.Source{Paths: []string{base + "/gone"}},
 			err:    backup.ErrSource,
-			text:   "gone: file does not exist",
+			text:   "gone does not exist; mount it",
 		},
 		"all vanished": {
 			source: fsm.Source{Paths: []string{base + "/gone", base + "/too"}},
 			err:    backup.ErrSource,
-			text:   "too: file does not exist",
+			text:   "too does not exist",
 		},
 		"relative": {
 			source: fsm.Source{Paths: []string{"d"}},

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"cmp"
 	"os"
 	"reflect"
@@ -12,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/internal/textfile"
 	"bcm/pki"
 )
 
@@ -40,6 +42,11 @@ func settingOrigins(cmd *cobra.Command, c Config) ([]settingOrigin, error) {
 	if path != "" {
 		if err := new(Config).readKeys(path, func(key string) { from[key] = "file" }); err != nil {
 			return nil, usage.Errorf("%v", err)
+		}
+
+		// A start accepts a blank file, but it is mostly left by a copy that has failed.
+		if data, err := textfile.Read(path, maxConfigBytes); err == nil && len(bytes.TrimSpace(data)) == 0 {
+			return nil, usage.Errorf("configuration %s is empty; write the settings into it, or omit --config", path)
 		}
 	}
 

@@ -66,7 +66,7 @@ func openPaths(s fsm.Source, partRoots *[]exclude.Root) (*Source, error) {
 		}
 
 		if err := src.open(t); err != nil {
-			errs = append(errs, err)
+			errs = append(errs, withAdvice(t.path, err))
 			src.addMissing(t.path, err)
 		}
 	}
@@ -265,4 +265,12 @@ func RootEntryNames(paths []string) []string {
 	}
 
 	return names
+}
+
+// withAdvice says what to do about a source path that does not exist.
+func withAdvice(path string, err error) error {
+	if errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("%s does not exist; mount it, or correct the path", path)
+	}
+	return err
 }
