@@ -86,6 +86,7 @@ export async function backups(report, window, grid) {
       await page.getByRole('checkbox', { name: 'Select note.txt' }).check()
       await page.getByRole('region', { name: 'Selected rows' }).getByRole('button', { name: 'Restore' }).click()
       const dialog = page.getByRole('dialog')
+      await dialog.getByLabel('Folder on a node').check()
       await dialog.getByPlaceholder('Choose a node').click()
       await page.getByRole('option').first().click()
       await dialog.getByLabel('Folder', { exact: true }).fill(target)

@@ -5,6 +5,7 @@ export async function clients(report, window, grid) {
   const { page } = window
   const name = `e2e-client-${Date.now().toString(36)}`
   const dialog = page.getByRole('dialog')
+  const main = page.getByRole('main')
 
   await report.check('a client is created', async () => {
     await page.getByRole('link', { name: 'Clients' }).first().click()
@@ -14,38 +15,38 @@ export async function clients(report, window, grid) {
     await window.accessible()
     await window.picture('client-new')
     await dialog.getByRole('button', { name: 'Create client' }).click()
-    await dialog.getByText('rack=7').waitFor()
+    await main.getByText('rack=7').waitFor()
   })
   await report.check('the reasons for its assigned nodes are shown', async () => {
-    await dialog.getByRole('button', { name: 'Why these nodes?' }).click()
+    await main.getByRole('button', { name: 'Why these nodes?' }).click()
     for (const role of ['Backup manager', 'Backup storage'])
-      await dialog.getByRole('region', { name: role }).getByRole('listitem').first().waitFor()
+      await main.getByRole('region', { name: role }).getByRole('listitem').first().waitFor()
     await window.accessible()
     await window.picture('client-why')
   })
   await report.check('access is restricted to a group and opened again', async () => {
-    await dialog.getByRole('button', { name: 'Restrict access' }).click()
-    await dialog.getByRole('combobox', { name: 'Groups' }).click()
+    await main.getByRole('button', { name: 'Restrict access' }).click()
+    await main.getByRole('combobox', { name: 'Groups' }).click()
     await page.getByRole('option', { name: 'Operators' }).click()
     await page.keyboard.press('Escape') // closes only the options
-    await dialog.getByRole('button', { name: 'Save' }).click()
-    await dialog.getByText('Restricted to group Operators').waitFor()
+    await main.getByRole('button', { name: 'Save' }).click()
+    await main.getByText('Restricted to group Operators').waitFor()
     expect(
       (await grid.ask('GET', `/v1/acls/clients/${name}?consistent`)).groups.join() === 'Operators',
       'the server has another list',
     )
-    await dialog.getByRole('status').waitFor()
+    await main.getByRole('status').waitFor()
     await window.accessible()
     await window.picture('client-access')
-    await dialog.getByRole('button', { name: 'Remove restriction…' }).click()
+    await main.getByRole('button', { name: 'Remove restriction…' }).click()
     await page
       .getByRole('dialog', { name: `Remove the access restriction of ${name}?` })
       .getByRole('button', { name: 'Remove restriction' })
       .click()
-    await dialog.getByText('Not restricted').waitFor()
+    await main.getByText('Not restricted').waitFor()
   })
   await report.check('the client is removed after its name was typed', async () => {
-    await dialog.getByRole('button', { name: 'Remove…' }).click()
+    await main.getByRole('button', { name: 'Remove…' }).click()
     await page.getByLabel(/to confirm/).fill(name)
     await page
       .getByRole('dialog', { name: `Remove ${name}?` })

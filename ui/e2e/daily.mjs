@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, until } from './lib.mjs'
@@ -15,6 +15,7 @@ export async function daily(report, window, grid) {
 
     await changes(report, window, grid, name, source)
     await manyTasks(report, window, grid, name)
+    await fewClicks(report, window, grid, name, source)
     await proof(report, window, name)
   } finally {
     rmSync(source, { recursive: true })
@@ -45,7 +46,7 @@ async function changes(report, window, grid, name, source) {
     await window.accessible()
     await window.picture('backup-changes')
   })
-  await report.check('a client has a chart of its history', async () => {
+  await report.check('an old address leads to the page of a client, with a chart of its history', async () => {
     await window.go(`/clients?client=${name}`)
     await page.getByText('2 good backups').waitFor()
     await page.locator('.history-chart .recharts-rectangle').first().waitFor()
@@ -105,6 +106,47 @@ async function manyTasks(report, window, grid, name) {
       .first()
       .waitFor()
     await window.picture('overview-daily')
+  })
+}
+
+/** The two longest daily jobs, from the overview. Each has three clicks; the rest is typing. */
+async function fewClicks(report, window, grid, name, source) {
+  const { page } = window
+  const dialog = page.getByRole('dialog')
+  const navigation = page.getByRole('navigation').first()
+
+  await report.check('a deleted file is restored in three clicks', async () => {
+    const file = join(source, 'videos', 'film')
+    rmSync(file)
+    await window.go('/')
+    await navigation.getByRole('link', { name: 'Find a file' }).click()
+    await page.locator('.find input:focus').pressSequentially('film')
+    await page.keyboard.press('Enter')
+    await page.getByRole('row', { name: file }).getByRole('button', { name: 'Restore' }).click()
+    await dialog.getByText(file, { exact: true }).waitFor()
+    await dialog.getByRole('link', { name: 'Download' }).waitFor()
+    await window.accessible()
+    await window.picture('restore-file')
+    await dialog.getByRole('button', { name: 'Restore', exact: true }).click()
+    await until('the file is back', () => existsSync(file))
+  })
+  await report.check('many tasks move to another schedule in three clicks', async () => {
+    const late = `late-${name}`
+    await grid.ask('POST', '/v1/schedules', { name: late, cron: '@every 7h' })
+    await window.go('/')
+    await navigation.getByRole('link', { name: 'Tasks' }).click()
+    await page.getByRole('heading', { name: 'Tasks', level: 1 }).waitFor()
+    await page.keyboard.press('/')
+    await page.keyboard.type(name)
+    await window.count(4)
+    await page.getByRole('button', { name: 'Select all' }).click()
+    await page.getByRole('button', { name: 'Change…' }).click()
+    await dialog.locator('input:focus').pressSequentially(late)
+    await page.locator('[data-combobox-selected]', { hasText: late }).waitFor()
+    await page.keyboard.press('Enter')
+    await dialog.getByRole('button', { name: 'Change 4 tasks' }).waitFor()
+    await page.keyboard.press('Enter')
+    await page.getByText('4 tasks changed.').waitFor()
   })
 }
 

@@ -21,7 +21,8 @@ async function pagesOf(browser, grid, manager) {
   await window.context.close()
   expect(entries.length <= 14, `the navigation has ${entries.length} entries`)
   expect(pages.size > 20, `the navigation leads to only ${pages.size} pages`)
-  return [...pages, ['/manual/daily', 'Daily questions']]
+  const [{ client }] = (await grid.ask('GET', '/v1/backups?origin=cluster&limit=1')).items
+  return [...pages, [`/clients/${client}`, client], ['/manual/daily', 'Daily questions']]
 }
 
 /** Checks every page in light and dark mode, on desktop and phone, for width, accessibility and errors. */
@@ -102,6 +103,11 @@ async function phone(window) {
   await page.getByRole('button', { name: 'Menu' }).click()
   await page.getByRole('dialog', { name: 'Navigation' }).getByRole('link', { name: 'Nodes' }).click()
   await page.getByRole('heading', { name: 'Nodes' }).waitFor()
-  await page.locator('.grid-card').first().waitFor()
+  await page.getByLabel('Sort by').selectOption('-name')
+  await page
+    .locator('.grid-card')
+    .first()
+    .getByText(/^storage-/)
+    .waitFor()
   await window.fits()
 }

@@ -64,7 +64,7 @@ export async function tasks(report, window, grid) {
       await drawer.getByText('/nothing/here does not exist on backup-').waitFor()
     })
     await drawer.getByRole('textbox', { name: 'Paths' }).fill('/usr/share/zoneinfo')
-    await drawer.getByText('Name, schedule and other options').click()
+    await drawer.getByText('Name, retention and other options').click()
     await drawer.getByLabel('Name', { exact: true }).fill(name)
     await drawer.getByPlaceholder('Manual runs only').click()
     await page.getByRole('option', { name: when }).click()

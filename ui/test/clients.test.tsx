@@ -1,8 +1,8 @@
 // @vitest-environment jsdom
-import { fireEvent, waitFor, within } from '@testing-library/react'
+import { fireEvent, screen, waitFor } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { ClientsPage } from '../src/features/clients/ClientsPage'
-import { drawer, openPage } from './pages'
+import { ClientPage } from '../src/features/clients/ClientPage'
+import { openPage, verbs } from './pages'
 
 const place = { sites: [], labels: {} }
 const client = {
@@ -26,12 +26,21 @@ const row = {
 }
 
 it('a client says why it is not protected, and leads to the form for its first task', async () => {
-  const { search } = await openPage('/clients', ClientsPage, '/clients?client=db-9', {
+  const { search } = await openPage('/clients/$client', ClientPage, '/clients/db-9', {
     'GET /v1/clients/db-9': client,
     'GET /v1/protection': { items: [{ ...row, id: 'c2', client: 'db-99', reason: 'Another one.' }, row], total: 2 },
   })
-  const details = within(await drawer())
-  expect(await details.findByText('No task backs it up.')).toBeInTheDocument()
-  fireEvent.click(details.getAllByRole('link', { name: 'Create task' })[0]!)
+  expect(await screen.findByText('No task backs it up.')).toBeInTheDocument()
+  fireEvent.click(screen.getAllByRole('link', { name: 'Create task' })[0]!)
   await waitFor(() => expect(search()).toBe('?edit=%3F&of=db-9'))
+})
+
+it('the client of a SEP sesam server has its own backups, and no actions', async () => {
+  const { asked } = await openPage('/clients/$client', ClientPage, '/clients/v1.x.far', {
+    'GET /v1/clients/v1.x.far': { ...client, id: 'v1.x.far', origin: 'sesam-1', seen_at: '2026-01-01T00:00:00Z' },
+  })
+  expect(await screen.findByText('No backups yet.')).toBeInTheDocument()
+  expect(asked.find(({ what }) => what === 'GET /v1/backups')?.query.get('origin')).toBe('sesam-1')
+  expect(verbs().filter((verb) => !verb.startsWith('Copy'))).toEqual([])
+  expect(screen.queryByRole('link', { name: 'Create task' })).toBeNull()
 })

@@ -91,9 +91,9 @@ describe('times', () => {
 
   it('are relative to now', () => {
     const now = Date.parse('2026-11-23T12:00:00Z')
-    expect(relativeTime('2026-11-23T11:00:00Z', now)).toBe('1 hr ago')
-    expect(relativeTime('2026-11-26T12:00:00Z', now)).toBe('in 3 days')
-    expect(relativeTime('2026-11-23T12:00:01Z', now)).toBe('0 sec ago') // clocks differ a little
+    expect(relativeTime('2026-11-23T11:00:00Z', now)).toBe('1 h ago')
+    expect(relativeTime('2026-11-26T12:00:00Z', now)).toBe('in 3 d')
+    expect(relativeTime('2026-11-23T12:00:01Z', now)).toBe('0 s ago') // clocks differ a little
     expect(relativeTime(null, now)).toBe('–')
     expect(relativeTime('nonsense', now)).toBe('–')
   })

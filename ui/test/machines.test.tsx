@@ -30,7 +30,7 @@ describe('a machine', () => {
 
   it('is added with one command, and gets its first backup once it has joined', async () => {
     const backups: object[] = []
-    const { dialog, asked, search } = await open('/clients?machine=%3F', 1, {
+    const { dialog, asked, path } = await open('/clients?machine=%3F', 1, {
       'GET /v1/clients/db-9': client,
       'GET /v1/tasks': { items: [{ id: 't1', name: 'db-9', schedule: 'nightly' }], total: 1 },
       'GET /v1/backups': () => ({ items: backups, total: backups.length }),
@@ -50,7 +50,7 @@ describe('a machine', () => {
     ])
 
     fireEvent.click(dialog.getByRole('link', { name: 'Show the client db-9' }))
-    await waitFor(() => expect(search()).toBe('?client=db-9'))
+    await waitFor(() => expect(path()).toBe('/clients/db-9'))
   })
 
   it('of an existing client gets an agent without another task', async () => {

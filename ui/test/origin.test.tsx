@@ -168,24 +168,28 @@ it('users are filtered by sync state', async () => {
   )
 })
 
-// Backups have a page instead of a drawer.
-describe.each(nouns.filter(([noun]) => noun !== 'backups'))('drawer in the list of %s', (noun, one, Page, fields) => {
-  it('opens remote objects by id, without actions that change them', async () => {
-    const { search } = await openPage(`/${noun}`, Page, `/${noun}`, rowsOf(noun, fields).answers)
-    fireEvent.click(await rowOf('v1.x.far'))
-    await waitFor(() => expect(search()).toBe(`?${one}=v1.x.far`))
-    const dialog = await drawer()
-    expect(await within(dialog).findByText(/Read-only: managed on the SEP sesam server sesam-1\./)).toBeVisible()
-    const allowed = ['', 'Copy v1.x.far', ...(noun === 'tasks' ? ['Run now'] : [])]
-    expect(verbs(dialog).filter((verb) => !allowed.includes(verb))).toEqual([])
-  })
+const withPage = ['backups', 'clients']
 
-  it('offers changes for objects of the cluster', async () => {
-    await openPage(`/${noun}`, Page, `/${noun}?${one}=same`, rowsOf(noun, fields).answers)
-    const dialog = await drawer()
-    await waitFor(() => expect(verbs(dialog).some((verb) => /^(Edit|Set password)/.test(verb))).toBe(true))
-  })
-})
+describe.each(nouns.filter(([noun]) => !withPage.includes(noun)))(
+  'drawer in the list of %s',
+  (noun, one, Page, fields) => {
+    it('opens remote objects by id, without actions that change them', async () => {
+      const { search } = await openPage(`/${noun}`, Page, `/${noun}`, rowsOf(noun, fields).answers)
+      fireEvent.click(await rowOf('v1.x.far'))
+      await waitFor(() => expect(search()).toBe(`?${one}=v1.x.far`))
+      const dialog = await drawer()
+      expect(await within(dialog).findByText(/Read-only: managed on the SEP sesam server sesam-1\./)).toBeVisible()
+      const allowed = ['', 'Copy v1.x.far', ...(noun === 'tasks' ? ['Run now'] : [])]
+      expect(verbs(dialog).filter((verb) => !allowed.includes(verb))).toEqual([])
+    })
+
+    it('offers changes for objects of the cluster', async () => {
+      await openPage(`/${noun}`, Page, `/${noun}?${one}=same`, rowsOf(noun, fields).answers)
+      const dialog = await drawer()
+      await waitFor(() => expect(verbs(dialog).some((verb) => /^(Edit|Set password)/.test(verb))).toBe(true))
+    })
+  },
+)
 
 describe('task of a server', () => {
   it('can be run by its id, but not enabled or removed in bulk', async () => {

@@ -18,8 +18,8 @@ const alert = (severity: string, kind: string, name: string, harm: string, noun 
     harm,
     next_step: 'Start its agent.',
   }) as Alert
-const failed = (id: string, error: string) =>
-  ({ id, task: id, client: 'c', error, finished_at: 't' }) as unknown as Backup
+const failed = (id: string, error: string, task = '') =>
+  ({ id, task, client: 'c', error, finished_at: 't' }) as unknown as Backup
 
 const nothing: AttentionInput = { alerts: undefined, failed: undefined }
 const titles = (known: Partial<AttentionInput>) =>
@@ -28,7 +28,7 @@ const titles = (known: Partial<AttentionInput>) =>
 describe('attention list', () => {
   it('is empty without problems or data', () => {
     expect(titles({})).toEqual([])
-    expect(titles({ alerts: [], failed: { items: [], total: 0 } })).toEqual([])
+    expect(titles({ alerts: [], failed: [] })).toEqual([])
   })
 
   it('shows harm and next step of alerts in the order of the server, and hints last', () => {
@@ -55,17 +55,20 @@ describe('attention list', () => {
     expect(more).toEqual([])
   })
 
-  it('lists a failed backup only once, and backups without an alert last', () => {
+  it('leaves failed tasks to their alerts, so that repaired ones are gone', () => {
     const alerts = [alert('warning', 'backup_failed', 'x', 'Task x has no backup.', 'tasks')]
-    const both = { alerts, failed: { items: [failed('x', 'no route'), failed('y', 'no room')], total: 2 } }
-    expect(titles(both)).toEqual(['warn Task x has no backup.', 'warn Backup of y failed'])
+    const both = {
+      alerts,
+      failed: [failed('1', 'no route', 'x'), failed('2', 'repaired', 'y'), failed('3', 'no room')],
+    }
+    expect(titles(both)).toEqual(['warn Task x has no backup.', 'warn Backup of c failed'])
   })
 
   it('shows the common cause of many failures', () => {
     const items = Array.from({ length: 6 }, (_, i) => failed(`b${i}`, 'target refused connection'))
-    const [item] = attention({ ...nothing, failed: { items, total: 38 } })
+    const [item] = attention({ ...nothing, failed: items })
     expect(item).toMatchObject({
-      title: '38 backups failed in the last 24 hours',
+      title: '6 backups without a task failed in the last 24 hours',
       note: 'Cause: target refused connection',
     })
   })

@@ -25,7 +25,7 @@ afterEach(() => act(palette.close))
 it.each([
   ['run', {}, '/backups?run=%3F'],
   ['password', {}, '/settings'],
-  ['web.example', { 'GET /v1/clients': client }, '/clients?client=web.example.org'],
+  ['web.example', { 'GET /v1/clients': client }, '/clients/web.example.org'],
   ['report.ods', {}, '/find?name=report.ods'],
   ['/srv/office/report.ods', {}, '/find?name=report.ods'],
 ])('Enter right after “%s” takes the first hit', async (text, answers, want) => {

@@ -22,8 +22,8 @@ it('a client whose task fails shows its last good backup and the failure', async
   })
 
   const row = within(await screen.findByRole('row', { name: /web-1/ }))
-  expect(row.getByText('5 hr ago')).toBeInTheDocument()
-  expect(row.getByRole('link', { name: 'failed 2 hr ago' })).toHaveAttribute('href', '/backups/b9')
+  expect(row.getByText('5 h ago')).toBeInTheDocument()
+  expect(row.getByRole('link', { name: 'failed 2 h ago' })).toHaveAttribute('href', '/backups/b9')
   expect(row.getByText('The last backup of dump failed: no answer since 22 Dec 2026, 00:52')).toBeInTheDocument()
   expect(row.getByRole('button', { name: 'Run task' })).toBeInTheDocument()
 })

@@ -84,7 +84,7 @@ describe('the readers of a backup', () => {
     expect(within(table).getByRole('progressbar').getAttribute('aria-valuenow')).toBe('25')
     screen.getByText('83 of 120 parts done, 1 running')
     expect(screen.getByRole('list', { name: 'Refused readers' }).textContent).toBe('backup-3: other files')
-    expect(screen.getByRole('list', { name: 'Repeated parts' }).textContent).toBe(
+    expect(screen.getByRole('list', { name: 'Parts that were split or repeated' }).textContent).toBe(
       'Part 7, home (taken from backup-2): the reader was lostand 2 more',
     )
   })

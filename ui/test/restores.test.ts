@@ -17,15 +17,17 @@ import { defaultOptions, isComplete, restoreBody } from '../src/features/backups
 const job = (more: Partial<Job>) => ({ kind: 'restore', error: null, stats: { files: 3, bytes: 2000 }, ...more }) as Job
 
 describe('restore options', () => {
+  const toFolder = { ...defaultOptions, origin: false }
+
   it('are complete with a node and an absolute folder, or with the original location', () => {
-    expect(isComplete(defaultOptions)).toBe(false)
-    expect(isComplete({ ...defaultOptions, node: 'n', target: 'srv' })).toBe(false)
-    expect(isComplete({ ...defaultOptions, node: 'n', target: '/srv' })).toBe(true)
-    expect(isComplete({ ...defaultOptions, origin: true })).toBe(true)
+    expect(isComplete(toFolder)).toBe(false)
+    expect(isComplete({ ...toFolder, node: 'n', target: 'srv' })).toBe(false)
+    expect(isComplete({ ...toFolder, node: 'n', target: '/srv' })).toBe(true)
+    expect(isComplete(defaultOptions)).toBe(true)
   })
 
   it('support one path or several', () => {
-    const options = { ...defaultOptions, node: 'n', target: '/srv' }
+    const options = { ...toFolder, node: 'n', target: '/srv' }
     expect(restoreBody(['/a'], options, false)).toEqual({ path: '/a', node: 'n', target: '/srv', overwrite: 'never' })
     expect(restoreBody(['/a', '/b'], options, true)).toEqual({
       paths: ['/a', '/b'],
@@ -37,7 +39,7 @@ describe('restore options', () => {
   })
 
   it('leave out the folder for the original location', () => {
-    expect(restoreBody(['/'], { ...defaultOptions, origin: true, target: '/srv' }, false)).toEqual({
+    expect(restoreBody(['/'], { ...defaultOptions, target: '/srv' }, false)).toEqual({
       path: '/',
       origin: true,
       overwrite: 'never',

@@ -160,7 +160,7 @@ function useObjects(text: string): { objects: Group[]; searching: boolean } {
         label: c.name,
         note: distinguishingNote(c, c.address || c.id),
         icon: IconClients,
-        go: () => void navigate({ to: '/clients', search: { client: refOf(c) } }),
+        go: () => void navigate({ to: '/clients/$client', params: { client: refOf(c) } }),
       })),
     },
     {

@@ -205,7 +205,17 @@ const clients = createRoute({
   getParentRoute: () => authenticatedRoute,
   path: '/clients',
   validateSearch: (raw: RawSearch) => clientSearch.clean(raw),
+  beforeLoad: ({ search }) => {
+    const { client } = clientSearch.read(search)
+    if (client) throw redirect({ to: '/clients/$client', params: { client }, replace: true })
+  },
   component: lazyRouteComponent(() => import('../features/clients/ClientsPage'), 'ClientsPage'),
+})
+
+const client = createRoute({
+  getParentRoute: () => authenticatedRoute,
+  path: '/clients/$client',
+  component: lazyRouteComponent(() => import('../features/clients/ClientPage'), 'ClientPage'),
 })
 
 const repositories = createRoute({
@@ -328,6 +338,7 @@ const pages = [
   drills,
   verifications,
   clients,
+  client,
   repositories,
   buckets,
   groups,

@@ -61,21 +61,13 @@ export function limitProblem(text: string): string | undefined {
   return /^\s*(\d+\.?\d*|\.\d+)?\s*$/.test(text) ? undefined : 'Enter a number such as 2.5, or nothing for no limit'
 }
 
-const unitSymbols = { second: 's', minute: 'min', hour: 'h', day: 'd' }
-
-/** Returns a time span in its largest unit. Days begin at two, since "1 day" would hide up to 23 hours. */
-function inLargestUnit(ms: number): { amount: number; unit: keyof typeof unitSymbols } {
-  const seconds = Math.max(0, Math.round(ms / 1000))
-  if (seconds < 60) return { amount: seconds, unit: 'second' }
-  if (seconds < 3600) return { amount: Math.floor(seconds / 60), unit: 'minute' }
-  if (seconds < 48 * 3600) return { amount: Math.floor(seconds / 3600), unit: 'hour' }
-  return { amount: Math.floor(seconds / 86_400), unit: 'day' }
-}
-
-/** Formats a time span with one unit: "2 h", "31 min", "4 s". */
+/** Formats a time span with one unit: "2 h", "31 min". Days begin at two, since "1 d" would hide up to 23 hours. */
 export function span(ms: number): string {
-  const { amount, unit } = inLargestUnit(ms)
-  return `${amount} ${unitSymbols[unit]}`
+  const seconds = Math.max(0, Math.round(ms / 1000))
+  if (seconds < 60) return `${seconds} s`
+  if (seconds < 3600) return `${Math.floor(seconds / 60)} min`
+  if (seconds < 48 * 3600) return `${Math.floor(seconds / 3600)} h`
+  return `${Math.floor(seconds / 86_400)} d`
 }
 
 /** Formats a duration with two units: "1 h 04 min", "2 min 07 s". */
@@ -88,19 +80,15 @@ export function duration(ms: number): string {
   return `${Math.floor(s / 86_400)} d ${Math.floor((s % 86_400) / 3600)} h`
 }
 
-const relative = new Intl.RelativeTimeFormat('en-GB', { style: 'short' })
-
 /** How far in ms the clock of a manager may be ahead before its times count as the future. */
 const clockTolerance = 1500
 
-/** Formats a time relative to now: "2 hr ago", "in 3 days". */
+/** Formats a time relative to now: "2 h ago", "in 3 d". */
 export function relativeTime(at: string | null | undefined, now: number): string {
   const ms = at ? Date.parse(at) : Number.NaN
   if (Number.isNaN(ms)) return '–'
 
-  const future = ms > now + clockTolerance
-  const { amount, unit } = inLargestUnit(future ? ms - now : now - ms)
-  return relative.format(future ? amount : -amount, unit)
+  return ms > now + clockTolerance ? `in ${span(ms - now)}` : `${span(now - ms)} ago`
 }
 
 const timestampFormat = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' })

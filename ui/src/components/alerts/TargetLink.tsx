@@ -25,8 +25,7 @@ export function TargetLink({
   to,
   ...rest
 }: { to: Target } & Pick<ComponentProps<'a'>, 'className' | 'style' | 'children'>) {
-  if (to.page === 'backup') {
-    return <Link to="/backups/$id" params={{ id: to.id ?? '' }} {...rest} />
-  }
+  if (to.page === 'backup') return <Link to="/backups/$id" params={{ id: to.id ?? '' }} {...rest} />
+  if (to.page === 'client') return <Link to="/clients/$client" params={{ client: to.id ?? '' }} {...rest} />
   return <Link to={pages[to.page]} search={to.search ?? {}} hash={to.hash} {...rest} />
 }

@@ -10,6 +10,7 @@ export interface Target {
     | 'backups'
     | 'tasks'
     | 'clients'
+    | 'client'
     | 'repositories'
     | 'buckets'
     | 'approvals'
@@ -48,7 +49,7 @@ export function pageOf(object: Alert['object']): Target {
     case 'tasks':
       return { page: 'tasks', search: { task: object.id } } // names don't identify the tasks of SEP sesam servers
     case 'clients':
-      return { page: 'clients', search: { client: object.name } }
+      return { page: 'client', id: object.name }
     case 'repositories':
       return { page: 'repositories', search: { repository: object.name } }
     case 'buckets':

@@ -13,8 +13,8 @@ interface Props {
   objects: { id: string; name: string }[]
   remove: (id: string) => Promise<unknown>
   onClose: () => void
-  /** Called with the ids that could not be removed. */
-  onDone: (failed: string[]) => void
+  /** Called with the ids that could not be removed. The objects are read again when it has ended. */
+  onDone: (failed: string[]) => unknown
   /** Explains the consequences. */
   children: ReactNode
 }
@@ -29,7 +29,7 @@ export function RemoveDialog({ noun, singularNoun, objects, remove, onClose, onD
       (n) => `${plural(n, singularNoun)} removed.`,
       remove,
     )
-    onDone(failed)
+    await onDone(failed)
     await queries.invalidateQueries({ queryKey: keys.all(noun) })
     void queries.invalidateQueries({ queryKey: keys.stats })
   }

@@ -7,7 +7,7 @@ import { Empty } from '../page/Empty'
 import { ErrorPanel } from '../page/ErrorPanel'
 import { saveCsv } from '../page/saveFile'
 import { checkboxWidth, fitColumns, useWidth } from './fitColumns'
-import { GridHead, nextSort } from './GridHead'
+import { GridHead, nextSort, SortSelect } from './GridHead'
 import { GridRow } from './GridRow'
 import { useGridKeys } from './gridKeys'
 import { useAllRows } from './useAllRows'
@@ -208,6 +208,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
         last={virtual.range?.endIndex ?? 0}
         selectable={selectable}
       >
+        {narrow && list.total > 1 && <SortSelect columns={columns} sort={sort} onSort={props.onSort} />}
         {list.total > 0 && (
           <span className="grid-all" aria-busy={waiting}>
             {onSelect && (

@@ -1,3 +1,4 @@
+import { NativeSelect } from '@mantine/core'
 import { IconArrowDown, IconArrowUp } from '../icons'
 import type { Column } from './DataGrid'
 
@@ -62,5 +63,30 @@ export function GridHead<T>({ id, columns, sort, onSort, focusedColumn, hidden, 
         })}
       </div>
     </div>
+  )
+}
+
+/** Sorts a list that shows cards, which have no column titles. */
+export function SortSelect<T>({ columns, sort, onSort }: Pick<Props<T>, 'columns' | 'sort' | 'onSort'>) {
+  const orders = columns.flatMap(({ title, sort: field }) =>
+    field
+      ? [
+          { value: field, label: `${title} ↑` },
+          { value: `-${field}`, label: `${title} ↓` },
+        ]
+      : [],
+  )
+  if (orders.length === 0) return null
+  if (!orders.some(({ value }) => value === sort)) orders.unshift({ value: sort, label: 'Sort by…' })
+
+  return (
+    <NativeSelect
+      size="xs"
+      my={4}
+      aria-label="Sort by"
+      data={orders}
+      value={sort}
+      onChange={(e) => onSort(e.target.value)}
+    />
   )
 }

@@ -1,7 +1,7 @@
 import { exactTime, relativeTime } from '../../text/format'
 import { useNow } from '../hooks'
 
-/** Shows a time as "2 hr ago", with the exact time as its tooltip. */
+/** Shows a time as "2 h ago", with the exact time as its tooltip. */
 export function Ago({ at }: { at: string | null | undefined }) {
   const now = useNow()
   if (!at) return <>–</>

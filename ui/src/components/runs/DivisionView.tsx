@@ -52,7 +52,7 @@ export function DivisionView({ division }: { division: Division }) {
         </Notes>
       )}
       {repeated.length > 0 && (
-        <Notes title="Repeated parts">
+        <Notes title="Parts that were split or repeated">
           {repeated.map(({ number, name, node, reason }, at) => (
             <li key={at}>
               <b>

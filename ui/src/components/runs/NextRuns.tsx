@@ -8,25 +8,23 @@ import { plural, relativeTime, zone, zoneName } from '../../text/format'
 import { useNow } from '../hooks'
 import { ErrorPanel } from '../page/ErrorPanel'
 
-const firstTen = { count: 10 }
-
-/** The next ten runs of a schedule, with the number of other tasks that start at the same time. */
-export function NextRuns({ schedule }: { schedule: string }) {
+/** The next runs of a schedule, with the number of other tasks that start at the same time. */
+export function NextRuns({ schedule, count = 10 }: { schedule: string; count?: number }) {
   const slots = useQuery({
-    queryKey: [...keys.one('schedules', schedule), 'next'],
+    queryKey: [...keys.one('schedules', schedule), 'next', count],
     queryFn: () =>
-      unwrap(api.GET('/v1/schedules/{schedule}/next', { params: { path: { schedule }, query: firstTen } })),
+      unwrap(api.GET('/v1/schedules/{schedule}/next', { params: { path: { schedule }, query: { count } } })),
     refetchInterval: 60_000,
   })
   return <SlotList slots={slots} />
 }
 
-/** The next ten runs of a schedule that has not been saved yet. */
-export function PreviewRuns({ input }: { input: ScheduleInput }) {
+/** The next runs of a schedule that has not been saved yet. */
+export function PreviewRuns({ input, count = 10 }: { input: ScheduleInput; count?: number }) {
   const [body] = useDebouncedValue(input, 300)
   const slots = useQuery({
-    queryKey: ['schedules', 'preview', body],
-    queryFn: () => unwrap(api.POST('/v1/schedules/preview', { params: { query: firstTen }, body })),
+    queryKey: ['schedules', 'preview', body, count],
+    queryFn: () => unwrap(api.POST('/v1/schedules/preview', { params: { query: { count } }, body })),
     placeholderData: keepPreviousData,
     retry: false,
   })

@@ -7,13 +7,14 @@ import { keys } from '../../api/queries'
 import { useDisabledReason, useRight } from '../../api/session'
 import type { Backup } from '../../api/types'
 import { EventList } from '../../components/access/EventList'
-import { useDelayed, useNow } from '../../components/hooks'
+import { useNow } from '../../components/hooks'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { Missing } from '../../components/page/Missing'
 import { notifyError, notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
+import { PendingPage } from '../../components/page/PendingPage'
+import { RunBadge } from '../../components/runs/BackupView'
 import { partsText } from '../../components/runs/readers'
 import {
   fraction,
@@ -33,11 +34,11 @@ import { bytes, capitalise, count, dateTime, duration } from '../../text/format'
 import { Anomaly } from './Anomaly'
 import { ChangesCard } from './ChangesCard'
 import { Checks } from './Checks'
-import { RunBadge } from './columns'
 import { CancelDialog, DeleteDialog } from './dialogs'
 import { useBackup } from './hooks'
 import { LogCard } from './LogCard'
 import { keptText, ProtectActions } from './Protection'
+import { archiveUrl } from './paths'
 import { ReadersCard } from './ReadersCard'
 import { RestoreDialog } from './RestoreDialog'
 import './backups.css'
@@ -46,18 +47,7 @@ import './backups.css'
 export function BackupPage() {
   const { id } = useParams({ strict: false }) as { id: string }
   const query = useBackup(id)
-  const showLoading = useDelayed(query.isPending, 150)
-  if (query.data) return <BackupDetails backup={query.data} />
-  const problem = query.error ? asProblem(query.error) : undefined
-  return (
-    <Page title="Backup" note={<code>{id}</code>}>
-      {problem?.status === 404 && (
-        <Missing title="Backup not found">It may have been deleted, or the link may be wrong.</Missing>
-      )}
-      {problem && problem.status !== 404 && <ErrorPanel problem={problem} onRetry={() => void query.refetch()} />}
-      {showLoading && <div role="status" className="card card-pad skeleton-card" aria-label="Loading" />}
-    </Page>
-  )
+  return query.data ? <BackupDetails backup={query.data} /> : <PendingPage noun="Backup" name={id} query={query} />
 }
 
 function BackupDetails({ backup }: { backup: Backup }) {
@@ -165,7 +155,12 @@ function Actions({ backup }: { backup: Backup }) {
         onClose={close}
         onDone={(failed) => failed.length === 0 && void navigate({ to: '/backups' })}
       />
-      <RestoreDialog backup={backup.id} paths={open === 'restore' ? ['/'] : []} onClose={close} />
+      <RestoreDialog
+        backup={backup.id}
+        paths={open === 'restore' ? ['/'] : []}
+        download={archiveUrl(backup.id, '/', 'tar.gz')}
+        onClose={close}
+      />
     </>
   )
 }
@@ -267,7 +262,7 @@ function facts(backup: Backup): [string, ReactNode][] {
     ],
     [
       'Client',
-      <Link key="client" to="/clients" search={{ client: backup.client }} className="plain-link">
+      <Link key="client" to="/clients/$client" params={{ client: backup.client }} className="plain-link">
         {backup.client}
       </Link>,
     ],

@@ -17,6 +17,7 @@ import { count, plural } from '../../text/format'
 import { type FileQuery, Found, type FoundRow, type RowActions } from './Found'
 import { FoundAnywhere } from './FoundAnywhere'
 import { HistoryDrawer } from './HistoryDrawer'
+import { downloadUrl } from './paths'
 import { RestoreDialog } from './RestoreDialog'
 import { findSearch } from './search'
 import './backups.css'
@@ -71,6 +72,7 @@ export function FindPage() {
           <TextInput
             label="Name"
             placeholder="Part of the name, or *.sql"
+            autoFocus={name === ''}
             value={typed}
             onChange={(e) => setTyped(e.currentTarget.value)}
             spellCheck={false}
@@ -133,6 +135,7 @@ export function FindPage() {
       <RestoreDialog
         backup={restoring?.backup ?? ''}
         paths={restoring ? [restoring.path] : []}
+        download={restoring && downloadUrl(restoring)}
         onClose={() => setRestoring(undefined)}
       />
     </Page>

@@ -4,8 +4,10 @@ import { type FormEvent, useRef, useState } from 'react'
 import { api, requestId, unwrap } from '../../api/client'
 import { asProblem, type Problem } from '../../api/problem'
 import { keys } from '../../api/queries'
+import { useMe } from '../../api/session'
 import type { Job } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
+import { Fold } from '../../components/form/Fold'
 import { useBackupManagers } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
@@ -23,11 +25,13 @@ interface Props {
   backup: string
   /** The paths to restore. The dialog is open while there are any. */
   paths: string[]
+  /** The address at which the same can be downloaded, if there is one. */
+  download?: string
   onClose: () => void
 }
 
 /** Restores files of a backup, with an optional dry run, and shows the progress. */
-export function RestoreDialog({ backup, paths, onClose }: Props) {
+export function RestoreDialog({ backup, paths, download, onClose }: Props) {
   const [job, setJob] = useState('')
   const [dry, setDry] = useState(false)
   const close = () => {
@@ -44,7 +48,9 @@ export function RestoreDialog({ backup, paths, onClose }: Props) {
   const title = job !== '' && dry ? `Dry run: restore ${what}` : `Restore ${what}`
   return (
     <Modal opened={paths.length > 0} onClose={close} title={title} size={520}>
-      {paths.length > 0 && job === '' && <Form backup={backup} paths={paths} onClose={close} onStarted={started} />}
+      {paths.length > 0 && job === '' && (
+        <Form backup={backup} paths={paths} download={download} onClose={close} onStarted={started} />
+      )}
       {job !== '' && <RestoreProgress id={job} onStarted={started} onBack={() => setJob('')} onClose={close} />}
     </Modal>
   )
@@ -94,21 +100,22 @@ function OriginalLocation({ backup, paths }: Omit<Props, 'onClose'>) {
   )
 }
 
-function Form({ backup, paths, onClose, onStarted }: FormProps) {
+function Form({ backup, paths, download, onClose, onStarted }: FormProps) {
+  const mayDownload = !useMe().no_download
   const form = useDraft(`restores/${backup}`, defaultOptions)
   const { set } = form
   const nodes = useDestinations(backup)
-  const options = {
-    ...form.values,
-    node:
-      form.values.node ||
-      (form.values.origin ? '' : (nodes.find(({ home, disabled }) => home && !disabled)?.value ?? '')),
-  }
+  const hasOrigin = useOriginalPaths(backup, paths)?.length !== 0 // the output of a command has none
+  const origin = form.values.origin && hasOrigin
+  const defaultNode = origin ? undefined : nodes.find(({ home, disabled }) => home && !disabled)
+  const options = { ...form.values, origin, node: form.values.node || (defaultNode?.value ?? '') }
   const [busy, setBusy] = useState<'try' | 'do'>()
   const [problem, setProblem] = useState<Problem>()
   const request = useRef(requestId())
   const ready = isComplete(options)
   const exact = options.overwrite === 'exact'
+  const rule = overwriteRules.find(({ value }) => value === options.overwrite)
+  const readersError = readersProblem(options.readers) ?? problem?.fields.readers
 
   const startRestore = async (dry: boolean) => {
     setBusy(dry ? 'try' : 'do')
@@ -141,12 +148,13 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
         onChange={(value) => set({ origin: value === 'origin' })}
       >
         <div className="choices choices-tight">
-          <Radio value="target" label="Folder on a node" />
           <Radio
             value="origin"
             label="Original location"
-            description={<OriginalLocation backup={backup} paths={paths} />}
+            description={hasOrigin && <OriginalLocation backup={backup} paths={paths} />}
+            disabled={!hasOrigin}
           />
+          <Radio value="target" label="Folder on a node" />
         </div>
       </Radio.Group>
       <Select
@@ -176,30 +184,41 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
           autoComplete="off"
         />
       )}
-      <Radio.Group label="Existing files" value={options.overwrite} onChange={(overwrite) => set({ overwrite })}>
-        <div className="choices choices-tight">
-          {overwriteRules.map((rule) => (
-            <Radio key={rule.value} value={rule.value} label={rule.label} description={rule.note || undefined} />
-          ))}
-        </div>
-      </Radio.Group>
-      <Checkbox
-        label="Match owners by name"
-        description={
-          'Assigns files to the users and groups with the same names on the node. ' +
-          'Otherwise, the numeric IDs are restored.'
-        }
-        checked={options.byName}
-        onChange={(e) => set({ byName: e.currentTarget.checked })}
-      />
-      <ReadersInput
-        description="Backup managers that write the files together. Each needs the folder mounted at the same path."
-        value={options.readers}
-        onChange={(readers) => set({ readers })}
-        error={readersProblem(options.readers) ?? problem?.fields.readers}
-      />
+      <Fold
+        title="Existing files, owners and readers"
+        summary={rule && `${rule.label}. ${rule.note}`}
+        hasError={readersError !== undefined}
+      >
+        <Radio.Group label="Existing files" value={options.overwrite} onChange={(overwrite) => set({ overwrite })}>
+          <div className="choices choices-tight">
+            {overwriteRules.map(({ value, label, note }) => (
+              <Radio key={value} value={value} label={label} description={note || undefined} />
+            ))}
+          </div>
+        </Radio.Group>
+        <Checkbox
+          label="Match owners by name"
+          description={
+            'Assigns files to the users and groups with the same names on the node. ' +
+            'Otherwise, the numeric IDs are restored.'
+          }
+          checked={options.byName}
+          onChange={(e) => set({ byName: e.currentTarget.checked })}
+        />
+        <ReadersInput
+          description="Backup managers that restore the files together. Each needs the folder mounted at the same path."
+          value={options.readers}
+          onChange={(readers) => set({ readers })}
+          error={readersError}
+        />
+      </Fold>
       {problem && <ErrorPanel problem={problem} />}
       <div className="dialog-buttons">
+        {download && mayDownload && (
+          <Button variant="subtle" component="a" href={download} download mr="auto">
+            Download
+          </Button>
+        )}
         <Button
           variant="default"
           onClick={() => {

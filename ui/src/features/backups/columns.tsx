@@ -3,47 +3,13 @@ import { useNow } from '../../components/hooks'
 import type { Column } from '../../components/list/DataGrid'
 import { ownersLabelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
-import { fraction, isActive, lostText, progressText, runDuration, titleOf, waitText } from '../../components/runs/run'
+import { Result, RunBadge } from '../../components/runs/BackupView'
+import { progressText, runDuration, titleOf, waitText } from '../../components/runs/run'
 import { OriginMark } from '../../components/sesam/OriginView'
-import { isRemote } from '../../components/sesam/origin'
-import { Progress } from '../../components/status/Meter'
-import { StateBadge } from '../../components/status/StateBadge'
-import { backupLook } from '../../components/status/states'
-import { bytes, count } from '../../text/format'
-
-export function RunBadge({ backup }: { backup: Backup }) {
-  return (
-    <StateBadge
-      look={backupLook(backup)}
-      title={backup.lost ? lostText : (waitText(backup) ?? (backup.error || undefined))}
-    />
-  )
-}
+import { bytes } from '../../text/format'
 
 function BackupDuration({ backup }: { backup: Backup }) {
   return <>{runDuration(backup, useNow())}</>
-}
-
-/** The progress of a running backup, or the size of a completed one. */
-export function Result({ backup }: { backup: Backup }) {
-  if (backup.status === 'running') {
-    return (
-      <span className="cell-progress">
-        <Progress label={`Progress of ${titleOf(backup)}`} value={fraction(backup.progress)} />
-        {progressText(backup.progress) || 'Starting'}
-      </span>
-    )
-  }
-  if (isActive(backup.status)) return <span className="cell-muted">{waitText(backup) ?? '–'}</span>
-  if (backup.error)
-    return <span className={backup.status === 'warning' ? 'cell-caution' : 'cell-error'}>{backup.error}</span>
-  if (backup.stats.bytes === undefined || backup.status === 'deleted') return <span className="cell-muted">–</span>
-  return (
-    <span className="cell-number">
-      {bytes(backup.stats.bytes)}
-      {!isRemote(backup) && `, ${count(backup.stats.files ?? 0)} files`}
-    </span>
-  )
 }
 
 /** The columns of the list of backups. */

@@ -14,3 +14,8 @@ export function contentUrl(backup: string, path: string): string {
 export function archiveUrl(backup: string, path: string, format: 'tar.gz' | 'zip'): string {
   return publicPath(`/v1/backups/${backup}/files/archive?path=${encodeURIComponent(path)}&format=${format}`)
 }
+
+/** Returns the download address of a file, or of anything else as an archive. */
+export function downloadUrl({ backup, path, type }: { backup: string; path: string; type: string }): string {
+  return type === 'file' ? contentUrl(backup, path) : archiveUrl(backup, path, 'tar.gz')
+}

@@ -14,7 +14,7 @@ export interface RestoreOptions {
 }
 
 export const defaultOptions: RestoreOptions = {
-  origin: false,
+  origin: true,
   node: '',
   target: '',
   overwrite: 'never',

@@ -102,8 +102,8 @@ const features: [keyof Schemas['BucketCapabilities'], string][] = [
   ['object_lock', 'object lock'],
   ['delete_versions', 'deletion of versions'],
   ['sha256', 'SHA-256'],
-  ['conditional_create', 'If-None-Match'],
-  ['conditional_replace', 'If-Match'],
+  ['conditional_create', 'writing only if absent'],
+  ['conditional_replace', 'writing only if unchanged'],
 ]
 
 function Check({ check }: { check: Schemas['BucketCheck'] }) {

@@ -6,6 +6,7 @@ import { keys } from '../../api/queries'
 import type { Client } from '../../api/types'
 import type { FieldTexts } from '../../components/form/ConflictQuestion'
 import type { Edit } from '../../components/form/edit'
+import { Fold } from '../../components/form/Fold'
 import { FormDrawer } from '../../components/form/FormDrawer'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useRepositoryNames } from '../../components/form/names'
@@ -13,11 +14,11 @@ import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { limitProblem } from '../../text/format'
-import { useClient } from './ClientDrawer'
 import { changeOf, type Draft, draftOf, emptyDraft, inputOf, type PlacementDraft } from './draft'
+import { useClient } from './hooks'
 
 interface Props {
-  /** Name of the client; newObject for a new one; "" when the drawer is closed. */
+  /** Name or id of the client; newObject for a new one; "" when the drawer is closed. */
   client: string
   /** Called with the name of the client if it was saved. */
   onClose: (saved?: string) => void
@@ -130,20 +131,17 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
         error={errors.labels}
         spellCheck={false}
       />
-      <details className="form-more">
-        <summary>Placement</summary>
-        <div className="dialog">
-          <PlacementFields title="Backup managers" place={draft.managers} onChange={(managers) => set({ managers })} />
-          <PlacementFields title="Storages" place={draft.storages} onChange={(storages) => set({ storages })} />
-          <TextInput
-            label="Spread copies by"
-            placeholder="site, or label:rack"
-            value={draft.spread}
-            onChange={(e) => set({ spread: e.currentTarget.value })}
-            spellCheck={false}
-          />
-        </div>
-      </details>
+      <Fold title="Placement">
+        <PlacementFields title="Backup managers" place={draft.managers} onChange={(managers) => set({ managers })} />
+        <PlacementFields title="Storages" place={draft.storages} onChange={(storages) => set({ storages })} />
+        <TextInput
+          label="Spread copies by"
+          placeholder="site, or label:rack"
+          value={draft.spread}
+          onChange={(e) => set({ spread: e.currentTarget.value })}
+          spellCheck={false}
+        />
+      </Fold>
       <FormFoot
         submitLabel={client ? 'Save' : 'Create client'}
         busy={busy}

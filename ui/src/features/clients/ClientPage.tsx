@@ -1,94 +1,127 @@
-import { useQuery } from '@tanstack/react-query'
-import { Link } from '@tanstack/react-router'
-import type { ReactNode } from 'react'
-import { api, unwrap } from '../../api/client'
-import { asProblem } from '../../api/problem'
-import { keys } from '../../api/queries'
+import { Button } from '@mantine/core'
+import { Link, useNavigate, useParams } from '@tanstack/react-router'
+import { type ReactNode, useState } from 'react'
 import { useDisabledReason, useRight } from '../../api/session'
 import type { Client } from '../../api/types'
 import { AccessList } from '../../components/access/AccessList'
 import { NextStep, problemText, useProtectionOf } from '../../components/alerts/protection'
-import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { HistoryView } from '../../components/history/HistoryView'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
+import { Card } from '../../components/page/Card'
 import { Code, Details } from '../../components/page/Details'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { newObject } from '../../components/page/search'
+import { Page } from '../../components/page/Page'
+import { PendingPage } from '../../components/page/PendingPage'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
-import { isRemote, refOf } from '../../components/sesam/origin'
+import { isRemote } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
+import { bytes } from '../../text/format'
 import { labelTexts } from '../../text/lines'
+import { AddMachine } from './AddMachine'
+import { ClientFormDrawer } from './ClientForm'
+import { BackupsCard, TasksCard } from './ClientWork'
+import { useClient, useOpenClient, useProtectionUpdates } from './hooks'
 import { NewRepository } from './NewRepository'
+import { RemoveClients } from './RemoveClients'
 import { Responsible } from './Responsible'
+import './clients.css'
 
-interface Props {
-  /** Name or id; "" when the drawer is closed. */
-  client: string
-  onClose: () => void
-  onEdit: (client: Client) => void
-  /** Installs an agent on the machine of the client. */
-  onInstallAgent: (client: Client) => void
-  onRemove: (client: Client) => void
-}
+/** Shows all about one client. */
+export function ClientPage() {
+  const { client: ref } = useParams({ strict: false }) as { client: string }
+  const query = useClient(ref)
+  const client = query.data
+  useProtectionUpdates()
+  if (!client) return <PendingPage noun="Client" name={ref} query={query} />
 
-/** Returns a client by name or id. */
-export function useClient(client: string) {
-  return useQuery({
-    queryKey: keys.one('clients', client),
-    queryFn: () => unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
-    enabled: client !== '' && client !== newObject,
-  })
-}
-
-/** Drawer with the details of one client. */
-export function ClientDrawer({ client, onClose, ...handlers }: Props) {
-  const query = useClient(client)
   return (
-    <DetailsDrawer name={client} query={query} size={540} onClose={onClose} title={(data) => data?.name ?? client}>
-      {(data) =>
-        isRemote(data) ? <RemoteDetails client={data} /> : <Body key={data.id} client={data} {...handlers} />
+    <Page
+      key={client.id}
+      title={client.name}
+      note={
+        <>
+          <Link to="/clients">Clients</Link> / {client.name}
+        </>
       }
-    </DetailsDrawer>
+      actions={!isRemote(client) && <Actions client={client} />}
+    >
+      {isRemote(client) ? <RemoteCards client={client} /> : <Cards client={client} />}
+    </Page>
   )
 }
 
-function Body({ client, onEdit, onInstallAgent, onRemove }: { client: Client } & Omit<Props, 'client' | 'onClose'>) {
+function Actions({ client }: { client: Client }) {
   const cannotWrite = useDisabledReason('data:write')
   const cannotInstallAgent = useDisabledReason('tokens:write')
+  const [open, setOpen] = useState<'edit' | 'agent' | 'remove'>()
+  const navigate = useNavigate()
+  const openClient = useOpenClient()
+  const close = (name = client.name) => {
+    setOpen(undefined)
+    if (name !== client.name) openClient(name)
+  }
+
   return (
-    <div className="drawer">
-      <div className="drawer-actions">
-        <Action onClick={() => onEdit(client)} disabledReason={cannotWrite}>
-          Edit
+    <>
+      <Action variant="subtle" color="danger" onClick={() => setOpen('remove')} disabledReason={cannotWrite}>
+        Remove…
+      </Action>
+      <NewRepository client={client} />
+      {!client.node && (
+        <Action onClick={() => setOpen('agent')} disabledReason={cannotInstallAgent}>
+          Install agent…
         </Action>
-        {!client.node && (
-          <Action onClick={() => onInstallAgent(client)} disabledReason={cannotInstallAgent}>
-            Install agent…
-          </Action>
-        )}
-        <NewRepository client={client} />
-        <Action variant="subtle" color="danger" onClick={() => onRemove(client)} disabledReason={cannotWrite}>
-          Remove…
-        </Action>
-        <Link to="/find" search={{ client: client.name }} className="drawer-link">
+      )}
+      <Action onClick={() => setOpen('edit')} disabledReason={cannotWrite}>
+        Edit
+      </Action>
+      {useRight('backups:restore') && (
+        <Button renderRoot={(props) => <Link to="/find" search={{ client: client.name }} {...props} />}>
           Find a file
-        </Link>
-        <Link to="/backups" search={{ client: client.name }} className="drawer-link">
-          Backups
-        </Link>
-      </div>
+        </Button>
+      )}
+      <ClientFormDrawer client={open === 'edit' ? client.id : ''} onClose={close} />
+      <AddMachine machine={open === 'agent' ? client.name : ''} onClose={close} />
+      <RemoveClients
+        clients={open === 'remove' ? [client] : []}
+        onClose={() => close()}
+        onDone={(failed) => (failed.length === 0 ? navigate({ to: '/clients' }) : undefined)}
+      />
+    </>
+  )
+}
+
+function Cards({ client }: { client: Client }) {
+  const seesBackups = useRight('backups:read')
+  const used = useProtectionOf(client.name)?.used
+
+  return (
+    <>
       <Protection client={client.name} />
-      <Details rows={facts(client)} />
-      <h2>History</h2>
-      <HistoryView of={{ client: [client.id] }} />
-      <h2>Assigned nodes</h2>
-      <Responsible client={client} />
-      <h2>Tasks</h2>
-      <Tasks of={{ client: [client.id] }} name={client.name} />
-      <AccessList kind="clients" object={client} right="backups:restore" />
-    </div>
+      <div className="client-cards">
+        <div>
+          <TasksCard client={client} />
+          {seesBackups && <BackupsCard client={client} />}
+          {seesBackups && (
+            <Card title="History">
+              <HistoryView of={{ client: [client.id] }} />
+            </Card>
+          )}
+        </div>
+        <div>
+          <Card title="Details">
+            <Details rows={facts(client, used)} />
+          </Card>
+          <Card title="Assigned nodes">
+            <Responsible client={client} />
+          </Card>
+          <div className="card card-pad">
+            <AccessList kind="clients" object={client} right="backups:restore" />
+          </div>
+        </div>
+      </div>
+    </>
   )
 }
 
@@ -96,15 +129,17 @@ function Body({ client, onEdit, onInstallAgent, onRemove }: { client: Client } &
 function Protection({ client }: { client: string }) {
   const row = useProtectionOf(client)
   if (!row) return null
+
+  const backedUpAt = row.tasks.length > 0 ? row.backed_up_at : row.newest_backup_at
   return (
-    <div className="client-protection">
+    <div className="card client-protection">
       <StateBadge look={lookOf(protectionStates, row.status)} />
       <span>
         {problemText(row)}
-        {row.newest_backup_at && (
+        {backedUpAt && (
           <span className="cell-muted">
             {' '}
-            Last good backup <Ago at={row.newest_backup_at} />.
+            Last good backup <Ago at={backedUpAt} />.
           </span>
         )}
         {row.failure && (
@@ -128,19 +163,20 @@ function Protection({ client }: { client: string }) {
   )
 }
 
-/** Read-only details of a client on a SEP sesam server. */
-function RemoteDetails({ client }: { client: Client }) {
+/** A client of a SEP sesam server is read-only here. */
+function RemoteCards({ client }: { client: Client }) {
   return (
-    <div className="drawer">
-      <div className="drawer-actions">
-        <Link to="/backups" search={{ client: client.name, origin: client.origin }} className="drawer-link">
-          Backups
-        </Link>
+    <div className="client-cards">
+      <div>
+        <TasksCard client={client} />
+        {useRight('backups:read') && <BackupsCard client={client} />}
       </div>
-      <OriginNote row={client} />
-      <Details rows={originFacts(client)} />
-      <h2>Tasks</h2>
-      <Tasks of={{ client: [client.name], origin: [client.origin] }} />
+      <div>
+        <OriginNote row={client} />
+        <Card title="Details">
+          <Details rows={originFacts(client)} />
+        </Card>
+      </div>
     </div>
   )
 }
@@ -150,7 +186,7 @@ function placementText(place: Client['placement']['managers']): string {
   return [...place.sites.map((site) => `at ${site}`), ...labels].join(', ') || 'any'
 }
 
-function facts(client: Client): [string, ReactNode][] {
+function facts(client: Client, used: number | undefined): [string, ReactNode][] {
   const { placement } = client
   const rows: [string, ReactNode][] = [
     ['Address', client.address ? <Code key="address">{client.address}</Code> : '–'],
@@ -160,6 +196,7 @@ function facts(client: Client): [string, ReactNode][] {
         {client.repository}
       </Link>,
     ],
+    ['Used', bytes(used)],
     ['Copies', String(client.copies)],
     ['Parallel backups', client.parallel > 0 ? `up to ${client.parallel}` : 'no limit'],
     client.node
@@ -178,43 +215,4 @@ function facts(client: Client): [string, ReactNode][] {
   if (labels.length > 0) rows.push(['Labels', labels.join(', ')])
   rows.push(['Client ID', <Code key="id">{client.id}</Code>])
   return rows
-}
-
-/** Lists the tasks of a client. The name is set if it can get new ones. */
-function Tasks({ of, name }: { of: { client: string[]; origin?: string[] }; name?: string }) {
-  const canWrite = useRight('data:write')
-  const query = { ...of, sort: 'name', limit: 50 }
-  const { data, error, refetch } = useQuery({
-    queryKey: keys.top('tasks', query),
-    queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query } })),
-  })
-  if (error) return <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />
-  if (!data) return <p className="cell-muted">Loading…</p>
-  if (data.total === 0) {
-    return (
-      <p className="cell-muted">
-        No tasks. This client is not backed up.{' '}
-        {name && canWrite && (
-          <Link to="/tasks" search={{ edit: newObject, of: name }}>
-            Create task
-          </Link>
-        )}
-      </p>
-    )
-  }
-  return (
-    <p className="links">
-      {data.items.map((task) => (
-        <Link
-          key={task.id}
-          to="/tasks"
-          search={{ task: refOf(task) }}
-          className={task.enabled ? 'plain-link' : 'plain-link cell-muted'}
-        >
-          {task.name}
-        </Link>
-      ))}
-      {data.total > data.items.length && <span className="cell-muted">and {data.total - data.items.length} more</span>}
-    </p>
-  )
 }

@@ -1,10 +1,8 @@
 import { useMemo, useState } from 'react'
-import { api, unwrap } from '../../api/client'
 import { useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import { useProtection } from '../../components/alerts/protection'
-import { RemoveDialog } from '../../components/dialog/RemoveDialog'
 import { useRepositoryNames } from '../../components/form/names'
 import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
@@ -20,11 +18,11 @@ import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
 import { lookOf, protectionStates } from '../../components/status/states'
 import { AddMachine } from './AddMachine'
-import { ClientDrawer } from './ClientDrawer'
 import { ClientFormDrawer } from './ClientForm'
 import { ClientCard, clientColumns } from './columns'
-import { useProtectionUpdates } from './hooks'
+import { useOpenClient, useProtectionUpdates } from './hooks'
 import { type ClientRow, listingFor } from './listing'
+import { RemoveClients } from './RemoveClients'
 import { clientSearch, statuses } from './search'
 import './clients.css'
 
@@ -51,8 +49,11 @@ export function ClientsPage() {
   const liveText = useLiveText()
   const filtered = q !== '' || status.length + repository.length + label.length + origin.length > 0
   const clear = () => setSearch({ q: '', status: [], repository: [], label: [], origin: [] })
-  const openCreateForm = () => setSearch({ edit: newObject, client: '' }, { push: true })
-  const openAddMachine = () => setSearch({ machine: newObject, client: '' }, { push: true })
+  const openCreateForm = () => setSearch({ edit: newObject }, { push: true })
+  const openClient = useOpenClient()
+  const closeForm = (saved?: string) =>
+    saved ? openClient(saved) : setSearch({ edit: '', machine: '' }, { push: true })
+  const openAddMachine = () => setSearch({ machine: newObject }, { push: true })
 
   return (
     <Page
@@ -115,8 +116,7 @@ export function ClientsPage() {
           selected={selected}
           onSelect={setSelected}
           isReadOnly={isRemote}
-          onOpen={(client) => setSearch({ client: refOf(client) }, { push: true })}
-          openedId={list.rows.find((client) => refOf(client) === search.client || client.id === search.client)?.id}
+          onOpen={(client) => openClient(refOf(client))}
           filtered={filtered}
           onClear={clear}
           empty={
@@ -140,34 +140,13 @@ export function ClientsPage() {
           </BulkAction>
         </BulkBar>
       </div>
-      <ClientDrawer
-        client={search.edit + search.machine === '' ? search.client : ''}
-        onClose={() => setSearch({ client: '' }, { push: true })}
-        onEdit={(client) => setSearch({ edit: client.name }, { push: true })}
-        onInstallAgent={(client) => setSearch({ machine: client.name }, { push: true })}
-        onRemove={(client) => {
-          setClientsToRemove([client])
-          setSearch({ client: '' }) // the drawer must not request a removed client
-        }}
-      />
-      <ClientFormDrawer
-        client={search.edit}
-        onClose={(name) => setSearch({ edit: '', client: name ?? search.client }, { push: true })}
-      />
-      <AddMachine
-        machine={search.machine}
-        onClose={(name) => setSearch({ machine: '', client: name ?? search.client }, { push: true })}
-      />
-      <RemoveDialog
-        noun="clients"
-        singularNoun="client"
-        objects={clientsToRemove}
-        remove={(client) => unwrap(api.DELETE('/v1/clients/{client}', { params: { path: { client } } }))}
+      <ClientFormDrawer client={search.edit} onClose={closeForm} />
+      <AddMachine machine={search.machine} onClose={closeForm} />
+      <RemoveClients
+        clients={clientsToRemove}
         onClose={() => setClientsToRemove([])}
         onDone={(failed) => setSelected(new Set(failed))}
-      >
-        <p>You can only remove a client that has no tasks and no backups.</p>
-      </RemoveDialog>
+      />
     </Page>
   )
 }

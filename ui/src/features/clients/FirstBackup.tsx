@@ -40,7 +40,7 @@ export function FirstBackup({ client, since }: { client: string; since: string }
         <StartFirstBackup client={client} />
       )}
       <p>
-        <Link to="/clients" search={{ client }}>
+        <Link to="/clients/$client" params={{ client }}>
           Show the client {client}
         </Link>
       </p>

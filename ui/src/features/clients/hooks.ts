@@ -1,9 +1,11 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useNavigate } from '@tanstack/react-router'
 import { useEffect } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useRight } from '../../api/session'
 import type { Assignment, ClientProtection, Page } from '../../api/types'
+import { newObject } from '../../components/page/search'
 
 const query = { limit: 1000 }
 const none: ReadonlyMap<string, ClientProtection> = new Map()
@@ -53,4 +55,19 @@ export function useProtectionUpdates() {
     const timer = setInterval(() => void queries.invalidateQueries({ queryKey: keys.all('protection') }), 30_000)
     return () => clearInterval(timer)
   }, [queries])
+}
+
+/** Returns a client by name or id. */
+export function useClient(client: string) {
+  return useQuery({
+    queryKey: keys.one('clients', client),
+    queryFn: () => unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
+    enabled: client !== '' && client !== newObject,
+  })
+}
+
+/** Returns a function that goes to the page of a client. */
+export function useOpenClient() {
+  const navigate = useNavigate()
+  return (client: string) => void navigate({ to: '/clients/$client', params: { client } })
 }

@@ -10,7 +10,7 @@ export const clientSearch = new Search({
   label: freeListField(),
   origin: freeListField(),
   sort: sortField(['name', 'status', 'used', 'newest_backup_at'], 'name'),
-  /** The client whose drawer is open. */
+  /** In addresses of earlier versions, the client whose page to open. */
   client: textField(),
   /** The client that is being changed; newObject for a new one. */
   edit: textField(),

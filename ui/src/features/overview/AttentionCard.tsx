@@ -11,7 +11,7 @@ import { IconAlert, IconCheck, IconError, IconInfo } from '../../components/icon
 import { count, plural, span } from '../../text/format'
 import { type AttentionItem, attention } from './attention'
 
-const failedQuery = { status: ['failed'], sort: '-created_at', limit: 20 }
+const failedQuery = { status: ['failed'], sort: '-created_at', limit: 200 }
 const day = 86_400_000
 
 /** Returns the current alerts, the clients that need attention, and the backups that failed in the last 24 hours. */
@@ -24,7 +24,7 @@ export function useAttention(): AttentionItem[] {
       return unwrap(api.GET('/v1/backups', { params: { query } }))
     },
     refetchInterval: 300_000,
-  }).data
+  }).data?.items
   const clients = useProtection().data?.items
   return useMemo(() => attention({ alerts, failed, clients }), [alerts, failed, clients])
 }

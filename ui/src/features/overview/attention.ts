@@ -21,7 +21,7 @@ export interface AttentionInput {
   /** The current alerts. */
   alerts: Alert[] | undefined
   /** Recently failed backups. */
-  failed: { items: Backup[]; total: number } | undefined
+  failed: Backup[] | undefined
   /** The worst protected clients. */
   clients?: ClientProtection[]
 }
@@ -39,7 +39,7 @@ export function attention({ alerts = [], failed, clients = [] }: AttentionInput)
   const found = [
     ...alertItems(alerts.filter((alert) => !alert.silence)),
     ...clientItems(clients, alerts),
-    ...failedBackupItems(failed, new Set(alerts.filter((a) => a.kind === 'backup_failed').map((a) => a.object.name))),
+    ...failedBackupItems(failed),
   ]
   return [...found.filter((item) => item.severity !== 'info'), ...found.filter((item) => item.severity === 'info')]
 }
@@ -58,7 +58,7 @@ function clientItems(clients: ClientProtection[], alerts: Alert[]): AttentionIte
         severity: tone === 'red' ? 'bad' : 'warn',
         title: `${client.client}: ${word.toLowerCase()}`,
         note: client.reason,
-        to: { page: 'clients', search: { client: client.client } },
+        to: { page: 'client', id: client.client },
         client,
       }
     })
@@ -97,9 +97,9 @@ function alertItems(alerts: Alert[]): AttentionItem[] {
   })
 }
 
-function failedBackupItems(failed: AttentionInput['failed'], reported: ReadonlySet<string>): AttentionItem[] {
-  const items = failed?.items.filter((backup) => !reported.has(backup.task)) ?? []
-  if (!failed || items.length === 0) return []
+/** Lists the failed backups without a task. A task has an alert until a later backup repairs the failure. */
+function failedBackupItems(failed: Backup[] = []): AttentionItem[] {
+  const items = failed.filter((backup) => !backup.task)
   if (items.length > maxSeparate) {
     const causes = new Set(items.map((backup) => backup.error ?? ''))
     const [cause] = causes
@@ -107,7 +107,7 @@ function failedBackupItems(failed: AttentionInput['failed'], reported: ReadonlyS
       {
         key: 'failed',
         severity: 'warn',
-        title: `${plural(failed.total - (failed.items.length - items.length), 'backup')} failed in the last 24 hours`,
+        title: `${plural(items.length, 'backup')} without a task failed in the last 24 hours`,
         note: causes.size === 1 && cause ? `Cause: ${cause}` : 'Several causes',
         at: items[0]!.finished_at,
         to: { page: 'backups', search: { status: 'failed' } },
@@ -117,7 +117,7 @@ function failedBackupItems(failed: AttentionInput['failed'], reported: ReadonlyS
   return items.map((backup) => ({
     key: backup.id,
     severity: 'warn',
-    title: `Backup of ${backup.task || backup.client} failed`,
+    title: `Backup of ${backup.client} failed`,
     note: backup.error || 'No cause reported',
     at: backup.finished_at,
     to: { page: 'backup', id: backup.id },

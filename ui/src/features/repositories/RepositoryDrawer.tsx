@@ -114,7 +114,7 @@ function facts(repository: Repository): [string, ReactNode][] {
       'Clients',
       <span key="clients" className="links">
         {repository.clients.map((client) => (
-          <Link key={client} to="/clients" search={{ client }} className="plain-link">
+          <Link key={client} to="/clients/$client" params={{ client }} className="plain-link">
             {client}
           </Link>
         ))}

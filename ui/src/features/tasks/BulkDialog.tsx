@@ -72,6 +72,10 @@ function Form({ tasks, onClose }: Props) {
         data={[...useScheduleNames(), { value: noSchedule, label: 'Manual runs only' }]}
         value={draft.schedule === '' ? noSchedule : draft.schedule}
         onChange={(value) => set({ schedule: value === noSchedule ? '' : value })}
+        searchable
+        selectFirstOptionOnChange
+        openOnFocus={false}
+        data-autofocus
       />
       <fieldset className="bulk-retention">
         <legend>Backups to keep; empty fields stay as they are</legend>

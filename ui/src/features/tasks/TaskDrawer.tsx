@@ -18,8 +18,8 @@ import { isRemote } from '../../components/sesam/origin'
 import { durationText } from '../../text/durations'
 import { bytes, count, zoneName } from '../../text/format'
 import { labelTexts } from '../../text/lines'
+import { sourceText } from '../../text/source'
 import { LastResult, NextRun, SwitchBadge } from './columns'
-import { sourceText } from './draft'
 import { useRun, useSetEnabled } from './hooks'
 import { KeptList } from './RetentionPreview'
 import { retentionText } from './retention'
@@ -139,7 +139,7 @@ function facts(task: Task): [string, ReactNode][] {
     ['Next run', <NextRun key="next" task={task} />],
     [
       'Client',
-      <Link key="client" to="/clients" search={{ client: task.client }} className="plain-link">
+      <Link key="client" to="/clients/$client" params={{ client: task.client }} className="plain-link">
         {task.client}
       </Link>,
     ],

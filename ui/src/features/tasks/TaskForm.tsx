@@ -4,6 +4,7 @@ import { type FormEvent, useState } from 'react'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Task } from '../../api/types'
+import { Fold } from '../../components/form/Fold'
 import { FormDrawer } from '../../components/form/FormDrawer'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useScheduleNames, useTaskNames } from '../../components/form/names'
@@ -19,7 +20,7 @@ import { MachineField } from './MachineField'
 import { PathChecks } from './PathChecks'
 import { retentionOf, retentionText } from './retention'
 import { useTask } from './TaskDrawer'
-import { advancedFields, Lines, TaskOptions } from './TaskOptions'
+import { advancedFields, Lines, ScheduleField, TaskOptions } from './TaskOptions'
 
 interface Props {
   /** Name of the task; newObject for a new one; "" when the drawer is closed. */
@@ -53,8 +54,8 @@ export function TaskFormDrawer({ task, client, like, onClose }: Props) {
 }
 
 /** Fields that are always visible, and those among the options. */
-const visibleFields = ['client', 'source'] as const
-const options = ['name', 'as', 'schedule', 'retention', ...advancedFields]
+const visibleFields = ['client', 'source', 'schedule'] as const
+const options = ['name', 'labels', 'as', 'retention', ...advancedFields]
 
 /** Properties of a section of the form. */
 export interface SectionProps {
@@ -77,7 +78,6 @@ function Form({
   })
   const { values: draft, set } = form
   const [submitted, setSubmitted] = useState(false)
-  const [open, setOpen] = useState((task ?? original) !== undefined)
   const { busy, problem, send } = useSend()
   const cannotRun = useDisabledReason('backups:run')
   const schedules = useScheduleNames().map((s) => s.value)
@@ -113,19 +113,15 @@ function Form({
       {draft.client !== '' && (
         <>
           <SourceFields {...part} />
-          <details
-            className="form-more"
-            open={open || options.some((field) => errors[field])}
-            onToggle={(e) => setOpen(e.currentTarget.open)}
+          <ScheduleField {...part} />
+          <Fold
+            title="Name, retention and other options"
+            summary={optionsSummary(draft, name)}
+            openAtFirst={(task ?? original) !== undefined}
+            hasError={options.some((field) => errors[field])}
           >
-            <summary>
-              Name, schedule and other options
-              {!open && <span className="plan">{optionsSummary(draft, name)}</span>}
-            </summary>
-            <div className="dialog">
-              <TaskOptions {...part} defaultName={defaultName} />
-            </div>
-          </details>
+            <TaskOptions {...part} defaultName={defaultName} />
+          </Fold>
           {!task && (
             <Checkbox
               label="Start the first backup now"
@@ -152,9 +148,8 @@ function Form({
 
 /** Describes the options of a task in one line. */
 function optionsSummary(draft: Draft, name: string): string {
-  const runs = draft.schedule ? `runs on the schedule ${draft.schedule}` : 'runs only when it is started'
   const kept = retentionText(retentionOf(draft.retention))
-  return `${name} ${runs} and keeps ${kept.endsWith('backups') ? kept : `${kept} backups`}.`
+  return `${name} keeps ${kept.endsWith('backups') ? kept : `${kept} backups`}.`
 }
 
 function SourceFields({ draft, set, errors, task }: SectionProps) {

@@ -1,5 +1,5 @@
 import { Checkbox, MultiSelect, Select, Textarea, TextInput } from '@mantine/core'
-import { type ReactNode, useState } from 'react'
+import { Fold } from '../../components/form/Fold'
 import { useNodeNames, useScheduleNames } from '../../components/form/names'
 import { NextRuns, PreviewRuns } from '../../components/runs/NextRuns'
 import { ReadersInput } from '../../components/runs/ReadersInput'
@@ -23,48 +23,51 @@ export function TaskOptions(part: SectionProps & { defaultName: string }) {
         autoComplete="off"
         spellCheck={false}
       />
-      {draft.kind === 'paths' && (
-        <>
-          <Lines
-            label="Exclude"
-            note="Whole paths, or patterns as in .gitignore, one per line."
-            value={draft.exclude}
-            onChange={(exclude) => set({ exclude })}
-          />
-          <Checkbox
-            label="Stay on one file system"
-            description="Excludes other file systems that are mounted below the paths."
-            checked={draft.one_file_system}
-            onChange={(e) => set({ one_file_system: e.currentTarget.checked })}
-          />
-          <Checkbox
-            label="Skip snapshots"
-            description="Excludes snapshots, read-only images and mounts of containers below the paths."
-            checked={draft.exclude_snapshots}
-            onChange={(e) => set({ exclude_snapshots: e.currentTarget.checked })}
-          />
-          <Lines
-            label="Original location"
-            note="If you back up a snapshot: the folder that it stands for, such as /srv. One line for each path."
-            value={draft.as}
-            onChange={(as) => set({ as })}
-            error={errors.as}
-          />
-        </>
-      )}
-      <ScheduleSection {...part} />
       <RetentionSection {...part} />
+      {draft.kind === 'paths' && (
+        <Lines
+          label="Exclude"
+          note="Whole paths, or patterns as in .gitignore, one per line."
+          value={draft.exclude}
+          onChange={(exclude) => set({ exclude })}
+        />
+      )}
+      <Lines
+        label="Labels"
+        note="key=value, one per line"
+        value={draft.labels}
+        onChange={(labels) => set({ labels })}
+        error={errors.labels}
+      />
+      {draft.kind === 'paths' && <MountSection {...part} />}
       <AdvancedSection {...part} />
     </>
   )
 }
 
-function Section({ title, children }: { title: string; children: ReactNode }) {
+function MountSection({ draft, set, errors }: SectionProps) {
   return (
-    <fieldset className="form-section">
-      <legend>{title}</legend>
-      {children}
-    </fieldset>
+    <Fold title="Mounts and snapshots" hasError={errors.as !== undefined}>
+      <Checkbox
+        label="Stay on one file system"
+        description="Excludes other file systems that are mounted below the paths."
+        checked={draft.one_file_system}
+        onChange={(e) => set({ one_file_system: e.currentTarget.checked })}
+      />
+      <Checkbox
+        label="Skip snapshots"
+        description="Excludes snapshots, read-only images and mounts of containers below the paths."
+        checked={draft.exclude_snapshots}
+        onChange={(e) => set({ exclude_snapshots: e.currentTarget.checked })}
+      />
+      <Lines
+        label="Original location"
+        note="If you back up a snapshot: the folder that it stands for, such as /srv. One line for each path."
+        value={draft.as}
+        onChange={(as) => set({ as })}
+        error={errors.as}
+      />
+    </Fold>
   )
 }
 
@@ -92,11 +95,13 @@ export function Lines({ label, note, value, onChange, error }: LinesProps) {
   )
 }
 
-function ScheduleSection({ draft, set, errors }: SectionProps) {
+const shownRuns = 2
+
+export function ScheduleField({ draft, set, errors }: SectionProps) {
   const schedules = useScheduleNames().map((s) => s.value)
   const isNew = !schedules.includes(nightly.name)
   return (
-    <Section title="Schedule">
+    <>
       <Select
         label="Schedule"
         placeholder="Manual runs only"
@@ -109,17 +114,18 @@ function ScheduleSection({ draft, set, errors }: SectionProps) {
         searchable
       />
       {draft.schedule === nightly.name && isNew ? (
-        <PreviewRuns input={nightly} />
+        <PreviewRuns input={nightly} count={shownRuns} />
       ) : (
-        draft.schedule && <NextRuns schedule={draft.schedule} />
+        draft.schedule && <NextRuns schedule={draft.schedule} count={shownRuns} />
       )}
-    </Section>
+    </>
   )
 }
 
 function RetentionSection({ draft, set, errors, task }: SectionProps) {
   return (
-    <Section title="Retention">
+    <fieldset className="form-section">
+      <legend>Retention</legend>
       <p className="cell-muted">Number of backups to keep. Without any number, all backups are kept.</p>
       <div className="form-row">
         {rules.map((rule) => (
@@ -136,7 +142,7 @@ function RetentionSection({ draft, set, errors, task }: SectionProps) {
       </div>
       {errors.retention && <p className="form-error">{errors.retention}</p>}
       {task && <KeptList task={task.id} retention={retentionOf(draft.retention)} />}
-    </Section>
+    </fieldset>
   )
 }
 
@@ -180,8 +186,6 @@ function ReadingFields({ draft, set, errors }: SectionProps) {
 
 function AdvancedSection({ draft, set, errors, task }: SectionProps) {
   const nodes = useNodeNames()
-  const [open, setOpen] = useState(false)
-  const hasError = advancedFields.some((field) => errors[field])
   const entry = (
     key: 'priority' | 'attempts' | 'pause' | 'max_runtime' | 'max_age' | 'rate',
     label: string,
@@ -199,68 +203,64 @@ function AdvancedSection({ draft, set, errors, task }: SectionProps) {
     />
   )
   return (
-    <details className="form-more" open={open || hasError} onToggle={(e) => setOpen(e.currentTarget.open)}>
-      <summary>Nodes, limits and commands</summary>
-      <div className="dialog">
-        <MultiSelect
-          label="Runs on"
-          placeholder={draft.nodes.length === 0 ? 'Any backup manager' : undefined}
-          data={nodes.map((n) => n.value)}
-          value={draft.nodes}
-          onChange={(values) => set({ nodes: values })}
-          error={errors.nodes}
-          searchable
-          hidePickedOptions
-        />
-        {draft.kind === 'paths' && <ReadingFields draft={draft} set={set} errors={errors} />}
-        <div className="form-row">
-          {entry('priority', 'Priority', '-100 to 100', errors.priority)}
-          {entry('attempts', 'Attempts', '1', errors.retry)}
-          {entry('pause', 'Retry delay', '1m')}
-        </div>
-        <div className="form-row">
-          {entry('max_runtime', 'Maximum runtime', 'No limit', errors.max_runtime)}
-          {entry('max_age', 'Maximum backup age', 'From schedule', errors.max_age)}
-          {task && hasTimedLimits(task)
-            ? null
-            : entry('rate', 'Bandwidth (MiB/s)', 'No limit', errors.rate ?? errors.bandwidth)}
-        </div>
-        {task && hasTimedLimits(task) && (
-          <p className="cell-muted">
-            This task has bandwidth limits by time of day. Use “bcm task update” to change them.
-          </p>
-        )}
-        <Lines
-          label="Pre-backup command"
-          note="If it fails, the backup fails. One argument per line."
-          value={draft.pre}
-          onChange={(pre) => set({ pre })}
-          error={errors.pre}
-        />
-        <Lines
-          label="Post-backup command"
-          note="Runs even if the backup fails. One argument per line."
-          value={draft.post}
-          onChange={(post) => set({ post })}
-          error={errors.post}
-        />
-        <TextInput
-          label="Run commands as"
-          description="A user on the backup manager, such as postgres."
-          placeholder="User of the agent"
-          value={draft.command_user}
-          onChange={(e) => set({ command_user: e.currentTarget.value })}
-          error={errors.command_user}
-          spellCheck={false}
-          autoComplete="off"
-        />
-        {task && (task.secrets ?? []).length > 0 && (
-          <p className="cell-muted">
-            Secrets available to the commands: {task.secrets!.join(', ')}. Use “bcm task update --secret” to change
-            them.
-          </p>
-        )}
+    <Fold title="Nodes, limits and commands" hasError={advancedFields.some((field) => errors[field])}>
+      <MultiSelect
+        label="Runs on"
+        placeholder={draft.nodes.length === 0 ? 'Any backup manager' : undefined}
+        data={nodes.map((n) => n.value)}
+        value={draft.nodes}
+        onChange={(values) => set({ nodes: values })}
+        error={errors.nodes}
+        searchable
+        hidePickedOptions
+      />
+      {draft.kind === 'paths' && <ReadingFields draft={draft} set={set} errors={errors} />}
+      <div className="form-row">
+        {entry('priority', 'Priority', '-100 to 100', errors.priority)}
+        {entry('attempts', 'Attempts', '1', errors.retry)}
+        {entry('pause', 'Retry delay', '1m')}
       </div>
-    </details>
+      <div className="form-row">
+        {entry('max_runtime', 'Maximum runtime', 'No limit', errors.max_runtime)}
+        {entry('max_age', 'Maximum backup age', 'From schedule', errors.max_age)}
+        {task && hasTimedLimits(task)
+          ? null
+          : entry('rate', 'Bandwidth (MiB/s)', 'No limit', errors.rate ?? errors.bandwidth)}
+      </div>
+      {task && hasTimedLimits(task) && (
+        <p className="cell-muted">
+          This task has bandwidth limits by time of day. Use “bcm task update” to change them.
+        </p>
+      )}
+      <Lines
+        label="Pre-backup command"
+        note="If it fails, the backup fails. One argument per line."
+        value={draft.pre}
+        onChange={(pre) => set({ pre })}
+        error={errors.pre}
+      />
+      <Lines
+        label="Post-backup command"
+        note="Runs even if the backup fails. One argument per line."
+        value={draft.post}
+        onChange={(post) => set({ post })}
+        error={errors.post}
+      />
+      <TextInput
+        label="Run commands as"
+        description="A user on the backup manager, such as postgres."
+        placeholder="User of the agent"
+        value={draft.command_user}
+        onChange={(e) => set({ command_user: e.currentTarget.value })}
+        error={errors.command_user}
+        spellCheck={false}
+        autoComplete="off"
+      />
+      {task && (task.secrets ?? []).length > 0 && (
+        <p className="cell-muted">
+          Secrets available to the commands: {task.secrets!.join(', ')}. Use “bcm task update --secret” to change them.
+        </p>
+      )}
+    </Fold>
   )
 }

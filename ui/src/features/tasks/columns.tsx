@@ -8,7 +8,7 @@ import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { backupLook, switchStates } from '../../components/status/states'
-import { sourceText } from './draft'
+import { sourceText } from '../../text/source'
 import { useLastBackup, useNextRun } from './hooks'
 import { retentionText } from './retention'
 

@@ -48,8 +48,8 @@ export async function createTask(
     )
   const body = inputOf(draft)
   if (original) {
-    const { labels, level, command_timeout, bandwidth } = original
-    Object.assign(body, { labels, level, command_timeout }, hasTimedLimits(original) && { bandwidth })
+    const { level, command_timeout, bandwidth } = original
+    Object.assign(body, { level, command_timeout }, hasTimedLimits(original) && { bandwidth })
   }
   const task = await unwrap(api.POST('/v1/tasks', { body, headers: headers('task') }))
   if (draft.run) {

@@ -2,7 +2,7 @@ import type { ScheduleInput, Task, TaskInput } from '../../api/types'
 import { readersDraft, readersOf, readersProblem } from '../../components/runs/readers'
 import { apiDuration, shortDuration } from '../../text/durations'
 import { limitOf, limitProblem, limitText, mebibyte, zone } from '../../text/format'
-import { changedFields, lines } from '../../text/lines'
+import { changedFields, labelLines, labelsOf, lines } from '../../text/lines'
 import { type RuleName, retentionDraft, retentionOf } from './retention'
 
 /** The form fields of a task. */
@@ -10,6 +10,8 @@ export interface Draft {
   /** "" for a name that is derived from the source. */
   name: string
   client: string
+  /** key=value, one per line. */
+  labels: string
   /** Whether the client is created with the task. */
   new_client: boolean
   kind: 'paths' | 'command'
@@ -51,6 +53,7 @@ export const nightly = { name: 'nightly', calendar: [{ at: ['02:30'] }], zone } 
 export const emptyDraft: Draft = {
   name: '',
   client: '',
+  labels: '',
   new_client: false,
   kind: 'paths',
   paths: '',
@@ -85,6 +88,7 @@ export function draftOf(task: Task): Draft {
   return {
     name: task.name,
     client: task.client,
+    labels: labelLines(task.labels),
     new_client: false,
     kind: (source.command ?? []).length > 0 ? 'command' : 'paths',
     paths: (source.paths ?? []).join('\n'),
@@ -145,6 +149,7 @@ export function inputOf(draft: Draft): TaskInput {
   return {
     name: draft.name.trim(),
     client: draft.client,
+    labels: labelsOf(draft.labels),
     source,
     schedule: draft.schedule,
     retention: retentionOf(draft.retention),
@@ -205,18 +210,6 @@ export function fieldProblems(draft: Draft): Partial<Record<keyof Draft, string>
   if (rateProblem) found.rate = rateProblem
 
   return found
-}
-
-/** Describes the source of a task in one line. */
-export function sourceText(source: Task['source']): string {
-  if ((source.command ?? []).length > 0) return `output of ${source.command!.join(' ')}`
-
-  const paths = (source.paths ?? []).map((path, i) => {
-    const origin = source.as?.[i] ?? path
-    return origin === path ? path : `${path} as ${origin}`
-  })
-
-  return paths.join(', ') || '–'
 }
 
 /** Returns the paths that should exist now. A snapshot that a command creates only exists during a backup. */

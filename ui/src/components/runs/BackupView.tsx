@@ -1,0 +1,38 @@
+import type { Backup } from '../../api/types'
+import { bytes, plural } from '../../text/format'
+import { isRemote } from '../sesam/origin'
+import { Progress } from '../status/Meter'
+import { StateBadge } from '../status/StateBadge'
+import { backupLook } from '../status/states'
+import { fraction, isActive, lostText, progressText, titleOf, waitText } from './run'
+
+export function RunBadge({ backup }: { backup: Backup }) {
+  return (
+    <StateBadge
+      look={backupLook(backup)}
+      title={backup.lost ? lostText : (waitText(backup) ?? (backup.error || undefined))}
+    />
+  )
+}
+
+/** The progress of a running backup, or the size of a completed one. */
+export function Result({ backup }: { backup: Backup }) {
+  if (backup.status === 'running') {
+    return (
+      <span className="cell-progress">
+        <Progress label={`Progress of ${titleOf(backup)}`} value={fraction(backup.progress)} />
+        {progressText(backup.progress) || 'Starting'}
+      </span>
+    )
+  }
+  if (isActive(backup.status)) return <span className="cell-muted">{waitText(backup) ?? '–'}</span>
+  if (backup.error)
+    return <span className={backup.status === 'warning' ? 'cell-caution' : 'cell-error'}>{backup.error}</span>
+  if (backup.stats.bytes === undefined || backup.status === 'deleted') return <span className="cell-muted">–</span>
+  return (
+    <span className="cell-number">
+      {bytes(backup.stats.bytes)}
+      {!isRemote(backup) && `, ${plural(backup.stats.files ?? 0, 'file')}`}
+    </span>
+  )
+}
