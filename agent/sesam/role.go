@@ -200,7 +200,8 @@ func (r *Role) sync(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 		return fsm.Outcome{}, context.Cause(ctx)
 	}
 
-	if err := w.refresh(ctx); err != nil && failUnreportedPasswords(o.Steps, errs, err) {
+	unreported := w.refresh(ctx)
+	if unreported != nil && failUnreportedPasswords(o.Steps, errs, unreported) {
 		responds = false
 	}
 

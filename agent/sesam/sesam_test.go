@@ -273,7 +273,9 @@ func TestPasswordIsKeptUntilTheChangeIsReported(t *testing.T) {
 	c.until("the order has ended", func(*fsm.View) bool {
 		return s.letsIn("ada", staple) && c.view().Jobs.Count("sync", "v1") == 0
 	})
-	if p, ok := c.view().Passwords.Get("u-ada"); !ok || len(p.Sealed) == 0 {
+
+	p, ok := c.view().Passwords.Get("u-ada")
+	if !ok || len(p.Sealed) == 0 {
 		t.Fatal("the password was forgotten before the change was reported")
 	}
 

@@ -218,7 +218,12 @@ func BenchmarkHistory(b *testing.B) {
 	for i := range ids {
 		ids[i] = randomID(r)
 		source := fsm.Source{Paths: []string{"/home"}}
-		env.MustApply("user:root", &command.CreateTask{ID: ids[i], Name: ids[i], Client: "c-diary", Source: source})
+		env.MustApply("user:root", &command.CreateTask{
+			ID:     ids[i],
+			Name:   ids[i],
+			Client: "c-diary",
+			Source: source,
+		})
 	}
 
 	stats := func() fsm.Stats {
@@ -231,7 +236,12 @@ func BenchmarkHistory(b *testing.B) {
 	}
 	record := func(tx *fsm.Tx, task string, at table.Time) {
 		run := fsm.Run{Status: statusOf(r), StartedAt: at - table.Time(r.Int64N(1e12)), FinishedAt: at}
-		tx.RecordResult(nil, &fsm.Backup{Task: task, Run: run, Storages: []string{"s1"}, Stats: stats()})
+		tx.RecordResult(nil, &fsm.Backup{
+			Task:     task,
+			Run:      run,
+			Storages: []string{"s1"},
+			Stats:    stats(),
+		})
 	}
 
 	began := env.Now
@@ -239,7 +249,12 @@ func BenchmarkHistory(b *testing.B) {
 		env.Now = max(env.Now, began.Add(time.Duration(i/tasks)*fsm.Day))
 		id := randomID(r)
 		env.MustApply("plan:schedule", &command.CreateBackup{ID: id, Task: ids[i%tasks]})
-		env.MustApply("plan:place", &command.AssignBackup{ID: id, From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
+		env.MustApply("plan:place", &command.AssignBackup{
+			ID:       id,
+			From:     fsm.Queued,
+			Node:     "b1",
+			Storages: []string{"s1"},
+		})
 		outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "000000" + id, Stats: stats()}
 		env.MustApply("node:b1", &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
 	}

@@ -45,7 +45,8 @@ func settingOrigins(cmd *cobra.Command, c Config) ([]settingOrigin, error) {
 		}
 
 		// A start accepts a blank file, but it is mostly left by a copy that has failed.
-		if data, err := textfile.Read(path, maxConfigBytes); err == nil && len(bytes.TrimSpace(data)) == 0 {
+		data, err := textfile.Read(path, maxConfigBytes)
+		if err == nil && len(bytes.TrimSpace(data)) == 0 {
 			return nil, usage.Errorf("configuration %s is empty; write the settings into it, or omit --config", path)
 		}
 	}
