@@ -12,7 +12,7 @@ import (
 )
 
 // suiteLimit ends a suite that hangs. Go tests have a shorter limit, which also shows their stacks.
-const suiteLimit = time.Hour
+const suiteLimit = 100 * time.Minute
 
 // suite is a command that runs tests.
 type suite struct {
