@@ -32,6 +32,7 @@ type Housekeeper struct {
 	released atomic.Pointer[releases]
 	wake     chan struct{}
 	bucket   *bucketReporter // nil for a disk
+	filling  sync.Map        // its values are the namespaces of the running copies
 
 	// Only Run uses these.
 	reportedUnder mandate
@@ -99,6 +100,26 @@ func (h *Housekeeper) noteWork() {
 	if h.bucket != nil {
 		h.bucket.hadWork.Store(true)
 	}
+}
+
+// beginCopy prepares for a copy into a namespace. The caller must call end, also after an error.
+func (h *Housekeeper) beginCopy(ns string) (end func(), err error) {
+	h.filling.Store(&ns, ns)
+
+	// The repository may have moved back to this storage, so its existing blobs must not be purged.
+	return func() { h.filling.Delete(&ns) }, h.store.CancelCountdown(ns)
+}
+
+// awaitsFirstBlob reports whether a copy is about to fill a namespace that is released already. If it were
+// reported as empty, the cluster would forget the release, and keep what arrives later.
+func (h *Housekeeper) awaitsFirstBlob(r fsm.UsageReport) bool {
+	for _, ns := range h.filling.Range {
+		if ns == r.Repository {
+			return r.Empty() && r.Countdown != fsm.ReleaseCountdown{}
+		}
+	}
+
+	return false
 }
 
 // mandateIn returns the mandate under which the storage works in an epoch, and false if it has
@@ -241,7 +262,7 @@ func (h *Housekeeper) report(ctx context.Context, under mandate) error {
 	complete := time.Since(h.completeAt) >= countersEvery
 	changed := h.store.Reports(func(r fsm.UsageReport) bool {
 		reported := h.reported[r.Repository]
-		return r != reported && (complete || differsBeyondUpkeep(r, reported))
+		return r != reported && (complete || differsBeyondUpkeep(r, reported)) && !h.awaitsFirstBlob(r)
 	})
 	if time.Since(h.reportedAt) < reportEvery && !slices.ContainsFunc(changed, h.isUrgent) {
 		return nil

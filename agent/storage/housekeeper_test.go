@@ -225,3 +225,25 @@ func blobPath(t *testing.T, dir, ns, name string) string {
 
 	return files[0]
 }
+
+func TestReleasedCopyIsNotReportedAsEmptyWhileItIsFilled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newHousekeeperEnv(t, disk.Options{})
+		isReported := func() bool {
+			time.Sleep(time.Minute)
+			k.mu.Lock()
+			defer k.mu.Unlock()
+
+			_, ok := k.known["old"]
+			return ok
+		}
+
+		end, err := k.keeper.beginCopy("old")
+		noError(t, err)
+		k.order(1, false)
+		wantEqual(t, "reported during the copy", isReported(), false)
+
+		end()
+		wantEqual(t, "reported after the copy", isReported(), true)
+	})
+}

@@ -162,9 +162,10 @@ func (r *Role) doCopy(
 
 	ns := o.Repository.Namespace
 	if h := r.cfg.Housekeeper; h != nil {
-		// The repository may have moved back to this storage, so its existing blobs must not be
-		// purged.
-		if err := h.store.CancelCountdown(ns); err != nil {
+		end, err := h.beginCopy(ns)
+		defer end()
+
+		if err != nil {
 			return fsm.CopyReport{}, err
 		}
 	}
