@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -44,4 +45,17 @@ func (h *Holder) HasRootOf(verified *x509.Certificate) bool {
 	return slices.ContainsFunc(h.current.Load().bundle, func(root *x509.Certificate) bool {
 		return bytes.Equal(root.SubjectKeyId, verified.AuthorityKeyId)
 	})
+}
+
+// ErrFormerCA means that a connection was made under a root that is no longer trusted.
+var ErrFormerCA = errors.New("its certificate is of a former CA")
+
+// PeerID returns the ID of the node at the other end of a connection, as long as its root is trusted.
+func (h *Holder) PeerID(verified tls.ConnectionState) (string, error) {
+	id, err := PeerOf(verified)
+	if err == nil && !h.HasRootOf(verified.PeerCertificates[0]) {
+		return "", ErrFormerCA
+	}
+
+	return id.ID, err
 }

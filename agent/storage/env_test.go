@@ -3,7 +3,6 @@ package storage
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"io"
 	"net"
 	"net/http"
@@ -23,6 +22,7 @@ import (
 type testEnv struct {
 	t      *testing.T
 	ca     *pki.CA
+	own    *pki.Holder
 	store  *disk.Store
 	grants *Grants
 	server *Server
@@ -42,10 +42,8 @@ func newTestEnv(t *testing.T, cfg Config, opt disk.Options) *testEnv {
 	cfg.Store = w.store
 	cfg.Grants = w.grants
 	cfg.Log = hclog.NewNullLogger()
-	cfg.Peer = func(state tls.ConnectionState) (string, error) {
-		id, err := pki.PeerOf(state)
-		return id.ID, err
-	}
+	w.own = holder(t, w.ca, "store1")
+	cfg.Peer = w.own.PeerID
 
 	w.server = NewServer(cfg)
 	w.serve(testenv.Listen(t, testenv.ReserveAddress(t)))
@@ -58,7 +56,7 @@ func (w *testEnv) serve(ln net.Listener) (stop func()) {
 	w.url = "https://" + ln.Addr().String()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
-	go func() { done <- w.server.Serve(ctx, ln, holder(w.t, w.ca, "store1").ServerTLS()) }()
+	go func() { done <- w.server.Serve(ctx, ln, w.own.ServerTLS()) }()
 
 	stop = func() {
 		cancel()

@@ -13,6 +13,7 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/pki"
 )
 
 // Config configures a [Server]. Store, Grants, Peer and Log are required.
@@ -139,6 +140,9 @@ func (s *Server) authorized(need Rights, next func(http.ResponseWriter, *http.Re
 		}
 
 		peer, err := s.cfg.Peer(*r.TLS)
+		if errors.Is(err, pki.ErrFormerCA) {
+			panic(http.ErrAbortHandler) // closes the connection, so the peer returns with its new certificate
+		}
 		if err != nil {
 			s.refuse(w, http.StatusForbidden, blob.CodeForbidden, err.Error())
 			return

@@ -209,7 +209,7 @@ func (p *Port) handshake(ctx context.Context, conn *tls.Conn) (alpn string, err 
 // check returns an error if a connection is not allowed, or no longer allowed.
 func (p *Port) check(c *trackedConn) error {
 	if !p.cfg.Identity.HasRootOf(c.cert) {
-		return errors.New("its certificate is of a former CA")
+		return pki.ErrFormerCA
 	}
 	if c.dialled && c.alpn == ALPNRaft && p.cfg.AwaitsRemoval(c.peer.ID) {
 		return nil

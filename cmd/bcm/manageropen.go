@@ -44,7 +44,7 @@ func (m *manager) open() error {
 	}
 
 	m.tunnels = tunnel.NewHub(tunnel.HubConfig{
-		Peer:     peerID,
+		Peer:     cfg.Identity.PeerID,
 		OnChange: m.node.SetTunnels,
 		Log:      m.log.Named("tunnel"),
 	})

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"path/filepath"
 
@@ -18,7 +17,6 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/cmd/bcm/config"
 	"bcm/fsm"
-	"bcm/pki"
 )
 
 // roleComponents holds the components of a node's roles. Those of roles that it lacks are nil.
@@ -90,7 +88,7 @@ func newRoleComponents(
 			p.storageServer = storage.NewServer(storage.Config{
 				Store:  store,
 				Grants: grants,
-				Peer:   peerID,
+				Peer:   id.Holder.PeerID,
 				Log:    log.Named("storage"),
 			})
 
@@ -121,12 +119,6 @@ func (p *roleComponents) close() error {
 	}
 
 	return errors.Join(errs...)
-}
-
-// peerID returns the ID of the node at the other end of a connection.
-func peerID(c tls.ConnectionState) (string, error) {
-	id, err := pki.PeerOf(c)
-	return id.ID, err
 }
 
 // capacity returns the space and the state of a storage.

@@ -26,23 +26,33 @@ func Request(t testing.TB) (key, csr []byte) {
 // Holder returns a node of the CA's cluster with a new certificate, which is valid from now on.
 func Holder(t testing.TB, ca *pki.CA, now time.Time, kind pki.Kind, id string, roles ...string) *pki.Holder {
 	t.Helper()
-	key, csr := Request(t)
-	cert, err := ca.Sign(csr, pki.Identity{
+	h := new(pki.Holder)
+	certify(t, h, ca, now, pki.Identity{
 		Cluster: ca.Cluster(),
 		Kind:    kind,
 		ID:      id,
 		Roles:   roles,
-	}, nil, now, pki.ManagerLifetime)
+	})
+
+	return h
+}
+
+// MoveTo gives a node a certificate of another CA, and makes it trust only that one.
+func MoveTo(t testing.TB, h *pki.Holder, ca *pki.CA) {
+	t.Helper()
+	certify(t, h, ca, time.Now(), h.Identity())
+}
+
+func certify(t testing.TB, h *pki.Holder, ca *pki.CA, now time.Time, id pki.Identity) {
+	t.Helper()
+	key, csr := Request(t)
+	cert, err := ca.Sign(csr, id, nil, now, pki.ManagerLifetime)
 	if err != nil {
 		t.Fatal(err)
 	}
-
-	h := new(pki.Holder)
 	if err := h.Set(cert, key, ca.CertPEM()); err != nil {
 		t.Fatal(err)
 	}
-
-	return h
 }
 
 // Leaf returns the first certificate in a PEM text.
