@@ -25,7 +25,7 @@ type changingFile struct {
 var changingFiles = []changingFile{
 	{"shop.sql", newDump, changeRow},
 	{"disk.raw", newImage, changeBlocks},
-	{"disk.other", newImage, changeBlocks}, // its name doesn't say what it is, so it gets the usual chunks
+	{"disk.other", newImage, changeBlocks}, // its name doesn't say what it is
 }
 
 func newDump(r *rand.Rand, size int) (data []byte) {

@@ -147,7 +147,8 @@ func (s *reader) addNotes(lines []string) {
 // fileEntry returns a file's directory entry. It stores the content unless an earlier snapshot
 // contains it.
 func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry, error) {
-	earlier := s.findUnchanged(ctx, f)
+	versions := s.previousEntries(&f.diskNode)
+	earlier := s.findUnchanged(ctx, f, versions)
 
 	var ranges *JoinedFile
 	if s.Divided != nil {
@@ -161,7 +162,7 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 		return dirEntry(&f.node, earlier.ObjectID, earlier.FileSize), nil
 	}
 
-	f.splitter = splitterFor(f, earlier)
+	f.splitter = splitterFor(f, versions, earlier)
 	if ranges == nil && s.postpone(f, earlier) {
 		return nil, errPostponed
 	}

@@ -2,6 +2,7 @@ package source
 
 import (
 	"regexp"
+	"slices"
 
 	"bcm/agent/backup/kopia/tree"
 )
@@ -15,6 +16,9 @@ const (
 	fineSplitter = "DYNAMIC-256K-BUZHASH"
 	// minFineSize is the size up to which a file is one chunk anyway.
 	minFineSize = 128 << 10
+
+	blockSize    = 4096
+	minImageSize = 32 << 20
 )
 
 // changesInPlace matches the names of disk images, of dumps and other plain archives, and of databases.
@@ -24,15 +28,24 @@ var changesInPlace = regexp.MustCompile(`(?i)\.(` +
 	`sqlite3?|db3?|ibd|mdf|ndf|dbf|fdb|accdb|mdb|edb|pst|ost|nsf|mbox` +
 	`)$|^ibdata\d+$|^(disk|image)$|(^|[-_.])disk[-_.]?\d+$`)
 
-// splitterFor returns the name of the splitter for a file, or "" for that of the repository. earlier is
-// its entry in an earlier snapshot if it is unchanged.
-func splitterFor(f *fileNode, earlier *tree.Entry) string {
+// consistsOfBlocks reports whether a size suggests an image or a database, whatever its name. Only one in
+// 4,096 other large files has such a size.
+func consistsOfBlocks(size int64) bool { return size >= minImageSize && size%blockSize == 0 }
+
+// splitterFor returns the name of the splitter for a file, or "" for that of the repository. versions are its
+// entries in earlier snapshots, and unchanged is the one that it still equals, if any.
+func splitterFor(f *fileNode, versions []*tree.Entry, unchanged *tree.Entry) string {
+	// Another splitter stores the whole file again, so a single new size doesn't change it.
+	wasFine := func(e *tree.Entry) bool { return e.Attributes.Splitter == fineSplitter }
+	wasUneven := func(e *tree.Entry) bool { return e.FileSize%blockSize != 0 }
+
 	switch {
-	case earlier != nil: // equal content must get the same object ID
-		return earlier.Attributes.Splitter
+	case unchanged != nil: // equal content must get the same object ID
+		return unchanged.Attributes.Splitter
 	case f.stat.Nlink > 1: // a restore only links names with the same object ID
 		return ""
-	case f.size > minFineSize && changesInPlace.MatchString(f.diskName):
+	case f.size > minFineSize && (changesInPlace.MatchString(f.diskName) || slices.ContainsFunc(versions, wasFine)),
+		consistsOfBlocks(f.size) && !slices.ContainsFunc(versions, wasUneven):
 		return fineSplitter
 	}
 

@@ -21,13 +21,12 @@ func (s *reader) shouldRecheck() bool {
 	return s.RecheckPercent > 0 && 100*rand.Float64() < s.RecheckPercent
 }
 
-// findUnchanged returns the entry of the unchanged file in an earlier snapshot if its content is
-// complete.
-func (s *reader) findUnchanged(ctx context.Context, f *fileNode) *tree.Entry {
+// findUnchanged returns the earlier version that a file still equals, if its content is complete.
+func (s *reader) findUnchanged(ctx context.Context, f *fileNode, versions []*tree.Entry) *tree.Entry {
 	mayBeOtherFolder := f.parent != nil && f.parent.mayBeRenamed
 	onlyInodeDiffers := false
 
-	for _, e := range s.previousEntries(&f.diskNode) {
+	for _, e := range versions {
 		switch {
 		case !f.looksLike(e):
 		case e.Attributes.Inode != f.stat.Ino && (mayBeOtherFolder || !f.share().inventsInodes):
