@@ -42,6 +42,7 @@ var faults = map[string]cause{
 	"share-hangs": onShare(world.Hang),
 	"share-gone":  onShare(world.Unmount),
 	"share-fails": onShare(world.FailNowAndThen),
+	"mount-hangs": hangOneMount,
 
 	"blob-missing":  damageBlob(func([]byte) []byte { return nil }),
 	"blob-changed":  damageBlob(flipBit),
@@ -146,6 +147,34 @@ func onShare(do func(dir string) (func() error, error)) cause {
 
 		return f, err
 	}
+}
+
+// hangOneMount lets a share hang on one backup manager. If nothing else is wrong, the other one must finish a
+// divided backup.
+func hangOneMount(s *Simulation, r *rand.Rand) (f fault, err error) {
+	task, err := pickFrom[named](s, r, "tasks")
+	if err != nil {
+		return f, err
+	}
+
+	backUp := func() error {
+		_, err := s.run("backups", "backups", object{"task": task.ID})
+		return err
+	}
+
+	err = s.patch("tasks/"+task.ID, object{"readers": 2, "level": "full"})
+	works := err == nil && len(s.faults)+len(s.damage) == 0 && s.checkNodes() == nil && backUp() == nil
+
+	m := s.pickMachine(r, world.BackupManager)
+	f.repair, err = m.HangMount(s.sources[firstName(task.Name)].shared)
+	if err != nil || !works {
+		return f, err
+	}
+	if err := backUp(); err != nil {
+		return f, Spoken.broken("only the mount of %s hangs, but the backup%v", m.Name, err)
+	}
+
+	return f, nil
 }
 
 func stopWith(stop func(*world.Machine)) func(*world.Machine) (func() error, error) {

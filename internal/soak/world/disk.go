@@ -74,6 +74,32 @@ func guard(dir string, events uint64) (int, error) {
 
 // FailNowAndThen makes each fifth opening of a file on the disk of a directory fail, until repair is called.
 func FailNowAndThen(dir string) (repair func() error, err error) {
+	opened := 0
+	return answerOpenings(dir, func(int) uint32 {
+		if opened++; opened%5 == 0 {
+			return unix.FAN_DENY
+		}
+		return unix.FAN_ALLOW
+	})
+}
+
+// HangMount is like [Hang], but only this machine has to wait.
+func (m *Machine) HangMount(dir string) (repair func() error, err error) {
+	return answerOpenings(dir, func(pid int) uint32 {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+
+		if m.process != nil && m.process.Pid == pid {
+			return noAnswer
+		}
+		return unix.FAN_ALLOW
+	})
+}
+
+const noAnswer = 0
+
+// answerOpenings lets a function decide about each process that opens a file on the disk of a directory.
+func answerOpenings(dir string, decide func(pid int) uint32) (repair func() error, err error) {
 	fd, err := guard(dir, unix.FAN_OPEN_PERM)
 	if err != nil {
 		return nil, err
@@ -81,18 +107,13 @@ func FailNowAndThen(dir string) (repair func() error, err error) {
 
 	gate := os.NewFile(uintptr(fd), "fanotify")
 	go func() {
-		for opened := 1; ; opened++ {
-			var event unix.FanotifyEventMetadata
-			if binary.Read(gate, binary.NativeEndian, &event) != nil {
-				return // it is repaired
+		// Errors mean that it is repaired. Unanswered events keep their descriptors, which identify them.
+		var event unix.FanotifyEventMetadata
+		for binary.Read(gate, binary.NativeEndian, &event) == nil {
+			answer := unix.FanotifyResponse{Fd: event.Fd, Response: decide(int(event.Pid))}
+			if answer.Response != noAnswer {
+				_ = errors.Join(binary.Write(gate, binary.NativeEndian, answer), unix.Close(int(event.Fd)))
 			}
-
-			answer := unix.FanotifyResponse{Fd: event.Fd, Response: unix.FAN_ALLOW}
-			if opened%5 == 0 {
-				answer.Response = unix.FAN_DENY
-			}
-
-			_ = errors.Join(binary.Write(gate, binary.NativeEndian, answer), unix.Close(int(event.Fd))) // likewise
 		}
 	}()
 
