@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 
 	"bcm/api/rest"
@@ -101,6 +102,12 @@ func TestOpenIDConnect(t *testing.T) {
 	for _, options := range []object{{}, {"dry_run": true}, {}} { // each round needs the newest refresh token
 		g.sync(options, "")
 	}
+
+	var rounds sync.WaitGroup // the provider would revoke the grant if two rounds used the same token
+	for range 5 {
+		rounds.Go(func() { g.sync(object{}, "") })
+	}
+	rounds.Wait()
 
 	g.do(200, "PATCH /v1/providers/corp", object{"secret": "expired"})
 	g.has(g.do(502, "POST /v1/providers/corp/sync", nil), "may have expired")

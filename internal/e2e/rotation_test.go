@@ -16,7 +16,6 @@ import (
 
 	"github.com/pquerna/otp/totp"
 
-	"bcm/cmd/bcm/bcmtest"
 	"bcm/internal/datadir"
 	"bcm/internal/testenv"
 	"bcm/pki"
@@ -142,15 +141,13 @@ func TestStoredSessionFollowsARotation(t *testing.T) {
 	asUser := func(args ...string) {
 		t.Helper()
 
-		cmd := g.command(args...)
-		cmd.Env = append(cmd.Env, "HOME="+home, "XDG_CONFIG_HOME="+home)
-		if out, err := output(cmd); err != nil {
+		if out, err := output(g.commandAt(home, args...)); err != nil {
 			t.Fatalf("bcm %s: got %v, want success: %s", args[0], err, out)
 		}
 	}
 
 	asUser("login", datadir.FirstAdmin, "--addr", g.file.Managers[0].URL, "--cacert", g.file.CA,
-		"--password-file", bcmtest.WriteFile(t, filepath.Join(home, "password"), g.file.Admin.Password))
+		"--password-file", g.tempFile(g.file.Admin.Password))
 
 	for _, step := range []string{"rotate", "switch", "finish"} {
 		asUser("operator", "ca", step, "--yes", "--timeout", "3m")
@@ -302,7 +299,7 @@ func TestFactorWorksOnceOnThreeManagers(t *testing.T) {
 		t.Errorf("under the new leader: got %v, want a refusal", err)
 	}
 
-	file := bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "password"), resetTo)
+	file := g.tempFile(resetTo)
 	g.mustRun("manager", "reset-password", datadir.FirstAdmin, "--clear-factors",
 		"--data-dir", g.member(user.leader()).DataDir, "--password-file", file)
 
