@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -154,6 +155,37 @@ func TestSurveyOfLargeTrees(t *testing.T) {
 			if ratio < 0.9 || ratio > 1.1 {
 				t.Errorf("%s: got %d files %v, want about %d", test.name, p.Files, p.Range, test.files/8)
 			}
+		}
+	}
+}
+
+// Each folder has two more. Only a fifth of the tree reaches the twelfth level.
+func TestSurveyOfATreeWithADeeperRegion(t *testing.T) {
+	const all, readers = 5000, 4
+
+	root, _ := surveyOf(t, func(folder string) (files, folders []string) {
+		number, _ := strconv.ParseInt("1"+strings.NewReplacer(".", "", "/", "").Replace(folder), 2, 64)
+		if 2*number < all {
+			folders = []string{"0", "1"}
+		}
+		return numbered("f", 3), folders
+	})
+
+	pieces, err := cut.Divide(root, cut.Range{}, root.Cost, slices.Repeat([]int64{1}, readers))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, p := range pieces {
+		got := 0
+		for number := int64(2); number < all; number++ {
+			if p.Has(strings.Join(strings.Split(strconv.FormatInt(number, 2)[1:], ""), "/")) {
+				got++
+			}
+		}
+
+		if most := all / readers * 6 / 5; got > most {
+			t.Errorf("got %d folders %v, want at most %d", got, p.Range, most)
 		}
 	}
 }

@@ -16,9 +16,7 @@ const (
 	// enoughListed is after how many folders a survey ends if it has seen each depth. It doesn't grow with
 	// the source, because all readers wait for the survey. Parts that turn out too large are split later.
 	enoughListed = 64
-	// minListedPerLevel is how many folders of each depth are listed before the others are estimated.
-	minListedPerLevel = 4
-	maxDepth          = 32
+	maxDepth     = 32
 	// maxKept is how many files, and how many subfolders, are kept of one folder.
 	maxKept      = 4096
 	maxKeptInAll = 500_000
@@ -84,32 +82,42 @@ func (s *Survey) Run(ctx context.Context) {
 	}
 }
 
-// nextBatch returns the folders to list next, and their depths. It first picks a few folders of each depth,
-// from which the others are estimated, and then those nearest to the root. It returns none when the survey is
-// done.
+// nextBatch returns the folders to list next, and their depths. It first picks folders of a new depth, from
+// which the others are estimated, and then those nearest to the root. It returns none when the survey is done.
 func (s *Survey) nextBatch() (batch []*entry, depths []int) {
-	take := func(depth, n int) {
-		l := s.levels[depth]
-		for ; n > 0 && len(l.waiting) > 0; n-- {
-			i, last := s.random.IntN(len(l.waiting)), len(l.waiting)-1
-			batch, depths = append(batch, l.waiting[i]), append(depths, depth)
-			l.waiting[i], l.waiting = l.waiting[last], l.waiting[:last]
+	take := func(depth int) {
+		for _, folder := range s.levels[depth].takeEvenly(batchSize-len(batch), s.random) {
+			batch, depths = append(batch, folder), append(depths, depth)
 		}
 	}
 
-	for depth, l := range s.levels {
-		take(depth, minListedPerLevel-int(l.listed))
-	}
-
-	if len(batch) == 0 && (s.listed >= enoughListed || s.kept > maxKeptInAll) {
+	if deepest := len(s.levels) - 1; s.levels[deepest].listed == 0 {
+		take(deepest)
+	} else if s.listed >= enoughListed || s.kept > maxKeptInAll {
 		return nil, nil
 	}
 
 	for depth := range s.levels {
-		take(depth, batchSize-len(batch))
+		take(depth)
 	}
 
 	return batch, depths
+}
+
+// takeEvenly removes up to n waiting folders, one from each of n equal stretches. So the survey reaches the
+// bottom in all regions of the tree.
+func (l *level) takeEvenly(n int, r *rand.Rand) (taken []*entry) {
+	all := len(l.waiting)
+	n = min(n, all)
+
+	for i := range n {
+		from, to := i*all/n, (i+1)*all/n
+		chosen := from + r.IntN(to-from)
+		taken, l.waiting[chosen] = append(taken, l.waiting[chosen]), nil
+	}
+
+	l.waiting = slices.DeleteFunc(l.waiting, func(e *entry) bool { return e == nil })
+	return taken
 }
 
 // list reads the names of a folder.
@@ -219,7 +227,27 @@ func (s *Survey) item(e *entry, depth int, readAll bool) Item {
 		children[i] = s.item(child, depth+1, readAll)
 	}
 
+	s.estimateBySiblings(e.children, children)
 	return Folder(e.name, children)
+}
+
+// estimateBySiblings gives the folders that weren't listed the average size of those beside them that were.
+// That is closer than the average of their depth, because the regions of a tree differ.
+func (s *Survey) estimateBySiblings(entries []*entry, items []Item) {
+	var sum Size
+	var listed int64
+	for i, e := range entries {
+		if e.listed && e.count == 1 && s.Range.Contains(e.path) {
+			sum.add(items[i].Size)
+			listed++
+		}
+	}
+
+	for i, e := range entries {
+		if e.isFolder && !e.listed && listed > 0 {
+			items[i].Size = Size{sum.Files / listed, sum.Bytes / listed, sum.Cost / listed}
+		}
+	}
 }
 
 // sample keeps the entries of a folder. Beyond maxKept, it keeps only every second one, then every fourth,

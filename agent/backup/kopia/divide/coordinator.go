@@ -16,14 +16,8 @@ import (
 	"bcm/internal/panics"
 )
 
-const (
-	// idleDivisor delays a split until readers have been idle for a tenth of the time that the run has taken.
-	idleDivisor = 10
-	// maxIdle is the longest time for which readers are idle before a running part is split.
-	maxIdle = 2 * time.Minute
-	// maxFailureNotes is how many failed parts the log of the run names.
-	maxFailureNotes = 10
-)
+// maxFailureNotes is how many failed parts the log of the run names.
+const maxFailureNotes = 10
 
 // Coordinator gives the parts of a backup to readers and collects their results.
 type Coordinator struct {
@@ -31,6 +25,7 @@ type Coordinator struct {
 	inspector *source.Inspector
 	spec      Spec            // the fields that all parts have in common
 	stop      <-chan struct{} // closed when the backup has to stop
+	cutTime   time.Duration   // that the first cut has taken
 
 	mu    sync.Mutex
 	parts []*part // by number, from 1; appended under mu
@@ -138,7 +133,7 @@ func (c *Coordinator) loop(ctx context.Context, w *waiter, stop <-chan struct{})
 		if c.idleReaders() == 0 {
 			split = nil
 		} else if split == nil {
-			split = time.After(max(min(time.Since(began)/idleDivisor, maxIdle), c.SplitAfter))
+			split = time.After(c.splitDelay(time.Since(began)))
 		}
 
 		select {

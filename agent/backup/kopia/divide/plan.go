@@ -103,6 +103,7 @@ func Plan(ctx context.Context, cfg Config) *Coordinator {
 		return nil
 	}
 
+	c.cutTime = time.Since(cfg.Began)
 	cfg.Division.Explain("The backup is divided, because " + reason + ".")
 	return c
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/kopia/kopia/snapshot"
 
@@ -16,11 +17,21 @@ import (
 // there are, so the coordinator estimates that from the results.
 
 const (
+	// idleDivisor delays a split until readers have been idle for a tenth of the time that the run has taken.
+	idleDivisor = 10
+	// maxIdle is the longest time for which readers are idle before a running part is split.
+	maxIdle = 2 * time.Minute
 	// maxBases limits how often a range is stopped and continued. Each stop adds a snapshot to Spec.Bases.
 	maxBases = 12
 	// sizeSample is how many files are looked up to estimate the bytes that a part has left.
 	sizeSample = 8
 )
+
+// splitDelay returns how long readers stay idle before a part is split. A split walks down the tree at least
+// twice, to cut and to read, so it would only delay a part that ends within that time.
+func (c *Coordinator) splitDelay(elapsed time.Duration) time.Duration {
+	return max(min(max(elapsed/idleDivisor, 2*c.cutTime), maxIdle), c.SplitAfter)
+}
 
 // noteReader records which node has ended a part, for idleReaders. The first wave is the parts that began at
 // once, one on each reader. If a node has ended two parts, the higher number was not in that wave.
