@@ -44,3 +44,9 @@ it('the client of a SEP sesam server has its own backups, and no actions', async
   expect(verbs().filter((verb) => !verb.startsWith('Copy'))).toEqual([])
   expect(screen.queryByRole('link', { name: 'Create task' })).toBeNull()
 })
+
+it('a client doesn’t show the backups of a namesake on a SEP sesam server', async () => {
+  const { asked } = await openPage('/clients/$client', ClientPage, '/clients/db-9', { 'GET /v1/clients/db-9': client })
+  expect(await screen.findByText('No backups yet.')).toBeInTheDocument()
+  expect(asked.find(({ what }) => what === 'GET /v1/backups')?.query.get('origin')).toBe('cluster')
+})

@@ -41,10 +41,13 @@ const columns: Column<Alert>[] = [
   {
     id: 'harm',
     title: 'Problem',
-    width: 'minmax(260px, 4fr)',
+    width: 'minmax(260px, 8fr)',
     cell: (alert) => (
-      <span title={alert.text} className={alert.silence ? 'cell-muted' : undefined}>
-        {alert.silence && <Silenced />} {alert.harm}
+      <span title={alert.text} className="alert-problem">
+        <span className={alert.silence ? 'cell-muted' : undefined}>
+          {alert.silence && <Silenced />} {alert.harm}
+        </span>
+        {alert.cause && <small className="cell-muted">{alert.cause}</small>}
       </span>
     ),
   },
@@ -87,7 +90,7 @@ function Card({ alert }: { alert: Alert }) {
       <span>
         <Severity alert={alert} />
       </span>
-      <span className="card-note">{alert.silence ? <Silenced /> : alert.next_step}</span>
+      <span className="card-note">{alert.silence ? <Silenced /> : alert.cause || alert.next_step}</span>
       <span className="card-side">{alert.action ? <AlertRemedy alert={alert} /> : <Ago at={alert.since} />}</span>
     </>
   )

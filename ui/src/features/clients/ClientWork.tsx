@@ -16,9 +16,9 @@ import { isRemote, refOf } from '../../components/sesam/origin'
 import { count } from '../../text/format'
 import { sourceText } from '../../text/source'
 
-/** Returns the filter of a list for what belongs to a client. */
+/** Returns the filter of a list for what belongs to a client, and not to its namesakes on SEP sesam servers. */
 function filterOf(client: Client) {
-  return isRemote(client) ? { client: [client.name], origin: [client.origin] } : { client: [client.id] }
+  return { client: [isRemote(client) ? client.name : client.id], origin: [client.origin] }
 }
 
 /** Lists the tasks of a client. */
@@ -60,7 +60,7 @@ export function BackupsCard({ client }: { client: Client }) {
     queryFn: () => unwrap(api.GET('/v1/backups', { params: { query } })),
   })
   const all = (
-    <Link to="/backups" search={{ client: client.name, ...(isRemote(client) && { origin: client.origin }) }}>
+    <Link to="/backups" search={{ client: client.name, origin: client.origin }}>
       Show all
     </Link>
   )

@@ -15,7 +15,7 @@ import { bytes, plural } from '../../text/format'
 
 /** Offers the first backup of a machine that has just joined, and shows the backups that began since a time. */
 export function FirstBackup({ client, since }: { client: string; since: string }) {
-  const query = { client: [client], from: [since], sort: '-created_at', limit: 5 }
+  const query = { client: [client], origin: ['cluster'], from: [since], sort: '-created_at', limit: 5 }
   const backups = useQuery({
     queryKey: keys.top('backups', query),
     queryFn: () => unwrap(api.GET('/v1/backups', { params: { query } })),
@@ -60,7 +60,7 @@ function StartFirstBackup({ client }: { client: string }) {
   const cannotRun = useDisabledReason('backups:run')
   const { busy, problem, send } = useSend()
 
-  const query = { client: [client], enabled: ['true'], sort: 'name', limit: 50 }
+  const query = { client: [client], origin: ['cluster'], enabled: ['true'], sort: 'name', limit: 50 }
   const tasks = useQuery({
     queryKey: keys.top('tasks', query),
     queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query } })),

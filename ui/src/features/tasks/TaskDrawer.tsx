@@ -95,7 +95,7 @@ function Body({ task, onEdit, onDuplicate, onRemove }: { task: Task } & Omit<Pro
       {task.schedule && (
         <>
           <h2>Next runs</h2>
-          <NextRuns schedule={task.schedule} />
+          <NextRuns schedule={task.schedule} count={3} />
         </>
       )}
       <h2>Retention preview</h2>
