@@ -105,7 +105,7 @@ async function helpDesk(report, window, grid) {
     await window.visit('/clients', 'Clients')
     await window.row(own.name).first().waitFor()
     expect((await window.row(other.name).count()) === 0, `${other.name} is shown`)
-    const entries = await page.getByRole('navigation').first().innerText()
+    const entries = (await page.locator('.rail-link').allInnerTexts()).join()
     expect(!/Users|Nodes|Cluster/.test(entries), `the navigation has ${entries}`)
     await window.visit('/logins', 'Logins')
     await window.accessible()

@@ -4,6 +4,7 @@ import type { ReactNode } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Division, Reader } from '../../api/types'
+import { parseDuration } from '../../text/durations'
 import { bytes, count, duration, plural } from '../../text/format'
 import { Code, Details } from '../page/Details'
 import { Progress } from '../status/Meter'
@@ -150,7 +151,7 @@ function facts({ divided, reason, node, times, further_reader: further }: Divisi
     rows.push([
       'A further reader',
       <div key="further" className="division-advice">
-        {further.text}
+        {further.text.replace(/\b[\d.]+m?s\b/g, (seconds) => duration(parseDuration(seconds) ?? 0))}
         {further.command && <Code>{further.command}</Code>}
       </div>,
     ])

@@ -48,6 +48,7 @@ export function AddBucket({ onClose }: { onClose: () => void }) {
       {fields.map(([field, label, example]) => (
         <TextInput
           key={field}
+          data-autofocus={field === 'endpoint' || undefined}
           label={label}
           description={example && `For example ${example}`}
           value={values[field]}
