@@ -113,7 +113,7 @@ async function manyTasks(report, window, grid, name) {
 async function fewClicks(report, window, grid, name, source) {
   const { page } = window
   const dialog = page.getByRole('dialog')
-  const navigation = page.getByRole('navigation').first()
+  const navigation = page.getByRole('navigation')
 
   await report.check('a deleted file is restored in three clicks', async () => {
     const file = join(source, 'videos', 'film')

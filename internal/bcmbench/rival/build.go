@@ -15,7 +15,7 @@ import (
 )
 
 // buildTimeout is the time limit for building a program.
-const buildTimeout = 15 * time.Minute
+const buildTimeout = 30 * time.Minute
 
 // Versions to build.
 const (
@@ -102,7 +102,8 @@ func build(ctx context.Context, name, source, version string) (_ string, err err
 	} {
 		cmd := exec.CommandContext(ctx, "go", args...)
 		cmd.Dir = dir
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-mod=mod", "GOWORK=off")
+		// With the caller's flags, the packages that bcm uses too are compiled already.
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS="+os.Getenv("GOFLAGS")+" -mod=mod", "GOWORK=off")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return "", fmt.Errorf("%s could not be built: go %s: %w\n%s",
 				name, strings.Join(args, " "), err, bytes.TrimSpace(out))
