@@ -51,9 +51,9 @@ func (g *localGrid) addDemoData(ctx context.Context) error {
 		{"/v1/clients", object{"name": "fileserver", "labels": object{"site": "here"}}},
 		{"/v1/schedules", object{"name": "nightly", "cron": "30 2 * * *", "zone": "UTC"}},
 		{"/v1/tasks", object{"name": "files", "client": "workstation", "source": object{"paths": []string{source}},
-			"retention": retention, "schedule": "nightly"}},
+			"retention": retention}},
 		{"/v1/tasks", object{"name": "share", "client": "fileserver", "source": object{"paths": []string{source}},
-			"retention": retention, "schedule": "nightly", "readers": min(g.options.backupManagers, 2)}},
+			"retention": retention, "readers": min(g.options.backupManagers, 2)}},
 	}
 
 	for _, sample := range samples {
@@ -62,7 +62,18 @@ func (g *localGrid) addDemoData(ctx context.Context) error {
 		}
 	}
 
-	return errors.Join(g.backUp(ctx, "files"), g.backUp(ctx, "share"))
+	for _, task := range []string{"files", "share"} {
+		if err := g.backUp(ctx, task); err != nil {
+			return err
+		}
+
+		// Only now, because the schedule may be due, and a task can't run twice at once.
+		if err := g.api.Ask(ctx, http.MethodPatch, "/v1/tasks/"+task, object{"schedule": "nightly"}, nil); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 // backUp runs a task, and prints its result.
