@@ -355,3 +355,7 @@ func wantEqual[T comparable](t testing.TB, what string, got, want T) {
 		t.Fatalf("%s: got %v, want %v", what, got, want)
 	}
 }
+
+// scrypt is the algorithm with which repositories of older versions derive their keys from
+// passwords.
+const scrypt = "scrypt-65536-8-1"

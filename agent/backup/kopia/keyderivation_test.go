@@ -1,13 +1,11 @@
+//go:build !simulation
+
 package kopia
 
 import (
 	"crypto/sha256"
 	_ "unsafe"
 )
-
-// scrypt is the algorithm with which repositories of older versions derive their keys from
-// passwords.
-const scrypt = "scrypt-65536-8-1"
 
 // fastDeriver replaces the derivation of keys by a fast hash in these tests. With the race
 // detector, it takes up to a second each time a repository is opened. This type isn't in a package

@@ -63,9 +63,9 @@ func lanes() [][]suite {
 
 // goTest returns a suite of Go tests. "make check" runs go vet.
 func goTest(name string, args ...string) suite {
-	timeout := "-timeout=25m"
+	timeout := "-timeout=50m"
 	if testenv.All() {
-		timeout = "-timeout=80m"
+		timeout = "-timeout=150m"
 	}
 
 	command := []string{"go", "test", "-json", "-count=1", "-vet=off", timeout, "-p=4"}
