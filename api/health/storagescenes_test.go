@@ -36,6 +36,15 @@ func spaceScenes() []scene {
 	return []scene{
 		{"a full storage keeps an old copy", []string{"old_copies_kept", "storage_nearly_full"}, resttest.LeaveOldCopy},
 		{"a full storage will delete an old copy", []string{"storage_nearly_full"}, released},
+		{"a client fills a storage", []string{"storage_nearly_full"}, func(t *testing.T, env *resttest.Env) {
+			for day := range int64(4) {
+				env.Tick(resttest.Day)
+				resttest.ReportUsage(t, env, "n2", fsm.UsageReport{Bytes: (10 + 2*day) << 30})
+			}
+
+			capacity := fsm.Capacity{Total: 100, Used: 91, Free: 9}
+			env.Must(t, "node:n2", &command.ReportNode{ID: "n2", Understands: fsm.Version, Capacity: capacity})
+		}},
 		{"the state is older than a move", []string{"data_moved"}, func(t *testing.T, env *resttest.Env) {
 			env.Must(t, "user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 			env.Must(t, "node:n2", &command.ReportUsage{
