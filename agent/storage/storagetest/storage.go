@@ -169,10 +169,7 @@ func (s *Storage) open() {
 		Store:  s.Backend,
 		Grants: s.Grants,
 		Log:    hclog.NewNullLogger(),
-		Peer: func(state tls.ConnectionState) (string, error) {
-			id, err := pki.PeerOf(state)
-			return id.ID, err
-		},
+		Peer:   s.Holder(s.ID).PeerID,
 	})
 
 	s.Wrap(s.wrap)
