@@ -149,6 +149,7 @@ func (p *partRun) openSource(ctx context.Context) (*source.Source, error) {
 	}
 
 	src.LimitReads(p.opt.MaxReads, p.engine.opt.Parallel, stall.Of(ctx))
+	src.ExpectLatency(p.spec.Latency)
 	if err := p.spec.Check(src.Inspector()); err != nil {
 		src.Close()
 		return nil, err

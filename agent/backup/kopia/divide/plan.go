@@ -127,6 +127,7 @@ func (c *Coordinator) plan(ctx context.Context) (reason string, divided bool) {
 		Since:   c.Began.Add(-c.CtimeResolution).UnixNano(),
 		Roots:   c.Source.ExcludeRoots(),
 		Repair:  c.Repair,
+		Latency: c.inspector.Latency(),
 	}
 
 	pieces, total := c.cutBySnapshot(ctx)

@@ -35,6 +35,7 @@ type Spec struct {
 	Since   int64          // in nanoseconds: a file that changes during the backup gets at least this change time
 	Roots   []exclude.Root // for the excludes, which must mean the same on all nodes
 	Repair  bool           // the storage has lost data
+	Latency time.Duration  // of the source before the readers began; 0 from older versions
 
 	Range     cut.Range
 	Bases     []manifest.ID // snapshots of earlier parts with this range, whose finished entries are kept

@@ -30,7 +30,7 @@ func TestEncodedNamesStay(t *testing.T) {
 		value any
 		want  string
 	}{
-		{value: Spec{}, want: "Bases File HugeBytes Proof Range Repair Roots Search Since Version"},
+		{value: Spec{}, want: "Bases File HugeBytes Latency Proof Range Repair Roots Search Since Version"},
 		{value: cut.Range{}, want: "From To"},
 		{value: source.IdentityProof{}, want: "FileSystem Marks Tops User"},
 		{value: source.EntryState{FileSystem: "nfs", Share: "nas:/"}, want: "Changed FileSystem Inode Path Share"},

@@ -116,6 +116,37 @@ func TestLimitFollowsServer(t *testing.T) {
 	}
 }
 
+// Readers that begin at once never see the server without a queue.
+func TestReadersAreToldTheCalmLatency(t *testing.T) {
+	const latency = 60 * time.Millisecond
+
+	for name, c := range map[string]struct {
+		capacity  int
+		told      time.Duration
+		low, high int
+	}{
+		"a server at its limit":     {32, latency, 32, 170},
+		"a calm server":             {1000, latency, 512, 512},
+		"it was told too little":    {1000, time.Microsecond, 512, 512},
+		"an older node has no idea": {1000, 0, 512, 512},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				readers := make([]*Limiter, 8)
+				for i := range readers {
+					readers[i] = NewLimiter(0)
+					readers[i].Expect(c.told)
+				}
+
+				got := server{capacity: c.capacity, latency: latency}.use(readers, 10*time.Second)
+				if got < c.low || got > c.high {
+					t.Errorf("got %d operations at once, want %d to %d", got, c.low, c.high)
+				}
+			})
+		})
+	}
+}
+
 func TestPatientOperationsComeLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLimiter(0)

@@ -71,6 +71,17 @@ func NewLimiter(ceiling int) *Limiter {
 // Ceiling returns the highest possible limit.
 func (l *Limiter) Ceiling() int { return l.ceiling }
 
+// Expect sets the latency that the server had before other readers began. Without it, a reader that joins
+// them would take their queue for normal. 0 means unknown.
+func (l *Limiter) Expect(calm time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	if calm > 0 {
+		l.calm = max(calm, minCalmLatency)
+	}
+}
+
 // Acquire waits until another operation may start. A caller must not hold two at once.
 func (l *Limiter) Acquire() {
 	l.mu.Lock()

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -116,6 +117,18 @@ func (ins *Inspector) Stat(at string, extraFields int) (st unix.Statx_t, err err
 	const flags = unix.AT_SYMLINK_NOFOLLOW | unix.AT_STATX_FORCE_SYNC
 	err = unix.Statx(dir, inside, flags, unix.STATX_BASIC_STATS|extraFields, &st)
 	return st, err
+}
+
+// Latency returns how long the source takes to answer now: the slowest of a few requests for its top folder.
+func (ins *Inspector) Latency() time.Duration {
+	var took [4]time.Duration
+	ins.InParallel(len(took), func(i int) {
+		began := time.Now()
+		_, _ = ins.Stat(ins.Paths[0].Name, 0) // an error is an answer, too
+		took[i] = time.Since(began)
+	})
+
+	return slices.Max(took[:])
 }
 
 // CanOpen reports whether this node may read a file or folder.

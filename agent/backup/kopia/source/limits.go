@@ -61,6 +61,9 @@ func (s *Source) LimitReads(maxReads, parallel int, m *stall.Monitor) {
 	s.reader.limits = limits
 }
 
+// ExpectLatency passes on the result of [Inspector.Latency] on another node. Call it after [Source.LimitReads].
+func (s *Source) ExpectLatency(calm time.Duration) { s.reader.limits.remote.inFlight.Expect(calm) }
+
 // Workers returns how many workers kopia needs for the source.
 func (s *Source) Workers() int { return s.reader.limits.workers }
 
