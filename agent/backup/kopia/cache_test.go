@@ -2,7 +2,6 @@ package kopia
 
 import (
 	"bytes"
-	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -12,13 +11,9 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
-
-	kopiablob "github.com/kopia/kopia/repo/blob"
-	"github.com/kopia/kopia/repo/format"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
@@ -143,50 +138,6 @@ func TestErrorOfLocalDisk(t *testing.T) {
 	if err := backup.WithNodeName(backup.ErrCorrupt, "backup-1"); err != backup.ErrCorrupt {
 		t.Errorf("an error of the repository names the node: %v", err)
 	}
-}
-
-// Repositories derive their keys one at a time, and a storage that doesn't answer doesn't block
-// the others.
-func TestOneKeyDerivationAtATime(t *testing.T) {
-	keys := make(chan struct{}, 1)
-	var at, most atomic.Int32
-	var all sync.WaitGroup
-	for range 8 {
-		all.Go(func() {
-			d := &derivationLimiter{Storage: fullStorage{}, slot: keys}
-			if err := d.GetBlob(t.Context(), format.KopiaRepositoryBlobID, 0, -1, nil); err != nil {
-				t.Error(err)
-			}
-
-			most.Store(max(most.Load(), at.Add(1)))
-			at.Add(-1)
-			err := d.GetBlob(t.Context(), format.KopiaBlobCfgBlobID, 0, -1, nil)
-			if err != nil { // from here on it no longer blocks others
-				t.Error(err)
-			}
-
-			all.Go(func() { d.releaseSlot(true) })
-		})
-	}
-
-	all.Wait()
-	if most.Load() != 1 || len(keys) != 0 {
-		t.Errorf("%d derivations at the same time, %d not finished", most.Load(), len(keys))
-	}
-
-	d := &derivationLimiter{Storage: fullStorage{}, slot: keys}
-	d.releaseSlot(true)
-	err := d.GetBlob(t.Context(), format.KopiaRepositoryBlobID, 0, -1, nil)
-	if err != nil || len(keys) != 0 {
-		t.Errorf("an open repository waits for its turn: %v", err)
-	}
-}
-
-// fullStorage is a storage that has every blob.
-type fullStorage struct{ kopiablob.Storage }
-
-func (fullStorage) GetBlob(context.Context, kopiablob.ID, int64, int64, kopiablob.OutputBuffer) error {
-	return nil
 }
 
 // Only a limited number of repositories stays open, and unused ones are closed.

@@ -87,8 +87,6 @@ func (o Options) withDefaults() Options {
 type Engine struct {
 	opt Options
 
-	derivationSlot chan struct{} // semaphore for deriving a repository's key from its password
-
 	mu            sync.Mutex
 	open          map[handleKey]*handle
 	openCount     int            // how many times a repository was opened
@@ -104,10 +102,9 @@ var _ backup.Engine = (*Engine)(nil)
 // New returns an engine.
 func New(opt Options) *Engine {
 	e := &Engine{
-		opt:            opt.withDefaults(),
-		open:           map[handleKey]*handle{},
-		derivationSlot: make(chan struct{}, 1),
-		usedCacheDirs:  map[string]bool{},
+		opt:           opt.withDefaults(),
+		open:          map[handleKey]*handle{},
+		usedCacheDirs: map[string]bool{},
 	}
 	if opt.CacheDir != "" {
 		e.sweepCaches()

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/kdf"
 	"bcm/agent/storage"
 	"bcm/fsm"
 )
@@ -334,8 +335,8 @@ func TestFormatOfNewRepository(t *testing.T) {
 		t.Errorf("the hash algorithm is %s", got)
 	}
 	text, err := os.ReadFile(w.blobs("kopia.repository")[0])
-	if err != nil || !strings.Contains(string(text), keyDerivation) {
-		t.Errorf("the key isn't derived with %s: %s, %v", keyDerivation, text, err)
+	if err != nil || !strings.Contains(string(text), kdf.PBKDF2) {
+		t.Errorf("the key isn't derived with %s: %s, %v", kdf.PBKDF2, text, err)
 	}
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/kopia/kopia/repo/hashing"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/kdf"
 	"bcm/agent/storage"
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/disk"
@@ -119,7 +120,7 @@ func newTemplate(algorithm string) ([]byte, error) {
 	secret := bytes.Repeat([]byte("k"), 32)
 	blob := &format.KopiaRepositoryJSON{
 		UniqueID:               secret,
-		KeyDerivationAlgorithm: scrypt,
+		KeyDerivationAlgorithm: kdf.Scrypt,
 		EncryptionAlgorithm:    format.DefaultFormatEncryption,
 	}
 
@@ -355,7 +356,3 @@ func wantEqual[T comparable](t testing.TB, what string, got, want T) {
 		t.Fatalf("%s: got %v, want %v", what, got, want)
 	}
 }
-
-// scrypt is the algorithm with which repositories of older versions derive their keys from
-// passwords.
-const scrypt = "scrypt-65536-8-1"

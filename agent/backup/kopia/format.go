@@ -8,6 +8,7 @@ import (
 	"github.com/kopia/kopia/repo/format"
 	"github.com/kopia/kopia/snapshot/policy"
 
+	"bcm/agent/backup/kopia/kdf"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 )
@@ -24,9 +25,6 @@ const (
 	splitterAlgorithm   = "DYNAMIC-4M-BUZHASH"
 	packBytes           = 20 << 20
 	indexVersion        = 2
-	// keyDerivation is the fastest one that kopia has, because the managers create long random
-	// passwords. kopia's default takes three times as long, and 64 MiB of memory.
-	keyDerivation = "pbkdf2-sha256-600000"
 )
 
 // newFormat returns the options for a new repository. Error correction is off: there are copies
@@ -43,7 +41,7 @@ func newFormat() *repo.NewRepositoryOptions {
 			},
 		},
 		ObjectFormat:                      format.ObjectFormat{Splitter: splitterAlgorithm},
-		FormatBlockKeyDerivationAlgorithm: keyDerivation,
+		FormatBlockKeyDerivationAlgorithm: kdf.PBKDF2,
 	}
 }
 

@@ -219,10 +219,7 @@ func (e *Engine) openWithStorage(
 		return err
 	}
 
-	st := &derivationLimiter{Storage: storage, slot: e.derivationSlot}
-	defer st.releaseSlot(true)
-
-	rep, err := repo.Open(provider.WithStorage(ctx, st), config, r.Password, &repo.Options{
+	rep, err := repo.Open(provider.WithStorage(ctx, storage), config, r.Password, &repo.Options{
 		DisableRepositoryLog: true,
 		DoNotWaitForUpgrade:  true,
 		TimeNowFunc:          e.opt.now,

@@ -4,32 +4,24 @@ package kopia
 
 import (
 	"context"
-	"crypto/hkdf"
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"os"
-	_ "unsafe" // for go:linkname
 
 	"github.com/kopia/kopia/repo/format"
+
+	"bcm/agent/backup/kopia/kdf"
+	"bcm/agent/backup/kopia/kdf/kdftest"
 )
 
-func init() { newKeyFile, kopiaDerivers[hashDerivation] = newSmallKeyFile, hashDeriver{} }
+func init() {
+	newKeyFile = newSmallKeyFile
+	kdf.Register(hashDerivation, kdftest.Quick)
+}
 
-// hashDerivation makes a key from a password at once. The real algorithm would take half of the simulation's time.
+// hashDerivation makes a key from a password at once.
 const hashDerivation = "only-for-the-simulation"
-
-type hashDeriver struct{}
-
-func (hashDeriver) deriveKeyFromPassword(password string, salt []byte, keySize int) ([]byte, error) {
-	return hkdf.Key(sha256.New, []byte(password), salt, "", keySize)
-}
-
-//go:linkname kopiaDerivers github.com/kopia/kopia/internal/crypto.keyDerivers
-var kopiaDerivers map[string]interface {
-	deriveKeyFromPassword(password string, salt []byte, keySize int) ([]byte, error)
-}
 
 // newSmallKeyFile returns a key file with limits that kopia would refuse to set. With them, sources of
 // kilobytes fill packs, and a few backups fill an epoch of indexes.
