@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"bcm/internal/soak/memorys3"
 	"bcm/internal/soak/world"
 )
 
@@ -38,6 +37,7 @@ var faults = map[string]cause{
 	"drain":       drain,
 	"quota":       fillQuota,
 	"bucket":      disturbBucket,
+	"bucket-full": fillBucket,
 	"server":      disturbServer,
 	"share-hangs": onShare(world.Hang),
 	"share-gone":  onShare(world.Unmount),
@@ -191,15 +191,9 @@ func stopWith(stop func(*world.Machine)) func(*world.Machine) (func() error, err
 // unmountStorage restarts a storage without its disk.
 func unmountStorage(s *Simulation, r *rand.Rand) (fault, error) {
 	m := s.pickMachine(r, world.Storage)
-	restartAfter := func(do func() error) error {
-		m.ShutDown()
-		defer m.Start()
-
-		return do()
-	}
 
 	var mount func() error
-	err := restartAfter(func() (err error) {
+	err := m.RestartAfter(func() (err error) {
 		mount, err = world.Unmount(m.StorageDir)
 		return err
 	})
@@ -207,7 +201,7 @@ func unmountStorage(s *Simulation, r *rand.Rand) (fault, error) {
 	return fault{
 		machine:  m,
 		harmless: m.InBucket, // it reads its index from the bucket again
-		repair:   func() error { return restartAfter(mount) },
+		repair:   func() error { return m.RestartAfter(mount) },
 	}, err
 }
 
@@ -277,18 +271,4 @@ func fillQuota(s *Simulation, r *rand.Rand) (fault, error) {
 	_ = set(300_000) // a request that failed may have arrived
 
 	return fault{repair: func() error { return set(0) }}, nil
-}
-
-func disturbBucket(s *Simulation, r *rand.Rand) (fault, error) {
-	f := pick(r, []memorys3.Fault{
-		memorys3.Denied, memorys3.NotFound, memorys3.Unavailable, memorys3.ShortLists,
-		memorys3.Throttled, memorys3.OverQuota, memorys3.Capped,
-	})
-	s.note("with %s", f)
-	s.world.Bucket.SetFault(f)
-
-	return fault{repair: func() error {
-		s.world.Bucket.SetFault(memorys3.Healthy)
-		return nil
-	}}, nil
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -78,7 +79,7 @@ storage:
 	bucketSettings = `
   bucket:
     {endpoint: "http://` + bucketAddress + `", allow_http: true, name: backups, region: here,
-     access_key: key, secret_key_file: %s, lock: compliance, lock_for: 2d}
+     access_key: key, secret_key_file: %s, lock: compliance, lock_for: 2d, capacity: 0}
 `
 )
 
@@ -100,6 +101,18 @@ func (m *Machine) Configure(more string) error {
 	}
 
 	return errors.Join(os.WriteFile(secret, []byte("secret"), 0o600), os.WriteFile(m.Config(), []byte(text), 0o600))
+}
+
+var capacitySetting = regexp.MustCompile(`capacity: \w+`)
+
+// SetCapacity changes how much a storage may put into its bucket, from its next start. "0" is no limit.
+func (m *Machine) SetCapacity(size string) error {
+	text, err := os.ReadFile(m.Config())
+	if err != nil {
+		return err
+	}
+
+	return os.WriteFile(m.Config(), capacitySetting.ReplaceAll(text, []byte("capacity: "+size)), 0o600)
 }
 
 // Config returns the path of the configuration.
@@ -212,6 +225,14 @@ func (m *Machine) ShutDown() {
 	for end := time.Now().Add(30 * time.Second); time.Now().Before(end) && p.Signal(syscall.Signal(0)) == nil; {
 		time.Sleep(time.Second / 2)
 	}
+}
+
+// RestartAfter shuts the node down, makes a change, and starts it again.
+func (m *Machine) RestartAfter(change func() error) error {
+	m.ShutDown()
+	defer m.Start()
+
+	return change()
 }
 
 // Freeze stops the process, until repair is called.

@@ -1,0 +1,95 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"bcm/internal/soak/memorys3"
+	"bcm/internal/soak/world"
+)
+
+func disturbBucket(s *Simulation, r *rand.Rand) (fault, error) {
+	f := pick(r, []memorys3.Fault{
+		memorys3.Denied, memorys3.NotFound, memorys3.Unavailable, memorys3.ShortLists,
+		memorys3.Throttled, memorys3.OverQuota, memorys3.Capped,
+	})
+	s.note("with %s", f)
+	s.world.Bucket.SetFault(f)
+
+	return fault{repair: func() error {
+		s.world.Bucket.SetFault(memorys3.Healthy)
+		return nil
+	}}, nil
+}
+
+// fillBucket lets the bucket run out of space while a client has its backups there. The next ones may fail,
+// but they must not leave the protection of the lock.
+func fillBucket(s *Simulation, r *rand.Rand) (f fault, err error) {
+	if len(s.faults)+len(s.damage) > 0 {
+		return f, errUnhealthy
+	}
+
+	m := s.world.Machines[slices.IndexFunc(s.world.Machines, func(m *world.Machine) bool { return m.InBucket })]
+	task, err := pickFrom[named](s, r, "tasks")
+	if err == nil {
+		err = s.bringTo(m, task.Client)
+	}
+	if err != nil {
+		return f, err
+	}
+
+	limit := func(size string) error { return m.RestartAfter(func() error { return m.SetCapacity(size) }) }
+	f.repair = func() error { return limit("0") }
+	if err := errors.Join(s.sources[firstName(task.Name)].change(r, 2), limit("100KB")); err != nil {
+		return f, err
+	}
+
+	_, _ = s.run("backups", "backups", object{"task": task.ID}) // it may fail
+	storages, err := s.storagesOfNewData(task.Client)
+	if err == nil && !slices.Contains(storages, m.Name) {
+		return f, Kept.broken("the backups of %s were locked in %s, and now go to %v", task.Client, m.Name, storages)
+	}
+
+	return f, nil
+}
+
+// bringTo moves a client to a storage, and then allows it all others again.
+func (s *Simulation) bringTo(m *world.Machine, client string) error {
+	for _, labels := range []object{{"machine": m.Name}, {}} {
+		if err := s.patch("clients/"+client, object{"copies": 1, "placement": placement(labels)}); err != nil {
+			return err
+		}
+
+		err := await(2*time.Minute, func() error {
+			s.settle()
+			if storages, err := s.storagesOfNewData(client); !slices.Equal(storages, []string{m.Name}) {
+				return errors.Join(err, fmt.Errorf("%s is on %v", client, storages))
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// storagesOfNewData returns the storages of a client's newest volume.
+func (s *Simulation) storagesOfNewData(client string) ([]string, error) {
+	var c struct{ Repository string }
+	if err := s.get("clients/"+client+"?consistent=true", &c); err != nil {
+		return nil, err
+	}
+
+	var r shownRepository
+	err := s.get("repositories/"+c.Repository+"?consistent=true", &r)
+	if len(r.Volumes) > 0 {
+		return r.Volumes[len(r.Volumes)-1].Storages, err
+	}
+
+	return r.Storages, err
+}
