@@ -17,6 +17,7 @@ import (
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/dev"
 	"bcm/fsm"
+	"bcm/internal/testenv"
 	"bcm/internal/testenv/s3server"
 	"bcm/testdata/released"
 )
@@ -133,7 +134,9 @@ func (g *testGrid) checkReleasedBucket(root string) {
 
 	cloud := filepath.Join(root, "cloud")
 	endCertificate(g.t, filepath.Join(g.dir, "manager-1"), cloud)
-	g.agent("--data-dir", cloud, "--config", config)
+
+	// The configured port is among those that other nodes choose at random.
+	g.agent("--data-dir", cloud, "--config", config, "--listen-storage", testenv.ReserveAddress(g.t))
 	g.statusOf("cloud", "online")
 
 	data := filepath.Join(root, "data")
