@@ -25,6 +25,9 @@ func disturbBucket(s *Simulation, r *rand.Rand) (fault, error) {
 	}}, nil
 }
 
+// smallestBucket is the lowest capacity that a storage accepts.
+const smallestBucket = 1 << 20
+
 // fillBucket lets the bucket run out of space while a client has its backups there. The next ones may fail,
 // but they must not leave the protection of the lock.
 func fillBucket(s *Simulation, r *rand.Rand) (f fault, err error) {
@@ -37,23 +40,32 @@ func fillBucket(s *Simulation, r *rand.Rand) (f fault, err error) {
 	if err == nil {
 		err = s.bringTo(m, task.Client)
 	}
+	if err == nil {
+		err = s.sources[firstName(task.Name)].write(r, "large", smallestBucket)
+	}
 	if err != nil {
 		return f, err
 	}
 
-	limit := func(size string) error { return m.RestartAfter(func() error { return m.SetCapacity(size) }) }
-	f.repair = func() error { return limit("0") }
-	if err := errors.Join(s.sources[firstName(task.Name)].change(r, 2), limit("100KB")); err != nil {
+	limit := func(bytes int) error { return m.RestartAfter(func() error { return m.SetCapacity(bytes) }) }
+	f.repair = func() error { return limit(0) }
+	if err := limit(smallestBucket); err != nil {
 		return f, err
 	}
 
-	_, _ = s.run("backups", "backups", object{"task": task.ID}) // it may fail
-	storages, err := s.storagesOfNewData(task.Client)
-	if err == nil && !slices.Contains(storages, m.Name) {
-		return f, Kept.broken("the backups of %s were locked in %s, and now go to %v", task.Client, m.Name, storages)
+	_, err = s.run("backups", "backups", object{"task": task.ID})
+	s.note("the backup that doesn't fit: %v", err)
+	if m.Exits() > 0 {
+		return f, Healed.broken("%s ends when its bucket is full", m.Name)
 	}
 
-	return f, nil
+	return f, awaitPromise(Kept, func() error {
+		storages, err := s.storagesOfNewData(task.Client)
+		if err == nil && !slices.Contains(storages, m.Name) {
+			return fmt.Errorf("the backups of %s were locked in %s, and now go to %v", task.Client, m.Name, storages)
+		}
+		return err
+	})
 }
 
 // bringTo moves a client to a storage, and then allows it all others again.

@@ -120,9 +120,7 @@ func (s *Simulation) isProtected(client string) bool {
 
 // emptyJudge restarts the judge's node without its caches.
 func (s *Simulation) emptyJudge() error {
-	s.judge.ShutDown()
-	err := os.RemoveAll(filepath.Join(s.judge.DataDir, "cache"))
-	s.judge.Start()
+	err := s.judge.RestartAfter(func() error { return os.RemoveAll(filepath.Join(s.judge.DataDir, "cache")) })
 
 	return errors.Join(err, await(time.Minute, func() error {
 		if online, err := list[named](s, "nodes", "status=online", "q="+s.judge.Name); len(online) == 0 {

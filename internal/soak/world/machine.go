@@ -105,14 +105,14 @@ func (m *Machine) Configure(more string) error {
 
 var capacitySetting = regexp.MustCompile(`capacity: \w+`)
 
-// SetCapacity changes how much a storage may put into its bucket, from its next start. "0" is no limit.
-func (m *Machine) SetCapacity(size string) error {
+// SetCapacity changes how much a storage may put into its bucket, from its next start. 0 is no limit.
+func (m *Machine) SetCapacity(bytes int) error {
 	text, err := os.ReadFile(m.Config())
 	if err != nil {
 		return err
 	}
 
-	return os.WriteFile(m.Config(), capacitySetting.ReplaceAll(text, []byte("capacity: "+size)), 0o600)
+	return os.WriteFile(m.Config(), capacitySetting.ReplaceAll(text, fmt.Append(nil, "capacity: ", bytes)), 0o600)
 }
 
 // Config returns the path of the configuration.
