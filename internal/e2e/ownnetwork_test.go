@@ -22,8 +22,7 @@ func inOwnNetwork(t *testing.T) bool {
 		return true
 	}
 
-	_, err := exec.LookPath("ip")
-	if err != nil || os.Geteuid() != 0 {
+	if !canMakeNetworks() {
 		t.Skip("needs root and the command ip")
 	}
 
@@ -39,6 +38,11 @@ func inOwnNetwork(t *testing.T) bool {
 	t.Log(out)
 
 	return false
+}
+
+func canMakeNetworks() bool {
+	_, err := exec.LookPath("ip")
+	return err == nil && os.Geteuid() == 0
 }
 
 // ipCommand runs the command ip in the network of the process with an ID, or in the own one for "".

@@ -112,9 +112,8 @@ func TestRecoverRefuses(t *testing.T) {
 
 // A manager of a released version can become the only one.
 func TestRecoverReleasedManager(t *testing.T) {
-	t.Parallel()                 // mostly waits
-	lockAddress(t, releasedHost) // it tries to contact the other managers
-	released.Each(t, testRecoverReleasedManager)
+	t.Parallel() // mostly waits
+	forEachRelease(t, testRecoverReleasedManager)
 }
 
 func testRecoverReleasedManager(t *testing.T, version released.Version) {

@@ -28,8 +28,7 @@ const releasedHost = "127.0.0.6"
 // This version opens the data directories of released versions without losing anything.
 func TestReleasedData(t *testing.T) {
 	t.Parallel() // mostly waits
-	lockAddress(t, releasedHost)
-	released.Each(t, testReleasedData)
+	forEachRelease(t, testReleasedData)
 }
 
 func testReleasedData(t *testing.T, version released.Version) {
@@ -171,8 +170,19 @@ func (g *testGrid) restoresReleased(task, path, node, want string) {
 	}
 }
 
-// lockAddress locks an address for the duration of the test, because the released data has
-// fixed ports.
+// forEachRelease runs a test with the data of each released version. That data has fixed ports, which the nodes
+// of other tests may choose at random. So it gets a network of its own if possible.
+func forEachRelease(t *testing.T, test func(*testing.T, released.Version)) {
+	if !canMakeNetworks() {
+		lockAddress(t, releasedHost)
+	} else if !inOwnNetwork(t) {
+		return
+	}
+
+	released.Each(t, test)
+}
+
+// lockAddress locks an address for the duration of the test.
 func lockAddress(t *testing.T, host string) {
 	t.Helper()
 	l, err := net.Listen("tcp", host+":0")
