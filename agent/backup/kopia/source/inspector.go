@@ -119,16 +119,20 @@ func (ins *Inspector) Stat(at string, extraFields int) (st unix.Statx_t, err err
 	return st, err
 }
 
-// Latency returns how long the source takes to answer now: the slowest of a few requests for its top folder.
+// Latency returns how long the source takes to answer now: the slowest of a few requests, which go to the top
+// folders of all its file systems.
 func (ins *Inspector) Latency() time.Duration {
-	var took [4]time.Duration
+	const minRequests = 4
+
+	tops := slices.CompactFunc(slices.Clone(ins.Paths), func(a, b OpenPath) bool { return a.Device == b.Device })
+	took := make([]time.Duration, max(len(tops), minRequests))
 	ins.InParallel(len(took), func(i int) {
 		began := time.Now()
-		_, _ = ins.Stat(ins.Paths[0].Name, 0) // an error is an answer, too
+		_, _ = ins.Stat(tops[i%len(tops)].Name, 0) // an error is an answer, too
 		took[i] = time.Since(began)
 	})
 
-	return slices.Max(took[:])
+	return slices.Max(took)
 }
 
 // CanOpen reports whether this node may read a file or folder.
