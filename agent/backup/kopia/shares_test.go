@@ -84,6 +84,25 @@ func TestFailedOperationsOnAShareAreTriedAgain(t *testing.T) {
 	w.opensOfBackup(source)
 }
 
+func TestOwnersThatAServerIgnoresAreReported(t *testing.T) {
+	share := slowfs.StartForTest(t, 0).MountForTest(t, t.TempDir(), slowfs.Options{IgnoresChown: true})
+	w, dir := newRepository(t, Options{}), t.TempDir()
+	writeFiles(t, dir, map[string]string{"of root": "", "file": "", "folder/of root": ""})
+	noError(t, os.Symlink("file", filepath.Join(dir, "link")))
+
+	for _, name := range []string{"file", "folder", "link"} {
+		noError(t, os.Lchown(filepath.Join(dir, name), 1234, 1234))
+	}
+
+	target := backup.Target{Dir: filepath.Join(share.Dir, "to"), Overwrite: fsm.Never}
+	stats, err := w.engine.Restore(t.Context(), w.repo, w.backup(dir).ID, "/", target, nil)
+	noError(t, err)
+
+	if !strings.Contains(fmt.Sprint(stats.Problems), "owners (3,") {
+		t.Errorf("got the problems %v, want three lost owners", stats.Problems)
+	}
+}
+
 func TestSnapshotFoldersOfFileServers(t *testing.T) {
 	w := newRepository(t, Options{})
 	dir, files := t.TempDir(), map[string]string{"kept": "", "my.snapshot/kept": ""}

@@ -147,6 +147,9 @@ func (s *serverState) mount(r request, answer *reply) error {
 	if r.Options.NoChangeTimes {
 		files = withoutChangeTimes{files}
 	}
+	if r.Options.IgnoresChown {
+		files = withoutChown{files}
+	}
 	if r.Options.Ghosts {
 		files = &ghostFS{RawFileSystem: files}
 	}

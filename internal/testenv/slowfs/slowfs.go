@@ -27,6 +27,9 @@ type Options struct {
 	FromMemory float64
 	// NoChangeTimes shows the modification time as the change time, as Samba and sshfs do.
 	NoChangeTimes bool
+	// IgnoresChown reports success for a change of the owner without making it, as NFS-Ganesha does for a
+	// squashed root.
+	IgnoresChown bool
 
 	// Ghosts makes listed names fail with "no such file", as SMB does for names that it can't translate. Such
 	// a name contains "ghost-" and the kind of operation that fails: lookup, open, opendir, readdir,

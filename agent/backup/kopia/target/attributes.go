@@ -23,7 +23,7 @@ type attributeCalls struct {
 // callsByFD returns the calls for an open file or directory.
 func callsByFD(fd int) attributeCalls {
 	return attributeCalls{
-		chown:       func(uid, gid int) error { return chown(fd, uid, gid) },
+		chown:       func(uid, gid int) error { return chown(fd, "", uid, gid) },
 		chmod:       func(mode uint32) error { return chmod(fd, mode) },
 		setXattr:    func(name string, value []byte) error { return unix.Fsetxattr(fd, name, value, 0) },
 		removeXattr: func(name string) error { return unix.Fremovexattr(fd, name) },
@@ -31,14 +31,15 @@ func callsByFD(fd int) attributeCalls {
 }
 
 // chown sets the owner and checks it, because a server that maps root to another user may still report
-// success. An ID of -1 stays as it is.
-func chown(fd, uid, gid int) error {
-	if err := unix.Fchown(fd, uid, gid); err != nil {
+// success. It changes a name in the open directory, or the open file itself for "". A user of -1 stays as it is.
+func chown(fd int, name string, uid, gid int) error {
+	const flags = unix.AT_EMPTY_PATH | unix.AT_SYMLINK_NOFOLLOW
+	if err := unix.Fchownat(fd, name, uid, gid, flags); err != nil {
 		return err
 	}
 
 	var st unix.Stat_t
-	if err := unix.Fstat(fd, &st); err != nil {
+	if err := unix.Fstatat(fd, name, &st, flags); err != nil {
 		return err
 	}
 	if (uid >= 0 && int(st.Uid) != uid) || int(st.Gid) != gid {
@@ -70,7 +71,7 @@ func chmod(fd int, mode uint32) error {
 func callsByName(dir int, name string) attributeCalls {
 	path := fmt.Sprintf("/proc/self/fd/%d/%s", dir, name)
 	return attributeCalls{
-		chown:       func(uid, gid int) error { return unix.Fchownat(dir, name, uid, gid, unix.AT_SYMLINK_NOFOLLOW) },
+		chown:       func(uid, gid int) error { return chown(dir, name, uid, gid) },
 		chmod:       func(mode uint32) error { return unix.Fchmodat(dir, name, mode, 0) },
 		setXattr:    func(name string, value []byte) error { return unix.Lsetxattr(path, name, value, 0) },
 		removeXattr: func(name string) error { return unix.Lremovexattr(path, name) },
