@@ -51,14 +51,37 @@ func lanes() [][]suite {
 	all := goTest("Go tests", slices.Concat(processTests, []string{"./..."})...)
 
 	if testenv.All() {
-		// The kernels of these guests spin while they wait for a busy processor, so they run alone.
-		guests := goTest("real file servers", "-run=^TestRealFileServers$", "./internal/e2e")
-		all.command = append(all.command, "-skip=^TestRealFileServers$")
+		// With more at once, the idle grids alone use up two slow cores.
+		all.command = append(all.command, "-p=3", "-skip="+simulationTests+"|"+rotationTest+"|"+fileServerTest)
 
-		return [][]suite{{all, guests, withRaceDetector(allRacePackages...), gridWithRaceDetector()}, {chromium()}}
+		return [][]suite{{all, withRaceDetector(allRacePackages...)}, {chromium()}}
 	}
 
 	return [][]suite{{all, withRaceDetector(defaultRacePackages...)}, {chromium()}}
+}
+
+// The tests that need the machine to themselves in "make test-all".
+const (
+	// Simulated grids never wait, so their processes crowd out all others.
+	simulationTests = "^Test(Seeds|Findings|TroubleWithShares|LeaversAndRecoveriesDuringARotation)$"
+	// It has 200 nodes.
+	rotationTest = "^TestRotationOfTheCA$"
+	// The kernels of its guests spin while they wait for a busy processor.
+	fileServerTest = "^TestRealFileServers$"
+)
+
+// soloSuites returns the suites that run one after the other, when all others have ended.
+func soloSuites() []suite {
+	if !testenv.All() {
+		return nil
+	}
+
+	return []suite{
+		goTest("the simulation", "-run="+simulationTests, "./internal/soak"),
+		goTest("rotation of the CA", "-run="+rotationTest, "./internal/e2e"),
+		goTest("real file servers", "-run="+fileServerTest, "./internal/e2e"),
+		gridWithRaceDetector(),
+	}
 }
 
 // goTest returns a suite of Go tests. "make check" runs go vet.

@@ -38,6 +38,7 @@ func run() (passed bool, err error) {
 
 	report := newReport(os.Stdout, log)
 	runLanes(ctx, lanes(), shortSuites(), report)
+	runLanes(ctx, [][]suite{soloSuites()}, nil, report)
 	report.printSummary()
 
 	return report.failed == 0, nil
