@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"bcm/agent/stall"
+	"bcm/agent/storage/blob"
 	"bcm/fsm"
 	"bcm/internal/panics"
 )
@@ -175,6 +176,8 @@ func finalRecord(cause error, out fsm.Outcome, err error) record {
 		out.Error = ""
 		out.Snapshot = ""
 		return record{Event: eventFinished, Outcome: &out}
+	case errors.Is(err, blob.ErrNoGrant): // a storage may learn before this node that the order was withdrawn
+		return record{Event: eventInterrupted, Reason: err.Error()}
 	}
 
 	out.Status, out.Cause = fsm.Failed, fsm.CauseOf(err)

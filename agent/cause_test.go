@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"bcm/agent/storage/blob"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -33,6 +34,15 @@ func TestReportHasCause(t *testing.T) {
 
 		if got != c.want {
 			t.Errorf("%v: got cause %d, want %d", c.err, got, c.want)
+		}
+	}
+}
+
+func TestLostGrantOnlyInterruptsARun(t *testing.T) {
+	for refusal, want := range map[error]bool{blob.ErrNoGrant: true, blob.ErrForbidden: false} {
+		end := finalRecord(nil, fsm.Outcome{}, fmt.Errorf("read blob: %w", refusal))
+		if got := end.Event == eventInterrupted; got != want {
+			t.Errorf("%v: got the end %v, want an interruption: %v", refusal, end.Event, want)
 		}
 	}
 }

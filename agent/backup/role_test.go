@@ -18,6 +18,7 @@ import (
 	"bcm/agent/backup/kopia"
 	"bcm/agent/roletest"
 	"bcm/agent/storage"
+	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
@@ -293,6 +294,24 @@ func TestRefusedChecksAreTriedAgain(t *testing.T) {
 		_, err := r.role.Do(t.Context(), r.order(kind, "job"), func(fsm.Progress) {})
 		if !errors.Is(err, backup.ErrForbidden) || errors.Is(err, agent.ErrTryAgain) != want {
 			t.Errorf("%s: got %v, want a refusal that is tried again: %v", kind, err, want)
+		}
+	}
+}
+
+// The agent must recognise it, or a run fails for good when its node has seemed offline for a moment.
+func TestRunsReportALostGrant(t *testing.T) {
+	r := newTestEnv(t)
+	stored, err := r.role.Do(t.Context(), r.backupOf("b1", tree(t)), func(fsm.Progress) {})
+	noError(t, err)
+	r.Allow("n1", "ns", 0)
+
+	for _, kind := range []fsm.OrderKind{fsm.BackupOrder, fsm.RestoreOrder, fsm.VerifyOrder, fsm.PruneOrder} {
+		o := r.backupOf("run", tree(t))
+		o.Kind, o.Snapshot = kind, stored.Snapshot
+		o.Restore = &fsm.Restore{Path: "/", Target: t.TempDir(), Overwrite: fsm.Never}
+
+		if _, err := r.role.Do(t.Context(), o, func(fsm.Progress) {}); !errors.Is(err, blob.ErrNoGrant) {
+			t.Errorf("%s: got %v, want %v", kind, err, blob.ErrNoGrant)
 		}
 	}
 }

@@ -159,7 +159,7 @@ func TestCopyNeedsTheRightToRead(t *testing.T) {
 		a.Allow(b.ID, ns, 0)
 		a.Allow("other", ns, storage.Read)
 	})
-	if !errors.Is(err, blob.ErrForbidden) {
+	if !errors.Is(err, blob.ErrNoGrant) {
 		t.Errorf("without a grant: %v", err)
 	}
 	if _, err := b.Do(t.Context(), fsm.Order{Kind: fsm.CopyOrder}); err == nil {

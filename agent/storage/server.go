@@ -183,7 +183,7 @@ func (s *Server) authorize(w http.ResponseWriter, c blobRequest, need Rights) bo
 		s.refuse(w, http.StatusServiceUnavailable, blob.CodeStale, why)
 	default:
 		s.cfg.Log.Warn("request refused", "peer", c.peer, "namespace", c.ns, "blob", c.name, "reason", why)
-		s.refuse(w, http.StatusForbidden, blob.CodeForbidden, why)
+		s.refuse(w, http.StatusForbidden, blob.CodeNoGrant, why)
 	}
 
 	return false

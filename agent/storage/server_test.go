@@ -83,7 +83,7 @@ func TestServerProtocol(t *testing.T) {
 		{name: "route", send: get("/v2/ns/p1"), want: noRoute},
 		{name: "deeper", send: get("/v1/ns/p1/p2"), want: noRoute},
 		{name: "method", send: request{method: "POST", path: p1}, want: noRoute},
-		{name: "delete a pack", send: request{method: "DELETE", path: p1}, want: answer{403, "forbidden", ""}},
+		{name: "delete a pack", send: request{method: "DELETE", path: p1}, want: answer{403, "no-grant", ""}},
 		{name: "still there", send: get(p1), want: answer{status: 200, body: hello}},
 	}
 
@@ -216,7 +216,7 @@ func TestServerAccess(t *testing.T) {
 		return t
 	}
 
-	refused := func(t try) try { return no(t, 403, "forbidden") }
+	refused := func(t try) try { return no(t, 403, "no-grant") }
 	fenced := func(t try, fence string) try {
 		t.headers = append([]string{blob.HeaderFence, fence}, t.headers...)
 		return t

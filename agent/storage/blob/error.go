@@ -16,6 +16,8 @@ var (
 	ErrRange = errors.New("range outside of the blob")
 	// ErrForbidden means that this node has no right to make the request. Retrying doesn't help.
 	ErrForbidden = errors.New("storage refused: access denied")
+	// ErrNoGrant comes with ErrForbidden if the node lacks a grant of the cluster. A new order may bring one.
+	ErrNoGrant = errors.New("the cluster grants no access")
 	// ErrNoRoom means that the namespace's quota or the storage's disk is full. Retrying doesn't help.
 	ErrNoRoom = errors.New("storage refused: no space left")
 	// ErrQuota comes with ErrNoRoom if the limit is the quota.
@@ -56,8 +58,10 @@ func (r *refusal) Error() string {
 	return fmt.Sprintf("%d %s", r.status, r.code)
 }
 
-// Is tells a full quota from a full disk.
-func (r *refusal) Is(target error) bool { return target == ErrQuota && r.code == CodeQuota }
+// Is matches the errors that are more exact than the result of Unwrap.
+func (r *refusal) Is(target error) bool {
+	return target == ErrQuota && r.code == CodeQuota || target == ErrNoGrant && r.code == CodeNoGrant
+}
 
 // Unwrap returns the error for the code or status.
 func (r *refusal) Unwrap() error {

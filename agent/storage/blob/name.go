@@ -28,6 +28,7 @@ const (
 const (
 	CodeInvalid   = "invalid"   // the request is wrong; repeating it is pointless
 	CodeForbidden = "forbidden" // the peer has no right to do this
+	CodeNoGrant   = "no-grant"  // the cluster has not given the peer this right, or has taken it back
 	CodeStale     = "stale"     // the storage's access table is missing or too old; try again
 	CodeMissing   = "missing"   // the blob doesn't exist
 	CodeExists    = "exists"    // the blob exists
