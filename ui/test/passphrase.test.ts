@@ -14,7 +14,7 @@ describe('passphrase for state copies', () => {
     expect(key.recipient).toMatch(/^age1/)
     expect(key.secret).toMatch(/^AGE-SECRET-KEY-1/)
     expect(atob(key.identity)).toMatch(/^age-encryption.org\/v1\n-> scrypt /)
-  }, 60_000)
+  })
 })
 
 describe('recovery kit', () => {

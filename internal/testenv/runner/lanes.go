@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"bcm/internal/testenv"
 )
@@ -51,8 +52,13 @@ func lanes() [][]suite {
 	all := goTest("Go tests", slices.Concat(processTests, []string{"./..."})...)
 
 	if testenv.All() {
-		// With more at once, the idle grids alone use up two slow cores.
-		all.command = append(all.command, "-p=3", "-skip="+simulationTests+"|"+rotationTest+"|"+fileServerTest)
+		var skipped []string
+		for _, solo := range soloTests {
+			skipped = append(skipped, solo.pattern)
+		}
+
+		// With more packages at once, tests exceed their time limits on two slow cores.
+		all.command = append(all.command, "-p=3", "-skip="+strings.Join(skipped, "|"))
 
 		return [][]suite{{all, withRaceDetector(allRacePackages...)}, {chromium()}}
 	}
@@ -60,28 +66,29 @@ func lanes() [][]suite {
 	return [][]suite{{all, withRaceDetector(defaultRacePackages...)}, {chromium()}}
 }
 
-// The tests that need the machine to themselves in "make test-all".
-const (
+// soloTests need the machine to themselves in "make test-all".
+var soloTests = []struct{ name, dir, pattern string }{
 	// Simulated grids never wait, so their processes crowd out all others.
-	simulationTests = "^Test(Seeds|Findings|TroubleWithShares|LeaversAndRecoveriesDuringARotation)$"
+	{"the simulation", "./internal/soak", "^Test(Seeds|Findings|TroubleWithShares|LeaversAndRecoveries.*)$"},
 	// It has 200 nodes.
-	rotationTest = "^TestRotationOfTheCA$"
+	{"rotation of the CA", "./internal/e2e", "^TestRotationOfTheCA$"},
+	// Each use of a passphrase computes for seconds, which become minutes beside other grids.
+	{"recovery with a passphrase", "./internal/e2e", "^TestRecovery(.*KitAsInTheManual|WithAReadOnlyStorage)$"},
 	// The kernels of its guests spin while they wait for a busy processor.
-	fileServerTest = "^TestRealFileServers$"
-)
+	{"real file servers", "./internal/e2e", "^TestRealFileServers$"},
+}
 
 // soloSuites returns the suites that run one after the other, when all others have ended.
-func soloSuites() []suite {
+func soloSuites() (all []suite) {
 	if !testenv.All() {
 		return nil
 	}
 
-	return []suite{
-		goTest("the simulation", "-run="+simulationTests, "./internal/soak"),
-		goTest("rotation of the CA", "-run="+rotationTest, "./internal/e2e"),
-		goTest("real file servers", "-run="+fileServerTest, "./internal/e2e"),
-		gridWithRaceDetector(),
+	for _, solo := range soloTests {
+		all = append(all, goTest(solo.name, "-run="+solo.pattern, solo.dir))
 	}
+
+	return append(all, gridWithRaceDetector())
 }
 
 // goTest returns a suite of Go tests. "make check" runs go vet.
