@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,6 +26,7 @@ import (
 type gossiper struct {
 	id, host string
 	stop     func()
+	access   atomic.Pointer[fsm.GossipAccess] // from its last orders
 }
 
 // addGossiper starts a storage on a host of its own.
@@ -53,6 +55,7 @@ func addGossiper(t *testing.T, c *Cluster, number int) *gossiper {
 			}
 			if o, err := manager.Orders(ctx, g.id, version, 3*time.Second); err == nil {
 				version = o.Version
+				g.access.Store(o.Gossip)
 				agent.Update(o.Gossip)
 			}
 		}
@@ -208,14 +211,19 @@ func TestNewGossipKeyLocksOutARemovedNode(t *testing.T) {
 				}
 			}
 
-			time.Sleep(time.Second)
+			// The removed node can't read the answers, so it may suspect others while they still accept its key.
+			watchOnline(t, c, all[1:], time.Second)
 			for _, g := range all[1:] {
-				g.await(t, c, fsm.GossipAlive, 0)
+				if got := g.access.Load().Keys; !slices.EqualFunc(got, keys, bytes.Equal) {
+					t.Fatalf("%s has the keys %x, want %x", g.host, got, keys)
+				}
 			}
 		}
 
-		time.Sleep(20 * time.Second)
-		all[1].await(t, c, fsm.GossipAlive, 0)
+		watchOnline(t, c, all[1:], 20*time.Second)
+		for _, g := range all[1:] {
+			g.await(t, c, fsm.GossipAlive, 5*time.Minute) // a manager that has missed a denial learns it later
+		}
 
 		if o, _ := leader.Orders(t.Context(), removed.id, 0, 0); o.Gossip != nil {
 			t.Error("the removed node gets the new key")
