@@ -69,8 +69,12 @@ func (o options) run(ctx context.Context) error {
 	var total summary
 	var workers sync.WaitGroup
 	seeds := make(chan uint64)
-	for range o.workers {
+	for n := range o.workers {
 		workers.Go(func() {
+			if o.workers == runtime.NumCPU() {
+				_ = world.KeepToCore(n) // it only saves time
+			}
+
 			for seed := range seeds {
 				if r, err := o.trySeed(ctx, seed, steps); ctx.Err() == nil {
 					total.add(r, err)
