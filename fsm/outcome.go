@@ -66,7 +66,7 @@ type CopyReport struct {
 	Lost      int64 `cbor:"lost,omitempty"`
 	Found     int64 `cbor:"found,omitempty"`   // damaged or missing blobs that this scrub found
 	Differing int64 `cbor:"differ,omitempty"`  // blobs whose content differs from the source
-	Extra     int64 `cbor:"extra,omitempty"`   // blobs that the source no longer has
+	Extra     int64 `cbor:"extra,omitempty"`   // blobs that the source no longer has; 0 after a complete trim
 	Trimmed   int64 `cbor:"trimmed,omitempty"` // deleted blobs
 	Refused   int64 `cbor:"refused,omitempty"` // blobs that the source sent with other content than it had announced
 }

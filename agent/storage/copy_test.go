@@ -347,6 +347,36 @@ func copyKeepsSomeOfEachKind(t *testing.T, start startTwo) {
 	}
 }
 
+func TestTrimKeepsYoungBlobsWithoutComplaint(t *testing.T) {
+	onEachBackend(t, func(t *testing.T, start startTwo) {
+		a, b := start(t, disk.Options{})
+		put(t, a, "kopia.maintenance", []byte("pruned"))
+		_, err := b.Copy(t.Context(), a, ns)
+		noError(t, err)
+
+		_, err = b.Backend.Put(backend.Upload{
+			Namespace: ns,
+			Name:      "p9",
+			Size:      1,
+			Sum:       sha256.Sum256([]byte("a")),
+			Created:   time.Now().AddDate(0, 1, 0), // by a wrong clock
+		}, strings.NewReader("a"))
+		noError(t, err)
+
+		for i, trim := range []fsm.Trim{fsm.TrimBounded, fsm.TrimAll} {
+			noError(t, a.Backend.Delete(ns, fmt.Sprint("p", i), false))
+
+			out, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = trim })
+			if err != nil || out.Copy.Trimmed != 1 || out.Copy.Extra != 0 || len(out.Warnings) > 0 {
+				t.Errorf("%s: got %+v, %q and %v, want one trimmed blob", trim, out.Copy, out.Warnings, err)
+			}
+			if _, kept := all(t, b, time.Time{})["p9"]; !kept {
+				t.Errorf("%s: the young blob is gone", trim)
+			}
+		}
+	})
+}
+
 func TestCopyToFullDisk(t *testing.T) {
 	a, b := twoStorages(t, disk.Options{})
 	b.Allow("m1", ns, storage.Read)

@@ -83,15 +83,14 @@ func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
 	}
 
 	for _, info := range extra {
-		err := c.store.Delete(c.ns, info.Name, false)
-		if errors.Is(err, blob.ErrTooYoung) || errors.Is(err, blob.ErrMissing) {
-			continue
-		}
-		if err != nil {
+		switch err := c.store.Delete(c.ns, info.Name, false); {
+		case err == nil:
+			c.report.Trimmed++
+		case errors.Is(err, blob.ErrTooYoung): // a later trim takes it, so nobody has to act
+		case !errors.Is(err, blob.ErrMissing):
 			return err
 		}
 
-		c.report.Trimmed++
 		c.report.Extra--
 	}
 
@@ -105,6 +104,9 @@ func whyListIsShort(mine, theirs, extra []blob.Info) string {
 	if slices.ContainsFunc(mine, isKey) && !slices.ContainsFunc(theirs, isKey) {
 		return "lacks the repository's key"
 	}
+
+	// A time in the future comes from a wrong clock, and doesn't show when the blob was stored.
+	extra = slices.DeleteFunc(slices.Clone(extra), func(b blob.Info) bool { return time.Until(b.Created) > time.Hour })
 
 	for _, info := range theirs {
 		if info.Lost && kindOf(info.Name) == "index" {
