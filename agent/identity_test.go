@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -309,6 +310,39 @@ func TestKeepFreshAfterExpiry(t *testing.T) {
 		cancel()
 		if err := <-ended; err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+func TestRenewalAfterARestoreOfTheState(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		i, err := OpenIdentity(dir, "n1")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		ca, cluster := newAuthority(t, "c1"), newFakeCluster()
+		ca.life = 24 * time.Hour
+		ca.admit(t, i)
+
+		a, err := New(Config{Node: "n1", Dir: dir, Cluster: cluster, Identity: i, Log: quiet()})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		var running sync.WaitGroup
+		t.Cleanup(running.Wait)
+		running.Go(func() { _ = a.Run(t.Context()) })
+		running.Go(func() { _ = i.RunRenewal(t.Context(), ca, nil, quiet()) })
+
+		for restores := range int64(3) {
+			advance(time.Minute)
+			if got := ca.given.Load() - 1; got != restores {
+				t.Errorf("got %d renewals, want %d", got, restores)
+			}
+
+			cluster.set(func() { cluster.epoch++ })
 		}
 	})
 }

@@ -60,6 +60,10 @@ func (a *Agent) acceptOrders(orders fsm.Orders) bool {
 		return false
 	}
 
+	if orders.Epoch > a.newestOrders.Epoch && a.cfg.Identity != nil {
+		a.cfg.Identity.renewSoon() // a restored state may know only a certificate that has expired
+	}
+
 	a.newestOrders, a.newestOrdersAt = orders, time.Now()
 	a.outbox.retryEarly(orders.Index)
 	return true
