@@ -3,9 +3,11 @@ package simulation
 import (
 	"errors"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"time"
 
+	"bcm/api/client"
 	"bcm/internal/soak/world"
 )
 
@@ -14,6 +16,7 @@ type fault struct {
 	machine  *world.Machine // nil if it concerns no single one
 	harmless bool           // no alert has to name the machine
 	hangs    bool           // nobody can read the machine's disks
+	inState  bool           // it is a setting, which comes back with an older state
 	repair   func() error   // nil if only the grid can repair it
 	since    time.Time
 }
@@ -91,6 +94,11 @@ func repairOneFault(s *Simulation, r *rand.Rand) error {
 
 func (s *Simulation) repair(f *fault) error {
 	err := f.repair()
+	refusal, refused := errors.AsType[*client.Refusal](err)
+	if refused && refusal.Status == http.StatusNotFound && f.inState {
+		err = nil // the object with the setting is gone
+	}
+
 	s.note("repaired the fault of %v: %v", f.since.UTC().Format(time.DateTime), err)
 	if err == nil {
 		s.faults = slices.DeleteFunc(s.faults, func(other *fault) bool { return other == f })
@@ -258,7 +266,7 @@ func drain(s *Simulation, r *rand.Rand) (fault, error) {
 	node := "nodes/" + s.pickMachine(r, world.Storage).Name
 	_ = s.post(node+"/drain", nil) // a request that failed may have arrived
 
-	return fault{repair: func() error { return s.patch(node, object{"mode": "active"}) }}, nil
+	return fault{inState: true, repair: func() error { return s.patch(node, object{"mode": "active"}) }}, nil
 }
 
 func fillQuota(s *Simulation, r *rand.Rand) (fault, error) {
@@ -270,5 +278,5 @@ func fillQuota(s *Simulation, r *rand.Rand) (fault, error) {
 	set := func(bytes int) error { return s.patch("repositories/"+repository.ID, object{"quota": bytes}) }
 	_ = set(300_000) // a request that failed may have arrived
 
-	return fault{repair: func() error { return set(0) }}, nil
+	return fault{inState: true, repair: func() error { return set(0) }}, nil
 }

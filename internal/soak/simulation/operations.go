@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"bcm/api/client"
 	"bcm/internal/soak/world"
 )
 
@@ -142,14 +140,7 @@ var backUpSlowly = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) 
 	err := errors.Join(s.sources[firstName(t.Name)].write(r, "large", 1_000_000),
 		limit(object{"rate": 1500}), s.post("backups", object{"task": t.ID}))
 	time.Sleep(time.Minute)
-	s.faults = append(s.faults, &fault{repair: func() error {
-		err := limit()
-		refusal, ok := errors.AsType[*client.Refusal](err)
-		if ok && refusal.Status == http.StatusNotFound {
-			return nil // the task was removed meanwhile
-		}
-		return err
-	}})
+	s.faults = append(s.faults, &fault{inState: true, repair: func() error { return limit() }})
 
 	return err
 })

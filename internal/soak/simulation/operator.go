@@ -63,7 +63,8 @@ func (s *Simulation) settleTrim(a shownAlert) {
 		return
 	}
 
-	job, err := s.run("jobs", "repositories/"+a.Object.ID+"/verify", object{"percent": 100})
+	repository := strings.TrimPrefix(a.Command, "bcm repository verify ") // the alert may be about a volume
+	job, err := s.run("jobs", "repositories/"+repository+"/verify", object{"percent": 100})
 	if err != nil || job.Status != "succeeded" {
 		s.obey(advice[0][1])
 	} else {

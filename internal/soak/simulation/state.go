@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"bcm/internal/soak/world"
@@ -14,6 +15,7 @@ import (
 type savedState struct {
 	kit     bool // it is a recovery kit, and not a snapshot
 	backups map[*backup]backup
+	faults  []*fault
 }
 
 func (s *Simulation) passphrase() string { return filepath.Join(s.world.Root, "password") }
@@ -49,7 +51,7 @@ func olderState(kit bool) action {
 }
 
 func (s *Simulation) saveState(kit bool) error {
-	saved := &savedState{kit, map[*backup]backup{}}
+	saved := &savedState{kit, map[*backup]backup{}, slices.Clone(s.faults)}
 	for _, b := range s.backups {
 		saved.backups[b] = *b
 	}
@@ -89,6 +91,12 @@ func (s *Simulation) goBack() {
 			b.protection = protection{}
 		case (!known || before.unlisted) && b.good():
 			b.unlisted = true
+		}
+	}
+
+	for _, f := range s.state.faults {
+		if f.inState && !slices.Contains(s.faults, f) {
+			s.faults = append(s.faults, f)
 		}
 	}
 
