@@ -3,6 +3,7 @@ package api_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"bcm/api/rest"
 	"bcm/api/resttest"
@@ -118,5 +119,26 @@ func TestManyJoinsAtLaggingFollower(t *testing.T) {
 
 	if statuses[429] == 0 || statuses[429]+statuses[503] != 50 {
 		t.Errorf("got the statuses %v, want 503 and, above the limit, 429", statuses)
+	}
+}
+
+func TestFollowerWithWrongClockSignsNothing(t *testing.T) {
+	for name, c := range map[string]struct {
+		wrong string
+		leads bool
+		want  int
+	}{
+		"its own clock":      {"m1", false, 503},
+		"another clock":      {"n1", false, 200},
+		"no better one left": {"m1", true, 200},
+	} {
+		t.Run(name, func(t *testing.T) {
+			env := resttest.New(t)
+			node := resttest.NewNewcomer(t, env.JoinToken(t, "1", `["backup-storage"]`), "n8", fsm.RoleStorage)
+			env.ClockOffsets = map[string]time.Duration{c.wrong: 20 * time.Minute}
+			env.ClusterStatus.IsLeader = c.leads
+
+			env.Want(t, c.want, "POST", "/v1/join", node.Body(t), "Authorization", "")
+		})
 	}
 }

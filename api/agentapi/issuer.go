@@ -18,6 +18,8 @@ import (
 type Issuer struct {
 	Key pki.Key
 	Now func() time.Time
+	// CheckClock returns an error if another manager must sign, because Now is wrong. It may be nil.
+	CheckClock func(*fsm.View) error
 }
 
 // Subject is what the certificate of a node says about it.
@@ -40,6 +42,9 @@ func (i Issuer) Authority(v *fsm.View) (*pki.CA, error) {
 // certificate. The certificate of a manager also has the hosts that the CSR lists.
 func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (fsm.Certificate, error) {
 	ca, err := i.Authority(v)
+	if err == nil && i.CheckClock != nil {
+		err = i.CheckClock(v)
+	}
 	if err != nil {
 		return fsm.Certificate{}, err
 	}

@@ -49,6 +49,19 @@ type Config struct {
 	Log              hclog.Logger     // nil means no log
 }
 
+// checkClock keeps a manager with a wrong clock from signing certificates that the other nodes would
+// refuse. If it leads nevertheless, there is no better one.
+func (c Config) checkClock(v *fsm.View) error {
+	for id, offset := range c.Cluster.WrongClocks() {
+		if v.NodeName(id) == c.Name && !c.Cluster.Leadership().IsLeader {
+			return fsm.Errorf(fsm.Unavailable, "manager %s signs no certificates, because %s; use another manager",
+				c.Name, fsm.ClockFault(offset))
+		}
+	}
+
+	return nil
+}
+
 // Managers returns a transport that connects only to the API of the manager with the given id.
 type Managers func(id string) http.RoundTripper
 
@@ -124,7 +137,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		Now:     cfg.Now,
 	})
 
-	a.Issuer = agentapi.Issuer{Key: cfg.Key, Now: cfg.Now}
+	a.Issuer = agentapi.Issuer{Key: cfg.Key, Now: cfg.Now, CheckClock: cfg.checkClock}
 	a.Confirmer = &identity.Confirmer{
 		Cluster: cfg.Cluster,
 		Key:     cfg.Key,
