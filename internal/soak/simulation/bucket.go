@@ -31,12 +31,11 @@ const smallestBucket = 1 << 20
 // fillBucket lets the bucket run out of space while a client has its backups there. The next ones may fail,
 // but they must not leave the protection of the lock.
 func fillBucket(s *Simulation, r *rand.Rand) (f fault, err error) {
-	if len(s.faults)+len(s.damage) > 0 {
-		return f, errUnhealthy
-	}
-
 	m := s.world.Machines[slices.IndexFunc(s.world.Machines, func(m *world.Machine) bool { return m.InBucket })]
 	task, err := pickFrom[named](s, r, "tasks")
+	if s.isDamaged(firstName(task.Client)) {
+		return f, errDamaged
+	}
 	if err == nil {
 		err = s.bringTo(m, task.Client)
 	}

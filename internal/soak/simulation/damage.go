@@ -84,7 +84,10 @@ func flipBit(data []byte) []byte {
 // blobKinds are the beginnings of the names of blobs.
 var blobKinds = []string{"kopia.repository", "kopia.maintenance", "bcm", "p", "q", "xn", "xe", "xs", "xr", "xw"}
 
-// pickBlob returns a blob of a storage. All kinds of blobs are equally likely.
+// vitalKinds are chosen more often, because each restore needs them.
+var vitalKinds = []string{"kopia.repository", "p", "xn"}
+
+// pickBlob returns a blob of a storage. It chooses the kind first, so that rare kinds are not spared.
 func (inv inventory) pickBlob(r *rand.Rand, m *world.Machine) (b world.Blob, ok bool) {
 	byKind := map[string][]world.Blob{}
 	for b, data := range inv.blobs[m.Name] {
@@ -98,7 +101,14 @@ func (inv inventory) pickBlob(r *rand.Rand, m *world.Machine) (b world.Blob, ok 
 		return b, false
 	}
 
-	all := byKind[pick(r, slices.Sorted(maps.Keys(byKind)))]
+	kinds := slices.Sorted(maps.Keys(byKind))
+	for _, kind := range vitalKinds {
+		if byKind[kind] != nil {
+			kinds = append(kinds, kind, kind)
+		}
+	}
+
+	all := byKind[pick(r, kinds)]
 	slices.SortFunc(all, func(a, b world.Blob) int {
 		return cmp.Or(cmp.Compare(inv.clients[a.Namespace], inv.clients[b.Namespace]), cmp.Compare(a.Name, b.Name))
 	})
@@ -211,12 +221,8 @@ func (s *Simulation) hasFault(on func(*world.Machine) bool) bool {
 
 // replaceMachine destroys a machine, and lets an empty one with its name join.
 func replaceMachine(s *Simulation, r *rand.Rand) (fault, error) {
-	if len(s.faults) > 0 {
-		return fault{}, errUnhealthy
-	}
-
 	inv, err := s.takeInventory()
-	if err = errors.Join(err, s.checkNodes()); err != nil {
+	if err != nil {
 		return fault{}, err
 	}
 

@@ -40,18 +40,18 @@ var faults = map[string]cause{
 	"drain":       drain,
 	"quota":       fillQuota,
 	"bucket":      disturbBucket,
-	"bucket-full": fillBucket,
+	"bucket-full": alone(fillBucket),
 	"server":      disturbServer,
 	"share-hangs": onShare(world.Hang),
 	"share-gone":  onShare(world.Unmount),
 	"share-fails": onShare(world.FailNowAndThen),
-	"mount-hangs": hangOneMount,
+	"mount-hangs": alone(hangOneMount),
 
 	"blob-missing":  damageBlob(func([]byte) []byte { return nil }),
 	"blob-changed":  damageBlob(flipBit),
 	"older-image":   saveOrPutBackImage,
-	"replace":       replaceMachine,
-	"lose-managers": loseManagers,
+	"replace":       alone(replaceMachine),
+	"lose-managers": alone(loseManagers),
 }
 
 const maxFaults = 3
@@ -59,7 +59,9 @@ const maxFaults = 3
 // strike causes a fault, often in the middle of a backup. Each third one passes within two minutes.
 func (c cause) strike(s *Simulation, r *rand.Rand) error {
 	if len(s.faults) >= maxFaults {
-		return errors.New("there are enough faults")
+		if err := repairOneFault(s, r); err != nil {
+			return err
+		}
 	}
 
 	if r.IntN(2) == 0 {
@@ -107,12 +109,58 @@ func (s *Simulation) repair(f *fault) error {
 	return err
 }
 
-// pickMachine returns a machine without a fault if there is one.
+// repairAll ends all faults, and waits until all nodes work.
+func (s *Simulation) repairAll() error {
+	err := await(10*time.Minute, func() (err error) {
+		for _, f := range slices.Clone(s.faults) {
+			err = errors.Join(err, s.repair(f))
+		}
+		return errors.Join(err, s.checkNodes())
+	})
+	if err != nil {
+		return Healed.broken("after the end of all faults, %v", err)
+	}
+
+	return nil
+}
+
+// alone returns a cause that first ends all other faults.
+func alone(c cause) cause {
+	return func(s *Simulation, r *rand.Rand) (fault, error) {
+		if err := s.repairAll(); err != nil {
+			return fault{}, err
+		}
+
+		return c(s, r)
+	}
+}
+
+// busyMachines returns the names of the leader, and of the storages that backups are written to.
+func (s *Simulation) busyMachines() (names []string) {
+	var cluster struct{ Leader string }
+	if s.get("cluster", &cluster) != nil || cluster.Leader == "" {
+		return nil
+	}
+
+	repositories, _ := list[shownRepository](s, "repositories") // any machine will do then
+	for _, r := range repositories {
+		names = append(names, r.Storages[:min(1, len(r.Storages))]...)
+	}
+
+	return append(names, cluster.Leader)
+}
+
+// pickMachine returns a machine without a fault if there is one. Half of the time, it prefers a busy one.
 func (s *Simulation) pickMachine(r *rand.Rand, roles ...world.Role) (m *world.Machine) {
 	all := s.machines(roles...)
-	first := r.IntN(len(all))
-	for i := range all {
-		m = all[(first+i)%len(all)]
+	r.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	if r.IntN(2) == 0 {
+		busy := s.busyMachines()
+		isIdle := func(m *world.Machine) bool { return !slices.Contains(busy, m.Name) }
+		all = append(slices.DeleteFunc(slices.Clone(all), isIdle), all...)
+	}
+
+	for _, m = range all {
 		if !s.hasFault(func(other *world.Machine) bool { return other == m }) {
 			break
 		}
@@ -170,8 +218,9 @@ func hangOneMount(s *Simulation, r *rand.Rand) (f fault, err error) {
 		return err
 	}
 
+	s.settle()
 	err = s.patch("tasks/"+task.ID, object{"readers": 2, "level": "full"})
-	works := err == nil && len(s.faults)+len(s.damage) == 0 && s.checkNodes() == nil && backUp() == nil
+	works := err == nil && !s.isDamaged(firstName(task.Client)) && backUp() == nil
 
 	m := s.pickMachine(r, world.BackupManager)
 	f.repair, err = m.HangMount(s.sources[firstName(task.Name)].shared)

@@ -87,7 +87,7 @@ func (s *Simulation) judgeProtection() error {
 			return err
 		}
 
-		err = s.restore(newest)
+		err = s.restore(newest, "")
 		again, _ := s.newestListed(src) // it may have expired meanwhile
 		if err != nil && again == newest {
 			return errors.Join(err, True.broken("%s is protected, but its newest backup fails: %v", src.client, err))
@@ -130,8 +130,9 @@ func (s *Simulation) emptyJudge() error {
 	}))
 }
 
-// restore returns an error if a backup can't be restored, and a finding if it has the wrong files.
-func (s *Simulation) restore(b *backup) error {
+// restore returns an error if a backup can't be restored, and a finding if it has the wrong files. Without
+// a storage, the grid chooses one.
+func (s *Simulation) restore(b *backup, storage string) error {
 	target, err := os.MkdirTemp(s.world.Root, "restored")
 	if err != nil {
 		return err
@@ -139,8 +140,9 @@ func (s *Simulation) restore(b *backup) error {
 	defer func() { _ = os.RemoveAll(target) }() // the world ends soon anyway
 
 	path, request := "backups/"+b.ID+"/restore", object{"node": s.judge.Name, "target": target, "path": "/"}
-	if b.unlisted {
-		path, request["snapshot"] = "repositories/"+b.Repository+"/restore", b.Snapshot
+	if b.unlisted || storage != "" {
+		path = "repositories/" + b.Repository + "/restore"
+		request["snapshot"], request["storage"] = b.Snapshot, storage
 	}
 	if _, err := s.run("jobs", path, request); err != nil {
 		return err
@@ -161,14 +163,8 @@ func (s *Simulation) restore(b *backup) error {
 
 // judgeHealing ends all faults, follows the alerts until they have ended, and restores all backups.
 func judgeHealing(s *Simulation, _ *rand.Rand) error {
-	err := await(10*time.Minute, func() (err error) {
-		for _, f := range slices.Clone(s.faults) {
-			err = errors.Join(err, s.repair(f))
-		}
-		return errors.Join(err, s.checkNodes())
-	})
-	if err != nil {
-		return Healed.broken("after the end of all faults, %v", err)
+	if err := s.repairAll(); err != nil {
+		return err
 	}
 
 	s.scrubDamage()
@@ -177,7 +173,7 @@ func judgeHealing(s *Simulation, _ *rand.Rand) error {
 	}
 
 	s.damage = nil
-	if err := errors.Join(s.judgeBackups(), s.judgeServer(), s.judgeHistory()); err != nil {
+	if err := errors.Join(s.judgeCopies(), s.judgeBackups(), s.judgeServer(), s.judgeHistory()); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(s.kept(), func(b *backup) bool { return b.excused }) {
@@ -242,6 +238,32 @@ func (s *Simulation) checkHealth() error {
 	}))
 }
 
+// judgeCopies restores the oldest backup of each repository from its last copy, which other restores rarely read.
+func (s *Simulation) judgeCopies() error {
+	repositories, err := list[shownRepository](s, "repositories")
+	if err = errors.Join(err, s.emptyJudge()); err != nil {
+		return Healed.broken("%v", err)
+	}
+
+	for _, r := range repositories {
+		all := slices.DeleteFunc(s.kept(), func(b *backup) bool { return b.Repository != r.ID || b.excused })
+		if len(all) == 0 || len(r.Storages) < 2 {
+			continue
+		}
+
+		b, storage := all[0], r.Storages[len(r.Storages)-1]
+		err := s.restore(b, storage)
+		if f := findingOf(errors.Join(err, s.observe())); f != nil {
+			return f
+		}
+		if err != nil && !b.deleted {
+			return Kept.broken("backup %s of %s can't be restored from %s: %v", b.ID, b.Task, storage, err)
+		}
+	}
+
+	return nil
+}
+
 // judgeBackups restores all backups that must be there.
 func (s *Simulation) judgeBackups() error {
 	if err := s.emptyJudge(); err != nil {
@@ -249,7 +271,7 @@ func (s *Simulation) judgeBackups() error {
 	}
 
 	for _, b := range s.kept() {
-		err := s.restore(b)
+		err := s.restore(b, "")
 		if err == nil {
 			continue
 		}

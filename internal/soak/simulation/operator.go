@@ -34,6 +34,10 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 		s.note("alert %s: %s", a.Kind, a.Text)
 		switch {
 		case slices.Contains([]string{"backups_lost", "backups_damaged", "backup_unreadable"}, a.Kind):
+			if strings.HasPrefix(a.Command, "bcm repository copy ") {
+				s.obey(a.Command)
+			}
+
 			err = errors.Join(err, s.giveUpDestroyed())
 		case a.Kind == "copy_untrimmed":
 			s.settleTrim(a)

@@ -51,11 +51,15 @@ func actionOf(name string) action {
 }
 
 const (
-	stepsPerRound   = 40
+	stepsPerRound   = 32
 	kindsPerPlan    = 6 // of operations, and of faults
 	operationWeight = 2
 	faultWeight     = 2
 )
+
+// lasting has operations that change the grid for long. Plans begin with them, so that all faults meet
+// their effects.
+var lasting = []string{"hold", "extend", "add-client"}
 
 // Plan returns the steps of a seed. It uses a few kinds of operations and faults often, which finds more
 // than all kinds at once. After each round, all faults end and the grid must heal.
@@ -69,6 +73,13 @@ func Plan(seed uint64, rounds int) (steps []Step) {
 
 	urn = append(urn, slices.Repeat(someNames(seed, operations), operationWeight)...)
 	urn = append(urn, slices.Repeat(someNames(seed, faults), faultWeight)...)
+
+	// Some operations, such as older-state, only prepare something the first time.
+	for _, name := range append(someNames(seed, operations), lasting...) {
+		if r.IntN(3) > 0 {
+			steps = append(steps, Step{name, r.Uint64N(10_000)})
+		}
+	}
 
 	for range rounds {
 		for range stepsPerRound {

@@ -106,10 +106,6 @@ func (s *Simulation) goBack() {
 
 // loseManagers destroys two managers, and goes on with the first.
 func loseManagers(s *Simulation, _ *rand.Rand) (fault, error) {
-	if len(s.faults) > 0 || s.checkNodes() != nil {
-		return fault{}, errUnhealthy
-	}
-
 	time.Sleep(2 * time.Second) // the newest changes may be lost
 	return fault{}, s.recoverFirstManager()
 }
