@@ -116,7 +116,6 @@ func (w *Witnesses) Verdict(v *fsm.View) Verdict {
 	defer w.mu.Unlock()
 
 	if w.judgedAt.IsZero() || time.Since(w.judgedAt) > keepVerdictFor {
-		maps.DeleteFunc(w.clocks, func(_ string, c *witness) bool { return time.Since(c.readAt) > keepReadingsFor })
 		w.verdict, w.judgedAt = w.judge(v), time.Now()
 	}
 
@@ -125,6 +124,10 @@ func (w *Witnesses) Verdict(v *fsm.View) Verdict {
 
 // judge chooses the best supported time among the first, the median, the last and the managers'.
 func (w *Witnesses) judge(v *fsm.View) Verdict {
+	maps.DeleteFunc(w.clocks, func(node string, c *witness) bool {
+		return node != w.self && time.Since(c.readAt) > keepReadingsFor // the process may just have been suspended
+	})
+
 	all := slices.SortedFunc(maps.Values(w.clocks), func(a, b *witness) int { return cmp.Compare(a.origin, b.origin) })
 	candidates := []table.Time{all[0].origin, all[len(all)/2].origin, all[len(all)-1].origin}
 	managers := make(map[string]bool)
