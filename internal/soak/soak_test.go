@@ -31,7 +31,7 @@ func soak(t *testing.T, args ...string) {
 }
 
 func TestSeeds(t *testing.T) {
-	for _, seed := range testenv.Size([]string{"305", "306"}, []string{"305", "306", "310", "317"}) {
+	for _, seed := range testenv.Size([]string{"6807", "6810"}, []string{"6807", "6810", "6401", "6506"}) {
 		t.Run(seed, func(t *testing.T) { soak(t, "-seed", seed, "-rounds", "1") })
 	}
 }
