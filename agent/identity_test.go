@@ -326,7 +326,13 @@ func TestRenewalAfterARestoreOfTheState(t *testing.T) {
 		ca.life = 24 * time.Hour
 		ca.admit(t, i)
 
-		a, err := New(Config{Node: "n1", Dir: dir, Cluster: cluster, Identity: i, Log: quiet()})
+		a, err := New(Config{
+			Node:     "n1",
+			Dir:      dir,
+			Cluster:  cluster,
+			Identity: i,
+			Log:      quiet(),
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

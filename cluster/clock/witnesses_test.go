@@ -94,7 +94,8 @@ func TestSuspensionBetweenReadingAndVerdict(t *testing.T) {
 		w, v := gridOf(t, "m1:a:0 s1:b:2")
 		time.Sleep(time.Hour)
 
-		if got := w.judge(v); got.Witnessed || len(got.Wrong) > 0 {
+		got := w.judge(v)
+		if got.Witnessed || len(got.Wrong) > 0 {
 			t.Errorf("got %+v, want neither witnesses nor wrong clocks", got)
 		}
 	})
