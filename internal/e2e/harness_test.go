@@ -57,8 +57,8 @@ func TestMain(m *testing.M) {
 // fewManagers is the argument for grids whose test does not depend on the number of managers.
 var fewManagers = testenv.Size("--managers=1", "--managers=3")
 
-// timeLimit is the time limit for any step, generous for busy machines.
-const timeLimit = 2 * time.Minute
+// timeLimit ends a step that hangs. On a busy machine, a command with a passphrase can take over two minutes.
+const timeLimit = 5 * time.Minute
 
 // testGrid is a cluster of "bcm dev", with a process for each member.
 type testGrid struct {
