@@ -114,10 +114,12 @@ func (n *Node) TimeIsSure() bool {
 // keepTime hands over the leadership if this manager's clock is wrong, and otherwise keeps the
 // cluster's time in step with it, until the term ends.
 func (n *Node) keepTime(term context.Context) {
-	disputedAt := time.Now()
+	disputedAt, seen := time.Now(), n.state.Now().Clock()
 	for ; term.Err() == nil; _ = backoff.Sleep(term, time.Second) {
-		if !n.witnesses.Verdict(n.state.Now()).Witnessed || n.hasWrongClock() || n.TimeIsSure() {
-			disputedAt = time.Now()
+		sure, v := n.TimeIsSure(), n.state.Now()
+		stepped := n.steps.Due() || v.Clock() != seen // the witnesses have agreed about another time
+		if sure || stepped || !n.witnesses.Verdict(v).Witnessed || n.hasWrongClock() {
+			disputedAt, seen = time.Now(), v.Clock()
 		}
 
 		var err error

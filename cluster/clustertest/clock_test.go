@@ -158,6 +158,25 @@ func TestWhoConfirmsTheTime(t *testing.T) {
 	}
 }
 
+func TestEachStepIsWitnessedAnew(t *testing.T) {
+	var plan expiry
+	Run(t, 3, func(t *testing.T, c *Cluster) {
+		time.Sleep(2 * time.Second) // activates the newest version
+		for _, ahead := range []time.Duration{3 * time.Hour, year / 2, year} {
+			for _, m := range c.Members {
+				m.SetClock(ahead)
+			}
+			time.Sleep(15 * time.Second)
+		}
+
+		if plan.tried.Load() {
+			t.Error("got a deletion before the clocks had settled")
+		}
+
+		c.Await("the time is confirmed", plan.tried.Load)
+	}, plan.install)
+}
+
 func TestWrongClockDoesNotLead(t *testing.T) {
 	for _, ahead := range []time.Duration{2 * time.Hour, -2 * time.Hour} {
 		Run(t, 3, func(t *testing.T, c *Cluster) {
