@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"context"
 	"errors"
 	"math/rand/v2"
 	"net/http"
@@ -290,19 +291,35 @@ func setClock(s *Simulation, r *rand.Rand) (fault, error) {
 }
 
 // disturbTimeServer makes all clocks wrong, for less time than the grid needs to confirm a jump.
+// Meanwhile, a user tries to delete the backups that are on hold.
 func disturbTimeServer(s *Simulation, r *rand.Rand) (_ fault, err error) {
 	if slices.ContainsFunc(s.world.Machines, (*world.Machine).HasWrongClock) {
 		return fault{}, errUnhealthy
 	}
 
-	offset := pick(r, []time.Duration{-day, 10 * time.Hour, 30 * day, 400 * day})
+	// Only the time protects this backup. Other faults may prevent the hold.
+	_ = withBackup(func(s *Simulation, _ *rand.Rand, b *backup) error { return s.hold(b, time.Hour) })(s, r)
+
+	offset := pick(r, []time.Duration{-day, 2 * time.Hour, 10 * time.Hour, 30 * day, 400 * day})
 	s.note("by %v", offset)
+	defer time.Sleep(5 * time.Second) // or two such faults would be one long one
+
 	for _, m := range s.world.Machines {
 		repair := m.SetClock(offset)
 		defer func() { err = errors.Join(err, repair()) }()
 	}
 
-	time.Sleep(12 * time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 12*time.Second)
+	defer cancel()
+
+	for _, b := range s.kept() {
+		if time.Until(b.heldUntil) > time.Minute {
+			refusal := s.api.Ask(ctx, http.MethodDelete, "/v1/backups/"+b.ID, nil, nil)
+			s.note("deleting the held backup %s: %v", b.ID, refusal)
+		}
+	}
+
+	<-ctx.Done()
 	return fault{}, nil
 }
 

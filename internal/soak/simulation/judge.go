@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -141,7 +142,7 @@ func (s *Simulation) restore(b *backup, storage string) error {
 
 	path, request := "backups/"+b.ID+"/restore", object{"node": s.judge.Name, "target": target, "path": "/"}
 	if b.unlisted || storage != "" {
-		path = "repositories/" + b.Repository + "/restore"
+		path = "repositories/" + cmp.Or(b.repositoryID, b.Repository) + "/restore"
 		request["snapshot"], request["storage"] = b.Snapshot, storage
 	}
 	if _, err := s.run("jobs", path, request); err != nil {
@@ -246,7 +247,7 @@ func (s *Simulation) judgeCopies() error {
 	}
 
 	for _, r := range repositories {
-		all := slices.DeleteFunc(s.kept(), func(b *backup) bool { return b.Repository != r.ID || b.excused })
+		all := slices.DeleteFunc(s.kept(), func(b *backup) bool { return b.repositoryID != r.ID || b.excused })
 		if len(all) == 0 || len(r.Storages) < 2 {
 			continue
 		}

@@ -9,12 +9,13 @@ import (
 
 // backup is what the model knows about a backup.
 type backup struct {
-	shownRun // as it was last seen; once it is good, only Lost changes
-	source   *source
-	versions []tree    // of the source while it ran
-	first    int       // the index of the first of them
-	seenAt   time.Time // when it was first seen
-	goodAt   time.Time // when it was first seen as good; zero before
+	shownRun     // as it was last seen; once it is good, only Lost changes
+	source       *source
+	repositoryID string    // its name may change
+	versions     []tree    // of the source while it ran
+	first        int       // the index of the first of them
+	seenAt       time.Time // when it was first seen
+	goodAt       time.Time // when it was first seen as good; zero before
 
 	protection
 	deleted  bool // by a person or the retention
@@ -67,6 +68,12 @@ func (s *Simulation) observe() error {
 
 	for _, b := range s.kept() {
 		now := shown[b.ID]
+		if b.repositoryID == "" && now.Repository != "" {
+			var r named
+			_ = s.get("repositories/"+now.Repository+"?consistent=true", &r) // or at the next look
+			b.repositoryID = r.ID
+		}
+
 		switch {
 		case b.unlisted:
 		case now.good():

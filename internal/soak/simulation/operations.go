@@ -259,7 +259,11 @@ var moveClient = withItem("clients", func(s *Simulation, r *rand.Rand, c named) 
 })
 
 var hold = withBackup(func(s *Simulation, r *rand.Rand, b *backup) error {
-	until := time.Now().Add(time.Duration(2+r.IntN(20)) * day).Round(time.Second)
+	return s.hold(b, time.Duration(2+r.IntN(20))*day)
+})
+
+func (s *Simulation) hold(b *backup, length time.Duration) error {
+	until := time.Now().Add(length).Round(time.Second)
 	if until.Before(b.heldUntil) {
 		return errNothing
 	}
@@ -270,7 +274,7 @@ var hold = withBackup(func(s *Simulation, r *rand.Rand, b *backup) error {
 	}
 
 	return err
-})
+}
 
 var pin = withBackup(func(s *Simulation, _ *rand.Rand, b *backup) error {
 	wanted := !b.pinned

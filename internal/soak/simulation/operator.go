@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"bcm/internal/soak/world"
 )
 
 func (s *Simulation) alerts() ([]shownAlert, error) {
@@ -42,6 +44,8 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 		case a.Kind == "copy_untrimmed":
 			s.settleTrim(a)
 			continue
+		case a.Kind == "copy_unmerged" && lastResorts:
+			s.rescueUnmerged(a)
 		case a.Kind == "sync_passwords":
 			err = errors.Join(err, s.resendPasswords())
 		case a.Kind == "bucket_tampered":
@@ -73,6 +77,16 @@ func (s *Simulation) settleTrim(a shownAlert) {
 		s.obey(advice[0][1])
 	} else {
 		s.obey(advice[1][1])
+	}
+}
+
+// rescueUnmerged restores the backups that only a copy has, before they are given up.
+func (s *Simulation) rescueUnmerged(a shownAlert) {
+	for _, m := range s.machines(world.Storage) {
+		for _, b := range s.kept() {
+			concerned := b.unlisted && b.repositoryID == a.Object.ID && strings.Contains(a.Text, "from "+m.Name)
+			b.deleted = concerned && s.restore(b, m.Name) == nil
+		}
 	}
 }
 

@@ -85,7 +85,7 @@ func Plan(seed uint64, rounds int) (steps []Step) {
 		for range stepsPerRound {
 			steps = append(steps, Step{pick(r, urn), r.Uint64N(10_000)})
 		}
-		steps = append(steps, Step{Name: "heal"})
+		steps = append(steps, Step{Name: "look"}, Step{Name: "heal"})
 	}
 
 	return append(steps, Step{Name: "free"})
