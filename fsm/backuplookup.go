@@ -106,6 +106,9 @@ func (t *Tables) WhyOldCopiesNeeded(repository string) string {
 	if storage := t.StorageWithLostData(r); storage != "" {
 		return t.NodeName(storage) + " may have data that the repository has lost"
 	}
+	if why := t.WhyUnmerged(r); why != "" {
+		return why
+	}
 
 	for _, id := range r.Storages {
 		n, known := t.Nodes.Get(id)

@@ -9,7 +9,8 @@ import (
 // CopyPayload has the fields that only copies of repositories need.
 type CopyPayload struct {
 	Trim   Trim `cbor:"trim,omitempty"`
-	Repair bool `cbor:"repair,omitempty"` // copy only the blobs that the target storage has lost
+	Repair bool `cbor:"repair,omitempty"`           // copy only the blobs that the target storage has lost
+	Merge  bool `cbor:"merge,omitempty" since:"12"` // copy only if the source has newer backups
 }
 
 // DrillPayload has the fields that only restore drills need.

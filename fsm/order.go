@@ -82,9 +82,10 @@ type Order struct {
 	Files      int               `cbor:"files,omitempty"`  // of a drill
 	Trim       Trim              `cbor:"trim,omitempty"`
 	Repair     bool              `cbor:"repair,omitempty"`
-	Doubted    bool              `cbor:"doubted,omitempty"` // of a copy: see [CopyUsage.MayBeFromOlderRepository]
-	GiveUp     bool              `cbor:"give_up,omitempty"` // of a scrub
-	Full       bool              `cbor:"full,omitempty"`    // of a scrub in a bucket: read all blobs
+	Doubted    bool              `cbor:"doubted,omitempty"`  // of a copy: see [CopyUsage.MayBeFromOlderRepository]
+	IfNewer    bool              `cbor:"if_newer,omitempty"` // of a copy: skip it unless the source has newer indexes
+	GiveUp     bool              `cbor:"give_up,omitempty"`  // of a scrub
+	Full       bool              `cbor:"full,omitempty"`     // of a scrub in a bucket: read all blobs
 	Repository *RepositoryAccess `cbor:"repository,omitempty"`
 	Grants     []Grant           `cbor:"grants,omitempty"`
 	Releases   []Release         `cbor:"releases,omitempty"`

@@ -55,6 +55,11 @@ type CopyUsage struct {
 	// did. For the primary itself, AskedAt is when a verification was requested.
 	AskedAt   table.Time `cbor:"asked_at,omitempty" since:"9"`
 	FetchedAt table.Time `cbor:"fetched_at,omitempty" since:"9"`
+
+	// MergedEpoch is the last recovery epoch in which the primary had all backups of this copy, or a user
+	// gave them up. MergeError says why the last attempt to fetch them failed. See [Tables.IsUnmerged].
+	MergedEpoch uint64 `cbor:"merged_epoch,omitempty" since:"12"`
+	MergeError  string `cbor:"merge_error,omitempty" since:"12"`
 }
 
 // Record stores a report that was applied at an index and a time. old says that the state has the

@@ -71,10 +71,17 @@ func lastPrune(t *Tables, repository string) (ended table.Time, begun bool) {
 	return ended, begun
 }
 
-// WhyNoCopy returns why a job must not copy a first volume to a secondary storage now, "" if it may.
-// The additional volumes need only be copied up to the job's creation or the last prune. If later backups
+// WhyNoCopy returns why a job must not copy to a secondary storage now, "" if it may. Before a first
+// volume, the additional ones need only be copied up to the job's creation or the last prune. If later backups
 // delayed the job too, a busy repository would never be copied.
 func WhyNoCopy(t *Tables, r *Repository, j *Job) string {
+	for _, u := range t.UnmergedCopies(r) {
+		givenUp := u.MergeError != "" && j.Trim == TrimAll
+		if u.Storage == j.RequestedNode && !givenUp {
+			return t.NodeName(u.Storage) + " " + MayBeNewer
+		}
+	}
+
 	if len(r.Volumes) == 0 || len(r.Storages) == 0 || j.RequestedNode == r.Storages[0] {
 		return ""
 	}
@@ -246,6 +253,9 @@ func WhyNoPrune(t *Tables, r *Repository) string {
 	if storage := t.StorageWithLostData(r); storage != "" {
 		return t.NodeName(storage) + " may still have backups that count as lost, and a prune could damage them; " +
 			"bring it online, or remove it if it is gone for good"
+	}
+	if why := t.WhyUnmerged(AllVolumes(t, r)...); why != "" {
+		return why + ", and a prune could damage them; keep it online, or remove it if it is gone for good"
 	}
 	if RefillSource(t, r) == "" && len(r.Volumes) == 0 || len(r.Storages) == 0 {
 		return ""

@@ -43,6 +43,7 @@ type copyRun struct {
 	source          *blob.Client
 	ns              string
 	repairOnly      bool
+	ifNewer         bool // an outdated source would only bring back what was pruned
 	mayHaveDiverged bool // backups may have been written here while the source was away
 	trim            fsm.Trim
 	quota           int64
@@ -68,8 +69,12 @@ func (c *copyRun) run(ctx context.Context) error {
 		return err
 	}
 
-	if err := c.checkSameHistory(theirs); err != nil {
+	indexes, err := c.store.List(c.ns, "x", time.Time{})
+	if err != nil || c.ifNewer && !hasNewIndex(theirs, indexes) {
 		return err
+	}
+	if c.mayHaveDiverged && !c.repairOnly && hasDiverged(indexes, theirs) {
+		return errDiverged
 	}
 
 	wanted, differing, err := c.compare(theirs)

@@ -18,31 +18,22 @@ var errDiverged = errors.New("backups were written here since the other storage 
 	"the two would hide some of them; nothing was copied. See the backups of the other one with: " +
 	"bcm repository snapshots NAME --storage STORAGE")
 
-// checkSameHistory returns an error if this copy has gone on without the source, which has started or
-// compacted epochs of indexes that this one doesn't know. The engine ignores new indexes of such epochs.
-func (c *copyRun) checkSameHistory(theirs []blob.Info) error {
-	if !c.mayHaveDiverged || c.repairOnly {
-		return nil
-	}
-
-	mine, err := c.store.List(c.ns, "x", time.Time{})
-	if err != nil {
-		return err
-	}
-
+// hasDiverged reports whether a copy has gone on without the source, which has started or compacted
+// epochs of indexes that the copy doesn't know. The engine ignores new indexes of such epochs.
+func hasDiverged(mine, theirs []blob.Info) bool {
 	isEpoch := func(info blob.Info) bool {
 		return !info.Lost && slices.Contains([]string{"xe", "xs", "xr"}, info.Name[:min(2, len(info.Name))])
 	}
-	isNew := func(info blob.Info) bool {
+
+	return slices.ContainsFunc(without(theirs, mine), isEpoch) && hasNewIndex(mine, theirs)
+}
+
+// hasNewIndex reports whether one of the blobs is an index that the others neither have nor have compacted.
+func hasNewIndex(blobs, others []blob.Info) bool {
+	return slices.ContainsFunc(without(blobs, others), func(info blob.Info) bool {
 		epoch, _, ok := epochsOf(info.Name, "xn")
-		return ok && !wasCompacted(epoch, info.Created, theirs)
-	}
-
-	if slices.ContainsFunc(without(theirs, mine), isEpoch) && slices.ContainsFunc(without(mine, theirs), isNew) {
-		return errDiverged
-	}
-
-	return nil
+		return ok && !wasCompacted(epoch, info.Created, others)
+	})
 }
 
 // without returns the blobs whose names are not among the others.

@@ -181,6 +181,7 @@ func (r *Role) doCopy(
 		source:          source,
 		ns:              ns,
 		repairOnly:      o.Repair,
+		ifNewer:         o.IfNewer,
 		mayHaveDiverged: o.Doubted,
 		trim:            o.Trim,
 		throttle:        r.copyThrottle,

@@ -55,7 +55,6 @@ func TestShortListOfTheSourceTrimsNothing(t *testing.T) {
 
 func TestRefillDoesNotHideNewBackups(t *testing.T) {
 	const day = 24 * time.Hour
-	type ages = map[string]time.Duration
 
 	for name, c := range map[string]struct {
 		source, here ages
@@ -71,23 +70,52 @@ func TestRefillDoesNotHideNewBackups(t *testing.T) {
 		"too young for the compaction": {ages{"xs0_a": day, "xr0_7_a": 0}, ages{"xn0_new": day + time.Hour}, true},
 	} {
 		old, primary := twoStorages(t, disk.Options{})
-		for s, blobs := range map[*storagetest.Storage]ages{old: c.source, primary: c.here} {
-			for blobName, age := range blobs {
-				upload := backend.Upload{
-					Namespace: ns,
-					Name:      blobName,
-					Sum:       sha256.Sum256(nil),
-					Created:   time.Now().Add(-age),
-				}
-				if _, err := s.Backend.Put(upload, strings.NewReader("")); err != nil {
-					t.Fatal(err)
-				}
-			}
-		}
+		putAged(t, old, c.source)
+		putAged(t, primary, c.here)
 
 		_, err := primary.Copy(t.Context(), old, ns, func(o *fsm.Order) { o.Doubted = true })
 		if (err != nil) != c.refused {
 			t.Errorf("%s: got %v, want a refusal: %v", name, err, c.refused)
+		}
+	}
+}
+
+func TestMergeBringsNothingBackThatWasPruned(t *testing.T) {
+	const day = 24 * time.Hour
+
+	for name, c := range map[string]struct {
+		source, here ages
+		fetches      bool
+	}{
+		"the source went on":      {ages{"xn0_new": 0}, nil, true},
+		"both went on":            {ages{"xn0_a": 0}, ages{"xn0_b": 0}, true},
+		"it has the same indexes": {ages{"xn0_a": day}, ages{"xn0_a": day}, false},
+		"its index was compacted": {ages{"xn0_old": 3 * day}, ages{"xs0_a": day}, false},
+	} {
+		source, primary := twoStorages(t, disk.Options{})
+		putAged(t, source, c.source)
+		putAged(t, primary, c.here)
+
+		_, err := primary.Copy(t.Context(), source, ns, func(o *fsm.Order) { o.Doubted, o.IfNewer = true, true })
+		wantEqual(t, name+": the error", err, nil)
+		wantEqual(t, name+": packs are fetched", all(t, primary, time.Time{})["p0"] != "", c.fetches)
+	}
+}
+
+// ages describes empty blobs.
+type ages = map[string]time.Duration
+
+func putAged(t *testing.T, s *storagetest.Storage, blobs ages) {
+	t.Helper()
+	for name, age := range blobs {
+		upload := backend.Upload{
+			Namespace: ns,
+			Name:      name,
+			Sum:       sha256.Sum256(nil),
+			Created:   time.Now().Add(-age),
+		}
+		if _, err := s.Backend.Put(upload, strings.NewReader("")); err != nil {
+			t.Fatal(err)
 		}
 	}
 }

@@ -316,5 +316,5 @@ func hasMoreThanPrimary(v *fsm.View, r *fsm.Repository, storage string) bool {
 	}
 
 	u := v.UsageOf(r.ID, n.ID)
-	return u.Old || u.KeepReason != ""
+	return u.Old || u.KeepReason != "" || v.IsUnmerged(r, u)
 }

@@ -5,6 +5,7 @@ import (
 
 	"bcm/api/model"
 	"bcm/fsm"
+	"bcm/fsm/placement"
 	"bcm/fsm/table"
 )
 
@@ -34,9 +35,12 @@ func (a *collector) checkCopies() {
 
 		a.checkMissingCopies(r, repository)
 		a.checkRefill(r, repository)
+		a.checkMerges(r, repository)
 		a.checkMovedData(r, repository)
 		a.checkQuota(r, repository)
-		a.checkKey(r, repository)
+		if !placement.IsPrimaryEmptied(v, r) { // then the key has moved with the data
+			a.checkKey(r, repository)
+		}
 	}
 }
 

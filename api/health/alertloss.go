@@ -6,6 +6,7 @@ import (
 
 	"bcm/api/model"
 	"bcm/fsm"
+	"bcm/fsm/placement"
 )
 
 // checkRefill reports a primary storage that is getting lost data back.
@@ -31,6 +32,34 @@ func (a *collector) checkRefill(r *fsm.Repository, repository model.Object) {
 			storage, joinNames(a.clientsOf(r)), model.NodeName(a.View, source)),
 		nextStep: "Keep both storages online",
 	})
+}
+
+// checkMerges reports the copies whose newer backups the primary storage has failed to fetch.
+func (a *collector) checkMerges(r *fsm.Repository, repository model.Object) {
+	for _, u := range a.View.UnmergedCopies(r) {
+		if u.MergeError == "" {
+			continue
+		}
+
+		storage := model.NodeName(a.View, u.Storage)
+		giveUp := fmt.Sprintf("bcm repository copy %s --to %s --trim", shellQuote(r.Name), shellQuote(storage))
+		if u.Old {
+			giveUp = fmt.Sprintf("bcm node reclaim %s --repository %s", shellQuote(storage), shellQuote(r.Name))
+		}
+
+		a.add(problem{
+			severity: warning,
+			kind:     "copy_unmerged",
+			impact:   ImpactAtRisk,
+			object:   repository,
+			harm: fmt.Sprintf("The data of %s is neither pruned nor copied to %s, which %s",
+				joinNames(a.clientsOf(r)), storage, fsm.MayBeNewer),
+			cause: withReason("Storage "+model.NodeName(a.View, r.Storages[0])+" could not fetch them", u.MergeError),
+			nextStep: fmt.Sprintf(`Fix the cause. If you can't, restore those that you need from %s, `+
+				`and give them up with "%s". See the copies`, storage, giveUp),
+			command: "bcm repository show " + shellQuote(r.Name),
+		})
+	}
 }
 
 // checkLostBackups reports backups whose storage was removed, emptied or restored from an older image.
@@ -72,7 +101,7 @@ func (a *collector) checkDamagedBackups(last LastResults) {
 	v := a.View
 	for r := range v.Repositories.All() {
 		j := last.Verified[r.ID]
-		if j == nil || !a.Sees(r) {
+		if j == nil || !a.Sees(r) || placement.IsPrimaryEmptied(v, r) {
 			continue
 		}
 

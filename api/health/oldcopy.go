@@ -89,7 +89,7 @@ func OldCopiesOnStorage(v *fsm.View, storage string) (sums []OldCopies) {
 // user releases them.
 func KeptRepositories(v *fsm.View, storage string) (ids []string) {
 	for u := range v.Usages.By("old", storage) {
-		if !u.Released(v.Epoch()) && !mayHaveLostData(v, u) {
+		if !u.Released(v.Epoch()) && !mayHaveLostData(v, u) && !isUnmerged(v, u) {
 			ids = append(ids, u.Repository)
 		}
 	}
@@ -103,6 +103,11 @@ func mayHaveLostData(v *fsm.View, u *fsm.RepositoryUsage) bool {
 	return ok && (v.MayHaveLostData(r, &u.CopyUsage) || v.RepositoryCopies.Count("lost", r.ID) > 0)
 }
 
+func isUnmerged(v *fsm.View, u *fsm.RepositoryUsage) bool {
+	r, ok := v.Repositories.Get(u.Repository)
+	return ok && v.IsUnmerged(r, &u.CopyUsage)
+}
+
 func showOld(v *fsm.View, u *fsm.RepositoryUsage) OldCopies {
 	out := OldCopies{
 		Storage: model.NodeName(v, u.Storage),
@@ -112,6 +117,8 @@ func showOld(v *fsm.View, u *fsm.RepositoryUsage) OldCopies {
 
 	if mayHaveLostData(v, u) {
 		out.State, out.Reason = OldCopyKept, HasLostData
+	} else if isUnmerged(v, u) {
+		out.State, out.Reason = deletionWaiting, "it "+fsm.MayBeNewer
 	} else if !u.Released(v.Epoch()) {
 		out.State, out.Reason = OldCopyKept, keptReasons[u.WhyKept(v.Epoch())]
 	} else if why := whyWaiting(v, u); why != "" {

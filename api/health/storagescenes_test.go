@@ -80,6 +80,7 @@ func olderStateScenes() []scene {
 			seen.Event += "later"
 			env.Must(t, "node:s9", &command.ReportRewind{Seen: seen})
 		}},
+		{"newer backups can't be fetched", []string{"copy_unmerged", "storage_nearly_full"}, failMerge},
 		{"a repository is newer than the state", []string{"repository_adopted"}, func(t *testing.T, env *resttest.Env) {
 			env.FindRepository(t, "x1", "db-1")
 			env.Must(t, "system:adopt", &command.AdoptRepository{ID: "x1"})
@@ -87,4 +88,21 @@ func olderStateScenes() []scene {
 		{"its name is taken", unknown, func(t *testing.T, env *resttest.Env) { env.FindRepository(t, "x1", "c1") }},
 		{"it has no description", unknown, func(t *testing.T, env *resttest.Env) { env.FindRepository(t, "x1", "") }},
 	}
+}
+
+func failMerge(t *testing.T, env *resttest.Env) {
+	resttest.LeaveOldCopy(t, env)
+	env.Must(t, "user:admin", &command.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+	env.Must(t, "plan:copy", &command.CreateJob{
+		ID:         "merge",
+		Kind:       fsm.CopyJob,
+		Repository: "r1",
+		Node:       "n2",
+		Storage:    "s9",
+		Merge:      true,
+	})
+	env.Must(t, "plan:place", &command.AssignJob{ID: "merge", From: fsm.Queued, Node: "n2"})
+
+	failed := fsm.Outcome{Status: fsm.Failed, Error: "the quota is used up"}
+	env.Must(t, "node:n2", &command.FinishJob{ID: "merge", Attempt: 1, Outcome: failed})
 }

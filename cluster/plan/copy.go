@@ -29,9 +29,10 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 	return &objectPlan{
 		objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 		reportChanged: func(old, v *fsm.View, touch func(string)) bool {
-			return eachChange(old.Repositories, v.Repositories, func(before, after *fsm.Repository) {
-				touchWithVolumes(v, cmp.Or(after, before).ID, touch)
-			}) &&
+			return v.Version() == old.Version() && v.Epoch() == old.Epoch() &&
+				eachChange(old.Repositories, v.Repositories, func(before, after *fsm.Repository) {
+					touchWithVolumes(v, cmp.Or(after, before).ID, touch)
+				}) &&
 				eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *fsm.RepositoryCopy) {
 					touchWithVolumes(v, cmp.Or(after, before).Repository, touch)
 				}) &&
@@ -114,6 +115,8 @@ func (c *copyPass) decide(r *fsm.Repository) {
 		}, primary)
 	}
 
+	c.merge(r, primary)
+
 	for _, id := range r.Storages[1:] {
 		have, ok := c.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
 		if !ok {
@@ -129,6 +132,27 @@ func (c *copyPass) decide(r *fsm.Repository) {
 
 		c.createJob(r, have, c.updateJob(r, id, have, trim), primary)
 	}
+}
+
+// merge lets the primary fetch the backups that a copy has got since a restored state was saved.
+func (c *copyPass) merge(r *fsm.Repository, primary *fsm.RepositoryCopy) {
+	copies := slices.DeleteFunc(c.v.UnmergedCopies(r), func(u *fsm.CopyUsage) bool {
+		return !storageUsable(c.v, u.Storage)
+	})
+	if len(copies) == 0 || len(c.cmds) > 0 { // the primary runs one job at a time
+		return
+	}
+
+	source, target := copies[int(primary.Failures)%len(copies)], *primary
+	if i := slices.IndexFunc(copies, func(u *fsm.CopyUsage) bool { return u.MergeError == "" }); i >= 0 {
+		source, target.Failures = copies[i], 0 // backups wait for the first attempt, so it has no pause
+	}
+
+	c.createJob(r, &target, command.CreateJob{
+		Node:    primary.Storage,
+		Storage: source.Storage,
+		Merge:   true,
+	}, primary)
 }
 
 // mayHaveLostData reports whether a secondary copy may have what the repository has lost. A storage
@@ -170,7 +194,7 @@ func (c *copyPass) createJob(
 	job command.CreateJob,
 	primary *fsm.RepositoryCopy,
 ) {
-	if c.hasOpenCopyJob(r.ID, job.Node) || !storageWritable(c.v, job.Node) || c.v.AwaitsReplacement(job.Storage) {
+	if c.hasOpenCopyJob(r.ID, &job) || !storageWritable(c.v, job.Node) || c.v.AwaitsReplacement(job.Storage) {
 		return
 	}
 
@@ -179,7 +203,8 @@ func (c *copyPass) createJob(
 		return
 	}
 
-	job.ID = deriveID("copy", have.ID, fmt.Sprint(r.Index, have.Index, primary.ChangedAt, primary.PrunedAt))
+	job.ID = deriveID("copy", have.ID, job.Storage,
+		fmt.Sprint(c.v.Epoch(), r.Index, have.Index, primary.ChangedAt, primary.PrunedAt))
 	job.Kind, job.Repository = fsm.CopyJob, r.ID
 	c.cmds = append(c.cmds, &job)
 }
@@ -325,10 +350,12 @@ func storageWritable(v *fsm.View, id string) bool {
 	return ok && n.TakesData()
 }
 
-// hasOpenCopyJob reports whether there is an unfinished copy job to a storage.
-func (c *copyPass) hasOpenCopyJob(repository, storage string) bool {
+// hasOpenCopyJob reports whether there is an unfinished copy job to the same storage. One from another
+// source doesn't count while that source is down, which may be for good.
+func (c *copyPass) hasOpenCopyJob(repository string, wanted *command.CreateJob) bool {
 	for j := range c.v.Jobs.By("open", repository) {
-		if j.Kind == fsm.CopyJob && j.RequestedNode == storage {
+		stalled := j.Storage != wanted.Storage && !storageUsable(c.v, j.Storage)
+		if j.Kind == fsm.CopyJob && j.RequestedNode == wanted.Node && !stalled {
 			return true
 		}
 	}

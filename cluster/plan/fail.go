@@ -64,6 +64,10 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 			attemptFailure(v, &j.Run, &j.Meta, j.Kind.Role(), due),
 			storageFault(v, storagesWrittenBy(v, j)),
 		)
+		if j.Merge && !storageUsable(v, j.Storage) { // backups would wait for the job
+			reason = fmt.Sprintf("storage %s is not available", v.NodeName(j.Storage))
+		}
+
 		if reason != "" {
 			cmds = append(cmds, &command.InterruptJob{
 				ID:      j.ID,

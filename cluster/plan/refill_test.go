@@ -117,3 +117,26 @@ func TestRunningBackupsAreToldOfRefill(t *testing.T) {
 		t.Error("got an order that tells of a refill, want an ordinary one after its end")
 	}
 }
+
+func TestCopyDoesNotWaitForAFormerPrimary(t *testing.T) {
+	g := newBucketGrid(t, 3)
+	for _, id := range []string{"s1", "s2", "s3"} {
+		g.add(id, id, "")
+		g.backUp()
+	}
+
+	g.mark("s1", fsm.Offline)
+	g.do("plan:copy", &command.CreateJob{
+		ID:         "late",
+		Kind:       fsm.CopyJob,
+		Repository: "repo-c1",
+		Node:       "s3",
+		Storage:    "s1",
+	})
+	g.wait(time.Hour)
+
+	id := g.backUp()
+	if !g.content["disk of s2"][id] || !g.content["disk of s3"][id] {
+		t.Errorf("got the copy jobs %v, want the new backup on both remaining storages", g.copies)
+	}
+}

@@ -345,7 +345,7 @@ func TestForgottenVolumeIsFoundAgain(t *testing.T) {
 
 	// s2 may have been an outdated copy, so it first gets the packs of s3.
 	g.wantLayout("s1 + s2,s3")
-	wantText(t, "a backup", placement.BackupWait(g.view(), g.begin()).Text, "s2 has not got all data of volume c1.vol2")
+	wantText(t, "a backup", placement.BackupWait(g.view(), g.begin()).Text, "first looked for on s3")
 
 	g.settle()
 	g.wantLayout("s1 + s2")
@@ -355,6 +355,7 @@ func TestForgottenVolumeIsFoundAgain(t *testing.T) {
 
 	// The first volume had moved, too. The packs of the backups that are only there must stay.
 	g.reportSize("s4", "repo-c1", 30)
+	g.settle()
 	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "c1"})
 	g.expect(plan.Place)
 	wantText(t, "the prune", placement.JobWait(g.view(), g.job("prune")).Text, "bcm node reclaim s4")

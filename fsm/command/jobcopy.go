@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -11,6 +12,8 @@ type copyHandler struct{ baseHandler }
 
 func (copyHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 	j.Trim, j.Repair = c.Trim, c.Repair
+	j.Merge = c.Merge
+
 	return nil
 }
 
@@ -59,6 +62,9 @@ func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 		if j.Repair {
 			return o.Copy.Lost == 0 // retry if blobs are still lost: another storage may have them
 		}
+		if j.Merge {
+			return true // it may have copied nothing
+		}
 
 		c.AsOf = j.AssignedAt
 		if toPrimary {
@@ -71,6 +77,9 @@ func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 			u.RecordComparison(c.DifferingBlobs + c.Extra)
 		})
 
+		if c.Extra == 0 && tx.HasCompleteCopy(r, j.Storage) && !tx.IsUnmerged(r, tx.UsageOf(r.ID, j.Storage)) {
+			markMerged(tx, r.ID, c.Storage, j.Fence.Epoch)
+		}
 		if c.RefillFrom == j.Storage {
 			c.RefillFrom = ""
 		}
@@ -102,14 +111,26 @@ func refusedToTrim(j *fsm.Job, report *fsm.CopyReport) bool {
 // recordFetch records that the primary storage of a repository has tried to get data back.
 func recordFetch(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) {
 	fromComplete := tx.HasCompleteCopy(r, j.Storage)
-	if j.Stats.Files > 0 && (j.Repair || !fromComplete) {
+	merges := tx.IsUnmerged(r, tx.UsageOf(r.ID, j.Storage))
+	mayBeNew := merges || !fromComplete
+	if j.Stats.Files > 0 && (j.Repair || mayBeNew) {
 		markChanged(tx, r.ID, false)
 	}
-	if j.Stats.Files > 0 && (j.Repair || !fromComplete && hasSucceeded(j)) {
+	if j.Stats.Files > 0 && (j.Repair || mayBeNew && hasSucceeded(j)) {
 		requestVerification(tx, r.ID)
 	}
 	if j.Repair {
 		return
+	}
+
+	if hasSucceeded(j) {
+		markMerged(tx, r.ID, j.Storage, j.Fence.Epoch)
+	} else if merges {
+		changeUsage(tx, r.ID, j.Storage, func(u *fsm.CopyUsage) { u.MergeError = cmp.Or(j.Error, string(j.Status)) })
+	}
+
+	if j.Merge {
+		return // it hasn't looked for lost data
 	}
 
 	changeUsage(tx, r.ID, j.Storage, func(u *fsm.CopyUsage) {
@@ -126,6 +147,13 @@ func recordFetch(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) {
 			c.RefillFrom = ""
 		}
 	})
+}
+
+// markMerged records that a copy had no backups to fetch at some time in a recovery epoch.
+func markMerged(tx *fsm.Tx, repository, storage string, epoch uint64) {
+	if tx.Version() >= fsm.MergeSince && tx.UsageOf(repository, storage).MergedEpoch < epoch {
+		changeUsage(tx, repository, storage, func(u *fsm.CopyUsage) { u.MergedEpoch, u.MergeError = epoch, "" })
+	}
 }
 
 // useCompleteSource makes a planned copy read the primary storage after all, if the copy that was to

@@ -20,6 +20,7 @@ type CreateJob struct {
 	Percent    int         `cbor:"percent,omitempty"`
 	Trim       fsm.Trim    `cbor:"trim,omitempty"`
 	Repair     bool        `cbor:"repair,omitempty"`
+	Merge      bool        `cbor:"merge,omitempty" since:"12"`
 	GiveUp     bool        `cbor:"give_up,omitempty"`
 	Files      int         `cbor:"files,omitempty"`    // of a drill; 0 means as in the settings
 	Snapshot   string      `cbor:"snapshot,omitempty"` // of a restore from a repository instead of a backup

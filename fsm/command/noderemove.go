@@ -57,6 +57,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if !keepBucket(tx, n) {
+		cancelStorageJobs(tx, n.ID)
 		for _, u := range slices.Collect(tx.Usages.By("storage", n.ID)) {
 			fsm.Drop(tx, tx.Usages, u.ID)
 		}
@@ -87,6 +88,25 @@ func (c *RemoveNode) DestructiveReason(tx *fsm.Tx) string {
 	}
 
 	return ""
+}
+
+// cancelStorageJobs cancels the copies and scrubs that need a storage, which would wait for ever.
+func cancelStorageJobs(tx *fsm.Tx, storage string) {
+	if tx.Version() < fsm.MergeSince {
+		return
+	}
+
+	var jobs []fsm.Job
+	for _, j := range tx.Jobs.Walk("open", false, nil) {
+		if j.Kind.Role() == fsm.RoleStorage && (j.Storage == storage || j.RequestedNode == storage) {
+			jobs = append(jobs, *j)
+		}
+	}
+
+	for _, j := range jobs {
+		_ = j.CancelAt(tx.At) // it fails only for jobs that have ended
+		fsm.Put(tx, tx.Jobs, &j)
+	}
 }
 
 // dropServer drops a server with everything that is known of it.

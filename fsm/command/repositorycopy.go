@@ -107,7 +107,16 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 			c.Storage, old.Name)
 	}
 
+	successor, ok := tx.RepositoryCopies.Get(fsm.RepositoryCopyID(old.ID, c.Storage))
+	if known && ok && successor.AsOf > tx.ReplacedAt() {
+		markMerged(tx, old.ID, old.Storages[0], tx.Epoch())
+	}
+
 	makePrimary(tx, old, c.Storage)
+	if tx.Version() >= fsm.MergeSince && tx.UsageOf(old.ID, old.Storages[0]).PurgedBeforeRestore(tx.Epoch()) {
+		requestVerification(tx, old.ID) // one on the empty storage may have taken all backups for damaged
+	}
+
 	if known && tx.UsageOf(old.ID, old.Storages[0]).Lost == 0 {
 		changeUsage(tx, old.ID, old.Storages[0], func(u *fsm.CopyUsage) { u.RecordComparison(0) })
 	} else {
@@ -252,6 +261,10 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 				"fetch it first: bcm repository copy %s --from %s. To do without it, delete the lost and damaged "+
 				"backups, and verify the repository", storage, r.Name, r.Name, storage)
 		}
+		if u.Old && tx.IsUnmerged(r, u) && u.MergeError == "" {
+			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s %s; keep it online until repository %s has them",
+				storage, fsm.MayBeNewer, r.Name)
+		}
 
 		if !u.Old {
 			return "", fsm.Errorf(fsm.Conflict, "%s has no old copy of repository %s, so there is nothing to delete",
@@ -259,6 +272,8 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 		} else if !u.Released(now.Epoch) {
 			changeUsage(tx, id, c.Storage, func(u *fsm.CopyUsage) { u.Release, u.KeepReason = now, "" })
 		}
+
+		markMerged(tx, id, c.Storage, now.Epoch)
 	}
 
 	return c.Storage, nil

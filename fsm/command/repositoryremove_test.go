@@ -80,6 +80,10 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 		"state restored, and the new copy is still there": {func(env *fsmtest.Env) {
 			env.RestoreSnapshot()
 			env.ReportUsage("to", intact)
+		}, "from", stays},
+		"state restored, and the old copy is merged": {func(env *fsmtest.Env) {
+			env.RestoreSnapshot()
+			env.Merge("from", "to")
 		}, "from", onRequest},
 	} {
 		t.Run(name, func(t *testing.T) {

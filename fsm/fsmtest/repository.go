@@ -132,7 +132,13 @@ func (env *Env) ReportUsage(storage string, r fsm.UsageReport) {
 // AddCopy copies that client's repository to a further storage.
 func (env *Env) AddCopy(from, to string, report fsm.CopyReport) {
 	env.AssignMover(from, to)
+	env.runCopy(from, to, false, report)
+}
 
+// Merge lets the primary storage of that client's repository fetch the newer backups of a copy.
+func (env *Env) Merge(from, primary string) { env.runCopy(from, primary, true, fsm.CopyReport{}) }
+
+func (env *Env) runCopy(from, to string, merge bool, report fsm.CopyReport) {
 	id := fmt.Sprint("move-", env.View().Index)
 	env.MustApply("plan:copy", &command.CreateJob{
 		ID:         id,
@@ -140,6 +146,7 @@ func (env *Env) AddCopy(from, to string, report fsm.CopyReport) {
 		Repository: "r-mover",
 		Node:       to,
 		Storage:    from,
+		Merge:      merge,
 	})
 
 	env.MustApply("plan:place", &command.AssignJob{ID: id, From: fsm.Queued, Node: to})

@@ -100,6 +100,10 @@ func init() {
 		}
 
 		env.ReportUsage("from", fsm.UsageReport{})
+		if env.View().Version() >= fsm.MergeSince {
+			env.ReportUsage("spare", fsm.UsageReport{Blobs: 4})
+			env.Merge("spare", "to")
+		}
 	})
 }
 

@@ -24,7 +24,7 @@ func RefillWait(v *fsm.View, repository string) Wait {
 	}
 
 	if source == "" {
-		return Wait{}
+		return mergeWait(v, r)
 	}
 
 	what := "the data of repository " + r.Name
@@ -33,4 +33,16 @@ func RefillWait(v *fsm.View, repository string) Wait {
 	}
 
 	return waitf("%s is getting %s back from %s", v.NodeName(r.Storages[0]), what, v.NodeName(source))
+}
+
+// mergeWait lets writers wait for the first attempt to merge each copy. They don't wait for a storage that
+// is down, since a state is often restored after storages were lost.
+func mergeWait(v *fsm.View, r *fsm.Repository) Wait {
+	for _, u := range v.UnmergedCopies(fsm.AllVolumes(v.Tables, r)...) {
+		if u.MergeError == "" && fsm.IsVolumeAvailable(v.Tables, u.Storage) {
+			return waitf("the state was restored, so newer backups are first looked for on %s", v.NodeName(u.Storage))
+		}
+	}
+
+	return Wait{}
 }

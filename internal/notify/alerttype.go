@@ -106,6 +106,7 @@ var all = []AlertType{
 	{"copy_differs", Other, "Two copies have different content", "Find out which storage was changed"},
 	{"copy_failed", Other, "Jobs for a copy keep failing", "Fix the cause"},
 	{"copy_missing", Other, "A repository has too few copies", "Add a storage or change the placement"},
+	{"copy_unmerged", Other, "Backups from after a restored state are only in a copy", "Fetch them, or give them up"},
 	{"copy_untrimmed", Other, "A copy has data that the first storage lacks", "Verify, then fetch it or trim it"},
 	{"data_moved", Other, "A restored state expects data on the wrong storage", "Start the storage that has it"},
 	{"entrance_closed", Other, "A port for SEP sesam clients is closed", "Free the port or change the entrance"},
