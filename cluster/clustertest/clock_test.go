@@ -160,19 +160,23 @@ func TestWhoConfirmsTheTime(t *testing.T) {
 
 func TestEachStepIsWitnessedAnew(t *testing.T) {
 	var plan expiry
-	Run(t, 3, func(t *testing.T, c *Cluster) {
-		time.Sleep(2 * time.Second) // activates the newest version
+	Run(t, 1, func(t *testing.T, c *Cluster) {
+		storage, m := c.AddNode("s", fsm.RoleStorage), c.Members[0]
+		time.Sleep(2100 * time.Millisecond) // activates the newest version
+
 		for _, ahead := range []time.Duration{3 * time.Hour, year / 2, year} {
-			for _, m := range c.Members {
-				m.SetClock(ahead)
+			m.SetClock(ahead)
+			for range 5 {
+				m.RecordClock(clock.Reading{Node: storage, Machine: "other", Time: table.At(time.Now().Add(ahead))})
+				time.Sleep(3 * time.Second)
 			}
-			time.Sleep(15 * time.Second)
 		}
 
 		if plan.tried.Load() {
 			t.Error("got a deletion before the clocks had settled")
 		}
 
+		tellTime(c, storage, "other", year)
 		c.Await("the time is confirmed", plan.tried.Load)
 	}, plan.install)
 }
