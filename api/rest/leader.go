@@ -41,7 +41,7 @@ func (a *API) redirectToLeader(w http.ResponseWriter, r *http.Request) (bool, er
 
 // OnLeader calls handle if this manager is the leader. Otherwise it redirects the client to the
 // leader. Requests of the console are forwarded instead: browsers don't send its cookie to another
-// host.
+// host. So are those of [Route.LeaderOnly], because the API's clients follow no redirects.
 func (c *Call) OnLeader(handle func() error) error {
 	status := c.Cluster.Leadership()
 	switch {
@@ -52,7 +52,7 @@ func (c *Call) OnLeader(handle func() error) error {
 			return err // this error says whether managers are missing
 		}
 		return ErrNoLeader
-	case !usesCookie(c.Request) || c.Managers == nil:
+	case c.Managers == nil, !usesCookie(c.Request) && !c.Route.leaderOnly:
 		return redirect(c.Writer, c.Request, status)
 	}
 

@@ -96,9 +96,10 @@ func authorise(r Route) func(c *Call) {
 		switch err := c.checkRequest(queryParams); {
 		case err != nil:
 			c.refuse(err)
+		case !proxied && c.handleRedirectParam():
 		case r.leaderOnly:
 			c.continueOnLeader()
-		case proxied || !c.handleRedirectParam():
+		default:
 			c.gin.Next()
 		}
 

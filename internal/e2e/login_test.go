@@ -54,7 +54,10 @@ func TestDirectoryUserOnTheCommandLine(t *testing.T) {
 	}
 
 	d.Remove(providers.UserDN("ada"))
-	g.mustRun("provider", "sync", "corp")
+	for _, m := range g.file.Managers { // followers pass it on
+		g.mustRun("provider", "sync", "corp", "--addr", m.URL, "--cacert", g.file.CA, "--token", g.file.Admin.Token)
+	}
+
 	g.eventually("only the leaver has lost her session", func() error {
 		if out, err := output(g.commandAt(ada, "whoami")); err == nil {
 			return fmt.Errorf("she gets %s", out)
