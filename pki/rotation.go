@@ -34,10 +34,11 @@ func (h *Holder) SetRenewalCertificate(certPEM []byte) error {
 	return nil
 }
 
-// HasRenewalCertificate reports whether that certificate is set, and not due for renewal itself.
+// HasRenewalCertificate reports whether that certificate is valid, and not due for renewal itself. One that
+// was signed while the clock was ahead is not valid yet.
 func (h *Holder) HasRenewalCertificate() bool {
-	c := h.renewal.Load()
-	return c != nil && time.Now().Before(RenewAt(c.Leaf.NotBefore, c.Leaf.NotAfter, 0))
+	c, now := h.renewal.Load(), time.Now()
+	return c != nil && !now.Before(c.Leaf.NotBefore) && now.Before(RenewAt(c.Leaf.NotBefore, c.Leaf.NotAfter, 0))
 }
 
 // HasRootOf reports whether the bundle still has the root of a certificate that was verified earlier.
