@@ -230,3 +230,20 @@ func TestClientsLearnWhyTheBucketFailed(t *testing.T) {
 		t.Errorf("got the lost blobs %q, want none", got)
 	}
 }
+
+func TestIdleStoreNoticesThatDownloadsFail(t *testing.T) {
+	for code, status := range map[string]int{"AccessDenied": 403, "KMS.DisabledException": 400, "InternalError": 500} {
+		t.Run(code, func(t *testing.T) {
+			n := newNode(t, s3server.Plain)
+			n.opt.ProbeEvery = time.Second
+			n.start().put("p1", []byte("data"))
+
+			n.answerReads("/", status, code)
+			eventually(t, "an outage", func() bool { return strings.Contains(n.Report().Outage.Reason, code) })
+
+			n.proxy.Intercept(nil)
+			eventually(t, "the end of the outage", func() bool { return n.Report().Outage.Since == 0 })
+			n.wantBlob("p1", []byte("data"))
+		})
+	}
+}

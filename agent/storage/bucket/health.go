@@ -14,18 +14,12 @@ import (
 	"bcm/internal/backoff"
 )
 
-// The store checks its bucket regularly, watches for outages, and saves the counters of its use.
+// The store checks its bucket regularly, and saves the counters of its use.
 // [Store.Report] gives the results to the cluster.
 
 const (
 	// A check that failed is repeated after these pauses, so that the node notices when the problem is fixed.
 	firstRecheck, slowestRecheck = 2 * time.Second, 5 * time.Minute
-
-	// probeEvery is how often the store sends a request to a bucket that doesn't answer.
-	probeEvery = 2 * time.Second
-	// minOutage is how long all requests must have failed before the cluster is told, because the cluster then
-	// holds back backups and restores.
-	minOutage = 7 * time.Second
 
 	// saveUseEvery is how often the counters of requests and traffic are saved. A crash loses the counts since
 	// then.
@@ -79,7 +73,7 @@ func (s *Store) logCheck(result check.Result, known []string) {
 // removes deleted blobs, and checks the bucket daily.
 func (s *Store) Maintain(ctx context.Context) error {
 	var running sync.WaitGroup
-	for _, job := range []func(context.Context){s.owner.Run, s.worker.Run, s.repeatCheck, s.probe, s.recordUse} {
+	for _, job := range []func(context.Context){s.owner.Run, s.worker.Run, s.repeatCheck, s.watchOutages, s.recordUse} {
 		running.Go(func() { job(ctx) })
 	}
 
@@ -107,43 +101,6 @@ func (s *Store) repeatCheck(ctx context.Context) {
 			s.logCheck(result, last.Problems)
 		}
 	}
-}
-
-// probe sends requests during an outage to notice its end, and logs both start and end. The cluster holds back
-// backups meanwhile, so there may be no other requests.
-func (s *Store) probe(ctx context.Context) {
-	once := s3.WithPatience(ctx, s3.Patience{RetryFor: s3.NoRetry, Stall: minOutage})
-
-	for down := false; backoff.Sleep(ctx, probeEvery) == nil; {
-		if _, reason := s.client.Outage(); reason != nil {
-			_, _ = s.client.Head(once, storeKey, "") // the client records the result
-		}
-
-		switch outage := s.outage(); {
-		case outage.Since != 0 && !down:
-			down = true
-			s.log.Error("bucket unavailable", "reason", outage.Reason)
-		case outage.Since == 0 && down:
-			down = false
-			s.log.Info("bucket available again")
-		}
-	}
-}
-
-func (s *Store) outage() fsm.BucketOutage {
-	since, reason := s.client.Outage()
-	if reason == nil || time.Since(since) < minOutage {
-		return fsm.BucketOutage{}
-	}
-
-	// The text omits the request's operation and key, because each change of the text is reported to the
-	// cluster.
-	text := reason.Error()
-	if failure, ok := errors.AsType[*s3.Error](reason); ok {
-		text = failure.Kind.Error() + ": " + failure.Detail()
-	}
-
-	return fsm.BucketOutage{Since: table.At(since), Reason: text}
 }
 
 // recordUse saves the counted use and the growth.

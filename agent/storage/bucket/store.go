@@ -42,6 +42,8 @@ type Options struct {
 	Patience time.Duration
 	// CheckEvery is the time between two checks of a bucket without problems; 0 means a day.
 	CheckEvery time.Duration
+	// ProbeEvery is the time between two probes of a bucket that works; 0 means two minutes.
+	ProbeEvery time.Duration
 	// Clock replaces the clock for the times of blobs and deletions in tests. Object locks and requests use
 	// the real time.
 	Clock func() time.Time
@@ -74,6 +76,7 @@ type Store struct {
 	downloads singleflight.Group // by key and version
 
 	lastCheck   atomic.Pointer[checkResult]
+	refusal     atomic.Pointer[refusal]
 	indexSynced atomic.Pointer[fsm.Fence] // the election for which the index was compared with the bucket
 
 	mu          sync.Mutex
@@ -98,6 +101,7 @@ func Open(ctx context.Context, dir string, opt Options, log hclog.Logger) (_ *St
 	opt.CacheSize = cmp.Or(opt.CacheSize, 1<<30)
 	opt.Patience = cmp.Or(opt.Patience, 45*time.Second)
 	opt.CheckEvery = cmp.Or(opt.CheckEvery, 24*time.Hour)
+	opt.ProbeEvery = cmp.Or(opt.ProbeEvery, 2*time.Minute)
 
 	s := &Store{
 		dir:         dir,
