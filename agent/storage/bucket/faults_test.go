@@ -234,8 +234,8 @@ func TestClientsLearnWhyTheBucketFailed(t *testing.T) {
 func TestIdleStoreNoticesThatDownloadsFail(t *testing.T) {
 	for code, status := range map[string]int{"AccessDenied": 403, "KMS.DisabledException": 400, "InternalError": 500} {
 		t.Run(code, func(t *testing.T) {
-			n := newNode(t, s3server.Plain)
-			n.opt.ProbeEvery = time.Second
+			n := newNode(t, s3server.Locking)
+			n.opt.LockFor = time.Minute // the owner then reads its claim every few seconds
 			n.start().put("p1", []byte("data"))
 
 			n.answerReads("/", status, code)

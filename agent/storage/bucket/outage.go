@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// reprobeEvery is how often the store probes a bucket that has failed.
-	reprobeEvery = 2 * time.Second
+	// probeEvery is how often the store probes a bucket that has failed.
+	probeEvery = 2 * time.Second
 	// minOutage is how long a bucket must have failed before the cluster is told, because the cluster then
 	// holds back backups and restores.
 	minOutage = 7 * time.Second
@@ -25,18 +25,11 @@ type refusal struct {
 	reason error
 }
 
-// watchOutages probes the bucket, and logs the start and the end of each outage. There may be no other requests
-// for a day, and during an outage the cluster holds them back.
+// watchOutages probes the bucket during an outage to notice its end, and logs both start and end. The cluster
+// holds back backups meanwhile, so there may be no other requests.
 func (s *Store) watchOutages(ctx context.Context) {
-	var probedAt time.Time
-	if len(s.lastCheck.Load().Problems) == 0 {
-		probedAt = time.Now() // the check at the start counts
-	}
-
-	for down := false; backoff.Sleep(ctx, reprobeEvery) == nil; {
-		_, reason := s.failure()
-		if reason != nil || time.Since(probedAt) >= s.opt.ProbeEvery {
-			probedAt = time.Now()
+	for down := false; backoff.Sleep(ctx, probeEvery) == nil; {
+		if _, reason := s.failure(); reason != nil {
 			s.probe(ctx)
 		}
 
@@ -56,13 +49,22 @@ func (s *Store) watchOutages(ctx context.Context) {
 func (s *Store) probe(ctx context.Context) {
 	once := s3.WithPatience(ctx, s3.Patience{RetryFor: s3.NoRetry, Stall: minOutage})
 	_, _, err := s.client.ReadAll(once, storeKey, "", maxStoreSize)
+	if isRefusal(err) { // somebody may have put an unreadable version on top
+		if oldest, _ := s.oldestVersion(once, storeKey); oldest != "" {
+			_, _, err = s.client.ReadAll(once, storeKey, oldest, maxStoreSize)
+		}
+	}
 
 	switch {
-	case errors.Is(err, s3.ErrDenied), errors.Is(err, s3.ErrRefused), errors.Is(err, s3.ErrCapped):
+	case isRefusal(err):
 		s.refusal.CompareAndSwap(nil, &refusal{time.Now(), err})
 	case !s3.IsOutage(err):
 		s.refusal.Store(nil)
 	}
+}
+
+func isRefusal(err error) bool {
+	return errors.Is(err, s3.ErrDenied) || errors.Is(err, s3.ErrRefused) || errors.Is(err, s3.ErrCapped)
 }
 
 // failure returns since when and why the bucket can't be used. The reason is nil if it can.

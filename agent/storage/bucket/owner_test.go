@@ -125,3 +125,30 @@ func TestUnreadableOwnerIsOverwritten(t *testing.T) {
 	n.start().put("p1", nil)
 	n.wantTampering(true)
 }
+
+func TestLocksAreRenewedAfterAStartWithAFullBucket(t *testing.T) {
+	for name, election := range map[string]uint64{"the same election": 1, "a new election": 2} {
+		t.Run(name, func(t *testing.T) {
+			n := newNode(t, s3server.Locking)
+			n.opt.LockFor = time.Minute
+			n.start().put("p1", []byte("data"))
+			n.stop()
+
+			n.proxy.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+				isUpload := r.Method == http.MethodPut && !r.URL.Query().Has("retention")
+				if isUpload {
+					w.WriteHeader(http.StatusForbidden)
+					fmt.Fprint(w, "<Error><Code>QuotaExceeded</Code></Error>")
+				}
+
+				return isUpload
+			})
+
+			n.opt.LockFor = time.Hour // the lock is due at once
+			n.open().Elect(fsm.Fence{Index: election})
+			eventually(t, "a longer lock", func() bool {
+				return time.Until(n.Report().Locks.FirstEnd.Time()) > 30*time.Minute
+			})
+		})
+	}
+}

@@ -57,6 +57,8 @@ type ownerConfig struct {
 	// TakeOver is called after the node has written a new fence. Uploads and deletions wait until it has
 	// succeeded.
 	TakeOver func(context.Context, fsm.Fence) error
+	// Failed is called after each attempt to read or write the claim that has failed.
+	Failed   func(context.Context)
 	Tampered func(key, what string)
 	Log      hclog.Logger
 }
@@ -143,6 +145,9 @@ func (o *ownerGuard) Claimed() bool {
 	return o.claimed && time.Since(o.confirmedAt) < confirmationLasts
 }
 
+// LacksRoom reports whether the election is confirmed and has no rival, but the bucket is too full for a claim.
+func (o *ownerGuard) LacksRoom() bool { return errors.Is(o.Check(), s3.ErrFull) }
+
 // Failure returns why the elected node could not take over the bucket, nil if it hasn't failed.
 func (o *ownerGuard) Failure() error {
 	o.mu.Lock()
@@ -220,6 +225,7 @@ func (o *ownerGuard) Run(ctx context.Context) {
 				o.cfg.Log.Warn("could not confirm the ownership of the bucket", "error", err)
 			}
 			pause = min(pause, time.Duration(failures)*retryAfter)
+			o.cfg.Failed(ctx)
 		}
 
 		timer.Reset(pause)

@@ -42,8 +42,6 @@ type Options struct {
 	Patience time.Duration
 	// CheckEvery is the time between two checks of a bucket without problems; 0 means a day.
 	CheckEvery time.Duration
-	// ProbeEvery is the time between two probes of a bucket that works; 0 means two minutes.
-	ProbeEvery time.Duration
 	// Clock replaces the clock for the times of blobs and deletions in tests. Object locks and requests use
 	// the real time.
 	Clock func() time.Time
@@ -101,7 +99,6 @@ func Open(ctx context.Context, dir string, opt Options, log hclog.Logger) (_ *St
 	opt.CacheSize = cmp.Or(opt.CacheSize, 1<<30)
 	opt.Patience = cmp.Or(opt.Patience, 45*time.Second)
 	opt.CheckEvery = cmp.Or(opt.CheckEvery, 24*time.Hour)
-	opt.ProbeEvery = cmp.Or(opt.ProbeEvery, 2*time.Minute)
 
 	s := &Store{
 		dir:         dir,
@@ -138,6 +135,7 @@ func (s *Store) startWorker(ctx context.Context) (err error) {
 		LockPeriod: s.opt.LockFor,
 		Verify:     s.beforeClaim,
 		TakeOver:   s.takeOver,
+		Failed:     s.probe,
 		Tampered:   s.tampered,
 		Log:        s.log,
 	})
@@ -151,6 +149,7 @@ func (s *Store) startWorker(ctx context.Context) (err error) {
 		KeepDeleted: s.opt.KeepDeleted,
 		Now:         s.now,
 		Owner:       s.owner.Claimed,
+		LacksRoom:   s.owner.LacksRoom,
 		Log:         s.log,
 	})
 	if err != nil {

@@ -55,7 +55,7 @@ func (w *Worker) Renew(ctx context.Context) error {
 	if w.cfg.Mode == fsm.NoLock {
 		return nil
 	}
-	if !w.mayChange() {
+	if !w.mayRenew() {
 		return errNotOwner
 	}
 
@@ -63,6 +63,7 @@ func (w *Worker) Renew(ctx context.Context) error {
 	defer w.renewal.pass.Unlock()
 
 	renewals := w.newRequestGroup(ctx)
+	renewals.allowed = w.mayRenew
 	renewals.start(w.renewStore)
 	err := w.startRenewals(renewals)
 

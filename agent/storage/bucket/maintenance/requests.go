@@ -22,7 +22,7 @@ const (
 // the others.
 type requestGroup struct {
 	ctx     context.Context
-	worker  *Worker
+	allowed func() bool
 	running errgroup.Group
 
 	mu             sync.Mutex
@@ -32,7 +32,7 @@ type requestGroup struct {
 
 // newRequestGroup returns a group whose requests give up soon, because the next pass repeats them anyway.
 func (w *Worker) newRequestGroup(ctx context.Context) *requestGroup {
-	g := &requestGroup{worker: w}
+	g := &requestGroup{allowed: w.mayChange}
 	g.running.SetLimit(parallelRequests)
 	g.ctx = s3.WithPatience(ctx, s3.Patience{
 		RetryFor: w.fractionOfLockPeriod(40, shortestInterval, 20*time.Second),
@@ -60,7 +60,7 @@ func (g *requestGroup) start(request func(context.Context) error) bool {
 	return true
 }
 
-func (g *requestGroup) mayContinue() bool { return g.ctx.Err() == nil && g.worker.mayChange() }
+func (g *requestGroup) mayContinue() bool { return g.ctx.Err() == nil && g.allowed() }
 
 func (g *requestGroup) hasGivenUp() bool {
 	g.mu.Lock()

@@ -23,12 +23,13 @@ const (
 
 // job is work that a worker repeats.
 type job struct {
-	name string
-	pass func(context.Context) error
-	wait func() time.Duration // until the next pass
+	name    string
+	allowed func() bool
+	pass    func(context.Context) error
+	wait    func() time.Duration // until the next pass
 }
 
-// Run maintains the bucket until ctx ends. It works only while the node is the confirmed owner, and
+// Run maintains the bucket until ctx ends. Except for renewals, it works only for the confirmed owner, and
 // after [Worker.TakeOver]. The jobs run side by side, so that a long listing delays no renewal.
 func (w *Worker) Run(ctx context.Context) {
 	reap := func(ctx context.Context) error {
@@ -37,16 +38,16 @@ func (w *Worker) Run(ctx context.Context) {
 	}
 
 	jobs := []job{
-		{"removal", reap, w.removalInterval},
-		{"comparison", w.compareIfDue, w.pollInterval},
-		{"lost blobs", w.retryLost, func() time.Duration { return firstRetry }},
-		{"index snapshot", w.saveSnapshotIfDue, w.pollInterval},
-		{"findings", func(context.Context) error { return w.findings.save() }, w.pollInterval},
+		{"removal", w.mayChange, reap, w.removalInterval},
+		{"comparison", w.mayChange, w.compareIfDue, w.pollInterval},
+		{"lost blobs", w.mayChange, w.retryLost, func() time.Duration { return firstRetry }},
+		{"index snapshot", w.mayChange, w.saveSnapshotIfDue, w.pollInterval},
+		{"findings", w.mayChange, func(context.Context) error { return w.findings.save() }, w.pollInterval},
 	}
 	if w.cfg.Mode != fsm.NoLock {
 		jobs = append(jobs,
-			job{"renewal", w.Renew, w.renewalInterval},
-			job{"verification", w.verifyDue, w.retryInterval})
+			job{"renewal", w.mayRenew, w.Renew, w.renewalInterval},
+			job{"verification", w.mayChange, w.verifyDue, w.retryInterval})
 	}
 
 	var running sync.WaitGroup
@@ -61,7 +62,7 @@ func (w *Worker) repeat(ctx context.Context, j job) {
 	for failing := false; ; {
 		wait := min(time.Second, w.pollInterval())
 
-		if w.mayChange() {
+		if j.allowed() {
 			err := j.pass(ctx)
 			failed := err != nil && ctx.Err() == nil && !errors.Is(err, errNotOwner)
 			if failed && !failing {

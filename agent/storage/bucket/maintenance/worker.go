@@ -52,7 +52,9 @@ type Config struct {
 	Now func() time.Time
 	// Owner reports whether the cluster has recently confirmed that this node may change the bucket.
 	Owner func() bool
-	Log   hclog.Logger
+	// LacksRoom reports whether only a full bucket keeps this node from taking over.
+	LacksRoom func() bool
+	Log       hclog.Logger
 }
 
 // Worker maintains one bucket. Its methods are safe for concurrent use.
@@ -179,6 +181,10 @@ func (w *Worker) changeState(change func(*state)) error {
 // mayChange reports whether this node is the confirmed owner and has taken over, so that it may change
 // the bucket.
 func (w *Worker) mayChange() bool { return w.hasTakenOver.Load() && w.cfg.Owner() }
+
+// mayRenew reports whether the node may extend locks. That needs no room, and must go on if somebody fills
+// the bucket.
+func (w *Worker) mayRenew() bool { return w.mayChange() || w.cfg.LacksRoom != nil && w.cfg.LacksRoom() }
 
 // update changes an object in the index under the mutex of its name, unless the index no longer has it.
 func (w *Worker) update(ctx context.Context, o index.Object, change func(index.Object) error) error {
