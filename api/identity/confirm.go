@@ -120,6 +120,10 @@ func (c *Confirmer) round(ctx context.Context, provider string, o Options) (r Ro
 	}
 
 	r = c.ask(ctx, v, p)
+	if ctx.Err() != nil { // the term has ended, which says nothing about the provider
+		return Round{Err: ctx.Err()}
+	}
+
 	held := 0
 	if !o.Force {
 		held = holdBack(r.Changes, v, p)
