@@ -87,24 +87,7 @@ func (a *collector) checkTask(p *JudgedTask, b *fsm.Backup) {
 	case p.Stopped != "":
 		a.checkStoppedTask(p, task)
 	case p.TooOldAt != 0 && p.TooOldAt <= table.At(a.Now):
-		cause := "A new backup was due by " + a.formatTime(p.TooOldAt)
-		for open := range a.View.Backups.By("open", t.ID) {
-			cause += fmt.Sprintf(". One has been %s since %s",
-				open.Status, a.formatTime(max(open.StartedAt, open.CreatedAt)))
-		}
-
-		a.add(problem{
-			severity: critical,
-			kind:     "backup_overdue",
-			impact:   ImpactAtRisk,
-			object:   task,
-			since:    p.BackedUpAt(),
-			harm:     a.describeBackupGap(p),
-			cause:    cause,
-			nextStep: "Check its last backups and its nodes, then run it",
-			command:  "bcm task run " + shellQuote(t.Name),
-			action:   runTaskAction(t),
-		})
+		a.reportOverdue(p, task)
 	case p.TooOldAt == 0 && t.CreatedAt.Add(setupGracePeriod) <= table.At(a.Now):
 		cause := "It has no schedule"
 		if s, ok := a.View.Schedules.Get(t.Schedule); ok {
@@ -132,6 +115,31 @@ func (a *collector) describeBackupGap(p *JudgedTask) string {
 		return fmt.Sprintf("Task %s has no backup of %s that can be restored", p.Task.Name, client)
 	}
 	return fmt.Sprintf("Task %s has not backed up %s since %s", p.Task.Name, client, a.formatTime(p.Newest.FinishedAt))
+}
+
+func (a *collector) reportOverdue(p *JudgedTask, task model.Object) {
+	issue := problem{
+		severity: critical,
+		kind:     "backup_overdue",
+		impact:   ImpactAtRisk,
+		object:   task,
+		since:    p.BackedUpAt(),
+		harm:     a.describeBackupGap(p),
+		cause:    "A new backup was due by " + a.formatTime(p.TooOldAt),
+		nextStep: "Check its last backups and its nodes, then run it",
+		command:  "bcm task run " + shellQuote(p.Task.Name),
+		action:   runTaskAction(p.Task),
+	}
+
+	for open := range a.View.Backups.By("open", p.Task.ID) { // a second run would be refused
+		issue.cause += fmt.Sprintf(". One has been %s since %s",
+			open.Status, a.formatTime(max(open.StartedAt, open.CreatedAt)))
+		issue.nextStep = "See why it has not ended"
+		issue.command, issue.action = "bcm backup show "+open.ID, nil
+		issue.related = relatedObject(a.View.Backups.Name(), open.ID, p.Task.Name)
+	}
+
+	a.add(issue)
 }
 
 // checkLastBackup reports that the last backup of a task failed or is incomplete.
