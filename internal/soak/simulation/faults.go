@@ -17,6 +17,7 @@ type fault struct {
 	machine  *world.Machine // nil if it concerns no single one
 	harmless bool           // no alert has to name the machine
 	hangs    bool           // nobody can read the machine's disks
+	splits   bool           // two managers can't reach each other
 	inState  bool           // it is a setting, which comes back with an older state
 	repair   func() error   // nil if only the grid can repair it
 	since    time.Time
@@ -265,7 +266,10 @@ func unmountStorage(s *Simulation, r *rand.Rand) (fault, error) {
 
 // cutLink drops the packets between two machines, in one direction.
 func cutLink(s *Simulation, r *rand.Rand) (f fault, err error) {
-	f.repair, err = s.world.Cut(s.pickMachine(r), s.pickMachine(r))
+	a, b := s.pickMachine(r), s.pickMachine(r)
+	f.splits = a.Role == world.Manager && b.Role == world.Manager
+	f.repair, err = s.world.Cut(a, b)
+
 	return f, err
 }
 

@@ -149,7 +149,7 @@ func (s *Simulation) startAfresh() error {
 		if !seen[r.Client] && r.Status == "failed" && strings.Contains(r.Error, "--new-repository") {
 			err = errors.Join(err, s.patch("clients/"+r.Client, object{"new_repository": true}))
 		}
-		seen[r.Client] = true
+		seen[r.Client] = seen[r.Client] || r.ended()
 	}
 
 	return err

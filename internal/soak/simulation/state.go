@@ -13,9 +13,10 @@ import (
 
 // savedState is what the model knew when the cluster's state was saved.
 type savedState struct {
-	kit     bool // it is a recovery kit, and not a snapshot
-	backups map[*backup]backup
-	faults  []*fault
+	kit       bool // it is a recovery kit, and not a snapshot
+	hasServer bool
+	backups   map[*backup]backup
+	faults    []*fault
 }
 
 func (s *Simulation) passphrase() string { return filepath.Join(s.world.Root, "password") }
@@ -39,6 +40,8 @@ func olderState(kit bool) action {
 			return s.saveState(kit)
 		case s.hasFault(func(m *world.Machine) bool { return m.Role == world.Manager }):
 			return errUnhealthy
+		case s.state.kit && slices.ContainsFunc(s.faults, func(f *fault) bool { return f.splits }):
+			return errUnhealthy // the new managers could not join
 		}
 
 		defer s.goBack()
@@ -51,7 +54,12 @@ func olderState(kit bool) action {
 }
 
 func (s *Simulation) saveState(kit bool) error {
-	saved := &savedState{kit, map[*backup]backup{}, slices.Clone(s.faults)}
+	servers, err := list[named](s, "nodes", "q=sesam1")
+	if err != nil {
+		return err
+	}
+
+	saved := &savedState{kit, len(servers) > 0, map[*backup]backup{}, slices.Clone(s.faults)}
 	for _, b := range s.backups {
 		saved.backups[b] = *b
 	}
@@ -98,6 +106,10 @@ func (s *Simulation) goBack() {
 		if f.inState && !slices.Contains(s.faults, f) {
 			s.faults = append(s.faults, f)
 		}
+	}
+
+	for _, f := range s.faults {
+		f.harmless = f.harmless || f.machine == s.server && !s.state.hasServer
 	}
 
 	s.state = nil
