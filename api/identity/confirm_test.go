@@ -37,7 +37,7 @@ func TestEndOfATermIsNoFailureOfTheProvider(t *testing.T) {
 
 	env := fsmtest.Populated(t)
 	settings := fsm.ProviderSettings{Issuer: provider.URL, ClientID: "bcm"}
-	env.MustApply("user:admin", &command.PutProvider{ID: "corp", Name: "corp", Settings: settings})
+	env.MustApply("user:root", &command.PutProvider{ID: "corp", Name: "corp", Settings: settings})
 
 	cluster := &recorder{view: env.View()}
 	confirmer := identity.Confirmer{Cluster: cluster, Now: time.Now, Log: hclog.NewNullLogger()}
