@@ -78,7 +78,9 @@ func (r *memberReconciler) NextChange(v *fsm.View, servers []raft.Server, now ti
 	for n := range v.Nodes.By("role", fsm.RoleManager) {
 		suffrage, ok := suffrages[n.ID]
 		peer, alive := r.Heartbeats.Alive(n.ID, now)
-		joining := n.Status == fsm.Joining && n.Addresses.Member != ""
+
+		// A new manager learns of the others only in the group. Until then it can't call, and may count as offline.
+		joining := (n.Status == fsm.Joining || n.LastSeen == 0) && n.Addresses.Member != ""
 
 		switch {
 		case !ok && (alive || joining):

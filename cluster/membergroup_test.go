@@ -9,7 +9,11 @@ import (
 
 	"bcm/cluster/heartbeat"
 	"bcm/cluster/raftstore"
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
 	"bcm/fsm/machine"
+	"bcm/fsm/table"
 )
 
 // emptyDisk is a disk with enough room.
@@ -88,4 +92,37 @@ func TestRemovedMemberLearnsOfItsRemoval(t *testing.T) {
 	heard("m4", 13)
 	expect("it never applies its removal", removeManager+" m4", "m4")
 	expect("the leader itself hands over first", handOverLeadership+" m1", "m1", "m4")
+}
+
+func TestOfflineManagerIsAddedOnlyIfItIsNew(t *testing.T) {
+	for lastSeen, want := range map[table.Time]bool{0: true, fsmtest.StartTime: false} {
+		env := fsmtest.Populated(t)
+		env.MustApply("system:test", &command.CreateToken{
+			ID:    "late",
+			Kind:  fsm.JoinToken,
+			Hash:  []byte("secret"),
+			Roles: []string{fsm.RoleManager},
+			Uses:  1,
+			TTL:   time.Hour,
+		})
+
+		join := env.Joining("late", "late", "secret", fsm.RoleManager)
+		join.Node.Addresses = fsm.Addresses{Member: "late:7444"}
+		env.MustApply("system:join", join)
+		env.MustApply(membersActor, &command.MarkNode{
+			ID:       "late",
+			From:     fsm.Joining,
+			To:       fsm.Offline,
+			LastSeen: lastSeen,
+		})
+
+		cfg := ReconcilerConfig{ID: "m1", Heartbeats: heartbeat.New(heartbeat.Config{ID: "m1"}), Disk: emptyDisk{}}
+		now := env.Now.Time()
+		change := newMemberReconciler(cfg, now).NextChange(env.View(), []raft.Server{{ID: "m1"}}, now)
+
+		added := change != nil && *change == groupChange{addNonvoter, "late"}
+		if added != want {
+			t.Errorf("last seen at %v: got the change %v, want an addition: %t", lastSeen, change, want)
+		}
+	}
 }
