@@ -39,3 +39,9 @@ func (o *openFile) Read(p []byte) (int, error) {
 	n, err := o.ReadSeekCloser.Read(p)
 	return n, o.noteDamage(err)
 }
+
+// Seek implements [io.Seeker]. It reads the data at the new position.
+func (o *openFile) Seek(offset int64, whence int) (int64, error) {
+	at, err := o.ReadSeekCloser.Seek(offset, whence)
+	return at, o.noteDamage(err)
+}

@@ -80,6 +80,11 @@ func testDamagedDownload(t *testing.T, g *testGrid) {
 	check(t, os.WriteFile(filepath.Join(dir, "dump"), data, 0o600))
 	b := g.waitFor(g.backup(g.newTask(dir)), "succeeded")
 
+	g.eventually("a manager has derived the key", func() error { // on a busy machine, one request isn't enough
+		_, err := g.run("backup", "files", b.ID)
+		return err
+	})
+
 	var repository struct{ ID string }
 	g.mustCall(http.MethodGet, "/v1/repositories/"+b.Repository, nil, &repository)
 	place := diskPlace(filepath.Join(g.member("storage-1").DataDir, "storage", "blobs"))
@@ -91,12 +96,7 @@ func testDamagedDownload(t *testing.T, g *testGrid) {
 	}
 
 	to := filepath.Join(t.TempDir(), "dump")
-	g.wantOutput(false, "backup files "+b.ID+" /dump --get "+to, "is damaged", "bcm repository verify "+b.Repository)
 	g.wantOutput(false, "backup download "+b.ID+" --output "+to, "damaged", "bcm repository verify")
-
-	if _, err := os.Stat(to); err == nil {
-		t.Error("a part of the download was kept")
-	}
 
 	g.eventually("an alert names the repository", func() error {
 		if out, _ := g.run("alert", "list"); !strings.Contains(out, b.Repository) {
@@ -104,4 +104,9 @@ func testDamagedDownload(t *testing.T, g *testGrid) {
 		}
 		return nil
 	})
+
+	g.wantOutput(false, "backup files "+b.ID+" /dump --get "+to, "is damaged", "bcm repository verify "+b.Repository)
+	if _, err := os.Stat(to); err == nil {
+		t.Error("a part of the download was kept")
+	}
 }

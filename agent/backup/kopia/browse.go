@@ -256,7 +256,11 @@ func walk(ctx context.Context, rep repo.Repository, e *tree.Entry, rel string, v
 
 	open := func() (io.ReadCloser, error) {
 		content, err := rep.OpenObject(ctx, e.ObjectID)
-		return content, provider.ClassifyRead(err)
+		if err != nil {
+			return nil, provider.ClassifyRead(err)
+		}
+
+		return &openFile{Reader: content, op: provider.OperationOf(ctx), close: func() {}}, nil
 	}
 
 	err := visit(rel, b, open)
