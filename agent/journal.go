@@ -44,6 +44,10 @@ func (a *attempt) hasResult() bool {
 	return a.Event == eventFinished || a.Event == eventInterrupted || a.Event == eventAcknowledged
 }
 
+// mayBeOlderThan reports whether the last event is older than d, or of unknown age because the clock
+// was set back by more than that.
+func (a *attempt) mayBeOlderThan(d time.Duration) bool { return time.Since(a.At.Time()).Abs() > d }
+
 // report returns the command that reports the attempt's result.
 func (a *attempt) report() fsm.Command {
 	if a.Outcome != nil && a.Refused == fsm.Invalid {
@@ -55,7 +59,7 @@ func (a *attempt) report() fsm.Command {
 	}
 
 	repeated := a.Kind == fsm.BackupOrder && a.Event == eventAcknowledged
-	if repeated && time.Since(a.At.Time()) > staleResultAfter {
+	if repeated && a.mayBeOlderThan(staleResultAfter) {
 		why := fsm.Failure{Text: "the state was restored from a time when it ran"}
 		return reportCommandsFor(a.Kind).interrupt(a.ID, a.Number, why)
 	}

@@ -118,7 +118,7 @@ func (a *Agent) reconcileOrder(workCtx, reportCtx context.Context, o fsm.Order) 
 		})
 	case known.Event == eventAccepted:
 		a.startAttempt(workCtx, reportCtx, o)
-	case known.Event == eventAcknowledged && time.Since(known.At.Time()) > repeatResultAfter:
+	case known.Event == eventAcknowledged && known.mayBeOlderThan(repeatResultAfter):
 		a.log.Info("the order is still open; reporting the result again", "run", o.ID, "attempt", o.Attempt)
 		a.outbox.addResult(reportCtx, attemptKey{o.ID, o.Attempt})
 	}

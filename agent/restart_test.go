@@ -72,34 +72,40 @@ func TestCrashDuringRun(t *testing.T) {
 
 // A restored state may order a backup again. An old result would look like a new backup there.
 func TestRepeatedOrder(t *testing.T) {
-	for pause, wantResult := range map[time.Duration]bool{time.Minute: true, 2 * time.Hour: false} {
+	for pause, wantResult := range map[time.Duration]bool{
+		time.Minute:    true,
+		2 * time.Hour:  false,
+		-2 * time.Hour: false, // the clock was set back
+	} {
 		dir := t.TempDir()
-		synctest.Test(t, func(t *testing.T) {
-			var cluster *fakeCluster
-			for range 2 {
-				advance(pause)
-				cluster = newFakeCluster()
+
+		var reported []fsm.Command
+		for _, start := range []time.Duration{fsm.Day, fsm.Day + pause} {
+			synctest.Test(t, func(t *testing.T) { // all bubbles begin at the same time
+				advance(start)
+				cluster := newFakeCluster()
 				cluster.order(backup("b1", 1))
 
 				_, stop := launch(t, dir, cluster, &fakeRole{})
 				advance(5 * time.Second)
 				stop()
-			}
+				reported = cluster.reported()
+			})
+		}
 
-			var finished, interrupted bool
-			for _, cmd := range cluster.reported() {
-				switch cmd.(type) {
-				case *command.FinishBackup:
-					finished = true
-				case *command.InterruptBackup:
-					interrupted = true
-				}
+		var finished, interrupted bool
+		for _, cmd := range reported {
+			switch cmd.(type) {
+			case *command.FinishBackup:
+				finished = true
+			case *command.InterruptBackup:
+				interrupted = true
 			}
+		}
 
-			if finished != wantResult || interrupted == wantResult {
-				t.Errorf("after %v: got %v, want the old result: %v", pause, cluster.reported(), wantResult)
-			}
-		})
+		if finished != wantResult || interrupted == wantResult {
+			t.Errorf("after %v: got %v, want the old result: %v", pause, reported, wantResult)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -40,9 +41,9 @@ type guard struct {
 	firstErr atomic.Pointer[error]
 	failed   chan error // receives the reason why the member must stop
 
-	// measuredAt is when the disk was last measured, in Unix nanoseconds. The goroutine that swaps
+	// measuredAt is when the disk was last measured, by the monotonic clock. The goroutine that swaps
 	// it measures again; all others use the last result in space meanwhile.
-	measuredAt atomic.Int64
+	measuredAt atomic.Pointer[time.Time]
 	space      atomic.Pointer[Space]
 
 	snapshotIndex atomic.Uint64 // index of the newest snapshot

@@ -92,9 +92,9 @@ func (g *guard) CheckSpace() error { return g.checkSpaceFor(0, g.reserve) }
 
 // checkSpaceFor returns an error if writing that many bytes would leave less than minFree free.
 func (g *guard) checkSpaceFor(bytes, minFree int64) error {
-	now := time.Now().UnixNano()
 	last := g.measuredAt.Load()
-	if now-last > int64(measureEvery) && g.measuredAt.CompareAndSwap(last, now) {
+	isDue := last == nil || time.Since(*last) > measureEvery
+	if isDue && g.measuredAt.CompareAndSwap(last, new(time.Now())) {
 		space, err := g.measureSpace(g.dir)
 		if err != nil {
 			return fsm.Errorf(fsm.Unavailable, "%v", err)

@@ -210,7 +210,7 @@ func TestReplacingNeedsNoRoom(t *testing.T) {
 		d := openTestStore(t, cfg)
 		measure := func(s Space) {
 			space = s
-			d.measuredAt.Store(0)
+			d.measuredAt.Store(nil)
 		}
 
 		storeEntries(t, d, entries(1, 10))
@@ -261,7 +261,7 @@ func TestSnapshotsLeaveRoom(t *testing.T) {
 
 	_, trans := raft.NewInmemTransport("")
 	create := func(index uint64) (raft.SnapshotSink, error) {
-		d.measuredAt.Store(0)
+		d.measuredAt.Store(nil)
 		return d.snaps.Create(raft.SnapshotVersionMax, index, 1, raft.Configuration{}, 1, trans)
 	}
 
@@ -277,7 +277,7 @@ func TestSnapshotsLeaveRoom(t *testing.T) {
 	}
 
 	free = 1 << 20
-	d.measuredAt.Store(0)
+	d.measuredAt.Store(nil)
 	if _, err := sink.Write(make([]byte, spaceCheckBytes)); fsm.CodeOf(err) != fsm.NoRoom {
 		t.Errorf("a disk that is full in the middle of a snapshot: %v", err)
 	}

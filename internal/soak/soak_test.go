@@ -47,6 +47,7 @@ func TestFindings(t *testing.T) {
 		"a jump in a rotation":   "rotate-ca:838 time-server:2281 days:1 heal:0",
 		"an emptied primary":     "older-state:1 move:1 move:2 wait:1 days:1 older-state:1 heal:0",
 		"a bucket that refuses":  "bucket-full:818 repair:3076 bucket:3849 look:4800 heal:0",
+		"a jump on a full disk":  "disk-full:3373 time-server:9417 heal:0",
 	} {
 		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
 	}
