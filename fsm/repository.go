@@ -117,6 +117,8 @@ type RepositoryCopy struct {
 	Blobs int64 `cbor:"blobs,omitempty"`
 	Bytes int64 `cbor:"bytes,omitempty"`
 	Lost  int64 `cbor:"lost,omitempty"` // blobs that it had and can no longer read
+	// LossFoundAt is when that number last grew.
+	LossFoundAt table.Time `cbor:"loss_found_at,omitempty" since:"13"`
 	// blobs whose content differs from the source; they are kept as they are
 	DifferingBlobs int64 `cbor:"differ,omitempty"`
 	Extra          int64 `cbor:"extra,omitempty"` // blobs that the source no longer has
@@ -138,6 +140,9 @@ type RepositoryCopy struct {
 
 // UntrimmedSince is the first version of the stored formats with [RepositoryCopy.Untrimmed].
 const UntrimmedSince = 11
+
+// LossFoundSince is the first version of the stored formats with [RepositoryCopy.LossFoundAt].
+const LossFoundSince = 13
 
 // RepositoryCopyID returns the id of the row for a repository on a storage.
 func RepositoryCopyID(repository, storage string) string { return repository + "/" + storage }

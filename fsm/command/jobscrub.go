@@ -1,6 +1,10 @@
 package command
 
-import "bcm/fsm"
+import (
+	"cmp"
+
+	"bcm/fsm"
+)
 
 // scrubHandler creates and ends jobs of the kind [fsm.ScrubJob].
 type scrubHandler struct{ baseHandler }
@@ -88,11 +92,14 @@ func checkGiveUp(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) error {
 		}
 	}
 
+	// A verification that finds damage starts a scrub, so only a new loss may make it outdated.
+	foundAt := cmp.Or(primary.LossFoundAt, primary.ScrubbedAt)
+
 	whole, _ := tx.Repositories.Get(tx.WholeRepository(r.ID))
 	for v := range tx.Jobs.By("repository", whole.ID) {
 		verifiesAll := v.Kind == fsm.VerifyJob && v.Backup == ""
 		hasResult := v.Status == fsm.Succeeded || v.Status == fsm.Failed
-		if verifiesAll && hasResult && v.FinishedAt > primary.ScrubbedAt {
+		if verifiesAll && hasResult && v.FinishedAt > foundAt {
 			return nil
 		}
 	}

@@ -20,7 +20,14 @@ func changeRepositoryCopy(tx *fsm.Tx, repository, storage string, change func(c 
 		c = *old
 	}
 
+	before := c.Lost
 	change(&c)
+
+	isNewLoss := c.Lost > before || c.Lost > 0 && c.LossFoundAt == 0
+	if isNewLoss && tx.Version() >= fsm.LossFoundSince {
+		c.LossFoundAt = tx.At
+	}
+
 	fsm.Put(tx, tx.RepositoryCopies, &c)
 }
 
