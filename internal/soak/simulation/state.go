@@ -87,8 +87,9 @@ func (s *Simulation) goBack() {
 	}
 
 	for _, b := range s.backups {
-		// The end of a backup may have let it expire since the last look.
-		b.excused = b.excused || running[b.source] && !b.protects() && time.Since(b.seenAt) > day
+		// It may have expired since the last look, by a shorter retention or the end of another backup.
+		isDue := s.mayExpire(b) && !b.unlisted
+		b.excused = b.excused || isDue || running[b.source] && !b.protects() && time.Since(b.seenAt) > day
 
 		before, known := s.state.backups[b]
 		switch {
