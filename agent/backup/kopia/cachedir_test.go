@@ -1,6 +1,8 @@
 package kopia
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -214,4 +216,37 @@ func TestFullDiskOfCache(t *testing.T) {
 			}
 		}
 	}
+}
+
+// kopia would use such a list instead of asking the storage, and overlook new epochs.
+func TestNoCachedListIsValidAfterTheClockIsSetBack(t *testing.T) {
+	w, dir := newRepository(t, Options{}), t.TempDir()
+	writeRandomFiles(t, dir, 1, 100)
+
+	for range 2 {
+		w.backup(dir)
+		noError(t, w.engine.Close())
+
+		lists, err := filepath.Glob(filepath.Join(w.repo.CacheDir, "*", "cache", "blob-list", "x*"))
+		if err != nil || len(lists) == 0 {
+			t.Fatalf("got the lists %v and error %v, want some", lists, err)
+		}
+
+		for _, path := range lists {
+			data, err := os.ReadFile(path)
+			noError(t, err)
+
+			var list struct{ ExpireAfter time.Time }
+			noError(t, json.NewDecoder(bytes.NewReader(data)).Decode(&list)) // a checksum follows
+			if list.ExpireAfter.After(time.Now().AddDate(-50, 0, 0)) {
+				t.Errorf("%s is valid until %v", path, list.ExpireAfter)
+			}
+
+			noError(t, os.WriteFile(path+"-old", []byte(`{"expireAfter":"2200-01-01T00:00:00Z"}`), 0o600))
+		}
+
+		w.engine = New(w.engine.opt)
+	}
+
+	noError(t, w.engine.Close())
 }

@@ -19,10 +19,14 @@ import (
 // cachePath returns kopia's cache directory below the given one.
 func cachePath(dir string) string { return filepath.Join(dir, "cache") }
 
+// listCacheSeconds makes kopia's cached lists of index blobs expire a century before they are written. With 0,
+// a list becomes valid when the clock is set back. Backups then go into a closed epoch, where nobody finds them.
+const listCacheSeconds = -100 * 365 * 24 * 60 * 60
+
 // dropIndexes deletes the indexes of a cache that an earlier process has left. They are the
 // only cached files without a checksum, so an index damaged by a power failure would be
 // mistaken for the content of the repository. kopia creates them again from files with
-// checksums.
+// checksums. It also deletes their lists, which older versions wrote without [listCacheSeconds].
 func (e *Engine) dropIndexes(dir string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -32,7 +36,10 @@ func (e *Engine) dropIndexes(dir string) error {
 	}
 
 	e.usedCacheDirs[dir] = true
-	return os.RemoveAll(filepath.Join(cachePath(dir), "indexes"))
+	return errors.Join(
+		os.RemoveAll(filepath.Join(cachePath(dir), "indexes")),
+		os.RemoveAll(filepath.Join(cachePath(dir), "blob-list")),
+	)
 }
 
 // retryWithEmptyCache opens a repository again with an empty cache if the first attempt failed and

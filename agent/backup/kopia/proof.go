@@ -55,8 +55,11 @@ func (ev *evidence) addListing(all []blob.Info) {
 	}
 }
 
-// watermarkPrefix begins the names of the blobs with which a prune drops contents from the index.
-const watermarkPrefix = "xw"
+// These begin the names of blobs with which a prune can take contents out of the index.
+const (
+	watermarkPrefix = "xw" // drops unused contents
+	epochPrefix     = "xe" // closes an old epoch, whose later indexes are ignored
+)
 
 // holds reports whether a listing has all blobs that were seen, and shows no other loss.
 func (ev *evidence) holds(all []blob.Info) bool {
@@ -71,7 +74,7 @@ func (ev *evidence) holds(all []blob.Info) bool {
 			return false
 		case ev.seen[info.Name]:
 			kept++
-		case strings.HasPrefix(info.Name, watermarkPrefix):
+		case strings.HasPrefix(info.Name, watermarkPrefix), strings.HasPrefix(info.Name, epochPrefix):
 			return false
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"bcm/agent/backup"
+	"bcm/agent/storage/blob"
 )
 
 // A backup never succeeds unless a node without a cache can restore it.
@@ -104,6 +105,17 @@ func TestLossDuringBackup(t *testing.T) {
 			}
 			assertSameTree(t, dir, w.withoutCache().restore(snap.ID))
 		})
+	}
+}
+
+func TestNewBlobsThatMakeABackupCheckItself(t *testing.T) {
+	before := []blob.Info{{Name: "xe1"}, {Name: "xw1"}}
+	for name, harmless := range map[string]bool{"p1": true, "xn1_a": true, "xe2": false, "xw2": false} {
+		var ev evidence
+		ev.addListing(before)
+		if got := ev.holds(append(before, blob.Info{Name: name})); got != harmless {
+			t.Errorf("after a new %s, the evidence holds: %v, want %v", name, got, harmless)
+		}
 	}
 }
 
