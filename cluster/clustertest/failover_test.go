@@ -20,7 +20,7 @@ func writeDelay(t *testing.T, c *Cluster, m *Member) time.Duration {
 	return time.Since(begin)
 }
 
-// Raft draws its timeouts at random, without a seed. One election in eight takes more than 700 ms, so a stable
+// Raft draws its timeouts at random, without a seed. Some elections take more than 700 ms, so a stable
 // median needs many. A rare split vote adds another round.
 func TestFailover(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {

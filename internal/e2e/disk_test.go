@@ -159,3 +159,25 @@ func TestOldCopyRepairsItsRepository(t *testing.T) {
 	g.restoreEqual(backup, source)
 	g.awaitOutput("", "repository copy web --from one --wait")
 }
+
+func TestGivingUpALostPack(t *testing.T) {
+	testenv.Long(t, "a further grid")
+
+	g, one, source := newDiskGrid(t)
+	g.waitFor(g.backup("web"), "succeeded")
+
+	packs, err := filepath.Glob(filepath.Join(one.disk, "blobs", g.repositoryID("web"), "*", "p*"))
+	if err != nil || len(packs) == 0 {
+		t.Fatalf("got the packs %v and error %v, want a pack on the disk", packs, err)
+	}
+
+	check(t, os.Remove(packs[0]))
+	g.awaitOutput("some data is damaged", "repository scrub web --wait")
+	g.awaitExit(3, "damaged", "repository", "verify", "web")
+	g.awaitOutput("", "repository scrub web --wait") // the grid would soon start it by itself
+
+	g.alert("storage_damaged")
+	g.awaitOutput("", "repository scrub web --give-up --yes")
+	g.awaitNoAlerts("storage_damaged")
+	g.restoreEqual(g.waitFor(g.backup("web"), "succeeded", "warning"), source)
+}
