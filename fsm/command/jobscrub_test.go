@@ -35,7 +35,7 @@ func TestGivingUpNeedsAVerificationAfterTheLastLoss(t *testing.T) {
 				case "scrub":
 					runJob(env, scrub, fsm.Outcome{Status: fsm.Warning, Copy: &fsm.CopyReport{Blobs: 2, Lost: lost}})
 				case "report":
-					usage := fsm.UsageReport{Repository: "r4", Blobs: 2, Bytes: 20, Lost: lost}
+					usage := fsm.UsageReport{Repository: "r4", Blobs: 2, Lost: lost}
 					env.MustApply("node:s1", &command.ReportUsage{Reports: []fsm.UsageReport{usage}})
 				case "verify":
 					runJob(env, command.CreateJob{ID: scrub.ID, Kind: fsm.VerifyJob, Node: "b1"},
