@@ -55,11 +55,8 @@ func (ev *evidence) addListing(all []blob.Info) {
 	}
 }
 
-// These begin the names of blobs with which a prune can take contents out of the index.
-const (
-	watermarkPrefix = "xw" // drops unused contents
-	epochPrefix     = "xe" // closes an old epoch, whose later indexes are ignored
-)
+// watermarkPrefix begins the names of the blobs with which a prune drops contents from the index.
+const watermarkPrefix = "xw"
 
 // holds reports whether a listing has all blobs that were seen, and shows no other loss.
 func (ev *evidence) holds(all []blob.Info) bool {
@@ -74,8 +71,10 @@ func (ev *evidence) holds(all []blob.Info) bool {
 			return false
 		case ev.seen[info.Name]:
 			kept++
-		case strings.HasPrefix(info.Name, watermarkPrefix), strings.HasPrefix(info.Name, epochPrefix):
+		case strings.HasPrefix(info.Name, watermarkPrefix):
 			return false
+		case strings.HasPrefix(info.Name, provider.EpochMarkerPrefix):
+			return false // the backup may have written to an epoch that is closed now
 		}
 	}
 

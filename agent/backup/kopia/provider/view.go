@@ -74,7 +74,7 @@ func (v *View) ListBlobs(ctx context.Context, prefix kopiablob.ID, cb func(kopia
 	switch {
 	case v.HideIndexes.Load() && strings.HasPrefix(string(prefix), "x"):
 		return nil
-	case prefix == epochMarkerPrefix:
+	case prefix == EpochMarkerPrefix:
 		return v.listEpochMarkers(ctx, cb)
 	}
 
@@ -86,7 +86,8 @@ func (v *View) ListBlobs(ctx context.Context, prefix kopiablob.ID, cb func(kopia
 	})
 }
 
-const epochMarkerPrefix = "xe"
+// EpochMarkerPrefix begins the names of the blobs with which a prune starts a new epoch.
+const EpochMarkerPrefix = "xe"
 
 // listEpochMarkers lists the markers, and makes up the newest one if other names show that it is
 // missing. Without it, kopia would overlook the newer indexes. It would also write to an epoch that is
@@ -112,7 +113,7 @@ func (v *View) listEpochMarkers(ctx context.Context, cb func(kopiablob.Metadata)
 			reached, newest = epoch, info
 		}
 
-		if strings.HasPrefix(info.Name, epochMarkerPrefix) && !info.Lost {
+		if strings.HasPrefix(info.Name, EpochMarkerPrefix) && !info.Lost {
 			marked = max(marked, epoch)
 			if err := cb(metadata(info)); err != nil {
 				return err
@@ -124,7 +125,7 @@ func (v *View) listEpochMarkers(ctx context.Context, cb func(kopiablob.Metadata)
 		return nil
 	}
 
-	newest.Name = epochMarkerPrefix + strconv.Itoa(reached)
+	newest.Name = EpochMarkerPrefix + strconv.Itoa(reached)
 	return cb(metadata(newest))
 }
 
