@@ -1620,7 +1620,7 @@ type EnrolmentInput struct {
 
 // EnrolmentTask defines model for EnrolmentTask.
 type EnrolmentTask struct {
-	// Exclude Patterns to leave out; default for the whole machine: temporary files and caches
+	// Exclude Patterns to leave out; default for the whole machine: temporary files and downloaded packages
 	Exclude *[]string `json:"exclude,omitempty"`
 
 	// ExcludeSnapshots Exclude snapshots, read-only images and mounts of containers; default true if / is among the paths

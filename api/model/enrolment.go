@@ -48,7 +48,7 @@ type EnrolmentTask struct {
 	// Folders and files to back up; default: the whole machine
 	Paths []string `json:"paths,omitempty"`
 
-	// Patterns to leave out; default for the whole machine: temporary files and caches
+	// Patterns to leave out; default for the whole machine: temporary files and downloaded packages
 	Exclude []string `json:"exclude,omitempty"`
 
 	// Id or name of a schedule; default nightly, which is created if there is none
@@ -75,8 +75,14 @@ const (
 
 // defaultExcludes lists what a backup of a whole machine leaves out. Kernel file systems such as
 // /proc and the data of nodes are always left out.
+//
+// A restored machine must work without these files. So /var/cache stays: services don't create their
+// folders there again. /media stays, too: people mount lasting disks there.
 func defaultExcludes() []string {
-	return []string{"/run/*", "/tmp/*", "/var/tmp/*", "/var/cache/*", "/swapfile", "/swap.img", "/lost+found"}
+	return []string{
+		"/run/*", "/tmp/*", "/var/tmp/*", "/swapfile", "/swap.img", "/lost+found",
+		"/var/cache/apt/archives/*.deb", "/var/cache/**/packages/**/*.rpm",
+	}
 }
 
 // AddTask adds the task to the enrolment of a client, with the defaults for absent fields. version

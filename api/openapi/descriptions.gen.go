@@ -1428,7 +1428,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.EnrolmentInput.Zone": "IANA time zone of the schedule nightly, if it has to be created; default UTC",
 
-	"bcm/api/model.EnrolmentTask.Exclude": "Patterns to leave out; default for the whole machine: temporary files and caches",
+	"bcm/api/model.EnrolmentTask.Exclude": "Patterns to leave out; default for the whole machine: temporary files and downloaded packages",
 
 	"bcm/api/model.EnrolmentTask.ExcludeSnapshots": "Exclude snapshots, read-only images and mounts of containers; default true if / is among the paths",
 

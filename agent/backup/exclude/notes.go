@@ -80,6 +80,9 @@ func (l *List) explain(p *pattern) string {
 			"exclude FOLDER/* instead of FOLDER"
 	case p.exception:
 		return ""
+	case matched != nil && p.coversServiceCaches(*matched):
+		return "leaves out folders that services need to start on a restored machine: " +
+			"replace it with /var/cache/apt/archives/*.deb (bcm task update --exclude sets the whole list)"
 	case matched != nil && p.relative != nil && path.IsAbs(p.text):
 		return fmt.Sprintf("was applied inside each path of the source, and matched %s", *matched)
 	case l.coversRoot(p):
@@ -91,6 +94,14 @@ func (l *List) explain(p *pattern) string {
 	default:
 		return fmt.Sprintf("did not leave out %s: %s", *missed, p.explainDifference())
 	}
+}
+
+// coversServiceCaches reports whether a pattern that has matched a path leaves out all of the machine's
+// /var/cache. The tasks that older versions made for enrolled machines have such a pattern.
+func (p *pattern) coversServiceCaches(matched string) bool {
+	const folder = "/var/cache"
+
+	return strings.TrimRight(p.text, "/*") == folder && strings.HasPrefix(matched, folder)
 }
 
 // coversRoot reports whether a pattern would exclude a root if it were an ordinary entry.

@@ -4976,7 +4976,7 @@ export interface components {
             zone?: string;
         };
         EnrolmentTask: {
-            /** @description Patterns to leave out; default for the whole machine: temporary files and caches */
+            /** @description Patterns to leave out; default for the whole machine: temporary files and downloaded packages */
             exclude?: string[];
             /** @description Exclude snapshots, read-only images and mounts of containers; default true if / is among the paths */
             exclude_snapshots?: boolean;

@@ -149,7 +149,7 @@ function Source({
         onChange={(value) => set({ only: value === 'paths' })}
       >
         <div className="choices choices-tight">
-          <Radio value="all" label="The whole machine" description="Without temporary files and caches." />
+          <Radio value="all" label="The whole machine" description="Without temporary files and downloaded packages." />
           <Radio value="paths" label="Only some folders" />
         </div>
       </Radio.Group>
