@@ -13,6 +13,7 @@ import (
 
 	"bcm/agent/backup/account"
 	"bcm/fsm"
+	"bcm/internal/kopiaenv"
 )
 
 // Runner runs the commands of a backup as a given user, with secrets in their environment.
@@ -45,7 +46,7 @@ func (r Runner) Tail() *Tail {
 
 // configure sets the environment and the user of a command.
 func (r Runner) configure(cmd *exec.Cmd) error {
-	cmd.Env = os.Environ()
+	cmd.Env = kopiaenv.Environ()
 	if r.User != "" {
 		if err := r.switchUser(cmd); err != nil {
 			return err

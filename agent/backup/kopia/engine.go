@@ -12,6 +12,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/storage/blob"
+	_ "bcm/internal/kopiaenv" // the library must not see the variables of kopia's program
 	"bcm/internal/panics"
 )
 

@@ -18,6 +18,7 @@ import (
 	"bcm/cmd/bcm/service"
 	"bcm/internal/datadir"
 	"bcm/internal/jsonfile"
+	"bcm/internal/kopiaenv"
 )
 
 // Node is a process of a development grid: its arguments, and its PID while it
@@ -131,6 +132,7 @@ func (m *Node) Launch(program, grid string, join ...string) (*exec.Cmd, error) {
 
 	cmd := exec.CommandContext(context.Background(), program, args...)
 	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Env = kopiaenv.Environ()
 
 	// keeps Ctrl-C from the nodes, so that we can stop them in order
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
