@@ -88,6 +88,12 @@ func (p *planner) applySection(k *kind, entries []*entry) (removals []*plannedCh
 // applyEntry rehearses the change that an entry asks for, if any.
 func (p *planner) applyEntry(change *plannedChange) error {
 	k := change.kind
+	if k.prepare != nil {
+		if err := k.prepare(change.entry); err != nil {
+			return change.explain(err)
+		}
+	}
+
 	body, err := k.request(change.entry.fields, change.before)
 	if err == nil && k.complete != nil {
 		change.derived, err = k.complete(p.trial, change.entry.fields, change.before)

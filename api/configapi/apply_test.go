@@ -107,6 +107,8 @@ func TestMistakeChangesNothing(t *testing.T) {
 		"  - name: pages":                  "line 7",
 		"\tenabled: false":                 "line 7 is indented with a tab",
 		"```":                              "line 7",
+		"    labels: {ü: ! x}":             "line 7: YAML takes",
+		"---\n# more\n---\ntasks: []":      "several documents",
 		"users: []":                        "line 7",
 		"  - {name: db, client: nobody}\n": "line 7: task db",
 	} {

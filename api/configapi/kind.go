@@ -26,6 +26,9 @@ type kind struct {
 	fixed   []string // fields that can't be changed later
 	derived []string // fields that the API has in another form; see complete
 
+	// prepare adds the fields that others of an entry imply, and refuses contradictions. The routes can't see
+	// those, because a request has only the fields that change.
+	prepare func(e *entry) error
 	// adapt turns what the API shows into what the file has.
 	adapt func(o object)
 	// complete returns the fields of a request for the derived ones. before is nil for a new object.
@@ -59,6 +62,7 @@ func newKind(noun, fields string) *kind {
 var groups = func() *kind {
 	k := newKind("group", `{name: "", description: "", rank: 0, rights: [], external: [], claims: [], enabled: true,
 		require_factor: false, clients: [], client_labels: {}, all_clients: true, download: true}`)
+	k.prepare = implyLimit
 	k.adapt = func(g object) {
 		if g["predefined"] == true { // the rest of it is fixed
 			delete(g, "description")
@@ -70,8 +74,36 @@ var groups = func() *kind {
 	return k
 }()
 
-var schedules = newKind("schedule",
-	`{name: "", cron: "", calendar: [], zone: UTC, window: "", jitter: "", missed: run_once, enabled: true}`)
+// implyLimit limits a group whose entry has a selection of clients. That holds for an empty one too, so that
+// deleting its last line doesn't give the group all clients.
+func implyLimit(e *entry) error {
+	names, _ := e.fields["clients"].([]any)
+	selects := len(names)+len(asObject(e.fields["client_labels"])) > 0
+
+	switch all := e.fields["all_clients"]; {
+	case all == true && selects:
+		return rest.Invalid("all_clients", "can't be combined with clients or client_labels; remove one of them")
+	case all == nil:
+		e.fields["all_clients"] = e.lines["clients"]+e.lines["client_labels"] == 0
+	}
+
+	return nil
+}
+
+var schedules = func() *kind {
+	k := newKind("schedule",
+		`{name: "", cron: "", calendar: [], zone: UTC, window: "", jitter: "", missed: run_once, enabled: true}`)
+	k.prepare = func(e *entry) error {
+		rules, _ := e.fields["calendar"].([]any)
+		if len(rules) > 0 && e.fields.text("cron") != "" {
+			return rest.Invalid("cron", "a schedule has a cron expression or a calendar, not both")
+		}
+
+		return nil
+	}
+
+	return k
+}()
 
 const sharesField = "shares_repository_with"
 

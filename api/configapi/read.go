@@ -1,12 +1,14 @@
 package configapi
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -20,7 +22,7 @@ import (
 type entry struct {
 	fields object         // only those that the file has
 	line   int            // where it begins
-	lines  map[string]int // of its fields, by their paths
+	lines  map[string]int // of its keys, also the empty ones, by their paths
 }
 
 // lineOf returns the line of a field, or of the nearest thing around it.
@@ -38,23 +40,34 @@ func mistake(n *yaml.Node, format string, args ...any) error {
 	return fsm.Errorf(fsm.Invalid, "line %d: %s", n.Line, fmt.Sprintf(format, args...))
 }
 
+// readDocument returns the content of the only document of a file that is not empty.
+func readDocument(text []byte) (content *yaml.Node, err error) {
+	for decoder := yaml.NewDecoder(bytes.NewReader(text)); ; {
+		var document yaml.Node
+		err := decoder.Decode(&document)
+
+		switch {
+		case errors.Is(err, io.EOF) && content == nil:
+			return nil, errors.New("the file is empty; bcm export shows its form")
+		case errors.Is(err, io.EOF):
+			return content, textfile.CheckYAMLLoss(text, content)
+		case err != nil:
+			return nil, textfile.ExplainYAML(text,
+				fmt.Errorf("%w; if a text begins with a sign such as * or @, put it in quotes", err))
+		case document.Content[0].ShortTag() == "!!null":
+		case content != nil:
+			return nil, errors.New("the file has several documents; join them, and remove the lines with ---")
+		default:
+			content = document.Content[0]
+		}
+	}
+}
+
 // readFile returns the entries of the sections that a file has.
 func readFile(text string) (map[*kind][]*entry, error) {
-	var document yaml.Node
-
-	decoder := yaml.NewDecoder(strings.NewReader(text))
-	err := decoder.Decode(&document)
-	if errors.Is(err, io.EOF) || err == nil && document.Content[0].ShortTag() == "!!null" {
-		return nil, fsm.Errorf(fsm.Invalid, "the file is empty; bcm export shows its form")
-	}
+	content, err := readDocument([]byte(text))
 	if err != nil {
-		return nil, fsm.Errorf(fsm.Invalid, "%v", textfile.ExplainYAML([]byte(text), err))
-	}
-
-	var second yaml.Node
-	err = decoder.Decode(&second)
-	if !errors.Is(err, io.EOF) && (err != nil || second.Content[0].ShortTag() != "!!null") {
-		return nil, fsm.Errorf(fsm.Invalid, "the file has several documents; join them, and remove the lines with ---")
+		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
 	}
 
 	var names []string
@@ -62,14 +75,14 @@ func readFile(text string) (map[*kind][]*entry, error) {
 		names = append(names, k.section)
 	}
 
-	sections, err := readKeys(document.Content[0], names)
+	sections, err := readKeys(content, names)
 	if err != nil {
 		return nil, err
 	}
 
 	file := map[*kind][]*entry{}
 	for _, k := range kinds {
-		if n := sections[k.section]; n != nil {
+		if n := sections[k.section]; hasValue(n) {
 			if file[k], err = k.readSection(n); err != nil {
 				return nil, err
 			}
@@ -79,7 +92,7 @@ func readFile(text string) (map[*kind][]*entry, error) {
 	return file, nil
 }
 
-// readKeys returns the values of a mapping, without the empty ones. It refuses unknown keys.
+// readKeys returns the values of a mapping. It refuses unknown keys.
 func readKeys(n *yaml.Node, known []string) (map[string]*yaml.Node, error) {
 	if n = resolve(n); n.Kind != yaml.MappingNode {
 		return nil, mistake(n, "write keys with values here, such as %q", known[0]+": …")
@@ -97,13 +110,13 @@ func readKeys(n *yaml.Node, known []string) (map[string]*yaml.Node, error) {
 			return nil, mistake(keyNode(n, key), "unknown key %q; did you mean %q?", key, spelling.Nearest(key, known))
 		}
 
-		if value := resolve(&value); value.ShortTag() != "!!null" {
-			out[key] = value
-		}
+		out[key] = resolve(&value)
 	}
 
 	return out, nil
 }
+
+func hasValue(n *yaml.Node) bool { return n != nil && n.ShortTag() != "!!null" }
 
 // keyNode returns a key of a mapping, or the mapping itself if the key was merged into it.
 func keyNode(mapping *yaml.Node, key string) *yaml.Node {
@@ -180,6 +193,10 @@ func (f *form) read(n *yaml.Node, path string, lines map[string]int) (any, error
 
 		below := strings.TrimPrefix(path+"."+field.name, ".")
 		lines[below] = keyNode(resolve(n), field.name).Line
+		if !hasValue(value) {
+			continue
+		}
+
 		if out[field.name], err = field.read(value, below, lines); err != nil {
 			return nil, err
 		}
@@ -200,9 +217,13 @@ func (f *form) readValue(n *yaml.Node, path string) (any, error) {
 	case map[string]any:
 		to, wanted = new(map[string]string), "keys with values, such as {team: shop}"
 	case []any:
-		to, wanted = new([]string), "a list, such as [a, b]"
+		to, wanted = new([]string), "a list, such as [a, b]; if an item has brackets or a colon, put it in quotes"
 		if f.name == "calendar" || f.name == "bandwidth" {
-			to = new([]map[string]any)
+			to, wanted = new([]map[string]any), "a list of entries with keys; bcm export shows their form"
+		}
+	default:
+		if number, err := strconv.Atoi(n.Value); err == nil { // YAML would read 010 as 8
+			return float64(number), nil
 		}
 	}
 

@@ -215,6 +215,9 @@ func (c *Config) readKeys(path string, onKey func(key string)) error {
 		if err != nil {
 			return fmt.Errorf("configuration %s is not YAML: %w%s", path, err, syntaxHint(data))
 		}
+		if err := textfile.CheckYAMLLoss(data, &doc); err != nil {
+			return fmt.Errorf("configuration %s: %w", path, err)
+		}
 		if err := setFields("", &doc, reflect.ValueOf(c).Elem(), onKey); err != nil {
 			return fmt.Errorf("configuration %s: %w", path, err)
 		}

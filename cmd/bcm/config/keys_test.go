@@ -12,6 +12,11 @@ func TestMistakesThatAreHardToSee(t *testing.T) {
 		"storage:\ndir: /srv\n":                               `did you mean "storage.dir"?`,
 		"```yaml\nname: a\n```\n":                             "line 1: remove this mark of a code block",
 		"name: a\nstorage:\n\u00a0\u00a0dir:\u00a0/srv\nx: 1": "line 3 has a no-break space",
+
+		"name: a\nsite: !main hall\n":   "line 2: YAML takes a text that begins with !",
+		"name: a\n---\nsite: ! hall\n":  "line 3: YAML takes a text that begins with !",
+		"site: &hall\n":                 "line 1: YAML takes a text that begins with &",
+		"sesam:\n  reload:\n  - #now\n": "line 3: an item of the list is empty",
 	} {
 		path := filepath.Join(t.TempDir(), "agent.yaml")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
