@@ -25,7 +25,8 @@ var handWritten = [][]string{
 		"zone: Europe/Berlin", "window: 120m|window: 0s", "jitter: 90s", "missed: skip", "enabled: false",
 	},
 	{
-		"clients:\n- name: web\n  shares_repository_with: a", "address: web.example.org", "labels: {team: shop}|labels: {env: no}", "copies: 2",
+		"clients:\n- name: web\n  shares_repository_with: a",
+		"address: web.example.org", "labels: {team: shop}|labels: {env: no}", "copies: 2",
 		"parallel: 2", "placement: {spread: site}|placement: {managers: {sites: [y, x]}}|" +
 			"placement: {storages: {labels: {disk: ssd}}}",
 	},
