@@ -19,6 +19,9 @@ const (
 	// removalLimit is how long a removed member with heartbeats stays in the group if it does not
 	// apply its removal.
 	removalLimit = 30 * time.Second
+
+	// removedVoterLimit is how long a removed voter keeps running if the leader doesn't take it out of the group.
+	removedVoterLimit = 10 * time.Second
 )
 
 // groupChange is one change of raft's configuration, or a hand-over of the leadership.
@@ -110,6 +113,17 @@ func (r *memberReconciler) mayRemoveNow(id string, index uint64, now time.Time) 
 	}
 
 	return now.Sub(first.at) >= removalGrace
+}
+
+// mayStopAfterRemoval reports whether this member was removed, and the others can go on without it. They may
+// need its vote to keep the leader that takes it out of the group.
+func (n *Node) mayStopAfterRemoval(removedAt time.Time) bool {
+	if removedAt.IsZero() {
+		return false
+	}
+
+	isOwnVote := func(s raft.Server) bool { return string(s.ID) == n.cfg.ID && s.Suffrage == raft.Voter }
+	return !slices.ContainsFunc(n.servers(), isOwnVote) || time.Since(removedAt) >= removedVoterLimit
 }
 
 // isStable reports whether a manager has kept up for long enough to get a vote.

@@ -247,7 +247,7 @@ func (n *Node) supervise(ctx context.Context) error {
 
 	var leaderless leaderOutage
 	var swept *fsm.View
-	var sweptAt time.Time
+	var sweptAt, removedAt time.Time
 	for {
 		select {
 		case err := <-n.state.Failed():
@@ -269,7 +269,10 @@ func (n *Node) supervise(ctx context.Context) error {
 			}
 
 			n.saveAppliedIndex()
-			if wasRemoved(n.state.Now(), n.cfg.ID) || n.removalReported(time.Now()) {
+			if removedAt.IsZero() && wasRemoved(n.state.Now(), n.cfg.ID) {
+				removedAt = time.Now()
+			}
+			if n.mayStopAfterRemoval(removedAt) || n.removalReported(time.Now()) {
 				return fmt.Errorf("%w; remove %s to join again", ErrRemoved, n.cfg.DataDir)
 			}
 		case <-ctx.Done():

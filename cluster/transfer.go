@@ -35,7 +35,8 @@ func (n *Node) RemoveMember(ctx context.Context, id string) error {
 	})
 }
 
-// transfer hands the leadership to a voter or, if to is empty, to the most suitable one.
+// transfer hands the leadership to a voter or, if to is empty, to the most suitable one. The only voter can
+// also name a manager without a vote.
 func (n *Node) transfer(ctx context.Context, to string) error {
 	f := n.raft.GetConfiguration()
 	if err := f.Error(); err != nil {
@@ -53,15 +54,33 @@ func (n *Node) transfer(ctx context.Context, to string) error {
 		}
 	}
 
-	isVotingTarget := func(s raft.Server) bool { return string(s.ID) == to && s.Suffrage == raft.Voter }
-	if !slices.ContainsFunc(servers, isVotingTarget) {
+	target := slices.IndexFunc(servers, func(s raft.Server) bool { return string(s.ID) == to })
+	othersVote := slices.ContainsFunc(servers, func(s raft.Server) bool {
+		return string(s.ID) != n.cfg.ID && s.Suffrage == raft.Voter
+	})
+	if target < 0 || othersVote && servers[target].Suffrage != raft.Voter {
 		return fsm.Errorf(fsm.Invalid, "%s is not a voting manager", to)
 	}
 	if err := n.checkCanLead(to, servers); err != nil {
 		return err
 	}
 
+	if !othersVote {
+		return handOverError(n.passOnlyVote(ctx, to))
+	}
+
 	return handOverError(n.handOver(ctx, to))
+}
+
+// passOnlyVote makes another manager the only voter, and so the leader. If this one kept its vote, the
+// cluster would stop with either of the two.
+func (n *Node) passOnlyVote(ctx context.Context, to string) error {
+	return n.handOverBy(ctx, to, func(ctx context.Context) error {
+		if err := n.executeChange(ctx, &groupChange{addVoter, to}); err != nil {
+			return err
+		}
+		return n.await(n.raft.DemoteVoter(raft.ServerID(n.cfg.ID), 0, changeTimeout))
+	})
 }
 
 // removeDead removes a member without heartbeats from the raft group, as the leader.
@@ -169,6 +188,13 @@ var errHandingOver = errors.New("another hand-over is in progress")
 // answering can leave a goroutine that waits forever. The member then refuses all changes
 // whenever it leads, until its process ends.
 func (n *Node) handOver(ctx context.Context, to string) error {
+	return n.handOverBy(ctx, to, func(ctx context.Context) error {
+		return callWithContext(ctx, func() error { return n.raftTransport.StartElection(to, n.cfg.ID) })
+	})
+}
+
+// handOverBy calls elect once the other manager has the whole log, and waits until this one no longer leads.
+func (n *Node) handOverBy(ctx context.Context, to string, elect func(context.Context) error) error {
 	if !n.handOverMu.TryLock() {
 		return errHandingOver
 	}
@@ -187,7 +213,7 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 	if err := n.awaitCatchUp(ctx, to, term); err != nil {
 		return err
 	}
-	if err := callWithContext(ctx, func() error { return n.raftTransport.StartElection(to, n.cfg.ID) }); err != nil {
+	if err := elect(ctx); err != nil {
 		return fmt.Errorf("manager %s did not answer: %w", to, err)
 	}
 

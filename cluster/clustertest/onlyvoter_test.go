@@ -1,0 +1,79 @@
+package clustertest
+
+import (
+	"testing"
+	"time"
+)
+
+func addNonvoter(c *Cluster) *Member {
+	added := c.Add()
+	time.Sleep(15 * time.Second)
+	return added
+}
+
+func awaitMembers(c *Cluster, want int) {
+	c.Await("the group has its new size and a leader", func() bool {
+		l := c.Leader()
+		return l != nil && len(l.Status().Members) == want
+	})
+}
+
+func TestOnlyVoterPassesItsVoteOn(t *testing.T) {
+	Run(t, 1, func(t *testing.T, c *Cluster) {
+		old, next := c.Leader(), addNonvoter(c)
+		if err := next.RemoveMember(t.Context(), old.ID); err == nil {
+			t.Fatal("the only voter was taken out of the group")
+		}
+		if err := next.TransferLeadership(t.Context(), next.ID); err != nil {
+			t.Fatal(err)
+		}
+
+		time.Sleep(time.Minute)
+		if c.Leader() != next || voters(c)[old.ID] {
+			t.Fatalf("got the voters %v, want only the new manager", voters(c))
+		}
+
+		old.Kill()
+		c.faults++
+		remove(t, c, old)
+		awaitMembers(c, 1)
+	})
+}
+
+func TestOnlyVoteIsNotPassedToDeadManager(t *testing.T) {
+	Run(t, 1, func(t *testing.T, c *Cluster) {
+		old, next := c.Leader(), addNonvoter(c)
+		next.Kill()
+		c.faults++
+		if err := old.TransferLeadership(t.Context(), next.ID); err == nil {
+			t.Error("got no error")
+		}
+
+		remove(t, c, next)
+		awaitMembers(c, 1)
+	})
+}
+
+// Of two voters, the one that stays needs the removed one until the group has changed.
+func TestShrinkToOneVoter(t *testing.T) {
+	for name, pick := range map[string]func(*Cluster) *Member{
+		"follower": (*Cluster).Follower,
+		"leader":   (*Cluster).Leader,
+	} {
+		for phase := range time.Duration(5) { // a manager looks for its removal once a second
+			t.Run(name, func(t *testing.T) {
+				Run(t, 3, func(t *testing.T, c *Cluster) {
+					for left := 2; left > 0; left-- {
+						time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second + phase*time.Second/5)))
+						out := pick(c)
+						remove(t, c, out)
+						_ = out.Wait()
+						out.Kill()
+						c.faults++
+						awaitMembers(c, left)
+					}
+				})
+			})
+		}
+	}
+}
