@@ -69,7 +69,7 @@ func testReleasedData(t *testing.T, version released.Version) {
 	if version != released.First {
 		g.checkSecondRelease(root)
 	}
-	if version == released.Third {
+	if version != released.First && version != released.Second {
 		g.checkReleasedVolumes(root)
 		t.Run("bucket", func(t *testing.T) { g.within(t).checkReleasedBucket(root) })
 	}

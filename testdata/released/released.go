@@ -24,13 +24,14 @@ const (
 	First  Version = "9d6f5da"
 	Second Version = "f970272c"
 	Third  Version = "ba08b9a9"
+	Fourth Version = "88abc620"
 )
 
 // Each runs a subtest for each released version, the oldest first.
 func Each(t *testing.T, test func(t *testing.T, v Version)) {
 	t.Helper()
 
-	for _, v := range []Version{First, Second, Third} {
+	for _, v := range []Version{First, Second, Third, Fourth} {
 		t.Run(string(v), func(t *testing.T) { test(t, v) })
 	}
 }
