@@ -1,5 +1,5 @@
-# bcm: `make run` starts a whole grid on this machine, `make test` tests all of
-# it. Both do the set-up they need; steps that have nothing new to do are skipped.
+# bcm: `make run` starts a whole grid on this machine, `make test` tests it.
+# Both do the set-up they need; steps that have nothing new to do are skipped.
 
 SHELL     := /bin/bash
 GO        ?= go
@@ -25,7 +25,7 @@ export CGO_ENABLED := 0
 export GOFLAGS     += -trimpath -buildvcs=false -gcflags=all=-dwarf=false
 BUILD = GOGC=400 $(GO) build -ldflags '$(LDFLAGS)'
 
-.PHONY: all build install dist deb run test test-all soak minio garage s3-servers check fix ui gen bench bench-proxy clean
+.PHONY: all build install dist deb run test test-heavy test-all soak minio garage s3-servers check fix ui gen bench bench-proxy clean
 
 all: build
 
@@ -69,13 +69,19 @@ $(TOOLS)/nfpm $(TOOLS)/cyclonedx-gomod $(TOOLS)/ociimage: deploy/dist/go.mod
 run: build
 	@exec bin/bcm dev --data-dir .dev
 
-RUN_TESTS = PATH="$$PATH:$(TOOLS)" BCM_TEST_PROGRAMS='$(CURDIR)/bin' exec .ci/test $(TOOLS)/runner
+RUN_TESTS = PATH="$$PATH:$(TOOLS)" BCM_TEST_PROGRAMS='$(CURDIR)/bin' exec .ci/test $(TOOLS)/runner $@
 
-## test: the tests for every change, as CI runs them; ends with a line that counts them
-test: $(STAMPS)/system minio garage build $(TOOLS)/runner
+## test: the quick tests, with a real grid and a browser; ends with a line that counts them
+test:
+	@$(MAKE) --no-print-directory --jobs=2 $(STAMPS)/system-quick build # installs while it compiles
+	@$(MAKE) --no-print-directory --silent $(TOOLS)/runner
 	@$(RUN_TESTS)
 
-## test-all: also the long tests, and more with the race detector; see docs/testing.md
+## test-heavy: the other tests of CI: faults, further servers, the simulation, the race detector
+test-heavy: $(STAMPS)/system-heavy minio garage build $(TOOLS)/runner
+	@$(RUN_TESTS)
+
+## test-all: both, with the long tests and more of the race detector; see docs/testing.md
 test-all: $(STAMPS)/system-all s3-servers build $(TOOLS)/runner $(TOOLS)/nfpm
 	@CGO_ENABLED=1 $(BUILD) -race -o $(STAMPS)/race/ ./cmd/bcm ./cmd/sesamsim
 	@BCM_TEST_ALL=1 $(RUN_TESTS)
@@ -130,15 +136,12 @@ $(STAMPS)/ui: $(STAMPS)/npm $(UI_SOURCE)
 	@touch $@
 
 # What the tests use of the system. As root it is installed, else named.
-$(STAMPS)/system: .ci/system
+$(STAMPS)/system-%: .ci/system
 	@mkdir -p $(STAMPS)
-	@.ci/system && touch $@
-
-$(STAMPS)/system-all: $(STAMPS)/system
-	@.ci/system all && touch $@
+	@.ci/system $* && touch $@
 
 # The S3 servers for the tests of buckets; those on the PATH come first. MinIO takes a quarter of an
-# hour to compile, so make test only installs conda-forge's build, if micromamba is there.
+# hour to compile, so make test-heavy only installs conda-forge's build, if micromamba is there.
 MINIO_PACKAGE  := minio-server==2025.01.20.14.49.07
 MINIO_MODULE   := github.com/minio/minio@v0.0.0-20260212201848-7aac2a2c5b7c
 GARAGE_PACKAGE := garage==2.2.0

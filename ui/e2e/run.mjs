@@ -1,5 +1,6 @@
 // Starts a grid with the programs of `make build`, and drives its console in Chromium:
-//   node e2e/run.mjs [--json]
+//   node e2e/run.mjs [--json] [--quick]
+// With --quick, it only logs in, backs up, restores, and kills the leader.
 // Prints one line for each check and exits with 1 if one failed. BCM_SHOTS sets a folder for
 // screenshots, and BCM_CHROMIUM the browser to use.
 import { approvals } from './approvals.mjs'
@@ -25,6 +26,7 @@ import { firstTask, tasks } from './tasks.mjs'
 import { users } from './users.mjs'
 
 const report = new Report({ json: process.argv.includes('--json') })
+const quick = process.argv.includes('--quick')
 const killed = new Set() // names of the nodes that the tests have ended
 process.once('SIGTERM', () => process.exit(1))
 
@@ -40,6 +42,27 @@ try {
   const manager = await grid.follower()
   const window = await Window.open(browser, manager.url)
   await login(window)
+  await (quick ? backups(report, window, grid) : allPages(window, manager))
+  await report.check('the browser logged no errors', async () => {
+    expect(window.errors.length === 0, window.errors.join('\n'))
+  })
+  await window.context.close()
+  await leader(report, browser, grid)
+  if (!quick) {
+    await buckets(report, browser, grid) // late, because other clients may move to its storage
+    await scroll(report, browser)
+  }
+} catch (error) {
+  await report.check('the tests ran to the end', () => Promise.reject(error))
+} finally {
+  await browser.close()
+  await dev.stop()
+}
+
+console.log(`${report.passed} passed, ${report.failed} failed`)
+process.exit(report.failed === 0 ? 0 : 1)
+
+async function allPages(window, manager) {
   await nodes(report, window, grid)
   await users(report, window, grid)
   await firstTask(report, browser, grid, manager)
@@ -55,22 +78,7 @@ try {
   await operate(report, window, grid)
   await logins(report, window, grid, manager)
   await looks(report, browser, grid, manager)
-  await report.check('the browser logged no errors', async () => {
-    expect(window.errors.length === 0, window.errors.join('\n'))
-  })
-  await window.context.close()
-  await leader(report, browser, grid)
-  await buckets(report, browser, grid) // late, because other clients may move to its storage
-  await scroll(report, browser)
-} catch (error) {
-  await report.check('the tests ran to the end', () => Promise.reject(error))
-} finally {
-  await browser.close()
-  await dev.stop()
 }
-
-console.log(`${report.passed} passed, ${report.failed} failed`)
-process.exit(report.failed === 0 ? 0 : 1)
 
 async function login(window) {
   const { page } = window

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"context"
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,9 +15,9 @@ import (
 // processTests are the packages whose tests drive processes. They mostly wait, so they begin first.
 var processTests = []string{"./internal/e2e", "./internal/soak", "./deploy"}
 
-// defaultRacePackages are the packages that the default run also tests with the race detector. Many
+// heavyRacePackages are the packages that "make test-heavy" also tests with the race detector. Many
 // goroutines share their data, and they need few libraries, which must be compiled a second time.
-var defaultRacePackages = []string{
+var heavyRacePackages = []string{
 	"./agent",
 	"./agent/backup",
 	"./agent/storage",
@@ -47,23 +50,56 @@ var allRacePackages = []string{
 	"./ui",
 }
 
-// lanes returns the long suites. Those of one lane run one after the other.
-func lanes() [][]suite {
-	all := goTest("Go tests", slices.Concat(processTests, []string{"./..."})...)
+// plan says in which order suites run.
+type plan struct {
+	lanes [][]suite // side by side; the suites of one lane run one after the other
+	short []suite   // in the lane that ends first
+	solo  []suite   // one after the other, when all others have ended
+}
 
-	if testenv.All() {
-		var skipped []string
-		for _, solo := range soloTests {
-			skipped = append(skipped, solo.pattern)
-		}
-
-		// With more packages at once, tests exceed their time limits on two slow cores.
-		all.command = append(all.command, "-p=3", "-skip="+strings.Join(skipped, "|"))
-
-		return [][]suite{{all, withRaceDetector(allRacePackages...)}, {chromium()}}
+// planOf returns the plan of a target of the Makefile.
+func planOf(ctx context.Context, target string) (plan, error) {
+	switch target {
+	case "test":
+		return quickPlan(), nil
+	case "test-heavy":
+		return heavyPlan(ctx)
+	case "test-all":
+		return fullPlan(), nil
 	}
 
-	return [][]suite{{all, withRaceDetector(defaultRacePackages...)}, {chromium()}}
+	return plan{}, fmt.Errorf("unknown target %q; name test, test-heavy or test-all", target)
+}
+
+// heavyPlan returns the suites of "make test-heavy".
+func heavyPlan(ctx context.Context) (plan, error) {
+	packages, err := heavyPackages(ctx)
+	rest := goTest("Go tests", slices.Concat([]string{"-skip=" + quickGrids}, processTests, packages)...)
+
+	return plan{
+		lanes: [][]suite{{rest, withRaceDetector(heavyRacePackages...)}, {chromium()}},
+		short: shortSuites(),
+	}, err
+}
+
+// fullPlan returns the suites of "make test-all".
+func fullPlan() plan {
+	var skipped []string
+	var solo []suite
+	for _, test := range soloTests {
+		skipped = append(skipped, test.pattern)
+		solo = append(solo, goTest(test.name, "-run="+test.pattern, test.dir))
+	}
+
+	// With more packages at once, tests exceed their time limits on two slow cores.
+	all := goTest("Go tests", slices.Concat(processTests, []string{"./..."})...)
+	all.command = append(all.command, "-p=3", "-skip="+strings.Join(skipped, "|"))
+
+	return plan{
+		lanes: [][]suite{{all, withRaceDetector(allRacePackages...)}, {chromium()}},
+		short: shortSuites(),
+		solo:  append(solo, gridWithRaceDetector()),
+	}
 }
 
 // soloTests need the machine to themselves in "make test-all".
@@ -76,19 +112,6 @@ var soloTests = []struct{ name, dir, pattern string }{
 	{"recovery with a passphrase", "./internal/e2e", "^TestRecovery(.*KitAsInTheManual|WithAReadOnlyStorage)$"},
 	// The kernels of its guests spin while they wait for a busy processor.
 	{"real file servers", "./internal/e2e", "^TestRealFileServers$"},
-}
-
-// soloSuites returns the suites that run one after the other, when all others have ended.
-func soloSuites() (all []suite) {
-	if !testenv.All() {
-		return nil
-	}
-
-	for _, solo := range soloTests {
-		all = append(all, goTest(solo.name, "-run="+solo.pattern, solo.dir))
-	}
-
-	return append(all, gridWithRaceDetector())
 }
 
 // goTest returns a suite of Go tests. "make check" runs go vet.
@@ -138,16 +161,21 @@ func gridWithRaceDetector() suite {
 }
 
 // chromium returns the suite that drives the console of a real grid.
-func chromium() suite {
+func chromium(args ...string) suite {
+	browser := "chromium-headless-shell"
+	if _, err := exec.LookPath(browser); err != nil {
+		browser = "chromium"
+	}
+
 	return suite{
 		name:    "console in Chromium",
 		dir:     "ui",
-		command: []string{"node", "e2e/run.mjs", "--json"},
-		needs:   []string{"npm", "chromium"},
+		command: append([]string{"node", "e2e/run.mjs", "--json"}, args...),
+		needs:   []string{"npm", browser},
 	}
 }
 
-// shortSuites returns the suites that run in the lane that ends first.
+// shortSuites returns the suites of the console that need no grid.
 func shortSuites() []suite {
 	return []suite{
 		{

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -30,6 +31,11 @@ func run() (passed bool, err error) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 
+	plan, err := planOf(ctx, strings.Join(os.Args[1:], " "))
+	if err != nil {
+		return false, err
+	}
+
 	log, err := os.Create(logFile)
 	if err != nil {
 		return false, err
@@ -37,8 +43,8 @@ func run() (passed bool, err error) {
 	defer log.Close()
 
 	report := newReport(os.Stdout, log)
-	runLanes(ctx, lanes(), shortSuites(), report)
-	runLanes(ctx, [][]suite{soloSuites()}, nil, report)
+	runLanes(ctx, plan.lanes, plan.short, report)
+	runLanes(ctx, [][]suite{plan.solo}, nil, report)
 	report.printSummary()
 
 	return report.failed == 0, nil
