@@ -352,3 +352,35 @@ func TestRenewalAfterARestoreOfTheState(t *testing.T) {
 		}
 	})
 }
+
+// Timers stand still while a machine sleeps, so the certificate ends earlier than the renewal expects.
+func TestRenewalAfterSleep(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		i, err := OpenIdentity(dir, "n")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		a := newAuthority(t, "c1")
+		a.life = 24 * time.Hour
+		a.admit(t, i)
+		go func() { _ = i.RunRenewal(t.Context(), a, nil, quiet()) }()
+
+		for name, wake := range map[string]func(){
+			"a request fails": func() { i.NoticeError(errors.New("expired certificate")) },
+			"nothing happens": func() { advance(10 * time.Second) },
+		} {
+			synctest.Wait()
+			(&authority{CA: a.CA, life: time.Second}).admit(t, i)
+			advance(2 * time.Second)
+
+			wake()
+			synctest.Wait()
+
+			if err := i.CheckUsable(time.Now()); err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+	})
+}

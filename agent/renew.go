@@ -25,7 +25,7 @@ type Renewer interface {
 const (
 	minRenewPause = 5 * time.Second
 	maxRenewPause = 10 * time.Minute
-	renewMaxSleep = 5 * time.Minute
+	renewMaxSleep = 10 * time.Second
 	// the longest wait once the certificate has expired: the node can't work without one
 	maxPauseWhenExpired = 10 * time.Second
 	// all nodes hear of a step of a rotation at once, and spread their renewals over this time
@@ -46,7 +46,9 @@ func (i *Identity) RunRenewal(ctx context.Context, renewer Renewer, renewed func
 			case <-time.After(min(left, renewMaxSleep)):
 			case <-i.outdated:
 				at = time.Now().Add(rand.N(rotationSpread))
-				_ = backoff.Sleep(ctx, time.Until(at)) // the next call notices the end of ctx
+				if i.Holder.Valid(time.Now()) {
+					_ = backoff.Sleep(ctx, time.Until(at)) // the next call notices the end of ctx
+				}
 			}
 
 			continue

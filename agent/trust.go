@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"slices"
+	"time"
 
 	"bcm/fsm"
 	"bcm/pki"
@@ -22,9 +23,10 @@ func (i *Identity) Want(trust fsm.Trust) {
 }
 
 // NoticeError makes [Identity.RunRenewal] renew soon if a manager has shown a certificate of an unknown root.
-// The node may have missed the start of a rotation.
+// The node may have missed the start of a rotation. If its certificate has expired while it slept, it renews at once.
 func (i *Identity) NoticeError(err error) {
-	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
+	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
+	if unknown || !i.Holder.Valid(time.Now()) {
 		i.renewSoon()
 	}
 }
