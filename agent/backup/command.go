@@ -22,6 +22,10 @@ type Command struct {
 	Name string // for messages
 	user string
 
+	// FailedLines are the failures that a bash script has ignored. Wait sets them if the script succeeds.
+	FailedLines []Warning
+	watch       *lineWatch
+
 	outputs []*output
 	exited  chan struct{}
 }
@@ -93,7 +97,13 @@ func (c *Command) Start() error {
 		}
 	}
 
+	var err error
+	if c.watch, err = c.watchLines(); err != nil {
+		return err
+	}
+
 	if err := c.Cmd.Start(); err != nil {
+		c.watch.finish()
 		return explainStartError(err, c.Path, c.user)
 	}
 
@@ -124,6 +134,10 @@ func (c *Command) Wait() error {
 		out.finish(deadline)
 	}
 
+	if failed := c.watch.finish(); err == nil {
+		c.FailedLines = failed
+	}
+
 	if err != nil && c.ProcessState.ExitCode() == exitNotFound && isCRLF(c.Path) {
 		return fmt.Errorf("%w: %w", err, errCRLF(c.Path))
 	}
@@ -148,6 +162,10 @@ func (c *Command) LogLines(tails ...*Tail) (log []string) {
 		for _, line := range tail.lines() {
 			log = append(log, truncateWarning(c.Name+": "+line))
 		}
+	}
+
+	if c.watch != nil && ownTrap.MatchString(c.watch.script) {
+		log = append(log, "the script has its own trap for ERR, so the backup doesn't warn of its failed lines")
 	}
 
 	return log[max(len(log)-maxLogLines, 0):]

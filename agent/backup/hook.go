@@ -19,6 +19,8 @@ type hooks struct {
 	options fsm.TaskOptions
 	runner  Runner
 	log     []string // the output and results of the commands
+
+	warnings []Warning
 }
 
 func hooksOf(o fsm.Order) *hooks {
@@ -39,13 +41,8 @@ func (h *hooks) before(ctx context.Context) error {
 }
 
 // after runs the command after the backup, also when the backup failed or was cancelled, and
-// adds the log of both commands to the outcome. It returns a warning if the command failed.
-func (h *hooks) after(ctx context.Context, out *fsm.Outcome, failure error) (failed *Warning) {
-	if len(h.options.Post) == 0 {
-		out.Log = append(out.Log, h.log...)
-		return nil
-	}
-
+// adds the log and the warnings of both commands to the outcome. It returns these warnings.
+func (h *hooks) after(ctx context.Context, out *fsm.Outcome, failure error) []Warning {
 	status := fsm.Succeeded
 	switch {
 	case ctx.Err() != nil && errors.Is(context.Cause(ctx), agent.ErrCancelled):
@@ -54,18 +51,21 @@ func (h *hooks) after(ctx context.Context, out *fsm.Outcome, failure error) (fai
 		status = fsm.Interrupted
 	case failure != nil:
 		status = fsm.Failed
-	case len(out.Warnings) > 0:
+	case len(out.Warnings)+len(h.warnings) > 0:
 		status = fsm.Warning
 	}
 
-	if out.Cleanup = h.cleanUp(ctx, status); out.Cleanup.Error != "" {
-		failed = &Warning{Path: "after the backup", Reason: out.Cleanup.Error}
-		out.Warnings = append(out.Warnings, warningTexts([]Warning{*failed})...)
-		out.Stats.Warnings++
+	if len(h.options.Post) > 0 {
+		if out.Cleanup = h.cleanUp(ctx, status); out.Cleanup.Error != "" {
+			h.warnings = append(h.warnings, Warning{Path: "after the backup", Reason: out.Cleanup.Error})
+		}
 	}
 
+	out.Warnings = append(out.Warnings, warningTexts(h.warnings)...)
+	out.Stats.Warnings += int64(len(h.warnings))
 	out.Log = append(out.Log, h.log...)
-	return failed
+
+	return h.warnings
 }
 
 // cleanUp runs the command after the backup. It gets its full time even if ctx has ended: a service
@@ -110,6 +110,10 @@ func (h *hooks) run(ctx context.Context, label string, command []string, status 
 	ended()
 	stall.Of(ctx).Moved()
 	h.logResult(label, cmd, time.Since(begin).Round(time.Millisecond), err, stdout, stderr)
+
+	for _, w := range cmd.FailedLines {
+		h.warnings = append(h.warnings, Warning{Path: label + ", " + w.Path, Reason: w.Reason})
+	}
 
 	switch {
 	case err == nil:

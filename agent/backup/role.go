@@ -157,9 +157,9 @@ func (r linkedRole) backup(ctx context.Context, repo Repo, o fsm.Order, ev Event
 		r.warningLogger(o)(*failure)
 		all = append(all, *failure)
 	}
-	if failure := h.after(ctx, &out, err); failure != nil {
-		r.warningLogger(o)(*failure)
-		all = append(all, *failure)
+	for _, w := range h.after(ctx, &out, err) {
+		r.warningLogger(o)(w)
+		all = append(all, w)
 	}
 
 	r.attachWarnings(&out, all)

@@ -39,7 +39,7 @@ func openCommand(s fsm.Source, runner backup.Runner) (*Source, error) {
 			modified: now,
 		},
 		open: func(ctx context.Context) (io.ReadCloser, error) {
-			return startCommand(ctx, s, runner, r.addNotes, r.warn)
+			return startCommand(ctx, s, runner, r.addNotes, r.Warn)
 		},
 	}
 
@@ -59,7 +59,8 @@ type command struct {
 	cmd    *backup.Command
 	out    *stdoutReader
 	exit   func() error // waits for the command
-	warn   func(reason string)
+	name   string       // of the file
+	warn   func(backup.Warning)
 	stderr *backup.Tail // standard error
 	log    func(lines []string)
 	kill   func()
@@ -76,7 +77,7 @@ const notablePause = 20 * time.Second
 // startCommand starts the command of a source. When it has exited, log is called with the lines
 // from its standard error.
 func startCommand(
-	ctx context.Context, s fsm.Source, runner backup.Runner, log func([]string), warn func(path, reason string),
+	ctx context.Context, s fsm.Source, runner backup.Runner, log func([]string), warn func(backup.Warning),
 ) (io.ReadCloser, error) {
 	op := provider.OperationOf(ctx)
 	ctx, kill := context.WithCancel(ctx)
@@ -114,7 +115,8 @@ func startCommand(
 		cmd:    cmd,
 		out:    newStdoutReader(ctx, out, cmd.Exited),
 		exit:   sync.OnceValue(cmd.Wait),
-		warn:   func(reason string) { warn(s.Name, reason) },
+		warn:   warn,
+		name:   s.Name,
 		stderr: stderr,
 		log:    log,
 		kill:   kill,
@@ -164,6 +166,11 @@ func (c *command) wait() error {
 	c.log(c.cmd.LogLines(c.stderr))
 	c.reportLeftover()
 
+	for _, w := range c.cmd.FailedLines {
+		w.Missing = true // the backup lacks the output of that line
+		c.warn(w)
+	}
+
 	if err != nil && c.op.Stopping() {
 		c.result = fmt.Errorf("%w: command %s: %w", backup.ErrCanceled, c.cmd.Name, err)
 	} else if err != nil {
@@ -192,7 +199,10 @@ func (c *command) reportLeftover() {
 
 	text := fmt.Sprintf("%s has ended, but its output is still open in %s", c.cmd.Name, left.Processes)
 	if left.Active {
-		c.warn("it may be incomplete: " + text + "; end the script with wait, or add >/dev/null to what it starts")
+		c.warn(backup.Warning{
+			Path:   c.name,
+			Reason: "it may be incomplete: " + text + "; end the script with wait, or add >/dev/null to what it starts",
+		})
 		return
 	}
 
