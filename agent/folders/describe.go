@@ -56,7 +56,7 @@ func describeAt(dir int, name string) (e fsm.FolderEntry) {
 
 	if err := unix.Faccessat(dir, name, access, unix.AT_EACCESS|unix.AT_SYMLINK_NOFOLLOW); err != nil {
 		e.Problem = reasonOf(err)
-	} else if e.Type == fsm.DirectoryEntry && isGridData(dir, name) {
+	} else if e.Type == fsm.DirectoryEntry && IsOwnData(dir, name) {
 		e.Problem = reasonGridData
 	}
 
@@ -72,14 +72,6 @@ func targetOf(dir int, name string) string {
 	}
 
 	return strings.ToValidUTF8(string(buf[:n]), "\uFFFD")
-}
-
-// isGridData reports whether a directory is the data directory of a node or a storage.
-func isGridData(dir int, name string) bool {
-	return IsOwnData(func(file string) bool {
-		var st unix.Stat_t
-		return unix.Fstatat(dir, name+"/"+file, &st, unix.AT_SYMLINK_NOFOLLOW) == nil
-	})
 }
 
 // reasonOf returns the text of an error without the path.

@@ -1,15 +1,46 @@
 package folders
 
-import "slices"
+import (
+	"slices"
+	"strings"
 
-// dataDirMarkers lists file names that identify the data directories of nodes and storages. A
-// backup with these would contain its own repository and the grid's secrets.
-var dataDirMarkers = [][]string{{"identity", "endpoints.json", "lock"}, {"blobs", "format", "lock"}}
+	"golang.org/x/sys/unix"
+)
 
-// IsOwnData reports whether a directory is the data directory of a node or a storage. has reports
-// whether the directory contains a name.
-func IsOwnData(has func(name string) bool) bool {
-	return slices.ContainsFunc(dataDirMarkers, func(all []string) bool {
-		return !slices.ContainsFunc(all, func(name string) bool { return !has(name) })
-	})
+// A backup with the data directory of a node or a storage would contain its own repository and the
+// grid's secrets.
+
+// MayBeOwnData reports whether a directory with some names is worth a call of [IsOwnData].
+func MayBeOwnData(names []string) bool { return slices.Contains(names, "lock") }
+
+// IsOwnData reports whether a path relative to an open directory is the data directory of a node or a
+// storage. The names in it are too common to prove that.
+func IsOwnData(dir int, path string) bool {
+	has := func(name string, kind uint32) bool {
+		var st unix.Stat_t
+		return unix.Fstatat(dir, path+"/"+name, &st, 0) == nil && st.Mode&unix.S_IFMT == kind
+	}
+
+	switch {
+	case !has("lock", unix.S_IFREG):
+		return false
+	case has("endpoints.json", unix.S_IFREG) && has("identity/node.json", unix.S_IFREG):
+		return true
+	}
+
+	return has("blobs", unix.S_IFDIR) && has("format", unix.S_IFREG) && namesStorage(dir, path+"/format")
+}
+
+// namesStorage reports whether a file begins with the format of a storage.
+func namesStorage(dir int, path string) bool {
+	fd, err := unix.Openat(dir, path, unix.O_RDONLY|unix.O_NONBLOCK|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = unix.Close(fd) }() // it was only read from
+
+	head := make([]byte, 32)
+	_, _ = unix.Read(fd, head) // zeros name no format
+
+	return strings.HasPrefix(string(head), "bcm-storage ") || strings.HasPrefix(string(head), "bcm-bucket-storage")
 }

@@ -89,6 +89,7 @@ func TestList(t *testing.T) {
 		must(t, os.WriteFile(in(name), []byte("hello"), 0o644))
 	}
 
+	must(t, os.WriteFile(in("storage/format"), []byte("bcm-storage 1\n"), 0o644))
 	must(t, os.Chmod(in("private"), 0), os.Chmod(in("secret"), 0), os.Symlink("web", in("www")),
 		unix.Mkfifo(in("pipe"), 0o644), os.Symlink("nowhere", in("broken")))
 	l, ctx := New(), t.Context()

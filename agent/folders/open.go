@@ -80,7 +80,7 @@ func openParent(resolved string) (*os.File, error) {
 		}
 
 		next, err := openAt(int(dir.Fd()), name, unix.O_PATH)
-		if err == nil && isGridData(int(next.Fd()), ".") {
+		if err == nil && IsOwnData(int(next.Fd()), ".") {
 			err = errors.Join(errors.New(reasonGridData), next.Close())
 		}
 

@@ -217,15 +217,15 @@ func TestExcludedDirectories(t *testing.T) {
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{
-		"f":                     "kept",
-		"node/identity/key.pem": "secret",
-		"node/endpoints.json":   "{}",
-		"node/lock":             "",
-		"disk/blobs/ns/aa/p1":   "stored",
-		"disk/format":           "bcm-storage 1",
-		"disk/lock":             "",
-		"other/format":          "kept",
-		"mounted/below":         "",
+		"f":                       "kept",
+		"node/identity/node.json": "secret",
+		"node/endpoints.json":     "{}",
+		"node/lock":               "",
+		"disk/blobs/ns/aa/p1":     "stored",
+		"disk/format":             "bcm-storage 1",
+		"disk/lock":               "",
+		"other/format":            "kept",
+		"mounted/below":           "",
 	})
 
 	if err := unix.Mount("tmpfs", filepath.Join(dir, "mounted"), "tmpfs", 0, "size=1m"); err != nil {

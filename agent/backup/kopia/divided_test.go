@@ -238,7 +238,7 @@ func TestLargeReportOfPart(t *testing.T) {
 	dir := t.TempDir()
 	for i := range 200 {
 		own := filepath.Join(dir, fmt.Sprint(strings.Repeat("long", 50), i))
-		writeFiles(t, own, map[string]string{"blobs": "", "format": "", "lock": ""})
+		writeFiles(t, own, map[string]string{"blobs/p1": "", "format": "bcm-storage 1", "lock": ""})
 	}
 
 	d := newDividedEnv(t, 2, Options{}, dir)

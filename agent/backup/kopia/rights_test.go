@@ -163,7 +163,7 @@ func TestModeInArchives(t *testing.T) {
 	}
 }
 
-var nodeFiles = map[string]string{"identity/key": "secret", "endpoints.json": "", "lock": ""}
+var nodeFiles = map[string]string{"identity/key": "secret", "identity/node.json": "", "endpoints.json": "", "lock": ""}
 
 func TestNoRestoreIntoNodeData(t *testing.T) {
 	t.Parallel()

@@ -79,13 +79,16 @@ func (s *reader) skipContent(d *dirNode, names []string) bool {
 // whyLeftOut returns the reason to leave out the content of an open directory, or "".
 func (s *reader) whyLeftOut(d *dirNode, names []string) skipReason {
 	fd := int(d.opened.Fd())
-	if d.stat.Dev != d.parent.stat.Dev || d.stat.Ino == placeholderInode { // only then it asks the file system
+	mayBeOwnData := folders.MayBeOwnData(names)
+
+	// Only these cases ask the file system.
+	if mayBeOwnData || d.stat.Dev != d.parent.stat.Dev || d.stat.Ino == placeholderInode {
 		d.limiter().acquire()
 		defer d.limiter().release()
 	}
 
 	switch {
-	case folders.IsOwnData(func(name string) bool { return slices.Contains(names, name) }):
+	case mayBeOwnData && folders.IsOwnData(fd, "."):
 		return ownData
 	case s.excludeSnapshots && isSnapshotPath(d.origin()):
 		return snapshotCopy

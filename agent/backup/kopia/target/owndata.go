@@ -36,17 +36,15 @@ func checkNotOwnData(path string) error {
 }
 
 // isOwnData reports whether a path relative to an open directory is the data directory of a node.
-func isOwnData(dirFD int, path string) bool {
-	return folders.IsOwnData(func(name string) bool {
-		var st unix.Stat_t
-		return unix.Fstatat(dirFD, filepath.Join(path, name), &st, unix.AT_SYMLINK_NOFOLLOW) == nil
-	})
-}
+func isOwnData(dirFD int, path string) bool { return folders.IsOwnData(dirFD, path) }
 
 // holdsOwnData reports whether a directory in the target is the data directory of a node.
 func (t *Target) holdsOwnData(rel string) bool {
-	return folders.IsOwnData(func(name string) bool {
-		_, err := t.root.Lstat(filepath.Join(rel, name))
-		return err == nil
-	})
+	dir, err := t.root.OpenFile(filepath.Clean(rel), unix.O_PATH|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return false
+	}
+	defer dir.Close()
+
+	return isOwnData(int(dir.Fd()), ".")
 }
