@@ -15,6 +15,7 @@ type Change struct {
 	Entry // as it is in the newer snapshot, unless it was deleted
 
 	Kind    ChangeKind
-	Path    string
+	Path    string // in the snapshot that the entry is from
+	Origin  Origin
 	OldSize int64 // of a changed file
 }

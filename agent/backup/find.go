@@ -34,6 +34,7 @@ type Found struct {
 // Version is one version of a file and the snapshots that contain it.
 type Version struct {
 	Entry     Entry
+	Path      string       // leads to it in the first of the snapshots
 	Object    string       // equal for equal content
 	Snapshots []SnapshotID // in the order of the request
 }

@@ -30,3 +30,17 @@ func (all Origins) Of(at string) Origin {
 
 	return Origin{}
 }
+
+// PathOf returns the path in the snapshot for a path on the client, or "" if no source contains it. Where
+// sources overlap, the inner one has the files.
+func (all Origins) PathOf(original string) (at string) {
+	longest := 0
+	for _, o := range all {
+		rest, ok := strings.CutPrefix(original+"/", strings.TrimSuffix(o.Original, "/")+"/")
+		if ok && len(o.Original) > longest {
+			at, longest = path.Join(o.Path, rest), len(o.Original)
+		}
+	}
+
+	return at
+}

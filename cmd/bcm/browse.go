@@ -216,12 +216,12 @@ func (f storedFiles) historyIn(
 
 	var out []backend.FileVersion
 	for _, v := range versions {
-		origins, err := f.origins(ctx, repo, v.Snapshots[0], name)
+		origins, err := f.origins(ctx, repo, v.Snapshots[0], v.Path)
 		if err != nil {
 			return nil, f.apiError(err, name)
 		}
 
-		row := backend.FileVersion{File: withOrigin(fileOf(v.Entry, name), origins), Object: v.Object}
+		row := backend.FileVersion{File: withOrigin(fileOf(v.Entry, v.Path), origins), Object: v.Object}
 		for _, id := range v.Snapshots {
 			row.Backups = append(row.Backups, runs[id])
 		}

@@ -17,13 +17,9 @@ func (f storedFiles) Compare(
 	}
 
 	from, to := backup.SnapshotID(older.Snapshot), backup.SnapshotID(newer.Snapshot)
-	origins, err := f.origins(ctx, repo, to, "/")
-	if err != nil {
-		return f.apiError(err, "/")
-	}
-
 	err = f.engine.Compare(ctx, repo, from, to, at, func(c backup.Change) {
-		change := backend.FileChange{File: withOrigin(fileOf(c.Entry, c.Path), origins), Change: string(c.Kind)}
+		change := backend.FileChange{File: fileOf(c.Entry, c.Path), Change: string(c.Kind)}
+		change.OriginalPath, change.SourcePath = c.Origin.Original, c.Origin.Source
 		change.OldSize, change.Files = c.OldSize, c.Files
 		if !c.Mode.IsDir() {
 			change.Files = 1

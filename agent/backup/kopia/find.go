@@ -1,6 +1,7 @@
 package kopia
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path"
@@ -95,7 +96,7 @@ type subdirectory struct {
 // matchKey is the same for matches that count as one. Directories are compared only by path,
 // because they change with everything in them.
 type matchKey struct {
-	path     string
+	path     string // on the client, if that is known
 	object   object.ID
 	modified int64
 }
@@ -117,7 +118,7 @@ func (s *search) searchSnapshots(ctx context.Context, ids []backup.SnapshotID) e
 		}
 
 		begin := len(s.found)
-		s.addFindings(b, "/", id)
+		s.addFindings(b, "/", id, sourceOrigins(m))
 		slices.SortFunc(s.found[begin:], func(a, b *backup.Found) int { return strings.Compare(a.Path, b.Path) })
 
 		if s.partial {
@@ -198,13 +199,14 @@ func (s *search) stopAtLimit() bool {
 }
 
 // addFindings adds the matches of a directory to the findings.
-func (s *search) addFindings(b *branch, dir string, in backup.SnapshotID) {
+func (s *search) addFindings(b *branch, dir string, in backup.SnapshotID, origins backup.Origins) {
 	if b == nil {
 		return
 	}
 
 	for _, e := range b.matches {
-		at := matchKey{path: path.Join(dir, e.Name)}
+		inside := path.Join(dir, e.Name)
+		at := matchKey{path: cmp.Or(origins.Of(inside).Original, inside)}
 		if e.Type != snapshot.EntryTypeDirectory {
 			at.object = e.ObjectID
 			at.modified = e.Modified().UnixNano()
@@ -217,7 +219,7 @@ func (s *search) addFindings(b *branch, dir string, in backup.SnapshotID) {
 			s.partial = true
 		default:
 			f = &backup.Found{
-				Path:     at.path,
+				Path:     inside,
 				Entry:    toEntry(e),
 				Snapshot: in,
 			}
@@ -228,119 +230,6 @@ func (s *search) addFindings(b *branch, dir string, in backup.SnapshotID) {
 	}
 
 	for _, l := range b.subdirs {
-		s.addFindings(l.branch, path.Join(dir, l.name), in)
+		s.addFindings(l.branch, path.Join(dir, l.name), in, origins)
 	}
-}
-
-// History returns the versions of a path in the snapshots.
-func (e *Engine) History(
-	ctx context.Context,
-	r backup.Repo,
-	ids []backup.SnapshotID,
-	at string,
-) ([]backup.Version, error) {
-	var all []backup.Version
-	err := e.withRepository(ctx, r, modeCached, func(ctx context.Context, h *handle) error {
-		t := &pathSearch{rep: h.rep, known: map[lookup]*tree.Entry{}}
-		indexOf := map[matchKey]int{}
-		for _, id := range ids {
-			entry, err := t.find(ctx, id, at)
-			if err != nil {
-				return err
-			}
-			if entry == nil {
-				continue
-			}
-
-			s := matchKey{object: entry.ObjectID, modified: entry.Modified().UnixNano()}
-			i, ok := indexOf[s]
-			if !ok {
-				i = len(all)
-				indexOf[s] = i
-				all = append(all, backup.Version{Entry: toEntry(entry), Object: entry.ObjectID.String()})
-			}
-
-			all[i].Snapshots = append(all[i].Snapshots, id)
-		}
-
-		return nil
-	})
-
-	return all, err
-}
-
-// pathSearch looks up one path in many snapshots. Equal directories have equal IDs, so each
-// combination of a directory and the rest of the path is looked up once.
-type pathSearch struct {
-	rep   repo.Repository
-	known map[lookup]*tree.Entry // nil if the path doesn't exist there
-
-	last    object.ID // the directory read last; the next lookup often starts with it
-	listing *tree.Listing
-}
-
-// lookup is a directory and the rest of the path below it.
-type lookup struct {
-	dir  object.ID
-	rest string
-}
-
-// find returns the entry at the path in a snapshot, or nil if there is none.
-func (t *pathSearch) find(ctx context.Context, id backup.SnapshotID, at string) (*tree.Entry, error) {
-	m, err := manifests.LoadComplete(ctx, t.rep, id)
-	if errors.Is(err, backup.ErrNotFound) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-
-	for _, candidate := range manifests.CandidatePaths(m, at) {
-		entry, err := t.descend(ctx, tree.Root(m), strings.Trim(path.Clean("/"+candidate), "/"))
-		if entry != nil || err != nil {
-			return entry, err
-		}
-	}
-
-	return nil, nil
-}
-
-func (t *pathSearch) descend(ctx context.Context, dir *tree.Entry, rest string) (*tree.Entry, error) {
-	if rest == "" {
-		return dir, nil
-	}
-	if dir.Type != snapshot.EntryTypeDirectory {
-		return nil, nil
-	}
-
-	key := lookup{dir.ObjectID, rest}
-	if e, ok := t.known[key]; ok {
-		return e, nil
-	}
-
-	listing, err := t.open(ctx, dir)
-	if err != nil {
-		return nil, err
-	}
-
-	name, rest, _ := strings.Cut(rest, "/")
-	found, err := listing.Lookup(name)
-	if found != nil {
-		found, err = t.descend(ctx, found, rest)
-	}
-	if err != nil {
-		return nil, err
-	}
-
-	t.known[key] = found
-	return found, nil
-}
-
-// open opens a directory. It keeps the last one open.
-func (t *pathSearch) open(ctx context.Context, dir *tree.Entry) (_ *tree.Listing, err error) {
-	if t.listing == nil || t.last != dir.ObjectID {
-		t.last = dir.ObjectID
-		t.listing, err = tree.Open(ctx, t.rep, dir)
-	}
-	return t.listing, err
 }

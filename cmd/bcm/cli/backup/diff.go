@@ -10,12 +10,16 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
+	"bcm/internal/spreadsheet"
 )
+
+// maxChanges is the most that the API lists.
+const maxChanges = 100_000
 
 func backupDiff(a *command.App) *cobra.Command {
 	var path, change string
 	var limit int
-	var asJSON bool
+	var asJSON, asCSV bool
 
 	cmd := &cobra.Command{
 		Use:   "diff BACKUP [OTHER]",
@@ -28,6 +32,13 @@ A new or deleted folder is one row.`,
 		Args:        usage.Args("BACKUP", "[OTHER]"),
 		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup", "OTHER": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := usage.ExclusiveFlags(cmd, "json", "csv"); err != nil {
+				return err
+			}
+			if asCSV && !cmd.Flags().Changed("limit") {
+				limit = maxChanges
+			}
+
 			query := &client.DiffBackupParams{Path: &path, Change: command.Optional(change), Limit: &limit}
 			if len(args) == 2 {
 				query.Other = &args[1]
@@ -41,15 +52,21 @@ A new or deleted folder is one row.`,
 				return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 			}
 
+			if asCSV {
+				defer noteMoreChanges(cmd, d)
+				return spreadsheet.Write(cmd.OutOrStdout(), changeRows(d))
+			}
+
 			return printDifference(a, cmd, d)
 		},
 	}
 
 	cmd.Flags().StringVar(&path, "path", "/", "compare only this folder")
 	cmd.Flags().StringVar(&change, "change", "", "list only this kind: new, changed or deleted")
-	cmd.Flags().IntVar(&limit, "limit", command.DefaultLimit, "maximum number of rows, at most 100000")
+	cmd.Flags().IntVar(&limit, "limit", command.DefaultLimit, "maximum number of rows, at most 100000, the default with --csv")
 	command.FlagValues(cmd, "change", []string{"new", "changed", "deleted"})
 	command.JSONFlag(cmd, &asJSON)
+	command.CSVFlag(cmd, &asCSV)
 
 	return cmd
 }
@@ -61,10 +78,7 @@ func printDifference(a *command.App, cmd *cobra.Command, d client.Difference) er
 		}
 	}
 
-	if int(d.Total) > len(d.Items) {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%d of %s changes; raise --limit for more\n",
-			len(d.Items), format.Count(d.Total))
-	}
+	noteMoreChanges(cmd, d)
 
 	base := "since backup " + format.Line(d.Base)
 	if d.Base == "" {
@@ -76,6 +90,26 @@ func printDifference(a *command.App, cmd *cobra.Command, d client.Difference) er
 		total(d.New), total(d.Changed), total(d.Deleted), base)
 
 	return err
+}
+
+func noteMoreChanges(cmd *cobra.Command, d client.Difference) {
+	if int(d.Total) > len(d.Items) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "%d of %s changes; raise --limit or choose a --path for more\n",
+			len(d.Items), format.Count(d.Total))
+	}
+}
+
+// changeRows returns the changes for a spreadsheet.
+func changeRows(d client.Difference) [][]string {
+	rows := [][]string{{"change", "path", "original_path", "type", "target", "size", "old_size", "files"}}
+	for _, c := range d.Items {
+		rows = append(rows, []string{
+			c.Change, c.Path, format.Value(c.OriginalPath), c.Type, format.Value(c.Target),
+			fmt.Sprint(c.Size), fmt.Sprint(format.Value(c.OldSize)), fmt.Sprint(c.Files),
+		})
+	}
+
+	return rows
 }
 
 var changeColumns = []format.Column[client.FileChange]{

@@ -88,7 +88,9 @@ func FileName(name, kind, target string) string {
 	case "directory":
 		return name + "/"
 	case "symlink":
-		return name + " -> " + target
+		if target != "" { // searches don't read it
+			return name + " -> " + target
+		}
 	}
 
 	return name

@@ -23,7 +23,7 @@ interface Props {
 
 /** Lists the versions of a file in the backups of a client, newest first. */
 export function HistoryDrawer({ client, task, path, onClose }: Props) {
-  const [restoring, setRestoring] = useState('')
+  const [restoring, setRestoring] = useState<FileVersion>()
   const open = path !== '' && client !== ''
   const history = useQuery({
     queryKey: ['backups', 'history', client, task, path],
@@ -60,7 +60,11 @@ export function HistoryDrawer({ client, task, path, onClose }: Props) {
           ))}
         </ol>
       </div>
-      <RestoreDialog backup={restoring} paths={restoring ? [path] : []} onClose={() => setRestoring('')} />
+      <RestoreDialog
+        backup={restoring?.backups[0] ?? ''}
+        paths={restoring ? [restoring.path] : []}
+        onClose={() => setRestoring(undefined)}
+      />
     </Drawer>
   )
 }
@@ -69,7 +73,7 @@ interface VersionProps {
   version: FileVersion
   /** Set if the versions come from different folders, which tasks with different sources can cause. */
   showPath: boolean
-  onRestore: (backup: string) => void
+  onRestore: (version: FileVersion) => void
 }
 
 function Version({ version, showPath, onRestore }: VersionProps) {
@@ -103,7 +107,7 @@ function Version({ version, showPath, onRestore }: VersionProps) {
       <Button
         variant="default"
         size="compact-xs"
-        onClick={() => onRestore(newest)}
+        onClick={() => onRestore(version)}
         disabled={cannotRestore !== undefined}
         title={cannotRestore}
       >
