@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -55,18 +54,14 @@ func TestRenamedFolderIsNotReadAgain(t *testing.T) {
 func TestShareWithoutChangeTimes(t *testing.T) {
 	w := newRepository(t, Options{})
 	source := newSlowSource(t, 2, 10, slowfs.Options{NoChangeTimes: true})
-	onDisk := func(script string) {
-		cmd := exec.Command("sh", "-ec", script)
-		cmd.Dir = source.disk
-		noError(t, cmd.Run())
-	}
+	onDisk := func(script string) { shellIn(t, source.disk, script) }
 
 	onDisk("touch -d 2024-01-01T10:00:00.5 */*")
 	w.opensOfBackup(source)
 
-	onDisk("cp -a d000 copy; rm -r d000; mv copy d000")
+	onDisk("mkdir copy; cp -a d00? copy; rm -r d00?; mv copy/* .; rmdir copy")
 	snap, opens := w.opensOfBackup(source)
-	wantEqual(t, "opened files after new inode numbers", opens, 0)
+	wantEqual(t, "files opened as a sample after new inode numbers", opens, 8)
 	wantNote(t, snap, "10 files counted as unchanged without a change time")
 
 	// The folder only looks like the one that has vanished.

@@ -24,6 +24,8 @@ type dirNode struct {
 	previous        previousVersions    // entries of the directory in earlier snapshots
 	vanished        vanishedFolders     // those of them that a new folder may have been
 	mayBeRenamed    bool                // previous has versions of other folders, too
+	pathChanged     bool                // it or a folder above it has another date than in previous
+	sample          inodeSample         // only in the top folder of a mount
 	entryAttributes *tree.DirAttributes // collected until the directory is stored
 	batches         *tree.Batches       // nil unless it is huge
 	unreadable      unreadableEntries

@@ -90,11 +90,16 @@ func (d *dirNode) entry(name string, st *unix.Stat_t, err error) fs.Entry {
 	}
 
 	e := d.reader.newEntry(n, st)
+	f, isFile := e.(*fileNode)
 	if d.reader.excluded(d, name, e) {
+		if isFile {
+			f.warnOfExcludedLog()
+		}
 		return nil
 	}
-	if f, ok := e.(*fileNode); ok {
-		f.warnOfDatabase()
+
+	if isFile {
+		f.warnOfDatabase(d.sourcePath)
 	}
 
 	return e

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
@@ -15,23 +16,41 @@ import (
 
 // loadPrevious loads the entries that a directory has in earlier snapshots.
 func (s *reader) loadPrevious(ctx context.Context, d *dirNode) {
-	if d.rel == "." {
-		d.previous = s.previousRoots
-		return
+	d.previous = s.previousRoots
+	if d.rel != "." {
+		d.previous = readPreviousVersions(ctx, s.writer, s.earlierFolders(d), s.HugeFolder)
 	}
 
+	d.pathChanged = d.parent != nil && d.parent.pathChanged
+	for _, v := range d.previous {
+		changed := !v.modified.Equal(d.modified)
+		if changed && d.hasVagueIdentity() {
+			v.dropTwins()
+		}
+
+		d.pathChanged = d.pathChanged || changed
+	}
+}
+
+// earlierFolders returns the entries of earlier snapshots that a directory may have been.
+func (s *reader) earlierFolders(d *dirNode) []*tree.Entry {
 	earlier := s.previousEntries(&d.diskNode)
 	if in := d.parent; in != nil {
+		vanished := in.vanished.candidates(d.modified)
+		if len(vanished) > 0 && vanished[0].Modified().Equal(d.modified) && d.hasVagueIdentity() {
+			earlier = nil // the vanished folder may have taken this name
+		}
+
 		var formerNames []*tree.Entry
 		if len(earlier) < len(in.previous) {
-			formerNames = in.vanished.candidates(d.modified)
+			formerNames = vanished
 		}
 
 		earlier = append(earlier, formerNames...)
 		d.mayBeRenamed = in.mayBeRenamed || len(formerNames) > 0
 	}
 
-	d.previous = readPreviousVersions(ctx, s.writer, earlier, s.HugeFolder)
+	return earlier
 }
 
 // previousEntries returns the entries with the path of a node in earlier snapshots.
@@ -48,6 +67,8 @@ type previousVersions []*dirVersion
 
 // dirVersion is a directory in one earlier snapshot.
 type dirVersion struct {
+	modified time.Time
+
 	mu      sync.Mutex
 	entries map[string]*tree.Entry // of a huge directory, only those that Load has read
 
@@ -69,6 +90,7 @@ func readPreviousVersions(
 
 		seen = append(seen, e.ObjectID)
 		if v, err := readVersion(ctx, rep, e, maxEntries); err == nil {
+			v.modified = e.Modified()
 			all = append(all, v)
 		}
 	}

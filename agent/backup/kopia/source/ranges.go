@@ -120,6 +120,8 @@ func (s *reader) readRange(ctx context.Context, fd int, r FileRange) (stored Sto
 		return stored, nil
 	}
 
+	noticeMappedWrites(fd, &before, s.limits.hasRemote)
+
 	var id object.ID
 	var size int64
 	file := openFile{fd, r.Splitter}

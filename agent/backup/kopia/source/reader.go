@@ -43,9 +43,10 @@ type reader struct {
 	shareCounts                 shareCounts
 
 	mu             sync.Mutex
-	seenDirs       *spill.Sorter    // encoded values of seenDir
-	listedInodes   *spill.Set       // inodes of all entries found in directories
-	vanishedInodes map[inodeID]bool // those that were gone when they were to be read
+	seenDirs       *spill.Sorter      // encoded values of seenDir
+	listedInodes   *spill.Set         // inodes of all entries found in directories
+	vanishedInodes map[inodeID]bool   // those that were gone when they were to be read
+	linkSplitters  map[inodeID]string // of files with hard links
 	began          time.Time
 	notes          []string              // for the log of the run
 	root           attributes.Attributes // of the root directory
@@ -66,6 +67,7 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 	s.seenDirs = spill.NewSorter(o.TempDir, o.spillBytes())
 	s.listedInodes = spill.NewSet(o.TempDir, o.spillBytes())
 	s.vanishedInodes = map[inodeID]bool{}
+	s.linkSplitters = map[inodeID]string{}
 
 	s.skipped = nil
 	s.shareCounts = shareCounts{}
@@ -162,7 +164,7 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 		return dirEntry(&f.node, earlier.ObjectID, earlier.FileSize), nil
 	}
 
-	f.splitter = splitterFor(f, versions, earlier)
+	f.splitter = s.chooseSplitter(f, versions, earlier)
 	if ranges == nil && s.postpone(f, earlier) {
 		return nil, errPostponed
 	}
@@ -193,7 +195,7 @@ func (s *reader) reportHiddenChange(f *fileNode) {
 
 	switch {
 	case !f.lacksChangeTime():
-		s.warn(f.snapshotPath(), found+"check the disk and the file system")
+		s.warn(f.snapshotPath(), found+"unless a program writes to it through mmap, check the disk and the file system")
 	case !s.Full:
 		s.warn(f.snapshotPath(), found+"the server reports no change times, so run a backup with --level full")
 	}

@@ -135,6 +135,7 @@ func (s *reader) storeOnce(
 		return id, 0, a, false, fmt.Errorf("%s: %w", f.snapshotPath(), errNotRegular)
 	}
 
+	noticeMappedWrites(fd, &before, f.remote)
 	s.recordOpened(inodeOf(&f.stat), inodeOf(&before))
 	f.applyStat(&before)
 	a, attributesErr := f.readAttributes(fd)

@@ -89,6 +89,14 @@ func (s *Source) Begin(
 	}
 
 	virtual, ok := root.(*virtualDir)
+	if ok && !o.IsPart {
+		for i, e := range virtual.entries {
+			if f, isFile := e.(*fileNode); isFile {
+				f.warnOfDatabasePath(&s.sourcePaths[i])
+			}
+		}
+	}
+
 	if ok && o.Divided != nil {
 		s.reader.narrowRoot(ctx, virtual)
 	}

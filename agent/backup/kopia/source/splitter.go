@@ -19,6 +19,8 @@ const (
 
 	blockSize    = 4096
 	minImageSize = 32 << 20
+
+	maxLinkSplitters = 100_000 // limits the memory
 )
 
 // changesInPlace matches the names of disk images, of dumps and other plain archives, and of databases.
@@ -32,18 +34,46 @@ var changesInPlace = regexp.MustCompile(`(?i)\.(` +
 // 4,096 other large files has such a size.
 func consistsOfBlocks(size int64) bool { return size >= minImageSize && size%blockSize == 0 }
 
-// splitterFor returns the name of the splitter for a file, or "" for that of the repository. versions are its
-// entries in earlier snapshots, and unchanged is the one that it still equals, if any.
+// chooseSplitter returns the name of the splitter for a file, or "" for that of the repository. versions are
+// its entries in earlier snapshots, and unchanged is the one that it still equals, if any.
+func (s *reader) chooseSplitter(f *fileNode, versions []*tree.Entry, unchanged *tree.Entry) string {
+	// A new link, owner or mode leaves the content as it is, and equal content must get the same object ID.
+	for _, e := range versions {
+		if unchanged == nil && e.FileSize == f.size && e.Modified().Equal(f.modified) {
+			unchanged = e
+		}
+	}
+
+	splitter := splitterFor(f, versions, unchanged)
+	if f.stat.Nlink < 2 || f.size <= minFineSize {
+		return splitter
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	// The names of a file follow the first one, so that it is stored once.
+	first, known := s.linkSplitters[inodeOf(&f.stat)]
+	if known && unchanged == nil {
+		return first
+	}
+
+	if len(s.linkSplitters) < maxLinkSplitters {
+		s.linkSplitters[inodeOf(&f.stat)] = splitter
+	}
+
+	return splitter
+}
+
+// splitterFor returns the splitter that suits one name of a file.
 func splitterFor(f *fileNode, versions []*tree.Entry, unchanged *tree.Entry) string {
 	// Another splitter stores the whole file again, so a single new size doesn't change it.
 	wasFine := func(e *tree.Entry) bool { return e.Attributes.Splitter == fineSplitter }
 	wasUneven := func(e *tree.Entry) bool { return e.FileSize%blockSize != 0 }
 
 	switch {
-	case unchanged != nil: // equal content must get the same object ID
+	case unchanged != nil:
 		return unchanged.Attributes.Splitter
-	case f.stat.Nlink > 1: // a restore only links names with the same object ID
-		return ""
 	case f.size > minFineSize && (changesInPlace.MatchString(f.diskName) || slices.ContainsFunc(versions, wasFine)),
 		consistsOfBlocks(f.size) && !slices.ContainsFunc(versions, wasUneven):
 		return fineSplitter

@@ -29,7 +29,7 @@ func (s *reader) findUnchanged(ctx context.Context, f *fileNode, versions []*tre
 	for _, e := range versions {
 		switch {
 		case !f.looksLike(e):
-		case e.Attributes.Inode != f.stat.Ino && (mayBeOtherFolder || !f.share().inventsInodes):
+		case e.Attributes.Inode != f.stat.Ino && s.inodeMatters(ctx, f):
 			onlyInodeDiffers = !mayBeOtherFolder
 		case s.IsIntact == nil || s.IsIntact(ctx, e.ObjectID):
 			return e

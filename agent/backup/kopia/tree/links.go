@@ -11,7 +11,7 @@ import (
 func GroupLinks(entries []*Entry) [][]int {
 	var groups [][]int
 	byFile := map[string]int{}
-	for i, e := range entries {
+	for i, e := range withCommonObjects(entries) {
 		file := e.Attributes.LinkKey + " " + e.fingerprint()
 		at, ok := byFile[file]
 		if !ok {
@@ -24,6 +24,30 @@ func GroupLinks(entries []*Entry) [][]int {
 	}
 
 	return joinAcrossDeviceChange(entries, groups)
+}
+
+// withCommonObjects gives names the same object ID that were read in the same state of their file, but
+// cut into other chunks.
+func withCommonObjects(entries []*Entry) []*Entry {
+	entries = slices.Clone(entries)
+	byState := map[string]*Entry{}
+
+	for i, e := range entries {
+		a := &e.Attributes
+		state := fmt.Sprintln(a.LinkKey, a.ChangeTime)
+
+		switch first := byState[state]; {
+		case a.ChangeTime == 0, a.HasOldLinkKey():
+		case first == nil:
+			byState[state] = e
+		case !a.IsCutLike(&first.Attributes):
+			same := *e
+			same.ObjectID = first.ObjectID
+			entries[i] = &same
+		}
+	}
+
+	return entries
 }
 
 // joinAcrossDeviceChange repairs older snapshots, in which a name that was read again after a
