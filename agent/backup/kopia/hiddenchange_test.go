@@ -30,11 +30,12 @@ func TestLookalikesChangePlacesOnAShare(t *testing.T) {
 	const sameDates = "; find . -mindepth 1 -exec touch -d 2024-01-01T10:00:00 {} +"
 
 	for name, script := range map[string]string{
-		"one replaces the other":    "mv a old; mv b a",
-		"they are swapped":          "mv a x; mv b a; mv x b",
-		"from another parent":       "mv deep/c x; mv a deep/c; mv x a",
-		"two files":                 "cd deep/c; mv 8 x; mv 9 8; mv x 9",
-		"all numbers are new":       "for d in a b deep/c; do cp -a $d x; echo new >x/1; rm -r $d; mv x $d; done" + sameDates,
+		"one replaces the other": "mv a old; mv b a",
+		"they are swapped":       "mv a x; mv b a; mv x b",
+		"from another parent":    "mv deep/c x; mv a deep/c; mv x a",
+		"two files":              "cd deep/c; mv 8 x; mv 9 8; mv x 9",
+		"all numbers are new": "for d in a b deep/c; do cp -a $d x; echo new >x/1; rm -r $d; mv x $d; done" +
+			sameDates,
 		"numbers stay with paths":   "cat b/9 >a/9" + sameDates + "; touch .",
 		"also for a larger sibling": "cat b/9 >deep/c/9; rm -r b" + sameDates,
 	} {

@@ -20,7 +20,7 @@ func TestCommandLeavesProcessRunning(t *testing.T) {
 	s := fsm.Source{Command: []string{"sh", "-c", "sleep 60 & echo $!"}}
 	out, err := startCommand(t.Context(), s, backup.Runner{},
 		func(lines []string) { log += strings.Join(lines, "") },
-		func(_, reason string) { t.Errorf("got the warning %q, want none", reason) })
+		func(w backup.Warning) { t.Errorf("got the warning %q, want none", w.Reason) })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ func TestFailedCommandNamesALongPause(t *testing.T) {
 	for pause, want := range map[time.Duration]bool{0: false, 75 * time.Second: true} {
 		_, ctx, end := provider.Start(t.Context(), backup.Repo{}, time.Second)
 		dump := fsm.Source{Command: []string{"sh", "-c", "echo lost connection >&2; exit 2"}}
-		out, err := startCommand(ctx, dump, backup.Runner{}, func([]string) {}, func(_, _ string) {})
+		out, err := startCommand(ctx, dump, backup.Runner{}, func([]string) {}, func(backup.Warning) {})
 		if err != nil {
 			t.Fatal(err)
 		}

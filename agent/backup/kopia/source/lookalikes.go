@@ -78,7 +78,8 @@ func (m *inodeSample) take(ctx context.Context, s *reader, top string) {
 
 		entries, files := 0, 0
 		for e, err := range tree.Entries(ctx, s.writer, in.entry) {
-			if entries++; err != nil || entries > sampleEntries {
+			entries++
+			if err != nil || entries > sampleEntries {
 				break
 			}
 

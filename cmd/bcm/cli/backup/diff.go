@@ -63,7 +63,8 @@ A new or deleted folder is one row.`,
 
 	cmd.Flags().StringVar(&path, "path", "/", "compare only this folder")
 	cmd.Flags().StringVar(&change, "change", "", "list only this kind: new, changed or deleted")
-	cmd.Flags().IntVar(&limit, "limit", command.DefaultLimit, "maximum number of rows, at most 100000, the default with --csv")
+	cmd.Flags().IntVar(&limit, "limit", command.DefaultLimit,
+		"maximum number of rows, at most 100000, the default with --csv")
 	command.FlagValues(cmd, "change", []string{"new", "changed", "deleted"})
 	command.JSONFlag(cmd, &asJSON)
 	command.CSVFlag(cmd, &asCSV)
