@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -47,8 +46,7 @@ type lineWatch struct {
 
 // scriptArgument returns the index of the script in a command such as bash -c SCRIPT, or 0.
 func (c *Command) scriptArgument() int {
-	program, _ := filepath.EvalSymlinks(c.Path) // sh may be bash
-	if filepath.Base(program) != "bash" {
+	if c.Name != "bash" {
 		return 0
 	}
 

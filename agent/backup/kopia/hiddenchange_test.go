@@ -80,10 +80,11 @@ func TestWritesThroughMmapAreNoticed(t *testing.T) {
 	defer unix.Munmap(page)
 
 	w := newRepository(t, Options{ctimeResolution: 20 * time.Millisecond})
-	for range 2 {
-		page[5000]++
-		assertSameTree(t, dir, w.restore(w.backup(dir).ID))
-	}
+	page[5000]++
+	w.backup(dir) // no restore here: it would flush the page
+
+	page[5000]++
+	assertSameTree(t, dir, w.restore(w.backup(dir).ID))
 }
 
 func TestDatabaseWithoutItsLog(t *testing.T) {
@@ -149,8 +150,9 @@ func TestHardLinksStoreNothingAgain(t *testing.T) {
 		}
 	}
 
-	// A name that is read first, and suggests other chunks, is still a link after a restore.
-	w.engine = newEngine(t, Options{Parallel: 1})
-	shellIn(t, dir, "mkdir a; ln disk.img a/first")
-	shellIn(t, w.restore(w.backup(dir).ID), "test a/first -ef disk.img; test copy.img -ef disk.img")
+	// Names that have other chunks are still links after a restore.
+	shellIn(t, dir, "cp -p disk.img plain")
+	w.backup(dir)
+	shellIn(t, dir, "ln -f disk.img plain")
+	shellIn(t, w.restore(w.backup(dir).ID), "test plain -ef disk.img; test copy.img -ef disk.img")
 }
