@@ -264,7 +264,12 @@ func (r *Role) target(o fsm.Order) Target {
 		OwnersByName: o.Restore.Owners == fsm.OwnersByName,
 		Exact:        o.Restore.Exact,
 		DryRun:       o.Restore.DryRun,
+		CheckPercent: float64(o.Percent),
+		Run:          o.ID,
 		Warn:         r.warningLogger(o),
+	}
+	if o.Reading != nil {
+		target.Run = o.Reading.Run
 	}
 	if o.Restore.Confined {
 		target.Confinement = &r.confinement

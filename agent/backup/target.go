@@ -33,6 +33,11 @@ type Target struct {
 	Confinement *Confinement
 	// DryRun reports what would change and writes nothing.
 	DryRun bool
+	// CheckPercent is how much of the data a dry run or an exact restore reads to find damage before
+	// it begins. For the rest, it checks that the storage has the packs.
+	CheckPercent float64
+	// Run is the same for all attempts and readers of a restore. It may be empty.
+	Run string
 	// Division lets other nodes that see the target restore a share of the files; nil doesn't.
 	Division *Division
 	// Warn is called for each problem as it occurs, from any goroutine. It may be nil.

@@ -62,13 +62,19 @@ func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 
 func fillDrillOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) { o.Backup, o.Files = j.Backup, j.Files }
 
-func fillRestoreOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) {
+func fillRestoreOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	o.Restore = &j.Restore
 	if j.Snapshot != "" {
 		o.Snapshot = j.Snapshot
 	}
 	if o.Repository != nil {
 		o.Repository.AsOf = j.AsOf
+	}
+
+	// A list of packs may not show known damage, and the damage may have been repaired since.
+	b, ok := v.Backups.Get(j.Backup)
+	if ok && b.DamagedAt > b.ProvedAt {
+		o.Percent = 100
 	}
 }
 

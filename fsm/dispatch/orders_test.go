@@ -100,6 +100,25 @@ func maintenanceEnv(t *testing.T) *fsmtest.Env {
 	return env
 }
 
+func TestRestoreChecksAllDataOfADamagedBackup(t *testing.T) {
+	env := maintenanceEnv(t)
+	env.Upgrade()
+	restore, _ := env.View().Jobs.Get("r0")
+	before := dispatch.JobOrder(env.View(), restore).Percent
+
+	env.MustApply("plan:place", &command.AssignJob{ID: "v0", From: fsm.Queued, Node: "b2"})
+	env.MustApply("node:b2", &command.FinishJob{
+		ID:      "v0",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "repository damaged", DamagedSnapshots: []string{"dump"}},
+	})
+
+	after := dispatch.JobOrder(env.View(), restore).Percent
+	if before != 0 || after != 100 {
+		t.Errorf("got %d percent before the verification and %d after it, want 0 and 100", before, after)
+	}
+}
+
 // One job at a time maintains a repository, and only the grant of that job allows deleting.
 func TestLease(t *testing.T) {
 	env := maintenanceEnv(t)

@@ -43,6 +43,7 @@ type Options struct {
 	now             func() time.Time // kopia's clock, for tests
 	ctimeResolution time.Duration    // resolution of the change times of files; default 20 ms
 	claimInterval   time.Duration    // see restore.Request, for tests
+	restoreBatch    int              // files of a restore that share a flush, for tests
 	testHook        func()           // called repeatedly while a source is read, for tests
 	stopHook        func()           // called after kopia was asked to stop, for tests
 }

@@ -63,12 +63,16 @@ func runRestore[T any](
 
 	req.Writers = e.workers()
 	req.HugeFolder, req.TempDir = e.opt.HugeFolder, r.CacheDir
-	req.ClaimInterval = e.opt.claimInterval
+	req.ClaimInterval, req.BatchFiles = e.opt.claimInterval, e.opt.restoreBatch
 	req.Meter = backup.NewMeter(phase, ev)
 	defer req.Meter.Stop()
 
 	return runAbandonable(ctx, e, "target", func() (result T, err error) {
 		err = e.withRepository(ctx, r, modeUncached, func(ctx context.Context, h *handle) (err error) {
+			if req.Target.DryRun || req.Target.Exact {
+				h.store.DropCache() // cached data would hide damage
+			}
+
 			result, err = run(ctx, h.rep, req)
 			return err
 		})

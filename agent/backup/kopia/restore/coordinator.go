@@ -105,12 +105,11 @@ func (c *coordinator) newPlanner(index int, dest destination, out *target.Target
 	}
 
 	p := &planner{
-		index:      index,
-		root:       dest.selection,
-		out:        out,
-		extraFiles: c.extraFiles,
-		limit:      c.limit,
-		walked:     map[*tree.Selection]walkedDir{},
+		index:  index,
+		root:   dest.selection,
+		out:    out,
+		limit:  c.limit,
+		walked: map[*tree.Selection]walkedDir{},
 	}
 
 	c.planners = append(c.planners, p)
@@ -216,7 +215,7 @@ func (c *coordinator) createWorkspace(p *planner, content plan) (spec []byte, er
 		return nil, err
 	}
 
-	p.workspace, err = p.out.CreateWorkspace(c.workspaceID, encoded)
+	p.workspace, err = p.out.CreateWorkspace(encoded)
 	return encodeJSON(partSpec{Version: formatVersion, Target: p.index, Plan: target.Checksum(encoded)}), err
 }
 
@@ -265,7 +264,7 @@ func (c *coordinator) removeWorkspaces() error {
 			p.workspace.Close()
 		}
 
-		if _, err := p.out.RemoveWorkspace(c.workspaceID); errors.Is(err, target.ErrLeftBehind) {
+		if _, err := p.out.RemoveWorkspace(); errors.Is(err, target.ErrLeftBehind) {
 			c.problems.Add(p.out.DisplayPath("."), err.Error())
 		} else if err != nil {
 			errs = append(errs, fmt.Errorf("%w: %w", backup.ErrTarget, err))
@@ -277,7 +276,7 @@ func (c *coordinator) removeWorkspaces() error {
 
 // removeWorkspace removes the workspace of an earlier attempt, and waits until its readers have stopped.
 func (r *restorer) removeWorkspace(ctx context.Context, out *target.Target) error {
-	existed, err := out.RemoveWorkspace(r.workspaceID)
+	existed, err := out.RemoveWorkspace()
 	if err != nil && !errors.Is(err, target.ErrLeftBehind) {
 		return fmt.Errorf("%w: %w", backup.ErrTarget, err)
 	}
@@ -300,8 +299,6 @@ func (c *coordinator) join(ctx context.Context, planned []*plannedPart, reports 
 
 	for _, part := range planned {
 		var err error
-		c.extraFiles = part.planner.extraFiles
-
 		if rep, complete := reports[part.number]; complete {
 			err = c.walkPostponed(ctx, part.planner.out, rep)
 		} else {

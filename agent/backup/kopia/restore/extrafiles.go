@@ -1,50 +1,72 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"iter"
 	"os"
+	"path"
+	"sync"
 
-	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
 )
 
 // namesPerRead is how many names of a directory on disk are read at once.
 const namesPerRead = 1024
 
-// removeExtraFiles removes what was added to a directory after the backup, if the restore is exact.
-// It returns the names that it removed because their type differs from that in the backup.
-func (r *restorer) removeExtraFiles(
-	ctx context.Context, dir target.Dir, p *tree.Selection, children iter.Seq2[*tree.Selection, error],
-) map[string]bool {
-	if r.extraFiles == nil || dir.New {
-		return nil
+// findExtraFiles notes what was added to a directory after the backup, if the restore is exact. It must look
+// before files are written there, because some targets list a new file under another spelling.
+func (r *restorer) findExtraFiles(dir pendingDir, children iter.Seq2[*tree.Selection, error]) {
+	remover := dir.dest.ExtraFiles
+	if remover == nil || dir.dir.New {
+		return
 	}
 
 	next, stop := iter.Pull2(children)
 	defer stop()
 
 	child, err, more := next()
-	lookUp := func(name string) (target.StoredAs, error) {
-		name = tree.StoredName(name)
-		for more && err == nil && child.Entry.Name < name {
+	for name, listErr := range remover.Find(dir.rel) {
+		stored := tree.StoredName(name)
+		for more && err == nil && child.Entry.Name < stored {
 			child, err, more = next()
 		}
 
-		// The directories above the selected paths aren't cleaned up.
-		switch found := more && err == nil && child.Entry.Name == name && child.Whole(); {
-		case !found:
-			return target.NotStored, err
-		case child.Entry.Mode().IsDir():
-			return target.StoredAsDir, nil
+		if err := cmp.Or(listErr, err); err != nil {
+			remover.Fail(dir.rel, err)
+			return
 		}
 
-		return target.StoredAsFile, nil
+		if !more || child.Entry.Name != stored {
+			r.addExtraFile(job{dest: dir.dest, rel: path.Join(dir.rel, name)})
+		}
+	}
+}
+
+func (r *restorer) addExtraFile(j job) {
+	if r.isReader() {
+		r.handover.addExtra(j)
+	} else if err := r.extraFiles.add(j.rel, pendingDir{job: j}); err != nil {
+		r.abort(err)
+	}
+}
+
+// removeExtraFiles removes the noted files. They may be the only other copy of restored files, so it first
+// flushes all targets.
+func (r *restorer) removeExtraFiles(ctx context.Context) error {
+	flush := sync.OnceValue(r.flush)
+	for j, err := range r.extraFiles.all() {
+		if err := cmp.Or(context.Cause(ctx), err, flush()); err != nil {
+			return err
+		}
+
+		r.meter.SetItem(j.displayPath())
+		j.dest.ExtraFiles.Remove(ctx, j.rel)
 	}
 
-	return r.extraFiles.CleanDir(ctx, dir.Path, lookUp, p.Whole())
+	return context.Cause(ctx)
 }
 
 // sortedNames returns the names in an open directory, in the order that they have in a backup. An

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 
 	"bcm/agent/backup/kopia/target"
@@ -15,8 +16,18 @@ import (
 	"bcm/fsm"
 )
 
-// Files with several names (hard links) are restored last and one at a time, so that the first name
-// exists when the others are linked to it.
+// Files with several names (hard links) are restored last and in rounds, so that the first name is on
+// the disk when the others are linked to it.
+
+// linkedFilesAtOnce is the number of such files that share their rounds.
+const linkedFilesAtOnce = 1024
+
+// linkedFile is a file with several names that is being restored.
+type linkedFile struct {
+	first    string              // display path of its first name
+	names    []job               // not yet restored
+	original target.PathInTarget // has the content from the backup; zero until a name does
+}
 
 // saveHardLink saves a job for later if its file has several names, and reports whether it did.
 func (r *restorer) saveHardLink(j job) bool {
@@ -54,8 +65,33 @@ func (r *restorer) writeHardLinks(ctx context.Context) error {
 		return err
 	}
 
+	var files []*linkedFile
+	err = byFirstName.eachGroup(func(names []job) (err error) {
+		files = append(files, &linkedFile{first: names[0].displayPath(), names: names})
+		if len(files) == linkedFilesAtOnce {
+			err, files = r.writeInRounds(ctx, files), nil
+		}
+
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	return r.writeInRounds(ctx, files)
+}
+
+// writeInRounds restores all names of some files. It returns an error only if the restore has to stop.
+func (r *restorer) writeInRounds(ctx context.Context, files []*linkedFile) (err error) {
 	w := target.NewWorker()
-	err = byFirstName.eachGroup(func(names []job) error { return r.writeNames(ctx, names, w) })
+	for len(files) > 0 && err == nil {
+		for i := 0; i < len(files) && err == nil; i++ {
+			err = cmp.Or(r.writeNames(ctx, files[i], w), context.Cause(ctx))
+		}
+
+		err = cmp.Or(err, r.batch.Commit())
+		files = slices.DeleteFunc(files, func(f *linkedFile) bool { return len(f.names) == 0 })
+	}
 
 	return errors.Join(err, w.Close())
 }
@@ -80,45 +116,39 @@ func groupByFile(jobs []job, into *jobSorter) error {
 	return nil
 }
 
-// writeNames restores the names of one file. It returns an error only if the restore has to stop.
-func (r *restorer) writeNames(ctx context.Context, names []job, w *target.Worker) error {
-	var original target.PathInTarget
-	for _, j := range names {
-		j.firstLink = names[0].displayPath()
-		err := r.writeHardLink(ctx, j, &original, w)
-		if ctx.Err() != nil || isFatal(err) {
-			return cmp.Or(context.Cause(ctx), err)
+// writeNames links names to the original. If there is no original yet, or a link fails, it restores that
+// name as the new original and leaves the others to the next round.
+func (r *restorer) writeNames(ctx context.Context, f *linkedFile, w *target.Worker) error {
+	for len(f.names) > 0 && ctx.Err() == nil {
+		j := f.names[0]
+		j.firstLink, f.names = f.first, f.names[1:]
+		if f.original.Target == nil {
+			return r.writeOriginal(ctx, j, f, w)
 		}
+
+		done, err := r.link(ctx, j, f.original, w)
 		if err != nil {
-			r.recordFailure(j, err, 1)
+			if err := r.failEntry(ctx, j, err); err != nil {
+				return err
+			}
+		} else if !done {
+			r.omissions.Add("hard links", j.dest.FinalPath(j.rel))
+			return r.writeOriginal(ctx, j, f, w)
 		}
 	}
 
 	return nil
 }
 
-// writeHardLink restores one name as a link to the original, which has the content from the backup.
-// If there is no original yet, or the link fails, this name becomes the original.
-func (r *restorer) writeHardLink(ctx context.Context, j job, original *target.PathInTarget, w *target.Worker) error {
-	if original.Target != nil {
-		done, err := r.link(ctx, j, *original, w)
-		if done || err != nil {
-			return err
+func (r *restorer) writeOriginal(ctx context.Context, j job, f *linkedFile, w *target.Worker) error {
+	return r.restoreEntry(ctx, j, w, func(kind fsm.ChangeKind, j job) {
+		r.recordChange(kind, j)
+
+		name := target.PathInTarget{Target: j.dest, Path: j.rel}
+		if kind != fsm.SkippedFile && (kind != fsm.SameFile || r.hasContent(ctx, j, name)) {
+			f.original = name
 		}
-		r.omissions.Add("hard links", j.rel)
-	}
-
-	kind, rel, err := r.restoreEntry(ctx, j, w)
-	if err != nil || kind == fsm.SkippedFile {
-		return err
-	}
-
-	name := target.PathInTarget{Target: j.dest, Path: rel}
-	if kind != fsm.SameFile || r.hasContent(ctx, j, name) {
-		*original = name
-	}
-
-	return nil
+	})
 }
 
 // link links a name to the original, unless an existing file stays. done is false if the target
@@ -134,7 +164,7 @@ func (r *restorer) link(
 		return false, err
 	}
 
-	kind, rel, err := j.dest.Decide(r.targetFile(j, to))
+	kind, rel, err := j.dest.Decide(ctx, r.targetFile(j, to))
 	if err != nil {
 		return false, err
 	}

@@ -15,7 +15,7 @@ import (
 
 // formatVersion is the version of [partSpec], [partReceipt], [plan] and [report]. The last two are
 // encoded with gob, because names on disk need not be UTF-8.
-const formatVersion = 1
+const formatVersion = 2
 
 // partSpec is the Spec of a part.
 type partSpec struct {

@@ -39,11 +39,10 @@ func (part *plannedPart) name() string {
 // because each range tells its reader about its directory in the target: the path, whether it is new, and
 // whether other users can enter it. That is known only after the directory was created or found.
 type planner struct {
-	index      int // of the target
-	root       *tree.Selection
-	out        *target.Target
-	extraFiles *target.ExtraFileRemover
-	limit      int64 // the greatest cost of a part
+	index int // of the target
+	root  *tree.Selection
+	out   *target.Target
+	limit int64 // the greatest cost of a part
 
 	planned []*plannedPart
 	walked  map[*tree.Selection]walkedDir
@@ -62,6 +61,10 @@ type walkedDir struct {
 // full. dir is parent in the target. It returns false if child is a directory that the coordinator has to
 // walk itself.
 func (p *planner) addToPart(parent *tree.Selection, dir target.Dir, child *tree.Selection) bool {
+	if p.out.FinalPath(dir.Path) != dir.Path { // only this node knows its stand-ins
+		return false
+	}
+
 	files, others, bytes := child.Size()
 	cost := cut.ReadCost(files, others, bytes)
 	name := child.Entry.Name
@@ -118,7 +121,7 @@ func (r *restorer) walkRanges(ctx context.Context, root *tree.Selection, out *ta
 	defer r.walking.Wait()
 
 	for _, names := range all {
-		out.RemoveLeftovers(names.Path)
+		out.RemoveReadersLeftovers(names.Path)
 		if err := r.walkRange(ctx, root, out, names); err != nil {
 			return err
 		}

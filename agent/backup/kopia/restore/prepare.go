@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 
 	"github.com/kopia/kopia/snapshot"
 
@@ -128,15 +129,21 @@ func (r *restorer) openTarget(dest destination) (*target.Target, error) {
 // attachScope tells an open target what the backup has covered, and prepares an exact restore.
 func (r *restorer) attachScope(dest destination, out *target.Target) {
 	out.WasMountRead = func(rel string) bool { return r.scope.WasMountRead(path.Join(dest.snapshotPath, rel)) }
-	if !dest.target.Exact {
+	out.WorkspaceID = r.workspaceID
+	if !dest.target.Exact || !dest.selection.Entry.Mode().IsDir() {
 		return
 	}
 
-	r.extraFiles = &target.ExtraFileRemover{
+	leftOut := func(rel string, dir bool) bool {
+		isOtherSource := slices.Contains(r.places, path.Join(dest.target.Dir, rel))
+		return isOtherSource || r.scope.LeftOut(path.Join(dest.snapshotPath, rel), dir)
+	}
+
+	out.ExtraFiles = &target.ExtraFileRemover{
 		Target:   out,
 		Changes:  &r.changes,
 		List:     r.sortedNames,
-		LeftOut:  func(rel string, dir bool) bool { return r.scope.LeftOut(path.Join(dest.snapshotPath, rel), dir) },
+		LeftOut:  leftOut,
 		WasMount: func(rel string) bool { return r.scope.WasMount(path.Join(dest.snapshotPath, rel)) },
 		Fail: func(rel string, err error) {
 			r.recordFailure(job{dest: out, rel: rel}, fmt.Errorf("can't remove it: %s", provider.Reason(err)), 1)

@@ -67,7 +67,7 @@ func refusal(dest destination, err error) error {
 func (r *restorer) claimAndRestore(
 	ctx context.Context, dest destination, out *target.Target, spec partSpec, number int,
 ) (result backup.PartResult, err error) {
-	workspace, encoded, err := out.OpenWorkspace(r.workspaceID, spec.Plan)
+	workspace, encoded, err := out.OpenWorkspace(spec.Plan)
 	if err != nil {
 		return result, refusal(dest,
 			fmt.Errorf("can't read the temporary file of the run's own node: %s", provider.Reason(err)))
@@ -142,10 +142,11 @@ func (r *restorer) awaitLostReaders(ctx context.Context) error {
 }
 
 // handover collects what a reader leaves to the coordinator: files with several names, which may be in
-// other parts, and everything that has failed. The directories above them stay unfinished.
+// other parts, extra files, and everything that has failed. The directories above them stay unfinished.
 type handover struct {
 	mu            sync.Mutex
 	entries, dirs []pendingDir
+	extra         []pendingDir
 	unfinished    map[string]bool // by path
 }
 
@@ -159,6 +160,9 @@ func (h *handover) add(list *[]pendingDir, d pendingDir) {
 
 // addEntry leaves an entry, with everything below it, to the coordinator.
 func (h *handover) addEntry(j job) { h.add(&h.entries, pendingDir{job: j}) }
+
+// addExtra leaves the removal of an extra file to the coordinator.
+func (h *handover) addExtra(j job) { h.add(&h.extra, pendingDir{job: j}) }
 
 // addDir leaves the attributes of a directory to the coordinator.
 func (h *handover) addDir(d pendingDir) { h.add(&h.dirs, d) }

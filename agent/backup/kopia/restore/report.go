@@ -22,6 +22,7 @@ type report struct {
 
 	Entries []postponed // not restored
 	Dirs    []postponed // restored, but without their attributes
+	Extra   []string    // paths that an exact restore has yet to remove
 }
 
 // postponed is an entry or a directory that a reader leaves to the coordinator: an encoded [job] or [pendingDir].
@@ -76,6 +77,10 @@ func (r *restorer) report() (rep report, err error) {
 		UnknownOwners: r.owners.Unknown(),
 	}
 
+	for _, j := range r.handover.extra {
+		rep.Extra = append(rep.Extra, j.rel)
+	}
+
 	if rep.Entries, err = encodeJobs(r.handover.entries); err != nil {
 		return rep, err
 	}
@@ -118,6 +123,10 @@ func (r *restorer) addCounts(rep report) {
 // walkPostponed queues the entries and directories that a reader has left to the coordinator.
 func (r *restorer) walkPostponed(ctx context.Context, out *target.Target, rep report) error {
 	defer r.walking.Wait()
+
+	for _, rel := range rep.Extra {
+		r.addExtraFile(job{dest: out, rel: rel})
+	}
 
 	slices.SortFunc(rep.Dirs, func(a, b postponed) int { return strings.Compare(a.Path, b.Path) }) // parents first
 	for _, p := range rep.Dirs {

@@ -3,8 +3,9 @@ package restore
 import (
 	"cmp"
 	"context"
-	"errors"
+	"fmt"
 	"io"
+	"path"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -34,6 +35,8 @@ type Request struct {
 
 	// ClaimInterval is how long a reader may write without checking that it still has its part.
 	ClaimInterval time.Duration
+	// BatchFiles is how many files share a flush; 0 for the default.
+	BatchFiles int
 }
 
 // Run restores a file, or the content of a directory, to the target directory. It returns only
@@ -44,8 +47,21 @@ func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.Re
 		return backup.RestoreStats{}, err
 	}
 
+	var expected int64
+	for _, dest := range destinations {
+		files, others, bytes := dest.selection.Size()
+		r.meter.AddTotal(files, bytes)
+		expected += files + others
+	}
+
+	if r.dryRun || r.exact {
+		if err := r.checkDamage(ctx, req, destinations); err != nil {
+			return r.stats(), err
+		}
+	}
+
 	r.coordinator = newCoordinator(r, req, destinations)
-	err = r.run(ctx, destinations)
+	err = r.run(ctx, destinations, expected)
 
 	return r.stats(), err
 }
@@ -61,6 +77,8 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 		rep:           rep,
 		meter:         req.Meter,
 		dryRun:        req.Target.DryRun,
+		exact:         req.Target.Exact,
+		batch:         target.Batch{MaxFiles: req.BatchFiles},
 		fileReader:    tree.NewFileReader(rep),
 		problems:      backup.WarningList{OnAdd: req.Target.Warn},
 		workspaceID:   workspaceID(req),
@@ -72,9 +90,14 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 
 	spillBytes := req.HugeFolder * spillBytesPerEntry
 	r.newSorter = func() *spill.Sorter { return spill.NewSorter(req.TempDir, spillBytes) }
-	r.pendingDirs.records, r.hardLinks.records = r.newSorter(), r.newSorter()
-	context.AfterFunc(ctx, r.pendingDirs.close)
-	context.AfterFunc(ctx, r.hardLinks.close)
+	for _, s := range []*jobSorter{&r.pendingDirs, &r.hardLinks, &r.extraFiles} {
+		s.records = r.newSorter()
+		context.AfterFunc(ctx, s.close)
+	}
+
+	for _, dest := range destinations {
+		r.places = append(r.places, path.Join(dest.target.Dir, dest.name))
+	}
 
 	r.setConcurrency(req, destinations)
 	return r, destinations, r.prepare(ctx, req.Snapshot, req.Path, req.Target)
@@ -90,6 +113,9 @@ type restorer struct {
 	objectIDOf source.ObjectIDFunc
 	owners     *attributes.LocalOwners // nil to restore numeric IDs
 	dryRun     bool
+	exact      bool
+	targets    []*target.Target // empty in a reader
+	batch      target.Batch
 
 	writers     int           // number of files written at once
 	walkerSlots chan struct{} // limits the further goroutines that walk directories; nil for none
@@ -102,9 +128,9 @@ type restorer struct {
 	workspaceID   string
 	claimInterval time.Duration
 
-	parents    map[string]attributes.Parent // only for a restore to the origin
-	scope      *source.Scope                // empty for backups of older versions
-	extraFiles *target.ExtraFileRemover     // of the target that an exact restore is walking
+	parents map[string]attributes.Parent // only for a restore to the origin
+	scope   *source.Scope                // empty for backups of older versions
+	places  []string                     // absolute paths of the destinations
 
 	files, dirs, links, bytes atomic.Int64 // restored
 	skipped, unchanged        atomic.Int64 // existing files that stay
@@ -119,6 +145,7 @@ type restorer struct {
 	pendingCount atomic.Uint64
 	pendingDirs  jobSorter // directories to get their attributes after their content was restored
 	hardLinks    jobSorter // files with several names
+	extraFiles   jobSorter // to be removed by an exact restore
 	omissions    target.Omissions
 }
 
@@ -163,17 +190,9 @@ func (r *restorer) targetFile(j job, link string) *target.File {
 }
 
 // run restores all destinations and compares the result with the expected number of entries.
-func (r *restorer) run(ctx context.Context, destinations []destination) error {
-	var expected int64
-	for _, dest := range destinations {
-		files, others, bytes := dest.selection.Size()
-		r.meter.AddTotal(files, bytes)
-		expected += files + others
-	}
-
-	var targets []*target.Target
-	err := r.write(ctx, func(ctx context.Context) (err error) {
-		if targets, err = r.walkAll(ctx, destinations); err != nil {
+func (r *restorer) run(ctx context.Context, destinations []destination, expected int64) error {
+	err := r.write(ctx, func(ctx context.Context) error {
+		if err := r.walkAll(ctx, destinations); err != nil {
 			return err
 		}
 		if err := r.packOrder.Flush(ctx); err != nil { // these files needn't wait for the readers
@@ -190,19 +209,27 @@ func (r *restorer) run(ctx context.Context, destinations []destination) error {
 	if err == nil {
 		err = r.writeHardLinks(ctx)
 	}
+
+	incomplete := r.checkComplete(expected)
+	if err == nil {
+		err = r.removeAndReplace(ctx, incomplete == nil)
+	}
 	if err == nil {
 		r.finishDirs()
 	}
 
-	for _, t := range targets {
-		err = errors.Join(err, t.Close())
+	for _, t := range r.targets {
+		err = cmp.Or(err, t.Close())
 	}
 
 	if err != nil {
 		return err
 	}
 
-	err = r.checkComplete(expected)
+	err = cmp.Or(incomplete, r.checkComplete(expected))
+	if incomplete != nil && r.exact {
+		err = fmt.Errorf("%w; so no later files were removed", err)
+	}
 	if message := r.omissions.String(); message != "" {
 		r.problems.Add(".", message)
 	}
@@ -210,6 +237,33 @@ func (r *restorer) run(ctx context.Context, destinations []destination) error {
 		r.problems.Add(".", "these owners are unknown on this node and keep their numbers: "+strings.Join(names, ", "))
 	}
 
+	return err
+}
+
+// removeAndReplace makes the changes that have to wait until all files are written. An exact restore makes
+// none of them unless it is complete.
+func (r *restorer) removeAndReplace(ctx context.Context, complete bool) error {
+	if r.exact && complete {
+		if err := r.removeExtraFiles(ctx); err != nil {
+			return err
+		}
+	}
+
+	for _, t := range r.targets {
+		fail := func(rel string, err error) { r.recordFailure(job{dest: t, rel: rel}, err, 1) }
+		if err := t.PlaceStandIns(ctx, complete || !r.exact, &r.changes, fail); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// flush returns when all that has its final name is on the disks.
+func (r *restorer) flush() (err error) {
+	for _, t := range r.targets {
+		err = cmp.Or(err, t.Flush())
+	}
 	return err
 }
 

@@ -50,6 +50,7 @@ func (r *restorer) countRestored(j job) {
 // because of it.
 func (r *restorer) recordFailure(j job, err error, n int64) {
 	r.failed.Add(n)
+	j.dest.MarkFailed(j.rel)
 	if errors.Is(err, backup.ErrCorrupt) {
 		r.corrupt.Add(1)
 	}

@@ -12,20 +12,18 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
-	"bcm/fsm"
 )
 
-// walkAll creates the directories and queues their content. The caller must close the returned
-// targets.
-func (r *restorer) walkAll(ctx context.Context, destinations []destination) (targets []*target.Target, err error) {
+// walkAll creates the directories and queues their content. The caller must close r.targets.
+func (r *restorer) walkAll(ctx context.Context, destinations []destination) error {
 	for i, dest := range destinations {
 		dest = r.followSourceLink(dest)
 		out, err := r.openTarget(dest)
 		if err != nil {
-			return targets, err
+			return err
 		}
 
-		targets = append(targets, out)
+		r.targets = append(r.targets, out)
 		if dest.selection.Entry.Type == snapshot.EntryTypeDirectory {
 			err = r.walkTarget(ctx, i, dest, out)
 		} else {
@@ -33,11 +31,11 @@ func (r *restorer) walkAll(ctx context.Context, destinations []destination) (tar
 		}
 
 		if err != nil {
-			return targets, err
+			return err
 		}
 	}
 
-	return targets, nil
+	return nil
 }
 
 // walkTarget walks the directory that is restored into a target. index is that of the destination.
@@ -53,7 +51,7 @@ func (r *restorer) walkTarget(ctx context.Context, index int, dest destination, 
 	}
 
 	defer func() {
-		r.walking.Wait() // the planner and r.extraFiles belong to this target
+		r.walking.Wait() // the planner belongs to this target
 		r.planner = nil
 	}()
 
@@ -74,6 +72,7 @@ func (r *restorer) enqueueSingle(ctx context.Context, dest destination, out *tar
 		}
 	}
 
+	out.Enter(".")
 	return r.enqueue(ctx, job{
 		entry: dest.selection.Entry,
 		dest:  out,
@@ -105,9 +104,6 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 	}
 
 	dir.rel = created.Path
-	if created.Replaced {
-		r.changes.Add(fsm.ReplacedFile, dir.displayPath(), 1)
-	}
 
 	children, err := p.Children(ctx, r.rep)
 	if ctx.Err() != nil {
@@ -124,11 +120,14 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 	return r.walkChildren(ctx, p, pendingDir{dir, created}, children)
 }
 
-// walkChildren cleans up a directory that was just created or found, and walks its entries.
+// walkChildren walks the entries of a directory that was just created or found.
 func (r *restorer) walkChildren(
 	ctx context.Context, p *tree.Selection, dir pendingDir, children iter.Seq2[*tree.Selection, error],
 ) error {
-	vacated := r.removeExtraFiles(ctx, dir.dir, p, children)
+	if p.Whole() { // the directories above the selected paths aren't cleaned up
+		r.findExtraFiles(dir, children)
+	}
+
 	files, others, _ := p.Size()
 	remaining := files + others - 1
 	last := ""
@@ -152,7 +151,7 @@ func (r *restorer) walkChildren(
 			entry:    selected.Entry,
 			dest:     dir.dest,
 			rel:      path.Join(dir.rel, name),
-			inNewDir: dir.dir.New || vacated[name],
+			inNewDir: dir.dir.New,
 		}
 
 		if err != nil {

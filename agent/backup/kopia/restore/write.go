@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"time"
 
 	"github.com/kopia/kopia/snapshot"
 
@@ -18,12 +19,18 @@ import (
 	"bcm/internal/panics"
 )
 
+// commitInterval is how long a written file waits for its final name if the restore is slow.
+const commitInterval = 5 * time.Second
+
 // write runs the writers until they have restored everything that walk queues.
 func (r *restorer) write(ctx context.Context, walk func(context.Context) error) error {
 	ctx, r.abort = context.WithCancelCause(ctx)
 	defer r.abort(nil)
 
-	var writing sync.WaitGroup
+	var writing, committing sync.WaitGroup
+	written := make(chan struct{})
+	committing.Go(func() { r.commitUntil(written) })
+
 	for range r.writers {
 		writing.Go(func() { r.runWriter(ctx, r.abort) })
 	}
@@ -39,8 +46,28 @@ func (r *restorer) write(ctx context.Context, walk func(context.Context) error) 
 	r.walking.Wait()
 	close(r.queue)
 	writing.Wait()
+	close(written)
+	committing.Wait()
 
 	return cmp.Or(context.Cause(ctx), err)
+}
+
+// commitUntil commits the batch regularly, and once more at the end. So a restore that is stopped keeps its
+// complete files.
+func (r *restorer) commitUntil(end <-chan struct{}) {
+	defer panics.Recover(r.abort)
+
+	for ended := false; !ended; {
+		select {
+		case <-end:
+			ended = true
+		case <-time.After(commitInterval):
+		}
+
+		if err := r.batch.Commit(); err != nil {
+			r.abort(err)
+		}
+	}
 }
 
 // runWriter restores files and links from the queue. It stops the whole restore on an error that
@@ -60,54 +87,91 @@ func (r *restorer) runWriter(ctx context.Context, abort context.CancelCauseFunc)
 		}
 
 		r.meter.SetItem(j.displayPath())
-		_, _, err := r.restoreEntry(ctx, j, w)
-		switch {
-		case err != nil && (ctx.Err() != nil || isFatal(err)):
+		if err := r.restoreEntry(ctx, j, w, r.recordChange); err != nil {
 			abort(err)
-		case err != nil && r.isReader():
-			r.handover.addEntry(j)
-		case err != nil:
-			r.recordFailure(j, err, 1)
 		}
 	}
 }
 
-// restoreEntry restores a file or link, unless the existing one is to be kept. It returns what it
-// did and the path.
-func (r *restorer) restoreEntry(
-	ctx context.Context,
-	j job,
-	w *target.Worker,
-) (kind fsm.ChangeKind, rel string, err error) {
+// restoreEntry restores a file or link, unless the existing one is to be kept. On success it calls done with
+// what it did, at the latest when the batch is committed. It returns an error only if the restore has to stop.
+func (r *restorer) restoreEntry(ctx context.Context, j job, w *target.Worker, done func(fsm.ChangeKind, job)) error {
 	to, err := r.linkTarget(ctx, j)
 	if err != nil {
-		return "", "", err
+		return r.failEntry(ctx, j, err)
 	}
 
 	f := r.targetFile(j, to)
-	if kind, rel, err = j.dest.Decide(f); err != nil {
-		return "", "", err
+	kind, rel, err := j.dest.Decide(ctx, f)
+	if err != nil {
+		return r.failEntry(ctx, j, err)
 	}
 
-	j.rel, f.Path = rel, rel
-	if kind != fsm.SameFile && kind != fsm.SkippedFile && !r.dryRun {
-		err := r.download(ctx, j, f, w)
-		optionalKind := j.optionalKind()
-		refusedByTarget := errors.Is(err, backup.ErrTarget) && !isFatal(err)
-		if optionalKind != "" && refusedByTarget {
-			r.omissions.Add(optionalKind, rel)
-			r.omitted.Add(1)
-			r.meter.AddDone(1, 0)
-			return fsm.SkippedFile, rel, nil
-		}
-
-		if err != nil {
-			return "", "", err
-		}
+	placed := j
+	placed.rel, f.Path = rel, rel
+	if kind == fsm.SameFile || kind == fsm.SkippedFile || r.dryRun {
+		done(kind, placed)
+		return nil
 	}
 
-	r.recordChange(kind, j)
-	return kind, rel, nil
+	finish := func(err error) error {
+		switch {
+		case errors.Is(err, target.ErrNewer):
+			r.meter.AddDone(0, -j.dataSize()) // it is counted again as skipped
+			done(fsm.SkippedFile, placed)
+		case err != nil:
+			j.dest.MarkUnwritten(rel)
+			return r.failWrite(ctx, j, err)
+		default:
+			r.bytes.Add(j.dataSize())
+			done(kind, placed)
+		}
+
+		return nil
+	}
+
+	written, err := r.download(ctx, j, f, w)
+	if err != nil {
+		return finish(err)
+	}
+
+	return r.batch.Add(w, written, finish)
+}
+
+// failWrite is like failEntry, but omits the types of entries that the target doesn't support.
+func (r *restorer) failWrite(ctx context.Context, j job, err error) error {
+	refusedByTarget := errors.Is(err, backup.ErrTarget) && !isFatal(err)
+	if j.optionalKind() == "" || !refusedByTarget {
+		return r.failEntry(ctx, j, err)
+	}
+
+	r.omissions.Add(j.optionalKind(), j.dest.FinalPath(j.rel))
+	r.omitted.Add(1)
+	r.meter.AddDone(1, 0)
+
+	return nil
+}
+
+// failEntry handles the error of a file or link. It returns an error if the restore has to stop.
+func (r *restorer) failEntry(ctx context.Context, j job, err error) error {
+	switch {
+	case ctx.Err() != nil || isFatal(err):
+		return cmp.Or(context.Cause(ctx), err)
+	case r.isReader():
+		r.handover.addEntry(j)
+	default:
+		r.recordFailure(j, err, 1)
+	}
+
+	return nil
+}
+
+// dataSize returns the size of a regular file, and 0 for other entries.
+func (j job) dataSize() int64 {
+	if j.optionalKind() != "" {
+		return 0
+	}
+	return j.entry.FileSize
 }
 
 // linkTarget returns the target of a symbolic link, and "" for a file.
@@ -136,7 +200,7 @@ func (j job) optionalKind() string {
 }
 
 // download downloads and writes a file or link.
-func (r *restorer) download(ctx context.Context, j job, f *target.File, w *target.Worker) error {
+func (r *restorer) download(ctx context.Context, j job, f *target.File, w *target.Worker) (*target.Written, error) {
 	if j.entry.Type == snapshot.EntryTypeSymlink {
 		return j.dest.WriteLink(w, f)
 	}
@@ -147,16 +211,11 @@ func (r *restorer) download(ctx context.Context, j job, f *target.File, w *targe
 
 	content, err := r.fileReader.Open(ctx, j.entry.ObjectID)
 	if err != nil {
-		return provider.ClassifyRead(err)
+		return nil, provider.ClassifyRead(err)
 	}
+	defer func() { _ = content.Close() }() // it was only read from
 
-	err = j.dest.WriteFile(w, f, classifyingReader{content}, func(n int64) { r.meter.AddDone(0, n) })
-	if err := errors.Join(err, content.Close()); err != nil {
-		return err
-	}
-
-	r.bytes.Add(f.Size)
-	return nil
+	return j.dest.WriteFile(w, f, classifyingReader{content}, func(n int64) { r.meter.AddDone(0, n) })
 }
 
 // classifyingReader reads the content of a file. It returns the errors of package backup.
@@ -173,6 +232,7 @@ func (c classifyingReader) Read(p []byte) (int, error) {
 // isFatal reports whether an error would occur for all other files, too.
 func isFatal(err error) bool {
 	return provider.IsDiskError(err) ||
+		errors.Is(err, target.ErrFlush) ||
 		errors.Is(err, backup.ErrForbidden) ||
 		errors.Is(err, backup.ErrUnavailable) ||
 		errors.Is(err, backup.ErrOtherFiles) ||

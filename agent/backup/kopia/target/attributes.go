@@ -110,7 +110,7 @@ func (t *Target) setAttributes(f *File, calls attributeCalls, inherits bool) err
 
 		if err := calls.setXattr(name, t.owners.MapXattr(name,
 			f.Attributes.Xattrs[name])); attributes.IsUnsupported(err) {
-			t.omissions.Add("extended attributes", f.Path)
+			t.omissions.Add("extended attributes", t.FinalPath(f.Path))
 		} else if err != nil {
 			return fmt.Errorf("extended attribute %s: %w", name, err)
 		}
@@ -130,13 +130,13 @@ func (t *Target) setAttributes(f *File, calls attributeCalls, inherits bool) err
 
 	err = t.chmod(f, calls, attributes.ModeWithoutPOSIXACL(mode, list)&mode)
 	if err != nil || !sameGroup {
-		t.omissions.Add("access lists", f.Path)
+		t.omissions.Add("access lists", t.FinalPath(f.Path))
 		return err
 	}
 
 	err = calls.setXattr(attributes.AccessACL, t.owners.MapXattr(attributes.AccessACL, list))
 	if attributes.IsUnsupported(err) {
-		t.omissions.Add("access lists", f.Path)
+		t.omissions.Add("access lists", t.FinalPath(f.Path))
 	} else if err != nil {
 		return fmt.Errorf("access list: %w", err)
 	}
@@ -185,7 +185,7 @@ func (t *Target) setModeAndNFS4(f *File, calls attributeCalls, mode uint32, same
 
 	saysMore := func(name string) bool { return !attributes.OnlyRepeatsMode(name, f.Attributes.Xattrs[name]) }
 	if slices.ContainsFunc(lists, saysMore) {
-		t.omissions.Add("access lists", f.Path)
+		t.omissions.Add("access lists", t.FinalPath(f.Path))
 	}
 
 	return t.chmod(f, calls, mode)
@@ -206,13 +206,13 @@ func (t *Target) setModeAndSMB(f *File, calls attributeCalls, mode uint32, descr
 
 	switch err := calls.setXattr(attributes.SMBACL, descriptor); {
 	case err == nil: // the account may not give files away
-		t.omissions.Add("owners", f.Path)
+		t.omissions.Add("owners", t.FinalPath(f.Path))
 		return nil
 	case !attributes.IsUnsupported(err):
 		return fmt.Errorf("access list: %w", err)
 	}
 
-	t.omissions.Add("owners and access lists of SMB", f.Path)
+	t.omissions.Add("owners and access lists of SMB", t.FinalPath(f.Path))
 	return t.chmod(f, calls, mode)
 }
 
@@ -220,7 +220,7 @@ func (t *Target) setModeAndSMB(f *File, calls attributeCalls, mode uint32, descr
 func (t *Target) chmod(f *File, calls attributeCalls, mode uint32) error {
 	err := calls.chmod(mode)
 	if attributes.IsUnsupported(err) {
-		t.omissions.Add("permissions", f.Path)
+		t.omissions.Add("permissions", t.FinalPath(f.Path))
 		return nil
 	}
 
@@ -235,7 +235,7 @@ func (t *Target) setOwner(f *File, setIDs func(uid, gid int) error) (sameUser, s
 			sameGroup = setIDs(-1, os.Getegid()) == nil
 		}
 		if !sameUser || !sameGroup {
-			t.omissions.Add("owners", f.Path)
+			t.omissions.Add("owners", t.FinalPath(f.Path))
 		}
 
 		return sameUser, sameGroup, nil
@@ -243,7 +243,7 @@ func (t *Target) setOwner(f *File, setIDs func(uid, gid int) error) (sameUser, s
 
 	err = setIDs(t.owners.IDs(f.User, f.Group))
 	if attributes.IsUnsupported(err) {
-		t.omissions.Add("owners", f.Path)
+		t.omissions.Add("owners", t.FinalPath(f.Path))
 		return false, false, nil
 	}
 

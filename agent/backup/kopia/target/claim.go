@@ -31,7 +31,6 @@ type Claim struct {
 	TakenOver bool
 
 	workspace *os.Root
-	id        string // of the workspace
 	interval  time.Duration
 
 	mu      sync.Mutex
@@ -45,7 +44,7 @@ func OpenExisting(t backup.Target, owners *attributes.LocalOwners, o *Omissions)
 	if err != nil {
 		return nil, err
 	}
-	return out, out.open()
+	return out, out.open(t.Run)
 }
 
 // Claim claims a part and ends the claims of earlier readers. From then on, the target checks the
@@ -55,7 +54,6 @@ func (w *Workspace) Claim(part int, interval time.Duration) (*Claim, error) {
 	c := &Claim{
 		Name:      fmt.Sprintf("%d-%016x", part, rand.Uint64()),
 		workspace: w.root,
-		id:        w.id,
 		interval:  interval,
 	}
 	if err := w.createClaim(c.Name); err != nil {
@@ -84,7 +82,7 @@ func (w *Workspace) Claim(part int, interval time.Duration) (*Claim, error) {
 
 	w.target.claim = c
 	if c.TakenOver {
-		w.resume(fmt.Sprintf("%s-%d-", workspaceName(w.id), part))
+		w.Resume()
 	}
 
 	return c, nil
@@ -158,9 +156,6 @@ func (c *Claim) Report(data []byte) error {
 
 	return targetError(writeAndClose(file, data))
 }
-
-// temporaryPrefix returns how the names of the reader's temporary files begin.
-func (c *Claim) temporaryPrefix() string { return workspaceName(c.id) + "-" + c.Name + "-" }
 
 // mayShareInode reports whether claimInode may have to decide about an existing file. Its other
 // names may be in other parts, so only the run's own node can.

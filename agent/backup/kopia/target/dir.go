@@ -35,8 +35,6 @@ type Dir struct {
 	// New says that the directory was just created, or would be in a dry run. So files in it
 	// replace nothing.
 	New bool
-	// Replaced says that a file or link had to make way for the directory.
-	Replaced bool
 	// Narrows says that the directory may be open to more users now than when it is finished.
 	Narrows bool
 	// Finish says what [Target.FinishDir] sets.
@@ -83,6 +81,8 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return t.mkdir(rel)
+	case whole && t.mayBeExtra(f, err):
+		return t.makeStandIn(f, false)
 	case err != nil:
 		return Dir{}, err
 	case existing.IsDir() && t.holdsOwnData(rel):
@@ -91,6 +91,10 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 		return t.resumeDir(f, existing, rel), nil
 	case existing.IsDir():
 		finish := t.prepareExistingDir(f, existing, whole)
+		if !f.Empty || finish != finishNothing { // otherwise it may be the mount point of an unrelated file system
+			t.Enter(rel)
+		}
+
 		return Dir{Path: rel, Finish: finish, Narrows: finish == finishAll && t.mayNarrow(f, existing)}, nil
 	case rel != f.Path:
 		return Dir{}, fmt.Errorf("%w: %w: %s isn't a directory", backup.ErrTarget, errInTheWay, rel)
@@ -100,15 +104,16 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 		return Dir{}, fmt.Errorf("%w: %w: it isn't a directory", backup.ErrTarget, errInTheWay)
 	}
 
-	if !t.dryRun {
-		if err := t.root.Remove(rel); err != nil {
-			return Dir{}, targetError(err)
-		}
+	return t.makeStandIn(f, true)
+}
+
+func (t *Target) makeStandIn(f *File, replaces bool) (Dir, error) {
+	rel, err := t.addStandIn(f, replaces)
+	if err != nil {
+		return Dir{}, err
 	}
 
-	created, err := t.mkdir(rel)
-	created.Replaced = true
-	return created, err
+	return t.mkdir(rel)
 }
 
 func (t *Target) mkdir(rel string) (Dir, error) {
@@ -126,14 +131,24 @@ func (t *Target) mkdir(rel string) (Dir, error) {
 		return Dir{}, targetError(err)
 	}
 
-	err = unix.Mkdirat(int(in.Fd()), path.Base(rel), attributes.SystemMode(unfinishedMode))
+	if _, err = t.disks.add(in); err == nil {
+		err = unix.Mkdirat(int(in.Fd()), path.Base(rel), attributes.SystemMode(unfinishedMode))
+	}
+
 	return created, targetError(errors.Join(err, in.Close()))
 }
 
 // FinishDir sets the attributes of a directory. It must be called after all of its content was
 // restored, because writing into a directory changes its time.
 func (t *Target) FinishDir(d Dir, f *File) error {
-	if t.dryRun || d.Finish == finishNothing {
+	if s, rest := t.standIns.find(d.Path); s != nil {
+		if s.at == "" {
+			return nil
+		}
+		d.Path = s.at + rest
+	}
+
+	if t.dryRun || d.Finish == finishNothing && f.Empty {
 		return nil
 	}
 	if err := t.claim.Check(); err != nil {
@@ -141,17 +156,20 @@ func (t *Target) FinishDir(d Dir, f *File) error {
 	}
 
 	dir, err := t.root.Open(d.Path)
+	if d.Finish == finishNothing && errors.Is(err, os.ErrPermission) {
+		return nil // nothing was written to it either
+	}
 	if err != nil {
 		return targetError(err)
 	}
 
 	if d.Finish == finishAll {
 		err = t.setDirAttributes(int(dir.Fd()), f)
-	} else if !hasModTime(dir, f.Modified) {
+	} else if d.Finish == finishTime && !hasModTime(dir, f.Modified) {
 		err = t.setTime(int(dir.Fd()), ".", f)
 	}
 
-	return targetError(errors.Join(err, dir.Close()))
+	return targetError(errors.Join(err, t.disks.syncDir(dir), dir.Close()))
 }
 
 // hasModTime reports whether an open file is known to have a modification time.
@@ -161,7 +179,7 @@ func hasModTime(file *os.File, modified time.Time) bool {
 }
 
 // setDirAttributes sets all attributes of an open directory, and its time if that is known.
-func (t *Target) setDirAttributes(fd int, f *File) error {
+func (t *Target) setDirAttributes(fd int, f *File) (err error) {
 	calls := callsByFD(fd)
 	existing, _ := attributes.Xattrs(fd) // attributes that can't be read can't be removed either
 	for name := range existing {
@@ -176,10 +194,9 @@ func (t *Target) setDirAttributes(fd int, f *File) error {
 		}
 	}
 
-	err := t.setAttributes(f, calls, true)
-	if err != nil || f.Modified.IsZero() {
-		return err
+	if !f.Modified.IsZero() { // the mode comes last, because it marks the directory as finished
+		err = t.setTime(fd, ".", f)
 	}
 
-	return t.setTime(fd, ".", f)
+	return errors.Join(err, t.setAttributes(f, calls, true))
 }

@@ -59,6 +59,12 @@ func (n PathInTarget) Link(w *Worker, to PathInTarget, mustBeNew bool) error {
 		return err
 	}
 
+	if !mustBeNew { // the file may not come from a restore, so its data may be only in memory
+		if to.Target.linksFlushed.Do(func() { err = to.Target.Flush() }); err != nil {
+			return err
+		}
+	}
+
 	tmp := to.Target.temporaryName()
 	if err := unix.Linkat(int(from.Fd()), path.Base(n.Path), dir, tmp, 0); err != nil {
 		return err

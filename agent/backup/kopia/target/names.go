@@ -70,6 +70,11 @@ func (t *Target) lookUp(rel string) (os.FileInfo, error) {
 	return existing, t.checkSpelling(rel)
 }
 
+// mayBeExtra reports whether lookUp has failed because of a name that an exact restore may remove.
+func (t *Target) mayBeExtra(f *File, err error) bool {
+	return t.ExtraFiles != nil && !f.InNewDir && errors.Is(err, errOtherSpelling)
+}
+
 // checkSpelling returns an error if an existing path only exists under another spelling.
 func (t *Target) checkSpelling(rel string) error {
 	if rel == "." {

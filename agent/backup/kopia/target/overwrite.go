@@ -2,6 +2,7 @@ package target
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -36,7 +37,7 @@ func (t *Target) besideName(rel string) string {
 }
 
 // Decide returns what to do with a file or link, and the path to restore it to. It sets f.Replaces.
-func (t *Target) Decide(f *File) (kind fsm.ChangeKind, rel string, err error) {
+func (t *Target) Decide(ctx context.Context, f *File) (kind fsm.ChangeKind, rel string, err error) {
 	if t.dirMissing || f.InNewDir {
 		return fsm.NewFile, f.Path, nil
 	}
@@ -45,6 +46,9 @@ func (t *Target) Decide(f *File) (kind fsm.ChangeKind, rel string, err error) {
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return fsm.NewFile, f.Path, nil
+	case t.mayBeExtra(f, err), err == nil && existing.IsDir() && t.ExtraFiles.mayRemove(ctx, f.Path):
+		rel, err = t.addStandIn(f, err == nil)
+		return fsm.NewFile, rel, err
 	case err != nil:
 		return "", "", err
 	case t.isLeftover(f, existing):

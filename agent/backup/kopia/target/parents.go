@@ -69,6 +69,7 @@ func (t *Target) makePath(path string, folders Folders) error {
 	dir, err := os.OpenFile(path, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
 	if err == nil {
 		t.parents = append(t.parents, parent{dir, f})
+		_, err = t.disks.add(dir)
 	}
 
 	return err

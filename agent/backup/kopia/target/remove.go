@@ -26,65 +26,86 @@ type ExtraFileRemover struct {
 	LeftOut  func(rel string, dir bool) bool // whether the backup left an entry out, or would have
 	WasMount func(rel string) bool           // whether the backup read a file system mounted there
 	Fail     func(rel string, err error)     // called for each entry that can't be removed
+
+	trial bool // it only finds out what it would remove
 }
 
-// StoredAs says what a name is in the backup.
-type StoredAs int
-
-// The types of names in the backup.
-const (
-	NotStored StoredAs = iota
-	StoredAsFile
-	StoredAsDir
-)
-
-// CleanDir cleans up an existing directory. It calls lookUp for its names in the order of List.
-// Unless whole is set, the stored names are only a selection, and other names stay. CleanDir returns
-// the stored names that it removed because they have another type now.
-func (c *ExtraFileRemover) CleanDir(
-	ctx context.Context,
-	rel string,
-	lookUp func(name string) (StoredAs, error),
-	whole bool,
-) map[string]bool {
-	dir, covered, err := c.open(rel)
-	if err != nil {
-		c.Fail(rel, err)
-		return nil
-	}
-	defer func() { _ = dir.Close() }() // it was only read from
-
-	vacated := map[string]bool{}
-	for name, err := range c.List(dir) {
-		if !c.succeeded(rel, err) {
-			break
-		}
-
-		stored, err := lookUp(name)
+// Find returns the names in an existing directory that may be extra, in the order of List. An error ends
+// the sequence.
+func (c *ExtraFileRemover) Find(rel string) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		dir, _, err := c.open(rel)
 		if err != nil {
-			c.Fail(rel, err)
-			break
+			yield("", err)
+			return
 		}
+		defer func() { _ = dir.Close() }() // it was only read from
 
-		known := stored != NotStored
-		if !known && !whole {
-			continue
-		}
-		if known && !typeChanged(dir, name, stored == StoredAsDir) {
-			continue
-		}
-
-		if !covered {
-			c.keep(path.Join(rel, name))
-		} else if removed, ok := c.remove(ctx, int(dir.Fd()), path.Join(rel, name)); ok {
-			c.report(removed)
-			if known {
-				vacated[name] = true
+		for name, err := range c.List(dir) {
+			if !isTemporary(name) && !yield(name, err) {
+				return
 			}
 		}
 	}
+}
 
-	return vacated
+// Remove removes an entry with its content, except what is protected. It reports whether the entry is gone.
+func (c *ExtraFileRemover) Remove(ctx context.Context, rel string) bool {
+	dir, covered, err := c.open(path.Dir(rel))
+	if !c.succeeded(rel, err) {
+		return false
+	}
+	defer func() { _ = dir.Close() }() // it was only read from
+
+	if !covered {
+		c.keep(rel)
+		return false
+	}
+
+	removed, ok := c.remove(ctx, int(dir.Fd()), rel)
+	if ok {
+		c.report(removed)
+	}
+
+	return ok
+}
+
+// mayRemove reports whether nothing in an entry is protected. A nil remover may remove nothing.
+func (c *ExtraFileRemover) mayRemove(ctx context.Context, rel string) bool {
+	if c == nil {
+		return false
+	}
+
+	trial := *c
+	trial.trial = true
+	trial.Changes, trial.Fail = &Changes{}, func(string, error) {}
+
+	return trial.Remove(ctx, rel)
+}
+
+// replaceDir empties a directory, and calls replace to remove the directory itself.
+func (c *ExtraFileRemover) replaceDir(ctx context.Context, rel string, replace func() error) error {
+	dir, _, err := c.open(path.Dir(rel))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = dir.Close() }() // it was only read from
+
+	err = errInTheWay
+	if c.mustKeep(int(dir.Fd()), rel, true) {
+		return err
+	}
+
+	content, emptied := c.removeContent(ctx, int(dir.Fd()), rel)
+	if emptied {
+		err = replace()
+	}
+	if err == nil {
+		content = []removal{c.wholeDir(rel, content)}
+	}
+
+	c.report(content...)
+	return err
 }
 
 // open opens a directory without following links. covered is false if the path leads through a
@@ -124,7 +145,7 @@ type removal struct {
 // remove removes an entry of the open directory dirFD, and reports whether it is gone.
 func (c *ExtraFileRemover) remove(ctx context.Context, dirFD int, rel string) (removed removal, ok bool) {
 	name := path.Base(rel)
-	if ctx.Err() != nil || strings.HasPrefix(name, temporaryPrefix) { // a running restore writes it
+	if ctx.Err() != nil || c.Target.isInUse(rel) {
 		return removed, false
 	}
 
@@ -148,12 +169,17 @@ func (c *ExtraFileRemover) remove(ctx context.Context, dirFD int, rel string) (r
 		return removed, false
 	}
 
-	removed = removal{c.Target.DisplayPath(rel) + "/", 1}
+	return c.wholeDir(rel, content), true
+}
+
+// wholeDir sums up the removal of a directory and its content.
+func (c *ExtraFileRemover) wholeDir(rel string, content []removal) removal {
+	removed := removal{c.Target.DisplayPath(rel) + "/", 1}
 	for _, r := range content {
 		removed.entries += r.entries
 	}
 
-	return removed, true
+	return removed
 }
 
 // mustKeep reports whether an entry of the open directory dirFD is protected from removal.
@@ -195,10 +221,7 @@ func (c *ExtraFileRemover) removeContent(ctx context.Context, dirFD int, rel str
 }
 
 func (c *ExtraFileRemover) unlink(in int, rel string, flags int) bool {
-	if c.Target.claim.Check() != nil { // the part fails as a whole
-		return false
-	}
-	return c.Target.dryRun || c.succeeded(rel, unix.Unlinkat(in, path.Base(rel), flags))
+	return c.trial || c.Target.dryRun || c.succeeded(rel, unix.Unlinkat(in, path.Base(rel), flags))
 }
 
 // succeeded reports whether err is nil. It passes other errors on, unless the entry is gone.
@@ -217,14 +240,6 @@ func (c *ExtraFileRemover) report(all ...removal) {
 	for _, r := range all {
 		c.Changes.Add(fsm.RemovedFile, r.displayPath, r.entries)
 	}
-}
-
-// typeChanged reports whether a directory has replaced a file of the backup, or the reverse.
-func typeChanged(dir *os.File, name string, wasDir bool) bool {
-	var st unix.Stat_t
-	err := unix.Fstatat(int(dir.Fd()), name, &st, unix.AT_SYMLINK_NOFOLLOW)
-
-	return err == nil && isDir(&st) != wasDir
 }
 
 func isDir(st *unix.Stat_t) bool { return st.Mode&unix.S_IFMT == unix.S_IFDIR }

@@ -49,6 +49,10 @@ type File struct {
 type Target struct {
 	// WasMountRead reports whether the backup has read a file system that was mounted at a path.
 	WasMountRead func(rel string) bool
+	// WorkspaceID is the same for all restores of the same files.
+	WorkspaceID string
+	// ExtraFiles is nil unless a directory is restored exactly.
+	ExtraFiles *ExtraFileRemover
 
 	root             *os.Root // nil if dirMissing is set
 	dir              string
@@ -67,9 +71,13 @@ type Target struct {
 	parents          []parent // to be finished by Close, the highest first
 	claimedInodes    sync.Map // see claimInode
 	listings         listings // see checkSpelling
+	disks            disks
+	linksFlushed     sync.Once // see [PathInTarget.Link]
+	standIns         standIns
+	author           author
 
-	claim   *Claim                     // nil unless this node is a reader of a divided restore
-	resumed atomic.Pointer[resumption] // nil unless it continues the work of a lost reader
+	claim   *Claim                    // nil unless this node is a reader of a divided restore
+	resumed atomic.Pointer[time.Time] // see [Workspace.Resume]
 }
 
 // Open opens the directory to restore into and creates it if necessary. Attributes that it
@@ -84,10 +92,10 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 		err = out.makePath(out.dir, folders)
 	}
 	if err == nil {
-		err = out.open()
+		err = out.open(t.Run)
 	}
 	if err != nil {
-		return nil, targetError(errors.Join(err, out.finishParents()))
+		return nil, targetError(errors.Join(err, out.finishParents(), out.disks.close()))
 	}
 
 	return out, nil
@@ -118,7 +126,7 @@ func newTarget(t backup.Target, owners *attributes.LocalOwners, o *Omissions) (*
 		owners:       owners,
 		omissions:    o,
 	}
-	if out.besideStamp == "" {
+	if out.besideStamp == "" || t.Overwrite != fsm.Beside {
 		out.besideStamp = time.Now().UTC().Format("20060102T150405Z")
 	}
 
@@ -136,7 +144,7 @@ func newTarget(t backup.Target, owners *attributes.LocalOwners, o *Omissions) (*
 }
 
 // open opens the directory.
-func (t *Target) open() error {
+func (t *Target) open(run string) error {
 	root, err := os.OpenRoot(t.dir + "/") // the slash prevents waiting for the writer if it is a named pipe
 	if t.dryRun && errors.Is(err, os.ErrNotExist) {
 		t.dirMissing = true
@@ -148,6 +156,7 @@ func (t *Target) open() error {
 	}
 
 	t.root = root
+	t.author.begin(run)
 	t.wasEmpty = isEmpty(root, ".")
 	t.lacksPermissions = sync.OnceValue(t.probeLacksPermissions)
 	t.isShare = sync.OnceValue(func() bool {
@@ -187,6 +196,7 @@ func (t *Target) probeLacksPermissions() bool {
 
 // DisplayPath returns the path for messages. It is absolute if there are several targets.
 func (t *Target) DisplayPath(rel string) string {
+	rel = t.FinalPath(rel)
 	if t.origin {
 		return path.Join(t.dir, rel)
 	}
@@ -195,28 +205,13 @@ func (t *Target) DisplayPath(rel string) string {
 
 // Close flushes the restored files to disk and closes the target.
 func (t *Target) Close() error {
-	if t.dryRun {
-		if t.dirMissing {
-			return nil
-		}
-		return t.root.Close()
+	if t.dirMissing {
+		return nil
 	}
+	defer t.author.end()
 
-	if err := t.finishParents(); err != nil {
-		return errors.Join(targetError(err), t.root.Close())
-	}
-
-	dir, err := t.root.Open(".")
-	if err != nil {
-		return errors.Join(fmt.Errorf("%w: %w", backup.ErrTarget, err), t.root.Close())
-	}
-
-	if err := unix.Syncfs(int(dir.Fd())); err != nil {
-		err = fmt.Errorf("%w: %w", backup.ErrTarget, err)
-		return errors.Join(err, dir.Close(), t.root.Close())
-	}
-
-	return errors.Join(dir.Close(), t.root.Close())
+	t.removeStandIns()
+	return errors.Join(targetError(t.finishParents()), t.Flush(), t.disks.close(), t.root.Close())
 }
 
 // setTime sets the modification time. It passes seconds and nanoseconds separately, because an
@@ -225,7 +220,7 @@ func (t *Target) setTime(dir int, name string, f *File) error {
 	spec := unix.Timespec{Sec: f.Modified.Unix(), Nsec: int64(f.Modified.Nanosecond())}
 	err := unix.UtimesNanoAt(dir, name, []unix.Timespec{spec, spec}, unix.AT_SYMLINK_NOFOLLOW)
 	if attributes.IsUnsupported(err) {
-		t.omissions.Add("dates", f.Path)
+		t.omissions.Add("dates", t.FinalPath(f.Path))
 		return nil
 	}
 

@@ -1,6 +1,7 @@
 package target
 
 import (
+	"errors"
 	"os"
 
 	"golang.org/x/sys/unix"
@@ -19,7 +20,8 @@ type Worker struct {
 	target      *Target
 	rel         string
 	dir         *os.File // nil before the first file
-	inheritsACL bool     // new files get an access control list from the directory
+	disk        *disk
+	inheritsACL bool // new files get an access control list from the directory
 }
 
 // NewWorker returns a worker. The caller must close it.
@@ -37,6 +39,10 @@ func (w *Worker) open(t *Target, rel string) (int, error) {
 	dir, err := t.root.Open(rel)
 	if err != nil {
 		return -1, err
+	}
+
+	if w.disk, err = t.disks.add(dir); err != nil {
+		return -1, errors.Join(err, dir.Close())
 	}
 
 	w.target = t

@@ -29,15 +29,13 @@ var ErrLeftBehind = errors.New("the temporary folder can't be removed; you may d
 // Workspace is the private, temporary directory of a divided restore in its target. It has the plan,
 // which also proves that a reader sees this target, and a file for each [Claim].
 type Workspace struct {
-	id     string
 	target *Target
 	root   *os.Root
 	since  time.Time // when the plan was written, by the clock of the file system
 	owner  uint32    // of the plan
 }
 
-// workspaceName returns the name of the workspace with an ID.
-func workspaceName(id string) string { return ".bcm-restore-" + id }
+func (t *Target) workspaceName() string { return temporaryPrefix + t.WorkspaceID }
 
 // Checksum identifies the content of a file in a workspace.
 func Checksum(data []byte) string {
@@ -47,13 +45,13 @@ func Checksum(data []byte) string {
 
 // CreateWorkspace creates a workspace with a plan. The caller must close it. [Target.RemoveWorkspace]
 // must be called even after an error.
-func (t *Target) CreateWorkspace(id string, plan []byte) (*Workspace, error) {
-	err := t.keepingTime(func() error { return t.root.Mkdir(workspaceName(id), 0o700) })
+func (t *Target) CreateWorkspace(plan []byte) (*Workspace, error) {
+	err := t.keepingTime(func() error { return t.root.Mkdir(t.workspaceName(), 0o700) })
 	if err != nil {
 		return nil, err
 	}
 
-	file, err := t.root.OpenFile(workspaceName(id)+"/"+planName, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	file, err := t.root.OpenFile(t.workspaceName()+"/"+planName, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -61,19 +59,19 @@ func (t *Target) CreateWorkspace(id string, plan []byte) (*Workspace, error) {
 		return nil, err
 	}
 
-	w, _, err := t.OpenWorkspace(id, Checksum(plan))
+	w, _, err := t.OpenWorkspace(Checksum(plan))
 	return w, err
 }
 
 // OpenWorkspace opens a workspace and returns its plan, which must have a checksum. The caller must
 // close the workspace.
-func (t *Target) OpenWorkspace(id, checksum string) (w *Workspace, plan []byte, err error) {
-	root, err := t.root.OpenRoot(workspaceName(id))
+func (t *Target) OpenWorkspace(checksum string) (w *Workspace, plan []byte, err error) {
+	root, err := t.root.OpenRoot(t.workspaceName())
 	if err != nil {
 		return nil, nil, err
 	}
 
-	w = &Workspace{id: id, target: t, root: root}
+	w = &Workspace{target: t, root: root}
 	info, err := root.Lstat(planName)
 	if err == nil {
 		w.since, w.owner = changeTime(info), ownerOf(info)
@@ -123,8 +121,8 @@ func (w *Workspace) claims() (map[int][]string, error) {
 func (w *Workspace) Close() { _ = w.root.Close() } // closing a directory loses no data
 
 // RemoveWorkspace removes a workspace if it exists, which ends all claims.
-func (t *Target) RemoveWorkspace(id string) (existed bool, err error) {
-	name := workspaceName(id)
+func (t *Target) RemoveWorkspace() (existed bool, err error) {
+	name := t.workspaceName()
 	if _, err := t.root.Lstat(name); err != nil {
 		return false, nil //nolint:nilerr // no reader can use a workspace that this node can't see
 	}

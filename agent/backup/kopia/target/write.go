@@ -1,16 +1,13 @@
 package target
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"hash/maphash"
 	"io"
-	"math/rand/v2"
 	"path"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 
@@ -18,10 +15,9 @@ import (
 	"bcm/internal/sparse"
 )
 
-// WriteFile writes a file under a temporary name and then renames it. So there is never an
-// incomplete file under the final name, even if the restore is aborted. It calls onWrite with the
-// size of each block. Errors of content are returned unchanged.
-func (t *Target) WriteFile(w *Worker, f *File, content io.Reader, onWrite func(int64)) error {
+// WriteFile writes a file under a temporary name; the caller must add it to a [Batch]. It calls
+// onWrite with the size of each block. Errors of content are returned unchanged.
+func (t *Target) WriteFile(w *Worker, f *File, content io.Reader, onWrite func(int64)) (*Written, error) {
 	return t.create(w, f, func(dir int, tmp string) error {
 		fd, err := unix.Openat(dir, tmp, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL|unix.O_CLOEXEC|unix.O_NOFOLLOW, 0o600)
 		if err != nil {
@@ -35,6 +31,9 @@ func (t *Target) WriteFile(w *Worker, f *File, content io.Reader, onWrite func(i
 		if err == nil {
 			err = targetError(t.setAttributes(f, callsByFD(fd), w.inheritsACL))
 		}
+		if err == nil {
+			err = targetError(w.disk.sync(fd))
+		}
 
 		return errors.Join(err, targetError(unix.Close(fd)))
 	})
@@ -42,7 +41,7 @@ func (t *Target) WriteFile(w *Worker, f *File, content io.Reader, onWrite func(i
 
 // WriteLink creates a symbolic link. Its target doesn't matter, because restores never follow
 // links.
-func (t *Target) WriteLink(w *Worker, f *File) error {
+func (t *Target) WriteLink(w *Worker, f *File) (*Written, error) {
 	return t.create(w, f, func(dir int, tmp string) error {
 		if err := unix.Symlinkat(f.Link, dir, tmp); err != nil {
 			return targetError(err)
@@ -52,7 +51,7 @@ func (t *Target) WriteLink(w *Worker, f *File) error {
 }
 
 // WriteSpecial creates a pipe, socket or device.
-func (t *Target) WriteSpecial(w *Worker, f *File) error {
+func (t *Target) WriteSpecial(w *Worker, f *File) (*Written, error) {
 	return t.create(w, f, func(dir int, tmp string) error {
 		if err := unix.Mknodat(dir, tmp, f.Attributes.SpecialType|0o600, int(f.Attributes.Device)); err != nil {
 			return targetError(err)
@@ -61,15 +60,15 @@ func (t *Target) WriteSpecial(w *Worker, f *File) error {
 	})
 }
 
-// create calls build with a temporary name and renames the result when it is complete.
-func (t *Target) create(w *Worker, f *File, build func(dir int, tmp string) error) error {
+// create calls build with a temporary name, and removes the result if it is incomplete.
+func (t *Target) create(w *Worker, f *File, build func(dir int, tmp string) error) (*Written, error) {
 	if err := t.claim.Check(); err != nil {
-		return err
+		return nil, err
 	}
 
 	dir, err := w.open(t, path.Dir(f.Path))
 	if err != nil {
-		return targetError(err)
+		return nil, targetError(err)
 	}
 
 	tmp := t.temporaryName()
@@ -77,21 +76,16 @@ func (t *Target) create(w *Worker, f *File, build func(dir int, tmp string) erro
 	if err == nil {
 		err = targetError(t.setTime(dir, tmp, f))
 	}
-	if err == nil {
-		err = t.claim.Check()
-	}
-	if err == nil {
-		mustBeNew := !f.Replaces && !t.findsLeftover(f)
-		err = targetError(rename(dir, tmp, path.Base(f.Path), mustBeNew))
-	}
-	if errors.Is(err, unix.EEXIST) {
-		err = cmp.Or(t.checkSpelling(f.Path), err)
-	}
 	if err != nil {
-		err = errors.Join(err, ignoreMissing(unix.Unlinkat(dir, tmp, 0)))
+		return nil, errors.Join(err, ignoreMissing(unix.Unlinkat(dir, tmp, 0)))
 	}
 
-	return err
+	return &Written{
+		target:    t,
+		disk:      w.disk,
+		file:      f,
+		temporary: tmp,
+	}, nil
 }
 
 // rename gives a file its final name. A file that must be new replaces none: on file systems that ignore
@@ -120,21 +114,6 @@ func rename(dir int, from, to string, mustBeNew bool) error {
 }
 
 var renameLocks [256]sync.Mutex
-
-// The names of the temporary files of this process have a common prefix and a number. The prefix is
-// random, because processes on several nodes may have the same ID and write to one directory.
-var (
-	temporaryPrefix = fmt.Sprintf(".bcm-restore-%016x-", rand.Uint64())
-	temporaryCount  atomic.Int64
-)
-
-// temporaryName returns an unused file name.
-func (t *Target) temporaryName() string {
-	if t.claim != nil {
-		return fmt.Sprint(t.claim.temporaryPrefix(), temporaryCount.Add(1))
-	}
-	return fmt.Sprint(temporaryPrefix, temporaryCount.Add(1))
-}
 
 // copySparse copies a file and creates holes for blocks of zeros.
 func copySparse(fd int, content io.Reader, buf []byte, onWrite func(int64)) (size int64, _ error) {

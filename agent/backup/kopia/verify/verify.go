@@ -102,6 +102,7 @@ type verification struct {
 	content *tree.FileReader
 
 	knownDamage map[object.ID]error // found by the parts of a divided verification
+	tryRemains  bool                // see Restorable
 
 	checkedFiles, checkedBytes atomic.Int64
 	readFiles, readBytes       atomic.Int64
@@ -242,6 +243,9 @@ func (v *verification) checkFile(ctx context.Context, item verifyItem) {
 		err = v.read(ctx, item.entry)
 	case v.packs != nil:
 		err = v.checkPacks(ctx, item.entry.ObjectID)
+		if err != nil && v.tryRemains && v.read(ctx, item.entry) == nil {
+			err = nil
+		}
 	}
 
 	if err == nil && sampled {
