@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"bcm/internal/bcmbench/benchgrid"
 	"bcm/internal/bcmbench/rival"
@@ -50,6 +51,49 @@ func (b *bench) measureUnchanged(ctx context.Context) error {
 		return err
 	}
 
+	s := &step{name: fmt.Sprintf("%d unchanged files", b.unchangedFiles), run: backUp}
+	if err := b.repeatAfterBackup(ctx, s, contenders); err != nil {
+		return err
+	}
+
+	own, _ := contenders[0].(*bcmContender)
+	peak, err := own.grid.BackupManagers()[0].PeakResident()
+	b.add("  memory of the agent", "MiB", peak)
+
+	return err
+}
+
+// measureRestore compares bcm and restic on restores of small files to a disk. Only bcm flushes them.
+func (b *bench) measureRestore(ctx context.Context) error {
+	const mib = 31 // too little for a large file
+
+	t, contenders, err := b.startOnDisk(ctx, b.files, min(b.mib, mib), "restic")
+	if err != nil {
+		return err
+	}
+
+	restore := func(ctx context.Context, c contender) (rival.Cost, error) {
+		dir, err := b.tempDir("") // it stays, because creating files gets slower after many deletions
+		if err != nil {
+			return rival.Cost{}, err
+		}
+
+		syscall.Sync() // otherwise bcm would flush restic's files, too
+
+		target := filepath.Join(dir, "restored")
+		cost, err := c.Restore(ctx, target)
+		if err != nil {
+			return cost, err
+		}
+
+		return cost, t.checkRestored(target)
+	}
+
+	return b.repeatAfterBackup(ctx, &step{name: "restore to a disk", run: restore}, contenders)
+}
+
+// repeatAfterBackup makes a first backup with each contender, runs a step in each round and reports it.
+func (b *bench) repeatAfterBackup(ctx context.Context, s *step, contenders []contender) error {
 	for _, c := range contenders {
 		if err := c.Reset(ctx, 0); err != nil {
 			return fmt.Errorf("%s: %w", c.Name(), err)
@@ -59,7 +103,6 @@ func (b *bench) measureUnchanged(ctx context.Context) error {
 		}
 	}
 
-	s := &step{name: fmt.Sprintf("%d unchanged files", b.unchangedFiles), run: backUp}
 	for round := range b.rounds {
 		if err := s.runRound(ctx, contenders, round); err != nil {
 			return err
@@ -67,12 +110,7 @@ func (b *bench) measureUnchanged(ctx context.Context) error {
 	}
 
 	s.addTo(&b.report, contenders)
-
-	own, _ := contenders[0].(*bcmContender)
-	peak, err := own.grid.BackupManagers()[0].PeakResident()
-	b.add("  memory of the agent", "MiB", peak)
-
-	return err
+	return nil
 }
 
 // startOnDisk creates a tree and returns its contenders: bcm, and those of the rivals that exist.

@@ -35,6 +35,7 @@ var parts = []part{
 	{"dispatch", (*bench).measureDispatch},
 	{"scale", (*bench).measureScale},
 	{"restic", (*bench).measureRestic},
+	{"restore", (*bench).measureRestore},
 	{"unchanged", (*bench).measureUnchanged},
 	{"dumps", (*bench).measureDumps},
 	{"memory", (*bench).measureMemory},

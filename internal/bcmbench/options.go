@@ -61,7 +61,7 @@ func parseOptions(args []string) (o options, err error) {
 		{&o.tasks, "tasks", 1000, 1, "tasks that are due in the same second in the part dispatch"},
 		{&o.nodes, "nodes", 1000, 1, "simulated nodes in the largest grid of the part scale"},
 		{&o.clients, "clients", 10_000, 1, "most idle clients in the part clients"},
-		{&o.files, "files", 20_000, 1, "files in the parts restic and bucket"},
+		{&o.files, "files", 20_000, 1, "files in the parts restic, restore and bucket"},
 		{&o.mib, "mib", 500, 1, "total size of these files, and size of a proxied stream, in MiB"},
 		{&o.unchangedFiles, "many", 1_000_000, 1, "files in the part unchanged"},
 		{&o.folderFiles, "folder", 200_000, 1, "files in the folder of the part memory"},

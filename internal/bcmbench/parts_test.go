@@ -51,6 +51,10 @@ var tinyParts = map[string]struct {
 		want:      []string{"first backup, bcm", "1 % changed, bcm", "restore, bcm", "verify, bcm"},
 		wantRival: map[string]string{"restic": "CPU, bcm / restic", "kopia": "time, bcm / kopia"},
 	},
+	"restore": {
+		want:      []string{"restore to a disk, bcm"},
+		wantRival: map[string]string{"restic": "time, bcm / restic"},
+	},
 	"unchanged": {
 		want:      []string{"20 unchanged files, bcm", "memory of the agent"},
 		wantRival: map[string]string{"restic": "time, bcm / restic"},
