@@ -9,20 +9,18 @@ import (
 )
 
 // quickPackages are the packages that "make test" tests as a whole. They need neither root nor
-// other servers. The list is short, because each entry is a program to compile and link.
+// other servers. The list is short, because each entry is a program to compile and link. Tests
+// inside a large package, such as fsm, would compile it again.
 var quickPackages = []string{
 	"bcm/fsm/command",
 	"bcm/fsm/machine",
 	"bcm/cluster/plan",
-	"bcm/api",
 	"bcm/api/accessapi",
-	"bcm/api/backupapi",
 	"bcm/api/configapi",
 	"bcm/api/health",
 	"bcm/api/taskapi",
 	"bcm/agent/storage/blob",
 	"bcm/cmd/bcm/cli/backup",
-	"bcm/fsm",
 	"bcm/fsm/calendar",
 	"bcm/fsm/placement",
 	"bcm/fsm/table",
