@@ -134,7 +134,7 @@ func newTestEnv(t *testing.T, sites ...string) *testEnv {
 		Dir:            t.TempDir(),
 		Contents:       w.contents,
 		StorageTimeout: 2 * time.Second,
-		Recover: func(ctx context.Context, file string, key *kit.Key, dir string) error {
+		Recover: func(ctx context.Context, file string, key *kit.Key, dir string, _ fsm.Trust) error {
 			return w.recover(ctx, file, key, dir)
 		},
 		FreeBytes: func() (int64, error) { return w.free, nil },

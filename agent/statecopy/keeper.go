@@ -33,8 +33,8 @@ type Config struct {
 	// Contents returns the contents of a copy except the state and [kit.Contents.Proof].
 	Contents func(v *fsm.View) (kit.Contents, error)
 	// Recover recovers a manager in dir from the kit in a file and checks that its state is the
-	// one named in the kit.
-	Recover func(ctx context.Context, file string, key *kit.Key, dir string) error
+	// one named in the kit, and that nodes with this trust accept it.
+	Recover func(ctx context.Context, file string, key *kit.Key, dir string, nodes fsm.Trust) error
 	// TimeIsSure reports whether copies may be deleted because of their age.
 	TimeIsSure func() bool
 	// FreeBytes returns how many bytes can be written to the disk of Dir.

@@ -61,7 +61,7 @@ func (k *Keeper) recoverFromCopy(ctx context.Context, v *fsm.View, s fsm.StateCo
 		return storage, err
 	}
 
-	return storage, k.cfg.Recover(ctx, file, key, filepath.Join(dir, "manager"))
+	return storage, k.cfg.Recover(ctx, file, key, filepath.Join(dir, "manager"), v.WantedTrust())
 }
 
 // fetch downloads the newest copy from one of its storages. It tries the storage of the last

@@ -54,8 +54,27 @@ func (c *RotateCA) Apply(tx *fsm.Tx) (string, error) {
 
 	r.Steps, r.StepAt = r.Steps+1, tx.At
 	putSetting(tx, fsm.RotationSetting, table.MustEncode(r))
+	requestStateCopy(tx)
 
 	return tx.Object.ID, nil
+}
+
+// rotationCopiesSince is the version from which each step of a rotation makes a copy of the state due.
+const rotationCopiesSince = 14
+
+// requestStateCopy makes a copy due at once: nodes refuse a manager whose state is two steps behind.
+func requestStateCopy(tx *fsm.Tx) {
+	s := tx.StateCopies()
+	if s.Key != nil && tx.Version() >= rotationCopiesSince {
+		s.Copying = fsm.StateCopyAttempts{Wanted: true}
+		putStateCopies(tx, &s)
+	}
+}
+
+// lacksRotationStep reports whether a step was taken while a copy was being made.
+func lacksRotationStep(tx *fsm.Tx, c *fsm.StateCopy) bool {
+	step, ok := tx.Settings.Get(fsm.RotationSetting)
+	return ok && step.Index > c.Index && tx.Version() >= rotationCopiesSince
 }
 
 // maxNamedHoldups bounds the nodes that a refusal names.

@@ -90,6 +90,7 @@ func (c *RecordStateCopy) Apply(tx *fsm.Tx) (string, error) {
 	if c.Copy != nil {
 		s.Copy = *c.Copy
 		s.Copying = fsm.StateCopyAttempts{Error: fsm.Truncate(c.Error, fsm.MaxMessage)}
+		s.Copying.Wanted = lacksRotationStep(tx, c.Copy)
 		s.Copy.At = tx.At
 	} else {
 		s.Copying.Fail(tx.At, c.Error, time.Minute, 15*time.Minute)

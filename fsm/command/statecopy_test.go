@@ -171,3 +171,36 @@ func grantsIn(v *fsm.View, ns string) (found []fsm.Grant) {
 
 	return found
 }
+
+func TestRotationMakesCopyDue(t *testing.T) {
+	env := fsmtest.Populated(t)
+	env.Upgrade()
+	env.MustApply("user:root", &command.ChangeStateCopies{Key: fsmtest.StateKey("k1")})
+
+	wantDue := func(what string, want bool) {
+		t.Helper()
+		s := env.View().StateCopies()
+		at, ok := s.CopyDueAt()
+		if got := ok && at <= env.Now; got != want {
+			t.Fatalf("%s: got due=%v, want %v", what, got, want)
+		}
+	}
+	copied := func(index uint64) {
+		env.MustApply("system:state", &command.RecordStateCopy{
+			Recipient: env.View().StateCopies().Key.Recipient,
+			Copy:      &fsm.StateCopy{Name: "copy", Index: index},
+		})
+	}
+
+	for _, step := range []fsm.RotationStep{"rotate", "abort", "rotate", "switch", "abort", "switch", "finish"} {
+		copied(env.View().Index)
+		wantDue("after a copy", false)
+
+		before, root := env.View().Index, fsm.Root{PEM: []byte("new"), Key: []byte("sealed")}
+		env.MustApply("user:root", &command.RotateCA{Step: step, New: root, Force: true})
+		wantDue(string(step), true)
+
+		copied(before)
+		wantDue("after a copy that began before the step", true)
+	}
+}

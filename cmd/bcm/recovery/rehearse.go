@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,13 +27,14 @@ const rehearseCommand = "rehearse"
 
 // Rehearse recovers a manager from a kit in a new directory, in a separate process: a large state
 // would double the memory of the leader.
-func Rehearse(ctx context.Context, file string, key *kit.Key, dir string) error {
+func Rehearse(ctx context.Context, file string, key *kit.Key, dir string, nodes fsm.Trust) error {
 	program, err := os.Executable()
 	if err != nil {
 		return err
 	}
 
-	cmd := exec.CommandContext(ctx, program, "manager", rehearseCommand, file, dir)
+	cmd := exec.CommandContext(ctx, program, "manager", rehearseCommand, file, dir,
+		"--roots="+nodes.Roots, "--signer="+nodes.Signer)
 	cmd.Stdin = strings.NewReader(key.Secret()) // other users can see arguments
 	cmd.WaitDelay = 10 * time.Second
 	out, err := cmd.CombinedOutput()
@@ -49,7 +52,8 @@ func Rehearse(ctx context.Context, file string, key *kit.Key, dir string) error 
 
 // NewRehearseCommand returns the command that [Rehearse] runs.
 func NewRehearseCommand() *cobra.Command {
-	return &cobra.Command{
+	var nodes fsm.Trust
+	cmd := &cobra.Command{
 		Use:    rehearseCommand + " KIT DIR",
 		Short:  "Recover a manager from a kit whose private key is on standard input, and compare it with the kit",
 		Hidden: true,
@@ -60,16 +64,21 @@ func NewRehearseCommand() *cobra.Command {
 				return err
 			}
 
-			return rehearseInProcess(args[0], args[1], func(l kit.Lock) (*kit.Key, error) {
+			return rehearseInProcess(args[0], args[1], nodes, func(l kit.Lock) (*kit.Key, error) {
 				return l.WithSecret(string(secret))
 			})
 		},
 	}
+
+	cmd.Flags().StringVar(&nodes.Roots, "roots", "", "ids of the roots that the nodes trust")
+	cmd.Flags().StringVar(&nodes.Signer, "signer", "", "id of the root that has signed the certificates of the nodes")
+
+	return cmd
 }
 
 // rehearseInProcess recovers a manager in a new directory, and checks the state that it would start
 // with.
-func rehearseInProcess(path, dir string, unlock unlocker) error {
+func rehearseInProcess(path, dir string, nodes fsm.Trust, unlock unlocker) error {
 	k, err := openKit(path, unlock)
 	if err != nil {
 		return err
@@ -108,5 +117,18 @@ func rehearseInProcess(path, dir string, unlock unlocker) error {
 		return errors.New("the state on the recovered manager's disk differs from the one that was written")
 	}
 
-	return nil
+	root := v.Setting(fsm.CACertificate)
+	return checkTrust(cmp.Or(v.WantedTrust(), fsm.TrustIn(root, root)), nodes)
+}
+
+// checkTrust returns an error unless a manager and the nodes accept each other's certificates.
+// The trust of the nodes is zero if the CA has never changed.
+func checkTrust(manager, nodes fsm.Trust) error {
+	accepts := func(a, b fsm.Trust) bool { return slices.Contains(strings.Fields(a.Roots), b.Signer) }
+	if nodes == (fsm.Trust{}) || accepts(nodes, manager) && accepts(manager, nodes) {
+		return nil
+	}
+
+	return errors.New("the nodes would refuse a manager from this copy, because the CA has been rotated since; " +
+		"make a new one with bcm operator state-copies copy")
 }
