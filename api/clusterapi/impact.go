@@ -36,6 +36,9 @@ type Impact struct {
 	// Name of the bucket that the node owns. The only copies are not lost with the node: they stay
 	// there until another storage takes its place
 	Bucket string `json:"bucket,omitempty"`
+
+	// Whether it is the only manager with a vote. Without it, nothing can be changed and no backup starts
+	OnlyVoter bool `json:"only_voter,omitempty"`
 }
 
 // OnlyCopies is a repository that would be lost with the node.
@@ -67,6 +70,7 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 		Clients:       names(i.Clients),
 		WithoutRunner: names(i.StrandedClients),
 		Waiting:       names(i.Waiting),
+		OnlyVoter:     isOnlyVoter(c, n),
 		OnlyCopies:    []OnlyCopies{},
 		Backups:       []string{},
 		Jobs:          []string{},

@@ -309,6 +309,9 @@ func removeNode(c *rest.Call) error {
 		IfIndex: index,
 		Force:   force,
 	}
+	if err := checkVoterStays(c, id); err != nil {
+		return err
+	}
 	if err := c.CheckMajority(cmd); err != nil {
 		return err
 	}

@@ -21,8 +21,15 @@ func nodeImpact(a *command.App) *cobra.Command {
 }
 
 func impactFields(_ *command.App, i client.Impact) []format.Field {
+	vote := ""
+	if format.Value(i.OnlyVoter) {
+		vote = "stops without this node, the only manager with a vote\n" +
+			"to pass the vote on: bcm operator raft transfer-leadership MANAGER"
+	}
+
 	return []format.Field{
 		{"Node", i.Node},
+		{"Cluster", vote},
 		{"Clients", listOrDash(i.Clients)},
 		{"No other backup manager for", listOrDash(i.WithoutRunner)},
 		{"Backups would wait for", listOrDash(i.Waiting)},
