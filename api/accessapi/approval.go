@@ -82,11 +82,16 @@ func decideApproval(decide func(id string) fsm.Command) func(c *rest.Call) (rest
 		if err != nil {
 			return rest.Approval{}, err
 		}
+
+		before := c.View
 		if a, err = rest.ApplyAndGet(c, decide(a.ID), "approval", approvalTable); err != nil {
 			return rest.Approval{}, err
 		}
 
-		return rest.ShowApproval(c.API, c.View, a), nil
+		decided := rest.ShowApproval(c.API, c.View, a)
+		decided.Deletes = c.DeletionsSince(before, a.Object.ID)
+
+		return decided, nil
 	}
 }
 

@@ -258,6 +258,9 @@ type Approval struct {
 	// DecidedBy User who granted or denied the change
 	DecidedBy string `json:"decided_by"`
 
+	// Deletes Backups that a changed retention would delete now. Only while pending, and in the answer to the grant
+	Deletes *[]Deletion `json:"deletes,omitempty"`
+
 	// ExpiresAt Expiry time of the request
 	ExpiresAt time.Time `json:"expires_at"`
 
@@ -1444,6 +1447,15 @@ type DayStats struct {
 	Warning   int64 `json:"warning"`
 }
 
+// Deletion defines model for Deletion.
+type Deletion struct {
+	// Backups Number of backups
+	Backups int64 `json:"backups"`
+
+	// Task Name of the task
+	Task string `json:"task"`
+}
+
 // Difference defines model for Difference.
 type Difference struct {
 	// Backup Id of the newer backup
@@ -2375,6 +2387,9 @@ type Impact struct {
 
 	// OnlyCopies Repositories whose only complete copy is on this node
 	OnlyCopies []OnlyCopies `json:"only_copies"`
+
+	// OnlyVoter Whether it is the only manager with a vote. Without it, nothing can be changed and no backup starts
+	OnlyVoter *bool `json:"only_voter,omitempty"`
 
 	// Servers Names of the SEP sesam servers that only this node can reach
 	Servers []string `json:"servers"`
@@ -3490,8 +3505,11 @@ type ObjectChange struct {
 	Action string `json:"action"`
 
 	// Approval Id of the approval for which the change waits
-	Approval *string       `json:"approval,omitempty"`
-	Fields   []FieldChange `json:"fields"`
+	Approval *string `json:"approval,omitempty"`
+
+	// Deletes Backups that are deleted because a retention changes, or the time zone of its days
+	Deletes *[]Deletion   `json:"deletes,omitempty"`
+	Fields  []FieldChange `json:"fields"`
 
 	// Key Key that signs the messages to a new webhook; only shown once
 	Key *string `json:"key,omitempty"`
@@ -3505,6 +3523,9 @@ type ObjectChange struct {
 
 	// NeedsApproval Why a second user must approve the change first
 	NeedsApproval *string `json:"needs_approval,omitempty"`
+
+	// Retention A task's retention as a whole, such as all or 7 daily, if it changes
+	Retention *FieldChange `json:"retention,omitempty"`
 }
 
 // OldCopies defines model for OldCopies.
@@ -3605,7 +3626,9 @@ type PlacementExplanation struct {
 // Plan defines model for Plan.
 type Plan struct {
 	// Applied Whether the changes were made; false after a dry run
-	Applied bool           `json:"applied"`
+	Applied bool `json:"applied"`
+
+	// Changes Changes that delete backups come first
 	Changes []ObjectChange `json:"changes"`
 
 	// Digest Identifies the changes. Send it to make exactly those of a dry run
@@ -4293,6 +4316,9 @@ type Retention struct {
 type RetentionInput struct {
 	// Retention Retention to preview; defaults to the retention of the task
 	Retention *Retention `json:"retention,omitempty"`
+
+	// Zone Time zone for the boundaries of days; defaults to that of the task's schedule
+	Zone *string `json:"zone,omitempty"`
 }
 
 // RetentionPreview defines model for RetentionPreview.
@@ -4361,8 +4387,11 @@ type Schedule struct {
 	CreatedAt time.Time `json:"created_at"`
 
 	// Cron Cron expression; empty if the schedule has a calendar
-	Cron    string `json:"cron"`
-	Enabled bool   `json:"enabled"`
+	Cron string `json:"cron"`
+
+	// Deletes Only in the answer to a change of the zone: the backups that the retention of its tasks no longer keeps
+	Deletes *[]Deletion `json:"deletes,omitempty"`
+	Enabled bool        `json:"enabled"`
 
 	// Id Unique id that never changes
 	Id string `json:"id"`
@@ -5019,7 +5048,10 @@ type Task struct {
 	// CommandUser User that runs the commands; empty means the user of the agent
 	CommandUser string    `json:"command_user"`
 	CreatedAt   time.Time `json:"created_at"`
-	Enabled     bool      `json:"enabled"`
+
+	// Deletes Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes
+	Deletes *[]Deletion `json:"deletes,omitempty"`
+	Enabled bool        `json:"enabled"`
 
 	// Id Unique id that never changes
 	Id string `json:"id"`

@@ -17,6 +17,7 @@ import (
 
 // Plan lists the changes of a request. Objects that stay as they are don't appear.
 type Plan struct {
+	// Changes that delete backups come first
 	Changes []ObjectChange `json:"changes"`
 
 	// Whether the changes were made; false after a dry run
@@ -40,6 +41,12 @@ type ObjectChange struct {
 	Line int `json:"line,omitempty"`
 
 	Fields []FieldChange `json:"fields"`
+
+	// A task's retention as a whole, such as all or 7 daily, if it changes
+	Retention *FieldChange `json:"retention,omitempty"`
+
+	// Backups that are deleted because a retention changes, or the time zone of its days
+	Deletes []rest.Deletion `json:"deletes,omitempty"`
 
 	// Why a second user must approve the change first
 	NeedsApproval string `json:"needs_approval,omitempty"`
@@ -100,7 +107,7 @@ func (p *planner) rehearse(change *plannedChange) error {
 	var after object
 	err := p.trial.Invoke(change.step, &after)
 	if approval := rest.PendingApproval(err); approval != nil {
-		change.NeedsApproval = approval.Reason
+		change.NeedsApproval, change.Deletes = approval.Reason, approval.Deletes
 		if p.call.View.Approvals.Has(approval.ID) { // it was requested before
 			change.Approval = approval.ID
 		}
@@ -134,6 +141,9 @@ func (c *plannedChange) describe(after object) {
 		return slices.Contains(k.derived, f.Field) || c.Action == createAction && f.Field == k.key
 	}))
 
+	if k == tasks && c.Action == updateAction {
+		c.Retention = retentionChange(c.before, after)
+	}
 	if c.derived["url"] != nil {
 		c.Fields = append(c.Fields, FieldChange{Field: "url", New: "(secret)"})
 	}
@@ -169,9 +179,14 @@ func (c *plannedChange) explain(err error) error {
 
 // finish makes the changes, unless the request is a dry run.
 func (p *planner) finish(confirmed Confirmation) (Plan, error) {
+	p.countDeletions()
+
 	digest := sha256.New()
 	for _, change := range p.changes {
 		fmt.Fprintf(digest, "%q %q %q %q\n", change.Action, change.Kind, change.Name, change.Fields)
+		for _, d := range change.Deletes {
+			fmt.Fprintln(digest, d)
+		}
 	}
 
 	plan := Plan{Changes: []ObjectChange{}, Applied: !confirmed.DryRun}
@@ -190,6 +205,7 @@ func (p *planner) finish(confirmed Confirmation) (Plan, error) {
 		plan.Changes = append(plan.Changes, change.ObjectChange)
 	}
 
+	slices.SortStableFunc(plan.Changes, func(a, b ObjectChange) int { return b.deleted() - a.deleted() })
 	return plan, nil
 }
 

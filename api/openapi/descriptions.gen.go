@@ -822,6 +822,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Impact.OnlyCopies": "Repositories whose only complete copy is on this node",
 
+	"bcm/api/clusterapi.Impact.OnlyVoter": "Whether it is the only manager with a vote. Without it, nothing can be changed and no backup starts",
+
 	"bcm/api/clusterapi.Impact.Servers": "Names of the SEP sesam servers that only this node can reach",
 
 	"bcm/api/clusterapi.Impact.Waiting": "Names of clients whose backups would wait for a complete copy or for the return of the node",
@@ -1054,6 +1056,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/configapi.ObjectChange.Approval": "Id of the approval for which the change waits",
 
+	"bcm/api/configapi.ObjectChange.Deletes": "Backups that are deleted because a retention changes, or the time zone of its days",
+
 	"bcm/api/configapi.ObjectChange.Key": "Key that signs the messages to a new webhook; only shown once",
 
 	"bcm/api/configapi.ObjectChange.Kind": "Kind of the object, such as task",
@@ -1062,7 +1066,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/configapi.ObjectChange.NeedsApproval": "Why a second user must approve the change first",
 
+	"bcm/api/configapi.ObjectChange.Retention": "A task's retention as a whole, such as all or 7 daily, if it changes",
+
 	"bcm/api/configapi.Plan.Applied": "Whether the changes were made; false after a dry run",
+
+	"bcm/api/configapi.Plan.Changes": "Changes that delete backups come first",
 
 	"bcm/api/configapi.Plan.Digest": "Identifies the changes. Send it to make exactly those of a dry run",
 
@@ -1696,6 +1704,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/rest.Approval.DecidedBy": "User who granted or denied the change",
 
+	"bcm/api/rest.Approval.Deletes": "Backups that a changed retention would delete now. Only while pending, and in the answer to the grant",
+
 	"bcm/api/rest.Approval.ExpiresAt": "Expiry time of the request",
 
 	"bcm/api/rest.Approval.Object": "The object to change",
@@ -1703,6 +1713,10 @@ var descriptions = map[string]string{
 	"bcm/api/rest.Approval.Reason": "Description of the data or protection that would be lost",
 
 	"bcm/api/rest.Approval.Status": "pending, granted, denied or expired",
+
+	"bcm/api/rest.Deletion.Backups": "Number of backups",
+
+	"bcm/api/rest.Deletion.Task": "Name of the task",
 
 	"bcm/api/rest.List.Next": "Cursor of the next page; absent on the last page",
 
@@ -1952,6 +1966,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.RetentionInput.Retention": "Retention to preview; defaults to the retention of the task",
 
+	"bcm/api/taskapi.RetentionInput.Zone": "Time zone for the boundaries of days; defaults to that of the task's schedule",
+
 	"bcm/api/taskapi.RetentionPreview.Gone": "Number of backups to delete",
 
 	"bcm/api/taskapi.RetentionPreview.Items": "Restorable backups, newest first",
@@ -1971,6 +1987,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.Schedule.Calendar": "Rules that define the slots; empty if the schedule has a cron expression",
 
 	"bcm/api/taskapi.Schedule.Cron": "Cron expression; empty if the schedule has a calendar",
+
+	"bcm/api/taskapi.Schedule.Deletes": "Only in the answer to a change of the zone: the backups that the retention of its tasks no longer keeps",
 
 	"bcm/api/taskapi.Schedule.Jitter": "Period over which the tasks of a slot are spread, as a duration; empty to start them together",
 
@@ -2019,6 +2037,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.Slots.Items": "The next slots; for a disabled or paused schedule, those that it would have",
 
 	"bcm/api/taskapi.Task.Client": "Name of the client",
+
+	"bcm/api/taskapi.Task.Deletes": "Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes",
 
 	"bcm/api/taskapi.Task.Level": "full, incremental, differential or copy. A full backup reads all files, other levels only changed ones. Only new data is stored, and each backup can be restored on its own",
 

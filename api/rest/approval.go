@@ -30,6 +30,9 @@ type Approval struct {
 	// Description of the data or protection that would be lost
 	Reason string `json:"reason"`
 
+	// Backups that a changed retention would delete now. Only while pending, and in the answer to the grant
+	Deletes []Deletion `json:"deletes,omitempty"`
+
 	// pending, granted, denied or expired
 	Status string `json:"status"`
 
@@ -103,13 +106,14 @@ func (c *Call) samePendingRequest(ask *machine.CreateApproval) *fsm.Approval {
 }
 
 // ShowApproval converts an approval request to its JSON type.
-func ShowApproval(api *API, _ *fsm.View, a *fsm.Approval) Approval {
+func ShowApproval(api *API, v *fsm.View, a *fsm.Approval) Approval {
 	return Approval{
 		Meta:      MetaOf(&a.Meta),
 		By:        a.By,
 		Action:    a.Kind,
 		Object:    model.ObjectOf(a.Object.Noun, a.Object.ID, a.Object.Name),
 		Reason:    a.Reason,
+		Deletes:   api.deletionsIfGranted(v, a),
 		Status:    string(a.StatusAt(table.At(api.Now()))),
 		ExpiresAt: a.ExpiresAt.Time(),
 		DecidedBy: a.DecidedBy,

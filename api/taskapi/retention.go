@@ -1,6 +1,7 @@
 package taskapi
 
 import (
+	"cmp"
 	"time"
 
 	"bcm/api/model"
@@ -14,6 +15,9 @@ import (
 type RetentionInput struct {
 	// Retention to preview; defaults to the retention of the task
 	Retention *model.Retention `json:"retention,omitempty"`
+
+	// Time zone for the boundaries of days; defaults to that of the task's schedule
+	Zone string `json:"zone,omitempty"`
 }
 
 // RetentionPreview shows which of a task's current backups a retention would keep.
@@ -64,8 +68,11 @@ func previewRetention(c *rest.Call, in *RetentionInput) (RetentionPreview, error
 		return RetentionPreview{}, err
 	}
 
-	name := c.View.TaskZone(t)
+	name := cmp.Or(in.Zone, c.View.TaskZone(t))
 	zone, err := calendar.ZoneNamed(name)
+	if err != nil && in.Zone != "" {
+		return RetentionPreview{}, rest.Invalid("zone", "%q is not a time zone such as Europe/Berlin", name)
+	}
 	if err != nil {
 		return RetentionPreview{}, rest.Invalid("schedule", "this manager does not know its time zone %q", name)
 	}

@@ -52,6 +52,9 @@ type Schedule struct {
 	// Time at which the pause ends automatically; null if it has no end
 	PausedUntil *time.Time `json:"paused_until"`
 
+	// Only in the answer to a change of the zone: the backups that the retention of its tasks no longer keeps
+	Deletes []rest.Deletion `json:"deletes,omitempty"`
+
 	rest.Origin
 }
 
@@ -364,7 +367,13 @@ func updateSchedule(c *rest.Call, in *ScheduleChange) (Schedule, error) {
 		return Schedule{}, err
 	}
 
-	return applyScheduleCommand(c, cmd)
+	before := c.View
+	changed, err := applyScheduleCommand(c, cmd)
+	for t := range c.View.Tasks.By("schedule", cmd.ID) {
+		changed.Deletes = append(changed.Deletes, c.DeletionsSince(before, t.ID)...)
+	}
+
+	return changed, err
 }
 
 func removeSchedule(c *rest.Call) error {

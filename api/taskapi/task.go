@@ -38,6 +38,9 @@ type Task struct {
 	// Names of the backup managers that may run the task; empty means any
 	Nodes []string `json:"nodes"`
 
+	// Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes
+	Deletes []rest.Deletion `json:"deletes,omitempty"`
+
 	model.TaskOptions
 	rest.Origin
 }
@@ -176,11 +179,16 @@ func TaskNoun() rest.Noun[fsm.Task, Task] {
 }
 
 func applyTaskCommand(c *rest.Call, cmd fsm.Command) (Task, error) {
+	before := c.View
 	t, err := rest.ApplyAndGet(c, cmd, "task", taskTable)
 	if err != nil {
 		return Task{}, err
 	}
-	return showTask(c.API, c.View, t), nil
+
+	task := showTask(c.API, c.View, t)
+	task.Deletes = c.DeletionsSince(before, t.ID)
+
+	return task, nil
 }
 
 func getTask(c *rest.Call) (Task, error) {

@@ -1,10 +1,11 @@
 import createClient, { type Middleware } from 'openapi-fetch'
+import { approvalReason } from '../text/deletions'
 import { parseDuration } from '../text/durations'
 import { base, publicPath } from './base'
 import { Problem } from './problem'
 import { localise } from './prose'
 import type { paths } from './schema'
-import type { ProblemBody } from './types'
+import type { Approval, ProblemBody } from './types'
 
 /** The manager that sent the latest response, and the leader it named. */
 export interface Responder {
@@ -82,7 +83,7 @@ interface Result<T> {
 
 /** Describes a change that was not made because another user must grant it first. */
 function approvalRequired(data: unknown): Partial<ProblemBody> {
-  const { reason } = data as { reason: string }
+  const reason = approvalReason(data as Approval)
   return {
     code: 'approval_required',
     detail: `This change needs a second person: ${reason}. Another user must grant it on the Approvals page.`,

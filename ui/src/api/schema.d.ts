@@ -3647,6 +3647,8 @@ export interface components {
             decided_at: string | null;
             /** @description User who granted or denied the change */
             decided_by: string;
+            /** @description Backups that a changed retention would delete now. Only while pending, and in the answer to the grant */
+            deletes?: components["schemas"]["Deletion"][];
             /**
              * Format: date-time
              * @description Expiry time of the request
@@ -4802,6 +4804,15 @@ export interface components {
             /** Format: int64 */
             warning: number;
         };
+        Deletion: {
+            /**
+             * Format: int64
+             * @description Number of backups
+             */
+            backups: number;
+            /** @description Name of the task */
+            task: string;
+        };
         Difference: {
             /** @description Id of the newer backup */
             backup: string;
@@ -5694,6 +5705,8 @@ export interface components {
             node: string;
             /** @description Repositories whose only complete copy is on this node */
             only_copies: components["schemas"]["OnlyCopies"][];
+            /** @description Whether it is the only manager with a vote. Without it, nothing can be changed and no backup starts */
+            only_voter?: boolean;
             /** @description Names of the SEP sesam servers that only this node can reach */
             servers: string[];
             /** @description Names of clients whose backups would wait for a complete copy or for the return of the node */
@@ -6690,6 +6703,8 @@ export interface components {
             action: string;
             /** @description Id of the approval for which the change waits */
             approval?: string;
+            /** @description Backups that are deleted because a retention changes, or the time zone of its days */
+            deletes?: components["schemas"]["Deletion"][];
             fields: components["schemas"]["FieldChange"][];
             /** @description Key that signs the messages to a new webhook; only shown once */
             key?: string;
@@ -6703,6 +6718,8 @@ export interface components {
             name: string;
             /** @description Why a second user must approve the change first */
             needs_approval?: string;
+            /** @description A task's retention as a whole, such as all or 7 daily, if it changes */
+            retention?: components["schemas"]["FieldChange"];
         };
         OldCopies: {
             /**
@@ -6783,6 +6800,7 @@ export interface components {
         Plan: {
             /** @description Whether the changes were made; false after a dry run */
             applied: boolean;
+            /** @description Changes that delete backups come first */
             changes: components["schemas"]["ObjectChange"][];
             /** @description Identifies the changes. Send it to make exactly those of a dry run */
             digest: string;
@@ -7411,6 +7429,8 @@ export interface components {
         RetentionInput: {
             /** @description Retention to preview; defaults to the retention of the task */
             retention?: components["schemas"]["Retention"];
+            /** @description Time zone for the boundaries of days; defaults to that of the task's schedule */
+            zone?: string;
         };
         RetentionPreview: {
             /**
@@ -7481,6 +7501,8 @@ export interface components {
             created_at: string;
             /** @description Cron expression; empty if the schedule has a calendar */
             cron: string;
+            /** @description Only in the answer to a change of the zone: the backups that the retention of its tasks no longer keeps */
+            deletes?: components["schemas"]["Deletion"][];
             enabled: boolean;
             /** @description Unique id that never changes */
             id: string;
@@ -8089,6 +8111,8 @@ export interface components {
             command_user: string;
             /** Format: date-time */
             created_at: string;
+            /** @description Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes */
+            deletes?: components["schemas"]["Deletion"][];
             enabled: boolean;
             /** @description Unique id that never changes */
             id: string;

@@ -57,7 +57,7 @@ func approvalColumns(a *command.App) []format.Column[client.Approval] {
 			IsStatus: true,
 		},
 		{Title: "requested", Cell: func(p client.Approval) string { return a.Ago(p.CreatedAt) }},
-		{Title: "reason", Cell: func(p client.Approval) string { return p.Reason }},
+		{Title: "reason", Cell: command.ApprovalReason},
 	}
 }
 
@@ -67,7 +67,7 @@ func approvalFields(a *command.App, p client.Approval) []format.Field {
 		{"Status", p.Status},
 		{"Action", p.Action},
 		{"Object", cmp.Or(p.Object.Name, p.Object.Id)},
-		{"Reason", p.Reason},
+		{"Reason", command.ApprovalReason(p)},
 		{"Requested by", p.By},
 		{"Requested", a.Time(p.CreatedAt)},
 		{"Expires", a.Time(p.ExpiresAt)},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bcm/api/client"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 )
@@ -47,7 +48,8 @@ func (o Output) Check(cmd *cobra.Command) error {
 func (o Output) Write(cmd *cobra.Command, data []byte, text string, args ...any) error {
 	out := cmd.OutOrStdout()
 	var row struct {
-		ID string `json:"id"`
+		ID      string            `json:"id"`
+		Deletes []client.Deletion `json:"deletes"`
 	}
 	if len(data) > 0 {
 		if err := Unmarshal(data, &row); err != nil {
@@ -62,8 +64,10 @@ func (o Output) Write(cmd *cobra.Command, data []byte, text string, args ...any)
 		return format.JSON(out, struct{}{})
 	case o.Quiet:
 		fmt.Fprintln(out, format.Line(row.ID))
+		printDeletions(cmd.ErrOrStderr(), row.Deletes)
 	default:
 		fmt.Fprintln(out, format.Line(fmt.Sprintf(text, args...)))
+		printDeletions(out, row.Deletes)
 	}
 
 	return nil

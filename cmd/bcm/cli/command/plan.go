@@ -41,7 +41,7 @@ func (a *App) ApplyPlan(cmd *cobra.Command, f PlanFlags, asJSON bool, send PlanR
 	}
 
 	if !isFinal {
-		if err := a.Confirm(cmd, f.Yes, "make %s", format.Plural(len(plan.Changes), "change")); err != nil {
+		if err := a.Confirm(cmd, f.Yes, "make %s", summarise(plan, " and delete ")); err != nil {
 			return err
 		}
 		if plan, data, err = Decode[client.Plan](send(nil, &plan.Digest)); err != nil {
@@ -58,12 +58,32 @@ func (a *App) ApplyPlan(cmd *cobra.Command, f PlanFlags, asJSON bool, send PlanR
 	return cmp.Or(err, pendingApprovals(plan))
 }
 
+// summarise returns a text such as "22 changes and delete 26 backups", with the given words between the numbers.
+func summarise(plan client.Plan, between string) string {
+	changes, backups := format.Plural(len(plan.Changes), "change"), 0
+	for _, c := range plan.Changes {
+		backups += countBackups(format.Value(c.Deletes))
+	}
+
+	if backups == 0 {
+		return changes
+	}
+
+	return changes + between + format.Plural(backups, "backup")
+}
+
 var changeMarks = map[string]string{"create": "+", "update": "~", "remove": "-"}
 
 func printChanges(w io.Writer, changes []client.ObjectChange) {
 	for _, c := range changes {
 		fmt.Fprintln(w, format.Line(changeMarks[c.Action]+" "+c.Kind+" "+c.Name))
+		printRetention(w, c)
+
 		for _, f := range c.Fields {
+			if c.Retention != nil && strings.HasPrefix(f.Field, "retention.") {
+				continue
+			}
+
 			value := cmp.Or(f.New, "(none)")
 			if c.Action == "update" {
 				value = cmp.Or(f.Old, "(none)") + " -> " + value
@@ -78,11 +98,35 @@ func printChanges(w io.Writer, changes []client.ObjectChange) {
 	}
 }
 
+// printRetention shows how a change affects the backups that are kept.
+func printRetention(w io.Writer, c client.ObjectChange) {
+	deletes := format.Value(c.Deletes)
+	if c.Retention == nil {
+		for _, d := range deletes {
+			fmt.Fprintf(w, "    days begin in another time zone; deletes %s of task %s\n",
+				format.Plural(int(d.Backups), "backup"), format.Line(d.Task))
+		}
+		return
+	}
+
+	line, when := "retention: "+c.Retention.Old+" -> "+c.Retention.New, " now"
+	if c.NeedsApproval != nil {
+		when = " once approved"
+	}
+	if len(deletes) > 0 {
+		line += "; deletes " + format.Plural(countBackups(deletes), "backup") + when
+	}
+
+	fmt.Fprintln(w, "    "+format.Line(line))
+}
+
 func printOutcome(w io.Writer, plan client.Plan) {
+	var deletes []client.Deletion
 	made := 0
 	for _, c := range plan.Changes {
 		if c.Approval == nil {
 			made++
+			deletes = append(deletes, format.Value(c.Deletes)...)
 		}
 		if c.Key != nil {
 			fmt.Fprintf(w, "check the messages to %s with the key %s, which is shown only once\n",
@@ -95,8 +139,9 @@ func printOutcome(w io.Writer, plan client.Plan) {
 		fmt.Fprintln(w, "nothing to change")
 	case plan.Applied:
 		fmt.Fprintln(w, format.Plural(made, "change"), "made")
+		printDeletions(w, deletes)
 	default:
-		fmt.Fprintln(w, format.Plural(len(plan.Changes), "change"), "planned; nothing was changed")
+		fmt.Fprintln(w, summarise(plan, " and the deletion of "), "planned; nothing was changed")
 	}
 }
 

@@ -72,7 +72,7 @@ func pendingApproval(res Response, body []byte) error {
 	}
 
 	return usage.Unmetf("nothing has changed yet: %s. Another user must approve it: bcm approval grant %s",
-		approval.Reason, id)
+		ApprovalReason(approval), id)
 }
 
 // Request is a method of [API] with its parameters and body, for a generic command to call. ref is

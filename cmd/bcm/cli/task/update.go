@@ -37,6 +37,9 @@ func taskUpdate(a *command.App) *cobra.Command {
 		Long: `Change a task. Everything that you don't name stays as it is. --path, --as, --exclude and --label
 each replace their whole list; --as "" and --exclude "" empty it.
 
+A task without retention numbers keeps all backups, so its first --keep flag may delete many.
+--dry-run says how many.
+
 With --where, it changes all tasks that have a label, or whose clients have it. It shows the
 changes and asks first. If one is refused, none is made.`,
 		Example: `  bcm task update web-data --path /srv/data --path /etc

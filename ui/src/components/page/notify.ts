@@ -1,9 +1,18 @@
 import { notifications } from '@mantine/notifications'
 import { asProblem } from '../../api/problem'
+import type { Schemas } from '../../api/types'
+import { deletedBackups, undeleteAdvice } from '../../text/deletions'
 
 /** Shows a success message. */
 export function notifySuccess(message: string) {
   notifications.show({ message, color: 'accent', withBorder: true })
+}
+
+/** Says what a change deletes, if anything. The message stays until it is closed. */
+export function notifyDeletions(deletes: Schemas['Deletion'][] | null | undefined) {
+  if (!deletes?.length) return
+  const title = `The retention deletes ${deletedBackups(deletes)}`
+  notifications.show({ title, message: undeleteAdvice(deletes), color: 'danger', withBorder: true, autoClose: false })
 }
 
 /** Shows an error message with its cause. */

@@ -9,6 +9,7 @@ import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Code, Details } from '../../components/page/Details'
+import { approvalReason } from '../../text/deletions'
 import { capitalise, dateTime } from '../../text/format'
 import { ApprovalBadge, actorName, subject } from './columns'
 import type { Verb } from './DecideDialog'
@@ -72,7 +73,7 @@ function Body({ approval, onDecide }: { approval: Approval } & Pick<Props, 'onDe
           </Action>
         </div>
       )}
-      <p className="drawer-reason">{capitalise(approval.reason)}.</p>
+      <p className="drawer-reason">{capitalise(approvalReason(approval))}.</p>
       <Details rows={facts(approval)} />
     </div>
   )

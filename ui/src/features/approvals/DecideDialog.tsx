@@ -1,9 +1,10 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
-import type { Approval } from '../../api/types'
+import type { Approval, Schemas } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { runForEach } from '../../components/page/notify'
+import { notifyDeletions, runForEach } from '../../components/page/notify'
+import { approvalReason } from '../../text/deletions'
 import { plural } from '../../text/format'
 import { actorName } from './columns'
 
@@ -25,18 +26,21 @@ export function DecideDialog({ verb, approvals, onClose, onDone }: Props) {
   const queries = useQueryClient()
   const { title, past } = decisionLabels[verb]
   const confirm = async () => {
+    const deletes: Schemas['Deletion'][] = []
     const failed = await runForEach(
       approvals.map((approval) => approval.id),
       (n) => `${plural(n, 'request')} ${past}.`,
-      (approval) => {
+      async (approval) => {
         const params = { params: { path: { approval } } }
-        return unwrap(
+        const decided = await unwrap(
           verb === 'grant'
             ? api.POST('/v1/approvals/{approval}/grant', params)
             : api.POST('/v1/approvals/{approval}/deny', params),
         )
+        deletes.push(...(decided.deletes ?? []))
       },
     )
+    notifyDeletions(deletes)
     await queries.invalidateQueries({ queryKey: keys.all('approvals') })
     onDone(failed)
   }
@@ -51,7 +55,7 @@ export function DecideDialog({ verb, approvals, onClose, onDone }: Props) {
       <ul>
         {approvals.map((approval) => (
           <li key={approval.id}>
-            {actorName(approval.by)}: {approval.reason}
+            {actorName(approval.by)}: {approvalReason(approval)}
           </li>
         ))}
       </ul>

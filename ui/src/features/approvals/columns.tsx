@@ -3,6 +3,7 @@ import type { Column } from '../../components/list/DataGrid'
 import { Ago } from '../../components/page/Ago'
 import { StateBadge } from '../../components/status/StateBadge'
 import { approvalStates, lookOf } from '../../components/status/states'
+import { approvalReason } from '../../text/deletions'
 
 export function ApprovalBadge({ approval }: { approval: Approval }) {
   return <StateBadge look={lookOf(approvalStates, approval.status)} />
@@ -35,7 +36,7 @@ export const approvalColumns: Column<Approval>[] = [
     cell: (approval) => actorName(approval.by),
   },
   { id: 'object', title: 'Object', width: 'minmax(120px, 1fr)', cell: (approval) => subject(approval) },
-  { id: 'reason', title: 'Reason', essential: true, width: 'minmax(220px, 3fr)', cell: (approval) => approval.reason },
+  { id: 'reason', title: 'Reason', essential: true, width: 'minmax(220px, 3fr)', cell: approvalReason },
   {
     id: 'decided',
     title: 'Decided by',
@@ -63,7 +64,7 @@ export function ApprovalCard({ approval }: { approval: Approval }) {
       <span>
         <ApprovalBadge approval={approval} />
       </span>
-      <span className="card-note">{approval.reason}</span>
+      <span className="card-note">{approvalReason(approval)}</span>
       <span className="card-side">
         <Ago at={approval.created_at} />
       </span>

@@ -10,7 +10,7 @@ import { FormDrawer } from '../../components/form/FormDrawer'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
-import { notifySuccess } from '../../components/page/notify'
+import { notifyDeletions, notifySuccess } from '../../components/page/notify'
 import { PreviewRuns } from '../../components/runs/NextRuns'
 import { zone } from '../../text/format'
 import { changeOf, type Draft, draftOf, emptyDraft, inputOf, rulesText } from './draft'
@@ -76,6 +76,7 @@ function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onCl
         : await unwrap(api.POST('/v1/schedules', { body: inputOf(draft), headers }))
       await queries.invalidateQueries({ queryKey: keys.all('schedules') })
       notifySuccess(schedule ? `Schedule ${saved.name} updated.` : `Schedule ${saved.name} created.`)
+      notifyDeletions(saved.deletes)
       form.forget()
       onClose(saved.name)
     })

@@ -10,9 +10,9 @@ import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useScheduleNames } from '../../components/form/names'
 import { useSend } from '../../components/form/useSend'
-import { notifySuccess } from '../../components/page/notify'
+import { notifyDeletions, notifySuccess } from '../../components/page/notify'
 import { capitalise, count, plural } from '../../text/format'
-import { type BulkDraft, bulkChange, emptyBulkDraft } from './bulk'
+import { type BulkDraft, bulkChange, changeText, deletionsOf, emptyBulkDraft, submitText, warningText } from './bulk'
 import { rules } from './retention'
 import { Lines } from './TaskOptions'
 
@@ -58,7 +58,9 @@ function Form({ tasks, onClose }: Props) {
     void send(async () => {
       const sent = unwrap(api.PATCH('/v1/tasks', { body: { items, digest: plan.digest } }))
       sent.catch(() => void preview.refetch()) // the tasks may have changed since the preview
-      notifySuccess(outcomeText(await sent))
+      const made = await sent
+      notifySuccess(outcomeText(made))
+      notifyDeletions(deletionsOf(made.changes.filter(({ approval }) => !approval)))
       void queries.invalidateQueries({ queryKey: keys.all('tasks') })
       onClose()
     })
@@ -78,7 +80,7 @@ function Form({ tasks, onClose }: Props) {
         data-autofocus
       />
       <fieldset className="bulk-retention">
-        <legend>Backups to keep; empty fields stay as they are</legend>
+        <legend>Backups to keep; empty fields stay as they are. A task without numbers keeps all.</legend>
         {rules.map((rule) => (
           <TextInput
             key={rule}
@@ -113,7 +115,7 @@ function Form({ tasks, onClose }: Props) {
       </div>
       {plan && <Preview plan={plan} />}
       <FormFoot
-        submitLabel={plan?.changes.length ? `Change ${plural(plan.changes.length, 'task')}` : 'Change'}
+        submitLabel={submitText(plan?.changes ?? [])}
         busy={busy}
         disabled={!plan?.changes.length}
         problem={problem ?? (preview.error ? asProblem(preview.error) : undefined)}
@@ -142,12 +144,12 @@ function Preview({ plan }: { plan: Plan }) {
           </tr>
         </thead>
         <tbody>
-          {plan.changes.map(({ name, fields, needs_approval }) => (
-            <tr key={name}>
-              <td>{name}</td>
+          {plan.changes.map((change) => (
+            <tr key={change.name}>
+              <td>{change.name}</td>
               <td className="is-text">
-                {fields.map((f) => `${f.field}: ${f.old || 'none'} → ${f.new || 'none'}`).join('; ')}
-                {needs_approval && <span className="cell-warn"> Needs a second person.</span>}
+                {changeText(change)}
+                <span className="cell-warn">{warningText(change)}</span>
               </td>
             </tr>
           ))}

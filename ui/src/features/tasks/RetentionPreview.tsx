@@ -9,16 +9,16 @@ import { bytes, dateTime, plural } from '../../text/format'
 
 const maxShown = 30
 
-/** Previews which backups of a task a retention would keep, and why. */
-export function KeptList({ task, retention }: { task: string; retention: Retention }) {
+/** Previews which backups of a task a retention would keep, and why. zone defaults to that of its schedule. */
+export function KeptList({ task, retention, zone }: { task: string; retention: Retention; zone?: string }) {
   const [debouncedRetention] = useDebouncedValue(retention, 300)
   const preview = useQuery({
-    queryKey: keys.top('backups', { task, retention: debouncedRetention }), // every backup can change it
+    queryKey: keys.top('backups', { task, retention: debouncedRetention, zone }), // every backup can change it
     queryFn: () =>
       unwrap(
         api.POST('/v1/tasks/{task}/retention/preview', {
           params: { path: { task } },
-          body: { retention: debouncedRetention },
+          body: { retention: debouncedRetention, zone },
         }),
       ),
     placeholderData: keepPreviousData,
@@ -42,7 +42,7 @@ export function keptText(preview: Pick<RetentionPreview, 'kept' | 'gone' | 'item
 function Kept({ preview }: { preview: RetentionPreview }) {
   return (
     <div className="kept">
-      <p>{keptText(preview)}</p>
+      <p className={preview.gone > 0 ? 'cell-warn' : undefined}>{keptText(preview)}</p>
       {preview.items.length > 0 && (
         <ul>
           {preview.items.slice(0, maxShown).map((item) => (

@@ -10,7 +10,7 @@ import { FormFoot } from '../../components/form/FormFoot'
 import { useScheduleNames, useTaskNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
-import { notifySuccess } from '../../components/page/notify'
+import { notifyDeletions, notifySuccess } from '../../components/page/notify'
 import { ClientFolders } from './ClientFolders'
 import { createTask } from './create'
 import { type Draft, draftOf, emptyDraft, fieldProblems, nameFor, pathsExpectedNow } from './draft'
@@ -100,6 +100,7 @@ function Form({
       for (const noun of ['tasks', 'clients', 'schedules', 'backups'] as const)
         void queries.invalidateQueries({ queryKey: keys.all(noun) })
       notifySuccess(`Task ${saved.name} ${task ? 'updated' : 'created'}.`)
+      notifyDeletions(saved.deletes)
       form.forget()
       onClose(saved.name)
     })

@@ -1,6 +1,6 @@
 import { Checkbox, MultiSelect, Select, Textarea, TextInput } from '@mantine/core'
 import { Fold } from '../../components/form/Fold'
-import { useNodeNames, useScheduleNames } from '../../components/form/names'
+import { useNodeNames, useScheduleNames, useSchedules } from '../../components/form/names'
 import { NextRuns, PreviewRuns } from '../../components/runs/NextRuns'
 import { ReadersInput } from '../../components/runs/ReadersInput'
 import { capitalise } from '../../text/format'
@@ -123,6 +123,8 @@ export function ScheduleField({ draft, set, errors }: SectionProps) {
 }
 
 function RetentionSection({ draft, set, errors, task }: SectionProps) {
+  const schedules = useSchedules().data?.items
+  const zone = draft.schedule ? schedules?.find(({ name }) => name === draft.schedule)?.zone : 'UTC'
   return (
     <fieldset className="form-section">
       <legend>Retention</legend>
@@ -141,7 +143,7 @@ function RetentionSection({ draft, set, errors, task }: SectionProps) {
         ))}
       </div>
       {errors.retention && <p className="form-error">{errors.retention}</p>}
-      {task && <KeptList task={task.id} retention={retentionOf(draft.retention)} />}
+      {task && <KeptList task={task.id} retention={retentionOf(draft.retention)} zone={zone} />}
     </fieldset>
   )
 }

@@ -1,4 +1,6 @@
 import type { Schemas, Task } from '../../api/types'
+import { deletedBackups } from '../../text/deletions'
+import { plural } from '../../text/format'
 import { labelsOf, lines } from '../../text/lines'
 import { type RuleName, retentionDraft, rules } from './retention'
 
@@ -40,4 +42,27 @@ export function bulkChange(draft: BulkDraft, task: Task): Schemas['TaskChange'] 
     }
 
   return change
+}
+
+type Change = Schemas['ObjectChange']
+
+export const deletionsOf = (changes: Change[]) => changes.flatMap(({ deletes }) => deletes ?? [])
+
+/** Describes the change of one task, with its retention as a whole. */
+export function changeText({ fields, retention }: Change): string {
+  const shown = retention ? [...fields.filter(({ field }) => !field.startsWith('retention.')), retention] : fields
+  return shown.map((f) => `${f.field}: ${f.old || 'none'} → ${f.new || 'none'}`).join('; ')
+}
+
+/** Continues changeText with the consequences; "" if there are none. */
+export function warningText({ deletes, needs_approval }: Change): string {
+  if (!deletes?.length) return needs_approval ? '; needs a second person' : ''
+  return `; deletes ${deletedBackups(deletes)} ${needs_approval ? 'once a second person approves' : 'now'}`
+}
+
+/** Returns the label of the button that makes the changes. */
+export function submitText(changes: Change[]): string {
+  const deletes = deletionsOf(changes)
+  const change = changes.length > 0 ? `Change ${plural(changes.length, 'task')}` : 'Change'
+  return deletes.length > 0 ? `${change} and delete ${deletedBackups(deletes)}` : change
 }
