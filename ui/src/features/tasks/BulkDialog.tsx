@@ -80,7 +80,7 @@ function Form({ tasks, onClose }: Props) {
         data-autofocus
       />
       <fieldset className="bulk-retention">
-        <legend>Backups to keep; empty fields stay as they are. A task without numbers keeps all.</legend>
+        <legend>Backups to keep; empty fields stay as they are. A task that gets a number no longer keeps all.</legend>
         {rules.map((rule) => (
           <TextInput
             key={rule}
