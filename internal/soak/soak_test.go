@@ -58,6 +58,19 @@ func TestTroubleWithShares(t *testing.T) {
 	soak(t, "-steps", "swap-folders:1 new-inodes:2 same-times:3 share-fails:4 backup:5 change:6 days:0 heal:0")
 }
 
+func TestRetentionBinAndRestores(t *testing.T) {
+	testenv.Long(t, "each needs a grid")
+
+	for name, steps := range map[string]string{
+		"an unreadable folder": "unreadable:13 days:1 look:0 accept:1 days:8 look:0 heal:0",
+		"suspicious backups":   "path-gone:4 retention:4 shrink:1 days:4 accept:1 advice:1 look:0 heal:0",
+		"the bin":              "delete:1 change:1 days:7 undelete:1 empty-bin:4 days:8 undelete:3 heal:0 free:0",
+		"killed restores":      "kill-restore:1 kill-restore:0 kill-restore:4 attributes:1 heal:0",
+	} {
+		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
+	}
+}
+
 // With this seed, rotate-ca takes one step forward.
 func TestLeaversAndRecoveriesDuringARotation(t *testing.T) {
 	testenv.Long(t, "needs a grid")

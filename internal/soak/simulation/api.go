@@ -24,6 +24,8 @@ type shownRun struct {
 	Progress                struct{ Files, Bytes, Uploaded int64 }
 	WaitsFor                struct{ Text string } `json:"waits_for"`
 	RetryAt                 string                `json:"retry_at"`
+	StartedAt               time.Time             `json:"started_at"`
+	BinUntil                time.Time             `json:"bin_until"`
 	FinishedAt              time.Time             `json:"finished_at"`
 	DamagedBackups          []string              `json:"damaged_backups"`
 }
@@ -145,7 +147,12 @@ func (s *Simulation) run(noun, path string, in object) (shownRun, error) {
 		return r, err
 	}
 
-	err = await(runLimit, func() error {
+	return s.awaitRun(noun, r)
+}
+
+// awaitRun returns an error unless a run ends well.
+func (s *Simulation) awaitRun(noun string, r shownRun) (shownRun, error) {
+	err := await(runLimit, func() error {
 		var now shownRun
 		if err := s.get(noun+"/"+r.ID, &now); err != nil {
 			return err

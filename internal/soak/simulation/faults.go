@@ -47,12 +47,15 @@ var faults = map[string]cause{
 	"share-hangs": onShare(world.Hang),
 	"share-gone":  onShare(world.Unmount),
 	"share-fails": onShare(world.FailNowAndThen),
+	"unreadable":  onShare(forbidFolder),
+	"path-gone":   removeSecondPath,
 	"mount-hangs": alone(hangOneMount),
 
 	"blob-missing":  damageBlob(func([]byte) []byte { return nil }),
 	"blob-changed":  damageBlob(flipBit),
 	"older-image":   saveOrPutBackImage,
 	"replace":       alone(replaceMachine),
+	"kill-restore":  alone(killRestore),
 	"lose-managers": alone(loseManagers),
 }
 

@@ -89,9 +89,13 @@ func (s *Simulation) judgeProtection() error {
 		}
 
 		err = s.restore(newest, "")
+		if err == nil && s.isProtected(src.client) { // the backup may have ended after the first question
+			err = newest.checkAccepted()
+		}
+
 		again, _ := s.newestListed(src) // it may have expired meanwhile
 		if err != nil && again == newest {
-			return errors.Join(err, True.broken("%s is protected, but its newest backup fails: %v", src.client, err))
+			return errors.Join(err, True.broken("%s is protected, but not by its newest backup: %v", src.client, err))
 		}
 	}
 
@@ -154,9 +158,14 @@ func (s *Simulation) restore(b *backup, storage string) error {
 		return err
 	}
 
+	return s.judgeFiles(b, restored)
+}
+
+// judgeFiles compares the names, contents, modes, owners and dates of a restore with those of its backup.
+func (s *Simulation) judgeFiles(b *backup, restored tree) error {
 	s.result.Restores++
-	if wrong := restored.wrongFiles(b.versions, b.Status == "warning" || b.Anomaly != ""); len(wrong) > 0 {
-		return Kept.broken("backup %s of %s restores these files wrongly: %v", b.ID, b.Task, wrong)
+	if wrong := restored.differences(b.versions, b.leftOut); len(wrong) > 0 {
+		return Kept.broken("backup %s of %s restores wrongly: %s", b.ID, b.Task, strings.Join(wrong, "; "))
 	}
 
 	return nil
@@ -174,7 +183,8 @@ func judgeHealing(s *Simulation, _ *rand.Rand) error {
 	}
 
 	s.damage = nil
-	if err := errors.Join(s.judgeCopies(), s.judgeBackups(), s.judgeServer(), s.judgeHistory()); err != nil {
+	err := errors.Join(s.undeleteOldest(), s.judgeCopies(), s.judgeBackups(), s.judgeServer(), s.judgeHistory())
+	if err != nil {
 		return err
 	}
 	if slices.ContainsFunc(s.kept(), func(b *backup) bool { return b.excused }) {
@@ -284,7 +294,7 @@ func (s *Simulation) judgeBackups() error {
 		case b.deleted:
 		case !b.excused:
 			return Kept.broken("backup %s of %s can't be restored: %v", b.ID, b.Task, err)
-		case !b.unlisted && !b.Lost && s.isProtected(b.source.client):
+		case !b.unlisted && !b.now.Lost && s.isProtected(b.source.client):
 			return True.broken("backup %s of %s is destroyed, and the grid doesn't say so: %v", b.ID, b.Task, err)
 		case b.unlisted:
 			b.deleted = true
@@ -296,7 +306,7 @@ func (s *Simulation) judgeBackups() error {
 
 // judgeSpace waits until no storage has much more data of a client than its backups need.
 func judgeSpace(s *Simulation, _ *rand.Rand) (err error) {
-	const maxDays = 14
+	const maxDays = 21 // an undeleted backup is spared, returns to the bin, and is then pruned
 
 	for range maxDays {
 		err = s.checkSpace()
@@ -320,14 +330,17 @@ func (s *Simulation) checkSpace() error {
 		return err
 	}
 
-	needed, seen := map[string]int{}, map[file]bool{}
-	for _, b := range s.kept() {
+	// An older state brings back backups that were deleted.
+	remains := func(b *backup) bool { return !b.deleted || b.now.good() || b.stranded }
+
+	needed, seen := map[string]int{}, map[content]bool{}
+	for _, b := range s.goodOnce(remains) {
 		for _, version := range b.versions {
 			for _, f := range version {
-				if !seen[f] {
+				if !seen[f.content] {
 					needed[b.source.client] += f.size
 				}
-				seen[f] = true
+				seen[f.content] = true
 			}
 		}
 	}

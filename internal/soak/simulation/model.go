@@ -2,25 +2,42 @@ package simulation
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 	"time"
 )
 
+// clockTolerance is how much earlier than the model the grid may see a time end.
+const clockTolerance = time.Minute
+
 // backup is what the model knows about a backup.
 type backup struct {
-	shownRun     // as it was last seen; once it is good, only Lost changes
+	shownRun              // as it was last seen, until it was good
+	now          shownRun // as the last look showed it; zero if it wasn't listed
 	source       *source
-	repositoryID string    // its name may change
-	versions     []tree    // of the source while it ran
-	first        int       // the index of the first of them
+	repositoryID string // its name may change
+	versions     []tree // of the source while it ran
+	first        int    // the index of the first of them
+	leftOut      omissions
 	seenAt       time.Time // when it was first seen
 	goodAt       time.Time // when it was first seen as good; zero before
 
 	protection
+	counts   bool // the retention may have counted it between the last two looks
 	deleted  bool // by a person or the retention
 	excused  bool // faults may have destroyed all copies of its data
 	unlisted bool // an older state was restored, so only its repository knows it
+
+	binUntil    time.Time // it must be in the bin at least until then
+	sparedUntil time.Time // the retention must keep it at least until then
+	emptied     bool      // a person may have removed it from the bin since the last look
+	stranded    bool      // it was in the bin when it became unlisted, so its data stays
+}
+
+// mayHave reports whether a path had some content while the backup ran.
+func (b *backup) mayHave(path string, c content) bool {
+	return slices.ContainsFunc(b.versions, func(v tree) bool { return v[path].content == c })
 }
 
 // protection keeps a backup from being deleted.
@@ -33,8 +50,13 @@ func (p protection) protects() bool { return p.pinned || p.heldUntil.After(time.
 
 // kept returns the backups that must be restorable, oldest first.
 func (s *Simulation) kept() []*backup {
+	return s.goodOnce(func(b *backup) bool { return !b.deleted })
+}
+
+// goodOnce returns the backups that were seen as good at some time and match, oldest first.
+func (s *Simulation) goodOnce(match func(*backup) bool) []*backup {
 	all := slices.DeleteFunc(slices.Collect(maps.Values(s.backups)), func(b *backup) bool {
-		return b.goodAt.IsZero() || b.deleted
+		return b.goodAt.IsZero() || !match(b)
 	})
 	slices.SortFunc(all, func(a, b *backup) int {
 		return cmp.Or(a.goodAt.Compare(b.goodAt), a.FinishedAt.Compare(b.FinishedAt), cmp.Compare(a.Task, b.Task))
@@ -45,6 +67,7 @@ func (s *Simulation) kept() []*backup {
 
 // observe brings the model up to date. It returns a finding if a backup is gone that should be there.
 func (s *Simulation) observe() error {
+	began := time.Now()
 	all, err := list[shownRun](s, "backups")
 	if err != nil {
 		return err
@@ -53,7 +76,9 @@ func (s *Simulation) observe() error {
 	shown, slots := map[string]shownRun{}, map[[2]string]string{}
 	for _, r := range all {
 		shown[r.ID] = r
-		s.record(r)
+		if err := s.record(r); err != nil {
+			return err
+		}
 
 		slot := [2]string{r.Task, r.Slot}
 		if slots[slot] != "" && r.Slot != "" {
@@ -66,30 +91,42 @@ func (s *Simulation) observe() error {
 		source.observed = source.newest()
 	}
 
+	for id, b := range s.backups {
+		before := b.now
+		b.now = shown[id]
+		b.followBin(before, s.lastLook)
+
+		// A backup that ended between two looks may have expired by the second.
+		b.counts = before.good() || b.now.good() || b.now.Status == "deleted" && before.Status != "deleted"
+	}
+
+	s.lastLook = began
+	return errors.Join(s.checkKept(), s.checkBin())
+}
+
+// checkKept notes which backups have expired, and returns a finding if one had to stay.
+func (s *Simulation) checkKept() error {
 	for _, b := range s.kept() {
-		now := shown[b.ID]
-		if b.repositoryID == "" && now.Repository != "" {
+		if b.repositoryID == "" && b.now.Repository != "" {
 			var r named
-			_ = s.get("repositories/"+now.Repository+"?consistent=true", &r) // or at the next look
+			_ = s.get("repositories/"+b.now.Repository+"?consistent=true", &r) // or at the next look
 			b.repositoryID = r.ID
 		}
 
-		switch {
-		case b.unlisted:
-		case now.good():
-			b.Lost = now.Lost
-		case s.mayExpire(b):
-			b.deleted = true
-		default:
-			return Kept.broken("backup %s of %s is now %q; it was good since %v, pinned: %v, held until %v",
-				b.ID, b.Task, now.Status, b.goodAt.UTC(), b.pinned, b.heldUntil.UTC())
+		if b.unlisted || b.now.good() {
+			continue
 		}
+		if reason := s.reasonToStay(b); reason != "" {
+			return Kept.broken("backup %s of %s is now %q, although %s", b.ID, b.Task, b.now.Status, reason)
+		}
+
+		b.deleted = true
 	}
 
 	return nil
 }
 
-func (s *Simulation) record(r shownRun) {
+func (s *Simulation) record(r shownRun) (err error) {
 	b := s.backups[r.ID]
 	if b == nil {
 		source := s.sources[firstName(r.Task)]
@@ -105,7 +142,12 @@ func (s *Simulation) record(r shownRun) {
 		*b = backup{source: b.source, first: b.first, seenAt: time.Now()}
 	}
 	if !b.goodAt.IsZero() {
-		return
+		return nil
+	}
+	if r.good() {
+		if b.leftOut, err = s.readOmissions(r.ID, b.source); err != nil {
+			return err
+		}
 	}
 
 	b.shownRun = r
@@ -114,19 +156,6 @@ func (s *Simulation) record(r shownRun) {
 		b.goodAt, b.versions = time.Now(), b.source.versions[b.first:]
 		s.result.Backups++
 	}
-}
 
-// mayExpire reports whether the retention may delete a backup: nothing protects it, and there are
-// enough newer ones.
-func (s *Simulation) mayExpire(b *backup) bool {
-	newer := 0
-	for _, other := range s.backups {
-		// A backup that ended between two looks may have expired by the second.
-		wasGood := other.good() || other.Status == "deleted"
-		if other != b && other.source == b.source && wasGood && !other.seenAt.Before(b.seenAt.Add(-time.Second)) {
-			newer++
-		}
-	}
-
-	return !b.protects() && newer >= b.source.keeps
+	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -28,6 +27,9 @@ var operations = map[string]action{
 	"hold":         hold,
 	"pin":          pin,
 	"delete":       deleteBackup,
+	"undelete":     undelete,
+	"empty-bin":    emptyBin,
+	"accept":       acceptBackup,
 	"extend":       extend,
 	"reclaim":      reclaim,
 	"older-state":  olderState(false),
@@ -40,6 +42,8 @@ var operations = map[string]action{
 	"state-copies": copyState,
 	"swap-folders": onSource((*source).swapFolders),
 	"new-inodes":   onSource((*source).renumber),
+	"attributes":   onSource((*source).changeAttributes),
+	"shrink":       onSource((*source).shrink),
 	"same-times":   onSource((*source).changeUnnoticeably),
 }
 
@@ -98,7 +102,8 @@ func onSource(do func(*source, *rand.Rand) error) action {
 		}
 
 		// After this look, the model accepts only the new version in a backup.
-		err = errors.Join(do(s.pickSource(r), r), s.observe())
+		src := s.pickSource(r)
+		err = errors.Join(do(src, r), src.addVersion(), s.observe())
 		if err != nil || len(s.faults) > 0 {
 			return err
 		}
@@ -177,17 +182,18 @@ func addClient(s *Simulation, r *rand.Rand) error {
 func (s *Simulation) addClient(r *rand.Rand, copies int) (err error) {
 	number := len(s.sources) + 1
 	src := &source{
-		client:   fmt.Sprint("client", number),
-		task:     fmt.Sprint("task", number),
-		versions: []tree{{}},
-		copies:   copies,
-		keeps:    3,
+		client:     fmt.Sprint("client", number),
+		task:       fmt.Sprint("task", number),
+		copies:     copies,
+		twoPaths:   number%2 == 0,
+		retentions: []retention{{Last: 3}},
 	}
 	if src.shared, src.direct, err = s.world.NewShare(src.task); err != nil {
 		return err
 	}
 
-	err = src.change(r, 6)
+	withDatabase := number >= 3
+	err = errors.Join(src.create(withDatabase), src.change(r, 6))
 	src.observed = src.newest()
 	s.sources[src.task] = src
 
@@ -209,9 +215,9 @@ func (s *Simulation) addTask(src *source) error {
 	return errors.Join(err, s.post("tasks", object{
 		"name":      src.task,
 		"client":    clients[0].Name,
-		"source":    object{"paths": []string{filepath.Join(src.shared, "files")}},
+		"source":    object{"paths": src.taskPaths(), "one_file_system": src.twoPaths},
 		"schedule":  "nightly",
-		"retention": object{"last": src.keeps},
+		"retention": src.retentions[len(src.retentions)-1],
 		"retry":     object{"attempts": 3},
 	}))
 }
@@ -231,13 +237,6 @@ func rename(s *Simulation, r *rand.Rand) error {
 
 var removeTask = withItem("tasks", func(s *Simulation, _ *rand.Rand, t named) error {
 	return s.remove("tasks/" + t.ID)
-})
-
-var changeRetention = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) error {
-	src, keeps := s.sources[firstName(t.Name)], 1+r.IntN(4)
-	src.keeps = min(src.keeps, keeps)
-
-	return s.patch("tasks/"+t.ID, object{"retention": object{"last": keeps}})
 })
 
 var changeCopies = withItem("clients", func(s *Simulation, r *rand.Rand, c named) error {

@@ -93,9 +93,16 @@ func (s *Simulation) rescueUnmerged(a shownAlert) {
 // obey runs a command line if it is a complete one of bcm.
 func (s *Simulation) obey(line string) {
 	args, isOurs := strings.CutPrefix(line, "bcm ")
-	if isOurs && !placeholder.MatchString(args) {
-		s.show(strings.Fields(args)...)
+	if !isOurs || placeholder.MatchString(args) {
+		return
 	}
+
+	if id, accepts := strings.CutPrefix(args, "backup accept "); accepts {
+		_ = s.accept(id) // the alert stays if it fails
+		return
+	}
+
+	s.show(strings.Fields(args)...)
 }
 
 // giveUpDestroyed verifies all repositories, and deletes the backups that faults have destroyed.

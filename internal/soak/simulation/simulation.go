@@ -33,7 +33,8 @@ type Simulation struct {
 	images  map[*world.Machine]time.Time
 	state   *savedState
 
-	wentBack bool // an older state was restored
+	lastLook time.Time // when the last successful look at the backups began
+	wentBack bool      // an older state was restored
 
 	server      *world.Machine // of SEP sesam; nil until a step needs it
 	serverImage bool

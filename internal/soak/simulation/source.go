@@ -2,17 +2,13 @@ package simulation
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -24,41 +20,97 @@ type source struct {
 	shared, direct string // see [world.World.NewShare]
 	versions       []tree // all that it has had, oldest first
 	copies         int
-	keeps          int // the fewest backups that its retention was ever told to keep
+	twoPaths       bool        // its task also names [secondPath]
+	retentions     []retention // that may be in effect; a request that failed may have arrived
+	accepted       omissions
 
 	observed int // the version at the last successful look at the backups
 }
 
-// tree has the files of a folder by their paths.
-type tree map[string]file
-
-type file struct {
-	sum  [sha256.Size]byte
-	size int
-}
+// Each source has these entries.
+const (
+	topFile       = "Read me, ä 字"
+	privateFolder = "accounts"
+	secondPath    = "media"
+)
 
 func (s *source) newest() int { return len(s.versions) - 1 }
 
-// write stores a file of random bytes, or removes it if the size is 0. Readers see all of it or nothing.
-func (s *source) write(r *rand.Rand, name string, size int) error {
-	next := maps.Clone(s.versions[s.newest()])
-	s.versions = append(s.versions, next)
+func (s *source) path(name string) string { return filepath.Join(s.direct, "files", name) }
 
-	path := s.path(name)
-	if size == 0 {
-		delete(next, name)
-		return os.RemoveAll(path)
+// taskPaths returns the paths that the task names.
+func (s *source) taskPaths() []string {
+	root := filepath.Join(s.shared, "files")
+	if s.twoPaths {
+		return []string{root, filepath.Join(root, secondPath)}
 	}
 
+	return []string{root}
+}
+
+// addVersion records what the folder has now.
+func (s *source) addVersion() error {
+	t, err := readTree(s.path(""))
+	s.versions = append(s.versions, t)
+
+	return err
+}
+
+// create makes the entries that each source has. A database gives all backups a harmless warning.
+func (s *source) create(withDatabase bool) (err error) {
+	for _, folder := range []string{"0", "1", "2", "db", privateFolder, secondPath} {
+		err = errors.Join(err, os.MkdirAll(s.path(folder), 0o750))
+	}
+
+	files := []string{topFile, privateFolder + "/ledger", secondPath + "/photo"}
+	if withDatabase {
+		files = append(files, "db/PG_VERSION", "db/postmaster.pid")
+	}
+	for _, name := range files {
+		err = errors.Join(err, os.WriteFile(s.path(name), []byte(s.task+name), 0o640))
+	}
+
+	return errors.Join(err, os.Symlink(topFile, s.path("link")), os.Chown(s.path(privateFolder), 1000, 1001))
+}
+
+var modes = []fs.FileMode{0o600, 0o644, 0o444, 0o755, 0o750 | fs.ModeSetgid, 0o711 | fs.ModeSetuid}
+
+// attributesOf derives a mode, owners and a date from random bytes.
+func attributesOf(random []byte) entry {
+	return entry{
+		mode:     modes[int(random[0])%len(modes)],
+		user:     uint32(random[1]%3) * 1000,
+		group:    uint32(random[2]%3) * 1001,
+		modified: time.Date(1990, time.Month(random[3]), 1, 0, 0, 0, int(random[4]), time.UTC).UnixNano(),
+	}
+}
+
+func setAttributes(path string, e entry) error {
+	return errors.Join(os.Chown(path, int(e.user), int(e.group)), os.Chmod(path, e.mode),
+		os.Chtimes(path, time.Time{}, time.Unix(0, e.modified)))
+}
+
+func randomBytes(r *rand.Rand, size int) []byte {
 	data := make([]byte, size)
 	for i := range data {
 		data[i] = byte(r.Uint32())
 	}
 
-	next[name] = file{sha256.Sum256(data), size}
+	return data
+}
+
+// write stores a file with random content and attributes.
+func (s *source) write(r *rand.Rand, name string, size int) error {
+	data := randomBytes(r, size)
+	return s.replace(name, data, attributesOf(data))
+}
+
+// replace stores a file so that readers see all of it or nothing.
+func (s *source) replace(name string, data []byte, attributes entry) error {
 	draft := filepath.Join(s.direct, "draft")
 
-	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(draft, data, 0o600), os.Rename(draft, path))
+	return errors.Join(os.WriteFile(draft, data, 0o600), setAttributes(draft, attributes),
+		os.Rename(draft, s.path(name)), s.addVersion())
 }
 
 // change writes a few small files.
@@ -73,20 +125,9 @@ func (s *source) change(r *rand.Rand, files int) (err error) {
 // swapFolders gives two folders each other's names.
 func (s *source) swapFolders(r *rand.Rand) error {
 	first := r.IntN(3)
-	a, b := fmt.Sprint(first, "/"), fmt.Sprint((first+1)%3, "/")
+	a, b := fmt.Sprint(first), fmt.Sprint((first+1)%3)
 
-	err := unix.Renameat2(unix.AT_FDCWD, s.path(a), unix.AT_FDCWD, s.path(b), unix.RENAME_EXCHANGE)
-	if err != nil {
-		return err
-	}
-
-	next, swap := tree{}, strings.NewReplacer(a, b, b, a)
-	for name, f := range s.versions[s.newest()] {
-		next[swap.Replace(name)] = f
-	}
-
-	s.versions = append(s.versions, next)
-	return nil
+	return unix.Renameat2(unix.AT_FDCWD, s.path(a), unix.AT_FDCWD, s.path(b), unix.RENAME_EXCHANGE)
 }
 
 // renumber gives all files other inode numbers, as some servers do after a restart.
@@ -97,47 +138,30 @@ func (s *source) renumber(*rand.Rand) error {
 	return exec.CommandContext(context.Background(), "sh", "-ec", script, s.direct).Run()
 }
 
-// changeUnnoticeably gives a file other content with the same size and time of modification.
+// changeUnnoticeably gives a file other content with the same size and attributes.
 func (s *source) changeUnnoticeably(r *rand.Rand) error {
-	name := pick(r, slices.Sorted(maps.Keys(s.versions[s.newest()])))
-	before, err := os.Stat(s.path(name))
-	if err != nil {
-		return err
-	}
+	now := s.versions[s.newest()]
+	name := pick(r, now.paths(func(e entry) bool { return e.mode.IsRegular() }))
 
-	return errors.Join(s.write(r, name, int(before.Size())), os.Chtimes(s.path(name), time.Time{}, before.ModTime()))
+	return s.replace(name, randomBytes(r, now[name].size), now[name])
 }
 
-func (s *source) path(name string) string { return filepath.Join(s.direct, "files", name) }
+// changeAttributes gives a file or a folder another mode and other owners, but keeps its date.
+func (s *source) changeAttributes(r *rand.Rand) error {
+	now := s.versions[s.newest()]
+	name := pick(r, now.paths(func(e entry) bool { return e.mode.Type() != fs.ModeSymlink }))
 
-func readTree(dir string) (tree, error) {
-	t := tree{}
-	folder := os.DirFS(dir)
+	attributes := attributesOf(randomBytes(r, 8))
+	attributes.modified = now[name].modified
 
-	return t, fs.WalkDir(folder, ".", func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-
-		data, err := fs.ReadFile(folder, path)
-		t[path] = file{sha256.Sum256(data), len(data)}
-
-		return err
-	})
+	return setAttributes(s.path(name), attributes)
 }
 
-// wrongFiles returns the paths at which a tree differs from all of some versions.
-func (t tree) wrongFiles(versions []tree, mayLackFiles bool) (wrong []string) {
-	paths := maps.Clone(t)
-	if !mayLackFiles {
-		maps.Copy(paths, versions[0])
+// shrink removes nearly all data, which makes the next backups suspicious.
+func (s *source) shrink(*rand.Rand) (err error) {
+	for _, name := range s.versions[s.newest()].paths(func(e entry) bool { return e.size > 1000 }) {
+		err = errors.Join(err, os.Remove(s.path(name)))
 	}
 
-	for path := range paths {
-		if !slices.ContainsFunc(versions, func(v tree) bool { return v[path] == t[path] }) {
-			wrong = append(wrong, path)
-		}
-	}
-
-	return wrong
+	return err
 }

@@ -13,10 +13,11 @@ import (
 
 // savedState is what the model knew when the cluster's state was saved.
 type savedState struct {
-	kit       bool // it is a recovery kit, and not a snapshot
-	hasServer bool
-	backups   map[*backup]backup
-	faults    []*fault
+	kit        bool // it is a recovery kit, and not a snapshot
+	hasServer  bool
+	backups    map[*backup]backup
+	faults     []*fault
+	retentions map[*source][]retention
 }
 
 func (s *Simulation) passphrase() string { return filepath.Join(s.world.Root, "password") }
@@ -59,7 +60,16 @@ func (s *Simulation) saveState(kit bool) error {
 		return err
 	}
 
-	saved := &savedState{kit, len(servers) > 0, map[*backup]backup{}, slices.Clone(s.faults)}
+	saved := &savedState{
+		kit:        kit,
+		hasServer:  len(servers) > 0,
+		backups:    map[*backup]backup{},
+		faults:     slices.Clone(s.faults),
+		retentions: map[*source][]retention{},
+	}
+	for _, src := range s.sources {
+		saved.retentions[src] = slices.Clone(src.retentions)
+	}
 	for _, b := range s.backups {
 		saved.backups[b] = *b
 	}
@@ -88,19 +98,17 @@ func (s *Simulation) goBack() {
 
 	for _, b := range s.backups {
 		// It may have expired since the last look, by a shorter retention or the end of another backup.
-		isDue := s.mayExpire(b) && !b.unlisted
+		isDue := s.reasonToStay(b) == "" && !b.unlisted
 		b.excused = b.excused || isDue || running[b.source] && !b.protects() && time.Since(b.seenAt) > day
+	}
 
+	for _, b := range s.backups {
 		before, known := s.state.backups[b]
-		switch {
-		case known && !before.ended(): // it may run again
-			before.excused = b.excused || b.deleted
-			*b = before
-		case known && before.protection != b.protection:
-			b.protection = protection{}
-		case (!known || before.unlisted) && b.good():
-			b.unlisted = true
-		}
+		b.goBackTo(before, known)
+	}
+
+	for src, before := range s.state.retentions {
+		src.retentions = append(src.retentions, before...)
 	}
 
 	for _, f := range s.state.faults {
@@ -115,6 +123,26 @@ func (s *Simulation) goBack() {
 
 	s.state = nil
 	clear(s.passwords)
+}
+
+// goBackTo undoes what has happened to a backup since the state was saved.
+func (b *backup) goBackTo(before backup, known bool) {
+	b.excused = b.excused || b.deleted // the older state may list it although its data is pruned
+
+	switch {
+	case known && !before.ended(): // it may run again
+		before.excused = b.excused
+		*b = before
+	case known && before.protection != b.protection:
+		b.protection = protection{}
+	case (!known || before.unlisted) && b.good():
+		b.unlisted = true
+		b.stranded = b.stranded || !b.now.BinUntil.IsZero()
+	}
+
+	b.deleted = b.deleted || before.deleted || before.Status == "deleted"
+	b.binUntil, b.sparedUntil = time.Time{}, before.sparedUntil
+	b.now = shownRun{}
 }
 
 // loseManagers destroys two managers, and goes on with the first.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
+	"sync"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -75,7 +77,7 @@ func guard(dir string, events uint64) (int, error) {
 // FailNowAndThen makes each fifth opening of a file on the disk of a directory fail, until repair is called.
 func FailNowAndThen(dir string) (repair func() error, err error) {
 	opened := 0
-	return answerOpenings(dir, func(int) uint32 {
+	return answerOpenings(dir, 0, func(opening) uint32 {
 		if opened++; opened%5 == 0 {
 			return unix.FAN_DENY
 		}
@@ -85,22 +87,54 @@ func FailNowAndThen(dir string) (repair func() error, err error) {
 
 // HangMount is like [Hang], but only this machine has to wait.
 func (m *Machine) HangMount(dir string) (repair func() error, err error) {
-	return answerOpenings(dir, func(pid int) uint32 {
+	return answerOpenings(dir, 0, func(o opening) uint32 {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 
-		if m.process != nil && m.process.Pid == pid {
+		if m.process != nil && m.process.Pid == int(o.Pid) {
 			return noAnswer
 		}
 		return unix.FAN_ALLOW
 	})
 }
 
+// HangAfter is like [Hang], but first lets a number of files be opened. It closes the channel when
+// somebody has to wait.
+func HangAfter(dir string, files int) (hangs <-chan struct{}, repair func() error, err error) {
+	waits := make(chan struct{})
+	report := sync.OnceFunc(func() { close(waits) })
+
+	repair, err = answerOpenings(dir, 0, func(opening) uint32 {
+		if files--; files >= 0 {
+			return unix.FAN_ALLOW
+		}
+
+		report()
+		return noAnswer
+	})
+
+	return waits, repair, err
+}
+
+// Forbid makes a folder below a directory unreadable, even for root, until repair is called.
+func Forbid(dir, folder string) (repair func() error, err error) {
+	return answerOpenings(dir, unix.FAN_ONDIR, func(o opening) uint32 {
+		path, _ := os.Readlink(fmt.Sprint("/proc/self/fd/", o.Fd)) // the descriptor is open
+		if strings.HasSuffix(path, "/"+folder) {
+			return unix.FAN_DENY
+		}
+		return unix.FAN_ALLOW
+	})
+}
+
+// opening is the kernel's question whether a process may open a file.
+type opening = unix.FanotifyEventMetadata
+
 const noAnswer = 0
 
 // answerOpenings lets a function decide about each process that opens a file on the disk of a directory.
-func answerOpenings(dir string, decide func(pid int) uint32) (repair func() error, err error) {
-	fd, err := guard(dir, unix.FAN_OPEN_PERM)
+func answerOpenings(dir string, flags uint64, decide func(opening) uint32) (repair func() error, err error) {
+	fd, err := guard(dir, unix.FAN_OPEN_PERM|flags)
 	if err != nil {
 		return nil, err
 	}
@@ -108,9 +142,9 @@ func answerOpenings(dir string, decide func(pid int) uint32) (repair func() erro
 	gate := os.NewFile(uintptr(fd), "fanotify")
 	go func() {
 		// Errors mean that it is repaired. Unanswered events keep their descriptors, which identify them.
-		var event unix.FanotifyEventMetadata
+		var event opening
 		for binary.Read(gate, binary.NativeEndian, &event) == nil {
-			answer := unix.FanotifyResponse{Fd: event.Fd, Response: decide(int(event.Pid))}
+			answer := unix.FanotifyResponse{Fd: event.Fd, Response: decide(event)}
 			if answer.Response != noAnswer {
 				_ = errors.Join(binary.Write(gate, binary.NativeEndian, answer), unix.Close(int(event.Fd)))
 			}

@@ -105,7 +105,7 @@ func fullPlan() plan {
 // soloTests need the machine to themselves in "make test-all".
 var soloTests = []struct{ name, dir, pattern string }{
 	// Simulated grids never wait, so their processes crowd out all others.
-	{"the simulation", "./internal/soak", "^Test(Seeds|Findings|TroubleWithShares|LeaversAndRecoveries.*)$"},
+	{"the simulation", "./internal/soak", "^Test(Seeds|Findings|TroubleWithShares|RetentionBin.*|LeaversAndRec.*)$"},
 	// It has 200 nodes.
 	{"rotation of the CA", "./internal/e2e", "^TestRotationOfTheCA$"},
 	// Each use of a passphrase computes for seconds, which become minutes beside other grids.
