@@ -14,6 +14,7 @@ import (
 
 	"bcm/api/rest"
 	"bcm/api/resttest"
+	"bcm/fsm/command"
 )
 
 // goldenRequest is a request whose response is compared with a golden file.
@@ -295,6 +296,9 @@ func backupRequests() []goldenRequest {
 			`{"pinned":true,"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`,
 		},
 		{"deleteBackup", "DELETE", "/v1/backups/b3", ""},
+		{"undeleteBackup", "POST", "/v1/backups/binned/undelete", ""},
+		{"undeleteBackups", "POST", "/v1/bin/undelete", `{"all":true}`},
+		{"emptyBin", "POST", "/v1/bin/empty", `{"all":true}`},
 	}
 }
 
@@ -363,6 +367,13 @@ func TestGolden(t *testing.T) {
 	for _, q := range goldenRequests() {
 		covered[q.id] = true
 		var headers []string
+		switch q.id {
+		case "undeleteBackup":
+			env.AddToBin(t, "binned")
+		case "undeleteBackups", "emptyBin":
+			env.Must(t, "plan:retain", &command.DeleteBackup{ID: "binned"})
+		}
+
 		if q.id == "restoreSnapshot" {
 			headers = []string{"Content-Type", rest.BinaryType}
 		}

@@ -50,6 +50,7 @@ func nouns(a *rest.API) []rest.Definition {
 		clusterapi.CertificateNoun(),
 		clusterapi.RotationArea(),
 		backupapi.BackupNoun(),
+		backupapi.BinArea(),
 		backupapi.BackupFileArea(),
 		backupapi.FileSearchArea(),
 		backupapi.JobNoun(),

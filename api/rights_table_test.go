@@ -33,10 +33,10 @@ func rightsOfOperations() map[string]fsm.Right {
 		fsm.DataRead: "explainAssignment previewSchedule previewRetention applyConfig",
 		fsm.DataWrite: `createClient updateClient removeClient createTask updateTask removeTask createSchedule
 			updateSchedule removeSchedule updateRepository extendRepository scrubRepository copyRepository reclaimNode
-			adoptRepository assignServer protectBackup acceptBackup updateTasks`,
+			adoptRepository assignServer protectBackup acceptBackup updateTasks undeleteBackup undeleteBackups`,
 
 		fsm.BackupsRead:    "cancelJob",
-		fsm.BackupsDelete:  "deleteBackup removeRepository",
+		fsm.BackupsDelete:  "deleteBackup emptyBin removeRepository",
 		fsm.BackupsRestore: "restoreBackup restoreRepository cancelRestore",
 		fsm.BackupsRun: `createBackup cancelBackup rerunBackup startTask verifyBackup verifyRepository
 			cancelVerification drillBackup cancelDrill silenceAlert endSilence`,

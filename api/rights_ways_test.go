@@ -128,6 +128,7 @@ func (m *matrix) furnish(t *testing.T) {
 		},
 	})
 
+	m.AddToBin(t, "binned")
 	m.Must(t, "user:admin",
 		&command.ProtectBackup{ID: "b1", Pinned: new(true)},
 		&command.CreateBackup{ID: "b4", Task: "files"},

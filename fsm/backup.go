@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -26,6 +27,9 @@ type Backup struct {
 	Missing int `cbor:"missing,omitempty"`
 	// what is suspicious about the result, until a person accepts it
 	Anomaly string `cbor:"anomaly,omitempty" since:"2"`
+	// when a person has accepted that
+	AcceptedAt table.Time `cbor:"accepted_at,omitempty" since:"14"`
+	Omissions  Omissions  `cbor:"omissions,omitempty" since:"14"`
 	// of each path; only the newest backup of a task that is not suspicious keeps them, and later ones
 	Sizes *Sizes `cbor:"sizes,omitempty" since:"9"`
 	// when a node last saw that the storage has all that a restore needs; 0 if none has
@@ -33,8 +37,15 @@ type Backup struct {
 	// when a verification found it damaged; a later proof counts instead
 	DamagedAt table.Time `cbor:"damaged_at,omitempty" since:"9"`
 	// status of a deleted backup before its deletion
-	StatusBeforeDeletion Status `cbor:"was,omitempty" since:"2"`
+	StatusBeforeDeletion Status     `cbor:"was,omitempty" since:"2"`
+	Bin                  *BinEntry  `cbor:"bin,omitempty" since:"14"` // nil unless it can be undeleted
+	UndeletedAt          table.Time `cbor:"undeleted_at,omitempty" since:"14"`
 	BackupProtection
+}
+
+// CompareStart orders backups by their start, the oldest first.
+func CompareStart(a, b *Backup) int {
+	return cmp.Or(cmp.Compare(a.StartedAt, b.StartedAt), cmp.Compare(a.ID, b.ID))
 }
 
 // Result is how the run ended, also when the backup was deleted since. Until it ends, it is the
@@ -68,6 +79,10 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 		table.ByText("restorable", func(b *Backup) *string { return &b.Client }, (*Backup).IsGood),
 		table.ByText("deleted", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {
 			return b.Status == Deleted && b.StatusBeforeDeletion != ""
+		}),
+		// backups in the bin, by repository
+		table.ByText("bin", func(b *Backup) *string { return &b.Repository }, func(b *Backup) bool {
+			return b.Bin != nil
 		}),
 		// unfinished runs by task
 		table.ByText("open", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool {

@@ -138,9 +138,7 @@ func (v *View) GoodBackups(task string) []*Backup {
 		return b.DamagedAt > b.ProvedAt || v.IsBackupLost(b)
 	})
 
-	slices.SortFunc(good, func(a, b *Backup) int {
-		return cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(b.ID, a.ID))
-	})
+	slices.SortFunc(good, func(a, b *Backup) int { return CompareStart(b, a) })
 	return good
 }
 

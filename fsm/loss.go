@@ -28,9 +28,9 @@ func (v *View) IsBackupLost(b *Backup) bool {
 }
 
 // IsProved reports whether a node has seen all data of a backup on its storage, since the state was
-// last replaced.
+// last replaced. Nothing checks a backup in the bin, so an undeleted one needs a new proof.
 func (t *Tables) IsProved(b *Backup) bool {
-	return b.ProvedAt != 0 && b.ProvedAt >= t.ReplacedAt()
+	return b.ProvedAt != 0 && b.ProvedAt >= max(t.ReplacedAt(), b.UndeletedAt)
 }
 
 // MayHaveMore reports whether a storage may have data of a repository that the primary lacks, and has

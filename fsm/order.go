@@ -78,6 +78,7 @@ type Order struct {
 	Percent  int      `cbor:"percent,omitempty"`
 	// of a verification of a whole repository: the snapshots that it should have
 	Expected   []string          `cbor:"expected,omitempty"`
+	Binned     []string          `cbor:"binned,omitempty"` // of that and of a prune: snapshots in the bin
 	Backup     string            `cbor:"backup,omitempty"` // id, of a drill
 	Files      int               `cbor:"files,omitempty"`  // of a drill
 	Trim       Trim              `cbor:"trim,omitempty"`

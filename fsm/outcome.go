@@ -42,6 +42,8 @@ type Outcome struct {
 	Cause Cause  `cbor:"cause,omitempty" since:"9"` // of Error
 	Sizes *Sizes `cbor:"sizes,omitempty" since:"9"` // of a backup of files
 
+	Omissions Omissions `cbor:"omissions,omitempty" since:"14"` // of a backup
+
 	AllWarnings *PackedWarnings `cbor:"all_warnings,omitempty" since:"3"`
 	// of a backup: the node has seen that the storage has all that a restore needs
 	Proved bool `cbor:"proved,omitempty" since:"9"`

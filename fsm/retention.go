@@ -2,11 +2,8 @@ package fsm
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
-
-	"bcm/fsm/table"
 )
 
 // Retention says which backups of a task are kept; the zero value keeps all.
@@ -33,12 +30,8 @@ func (r Retention) Check() error {
 // keepsAll reports whether the retention keeps all backups.
 func (r Retention) keepsAll() bool { return r == Retention{} }
 
-const (
-	// defaultLast is how many of the newest backups are kept when Last is not set.
-	defaultLast = 3
-	// minDeletionAge is how old a backup must be before a retention deletes it.
-	minDeletionAge = 24 * time.Hour
-)
+// defaultLast is how many of the newest backups are kept when Last is not set.
+const defaultLast = 3
 
 // retentionRule keeps the newest backup of each period, for a number of periods.
 type retentionRule struct {
@@ -104,107 +97,4 @@ func (r Retention) String() string {
 	}
 
 	return strings.Join(parts, ", ")
-}
-
-// RetentionCandidate is a backup that can be restored, as a retention sees it.
-type RetentionCandidate struct {
-	StartedAt time.Time
-	Complete  bool   // it has no warnings
-	Anomaly   bool   // it has a suspicious result that nobody has accepted
-	Protected string // what keeps it from being deleted; "" when nothing does
-}
-
-// Keep says for each backup of a task, the newest first, why it is kept, such as "daily 3 of
-// 7". A backup without reasons is not kept.
-//
-// It counts backups, not days. Time alone deletes nothing, so a task that makes no new
-// backups keeps its old ones. The newest backup is always kept, and so is the newest one
-// without warnings: when a folder was not mounted for some time, the backups without it
-// must not push out all that have it. For the same reason, all backups are kept while the
-// newest one has a suspicious result that nobody has accepted, and a backup with such a
-// result counts for no rule.
-//
-// Days begin and end in zone. A protected backup is kept, and counts for the rules like any
-// other.
-func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, now time.Time) [][]string {
-	keepsAll := r.keepsAll()
-	rules := r.WithDefaults().rules()
-	seen := make([]string, len(rules)) // the last period that each rule has counted
-	taken := make([]int, len(rules))
-	kept := make([][]string, len(newestFirst))
-	onHold := len(newestFirst) > 0 && newestFirst[0].Anomaly
-
-	complete := slices.IndexFunc(newestFirst, func(b RetentionCandidate) bool { return b.Complete })
-	for i, b := range newestFirst {
-		var reasons []string
-		if keepsAll {
-			reasons = append(reasons, "the retention keeps all")
-		}
-
-		for j, rule := range rules {
-			period := rule.period(b.StartedAt.In(zone))
-			counted := period != "" && period == seen[j]
-			if b.Anomaly || taken[j] == rule.limit || counted {
-				continue
-			}
-
-			seen[j] = period
-			taken[j]++
-			reasons = append(reasons, fmt.Sprintf("%s %d of %d", rule.name, taken[j], rule.limit))
-		}
-
-		if len(reasons) == 0 {
-			switch {
-			case i == 0:
-				reasons = append(reasons, "the newest good one")
-			case i == complete:
-				reasons = append(reasons, "the newest without warnings")
-			case now.Before(b.StartedAt.Add(minDeletionAge)):
-				reasons = append(reasons, "less than a day old")
-			case onHold:
-				reasons = append(reasons, "the newest backup has a suspicious result that nobody has accepted")
-			}
-		}
-
-		if b.Protected != "" {
-			reasons = append(reasons, b.Protected)
-		}
-
-		kept[i] = reasons
-	}
-
-	return kept
-}
-
-// RetentionDecision says whether a backup is kept, and why.
-type RetentionDecision struct {
-	Backup  *Backup
-	Keep    bool
-	Reasons []string // such as "daily 3 of 7"; empty when the backup is not kept
-}
-
-// ApplyRetention says for each good backup of a task, the newest first, whether a retention keeps
-// it at a moment; see [Retention.Keep].
-func ApplyRetention(
-	r Retention,
-	newestFirst []*Backup,
-	zone *time.Location,
-	at table.Time,
-) []RetentionDecision {
-	seen := make([]RetentionCandidate, len(newestFirst))
-	for i, b := range newestFirst {
-		seen[i] = RetentionCandidate{
-			StartedAt: b.StartedAt.Time(),
-			Complete:  b.Status == Succeeded,
-			Anomaly:   b.Anomaly != "",
-			Protected: b.ProtectionReason(at),
-		}
-	}
-
-	kept := make([]RetentionDecision, len(newestFirst))
-	for i, reasons := range r.Keep(seen, zone, at.Time()) {
-		kept[i] = RetentionDecision{newestFirst[i], len(reasons) > 0, reasons}
-	}
-
-	return kept
 }

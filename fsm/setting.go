@@ -25,6 +25,7 @@ const (
 	ACMESetting        = "acme"           // a [ACME]
 	GossipSetting      = "gossip"         // a [GossipRing]
 	AuditSetting       = "audit"          // a [AuditRule]
+	BinSetting         = "bin"            // a [BinRule]
 	VersionSetting     = "format.version" // a number in decimal; see [View.Version]
 )
 

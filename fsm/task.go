@@ -21,6 +21,10 @@ type Task struct {
 	// when the source was last changed so that it may cover fewer files
 	NarrowedAt     table.Time      `cbor:"narrowed_at,omitempty" since:"6"`
 	CleanupFailure *CleanupFailure `cbor:"cleanup_failure,omitempty" since:"6"` // until the next success
+
+	// Change is the id of the request that has last changed the retention or the schedule, which other tasks
+	// may share. What the retention deletes before the next backup can be undeleted by this id.
+	Change string `cbor:"change,omitempty" since:"14"`
 }
 
 // TaskSchema describes the table and its indexes.

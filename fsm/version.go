@@ -54,6 +54,9 @@ func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 	if active < HistorySince && c.To >= HistorySince {
 		tx.backfillHistory()
 	}
+	if active < OmissionsSince && c.To >= OmissionsSince {
+		tx.backfillOmissions()
+	}
 
 	return VersionSetting, nil
 }

@@ -171,8 +171,9 @@ type Snapshot struct {
 	NewFiles           int64 // not in the previous snapshot
 	NewBytes           int64 // uploaded; set only in the result of Backup
 
-	MissingPaths int        // source paths that didn't exist; set only in the result of Backup
-	Sizes        *fsm.Sizes // of each source path; set only in the result of Backup
+	MissingPaths int           // source paths that didn't exist; set only in the result of Backup
+	Sizes        *fsm.Sizes    // of each source path; set only in the result of Backup
+	Omissions    fsm.Omissions // set only in the result of Backup
 	WarningCount int64
 	Warnings     []Warning // limited in number
 	// files left out on purpose, and what a command wrote to stderr; set only in the result of
@@ -224,6 +225,7 @@ type Entry struct {
 type VerifyOptions struct {
 	Snapshots []SnapshotID // empty for all
 	Expected  []SnapshotID // when all are verified: the snapshots that must exist; a missing one counts as damage
+	Skipped   []SnapshotID // when all are verified: the snapshots of deleted backups
 	// Percent is the percentage of the data that is read, chosen at random. For the rest,
 	// Verify only checks that the storage has all its blobs.
 	Percent float64

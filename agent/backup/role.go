@@ -230,10 +230,11 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 			NewBytes: snap.NewBytes,
 			Warnings: snap.WarningCount,
 		},
-		Warnings: warningTexts(snap.Warnings),
-		Missing:  snap.MissingPaths,
-		Log:      snap.Notes,
-		Sizes:    snap.Sizes,
+		Warnings:  warningTexts(snap.Warnings),
+		Missing:   snap.MissingPaths,
+		Log:       snap.Notes,
+		Sizes:     snap.Sizes,
+		Omissions: snap.Omissions,
 	}
 	if err == nil {
 		out.Snapshot = string(snap.ID)
@@ -279,7 +280,7 @@ func (r linkedRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Event
 
 	opt := r.verifyOptions(o)
 	opt.Division = division
-	opt.Expected = expectedSnapshots(o)
+	opt.Expected, opt.Skipped = snapshotIDs(o.Expected), snapshotIDs(o.Binned)
 	report, err := r.engine.Verify(ctx, repo, opt, ev)
 	if errors.Is(err, ErrNoRepository) || errors.Is(err, ErrNoKey) {
 		report.Damaged = opt.Expected
@@ -320,9 +321,8 @@ func (r *Role) forget(ctx context.Context, repo Repo, o fsm.Order, _ Events) (fs
 	return fsm.Outcome{}, err
 }
 
-// expectedSnapshots returns the snapshots that the repository of an order should have.
-func expectedSnapshots(o fsm.Order) (ids []SnapshotID) {
-	for _, id := range o.Expected {
+func snapshotIDs(texts []string) (ids []SnapshotID) {
+	for _, id := range texts {
 		ids = append(ids, SnapshotID(id))
 	}
 	return ids
@@ -332,6 +332,9 @@ func expectedSnapshots(o fsm.Order) (ids []SnapshotID) {
 // cluster knows backups in it.
 func (r *Role) prune(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
 	stats, err := r.engine.Prune(ctx, repo, orderLease{ctx}, ev, knownBackups(o)...)
+	if errors.Is(err, ErrCorrupt) && len(o.Binned) > 0 {
+		err = fmt.Errorf("%w; if you have deleted damaged backups, run bcm backup empty-bin for them", err)
+	}
 	if errors.Is(err, ErrNoRepository) && !repo.Key.HasBackups {
 		r.log.Warn("nothing to prune: there is no repository", "namespace", repo.Namespace, "run", o.ID)
 		err = nil

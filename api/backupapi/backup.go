@@ -57,6 +57,9 @@ type Backup struct {
 	// the task is suspended until a user accepts the backup
 	Anomaly string `json:"anomaly,omitempty"`
 
+	// What the backup could not read. Its client is not protected until a user accepts that
+	Omissions []Omission `json:"omissions,omitempty"`
+
 	// Whether the backup is kept for ever and protected from deletion
 	Pinned bool `json:"pinned"`
 
@@ -70,6 +73,7 @@ type Backup struct {
 	// Hold that protects the backup from expiry and deletion until a set time
 	Hold *Hold `json:"hold,omitempty"`
 
+	BinFields
 	rest.Origin
 }
 
@@ -110,6 +114,8 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		TestedAt:   lastSuccessfulDrill(v, b),
 		Lost:       v.IsBackupLost(b),
 		Anomaly:    b.Anomaly,
+		Omissions:  showOmissions(b),
+		BinFields:  showBin(a, v, b),
 		Origin:     rest.Origin{Origin: fsm.OriginCluster},
 	}
 
@@ -119,6 +125,9 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		out.WaitsFor = showWait(v, placement.BackupWait(v, b))
 	}
 
+	if b.Bin != nil {
+		out.Snapshot = "" // like any deleted backup
+	}
 	if b.Task != "" {
 		out.Task = model.TaskName(v, b.Task)
 	}
@@ -179,6 +188,9 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 			}),
 			listing.Bool("pinned", "Only pinned or only unpinned backups", func(b *fsm.Backup) bool {
 				return b.Pinned
+			}),
+			listing.Bool("bin", "Only backups that can be undeleted, or only the others", func(b *fsm.Backup) bool {
+				return b.Bin != nil
 			}),
 			{
 				Name:          "lost",
@@ -256,7 +268,7 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 			rest.Delete("/v1/backups/{backup}", fsm.BackupsDelete, "deleteBackup",
 				"Delete a backup", rest.NoContent(deleteBackup)).Approvable(),
 			rest.Post("/v1/backups/{backup}/accept", fsm.DataWrite, "acceptBackup",
-				"Accept a suspicious backup and resume retention", rest.Handle(acceptBackup)),
+				"Accept a suspicious or incomplete backup, and its series", rest.Handle(acceptBackup)),
 			rest.Post("/v1/backups/{backup}/cancel", fsm.BackupsRun, "cancelBackup",
 				"Cancel a backup", rest.Handle(cancelBackup)).ForAnyBackup(),
 			rest.Post("/v1/backups/{backup}/rerun", fsm.BackupsRun, "rerunBackup",
@@ -350,15 +362,6 @@ func rerunBackup(c *rest.Call) (Backup, error) {
 	return applyBackupCommand(c, cmd)
 }
 
-// acceptBackup confirms that a suspicious result is correct.
-func acceptBackup(c *rest.Call) (Backup, error) {
-	id, index, err := rest.ChangeTarget(c, c.View.Backups, "backup", backupID)
-	if err != nil {
-		return Backup{}, err
-	}
-	return applyBackupCommand(c, &command.AcceptBackup{ID: id, IfIndex: index})
-}
-
 func cancelBackup(c *rest.Call) (Backup, error) {
 	id, index, err := rest.ChangeTarget(c, c.View.Backups, "backup", backupID)
 	if err != nil {
@@ -367,7 +370,7 @@ func cancelBackup(c *rest.Call) (Backup, error) {
 	return applyBackupCommand(c, &command.CancelBackup{ID: id, IfIndex: index})
 }
 
-// deleteBackup deletes the stored data. The row remains, with the status deleted.
+// deleteBackup puts a backup into the bin. The row remains, with the status deleted.
 func deleteBackup(c *rest.Call) error {
 	id, index, err := rest.ChangeTarget(c, c.View.Backups, "backup", backupID)
 	if err != nil {

@@ -62,7 +62,8 @@ func storedBackup(c *rest.Call) (backend.Stored, error) {
 func repositoryAccess(c *rest.Call, b *fsm.Backup) (backend.Stored, error) {
 	c.EndWhenHidden(b)
 	if b.Snapshot == "" || b.Status == fsm.Deleted {
-		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "backup %s is %s and has no stored files", b.ID, b.Status)
+		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "backup %s is %s and has no stored files%s",
+			b.ID, b.Status, b.BinAdvice())
 	}
 	if c.Files == nil {
 		return backend.Stored{}, fsm.Errorf(fsm.Unavailable, "this manager can't read backups; ask another manager")

@@ -148,12 +148,22 @@ func listSnapshots(c *rest.Call) (rest.List[backend.Snapshot], error) {
 	}
 
 	all = slices.DeleteFunc(all, func(s backend.Snapshot) bool { return !c.Filter().SeesSnapshot(s.Backup, s.Task) })
+	if s.Repository.AsOf == 0 {
+		all = slices.DeleteFunc(all, func(s backend.Snapshot) bool { return canUndelete(c.View, s) })
+	}
+
 	for i := range all {
 		b, ok := c.View.Backups.Get(all[i].Backup)
 		all[i].Known = ok && b.Status != fsm.Deleted && b.Snapshot == all[i].ID
 	}
 
 	return rest.List[backend.Snapshot]{Items: model.List(all), Total: len(all)}, nil
+}
+
+// canUndelete reports whether a snapshot is only kept for a backup that users can take out of the bin.
+func canUndelete(v *fsm.View, s backend.Snapshot) bool {
+	b, ok := v.Backups.Get(s.Backup)
+	return ok && b.Bin != nil && b.Snapshot == s.ID && v.Clients.Has(b.Client)
 }
 
 // listSnapshotFiles lists a directory of a snapshot. The snapshot may be of any client that shares

@@ -377,12 +377,21 @@ type Backup struct {
 	Anomaly *string `json:"anomaly,omitempty"`
 	Attempt int32   `json:"attempt"`
 
+	// BinUntil Time until which a deleted backup can be undeleted; absent if it is not in the bin
+	BinUntil *time.Time `json:"bin_until,omitempty"`
+
 	// Cancelling Whether cancellation was requested
 	Cancelling bool `json:"cancelling"`
+
+	// Change Id of the change of its task after which the retention has deleted a backup in the bin
+	Change *string `json:"change,omitempty"`
 
 	// Client Name of the client
 	Client    string    `json:"client"`
 	CreatedAt time.Time `json:"created_at"`
+
+	// DeletedBy Who has deleted a backup in the bin: user:NAME, or plan:retain for the retention
+	DeletedBy *string `json:"deleted_by,omitempty"`
 
 	// Division Parts and readers; only if it is divided
 	Division   *DivisionSummary `json:"division,omitempty"`
@@ -406,6 +415,9 @@ type Backup struct {
 
 	// Node Name of the node that runs it or ran it last
 	Node string `json:"node"`
+
+	// Omissions What the backup could not read. Its client is not protected until a user accepts that
+	Omissions *[]Omission `json:"omissions,omitempty"`
 
 	// Origin cluster, or the name of the SEP sesam server that has the object
 	Origin string `json:"origin"`
@@ -437,6 +449,9 @@ type Backup struct {
 
 	// Snapshot Id of the snapshot in the repository; empty until something is stored
 	Snapshot string `json:"snapshot"`
+
+	// SparedUntil Time until which the retention spares an undeleted backup
+	SparedUntil *time.Time `json:"spared_until,omitempty"`
 
 	// Stale Whether the server is unreachable, so that this is its last known state
 	Stale     *bool      `json:"stale,omitempty"`
@@ -532,6 +547,50 @@ type Bandwidth struct {
 
 	// Zone IANA time zone of from and to; UTC by default
 	Zone *string `json:"zone,omitempty"`
+}
+
+// BinResult defines model for BinResult.
+type BinResult struct {
+	// Backups Ids of the backups, oldest first
+	Backups []string `json:"backups"`
+
+	// Bytes Rough estimate of the space that only these backups need, in each copy
+	Bytes int64 `json:"bytes"`
+
+	// Remaining Number of further selected backups, which were too many for one request; repeat it for them
+	Remaining int64 `json:"remaining"`
+}
+
+// BinSelection defines model for BinSelection.
+type BinSelection struct {
+	// All Selects the whole bin; required if there is no other condition
+	All *bool `json:"all,omitempty"`
+
+	// Backups Ids of backups, or their first characters; each must be in the bin
+	Backups *[]string `json:"backups,omitempty"`
+
+	// Change Id of a change of tasks, as in its answer and in the backups that it has deleted
+	Change *string `json:"change,omitempty"`
+
+	// Client Id or name of a client
+	Client *string `json:"client,omitempty"`
+
+	// DryRun Only answers with the selected backups, and changes nothing
+	DryRun *bool `json:"dry_run,omitempty"`
+
+	// Since Only backups that were deleted at or after this time
+	Since *time.Time `json:"since,omitempty"`
+
+	// Task Id or name of a task
+	Task *string `json:"task,omitempty"`
+}
+
+// BinSettings defines model for BinSettings.
+type BinSettings struct {
+	// Keep Period of at most 365 days, or 0 for no bin. A change applies to later deletions
+	//
+	// Examples: 72h0m0s
+	Keep string `json:"keep"`
 }
 
 // Bucket defines model for Bucket.
@@ -1452,6 +1511,12 @@ type Deletion struct {
 	// Backups Number of backups
 	Backups int64 `json:"backups"`
 
+	// Change Id by which the backups can be undeleted, once the change is made
+	Change *string `json:"change,omitempty"`
+
+	// Postponed Whether they stay for now, because the newest backup of the task is suspicious
+	Postponed *bool `json:"postponed,omitempty"`
+
 	// Task Name of the task
 	Task string `json:"task"`
 }
@@ -2118,7 +2183,7 @@ type FurtherReader struct {
 
 // Gap defines model for Gap.
 type Gap struct {
-	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes
+	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes
 	Code string `json:"code"`
 
 	// Reason Description, as a sentence
@@ -3549,6 +3614,16 @@ type OldCopies struct {
 	Storage string `json:"storage"`
 }
 
+// Omission defines model for Omission.
+type Omission struct {
+	// Accepted Whether a user has accepted it
+	Accepted bool `json:"accepted"`
+
+	// Entries Number of items at or below the path that are missing or lack attributes; absent if all of it is missing
+	Entries *int64 `json:"entries,omitempty"`
+	Path    string `json:"path"`
+}
+
 // OnlyCopies defines model for OnlyCopies.
 type OnlyCopies struct {
 	// Clients Names of the clients whose data it holds
@@ -4659,6 +4734,7 @@ type Session struct {
 type Settings struct {
 	Approval    ApprovalSettings    `json:"approval"`
 	Audit       AuditSettings       `json:"audit"`
+	Bin         *BinSettings        `json:"bin,omitempty"`
 	Console     ConsoleSettings     `json:"console"`
 	Maintenance MaintenanceSettings `json:"maintenance"`
 	Renewal     RenewalSettings     `json:"renewal"`
@@ -4668,6 +4744,7 @@ type Settings struct {
 type SettingsChange struct {
 	Approval    *ApprovalChange    `json:"approval,omitempty"`
 	Audit       *AuditChange       `json:"audit,omitempty"`
+	Bin         *BinSettings       `json:"bin,omitempty"`
 	Console     *ConsoleChange     `json:"console,omitempty"`
 	Maintenance *MaintenanceChange `json:"maintenance,omitempty"`
 	Renewal     *RenewalChange     `json:"renewal,omitempty"`
@@ -5920,6 +5997,9 @@ type ListBackupsParams struct {
 	// Pinned Only pinned or only unpinned backups: true, false
 	Pinned *[]string `form:"pinned,omitempty" json:"pinned,omitempty"`
 
+	// Bin Only backups that can be undeleted, or only the others: true, false
+	Bin *[]string `form:"bin,omitempty" json:"bin,omitempty"`
+
 	// Lost Only backups missing from every storage, or only the others: true, false
 	Lost *[]string `form:"lost,omitempty" json:"lost,omitempty"`
 
@@ -6179,6 +6259,21 @@ type RestoreBackupParams struct {
 	IfMatch *string `json:"If-Match,omitempty"`
 }
 
+// UndeleteBackupParams defines parameters for UndeleteBackup.
+type UndeleteBackupParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
 // VerifyBackupParams defines parameters for VerifyBackup.
 type VerifyBackupParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -6210,6 +6305,36 @@ type ListBackupWarningsParams struct {
 
 	// Wait Longest time to wait for a state newer than index, such as 30s
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// EmptyBinParams defines parameters for EmptyBin.
+type EmptyBinParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// UndeleteBackupsParams defines parameters for UndeleteBackups.
+type UndeleteBackupsParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
 }
 
 // ListBucketCostsParams defines parameters for ListBucketCosts.
@@ -9179,6 +9304,12 @@ type RestoreBackupJSONRequestBody = RestoreInput
 // VerifyBackupJSONRequestBody defines body for VerifyBackup for application/json ContentType.
 type VerifyBackupJSONRequestBody = VerificationInput
 
+// EmptyBinJSONRequestBody defines body for EmptyBin for application/json ContentType.
+type EmptyBinJSONRequestBody = BinSelection
+
+// UndeleteBackupsJSONRequestBody defines body for UndeleteBackups for application/json ContentType.
+type UndeleteBackupsJSONRequestBody = BinSelection
+
 // RotateCAJSONRequestBody defines body for RotateCA for application/json ContentType.
 type RotateCAJSONRequestBody = CARotationStep
 
@@ -9760,7 +9891,7 @@ type ClientInterface interface {
 	// Corresponds with PATCH /v1/backups/{backup} (the `ProtectBackup` operationId).
 	ProtectBackup(ctx context.Context, backup string, params *ProtectBackupParams, body ProtectBackupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AcceptBackup Accept a suspicious backup and resume retention
+	// AcceptBackup Accept a suspicious or incomplete backup, and its series
 	//
 	// Needs the right data:write.
 	//
@@ -9859,6 +9990,13 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/backups/{backup}/restore (the `RestoreBackup` operationId).
 	RestoreBackup(ctx context.Context, backup string, params *RestoreBackupParams, body RestoreBackupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// UndeleteBackup Bring a deleted backup back from the bin
+	//
+	// Needs the right data:write.
+	//
+	// Corresponds with POST /v1/backups/{backup}/undelete (the `UndeleteBackup` operationId).
+	UndeleteBackup(ctx context.Context, backup string, params *UndeleteBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// VerifyBackupWithBody Verify a backup
 	//
 	// Needs the right backups:run.
@@ -9883,6 +10021,42 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/backups/{backup}/warnings (the `ListBackupWarnings` operationId).
 	ListBackupWarnings(ctx context.Context, backup string, params *ListBackupWarningsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// EmptyBinWithBody Delete backups in the bin for good
+	//
+	// Needs the right backups:delete.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/bin/empty (the `EmptyBin` operationId).
+	EmptyBinWithBody(ctx context.Context, params *EmptyBinParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// EmptyBin Delete backups in the bin for good
+	//
+	// Needs the right backups:delete.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/bin/empty (the `EmptyBin` operationId).
+	EmptyBin(ctx context.Context, params *EmptyBinParams, body EmptyBinJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// UndeleteBackupsWithBody Bring deleted backups back from the bin
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/bin/undelete (the `UndeleteBackups` operationId).
+	UndeleteBackupsWithBody(ctx context.Context, params *UndeleteBackupsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// UndeleteBackups Bring deleted backups back from the bin
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/bin/undelete (the `UndeleteBackups` operationId).
+	UndeleteBackups(ctx context.Context, params *UndeleteBackupsParams, body UndeleteBackupsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListBucketCosts List the requests, traffic, stored bytes and costs of a month, by repository
 	//
@@ -12299,7 +12473,7 @@ func (c *Raw) ProtectBackup(ctx context.Context, backup string, params *ProtectB
 	return c.Client.Do(req)
 }
 
-// AcceptBackup Accept a suspicious backup and resume retention
+// AcceptBackup Accept a suspicious or incomplete backup, and its series
 //
 // Needs the right data:write.
 //
@@ -12528,6 +12702,23 @@ func (c *Raw) RestoreBackup(ctx context.Context, backup string, params *RestoreB
 	return c.Client.Do(req)
 }
 
+// UndeleteBackup Bring a deleted backup back from the bin
+//
+// Needs the right data:write.
+//
+// Corresponds with POST /v1/backups/{backup}/undelete (the `UndeleteBackup` operationId).
+func (c *Raw) UndeleteBackup(ctx context.Context, backup string, params *UndeleteBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUndeleteBackupRequest(c.Server, backup, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // VerifyBackupWithBody Verify a backup
 //
 // Needs the right backups:run.
@@ -12573,6 +12764,82 @@ func (c *Raw) VerifyBackup(ctx context.Context, backup string, params *VerifyBac
 // Corresponds with GET /v1/backups/{backup}/warnings (the `ListBackupWarnings` operationId).
 func (c *Raw) ListBackupWarnings(ctx context.Context, backup string, params *ListBackupWarningsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListBackupWarningsRequest(c.Server, backup, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// EmptyBinWithBody Delete backups in the bin for good
+//
+// Needs the right backups:delete.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/bin/empty (the `EmptyBin` operationId).
+func (c *Raw) EmptyBinWithBody(ctx context.Context, params *EmptyBinParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewEmptyBinRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// EmptyBin Delete backups in the bin for good
+//
+// Needs the right backups:delete.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/bin/empty (the `EmptyBin` operationId).
+func (c *Raw) EmptyBin(ctx context.Context, params *EmptyBinParams, body EmptyBinJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewEmptyBinRequest(c.Server, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UndeleteBackupsWithBody Bring deleted backups back from the bin
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/bin/undelete (the `UndeleteBackups` operationId).
+func (c *Raw) UndeleteBackupsWithBody(ctx context.Context, params *UndeleteBackupsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUndeleteBackupsRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// UndeleteBackups Bring deleted backups back from the bin
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/bin/undelete (the `UndeleteBackups` operationId).
+func (c *Raw) UndeleteBackups(ctx context.Context, params *UndeleteBackupsParams, body UndeleteBackupsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewUndeleteBackupsRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -19092,6 +19359,18 @@ func NewListBackupsRequest(server string, params *ListBackupsParams) (*http.Requ
 
 		}
 
+		if params.Bin != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "bin", *params.Bin, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Lost != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "lost", *params.Lost, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
@@ -20754,6 +21033,105 @@ func NewRestoreBackupRequestWithBody(server string, backup string, params *Resto
 	return req, nil
 }
 
+// NewUndeleteBackupRequest constructs an http.Request for the UndeleteBackup method
+func NewUndeleteBackupRequest(server string, backup string, params *UndeleteBackupParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "backup", backup, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/backups/%s/undelete", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewVerifyBackupRequest calls the generic VerifyBackup builder with application/json body
 func NewVerifyBackupRequest(server string, backup string, params *VerifyBackupParams, body VerifyBackupJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -20970,6 +21348,216 @@ func NewListBackupWarningsRequest(server string, backup string, params *ListBack
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewEmptyBinRequest calls the generic EmptyBin builder with application/json body
+func NewEmptyBinRequest(server string, params *EmptyBinParams, body EmptyBinJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewEmptyBinRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewEmptyBinRequestWithBody constructs an http.Request for the EmptyBin method, with any body, and a specified content type
+func NewEmptyBinRequestWithBody(server string, params *EmptyBinParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/bin/empty")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewUndeleteBackupsRequest calls the generic UndeleteBackups builder with application/json body
+func NewUndeleteBackupsRequest(server string, params *UndeleteBackupsParams, body UndeleteBackupsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewUndeleteBackupsRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewUndeleteBackupsRequestWithBody constructs an http.Request for the UndeleteBackups method, with any body, and a specified content type
+func NewUndeleteBackupsRequestWithBody(server string, params *UndeleteBackupsParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/bin/undelete")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
 	}
 
 	return req, nil
@@ -39529,7 +40117,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PATCH /v1/backups/{backup} (the `ProtectBackup` operationId).
 	ProtectBackupWithResponse(ctx context.Context, backup string, params *ProtectBackupParams, body ProtectBackupJSONRequestBody, reqEditors ...RequestEditorFn) (*ProtectBackupResponse, error)
 
-	// AcceptBackupWithResponse Accept a suspicious backup and resume retention
+	// AcceptBackupWithResponse Accept a suspicious or incomplete backup, and its series
 	//
 	// Needs the right data:write.
 	//
@@ -39646,6 +40234,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/backups/{backup}/restore (the `RestoreBackup` operationId).
 	RestoreBackupWithResponse(ctx context.Context, backup string, params *RestoreBackupParams, body RestoreBackupJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreBackupResponse, error)
 
+	// UndeleteBackupWithResponse Bring a deleted backup back from the bin
+	//
+	// Needs the right data:write.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/backups/{backup}/undelete (the `UndeleteBackup` operationId).
+	UndeleteBackupWithResponse(ctx context.Context, backup string, params *UndeleteBackupParams, reqEditors ...RequestEditorFn) (*UndeleteBackupResponse, error)
+
 	// VerifyBackupWithBodyWithResponse Verify a backup
 	//
 	// Needs the right backups:run.
@@ -39672,6 +40269,42 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/backups/{backup}/warnings (the `ListBackupWarnings` operationId).
 	ListBackupWarningsWithResponse(ctx context.Context, backup string, params *ListBackupWarningsParams, reqEditors ...RequestEditorFn) (*ListBackupWarningsResponse, error)
+
+	// EmptyBinWithBodyWithResponse Delete backups in the bin for good
+	//
+	// Needs the right backups:delete.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/bin/empty (the `EmptyBin` operationId).
+	EmptyBinWithBodyWithResponse(ctx context.Context, params *EmptyBinParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*EmptyBinResponse, error)
+
+	// EmptyBinWithResponse Delete backups in the bin for good
+	//
+	// Needs the right backups:delete.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/bin/empty (the `EmptyBin` operationId).
+	EmptyBinWithResponse(ctx context.Context, params *EmptyBinParams, body EmptyBinJSONRequestBody, reqEditors ...RequestEditorFn) (*EmptyBinResponse, error)
+
+	// UndeleteBackupsWithBodyWithResponse Bring deleted backups back from the bin
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/bin/undelete (the `UndeleteBackups` operationId).
+	UndeleteBackupsWithBodyWithResponse(ctx context.Context, params *UndeleteBackupsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UndeleteBackupsResponse, error)
+
+	// UndeleteBackupsWithResponse Bring deleted backups back from the bin
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/bin/undelete (the `UndeleteBackups` operationId).
+	UndeleteBackupsWithResponse(ctx context.Context, params *UndeleteBackupsParams, body UndeleteBackupsJSONRequestBody, reqEditors ...RequestEditorFn) (*UndeleteBackupsResponse, error)
 
 	// ListBucketCostsWithResponse List the requests, traffic, stored bytes and costs of a month, by repository
 	//
@@ -43598,6 +44231,54 @@ func (r RestoreBackupResponse) ContentType() string {
 	return ""
 }
 
+type UndeleteBackupResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Backup
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r UndeleteBackupResponse) GetJSON200() *Backup {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r UndeleteBackupResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r UndeleteBackupResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r UndeleteBackupResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r UndeleteBackupResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r UndeleteBackupResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type VerifyBackupResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -43688,6 +44369,109 @@ func (r ListBackupWarningsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ListBackupWarningsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type EmptyBinResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *BinResult
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r EmptyBinResponse) GetJSON200() *BinResult {
+	return r.JSON200
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r EmptyBinResponse) GetJSON202() *Approval {
+	return r.JSON202
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r EmptyBinResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r EmptyBinResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r EmptyBinResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r EmptyBinResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r EmptyBinResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type UndeleteBackupsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *BinResult
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r UndeleteBackupsResponse) GetJSON200() *BinResult {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r UndeleteBackupsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r UndeleteBackupsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r UndeleteBackupsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r UndeleteBackupsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r UndeleteBackupsResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -52200,7 +52984,7 @@ func (c *ClientWithResponses) ProtectBackupWithResponse(ctx context.Context, bac
 	return ParseProtectBackupResponse(rsp)
 }
 
-// AcceptBackupWithResponse Accept a suspicious backup and resume retention
+// AcceptBackupWithResponse Accept a suspicious or incomplete backup, and its series
 //
 // Needs the right data:write.
 //
@@ -52395,6 +53179,21 @@ func (c *ClientWithResponses) RestoreBackupWithResponse(ctx context.Context, bac
 	return ParseRestoreBackupResponse(rsp)
 }
 
+// UndeleteBackupWithResponse Bring a deleted backup back from the bin
+//
+// Needs the right data:write.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/backups/{backup}/undelete (the `UndeleteBackup` operationId).
+func (c *ClientWithResponses) UndeleteBackupWithResponse(ctx context.Context, backup string, params *UndeleteBackupParams, reqEditors ...RequestEditorFn) (*UndeleteBackupResponse, error) {
+	rsp, err := c.UndeleteBackup(ctx, backup, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUndeleteBackupResponse(rsp)
+}
+
 // VerifyBackupWithBodyWithResponse Verify a backup
 //
 // Needs the right backups:run.
@@ -52438,6 +53237,66 @@ func (c *ClientWithResponses) ListBackupWarningsWithResponse(ctx context.Context
 		return nil, err
 	}
 	return ParseListBackupWarningsResponse(rsp)
+}
+
+// EmptyBinWithBodyWithResponse Delete backups in the bin for good
+//
+// Needs the right backups:delete.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/bin/empty (the `EmptyBin` operationId).
+func (c *ClientWithResponses) EmptyBinWithBodyWithResponse(ctx context.Context, params *EmptyBinParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*EmptyBinResponse, error) {
+	rsp, err := c.EmptyBinWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseEmptyBinResponse(rsp)
+}
+
+// EmptyBinWithResponse Delete backups in the bin for good
+//
+// Needs the right backups:delete.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/bin/empty (the `EmptyBin` operationId).
+func (c *ClientWithResponses) EmptyBinWithResponse(ctx context.Context, params *EmptyBinParams, body EmptyBinJSONRequestBody, reqEditors ...RequestEditorFn) (*EmptyBinResponse, error) {
+	rsp, err := c.EmptyBin(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseEmptyBinResponse(rsp)
+}
+
+// UndeleteBackupsWithBodyWithResponse Bring deleted backups back from the bin
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/bin/undelete (the `UndeleteBackups` operationId).
+func (c *ClientWithResponses) UndeleteBackupsWithBodyWithResponse(ctx context.Context, params *UndeleteBackupsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UndeleteBackupsResponse, error) {
+	rsp, err := c.UndeleteBackupsWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUndeleteBackupsResponse(rsp)
+}
+
+// UndeleteBackupsWithResponse Bring deleted backups back from the bin
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/bin/undelete (the `UndeleteBackups` operationId).
+func (c *ClientWithResponses) UndeleteBackupsWithResponse(ctx context.Context, params *UndeleteBackupsParams, body UndeleteBackupsJSONRequestBody, reqEditors ...RequestEditorFn) (*UndeleteBackupsResponse, error) {
+	rsp, err := c.UndeleteBackups(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUndeleteBackupsResponse(rsp)
 }
 
 // ListBucketCostsWithResponse List the requests, traffic, stored bytes and costs of a month, by repository
@@ -57078,6 +57937,39 @@ func ParseRestoreBackupResponse(rsp *http.Response) (*RestoreBackupResponse, err
 	return response, nil
 }
 
+// ParseUndeleteBackupResponse parses an HTTP response from a UndeleteBackupWithResponse call
+func ParseUndeleteBackupResponse(rsp *http.Response) (*UndeleteBackupResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &UndeleteBackupResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Backup
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseVerifyBackupResponse parses an HTTP response from a VerifyBackupWithResponse call
 func ParseVerifyBackupResponse(rsp *http.Response) (*VerifyBackupResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -57127,6 +58019,79 @@ func ParseListBackupWarningsResponse(rsp *http.Response) (*ListBackupWarningsRes
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest RunWarnings
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseEmptyBinResponse parses an HTTP response from a EmptyBinWithResponse call
+func ParseEmptyBinResponse(rsp *http.Response) (*EmptyBinResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &EmptyBinResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest BinResult
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseUndeleteBackupsResponse parses an HTTP response from a UndeleteBackupsWithResponse call
+func ParseUndeleteBackupsResponse(rsp *http.Response) (*UndeleteBackupsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &UndeleteBackupsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest BinResult
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

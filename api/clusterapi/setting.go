@@ -15,6 +15,7 @@ type Settings struct {
 	Approval    ApprovalSettings    `json:"approval"`
 	Renewal     RenewalSettings     `json:"renewal"`
 	Audit       AuditSettings       `json:"audit"`
+	Bin         *BinSettings        `json:"bin,omitempty"`
 	Console     ConsoleSettings     `json:"console"`
 }
 
@@ -62,12 +63,19 @@ type AuditSettings struct {
 	Keep string `json:"keep" example:"9600h0m0s"`
 }
 
+// BinSettings sets how long deleted backups can be undeleted.
+type BinSettings struct {
+	// Period of at most 365 days, or 0 for no bin. A change applies to later deletions
+	Keep string `json:"keep" example:"72h0m0s"`
+}
+
 // SettingsChange changes settings. Omitted fields stay the same.
 type SettingsChange struct {
 	Maintenance *MaintenanceChange `json:"maintenance,omitempty"`
 	Approval    *ApprovalChange    `json:"approval,omitempty"`
 	Renewal     *RenewalChange     `json:"renewal,omitempty"`
 	Audit       *AuditChange       `json:"audit,omitempty"`
+	Bin         *BinSettings       `json:"bin,omitempty"`
 	Console     *ConsoleChange     `json:"console,omitempty"`
 }
 
@@ -126,8 +134,18 @@ func showSettings(v *fsm.View) Settings {
 		Approval: ApprovalSettings{Required: v.ApprovalRule().Required},
 		Renewal:  RenewalSettings{Percent: v.RenewalRule().Percent},
 		Audit:    AuditSettings{Keep: v.AuditRule().Keep.String()},
+		Bin:      showBinSettings(v),
 		Console:  ConsoleSettings{model.List(v.Console().URLs), v.Console().Domain},
 	}
+}
+
+// showBinSettings returns nil during an upgrade, so that an export from then doesn't switch the bin off.
+func showBinSettings(v *fsm.View) *BinSettings {
+	if v.Version() < fsm.BinSince {
+		return nil
+	}
+
+	return &BinSettings{Keep: v.BinRule().Keep.String()}
 }
 
 func getSettings(c *rest.Call) (Settings, error) { return showSettings(c.View), nil }
@@ -190,6 +208,14 @@ func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 			return Settings{}, rest.Invalid("audit.keep", "%q is not a duration, such as 9600h", *in.Audit.Keep)
 		}
 		cmd.Audit = &d
+	}
+
+	if in.Bin != nil {
+		d, err := time.ParseDuration(in.Bin.Keep)
+		if err != nil {
+			return Settings{}, rest.Invalid("bin.keep", "%q is not a duration, such as 72h", in.Bin.Keep)
+		}
+		cmd.Bin = &fsm.BinRule{Keep: d}
 	}
 
 	if in.Console != nil {

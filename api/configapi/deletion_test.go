@@ -2,12 +2,14 @@ package configapi_test
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"bcm/api/configapi"
 	"bcm/api/resttest"
+	"bcm/cluster/plan"
 	"bcm/fsm"
 	"bcm/fsm/command"
 )
@@ -47,7 +49,8 @@ func wantDeletes(t *testing.T, answer any, backups int) {
 		want = fmt.Sprintf("[map[backups:%d task:shop]]", backups)
 	}
 
-	if got := fmt.Sprint(answer.(map[string]any)["deletes"]); got != want {
+	got := regexp.MustCompile(` change:\w+`).ReplaceAllString(fmt.Sprint(answer.(map[string]any)["deletes"]), "")
+	if got != want {
 		t.Errorf("got the deletions %s in %v, want %s", got, answer, want)
 	}
 }
@@ -83,8 +86,8 @@ func TestChangeOfZoneSaysWhatItDeletes(t *testing.T) {
 	file := strings.Replace(export(t, env), "Europe/Berlin", "UTC", 1)
 
 	for retention, want := range map[string]string{
-		"daily: 30":  "nightly <nil> [{shop 4}]; ",
-		"yearly: 10": "shop &{retention 30 daily 10 yearly} [{shop 7}]; nightly <nil> []; ",
+		"daily: 30":  "nightly <nil> [{shop 4 false }]; ",
+		"yearly: 10": "shop &{retention 30 daily 10 yearly} [{shop 7 false }]; nightly <nil> []; ",
 	} {
 		in := configapi.ApplyInput{YAML: strings.Replace(file, "daily: 30", retention, 1), Confirmation: dryRun}
 		got := ""
@@ -133,4 +136,70 @@ func TestApprovalSaysWhatItDeletes(t *testing.T) {
 	wantDeletes(t, env.Want(t, 200, "GET", path, ""), 3)
 	wantDeletes(t, env.Want(t, 200, "POST", path+"/grant", "", asEve...), 3)
 	wantDeletes(t, env.Want(t, 200, "GET", path, ""), 0)
+}
+
+// retain does what the leader does after a change, and checks the size of the bin.
+func retain(t *testing.T, env *resttest.Env, wantInBin int) {
+	t.Helper()
+	deletions, _ := plan.Retain(env.Current(), env.Clock())
+	env.Must(t, "plan:retain", deletions...)
+
+	if ids, total, _ := env.Page(t, "/v1/backups?bin=true"); total != wantInBin {
+		t.Fatalf("got %v in the bin, want %d backups", ids, wantInBin)
+	}
+}
+
+func TestChangeIsUndone(t *testing.T) {
+	env := withHistory(t, fsm.Retention{Daily: 30})
+	env.Want(t, 204, "DELETE", "/v1/backups/shop-0", "")
+
+	made := apply(t, env, configapi.ApplyInput{YAML: strings.Replace(export(t, env), "daily: 30", "yearly: 10", 1)})
+	announced := made.Changes[0].Deletes[0]
+	retain(t, env, 1+announced.Backups)
+
+	env.Want(t, 200, "POST", "/v1/bin/undelete", fmt.Sprintf(`{"change":%q}`, announced.Change))
+	retain(t, env, 1)
+
+	env.Tick(fsm.UndeleteGrace)
+	env.Want(t, 200, "PATCH", "/v1/tasks/shop", `{"priority":1}`)
+	retain(t, env, 7)
+}
+
+func TestSuspicionHidesNoDeletion(t *testing.T) {
+	env := withHistory(t, fsm.Retention{})
+	env.Tick(time.Minute)
+	env.StartBackup(t, "empty", "t2")
+	env.Must(t, "node:n1", &command.FinishBackup{
+		ID:      "empty",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "empty"},
+	})
+
+	got := fmt.Sprint(env.Want(t, 200, "PATCH", "/v1/tasks/shop", `{"retention":{"yearly":10}}`)["deletes"])
+	if want := "[map[backups:7 postponed:true task:shop]]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+
+	retain(t, env, 0)
+}
+
+func TestBadSelectionLeavesTheBinAlone(t *testing.T) {
+	env := withHistory(t, fsm.Retention{})
+	env.Want(t, 204, "DELETE", "/v1/backups/shop-0", "")
+
+	for selection, status := range map[string]int{
+		`{}`:                               422,
+		`{"backups":[],"task":""}`:         422,
+		`{"task":"shpo"}`:                  422,
+		`{"backups":["shop-0","shop-1"]}`:  409,
+		`{"backups":["shop-0","none"]}`:    404,
+		`{"task":"files"}`:                 200,
+		`{"change":"another"}`:             200,
+		`{"since":"2100-01-01T00:00:00Z"}`: 200,
+		`{"all":true,"dry_run":true}`:      200,
+	} {
+		env.Want(t, status, "POST", "/v1/bin/empty", selection)
+		env.Want(t, status, "POST", "/v1/bin/undelete", selection)
+		retain(t, env, 1)
+	}
 }

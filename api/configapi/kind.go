@@ -258,6 +258,7 @@ maintenance:
 approval: {required: false}
 renewal: {percent: 0}
 audit: {keep: ""}
+bin: {keep: ""}
 console: {urls: []}`),
 	show:   "getSettings",
 	update: "changeSettings",

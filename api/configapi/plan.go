@@ -184,8 +184,11 @@ func (p *planner) finish(confirmed Confirmation) (Plan, error) {
 	digest := sha256.New()
 	for _, change := range p.changes {
 		fmt.Fprintf(digest, "%q %q %q %q\n", change.Action, change.Kind, change.Name, change.Fields)
-		for _, d := range change.Deletes {
-			fmt.Fprintln(digest, d)
+		for i, d := range change.Deletes {
+			fmt.Fprintln(digest, d.Task, d.Backups)
+			if confirmed.DryRun {
+				change.Deletes[i].Change = ""
+			}
 		}
 	}
 

@@ -152,6 +152,7 @@ func (a *collector) checkQuota(r *fsm.Repository, repository model.Object) {
 		return
 	}
 
+	p.cause += a.describeBin(map[string]int64{r.ID: used})
 	a.adviseRaisingQuota(&p, r)
 	a.add(p)
 }

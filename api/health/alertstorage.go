@@ -48,7 +48,7 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 		p.kind = "storage_nearly_full"
 		p.harm = n.Name + " will soon store no more backups"
 		p.cause = fmt.Sprintf("Only %d%% of its space is free", c.Free*100/c.Total) +
-			a.describeReclaimableSpace(old) + a.describeLargestUsers(n)
+			a.describeReclaimableSpace(old) + a.describeBinOn(n) + a.describeLargestUsers(n)
 		p.nextStep = advice
 		a.add(p)
 	}
@@ -62,7 +62,7 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 		p.kind = "storage_fills_up"
 		p.harm = fmt.Sprintf("%s will store no more backups in %s", n.Name, fsm.Plural(int(days), "day"))
 		p.cause = "Its " + place + " fills up at the current rate" +
-			a.describeReclaimableSpace(old) + a.describeLargestUsers(n)
+			a.describeReclaimableSpace(old) + a.describeBinOn(n) + a.describeLargestUsers(n)
 		p.nextStep = advice
 		a.add(p)
 	}

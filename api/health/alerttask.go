@@ -53,6 +53,13 @@ func (a *collector) checkClient(c *JudgedClient) {
 		p.harm = "Nothing of " + c.Client.Name + " can be restored"
 		p.cause = "All its backups were deleted, the last one at " + a.formatTime(deleted)
 		p.nextStep = "Back it up again, or delete the client"
+		for b := range a.View.Backups.By("deleted", c.Client.ID) {
+			if b.Bin != nil {
+				p.nextStep = "Undelete its backups, back it up again, or delete the client"
+				p.command = "bcm backup undelete --client " + shellQuote(c.Client.Name)
+			}
+		}
+
 		a.add(p)
 
 		return
@@ -86,6 +93,7 @@ func (a *collector) checkTask(p *JudgedTask, b *fsm.Backup) {
 	switch {
 	case p.Stopped != "":
 		a.checkStoppedTask(p, task)
+	case p.Status == AtRisk && b != nil && lacksOnlyPart(p, b): // it is not overdue, and backup_odd reports it
 	case p.TooOldAt != 0 && p.TooOldAt <= table.At(a.Now):
 		a.reportOverdue(p, task)
 	case p.TooOldAt == 0 && t.CreatedAt.Add(setupGracePeriod) <= table.At(a.Now):
@@ -168,12 +176,12 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 		}
 
 		a.add(issue)
-	case b.Missing > 0 && b.Status == fsm.Warning:
+	case b.Missing > 0 && b.Status == fsm.Warning && !hasAcceptedOmissions(b):
 		issue.severity = warning
 		issue.kind = "source_missing"
 		issue.harm = fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(b.Missing, "source path"))
 		issue.cause = capitalise(b.Error)
-		issue.nextStep = "Restore these paths or remove them from the task, then run it again"
+		issue.nextStep = "Restore these paths or remove them from the task, then run it again" + acceptAdvice(b)
 		a.add(issue)
 	}
 
@@ -181,6 +189,11 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 		issue.severity = critical
 		issue.kind = "backup_odd"
 		issue.harm = "The last backup of task " + t.Name + " may lack most of its data"
+		if lacksOnlyPart(p, b) {
+			issue.severity = warning
+			issue.harm = "The last backup of task " + t.Name + " lacks a part of what earlier ones have"
+		}
+
 		issue.cause = capitalise(b.Anomaly)
 		issue.nextStep = "Check its files. Older backups are kept until you accept it"
 		issue.command = "bcm backup accept " + b.ID
@@ -191,9 +204,32 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 	a.checkUnreadFiles(t, b, task)
 }
 
+// lacksOnlyPart reports whether a backup is suspicious, but has most of what the last normal one had.
+func lacksOnlyPart(p *JudgedTask, b *fsm.Backup) bool {
+	if b.Anomaly == "" || p.Newest == nil || len(p.Task.Source.Command) > 0 {
+		return false
+	}
+
+	return 2*b.Stats.Files >= p.Newest.Stats.Files && fsm.FilesAnomaly(&b.Stats, &p.Newest.Stats) == ""
+}
+
+func hasAcceptedOmissions(b *fsm.Backup) bool {
+	accepted, open := b.Omissions.Split()
+	return len(accepted) > 0 && len(open) == 0
+}
+
+// acceptAdvice continues the next step of an alert about what a backup lacks.
+func acceptAdvice(b *fsm.Backup) string {
+	if len(b.Omissions) == 0 { // during an upgrade
+		return ""
+	}
+
+	return fmt.Sprintf(`, or accept this with "bcm backup accept %s"`, b.ID)
+}
+
 // checkUnreadFiles reports files and folders that the last backup of a task could not read.
 func (a *collector) checkUnreadFiles(t *fsm.Task, b *fsm.Backup, task model.Object) {
-	if b.Status != fsm.Warning {
+	if b.Status != fsm.Warning || hasAcceptedOmissions(b) {
 		return
 	}
 
@@ -207,7 +243,7 @@ func (a *collector) checkUnreadFiles(t *fsm.Task, b *fsm.Backup, task model.Obje
 		paths += fmt.Sprintf(" and %d more", more)
 	}
 
-	a.add(problem{
+	p := problem{
 		severity: warning,
 		kind:     "files_unread",
 		impact:   ImpactAtRisk,
@@ -216,10 +252,17 @@ func (a *collector) checkUnreadFiles(t *fsm.Task, b *fsm.Backup, task model.Obje
 		related:  relatedObject(a.View.Backups.Name(), b.ID, t.Name),
 		harm:     fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(list.Missing, "path")),
 		cause:    fmt.Sprintf("The agent on %s could not read: %s", model.NodeName(a.View, b.Node), paths),
-		nextStep: "Give the agent access to them, then run the task again",
+		nextStep: "Give the agent access to them, then run the task again" + acceptAdvice(b),
 		command:  "bcm task run " + shellQuote(t.Name),
 		action:   runTaskAction(t),
-	})
+	}
+	if len(t.Source.Command) > 0 {
+		p.harm = "The last backup of task " + t.Name + " may lack a part of its output"
+		p.cause = "A command has failed in " + paths
+		p.nextStep = "Read the backup's log and correct the script, then run the task again" + acceptAdvice(b)
+	}
+
+	a.add(p)
 }
 
 // failingSince returns the end of the first of the failures that have followed the newest good backup.

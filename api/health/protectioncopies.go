@@ -52,6 +52,8 @@ type copyCount struct {
 
 	faults []string // why the other storages don't count, as clauses
 	damage string   // the first fault that is a loss of data
+
+	provedDespiteLoss bool // the primary has lost blobs, but none that the backup needs
 }
 
 // countCopies counts the copies of a backup. The volume with the fewest decides.
@@ -68,6 +70,7 @@ func (e *evaluator) countCopies(b *fsm.Backup, wanted int) copyCount {
 		all.current = min(all.current, c.current)
 		all.pending = expected - all.current
 		all.possible = min(all.possible, c.possible)
+		all.provedDespiteLoss = all.provedDespiteLoss && c.damage == ""
 		all.damage = cmp.Or(all.damage, c.damage)
 		all.faults = append(all.faults, c.faults...)
 	}
@@ -96,6 +99,9 @@ func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c cop
 		}
 
 		switch {
+		case damage != "" && has && s.fault == "" && isProvedDespiteLoss(r, replica, report, b):
+			c.current++
+			c.damage, c.provedDespiteLoss = s.name+damage, true
 		case damage != "":
 			c.faults = append(c.faults, s.name+damage)
 			c.damage = cmp.Or(c.damage, s.name+damage)
@@ -122,6 +128,14 @@ func (e *evaluator) holds(r *fsm.Repository, c *fsm.RepositoryCopy, u *fsm.CopyU
 	}
 
 	return u.Blobs > 0 || r.Parent != "" || slices.Contains(b.Storages, u.Storage) || !e.storage(u.Storage).reports
+}
+
+// isProvedDespiteLoss reports whether a backup has got its proof since the only storage last lost a blob.
+// With several storages, the proof may be that of another one.
+func isProvedDespiteLoss(r *fsm.Repository, c *fsm.RepositoryCopy, u *fsm.CopyUsage, b *fsm.Backup) bool {
+	onlyKnownLoss := c.Lost > 0 && u.Lost <= c.Lost && !c.Suspect && r.KeyProblemOn(u.Storage) == ""
+
+	return len(r.Storages) == 1 && onlyKnownLoss && c.LossFoundAt != 0 && b.ProvedAt > c.LossFoundAt
 }
 
 // describeDamage completes a clause about a storage that has lost data of a repository. It returns

@@ -51,8 +51,9 @@ type Verdict struct {
 // Gap is evidence that is missing.
 type Gap struct {
 	// task: no task backs up the client. backup: none can be restored. reachable_copy: no storage
-	// that another node has lately reached has it. accepted: it is suspicious. recent: it is too old,
-	// or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used.
+	// that another node has lately reached has it. accepted: it is suspicious or lacks something.
+	// recent: it is too old, or its time is unknown. intact: data is lost or damaged.
+	// all_copies: a copy can't be used.
 	// drill: the last restore drill failed. proof: no node has seen all its data on the storage.
 	// schedule: nothing starts the next backup in time. leader: the state may be outdated. Later
 	// versions may add codes
@@ -126,12 +127,19 @@ func describeFuture(t *JudgedTask) string {
 
 func (e *evaluator) checkAccepted(t *JudgedTask) (ProtectionStatus, string) {
 	b := t.restorable
-	if b.Anomaly == "" {
+	var problem string
+
+	switch _, open := e.View.OmissionsOf(b).Split(); {
+	case b.Anomaly != "":
+		problem = "is suspicious: " + b.Anomaly
+	case len(open) > 0:
+		problem = "lacks " + open.String()
+	default:
 		return Protected, ""
 	}
 
-	return AtRisk, fmt.Sprintf("The newest backup of %s is suspicious: %s. If that is right, run bcm backup accept %s.",
-		t.Task.Name, b.Anomaly, b.ID)
+	return AtRisk, fmt.Sprintf("The newest backup of %s %s. If that is right, run bcm backup accept %s.",
+		t.Task.Name, problem, b.ID)
 }
 
 func (e *evaluator) checkRecent(t *JudgedTask) (ProtectionStatus, string) {
@@ -178,6 +186,8 @@ func (e *evaluator) checkIntact(t *JudgedTask) (ProtectionStatus, string) {
 			t.Task.Name, last.ID)
 	case r.VolumeLostAt > max(b.FinishedAt, b.ProvedAt, r.VerifiedAt):
 		return AtRisk, "A volume of its repository may have lost data, and no verification has passed since."
+	case t.copies.damage != "" && t.copies.provedDespiteLoss:
+		return AtRisk, "Its newest backup is whole, but older ones may not be, because " + t.copies.damage + "."
 	case t.copies.damage != "":
 		return AtRisk, "A restore may fail, because " + t.copies.damage + "."
 	}

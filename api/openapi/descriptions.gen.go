@@ -246,6 +246,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Lost": "The data is missing from every storage and cannot be restored. The status still shows how the run ended",
 
+	"bcm/api/backupapi.Backup.Omissions": "What the backup could not read. Its client is not protected until a user accepts that",
+
 	"bcm/api/backupapi.Backup.Pinned": "Whether the backup is kept for ever and protected from deletion",
 
 	"bcm/api/backupapi.Backup.ProvedAt": "Time when a node last saw that the storage has all that a restore needs: at the end of the backup, or in a verification. Absent if no node has",
@@ -273,6 +275,34 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.BackupInput.Level": "full, incremental, differential or copy; defaults to the level of the task",
 
 	"bcm/api/backupapi.BackupInput.Task": "Id or name of the task",
+
+	"bcm/api/backupapi.BinFields.BinUntil": "Time until which a deleted backup can be undeleted; absent if it is not in the bin",
+
+	"bcm/api/backupapi.BinFields.Change": "Id of the change of its task after which the retention has deleted a backup in the bin",
+
+	"bcm/api/backupapi.BinFields.DeletedBy": "Who has deleted a backup in the bin: user:NAME, or plan:retain for the retention",
+
+	"bcm/api/backupapi.BinFields.SparedUntil": "Time until which the retention spares an undeleted backup",
+
+	"bcm/api/backupapi.BinResult.Backups": "Ids of the backups, oldest first",
+
+	"bcm/api/backupapi.BinResult.Bytes": "Rough estimate of the space that only these backups need, in each copy",
+
+	"bcm/api/backupapi.BinResult.Remaining": "Number of further selected backups, which were too many for one request; repeat it for them",
+
+	"bcm/api/backupapi.BinSelection.All": "Selects the whole bin; required if there is no other condition",
+
+	"bcm/api/backupapi.BinSelection.Backups": "Ids of backups, or their first characters; each must be in the bin",
+
+	"bcm/api/backupapi.BinSelection.Change": "Id of a change of tasks, as in its answer and in the backups that it has deleted",
+
+	"bcm/api/backupapi.BinSelection.Client": "Id or name of a client",
+
+	"bcm/api/backupapi.BinSelection.DryRun": "Only answers with the selected backups, and changes nothing",
+
+	"bcm/api/backupapi.BinSelection.Since": "Only backups that were deleted at or after this time",
+
+	"bcm/api/backupapi.BinSelection.Task": "Id or name of a task",
 
 	"bcm/api/backupapi.ChangeTotal.Bytes": "Whole size of these files. Only the pieces that differ take new space",
 
@@ -443,6 +473,10 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Line.Level": "info, warning or error",
 
 	"bcm/api/backupapi.Lines.Items": "Oldest first",
+
+	"bcm/api/backupapi.Omission.Accepted": "Whether a user has accepted it",
+
+	"bcm/api/backupapi.Omission.Entries": "Number of items at or below the path that are missing or lack attributes; absent if all of it is missing",
 
 	"bcm/api/backupapi.PathWarning.Path": "Path relative to the source or target; empty if the warning is not about a path",
 
@@ -709,6 +743,8 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.AuditReach.People": "Actions of users, and of administrators on a manager",
 
 	"bcm/api/clusterapi.AuditSettings.Keep": "Period for which user actions stay in the audit trail",
+
+	"bcm/api/clusterapi.BinSettings.Keep": "Period of at most 365 days, or 0 for no bin. A change applies to later deletions",
 
 	"bcm/api/clusterapi.CA.Cluster": "Id of the cluster",
 
@@ -1198,7 +1234,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.FullScrub.Cost": "Cost of the download; absent if the storage has no prices",
 
-	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes",
+	"bcm/api/health.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes",
 
 	"bcm/api/health.Gap.Reason": "Description, as a sentence",
 
@@ -1715,6 +1751,10 @@ var descriptions = map[string]string{
 	"bcm/api/rest.Approval.Status": "pending, granted, denied or expired",
 
 	"bcm/api/rest.Deletion.Backups": "Number of backups",
+
+	"bcm/api/rest.Deletion.Change": "Id by which the backups can be undeleted, once the change is made",
+
+	"bcm/api/rest.Deletion.Postponed": "Whether they stay for now, because the newest backup of the task is suspicious",
 
 	"bcm/api/rest.Deletion.Task": "Name of the task",
 

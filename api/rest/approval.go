@@ -9,6 +9,7 @@ import (
 
 	"bcm/api/model"
 	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
 	"bcm/pki"
@@ -65,6 +66,10 @@ func (c *Call) askApproval(cmd fsm.Command) error {
 	if c.HasClientRequestID() {
 		sum := sha256.Sum256([]byte(c.User.ID + "\x00" + c.requestID()))
 		id = hex.EncodeToString(sum[:16])
+	}
+
+	if update, ok := cmd.(*command.UpdateTask); ok {
+		update.Request = "" // each grant is a change of its own, and a repeated request must look the same
 	}
 
 	ask, err := machine.NewApproval(id, cmd)

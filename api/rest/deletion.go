@@ -17,6 +17,12 @@ type Deletion struct {
 
 	// Number of backups
 	Backups int `json:"backups"`
+
+	// Whether they stay for now, because the newest backup of the task is suspicious
+	Postponed bool `json:"postponed,omitempty"`
+
+	// Id by which the backups can be undeleted, once the change is made
+	Change string `json:"change,omitempty"`
 }
 
 // deletions returns what the retention of a changed task deletes if its days begin in a zone. It returns nil
@@ -33,18 +39,21 @@ func (a *API) deletions(before *fsm.View, changed *fsm.Task, zone string) []Dele
 		days = time.UTC // as on the leader
 	}
 
-	gone := 0
+	d := Deletion{Task: changed.Name}
 	for _, k := range fsm.ApplyRetention(changed.Retention, before.GoodBackups(old.ID), days, table.At(a.Now())) {
-		if !k.Keep {
-			gone++
+		if !k.Keep || k.IsPostponed() {
+			d.Backups, d.Postponed = d.Backups+1, k.Keep
 		}
 	}
 
-	if gone == 0 {
+	if d.Backups == 0 {
 		return nil
 	}
+	if changed.Change != old.Change && !d.Postponed {
+		d.Change = changed.Change
+	}
 
-	return []Deletion{{changed.Name, gone}}
+	return []Deletion{d}
 }
 
 // DeletionsSince returns what a task's retention deletes because of the changes since an earlier view.

@@ -116,6 +116,15 @@ func (c *Call) Invoke(s Step, out any) error {
 	return cmp.Or(err, json.Unmarshal(data, out))
 }
 
+// RequestOfSteps returns the id that all steps of a request share, "" if the call is no step.
+func (c *Call) RequestOfSteps() string {
+	if !c.isStep || c.View.Version() < fsm.BinSince {
+		return ""
+	}
+
+	return c.requestID()
+}
+
 // discardingWriter ignores the headers that a step sets.
 type discardingWriter struct{ http.ResponseWriter }
 

@@ -182,3 +182,21 @@ func Golden(t testing.TB) *Env {
 
 	return env
 }
+
+// AddToBin makes a backup of 1 MiB without a task, and deletes it.
+func (env *Env) AddToBin(t testing.TB, id string) {
+	stats := fsm.Stats{Files: 1, Bytes: 1 << 20, NewBytes: 1 << 20}
+	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Stats: stats}
+
+	env.Must(t, "user:admin", &command.CreateBackup{ID: id, Client: "c1", Source: &fsm.Source{Paths: []string{"/old"}}})
+	env.Must(t, "plan:place", &command.AssignBackup{
+		ID:       id,
+		From:     fsm.Queued,
+		Node:     "n1",
+		Storages: []string{"n2"},
+	})
+
+	env.Must(t, "node:n1",
+		&command.StartBackup{ID: id, Attempt: 1}, &command.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
+	env.Must(t, "plan:retain", &command.DeleteBackup{ID: id})
+}

@@ -262,6 +262,7 @@ func updateTask(c *rest.Call, in *TaskChange) (Task, error) {
 		Enabled:           in.Enabled,
 		Nodes:             in.Nodes,
 		TaskOptionsChange: change,
+		Request:           c.RequestOfSteps(),
 	})
 }
 

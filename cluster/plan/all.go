@@ -1,10 +1,7 @@
 package plan
 
 import (
-	"crypto/sha256"
-	"encoding/base32"
 	"hash/fnv"
-	"strings"
 	"time"
 
 	"bcm/fsm"
@@ -23,6 +20,7 @@ func All() map[string]Func { return AllWithMaxPause(maxJobRetryPause) }
 func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 	return map[string]Func{
 		"assign":   incrementalAssign(),
+		"bin":      binPlan.incremental(),
 		"certify":  Certify,
 		"copy":     copyPlan(maxPause).incremental(),
 		"divide":   Divide,
@@ -39,13 +37,6 @@ func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 		"sync":     Sync,
 		"volumes":  volumePlan.incremental(),
 	}
-}
-
-// deriveID derives an id from the purpose of an object, so that two leaders create the same one. It
-// has the format of random ids.
-func deriveID(parts ...string) string {
-	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
-	return strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(sum[:16]))
 }
 
 // hash distributes ids evenly.

@@ -203,7 +203,7 @@ func (c *copyPass) createJob(
 		return
 	}
 
-	job.ID = deriveID("copy", have.ID, job.Storage,
+	job.ID = fsm.DeriveID("copy", have.ID, job.Storage,
 		fmt.Sprint(c.v.Epoch(), r.Index, have.Index, primary.ChangedAt, primary.PrunedAt))
 	job.Kind, job.Repository = fsm.CopyJob, r.ID
 	c.cmds = append(c.cmds, &job)

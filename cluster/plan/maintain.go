@@ -153,7 +153,7 @@ func (m *maintainPass) dueJob(
 		return "", false
 	}
 
-	offset := time.Duration(hash(deriveID(string(kind), object)) % uint64(every))
+	offset := time.Duration(hash(fsm.DeriveID(string(kind), object)) % uint64(every))
 	last := m.now.Add(-offset).Truncate(every).Add(offset)
 	m.next = earlier(m.next, last.Add(every))
 
@@ -161,7 +161,7 @@ func (m *maintainPass) dueJob(
 		return "", false
 	}
 
-	id = deriveID(string(kind), object, table.At(last).String())
+	id = fsm.DeriveID(string(kind), object, table.At(last).String())
 	_, exists := m.v.Jobs.Get(id)
 	return id, !exists
 }

@@ -10,6 +10,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 const (
@@ -24,8 +25,8 @@ const (
 )
 
 // Prove creates verifications that read no files. They give a proof to the newest backup of a task if
-// its node has supplied none or an older state was restored, and look for the right key of a repository
-// whose key is bad.
+// its node has supplied none, an older state was restored or blobs were lost, and to undeleted backups. They
+// also look for the right key of a repository whose key is bad.
 func Prove(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	return provePlan.decideAll(v, now)
 }
@@ -82,13 +83,19 @@ func (m *maintainPass) proof(r *fsm.Repository) *command.CreateJob {
 		return nil
 	}
 
+	var lossAt table.Time // of blobs that no copy can bring back
+	primary := copyOf(m.v, r.ID, r.Storages[0])
+	if primary.Lost > 0 && len(r.Storages) == 1 {
+		lossAt = primary.LossFoundAt
+	}
+
 	activation, _ := m.v.Settings.Get(fsm.VersionSetting)
-	neededSince := max(activation.UpdatedAt, m.v.ReplacedAt())
-	for _, b := range newestOfTasks(m.v, r) {
-		if m.v.IsProved(b) {
+	for _, b := range backupsToProve(m.v, r) {
+		if m.v.IsProved(b) && b.ProvedAt >= lossAt {
 			continue
 		}
 
+		neededSince := max(activation.UpdatedAt, m.v.ReplacedAt(), b.UndeletedAt, lossAt)
 		since := max(b.FinishedAt, neededSince)
 		for j := range m.v.Jobs.By("backup", b.ID) {
 			if j.Kind == fsm.VerifyJob && j.FinishedAt > neededSince {
@@ -106,19 +113,26 @@ func (m *maintainPass) proof(r *fsm.Repository) *command.CreateJob {
 	return nil
 }
 
-// newestOfTasks returns the newest backup of each task in a repository, suspicious ones aside.
-func newestOfTasks(v *fsm.View, r *fsm.Repository) (newest []*fsm.Backup) {
+// backupsToProve returns the newest backup of each task in a repository, suspicious ones aside, and then
+// those without a proof since they were undeleted.
+func backupsToProve(v *fsm.View, r *fsm.Repository) (all []*fsm.Backup) {
 	for c := range v.Clients.By("repository", r.ID) {
 		for t := range v.Tasks.By("client", c.ID) {
 			good := v.GoodBackups(t.ID)
 			i := slices.IndexFunc(good, func(b *fsm.Backup) bool { return b.Anomaly == "" })
 			if i >= 0 && good[i].Repository == r.ID {
-				newest = append(newest, good[i])
+				all = append(all, good[i])
 			}
 		}
 	}
 
-	return newest
+	for b := range v.BackupsIn(r.ID) {
+		if b.UndeletedAt > max(b.ProvedAt, b.DamagedAt) {
+			all = append(all, b)
+		}
+	}
+
+	return all
 }
 
 // keySearch returns a verification that reports the key on one storage, nil if none is needed. While the
@@ -138,7 +152,7 @@ func (m *maintainPass) keySearch(r *fsm.Repository) *command.CreateJob {
 		}
 
 		lastJob := copyOf(m.v, r.ID, storage).TriedAt // may have repaired the key file
-		id := deriveID("key", r.ID, storage, fmt.Sprint(day.Unix(), int64(lastJob), r.Key != nil))
+		id := fsm.DeriveID("key", r.ID, storage, fmt.Sprint(day.Unix(), int64(lastJob), r.Key != nil))
 		if !m.v.Jobs.Has(id) && !hasOpenVerificationOn(m.v, r, storage) {
 			job := &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Backup: b.ID}
 			job.Storage = storage

@@ -56,7 +56,7 @@ var retainPlan = objectPlan{
 					cmds = append(cmds, &command.DeleteBackup{
 						ID:      b.ID,
 						IfIndex: b.Index,
-						Job:     deriveID("forget", b.ID),
+						Job:     fsm.DeriveID("forget", b.ID),
 					})
 				}
 

@@ -76,9 +76,9 @@ var schedulePlan = objectPlan{
 				return cmds, next
 			}
 
-			id = deriveID(cluster, t.ID, strconv.FormatInt(int64(table.At(slot)), 10))
+			id = fsm.DeriveID(cluster, t.ID, strconv.FormatInt(int64(table.At(slot)), 10))
 			for v.Backups.Has(id) { // a clock that was ahead has used the slot, and the time has come back
-				id = deriveID(id)
+				id = fsm.DeriveID(id)
 			}
 
 			return append(cmds, &command.CreateBackup{ID: id, Task: t.ID, Slot: table.At(slot)}), next

@@ -77,7 +77,7 @@ func (s *scrubSchedule) decide(v *fsm.View, now time.Time) (cmds []fsm.Command, 
 			Kind:       fsm.ScrubJob,
 			Repository: repository,
 			Node:       storage,
-			ID:         deriveID("scrub", repository, storage, scrubIDSuffix(copyOf(v, repository, storage))),
+			ID:         fsm.DeriveID("scrub", repository, storage, scrubIDSuffix(copyOf(v, repository, storage))),
 		})
 	}
 
@@ -149,7 +149,7 @@ func (s *scrubSchedule) nextScrub(r *fsm.Repository, storage string) (at time.Ti
 	case repoCopy.ScrubbedAt != 0:
 		at = repoCopy.ScrubbedAt.Add(s.interval).Time()
 	default:
-		at = r.CreatedAt.Add(time.Duration(hash(deriveID("scrub", repoCopy.ID)) % uint64(s.interval))).Time()
+		at = r.CreatedAt.Add(time.Duration(hash(fsm.DeriveID("scrub", repoCopy.ID)) % uint64(s.interval))).Time()
 	}
 
 	if repoCopy.Suspect || cached(s.suspect, storage, func() bool { return hasUnexplainedLoss(s.view, storage) }) {

@@ -102,7 +102,7 @@ func (s *syncPass) monitorFor(server *fsm.SesamServer) string {
 	}
 
 	return slices.MaxFunc(all, func(a, b string) int { // distributes servers over the managers
-		return cmp.Compare(hash(deriveID(server.ID, a)), hash(deriveID(server.ID, b)))
+		return cmp.Compare(hash(fsm.DeriveID(server.ID, a)), hash(fsm.DeriveID(server.ID, b)))
 	})
 }
 
@@ -173,7 +173,7 @@ func (s *syncPass) compare(server *fsm.SesamServer) {
 func (s *syncPass) createSyncJob(server *fsm.SesamServer, steps []fsm.Step, revision uint64) {
 	if len(steps) > 0 {
 		s.cmds = append(s.cmds, &command.CreateSync{
-			ID: deriveID("sync", server.ID, strconv.FormatUint(server.Index, 10),
+			ID: fsm.DeriveID("sync", server.ID, strconv.FormatUint(server.Index, 10),
 				strconv.FormatUint(revision, 10)),
 			Server:   server.ID,
 			Revision: revision,

@@ -199,7 +199,7 @@ func (p *volumePass) verifyAfterLoss(r *fsm.Repository) {
 		return
 	}
 
-	if id := deriveID("verify loss", r.ID, fmt.Sprint(int64(r.VolumeLostAt))); !p.v.Jobs.Has(id) {
+	if id := fsm.DeriveID("verify loss", r.ID, fmt.Sprint(int64(r.VolumeLostAt))); !p.v.Jobs.Has(id) {
 		p.cmds = append(p.cmds, &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Repository: r.ID})
 	}
 }

@@ -310,6 +310,8 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		StoreWarnings(tx, b.ID, c.Outcome.Warnings)
 		storeWarningList(tx, b.ID, c.Outcome.AllWarnings)
 		storeOutput(tx, b.ID, c.Outcome.Log)
+		recordOmissions(tx, b, c.Outcome.Omissions)
+		endChange(tx, b)
 
 		return nil
 	})

@@ -37,11 +37,7 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes) string {
 		}
 	}
 
-	compare := fsm.FilesAnomaly
-	if len(sourceOf(tx.Tables, b).Command) > 0 {
-		compare = fsm.DumpAnomaly
-	}
-	if sum := compare(&b.Stats, lastStats); sum != "" {
+	if sum := compareSums(tx, b, lastStats); sum != "" {
 		found = append([]string{sum}, found...)
 	}
 
@@ -51,6 +47,15 @@ func detectAnomaly(tx *fsm.Tx, b *fsm.Backup, sizes *fsm.Sizes) string {
 	}
 
 	return describeAnomalies(tx, found, last)
+}
+
+// compareSums says what is suspicious about the total size of a backup. last is nil for the first one.
+func compareSums(tx *fsm.Tx, b *fsm.Backup, last *fsm.Stats) string {
+	if len(sourceOf(tx.Tables, b).Command) > 0 {
+		return fsm.DumpAnomaly(&b.Stats, last)
+	}
+
+	return fsm.FilesAnomaly(&b.Stats, last)
 }
 
 // measuredBackups returns the other backups of a task that have sizes, and the newest of them that is not
@@ -120,31 +125,4 @@ func warnOfOldAgent(tx *fsm.Tx, b *fsm.Backup, o *fsm.Outcome) {
 	if mistake, harmful := sourceOf(tx.Tables, b).Misread(n.Understands); mistake != "" {
 		o.AddRemark(fmt.Sprintf("node %s runs version %s, which %s; update it", n.Name, n.Version, mistake), harmful)
 	}
-}
-
-// AcceptBackup records that a person accepts the suspicious result of a backup. Later
-// backups are compared with it, and the retention of the task continues.
-type AcceptBackup struct {
-	ID      string `cbor:"id"`
-	IfIndex uint64 `cbor:"if_index,omitempty"`
-}
-
-// Apply implements [fsm.Command].
-func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
-	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
-		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
-			return err
-		}
-		if b.Anomaly == "" {
-			return fsm.Errorf(fsm.Conflict, "there is nothing to accept: the result of backup %s is as usual", b.ID)
-		}
-
-		tx.Detail = b.Anomaly
-		b.Anomaly = ""
-		if b.Status == fsm.Warning && b.Stats.Warnings == 0 {
-			b.Status = fsm.Succeeded
-		}
-
-		return nil
-	})
 }

@@ -9,9 +9,9 @@ import (
 	"bcm/fsm/table"
 )
 
-// DeleteBackup deletes a backup. Its row stays for some time with the status deleted, and a
-// job removes its snapshot from the repository. When that job has failed, deleting the
-// backup again creates another one.
+// DeleteBackup deletes a backup. Its row stays for some time with the status deleted. A good backup goes
+// to the bin. Without that, a job removes its snapshot from the repository. When such a job has failed,
+// deleting the backup again creates another one.
 type DeleteBackup struct {
 	ID      string `cbor:"id"`
 	IfIndex uint64 `cbor:"if_index,omitempty"`
@@ -24,7 +24,7 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
 			return err
 		}
-		if b.Status == fsm.Deleted && b.Snapshot == "" {
+		if b.Status == fsm.Deleted && (b.Snapshot == "" || b.Bin != nil) {
 			return fsm.Errorf(fsm.Conflict, "backup %s is deleted already", b.ID)
 		}
 		if !b.Status.Ended() {
@@ -46,25 +46,15 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 
 		if b.IsGood() {
 			recordUse(tx, b, "deleted", func(d *fsm.DayFigures) { d.Deleted++ })
+			putInBin(tx, b)
 		}
 
 		b.Status = fsm.Deleted
-		if b.Snapshot == "" {
+		if b.Snapshot == "" || b.Bin != nil {
 			return nil
 		}
-		if err := fsm.CheckNewID(tx.Jobs, "job", c.Job); err != nil {
-			return err
-		}
 
-		fsm.Put(tx, tx.Jobs, &fsm.Job{
-			Meta:       table.Meta{ID: c.Job},
-			Run:        fsm.Run{Status: fsm.Queued},
-			Kind:       fsm.ForgetJob,
-			Backup:     b.ID,
-			Repository: b.Repository,
-		})
-
-		return nil
+		return queueForget(tx, b, c.Job)
 	})
 }
 

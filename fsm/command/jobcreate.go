@@ -164,7 +164,8 @@ func (c *CreateJob) setSubject(tx *fsm.Tx, j *fsm.Job) error {
 			return fsm.MissingObject("backup", c.Backup)
 		}
 		if b.Snapshot == "" || b.Status == fsm.Deleted {
-			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to %s", b.ID, b.Status, c.Kind)
+			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to %s%s",
+				b.ID, b.Status, c.Kind, b.BinAdvice())
 		}
 
 		j.Backup, j.Repository = b.ID, b.Repository

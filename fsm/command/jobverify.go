@@ -92,7 +92,7 @@ func recordProofs(tx *fsm.Tx, j *fsm.Job, damaged []string) {
 }
 
 // verifiedBackups returns the good backups that a verification has looked for. It may have missed
-// those that ended after it had begun.
+// those that ended or were undeleted after it had begun.
 func verifiedBackups(tx *fsm.Tx, j *fsm.Job) (all []*fsm.Backup) {
 	if j.Backup != "" {
 		b, ok := tx.Backups.Get(j.Backup)
@@ -109,7 +109,7 @@ func verifiedBackups(tx *fsm.Tx, j *fsm.Job) (all []*fsm.Backup) {
 	}
 
 	for b := range tx.BackupsIn(j.Repository) {
-		if b.FinishedAt < j.AssignedAt {
+		if max(b.FinishedAt, b.UndeletedAt) < j.AssignedAt {
 			all = append(all, b)
 		}
 	}

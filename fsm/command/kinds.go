@@ -119,6 +119,8 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[AcceptBackup]("backup.accept", 2, fsm.DataWrite, ""),
 	fsm.DefineCommand[ProtectBackup]("backup.protect", 1, fsm.DataWrite, ""),
 	fsm.DefineCommand[DeleteBackup]("backup.delete", 1, fsm.BackupsDelete, "plan"),
+	fsm.DefineCommand[UndeleteBackups]("backup.undelete", fsm.BinSince, fsm.DataWrite, ""),
+	fsm.DefineCommand[EmptyBin]("backup.empty-bin", fsm.BinSince, fsm.BackupsDelete, "plan"),
 	fsm.DefineCommand[RecordDownload]("backup.download", fsm.HistorySince, fsm.BackupsRestore, ""),
 	fsm.DefineCommand[CreateJob]("job.create", 1, fsm.SelfRight, "plan"),
 	fsm.DefineCommand[AssignJob]("job.assign", 1, "", "plan"),

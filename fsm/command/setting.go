@@ -33,6 +33,10 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 		if tx.Version() >= fsm.LoginsSince {
 			return "", fsm.Errorf(fsm.Denied, "setting %s has a command of its own", c.Name)
 		}
+	case fsm.BinSetting:
+		if tx.Version() >= fsm.BinSince {
+			return "", fsm.Errorf(fsm.Denied, "setting %s has a command of its own", c.Name)
+		}
 	case fsm.ClockSetting:
 		if tx.Version() >= fsm.ClockSince {
 			return "", fsm.Errorf(fsm.Denied, "only the managers themselves change setting %s", c.Name)
@@ -55,6 +59,8 @@ type ChangeSettings struct {
 
 	// how long the audit trail keeps the actions of users
 	Audit fsm.Opt[time.Duration] `cbor:"audit,omitempty" since:"2"`
+
+	Bin *fsm.BinRule `cbor:"bin,omitempty" since:"14"`
 
 	Console      *fsm.Console `cbor:"console,omitempty" since:"11"`
 	DropPasskeys bool         `cbor:"drop_passkeys,omitempty" since:"11"` // the console may leave their domain
@@ -100,6 +106,13 @@ func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: table.Meta{ID: fsm.AuditSetting}, Value: table.MustEncode(r)})
 	}
 
+	if c.Bin != nil {
+		if err := c.Bin.Check(); err != nil {
+			return "", err
+		}
+		putSetting(tx, fsm.BinSetting, table.MustEncode(c.Bin))
+	}
+
 	if c.Console != nil {
 		if err := c.checkPasskeys(tx); err != nil {
 			return "", err
@@ -131,11 +144,15 @@ func (c *ChangeSettings) checkPasskeys(tx *fsm.Tx) error {
 		"keep the console's URLs in that domain, or force the change", fsm.Plural(n, "user"), old)
 }
 
-// DestructiveReason returns a reason when the command switches approvals off.
+// DestructiveReason returns a reason when the command switches approvals off, or shortens the time in the bin.
 func (c *ChangeSettings) DestructiveReason(tx *fsm.Tx) string {
 	if c.Approval != nil && !*c.Approval && tx.ApprovalRule().Required {
 		return "it lets one person alone make destructive changes"
 	}
+	if c.Bin != nil && c.Bin.Keep < tx.BinRule().Keep {
+		return "it shortens the time for which deleted backups can be undeleted"
+	}
+
 	return ""
 }
 

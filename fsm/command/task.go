@@ -124,6 +124,9 @@ type UpdateTask struct {
 	Enabled               fsm.Opt[bool]          `cbor:"enabled,omitempty"`
 	Nodes                 fsm.Opt[[]string]      `cbor:"nodes,omitempty"`
 	fsm.TaskOptionsChange `cbor:"conduct,omitzero"`
+
+	// the same for all tasks that one request changes; see [fsm.Task.Change]
+	Request string `cbor:"request,omitempty" since:"14"`
 }
 
 // NewName returns the new name, "" when the name stays.
@@ -157,6 +160,7 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkTask(tx, &t); err != nil {
 		return "", err
 	}
+	beginChange(tx, old, &t, c.Request)
 	if tx.Version() >= 6 && t.Source.Narrows(&old.Source) {
 		t.NarrowedAt = tx.At
 	}

@@ -82,6 +82,7 @@ func fillScrubOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) { o.GiveUp, o.Full = 
 
 func fillVerifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	o.Percent, o.Expected = j.Percent, expectedSnapshots(v, j)
+	o.Binned = binnedSnapshots(v, j)
 	if isPlanned(j) {
 		o.Percent = percentFrom(v, jobStorages(v, j), j.Percent) // the copy on a disk may have fallen behind
 		o.Percent = percentFromVolumes(v, j.Repository, sourceChoiceOf(j), o.Percent)
@@ -111,6 +112,20 @@ func expectedSnapshots(v *fsm.View, j *fsm.Job) (snapshots []string) {
 	}
 
 	slices.Sort(snapshots)
+	return snapshots
+}
+
+// binnedSnapshots returns the snapshots in the bin, for a job about a whole repository.
+func binnedSnapshots(v *fsm.View, j *fsm.Job) (snapshots []string) {
+	n, ok := v.Nodes.Get(j.Node)
+	if j.Backup != "" || !ok || n.Understands < fsm.BinSince {
+		return nil
+	}
+
+	for b := range v.Backups.By("bin", j.Repository) {
+		snapshots = append(snapshots, b.Snapshot)
+	}
+
 	return snapshots
 }
 

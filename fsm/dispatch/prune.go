@@ -21,6 +21,7 @@ func fillPruneOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 		return
 	}
 
+	o.Binned = binnedSnapshots(v, j)
 	histories := make(map[string]taskHistory)
 	for b := range AttemptedBackups(v, j.Repository) {
 		histories[b.Task] = histories[b.Task].with(b, j.AssignedAt)
@@ -99,6 +100,7 @@ func describeForPrune(v *fsm.View, b *fsm.Backup, history taskHistory, now table
 	case !b.Status.Ended():
 		known.State = fsm.UnfinishedBackup
 		known.Created, known.Age = b.CreatedAt, now.Sub(b.CreatedAt)
+	case b.Bin != nil: // its snapshot stays, but may be missing: people delete lost backups to let prunes go on
 	case b.Status == fsm.Deleted:
 		// A restored state may call a backup failed that has succeeded. Its snapshot has to stay.
 		if hasResult(b) {

@@ -253,6 +253,6 @@ func clusterSettings(tx *fsm.Tx) []setting {
 		{"prune_every", m.PruneEvery}, {"scrub_every", m.ScrubEvery},
 		{"verify_every", m.VerifyEvery}, {"verify_percent", m.VerifyPercent},
 		{"drill_every", m.DrillEvery}, {"drill_files", m.DrillFiles},
-		{"console urls", tx.Console().URLs},
+		{"console urls", tx.Console().URLs}, {"bin keep", tx.BinRule().Keep},
 	}
 }

@@ -38,6 +38,8 @@ func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 		}
 	case *command.CreateJob:
 		return cmp.Or(checkTrimSource(tx.Tables, c), checkRestoreTarget(tx, by, c))
+	case *command.EmptyBin:
+		return c.CheckAccess(tx)
 	}
 
 	return command.CheckMajority(tx.Tables, cmd, knownVoters(tx.Tables))

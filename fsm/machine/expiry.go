@@ -9,7 +9,7 @@ import (
 // holds such commands back while the time is not sure.
 func Expires(cmd fsm.Command) bool {
 	switch c := cmd.(type) {
-	case *command.DeleteBackup, *command.ExpirePassword:
+	case *command.DeleteBackup, *command.EmptyBin, *command.ExpirePassword:
 		return true
 	case *command.CreateJob:
 		return c.Kind == fsm.PruneJob || c.Kind == fsm.ForgetJob

@@ -170,3 +170,25 @@ func init() {
 		env.Assign(1, "d2")
 	})
 }
+
+func init() {
+	addGoldenStep("bin", func(env *fsmtest.Env) {
+		source := fsm.Source{Paths: []string{"/data"}}
+		env.MustApply("user:op", &command.CreateTask{
+			ID:     "binned",
+			Name:   "binned",
+			Client: "c1",
+			Source: source,
+		})
+
+		env.FinishLacking("binned-1", "binned", "/data/accounts")
+		env.FinishLacking("binned-2", "binned", "/data/accounts")
+		env.MustApply("user:root",
+			&command.AcceptBackup{ID: "binned-2"},
+			&command.ChangeSettings{Bin: &fsm.BinRule{Keep: 4 * fsm.Day}},
+			&command.UpdateTask{ID: "binned", Retention: &fsm.Retention{Last: 1}, Request: "request"})
+		env.MustApply("plan:retain", &command.DeleteBackup{ID: "binned-1"}, &command.DeleteBackup{ID: "binned-2"})
+		env.MustApply("user:root",
+			&command.UndeleteBackups{IDs: []string{"binned-2"}}, &command.EmptyBin{IDs: []string{"binned-1"}})
+	})
+}

@@ -65,6 +65,7 @@ func TestRetentionBinAndRestores(t *testing.T) {
 		"an unreadable folder": "unreadable:13 days:1 look:0 accept:1 days:8 look:0 heal:0",
 		"suspicious backups":   "path-gone:4 retention:4 shrink:1 days:4 accept:1 advice:1 look:0 heal:0",
 		"the bin":              "delete:1 change:1 days:7 undelete:1 empty-bin:4 days:8 undelete:3 heal:0 free:0",
+		"the bin and prunes":   "bin-prunes:1 free:0",
 		"killed restores":      "kill-restore:1 kill-restore:0 kill-restore:4 attributes:1 heal:0",
 	} {
 		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })

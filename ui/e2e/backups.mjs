@@ -108,6 +108,28 @@ export async function backups(report, window, grid) {
       await page.locator(`.grid-row[data-id="${id}"]`).waitFor()
       expect((await grid.ask('GET', `/v1/backups/${id}`)).status === 'deleted', 'the server still has it')
     })
+    await report.check('the backup comes out of the bin', async () => {
+      await window.go(`/backups/${id}`)
+      await page.getByText('It stays in the bin until').waitFor()
+      await window.picture('backup-in-bin')
+      await page.getByRole('button', { name: 'Undelete', exact: true }).click()
+      await page.getByText('The retention spares it until').waitFor()
+      expect((await grid.ask('GET', `/v1/backups/${id}/files`)).items.length > 0, 'it has no files')
+    })
+    await report.check('a backup in the bin is deleted for good', async () => {
+      await grid.ask('DELETE', `/v1/backups/${id}`)
+      await window.go('/backups')
+      await window.filter('Status', 'In the bin')
+      await page.locator(`.grid-row[data-id="${id}"]`).getByRole('checkbox').check()
+      await window.picture('bin')
+      await page.getByRole('button', { name: 'Delete for good' }).click()
+      await page.getByText('The prunes of the next days free about').waitFor()
+      await page.getByLabel(/to confirm/).fill('delete 1')
+      await window.picture('bin-empty')
+      await page.getByRole('dialog').getByRole('button', { name: 'Delete for good' }).click()
+      await page.getByText('1 backup deleted for good.').waitFor()
+      expect(!(await grid.ask('GET', `/v1/backups/${id}?consistent=true`)).bin_until, 'it is still in the bin')
+    })
   }
 }
 

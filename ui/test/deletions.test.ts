@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { changeText, submitText, warningText } from '../src/features/tasks/bulk'
-import { approvalReason, undeleteAdvice } from '../src/text/deletions'
+import { approvalReason } from '../src/text/deletions'
 
 const deletes = [{ task: 'web', backups: 26 }]
 const harmless = {
@@ -19,9 +19,4 @@ test('the preview of a change says what it deletes', () => {
   expect(submitText([harmful, harmful, harmless])).toBe('Change 3 tasks and delete 52 backups')
   expect(submitText([harmless])).toBe('Change 1 task')
   expect(approvalReason({ reason: 'it keeps less', deletes })).toBe('it keeps less, which deletes 26 backups')
-})
-
-test('the answer points to the bin', () => {
-  expect(undeleteAdvice(deletes)).toContain('“bcm backup undelete --task web”.')
-  expect(undeleteAdvice([...deletes, { task: 'db', backups: 1 }])).toContain('--task NAME” for web, db.')
 })

@@ -174,6 +174,7 @@ func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
 	snap.NewBytes = b.meter.UploadedBytes()
 	snap.Warnings, snap.WarningCount = b.warnings.All()
 	snap.MissingPaths, snap.Sizes = len(b.src.Missing), b.sizes
+	snap.Omissions = b.src.Omissions(snap.Warnings)
 
 	snap.Notes = b.src.Notes(!snap.Incomplete)
 	if b.join != nil {

@@ -283,13 +283,15 @@ var pin = withBackup(func(s *Simulation, _ *rand.Rand, b *backup) error {
 	return err
 })
 
+var deleteBackup = withBackup(func(s *Simulation, _ *rand.Rand, b *backup) error { return s.deleteBackup(b) })
+
 // deleteBackup also tries it with protected backups, which must stay.
-var deleteBackup = withBackup(func(s *Simulation, _ *rand.Rand, b *backup) error {
+func (s *Simulation) deleteBackup(b *backup) error {
 	err := s.remove("backups/" + b.ID)
 	b.deleted = !b.protects() // a request that failed may have arrived
 
 	return err
-})
+}
 
 var extend = withItem("repositories", func(s *Simulation, _ *rand.Rand, repo shownRepository) error {
 	return s.post("repositories/"+repo.ID+"/extend", object{})

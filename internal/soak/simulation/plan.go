@@ -33,6 +33,7 @@ var routine = []struct {
 	{"repair", 4, repairOneFault},
 	{"look", 3, judgeStatus},
 	{"heal", 0, judgeHealing},
+	{"bin-prunes", 0, judgeBinDuringPrunes},
 	{"free", 0, judgeSpace},
 }
 

@@ -74,11 +74,13 @@ func planOf(ctx context.Context, target string) (plan, error) {
 // heavyPlan returns the suites of "make test-heavy".
 func heavyPlan(ctx context.Context) (plan, error) {
 	packages, err := heavyPackages(ctx)
-	rest := goTest("Go tests", slices.Concat([]string{"-skip=" + quickGrids}, processTests, packages)...)
+	skip := "-skip=" + quickGrids + "|" + simulations
+	rest := goTest("Go tests", slices.Concat([]string{skip}, processTests, packages)...)
 
 	return plan{
 		lanes: [][]suite{{rest, withRaceDetector(heavyRacePackages...)}, {chromium()}},
 		short: shortSuites(),
+		solo:  []suite{goTest("the simulation", "-run="+simulations, "./internal/soak")},
 	}, err
 }
 
@@ -102,10 +104,12 @@ func fullPlan() plan {
 	}
 }
 
+// simulations matches the tests with simulated grids. These never wait, so they crowd out all other processes.
+const simulations = "^Test(Seeds|Findings|TroubleWithShares|RetentionBin.*|LeaversAndRec.*)$"
+
 // soloTests need the machine to themselves in "make test-all".
 var soloTests = []struct{ name, dir, pattern string }{
-	// Simulated grids never wait, so their processes crowd out all others.
-	{"the simulation", "./internal/soak", "^Test(Seeds|Findings|TroubleWithShares|RetentionBin.*|LeaversAndRec.*)$"},
+	{"the simulation", "./internal/soak", simulations},
 	// It has 200 nodes.
 	{"rotation of the CA", "./internal/e2e", "^TestRotationOfTheCA$"},
 	// Each use of a passphrase computes for seconds, which become minutes beside other grids.

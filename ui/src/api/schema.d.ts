@@ -510,7 +510,7 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Accept a suspicious backup and resume retention
+         * Accept a suspicious or incomplete backup, and its series
          * @description Needs the right data:write.
          */
         post: operations["acceptBackup"];
@@ -720,6 +720,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/backups/{backup}/undelete": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Bring a deleted backup back from the bin
+         * @description Needs the right data:write.
+         */
+        post: operations["undeleteBackup"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/backups/{backup}/verify": {
         parameters: {
             query?: never;
@@ -754,6 +774,46 @@ export interface paths {
         get: operations["listBackupWarnings"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/bin/empty": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Delete backups in the bin for good
+         * @description Needs the right backups:delete.
+         */
+        post: operations["emptyBin"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/bin/undelete": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Bring deleted backups back from the bin
+         * @description Needs the right data:write.
+         */
+        post: operations["undeleteBackups"];
         delete?: never;
         options?: never;
         head?: never;
@@ -3748,12 +3808,21 @@ export interface components {
             anomaly?: string;
             /** Format: int32 */
             attempt: number;
+            /**
+             * Format: date-time
+             * @description Time until which a deleted backup can be undeleted; absent if it is not in the bin
+             */
+            bin_until?: string;
             /** @description Whether cancellation was requested */
             cancelling: boolean;
+            /** @description Id of the change of its task after which the retention has deleted a backup in the bin */
+            change?: string;
             /** @description Name of the client */
             client: string;
             /** Format: date-time */
             created_at: string;
+            /** @description Who has deleted a backup in the bin: user:NAME, or plan:retain for the retention */
+            deleted_by?: string;
             /** @description Parts and readers; only if it is divided */
             division?: components["schemas"]["DivisionSummary"];
             error: string | null;
@@ -3774,6 +3843,8 @@ export interface components {
             lost?: boolean;
             /** @description Name of the node that runs it or ran it last */
             node: string;
+            /** @description What the backup could not read. Its client is not protected until a user accepts that */
+            omissions?: components["schemas"]["Omission"][];
             /** @description cluster, or the name of the SEP sesam server that has the object */
             origin: string;
             /** @description Whether the backup is kept for ever and protected from deletion */
@@ -3808,6 +3879,11 @@ export interface components {
             slot: string | null;
             /** @description Id of the snapshot in the repository; empty until something is stored */
             snapshot: string;
+            /**
+             * Format: date-time
+             * @description Time until which the retention spares an undeleted backup
+             */
+            spared_until?: string;
             /** @description Whether the server is unreachable, so that this is its last known state */
             stale?: boolean;
             /** Format: date-time */
@@ -3897,6 +3973,46 @@ export interface components {
             to?: string;
             /** @description IANA time zone of from and to; UTC by default */
             zone?: string;
+        };
+        BinResult: {
+            /** @description Ids of the backups, oldest first */
+            backups: string[];
+            /**
+             * Format: int64
+             * @description Rough estimate of the space that only these backups need, in each copy
+             */
+            bytes: number;
+            /**
+             * Format: int64
+             * @description Number of further selected backups, which were too many for one request; repeat it for them
+             */
+            remaining: number;
+        };
+        BinSelection: {
+            /** @description Selects the whole bin; required if there is no other condition */
+            all?: boolean;
+            /** @description Ids of backups, or their first characters; each must be in the bin */
+            backups?: string[];
+            /** @description Id of a change of tasks, as in its answer and in the backups that it has deleted */
+            change?: string;
+            /** @description Id or name of a client */
+            client?: string;
+            /** @description Only answers with the selected backups, and changes nothing */
+            dry_run?: boolean;
+            /**
+             * Format: date-time
+             * @description Only backups that were deleted at or after this time
+             */
+            since?: string;
+            /** @description Id or name of a task */
+            task?: string;
+        };
+        BinSettings: {
+            /**
+             * @description Period of at most 365 days, or 0 for no bin. A change applies to later deletions
+             * @example 72h0m0s
+             */
+            keep: string;
         };
         Bucket: {
             /**
@@ -4810,6 +4926,10 @@ export interface components {
              * @description Number of backups
              */
             backups: number;
+            /** @description Id by which the backups can be undeleted, once the change is made */
+            change?: string;
+            /** @description Whether they stay for now, because the newest backup of the task is suspicious */
+            postponed?: boolean;
             /** @description Name of the task */
             task: string;
         };
@@ -5444,7 +5564,7 @@ export interface components {
             text: string;
         };
         Gap: {
-            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes */
+            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious or lacks something. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes */
             code: string;
             /** @description Description, as a sentence */
             reason: string;
@@ -6744,6 +6864,16 @@ export interface components {
             /** @description Name of the storage */
             storage: string;
         };
+        Omission: {
+            /** @description Whether a user has accepted it */
+            accepted: boolean;
+            /**
+             * Format: int64
+             * @description Number of items at or below the path that are missing or lack attributes; absent if all of it is missing
+             */
+            entries?: number;
+            path: string;
+        };
         OnlyCopies: {
             /** @description Names of the clients whose data it holds */
             clients: string[];
@@ -7740,6 +7870,7 @@ export interface components {
         Settings: {
             approval: components["schemas"]["ApprovalSettings"];
             audit: components["schemas"]["AuditSettings"];
+            bin?: components["schemas"]["BinSettings"];
             console: components["schemas"]["ConsoleSettings"];
             maintenance: components["schemas"]["MaintenanceSettings"];
             renewal: components["schemas"]["RenewalSettings"];
@@ -7747,6 +7878,7 @@ export interface components {
         SettingsChange: {
             approval?: components["schemas"]["ApprovalChange"];
             audit?: components["schemas"]["AuditChange"];
+            bin?: components["schemas"]["BinSettings"];
             console?: components["schemas"]["ConsoleChange"];
             maintenance?: components["schemas"]["MaintenanceChange"];
             renewal?: components["schemas"]["RenewalChange"];
@@ -9627,6 +9759,8 @@ export interface operations {
                 label?: string[];
                 /** @description Only pinned or only unpinned backups: true, false */
                 pinned?: string[];
+                /** @description Only backups that can be undeleted, or only the others: true, false */
+                bin?: string[];
                 /** @description Only backups missing from every storage, or only the others: true, false */
                 lost?: string[];
                 /** @description Only backups created at or after this time */
@@ -10329,6 +10463,48 @@ export interface operations {
             };
         };
     };
+    undeleteBackup: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                backup: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Backup"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     verifyBackup: {
         parameters: {
             query?: {
@@ -10405,6 +10581,101 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["RunWarnings"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    emptyBin: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["BinSelection"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BinResult"];
+                };
+            };
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    undeleteBackups: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["BinSelection"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BinResult"];
                 };
             };
             /** @description Error */

@@ -84,7 +84,7 @@ func (c *coordinator) checkStructure(
 	})
 	v.knownDamage = damage
 
-	report, err := v.verifyAll(ctx, c.snapshots, c.req.Options.Expected)
+	report, err := v.verifyAll(ctx, c.snapshots, c.req.Options)
 	report.ReadBytes = v.checkedBytes.Load()
 
 	return report, err

@@ -40,18 +40,22 @@ func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.Ve
 		return runDivided(ctx, rep, req, snapshots, parts)
 	}
 
-	return newVerification(rep, req).verifyAll(ctx, snapshots, req.Options.Expected)
+	return newVerification(rep, req).verifyAll(ctx, snapshots, req.Options)
 }
 
 // verifyAll checks whole snapshots, and that the expected ones are among them.
 func (v *verification) verifyAll(
 	ctx context.Context,
 	snapshots []*snapshot.Manifest,
-	expected []backup.SnapshotID,
+	o backup.VerifyOptions,
 ) (report backup.VerifyReport, err error) {
 	if v.packs, err = kopiablob.ReadBlobMap(ctx, v.rep.BlobReader()); err != nil {
 		return report, err
 	}
+
+	snapshots = slices.DeleteFunc(slices.Clone(snapshots), func(m *snapshot.Manifest) bool {
+		return slices.Contains(o.Skipped, backup.SnapshotID(m.ID))
+	})
 
 	roots := map[backup.SnapshotID]*tree.Entry{}
 	for _, m := range snapshots {
@@ -59,7 +63,7 @@ func (v *verification) verifyAll(
 	}
 
 	v.meter.AddTotal(totalSize(snapshots))
-	gone := v.reportMissing(roots, expected)
+	gone := v.reportMissing(roots, o.Expected)
 	err = v.run(ctx, func(ctx context.Context) {
 		for _, id := range slices.Sorted(maps.Keys(roots)) {
 			v.walk(ctx, verifyItem{entry: roots[id], path: string(id) + ":/"})

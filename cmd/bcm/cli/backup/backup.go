@@ -33,6 +33,7 @@ func backups(a *command.App) *cobra.Command {
 				command.YesNoFilter(&filter.Pinned, "pinned", "true: only pinned backups; false: only others"),
 				command.YesNoFilter(&filter.Lost, "lost",
 					"true: only backups whose data is lost on all storages; false: only others"),
+				command.SwitchFilter(&filter.Bin, "bin", "only deleted backups that can be undeleted"),
 				command.TimeFilter(&filter.From, "from",
 					"started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d"),
 				command.TimeFilter(&filter.To, "to", "started before this time"),
@@ -49,14 +50,15 @@ func backups(a *command.App) *cobra.Command {
 		backupLog(a), backupWatch(a), cancelCommand(a, "backup", command.ByRef(command.API.CancelBackup)),
 		backupRerun(a), backupRestore(a),
 		backupDownload(a), backupFiles(a), backupDiff(a), backupFind(a), backupHistory(a),
-		backupVerify(a), backupDrill(a),
+		backupVerify(a), backupDrill(a), backupUndelete(a), backupEmptyBin(a),
 		explainCommand(a, "backup", command.ByRef(command.API.GetBackupDivision)),
 		command.Remove(a, command.Removal{
 			Noun:     "backup",
 			Request:  command.ByRef(command.API.DeleteBackup),
-			Short:    "Delete a backup and its data",
+			Short:    "Delete a backup; it can be undeleted while it is in the bin",
 			Question: "delete backup %s and its data",
 			Warn:     lastBackupsWarning,
+			Undo:     undeleteAdvice,
 		}),
 	)
 
@@ -70,6 +72,23 @@ func anomalyText(b client.Backup) string {
 		return ""
 	}
 	return format.Value(b.Anomaly) + "\nif this is expected: bcm backup accept " + b.Id
+}
+
+// omissionsText lists what a backup could not read, and how to accept that.
+func omissionsText(b client.Backup) string {
+	var lines []string
+	advice := ""
+	for _, o := range format.Value(b.Omissions) {
+		line := format.Line(fsm.Omission{Path: o.Path, Entries: format.Value(o.Entries)}.String())
+		if o.Accepted {
+			line += " (accepted)"
+		} else if b.Anomaly == nil {
+			advice = "\nif this is expected: bcm backup accept " + b.Id
+		}
+		lines = append(lines, line)
+	}
+
+	return strings.Join(lines, "\n") + advice
 }
 
 // lastBackupsWarning returns a warning if refs are all the restorable backups of a client.
@@ -149,7 +168,7 @@ func backupColumns(a *command.App) []format.Column[client.Backup] {
 			Cell:       func(b client.Backup) string { return format.NonZero(b.Stats.NewBytes, format.Size) },
 			AlignRight: true,
 		},
-		{Title: "problem", Cell: func(b client.Backup) string { return format.Value(b.Error) }},
+		{Title: "problem", Cell: func(b client.Backup) string { return problemText(a, b) }},
 	}
 }
 
@@ -237,6 +256,7 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		{"ID", b.Id},
 		{"Status", b.Status},
 		{"Lost", lost},
+		{"In the bin", binText(a, b)},
 		{"Task", b.Task},
 		{"Client", b.Client},
 		{"Level", b.Level},
@@ -248,6 +268,7 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		{"Waits for", waitText(a, b.WaitsFor)},
 		{"Stored", stored},
 		{"Unusual", anomalyText(b)},
+		{"Lacks", omissionsText(b)},
 		{"Protected", protectionText(a, b)},
 		{"Proved", a.Time(format.Value(b.ProvedAt))},
 		{"Restore tested", a.Time(format.Value(b.RestoreTestedAt))},

@@ -38,15 +38,15 @@ func protectionCommands(a *command.App) []*cobra.Command {
 func backupAccept(a *command.App) *cobra.Command {
 	cmd := command.Act(a, command.Action{
 		Use:     "accept BACKUP",
-		Short:   "Accept a suspicious result of a backup",
+		Short:   "Accept a suspicious or incomplete backup",
 		Request: command.ByRef(command.API.AcceptBackup),
 		Done:    "accepted",
 	})
 
 	cmd.Annotations = command.ArgumentNouns{"BACKUP": "restorable backup"}
-	cmd.Long = `Accept a suspicious result of a backup: that a source has far fewer files than before, or a
-command far less output. Later backups are compared with this one, and the task's
-retention resumes deleting older ones.`
+	cmd.Long = `Accept that a backup has far less than the one before, or that it could not read some
+paths. This also covers the backups before and after it that have the same problem.
+It deletes nothing: the retention continues with the next backup.`
 
 	return cmd
 }
@@ -96,6 +96,9 @@ func protectionText(a *command.App, b client.Backup) string {
 	}
 	if h := b.Hold; h != nil {
 		parts = append(parts, "on hold until "+a.Time(h.Until)+" by "+h.By+": "+h.Reason)
+	}
+	if b.SparedUntil != nil {
+		parts = append(parts, "undeleted; the retention spares it until "+a.Time(*b.SparedUntil))
 	}
 
 	return strings.Join(parts, "\n")

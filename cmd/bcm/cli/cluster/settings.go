@@ -44,6 +44,10 @@ func settingFields(_ *command.App, s client.Settings) []format.Field {
 		{"Audit trail of users", retentionText(s.Audit.Keep)},
 	}
 
+	if s.Bin != nil {
+		fields = append(fields, format.Field{"Deleted backups", binText(s.Bin.Keep)})
+	}
+
 	if urls := s.Console.Urls; len(urls) > 0 {
 		fields = append(fields, format.Field{"Console", strings.Join(urls, "\n")},
 			format.Field{"Domain of passkeys", s.Console.PasskeyDomain})
@@ -70,6 +74,19 @@ func retentionText(text string) string {
 	return "kept for " + format.Plural(int64(d/(24*time.Hour)), "day")
 }
 
+// binText says how long deleted backups are kept.
+func binText(keep string) string {
+	d, err := usage.Duration(keep)
+	if err != nil || d == 0 {
+		return "can't be undeleted"
+	}
+	if d%(24*time.Hour) == 0 {
+		keep = format.Plural(int64(d/(24*time.Hour)), "day")
+	}
+
+	return "stay in the bin for " + keep
+}
+
 // intervalText formats how often something happens.
 func intervalText(text string) string {
 	d, err := usage.Duration(text)
@@ -85,10 +102,10 @@ func intervalText(text string) string {
 
 // settingFlags are the flags of "settings set".
 type settingFlags struct {
-	prune, verify, drill, scrub, auditKeep  string
-	verifyPercent, drillFiles, renewPercent int
-	approval, autoExtend, force, json       bool
-	consoleURLs                             []string
+	prune, verify, drill, scrub, auditKeep, binKeep string
+	verifyPercent, drillFiles, renewPercent         int
+	approval, autoExtend, force, json               bool
+	consoleURLs                                     []string
 }
 
 func settingsSet(a *command.App) *cobra.Command {
@@ -100,6 +117,7 @@ func settingsSet(a *command.App) *cobra.Command {
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var audit client.AuditChange
+			var binKeep *string
 			maintenance := client.MaintenanceChange{
 				VerifyPercent: command.Given(cmd, "verify-percent", int64(s.verifyPercent)),
 				DrillFiles:    command.Given(cmd, "drill-files", int64(s.drillFiles)),
@@ -112,6 +130,7 @@ func settingsSet(a *command.App) *cobra.Command {
 				{"drill-every", s.drill, &maintenance.DrillEvery},
 				{"scrub-every", s.scrub, &maintenance.ScrubEvery},
 				{"audit-keep", s.auditKeep, &audit.Keep},
+				{"bin-keep", s.binKeep, &binKeep},
 			})
 			if err != nil {
 				return err
@@ -120,6 +139,7 @@ func settingsSet(a *command.App) *cobra.Command {
 			body := client.SettingsChange{
 				Maintenance: command.Optional(maintenance),
 				Audit:       command.Optional(audit),
+				Bin:         command.Given(cmd, "bin-keep", client.BinSettings{Keep: format.Value(binKeep)}),
 				Approval:    command.Given(cmd, "approval-required", client.ApprovalChange{Required: &s.approval}),
 				Console: command.Given(cmd, "console-url",
 					client.ConsoleChange{Urls: append([]string{}, s.consoleURLs...), Force: &s.force}),
@@ -181,6 +201,7 @@ func (s *settingFlags) define(cmd *cobra.Command) {
 	f.IntVar(&s.renewPercent, "renew-percent", 0,
 		"maximum percentage of SEP sesam servers whose certificates are renewed at the same time")
 	f.StringVar(&s.auditKeep, "audit-keep", "", "how long the audit trail keeps the actions of users, such as 400d")
+	f.StringVar(&s.binKeep, "bin-keep", "", "how long backups can be undeleted, such as 3d; for later deletions")
 	f.StringSliceVar(&s.consoleURLs, "console-url", nil,
 		"address at which people open the console, for providers and passkeys; may be repeated")
 	f.BoolVar(&s.force, "force", false, "change the console's domain although passkeys then stop working")

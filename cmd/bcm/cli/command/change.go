@@ -76,6 +76,8 @@ type Removal struct {
 	// Leftovers describes what an object leaves behind. It is called before the deletion; may be
 	// nil.
 	Leftovers func(cmd *cobra.Command, g *Grid, ref string) string
+	// Undo says on a terminal how to get a deleted object back, in a whole line or none; may be nil.
+	Undo func(cmd *cobra.Command, g *Grid, ref string) string
 }
 
 // Remove returns a command that asks for confirmation and deletes objects one after the
@@ -106,6 +108,9 @@ func Remove(a *App, m Removal) *cobra.Command {
 			for _, ref := range args {
 				if err := m.remove(cmd, g, ref, o); err != nil {
 					return err
+				}
+				if m.Undo != nil && a.IsTerminal(cmd.InOrStdin()) {
+					fmt.Fprint(cmd.ErrOrStderr(), m.Undo(cmd, g, ref))
 				}
 			}
 

@@ -29,6 +29,7 @@ var nouns = map[string]noun{
 	"backup":            {list: Query(API.ListBackups, nil)},
 	"active backup":     {list: Query(API.ListBackups, &client.ListBackupsParams{Status: &active})},
 	"restorable backup": {list: Query(API.ListBackups, &client.ListBackupsParams{Status: &restorable})},
+	"deleted backup":    {list: Query(API.ListBackups, &client.ListBackupsParams{Bin: &[]string{"true"}})},
 	"bucket":            {list: Query(API.ListBuckets, nil)},
 	"certificate":       {list: Query(API.ListCertificates, nil)},
 	"client":            {list: Query(API.ListClients, nil)},

@@ -3,11 +3,14 @@ package command
 import (
 	"fmt"
 	"io"
+	"slices"
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/internal/textfile"
 )
+
+const afterSuspicion = " once the newest backup is no longer suspicious"
 
 func countBackups(deletes []client.Deletion) (n int) {
 	for _, d := range deletes {
@@ -32,7 +35,20 @@ func printDeletions(w io.Writer, deletes []client.Deletion) {
 
 	fmt.Fprintf(w, "the retention deletes %s; if that is a mistake, correct it, then run:\n",
 		format.Plural(countBackups(deletes), "backup"))
+
+	var lines []string
 	for _, d := range deletes {
-		fmt.Fprintln(w, "  bcm backup undelete --task", format.Line(textfile.ShellWord(d.Task)))
+		line := "--task " + textfile.ShellWord(d.Task)
+		if d.Change != nil {
+			line = "--change " + *d.Change
+		}
+		if format.Value(d.Postponed) {
+			line += " # they go" + afterSuspicion
+		}
+
+		if !slices.Contains(lines, line) {
+			lines = append(lines, line)
+			fmt.Fprintln(w, "  bcm backup undelete", format.Line(line))
+		}
 	}
 }

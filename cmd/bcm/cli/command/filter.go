@@ -15,6 +15,7 @@ type Filter struct {
 	values          []string // for completion
 	noun            string   // to complete, if it differs from the name
 	isYesNo, isTime bool
+	implied         string // the value if the flag has none
 }
 
 // TextFilter returns a filter that takes any texts, and completes the given values.
@@ -31,6 +32,14 @@ func TextFilter(field **[]string, name, help string, values ...string) Filter {
 func YesNoFilter(field **[]string, name, help string) Filter {
 	f := TextFilter(field, name, help)
 	f.isYesNo = true
+
+	return f
+}
+
+// SwitchFilter is like [YesNoFilter], but its flag alone means true.
+func SwitchFilter(field **[]string, name, help string) Filter {
+	f := YesNoFilter(field, name, help)
+	f.implied = "true"
 
 	return f
 }
@@ -63,6 +72,7 @@ func (f Filter) WithNoun(noun string) Filter {
 func (f Filter) add(cmd *cobra.Command) {
 	if f.isYesNo || f.isTime {
 		cmd.Flags().String(f.name, "", f.help)
+		cmd.Flag(f.name).NoOptDefVal = f.implied
 	} else {
 		cmd.Flags().StringSlice(f.name, nil, f.help)
 	}

@@ -112,7 +112,10 @@ func printRetention(w io.Writer, c client.ObjectChange) {
 	line, when := "retention: "+c.Retention.Old+" -> "+c.Retention.New, " now"
 	if c.NeedsApproval != nil {
 		when = " once approved"
+	} else if len(deletes) > 0 && format.Value(deletes[0].Postponed) {
+		when = afterSuspicion
 	}
+
 	if len(deletes) > 0 {
 		line += "; deletes " + format.Plural(countBackups(deletes), "backup") + when
 	}

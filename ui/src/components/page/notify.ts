@@ -1,7 +1,7 @@
 import { notifications } from '@mantine/notifications'
 import { asProblem } from '../../api/problem'
 import type { Schemas } from '../../api/types'
-import { deletedBackups, undeleteAdvice } from '../../text/deletions'
+import { deletedBackups } from '../../text/deletions'
 
 /** Shows a success message. */
 export function notifySuccess(message: string) {
@@ -12,7 +12,8 @@ export function notifySuccess(message: string) {
 export function notifyDeletions(deletes: Schemas['Deletion'][] | null | undefined) {
   if (!deletes?.length) return
   const title = `The retention deletes ${deletedBackups(deletes)}`
-  notifications.show({ title, message: undeleteAdvice(deletes), color: 'danger', withBorder: true, autoClose: false })
+  const message = 'If that is a mistake, correct it. Then undelete them under Backups, with the status “In the bin”.'
+  notifications.show({ title, message, color: 'danger', withBorder: true, autoClose: false })
 }
 
 /** Shows an error message with its cause. */

@@ -1,5 +1,5 @@
 import type { Backup } from '../../api/types'
-import { bytes, plural } from '../../text/format'
+import { bytes, dateTime, plural } from '../../text/format'
 import { isRemote } from '../sesam/origin'
 import { Progress } from '../status/Meter'
 import { StateBadge } from '../status/StateBadge'
@@ -26,6 +26,7 @@ export function Result({ backup }: { backup: Backup }) {
     )
   }
   if (isActive(backup.status)) return <span className="cell-muted">{waitText(backup) ?? '–'}</span>
+  if (backup.bin_until) return <span className="cell-muted">In the bin until {dateTime(backup.bin_until)}</span>
   if (backup.error)
     return <span className={backup.status === 'warning' ? 'cell-caution' : 'cell-error'}>{backup.error}</span>
   if (backup.stats.bytes === undefined || backup.status === 'deleted') return <span className="cell-muted">–</span>

@@ -5,12 +5,15 @@ import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
 import { Action } from '../../components/page/Action'
 import { notifyError, notifySuccess } from '../../components/page/notify'
+import { plural } from '../../text/format'
 
-/** Warns about a backup that is much smaller than expected, and lets the user accept it. */
+/** Warns about a backup that is much smaller than expected or lacks something, and lets the user accept it. */
 export function Anomaly({ backup }: { backup: Backup }) {
   const queries = useQueryClient()
   const disabledReason = useDisabledReason('data:write')
-  if (!backup.anomaly) return null
+  const omissions = backup.omissions ?? []
+  const isOpen = backup.anomaly || omissions.some(({ accepted }) => !accepted)
+  if (backup.status === 'deleted' || (!isOpen && omissions.length === 0)) return null
   const accept = () => {
     unwrap(api.POST('/v1/backups/{backup}/accept', { params: { path: { backup: backup.id } } })).then(
       async () => {
@@ -22,13 +25,26 @@ export function Anomaly({ backup }: { backup: Backup }) {
   }
   return (
     <div className="running">
-      <p className="drawer-note">
-        This backup may be missing most of its data. Check its files. Until you accept it, all older backups of the task
-        are kept.
-      </p>
-      <Action onClick={accept} disabledReason={disabledReason}>
-        Accept backup
-      </Action>
+      {backup.anomaly && (
+        <p className="drawer-note">
+          This backup has less than earlier ones. Check its files. Until you accept it, all older backups of the task
+          are kept.
+        </p>
+      )}
+      {omissions.length > 0 && (
+        <p className="drawer-note">
+          It lacks{' '}
+          {omissions.map(({ path, entries }) => (entries ? `${plural(entries, 'item')} of ${path}` : path)).join(', ')}.{' '}
+          {isOpen ? 'It doesn’t protect its client until you accept that.' : 'That was accepted.'}
+        </p>
+      )}
+      {isOpen && (
+        <div className="drawer-actions">
+          <Action onClick={accept} disabledReason={disabledReason}>
+            Accept backup
+          </Action>
+        </div>
+      )}
     </div>
   )
 }

@@ -32,6 +32,7 @@ import { isRemote } from '../../components/sesam/origin'
 import { Progress } from '../../components/status/Meter'
 import { bytes, capitalise, count, dateTime, duration } from '../../text/format'
 import { Anomaly } from './Anomaly'
+import { BinNote } from './Bin'
 import { ChangesCard } from './ChangesCard'
 import { Checks } from './Checks'
 import { CancelDialog, DeleteDialog } from './dialogs'
@@ -232,6 +233,7 @@ function Ended({ backup }: { backup: Backup }) {
       {backup.lost && <p className="backup-error">{lostText}</p>}
       {backup.error && <p className={backup.status === 'warning' ? 'drawer-reason' : 'backup-error'}>{backup.error}</p>}
       <Anomaly backup={backup} />
+      <BinNote backup={backup} />
       {retainedReason && <p className="drawer-note">{capitalise(retainedReason)}.</p>}
       <dl className="figures">
         <Figure name="Data" value={bytes(stats.bytes)} />

@@ -23,6 +23,7 @@ import { isRemote } from '../../components/sesam/origin'
 import { lookOf, runStates } from '../../components/status/states'
 import { dayRange } from '../../text/days'
 import { capitalise, count, plural } from '../../text/format'
+import { BinActions } from './Bin'
 import { BackupCard, backupColumns } from './columns'
 import { CancelDialog, DeleteDialog } from './dialogs'
 import { RunDialog } from './RunDialog'
@@ -33,6 +34,7 @@ import './backups.css'
 interface Params {
   q?: string
   status?: string[]
+  bin?: string[]
   client?: string[]
   task?: string[]
   node?: string[]
@@ -48,14 +50,23 @@ const listing: Listing<Backup, Params> = {
   fetch: (query) => unwrap(api.GET('/v1/backups', { params: { query } })),
   matches: (backup, p) =>
     matchesFilter(p.status, backup.status) &&
+    matchesFilter(p.bin, String(Boolean(backup.bin_until))) &&
     matchesFilter(p.client, backup.client) &&
     matchesFilter(p.task, backup.task) &&
     matchesFilter(p.node, backup.node) &&
     matchesFilter(p.origin, backup.origin) &&
     hasText(p.q, backup.id, backup.task, backup.client, backup.node),
-  mayMoveRow: (a, b) => a.status !== b.status || a.node !== b.node,
+  mayMoveRow: (a, b) => a.status !== b.status || a.node !== b.node || a.bin_until !== b.bin_until,
   // The event stream does not report the end of runs that a SEP sesam server started itself.
   pollInterval: (rows) => (rows.some((backup) => isRemote(backup) && isActive(backup.status)) ? 5000 : false),
+}
+
+const inBin = { value: 'bin', label: 'In the bin' }
+
+/** The bin is a filter of its own in the API, so choosing it replaces the statuses, and the reverse. */
+function statusSearch(values: string[], wasBin: boolean) {
+  if (values.includes(inBin.value) && !wasBin) return { status: [], bin: ['true' as const] }
+  return { status: statuses.filter((s) => values.includes(s)), bin: [] }
 }
 
 const noSelection: ReadonlySet<string> = new Set()
@@ -63,10 +74,10 @@ const noSelection: ReadonlySet<string> = new Set()
 /** Lists all backups. */
 export function BackupsPage() {
   const [search, setSearch] = useSearchState(backupSearch)
-  const { q, status, client, task, node, origin, label, from, to, sort } = search
+  const { q, status, bin, client, task, node, origin, label, from, to, sort } = search
   const params = useMemo(
-    () => ({ q: q || undefined, status, client, task, node, origin, label, ...dayRange(from, to), sort }),
-    [q, status, client, task, node, origin, label, from, to, sort],
+    () => ({ q: q || undefined, status, bin, client, task, node, origin, label, ...dayRange(from, to), sort }),
+    [q, status, bin, client, task, node, origin, label, from, to, sort],
   )
   const list = useList(listing, params)
   const navigate = useNavigate()
@@ -77,9 +88,9 @@ export function BackupsPage() {
   const cannotDelete = useDisabledReason('backups:delete')
   const stats = useStats().data
   const filtered =
-    q + from + to !== '' || [status, client, task, node, origin, label].some((values) => values.length > 0)
+    q + from + to !== '' || [status, bin, client, task, node, origin, label].some((values) => values.length > 0)
   const clear = () =>
-    setSearch({ q: '', label: [], status: [], client: [], task: [], node: [], origin: [], from: '', to: '' })
+    setSearch({ q: '', label: [], status: [], bin: [], client: [], task: [], node: [], origin: [], from: '', to: '' })
   const chosen = list.rows.filter((backup) => selected.has(backup.id))
   const activeBackups = chosen.filter((backup) => isActive(backup.status))
   const finished = chosen.filter((backup) => !isActive(backup.status) && backup.status !== 'deleted')
@@ -114,13 +125,16 @@ export function BackupsPage() {
         >
           <Filter
             name="Status"
-            values={status}
-            choices={statuses.map((value) => ({
-              value,
-              label: lookOf(runStates, value).word,
-              count: stats && (stats.backups.by_status[value] ?? 0),
-            }))}
-            onChange={(values) => setSearch({ status: statuses.filter((s) => values.includes(s)) })}
+            values={[...status, ...bin.map(() => inBin.value)]}
+            choices={[
+              ...statuses.map((value) => ({
+                value,
+                label: lookOf(runStates, value).word,
+                count: stats && (stats.backups.by_status[value] ?? 0),
+              })),
+              inBin,
+            ]}
+            onChange={(values) => setSearch(statusSearch(values, bin.length > 0))}
           />
           <Filter
             name="Task"
@@ -183,13 +197,16 @@ export function BackupsPage() {
               Run again
             </BulkAction>
           )}
-          <BulkAction
-            danger
-            onClick={() => setDeleting(finished)}
-            disabledReason={finished.length === 0 ? 'None of the selected backups has finished.' : cannotDelete}
-          >
-            Delete
-          </BulkAction>
+          <BinActions chosen={chosen} onDone={() => setSelected(noSelection)} />
+          {chosen.some((backup) => !backup.bin_until) && (
+            <BulkAction
+              danger
+              onClick={() => setDeleting(finished)}
+              disabledReason={finished.length === 0 ? 'None of the selected backups has finished.' : cannotDelete}
+            >
+              Delete
+            </BulkAction>
+          )}
         </BulkBar>
       </div>
       <RunDialog task={search.run} onClose={() => setSearch({ run: '' }, { push: true })} />

@@ -1,10 +1,12 @@
-import { useQueryClient } from '@tanstack/react-query'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
+import { useRight } from '../../api/session'
 import type { Backup } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { runForEach } from '../../components/page/notify'
 import { isStored, titleOf } from '../../components/runs/run'
+import { durationText, parseDuration } from '../../text/durations'
 import { bytes, plural } from '../../text/format'
 
 interface Props {
@@ -43,7 +45,7 @@ export function DeleteDialog({ backups, onClose, onDone }: Props) {
     >
       {stored.length > 0 ? (
         <p>
-          The data of {plural(stored.length, 'backup')} ({bytes(size)}) can no longer be restored. Other backups are not
+          This deletes {plural(stored.length, 'backup')} with {bytes(size)}. <BinPromise /> Other backups are not
           affected.
         </p>
       ) : (
@@ -51,6 +53,16 @@ export function DeleteDialog({ backups, onClose, onDone }: Props) {
       )}
     </ConfirmTyped>
   )
+}
+
+/** Says whether a deletion can be undone, if the user may read the settings. */
+function BinPromise() {
+  const enabled = useRight('cluster:read')
+  const { data } = useQuery({ queryKey: keys.all('settings'), queryFn: () => unwrap(api.GET('/v1/settings')), enabled })
+  if (!data) return null
+
+  const keep = data.bin?.keep ?? ''
+  return parseDuration(keep) ? `You can undo that for ${durationText(keep)}.` : 'That can’t be undone.'
 }
 
 /** Cancels running backups. Their data is not kept. */

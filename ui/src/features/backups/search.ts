@@ -16,6 +16,7 @@ export const statuses = [
 export const backupSearch = new Search({
   q: textField(),
   status: listField(statuses),
+  bin: listField(['true'] as const),
   client: freeListField(),
   task: freeListField(),
   node: freeListField(),

@@ -56,6 +56,7 @@ const fieldTexts = {
   drill_files: { label: 'Files per restore drill' },
   auto_extend: { label: 'Continue repositories on another storage' },
   console_urls: { label: 'Addresses' },
+  bin_keep: { label: 'Keep deleted backups for' },
   audit_keep: { label: 'Keep entries for' },
 }
 
@@ -117,6 +118,17 @@ function Form({ settings }: { settings: Settings }) {
         />
       </fieldset>
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>
+        <legend>Bin</legend>
+        <TextInput
+          label="Keep deleted backups for"
+          description="They can be undeleted for this long; 0 turns that off. It applies to later deletions."
+          inputWrapperOrder={['label', 'input', 'description', 'error']}
+          value={draft.bin_keep}
+          onChange={(event) => set({ bin_keep: event.currentTarget.value })}
+          error={problem?.fields.bin}
+        />
+      </fieldset>
+      <fieldset className="form-section" disabled={cannotWrite !== undefined}>
         <legend>Approvals</legend>
         <Checkbox
           label="Require a second user to grant destructive changes"
@@ -154,7 +166,7 @@ function Form({ settings }: { settings: Settings }) {
         busy={busy}
         disabled={cannotWrite !== undefined || Object.keys(body).length === 0}
         problem={problem}
-        fields={['audit', 'console']}
+        fields={['audit', 'bin', 'console']}
         draft={form}
         texts={fieldTexts}
         onCancel={form.restart}

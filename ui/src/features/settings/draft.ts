@@ -15,10 +15,11 @@ export interface SettingsDraft {
   auto_extend: boolean
   required: boolean
   audit_keep: string
+  bin_keep: string
   console_urls: string
 }
 
-export function draftOf({ maintenance: m, approval, audit, console: place }: Settings): SettingsDraft {
+export function draftOf({ maintenance: m, approval, audit, bin, console: place }: Settings): SettingsDraft {
   return {
     prune_every: shortDuration(m.prune_every),
     verify_every: shortDuration(m.verify_every),
@@ -29,6 +30,7 @@ export function draftOf({ maintenance: m, approval, audit, console: place }: Set
     auto_extend: m.auto_extend ?? false,
     required: approval.required,
     audit_keep: shortDuration(audit.keep),
+    bin_keep: shortDuration(bin?.keep ?? ''),
     console_urls: place?.urls.join('\n') ?? '',
   }
 }
@@ -44,6 +46,7 @@ export function changeOf(before: SettingsDraft, draft: SettingsDraft) {
     ...(Object.keys(maintenance).length > 0 && { maintenance }),
     ...(draft.required !== before.required && { approval: { required: draft.required } }),
     ...(draft.audit_keep !== before.audit_keep && { audit: { keep: apiDuration(draft.audit_keep) } }),
+    ...(draft.bin_keep !== before.bin_keep && { bin: { keep: apiDuration(draft.bin_keep) } }),
     ...(draft.console_urls !== before.console_urls && { console: { urls: lines(draft.console_urls) } }),
   }
 }

@@ -1,0 +1,45 @@
+package plan
+
+import (
+	"cmp"
+	"iter"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+)
+
+// EmptyBin deletes the backups for good whose time in the bin is over.
+func EmptyBin(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
+	return binPlan.decideAll(v, now)
+}
+
+// binPlan handles each backup in the bin.
+var binPlan = objectPlan{
+	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] {
+		return func(yield func(string) bool) {
+			for _, b := range v.Backups.Walk("bin", false, nil) {
+				if !yield(b.ID) {
+					return
+				}
+			}
+		}
+	},
+	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
+		return v.Epoch() == old.Epoch() &&
+			eachChange(old.Backups, v.Backups, func(before, after *fsm.Backup) { touch(cmp.Or(after, before).ID) })
+	},
+	newDecider: func(v *fsm.View, now time.Time) decideFunc {
+		return func(id string) ([]fsm.Command, time.Time) {
+			b, ok := v.Backups.Get(id)
+			if !ok || b.Bin == nil {
+				return nil, time.Time{}
+			}
+			if until := v.BinUntil(b).Time(); now.Before(until) {
+				return nil, until
+			}
+
+			return []fsm.Command{&command.EmptyBin{IDs: []string{id}}}, time.Time{}
+		}
+	},
+}

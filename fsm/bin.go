@@ -1,0 +1,76 @@
+package fsm
+
+import (
+	"time"
+
+	"bcm/fsm/table"
+)
+
+// BinSince is the first version of the stored formats in which deleted backups go to the bin.
+const BinSince = 14
+
+// UndeleteGrace is how long the retention spares a backup that was taken out of the bin, so that a
+// person can correct the rule that deleted it.
+const UndeleteGrace = 7 * Day
+
+// BinRule says how long deleted backups stay whole.
+type BinRule struct {
+	Keep time.Duration `cbor:"keep"` // 0 switches the bin off
+}
+
+// BinRule returns the rule for the next deletion.
+func (t *Tables) BinRule() BinRule {
+	if t.Version() < BinSince {
+		return BinRule{}
+	}
+
+	r := BinRule{Keep: 3 * Day}
+	t.readSetting(BinSetting, &r)
+	return r
+}
+
+// Check returns an error when the time is out of range.
+func (r BinRule) Check() error {
+	if r.Keep < 0 || r.Keep > 365*Day {
+		return InvalidField("bin.keep", "must be at most 365 days, or 0 to switch the bin off")
+	}
+	return nil
+}
+
+// BinEntry marks a deleted backup whose snapshot is still kept.
+type BinEntry struct {
+	DeletedAt table.Time `cbor:"deleted_at"`
+	// The rule at that time. A later mistake in the setting must not empty the bin.
+	Keep   time.Duration `cbor:"keep"`
+	By     string        `cbor:"by"`               // author of the deletion
+	Change string        `cbor:"change,omitempty"` // see [Task.Change]
+}
+
+// BinUntil returns when a backup leaves the bin for good, 0 if it is not in the bin. The time begins again
+// when an older state is restored, which doesn't know if the backup was undeleted meanwhile.
+func (t *Tables) BinUntil(b *Backup) table.Time {
+	if b.Bin == nil {
+		return 0
+	}
+
+	return max(b.Bin.DeletedAt, t.ReplacedAt()).Add(b.Bin.Keep)
+}
+
+// SparedUntil returns until when the retention spares an undeleted backup, 0 if it doesn't at a moment.
+func (b *Backup) SparedUntil(at table.Time) table.Time {
+	until := b.UndeletedAt.Add(UndeleteGrace)
+	if b.UndeletedAt == 0 || until <= at || b.Status == Deleted {
+		return 0
+	}
+
+	return until
+}
+
+// BinAdvice ends a message about a backup without data. It is "" unless the backup is in the bin.
+func (b *Backup) BinAdvice() string {
+	if b.Bin == nil {
+		return ""
+	}
+
+	return "; to bring it back: bcm backup undelete " + b.ID
+}

@@ -1,0 +1,122 @@
+package command
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"bcm/fsm"
+)
+
+// AcceptBackup records that a person accepts what is suspicious about a backup, and what it lacks.
+// Later backups are compared with it.
+type AcceptBackup struct {
+	ID      string `cbor:"id"`
+	IfIndex uint64 `cbor:"if_index,omitempty"`
+}
+
+// Apply also accepts the same in the backups before and after it.
+func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
+		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
+			return err
+		}
+
+		accepted, open := b.Omissions.Split()
+		switch {
+		case b.Anomaly != "" || len(open) > 0:
+		case b.AcceptedAt != 0 || len(accepted) > 0:
+			tx.Detail = "it was accepted already" // no error, for scripts that accept a series one by one
+			return nil
+		default:
+			return fsm.Errorf(fsm.Conflict, "there is nothing to accept: the result of backup %s is as usual", b.ID)
+		}
+
+		tx.Detail = cmp.Or(b.Anomaly, "it lacks "+open.String())
+		if tx.Version() >= fsm.OmissionsSince {
+			older, newer := neighbours(tx, b)
+			acceptSeries(tx, b, slices.Backward(older))
+			acceptSeries(tx, b, slices.All(newer))
+		}
+
+		b.Omissions = b.Omissions.Accept(b.Omissions)
+		if b.Anomaly != "" {
+			acceptAnomaly(tx, b)
+		}
+
+		return nil
+	})
+}
+
+// neighbours returns the other good backups of a backup's task, the oldest first.
+func neighbours(tx *fsm.Tx, b *fsm.Backup) (older, newer []*fsm.Backup) {
+	for _, other := range slices.SortedFunc(tx.Backups.By("good", b.Task), fsm.CompareStart) {
+		if order := fsm.CompareStart(other, b); order < 0 {
+			older = append(older, other)
+		} else if order > 0 {
+			newer = append(newer, other)
+		}
+	}
+
+	return older, newer
+}
+
+// acceptSeries extends an acceptance to the next backups in one direction, up to the first that doesn't
+// have the same problem.
+func acceptSeries(tx *fsm.Tx, accepted *fsm.Backup, next iter.Seq2[int, *fsm.Backup]) {
+	suspicious := accepted.Anomaly != ""
+	for _, old := range next {
+		suspicious = suspicious && old.Anomaly != ""
+		if !suspicious && !slices.ContainsFunc(old.Omissions, accepted.Omissions.Cover) {
+			return
+		}
+
+		b := *old
+		b.Omissions = b.Omissions.Accept(accepted.Omissions)
+		if suspicious && !isSuspiciousBeside(tx, old, accepted) {
+			acceptAnomaly(tx, &b)
+		}
+
+		fsm.Put(tx, tx.Backups, &b)
+		tx.RecordResult(old, &b)
+	}
+}
+
+// isSuspiciousBeside reports whether a backup has lost more than the one that a person has accepted.
+func isSuspiciousBeside(tx *fsm.Tx, b, accepted *fsm.Backup) bool {
+	if b.Anomaly == accepted.Anomaly {
+		return false
+	}
+	if b.Sizes != nil && accepted.Sizes != nil && len(b.Sizes.Anomalies(accepted.Sizes)) > 0 {
+		return true
+	}
+
+	return compareSums(tx, b, &accepted.Stats) != ""
+}
+
+func acceptAnomaly(tx *fsm.Tx, b *fsm.Backup) {
+	b.Anomaly = ""
+	if b.Status == fsm.Warning && b.Stats.Warnings == 0 {
+		b.Status = fsm.Succeeded
+	}
+	if tx.Version() >= fsm.OmissionsSince {
+		b.AcceptedAt = tx.At
+	}
+}
+
+// recordOmissions stores what a new backup lacks. An acceptance lasts as long as each backup lacks the same.
+func recordOmissions(tx *fsm.Tx, b *fsm.Backup, reported fsm.Omissions) {
+	if !b.IsGood() || tx.Version() < fsm.OmissionsSince {
+		return
+	}
+
+	b.Omissions = reported.Summarise()
+	if b.Omissions = tx.OmissionsOf(b); len(b.Omissions) == 0 {
+		return
+	}
+
+	if older, _ := neighbours(tx, b); len(older) > 0 {
+		accepted, _ := older[len(older)-1].Omissions.Split()
+		b.Omissions = b.Omissions.Accept(accepted)
+	}
+}

@@ -1,0 +1,165 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// putInBin keeps the snapshot of a good backup that is being deleted, unless the bin is switched off.
+func putInBin(tx *fsm.Tx, b *fsm.Backup) {
+	keep := tx.BinRule().Keep
+	if keep == 0 {
+		return
+	}
+
+	b.Bin = &fsm.BinEntry{DeletedAt: tx.At, Keep: keep, By: tx.By}
+	t, ok := tx.Tasks.Get(b.Task)
+	if ok && tx.AuthorUser() == nil {
+		b.Bin.Change = t.Change
+	}
+}
+
+// beginChange gives a change of a task an id, if it can make the retention delete backups.
+func beginChange(tx *fsm.Tx, old, t *fsm.Task, request string) {
+	const idLength = 8
+
+	if tx.Version() >= fsm.BinSince && (t.Retention != old.Retention || t.Schedule != old.Schedule) {
+		t.Change = fsm.DeriveID("change", tx.By, cmp.Or(request, fmt.Sprint(tx.Index)))[:idLength]
+	}
+}
+
+// endChange records that a task has a new backup, so that later deletions are not due to its last change.
+func endChange(tx *fsm.Tx, b *fsm.Backup) {
+	old, ok := tx.Tasks.Get(b.Task)
+	if ok && old.Change != "" && b.IsGood() {
+		t := *old
+		t.Change = ""
+		fsm.Put(tx, tx.Tasks, &t)
+	}
+}
+
+// UndeleteBackups takes backups out of the bin, all or none.
+type UndeleteBackups struct {
+	IDs []string `cbor:"ids"`
+}
+
+// Apply refuses a backup whose client or repository was removed.
+func (c *UndeleteBackups) Apply(tx *fsm.Tx) (string, error) {
+	return takeFromBin(tx, c.IDs, func(b *fsm.Backup) error {
+		r, ok := tx.Repositories.Get(b.Repository)
+		if !ok {
+			return fsm.Errorf(fsm.Conflict, "the repository of backup %s was removed; until the storages have "+
+				"deleted it, you can bring it back: bcm repository adopt %s", b.ID, b.Repository)
+		}
+		if !tx.Clients.Has(b.Client) { // its access list is gone, too
+			return fsm.Errorf(fsm.Conflict, "the client of backup %s was removed; until %s, you can still get the "+
+				"files: bcm repository restore %s %s --node NODE --target FOLDER",
+				b.ID, tx.BinUntil(b), r.Name, b.Snapshot)
+		}
+
+		tx.RecordDay(b.Client, b.Task, b.Bin.DeletedAt, func(d *fsm.DayFigures) { d.Deleted = max(0, d.Deleted-1) })
+		b.Status, b.StatusBeforeDeletion = b.StatusBeforeDeletion, ""
+		b.UndeletedAt = tx.At
+		return nil
+	})
+}
+
+// EmptyBin deletes backups in the bin for good. Jobs remove their snapshots.
+type EmptyBin struct {
+	IDs []string `cbor:"ids"`
+}
+
+// Apply lets only users do that before the time of a backup is over.
+func (c *EmptyBin) Apply(tx *fsm.Tx) (string, error) {
+	return takeFromBin(tx, c.IDs, func(b *fsm.Backup) error {
+		until := tx.BinUntil(b)
+		if tx.AuthorUser() == nil && tx.SureTime() < until {
+			return fsm.Errorf(fsm.Conflict, "backup %s stays in the bin until %s", b.ID, until)
+		}
+
+		b.Omissions = nil
+		if !tx.Repositories.Has(b.Repository) {
+			b.Snapshot = ""
+			return nil
+		}
+
+		return queueForget(tx, b, fsm.DeriveID("forget", b.ID, fmt.Sprint(tx.Epoch(), tx.Index)))
+	})
+}
+
+// DestructiveReason always returns a reason, because nothing can undo the command.
+func (c *EmptyBin) DestructiveReason(*fsm.Tx) string {
+	return "it deletes " + fsm.Plural(len(c.IDs), "backup") + " in the bin for good"
+}
+
+// CheckAccess checks all backups for a user who grants the command. Its approval names only the first.
+func (c *EmptyBin) CheckAccess(tx *fsm.Tx) error {
+	for _, id := range c.IDs {
+		b, ok := tx.Backups.Get(id)
+		if ok && tx.CheckAccess(tx.GuardsOf(b)...) != nil {
+			return fsm.Errorf(fsm.Denied, "user %s may not delete all of these backups", tx.AuthorUser().Name)
+		}
+	}
+
+	return nil
+}
+
+// takeFromBin changes backups that leave the bin, and gives each an audit row.
+func takeFromBin(tx *fsm.Tx, ids []string, change func(b *fsm.Backup) error) (string, error) {
+	if len(ids) == 0 {
+		return "", fsm.InvalidField("backups", "name at least one")
+	}
+
+	for i, id := range ids {
+		_, err := changeBackup(tx, id, func(b *fsm.Backup) error {
+			if b.Bin == nil {
+				return NotInBin(b)
+			}
+
+			client := fsm.NameOf(tx.Tombstones, tx.Clients, b.Client)
+			if detail := fmt.Sprintf("backup of %s from %s", client, b.FinishedAt); i == 0 {
+				tx.Detail = detail
+			} else {
+				tx.AddAuditRow(fsm.ObjectRef{Noun: tx.Backups.Name(), ID: id, Name: client}, detail)
+			}
+
+			err := change(b)
+			b.Bin = nil
+			return err
+		})
+		if err != nil {
+			return "", err
+		}
+	}
+
+	return ids[0], nil
+}
+
+// NotInBin returns the error for a backup that should be in the bin.
+func NotInBin(b *fsm.Backup) error {
+	if b.Status != fsm.Deleted {
+		return fsm.Errorf(fsm.Conflict, "backup %s is not deleted", b.ID)
+	}
+
+	return fsm.Errorf(fsm.Conflict, "backup %s is not in the bin: it is deleted for good, or has stored nothing", b.ID)
+}
+
+// queueForget creates the job that removes the snapshot of a deleted backup.
+func queueForget(tx *fsm.Tx, b *fsm.Backup, job string) error {
+	if err := fsm.CheckNewID(tx.Jobs, "job", job); err != nil {
+		return err
+	}
+
+	fsm.Put(tx, tx.Jobs, &fsm.Job{
+		Meta:       table.Meta{ID: job},
+		Run:        fsm.Run{Status: fsm.Queued},
+		Kind:       fsm.ForgetJob,
+		Backup:     b.ID,
+		Repository: b.Repository,
+	})
+
+	return nil
+}

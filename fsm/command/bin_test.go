@@ -1,0 +1,70 @@
+package command_test
+
+import (
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/fsmtest"
+)
+
+var (
+	undeleteOld = &command.UndeleteBackups{IDs: []string{"old"}}
+	emptyOld    = &command.EmptyBin{IDs: []string{"old"}}
+)
+
+func withOldInBin(t *testing.T) *fsmtest.Env {
+	env := withSizedTask(t)
+	env.FinishLacking("old", "sized", "/b")
+	env.FinishLacking("new", "sized")
+	env.MustApply("user:root", &command.DeleteBackup{ID: "old", Job: "forget-old"})
+
+	return env
+}
+
+func TestUndeletedBackupIsAsBefore(t *testing.T) {
+	env := withOldInBin(t)
+	env.Expect("user:root", &command.DeleteBackup{ID: "old", Job: "again"}, fsm.Conflict, "deleted already")
+	env.Expect("user:root", &command.UndeleteBackups{IDs: []string{"old", "new"}}, fsm.Conflict, "is not deleted")
+	env.MustApply("user:root", undeleteOld)
+
+	b := env.Backup("old")
+	if b.Status != fsm.Warning || b.Snapshot != "snap-old" || b.Omissions.String() != "/b" {
+		t.Errorf("got %+v", b)
+	}
+	if n := env.View().Jobs.Count("backup", "old"); n != 0 {
+		t.Errorf("got %d jobs that remove its snapshot", n)
+	}
+
+	fsmtest.CheckInvariants(env)
+}
+
+func TestBackupStaysInTheBinForItsTime(t *testing.T) {
+	env := withOldInBin(t)
+	env.MustApply("user:root", &command.ChangeSettings{Bin: &fsm.BinRule{}})
+
+	env.Now = env.Now.Add(3*fsm.Day - time.Hour)
+	env.Expect("plan:bin", emptyOld, fsm.Conflict, "stays in the bin")
+
+	env.Now = env.Now.Add(time.Hour)
+	env.MustApply("plan:bin", emptyOld)
+	env.Expect("user:root", undeleteOld, fsm.Conflict, "deleted for good")
+
+	env.MustApply("user:root", &command.DeleteBackup{ID: "new", Job: "forget-new"})
+	for _, id := range []string{"old", "new"} {
+		if n := env.View().Jobs.Count("backup", id); n != 1 {
+			t.Errorf("got %d jobs that remove the snapshot of %s, want 1", n, id)
+		}
+	}
+}
+
+func TestEmptyingTheBinIsGuardedLikeADeletion(t *testing.T) {
+	env := withOldInBin(t)
+	env.Expect("user:bu", emptyOld, fsm.Denied, "backups:delete")
+
+	env.MustApply("user:root", &command.ChangeSettings{Approval: new(true)})
+	env.Expect("user:root", emptyOld, fsm.ApprovalRequired, "for good")
+	env.Expect("user:root", &command.ChangeSettings{Bin: &fsm.BinRule{Keep: time.Hour}}, fsm.ApprovalRequired, "shortens")
+	env.MustApply("user:root", undeleteOld)
+}

@@ -1,0 +1,189 @@
+package fsm
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+)
+
+// OmissionsSince is the first version of the stored formats in which a backup records what it lacks,
+// and an acceptance covers a series of backups.
+const OmissionsSince = 14
+
+// MaxOmissions is how many omissions a backup records. More are summed up by their folders.
+const MaxOmissions = 32
+
+// Omission is something that a backup should have, but could not read.
+type Omission struct {
+	Path     string `cbor:"path"`
+	Entries  int64  `cbor:"entries,omitempty"`  // how many at or below the path are concerned; 0 means all of it
+	Accepted bool   `cbor:"accepted,omitempty"` // a person knows of it
+}
+
+// String returns the path, and how much of it is missing.
+func (o Omission) String() string {
+	if o.Entries == 0 {
+		return o.Path
+	}
+
+	return Plural(o.Entries, "item") + " of " + o.Path
+}
+
+// contains reports whether another omission lies at or below the path.
+func (o Omission) contains(other Omission) bool {
+	return o.Path == "/" || o.Path == other.Path || isBelow(other.Path, o.Path)
+}
+
+// Omissions is all that a backup lacks.
+type Omissions []Omission
+
+// Cover reports whether a backup with these omissions lacks all of another omission.
+func (all Omissions) Cover(other Omission) bool {
+	return slices.ContainsFunc(all, func(o Omission) bool {
+		if o.Entries == 0 {
+			return o.contains(other)
+		}
+
+		return o.Path == other.Path && other.Entries != 0 && o.Entries >= other.Entries
+	})
+}
+
+// Split separates the omissions that a person has accepted from the others.
+func (all Omissions) Split() (accepted, open Omissions) {
+	for _, o := range all {
+		if o.Accepted {
+			accepted = append(accepted, o)
+		} else {
+			open = append(open, o)
+		}
+	}
+
+	return accepted, open
+}
+
+// Accept returns a copy in which the omissions that known covers are accepted.
+func (all Omissions) Accept(known Omissions) Omissions {
+	all = slices.Clone(all)
+	for i, o := range all {
+		all[i].Accepted = o.Accepted || known.Cover(o)
+	}
+
+	return all
+}
+
+// intersect returns what two backups may both lack.
+func (all Omissions) intersect(others Omissions) (both Omissions) {
+	for _, a := range all {
+		for _, b := range others {
+			switch {
+			case a.contains(b) && !(Omissions{b}).Cover(a):
+				both = append(both, b)
+			case b.contains(a):
+				both = append(both, a)
+			}
+		}
+	}
+
+	return slices.Compact(both.sorted())
+}
+
+func (all Omissions) sorted() Omissions {
+	return slices.SortedFunc(slices.Values(all), func(a, b Omission) int {
+		return cmp.Or(strings.Compare(a.Path, b.Path), cmp.Compare(a.Entries, b.Entries))
+	})
+}
+
+// Summarise returns at most [MaxOmissions] omissions that are fit for storing, none of them accepted.
+func (all Omissions) Summarise() Omissions {
+	entries := make(map[string]int64, len(all))
+	for _, o := range all {
+		entries[Truncate(strings.ToValidUTF8(o.Path, "\uFFFD"), MaxWarningBytes)] = o.Entries
+	}
+
+	for len(entries) > MaxOmissions {
+		sumUpFolders(entries)
+	}
+
+	var summary Omissions
+	for at, n := range entries {
+		summary = append(summary, Omission{Path: at, Entries: n})
+	}
+
+	return summary.sorted()
+}
+
+// sumUpFolders replaces paths by their folders. It takes the folder with the most paths if that helps
+// much, so that a single path elsewhere keeps its name. Otherwise, it takes all of the deepest paths.
+func sumUpFolders(entries map[string]int64) {
+	folderOf := func(at string) string { return path.Dir("/" + at) }
+	depthOf := func(at string) int { return strings.Count(strings.TrimSuffix(at, "/"), "/") }
+
+	paths := slices.Sorted(maps.Keys(entries))
+	inFolder := make(map[string]int)
+	fullest, deepest := "", 0
+	for _, at := range paths {
+		folder := folderOf(at)
+		if inFolder[folder]++; inFolder[folder] > inFolder[fullest] {
+			fullest = folder
+		}
+		deepest = max(deepest, depthOf(at))
+	}
+
+	crowded := inFolder[fullest] > len(paths)/8
+	for _, at := range paths {
+		if crowded && folderOf(at) == fullest || !crowded && depthOf(at) == deepest {
+			n := max(entries[at], 1)
+			delete(entries, at)
+			entries[folderOf(at)] += n
+		}
+	}
+}
+
+// String names the first omissions.
+func (all Omissions) String() string {
+	var names []string
+	for _, o := range all[:min(len(all), MaxMissingPaths)] {
+		names = append(names, o.String())
+	}
+
+	if more := len(all) - len(names); more > 0 {
+		return strings.Join(names, ", ") + " and " + Plural(more, "more path")
+	}
+
+	return strings.Join(names, ", ")
+}
+
+// OmissionsOf returns what a backup lacks. Older versions have not recorded that, but the first paths
+// are in their lists of warnings.
+func (t *Tables) OmissionsOf(b *Backup) Omissions {
+	if len(b.Omissions) > 0 || b.Result() != Warning {
+		return b.Omissions
+	}
+
+	var all Omissions
+	missing := int64(b.Missing)
+	if list, ok := t.WarningLists.Get(b.ID); ok {
+		missing = max(missing, list.Missing)
+		for _, at := range list.Paths {
+			all = append(all, Omission{Path: at})
+		}
+	}
+
+	if unnamed := missing - int64(len(all)); unnamed > 0 {
+		all = append(all, Omission{Path: "/", Entries: unnamed})
+	}
+
+	return all
+}
+
+// backfillOmissions records what the backups of older versions lack, before their lists of warnings expire.
+func (tx *Tx) backfillOmissions() {
+	for _, old := range slices.Collect(tx.Backups.By("status", string(Warning))) {
+		b := *old
+		if b.Omissions = tx.OmissionsOf(old); len(b.Omissions) > 0 {
+			Put(tx, tx.Backups, &b)
+		}
+	}
+}
