@@ -11,9 +11,6 @@ import (
 // minDeletionAge is how old a backup must be before a retention deletes it.
 const minDeletionAge = 24 * time.Hour
 
-// pausedReason keeps the backups that only a suspicion keeps.
-const pausedReason = "the newest backup has a suspicious result"
-
 // RetentionCandidate is a backup that can be restored, as a retention sees it.
 type RetentionCandidate struct {
 	StartedAt time.Time
@@ -61,7 +58,7 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 		case now.Before(b.StartedAt.Add(minDeletionAge)):
 			reasons = []string{"less than a day old"}
 		case newestFirst[0].Anomaly:
-			reasons = []string{pausedReason}
+			reasons = []string{"the newest backup has a suspicious result"}
 		case b.sparedUntil != 0:
 			reasons = []string{fmt.Sprintf("undeleted, and spared until %s", b.sparedUntil)}
 		}
@@ -148,9 +145,6 @@ type RetentionDecision struct {
 	Reasons []string // such as "daily 3 of 7"; empty when the backup is not kept
 }
 
-// IsPostponed reports whether the backup goes as soon as its task has a normal backup again.
-func (d RetentionDecision) IsPostponed() bool { return slices.Equal(d.Reasons, []string{pausedReason}) }
-
 // ApplyRetention says for each good backup of a task, the newest first, whether a retention keeps
 // it at a moment; see [Retention.Keep].
 //
@@ -182,4 +176,16 @@ func ApplyRetention(r Retention, newestFirst []*Backup, zone *time.Location, at 
 	}
 
 	return kept
+}
+
+// ForeseeRetention is like [ApplyRetention] for the time when no backup is young, suspicious or spared any more.
+func ForeseeRetention(r Retention, newestFirst []*Backup, zone *time.Location, at table.Time) []RetentionDecision {
+	settled := make([]*Backup, len(newestFirst))
+	for i, b := range newestFirst {
+		settled[i] = new(*b)
+		settled[i].Anomaly = ""
+		settled[i].AcceptedAt, settled[i].UndeletedAt = 0, 0
+	}
+
+	return ApplyRetention(r, settled, zone, at.Add(minDeletionAge))
 }

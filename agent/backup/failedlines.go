@@ -125,6 +125,7 @@ func (w *lineWatch) finish() (failed []Warning) {
 	data, _ := io.ReadAll(io.NewSectionReader(w.records, 0, size))
 	records, lines := strings.Split(string(data), "\x00"), strings.Split(w.script, "\n")
 
+	repeats, times := map[string]int{}, map[string]int{}
 	for _, record := range records[1:] {
 		f, ok := parseFailure(record)
 		if records[0] == "0" {
@@ -139,6 +140,16 @@ func (w *lineWatch) finish() (failed []Warning) {
 		warning := f.warning(lines[f.line-1])
 		if !slices.ContainsFunc(failed, func(other Warning) bool { return other.Path == warning.Path }) {
 			failed = append(failed, warning)
+		}
+
+		repeats[record]++
+		times[warning.Path] = max(times[warning.Path], repeats[record])
+	}
+
+	// Accepting one failure in a loop must not accept more.
+	for i, w := range failed {
+		if n := times[w.Path]; n > 1 {
+			failed[i].Path += fmt.Sprintf(" (%d times)", n)
 		}
 	}
 
@@ -169,6 +180,10 @@ func (f failure) firstWord() string {
 func (f failure) isHarmless(lines []string) bool {
 	line := lines[f.line-1]
 	if f.status == 1 && f.parts == 1 && question.MatchString(f.command) {
+		return true
+	}
+
+	if f.status == 128+int(unix.SIGPIPE) && f.parts > 1 { // a program such as head has read all that it wants
 		return true
 	}
 

@@ -29,7 +29,7 @@ func TestFailedLines(t *testing.T) {
 		"f() {\nfalse\necho a\n}\nf":                  "2",
 		"(\nfalse\necho a\n)":                         "2",
 		"{ false; echo a; } | cat":                    "1",
-		"for i in 1 2; do\nfalse\necho $i\ndone":      "2",
+		"for i in 1 2; do\nfalse\necho $i\ndone":      "2 (2 times)",
 		"for db in $(false); do :; done":              "1",
 		"exec 2>/dev/null 3>&1 9>&1\nfalse\nexit 0":   "2",
 		"set -ux\nfalse\nexec echo a":                 "2",
@@ -50,6 +50,7 @@ func TestFailedLines(t *testing.T) {
 		"trap 'false; :' EXIT\necho a":                              "",
 		"trap 'echo caught' ERR\nf() { false; :; }\nf\nfalse\necho": "",
 		". ./traps\nf() { false; :; }\nf":                           "",
+		"yes | head -1\necho a":                                     "",
 		"set -e\nfalse\necho a":                                     "",
 		"echo a\n(exit 3)":                                          "",
 	} {
@@ -69,7 +70,7 @@ func TestFailedLines(t *testing.T) {
 
 		var lines []string
 		for _, w := range cmd.FailedLines {
-			lines = append(lines, strings.Fields(w.Path)[1])
+			lines = append(lines, strings.NewReplacer("line ", "", " of the script", "").Replace(w.Path))
 		}
 		if strings.Join(lines, " ") != want {
 			t.Errorf("%q: got %v, want the lines %q", script, cmd.FailedLines, want)

@@ -64,6 +64,9 @@ type BinResult struct {
 
 	// Number of further selected backups, which were too many for one request; repeat it for them
 	Remaining int `json:"remaining"`
+
+	// Ids of selected backups that can't be undeleted, because their client or repository was removed
+	Skipped []string `json:"skipped,omitempty"`
 }
 
 // BinArea defines the bin, in which deleted backups stay whole for some days.
@@ -96,21 +99,45 @@ func undeleteBackup(c *rest.Call) (Backup, error) {
 }
 
 func undeleteBackups(c *rest.Call, in *BinSelection) (BinResult, error) {
-	return takeFromBin(c, in, func(ids []string) fsm.Command { return &command.UndeleteBackups{IDs: ids} })
-}
-
-func emptyBin(c *rest.Call, in *BinSelection) (BinResult, error) {
-	return takeFromBin(c, in, func(ids []string) fsm.Command { return &command.EmptyBin{IDs: ids} })
-}
-
-// takeFromBin applies a command to the selected backups. It names each, so that an approval doesn't cover
-// later deletions.
-func takeFromBin(c *rest.Call, in *BinSelection, newCommand func(ids []string) fsm.Command) (BinResult, error) {
 	chosen, err := in.choose(c)
 	if err != nil {
 		return BinResult{}, err
 	}
 
+	// If the user has meant just these, the command refuses them and names a way out.
+	var skipped []string
+	hasOwner := func(b *fsm.Backup) bool {
+		return c.View.Clients.Has(b.Client) && c.View.Repositories.Has(b.Repository)
+	}
+
+	if len(in.Backups) == 0 && slices.ContainsFunc(chosen, hasOwner) {
+		chosen = slices.DeleteFunc(chosen, func(b *fsm.Backup) bool {
+			if !hasOwner(b) {
+				skipped = append(skipped, b.ID)
+			}
+			return !hasOwner(b)
+		})
+	}
+
+	out, err := in.take(c, chosen, func(ids []string) fsm.Command { return &command.UndeleteBackups{IDs: ids} })
+	out.Skipped = skipped
+
+	return out, err
+}
+
+func emptyBin(c *rest.Call, in *BinSelection) (BinResult, error) {
+	chosen, err := in.choose(c)
+	if err != nil {
+		return BinResult{}, err
+	}
+
+	return in.take(c, chosen, func(ids []string) fsm.Command { return &command.EmptyBin{IDs: ids} })
+}
+
+// take applies a command to the chosen backups. It names each, so that an approval doesn't cover later deletions.
+func (in *BinSelection) take(
+	c *rest.Call, chosen []*fsm.Backup, newCommand func(ids []string) fsm.Command,
+) (_ BinResult, err error) {
 	out := BinResult{Backups: []string{}, Remaining: max(0, len(chosen)-maxFromBin)}
 	chosen = chosen[:len(chosen)-out.Remaining]
 	out.Bytes = health.SpaceInBin(c.View, chosen)

@@ -65,6 +65,9 @@ type Job struct {
 	// For a finished restore: what changed, or would change
 	Changes []model.Change `json:"changes,omitempty"`
 
+	// For restore: what its backup could not read
+	BackupLacks string `json:"backup_lacks,omitempty"`
+
 	// For a dry run: a reminder that nothing is written
 	Note string `json:"note,omitempty"`
 
@@ -138,7 +141,7 @@ func ShowJob(a *rest.API, v *fsm.View, j *fsm.Job) Job {
 		out.WaitsFor = showWait(v, placement.JobWait(v, j))
 	}
 	if j.Kind == fsm.RestoreJob {
-		out.showRestore(j)
+		out.showRestore(v, j)
 	}
 	if j.Readers.Limit() > 1 {
 		out.Readers = new(model.ShowReaders(j.Readers))

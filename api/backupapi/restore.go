@@ -11,7 +11,11 @@ import (
 	"bcm/pki"
 )
 
-func (out *Job) showRestore(j *fsm.Job) {
+func (out *Job) showRestore(v *fsm.View, j *fsm.Job) {
+	if b, ok := v.Backups.Get(j.Backup); ok {
+		out.BackupLacks = b.Omissions.String()
+	}
+
 	r := &j.Restore
 	out.Path = r.Path
 	out.Target = r.Target

@@ -27,7 +27,7 @@ func (p *planner) countDeletions() {
 // deleted returns the number of backups that the change deletes.
 func (c *ObjectChange) deleted() (n int) {
 	for _, d := range c.Deletes {
-		n += d.Backups
+		n += d.Backups + d.Later
 	}
 	return n
 }

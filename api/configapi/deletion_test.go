@@ -49,7 +49,7 @@ func wantDeletes(t *testing.T, answer any, backups int) {
 		want = fmt.Sprintf("[map[backups:%d task:shop]]", backups)
 	}
 
-	got := regexp.MustCompile(` change:\w+`).ReplaceAllString(fmt.Sprint(answer.(map[string]any)["deletes"]), "")
+	got := regexp.MustCompile(` (change|later):\w+`).ReplaceAllString(fmt.Sprint(answer.(map[string]any)["deletes"]), "")
 	if got != want {
 		t.Errorf("got the deletions %s in %v, want %s", got, answer, want)
 	}
@@ -86,8 +86,8 @@ func TestChangeOfZoneSaysWhatItDeletes(t *testing.T) {
 	file := strings.Replace(export(t, env), "Europe/Berlin", "UTC", 1)
 
 	for retention, want := range map[string]string{
-		"daily: 30":  "nightly <nil> [{shop 4 false }]; ",
-		"yearly: 10": "shop &{retention 30 daily 10 yearly} [{shop 7 false }]; nightly <nil> []; ",
+		"daily: 30":  "nightly <nil> [{shop 4 0 }]; ",
+		"yearly: 10": "shop &{retention 30 daily 10 yearly} [{shop 7 0 }]; nightly <nil> []; ",
 	} {
 		in := configapi.ApplyInput{YAML: strings.Replace(file, "daily: 30", retention, 1), Confirmation: dryRun}
 		got := ""
@@ -160,6 +160,11 @@ func TestChangeIsUndone(t *testing.T) {
 	env.Want(t, 200, "POST", "/v1/bin/undelete", fmt.Sprintf(`{"change":%q}`, announced.Change))
 	retain(t, env, 1)
 
+	tooLittle := env.Want(t, 200, "PATCH", "/v1/tasks/shop", `{"retention":{"yearly":11}}`)["deletes"]
+	if got, want := fmt.Sprint(tooLittle), "[map[backups:0 later:6 task:shop]]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+
 	env.Tick(fsm.UndeleteGrace)
 	env.Want(t, 200, "PATCH", "/v1/tasks/shop", `{"priority":1}`)
 	retain(t, env, 7)
@@ -176,7 +181,7 @@ func TestSuspicionHidesNoDeletion(t *testing.T) {
 	})
 
 	got := fmt.Sprint(env.Want(t, 200, "PATCH", "/v1/tasks/shop", `{"retention":{"yearly":10}}`)["deletes"])
-	if want := "[map[backups:7 postponed:true task:shop]]"; got != want {
+	if want := "[map[backups:0 later:8 task:shop]]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 

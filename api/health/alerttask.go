@@ -181,7 +181,7 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 		issue.kind = "source_missing"
 		issue.harm = fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(b.Missing, "source path"))
 		issue.cause = capitalise(b.Error)
-		issue.nextStep = "Restore these paths or remove them from the task, then run it again" + acceptAdvice(b)
+		issue.nextStep = acceptAdvice(b) + "Restore these paths or remove them from the task, then run it again"
 		a.add(issue)
 	}
 
@@ -218,13 +218,13 @@ func hasAcceptedOmissions(b *fsm.Backup) bool {
 	return len(accepted) > 0 && len(open) == 0
 }
 
-// acceptAdvice continues the next step of an alert about what a backup lacks.
+// acceptAdvice begins the next step of an alert about what a backup lacks.
 func acceptAdvice(b *fsm.Backup) string {
 	if len(b.Omissions) == 0 { // during an upgrade
 		return ""
 	}
 
-	return fmt.Sprintf(`, or accept this with "bcm backup accept %s"`, b.ID)
+	return fmt.Sprintf(`If this is expected, "bcm backup accept %s" ends the alert. `, b.ID)
 }
 
 // checkUnreadFiles reports files and folders that the last backup of a task could not read.
@@ -252,14 +252,14 @@ func (a *collector) checkUnreadFiles(t *fsm.Task, b *fsm.Backup, task model.Obje
 		related:  relatedObject(a.View.Backups.Name(), b.ID, t.Name),
 		harm:     fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(list.Missing, "path")),
 		cause:    fmt.Sprintf("The agent on %s could not read: %s", model.NodeName(a.View, b.Node), paths),
-		nextStep: "Give the agent access to them, then run the task again" + acceptAdvice(b),
+		nextStep: acceptAdvice(b) + "Give the agent access to them, then run the task again",
 		command:  "bcm task run " + shellQuote(t.Name),
 		action:   runTaskAction(t),
 	}
 	if len(t.Source.Command) > 0 {
 		p.harm = "The last backup of task " + t.Name + " may lack a part of its output"
 		p.cause = "A command has failed in " + paths
-		p.nextStep = "Read the backup's log and correct the script, then run the task again" + acceptAdvice(b)
+		p.nextStep = acceptAdvice(b) + "Read the backup's log and correct the script, then run the task again"
 	}
 
 	a.add(p)

@@ -44,7 +44,7 @@ func TestIncompleteBackupProtectsOnceAccepted(t *testing.T) {
 			env.Mentions(t, "/v1/protection?status=at_risk", "bcm backup accept last", true)
 
 			env.Want(t, 200, "POST", "/v1/backups/last/accept", "")
-			env.Mentions(t, "/v1/protection?status=protected", "web-1", true)
+			env.Mentions(t, "/v1/protection?status=protected", `"c1"`, true)
 			env.Mentions(t, "/v1/alerts", "left out", false)
 		})
 	}

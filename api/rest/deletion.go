@@ -15,11 +15,12 @@ type Deletion struct {
 	// Name of the task
 	Task string `json:"task"`
 
-	// Number of backups
+	// Number of backups that go at once
 	Backups int `json:"backups"`
 
-	// Whether they stay for now, because the newest backup of the task is suspicious
-	Postponed bool `json:"postponed,omitempty"`
+	// Number of further ones, which stay only until they are a day old, or a suspicion or their time after an
+	// undeletion ends
+	Later int `json:"later,omitempty"`
 
 	// Id by which the backups can be undeleted, once the change is made
 	Change string `json:"change,omitempty"`
@@ -34,26 +35,36 @@ func (a *API) deletions(before *fsm.View, changed *fsm.Task, zone string) []Dele
 		return nil
 	}
 
-	days, err := calendar.ZoneNamed(zone)
-	if err != nil {
-		days = time.UTC // as on the leader
-	}
+	all, now := before.GoodBackups(old.ID), table.At(a.Now())
+	without := fsm.ForeseeRetention(old.Retention, all, zoneOrUTC(before.TaskZone(old)), now)
+	with := fsm.ForeseeRetention(changed.Retention, all, zoneOrUTC(zone), now)
 
 	d := Deletion{Task: changed.Name}
-	for _, k := range fsm.ApplyRetention(changed.Retention, before.GoodBackups(old.ID), days, table.At(a.Now())) {
-		if !k.Keep || k.IsPostponed() {
-			d.Backups, d.Postponed = d.Backups+1, k.Keep
+	for i, k := range fsm.ApplyRetention(changed.Retention, all, zoneOrUTC(zone), now) {
+		if !k.Keep {
+			d.Backups++
+		} else if !with[i].Keep && (without[i].Keep || k.Backup.SparedUntil(now) != 0) {
+			d.Later++
 		}
 	}
 
-	if d.Backups == 0 {
+	if d.Backups+d.Later == 0 {
 		return nil
 	}
-	if changed.Change != old.Change && !d.Postponed {
+	if changed.Change != old.Change && d.Backups > 0 {
 		d.Change = changed.Change
 	}
 
 	return []Deletion{d}
+}
+
+func zoneOrUTC(name string) *time.Location {
+	zone, err := calendar.ZoneNamed(name)
+	if err != nil {
+		return time.UTC // as on the leader
+	}
+
+	return zone
 }
 
 // DeletionsSince returns what a task's retention deletes because of the changes since an earlier view.

@@ -42,8 +42,11 @@ func (g *volumeGrid) runLater(id string, status fsm.Status) {
 	g.run(id, status)
 }
 
+var noBin = &command.ChangeSettings{Bin: &fsm.BinRule{}}
+
 func (g *volumeGrid) deleteBackup(id string) {
 	g.t.Helper()
+	g.do("user:admin", noBin)
 	g.do("user:admin", &command.DeleteBackup{ID: id, Job: "forget-" + id})
 	if g.job("forget-"+id) != nil {
 		finish(g.testGrid, "forget-"+id, fsm.Succeeded)
@@ -86,6 +89,10 @@ func TestPruneIsToldWhatEachBackupNeeds(t *testing.T) {
 		"the task is removed": {
 			func(g *volumeGrid) { g.do("user:admin", &command.RemoveTask{ID: "t1"}) },
 			good + "failed ended]",
+		},
+		"a backup in the bin": {
+			func(g *volumeGrid) { g.do("user:admin", &command.DeleteBackup{ID: "backup-1"}) },
+			"[backup-1 ended, failed resumable c1 t1]",
 		},
 		"all is deleted and the client removed": {func(g *volumeGrid) {
 			g.deleteBackup("backup-1")
@@ -151,6 +158,7 @@ func TestJobsWaitForTheSafetyOfPrunes(t *testing.T) {
 	g.report("b2", fsm.Version, 50)
 	wantWait("prune", "")
 
+	g.do("user:admin", noBin)
 	g.do("user:admin", &command.DeleteBackup{ID: "backup-1", Job: "forget"})
 	wantWait("forget", "the repository is being pruned")
 

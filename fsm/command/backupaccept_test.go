@@ -170,3 +170,17 @@ func TestManyOmissionsAreSummedUp(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestExactRestoreNeedsAnAcceptedBackup(t *testing.T) {
+	env := withSizedTask(t)
+	env.MustApply("node:b1", &command.ReportNode{ID: "b1", Version: "test", Understands: fsm.Version})
+	env.FinishSized("mounted", fsmtest.TwoShares())
+	env.FinishSized("unmounted", fsmtest.TwoShares(fsmtest.EmptyB))
+
+	restore := &command.CreateJob{ID: "exact", Kind: fsm.RestoreJob, Backup: "unmounted"}
+	restore.Restore = fsm.Restore{Path: "/", Origin: true, Exact: true}
+	restore.Restore.Overwrite = fsm.Always
+
+	env.Expect("user:root", restore, fsm.Conflict, "suspicious")
+	env.MustApply("user:root", &command.AcceptBackup{ID: "unmounted"}, restore)
+}

@@ -127,8 +127,8 @@ func TestAcceptBackup(t *testing.T) {
 	if b.Status != fsm.Deleted || b.StatusBeforeDeletion != fsm.Succeeded {
 		t.Errorf("got %+v, want Status %q and StatusBeforeDeletion %q", b, fsm.Deleted, fsm.Succeeded)
 	}
-	if _, err := env.Try("user:op", &command.AcceptBackup{ID: "oddb"}); fsm.CodeOf(err) != fsm.Conflict {
-		t.Errorf("accepted twice: got %v, want the code %q", err, fsm.Conflict)
+	if _, err := env.Try("user:op", &command.AcceptBackup{ID: "oddb"}); err != nil {
+		t.Errorf("accepted twice: %v", err)
 	}
 
 	env.StartTask("again", "odd")

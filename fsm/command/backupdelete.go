@@ -150,7 +150,8 @@ func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 			return err
 		}
 		if !b.IsGood() {
-			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to protect", b.ID, b.Status)
+			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to protect%s",
+				b.ID, b.Status, b.BinAdvice())
 		}
 
 		after, err := c.protectionAfter(tx, b.BackupProtection)

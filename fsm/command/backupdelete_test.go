@@ -33,7 +33,7 @@ func backupsAt(times ...string) []*fsm.Backup {
 }
 
 func TestRetentionReasons(t *testing.T) {
-	const hold = "the newest backup has a suspicious result that nobody has accepted"
+	const hold = "the newest backup has a suspicious result"
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
 		t.Fatal(err)
@@ -88,14 +88,14 @@ func TestRetentionReasons(t *testing.T) {
 			keep:   fsm.Retention{Last: 1},
 			zone:   time.UTC,
 			change: func(b []*fsm.Backup) { b[0].Anomaly, b[0].Status = "no file", fsm.Warning },
-			want:   "the newest good one; last 1 of 1; " + hold + "; " + hold + "; " + hold,
+			want:   "last 1 of 1; last 1 of 1; " + hold + "; " + hold + "; " + hold,
 		},
 		{
 			name:   "an odd result before the newest",
 			keep:   fsm.Retention{Last: 2},
 			zone:   time.UTC,
 			change: func(b []*fsm.Backup) { b[1].Anomaly = "no file" },
-			want:   "last 1 of 2; -; last 2 of 2; -; -",
+			want:   "last 1 of 2; last 2 of 2; last 2 of 2; -; -",
 		},
 		{
 			name: "several rules for one",

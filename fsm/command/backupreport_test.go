@@ -140,6 +140,7 @@ func TestWarningLists(t *testing.T) {
 		t.Error("a run without warnings has a list")
 	}
 
+	env.MustApply("user:root", &command.ChangeSettings{Bin: &fsm.BinRule{}})
 	env.MustApply("user:adm", &command.DeleteBackup{ID: "large", Job: "forget-large"})
 	env.MustApply("plan:place", &command.AssignJob{ID: "forget-large", From: fsm.Queued, Node: "b1"})
 	env.MustApply("node:b1", &command.FinishJob{

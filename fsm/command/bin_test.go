@@ -68,3 +68,16 @@ func TestEmptyingTheBinIsGuardedLikeADeletion(t *testing.T) {
 	env.Expect("user:root", &command.ChangeSettings{Bin: &fsm.BinRule{Keep: time.Hour}}, fsm.ApprovalRequired, "shortens")
 	env.MustApply("user:root", undeleteOld)
 }
+
+func TestRemovalOfATaskOpensNoBackups(t *testing.T) {
+	env := withOldInBin(t)
+	env.MustApply("user:root", &command.PutACL{Noun: "tasks", Object: "sized", Users: []string{"root"}})
+
+	emptyAll := &command.EmptyBin{IDs: []string{"old", "new"}}
+	for _, next := range []fsm.Command{&command.DeleteBackup{ID: "new"}, emptyAll} {
+		env.Expect("user:root", &command.RemoveTask{ID: "sized"}, fsm.Conflict, "access list")
+		env.MustApply("user:root", next)
+	}
+
+	env.MustApply("user:root", &command.RemoveTask{ID: "sized"})
+}

@@ -33,6 +33,12 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *fsm.Job) error {
 		return fsm.Errorf(fsm.Conflict, "node %s runs version %s, which has no exact restores; update it first",
 			n.Name, n.Version)
 	}
+	b, ok := tx.Backups.Get(j.Backup)
+	if ok && j.Restore.Exact && b.Anomaly != "" && tx.Version() >= fsm.OmissionsSince {
+		return fsm.Errorf(fsm.Conflict, "an exact restore would remove what this suspicious backup lacks (%s); "+
+			"choose an older backup, or accept this one: bcm backup accept %s", b.Anomaly, b.ID)
+	}
+
 	if j.Restore.Overwrite == fsm.Beside {
 		j.Restore.At = tx.At
 	}

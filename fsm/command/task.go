@@ -206,6 +206,11 @@ func (c *RemoveTask) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "task %s is running as backup %s; wait or cancel it first", t.Name, b.ID)
 	}
 
+	if guardsBackups(tx, t) {
+		return "", fsm.Errorf(fsm.Conflict, "without task %s, its access list would no longer guard its backups; "+
+			"give its client an access list instead, then run: bcm acl remove tasks/%[1]s", t.Name)
+	}
+
 	fsm.Drop(tx, tx.Tasks, t.ID)
 	tx.WriteTombstone(fsm.ObjectRef{
 		Noun: fsm.TaskSchema.Name,
@@ -215,4 +220,20 @@ func (c *RemoveTask) Apply(tx *fsm.Tx) (string, error) {
 
 	tx.DropACL(fsm.ObjectRef{Noun: fsm.TaskSchema.Name, ID: t.ID})
 	return t.ID, nil
+}
+
+// guardsBackups reports whether a task has an access list, and backups that can be restored or undeleted.
+func guardsBackups(tx *fsm.Tx, t *fsm.Task) bool {
+	_, restricted := tx.ACL(fsm.ObjectRef{Noun: fsm.TaskSchema.Name, ID: t.ID})
+	if !restricted || tx.Version() < fsm.BinSince {
+		return false
+	}
+
+	for b := range tx.Backups.By("task", t.ID) {
+		if b.IsGood() || b.Bin != nil {
+			return true
+		}
+	}
+
+	return false
 }

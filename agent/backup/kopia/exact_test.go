@@ -151,9 +151,22 @@ func TestExactRestoreAndMounts(t *testing.T) {
 		mount("none", "/usb", 0)
 		mount(t.TempDir(), "/new/bound", unix.MS_BIND)
 		check := addLater(t, dir, map[string]string{"disk/f": fate, "usb/f": "stays", "new/bound/f": "stays"})
+		w.restoreTo(snap.ID, "/usb", exactly)
 		w.restoreTo(snap.ID, "/", exactly)
 		check()
 	}
+}
+
+func TestExactRestoreSparesADiskThatWasNotMounted(t *testing.T) {
+	w, dir := newRepository(t, Options{}), t.TempDir()
+	id := w.backup(dir).ID
+	if err := unix.Mount("none", dir, "tmpfs", 0, ""); err != nil {
+		t.Skip("SKIPPED: can't mount: ", err)
+	}
+	t.Cleanup(func() { noError(t, unix.Unmount(dir, 0)) })
+
+	defer addLater(t, dir, map[string]string{"f": "stays", "below/f": "stays"})()
+	w.restoreTo(id, "/", exactly)
 }
 
 func TestExactRestoreOfLinkedSource(t *testing.T) {

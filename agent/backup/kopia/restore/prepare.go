@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kopia/kopia/snapshot"
+	"golang.org/x/sys/unix"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
@@ -134,9 +135,13 @@ func (r *restorer) attachScope(dest destination, out *target.Target) {
 		return
 	}
 
+	// The backup may have seen the bare mount point.
+	files, _, _ := dest.selection.Size()
+	unreadDisk := files == 0 && attributes.IsMount(unix.AT_FDCWD, dest.target.Dir)
+
 	leftOut := func(rel string, dir bool) bool {
 		isOtherSource := slices.Contains(r.places, path.Join(dest.target.Dir, rel))
-		return isOtherSource || r.scope.LeftOut(path.Join(dest.snapshotPath, rel), dir)
+		return unreadDisk || isOtherSource || r.scope.LeftOut(path.Join(dest.snapshotPath, rel), dir)
 	}
 
 	out.ExtraFiles = &target.ExtraFileRemover{

@@ -136,6 +136,10 @@ daily prunes then free their space, which takes about five to seven days.`,
 
 // writeBinResult prints what has happened to the backups, or only their IDs.
 func writeBinResult(cmd *cobra.Command, o command.Output, r client.BinResult, data []byte, what string) error {
+	if skipped := format.Value(r.Skipped); len(skipped) > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "left out %s of removed clients or repositories; for advice: %s %s\n",
+			format.Plural(len(skipped), "backup"), cmd.CommandPath(), format.Line(skipped[0]))
+	}
 	if r.Remaining > 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "repeat the command for %s\n", format.Plural(r.Remaining, "more backup"))
 	}

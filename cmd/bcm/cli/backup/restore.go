@@ -206,7 +206,15 @@ func (w *restoreFlags) preview(j command.Run) string {
 		text += "\nfiles added after the backup stay; --exact removes them"
 	}
 
-	return text
+	return text + describeLacks(j, "\n")
+}
+
+func describeLacks(j command.Run, separator string) string {
+	if j.Lacks == "" {
+		return ""
+	}
+
+	return separator + "the backup lacks " + format.Line(j.Lacks)
 }
 
 // resultText describes what a restore did, or would do.
@@ -229,7 +237,7 @@ func (w *restoreFlags) resultText(j command.Run) string {
 		text += fmt.Sprintf("; kept %s that the backup left out", format.Plural(n, "item"))
 	}
 
-	return text
+	return text + describeLacks(j, "; ")
 }
 
 func backupDownload(a *command.App) *cobra.Command {

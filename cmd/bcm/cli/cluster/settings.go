@@ -179,7 +179,7 @@ func setDurations(cmd *cobra.Command, example string, flags []durationFlag) erro
 
 		d, err := usage.Duration(f.text)
 		if err != nil {
-			return usage.Errorf("--%s %q: write a duration as %s or 7d, or 0 for never", f.name, f.text, example)
+			return usage.Errorf("--%s %q: write a duration as %s or 7d, or 0 for off", f.name, f.text, example)
 		}
 
 		*f.field = new(d.String())

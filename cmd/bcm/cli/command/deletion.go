@@ -10,13 +10,21 @@ import (
 	"bcm/internal/textfile"
 )
 
-const afterSuspicion = " once the newest backup is no longer suspicious"
-
-func countBackups(deletes []client.Deletion) (n int) {
+// deletedBackups returns the total, such as "26 backups now, and 2 later". when says when the first ones go.
+func deletedBackups(deletes []client.Deletion, when string) string {
+	var first, later int64
 	for _, d := range deletes {
-		n += int(d.Backups)
+		first, later = first+d.Backups, later+format.Value(d.Later)
 	}
-	return n
+
+	switch {
+	case later == 0:
+		return format.Plural(first, "backup") + when
+	case first == 0:
+		return format.Plural(later, "backup") + " later"
+	}
+
+	return fmt.Sprintf("%s%s, and %d later", format.Plural(first, "backup"), when, later)
 }
 
 // ApprovalReason returns why a change needs approval, and how many backups it deletes.
@@ -24,7 +32,7 @@ func ApprovalReason(a client.Approval) string {
 	if a.Deletes == nil {
 		return a.Reason
 	}
-	return a.Reason + ", which deletes " + format.Plural(countBackups(*a.Deletes), "backup")
+	return a.Reason + ", which deletes " + deletedBackups(*a.Deletes, "")
 }
 
 // printDeletions says what a change that was made deletes, and how to undo that.
@@ -34,16 +42,13 @@ func printDeletions(w io.Writer, deletes []client.Deletion) {
 	}
 
 	fmt.Fprintf(w, "the retention deletes %s; if that is a mistake, correct it, then run:\n",
-		format.Plural(countBackups(deletes), "backup"))
+		deletedBackups(deletes, ""))
 
 	var lines []string
 	for _, d := range deletes {
 		line := "--task " + textfile.ShellWord(d.Task)
 		if d.Change != nil {
 			line = "--change " + *d.Change
-		}
-		if format.Value(d.Postponed) {
-			line += " # they go" + afterSuspicion
 		}
 
 		if !slices.Contains(lines, line) {

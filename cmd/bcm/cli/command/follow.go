@@ -29,7 +29,8 @@ type Run struct {
 	StartedAt  time.Time        `json:"started_at"`
 	FinishedAt time.Time        `json:"finished_at"`
 	Stats      client.Stats     `json:"stats"`
-	Changes    []client.Change  `json:"changes"` // only of restores
+	Changes    []client.Change  `json:"changes"`      // only of restores
+	Lacks      string           `json:"backup_lacks"` // only of restores
 
 	Division *client.DivisionSummary `json:"division"` // nil unless the run is divided
 }

@@ -60,16 +60,17 @@ func (a *App) ApplyPlan(cmd *cobra.Command, f PlanFlags, asJSON bool, send PlanR
 
 // summarise returns a text such as "22 changes and delete 26 backups", with the given words between the numbers.
 func summarise(plan client.Plan, between string) string {
-	changes, backups := format.Plural(len(plan.Changes), "change"), 0
+	var deletes []client.Deletion
 	for _, c := range plan.Changes {
-		backups += countBackups(format.Value(c.Deletes))
+		deletes = append(deletes, format.Value(c.Deletes)...)
 	}
 
-	if backups == 0 {
+	changes := format.Plural(len(plan.Changes), "change")
+	if len(deletes) == 0 {
 		return changes
 	}
 
-	return changes + between + format.Plural(backups, "backup")
+	return changes + between + deletedBackups(deletes, "")
 }
 
 var changeMarks = map[string]string{"create": "+", "update": "~", "remove": "-"}
@@ -104,7 +105,7 @@ func printRetention(w io.Writer, c client.ObjectChange) {
 	if c.Retention == nil {
 		for _, d := range deletes {
 			fmt.Fprintf(w, "    days begin in another time zone; deletes %s of task %s\n",
-				format.Plural(int(d.Backups), "backup"), format.Line(d.Task))
+				deletedBackups([]client.Deletion{d}, ""), format.Line(d.Task))
 		}
 		return
 	}
@@ -112,12 +113,9 @@ func printRetention(w io.Writer, c client.ObjectChange) {
 	line, when := "retention: "+c.Retention.Old+" -> "+c.Retention.New, " now"
 	if c.NeedsApproval != nil {
 		when = " once approved"
-	} else if len(deletes) > 0 && format.Value(deletes[0].Postponed) {
-		when = afterSuspicion
 	}
-
 	if len(deletes) > 0 {
-		line += "; deletes " + format.Plural(countBackups(deletes), "backup") + when
+		line += "; deletes " + deletedBackups(deletes, when)
 	}
 
 	fmt.Fprintln(w, "    "+format.Line(line))

@@ -57,8 +57,7 @@ export function changeText({ fields, retention }: Change): string {
 /** Continues changeText with the consequences; "" if there are none. */
 export function warningText({ deletes, needs_approval }: Change): string {
   if (!deletes?.length) return needs_approval ? '; needs a second person' : ''
-  const when = deletes[0]?.postponed ? 'once the newest backup is no longer suspicious' : 'now'
-  return `; deletes ${deletedBackups(deletes)} ${needs_approval ? 'once a second person approves' : when}`
+  return `; deletes ${deletedBackups(deletes, needs_approval ? ' once a second person approves' : ' now')}`
 }
 
 /** Returns the label of the button that makes the changes. */
