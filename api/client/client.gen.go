@@ -559,6 +559,9 @@ type BinResult struct {
 
 	// Remaining Number of further selected backups, which were too many for one request; repeat it for them
 	Remaining int64 `json:"remaining"`
+
+	// Skipped Ids of selected backups that can't be undeleted, because their client or repository was removed
+	Skipped *[]string `json:"skipped,omitempty"`
 }
 
 // BinSelection defines model for BinSelection.
@@ -1508,14 +1511,14 @@ type DayStats struct {
 
 // Deletion defines model for Deletion.
 type Deletion struct {
-	// Backups Number of backups
+	// Backups Number of backups that go at once
 	Backups int64 `json:"backups"`
 
 	// Change Id by which the backups can be undeleted, once the change is made
 	Change *string `json:"change,omitempty"`
 
-	// Postponed Whether they stay for now, because the newest backup of the task is suspicious
-	Postponed *bool `json:"postponed,omitempty"`
+	// Later Number of further ones, which stay only until they are a day old, or a suspicion or their time after an undeletion ends
+	Later *int64 `json:"later,omitempty"`
 
 	// Task Name of the task
 	Task string `json:"task"`
@@ -2474,6 +2477,9 @@ type Job struct {
 
 	// Backup Id of the backup; empty for jobs on a whole repository
 	Backup string `json:"backup"`
+
+	// BackupLacks For restore: what its backup could not read
+	BackupLacks *string `json:"backup_lacks,omitempty"`
 
 	// By Requester of the job
 	By string `json:"by"`

@@ -290,6 +290,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.BinResult.Remaining": "Number of further selected backups, which were too many for one request; repeat it for them",
 
+	"bcm/api/backupapi.BinResult.Skipped": "Ids of selected backups that can't be undeleted, because their client or repository was removed",
+
 	"bcm/api/backupapi.BinSelection.All": "Selects the whole bin; required if there is no other condition",
 
 	"bcm/api/backupapi.BinSelection.Backups": "Ids of backups, or their first characters; each must be in the bin",
@@ -413,6 +415,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Job.AsOf": "For restore: read the repository as it was at this time",
 
 	"bcm/api/backupapi.Job.Backup": "Id of the backup; empty for jobs on a whole repository",
+
+	"bcm/api/backupapi.Job.BackupLacks": "For restore: what its backup could not read",
 
 	"bcm/api/backupapi.Job.By": "Requester of the job",
 
@@ -1750,11 +1754,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/rest.Approval.Status": "pending, granted, denied or expired",
 
-	"bcm/api/rest.Deletion.Backups": "Number of backups",
+	"bcm/api/rest.Deletion.Backups": "Number of backups that go at once",
 
 	"bcm/api/rest.Deletion.Change": "Id by which the backups can be undeleted, once the change is made",
 
-	"bcm/api/rest.Deletion.Postponed": "Whether they stay for now, because the newest backup of the task is suspicious",
+	"bcm/api/rest.Deletion.Later": "Number of further ones, which stay only until they are a day old, or a suspicion or their time after an undeletion ends",
 
 	"bcm/api/rest.Deletion.Task": "Name of the task",
 

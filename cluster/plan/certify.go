@@ -58,9 +58,12 @@ func installCommand(target fsm.CertificateTarget, variant ...string) *command.In
 	installed := target.KeyPair()
 	stamp := append([]string{target.Node.ID, installed.Certificate, strconv.Itoa(installed.Failures)}, variant...)
 	return &command.InstallKeyPair{
-		Job:         fsm.DeriveID(append(stamp, "job")...),
-		RenewedID:   installed.Certificate,
-		Certificate: fsm.Certificate{Meta: table.Meta{ID: fsm.DeriveID(append(stamp, "pair")...)}, Node: target.Node.ID},
+		Job:       fsm.DeriveID(append(stamp, "job")...),
+		RenewedID: installed.Certificate,
+		Certificate: fsm.Certificate{
+			Meta: table.Meta{ID: fsm.DeriveID(append(stamp, "pair")...)},
+			Node: target.Node.ID,
+		},
 	}
 }
 

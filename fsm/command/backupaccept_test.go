@@ -151,7 +151,8 @@ func checkPathsSurvive(t *testing.T, newestFirst []*fsm.Backup, kept []string) {
 	t.Helper()
 	for _, path := range unreadPaths {
 		i := slices.IndexFunc(newestFirst, func(b *fsm.Backup) bool {
-			return !slices.ContainsFunc(b.Omissions, func(o fsm.Omission) bool { return strings.HasPrefix(path, o.Path) })
+			covers := func(o fsm.Omission) bool { return strings.HasPrefix(path, o.Path) }
+			return !slices.ContainsFunc(b.Omissions, covers)
 		})
 		if i >= 0 && !slices.Contains(kept, newestFirst[i].ID) {
 			t.Fatalf("%s is the newest with %s, but only %v stay", newestFirst[i].ID, path, kept)

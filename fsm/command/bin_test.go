@@ -65,7 +65,8 @@ func TestEmptyingTheBinIsGuardedLikeADeletion(t *testing.T) {
 
 	env.MustApply("user:root", &command.ChangeSettings{Approval: new(true)})
 	env.Expect("user:root", emptyOld, fsm.ApprovalRequired, "for good")
-	env.Expect("user:root", &command.ChangeSettings{Bin: &fsm.BinRule{Keep: time.Hour}}, fsm.ApprovalRequired, "shortens")
+	shorten := &command.ChangeSettings{Bin: &fsm.BinRule{Keep: time.Hour}}
+	env.Expect("user:root", shorten, fsm.ApprovalRequired, "shortens")
 	env.MustApply("user:root", undeleteOld)
 }
 

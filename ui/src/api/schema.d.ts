@@ -3987,6 +3987,8 @@ export interface components {
              * @description Number of further selected backups, which were too many for one request; repeat it for them
              */
             remaining: number;
+            /** @description Ids of selected backups that can't be undeleted, because their client or repository was removed */
+            skipped?: string[];
         };
         BinSelection: {
             /** @description Selects the whole bin; required if there is no other condition */
@@ -4923,13 +4925,16 @@ export interface components {
         Deletion: {
             /**
              * Format: int64
-             * @description Number of backups
+             * @description Number of backups that go at once
              */
             backups: number;
             /** @description Id by which the backups can be undeleted, once the change is made */
             change?: string;
-            /** @description Whether they stay for now, because the newest backup of the task is suspicious */
-            postponed?: boolean;
+            /**
+             * Format: int64
+             * @description Number of further ones, which stay only until they are a day old, or a suspicion or their time after an undeletion ends
+             */
+            later?: number;
             /** @description Name of the task */
             task: string;
         };
@@ -5844,6 +5849,8 @@ export interface components {
             attempt: number;
             /** @description Id of the backup; empty for jobs on a whole repository */
             backup: string;
+            /** @description For restore: what its backup could not read */
+            backup_lacks?: string;
             /** @description Requester of the job */
             by: string;
             /** @description Whether cancellation was requested */
