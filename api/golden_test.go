@@ -367,13 +367,7 @@ func TestGolden(t *testing.T) {
 	for _, q := range goldenRequests() {
 		covered[q.id] = true
 		var headers []string
-		switch q.id {
-		case "undeleteBackup":
-			env.AddToBin(t, "binned")
-		case "undeleteBackups", "emptyBin":
-			env.Must(t, "plan:retain", &command.DeleteBackup{ID: "binned"})
-		}
-
+		q.prepare(t, env)
 		if q.id == "restoreSnapshot" {
 			headers = []string{"Content-Type", rest.BinaryType}
 		}
@@ -456,4 +450,14 @@ func (n *namer) settle(text []byte) []byte {
 
 		return []byte(name)
 	})
+}
+
+// prepare creates what a request needs and no earlier one leaves.
+func (q goldenRequest) prepare(t *testing.T, env *resttest.Env) {
+	switch q.id {
+	case "undeleteBackup":
+		env.AddToBin(t, "binned")
+	case "undeleteBackups", "emptyBin":
+		env.Must(t, "plan:retain", &command.DeleteBackup{ID: "binned"})
+	}
 }

@@ -204,6 +204,7 @@ func TestRightsOfOrdinaryRequests(t *testing.T) {
 	more := furtherRights(m.Current())
 
 	for _, q := range goldenRequests() {
+		q.prepare(t, m.Env)
 		right, ok := listed[q.id]
 		if ok && right != fsm.SelfRight {
 			t.Run(q.id, func(t *testing.T) {

@@ -49,7 +49,8 @@ func wantDeletes(t *testing.T, answer any, backups int) {
 		want = fmt.Sprintf("[map[backups:%d task:shop]]", backups)
 	}
 
-	got := regexp.MustCompile(` (change|later):\w+`).ReplaceAllString(fmt.Sprint(answer.(map[string]any)["deletes"]), "")
+	varying := regexp.MustCompile(` (change|later):\w+`)
+	got := varying.ReplaceAllString(fmt.Sprint(answer.(map[string]any)["deletes"]), "")
 	if got != want {
 		t.Errorf("got the deletions %s in %v, want %s", got, answer, want)
 	}

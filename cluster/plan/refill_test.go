@@ -38,7 +38,8 @@ func TestWritersWaitForRefill(t *testing.T) {
 			g.wantWaiting(waiting, "source")
 
 			g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: "repo-c1"})
-			g.do("user:admin", &command.DeleteBackup{ID: old, Job: "forget"})
+			g.do("user:admin", &command.DeleteBackup{ID: old})
+			g.do("user:admin", &command.EmptyBin{IDs: []string{old}})
 			g.decide()
 			g.wantJobsWaiting("source", fsm.PruneJob, fsm.ForgetJob)
 

@@ -88,6 +88,7 @@ func (s *bucketScene) testPrune(t *testing.T, g *testGrid, source string) {
 	testenv.Long(t, "a prune is due once a minute at most")
 
 	g.mustRun("backup", "remove", s.first.ID, "--yes")
+	g.mustRun("backup", "empty-bin", "--yes")
 	g.mustRun("settings", "set", "--prune-every", "1m")
 	g.awaitTotal("/v1/jobs?kind=prune&status=succeeded", 1)
 	g.mustRun("settings", "set", "--prune-every", "24h")

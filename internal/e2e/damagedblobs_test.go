@@ -156,6 +156,7 @@ func newDamageTable(planned *testGrid, kinds []blobKind) *damageTable {
 	}
 
 	g.mustRun("settings", "set", "--prune-every", "0", "--verify-every", "0", "--drill-every", "0")
+	g.mustRun("settings", "set", "--bin-keep", "0")
 	g.each("first backup", g.prepare)
 
 	return g

@@ -129,6 +129,7 @@ func TestVolumeKeepsItsLock(t *testing.T) {
 	makeTree(t, source, 3, 1)
 	last := g.waitFor(g.backup("nas"), "succeeded")
 	g.mustRun("backup", "remove", first.ID, "--yes")
+	g.mustRun("backup", "empty-bin", "--yes")
 	g.mustRun("settings", "set", "--prune-every", "1m")
 	g.awaitTotal("/v1/jobs?kind=prune&status=succeeded", 1)
 	g.mustRun("settings", "set", "--prune-every", "24h")

@@ -23,6 +23,8 @@ export function Anomaly({ backup }: { backup: Backup }) {
       (thrown: unknown) => notifyError('Could not accept the backup', thrown),
     )
   }
+  const lacking = omissions.map(({ path, entries }) => (entries ? `${plural(entries, 'item')} of ${path}` : path))
+
   return (
     <div className="running">
       {backup.anomaly && (
@@ -34,7 +36,7 @@ export function Anomaly({ backup }: { backup: Backup }) {
       {omissions.length > 0 && (
         <p className="drawer-note">
           It lacks{' '}
-          {omissions.map(({ path, entries }) => (entries ? `${plural(entries, 'item')} of ${path}` : path)).join(', ')}.{' '}
+          {lacking.join(', ')}.{' '}
           {isOpen ? 'It doesn’t protect its client until you accept that.' : 'That was accepted.'}
         </p>
       )}
