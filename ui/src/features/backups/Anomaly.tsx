@@ -35,8 +35,7 @@ export function Anomaly({ backup }: { backup: Backup }) {
       )}
       {omissions.length > 0 && (
         <p className="drawer-note">
-          It lacks{' '}
-          {lacking.join(', ')}.{' '}
+          It lacks {lacking.join(', ')}.{' '}
           {isOpen ? 'It doesn’t protect its client until you accept that.' : 'That was accepted.'}
         </p>
       )}
