@@ -37,7 +37,7 @@ func (t *Tables) SuccessorStorage(r *Repository) string {
 }
 
 // HasCompleteCopy reports whether a storage has all data of a repository: the primary always does,
-// another one if its last copy began after the last change.
+// another one if its last copy began after the last change. Both may lack what the primary has lost.
 func (t *Tables) HasCompleteCopy(r *Repository, storage string) bool {
 	_, exists := t.Nodes.Get(storage)
 	if !exists || len(r.Storages) == 0 {
@@ -53,7 +53,7 @@ func (t *Tables) HasCompleteCopy(r *Repository, storage string) bool {
 	}
 
 	replica, ok := t.RepositoryCopies.Get(RepositoryCopyID(r.ID, storage))
-	return ok && replica.AsOf > primary.ChangedAt && replica.Lost == 0
+	return ok && replica.AsOf > primary.ChangedAt && (replica.Lost == 0 || t.OnlySharesLoss(replica))
 }
 
 // WholeRepository returns the id of the repository of which a namespace is a volume. For a first

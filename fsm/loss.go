@@ -81,3 +81,18 @@ func (t *Tables) RefillFrom(r *Repository, storage string) string {
 
 	return ""
 }
+
+// SharedLossSince is the first version of the stored formats in which a secondary copy also counts the blobs
+// as lost that the primary lost before they were copied.
+const SharedLossSince = 14
+
+// OnlySharesLoss reports whether a secondary copy has lost blobs, but has since fetched all that the primary has.
+func (t *Tables) OnlySharesLoss(c *RepositoryCopy) bool {
+	r, ok := t.Repositories.Get(c.Repository)
+	if !ok || c.Lost == 0 || t.Version() < SharedLossSince || slices.Index(r.Storages, c.Storage) < 1 {
+		return false
+	}
+
+	primary, ok := t.RepositoryCopies.Get(RepositoryCopyID(r.ID, r.Storages[0]))
+	return ok && c.Lost <= primary.Lost && c.AsOf > c.LossFoundAt
+}

@@ -85,6 +85,7 @@ type Order struct {
 	Repair     bool              `cbor:"repair,omitempty"`
 	Doubted    bool              `cbor:"doubted,omitempty"`  // of a copy: see [CopyUsage.MayBeFromOlderRepository]
 	IfNewer    bool              `cbor:"if_newer,omitempty"` // of a copy: skip it unless the source has newer indexes
+	TakeLosses bool              `cbor:"losses,omitempty"`   // of a copy: see [SharedLossSince]
 	GiveUp     bool              `cbor:"give_up,omitempty"`  // of a scrub
 	Full       bool              `cbor:"full,omitempty"`     // of a scrub in a bucket: read all blobs
 	Repository *RepositoryAccess `cbor:"repository,omitempty"`

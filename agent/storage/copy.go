@@ -45,15 +45,18 @@ type copyRun struct {
 	repairOnly      bool
 	ifNewer         bool // an outdated source would only bring back what was pruned
 	mayHaveDiverged bool // backups may have been written here while the source was away
+	takesLosses     bool
 	trim            fsm.Trim
 	quota           int64
 	throttle        backend.Throttle
 	progress        func(fsm.Progress)
 
-	mu       sync.Mutex
-	copied   fsm.Progress
-	report   fsm.CopyReport
-	problems []string
+	mu         sync.Mutex
+	copied     fsm.Progress
+	report     fsm.CopyReport
+	problems   []string
+	missedBlob bool            // the source has listed a blob, but not sent it
+	lacking    map[string]bool // lost on the source, and not here either
 }
 
 // run copies the namespace. An error means that the copy is incomplete.
@@ -86,6 +89,9 @@ func (c *copyRun) run(ctx context.Context) error {
 	packs := slices.DeleteFunc(slices.Clone(wanted), func(info blob.Info) bool { return fetchPriority(info.Name) > 0 })
 	for _, part := range [][]blob.Info{packs, wanted[len(packs):]} {
 		if err := c.fetchAll(ctx, part); err != nil {
+			return err
+		}
+		if err := c.takeLosses(ctx, theirs); err != nil {
 			return err
 		}
 	}
@@ -156,8 +162,6 @@ func (c *copyRun) compare(theirs []blob.Info) (wanted, differing []blob.Info, er
 		differs := local.Size != info.Size || !local.Created.Equal(info.Created)
 
 		switch {
-		case info.Lost && !exists && !c.repairOnly:
-			c.addProblem(info.Name, "is lost on the source, and not here either")
 		case info.Lost || blob.IsSessionMarker(info.Name):
 		case exists && !c.repairOnly && differs:
 			differing = append(differing, info)
@@ -232,8 +236,11 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 		c.report.Refused++
 		c.addProblem(name, "the source sent bytes that do not match its checksum")
 		return nil
-	case errors.Is(err, blob.ErrMissing), errors.Is(err, blob.ErrExists):
-		return nil // pruned, or copied meanwhile
+	case errors.Is(err, blob.ErrMissing):
+		c.missedBlob = true
+		return nil
+	case errors.Is(err, blob.ErrExists):
+		return nil // copied meanwhile
 	case err != nil:
 		return err
 	}

@@ -46,7 +46,8 @@
 // lost. Lost blobs are neither listed nor served, so a client sees a missing blob, never a wrong
 // one. A repair is a copy that fetches only lost blobs. A blob stops being lost when it is stored
 // again, when it is deleted because nothing refers to it, or when a user gives it up. A copy also
-// gives up lost blobs that its source lists neither as stored nor as lost.
+// gives up lost blobs that its source lists neither as stored nor as lost. A blob that the source has
+// lost before it was copied counts as lost in the copy, too.
 //
 // # Access control
 //

@@ -183,6 +183,8 @@ func (r *Role) doCopy(
 		repairOnly:      o.Repair,
 		ifNewer:         o.IfNewer,
 		mayHaveDiverged: o.Doubted,
+		takesLosses:     o.TakeLosses,
+		lacking:         map[string]bool{},
 		trim:            o.Trim,
 		throttle:        r.copyThrottle,
 		quota:           r.cfg.Grants.quota(ns, Delete),

@@ -59,7 +59,7 @@ func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
 		return nil
 	}
 
-	why := whyListIsShort(mine, theirs, extra)
+	why := c.whyListIsShort(mine, theirs, extra)
 	if c.trim == fsm.TrimBounded && why != "" {
 		c.addProblem(c.ns, fmt.Sprintf("the source %s, so the %d blobs that it lacks are kept here", why, len(extra)))
 		return nil
@@ -99,7 +99,7 @@ func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
 
 // whyListIsShort returns a sign that the source has lost the extra blobs rather than pruned them, ""
 // if there is none.
-func whyListIsShort(mine, theirs, extra []blob.Info) string {
+func (c *copyRun) whyListIsShort(mine, theirs, extra []blob.Info) string {
 	isKey := func(info blob.Info) bool { return info.Name == blob.KeyName }
 	if slices.ContainsFunc(mine, isKey) && !slices.ContainsFunc(theirs, isKey) {
 		return "lacks the repository's key"
@@ -118,6 +118,10 @@ func whyListIsShort(mine, theirs, extra []blob.Info) string {
 		if !info.Lost && blob.IsReplaceable(info.Name) && slices.ContainsFunc(extra, isNewer) {
 			return "lacks blobs that were stored after its last prune"
 		}
+	}
+
+	if len(c.lacking) > 0 {
+		return "has lost data that older packs may have"
 	}
 
 	return ""

@@ -82,7 +82,7 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 		a.add(p)
 	}
 
-	if c.Lost > 0 {
+	if c.Lost > 0 && c.Lost > a.sharedLosses(n) {
 		a.reportLostBlobs(n, node)
 	}
 }
@@ -107,6 +107,9 @@ func (a *collector) reportLostBlobs(n *fsm.Node, node model.Object) {
 	cause, check := "Its disk has lost or changed them", "Check the disk"
 	if n.InBucket() {
 		cause, check = "Its bucket has lost or changed them", "Find out who may delete objects there"
+	}
+	if a.mayHaveInheritedLoss(n) {
+		cause += ", or the storage from which it got the data"
 	}
 
 	p := problem{
@@ -148,6 +151,23 @@ func (a *collector) reportLostBlobs(n *fsm.Node, node model.Object) {
 		`If no copy has the data, accept the loss with "bcm repository scrub %s --give-up". `+
 		"First find the affected backups", check, name)
 	a.add(p)
+}
+
+// sharedLosses returns how many blobs a storage lacks because a primary has lost them. That one has the alert.
+func (a *collector) sharedLosses(n *fsm.Node) (blobs int64) {
+	for c := range a.View.RepositoryCopies.By("storage", n.ID) {
+		if a.View.OnlySharesLoss(c) {
+			blobs += c.Lost
+		}
+	}
+
+	return blobs
+}
+
+// mayHaveInheritedLoss reports whether damaged repositories have come to a storage from another one.
+func (a *collector) mayHaveInheritedLoss(n *fsm.Node) bool {
+	return a.View.Version() >= fsm.SharedLossSince && slices.ContainsFunc(a.damagedRepositories(n),
+		func(r *fsm.Repository) bool { return a.View.UsageOf(r.ID, n.ID).MovedHere != fsm.Fence{} })
 }
 
 // damagedRepositories returns the repositories that have lost blobs on a storage, if the user may see them.

@@ -126,7 +126,7 @@ func (c *copyPass) decide(r *fsm.Repository) {
 		// Data that the source has lost must not be trimmed as pruned.
 		trim := primary.PrunedAt >= have.TrimmedAt && primary.PrunedAt != 0 && primary.Lost == 0 &&
 			!c.mayHaveLostData(r, have) && fsm.MayTrim(c.v.Tables, r, id)
-		if have.AsOf > primary.ChangedAt && have.Lost == 0 && !trim {
+		if have.AsOf > primary.ChangedAt && (have.Lost == 0 || c.v.OnlySharesLoss(have)) && !trim {
 			continue
 		}
 

@@ -2,7 +2,9 @@ package plan
 
 import (
 	"cmp"
+	"fmt"
 	"iter"
+	"slices"
 	"time"
 
 	"bcm/fsm"
@@ -33,12 +35,12 @@ func Maintain(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 var maintainPlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
-		return v.Maintenance() == old.Maintenance() &&
+		return v.Maintenance() == old.Maintenance() && v.Version() == old.Version() &&
 			eachChange(old.Repositories, v.Repositories, func(before, after *fsm.Repository) {
-				touch(cmp.Or(after, before).ID)
+				touch(v.WholeRepository(cmp.Or(after, before).ID))
 			}) &&
 			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *fsm.RepositoryCopy) {
-				touch(cmp.Or(after, before).Repository)
+				touch(v.WholeRepository(cmp.Or(after, before).Repository))
 			}) &&
 			eachChange(old.Backups, v.Backups, func(before, after *fsm.Backup) {
 				if b := cmp.Or(after, before); endedWithoutResult(b) {
@@ -171,11 +173,46 @@ func (m *maintainPass) prune(r *fsm.Repository) {
 		return // it stays as it was found, because a storage with newer data may still turn up
 	}
 
+	id, due := m.dueSalvage(r)
+	if !due {
+		id, due = m.duePrune(r)
+	}
+
+	if due && !m.hasOpenJob(r, fsm.PruneJob) {
+		m.cmds = append(m.cmds, &command.CreateJob{
+			ID:         id,
+			Kind:       fsm.PruneJob,
+			Repository: r.ID,
+		})
+	}
+}
+
+// dueSalvage makes a prune due at once if a primary has lost blobs that no copy has brought back. A prune looks
+// for their data in the packs that earlier prunes have replaced, also in those fetched from a copy since.
+func (m *maintainPass) dueSalvage(r *fsm.Repository) (id string, due bool) {
+	var since table.Time
+	for _, volume := range fsm.AllVolumes(m.v.Tables, r) {
+		for c := range m.v.RepositoryCopies.By("lost", volume.ID) {
+			if slices.Index(volume.Storages, c.Storage) == 0 && (c.Failures > 0 || len(volume.Storages) == 1) {
+				since = max(since, c.LossFoundAt, c.AsOf)
+			}
+		}
+	}
+
+	if since == 0 || r.PrunedAt == 0 || m.settings.PruneEvery <= 0 || m.v.Version() < fsm.SharedLossSince {
+		return "", false
+	}
+
+	id = fsm.DeriveID("salvage", r.ID, fmt.Sprint(int64(since)))
+	return id, !m.v.Jobs.Has(id)
+}
+
+func (m *maintainPass) duePrune(r *fsm.Repository) (id string, due bool) {
 	every := m.settings.PruneEvery
 	since := max(r.ForgottenAt, r.PrunedAt)
 	if r.ForgottenAt == 0 || r.PrunedAt >= r.ForgottenAt.Add(max(pruneWindowAfterForget, 4*every)) {
 		if !m.changedSincePrune(r) && !m.mayHaveIncompleteSnapshots(r) {
-			return
+			return "", false
 		}
 
 		if r.DividedAt <= r.PrunedAt { // each part of a divided backup adds indexes, too many to wait
@@ -185,14 +222,7 @@ func (m *maintainPass) prune(r *fsm.Repository) {
 		since = max(r.CreatedAt, r.PrunedAt)
 	}
 
-	id, due := m.dueJob(fsm.PruneJob, r.ID, every, since)
-	if due && !m.hasOpenJob(r, fsm.PruneJob) {
-		m.cmds = append(m.cmds, &command.CreateJob{
-			ID:         id,
-			Kind:       fsm.PruneJob,
-			Repository: r.ID,
-		})
-	}
+	return m.dueJob(fsm.PruneJob, r.ID, every, since)
 }
 
 // changedSincePrune reports whether data was stored in the repository since the last prune.

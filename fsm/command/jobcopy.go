@@ -92,7 +92,8 @@ func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 			c.Untrimmed = c.Extra
 		}
 
-		return c.Lost == 0 || !followsLoss // the source lacks them too, so the next attempt can wait
+		// After other losses, the next attempt can wait: the source lacks the blobs too.
+		return c.Lost == 0 || !followsLoss || tx.OnlySharesLoss(c)
 	})
 
 	if toPrimary {

@@ -41,6 +41,9 @@ func (scrubHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	if ok && j.GiveUp {
 		keepCopiesAfterLoss(tx, r) // an old copy may still have the lost blobs
 	}
+	if j.GiveUp && hasSucceeded(j) && tx.Version() >= fsm.SharedLossSince {
+		markChanged(tx, j.Repository, true) // as after a prune, the other copies give the blobs up too
+	}
 
 	recordCopy(tx, j, o.Copy, func(c *fsm.RepositoryCopy) bool {
 		if !j.GiveUp {

@@ -119,10 +119,9 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 		markMerged(tx, old.ID, old.Storages[0], tx.Epoch())
 	}
 
+	hadLoss := tx.RepositoryCopies.Count("lost", old.ID) > 0
 	makePrimary(tx, old, c.Storage)
-	if tx.Version() >= fsm.MergeSince && tx.UsageOf(old.ID, old.Storages[0]).PurgedBeforeRestore(tx.Epoch()) {
-		requestVerification(tx, old.ID) // one on the empty storage may have taken all backups for damaged
-	}
+	verifyAfterPromotion(tx, old, hadLoss)
 
 	if known && tx.UsageOf(old.ID, old.Storages[0]).Lost == 0 {
 		changeUsage(tx, old.ID, old.Storages[0], func(u *fsm.CopyUsage) { u.RecordComparison(0) })
@@ -133,6 +132,15 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 	seekLostData(tx, old.ID)
 
 	return old.ID, nil
+}
+
+// verifyAfterPromotion finds out which backups the new primary has, if some copy has lost blobs. It also
+// corrects a verification on an emptied primary, which has taken all backups for damaged.
+func verifyAfterPromotion(tx *fsm.Tx, old *fsm.Repository, hadLoss bool) {
+	wasEmptied := tx.UsageOf(old.ID, old.Storages[0]).PurgedBeforeRestore(tx.Epoch())
+	if wasEmptied && tx.Version() >= fsm.MergeSince || hadLoss && tx.Version() >= fsm.SharedLossSince {
+		requestVerification(tx, old.ID)
+	}
 }
 
 // makePrimary makes a storage the primary of a repository. Storages that have left

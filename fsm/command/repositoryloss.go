@@ -167,8 +167,19 @@ func recordLostBlobs(tx *fsm.Tx, r *fsm.Repository, storage string, lost int64) 
 		}
 		if lost < c.Lost && storage == r.Storages[0] {
 			c.ChangedAt = tx.At // a copy that was made meanwhile lacks the blobs that are back
+			verifyIfDamaged(tx, r.ID)
 		}
 
 		c.Lost = lost
 	})
+}
+
+// verifyIfDamaged has a repository verified whose damaged backups may be whole again.
+func verifyIfDamaged(tx *fsm.Tx, namespace string) {
+	isDamaged := func(b *fsm.Backup) bool { return b.DamagedAt > b.ProvedAt }
+	backups := slices.Collect(tx.BackupsIn(tx.WholeRepository(namespace)))
+
+	if tx.Version() >= fsm.SharedLossSince && slices.ContainsFunc(backups, isDamaged) {
+		requestVerification(tx, namespace)
+	}
 }

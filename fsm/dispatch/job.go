@@ -57,6 +57,7 @@ func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	r, ok := v.Repositories.Get(j.Repository)
 	toPrimary := ok && len(r.Storages) > 0 && r.Storages[0] == j.RequestedNode
 	o.IfNewer = j.Merge && ok && r.Parent == "" // further volumes have no indexes
+	o.TakeLosses = !toPrimary && v.Version() >= fsm.SharedLossSince
 	o.Doubted = toPrimary || v.UsageOf(j.Repository, j.RequestedNode).MayBeFromOlderRepository()
 }
 

@@ -56,7 +56,7 @@ func (e *Engine) prune(
 			return err
 		}
 
-		all, err := checkPrunable(ctx, h, known)
+		all, err := preparePrune(ctx, h, known)
 		if err != nil {
 			return err
 		}
@@ -88,10 +88,16 @@ func (e *Engine) prune(
 	return stats, err
 }
 
-// checkPrunable returns all snapshots, or an error if a prune could take needed data for unused.
-func checkPrunable(ctx context.Context, h *handle, known []fsm.KnownBackup) ([]*snapshot.Manifest, error) {
+// preparePrune salvages lost data. It returns all snapshots, or an error if a prune could take needed data for
+// unused.
+func preparePrune(ctx context.Context, h *handle, known []fsm.KnownBackup) ([]*snapshot.Manifest, error) {
 	if err := h.store.GuardIndex(ctx); err != nil {
 		return nil, err
+	}
+
+	err := repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "salvage"}, salvage)
+	if err != nil {
+		return nil, classifyWrite(ctx, err)
 	}
 
 	// kopia skips unreadable snapshots and would then delete their data. So make sure that all can

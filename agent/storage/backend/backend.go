@@ -32,6 +32,9 @@ type Backend interface {
 	Stored(ns string) NamespaceUsage
 	// Lost returns the sorted names of blobs that should exist but can't be read.
 	Lost(ns string) []string
+	// AddLost records that a blob should exist, although it was lost before it got here. It changes nothing
+	// if the blob is stored or lost already. A disk also keeps the remains, which may be empty.
+	AddLost(ns, name string, remains []byte) error
 	// GiveUp accepts the loss of the named blobs, so that Lost no longer lists them. A blob whose
 	// file was restored is served again instead. GiveUp returns the number of blobs given up.
 	GiveUp(ctx context.Context, ns string, names []string, t Throttle) (int64, error)

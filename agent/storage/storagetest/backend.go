@@ -46,6 +46,7 @@ func TestBackend(t *testing.T, open OpenBackend) {
 		"a purge waits for the countdown":    (*backendEnv).testPurge,
 		"a release can be taken back":        (*backendEnv).testRetain,
 		"a countdown waits for young blobs":  (*backendEnv).testCountdownOfYoungBlobs,
+		"a loss can come from elsewhere":     (*backendEnv).testAddLost,
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := &backendEnv{T: t}

@@ -1,0 +1,52 @@
+package kopia
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kopia/kopia/repo/maintenance"
+
+	"bcm/agent/backup"
+)
+
+func TestPruneSalvagesFromOlderPacks(t *testing.T) {
+	t.Parallel()
+
+	for _, kind := range []string{"p", "q"} {
+		t.Run(kind, func(t *testing.T) {
+			w, _ := garbage(t, 1000)
+			sources := map[backup.SnapshotID]string{}
+			for i := range 3 {
+				dir := t.TempDir()
+				writeRandomFiles(t, dir, 3, 20_000)
+				writeFiles(t, dir, map[string]string{"text": strings.Repeat(fmt.Sprint("line ", i), 5000)})
+				sources[w.backup(dir).ID] = dir
+			}
+
+			prune := func(safety maintenance.SafetyParameters) {
+				w = w.withoutCache()
+				if _, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, safety); err != nil {
+					t.Fatal(err)
+				}
+			}
+
+			old, keepOldPacks := w.blobs(kind), maintenance.SafetyNone
+			keepOldPacks.PackDeleteMinAge = time.Hour
+			prune(keepOldPacks)
+
+			joined := slices.DeleteFunc(w.blobs(kind), func(pack string) bool { return slices.Contains(old, pack) })
+			if w.lose(joined...); len(w.Store.Lost(ns)) == 0 {
+				t.Fatal("the prune has joined no packs")
+			}
+
+			prune(maintenance.SafetyNone)
+			wantEqual(t, "lost blobs", len(w.Store.Lost(ns)), 0)
+			for id, dir := range sources {
+				assertSameTree(t, dir, w.withoutCache().restore(id))
+			}
+		})
+	}
+}
