@@ -181,3 +181,20 @@ func TestGivingUpALostPack(t *testing.T) {
 	g.awaitNoAlerts("storage_damaged")
 	g.restoreEqual(g.waitFor(g.backup("web"), "succeeded", "warning"), source)
 }
+
+func TestReplacingADamagedDiskHidesNoLoss(t *testing.T) {
+	testenv.Long(t, "a further grid")
+
+	g, one, source := newDiskGrid(t)
+	g.waitFor(g.backup("web"), "succeeded")
+
+	packs, _ := filepath.Glob(filepath.Join(one.disk, "blobs", g.repositoryID("web"), "*", "p*"))
+	check(t, os.Remove(packs[0]))
+	g.awaitOutput("some data is damaged", "repository scrub web --wait")
+
+	g.storageWith("heir", filepath.Join(t.TempDir(), "heir"), "")
+	g.drain("one")
+	g.alert("backups_damaged")
+	g.awaitOutput("heir has 1 damaged or missing blob", "alert list")
+	g.restoreEqual(g.waitFor(g.backup("web"), "warning"), source)
+}
