@@ -49,6 +49,9 @@ type Config struct {
 	// Facts, when set, returns the node's current version, capacity and so on. The agent
 	// reports them when they change.
 	Facts func() command.ReportNode
+	// FactsAccepted, when set, is called each time that the cluster has applied a report of the facts.
+	// They are then also reported at shutdown.
+	FactsAccepted func()
 	// ListFolder, when set, lists a folder of this host for people who choose what to back up.
 	// It must return soon after ctx ends.
 	ListFolder func(ctx context.Context, path string) fsm.FolderListing
@@ -346,6 +349,9 @@ func (a *Agent) sendLastReports(ctx context.Context) {
 
 	a.outbox.drain(ctx)
 	a.reportUnfinishedCleanups(ctx)
+	if a.cfg.FactsAccepted != nil {
+		a.sendFacts(ctx, a.cfg.Facts())
+	}
 	if !a.cfg.Leave {
 		return
 	}

@@ -26,18 +26,15 @@ func (a *Agent) reportFacts(ctx context.Context) error {
 	var reportedEpoch uint64
 	for {
 		current, epoch := a.cfg.Facts(), a.epoch()
-		current.ID = a.cfg.Node
-		if epoch != reportedEpoch || worthReporting(reported, current, time.Since(reportedAt)) {
-			callCtx, cancel := context.WithTimeout(ctx, reportTimeout)
-			err := a.cfg.Cluster.Report(callCtx, a.cfg.Node, &current)
-			cancel()
+		due := epoch != reportedEpoch || reportedAt.IsZero() ||
+			worthReporting(reported, current, time.Since(reportedAt))
+		if due && a.sendFacts(ctx, current) {
+			first := reportedAt.IsZero()
+			reported, reportedEpoch = current, epoch
+			reportedAt = time.Now()
 
-			if err == nil {
-				reported = current
-				reportedAt = time.Now()
-				reportedEpoch = epoch
-			} else if ctx.Err() == nil {
-				a.log.Debug("could not report facts", "error", err)
+			if first {
+				continue // a storage raises its mark now
 			}
 		}
 
@@ -45,6 +42,24 @@ func (a *Agent) reportFacts(ctx context.Context) error {
 			return nil //nolint:nilerr // the agent stops, which is no failure
 		}
 	}
+}
+
+// sendFacts reports the facts once, and returns whether the cluster has applied them.
+func (a *Agent) sendFacts(ctx context.Context, facts command.ReportNode) bool {
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+
+	facts.ID = a.cfg.Node
+	if err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &facts); err != nil {
+		a.log.Debug("could not report facts", "error", err)
+		return false
+	}
+
+	if a.cfg.FactsAccepted != nil {
+		a.cfg.FactsAccepted()
+	}
+
+	return true
 }
 
 // epoch returns the epoch of the newest accepted answer.
@@ -62,6 +77,9 @@ func worthReporting(reported, current command.ReportNode, age time.Duration) boo
 	current.Capacity = fsm.Capacity{}
 	if reported != current || before.Total != after.Total || before.Lost != after.Lost {
 		return true
+	}
+	if before.Mark != after.Mark {
+		return true // until the cluster knows it, an image without the latest uploads would go unnoticed
 	}
 	if before == after {
 		return false

@@ -13,6 +13,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/sim"
+	"bcm/agent/storage/disk"
 	"bcm/api/client"
 	"bcm/cluster/gossip"
 	"bcm/cmd/bcm/cli/usage"
@@ -189,6 +190,9 @@ func (n *node) run(ctx context.Context, ports *service.Ports) (err error) {
 		Prober:     newProber(n.identity.Holder, n.managers.ReportProbe),
 		Leave:      true,
 		RetryMax:   pollTimeout(n.roles()),
+	}
+	if store, ok := n.components.store.(*disk.Store); ok {
+		cfg.FactsAccepted = store.MarkAccepted
 	}
 	if n.gossip = n.openGossip(ctx, ports); n.gossip != nil {
 		cfg.Gossip = n.gossip.Update

@@ -16,23 +16,31 @@ import (
 // store keeps one timestamp, its high-water mark, in a file. The timestamp only increases, and is
 // written before the cluster is told. If the file has an older timestamp than the cluster knows,
 // the directory was restored from an older image or replaced.
+//
+// The timestamp stays as it was found until the cluster has accepted a report of it. Otherwise a start
+// that reaches no manager, or is refused beside a clone, would make an old directory look new.
 type Mark struct {
 	BeforeOpen time.Time // found in the file when the store was opened; zero without a file
-	AtOpen     time.Time // written to the file when the store was opened
+	AtOpen     time.Time // tells this start from others
 	Latest     time.Time // now in the file; written after the uploads that [Store.Mark] has counted
 }
+
+// maxMarkLead is how far the mark may be ahead of the last accepted report. A machine that was suspended or
+// cut off must not overtake the clone that has replaced it.
+const maxMarkLead = 15 * time.Second
 
 // markState holds a store's timestamps and decides when the next one is due.
 type markState struct {
 	mu            sync.Mutex
 	mark          Mark
-	uploadsAtMark uint64 // number of uploads when the file was last written
-	needsAnother  bool   // an upload may have overlapped with that write, so another one is due
+	acceptedAt    time.Time // when the cluster last accepted a report; zero before the first
+	uploadsAtMark uint64    // number of uploads when the file was last written
+	needsAnother  bool      // a write is due even without a further upload
 }
 
 func (s *Store) markPath() string { return filepath.Join(s.dir, "mark") }
 
-// loadMark reads the timestamp in the mark file and replaces it with a later one.
+// loadMark reads the timestamp in the mark file.
 func (s *Store) loadMark() error {
 	data, err := os.ReadFile(s.markPath())
 	if ignoreMissing(err) != nil {
@@ -41,7 +49,7 @@ func (s *Store) loadMark() error {
 
 	found, parseErr := strconv.ParseInt(strings.TrimSpace(string(data)), 10, 64)
 	if err == nil && (parseErr != nil || found <= 0) {
-		s.log.Warn("the storage's mark file is unreadable and was replaced", "file", s.markPath())
+		s.log.Warn("the storage's mark file is unreadable and will be replaced", "file", s.markPath())
 		found = s.now().UnixNano()
 	}
 
@@ -50,51 +58,67 @@ func (s *Store) loadMark() error {
 		s.markState.mark.Latest = s.markState.mark.BeforeOpen
 	}
 
-	s.markState.mark.AtOpen, err = s.nextMark()
-	return err
+	s.markState.mark.AtOpen, s.markState.needsAnother = s.now(), true
+	return nil
 }
 
-// nextMark writes a later timestamp to the mark file and returns it. The caller holds
-// s.markState.mu, except at start.
-func (s *Store) nextMark() (time.Time, error) {
+// raiseMark writes a timestamp to the mark file, or a later one if the mark wouldn't increase. The caller
+// holds s.markState.mu.
+func (s *Store) raiseMark(next time.Time) error {
 	if err := s.checkDir(); err != nil {
-		return time.Time{}, err
+		return err
 	}
 
-	next := s.now()
 	if last := s.markState.mark.Latest; !next.After(last) {
 		next = last.Add(1)
 	}
 	if err := agent.WriteFile(s.markPath(), fmt.Appendf(nil, "%d\n", next.UnixNano()), 0o600); err != nil {
-		return time.Time{}, fmt.Errorf("storage: %w", err)
+		return fmt.Errorf("storage: %w", err)
 	}
 
 	s.markState.mark.Latest = next
-	return next, nil
+	return nil
 }
 
-// Mark returns the store's timestamps. If blobs were uploaded since the previous call, it first
-// writes a later timestamp. The following call writes another, to cover overlapping uploads.
-func (s *Store) Mark() (Mark, error) {
+// MarkAccepted tells the store that the cluster has applied a report of its capacity.
+func (s *Store) MarkAccepted() {
 	s.markState.mu.Lock()
 	defer s.markState.mu.Unlock()
+
+	s.markState.acceptedAt = s.now()
+}
+
+// Mark returns the store's timestamps. It first writes a later one after the first accepted report, and
+// from then on if blobs were uploaded since the previous call. The following call writes another, to cover
+// overlapping uploads.
+func (s *Store) Mark() (Mark, error) {
+	m := &s.markState
+	m.mu.Lock()
+	defer m.mu.Unlock()
 
 	var err error
 	uploads := s.uploadCount.Load()
-	if uploads != s.markState.uploadsAtMark || s.markState.needsAnother {
-		if _, err = s.nextMark(); err == nil {
-			s.markState.uploadsAtMark, s.markState.needsAnother = uploads, uploads != s.markState.uploadsAtMark
+	if !m.acceptedAt.IsZero() && (uploads != m.uploadsAtMark || m.needsAnother) {
+		lead := min(s.now().Sub(m.acceptedAt), maxMarkLead)
+		if err = s.raiseMark(m.acceptedAt.Add(lead)); err == nil {
+			m.uploadsAtMark, m.needsAnother = uploads, uploads != m.uploadsAtMark
 		}
 	}
 
-	return s.markState.mark, err
+	return m.mark, err
 }
 
-// closeMark writes a last timestamp to the mark file when the store is closed.
+// closeMark records until when the directory is known to be up to date. That is not the present time,
+// because a clone may have taken over since the last accepted report.
 func (s *Store) closeMark() error {
+	mark, err := s.Mark()
+
 	s.markState.mu.Lock()
 	defer s.markState.mu.Unlock()
 
-	_, err := s.nextMark()
-	return err
+	if !s.markState.acceptedAt.After(mark.Latest) {
+		return err
+	}
+
+	return s.raiseMark(s.markState.acceptedAt)
 }

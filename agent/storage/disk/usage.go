@@ -73,11 +73,7 @@ func (s *Store) namespacesLocked() (all []backend.NamespaceUsage) {
 
 // Capacity implements [backend.Store].
 func (s *Store) Capacity() (fsm.Capacity, error) {
-	u, err := s.Usage()
-	if err != nil {
-		return fsm.Capacity{}, err
-	}
-
+	u, errUsage := s.Usage() // the marks are reported in any case, or the cluster would forget them
 	inodes, errInodes := s.Inodes()
 	mark, errMark := s.Mark()
 
@@ -92,7 +88,7 @@ func (s *Store) Capacity() (fsm.Capacity, error) {
 		Found:       table.At(mark.BeforeOpen),
 		Began:       table.At(mark.AtOpen),
 		Mark:        table.At(mark.Latest),
-	}, errors.Join(errInodes, errMark)
+	}, errors.Join(errUsage, errInodes, errMark)
 }
 
 // Stored implements [backend.Backend].
