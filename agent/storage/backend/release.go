@@ -79,13 +79,16 @@ func OpenReleases(cfg ReleasesConfig) (s *Releases, err error) {
 func (s *Releases) readAll(dir, prefix, suffix string) (map[string]record, error) {
 	files, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("storage: %w", err)
+		if dir != s.tombstonesDir() {
+			return nil, fmt.Errorf("storage: %w", err)
+		}
+		s.cfg.Log.Warn("ignoring tombstones that can't be listed", "error", err)
 	}
 
 	all := map[string]record{}
 	for _, file := range files {
 		ns, matches := strings.CutPrefix(strings.TrimSuffix(file.Name(), suffix), prefix)
-		if !matches {
+		if !matches || !file.Type().IsRegular() {
 			continue
 		}
 

@@ -1,12 +1,15 @@
 package disk
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"bcm/agent"
 	"bcm/agent/storage/backend"
@@ -44,8 +47,10 @@ func (b Binding) storeFile() string { return filepath.Join(b.Dir, "id") }
 func (b Binding) Check() error {
 	want, errNode := readID(b.nodeFile())
 	got, errStore := readID(b.storeFile())
-	if err := errors.Join(errNode, errStore); err != nil {
-		return err
+	for _, err := range []error{errNode, errStore} {
+		if err != nil && !errors.Is(err, errDamagedID) {
+			return err
+		}
 	}
 
 	isStore := exists(filepath.Join(b.Dir, "blobs")) || exists(filepath.Join(b.Dir, "ledger"))
@@ -55,7 +60,7 @@ func (b Binding) Check() error {
 		return nil
 	case !isStore:
 		return &WrongDirError{b, "has no data, although this node has been a storage before"}
-	case want != "":
+	case want != "" && errStore == nil: // with a damaged id, only the mark can show that it is another store
 		return &WrongDirError{b, "has other data than this storage had at its last start"}
 	}
 
@@ -65,8 +70,12 @@ func (b Binding) Check() error {
 // Record ties the node to the store, which must be open, and uses up a confirmation.
 func (b Binding) Record() error {
 	id, err := readID(b.storeFile())
-	if err == nil && id == "" {
-		id = rand.Text()
+	damaged := errors.Is(err, errDamagedID)
+	if damaged && !exists(b.ConfirmFile()) {
+		id, _ = readID(b.nodeFile()) // older images of the store have this id
+	}
+	if damaged || err == nil && id == "" {
+		id = cmp.Or(id, rand.Text())
 		err = agent.WriteFile(b.storeFile(), []byte(id+"\n"), 0o600)
 	}
 	if err == nil {
@@ -79,9 +88,15 @@ func (b Binding) Record() error {
 	return ignoreMissing(os.Remove(b.ConfirmFile()))
 }
 
+// errDamagedID means that the file with an id is unreadable or garbled.
+var errDamagedID = errors.New("the id is damaged")
+
 // readID returns the id in a file, "" if there is none.
 func readID(path string) (string, error) {
 	data, err := os.ReadFile(path)
+	if isDamage(err) || !utf8.Valid(data) || slices.Contains(data, 0) {
+		return "", errDamagedID
+	}
 	if ignoreMissing(err) != nil {
 		return "", fmt.Errorf("storage: %w", err)
 	}

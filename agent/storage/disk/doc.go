@@ -51,6 +51,10 @@
 // in the ledger but not on disk. Between scrubs, listings and reads notice files that have vanished
 // or come back, and a read of a whole blob notices changed content. Storing a lost blob repairs it.
 //
+// A read error makes a blob lost only if the disk still stores and returns another file. The blob's file
+// stays in place, and is served again once it can be read in full. A damaged folder or small file
+// is renamed to {name}~{time} and made anew.
+//
 // The name of a repository's key file is never given to other content, even after the file was lost
 // or deleted. Only the purge of the namespace frees it.
 //

@@ -36,3 +36,15 @@ func ignoreMissing(err error) error {
 	}
 	return err
 }
+
+// readDir returns the entries of a folder, as far as they can be read. A missing folder has none.
+func (s *Store) readDir(dir string) ([]os.DirEntry, error) {
+	entries, err := os.ReadDir(dir)
+	if isUnreadable(err) {
+		s.log.Warn("could not list a folder", "error", err)
+	} else if ignoreMissing(err) != nil {
+		return nil, fmt.Errorf("storage: %w", err)
+	}
+
+	return entries, nil
+}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"bcm/agent"
 	"bcm/agent/storage/backend"
@@ -22,7 +23,7 @@ const (
 // errNewerVersion is wrapped when something was written by a newer version of bcm.
 var errNewerVersion = errors.New("was written by a newer version of bcm")
 
-// checkFormat refuses a store of a newer version, and creates the format file if it is missing.
+// checkFormat refuses a store of a newer version, and creates the format file if it is missing or garbled.
 func checkFormat(dir string) error {
 	if err := backend.CheckDirForDisk(dir); err != nil {
 		return err
@@ -38,7 +39,7 @@ func checkFormat(dir string) error {
 	if version, ok := strings.CutPrefix(first, formatPrefix); ok {
 		return checkVersion(path, version, formatVersion)
 	}
-	if err == nil && strings.Trim(first, "\x00") != "" {
+	if err == nil && strings.Trim(first, "\x00") != "" && utf8.Valid(data) {
 		return fmt.Errorf("storage: %s does not contain the version of the store; it should read %q",
 			path, formatPrefix+strconv.Itoa(formatVersion))
 	}

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 
@@ -23,10 +24,10 @@ func (s *Store) forgetLost(ns, name string) error {
 	}
 
 	if _, err := os.Lstat(s.path(ns, name)); err == nil {
-		if err := s.quarantine(ns, s.path(ns, name)); err != nil {
-			return err
+		if !s.quarantine(ns, s.path(ns, name)) {
+			return fmt.Errorf("storage: blob %s can't be moved to the quarantine; see the storage's log", name)
 		}
-	} else if ignoreMissing(err) != nil {
+	} else if ignoreMissing(err) != nil && !isDamage(err) {
 		return fmt.Errorf("storage: %w", err)
 	}
 
@@ -41,14 +42,20 @@ func (s *Store) forgetLost(ns, name string) error {
 	return nil
 }
 
+// maxUnreadable is the number of unreadable blobs that one call of [Store.GiveUp] gives up.
+const maxUnreadable = 16
+
 // GiveUp implements [backend.Backend]. It first checks whether the files of the blobs were
-// restored. After too many read errors it stops, as a scrub does: the disk may be failing while the
+// restored. After too many read errors it stops: the disk may be failing while the
 // files are intact.
 func (s *Store) GiveUp(ctx context.Context, ns string, names []string, t backend.Throttle) (n int64, err error) {
 	sc := &scrubRun{store: s, ns: ns, throttle: t}
 	for _, name := range names {
 		if err := sc.check(ctx, name); err != nil {
 			return n, err
+		}
+		if sc.unreadable > maxUnreadable {
+			return n, errors.New("storage: too many files are unreadable, the disk may be failing")
 		}
 
 		gone, err := s.giveUp(ns, name)

@@ -21,7 +21,7 @@ type blobKey struct{ ns, name string }
 // ledger is an append-only file with the names of all blobs that should exist; it is the only
 // way to notice that a file has vanished. It isn't synced: after a power loss a scrub may miss
 // the loss of the latest blobs, which has no other effect. It also has the checksum of each
-// repository's key, in lines that earlier versions ignore.
+// repository's key ('=') and the blobs that are unreadable ('!'), in lines that earlier versions ignore.
 type ledger struct {
 	mu       sync.Mutex
 	file     *os.File
@@ -35,47 +35,62 @@ const (
 	ledgerVersion = 1
 )
 
-// readLedger returns the names and the checksums of keys in a ledger, none if there is no file. It
-// ignores an incomplete last line, which a power loss can leave.
-func readLedger(path string) (names map[blobKey]bool, keys map[string][32]byte, err error) {
-	names, keys = make(map[blobKey]bool), make(map[string][32]byte)
-	f, err := os.Open(path)
-	if errors.Is(err, os.ErrNotExist) {
-		return names, keys, nil
+// ledgerContent is what a ledger says.
+type ledgerContent struct {
+	names  map[blobKey]bool // the value is false for an unreadable blob
+	keys   map[string][32]byte
+	intact bool // the file exists and has no damaged line
+}
+
+// readLedger reads the ledger, if there is one. It skips damaged lines and bad sectors, and ignores an
+// incomplete last line, which a power loss can leave.
+func (s *Store) readLedger() (c ledgerContent, err error) {
+	c = ledgerContent{names: map[blobKey]bool{}, keys: map[string][32]byte{}}
+	f, err := openRegular(s.ledgerPath())
+	if isDamage(err) {
+		return c, s.setAside(s.ledgerPath(), err)
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("storage: %w", err)
+		return c, ignoreMissing(err)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 
-	for lines := bufio.NewReaderSize(f, 64<<10); ; {
+	info, err := f.Stat()
+	if err != nil {
+		return c, err
+	}
+
+	c.intact = true
+	for lines := bufio.NewReaderSize(io.NewSectionReader(salvager{f}, 0, info.Size()), 64<<10); ; {
 		text, err := lines.ReadString('\n')
 		if errors.Is(err, io.EOF) {
-			return names, keys, nil
+			c.intact = c.intact && text == ""
+			return c, nil
 		}
 		if err != nil {
-			return nil, nil, fmt.Errorf("storage: %w", err)
+			return c, err
 		}
 
-		text = strings.TrimSuffix(text, "\n")
-		if version, ok := strings.CutPrefix(text, ledgerPrefix); ok {
-			if err := checkVersion(path, version, ledgerVersion); err != nil {
-				return nil, nil, err
-			}
-			continue
+		if version, ok := strings.CutPrefix(text, ledgerPrefix); !ok {
+			c.apply(strings.TrimSuffix(text, "\n"))
+		} else if err := checkVersion(f.Name(), version, ledgerVersion); errors.Is(err, errNewerVersion) {
+			return c, err
 		}
+	}
+}
 
-		sign, ns, name := parseLine(text)
-		switch sign {
-		case '+':
-			names[blobKey{ns, name}] = true
-		case '-':
-			delete(names, blobKey{ns, name})
-		case '=':
-			if sum, _ := hex.DecodeString(name); len(sum) == len(keys[ns]) {
-				keys[ns] = [32]byte(sum)
-			}
+func (c *ledgerContent) apply(line string) {
+	switch sign, ns, name := parseLine(line); sign {
+	case '+', '!':
+		c.names[blobKey{ns, name}] = sign == '+'
+	case '-':
+		delete(c.names, blobKey{ns, name})
+	case '=':
+		if sum, _ := hex.DecodeString(name); len(sum) == len(c.keys[ns]) {
+			c.keys[ns] = [32]byte(sum)
 		}
+	default:
+		c.intact = false
 	}
 }
 
@@ -103,11 +118,11 @@ func newLedger(path string, names map[blobKey]bool, keys map[string][32]byte) (*
 
 	out := bufio.NewWriter(f)
 	_, err = fmt.Fprintf(out, "%s%d\n", ledgerPrefix, ledgerVersion)
-	for k := range names {
-		if err != nil {
-			break
+	for k, readable := range names {
+		_, _ = fmt.Fprintf(out, "+%s/%s\n", k.ns, k.name) // Flush returns the error
+		if !readable {
+			_, _ = fmt.Fprintf(out, "!%s/%s\n", k.ns, k.name)
 		}
-		_, err = fmt.Fprintf(out, "+%s/%s\n", k.ns, k.name)
 	}
 
 	for ns, sum := range keys {
@@ -125,7 +140,7 @@ func newLedger(path string, names map[blobKey]bool, keys map[string][32]byte) (*
 	return &ledger{file: f}, nil
 }
 
-// record records that a blob was added ('+') or deleted ('-'). Session markers aren't recorded.
+// record records that a blob was added ('+'), deleted ('-') or unreadable ('!'). Session markers aren't recorded.
 func (l *ledger) record(sign byte, ns, name string) {
 	if blob.IsSessionMarker(name) {
 		return

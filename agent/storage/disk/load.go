@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"golang.org/x/sync/errgroup"
@@ -18,25 +17,33 @@ const parallelLoads = 8
 
 // load reads the headers of all blobs into memory and finds missing blobs.
 func (s *Store) load() error {
-	names, keys, err := readLedger(s.ledgerPath())
+	known, err := s.readLedger()
 	if err != nil {
 		return err
 	}
 
+	names, keys := known.names, known.keys
 	for ns, sum := range keys {
 		s.ensureNamespace(ns).key = sum
 	}
 
-	if err := s.loadBlobs(); err != nil {
+	if err := s.loadBlobs(known); err != nil {
 		return err
 	}
 
+	// A folder that can't be listed may still have files that can be opened.
 	for k := range names {
-		sp := s.ensureNamespace(k.ns)
-		_, exists := sp.blobs[k.name]
-		if !exists && sp.lost[k.name] == "" {
-			s.log.Error("blob missing", "namespace", k.ns, "blob", k.name)
-			sp.lost[k.name] = reasonMissing
+		s.ensureNamespace(k.ns)
+		if !s.expects(k.ns, k.name) {
+			if err := s.loadFile(known, k.ns, s.path(k.ns, k.name)); err != nil {
+				return err
+			}
+		}
+	}
+
+	if !known.intact || len(s.unreadableBlobs()) > 0 {
+		if err := probeDisk(s.tmpDir()); err != nil {
+			return err
 		}
 	}
 
@@ -48,8 +55,8 @@ func (s *Store) load() error {
 			}
 		}
 
-		for name := range sp.lost {
-			names[blobKey{ns, name}] = true
+		for name, why := range sp.lost {
+			names[blobKey{ns, name}] = why != reasonUnreadable
 		}
 
 		if sp.key != [32]byte{} {
@@ -63,10 +70,10 @@ func (s *Store) load() error {
 
 func (s *Store) ledgerPath() string { return filepath.Join(s.dir, "ledger") }
 
-func (s *Store) loadBlobs() error {
-	names, err := os.ReadDir(s.blobsDir())
+func (s *Store) loadBlobs(known ledgerContent) error {
+	names, err := s.readDir(s.blobsDir())
 	if err != nil {
-		return fmt.Errorf("storage: %w", err)
+		return err
 	}
 
 	var group errgroup.Group
@@ -81,45 +88,57 @@ func (s *Store) loadBlobs() error {
 	}
 
 	for name := range s.namespaces {
-		shards, err := os.ReadDir(filepath.Join(s.blobsDir(), name))
-		if ignoreMissing(err) != nil {
-			return fmt.Errorf("storage: %w", err)
+		shards, err := s.readDir(filepath.Join(s.blobsDir(), name))
+		if err != nil {
+			return errors.Join(err, group.Wait())
 		}
 
 		for _, shard := range shards {
-			group.Go(func() error { return s.loadShard(name, filepath.Join(s.blobsDir(), name, shard.Name())) })
+			group.Go(func() error { return s.loadShard(known, name, filepath.Join(s.blobsDir(), name, shard.Name())) })
 		}
 	}
 
 	return group.Wait()
 }
 
-func (s *Store) loadShard(ns, dir string) error {
-	files, err := os.ReadDir(dir)
-	if err != nil {
-		return fmt.Errorf("storage: %w", err)
+func (s *Store) loadShard(known ledgerContent, ns, dir string) error {
+	files, err := s.readDir(dir)
+	for _, file := range files {
+		if err := s.loadFile(known, ns, filepath.Join(dir, file.Name())); err != nil {
+			return err
+		}
 	}
 
-	for _, file := range files {
-		path := filepath.Join(dir, file.Name())
-		h, err := s.loadHeader(ns, path)
-		if errors.Is(err, backend.ErrCorrupt) {
-			s.log.Error("ignoring a file that is not a complete blob", "file", path, "error", err)
-		} else if err != nil {
-			return fmt.Errorf("storage: %s: %w", path, err)
-		}
+	return err
+}
 
-		s.mu.Lock()
-		if err != nil {
-			s.namespaces[ns].damagedFiles++
-			if !errors.Is(err, errMisplaced) && !blob.IsSessionMarker(file.Name()) {
-				s.namespaces[ns].lost[file.Name()] = reasonDamagedInPlace
-			}
-		} else {
-			s.namespaces[ns].add(file.Name(), h)
-		}
+// loadFile adds the blob at a path as stored or lost, or counts a stray file.
+func (s *Store) loadFile(known ledgerContent, ns, path string) error {
+	name := filepath.Base(path)
+	readable, inLedger := known.names[blobKey{ns, name}]
+	h, err := s.loadHeader(ns, path)
+	why := reasonOf(err)
+	if why == "" && err != nil {
+		return fmt.Errorf("storage: %s: %w", path, err)
+	}
+	if why == "" && inLedger && !readable {
+		why = reasonUnreadable // a good header says nothing about the rest
+	}
 
-		s.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	switch sp := s.namespaces[ns]; {
+	case why == "":
+		sp.add(name, h)
+	case errors.Is(err, errMisplaced), blob.IsSessionMarker(name), known.intact && !inLedger:
+		s.log.Warn("ignoring a file that is not a complete blob", "file", path, "error", err)
+		sp.damagedFiles++
+	case why == reasonMissing && !known.intact && len(sp.trash[name]) > 0:
+		// The ledger has lost the line of the deletion.
+	default:
+		s.log.Error("blob lost", "namespace", ns, "blob", name, "reason", why, "error", err)
+		sp.setLost(name, why)
 	}
 
 	return nil
@@ -150,7 +169,7 @@ func (s *Store) loadHeader(ns, path string) (h header, err error) {
 
 // headerAt reads the header of a file.
 func (s *Store) headerAt(path string) (h header, err error) {
-	f, err := os.Open(path)
+	f, err := openRegular(path)
 	if err != nil {
 		return header{}, cmp.Or(s.checkDir(), err)
 	}

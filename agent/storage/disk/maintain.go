@@ -3,6 +3,7 @@ package disk
 import (
 	"context"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"bcm/agent/storage/backend"
@@ -18,6 +19,13 @@ func (s *Store) Maintain(ctx context.Context) error {
 	defer hourly.Stop()
 	defer watch.Stop()
 
+	var retrying sync.WaitGroup
+	defer retrying.Wait()
+
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+
+	retrying.Go(func() { s.retryUnreadable(ctx) })
 	s.maintainOnce()
 
 	for {

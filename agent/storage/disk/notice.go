@@ -32,9 +32,7 @@ const noFile = -1
 func (s *Store) compareFiles(ns, prefix string) error {
 	for dir, expected := range s.expectedFiles(ns, prefix) {
 		if len(expected) > maxSizeChecks {
-			if err := dropConfirmed(dir, expected); err != nil {
-				return err
-			}
+			dropConfirmed(dir, expected)
 		}
 
 		for name, size := range expected {
@@ -84,22 +82,16 @@ func (s *Store) expectedFiles(ns, prefix string) map[string]map[string]int64 {
 }
 
 // dropConfirmed removes the files that should exist, and do, from the expected ones of a directory.
-func dropConfirmed(dir string, expected map[string]int64) error {
-	files, err := os.ReadDir(dir)
-	if ignoreMissing(err) != nil {
-		return fmt.Errorf("storage: %w", err)
-	}
-
+func dropConfirmed(dir string, expected map[string]int64) {
+	files, _ := os.ReadDir(dir) // after an error, the caller looks at the remaining files one by one
 	for _, file := range files {
-		if expected[file.Name()] != noFile {
+		if expected[file.Name()] != noFile && file.Type().IsRegular() {
 			delete(expected, file.Name())
 		}
 	}
-
-	return nil
 }
 
-// compareFile makes a blob lost if its file is missing or incomplete, and serves a missing blob again
+// compareFile makes a blob lost if its file is missing, incomplete or unreadable, and serves a missing blob again
 // if its file is back. It reads only the header.
 func (s *Store) compareFile(ns, name string) error {
 	lock := s.commitLock(ns, name)
@@ -107,22 +99,19 @@ func (s *Store) compareFile(ns, name string) error {
 	defer lock.Unlock()
 
 	h, err := s.headerAt(s.path(ns, name))
-	why := ""
+	why := reasonOf(err)
+	_, listed := s.lookup(ns, name)
 
-	switch {
-	case errors.Is(err, os.ErrNotExist):
-		why = reasonMissing
-	case errors.Is(err, backend.ErrCorrupt):
-		why = reasonDamagedInPlace
-	case err != nil:
-		return fmt.Errorf("storage: blob %s: %w", name, err)
+	if err != nil && why == "" || why == reasonUnreadable && listed {
+		if err := s.blameFile(name, err); err != nil {
+			return err
+		}
 	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	sp := s.namespaces[ns]
-	_, listed := sp.blobs[name]
 
 	switch {
 	case why == "" && sp.lost[name] == reasonMissing:
@@ -135,9 +124,37 @@ func (s *Store) compareFile(ns, name string) error {
 	return nil
 }
 
+// reasonOf returns why a blob is lost whose header gave this error, "" if the error is no such reason.
+func reasonOf(err error) string {
+	switch {
+	case errors.Is(err, ErrDirGone):
+		return ""
+	case errors.Is(err, os.ErrNotExist):
+		return reasonMissing
+	case errors.Is(err, backend.ErrCorrupt):
+		return reasonDamagedInPlace
+	case isUnreadable(err):
+		return reasonUnreadable
+	}
+
+	return ""
+}
+
 // setLostLocked records that a blob can't be served. The caller holds the store's lock.
 func (s *Store) setLostLocked(ns, name, why string) {
 	sp := s.namespaces[ns]
+	if sp.lost[name] != why && !blob.IsSessionMarker(name) {
+		s.log.Error("blob lost", "namespace", ns, "blob", name, "reason", why)
+		if why == reasonUnreadable {
+			s.ledger.record('!', ns, name)
+		}
+	}
+
+	sp.setLost(name, why)
+}
+
+// setLost makes a blob lost in memory. The caller holds the store's lock.
+func (sp *namespace) setLost(name, why string) {
 	sp.remove(name)
 	sp.removeDamagedFile(name)
 
@@ -146,7 +163,6 @@ func (s *Store) setLostLocked(ns, name, why string) {
 	}
 	if !blob.IsSessionMarker(name) {
 		sp.lost[name] = why
-		s.log.Error("blob lost", "namespace", ns, "blob", name, "reason", why)
 	}
 }
 
@@ -207,7 +223,7 @@ func (s *Store) verify(ns, name string) error {
 }
 
 // blobFile is the content of a blob's file. If it is read from its start to its end and differs from
-// its checksum, the blob becomes lost, and the last read fails.
+// its checksum, the blob becomes lost, and the last read fails. It also becomes lost after a read error.
 type blobFile struct {
 	*io.SectionReader
 	io.Closer
@@ -232,6 +248,9 @@ func (s *Store) newBlobFile(ns, name string, f *os.File, h header) *blobFile {
 func (b *blobFile) Read(p []byte) (int, error) {
 	at, _ := b.Seek(0, io.SeekCurrent) // can't fail
 	n, err := b.SectionReader.Read(p)
+	if isUnreadable(err) {
+		return 0, b.recheck(err)
+	}
 	if at != b.hashed || n == 0 {
 		return n, err
 	}
@@ -242,10 +261,18 @@ func (b *blobFile) Read(p []byte) (int, error) {
 		return n, err
 	}
 
+	return 0, b.recheck(fmt.Errorf("%w: %s does not match its checksum", backend.ErrCorrupt, b.key.name))
+}
+
+// recheck scrubs the blob after a failed read, and returns the error for the reader.
+func (b *blobFile) recheck(failure error) error {
 	sc := &scrubRun{store: b.store, ns: b.key.ns}
 	if err := sc.check(context.Background(), b.key.name); err != nil {
-		return 0, err
+		return err
+	}
+	if sc.unreadable > 0 {
+		return fmt.Errorf("%w: %w", backend.ErrCorrupt, failure)
 	}
 
-	return 0, fmt.Errorf("%w: %s does not match its checksum", backend.ErrCorrupt, b.key.name)
+	return failure
 }

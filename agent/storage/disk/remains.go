@@ -13,6 +13,7 @@ import (
 )
 
 // Remains implements [backend.Backend]. It reads the damaged file, or else the newest in the quarantine.
+// Bad sectors read as zeros.
 func (s *Store) Remains(_ context.Context, ns, name string, offset, length int64) (io.ReadCloser, error) {
 	if err := backend.CheckNames(ns, name); err != nil {
 		return nil, err
@@ -30,7 +31,10 @@ func (s *Store) Remains(_ context.Context, ns, name string, offset, length int64
 			continue
 		}
 
-		f, err := os.Open(path)
+		f, err := openRegular(path)
+		if isUnreadable(err) {
+			continue
+		}
 		if err != nil {
 			return nil, fmt.Errorf("storage: %w", err)
 		}
@@ -38,7 +42,7 @@ func (s *Store) Remains(_ context.Context, ns, name string, offset, length int64
 		return struct {
 			io.Reader
 			io.Closer
-		}{io.NewSectionReader(f, headerSize+offset, length), f}, nil
+		}{io.NewSectionReader(salvager{f}, headerSize+offset, min(length, info.Size()-headerSize-offset)), f}, nil
 	}
 
 	return nil, fmt.Errorf("%w: %s", blob.ErrMissing, name)

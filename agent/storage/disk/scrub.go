@@ -10,16 +10,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"time"
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 )
-
-// maxUnreadable is the number of read errors that a scrub treats as damaged files. If there
-// are more, the disk is failing, and the scrub stops.
-const maxUnreadable = 16
 
 // scrubRun is a running scrub. The exported fields are saved to disk so that it can be
 // resumed.
@@ -35,7 +30,7 @@ type scrubRun struct {
 	savedAt    time.Time
 }
 
-// Scrub implements [backend.Backend]. Damaged files move to the quarantine.
+// Scrub implements [backend.Backend]. Damaged and stray files move to the quarantine; unreadable ones stay.
 func (s *Store) Scrub(
 	ctx context.Context,
 	ns, run string,
@@ -53,23 +48,22 @@ func (s *Store) Scrub(
 			continue
 		}
 		if err := sc.check(ctx, name); err != nil {
-			return sc.Report, errors.Join(err, sc.save())
+			sc.save()
+			return sc.Report, err
 		}
 
 		sc.LastChecked = name
 		progress(sc.Report, all)
 		if time.Since(sc.savedAt) > 10*time.Second {
-			if err := sc.save(); err != nil {
-				return sc.Report, err
-			}
+			sc.save()
 		}
 	}
 
-	err := sc.quarantineStrays()
-	if err == nil {
-		err = ignoreMissing(os.Remove(sc.path()))
+	if err := ignoreMissing(os.Remove(sc.path())); err != nil {
+		s.log.Warn("could not remove the position of a scrub", "error", err)
 	}
 
+	err := sc.quarantineStrays()
 	return sc.Report, err
 }
 
@@ -82,11 +76,7 @@ func (sc *scrubRun) resume(run string) error {
 		return err
 	}
 
-	data, err := os.ReadFile(sc.path())
-	if ignoreMissing(err) != nil {
-		return fmt.Errorf("storage: %w", err)
-	}
-
+	data, err := readRegular(sc.path())
 	if err != nil || json.Unmarshal(data, sc) != nil || sc.Run != run {
 		sc.Run = run
 		sc.LastChecked = ""
@@ -96,14 +86,16 @@ func (sc *scrubRun) resume(run string) error {
 	return nil
 }
 
-func (sc *scrubRun) save() error {
+// save records the position. Without it, an interrupted scrub only starts again.
+func (sc *scrubRun) save() {
 	sc.savedAt = time.Now()
 	data, err := json.Marshal(sc)
-	if err != nil {
-		return fmt.Errorf("storage: %w", err)
+	if err == nil {
+		err = os.WriteFile(sc.path(), data, 0o600)
 	}
-
-	return os.WriteFile(sc.path(), data, 0o600)
+	if err != nil {
+		sc.store.log.Warn("could not record the position of a scrub", "error", err)
+	}
 }
 
 // plan returns the sorted names to check and the totals.
@@ -135,8 +127,8 @@ func (sc *scrubRun) plan() (names []string, all backend.ScrubReport) {
 
 // check checks one blob. An error stops the scrub.
 func (sc *scrubRun) check(ctx context.Context, name string) error {
-	why := ""
-	f, err := os.Open(sc.store.path(sc.ns, name))
+	var why, detail string
+	f, err := openRegular(sc.store.path(sc.ns, name))
 	if err == nil {
 		why, err = sc.read(ctx, f)
 		defer func() { _ = f.Close() }() // the file was only read
@@ -149,14 +141,13 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 		return errors.Join(sc.store.checkDir(), err)
 	case errors.Is(err, os.ErrNotExist):
 		why = reasonMissing
-	case errors.Is(err, errNewerVersion):
-		return fmt.Errorf("storage: blob %s: %w", name, err)
 	case err != nil:
-		sc.unreadable++
-		if sc.unreadable > maxUnreadable {
-			return fmt.Errorf("storage: too many files are unreadable, the disk may be failing: %w", err)
+		if err := sc.store.blameFile(name, err); err != nil {
+			return err
 		}
-		why = "cannot be read: " + err.Error()
+
+		sc.unreadable++
+		why, detail = reasonUnreadable, ": "+err.Error()
 	}
 
 	if why == "" {
@@ -167,7 +158,7 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 	found, err := sc.markLost(f, name, why)
 	if found {
 		sc.Report.Damaged++
-		sc.Report.AddProblem(name, why)
+		sc.Report.AddProblem(name, why+detail)
 	}
 
 	return err
@@ -215,10 +206,10 @@ func (sc *scrubRun) markLost(f *os.File, name, why string) (found bool, err erro
 			}
 		}
 
-		if err := s.quarantine(sc.ns, path); err != nil {
-			return true, err
+		if why != reasonUnreadable && !s.quarantine(sc.ns, path) {
+			why = reasonUnreadable // so that it stays lost after a restart
 		}
-	case !errors.Is(err, os.ErrNotExist):
+	case !errors.Is(err, os.ErrNotExist) && !isUnreadable(err):
 		return true, fmt.Errorf("storage: %w", err)
 	}
 
@@ -260,74 +251,9 @@ func (sc *scrubRun) markRestored(f *os.File, name string) error {
 
 	if s.namespaces[sc.ns].lost[name] != "" {
 		s.namespaces[sc.ns].add(name, h)
+		s.ledger.record('+', sc.ns, name)
+		s.log.Info("lost blob is back", "namespace", sc.ns, "blob", name)
 	}
 
 	return nil
-}
-
-// quarantineStrays moves files that aren't blobs to the quarantine.
-func (sc *scrubRun) quarantineStrays() error {
-	s := sc.store
-	shards, err := os.ReadDir(filepath.Join(s.blobsDir(), sc.ns))
-	if ignoreMissing(err) != nil {
-		return fmt.Errorf("storage: %w", err)
-	}
-
-	for _, shard := range shards {
-		dir := filepath.Join(s.blobsDir(), sc.ns, shard.Name())
-		files, err := os.ReadDir(dir)
-		if err != nil {
-			return fmt.Errorf("storage: %w", err)
-		}
-
-		for _, file := range files {
-			if err := sc.quarantineIfStray(filepath.Join(dir, file.Name())); err != nil {
-				return err
-			}
-		}
-	}
-
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	if sp := s.namespaces[sc.ns]; sp != nil {
-		sp.damagedFiles = 0
-	}
-
-	return nil
-}
-
-// quarantineIfStray moves a file to the quarantine unless it is a known blob.
-func (sc *scrubRun) quarantineIfStray(path string) error {
-	s, name := sc.store, filepath.Base(path)
-	lock := s.commitLock(sc.ns, name)
-	lock.Lock()
-	defer lock.Unlock()
-
-	_, listed := s.lookup(sc.ns, name)
-	if listed && s.path(sc.ns, name) == path {
-		return nil
-	}
-	if _, err := os.Stat(path); err != nil {
-		return ignoreMissing(err)
-	}
-
-	sc.Report.StrayFiles++
-	sc.Report.AddProblem(name, "is not a blob")
-	return s.quarantine(sc.ns, path)
-}
-
-// quarantine moves a file to the quarantine directory, where it can be examined.
-func (s *Store) quarantine(ns, path string) error {
-	dir := filepath.Join(s.quarantineDir(), ns)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("storage: %w", err)
-	}
-
-	to := filepath.Join(dir, filepath.Base(path)+"~"+strconv.FormatInt(s.now().UnixNano(), 10))
-	if err := os.Rename(path, to); err != nil {
-		return fmt.Errorf("storage: %w", err)
-	}
-
-	return errors.Join(syncDir(dir), syncDir(filepath.Dir(path)))
 }

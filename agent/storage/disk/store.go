@@ -107,7 +107,7 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 	}
 
 	steps := []func() error{
-		s.makeDirs, s.noteDir, s.load, s.loadTrash, s.loadReleases,
+		s.renewRecords, s.makeDirs, s.noteDir, s.loadTrash, s.load, s.loadReleases,
 		s.loadSamples, s.openClock, s.emptyTmp, s.loadMark,
 	}
 	for _, step := range steps {
@@ -125,8 +125,14 @@ func (s *Store) makeDirs() error {
 		return err
 	}
 
+	if _, err := os.ReadDir(s.tmpDir()); isDamage(err) {
+		if err := s.setAside(s.tmpDir(), err); err != nil {
+			return fmt.Errorf("storage: %w", err)
+		}
+	}
+
 	for _, d := range []string{s.tmpDir(), s.blobsDir(), s.trashDir()} {
-		if err := os.MkdirAll(d, 0o700); err != nil {
+		if err := s.ensureDir(d); err != nil {
 			return fmt.Errorf("storage: %w", err)
 		}
 	}
@@ -170,7 +176,7 @@ func (s *Store) emptyTmp() error {
 
 	for _, f := range leftovers {
 		if err := os.Remove(filepath.Join(s.tmpDir(), f.Name())); err != nil {
-			return fmt.Errorf("storage: %w", err)
+			s.log.Warn("ignoring an entry among the uploads that can't be removed", "error", err)
 		}
 	}
 
@@ -241,7 +247,7 @@ func (s *Store) open(ns, name string, asOf time.Time) (*backend.Reader, error) {
 		return nil, fmt.Errorf("%w: %s", blob.ErrMissing, name)
 	}
 
-	f, err := os.Open(path)
+	f, err := openRegular(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %s", blob.ErrMissing, name)
 	}

@@ -39,7 +39,7 @@ func (s *Store) discard(ns, name string, e entry, atOnce bool) error {
 
 	old := deletedBlob{e, s.now().UnixNano()}
 	to := s.trashPath(ns, name, old.deletedAt)
-	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+	if err := s.ensureDir(filepath.Dir(to)); err != nil {
 		return err
 	}
 	if err := os.Rename(s.path(ns, name), to); err != nil {
@@ -67,7 +67,7 @@ func (s *Store) keepReplaced(ns, name string) error {
 
 	old := deletedBlob{e, s.now().UnixNano()}
 	to := s.trashPath(ns, name, old.deletedAt)
-	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+	if err := s.ensureDir(filepath.Dir(to)); err != nil {
 		return err
 	}
 
@@ -97,15 +97,15 @@ func (sp *namespace) addDeleted(name string, old deletedBlob) {
 
 // loadTrash reads the deleted blobs at start.
 func (s *Store) loadTrash() error {
-	spaces, err := os.ReadDir(s.trashDir())
+	spaces, err := s.readDir(s.trashDir())
 	if err != nil {
-		return fmt.Errorf("storage: %w", err)
+		return err
 	}
 
 	for _, ns := range spaces {
-		files, err := os.ReadDir(filepath.Join(s.trashDir(), ns.Name()))
+		files, err := s.readDir(filepath.Join(s.trashDir(), ns.Name()))
 		if err != nil {
-			return fmt.Errorf("storage: %w", err)
+			return err
 		}
 
 		for _, file := range files {

@@ -48,6 +48,11 @@ func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 	}
 
 	info, err := s.publish(o, h, tmp)
+	if isDamage(err) && exists(tmp) {
+		if err = s.renewFolder(o.Namespace, o.Name); err == nil {
+			info, err = s.publish(o, h, tmp)
+		}
+	}
 	if err != nil {
 		return info, backend.WrapDiskFull(errors.Join(err, ignoreMissing(os.Remove(tmp))))
 	}
@@ -149,6 +154,11 @@ func (s *Store) publish(o backend.Upload, h header, tmp string) (blob.Info, erro
 	dir := s.shard(o.Namespace, o.Name)
 	if err := makeDir(dir); err != nil {
 		return blob.Info{}, err
+	}
+
+	there, err := os.Lstat(s.path(o.Namespace, o.Name))
+	if err == nil && there.IsDir() {
+		s.quarantine(o.Namespace, s.path(o.Namespace, o.Name))
 	}
 	if err := s.keepReplaced(o.Namespace, o.Name); err != nil {
 		return blob.Info{}, fmt.Errorf("storage: %w", err)

@@ -1,0 +1,77 @@
+package disk
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+)
+
+var shardName = regexp.MustCompile(`^[0-9a-f]{2}$`)
+
+// quarantineStrays moves files and folders that aren't blobs to the quarantine.
+func (sc *scrubRun) quarantineStrays() error {
+	s := sc.store
+	shards, err := s.readDir(filepath.Join(s.blobsDir(), sc.ns))
+	if err != nil {
+		return err
+	}
+
+	for _, shard := range shards {
+		dir := filepath.Join(s.blobsDir(), sc.ns, shard.Name())
+		if !shardName.MatchString(shard.Name()) {
+			sc.quarantineIfStray(dir)
+			continue
+		}
+
+		files, err := s.readDir(dir)
+		if err != nil {
+			return err
+		}
+
+		for _, file := range files {
+			sc.quarantineIfStray(filepath.Join(dir, file.Name()))
+		}
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if sp := s.namespaces[sc.ns]; sp != nil {
+		sp.damagedFiles = 0
+	}
+
+	return nil
+}
+
+// quarantineIfStray moves a file to the quarantine unless it is a known blob.
+func (sc *scrubRun) quarantineIfStray(path string) {
+	s, name := sc.store, filepath.Base(path)
+	lock := s.commitLock(sc.ns, name)
+	lock.Lock()
+	defer lock.Unlock()
+
+	if s.expects(sc.ns, name) && s.path(sc.ns, name) == path {
+		return
+	}
+	if _, err := os.Lstat(path); errors.Is(err, os.ErrNotExist) {
+		return
+	}
+
+	sc.Report.StrayFiles++
+	sc.Report.AddProblem(name, "is not a blob")
+	s.quarantine(sc.ns, path)
+}
+
+// quarantine moves a file to the quarantine directory, where it can be examined. It logs a failure.
+func (s *Store) quarantine(ns, path string) (moved bool) {
+	dir := filepath.Join(s.quarantineDir(), ns)
+	to := filepath.Join(dir, filepath.Base(path)+"~"+strconv.FormatInt(s.now().UnixNano(), 10))
+	err := errors.Join(s.ensureDir(dir), os.Rename(path, to), syncDir(dir), syncDir(filepath.Dir(path)))
+	if err != nil {
+		s.log.Error("could not move a file to the quarantine", "file", path, "error", err)
+	}
+
+	return err == nil
+}
