@@ -85,11 +85,8 @@ func (s *Store) checkDescribed(o index.Object, asOf time.Time) error {
 // confirm makes sure that the index can answer a listing. Backups and copies take the listings of all
 // blobs and of the packs as proof that these are in the bucket.
 func (s *Store) confirm(ns, prefix string, asOf time.Time) error {
-	ctx, cancel := s.callContext(ns)
-	defer cancel()
-
 	proof := asOf.IsZero() && (prefix == "" || prefix == "p")
-	err := s.worker.Confirm(ctx, ns, proof)
+	err := s.compareInTime(ns, proof)
 	if err != nil || s.index.Totals(ns).Refused <= 0 {
 		return s.classify(err)
 	}

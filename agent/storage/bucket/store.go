@@ -79,6 +79,8 @@ type Store struct {
 
 	mu          sync.Mutex
 	commitLocks map[string]*sync.RWMutex // by namespace
+	comparisons map[comparisonKey]*comparison
+	provedUntil map[string]time.Time // by namespace; see [Store.compare]
 }
 
 var (
@@ -105,6 +107,8 @@ func Open(ctx context.Context, dir string, opt Options, log hclog.Logger) (_ *St
 		opt:         opt,
 		log:         log,
 		commitLocks: map[string]*sync.RWMutex{},
+		comparisons: map[comparisonKey]*comparison{},
+		provedUntil: map[string]time.Time{},
 	}
 
 	opt.S3.OnUse, opt.S3.OnNoBucket = s.count, s.suspectEmptied

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"bcm/agent/storage/blob"
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 )
@@ -69,52 +68,16 @@ func (d *doubts) lastComparison(ns string) time.Time {
 // Confirm makes sure that the index can answer a listing of a namespace. It compares the index with the
 // bucket if there is a doubt, or if the namespace has lost blobs and fits into one request.
 //
-// If mustExist is set, it always asks the bucket, with one request. It compares a small namespace in
-// full, and a large one only if one of its oldest blobs is missing or changed.
+// If mustExist is set, the owner always compares, at one request for each page of objects.
 func (w *Worker) Confirm(ctx context.Context, ns string, mustExist bool) error {
 	totals := w.index.Totals(ns)
 	count := totals.Blobs + totals.Deleted + totals.Lost
-	mustExist = mustExist && w.mayChange()
-	ctx = s3.WithAccount(ctx, ns)
-
-	switch {
-	case count == 0:
+	due := mustExist && w.mayChange() || w.doubts.isDoubted(ns) || totals.Lost > 0 && count < objectsPerPage
+	if count == 0 || !due {
 		return nil
-	case w.doubts.isDoubted(ns), count < objectsPerPage && (mustExist || totals.Lost > 0):
-	case !mustExist:
-		return nil
-	default:
-		intact, err := w.hasSample(ctx, ns)
-		if intact || err != nil {
-			return err
-		}
 	}
 
-	return w.compareNamespace(ctx, ns)
-}
-
-// hasSample reports whether the bucket has the key file of a namespace, or the first pack of a volume.
-// These are old, so a bucket that was emptied at any time lacks them.
-func (w *Worker) hasSample(ctx context.Context, ns string) (bool, error) {
-	for _, prefix := range []string{blob.KeyName, "p", ""} {
-		for o, err := range w.index.All(ns, prefix) {
-			if err != nil {
-				return false, err
-			}
-			if !o.InUse() {
-				continue
-			}
-
-			head, err := w.client.Head(ctx, o.Key(), w.versionID(o))
-			if errors.Is(err, s3.ErrMissing) {
-				return false, nil
-			}
-
-			return err == nil && !looksChanged(o, head), err
-		}
-	}
-
-	return true, nil // no blob is listed
+	return w.compareNamespace(s3.WithAccount(ctx, ns), ns)
 }
 
 func (w *Worker) compareNamespace(ctx context.Context, ns string) error {

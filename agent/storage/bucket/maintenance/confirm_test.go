@@ -9,7 +9,7 @@ import (
 	"bcm/agent/storage/bucket/s3"
 )
 
-func TestProofCostsOneRequest(t *testing.T) {
+func TestProofCostsOneListing(t *testing.T) {
 	for _, packs := range []int{3, objectsPerPage} {
 		withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
 			names := append([]string{blob.KeyName}, packNames(packs)...)
@@ -20,6 +20,10 @@ func TestProofCostsOneRequest(t *testing.T) {
 			if len(b.requests) != 1 {
 				t.Errorf("%d packs: got the requests %v, want one", packs, b.requests)
 			}
+
+			b.destroy(blobs + names[packs])
+			noError(t, n.Confirm(t.Context(), ns, true))
+			n.wantLost(names[packs])
 
 			b.change(func() { clear(b.objects) })
 			noError(t, n.Confirm(t.Context(), ns, true))
