@@ -6,9 +6,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 )
 
-var shardName = regexp.MustCompile(`^[0-9a-f]{2}$`)
+// shardName also matches the shards that [Store.renewFolder] builds or has set aside.
+var shardName = regexp.MustCompile(`^[0-9a-f]{2}(~new|~[0-9]+)?$`)
 
 // quarantineStrays moves files and folders that aren't blobs to the quarantine.
 func (sc *scrubRun) quarantineStrays() error {
@@ -22,6 +24,9 @@ func (sc *scrubRun) quarantineStrays() error {
 		dir := filepath.Join(s.blobsDir(), sc.ns, shard.Name())
 		if !shardName.MatchString(shard.Name()) {
 			sc.quarantineIfStray(dir)
+			continue
+		}
+		if strings.Contains(shard.Name(), "~") {
 			continue
 		}
 

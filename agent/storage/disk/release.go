@@ -86,7 +86,11 @@ func (s *Store) CancelCountdown(ns string) error {
 
 // Purge deletes all blobs of a released namespace whose countdown has ended.
 func (s *Store) Purge(ns string) error {
-	if err := os.RemoveAll(s.purgedDir()); err != nil {
+	err := os.RemoveAll(s.purgedDir())
+	if isUnreadable(err) { // the rest of an earlier purge must not block all others
+		err = s.setAside(s.purgedDir(), err)
+	}
+	if err != nil {
 		return err
 	}
 	if err := s.detach(ns); err != nil {

@@ -154,6 +154,7 @@ func TestBadSectorLosesOnlyItsBlobs(t *testing.T) {
 
 				faults.Store(&fault{}) // also because new files may get the number of the inode
 				must(t, scrubAll(t, s))
+				wantEqual(t, "has a quarantine", exists(s.quarantineDir()), false)
 				s = reopen(t, s)
 				wantLost(t, s)
 				wantEqual(t, "p1", string(content(t, s, "ns", "p1")), string(pack))
