@@ -1,6 +1,7 @@
 package bucket_test
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"sync"
@@ -50,4 +51,27 @@ func TestSlowProofOutlastsItsCalls(t *testing.T) {
 		all, err := n.List(ns, "", time.Time{})
 		return err == nil && len(all) == 1
 	})
+}
+
+func TestProofOfSeveralPages(t *testing.T) {
+	testenv.Long(t, "stores more than a thousand objects")
+
+	const objects = 1040
+
+	n := newNode(t, s3server.Plain).start()
+	for i := range objects {
+		n.put(fmt.Sprintf("p%04d", i), []byte("data"))
+	}
+
+	for i, name := range []string{"p0500", "p1030"} {
+		wantError(t, "removing a pack", n.direct().Delete(t.Context(), key(name), ""), nil)
+		n.proxy.Reset()
+
+		all, err := n.List(ns, "", time.Time{})
+		if err != nil || len(all) != objects-i-1 || !slices.Contains(n.Lost(ns), name) {
+			t.Errorf("got %d blobs, %v, and %q as lost; want %s lost", len(all), err, n.Lost(ns), name)
+		}
+
+		t.Log("requests:", n.proxy.Counts())
+	}
 }
