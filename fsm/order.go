@@ -184,6 +184,16 @@ type RepositoryAccess struct {
 	HasBackups bool   `cbor:"has_backups,omitempty"` // the cluster knows backups in the repository
 
 	Volumes []VolumeAccess `cbor:"volumes,omitempty"` // the further volumes, the oldest first
+
+	// Copies lists, best first, the copies of each volume that has several, if any of them may serve a read.
+	Copies []CopyAccess `cbor:"copies,omitempty"`
+}
+
+// CopyAccess says where a node finds a copy of a volume.
+type CopyAccess struct {
+	Namespace string `cbor:"namespace"`
+	Storage   Peer   `cbor:"storage"`
+	Behind    bool   `cbor:"behind,omitempty"` // it may lack the wanted backup
 }
 
 // VolumeAccess says where a node finds a further volume of a repository.

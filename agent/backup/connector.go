@@ -8,6 +8,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/backup/volume"
+	"bcm/agent/storage/blob"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/pki"
@@ -30,7 +31,7 @@ func NewConnector(identity *pki.Holder, cacheDir string) Connector {
 }
 
 // Repo returns the repository that an order or a manager names. Its password must be decrypted.
-// If several storages are listed, the first is used.
+// It uses the first storage, unless the access lists copies.
 func (r Connector) Repo(a fsm.RepositoryAccess) (Repo, error) {
 	if a.Password == "" {
 		return Repo{}, fmt.Errorf("repository %s: %w: its password is missing", a.Namespace, ErrWrongKey)
@@ -50,11 +51,27 @@ func (r Connector) Repo(a fsm.RepositoryAccess) (Repo, error) {
 		CacheDir:  r.cacheDir,
 		Volumes:   volume.Fixed(r.locations(&a)...),
 	}
-	if !a.AsOf.IsZero() {
+	if a.AsOf.IsZero() {
+		repo.Copies = r.copies(a.Copies)
+	} else { // each storage has its own past
 		repo.AsOf = a.AsOf.Time()
 	}
 
 	return repo, nil
+}
+
+func (r Connector) copies(listed []fsm.CopyAccess) *blob.Copies {
+	var all []blob.Copy
+	for _, c := range listed {
+		all = append(all, blob.Copy{
+			Namespace: c.Namespace,
+			URL:       "https://" + c.Storage.Address,
+			HTTP:      r.peers.Client(c.Storage.ID),
+			Behind:    c.Behind,
+		})
+	}
+
+	return blob.NewCopies(all...)
 }
 
 // locations returns where the further volumes of a repository are found.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/agent/backup/volume"
+	"bcm/agent/storage/blob"
 	"bcm/fsm"
 )
 
@@ -115,7 +116,8 @@ type Repo struct {
 	Fence    fsm.Fence // of the order being executed; zero if there is none
 	AsOf     time.Time // if set, the repository is read as it was at this time
 
-	Volumes volume.Set // the further volumes; Namespace and URLs are those of the first
+	Volumes volume.Set   // the further volumes; Namespace and URLs are those of the first
+	Copies  *blob.Copies // if set, any of them may serve a read; only for restores and browsing
 }
 
 // Format prints the repository without its password.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"bcm/api/backend"
@@ -57,7 +58,21 @@ func (r *readContext) withCause(err error) error {
 	return err
 }
 
-// waitUntilOffline waits until the storage has been offline for a while, and returns an error that
+// sources returns the ids of the storages of which one must answer.
+func sources(s backend.Stored) (ids []string) {
+	for _, c := range s.Repository.Copies {
+		if c.Namespace == s.Repository.Namespace && !c.Behind && s.Repository.AsOf == 0 {
+			ids = append(ids, c.Storage.ID)
+		}
+	}
+	if ids == nil {
+		return []string{s.Repository.Storages[0].ID}
+	}
+
+	return ids
+}
+
+// waitUntilOffline waits until all sources have been offline for a while, and returns an error that
 // says so. It returns nil when ctx ends.
 func (f *Files) waitUntilOffline(ctx context.Context, s backend.Stored) error {
 	var late <-chan time.Time
@@ -67,9 +82,11 @@ func (f *Files) waitUntilOffline(ctx context.Context, s backend.Stored) error {
 			return nil //nolint:nilerr // only ctx can end it, and the reader returns that error
 		}
 
-		n, ok := v.Nodes.Get(s.Repository.Storages[0].ID)
-		lost := ok && n.Up() && f.isLost(n.ID)
-		if ok && n.Up() && !lost {
+		up := slices.DeleteFunc(sources(s), func(id string) bool {
+			n, ok := v.Nodes.Get(id)
+			return !ok || !n.Up()
+		})
+		if slices.ContainsFunc(up, func(id string) bool { return !f.isLost(id) }) {
 			late = nil
 		} else if late == nil {
 			late = time.After(offlineGrace)
@@ -77,9 +94,9 @@ func (f *Files) waitUntilOffline(ctx context.Context, s backend.Stored) error {
 
 		select {
 		case <-late:
-			if lost {
+			if len(up) > 0 {
 				return fsm.Errorf(fsm.Unavailable, "%s doesn't answer, and without a leader no other copy is chosen; "+
-					"start it or the missing managers, then try again", n.Name)
+					"start it or the missing managers, then try again", v.NodeName(up[0]))
 			}
 			return f.offlineError(v, s)
 		case <-v.Stale():
@@ -101,6 +118,10 @@ func (f *Files) offlineError(v *fsm.View, s backend.Stored) error {
 	var storages []string
 	for _, at := range s.Repository.Storages {
 		storages = append(storages, at.ID)
+	}
+
+	if len(s.Repository.Copies) > 0 && s.Backup != "" {
+		storages = sources(s) // the others lack the backup
 	}
 
 	w := placement.WhyUnreadable(v, what, storages)

@@ -214,8 +214,8 @@ func sameReaders(old, v *fsm.View, storage *fsm.Node) bool {
 
 // sameDivisions reports whether the same readers of divided runs use a storage in both views.
 func sameDivisions(old, v *fsm.View, storage *fsm.Node) bool {
-	readers := func(d *fsm.Division) []*fsm.Reader {
-		if d == nil || d.Storage != storage.ID {
+	readers := func(view *fsm.View, d *fsm.Division) []*fsm.Reader {
+		if d == nil || !readersUse(view, d, storage.ID) {
 			return nil
 		}
 		return d.ActiveReaders()
@@ -224,7 +224,7 @@ func sameDivisions(old, v *fsm.View, storage *fsm.Node) bool {
 	sameOrder := func(a, b *fsm.Reader) bool { return a.Node == b.Node && a.Fence == b.Fence }
 
 	return everyChange(old.Divisions, v.Divisions, func(before, after *fsm.Division) bool {
-		return slices.EqualFunc(readers(before), readers(after), sameOrder)
+		return slices.EqualFunc(readers(old, before), readers(v, after), sameOrder)
 	})
 }
 

@@ -103,11 +103,17 @@ func heldParts(v *fsm.View, d *fsm.Division, r *fsm.Reader, cancel bool) (held [
 	return held
 }
 
-// grantReaders gives the readers of a run the same permissions as the run's own node, but only on the storage
-// that the run's own node uses.
+// readersUse reports whether the readers of a run use a storage. Most use only that of the run's own node.
+func readersUse(v *fsm.View, d *fsm.Division, storage string) bool {
+	j, isJob := v.Jobs.Get(d.ID)
+	return d.Storage == storage || isJob && readsAnyCopy(j) && ReadsFrom(v, j, storage)
+}
+
+// grantReaders gives the readers of a run the same permissions as the run's own node, on the storages
+// that they use.
 func grantReaders(given fsm.GrantSet, v *fsm.View, run, storage, repository string, may ...fsm.Permission) {
 	d, ok := v.Divisions.Get(run)
-	if !ok || d.Storage != storage {
+	if !ok || !readersUse(v, d, storage) {
 		return
 	}
 

@@ -33,6 +33,10 @@ func JobOrder(v *fsm.View, j *fsm.Job) fsm.Order {
 	}
 
 	o.Repository = withVolumes(v, o.Repository, sourceChoiceOf(j))
+	if readsAnyCopy(j) {
+		addCopies(v, o.Repository, wantedBackup(v, j))
+	}
+
 	addDivision(v, &o)
 	return o
 }

@@ -9,15 +9,24 @@ import (
 
 // BackupAccess returns what is needed to read the data of a backup.
 func BackupAccess(v *fsm.View, b *fsm.Backup) *fsm.RepositoryAccess {
-	return RepositoryAccess(v, b.Repository, "")
+	return browseAccess(v, b.Repository, "", b)
 }
 
 // RepositoryAccess returns what is needed to open a repository on one of its storages, or on any
 // when storage is "".
 func RepositoryAccess(v *fsm.View, repository, storage string) *fsm.RepositoryAccess {
+	return browseAccess(v, repository, storage, nil)
+}
+
+func browseAccess(v *fsm.View, repository, storage string, wanted *fsm.Backup) *fsm.RepositoryAccess {
 	first := repositoryAccess(v, repository, readableStorages(v, repository, storage))
 
-	return withVolumes(v, first, sourceChoice{use: fsm.VolumesRead, near: storage, noWait: true})
+	a := withVolumes(v, first, sourceChoice{use: fsm.VolumesRead, near: storage, noWait: true})
+	if storage == "" {
+		addCopies(v, a, wanted)
+	}
+
+	return a
 }
 
 // repositoryAccess returns what a node needs to open a repository on the given storages.

@@ -21,6 +21,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/tree"
 )
 
 // mode says what a repository is opened for. In a repository opened for writing, kopia also
@@ -55,7 +56,7 @@ func cacheName(r backup.Repo, mode mode, keyFile []byte) string {
 	sum := sha256.Sum256([]byte(strings.Join([]string{
 		string(mode),
 		r.Storage,
-		strings.Join(r.URLs, " "),
+		strings.Join(r.URLs, " ") + r.Copies.Key(), // a verification must not see data of other copies
 		r.AsOf.UTC().Format(time.RFC3339Nano),
 		string(keyFile),
 	}, "\x00")))
@@ -235,6 +236,12 @@ func (e *Engine) openWithStorage(
 	direct, ok := rep.(repo.DirectRepository)
 	if !ok {
 		return errors.Join(fmt.Errorf("kopia opened a %T", rep), rep.Close(ctx))
+	}
+
+	if r.Copies != nil {
+		if direct, err = tree.FromAnyCopy(ctx, direct, h.store); err != nil {
+			return errors.Join(err, rep.Close(ctx))
+		}
 	}
 
 	h.rep = direct

@@ -69,7 +69,16 @@ func (r *Router) read(ctx context.Context, name string, do request) error {
 	}
 
 	r.forget(name) // the set may have grown, or another volume may have the pack too
-	return r.readPack(ctx, all, name, do)
+	err = r.readPack(ctx, all, name, do)
+
+	// A lookup doesn't find the remains of a lost pack.
+	for i := 0; i < len(all) && errors.Is(err, blob.ErrMissing); i++ {
+		if err = r.send(ctx, all[i], do); err == nil {
+			r.remember(name, all[i])
+		}
+	}
+
+	return err
 }
 
 func (r *Router) readPack(ctx context.Context, volumes []Location, name string, do request) error {
@@ -208,6 +217,9 @@ func (r *Router) ListAll(ctx context.Context) ([]blob.Info, error) {
 func (r *Router) ListWithLost(ctx context.Context, prefix string) ([]blob.Info, error) {
 	return r.first.ListWithLost(ctx, prefix)
 }
+
+// DoubtFirstCopy is like [blob.Client.DoubtFirstCopy], for the volume with the indexes.
+func (r *Router) DoubtFirstCopy() { r.first.DoubtFirstCopy() }
 
 // merge returns the listings of the volumes as one, sorted by name and without duplicates. From additional
 // volumes, it takes only packs. A pack is in two volumes if the answer to its upload was lost just before the

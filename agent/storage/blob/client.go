@@ -23,6 +23,7 @@ type Options struct {
 
 	OutageTimeout time.Duration // how long a call waits for an unavailable storage; default 15 minutes
 	StallTimeout  time.Duration // how long a transfer may make no progress before it is retried; default 1 minute
+	SwitchTimeout time.Duration // like StallTimeout, if another copy may serve; default 8 s
 	MinBackoff    time.Duration // wait after the first failure, doubled after each further one; default 200 ms
 	MaxBackoff    time.Duration // default 10 s
 
@@ -38,6 +39,7 @@ func (o Options) withDefaults() Options {
 
 	setDefault(&o.OutageTimeout, 15*time.Minute)
 	setDefault(&o.StallTimeout, time.Minute)
+	setDefault(&o.SwitchTimeout, min(8*time.Second, o.StallTimeout))
 	setDefault(&o.MinBackoff, 200*time.Millisecond)
 	setDefault(&o.MaxBackoff, 10*time.Second)
 
@@ -57,6 +59,11 @@ type Client struct {
 	opt       Options
 	outageLog *outageLog
 	skew      atomic.Int64
+	doubted   atomic.Bool // see [Client.DoubtFirstCopy]
+
+	// Only for one of several copies.
+	behind   bool          // see [Copy]
+	retryFor time.Duration // after this time, a call returns a temporary error
 }
 
 // NewClient returns a client for a namespace of the storage that is reachable under any of the
@@ -85,7 +92,7 @@ func NewClient(hc *http.Client, urls []string, ns string, opt Options) (*Client,
 		ns:        ns,
 		http:      hc,
 		opt:       opt,
-		outageLog: &outageLog{log: opt.Log},
+		outageLog: &outageLog{},
 	}, nil
 }
 
@@ -133,16 +140,27 @@ func (b Bytes) Open() io.ReadCloser { return io.NopCloser(bytes.NewReader(b)) }
 // Get writes a blob to w, or length bytes from offset on if length isn't negative. The error is
 // [ErrRange] if the blob is shorter.
 func (c *Client) Get(ctx context.Context, name string, offset, length int64, w Sink) error {
-	n, err := c.read(ctx, name, offset, length, w)
-	if err == nil && length >= 0 && n != length {
-		err = fmt.Errorf("read blob %s: %w: got %d bytes at %d, want %d", name, ErrRange, n, offset, length)
-	}
-	return err
+	return c.fromAnyCopy(ctx, func(ctx context.Context, from *Client) error {
+		n, err := from.read(ctx, name, offset, length, w)
+		if err != nil {
+			return err
+		}
+		if length >= 0 && n != length {
+			return fmt.Errorf("read blob %s: %w: got %d bytes at %d, want %d", name, ErrRange, n, offset, length)
+		}
+
+		return from.check(ctx, name)
+	}, readProbe(name, offset, length))
 }
 
 // GetUpTo is like Get, but accepts a shorter blob and returns the number of bytes.
-func (c *Client) GetUpTo(ctx context.Context, name string, offset, length int64, w Sink) (int64, error) {
-	return c.read(ctx, name, offset, length, w)
+func (c *Client) GetUpTo(ctx context.Context, name string, offset, length int64, w Sink) (n int64, err error) {
+	err = c.fromAnyCopy(ctx, func(ctx context.Context, from *Client) (err error) {
+		n, err = from.read(ctx, name, offset, length, w)
+		return err
+	}, readProbe(name, offset, length))
+
+	return n, err
 }
 
 func (c *Client) read(ctx context.Context, name string, offset, length int64, w Sink) (int64, error) {
@@ -151,7 +169,7 @@ func (c *Client) read(ctx context.Context, name string, offset, length int64, w 
 	}
 
 	if length == 0 { // a Range header can't express an empty range
-		info, err := c.Stat(ctx, name)
+		info, err := c.stat(ctx, name)
 		if err == nil && offset > info.Size {
 			err = fmt.Errorf("read blob %s: %w: offset %d", name, ErrRange, offset)
 		}
@@ -211,7 +229,16 @@ func (c *Client) Fetch(ctx context.Context, name string, consume func(Info, io.R
 }
 
 // Stat returns the metadata of a blob.
-func (c *Client) Stat(ctx context.Context, name string) (Info, error) {
+func (c *Client) Stat(ctx context.Context, name string) (info Info, err error) {
+	err = c.fromAnyCopy(ctx, func(ctx context.Context, from *Client) (err error) {
+		info, err = from.stat(ctx, name)
+		return err
+	}, readProbe(name, 0, 0))
+
+	return info, err
+}
+
+func (c *Client) stat(ctx context.Context, name string) (Info, error) {
 	var info Info
 	err := c.retry(ctx, "look at blob "+name, func(ctx context.Context, base string) error {
 		req, err := c.request(ctx, http.MethodHead, base, name, nil)

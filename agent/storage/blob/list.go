@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -41,7 +42,63 @@ func (c *Client) ListWithLost(ctx context.Context, prefix string) ([]Info, error
 	return slices.DeleteFunc(all, func(b Info) bool { return !strings.HasPrefix(b.Name, prefix) }), err
 }
 
+// errShortListing says that another copy may have more blobs.
+var errShortListing = fmt.Errorf("%w: the listing may be incomplete", ErrMissing)
+
+// listing lists one copy. It adds further ones while blobs are lost, or all copies so far are behind.
 func (c *Client) listing(ctx context.Context, query url.Values) (all []Info, err error) {
+	if !HasCopies(ctx) {
+		return c.listStorage(ctx, query)
+	}
+
+	prefix, current := query.Get("prefix"), false
+	isLost := func(b Info) bool { return b.Lost }
+
+	err = c.fromAnyCopy(ctx, func(ctx context.Context, from *Client) error {
+		listed, err := from.listStorage(ctx, url.Values{"prefix": {prefix}, "lost": {""}})
+		if err != nil {
+			return err
+		}
+
+		all = union(all, slices.DeleteFunc(listed, func(b Info) bool { return !strings.HasPrefix(b.Name, prefix) }))
+		current = current || !from.behind
+		if !current || slices.ContainsFunc(all, isLost) {
+			return errShortListing
+		}
+
+		return nil
+	}, func(ctx context.Context, from *Client) error {
+		_, err := from.listStorage(ctx, url.Values{"prefix": {prefix}})
+		return err
+	})
+	if err != nil && !errors.Is(err, errShortListing) {
+		return nil, err
+	}
+	if !query.Has("lost") {
+		all = slices.DeleteFunc(all, isLost)
+	}
+
+	return all, context.Cause(ctx)
+}
+
+// union returns the blobs of two listings, sorted by name. A blob is lost only if neither has it.
+func union(a, b []Info) []Info {
+	b = append(b, a...)
+	slices.SortFunc(b, func(x, y Info) int {
+		switch {
+		case x.Name != y.Name || x.Lost == y.Lost:
+			return strings.Compare(x.Name, y.Name)
+		case x.Lost:
+			return 1
+		}
+
+		return -1
+	})
+
+	return slices.CompactFunc(b, func(x, y Info) bool { return x.Name == y.Name })
+}
+
+func (c *Client) listStorage(ctx context.Context, query url.Values) (all []Info, err error) {
 	if !c.opt.AsOf.IsZero() {
 		query.Set("as_of", c.opt.AsOf.UTC().Format(time.RFC3339Nano))
 	}

@@ -21,6 +21,7 @@ import (
 // retry calls try until it succeeds, fails with a final error, or the storage has been
 // unavailable for longer than Options.OutageTimeout. Each attempt uses the next URL.
 func (c *Client) retry(ctx context.Context, operation string, try func(ctx context.Context, base string) error) error {
+	began := time.Now()
 	var failed time.Time // time of the first failure
 	endWait := func() {}
 	defer func() { endWait() }()
@@ -33,7 +34,7 @@ func (c *Client) retry(ctx context.Context, operation string, try func(ctx conte
 		err := try(ctx, c.urls[attempt%len(c.urls)])
 		if err == nil || !isTemporary(err) {
 			stall.Of(ctx).Moved()
-			c.outageLog.available()
+			c.outageLog.available(c.opt.Log)
 			if err != nil {
 				err = fmt.Errorf("%s: %w", operation, err)
 			}
@@ -44,7 +45,11 @@ func (c *Client) retry(ctx context.Context, operation string, try func(ctx conte
 			return fmt.Errorf("%s: %w", operation, context.Cause(ctx))
 		}
 
-		c.outageLog.unavailable(operation, err)
+		c.outageLog.unavailable(c.opt.Log, operation, err)
+		if c.retryFor > 0 && time.Since(began) > c.retryFor {
+			return fmt.Errorf("%s: %w", operation, err)
+		}
+
 		endWait()
 		endWait = stall.Of(ctx).Await(describeOutage(c.urls[attempt%len(c.urls)], err))
 
@@ -168,26 +173,24 @@ func (w *progressReader) Read(p []byte) (int, error) {
 // outageLog logs once when the storage becomes unavailable and once when it is back, however many
 // calls are waiting.
 type outageLog struct {
-	log hclog.Logger
-
 	mu        sync.Mutex
 	downSince time.Time
 }
 
-func (l *outageLog) unavailable(operation string, err error) {
+func (l *outageLog) unavailable(log hclog.Logger, operation string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.downSince.IsZero() {
 		l.downSince = time.Now()
-		l.log.Warn("storage unavailable, waiting for it", "doing", operation, "error", err)
+		log.Warn("storage unavailable, waiting for it", "doing", operation, "error", err)
 	}
 }
 
-func (l *outageLog) available() {
+func (l *outageLog) available(log hclog.Logger) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.downSince.IsZero() {
-		l.log.Info("storage available again", "after", time.Since(l.downSince).Round(time.Millisecond))
+		log.Info("storage available again", "after", time.Since(l.downSince).Round(time.Millisecond))
 		l.downSince = time.Time{}
 	}
 }

@@ -85,7 +85,7 @@ func (s *Namespace) GetBlob(
 ) (err error) {
 	defer Recover(ctx, &err)
 
-	if s.segments.shouldCache(string(id), length) {
+	if s.segments.shouldCache(string(id), length) && !blob.HasCheck(ctx) {
 		err = s.segments.get(ctx, string(id), offset, length, out)
 	} else {
 		err = s.client.Get(ctx, string(id), offset, length, out)
@@ -196,6 +196,9 @@ func (s *Namespace) LostPacks(ctx context.Context) ([]kopiablob.ID, error) {
 
 // DropCache empties the in-memory cache of packs, so that the next reads return what the storage has now.
 func (s *Namespace) DropCache() { s.segments.clear() }
+
+// DoubtFirstCopy is like [blob.Client.DoubtFirstCopy].
+func (s *Namespace) DoubtFirstCopy() { s.client.DoubtFirstCopy() }
 
 // Skew returns the greatest difference between this node's clock and that of a storage.
 func (s *Namespace) Skew(ctx context.Context) (time.Duration, error) { return s.client.Skew(ctx) }

@@ -39,7 +39,7 @@ type operationKey struct{}
 func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation, context.Context, func()) {
 	o := &Operation{}
 	inner := blob.WithFence(context.WithoutCancel(ctx), blob.Fence(r.Fence))
-	inner = volume.WithSet(inner, r.Volumes, blob.Fence(r.Fence))
+	inner = volume.WithSet(blob.WithCopies(inner, r.Copies), r.Volumes, blob.Fence(r.Fence))
 	inner, o.cancel = context.WithCancelCause(context.WithValue(inner, operationKey{}, o))
 	done := make(chan struct{})
 	var watcher sync.WaitGroup

@@ -24,6 +24,7 @@ import (
 	"github.com/kopia/kopia/repo/object"
 
 	"bcm/agent/backup"
+	"bcm/agent/storage/blob"
 )
 
 // supportedEncryption is the only algorithm that this package decrypts itself. New repositories use
@@ -85,10 +86,16 @@ func (p *packReader) open(ctx context.Context, id content.ID) (io.ReadCloser, er
 	c := p.getBuffer(info.OriginalLength >= LargeFileSize)
 	c.encrypted.Reset()
 	c.encrypted.Grow(int(info.PackedLength) + bytes.MinRead)
-	err = p.rep.BlobReader().GetBlob(ctx, info.PackBlobID, int64(info.PackOffset),
-		int64(info.PackedLength), &c.encrypted)
-	if err == nil {
+	read := func(ctx context.Context) error {
+		return p.rep.BlobReader().GetBlob(ctx, info.PackBlobID, int64(info.PackOffset),
+			int64(info.PackedLength), &c.encrypted)
+	}
+
+	if err = read(ctx); err == nil {
 		err = c.unpack(info)
+	}
+	if mayBeIntactElsewhere(ctx, err) {
+		err = read(blob.WithCheck(ctx, func() error { return c.unpack(info) }))
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("pack %s at %d: %w", info.PackBlobID, info.PackOffset, err), c.Close())

@@ -1,0 +1,90 @@
+package dispatch
+
+import (
+	"slices"
+
+	"bcm/fsm"
+)
+
+// readsAnyCopy reports whether a job may take each blob from any copy. A verification judges one copy,
+// and each storage has its own past.
+func readsAnyCopy(j *fsm.Job) bool {
+	return (j.Kind == fsm.RestoreJob || j.Kind == fsm.DrillJob) && j.Storage == "" && j.AsOf == 0
+}
+
+// wantedBackup returns the backup that a job reads, nil if the cluster doesn't know it.
+func wantedBackup(v *fsm.View, j *fsm.Job) *fsm.Backup {
+	if b, ok := v.Backups.Get(j.Backup); ok {
+		return b
+	}
+
+	for b := range v.BackupsIn(j.Repository) {
+		if b.Snapshot == j.Snapshot {
+			return b
+		}
+	}
+
+	return nil
+}
+
+// addCopies lets the reader of a backup use all copies of all volumes. The access and the backup may be nil.
+func addCopies(v *fsm.View, a *fsm.RepositoryAccess, wanted *fsm.Backup) {
+	if a == nil || len(a.Storages) == 0 {
+		return
+	}
+
+	a.Copies = copiesOf(v, a.Namespace, a.Storages[0].ID, wanted)
+	for _, volume := range a.Volumes {
+		a.Copies = append(a.Copies, copiesOf(v, volume.Namespace, volume.Storage.ID, wanted)...)
+	}
+}
+
+// copiesOf returns the copies of a volume in the order in which they are read, nil if there is only one.
+func copiesOf(v *fsm.View, namespace, chosen string, wanted *fsm.Backup) (all []fsm.CopyAccess) {
+	volume, _ := v.Repositories.Get(namespace)
+	for _, id := range readableStorages(v, namespace, "") {
+		n, ok := v.Nodes.Get(id)
+		if ok && n.Addresses.Storage != "" {
+			all = append(all, fsm.CopyAccess{
+				Namespace: namespace,
+				Storage:   fsm.Peer{ID: id, Address: n.Addresses.Storage},
+				Behind:    isBehind(v, volume, id, chosen, wanted),
+			})
+		}
+	}
+	if len(all) < 2 {
+		return nil
+	}
+
+	rank := func(c fsm.CopyAccess) int {
+		switch {
+		case c.Behind:
+			return 3
+		case c.Storage.ID == chosen:
+			return 0
+		case isInBucket(v, c.Storage.ID) || !fsm.IsVolumeAvailable(v.Tables, c.Storage.ID):
+			return 2
+		}
+
+		return 1
+	}
+
+	slices.SortStableFunc(all, func(a, b fsm.CopyAccess) int { return rank(a) - rank(b) })
+	return all
+}
+
+// isBehind reports whether a copy may lack a backup that another one has. Without a backup, the chosen
+// storage must do: after the loss of a site, people need to see what is left.
+func isBehind(v *fsm.View, volume *fsm.Repository, storage, chosen string, wanted *fsm.Backup) bool {
+	switch {
+	case storage == volume.Storages[0]:
+		return fsm.IsVolumeAvailable(v.Tables, fsm.RefillSource(v.Tables, volume))
+	case v.HasCompleteCopy(volume, storage):
+		return false
+	case wanted == nil:
+		return storage != chosen
+	}
+
+	c, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(volume.ID, storage))
+	return !ok || c.AsOf <= wanted.FinishedAt
+}
