@@ -95,7 +95,7 @@ func (f *Files) waitUntilOffline(ctx context.Context, s backend.Stored) error {
 		select {
 		case <-late:
 			if len(up) > 0 {
-				return fsm.Errorf(fsm.Unavailable, "%s doesn't answer, and without a leader no other copy is chosen; "+
+				return fsm.Errorf(fsm.Unavailable, "%s doesn't answer, and the managers have no leader; "+
 					"start it or the missing managers, then try again", v.NodeName(up[0]))
 			}
 			return f.offlineError(v, s)
