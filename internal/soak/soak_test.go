@@ -13,8 +13,8 @@ import (
 	"bcm/internal/testenv"
 )
 
-// soak runs the program, and fails the test if it does.
-func soak(t *testing.T, args ...string) {
+// soak runs the program, fails the test if that fails, and returns its output.
+func soak(t *testing.T, args ...string) string {
 	t.Helper()
 	t.Parallel()
 
@@ -28,6 +28,8 @@ func soak(t *testing.T, args ...string) {
 	if t.Logf("%s", out); err != nil {
 		t.Error(err)
 	}
+
+	return string(out)
 }
 
 func TestSeeds(t *testing.T) {
@@ -50,6 +52,30 @@ func TestFindings(t *testing.T) {
 		"a jump on a full disk":  "disk-full:3373 time-server:9417 heal:0",
 	} {
 		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
+	}
+}
+
+// The seeds choose the client and the harm. client1 has one copy, the others have two.
+func TestDamagedCopies(t *testing.T) {
+	testenv.Long(t, "each needs a grid")
+
+	for name, steps := range map[string]string{
+		"a drain of a changed only copy":  "damaged-drain:50",
+		"a drain meets a bad sector":      "damaged-drain:36",
+		"a pack is missing after a prune": "damaged-prune:24",
+		"a pack is changed after a prune": "damaged-prune:12",
+		"an older image starts twice":     "image-twice:24",
+		"a clone takes a backup":          "clone:24",
+		"a bad sector in a pack":          "bad-sector:24",
+		"a bad sector in a header":        "bad-sector:12",
+		"a bad sector in an only copy":    "bad-sector:6",
+		"stray files":                     "stray-files:24",
+	} {
+		t.Run(name, func(t *testing.T) {
+			if out := soak(t, "-steps", "on-disks:0 "+steps+" look:0 heal:0"); strings.Contains(out, "\n0 faults") {
+				t.Error("the fault was not possible; see steps.log")
+			}
+		})
 	}
 }
 

@@ -141,7 +141,7 @@ var libraryUsers = map[string][]string{
 	"golang.org/x/crypto/acme":        {"bcm/agent/httpscert"},
 	"github.com/danielgtaylor/huma":   {"bcm/api/rest", "bcm/api/openapi", "bcm/api/model"},
 	"github.com/gin-gonic/gin":        {"bcm/api/rest"},
-	"github.com/kopia/kopia":          {"bcm/agent/backup/kopia/..."},
+	"github.com/kopia/kopia":          {"bcm/agent/backup/kopia/...", "bcm/internal/soak/remains"},
 	"github.com/minio/minio-go":       {"bcm/agent/storage/bucket/s3", "bcm/internal/testenv/s3server"},
 	"github.com/tidwall/btree":        {"bcm/fsm/table"},
 	"github.com/wneessen/go-mail":     {"bcm/internal/notify"},

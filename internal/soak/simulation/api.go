@@ -47,10 +47,6 @@ type named struct{ ID, Name, Client, Status string }
 type shownVolume struct {
 	ID       string
 	Storages []string
-	Copies   []struct {
-		Storage string
-		AsOf    time.Time `json:"as_of"`
-	}
 }
 
 type shownRepository struct {

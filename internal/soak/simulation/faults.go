@@ -16,7 +16,6 @@ import (
 type fault struct {
 	machine  *world.Machine // nil if it concerns no single one
 	harmless bool           // no alert has to name the machine
-	hangs    bool           // nobody can read the machine's disks
 	splits   bool           // two managers can't reach each other
 	inState  bool           // it is a setting, which comes back with an older state
 	repair   func() error   // nil if only the grid can repair it
@@ -51,8 +50,15 @@ var faults = map[string]cause{
 	"path-gone":   removeSecondPath,
 	"mount-hangs": alone(hangOneMount),
 
-	"blob-missing":  damageBlob(func([]byte) []byte { return nil }),
-	"blob-changed":  damageBlob(flipBit),
+	"blob-missing":  damageBlob(missing),
+	"blob-changed":  damageBlob(changed),
+	"read-error":    damageBlob(unreadable, unreadableHeader),
+	"bad-sector":    onRepository(breakSector),
+	"stray-files":   onRepository(leaveStrayFiles),
+	"damaged-drain": onRepository(drainDamaged),
+	"damaged-prune": onRepository(pruneDamaged),
+	"image-twice":   onRepository(startImageTwice),
+	"clone":         onRepository(startClone),
 	"older-image":   saveOrPutBackImage,
 	"replace":       alone(replaceMachine),
 	"kill-restore":  alone(killRestore),
@@ -186,7 +192,7 @@ func onMachine(do func(*world.Machine) (func() error, error)) cause {
 
 func onDisk(do func(dir string) (func() error, error)) cause {
 	return func(s *Simulation, r *rand.Rand) (f fault, err error) {
-		f.machine, f.hangs = s.pickMachine(r), true
+		f.machine = s.pickMachine(r)
 
 		dir := f.machine.DataDir
 		if f.machine.Role == world.Storage && r.IntN(3) > 0 {
@@ -332,14 +338,14 @@ func disturbTimeServer(s *Simulation, r *rand.Rand) (_ fault, err error) {
 
 // drain is among the faults, because it lasts until it is taken back.
 func drain(s *Simulation, r *rand.Rand) (fault, error) {
-	if len(s.damage) > 0 {
-		return fault{}, errDamaged
-	}
+	return s.drain(s.pickMachine(r, world.Storage)), nil
+}
 
-	node := "nodes/" + s.pickMachine(r, world.Storage).Name
+func (s *Simulation) drain(m *world.Machine) fault {
+	node := "nodes/" + m.Name
 	_ = s.post(node+"/drain", nil) // a request that failed may have arrived
 
-	return fault{inState: true, repair: func() error { return s.patch(node, object{"mode": "active"}) }}, nil
+	return fault{inState: true, repair: func() error { return s.patch(node, object{"mode": "active"}) }}
 }
 
 func fillQuota(s *Simulation, r *rand.Rand) (fault, error) {

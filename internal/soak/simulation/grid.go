@@ -122,8 +122,8 @@ func (s *Simulation) join(m *world.Machine) error {
 	others := slices.DeleteFunc(s.managers(), func(address string) bool { return address == m.Address+":7443" })
 	defer m.Start()
 
-	return m.Configure(fmt.Sprintf("join: [%s, %s]\nlabels: {machine: %s, judge: %q}",
-		out.Token, strings.Join(others, ", "), m.Name, fmt.Sprint(m == s.judge)))
+	return m.Configure(fmt.Sprintf("join: [%s, %s]\nlabels: {machine: %s, judge: %q, bucket: %q}",
+		out.Token, strings.Join(others, ", "), m.Name, fmt.Sprint(m == s.judge), fmt.Sprint(m.InBucket)))
 }
 
 // replace lets an empty machine join in place of a node that was removed.
@@ -158,11 +158,13 @@ func (s *Simulation) checkNodes() error {
 	return err
 }
 
+const pruneEvery = "24h"
+
 func (s *Simulation) addFirstClients() error {
 	err := errors.Join(
 		s.post("schedules", object{"name": "nightly", "cron": "0 2 * * *", "missed": "run_once"}),
 		s.patch("settings", object{"maintenance": object{
-			"prune_every":    "24h",
+			"prune_every":    pruneEvery,
 			"scrub_every":    "96h",
 			"verify_every":   "120h",
 			"verify_percent": 100,

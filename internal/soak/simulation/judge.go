@@ -19,11 +19,17 @@ const noticeTime = 170 * time.Second
 
 // judgeStatus lets the faults last, and then checks that the grid speaks about them and tells the truth.
 func judgeStatus(s *Simulation, _ *rand.Rand) error {
+	if f := findingOf(s.revealDamage()); f != nil {
+		return f
+	}
+
 	var before []shownRun
 	if len(s.faults) > 0 {
 		time.Sleep(noticeTime / 5) // runs get as far as they can
 		before, _ = s.unfinished() // without a leader, nothing is promised
 		time.Sleep(noticeTime * 4 / 5)
+	} else if len(s.damage) > 0 {
+		time.Sleep(reportTime)
 	}
 
 	return errors.Join(s.judgeWaiting(before), s.judgeAlerts(), s.judgeProtection(), s.judgeServer())
@@ -69,58 +75,6 @@ func awaitPromise(p Promise, check func() error) error {
 	}
 
 	return nil
-}
-
-// judgeProtection restores the newest backup of each client that is protected.
-func (s *Simulation) judgeProtection() error {
-	if err := s.emptyJudge(); err != nil {
-		return err
-	}
-
-	for _, src := range s.sources {
-		// Damage stays unknown until a scrub.
-		if s.isDamaged(src.client) || !s.isProtected(src.client) {
-			continue
-		}
-
-		newest, err := s.newestListed(src)
-		if newest == nil {
-			return err
-		}
-
-		err = s.restore(newest, "")
-		if err == nil && s.isProtected(src.client) { // the backup may have ended after the first question
-			err = newest.checkAccepted()
-		}
-
-		again, _ := s.newestListed(src) // it may have expired meanwhile
-		if err != nil && again == newest {
-			return errors.Join(err, True.broken("%s is protected, but not by its newest backup: %v", src.client, err))
-		}
-	}
-
-	return nil
-}
-
-// newestListed returns the newest backup of a source that the grid lists as good, nil if there is none.
-func (s *Simulation) newestListed(src *source) (*backup, error) {
-	all, err := list[shownRun](s, "backups", "sort=-finished_at")
-	if err = errors.Join(err, s.observe()); err != nil {
-		return nil, err
-	}
-
-	for _, r := range all {
-		if r.good() && firstName(r.Task) == src.task {
-			return s.backups[r.ID], nil
-		}
-	}
-
-	return nil, nil
-}
-
-func (s *Simulation) isProtected(client string) bool {
-	all, _ := list[shownProtection](s, "protection", "q="+client) // without a leader, none is
-	return len(all) == 1 && all[0].Status == "protected"
 }
 
 // emptyJudge restarts the judge's node without its caches.
@@ -172,12 +126,14 @@ func (s *Simulation) judgeFiles(b *backup, restored tree) error {
 }
 
 // judgeHealing ends all faults, follows the alerts until they have ended, and restores all backups.
-func judgeHealing(s *Simulation, _ *rand.Rand) error {
+func judgeHealing(s *Simulation, r *rand.Rand) error {
 	if err := s.repairAll(); err != nil {
 		return err
 	}
 
-	s.scrubDamage()
+	if f := findingOf(errors.Join(scrubDamage(s, r), s.judgeSurvivors())); f != nil {
+		return f
+	}
 	if err := s.heal(); err != nil {
 		return err
 	}
@@ -194,12 +150,39 @@ func judgeHealing(s *Simulation, _ *rand.Rand) error {
 	return nil
 }
 
-// scrubDamage does at once what the next regular scrubs would do.
-func (s *Simulation) scrubDamage() {
-	for _, d := range s.damage {
-		// It fails if it finds something, or if the storage no longer has the volume.
-		_, _ = s.run("jobs", "repositories/"+d.volume+"/scrub", object{"storage": d.storage.Name, "full": true})
+// judgeSurvivors restores the backups that have survived a loss in their repository, if need be from a
+// certain copy. Later, new backups or the retention would hide that the grid has spoilt them.
+func (s *Simulation) judgeSurvivors() error {
+	survivors := slices.DeleteFunc(s.kept(), func(b *backup) bool {
+		return !b.exposed || b.excused || b.unlisted || !s.isDamaged(b.source.client)
+	})
+	if len(survivors) == 0 {
+		return nil
 	}
+
+	s.settle()
+	inv, err := s.takeInventory()
+	if err = errors.Join(err, s.emptyJudge()); err != nil {
+		return err
+	}
+
+	for _, b := range survivors {
+		err := s.restore(b, "")
+		for _, storage := range inv.volumes[b.repositoryID].Storages {
+			if err != nil && findingOf(err) == nil {
+				err = s.restore(b, storage)
+			}
+		}
+
+		if f := findingOf(errors.Join(err, s.observe())); f != nil {
+			return f
+		}
+		if err != nil && !b.deleted {
+			return Kept.broken("no fault has destroyed backup %s of %s, but no copy restores it: %v", b.ID, b.Task, err)
+		}
+	}
+
+	return nil
 }
 
 // heal follows the alerts until the grid is healthy. The pauses grow like those of the grid's retries.
@@ -277,12 +260,17 @@ func (s *Simulation) judgeCopies() error {
 
 // judgeBackups restores all backups that must be there.
 func (s *Simulation) judgeBackups() error {
-	if err := s.emptyJudge(); err != nil {
-		return Healed.broken("%v", err)
+	inv, err := s.takeInventory()
+	if err = errors.Join(err, s.emptyJudge()); err != nil {
+		return errors.Join(err, Healed.broken("%v", err))
 	}
 
+	whole := s.wholeSnapshots(inv, true)
 	for _, b := range s.kept() {
 		err := s.restore(b, "")
+		if err == nil && !b.excused && !whole[b.Snapshot] { // a blind judge would give wrong excuses
+			return Kept.broken("backup %s of %s restores, but the judge finds its data on no storage", b.ID, b.Task)
+		}
 		if err == nil {
 			continue
 		}

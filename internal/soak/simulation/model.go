@@ -24,10 +24,12 @@ type backup struct {
 	goodAt       time.Time // when it was first seen as good; zero before
 
 	protection
-	counts   bool // the retention may have counted it between the last two looks
-	deleted  bool // by a person or the retention
-	excused  bool // faults may have destroyed all copies of its data
-	unlisted bool // an older state was restored, so only its repository knows it
+	counts    bool // the retention may have counted it between the last two looks
+	deleted   bool // by a person or the retention
+	excused   bool // it is destroyed, or an older state may list it although it was pruned
+	destroyed bool // a fault has taken the last copy of data that it needs
+	exposed   bool // it ran during a loss, or its repository has lost the last copy of some blob
+	unlisted  bool // an older state was restored, so only its repository knows it
 
 	binUntil    time.Time // it must be in the bin at least until then
 	sparedUntil time.Time // the retention must keep it at least until then
@@ -131,9 +133,10 @@ func (s *Simulation) record(r shownRun) (err error) {
 	if b == nil {
 		source := s.sources[firstName(r.Task)]
 		b = &backup{
-			source: source,
-			first:  source.observed,
-			seenAt: time.Now(),
+			shownRun: shownRun{ID: r.ID, Task: r.Task},
+			source:   source,
+			first:    source.observed,
+			seenAt:   time.Now(),
 		}
 		s.backups[r.ID] = b
 	}
@@ -144,14 +147,16 @@ func (s *Simulation) record(r shownRun) (err error) {
 	if !b.goodAt.IsZero() {
 		return nil
 	}
+
+	b.exposed = b.exposed || slices.ContainsFunc(s.hiddenDamage(b.source.client), (*damage).misleads)
 	if r.good() {
-		if b.leftOut, err = s.readOmissions(r.ID, b.source); err != nil {
+		b.leftOut, err = s.readOmissions(r.ID, b.source)
+		if err = errors.Join(err, s.excuseNew(b, r.Snapshot)); err != nil {
 			return err
 		}
 	}
 
 	b.shownRun = r
-	b.excused = b.excused || slices.ContainsFunc(s.damage, func(d damage) bool { return d.spoils(b) })
 	if r.good() {
 		b.goodAt, b.versions = time.Now(), b.source.versions[b.first:]
 		s.result.Backups++

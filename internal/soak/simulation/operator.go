@@ -126,7 +126,7 @@ func (s *Simulation) giveUpDestroyed() error {
 
 	for _, r := range shown {
 		b := s.backups[r.ID]
-		if b != nil && r.good() && (r.Lost || slices.Contains(damaged, r.ID)) && (b.excused || b.deleted) {
+		if b != nil && r.good() && (r.Lost || slices.Contains(damaged, r.ID)) && s.mayGiveUp(b) {
 			b.protection, b.deleted = protection{}, true
 			err = errors.Join(err, s.patch("backups/"+r.ID, object{"pinned": false, "hold": object{}}),
 				s.remove("backups/"+r.ID))
@@ -134,6 +134,19 @@ func (s *Simulation) giveUpDestroyed() error {
 	}
 
 	return err
+}
+
+// mayGiveUp reports whether the operator accepts the loss of a backup that the grid calls damaged. If it only
+// shares a blob with destroyed data, it must restore first.
+func (s *Simulation) mayGiveUp(b *backup) bool {
+	if b.excused || b.deleted || !b.exposed {
+		return b.excused || b.deleted
+	}
+
+	err := errors.Join(s.emptyJudge(), s.restore(b, ""))
+	s.note("rescuing backup %s, which no fault has destroyed: %v", b.ID, err)
+
+	return err == nil
 }
 
 func (s *Simulation) addMissingTasks() error {

@@ -34,6 +34,8 @@ var routine = []struct {
 	{"look", 3, judgeStatus},
 	{"heal", 0, judgeHealing},
 	{"bin-prunes", 0, judgeBinDuringPrunes},
+	{"scrub", 0, scrubDamage},
+	{"on-disks", 0, avoidBucket},
 	{"free", 0, judgeSpace},
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"bcm/api/client"
+	"bcm/internal/soak/remains"
 	"bcm/internal/soak/world"
 )
 
@@ -29,8 +30,9 @@ type Simulation struct {
 	sources map[string]*source // by the first names of their tasks
 	backups map[string]*backup // by id
 	faults  []*fault           // that are in effect
-	damage  []damage           // since the grid last healed
-	images  map[*world.Machine]time.Time
+	damage  []*damage          // since the grid last healed
+	images  map[*world.Machine][]damage
+	keys    map[string]remains.Key // by the ids of repositories
 	state   *savedState
 
 	lastLook time.Time // when the last successful look at the backups began
@@ -91,7 +93,7 @@ func Run(w *world.World, steps []Step, log io.Writer) (Result, error) {
 		began:     time.Now(),
 		sources:   map[string]*source{},
 		backups:   map[string]*backup{},
-		images:    map[*world.Machine]time.Time{},
+		keys:      map[string]remains.Key{},
 		passwords: map[string]string{},
 		result:    Result{Done: map[string]int{}, Faults: map[string]int{}},
 	}

@@ -131,7 +131,7 @@ func (b *backup) goBackTo(before backup, known bool) {
 
 	switch {
 	case known && !before.ended(): // it may run again
-		before.excused = b.excused
+		before.excused, before.exposed = b.excused, b.exposed
 		*b = before
 	case known && before.protection != b.protection:
 		b.protection = protection{}

@@ -88,10 +88,7 @@ func FailNowAndThen(dir string) (repair func() error, err error) {
 // HangMount is like [Hang], but only this machine has to wait.
 func (m *Machine) HangMount(dir string) (repair func() error, err error) {
 	return answerOpenings(dir, 0, func(o opening) uint32 {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-
-		if m.process != nil && m.process.Pid == int(o.Pid) {
+		if m.hasProcess(o.Pid) {
 			return noAnswer
 		}
 		return unix.FAN_ALLOW
@@ -139,28 +136,42 @@ func answerOpenings(dir string, flags uint64, decide func(opening) uint32) (repa
 		return nil, err
 	}
 
+	return answerEvents(fd, decide), nil
+}
+
+// answerEvents answers the kernel's questions on a descriptor, until stop is called.
+func answerEvents(fd int, decide func(opening) uint32) (stop func() error) {
 	gate := os.NewFile(uintptr(fd), "fanotify")
 	go func() {
 		// Errors mean that it is repaired. Unanswered events keep their descriptors, which identify them.
 		var event opening
 		for binary.Read(gate, binary.NativeEndian, &event) == nil {
 			answer := unix.FanotifyResponse{Fd: event.Fd, Response: decide(event)}
-			if answer.Response != noAnswer {
-				_ = errors.Join(binary.Write(gate, binary.NativeEndian, answer), unix.Close(int(event.Fd)))
+			if answer.Response == noAnswer {
+				continue
 			}
+
+			if binary.Write(gate, binary.NativeEndian, answer) != nil {
+				answer.Response &= unix.FAN_ALLOW | unix.FAN_DENY // older kernels can't choose the error
+				_ = binary.Write(gate, binary.NativeEndian, answer)
+			}
+			_ = unix.Close(int(event.Fd))
 		}
 	}()
 
-	return gate.Close, nil
+	return gate.Close
 }
 
 // NewShare returns a directory that all machines can read, and another mount of it in which the
 // faults of the first have no effect.
 func (w *World) NewShare(name string) (shared, direct string, err error) {
 	shared, direct = filepath.Join(w.Root, "shares", name), filepath.Join(w.Root, "exports", name)
-	err = errors.Join(mountMemory(direct), os.MkdirAll(shared, 0o700))
+	return shared, direct, mountTwice(shared, direct)
+}
 
-	return shared, direct, errors.Join(err, syscall.Mount(direct, shared, "", syscall.MS_BIND, ""))
+func mountTwice(dir, direct string) error {
+	return errors.Join(mountMemory(direct), os.MkdirAll(dir, 0o700),
+		syscall.Mount(direct, dir, "", syscall.MS_BIND, ""))
 }
 
 // SaveImage copies the disks of a machine, which must be off.

@@ -41,6 +41,8 @@ type Machine struct {
 
 	world      *World
 	clockError atomic.Int64
+	direct     string        // a mount of StorageDir without the faults of the disk
+	unreadable []os.FileInfo // files with a bad sector
 
 	mu       sync.Mutex
 	process  *os.Process // nil while none runs
@@ -51,19 +53,27 @@ type Machine struct {
 
 // Add adds a machine that is off.
 func (w *World) Add(name string, role Role, inBucket bool) (*Machine, error) {
+	m, err := w.newMachine(name, role, inBucket)
+	w.Machines = append(w.Machines, m)
+
+	return m, err
+}
+
+func (w *World) newMachine(name string, role Role, inBucket bool) (*Machine, error) {
+	w.addresses++
 	m := &Machine{
 		Name:       name,
-		Address:    fmt.Sprint("10.0.1.", len(w.Machines)+1),
+		Address:    fmt.Sprint("10.0.1.", w.addresses),
 		Role:       role,
 		InBucket:   inBucket,
 		DataDir:    filepath.Join(w.Root, name, "data"),
 		StorageDir: filepath.Join(w.Root, name, "storage"),
 		Log:        filepath.Join(w.logs, name+".log"),
 		world:      w,
+		direct:     filepath.Join(w.Root, name, "direct"),
 	}
-	w.Machines = append(w.Machines, m)
 
-	return m, errors.Join(mountMemory(m.DataDir), mountMemory(m.StorageDir), m.connect())
+	return m, errors.Join(mountMemory(m.DataDir), mountTwice(m.StorageDir, m.direct), m.connect())
 }
 
 // The settings differ from the defaults where the ticks of the clock are too coarse, or to need fewer days.
@@ -184,6 +194,13 @@ func (m *Machine) setProcess(p *os.Process, f *shiftclock.Follower, exits int) {
 
 	m.process, m.follower = p, f
 	m.exits += exits
+}
+
+func (m *Machine) hasProcess(pid int32) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	return m.process != nil && m.process.Pid == int(pid)
 }
 
 // Exits returns how often the node has ended by itself since it was started.

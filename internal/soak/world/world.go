@@ -27,8 +27,9 @@ type World struct {
 	Bucket   memorys3.Server
 	Clock    *shiftclock.Driver
 
-	program string
-	logs    string
+	program   string
+	logs      string
+	addresses int // that machines have got
 }
 
 // Isolate gives a command the namespaces that [New] needs.
