@@ -161,6 +161,7 @@ func gridRequests() []goldenRequest {
 		{"verifyRepository", "POST", "/v1/repositories/c1/verify", `{"percent":0}`},
 		{"scrubRepository", "POST", "/v1/repositories/c1/scrub", ""},
 		{"copyRepository", "POST", "/v1/repositories/c1/copy", ""},
+		{"repairRepository", "POST", "/v1/repositories/c1/repair", ""},
 		{"listSnapshots", "GET", "/v1/repositories/c1/snapshots?as_of=2026-02-01T12:00:00Z", ""},
 		{"listSnapshotFiles", "GET", "/v1/repositories/c1/snapshots/snap-1/files", ""},
 		{

@@ -33,7 +33,8 @@ func rightsOfOperations() map[string]fsm.Right {
 		fsm.DataRead: "explainAssignment previewSchedule previewRetention applyConfig",
 		fsm.DataWrite: `createClient updateClient removeClient createTask updateTask removeTask createSchedule
 			updateSchedule removeSchedule updateRepository extendRepository scrubRepository copyRepository reclaimNode
-			adoptRepository assignServer protectBackup acceptBackup updateTasks undeleteBackup undeleteBackups`,
+			adoptRepository assignServer protectBackup acceptBackup updateTasks undeleteBackup undeleteBackups
+			repairRepository`,
 
 		fsm.BackupsRead:    "cancelJob",
 		fsm.BackupsDelete:  "deleteBackup emptyBin removeRepository",

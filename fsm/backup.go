@@ -36,6 +36,8 @@ type Backup struct {
 	ProvedAt table.Time `cbor:"proved_at,omitempty" since:"9"`
 	// when a verification found it damaged; a later proof counts instead
 	DamagedAt table.Time `cbor:"damaged_at,omitempty" since:"9"`
+	// a user has accepted the damage, so verifications of the repository skip the backup
+	GivenUp bool `cbor:"given_up,omitempty" since:"14"`
 	// status of a deleted backup before its deletion
 	StatusBeforeDeletion Status     `cbor:"was,omitempty" since:"2"`
 	Bin                  *BinEntry  `cbor:"bin,omitempty" since:"14"` // nil unless it can be undeleted

@@ -36,26 +36,6 @@ func (t *Tables) SuccessorStorage(r *Repository) string {
 	return ""
 }
 
-// HasCompleteCopy reports whether a storage has all data of a repository: the primary always does,
-// another one if its last copy began after the last change. Both may lack what the primary has lost.
-func (t *Tables) HasCompleteCopy(r *Repository, storage string) bool {
-	_, exists := t.Nodes.Get(storage)
-	if !exists || len(r.Storages) == 0 {
-		return false
-	}
-	if r.Storages[0] == storage {
-		return true
-	}
-
-	primary, ok := t.RepositoryCopies.Get(RepositoryCopyID(r.ID, r.Storages[0]))
-	if !ok || primary.ChangedAt == 0 {
-		return slices.Contains(r.Storages, storage) // nothing is stored yet
-	}
-
-	replica, ok := t.RepositoryCopies.Get(RepositoryCopyID(r.ID, storage))
-	return ok && replica.AsOf > primary.ChangedAt && (replica.Lost == 0 || t.OnlySharesLoss(replica))
-}
-
 // WholeRepository returns the id of the repository of which a namespace is a volume. For a first
 // volume, this is the namespace itself.
 func (t *Tables) WholeRepository(namespace string) string {
@@ -109,18 +89,20 @@ func (t *Tables) WhyOldCopiesNeeded(repository string) string {
 	if why := t.WhyUnmerged(r); why != "" {
 		return why
 	}
+	if t.Version() >= ContentsSince && len(t.DamagedBackups(t.WholeRepository(r.ID))) > 0 {
+		return "the repository has damaged backups"
+	}
 
 	for _, id := range r.Storages {
 		n, known := t.Nodes.Get(id)
-		c, copied := t.RepositoryCopies.Get(RepositoryCopyID(r.ID, id))
-		u := t.UsageOf(r.ID, id)
+		c, u := t.CopyOn(r, id), t.UsageOf(r.ID, id)
 
 		switch {
 		case !known || !n.Up():
 			return t.NodeName(id) + " is not online"
 		case n.WhyBucketUnusable() != "":
 			return n.Name + " can't use its bucket"
-		case !copied || !t.HasCompleteCopy(r, id) || c.RefillFrom != "":
+		case !t.RepositoryCopies.Has(c.ID) || !c.IsComplete() || c.RefillFrom != "":
 			return "the copy on " + n.Name + " is not complete"
 		case c.Lost > 0 || c.DifferingBlobs > 0 || c.Suspect || u.Lost > 0:
 			return "the copy on " + n.Name + " is damaged"

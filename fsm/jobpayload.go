@@ -11,6 +11,8 @@ type CopyPayload struct {
 	Trim   Trim `cbor:"trim,omitempty"`
 	Repair bool `cbor:"repair,omitempty"`           // copy only the blobs that the target storage has lost
 	Merge  bool `cbor:"merge,omitempty" since:"12"` // copy only if the source has newer backups
+	// Deleted also copies the deleted blobs that the source still keeps. The source may be the target itself.
+	Deleted bool `cbor:"deleted,omitempty" since:"14"`
 }
 
 // DrillPayload has the fields that only restore drills need.
@@ -43,8 +45,9 @@ type ScrubPayload struct {
 
 // VerifyPayload has the fields that only verifications need.
 type VerifyPayload struct {
-	Percent          int      `cbor:"percent,omitempty"` // of the data that is read
-	DamagedSnapshots []string `cbor:"hit,omitempty"`     // the first damaged snapshots
+	Percent          int      `cbor:"percent,omitempty"`               // of the data that is read
+	DamagedSnapshots []string `cbor:"hit,omitempty"`                   // the first damaged snapshots
+	OnPrimary        bool     `cbor:"on_primary,omitempty" since:"14"` // reads only the primary copy of each volume
 }
 
 // CertifyPayload has the fields that only installations of certificates need.
@@ -83,7 +86,7 @@ type Trim string
 // The ways to trim. Blobs are never deleted at once, nor while they are younger than the
 // minimum age of the storage; the storage itself enforces that.
 const (
-	TrimNone    Trim = ""        // keep them
-	TrimBounded Trim = "bounded" // delete them, unless there are suspiciously many
+	TrimNone    Trim = ""        // keep them, unless a list names them; see [Comparison.Pruned]
+	TrimBounded Trim = "bounded" // delete them, unless there are suspiciously many; see [UnlistedPrunes]
 	TrimAll     Trim = "all"     // delete them; a person asked for it
 )

@@ -8,8 +8,8 @@ import (
 
 // IsBackupLost reports whether no storage of its repository is known to have the data of a backup,
 // because the primary was removed, emptied or rolled back to an older image. A later proof ends that.
-func (v *View) IsBackupLost(b *Backup) bool {
-	r, ok := v.Repositories.Get(b.Repository)
+func (t *Tables) IsBackupLost(b *Backup) bool {
+	r, ok := t.Repositories.Get(b.Repository)
 	if !ok || b.Status == Deleted || b.Snapshot == "" {
 		return false
 	}
@@ -18,7 +18,7 @@ func (v *View) IsBackupLost(b *Backup) bool {
 		return b.FinishedAt > from && b.FinishedAt <= to && b.ProvedAt <= max(to, r.LostAt)
 	}
 
-	for replica := range v.RepositoryCopies.By("repository", r.ID) {
+	for replica := range t.RepositoryCopies.By("repository", r.ID) {
 		if lostIn(replica.LostFrom, replica.LostTo) {
 			return true
 		}
@@ -36,7 +36,7 @@ func (t *Tables) IsProved(b *Backup) bool {
 // MayHaveMore reports whether a storage may have data of a repository that the primary lacks, and has
 // not fetched from it since the last loss.
 func MayHaveMore(r *Repository, u *CopyUsage) bool {
-	isPrimary := len(r.Storages) > 0 && r.Storages[0] == u.Storage
+	isPrimary := r.Primary() == u.Storage
 
 	return !isPrimary && u.Blobs > 0 && (u.Old || u.KeepReason != "") && u.FetchedAt <= r.LostAt
 }
@@ -80,19 +80,4 @@ func (t *Tables) RefillFrom(r *Repository, storage string) string {
 	}
 
 	return ""
-}
-
-// SharedLossSince is the first version of the stored formats in which a secondary copy also counts the blobs
-// as lost that the primary lost before they were copied.
-const SharedLossSince = 14
-
-// OnlySharesLoss reports whether a secondary copy has lost blobs, but has since fetched all that the primary has.
-func (t *Tables) OnlySharesLoss(c *RepositoryCopy) bool {
-	r, ok := t.Repositories.Get(c.Repository)
-	if !ok || c.Lost == 0 || t.Version() < SharedLossSince || slices.Index(r.Storages, c.Storage) < 1 {
-		return false
-	}
-
-	primary, ok := t.RepositoryCopies.Get(RepositoryCopyID(r.ID, r.Storages[0]))
-	return ok && c.Lost <= primary.Lost && c.AsOf > c.LossFoundAt
 }

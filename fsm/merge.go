@@ -3,17 +3,18 @@ package fsm
 // A restored state doesn't know where backups went after it was saved: any copy may have become the
 // primary. So in each recovery epoch, the primary merges every other copy once: it fetches the newer
 // backups of that copy. Until then, the copy is neither changed nor deleted, and nothing is pruned.
+// The same happens to a copy that is found to be ahead of the primary.
 
 // MergeSince is the first version of the stored formats with [CopyUsage.MergedEpoch].
 const MergeSince = 12
 
 // MayBeNewer is what messages say about an unmerged copy.
-const MayBeNewer = "may have backups that are newer than the restored state"
+const MayBeNewer = "may have backups that the primary storage lacks"
 
-// IsUnmerged reports whether a copy may have backups from after a restored state that the primary lacks.
+// IsUnmerged reports whether a copy may have backups that the primary lacks.
 func (t *Tables) IsUnmerged(r *Repository, u *CopyUsage) bool {
 	epoch := t.Epoch()
-	if u.MergedEpoch >= epoch || t.Version() < MergeSince || r.CreatedAt > t.ReplacedAt() {
+	if !u.Ahead && (u.MergedEpoch >= epoch || t.Version() < MergeSince || r.CreatedAt > t.ReplacedAt()) {
 		return false
 	}
 
@@ -22,7 +23,7 @@ func (t *Tables) IsUnmerged(r *Repository, u *CopyUsage) bool {
 		return false
 	}
 
-	switch primary := r.Storages[0]; {
+	switch primary := r.Primary(); {
 	case u.Storage == primary:
 		return false
 	case t.UsageOf(r.ID, primary).PurgedBeforeRestore(epoch): // the largest copy replaces it instead
@@ -31,15 +32,14 @@ func (t *Tables) IsUnmerged(r *Repository, u *CopyUsage) bool {
 		return u.Blobs > 0
 	}
 
-	return u.MovedHere.Epoch < epoch || u.KeepReason != ""
+	return u.Ahead || u.MovedHere.Epoch < epoch || u.KeepReason != ""
 }
+
+// IsUnmerged is like [Tables.IsUnmerged].
+func (c Copy) IsUnmerged() bool { return c.t.IsUnmerged(c.Volume, c.Usage) }
 
 // UnmergedCopies returns the copies of some volumes for which [Tables.IsUnmerged] is true.
 func (t *Tables) UnmergedCopies(volumes ...*Repository) (copies []*CopyUsage) {
-	if t.Epoch() == 0 {
-		return nil
-	}
-
 	for _, r := range volumes {
 		for u := range t.Usages.By("repository", r.ID) {
 			if t.IsUnmerged(r, &u.CopyUsage) {

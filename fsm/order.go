@@ -78,16 +78,11 @@ type Order struct {
 	Percent  int      `cbor:"percent,omitempty"`
 	// of a verification of a whole repository: the snapshots that it should have
 	Expected   []string          `cbor:"expected,omitempty"`
-	Binned     []string          `cbor:"binned,omitempty"` // of that and of a prune: snapshots in the bin
-	Backup     string            `cbor:"backup,omitempty"` // id, of a drill
-	Files      int               `cbor:"files,omitempty"`  // of a drill
-	Trim       Trim              `cbor:"trim,omitempty"`
-	Repair     bool              `cbor:"repair,omitempty"`
-	Doubted    bool              `cbor:"doubted,omitempty"`  // of a copy: see [CopyUsage.MayBeFromOlderRepository]
-	IfNewer    bool              `cbor:"if_newer,omitempty"` // of a copy: skip it unless the source has newer indexes
-	TakeLosses bool              `cbor:"losses,omitempty"`   // of a copy: see [SharedLossSince]
-	GiveUp     bool              `cbor:"give_up,omitempty"`  // of a scrub
-	Full       bool              `cbor:"full,omitempty"`     // of a scrub in a bucket: read all blobs
+	Binned     []string          `cbor:"binned,omitempty"`  // of that and of a prune: in the bin, or given up
+	Backup     string            `cbor:"backup,omitempty"`  // id, of a drill
+	Files      int               `cbor:"files,omitempty"`   // of a drill
+	GiveUp     bool              `cbor:"give_up,omitempty"` // of a scrub
+	Full       bool              `cbor:"full,omitempty"`    // of a scrub in a bucket: read all blobs
 	Repository *RepositoryAccess `cbor:"repository,omitempty"`
 	Grants     []Grant           `cbor:"grants,omitempty"`
 	Releases   []Release         `cbor:"releases,omitempty"`
@@ -104,6 +99,17 @@ type Order struct {
 
 	// of a backup: the sealed [RepositoryDescription]; added by the manager that sends the order
 	Description []byte `cbor:"description,omitempty"`
+
+	// of a copy; see [CopyPayload]
+	Trim       Trim   `cbor:"trim,omitempty"`
+	Repair     bool   `cbor:"repair,omitempty"`
+	Deleted    bool   `cbor:"deleted,omitempty"`
+	ToPrimary  bool   `cbor:"to_primary,omitempty"`
+	Doubted    bool   `cbor:"doubted,omitempty"`   // see [CopyUsage.MayBeFromOlderRepository]
+	IfNewer    bool   `cbor:"if_newer,omitempty"`  // only lost blobs, unless the source has newer indexes
+	TakeLosses bool   `cbor:"losses,omitempty"`    // what the source has lost counts as lost on the target, too
+	Recorded   bool   `cbor:"recorded,omitempty"`  // deletion lists name all that the primary has deleted
+	Confirmed  Digest `cbor:"confirmed,omitempty"` // see [Comparison.Pruned]
 
 	Known []KnownBackup `cbor:"known,omitempty"` // of a prune
 

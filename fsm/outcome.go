@@ -71,6 +71,10 @@ type CopyReport struct {
 	Extra     int64 `cbor:"extra,omitempty"`   // blobs that the source no longer has; 0 after a complete trim
 	Trimmed   int64 `cbor:"trimmed,omitempty"` // deleted blobs
 	Refused   int64 `cbor:"refused,omitempty"` // blobs that the source sent with other content than it had announced
+
+	Comparison
+	Unique int64 `cbor:"unique,omitempty" since:"14"` // blobs that the source lacks, and no deletion list names
+	Ahead  bool  `cbor:"ahead,omitempty" since:"14"`  // nothing was copied because of them
 }
 
 // Cleanup is the result of the command after a backup.

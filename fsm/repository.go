@@ -37,6 +37,17 @@ type Repository struct {
 	// Key is the repository's key file, which its password encrypts. It is empty until a node reports it.
 	Key       []byte     `cbor:"key,omitempty" since:"9"`
 	KeyFaults []KeyFault `cbor:"key_faults,omitempty" since:"9"`
+
+	Repair *Repair `cbor:"repair,omitempty" since:"14"`
+}
+
+// Primary returns the id of the storage to which the repository is written, "" if it has none.
+func (r *Repository) Primary() string {
+	if len(r.Storages) == 0 {
+		return ""
+	}
+
+	return r.Storages[0]
 }
 
 // LossSince is the first version of the stored formats that follows losses until the data is back.
@@ -85,6 +96,9 @@ var RepositorySchema = table.Define(table.Schema[Repository]{
 			}
 		}),
 		table.ByText("unverified", func(r *Repository) *string { return &r.Name }, (*Repository).AwaitsVerification),
+		table.ByText("repairing", func(r *Repository) *string { return &r.Name }, func(r *Repository) bool {
+			return r.Repair.IsRunning()
+		}),
 		table.ByText("extended", func(r *Repository) *string { return &r.Name }, func(r *Repository) bool {
 			return len(r.Volumes) > 0
 		}),
@@ -110,9 +124,12 @@ type RepositoryCopy struct {
 	Storage    string `cbor:"storage"`
 
 	ChangedAt table.Time `cbor:"changed_at,omitempty"` // primary: when a run last changed the data
-	PrunedAt  table.Time `cbor:"pruned_at,omitempty"`  // primary: when it was last pruned successfully
 	AsOf      table.Time `cbor:"as_of,omitempty"`      // copy: it has everything that was stored by then
-	TrimmedAt table.Time `cbor:"trimmed_at,omitempty"` // copy: everything that was pruned by then is deleted here, too
+
+	Comparison
+	// Verification is the id of the last verification of the primary that began after Pruned was found.
+	Verification string `cbor:"verification,omitempty" since:"14"`
+	UnlistedPrunes
 
 	Blobs int64 `cbor:"blobs,omitempty"`
 	Bytes int64 `cbor:"bytes,omitempty"`
@@ -122,8 +139,6 @@ type RepositoryCopy struct {
 	// blobs whose content differs from the source; they are kept as they are
 	DifferingBlobs int64 `cbor:"differ,omitempty"`
 	Extra          int64 `cbor:"extra,omitempty"` // blobs that the source no longer has
-	// Untrimmed counts those of them that the last trim kept, because the source may have lost them.
-	Untrimmed int64 `cbor:"untrimmed,omitempty" since:"11"`
 
 	ScrubbedAt table.Time `cbor:"scrubbed_at,omitempty"` // when a scrub last read all of it
 	Suspect    bool       `cbor:"suspect,omitempty"`     // a reader has found damage since then
@@ -137,9 +152,6 @@ type RepositoryCopy struct {
 	LostFrom table.Time `cbor:"lost_from,omitempty" since:"2"`
 	LostTo   table.Time `cbor:"lost_to,omitempty" since:"2"`
 }
-
-// UntrimmedSince is the first version of the stored formats with [RepositoryCopy.Untrimmed].
-const UntrimmedSince = 11
 
 // LossFoundSince is the first version of the stored formats with [RepositoryCopy.LossFoundAt].
 const LossFoundSince = 13

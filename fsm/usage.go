@@ -19,6 +19,7 @@ type UsageReport struct {
 	Bytes      int64  `cbor:"bytes,omitempty"`
 	Deleted    int64  `cbor:"deleted,omitempty"` // bytes of deleted blobs that are still kept
 	Lost       int64  `cbor:"lost,omitempty"`    // blobs
+	Contents   Digest `cbor:"contents,omitempty" since:"14"`
 
 	Refusal   WriteRefusal     `cbor:"refusal,omitzero"`
 	Countdown ReleaseCountdown `cbor:"countdown,omitzero"`
@@ -60,6 +61,8 @@ type CopyUsage struct {
 	// gave them up. MergeError says why the last attempt to fetch them failed. See [Tables.IsUnmerged].
 	MergedEpoch uint64 `cbor:"merged_epoch,omitempty" since:"12"`
 	MergeError  string `cbor:"merge_error,omitempty" since:"12"`
+	// Ahead is set while the copy has blobs that the primary has neither fetched nor deleted.
+	Ahead bool `cbor:"ahead,omitempty" since:"14"`
 }
 
 // Record stores a report that was applied at an index and a time. old says that the state has the

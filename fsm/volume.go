@@ -185,7 +185,7 @@ func CheckExtensible(t *Tables, r *Repository) error {
 	}
 	if !r.HasData || len(r.Storages) == 0 {
 		return Errorf(Conflict, "repository %s is empty, so there is nothing to continue; "+
-			"choose its first storage with bcm client update --storage-label", r.Name)
+			"choose its storage with bcm client update --storage-label", r.Name)
 	}
 	if len(r.Volumes)+1 >= MaxVolumes {
 		return Errorf(Conflict, "repository %s has %d volumes, the most that are possible", r.Name, MaxVolumes)

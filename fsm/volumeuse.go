@@ -56,7 +56,7 @@ func HasWholeVolumes(t *Tables, volume *Repository, storage string) bool {
 
 	isBehind := func(further *Repository) bool { return !isCopiedAsOf(t, further, storage, math.MaxInt64) }
 
-	return storage == volume.Storages[0] || !slices.ContainsFunc(FurtherVolumes(t, volume), isBehind)
+	return storage == volume.Primary() || !slices.ContainsFunc(FurtherVolumes(t, volume), isBehind)
 }
 
 // lastPrune returns when the last prune of a repository ended, even without success, and whether a prune has
@@ -82,7 +82,7 @@ func WhyNoCopy(t *Tables, r *Repository, j *Job) string {
 		}
 	}
 
-	if len(r.Volumes) == 0 || len(r.Storages) == 0 || j.RequestedNode == r.Storages[0] {
+	if len(r.Volumes) == 0 || len(r.Storages) == 0 || j.RequestedNode == r.Primary() {
 		return ""
 	}
 
@@ -121,7 +121,7 @@ func whyCopiesBlockPrune(t *Tables, r *Repository) string {
 
 	pruned, _ := lastPrune(t, r.ID)
 	for _, volume := range FurtherVolumes(t, r) {
-		writtenTo := volume.Storages[0] // there, the prune itself deletes packs
+		writtenTo := volume.Primary() // there, the prune itself deletes packs
 		if t.HasCopy(r, writtenTo) && !isCopiedAsOf(t, r, writtenTo, pruned) {
 			return "the copy of the first volume on " + t.NodeName(writtenTo) + " lacks the result of the last prune"
 		}
@@ -138,12 +138,16 @@ const (
 	VolumesUnused  VolumeUse = iota // it needs no data packs
 	VolumesRead                     // it reads packs, and may use a copy that lacks the latest data
 	VolumesChecked                  // it needs a complete copy, or it would report missing data as lost
-	VolumesChanged                  // it writes or deletes packs, so it needs the primary storages
+	VolumesChanged                  // it writes or deletes packs, or checks that, on the primary storages
 )
 
-// VolumeUseOf returns what a kind of job does with additional volumes.
-func VolumeUseOf(kind JobKind) VolumeUse {
-	switch kind {
+// VolumeUseOf returns what a job does with additional volumes.
+func VolumeUseOf(j *Job) VolumeUse {
+	if j.OnPrimary {
+		return VolumesChanged
+	}
+
+	switch j.Kind {
 	case RestoreJob:
 		return VolumesRead
 	case VerifyJob, DrillJob:
@@ -162,7 +166,7 @@ func RefillSource(t *Tables, volume *Repository) string {
 		return ""
 	}
 
-	source := t.RefillFrom(volume, volume.Storages[0])
+	source := t.RefillFrom(volume, volume.Primary())
 	if _, exists := t.StorageNode(source); !exists {
 		return ""
 	}
@@ -186,7 +190,7 @@ func UnrecordedCopy(t *Tables, volume *Repository) string {
 
 // IsCompleteCopy reports whether a storage is known to have all data of a volume.
 func IsCompleteCopy(t *Tables, volume *Repository, storage string) bool {
-	emptied := len(volume.Storages) > 0 && t.UsageOf(volume.ID, volume.Storages[0]).PurgedBeforeRestore(t.Epoch())
+	emptied := len(volume.Storages) > 0 && t.UsageOf(volume.ID, volume.Primary()).PurgedBeforeRestore(t.Epoch())
 	if emptied || RefillSource(t, volume) != "" {
 		return false
 	}
@@ -260,8 +264,8 @@ func WhyNoPrune(t *Tables, r *Repository) string {
 	if RefillSource(t, r) == "" && len(r.Volumes) == 0 || len(r.Storages) == 0 {
 		return ""
 	}
-	if !IsCompleteCopy(t, r, r.Storages[0]) {
-		return t.NodeName(r.Storages[0]) + " has not got all data of the repository back yet"
+	if !IsCompleteCopy(t, r, r.Primary()) {
+		return t.NodeName(r.Primary()) + " has not got all data of the repository back yet"
 	}
 
 	for u := range t.Usages.By("repository", r.ID) {

@@ -14,7 +14,12 @@ import (
 )
 
 // levels maps backup levels to the server's names.
-var levels = map[fsm.Level]string{fsm.Full: "FULL", fsm.Incremental: "INCR", fsm.Differential: "DIFF", fsm.Copy: "COPY"}
+var levels = map[fsm.Level]string{
+	fsm.Full:         "FULL",
+	fsm.Incremental:  "INCR",
+	fsm.Differential: "DIFF",
+	fsm.CopyLevel:    "COPY",
+}
 
 // Intervals for following a backup.
 const (

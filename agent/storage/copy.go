@@ -1,13 +1,13 @@
 package storage
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -15,6 +15,7 @@ import (
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
+	"bcm/agent/storage/contents"
 	"bcm/fsm"
 	"bcm/internal/panics"
 )
@@ -33,80 +34,97 @@ func isLost(err error) bool {
 	return errors.Is(err, blob.ErrMissing) || errors.Is(err, blob.ErrDamaged) || errors.Is(err, backend.ErrCorrupt)
 }
 
+// markDamaged keeps the client from asking again for a blob that doesn't match its checksum.
+func markDamaged(err error) error {
+	if errors.Is(err, backend.ErrChecksum) {
+		return fmt.Errorf("%w: %w", blob.ErrDamaged, err)
+	}
+
+	return err
+}
+
 // parallelFetches is the number of blobs fetched in parallel.
 const parallelFetches = 4
 
-// copyRun is one run of copying a namespace from another storage. Existing blobs stay, so an
-// interrupted copy continues where it stopped.
-type copyRun struct {
-	store           backend.Backend
-	source          *blob.Client
-	ns              string
-	repairOnly      bool
-	ifNewer         bool // an outdated source would only bring back what was pruned
-	mayHaveDiverged bool // backups may have been written here while the source was away
-	takesLosses     bool
-	trim            fsm.Trim
-	quota           int64
-	throttle        backend.Throttle
-	progress        func(fsm.Progress)
+// remainsTimeout limits the reading of a lost blob. Remains that end at a bad sector would be asked for for ever.
+const remainsTimeout = 2 * time.Minute
 
-	mu         sync.Mutex
-	copied     fsm.Progress
-	report     fsm.CopyReport
-	problems   []string
-	missedBlob bool            // the source has listed a blob, but not sent it
-	lacking    map[string]bool // lost on the source, and not here either
+// copyRun brings a copy up to date from another one. Existing blobs stay, so an interrupted run continues
+// where it stopped.
+type copyRun struct {
+	store    backend.Backend
+	source   *blob.Client
+	order    *fsm.Order
+	ns       string
+	quota    int64
+	throttle backend.Throttle
+	progress func(fsm.Progress)
+
+	mu       sync.Mutex
+	copied   fsm.Progress
+	report   fsm.CopyReport
+	problems []string
+	missed   []blob.Info // the source has listed them, but not sent them
 }
 
-// run copies the namespace. An error means that the copy is incomplete.
+// run carries out the order. An error means that the copy is incomplete.
 func (c *copyRun) run(ctx context.Context) error {
-	theirs, err := c.source.ListAll(ctx)
-	if err != nil {
-		return err
-	}
-	if _, err := c.store.List(c.ns, blob.KeyName, time.Time{}); err != nil { // notices a damaged key
-		return err
-	}
-	if err := c.checkSameRepository(ctx); err != nil {
-		return err
-	}
-
-	indexes, err := c.store.List(c.ns, "x", time.Time{})
-	if err != nil || c.ifNewer && !hasNewIndex(theirs, indexes) {
-		return err
-	}
-	if c.mayHaveDiverged && !c.repairOnly && hasDiverged(indexes, theirs) {
-		return errDiverged
-	}
-
-	wanted, differing, err := c.compare(theirs)
+	plan, err := c.plan(ctx)
 	if err != nil {
 		return err
 	}
 
-	// The indexes begin only when the last pack is here, or an interrupted copy would name packs that it lacks.
-	packs := slices.DeleteFunc(slices.Clone(wanted), func(info blob.Info) bool { return fetchPriority(info.Name) > 0 })
-	for _, part := range [][]blob.Info{packs, wanted[len(packs):]} {
-		if err := c.fetchAll(ctx, part); err != nil {
-			return err
-		}
-		if err := c.takeLosses(ctx, theirs); err != nil {
-			return err
-		}
+	plan.Report.Refused = c.report.Refused // the key
+	c.report = plan.Report
+	if plan.Warning != "" {
+		c.addProblem(c.ns, plan.Warning)
 	}
 
-	if err := c.resolveDifferences(ctx, differing); err != nil {
+	if err := c.fetchInOrder(ctx, plan.Fetch); err != nil {
+		return err
+	}
+	if err := c.resolveDifferences(ctx, plan.Compare); err != nil {
 		return err
 	}
 	if c.report.Refused > 0 {
 		return fmt.Errorf("%w: %d blobs of the source are damaged", blob.ErrDamaged, c.report.Refused)
 	}
-	if c.repairOnly {
-		return nil
+
+	isNewLoss := func(b blob.Info) bool { return !b.Lost }
+	if slices.ContainsFunc(c.missed, isNewLoss) && c.order.Trim != fsm.TrimAll {
+		c.report.Unique = c.report.Extra // pruned packs may be the last ones with that data
+		return plan.Err
 	}
 
-	return c.trimExtra(ctx, theirs)
+	return cmp.Or(plan.Err, c.deleteAll(ctx, plan.Delete))
+}
+
+// plan compares the two copies. If their digests are equal, the source sends no listing.
+func (c *copyRun) plan(ctx context.Context) (plan contents.Plan, err error) {
+	mine, err := c.store.List(c.ns, "", time.Time{})
+	if err != nil {
+		return plan, err
+	}
+
+	for _, name := range c.store.Lost(c.ns) {
+		mine = append(mine, blob.Info{Name: name, Lost: true})
+	}
+
+	mine = blob.Sorted(mine)
+	theirs, err := c.source.ListUnlessEqual(ctx, mine)
+	if err == nil {
+		err = c.checkSameRepository(ctx)
+	}
+	if err != nil {
+		return plan, err
+	}
+
+	plan = contents.Decide(c.order, mine, theirs, func(wanted []blob.Info) (listed map[string]bool) {
+		listed, err = c.findListed(ctx, wanted, mine, theirs)
+		return listed
+	})
+
+	return plan, err
 }
 
 var errOtherRepository = errors.New("the two storages have different keys for the repository, because it was " +
@@ -130,7 +148,7 @@ func (c *copyRun) checkSameRepository(ctx context.Context) error {
 		c.copied.TotalFiles++
 		c.copied.TotalBytes += theirs.Size
 
-		return c.fetch(ctx, blob.KeyName, false)
+		return c.fetch(ctx, theirs, false)
 	case err == nil && mine.Sum != theirs.Sum:
 		c.report.Differing++
 		return errOtherRepository
@@ -139,52 +157,75 @@ func (c *copyRun) checkSameRepository(ctx context.Context) error {
 	return err
 }
 
-// compare returns the blobs to fetch, data before indexes, and existing blobs whose size or
-// time differs.
-func (c *copyRun) compare(theirs []blob.Info) (wanted, differing []blob.Info, err error) {
-	mine, err := c.store.List(c.ns, "", time.Time{})
-	if err != nil {
-		return nil, nil, err
+// fetchInOrder begins with the indexes only when the last pack is here. Otherwise an interrupted copy would name
+// packs that it lacks.
+func (c *copyRun) fetchInOrder(ctx context.Context, wanted []blob.Info) error {
+	wanted = slices.DeleteFunc(wanted, func(b blob.Info) bool { return b.Name == blob.KeyName && !b.Lost })
+	for _, b := range wanted {
+		c.copied.TotalFiles++
+		c.copied.TotalBytes += b.Size
 	}
 
-	have := make(map[string]blob.Info, len(mine))
-	for _, info := range mine {
-		have[info.Name] = info
-	}
-
-	lost := make(map[string]bool)
-	for _, name := range c.store.Lost(c.ns) {
-		lost[name] = true
-	}
-
-	for _, info := range theirs {
-		local, exists := have[info.Name]
-		differs := local.Size != info.Size || !local.Created.Equal(info.Created)
-
-		switch {
-		case info.Lost || blob.IsSessionMarker(info.Name):
-		case exists && !c.repairOnly && differs:
-			differing = append(differing, info)
-		case !exists && (lost[info.Name] || !c.repairOnly):
-			wanted = append(wanted, info)
-			c.copied.TotalFiles++
-			c.copied.TotalBytes += info.Size
+	packs, others := partition(wanted, contents.IsPack)
+	for _, part := range [][]blob.Info{packs, others} {
+		before := len(c.missed)
+		if err := c.fetchAll(ctx, part); err != nil {
+			return err
+		}
+		if err := c.takeLosses(ctx, c.missed[before:]); err != nil {
+			return err
 		}
 	}
 
-	slices.SortStableFunc(wanted, func(a, b blob.Info) int {
-		return cmp.Compare(fetchPriority(a.Name), fetchPriority(b.Name))
-	})
-
-	return wanted, differing, nil
+	return nil
 }
 
-// fetchPriority sorts data and directory packs before everything else.
-func fetchPriority(name string) int {
-	if strings.HasPrefix(name, "p") || strings.HasPrefix(name, "q") {
-		return 0
+// partition moves some blobs to the front, and returns them and the others.
+func partition(all []blob.Info, isFirst func(blob.Info) bool) (first, others []blob.Info) {
+	n := 0
+	for i, b := range all {
+		if isFirst(b) {
+			all[n], all[i] = b, all[n]
+			n++
+		}
 	}
-	return 1
+
+	return all[:n], all[n:]
+}
+
+// takeLosses records those of the missed blobs that the source has lost, so that this copy doesn't pass for whole.
+// A prune has just deleted the others.
+func (c *copyRun) takeLosses(ctx context.Context, missed []blob.Info) error {
+	if len(missed) == 0 {
+		return nil
+	}
+
+	lost, err := c.source.Lost(ctx)
+	for _, b := range missed {
+		if err != nil || !lost[b.Name] {
+			continue
+		}
+
+		c.addProblem(b.Name, "is lost on the source, and not here either")
+		if c.order.TakeLosses && contents.IsNeeded(b) {
+			err = c.takeLoss(ctx, b.Name)
+		}
+	}
+
+	return err
+}
+
+func (c *copyRun) takeLoss(ctx context.Context, name string) error {
+	reading, cancel := context.WithTimeout(blob.WithRemains(ctx, true), remainsTimeout)
+	defer cancel()
+
+	var remains bytes.Buffer
+	_ = c.source.Get(reading, name, 0, -1, &remains) // there may be none
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+
+	return c.store.AddLost(c.ns, name, remains.Bytes())
 }
 
 func (c *copyRun) fetchAll(ctx context.Context, wanted []blob.Info) error {
@@ -199,7 +240,7 @@ func (c *copyRun) fetchAll(ctx context.Context, wanted []blob.Info) error {
 		group.Go(func() (err error) {
 			defer panics.Recover(func(caught error) { err = caught })
 
-			return c.fetch(inner, info.Name, false)
+			return c.fetch(inner, info, false)
 		})
 	}
 
@@ -208,8 +249,8 @@ func (c *copyRun) fetchAll(ctx context.Context, wanted []blob.Info) error {
 
 // fetch copies one blob and keeps its time. Blobs that have vanished from the source or arrive
 // damaged don't stop the copy.
-func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
-	var size int64
+func (c *copyRun) fetch(ctx context.Context, listed blob.Info, replace bool) error {
+	name, size := listed.Name, int64(0)
 	err := c.source.Fetch(ctx, name, func(info blob.Info, body io.Reader) error {
 		size = info.Size
 		_, err := c.store.Put(backend.Upload{
@@ -221,11 +262,8 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 			Quota:     c.quota,
 			Replace:   replace,
 		}, c.throttle.Reader(ctx, body))
-		if errors.Is(err, backend.ErrChecksum) {
-			return fmt.Errorf("%w: %w", blob.ErrDamaged, err)
-		}
 
-		return err
+		return markDamaged(err)
 	})
 
 	c.mu.Lock()
@@ -237,7 +275,7 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 		c.addProblem(name, "the source sent bytes that do not match its checksum")
 		return nil
 	case errors.Is(err, blob.ErrMissing):
-		c.missedBlob = true
+		c.missed = append(c.missed, listed)
 		return nil
 	case errors.Is(err, blob.ErrExists):
 		return nil // copied meanwhile
@@ -275,7 +313,7 @@ func (c *copyRun) resolveDifferences(ctx context.Context, differing []blob.Info)
 			return err
 		case mine.Sum == theirs.Sum:
 		case blob.IsReplaceable(info.Name):
-			if err := c.fetch(ctx, info.Name, true); err != nil {
+			if err := c.fetch(ctx, info, true); err != nil {
 				return err
 			}
 		default:

@@ -20,16 +20,8 @@
 // difference. So a compromised source can add to a copy but can't change it. A source with another
 // key for the repository is refused before anything is fetched.
 //
-// Blobs that the source no longer has are removed from a copy ("trim") only under these
-// conditions, which no backup manager can change:
-//
-//   - The cluster orders the trim, after a successful prune that it ordered itself,
-//     and only while no storage that backups write to has lost blobs.
-//   - The blob has reached the minimum age, isn't reported as lost by the source, and
-//     isn't one that all reading depends on (kopia.*).
-//   - The source has the key and all its indexes, and lacks nothing newer than its last prune.
-//   - At most a quarter of all bytes is removed, and at least a quarter of the bytes of
-//     each kind of blob (data, directories, indexes) stays, unless a user confirms more.
+// Package contents decides what a copy fetches, and when it deletes ("trims") what a prune has deleted
+// on the source. The minimum age of blobs applies here, too.
 //
 // Trimmed blobs can be read "as of" an earlier time for a while, like all deleted ones.
 //
@@ -45,9 +37,8 @@
 // A scrub reads all blobs of a namespace at a limited rate. Damaged and missing blobs count as
 // lost. Lost blobs are neither listed nor served, so a client sees a missing blob, never a wrong
 // one. A repair is a copy that fetches only lost blobs. A blob stops being lost when it is stored
-// again, when it is deleted because nothing refers to it, or when a user gives it up. A copy also
-// gives up lost blobs that its source lists neither as stored nor as lost. A blob that the source has
-// lost before it was copied counts as lost in the copy, too.
+// again, when it is deleted because nothing refers to it, or when a user gives it up. A blob that
+// the source has lost before it was copied counts as lost in the copy, too.
 //
 // # Access control
 //

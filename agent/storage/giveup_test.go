@@ -78,11 +78,6 @@ func TestGiveUp(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	checkLost(t, b, "p4") // without a trim the copy keeps expecting it
-	if _, err := b.Copy(t.Context(), a, ns, trim); err != nil {
-		t.Fatal(err)
-	}
-
 	checkLost(t, b)
 }
 

@@ -159,6 +159,12 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c blobRequest) {
 		return
 	}
 
+	equal := query.Has("unless") && query.Get("unless") == strconv.FormatUint(blob.Digest(all), 16)
+	if equal {
+		all = nil
+		w.Header().Set(blob.HeaderEqual, "true")
+	}
+
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")
 	out := bufio.NewWriterSize(&deadlineWriter{w, s, new(atomic.Int64)}, 64<<10)

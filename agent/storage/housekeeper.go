@@ -20,6 +20,8 @@ const (
 	// reportEvery is the minimum time between two reports of changed sizes, because each is an
 	// entry in the replicated log. It is also the pause after a failure.
 	reportEvery = 30 * time.Second
+	// maxCheckGap is the time without a check after which everything is reported again.
+	maxCheckGap = 4 * reportEvery
 )
 
 // Housekeeper tells the cluster how much space each repository takes in a store, and deletes the
@@ -38,6 +40,7 @@ type Housekeeper struct {
 	reportedUnder mandate
 	reported      map[string]fsm.UsageReport
 	reportedAt    time.Time
+	checkedAt     time.Time
 	completeAt    time.Time            // of the last report that left out no change
 	failedAt      map[string]time.Time // of purges, by namespace
 }
@@ -254,7 +257,12 @@ func (h *Housekeeper) purgeDue(ctx context.Context, items []fsm.Release) {
 
 // report sends what has changed since the last report, and everything under a new mandate.
 func (h *Housekeeper) report(ctx context.Context, under mandate) error {
-	if under != h.reportedUnder {
+	// A machine that resumes from a snapshot of its memory doesn't know what was reported since.
+	now := time.Now().Round(0)
+	wasAway := now.Sub(h.checkedAt) > maxCheckGap
+	h.checkedAt = now
+
+	if under != h.reportedUnder || wasAway {
 		h.reportedUnder, h.reportedAt = under, time.Time{}
 		clear(h.reported)
 	}

@@ -99,6 +99,7 @@ func (r *Role) setTotals(ns string, report *fsm.CopyReport) {
 	report.Blobs = int64(u.Blobs)
 	report.Bytes = u.Used - u.Deleted
 	report.Lost = int64(u.Lost)
+	report.Result = u.Digest
 }
 
 // doScrub scrubs a namespace, or gives up its lost blobs if the order says so.
@@ -109,8 +110,7 @@ func (r *Role) doScrub(
 	progress func(fsm.Progress),
 ) (fsm.CopyReport, error) {
 	if o.GiveUp {
-		n, err := r.cfg.Store.GiveUp(ctx, o.Repository.Namespace,
-			r.cfg.Store.Lost(o.Repository.Namespace), r.scrubThrottle)
+		n, err := r.giveUp(ctx, o.Repository.Namespace)
 		out.Stats = fsm.Stats{Deleted: n}
 		return fsm.CopyReport{}, err
 	}
@@ -148,6 +148,16 @@ func (r *Role) doScrub(
 	return fsm.CopyReport{Found: found.Damaged}, err
 }
 
+// giveUp accepts the loss of all lost blobs. Its deletion list lets the other copies do the same.
+func (r *Role) giveUp(ctx context.Context, ns string) (int64, error) {
+	lost := r.cfg.Store.Lost(ns)
+	if err := recordDeletions(r.cfg.Store, ns, lost); err != nil {
+		return 0, err
+	}
+
+	return r.cfg.Store.GiveUp(ctx, ns, lost, r.scrubThrottle)
+}
+
 // doCopy copies a namespace from another storage.
 func (r *Role) doCopy(
 	ctx context.Context,
@@ -170,30 +180,29 @@ func (r *Role) doCopy(
 		}
 	}
 
-	source, err := blob.NewClient(r.cfg.Peers.Client(sources[0].ID), []string{"https://" + sources[0].Address}, ns,
-		blob.Options{OutageTimeout: r.cfg.SourceTimeout, Log: r.cfg.Log.With("run", o.ID)})
+	opt := blob.Options{OutageTimeout: r.cfg.SourceTimeout, Log: r.cfg.Log.With("run", o.ID)}
+	if o.Deleted {
+		opt.AsOf = blob.AnyTime
+	}
+
+	source, err := blob.NewClient(r.cfg.Peers.Client(sources[0].ID), []string{"https://" + sources[0].Address}, ns, opt)
 	if err != nil {
 		return fsm.CopyReport{}, err
 	}
 
 	c := &copyRun{
-		store:           r.cfg.Store,
-		source:          source,
-		ns:              ns,
-		repairOnly:      o.Repair,
-		ifNewer:         o.IfNewer,
-		mayHaveDiverged: o.Doubted,
-		takesLosses:     o.TakeLosses,
-		lacking:         map[string]bool{},
-		trim:            o.Trim,
-		throttle:        r.copyThrottle,
-		quota:           r.cfg.Grants.quota(ns, Delete),
-		progress:        progress,
+		store:    r.cfg.Store,
+		source:   source,
+		order:    &o,
+		ns:       ns,
+		throttle: r.copyThrottle,
+		quota:    r.cfg.Grants.quota(ns, Delete),
+		progress: progress,
 	}
 
 	err = c.run(blob.WithFence(ctx, blob.Fence(o.Fence)))
 	left := r.cfg.Store.Lost(ns)
-	if err == nil && o.Repair && len(left) > 0 {
+	if err == nil && len(c.problems) == 0 && len(left) > 0 {
 		c.addProblem(ns, fmt.Sprintf("%d blobs are lost here, and the source does not have them either", len(left)))
 	}
 

@@ -161,7 +161,8 @@ func (s *Server) authorized(need Rights, next func(http.ResponseWriter, *http.Re
 			return
 		}
 
-		if s.authorize(w, c, need) {
+		announcesDeletion := need == Write && blob.IsDeletionList(c.name)
+		if s.authorize(w, c, need) && (!announcesDeletion || s.authorize(w, c, Delete)) {
 			next(w, r, c)
 		}
 	}

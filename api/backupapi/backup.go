@@ -53,6 +53,9 @@ type Backup struct {
 	// run ended
 	Lost bool `json:"lost,omitempty"`
 
+	// It lacks some or all of its data, and a user has accepted that in a repair
+	GivenUp bool `json:"given_up,omitempty"`
+
 	// Reason why the result looks suspicious, for example because most files are gone. Retention of
 	// the task is suspended until a user accepts the backup
 	Anomaly string `json:"anomaly,omitempty"`
@@ -113,6 +116,7 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		ProvedAt:   model.TimeOrNil(b.ProvedAt),
 		TestedAt:   lastSuccessfulDrill(v, b),
 		Lost:       v.IsBackupLost(b),
+		GivenUp:    b.GivenUp && b.IsGood(),
 		Anomaly:    b.Anomaly,
 		Omissions:  showOmissions(b),
 		BinFields:  showBin(a, v, b),

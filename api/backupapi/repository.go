@@ -22,7 +22,7 @@ type Repository struct {
 	// Maximum size of each copy in bytes, over all volumes; 0 means no limit
 	Quota int64 `json:"quota"`
 
-	// Names of the storages of the first volume; backups are written to the first one
+	// Names of the storages of the first volume; the first is the primary, to which backups are written
 	Storages []string `json:"storages"`
 
 	// Names of the clients that use the repository
@@ -52,6 +52,9 @@ type Repository struct {
 	// Set if this is only a further volume: the name of its repository
 	VolumeOf string `json:"volume_of,omitempty"`
 
+	// The running or last repair
+	Repair *Repair `json:"repair,omitempty"`
+
 	rest.Origin
 }
 
@@ -77,6 +80,7 @@ func showRepository(_ *rest.API, v *fsm.View, r *fsm.Repository) Repository {
 		Clients:  []string{},
 		Filled:   r.HasData,
 		Copies:   []health.Copy{},
+		Repair:   showRepair(v, r),
 		Origin:   rest.OriginOf(v, r.ID),
 	}
 
@@ -152,6 +156,8 @@ func RepositoryNoun() rest.Noun[fsm.Repository, Repository] {
 				"Update a repository", rest.HandleJSON(updateRepository)),
 			rest.Post("/v1/repositories/{repository}/extend", fsm.DataWrite, "extendRepository",
 				"Continue a repository on a further storage", rest.HandleOptionalJSON(extendRepository)),
+			rest.Post("/v1/repositories/{repository}/repair", fsm.DataWrite, "repairRepository",
+				"Check and heal all copies of a repository", rest.HandleOptionalJSON(repairRepository)),
 			rest.Post("/v1/repositories/{repository}/verify", fsm.BackupsRun, "verifyRepository",
 				"Verify all backups in a repository",
 				rest.StartJobOptionalJSON("/v1/verifications/", verifyRepository)),
@@ -163,8 +169,17 @@ func RepositoryNoun() rest.Noun[fsm.Repository, Repository] {
 	}
 }
 
-// redactRepository removes the clients that access lists hide from the user.
+// redactRepository removes the clients and backups that access lists hide from the user.
 func redactRepository(c *rest.Call, r *fsm.Repository, shown *Repository) {
+	if shown.Repair != nil {
+		repair := *shown.Repair
+		repair.DamagedBackups = slices.DeleteFunc(slices.Clone(repair.DamagedBackups), func(id string) bool {
+			b, ok := c.View.Backups.Get(id)
+			return !ok || !c.Sees(b)
+		})
+		shown.Repair = &repair
+	}
+
 	shown.Clients = []string{}
 	for client := range c.View.Clients.By("repository", c.View.WholeRepository(r.ID)) {
 		if c.Sees(client) {
@@ -249,7 +264,7 @@ func scrubRepository(c *rest.Call, in *ScrubInput) (Job, error) {
 
 	storage := in.Storage
 	if storage == "" && len(r.Storages) > 0 {
-		storage = r.Storages[0]
+		storage = r.Primary()
 	}
 
 	return applyJobCommand(c, &command.CreateJob{
@@ -273,7 +288,7 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 
 	switch {
 	case to == "" && mayHaveMore:
-		to = r.Storages[0]
+		to = r.Primary()
 	case to == "" && len(r.Storages) == 2:
 		to = r.Storages[1]
 	case to == "" && len(r.Storages) < 2:
@@ -285,7 +300,7 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 	}
 
 	if from == "" && len(r.Storages) > 0 {
-		from = r.Storages[0]
+		from = r.Primary()
 	}
 
 	job := &command.CreateJob{
@@ -297,7 +312,7 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 	}
 
 	n, ok := c.View.Nodes.Find(to)
-	if ok && len(r.Storages) > 0 && n.ID == r.Storages[0] {
+	if ok && n.ID == r.Primary() {
 		job.Repair = in.Trim || !mayHaveMore // then it only gets back the blobs that it knows to be lost
 	}
 	if in.Trim {
@@ -311,10 +326,10 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 // know to be missing.
 func hasMoreThanPrimary(v *fsm.View, r *fsm.Repository, storage string) bool {
 	n, ok := v.Nodes.Find(storage)
-	if !ok || len(r.Storages) == 0 || n.ID == r.Storages[0] || v.Version() < fsm.LossSince {
+	if !ok || len(r.Storages) == 0 || n.ID == r.Primary() || v.Version() < fsm.LossSince {
 		return false
 	}
 
-	u := v.UsageOf(r.ID, n.ID)
-	return u.Old || u.KeepReason != "" || v.IsUnmerged(r, u)
+	c := v.CopyOn(r, n.ID)
+	return c.Usage.Old || c.Usage.KeepReason != "" || c.IsUnmerged() || c.Extra > 0
 }

@@ -398,6 +398,9 @@ type Backup struct {
 	Error      *string          `json:"error"`
 	FinishedAt *time.Time       `json:"finished_at"`
 
+	// GivenUp It lacks some or all of its data, and a user has accepted that in a repair
+	GivenUp *bool `json:"given_up,omitempty"`
+
 	// Hold Hold that protects the backup from expiry and deletion until a set time
 	Hold *Hold `json:"hold,omitempty"`
 
@@ -4139,6 +4142,42 @@ type RenewalSettings struct {
 	Percent int64 `json:"percent"`
 }
 
+// Repair defines model for Repair.
+type Repair struct {
+	// DamagedBackups Ids of the backups that still lack data, oldest first
+	DamagedBackups []string `json:"damaged_backups"`
+
+	// Fetched Number of blobs that its jobs have copied
+	Fetched    int64      `json:"fetched"`
+	FinishedAt *time.Time `json:"finished_at"`
+	Id         string     `json:"id"`
+
+	// Jobs Ids of the jobs of the present step
+	Jobs []string `json:"jobs"`
+
+	// Losses What it could not heal, in words; empty if nothing
+	Losses string `json:"losses"`
+
+	// MayGiveUp Whether the losses can be given up now
+	MayGiveUp bool `json:"may_give_up"`
+
+	// Problems What it could not look at, and the errors of its jobs
+	Problems  []string  `json:"problems"`
+	StartedAt time.Time `json:"started_at"`
+
+	// Status running; intact: it has seen all backups and copies whole; damaged: losses remain; incomplete: see problems
+	Status string `json:"status"`
+
+	// Text What it does now, or its result, as a clause
+	Text string `json:"text"`
+}
+
+// RepairInput defines model for RepairInput.
+type RepairInput struct {
+	// GiveUp Id of the last repair, to accept the loss of what it could not heal. Damaged backups stay, but raise no alert any more. It needs the right backups:delete
+	GiveUp *string `json:"give_up,omitempty"`
+}
+
 // RepeatedPart defines model for RepeatedPart.
 type RepeatedPart struct {
 	Name string `json:"name"`
@@ -4281,13 +4320,16 @@ type Repository struct {
 	// QuotaFullInDays Days until the quota is used up; 0 if it is
 	QuotaFullInDays *int64 `json:"quota_full_in_days,omitempty"`
 
+	// Repair The running or last repair
+	Repair *Repair `json:"repair,omitempty"`
+
 	// SeenAt For an object on a server: when this state was first seen
 	SeenAt *time.Time `json:"seen_at,omitempty"`
 
 	// Stale Whether the server is unreachable, so that this is its last known state
 	Stale *bool `json:"stale,omitempty"`
 
-	// Storages Names of the storages of the first volume; backups are written to the first one
+	// Storages Names of the storages of the first volume; the first is the primary, to which backups are written
 	Storages  []string  `json:"storages"`
 	UpdatedAt time.Time `json:"updated_at"`
 
@@ -8449,6 +8491,21 @@ type ExtendRepositoryParams struct {
 	IfMatch *string `json:"If-Match,omitempty"`
 }
 
+// RepairRepositoryParams defines parameters for RepairRepository.
+type RepairRepositoryParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
 // RestoreRepositoryParams defines parameters for RestoreRepository.
 type RestoreRepositoryParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -9429,6 +9486,9 @@ type CopyRepositoryJSONRequestBody = CopyInput
 
 // ExtendRepositoryJSONRequestBody defines body for ExtendRepository for application/json ContentType.
 type ExtendRepositoryJSONRequestBody = ExtendInput
+
+// RepairRepositoryJSONRequestBody defines body for RepairRepository for application/json ContentType.
+type RepairRepositoryJSONRequestBody = RepairInput
 
 // RestoreRepositoryJSONRequestBody defines body for RestoreRepository for application/json ContentType.
 type RestoreRepositoryJSONRequestBody = RepositoryRestoreInput
@@ -11324,6 +11384,24 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/repositories/{repository}/extend (the `ExtendRepository` operationId).
 	ExtendRepository(ctx context.Context, repository string, params *ExtendRepositoryParams, body ExtendRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RepairRepositoryWithBody Check and heal all copies of a repository
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/repositories/{repository}/repair (the `RepairRepository` operationId).
+	RepairRepositoryWithBody(ctx context.Context, repository string, params *RepairRepositoryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RepairRepository Check and heal all copies of a repository
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/repositories/{repository}/repair (the `RepairRepository` operationId).
+	RepairRepository(ctx context.Context, repository string, params *RepairRepositoryParams, body RepairRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RestoreRepositoryWithBody Restore a snapshot from a repository
 	//
@@ -15717,6 +15795,44 @@ func (c *Raw) ExtendRepositoryWithBody(ctx context.Context, repository string, p
 // Corresponds with POST /v1/repositories/{repository}/extend (the `ExtendRepository` operationId).
 func (c *Raw) ExtendRepository(ctx context.Context, repository string, params *ExtendRepositoryParams, body ExtendRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewExtendRepositoryRequest(c.Server, repository, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RepairRepositoryWithBody Check and heal all copies of a repository
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/repositories/{repository}/repair (the `RepairRepository` operationId).
+func (c *Raw) RepairRepositoryWithBody(ctx context.Context, repository string, params *RepairRepositoryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRepairRepositoryRequestWithBody(c.Server, repository, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RepairRepository Check and heal all copies of a repository
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/repositories/{repository}/repair (the `RepairRepository` operationId).
+func (c *Raw) RepairRepository(ctx context.Context, repository string, params *RepairRepositoryParams, body RepairRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRepairRepositoryRequest(c.Server, repository, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -34634,6 +34750,118 @@ func NewExtendRepositoryRequestWithBody(server string, repository string, params
 	return req, nil
 }
 
+// NewRepairRepositoryRequest calls the generic RepairRepository builder with application/json body
+func NewRepairRepositoryRequest(server string, repository string, params *RepairRepositoryParams, body RepairRepositoryJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRepairRepositoryRequestWithBody(server, repository, params, "application/json", bodyReader)
+}
+
+// NewRepairRepositoryRequestWithBody constructs an http.Request for the RepairRepository method, with any body, and a specified content type
+func NewRepairRepositoryRequestWithBody(server string, repository string, params *RepairRepositoryParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "repository", repository, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/repositories/%s/repair", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewRestoreRepositoryRequest calls the generic RestoreRepository builder with application/json body
 func NewRestoreRepositoryRequest(server string, repository string, params *RestoreRepositoryParams, body RestoreRepositoryJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -41740,6 +41968,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/repositories/{repository}/extend (the `ExtendRepository` operationId).
 	ExtendRepositoryWithResponse(ctx context.Context, repository string, params *ExtendRepositoryParams, body ExtendRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*ExtendRepositoryResponse, error)
+
+	// RepairRepositoryWithBodyWithResponse Check and heal all copies of a repository
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/repositories/{repository}/repair (the `RepairRepository` operationId).
+	RepairRepositoryWithBodyWithResponse(ctx context.Context, repository string, params *RepairRepositoryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RepairRepositoryResponse, error)
+
+	// RepairRepositoryWithResponse Check and heal all copies of a repository
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/repositories/{repository}/repair (the `RepairRepository` operationId).
+	RepairRepositoryWithResponse(ctx context.Context, repository string, params *RepairRepositoryParams, body RepairRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*RepairRepositoryResponse, error)
 
 	// RestoreRepositoryWithBodyWithResponse Restore a snapshot from a repository
 	//
@@ -50248,6 +50494,54 @@ func (r ExtendRepositoryResponse) ContentType() string {
 	return ""
 }
 
+type RepairRepositoryResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Repository
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RepairRepositoryResponse) GetJSON200() *Repository {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RepairRepositoryResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RepairRepositoryResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RepairRepositoryResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RepairRepositoryResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RepairRepositoryResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type RestoreRepositoryResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -55698,6 +55992,36 @@ func (c *ClientWithResponses) ExtendRepositoryWithResponse(ctx context.Context, 
 		return nil, err
 	}
 	return ParseExtendRepositoryResponse(rsp)
+}
+
+// RepairRepositoryWithBodyWithResponse Check and heal all copies of a repository
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/repositories/{repository}/repair (the `RepairRepository` operationId).
+func (c *ClientWithResponses) RepairRepositoryWithBodyWithResponse(ctx context.Context, repository string, params *RepairRepositoryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RepairRepositoryResponse, error) {
+	rsp, err := c.RepairRepositoryWithBody(ctx, repository, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRepairRepositoryResponse(rsp)
+}
+
+// RepairRepositoryWithResponse Check and heal all copies of a repository
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/repositories/{repository}/repair (the `RepairRepository` operationId).
+func (c *ClientWithResponses) RepairRepositoryWithResponse(ctx context.Context, repository string, params *RepairRepositoryParams, body RepairRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*RepairRepositoryResponse, error) {
+	rsp, err := c.RepairRepository(ctx, repository, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRepairRepositoryResponse(rsp)
 }
 
 // RestoreRepositoryWithBodyWithResponse Restore a snapshot from a repository
@@ -62058,6 +62382,39 @@ func ParseExtendRepositoryResponse(rsp *http.Response) (*ExtendRepositoryRespons
 	}
 
 	response := &ExtendRepositoryResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Repository
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseRepairRepositoryResponse parses an HTTP response from a RepairRepositoryWithResponse call
+func ParseRepairRepositoryResponse(rsp *http.Response) (*RepairRepositoryResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RepairRepositoryResponse{
 		Body:         bodyBytes,
 		HTTPResponse: rsp,
 	}

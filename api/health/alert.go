@@ -168,21 +168,22 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 		a.checkApprovals()
 	}
 
+	var last LastResults
 	if a.Access.May(fsm.BackupsRead) {
-		last, err := a.Results()
-		if err != nil {
+		var err error
+		if last, err = a.Results(); err != nil {
 			return Alerts{}, err
 		}
 
 		a.checkClients(last)
 		a.checkTaskNodes()
 		a.checkServerTasks()
-		a.checkDamagedBackups(last)
-		a.checkFailedReads(last)
 		a.checkDrills(last)
 		a.checkWaitingRuns()
 		a.checkQueuedRuns()
 	}
+
+	a.checkDamage(last)
 
 	for i := range a.items {
 		a.items[i].Silence = a.silenceOf(a.items[i].ID)
@@ -231,6 +232,13 @@ type problem struct {
 type collector struct {
 	AlertInput
 	items []Alert
+}
+
+// has reports whether an object has an alert of one of some kinds so far.
+func (a *collector) has(object string, kinds ...string) bool {
+	return slices.ContainsFunc(a.items, func(x Alert) bool {
+		return x.Object.ID == object && slices.Contains(kinds, x.Kind)
+	})
 }
 
 func (a *collector) add(p problem) {

@@ -334,7 +334,7 @@ func TestAlertsOfCopies(t *testing.T) {
 		finish(fmt.Sprint("f", i), fsm.CopyJob, fsm.Outcome{Status: fsm.Failed, Error: "no room"})
 	}
 
-	expect("three failures", "warning copy_failed", "warning copy_missing")
+	expect("three failures", "warning copy_failed")
 	finish("good", fsm.CopyJob, fsm.Outcome{
 		Status: fsm.Succeeded,
 		Copy:   &fsm.CopyReport{Blobs: 3, Extra: 9, Differing: 1},

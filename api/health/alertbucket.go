@@ -204,7 +204,7 @@ func (a *collector) reportMissingStorage(b *fsm.Bucket) {
 	}
 
 	for r := range a.View.Repositories.By("storage", b.Owner) {
-		if r.HasData && r.Storages[0] == b.Owner {
+		if r.HasData && r.Primary() == b.Owner {
 			p.severity = critical
 		}
 	}

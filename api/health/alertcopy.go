@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 
 	"bcm/api/model"
 	"bcm/fsm"
@@ -27,10 +28,8 @@ func (a *collector) checkCopies() {
 			continue
 		}
 
-		for _, storage := range r.Storages {
-			if replica, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage)); ok {
-				a.checkCopy(r, replica, repository)
-			}
+		for _, c := range v.Copies(r) {
+			a.checkCopy(c, repository)
 		}
 
 		a.checkMissingCopies(r, repository)
@@ -73,21 +72,17 @@ func (a *collector) checkMissingCopies(r *fsm.Repository, repository model.Objec
 		return
 	}
 
-	for _, storage := range r.Storages[1:] {
-		since := incompleteSince(v, r, storage)
-		name := model.NodeName(v, storage)
-		if since == 0 || since.Add(maxCopyLag) >= table.At(a.Now) {
+	for _, c := range v.Copies(r)[1:] {
+		since, name := incompleteSince(v, r, c.Storage), model.NodeName(v, c.Storage)
+		hasOtherAlert := c.Failures >= failuresBeforeAlert || c.Lost > 0 || hasFailedMerge(c)
+		if hasOtherAlert || since == 0 || since.Add(maxCopyLag) >= table.At(a.Now) {
 			continue
 		}
 
 		p.since = since
-		p.nextStep = "Check that all storages of the repository are online and have free space, then copy it"
-		p.command = fmt.Sprintf("bcm repository copy %s --to %s", shellQuote(r.Name), shellQuote(name))
-		p.action = postAction("Copy now", fsm.DataWrite, "/v1/repositories/"+r.ID+"/copy",
-			map[string]any{"to": storage})
-
-		replica, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage))
-		if !ok || replica.AsOf == 0 {
+		p.nextStep = "Check that all storages of the repository are online and have free space. If they are, repair it"
+		a.adviseRepair(&p, r)
+		if c.AsOf == 0 {
 			p.kind = "copy_missing"
 			p.harm = fmt.Sprintf("The data of %s has one copy fewer than it should", joinNames(clients))
 			p.cause = name + " should have one, but has none"
@@ -103,8 +98,8 @@ func (a *collector) checkMissingCopies(r *fsm.Repository, repository model.Objec
 }
 
 // checkCopy reports a copy whose jobs keep failing, or whose data differs from the primary copy.
-func (a *collector) checkCopy(r *fsm.Repository, replica *fsm.RepositoryCopy, repository model.Object) {
-	storage := model.NodeName(a.View, replica.Storage)
+func (a *collector) checkCopy(replica fsm.Copy, repository model.Object) {
+	r, storage := replica.Volume, model.NodeName(a.View, replica.Storage)
 	clients := joinNames(a.clientsOf(r))
 	p := problem{
 		severity: warning,
@@ -113,7 +108,7 @@ func (a *collector) checkCopy(r *fsm.Repository, replica *fsm.RepositoryCopy, re
 		since:    replica.TriedAt,
 	}
 
-	if replica.Failures >= failuresBeforeAlert {
+	if replica.Failures >= failuresBeforeAlert && !a.explainsFailures(replica) {
 		p.kind = "copy_failed"
 		p.harm = fmt.Sprintf("The copy of the data of %s on %s may be outdated or damaged", clients, storage)
 		p.cause = withReason(fmt.Sprintf("The last %d jobs for it failed", replica.Failures), replica.Error)
@@ -126,25 +121,38 @@ func (a *collector) checkCopy(r *fsm.Repository, replica *fsm.RepositoryCopy, re
 		p.kind = "copy_differs"
 		p.harm = fmt.Sprintf("The data of %s may have been tampered with", clients)
 		p.cause = fmt.Sprintf("The content of %s differs between %s and %s",
-			fsm.Plural(int(replica.DifferingBlobs), "blob"), storage, model.NodeName(a.View, r.Storages[0]))
+			fsm.Plural(int(replica.DifferingBlobs), "blob"), storage, model.NodeName(a.View, r.Primary()))
 		p.nextStep = "Find out which of the two storages was changed: restore a backup from each, " +
-			"with bcm repository restore --storage. If it is the first one, " + a.newRepositoryAdvice(r)
+			"with bcm repository restore --storage. If it is the primary, " + a.newRepositoryAdvice(r)
 		a.add(p)
 	}
 
-	secondary := replica.Storage != r.Storages[0]
 	justTrimmed := replica.TrimmedAt != 0 && replica.TrimmedAt == replica.AsOf
-	if secondary && (justTrimmed && replica.Extra > 0 || replica.Untrimmed > 0) {
+	if !replica.IsPrimary() && (justTrimmed && replica.Extra > 0 || replica.Untrimmed > 0) {
 		p.severity = warning
 		p.kind = "copy_untrimmed"
 		p.harm = fmt.Sprintf("Data of %s was perhaps deleted by mistake or by an attacker", clients)
 		p.cause = fmt.Sprintf("%s still has %s that %s no longer has",
-			storage, fsm.Plural(int(replica.Extra), "blob"), model.NodeName(a.View, r.Storages[0]))
-		name, other := shellQuote(r.Name), shellQuote(storage)
-		p.nextStep = fmt.Sprintf(`If backups are damaged, fetch it back with "bcm repository copy %s --from %s". `+
-			`If none is, and it was deleted on purpose, delete it there too with "bcm repository copy %s --to %s `+
-			`--trim". Find out`, name, other, name, other)
-		p.command, p.action = a.verification(r)
+			storage, fsm.Plural(int(replica.Extra), "blob"), model.NodeName(a.View, r.Primary()))
+		p.nextStep = "Repair the repository. That fetches the data if backups need it, or else offers to delete it"
+		a.adviseRepair(&p, r)
 		a.add(p)
 	}
+}
+
+// explainsFailures reports whether another alert names the reason for which the jobs of a copy are repeated.
+func (a *collector) explainsFailures(c fsm.Copy) bool {
+	return c.Lost > 0 && c.Error == "" || c.IsPrimary() && slices.ContainsFunc(a.View.Sources(c.Volume), hasFailedMerge)
+}
+
+func hasFailedMerge(c fsm.Copy) bool { return c.Usage.MergeError != "" && c.IsUnmerged() }
+
+// adviseRepair makes the repair of a volume's repository the command and the action of an alert.
+func (a *collector) adviseRepair(p *problem, r *fsm.Repository) {
+	if whole, ok := a.View.Repositories.Get(r.Parent); ok {
+		r = whole
+	}
+
+	p.command = "bcm repository repair " + shellQuote(r.Name)
+	p.action = postAction("Repair", fsm.DataWrite, "/v1/repositories/"+r.ID+"/repair", nil)
 }

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 
 	"bcm/api/model"
 	"bcm/fsm"
@@ -31,8 +32,11 @@ func (a *collector) reportUnreachable(n *fsm.Node, node model.Object) {
 func (a *collector) checkFailedReads(last LastResults) {
 	for id, j := range last.Damage(a.View).Repositories {
 		r, ok := a.View.Repositories.Get(id)
-		listed := j.Backup == "" && len(j.DamagedSnapshots) > 0
+		listed := j.Backup == "" && len(j.DamagedSnapshots) > 0 || a.has(id, "backups_damaged", "backups_lost")
 		if !ok || listed || !a.Sees(r) || !a.Sees(j) {
+			continue
+		}
+		if slices.ContainsFunc(a.View.Copies(fsm.AllVolumes(a.View.Tables, r)...), a.hasLostBlobsAlert) {
 			continue
 		}
 
@@ -41,8 +45,7 @@ func (a *collector) checkFailedReads(last LastResults) {
 			what = "A restore"
 		}
 
-		command, action := a.verification(r)
-		a.add(problem{
+		p := problem{
 			severity: critical,
 			kind:     "backup_unreadable",
 			impact:   ImpactAtRisk,
@@ -50,11 +53,16 @@ func (a *collector) checkFailedReads(last LastResults) {
 			since:    j.FinishedAt,
 			harm:     fmt.Sprintf("Backups of %s may not be restorable", joinNames(a.clientsOf(r))),
 			cause:    withReason(what+" failed at "+a.formatTime(j.FinishedAt), j.Error),
-			nextStep: "Data that another storage has is repaired automatically. See what is still damaged",
-			command:  command,
-			action:   action,
-		})
+			nextStep: "Keep all storages online, and repair the repository",
+		}
+
+		a.adviseRepair(&p, r)
+		a.add(p)
 	}
+}
+
+func (a *collector) hasLostBlobsAlert(c fsm.Copy) bool {
+	return c.Lost > 0 && a.has(c.Storage, "storage_damaged")
 }
 
 // checkSites reports that the loss of one site would stop the cluster, although the grid has several.
@@ -113,8 +121,8 @@ func (a *collector) checkKey(r *fsm.Repository, repository model.Object) {
 	}
 
 	fault := faults[0]
-	if problem := r.KeyProblemOn(r.Storages[0]); problem != "" {
-		fault = fsm.KeyFault{Storage: r.Storages[0], Problem: problem}
+	if problem := r.KeyProblemOn(r.Primary()); problem != "" {
+		fault = fsm.KeyFault{Storage: r.Primary(), Problem: problem}
 	}
 
 	clients, storage := a.clientsOf(r), model.NodeName(a.View, fault.Storage)

@@ -11,12 +11,12 @@ import (
 
 // checkRefill reports a primary storage that is getting lost data back.
 func (a *collector) checkRefill(r *fsm.Repository, repository model.Object) {
-	source := a.View.RefillFrom(r, r.Storages[0])
+	source := a.View.RefillFrom(r, r.Primary())
 	if source == "" {
 		return
 	}
 
-	storage := model.NodeName(a.View, r.Storages[0])
+	storage := model.NodeName(a.View, r.Primary())
 	cause := "The disk of " + storage + " was lost or restored from an older image"
 	if r.LostTo != 0 {
 		cause = "A storage that had the data was removed"
@@ -42,23 +42,20 @@ func (a *collector) checkMerges(r *fsm.Repository, repository model.Object) {
 		}
 
 		storage := model.NodeName(a.View, u.Storage)
-		giveUp := fmt.Sprintf("bcm repository copy %s --to %s --trim", shellQuote(r.Name), shellQuote(storage))
-		if u.Old {
-			giveUp = fmt.Sprintf("bcm node reclaim %s --repository %s", shellQuote(storage), shellQuote(r.Name))
-		}
-
-		a.add(problem{
+		p := problem{
 			severity: warning,
 			kind:     "copy_unmerged",
 			impact:   ImpactAtRisk,
 			object:   repository,
 			harm: fmt.Sprintf("The data of %s is neither pruned nor copied to %s, which %s",
 				joinNames(a.clientsOf(r)), storage, fsm.MayBeNewer),
-			cause: withReason("Storage "+model.NodeName(a.View, r.Storages[0])+" could not fetch them", u.MergeError),
-			nextStep: fmt.Sprintf(`Fix the cause. If you can't, restore those that you need from %s, `+
-				`and give them up with "%s". See the copies`, storage, giveUp),
-			command: "bcm repository show " + shellQuote(r.Name),
-		})
+			cause: withReason("Storage "+model.NodeName(a.View, r.Primary())+" could not fetch them", u.MergeError),
+			nextStep: "Fix the cause. If you can't, restore those that you need from " + storage +
+				". Then repair the repository, which offers to give them up",
+		}
+
+		a.adviseRepair(&p, r)
+		a.add(p)
 	}
 }
 
@@ -73,7 +70,7 @@ func (a *collector) checkLostBackups(r *fsm.Repository, repository model.Object)
 	last := lost[len(lost)-1]
 	cause := "A storage was removed"
 	if r.LostTo == 0 && len(r.Storages) > 0 {
-		cause = "The disk of " + model.NodeName(v, r.Storages[0]) + " was lost or restored from an older image"
+		cause = "The disk of " + model.NodeName(v, r.Primary()) + " was lost or restored from an older image"
 	}
 
 	p := problem{
@@ -88,11 +85,26 @@ func (a *collector) checkLostBackups(r *fsm.Repository, repository model.Object)
 		cause: fmt.Sprintf("%s, and no other storage has what was stored from %s to %s, such as backup %s",
 			cause, a.formatTime(lost[0].FinishedAt), a.formatTime(last.FinishedAt), last.ID),
 		nextStep: "If the disk still exists, start a storage with it: the backups then come back by themselves. " +
-			"Otherwise run new backups",
+			"Otherwise run new backups, and repair the repository",
+	}
+
+	if storage := v.StorageWithLostData(r); storage != "" {
+		p.nextStep = "Keep the backups, and keep " + v.NodeName(storage) + " online: it may have their data. " +
+			"If the grid doesn't fetch it by itself, repair the repository"
 	}
 
 	a.adviseRepair(&p, r)
 	a.add(p)
+}
+
+// checkDamage reports each damage once, with the alert that knows the most about it.
+func (a *collector) checkDamage(last LastResults) {
+	a.checkDamagedBackups(last)
+	if a.Access.May(fsm.NodesRead) {
+		a.checkLostBlobs()
+	}
+
+	a.checkFailedReads(last)
 }
 
 // checkDamagedBackups reports repositories whose last full verification found damaged backups that
@@ -106,7 +118,7 @@ func (a *collector) checkDamagedBackups(last LastResults) {
 		}
 
 		damaged := slices.DeleteFunc(DamagedBackups(v, j), func(b *fsm.Backup) bool {
-			return !a.Sees(b) || b.ProvedAt > j.FinishedAt || v.IsBackupLost(b)
+			return !a.Sees(b) || b.ProvedAt > j.FinishedAt || b.GivenUp || v.IsBackupLost(b)
 		})
 		if len(damaged) == 0 {
 			continue
@@ -122,8 +134,8 @@ func (a *collector) checkDamagedBackups(last LastResults) {
 			harm: fmt.Sprintf("%s of %s can't be restored completely",
 				fsm.Plural(len(damaged), "backup"), joinNames(a.clientsOf(r))),
 			cause: fmt.Sprintf("Verification %s found damaged data at %s, for example in %s",
-				j.ID, a.formatTime(j.FinishedAt), damaged[0].ID),
-			nextStep: "Delete them only if neither another copy nor a new backup repairs them. Run new backups",
+				j.ID, a.formatTime(j.FinishedAt), damaged[0].ID) + a.describeLostBlobs(r),
+			nextStep: "Keep the backups, and keep all storages online. Repair the repository",
 		}
 
 		a.adviseRepair(&p, r)
@@ -131,29 +143,15 @@ func (a *collector) checkDamagedBackups(last LastResults) {
 	}
 }
 
-// adviseRepair completes the next step of an alert about backups that can't be restored. It replaces
-// the step if another storage may have their data.
-func (a *collector) adviseRepair(p *problem, r *fsm.Repository) {
-	v := a.View
-	for _, volume := range append([]*fsm.Repository{r}, fsm.FurtherVolumes(v.Tables, r)...) {
-		for u := range v.Usages.By("repository", volume.ID) {
-			if !fsm.MayHaveMore(volume, &u.CopyUsage) {
-				continue
-			}
-
-			name := model.NodeName(v, u.Storage)
-			p.nextStep = fmt.Sprintf("Keep the backups, and keep %s online: it may have their data. "+
-				"If the grid doesn't fetch it by itself, try", name)
-			p.command = fmt.Sprintf("bcm repository copy %s --from %s", shellQuote(volume.Name), shellQuote(name))
-			p.action = postAction("Fetch the data", fsm.DataWrite, "/v1/repositories/"+volume.ID+"/copy",
-				map[string]any{"from": u.Storage})
-
-			return
+// describeLostBlobs returns a sentence for each storage that has lost blobs of a repository.
+func (a *collector) describeLostBlobs(r *fsm.Repository) (text string) {
+	for _, c := range a.View.Copies(fsm.AllVolumes(a.View.Tables, r)...) {
+		if c.Lost > 0 && !c.OnlySharesLoss() {
+			text += ". Storage " + a.View.NodeName(c.Storage) + describeDamage(a.View, c)
 		}
 	}
 
-	p.nextStep += "; if they fail, " + a.newRepositoryAdvice(r) + ". Then see which backups are still affected"
-	p.command, p.action = a.verification(r)
+	return text
 }
 
 // newRepositoryAdvice names the way out when a repository can't be repaired.

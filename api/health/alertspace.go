@@ -103,7 +103,7 @@ func (a *collector) checkMovedData(r *fsm.Repository, repository model.Object) {
 		return
 	}
 
-	primary := model.NodeName(a.View, r.Storages[0])
+	primary := model.NodeName(a.View, r.Primary())
 	next := "Start the storage that has the data, or let it join again. " +
 		"If it is lost, " + a.newRepositoryAdvice(r)
 	if storage := placement.MovedTo(a.View, r); storage != "" {

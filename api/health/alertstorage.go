@@ -23,7 +23,7 @@ const freeSpaceAdvice = "Add disk space. Moving clients to other storages or del
 const bucketSpaceAdvice = "Raise storage.bucket.capacity in its configuration. Deleting backups frees space too, " +
 	"but deleted data stays for some days, and until its lock ends"
 
-// checkStorage reports a storage that is or will soon be full, or that has lost data.
+// checkStorage reports a storage that is or will soon be full.
 func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 	if n.Capacity == fsm.PendingBucket {
 		return
@@ -81,10 +81,6 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 		p.command = "df -i"
 		a.add(p)
 	}
-
-	if c.Lost > 0 && c.Lost > a.sharedLosses(n) {
-		a.reportLostBlobs(n, node)
-	}
 }
 
 // reportMissingDisk reports a storage that has stopped because its directory lacks its data.
@@ -121,7 +117,7 @@ func (a *collector) reportLostBlobs(n *fsm.Node, node model.Object) {
 		cause:    cause,
 	}
 
-	affected, name := a.damagedRepositories(n), "REPOSITORY"
+	affected := a.damagedRepositories(n)
 	if len(affected) == 0 && a.lostInOldCopies(n) >= n.Capacity.Lost {
 		p.severity, p.impact = warning, ImpactOther
 		p.harm = fmt.Sprintf("%s has %s, but only in old copies of data that has moved away", n.Name, blobs)
@@ -141,23 +137,40 @@ func (a *collector) reportLostBlobs(n *fsm.Node, node model.Object) {
 		p.cause += ". They belong to repository " + joinNames(names)
 	}
 
-	p.command = "bcm repository verify " + name
+	p.command = "bcm repository repair REPOSITORY"
 	if len(affected) == 1 {
-		name = shellQuote(affected[0].Name)
-		p.command, p.action = a.verification(affected[0])
+		a.adviseRepair(&p, affected[0])
 	}
 
-	p.nextStep = fmt.Sprintf(`%s, and keep all storages with copies online: they repair it automatically. `+
-		`If no copy has the data, accept the loss with "bcm repository scrub %s --give-up". `+
-		"First find the affected backups", check, name)
+	p.nextStep = check + ", and keep all storages online: other copies heal it by themselves. " +
+		"If the alert stays, repair the repository"
 	a.add(p)
 }
 
-// sharedLosses returns how many blobs a storage lacks because a primary has lost them. That one has the alert.
-func (a *collector) sharedLosses(n *fsm.Node) (blobs int64) {
-	for c := range a.View.RepositoryCopies.By("storage", n.ID) {
-		if a.View.OnlySharesLoss(c) {
-			blobs += c.Lost
+// checkLostBlobs reports the storages with losses that no other alert is about.
+func (a *collector) checkLostBlobs() {
+	v := a.View
+	for n := range v.Nodes.By("role", fsm.RoleStorage) {
+		if n.Capacity.Lost > 0 && n.Capacity.Lost > a.reportedLosses(n) {
+			a.reportLostBlobs(n, model.ObjectOf(v.Nodes.Name(), n.ID, n.Name))
+		}
+	}
+}
+
+// reportedLosses counts the lost blobs of a storage that an alert about damaged backups, or about a primary, covers.
+func (a *collector) reportedLosses(n *fsm.Node) (blobs int64) {
+	v := a.View
+	for u := range v.Usages.By("storage", n.ID) {
+		r, ok := v.Repositories.Get(u.Repository)
+		if !ok {
+			continue
+		}
+
+		c := v.CopyOn(r, n.ID)
+		isShared := c.OnlySharesLoss() || u.Old && v.PrimaryCopy(r).Lost > 0
+		lost := max(c.Lost, u.Lost)
+		if lost > 0 && (isShared || a.has(v.WholeRepository(r.ID), "backups_damaged")) {
+			blobs += lost
 		}
 	}
 
@@ -166,7 +179,7 @@ func (a *collector) sharedLosses(n *fsm.Node) (blobs int64) {
 
 // mayHaveInheritedLoss reports whether damaged repositories have come to a storage from another one.
 func (a *collector) mayHaveInheritedLoss(n *fsm.Node) bool {
-	return a.View.Version() >= fsm.SharedLossSince && slices.ContainsFunc(a.damagedRepositories(n),
+	return a.View.Version() >= fsm.ContentsSince && slices.ContainsFunc(a.damagedRepositories(n),
 		func(r *fsm.Repository) bool { return a.View.UsageOf(r.ID, n.ID).MovedHere != fsm.Fence{} })
 }
 
@@ -188,15 +201,4 @@ func (a *collector) lostInOldCopies(n *fsm.Node) (blobs int64) {
 	}
 
 	return blobs
-}
-
-// verification returns the command and the action that verify a repository, or the one of a volume.
-func (a *collector) verification(r *fsm.Repository) (string, *Action) {
-	if whole, ok := a.View.Repositories.Get(r.Parent); ok {
-		r = whole
-	}
-
-	action := postAction("Find affected backups", fsm.BackupsRun, "/v1/repositories/"+r.ID+"/verify", nil)
-
-	return "bcm repository verify " + shellQuote(r.Name), action
 }

@@ -7,7 +7,6 @@ import (
 
 	"bcm/api/model"
 	"bcm/fsm"
-	"bcm/fsm/table"
 )
 
 // Copy is the copy of a repository on one storage.
@@ -52,55 +51,25 @@ type Copy struct {
 
 // CopiesOf describes the copy of a repository on a storage.
 func CopiesOf(v *fsm.View, r *fsm.Repository, storage string) Copy {
-	out := Copy{Storage: model.NodeName(v, storage), State: copyState(v, r, storage)}
-	if replica, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage)); ok {
-		out.AsOf = model.TimeOrNil(replica.AsOf)
-		out.ScrubbedAt = model.TimeOrNil(replica.ScrubbedAt)
-		out.Lost = replica.Lost
-		out.Differ = replica.DifferingBlobs
-
-		out.Extra = replica.Extra
-		if replica.Error != "" {
-			out.Error = &replica.Error
-		}
+	c, stored := v.CopyOn(r, storage), reportedSize(v, r.ID, storage)
+	out := Copy{
+		Storage:    model.NodeName(v, storage),
+		State:      string(c.State()),
+		Blobs:      stored.Blobs,
+		Bytes:      stored.Bytes,
+		Deleted:    stored.Deleted,
+		AsOf:       model.TimeOrNil(c.AsOf),
+		ScrubbedAt: model.TimeOrNil(c.ScrubbedAt),
+		Lost:       c.Lost,
+		Differ:     c.DifferingBlobs,
+		Extra:      c.Extra,
+		Bucket:     copyInBucketOf(v, r.ID, storage),
 	}
-
-	stored := reportedSize(v, r.ID, storage)
-	out.Blobs = stored.Blobs
-	out.Bytes = stored.Bytes
-	out.Deleted = stored.Deleted
-	out.Bucket = copyInBucketOf(v, r.ID, storage)
+	if c.Error != "" {
+		out.Error = &c.Error
+	}
 
 	return out
-}
-
-// copyState returns the most important state of a copy.
-func copyState(v *fsm.View, r *fsm.Repository, storage string) string {
-	replica, known := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage))
-	if _, exists := v.Nodes.Get(storage); !exists {
-		return "gone"
-	}
-
-	switch {
-	case known && replica.Lost > 0:
-		return "damaged"
-	case storage == r.Storages[0]:
-		return "written"
-	case fsm.HasWholeVolumes(v.Tables, r, storage):
-		return "whole"
-	}
-
-	for j := range v.Jobs.By("active", storage) {
-		if j.Kind == fsm.CopyJob && j.Repository == r.ID {
-			return "copying"
-		}
-	}
-
-	if known && replica.AsOf != 0 {
-		return "behind"
-	}
-
-	return "empty"
 }
 
 // reportedSize returns the figures of a copy as its storage has reported them. Without a report, it
@@ -123,7 +92,7 @@ func lostBackups(v *fsm.View, r *fsm.Repository) (lost []*fsm.Backup) {
 
 	for c := range v.Clients.By("repository", r.ID) {
 		for b := range v.Backups.By("client", c.ID) {
-			if b.Repository == r.ID && v.IsBackupLost(b) {
+			if b.Repository == r.ID && !b.GivenUp && v.IsBackupLost(b) {
 				lost = append(lost, b)
 			}
 		}
@@ -169,17 +138,14 @@ func quotaFull(v *fsm.View, r *fsm.Repository) bool {
 		return false
 	}
 
-	var backedUpAt table.Time
-	if c, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, r.Storages[0])); ok {
-		backedUpAt = c.ChangedAt
-	}
+	backedUpAt := v.PrimaryCopy(r).ChangedAt
 
 	return slices.ContainsFunc(fsm.AllVolumes(v.Tables, r), func(volume *fsm.Repository) bool {
 		share := fsm.QuotaShare(v.Tables, volume)
-		refusal := v.UsageOf(volume.ID, volume.Storages[0]).Refusal
+		refusal := v.UsageOf(volume.ID, volume.Primary()).Refusal
 		refused := refusal.At >= backedUpAt && refusal.Quota >= share
 
-		return refused || reportedSize(v, volume.ID, volume.Storages[0]).Used() >= share
+		return refused || reportedSize(v, volume.ID, volume.Primary()).Used() >= share
 	})
 }
 
@@ -194,7 +160,7 @@ func DaysUntilQuotaFull(v *fsm.View, r *fsm.Repository) *int64 {
 	}
 
 	newest := fsm.NewestVolume(v.Tables, r)
-	days, grows := v.UsageOf(newest.ID, newest.Storages[0]).FullIn(fsm.QuotaShare(v.Tables, newest), v.At)
+	days, grows := v.UsageOf(newest.ID, newest.Primary()).FullIn(fsm.QuotaShare(v.Tables, newest), v.At)
 	if !grows {
 		return nil
 	}

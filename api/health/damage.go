@@ -69,7 +69,7 @@ type Damage struct {
 func (l *LastResults) Damage(v *fsm.View) Damage {
 	d := Damage{make(map[string]*fsm.Job), make(map[string]*fsm.Job)}
 	add := func(b *fsm.Backup, j *fsm.Job) {
-		if b.IsGood() {
+		if b.IsGood() && !b.GivenUp {
 			d.Backups[b.ID], d.Repositories[b.Repository] = j, j
 		}
 	}

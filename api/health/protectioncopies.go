@@ -21,11 +21,11 @@ func incompleteSince(v *fsm.View, r *fsm.Repository, storage string) table.Time 
 		return 0
 	}
 
-	replica, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, storage))
-	if !ok || replica.AsOf == 0 {
+	replica := v.CopyOn(r, storage)
+	if replica.AsOf == 0 {
 		return r.UpdatedAt // when the storage was chosen
 	}
-	if replica.Lost > 0 {
+	if replica.Lost > 0 || replica.HasChanged() {
 		return replica.AsOf
 	}
 
@@ -87,19 +87,14 @@ func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c cop
 			continue
 		}
 
-		replica, ok := e.View.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
-		if !ok {
-			replica = new(fsm.RepositoryCopy)
-		}
-
-		report := e.View.UsageOf(r.ID, id)
-		has, damage := e.holds(r, replica, report, b), describeDamage(e.View, r, replica, report)
+		replica := e.View.CopyOn(r, id)
+		has, damage := e.holds(replica, b), describeDamage(e.View, replica)
 		if has || replica.AsOf != 0 {
 			c.possible++
 		}
 
 		switch {
-		case damage != "" && has && s.fault == "" && isProvedDespiteLoss(r, replica, report, b):
+		case damage != "" && has && s.fault == "" && isProvedDespiteLoss(replica, b):
 			c.current++
 			c.damage, c.provedDespiteLoss = s.name+damage, true
 		case damage != "":
@@ -111,7 +106,7 @@ func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c cop
 			c.current++
 		default:
 			c.faults = append(c.faults, s.name+" lacks the newest backup")
-			if id != r.Storages[0] && replica.Failures == 0 && !e.isOutdated(r, id) {
+			if id != r.Primary() && replica.Failures == 0 && !e.isOutdated(r, id) {
 				c.pending++
 			}
 		}
@@ -122,9 +117,10 @@ func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c cop
 
 // holds reports whether a storage was seen to get a backup. The primary of a repository has not, if
 // it was chosen later and reports no data.
-func (e *evaluator) holds(r *fsm.Repository, c *fsm.RepositoryCopy, u *fsm.CopyUsage, b *fsm.Backup) bool {
-	if u.Storage != r.Storages[0] {
-		return c.AsOf > b.FinishedAt || c.AsOf != 0 && e.View.HasCompleteCopy(r, u.Storage)
+func (e *evaluator) holds(c fsm.Copy, b *fsm.Backup) bool {
+	r, u := c.Volume, c.Usage
+	if !c.IsPrimary() {
+		return c.AsOf > b.FinishedAt && !c.HasChanged() || c.AsOf != 0 && c.IsComplete()
 	}
 
 	return u.Blobs > 0 || r.Parent != "" || slices.Contains(b.Storages, u.Storage) || !e.storage(u.Storage).reports
@@ -132,7 +128,8 @@ func (e *evaluator) holds(r *fsm.Repository, c *fsm.RepositoryCopy, u *fsm.CopyU
 
 // isProvedDespiteLoss reports whether a backup has got its proof since the only storage last lost a blob.
 // With several storages, the proof may be that of another one.
-func isProvedDespiteLoss(r *fsm.Repository, c *fsm.RepositoryCopy, u *fsm.CopyUsage, b *fsm.Backup) bool {
+func isProvedDespiteLoss(c fsm.Copy, b *fsm.Backup) bool {
+	r, u := c.Volume, c.Usage
 	onlyKnownLoss := c.Lost > 0 && u.Lost <= c.Lost && !c.Suspect && r.KeyProblemOn(u.Storage) == ""
 
 	return len(r.Storages) == 1 && onlyKnownLoss && c.LossFoundAt != 0 && b.ProvedAt > c.LossFoundAt
@@ -140,8 +137,8 @@ func isProvedDespiteLoss(r *fsm.Repository, c *fsm.RepositoryCopy, u *fsm.CopyUs
 
 // describeDamage completes a clause about a storage that has lost data of a repository. It returns
 // "" if it has lost none.
-func describeDamage(v *fsm.View, r *fsm.Repository, c *fsm.RepositoryCopy, u *fsm.CopyUsage) string {
-	switch {
+func describeDamage(v *fsm.View, c fsm.Copy) string {
+	switch r, u := c.Volume, c.Usage; {
 	case c.Lost > 0 || u.Lost > 0:
 		return " has " + fsm.Plural(max(c.Lost, u.Lost), "damaged or missing blob")
 	case c.RefillFrom != "" && v.RefillFrom(r, c.Storage) != "":
@@ -151,7 +148,7 @@ func describeDamage(v *fsm.View, r *fsm.Repository, c *fsm.RepositoryCopy, u *fs
 	case c.Suspect:
 		return " may have damaged data"
 	case c.DifferingBlobs > 0:
-		return " has data that differs from the first copy"
+		return " has data that differs from the primary copy"
 	}
 
 	return ""

@@ -240,6 +240,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Client": "Name of the client",
 
+	"bcm/api/backupapi.Backup.GivenUp": "It lacks some or all of its data, and a user has accepted that in a repair",
+
 	"bcm/api/backupapi.Backup.Hold": "Hold that protects the backup from expiry and deletion until a set time",
 
 	"bcm/api/backupapi.Backup.Level": "Requested level. A full backup reads all files, other levels only changed ones; each can be restored on its own",
@@ -518,6 +520,24 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.RefusedReader.Node": "Name of the node",
 
+	"bcm/api/backupapi.Repair.DamagedBackups": "Ids of the backups that still lack data, oldest first",
+
+	"bcm/api/backupapi.Repair.Fetched": "Number of blobs that its jobs have copied",
+
+	"bcm/api/backupapi.Repair.Jobs": "Ids of the jobs of the present step",
+
+	"bcm/api/backupapi.Repair.Losses": "What it could not heal, in words; empty if nothing",
+
+	"bcm/api/backupapi.Repair.MayGiveUp": "Whether the losses can be given up now",
+
+	"bcm/api/backupapi.Repair.Problems": "What it could not look at, and the errors of its jobs",
+
+	"bcm/api/backupapi.Repair.Status": "running; intact: it has seen all backups and copies whole; damaged: losses remain; incomplete: see problems",
+
+	"bcm/api/backupapi.Repair.Text": "What it does now, or its result, as a clause",
+
+	"bcm/api/backupapi.RepairInput.GiveUp": "Id of the last repair, to accept the loss of what it could not heal. Damaged backups stay, but raise no alert any more. It needs the right backups:delete",
+
 	"bcm/api/backupapi.RepeatedPart.Node": "Name of the earlier reader; empty if it is unknown",
 
 	"bcm/api/backupapi.Repository.AutoExtend": "Whether it continues on another storage when one is full, if the cluster's settings allow that",
@@ -534,7 +554,9 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Repository.QuotaFullIn": "Days until the quota is used up; 0 if it is",
 
-	"bcm/api/backupapi.Repository.Storages": "Names of the storages of the first volume; backups are written to the first one",
+	"bcm/api/backupapi.Repository.Repair": "The running or last repair",
+
+	"bcm/api/backupapi.Repository.Storages": "Names of the storages of the first volume; the first is the primary, to which backups are written",
 
 	"bcm/api/backupapi.Repository.Used": "Bytes of the largest copy of each volume, with deleted data that is still kept",
 

@@ -31,6 +31,7 @@ func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 		"maintain": combine(maintainPlan.incremental(), drillPlan.incremental()),
 		"place":    incrementalPlace(maxPause),
 		"prove":    provePlan.incremental(),
+		"repair":   Repair,
 		"retain":   retainPlan.incremental(),
 		"schedule": schedulePlan.incremental(),
 		"scrub":    incrementalScrub(),

@@ -9,7 +9,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/table"
 )
 
 // promoteAfter is how long the primary storage may be offline before a complete copy replaces
@@ -94,93 +93,67 @@ func (c *copyPass) decide(r *fsm.Repository) {
 		return
 	}
 
-	first := r.Storages[0]
-	primary, ok := c.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, first))
-	if !ok || primary.ChangedAt == 0 || !storageUsable(c.v, first) {
+	primary := c.v.PrimaryCopy(r)
+	if primary.ChangedAt == 0 || !primary.IsAvailable() {
 		return
 	}
 
-	if c.v.RefillFrom(r, first) != "" {
-		// Restore the primary's missing data first. Until then, the other copies must not be
-		// compared with it: they would count as complete, or lose data that it lacks.
-		c.createJob(r, primary, command.CreateJob{Node: first, Storage: primary.RefillFrom}, primary)
+	if c.v.RefillFrom(r, primary.Storage) != "" {
+		// Until the primary has its data back, the other copies would count as complete without being so.
+		c.createJob(primary, command.CreateJob{Storage: primary.RefillFrom})
 		return
 	}
 
-	if source := c.repairSource(r, primary); source != "" {
-		c.createJob(r, primary, command.CreateJob{
-			Node:    first,
-			Storage: source,
-			Repair:  true,
-		}, primary)
-	}
-
-	c.merge(r, primary)
-
-	for _, id := range r.Storages[1:] {
-		have, ok := c.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
-		if !ok {
-			have = &fsm.RepositoryCopy{Meta: table.Meta{ID: fsm.RepositoryCopyID(r.ID, id)}}
-		}
-
-		// Data that the source has lost must not be trimmed as pruned.
-		trim := primary.PrunedAt >= have.TrimmedAt && primary.PrunedAt != 0 && primary.Lost == 0 &&
-			!c.mayHaveLostData(r, have) && fsm.MayTrim(c.v.Tables, r, id)
-		if have.AsOf > primary.ChangedAt && (have.Lost == 0 || c.v.OnlySharesLoss(have)) && !trim {
-			continue
-		}
-
-		c.createJob(r, have, c.updateJob(r, id, have, trim), primary)
+	c.fetchBack(primary)
+	for _, secondary := range c.v.Copies(r)[1:] {
+		c.update(secondary)
 	}
 }
 
-// merge lets the primary fetch the backups that a copy has got since a restored state was saved.
-func (c *copyPass) merge(r *fsm.Repository, primary *fsm.RepositoryCopy) {
-	copies := slices.DeleteFunc(c.v.UnmergedCopies(r), func(u *fsm.CopyUsage) bool {
-		return !storageUsable(c.v, u.Storage)
+// fetchBack lets the primary fetch from a copy that may have what it lacks. After each failure it asks the next.
+func (c *copyPass) fetchBack(primary fsm.Copy) {
+	sources := slices.DeleteFunc(c.v.Sources(primary.Volume), func(s fsm.Copy) bool {
+		mayRepair := primary.Lost > 0 && (s.AsOf != 0 || s.Usage.Blobs > 0)
+		return !s.IsAvailable() || !mayRepair && !s.IsUnmerged()
 	})
-	if len(copies) == 0 || len(c.cmds) > 0 { // the primary runs one job at a time
+	if len(sources) == 0 {
 		return
 	}
 
-	source, target := copies[int(primary.Failures)%len(copies)], *primary
-	if i := slices.IndexFunc(copies, func(u *fsm.CopyUsage) bool { return u.MergeError == "" }); i >= 0 {
-		source, target.Failures = copies[i], 0 // backups wait for the first attempt, so it has no pause
+	source := sources[int(primary.Failures)%len(sources)]
+	if i := slices.IndexFunc(sources, awaitsFirstMerge); i >= 0 {
+		source = sources[i]
 	}
 
-	c.createJob(r, &target, command.CreateJob{
-		Node:    primary.Storage,
+	c.createJob(primary, command.CreateJob{
 		Storage: source.Storage,
-		Merge:   true,
-	}, primary)
+		Merge:   source.IsUnmerged(),
+		Repair:  !source.IsUnmerged(),
+	})
 }
 
-// mayHaveLostData reports whether a secondary copy may have what the repository has lost. A storage
-// that is new to the repository may have it from earlier times.
-func (c *copyPass) mayHaveLostData(r *fsm.Repository, have *fsm.RepositoryCopy) bool {
-	return r.LostAt != 0 && (have.AsOf == 0 || c.v.MayHaveLostData(r, c.v.UsageOf(r.ID, have.Storage)))
-}
+// awaitsFirstMerge reports whether backups wait for the primary to fetch from a copy.
+func awaitsFirstMerge(c fsm.Copy) bool { return c.IsUnmerged() && c.Usage.MergeError == "" }
 
-// updateJob returns the job that brings a secondary copy up to date. If the primary is in a bucket, a
-// new or damaged copy gets its data from a disk. Only the primary shows what to trim.
-func (c *copyPass) updateJob(
-	r *fsm.Repository,
-	storage string,
-	have *fsm.RepositoryCopy,
-	trim bool,
-) command.CreateJob {
-	job := command.CreateJob{Node: storage, Storage: r.Storages[0]}
-	disk := c.v.DiskInsteadOf(r, job.Storage)
-	lacksMuch := have.AsOf == 0 || have.Lost > 0
+// update brings a secondary copy up to date. If the primary is in a bucket, a new or damaged copy gets its data
+// from a disk. Only the primary shows what to delete.
+func (c *copyPass) update(target fsm.Copy) {
+	isDue := !target.IsUpToDate() || target.MayDeletePruned() || target.NeedsBoundedTrim()
+	if !isDue || target.IsUnmerged() {
+		return
+	}
 
+	job := command.CreateJob{Storage: target.Volume.Primary()}
+	disk := c.v.DiskInsteadOf(target.Volume, job.Storage)
+	lacksMuch := target.AsOf == 0 || target.Lost > 0
 	switch {
-	case lacksMuch && have.Failures == 0 && disk != "" && copyOf(c.v, r.ID, disk).Extra == 0:
+	case lacksMuch && target.Failures == 0 && disk != "" && c.v.CopyOn(target.Volume, disk).Extra == 0:
 		job.Storage = disk
-	case trim:
+	case target.NeedsBoundedTrim():
 		job.Trim = fsm.TrimBounded
 	}
 
-	return job
+	c.createJob(target, job)
 }
 
 // sameBucket reports whether two rows of a node agree about its bucket.
@@ -188,88 +161,50 @@ func sameBucket(a, b *fsm.Node) bool { return a.Bucket == b.Bucket && a.InBucket
 
 // createJob creates a job that gives a storage the missing data, unless such a job is unfinished
 // or has just failed. Its id depends on the state that the plan saw.
-func (c *copyPass) createJob(
-	r *fsm.Repository,
-	have *fsm.RepositoryCopy,
-	job command.CreateJob,
-	primary *fsm.RepositoryCopy,
-) {
+func (c *copyPass) createJob(target fsm.Copy, job command.CreateJob) {
+	r, primary := target.Volume, c.v.PrimaryCopy(target.Volume)
+	job.Kind, job.Repository = fsm.CopyJob, r.ID
+	job.Node = target.Storage
 	if c.hasOpenCopyJob(r.ID, &job) || !storageWritable(c.v, job.Node) || c.v.AwaitsReplacement(job.Storage) {
 		return
 	}
 
-	if at := jobRetryAt(have, c.maxPause); at.After(c.now) {
+	at := jobRetryAt(target.RepositoryCopy, c.maxPause)
+	isAwaited := job.Merge && awaitsFirstMerge(c.v.CopyOn(r, job.Storage))
+	if at.After(c.now) && !isAwaited {
 		c.next = earlier(c.next, at)
 		return
 	}
 
-	job.ID = fsm.DeriveID("copy", have.ID, job.Storage,
-		fmt.Sprint(c.v.Epoch(), r.Index, have.Index, primary.ChangedAt, primary.PrunedAt))
-	job.Kind, job.Repository = fsm.CopyJob, r.ID
+	job.ID = fsm.DeriveID("copy", target.ID, job.Storage,
+		fmt.Sprint(c.v.Epoch(), r.Index, target.Index, primary.ChangedAt, primary.PrunedAt))
 	c.cmds = append(c.cmds, &job)
-}
-
-// repairSource returns another storage that may have the data that the primary one has lost, or ""
-// if there is none. After each failure it returns the next one.
-func (c *copyPass) repairSource(r *fsm.Repository, primary *fsm.RepositoryCopy) string {
-	if primary.Lost == 0 {
-		return ""
-	}
-
-	var all []string
-	for _, id := range disksFirst(c.v, r.Storages[1:]) {
-		repoCopy, ok := c.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
-		if ok && repoCopy.AsOf != 0 && storageUsable(c.v, id) {
-			all = append(all, id)
-		}
-	}
-
-	for u := range c.v.Usages.By("repository", r.ID) {
-		if u.Old && u.Blobs > 0 && storageUsable(c.v, u.Storage) && c.v.Version() >= fsm.LossSince {
-			all = append(all, u.Storage)
-		}
-	}
-
-	if len(all) == 0 {
-		return ""
-	}
-
-	return all[int(primary.Failures)%len(all)]
 }
 
 // promotionCommand returns the command that makes the best copy replace a lost or draining primary
 // storage. It returns nil if the storage is neither, or if no copy is suitable. An incomplete copy
 // is suitable only if the primary storage was removed.
 func (c *copyPass) promotionCommand(r *fsm.Repository) fsm.Command {
-	first, known := c.v.StorageNode(r.Storages[0])
+	first, known := c.v.StorageNode(r.Primary())
 	if len(r.Storages) < 2 || known && !c.needsSuccessor(r, first) {
 		return nil
 	}
 
-	var best *fsm.RepositoryCopy
-	for _, id := range disksFirst(c.v, r.Storages[1:]) {
-		repoCopy, ok := c.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
-		if !ok || repoCopy.AsOf == 0 || !storageWritable(c.v, id) {
-			continue
-		}
-		if known && !c.v.HasCompleteCopy(r, id) {
-			continue
-		}
-
-		if best == nil || repoCopy.AsOf > best.AsOf && !c.sparesBucket(r, best.Storage, id) {
-			best = repoCopy
-		}
-	}
-
-	if best == nil || c.v.IsBeingChanged(r) || c.bucketHasMore(r, best) {
+	sources := c.v.Sources(r)
+	i := slices.IndexFunc(sources, func(s fsm.Copy) bool {
+		return s.AsOf != 0 && !s.Usage.Old && storageWritable(c.v, s.Storage) && (!known || s.IsComplete())
+	})
+	if i < 0 || c.v.IsBeingChanged(r) {
 		return nil
 	}
 
-	return &command.PromoteCopy{
-		Repository: r.ID,
-		From:       r.Index,
-		Storage:    best.Storage,
+	// The newer backups of a bucket that can't be used now would be lost.
+	isNewerBucket := func(s fsm.Copy) bool { return s.InBucket() && s.AsOf > sources[i].AsOf }
+	if !sources[i].IsComplete() && slices.ContainsFunc(sources, isNewerBucket) {
+		return nil
 	}
+
+	return &command.PromoteCopy{Repository: r.ID, From: r.Index, Storage: sources[i].Storage}
 }
 
 // needsSuccessor reports whether a complete copy should replace the primary storage of a repository.
@@ -304,38 +239,6 @@ func hasWaitingBackup(v *fsm.View, r *fsm.Repository) bool {
 	}
 
 	return false
-}
-
-// sparesBucket reports whether a storage on a disk has all data, while the other one is in a bucket.
-func (c *copyPass) sparesBucket(r *fsm.Repository, storage, other string) bool {
-	return !ownsBucket(c.v, storage) && ownsBucket(c.v, other) && c.v.HasCompleteCopy(r, storage)
-}
-
-// bucketHasMore reports whether a bucket that can't be used now has backups that a copy lacks. They
-// would be lost if that copy became the primary.
-func (c *copyPass) bucketHasMore(r *fsm.Repository, than *fsm.RepositoryCopy) bool {
-	return !c.v.HasCompleteCopy(r, than.Storage) && slices.ContainsFunc(r.Storages[1:], func(id string) bool {
-		return ownsBucket(c.v, id) && copyOf(c.v, r.ID, id).AsOf > than.AsOf
-	})
-}
-
-func ownsBucket(v *fsm.View, storage string) bool {
-	_, ok := v.BucketOf(storage)
-	return ok
-}
-
-// disksFirst returns the storages with those in buckets at the end, because their downloads cost money.
-func disksFirst(v *fsm.View, storages []string) []string {
-	var disks, buckets []string
-	for _, id := range storages {
-		if ownsBucket(v, id) {
-			buckets = append(buckets, id)
-		} else {
-			disks = append(disks, id)
-		}
-	}
-
-	return append(disks, buckets...)
 }
 
 // storageUsable reports whether jobs can use a storage.

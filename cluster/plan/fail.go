@@ -64,7 +64,7 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 			attemptFailure(v, &j.Run, &j.Meta, j.Kind.Role(), due),
 			storageFault(v, storagesWrittenBy(v, j)),
 		)
-		if j.Merge && !storageUsable(v, j.Storage) { // backups would wait for the job
+		if (j.Merge || j.Deleted) && !storageUsable(v, j.Storage) { // backups would wait for the job
 			reason = fmt.Sprintf("storage %s is not available", v.NodeName(j.Storage))
 		}
 
@@ -158,7 +158,7 @@ func storageFault(v *fsm.View, storages []string) string {
 func storagesWrittenBy(v *fsm.View, j *fsm.Job) []string {
 	r, ok := v.Repositories.Get(j.Repository)
 	if ok && changesPrimary(j.Kind) && len(r.Storages) > 0 {
-		return append(volumePrimaries(v, r.ID), r.Storages[0])
+		return append(volumePrimaries(v, r.ID), r.Primary())
 	}
 	return nil
 }

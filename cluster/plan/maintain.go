@@ -43,7 +43,8 @@ var maintainPlan = objectPlan{
 				touch(v.WholeRepository(cmp.Or(after, before).Repository))
 			}) &&
 			eachChange(old.Backups, v.Backups, func(before, after *fsm.Backup) {
-				if b := cmp.Or(after, before); endedWithoutResult(b) {
+				b := cmp.Or(after, before)
+				if endedWithoutResult(b) || b.DamagedAt != 0 || b.Status == fsm.Deleted {
 					touch(b.Repository)
 				}
 			}) &&
@@ -65,6 +66,7 @@ var maintainPlan = objectPlan{
 
 			m.prune(r)
 			m.verify(r)
+			m.confirmPrune(r)
 			return m.cmds, m.next
 		}
 	},
@@ -173,6 +175,10 @@ func (m *maintainPass) prune(r *fsm.Repository) {
 		return // it stays as it was found, because a storage with newer data may still turn up
 	}
 
+	if r.Repair.IsRunning() || m.isConfirming(r) {
+		return // a prune would undo their work
+	}
+
 	id, due := m.dueSalvage(r)
 	if !due {
 		id, due = m.duePrune(r)
@@ -199,7 +205,7 @@ func (m *maintainPass) dueSalvage(r *fsm.Repository) (id string, due bool) {
 		}
 	}
 
-	if since == 0 || r.PrunedAt == 0 || m.settings.PruneEvery <= 0 || m.v.Version() < fsm.SharedLossSince {
+	if since == 0 || r.PrunedAt == 0 || m.settings.PruneEvery <= 0 || m.v.Version() < fsm.ContentsSince {
 		return "", false
 	}
 
@@ -231,7 +237,7 @@ func (m *maintainPass) changedSincePrune(r *fsm.Repository) bool {
 		return false
 	}
 
-	have, ok := m.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, r.Storages[0]))
+	have, ok := m.v.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, r.Primary()))
 	return r.DividedAt > r.PrunedAt || ok && have.ChangedAt > r.PrunedAt
 }
 

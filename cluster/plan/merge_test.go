@@ -98,8 +98,9 @@ func TestCopyStaysAsItIsUntilItsBackupsAreGivenUp(t *testing.T) {
 		g.do("node:s1", &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: failed})
 	}
 
-	g.backUp()
-	g.wantJobsWaiting("s3 may have backups", fsm.CopyJob)
+	if g.content["disk of s3"][g.backUp()] {
+		t.Errorf("got the copy jobs %v, want none to s3", g.copies)
+	}
 
 	g.do("user:admin", &command.CreateJob{
 		ID:         "trim",

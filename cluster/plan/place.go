@@ -92,10 +92,11 @@ func onlyAdded[T any](old, t table.Table[T]) bool {
 // placePass is the state of the grid during one run of [Place]. It counts each decision at once,
 // and caches what it has read.
 type placePass struct {
-	v       *fsm.View
-	workers map[string]*worker // by node; nil for nodes that accept no work
-	byLoad  *workerHeap        // backup managers by load; nil until it is needed
-	allFull bool               // no backup manager has a free slot
+	v        *fsm.View
+	workers  map[string]*worker // by node; nil for nodes that accept no work
+	draining map[string]*worker // storages that accept only some jobs
+	byLoad   *workerHeap        // backup managers by load; nil until it is needed
+	allFull  bool               // no backup manager has a free slot
 	// hasClientAgents is true if some clients have their own agent, and so need no backup manager.
 	hasClientAgents bool
 	runningTasks    map[string]bool // whether a backup of the task is running
@@ -112,6 +113,7 @@ func newPlacePass(v *fsm.View) *placePass {
 		v:                v,
 		hasClientAgents:  v.Nodes.Count("role", fsm.RoleClient) > 0,
 		workers:          make(map[string]*worker),
+		draining:         make(map[string]*worker),
 		runningTasks:     make(map[string]bool),
 		leased:           make(map[string]bool),
 		ordered:          make(map[string]bool),
@@ -246,10 +248,15 @@ func (p *placePass) leaseTaken(repository string) bool {
 // workerForJob returns the node that the job requests or, without a request, the least busy one.
 func (p *placePass) workerForJob(j *fsm.Job) *worker {
 	if j.RequestedNode == "" {
-		if capable, found := capableManagers(p.v, j.Repository, nil); found {
+		if capable, found := capableManagers(p.v, j.Repository, trustedManagers(p.v, j)); found {
 			return p.leastBusy(capable)
 		}
 		return nil
+	}
+
+	if placement.RunsDuringDrain(p.v, j) {
+		n, _ := p.v.Nodes.Get(j.RequestedNode)
+		return cached(p.draining, n.ID, func() *worker { return newWorker(p.v, n) }).unlessFull()
 	}
 
 	w := p.worker(j.RequestedNode)
@@ -358,12 +365,12 @@ func (p *placePass) dataAvailable(j *fsm.Job) bool {
 		return false
 	case j.Kind.Role() == fsm.RoleStorage && !storageUsable(p.v, j.RequestedNode):
 		return false
-	case j.Kind.Writes() && placement.RefillWait(p.v, r.ID).Text != "":
+	case (j.Kind.Writes() || j.OnPrimary) && placement.RefillWait(p.v, r.ID).Text != "":
 		return false
 	case j.Storage != "":
 		return storageUsable(p.v, j.Storage)
-	case changesPrimary(j.Kind):
-		return storageWritable(p.v, r.Storages[0])
+	case changesPrimary(j.Kind) || j.OnPrimary:
+		return storageWritable(p.v, r.Primary())
 	}
 
 	return slices.ContainsFunc(dispatch.StoragesWithData(p.v, r), func(id string) bool {

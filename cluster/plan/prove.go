@@ -79,12 +79,12 @@ func proofPeriod(v *fsm.View) time.Duration {
 
 // proof returns the verification of a backup without a proof, nil if none is due.
 func (m *maintainPass) proof(r *fsm.Repository) *command.CreateJob {
-	if len(r.Storages) == 0 || m.v.RefillFrom(r, r.Storages[0]) != "" || hasOpenVerificationOn(m.v, r, "") {
+	if len(r.Storages) == 0 || m.v.RefillFrom(r, r.Primary()) != "" || hasOpenVerificationOn(m.v, r, "") {
 		return nil
 	}
 
 	var lossAt table.Time // of blobs that no copy can bring back
-	primary := copyOf(m.v, r.ID, r.Storages[0])
+	primary := m.v.PrimaryCopy(r)
 	if primary.Lost > 0 && len(r.Storages) == 1 {
 		lossAt = primary.LossFoundAt
 	}
@@ -151,7 +151,7 @@ func (m *maintainPass) keySearch(r *fsm.Repository) *command.CreateJob {
 			continue
 		}
 
-		lastJob := copyOf(m.v, r.ID, storage).TriedAt // may have repaired the key file
+		lastJob := m.v.CopyOn(r, storage).TriedAt // may have repaired the key file
 		id := fsm.DeriveID("key", r.ID, storage, fmt.Sprint(day.Unix(), int64(lastJob), r.Key != nil))
 		if !m.v.Jobs.Has(id) && !hasOpenVerificationOn(m.v, r, storage) {
 			job := &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Backup: b.ID}
@@ -166,9 +166,9 @@ func (m *maintainPass) keySearch(r *fsm.Repository) *command.CreateJob {
 
 // backupOn returns the newest backup that a copy of a repository should have, nil if there is none.
 func backupOn(v *fsm.View, r *fsm.Repository, storage string) (newest *fsm.Backup) {
-	have := copyOf(v, r.ID, storage)
+	have := v.CopyOn(r, storage)
 	for b := range v.BackupsIn(r.ID) {
-		stored := storage == r.Storages[0] || b.FinishedAt < have.AsOf
+		stored := storage == r.Primary() || b.FinishedAt < have.AsOf
 		if stored && !v.IsBackupLost(b) && (newest == nil || b.FinishedAt > newest.FinishedAt) {
 			newest = b
 		}

@@ -10,7 +10,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/table"
 )
 
 // suspectScrubPause returns the minimum time between two scrubs when damage is suspected. It limits
@@ -73,11 +72,12 @@ func (s *scrubSchedule) decide(v *fsm.View, now time.Time) (cmds []fsm.Command, 
 		}
 
 		repository := s.dueByStorage[storage].queue[0].id
+		r, _ := v.Repositories.Get(repository)
 		cmds = append(cmds, &command.CreateJob{
 			Kind:       fsm.ScrubJob,
 			Repository: repository,
 			Node:       storage,
-			ID:         fsm.DeriveID("scrub", repository, storage, scrubIDSuffix(copyOf(v, repository, storage))),
+			ID:         fsm.DeriveID("scrub", repository, storage, scrubIDSuffix(v.CopyOn(r, storage))),
 		})
 	}
 
@@ -143,7 +143,7 @@ func (s *scrubSchedule) schedule(repository, storage string, at time.Time) {
 
 // nextScrub returns when a storage should scrub a repository again, or zero for never.
 func (s *scrubSchedule) nextScrub(r *fsm.Repository, storage string) (at time.Time) {
-	repoCopy := copyOf(s.view, r.ID, storage)
+	repoCopy := s.view.CopyOn(r, storage).RepositoryCopy
 	switch {
 	case s.interval <= 0:
 	case repoCopy.ScrubbedAt != 0:
@@ -167,18 +167,8 @@ func (s *scrubSchedule) nextScrub(r *fsm.Repository, storage string) (at time.Ti
 	return at
 }
 
-// copyOf returns a storage's copy of a repository, which is empty if the storage has not
-// reported it.
-func copyOf(v *fsm.View, repository, storage string) *fsm.RepositoryCopy {
-	id := fsm.RepositoryCopyID(repository, storage)
-	if repoCopy, ok := v.RepositoryCopies.Get(id); ok {
-		return repoCopy
-	}
-	return &fsm.RepositoryCopy{Meta: table.Meta{ID: id}}
-}
-
 // scrubIDSuffix distinguishes a new scrub from the last one in the job's id.
-func scrubIDSuffix(repoCopy *fsm.RepositoryCopy) string {
+func scrubIDSuffix(repoCopy fsm.Copy) string {
 	return fmt.Sprint(repoCopy.ScrubbedAt, repoCopy.TriedAt)
 }
 

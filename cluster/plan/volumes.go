@@ -138,7 +138,7 @@ func (p *volumePass) extend(r *fsm.Repository) {
 // whyFull returns why a volume should get no more data, "" if it may.
 func (p *volumePass) whyFull(volume *fsm.Repository) string {
 	if fsm.WasRefused(volume, p.now) {
-		return p.v.NodeName(volume.Storages[0]) + " is full"
+		return p.v.NodeName(volume.Primary()) + " is full"
 	}
 
 	for _, id := range volume.Storages {
@@ -169,7 +169,7 @@ func (p *volumePass) place(volume *fsm.Repository) fsm.Command {
 	if len(cmd.Storages) == 0 || slices.Equal(cmd.Storages, volume.Storages) {
 		return nil
 	}
-	if busy && cmd.Storages[0] != volume.Storages[0] {
+	if busy && cmd.Storages[0] != volume.Primary() {
 		return nil // [Fail] interrupts the runs first
 	}
 
@@ -208,7 +208,7 @@ func (p *volumePass) verifyAfterLoss(r *fsm.Repository) {
 func volumePrimaries(v *fsm.View, repository string) (storages []string) {
 	if r, ok := v.Repositories.Get(repository); ok {
 		for _, volume := range fsm.FurtherVolumes(v.Tables, r) {
-			storages = append(storages, volume.Storages[0])
+			storages = append(storages, volume.Primary())
 		}
 	}
 

@@ -180,8 +180,10 @@ func TestVolumesAreCopiedAndTrimmed(t *testing.T) {
 
 	node := g.job("prune").Node
 	wantText(t, "the prune's grant", g.granted("s3", node, second.ID).May, "[delete read write]")
-	wantText(t, "its grant for a copy", g.granted("s2", node, second.ID).May, "[]")
+	wantText(t, "its grant for a copy", g.granted("s2", node, second.ID).May, "[read]")
+	wantText(t, "its grant for a copy of the first volume", g.granted("s2", node, repo).May, "[read]")
 
+	g.pruneWithoutLists()
 	g.work(nil)
 	g.now = g.now.Add(time.Second)
 	g.expect(plan.Copy,

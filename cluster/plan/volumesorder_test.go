@@ -10,6 +10,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/dispatch"
 	"bcm/fsm/placement"
 )
 
@@ -27,26 +28,41 @@ func (m *packModel) finish(g *volumeGrid, j *fsm.Job) {
 		old := m.index["s1"]
 		m.packs[g.repository("c1.vol2").Storages[0]] = map[int]bool{old: true, old + 1: true}
 		m.index["s1"] = old + 1
-	case j.Repository == repo:
+	case j.Kind == fsm.CopyJob && j.Repository == repo:
 		m.index[j.Node] = m.index[j.Storage]
 	}
 }
 
 // start applies what a copy of the second volume does: it works with the listing from its start.
-func (m *packModel) start(j *fsm.Job) (end func()) {
+func (m *packModel) start(j *fsm.Job, o fsm.Order) (end func() fsm.CopyReport) {
 	listed := maps.Clone(m.packs[j.Storage])
 
-	return func() {
-		if j.Trim != fsm.TrimNone {
-			clear(m.packs[j.Node])
+	return func() (report fsm.CopyReport) {
+		for pack := range m.packs[j.Node] {
+			if !listed[pack] && o.Recorded {
+				report.Pruned |= 1 << pack
+			}
 		}
+		if j.Trim != fsm.TrimNone || o.Confirmed != 0 && o.Confirmed == report.Pruned {
+			clear(m.packs[j.Node])
+			report.Pruned = 0
+		}
+
 		maps.Copy(m.packs[j.Node], listed)
+		return report
+	}
+}
+
+// pruneWithoutLists gives the backup managers an older program.
+func (g *volumeGrid) pruneWithoutLists() {
+	for n := range g.view().Nodes.By("role", fsm.RoleBackupManager) {
+		g.do("node:"+n.ID, &command.ReportNode{ID: n.ID, Understands: fsm.ContentsSince - 1})
 	}
 }
 
 // Prunes, backups and copies begin and end in any order. The copies alone must always have the data.
 func TestCopiesOfVolumesNeverLoseAnOldBackup(t *testing.T) {
-	for seed := range uint64(6) {
+	for seed := range uint64(12) {
 		layout := [][]string{{"s3", "s2"}, {"s3", "s4"}, {"s2", "s1"}}[seed%3]
 		t.Run(fmt.Sprint(layout, seed), func(t *testing.T) { testCopiesOfVolumes(t, seed, layout) })
 	}
@@ -57,6 +73,9 @@ func testCopiesOfVolumes(t *testing.T, seed uint64, layout []string) {
 	g.copyToS2()
 	g.extend(layout...)
 	g.settle()
+	if seed%2 == 0 {
+		g.pruneWithoutLists()
+	}
 
 	offSite := layout[1]
 	if offSite == "s1" {
@@ -68,24 +87,24 @@ func testCopiesOfVolumes(t *testing.T, seed uint64, layout []string) {
 		packs: map[string]map[int]bool{layout[0]: {0: true}, layout[1]: {0: true}},
 	}
 
-	ends := make(map[string]func())
+	ends := make(map[string]func() fsm.CopyReport)
 	step := func(endChance float64) {
 		g.runPlans()
 		hold := make(map[string]bool)
 		for _, j := range g.view().Jobs.Walk("active", false, nil) {
 			if j.Repository != repo && ends[j.ID] == nil {
-				ends[j.ID] = m.start(j)
+				ends[j.ID] = m.start(j, dispatch.JobOrder(g.view(), j))
 			}
 			if hold[j.ID] = random.Float64() >= endChance; hold[j.ID] {
 				continue
 			}
 
+			out := copySucceeded(fsm.CopyReport{})
 			if m.finish(g, j); ends[j.ID] != nil {
-				ends[j.ID]()
+				out = copySucceeded(ends[j.ID]())
 			}
 
 			g.now = g.now.Add(time.Second)
-			out := copySucceeded(fsm.CopyReport{})
 			g.do("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: out})
 		}
 

@@ -5,6 +5,7 @@ import (
 	"container/heap"
 
 	"bcm/fsm"
+	"bcm/fsm/placement"
 )
 
 // worker is a node that accepts work.
@@ -12,6 +13,22 @@ type worker struct {
 	node      *fsm.Node
 	usedSlots int
 	heapIndex int // index in placePass.byLoad, or -1
+}
+
+func newWorker(v *fsm.View, n *fsm.Node) *worker {
+	return &worker{
+		node:      n,
+		usedSlots: v.Backups.Count("active", n.ID) + v.Jobs.Count("active", n.ID),
+		heapIndex: -1,
+	}
+}
+
+func (w *worker) unlessFull() *worker {
+	if w.full() {
+		return nil
+	}
+
+	return w
 }
 
 func (w *worker) full() bool { return w.usedSlots >= w.node.Slots }
@@ -30,12 +47,21 @@ func (p *placePass) worker(id string) *worker {
 			return nil
 		}
 
-		return &worker{
-			node:      n,
-			usedSlots: p.v.Backups.Count("active", id) + p.v.Jobs.Count("active", id),
-			heapIndex: -1,
-		}
+		return newWorker(p.v, n)
 	})
+}
+
+// trustedManagers returns the backup managers that may run a job, nil for all.
+func trustedManagers(v *fsm.View, j *fsm.Job) (ids []string) {
+	if distrusted := placement.DistrustedNode(v, j); distrusted != "" {
+		for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+			if n.ID != distrusted {
+				ids = append(ids, n.ID)
+			}
+		}
+	}
+
+	return ids
 }
 
 // occupySlot counts another run of a worker.

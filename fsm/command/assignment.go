@@ -78,7 +78,7 @@ func setStorages(tx *fsm.Tx, r *fsm.Repository, storages []string) {
 	}
 
 	dropRepositoryCopies(tx, n.ID, n.Storages)
-	if len(r.Storages) > 0 && len(n.Storages) > 0 && r.Storages[0] != n.Storages[0] {
+	if len(r.Storages) > 0 && len(n.Storages) > 0 && r.Primary() != n.Storages[0] {
 		resetCopies(tx, &n)
 	}
 
@@ -94,11 +94,11 @@ func checkMove(tx *fsm.Tx, r *fsm.Repository, to []string) error {
 	if !r.HasData || len(r.Storages) == 0 {
 		return nil
 	}
-	if len(to) > 0 && to[0] == r.Storages[0] {
+	if len(to) > 0 && to[0] == r.Primary() {
 		return nil // the primary stays
 	}
-	if _, exists := tx.StorageNode(r.Storages[0]); exists {
-		return fsm.Errorf(fsm.Conflict, "repository %s has its data on %s and stays there", r.Name, r.Storages[0])
+	if _, exists := tx.StorageNode(r.Primary()); exists {
+		return fsm.Errorf(fsm.Conflict, "repository %s has its data on %s and stays there", r.Name, r.Primary())
 	}
 	if next := tx.SuccessorStorage(r); next != "" {
 		return fsm.Errorf(fsm.Conflict, "repository %s has a copy on %s, which has to become the primary first",

@@ -224,7 +224,7 @@ func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 		r, ok := tx.Repositories.Get(b.Repository)
 		if ok && len(r.Storages) > 0 && !slices.Equal(c.Storages, r.Storages[:1]) {
 			return fsm.Errorf(fsm.Conflict, "repository %s is written to %s, not to %v",
-				r.Name, r.Storages[0], c.Storages)
+				r.Name, r.Primary(), c.Storages)
 		}
 
 		b.Storages = c.Storages
@@ -298,7 +298,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		if b.Snapshot != "" {
-			markChanged(tx, b.Repository, false)
+			markChanged(tx, b.Repository)
 		}
 
 		suspectDamage(tx, b.Repository, &b.Run, b.Storages[:min(1, len(b.Storages))]...)

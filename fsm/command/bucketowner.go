@@ -181,7 +181,7 @@ func (t *takeover) replaceIn(storages []string) (replaced []string) {
 func (t *takeover) interruptRuns(r *fsm.Repository) error {
 	tx, whole := t.tx, t.tx.WholeRepository(r.ID)
 	reason := "storage " + tx.NodeName(t.from) + " was replaced"
-	isPrimary := r.Storages[0] == t.from
+	isPrimary := r.Primary() == t.from
 
 	var interrupts []fsm.Command
 	for b := range tx.Backups.By("written", whole) {
@@ -252,7 +252,7 @@ func (t *takeover) moveCopy(r *fsm.Repository) {
 	}
 
 	fsm.Drop(tx, tx.RepositoryCopies, old.ID)
-	if r.Storages[0] == t.to {
+	if r.Primary() == t.to {
 		return // the new owner is the primary already, and keeps its row
 	}
 
@@ -272,7 +272,7 @@ func (t *takeover) moveCopy(r *fsm.Repository) {
 func (t *takeover) compareAgain(repository string, moved bool) {
 	tx := t.tx
 	r, _ := tx.Repositories.Get(repository)
-	primary, ok := tx.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, r.Storages[0]))
+	primary, ok := tx.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, r.Primary()))
 	other := slices.IndexFunc(r.Storages, func(id string) bool {
 		n, exists := tx.Nodes.Get(id)
 		return exists && id != t.to && n.Serves() && tx.HasCompleteCopy(r, id)
@@ -285,7 +285,7 @@ func (t *takeover) compareAgain(repository string, moved bool) {
 			c.AsOf = min(c.AsOf, primary.ChangedAt)
 			c.TrimmedAt = 0 // a rebuilt index has the deleted blobs again
 		})
-	case moved && r.Storages[0] == t.to:
+	case moved && r.Primary() == t.to:
 		changeRepositoryCopy(tx, r.ID, t.to, func(c *fsm.RepositoryCopy) {
 			c.RefillFrom = r.Storages[other]
 		})

@@ -55,6 +55,10 @@ func (c *AssignJob) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		useCompleteSource(tx, j)
+		if j.OnPrimary {
+			setVerification(tx, j.Repository, j.ID)
+		}
+
 		j.AssignedAt = tx.At
 		if err := assignRun(tx, &j.Run, c.From, c.Attempt, c.Node); err != nil {
 			return err

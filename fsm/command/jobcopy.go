@@ -12,13 +12,13 @@ type copyHandler struct{ baseHandler }
 
 func (copyHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 	j.Trim, j.Repair = c.Trim, c.Repair
-	j.Merge = c.Merge
+	j.Merge, j.Deleted = c.Merge, c.Deleted
 
 	return nil
 }
 
 func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
-	if j.Storage == "" || j.Storage == j.RequestedNode {
+	if j.Storage == "" || j.Storage == j.RequestedNode && !j.Deleted {
 		return fsm.InvalidField("storage", "name another storage from which to copy")
 	}
 
@@ -26,7 +26,7 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 	if err != nil {
 		return err
 	}
-	fromOldCopy := tx.Version() >= fsm.LossSince && j.RequestedNode == r.Storages[0] && tx.HasDataOf(r, j.Storage)
+	fromOldCopy := tx.Version() >= fsm.LossSince && j.RequestedNode == r.Primary() && tx.HasDataOf(r, j.Storage)
 	if !fromOldCopy && !slices.Contains(r.Storages, j.Storage) {
 		return fsm.InvalidField("storage", "storage %s has no data of repository %s", c.Storage, r.Name)
 	}
@@ -34,7 +34,7 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 		return fsm.InvalidField("trim", "%q is not a way to trim a copy", j.Trim)
 	}
 	if j.Trim != fsm.TrimNone && j.Repair {
-		return fsm.InvalidField("trim", "%s is the first storage, to which backups are written; it only gets back "+
+		return fsm.InvalidField("trim", "%s is the primary storage; it only gets back "+
 			"what it has lost, and is never trimmed, so leave out trim", tx.NodeName(j.RequestedNode))
 	}
 	if trimsTooEarly(tx, j) {
@@ -56,7 +56,7 @@ func trimsTooEarly(tx *fsm.Tx, j *fsm.Job) bool {
 func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	r, ok := tx.Repositories.Get(j.Repository)
 	followsLoss := ok && tx.Version() >= fsm.LossSince
-	toPrimary := followsLoss && len(r.Storages) > 0 && r.Storages[0] == j.RequestedNode
+	toPrimary := followsLoss && r.Primary() == j.RequestedNode
 
 	recordCopy(tx, j, o.Copy, func(c *fsm.RepositoryCopy) bool {
 		if j.Repair {
@@ -66,34 +66,12 @@ func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 			return true // it may have copied nothing
 		}
 
-		c.AsOf = j.AssignedAt
 		if toPrimary {
+			c.AsOf = j.AssignedAt
 			return true // it is not compared with its source
 		}
 
-		c.DifferingBlobs = o.Copy.Differing
-		c.Extra = o.Copy.Extra
-		changeUsage(tx, c.Repository, c.Storage, func(u *fsm.CopyUsage) {
-			u.RecordComparison(c.DifferingBlobs + c.Extra)
-		})
-
-		if c.Extra == 0 && tx.HasCompleteCopy(r, j.Storage) && !tx.IsUnmerged(r, tx.UsageOf(r.ID, j.Storage)) {
-			markMerged(tx, r.ID, c.Storage, j.Fence.Epoch)
-		}
-		if c.RefillFrom == j.Storage {
-			c.RefillFrom = ""
-		}
-		if j.Trim != fsm.TrimNone {
-			c.TrimmedAt = j.AssignedAt
-		}
-
-		c.Untrimmed = min(c.Untrimmed, c.Extra)
-		if refusedToTrim(j, o.Copy) && tx.Version() >= fsm.UntrimmedSince {
-			c.Untrimmed = c.Extra
-		}
-
-		// After other losses, the next attempt can wait: the source lacks the blobs too.
-		return c.Lost == 0 || !followsLoss || tx.OnlySharesLoss(c)
+		return recordUpdate(tx, r, c, j, o.Copy)
 	})
 
 	if toPrimary {
@@ -103,25 +81,71 @@ func (copyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	seekLostData(tx, j.Repository)
 }
 
-// refusedToTrim reports whether a trim has ended at one of its limits. A trim that keeps blobs only
-// because they are too young has no warning.
-func refusedToTrim(j *fsm.Job, report *fsm.CopyReport) bool {
-	return j.Trim != fsm.TrimNone && j.Status == fsm.Warning && report.Trimmed == 0
+// recordUpdate records the successful update of a secondary copy. It returns false if a pause should follow.
+func recordUpdate(tx *fsm.Tx, r *fsm.Repository, c *fsm.RepositoryCopy, j *fsm.Job, report *fsm.CopyReport) bool {
+	c.DifferingBlobs, c.Extra = report.Differing, report.Extra
+	changeUsage(tx, r.ID, c.Storage, func(u *fsm.CopyUsage) {
+		u.RecordComparison(report.Differing + uniqueBlobs(report))
+		u.Ahead, u.Contents = u.Ahead || report.Ahead, report.Result
+	})
+
+	if report.Ahead {
+		return false
+	}
+
+	class, _ := fsm.SplitAuthor(j.By)
+	source := tx.CopyOn(r, j.Storage)
+	if source.IsComplete() || class == "plan" || tx.Version() < fsm.ContentsSince {
+		c.AsOf = j.AssignedAt
+	}
+	if uniqueBlobs(report) == 0 && source.IsComplete() && !source.IsUnmerged() {
+		markMerged(tx, r.ID, c.Storage, j.Fence.Epoch)
+	}
+	if c.RefillFrom == j.Storage {
+		c.RefillFrom = ""
+	}
+
+	recordComparison(tx, c, source, j, report.Comparison)
+	recordTrim(tx, c, j, report)
+
+	// After other losses, the next attempt can wait: the source lacks the blobs too.
+	updated := tx.CopyOn(r, c.Storage)
+	updated.RepositoryCopy = c
+
+	return c.Lost == 0 || tx.Version() < fsm.LossSince || updated.OnlySharesLoss()
+}
+
+func recordComparison(tx *fsm.Tx, c *fsm.RepositoryCopy, source fsm.Copy, j *fsm.Job, found fsm.Comparison) {
+	if found.Pruned != c.Pruned {
+		c.Verification = ""
+	}
+
+	c.Comparison = found
+	if found.Result != 0 && source.Usage.ReportIndex < j.Fence.Index { // the listing is newer than the last report
+		changeUsage(tx, c.Repository, j.Storage, func(u *fsm.CopyUsage) { u.Contents = found.Source })
+	}
 }
 
 // recordFetch records that the primary storage of a repository has tried to get data back.
 func recordFetch(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) {
+	forgetPruned(tx, tx.WholeRepository(r.ID))
+
 	fromComplete := tx.HasCompleteCopy(r, j.Storage)
 	merges := tx.IsUnmerged(r, tx.UsageOf(r.ID, j.Storage))
-	mayBeNew := merges || !fromComplete
+	mayBeNew := merges || !fromComplete || j.Deleted
 	if j.Stats.Files > 0 && (j.Repair || mayBeNew) {
-		markChanged(tx, r.ID, false)
+		markChanged(tx, r.ID)
 	}
 	if j.Stats.Files > 0 && (j.Repair || mayBeNew && hasSucceeded(j)) {
 		requestVerification(tx, r.ID)
 	}
-	if j.Repair {
+	if j.Repair || j.Storage == j.RequestedNode {
 		return
+	}
+
+	u := tx.UsageOf(r.ID, j.Storage)
+	if u.Ahead && !u.Old && hasSucceeded(j) && j.Stats.Files > 0 { // its update needs no pause
+		changeRepositoryCopy(tx, r.ID, j.Storage, func(c *fsm.RepositoryCopy) { c.Failures = 0 })
 	}
 
 	if hasSucceeded(j) {
@@ -152,8 +176,12 @@ func recordFetch(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) {
 
 // markMerged records that a copy had no backups to fetch at some time in a recovery epoch.
 func markMerged(tx *fsm.Tx, repository, storage string, epoch uint64) {
-	if tx.Version() >= fsm.MergeSince && tx.UsageOf(repository, storage).MergedEpoch < epoch {
-		changeUsage(tx, repository, storage, func(u *fsm.CopyUsage) { u.MergedEpoch, u.MergeError = epoch, "" })
+	u := tx.UsageOf(repository, storage)
+	if u.Ahead || u.MergedEpoch < epoch && tx.Version() >= fsm.MergeSince {
+		changeUsage(tx, repository, storage, func(u *fsm.CopyUsage) {
+			u.MergedEpoch, u.MergeError = max(u.MergedEpoch, epoch), ""
+			u.Ahead = false
+		})
 	}
 }
 
@@ -166,8 +194,8 @@ func useCompleteSource(tx *fsm.Tx, j *fsm.Job) {
 	}
 
 	r, ok := tx.Repositories.Get(j.Repository)
-	if ok && len(r.Storages) > 0 && j.RequestedNode != r.Storages[0] && !tx.HasCompleteCopy(r, j.Storage) {
-		j.Storage = r.Storages[0]
+	if ok && len(r.Storages) > 0 && j.RequestedNode != r.Primary() && !tx.HasCompleteCopy(r, j.Storage) {
+		j.Storage = r.Primary()
 	}
 }
 

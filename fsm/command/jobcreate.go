@@ -28,6 +28,9 @@ type CreateJob struct {
 
 	Readers fsm.Readers `cbor:"readers,omitempty" since:"7"` // of a restore or a verification
 	Full    bool        `cbor:"full,omitempty" since:"8"`    // of a scrub
+
+	Deleted   bool `cbor:"deleted,omitempty" since:"14"`    // of a copy
+	OnPrimary bool `cbor:"on_primary,omitempty" since:"14"` // of a verification
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.

@@ -11,7 +11,7 @@ func (forgetHandler) whyUncancellable(*fsm.Job) string {
 
 func (forgetHandler) record(tx *fsm.Tx, j *fsm.Job, _ *fsm.Outcome) {
 	if hasSucceeded(j) {
-		markChanged(tx, j.Repository, false)
+		markChanged(tx, j.Repository)
 	}
 	if j.Status != fsm.Succeeded {
 		return
@@ -32,8 +32,13 @@ type pruneHandler struct{ baseHandler }
 
 func (pruneHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	if j.Attempt > 0 {
-		markChanged(tx, j.Repository, hasSucceeded(j))
-		markVolumesChanged(tx, j.Repository, 0, hasSucceeded(j))
+		forgetPruned(tx, j.Repository)
+		for _, volume := range withVolumes(tx, j.Repository) {
+			markChanged(tx, volume.ID)
+			if hasSucceeded(j) {
+				recordUnlistedPrune(tx, volume, j.Node)
+			}
+		}
 	}
 	if o.Forgotten > 0 { // only further prunes free the space
 		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.ForgottenAt = tx.At })

@@ -28,7 +28,7 @@ func (scrubHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 		return err
 	case c.Trim != fsm.TrimNone:
 		return fsm.InvalidField("trim", "%q is not a way to trim a copy", c.Trim)
-	case j.GiveUp:
+	case j.GiveUp && !isGivingUp(tx, r):
 		tx.Detail = "gives up what is lost"
 		return checkGiveUp(tx, r, j)
 	}
@@ -41,8 +41,9 @@ func (scrubHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	if ok && j.GiveUp {
 		keepCopiesAfterLoss(tx, r) // an old copy may still have the lost blobs
 	}
-	if j.GiveUp && hasSucceeded(j) && tx.Version() >= fsm.SharedLossSince {
-		markChanged(tx, j.Repository, true) // as after a prune, the other copies give the blobs up too
+	if ok && j.GiveUp && hasSucceeded(j) && tx.Version() >= fsm.ContentsSince {
+		markChanged(tx, r.ID) // the other copies then give the blobs up too
+		recordUnlistedPrune(tx, r, j.Node)
 	}
 
 	recordCopy(tx, j, o.Copy, func(c *fsm.RepositoryCopy) bool {
@@ -53,14 +54,20 @@ func (scrubHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	})
 }
 
+// isGivingUp reports whether a repair, which has checks of its own, is just creating its jobs to give up losses.
+func isGivingUp(tx *fsm.Tx, volume *fsm.Repository) bool {
+	r, ok := tx.Repositories.Get(tx.WholeRepository(volume.ID))
+	return ok && r.Index == tx.Index && r.Repair != nil && r.Repair.Step == fsm.RepairGiveUp
+}
+
 // checkGiveUp checks that the primary storage is known to have lost blobs, that no copy can
 // have them, and that a later verification has shown which backups are damaged. Storages
 // with copies give up lost blobs by themselves when the primary does not miss them.
 func checkGiveUp(tx *fsm.Tx, r *fsm.Repository, j *fsm.Job) error {
-	if j.RequestedNode != r.Storages[0] {
+	if j.RequestedNode != r.Primary() {
 		return fsm.InvalidField("give_up",
 			"%s is a copy and gives up lost data by itself; name the primary storage, %s",
-			tx.NodeName(j.RequestedNode), tx.NodeName(r.Storages[0]))
+			tx.NodeName(j.RequestedNode), tx.NodeName(r.Primary()))
 	}
 
 	primary, ok := tx.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, j.RequestedNode))

@@ -37,7 +37,7 @@ const maxDamagedSnapshots = 1000
 type verifyHandler struct{ baseHandler }
 
 func (verifyHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *fsm.Job) error {
-	j.Percent = c.Percent
+	j.Percent, j.OnPrimary = c.Percent, c.OnPrimary
 	return nil
 }
 
@@ -55,6 +55,27 @@ func (verifyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	}
 	if tx.Version() >= fsm.ProofSince && !readsOldCopy(tx, j) {
 		recordProofs(tx, j, o.DamagedSnapshots)
+	}
+}
+
+// setVerification names the job whose success lets the copies of a repository delete their pruned blobs.
+func setVerification(tx *fsm.Tx, repository, job string) {
+	for _, c := range tx.Copies(withVolumes(tx, repository)...) {
+		if c.Pruned != 0 {
+			changeRepositoryCopy(tx, c.Repository, c.Storage, func(c *fsm.RepositoryCopy) { c.Verification = job })
+		}
+	}
+}
+
+// forgetPruned has the copies with pruned blobs compared again. The primary may have got these back, or may need
+// them now, so a verification would say nothing about them.
+func forgetPruned(tx *fsm.Tx, repository string) {
+	for _, c := range tx.Copies(withVolumes(tx, repository)...) {
+		if c.Pruned != 0 {
+			changeRepositoryCopy(tx, c.Repository, c.Storage, func(c *fsm.RepositoryCopy) {
+				c.Comparison, c.Verification = fsm.Comparison{Result: c.Result}, ""
+			})
+		}
 	}
 }
 
@@ -79,6 +100,7 @@ func recordProofs(tx *fsm.Tx, j *fsm.Job, damaged []string) {
 		b := *old
 		if _, hit := slices.BinarySearch(damaged, b.Snapshot); !hit {
 			b.ProvedAt = max(b.ProvedAt, j.AssignedAt) // the storage may have lost data since the job began
+			b.GivenUp = b.GivenUp && b.DamagedAt > b.ProvedAt
 		} else if readsPrimary {
 			b.DamagedAt = j.AssignedAt
 		}
@@ -109,7 +131,7 @@ func verifiedBackups(tx *fsm.Tx, j *fsm.Job) (all []*fsm.Backup) {
 	}
 
 	for b := range tx.BackupsIn(j.Repository) {
-		if max(b.FinishedAt, b.UndeletedAt) < j.AssignedAt {
+		if max(b.FinishedAt, b.UndeletedAt) < j.AssignedAt && !b.GivenUp {
 			all = append(all, b)
 		}
 	}

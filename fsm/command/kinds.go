@@ -97,6 +97,8 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[DescribeRepository]("repository.describe", fsm.FoundSince, "", "system").WithoutAudit(),
 	fsm.DefineCommand[AdoptRepository]("repository.adopt", fsm.FoundSince, fsm.DataWrite, "system"),
 	fsm.DefineCommand[RemoveRepository]("repository.remove", fsm.FoundSince, fsm.BackupsDelete, ""),
+	fsm.DefineCommand[RepairRepository]("repository.repair", fsm.ContentsSince, fsm.DataWrite, ""),
+	fsm.DefineCommand[ContinueRepair]("repository.continue-repair", fsm.ContentsSince, "", "plan").WithoutAudit(),
 	fsm.DefineCommand[PromoteCopy]("repository.promote", 1, "", "plan"),
 	fsm.DefineCommand[ReportUsage]("usage.report", fsm.UsageSince, "", "node").WithoutAudit(),
 	fsm.DefineCommand[ReleaseCopies]("node.reclaim", fsm.UsageSince, fsm.DataWrite, ""),

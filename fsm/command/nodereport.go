@@ -117,13 +117,13 @@ func recordRollback(tx *fsm.Tx, n *fsm.Node, until table.Time) {
 			continue
 		}
 
-		best := bestCopy(tx.Tables, r, n.ID)
+		best := refillSource(tx.Tables, r, n.ID)
 		changeRepositoryCopy(tx, r.ID, n.ID, func(replica *fsm.RepositoryCopy) {
 			replica.AsOf = 0
 			replica.TrimmedAt = 0
 			replica.Failures = 0
 
-			if r.Storages[0] != n.ID {
+			if r.Primary() != n.ID {
 				return
 			}
 
@@ -154,25 +154,19 @@ func recordRollback(tx *fsm.Tx, n *fsm.Node, until table.Time) {
 	}
 }
 
-// bestCopy returns the most recent copy of a repository on a storage other than except, nil
-// when there is none. A complete copy on a disk wins over one in a bucket, whose downloads cost money.
-func bestCopy(t *fsm.Tables, r *fsm.Repository, except string) (best *fsm.RepositoryCopy) {
-	for _, id := range r.Storages {
-		replica, ok := t.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, id))
-		if ok && id != except && replica.AsOf != 0 && (best == nil || replica.AsOf > best.AsOf) {
-			best = replica
-		}
+// refillSource returns the copy from which a storage that was rolled back gets its data, nil if there is none.
+func refillSource(t *fsm.Tables, r *fsm.Repository, storage string) *fsm.RepositoryCopy {
+	if t.Version() < fsm.ContentsSince {
+		return newestCopy(t, r, storage)
 	}
 
-	if best == nil {
+	sources := slices.DeleteFunc(t.Sources(r), func(c fsm.Copy) bool { return c.AsOf == 0 })
+	if len(sources) == 0 {
 		return nil
 	}
 
-	if disk := t.DiskInsteadOf(r, best.Storage); disk != "" {
-		best, _ = t.RepositoryCopies.Get(fsm.RepositoryCopyID(r.ID, disk))
-	}
-
-	return best
+	ready := slices.IndexFunc(sources, func(c fsm.Copy) bool { return c.IsComplete() && c.IsAvailable() })
+	return sources[max(0, ready)].RepositoryCopy
 }
 
 const (

@@ -33,21 +33,18 @@ func changeRepositoryCopy(tx *fsm.Tx, repository, storage string, change func(c 
 
 // markChanged records that a run has changed the data of a repository on its primary
 // storage.
-func markChanged(tx *fsm.Tx, repository string, pruned bool) {
+func markChanged(tx *fsm.Tx, repository string) {
 	r, ok := tx.Repositories.Get(repository)
 	if !ok || len(r.Storages) == 0 {
 		return
 	}
 
-	changeRepositoryCopy(tx, repository, r.Storages[0], func(c *fsm.RepositoryCopy) {
+	changeRepositoryCopy(tx, repository, r.Primary(), func(c *fsm.RepositoryCopy) {
 		if c.ChangedAt == 0 {
 			outdateStateCopies(tx)
 		}
 
 		c.ChangedAt = tx.At
-		if pruned {
-			c.PrunedAt = tx.At
-		}
 	})
 }
 
@@ -93,11 +90,11 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 	if old.Index != c.From {
 		return "", fsm.Errorf(fsm.Conflict, "repository %s has changed", old.Name)
 	}
-	if !slices.Contains(old.Storages, c.Storage) || old.Storages[0] == c.Storage {
+	if !slices.Contains(old.Storages, c.Storage) || old.Primary() == c.Storage {
 		return "", fsm.Errorf(fsm.Conflict, "storage %s has no copy of repository %s", c.Storage, old.Name)
 	}
 
-	_, known := tx.StorageNode(old.Storages[0])
+	_, known := tx.StorageNode(old.Primary())
 	for range tx.Jobs.By("lease", tx.WholeRepository(old.ID)) {
 		return "", fsm.Errorf(fsm.Conflict, "a job maintains repository %s", old.Name)
 	}
@@ -116,15 +113,15 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 
 	successor, ok := tx.RepositoryCopies.Get(fsm.RepositoryCopyID(old.ID, c.Storage))
 	if known && ok && successor.AsOf > tx.ReplacedAt() {
-		markMerged(tx, old.ID, old.Storages[0], tx.Epoch())
+		markMerged(tx, old.ID, old.Primary(), tx.Epoch())
 	}
 
 	hadLoss := tx.RepositoryCopies.Count("lost", old.ID) > 0
 	makePrimary(tx, old, c.Storage)
 	verifyAfterPromotion(tx, old, hadLoss)
 
-	if known && tx.UsageOf(old.ID, old.Storages[0]).Lost == 0 {
-		changeUsage(tx, old.ID, old.Storages[0], func(u *fsm.CopyUsage) { u.RecordComparison(0) })
+	if known && tx.UsageOf(old.ID, old.Primary()).Lost == 0 {
+		changeUsage(tx, old.ID, old.Primary(), func(u *fsm.CopyUsage) { u.RecordComparison(0) })
 	} else {
 		keepCopiesAfterLoss(tx, old)
 	}
@@ -137,8 +134,8 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 // verifyAfterPromotion finds out which backups the new primary has, if some copy has lost blobs. It also
 // corrects a verification on an emptied primary, which has taken all backups for damaged.
 func verifyAfterPromotion(tx *fsm.Tx, old *fsm.Repository, hadLoss bool) {
-	wasEmptied := tx.UsageOf(old.ID, old.Storages[0]).PurgedBeforeRestore(tx.Epoch())
-	if wasEmptied && tx.Version() >= fsm.MergeSince || hadLoss && tx.Version() >= fsm.SharedLossSince {
+	wasEmptied := tx.UsageOf(old.ID, old.Primary()).PurgedBeforeRestore(tx.Epoch())
+	if wasEmptied && tx.Version() >= fsm.MergeSince || hadLoss && tx.Version() >= fsm.ContentsSince {
 		requestVerification(tx, old.ID)
 	}
 }
@@ -169,6 +166,9 @@ func makePrimary(tx *fsm.Tx, old *fsm.Repository, first string) {
 	inBuckets := bucketCopyTimes(tx, old)
 	dropRepositoryCopies(tx, r.ID, r.Storages)
 	resetCopies(tx, &r)
+	if tx.UsageOf(r.ID, first).Ahead {
+		markMerged(tx, r.ID, first, 0)
+	}
 
 	for _, id := range r.Storages[1:] {
 		if asOf := inBuckets[id]; asOf != 0 {
@@ -189,7 +189,7 @@ func bucketCopyTimes(tx *fsm.Tx, r *fsm.Repository) map[string]table.Time {
 
 		purged := tx.UsageOf(r.ID, c.Storage).PurgedBeforeRestore(tx.Epoch())
 		switch {
-		case c.Storage != r.Storages[0]:
+		case c.Storage != r.Primary():
 			times[c.Storage] = c.AsOf
 		case c.RefillFrom == "" && !purged:
 			times[c.Storage] = tx.At
@@ -199,8 +199,7 @@ func bucketCopyTimes(tx *fsm.Tx, r *fsm.Repository) map[string]table.Time {
 	return times
 }
 
-// resetCopies makes the first storage of a repository the one with which the copies are
-// compared.
+// resetCopies makes the cluster compare all copies with a new primary.
 func resetCopies(tx *fsm.Tx, r *fsm.Repository) {
 	for i, id := range r.Storages {
 		changeRepositoryCopy(tx, r.ID, id, func(c *fsm.RepositoryCopy) {
@@ -208,6 +207,7 @@ func resetCopies(tx *fsm.Tx, r *fsm.Repository) {
 			c.PrunedAt = 0
 			c.AsOf = 0
 			c.TrimmedAt = 0
+			c.Comparison, c.Verification = fsm.Comparison{}, ""
 			if i == 0 {
 				c.ChangedAt = tx.At
 			}
@@ -217,7 +217,7 @@ func resetCopies(tx *fsm.Tx, r *fsm.Repository) {
 
 // recordMove records which storages a repository with data leaves and enters.
 func recordMove(tx *fsm.Tx, r *fsm.Repository, to []string) {
-	if len(to) == 0 || len(r.Storages) == 0 || to[0] != r.Storages[0] {
+	if len(to) == 0 || len(r.Storages) == 0 || to[0] != r.Primary() {
 		keepCopiesAfterLoss(tx, r) // only a lost primary is replaced without a promotion
 		if r.LostAt == 0 {
 			recordLostPrimary(tx, r) // it may have been removed under an earlier version
@@ -273,8 +273,7 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 		u := tx.UsageOf(id, c.Storage)
 		if u.Old && tx.MayHaveLostData(r, u) {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s may have data that repository %s has lost; "+
-				"fetch it first: bcm repository copy %s --from %s. To do without it, delete the lost and damaged "+
-				"backups, and verify the repository", storage, r.Name, r.Name, storage)
+				"fetch it first: bcm repository repair %s", storage, r.Name, r.Name)
 		}
 		if u.Old && tx.IsUnmerged(r, u) && u.MergeError == "" {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s %s; keep it online until repository %s has them",

@@ -158,7 +158,7 @@ func keepRepository(tx *fsm.Tx, previous *fsm.Tables, r *fsm.Repository) {
 
 	// A storage that has joined since the snapshot must join again, and then reports its data.
 	waits := slices.ContainsFunc(all, func(volume *fsm.Repository) bool {
-		return len(volume.Storages) == 0 || lacksStorage(volume.Storages[0])
+		return len(volume.Storages) == 0 || lacksStorage(volume.Primary())
 	})
 
 	f := changeFound(tx, r.ID, func(f *fsm.FoundRepository) {
@@ -291,7 +291,7 @@ func attachCopy(tx *fsm.Tx, namespace, storage string) {
 	})
 
 	r, _ := tx.Repositories.Get(namespace)
-	if storage == r.Storages[0] {
+	if storage == r.Primary() {
 		return
 	}
 
@@ -299,7 +299,7 @@ func attachCopy(tx *fsm.Tx, namespace, storage string) {
 		r.Storages = append(slices.Clone(r.Storages), storage)
 	})
 
-	first, found := tx.UsageOf(namespace, r.Storages[0]), tx.UsageOf(namespace, storage)
+	first, found := tx.UsageOf(namespace, r.Primary()), tx.UsageOf(namespace, storage)
 	if first.Blobs != found.Blobs || first.Bytes != found.Bytes {
 		recordLoss(tx, r, 0, 0)
 		seekLostData(tx, namespace)

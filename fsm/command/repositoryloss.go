@@ -12,7 +12,7 @@ func recordRemoval(tx *fsm.Tx, storage string) {
 	for _, r := range slices.Collect(tx.Repositories.By("storage", storage)) {
 		recordLostPrimary(tx, r)
 
-		if tx.RefillFrom(r, r.Storages[0]) == storage {
+		if tx.RefillFrom(r, r.Primary()) == storage {
 			recordLoss(tx, r, 0, tx.At)
 			seekLostData(tx, r.ID)
 		}
@@ -24,13 +24,13 @@ func recordLostPrimary(tx *fsm.Tx, r *fsm.Repository) {
 	if !r.HasData || len(r.Storages) == 0 {
 		return
 	}
-	if _, exists := tx.StorageNode(r.Storages[0]); exists {
+	if _, exists := tx.StorageNode(r.Primary()); exists {
 		return
 	}
 
 	var changedAt, copiedUntil table.Time
 	for c := range tx.RepositoryCopies.By("repository", r.ID) {
-		if c.Storage == r.Storages[0] {
+		if c.Storage == r.Primary() {
 			changedAt = c.ChangedAt
 		} else if _, exists := tx.StorageNode(c.Storage); exists {
 			copiedUntil = max(copiedUntil, c.AsOf)
@@ -71,7 +71,7 @@ func seekLostData(tx *fsm.Tx, repository string) {
 		return
 	}
 
-	primary := r.Storages[0]
+	primary := r.Primary()
 	if !tx.Nodes.Has(primary) || tx.Nodes.Has(tx.RefillFrom(r, primary)) {
 		return
 	}
@@ -165,7 +165,7 @@ func recordLostBlobs(tx *fsm.Tx, r *fsm.Repository, storage string, lost int64) 
 		if lost > c.Lost {
 			c.Failures = 0
 		}
-		if lost < c.Lost && storage == r.Storages[0] {
+		if lost < c.Lost && storage == r.Primary() {
 			c.ChangedAt = tx.At // a copy that was made meanwhile lacks the blobs that are back
 			verifyIfDamaged(tx, r.ID)
 		}
@@ -179,7 +179,7 @@ func verifyIfDamaged(tx *fsm.Tx, namespace string) {
 	isDamaged := func(b *fsm.Backup) bool { return b.DamagedAt > b.ProvedAt }
 	backups := slices.Collect(tx.BackupsIn(tx.WholeRepository(namespace)))
 
-	if tx.Version() >= fsm.SharedLossSince && slices.ContainsFunc(backups, isDamaged) {
+	if tx.Version() >= fsm.ContentsSince && slices.ContainsFunc(backups, isDamaged) {
 		requestVerification(tx, namespace)
 	}
 }

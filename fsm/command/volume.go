@@ -136,14 +136,14 @@ func markVolumeLost(tx *fsm.Tx, repository string) {
 
 // markVolumesChanged is like [markChanged] for the additional volumes of a repository. Only the newest volume
 // gets data, so it skips each volume that a newer one had already replaced at the given time.
-func markVolumesChanged(tx *fsm.Tx, repository string, since table.Time, pruned bool) {
+func markVolumesChanged(tx *fsm.Tx, repository string, since table.Time) {
 	r, ok := tx.Repositories.Get(repository)
 	if !ok {
 		return
 	}
 
 	for _, volume := range slices.Backward(fsm.FurtherVolumes(tx.Tables, r)) {
-		markChanged(tx, volume.ID, pruned)
+		markChanged(tx, volume.ID)
 		if volume.CreatedAt < since {
 			return
 		}
@@ -159,7 +159,7 @@ func markVolumesOfBackup(tx *fsm.Tx, b *fsm.Backup) {
 		since = min(since, running.CreatedAt)
 	}
 
-	markVolumesChanged(tx, b.Repository, since, false)
+	markVolumesChanged(tx, b.Repository, since)
 }
 
 // PlaceVolume sets the storages of an additional volume or of a former repository, as [PutAssignment]
@@ -195,7 +195,7 @@ func (c *PlaceVolume) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkMove(tx, volume, c.Storages); err != nil {
 		return "", err
 	}
-	if len(volume.Storages) > 0 && c.Storages[0] != volume.Storages[0] && tx.IsBeingChanged(volume) {
+	if len(volume.Storages) > 0 && c.Storages[0] != volume.Primary() && tx.IsBeingChanged(volume) {
 		return "", fsm.Errorf(fsm.Conflict, "a run uses volume %s", volume.Name)
 	}
 

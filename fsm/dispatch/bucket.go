@@ -49,6 +49,9 @@ func cheapestStorages(v *fsm.View, r *fsm.Repository) []string {
 // jobStorages returns the storages that a job may read; its node uses the first.
 func jobStorages(v *fsm.View, j *fsm.Job) []string {
 	r, ok := v.Repositories.Get(j.Repository)
+	if ok && (j.OnPrimary || j.Kind.Writes()) {
+		return []string{r.Primary()}
+	}
 	if ok && mayReadCopy(j) {
 		return cheapestStorages(v, r)
 	}
@@ -60,7 +63,7 @@ func jobStorages(v *fsm.View, j *fsm.Job) []string {
 // for a user's verification, which asks about the primary, or for a restore of an earlier state, whose
 // blobs may never have been copied. A further attempt doesn't rely on the copy again.
 func mayReadCopy(j *fsm.Job) bool {
-	if j.Storage != "" || j.Attempt > 1 {
+	if j.Storage != "" || j.OnPrimary || j.Attempt > 1 {
 		return false
 	}
 

@@ -7,9 +7,10 @@ import (
 )
 
 // readsAnyCopy reports whether a job may take each blob from any copy. A verification judges one copy,
-// and each storage has its own past.
+// and each storage has its own past. A prune reads other copies only to salvage lost packs.
 func readsAnyCopy(j *fsm.Job) bool {
-	return (j.Kind == fsm.RestoreJob || j.Kind == fsm.DrillJob) && j.Storage == "" && j.AsOf == 0
+	reads := j.Kind == fsm.RestoreJob || j.Kind == fsm.DrillJob || j.Kind == fsm.PruneJob
+	return reads && j.Storage == "" && j.AsOf == 0
 }
 
 // wantedBackup returns the backup that a job reads, nil if the cluster doesn't know it.
@@ -77,7 +78,7 @@ func copiesOf(v *fsm.View, namespace, chosen string, wanted *fsm.Backup) (all []
 // storage must do: after the loss of a site, people need to see what is left.
 func isBehind(v *fsm.View, volume *fsm.Repository, storage, chosen string, wanted *fsm.Backup) bool {
 	switch {
-	case storage == volume.Storages[0]:
+	case storage == volume.Primary():
 		return fsm.IsVolumeAvailable(v.Tables, fsm.RefillSource(v.Tables, volume))
 	case v.HasCompleteCopy(volume, storage):
 		return false
@@ -85,6 +86,5 @@ func isBehind(v *fsm.View, volume *fsm.Repository, storage, chosen string, wante
 		return storage != chosen
 	}
 
-	c, ok := v.RepositoryCopies.Get(fsm.RepositoryCopyID(volume.ID, storage))
-	return !ok || c.AsOf <= wanted.FinishedAt
+	return v.CopyOn(volume, storage).AsOf <= wanted.FinishedAt
 }

@@ -43,7 +43,7 @@ func TestCopiesInOrders(t *testing.T) {
 		"named storage":  {fsm.RestoreJob, func(j *fsm.Job) { j.Storage = "to" }, ""},
 		"past":           {fsm.RestoreJob, func(j *fsm.Job) { j.AsOf = 1 }, ""},
 		"verification":   {fsm.VerifyJob, func(*fsm.Job) {}, ""},
-		"prune":          {fsm.PruneJob, func(*fsm.Job) {}, ""},
+		"prune":          {fsm.PruneJob, func(*fsm.Job) {}, onlyPrimary},
 	} {
 		j := &fsm.Job{Kind: c.kind, Repository: "r-mover"}
 		c.set(j)

@@ -43,7 +43,8 @@ func Grants(v *fsm.View, storage *fsm.Node) []fsm.Grant {
 
 	for _, j := range v.Jobs.Walk("active", false, nil) {
 		if ReadsFrom(v, j, storage.ID) {
-			given.Add(j.Node, j.Repository, j.Fence, fsm.JobRules[j.Kind].Permissions...)
+			r, ok := v.Repositories.Get(j.Repository)
+			given.Add(j.Node, j.Repository, j.Fence, permissions(j, ok && r.Primary() == storage.ID)...)
 			grantReaders(given, v, j.ID, storage.ID, j.Repository, fsm.MayRead)
 		}
 	}
@@ -63,6 +64,15 @@ func Grants(v *fsm.View, storage *fsm.Node) []fsm.Grant {
 	}
 
 	return grants
+}
+
+// permissions returns what a job may do with a copy. A compromised pruner must not reach the secondary ones.
+func permissions(j *fsm.Job, isPrimary bool) []fsm.Permission {
+	if !isPrimary {
+		return []fsm.Permission{fsm.MayRead}
+	}
+
+	return fsm.JobRules[j.Kind].Permissions
 }
 
 // ReadsFrom reports whether a job reads from a storage: from the one that the job names,

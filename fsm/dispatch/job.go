@@ -55,14 +55,28 @@ var jobOrderFillers = map[fsm.JobKind]func(v *fsm.View, j *fsm.Job, o *fsm.Order
 }
 
 func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
-	o.Trim = j.Trim
-	o.Repair = j.Repair
-
+	o.Trim, o.Repair = j.Trim, j.Repair
 	r, ok := v.Repositories.Get(j.Repository)
-	toPrimary := ok && len(r.Storages) > 0 && r.Storages[0] == j.RequestedNode
-	o.IfNewer = j.Merge && ok && r.Parent == "" // further volumes have no indexes
-	o.TakeLosses = !toPrimary && v.Version() >= fsm.SharedLossSince
-	o.Doubted = toPrimary || v.UsageOf(j.Repository, j.RequestedNode).MayBeFromOlderRepository()
+	if !ok {
+		return
+	}
+
+	source, target := v.CopyOn(r, j.Storage), v.CopyOn(r, j.RequestedNode)
+	o.ToPrimary, o.Deleted = target.IsPrimary(), j.Deleted
+	o.Doubted = o.ToPrimary || target.Usage.MayBeFromOlderRepository()
+	if o.ToPrimary {
+		o.Recorded = j.Merge && source.Usage.Ahead
+		o.IfNewer = j.Merge && !o.Recorded && r.Parent == "" // further volumes have no indexes
+		o.TakeLosses = o.Recorded
+		return
+	}
+
+	// A primary that has deleted all its data is replaced, not filled again.
+	o.Recorded = source.IsPrimary() && target.HasOnlyListedPrunes() && !source.Usage.PurgedBeforeRestore(v.Epoch())
+	o.TakeLosses = v.Version() >= fsm.ContentsSince
+	if source.IsPrimary() && target.MayDeletePruned() {
+		o.Confirmed = target.Pruned
+	}
 }
 
 func fillDrillOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) { o.Backup, o.Files = j.Backup, j.Files }
@@ -88,7 +102,13 @@ func fillScrubOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) { o.GiveUp, o.Full = 
 func fillVerifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	o.Percent, o.Expected = j.Percent, expectedSnapshots(v, j)
 	o.Binned = binnedSnapshots(v, j)
-	if isPlanned(j) {
+	for b := range v.BackupsIn(j.Repository) {
+		if b.GivenUp && j.Backup == "" {
+			o.Binned = append(o.Binned, b.Snapshot)
+		}
+	}
+
+	if isPlanned(j) && !j.OnPrimary {
 		o.Percent = percentFrom(v, jobStorages(v, j), j.Percent) // the copy on a disk may have fallen behind
 		o.Percent = percentFromVolumes(v, j.Repository, sourceChoiceOf(j), o.Percent)
 	}
@@ -107,7 +127,7 @@ func expectedSnapshots(v *fsm.View, j *fsm.Job) (snapshots []string) {
 	for c := range v.Clients.By("repository", j.Repository) {
 		for b := range v.Backups.By("client", c.ID) {
 			stored := b.Repository == j.Repository && b.Status != fsm.Deleted && b.Snapshot != ""
-			if !stored {
+			if !stored || b.GivenUp {
 				continue
 			}
 			if withLost || !v.IsBackupLost(b) {

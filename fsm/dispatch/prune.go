@@ -100,7 +100,7 @@ func describeForPrune(v *fsm.View, b *fsm.Backup, history taskHistory, now table
 	case !b.Status.Ended():
 		known.State = fsm.UnfinishedBackup
 		known.Created, known.Age = b.CreatedAt, now.Sub(b.CreatedAt)
-	case b.Bin != nil: // its snapshot stays, but may be missing: people delete lost backups to let prunes go on
+	case b.Bin != nil || b.GivenUp && b.Status != fsm.Deleted: // its snapshot stays, but may be missing
 	case b.Status == fsm.Deleted:
 		// A restored state may call a backup failed that has succeeded. Its snapshot has to stay.
 		if hasResult(b) {

@@ -80,12 +80,12 @@ func readableStorages(v *fsm.View, repository, wanted string) []string {
 func StoragesWithData(v *fsm.View, r *fsm.Repository) []string {
 	// During a refill from or into a bucket, only the source is known to have the data.
 	source := fsm.RefillSource(v.Tables, r)
-	if slices.Contains(r.Storages, source) && (isInBucket(v, source) || isInBucket(v, r.Storages[0])) {
+	if slices.Contains(r.Storages, source) && (isInBucket(v, source) || isInBucket(v, r.Primary())) {
 		return []string{source}
 	}
 
 	return slices.DeleteFunc(slices.Clone(r.Storages), func(id string) bool {
-		return id != r.Storages[0] && !v.HasCompleteCopy(r, id) && !v.HasCopy(r, id)
+		return id != r.Primary() && !v.HasCompleteCopy(r, id) && !v.HasCopy(r, id)
 	})
 }
 

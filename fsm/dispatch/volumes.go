@@ -18,7 +18,7 @@ type sourceChoice struct {
 }
 
 func sourceChoiceOf(j *fsm.Job) sourceChoice {
-	return sourceChoice{use: fsm.VolumeUseOf(j.Kind), near: j.Storage, cheapest: mayReadCopy(j)}
+	return sourceChoice{use: fsm.VolumeUseOf(j), near: j.Storage, cheapest: mayReadCopy(j)}
 }
 
 // storageFor returns the id of the chosen storage, "" if none has what the run needs.
@@ -80,7 +80,7 @@ func percentFromVolumes(v *fsm.View, repository string, choice sourceChoice, wan
 // only primary copies.
 func grantVolumes(given fsm.GrantSet, v *fsm.View, storage string) {
 	for volume := range v.Repositories.By("volume", storage) {
-		isPrimary := volume.Storages[0] == storage
+		isPrimary := volume.Primary() == storage
 
 		for b := range v.Backups.By("written", volume.Parent) {
 			if isPrimary {
@@ -89,9 +89,8 @@ func grantVolumes(given fsm.GrantSet, v *fsm.View, storage string) {
 		}
 
 		for j := range v.Jobs.By("open", volume.Parent) {
-			use := fsm.VolumeUseOf(j.Kind)
-			if j.Status.Live() && use != fsm.VolumesUnused && (isPrimary || use != fsm.VolumesChanged) {
-				grantRun(given, v, volume.ID, j.ID, &j.Run, fsm.JobRules[j.Kind].Permissions...)
+			if j.Status.Live() && fsm.VolumeUseOf(j) != fsm.VolumesUnused {
+				grantRun(given, v, volume.ID, j.ID, &j.Run, permissions(j, isPrimary)...)
 			}
 		}
 	}

@@ -198,7 +198,7 @@ func checkTrimSource(t *fsm.Tables, c *command.CreateJob) error {
 	}
 
 	return fsm.Errorf(fsm.Conflict, "the copy on %s is incomplete, so a trim would delete data that backups need; "+
-		"copy from the first storage instead", from.Name)
+		"copy from the primary storage instead", from.Name)
 }
 
 // knownVoters returns the voters as far as the state knows them.

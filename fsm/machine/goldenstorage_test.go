@@ -104,6 +104,11 @@ func init() {
 			env.ReportUsage("spare", fsm.UsageReport{Blobs: 4})
 			env.Merge("spare", "to")
 		}
+		if env.View().Version() >= fsm.ContentsSince {
+			env.AddCopy("to", "spare", fsm.CopyReport{Comparison: fsm.Comparison{Source: 1, Result: 2, Pruned: 3}})
+			env.MustApply("user:root", &command.RepairRepository{Repository: "r-mover", ID: "repair"})
+			env.MustApply("plan:repair", &command.ContinueRepair{Repository: "r-mover", ID: "repair"})
+		}
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 func IsPrimaryEmptied(v *fsm.View, r *fsm.Repository) bool {
 	epoch := v.Epoch()
 
-	return epoch > 0 && len(r.Storages) > 0 && v.UsageOf(r.ID, r.Storages[0]).PurgedBeforeRestore(epoch)
+	return epoch > 0 && len(r.Storages) > 0 && v.UsageOf(r.ID, r.Primary()).PurgedBeforeRestore(epoch)
 }
 
 // MovedTo returns the storage with the most data of a repository for which [IsPrimaryEmptied] is

@@ -68,7 +68,7 @@ func (i *Impact) addClientsOfVolumes(v *fsm.View, n *fsm.Node) {
 			if !slices.Contains(i.Clients, c.ID) {
 				i.Clients = append(i.Clients, c.ID)
 			}
-			if volume.Storages[0] == n.ID && !slices.Contains(i.Waiting, c.ID) {
+			if volume.Primary() == n.ID && !slices.Contains(i.Waiting, c.ID) {
 				i.Waiting = append(i.Waiting, c.ID)
 			}
 		}

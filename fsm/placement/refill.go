@@ -18,7 +18,7 @@ func RefillWait(v *fsm.View, repository string) Wait {
 	source := fsm.RefillSource(v.Tables, r)
 	for j := range v.Jobs.By("open", r.ID) {
 		fetches := j.Kind == fsm.CopyJob && !j.Repair && j.Status.Live()
-		if fetches && len(r.Storages) > 0 && j.RequestedNode == r.Storages[0] {
+		if fetches && j.RequestedNode == r.Primary() {
 			source = j.Storage
 		}
 	}
@@ -32,7 +32,7 @@ func RefillWait(v *fsm.View, repository string) Wait {
 		return w
 	}
 
-	return waitf("%s is getting %s back from %s", v.NodeName(r.Storages[0]), what, v.NodeName(source))
+	return waitf("%s is getting %s back from %s", v.NodeName(r.Primary()), what, v.NodeName(source))
 }
 
 // mergeWait lets writers wait for the first attempt to merge each copy. They don't wait for a storage that
@@ -40,7 +40,7 @@ func RefillWait(v *fsm.View, repository string) Wait {
 func mergeWait(v *fsm.View, r *fsm.Repository) Wait {
 	for _, u := range v.UnmergedCopies(fsm.AllVolumes(v.Tables, r)...) {
 		if u.MergeError == "" && fsm.IsVolumeAvailable(v.Tables, u.Storage) {
-			return waitf("the state was restored, so newer backups are first looked for on %s", v.NodeName(u.Storage))
+			return waitf("newer backups are first looked for on %s", v.NodeName(u.Storage))
 		}
 	}
 

@@ -91,11 +91,12 @@ func (c *Chooser) staying(nodes []*fsm.Node, w *requirements, leaving map[string
 	return stay
 }
 
-// successorAmong returns the first of the storages that can become the primary of a repository now, ""
+// successorAmong returns the best of the storages that can become the primary of a repository now, ""
 // if none can.
 func (c *Chooser) successorAmong(r *fsm.Repository, storages []*fsm.Node) string {
-	for _, n := range storages {
-		if n.TakesData() && n.Mode == fsm.Active && c.v.HasCompleteCopy(r, n.ID) {
+	for _, source := range c.v.Sources(r) {
+		n, _ := c.v.Nodes.Get(source.Storage)
+		if slices.Contains(storages, n) && n.TakesData() && n.Mode == fsm.Active && source.IsComplete() {
 			return n.ID
 		}
 	}
@@ -110,7 +111,7 @@ func (c *Chooser) Replacement(r *fsm.Repository) string {
 		return ""
 	}
 
-	first, exists := c.v.Nodes.Get(r.Storages[0])
+	first, exists := c.v.Nodes.Get(r.Primary())
 	if !exists || !first.Up() {
 		return "" // replacing a primary that is lost or offline is another decision
 	}

@@ -10,7 +10,7 @@ import (
 // that are not full. It returns none if the volume is lost and no storage can take its place.
 func (c *Chooser) VolumeStorages(volume *fsm.Repository) []string {
 	source, refilling := c.v.StorageNode(fsm.RefillSource(c.v.Tables, volume))
-	if refilling && !c.offlineTooLong(source) && c.v.Nodes.Has(volume.Storages[0]) {
+	if refilling && !c.offlineTooLong(source) && c.v.Nodes.Has(volume.Primary()) {
 		return volume.Storages // the source may have the only copy of some data
 	}
 
@@ -156,7 +156,7 @@ func (c *Chooser) roomRequirements(r *fsm.Repository) requirements {
 	var refusing []string
 	for _, volume := range fsm.AllVolumes(c.v.Tables, r) {
 		if volume.ID == c.refusedVolume || fsm.WasRefused(volume, c.now) {
-			refusing = append(refusing, volume.Storages[0])
+			refusing = append(refusing, volume.Primary())
 		}
 	}
 
@@ -187,11 +187,11 @@ func VolumeWait(v *fsm.View, repository string, use fsm.VolumeUse) Wait {
 	for _, volume := range fsm.FurtherVolumes(v.Tables, r) {
 		what := "volume " + volume.Name
 		sources := fsm.VolumeSources(v.Tables, volume, use, "")
-		if len(sources) == 0 && v.AwaitsReplacement(volume.Storages[0]) {
-			return bucketWait(v, volume.Storages[0], what)
+		if len(sources) == 0 && v.AwaitsReplacement(volume.Primary()) {
+			return bucketWait(v, volume.Primary(), what)
 		}
-		if len(sources) == 0 && v.Nodes.Has(volume.Storages[0]) {
-			return waitf("%s has not got all data of %s back yet", v.NodeName(volume.Storages[0]), what)
+		if len(sources) == 0 && v.Nodes.Has(volume.Primary()) {
+			return waitf("%s has not got all data of %s back yet", v.NodeName(volume.Primary()), what)
 		}
 		if w := WhyUnreadable(v, what, sources); w.Text != "" {
 			return w
@@ -215,7 +215,7 @@ func JobVolumeWait(v *fsm.View, j *fsm.Job) Wait {
 		}
 	}
 
-	return VolumeWait(v, j.Repository, fsm.VolumeUseOf(j.Kind))
+	return VolumeWait(v, j.Repository, fsm.VolumeUseOf(j))
 }
 
 // outdatedWait returns a reason if a node is too old for the volumes of a repository.

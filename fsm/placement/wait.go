@@ -119,7 +119,7 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 	}
 
 	refill := RefillWait(v, r.ID)
-	if refill.Text != "" && j.Kind.Writes() {
+	if refill.Text != "" && (j.Kind.Writes() || j.OnPrimary) {
 		return refill
 	}
 
@@ -127,7 +127,7 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 	switch {
 	case j.Storage != "":
 		from = []string{j.Storage}
-	case (j.Kind == fsm.ForgetJob || j.Kind == fsm.PruneJob) && len(r.Storages) > 0:
+	case (j.Kind == fsm.ForgetJob || j.Kind == fsm.PruneJob || j.OnPrimary) && len(r.Storages) > 0:
 		from = r.Storages[:1]
 		if w := sickWait(v, from[0]); w.Text != "" {
 			return w
@@ -150,7 +150,9 @@ func JobWait(v *fsm.View, j *fsm.Job) Wait {
 
 	w := Wait{}
 	if j.RequestedNode == "" {
-		w = backupManagerWait(v, func(n *fsm.Node) bool { return fsm.CanUseVolumes(v.Tables, n, r.ID) })
+		w = backupManagerWait(v, mayRun(v, j))
+	} else if RunsDuringDrain(v, j) {
+		return retryWait(&j.Run)
 	} else if w = unavailability(v, j.RequestedNode, ""); w.Text == "" {
 		n, ok := v.Nodes.Get(j.RequestedNode)
 		if ok && isBusy(v, n) {

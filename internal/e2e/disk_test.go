@@ -147,7 +147,7 @@ func TestOldCopyRepairsItsRepository(t *testing.T) {
 	g.newDiskStorage("three")
 	g.awaitOutput("", "node remove two --force --yes")
 
-	if text := g.alert("backups_lost"); !strings.Contains(text, "bcm repository copy web --from one") {
+	if text := g.alert("backups_lost"); !strings.Contains(text, "keep one online") {
 		t.Errorf("the alert does not name the old copy: %s", text)
 	}
 	if out, err := g.run("node", "reclaim", "one", "--repository", "web", "--yes"); err == nil {
@@ -176,7 +176,7 @@ func TestGivingUpALostPack(t *testing.T) {
 	g.awaitExit(3, "damaged", "repository", "verify", "web")
 	g.awaitOutput("", "repository scrub web --wait") // the grid would soon start it by itself
 
-	g.alert("storage_damaged")
+	g.awaitOutput("one has 1 damaged or missing blob", "alert list")
 	g.awaitOutput("", "repository scrub web --give-up --yes")
 	g.awaitNoAlerts("storage_damaged")
 	g.restoreEqual(g.waitFor(g.backup("web"), "succeeded", "warning"), source)

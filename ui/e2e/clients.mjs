@@ -71,7 +71,7 @@ export async function clients(report, window, grid) {
     const { items } = await grid.ask('GET', `/v1/join-tokens?q=${name}`)
     await grid.ask('DELETE', `/v1/join-tokens/${items[0].id}`)
   })
-  await report.check('a repository is scrubbed and shows the time', async () => {
+  await report.check('a repository is scrubbed and repaired', async () => {
     const used = (await grid.ask('GET', '/v1/repositories')).items.find((repository) => repository.filled)
     await page.getByRole('link', { name: 'Repositories' }).first().click()
     await window.search(used.name)
@@ -84,6 +84,8 @@ export async function clients(report, window, grid) {
       60_000,
     )
     await dialog.getByText(/\d+ blobs?, [\d.]+ (.i)?B; last scrub:/).waitFor({ timeout: 30_000 })
+    await dialog.getByRole('button', { name: 'Repair', exact: true }).click()
+    await dialog.getByText('all copies and backups are intact').waitFor({ timeout: 120_000 })
     await window.accessible()
     await window.picture('repository')
     await page.keyboard.press('Escape')

@@ -19,6 +19,7 @@ import (
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/storage/blob"
 	"bcm/fsm"
 )
 
@@ -50,13 +51,16 @@ func (e *Engine) prune(
 		return stats, fmt.Errorf("%w: there is no lease", backup.ErrLeaseLost)
 	}
 
+	copies := r.Copies
+	r.Copies = nil // only the primary says what is unused
+
 	err := e.withRepository(ctx, r, modeWritable, func(ctx context.Context, h *handle) error {
 		op := provider.OperationOf(ctx)
 		if err := op.UseLease(l); err != nil {
 			return err
 		}
 
-		all, err := preparePrune(ctx, h, known)
+		all, err := preparePrune(ctx, h, copies, known)
 		if err != nil {
 			return err
 		}
@@ -81,6 +85,10 @@ func (e *Engine) prune(
 
 		options := repo.WriteSessionOptions{Purpose: "prune", OnUpload: meter.AddUploaded}
 		err = repo.DirectWriteSession(ctx, h.rep, options, work)
+		if err == nil {
+			err = h.store.DeleteQueued(ctx, h.rep.Time())
+		}
+
 		stats.Deleted, stats.TooYoung = op.Deletions()
 		return classifyWrite(ctx, err)
 	})
@@ -90,12 +98,15 @@ func (e *Engine) prune(
 
 // preparePrune salvages lost data. It returns all snapshots, or an error if a prune could take needed data for
 // unused.
-func preparePrune(ctx context.Context, h *handle, known []fsm.KnownBackup) ([]*snapshot.Manifest, error) {
+func preparePrune(
+	ctx context.Context, h *handle, copies *blob.Copies, known []fsm.KnownBackup,
+) ([]*snapshot.Manifest, error) {
 	if err := h.store.GuardIndex(ctx); err != nil {
 		return nil, err
 	}
 
-	err := repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "salvage"}, salvage)
+	err := repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "salvage"},
+		func(ctx context.Context, w repo.DirectRepositoryWriter) error { return salvage(ctx, w, copies) })
 	if err != nil {
 		return nil, classifyWrite(ctx, err)
 	}

@@ -15,18 +15,21 @@ import (
 	"github.com/kopia/kopia/repo/content"
 
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/storage/blob"
 )
 
-// salvage stores the contents of lost packs again that older packs still have. A prune moves contents to new
-// packs, and only a later one deletes the old packs. So this must come first.
-func salvage(ctx context.Context, w repo.DirectRepositoryWriter) error {
+// salvager stores the contents of lost packs again that can still be read somewhere.
+type salvager struct {
+	repo.DirectRepositoryWriter
+	lost map[kopiablob.ID]bool
+	// rescue reads a content in the first context and stores it in the second, if it is intact and still lost.
+	rescue func(reading, writing context.Context, c content.Info) error
+}
+
+// salvage must come first in a prune, which deletes the older packs.
+func salvage(ctx context.Context, w repo.DirectRepositoryWriter, copies *blob.Copies) error {
 	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, nil)
 	if err != nil || len(lost) == 0 {
-		return err
-	}
-
-	unused, err := unusedPacks(ctx, w)
-	if err != nil {
 		return err
 	}
 
@@ -34,25 +37,61 @@ func salvage(ctx context.Context, w repo.DirectRepositoryWriter) error {
 	write := newRepairManager(writer, w.ContentManager().WriteContent).WriteContent
 	decrypt := w.ContentReader().ContentFormat().Encryptor().Decrypt
 
+	s := salvager{w, lost, func(reading, writing context.Context, c content.Info) error {
+		current, err := w.ContentInfo(writing, c.ContentID)
+		if err == nil && lost[current.PackBlobID] {
+			if data, err := readContent(reading, w.BlobReader(), c, decrypt); err == nil {
+				_, err = write(writing, data, c.ContentID.Prefix(), c.CompressionHeaderID)
+				return err
+			}
+		}
+
+		return cmp.Or(provider.OperationOf(writing).Err(), context.Cause(writing)) // an outage is no damage
+	}}
+
+	if err := s.fromOlderPacks(ctx); err != nil {
+		return err
+	}
+
+	return cmp.Or(s.fromRemains(ctx, copies), provider.OperationOf(ctx).Err())
+}
+
+// fromOlderPacks reads the packs out of which an earlier prune has moved the contents.
+func (s salvager) fromOlderPacks(ctx context.Context) error {
+	unused, err := unusedPacks(ctx, s)
 	for _, pack := range unused {
 		// Each pack ends with a list of its contents. A damaged one has nothing to offer.
-		contents, _ := w.ContentManager().RecoverIndexFromPackBlob(ctx, pack.BlobID, pack.Length, false)
+		contents, _ := s.ContentManager().RecoverIndexFromPackBlob(ctx, pack.BlobID, pack.Length, false)
 		for _, old := range contents {
-			current, err := w.ContentInfo(ctx, old.ContentID)
-			if err != nil || !lost[current.PackBlobID] || old.PackBlobID != pack.BlobID {
-				continue
-			}
-
-			if data, err := readContent(ctx, w.BlobReader(), old, decrypt); err == nil {
-				if _, err := write(ctx, data, old.ContentID.Prefix(), old.CompressionHeaderID); err != nil {
-					return err
-				}
+			if err == nil && old.PackBlobID == pack.BlobID {
+				err = s.rescue(ctx, ctx, old)
 			}
 		}
 	}
 
-	return cmp.Or(provider.OperationOf(ctx).Err(), context.Cause(ctx)) // a storage that is away is no damage
+	return err
 }
+
+// fromRemains reads what is left of the lost packs, in any copy.
+func (s salvager) fromRemains(ctx context.Context, copies *blob.Copies) error {
+	reading := blob.WithRemains(blob.WithCopies(ctx, copies), true)
+	hasRemains := make(map[kopiablob.ID]bool)
+	for pack := range s.lost {
+		hasRemains[pack] = s.BlobReader().GetBlob(reading, pack, 0, 1, new(probe)) == nil
+	}
+
+	return s.ContentReader().IterateContents(ctx, content.IterateOptions{}, func(c content.Info) error {
+		if !hasRemains[c.PackBlobID] {
+			return nil
+		}
+		return s.rescue(reading, ctx, c)
+	})
+}
+
+// probe takes the first byte of a pack.
+type probe struct{ bytes.Buffer }
+
+func (p *probe) Length() int { return p.Len() }
 
 // unusedPacks returns the packs that the index doesn't refer to.
 func unusedPacks(ctx context.Context, w repo.DirectRepositoryWriter) (all []kopiablob.Metadata, err error) {
@@ -78,19 +117,20 @@ type buffer[W, B any] interface {
 	ToByteSlice() []byte
 }
 
-// readContent reads and authenticates a content at a place that the index no longer has.
+// readContent reads and authenticates a content at the given place, whatever the index says.
 func readContent[W, B any, P buffer[W, B]](
 	ctx context.Context, packs kopiablob.Reader, c content.Info, decrypt func(B, []byte, P) error,
 ) (data B, err error) {
 	stored, plain := P(new(W)), P(new(W))
 	defer stored.Reset()
 
-	if err := packs.GetBlob(ctx, c.PackBlobID, int64(c.PackOffset), int64(c.PackedLength), stored); err != nil {
-		return data, err
-	}
-
 	hash := c.ContentID.Hash()
-	err = decrypt(stored.Bytes(), hash[len(hash)-aes.BlockSize:], plain)
+	ctx = blob.WithCheck(ctx, func() error {
+		plain.Reset()
+		return decrypt(stored.Bytes(), hash[len(hash)-aes.BlockSize:], plain)
+	})
+
+	err = packs.GetBlob(ctx, c.PackBlobID, int64(c.PackOffset), int64(c.PackedLength), stored)
 	if err != nil || c.CompressionHeaderID == 0 {
 		return plain.Bytes(), err
 	}

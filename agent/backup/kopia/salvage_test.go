@@ -10,6 +10,7 @@ import (
 	"github.com/kopia/kopia/repo/maintenance"
 
 	"bcm/agent/backup"
+	"bcm/agent/storage"
 )
 
 func TestPruneSalvagesFromOlderPacks(t *testing.T) {
@@ -49,4 +50,21 @@ func TestPruneSalvagesFromOlderPacks(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPruneJoinsTheRemainsOfTwoCopies(t *testing.T) {
+	t.Parallel()
+	c := newTwoCopies(t)
+	rewriteBlobs(t, c.Storage, "p", flipAt(20))
+	rewriteBlobs(t, c.second, "p", flipAt(60))
+	_, err := c.Scrub(t.Context(), ns, "scrub")
+	noError(t, err)
+
+	c.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)
+	r := c.reader(quickSwitch)
+	_, err = r.engine.Prune(t.Context(), r.repo, &lease{}, nil)
+	noError(t, err)
+
+	wantEqual(t, "lost blobs", len(c.Store.Lost(ns)), 0)
+	assertSameTree(t, c.source, c.withoutCache().restore(c.snapshot))
 }

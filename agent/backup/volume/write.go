@@ -3,6 +3,7 @@ package volume
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"bcm/agent/storage/blob"
@@ -142,18 +143,46 @@ func (o *operation) extend(ctx context.Context, full string, count int, hadHeadr
 // Delete is like [blob.Client.Delete]. It deletes a pack in all volumes without looking it up. A lookup
 // wouldn't find a pack that a storage has lost, but that storage must still drop its record of the pack.
 func (r *Router) Delete(ctx context.Context, name string) error {
-	if !isPack(name) {
+	if !isInAnyVolume(name) {
 		return r.first.Delete(ctx, name)
 	}
 
+	defer r.forget(name)
+	return r.sendToAll(ctx, func(ctx context.Context, c *blob.Client) error { return c.Delete(ctx, name) })
+}
+
+func isInAnyVolume(name string) bool { return isPack(name) || blob.IsDeletionList(name) }
+
+// RecordDeletions stores a deletion list in the volumes that may have the blobs.
+func (r *Router) RecordDeletions(ctx context.Context, names []string) error {
+	name, list := blob.NewDeletionList(names)
+
+	return r.sendToAll(ctx, func(ctx context.Context, c *blob.Client) (err error) {
+		if c == r.first || slices.ContainsFunc(names, isInAnyVolume) {
+			_, err = c.Put(ctx, name, list, false)
+		}
+		return err
+	})
+}
+
+// DeletionLists returns the lists of all volumes, including lost ones.
+func (r *Router) DeletionLists(ctx context.Context) (all []blob.Info, err error) {
+	err = r.sendToAll(ctx, func(ctx context.Context, c *blob.Client) error {
+		lists, err := c.ListWithLost(ctx, blob.DeletionListPrefix)
+		all = append(all, lists...)
+		return err
+	})
+
+	return all, err
+}
+
+func (r *Router) sendToAll(ctx context.Context, do request) error {
 	further, _ := operationOf(ctx).current()
 	for _, volume := range r.withFirst(further) {
-		err := r.send(ctx, volume, func(ctx context.Context, c *blob.Client) error { return c.Delete(ctx, name) })
-		if err != nil {
+		if err := r.send(ctx, volume, do); err != nil {
 			return err
 		}
 	}
 
-	r.forget(name)
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bcm/agent/storage/blob"
+	"bcm/fsm"
 )
 
 // Backend stores blobs in namespaces. [storage.Server] and [storage.Role] reach blobs only through
@@ -102,5 +103,6 @@ type NamespaceUsage struct {
 	Used      int64
 	Deleted   int64 // part of Used: deleted blobs that are still kept
 	Lost      int
+	Digest    fsm.Digest
 	Reserved  int64 // uploads in progress
 }

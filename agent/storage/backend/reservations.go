@@ -39,14 +39,16 @@ func (r *Reservations) Reserve(o Upload, room Room, now time.Time) (release func
 	}
 
 	needed := room.Used() + r.byNamespace[o.Namespace] + o.Size
-	if o.Quota > 0 && needed > o.Quota {
+	freesSpace := blob.IsDeletionList(o.Name) && o.Size <= blob.MaxDeletionListSize
+	if o.Quota > 0 && needed > o.Quota && !freesSpace {
 		r.refusals[o.Namespace] = fsm.WriteRefusal{Quota: o.Quota, At: table.At(now)}
 		return nil, &NoRoomError{
 			Code:   blob.CodeQuota,
 			Detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, needed, o.Quota),
 		}
 	}
-	if err := room.Check(r.total); err != nil {
+	err = room.Check(r.total)
+	if err != nil && !freesSpace {
 		return nil, err
 	}
 

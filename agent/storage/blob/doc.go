@@ -24,6 +24,10 @@
 //
 // The last line of a listing has the number of names. A listing without it is incomplete and
 // must be discarded. With as_of, the listing has only blobs stored at or before that time.
+// With lost, it also has the lost blobs. With unless, a hexadecimal [Digest], it leaves out the stored
+// blobs if that is theirs.
+//
+// Only a peer with the right to delete may store a deletion list.
 //
 // Times come from the storage's clock, which stamps each blob when it is stored. Every response
 // about one blob has that time in the header [HeaderCreated].

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -42,6 +43,34 @@ func (c *Client) ListWithLost(ctx context.Context, prefix string) ([]Info, error
 	return slices.DeleteFunc(all, func(b Info) bool { return !strings.HasPrefix(b.Name, prefix) }), err
 }
 
+// ListUnlessEqual is like [Client.ListAll], with a [Sorted] result. If the storage has the stored blobs of a
+// known listing, they aren't sent.
+func (c *Client) ListUnlessEqual(ctx context.Context, known []Info) ([]Info, error) {
+	query := url.Values{"lost": {""}, "unless": {strconv.FormatUint(Digest(known), 16)}}
+	all, header, err := c.requestListing(ctx, query)
+	isLost := func(b Info) bool { return b.Lost }
+	switch {
+	case err != nil || header.Get(HeaderEqual) == "":
+	case len(all) == 0 && !slices.ContainsFunc(known, isLost):
+		return known, nil
+	default:
+		all = append(slices.DeleteFunc(slices.Clone(known), isLost), all...)
+	}
+
+	return Sorted(all), err
+}
+
+// Lost returns the names of the lost blobs.
+func (c *Client) Lost(ctx context.Context) (map[string]bool, error) {
+	all, err := c.listStorage(ctx, url.Values{"prefix": {"-"}, "lost": {""}}) // no name begins so
+	names := make(map[string]bool, len(all))
+	for _, b := range all {
+		names[b.Name] = true
+	}
+
+	return names, err
+}
+
 // errShortListing says that another copy may have more blobs.
 var errShortListing = fmt.Errorf("%w: the listing may be incomplete", ErrMissing)
 
@@ -60,7 +89,8 @@ func (c *Client) listing(ctx context.Context, query url.Values) (all []Info, err
 			return err
 		}
 
-		all = union(all, slices.DeleteFunc(listed, func(b Info) bool { return !strings.HasPrefix(b.Name, prefix) }))
+		listed = slices.DeleteFunc(listed, func(b Info) bool { return !strings.HasPrefix(b.Name, prefix) })
+		all = Sorted(append(listed, all...))
 		current = current || !from.behind
 		if !current || slices.ContainsFunc(all, isLost) {
 			return errShortListing
@@ -81,10 +111,9 @@ func (c *Client) listing(ctx context.Context, query url.Values) (all []Info, err
 	return all, context.Cause(ctx)
 }
 
-// union returns the blobs of two listings, sorted by name. A blob is lost only if neither has it.
-func union(a, b []Info) []Info {
-	b = append(b, a...)
-	slices.SortFunc(b, func(x, y Info) int {
+// Sorted sorts blobs by name and removes duplicates. A blob is lost only if each of its entries says so.
+func Sorted(all []Info) []Info {
+	slices.SortFunc(all, func(x, y Info) int {
 		switch {
 		case x.Name != y.Name || x.Lost == y.Lost:
 			return strings.Compare(x.Name, y.Name)
@@ -95,10 +124,15 @@ func union(a, b []Info) []Info {
 		return -1
 	})
 
-	return slices.CompactFunc(b, func(x, y Info) bool { return x.Name == y.Name })
+	return slices.CompactFunc(all, func(x, y Info) bool { return x.Name == y.Name })
 }
 
-func (c *Client) listStorage(ctx context.Context, query url.Values) (all []Info, err error) {
+func (c *Client) listStorage(ctx context.Context, query url.Values) ([]Info, error) {
+	all, _, err := c.requestListing(ctx, query)
+	return all, err
+}
+
+func (c *Client) requestListing(ctx context.Context, query url.Values) (all []Info, header http.Header, err error) {
 	if !c.opt.AsOf.IsZero() {
 		query.Set("as_of", c.opt.AsOf.UTC().Format(time.RFC3339Nano))
 	}
@@ -111,12 +145,13 @@ func (c *Client) listStorage(ctx context.Context, query url.Values) (all []Info,
 
 		req.URL.RawQuery = query.Encode()
 		return c.exchange(req, http.StatusOK, func(resp *http.Response) error {
+			header = resp.Header
 			all, err = readListing(resp.Body)
 			return err
 		})
 	})
 
-	return all, err
+	return all, header, err
 }
 
 // readListing reads a listing up to its end mark. It returns an error if that is missing, so

@@ -22,6 +22,8 @@ const (
 	HeaderHeadroom = "Bcm-Headroom"
 	// HeaderRemains asks the storage for what is left of a blob if it is damaged.
 	HeaderRemains = "Bcm-Remains"
+	// HeaderEqual says that a listing leaves out the stored blobs, because the client has sent their digest.
+	HeaderEqual = "Bcm-Equal"
 )
 
 // Error codes.

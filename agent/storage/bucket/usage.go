@@ -117,6 +117,7 @@ func (s *Store) Stored(ns string) backend.NamespaceUsage {
 		Used:      t.Bytes + t.DeletedBytes,
 		Deleted:   t.DeletedBytes,
 		Lost:      int(t.Lost),
+		Digest:    t.Digest,
 		Reserved:  reserved,
 	}
 }
@@ -173,6 +174,7 @@ func (s *Store) usageReport(ns string) fsm.UsageReport {
 		Bytes:      t.Bytes,
 		Deleted:    t.DeletedBytes,
 		Lost:       t.Lost,
+		Contents:   t.Digest,
 		Refusal:    s.reserved.LastRefusal(ns),
 		Countdown:  s.releases.Countdown(ns),
 		Purged:     s.releases.Purged(ns, t.Blobs),

@@ -28,7 +28,10 @@ func (s *Store) AddLost(ns, name string, remains []byte) error {
 	if len(remains) > 0 {
 		tmp := filepath.Join(s.tmpDir(), name)
 		err := agent.WriteFile(tmp, append(make([]byte, headerSize), remains...), 0o600)
-		if err = cmp.Or(err, s.quarantine(ns, tmp)); err != nil {
+		if err == nil && !s.quarantine(ns, tmp) {
+			err = fmt.Errorf("storage: the remains of %s can't be kept; see the storage's log", name)
+		}
+		if err != nil {
 			return backend.WrapDiskFull(errors.Join(err, ignoreMissing(os.Remove(tmp))))
 		}
 	}

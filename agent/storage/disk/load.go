@@ -179,8 +179,10 @@ func (s *Store) headerAt(path string) (h header, err error) {
 
 // add adds a blob. The caller holds the store's lock.
 func (sp *namespace) add(name string, h header) {
-	sp.used += h.size - sp.blobs[name].size
+	sp.remove(name)
+	sp.used += h.size
 	sp.blobs[name] = entry{size: h.size, created: h.created.UnixNano()}
+	sp.digest += sp.blobs[name].info(name).Hash()
 	sp.removeDamagedFile(name)
 	delete(sp.lost, name)
 
@@ -191,6 +193,9 @@ func (sp *namespace) add(name string, h header) {
 
 // remove removes a blob. The caller holds the store's lock.
 func (sp *namespace) remove(name string) {
-	sp.used -= sp.blobs[name].size
-	delete(sp.blobs, name)
+	if e, ok := sp.blobs[name]; ok {
+		sp.used -= e.size
+		sp.digest -= e.info(name).Hash()
+		delete(sp.blobs, name)
+	}
 }

@@ -138,6 +138,7 @@ func (s *Store) detach(ns string) error {
 	sp := s.namespaces[ns]
 	sp.blobs, sp.lost = map[string]entry{}, map[string]string{}
 	sp.used, sp.damagedFiles = 0, 0
+	sp.digest = 0
 	sp.key = [32]byte{}
 	s.releases.MarkPurged(ns)
 	s.mu.Unlock()

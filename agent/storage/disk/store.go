@@ -69,6 +69,7 @@ type namespace struct {
 	trash        map[string][]deletedBlob // deleted blobs that are still kept, oldest first
 	lost         map[string]string        // blobs that should exist but can't be served, with the reason
 	used         int64                    // bytes of the blobs without headers
+	digest       uint64                   // of the blobs
 	deletedBytes int64                    // bytes of the deleted blobs that are still kept
 	damagedFiles int                      // files that aren't complete blobs
 	key          [32]byte                 // checksum of the key blob, even if it is gone; zero if unknown
@@ -78,6 +79,10 @@ type namespace struct {
 type entry struct {
 	size    int64
 	created int64 // nanoseconds since 1970
+}
+
+func (e entry) info(name string) blob.Info {
+	return blob.Info{Name: name, Size: e.size, Created: time.Unix(0, e.created)}
 }
 
 // Open opens the store in dir, creating it if needed. It reads the header of every blob and

@@ -21,7 +21,9 @@ type deletedBlob struct {
 }
 
 // existedAt reports whether the blob existed at the given time.
-func (old deletedBlob) existedAt(asOf int64) bool { return old.created <= asOf && asOf < old.deletedAt }
+func (old deletedBlob) existedAt(asOf int64) bool {
+	return old.created <= asOf && asOf < old.deletedAt || asOf == blob.AnyTime.UnixNano()
+}
 
 func (s *Store) trashDir() string { return filepath.Join(s.dir, "trash") }
 
@@ -221,12 +223,7 @@ func (sp *namespace) listDeleted(all []blob.Info, prefix string, asOf int64) []b
 
 		for _, old := range deleted {
 			if old.existedAt(asOf) {
-				all = append(all, blob.Info{
-					Name:    name,
-					Size:    old.size,
-					Created: time.Unix(0, old.created),
-				})
-
+				all = append(all, old.info(name))
 				break
 			}
 		}

@@ -111,6 +111,7 @@ func (s *Store) usageOf(ns string, sp *namespace) backend.NamespaceUsage {
 		Used:      sp.used + sp.deletedBytes,
 		Deleted:   sp.deletedBytes,
 		Lost:      len(sp.lost),
+		Digest:    sp.digest,
 		Reserved:  s.reserved.Of(ns),
 	}
 }
@@ -128,6 +129,7 @@ func (s *Store) Reports(wanted func(fsm.UsageReport) bool) (all []fsm.UsageRepor
 			Bytes:      sp.used,
 			Deleted:    sp.deletedBytes,
 			Lost:       int64(len(sp.lost)),
+			Contents:   sp.digest,
 			Refusal:    s.reserved.LastRefusal(ns),
 			Countdown:  s.releases.Countdown(ns),
 			Purged:     s.releases.Purged(ns, int64(len(sp.blobs))),
@@ -197,11 +199,7 @@ func (s *Store) list(ns, prefix string, asOf time.Time) (all []blob.Info) {
 	if sp := s.namespaces[ns]; sp != nil {
 		for name, e := range sp.blobs {
 			if strings.HasPrefix(name, prefix) && (asOf.IsZero() || e.created <= asOf.UnixNano()) {
-				all = append(all, blob.Info{
-					Name:    name,
-					Size:    e.size,
-					Created: time.Unix(0, e.created),
-				})
+				all = append(all, e.info(name))
 			}
 		}
 

@@ -31,6 +31,7 @@ var operations = map[string]action{
 	"empty-bin":    emptyBin,
 	"accept":       acceptBackup,
 	"extend":       extend,
+	"repair-data":  repairAnyRepository,
 	"reclaim":      reclaim,
 	"older-state":  olderState(false),
 	"recover":      olderState(true),

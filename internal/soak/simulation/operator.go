@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"errors"
+	"math/rand/v2"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,17 +36,8 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 
 		s.note("alert %s: %s", a.Kind, a.Text)
 		switch {
-		case slices.Contains([]string{"backups_lost", "backups_damaged", "backup_unreadable"}, a.Kind):
-			if strings.HasPrefix(a.Command, "bcm repository copy ") {
-				s.obey(a.Command)
-			}
-
-			err = errors.Join(err, s.giveUpDestroyed())
-		case a.Kind == "copy_untrimmed":
-			s.settleTrim(a)
-			continue
-		case a.Kind == "copy_unmerged" && lastResorts:
-			s.rescueUnmerged(a)
+		case strings.HasPrefix(a.Command, repairCommand):
+			err = errors.Join(err, s.repairRepository(a, lastResorts))
 		case a.Kind == "sync_passwords":
 			err = errors.Join(err, s.resendPasswords())
 		case a.Kind == "bucket_tampered":
@@ -63,21 +55,40 @@ func (s *Simulation) followAdvice(lastResorts bool) error {
 	return errors.Join(err, s.addMissingTasks(), s.startAfresh())
 }
 
-// settleTrim verifies a repository of which a copy has more than the first storage. Then it takes the
-// alert's first advice, to fetch the data, or its second, to confirm the trim.
-func (s *Simulation) settleTrim(a shownAlert) {
-	advice := quotedCommand.FindAllStringSubmatch(a.Text, 2)
-	if len(s.faults) > 0 || len(advice) < 2 {
-		return
+const repairCommand = "bcm repository repair "
+
+// repairRepository follows an alert about a copy. It gives nothing up, except as a last resort.
+func (s *Simulation) repairRepository(a shownAlert, lastResort bool) error {
+	all, err := list[shownRepository](s, "repositories")
+	for _, r := range all {
+		if a.Command != repairCommand+r.Name && !placeholder.MatchString(a.Command) {
+			continue
+		}
+
+		out, failure := s.world.Run(s.env, "repository", "repair", r.ID)
+		s.note("repair of %s: %v\n%s", r.Name, failure, out)
+		if failure == nil {
+			continue
+		}
+
+		err = errors.Join(err, s.giveUpDestroyed())
+		if lastResort && err == nil {
+			s.rescueUnmerged(a)
+			s.show("repository", "repair", r.ID, "--yes")
+		}
 	}
 
-	repository := strings.TrimPrefix(a.Command, "bcm repository verify ") // the alert may be about a volume
-	job, err := s.run("jobs", "repositories/"+repository+"/verify", object{"percent": 100})
-	if err != nil || job.Status != "succeeded" {
-		s.obey(advice[0][1])
-	} else {
-		s.obey(advice[1][1])
+	return err
+}
+
+// repairAnyRepository starts a repair without a reason, and lets it meet the next steps.
+func repairAnyRepository(s *Simulation, r *rand.Rand) error {
+	repository, err := pickFrom[shownRepository](s, r, "repositories")
+	if err != nil {
+		return err
 	}
+
+	return s.command("repository", "repair", repository.ID, "--wait=false")
 }
 
 // rescueUnmerged restores the backups that only a copy has, before they are given up.
@@ -85,7 +96,7 @@ func (s *Simulation) rescueUnmerged(a shownAlert) {
 	for _, m := range s.machines(world.Storage) {
 		for _, b := range s.kept() {
 			concerned := b.unlisted && b.repositoryID == a.Object.ID && strings.Contains(a.Text, "from "+m.Name)
-			b.deleted = concerned && s.restore(b, m.Name) == nil
+			b.deleted = b.deleted || concerned && s.restore(b, m.Name) == nil
 		}
 	}
 }

@@ -2795,6 +2795,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/repositories/{repository}/repair": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Check and heal all copies of a repository
+         * @description Needs the right data:write.
+         */
+        post: operations["repairRepository"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/repositories/{repository}/restore": {
         parameters: {
             query?: never;
@@ -3828,6 +3848,8 @@ export interface components {
             error: string | null;
             /** Format: date-time */
             finished_at: string | null;
+            /** @description It lacks some or all of its data, and a user has accepted that in a repair */
+            given_up?: boolean;
             /** @description Hold that protects the backup from expiry and deletion until a set time */
             hold?: components["schemas"]["Hold"];
             /** @description Unique id that never changes */
@@ -7306,6 +7328,36 @@ export interface components {
              */
             percent: number;
         };
+        Repair: {
+            /** @description Ids of the backups that still lack data, oldest first */
+            damaged_backups: string[];
+            /**
+             * Format: int64
+             * @description Number of blobs that its jobs have copied
+             */
+            fetched: number;
+            /** Format: date-time */
+            finished_at: string | null;
+            id: string;
+            /** @description Ids of the jobs of the present step */
+            jobs: string[];
+            /** @description What it could not heal, in words; empty if nothing */
+            losses: string;
+            /** @description Whether the losses can be given up now */
+            may_give_up: boolean;
+            /** @description What it could not look at, and the errors of its jobs */
+            problems: string[];
+            /** Format: date-time */
+            started_at: string;
+            /** @description running; intact: it has seen all backups and copies whole; damaged: losses remain; incomplete: see problems */
+            status: string;
+            /** @description What it does now, or its result, as a clause */
+            text: string;
+        };
+        RepairInput: {
+            /** @description Id of the last repair, to accept the loss of what it could not heal. Damaged backups stay, but raise no alert any more. It needs the right backups:delete */
+            give_up?: string;
+        };
         RepeatedPart: {
             name: string;
             /** @description Name of the earlier reader; empty if it is unknown */
@@ -7468,6 +7520,8 @@ export interface components {
              * @description Days until the quota is used up; 0 if it is
              */
             quota_full_in_days?: number;
+            /** @description The running or last repair */
+            repair?: components["schemas"]["Repair"];
             /**
              * Format: date-time
              * @description For an object on a server: when this state was first seen
@@ -7475,7 +7529,7 @@ export interface components {
             seen_at?: string;
             /** @description Whether the server is unreachable, so that this is its last known state */
             stale?: boolean;
-            /** @description Names of the storages of the first volume; backups are written to the first one */
+            /** @description Names of the storages of the first volume; the first is the primary, to which backups are written */
             storages: string[];
             /** Format: date-time */
             updated_at: string;
@@ -15916,6 +15970,52 @@ export interface operations {
         requestBody?: {
             content: {
                 "application/json": components["schemas"]["ExtendInput"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Repository"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    repairRepository: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                repository: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": components["schemas"]["RepairInput"];
             };
         };
         responses: {

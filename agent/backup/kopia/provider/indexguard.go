@@ -20,9 +20,6 @@ const indexPrefix = "x"
 type indexGuard struct {
 	mu       sync.Mutex
 	expected map[string]bool // index blobs that each listing must have
-
-	recheck    sync.Once
-	recheckErr error
 }
 
 // GuardIndex returns an error if the storage has lost a part of the index. Otherwise, the operation
@@ -55,7 +52,7 @@ func (s *Namespace) GuardIndex(ctx context.Context) error {
 
 func missingIndexError(name string) error {
 	return fmt.Errorf("%w: the storage lacks the index blob %s, so the prune can't tell which data is unused; "+
-		"run bcm repository scrub, and prune again when the blob is repaired or given up", backup.ErrCorrupt, name)
+		"run bcm repository repair", backup.ErrCorrupt, name)
 }
 
 // list calls visit for each blob with the prefix, and fails the operation if an expected one is missing.
@@ -88,20 +85,17 @@ func (g *indexGuard) list(ctx context.Context, s *Namespace, prefix string, visi
 	return nil
 }
 
-// beforeDelete stops expecting a blob. Before the first deletion it lists the index once more, because
-// another operation on the same open repository may have refreshed it.
-func (g *indexGuard) beforeDelete(ctx context.Context, s *Namespace, name string) error {
-	if blob.IsSessionMarker(name) {
-		return nil
-	}
-
-	g.recheck.Do(func() {
-		g.recheckErr = s.ListBlobs(ctx, indexPrefix, func(kopiablob.Metadata) error { return nil })
-	})
+// beforeDelete stops expecting some blobs. It first lists the index once more, because another operation on the
+// same open repository may have refreshed it.
+func (g *indexGuard) beforeDelete(ctx context.Context, s *Namespace, names []string) error {
+	err := s.ListBlobs(ctx, indexPrefix, func(kopiablob.Metadata) error { return nil })
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	delete(g.expected, name)
-	return g.recheckErr
+	for _, name := range names {
+		delete(g.expected, name)
+	}
+
+	return err
 }

@@ -148,35 +148,6 @@ func (s *Namespace) PutBlob(
 	return toKopiaError(err)
 }
 
-// DeleteBlob deletes a blob if the current operation may do so. If the storage refuses because
-// the blob is too young, DeleteBlob still succeeds: an error would stop kopia's maintenance, and
-// a later maintenance will find the blob again.
-func (s *Namespace) DeleteBlob(ctx context.Context, id kopiablob.ID) (err error) {
-	defer Recover(ctx, &err)
-
-	o := OperationOf(ctx)
-	if err := o.mayDelete(string(id)); err != nil {
-		return err
-	}
-	if err := o.indexGuard.beforeDelete(ctx, s, string(id)); err != nil {
-		return err
-	}
-
-	err = s.client.Delete(ctx, string(id))
-	if errors.Is(err, blob.ErrTooYoung) {
-		o.countTooYoung()
-		return nil
-	}
-
-	if err != nil {
-		o.Fail(err)
-		return toKopiaError(err)
-	}
-
-	o.countDeleted(string(id))
-	return nil
-}
-
 // LostPacks returns the packs that the storage has lost.
 func (s *Namespace) LostPacks(ctx context.Context) ([]kopiablob.ID, error) {
 	all, err := s.client.ListAll(ctx)

@@ -22,6 +22,7 @@ type Operation struct {
 	cancel    context.CancelCauseFunc
 
 	indexGuard indexGuard
+	queue      deletionQueue
 
 	mu            sync.Mutex
 	stopFuncs     []func() // ask the parts of the operation to stop soon

@@ -58,6 +58,8 @@ type Totals struct {
 	Unlocked     int64 `json:"unlocked"`          // blobs in use that need a lock and never had one
 	Refused      int64 `json:"refused,omitempty"` // included in Lost
 	NoMetadata   int64 `json:"bare,omitempty"`    // included in Lost
+
+	Digest uint64 `json:"digest,omitempty"` // of the blobs in use
 }
 
 // add adds an object to the totals (sign 1) or subtracts it (sign -1).
@@ -75,6 +77,7 @@ func (t *Totals) add(o Object, sign int64) {
 	default:
 		t.Blobs += sign
 		t.Bytes += sign * o.Size
+		t.Digest += uint64(sign) * o.Info().Hash()
 		if NeedsLock(o.Name) && o.LockedUntil.IsZero() {
 			t.Unlocked += sign
 		}
@@ -131,7 +134,7 @@ func (x *Index) load(tx *bolt.Tx) error {
 		return err
 	}
 
-	return tx.Bucket(totalsTable).ForEach(func(ns, value []byte) error {
+	err := tx.Bucket(totalsTable).ForEach(func(ns, value []byte) error {
 		var t Totals
 		if err := json.Unmarshal(value, &t); err != nil {
 			return fmt.Errorf("%w: totals of %s: %w", ErrDamaged, ns, err)
@@ -140,6 +143,11 @@ func (x *Index) load(tx *bolt.Tx) error {
 		x.totals[string(ns)] = t
 		return nil
 	})
+	if err != nil {
+		return err
+	}
+
+	return x.addDigests(tx)
 }
 
 // Close closes the file.

@@ -111,7 +111,7 @@ func (o Object) AsOf(at time.Time) (blob.Info, bool) {
 		return info, false
 	}
 
-	notYetDeleted := !o.IsDeleted() || at.Before(o.Deleted)
+	notYetDeleted := !o.IsDeleted() || at.Before(o.Deleted) || at.Equal(blob.AnyTime)
 	if !at.Before(o.ExistsSince()) && notYetDeleted {
 		return info, true
 	}

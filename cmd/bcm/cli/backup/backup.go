@@ -178,6 +178,9 @@ func backupState(b client.Backup) string {
 	if format.Value(b.Lost) {
 		return "lost"
 	}
+	if format.Value(b.GivenUp) {
+		return "given up"
+	}
 
 	p := b.Progress
 	if p != nil && p.TotalBytes > 0 {
@@ -250,6 +253,8 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 	lost := ""
 	if format.Value(b.Lost) {
 		lost = "no storage has its data any more, so it can't be restored; run a new backup, then delete this one"
+	} else if format.Value(b.GivenUp) {
+		lost = "some or all of its data, which was given up; a restore gets what is left"
 	}
 
 	return []format.Field{

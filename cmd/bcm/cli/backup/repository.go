@@ -37,6 +37,7 @@ func repositories(a *command.App) *cobra.Command {
 		repositoryUpdate(a),
 		repositoryExtend(a),
 		repositoryVerify(a),
+		repositoryRepair(a),
 		repositoryScrub(a),
 		repositoryCopy(a),
 		repositorySnapshots(a),
@@ -83,9 +84,17 @@ func copiesLine(r client.Repository) string {
 func copyStates(copies []client.Copy) string {
 	var all []string
 	for _, c := range copies {
-		all = append(all, c.Storage+" ("+c.State+")")
+		all = append(all, c.Storage+" ("+copyState(c)+")")
 	}
 	return strings.Join(all, ", ")
+}
+
+func copyState(c client.Copy) string {
+	if c.State == "written" {
+		return "primary"
+	}
+
+	return c.State
 }
 
 // quotaLine returns the quota of a repository with its forecast.
@@ -121,6 +130,7 @@ func repositoryFields(a *command.App, r client.Repository) []format.Field {
 		{"Quota", quotaLine(r)},
 		{"Origin", format.Origin(r.Origin, r.Stale)},
 		{"Changed", a.Time(r.UpdatedAt)},
+		{"Repair", repairLine(a, r.Repair)},
 	}
 
 	if r.VolumeOf != nil {
@@ -138,7 +148,7 @@ func repositoryFields(a *command.App, r client.Repository) []format.Field {
 
 // copyLine describes one copy.
 func copyLine(a *command.App, c client.Copy) string {
-	parts := []string{c.State}
+	parts := []string{copyState(c)}
 	if c.Blobs > 0 {
 		parts = append(parts, fmt.Sprintf("%s in %s", format.Size(c.Bytes), format.Plural(c.Blobs, "blob")))
 	}
@@ -272,7 +282,7 @@ longer reported. Run "bcm repository verify" first to see which backups are affe
 		},
 	}
 
-	cmd.Flags().StringVar(&storage, "storage", "", "storage to check (default: the one that backups are written to)")
+	cmd.Flags().StringVar(&storage, "storage", "", "storage to check (default: the primary)")
 	cmd.Flags().BoolVar(&giveUp, "give-up", false, "accept the loss of data that is missing from every copy")
 	cmd.Flags().BoolVar(&full, "full", false, "download and check all data of a bucket instead of a sample")
 	command.YesFlag(cmd, &yes)
@@ -289,9 +299,8 @@ func repositoryCopy(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "copy REPOSITORY",
 		Short: "Update a copy of a repository now",
-		Long: `Update a copy of a repository now. This also happens regularly in the background. If the
-source has lost or deleted suspiciously many blobs, the copy keeps them until you confirm
-the deletion with --trim.`,
+		Long: `Update a copy of a repository now. This also happens regularly in the background. If a
+copy is damaged or lacks data, use "bcm repository repair".`,
 		Args: usage.Args("REPOSITORY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := client.CopyInput{
@@ -318,7 +327,7 @@ the deletion with --trim.`,
 
 	f := cmd.Flags()
 	f.StringVar(&to, "to", "", "storage with the copy to update")
-	f.StringVar(&from, "from", "", "storage to copy from (default: the one that backups are written to)")
+	f.StringVar(&from, "from", "", "storage to copy from (default: the primary)")
 	f.BoolVar(&trim, "trim", false, "delete blobs that the source no longer has, however many")
 	command.WaitFlag(cmd, &wait)
 	command.FlagNoun(cmd, "to", "storage")

@@ -39,7 +39,16 @@ export const runStates = {
 } satisfies Record<string, StateLook>
 
 /** Returns the state of a backup: that of its run, or lost if its data is missing on all storages. */
-export function backupLook({ status, lost }: { status: string; lost?: boolean }): StateLook {
+export function backupLook({
+  status,
+  lost,
+  given_up,
+}: {
+  status: string
+  lost?: boolean
+  given_up?: boolean
+}): StateLook {
+  if (given_up) return state('Given up', 'red', 'square')
   return lost ? state('Lost', 'red', 'square') : lookOf(runStates, status)
 }
 

@@ -231,6 +231,7 @@ function Ended({ backup }: { backup: Backup }) {
   return (
     <div className="running">
       {backup.lost && <p className="backup-error">{lostText}</p>}
+      {backup.given_up && <p className="backup-error">It lacks data that was given up. A restore gets what is left.</p>}
       {backup.error && <p className={backup.status === 'warning' ? 'drawer-reason' : 'backup-error'}>{backup.error}</p>}
       <Anomaly backup={backup} />
       <BinNote backup={backup} />

@@ -18,6 +18,7 @@ import { FullIn, RepositoryBadge, Used } from './columns'
 import { AutoExtend, ExtendForm } from './ExtendForm'
 import { VerifyAction } from './InBucket'
 import { QuotaForm } from './QuotaForm'
+import { LastRepair, RepairAction } from './Repair'
 import { repositorySearch } from './search'
 import { VolumeDetails, Volumes } from './Volumes'
 import { Work } from './Work'
@@ -28,7 +29,7 @@ export function RepositoryDrawer({ repository, onClose }: { repository: string; 
     queryKey: keys.one('repositories', repository),
     queryFn: () => unwrap(api.GET('/v1/repositories/{repository}', { params: { path: { repository } } })),
     enabled: repository !== '',
-    refetchInterval: 10_000,
+    refetchInterval: ({ state }) => (state.data?.repair?.status === 'running' ? 1500 : 10_000),
   })
   return (
     <DetailsDrawer
@@ -82,11 +83,13 @@ function Body({ repository }: { repository: Repository }) {
           Extend
         </Action>
         <VerifyAction repository={repository} disabledReason={cannotRun ?? noData} onConfirm={verify} />
+        <RepairAction repository={repository} disabledReason={cannotWrite ?? noData} />
       </div>
       {editing && <QuotaForm repository={repository} onDone={() => setEditing(false)} />}
       {search.edit === 'extend' && <ExtendForm repository={repository} onDone={() => setEditing(false)} />}
       <Details rows={facts(repository)} />
       <Volumes repository={repository} />
+      <LastRepair repository={repository} />
       <h2>Jobs</h2>
       <Work repository={repository} />
       <AccessList kind="repositories" object={repository} right="data:read" />

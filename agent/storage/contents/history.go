@@ -1,4 +1,4 @@
-package storage
+package contents
 
 import (
 	"errors"
@@ -20,30 +20,31 @@ var errDiverged = errors.New("backups were written here since the other storage 
 
 // hasDiverged reports whether a copy has gone on without the source, which has started or compacted
 // epochs of indexes that the copy doesn't know. The engine ignores new indexes of such epochs.
-func hasDiverged(mine, theirs []blob.Info) bool {
-	isEpoch := func(info blob.Info) bool {
-		return !info.Lost && slices.Contains([]string{"xe", "xs", "xr"}, info.Name[:min(2, len(info.Name))])
+func (d *difference) hasDiverged() bool {
+	current := 0
+	for _, b := range d.mine {
+		if epoch, _, ok := epochsOf(b.Name, "xe"); ok {
+			current = max(current, epoch)
+		}
 	}
 
-	return slices.ContainsFunc(without(theirs, mine), isEpoch) && hasNewIndex(mine, theirs)
+	isUnknownEpoch := func(b blob.Info) bool {
+		started, _, _ := epochsOf(b.Name, "xe") // prunes delete the markers of earlier epochs
+		_, _, compacted := epochsOf(b.Name, "xs", "xr")
+		return !b.Lost && (started > current || compacted)
+	}
+
+	return slices.ContainsFunc(d.missing, isUnknownEpoch) && hasNewIndex(filter(d.extra, isStored), d.theirs)
 }
 
-// hasNewIndex reports whether one of the blobs is an index that the others neither have nor have compacted.
-func hasNewIndex(blobs, others []blob.Info) bool {
-	return slices.ContainsFunc(without(blobs, others), func(info blob.Info) bool {
-		epoch, _, ok := epochsOf(info.Name, "xn")
-		return ok && !wasCompacted(epoch, info.Created, others)
+// hasNewIndex reports whether one of the blobs, which a copy lacks, is an index that it has not compacted.
+func hasNewIndex(lacked, have []blob.Info) bool {
+	indexes := filter(have, func(b blob.Info) bool { return kindOf(b) == index })
+
+	return slices.ContainsFunc(lacked, func(b blob.Info) bool {
+		epoch, _, ok := epochsOf(b.Name, "xn")
+		return ok && !wasCompacted(epoch, b.Created, indexes)
 	})
-}
-
-// without returns the blobs whose names are not among the others.
-func without(blobs, others []blob.Info) []blob.Info {
-	names := make(map[string]bool, len(others))
-	for _, info := range others {
-		names[info.Name] = true
-	}
-
-	return slices.DeleteFunc(slices.Clone(blobs), func(info blob.Info) bool { return names[info.Name] })
 }
 
 // wasCompacted reports whether the source may have deleted an index after a compaction. Both the names
@@ -67,6 +68,10 @@ func wasCompacted(epoch int, created time.Time, theirs []blob.Info) (compacted b
 // epochsOf returns the epochs that an index covers, if its name has one of the prefixes.
 func epochsOf(name string, prefixes ...string) (first, last int, ok bool) {
 	prefix := name[:min(2, len(name))]
+	if !slices.Contains(prefixes, prefix) {
+		return 0, 0, false
+	}
+
 	numbers := strings.ReplaceAll(name[len(prefix):], "_", " ")
 
 	n, _ := fmt.Sscanf(numbers, "%d %d", &first, &last) // only a range has a second number
@@ -74,5 +79,5 @@ func epochsOf(name string, prefixes ...string) (first, last int, ok bool) {
 		last = first
 	}
 
-	return first, last, n > 0 && slices.Contains(prefixes, prefix)
+	return first, last, n > 0
 }

@@ -1,0 +1,121 @@
+package storage
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
+)
+
+// recordDeletions stores deletion lists with the names.
+func recordDeletions(store backend.Backend, ns string, names []string) error {
+	for batch := range slices.Chunk(names, blob.MaxDeletions) {
+		name, list := blob.NewDeletionList(batch)
+		_, err := store.Put(backend.Upload{
+			Namespace: ns,
+			Name:      name,
+			Size:      int64(len(list)),
+			Sum:       sha256.Sum256(list),
+		}, bytes.NewReader(list))
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// findListed returns those of the wanted blobs that a deletion list in one of the listings names. It reads the
+// newest lists first, and only as many as it needs. A lost list names nothing.
+func (c *copyRun) findListed(ctx context.Context, wanted, mine, theirs []blob.Info) (map[string]bool, error) {
+	listed := make(map[string]bool, len(wanted))
+	for _, b := range wanted {
+		listed[b.Name] = false
+	}
+
+	lists := blob.Sorted(append(deletionLists(mine), deletionLists(theirs)...))
+	slices.SortFunc(lists, func(a, b blob.Info) int { return b.Created.Compare(a.Created) })
+
+	for open := len(wanted); open > 0 && len(lists) > 0; lists = lists[1:] {
+		text, err := c.readList(ctx, lists[0].Name)
+		if isLost(err) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+
+		for name := range strings.FieldsSeq(text) {
+			found, isWanted := listed[name]
+			if isWanted && !found {
+				listed[name] = true
+				open--
+			}
+		}
+	}
+
+	return listed, nil
+}
+
+func deletionLists(all []blob.Info) (lists []blob.Info) {
+	for _, b := range all {
+		if blob.IsDeletionList(b.Name) && !b.Lost && b.Size <= blob.MaxDeletionListSize {
+			lists = append(lists, b)
+		}
+	}
+
+	return lists
+}
+
+// readList reads a deletion list here, or else on the source.
+func (c *copyRun) readList(ctx context.Context, name string) (text string, err error) {
+	read := func(info blob.Info, body io.Reader) error {
+		var out strings.Builder
+		err := backend.CopyChecked(&out, body, min(info.Size, blob.MaxDeletionListSize), info.Sum)
+		text = out.String()
+		return markDamaged(err)
+	}
+
+	r, err := c.store.GetAsOf(c.ns, name, time.Time{})
+	if err == nil {
+		err = errors.Join(read(r.Info, r), r.Close())
+	}
+	if isLost(err) {
+		err = c.source.Fetch(ctx, name, read)
+	}
+
+	return text, err
+}
+
+// deleteAll deletes blobs, and gives up the lost ones among them.
+func (c *copyRun) deleteAll(ctx context.Context, all []blob.Info) error {
+	var lost []string
+
+	// The lists go last, because an interrupted job needs them again.
+	lists, others := partition(all, func(b blob.Info) bool { return blob.IsDeletionList(b.Name) })
+	for _, b := range slices.Concat(others, lists) {
+		if b.Lost {
+			lost = append(lost, b.Name)
+			continue
+		}
+
+		switch err := c.store.Delete(c.ns, b.Name, false); {
+		case err == nil:
+			c.report.Trimmed++
+		case errors.Is(err, blob.ErrTooYoung): // a later job takes it, so nobody has to act
+		case !errors.Is(err, blob.ErrMissing):
+			return err
+		}
+
+		c.report.Extra--
+	}
+
+	_, err := c.store.GiveUp(ctx, c.ns, lost, c.throttle)
+	return err
+}

@@ -1,0 +1,217 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+
+	"bcm/fsm"
+)
+
+// repairRun changes the repair of a repository.
+type repairRun struct {
+	tx         *fsm.Tx
+	repository *fsm.Repository
+	fsm.Repair
+}
+
+// collect records the result of a job of the present step.
+func (p *repairRun) collect(id string) error {
+	j, ok := p.tx.Jobs.Get(id)
+	switch {
+	case !ok || j.Status == fsm.Cancelled:
+		p.Skipped = withNotes(p.Skipped, "job "+id+" was cancelled")
+	case j.Status.Live():
+		return fsm.Errorf(fsm.Conflict, "job %s is %s", id, j.Status)
+	case j.Status.Waits():
+		_, err := (&CancelJob{ID: id}).Apply(p.tx)
+		return err
+	case j.Status == fsm.Failed && len(j.DamagedSnapshots) == 0 && p.Step != fsm.RepairVerify:
+		p.Failures = withNotes(p.Failures, fmt.Sprintf("%s %s on %s: %s", j.Kind, id, p.tx.NodeName(j.Node), j.Error))
+	case j.Kind == fsm.VerifyJob:
+		p.Verified = j.Status == fsm.Succeeded
+	case j.Kind == fsm.CopyJob:
+		p.Fetched += j.Stats.Files
+	}
+
+	return nil
+}
+
+// advance goes on until a step has jobs, or the repair has ended.
+func (p *repairRun) advance() {
+	for p.Jobs = nil; len(p.Jobs) == 0 && p.IsRunning(); {
+		switch p.Step {
+		case "":
+			p.scrub()
+		case fsm.RepairScrub:
+			p.fetch(fsm.RepairFetch)
+		case fsm.RepairFetch:
+			p.verify(fsm.RepairVerify)
+		case fsm.RepairVerify:
+			p.search()
+		case fsm.RepairSearch:
+			p.salvage()
+		case fsm.RepairSalvage, fsm.RepairGiveUp:
+			p.verify(fsm.RepairRecheck)
+		case fsm.RepairRecheck:
+			p.updateCopies()
+		default:
+			p.end()
+		}
+	}
+}
+
+func (p *repairRun) volumes() []*fsm.Repository { return withVolumes(p.tx, p.repository.ID) }
+
+// start creates a job of the present step, or notes why that is impossible.
+func (p *repairRun) start(job CreateJob, volume *fsm.Repository) {
+	for _, storage := range []string{cmp.Or(job.Node, volume.Primary()), job.Storage} {
+		if storage != "" && !fsm.IsVolumeAvailable(p.tx.Tables, storage) {
+			p.Skipped = withNotes(p.Skipped, p.tx.NodeName(storage)+" is not available; "+
+				"bring it back, or remove it if it is gone for good")
+			return
+		}
+	}
+
+	job.ID, job.Repository = fsm.DeriveID(p.ID, string(p.Step), fmt.Sprint(len(p.Jobs))), volume.ID
+	if _, err := job.Apply(p.tx); err != nil {
+		p.Skipped = withNotes(p.Skipped, err.Error())
+		return
+	}
+
+	p.Jobs = append(p.Jobs, job.ID)
+}
+
+func (p *repairRun) scrub() {
+	p.Step = fsm.RepairScrub
+	for _, c := range p.tx.Copies(p.volumes()...) {
+		p.start(CreateJob{Kind: fsm.ScrubJob, Node: c.Storage, Full: p.Thorough}, c.Volume)
+	}
+}
+
+// fetch lets the primaries ask the other copies. In a search, each also looks among its own deleted blobs.
+func (p *repairRun) fetch(step fsm.RepairStep) {
+	p.Step = step
+	for _, volume := range p.volumes() {
+		primary := p.tx.PrimaryCopy(volume)
+		for _, source := range append(p.tx.Sources(volume), primary) {
+			job := CreateJob{Kind: fsm.CopyJob, Node: primary.Storage, Storage: source.Storage}
+			switch {
+			case step == fsm.RepairSearch:
+				job.Deleted = true
+			case source.IsUnmerged():
+				job.Merge = true
+			case primary.Lost > 0 && !source.IsPrimary():
+				job.Repair = true
+			default:
+				continue
+			}
+
+			p.start(job, volume)
+		}
+	}
+}
+
+func (p *repairRun) verify(step fsm.RepairStep) {
+	p.Step, p.Verified = step, false
+	job := CreateJob{Kind: fsm.VerifyJob, OnPrimary: true}
+	if p.Thorough {
+		job.Percent = 100
+	}
+
+	p.start(job, p.repository)
+}
+
+func (p *repairRun) search() {
+	switch {
+	case !p.Verified:
+		p.fetch(fsm.RepairSearch)
+	case p.tx.LossesOf(p.repository).Blobs > 0:
+		p.salvage() // the prune also forgets the lost blobs that nothing needs
+	default:
+		p.updateCopies()
+	}
+}
+
+// salvage starts a prune, unless that could do harm.
+func (p *repairRun) salvage() {
+	p.Step = fsm.RepairSalvage
+	r := p.repository
+	if len(p.tx.LostClients(r.ID)) == 0 && fsm.WhyNoPrune(p.tx.Tables, r) == "" && p.tx.LossesOf(r).Blobs > 0 {
+		p.start(CreateJob{Kind: fsm.PruneJob}, r)
+	}
+}
+
+func (p *repairRun) updateCopies() {
+	p.Step = fsm.RepairCopy
+	for _, c := range p.tx.Copies(p.volumes()...) {
+		if !c.IsPrimary() && !c.IsUnmerged() {
+			p.start(CreateJob{Kind: fsm.CopyJob, Node: c.Storage, Storage: c.Volume.Primary()}, c.Volume)
+		}
+	}
+}
+
+func (p *repairRun) end() {
+	p.Step, p.EndedAt = fsm.RepairDone, p.tx.At
+	p.Losses = p.tx.LossesOf(p.repository).String()
+	p.Intact = p.Verified && p.Losses == "" && len(p.Skipped) == 0
+
+	for _, c := range p.tx.Copies(p.volumes()...) {
+		if why := p.whyNotIntact(c); why != "" {
+			p.Intact = false
+			p.Failures = withNotes(p.Failures, "the copy on "+p.tx.NodeName(c.Storage)+" "+why)
+		}
+	}
+}
+
+// whyNotIntact returns a fault of a copy that neither the losses nor the skipped work explain.
+func (p *repairRun) whyNotIntact(c fsm.Copy) string {
+	switch {
+	case c.DifferingBlobs > 0:
+		return "differs from the primary; restore a backup from each, and drain the storage that was changed"
+	case p.Losses != "" || len(p.Skipped) > 0:
+		return ""
+	case c.ScrubbedAt < p.StartedAt:
+		return "was not read to its end"
+	case c.Lost > 0 || c.IsUnmerged() || !c.IsPrimary() && c.AsOf < p.StartedAt:
+		return "is not up to date yet"
+	}
+
+	return ""
+}
+
+// giveUp accepts all losses. The damaged backups stay, because most of their files may be intact.
+func (p *repairRun) giveUp() error {
+	tx, losses := p.tx, p.tx.LossesOf(p.repository)
+	for _, old := range losses.Backups {
+		if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
+			return err
+		}
+
+		b := *old
+		b.GivenUp, b.DamagedAt = true, tx.At
+		fsm.Put(tx, tx.Backups, &b)
+	}
+
+	for _, c := range losses.Copies {
+		if c.Usage.Old {
+			markMerged(tx, c.Repository, c.Storage, tx.Epoch()) // it stays until somebody reclaims it
+			continue
+		}
+
+		job := CreateJob{Kind: fsm.CopyJob, Node: c.Storage, Storage: c.Volume.Primary()}
+		job.Trim = fsm.TrimAll
+		p.start(job, c.Volume)
+	}
+
+	for _, c := range tx.Copies(p.volumes()...) {
+		if c.IsPrimary() && c.Lost > 0 {
+			p.start(CreateJob{Kind: fsm.ScrubJob, Node: c.Storage, GiveUp: true}, c.Volume)
+		}
+	}
+
+	if len(p.Skipped) > 0 {
+		return fsm.Errorf(fsm.Conflict, "nothing was given up: %s", p.Skipped[0])
+	}
+
+	return nil
+}

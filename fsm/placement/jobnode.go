@@ -1,0 +1,49 @@
+package placement
+
+import (
+	"slices"
+
+	"bcm/fsm"
+)
+
+// DistrustedNode returns the node that must not run a job, "" if any may. A node doesn't confirm its own prune,
+// unless no other backup manager works.
+func DistrustedNode(v *fsm.View, j *fsm.Job) string {
+	if !j.OnPrimary {
+		return ""
+	}
+
+	last := &fsm.Job{}
+	for other := range v.Jobs.By("repository", j.Repository) {
+		if other.Kind == fsm.PruneJob && other.AssignedAt > last.AssignedAt {
+			last = other
+		}
+	}
+
+	for n := range v.Nodes.By("role", fsm.RoleBackupManager) {
+		if n.ID != last.Node && n.Ready(fsm.RoleBackupManager) && fsm.CanUseVolumes(v.Tables, n, j.Repository) {
+			return last.Node
+		}
+	}
+
+	return ""
+}
+
+// mayRun returns a function that reports whether a backup manager may run a job.
+func mayRun(v *fsm.View, j *fsm.Job) func(*fsm.Node) bool {
+	distrusted := DistrustedNode(v, j)
+	return func(n *fsm.Node) bool { return n.ID != distrusted && fsm.CanUseVolumes(v.Tables, n, j.Repository) }
+}
+
+// RunsDuringDrain reports whether a job runs although its storage is draining. A primary that lacks data can't be
+// replaced before it has that back, and a repair needs all copies.
+func RunsDuringDrain(v *fsm.View, j *fsm.Job) bool {
+	n, isNode := v.Nodes.Get(j.RequestedNode)
+	volume, isVolume := v.Repositories.Get(j.Repository)
+	if !isNode || !isVolume || n.Mode != fsm.Draining || !n.TakesData() {
+		return false
+	}
+
+	r, _ := v.Repositories.Get(v.WholeRepository(volume.ID))
+	return j.Kind == fsm.CopyJob && n.ID == volume.Primary() || r.Repair != nil && slices.Contains(r.Repair.Jobs, j.ID)
+}

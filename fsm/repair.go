@@ -1,0 +1,110 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"bcm/fsm/table"
+)
+
+// Repair is the last repair of a repository: a series of steps, each with some jobs.
+type Repair struct {
+	ID        string     `cbor:"id"`
+	Step      RepairStep `cbor:"step"`
+	Jobs      []string   `cbor:"jobs,omitempty"` // ids, of this step
+	StartedAt table.Time `cbor:"started_at"`
+	EndedAt   table.Time `cbor:"ended_at,omitempty"`
+	// Thorough is set if a reader has met damage. Only reading all files, also in buckets, shows that it is gone.
+	Thorough bool `cbor:"thorough,omitempty"`
+
+	Fetched  int64    `cbor:"fetched,omitempty"`  // blobs
+	Verified bool     `cbor:"verified,omitempty"` // the last verification has passed
+	Skipped  []string `cbor:"skipped,omitempty"`  // what it could not look at, and why
+	Failures []string `cbor:"failures,omitempty"` // of its jobs
+	Losses   string   `cbor:"losses,omitempty"`   // what it could not heal; see [Losses.String]
+	Intact   bool     `cbor:"intact,omitempty"`   // it has ended, and has seen all backups and copies whole
+}
+
+// IsRunning reports whether a repair, which may be nil, has steps left.
+func (r *Repair) IsRunning() bool { return r != nil && r.EndedAt == 0 }
+
+// RepairStep is a step of a repair.
+type RepairStep string
+
+// The steps, in their order.
+const (
+	RepairScrub   RepairStep = "scrub"   // each storage reads its copy
+	RepairFetch   RepairStep = "fetch"   // the primary asks the others for the blobs that it misses
+	RepairVerify  RepairStep = "verify"  // finds the backups that still lack data
+	RepairSearch  RepairStep = "search"  // if there are some, the primary fetches all that any storage keeps
+	RepairSalvage RepairStep = "salvage" // a prune takes the lost data from older packs
+	RepairGiveUp  RepairStep = "give-up" // only if a person says so
+	RepairRecheck RepairStep = "recheck"
+	RepairCopy    RepairStep = "copy" // the secondary copies follow
+	RepairDone    RepairStep = "done"
+)
+
+// Losses is what a repository lacks, or can't unite with its primary copies.
+type Losses struct {
+	Blobs   int64     // lost on the primary copies
+	Backups []*Backup // lost or damaged
+	Copies  []Copy    // with data that the primary has refused, or seems to have pruned
+}
+
+// LossesOf returns the losses of a repository that nobody has given up.
+func (t *Tables) LossesOf(r *Repository) (l Losses) {
+	for _, volume := range AllVolumes(t, r) {
+		l.Blobs += t.PrimaryCopy(volume).Lost
+		for _, c := range t.Sources(volume) {
+			if c.Untrimmed > 0 || c.Usage.MergeError != "" && c.IsUnmerged() {
+				l.Copies = append(l.Copies, c)
+			}
+		}
+	}
+
+	l.Backups = t.DamagedBackups(r.ID)
+	return l
+}
+
+// DamagedBackups returns the lost and damaged backups of a repository that nobody has given up.
+func (t *Tables) DamagedBackups(repository string) (all []*Backup) {
+	for b := range t.BackupsIn(repository) {
+		if !b.GivenUp && (b.DamagedAt > b.ProvedAt || t.IsBackupLost(b)) {
+			all = append(all, b)
+		}
+	}
+
+	slices.SortFunc(all, CompareStart)
+	return all
+}
+
+// String lists the losses, as the object of a sentence. It is empty if there are none.
+func (l Losses) String() string {
+	var parts []string
+	if l.Blobs > 0 {
+		parts = append(parts, Plural(l.Blobs, "lost blob"))
+	}
+	if len(l.Backups) > 0 {
+		parts = append(parts, Plural(len(l.Backups), "damaged backup"))
+	}
+	for _, c := range l.Copies {
+		parts = append(parts, fmt.Sprintf("the data of %s that only %s has", c.Volume.Name, c.t.NodeName(c.Storage)))
+	}
+
+	return strings.Join(parts, " and ")
+}
+
+// WhyNoGiveUp returns why the losses of a repository can't be given up now, "" if they can.
+func (t *Tables) WhyNoGiveUp(r *Repository) string {
+	switch losses := t.LossesOf(r).String(); {
+	case losses == "":
+		return "nothing is known to be lost"
+	case r.Repair == nil || r.Repair.Losses != losses || r.LostAt > r.Repair.StartedAt:
+		return "no repair has tried to heal the present losses"
+	case len(r.Repair.Skipped) > 0:
+		return "the last repair could not look at everything: " + r.Repair.Skipped[0]
+	}
+
+	return ""
+}
