@@ -201,7 +201,7 @@ func (f failure) isHarmless(lines []string) bool {
 	return end >= 0 && checksStatus.MatchString(rest[end+1:])
 }
 
-// warning names only the program, because arguments can be passwords.
+// warning names only the program, because arguments can be passwords. An acceptance covers the same path.
 func (f failure) warning(line string) Warning {
 	what := f.firstWord()
 	if f.parts > 1 {
@@ -211,8 +211,7 @@ func (f failure) warning(line string) Warning {
 	}
 
 	return Warning{
-		Path: fmt.Sprintf("line %d of the script", f.line),
-		Reason: fmt.Sprintf("%s failed with exit status %d, and the script went on: "+
-			"see the backup's log, or add || true if that is harmless", what, f.status),
+		Path:   fmt.Sprintf("line %d of the script (%s, exit status %d)", f.line, what, f.status),
+		Reason: "it failed, and the script went on: see the backup's log, or add || true if that is harmless",
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -70,9 +72,9 @@ func TestFailedLines(t *testing.T) {
 
 		var lines []string
 		for _, w := range cmd.FailedLines {
-			lines = append(lines, strings.NewReplacer("line ", "", " of the script", "").Replace(w.Path))
+			lines = append(lines, regexp.MustCompile(`line | of the script \(.*?\)`).ReplaceAllString(w.Path, ""))
 		}
-		if strings.Join(lines, " ") != want {
+		if strings.Join(slices.Compact(lines), " ") != want {
 			t.Errorf("%q: got %v, want the lines %q", script, cmd.FailedLines, want)
 		}
 	}
@@ -93,7 +95,7 @@ func TestFailedLinesShowNoSecrets(t *testing.T) {
 	}
 }
 
-func TestOnlyFailedLinesOfTheSourceAreMissing(t *testing.T) {
+func TestFailedLinesAfterTheBackupAreNotMissing(t *testing.T) {
 	out, said, err := hooked(t.Context(), t, newTestEnv(t), func(o *fsm.Order, c *fsm.TaskOptions, file string) {
 		o.Source = &fsm.Source{Command: []string{"echo a\nfalse\necho b"}, Shell: true, Name: "dump"}
 		c.Pre = []string{"bash", "-uo", "pipefail", "-c", "false; true"}
@@ -104,7 +106,8 @@ func TestOnlyFailedLinesOfTheSourceAreMissing(t *testing.T) {
 	}
 
 	all := out.AllWarnings
-	if all.Count != 3 || all.Missing != 1 || all.Paths[0] != "line 2 of the script" || out.Cleanup.Error != "" {
-		t.Errorf("got %+v and %+v, want only line 2 missing", all, out.Cleanup)
+	named := slices.Contains(all.Paths, "line 2 of the script (false, exit status 1)")
+	if all.Count != 3 || all.Missing != 2 || !named || out.Cleanup.Error != "" {
+		t.Errorf("got %+v and %+v, want two lines missing", all, out.Cleanup)
 	}
 }

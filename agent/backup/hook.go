@@ -112,7 +112,8 @@ func (h *hooks) run(ctx context.Context, label string, command []string, status 
 	h.logResult(label, cmd, time.Since(begin).Round(time.Millisecond), err, stdout, stderr)
 
 	for _, w := range cmd.FailedLines {
-		h.warnings = append(h.warnings, Warning{Path: label + ", " + w.Path, Reason: w.Reason})
+		w.Path, w.Missing = label+", "+w.Path, status == fsm.Running // it may have had to write a dump
+		h.warnings = append(h.warnings, w)
 	}
 
 	switch {

@@ -82,3 +82,16 @@ func TestRemovalOfATaskOpensNoBackups(t *testing.T) {
 
 	env.MustApply("user:root", &command.RemoveTask{ID: "sized"})
 }
+
+func TestRemovalOfAClientOpensNoBackups(t *testing.T) {
+	env := withOldInBin(t)
+	env.StoreMover()
+	for b := range env.View().BackupsIn("r-mover") {
+		env.MustApply("user:root", &command.DeleteBackup{ID: b.ID})
+	}
+
+	env.MustApply("user:root", &command.PutACL{Noun: "clients", Object: "mover", Users: []string{"root"}},
+		&command.RemoveClient{ID: "mover"})
+	env.Expect("user:op", &command.CreateJob{ID: "read", Kind: fsm.VerifyJob, Repository: "r-mover"},
+		fsm.Denied, "access list")
+}

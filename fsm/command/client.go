@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"slices"
 
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -183,6 +184,10 @@ func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 		}
 	}
 
+	if err := passOnACL(tx, row); err != nil {
+		return "", err
+	}
+
 	fsm.Drop(tx, tx.Clients, row.ID)
 	tx.WriteTombstone(fsm.ObjectRef{
 		Noun: fsm.ClientSchema.Name,
@@ -261,6 +266,34 @@ func checkSnapshotOwner(tx *fsm.Tx, b *fsm.Backup, snapshot string) error {
 		if other.ID != b.ID && other.Snapshot == snapshot {
 			return fsm.Errorf(fsm.Denied, "snapshot %s belongs to backup %s", snapshot, other.ID)
 		}
+	}
+
+	return nil
+}
+
+// passOnACL lets the access list of a client that is removed go on guarding its deleted backups.
+func passOnACL(tx *fsm.Tx, c *fsm.Client) error {
+	list, ok := tx.ACL(fsm.ObjectRef{Noun: fsm.ClientSchema.Name, ID: c.ID})
+	if !ok || tx.Version() < fsm.BinSince {
+		return nil
+	}
+
+	isShared := func(repository string) bool { return tx.Clients.Count("repository", repository) > 1 }
+	for b := range tx.Backups.By("client", c.ID) {
+		if b.Bin != nil && isShared(b.Repository) {
+			return fsm.Errorf(fsm.Conflict, "the access list of client %s guards its backups in the bin; "+
+				"wait, or run: bcm backup empty-bin --client %[1]s", c.Name)
+		}
+	}
+
+	for _, id := range slices.DeleteFunc(append([]string{c.Repository}, c.Former...), isShared) {
+		next := &fsm.ACL{Noun: fsm.RepositorySchema.Name, Object: id}
+		next.ID = next.Noun + "/" + id
+		if !tx.ACLs.Has(next.ID) { // of two lists, only administrators are sure to be on both
+			next.UserIDs, next.GroupIDs = list.UserIDs, list.GroupIDs
+		}
+
+		fsm.Put(tx, tx.ACLs, next)
 	}
 
 	return nil

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"sync/atomic"
+	"strings"
 	"testing"
 	"time"
 
@@ -166,7 +167,7 @@ func TestExactRestoreSparesADiskThatWasNotMounted(t *testing.T) {
 	t.Cleanup(func() { noError(t, unix.Unmount(dir, 0)) })
 
 	defer addLater(t, dir, map[string]string{"f": "stays", "below/f": "stays"})()
-	w.restoreTo(id, "/", exactly)
+	w.restoreTo(id, "/", backup.Target{Dir: dir, Exact: true})
 }
 
 func TestExactRestoreOfLinkedSource(t *testing.T) {
@@ -218,4 +219,21 @@ func TestExactRestoreRefusesBackupThatMayLackMovedFiles(t *testing.T) {
 
 	_, err := w.engine.Restore(t.Context(), w.repo, w.backup(dir).ID, "/", exactly, nil)
 	want(t, "exact restore", err, restore.ErrFilesMoved)
+}
+
+func TestExactRestoreRefusesAnotherFileSystemAtItsOrigin(t *testing.T) {
+	for _, source := range []string{"", "/data"} {
+		w, dir := newRepository(t, Options{}), t.TempDir()
+		writeFiles(t, dir, map[string]string{"data/log": "stray"})
+		id := w.backup(dir + source).ID
+		if err := unix.Mount("none", dir, "tmpfs", 0, ""); err != nil {
+			t.Skip("SKIPPED: can't mount: ", err)
+		}
+		t.Cleanup(func() { noError(t, unix.Unmount(dir, 0)) })
+
+		writeFiles(t, dir, map[string]string{"data/real": "needed"})
+		_, err := w.engine.Restore(t.Context(), w.repo, id, "/", exactly, nil)
+		want(t, "the restore of "+source, err, backup.ErrTarget)
+		wantEqual(t, "it names the disk", strings.Contains(err.Error(), dir+" was not mounted"), true)
+	}
 }

@@ -18,6 +18,8 @@ type Coverage struct {
 	Nested  []string `json:"nested,omitempty"`  // source paths inside others, which no exclude affects
 	Skipped []string `json:"skipped,omitempty"` // unreadable, or left out for another reason than an exclude
 	Mounts  []string `json:"mounts,omitempty"`
+
+	FileSystems map[string]string `json:"file_systems,omitempty"` // the mount point of each source path on the client
 }
 
 // IsMount reports whether an entry of an open directory is a mount point or a subvolume.

@@ -113,7 +113,11 @@ func (r *restorer) openTarget(dest destination) (*target.Target, error) {
 	}
 
 	if dest.target.Exact && dest.selection.Entry.Mode().IsDir() {
-		if err := r.scope.CheckLinks(path.Clean(dest.target.Dir)); err != nil {
+		err := r.scope.CheckLinks(path.Clean(dest.target.Dir))
+		if err == nil && dest.target.ToOrigin {
+			err = r.scope.CheckFileSystem(dest.target.Dir)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("%w: %w", backup.ErrTarget, err)
 		}
 	}

@@ -21,9 +21,15 @@ const maxLinks = 40
 func (s *Source) plannedCoverage(given fsm.Source, roots []exclude.Root) attributes.Coverage {
 	c := attributes.Coverage{
 		Origins:          map[string]string{},
+		FileSystems:      map[string]string{},
 		Roots:            roots,
 		Excludes:         given.Exclude,
 		ExcludeSnapshots: given.ExcludeSnapshots,
+	}
+
+	mounts := realMounts()
+	for _, root := range roots {
+		c.FileSystems[root.Path] = mountOf(mounts, resolveLinks(root.Path))
 	}
 
 	for _, t := range s.sourcePaths {
@@ -140,6 +146,23 @@ func (s *Scope) CheckLinks(dir string) error {
 
 	return fmt.Errorf("%s leads to %s, and an exact restore follows no links; name the real folder as the target",
 		dir, to)
+}
+
+// CheckFileSystem returns an error if a directory belongs to a source path that is now on a file system which
+// was not mounted during the backup. The backup then has what lies hidden below that.
+func (s *Scope) CheckFileSystem(dir string) error {
+	mounts := realMounts()
+	for source, then := range s.coverage.FileSystems {
+		now := mountOf(mounts, resolveLinks(source))
+		_, concerned := relativeTo(source, dir)
+		_, hidesIt := relativeTo(then, now)
+		if concerned && hidesIt && now != then {
+			return fmt.Errorf("the file system at %s was not mounted during this backup, so an exact restore could "+
+				"empty it; choose another backup, or name %s as the target if the data has moved there", now, dir)
+		}
+	}
+
+	return nil
 }
 
 // LinkedFile returns the file that a source path leads to, if the path is a link and the backup has

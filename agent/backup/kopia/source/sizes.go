@@ -35,9 +35,7 @@ func (s *Source) Sizes(
 		return nil, nil
 	}
 
-	all, _ := mounttable.Read() // without the table, no path has a mount point
-	all = slices.DeleteFunc(all, func(m mounttable.Mount) bool { return m.Type == "autofs" })
-
+	all := realMounts()
 	m := measurer{s, rep, root}
 	sizes := &fsm.Sizes{Filter: filterOf(given)}
 	for _, at := range given.Paths {
@@ -62,6 +60,11 @@ func (s *Source) Sizes(
 	slices.SortStableFunc(sizes.Mounts, func(a, b fsm.PathSize) int { return cmp.Compare(b.Files, a.Files) })
 	sizes.Mounts = sizes.Mounts[:min(len(sizes.Mounts), fsm.MaxSizes)]
 	return sizes, nil
+}
+
+func realMounts() []mounttable.Mount {
+	all, _ := mounttable.Read() // without the table, no path has a mount point
+	return slices.DeleteFunc(all, func(m mounttable.Mount) bool { return m.Type == "autofs" })
 }
 
 // filterOf returns a number that changes with the options that leave files out.
