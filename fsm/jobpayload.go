@@ -9,7 +9,7 @@ import (
 // CopyPayload has the fields that only copies of repositories need.
 type CopyPayload struct {
 	Trim   Trim `cbor:"trim,omitempty"`
-	Repair bool `cbor:"repair,omitempty"`           // copy only the blobs that the target storage has lost
+	Repair bool `cbor:"repair,omitempty"`           // only what is lost; a prune with it only mends
 	Merge  bool `cbor:"merge,omitempty" since:"12"` // copy only if the source has newer backups
 	// Deleted also copies the deleted blobs that the source still keeps. The source may be the target itself.
 	Deleted bool `cbor:"deleted,omitempty" since:"14"`

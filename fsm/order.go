@@ -81,7 +81,7 @@ type Order struct {
 	Binned     []string          `cbor:"binned,omitempty"`  // of that and of a prune: in the bin, or given up
 	Backup     string            `cbor:"backup,omitempty"`  // id, of a drill
 	Files      int               `cbor:"files,omitempty"`   // of a drill
-	GiveUp     bool              `cbor:"give_up,omitempty"` // of a scrub
+	GiveUp     bool              `cbor:"give_up,omitempty"` // of a scrub, and of a prune with Repair
 	Full       bool              `cbor:"full,omitempty"`    // of a scrub in a bucket: read all blobs
 	Repository *RepositoryAccess `cbor:"repository,omitempty"`
 	Grants     []Grant           `cbor:"grants,omitempty"`
@@ -229,6 +229,7 @@ type KnownBackup struct {
 	ID       string      `cbor:"id"`
 	State    BackupState `cbor:"state"`
 	Snapshot string      `cbor:"snapshot,omitempty"` // if it is missing, the prune deletes nothing
+	GivenUp  bool        `cbor:"given_up,omitempty"`
 
 	// Only if it is erased: the recovery epoch of its last attempt. A run with the same id in another epoch
 	// is one that the state has forgotten.

@@ -38,7 +38,7 @@ const (
 	RepairFetch   RepairStep = "fetch"   // the primary asks the others for the blobs that it misses
 	RepairVerify  RepairStep = "verify"  // finds the backups that still lack data
 	RepairSearch  RepairStep = "search"  // if there are some, the primary fetches all that any storage keeps
-	RepairSalvage RepairStep = "salvage" // a prune takes the lost data from older packs
+	RepairSalvage RepairStep = "salvage" // rebuilds indexes, and saves what is left of lost packs
 	RepairGiveUp  RepairStep = "give-up" // only if a person says so
 	RepairRecheck RepairStep = "recheck"
 	RepairCopy    RepairStep = "copy" // the secondary copies follow

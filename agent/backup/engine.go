@@ -98,6 +98,10 @@ type Engine interface {
 	// them or a part of the index is missing, the error is [ErrCorrupt], and Prune deletes nothing.
 	Prune(ctx context.Context, r Repo, l Lease, ev Events, known ...fsm.KnownBackup) (PruneStats, error)
 
+	// Mend rebuilds lost indexes, and saves what it can of lost packs. It deletes no data. With giveUp, it
+	// instead forgets the snapshots whose manifests are lost.
+	Mend(ctx context.Context, r Repo, l Lease, giveUp bool) error
+
 	// Close closes the engine. No other method may be running.
 	Close() error
 }

@@ -331,6 +331,10 @@ func snapshotIDs(texts []string) (ids []SnapshotID) {
 // prune deletes the data that no snapshot uses any more. A missing repository is an error if the
 // cluster knows backups in it.
 func (r *Role) prune(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+	if o.Repair {
+		return fsm.Outcome{}, r.engine.Mend(ctx, repo, orderLease{ctx}, o.GiveUp)
+	}
+
 	stats, err := r.engine.Prune(ctx, repo, orderLease{ctx}, ev, knownBackups(o)...)
 	if errors.Is(err, ErrCorrupt) && len(o.Binned) > 0 {
 		err = fmt.Errorf("%w; if you have deleted damaged backups, run bcm backup empty-bin for them", err)

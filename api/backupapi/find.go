@@ -128,7 +128,7 @@ func readableBackups(c *rest.Call, client *fsm.Client, from, to table.Time, task
 	tasks := append(model.MatchedIDs(c.View, c.View.Tasks, task), task)
 	for b := range c.View.Backups.By("client", client.ID) {
 		stored := b.Snapshot != "" && b.Status != fsm.Deleted &&
-			(b.Repository == client.Repository || !c.View.IsBackupLost(b))
+			!b.GivenUp && (b.Repository == client.Repository || !c.View.IsBackupLost(b))
 		inRange := b.StartedAt >= from && (to == 0 || b.StartedAt < to)
 		ofTask := task == "" || slices.Contains(tasks, b.Task)
 		if stored && inRange && ofTask && c.Sees(b) {

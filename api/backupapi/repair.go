@@ -56,7 +56,7 @@ var repairStepTexts = map[fsm.RepairStep]string{
 	fsm.RepairFetch:   "fetching missing data from other copies",
 	fsm.RepairVerify:  "verifying the backups",
 	fsm.RepairSearch:  "searching all copies, old ones and deleted data too",
-	fsm.RepairSalvage: "looking for the lost data in older packs",
+	fsm.RepairSalvage: "rebuilding indexes and saving what is left of lost packs",
 	fsm.RepairGiveUp:  "giving up the losses",
 	fsm.RepairRecheck: "verifying the backups again",
 	fsm.RepairCopy:    "updating the secondary copies",
@@ -89,6 +89,10 @@ func showRepair(v *fsm.View, r *fsm.Repository) *Repair {
 		out.Status, out.Text = "incomplete", "not everything could be checked"
 	default:
 		out.Status, out.Text = "damaged", p.Losses+" could not be healed"
+		if p.Verified {
+			out.Text += ", but all backups outside the bin are intact"
+		}
+
 		out.MayGiveUp = v.WhyNoGiveUp(r) == ""
 		for _, b := range v.DamagedBackups(r.ID) {
 			out.DamagedBackups = append(out.DamagedBackups, b.ID)

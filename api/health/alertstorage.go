@@ -134,16 +134,16 @@ func (a *collector) reportLostBlobs(n *fsm.Node, node model.Object) {
 		}
 
 		slices.Sort(names)
-		p.cause += ". They belong to repository " + joinNames(names)
+		p.cause += ". Affected repositories: " + joinNames(names)
 	}
 
 	p.command = "bcm repository repair REPOSITORY"
-	if len(affected) == 1 {
+	if len(affected) > 0 {
 		a.adviseRepair(&p, affected[0])
 	}
 
 	p.nextStep = check + ", and keep all storages online: other copies heal it by themselves. " +
-		"If the alert stays, repair the repository"
+		"If the alert stays, repair each repository"
 	a.add(p)
 }
 
@@ -167,7 +167,8 @@ func (a *collector) reportedLosses(n *fsm.Node) (blobs int64) {
 		}
 
 		c := v.CopyOn(r, n.ID)
-		isShared := c.OnlySharesLoss() || u.Old && v.PrimaryCopy(r).Lost > 0
+		isLeaving := u.Old || n.Mode == fsm.Draining && !c.IsPrimary()
+		isShared := c.OnlySharesLoss() || isLeaving && v.PrimaryCopy(r).Lost > 0
 		lost := max(c.Lost, u.Lost)
 		if lost > 0 && (isShared || a.has(v.WholeRepository(r.ID), "backups_damaged")) {
 			blobs += lost

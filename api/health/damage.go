@@ -17,7 +17,7 @@ func foundDamage(j *fsm.Job) bool { return len(j.DamagedSnapshots) > 0 || j.Foun
 // verifications of single backups that have found damage. A finding stays until a later job has read
 // the same data; a job that fails for another reason says nothing.
 func (r *RecentResults) recordRead(j *fsm.Job) {
-	if j.Repair && j.Status == fsm.Succeeded {
+	if j.Kind == fsm.CopyJob && j.Repair && j.Status == fsm.Succeeded {
 		r.repairedAt[j.Repository] = j.FinishedAt
 	}
 

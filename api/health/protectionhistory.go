@@ -67,7 +67,7 @@ func (e *evaluator) consider(h *history, b *fsm.Backup) {
 }
 
 func (e *evaluator) isRestorable(b *fsm.Backup) bool {
-	return e.damage.Backups[b.ID] == nil && !e.View.IsBackupLost(b)
+	return e.damage.Backups[b.ID] == nil && !b.GivenUp && !e.View.IsBackupLost(b)
 }
 
 // BackupFailure describes the last backup of a task, which has failed.
@@ -103,7 +103,7 @@ func (p *JudgedClient) newestBackupAt(in ProtectionInput) table.Time {
 
 	for b := range in.View.Backups.By("restorable", p.Client.ID) {
 		hidden := in.Sees != nil && !in.Sees(b)
-		if hidden || in.View.IsBackupLost(b) || slices.Contains(damaged, b.Snapshot) {
+		if hidden || b.GivenUp || in.View.IsBackupLost(b) || slices.Contains(damaged, b.Snapshot) {
 			continue
 		}
 

@@ -45,7 +45,7 @@ func (c *Call) BackupID(ref string, good bool) (string, error) {
 
 	var newest *fsm.Backup
 	for b := range c.View.Backups.By("task", t.ID) {
-		fits := b.IsGood() && !c.View.IsBackupLost(b) || !good && b.Status != fsm.Deleted
+		fits := b.IsGood() && !b.GivenUp && !c.View.IsBackupLost(b) || !good && b.Status != fsm.Deleted
 		if fits && (newest == nil || b.CreatedAt > newest.CreatedAt) {
 			newest = b
 		}

@@ -123,8 +123,10 @@ func (g *contentGrid) carryOut(j *fsm.Job) fsm.Outcome {
 		}
 		out.Copy = &fsm.CopyReport{Lost: int64(len(own.Names(true)))}
 	case fsm.PruneJob:
-		g.Prune(read)
-		g.Delete(read, g.alsoGone...)
+		if !o.Repair {
+			g.Prune(read)
+			g.Delete(read, g.alsoGone...)
+		}
 	case fsm.VerifyJob:
 		out.DamagedSnapshots = slices.DeleteFunc(g.Verify(read, g.expected()), func(s string) bool {
 			return slices.Contains(o.Binned, s) || o.Snapshot != "" && o.Snapshot != s
@@ -211,6 +213,21 @@ func TestRepairUndoesAMaliciousPrune(t *testing.T) {
 	}
 
 	g.wantEqualCopies()
+}
+
+func TestFailedPruneDoesNotBlockATakeover(t *testing.T) {
+	g := newContentGrid(t, rand.New(rand.NewPCG(1, 0)))
+	dead := g.repository().Primary()
+	g.prune()
+	g.decide()
+	g.mark(dead, fsm.Offline)
+	for j := range g.view().Jobs.By("lease", "repo-c1") {
+		g.do("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	}
+
+	if g.wait(30 * time.Minute); g.repository().Primary() == dead {
+		t.Error("the primary was not replaced")
+	}
 }
 
 func TestNothingIsGivenUpUnseen(t *testing.T) {

@@ -64,7 +64,8 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 			attemptFailure(v, &j.Run, &j.Meta, j.Kind.Role(), due),
 			storageFault(v, storagesWrittenBy(v, j)),
 		)
-		if (j.Merge || j.Deleted) && !storageUsable(v, j.Storage) { // backups would wait for the job
+		isAwaited := j.Kind == fsm.CopyJob && (j.Merge || j.Deleted || j.Repair) // by backups, or by a repair
+		if isAwaited && !storageUsable(v, j.Storage) {
 			reason = fmt.Sprintf("storage %s is not available", v.NodeName(j.Storage))
 		}
 

@@ -26,7 +26,7 @@ func Repair(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 
 			changedAt = max(changedAt, j.UpdatedAt)
 			w := placement.JobWait(v, j)
-			if j.Status.Waits() && w.Text != "" && !w.InTurn && !isBusy(v, j) {
+			if j.Status.Waits() && w.Text != "" && !w.InTurn && (w.Node != "" || !isBusy(v, j)) {
 				cmd.Skipped = append(cmd.Skipped, w.Text)
 			} else {
 				busy = busy || !j.Status.Ended()

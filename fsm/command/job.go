@@ -100,7 +100,9 @@ func (c *FinishJob) Apply(tx *fsm.Tx) (string, error) {
 		storeWarningList(tx, j.ID, c.Outcome.AllWarnings)
 		tx.Detail = string(j.Status)
 		jobHandlers[j.Kind].record(tx, j, &c.Outcome)
-		suspectDamage(tx, j.Repository, &j.Run)
+		if !expectsDamage(tx, j) {
+			suspectDamage(tx, j.Repository, &j.Run)
+		}
 
 		return nil
 	})

@@ -34,7 +34,9 @@ func (pruneHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	if j.Attempt > 0 {
 		forgetPruned(tx, j.Repository)
 		for _, volume := range withVolumes(tx, j.Repository) {
-			markChanged(tx, volume.ID)
+			if hasSucceeded(j) || !showsItsChanges(tx, volume) {
+				markChanged(tx, volume.ID)
+			}
 			if hasSucceeded(j) {
 				recordUnlistedPrune(tx, volume, j.Node)
 			}
@@ -43,7 +45,13 @@ func (pruneHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	if o.Forgotten > 0 { // only further prunes free the space
 		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.ForgottenAt = tx.At })
 	}
-	if j.Status == fsm.Succeeded { // a prune that was held back has a warning, and is repeated
+	if j.Status == fsm.Succeeded && !j.Repair { // a prune that was held back has a warning, and is repeated
 		changeRepository(tx, j.Repository, func(r *fsm.Repository) { r.PrunedAt = tx.At })
 	}
+}
+
+// showsItsChanges reports whether digests suffice to copy what a failed prune has left. Its primary may have died,
+// so the other copies must stay complete to replace it. Volumes need the time, to be copied in the right order.
+func showsItsChanges(tx *fsm.Tx, r *fsm.Repository) bool {
+	return r.Parent == "" && len(r.Volumes) == 0 && tx.UnderstandLists(r.Storages...)
 }

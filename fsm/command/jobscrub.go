@@ -9,8 +9,8 @@ import (
 // scrubHandler creates and ends jobs of the kind [fsm.ScrubJob].
 type scrubHandler struct{ baseHandler }
 
-func (scrubHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *fsm.Job) error {
-	if c.GiveUp && c.Kind != fsm.ScrubJob {
+func (scrubHandler) copyFields(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
+	if c.GiveUp && c.Kind != fsm.ScrubJob && !isGivingUp(tx, c.Repository) {
 		return fsm.InvalidField("give_up", "a %s cannot give up lost data; use a scrub", c.Kind)
 	}
 	if c.Full && (c.Kind != fsm.ScrubJob || c.GiveUp) {
@@ -28,7 +28,7 @@ func (scrubHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 		return err
 	case c.Trim != fsm.TrimNone:
 		return fsm.InvalidField("trim", "%q is not a way to trim a copy", c.Trim)
-	case j.GiveUp && !isGivingUp(tx, r):
+	case j.GiveUp && !isGivingUp(tx, r.ID):
 		tx.Detail = "gives up what is lost"
 		return checkGiveUp(tx, r, j)
 	}
@@ -55,8 +55,8 @@ func (scrubHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 }
 
 // isGivingUp reports whether a repair, which has checks of its own, is just creating its jobs to give up losses.
-func isGivingUp(tx *fsm.Tx, volume *fsm.Repository) bool {
-	r, ok := tx.Repositories.Get(tx.WholeRepository(volume.ID))
+func isGivingUp(tx *fsm.Tx, volume string) bool {
+	r, ok := tx.Repositories.Get(tx.WholeRepository(volume))
 	return ok && r.Index == tx.Index && r.Repair != nil && r.Repair.Step == fsm.RepairGiveUp
 }
 

@@ -51,7 +51,7 @@ func (p *repairRun) advance() {
 		case fsm.RepairSearch:
 			p.salvage()
 		case fsm.RepairSalvage, fsm.RepairGiveUp:
-			p.verify(fsm.RepairRecheck)
+			p.recheck()
 		case fsm.RepairRecheck:
 			p.updateCopies()
 		default:
@@ -132,12 +132,23 @@ func (p *repairRun) search() {
 	}
 }
 
-// salvage starts a prune, unless that could do harm.
+// salvage starts a prune that only mends.
 func (p *repairRun) salvage() {
 	p.Step = fsm.RepairSalvage
-	r := p.repository
-	if len(p.tx.LostClients(r.ID)) == 0 && fsm.WhyNoPrune(p.tx.Tables, r) == "" && p.tx.LossesOf(r).Blobs > 0 {
-		p.start(CreateJob{Kind: fsm.PruneJob}, r)
+	if fsm.WhyNoPrune(p.tx.Tables, p.repository) == "" && p.tx.LossesOf(p.repository).Blobs > 0 {
+		p.start(CreateJob{Kind: fsm.PruneJob, Repair: true}, p.repository)
+	}
+}
+
+// recheck also lets each primary compare itself with itself. Its report of the remaining losses would come too late.
+func (p *repairRun) recheck() {
+	p.verify(fsm.RepairRecheck)
+	for _, volume := range p.volumes() {
+		job := CreateJob{Kind: fsm.CopyJob, Node: volume.Primary(), Storage: volume.Primary()}
+		job.Repair, job.Deleted = true, true
+		if p.tx.PrimaryCopy(volume).Lost > 0 {
+			p.start(job, volume)
+		}
 	}
 }
 
@@ -154,6 +165,11 @@ func (p *repairRun) end() {
 	p.Step, p.EndedAt = fsm.RepairDone, p.tx.At
 	p.Losses = p.tx.LossesOf(p.repository).String()
 	p.Intact = p.Verified && p.Losses == "" && len(p.Skipped) == 0
+
+	if !p.Verified && p.Losses == "" && len(p.Skipped) == 0 {
+		p.Failures = withNotes(p.Failures, "if the repository stays unreadable, give its clients a new one: "+
+			"bcm client update CLIENT --new-repository")
+	}
 
 	for _, c := range p.tx.Copies(p.volumes()...) {
 		if why := p.whyNotIntact(c); why != "" {
@@ -209,6 +225,9 @@ func (p *repairRun) giveUp() error {
 		}
 	}
 
+	if losses.Blobs > 0 {
+		p.start(CreateJob{Kind: fsm.PruneJob, Repair: true, GiveUp: true}, p.repository)
+	}
 	if len(p.Skipped) > 0 {
 		return fsm.Errorf(fsm.Conflict, "nothing was given up: %s", p.Skipped[0])
 	}

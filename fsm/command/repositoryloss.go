@@ -158,6 +158,14 @@ func suspectDamage(tx *fsm.Tx, repository string, run *fsm.Run, read ...string) 
 	}
 }
 
+// expectsDamage reports whether a job reads what a repair has just scrubbed, or a backup that was given up.
+func expectsDamage(tx *fsm.Tx, j *fsm.Job) bool {
+	r, isRepository := tx.Repositories.Get(j.Repository)
+	b, isBackup := tx.Backups.Get(j.Backup)
+
+	return isRepository && r.Repair.IsRunning() && slices.Contains(r.Repair.Jobs, j.ID) || isBackup && b.GivenUp
+}
+
 // recordLostBlobs records a new number of blobs that a storage has lost, so that they are repaired
 // without waiting for a scrub.
 func recordLostBlobs(tx *fsm.Tx, r *fsm.Repository, storage string, lost int64) {

@@ -22,6 +22,7 @@ func fillPruneOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	}
 
 	o.Binned = binnedSnapshots(v, j)
+	o.Repair, o.GiveUp = j.Repair, j.GiveUp
 	histories := make(map[string]taskHistory)
 	for b := range AttemptedBackups(v, j.Repository) {
 		histories[b.Task] = histories[b.Task].with(b, j.AssignedAt)
@@ -91,7 +92,7 @@ func (h taskHistory) with(b *fsm.Backup, now table.Time) taskHistory {
 
 // describeForPrune returns what a prune has to know about a backup.
 func describeForPrune(v *fsm.View, b *fsm.Backup, history taskHistory, now table.Time) fsm.KnownBackup {
-	known := fsm.KnownBackup{ID: b.ID, State: fsm.EndedBackup}
+	known := fsm.KnownBackup{ID: b.ID, State: fsm.EndedBackup, GivenUp: b.GivenUp}
 	client, hasClient := v.Clients.Get(b.Client)
 	task, hasTask := v.Tasks.Get(b.Task)
 	stillTried := b.FinishedAt > history.lastResult && now.Sub(history.lastRun) < KeepResumable

@@ -80,6 +80,18 @@ func TestRepair(t *testing.T) {
 		g.restoreEqual(c.backup, c.source)
 	})
 
+	t.Run("the only manifests are lost", func(t *testing.T) {
+		g := g.within(t)
+		c := g.newCopiedClient("single", 1)
+		for _, file := range g.diskOf(c.storages[0]).files(t, c.namespace, "q*") {
+			check(t, os.Remove(file))
+		}
+
+		g.mustRun("repository", "repair", c.name, "--yes")
+		g.awaitOutput("given up", "backup list --client "+c.name)
+		g.restoreEqual(g.waitFor(g.backup(c.name), "succeeded", "warning"), c.source)
+	})
+
 	t.Run("a pack is damaged in one place", func(t *testing.T) {
 		g := g.within(t)
 		c := g.newCopiedClient("alike", 2)
@@ -94,7 +106,10 @@ func TestRepair(t *testing.T) {
 		g.awaitNoAlerts("storage_damaged")
 		g.mustRun("repository", "repair", c.name, "--yes")
 		g.awaitOutput("given up", "backup list --client "+c.name)
-		g.awaitExit(3, "unprotected", "protection", "list")
+		if status, reason := (&damageCase{name: c.name}).protection(g); status != "unprotected" {
+			t.Errorf("got %s (%s) with only a backup that was given up", status, reason)
+		}
+
 		for _, prefix := range []string{"backups_", "storage_damaged", "copy_"} {
 			g.awaitNoAlerts(prefix)
 		}

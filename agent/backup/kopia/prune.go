@@ -76,7 +76,11 @@ func (e *Engine) prune(
 			}
 
 			stats.Forgotten = int64(len(obsolete))
-			if err := maintain(ctx, w, extendMargins(safety, stats.HeldFor)); err != nil {
+			damaged, err := givenUp(ctx, h, all, known)
+			if err == nil {
+				err = maintain(ctx, w, extendMargins(safety, stats.HeldFor), damaged...)
+			}
+			if err != nil {
 				return err
 			}
 
@@ -144,7 +148,7 @@ func checkExpected(all []*snapshot.Manifest, known []fsm.KnownBackup) error {
 		if b.Snapshot != "" && !stored[b.Snapshot] {
 			return fmt.Errorf(
 				"%w: snapshot %s of a backup is missing, so no data was deleted; "+
-					"read the repository as it was earlier, or delete that backup if no copy has it",
+					"run bcm repository repair",
 				backup.ErrCorrupt, b.Snapshot)
 		}
 	}
@@ -200,13 +204,19 @@ func extendMargins(s maintenance.SafetyParameters, age time.Duration) maintenanc
 }
 
 // maintain runs kopia's full maintenance.
-func maintain(ctx context.Context, w repo.DirectRepositoryWriter, safety maintenance.SafetyParameters) error {
+func maintain(
+	ctx context.Context, w repo.DirectRepositoryWriter,
+	safety maintenance.SafetyParameters, givenUp ...*snapshot.Manifest,
+) error {
 	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, nil)
 	if err != nil {
 		return err
 	}
 
-	gc := &collector{maintenanceWriter: maintenanceWriter{tree.SliceDirectories(w), lost}}
+	gc := &collector{holes: &holes{maintenanceWriter: maintenanceWriter{tree.SliceDirectories(w), lost}}}
+	if err := gc.find(ctx, givenUp); err != nil {
+		return err
+	}
 
 	return maintenance.RunExclusive(ctx, gc, maintenance.ModeFull, true,
 		func(ctx context.Context, run maintenance.RunParameters) error {
@@ -224,13 +234,13 @@ func maintain(ctx context.Context, w repo.DirectRepositoryWriter, safety mainten
 // collector notices contents that a snapshot needs, but that are marked as deleted and lie in a lost
 // pack. kopia can't remove their marks, and would drop them although the pack may come back.
 type collector struct {
-	maintenanceWriter
+	*holes
 	needsMarked atomic.Bool
 }
 
 // VerifyObject implements repo.Repository. The garbage collection calls it for each object in use.
 func (c *collector) VerifyObject(ctx context.Context, id object.ID) ([]content.ID, error) {
-	ids, err := c.maintenanceWriter.VerifyObject(ctx, id)
+	ids, err := c.holes.VerifyObject(ctx, id)
 	isMarkedAndLost := func(id content.ID) bool {
 		info, err := c.ContentInfo(ctx, id)
 		return err != nil || info.Deleted && c.lost[info.PackBlobID]

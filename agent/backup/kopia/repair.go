@@ -261,6 +261,11 @@ func forgetLost(ctx context.Context, h *handle, w repo.DirectRepositoryWriter) e
 	if err != nil || len(lost) == 0 {
 		return err
 	}
+
+	indexes, err := h.store.LostBlobs(ctx, "x") // they may refer to any pack
+	if err != nil || len(indexes) > 0 {
+		return err
+	}
 	if err := w.Refresh(ctx); err != nil {
 		return provider.ClassifyRead(err)
 	}

@@ -7,7 +7,6 @@ import (
 	"crypto/aes"
 	"errors"
 	"io"
-	"sync"
 
 	"github.com/kopia/kopia/repo"
 	kopiablob "github.com/kopia/kopia/repo/blob"
@@ -58,8 +57,8 @@ func salvage(ctx context.Context, w repo.DirectRepositoryWriter, copies *blob.Co
 
 // fromOlderPacks reads the packs out of which an earlier prune has moved the contents.
 func (s salvager) fromOlderPacks(ctx context.Context) error {
-	unused, err := unusedPacks(ctx, s)
-	for _, pack := range unused {
+	older, err := s.olderPacks(ctx)
+	for _, pack := range older {
 		// Each pack ends with a list of its contents. A damaged one has nothing to offer.
 		contents, _ := s.ContentManager().RecoverIndexFromPackBlob(ctx, pack.BlobID, pack.Length, false)
 		for _, old := range contents {
@@ -70,6 +69,27 @@ func (s salvager) fromOlderPacks(ctx context.Context) error {
 	}
 
 	return err
+}
+
+// olderPacks returns the packs of which a tenth or more is not in use. A prune doesn't move recently changed
+// contents, so the index may still refer to such a pack.
+func (s salvager) olderPacks(ctx context.Context) (all []kopiablob.Metadata, err error) {
+	used := make(map[kopiablob.ID]int64)
+	err = s.ContentReader().IterateContents(ctx, content.IterateOptions{}, func(c content.Info) error {
+		used[c.PackBlobID] += int64(c.PackedLength)
+		return nil
+	})
+
+	for _, prefix := range content.PackBlobIDPrefixes {
+		err = cmp.Or(err, s.BlobReader().ListBlobs(ctx, prefix, func(pack kopiablob.Metadata) error {
+			if used[pack.BlobID] <= pack.Length/10*9 {
+				all = append(all, pack)
+			}
+			return nil
+		}))
+	}
+
+	return all, provider.Classify(err)
 }
 
 // fromRemains reads what is left of the lost packs, in any copy.
@@ -92,20 +112,6 @@ func (s salvager) fromRemains(ctx context.Context, copies *blob.Copies) error {
 type probe struct{ bytes.Buffer }
 
 func (p *probe) Length() int { return p.Len() }
-
-// unusedPacks returns the packs that the index doesn't refer to.
-func unusedPacks(ctx context.Context, w repo.DirectRepositoryWriter) (all []kopiablob.Metadata, err error) {
-	var mu sync.Mutex
-	err = w.ContentManager().IterateUnreferencedPacks(ctx, nil, 1, func(pack kopiablob.Metadata) error {
-		mu.Lock()
-		defer mu.Unlock()
-
-		all = append(all, pack)
-		return nil
-	})
-
-	return all, provider.Classify(err)
-}
 
 // buffer is kopia's buffer W with the data B. Both types are internal, so the compiler has to infer them.
 type buffer[W, B any] interface {

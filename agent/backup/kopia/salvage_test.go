@@ -11,6 +11,8 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/storage"
+	"bcm/agent/storage/backend"
+	"bcm/fsm"
 )
 
 func TestPruneSalvagesFromOlderPacks(t *testing.T) {
@@ -67,4 +69,49 @@ func TestPruneJoinsTheRemainsOfTwoCopies(t *testing.T) {
 
 	wantEqual(t, "lost blobs", len(c.Store.Lost(ns)), 0)
 	assertSameTree(t, c.source, c.withoutCache().restore(c.snapshot))
+}
+
+// The blobs of the first of two backups, which share a folder, are lost.
+func TestLifeGoesOnAfterALoss(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		prefix string
+		giveUp bool
+	}{
+		"an index is rebuilt":                    {"xn", false},
+		"an index is given up":                   {"xn", true},
+		"manifests and directories are given up": {"q", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, _ := garbage(t, 1000)
+			dir, before := t.TempDir(), w.blobs(c.prefix)
+			writeFiles(t, dir, map[string]string{"shared/a": "first"})
+			first := w.backup(dir)
+			lost := slices.DeleteFunc(w.blobs(c.prefix), func(b string) bool { return slices.Contains(before, b) })
+			writeFiles(t, dir, map[string]string{"b": "second"})
+			second := w.backup(dir)
+
+			w.lose(lost...)
+			w = w.withoutCache()
+			noError(t, w.engine.Mend(t.Context(), w.repo, &lease{}, c.giveUp))
+			if c.giveUp {
+				_, err := w.Store.GiveUp(t.Context(), ns, w.Store.Lost(ns), backend.Throttle{})
+				noError(t, err)
+				_, err = w.engine.Prune(t.Context(), w.repo, &lease{}, nil)
+				wantEqual(t, "a prune stops at unknown holes", err != nil, true)
+			}
+
+			known := fsm.KnownBackup{ID: second.Run, GivenUp: c.giveUp}
+			_, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone, known)
+			noError(t, err)
+
+			if w = w.withoutCache(); c.giveUp {
+				second = w.backup(dir)
+			} else {
+				w.restore(first.ID)
+			}
+
+			assertSameTree(t, dir, w.restore(second.ID))
+		})
+	}
 }

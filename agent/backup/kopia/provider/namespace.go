@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -150,6 +151,11 @@ func (s *Namespace) PutBlob(
 
 // LostPacks returns the packs that the storage has lost.
 func (s *Namespace) LostPacks(ctx context.Context) ([]kopiablob.ID, error) {
+	return s.LostBlobs(ctx, "p", "q")
+}
+
+// LostBlobs returns the lost blobs with one of the prefixes.
+func (s *Namespace) LostBlobs(ctx context.Context, prefixes ...string) ([]kopiablob.ID, error) {
 	all, err := s.client.ListAll(ctx)
 	if err != nil {
 		return nil, Classify(err)
@@ -157,7 +163,7 @@ func (s *Namespace) LostPacks(ctx context.Context) ([]kopiablob.ID, error) {
 
 	var lost []kopiablob.ID
 	for _, i := range all {
-		if i.Lost && (strings.HasPrefix(i.Name, "p") || strings.HasPrefix(i.Name, "q")) {
+		if i.Lost && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(i.Name, p) }) {
 			lost = append(lost, kopiablob.ID(i.Name))
 		}
 	}

@@ -138,6 +138,9 @@ func (s *slicingRepository) openSlice(ctx context.Context, part slice) (object.R
 	return textObject{bytes.NewReader(slices.Concat([]byte(directoryHead), entries, []byte("]}")))}, err
 }
 
+// EmptyDirectory returns the object of a directory without entries.
+func EmptyDirectory() object.Reader { return textObject{bytes.NewReader([]byte(directoryHead + "]}"))} }
+
 // textObject is an object in memory.
 type textObject struct{ *bytes.Reader }
 

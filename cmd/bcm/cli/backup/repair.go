@@ -50,15 +50,15 @@ type repair struct {
 
 func (p *repair) run(cmd *cobra.Command, ref string) error {
 	err := p.start(cmd, ref, client.RepairInput{})
-	if err != nil {
-		return err
-	}
 
-	result := p.repository.Repair
-	if result.MayGiveUp && (p.yes || p.app.IsTerminal(cmd.InOrStdin())) {
-		if p.app.Confirm(cmd, p.yes, "give up %s, which no storage can heal", result.Losses) == nil {
-			err = p.start(cmd, ref, client.RepairInput{GiveUp: &result.Id})
+	// If the list of snapshots was damaged, only the second round knows which backups are lost.
+	for round := 0; round < 2 && err == nil && p.repository.Repair.MayGiveUp; round++ {
+		result := p.repository.Repair
+		if p.app.Confirm(cmd, p.yes, "give up %s, which no storage can heal", result.Losses) != nil {
+			break
 		}
+
+		err = p.start(cmd, ref, client.RepairInput{GiveUp: &result.Id})
 	}
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func (p *repair) report(cmd *cobra.Command) error {
 	case err != nil || result.Status == "intact":
 		return err
 	case result.MayGiveUp:
-		return usage.Unmetf("nothing was given up; run new backups, which heal older ones if the files still exist, " +
+		return usage.Unmetf("nothing was given up; run new backups, which may store the missing data again, " +
 			"then repair again. To accept the loss, add --yes")
 	}
 

@@ -90,7 +90,7 @@ function GiveUpAction({ repository, id, losses }: { repository: Repository; id: 
         onConfirm={() => repair({ give_up: id })}
       >
         <p>This gives up {losses}, and ends the alerts. Damaged backups stay, with their intact files.</p>
-        <p>Run new backups first: they heal older ones if the files still exist.</p>
+        <p>Run new backups first: they may store the missing data again.</p>
       </ConfirmTyped>
     </div>
   )

@@ -1,0 +1,105 @@
+package kopia
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/kopia/kopia/repo"
+	kopiablob "github.com/kopia/kopia/repo/blob"
+	"github.com/kopia/kopia/repo/content"
+	"github.com/kopia/kopia/repo/content/index"
+	"github.com/kopia/kopia/repo/manifest"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
+)
+
+// Mend implements [backup.Engine].
+func (e *Engine) Mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp bool) error {
+	copies := r.Copies
+	r.Copies = nil
+
+	return e.withRepository(ctx, r, modeWritable, func(ctx context.Context, h *handle) error {
+		if err := provider.OperationOf(ctx).UseLease(l); err != nil {
+			return err
+		}
+
+		type step = func(context.Context, repo.DirectRepositoryWriter) error
+		steps := []step{
+			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return rebuildIndex(ctx, h, w) },
+			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return salvage(ctx, w, copies) },
+			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return forgetLost(ctx, h, w) },
+		}
+		if giveUp {
+			steps = []step{dropLostManifests}
+		}
+
+		for _, step := range steps {
+			err := repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "mend"}, step)
+			if err != nil {
+				return classifyWrite(ctx, err)
+			}
+		}
+
+		return h.store.DeleteQueued(ctx, h.rep.Time())
+	})
+}
+
+// rebuildIndex replaces lost indexes. Their packs now look unused, and each ends with a list of its contents.
+func rebuildIndex(ctx context.Context, h *handle, w repo.DirectRepositoryWriter) error {
+	lost, err := h.store.LostBlobs(ctx, "xn", "xs", "xr")
+	if err != nil || len(lost) == 0 {
+		return err
+	}
+
+	unused, err := unusedPacks(ctx, w)
+	for _, pack := range unused {
+		if err == nil {
+			_, err = w.ContentManager().RecoverIndexFromPackBlob(ctx, pack.BlobID, pack.Length, true)
+		}
+	}
+
+	// A lost pack may come back, and would then need the lost index.
+	packs, failure := h.store.LostPacks(ctx)
+	if err != nil || failure != nil || len(packs) > 0 {
+		return errors.Join(err, failure)
+	}
+
+	for _, name := range lost {
+		err = errors.Join(err, h.store.DeleteBlob(ctx, name))
+	}
+
+	return err
+}
+
+// unusedPacks returns the packs that the index doesn't refer to.
+func unusedPacks(ctx context.Context, w repo.DirectRepositoryWriter) (all []kopiablob.Metadata, err error) {
+	var mu sync.Mutex
+	err = w.ContentManager().IterateUnreferencedPacks(ctx, nil, 1, func(pack kopiablob.Metadata) error {
+		mu.Lock()
+		defer mu.Unlock()
+
+		all = append(all, pack)
+		return nil
+	})
+
+	return all, provider.Classify(err)
+}
+
+// dropLostManifests removes the lists of snapshots that were in lost packs. kopia reads all lists or none, so no
+// backup could run.
+func dropLostManifests(ctx context.Context, w repo.DirectRepositoryWriter) error {
+	options := content.IterateOptions{Range: index.PrefixRange(manifest.ContentPrefix)}
+	lost, err := lostPacks(ctx, w, options, nil)
+	if err != nil {
+		return err
+	}
+
+	return w.ContentReader().IterateContents(ctx, options, func(c content.Info) error {
+		if !lost[c.PackBlobID] {
+			return nil
+		}
+		return w.ContentManager().DeleteContent(ctx, c.ContentID)
+	})
+}
