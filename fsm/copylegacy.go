@@ -9,15 +9,23 @@ import (
 // Nodes before [ContentsSince] neither write nor read deletion lists. After a prune in which one of them has a
 // part, the copies get a [TrimBounded] instead.
 
-// UntrimmedSince is the first version of the stored formats with [UnlistedPrunes.Untrimmed].
+// UntrimmedSince is the first version of the stored formats with [LegacyCopy.Untrimmed].
 const UntrimmedSince = 11
 
-// UnlistedPrunes has the fields of a copy that only such prunes need.
-type UnlistedPrunes struct {
-	PrunedAt  table.Time `cbor:"pruned_at,omitempty"`  // primary: the end of the last one
+// LegacyCopy has the fields of a copy that only older versions need.
+type LegacyCopy struct {
+	PrunedAt  table.Time `cbor:"pruned_at,omitempty"`  // primary: the end of the last such prune
 	TrimmedAt table.Time `cbor:"trimmed_at,omitempty"` // secondary: when it last followed them
 	// Untrimmed counts the blobs that it has kept then, because the source may have lost them.
 	Untrimmed int64 `cbor:"untrimmed,omitempty" since:"11"`
+
+	// The size after the last job, for storages that don't report it.
+	Blobs int64 `cbor:"blobs,omitempty"`
+	Bytes int64 `cbor:"bytes,omitempty"`
+
+	// Like [Repository.LostFrom], after a rollback of the primary.
+	LostFrom table.Time `cbor:"lost_from,omitempty" since:"2"`
+	LostTo   table.Time `cbor:"lost_to,omitempty" since:"2"`
 }
 
 // UnderstandLists reports whether the managers and all given nodes know deletion lists.

@@ -28,8 +28,7 @@ type Repository struct {
 	VolumeLostAt table.Time `cbor:"volume_lost_at,omitempty" since:"8"` // when data may have been lost, or come back
 
 	// LostAt is when a storage was last removed, emptied or rolled back with data that no copy had. A
-	// verification of all backups clears it. The data was written after LostFrom and until LostTo, unless
-	// the row of a copy has these times.
+	// verification of all backups clears it. The data was written after LostFrom and until LostTo.
 	LostAt   table.Time `cbor:"lost_at,omitempty" since:"9"`
 	LostFrom table.Time `cbor:"lost_from,omitempty" since:"9"`
 	LostTo   table.Time `cbor:"lost_to,omitempty" since:"9"`
@@ -129,11 +128,9 @@ type RepositoryCopy struct {
 	Comparison
 	// Verification is the id of the last verification of the primary that began after Pruned was found.
 	Verification string `cbor:"verification,omitempty" since:"14"`
-	UnlistedPrunes
+	LegacyCopy
 
-	Blobs int64 `cbor:"blobs,omitempty"`
-	Bytes int64 `cbor:"bytes,omitempty"`
-	Lost  int64 `cbor:"lost,omitempty"` // blobs that it had and can no longer read
+	Lost int64 `cbor:"lost,omitempty"` // blobs that it had and can no longer read
 	// LossFoundAt is when that number last grew.
 	LossFoundAt table.Time `cbor:"loss_found_at,omitempty" since:"13"`
 	// blobs whose content differs from the source; they are kept as they are
@@ -148,9 +145,6 @@ type RepositoryCopy struct {
 
 	// Only of a primary that was rolled back to an older image:
 	RefillFrom string `cbor:"heal,omitempty" since:"2"` // id of the storage from which it gets the missing data
-	// No storage has the data that was written after LostFrom and until LostTo.
-	LostFrom table.Time `cbor:"lost_from,omitempty" since:"2"`
-	LostTo   table.Time `cbor:"lost_to,omitempty" since:"2"`
 }
 
 // LossFoundSince is the first version of the stored formats with [RepositoryCopy.LossFoundAt].

@@ -138,7 +138,7 @@ func (m *Meter) event() Event {
 		Errors:     int(m.errors.Load()),
 	}
 	if paced := m.paced.Load(); paced > 0 {
-		e.Uploaded = min(e.Uploaded, paced)
+		e.Uploaded = paced // with what is sent again after an outage
 	}
 	if e.TotalFiles > 0 { // the total may be estimated too low
 		e.TotalFiles = max(e.TotalFiles, e.Files)

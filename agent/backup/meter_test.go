@@ -89,3 +89,15 @@ func TestMeterShowsALimitedUploadAsItGoes(t *testing.T) {
 		t.Errorf("got %d uploaded bytes, want 1000", got)
 	}
 }
+
+func TestMeterMovesWhileAPackIsSentAgain(t *testing.T) {
+	var last Event
+	m := NewMeter("upload", func(e Event) { last = e })
+	m.AddUploaded(100)
+	m.paced.Add(150)
+	m.Stop()
+
+	if last.Uploaded != 150 {
+		t.Errorf("got %d uploaded bytes, want 150", last.Uploaded)
+	}
+}

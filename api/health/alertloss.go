@@ -17,21 +17,27 @@ func (a *collector) checkRefill(r *fsm.Repository, repository model.Object) {
 	}
 
 	storage := model.NodeName(a.View, r.Primary())
-	cause := "The disk of " + storage + " was lost or restored from an older image"
-	if r.LostTo != 0 {
-		cause = "A storage that had the data was removed"
-	}
-
 	a.add(problem{
 		severity: warning,
 		kind:     "storage_put_back",
 		impact:   ImpactAtRisk,
 		object:   repository,
-		cause:    cause,
+		cause:    a.causeOfLoss(r, lostBackups(a.View, r)),
 		harm: fmt.Sprintf("%s lacks recent data of %s. It is being fetched from %s",
 			storage, joinNames(a.clientsOf(r)), model.NodeName(a.View, source)),
 		nextStep: "Keep both storages online",
 	})
+}
+
+// causeOfLoss says why a primary lacks data, as far as the storage of the last lost backup shows it.
+func (a *collector) causeOfLoss(r *fsm.Repository, lost []*fsm.Backup) string {
+	if r.LostTo == 0 || len(lost) > 0 && slices.Contains(lost[len(lost)-1].Storages, r.Primary()) {
+		if n, ok := a.View.Nodes.Get(r.Primary()); ok {
+			return "The disk of " + n.Name + " was lost or restored from an older image"
+		}
+	}
+
+	return "A storage was removed or has lost its disk"
 }
 
 // checkMerges reports the copies whose newer backups the primary storage has failed to fetch.
@@ -68,11 +74,6 @@ func (a *collector) checkLostBackups(r *fsm.Repository, repository model.Object)
 	}
 
 	last := lost[len(lost)-1]
-	cause := "A storage was removed"
-	if r.LostTo == 0 && len(r.Storages) > 0 {
-		cause = "The disk of " + model.NodeName(v, r.Primary()) + " was lost or restored from an older image"
-	}
-
 	p := problem{
 		severity: critical,
 		kind:     "backups_lost",
@@ -83,7 +84,7 @@ func (a *collector) checkLostBackups(r *fsm.Repository, repository model.Object)
 		harm: fmt.Sprintf("%s of %s can't be restored any more",
 			fsm.Plural(len(lost), "backup"), joinNames(a.clientsOf(r))),
 		cause: fmt.Sprintf("%s, and no other storage has what was stored from %s to %s, such as backup %s",
-			cause, a.formatTime(lost[0].FinishedAt), a.formatTime(last.FinishedAt), last.ID),
+			a.causeOfLoss(r, lost), a.formatTime(lost[0].FinishedAt), a.formatTime(last.FinishedAt), last.ID),
 		nextStep: "If the disk still exists, start a storage with it: the backups then come back by themselves. " +
 			"Otherwise run new backups, and repair the repository",
 	}

@@ -169,7 +169,7 @@ func (c *copyPass) createJob(target fsm.Copy, job command.CreateJob) {
 		return
 	}
 
-	at := jobRetryAt(target.RepositoryCopy, c.maxPause)
+	at := jobRetryAt(target, c.maxPause)
 	isAwaited := job.Merge && awaitsFirstMerge(c.v.CopyOn(r, job.Storage))
 	if at.After(c.now) && !isAwaited {
 		c.next = earlier(c.next, at)

@@ -14,10 +14,10 @@ import (
 
 // suspectScrubPause returns the minimum time between two scrubs when damage is suspected. It limits
 // their cost, so it is short for a small copy.
-func suspectScrubPause(c *fsm.RepositoryCopy) time.Duration {
+func suspectScrubPause(c fsm.Copy) time.Duration {
 	const bytesPerSecond = 1 << 20
 
-	return time.Duration(min(max(c.Bytes/bytesPerSecond, 30), 3600)) * time.Second
+	return time.Duration(min(max(cmp.Or(c.Usage.Bytes, c.Bytes)/bytesPerSecond, 30), 3600)) * time.Second
 }
 
 // Scrub makes each storage verify its copies of repositories regularly. The settings define how
@@ -103,10 +103,10 @@ func (s *scrubSchedule) update(old, v *fsm.View) bool {
 			lost[repoCopy.Storage] = true
 		}
 
-		r, ok := v.Repositories.Get(repoCopy.Repository)
-		if ok && r.HasData && slices.Contains(r.Storages, repoCopy.Storage) {
-			s.schedule(r.ID, repoCopy.Storage, s.nextScrub(r, repoCopy.Storage))
-		}
+		s.reschedule(repoCopy.Repository, repoCopy.Storage)
+	}) && eachChange(old.Usages, v.Usages, func(before, after *fsm.RepositoryUsage) {
+		u := cmp.Or(after, before)
+		s.reschedule(u.Repository, u.Storage)
 	}) && eachChange(old.Nodes, v.Nodes, func(before, after *fsm.Node) {
 		if before == nil || after == nil || before.Capacity.Lost != after.Capacity.Lost {
 			lost[cmp.Or(after, before).ID] = true
@@ -121,13 +121,18 @@ func (s *scrubSchedule) update(old, v *fsm.View) bool {
 
 		delete(s.suspect, storage)
 		for r := range v.Repositories.By("storage", storage) {
-			if r.HasData {
-				s.schedule(r.ID, storage, s.nextScrub(r, storage))
-			}
+			s.reschedule(r.ID, storage)
 		}
 	}
 
 	return ok
+}
+
+func (s *scrubSchedule) reschedule(repository, storage string) {
+	r, ok := s.view.Repositories.Get(repository)
+	if ok && r.HasData && slices.Contains(r.Storages, storage) {
+		s.schedule(r.ID, storage, s.nextScrub(r, storage))
+	}
 }
 
 // scheduleAll calculates when a repository is due on each of its storages.
@@ -143,7 +148,7 @@ func (s *scrubSchedule) schedule(repository, storage string, at time.Time) {
 
 // nextScrub returns when a storage should scrub a repository again, or zero for never.
 func (s *scrubSchedule) nextScrub(r *fsm.Repository, storage string) (at time.Time) {
-	repoCopy := s.view.CopyOn(r, storage).RepositoryCopy
+	repoCopy := s.view.CopyOn(r, storage)
 	switch {
 	case s.interval <= 0:
 	case repoCopy.ScrubbedAt != 0:

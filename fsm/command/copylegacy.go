@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // recordUnlistedPrune lets the copies of a volume follow a node's deletions without lists, if they have to.
@@ -63,4 +64,31 @@ func newestCopy(t *fsm.Tables, r *fsm.Repository, except string) (best *fsm.Repo
 	}
 
 	return best
+}
+
+// recordLossInCopy is like [recordLoss], but keeps the times in the row of the primary.
+func recordLossInCopy(tx *fsm.Tx, r *fsm.Repository, c *fsm.RepositoryCopy, from table.Time) {
+	if c.LostTo == 0 || from < c.LostFrom {
+		c.LostFrom = from
+	}
+
+	c.LostTo = c.ChangedAt
+	recordLoss(tx, r, 0, 0)
+}
+
+// keepLostTime keeps the times of a loss when the row of a copy is dropped.
+func keepLostTime(tx *fsm.Tx, c *fsm.RepositoryCopy) {
+	if c.LostTo != 0 && tx.Version() >= fsm.LossSince {
+		changeRepository(tx, c.Repository, func(r *fsm.Repository) { r.AddLostTime(c.LostFrom, c.LostTo) })
+	}
+}
+
+func endLossInCopies(tx *fsm.Tx, r *fsm.Repository) {
+	for _, c := range slices.Collect(tx.RepositoryCopies.By("repository", r.ID)) {
+		if c.LostTo != 0 {
+			changeRepositoryCopy(tx, r.ID, c.Storage, func(c *fsm.RepositoryCopy) {
+				c.LostFrom, c.LostTo = 0, 0
+			})
+		}
+	}
 }

@@ -133,12 +133,12 @@ func recordRollback(tx *fsm.Tx, n *fsm.Node, until table.Time) {
 			}
 
 			if dataUntil < replica.ChangedAt {
-				if replica.LostTo == 0 || dataUntil < replica.LostFrom {
-					replica.LostFrom = dataUntil
-				}
-				replica.LostTo = replica.ChangedAt
 				keepCopiesAfterLoss(tx, r)
-				recordLoss(tx, r, 0, 0)
+				if tx.Version() < fsm.ContentsSince {
+					recordLossInCopy(tx, r, replica, dataUntil)
+				} else {
+					recordLoss(tx, r, dataUntil, replica.ChangedAt)
+				}
 			}
 		})
 

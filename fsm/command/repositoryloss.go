@@ -42,8 +42,7 @@ func recordLostPrimary(tx *fsm.Tx, r *fsm.Repository) {
 	}
 }
 
-// recordLoss records that a repository has lost what was stored after from and until to. Both are 0 if
-// the row of a copy has these times.
+// recordLoss records that a repository has lost what was stored after from and until to.
 func recordLoss(tx *fsm.Tx, r *fsm.Repository, from, to table.Time) {
 	if tx.Version() < fsm.LossSince {
 		return
@@ -54,13 +53,6 @@ func recordLoss(tx *fsm.Tx, r *fsm.Repository, from, to table.Time) {
 		r.LostAt = tx.At
 		r.AddLostTime(from, to)
 	})
-}
-
-// keepLostTime keeps the times of a loss when the row of a copy is dropped.
-func keepLostTime(tx *fsm.Tx, c *fsm.RepositoryCopy) {
-	if c.LostTo != 0 && tx.Version() >= fsm.LossSince {
-		changeRepository(tx, c.Repository, func(r *fsm.Repository) { r.AddLostTime(c.LostFrom, c.LostTo) })
-	}
 }
 
 // seekLostData takes the next step after a loss. The primary storage fetches what each other storage
@@ -116,13 +108,7 @@ func endLoss(tx *fsm.Tx, repository string, began table.Time) {
 			})
 		}
 
-		for _, c := range slices.Collect(tx.RepositoryCopies.By("repository", r.ID)) {
-			if c.LostTo != 0 {
-				changeRepositoryCopy(tx, r.ID, c.Storage, func(c *fsm.RepositoryCopy) {
-					c.LostFrom, c.LostTo = 0, 0
-				})
-			}
-		}
+		endLossInCopies(tx, r)
 	}
 }
 

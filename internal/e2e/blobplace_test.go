@@ -83,7 +83,7 @@ func (p diskPlace) blobs(t *testing.T, namespace string) map[string][]byte {
 	all := make(map[string][]byte)
 	for _, path := range p.files(t, namespace, "*") {
 		data, err := os.ReadFile(path)
-		if errors.Is(err, fs.ErrNotExist) { // a writer has ended its session
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ELOOP) { // an ended session, or blobUnreadable
 			continue
 		}
 

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -43,10 +44,11 @@ var epochKinds = []blobKind{
 
 // The ways in which a blob is damaged.
 const (
-	blobMissing = "missing"
-	blobEmpty   = "empty"
-	blobChanged = "changed"
-	blobHidden  = "hidden" // it is not found during one scrub
+	blobMissing    = "missing"
+	blobEmpty      = "empty"
+	blobChanged    = "changed"
+	blobHidden     = "hidden"     // it is not found during one scrub
+	blobUnreadable = "unreadable" // only on a disk; the simulation has real bad sectors
 )
 
 // damageCase is one cell of the table, with a client of its own.
@@ -332,6 +334,9 @@ func (c *damageCase) inflict(t *testing.T, password string) {
 		changed := bytes.Clone(c.content)
 		changed[len(changed)/3] ^= 1
 		c.storage.overwrite(t, c.namespace, c.blob, changed)
+	case blobUnreadable:
+		path := c.storage.blobPlace.(diskPlace).files(t, c.namespace, c.blob)[0]
+		check(t, errors.Join(os.Remove(path), os.Symlink(path, path)))
 	case blobHidden:
 		c.show = c.storage.hide(t, c.namespace, c.blob)
 	}
