@@ -203,7 +203,7 @@ func (r *Role) doCopy(
 	err = c.run(blob.WithFence(ctx, blob.Fence(o.Fence)))
 	left := r.cfg.Store.Lost(ns)
 	if err == nil && len(c.problems) == 0 && len(left) > 0 {
-		c.addProblem(ns, fmt.Sprintf("%d blobs are lost here, and the source does not have them either", len(left)))
+		c.addProblem(ns, "the source also lacks the "+fsm.Plural(len(left), "blob")+" that this copy has lost")
 	}
 
 	out.Stats = fsm.Stats{

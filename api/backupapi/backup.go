@@ -125,7 +125,7 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 
 	if model.ServerOfBackup(b) != "" {
 		showForeignBackup(v, b, &out)
-	} else if b.Status.Waits() {
+	} else if b.Status.Waits() && out.WaitsFor == nil {
 		out.WaitsFor = showWait(v, placement.BackupWait(v, b))
 	}
 

@@ -134,4 +134,10 @@ func TestFindAnywhereNamesMissedClients(t *testing.T) {
 	case wait["text"] != "storage-2, which has the data of web-1, is offline":
 		t.Errorf("wait.text = %v, want %q", wait["text"], "storage-2, which has the data of web-1, is offline")
 	}
+
+	env.ThreeManagers(0)
+	for i, blocked := range []bool{false, true} {
+		env.ClusterStatus.Members[i].Full = "no room"
+		env.Mentions(t, "/v1/backups/waits", "their disks are full", blocked)
+	}
 }

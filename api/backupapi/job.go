@@ -137,7 +137,7 @@ func ShowJob(a *rest.API, v *fsm.View, j *fsm.Job) Job {
 		GiveUp:     j.GiveUp,
 		Full:       j.Full,
 	}
-	if j.Status.Waits() {
+	if j.Status.Waits() && out.WaitsFor == nil {
 		out.WaitsFor = showWait(v, placement.JobWait(v, j))
 	}
 	if j.Kind == fsm.RestoreJob {

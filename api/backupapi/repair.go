@@ -84,18 +84,21 @@ func showRepair(v *fsm.View, r *fsm.Repository) *Repair {
 	case p.IsRunning():
 		out.Status, out.Text = "running", cmp.Or(repairStepTexts[p.Step], "starting")+describeWait(v, p.Jobs)
 	case p.Intact:
-		out.Status, out.Text = "intact", "all copies and backups are intact"+describeGivenUp(v, r)
+		out.Status, out.Text = "intact", describeIntact(v, r)
 	case p.Losses == "":
 		out.Status, out.Text = "incomplete", "not everything could be checked"
 	default:
 		out.Status, out.Text = "damaged", p.Losses+" could not be healed"
-		if p.Verified {
-			out.Text += ", but all backups outside the bin are intact"
-		}
-
 		out.MayGiveUp = v.WhyNoGiveUp(r) == ""
 		for _, b := range v.DamagedBackups(r.ID) {
 			out.DamagedBackups = append(out.DamagedBackups, b.ID)
+		}
+
+		if p.Verified {
+			out.Text += ", but all backups outside the bin are intact"
+		} else if len(out.DamagedBackups) == 0 {
+			out.Problems = append(out.Problems, "the list of backups can't be read, so any of them may be lost for "+
+				"good when you give up; until then, new backups may fail")
 		}
 	}
 
@@ -117,14 +120,14 @@ func describeWait(v *fsm.View, jobs []string) string {
 	return ""
 }
 
-func describeGivenUp(v *fsm.View, r *fsm.Repository) string {
+func describeIntact(v *fsm.View, r *fsm.Repository) string {
 	for b := range v.BackupsIn(r.ID) {
 		if b.GivenUp {
-			return ", apart from the backups that were given up"
+			return "nothing is damaged but the backups that were given up"
 		}
 	}
 
-	return ""
+	return "all copies and backups are intact"
 }
 
 func repairRepository(c *rest.Call, in *RepairInput) (Repository, error) {

@@ -171,7 +171,30 @@ func showRun(a *rest.API, v *fsm.View, id string, r *fsm.Run, stats fsm.Stats) R
 		}
 	}
 
+	if out.WaitsFor == nil && !r.Status.Ended() {
+		out.WaitsFor = managersWait(a)
+	}
+
 	return out
+}
+
+// managersWait returns a reason if no run can start or end, although the managers may have a leader.
+func managersWait(a *rest.API) *Wait {
+	voters, full := 0, 0
+	for _, m := range a.Cluster.Status().Members {
+		if m.Voter {
+			voters++
+		}
+		if m.Voter && m.Full != "" {
+			full++
+		}
+	}
+
+	if full == 0 || 2*full < voters {
+		return nil
+	}
+
+	return &Wait{Text: "the managers can record nothing, because their disks are full"}
 }
 
 func runStatuses() []string {

@@ -208,7 +208,7 @@ func (e *evaluator) checkProof(t *JudgedTask) (ProtectionStatus, string) {
 	if t.Newest == nil || t.proved == t.Newest { // checkRecent judges that one
 		return Protected, ""
 	}
-	if t.proved != nil && e.isYoung(t, t.proved.FinishedAt) {
+	if t.proved != nil && t.Newest.UndeletedAt == 0 && e.isYoung(t, t.proved.FinishedAt) {
 		return Protected, ""
 	}
 

@@ -103,9 +103,14 @@ func (m *maintainPass) proof(r *fsm.Repository) *command.CreateJob {
 			}
 		}
 
+		period := proofPeriod(m.v)
+		if b.UndeletedAt == since { // a person waits for it
+			period = proofSpacing
+		}
+
 		if since.Time().After(m.now) {
 			m.next = earlier(m.next, since.Time())
-		} else if id, due := m.dueJob(fsm.VerifyJob, b.ID, proofPeriod(m.v), since); due {
+		} else if id, due := m.dueJob(fsm.VerifyJob, b.ID, period, since); due {
 			return &command.CreateJob{ID: id, Kind: fsm.VerifyJob, Backup: b.ID}
 		}
 	}

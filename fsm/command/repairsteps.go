@@ -25,6 +25,8 @@ func (p *repairRun) collect(id string) error {
 	case j.Status.Waits():
 		_, err := (&CancelJob{ID: id}).Apply(p.tx)
 		return err
+	case j.Status == fsm.Failed && p.Step == fsm.RepairSalvage && !j.FoundDamage():
+		p.Skipped = withNotes(p.Skipped, "the data could not be saved: "+j.Error)
 	case j.Status == fsm.Failed && len(j.DamagedSnapshots) == 0 && p.Step != fsm.RepairVerify:
 		p.Failures = withNotes(p.Failures, fmt.Sprintf("%s %s on %s: %s", j.Kind, id, p.tx.NodeName(j.Node), j.Error))
 	case j.Kind == fsm.VerifyJob:

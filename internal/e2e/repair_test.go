@@ -80,6 +80,17 @@ func TestRepair(t *testing.T) {
 		g.restoreEqual(c.backup, c.source)
 	})
 
+	t.Run("all indexes are lost", func(t *testing.T) {
+		g := g.within(t)
+		c := g.newCopiedClient("unindexed", 1)
+		for _, file := range g.diskOf(c.storages[0]).files(t, c.namespace, "x*") {
+			check(t, os.Remove(file))
+		}
+
+		g.mustRun("repository", "repair", c.name)
+		g.restoreEqual(c.backup, c.source)
+	})
+
 	t.Run("the only manifests are lost", func(t *testing.T) {
 		g := g.within(t)
 		c := g.newCopiedClient("single", 1)

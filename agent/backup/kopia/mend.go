@@ -17,6 +17,16 @@ import (
 
 // Mend implements [backup.Engine].
 func (e *Engine) Mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp bool) error {
+	err := e.mend(ctx, r, l, giveUp)
+	if errors.Is(err, backup.ErrNoRepository) { // without any index, only the storage's own key opens it
+		r.Key.File = nil
+		err = e.mend(ctx, r, l, giveUp)
+	}
+
+	return err
+}
+
+func (e *Engine) mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp bool) error {
 	copies := r.Copies
 	r.Copies = nil
 

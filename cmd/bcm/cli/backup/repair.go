@@ -22,7 +22,7 @@ func repositoryRepair(a *command.App) *cobra.Command {
 from the other copies, from old ones, and from the deleted data that storages still keep.
 
 If something can't be healed, the command names it and asks whether to give it up. That ends
-the alerts. Damaged backups stay, and their intact files can still be restored.
+the alerts. Damaged backups stay, and a restore gets what is left of them.
 
 Of a bucket, it reads a sample. If a restore, drill or verification has met damaged files, it
 downloads everything.`,
@@ -120,6 +120,8 @@ func (p *repair) report(cmd *cobra.Command) error {
 	switch {
 	case err != nil || result.Status == "intact":
 		return err
+	case result.MayGiveUp && len(result.DamagedBackups) == 0:
+		return usage.Unmetf("nothing was given up; to accept the loss, add --yes")
 	case result.MayGiveUp:
 		return usage.Unmetf("nothing was given up; run new backups, which may store the missing data again, " +
 			"then repair again. To accept the loss, add --yes")

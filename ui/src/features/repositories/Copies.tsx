@@ -79,7 +79,7 @@ export function Copies({ repository }: { repository: Repository }) {
           </div>
           <p className="cell-muted">
             {copySizeText(held)}; last scrub: <Scrubbed at={held.scrubbed_at} />
-            {held.as_of && (
+            {held.as_of && i > 0 && held.lost === 0 && (
               <>
                 ; complete as of <Ago at={held.as_of} />
               </>

@@ -89,7 +89,7 @@ function GiveUpAction({ repository, id, losses }: { repository: Repository; id: 
         confirmLabel="Give up"
         onConfirm={() => repair({ give_up: id })}
       >
-        <p>This gives up {losses}, and ends the alerts. Damaged backups stay, with their intact files.</p>
+        <p>This gives up {losses}, and ends the alerts. Damaged backups stay, with what is left of them.</p>
         <p>Run new backups first: they may store the missing data again.</p>
       </ConfirmTyped>
     </div>
