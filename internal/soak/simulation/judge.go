@@ -193,6 +193,7 @@ func (s *Simulation) heal() (err error) {
 		}
 
 		s.settle()
+		s.awaitUploads()
 		err = s.checkHealth()
 		if err == nil || findingOf(err) != nil {
 			return err
@@ -230,6 +231,24 @@ func (s *Simulation) checkHealth() error {
 
 		return errors.Join(err, failure)
 	}))
+}
+
+// awaitUploads gives slow backups up to half an hour while they move. Each leap would make them send a pack again.
+func (s *Simulation) awaitUploads() {
+	var before int64
+	for range 30 {
+		var uploaded int64
+		runs, _ := s.unfinished() // checkHealth reports a failure
+		for _, r := range runs {
+			uploaded += r.Progress.Uploaded
+		}
+		if uploaded == before || uploaded == 0 {
+			return
+		}
+
+		before = uploaded
+		time.Sleep(time.Minute)
+	}
 }
 
 // judgeCopies restores the oldest backup of each repository from its last copy, which other restores rarely read.
