@@ -7,9 +7,9 @@ import (
 	"bcm/fsm/table"
 )
 
-// Copy is what the state knows about the data of one volume on one storage. Backups are written to the
-// primary copy, secondary copies follow it, and old copies stay behind after a move.
-type Copy struct {
+// Replica is a copy: what the state knows about the data of one volume on one storage. Backups are written
+// to the primary copy, secondary copies follow it, and old copies stay behind after a move.
+type Replica struct {
 	*RepositoryCopy            // what jobs have found
 	Usage           *CopyUsage // what the storage reports
 	Volume          *Repository
@@ -18,21 +18,21 @@ type Copy struct {
 }
 
 // CopyOn returns the copy of a volume on a storage. It is empty if nothing is known.
-func (t *Tables) CopyOn(volume *Repository, storage string) Copy {
+func (t *Tables) CopyOn(volume *Repository, storage string) Replica {
 	id := RepositoryCopyID(volume.ID, storage)
 	row, ok := t.RepositoryCopies.Get(id)
 	if !ok {
 		row = &RepositoryCopy{Meta: table.Meta{ID: id}, Repository: volume.ID, Storage: storage}
 	}
 
-	return Copy{row, t.UsageOf(volume.ID, storage), volume, t}
+	return Replica{row, t.UsageOf(volume.ID, storage), volume, t}
 }
 
 // PrimaryCopy returns the copy to which a volume is written.
-func (t *Tables) PrimaryCopy(volume *Repository) Copy { return t.CopyOn(volume, volume.Primary()) }
+func (t *Tables) PrimaryCopy(volume *Repository) Replica { return t.CopyOn(volume, volume.Primary()) }
 
 // Copies returns the primary and secondary copies of some volumes.
-func (t *Tables) Copies(volumes ...*Repository) (all []Copy) {
+func (t *Tables) Copies(volumes ...*Repository) (all []Replica) {
 	for _, volume := range volumes {
 		for _, storage := range volume.Storages {
 			all = append(all, t.CopyOn(volume, storage))
@@ -44,15 +44,15 @@ func (t *Tables) Copies(volumes ...*Repository) (all []Copy) {
 
 // Sources returns the copies from which the primary of a volume can get data, or that can replace it. The best
 // comes first: complete ones on disks, because a bucket's downloads cost money, then the newest, then old ones.
-func (t *Tables) Sources(volume *Repository) []Copy {
-	all := slices.DeleteFunc(t.Copies(volume), Copy.IsPrimary)
+func (t *Tables) Sources(volume *Repository) []Replica {
+	all := slices.DeleteFunc(t.Copies(volume), Replica.IsPrimary)
 	for u := range t.Usages.By("repository", volume.ID) {
 		if u.Old && u.Blobs > 0 && t.Version() >= LossSince {
 			all = append(all, t.CopyOn(volume, u.Storage))
 		}
 	}
 
-	slices.SortStableFunc(all, func(a, b Copy) int {
+	slices.SortStableFunc(all, func(a, b Replica) int {
 		return cmp.Or(
 			rankOf(a.IsComplete() && !a.InBucket())-rankOf(b.IsComplete() && !b.InBucket()),
 			cmp.Compare(b.AsOf, a.AsOf),
@@ -78,7 +78,7 @@ const (
 )
 
 // State returns the state of a primary or secondary copy.
-func (c Copy) State() CopyState {
+func (c Replica) State() CopyState {
 	switch {
 	case !c.t.Nodes.Has(c.Storage):
 		return CopyGone
@@ -104,22 +104,22 @@ func (c Copy) State() CopyState {
 }
 
 // IsPrimary reports whether backups are written to the copy.
-func (c Copy) IsPrimary() bool { return c.Storage == c.Volume.Primary() }
+func (c Replica) IsPrimary() bool { return c.Storage == c.Volume.Primary() }
 
 // InBucket reports whether the copy is in a bucket.
-func (c Copy) InBucket() bool {
+func (c Replica) InBucket() bool {
 	_, ok := c.t.BucketOf(c.Storage)
 	return ok
 }
 
 // IsAvailable reports whether runs can read the copy now.
-func (c Copy) IsAvailable() bool { return IsVolumeAvailable(c.t, c.Storage) }
+func (c Replica) IsAvailable() bool { return IsVolumeAvailable(c.t, c.Storage) }
 
 // IsComplete reports whether a copy has the data of all finished runs, apart from what the primary has lost.
 // It can then replace the primary.
-func (c Copy) IsComplete() bool { return c.t.HasCompleteCopy(c.Volume, c.Storage) }
+func (c Replica) IsComplete() bool { return c.t.HasCompleteCopy(c.Volume, c.Storage) }
 
-// HasCompleteCopy is like [Copy.IsComplete].
+// HasCompleteCopy is like [Replica.IsComplete].
 func (t *Tables) HasCompleteCopy(r *Repository, storage string) bool {
 	if !t.Nodes.Has(storage) || r.Primary() == storage {
 		return t.Nodes.Has(storage)
@@ -136,7 +136,7 @@ func (t *Tables) HasCompleteCopy(r *Repository, storage string) bool {
 
 // HasChanged reports whether a secondary copy reports other contents than its last update has left, although it
 // had nothing to fetch or delete.
-func (c Copy) HasChanged() bool {
+func (c Replica) HasChanged() bool {
 	primary := c.t.PrimaryCopy(c.Volume)
 	isIdle := c.AsOf > primary.ChangedAt && c.Source == primary.Usage.Contents && c.Pruned == 0
 
@@ -145,27 +145,27 @@ func (c Copy) HasChanged() bool {
 
 // IsUpToDate reports whether a complete copy also has the blobs that the primary reports. These don't count
 // while a run changes them, or some are lost.
-func (c Copy) IsUpToDate() bool {
+func (c Replica) IsUpToDate() bool {
 	primary := c.t.UsageOf(c.Repository, c.Volume.Primary())
 	return c.IsComplete() &&
 		(c.Covers(c.Usage.Contents, primary.Contents) || primary.Lost > 0 || c.t.IsBeingChanged(c.Volume))
 }
 
 // OnlySharesLoss reports whether a secondary copy has lost blobs, but has since fetched all that the primary has.
-func (c Copy) OnlySharesLoss() bool {
+func (c Replica) OnlySharesLoss() bool {
 	return c.Lost > 0 && !c.IsPrimary() && c.t.Version() >= ContentsSince &&
 		c.Lost <= c.t.PrimaryCopy(c.Volume).Lost && c.AsOf > c.LossFoundAt
 }
 
 // MayDeletePruned reports whether a verification has confirmed [Comparison.Pruned], and nothing speaks against
 // deleting these blobs now.
-func (c Copy) MayDeletePruned() bool {
+func (c Replica) MayDeletePruned() bool {
 	j, ok := c.t.Jobs.Get(c.Verification)
 	return ok && c.Pruned != 0 && j.Status == Succeeded && c.mayTrim()
 }
 
 // mayTrim reports whether a secondary copy can't be the last one with data that the primary needs.
-func (c Copy) mayTrim() bool {
+func (c Replica) mayTrim() bool {
 	// A storage that is new to the volume may have lost data from earlier times.
 	mayHaveLostData := c.Volume.LostAt != 0 && (c.AsOf == 0 || c.t.MayHaveLostData(c.Volume, c.Usage))
 

@@ -87,6 +87,6 @@ type Trim string
 // minimum age of the storage; the storage itself enforces that.
 const (
 	TrimNone    Trim = ""        // keep them, unless a list names them; see [Comparison.Pruned]
-	TrimBounded Trim = "bounded" // delete them, unless there are suspiciously many; see [LegacyCopy]
+	TrimBounded Trim = "bounded" // delete them, unless there are suspiciously many; see copylegacy.go
 	TrimAll     Trim = "all"     // delete them; a person asked for it
 )

@@ -36,7 +36,7 @@ func (t *Tables) IsUnmerged(r *Repository, u *CopyUsage) bool {
 }
 
 // IsUnmerged is like [Tables.IsUnmerged].
-func (c Copy) IsUnmerged() bool { return c.t.IsUnmerged(c.Volume, c.Usage) }
+func (c Replica) IsUnmerged() bool { return c.t.IsUnmerged(c.Volume, c.Usage) }
 
 // UnmergedCopies returns the copies of some volumes for which [Tables.IsUnmerged] is true.
 func (t *Tables) UnmergedCopies(volumes ...*Repository) (copies []*CopyUsage) {

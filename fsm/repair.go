@@ -49,7 +49,7 @@ const (
 type Losses struct {
 	Blobs   int64     // lost on the primary copies
 	Backups []*Backup // lost or damaged
-	Copies  []Copy    // with data that the primary has refused, or seems to have pruned
+	Copies  []Replica // with data that the primary has refused, or seems to have pruned
 }
 
 // LossesOf returns the losses of a repository that nobody has given up.
@@ -70,7 +70,7 @@ func (t *Tables) LossesOf(r *Repository) (l Losses) {
 // DamagedBackups returns the lost and damaged backups of a repository that nobody has given up.
 func (t *Tables) DamagedBackups(repository string) (all []*Backup) {
 	for b := range t.BackupsIn(repository) {
-		if !b.GivenUp && (b.DamagedAt > b.ProvedAt || t.IsBackupLost(b)) {
+		if !b.GivenUp && (b.DamagedAt > b.ProvedAt || t.isLost(b)) {
 			all = append(all, b)
 		}
 	}

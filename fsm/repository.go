@@ -128,7 +128,6 @@ type RepositoryCopy struct {
 	Comparison
 	// Verification is the id of the last verification of the primary that began after Pruned was found.
 	Verification string `cbor:"verification,omitempty" since:"14"`
-	LegacyCopy
 
 	Lost int64 `cbor:"lost,omitempty"` // blobs that it had and can no longer read
 	// LossFoundAt is when that number last grew.
@@ -145,6 +144,21 @@ type RepositoryCopy struct {
 
 	// Only of a primary that was rolled back to an older image:
 	RefillFrom string `cbor:"heal,omitempty" since:"2"` // id of the storage from which it gets the missing data
+
+	// Only older versions need the remaining fields; see copylegacy.go.
+
+	PrunedAt  table.Time `cbor:"pruned_at,omitempty"`  // primary: the end of the last prune without a list
+	TrimmedAt table.Time `cbor:"trimmed_at,omitempty"` // secondary: when it last followed them
+	// Untrimmed counts the blobs that it has kept then, because the source may have lost them.
+	Untrimmed int64 `cbor:"untrimmed,omitempty" since:"11"`
+
+	// The size after the last job, for storages that don't report it.
+	Blobs int64 `cbor:"blobs,omitempty"`
+	Bytes int64 `cbor:"bytes,omitempty"`
+
+	// Like [Repository.LostFrom], after a rollback of the primary.
+	LostFrom table.Time `cbor:"lost_from,omitempty" since:"2"`
+	LostTo   table.Time `cbor:"lost_to,omitempty" since:"2"`
 }
 
 // LossFoundSince is the first version of the stored formats with [RepositoryCopy.LossFoundAt].

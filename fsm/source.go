@@ -40,7 +40,7 @@ const (
 	Full         Level = "full"
 	Incremental  Level = "incremental"
 	Differential Level = "differential"
-	CopyLevel    Level = "copy"
+	Copy         Level = "copy"
 )
 
 // Check validates a source by the newest rules, and cleans its paths.
@@ -141,7 +141,7 @@ func (s *Source) Misread(understands int) (mistake string, harmful bool) {
 
 // Check returns an error for a level that does not exist.
 func (l Level) Check() error {
-	if !slices.Contains([]Level{Full, Incremental, Differential, CopyLevel}, l) {
+	if !slices.Contains([]Level{Full, Incremental, Differential, Copy}, l) {
 		return InvalidField("level", "%q is not one of full, incremental, differential, copy", l)
 	}
 	return nil

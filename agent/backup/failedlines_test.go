@@ -90,8 +90,8 @@ func TestFailedLinesShowNoSecrets(t *testing.T) {
 	if err == nil {
 		err = cmd.Run()
 	}
-	if err != nil || len(cmd.FailedLines) != 4 || strings.Contains(fmt.Sprint(cmd.FailedLines), "hidden") {
-		t.Errorf("got %v and %v, want four lines without secrets", cmd.FailedLines, err)
+	if err != nil || len(cmd.FailedLines) != 5 || strings.Contains(fmt.Sprint(cmd.FailedLines), "hidden") {
+		t.Errorf("got %v and %v, want five failures without secrets", cmd.FailedLines, err)
 	}
 }
 

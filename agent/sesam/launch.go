@@ -14,12 +14,7 @@ import (
 )
 
 // levels maps backup levels to the server's names.
-var levels = map[fsm.Level]string{
-	fsm.Full:         "FULL",
-	fsm.Incremental:  "INCR",
-	fsm.Differential: "DIFF",
-	fsm.CopyLevel:    "COPY",
-}
+var levels = map[fsm.Level]string{fsm.Full: "FULL", fsm.Incremental: "INCR", fsm.Differential: "DIFF", fsm.Copy: "COPY"}
 
 // Intervals for following a backup.
 const (

@@ -120,7 +120,7 @@ func TestRepairWithoutIntactSource(t *testing.T) {
 	noError(t, err)
 	wantEqual(t, "out.Copy.Lost", out.Copy.Lost, 1)
 	wantEqual(t, "len(out.Warnings)", len(out.Warnings), 1)
-	if !strings.Contains(out.Warnings[0], "1 blobs are lost") {
+	if !strings.Contains(out.Warnings[0], "also lacks the 1 blob") {
 		t.Fatalf("got %q, want it to contain %q", out.Warnings[0], "1 blobs are lost")
 	}
 

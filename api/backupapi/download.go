@@ -84,7 +84,7 @@ func (d *download) end(err error) error {
 	if errors.Is(err, fsm.ErrDamaged) {
 		d.call.Logger.Error("a download found damaged data", "backup", d.stored.Backup, "error", err)
 		err = fsm.Errorf(fsm.Conflict, "the stored data of backup %s is damaged; to find all affected backups, run: "+
-			"bcm repository repair %s", d.stored.Backup,
+			"bcm repository verify %s", d.stored.Backup,
 			model.RepositoryName(d.call.View, d.stored.Repository.Namespace))
 	}
 

@@ -98,7 +98,7 @@ func (a *collector) checkMissingCopies(r *fsm.Repository, repository model.Objec
 }
 
 // checkCopy reports a copy whose jobs keep failing, or whose data differs from the primary copy.
-func (a *collector) checkCopy(replica fsm.Copy, repository model.Object) {
+func (a *collector) checkCopy(replica fsm.Replica, repository model.Object) {
 	r, storage := replica.Volume, model.NodeName(a.View, replica.Storage)
 	clients := joinNames(a.clientsOf(r))
 	p := problem{
@@ -141,11 +141,11 @@ func (a *collector) checkCopy(replica fsm.Copy, repository model.Object) {
 }
 
 // explainsFailures reports whether another alert names the reason for which the jobs of a copy are repeated.
-func (a *collector) explainsFailures(c fsm.Copy) bool {
+func (a *collector) explainsFailures(c fsm.Replica) bool {
 	return c.Lost > 0 && c.Error == "" || c.IsPrimary() && slices.ContainsFunc(a.View.Sources(c.Volume), hasFailedMerge)
 }
 
-func hasFailedMerge(c fsm.Copy) bool { return c.Usage.MergeError != "" && c.IsUnmerged() }
+func hasFailedMerge(c fsm.Replica) bool { return c.Usage.MergeError != "" && c.IsUnmerged() }
 
 // adviseRepair makes the repair of a volume's repository the command and the action of an alert.
 func (a *collector) adviseRepair(p *problem, r *fsm.Repository) {

@@ -61,7 +61,7 @@ func (a *collector) checkFailedReads(last LastResults) {
 	}
 }
 
-func (a *collector) hasLostBlobsAlert(c fsm.Copy) bool {
+func (a *collector) hasLostBlobsAlert(c fsm.Replica) bool {
 	return c.Lost > 0 && a.has(c.Storage, "storage_damaged")
 }
 

@@ -117,7 +117,7 @@ func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c cop
 
 // holds reports whether a storage was seen to get a backup. The primary of a repository has not, if
 // it was chosen later and reports no data.
-func (e *evaluator) holds(c fsm.Copy, b *fsm.Backup) bool {
+func (e *evaluator) holds(c fsm.Replica, b *fsm.Backup) bool {
 	r, u := c.Volume, c.Usage
 	if !c.IsPrimary() {
 		return c.AsOf > b.FinishedAt && !c.HasChanged() || c.AsOf != 0 && c.IsComplete()
@@ -128,7 +128,7 @@ func (e *evaluator) holds(c fsm.Copy, b *fsm.Backup) bool {
 
 // isProvedDespiteLoss reports whether a backup has got its proof since the only storage last lost a blob.
 // With several storages, the proof may be that of another one.
-func isProvedDespiteLoss(c fsm.Copy, b *fsm.Backup) bool {
+func isProvedDespiteLoss(c fsm.Replica, b *fsm.Backup) bool {
 	r, u := c.Volume, c.Usage
 	onlyKnownLoss := c.Lost > 0 && u.Lost <= c.Lost && !c.Suspect && r.KeyProblemOn(u.Storage) == ""
 
@@ -137,7 +137,7 @@ func isProvedDespiteLoss(c fsm.Copy, b *fsm.Backup) bool {
 
 // describeDamage completes a clause about a storage that has lost data of a repository. It returns
 // "" if it has lost none.
-func describeDamage(v *fsm.View, c fsm.Copy) string {
+func describeDamage(v *fsm.View, c fsm.Replica) string {
 	switch r, u := c.Volume, c.Usage; {
 	case c.Lost > 0 || u.Lost > 0:
 		return " has " + fsm.Plural(max(c.Lost, u.Lost), "damaged or missing blob")

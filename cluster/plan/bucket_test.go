@@ -300,6 +300,13 @@ func TestStorageChangesItsStore(t *testing.T) {
 
 		second := g.backUp()
 		g.start("k1", "A")
+		g.do("node:k1", &command.ReportUsage{Reports: []fsm.UsageReport{{Repository: "repo-c1", Blobs: 3}}})
+		g.decide()
+		for _, j := range g.view().Jobs.Walk("active", false, nil) { // the verification that follows by itself
+			found := fsm.Outcome{Status: fsm.Failed, Cause: fsm.CauseDamage, DamagedSnapshots: []string{second}}
+			g.do("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: found})
+		}
+
 		if got := fmt.Sprint(isLost(g, "backup-1"), isLost(g, second)); got != "false true" {
 			t.Errorf("got lost backups: %s, want only the second", got)
 		}

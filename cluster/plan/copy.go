@@ -111,8 +111,8 @@ func (c *copyPass) decide(r *fsm.Repository) {
 }
 
 // fetchBack lets the primary fetch from a copy that may have what it lacks. After each failure it asks the next.
-func (c *copyPass) fetchBack(primary fsm.Copy) {
-	sources := slices.DeleteFunc(c.v.Sources(primary.Volume), func(s fsm.Copy) bool {
+func (c *copyPass) fetchBack(primary fsm.Replica) {
+	sources := slices.DeleteFunc(c.v.Sources(primary.Volume), func(s fsm.Replica) bool {
 		mayRepair := primary.Lost > 0 && (s.AsOf != 0 || s.Usage.Blobs > 0)
 		return !s.IsAvailable() || !mayRepair && !s.IsUnmerged()
 	})
@@ -133,11 +133,11 @@ func (c *copyPass) fetchBack(primary fsm.Copy) {
 }
 
 // awaitsFirstMerge reports whether backups wait for the primary to fetch from a copy.
-func awaitsFirstMerge(c fsm.Copy) bool { return c.IsUnmerged() && c.Usage.MergeError == "" }
+func awaitsFirstMerge(c fsm.Replica) bool { return c.IsUnmerged() && c.Usage.MergeError == "" }
 
 // update brings a secondary copy up to date. If the primary is in a bucket, a new or damaged copy gets its data
 // from a disk. Only the primary shows what to delete.
-func (c *copyPass) update(target fsm.Copy) {
+func (c *copyPass) update(target fsm.Replica) {
 	isDue := !target.IsUpToDate() || target.MayDeletePruned() || target.NeedsBoundedTrim()
 	if !isDue || target.IsUnmerged() {
 		return
@@ -161,7 +161,7 @@ func sameBucket(a, b *fsm.Node) bool { return a.Bucket == b.Bucket && a.InBucket
 
 // createJob creates a job that gives a storage the missing data, unless such a job is unfinished
 // or has just failed. Its id depends on the state that the plan saw.
-func (c *copyPass) createJob(target fsm.Copy, job command.CreateJob) {
+func (c *copyPass) createJob(target fsm.Replica, job command.CreateJob) {
 	r, primary := target.Volume, c.v.PrimaryCopy(target.Volume)
 	job.Kind, job.Repository = fsm.CopyJob, r.ID
 	job.Node = target.Storage
@@ -191,7 +191,7 @@ func (c *copyPass) promotionCommand(r *fsm.Repository) fsm.Command {
 	}
 
 	sources := c.v.Sources(r)
-	i := slices.IndexFunc(sources, func(s fsm.Copy) bool {
+	i := slices.IndexFunc(sources, func(s fsm.Replica) bool {
 		return s.AsOf != 0 && !s.Usage.Old && storageWritable(c.v, s.Storage) && (!known || s.IsComplete())
 	})
 	if i < 0 || c.v.IsBeingChanged(r) {
@@ -199,7 +199,7 @@ func (c *copyPass) promotionCommand(r *fsm.Repository) fsm.Command {
 	}
 
 	// The newer backups of a bucket that can't be used now would be lost.
-	isNewerBucket := func(s fsm.Copy) bool { return s.InBucket() && s.AsOf > sources[i].AsOf }
+	isNewerBucket := func(s fsm.Replica) bool { return s.InBucket() && s.AsOf > sources[i].AsOf }
 	if !sources[i].IsComplete() && slices.ContainsFunc(sources, isNewerBucket) {
 		return nil
 	}

@@ -32,7 +32,7 @@ func (w waitingRun) retryAt(maxPause time.Duration) time.Time {
 }
 
 // jobRetryAt returns when the next job on a storage may be created.
-func jobRetryAt(repoCopy fsm.Copy, maxPause time.Duration) time.Time {
+func jobRetryAt(repoCopy fsm.Replica, maxPause time.Duration) time.Time {
 	if repoCopy.Failures == 0 {
 		return time.Time{}
 	}

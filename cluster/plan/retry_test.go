@@ -24,7 +24,7 @@ func TestPausesEndAtTheirLimit(t *testing.T) {
 		if got := interrupted.retryAt(test.limit).Sub(failed); got != test.run {
 			t.Errorf("limit %v: a run waits %v, want %v", test.limit, got, test.run)
 		}
-		if got := jobRetryAt(fsm.Copy{RepositoryCopy: stored}, test.limit).Sub(failed); got != test.copy {
+		if got := jobRetryAt(fsm.Replica{RepositoryCopy: stored}, test.limit).Sub(failed); got != test.copy {
 			t.Errorf("limit %v: a copy waits %v, want %v", test.limit, got, test.copy)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 // suspectScrubPause returns the minimum time between two scrubs when damage is suspected. It limits
 // their cost, so it is short for a small copy.
-func suspectScrubPause(c fsm.Copy) time.Duration {
+func suspectScrubPause(c fsm.Replica) time.Duration {
 	const bytesPerSecond = 1 << 20
 
 	return time.Duration(min(max(cmp.Or(c.Usage.Bytes, c.Bytes)/bytesPerSecond, 30), 3600)) * time.Second
@@ -173,7 +173,7 @@ func (s *scrubSchedule) nextScrub(r *fsm.Repository, storage string) (at time.Ti
 }
 
 // scrubIDSuffix distinguishes a new scrub from the last one in the job's id.
-func scrubIDSuffix(repoCopy fsm.Copy) string {
+func scrubIDSuffix(repoCopy fsm.Replica) string {
 	return fmt.Sprint(repoCopy.ScrubbedAt, repoCopy.TriedAt)
 }
 

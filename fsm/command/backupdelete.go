@@ -35,7 +35,7 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		for j := range tx.Jobs.By("backup", b.ID) {
-			if !j.Status.Ended() {
+			if !j.Status.Ended() && !isProofBeforeBin(tx, j) {
 				return fsm.Errorf(fsm.Conflict, "backup %s is in use by %s %s", b.ID, j.Kind, j.ID)
 			}
 		}
@@ -210,4 +210,9 @@ func (c *ProtectBackup) protectionAfter(tx *fsm.Tx, p fsm.BackupProtection) (fsm
 	}
 
 	return p, nil
+}
+
+// isProofBeforeBin reports whether a job is the cluster's own check of a backup, which can go on in the bin.
+func isProofBeforeBin(tx *fsm.Tx, j *fsm.Job) bool {
+	return j.By == "plan:prove" && tx.Version() >= fsm.BinSince && tx.BinRule().Keep > 0
 }

@@ -17,7 +17,7 @@ func recordUnlistedPrune(tx *fsm.Tx, volume *fsm.Repository, node string) {
 	changeRepositoryCopy(tx, volume.ID, volume.Primary(), func(c *fsm.RepositoryCopy) {
 		if !tx.UnderstandLists(node) || !tx.UnderstandLists(volume.Storages...) {
 			c.PrunedAt = tx.At
-		} else if !slices.ContainsFunc(tx.Copies(volume), fsm.Copy.MissesUnlistedPrune) {
+		} else if !slices.ContainsFunc(tx.Copies(volume), fsm.Replica.MissesUnlistedPrune) {
 			c.PrunedAt = 0
 		}
 	})

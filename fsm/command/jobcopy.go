@@ -115,7 +115,7 @@ func recordUpdate(tx *fsm.Tx, r *fsm.Repository, c *fsm.RepositoryCopy, j *fsm.J
 	return c.Lost == 0 || tx.Version() < fsm.LossSince || updated.OnlySharesLoss()
 }
 
-func recordComparison(tx *fsm.Tx, c *fsm.RepositoryCopy, source fsm.Copy, j *fsm.Job, found fsm.Comparison) {
+func recordComparison(tx *fsm.Tx, c *fsm.RepositoryCopy, source fsm.Replica, j *fsm.Job, found fsm.Comparison) {
 	if found.Pruned != c.Pruned {
 		c.Verification = ""
 	}

@@ -160,12 +160,12 @@ func refillSource(t *fsm.Tables, r *fsm.Repository, storage string) *fsm.Reposit
 		return newestCopy(t, r, storage)
 	}
 
-	sources := slices.DeleteFunc(t.Sources(r), func(c fsm.Copy) bool { return c.AsOf == 0 })
+	sources := slices.DeleteFunc(t.Sources(r), func(c fsm.Replica) bool { return c.AsOf == 0 })
 	if len(sources) == 0 {
 		return nil
 	}
 
-	ready := slices.IndexFunc(sources, func(c fsm.Copy) bool { return c.IsComplete() && c.IsAvailable() })
+	ready := slices.IndexFunc(sources, func(c fsm.Replica) bool { return c.IsComplete() && c.IsAvailable() })
 	return sources[max(0, ready)].RepositoryCopy
 }
 

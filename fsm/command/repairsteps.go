@@ -182,7 +182,7 @@ func (p *repairRun) end() {
 }
 
 // whyNotIntact returns a fault of a copy that neither the losses nor the skipped work explain.
-func (p *repairRun) whyNotIntact(c fsm.Copy) string {
+func (p *repairRun) whyNotIntact(c fsm.Replica) string {
 	switch {
 	case c.DifferingBlobs > 0:
 		return "differs from the primary; restore a backup from each, and drain the storage that was changed"

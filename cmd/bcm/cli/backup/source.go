@@ -186,7 +186,7 @@ func missingFlag(s fsm.Source) string {
 
 // LevelFlag adds the flag for the level of a backup.
 func LevelFlag(cmd *cobra.Command, level *string) {
-	levels := []string{string(fsm.Full), string(fsm.Incremental), string(fsm.Differential), string(fsm.CopyLevel)}
+	levels := []string{string(fsm.Full), string(fsm.Incremental), string(fsm.Differential), string(fsm.Copy)}
 	cmd.Flags().StringVar(level, "level", "",
 		"full reads all files; incremental, differential and copy only read changed ones. "+
 			"Each backup can be restored on its own")

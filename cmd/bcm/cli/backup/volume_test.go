@@ -29,7 +29,7 @@ func TestVolumes(t *testing.T) {
 		{
 			"repository show nas",
 			"GET /v1/repositories/nas",
-			`(?s)only with bcm repository extend.*Volume 1 +nas, 2.00 KiB.*On s1 +written.*` +
+			`(?s)only with bcm repository extend.*Volume 1 +nas, 2.00 KiB.*On s1 +primary.*` +
 				`Volume 2 +nas.vol2, 1.00 KiB, gets the new data.*On s2 +damaged`,
 		},
 		{
@@ -37,7 +37,7 @@ func TestVolumes(t *testing.T) {
 			`PATCH /v1/settings {"maintenance":{"auto_extend":false}}`,
 			"Extend repositories +only by hand",
 		},
-		{"repository list", "GET /v1/repositories", `s1 \(written\) \+ s2 \(damaged\) +3.00 KiB`},
+		{"repository list", "GET /v1/repositories", `s1 \(primary\) \+ s2 \(damaged\) +3.00 KiB`},
 	} {
 		w := clitest.New(t).
 			On("POST /v1/repositories/nas/extend", 200, repository).
