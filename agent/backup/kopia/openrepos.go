@@ -86,6 +86,16 @@ func newHandle(key handleKey) *handle { return &handle{key: key, openLock: make(
 
 // acquireWithKey is like [Engine.acquire], for one key file.
 func (e *Engine) acquireWithKey(ctx context.Context, r backup.Repo, mode mode, keyFile []byte) (*handle, error) {
+	for tries := 1; ; tries++ {
+		// A storage may find an index damaged only when it is read. kopia then goes on with its old listing.
+		h, err := e.acquireOnce(ctx, r, mode, keyFile)
+		if err == nil || tries == 3 || !strings.Contains(err.Error(), "unable to load pack indexes despite") {
+			return h, err
+		}
+	}
+}
+
+func (e *Engine) acquireOnce(ctx context.Context, r backup.Repo, mode mode, keyFile []byte) (*handle, error) {
 	h := e.addUser(keyOf(r, mode, keyFile))
 	var err error
 	isCurrent := false

@@ -2,6 +2,7 @@ package kopia
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"bcm/agent/storage"
 	"bcm/agent/storage/backend"
 	"bcm/fsm"
+	"bcm/internal/testenv"
 )
 
 func TestPruneSalvagesFromOlderPacks(t *testing.T) {
@@ -114,4 +116,22 @@ func TestLifeGoesOnAfterALoss(t *testing.T) {
 			assertSameTree(t, dir, w.restore(second.ID))
 		})
 	}
+}
+
+func TestRestoreOutlivesAnIndexThatItFindsDamaged(t *testing.T) {
+	testenv.Long(t, "kopia tries for a minute")
+	t.Parallel()
+
+	w, dir := newRepository(t, Options{}), t.TempDir()
+	writeRandomFiles(t, dir, 3, 1000)
+	first, needed := w.backup(dir), w.blobs("xn")
+	w.backup(t.TempDir())
+
+	for _, file := range w.blobs("xn") {
+		if !slices.Contains(needed, file) {
+			rewriteBlobs(t, w.Storage, filepath.Base(file), flipAt(90))
+		}
+	}
+
+	assertSameTree(t, dir, w.withoutCache().restore(first.ID))
 }
