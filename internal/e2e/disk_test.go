@@ -176,7 +176,7 @@ func TestGivingUpALostPack(t *testing.T) {
 	g.awaitExit(3, "damaged", "repository", "verify", "web")
 	g.awaitOutput("", "repository scrub web --wait") // the grid would soon start it by itself
 
-	g.awaitOutput("one has 1 damaged or missing blob", "alert list")
+	g.awaitExit(3, "one has 1 damaged or missing blob", "alert", "list")
 	g.awaitOutput("", "repository scrub web --give-up --yes")
 	g.awaitNoAlerts("storage_damaged")
 	g.restoreEqual(g.waitFor(g.backup("web"), "succeeded", "warning"), source)
@@ -192,9 +192,9 @@ func TestReplacingADamagedDiskHidesNoLoss(t *testing.T) {
 	check(t, os.Remove(packs[0]))
 	g.awaitOutput("some data is damaged", "repository scrub web --wait")
 
-	g.storageWith("heir", filepath.Join(t.TempDir(), "heir"), "")
+	g.newDiskStorage("heir")
 	g.drain("one")
 	g.alert("backups_damaged")
-	g.awaitOutput("heir has 1 damaged or missing blob", "alert list")
+	g.awaitExit(3, "heir has 1 damaged or missing blob", "alert", "list")
 	g.restoreEqual(g.waitFor(g.backup("web"), "warning"), source)
 }
