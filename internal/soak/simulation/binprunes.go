@@ -50,7 +50,9 @@ func (s *Simulation) pruneAround(b *backup, others []*backup) error {
 	for _, other := range others {
 		other.emptied = true
 		began := time.Now()
-		err = errors.Join(err, s.post("bin/empty", object{"backups": []string{other.ID}}), s.pass(30*time.Hour))
+		err = errors.Join(err, s.post("bin/empty", object{"backups": []string{other.ID}}))
+		s.settle() // a prune is due only after the snapshot is gone
+		err = errors.Join(err, s.pass(30*time.Hour))
 
 		prunes, failure := list[shownRun](s, "jobs",
 			"kind=prune", "status=succeeded", "repository="+b.Repository, "sort=-created_at")

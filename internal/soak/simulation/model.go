@@ -145,6 +145,7 @@ func (s *Simulation) record(r shownRun) (err error) {
 		*b = backup{source: b.source, first: b.first, seenAt: time.Now()}
 	}
 	if !b.goodAt.IsZero() {
+		b.StartedAt = r.StartedAt // the grid corrects it after a jump of its clocks
 		return nil
 	}
 
