@@ -36,6 +36,8 @@ type Housekeeper struct {
 	bucket   *bucketReporter // nil for a disk
 	filling  sync.Map        // its values are the namespaces of the running copies
 
+	filled sync.Map // namespaces whose copies have ended since the last check
+
 	// Only Run uses these.
 	reportedUnder mandate
 	reported      map[string]fsm.UsageReport
@@ -110,7 +112,10 @@ func (h *Housekeeper) beginCopy(ns string) (end func(), err error) {
 	h.filling.Store(&ns, ns)
 
 	// The repository may have moved back to this storage, so its existing blobs must not be purged.
-	return func() { h.filling.Delete(&ns) }, h.store.CancelCountdown(ns)
+	return func() {
+		h.filling.Delete(&ns)
+		h.filled.Store(ns, true)
+	}, h.store.CancelCountdown(ns)
 }
 
 // awaitsFirstBlob reports whether a copy is about to fill a namespace that is released already. If it were
@@ -265,6 +270,15 @@ func (h *Housekeeper) report(ctx context.Context, under mandate) error {
 	if under != h.reportedUnder || wasAway {
 		h.reportedUnder, h.reportedAt = under, time.Time{}
 		clear(h.reported)
+	}
+
+	// The result of a copy replaces the reported contents, so even a return to those is news.
+	for ns := range h.filled.Range {
+		h.filled.Delete(ns)
+		if r, ok := h.reported[ns.(string)]; ok {
+			r.Contents = 0
+			h.reported[r.Repository] = r
+		}
 	}
 
 	complete := time.Since(h.completeAt) >= countersEvery

@@ -100,7 +100,8 @@ func (g *contentGrid) checkWhole() {
 	isSettled := len(g.expected()) > 0 && len(g.primary().Names(true)) == 0
 	for _, c := range g.view().Copies(g.repository()) {
 		if isSettled && c.State() == fsm.CopyWhole && !g.blobs[c.Storage].Has(g.primary().Names(false)...) {
-			g.t.Fatalf("the copy on %s is whole, but lacks a blob", c.Storage)
+			g.t.Fatalf("the copy %+v is whole with %v, want %v; after %v",
+				*c.RepositoryCopy, g.blobs[c.Storage].Names(false), g.primary().Names(false), g.jobs)
 		}
 	}
 }
@@ -117,6 +118,7 @@ func (g *contentGrid) carryOut(j *fsm.Job) fsm.Outcome {
 			g.t.Fatalf("%v on %s, after %v", err, j.Node, g.jobs)
 		}
 		out.Copy, out.Stats.Files = &report, fetched
+		delete(g.reported, j.Node)
 	case fsm.ScrubJob:
 		if o.GiveUp {
 			g.Delete(own, own.Names(true)...)
