@@ -171,11 +171,28 @@ func showRun(a *rest.API, v *fsm.View, id string, r *fsm.Run, stats fsm.Stats) R
 		}
 	}
 
+	if out.WaitsFor == nil && r.Status.Live() {
+		out.WaitsFor = clockWait(a, v, r.Node, out.Progress != nil)
+	}
 	if out.WaitsFor == nil && !r.Status.Ended() {
 		out.WaitsFor = managersWait(a)
 	}
 
 	return out
+}
+
+// clockWait returns a reason if a node's clock keeps it from making connections. It stays online through its old
+// one, but can't say what its runs wait for.
+func clockWait(a *rest.API, v *fsm.View, node string, hasReported bool) *Wait {
+	n, ok := v.Nodes.Get(node)
+	if !ok || hasReported && !n.IsUnreachable() {
+		return nil
+	}
+	if offset, isWrong := a.Cluster.WrongClocks()[node]; isWrong {
+		return &Wait{Text: n.Name + " reports no progress, and " + fsm.ClockFault(offset), Node: n.Name}
+	}
+
+	return nil
 }
 
 // managersWait returns a reason if no run can start or end, although the managers may have a leader.
