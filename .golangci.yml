@@ -39,6 +39,7 @@ linters:
         - (*net/http.Server).Close
         - (*crypto/tls.Conn).Close
         - (*bcm/agent.DirLock).Unlock
+        - (*bcm/agent/backup/kopia/tree.File).Close
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln

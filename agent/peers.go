@@ -39,7 +39,7 @@ func (p *Peers) Client(node string) *http.Client {
 			DialContext:         (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
 			TLSHandshakeTimeout: 10 * time.Second,
 			IdleConnTimeout:     time.Minute, // shorter than the storage server's
-			MaxIdleConnsPerHost: 16,
+			MaxIdleConnsPerHost: 64,
 			DisableCompression:  true,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

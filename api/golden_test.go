@@ -300,6 +300,8 @@ func backupRequests() []goldenRequest {
 		{"undeleteBackup", "POST", "/v1/backups/binned/undelete", ""},
 		{"undeleteBackups", "POST", "/v1/bin/undelete", `{"all":true}`},
 		{"emptyBin", "POST", "/v1/bin/empty", `{"all":true}`},
+		{"getBalance", "GET", "/v1/balance", ""},
+		{"startBalance", "POST", "/v1/balance", ""},
 	}
 }
 

@@ -51,6 +51,7 @@ func nouns(a *rest.API) []rest.Definition {
 		clusterapi.RotationArea(),
 		backupapi.BackupNoun(),
 		backupapi.BinArea(),
+		backupapi.BalanceArea(),
 		backupapi.BackupFileArea(),
 		backupapi.FileSearchArea(),
 		backupapi.JobNoun(),

@@ -19,9 +19,10 @@ import (
 func rightsOfOperations() map[string]fsm.Right {
 	all := make(map[string]fsm.Right)
 	for right, operations := range map[fsm.Right]string{
-		fsm.SelfRight:   "grantApproval denyApproval createAPIToken revokeAPIToken revokeSession",
-		fsm.NodesRead:   "proxyNode",
-		fsm.NodesWrite:  "addNode probeServer updateNode drainNode removeNode removeBucket acknowledgeTampering",
+		fsm.SelfRight: "grantApproval denyApproval createAPIToken revokeAPIToken revokeSession",
+		fsm.NodesRead: "proxyNode getBalance",
+		fsm.NodesWrite: "addNode probeServer updateNode drainNode removeNode removeBucket acknowledgeTampering " +
+			"startBalance",
 		fsm.GroupsWrite: "createGroup updateGroup removeGroup putACL removeACL",
 		fsm.TokensWrite: "createJoinToken revokeJoinToken enrollClient",
 		fsm.UsersWrite: `createUser updateUser removeUser createCredential updateCredential removeCredential

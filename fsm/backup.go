@@ -23,6 +23,7 @@ type Backup struct {
 	StartDeadline table.Time      `cbor:"until,omitempty"` // latest start of an attempt; 0 means no limit
 	Snapshot      string          `cbor:"snapshot,omitempty"`
 	Stats         Stats           `cbor:"stats"`
+	Times         Times           `cbor:"times,omitzero" since:"14"`
 	// paths of the source that were missing or not accessible
 	Missing int `cbor:"missing,omitempty"`
 	// what is suspicious about the result, until a person accepts it

@@ -13,6 +13,8 @@ type Client struct {
 	Placement  Placement         `cbor:"placement,omitzero"`
 	Parallel   int               `cbor:"parallel,omitempty"` // its backups that may run at once; 0 means no limit
 
+	Stripes int `cbor:"stripes,omitempty" since:"14"` // volumes that are written at once; 0 means one
+
 	// Node is the id of the node that is the client's own agent; see [Enrolment]. "" means that
 	// backup managers read its data.
 	Node string `cbor:"node,omitempty" since:"5"`
@@ -35,6 +37,9 @@ var ClientSchema = table.Define(table.Schema[Client]{
 	Label: func(c *Client) *string { return &c.Name },
 	Indexes: []table.Index[Client]{
 		table.ByLabel(func(c *Client) *string { return &c.Name }),
+		table.ByText("striped", func(c *Client) *string { return &c.Repository }, func(c *Client) bool {
+			return c.Stripes > 1
+		}),
 		// clients with data in a repository, even if their new backups go elsewhere
 		table.ByEach("repository", func(c *Client, emit func(string)) {
 			for _, id := range c.Repositories() {
@@ -75,6 +80,7 @@ type NewClient struct {
 	Copies           int               `cbor:"copies,omitempty"`
 	Placement        Placement         `cbor:"placement,omitzero"`
 	Parallel         int               `cbor:"parallel,omitempty"`
+	Stripes          int               `cbor:"stripes,omitempty" since:"14"`
 }
 
 // Enrolment makes the node that joins with a token a client's own agent: it reads the

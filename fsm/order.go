@@ -105,6 +105,7 @@ type Order struct {
 	Repair     bool   `cbor:"repair,omitempty"`
 	Deleted    bool   `cbor:"deleted,omitempty"`
 	ToPrimary  bool   `cbor:"to_primary,omitempty"`
+	IsMove     bool   `cbor:"is_move,omitempty"`   // it gives way to other transfers
 	Doubted    bool   `cbor:"doubted,omitempty"`   // see [CopyUsage.MayBeFromOlderRepository]
 	IfNewer    bool   `cbor:"if_newer,omitempty"`  // only lost blobs, unless the source has newer indexes
 	TakeLosses bool   `cbor:"losses,omitempty"`    // what the source has lost counts as lost on the target, too
@@ -190,6 +191,7 @@ type RepositoryAccess struct {
 	HasBackups bool   `cbor:"has_backups,omitempty"` // the cluster knows backups in the repository
 
 	Volumes []VolumeAccess `cbor:"volumes,omitempty"` // the further volumes, the oldest first
+	Stripes []string       `cbor:"stripes,omitempty"` // see [Repository.Stripes]
 
 	// Copies lists, best first, the copies of each volume that has several, if any of them may serve a read.
 	Copies []CopyAccess `cbor:"copies,omitempty"`
@@ -200,6 +202,7 @@ type CopyAccess struct {
 	Namespace string `cbor:"namespace"`
 	Storage   Peer   `cbor:"storage"`
 	Behind    bool   `cbor:"behind,omitempty"` // it may lack the wanted backup
+	Shares    bool   `cbor:"shares,omitempty"` // it shares the reads with the first copy
 }
 
 // VolumeAccess says where a node finds a further volume of a repository.

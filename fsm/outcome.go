@@ -43,6 +43,7 @@ type Outcome struct {
 	Sizes *Sizes `cbor:"sizes,omitempty" since:"9"` // of a backup of files
 
 	Omissions Omissions `cbor:"omissions,omitempty" since:"14"` // of a backup
+	Times     Times     `cbor:"times,omitzero" since:"14"`      // of a backup
 
 	AllWarnings *PackedWarnings `cbor:"all_warnings,omitempty" since:"3"`
 	// of a backup: the node has seen that the storage has all that a restore needs

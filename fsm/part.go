@@ -51,6 +51,7 @@ type PartResult struct {
 	Failure string        `cbor:"failure,omitempty"` // why the part is not complete
 	Amount  Amount        `cbor:"amount,omitzero"`
 	Took    time.Duration `cbor:"took,omitempty"`
+	Times   Times         `cbor:"times,omitzero" since:"14"`
 	Data    []byte        `cbor:"data,omitempty"` // for the coordinator's engine
 }
 

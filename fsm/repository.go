@@ -11,7 +11,7 @@ type Repository struct {
 	Quota      int64  `cbor:"quota,omitempty"` // bytes on each storage; 0 means no limit
 	// ids of the nodes that keep the data: the primary, which is written to, then those with copies
 	Storages []string `cbor:"storages,omitempty"`
-	HasData  bool     `cbor:"filled,omitempty"` // a backup has written to it, so a better score doesn't move it
+	HasData  bool     `cbor:"filled,omitempty"` // a backup has written to it, or may do so now
 
 	ForgottenAt table.Time `cbor:"forgotten_at,omitempty"` // when a snapshot was last removed
 	PrunedAt    table.Time `cbor:"pruned_at,omitempty"`    // when unused data was last removed
@@ -38,6 +38,11 @@ type Repository struct {
 	KeyFaults []KeyFault `cbor:"key_faults,omitempty" since:"9"`
 
 	Repair *Repair `cbor:"repair,omitempty" since:"14"`
+	Moves  []Move  `cbor:"moves,omitempty" since:"14"` // one after the other
+
+	// Stripes has the ids of the volumes that share the new data. Without any, the newest gets it.
+	Stripes   []string   `cbor:"stripes,omitempty" since:"14"`
+	StripedAt table.Time `cbor:"striped_at,omitempty" since:"14"` // when they last changed
 }
 
 // Primary returns the id of the storage to which the repository is written, "" if it has none.
@@ -97,6 +102,9 @@ var RepositorySchema = table.Define(table.Schema[Repository]{
 		table.ByText("unverified", func(r *Repository) *string { return &r.Name }, (*Repository).AwaitsVerification),
 		table.ByText("repairing", func(r *Repository) *string { return &r.Name }, func(r *Repository) bool {
 			return r.Repair.IsRunning()
+		}),
+		table.ByText("moving", func(r *Repository) *string { return &r.Name }, func(r *Repository) bool {
+			return len(r.Moves) > 0
 		}),
 		table.ByText("extended", func(r *Repository) *string { return &r.Name }, func(r *Repository) bool {
 			return len(r.Volumes) > 0

@@ -57,6 +57,9 @@ func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 	if active < OmissionsSince && c.To >= OmissionsSince {
 		tx.backfillOmissions()
 	}
+	if active == FirstVersion && c.To >= BalanceSince && tx.Backups.Len() == 0 { // a new grid
+		tx.PutBalanceRule(BalanceRule{Automatic: true, Decided: true})
+	}
 
 	return VersionSetting, nil
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // A repository is its own first volume, and keeps all indexes, directories and snapshots there. Each
-// additional volume has only data packs, and new packs go to the newest one. An additional volume is a row
+// additional volume has only data packs, and new packs go to the [OpenVolumes]. An additional volume is a row
 // of the table of repositories with a parent. So it has storages, copies, scrubs and a size of its
 // own, and the plans for these treat it like any repository. Clients, backups, leases and the
 // password belong to the parent.
@@ -35,6 +35,11 @@ func VolumeHasRoom(n *Node) bool {
 		return n.InBucket() // it has no limit; a disk has just not reported its size yet
 	}
 	return usedPercent(n) <= roomyPercent
+}
+
+// RoomForVolumes returns the bytes that a disk can take before it has no room for new volumes.
+func RoomForVolumes(n *Node) float64 {
+	return (roomyPercent - usedPercent(n)) / 100 * float64(n.Capacity.Total)
 }
 
 // usedPercent returns how much of the space or of the inodes of a storage is used, whichever is more.
@@ -144,7 +149,7 @@ func AllVolumes(t *Tables, r *Repository) []*Repository {
 	return append([]*Repository{r}, FurtherVolumes(t, r)...)
 }
 
-// NewestVolume returns the volume that gets the new data of a repository.
+// NewestVolume returns the volume of a repository that was added last.
 func NewestVolume(t *Tables, r *Repository) *Repository {
 	all := AllVolumes(t, r)
 	return all[len(all)-1]

@@ -68,6 +68,7 @@ func (r Connector) copies(listed []fsm.CopyAccess) *blob.Copies {
 			URL:       "https://" + c.Storage.Address,
 			HTTP:      r.peers.Client(c.Storage.ID),
 			Behind:    c.Behind,
+			Shares:    c.Shares,
 		})
 	}
 
@@ -97,6 +98,11 @@ func (r Connector) linkedVolumes(link agent.Link, o fsm.Order) volume.Set {
 		newest, changed := link.Order()
 		return r.locations(cmp.Or(newest.Repository, o.Repository)), changed
 	}}
+
+	set.Stripes = func() []string {
+		newest, _ := link.Order()
+		return cmp.Or(newest.Repository, o.Repository).Stripes
+	}
 
 	run, kind := o.ID, o.Kind
 	if o.Reading != nil {

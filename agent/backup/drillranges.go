@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"math/rand/v2"
 )
@@ -76,9 +75,7 @@ func (d *drill) readRanges(ctx context.Context, f rankedFile, starts []int64) (e
 		}
 
 		_, err := io.CopyN(io.Discard, content, min(drillRangeBytes, f.entry.Size-start))
-		if errors.Is(err, io.EOF) {
-			return fmt.Errorf("%w: the file has fewer than its %d bytes", ErrCorrupt, f.entry.Size)
-		} else if err != nil {
+		if err != nil {
 			return err
 		}
 	}

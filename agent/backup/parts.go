@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"bcm/agent"
+	"bcm/agent/backup/bottleneck"
 	"bcm/agent/parts"
 	"bcm/agent/stall"
 	"bcm/fsm"
@@ -60,7 +61,10 @@ func (c clusterParts) Next(ctx context.Context) (PartResult, error) {
 	defer stall.Of(ctx).Moved()
 	defer stall.Of(ctx).Await(stall.Cause{})() // no cause here: the readers report their own stalls
 
+	defer bottleneck.Of(ctx).During(bottleneck.Readers)()
+
 	ended, err := c.coordinator.Next(ctx)
+	bottleneck.Of(ctx).Add(ended.Result.Times)
 	amount := ended.Result.Amount
 
 	return PartResult{
@@ -116,7 +120,10 @@ type partWorker struct {
 }
 
 // work implements [parts.Worker]. It reports progress as the sum of all parts so far.
-func (w *partWorker) work(ctx context.Context, part fsm.PartWork, shares int) fsm.PartResult {
+func (w *partWorker) work(ctx context.Context, part fsm.PartWork, shares int) (result fsm.PartResult) {
+	ctx, stopWatch := bottleneck.Start(ctx)
+	defer func() { result.Times = stopWatch() }()
+
 	out, err := w.callEngine(ctx, Part(part), max(shares, 1), func(e Event) {
 		e.Files += w.done.Files
 		e.Bytes += w.done.Bytes
@@ -126,7 +133,7 @@ func (w *partWorker) work(ctx context.Context, part fsm.PartWork, shares int) fs
 		w.progress(e)
 	})
 
-	result := fsm.PartResult{
+	result = fsm.PartResult{
 		End:     endOf(ctx, out, err),
 		Failure: out.Failure,
 		Data:    out.Data,

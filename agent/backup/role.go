@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/agent"
+	"bcm/agent/backup/bottleneck"
 	"bcm/agent/stall"
 	"bcm/fsm"
 	"bcm/internal/panics"
@@ -147,7 +148,8 @@ func (r linkedRole) backup(ctx context.Context, repo Repo, o fsm.Order, ev Event
 	defer release()
 
 	h := hooksOf(o)
-	out, all, err := r.prepareAndStore(ctx, repo, h, ev)
+	watched, stopWatch := bottleneck.Start(ctx)
+	out, all, err := r.prepareAndStore(watched, repo, h, ev)
 	cause := context.Cause(ctx)
 	if err != nil && errors.Is(cause, agent.ErrStalled) {
 		err = cause
@@ -162,6 +164,7 @@ func (r linkedRole) backup(ctx context.Context, repo Repo, o fsm.Order, ev Event
 		all = append(all, w)
 	}
 
+	out.Times = stopWatch()
 	r.attachWarnings(&out, all)
 	return out, err
 }

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"bcm/agent/backup/bottleneck"
 	"bcm/fsm"
 	"bcm/fsm/calendar"
 )
@@ -53,6 +54,7 @@ func (t *Throttle) Take(ctx context.Context, limit int) (int, error) {
 		return limit, ctx.Err()
 	}
 
+	defer bottleneck.Of(ctx).During(bottleneck.Limit)()
 	n := min(limit, bucket.Burst())
 	if err := bucket.WaitN(ctx, n); err != nil {
 		return 0, err

@@ -44,7 +44,7 @@ func markDamaged(err error) error {
 }
 
 // parallelFetches is the number of blobs fetched in parallel.
-const parallelFetches = 4
+const parallelFetches = 8
 
 // remainsTimeout limits the reading of a lost blob. Remains that end at a bad sector would be asked for for ever.
 const remainsTimeout = 2 * time.Minute
@@ -58,6 +58,7 @@ type copyRun struct {
 	ns       string
 	quota    int64
 	throttle backend.Throttle
+	way      *RightOfWay
 	progress func(fsm.Progress)
 
 	mu       sync.Mutex
@@ -261,7 +262,7 @@ func (c *copyRun) fetch(ctx context.Context, listed blob.Info, replace bool) err
 			Created:   info.Created,
 			Quota:     c.quota,
 			Replace:   replace,
-		}, c.throttle.Reader(ctx, body))
+		}, c.way.Reader(ctx, c.throttle.Reader(ctx, body), c.order.IsMove))
 
 		return markDamaged(err)
 	})

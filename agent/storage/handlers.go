@@ -48,7 +48,11 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, c blobRequest) {
 	setBlobHeaders(w, b.Info)
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Cache-Control", "no-store")
-	http.ServeContent(&deadlineWriter{w, s, &s.traffic.Out}, r, "", time.Time{}, b)
+	content := struct {
+		io.Reader
+		io.Seeker
+	}{s.cfg.RightOfWay.Reader(r.Context(), b, r.Header.Get(blob.HeaderMove) != ""), b}
+	http.ServeContent(&deadlineWriter{w, s, &s.traffic.Out}, r, "", time.Time{}, content)
 }
 
 // requestedRange returns the part of a blob that a request asks for in the way of [blob.Client]. For
@@ -95,7 +99,7 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c blobRequest) {
 	rights := s.cfg.Grants.rights(c.peer, c.ns)
 	offer.Quota = s.cfg.Grants.quota(c.ns, rights)
 	offer.Replace = !exclusive && rights.has(Delete) && blob.IsReplaceable(c.name)
-	info, err := s.cfg.Store.Put(offer, &deadlineReader{r.Body, w, s})
+	info, err := s.cfg.Store.Put(offer, s.cfg.RightOfWay.Reader(r.Context(), &deadlineReader{r.Body, w, s}, false))
 	s.extendDeadline(w) // receiving and syncing may have used up the deadline
 
 	if err != nil {

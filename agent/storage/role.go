@@ -31,6 +31,7 @@ type RoleConfig struct {
 	Grants        *Grants
 	Peers         *agent.Peers
 	Rates         Rates
+	RightOfWay    *RightOfWay   // shared with the server
 	SourceTimeout time.Duration // how long a copy waits for an unreachable source; 0 means 15 minutes
 	Log           hclog.Logger
 
@@ -180,7 +181,7 @@ func (r *Role) doCopy(
 		}
 	}
 
-	opt := blob.Options{OutageTimeout: r.cfg.SourceTimeout, Log: r.cfg.Log.With("run", o.ID)}
+	opt := blob.Options{OutageTimeout: r.cfg.SourceTimeout, Log: r.cfg.Log.With("run", o.ID), IsMove: o.IsMove}
 	if o.Deleted {
 		opt.AsOf = blob.AnyTime
 	}
@@ -196,6 +197,7 @@ func (r *Role) doCopy(
 		order:    &o,
 		ns:       ns,
 		throttle: r.copyThrottle,
+		way:      r.cfg.RightOfWay,
 		quota:    r.cfg.Grants.quota(ns, Delete),
 		progress: progress,
 	}

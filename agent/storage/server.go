@@ -24,6 +24,8 @@ type Config struct {
 	Peer func(tls.ConnectionState) (nodeID string, err error)
 	Log  hclog.Logger
 
+	RightOfWay *RightOfWay // shared with the role
+
 	MaxGrantAge  time.Duration // maximum age of the grants' confirmation; 0 means 10 minutes
 	StallTimeout time.Duration // how long a transfer may make no progress; 0 means 1 minute
 	DrainTimeout time.Duration // how long requests may continue during shutdown; 0 means 30 seconds

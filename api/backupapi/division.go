@@ -32,6 +32,9 @@ func SummariseDivision(v *fsm.View, id string) *DivisionSummary {
 
 // Division describes how the latest attempt of a run is divided among readers, or why it isn't.
 type Division struct {
+	// Of a backup that has ended, and has taken a second or more
+	Bottleneck *Bottleneck `json:"bottleneck,omitempty"`
+
 	Divided bool `json:"divided"`
 
 	// Reason why the run is divided, or why it isn't

@@ -61,7 +61,7 @@ func isClientAgent(v *fsm.View, nodeID string) bool {
 func DivisionArea() rest.Area {
 	return rest.Area{
 		rest.Get("/v1/backups/{backup}/division", fsm.BackupsRead, "getBackupDivision",
-			"Explain how a backup is divided among readers, or why it isn't",
+			"Explain what decided the time of a backup, and how it is divided among readers",
 			rest.Handle(backupDivision)).ForAnyBackup(),
 		rest.Get("/v1/jobs/{job}/division", fsm.BackupsRead, "getJobDivision",
 			"Explain how a job is divided among readers, or why it isn't", rest.Handle(jobDivision)),
@@ -84,19 +84,17 @@ func backupDivision(c *rest.Call) (Division, error) {
 	run := newRun(c, "backup", b.ID, &b.Run)
 	run.uploaded = b.Stats.NewBytes
 
-	task, ok := c.View.Tasks.Get(b.Task)
-	if !ok {
-		run.never = "readers are an option of tasks, and this backup has no task"
-		return run.show(), nil
+	run.never = "readers are an option of tasks, and this backup has no task"
+	if task, ok := c.View.Tasks.Get(b.Task); ok {
+		run.task, run.never = task, whyNever(c.View, task.Client, &task.Source)
+		if b.Attempt == 0 {
+			run.requested = task.Readers
+		}
 	}
 
-	run.task = task
-	run.never = whyNever(c.View, task.Client, &task.Source)
-	if b.Attempt == 0 {
-		run.requested = task.Readers
-	}
-
-	return run.show(), nil
+	out := run.show()
+	out.Bottleneck = bottleneckOf(c.View, b)
+	return out, nil
 }
 
 func jobDivision(c *rest.Call) (Division, error) {

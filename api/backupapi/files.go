@@ -74,6 +74,7 @@ func repositoryAccess(c *rest.Call, b *fsm.Backup) (backend.Stored, error) {
 		return backend.Stored{}, fsm.Errorf(fsm.NotFound, "the repository of backup %s no longer exists", b.ID)
 	}
 
+	dispatch.PreferNear(c.View, access, c.Name)
 	password, err := pki.Open(c.Key, "repository/"+b.Repository, access.Sealed)
 	if err != nil {
 		return backend.Stored{}, err

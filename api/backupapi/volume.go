@@ -63,7 +63,7 @@ func storagesOfVolume(c *rest.Call, r *fsm.Repository, in *ExtendInput) ([]strin
 	if err != nil {
 		return nil, err
 	}
-	if in.Volume == "" && storages[0] == fsm.NewestVolume(c.View.Tables, r).Storages[0] {
+	if in.Volume == "" && fsm.WritesTo(c.View.Tables, r, storages[0]) {
 		return nil, fsm.Errorf(fsm.Conflict, "the new data of repository %s goes to %s already",
 			r.Name, c.View.NodeName(storages[0]))
 	}

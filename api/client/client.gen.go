@@ -533,6 +533,30 @@ type BackupStats struct {
 	Total    int64       `json:"total"`
 }
 
+// Balance defines model for Balance.
+type Balance struct {
+	// Automatic Whether the leader starts moves by itself
+	Automatic bool `json:"automatic"`
+
+	// Gain What all these moves bring, as a clause; empty without moves
+	Gain string `json:"gain"`
+
+	// GivenUp Number of all moves so far that have ended early
+	GivenUp int64 `json:"given_up"`
+
+	// Moves The first 100 moves that the user may see, those under way first
+	Moves []Move `json:"moves"`
+
+	// Open The moves that are decided, and have not ended
+	Open MoveTotal `json:"open"`
+
+	// Proposed The further moves that POST /v1/balance would decide
+	Proposed MoveTotal `json:"proposed"`
+
+	// Storages By site and name; without buckets, and storages that drain or have long been offline
+	Storages []StorageShare `json:"storages"`
+}
+
 // Bandwidth defines model for Bandwidth.
 type Bandwidth struct {
 	// From Start of the period, as a time of day; without from and to, the limit always applies
@@ -597,6 +621,21 @@ type BinSettings struct {
 	//
 	// Examples: 72h0m0s
 	Keep string `json:"keep"`
+}
+
+// Bottleneck defines model for Bottleneck.
+type Bottleneck struct {
+	// Advice What would make the backup faster, as sentences
+	Advice string `json:"advice"`
+
+	// Cause source, cpu, limit or storage
+	Cause string `json:"cause"`
+
+	// Percent Share of the time for which each cause has held up the backup
+	Percent map[string]int64 `json:"percent"`
+
+	// Text The cause in words
+	Text string `json:"text"`
 }
 
 // Bucket defines model for Bucket.
@@ -1043,8 +1082,14 @@ type Client struct {
 	SeenAt *time.Time `json:"seen_at,omitempty"`
 
 	// Stale Whether the server is unreachable, so that this is its last known state
-	Stale     *bool     `json:"stale,omitempty"`
-	UpdatedAt time.Time `json:"updated_at"`
+	Stale *bool `json:"stale,omitempty"`
+
+	// Stripes Number of storages to which backups should write at once; absent for one
+	Stripes *int64 `json:"stripes,omitempty"`
+
+	// StripesNote What to know about the stripes, as sentences
+	StripesNote *string   `json:"stripes_note,omitempty"`
+	UpdatedAt   time.Time `json:"updated_at"`
 }
 
 // ClientChange defines model for ClientChange.
@@ -1068,6 +1113,9 @@ type ClientChange struct {
 
 	// Retired Say that the machine is gone, or take that back. A retired client keeps its backups, and has no tasks
 	Retired *bool `json:"retired,omitempty"`
+
+	// Stripes Number of storages to which backups write at once, at most 16
+	Stripes *int64 `json:"stripes,omitempty"`
 }
 
 // ClientFile defines model for ClientFile.
@@ -1136,6 +1184,9 @@ type ClientInput struct {
 
 	// Repository Id or name of a repository to share; anyone who can read one of its clients can read all
 	Repository *string `json:"repository,omitempty"`
+
+	// Stripes Number of storages to which backups write at once, at most 16; default 1
+	Stripes *int64 `json:"stripes,omitempty"`
 }
 
 // ClientProtection defines model for ClientProtection.
@@ -1569,6 +1620,8 @@ type Directory struct {
 
 // Division defines model for Division.
 type Division struct {
+	// Bottleneck Of a backup that has ended, and has taken a second or more
+	Bottleneck    *Bottleneck   `json:"bottleneck,omitempty"`
 	Divided       bool          `json:"divided"`
 	FurtherReader FurtherReader `json:"further_reader"`
 
@@ -3240,9 +3293,11 @@ type MailServerInput struct {
 
 // MaintenanceChange defines model for MaintenanceChange.
 type MaintenanceChange struct {
-	AutoExtend *bool   `json:"auto_extend,omitempty"`
-	DrillEvery *string `json:"drill_every,omitempty"`
-	DrillFiles *int64  `json:"drill_files,omitempty"`
+	// AutoBalance false also stops the present moves
+	AutoBalance *bool   `json:"auto_balance,omitempty"`
+	AutoExtend  *bool   `json:"auto_extend,omitempty"`
+	DrillEvery  *string `json:"drill_every,omitempty"`
+	DrillFiles  *int64  `json:"drill_files,omitempty"`
 
 	// PruneEvery Interval of at least 1m, or 0 for never; the other intervals use the same format
 	PruneEvery    *string `json:"prune_every,omitempty"`
@@ -3253,6 +3308,9 @@ type MaintenanceChange struct {
 
 // MaintenanceSettings defines model for MaintenanceSettings.
 type MaintenanceSettings struct {
+	// AutoBalance Whether data moves by itself to even out the storages
+	AutoBalance *bool `json:"auto_balance,omitempty"`
+
 	// AutoExtend Whether repositories continue on another storage by themselves when one is full
 	AutoExtend *bool `json:"auto_extend,omitempty"`
 
@@ -3379,6 +3437,28 @@ type Money struct {
 
 	// Currency Currency of the prices; empty if the configuration names none
 	Currency string `json:"currency"`
+}
+
+// Move defines model for Move.
+type Move struct {
+	Bytes int64 `json:"bytes"`
+
+	// Detail What it waits for, or how far it is
+	Detail string `json:"detail"`
+	From   string `json:"from"`
+
+	// Repository Name of the repository or volume
+	Repository string `json:"repository"`
+
+	// Status moving, waiting, queued (behind other moves) or proposed
+	Status string `json:"status"`
+	To     string `json:"to"`
+}
+
+// MoveTotal defines model for MoveTotal.
+type MoveTotal struct {
+	Bytes int64 `json:"bytes"`
+	Count int64 `json:"count"`
 }
 
 // NamedTaskChange defines model for NamedTaskChange.
@@ -5040,6 +5120,23 @@ type Stats struct {
 	Young *int64 `json:"young,omitempty"`
 }
 
+// StorageShare defines model for StorageShare.
+type StorageShare struct {
+	// Bytes Without deleted data and old copies
+	Bytes int64 `json:"bytes"`
+
+	// DailyTraffic Estimate of the bytes that it receives and sends in a day, for backups and their copies
+	DailyTraffic int64 `json:"daily_traffic"`
+	DataShare    int64 `json:"data_share"`
+
+	// DataShareAfter After the open and the proposed moves
+	DataShareAfter    int64  `json:"data_share_after"`
+	Name              string `json:"name"`
+	Site              string `json:"site"`
+	TrafficShare      int64  `json:"traffic_share"`
+	TrafficShareAfter int64  `json:"traffic_share_after"`
+}
+
 // StorageStats defines model for StorageStats.
 type StorageStats struct {
 	Capacity int64 `json:"capacity"`
@@ -5607,6 +5704,9 @@ type Volume struct {
 
 	// OldCopies Data on storages that the volume has left
 	OldCopies *[]OldCopies `json:"old_copies,omitempty"`
+
+	// Open Whether it gets new data: as a stripe, or as the newest volume
+	Open *bool `json:"open,omitempty"`
 
 	// Storages Names of the storages; the first one is written to
 	Storages []string `json:"storages"`
@@ -6353,6 +6453,33 @@ type ListBackupWarningsParams struct {
 
 	// Wait Longest time to wait for a state newer than index, such as 30s
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// GetBalanceParams defines parameters for GetBalance.
+type GetBalanceParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// StartBalanceParams defines parameters for StartBalance.
+type StartBalanceParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
 }
 
 // EmptyBinParams defines parameters for EmptyBin.
@@ -9978,7 +10105,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/backups/{backup}/diff (the `DiffBackup` operationId).
 	DiffBackup(ctx context.Context, backup string, params *DiffBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetBackupDivision Explain how a backup is divided among readers, or why it isn't
+	// GetBackupDivision Explain what decided the time of a backup, and how it is divided among readers
 	//
 	// Needs the right backups:read.
 	//
@@ -10087,6 +10214,20 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/backups/{backup}/warnings (the `ListBackupWarnings` operationId).
 	ListBackupWarnings(ctx context.Context, backup string, params *ListBackupWarningsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetBalance Get the share of each storage, and the moves that even them out
+	//
+	// Needs the right nodes:read.
+	//
+	// Corresponds with GET /v1/balance (the `GetBalance` operationId).
+	GetBalance(ctx context.Context, params *GetBalanceParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// StartBalance Start the proposed moves
+	//
+	// Needs the right nodes:write.
+	//
+	// Corresponds with POST /v1/balance (the `StartBalance` operationId).
+	StartBalance(ctx context.Context, params *StartBalanceParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// EmptyBinWithBody Delete backups in the bin for good
 	//
@@ -12608,7 +12749,7 @@ func (c *Raw) DiffBackup(ctx context.Context, backup string, params *DiffBackupP
 	return c.Client.Do(req)
 }
 
-// GetBackupDivision Explain how a backup is divided among readers, or why it isn't
+// GetBackupDivision Explain what decided the time of a backup, and how it is divided among readers
 //
 // Needs the right backups:read.
 //
@@ -12848,6 +12989,40 @@ func (c *Raw) VerifyBackup(ctx context.Context, backup string, params *VerifyBac
 // Corresponds with GET /v1/backups/{backup}/warnings (the `ListBackupWarnings` operationId).
 func (c *Raw) ListBackupWarnings(ctx context.Context, backup string, params *ListBackupWarningsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListBackupWarningsRequest(c.Server, backup, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetBalance Get the share of each storage, and the moves that even them out
+//
+// Needs the right nodes:read.
+//
+// Corresponds with GET /v1/balance (the `GetBalance` operationId).
+func (c *Raw) GetBalance(ctx context.Context, params *GetBalanceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetBalanceRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// StartBalance Start the proposed moves
+//
+// Needs the right nodes:write.
+//
+// Corresponds with POST /v1/balance (the `StartBalance` operationId).
+func (c *Raw) StartBalance(ctx context.Context, params *StartBalanceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewStartBalanceRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -21470,6 +21645,176 @@ func NewListBackupWarningsRequest(server string, backup string, params *ListBack
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetBalanceRequest constructs an http.Request for the GetBalance method
+func NewGetBalanceRequest(server string, params *GetBalanceParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/balance")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewStartBalanceRequest constructs an http.Request for the StartBalance method
+func NewStartBalanceRequest(server string, params *StartBalanceParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/balance")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
 	}
 
 	return req, nil
@@ -40378,7 +40723,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/backups/{backup}/diff (the `DiffBackup` operationId).
 	DiffBackupWithResponse(ctx context.Context, backup string, params *DiffBackupParams, reqEditors ...RequestEditorFn) (*DiffBackupResponse, error)
 
-	// GetBackupDivisionWithResponse Explain how a backup is divided among readers, or why it isn't
+	// GetBackupDivisionWithResponse Explain what decided the time of a backup, and how it is divided among readers
 	//
 	// Needs the right backups:read.
 	//
@@ -40503,6 +40848,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/backups/{backup}/warnings (the `ListBackupWarnings` operationId).
 	ListBackupWarningsWithResponse(ctx context.Context, backup string, params *ListBackupWarningsParams, reqEditors ...RequestEditorFn) (*ListBackupWarningsResponse, error)
+
+	// GetBalanceWithResponse Get the share of each storage, and the moves that even them out
+	//
+	// Needs the right nodes:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/balance (the `GetBalance` operationId).
+	GetBalanceWithResponse(ctx context.Context, params *GetBalanceParams, reqEditors ...RequestEditorFn) (*GetBalanceResponse, error)
+
+	// StartBalanceWithResponse Start the proposed moves
+	//
+	// Needs the right nodes:write.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/balance (the `StartBalance` operationId).
+	StartBalanceWithResponse(ctx context.Context, params *StartBalanceParams, reqEditors ...RequestEditorFn) (*StartBalanceResponse, error)
 
 	// EmptyBinWithBodyWithResponse Delete backups in the bin for good
 	//
@@ -44621,6 +44984,102 @@ func (r ListBackupWarningsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ListBackupWarningsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetBalanceResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Balance
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetBalanceResponse) GetJSON200() *Balance {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetBalanceResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetBalanceResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetBalanceResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetBalanceResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetBalanceResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type StartBalanceResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Balance
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r StartBalanceResponse) GetJSON200() *Balance {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r StartBalanceResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r StartBalanceResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r StartBalanceResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r StartBalanceResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r StartBalanceResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -53329,7 +53788,7 @@ func (c *ClientWithResponses) DiffBackupWithResponse(ctx context.Context, backup
 	return ParseDiffBackupResponse(rsp)
 }
 
-// GetBackupDivisionWithResponse Explain how a backup is divided among readers, or why it isn't
+// GetBackupDivisionWithResponse Explain what decided the time of a backup, and how it is divided among readers
 //
 // Needs the right backups:read.
 //
@@ -53537,6 +53996,36 @@ func (c *ClientWithResponses) ListBackupWarningsWithResponse(ctx context.Context
 		return nil, err
 	}
 	return ParseListBackupWarningsResponse(rsp)
+}
+
+// GetBalanceWithResponse Get the share of each storage, and the moves that even them out
+//
+// Needs the right nodes:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/balance (the `GetBalance` operationId).
+func (c *ClientWithResponses) GetBalanceWithResponse(ctx context.Context, params *GetBalanceParams, reqEditors ...RequestEditorFn) (*GetBalanceResponse, error) {
+	rsp, err := c.GetBalance(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetBalanceResponse(rsp)
+}
+
+// StartBalanceWithResponse Start the proposed moves
+//
+// Needs the right nodes:write.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/balance (the `StartBalance` operationId).
+func (c *ClientWithResponses) StartBalanceWithResponse(ctx context.Context, params *StartBalanceParams, reqEditors ...RequestEditorFn) (*StartBalanceResponse, error) {
+	rsp, err := c.StartBalance(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseStartBalanceResponse(rsp)
 }
 
 // EmptyBinWithBodyWithResponse Delete backups in the bin for good
@@ -58349,6 +58838,72 @@ func ParseListBackupWarningsResponse(rsp *http.Response) (*ListBackupWarningsRes
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest RunWarnings
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetBalanceResponse parses an HTTP response from a GetBalanceWithResponse call
+func ParseGetBalanceResponse(rsp *http.Response) (*GetBalanceResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetBalanceResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Balance
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseStartBalanceResponse parses an HTTP response from a StartBalanceWithResponse call
+func ParseStartBalanceResponse(rsp *http.Response) (*StartBalanceResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &StartBalanceResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Balance
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

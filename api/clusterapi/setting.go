@@ -42,6 +42,9 @@ type MaintenanceSettings struct {
 
 	// Whether repositories continue on another storage by themselves when one is full
 	AutoExtend *bool `json:"auto_extend,omitempty"`
+
+	// Whether data moves by itself to even out the storages
+	AutoBalance *bool `json:"auto_balance,omitempty"`
 }
 
 // ApprovalSettings sets whether destructive changes need a second user.
@@ -90,6 +93,9 @@ type MaintenanceChange struct {
 	DrillFiles    *int    `json:"drill_files,omitempty"`
 	ScrubEvery    *string `json:"scrub_every,omitempty"`
 	AutoExtend    *bool   `json:"auto_extend,omitempty"`
+
+	// false also stops the present moves
+	AutoBalance *bool `json:"auto_balance,omitempty"`
 }
 
 // ApprovalChange changes whether destructive changes need a second user.
@@ -130,6 +136,7 @@ func showSettings(v *fsm.View) Settings {
 			DrillFiles:    u.DrillFiles,
 			ScrubEvery:    u.ScrubEvery.String(),
 			AutoExtend:    new(!u.NoAutoExtend),
+			AutoBalance:   new(v.BalanceRule().Automatic),
 		},
 		Approval: ApprovalSettings{Required: v.ApprovalRule().Required},
 		Renewal:  RenewalSettings{Percent: v.RenewalRule().Percent},
@@ -180,6 +187,7 @@ func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 	if m := in.Maintenance; m != nil {
 		cmd.Maintenance.VerifyPercent = m.VerifyPercent
 		cmd.Maintenance.DrillFiles = m.DrillFiles
+		cmd.AutoBalance = m.AutoBalance
 		if m.AutoExtend != nil {
 			cmd.Maintenance.NoAutoExtend = new(!*m.AutoExtend)
 		}

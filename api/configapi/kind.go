@@ -114,6 +114,7 @@ address: ""
 labels: {}
 shares_repository_with: ""
 copies: 1
+stripes: 1
 parallel: 0
 placement:
   spread: ""
@@ -255,6 +256,7 @@ maintenance:
   drill_files: 0
   scrub_every: ""
   auto_extend: false
+  auto_balance: false
 approval: {required: false}
 renewal: {percent: 0}
 audit: {keep: ""}

@@ -154,6 +154,7 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 			a.checkNode(n)
 		}
 		a.checkBuckets()
+		a.checkBalance()
 		a.checkServerSync()
 	}
 

@@ -75,7 +75,7 @@ func (a *collector) checkMissingCopies(r *fsm.Repository, repository model.Objec
 	for _, c := range v.Copies(r)[1:] {
 		since, name := incompleteSince(v, r, c.Storage), model.NodeName(v, c.Storage)
 		hasOtherAlert := c.Failures >= failuresBeforeAlert || c.Lost > 0 || hasFailedMerge(c)
-		if hasOtherAlert || since == 0 || since.Add(maxCopyLag) >= table.At(a.Now) {
+		if hasOtherAlert || c.IsSpare() || since == 0 || since.Add(maxCopyLag) >= table.At(a.Now) {
 			continue
 		}
 

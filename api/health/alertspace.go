@@ -194,7 +194,7 @@ func (a *collector) checkExtension(n *fsm.Node, node model.Object) {
 	v, chooser := a.View, placement.New(a.View, a.Now)
 	for volume := range v.Repositories.By("storage", n.ID) {
 		r, ok := v.Repositories.Get(v.WholeRepository(volume.ID))
-		if !ok || fsm.NewestVolume(v.Tables, r).ID != volume.ID || v.Clients.Count("repository", r.ID) == 0 {
+		if !ok || !r.IsOpen(volume.ID) || v.Clients.Count("repository", r.ID) == 0 {
 			continue
 		}
 

@@ -159,11 +159,11 @@ func DaysUntilQuotaFull(v *fsm.View, r *fsm.Repository) *int64 {
 		return new(int64)
 	}
 
-	newest := fsm.NewestVolume(v.Tables, r)
-	days, grows := v.UsageOf(newest.ID, newest.Primary()).FullIn(fsm.QuotaShare(v.Tables, newest), v.At)
+	open := fsm.OpenVolumes(v.Tables, r)
+	days, grows := v.PrimaryCopy(open[0]).Usage.FullIn(fsm.QuotaShare(v.Tables, open[0]), v.At)
 	if !grows {
 		return nil
 	}
 
-	return new(max(1, days))
+	return new(max(1, days/int64(len(open))))
 }

@@ -106,7 +106,7 @@ func (e *evaluator) countCopiesOfVolume(b *fsm.Backup, r *fsm.Repository) (c cop
 			c.current++
 		default:
 			c.faults = append(c.faults, s.name+" lacks the newest backup")
-			if id != r.Primary() && replica.Failures == 0 && !e.isOutdated(r, id) {
+			if id != r.Primary() && replica.Failures == 0 && !replica.IsSpare() && !e.isOutdated(r, id) {
 				c.pending++
 			}
 		}

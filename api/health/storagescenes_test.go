@@ -58,6 +58,11 @@ func spaceScenes() []scene {
 				env.Must(t, "node:"+id, &command.ReportNode{ID: id, Understands: fsm.Version, Capacity: capacity})
 			}
 		}},
+		{"an upgraded grid is uneven", []string{"storages_uneven"}, func(t *testing.T, env *resttest.Env) {
+			gain := fsm.BalanceGain{Storage: "n2", Before: 200, After: 100}
+			gain.Bytes = 3 << 40
+			env.Must(t, "plan:balance", &command.NoteBalanceGain{Gain: gain})
+		}},
 		{"a quota is exceeded", full, quota(fsm.UsageReport{Bytes: 550e3, Deleted: 100e3})},
 		{"a blob did not fit", full, quota(fsm.UsageReport{Bytes: 4e3, Refusal: fsm.WriteRefusal{Quota: 600e3}})},
 		{

@@ -19,6 +19,9 @@ type Volume struct {
 
 	CreatedAt time.Time `json:"created_at"`
 
+	// Whether it gets new data: as a stripe, or as the newest volume
+	Open bool `json:"open,omitempty"`
+
 	// Names of the storages; the first one is written to
 	Storages []string `json:"storages"`
 
@@ -48,6 +51,7 @@ func VolumesOf(v *fsm.View, r *fsm.Repository) (all []Volume) {
 			CreatedAt: volume.CreatedAt.Time(),
 			Storages:  model.NodeNames(v, volume.Storages),
 			Copies:    []Copy{},
+			Open:      r.IsOpen(volume.ID),
 			Used:      largestCopy(v, volume),
 			Weaker:    placement.VolumeWeakening(v, r, volume),
 			OldCopies: OldCopiesOfRepository(v, volume),

@@ -278,6 +278,20 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.BackupInput.Task": "Id or name of the task",
 
+	"bcm/api/backupapi.Balance.Automatic": "Whether the leader starts moves by itself",
+
+	"bcm/api/backupapi.Balance.Gain": "What all these moves bring, as a clause; empty without moves",
+
+	"bcm/api/backupapi.Balance.GivenUp": "Number of all moves so far that have ended early",
+
+	"bcm/api/backupapi.Balance.Moves": "The first 100 moves that the user may see, those under way first",
+
+	"bcm/api/backupapi.Balance.Open": "The moves that are decided, and have not ended",
+
+	"bcm/api/backupapi.Balance.Proposed": "The further moves that POST /v1/balance would decide",
+
+	"bcm/api/backupapi.Balance.Storages": "By site and name; without buckets, and storages that drain or have long been offline",
+
 	"bcm/api/backupapi.BinFields.BinUntil": "Time until which a deleted backup can be undeleted; absent if it is not in the bin",
 
 	"bcm/api/backupapi.BinFields.Change": "Id of the change of its task after which the retention has deleted a backup in the bin",
@@ -308,6 +322,14 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.BinSelection.Task": "Id or name of a task",
 
+	"bcm/api/backupapi.Bottleneck.Advice": "What would make the backup faster, as sentences",
+
+	"bcm/api/backupapi.Bottleneck.Cause": "source, cpu, limit or storage",
+
+	"bcm/api/backupapi.Bottleneck.Percent": "Share of the time for which each cause has held up the backup",
+
+	"bcm/api/backupapi.Bottleneck.Text": "The cause in words",
+
 	"bcm/api/backupapi.ChangeTotal.Bytes": "Whole size of these files. Only the pieces that differ take new space",
 
 	"bcm/api/backupapi.CommandInput.CommandUser": "User on the backup manager that runs the commands; empty means the user of the agent",
@@ -329,6 +351,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Difference.Items": "The changes, the largest first",
 
 	"bcm/api/backupapi.Difference.Total": "Number of changes, also those beyond the limit",
+
+	"bcm/api/backupapi.Division.Bottleneck": "Of a backup that has ended, and has taken a second or more",
 
 	"bcm/api/backupapi.Division.Node": "Name of the run's own node, which cuts the parts and joins them",
 
@@ -480,6 +504,12 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Lines.Items": "Oldest first",
 
+	"bcm/api/backupapi.Move.Detail": "What it waits for, or how far it is",
+
+	"bcm/api/backupapi.Move.Repository": "Name of the repository or volume",
+
+	"bcm/api/backupapi.Move.Status": "moving, waiting, queued (behind other moves) or proposed",
+
 	"bcm/api/backupapi.Omission.Accepted": "Whether a user has accepted it",
 
 	"bcm/api/backupapi.Omission.Entries": "Number of items at or below the path that are missing or lack attributes; absent if all of it is missing",
@@ -617,6 +647,12 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Stats.Skipped": "Restore only: existing files and links that were left unchanged",
 
 	"bcm/api/backupapi.Stats.Young": "Prune only: unused blobs that are still too new to delete",
+
+	"bcm/api/backupapi.StorageShare.Bytes": "Without deleted data and old copies",
+
+	"bcm/api/backupapi.StorageShare.DailyTraffic": "Estimate of the bytes that it receives and sends in a day, for backups and their copies",
+
+	"bcm/api/backupapi.StorageShare.DataShareAfter": "After the open and the proposed moves",
 
 	"bcm/api/backupapi.UnknownRepository.Bytes": "Size of all copies together",
 
@@ -914,7 +950,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.LeaderInput.To": "Id or name of a manager; by default the cluster chooses",
 
+	"bcm/api/clusterapi.MaintenanceChange.AutoBalance": "false also stops the present moves",
+
 	"bcm/api/clusterapi.MaintenanceChange.PruneEvery": "Interval of at least 1m, or 0 for never; the other intervals use the same format",
+
+	"bcm/api/clusterapi.MaintenanceSettings.AutoBalance": "Whether data moves by itself to even out the storages",
 
 	"bcm/api/clusterapi.MaintenanceSettings.AutoExtend": "Whether repositories continue on another storage by themselves when one is full",
 
@@ -1317,6 +1357,8 @@ var descriptions = map[string]string{
 	"bcm/api/health.Volume.Name": "Use it in place of the repository's name to scrub or copy this volume",
 
 	"bcm/api/health.Volume.OldCopies": "Data on storages that the volume has left",
+
+	"bcm/api/health.Volume.Open": "Whether it gets new data: as a stripe, or as the newest volume",
 
 	"bcm/api/health.Volume.Storages": "Names of the storages; the first one is written to",
 
@@ -1990,6 +2032,10 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Client.Retired": "Whether the machine is gone, so that it needs no new backups",
 
+	"bcm/api/taskapi.Client.Stripes": "Number of storages to which backups should write at once; absent for one",
+
+	"bcm/api/taskapi.Client.StripesNote": "What to know about the stripes, as sentences",
+
 	"bcm/api/taskapi.ClientChange.Copies": "Number of storages that should hold the data, at most 8",
 
 	"bcm/api/taskapi.ClientChange.NewRepository": "Send new backups to a new repository. The present one stays readable, and keeps its backups",
@@ -2000,6 +2046,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.ClientChange.Retired": "Say that the machine is gone, or take that back. A retired client keeps its backups, and has no tasks",
 
+	"bcm/api/taskapi.ClientChange.Stripes": "Number of storages to which backups write at once, at most 16",
+
 	"bcm/api/taskapi.ClientInput.Copies": "Number of storages that should hold the data, at most 8; default 1",
 
 	"bcm/api/taskapi.ClientInput.Parallel": "Maximum number of concurrent backups; 0 for no limit",
@@ -2009,6 +2057,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.ClientInput.Quota": "Size limit of the client's own repository in bytes on each storage; 0 for no limit",
 
 	"bcm/api/taskapi.ClientInput.Repository": "Id or name of a repository to share; anyone who can read one of its clients can read all",
+
+	"bcm/api/taskapi.ClientInput.Stripes": "Number of storages to which backups write at once, at most 16; default 1",
 
 	"bcm/api/taskapi.ExplainInput.Client": "Id or name of the client",
 

@@ -34,6 +34,12 @@ type Client struct {
 	// Maximum number of concurrent backups; 0 for no limit
 	Parallel int `json:"parallel"`
 
+	// Number of storages to which backups should write at once; absent for one
+	Stripes int `json:"stripes,omitempty"`
+
+	// What to know about the stripes, as sentences
+	StripesNote string `json:"stripes_note,omitempty"`
+
 	// Name of the client's own agent, which reads its data; empty if backup managers do
 	Node string `json:"node"`
 
@@ -64,6 +70,9 @@ type ClientInput struct {
 
 	// Maximum number of concurrent backups; 0 for no limit
 	Parallel int `json:"parallel,omitempty"`
+
+	// Number of storages to which backups write at once, at most 16; default 1
+	Stripes *int `json:"stripes,omitempty"`
 }
 
 // ClientChange changes a client. Absent fields stay as they are.
@@ -79,6 +88,9 @@ type ClientChange struct {
 	Placement model.PlacementChange `json:"placement,omitempty"`
 
 	Parallel *int `json:"parallel,omitempty"`
+
+	// Number of storages to which backups write at once, at most 16
+	Stripes *int `json:"stripes,omitempty"`
 
 	// Only empty: backup managers read the client's data again. Remove its own agent first
 	Node *string `json:"node,omitempty"`
@@ -119,6 +131,8 @@ func showClient(_ *rest.API, v *fsm.View, c *fsm.Client) Client {
 		Origin:     rest.OriginOf(v, c.ID),
 
 		FormerRepositories: former,
+		Stripes:            c.Stripes,
+		StripesNote:        stripesNote(v, c),
 	}
 }
 
@@ -265,6 +279,9 @@ func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
 		Parallel:  in.Parallel,
 		Retired:   in.Retired,
 	}
+	if cmd.Stripes, err = storedStripes(in.Stripes); err != nil {
+		return Client{}, err
+	}
 	if in.NewRepository {
 		cmd.NewRepository = newRepository(c)
 	}
@@ -291,7 +308,7 @@ func checkCopies(copies *int) error {
 	return nil
 }
 
-// setPlacement copies the number of copies and the placement of a new client to the command.
+// setPlacement copies the copies, the stripes and the placement of a new client to the command.
 func (in *ClientInput) setPlacement(cmd *fsm.NewClient) error {
 	if err := checkCopies(in.Copies); err != nil {
 		return err
@@ -302,5 +319,8 @@ func (in *ClientInput) setPlacement(cmd *fsm.NewClient) error {
 
 	change := in.Placement.ToStored()
 	cmd.Placement = change.Of(fsm.Placement{})
-	return nil
+
+	stripes, err := storedStripes(in.Stripes)
+	cmd.Stripes = fsm.ValueOf(stripes)
+	return err
 }

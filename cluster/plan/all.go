@@ -20,6 +20,7 @@ func All() map[string]Func { return AllWithMaxPause(maxJobRetryPause) }
 func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 	return map[string]Func{
 		"assign":   incrementalAssign(),
+		"balance":  occasionalBalance(),
 		"bin":      binPlan.incremental(),
 		"certify":  Certify,
 		"copy":     copyPlan(maxPause).incremental(),
@@ -29,6 +30,7 @@ func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 		"fail":     Fail,
 		"gossip":   Gossip,
 		"maintain": combine(maintainPlan.incremental(), drillPlan.incremental()),
+		"move":     Move,
 		"place":    incrementalPlace(maxPause),
 		"prove":    provePlan.incremental(),
 		"repair":   Repair,

@@ -98,7 +98,7 @@ func TestAssignKeepsData(t *testing.T) {
 	g.expect(plan.Assign)
 	g.mark("s1", fsm.Offline)
 	g.now = g.now.Add(time.Hour)
-	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s6]") // a copy, since s1 may not come back
+	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s2]") // a copy, since s1 may not come back
 	g.mode("s1", fsm.Draining)
 	g.expect(plan.Assign)
 	g.do("user:admin", &command.RemoveNode{ID: "s1", Force: true})
@@ -119,7 +119,7 @@ func TestAssignCopies(t *testing.T) {
 	g.node("s3", fsm.RoleStorage)
 	copies := func(client string, n int) { g.do("user:admin", &command.UpdateClient{ID: client, Copies: &n}) }
 	copies("c1", 2)
-	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s3]")
+	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s2]")
 
 	g.do("user:admin", &command.CreateClient{
 		ID:               "c2",
@@ -128,7 +128,7 @@ func TestAssignCopies(t *testing.T) {
 		Copies:           3,
 	})
 
-	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s3 s2]")
+	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s2 s3]")
 	copies("c2", 8)
 	g.expect(plan.Assign) // there are no more storages
 	copies("c2", 1)

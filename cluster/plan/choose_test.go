@@ -121,12 +121,12 @@ func TestChooseConstraints(t *testing.T) {
 	}
 }
 
-// Storages get repositories in proportion to their free space, backup managers clients in
-// proportion to their slots.
+// A larger storage gets more repositories, but not in proportion, since its link is no faster. Backup managers
+// get clients in proportion to their slots.
 func TestChooseByWeight(t *testing.T) {
 	g := newSiteGrid(t, "", "")
 	free := func(id string, gib int64) {
-		g.do("node:"+id, &command.ReportNode{ID: id, Capacity: fsm.Capacity{Total: 8 << 40, Free: gib << 30}})
+		g.do("node:"+id, &command.ReportNode{ID: id, Capacity: fsm.Capacity{Total: 5 << 40, Free: gib << 30}})
 	}
 	free("s1", 1<<10)
 	free("s2", 4<<10)
@@ -148,7 +148,7 @@ func TestChooseByWeight(t *testing.T) {
 
 	t.Logf("free 1:4 gave %v, slots 2:6 gave %v", storages, managers)
 	n := storages["s2"]
-	if n < 290 || n > 350 {
+	if n < 260 || n > 310 {
 		t.Errorf("%d of 401 repositories on the storage with 4/5 of the space", n)
 	}
 

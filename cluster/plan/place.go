@@ -13,7 +13,7 @@ import (
 )
 
 // Place assigns queued and interrupted runs to backup managers with free slots. Restores come
-// first, since people wait for them, then backups by priority, then everything else. Equal runs
+// first, since people wait for them, then backups by priority and load, then everything else. Equal runs
 // keep their order of creation. A run waits while its storage is down, while another backup of
 // its task is running, while its client or its storage has reached its limit of parallel backups,
 // and for a while after an interruption.
@@ -105,7 +105,9 @@ type placePass struct {
 	backupsByClient map[string]int  // running backups by client
 	// backup managers that may process the data, by client with a placement constraint
 	managersByClient map[string][]string
-	backupsByStorage map[string]int // running backups by the storage they write to
+	backupsByStorage map[string]int      // running backups by the primary of their first volume
+	receiving        map[string]int      // by the storages of their new data; nil until it is needed
+	receiversOf      map[string][]string // those storages, by repository
 }
 
 func newPlacePass(v *fsm.View) *placePass {
@@ -120,6 +122,7 @@ func newPlacePass(v *fsm.View) *placePass {
 		backupsByClient:  make(map[string]int),
 		managersByClient: make(map[string][]string),
 		backupsByStorage: make(map[string]int),
+		receiversOf:      make(map[string][]string),
 	}
 }
 
@@ -155,6 +158,7 @@ func (p *placePass) placeBackup(b *fsm.Backup) fsm.Command {
 	p.runningTasks[b.Task] = true
 	p.backupsByClient[b.Client]++
 	p.backupsByStorage[a.Storages[0]]++
+	p.countReceivers(b)
 
 	return &command.AssignBackup{
 		ID:       b.ID,

@@ -25,8 +25,8 @@ func Volumes(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	return volumePlan.decideAll(v, now)
 }
 
-// volumePlan considers each repository that has further volumes, a running backup or a loss. Idle
-// repositories get no volumes, because a full storage may have thousands of them.
+// volumePlan considers each repository that has further volumes, stripes, a running backup or a loss. Idle
+// repositories are not extended, because a full storage may have thousands of them.
 var volumePlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] {
 		ids := make(map[string]bool)
@@ -38,6 +38,9 @@ var volumePlan = objectPlan{
 			ids[r.ID] = true
 		}
 
+		for _, c := range v.Clients.Walk("striped", false, nil) {
+			ids[c.Repository] = true
+		}
 		for _, b := range v.Backups.Walk("active", false, nil) {
 			ids[b.Repository] = true
 		}
@@ -79,7 +82,9 @@ func reportChangedVolumes(old, v *fsm.View, touch func(string)) bool {
 			touchParent(cmp.Or(after, before).Repository)
 		}) &&
 		eachChange(old.Clients, v.Clients, func(before, after *fsm.Client) {
-			touch(cmp.Or(after, before).Repository)
+			for c := range rowVersions(before, after) {
+				touch(c.Repository)
+			}
 		}) &&
 		eachChange(old.Backups, v.Backups, func(before, after *fsm.Backup) {
 			touch(cmp.Or(after, before).Repository)
@@ -99,7 +104,9 @@ type volumePass struct {
 }
 
 func (p *volumePass) decide(r *fsm.Repository) {
-	p.extend(r)
+	if p.stripe(r); len(p.cmds) == 0 {
+		p.extend(r)
+	}
 	p.verifyAfterLoss(r)
 
 	// Without clients, there are no requirements, and the data stays where it is.
@@ -113,16 +120,18 @@ func (p *volumePass) decide(r *fsm.Repository) {
 	}
 }
 
-// extend adds a volume if a backup writes to a full one.
+// extend adds a volume if a backup writes only to full ones.
 func (p *volumePass) extend(r *fsm.Repository) {
 	isBeingWritten := p.v.Backups.Count("written", r.ID) > 0
 	if !isBeingWritten || p.v.Version() < fsm.VolumesSince {
 		return
 	}
 
-	reason := p.whyFull(fsm.NewestVolume(p.v.Tables, r))
-	if reason == "" {
-		return
+	reason := ""
+	for _, volume := range fsm.OpenVolumes(p.v.Tables, r) {
+		if reason = placement.WhyFull(p.v, volume, p.now); reason == "" {
+			return
+		}
 	}
 
 	if storages, err := p.chooser().AutomaticVolume(r); err == nil {
@@ -135,20 +144,25 @@ func (p *volumePass) extend(r *fsm.Repository) {
 	}
 }
 
-// whyFull returns why a volume should get no more data, "" if it may.
-func (p *volumePass) whyFull(volume *fsm.Repository) string {
-	if fsm.WasRefused(volume, p.now) {
-		return p.v.NodeName(volume.Primary()) + " is full"
+// stripe takes the next step towards the stripes that the clients want.
+func (p *volumePass) stripe(r *fsm.Repository) {
+	if !r.HasData || len(r.Storages) == 0 || len(r.Stripes) == 0 && p.v.WantedStripes(r.ID) == 1 {
+		return
 	}
 
-	for _, id := range volume.Storages {
-		n, ok := p.v.Nodes.Get(id)
-		if ok && fsm.IsVolumeFull(n) {
-			return n.Name + " is nearly full"
-		}
+	step := p.chooser().Stripes(r)
+	switch c := step.Promote; {
+	case c != nil && !p.v.IsBeingChanged(r):
+		promote := &command.PromoteCopy{Repository: c.Repository, From: c.Volume.Index, Storage: c.Storage}
+		p.cmds = append(p.cmds, promote)
+	case step.Changes(r):
+		p.cmds = append(p.cmds, &command.SetStripes{
+			ID:      r.ID,
+			IfIndex: r.Index,
+			Stripes: step.Stripes,
+			Add:     step.Add,
+		})
 	}
-
-	return ""
 }
 
 // place returns the next step that brings a volume onto the right storages, nil if there is none.

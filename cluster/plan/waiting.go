@@ -2,6 +2,7 @@ package plan
 
 import (
 	"iter"
+	"math"
 	"time"
 
 	"bcm/fsm"
@@ -52,7 +53,7 @@ func (p *placePass) waitingRuns() iter.Seq[waitingRun] {
 			}
 		}
 
-		for _, b := range p.v.Backups.Walk("waiting", false, nil) {
+		for b := range p.waitingBackups() {
 			if p.allFull && !p.hasClientAgents {
 				break // a free slot changes the state, and so starts a new pass
 			}
@@ -68,4 +69,86 @@ func (p *placePass) waitingRuns() iter.Seq[waitingRun] {
 			}
 		}
 	}
+}
+
+// maxPassedOver is the number of waiting backups among which a pass looks for an idle storage.
+const maxPassedOver = 2000
+
+// busyStorage is the number of backups from which on storages count as equally busy.
+const busyStorage = 8
+
+// waitingBackups returns the waiting backups by priority. Of equal ones, those come first whose storage
+// receives the fewest backups, and then the oldest.
+func (p *placePass) waitingBackups() iter.Seq[*fsm.Backup] {
+	return func(yield func(*fsm.Backup) bool) {
+		var later []*fsm.Backup
+		for _, b := range p.v.Backups.Walk("waiting", false, nil) {
+			if len(later) == maxPassedOver || len(later) > 0 && later[0].Priority != b.Priority {
+				if !p.yieldByLoad(later, yield) {
+					return
+				}
+				later = nil
+			}
+
+			if p.storageLoad(b) > 0 {
+				later = append(later, b)
+			} else if !yield(b) {
+				return
+			}
+		}
+
+		p.yieldByLoad(later, yield)
+	}
+}
+
+// yieldByLoad yields backups in rounds, each for the storages that then have the least load.
+func (p *placePass) yieldByLoad(backups []*fsm.Backup, yield func(*fsm.Backup) bool) bool {
+	for least := 1; len(backups) > 0; {
+		rest, next := backups[:0], math.MaxInt
+		for _, b := range backups {
+			if load := p.storageLoad(b); load > least {
+				rest, next = append(rest, b), min(next, load)
+			} else if !yield(b) {
+				return false
+			}
+		}
+
+		backups, least = rest, next
+	}
+
+	return true
+}
+
+// storageLoad returns the number of backups that the least busy storage of a backup's new data receives.
+func (p *placePass) storageLoad(b *fsm.Backup) int {
+	if p.receiving == nil {
+		p.receiving = map[string]int{}
+		for _, running := range p.v.Backups.Walk("active", false, nil) {
+			p.countReceivers(running)
+		}
+	}
+
+	least := busyStorage
+	for _, storage := range p.receivers(b) {
+		least = min(least, p.receiving[storage])
+	}
+	return least
+}
+
+func (p *placePass) countReceivers(b *fsm.Backup) {
+	for _, storage := range p.receivers(b) {
+		p.receiving[storage]++
+	}
+}
+
+// receivers returns the storages that get the new data of a backup.
+func (p *placePass) receivers(b *fsm.Backup) []string {
+	return cached(p.receiversOf, b.Repository, func() (storages []string) {
+		if r, ok := p.v.Repositories.Get(b.Repository); ok {
+			for _, volume := range fsm.OpenVolumes(p.v.Tables, r) {
+				storages = append(storages, volume.Primary())
+			}
+		}
+		return storages
+	})
 }

@@ -85,17 +85,20 @@ func newRoleComponents(
 			}
 
 			p.housekeeper = storage.NewHousekeeper(store, report, log.Named("storage"))
+			way := &storage.RightOfWay{}
 			p.storageServer = storage.NewServer(storage.Config{
-				Store:  store,
-				Grants: grants,
-				Peer:   id.Holder.PeerID,
-				Log:    log.Named("storage"),
+				RightOfWay: way,
+				Store:      store,
+				Grants:     grants,
+				Peer:       id.Holder.PeerID,
+				Log:        log.Named("storage"),
 			})
 
 			p.roles = append(p.roles, storage.New(storage.RoleConfig{
 				Store:       store,
 				Grants:      grants,
 				Housekeeper: p.housekeeper,
+				RightOfWay:  way,
 				Peers:       agent.NewPeers(id.Holder),
 				Rates:       storage.Rates{Scrub: c.Storage.ScrubRate, Copy: c.Storage.CopyRate},
 				Log:         log.Named("storage"),

@@ -83,6 +83,18 @@ func setStorages(tx *fsm.Tx, r *fsm.Repository, storages []string) {
 	}
 
 	seekLostData(tx, n.ID)
+	cancelLeftJobs(tx, &n)
+}
+
+// cancelLeftJobs cancels the copies and scrubs on storages that a volume has left.
+func cancelLeftJobs(tx *fsm.Tx, volume *fsm.Repository) {
+	for _, open := range slices.Collect(tx.Jobs.By("open", volume.ID)) {
+		j := *open
+		hasLeft := j.Kind.Role() == fsm.RoleStorage && !slices.Contains(volume.Storages, j.RequestedNode)
+		if hasLeft && tx.Version() >= fsm.BalanceSince && j.CancelAt(tx.At) == nil {
+			fsm.Put(tx, tx.Jobs, &j)
+		}
+	}
 }
 
 // checkMove returns an error when the new storages would leave the repository's data

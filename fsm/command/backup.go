@@ -284,7 +284,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		b.Snapshot = c.Outcome.Snapshot
-		b.Stats = c.Outcome.Stats
+		b.Stats, b.Times = c.Outcome.Stats, c.Outcome.Times
 		b.Missing = c.Outcome.Missing
 		if b.IsGood() && c.Outcome.Proved {
 			b.ProvedAt = tx.At

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -30,6 +31,7 @@ func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 		Copies:    c.Copies,
 		Placement: c.Placement,
 		Parallel:  c.Parallel,
+		Stripes:   c.Stripes,
 	}
 	if err := checkClient(tx, row); err != nil {
 		return "", err
@@ -84,7 +86,7 @@ func checkClient(tx *fsm.Tx, c *fsm.Client) error {
 	if err := c.Placement.Check(); err != nil {
 		return err
 	}
-	if err := fsm.CheckParallel(c.Parallel); err != nil {
+	if err := cmp.Or(fsm.CheckParallel(c.Parallel), checkStripes(tx, c)); err != nil {
 		return err
 	}
 
@@ -109,6 +111,7 @@ type UpdateClient struct {
 	NewRepository *fsm.NewRepository `cbor:"new_repository,omitempty" since:"9"`
 
 	Retired fsm.Opt[bool] `cbor:"retired,omitempty" since:"10"`
+	Stripes fsm.Opt[int]  `cbor:"stripes,omitempty" since:"14"`
 }
 
 // NewName returns the new name, "" when the name stays.
@@ -129,6 +132,7 @@ func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
 	n.Placement = c.Placement.Of(n.Placement)
 	fsm.Normalise(tx, &n.Placement)
 	fsm.SetIfGiven(&n.Parallel, c.Parallel)
+	fsm.SetIfGiven(&n.Stripes, c.Stripes)
 	fsm.SetIfGiven(&n.Retired, c.Retired)
 
 	for t := range tx.Tasks.By("client", n.ID) {

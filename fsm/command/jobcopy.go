@@ -87,6 +87,9 @@ func recordUpdate(tx *fsm.Tx, r *fsm.Repository, c *fsm.RepositoryCopy, j *fsm.J
 	changeUsage(tx, r.ID, c.Storage, func(u *fsm.CopyUsage) {
 		u.RecordComparison(report.Differing + uniqueBlobs(report))
 		u.Ahead, u.Contents = u.Ahead || report.Ahead, report.Result
+		if report.Result != 0 && report.Bytes > u.Bytes { // the storage's next report may come after a move has ended
+			u.Blobs, u.Bytes = report.Blobs, report.Bytes
+		}
 	})
 
 	if report.Ahead {

@@ -152,17 +152,8 @@ func makePrimary(tx *fsm.Tx, old *fsm.Repository, first string) {
 		}
 	}
 
-	fsm.Put(tx, tx.Repositories, &r)
+	putWithAssignments(tx, &r)
 	tx.Detail = "written to storage " + tx.NodeName(first) + " from now on"
-	for c := range tx.Clients.By("repository", r.ID) {
-		a, ok := tx.Assignments.Get(c.ID)
-		if ok && c.Repository == r.ID {
-			n := *a
-			n.Storages = r.Storages
-			fsm.Put(tx, tx.Assignments, &n)
-		}
-	}
-
 	inBuckets := bucketCopyTimes(tx, old)
 	dropRepositoryCopies(tx, r.ID, r.Storages)
 	resetCopies(tx, &r)
@@ -173,6 +164,19 @@ func makePrimary(tx *fsm.Tx, old *fsm.Repository, first string) {
 	for _, id := range r.Storages[1:] {
 		if asOf := inBuckets[id]; asOf != 0 {
 			changeRepositoryCopy(tx, r.ID, id, func(c *fsm.RepositoryCopy) { c.AsOf = asOf })
+		}
+	}
+}
+
+// putWithAssignments stores a repository, and gives its storages to its clients.
+func putWithAssignments(tx *fsm.Tx, r *fsm.Repository) {
+	fsm.Put(tx, tx.Repositories, r)
+	for c := range tx.Clients.By("repository", r.ID) {
+		a, ok := tx.Assignments.Get(c.ID)
+		if ok && c.Repository == r.ID {
+			n := *a
+			n.Storages = r.Storages
+			fsm.Put(tx, tx.Assignments, &n)
 		}
 	}
 }

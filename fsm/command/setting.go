@@ -33,7 +33,7 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 		if tx.Version() >= fsm.LoginsSince {
 			return "", fsm.Errorf(fsm.Denied, "setting %s has a command of its own", c.Name)
 		}
-	case fsm.BinSetting:
+	case fsm.BinSetting, fsm.BalanceSetting, fsm.GivenUpMovesSetting:
 		if tx.Version() >= fsm.BinSince {
 			return "", fsm.Errorf(fsm.Denied, "setting %s has a command of its own", c.Name)
 		}
@@ -60,7 +60,8 @@ type ChangeSettings struct {
 	// how long the audit trail keeps the actions of users
 	Audit fsm.Opt[time.Duration] `cbor:"audit,omitempty" since:"2"`
 
-	Bin *fsm.BinRule `cbor:"bin,omitempty" since:"14"`
+	Bin         *fsm.BinRule  `cbor:"bin,omitempty" since:"14"`
+	AutoBalance fsm.Opt[bool] `cbor:"auto_balance,omitempty" since:"14"`
 
 	Console      *fsm.Console `cbor:"console,omitempty" since:"11"`
 	DropPasskeys bool         `cbor:"drop_passkeys,omitempty" since:"11"` // the console may leave their domain
@@ -111,6 +112,10 @@ func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 			return "", err
 		}
 		putSetting(tx, fsm.BinSetting, table.MustEncode(c.Bin))
+	}
+
+	if c.AutoBalance != nil {
+		setAutoBalance(tx, *c.AutoBalance)
 	}
 
 	if c.Console != nil {

@@ -43,7 +43,11 @@ func (c *ExtendRepository) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	tx.SetObject(fsm.RepositorySchema.Name, r.ID, r.Name)
-	addVolume(tx, r, cmp.Or(c.Volume, fsm.NewVolumeID(tx.Tables, r, tx.At)), c.Storages)
+	id := cmp.Or(c.Volume, fsm.NewVolumeID(tx.Tables, r, tx.At))
+	addVolume(tx, r, id, c.Storages)
+	if len(r.Stripes) > 0 {
+		setStripes(tx, r.ID, append(slices.Clone(r.Stripes), id))
+	}
 	if c.Volume != "" {
 		markVolumeLost(tx, r.ID) // only a verification shows whether the storage has its data
 	}
@@ -134,19 +138,20 @@ func markVolumeLost(tx *fsm.Tx, repository string) {
 	changeRepository(tx, repository, func(r *fsm.Repository) { r.VolumeLostAt = tx.At })
 }
 
-// markVolumesChanged is like [markChanged] for the additional volumes of a repository. Only the newest volume
-// gets data, so it skips each volume that a newer one had already replaced at the given time.
+// markVolumesChanged is like [markChanged] for the additional volumes of a repository. It skips
+// those that have got no data since the given time.
 func markVolumesChanged(tx *fsm.Tx, repository string, since table.Time) {
 	r, ok := tx.Repositories.Get(repository)
 	if !ok {
 		return
 	}
 
+	wasNewest := true // older agents know no stripes
 	for _, volume := range slices.Backward(fsm.FurtherVolumes(tx.Tables, r)) {
-		markChanged(tx, volume.ID)
-		if volume.CreatedAt < since {
-			return
+		if wasNewest || r.IsOpen(volume.ID) || r.StripedAt >= since {
+			markChanged(tx, volume.ID)
 		}
+		wasNewest = wasNewest && volume.CreatedAt >= since
 	}
 }
 
@@ -218,7 +223,7 @@ type RequestVolume struct {
 	Full   string `cbor:"full"` // id of the volume, or of the repository for its first one
 }
 
-// Apply has no effect if the repository has a newer volume already.
+// Apply has no effect if the volume is no longer open.
 func (c *RequestVolume) Apply(tx *fsm.Tx) (string, error) {
 	b, ok := tx.Backups.Get(c.Backup)
 	if !ok || !b.Status.Live() || !worksOn(tx, b) {
@@ -226,7 +231,7 @@ func (c *RequestVolume) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	r, ok := tx.Repositories.Get(b.Repository)
-	if ok && fsm.NewestVolume(tx.Tables, r).ID == c.Full {
+	if ok && r.IsOpen(c.Full) {
 		changeRepository(tx, c.Full, func(volume *fsm.Repository) { volume.FullAt = tx.At })
 	}
 

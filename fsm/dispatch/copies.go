@@ -88,3 +88,35 @@ func isBehind(v *fsm.View, volume *fsm.Repository, storage, chosen string, wante
 
 	return v.CopyOn(volume, storage).AsOf <= wanted.FinishedAt
 }
+
+// PreferNear lets a node read the copies at its own site first, and equally near ones at once. That concerns only
+// working disks that have the wanted data. The access may be nil, and the reader is an id or a name.
+func PreferNear(v *fsm.View, a *fsm.RepositoryAccess, reader string) {
+	node, ok := v.Nodes.Find(reader)
+	if a == nil || !ok {
+		return
+	}
+
+	siteOf := func(c fsm.CopyAccess) (site string, serves bool) {
+		n, _ := v.Nodes.Get(c.Storage.ID)
+		return n.Site, !c.Behind && !n.InBucket() && n.Serves() && !n.Sick && !n.IsUnreachable()
+	}
+
+	var near, far []fsm.CopyAccess
+	for _, c := range a.Copies {
+		site, serves := siteOf(c)
+		if serves && site == node.Site {
+			near = append(near, c)
+		} else {
+			far = append(far, c)
+		}
+	}
+
+	a.Copies = append(near, far...)
+	for i, c := range a.Copies {
+		first := slices.IndexFunc(a.Copies, func(other fsm.CopyAccess) bool { return other.Namespace == c.Namespace })
+		firstSite, _ := siteOf(a.Copies[first])
+		site, serves := siteOf(c)
+		a.Copies[i].Shares = i > first && serves && (site == node.Site) == (firstSite == node.Site)
+	}
+}

@@ -50,6 +50,7 @@ func ReaderOrder(v *fsm.View, d *fsm.Division, r *fsm.Reader) fsm.Order {
 		whole = BackupOrder(v, b)
 	} else if j, ok := v.Jobs.Get(d.ID); ok {
 		whole = JobOrder(v, j)
+		PreferNear(v, whole.Repository, r.Node)
 	}
 
 	o := fsm.Order{

@@ -35,6 +35,9 @@ func JobOrder(v *fsm.View, j *fsm.Job) fsm.Order {
 	o.Repository = withVolumes(v, o.Repository, sourceChoiceOf(j))
 	if readsAnyCopy(j) {
 		addCopies(v, o.Repository, wantedBackup(v, j))
+		if j.Kind != fsm.PruneJob {
+			PreferNear(v, o.Repository, j.Node)
+		}
 	}
 
 	addDivision(v, &o)
@@ -74,6 +77,7 @@ func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	// A primary that has deleted all its data is replaced, not filled again.
 	o.Recorded = source.IsPrimary() && target.HasOnlyListedPrunes() && !source.Usage.PurgedBeforeRestore(v.Epoch())
 	o.TakeLosses = v.Version() >= fsm.ContentsSince
+	o.IsMove = target.IsSpare() && target.AsOf == 0
 	if source.IsPrimary() && target.MayDeletePruned() {
 		o.Confirmed = target.Pruned
 	}

@@ -41,6 +41,7 @@ func withVolumes(v *fsm.View, a *fsm.RepositoryAccess, choice sourceChoice) *fsm
 	}
 
 	r, _ := v.Repositories.Get(a.Namespace)
+	a.Stripes = r.Stripes
 	for _, volume := range fsm.FurtherVolumes(v.Tables, r) {
 		access := fsm.VolumeAccess{Namespace: volume.ID, Epoch: v.Epoch(), Index: volume.Index}
 		if n, ok := v.Nodes.Get(choice.storageFor(v, volume)); ok {

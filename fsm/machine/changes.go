@@ -160,7 +160,7 @@ func clientSettings(_ *fsm.Tx, c *fsm.Client) []setting {
 	p := &c.Placement
 	return []setting{
 		{"name", c.Name}, {"address", c.Address}, {"labels", c.Labels}, {"retired", c.Retired},
-		{"copies", c.WantedCopies()}, {"parallel", c.Parallel}, {"spread", p.Spread},
+		{"copies", c.WantedCopies()}, {"parallel", c.Parallel}, {"stripes", max(c.Stripes, 1)}, {"spread", p.Spread},
 		{"manager sites", p.Managers.Sites}, {"manager labels", p.Managers.Labels},
 		{"storage sites", p.Storages.Sites}, {"storage labels", p.Storages.Labels},
 	}
@@ -250,6 +250,7 @@ func clusterSettings(tx *fsm.Tx) []setting {
 	return []setting{
 		{"approval required", tx.ApprovalRule().Required}, {"audit keep", tx.AuditRule().Keep},
 		{"renewal percent", tx.RenewalRule().Percent}, {"auto_extend", !m.NoAutoExtend},
+		{"auto_balance", tx.BalanceRule().Automatic},
 		{"prune_every", m.PruneEvery}, {"scrub_every", m.ScrubEvery},
 		{"verify_every", m.VerifyEvery}, {"verify_percent", m.VerifyPercent},
 		{"drill_every", m.DrillEvery}, {"drill_files", m.DrillFiles},

@@ -15,17 +15,17 @@ func prefersBucket(chosen []*fsm.Node) bool {
 	return len(chosen) > 0 && !slices.ContainsFunc(chosen, (*fsm.Node).InBucket)
 }
 
-// bestStorage is like best, but takes a storage of the other kind only if none of the preferred kind
+// bestOfKind is like best, but takes a storage of the other kind only if none of the preferred kind
 // is acceptable.
-func (pool *candidates) bestStorage(k uint64, chosen []*fsm.Node, accept func(*candidate) bool) *fsm.Node {
+func (pool *candidates) bestOfKind(w wish, accept func(*candidate) bool) *fsm.Node {
 	if pool.hasBuckets {
-		inBucket := prefersBucket(chosen)
-		if n := pool.best(k, func(c *candidate) bool { return c.node.InBucket() == inBucket && accept(c) }); n != nil {
+		inBucket := prefersBucket(w.taken)
+		if n := pool.best(w, func(c *candidate) bool { return c.node.InBucket() == inBucket && accept(c) }); n != nil {
 			return n
 		}
 	}
 
-	return pool.best(k, accept)
+	return pool.best(w, accept)
 }
 
 // offlineStorages yields the storages that are offline, and the removed ones whose buckets await a

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"hash/fnv"
 	"math"
-	"math/bits"
 	"slices"
 	"strings"
 	"time"
@@ -25,16 +24,19 @@ const (
 	copyOfflineGrace = time.Hour
 )
 
-// Chooser chooses the nodes that are responsible for clients' data, by rendezvous hashing:
-// each pair of client and node has a fixed score that grows with the capacity of the node,
-// and the highest scores win. A node that joins or leaves therefore moves only the clients
-// that it wins or loses. Stored data does not move for a better score. It moves only when
-// its node drains, is offline for long, or does not meet the requirements of its clients.
+// Chooser chooses the nodes that are responsible for clients' data. It is not safe for concurrent use.
+//
+// Backup managers are chosen by rendezvous hashing: each pair of client and node has a fixed score that
+// grows with the slots of the node, so a node that joins or leaves moves only the clients that it wins or loses.
+//
+// Storages are chosen by their load. Data then stays until its storage drains, is offline for long or no
+// longer meets the requirements, or until [Chooser.Balance] moves it.
 type Chooser struct {
 	v        *fsm.View
 	now      table.Time
 	managers candidates
 	storages candidates
+	expected *expectedLoads // see loads
 
 	refusedVolume string // id of a volume that is full, although the state doesn't say so yet
 }
@@ -43,6 +45,7 @@ type Chooser struct {
 func New(v *fsm.View, now time.Time) *Chooser {
 	c := &Chooser{v: v, now: table.At(now)}
 	c.managers, c.storages = c.candidates(fsm.RoleBackupManager), c.candidates(fsm.RoleStorage)
+	c.managers.best, c.storages.best = c.managers.highestScore, c.bestStorage
 	return c
 }
 
@@ -53,6 +56,15 @@ type candidates struct {
 	maxWeight float64
 
 	hasBuckets bool // some of them are storages in a bucket
+
+	best func(w wish, accept func(*candidate) bool) *fsm.Node // nil if none is accepted
+}
+
+// wish asks for the next node of a client or a volume.
+type wish struct {
+	key     string      // its id
+	current []string    // its present nodes
+	taken   []*fsm.Node // chosen so far
 }
 
 // candidate is a node that may be chosen.
@@ -67,7 +79,7 @@ func (c *Chooser) candidates(role string) (pool candidates) {
 	for n := range c.v.Nodes.By("role", role) {
 		one := candidate{
 			node:   n,
-			weight: weightOf(n, role),
+			weight: float64(max(1, n.Slots)),
 			ready:  n.WhyUnready(role) == "",
 		}
 		if n.Status == fsm.Offline && n.Mode == fsm.Active {
@@ -83,20 +95,6 @@ func (c *Chooser) candidates(role string) (pool candidates) {
 	}
 
 	return pool
-}
-
-// weightOf returns the relative share of work that a node should get: its slots, or its
-// free space rounded down to a power of two, so that ordinary writes move nothing. Buckets
-// get equal shares.
-func weightOf(n *fsm.Node, role string) float64 {
-	if role == fsm.RoleBackupManager {
-		return float64(max(1, n.Slots))
-	}
-	if n.InBucket() {
-		return 1
-	}
-
-	return float64(uint64(1) << max(0, bits.Len64(uint64(max(0, n.Capacity.Free)>>30))-1))
 }
 
 // NextChange returns when the choice may change because a grace period ends, zero when none is
@@ -174,7 +172,9 @@ func (c *Chooser) BackupManagers(client *fsm.Client) []string {
 }
 
 // Storages chooses the storages of a repository, the primary first.
-func (c *Chooser) Storages(r *fsm.Repository) []string {
+func (c *Chooser) Storages(r *fsm.Repository) []string { return c.count(r, c.storagesOf(r)) }
+
+func (c *Chooser) storagesOf(r *fsm.Repository) []string {
 	req := requirementsOf(c.v, r.ID)
 	if r.HasData && len(r.Storages) > 0 {
 		if s := c.replicas(r, req); s.storages != nil {
@@ -280,18 +280,18 @@ func (pool *candidates) pick(
 	n int,
 	chosen []*fsm.Node,
 ) (won []string) {
-	k := hashOf(key)
 	taken := slices.Clone(chosen)
 	for len(won) < n {
-		best := pool.bestPreferred(k, current, &req, taken)
+		w := wish{key, current, taken}
+		best := pool.bestPreferred(w, &req)
 		if best == nil {
-			best = pool.bestStorage(k, taken, func(c *candidate) bool {
+			best = pool.bestOfKind(w, func(c *candidate) bool {
 				apart := req.copies == 0 || req.sameDomain(taken, c.node) == nil
 				return apart && pool.eligible(c, current, &req, taken)
 			})
 		}
 		if best == nil && req.copies > 0 && req.spread == "" {
-			best = pool.bestStorage(k, taken, func(c *candidate) bool { return pool.eligible(c, current, &req, taken) })
+			best = pool.bestOfKind(w, func(c *candidate) bool { return pool.eligible(c, current, &req, taken) })
 		}
 		if best == nil {
 			break
@@ -304,14 +304,14 @@ func (pool *candidates) pick(
 }
 
 // bestPreferred returns the best of the nodes that the requirements prefer, nil if none may be chosen.
-func (pool *candidates) bestPreferred(k uint64, current []string, req *requirements, taken []*fsm.Node) *fsm.Node {
+func (pool *candidates) bestPreferred(w wish, req *requirements) *fsm.Node {
 	if req.prefers == nil {
 		return nil
 	}
 
-	return pool.best(k, func(c *candidate) bool {
-		apart := req.spread == "" || req.sameDomain(taken, c.node) == nil
-		return apart && req.prefers(taken, c.node) && pool.eligible(c, current, req, taken)
+	return pool.best(w, func(c *candidate) bool {
+		apart := req.spread == "" || req.sameDomain(w.taken, c.node) == nil
+		return apart && req.prefers(w.taken, c.node) && pool.eligible(c, w.current, req, w.taken)
 	})
 }
 
@@ -322,9 +322,10 @@ func (pool *candidates) eligible(c *candidate, current []string, req *requiremen
 		(req.accepts == nil || req.accepts(c.node))
 }
 
-// best returns the node with the highest score for k among those that accept allows. It
+// highestScore returns the node with the highest score among those that accept allows. It
 // skips most nodes early, when their hash is too low to win even with the greatest weight.
-func (pool *candidates) best(k uint64, accept func(*candidate) bool) (best *fsm.Node) {
+func (pool *candidates) highestScore(w wish, accept func(*candidate) bool) (best *fsm.Node) {
+	k := hashOf(w.key)
 	var floor uint64
 	var bestScore float64
 	for i, hash := range pool.hashes {

@@ -34,7 +34,7 @@ const (
 	ReasonConstraint = "constraint" // it does not meet the client's requirements
 	ReasonDomain     = "domain"     // it shares a failure domain with a chosen node
 	ReasonSettled    = "settled"    // the data is elsewhere and stays there
-	ReasonScore      = "score"      // others have higher scores
+	ReasonScore      = "score"      // others have higher scores, or less load
 	ReasonAgent      = "agent"      // only the client's own agent reads its data
 )
 
@@ -65,7 +65,15 @@ func (c *Chooser) Explain(client *fsm.Client) (all []Verdict) {
 			reads = agentVerdict(client, n)
 		}
 
-		all = append(all, reads, c.verdict(n, fsm.RoleStorage, &w, storages, s))
+		stores := c.verdict(n, fsm.RoleStorage, &w, storages, s)
+		if ok {
+			c.addVolumes(&stores, r)
+		}
+		if slices.Contains([]string{ReasonChosen, ReasonSettled, ReasonScore}, stores.Reason) && !n.InBucket() {
+			stores.Detail += "; " + c.describeLoad(n)
+		}
+
+		all = append(all, reads, stores)
 	}
 
 	return all
@@ -84,6 +92,8 @@ func (c *Chooser) verdict(n *fsm.Node, role string, w *requirements, chosen []st
 			v.Detail = s.leaving[n.ID] + "; its data moves away once the others have all of it"
 		case s.storages != nil:
 			v.Detail = "it has the data, or is to get it"
+		case role == fsm.RoleStorage:
+			v.Detail = "it had the least load of the suitable storages"
 		}
 
 		return v
@@ -91,6 +101,20 @@ func (c *Chooser) verdict(n *fsm.Node, role string, w *requirements, chosen []st
 
 	v.Reason, v.Detail = c.whyNotChosen(n, role, w, chosen, s)
 	return v
+}
+
+// addVolumes adds the further volumes that a storage has to its verdict.
+func (c *Chooser) addVolumes(v *Verdict, r *fsm.Repository) {
+	for _, volume := range fsm.FurtherVolumes(c.v.Tables, r) {
+		switch i := slices.Index(volume.Storages, v.Node); {
+		case i < 0:
+		case v.Duty == "":
+			v.Duty, v.Reason = DutyAt(v.Role, i), ReasonChosen
+			v.Detail = "it has " + volume.Name
+		default:
+			v.Detail += "; it has " + volume.Name
+		}
+	}
 }
 
 // DutyAt returns what the node at an index of an assignment does for the client.
@@ -131,7 +155,7 @@ func (c *Chooser) whyNotChosen(
 		return ReasonConstraint, why
 	}
 	if s.storages != nil && s.missing == 0 {
-		return ReasonSettled, "the data is elsewhere and stays there"
+		return ReasonSettled, "the data is elsewhere, and moves only to even out the storages"
 	}
 
 	var others []*fsm.Node
@@ -149,6 +173,10 @@ func (c *Chooser) whyNotChosen(
 
 	if role == fsm.RoleStorage && n.InBucket() && !slices.ContainsFunc(others, (*fsm.Node).InBucket) {
 		return ReasonScore, "disks come first; a bucket gets the second copy, or data that labels send there"
+	}
+
+	if role == fsm.RoleStorage {
+		return ReasonScore, "others had no more load"
 	}
 
 	return ReasonScore, "others have higher scores"

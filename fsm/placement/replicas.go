@@ -47,7 +47,18 @@ func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
 		return s
 	}
 
-	stay := c.staying(nodes, &w, s.leaving)
+	nodes, byRank := c.withMove(r, nodes)
+	move, stay := r.StartedMove(), c.staying(byRank, &w, s.leaving)
+	if len(nodes) > len(list) {
+		list = append(list, move.To)
+	}
+	if s.leaving[move.From] == enoughCopies {
+		s.leaving[move.From] = "its copy moves to " + c.v.NodeName(move.To) + ", to even out the storages"
+		if c.whySourceStays(r) != "" {
+			delete(s.leaving, move.From)
+		}
+	}
+
 	allComplete := !slices.ContainsFunc(stay, func(n *fsm.Node) bool { return !c.v.HasCompleteCopy(r, n.ID) })
 	missing := w.copies - len(stay)
 	if missing > 0 {
@@ -64,6 +75,9 @@ func (c *Chooser) replicas(r *fsm.Repository, w requirements) replicas {
 	}
 
 	s.storages = list
+	if list[0] == move.From {
+		stay = stay[:min(len(stay), 1)] // the target takes its place
+	}
 	if s.leaving[list[0]] != "" {
 		s.successor = c.successorAmong(r, stay)
 	}
@@ -146,6 +160,8 @@ func WhyDrainStuck(v *fsm.View, n *fsm.Node) string {
 	return ""
 }
 
+const enoughCopies = "there are enough copies without it"
+
 // whyLeaving returns why a storage with data cannot keep it beside those that stay, "" when
 // it can.
 func (c *Chooser) whyLeaving(n *fsm.Node, w *requirements, stay []*fsm.Node) string {
@@ -161,7 +177,7 @@ func (c *Chooser) whyLeaving(n *fsm.Node, w *requirements, stay []*fsm.Node) str
 	case w.whyUnmet(n) != "":
 		return w.whyUnmet(n)
 	case len(stay) >= w.copies:
-		return "there are enough copies without it"
+		return enoughCopies
 	}
 
 	other := w.sameDomain(stay, n)

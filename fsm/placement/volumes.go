@@ -23,7 +23,7 @@ func (c *Chooser) VolumeStorages(volume *fsm.Repository) []string {
 		s.storages = c.storages.pick(volume.ID, nil, req, req.copies, nil)
 	}
 	if len(s.storages) > 0 && s.missing == 0 {
-		return s.storages
+		return c.count(volume, s.storages)
 	}
 
 	return c.Storages(volume)
@@ -43,7 +43,7 @@ func (c *Chooser) AutomaticVolume(r *fsm.Repository) ([]string, error) {
 		return nil, err
 	}
 
-	storages := c.storagesWithRoom(r, "")
+	storages := c.storagesWithRoom(r, anyStorage)
 	if len(storages) == 0 {
 		return nil, fsm.Errorf(fsm.Conflict, "too few suitable storages have room for repository %s", r.Name)
 	}
@@ -63,7 +63,7 @@ func (c *Chooser) WeakerVolume(r *fsm.Repository) string {
 		return ""
 	}
 
-	storages := c.storagesWithRoom(r, "")
+	storages := c.storagesWithRoom(r, anyStorage)
 	if len(storages) == 0 {
 		return ""
 	}
@@ -80,7 +80,7 @@ func CheckVolumeRequest(v *fsm.View, backup, full string) error {
 	}
 
 	r, ok := v.Repositories.Get(b.Repository)
-	if !ok || fsm.NewestVolume(v.Tables, r).ID != full {
+	if !ok || !r.IsOpen(full) {
 		return nil
 	}
 
@@ -100,7 +100,7 @@ func (c *Chooser) PlannedVolume(r *fsm.Repository, primary string) ([]string, er
 	}
 
 	if primary == "" {
-		storages := c.storagesWithRoom(r, fsm.NewestVolume(c.v.Tables, r).Storages[0])
+		storages := c.storagesWithRoom(r, func(n *fsm.Node) bool { return !fsm.WritesTo(c.v.Tables, r, n.ID) })
 		if len(storages) == 0 {
 			return nil, fsm.Errorf(fsm.Conflict,
 				"no other suitable storage has room for repository %s; add one, or name the storage", r.Name)
@@ -120,10 +120,12 @@ func (c *Chooser) PlannedVolume(r *fsm.Repository, primary string) ([]string, er
 	return c.withCopies(r, c.roomRequirements(r), n), nil
 }
 
-// storagesWithRoom chooses the storages for a new volume, whose primary is not the storage except. As the
+func anyStorage(*fsm.Node) bool { return true }
+
+// storagesWithRoom chooses the storages for a new volume, whose primary must be an allowed one. As the
 // primary, it prefers a disk at the site to which backups are written now, then any disk. Buckets
 // come last, because they cost money, unless the only copy has to stay locked.
-func (c *Chooser) storagesWithRoom(r *fsm.Repository, except string) []string {
+func (c *Chooser) storagesWithRoom(r *fsm.Repository, allowed func(*fsm.Node) bool) []string {
 	req := c.roomRequirements(r)
 	current, known := c.v.Nodes.Get(fsm.NewestVolume(c.v.Tables, r).Storages[0])
 
@@ -133,8 +135,8 @@ func (c *Chooser) storagesWithRoom(r *fsm.Repository, except string) []string {
 		func(n *fsm.Node) bool { return !n.InBucket() },
 		func(*fsm.Node) bool { return true },
 	} {
-		primary := c.storages.best(hashOf(r.ID), func(one *candidate) bool {
-			return preferred(one.node) && one.node.ID != except && c.storages.eligible(one, nil, &req, nil)
+		primary := c.bestStorage(wish{key: c.nextVolume(r)}, func(one *candidate) bool {
+			return preferred(one.node) && allowed(one.node) && c.storages.eligible(one, nil, &req, nil)
 		})
 		if primary != nil {
 			return c.withCopies(r, req, primary)
@@ -146,7 +148,7 @@ func (c *Chooser) storagesWithRoom(r *fsm.Repository, except string) []string {
 
 // withCopies returns the primary storage of a new volume, followed by storages for its copies.
 func (c *Chooser) withCopies(r *fsm.Repository, req requirements, primary *fsm.Node) []string {
-	copies := c.storages.pick(r.ID, nil, req, req.copies-1, []*fsm.Node{primary})
+	copies := c.storages.pick(c.nextVolume(r), nil, req, req.copies-1, []*fsm.Node{primary})
 
 	return append([]string{primary.ID}, copies...)
 }

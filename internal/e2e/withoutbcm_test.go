@@ -13,15 +13,15 @@ import (
 	"bcm/internal/testenv"
 )
 
-// The commands of the manual restore a backup with kopia's own program, after the grid has stopped.
+// The commands of the manual restore a striped backup with kopia's own program, after the grid has stopped.
 func TestReadingWithoutBcmAsInTheManual(t *testing.T) {
 	testenv.Long(t, "it builds kopia's own program")
 
 	kopia, err := rival.BuildKopia(t.Context(), binary(t))
 	check(t, err)
 
-	h := newManualEnv(t, "without-bcm.md", "--managers=1")
-	source := t.TempDir()
+	h := newManualEnvOn(t, newTestGrid(t, "--managers=1", "--storages=2", "--demo=false"), "without-bcm.md")
+	source := newImage(t, 50, 1)
 	bcmtest.WriteFile(t, filepath.Join(source, "notes"), "the first version\n")
 	bcmtest.WriteFile(t, filepath.Join(source, "folder", "large"), strings.Repeat("0123456789", 1<<20))
 	check(t, os.Symlink("notes", filepath.Join(source, "link")))
@@ -36,7 +36,7 @@ func TestReadingWithoutBcmAsInTheManual(t *testing.T) {
 	}
 
 	run("client create web-10")
-	run("client create web-1")
+	run("client create web-1 --stripes 2")
 	run("task create data --client web-1 --path " + source)
 	run("backup run data --wait")
 	bcmtest.WriteFile(t, filepath.Join(source, "notes"), "the second version\n")
@@ -67,11 +67,11 @@ func TestReadingWithoutBcmAsInTheManual(t *testing.T) {
 	}
 }
 
-// runOnStorage runs commands of the manual with the files of storage-1, and returns their output.
+// runOnStorage runs commands of the manual with the files of all storages, and returns their output.
 func runOnStorage(h *manualEnv, commands string) string {
 	h.t.Helper()
 
-	commands = strings.ReplaceAll(commands, "/var/lib/bcm-agent", filepath.Join(h.testGrid.dir, "storage-1"))
+	commands = strings.ReplaceAll(commands, "/var/lib/bcm-agent", h.testGrid.dir+`"/storage-*"`)
 	cmd := exec.CommandContext(h.t.Context(), "sh", "-euc", commands)
 	cmd.Dir = h.dir
 	cmd.Env = []string{"PATH=" + h.dir + ":/usr/bin:/bin", "HOME=" + h.dir}

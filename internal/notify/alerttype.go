@@ -150,6 +150,7 @@ var all = []AlertType{
 	{"storage_nearly_full", Space, "Less than a tenth of a storage is free", "Add space"},
 	{"storage_put_back", Other, "A storage fetches lost data from another one", "Keep both online"},
 	{"storage_unreachable", Other, "No other node can connect to a storage", "Open its port or correct its address"},
+	{"storages_uneven", Other, "An upgraded grid would gain by moving data", "Switch automatic moves on, or off"},
 	{"sync_conflict", Other, "An object differs between SEP sesam servers or the cluster", "Decide which is right"},
 	{"sync_drift", Other, "A managed SEP sesam server was changed directly", "Decide which side is right"},
 	{"sync_failing", Other, "A SEP sesam server can't be synchronised", "Fix the cause and synchronise it"},

@@ -49,6 +49,7 @@ func TestFindings(t *testing.T) {
 		"a jump in a rotation":   "rotate-ca:838 time-server:2281 days:1 heal:0",
 		"an emptied primary":     "older-state:1 move:1 move:2 wait:1 days:1 older-state:1 heal:0",
 		"a bucket that refuses":  "bucket-full:818 repair:3076 bucket:3849 look:4800 heal:0",
+		"a copy and a clock":     "move:5116 add-client:7138 clock:2313 look:7739",
 		"a jump on a full disk":  "disk-full:3373 time-server:9417 heal:0",
 	} {
 		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
@@ -76,6 +77,18 @@ func TestDamagedCopies(t *testing.T) {
 				t.Error("the fault was not possible; see steps.log")
 			}
 		})
+	}
+}
+
+func TestBalanceAndStripes(t *testing.T) {
+	testenv.Long(t, "each needs a grid")
+
+	for name, steps := range map[string]string{
+		"moves":      "balance:1 shut-down:7 backup:1 look:0 heal:0 older-state:1 balance:2 older-state:1 heal:0",
+		"stripes":    "stripes:1 stripes:2 stripes:3 days:1 disk-full:3 backup:2 look:0 heal:0 free:0",
+		"a recovery": "state-copies:1 recover:1 stripes:1 stripes:2 stripes:3 recover:1 heal:0",
+	} {
+		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
 	}
 }
 

@@ -90,6 +90,15 @@ export async function clients(report, window, grid) {
     await window.picture('repository')
     await page.keyboard.press('Escape')
   })
+  await report.check('the balance shows the share of each storage', async () => {
+    const storage = grid.nodes.find((node) => node.roles.includes('backup-storage'))
+    await window.go('/repositories')
+    await page.getByRole('button', { name: 'Balance' }).click()
+    await dialog.getByRole('table', { name: 'Shares' }).getByText(storage.name).waitFor()
+    await window.accessible()
+    await window.picture('balance')
+    await page.keyboard.press('Escape')
+  })
   await report.check('the impact of a storage failure is shown before it is drained or removed', async () => {
     const storage = grid.nodes.find((node) => node.roles.includes('backup-storage'))
     await window.go(`/nodes?node=${storage.name}`)

@@ -103,6 +103,7 @@ func (b *backupRun) withWriter(
 	b.op = op
 	inner = withLogger(blob.WithPacer(inner, b.meter.Pace(b.opt.Throttle)), e.opt.Log)
 	inner = provider.WithObserver(inner, b.evidence.addBlob)
+	provider.UploadInBackground(inner, b.opt.Throttle != nil)
 	h, err := b.open(inner)
 	if err != nil {
 		return err
@@ -125,8 +126,9 @@ func (b *backupRun) withWriter(
 	return b.prove(inner, h)
 }
 
-// flushEarly returns a writer that flushes early if the backup was interrupted before.
-func (b *backupRun) flushEarly(w repo.RepositoryWriter) repo.RepositoryWriter {
+// sourceWriter returns the writer for the data of the source. It flushes early if the backup was interrupted before.
+func (b *backupRun) sourceWriter(w repo.RepositoryWriter) repo.RepositoryWriter {
+	w = provider.WatchProcessing(w)
 	if b.opt.Attempt > 1 {
 		return provider.FlushEarly(w, b.meter.UploadedBytes)
 	}
@@ -158,7 +160,7 @@ func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
 			return err
 		}
 
-		manifest, err = b.upload(ctx, b.flushEarly(w))
+		manifest, err = b.upload(ctx, b.sourceWriter(w))
 		return err
 	})
 

@@ -1,15 +1,13 @@
 package kopia
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"path"
 
 	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
 
 	"bcm/agent/backup"
@@ -163,124 +161,44 @@ func (e *Engine) Open(
 		return nil, err
 	}
 
-	f := &openFile{
-		op: op,
-		close: func() {
-			e.release(h)
-			end()
-		},
+	release := func() {
+		e.release(h)
+		end()
 	}
 
-	f.Reader, err = openSnapshotFile(inner, h, id, path)
+	entry, err := findFile(inner, h, id, path)
 	if err != nil {
-		f.close()
-		if failure := op.Err(); failure != nil {
-			return nil, failure
-		}
-		return nil, err
+		release()
+		return nil, cmp.Or(op.Err(), err)
 	}
 
-	return f, nil
+	files := tree.NewFileReader(inner, h.rep)
+	content := files.Open(inner, entry.ObjectID)
+	return openFile{io.NewSectionReader(content, 0, entry.FileSize), func() error {
+		defer release()
+		defer files.Close()
+
+		return content.Close()
+	}}, nil
 }
 
-func openSnapshotFile(ctx context.Context, h *handle, id backup.SnapshotID, path string) (object.Reader, error) {
+func findFile(ctx context.Context, h *handle, id backup.SnapshotID, path string) (*tree.Entry, error) {
 	m, err := manifests.LoadComplete(ctx, h.rep, id)
 	if err != nil {
 		return nil, err
 	}
 
 	entry, _, err := manifests.Locate(ctx, h.rep, m, path)
-	if err != nil {
-		return nil, err
+	if err == nil && entry.Type != snapshot.EntryTypeFile {
+		err = fmt.Errorf("%w: %s is not a file", backup.ErrNotFound, path)
 	}
-	if entry.Type != snapshot.EntryTypeFile {
-		return nil, fmt.Errorf("%w: %s is not a file", backup.ErrNotFound, path)
-	}
-
-	r, err := h.rep.OpenObject(ctx, entry.ObjectID)
-	return r, provider.ClassifyRead(err)
+	return entry, err
 }
 
 // openFile is an open file of a snapshot. It keeps the repository open.
 type openFile struct {
-	object.Reader
-	op    *provider.Operation
-	close func()
+	io.ReadSeeker
+	close func() error
 }
 
-func (f *openFile) Read(p []byte) (int, error) {
-	n, err := f.Reader.Read(p)
-	if err == nil || errors.Is(err, io.EOF) {
-		return n, err
-	}
-	if failure := f.op.Err(); failure != nil {
-		return n, failure
-	}
-
-	return n, provider.ClassifyRead(err)
-}
-
-func (f *openFile) Close() error {
-	err := f.Reader.Close()
-	f.close()
-	return err
-}
-
-// Walk calls visit for a path and everything below it.
-func (e *Engine) Walk(ctx context.Context, r backup.Repo, id backup.SnapshotID, at string, visit backup.Visit) error {
-	return e.withRepository(ctx, r, modeUncached, func(ctx context.Context, h *handle) error {
-		m, err := manifests.LoadComplete(ctx, h.rep, id)
-		if err != nil {
-			return err
-		}
-
-		entry, _, err := manifests.Locate(ctx, h.rep, m, at)
-		if err != nil {
-			return err
-		}
-
-		return walk(ctx, h.rep, entry, "", visit)
-	})
-}
-
-func walk(ctx context.Context, rep repo.Repository, e *tree.Entry, rel string, visit backup.Visit) error {
-	b := toEntry(e)
-	perm := e.Attributes.ModeWithoutACLs(uint32(b.Mode.Perm())) // archives have no access control lists
-	b.Mode = b.Mode&^fs.ModePerm | fs.FileMode(perm)
-	if e.Type == snapshot.EntryTypeSymlink {
-		var err error
-		if b.Link, err = tree.ReadLink(ctx, rep, e); err != nil {
-			return err
-		}
-	}
-
-	open := func() (io.ReadCloser, error) {
-		content, err := rep.OpenObject(ctx, e.ObjectID)
-		if err != nil {
-			return nil, provider.ClassifyRead(err)
-		}
-
-		return &openFile{Reader: content, op: provider.OperationOf(ctx), close: func() {}}, nil
-	}
-
-	err := visit(rel, b, open)
-	if err != nil || e.Type != snapshot.EntryTypeDirectory {
-		return err
-	}
-
-	for child, err := range tree.Entries(ctx, rep, e) {
-		if err != nil {
-			return err
-		}
-
-		name, err := tree.DiskName(child.Name)
-		if err != nil {
-			return fmt.Errorf("%w: %q: %w", backup.ErrCorrupt, path.Join(rel, child.Name), err)
-		}
-		if err := walk(ctx, rep, child, path.Join(rel, name), visit); err != nil {
-			return err
-		}
-	}
-
-	return nil
-}
+func (f openFile) Close() error { return f.close() }

@@ -99,13 +99,12 @@ func readBack(ctx context.Context, rep repo.DirectRepository, by compression.Nam
 		return err
 	}
 
-	from := tree.NewFileReader(rep)
+	from := tree.NewFileReader(ctx, rep)
+	defer from.Close()
+
 	for range 2 { // the second time in used memory
 		for _, copied := range []bool{false, true} {
-			r, err := from.Open(ctx, id)
-			if err != nil {
-				return err
-			}
+			r := from.Open(ctx, id)
 
 			var all bytes.Buffer
 			if copied {

@@ -5,10 +5,9 @@
 //   - provider connects kopia with the storage, which has the protocol of package blob
 //   - source reads what a backup contains
 //   - inflight decides how many operations may be in flight on a network file system
-//   - tree reads and writes the directories of snapshots
+//   - tree reads and writes the directories of snapshots, and reads their files
 //   - attributes contains the attributes of files that kopia doesn't store
 //   - manifests loads the manifests of snapshots, and finds paths of the client in them
-//   - filedata reads the data of files from packs
 //   - restore selects and downloads the files of a restore
 //   - target writes them to the disk
 //   - divide spreads a backup over several nodes, and cut divides a tree into ranges of paths

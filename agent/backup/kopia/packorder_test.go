@@ -2,6 +2,7 @@ package kopia
 
 import (
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"testing"
 
@@ -29,6 +30,15 @@ func TestMixedDirectoriesAreDownloadedOnce(t *testing.T) {
 
 	for name, read := range map[string]func(){
 		"restore": func() { assertSameTree(t, spread, w.restore(id)) },
+		"archive": func() {
+			err := w.engine.Walk(t.Context(), w.repo, id, "/",
+				func(_ string, _ backup.Entry, open func() (io.ReadCloser, error)) error {
+					content, _ := open()
+					_, err := io.Copy(io.Discard, content)
+					return err
+				})
+			want(t, "walk", err, nil)
+		},
 		"verify": func() {
 			_, err := w.engine.Verify(t.Context(), w.repo,
 				backup.VerifyOptions{Snapshots: []backup.SnapshotID{id}, Percent: 100}, nil)
@@ -38,8 +48,7 @@ func TestMixedDirectoriesAreDownloadedOnce(t *testing.T) {
 		before := w.Server.Traffic().Out.Load()
 		read()
 
-		// A worker that falls behind the others may fetch a segment again.
-		const limit = 3 * files * size
+		const limit = files * size * 13 / 10
 		if got := w.Server.Traffic().Out.Load() - before; got > limit {
 			t.Errorf("%s: downloaded %d bytes for %d, want at most %d", name, got, files*size, limit)
 		}

@@ -183,7 +183,7 @@ func (p *partRun) store(ctx context.Context, direct repo.DirectRepositoryWriter)
 		read = p.readFileRange
 	}
 
-	checkpoints := &manifests.CheckpointWriter{RepositoryWriter: p.flushEarly(w), IsPart: true}
+	checkpoints := &manifests.CheckpointWriter{RepositoryWriter: p.sourceWriter(w), IsPart: true}
 	manifest, report, err := read(ctx, checkpoints, stored)
 	if p.op.Err() == nil { // check again: if a mount was lost, that is the cause of any read error
 		err = cmp.Or(p.spec.Check(p.src.Inspector()), err)

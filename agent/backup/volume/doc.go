@@ -1,7 +1,8 @@
 // Package volume presents the volumes of a repository as one namespace of blobs.
 //
-// A [Router] stores new data packs in the newest volume and all other blobs in the first. It finds a
-// pack by asking all volumes. A pack counts as missing only if every volume has answered that it doesn't have it.
+// A [Router] stores new data packs in the open volumes: the stripes, or else the newest one. All other blobs
+// go to the first. It finds a pack by asking all volumes.
+// A pack counts as missing only if every volume has answered that it doesn't have it.
 //
 // The volumes are not fixed when a repository is opened: each operation brings its own [Set], which
 // may grow while it runs. So a backup that fills a storage goes on with the next one, and keeps what

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -50,7 +51,7 @@ func (r *Router) Stat(ctx context.Context, name string) (info blob.Info, err err
 
 // read sends a request to the volume that has a blob.
 func (r *Router) read(ctx context.Context, name string, do request) error {
-	if !isPack(name) {
+	if !IsPack(name) {
 		return do(ctx, r.first)
 	}
 
@@ -77,6 +78,9 @@ func (r *Router) read(ctx context.Context, name string, do request) error {
 			r.remember(name, all[i])
 		}
 	}
+	if errors.Is(err, blob.ErrMissing) {
+		return fmt.Errorf("none of the %d volumes has %s: %w", len(all), name, blob.ErrMissing)
+	}
 
 	return err
 }
@@ -92,7 +96,17 @@ func (r *Router) readPack(ctx context.Context, volumes []Location, name string, 
 		r.remember(name, volume)
 	}
 
+	if origin, ok := ctx.Value(originKey{}).(*string); ok {
+		*origin = volume.Namespace
+	}
 	return r.send(ctx, volume, do)
+}
+
+type originKey struct{}
+
+// WithOrigin returns a context for one read, which stores the namespace of its pack's volume in origin.
+func WithOrigin(ctx context.Context, origin *string) context.Context {
+	return context.WithValue(ctx, originKey{}, origin)
 }
 
 // lookUp asks all volumes for a pack at once, so that an unreachable one delays only its own packs.
@@ -168,7 +182,7 @@ func (r *Router) forget(name string) {
 
 // List is like [blob.Client.List]. It fails unless it has the packs of all volumes.
 func (r *Router) List(ctx context.Context, prefix string, visit func(blob.Info) error) error {
-	if prefix != "" && !isPack(prefix) {
+	if prefix != "" && !IsPack(prefix) {
 		return r.first.List(ctx, prefix, visit)
 	}
 
@@ -232,7 +246,7 @@ func (r *Router) merge(
 	for i, volume := range volumes {
 		err := r.send(ctx, volume, func(ctx context.Context, c *blob.Client) error {
 			listed, err := list(ctx, c)
-			all = append(all, slices.DeleteFunc(listed, func(b blob.Info) bool { return i > 0 && !isPack(b.Name) })...)
+			all = append(all, slices.DeleteFunc(listed, func(b blob.Info) bool { return i > 0 && !IsPack(b.Name) })...)
 
 			return err
 		})

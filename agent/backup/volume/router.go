@@ -16,7 +16,8 @@ const (
 	markerPrefix = "bcm.volume." // of the names of markers; the namespace of the volume follows
 )
 
-func isPack(name string) bool { return strings.HasPrefix(name, packPrefix) }
+// IsPack reports whether a blob is a data pack, which may be in any volume.
+func IsPack(name string) bool { return strings.HasPrefix(name, packPrefix) }
 
 // Router has the methods of [blob.Client] for all volumes of a repository. They take the additional
 // volumes from their context; see [WithSet]. They are safe for concurrent use.

@@ -2,11 +2,14 @@ package volume
 
 import (
 	"context"
+	"math/rand/v2"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"bcm/agent/storage/blob"
+	"bcm/fsm"
 )
 
 // Location says where an additional volume is found.
@@ -23,6 +26,9 @@ type Set struct {
 	// Current returns the volumes, the oldest first, and a channel that is closed when they may have
 	// changed. The channel is nil if they never do.
 	Current func() (further []Location, changed <-chan struct{})
+	// Stripes returns the namespaces of the volumes that share the new packs. It may be nil, or return none.
+	Stripes func() []string
+
 	// Request asks for an additional volume, because the one with the given namespace is full. It returns
 	// an error if none will come. It is nil if the operation can't ask.
 	Request func(ctx context.Context, full string) error
@@ -42,6 +48,10 @@ type operation struct {
 	fence blob.Fence
 
 	marked sync.Map // namespaces whose markers this operation has stored
+	full   sync.Map // namespaces of the volumes that have refused a pack
+
+	sharing blob.Sharing
+	turn    atomic.Uint32 // of equal stripes; it starts at random, so that small backups use all of them
 
 	requestMu   sync.Mutex // held during a request, so that parallel uploads send only one
 	noSuccessor sync.Map   // namespaces of full volumes for which a request brought no new volume
@@ -51,7 +61,9 @@ type operationKey struct{}
 
 // WithSet returns a context in which routers use the given volumes. fence is that of the order.
 func WithSet(ctx context.Context, set Set, fence blob.Fence) context.Context {
-	return context.WithValue(ctx, operationKey{}, &operation{set: set, fence: fence})
+	o := &operation{set: set, fence: fence}
+	o.turn.Store(rand.Uint32())
+	return context.WithValue(ctx, operationKey{}, o)
 }
 
 // operationOf returns the operation of a context, or one without additional volumes.
@@ -90,4 +102,20 @@ func (o *operation) await(ctx context.Context, condition func([]Location) bool) 
 			return further, false
 		}
 	}
+}
+
+func (o *operation) stripes() []string {
+	if o.set.Stripes == nil {
+		return nil
+	}
+	return o.set.Stripes()
+}
+
+// CountOpen returns the number of volumes to which the operation of ctx writes packs.
+func CountOpen(ctx context.Context) int { return max(len(operationOf(ctx).stripes()), 1) }
+
+// CountReadable returns the number of volumes from which the operation of ctx should read at once.
+func CountReadable(ctx context.Context) int {
+	further, _ := operationOf(ctx).current()
+	return min(1+len(further), fsm.MaxStripes)
 }

@@ -13,29 +13,39 @@ import (
 // backup must go on when there is no leader.
 const requestTimeout = 10 * time.Second
 
-// Put is like [blob.Client.Put]. If the storage of the newest volume is full, it asks for an additional
+// Put is like [blob.Client.Put]. If the storages of the open volumes are full, it asks for an additional
 // volume, and stores the pack there.
 func (r *Router) Put(ctx context.Context, name string, body blob.Body, replace bool) (blob.Info, error) {
-	if !isPack(name) {
+	if !IsPack(name) {
 		return r.putInFirst(ctx, name, body, replace)
 	}
 
 	o := operationOf(ctx)
 	for {
 		further, _ := o.current()
-		newest := r.withFirst(further)[len(further)]
+		open := r.openVolumes(o, further)
+		volume, end := o.choose(open, body.Length())
 
 		// With headroom, the storage refuses a pack before it is completely full, so that the indexes still
 		// fit. That last space is used for packs only if the repository can't get another volume.
-		_, isLast := o.noSuccessor.Load(newest.Namespace)
+		_, isLast := o.noSuccessor.Load(volume.Namespace)
 		headroom := o.set.Request != nil && !isLast
 
-		info, err := r.putPack(ctx, newest, name, body, headroom)
+		info, err := r.putPack(ctx, volume, name, body, headroom)
+		end(err == nil)
 		if !isFull(err) || errors.As(err, new(*firstFullError)) {
 			return info, err
 		}
 
-		extended := o.extend(ctx, newest.Namespace, len(further), headroom)
+		if o.leaveStripe(ctx, volume, open) {
+			continue
+		}
+
+		hasSuccessor := func(further []Location) bool {
+			isNew := func(v Location) bool { return indexOf(open, v.Namespace) < 0 }
+			return slices.ContainsFunc(r.openVolumes(o, further), isNew)
+		}
+		extended := o.extend(ctx, volume.Namespace, hasSuccessor, headroom)
 		if !extended && !headroom {
 			return info, err
 		}
@@ -110,14 +120,13 @@ func (r *Router) putMarker(ctx context.Context, volume Location) error {
 	return nil
 }
 
-// extend asks the cluster for a volume to follow the full one, and reports whether the set now has more than
-// count additional volumes. hadHeadroom says that the refused upload left space free, so it can be tried
+// extend asks the cluster for a volume to follow the full one, and reports whether the set now has it.
+// hadHeadroom says that the refused upload left space free, so it can be tried
 // again without headroom.
-func (o *operation) extend(ctx context.Context, full string, count int, hadHeadroom bool) bool {
+func (o *operation) extend(ctx context.Context, full string, hasGrown func([]Location) bool, hadHeadroom bool) bool {
 	o.requestMu.Lock()
 	defer o.requestMu.Unlock()
 
-	hasGrown := func(further []Location) bool { return len(further) > count }
 	if further, _ := o.current(); hasGrown(further) {
 		return true
 	}
@@ -127,10 +136,7 @@ func (o *operation) extend(ctx context.Context, full string, count int, hadHeadr
 		return false
 	}
 
-	requestCtx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-
-	if o.set.Request(requestCtx, full) == nil {
+	if o.request(ctx, full) == nil {
 		if _, grown := o.await(ctx, hasGrown); grown {
 			return true
 		}
@@ -138,6 +144,13 @@ func (o *operation) extend(ctx context.Context, full string, count int, hadHeadr
 
 	o.noSuccessor.Store(full, true)
 	return false
+}
+
+func (o *operation) request(ctx context.Context, full string) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+
+	return o.set.Request(ctx, full)
 }
 
 // Delete is like [blob.Client.Delete]. It deletes a pack in all volumes without looking it up. A lookup
@@ -151,7 +164,7 @@ func (r *Router) Delete(ctx context.Context, name string) error {
 	return r.sendToAll(ctx, func(ctx context.Context, c *blob.Client) error { return c.Delete(ctx, name) })
 }
 
-func isInAnyVolume(name string) bool { return isPack(name) || blob.IsDeletionList(name) }
+func isInAnyVolume(name string) bool { return IsPack(name) || blob.IsDeletionList(name) }
 
 // RecordDeletions stores a deletion list in the volumes that may have the blobs.
 func (r *Router) RecordDeletions(ctx context.Context, names []string) error {

@@ -1,9 +1,7 @@
 package blob
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -19,7 +17,8 @@ import (
 
 // Options configure a [Client]. Zero values select the defaults.
 type Options struct {
-	AsOf time.Time // if set, the namespace is read as of that time
+	AsOf   time.Time // if set, the namespace is read as of that time
+	IsMove bool      // the storage serves other transfers first
 
 	OutageTimeout time.Duration // how long a call waits for an unavailable storage; default 15 minutes
 	StallTimeout  time.Duration // how long a transfer may make no progress before it is retried; default 1 minute
@@ -115,31 +114,12 @@ func WithHeadroom(ctx context.Context) context.Context {
 	return context.WithValue(ctx, headroomKey{}, true)
 }
 
-// Sink receives a blob's content. Reset discards what was written when a transfer is repeated.
-type Sink interface {
-	io.Writer
-	Reset()
-}
-
-// Body is the content of a blob. Open is called for each attempt. Nothing is read after
-// [Client.Put] has returned, so the caller may then reuse the memory.
-type Body interface {
-	Length() int
-	Open() io.ReadCloser
-}
-
-// Bytes is a [Body] in memory.
-type Bytes []byte
-
-// Length implements [Body].
-func (b Bytes) Length() int { return len(b) }
-
-// Open implements [Body].
-func (b Bytes) Open() io.ReadCloser { return io.NopCloser(bytes.NewReader(b)) }
-
 // Get writes a blob to w, or length bytes from offset on if length isn't negative. The error is
 // [ErrRange] if the blob is shorter.
-func (c *Client) Get(ctx context.Context, name string, offset, length int64, w Sink) error {
+func (c *Client) Get(ctx context.Context, name string, offset, length int64, w Sink) (err error) {
+	ctx, end := c.shareRead(ctx, length)
+	defer func() { end(err == nil) }()
+
 	return c.fromAnyCopy(ctx, func(ctx context.Context, from *Client) error {
 		n, err := from.read(ctx, name, offset, length, w)
 		if err != nil {
@@ -345,6 +325,10 @@ func (c *Client) request(ctx context.Context, method, base, name string, body io
 		req.URL.RawQuery = url.Values{"as_of": {c.opt.AsOf.UTC().Format(time.RFC3339Nano)}}.Encode()
 	}
 
+	if c.opt.IsMove {
+		req.Header.Set(HeaderMove, "1")
+	}
+
 	fence, ok := ctx.Value(fenceKey{}).(Fence)
 	if ok && fence != (Fence{}) {
 		req.Header.Set(HeaderFence, fence.String())
@@ -384,12 +368,4 @@ func infoOf(resp *http.Response, name string) (Info, error) {
 	}
 
 	return info, nil
-}
-
-func checksum(body Body) (sum [32]byte, err error) {
-	r := body.Open()
-	h := sha256.New()
-	_, err = io.Copy(h, r)
-	h.Sum(sum[:0])
-	return sum, errors.Join(err, r.Close())
 }

@@ -18,6 +18,7 @@ type Copy struct {
 	URL       string
 	HTTP      *http.Client // as for [NewClient]
 	Behind    bool         // it may lack the wanted data, so its listings don't suffice
+	Shares    bool         // it is as near as the first copy, and shares the reads with it
 }
 
 // Copies has the copies that one run may read, and remembers which storages have failed it. It is safe
@@ -25,7 +26,8 @@ type Copy struct {
 type Copies struct {
 	all      []Copy
 	storages map[string]*availability // by URL
-	reported sync.Map                 // URLs of the blobs whose storages were asked to check them
+	sharing  Sharing
+	reported sync.Map // URLs of the blobs whose storages were asked to check them
 }
 
 // NewCopies returns a set of copies, or nil if there are none. The first copy of a namespace is read
@@ -56,6 +58,7 @@ func (s *Copies) Key() (key string) {
 type (
 	copiesKey struct{}
 	checkKey  struct{}
+	chosenKey struct{}
 )
 
 // WithCopies returns a context in which Get, GetUpTo, Stat and the listings of a [Client] use the copies
@@ -106,14 +109,33 @@ func (c *Client) sources(ctx context.Context) []source {
 		}
 
 		from := source{at, s.storages[at.URL], len(working)+len(failed) == 0}
-		if from.isAvoided(ctx) {
+		switch {
+		case from.isAvoided(ctx):
 			failed = append(failed, from)
-		} else {
+		case ctx.Value(chosenKey{}) == at.URL:
+			working = slices.Insert(working, 0, from)
+		default:
 			working = append(working, from)
 		}
 	}
 
 	return append(working, failed...)
+}
+
+// shareRead returns a context in which the least busy of the nearest copies is asked first.
+func (c *Client) shareRead(ctx context.Context, length int64) (_ context.Context, end func(succeeded bool)) {
+	var urls []string
+	for _, from := range c.sources(ctx) {
+		if (from.first || from.Shares) && !from.isAvoided(ctx) {
+			urls = append(urls, from.URL)
+		}
+	}
+	if len(urls) < 2 || length <= 0 || HasCheck(ctx) {
+		return ctx, func(bool) {}
+	}
+
+	i, end := copiesOf(ctx).sharing.Begin(urls, length)
+	return context.WithValue(ctx, chosenKey{}, urls[i]), end
 }
 
 // clientOf returns a client for one copy that waits only briefly for its storage.

@@ -45,6 +45,7 @@ func (r shownRun) String() string {
 type named struct{ ID, Name, Client, Status string }
 
 type shownVolume struct {
+	Open     bool
 	ID       string
 	Storages []string
 }

@@ -89,7 +89,7 @@ func (s *Simulation) bringTo(m *world.Machine, client string) error {
 	return nil
 }
 
-// storagesOfNewData returns the storages of a client's newest volume.
+// storagesOfNewData returns the storages of a client's newest open volume.
 func (s *Simulation) storagesOfNewData(client string) ([]string, error) {
 	var c struct{ Repository string }
 	if err := s.get("clients/"+client+"?consistent=true", &c); err != nil {
@@ -98,8 +98,10 @@ func (s *Simulation) storagesOfNewData(client string) ([]string, error) {
 
 	var r shownRepository
 	err := s.get("repositories/"+c.Repository+"?consistent=true", &r)
-	if len(r.Volumes) > 0 {
-		return r.Volumes[len(r.Volumes)-1].Storages, err
+	for _, volume := range slices.Backward(r.Volumes) {
+		if volume.Open {
+			return volume.Storages, err
+		}
 	}
 
 	return r.Storages, err

@@ -229,7 +229,7 @@ func (s *Simulation) checkHealth() error {
 			}
 		}
 
-		return errors.Join(err, failure)
+		return errors.Join(err, failure, s.checkMoves())
 	}))
 }
 

@@ -31,6 +31,8 @@ var operations = map[string]action{
 	"empty-bin":    emptyBin,
 	"accept":       acceptBackup,
 	"extend":       extend,
+	"stripes":      changeStripes,
+	"balance":      balance,
 	"repair-data":  repairAnyRepository,
 	"reclaim":      reclaim,
 	"older-state":  olderState(false),

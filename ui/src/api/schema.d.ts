@@ -568,7 +568,7 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Explain how a backup is divided among readers, or why it isn't
+         * Explain what decided the time of a backup, and how it is divided among readers
          * @description Needs the right backups:read.
          */
         get: operations["getBackupDivision"];
@@ -774,6 +774,30 @@ export interface paths {
         get: operations["listBackupWarnings"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/balance": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the share of each storage, and the moves that even them out
+         * @description Needs the right nodes:read.
+         */
+        get: operations["getBalance"];
+        put?: never;
+        /**
+         * Start the proposed moves
+         * @description Needs the right nodes:write.
+         */
+        post: operations["startBalance"];
         delete?: never;
         options?: never;
         head?: never;
@@ -3977,6 +4001,25 @@ export interface components {
             /** Format: int64 */
             total: number;
         };
+        Balance: {
+            /** @description Whether the leader starts moves by itself */
+            automatic: boolean;
+            /** @description What all these moves bring, as a clause; empty without moves */
+            gain: string;
+            /**
+             * Format: int64
+             * @description Number of all moves so far that have ended early
+             */
+            given_up: number;
+            /** @description The first 100 moves that the user may see, those under way first */
+            moves: components["schemas"]["Move"][];
+            /** @description The moves that are decided, and have not ended */
+            open: components["schemas"]["MoveTotal"];
+            /** @description The further moves that POST /v1/balance would decide */
+            proposed: components["schemas"]["MoveTotal"];
+            /** @description By site and name; without buckets, and storages that drain or have long been offline */
+            storages: components["schemas"]["StorageShare"][];
+        };
         Bandwidth: {
             /**
              * @description Start of the period, as a time of day; without from and to, the limit always applies
@@ -4037,6 +4080,18 @@ export interface components {
              * @example 72h0m0s
              */
             keep: string;
+        };
+        Bottleneck: {
+            /** @description What would make the backup faster, as sentences */
+            advice: string;
+            /** @description source, cpu, limit or storage */
+            cause: string;
+            /** @description Share of the time for which each cause has held up the backup */
+            percent: {
+                [key: string]: number;
+            };
+            /** @description The cause in words */
+            text: string;
         };
         Bucket: {
             /**
@@ -4477,6 +4532,13 @@ export interface components {
             seen_at?: string;
             /** @description Whether the server is unreachable, so that this is its last known state */
             stale?: boolean;
+            /**
+             * Format: int64
+             * @description Number of storages to which backups should write at once; absent for one
+             */
+            stripes?: number;
+            /** @description What to know about the stripes, as sentences */
+            stripes_note?: string;
             /** Format: date-time */
             updated_at: string;
         };
@@ -4501,6 +4563,11 @@ export interface components {
             placement?: components["schemas"]["PlacementChange"];
             /** @description Say that the machine is gone, or take that back. A retired client keeps its backups, and has no tasks */
             retired?: boolean;
+            /**
+             * Format: int64
+             * @description Number of storages to which backups write at once, at most 16
+             */
+            stripes?: number;
         };
         ClientFile: {
             /** @description Id of the newest backup with this version */
@@ -4570,6 +4637,11 @@ export interface components {
             quota?: number;
             /** @description Id or name of a repository to share; anyone who can read one of its clients can read all */
             repository?: string;
+            /**
+             * Format: int64
+             * @description Number of storages to which backups write at once, at most 16; default 1
+             */
+            stripes?: number;
         };
         ClientProtection: {
             /**
@@ -4995,6 +5067,8 @@ export interface components {
             user_base: string;
         };
         Division: {
+            /** @description Of a backup that has ended, and has taken a second or more */
+            bottleneck?: components["schemas"]["Bottleneck"];
             divided: boolean;
             further_reader: components["schemas"]["FurtherReader"];
             /** @description Name of the run's own node, which cuts the parts and joins them */
@@ -6546,6 +6620,8 @@ export interface components {
             readonly warnings?: string[];
         };
         MaintenanceChange: {
+            /** @description false also stops the present moves */
+            auto_balance?: boolean;
             auto_extend?: boolean;
             drill_every?: string;
             /** Format: int64 */
@@ -6558,6 +6634,8 @@ export interface components {
             verify_percent?: number;
         };
         MaintenanceSettings: {
+            /** @description Whether data moves by itself to even out the storages */
+            auto_balance?: boolean;
             /** @description Whether repositories continue on another storage by themselves when one is full */
             auto_extend?: boolean;
             /** @description Interval for restore drills, which restore a sample of the latest backup of each task */
@@ -6668,6 +6746,24 @@ export interface components {
             amount: number;
             /** @description Currency of the prices; empty if the configuration names none */
             currency: string;
+        };
+        Move: {
+            /** Format: int64 */
+            bytes: number;
+            /** @description What it waits for, or how far it is */
+            detail: string;
+            from: string;
+            /** @description Name of the repository or volume */
+            repository: string;
+            /** @description moving, waiting, queued (behind other moves) or proposed */
+            status: string;
+            to: string;
+        };
+        MoveTotal: {
+            /** Format: int64 */
+            bytes: number;
+            /** Format: int64 */
+            count: number;
         };
         NamedTaskChange: {
             change: components["schemas"]["TaskChange"];
@@ -8187,6 +8283,31 @@ export interface components {
              */
             young?: number;
         };
+        StorageShare: {
+            /**
+             * Format: int64
+             * @description Without deleted data and old copies
+             */
+            bytes: number;
+            /**
+             * Format: int64
+             * @description Estimate of the bytes that it receives and sends in a day, for backups and their copies
+             */
+            daily_traffic: number;
+            /** Format: int64 */
+            data_share: number;
+            /**
+             * Format: int64
+             * @description After the open and the proposed moves
+             */
+            data_share_after: number;
+            name: string;
+            site: string;
+            /** Format: int64 */
+            traffic_share: number;
+            /** Format: int64 */
+            traffic_share_after: number;
+        };
         StorageStats: {
             /** Format: int64 */
             capacity: number;
@@ -8717,6 +8838,8 @@ export interface components {
             name: string;
             /** @description Data on storages that the volume has left */
             old_copies?: components["schemas"]["OldCopies"][];
+            /** @description Whether it gets new data: as a stripe, or as the newest volume */
+            open?: boolean;
             /** @description Names of the storages; the first one is written to */
             storages: string[];
             /**
@@ -10642,6 +10765,81 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["RunWarnings"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getBalance: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Balance"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    startBalance: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Balance"];
                 };
             };
             /** @description Error */

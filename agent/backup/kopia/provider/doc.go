@@ -3,6 +3,6 @@
 // work on the repository; an error of the storage can end it. The package converts the errors
 // of kopia and of the storage to those of package backup.
 //
-// It may import kopia, the packages backup and volume, and the storage's client, but no other
+// It may import kopia, package backup and those beside the engine, and the storage's client, but no other
 // package of the engine.
 package provider

@@ -11,6 +11,7 @@ import (
 	kopiablob "github.com/kopia/kopia/repo/blob"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/bottleneck"
 	"bcm/agent/backup/volume"
 	"bcm/agent/storage/blob"
 )
@@ -63,13 +64,14 @@ func NewNamespace(r backup.Repo, opt blob.Options, cacheMiB int) (*Namespace, er
 	}
 
 	client := volume.NewRouter(first, r.Namespace, opt)
+	segments, err := newSegmentCache(client, cacheMiB)
 
 	return &Namespace{
 		client:   client,
-		segments: newSegmentCache(client, cacheMiB),
+		segments: segments,
 		name:     "namespace " + r.Namespace,
 		readOnly: !r.AsOf.IsZero(),
-	}, nil
+	}, err
 }
 
 // body lets the storage client read a blob from kopia's buffer.
@@ -86,7 +88,12 @@ func (s *Namespace) GetBlob(
 ) (err error) {
 	defer Recover(ctx, &err)
 
-	if s.segments.shouldCache(string(id), length) && !blob.HasCheck(ctx) {
+	defer bottleneck.Of(ctx).During(bottleneck.Storage)()
+	if err := awaitPacks(ctx, id); err != nil {
+		return err
+	}
+
+	if s.segments.shouldCache(string(id), length) && !blob.HasCheck(ctx) && ctx.Value(uncachedKey{}) == nil {
 		err = s.segments.get(ctx, string(id), offset, length, out)
 	} else {
 		err = s.client.Get(ctx, string(id), offset, length, out)
@@ -96,9 +103,21 @@ func (s *Namespace) GetBlob(
 	return toKopiaError(err)
 }
 
+// awaitPacks waits for the operation's own uploads before it looks at data packs.
+func awaitPacks(ctx context.Context, prefix kopiablob.ID) error {
+	if prefix == "" || volume.IsPack(string(prefix)) {
+		return OperationOf(ctx).awaitUploads()
+	}
+	return nil
+}
+
 // GetMetadata returns the size and time of a blob.
 func (s *Namespace) GetMetadata(ctx context.Context, id kopiablob.ID) (_ kopiablob.Metadata, err error) {
 	defer Recover(ctx, &err)
+
+	if err := awaitPacks(ctx, id); err != nil {
+		return kopiablob.Metadata{}, err
+	}
 
 	info, err := s.client.Stat(ctx, string(id))
 	OperationOf(ctx).failIfPermanent(err)
@@ -112,6 +131,11 @@ func (s *Namespace) GetMetadata(ctx context.Context, id kopiablob.ID) (_ kopiabl
 // ListBlobs calls cb for each blob with the prefix.
 func (s *Namespace) ListBlobs(ctx context.Context, prefix kopiablob.ID, cb func(kopiablob.Metadata) error) (err error) {
 	defer Recover(ctx, &err)
+
+	defer bottleneck.Of(ctx).During(bottleneck.Storage)()
+	if err := awaitPacks(ctx, prefix); err != nil {
+		return err
+	}
 
 	err = OperationOf(ctx).indexGuard.list(ctx, s, string(prefix), func(info blob.Info) error {
 		return cb(metadata(info))
@@ -136,6 +160,24 @@ func (s *Namespace) PutBlob(
 		return kopiablob.ErrUnsupportedPutBlobOption
 	case !opts.SetModTime.IsZero():
 		return kopiablob.ErrSetTimeUnsupported
+	}
+
+	defer bottleneck.Of(ctx).During(bottleneck.Storage)()
+	send := func(ctx context.Context, pack blob.Body) error {
+		_, err := s.client.Put(ctx, string(id), pack, false)
+		return err
+	}
+
+	switch o := OperationOf(ctx); {
+	case volume.IsPack(string(id)):
+		if opts.GetModTime == nil && o.startUpload(data, send) {
+			return o.Err()
+		}
+	case strings.HasPrefix(string(id), "q"): // nobody finds a pack of directories without an index
+	default:
+		if err := o.awaitUploads(); err != nil {
+			return err
+		}
 	}
 
 	info, err := s.client.Put(ctx, string(id), body{data}, blob.IsReplaceable(string(id)))

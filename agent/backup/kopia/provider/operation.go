@@ -23,6 +23,8 @@ type Operation struct {
 
 	indexGuard indexGuard
 	queue      deletionQueue
+	uploads    uploads
+	spoolDir   string
 
 	mu            sync.Mutex
 	stopFuncs     []func() // ask the parts of the operation to stop soon
@@ -38,7 +40,7 @@ type operationKey struct{}
 // caller's context ends. In the latter case, parts that can be asked to stop get the grace
 // period first. The caller must call the returned function at the end.
 func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation, context.Context, func()) {
-	o := &Operation{}
+	o := &Operation{spoolDir: r.CacheDir}
 	inner := blob.WithFence(context.WithoutCancel(ctx), blob.Fence(r.Fence))
 	inner = volume.WithSet(blob.WithCopies(inner, r.Copies), r.Volumes, blob.Fence(r.Fence))
 	inner, o.cancel = context.WithCancelCause(context.WithValue(inner, operationKey{}, o))
@@ -72,6 +74,7 @@ func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation,
 		close(done)
 		watcher.Wait()
 		o.cancel(nil)
+		_ = o.awaitUploads() // any that are left were just cancelled
 	}
 }
 

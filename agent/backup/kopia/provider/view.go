@@ -13,6 +13,7 @@ import (
 	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/format"
 
+	"bcm/agent/backup/bottleneck"
 	"bcm/agent/storage/blob"
 )
 
@@ -95,6 +96,8 @@ const EpochMarkerPrefix = "xe"
 func (v *View) listEpochMarkers(ctx context.Context, cb func(kopiablob.Metadata) error) (err error) {
 	defer Recover(ctx, &err)
 
+	defer bottleneck.Of(ctx).During(bottleneck.Storage)()
+
 	all, err := v.client.ListWithLost(ctx, "x")
 	OperationOf(ctx).failIfPermanent(err)
 	if err != nil {
@@ -152,12 +155,16 @@ func epochProvedBy(name string) int {
 // Survey returns all blobs of all volumes, lost ones included. The storages compare such a listing with
 // what they really have.
 func (s *Namespace) Survey(ctx context.Context) ([]blob.Info, error) {
+	defer bottleneck.Of(ctx).During(bottleneck.Storage)()
+
 	all, err := s.client.ListAll(ctx)
 	return all, Classify(err)
 }
 
 // ReadKey returns the storage's key file, nil if it is missing or empty.
 func (s *Namespace) ReadKey(ctx context.Context) ([]byte, error) {
+	defer bottleneck.Of(ctx).During(bottleneck.Storage)()
+
 	var file bytes.Buffer
 	err := s.client.Get(ctx, format.KopiaRepositoryBlobID, 0, -1, &file)
 	if errors.Is(err, blob.ErrMissing) || err == nil && file.Len() == 0 {

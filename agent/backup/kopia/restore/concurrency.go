@@ -23,7 +23,7 @@ const (
 	// file at a time in a directory, so the writers need files from many.
 	remoteWalkers = 16
 	// shortQueue is the number of files that wait for the writers if they aren't sorted.
-	shortQueue = 256
+	shortQueue = 1024
 	// finishBatchSize is the number of directories that are sorted by depth to be finished together.
 	finishBatchSize = 1024
 )

@@ -159,7 +159,10 @@ func (r *restorer) link(
 	original target.PathInTarget,
 	w *target.Worker,
 ) (done bool, err error) {
-	to, err := r.linkTarget(ctx, j)
+	content := r.fileReader.Open(ctx, j.entry.ObjectID)
+	defer content.Close()
+
+	to, err := linkTarget(j, content)
 	if err != nil {
 		return false, err
 	}
@@ -191,11 +194,8 @@ func (r *restorer) hasContent(ctx context.Context, j job, name target.PathInTarg
 		return true
 	}
 
-	stored, err := r.fileReader.Open(ctx, j.entry.ObjectID) // the ID of a sparse file depends on its holes
-	if err != nil {
-		return false
-	}
-	defer func() { _ = stored.Close() }() // it was only read from
+	stored := r.fileReader.Open(ctx, j.entry.ObjectID) // the ID of a sparse file depends on its holes
+	defer func() { _ = stored.Close() }()              // it was only read from
 
 	return name.CheckContent(func(found io.Reader) bool {
 		want, got := sha256.New(), sha256.New()

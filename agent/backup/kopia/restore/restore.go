@@ -79,7 +79,7 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 		dryRun:        req.Target.DryRun,
 		exact:         req.Target.Exact,
 		batch:         target.Batch{MaxFiles: req.BatchFiles},
-		fileReader:    tree.NewFileReader(rep),
+		fileReader:    tree.NewFileReader(ctx, rep),
 		problems:      backup.WarningList{OnAdd: req.Target.Warn},
 		workspaceID:   workspaceID(req),
 		claimInterval: cmp.Or(req.ClaimInterval, time.Second),
@@ -154,8 +154,9 @@ type job struct {
 	entry     *tree.Entry
 	dest      *target.Target
 	rel       string
-	inNewDir  bool   // see target.File
-	firstLink string // see target.File
+	inNewDir  bool       // see target.File
+	firstLink string     // see target.File
+	content   *tree.File // nil unless it is read ahead
 }
 
 // pendingDir is a restored directory that has yet to get its attributes.

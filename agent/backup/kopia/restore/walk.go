@@ -214,6 +214,10 @@ func (r *restorer) enqueue(ctx context.Context, j job) error {
 
 // pass passes a file or link to the writers.
 func (r *restorer) pass(ctx context.Context, j job) error {
+	if !r.dryRun && j.entry.Attributes.SpecialType == 0 && j.entry.Attributes.LinkKey == "" {
+		j.content = r.fileReader.Expect(ctx, j.entry)
+	}
+
 	select {
 	case r.queue <- j:
 		return nil

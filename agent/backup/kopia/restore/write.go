@@ -14,7 +14,6 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/target"
-	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
 	"bcm/internal/panics"
 )
@@ -26,6 +25,7 @@ const commitInterval = 5 * time.Second
 func (r *restorer) write(ctx context.Context, walk func(context.Context) error) error {
 	ctx, r.abort = context.WithCancelCause(ctx)
 	defer r.abort(nil)
+	defer r.fileReader.Close() // hard links come later, but are not read ahead
 
 	var writing, committing sync.WaitGroup
 	written := make(chan struct{})
@@ -96,7 +96,11 @@ func (r *restorer) runWriter(ctx context.Context, abort context.CancelCauseFunc)
 // restoreEntry restores a file or link, unless the existing one is to be kept. On success it calls done with
 // what it did, at the latest when the batch is committed. It returns an error only if the restore has to stop.
 func (r *restorer) restoreEntry(ctx context.Context, j job, w *target.Worker, done func(fsm.ChangeKind, job)) error {
-	to, err := r.linkTarget(ctx, j)
+	content := cmp.Or(j.content, r.fileReader.Open(ctx, j.entry.ObjectID))
+	j.content = nil
+	defer content.Close()
+
+	to, err := linkTarget(j, content)
 	if err != nil {
 		return r.failEntry(ctx, j, err)
 	}
@@ -130,7 +134,7 @@ func (r *restorer) restoreEntry(ctx context.Context, j job, w *target.Worker, do
 		return nil
 	}
 
-	written, err := r.download(ctx, j, f, w)
+	written, err := r.download(j, content, f, w)
 	if err != nil {
 		return finish(err)
 	}
@@ -175,12 +179,13 @@ func (j job) dataSize() int64 {
 }
 
 // linkTarget returns the target of a symbolic link, and "" for a file.
-func (r *restorer) linkTarget(ctx context.Context, j job) (string, error) {
+func linkTarget(j job, content io.Reader) (string, error) {
 	switch j.entry.Type {
 	case snapshot.EntryTypeFile:
 		return "", nil
 	case snapshot.EntryTypeSymlink:
-		return tree.ReadLink(ctx, r.rep, j.entry)
+		to, err := io.ReadAll(content)
+		return string(to), err
 	}
 
 	return "", fmt.Errorf("%w: entry of type %q", backup.ErrCorrupt, j.entry.Type)
@@ -200,7 +205,7 @@ func (j job) optionalKind() string {
 }
 
 // download downloads and writes a file or link.
-func (r *restorer) download(ctx context.Context, j job, f *target.File, w *target.Worker) (*target.Written, error) {
+func (r *restorer) download(j job, content io.Reader, f *target.File, w *target.Worker) (*target.Written, error) {
 	if j.entry.Type == snapshot.EntryTypeSymlink {
 		return j.dest.WriteLink(w, f)
 	}
@@ -209,24 +214,7 @@ func (r *restorer) download(ctx context.Context, j job, f *target.File, w *targe
 	}
 	defer r.fileReader.Reserve(j.entry.FileSize)()
 
-	content, err := r.fileReader.Open(ctx, j.entry.ObjectID)
-	if err != nil {
-		return nil, provider.ClassifyRead(err)
-	}
-	defer func() { _ = content.Close() }() // it was only read from
-
-	return j.dest.WriteFile(w, f, classifyingReader{content}, func(n int64) { r.meter.AddDone(0, n) })
-}
-
-// classifyingReader reads the content of a file. It returns the errors of package backup.
-type classifyingReader struct{ io.ReadCloser }
-
-func (c classifyingReader) Read(p []byte) (int, error) {
-	n, err := c.ReadCloser.Read(p)
-	if err != nil && !errors.Is(err, io.EOF) {
-		err = provider.ClassifyRead(err)
-	}
-	return n, err
+	return j.dest.WriteFile(w, f, content, func(n int64) { r.meter.AddDone(0, n) })
 }
 
 // isFatal reports whether an error would occur for all other files, too.

@@ -115,6 +115,9 @@ func rename(dir int, from, to string, mustBeNew bool) error {
 
 var renameLocks [256]sync.Mutex
 
+// writeBackEvery lets the disk write a large file during its download, instead of afterwards.
+const writeBackEvery = 32 << 20
+
 // copySparse copies a file and creates holes for blocks of zeros.
 func copySparse(fd int, content io.Reader, buf []byte, onWrite func(int64)) (size int64, _ error) {
 	out := sparse.Writer{FD: fd}
@@ -122,6 +125,10 @@ func copySparse(fd int, content io.Reader, buf []byte, onWrite func(int64)) (siz
 		n, err := io.ReadFull(content, buf)
 		if _, err := out.Write(buf[:n]); err != nil {
 			return size, targetError(err)
+		}
+
+		if (size+int64(n))/writeBackEvery > size/writeBackEvery {
+			_ = unix.SyncFileRange(fd, 0, size, unix.SYNC_FILE_RANGE_WRITE) // the flush reports errors
 		}
 
 		size += int64(n)

@@ -38,7 +38,7 @@ func (c anyCopyContents) GetContent(ctx context.Context, id content.ID) ([]byte,
 		return data, err
 	}
 
-	r, err := c.packs.open(ctx, id) // bypasses kopia's cache, which now has the damage
+	r, err := c.packs.open(ctx, id, nil) // bypasses kopia's cache, which now has the damage
 	if err != nil {
 		return nil, err
 	}

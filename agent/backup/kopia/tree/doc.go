@@ -3,5 +3,5 @@
 // kopia's own program ignores this field. Names that aren't UTF-8 are escaped.
 // Directories of any size are read and written with little memory.
 //
-// It may import kopia, packages attributes, provider and spill, and package backup.
+// It may import kopia, packages attributes, provider and spill, and packages backup and readahead.
 package tree

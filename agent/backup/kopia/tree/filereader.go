@@ -5,36 +5,49 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"runtime"
 
 	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/object"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/readahead"
 )
 
-// Restores and verifications decrypt and decompress the contents of packs themselves, because kopia's
-// own functions copy them several times. For formats that this code doesn't know, it calls kopia.
+const (
+	// LargeFileSize is the minimum size of the files of which only a few are read at once.
+	LargeFileSize = 1 << 20
 
-// FileReader reads the files of a repository for one restore or verification.
+	// A file has a queue of its own if it is so large, or if the common one is so long.
+	ownQueueSize = 32 << 20
+	longQueue    = 100_000
+)
+
+// FileReader reads the files of a repository for one operation. It is safe for concurrent use.
 type FileReader struct {
 	rep        repo.DirectRepository
 	packs      *packReader // nil if only kopia can read them
+	source     readahead.Source
+	queue      *readahead.Queue // of the expected files
 	largeSlots chan struct{}
 }
 
-// NewFileReader returns a reader of the files in a repository. It is safe for concurrent use.
-func NewFileReader(rep repo.DirectRepository) *FileReader {
+// NewFileReader returns a reader for the operation of ctx. It must be closed after its files.
+func NewFileReader(ctx context.Context, rep repo.DirectRepository) *FileReader {
+	source := provider.PackSource(ctx, rep.BlobReader())
 	return &FileReader{
 		rep:        rep,
 		packs:      newPackReader(rep),
+		source:     source,
+		queue:      readahead.NewQueue(ctx, source, readahead.ToTheEnd),
 		largeSlots: make(chan struct{}, max(3, runtime.NumCPU())),
 	}
 }
 
-// LargeFileSize is the minimum size of the files of which only a few are read at once.
-const LargeFileSize = 1 << 20
+// Close ends the reading ahead.
+func (r *FileReader) Close() { r.queue.Close() }
 
 // Reserve waits until a file of the given size may be read. The caller must call release after
 // reading it. Only large files wait, because each needs several times the size of a chunk in
@@ -43,40 +56,31 @@ func (r *FileReader) Reserve(size int64) (release func()) {
 	if size < LargeFileSize {
 		return func() {}
 	}
+
 	r.largeSlots <- struct{}{}
 	return func() { <-r.largeSlots }
 }
 
-// Open opens the content of a file. kopia stores a large file in chunks.
-func (r *FileReader) Open(ctx context.Context, id object.ID) (io.ReadCloser, error) {
-	list, ok := id.IndexObjectID()
-	if !ok {
-		chunk, compressed, ok := id.ContentID()
-		if ok && !compressed && !chunk.HasPrefix() && r.packs != nil {
-			return r.packs.open(ctx, chunk)
+// Open returns the content of a file or link. Its reads report all errors.
+func (r *FileReader) Open(ctx context.Context, id object.ID) *File {
+	return &File{ctx: ctx, reader: r, id: id}
+}
+
+// Expect is like Open for one of many entries, which are read ahead in the order of the calls.
+func (r *FileReader) Expect(ctx context.Context, e *Entry) *File {
+	f := r.Open(ctx, e.ObjectID)
+	if e.FileSize < ownQueueSize && r.queue.Len() < longQueue && f.load() == nil {
+		for range f.chunks {
+			f.expectNext(r.queue)
 		}
-		return r.rep.OpenObject(ctx, id) // metadata, or in a format of old repositories
 	}
 
-	chunks, err := r.Chunks(ctx, list)
-	if err != nil {
-		return nil, err
-	}
-
-	return &chunkReader{
-		ctx:    ctx,
-		reader: r,
-		chunks: chunks,
-	}, nil
+	return f
 }
 
 // Chunks reads the list of the chunks of a large file.
 func (r *FileReader) Chunks(ctx context.Context, id object.ID) ([]object.IndirectObjectEntry, error) {
-	encoded, err := r.Open(ctx, id) // a very long list has chunks itself
-	if err != nil {
-		return nil, err
-	}
-
+	encoded := r.Open(ctx, id) // a very long list has chunks itself
 	var list struct {
 		Entries []object.IndirectObjectEntry `json:"entries"`
 	}
@@ -87,87 +91,26 @@ func (r *FileReader) Chunks(ctx context.Context, id object.ID) ([]object.Indirec
 	return list.Entries, nil
 }
 
-// chunkReader reads a file that consists of chunks.
-type chunkReader struct {
-	ctx       context.Context
-	reader    *FileReader
-	chunks    []object.IndirectObjectEntry // not opened yet
-	chunk     io.ReadCloser                // nil between two chunks
-	remaining int64                        // bytes left in the chunk
-}
+// Check reads chunks, and calls done with the result of each.
+func (r *FileReader) Check(
+	ctx context.Context, chunks []object.IndirectObjectEntry, done func(object.IndirectObjectEntry, error),
+) {
+	f := &File{ctx: ctx, reader: r, chunks: chunks}
+	defer f.Close()
 
-// Read implements [io.Reader].
-func (c *chunkReader) Read(p []byte) (n int, err error) {
-	for n == 0 && err == nil && len(p) > 0 {
-		if c.chunk == nil {
-			if len(c.chunks) == 0 {
-				return 0, io.EOF
-			}
-			if err := c.openNextChunk(); err != nil {
-				return 0, err
-			}
-		}
-
-		n, err = c.chunk.Read(p)
-		c.remaining -= int64(n)
-		if errors.Is(err, io.EOF) {
-			err = c.closeChunk()
-		}
-	}
-
-	return n, err
-}
-
-// WriteTo implements [io.WriterTo]. It saves copying the chunks to a buffer.
-func (c *chunkReader) WriteTo(w io.Writer) (total int64, err error) {
-	for err == nil && (c.chunk != nil || len(c.chunks) > 0) {
-		if c.chunk == nil {
-			if err := c.openNextChunk(); err != nil {
-				return total, err
-			}
-		}
-
-		var n int64
-		n, err = io.Copy(w, c.chunk)
-		total += n
-		c.remaining -= n
+	for i := 0; i < len(chunks) && ctx.Err() == nil; i++ {
+		err := f.openNext()
 		if err == nil {
-			err = c.closeChunk()
+			_, err = f.discardChunk()
 		}
-	}
 
-	return total, err
+		done(chunks[i], err)
+	}
 }
 
-// openNextChunk opens the next chunk.
-func (c *chunkReader) openNextChunk() error {
-	chunk, err := c.reader.Open(c.ctx, c.chunks[0].Object)
-	if err != nil {
-		return err
-	}
-
-	c.chunk = chunk
-	c.remaining = c.chunks[0].Length
-	c.chunks = c.chunks[1:]
-
-	return nil
-}
-
-// closeChunk closes a chunk that was read to its end.
-func (c *chunkReader) closeChunk() error {
-	if c.remaining != 0 {
-		return fmt.Errorf("%w: a chunk of the file has another length than expected", backup.ErrCorrupt)
-	}
-	return c.Close()
-}
-
-// Close implements [io.Closer].
-func (c *chunkReader) Close() error {
-	if c.chunk == nil {
-		return nil
-	}
-
-	err := c.chunk.Close()
-	c.chunk = nil
-	return err
+// packed returns the content of an object, if this package reads it from its pack. kopia reads metadata, and
+// the formats of old repositories.
+func (r *FileReader) packed(id object.ID) (content.ID, bool) {
+	chunk, compressed, ok := id.ContentID()
+	return chunk, ok && !compressed && !chunk.HasPrefix() && r.packs != nil
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/kopia/kopia/repo/object"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/readahead"
 	"bcm/agent/storage/blob"
 )
 
@@ -76,8 +77,19 @@ func newBuffer(size int) buffer { return buffer{*bytes.NewBuffer(make([]byte, 0,
 // Length returns the number of bytes.
 func (b *buffer) Length() int { return b.Len() }
 
-// open returns a content, which is valid until it is closed.
-func (p *packReader) open(ctx context.Context, id content.ID) (io.ReadCloser, error) {
+// Length returns the size of the content.
+func (c *contentBuffer) Length() int64 { return c.Size() }
+
+func rangeOf(info content.Info) readahead.Range {
+	return readahead.Range{
+		Pack:   string(info.PackBlobID),
+		Offset: int64(info.PackOffset),
+		Length: int64(info.PackedLength),
+	}
+}
+
+// open returns a content, which is valid until it is closed. If ahead is nil or fails, it reads the content alone.
+func (p *packReader) open(ctx context.Context, id content.ID, ahead *readahead.Piece) (object.Reader, error) {
 	info, err := p.rep.ContentInfo(ctx, id)
 	if err != nil {
 		return nil, err
@@ -86,16 +98,23 @@ func (p *packReader) open(ctx context.Context, id content.ID) (io.ReadCloser, er
 	c := p.getBuffer(info.OriginalLength >= LargeFileSize)
 	c.encrypted.Reset()
 	c.encrypted.Grow(int(info.PackedLength) + bytes.MinRead)
+	if ahead != nil && ahead.Range == rangeOf(info) {
+		sealed := c.encrypted.AvailableBuffer()[:ahead.Length]
+		if ahead.Read(ctx, sealed) == nil && c.unpack(info, sealed) == nil {
+			return c, nil
+		}
+	}
+
 	read := func(ctx context.Context) error {
 		return p.rep.BlobReader().GetBlob(ctx, info.PackBlobID, int64(info.PackOffset),
 			int64(info.PackedLength), &c.encrypted)
 	}
 
 	if err = read(ctx); err == nil {
-		err = c.unpack(info)
+		err = c.unpack(info, c.encrypted.Bytes())
 	}
 	if mayBeIntactElsewhere(ctx, err) {
-		err = read(blob.WithCheck(ctx, func() error { return c.unpack(info) }))
+		err = read(blob.WithCheck(ctx, func() error { return c.unpack(info, c.encrypted.Bytes()) }))
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("pack %s at %d: %w", info.PackBlobID, info.PackOffset, err), c.Close())
@@ -139,8 +158,8 @@ func (c *contentBuffer) Close() error {
 }
 
 // unpack decrypts and decompresses the content. Decrypting also verifies it.
-func (c *contentBuffer) unpack(info content.Info) error {
-	plain, err := c.decrypt(info.ContentID.Hash())
+func (c *contentBuffer) unpack(info content.Info, sealed []byte) error {
+	plain, err := c.decrypt(info.ContentID.Hash(), sealed)
 	if err == nil && info.CompressionHeaderID != 0 {
 		plain, err = c.decompress(info, plain)
 	}
@@ -156,7 +175,7 @@ func (c *contentBuffer) unpack(info content.Info) error {
 }
 
 // decrypt decrypts a content in place. Its key depends on the end of its hash.
-func (c *contentBuffer) decrypt(hash []byte) ([]byte, error) {
+func (c *contentBuffer) decrypt(hash, sealed []byte) ([]byte, error) {
 	id := hash[len(hash)-aes.BlockSize:]
 	c.keyHash.Reset()
 	c.keyHash.Write(id)
@@ -170,7 +189,6 @@ func (c *contentBuffer) decrypt(hash []byte) ([]byte, error) {
 		return nil, err
 	}
 
-	sealed := c.encrypted.Bytes()
 	if len(sealed) < gcm.NonceSize() {
 		return nil, io.ErrUnexpectedEOF
 	}
@@ -221,15 +239,14 @@ var zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
 	return d
 })
 
-// spanSize is the size of the parts of a pack whose files keep their order. They are cached together,
+// spanSize is the size of the parts of a pack whose files keep their order. They are fetched together,
 // and writing the files of one directory in a row saves opening it again.
 const spanSize = 4 << 20
 
 // PackOrder passes small files on in the order of their data in the packs.
 //
-// A backup reads several directories at once, so their files are mixed in the packs. Packs are
-// downloaded in segments. In the order of the directories, each segment would be downloaded once
-// for each directory that has a file in it.
+// A backup reads several directories at once, so their files are mixed in the packs. In the order of the
+// directories, each file could need a request of its own.
 //
 // Its methods are not safe for concurrent use.
 type PackOrder[T any] struct {

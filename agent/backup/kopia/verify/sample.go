@@ -2,27 +2,31 @@ package verify
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"sync"
 
 	"github.com/kopia/kopia/repo/object"
 
-	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/tree"
 )
 
+// maxSeenChunks limits the memory of a sample. Beyond it, shared chunks may be read again.
+const maxSeenChunks = 2_000_000
+
 // sample chooses the chunks of large files that a verification reads. Choosing whole files would read
-// all of a huge one, or nothing. It is safe for concurrent use.
+// all of a huge one, or nothing. Versions of a file share most chunks, and only the first version reads them.
+// It is safe for concurrent use.
 type sample struct {
 	percent float64
+	damaged sync.Map // errors by chunk
 
-	mu     sync.Mutex
-	credit float64 // a chunk is read for each 100, so the percentage is exact; it starts at random
-	seen   *objectSet
-	chosen map[object.ID]func() error
+	mu        sync.Mutex
+	credit    float64 // a chunk is read for each 100, so the percentage is exact; it starts at random
+	seen      *objectSet
+	seenCount int
+	reading   map[chan struct{}]bool // each is closed when a file has read its chunks
 }
 
 func newSample(percent float64) *sample {
@@ -30,63 +34,87 @@ func newSample(percent float64) *sample {
 		percent: percent,
 		credit:  100 * rand.Float64(),
 		seen:    newObjectSet(),
-		chosen:  map[object.ID]func() error{},
+		reading: map[chan struct{}]bool{},
 	}
 }
 
-// choose returns nil unless a chunk is to be read. Versions of a file share most chunks, so all calls
-// for a chunk get the same function, which calls read once.
-func (s *sample) choose(chunk object.ID, read func() error) func() error {
+// choose moves the chunks that a file must read to the front, and returns them. Afterwards the file calls end,
+// which waits for the files that may still read its other chunks.
+func (s *sample) choose(chunks []object.IndirectObjectEntry) (chosen []object.IndirectObjectEntry, end func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if s.seen.add(chunk) {
+	isShared := false
+	for i, chunk := range chunks {
+		if s.seenCount == maxSeenChunks {
+			s.seen, s.seenCount = newObjectSet(), 0
+		}
+		if !s.seen.add(chunk.Object) {
+			isShared = true
+			continue
+		}
+
+		s.seenCount++
 		if s.credit += s.percent; s.credit >= 100 {
 			s.credit -= 100
-			s.chosen[chunk] = sync.OnceValue(read)
+			chunks[i], chunks[len(chosen)] = chunks[len(chosen)], chunk
+			chosen = chunks[:len(chosen)+1]
 		}
 	}
 
-	return s.chosen[chunk]
+	var earlier []chan struct{}
+	if isShared {
+		earlier = slices.Collect(maps.Keys(s.reading))
+	}
+
+	done := make(chan struct{})
+	s.reading[done] = true
+	return chosen, func() {
+		s.mu.Lock()
+		delete(s.reading, done)
+		s.mu.Unlock()
+
+		close(done)
+		for _, other := range earlier {
+			<-other
+		}
+	}
 }
 
 // readSample reads the chosen chunks of a large file.
 func (v *verification) readSample(ctx context.Context, e *tree.Entry, list object.ID) error {
+	defer v.content.Reserve(e.FileSize)()
+
 	chunks, err := v.content.Chunks(ctx, list)
 	if err != nil {
 		return err
 	}
 
-	defer v.content.Reserve(e.FileSize)()
-	count := sync.OnceFunc(func() { v.readFiles.Add(1) })
+	v.readChosen(ctx, chunks)
+	var size int64
 	for _, chunk := range chunks {
-		read := v.sample.choose(chunk.Object, func() error {
-			count()
-			return v.readObject(ctx, chunk.Object, chunk.Length)
-		})
-
-		if read != nil {
-			if err := read(); err != nil {
-				return err
-			}
+		if err, ok := v.sample.damaged.Load(chunk.Object); ok {
+			return err.(error)
 		}
+		size += chunk.Length
 	}
 
-	return nil
+	return checkSize(e, size)
 }
 
-// readObject reads a whole object; kopia verifies the checksums. size is negative if it is unknown.
-func (v *verification) readObject(ctx context.Context, id object.ID, size int64) error {
-	r, err := v.content.Open(ctx, id)
-	if err != nil {
-		return err
+func (v *verification) readChosen(ctx context.Context, chunks []object.IndirectObjectEntry) {
+	chosen, end := v.sample.choose(chunks)
+	defer end()
+	if len(chosen) == 0 {
+		return
 	}
 
-	n, err := io.Copy(io.Discard, r)
-	v.readBytes.Add(n)
-	if err == nil && size >= 0 && n != size {
-		err = fmt.Errorf("%w: %d bytes of %d", backup.ErrCorrupt, n, size)
-	}
-
-	return errors.Join(err, r.Close())
+	v.readFiles.Add(1)
+	v.content.Check(ctx, chosen, func(chunk object.IndirectObjectEntry, err error) {
+		if err != nil {
+			v.sample.damaged.Store(chunk.Object, err)
+		} else {
+			v.readBytes.Add(chunk.Length)
+		}
+	})
 }

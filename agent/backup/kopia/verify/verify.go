@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -121,8 +122,9 @@ type verification struct {
 
 // verifyItem is a file or directory to verify.
 type verifyItem struct {
-	entry *tree.Entry
-	path  string // for messages; it begins with the ID of the snapshot
+	entry   *tree.Entry
+	path    string     // for messages; it begins with the ID of the snapshot
+	content *tree.File // of a file that is read whole
 }
 
 func newVerification(rep repo.DirectRepository, req Request) *verification {
@@ -137,11 +139,11 @@ func newVerification(rep repo.DirectRepository, req Request) *verification {
 		searchedDirs:   newObjectSet(),
 		dirsWithDamage: map[object.ID]bool{},
 		queue:          make(chan verifyItem, max(req.Batch, 256)),
-		content:        tree.NewFileReader(rep),
 		problems:       backup.WarningList{OnAdd: req.Options.Warn},
 	}
 
-	v.order = tree.NewPackOrder(rep, req.Batch, func(_ context.Context, item verifyItem) error {
+	v.order = tree.NewPackOrder(rep, req.Batch, func(ctx context.Context, item verifyItem) error {
+		item.content = v.content.Expect(ctx, item.entry)
 		v.queue <- item
 		return nil
 	})
@@ -153,6 +155,9 @@ func newVerification(rep repo.DirectRepository, req Request) *verification {
 func (v *verification) run(ctx context.Context, walk func(context.Context)) error {
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
+
+	v.content = tree.NewFileReader(ctx, v.rep)
+	defer v.content.Close()
 
 	check := func(item verifyItem) {
 		defer panics.Recover(abort)
@@ -220,9 +225,10 @@ func (v *verification) walk(ctx context.Context, item verifyItem) {
 	}
 }
 
-// enqueue queues a file for the workers. The order matters only if they read data.
+// enqueue queues a file for the workers. It chooses the small files that they read.
 func (v *verification) enqueue(ctx context.Context, item verifyItem) {
-	if v.percent == 0 {
+	_, isLarge := item.entry.ObjectID.IndexObjectID()
+	if isLarge || 100*rand.Float64() >= v.percent {
 		v.queue <- item
 		return
 	}
@@ -233,21 +239,23 @@ func (v *verification) enqueue(ctx context.Context, item verifyItem) {
 // checkFile reads a random selection of the small files, and of the chunks of large ones. For the rest,
 // it checks that the storage has all data.
 func (v *verification) checkFile(ctx context.Context, item verifyItem) {
+	defer item.content.Close()
+
 	v.meter.SetItem(item.path)
 	v.checkedFiles.Add(1)
 	v.checkedBytes.Add(item.entry.FileSize)
 
 	err := v.knownDamage[item.entry.ObjectID]
 	list, isLarge := item.entry.ObjectID.IndexObjectID()
-	sampled := isLarge && v.percent > 0 && v.percent < 100
+	sampled := isLarge && v.percent > 0
 
 	switch {
-	case err != nil:
-	case !sampled && 100*rand.Float64() < v.percent:
-		err = v.read(ctx, item.entry)
+	case err != nil, sampled && v.percent == 100:
+	case item.content != nil:
+		err = v.read(item.entry, item.content)
 	case v.packs != nil:
 		err = v.checkPacks(ctx, item.entry.ObjectID)
-		if err != nil && v.tryRemains && v.read(ctx, item.entry) == nil {
+		if err != nil && v.tryRemains && v.read(item.entry, v.content.Open(ctx, item.entry.ObjectID)) == nil {
 			err = nil
 		}
 	}
@@ -288,17 +296,22 @@ func (v *verification) checkPacks(ctx context.Context, id object.ID) error {
 	return nil
 }
 
-// read reads a whole file or link.
-func (v *verification) read(ctx context.Context, e *tree.Entry) error {
+// read reads and closes a whole file or link.
+func (v *verification) read(e *tree.Entry, content *tree.File) error {
 	defer v.content.Reserve(e.FileSize)()
+	defer content.Close()
 
-	size := e.FileSize
-	if e.Type != snapshot.EntryTypeFile {
-		size = -1
-	}
-
+	n, err := content.Discard()
 	v.readFiles.Add(1)
-	return v.readObject(ctx, e.ObjectID, size)
+	v.readBytes.Add(n)
+	return cmp.Or(err, checkSize(e, n))
+}
+
+func checkSize(e *tree.Entry, size int64) error {
+	if e.Type == snapshot.EntryTypeFile && size != e.FileSize {
+		return fmt.Errorf("%w: %d bytes of %d", backup.ErrCorrupt, size, e.FileSize)
+	}
+	return nil
 }
 
 // recordDamage records damage. It ignores errors caused by the end of the verification.

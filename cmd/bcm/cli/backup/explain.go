@@ -39,6 +39,11 @@ further reader would bring. It works while the ` + noun + ` runs and afterwards.
 		},
 	}
 
+	if noun == "backup" {
+		cmd.Short = "Show what decided the time of a backup, and how it is divided among readers"
+		cmd.Long += "\nAfterwards it also names the bottleneck: the source, the reader's CPU, a limit or the storage."
+	}
+
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -89,7 +94,12 @@ func divisionFields(d client.Division) []format.Field {
 		further += "\n" + next
 	}
 
-	return []format.Field{
+	var fields []format.Field
+	if b := d.Bottleneck; b != nil {
+		fields = []format.Field{{"Bottleneck", b.Text}, {"To be faster", b.Advice}}
+	}
+
+	return append(fields, []format.Field{
 		{"Divided", format.YesNo(d.Divided)},
 		{"Reason", d.Reason},
 		{"Readers allowed", ReadersText(d.RequestedReaders)},
@@ -97,7 +107,7 @@ func divisionFields(d client.Division) []format.Field {
 		{"Time", times},
 		{"Longest part", longest},
 		{"Further reader", further},
-	}
+	}...)
 }
 
 // partCountsText returns the numbers of parts by their state, or "" for an undivided run.

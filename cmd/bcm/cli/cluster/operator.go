@@ -27,7 +27,7 @@ func operator(a *command.App) *cobra.Command {
 		usage.Group("gossip", "Manage the gossip key, with which nodes find the managers",
 			gossipKeys(a), gossipRotate(a)),
 		usage.Group("clock", "Show and confirm the cluster's time", clockShow(a), clockConfirm(a)),
-		authorityCommands(a), operatorDebug(a), operatorLog(a),
+		operatorBalance(a), authorityCommands(a), operatorDebug(a), operatorLog(a),
 	)
 }
 

@@ -53,6 +53,10 @@ func settingFields(_ *command.App, s client.Settings) []format.Field {
 			format.Field{"Domain of passkeys", s.Console.PasskeyDomain})
 	}
 
+	if m.AutoBalance != nil {
+		fields = append(fields, format.Field{"Balance automatically", format.YesNo(*m.AutoBalance)})
+	}
+
 	switch {
 	case m.AutoExtend == nil: // an older manager
 	case *m.AutoExtend:
@@ -104,7 +108,7 @@ func intervalText(text string) string {
 type settingFlags struct {
 	prune, verify, drill, scrub, auditKeep, binKeep string
 	verifyPercent, drillFiles, renewPercent         int
-	approval, autoExtend, force, json               bool
+	approval, autoExtend, autoBalance, force, json  bool
 	consoleURLs                                     []string
 }
 
@@ -122,6 +126,7 @@ func settingsSet(a *command.App) *cobra.Command {
 				VerifyPercent: command.Given(cmd, "verify-percent", int64(s.verifyPercent)),
 				DrillFiles:    command.Given(cmd, "drill-files", int64(s.drillFiles)),
 				AutoExtend:    command.Given(cmd, "auto-extend", s.autoExtend),
+				AutoBalance:   command.Given(cmd, "auto-balance", s.autoBalance),
 			}
 
 			err := setDurations(cmd, "12h", []durationFlag{
@@ -196,6 +201,7 @@ func (s *settingFlags) define(cmd *cobra.Command) {
 	f.StringVar(&s.drill, "drill-every", "", "how often a restore drill tests a sample of each task's newest backup")
 	f.IntVar(&s.drillFiles, "drill-files", 0, "number of files that a restore drill restores")
 	f.StringVar(&s.scrub, "scrub-every", "", "how often a storage checks all of its data for damage")
+	f.BoolVar(&s.autoBalance, "auto-balance", false, "move data to even out the storages; false also stops the moves")
 	f.BoolVar(&s.autoExtend, "auto-extend", false, "continue repositories on another storage when one is full")
 	f.BoolVar(&s.approval, "approval-required", false, "require the approval of a second user for destructive changes")
 	f.IntVar(&s.renewPercent, "renew-percent", 0,

@@ -2,6 +2,8 @@ package task
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -52,6 +54,7 @@ func clientColumns(a *command.App) []format.Column[client.Client] {
 }
 
 func clientFields(a *command.App, c client.Client) []format.Field {
+	stripes := format.Count(max(format.Value(c.Stripes), 1)) + "\n" + format.Value(c.StripesNote)
 	return []format.Field{
 		{"Name", c.Name},
 		{"ID", c.Id},
@@ -62,6 +65,7 @@ func clientFields(a *command.App, c client.Client) []format.Field {
 		{"Repository", c.Repository},
 		{"Earlier backups in", formerRepositories(c)},
 		{"Copies", format.Count(c.Copies)},
+		{"Stripes", strings.TrimSpace(stripes)},
 		{"Managers", constraintText(c.Placement.Managers)},
 		{"Storages", constraintText(c.Placement.Storages)},
 		{"Spread", c.Placement.Spread},
@@ -78,10 +82,10 @@ func formerRepositories(c client.Client) string {
 
 // clientFlags are the flags of "client add" and "client update".
 type clientFlags struct {
-	name, address string
-	parallel      int
-	labels        []string
-	placement     placementFlags
+	name, address     string
+	parallel, stripes int
+	labels            []string
+	placement         placementFlags
 }
 
 func (c *clientFlags) flags(cmd *cobra.Command) {
@@ -89,6 +93,7 @@ func (c *clientFlags) flags(cmd *cobra.Command) {
 	f.StringVar(&c.address, "address", "", "host name or IP address of the client, for information")
 	f.StringSliceVar(&c.labels, "label", nil, "label as name=value; may be repeated")
 	f.IntVar(&c.parallel, "parallel", 0, "maximum number of concurrent backups; 0 means no limit")
+	f.IntVar(&c.stripes, "stripes", 1, "number of storages to which backups write at once")
 	c.placement.flags(cmd)
 }
 
@@ -102,6 +107,7 @@ func (c *clientFlags) body(cmd *cobra.Command) (client.ClientChange, error) {
 	return client.ClientChange{
 		Address:   command.Given(cmd, "address", c.address),
 		Parallel:  command.Given(cmd, "parallel", int64(c.parallel)),
+		Stripes:   command.Given(cmd, "stripes", int64(c.stripes)),
 		Labels:    command.Given(cmd, "label", pairs),
 		Copies:    command.Given(cmd, "copies", int64(c.placement.copies)),
 		Placement: placement,
@@ -136,6 +142,7 @@ restore from one of them can restore from all.`,
 				Repository: command.Given(cmd, "repository", repository),
 				Address:    given.Address,
 				Parallel:   given.Parallel,
+				Stripes:    given.Stripes,
 				Labels:     given.Labels,
 				Copies:     given.Copies,
 				Placement:  given.Placement,
@@ -149,11 +156,12 @@ restore from one of them can restore from all.`,
 				body.Quota = &size
 			}
 
-			data, err := command.Read(a.API(cmd).CreateClient(cmd.Context(), nil, body))
+			added, data, err := command.Decode[client.Client](a.API(cmd).CreateClient(cmd.Context(), nil, body))
 			if err != nil {
 				return err
 			}
 
+			warnOfStripes(cmd, added)
 			return r.Write(cmd, data, "client %s is added", args[0])
 		},
 	}
@@ -164,6 +172,13 @@ restore from one of them can restore from all.`,
 	r.Flags(cmd)
 
 	return cmd
+}
+
+func warnOfStripes(cmd *cobra.Command, c client.Client) {
+	concerned := []string{"stripes", "copies", "repository", "storage-site", "storage-label"}
+	if c.StripesNote != nil && slices.ContainsFunc(concerned, cmd.Flags().Changed) {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", *c.StripesNote)
+	}
 }
 
 func clientUpdate(a *command.App) *cobra.Command {
@@ -193,17 +208,21 @@ before. It is renamed to CLIENT-old, unless other clients use it. Nothing is del
 				body.Node = new("")
 			}
 
-			if !newRepository {
-				return command.Update(a, cmd, command.API.UpdateClient, "client", args[0], body, &r)
+			if newRepository {
+				body.NewRepository = new(true)
 			}
-
-			body.NewRepository = new(true)
+			if err := command.CheckChange(cmd, body); err != nil {
+				return err
+			}
 			changed, data, err := command.Decode[client.Client](
 				a.API(cmd).UpdateClient(cmd.Context(), args[0], nil, body))
 			if err != nil {
 				return err
 			}
 
+			if warnOfStripes(cmd, changed); !newRepository {
+				return r.Write(cmd, data, "client %s is changed", args[0])
+			}
 			return r.Write(cmd, data, "new backups of %s go to the new repository %s; earlier ones stay in %s",
 				changed.Name, changed.Repository, cmp.Or(formerRepositories(changed), "the old one"))
 		},

@@ -33,6 +33,7 @@ import { Progress } from '../../components/status/Meter'
 import { bytes, capitalise, count, dateTime, duration } from '../../text/format'
 import { Anomaly } from './Anomaly'
 import { BinNote } from './Bin'
+import { Bottleneck } from './Bottleneck'
 import { ChangesCard } from './ChangesCard'
 import { Checks } from './Checks'
 import { CancelDialog, DeleteDialog } from './dialogs'
@@ -71,6 +72,7 @@ function BackupDetails({ backup }: { backup: Backup }) {
             <RunBadge backup={backup} />
           </div>
           {isActive(backup.status) ? <Running backup={backup} /> : <Ended backup={backup} />}
+          {!remote && <Bottleneck key={backup.id} backup={backup} />}
         </section>
         {!remote && <ReadersCard key={backup.id} backup={backup} />}
         <section className="card card-pad">

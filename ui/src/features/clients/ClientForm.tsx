@@ -33,9 +33,10 @@ export function ClientFormDrawer({ client, onClose }: Props) {
   )
 }
 
-const fields = ['name', 'address', 'labels', 'copies', 'parallel', 'repository', 'quota']
+const fields = ['name', 'address', 'labels', 'copies', 'stripes', 'parallel', 'repository', 'quota']
 
 const fieldTexts: FieldTexts = {
+  stripes: { label: 'Stripes' },
   parallel: { label: 'Parallel backups' },
   spread: { label: 'Spread copies by' },
   'managers.sites': { label: 'Sites of backup managers' },
@@ -120,6 +121,14 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
           error={errors.parallel}
         />
       </div>
+      <TextInput
+        label="Stripes"
+        description="Storages to which a backup writes at once. With one copy, the loss of any of them damages it."
+        inputMode="numeric"
+        value={draft.stripes}
+        onChange={(e) => set({ stripes: e.currentTarget.value.replace(/\D/g, '') })}
+        error={errors.stripes}
+      />
       {!client && <Repository draft={draft} set={set} errors={errors} />}
       <Textarea
         label="Labels"

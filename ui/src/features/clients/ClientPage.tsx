@@ -198,6 +198,7 @@ function facts(client: Client, used: number | undefined): [string, ReactNode][] 
     ],
     ['Used', bytes(used)],
     ['Copies', String(client.copies)],
+    ['Stripes', [client.stripes ?? 1, client.stripes_note].filter(Boolean).join('. ')],
     ['Parallel backups', client.parallel > 0 ? `up to ${client.parallel}` : 'no limit'],
     client.node
       ? [

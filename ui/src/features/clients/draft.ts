@@ -15,6 +15,7 @@ export interface Draft {
   address: string
   labels: string
   copies: string
+  stripes: string
   parallel: string
   spread: string
   managers: PlacementDraft
@@ -31,6 +32,7 @@ export const emptyDraft: Draft = {
   address: '',
   labels: '',
   copies: '1',
+  stripes: '1',
   parallel: '',
   spread: '',
   managers: emptyPlacement,
@@ -51,6 +53,7 @@ export function draftOf(client: Client): Draft {
     address: client.address,
     labels: labelLines(client.labels),
     copies: String(client.copies),
+    stripes: String(client.stripes ?? 1),
     parallel: client.parallel > 0 ? String(client.parallel) : '',
     spread: client.placement.spread,
     managers: placementDraft(client.placement.managers),
@@ -66,6 +69,7 @@ function commonFields(draft: Draft) {
     address: draft.address.trim(),
     labels: labelsOf(draft.labels),
     copies: Number(draft.copies) || 1,
+    stripes: Number(draft.stripes) || 1,
     parallel: Number(draft.parallel) || 0,
     placement: {
       spread: draft.spread.trim(),

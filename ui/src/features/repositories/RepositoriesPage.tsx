@@ -16,6 +16,7 @@ import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
 import { plural } from '../../text/format'
+import { BalanceAction } from './Balance'
 import { RepositoryCard, repositoryColumns } from './columns'
 import { RepositoryDrawer } from './RepositoryDrawer'
 import { repositorySearch } from './search'
@@ -63,7 +64,7 @@ export function RepositoriesPage() {
   }
 
   return (
-    <Page title="Repositories" note={`Stored data and its copies · ${liveText}`} fullHeight>
+    <Page title="Repositories" note={`Stored data and its copies · ${liveText}`} actions={<BalanceAction />} fullHeight>
       <div className="card card-fills">
         <FilterBar
           hint="Name or ID"

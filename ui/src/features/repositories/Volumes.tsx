@@ -21,9 +21,8 @@ export function Volumes({ repository }: { repository: Repository }) {
     <Fragment key={volume.id}>
       <h2>Volume {i + 1}</h2>
       <p className="cell-muted">
-        {volume.name}, {bytes(volume.used)}
-        {i === 0 && '. It has the indexes and directories.'}
-        {i > 0 && (i === volumes.length - 1 ? '. New data goes here.' : '.')}
+        {volume.name}, {bytes(volume.used)}.{i === 0 && ' It has the indexes and directories.'}
+        {volume.open && ' New data goes here.'}
         {volume.weaker && ` It is less protected than an earlier volume: it has ${volume.weaker}.`}
       </p>
       <Copies repository={{ ...repository, ...volume }} />

@@ -11,4 +11,6 @@ export const repositorySearch = new Search({
   repository: textField(),
   /** "quota" or "extend" while the drawer shows that form. */
   edit: textField(),
+  /** Set while the balance of the storages is shown. */
+  balance: textField(),
 })

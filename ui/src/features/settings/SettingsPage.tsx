@@ -54,6 +54,7 @@ const fieldTexts = {
   ...Object.fromEntries(intervalFields.map(([field, label]) => [field, { label: `${label} every` }])),
   verify_percent: { label: 'Data read per verification (%)' },
   drill_files: { label: 'Files per restore drill' },
+  auto_balance: { label: 'Move data to even out the storages' },
   auto_extend: { label: 'Continue repositories on another storage' },
   console_urls: { label: 'Addresses' },
   bin_keep: { label: 'Keep deleted backups for' },
@@ -115,6 +116,12 @@ function Form({ settings }: { settings: Settings }) {
           description="From 85 %, new data goes to another storage that the client may use. Stored data stays."
           checked={draft.auto_extend}
           onChange={(event) => set({ auto_extend: event.currentTarget.checked })}
+        />
+        <Checkbox
+          label="Move data to even out the storages"
+          description="Only between the disks of one site. Backups and restores go first."
+          checked={draft.auto_balance}
+          onChange={(event) => set({ auto_balance: event.currentTarget.checked })}
         />
       </fieldset>
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>

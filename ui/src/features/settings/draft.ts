@@ -13,6 +13,7 @@ export interface SettingsDraft {
   verify_percent: string
   drill_files: string
   auto_extend: boolean
+  auto_balance: boolean
   required: boolean
   audit_keep: string
   bin_keep: string
@@ -28,6 +29,7 @@ export function draftOf({ maintenance: m, approval, audit, bin, console: place }
     verify_percent: String(m.verify_percent),
     drill_files: String(m.drill_files),
     auto_extend: m.auto_extend ?? false,
+    auto_balance: m.auto_balance ?? false,
     required: approval.required,
     audit_keep: shortDuration(audit.keep),
     bin_keep: shortDuration(bin?.keep ?? ''),
@@ -42,6 +44,7 @@ export function changeOf(before: SettingsDraft, draft: SettingsDraft) {
   for (const field of ['verify_percent', 'drill_files'] as const)
     if (draft[field] !== before[field]) maintenance[field] = Number(draft[field])
   if (draft.auto_extend !== before.auto_extend) maintenance.auto_extend = draft.auto_extend
+  if (draft.auto_balance !== before.auto_balance) maintenance.auto_balance = draft.auto_balance
   return {
     ...(Object.keys(maintenance).length > 0 && { maintenance }),
     ...(draft.required !== before.required && { approval: { required: draft.required } }),
