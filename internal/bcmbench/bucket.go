@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 
+	"bcm/fsm"
 	"bcm/internal/bcmbench/rival"
 	"bcm/internal/testenv/s3server"
 )
@@ -10,15 +11,10 @@ import (
 // measureBucket compares bcm, restic and kopia, each with a bucket on the same MinIO. Only bcm locks
 // its objects.
 func (b *bench) measureBucket(ctx context.Context) error {
-	server, err := s3server.Start(s3server.MinIO)
+	server, err := b.startMinIO()
 	if err != nil {
 		return err
 	}
-
-	b.atEnd(func() error {
-		server.Close()
-		return nil
-	})
 
 	t, err := b.newTree(b.files, b.mib)
 	if err != nil {
@@ -34,7 +30,7 @@ func (b *bench) measureBucket(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := g.AddStorage(ctx, "bucket", own.YAML("lock: compliance")); err != nil {
+	if err := g.AddNode(ctx, "bucket", fsm.RoleStorage, own.YAML("lock: compliance")); err != nil {
 		return err
 	}
 
@@ -50,6 +46,19 @@ func (b *bench) measureBucket(ctx context.Context) error {
 	}
 
 	return b.compareContenders(ctx, t, contenders)
+}
+
+// startMinIO starts a server that runs until the part ends.
+func (b *bench) startMinIO() (*s3server.Server, error) {
+	server, err := s3server.Start(s3server.MinIO)
+	if err == nil {
+		b.atEnd(func() error {
+			server.Close()
+			return nil
+		})
+	}
+
+	return server, err
 }
 
 // inBucket adds the requests to a bucket to the costs of a contender.

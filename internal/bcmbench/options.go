@@ -24,6 +24,8 @@ type options struct {
 	files, mib, unchangedFiles           int
 	folderFiles, repositories            int
 	servers, users                       int
+	history, linkRate                    int
+	nightMiB, imageMiB                   int
 	nasFiles, readers                    int
 	roundLength, simulatedTime, nasDelay time.Duration
 }
@@ -61,7 +63,7 @@ func parseOptions(args []string) (o options, err error) {
 		{&o.tasks, "tasks", 1000, 1, "tasks that are due in the same second in the part dispatch"},
 		{&o.nodes, "nodes", 1000, 1, "simulated nodes in the largest grid of the part scale"},
 		{&o.clients, "clients", 10_000, 1, "most idle clients in the part clients"},
-		{&o.files, "files", 20_000, 1, "files in the parts restic, restore and bucket"},
+		{&o.files, "files", 20_000, 1, "files in the parts restic, restore, bucket and far-files"},
 		{&o.mib, "mib", 500, 1, "total size of these files, and size of a proxied stream, in MiB"},
 		{&o.unchangedFiles, "many", 1_000_000, 1, "files in the part unchanged"},
 		{&o.folderFiles, "folder", 200_000, 1, "files in the folder of the part memory"},
@@ -69,6 +71,10 @@ func parseOptions(args []string) (o options, err error) {
 		{&o.servers, "servers", 50, 2, "simulated SEP sesam servers in the part servers"},
 		{&o.users, "users", 1000, 1, "users to synchronise to a new server"},
 		{&o.nasFiles, "nas-files", 15000, 30, "files of a first backup by several readers in the parts nas-*"},
+		{&o.history, "history", 30, 1, "earlier backups in the parts nights*, stripes and far-*"},
+		{&o.linkRate, "link", 4, 1, "MiB per second of each storage in the parts nights* and stripes"},
+		{&o.nightMiB, "night", 240, 2, "MiB that all clients add in a night; a stripe gets two thirds of that"},
+		{&o.imageMiB, "image", 1024, 1, "MiB of the image in the parts far-*"},
 		{&o.readers, "readers", 8, 2, "most readers in the parts nas-*"},
 	}
 	for _, c := range counts {

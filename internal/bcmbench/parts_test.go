@@ -16,7 +16,7 @@ import (
 // tinyFlags make each part as small as it can be.
 const tinyFlags = "-rounds 1 -trials 1 -length 100ms -backup-time 100ms -objects 20 -records 12 -tasks 5 " +
 	"-nodes 2 -clients 2 -files 20 -mib 1 -many 20 -folder 20 -repositories 2 -servers 2 -users 3 " +
-	"-nas-files 300 -nas-delay 1ms -readers 2"
+	"-nas-files 300 -nas-delay 1ms -readers 2 -history 2 -link 100 -night 6 -image 2"
 
 // tinyParts has an entry for each part.
 var tinyParts = map[string]struct {
@@ -70,6 +70,12 @@ var tinyParts = map[string]struct {
 		want:      []string{"shop.sql, first backup", "stored after the change"},
 		wantRival: map[string]string{"restic": "the same in restic"},
 	},
+	"nights":         {want: []string{"speed after balancing"}, long: "it starts two grids"},
+	"nights-unequal": {want: []string{"8 storages: moved / least needed"}, long: "it starts two grids"},
+	"stripes":        {want: []string{"8 stripes: speed of a restore"}, long: "it starts eight storages"},
+	"far-image":      {want: []string{"restore", "verify", "download", "copy", "share of the link"}},
+	"far-bucket":     {want: []string{"restore", "copy"}, long: "it waits for a far bucket"},
+	"far-files":      {want: []string{"download", "bytes fetched / size"}, long: "it is like far-image"},
 	"nas-readers": {
 		want: []string{"first backup, 2 readers", "nothing changed, 2 readers", "cutting and joining"},
 		long: "it makes four backups",

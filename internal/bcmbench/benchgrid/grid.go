@@ -1,6 +1,7 @@
 package benchgrid
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -224,13 +225,21 @@ func (g *Grid) Stop() error {
 
 // Download returns the body of a response of this manager, which may take minutes.
 func (m *Manager) Download(ctx context.Context, path string, query url.Values) ([]byte, error) {
+	var body bytes.Buffer
+	err := m.Stream(ctx, path, query, &body)
+	return body.Bytes(), err
+}
+
+// Stream is like Download, but writes the body to w.
+func (m *Manager) Stream(ctx context.Context, path string, query url.Values, w io.Writer) error {
 	res, err := m.slowAPI.Call(ctx, http.MethodGet, path, query, nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer res.Body.Close()
 
-	return io.ReadAll(res.Body)
+	_, err = io.Copy(w, res.Body)
+	return err
 }
 
 // Call sends a request to this manager and decodes the response unless out is nil.

@@ -15,7 +15,8 @@ import (
 // Restic is the program restic.
 type Restic struct {
 	Setup
-	Reads      int // files that a backup reads at once; 0 for the default
+	Reads      int    // files that a backup reads at once; 0 for the default
+	Server     string // host:port of a REST server; "" for none
 	repository string
 }
 
@@ -29,6 +30,9 @@ func (r *Restic) Reset(ctx context.Context, round int) error {
 	}
 
 	r.repository = filepath.Join(r.Dir, "repository")
+	if r.Server != "" {
+		r.repository = fmt.Sprintf("rest:http://%s/%d", r.Server, round)
+	}
 	if r.Bucket != nil {
 		r.repository = fmt.Sprintf("s3:%s/%s/%d", r.Bucket.Endpoint, r.Bucket.Name, round)
 	}
@@ -72,6 +76,11 @@ func (r *Restic) Restore(ctx context.Context, dir string) (Cost, error) {
 	}
 
 	return took, errors.Join(os.Rename(filepath.Join(dir+".whole", r.Tree), dir), os.RemoveAll(dir+".whole"))
+}
+
+// Dump reads a file, or an archive of a folder.
+func (r *Restic) Dump(ctx context.Context, path string) (Cost, error) {
+	return r.run(ctx, "dump", "latest", path)
 }
 
 // Verify reads all data in the repository.

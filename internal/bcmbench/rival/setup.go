@@ -1,6 +1,7 @@
 package rival
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -40,9 +41,12 @@ func (s Setup) runTimed(ctx context.Context, args []string, env ...string) (Cost
 	cmd.Dir = s.WorkDir
 	cmd.Env = append(os.Environ(), env...)
 
+	var out bytes.Buffer
+	cmd.Stderr = &out
+
 	begin := time.Now()
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return Cost{}, fmt.Errorf("%q: %w\n%s", cmd.Args, err, out)
+	if err := cmd.Run(); err != nil {
+		return Cost{}, fmt.Errorf("%q: %w\n%s", cmd.Args, err, &out)
 	}
 
 	return Cost{CPU: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), Wall: time.Since(begin)}, nil

@@ -8,13 +8,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"bcm/fsm"
 	"bcm/internal/bcmbench/process"
 )
 
-// AddStorage starts a storage with the given configuration file, and waits until it is online.
-func (g *Grid) AddStorage(ctx context.Context, name, configuration string) error {
-	token, err := g.joinToken(ctx, fsm.RoleStorage, 1)
+// AddNode starts an agent with the given configuration file and flags, and waits until it is online.
+func (g *Grid) AddNode(ctx context.Context, name, role, configuration string, flags ...string) error {
+	token, err := g.joinToken(ctx, role, 1)
 	if err != nil {
 		return err
 	}
@@ -25,14 +24,14 @@ func (g *Grid) AddStorage(ctx context.Context, name, configuration string) error
 		return err
 	}
 
-	p, err := process.Launch(dir, g.bcm, "agent", "--config", file, "--name", name,
-		"--data-dir", filepath.Join(dir, "data"), "--roles", fsm.RoleStorage,
-		"--listen-storage", "127.0.0.1:0", "--join", token+","+g.Managers[0].Host)
+	p, err := process.Launch(dir, append([]string{g.bcm, "agent", "--config", file, "--name", name,
+		"--data-dir", filepath.Join(dir, "data"), "--roles", role,
+		"--listen-storage", "127.0.0.1:0", "--join", token + "," + g.Managers[0].Host}, flags...)...)
 	if err != nil {
 		return err
 	}
 
-	g.Nodes = append(g.Nodes, &Node{p, name, fsm.RoleStorage})
+	g.Nodes = append(g.Nodes, &Node{p, name, role})
 
 	return p.AwaitReady(ctx, func() error { return g.checkOnline(ctx, name) })
 }
