@@ -100,7 +100,7 @@ type Engine interface {
 
 	// Mend rebuilds lost indexes, and saves what it can of lost packs. It deletes no data. With giveUp, it
 	// instead forgets the snapshots whose manifests are lost.
-	Mend(ctx context.Context, r Repo, l Lease, giveUp bool) error
+	Mend(ctx context.Context, r Repo, l Lease, giveUp bool, known ...fsm.KnownBackup) error
 
 	// Close closes the engine. No other method may be running.
 	Close() error

@@ -3,16 +3,19 @@ package kopia
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 
 	"github.com/kopia/kopia/fs"
+	"github.com/kopia/kopia/repo"
 	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
 	"github.com/kopia/kopia/snapshot/snapshotfs"
 
+	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
@@ -25,32 +28,53 @@ type holes struct {
 	known sync.Map // by object.ID
 }
 
-// givenUp returns the snapshots of those backups. It returns none while the storage has new losses, which may heal.
-func givenUp(
-	ctx context.Context, h *handle, all []*snapshot.Manifest, known []fsm.KnownBackup,
-) ([]*snapshot.Manifest, error) {
-	known = slices.DeleteFunc(slices.Clone(known), func(b fsm.KnownBackup) bool { return !b.GivenUp })
-	if len(known) == 0 {
-		return nil, nil
+// splitGivenUp returns the snapshots of the backups that were given up, and the others that must stay whole.
+func splitGivenUp(all []*snapshot.Manifest, known []fsm.KnownBackup) (givenUp, good []*snapshot.Manifest) {
+	isGivenUp := make(map[string]bool, len(known))
+	for _, b := range known {
+		isGivenUp[b.ID] = b.GivenUp
 	}
 
-	lost, err := h.store.LostPacks(ctx)
-	return slices.DeleteFunc(slices.Clone(all), func(m *snapshot.Manifest) bool {
-		run := manifests.Describe(m).Run
-		return len(lost) > 0 || !slices.ContainsFunc(known, func(b fsm.KnownBackup) bool { return b.ID == run })
-	}), err
+	obsolete := obsoleteSnapshots(all, known)
+	for _, m := range all {
+		if s := manifests.Describe(m); isGivenUp[s.Run] {
+			givenUp = append(givenUp, m)
+		} else if !s.Incomplete && !slices.Contains(obsolete, m) {
+			good = append(good, m)
+		}
+	}
+
+	return givenUp, good
 }
 
-// find notes the holes of some snapshots.
-func (h *holes) find(ctx context.Context, snapshots []*snapshot.Manifest) error {
-	walker, err := snapshotfs.NewTreeWalker(ctx, snapshotfs.TreeWalkerOptions{EntryCallback: h.note})
+// find notes the holes of the given-up snapshots. It fails if a good snapshot shares one: that object may only seem
+// lost, and the data below it would then be taken for unused.
+func (h *holes) find(ctx context.Context, givenUp, good []*snapshot.Manifest) error {
+	if err := walkObjects(ctx, h, givenUp, h.note); err != nil {
+		return err
+	}
+
+	return walkObjects(ctx, h, good, func(_ context.Context, _ fs.Entry, id object.ID, _ string) error {
+		if _, isHole := h.known.Load(id); isHole {
+			return fmt.Errorf("%w: a backup lacks the object %s, so no data was deleted; run bcm repository repair",
+				backup.ErrCorrupt, id)
+		}
+		return nil
+	})
+}
+
+// walkObjects visits each file and directory of some snapshots once.
+func walkObjects(
+	ctx context.Context, rep repo.Repository, snapshots []*snapshot.Manifest, visit snapshotfs.EntryCallback,
+) error {
+	walker, err := snapshotfs.NewTreeWalker(ctx, snapshotfs.TreeWalkerOptions{EntryCallback: visit})
 	if err != nil {
 		return err
 	}
 	defer walker.Close(ctx)
 
 	for _, m := range snapshots {
-		root, err := snapshotfs.SnapshotRoot(h, m)
+		root, err := snapshotfs.SnapshotRoot(rep, m)
 		if err == nil {
 			err = walker.Process(ctx, root, "")
 		}

@@ -1,32 +1,41 @@
 package kopia
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
 
+	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/repo"
 	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/content/index"
 	"github.com/kopia/kopia/repo/manifest"
+	"github.com/kopia/kopia/repo/object"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/storage/blob"
+	"bcm/fsm"
 )
 
+var indexPrefixes = []string{"xn", "xs", "xr"}
+
 // Mend implements [backup.Engine].
-func (e *Engine) Mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp bool) error {
-	err := e.mend(ctx, r, l, giveUp)
+func (e *Engine) Mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp bool, known ...fsm.KnownBackup) error {
+	err := e.mend(ctx, r, l, giveUp, known)
 	if errors.Is(err, backup.ErrNoRepository) { // without any index, only the storage's own key opens it
 		r.Key.File = nil
-		err = e.mend(ctx, r, l, giveUp)
+		err = e.mend(ctx, r, l, giveUp, known)
 	}
 
 	return err
 }
 
-func (e *Engine) mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp bool) error {
+func (e *Engine) mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp bool, known []fsm.KnownBackup) error {
 	copies := r.Copies
 	r.Copies = nil
 
@@ -39,10 +48,13 @@ func (e *Engine) mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp
 		steps := []step{
 			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return rebuildIndex(ctx, h, w) },
 			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return salvage(ctx, w, copies) },
+			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return forgetIndexes(ctx, h, w, known) },
 			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return forgetLost(ctx, h, w) },
 		}
 		if giveUp {
-			steps = []step{dropLostManifests}
+			steps = []step{func(ctx context.Context, w repo.DirectRepositoryWriter) error {
+				return dropLostManifests(ctx, w, copies)
+			}}
 		}
 
 		for _, step := range steps {
@@ -58,7 +70,7 @@ func (e *Engine) mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp
 
 // rebuildIndex replaces lost indexes. Their packs now look unused, and each ends with a list of its contents.
 func rebuildIndex(ctx context.Context, h *handle, w repo.DirectRepositoryWriter) error {
-	lost, err := h.store.LostBlobs(ctx, "xn", "xs", "xr")
+	lost, err := h.store.LostBlobs(ctx, indexPrefixes...)
 	if err != nil || len(lost) == 0 {
 		return err
 	}
@@ -70,10 +82,22 @@ func rebuildIndex(ctx context.Context, h *handle, w repo.DirectRepositoryWriter)
 		}
 	}
 
-	// A lost pack may come back, and would then need the lost index.
-	packs, failure := h.store.LostPacks(ctx)
-	if err != nil || failure != nil || len(packs) > 0 {
-		return errors.Join(err, failure)
+	return err
+}
+
+// forgetIndexes makes the storage forget its lost indexes, once the backups are seen to be whole without them.
+func forgetIndexes(ctx context.Context, h *handle, w repo.DirectRepositoryWriter, known []fsm.KnownBackup) error {
+	lost, err := h.store.LostBlobs(ctx, indexPrefixes...)
+	if err != nil || len(lost) == 0 {
+		return err
+	}
+
+	packs, err := h.store.LostPacks(ctx) // one may come back, and would then need the lost index
+	if err != nil || len(packs) > 0 {
+		return err
+	}
+	if err := checkIndexed(ctx, w, known); err != nil {
+		return err
 	}
 
 	for _, name := range lost {
@@ -81,6 +105,21 @@ func rebuildIndex(ctx context.Context, h *handle, w repo.DirectRepositoryWriter)
 	}
 
 	return err
+}
+
+// checkIndexed returns an error unless the index has all that the backups need.
+func checkIndexed(ctx context.Context, w repo.DirectRepositoryWriter, known []fsm.KnownBackup) error {
+	all, err := manifests.All(ctx, w)
+	if err := cmp.Or(err, checkExpected(all, known)); err != nil {
+		return err
+	}
+
+	_, good := splitGivenUp(all, known)
+	verify := func(ctx context.Context, _ fs.Entry, id object.ID, _ string) error {
+		_, err := w.VerifyObject(ctx, id)
+		return err
+	}
+	return provider.ClassifyRead(walkObjects(ctx, tree.SliceDirectories(w), good, verify))
 }
 
 // unusedPacks returns the packs that the index doesn't refer to.
@@ -98,10 +137,13 @@ func unusedPacks(ctx context.Context, w repo.DirectRepositoryWriter) (all []kopi
 }
 
 // dropLostManifests removes the lists of snapshots that were in lost packs. kopia reads all lists or none, so no
-// backup could run.
-func dropLostManifests(ctx context.Context, w repo.DirectRepositoryWriter) error {
+// backup could run. A pack may only be missing from the listing, so each copy is asked for it first.
+func dropLostManifests(ctx context.Context, w repo.DirectRepositoryWriter, copies *blob.Copies) error {
 	options := content.IterateOptions{Range: index.PrefixRange(manifest.ContentPrefix)}
 	lost, err := lostPacks(ctx, w, options, nil)
+	if err == nil && len(lost) > 0 {
+		err = salvagePacks(ctx, w, copies, lost)
+	}
 	if err != nil {
 		return err
 	}

@@ -76,9 +76,10 @@ func (e *Engine) prune(
 			}
 
 			stats.Forgotten = int64(len(obsolete))
-			damaged, err := givenUp(ctx, h, all, known)
+			givenUp, good := splitGivenUp(all, known)
+			gc, err := newCollector(ctx, h, w, givenUp, good)
 			if err == nil {
-				err = maintain(ctx, w, extendMargins(safety, stats.HeldFor), damaged...)
+				err = maintain(ctx, gc, extendMargins(safety, stats.HeldFor))
 			}
 			if err != nil {
 				return err
@@ -204,20 +205,7 @@ func extendMargins(s maintenance.SafetyParameters, age time.Duration) maintenanc
 }
 
 // maintain runs kopia's full maintenance.
-func maintain(
-	ctx context.Context, w repo.DirectRepositoryWriter,
-	safety maintenance.SafetyParameters, givenUp ...*snapshot.Manifest,
-) error {
-	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, nil)
-	if err != nil {
-		return err
-	}
-
-	gc := &collector{holes: &holes{maintenanceWriter: maintenanceWriter{tree.SliceDirectories(w), lost}}}
-	if err := gc.find(ctx, givenUp); err != nil {
-		return err
-	}
-
+func maintain(ctx context.Context, gc *collector, safety maintenance.SafetyParameters) error {
 	return maintenance.RunExclusive(ctx, gc, maintenance.ModeFull, true,
 		func(ctx context.Context, run maintenance.RunParameters) error {
 			if err := snapshotgc.Run(ctx, gc, true, safety, run.MaintenanceStartTime); err != nil {
@@ -236,6 +224,23 @@ func maintain(
 type collector struct {
 	*holes
 	needsMarked atomic.Bool
+}
+
+func newCollector(
+	ctx context.Context, h *handle, w repo.DirectRepositoryWriter, givenUp, good []*snapshot.Manifest,
+) (*collector, error) {
+	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, nil)
+	gc := &collector{holes: &holes{maintenanceWriter: maintenanceWriter{tree.SliceDirectories(w), lost}}}
+	if err != nil || len(givenUp) == 0 {
+		return gc, err
+	}
+
+	mayHeal, err := h.store.LostPacks(ctx) // nobody has given these up
+	if err != nil || len(mayHeal) > 0 {
+		return gc, err
+	}
+
+	return gc, gc.find(ctx, givenUp, good)
 }
 
 // VerifyObject implements repo.Repository. The garbage collection calls it for each object in use.

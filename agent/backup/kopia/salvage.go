@@ -32,6 +32,12 @@ func salvage(ctx context.Context, w repo.DirectRepositoryWriter, copies *blob.Co
 		return err
 	}
 
+	return salvagePacks(ctx, w, copies, lost)
+}
+
+func salvagePacks(
+	ctx context.Context, w repo.DirectRepositoryWriter, copies *blob.Copies, lost map[kopiablob.ID]bool,
+) error {
 	writer := &repairWriter{DirectRepositoryWriter: w, lostPackIDs: lost}
 	write := newRepairManager(writer, w.ContentManager().WriteContent).WriteContent
 	decrypt := w.ContentReader().ContentFormat().Encryptor().Decrypt

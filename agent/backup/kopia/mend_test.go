@@ -1,0 +1,80 @@
+package kopia
+
+import (
+	"net/http"
+	"slices"
+	"testing"
+
+	"github.com/kopia/kopia/repo/maintenance"
+
+	"bcm/agent/backup"
+	"bcm/fsm"
+)
+
+// omitFromListings makes the storage list no blobs of one kind, although it has them.
+func (w *testEnv) omitFromListings(kind string) {
+	w.Wrap(func(next http.Handler) http.Handler {
+		return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+			if query := r.URL.Query(); query.Get("prefix") == kind {
+				query.Set("prefix", "none")
+				r.URL.RawQuery = query.Encode()
+			}
+			next.ServeHTTP(out, r)
+		})
+	})
+}
+
+func TestShortListingGivesNoSnapshotUp(t *testing.T) {
+	t.Parallel()
+	w, _ := garbage(t, 1000)
+	dir := t.TempDir()
+	writeRandomFiles(t, dir, 3, 1000)
+	good := w.backup(dir)
+
+	w.omitFromListings("q")
+	noError(t, w.engine.Mend(t.Context(), w.repo, &lease{}, true))
+
+	w.Wrap(nil)
+	assertSameTree(t, dir, w.withoutCache().restore(good.ID))
+}
+
+func TestShortListingMakesNoHoleInAGoodBackup(t *testing.T) {
+	t.Parallel()
+	w, _ := garbage(t, 1000)
+	dir := t.TempDir()
+	writeRandomFiles(t, dir, 3, 1000)
+	givenUp, source := w.backup(dir), fsm.Source{Paths: []string{dir}}
+	good, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{Client: "c1", Run: "good"}, nil)
+	noError(t, err)
+
+	w.omitFromListings("q")
+	known := fsm.KnownBackup{ID: givenUp.Run, GivenUp: true}
+	_, err = w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone, known)
+	want(t, "the prune", err, backup.ErrCorrupt)
+
+	w.Wrap(nil)
+	assertSameTree(t, dir, w.withoutCache().restore(good.ID))
+}
+
+func TestLostIndexIsForgottenOnlyWhenItIsRebuilt(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"p", "q"} {
+		t.Run(kind, func(t *testing.T) {
+			w, _ := garbage(t, 1000)
+			dir, before := t.TempDir(), w.blobs("xn")
+			writeRandomFiles(t, dir, 3, 1000)
+			good := w.backup(dir)
+			w.lose(slices.DeleteFunc(w.blobs("xn"), func(b string) bool { return slices.Contains(before, b) })...)
+
+			w = w.withoutCache()
+			known := fsm.KnownBackup{ID: good.Run, Snapshot: string(good.ID)}
+			w.omitFromListings(kind)
+			want(t, "at first", w.engine.Mend(t.Context(), w.repo, &lease{}, false, known), backup.ErrCorrupt)
+
+			w.Wrap(nil)
+			noError(t, w.engine.Mend(t.Context(), w.repo, &lease{}, false, known))
+			wantEqual(t, "lost blobs", len(w.Store.Lost(ns)), 0)
+			assertSameTree(t, dir, w.withoutCache().restore(good.ID))
+		})
+	}
+}
