@@ -193,10 +193,15 @@ func (m *maintainPass) prune(r *fsm.Repository) {
 	}
 }
 
-// dueSalvage makes a prune due at once if a primary has lost blobs that no copy has brought back. A prune looks
-// for their data in the packs that earlier prunes have replaced, also in those fetched from a copy since.
+// dueSalvage makes a prune due at once if a primary has lost blobs that no copy has brought back, or a lost volume
+// has damaged backups. A prune looks for the data in the packs that earlier prunes have replaced, also in those
+// fetched from a copy since.
 func (m *maintainPass) dueSalvage(r *fsm.Repository) (id string, due bool) {
 	var since table.Time
+	if r.VolumeLostAt > r.PrunedAt && len(r.Volumes) > 0 && len(m.v.DamagedBackups(r.ID)) > 0 {
+		since = r.VolumeLostAt
+	}
+
 	for _, volume := range fsm.AllVolumes(m.v.Tables, r) {
 		for c := range m.v.RepositoryCopies.By("lost", volume.ID) {
 			if slices.Index(volume.Storages, c.Storage) == 0 && (c.Failures > 0 || len(volume.Storages) == 1) {

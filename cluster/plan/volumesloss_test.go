@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"bcm/cluster/plan"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
@@ -40,6 +41,30 @@ func TestEmptiedVolumeIsVerified(t *testing.T) {
 	if n := g.view().Jobs.Count("kind", string(fsm.VerifyJob)); n != 1 {
 		t.Errorf("there are %d verifications, want 1", n)
 	}
+}
+
+// A prune has moved data into the volume, and the older packs may still be there.
+func TestDataOfALostVolumeIsSalvaged(t *testing.T) {
+	g := newVolumeGrid(t)
+	g.extend("s2")
+	g.backUp()
+	g.do("user:admin", &command.CreateJob{ID: "prune", Kind: fsm.PruneJob, Repository: repo})
+	g.settle()
+	g.startEmpty("s2")
+	g.runPlans()
+	g.runPlans()
+
+	for j := range g.view().Jobs.By("kind", string(fsm.VerifyJob)) {
+		out := fsm.Outcome{Status: fsm.Failed, Cause: fsm.CauseDamage, DamagedSnapshots: []string{"snap-backup-1"}}
+		g.do("node:"+j.Node, &command.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: out})
+	}
+
+	upkeep(g.testGrid, fsm.MaintenanceChange{PruneEvery: new(fsm.Day)})
+	cmds, _ := plan.Maintain(g.view(), g.now)
+	for _, cmd := range cmds {
+		g.do("plan:maintain", cmd)
+	}
+	wantText(t, "the prunes", g.view().Jobs.Count("kind", string(fsm.PruneJob)), "2")
 }
 
 // The disk of the first volume may come back. Until then, all packs in the other volumes look unused.

@@ -134,10 +134,11 @@ func (p *repairRun) search() {
 	}
 }
 
-// salvage starts a prune that only mends.
+// salvage starts a prune that only mends. No storage reports the blobs of a volume that is gone.
 func (p *repairRun) salvage() {
 	p.Step = fsm.RepairSalvage
-	if fsm.WhyNoPrune(p.tx.Tables, p.repository) == "" && p.tx.LossesOf(p.repository).Blobs > 0 {
+	mayLackBlobs := p.tx.LossesOf(p.repository).Blobs > 0 || len(p.repository.Volumes) > 0
+	if mayLackBlobs && fsm.WhyNoPrune(p.tx.Tables, p.repository) == "" {
 		p.start(CreateJob{Kind: fsm.PruneJob, Repair: true}, p.repository)
 	}
 }
