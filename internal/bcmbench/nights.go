@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -130,6 +131,10 @@ func (c *company) measureGrowth(ctx context.Context, storages int, before []floa
 	var plan client.Balance
 	if err := cmp.Or(err, c.Call(ctx, http.MethodPost, "/v1/balance", nil, &plan)); err != nil {
 		return nil, err
+	}
+
+	if plan.Open.Count == 0 {
+		return nil, errors.New("the grid moves nothing; the disk must be less than 80 % full")
 	}
 
 	during, err := c.night(ctx, addNewData)

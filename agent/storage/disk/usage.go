@@ -158,13 +158,14 @@ func (s *Store) Lost(ns string) []string {
 	return names
 }
 
-// diskSpace returns the size of the disk and the bytes that can still be written.
+// diskSpace returns the size of the disk and the bytes that can still be written. As in the percentage of df,
+// reserved blocks count neither as used nor as free.
 func (s *Store) diskSpace() (capacity, avail int64, err error) {
 	var st unix.Statfs_t
 	if err := unix.Statfs(s.dir, &st); err != nil {
 		return 0, 0, fmt.Errorf("storage: %w", err)
 	}
-	return int64(st.Blocks) * st.Bsize, int64(st.Bavail) * st.Bsize, nil
+	return int64(st.Blocks-st.Bfree+st.Bavail) * st.Bsize, int64(st.Bavail) * st.Bsize, nil
 }
 
 // List returns the blobs whose names begin with prefix, sorted by name. If asOf isn't zero, it
