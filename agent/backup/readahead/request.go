@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	maxRequest = 2 << 20 // bytes of joined pieces
+	maxRequest = 4 << 20 // bytes of joined pieces; a bucket rounds each request up to whole blocks
 	gapShare   = 6       // for so many wanted bytes, one more is fetched to save requests
 
 	// If the whole window were requested at once, it would arrive at once, and the link would then be idle.
