@@ -38,7 +38,7 @@ type Balance struct {
 	// Number of all moves so far that have ended early
 	GivenUp uint64 `json:"given_up"`
 
-	// What all these moves bring, as a clause; empty without moves
+	// The gain of all these moves, as a clause; empty without moves
 	Gain string `json:"gain"`
 }
 
@@ -79,7 +79,7 @@ type Move struct {
 	// moving, waiting, queued (behind other moves) or proposed
 	Status string `json:"status"`
 
-	// What it waits for, or how far it is
+	// The reason for its wait, or its progress
 	Detail string `json:"detail"`
 }
 
@@ -159,18 +159,26 @@ func showShare(s placement.StorageBalance) StorageShare {
 }
 
 func moveStatus(v *fsm.View, c *placement.Chooser, volume *fsm.Repository, move fsm.Move) (status, detail string) {
-	switch i := slices.Index(volume.Moves, move); {
+	i := slices.Index(volume.Moves, move)
+	if i == 0 {
+		detail = c.MoveWait(volume)
+	}
+
+	switch {
 	case i < 0:
 		return "proposed", ""
-	case i == 0 && c.MoveWait(volume) != "":
-		return "waiting", c.MoveWait(volume)
+	case detail != "":
+		return "waiting", detail
 	case move.StartedAt == 0:
 		return "queued", ""
 	}
 
 	for j := range v.Jobs.By("open", volume.ID) {
-		if j.RequestedNode == move.To && j.Status.Waits() && placement.JobWait(v, j).Text != "" {
-			return "waiting", placement.JobWait(v, j).Text
+		if j.RequestedNode != move.To || !j.Status.Waits() {
+			continue
+		}
+		if wait := placement.JobWait(v, j); wait.Text != "" {
+			return "waiting", wait.Text
 		}
 	}
 	if v.Backups.Count("writing", volume.Primary())+v.Backups.Count("writing", move.To) > 0 {

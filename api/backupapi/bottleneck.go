@@ -19,7 +19,7 @@ type Bottleneck struct {
 	// The cause in words
 	Text string `json:"text"`
 
-	// What would make the backup faster, as sentences
+	// Advice for a faster backup, as sentences
 	Advice string `json:"advice"`
 
 	// Share of the time for which each cause has held up the backup

@@ -19,7 +19,7 @@ type Repair struct {
 	// running; intact: it has seen all backups and copies whole; damaged: losses remain; incomplete: see problems
 	Status string `json:"status"`
 
-	// What it does now, or its result, as a clause
+	// Its present step, or its result, as a clause
 	Text string `json:"text"`
 
 	// Ids of the jobs of the present step
@@ -31,10 +31,10 @@ type Repair struct {
 	// Number of blobs that its jobs have copied
 	Fetched int64 `json:"fetched"`
 
-	// What it could not look at, and the errors of its jobs
+	// The work that it had to skip, and the errors of its jobs
 	Problems []string `json:"problems"`
 
-	// What it could not heal, in words; empty if nothing
+	// The damage that remains, in words; empty if nothing
 	Losses string `json:"losses"`
 
 	// Ids of the backups that still lack data, oldest first

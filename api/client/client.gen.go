@@ -538,7 +538,7 @@ type Balance struct {
 	// Automatic Whether the leader starts moves by itself
 	Automatic bool `json:"automatic"`
 
-	// Gain What all these moves bring, as a clause; empty without moves
+	// Gain The gain of all these moves, as a clause; empty without moves
 	Gain string `json:"gain"`
 
 	// GivenUp Number of all moves so far that have ended early
@@ -625,7 +625,7 @@ type BinSettings struct {
 
 // Bottleneck defines model for Bottleneck.
 type Bottleneck struct {
-	// Advice What would make the backup faster, as sentences
+	// Advice Advice for a faster backup, as sentences
 	Advice string `json:"advice"`
 
 	// Cause source, cpu, limit or storage
@@ -1087,7 +1087,7 @@ type Client struct {
 	// Stripes Number of storages to which backups should write at once; absent for one
 	Stripes *int64 `json:"stripes,omitempty"`
 
-	// StripesNote What to know about the stripes, as sentences
+	// StripesNote Warnings about the stripes, as sentences
 	StripesNote *string   `json:"stripes_note,omitempty"`
 	UpdatedAt   time.Time `json:"updated_at"`
 }
@@ -3443,7 +3443,7 @@ type Money struct {
 type Move struct {
 	Bytes int64 `json:"bytes"`
 
-	// Detail What it waits for, or how far it is
+	// Detail The reason for its wait, or its progress
 	Detail string `json:"detail"`
 	From   string `json:"from"`
 
@@ -4235,20 +4235,20 @@ type Repair struct {
 	// Jobs Ids of the jobs of the present step
 	Jobs []string `json:"jobs"`
 
-	// Losses What it could not heal, in words; empty if nothing
+	// Losses The damage that remains, in words; empty if nothing
 	Losses string `json:"losses"`
 
 	// MayGiveUp Whether the losses can be given up now
 	MayGiveUp bool `json:"may_give_up"`
 
-	// Problems What it could not look at, and the errors of its jobs
+	// Problems The work that it had to skip, and the errors of its jobs
 	Problems  []string  `json:"problems"`
 	StartedAt time.Time `json:"started_at"`
 
 	// Status running; intact: it has seen all backups and copies whole; damaged: losses remain; incomplete: see problems
 	Status string `json:"status"`
 
-	// Text What it does now, or its result, as a clause
+	// Text Its present step, or its result, as a clause
 	Text string `json:"text"`
 }
 

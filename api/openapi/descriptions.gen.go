@@ -280,7 +280,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Balance.Automatic": "Whether the leader starts moves by itself",
 
-	"bcm/api/backupapi.Balance.Gain": "What all these moves bring, as a clause; empty without moves",
+	"bcm/api/backupapi.Balance.Gain": "The gain of all these moves, as a clause; empty without moves",
 
 	"bcm/api/backupapi.Balance.GivenUp": "Number of all moves so far that have ended early",
 
@@ -322,7 +322,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.BinSelection.Task": "Id or name of a task",
 
-	"bcm/api/backupapi.Bottleneck.Advice": "What would make the backup faster, as sentences",
+	"bcm/api/backupapi.Bottleneck.Advice": "Advice for a faster backup, as sentences",
 
 	"bcm/api/backupapi.Bottleneck.Cause": "source, cpu, limit or storage",
 
@@ -504,7 +504,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Lines.Items": "Oldest first",
 
-	"bcm/api/backupapi.Move.Detail": "What it waits for, or how far it is",
+	"bcm/api/backupapi.Move.Detail": "The reason for its wait, or its progress",
 
 	"bcm/api/backupapi.Move.Repository": "Name of the repository or volume",
 
@@ -556,15 +556,15 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Repair.Jobs": "Ids of the jobs of the present step",
 
-	"bcm/api/backupapi.Repair.Losses": "What it could not heal, in words; empty if nothing",
+	"bcm/api/backupapi.Repair.Losses": "The damage that remains, in words; empty if nothing",
 
 	"bcm/api/backupapi.Repair.MayGiveUp": "Whether the losses can be given up now",
 
-	"bcm/api/backupapi.Repair.Problems": "What it could not look at, and the errors of its jobs",
+	"bcm/api/backupapi.Repair.Problems": "The work that it had to skip, and the errors of its jobs",
 
 	"bcm/api/backupapi.Repair.Status": "running; intact: it has seen all backups and copies whole; damaged: losses remain; incomplete: see problems",
 
-	"bcm/api/backupapi.Repair.Text": "What it does now, or its result, as a clause",
+	"bcm/api/backupapi.Repair.Text": "Its present step, or its result, as a clause",
 
 	"bcm/api/backupapi.RepairInput.GiveUp": "Id of the last repair, to accept the loss of what it could not heal. Damaged backups stay, but raise no alert any more. It needs the right backups:delete",
 
@@ -2034,7 +2034,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Client.Stripes": "Number of storages to which backups should write at once; absent for one",
 
-	"bcm/api/taskapi.Client.StripesNote": "What to know about the stripes, as sentences",
+	"bcm/api/taskapi.Client.StripesNote": "Warnings about the stripes, as sentences",
 
 	"bcm/api/taskapi.ClientChange.Copies": "Number of storages that should hold the data, at most 8",
 

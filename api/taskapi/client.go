@@ -37,7 +37,7 @@ type Client struct {
 	// Number of storages to which backups should write at once; absent for one
 	Stripes int `json:"stripes,omitempty"`
 
-	// What to know about the stripes, as sentences
+	// Warnings about the stripes, as sentences
 	StripesNote string `json:"stripes_note,omitempty"`
 
 	// Name of the client's own agent, which reads its data; empty if backup managers do

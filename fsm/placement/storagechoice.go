@@ -39,10 +39,14 @@ func (c *Chooser) loads() *expectedLoads {
 
 // count adds the new storages of a volume to the loads, so that the next choices go elsewhere.
 func (c *Chooser) count(volume *fsm.Repository, storages []string) []string {
+	e := c.expected
+	if e == nil {
+		return storages
+	}
+
+	counted := slices.Concat(destinations(volume, volume.Moves), volume.Storages, e.chosen[volume.ID])
 	for i, id := range storages {
-		e := c.expected
-		if e != nil && !slices.Contains(destinations(volume, volume.Moves), id) &&
-			!slices.Contains(volume.Storages, id) && !slices.Contains(e.chosen[volume.ID], id) {
+		if !slices.Contains(counted, id) {
 			e.chosen[volume.ID] = append(e.chosen[volume.ID], id)
 			e.byStorage[id] = e.byStorage[id].plus(e.of(volume.ID).forCopy(i, len(storages)))
 		}

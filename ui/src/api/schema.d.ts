@@ -4004,7 +4004,7 @@ export interface components {
         Balance: {
             /** @description Whether the leader starts moves by itself */
             automatic: boolean;
-            /** @description What all these moves bring, as a clause; empty without moves */
+            /** @description The gain of all these moves, as a clause; empty without moves */
             gain: string;
             /**
              * Format: int64
@@ -4082,7 +4082,7 @@ export interface components {
             keep: string;
         };
         Bottleneck: {
-            /** @description What would make the backup faster, as sentences */
+            /** @description Advice for a faster backup, as sentences */
             advice: string;
             /** @description source, cpu, limit or storage */
             cause: string;
@@ -4537,7 +4537,7 @@ export interface components {
              * @description Number of storages to which backups should write at once; absent for one
              */
             stripes?: number;
-            /** @description What to know about the stripes, as sentences */
+            /** @description Warnings about the stripes, as sentences */
             stripes_note?: string;
             /** Format: date-time */
             updated_at: string;
@@ -6750,7 +6750,7 @@ export interface components {
         Move: {
             /** Format: int64 */
             bytes: number;
-            /** @description What it waits for, or how far it is */
+            /** @description The reason for its wait, or its progress */
             detail: string;
             from: string;
             /** @description Name of the repository or volume */
@@ -7437,17 +7437,17 @@ export interface components {
             id: string;
             /** @description Ids of the jobs of the present step */
             jobs: string[];
-            /** @description What it could not heal, in words; empty if nothing */
+            /** @description The damage that remains, in words; empty if nothing */
             losses: string;
             /** @description Whether the losses can be given up now */
             may_give_up: boolean;
-            /** @description What it could not look at, and the errors of its jobs */
+            /** @description The work that it had to skip, and the errors of its jobs */
             problems: string[];
             /** Format: date-time */
             started_at: string;
             /** @description running; intact: it has seen all backups and copies whole; damaged: losses remain; incomplete: see problems */
             status: string;
-            /** @description What it does now, or its result, as a clause */
+            /** @description Its present step, or its result, as a clause */
             text: string;
         };
         RepairInput: {
