@@ -48,11 +48,12 @@ func (e *Engine) mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp
 		steps := []step{
 			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return rebuildIndex(ctx, h, w) },
 			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return salvage(ctx, w, copies) },
+			reviveManifests,
 			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return forgetIndexes(ctx, h, w, known) },
 			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return forgetLost(ctx, h, w) },
 		}
 		if giveUp {
-			steps = []step{func(ctx context.Context, w repo.DirectRepositoryWriter) error {
+			steps = []step{reviveManifests, func(ctx context.Context, w repo.DirectRepositoryWriter) error {
 				return dropLostManifests(ctx, w, copies)
 			}}
 		}
@@ -134,6 +135,28 @@ func unusedPacks(ctx context.Context, w repo.DirectRepositoryWriter) (all []kopi
 	})
 
 	return all, provider.Classify(err)
+}
+
+// reviveManifests brings back the deleted lists of snapshots if a list is lost, since kopia may have merged them
+// into that one. A prune forgets the snapshots of deleted backups again.
+func reviveManifests(ctx context.Context, w repo.DirectRepositoryWriter) error {
+	options := content.IterateOptions{Range: index.PrefixRange(manifest.ContentPrefix)}
+	lost, err := lostPacks(ctx, w, options, nil)
+	if err != nil || len(lost) == 0 {
+		return err
+	}
+
+	options.IncludeDeleted = true
+	if lost, err = lostPacks(ctx, w, options, nil); err != nil {
+		return err
+	}
+
+	return w.ContentReader().IterateContents(ctx, options, func(c content.Info) error {
+		if !c.Deleted || lost[c.PackBlobID] {
+			return nil
+		}
+		return w.ContentManager().UndeleteContent(ctx, c.ContentID)
+	})
 }
 
 // dropLostManifests removes the lists of snapshots that were in lost packs. kopia reads all lists or none, so no

@@ -1,11 +1,14 @@
 package kopia
 
 import (
+	"context"
 	"net/http"
 	"slices"
 	"testing"
 
+	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/maintenance"
+	"github.com/kopia/kopia/repo/manifest"
 
 	"bcm/agent/backup"
 	"bcm/fsm"
@@ -77,4 +80,32 @@ func TestLostIndexIsForgottenOnlyWhenItIsRebuilt(t *testing.T) {
 			assertSameTree(t, dir, w.withoutCache().restore(good.ID))
 		})
 	}
+}
+
+func TestSnapshotsOutliveTheirMergedList(t *testing.T) {
+	t.Parallel()
+	w, _ := garbage(t, 1000)
+	dir := t.TempDir()
+	writeRandomFiles(t, dir, 3, 1000)
+	first := w.backup(dir)
+	for range 20 { // kopia merges 16 lists
+		w.backup(dir)
+	}
+
+	var largest content.Info
+	noError(t, w.engine.withRepository(t.Context(), w.repo, modeWritable, func(ctx context.Context, h *handle) error {
+		return h.rep.ContentReader().IterateContents(ctx, content.IterateOptions{}, func(c content.Info) error {
+			if c.ContentID.Prefix() == manifest.ContentPrefix && c.PackedLength > largest.PackedLength {
+				largest = c
+			}
+			return nil
+		})
+	}))
+	w.lose(w.blobs(string(largest.PackBlobID))...)
+
+	w = w.withoutCache()
+	for _, giveUp := range []bool{false, true} {
+		noError(t, w.engine.Mend(t.Context(), w.repo, &lease{}, giveUp))
+	}
+	assertSameTree(t, dir, w.withoutCache().restore(first.ID))
 }
