@@ -84,7 +84,7 @@ func TestSourceDisappears(t *testing.T) {
 				t.Context(),
 				w.repo,
 				fsm.Source{Paths: []string{dir}},
-				backup.BackupOptions{Client: "c1", Task: "t1"},
+				waitingForUploads(),
 				nil,
 			)
 

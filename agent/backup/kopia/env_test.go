@@ -356,3 +356,9 @@ func wantEqual[T comparable](t testing.TB, what string, got, want T) {
 		t.Fatalf("%s: got %v, want %v", what, got, want)
 	}
 }
+
+// waitingForUploads returns options with which a backup reads nothing during an upload, so that a test can
+// interfere then. Any throttle has that effect.
+func waitingForUploads() backup.BackupOptions {
+	return backup.BackupOptions{Client: "c1", Task: "t1", Throttle: new(backup.Throttle)}
+}

@@ -65,7 +65,7 @@ func TestPitfall02ContinueCancelledBackup(t *testing.T) {
 		ctx,
 		w.repo,
 		fsm.Source{Paths: []string{dir}},
-		backup.BackupOptions{Client: "c1", Task: "t1"},
+		waitingForUploads(),
 		nil,
 	)
 
