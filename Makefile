@@ -88,11 +88,11 @@ test-all: $(STAMPS)/system-all s3-servers build $(TOOLS)/runner $(TOOLS)/nfpm
 
 ## soak: the simulation, for TIME=30m, for SEED=7 [SEEDS=20], or for STEPS='…'; needs root
 soak:
-	@GOGC=400 $(GO) build -tags simulation -ldflags '-s -w -checklinkname=0' -o $(STAMPS)/simulation/ ./cmd/bcm ./cmd/sesamsim ./internal/soak
+	@GOGC=400 $(GO) build -tags simulation -ldflags '-s -w -checklinkname=0' -o $(STAMPS)/simulation/ ./cmd/bcm ./cmd/sesamsim ./internal/test/soak
 	@$(STAMPS)/simulation/soak $(if $(TIME),-time $(TIME)) $(if $(SEED),-seed $(SEED)) $(if $(SEEDS),-seeds $(SEEDS)) -steps '$(STEPS)'
 
-$(TOOLS)/runner: $(wildcard internal/testenv/*.go internal/testenv/runner/*.go)
-	@$(BUILD) -o $@ ./internal/testenv/runner
+$(TOOLS)/runner: $(wildcard internal/test/testenv/*.go internal/test/testenv/runner/*.go)
+	@$(BUILD) -o $@ ./internal/test/testenv/runner
 	@touch $@
 
 ## check: what a change must pass before it is looked at
@@ -103,7 +103,7 @@ check: $(LINT)
 	$(GO) -C deploy/dist test ./...
 	$(GO) tool staticcheck ./...
 	$(LINT) run
-	$(GO) test -count=1 ./internal/structure
+	$(GO) test -count=1 ./internal/test/structure
 ifeq ($(HAVE_NPM),yes)
 	@$(MAKE) --no-print-directory $(STAMPS)/npm
 	cd ui && npm run --silent typecheck && npm run --silent lint
@@ -171,11 +171,11 @@ gen: $(STAMPS)/npm
 	$(GO) test ./api/openapi -run Descriptions -update # the comments of JSON fields, for the document
 	$(GO) test ./api -run Document -update # without the command line, which needs the client
 	$(GO) generate ./api/client
-	$(GO) test ./internal/structure -run MapOfPackages -update
+	$(GO) test ./internal/test/structure -run MapOfPackages -update
 	cd ui && npm run --silent gen
 
 bin/bcmbench: $(GO_SOURCE) go.mod
-	@$(BUILD) -o bin/ ./internal/bcmbench
+	@$(BUILD) -o bin/ ./internal/test/bcmbench
 
 ## bench-proxy: the proxy to SEP sesam servers beside nginx
 bench-proxy: build bin/bcmbench

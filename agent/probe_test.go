@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )

@@ -10,7 +10,7 @@ import (
 	"bcm/api/rest"
 	"bcm/api/resttest"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // A follower redirects requests for servers to the leader, and forwards those of the console.

@@ -19,7 +19,7 @@ import (
 	"bcm/api/resttest"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 	"bcm/pki"
 )
 

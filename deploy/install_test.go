@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // buildPackage returns the path of the Debian package for this machine.

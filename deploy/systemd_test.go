@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // boot prepares the file system of a host like setUp, and starts systemd there. Of the services of

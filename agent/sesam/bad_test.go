@@ -14,7 +14,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // fakeServer is a server with unusual responses after the login.

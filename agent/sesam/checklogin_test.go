@@ -7,7 +7,7 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 func TestCheckLogin(t *testing.T) {

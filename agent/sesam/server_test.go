@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // server is a simulated SEP sesam server in its own process.

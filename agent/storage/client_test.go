@@ -13,7 +13,7 @@ import (
 
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 func TestClientAgainstServer(t *testing.T) {

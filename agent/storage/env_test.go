@@ -13,7 +13,7 @@ import (
 
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )

@@ -18,7 +18,7 @@ import (
 
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 func sumOf(data string) string {

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // echo sends back what it receives.

@@ -14,7 +14,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 	"bcm/pki"
 )
 

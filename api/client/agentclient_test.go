@@ -19,7 +19,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // gridOf returns a client of test servers, one for each handler.

@@ -12,8 +12,8 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/sesamsync"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/providers"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/providers"
 )
 
 const password = providers.Password

@@ -9,7 +9,7 @@ import (
 
 	"bcm/api/rest"
 	"bcm/api/resttest"
-	"bcm/internal/testenv/providers"
+	"bcm/internal/test/testenv/providers"
 )
 
 const console = "https://example.com" // the host of the requests in tests

@@ -19,7 +19,7 @@ import (
 	"bcm/cluster/gossip"
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // gossiper is a storage that asks for its orders and takes part in gossip, as an agent does.

@@ -13,7 +13,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // contentGrid is a grid with three copies, whose storages follow the real rules on a model of their blobs.

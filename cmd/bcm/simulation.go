@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"bcm/cluster/clock"
-	"bcm/internal/testenv/shiftclock"
+	"bcm/internal/test/testenv/shiftclock"
 )
 
 // In the simulation, each process stands for a machine, and the simulation sets its clock.

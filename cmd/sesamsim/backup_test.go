@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/internal/sesamsim/api"
+	"bcm/internal/test/sesamsim/api"
 )
 
 func TestTasks(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/internal/sesamsim"
+	"bcm/internal/test/sesamsim"
 )
 
 // writePair writes a new certificate and key under the names of a real server and returns the

@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
-	"bcm/internal/sesamsim"
-	"bcm/internal/sesamsim/access"
+	"bcm/internal/test/sesamsim"
+	"bcm/internal/test/sesamsim/access"
 )
 
 // options are the command-line options.

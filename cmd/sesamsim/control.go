@@ -9,9 +9,9 @@ import (
 	"net/http"
 	"strings"
 
-	"bcm/internal/sesamsim"
-	"bcm/internal/sesamsim/api"
-	"bcm/internal/sesamsim/apierror"
+	"bcm/internal/test/sesamsim"
+	"bcm/internal/test/sesamsim/api"
+	"bcm/internal/test/sesamsim/apierror"
 )
 
 // controlPath is the endpoint by which tests control the server. It is exempt from faults and

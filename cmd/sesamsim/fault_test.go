@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/internal/sesamsim"
+	"bcm/internal/test/sesamsim"
 )
 
 func TestFaultErrors(t *testing.T) {

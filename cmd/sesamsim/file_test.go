@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/internal/sesamsim/table"
+	"bcm/internal/test/sesamsim/table"
 )
 
 // TestRestart checks that after a restart everything acknowledged exists, and nothing else.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/internal/sesamsim/api"
+	"bcm/internal/test/sesamsim/api"
 )
 
 // FuzzBodies sends arbitrary bodies to every endpoint. Every response must be JSON, every error

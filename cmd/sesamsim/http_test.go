@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/internal/sesamsim/api"
+	"bcm/internal/test/sesamsim/api"
 )
 
 // TestMethods checks HEAD and OPTIONS, which clients use to explore a path.

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"bcm/internal/sesamsim"
+	"bcm/internal/test/sesamsim"
 )
 
 // readIni reads a file with sections and assignments, such as sm.ini. A missing file is an

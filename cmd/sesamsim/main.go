@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
-	"bcm/internal/sesamsim/table"
+	"bcm/internal/test/sesamsim/table"
 )
 
 // version is set by the linker.

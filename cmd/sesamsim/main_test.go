@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // process is the program in a process of its own.

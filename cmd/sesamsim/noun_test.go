@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/internal/sesamsim/table"
+	"bcm/internal/test/sesamsim/table"
 )
 
 func TestFreshServer(t *testing.T) {

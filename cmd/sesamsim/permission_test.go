@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/internal/sesamsim/api"
+	"bcm/internal/test/sesamsim/api"
 )
 
 func TestRanks(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/internal/sesamsim/api"
+	"bcm/internal/test/sesamsim/api"
 )
 
 // TestUniformPattern creates, reads, finds, changes and removes an object of each resource.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"bcm/internal/sesamsim"
-	"bcm/internal/sesamsim/api"
-	"bcm/internal/sesamsim/apierror"
+	"bcm/internal/test/sesamsim"
+	"bcm/internal/test/sesamsim/api"
+	"bcm/internal/test/sesamsim/apierror"
 )
 
 // server is one simulated server with its port.

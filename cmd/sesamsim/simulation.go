@@ -5,7 +5,7 @@ package main
 import (
 	"log"
 
-	"bcm/internal/testenv/shiftclock"
+	"bcm/internal/test/testenv/shiftclock"
 )
 
 // The simulation of a grid sets the server's clock.

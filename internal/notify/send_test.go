@@ -25,7 +25,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/table"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // mailbox is an SMTP server that keeps what it gets.

@@ -1,6 +1,6 @@
 // Uses the console below a path of a reverse proxy:
 //   BCM_PASSWORD=… node e2e/below.mjs https://example.org/backup
-// internal/e2e runs it with the proxies of the manual.
+// internal/test/e2e runs it with the proxies of the manual.
 import { expect, launch, Window } from './lib.mjs'
 import { Report } from './report.mjs'
 

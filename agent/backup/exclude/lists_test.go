@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 var sources = []string{"home/ann", "home/bob", "srv"}

@@ -11,8 +11,8 @@ import (
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/s3server"
 )
 
 func startDisk(t *testing.T) *storagetest.Storage {

@@ -12,8 +12,8 @@ import (
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/s3server"
 )
 
 // A rebuild brings back the deleted blobs that are still in the bucket, and these can be any. Old index

@@ -17,7 +17,7 @@ import (
 	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // Contents are read as kopia stored them, in all formats that a repository may have.

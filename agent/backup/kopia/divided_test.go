@@ -18,7 +18,7 @@ import (
 	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // A divided backup of a quiet tree is the same as an undivided one, first and after changes.

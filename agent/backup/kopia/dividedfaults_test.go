@@ -17,8 +17,8 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/backup/kopia/source"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/slowfs"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/slowfs"
 )
 
 // bindTop mounts a folder at a new path, without the mounts below it.

@@ -15,7 +15,7 @@ import (
 	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/storage"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 const testRangeBytes = 256 << 10

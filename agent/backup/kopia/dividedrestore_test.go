@@ -18,7 +18,7 @@ import (
 	"bcm/agent/backup/partstest"
 	"bcm/agent/storage"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // readerGrid is a repository with the run's own node n1 and another reader, n2.

@@ -14,7 +14,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // The backup protects a folder that is open in the target. Until that folder gets its rights, the

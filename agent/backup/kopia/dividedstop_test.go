@@ -19,7 +19,7 @@ import (
 	"bcm/agent"
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // blockAfter makes a node call blocked after some calls of its hook, and then wait until its part is

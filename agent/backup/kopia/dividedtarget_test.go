@@ -16,8 +16,8 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	"bcm/fsm"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/slowfs"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/slowfs"
 )
 
 // packGate holds requests for file data until it is opened.

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"bcm/agent/backup"
-	"bcm/internal/testenv/slowfs"
+	"bcm/internal/test/testenv/slowfs"
 )
 
 // warnedPaths returns the paths of the warnings that match.

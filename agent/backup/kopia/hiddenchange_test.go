@@ -14,7 +14,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/fsm"
-	"bcm/internal/testenv/slowfs"
+	"bcm/internal/test/testenv/slowfs"
 )
 
 func shellIn(t *testing.T, dir, script string) {

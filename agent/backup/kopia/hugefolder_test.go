@@ -20,7 +20,7 @@ import (
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // withOptions returns the same repository with another engine.

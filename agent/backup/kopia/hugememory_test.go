@@ -20,7 +20,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/storage"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 var (

@@ -18,7 +18,7 @@ import (
 	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 func noError(t *testing.T, errs ...error) {

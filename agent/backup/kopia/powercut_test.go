@@ -18,7 +18,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // cutPower stops the file system without writing anything. A commit of the journal before that stores the

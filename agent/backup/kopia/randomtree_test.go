@@ -16,7 +16,7 @@ import (
 
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/storage/storagetest"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // randomTree creates and changes random trees with files of all types and attributes.

@@ -15,8 +15,8 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/fsm"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/slowfs"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/slowfs"
 )
 
 // slowSource is a folder on a slow file system.

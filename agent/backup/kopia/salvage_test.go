@@ -14,7 +14,7 @@ import (
 	"bcm/agent/storage"
 	"bcm/agent/storage/backend"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 func TestPruneSalvagesFromOlderPacks(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/fsm"
-	"bcm/internal/testenv/slowfs"
+	"bcm/internal/test/testenv/slowfs"
 )
 
 // opensOfBackup makes a backup that must have the files of the source, and returns how many it has opened.

@@ -9,7 +9,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/fsm"
-	"bcm/internal/testenv/slowfs"
+	"bcm/internal/test/testenv/slowfs"
 )
 
 func TestEachPathIsWatched(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 var plainAndLocked = map[string]s3server.Features{"plain": s3server.Plain, "locked": s3server.Locking}

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"bcm/agent/storage/blob"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/s3server"
 )
 
 func TestSlowProofOutlastsItsCalls(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/s3server"
 )
 
 func TestStoreIsABackend(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 	"bcm/agent/storage/bucket/s3"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 const (

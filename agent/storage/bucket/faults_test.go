@@ -19,8 +19,8 @@ import (
 	"bcm/agent/storage"
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/storagetest"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/s3server"
 )
 
 // A crash leaves the directory as it was before a call, or after it, while the bucket has seen the

@@ -10,8 +10,8 @@ import (
 
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/s3server"
 )
 
 func TestOnlyTheOwnerChangesTheBucket(t *testing.T) {

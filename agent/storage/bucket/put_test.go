@@ -11,7 +11,7 @@ import (
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 func (n *node) wantLocked(name string, want bool) {

@@ -13,8 +13,8 @@ import (
 
 	"bcm/agent/storage/bucket/index"
 	"bcm/fsm"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/s3server"
 )
 
 func openIndex(t *testing.T, dir string) *index.Index {

@@ -12,7 +12,7 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
 	"bcm/fsm"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 func TestFailedFirstCheckStoresNothing(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"bcm/agent/storage/bucket"
 	"bcm/fsm"
 	"bcm/fsm/table"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 func TestUseIsCountedByRepositoryAndKept(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/contents/contentstest"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // record is what the cluster knows about a secondary copy.

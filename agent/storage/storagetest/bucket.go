@@ -12,7 +12,7 @@ import (
 	"bcm/agent/storage/bucket"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 // BucketOptions returns the options of a store in a bucket, whose blobs may be deleted at any age.

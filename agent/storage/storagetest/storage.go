@@ -17,7 +17,7 @@ import (
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 	"bcm/pki"
 	"bcm/pki/pkitest"
 )

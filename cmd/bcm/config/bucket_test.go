@@ -16,8 +16,8 @@ import (
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/s3server"
 )
 
 // bucketText returns a valid configuration with some keys changed. An empty value removes a key.

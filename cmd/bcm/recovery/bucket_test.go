@@ -14,7 +14,7 @@ import (
 	"bcm/agent/storage/bucket/s3"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/internal/kit"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 // newKitKey returns a key without the slow encryption with a passphrase.

@@ -10,7 +10,7 @@ import (
 
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/config"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 const anyAddress = "127.0.0.1:0"

@@ -16,7 +16,7 @@ import (
 	"github.com/kopia/kopia/snapshot/policy"
 
 	"bcm/fsm"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // smallTree returns a folder with three levels of the same few names.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"bcm/fsm"
-	"bcm/internal/testenv/slowfs"
+	"bcm/internal/test/testenv/slowfs"
 )
 
 func TestLatencyIsThatOfTheSlowestFileSystem(t *testing.T) {

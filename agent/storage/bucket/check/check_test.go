@@ -14,8 +14,8 @@ import (
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
 	"bcm/internal/backoff"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/s3server"
 )
 
 // The patience keeps a busy machine from looking like a silent server.

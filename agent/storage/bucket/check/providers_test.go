@@ -9,7 +9,7 @@ import (
 
 	"bcm/agent/storage/bucket/check"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 // Garage names its region only in a field, answers for missing lifecycle rules with an empty 404, and

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"bcm/agent/storage/bucket/check"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 func TestCheckNamesMissingRights(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 // generatedBucket has any number of packs without storing them.

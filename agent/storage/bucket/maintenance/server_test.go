@@ -6,8 +6,8 @@ import (
 
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/s3server"
 )
 
 func eventually(t *testing.T, want string, done func() bool) {

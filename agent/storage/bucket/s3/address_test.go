@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"bcm/agent/storage/bucket/s3"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 // No request is made.

@@ -17,7 +17,7 @@ import (
 	"bcm/agent/stall"
 	"bcm/agent/storage/bucket/check"
 	"bcm/agent/storage/bucket/s3"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 // pipeListener accepts connections in memory.

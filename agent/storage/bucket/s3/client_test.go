@@ -13,7 +13,7 @@ import (
 
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv/s3server"
 )
 
 var allFeatures = fsm.BucketCapabilities{

@@ -13,8 +13,8 @@ import (
 
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm"
-	"bcm/internal/testenv"
-	"bcm/internal/testenv/s3server"
+	"bcm/internal/test/testenv"
+	"bcm/internal/test/testenv/s3server"
 )
 
 // Each fault hits the first attempt. The bucket then has exactly one version, with the right data.

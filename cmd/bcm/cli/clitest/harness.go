@@ -22,7 +22,7 @@ import (
 	"bcm/cmd/bcm/cli"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/internal/testenv"
+	"bcm/internal/test/testenv"
 )
 
 // Clock is the current time in all tests.

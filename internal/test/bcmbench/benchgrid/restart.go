@@ -1,0 +1,68 @@
+package benchgrid
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"bcm/internal/test/bcmbench/process"
+)
+
+// probeClient is the client that [Grid.AwaitWrite] changes. Each grid has it.
+const probeClient = "probe"
+
+// RestartAll kills and restarts all managers and returns the seconds until a write was
+// accepted.
+func (g *Grid) RestartAll(ctx context.Context) (float64, error) {
+	begin := time.Now()
+	if err := g.killAll(ctx); err != nil {
+		return 0, err
+	}
+	if err := g.startAll(); err != nil {
+		return 0, err
+	}
+
+	err := g.AwaitWrite(ctx, g.Managers)
+	return time.Since(begin).Seconds(), err
+}
+
+func (g *Grid) killAll(ctx context.Context) error {
+	for _, m := range g.Managers {
+		if err := m.Kill(ctx); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (g *Grid) startAll() error {
+	for _, m := range g.Managers {
+		if err := m.Start(); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// AwaitWrite tries the managers in turn, each with a short deadline, until one has accepted a
+// change.
+func (g *Grid) AwaitWrite(ctx context.Context, managers []*Manager) error {
+	change := map[string]any{"labels": map[string]string{"at": time.Now().String()}}
+
+	return process.Retry(ctx, process.StartTimeout, time.Millisecond, func() (err error) {
+		for _, m := range managers {
+			once, done := context.WithTimeout(ctx, 3*time.Second)
+			err = m.Call(once, http.MethodPatch, "/v1/clients/"+probeClient, change, nil)
+			done()
+
+			if err == nil {
+				return nil
+			}
+		}
+
+		return fmt.Errorf("no write was accepted: %w", err)
+	})
+}

@@ -1,0 +1,209 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"runtime"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"bcm/internal/test/bcmbench/benchgrid"
+	"bcm/internal/test/bcmbench/rival"
+	"bcm/internal/test/testenv/s3server"
+	"bcm/internal/test/testenv/slowfs"
+)
+
+// part is a group of related measurements.
+type part struct {
+	name    string
+	measure func(*bench, context.Context) error
+}
+
+// parts are in the order of the manual.
+var parts = []part{
+	{"requests", (*bench).measureRequests},
+	{"failover", (*bench).measureFailover},
+	{"size", (*bench).measureSize},
+	{"clients", (*bench).measureClients},
+	{"dispatch", (*bench).measureDispatch},
+	{"scale", (*bench).measureScale},
+	{"restic", (*bench).measureRestic},
+	{"restore", (*bench).measureRestore},
+	{"unchanged", (*bench).measureUnchanged},
+	{"dumps", (*bench).measureDumps},
+	{"memory", (*bench).measureMemory},
+	{"bucket", (*bench).measureBucket},
+	{"nights", nightsOf(12, 1, 4)},
+	{"nights-unequal", nightsOf(40, 10, 4, 8)},
+	{"stripes", (*bench).measureStripes},
+	{"far-image", farPart(true, false)},
+	{"far-bucket", farPart(true, true)},
+	{"far-files", farPart(false, false)},
+	{"nas-readers", readersOf(evenFolders, 0)},
+	{"nas-small", readersOf(smallFolders, 0)},
+	{"nas-deep", readersOf(deepFolders, 0)},
+	{"nas-mixed", readersOf(evenFolders, 1.0/3)},
+	{"nas-busy", (*bench).measureBusyServer},
+	{"nas-uneven", (*bench).measureUneven},
+	{"nas-reads", (*bench).measureMaxReads},
+	{"nas-restic", (*bench).measureResticOnNAS},
+	{"servers", (*bench).measureServers},
+	{"proxy-failover", (*bench).measureProxyFailover},
+	{"proxy", (*bench).measureProxy},
+}
+
+func partNames() (names []string) {
+	for _, p := range parts {
+		names = append(names, p.name)
+	}
+	return names
+}
+
+// bench is one run of the program.
+type bench struct {
+	options
+	report
+	cleanups []func() error // of the present part
+}
+
+// fields are the body of a request.
+type fields = map[string]any
+
+func main() {
+	o, err := parseOptions(os.Args[1:])
+	if errors.Is(err, flag.ErrHelp) {
+		return
+	}
+	if err != nil {
+		fail(2, err)
+	}
+
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	b := &bench{options: o}
+	err = b.run(ctx)
+	stop()
+
+	if err := errors.Join(err, b.print(os.Stdout)); err != nil {
+		fail(1, err)
+	}
+}
+
+func fail(code int, err error) {
+	fmt.Fprintln(os.Stderr, "bcmbench:", err)
+	os.Exit(code)
+}
+
+// run measures the selected parts, one after the other.
+func (b *bench) run(ctx context.Context) error {
+	b.note("%s, %d cores, load %s at the start",
+		time.Now().UTC().Format("2006-01-02 15:04 MST"), runtime.NumCPU(), loadAverage())
+
+	for _, p := range parts {
+		if !slices.Contains(strings.Split(b.only, ","), p.name) {
+			continue
+		}
+
+		begin := time.Now()
+		fmt.Fprintf(os.Stderr, "measuring %s …\n", p.name)
+
+		switch err := b.runPart(ctx, p); {
+		case isUnavailable(err):
+			b.note("SKIPPED %s: %v", p.name, err)
+		case err != nil:
+			return fmt.Errorf("%s: %w", p.name, err)
+		default:
+			b.note("%s took %.0f s, load then %s", p.name, time.Since(begin).Seconds(), loadAverage())
+		}
+	}
+
+	return nil
+}
+
+// isUnavailable reports whether an error means that this machine can't run a part.
+func isUnavailable(err error) bool {
+	return errors.Is(err, slowfs.ErrUnavailable) || errors.Is(err, s3server.ErrNotInstalled)
+}
+
+// runPart measures a part and removes all that it has started.
+func (b *bench) runPart(ctx context.Context, p part) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	err := p.measure(b, ctx)
+	for _, cleanUp := range slices.Backward(b.cleanups) {
+		err = errors.Join(err, cleanUp())
+	}
+
+	b.cleanups = nil
+	return err
+}
+
+// atEnd calls cleanUp when the part ends, in the order of deferred calls.
+func (b *bench) atEnd(cleanUp func() error) { b.cleanups = append(b.cleanups, cleanUp) }
+
+// tempDir returns a directory that exists until the part ends.
+func (b *bench) tempDir(parent string) (string, error) {
+	dir, err := os.MkdirTemp(parent, "bcmbench-")
+	if err == nil {
+		b.atEnd(func() error { return os.RemoveAll(dir) })
+	}
+
+	return dir, err
+}
+
+// startGrid starts a grid that runs until the part ends.
+func (b *bench) startGrid(ctx context.Context, shape benchgrid.Shape) (*benchgrid.Grid, error) {
+	g, err := benchgrid.Start(ctx, b.bcm, shape)
+	if err == nil {
+		b.atEnd(g.Stop)
+	}
+
+	return g, err
+}
+
+// startSimulated starts a grid with simulated backup managers that runs until the part ends.
+func (b *bench) startSimulated(ctx context.Context, nodes, slots int) (*benchgrid.SimulatedGrid, error) {
+	s := benchgrid.Simulation{Nodes: nodes, Slots: slots, BackupTime: b.simulatedTime}
+	g, err := benchgrid.StartSimulated(ctx, b.bcm, s)
+	if err == nil {
+		b.atEnd(g.Stop)
+	}
+
+	return g, err
+}
+
+// findRival returns the path of a program to compare with: the one that its flag names, or else a
+// built one. If there is none, it notes the reason in the report and returns "".
+func (b *bench) findRival(ctx context.Context, name string) string {
+	flags := map[string]string{"etcd": b.etcd, "restic": b.restic, "kopia": b.kopia, "nginx": b.nginx}
+
+	path, err := exec.LookPath(flags[name])
+	if flags[name] == "" {
+		path, err = rival.Build(ctx, name, b.bcm)
+	}
+	if err != nil {
+		b.note("SKIPPED the comparison with %s: %v", name, err)
+		return ""
+	}
+
+	b.note("compared with %s: %s", name, rival.Version(ctx, name, path))
+	return path
+}
+
+// loadAverage returns the machine's load average of the last minute.
+func loadAverage() string {
+	data, err := os.ReadFile("/proc/loadavg")
+	if err != nil {
+		return "unknown"
+	}
+
+	one, _, _ := strings.Cut(string(data), " ")
+	return one
+}

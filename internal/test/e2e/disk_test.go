@@ -1,0 +1,200 @@
+package e2e
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"bcm/cmd/bcm/bcmtest"
+	"bcm/fsm"
+	"bcm/internal/test/testenv"
+)
+
+// diskStorage is a storage whose data is outside of its data directory. It has the label disk=own.
+type diskStorage struct {
+	g                   *testGrid
+	name, dataDir, disk string
+	process             *process
+}
+
+func (g *testGrid) newDiskStorage(name string) *diskStorage {
+	dir := g.t.TempDir()
+	s := &diskStorage{
+		g:       g,
+		name:    name,
+		dataDir: filepath.Join(dir, "node"),
+		disk:    filepath.Join(dir, "disk"),
+	}
+
+	s.start()
+	return s
+}
+
+// args returns the arguments of the agent, with a new token if it has no data directory.
+func (s *diskStorage) args() []string {
+	g := s.g
+	config := bcmtest.WriteFile(g.t, s.dataDir+".yaml", "labels: {disk: own}\nstorage: {reserve: 0, dir: "+s.disk+"}")
+	args := []string{
+		"agent", "--config", config, "--name", s.name, "--data-dir", s.dataDir, "--roles", fsm.RoleStorage,
+		"--listen-storage", g.host + ":0", "--listen-metrics", g.host + ":0",
+	}
+	if _, err := os.Stat(s.dataDir); err != nil {
+		manager := strings.TrimPrefix(g.file.Managers[0].URL, "https://")
+		args = append(args, "--join", g.token(1, fsm.RoleStorage)+","+manager)
+	}
+
+	return args
+}
+
+func (s *diskStorage) start() {
+	s.process = s.g.monitor.start(s.g.t, s.name, s.g.command(s.args()...))
+	s.process.await("(serving)")
+	s.g.statusOf(s.name, "online")
+}
+
+// confirm starts a storage that must refuse its directory, and then follows its message.
+func (s *diskStorage) confirm() {
+	s.g.t.Helper()
+
+	out, err := output(s.g.command(s.args()...))
+	file := regexp.MustCompile(`mounted.*touch (\S+)`).FindStringSubmatch(out)
+	if err == nil || file == nil {
+		s.g.t.Fatalf("the storage has ended with %v: %s", err, out)
+	}
+	if text := s.g.alert("storage_disk_missing"); !strings.Contains(text, file[1]) {
+		s.g.t.Errorf("the alert does not name %s: %s", file[1], text)
+	}
+
+	bcmtest.WriteFile(s.g.t, file[1], "")
+	s.start()
+	s.g.awaitNoAlerts("storage_disk_missing")
+}
+
+// newDiskGrid returns a grid in which the task web backs up a folder to the storage one.
+func newDiskGrid(t *testing.T) (g *testGrid, one *diskStorage, source string) {
+	t.Parallel() // mostly waits
+
+	g = newTestGrid(t, "--demo=false", "--managers", "1", "--storages", "1", "--sesam", "0")
+	one, source = g.newDiskStorage("one"), t.TempDir()
+	makeTree(t, source, 10, 1)
+	g.awaitOutput("", "client add web --storage-label disk=own")
+	g.awaitOutput("", "task add web --client web --path "+source)
+
+	return g, one, source
+}
+
+func TestStorageWithoutItsDisk(t *testing.T) {
+	g, one, source := newDiskGrid(t)
+	backup := g.waitFor(g.backup("web"), "succeeded")
+
+	g.monitor.expectEnd(one.process.cmd.Process.Pid)
+	check(t, errors.Join(os.Rename(one.disk, one.disk+"-away"), os.Mkdir(one.disk, 0o700)))
+	g.alert("storage_disk_missing")
+	<-one.process.ended
+
+	one.confirm()
+	g.alert("backups_lost")
+
+	one.process.stop(syscall.SIGTERM)
+	check(t, errors.Join(os.RemoveAll(one.disk), os.Rename(one.disk+"-away", one.disk)))
+	one.confirm()
+	g.awaitNoAlerts("backups_")
+	g.restoreEqual(backup, source)
+	g.restoreEqual(g.waitFor(g.backup("web"), "succeeded"), source)
+}
+
+func TestStorageIsInstalledAnewOnItsDisk(t *testing.T) {
+	for _, withAnother := range []bool{false, true} {
+		t.Run(map[bool]string{false: "alone", true: "another storage takes over"}[withAnother], func(t *testing.T) {
+			if withAnother {
+				testenv.Long(t, "a further grid")
+			}
+
+			g, one, source := newDiskGrid(t)
+			backup := g.waitFor(g.backup("web"), "succeeded")
+			if withAnother {
+				g.newDiskStorage("two")
+			}
+
+			one.process.stop(syscall.SIGKILL)
+			check(t, os.RemoveAll(one.dataDir))
+			g.awaitOutput("Nothing is deleted on its disk", "node remove one --force --yes")
+			g.alert("backups_lost")
+
+			one.start()
+			g.awaitNoAlerts("backups_")
+			g.restoreEqual(backup, source)
+			g.restoreEqual(g.waitFor(g.backup("web"), "succeeded"), source)
+		})
+	}
+}
+
+func TestOldCopyRepairsItsRepository(t *testing.T) {
+	testenv.Long(t, "a further grid")
+
+	g, one, source := newDiskGrid(t)
+	backup := g.waitFor(g.backup("web"), "succeeded")
+	two := g.newDiskStorage("two")
+	g.awaitOutput("", "node drain one --wait")
+	g.awaitOutput(backup.ID, "repository snapshots web --storage one")
+
+	one.process.stop(syscall.SIGTERM)
+	two.process.stop(syscall.SIGKILL)
+	g.newDiskStorage("three")
+	g.awaitOutput("", "node remove two --force --yes")
+
+	if text := g.alert("backups_lost"); !strings.Contains(text, "keep one online") {
+		t.Errorf("the alert does not name the old copy: %s", text)
+	}
+	if out, err := g.run("node", "reclaim", "one", "--repository", "web", "--yes"); err == nil {
+		t.Errorf("the only data was released: %s", out)
+	}
+
+	one.start()
+	g.awaitNoAlerts("backups_")
+	g.restoreEqual(backup, source)
+	g.awaitOutput("", "repository copy web --from one --wait")
+}
+
+func TestGivingUpALostPack(t *testing.T) {
+	testenv.Long(t, "a further grid")
+
+	g, one, source := newDiskGrid(t)
+	g.waitFor(g.backup("web"), "succeeded")
+
+	packs, err := filepath.Glob(filepath.Join(one.disk, "blobs", g.repositoryID("web"), "*", "p*"))
+	if err != nil || len(packs) == 0 {
+		t.Fatalf("got the packs %v and error %v, want a pack on the disk", packs, err)
+	}
+
+	check(t, os.Remove(packs[0]))
+	g.awaitOutput("some data is damaged", "repository scrub web --wait")
+	g.awaitExit(3, "damaged", "repository", "verify", "web")
+	g.awaitOutput("", "repository scrub web --wait") // the grid would soon start it by itself
+
+	g.awaitExit(3, "one has 1 damaged or missing blob", "alert", "list")
+	g.awaitOutput("", "repository scrub web --give-up --yes")
+	g.awaitNoAlerts("storage_damaged")
+	g.restoreEqual(g.waitFor(g.backup("web"), "succeeded", "warning"), source)
+}
+
+func TestReplacingADamagedDiskHidesNoLoss(t *testing.T) {
+	testenv.Long(t, "a further grid")
+
+	g, one, source := newDiskGrid(t)
+	g.waitFor(g.backup("web"), "succeeded")
+
+	packs, _ := filepath.Glob(filepath.Join(one.disk, "blobs", g.repositoryID("web"), "*", "p*"))
+	check(t, os.Remove(packs[0]))
+	g.awaitOutput("some data is damaged", "repository scrub web --wait")
+
+	g.newDiskStorage("heir")
+	g.drain("one")
+	g.alert("backups_damaged")
+	g.awaitExit(3, "heir has 1 damaged or missing blob", "alert", "list")
+	g.restoreEqual(g.waitFor(g.backup("web"), "warning"), source)
+}

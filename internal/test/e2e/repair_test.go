@@ -1,0 +1,185 @@
+package e2e
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"bcm/internal/test/testenv"
+)
+
+// copiedClient is a client with a task of the same name, and a backup.
+type copiedClient struct {
+	name, source, namespace string
+	backup                  shownRun
+	storages                []string // the primary first
+}
+
+func (g *testGrid) newCopiedClient(name string, copies int) copiedClient {
+	c := copiedClient{name: name, source: g.t.TempDir()}
+	makeTree(g.t, c.source, 40, 1)
+	g.mustRun("client", "add", name, "--copies", fmt.Sprint(copies))
+	g.mustRun("task", "add", name, "--client", name, "--path", c.source, "--max-age", "24h")
+	c.backup = g.waitFor(g.backup(name), "succeeded")
+	if copies > 1 {
+		g.awaitCopies(name, "storage-1", "storage-2")
+	}
+
+	var r struct {
+		ID       string
+		Storages []string
+	}
+	g.mustCall(http.MethodGet, "/v1/repositories/"+name, nil, &r)
+	c.namespace, c.storages = r.ID, r.Storages
+
+	return c
+}
+
+func (g *testGrid) diskOf(storage string) diskPlace {
+	return diskPlace(filepath.Join(g.dir, storage, "storage", "blobs"))
+}
+
+// changePack changes a byte of a data pack on a storage, at a share of its size.
+func (c copiedClient) changePack(g *testGrid, storage string, percent int) {
+	disk := g.diskOf(storage)
+	name := filepath.Base(disk.files(g.t, c.namespace, "p*")[0])
+	content := disk.blobs(g.t, c.namespace)[name]
+	content[100+len(content)*percent/100] ^= 1
+	disk.overwrite(g.t, c.namespace, name, content)
+}
+
+func (c copiedClient) awaitEqualCopies(g *testGrid) {
+	g.t.Helper()
+	g.eventually("the copies of "+c.name+" are equal", func() error {
+		a, b := g.diskOf("storage-1").blobs(g.t, c.namespace), g.diskOf("storage-2").blobs(g.t, c.namespace)
+		if !maps.EqualFunc(a, b, bytes.Equal) {
+			return fmt.Errorf("got %v and %v", slices.Sorted(maps.Keys(a)), slices.Sorted(maps.Keys(b)))
+		}
+		return nil
+	})
+}
+
+func TestRepair(t *testing.T) {
+	t.Parallel()
+	g := newTestGrid(t, "--demo=false", "--managers", "1", "--sesam", "0")
+
+	t.Run("a pack is damaged in different places", func(t *testing.T) {
+		g := g.within(t)
+		c := g.newCopiedClient("apart", 2)
+		c.changePack(g, "storage-1", 0)
+		c.changePack(g, "storage-2", 80)
+
+		g.mustRun("repository", "repair", c.name)
+		c.awaitEqualCopies(g)
+		g.restoreEqual(c.backup, c.source)
+	})
+
+	t.Run("all indexes are lost", func(t *testing.T) {
+		g := g.within(t)
+		c := g.newCopiedClient("unindexed", 1)
+		for _, file := range g.diskOf(c.storages[0]).files(t, c.namespace, "x*") {
+			check(t, os.Remove(file))
+		}
+
+		g.mustRun("repository", "repair", c.name)
+		g.restoreEqual(c.backup, c.source)
+	})
+
+	t.Run("the only manifests are lost", func(t *testing.T) {
+		g := g.within(t)
+		c := g.newCopiedClient("single", 1)
+		for _, file := range g.diskOf(c.storages[0]).files(t, c.namespace, "q*") {
+			check(t, os.Remove(file))
+		}
+
+		g.mustRun("repository", "repair", c.name, "--yes")
+		g.awaitOutput("given up", "backup list --client "+c.name)
+		g.restoreEqual(g.waitFor(g.backup(c.name), "succeeded", "warning"), c.source)
+	})
+
+	t.Run("a pack is damaged in one place", func(t *testing.T) {
+		g := g.within(t)
+		c := g.newCopiedClient("alike", 2)
+		c.changePack(g, "storage-1", 50)
+		c.changePack(g, "storage-2", 50)
+
+		g.awaitExit(3, "(?s)damaged: backup "+c.backup.ID+".*nothing was given up", "repository", "repair", c.name)
+		if text := g.alert("backups_damaged"); !strings.HasSuffix(text, "bcm repository repair "+c.name) {
+			t.Errorf("got the alert %q, want it to advise a repair", text)
+		}
+
+		g.awaitNoAlerts("storage_damaged")
+		g.mustRun("repository", "repair", c.name, "--yes")
+		g.awaitOutput("given up", "backup list --client "+c.name)
+		if status, reason := (&damageCase{name: c.name}).protection(g); status != "unprotected" {
+			t.Errorf("got %s (%s) with only a backup that was given up", status, reason)
+		}
+
+		for _, prefix := range []string{"backups_", "storage_damaged", "copy_"} {
+			g.awaitNoAlerts(prefix)
+		}
+
+		g.restoreEqual(g.waitFor(g.backup(c.name), "succeeded", "warning"), c.source)
+		c.awaitEqualCopies(g)
+	})
+}
+
+// The release before deletion lists leaves a copy that is behind, a damaged one, and an old one.
+func TestUpgradeCopiesNothingAgain(t *testing.T) {
+	testenv.Long(t, "it needs a release, built from the history")
+	t.Parallel()
+
+	g := &testGrid{t: t, bin: testenv.ReleasedProgram(t, "88abc620"), dir: filepath.Join(t.TempDir(), "grid")}
+	g.startForTest("--demo=false", "--sesam", "0")
+	behind, damaged := g.newCopiedClient("behind", 2), g.newCopiedClient("damaged", 2)
+	old := g.newCopiedClient("old", 2)
+	g.mustRun("client", "update", old.name, "--copies", "1")
+
+	away := behind.storages[1]
+	damaged.changePack(g, away, 50)
+	g.mustRun("node", "mode", away, "maintenance")
+	check(t, os.WriteFile(filepath.Join(behind.source, "more"), []byte("more"), 0o600))
+	behind.backup = g.waitFor(g.backup(behind.name), "succeeded")
+
+	count := func(c copiedClient, storage string) int { return len(g.diskOf(storage).blobs(t, c.namespace)) }
+	want := g.copiedBlobs() + count(behind, behind.storages[0]) - count(behind, away) + 1
+
+	u := &upgradeEnv{testGrid: g}
+	for _, name := range []string{"manager-1", "storage-1", "manager-2", "backup-1", "manager-3", "backup-2"} {
+		u.replace(name, binary(t))
+	}
+
+	u.awaitNewestFormat()
+	g.mustRun("node", "mode", away, "active")
+	u.replace("storage-2", binary(t))
+	g.bin = binary(t)
+	g.mustRun("repository", "scrub", damaged.name, "--storage", away)
+
+	for _, c := range []copiedClient{behind, damaged, old} {
+		c.awaitEqualCopies(g)
+		g.mustRun("repository", "repair", c.name)
+		g.restoreEqual(c.backup, c.source)
+	}
+
+	if got := g.copiedBlobs(); got > want {
+		t.Errorf("got %d copied blobs, want %d", got, want)
+	}
+}
+
+func (g *testGrid) copiedBlobs() (sum int) {
+	var jobs struct {
+		Items []struct{ Stats struct{ Files int } }
+	}
+	g.mustCall(http.MethodGet, "/v1/jobs?kind=copy&limit=1000", nil, &jobs)
+	for _, j := range jobs.Items {
+		sum += j.Stats.Files
+	}
+
+	return sum
+}

@@ -1,0 +1,47 @@
+package sesamsim
+
+import (
+	"slices"
+
+	"bcm/internal/test/sesamsim/access"
+	"bcm/internal/test/sesamsim/api"
+	"bcm/internal/test/sesamsim/table"
+)
+
+// backupTables returns the tables of this package. Each comes before the tables that refer to it.
+func backupTables(results *Results) []*table.Schema {
+	return []*table.Schema{
+		locations(), clients(), schedules(), commands(), taskGroups(), tasks(),
+		backupEvents(), commandEvents(), results.schema(), migrationResults(),
+	}
+}
+
+// backupRoutes returns the endpoints of this package.
+func backupRoutes(db *table.DB, results *Results) []api.Route {
+	return slices.Concat(
+		api.StandardRoutes(db.Schema("clients"), access.View, access.Edit),
+		locationRoutes(db.Schema("locations")),
+		taskRoutes(db.Schema("tasks")),
+		taskGroupRoutes(db.Schema("backupgroups")),
+		api.StandardRoutes(db.Schema("backupevents"), access.Monitor, access.Edit),
+		api.StandardRoutes(db.Schema("schedules"), access.View, access.Edit),
+		api.StandardRoutes(db.Schema("commands"), access.Monitor, access.Edit),
+		commandEventRoutes(db.Schema("commandevents")),
+		results.routes(db.Schema("backups")),
+		migrationRoutes(db.Schema("migrationResults")),
+	)
+}
+
+// resumeRuns prepares the data at a start of the server. It cancels the backups that were running,
+// and adds the task groups that the data files of earlier versions don't list.
+func resumeRuns(t *table.Tx) error {
+	cancelRunning(t)
+
+	for _, task := range t.All("tasks") {
+		if err := createImpliedGroup(t, task.Text("groupName")); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}

@@ -1,0 +1,73 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"bcm/internal/test/soak/world"
+)
+
+// changeStripes makes some backups at once, since each is small and goes to one stripe.
+var changeStripes = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) error {
+	src := s.sources[firstName(t.Name)]
+	clients, err := list[named](s, "clients", "q="+src.client)
+	if len(clients) == 0 {
+		return errors.Join(err, errNothing)
+	}
+
+	change := object{"stripes": pick(r, []int{1, 2, 3, 3}), "placement": placement(object{})}
+	err = s.patch("clients/"+clients[0].ID, change)
+	for i := 0; i < 3 && err == nil; i++ {
+		err = errors.Join(src.change(r, 2), s.post("backups", object{"task": t.ID}))
+		s.settle()
+	}
+
+	return err
+})
+
+// balance starts moves, which the next steps may disturb. If the storages are even, it crowds all clients onto one
+// disk instead.
+func balance(s *Simulation, r *rand.Rand) error {
+	if len(s.damage) > 0 {
+		return errDamaged
+	}
+
+	var plan struct{ Proposed struct{ Count int } }
+	err := s.get("balance?consistent=true", &plan)
+	if err == nil && plan.Proposed.Count == 0 {
+		err = s.crowd(r)
+	}
+
+	return errors.Join(err, s.post("balance", nil))
+}
+
+func (s *Simulation) crowd(r *rand.Rand) error {
+	if len(s.faults) > 0 {
+		return errUnhealthy
+	}
+
+	disk := pick(r, slices.DeleteFunc(s.machines(world.Storage), func(m *world.Machine) bool { return m.InBucket }))
+	clients, err := list[named](s, "clients", "sort=name")
+	for _, c := range clients {
+		err = errors.Join(err, s.bringTo(disk, c.ID), s.patch("clients/"+c.ID, object{"copies": 1 + r.IntN(2)}))
+	}
+
+	s.settle()
+	return err
+}
+
+// checkMoves returns an error while data moves.
+func (s *Simulation) checkMoves() error {
+	var now struct {
+		Open  struct{ Count int }
+		Moves []object
+	}
+	err := s.get("balance?consistent=true", &now)
+	if now.Open.Count > 0 {
+		return fmt.Errorf("moves don't end: %v", now.Moves)
+	}
+
+	return err
+}

@@ -1,0 +1,300 @@
+package simulation
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/internal/test/soak/world"
+)
+
+// harm is what happens to a blob.
+type harm string
+
+const (
+	missing          harm = "missing"
+	changed          harm = "changed"
+	unreadable       harm = "unreadable"
+	unreadableHeader harm = "unreadable from its first byte"
+)
+
+var harms = []harm{missing, changed, unreadable, unreadableHeader}
+
+// harmBlob damages a blob behind the back of its storage. A bucket has changed bytes instead of bad sectors.
+func (s *Simulation) harmBlob(inv inventory, m *world.Machine, b world.Blob, h harm) (err error) {
+	d := &damage{
+		client:  inv.clients[b.Namespace],
+		storage: m,
+		blob:    b,
+		inPlace: h != missing,
+		hidden:  true,
+	}
+	d.logged = d.mentions()
+
+	switch {
+	case h == missing:
+		err = m.Damage(b, nil)
+	case h == changed || m.InBucket:
+		data := bytes.Clone(inv.blobs[m.Name][b])
+		data[len(data)/3]++
+		err = m.Damage(b, data)
+	default:
+		err = m.BreakSector(b, h == unreadableHeader)
+	}
+	if err != nil {
+		return err
+	}
+
+	s.note("%v of %s on %s is %s", b, d.client, m.Name, h)
+	s.damage = append(s.damage, d)
+	d.unique, err = s.lose(inv, m)
+
+	return err
+}
+
+// blobKinds are the beginnings of the names of blobs.
+var blobKinds = []string{keyFile, "kopia.maintenance", "bcm", "p", "q", "xn", "xe", "xs", "xr", "xw"}
+
+// vitalKinds are chosen more often, because each restore needs them.
+var vitalKinds = []string{keyFile, "p", "xn"}
+
+// pickBlob returns a blob of a storage. It chooses the kind first, so that rare kinds are not spared.
+func (inv inventory) pickBlob(r *rand.Rand, m *world.Machine) (b world.Blob, ok bool) {
+	byKind := map[string][]world.Blob{}
+	for b, data := range inv.blobs[m.Name] {
+		i := slices.IndexFunc(blobKinds, func(kind string) bool { return strings.HasPrefix(b.Name, kind) })
+		if i >= 0 && inv.clients[b.Namespace] != "" && len(data) > 0 {
+			byKind[blobKinds[i]] = append(byKind[blobKinds[i]], b)
+		}
+	}
+
+	if len(byKind) == 0 {
+		return b, false
+	}
+
+	kinds := slices.Sorted(maps.Keys(byKind))
+	for _, kind := range vitalKinds {
+		if byKind[kind] != nil {
+			kinds = append(kinds, kind, kind)
+		}
+	}
+
+	all := byKind[pick(r, kinds)]
+	slices.SortFunc(all, func(a, b world.Blob) int {
+		return cmp.Or(cmp.Compare(inv.clients[a.Namespace], inv.clients[b.Namespace]), cmp.Compare(a.Name, b.Name))
+	})
+
+	return pick(r, all), true
+}
+
+// damageBlob returns a cause that harms a blob of any kind on any storage.
+func damageBlob(choice ...harm) cause {
+	return func(s *Simulation, r *rand.Rand) (fault, error) {
+		inv, err := s.takeInventory()
+		if err != nil {
+			return fault{}, err
+		}
+
+		m := s.pickMachine(r, world.Storage)
+		for tries := 0; len(inv.blobs[m.Name]) == 0 && tries < 5; tries++ {
+			m = s.pickMachine(r, world.Storage)
+		}
+
+		b, ok := inv.pickBlob(r, m)
+		if !ok {
+			return fault{}, errNothing
+		}
+
+		return fault{}, s.harmBlob(inv, m, b, pick(r, choice))
+	}
+}
+
+// target is a repository with its storages. Backups are written to the first.
+type target struct {
+	id     string
+	source *source
+	first  *world.Machine
+	others []*world.Machine
+}
+
+// onRepository returns a cause that ends all other faults and aims at one repository. Random steps would
+// rarely meet in one.
+func onRepository(do func(*Simulation, *rand.Rand, target) (fault, error)) cause {
+	return alone(func(s *Simulation, r *rand.Rand) (fault, error) {
+		s.settle()
+
+		repository, err := pickFrom[shownRepository](s, r, "repositories")
+		t := target{id: repository.ID}
+		for _, src := range s.sources {
+			if src.client == firstName(repository.Name) {
+				t.source = src
+			}
+		}
+
+		for _, m := range s.machines(world.Storage) {
+			if i := slices.Index(repository.Storages, m.Name); i == 0 {
+				t.first = m
+			} else if i > 0 {
+				t.others = append(t.others, m)
+			}
+		}
+
+		if t.source == nil || t.first == nil {
+			return fault{}, errors.Join(err, errNothing)
+		}
+
+		s.note("of %s on %v", repository.Name, repository.Storages)
+		return do(s, r, t)
+	})
+}
+
+// harmPack harms the largest pack of files on the first storage, except for some that are spared.
+func (s *Simulation) harmPack(t target, h harm, spared map[world.Blob][]byte) error {
+	inv, err := s.takeInventory()
+	blobs := inv.blobs[t.first.Name]
+
+	var pack world.Blob
+	for b, data := range blobs {
+		if b.Namespace == t.id && b.Name[0] == 'p' && spared[b] == nil && len(data) > len(blobs[pack]) {
+			pack = b
+		}
+	}
+
+	if err != nil || pack.Name == "" {
+		return errors.Join(err, errNothing)
+	}
+
+	return s.harmBlob(inv, t.first, pack, h)
+}
+
+// backUpNewData makes a backup with a pack of its own, and lets the copies follow.
+func (s *Simulation) backUpNewData(r *rand.Rand, src *source) error {
+	tasks, err := list[named](s, "tasks", "q="+src.task)
+	if len(tasks) == 0 {
+		return errors.Join(err, errNothing)
+	}
+	if err := src.change(r, 1); err != nil {
+		return err
+	}
+
+	_, err = s.run("backups", "backups", object{"task": tasks[0].ID})
+	s.settle()
+
+	return errors.Join(err, s.observe())
+}
+
+func restart(m *world.Machine) {
+	m.ShutDown()
+	m.Start()
+}
+
+// breakSector makes a pack unreadable. If that includes the header, the storage must start with it.
+func breakSector(s *Simulation, r *rand.Rand, t target) (fault, error) {
+	h := pick(r, []harm{unreadable, unreadableHeader})
+	err := s.harmPack(t, h, nil)
+	if h == unreadableHeader {
+		restart(t.first)
+	}
+
+	return fault{}, errors.Join(err, s.awaitStart())
+}
+
+// awaitStart waits until all nodes work. At first, the grid still shows a node as it was before its restart.
+func (s *Simulation) awaitStart() error {
+	time.Sleep(20 * time.Second)
+	return s.repairAll()
+}
+
+// leaveStrayFiles puts files of other programs among the blobs. The storage must still start and scrub.
+func leaveStrayFiles(s *Simulation, r *rand.Rand, t target) (fault, error) {
+	name := pick(r, []string{".DS_Store", "Thumbs.db", "lost+found/#12", "@eaDir/index"})
+	if err := t.first.Litter(world.Blob{Namespace: t.id, Name: keyFile}, name); err != nil {
+		return fault{}, err
+	}
+
+	restart(t.first)
+	if err := s.awaitStart(); err != nil {
+		return fault{}, err
+	}
+
+	s.settle()
+	job, err := s.run("jobs", "repositories/"+t.id+"/scrub", object{"storage": t.first.Name})
+	if job.Status == "failed" && !s.isDamaged(t.source.client) {
+		return fault{}, Healed.broken("the stray file %s fails a scrub: %v", name, err)
+	}
+
+	return fault{}, err
+}
+
+// drainDamaged drains a storage with a damaged pack, which a scrub may have found.
+func drainDamaged(s *Simulation, r *rand.Rand, t target) (fault, error) {
+	err := s.harmPack(t, pick(r, harms), nil)
+	if err == nil && r.IntN(2) == 0 {
+		err = scrubDamage(s, r)
+	}
+	if err != nil {
+		return fault{}, err
+	}
+
+	f := s.drain(t.first)
+	time.Sleep(time.Minute)
+	s.settle()
+
+	return f, nil
+}
+
+// pruneDamaged lets a prune join short packs while the other copies are off, and damages the new pack.
+// The others return with all data in the old packs, and a further prune follows.
+func pruneDamaged(s *Simulation, r *rand.Rand, t target) (_ fault, err error) {
+	h := pick(r, harms)
+	for range 3 {
+		err = errors.Join(err, s.backUpNewData(r, t.source))
+	}
+
+	old, failure := t.first.Blobs()
+	if err = errors.Join(err, failure); err != nil {
+		return fault{}, err
+	}
+
+	for _, m := range t.others {
+		m.ShutDown()
+	}
+
+	err = errors.Join(s.pruneSoon(), s.harmPack(t, h, old))
+	for _, m := range t.others {
+		m.Start()
+	}
+
+	return fault{}, errors.Join(err, s.awaitStart(), s.pruneSoon())
+}
+
+// pruneSoon waits until kopia would join the present packs, and then makes the prunes due.
+func (s *Simulation) pruneSoon() error {
+	every := func(interval string) error {
+		return s.patch("settings", object{"maintenance": object{"prune_every": interval}})
+	}
+
+	err := errors.Join(s.pass(3*time.Hour), every("10m"))
+	time.Sleep(20 * time.Second)
+	s.settle()
+
+	return errors.Join(err, every(pruneEvery))
+}
+
+// avoidBucket moves all clients to disks, for lists of steps whose faults need one.
+func avoidBucket(s *Simulation, _ *rand.Rand) error {
+	clients, err := list[named](s, "clients")
+	for _, c := range clients {
+		err = errors.Join(err, s.patch("clients/"+c.ID, object{"placement": placement(object{"bucket": "false"})}))
+	}
+
+	time.Sleep(20 * time.Second)
+	s.settle()
+
+	return err
+}

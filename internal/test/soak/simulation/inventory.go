@@ -1,0 +1,110 @@
+package simulation
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"bcm/internal/test/soak/remains"
+	"bcm/internal/test/soak/world"
+)
+
+const keyFile = "kopia.repository"
+
+// inventory is what the storages really have, and where the grid wants it.
+type inventory struct {
+	blobs       map[string]map[world.Blob][]byte // by storage
+	quarantined map[string]map[world.Blob][]byte
+	volumes     map[string]shownVolume // by id
+	clients     map[string]string      // by the id of a volume
+}
+
+// takeInventory also brings the model up to date.
+func (s *Simulation) takeInventory() (inventory, error) {
+	if err := s.observe(); err != nil {
+		return inventory{}, err
+	}
+
+	return s.readInventory()
+}
+
+func (s *Simulation) readInventory() (inventory, error) {
+	inv := inventory{volumes: map[string]shownVolume{}, clients: map[string]string{}}
+	repositories, err := list[shownRepository](s, "repositories")
+	for _, r := range repositories {
+		for _, v := range append(r.Volumes, r.shownVolume) {
+			inv.volumes[v.ID], inv.clients[v.ID] = v, firstName(r.Name)
+		}
+	}
+
+	inv, failure := s.readStorages(inv)
+	return inv, errors.Join(err, failure)
+}
+
+// readStorages returns an inventory with the blobs of this moment. It needs no leader.
+func (s *Simulation) readStorages(inv inventory) (_ inventory, err error) {
+	inv.blobs, inv.quarantined = map[string]map[world.Blob][]byte{}, map[string]map[world.Blob][]byte{}
+	for _, m := range s.machines(world.Storage) {
+		if inv.blobs[m.Name], err = m.Blobs(); err != nil {
+			return inv, err
+		}
+		if inv.quarantined[m.Name], err = m.Quarantined(); err != nil {
+			return inv, err
+		}
+
+		for b, data := range inv.blobs[m.Name] {
+			if b.Name == keyFile && s.keys[b.Namespace] == nil {
+				s.keys[b.Namespace], _ = remains.ReadKey(data) // each fault takes an inventory first
+			}
+		}
+	}
+
+	return inv, nil
+}
+
+// counts reports whether a storage should have a volume. The grid may delete an old copy at any time.
+func (inv inventory) counts(storage, volume string) bool {
+	v, known := inv.volumes[volume]
+	return !known || slices.Contains(v.Storages, storage)
+}
+
+// has reports whether some storage that should have a blob has it with this content.
+func (inv inventory) has(b world.Blob, data []byte) bool {
+	for storage, blobs := range inv.blobs {
+		if inv.counts(storage, b.Namespace) && bytes.Equal(blobs[b], data) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// copies returns what each storage has of a repository, with the intact rest of damaged packs.
+func (inv inventory) copies(repository string, withOld bool) (all []remains.Copy) {
+	for storage := range inv.blobs {
+		c := remains.Copy{}
+		for _, blobs := range []map[world.Blob][]byte{inv.quarantined[storage], inv.blobs[storage]} {
+			for b, data := range blobs {
+				if strings.HasPrefix(b.Namespace, repository) && (withOld || inv.counts(storage, b.Namespace)) {
+					c[b.Name] = data
+				}
+			}
+		}
+
+		all = append(all, c)
+	}
+
+	return all
+}
+
+// wholeSnapshots returns the snapshots of which the storages have all data, with or without old copies.
+func (s *Simulation) wholeSnapshots(inv inventory, withOld bool) map[string]bool {
+	all := map[string]bool{}
+	for repository, key := range s.keys {
+		maps.Copy(all, remains.Snapshots(key, inv.copies(repository, withOld)))
+	}
+
+	return all
+}

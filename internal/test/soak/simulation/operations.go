@@ -1,0 +1,309 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"bcm/internal/test/soak/world"
+)
+
+const day = 24 * time.Hour
+
+// operations are what users do now and then.
+var operations = map[string]action{
+	"slow-backup":  backUpSlowly,
+	"divide":       divideBackups,
+	"cancel":       cancelRun,
+	"add-client":   addClient,
+	"rename":       rename,
+	"remove-task":  removeTask,
+	"retention":    changeRetention,
+	"copies":       changeCopies,
+	"move":         moveClient,
+	"hold":         hold,
+	"pin":          pin,
+	"delete":       deleteBackup,
+	"undelete":     undelete,
+	"empty-bin":    emptyBin,
+	"accept":       acceptBackup,
+	"extend":       extend,
+	"stripes":      changeStripes,
+	"balance":      balance,
+	"repair-data":  repairAnyRepository,
+	"reclaim":      reclaim,
+	"older-state":  olderState(false),
+	"recover":      olderState(true),
+	"leaver":       leave,
+	"rotate-ca":    rotateCA,
+	"users":        changeUser,
+	"advice":       func(s *Simulation, _ *rand.Rand) error { return s.followAdvice(false) },
+	"all-tasks":    changeAllTasks,
+	"state-copies": copyState,
+	"swap-folders": onSource((*source).swapFolders),
+	"new-inodes":   onSource((*source).renumber),
+	"attributes":   onSource((*source).changeAttributes),
+	"shrink":       onSource((*source).shrink),
+	"same-times":   onSource((*source).changeUnnoticeably),
+}
+
+var (
+	errNothing   = errors.New("there is nothing to do it with")
+	errDamaged   = errors.New("it would give up a copy while another one may be damaged")
+	errUnhealthy = errors.New("it needs a grid without faults")
+)
+
+// pickFrom returns an item of one of the grid's lists.
+func pickFrom[T any](s *Simulation, r *rand.Rand, noun string) (item T, err error) {
+	all, err := list[T](s, noun, "sort=name")
+	if len(all) == 0 {
+		return item, errors.Join(err, errNothing)
+	}
+
+	return pick(r, all), nil
+}
+
+// withItem returns an action for an item of one of the grid's lists.
+func withItem[T any](noun string, do func(*Simulation, *rand.Rand, T) error) action {
+	return func(s *Simulation, r *rand.Rand) error {
+		item, err := pickFrom[T](s, r, noun)
+		if err != nil {
+			return err
+		}
+
+		return do(s, r, item)
+	}
+}
+
+// withBackup returns an action for a good backup.
+func withBackup(do func(*Simulation, *rand.Rand, *backup) error) action {
+	return func(s *Simulation, r *rand.Rand) error {
+		all := slices.DeleteFunc(s.kept(), func(b *backup) bool { return b.unlisted })
+		if len(all) == 0 {
+			return errNothing
+		}
+
+		return do(s, r, pick(r, all))
+	}
+}
+
+func (s *Simulation) pickSource(r *rand.Rand) *source {
+	return s.sources[pick(r, slices.Sorted(maps.Keys(s.sources)))]
+}
+
+// onSource returns an action that changes a source between two backups.
+func onSource(do func(*source, *rand.Rand) error) action {
+	return func(s *Simulation, r *rand.Rand) error {
+		s.settle()
+
+		runs, err := s.unfinished()
+		if err != nil || slices.ContainsFunc(runs, func(r shownRun) bool { return r.Kind == "" }) {
+			return errors.Join(err, errors.New("a running backup may see half of the change"))
+		}
+
+		// After this look, the model accepts only the new version in a backup.
+		src := s.pickSource(r)
+		err = errors.Join(do(src, r), src.addVersion(), s.observe())
+		if err != nil || len(s.faults) > 0 {
+			return err
+		}
+
+		return s.backUpAll()
+	}
+}
+
+func passDays(s *Simulation, r *rand.Rand) error {
+	return s.pass(6 * time.Hour * time.Duration(1+r.IntN(14)))
+}
+
+func waitMinutes(_ *Simulation, r *rand.Rand) error {
+	time.Sleep(time.Duration(10+r.IntN(110)) * time.Second)
+	return nil
+}
+
+func changeFiles(s *Simulation, r *rand.Rand) (err error) {
+	for _, name := range slices.Sorted(maps.Keys(s.sources)) {
+		err = errors.Join(err, s.sources[name].change(r, r.IntN(4)))
+	}
+
+	return err
+}
+
+var backUp = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) error {
+	err := errors.Join(s.sources[firstName(t.Name)].change(r, 1), s.post("backups", object{"task": t.ID}))
+	time.Sleep(time.Duration(r.IntN(4000)) * time.Millisecond)
+
+	return err
+})
+
+// backUpSlowly starts a backup whose largest file takes so long that days may pass meanwhile.
+var backUpSlowly = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) error {
+	limit := func(limits ...object) error {
+		return s.patch("tasks/"+t.ID, object{"bandwidth": append([]object{}, limits...)})
+	}
+
+	err := errors.Join(s.sources[firstName(t.Name)].write(r, "large", 1_000_000),
+		limit(object{"rate": 1500}), s.post("backups", object{"task": t.ID}))
+	time.Sleep(time.Minute)
+	s.faults = append(s.faults, &fault{inState: true, repair: func() error { return limit() }})
+
+	return err
+})
+
+var divideBackups = withItem("tasks", func(s *Simulation, r *rand.Rand, t named) error {
+	return s.patch("tasks/"+t.ID, object{"readers": 2, "level": pick(r, []string{"full", "incremental"})})
+})
+
+func cancelRun(s *Simulation, r *rand.Rand) error {
+	err := backUp(s, r)
+	runs, _ := s.unfinished() // it fails like the backup
+	if len(runs) == 0 {
+		return errors.Join(err, errNothing)
+	}
+
+	run := pick(r, runs)
+	if run.Kind == "" {
+		return s.post("backups/"+run.ID+"/cancel", nil)
+	}
+
+	return s.post("jobs/"+run.ID+"/cancel", nil)
+}
+
+const maxSources = 5
+
+func addClient(s *Simulation, r *rand.Rand) error {
+	if len(s.sources) == maxSources {
+		return errors.New("there are enough clients")
+	}
+
+	return errors.Join(s.addClient(r, 1+r.IntN(3)), backUp(s, r))
+}
+
+func (s *Simulation) addClient(r *rand.Rand, copies int) (err error) {
+	number := len(s.sources) + 1
+	src := &source{
+		client:     fmt.Sprint("client", number),
+		task:       fmt.Sprint("task", number),
+		copies:     copies,
+		twoPaths:   number%2 == 0,
+		retentions: []retention{{Last: 3}},
+	}
+	if src.shared, src.direct, err = s.world.NewShare(src.task); err != nil {
+		return err
+	}
+
+	withDatabase := number >= 3
+	err = errors.Join(src.create(withDatabase), src.change(r, 6))
+	src.observed = src.newest()
+	s.sources[src.task] = src
+
+	return errors.Join(err, s.addTask(src))
+}
+
+// addTask adds the task of a source, and its client if that is missing.
+func (s *Simulation) addTask(src *source) error {
+	clients, err := list[named](s, "clients", "q="+src.client)
+	if err != nil {
+		return err
+	}
+
+	if len(clients) == 0 {
+		clients = []named{{Name: src.client}}
+		err = s.post("clients", object{"name": src.client, "copies": src.copies, "placement": placement(object{})})
+	}
+
+	return errors.Join(err, s.post("tasks", object{
+		"name":      src.task,
+		"client":    clients[0].Name,
+		"source":    object{"paths": src.taskPaths(), "one_file_system": src.twoPaths},
+		"schedule":  "nightly",
+		"retention": src.retentions[len(src.retentions)-1],
+		"retry":     object{"attempts": 3},
+	}))
+}
+
+// placement keeps backups away from the judge, and limits the storages to those with some labels.
+func placement(storages object) object {
+	return object{"managers": object{"labels": object{"judge": "false"}}, "storages": object{"labels": storages}}
+}
+
+func rename(s *Simulation, r *rand.Rand) error {
+	noun := pick(r, []string{"clients", "tasks"})
+
+	return withItem(noun, func(s *Simulation, r *rand.Rand, item named) error {
+		return s.patch(noun+"/"+item.ID, object{"name": fmt.Sprint(firstName(item.Name), "-", r.IntN(100))})
+	})(s, r)
+}
+
+var removeTask = withItem("tasks", func(s *Simulation, _ *rand.Rand, t named) error {
+	return s.remove("tasks/" + t.ID)
+})
+
+var changeCopies = withItem("clients", func(s *Simulation, r *rand.Rand, c named) error {
+	if len(s.damage) > 0 {
+		return errDamaged
+	}
+
+	return s.patch("clients/"+c.ID, object{"copies": 1 + r.IntN(3), "placement": placement(object{})})
+})
+
+// moveClient gives a client a single copy on a certain storage.
+var moveClient = withItem("clients", func(s *Simulation, r *rand.Rand, c named) error {
+	if len(s.damage) > 0 {
+		return errDamaged
+	}
+
+	to := pick(r, s.machines(world.Storage))
+	return s.patch("clients/"+c.ID, object{"copies": 1, "placement": placement(object{"machine": to.Name})})
+})
+
+var hold = withBackup(func(s *Simulation, r *rand.Rand, b *backup) error {
+	return s.hold(b, time.Duration(2+r.IntN(20))*day)
+})
+
+func (s *Simulation) hold(b *backup, length time.Duration) error {
+	until := time.Now().Add(length).Round(time.Second)
+	if until.Before(b.heldUntil) {
+		return errNothing
+	}
+
+	err := s.patch("backups/"+b.ID, object{"hold": object{"until": until, "reason": "an audit"}})
+	if err == nil {
+		b.heldUntil = until
+	}
+
+	return err
+}
+
+var pin = withBackup(func(s *Simulation, _ *rand.Rand, b *backup) error {
+	wanted := !b.pinned
+	err := s.patch("backups/"+b.ID, object{"pinned": wanted})
+	b.pinned = wanted && err == nil // a request that failed may have arrived
+
+	return err
+})
+
+var deleteBackup = withBackup(func(s *Simulation, _ *rand.Rand, b *backup) error { return s.deleteBackup(b) })
+
+// deleteBackup also tries it with protected backups, which must stay.
+func (s *Simulation) deleteBackup(b *backup) error {
+	err := s.remove("backups/" + b.ID)
+	b.deleted = !b.protects() // a request that failed may have arrived
+
+	return err
+}
+
+var extend = withItem("repositories", func(s *Simulation, _ *rand.Rand, repo shownRepository) error {
+	return s.post("repositories/"+repo.ID+"/extend", object{})
+})
+
+func reclaim(s *Simulation, r *rand.Rand) error {
+	if len(s.damage) > 0 {
+		return errDamaged
+	}
+
+	return s.post("nodes/"+pick(r, s.machines(world.Storage)).Name+"/reclaim", object{})
+}

@@ -1,0 +1,187 @@
+package simulation
+
+import (
+	"errors"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+
+	"bcm/internal/test/soak/world"
+)
+
+func (s *Simulation) alerts() ([]shownAlert, error) {
+	var page struct{ Items []shownAlert }
+	err := s.get("alerts?consistent=true", &page)
+
+	return page.Items, err
+}
+
+var (
+	// placeholder matches a word that the reader of a command must replace.
+	placeholder = regexp.MustCompile(`\b[A-Z]{4,}\b`)
+	// quotedCommand matches a command that an alert suggests if its first advice doesn't help.
+	quotedCommand = regexp.MustCompile(`"(bcm [^"]+)"`)
+	// lastResort matches the last of them.
+	lastResort = regexp.MustCompile(".*" + quotedCommand.String())
+)
+
+// followAdvice does what the alerts say. Bad advice is a fault of the product.
+func (s *Simulation) followAdvice(lastResorts bool) error {
+	alerts, err := s.alerts()
+	for _, a := range alerts {
+		if slices.Contains(lastingAlerts, a.Kind) {
+			continue
+		}
+
+		s.note("alert %s: %s", a.Kind, a.Text)
+		switch {
+		case strings.HasPrefix(a.Command, repairCommand):
+			err = errors.Join(err, s.repairRepository(a, lastResorts))
+		case a.Kind == "sync_passwords":
+			err = errors.Join(err, s.resendPasswords())
+		case a.Kind == "bucket_tampered":
+			s.show("bucket", "acknowledge", a.Object.ID)
+		default:
+			s.obey(a.Command)
+		}
+
+		match := lastResort.FindStringSubmatch(a.Text)
+		if lastResorts && match != nil && !strings.Contains(match[1], "--new-repository") { // see startAfresh
+			s.obey(match[1])
+		}
+	}
+
+	return errors.Join(err, s.addMissingTasks(), s.startAfresh())
+}
+
+const repairCommand = "bcm repository repair "
+
+// repairRepository follows an alert about a copy. It gives nothing up, except as a last resort.
+func (s *Simulation) repairRepository(a shownAlert, lastResort bool) error {
+	all, err := list[shownRepository](s, "repositories")
+	for _, r := range all {
+		if a.Command != repairCommand+r.Name && !placeholder.MatchString(a.Command) {
+			continue
+		}
+
+		out, failure := s.world.Run(s.env, "repository", "repair", r.ID)
+		s.note("repair of %s: %v\n%s", r.Name, failure, out)
+		if failure == nil {
+			continue
+		}
+
+		err = errors.Join(err, s.giveUpDestroyed())
+		if lastResort && err == nil {
+			s.rescueUnmerged(a)
+			s.show("repository", "repair", r.ID, "--yes")
+		}
+	}
+
+	return err
+}
+
+// repairAnyRepository starts a repair without a reason, and lets it meet the next steps.
+func repairAnyRepository(s *Simulation, r *rand.Rand) error {
+	repository, err := pickFrom[shownRepository](s, r, "repositories")
+	if err != nil {
+		return err
+	}
+
+	return s.command("repository", "repair", repository.ID, "--wait=false")
+}
+
+// rescueUnmerged restores the backups that only a copy has, before they are given up.
+func (s *Simulation) rescueUnmerged(a shownAlert) {
+	for _, m := range s.machines(world.Storage) {
+		for _, b := range s.kept() {
+			concerned := b.unlisted && b.repositoryID == a.Object.ID && strings.Contains(a.Text, "from "+m.Name)
+			b.deleted = b.deleted || concerned && s.restore(b, m.Name) == nil
+		}
+	}
+}
+
+// obey runs a command line if it is a complete one of bcm.
+func (s *Simulation) obey(line string) {
+	args, isOurs := strings.CutPrefix(line, "bcm ")
+	if !isOurs || placeholder.MatchString(args) {
+		return
+	}
+
+	if id, accepts := strings.CutPrefix(args, "backup accept "); accepts {
+		_ = s.accept(id) // the alert stays if it fails
+		return
+	}
+
+	s.show(strings.Fields(args)...)
+}
+
+// giveUpDestroyed verifies all repositories, and deletes the backups that faults have destroyed.
+func (s *Simulation) giveUpDestroyed() error {
+	if len(s.faults) > 0 {
+		return errUnhealthy
+	}
+
+	repositories, err := list[shownRepository](s, "repositories")
+
+	var damaged []string
+	for _, r := range repositories {
+		job, _ := s.run("jobs", "repositories/"+r.ID+"/verify", object{"percent": 100}) // fails if it finds damage
+		damaged = append(damaged, job.DamagedBackups...)
+	}
+
+	shown, failure := list[shownRun](s, "backups")
+	if err = errors.Join(err, failure, s.observe()); err != nil {
+		return err
+	}
+
+	for _, r := range shown {
+		b := s.backups[r.ID]
+		if b != nil && r.good() && (r.Lost || slices.Contains(damaged, r.ID)) && s.mayGiveUp(b) {
+			b.protection, b.deleted = protection{}, true
+			err = errors.Join(err, s.patch("backups/"+r.ID, object{"pinned": false, "hold": object{}}),
+				s.remove("backups/"+r.ID))
+		}
+	}
+
+	return err
+}
+
+// mayGiveUp reports whether the operator accepts the loss of a backup that the grid calls damaged. If it only
+// shares a blob with destroyed data, it must restore first.
+func (s *Simulation) mayGiveUp(b *backup) bool {
+	if b.excused || b.deleted || !b.exposed {
+		return b.excused || b.deleted
+	}
+
+	err := errors.Join(s.emptyJudge(), s.restore(b, ""))
+	s.note("rescuing backup %s, which no fault has destroyed: %v", b.ID, err)
+
+	return err == nil
+}
+
+func (s *Simulation) addMissingTasks() error {
+	tasks, err := list[named](s, "tasks")
+	for name, src := range s.sources {
+		if err == nil && !slices.ContainsFunc(tasks, func(t named) bool { return firstName(t.Name) == name }) {
+			err = s.addTask(src)
+		}
+	}
+
+	return err
+}
+
+// startAfresh gives a client a new repository if its last backup has failed with that advice.
+func (s *Simulation) startAfresh() error {
+	all, err := list[shownRun](s, "backups")
+
+	seen := map[string]bool{}
+	for _, r := range all { // newest first
+		if !seen[r.Client] && r.Status == "failed" && strings.Contains(r.Error, "--new-repository") {
+			err = errors.Join(err, s.patch("clients/"+r.Client, object{"new_repository": true}))
+		}
+		seen[r.Client] = seen[r.Client] || r.ended()
+	}
+
+	return err
+}

@@ -1,0 +1,184 @@
+package simulation
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"strings"
+	"time"
+
+	"bcm/api/client"
+	"bcm/internal/test/soak/remains"
+	"bcm/internal/test/soak/world"
+)
+
+// Simulation is a grid with the model of what it must have.
+type Simulation struct {
+	world *world.World
+	api   *client.Grid
+	token string         // of the API
+	roots string         // of the CA, also former ones
+	env   []string       // with which the command line reaches the grid
+	judge *world.Machine // a backup manager without faults, on which restores are judged
+	log   io.Writer
+	began time.Time
+
+	sources map[string]*source // by the first names of their tasks
+	backups map[string]*backup // by id
+	faults  []*fault           // that are in effect
+	damage  []*damage          // since the grid last healed
+	images  map[*world.Machine][]damage
+	keys    map[string]remains.Key // by the ids of repositories
+	state   *savedState
+
+	lastLook time.Time // when the last successful look at the backups began
+	wentBack bool      // an older state was restored
+
+	server      *world.Machine // of SEP sesam; nil until a step needs it
+	serverImage bool
+	fingerprint [sha256.Size]byte
+	passwords   map[string]string // of the users, as far as they are known
+
+	result Result
+
+	provider *world.Provider // nil until a step needs it
+	leavers  []string        // their sessions and API tokens
+}
+
+// Promise is what users can rely on.
+type Promise string
+
+// The promises. docs/testing.md explains them.
+const (
+	Kept   Promise = "kept"
+	True   Promise = "true"
+	Spoken Promise = "spoken"
+	Healed Promise = "healed"
+	Freed  Promise = "freed"
+)
+
+// Finding is a broken promise.
+type Finding struct {
+	Promise Promise
+	Text    string
+}
+
+func (f *Finding) Error() string { return "not " + string(f.Promise) + ": " + f.Text }
+
+func (p Promise) broken(format string, args ...any) error {
+	return &Finding{p, fmt.Sprintf(format, args...)}
+}
+
+// Result says what a run has done and found.
+type Result struct {
+	Finding  *Finding
+	Steps    int            // up to the finding
+	Done     map[string]int // operations, by name
+	Faults   map[string]int
+	Backups  int // that were reported as good
+	Restores int // that were compared with the source
+	Days     float64
+}
+
+// Run starts a grid in an empty world, and takes the steps until one finds something. It describes them
+// in the log.
+func Run(w *world.World, steps []Step, log io.Writer) (Result, error) {
+	s := &Simulation{
+		world:     w,
+		log:       log,
+		began:     time.Now(),
+		sources:   map[string]*source{},
+		backups:   map[string]*backup{},
+		keys:      map[string]remains.Key{},
+		passwords: map[string]string{},
+		result:    Result{Done: map[string]int{}, Faults: map[string]int{}},
+	}
+	if err := s.startGrid(); err != nil {
+		return s.result, fmt.Errorf("starting the grid: %w", err)
+	}
+
+	for _, step := range steps {
+		s.result.Steps++
+		if s.result.Finding = s.take(step); s.result.Finding != nil {
+			s.note("%v", s.result.Finding)
+			s.describeGrid()
+			break
+		}
+	}
+
+	s.result.Days = time.Since(s.began).Hours() / 24
+	return s.result, nil
+}
+
+func (s *Simulation) take(step Step) *Finding {
+	s.note("== %s", FormatSteps([]Step{step}))
+	err := actionOf(step.Name)(s, rand.New(rand.NewPCG(step.Seed, 1)))
+
+	switch {
+	case err != nil && findingOf(err) == nil:
+		s.note("not possible: %v", err)
+	case faults[step.Name] != nil:
+		s.result.Faults[step.Name]++
+	default:
+		s.result.Done[step.Name]++
+	}
+
+	return findingOf(errors.Join(err, s.checkCrashes(), s.observe()))
+}
+
+func findingOf(err error) *Finding {
+	f, _ := errors.AsType[*Finding](err)
+	return f
+}
+
+var crash = regexp.MustCompile(`(?m)^(panic|fatal error): .*`)
+
+func (s *Simulation) checkCrashes() error {
+	for _, m := range s.world.Machines {
+		if m.Exits() == 0 {
+			continue
+		}
+
+		log, _ := os.ReadFile(m.Log) // a process that has run has one
+		if line := crash.Find(log); line != nil {
+			return Healed.broken("%s has crashed: %s", m.Name, line)
+		}
+	}
+
+	return nil
+}
+
+func (s *Simulation) note(format string, args ...any) {
+	fmt.Fprintln(s.log, time.Now().UTC().Format("2006-01-02T15:04:05"), fmt.Sprintf(format, args...))
+}
+
+// describeGrid adds to the log what an operator would look at.
+func (s *Simulation) describeGrid() {
+	for _, noun := range []string{"alert", "protection", "node", "repository", "backup", "job"} {
+		s.show(noun, "list")
+	}
+
+	s.show("audit", "list", "--limit", "0")
+	repositories, _ := list[shownRepository](s, "repositories") // the list above has shown an error
+	for _, r := range repositories {
+		s.show("repository", "show", r.ID)
+	}
+}
+
+// show is like command, where only the log needs the result.
+func (s *Simulation) show(args ...string) { _ = s.command(args...) }
+
+// command runs the command line, answers its questions with yes, and logs what it prints.
+func (s *Simulation) command(args ...string) error {
+	out, err := s.world.Run(s.env, args...)
+	if err != nil && strings.Contains(out, "--yes") {
+		out, err = s.world.Run(s.env, append(args, "--yes")...)
+	}
+
+	s.note("bcm %q: %v\n%s", args, err, out)
+	return err
+}

@@ -1,0 +1,200 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"bcm/internal/test/testenv"
+)
+
+// processTests are the packages whose tests drive processes. They mostly wait, so they begin first.
+var processTests = []string{"./internal/test/e2e", "./internal/test/soak", "./deploy"}
+
+// heavyRacePackages are the packages that "make test-heavy" also tests with the race detector. Many
+// goroutines share their data, and they need few libraries, which must be compiled a second time.
+var heavyRacePackages = []string{
+	"./agent",
+	"./agent/backup",
+	"./agent/storage",
+	"./agent/storage/disk",
+	"./agent/tunnel",
+	"./api/proxy",
+	"./cluster",
+	"./cluster/gossip",
+	"./cluster/heartbeat",
+	"./cluster/rpc",
+	"./cluster/transport",
+}
+
+// allRacePackages are the packages that "make test-all" tests with the race detector. It would
+// find nothing in the others, which only drive processes or read files.
+var allRacePackages = []string{
+	"./agent/...",
+	"./api/...",
+	"./cluster/...",
+	"./cmd/bcm",
+	"./cmd/bcm/cli/...",
+	"./cmd/bcm/dev",
+	"./cmd/bcm/recovery",
+	"./cmd/bcm/service",
+	"./cmd/sesamsim",
+	"./fsm/...",
+	"./internal/logdedup",
+	"./internal/notify",
+	"./internal/test/sesamsim/...",
+	"./ui",
+}
+
+// plan says in which order suites run.
+type plan struct {
+	lanes [][]suite // side by side; the suites of one lane run one after the other
+	short []suite   // in the lane that ends first
+	solo  []suite   // one after the other, when all others have ended
+}
+
+// planOf returns the plan of a target of the Makefile.
+func planOf(ctx context.Context, target string) (plan, error) {
+	switch target {
+	case "test":
+		return quickPlan(), nil
+	case "test-heavy":
+		return heavyPlan(ctx)
+	case "test-all":
+		return fullPlan(), nil
+	}
+
+	return plan{}, fmt.Errorf("unknown target %q; name test, test-heavy or test-all", target)
+}
+
+// heavyPlan returns the suites of "make test-heavy".
+func heavyPlan(ctx context.Context) (plan, error) {
+	packages, err := heavyPackages(ctx)
+	skip := "-skip=" + quickGrids + "|" + simulations
+	rest := goTest("Go tests", slices.Concat([]string{skip}, processTests, packages)...)
+
+	return plan{
+		lanes: [][]suite{{rest, withRaceDetector(heavyRacePackages...)}, {chromium()}},
+		short: shortSuites(),
+		solo:  []suite{goTest("the simulation", "-run="+simulations, "./internal/test/soak")},
+	}, err
+}
+
+// fullPlan returns the suites of "make test-all".
+func fullPlan() plan {
+	var skipped []string
+	var solo []suite
+	for _, test := range soloTests {
+		skipped = append(skipped, test.pattern)
+		solo = append(solo, goTest(test.name, "-run="+test.pattern, test.dir))
+	}
+
+	// With more packages at once, tests exceed their time limits on two slow cores.
+	all := goTest("Go tests", slices.Concat(processTests, []string{"./..."})...)
+	all.command = append(all.command, "-p=3", "-skip="+strings.Join(skipped, "|"))
+
+	return plan{
+		lanes: [][]suite{{all, withRaceDetector(allRacePackages...)}, {chromium()}},
+		short: shortSuites(),
+		solo:  append(solo, gridWithRaceDetector()),
+	}
+}
+
+// simulations matches the tests with simulated grids. These never wait, so they crowd out all other processes.
+const simulations = "^Test(Seeds|Findings|TroubleWithShares|RetentionBin.*|LeaversAndRec.*)$"
+
+// soloTests need the machine to themselves in "make test-all".
+var soloTests = []struct{ name, dir, pattern string }{
+	{"the simulation", "./internal/test/soak", simulations},
+	// It has 200 nodes.
+	{"rotation of the CA", "./internal/test/e2e", "^TestRotationOfTheCA$"},
+	// Each use of a passphrase computes for seconds, which become minutes beside other grids.
+	{"recovery with a passphrase", "./internal/test/e2e", "^TestRecovery(.*KitAsInTheManual|WithAReadOnlyStorage)$"},
+	// The kernels of its guests spin while they wait for a busy processor.
+	{"real file servers", "./internal/test/e2e", "^TestRealFileServers$"},
+}
+
+// goTest returns a suite of Go tests. "make check" runs go vet.
+func goTest(name string, args ...string) suite {
+	timeout := "-timeout=50m"
+	if testenv.All() {
+		timeout = "-timeout=150m"
+	}
+
+	command := []string{"go", "test", "-json", "-count=1", "-vet=off", timeout, "-p=4"}
+
+	// The compiler is faster if it collects less garbage. The tests get the usual setting.
+	command = append(command, "-exec=env -u GOGC")
+
+	return suite{
+		name:    name,
+		command: append(command, args...),
+		env:     []string{"GOGC=400"},
+	}
+}
+
+// raceEnv leaves out the long tests, which the race detector makes ten times as long, and the
+// second that it waits at the end of each process.
+var raceEnv = []string{testenv.AllVariable + "=", "GORACE=atexit_sleep_ms=0"}
+
+// withRaceDetector returns a suite that tests packages with the race detector.
+func withRaceDetector(packages ...string) suite {
+	s := goTest("Go tests with the race detector", append([]string{"-race"}, packages...)...)
+	s.env = slices.Concat(s.env, raceEnv, []string{"CGO_ENABLED=1"})
+	s.needs = []string{"gcc"}
+	s.label = " (race)"
+
+	return s
+}
+
+// gridWithRaceDetector returns a suite whose nodes are built with the race detector. It finds races
+// between components that meet only in the whole program.
+func gridWithRaceDetector() suite {
+	const programs = ".stamps/race" // built by the Makefile
+
+	s := goTest("a grid with the race detector", "-run=^TestGrid", "./internal/test/e2e")
+	s.env = append(s.env, raceEnv...)
+	s.env = append(s.env, testenv.ProgramsVariable+"="+filepath.Join(os.Getenv("PWD"), programs))
+	s.label = " (race in nodes)"
+
+	return s
+}
+
+// chromium returns the suite that drives the console of a real grid.
+func chromium(args ...string) suite {
+	browser := "chromium-headless-shell"
+	if _, err := exec.LookPath(browser); err != nil {
+		browser = "chromium"
+	}
+
+	return suite{
+		name:    "console in Chromium",
+		dir:     "ui",
+		command: append([]string{"node", "e2e/run.mjs", "--json"}, args...),
+		needs:   []string{"npm", browser},
+	}
+}
+
+// shortSuites returns the suites of the console that need no grid.
+func shortSuites() []suite {
+	return []suite{
+		{
+			name:    "unit tests of the console",
+			dir:     "ui",
+			command: []string{"npm", "test", "--silent", "--", "--reporter=./test/reporter.ts"},
+			env:     []string{"NO_COLOR=1"},
+			needs:   []string{"npm"},
+		},
+		{
+			name:    "linter of the console",
+			dir:     "ui",
+			command: []string{"npm", "run", "--silent", "lint"},
+			needs:   []string{"npm"},
+			single:  true,
+		},
+	}
+}
