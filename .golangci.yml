@@ -14,6 +14,7 @@ linters:
     - gocheckcompilerdirectives
     - gocognit     # nesting and mixed conditions
     - ineffassign
+    - lll
     - misspell
     - nakedret     # a bare return hides what is returned
     - nilerr       # "return nil" inside "if err != nil"
@@ -23,6 +24,8 @@ linters:
   settings:
     misspell:
       ignore-rules: [exportfs]
+    lll:
+      tab-width: 4
     funlen:
       lines: -1
       statements: 40
@@ -63,7 +66,7 @@ linters:
     rules:
       - path: (_test\.go|test/[a-z]+\.go)$
         linters: [errcheck, errorlint, noctx, bodyclose]
-      - path: cmd/bcm/cli/command/ # Read and Decode close the responses
+      - path: cmd/bcm/cli/(command|mount)/ # Read and Decode close the responses
         linters: [bodyclose]
       - path: _test\.go$ # a test tells one story from its beginning to its end
         linters: [funlen, gocognit]

@@ -11,7 +11,7 @@ TOOLS     := $(CURDIR)/$(STAMPS)/tools
 LINT      := $(TOOLS)/golangci-lint
 LINT_V    := v2.15.0
 HAVE_NPM  := $(shell command -v npm >/dev/null 2>&1 && echo yes)
-UI_SOURCE := $(shell find ui/src ui/public -type f 2>/dev/null) $(wildcard ui/*.ts ui/*.json ui/index.html *.md docs/*.md)
+UI_SOURCE := $(shell find ui/src ui/public -type f 2>/dev/null) $(wildcard ui/*.ts ui/*.json ui/index.html *.md docs/*.md docs/*/*.md)
 
 # Where make install puts the program, and what make dist builds.
 PREFIX    ?= /usr/local
@@ -24,6 +24,12 @@ GO_SOURCE  = $(shell find . \( -name node_modules -o -name '.?*' -o -name '*_tes
 export CGO_ENABLED := 0
 export GOFLAGS     += -trimpath -buildvcs=false -gcflags=all=-dwarf=false
 BUILD = GOGC=400 $(GO) build -ldflags '$(LDFLAGS)'
+
+ifneq ($(shell uname -s),Linux)
+ifneq ($(filter run test% soak bench% install,$(MAKECMDGOALS)),)
+$(error A grid needs Linux: run this in a virtual machine, such as Lima or WSL. "go build ./cmd/bcm" makes the command line for this computer)
+endif
+endif
 
 .PHONY: all build install dist deb run test test-heavy test-all soak minio garage s3-servers check fix ui gen bench bench-proxy clean
 
@@ -46,9 +52,9 @@ install: bin/bcm
 
 BUILD_DIST = VERSION='$(VERSION)' LDFLAGS='$(LDFLAGS)' TOOLS='$(TOOLS)' OUT='$(DIST)' ARCHES='$(ARCHES)' deploy/dist/build.sh
 
-## dist: packages, archives, a container image, checksums and SBOMs for Linux, in dist/
+## dist: packages, archives, a container image, checksums and SBOMs, and the command line for macOS and Windows
 dist: ui $(TOOLS)/nfpm $(TOOLS)/cyclonedx-gomod $(TOOLS)/ociimage
-	@$(BUILD_DIST) deb rpm archive image sbom
+	@$(BUILD_DIST) deb rpm archive image sbom clients
 
 ## deb: only the Debian package for this machine
 deb: ARCHES = $(shell $(GO) env GOHOSTARCH)
@@ -81,7 +87,7 @@ test:
 test-heavy: $(STAMPS)/system-heavy minio garage build $(TOOLS)/runner
 	@$(RUN_TESTS)
 
-## test-all: both, with the long tests and more of the race detector; see docs/testing.md
+## test-all: both, with the long tests and more of the race detector; see docs/contributing/testing.md
 test-all: $(STAMPS)/system-all s3-servers build $(TOOLS)/runner $(TOOLS)/nfpm
 	@CGO_ENABLED=1 $(BUILD) -race -o $(STAMPS)/race/ ./cmd/bcm ./cmd/sesamsim
 	@BCM_TEST_ALL=1 $(RUN_TESTS)
@@ -100,6 +106,8 @@ check: $(LINT)
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); \
 	 [ -z "$$unformatted" ] || { echo "not formatted (make fix):"; echo "$$unformatted"; exit 1; }
 	$(GO) vet ./...
+	for system in darwin/arm64 windows/amd64; do \
+	  GOOS=$${system%/*} GOARCH=$${system#*/} $(BUILD) -o /dev/null ./cmd/bcm || exit; done
 	$(GO) -C deploy/dist test ./...
 	$(GO) tool staticcheck ./...
 	$(LINT) run
@@ -155,7 +163,7 @@ minio garage:
 	@$(call have_tool,$@) || { command -v micromamba >/dev/null && echo "installing $@" && \
 	   micromamba create --yes --quiet --prefix $(TOOLS)/conda-$@ --channel conda-forge '$(PACKAGE)' && \
 	   ln -sf conda-$@/bin/$@ $(TOOLS)/$@; } || \
-	 echo "$@ is not installed, so its tests will be skipped; see docs/testing.md"
+	 echo "$@ is not installed, so its tests will be skipped; see docs/contributing/testing.md"
 
 ## s3-servers: MinIO, Garage and versitygw, for the tests of buckets
 s3-servers: minio garage

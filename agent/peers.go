@@ -1,11 +1,11 @@
 package agent
 
 import (
-	"net"
 	"net/http"
 	"sync"
 	"time"
 
+	"bcm/internal/dial"
 	"bcm/pki"
 )
 
@@ -36,7 +36,7 @@ func (p *Peers) Client(node string) *http.Client {
 	c := &http.Client{
 		Transport: &http.Transport{
 			TLSClientConfig:     p.identity.ClientTLS("http/1.1", node),
-			DialContext:         (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
+			DialContext:         dial.Context,
 			TLSHandshakeTimeout: 10 * time.Second,
 			IdleConnTimeout:     time.Minute, // shorter than the storage server's
 			MaxIdleConnsPerHost: 64,

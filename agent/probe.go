@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/internal/dial"
 	"bcm/pki"
 )
 
@@ -28,8 +29,7 @@ type Prober struct {
 
 // DialStorage connects to a storage, and checks that each side accepts the other's certificate.
 func DialStorage(ctx context.Context, identity *pki.Holder, storage fsm.Peer) error {
-	dialer := tls.Dialer{Config: identity.ClientTLS("http/1.1", storage.ID)}
-	conn, err := dialer.DialContext(ctx, "tcp", storage.Address)
+	conn, err := dial.TLS(ctx, storage.Address, identity.ClientTLS("http/1.1", storage.ID))
 	if err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ type Cluster interface {
 
 // Role carries out the orders of one role.
 type Role interface {
-	// Name returns the role's name, one of grid.Roles.
+	// Name returns the role's name, such as [fsm.RoleStorage].
 	Name() string
 	// Do carries out an order. It returns when the order is done or soon after ctx ends, and
 	// leaves nothing running. An error means that the order failed, and its text is shown to

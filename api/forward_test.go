@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"testing"
 
+	"bcm/api/forwarded"
 	"bcm/api/proxy"
 	"bcm/api/rest"
 	"bcm/api/resttest"
@@ -100,5 +102,33 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	env.ClusterStatus.LeaderAPI = ""
 	if p := resttest.ProblemIn(t, env.Ask(t, "GET", "/sesam/sesam-1/x", "")); p.Status != 503 {
 		t.Errorf("without a leader: got %+v, want status 503", p)
+	}
+}
+
+// Behind a reverse proxy nobody is redirected, and the leader still learns who asks.
+func TestRequestsOfReverseProxiesAreForwarded(t *testing.T) {
+	env, _ := resttest.WithServer(t, func(http.ResponseWriter, *http.Request) {})
+	leader := testenv.UnstartedServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(w, env.API.Proxy().WithClient(r).RemoteAddr, r.Header.Get(forwarded.PrefixHeader), r.URL.Path)
+	}))
+	leader.StartTLS()
+	defer leader.Close()
+
+	env.ClusterStatus.IsLeader = false
+	env.ClusterStatus.LeaderAPI = leader.Listener.Addr().String()
+	env.API.Managers = func(string) http.RoundTripper { return leader.Client().Transport }
+	env.API.Proxies, _ = forwarded.New([]string{"192.0.2.1"}, "/backup")
+	token := env.Login(t, "admin", resttest.AdminPassword)
+
+	for _, path := range []string{"/v1/nodes/sesam-1/proxy/x", "/sesam/sesam-1/sep/api/v2/auth/login"} {
+		r, rec := httptest.NewRequest("POST", "/backup"+path, nil), httptest.NewRecorder()
+		r.Header.Set("Authorization", "Bearer "+token)
+		r.Header.Set("X-Forwarded-For", "198.51.100.7")
+		r.Header.Set("Bcm-Forwarded-For", fmt.Sprintf("%x", "198.51.100.8:0")) // not sealed
+
+		env.API.Handler().ServeHTTP(rec, r)
+		if want := "198.51.100.7:0" + path; rec.Body.String() != want {
+			t.Errorf("got status %d and %q, want %q", rec.Code, rec.Body, want)
+		}
 	}
 }

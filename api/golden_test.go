@@ -170,6 +170,9 @@ func gridRequests() []goldenRequest {
 			"/v1/repositories/c1/restore",
 			`{"snapshot":"snap-0","as_of":"2026-02-01T12:00:00Z","node":"backup-1","target":"/srv/restore"}`,
 		},
+		{"getLayout", "GET", "/v1/backups/b1/layout", ""},
+		{"keepMount", "PUT", "/v1/backups/b1/mounts/m1", ""},
+		{"endMount", "DELETE", "/v1/backups/b1/mounts/m1", ""},
 		{"listAssignments", "GET", "/v1/assignments?node=backup-1", ""},
 		{"explainAssignment", "POST", "/v1/assignments/explain", `{"client":"c1"}`},
 	}

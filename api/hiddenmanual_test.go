@@ -7,7 +7,7 @@ import (
 )
 
 func TestManualListsExceptionsOfAccessLists(t *testing.T) {
-	manual, err := os.ReadFile("../docs/security.md")
+	manual, err := os.ReadFile("../docs/reference/security.md")
 	if err != nil {
 		t.Fatal(err)
 	}

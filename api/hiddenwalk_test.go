@@ -67,6 +67,7 @@ func pathValues(t *testing.T, env *resttest.HiddenEnv) map[string][]string {
 		"{kind}":        fsm.ACLNouns(),
 		"{node}":        idsIn(v.Nodes),
 		"{object}":      slices.Concat(idsIn(v.Clients), idsIn(v.Tasks), idsIn(v.Schedules), idsIn(v.Repositories)),
+		"{mount}":       {"m1"},
 		"{receiver}":    idsIn(v.Receivers),
 		"{repository}":  idsIn(v.Repositories),
 		"{schedule}":    idsIn(v.Schedules),

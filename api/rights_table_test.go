@@ -39,7 +39,7 @@ func rightsOfOperations() map[string]fsm.Right {
 
 		fsm.BackupsRead:    "cancelJob",
 		fsm.BackupsDelete:  "deleteBackup emptyBin removeRepository",
-		fsm.BackupsRestore: "restoreBackup restoreRepository cancelRestore",
+		fsm.BackupsRestore: "restoreBackup restoreRepository cancelRestore keepMount endMount",
 		fsm.BackupsRun: `createBackup cancelBackup rerunBackup startTask verifyBackup verifyRepository
 			cancelVerification drillBackup cancelDrill silenceAlert endSilence`,
 
@@ -96,7 +96,7 @@ func rightsOfGroup(v *fsm.View, name string) []fsm.Right {
 
 // The manual lists the predefined groups with their ranks and rights, and the system folders.
 func TestRightsInManual(t *testing.T) {
-	page, err := os.ReadFile("../docs/security.md")
+	page, err := os.ReadFile("../docs/reference/security.md")
 	if err != nil {
 		t.Fatal(err)
 	}

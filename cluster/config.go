@@ -21,6 +21,8 @@ type Config struct {
 	Name    string // shown to people
 	Cluster string // cluster id
 
+	Expected int // number of managers that the configuration plans for; 0 if it names none
+
 	Bind            string // host:port of the members' port
 	Advertise       string // address at which others reach it; Bind if empty
 	API             string // address of this member's HTTPS API, published by gossip

@@ -15,13 +15,11 @@
 //   - gossip finds other members.
 //   - heartbeat exchanges what changes too often for the log, such as contacts and progress.
 //   - loginlimit counts failed logins. The leader counts for all managers.
-//   - admission decides who may connect, and members decides who is online and who votes.
-//   - batching combines concurrent changes, and readindex combines concurrent reads.
-//   - leadership tracks who leads, and replay rebuilds the state before there is a leader.
-//   - orders wakes the nodes that wait for orders.
+//   - clock finds wrong clocks.
 //   - plan contains the leader's decisions about backups, storages and servers.
 //
-// This package connects them: it applies changes, answers reads, and runs the work of the leader.
+// This package connects them: it admits connections, applies changes, answers reads, decides who is online
+// and who votes, and runs the work of the leader.
 //
 // One TCP port carries all traffic between members. Gossip has a port of its own and is only a
 // hint: it wakes loops and supplies addresses. A node's identity comes from its certificate, its

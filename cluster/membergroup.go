@@ -36,6 +36,7 @@ const (
 	handOverLeadership = "hand over"
 	addNonvoter        = "add as non-voter"
 	addVoter           = "promote to voter"
+	demoteVoter        = "demote to spare"
 )
 
 // removal is when a removed member was first noticed, and the index of the state then.
@@ -45,16 +46,9 @@ type removal struct {
 }
 
 // NextChange returns the next change, or nil if there is nothing to change. Removed managers leave
-// first, then new ones join without a vote, then those that have kept up for long enough get one.
+// first, then new ones join without a vote, then the votes are distributed.
 func (r *memberReconciler) NextChange(v *fsm.View, servers []raft.Server, now time.Time) *groupChange {
-	suffrages := make(map[string]raft.ServerSuffrage)
-	voters := 0
-	for _, s := range servers {
-		suffrages[string(s.ID)] = s.Suffrage
-		if s.Suffrage == raft.Voter {
-			voters++
-		}
-	}
+	votes := r.observe(v, servers, now)
 
 	unfit := r.Disk.CheckSpace() != nil || damagedManagers(r.Heartbeats, servers)[r.ID]
 	if unfit && chooseSuccessor(r.Heartbeats, r.ID, servers, now) != "" {
@@ -77,23 +71,19 @@ func (r *memberReconciler) NextChange(v *fsm.View, servers []raft.Server, now ti
 		return &groupChange{removeManager, id}
 	}
 
-	var ready []string
 	for n := range v.Nodes.By("role", fsm.RoleManager) {
-		suffrage, ok := suffrages[n.ID]
-		peer, alive := r.Heartbeats.Alive(n.ID, now)
+		inGroup := slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.ID) == n.ID })
+		_, alive := r.Heartbeats.Alive(n.ID, now)
 
 		// A new manager learns of the others only in the group. Until then it can't call, and may count as offline.
 		joining := (n.Status == fsm.Joining || n.LastSeen == 0) && n.Addresses.Member != ""
 
-		switch {
-		case !ok && (alive || joining):
+		if !inGroup && (alive || joining) {
 			return &groupChange{addNonvoter, n.ID}
-		case ok && suffrage != raft.Voter && r.isStable(n.ID, peer, now):
-			ready = append(ready, n.ID)
 		}
 	}
 
-	return promote(voters, ready)
+	return votes.nextChange()
 }
 
 // mayRemoveNow reports whether a removed member knows of its removal, or has had enough
@@ -124,31 +114,6 @@ func (n *Node) mayStopAfterRemoval(removedAt time.Time) bool {
 
 	isOwnVote := func(s raft.Server) bool { return string(s.ID) == n.cfg.ID && s.Suffrage == raft.Voter }
 	return !slices.ContainsFunc(n.servers(), isOwnVote) || time.Since(removedAt) >= removedVoterLimit
-}
-
-// isStable reports whether a manager has kept up for long enough to get a vote.
-func (r *memberReconciler) isStable(id string, peer heartbeat.Peer, now time.Time) bool {
-	if !r.Heartbeats.CanWrite(id, now) || peer.Diverged || !r.Heartbeats.KeepsUp(peer.ReceivedAt, peer.Applied) {
-		delete(r.keepingUpSince, id)
-		return false
-	}
-
-	if r.keepingUpSince[id].IsZero() {
-		r.keepingUpSince[id] = now
-	}
-
-	return now.Sub(r.keepingUpSince[id]) >= r.StableFor
-}
-
-// promote returns the change that gives a manager a vote, or nil. An even number of voters
-// tolerates no more failures than the odd number below it. So a single candidate stays a
-// non-voter until a second one is ready.
-func promote(voters int, ready []string) *groupChange {
-	wouldBeEven := voters%2 == 1 && len(ready) < 2
-	if len(ready) == 0 || wouldBeEven {
-		return nil
-	}
-	return &groupChange{addVoter, slices.Min(ready)}
 }
 
 // chooseSuccessor returns the id of the manager that should lead instead of self: the most

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"cmp"
+	"strings"
 	"testing"
 	"time"
 
@@ -22,21 +24,43 @@ type emptyDisk struct{}
 func (emptyDisk) CheckSpace() error              { return nil }
 func (emptyDisk) DiskState() raftstore.DiskState { return raftstore.DiskState{} }
 
-func TestPromote(t *testing.T) {
-	tests := []struct {
-		voters int
-		ready  []string
-		want   string
+func TestVotes(t *testing.T) {
+	// Each letter is a manager, and a leads. sites has the sites of a, b, c and so on.
+	for _, c := range []struct {
+		voters             string
+		working            int
+		lost, ready, sites string
+		want               groupChange
 	}{
-		{1, nil, ""}, {1, []string{"b"}, ""}, {1, []string{"c", "b"}, "b"},
-		{2, []string{"c"}, "c"}, {2, nil, ""},
-		{3, []string{"d"}, ""}, {3, []string{"d", "e"}, "d"}, {4, []string{"e"}, "e"},
-	}
+		{"a", 1, "", "", "", groupChange{}},
+		{"a", 1, "", "b", "12", groupChange{}},
+		{"a", 1, "", "cb", "", groupChange{addVoter, "b"}},
+		{"ab", 2, "", "c", "", groupChange{addVoter, "c"}},
+		{"ab", 2, "", "cd", "1213", groupChange{addVoter, "d"}},
+		{"abc", 3, "", "d", "", groupChange{}},
+		{"abc", 3, "", "de", "", groupChange{addVoter, "d"}},
+		{"abc", 2, "", "d", "", groupChange{}},
+		{"abc", 2, "c", "", "", groupChange{}},
+		{"abc", 2, "c", "d", "", groupChange{demoteVoter, "c"}},
+		{"abc", 1, "c", "d", "", groupChange{}},
+		{"abcd", 3, "d", "e", "", groupChange{addVoter, "e"}},
+		{"abcde", 3, "de", "f", "", groupChange{demoteVoter, "d"}},
+		{"abc", 3, "", "d", "1213", groupChange{demoteVoter, "c"}},
+		{"abc", 2, "", "d", "1213", groupChange{}},
+		{"abc", 3, "", "d", "1212", groupChange{}},
+		{"abc", 3, "", "d", "1112", groupChange{}},
+		{"abc", 3, "", "d", "121", groupChange{}},
+		{"abcde", 5, "", "f", "111233", groupChange{demoteVoter, "b"}},
+	} {
+		b := ballot{leader: "a", working: c.working, sites: map[string]string{}}
+		b.voters = strings.Split(c.voters, "")
+		b.lost, b.ready = strings.Split(c.lost, ""), strings.Split(c.ready, "")
+		for i, site := range c.sites {
+			b.sites[string(rune('a'+i))] = string(site)
+		}
 
-	for _, tt := range tests {
-		got := promote(tt.voters, tt.ready)
-		if tt.want == "" && got != nil || tt.want != "" && (got == nil || got.ID != tt.want || got.Action != addVoter) {
-			t.Errorf("%d voters and %v ready: %+v, want %q", tt.voters, tt.ready, got, tt.want)
+		if got := cmp.Or(b.nextChange(), &groupChange{}); *got != c.want {
+			t.Errorf("%+v: got %+v", c, *got)
 		}
 	}
 }

@@ -37,10 +37,10 @@ type ReconcilerConfig struct {
 type memberReconciler struct {
 	ReconcilerConfig
 
-	termStart      time.Time            // the timeout of a node without any contact starts here
-	keepingUpSince map[string]time.Time // of non-voters, by id
-	departures     map[string]departure // of nodes that have left, by id
-	removals       map[string]removal   // removed managers that are still in the group, by id
+	termStart  time.Time            // the timeout of a node without any contact starts here
+	streaks    map[string]streak    // of managers, by id
+	departures map[string]departure // of nodes that have left, by id
+	removals   map[string]removal   // removed managers that are still in the group, by id
 }
 
 // newMemberReconciler returns the reconciler for a term that began at termStart.
@@ -52,7 +52,6 @@ func newMemberReconciler(cfg ReconcilerConfig, termStart time.Time) *memberRecon
 	return &memberReconciler{
 		ReconcilerConfig: cfg,
 		termStart:        termStart,
-		keepingUpSince:   map[string]time.Time{},
 		departures:       map[string]departure{},
 		removals:         map[string]removal{},
 	}

@@ -61,6 +61,7 @@ type Node struct {
 	// it saves the applied index and closes the store.
 	replaying  sync.WaitGroup
 	savedIndex atomic.Uint64 // applied index that was last written to the store
+	oldestView atomic.Uint64 // index that readers wait for; an earlier state may accept revoked tokens
 
 	// handOverMu is held during a hand-over of the leadership, and is taken before the slots of
 	// proposals. Two hand-overs could otherwise each take some slots and wait for the rest. Nobody

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -11,6 +12,7 @@ import (
 
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
+	"bcm/fsm/command"
 	"bcm/fsm/machine"
 )
 
@@ -212,5 +214,28 @@ func TestValidate(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), text) {
 			t.Errorf("%s: %v", text, err)
 		}
+	}
+}
+
+func TestViewAfterStartIsNoOlderThanBefore(t *testing.T) {
+	n, _ := newTestCluster(t).startSingle(t)
+	for i := range 4 * maxAppendEntries {
+		put := &command.PutSetting{Name: "k." + strconv.Itoa(i), Value: []byte("v")}
+		if _, err := n.Apply(t.Context(), "system:test", put); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	before := n.state.Now().Index
+	if err := n.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	v, err := start(t, n.cfg).View(t.Context(), fsm.Local())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v.Index < before {
+		t.Errorf("the first view has index %d, want at least %d", v.Index, before)
 	}
 }

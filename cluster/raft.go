@@ -57,7 +57,11 @@ func (n *Node) openRaft() (err error) {
 	}
 
 	n.store.RaftStarted()
-	n.replaying.Go(n.replayApplied)
+	if applied, err := n.store.Applied(); err == nil { // after an error, the member is about to stop
+		n.oldestView.Store(applied)
+		n.replaying.Go(func() { n.replayApplied(applied) })
+	}
+
 	return nil
 }
 
@@ -126,12 +130,7 @@ func (n *Node) snapshotSettings(entries, bytes int64) raft.ReloadableConfig {
 }
 
 // replayApplied replays the entries that this member had applied before its last start.
-func (n *Node) replayApplied() {
-	last, err := n.store.Applied()
-	if err != nil {
-		return // the member is about to stop
-	}
-
+func (n *Node) replayApplied(last uint64) {
 	for index := n.state.Now().Index + 1; index <= last && !n.closed(); {
 		var records []*raft.Log
 		for ; index <= last && len(records) < maxAppendEntries; index++ {
@@ -148,9 +147,11 @@ func (n *Node) replayApplied() {
 
 		n.store.CountReplayed(records)
 		if !n.raftFSM.Replay(records) {
-			return
+			return // raft applies the rest
 		}
 	}
+
+	n.oldestView.Store(n.state.Now().Index) // the log may have ended earlier
 }
 
 // saveAppliedIndex stores the index of the state, if it has changed.

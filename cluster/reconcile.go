@@ -89,6 +89,8 @@ func (n *Node) executeChange(term context.Context, c *groupChange) error {
 		return n.await(n.raft.AddNonvoter(id, addr, 0, changeTimeout))
 	case addVoter:
 		return n.await(n.raft.AddVoter(id, addr, 0, changeTimeout))
+	case demoteVoter:
+		return n.await(n.raft.DemoteVoter(id, 0, changeTimeout))
 	default: // this leader was removed, or cannot write any more
 		anyClock := chooseSuccessor(n.heartbeats, n.cfg.ID, n.servers(), time.Now())
 		if anyClock != "" && n.successor() == "" { // a wrong clock is the lesser harm

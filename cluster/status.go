@@ -29,6 +29,7 @@ type Status struct {
 	AppliedIndex     uint64 // of this member's state
 	Members          []Member
 	FailureTolerance int // voters that may still fail before no majority is left
+	Expected         int // see [Config.Expected]
 }
 
 // Member is a member of the raft group, as this member sees it.
@@ -36,6 +37,8 @@ type Member struct {
 	ID, Name  string
 	Address   string // of its members' port
 	Voter     bool
+	Spare     bool   // has no vote, and gets one only in place of a voter or together with another manager
+	Running   bool   // sends heartbeats, or at least answers gossip
 	Healthy   bool   // has sent a heartbeat recently, keeps up, and can write changes
 	LastIndex uint64 // index of its state according to its last heartbeat; 0 without one
 	Differs   bool   // its state differs from the one here at the same index
@@ -77,6 +80,7 @@ func (n *Node) Status() Status {
 		CommitIndex:  n.raft.CommitIndex(),
 		AppliedIndex: v.Index,
 		Members:      n.memberStatuses(v),
+		Expected:     n.cfg.Expected,
 	}
 
 	voters, healthy := 0, 0
@@ -139,6 +143,7 @@ func (n *Node) memberStatuses(v *fsm.View) []Member {
 			disk = n.store.DiskState()
 		}
 
+		p.Running = n.reachable(p.ID, now) || n.Gossip(p.ID) == fsm.GossipAlive
 		p.Damaged = damaged[p.ID]
 		p.Full = disk.Shortage
 		p.DiskFault = n.heartbeats.DiskFault(p.ID)
@@ -150,6 +155,7 @@ func (n *Node) memberStatuses(v *fsm.View) []Member {
 		all = append(all, p)
 	}
 
+	markSpares(all)
 	return all
 }
 

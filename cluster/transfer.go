@@ -35,8 +35,8 @@ func (n *Node) RemoveMember(ctx context.Context, id string) error {
 	})
 }
 
-// transfer hands the leadership to a voter or, if to is empty, to the most suitable one. The only voter can
-// also name a manager without a vote.
+// transfer hands the leadership to a voter or, if to is empty, to the most suitable one. With fewer than
+// three voters, a manager that is named gets the only vote, so that the other one may stop.
 func (n *Node) transfer(ctx context.Context, to string) error {
 	f := n.raft.GetConfiguration()
 	if err := f.Error(); err != nil {
@@ -44,10 +44,12 @@ func (n *Node) transfer(ctx context.Context, to string) error {
 	}
 
 	servers := f.Configuration().Servers
+	voters := slices.DeleteFunc(slices.Clone(servers), isNonvoter)
 	if to == n.cfg.ID && n.isLeader() {
-		return nil
+		return n.takeOnlyVote(ctx, voters)
 	}
 
+	movesVote := to != "" && len(voters) <= 2
 	if to == "" {
 		if to = n.successor(); to == "" {
 			return fsm.Errorf(fsm.Conflict, "no other manager can lead at the moment")
@@ -55,32 +57,50 @@ func (n *Node) transfer(ctx context.Context, to string) error {
 	}
 
 	target := slices.IndexFunc(servers, func(s raft.Server) bool { return string(s.ID) == to })
-	othersVote := slices.ContainsFunc(servers, func(s raft.Server) bool {
-		return string(s.ID) != n.cfg.ID && s.Suffrage == raft.Voter
-	})
-	if target < 0 || othersVote && servers[target].Suffrage != raft.Voter {
+	switch {
+	case target < 0, movesVote && !n.state.Now().Nodes.Has(to):
 		return fsm.Errorf(fsm.Invalid, "%s is not a voting manager", to)
+	case len(voters) > 1 && isNonvoter(servers[target]):
+		return fsm.Errorf(fsm.Invalid, "%s has no vote, so it cannot lead; name a voter. "+
+			"A spare gets a vote when a voter is removed or stays down", n.state.Now().NodeName(to))
 	}
+
 	if err := n.checkCanLead(to, servers); err != nil {
 		return err
 	}
 
-	if !othersVote {
-		return handOverError(n.passOnlyVote(ctx, to))
+	err := n.handOver(ctx, to)
+	if err != nil || !movesVote {
+		return handOverError(err)
 	}
 
-	return handOverError(n.handOver(ctx, to))
+	return n.TransferLeadership(ctx, to) // the new leader takes the vote of this one
 }
 
-// passOnlyVote makes another manager the only voter, and so the leader. If this one kept its vote, the
-// cluster would stop with either of the two.
-func (n *Node) passOnlyVote(ctx context.Context, to string) error {
-	return n.handOverBy(ctx, to, func(ctx context.Context) error {
-		if err := n.executeChange(ctx, &groupChange{addVoter, to}); err != nil {
+// takeOnlyVote makes the other one of two voters a spare. A leader must never give up its own vote instead: if
+// it crashed with that entry only in its own log, it could neither be elected nor elect the other one.
+func (n *Node) takeOnlyVote(ctx context.Context, voters []raft.Server) error {
+	if len(voters) != 2 {
+		return nil
+	}
+
+	other := slices.IndexFunc(voters, func(s raft.Server) bool { return string(s.ID) != n.cfg.ID })
+	if err := n.executeChange(ctx, &groupChange{demoteVoter, string(voters[other].ID)}); err != nil {
+		return applyError(err)
+	}
+
+	return nil
+}
+
+// elect lets a manager start an election. A spare gets a vote first.
+func (n *Node) elect(ctx context.Context, id string) error {
+	if slices.ContainsFunc(n.servers(), func(s raft.Server) bool { return string(s.ID) == id && isNonvoter(s) }) {
+		if err := n.executeChange(ctx, &groupChange{addVoter, id}); err != nil {
 			return err
 		}
-		return n.await(n.raft.DemoteVoter(raft.ServerID(n.cfg.ID), 0, changeTimeout))
-	})
+	}
+
+	return n.raftTransport.StartElection(id, n.cfg.ID)
 }
 
 // removeDead removes a member without heartbeats from the raft group, as the leader.
@@ -97,7 +117,8 @@ func (n *Node) removeDead(id string) error {
 
 	_, alive := n.heartbeats.Alive(id, time.Now())
 	if alive || id == n.cfg.ID {
-		return fsm.Errorf(fsm.Conflict, "member %s is alive; stop it first, or remove its node from the grid", id)
+		return fsm.Errorf(fsm.Conflict, "manager %s is alive and would rejoin at once; "+
+			"bcm node remove takes it out of the grid for good", n.state.Now().NodeName(id))
 	}
 	if err := n.await(n.raft.RemoveServer(raft.ServerID(id), 0, changeTimeout)); err != nil {
 		return applyError(err)
@@ -181,20 +202,13 @@ const handOverTimeout = time.Second
 
 var errHandingOver = errors.New("another hand-over is in progress")
 
-// handOver makes another voter the leader. Changes that arrive meanwhile wait in the queue of
+// handOver makes another manager the leader. Changes that arrive meanwhile wait in the queue of
 // proposals and then go to the new leader.
 //
 // It does not use raft's own transfer. In raft 1.7.3, a transfer to a manager that stops
 // answering can leave a goroutine that waits forever. The member then refuses all changes
 // whenever it leads, until its process ends.
 func (n *Node) handOver(ctx context.Context, to string) error {
-	return n.handOverBy(ctx, to, func(ctx context.Context) error {
-		return callWithContext(ctx, func() error { return n.raftTransport.StartElection(to, n.cfg.ID) })
-	})
-}
-
-// handOverBy calls elect once the other manager has the whole log, and waits until this one no longer leads.
-func (n *Node) handOverBy(ctx context.Context, to string, elect func(context.Context) error) error {
 	if !n.handOverMu.TryLock() {
 		return errHandingOver
 	}
@@ -213,7 +227,7 @@ func (n *Node) handOverBy(ctx context.Context, to string, elect func(context.Con
 	if err := n.awaitCatchUp(ctx, to, term); err != nil {
 		return err
 	}
-	if err := elect(ctx); err != nil {
+	if err := callWithContext(ctx, func() error { return n.elect(ctx, to) }); err != nil {
 		return fmt.Errorf("manager %s did not answer: %w", to, err)
 	}
 

@@ -16,9 +16,9 @@ import (
 // View returns a state that is at least as fresh as requested. The error is an [*fsm.Error]
 // with code Unavailable if there is none before ctx ends.
 func (n *Node) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
-	index := f.Index()
-	if index == 0 && !f.IsLinearizable() {
-		return n.state.Now(), nil
+	index, now := max(f.Index(), n.oldestView.Load()), n.state.Now()
+	if now.Index >= index && !f.IsLinearizable() {
+		return now, nil
 	}
 
 	ctx, cancel := n.withDefaultTimeout(ctx)

@@ -47,6 +47,10 @@ func (tx *Tx) AppendEvent(row *Event) {
 	last := newest
 	if tx.Version() >= splitTrailSince {
 		row.Trail = trailOf(row.By)
+		if row.Action == DownloadAction && tx.Version() >= PausesSince {
+			row.Trail = DownloadTrail
+		}
+
 		last = tx.newestEvent(row.Trail)
 	}
 
@@ -157,14 +161,21 @@ func (tx *Tx) trimEvents(before *Event) {
 		tx.Events.Delete(tx.oldestEvent(GridTrail).ID)
 	}
 
-	for e := tx.oldestEvent(PeopleTrail); e != nil; e = tx.oldestEvent(PeopleTrail) {
-		if people <= MaxUserEvents && e.CreatedAt > expired {
-			break
-		}
+	tx.trimTrail(PeopleTrail, people-MaxUserEvents, expired)
+	tx.trimTrail(DownloadTrail, tx.CountEvents(DownloadTrail)-MaxUserEvents, expired)
+}
 
+// trimTrail drops a number of the oldest rows, and all that have expired.
+func (tx *Tx) trimTrail(trail Trail, excess int, expired table.Time) {
+	for e := tx.oldestEvent(trail); e != nil && (excess > 0 || e.CreatedAt <= expired); e = tx.oldestEvent(trail) {
 		tx.Events.Delete(e.ID)
-		people--
+		excess--
 	}
+}
+
+// DownloadReach returns how far back the audit trail goes for downloads.
+func (v *View) DownloadReach() TrailReach {
+	return v.reachOf(v.oldestEvent(DownloadTrail), v.CountEvents(DownloadTrail) >= MaxUserEvents)
 }
 
 // AuditReach returns how far back the audit trail goes for the actions of people, and for those

@@ -43,8 +43,17 @@ type Backup struct {
 	StatusBeforeDeletion Status     `cbor:"was,omitempty" since:"2"`
 	Bin                  *BinEntry  `cbor:"bin,omitempty" since:"14"` // nil unless it can be undeleted
 	UndeletedAt          table.Time `cbor:"undeleted_at,omitempty" since:"14"`
+	Mounts               []Mount    `cbor:"mounts,omitempty" since:"14"`
+	// when another program has made the backup that this one imports; 0 for all others
+	TakenAt table.Time `cbor:"taken_at,omitempty" since:"14"`
 	BackupProtection
 }
+
+// IsImport reports whether the backup has older files from another program. It says nothing about the client today.
+func (b *Backup) IsImport() bool { return b.TakenAt != 0 }
+
+// Date returns the time at which the client had the files of the backup.
+func (b *Backup) Date() table.Time { return cmp.Or(b.TakenAt, b.StartedAt) }
 
 // CompareStart orders backups by their start, the oldest first.
 func CompareStart(a, b *Backup) int {

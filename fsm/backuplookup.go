@@ -7,15 +7,26 @@ import (
 	"bcm/fsm/table"
 )
 
+// HasOwnBackup reports whether a client has a good backup that is no import.
+func (v *View) HasOwnBackup(client string) bool {
+	for b := range v.Backups.By("restorable", client) {
+		if !b.IsImport() {
+			return true
+		}
+	}
+
+	return false
+}
+
 // LastBackupDeletedAt returns when the last good backup of a client was deleted, 0 when the client
 // has one or never had one.
 func (v *View) LastBackupDeletedAt(client string) (at table.Time) {
-	for range v.Backups.By("restorable", client) {
+	if v.HasOwnBackup(client) {
 		return 0
 	}
 
 	for b := range v.Backups.By("deleted", client) {
-		if b.StatusBeforeDeletion == Succeeded || b.StatusBeforeDeletion == Warning {
+		if !b.IsImport() && (b.StatusBeforeDeletion == Succeeded || b.StatusBeforeDeletion == Warning) {
 			at = max(at, b.UpdatedAt)
 		}
 	}

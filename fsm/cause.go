@@ -16,6 +16,7 @@ const (
 	CauseQuota        Cause = 4 // the data does not fit into the quota of the repository
 	CauseStall        Cause = 5 // the run made no progress, so another node should get it
 	CauseShutdown     Cause = 6 // the agent was stopped
+	CauseCheckNotRun  Cause = 7 // the node could not run the check of a drill
 )
 
 // CausesSince is the first version of the stored formats with causes, and with the other fields that

@@ -93,3 +93,6 @@ type Enrolment struct {
 	Schedule *NewSchedule `cbor:"schedule,omitempty"` // for the task, unless there is one of that name
 	Task     *NewTask     `cbor:"task,omitempty"`     // nil for none
 }
+
+// AwaitedAgent stands in [Client.Node] for an agent that has not joined yet. No node has that id.
+const AwaitedAgent = "(not enrolled)"

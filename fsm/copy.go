@@ -66,7 +66,7 @@ func (t *Tables) Sources(volume *Repository) []Replica {
 // CopyState is the most important fact about a copy.
 type CopyState string
 
-// The states; docs/copies.md explains them.
+// The states; docs/tasks/copies.md explains them.
 const (
 	CopyGone    CopyState = "gone"
 	CopyDamaged CopyState = "damaged"

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 )
 
 // Code is the kind of an [Error]. It is the only part of an error that programs compare.
@@ -34,6 +35,11 @@ type Error struct {
 	Code    Code         `cbor:"code"`
 	Message string       `cbor:"message"`
 	Fields  []FieldError `cbor:"fields,omitempty"`
+
+	// Missing is the object that doesn't exist, with its noun in the singular, if that is the error.
+	Missing ObjectRef `cbor:"missing,omitzero" since:"14"`
+	// Names has the texts that were put into the message. Access lists may hide the objects with those names.
+	Names []string `cbor:"names,omitempty" since:"14"`
 }
 
 // FieldError names one bad field of a request.
@@ -46,7 +52,25 @@ func (e *Error) Error() string { return e.Message }
 
 // Errorf returns an [Error] of the given code.
 func Errorf(code Code, format string, args ...any) *Error {
-	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
+	return &Error{Code: code, Message: fmt.Sprintf(format, args...), Names: namesIn(args)}
+}
+
+func namesIn(args []any) (names []string) {
+	const maxName = 255
+	for _, arg := range args {
+		name, _ := arg.(string)
+		if name != "" && len(name) <= maxName && utf8.ValidString(name) {
+			names = append(names, name)
+		}
+	}
+
+	return names
+}
+
+// Lacking records that the error is about an object that doesn't exist.
+func (e *Error) Lacking(noun, ref string) *Error {
+	e.Missing, e.Names = ObjectRef{Noun: noun, Name: strings.ToValidUTF8(ref, "")}, nil
+	return e
 }
 
 // NotDone reports whether the request certainly had no effect and is not at fault. It may
@@ -71,6 +95,7 @@ func InvalidField(field, format string, args ...any) *Error {
 	return &Error{
 		Code:    Invalid,
 		Message: field + ": " + msg,
+		Names:   namesIn(args),
 		Fields:  []FieldError{{field, msg}},
 	}
 }
@@ -81,6 +106,7 @@ func TakenField(field, format string, args ...any) *Error {
 	return &Error{
 		Code:    Conflict,
 		Message: msg,
+		Names:   namesIn(args),
 		Fields:  []FieldError{{field, msg}},
 	}
 }
@@ -95,4 +121,11 @@ func NotOneOf[T ~string](field string, value T, known []T) *Error {
 }
 
 // MissingObject returns the error for an object that does not exist.
-func MissingObject(noun, ref string) *Error { return Errorf(NotFound, "no %s %q", noun, ref) }
+func MissingObject(noun, ref string) *Error {
+	return Errorf(NotFound, "no %s %q", noun, ref).Lacking(noun, ref)
+}
+
+// UnknownField returns the error for a field that names an object that does not exist.
+func UnknownField(field, noun, ref string) *Error {
+	return InvalidField(field, "no %s %q", noun, ref).Lacking(noun, ref)
+}

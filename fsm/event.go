@@ -100,10 +100,14 @@ type Trail string
 
 // The parts of the audit trail.
 const (
-	MixedTrail  Trail = ""       // rows from before version 2, in one chain for all authors
-	PeopleTrail Trail = "people" // what users did, and what administrators did at a manager
-	GridTrail   Trail = "grid"   // what nodes and plans did
+	MixedTrail    Trail = ""          // rows from before version 2, in one chain for all authors
+	PeopleTrail   Trail = "people"    // what users did, and what administrators did at a manager
+	GridTrail     Trail = "grid"      // what nodes and plans did
+	DownloadTrail Trail = "downloads" // since version 14; a program may read any number of files
 )
+
+// DownloadAction is the action of the rows of [DownloadTrail].
+const DownloadAction = "backup.download"
 
 // Bounds on the audit trail.
 const (

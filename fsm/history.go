@@ -9,10 +9,13 @@ import (
 )
 
 // The rows of backups and jobs are dropped after some months, and the audit trail keeps the actions of nodes
-// for less. So the history has sums for each day, in UTC. A row has one month of one task or storage.
+// for less. So the history has sums for each day of the [Zone]. A row has one month of one task or storage.
 
 // HistorySince is the first version of the stored formats with a history.
 const HistorySince = 10
+
+// PausesSince is the first version whose history has a time zone, pauses, former labels and results of restores.
+const PausesSince = 14
 
 // KeepHistory is how long the history is kept after the end of a month.
 const KeepHistory = 400 * Day
@@ -35,6 +38,15 @@ type DayFigures struct {
 	Bytes int64
 
 	Deleted, Restores, Downloads, DrillsPassed, DrillsFailed int64
+
+	Incomplete                   int64 // good backups that lack files
+	RestoresGood, RestoresFailed int64
+
+	ChecksPassed, ChecksNotRun int64
+	CheckRestoreMillis         int64 // that the restores for the passed checks took
+
+	// StoppedUntil is no sum, but the last value of [Tables.StoppedUntil] if that has changed on the day, or else 0.
+	StoppedUntil int64
 }
 
 // fields returns all fields, in the order in which they are stored. Those that differ on most days come first.
@@ -42,6 +54,8 @@ func (d *DayFigures) fields() []*int64 {
 	return []*int64{
 		&d.Bytes, &d.NewBytes, &d.Seconds, &d.Succeeded, &d.Deleted, &d.DrillsPassed, &d.Warning,
 		&d.Failed, &d.Manual, &d.Missed, &d.Suspicious, &d.Cancelled, &d.Restores, &d.Downloads, &d.DrillsFailed,
+		&d.Incomplete, &d.RestoresGood, &d.RestoresFailed, &d.StoppedUntil,
+		&d.ChecksPassed, &d.ChecksNotRun, &d.CheckRestoreMillis,
 	}
 }
 
@@ -68,6 +82,9 @@ type HistoryMonth struct {
 	table.Meta        // ID is the month and the id of the subject, with a slash between them
 	Client     string `cbor:"client,omitempty"` // id; "" for a storage
 	Packed     []byte `cbor:"packed"`           // see [HistoryMonth.Days]
+
+	// Labels has those of the client or task at the end of the month, if they have changed in the next one.
+	Labels *map[string]string `cbor:"labels,omitempty" since:"14"`
 }
 
 // HistorySchema describes the table.

@@ -24,10 +24,11 @@ func (tx *Tx) changeDay(client, subject string, at table.Time, change func(*DayF
 		return
 	}
 
+	at = table.At(tx.Zone().Local(at))
 	row := &HistoryMonth{Meta: table.Meta{ID: historyID(at, subject)}, Client: client}
 	old, existed := tx.History.Get(row.ID)
 	if existed {
-		row.Packed = old.Packed
+		row.Packed, row.Labels = old.Packed, old.Labels
 	}
 
 	days, day := row.Days(), at.Time().Day()-1
@@ -89,7 +90,7 @@ func (tx *Tx) addResult(b *Backup, factor int64, figures DayFigures) {
 
 // figuresOf returns what a backup adds to the day on which it has ended.
 func figuresOf(b *Backup) (d DayFigures) {
-	if b == nil || b.FinishedAt == 0 {
+	if b == nil || b.FinishedAt == 0 || b.IsImport() {
 		return d
 	}
 
@@ -109,6 +110,9 @@ func figuresOf(b *Backup) (d DayFigures) {
 	}
 
 	d.NewBytes = b.Stats.NewBytes
+	if len(b.Omissions) > 0 {
+		d.Incomplete = d.Good()
+	}
 	if b.Slot == 0 {
 		d.Manual = 1
 	}
@@ -165,7 +169,7 @@ func (tx *Tx) backfillHistory() {
 
 // dropFutureHistory forgets the days after today, which a clock that was ahead has recorded.
 func (tx *Tx) dropFutureHistory() {
-	today := tx.At.Time()
+	today := tx.Zone().Local(tx.At)
 	for _, h := range slices.Collect(tx.History.After(today.Format(MonthLayout))) {
 		days := h.Days()
 		switch {

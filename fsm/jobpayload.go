@@ -17,8 +17,10 @@ type CopyPayload struct {
 
 // DrillPayload has the fields that only restore drills need.
 type DrillPayload struct {
-	Files  int     `cbor:"files,omitempty"` // in the sample
-	Report *Report `cbor:"report,omitempty"`
+	Files   int            `cbor:"files,omitempty"` // in the sample
+	Report  *Report        `cbor:"report,omitempty"`
+	Check   *DrillCheck    `cbor:"check,omitempty" since:"14"`
+	Checked *CheckedBackup `cbor:"checked,omitempty" since:"14"` // set together with Check
 }
 
 const (

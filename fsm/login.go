@@ -23,7 +23,20 @@ type Login struct {
 	ConfirmedAt table.Time `cbor:"confirmed_at,omitempty"` // when the provider last knew them, to within a day
 	LoginIndex  uint64     `cbor:"login,omitempty"`        // of their last login there
 	Refresh     []byte     `cbor:"refresh,omitempty"`      // OAuth's refresh token, sealed under "refresh/ID"
+
+	RefreshFailure RefreshFailure `cbor:"refresh_failure,omitempty" since:"14"`
+	GroupsInInfo   bool           `cbor:"groups_in_info,omitempty" since:"14"` // the ID token of the login lacked them
 }
+
+// RefreshFailure says how the last use of a refresh token has failed.
+type RefreshFailure string
+
+// The failures.
+const (
+	RefreshRefused    RefreshFailure = "refused"    // some providers say that only once
+	RefreshIncomplete RefreshFailure = "incomplete" // the answer had a new token, but did not describe the user
+	RefreshUnanswered RefreshFailure = "unanswered" // the token may be used up, so its refusal proves nothing
+)
 
 // LoginSchema describes the table.
 var LoginSchema = table.Define(table.Schema[Login]{
@@ -78,12 +91,13 @@ func (t *Tables) NeedsFactor(u *User) bool {
 	return slices.ContainsFunc(u.Groups, func(id string) bool {
 		g, ok := t.Groups.Get(id)
 		return ok && g.RequireFactor && !g.Disabled
-	}) && !t.UsesOIDC(u)
+	})
 }
 
 // MustEnrol reports whether a token is a session that can do nothing but set up a second factor.
 func (t *Tables) MustEnrol(u *User, token *Token) bool {
-	return token != nil && token.Kind == Session && t.NeedsFactor(u) && len(t.LoginOf(u.ID).Factors) == 0
+	return token != nil && token.Kind == Session && t.NeedsFactor(u) && !t.UsesOIDC(u) &&
+		len(t.LoginOf(u.ID).Factors) == 0
 }
 
 // ConsoleSetting is the name of the setting that holds a [Console].

@@ -8,9 +8,7 @@ import (
 
 // IsBackupLost reports whether no storage of its repository is known to have the data of a backup,
 // because the primary was removed, emptied or rolled back to an older image. A later proof ends that.
-func (v *View) IsBackupLost(b *Backup) bool { return v.isLost(b) }
-
-func (t *Tables) isLost(b *Backup) bool {
+func (t *Tables) IsBackupLost(b *Backup) bool {
 	r, ok := t.Repositories.Get(b.Repository)
 	if !ok || b.Status == Deleted || b.Snapshot == "" {
 		return false

@@ -74,6 +74,8 @@ type Node struct {
 
 	Trust Trust `cbor:"trust,omitzero" since:"11"` // as the node has last reported it
 
+	DropOuts DropOuts `cbor:"drop_outs,omitzero" since:"14"` // the latest series; none of a client, which may sleep
+
 	Instances // the processes that act for it, or have tried to
 }
 
@@ -131,8 +133,7 @@ var NodeSchema = table.Define(table.Schema[Node]{
 		emit(n.Version)
 
 		for k, v := range n.Labels {
-			emit(k)
-			emit(v)
+			emit(k + "=" + v)
 		}
 	},
 })

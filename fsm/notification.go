@@ -50,12 +50,18 @@ func (n *Notification) PartialFor(recipients []string) *PartialDelivery {
 // IsPartial reports whether the message has reached some recipients and not others.
 func (n *Notification) IsPartial() bool { return n.PartialFor(nil) != nil }
 
+// QuietSince is the first version of the stored formats with the causes of alerts, with alerts that wait,
+// and with silences that outlast their alerts.
+const QuietSince = 14
+
 // NotifiedAlert is an alert as it appears in a notification.
 type NotifiedAlert struct {
 	ID       string     `cbor:"id"` // see [AlertID]
 	Severity Severity   `cbor:"severity"`
 	Text     string     `cbor:"text"`
 	Since    table.Time `cbor:"since,omitempty"`
+
+	CausedBy string `cbor:"caused_by,omitempty" since:"14"` // id of the alert that explains it
 }
 
 // NotificationType says what a notification is about.
@@ -110,8 +116,8 @@ var NotificationSchema = table.Define(table.Schema[Notification]{
 // NewTable returns an empty table for these rows.
 func (*Notification) NewTable() table.Any { return table.New(NotificationSchema) }
 
-// KnownAlert is an alert that somebody was told about, or that a user has silenced. It is
-// removed when the problem is solved.
+// KnownAlert is an alert that somebody was told about, that a new leader has found, or that a user
+// has silenced. It is removed when the problem is solved, unless its silence has a later end.
 type KnownAlert struct {
 	table.Meta                // ID: see [AlertID]
 	QueuedFor   []string      `cbor:"told,omitempty"` // ids of receivers with a notification about it, sorted
@@ -130,6 +136,11 @@ type AlertSilence struct {
 // IsSilenced reports whether nobody is to be told about the alert now.
 func (a *KnownAlert) IsSilenced(now table.Time) bool {
 	return a.Silence != nil && (a.Silence.Until == 0 || a.Silence.Until > now)
+}
+
+// IsSilencedBeyond reports whether the alert has a silence with an end after a time.
+func (a *KnownAlert) IsSilencedBeyond(at table.Time) bool {
+	return a.Silence != nil && a.Silence.Until > at
 }
 
 // AlertID returns the id of an alert.
@@ -158,7 +169,8 @@ type NewNotification struct {
 // UnresolvedAlerts returns the alerts of a notification whose problems have not been solved.
 func (t *Tables) UnresolvedAlerts(n *Notification) (current []NotifiedAlert) {
 	for _, a := range n.Alerts {
-		if _, ok := t.KnownAlerts.Get(a.ID); ok {
+		known, ok := t.KnownAlerts.Get(a.ID)
+		if ok && (len(known.QueuedFor) > 0 || t.Version() < QuietSince) {
 			current = append(current, a)
 		}
 	}

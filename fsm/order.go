@@ -78,11 +78,12 @@ type Order struct {
 	Percent  int      `cbor:"percent,omitempty"`
 	// of a verification of a whole repository: the snapshots that it should have
 	Expected   []string          `cbor:"expected,omitempty"`
-	Binned     []string          `cbor:"binned,omitempty"`  // of that and of a prune: in the bin, or given up
-	Backup     string            `cbor:"backup,omitempty"`  // id, of a drill
-	Files      int               `cbor:"files,omitempty"`   // of a drill
-	GiveUp     bool              `cbor:"give_up,omitempty"` // of a scrub, and of a prune with Repair
-	Full       bool              `cbor:"full,omitempty"`    // of a scrub in a bucket: read all blobs
+	Binned     []string          `cbor:"binned,omitempty"`   // of that and of a prune: in the bin, or given up
+	GivenUp    []string          `cbor:"given_up,omitempty"` // of that, in a repair: snapshots that may be whole again
+	Backup     string            `cbor:"backup,omitempty"`   // id, of a drill
+	Files      int               `cbor:"files,omitempty"`    // of a drill
+	GiveUp     bool              `cbor:"give_up,omitempty"`  // of a scrub, and of a prune with Repair
+	Full       bool              `cbor:"full,omitempty"`     // of a scrub in a bucket: read all blobs
 	Repository *RepositoryAccess `cbor:"repository,omitempty"`
 	Grants     []Grant           `cbor:"grants,omitempty"`
 	Releases   []Release         `cbor:"releases,omitempty"`
@@ -112,7 +113,9 @@ type Order struct {
 	Recorded   bool   `cbor:"recorded,omitempty"`  // deletion lists name all that the primary has deleted
 	Confirmed  Digest `cbor:"confirmed,omitempty"` // see [Comparison.Pruned]
 
-	Known []KnownBackup `cbor:"known,omitempty"` // of a prune
+	Known   []KnownBackup `cbor:"known,omitempty"`    // of a prune
+	Check   *DrillCheck   `cbor:"check,omitempty"`    // of a drill
+	TakenAt table.Time    `cbor:"taken_at,omitempty"` // of an import
 
 	Bucket *BucketOwnership `cbor:"bucket,omitempty"` // of the standing order of a bucket's owner
 
@@ -171,6 +174,12 @@ type ServerAccess struct {
 	// Said is the index at which the password was last set. A node that was refused tries again
 	// when it changes, even with the same password.
 	Said uint64 `cbor:"said,omitempty"`
+
+	Mode ClusterMode `cbor:"mode,omitempty"` // to set on the server; "" leaves it as it is
+
+	// Only for a server that any manager may take over:
+	Monitor   string   `cbor:"monitor,omitempty"`    // id of the manager that monitors it
+	FailsFrom []string `cbor:"fails_from,omitempty"` // ids of the managers that can't reach it
 }
 
 // RepositoryAccess is what a node needs to open a repository.
@@ -233,6 +242,8 @@ type KnownBackup struct {
 	State    BackupState `cbor:"state"`
 	Snapshot string      `cbor:"snapshot,omitempty"` // if it is missing, the prune deletes nothing
 	GivenUp  bool        `cbor:"given_up,omitempty"`
+
+	Unchecked bool `cbor:"unchecked,omitempty"` // see [Backup.IsUnchecked]
 
 	// Only if it is erased: the recovery epoch of its last attempt. A run with the same id in another epoch
 	// is one that the state has forgotten.

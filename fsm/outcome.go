@@ -42,6 +42,8 @@ type Outcome struct {
 	Cause Cause  `cbor:"cause,omitempty" since:"9"` // of Error
 	Sizes *Sizes `cbor:"sizes,omitempty" since:"9"` // of a backup of files
 
+	Healed []string `cbor:"healed,omitempty" since:"14"` // of a verification: the whole ones of [Order.GivenUp]
+
 	Omissions Omissions `cbor:"omissions,omitempty" since:"14"` // of a backup
 	Times     Times     `cbor:"times,omitzero" since:"14"`      // of a backup
 
@@ -123,6 +125,8 @@ type Report struct {
 	Mismatches  int64         `cbor:"mismatches"`            // files that were different
 	Certificate []byte        `cbor:"certificate,omitempty"` // of the node at that time, in DER
 	Signature   []byte        `cbor:"signature,omitempty"`   // over [Report.Signed]
+
+	Check *CheckReport `cbor:"check,omitempty" since:"14"`
 }
 
 // Signed returns the text that the signature covers: the report without certificate and
@@ -134,4 +138,6 @@ func (r Report) Signed() []byte {
 
 // Proves reports whether the drill has shown that the backup can be restored. It does not
 // check the signature.
-func (r *Report) Proves() bool { return r != nil && r.Files > 0 && r.Mismatches == 0 }
+func (r *Report) Proves() bool {
+	return r != nil && r.Files > 0 && r.Mismatches == 0 && (r.Check == nil || r.Check.Result == CheckPassed)
+}

@@ -1,11 +1,16 @@
 package fsm
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"bcm/fsm/table"
 )
+
+// EvidenceSince is the first version of the stored formats that checks the second factors of OpenID Connect, keeps
+// revocations through a restore, and adopts no rights from SEP sesam servers.
+const EvidenceSince = 14
 
 // ProviderType is the protocol of a provider.
 type ProviderType string
@@ -28,6 +33,8 @@ type Provider struct {
 	Controls     []Control `cbor:"controls,omitempty"` // the users who changed them
 
 	ProviderStatus
+
+	Refusal string `cbor:"refusal,omitempty" since:"14"` // why the last login has failed at bcm; "" if it hasn't
 }
 
 // ProviderSettings say how to ask a provider.
@@ -37,8 +44,9 @@ type ProviderSettings struct {
 	NameField string `cbor:"name_field,omitempty"`
 
 	// Only of a directory:
-	Credential string   `cbor:"credential,omitempty"` // id
-	URLs       []string `cbor:"urls,omitempty"`       // further servers, for when that of the credential fails
+	Credential string   `cbor:"credential,omitempty"`          // id
+	URLs       []string `cbor:"urls,omitempty"`                // further servers, for when that of the credential fails
+	IDField    string   `cbor:"id_field,omitempty" since:"14"` // attribute with a lasting id; "" for the usual ones
 
 	// Only of OpenID Connect:
 	Issuer      string   `cbor:"issuer,omitempty"`
@@ -46,7 +54,13 @@ type ProviderSettings struct {
 	Sealed      []byte   `cbor:"sealed,omitempty"` // the client's secret, sealed under "provider/ID"
 	Scopes      []string `cbor:"scopes,omitempty"` // nil for the usual ones
 	GroupsClaim string   `cbor:"groups_claim,omitempty"`
+
+	// Factors has the values of the claims amr and acr that prove a second factor; nil for the usual ones.
+	Factors []string `cbor:"factors,omitempty" since:"14"`
 }
+
+// AnyFactor in [ProviderSettings.Factors] leaves second factors to the provider.
+const AnyFactor = "any"
 
 // ProviderStatus is the result of the last attempt to confirm the users of a provider.
 type ProviderStatus struct {
@@ -105,4 +119,26 @@ func (g *Group) MappedBy(p *Provider) (names []string) {
 	}
 
 	return names
+}
+
+// GroupsWithFactor returns the names of the groups that a provider gives, and that require a second factor.
+func (t *Tables) GroupsWithFactor(p *Provider) (names []string) {
+	for g := range t.Groups.All() {
+		if g.RequireFactor && !g.Disabled && len(g.MappedBy(p)) > 0 {
+			names = append(names, g.Name)
+		}
+	}
+
+	return names
+}
+
+// leaveFactorsToProviders keeps an upgrade from locking out the users of providers that don't report factors.
+func (tx *Tx) leaveFactorsToProviders() {
+	for _, old := range slices.Collect(tx.Providers.All()) {
+		if old.Type() == OIDCProvider && len(tx.GroupsWithFactor(old)) > 0 {
+			p := *old
+			p.Factors = []string{AnyFactor}
+			Put(tx, tx.Providers, &p)
+		}
+	}
 }

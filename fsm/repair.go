@@ -29,6 +29,9 @@ type Repair struct {
 // IsRunning reports whether a repair, which may be nil, has steps left.
 func (r *Repair) IsRunning() bool { return r != nil && r.EndedAt == 0 }
 
+// HasJob reports whether a job belongs to the present step of a repair, which may be nil.
+func (r *Repair) HasJob(id string) bool { return r.IsRunning() && slices.Contains(r.Jobs, id) }
+
 // RepairStep is a step of a repair.
 type RepairStep string
 
@@ -70,13 +73,44 @@ func (t *Tables) LossesOf(r *Repository) (l Losses) {
 // DamagedBackups returns the lost and damaged backups of a repository that nobody has given up.
 func (t *Tables) DamagedBackups(repository string) (all []*Backup) {
 	for b := range t.BackupsIn(repository) {
-		if !b.GivenUp && (b.DamagedAt > b.ProvedAt || t.isLost(b)) {
+		if !b.GivenUp && (b.DamagedAt > b.ProvedAt || t.IsBackupLost(b)) {
 			all = append(all, b)
 		}
 	}
 
 	slices.SortFunc(all, CompareStart)
 	return all
+}
+
+// GivenUpBackups returns the backups of a repository whose damage a person has accepted.
+func (t *Tables) GivenUpBackups(repository string) []*Backup {
+	return slices.DeleteFunc(slices.Collect(t.BackupsIn(repository)), func(b *Backup) bool { return !b.GivenUp })
+}
+
+// IsUnchecked reports whether a backup is in the bin, or was not verified since it has left it.
+func (b *Backup) IsUnchecked() bool { return b.Bin != nil || b.UndeletedAt > b.ProvedAt }
+
+// BinMayLackData reports whether backups in the bin may need a disk that has left the grid. No verification tells.
+func (t *Tables) BinMayLackData(volume *Repository) bool {
+	hasReturned := slices.ContainsFunc(t.Sources(volume), func(c Replica) bool {
+		return c.Usage.Old && c.Usage.KeepReason == KeptUnrecorded
+	})
+
+	return slices.ContainsFunc(slices.Collect(t.Backups.By("bin", t.WholeRepository(volume.ID))), func(b *Backup) bool {
+		return hasReturned || slices.ContainsFunc(b.Storages, func(id string) bool { return !t.Nodes.Has(id) })
+	})
+}
+
+// MayHaveGivenUpData reports whether an old copy that the grid keeps may be the last one of a backup that was given
+// up, or is unchecked.
+func (t *Tables) MayHaveGivenUpData(volume string, u *CopyUsage) bool {
+	isKept := u.Old && !u.Released(t.Epoch()) && u.KeepReason != KeptForApproval
+	whole, isNew := t.WholeRepository(volume), u.FetchedAt == 0 && u.KeepReason == KeptUnrecorded
+
+	mayNeedIt := func(b *Backup) bool { return b.GivenUp || b.IsUnchecked() && u.KeepReason == KeptUnrecorded }
+
+	return isKept && (isNew && t.Backups.Count("bin", whole) > 0 ||
+		slices.ContainsFunc(slices.Collect(t.BackupsIn(whole)), mayNeedIt))
 }
 
 // String lists the losses, as the object of a sentence. It is empty if there are none.

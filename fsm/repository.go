@@ -3,7 +3,7 @@ package fsm
 import "bcm/fsm/table"
 
 // Repository is one namespace on storage nodes, with one encryption password. All data in
-// it is deduplicated together. A row with a parent is a further volume; see package volumes.
+// it is deduplicated together. A row with a parent is a further volume.
 type Repository struct {
 	table.Meta        // ID is the namespace
 	Name       string `cbor:"name"`

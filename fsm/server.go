@@ -48,9 +48,12 @@ type SesamServer struct {
 
 	Accounts []GroupAccount `cbor:"accounts,omitempty"`          // by group
 	Error    string         `cbor:"error,omitempty"`             // why it could not be read the last time
-	ReadAt   table.Time     `cbor:"read_at,omitempty" since:"9"` // the last confirmed read, if any
+	ReadAt   table.Time     `cbor:"read_at,omitempty" since:"9"` // the last confirmed read or takeover, if any
 	Sync     SyncState      `cbor:"sync"`                        // of a managed server
 	KeyPair  KeyPairState   `cbor:"pair,omitzero"`               // the state of its HTTPS certificate
+
+	// FailedRoutes has the managers that can't reach it; none if Via is set.
+	FailedRoutes []FailedRoute `cbor:"failed_routes,omitempty" since:"14"`
 
 	// MissingCapabilities has the capabilities that the server does not have, with the reasons.
 	MissingCapabilities map[string]string `cbor:"lacks,omitempty"`
@@ -72,6 +75,11 @@ var SesamServerSchema = table.Define(table.Schema[SesamServer]{
 	Meta: func(s *SesamServer) *table.Meta { return &s.Meta },
 	Indexes: []table.Index[SesamServer]{
 		table.ByText("carrier", func(s *SesamServer) *string { return &s.Monitor }, nil),
+		table.ByEach("failed", func(s *SesamServer, emit func(string)) {
+			for _, r := range s.FailedRoutes {
+				emit(r.Manager)
+			}
+		}),
 		table.ByText("mode", func(s *SesamServer) *string { return (*string)(&s.Mode) }, nil),
 	},
 })

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"time"
 
 	"bcm/fsm/calendar"
@@ -29,6 +30,8 @@ type TaskOptions struct {
 	Readers Readers `cbor:"readers,omitempty" since:"7"`
 	// MaxReads limits the simultaneous operations on the source, for all readers together; 0 is automatic.
 	MaxReads int `cbor:"max_reads,omitempty" since:"7"`
+
+	Drill DrillCheck `cbor:"drill,omitzero" since:"14"`
 }
 
 // TaskOptionsChange has the fields of a [TaskOptions] that should change.
@@ -48,6 +51,10 @@ type TaskOptionsChange struct {
 
 	Readers  *Readers `cbor:"readers,omitempty" since:"7"`
 	MaxReads *int     `cbor:"max_reads,omitempty" since:"7"`
+
+	DrillCheck   *string        `cbor:"drill_check,omitempty" since:"14"`
+	DrillNode    *string        `cbor:"drill_node,omitempty" since:"14"` // id or name
+	DrillTimeout *time.Duration `cbor:"drill_timeout,omitempty" since:"14"`
 }
 
 // Apply changes the options in to.
@@ -64,6 +71,9 @@ func (c *TaskOptionsChange) Apply(to *TaskOptions) {
 	SetIfGiven(&to.Readers, c.Readers)
 	SetIfGiven(&to.MaxReads, c.MaxReads)
 	SetIfGiven(&to.Commands.User, c.User)
+	SetIfGiven(&to.Drill.Script, c.DrillCheck)
+	SetIfGiven(&to.Drill.Node, c.DrillNode)
+	SetIfGiven(&to.Drill.Timeout, c.DrillTimeout)
 
 	if len(c.Secrets) > 0 {
 		to.Commands.merge(c.Secrets)
@@ -162,7 +172,7 @@ func (c *TaskOptions) Check() error {
 		return InvalidField("max_reads", "must lie between 1 and %d, or be 0 for automatic", MaxReads)
 	}
 
-	if err := c.Readers.Check(); err != nil {
+	if err := cmp.Or(c.Readers.Check(), c.Drill.validate()); err != nil {
 		return err
 	}
 

@@ -12,7 +12,7 @@ import (
 // log did not set their times. A name without a type stands for that field of every type.
 var fixedTimes = []string{
 	// dates that people have chosen
-	"Hold.Until", "Schedule.PausedUntil", "Silence.Until", "Job.RestorePayload",
+	"Hold.Until", "Schedule.PausedUntil", "Job.RestorePayload", "Backup.TakenAt",
 	// parts of certificates
 	"NotBefore", "NotAfter",
 	// by the clocks of storages, buckets and SEP sesam servers
@@ -25,7 +25,11 @@ var fixedTimes = []string{
 // it. They keep their order, so that copies, marks and backups compare as before. The audit trail
 // stays as it was written.
 func (tx *Tx) TakeTimeBack() {
-	r := timeMover{to: tx.LeaderTime}
+	r := timeMover{to: tx.LeaderTime, fixed: fixedTimes}
+	if tx.Version() >= QuietSince {
+		r.fixed = append([]string{"AlertSilence.Until"}, fixedTimes...)
+	}
+
 	for _, t := range tx.List() {
 		if t.Name() != tx.Events.Name() {
 			r.collect(t)
@@ -64,6 +68,7 @@ func (tx *Tx) TakeTimeBack() {
 // timeMover collects the times that lie in the future, in copies of their rows.
 type timeMover struct {
 	to      table.Time
+	fixed   []string      // see [fixedTimes]
 	last    table.Time    // the latest time that stays as it is
 	future  []*table.Time // times that keep their order
 	expires []*table.Time // ends of lifetimes that began in the future
@@ -117,8 +122,8 @@ func (r *timeMover) collectTimes(v reflect.Value, isNew bool) {
 		}
 	case reflect.Struct:
 		for field, value := range v.Fields() {
-			fixed := slices.Contains(fixedTimes, field.Name) ||
-				slices.Contains(fixedTimes, v.Type().Name()+"."+field.Name)
+			fixed := slices.Contains(r.fixed, field.Name) ||
+				slices.Contains(r.fixed, v.Type().Name()+"."+field.Name)
 			isLifetime := field.Name == "ExpiresAt" || field.Name == "Expires"
 
 			switch {

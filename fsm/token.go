@@ -35,6 +35,9 @@ type Token struct {
 
 	Enrolment *Enrolment `cbor:"enrols,omitempty" since:"5"` // set if a client's agent joins with it
 
+	// Only of a join token without limits of time and uses: the sealed key by which nodes recognise the managers.
+	ProofKey []byte `cbor:"proof_key,omitempty" since:"14"`
+
 	// names of other users who may have its secret; see [Control]
 	SecretHolders []string `cbor:"holders,omitempty" since:"7"`
 
@@ -45,8 +48,9 @@ type Token struct {
 	Limit  Limit   `cbor:"limit,omitzero" since:"11"`
 
 	// Only of sessions:
-	From   string      `cbor:"from,omitempty" since:"11"` // network address
-	Method LoginMethod `cbor:"method,omitempty" since:"11"`
+	From     string      `cbor:"from,omitempty" since:"11"` // network address
+	Method   LoginMethod `cbor:"method,omitempty" since:"11"`
+	NoFactor bool        `cbor:"no_factor,omitempty" since:"14"` // OpenID Connect has reported no second factor
 }
 
 // LoginMethod says how a session began.
@@ -58,6 +62,9 @@ const (
 	ByOIDC     LoginMethod = "oidc"
 	ByBrowser  LoginMethod = "browser" // a session of the console has confirmed it
 )
+
+// IsLasting reports whether a join token is valid until it is revoked. States before version 14 have none.
+func (t *Token) IsLasting() bool { return len(t.ProofKey) > 0 }
 
 // IsLimited reports whether the token can do less than its user. The token may be nil.
 func (t *Token) IsLimited() bool { return t != nil && (len(t.Rights) > 0 || t.Limit != Limit{}) }

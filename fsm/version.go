@@ -57,6 +57,12 @@ func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 	if active < OmissionsSince && c.To >= OmissionsSince {
 		tx.backfillOmissions()
 	}
+	if active < EvidenceSince && c.To >= EvidenceSince {
+		tx.leaveFactorsToProviders()
+		for t := range tx.Tasks.All() {
+			tx.RecordStop(t, NotStopped)
+		}
+	}
 	if active == FirstVersion && c.To >= BalanceSince && tx.Backups.Len() == 0 { // a new grid
 		tx.PutBalanceRule(BalanceRule{Automatic: true, Decided: true})
 	}

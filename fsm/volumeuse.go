@@ -270,7 +270,7 @@ func WhyNoPrune(t *Tables, r *Repository) string {
 
 	for u := range t.Usages.By("repository", r.ID) {
 		mayBeNewer := u.KeepReason == KeptUnrecorded || u.KeepReason == KeptAfterLoss
-		if u.Old && mayBeNewer && u.Blobs > 0 {
+		if u.Old && mayBeNewer && u.Blobs > 0 && u.FetchedAt <= r.LostAt {
 			name := t.NodeName(u.Storage)
 			return "the old copy on " + name + " may have backups whose data a prune would delete; " +
 				"verify the repository, then run bcm node reclaim " + name

@@ -30,6 +30,7 @@ type Token struct {
 	ID      string // public; id of the row in the state
 	Secret  string // 256 bits; the state only stores [Token.Hash]
 	Pin     string // digest of the authority's bundle; see [Pin]
+	Lasting bool   // valid until it is revoked; Pin is the public half of its proof key
 }
 
 // NewToken returns a token with a new id and secret.
@@ -57,14 +58,16 @@ func ParseToken(s string) (Token, error) {
 		return Token{}, fmt.Errorf("%w: it has %d parts instead of 5; was it copied whole?", ErrToken, 1+len(parts))
 	}
 
+	kind, lasting := strings.CutSuffix(parts[0], "s")
 	t := Token{
-		Manager: parts[0] == "m",
+		Manager: kind == "m",
+		Lasting: lasting,
 		ID:      parts[1],
 		Secret:  parts[2],
 		Pin:     parts[3],
 	}
 
-	if parts[0] != "m" && parts[0] != "a" {
+	if kind != "m" && kind != "a" {
 		return Token{}, fmt.Errorf("%w: its second part is neither a (agent) nor m (manager)", ErrToken)
 	}
 	if !isBase32(t.ID, idBytes) {
@@ -77,6 +80,10 @@ func ParseToken(s string) (Token, error) {
 	digest, err := hex.DecodeString(t.Pin)
 	if err != nil || len(digest) != sha256.Size || strings.ToLower(t.Pin) != t.Pin {
 		return Token{}, fmt.Errorf("%w: its pin is damaged; was it copied whole, in lower case?", ErrToken)
+	}
+
+	if t.Lasting && t.Manager && t != t.WithProofKey(t.ProofKey()) {
+		return Token{}, fmt.Errorf("%w: its parts don't fit together; copy the managers' secret again", ErrToken)
 	}
 
 	return t, nil
@@ -94,6 +101,10 @@ func (t Token) String() string {
 	if t.Manager {
 		kind = "m"
 	}
+	if t.Lasting {
+		kind += "s"
+	}
+
 	return TokenPrefix + strings.Join([]string{kind, t.ID, t.Secret, t.Pin}, "-")
 }
 

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -14,8 +15,10 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
+	"bcm/agent/backup/sandbox"
 	"bcm/fsm"
 	"bcm/fsm/table"
 )
@@ -26,7 +29,7 @@ const maxDrillBytes = 1 << 30
 
 // drill restores a sample of a snapshot into a scratch directory, compares it with the data
 // that the engine reads directly from the storage, bypassing the caches of this node, and signs
-// the result.
+// the result. If the task has a check, that follows.
 func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (out fsm.Outcome, err error) {
 	if o.Snapshot == "" || o.Files < 1 {
 		return out, fmt.Errorf("%w: no snapshot, or no number of files", errIncompleteOrder)
@@ -42,7 +45,7 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 	if err != nil {
 		return out, fmt.Errorf("%w: %w", ErrTarget, err)
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	defer func() { err = errors.Join(err, sandbox.Empty(dir), os.Remove(dir)) }()
 
 	begun := time.Now()
 	d := &drill{
@@ -54,10 +57,20 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 	}
 
 	d.meter = NewMeter("drill", ev)
-	defer d.meter.Stop()
+	stopMeter := sync.OnceFunc(d.meter.Stop)
+	defer stopMeter()
 
 	if err := d.run(ctx, o.ID, o.Files); err != nil {
 		return out, err
+	}
+
+	var check *fsm.CheckReport
+	var checkErr error
+	if o.Check != nil && len(d.mismatches) == 0 {
+		stopMeter() // the restore reports its own progress
+		if check, checkErr = r.runCheck(ctx, d, o.Check, ev); check == nil {
+			return out, checkErr
+		}
 	}
 
 	report := fsm.Report{
@@ -70,6 +83,7 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 		Files:      d.files,
 		Bytes:      d.bytes,
 		Mismatches: int64(len(d.mismatches)),
+		Check:      check,
 	}
 	if report.Signature, report.Certificate, err = r.identity.Sign(report.Signed()); err != nil {
 		return out, err
@@ -89,7 +103,7 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 			ErrCorrupt, len(d.mismatches), d.files+int64(len(d.mismatches)), d.mismatches[0])
 	}
 
-	return out, err
+	return out, cmp.Or(err, checkErr)
 }
 
 // drill is one restore drill.

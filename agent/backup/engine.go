@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"bcm/agent/backup/layout"
 	"bcm/agent/backup/volume"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
@@ -44,6 +45,12 @@ type Engine interface {
 	// List returns a page of a directory of a snapshot, sorted by name. The root is "/". If the
 	// path doesn't exist, the error is [ErrNotFound].
 	List(ctx context.Context, r Repo, id SnapshotID, path string, p Page) (Listing, error)
+
+	// Stat describes a path of a snapshot.
+	Stat(ctx context.Context, r Repo, id SnapshotID, path string) (Entry, error)
+
+	// Layout returns [BackupOptions.Layout] of a snapshot.
+	Layout(ctx context.Context, r Repo, id SnapshotID) ([]layout.Section, error)
 
 	// Open opens a file of a snapshot for reading. The caller must close it.
 	Open(ctx context.Context, r Repo, id SnapshotID, path string) (io.ReadSeekCloser, error)
@@ -86,10 +93,8 @@ type Engine interface {
 	// whole run. Damage is no error of the part: the run's own node confirms and reports it.
 	VerifyPart(ctx context.Context, r Repo, o VerifyOptions, p Part, ev Events) (PartResult, error)
 
-	// Forget deletes snapshots: those listed in ids and, unless keep is zero, those of each
-	// client and task that the retention doesn't keep. It returns the deleted ones. Snapshots
-	// that are gone already are ignored.
-	Forget(ctx context.Context, r Repo, keep fsm.Retention, ids ...SnapshotID) ([]SnapshotID, error)
+	// Forget deletes snapshots, and returns those that were not gone already.
+	Forget(ctx context.Context, r Repo, ids ...SnapshotID) ([]SnapshotID, error)
 
 	// Prune deletes data that no snapshot uses any more. Only the holder of the lease may
 	// delete. The engine waits for at least a day between finding unused data and deleting it,
@@ -155,6 +160,9 @@ type BackupOptions struct { //nolint:revive // the package has options of other 
 	RecheckPercent float64
 	// Division lets other nodes read parts of the source; nil doesn't.
 	Division *Division
+	// Taken is the date of an import, and Layout describes the disks of a whole machine. Both may be zero.
+	Taken  time.Time
+	Layout []layout.Section
 	// Commands runs the command of a source.
 	Commands Runner
 	// Warn is called for each warning as it occurs, from any goroutine. It may be nil.
@@ -170,7 +178,8 @@ type Snapshot struct {
 	Fence        fsm.Fence
 	Started      time.Time
 	Ended        time.Time
-	Incomplete   bool // only for the next backup to continue from, not for restores
+	Taken        *time.Time // of an import
+	Incomplete   bool       // only for the next backup to continue from, not for restores
 
 	Files, Dirs, Links int64
 	Bytes              int64 // of all files
@@ -225,6 +234,16 @@ type Entry struct {
 	Modified time.Time
 	UID, GID uint32
 	Link     string // target of a symbolic link
+	Inode    *Inode // only if the page asks for it
+}
+
+// Inode has what a file system needs to show an entry.
+type Inode struct {
+	Mode    uint32 // as in stat(2), reduced to what the access lists allow
+	Device  uint64
+	LinkKey string // equal for the hard links of a file
+	Target  []byte
+	Xattrs  map[string][]byte
 }
 
 // VerifyOptions say which snapshots to verify and how thoroughly.

@@ -3,6 +3,7 @@ package backup
 import (
 	"regexp"
 	"slices"
+	"strings"
 )
 
 var (
@@ -13,6 +14,18 @@ var (
 	harmlessLine = regexp.MustCompile(`(?i)^\W*(warning|info|notice|note|hint|debug|see|try)\b|` +
 		`\b(0|no|without) (error|fail)|(error|failed)[:=] ?0\b`)
 )
+
+// Explain begins the description of a failure with its likely cause in the output, since lists show only the start.
+func (t *Tail) Explain(failure string) string {
+	lines := t.lines()
+	if len(lines) == 0 {
+		return failure
+	}
+
+	reason := failureReason(nil, lines)
+	others := slices.DeleteFunc(lines, func(line string) bool { return line == reason })
+	return strings.Join(append([]string{reason + " (" + failure + ")"}, others...), "\n")
+}
 
 // failureReason returns the line of a command's output that most likely says why it failed, or "".
 // The last line often doesn't: programs buffer their standard output, and add hints after errors.

@@ -44,6 +44,8 @@ type Page struct {
 	From  string // the entries begin with the first name that is not less than this one
 	Limit int    // the maximum number of entries; at least 1
 	Count bool   // whether to count all entries of the directory
+
+	Inodes bool // whether to add [Entry.Inode], and the entry "." on the first page
 }
 
 // Listing is a page of a directory.

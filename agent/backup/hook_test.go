@@ -74,7 +74,7 @@ func TestCommandsBeforeAndAfter(t *testing.T) {
 				c.Pre = script("echo locked >&2; exit 3", file)
 			},
 			said:  "after failed\n",
-			fails: "exit status 3: locked",
+			fails: "locked (the command before the backup, sh: exit status 3)",
 			log:   "sh: locked",
 		},
 		{

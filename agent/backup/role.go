@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +13,8 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/backup/bottleneck"
+	"bcm/agent/backup/layout"
+	"bcm/agent/backup/sandbox"
 	"bcm/agent/stall"
 	"bcm/fsm"
 	"bcm/internal/panics"
@@ -36,6 +38,7 @@ type Config struct {
 	Log      hclog.Logger
 
 	RestoreFolders []string // where confined restores may write; see [Confinement]
+	DrillChecks    bool     // whether drills may run the checks of tasks
 }
 
 // Role implements the roles backup-manager and backup-client of an agent.
@@ -50,6 +53,7 @@ type Role struct {
 	log            hclog.Logger
 
 	confinement Confinement
+	runsChecks  bool
 }
 
 var _ agent.LinkedRole = (*Role)(nil)
@@ -65,11 +69,12 @@ func New(cfg Config) *Role {
 		scratchDir:     cfg.Scratch,
 		recheckPercent: cfg.Recheck,
 		log:            cfg.Log,
+		runsChecks:     cfg.DrillChecks,
 	}
 
 	r.confinement.Folders = cfg.RestoreFolders
 	if r.scratchDir != "" {
-		if err := os.RemoveAll(r.scratchDir); err != nil { // left by a process that was killed
+		if err := sandbox.Empty(r.scratchDir); err != nil { // left by a process that was killed
 			r.log.Warn("can't remove the samples of earlier restore drills", "error", err)
 		}
 	}
@@ -212,6 +217,12 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 		}
 	}
 
+	if o.TakenAt != 0 {
+		opt.Taken = o.TakenAt.Time()
+	} else if slices.Contains(o.Source.Origins(), "/") {
+		opt.Layout = layout.Describe(ctx)
+	}
+
 	division, endParts := r.divide(ctx, o)
 	defer endParts()
 
@@ -242,6 +253,12 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 	if err == nil {
 		out.Snapshot = string(snap.ID)
 		out.Proved = !o.Repository.Refilling // what comes back from the copy may hide the backup's indexes
+	}
+
+	for _, s := range opt.Layout {
+		if s.Error != "" {
+			out.Log = append(out.Log, "the layout of the disks lacks "+s.Command+": "+s.Error)
+		}
 	}
 
 	return out, snap.Warnings, withWayOut(err, o.Client)
@@ -276,38 +293,6 @@ func (r linkedRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev Even
 	return out, err
 }
 
-// verify verifies one snapshot, or all if the order names none.
-func (r linkedRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
-	division, endParts := r.divide(ctx, o)
-	defer endParts()
-
-	opt := r.verifyOptions(o)
-	opt.Division = division
-	opt.Expected, opt.Skipped = snapshotIDs(o.Expected), snapshotIDs(o.Binned)
-	report, err := r.engine.Verify(ctx, repo, opt, ev)
-	if errors.Is(err, ErrNoRepository) || errors.Is(err, ErrNoKey) {
-		report.Damaged = opt.Expected
-	}
-
-	var hit []string
-	for _, id := range report.Damaged {
-		hit = append(hit, string(id))
-	}
-
-	out := fsm.Outcome{
-		Stats: fsm.Stats{
-			Files:    report.Files,
-			Bytes:    report.ReadBytes,
-			Warnings: report.ProblemCount,
-		},
-		Warnings:         warningTexts(report.Problems),
-		DamagedSnapshots: hit,
-	}
-
-	r.attachWarnings(&out, report.Problems)
-	return out, err
-}
-
 // forget deletes a snapshot from the repository. It succeeds if the snapshot doesn't exist. A
 // missing repository is an error if the cluster knows backups in it.
 func (r *Role) forget(ctx context.Context, repo Repo, o fsm.Order, _ Events) (fsm.Outcome, error) {
@@ -315,20 +300,13 @@ func (r *Role) forget(ctx context.Context, repo Repo, o fsm.Order, _ Events) (fs
 		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to forget", errIncompleteOrder)
 	}
 
-	_, err := r.engine.Forget(ctx, repo, fsm.Retention{}, SnapshotID(o.Snapshot))
+	_, err := r.engine.Forget(ctx, repo, SnapshotID(o.Snapshot))
 	if errors.Is(err, ErrNoRepository) && !repo.Key.HasBackups {
 		r.log.Warn("nothing to forget: there is no repository", "namespace", repo.Namespace, "run", o.ID)
 		return fsm.Outcome{}, nil
 	}
 
 	return fsm.Outcome{}, err
-}
-
-func snapshotIDs(texts []string) (ids []SnapshotID) {
-	for _, id := range texts {
-		ids = append(ids, SnapshotID(id))
-	}
-	return ids
 }
 
 // prune deletes the data that no snapshot uses any more. A missing repository is an error if the

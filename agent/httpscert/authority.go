@@ -21,6 +21,7 @@ import (
 	"bcm/fsm/command"
 	"bcm/fsm/table"
 	"bcm/internal/backoff"
+	"bcm/internal/dial"
 	"bcm/pki"
 )
 
@@ -88,6 +89,7 @@ func NewAuthority(cfg AuthorityConfig) (*Authority, error) {
 		&http.Client{
 			Timeout: requestTimeout,
 			Transport: &http.Transport{
+				DialContext:     dial.Context,
 				Proxy:           http.ProxyFromEnvironment,
 				TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots},
 			},

@@ -16,6 +16,7 @@ import (
 
 	"bcm/agent"
 	"bcm/fsm"
+	"bcm/internal/dial"
 	"bcm/pki"
 )
 
@@ -185,13 +186,13 @@ func (f *Selector) checkPort(ctx context.Context, want *x509.Certificate) error 
 
 	// The handshake proves that the port has the key. Whether clients trust the issuer doesn't
 	// matter here.
-	d := tls.Dialer{Config: &tls.Config{
+	anyIssuer := &tls.Config{
 		MinVersion:         tls.VersionTLS12,
 		ServerName:         nameFor(want),
 		InsecureSkipVerify: true, //nolint:gosec // the certificate is compared below
-	}}
+	}
 
-	conn, err := d.DialContext(ctx, "tcp", f.cfg.DialAddress)
+	conn, err := dial.TLS(ctx, f.cfg.DialAddress, anyIssuer)
 	if err != nil {
 		return fmt.Errorf("the manager's port does not present the certificate: %w", err)
 	}

@@ -60,6 +60,7 @@ func newClusterOn(t *testing.T, host sesam.Host) *cluster {
 		Log:          hclog.NewNullLogger(),
 		ReadInterval: 50 * time.Millisecond,
 		Host:         host,
+		Node:         "m1",
 		Report: func(_ context.Context, cmd fsm.Command) error {
 			if c.losesReports.Load() {
 				return errors.New("no leader")

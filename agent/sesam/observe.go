@@ -30,11 +30,6 @@ func readState(ctx context.Context, c *rest.Client) (*serverState, error) {
 
 	s.release = info.Object().Text("release")
 	s.zone = info.Object().Text("timezone")
-	if _, err := c.Get(ctx, rest.PathExtension+"cluster-mode"); err != nil {
-		s.missingCapabilities[fsm.CanClusterMode] = "the server has no cluster mode: " +
-			"only the cluster records that it is managed"
-	}
-
 	for _, k := range []fsm.RemoteKind{
 		fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal, fsm.ServerCredential, fsm.ServerClient,
 		fsm.ServerTask, fsm.ServerSchedule, fsm.ServerDatastore, fsm.ServerResult, fsm.ServerACL,

@@ -97,6 +97,8 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 		w := r.watches[access.ID]
 		if w == nil || !rest.SameAccess(w.Access, access) {
 			r.startWatch(access)
+		} else {
+			w.follow(access)
 		}
 	}
 

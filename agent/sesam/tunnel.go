@@ -1,6 +1,7 @@
 package sesam
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -18,7 +19,7 @@ func (r *Role) dialForManager(ctx context.Context, server string, port uint16) (
 	w := r.watches[server]
 	r.mu.Unlock()
 
-	if w == nil || w.Access.Via != r.cfg.Node {
+	if w == nil || cmp.Or(w.Access.Via, w.order.Load().Monitor) != r.cfg.Node {
 		return nil, fmt.Errorf("server %s is not reached through this node", server)
 	}
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"sync/atomic"
 	"time"
 
 	"bcm/agent/sesam/rest"
@@ -27,21 +28,63 @@ type watch struct {
 	cfg          Config
 	readRequests chan chan<- error // requests a read; the channel received gets its result
 	done         chan struct{}
+	order        atomic.Pointer[fsm.ServerAccess] // like Access, with the current mode and monitor
+	orderChanged chan struct{}
 
 	// Used only by the watch's own goroutine:
 	reported  *command.ObserveServer                      // last reported state; nil before the first report
 	objects   map[fsm.RemoteKind]map[string]*fsm.Observed // objects as last reported
 	confirmed time.Time                                   // when a read was last confirmed
+	monitor   string                                      // of the order at the last read
+	modeErr   error                                       // why the cluster mode could not be set
+	modeSetAt time.Time
 }
 
 func newWatch(access fsm.ServerAccess, cfg Config) *watch {
-	return &watch{
+	w := &watch{
 		Client:       rest.NewClient(access, nil),
 		cfg:          cfg,
 		readRequests: make(chan chan<- error),
 		done:         make(chan struct{}),
 		objects:      make(map[fsm.RemoteKind]map[string]*fsm.Observed),
+		orderChanged: make(chan struct{}, 1),
 	}
+	w.order.Store(&access)
+
+	return w
+}
+
+// follow takes a newer order with the same login.
+func (w *watch) follow(order fsm.ServerAccess) {
+	old := w.order.Swap(&order)
+	if old.Mode != order.Mode || old.Monitor != order.Monitor {
+		select {
+		case w.orderChanged <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// standsBy reports whether another manager has taken the server over. This one then reports only whether
+// it reaches the server again.
+func (w *watch) standsBy() bool { return w.monitor != "" && w.monitor != w.cfg.Node }
+
+var errNotMonitored = errors.New("this node no longer monitors the server")
+
+// read reads the server's state, and corrects its cluster mode.
+func (w *watch) read(ctx context.Context) (*serverState, error) {
+	order := w.order.Load()
+	if order.Monitor != w.monitor { // the cluster may have the reports of another manager
+		w.monitor, w.reported = order.Monitor, nil
+		clear(w.objects)
+	}
+
+	s, err := readState(ctx, w.Client)
+	if err == nil && !w.standsBy() {
+		w.keepMode(ctx, s, order.Mode)
+	}
+
+	return s, err
 }
 
 // run reads the server's state repeatedly until ctx ends.
@@ -52,7 +95,7 @@ func (w *watch) run(ctx context.Context) {
 	failures := 0
 	var asked chan<- error
 	for {
-		s, err := readState(ctx, w.Client)
+		s, err := w.read(ctx)
 		if ctx.Err() != nil {
 			return
 		}
@@ -79,6 +122,9 @@ func (w *watch) run(ctx context.Context) {
 		select {
 		case <-t.C:
 			asked = nil
+		case <-w.orderChanged:
+			asked = nil
+			t.Stop()
 		case asked = <-w.readRequests:
 			t.Stop()
 		case <-ctx.Done():
@@ -97,7 +143,7 @@ func (w *watch) refresh(ctx context.Context) error {
 		case err := <-result:
 			return err
 		case <-w.done:
-			return errors.New("this node no longer monitors the server")
+			return errNotMonitored
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -110,7 +156,10 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 	state := &command.ObserveServer{ID: w.Access.ID}
 	if failure != nil {
 		state.Error = failure.Error()
-	} else {
+		// A wrong certificate may be that of a firewall, or of another host with the same address.
+		noRoute := errors.Is(failure, rest.ErrUnreachable) || errors.Is(failure, rest.ErrFingerprint)
+		state.NoRoute = noRoute && w.monitor != ""
+	} else if !w.standsBy() {
 		state.Release, state.MissingCapabilities = s.release, s.missingCapabilities
 		if why := w.cfg.Host.whyCannotInstall(); why != "" {
 			state.MissingCapabilities[fsm.CanCertificates] = why
@@ -130,6 +179,9 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 		w.reported, w.confirmed = state, time.Time{}
 	}
 
+	if failure == nil && w.standsBy() {
+		return errNotMonitored
+	}
 	if failure == nil && time.Since(w.confirmed) >= fsm.ConfirmInterval {
 		w.confirmRead(ctx)
 	}

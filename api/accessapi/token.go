@@ -1,6 +1,7 @@
 package accessapi
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base32"
@@ -39,6 +40,9 @@ type JoinToken struct {
 
 	// Name of the client whose own agent joins with the token; empty for other nodes
 	Client string `json:"client"`
+
+	// Whether the token is valid until it is revoked; uses and expires_at then have no meaning
+	Lasting bool `json:"lasting,omitempty"`
 }
 
 // JoinTokenInput creates a join token.
@@ -54,6 +58,9 @@ type JoinTokenInput struct {
 
 	// Number of nodes that may join with the token; default 1
 	Uses *int `json:"uses,omitempty"`
+
+	// Makes a secret: a token without ttl and uses that admits only new nodes, until it is revoked
+	Lasting bool `json:"lasting,omitempty"`
 }
 
 // MadeJoinToken is a new join token with its secret.
@@ -90,6 +97,7 @@ func showJoinToken(_ *rest.API, v *fsm.View, t *fsm.Token) JoinToken {
 		ExpiresAt: t.ExpiresAt.Time(),
 		Revoked:   t.Revoked,
 		Client:    client,
+		Lasting:   t.IsLasting(),
 	}
 }
 
@@ -198,28 +206,48 @@ func deriveSecret(a *rest.API, kind fsm.TokenKind, id string) string {
 }
 
 func createJoinToken(c *rest.Call, in *JoinTokenInput) (MadeJoinToken, error) {
-	ttl, err := rest.ParseDuration("ttl", in.TTL, time.Hour)
+	ttl, uses := time.Hour, 1
+	if in.Lasting {
+		ttl, uses = 0, 0
+	}
+
+	ttl, err := rest.ParseDuration("ttl", in.TTL, ttl)
 	if err != nil {
 		return MadeJoinToken{}, err
 	}
 
-	uses := 1
 	if in.Uses != nil {
 		uses = *in.Uses
 	}
 
-	return IssueJoinToken(c, &command.CreateToken{
+	cmd := &command.CreateToken{
+		ID:    pki.NewID(),
 		Name:  in.Name,
 		Roles: in.Roles,
 		Uses:  uses,
 		TTL:   ttl,
-	}, "")
+	}
+	if in.Lasting {
+		cmd.ProofKey = pki.SealProofKey(c.Key, cmd.ID, proofKey(c.API, cmd.ID, in.Roles))
+	}
+
+	return IssueJoinToken(c, cmd, "")
+}
+
+// proofKey returns the proof key of a lasting token. Managers can derive it from their token; agents must not.
+func proofKey(a *rest.API, id string, roles []string) pki.Key {
+	source := id
+	if !slices.Contains(roles, fsm.RoleManager) {
+		source += "/proof"
+	}
+
+	return pki.Token{ID: id, Secret: deriveSecret(a, fsm.JoinToken, source)}.ProofKey()
 }
 
 // IssueJoinToken creates a join token. The commands for the new node contain its name, if there is
 // one.
 func IssueJoinToken(c *rest.Call, cmd *command.CreateToken, node string) (MadeJoinToken, error) {
-	cmd.ID, cmd.Kind = pki.NewID(), fsm.JoinToken
+	cmd.ID, cmd.Kind = cmp.Or(cmd.ID, pki.NewID()), fsm.JoinToken
 	cmd.Hash = pki.HashSecret(deriveSecret(c.API, fsm.JoinToken, cmd.ID))
 	row, err := rest.ApplyAndGet(c, cmd, "token", tokenTable)
 	if err != nil {
@@ -236,6 +264,10 @@ func IssueJoinToken(c *rest.Call, cmd *command.CreateToken, node string) (MadeJo
 		ID:      row.ID,
 		Secret:  deriveSecret(c.API, fsm.JoinToken, row.ID),
 		Pin:     pin,
+	}
+
+	if row.IsLasting() {
+		token = token.WithProofKey(proofKey(c.API, row.ID, row.Roles))
 	}
 
 	out := MadeJoinToken{JoinToken: showJoinToken(c.API, c.View, row), Token: token.String()}
@@ -263,6 +295,10 @@ func joinCommands(c *rest.Call, roles []string, token pki.Token, node string) (c
 				"]' >> /etc/bcm/bcm.yaml && systemctl enable --now bcm-manager"
 	}
 
+	if len(roles) > 1 { // a lasting token may admit clients too, but no node is both
+		roles = slices.DeleteFunc(slices.Clone(roles), func(r string) bool { return r == fsm.RoleClient })
+	}
+
 	flags := "--roles " + strings.Join(roles, ",") + " --join " + strings.Join(joinArgs, ",")
 	if node != "" {
 		flags = "--name " + node + " " + flags
@@ -277,7 +313,7 @@ func revokeToken(kinds ...fsm.TokenKind) func(*rest.Call) error {
 		id := c.PathParam("token")
 		t, ok := c.View.Tokens.Get(id)
 		if !ok || !slices.Contains(kinds, t.Kind) {
-			return fsm.Errorf(fsm.NotFound, "no token %q", id)
+			return fsm.MissingObject("token", id)
 		}
 
 		_, err := c.Apply(&command.RevokeToken{ID: id})

@@ -12,6 +12,8 @@ import (
 type Observer interface {
 	// Leadership returns the current leader.
 	Leadership() Leadership
+	// Status returns the status of this manager and of its raft group.
+	Status() Status
 	// Gossip returns what the gossip ring says about a node, or "" if the node takes no part in it.
 	Gossip(node string) fsm.GossipStatus
 	// HasReached reports whether another node has lately connected to a storage.
@@ -61,8 +63,6 @@ type Cluster interface {
 	// RecordLogin records whether a login attempt succeeded that TryLogin had allowed.
 	RecordLogin(ctx context.Context, account, from string, ok bool)
 
-	// Status returns the status of this manager and of its raft group.
-	Status() Status
 	// GossipKey returns the key that encrypts this manager's gossip. The state contains the key
 	// only after its first change.
 	GossipKey() []byte
@@ -94,14 +94,22 @@ type Status struct {
 	AppliedIndex     uint64
 	Members          []Member
 	FailureTolerance int // how many more managers may fail
+	Expected         int // number of managers that the configuration plans for; 0 if it names none
 }
 
 // Member is a manager in the raft group.
 type Member struct {
-	ID        string `json:"id"`
-	Name      string `json:"name"`
-	Address   string `json:"address"`
-	Voter     bool   `json:"voter"`
+	ID      string `json:"id"`
+	Name    string `json:"name"`
+	Address string `json:"address"`
+	Voter   bool   `json:"voter"`
+
+	// It has the state, but no vote. It takes the vote of a voter that is removed or stays down
+	Spare bool `json:"spare,omitempty"`
+
+	// It answers the other managers, even if it is not healthy
+	Running bool `json:"running,omitempty"`
+
 	Healthy   bool   `json:"healthy"`
 	LastIndex uint64 `json:"last_index"`
 

@@ -41,6 +41,17 @@ type Files interface {
 	// Snapshots lists the snapshots that the repository contains, oldest first. Backup and
 	// Snapshot of s are empty.
 	Snapshots(ctx context.Context, s Stored) ([]Snapshot, error)
+	// Layout returns the description of the client's disks. Only backups of / have one.
+	Layout(ctx context.Context, s Stored) ([]LayoutSection, error)
+}
+
+// LayoutSection is the output of a program that describes disks.
+type LayoutSection struct {
+	Command string `json:"command" example:"sfdisk --dump /dev/sda"`
+	Output  string `json:"output"`
+
+	// Why the command has failed
+	Error string `json:"error,omitempty"`
 }
 
 // FilePage selects some entries of a directory.
@@ -48,6 +59,8 @@ type FilePage struct {
 	From  string // the entries begin with the first name that is not less than this one
 	Limit int    // the maximum number of entries
 	Count bool   // whether to count all entries of the directory
+
+	Inodes bool // whether to add [File.Inode], and the entry "." on the first page
 }
 
 // FileListing is a page of a directory.
@@ -86,6 +99,27 @@ type File struct {
 
 	// The backed-up path that contains it on the client
 	SourcePath string `json:"source_path,omitempty"`
+
+	// Only on request
+	Inode *Inode `json:"inode,omitempty"`
+}
+
+// Inode has what a file system needs to show a file.
+type Inode struct {
+	// Type and permissions as in stat(2), reduced to what the file's access lists allow
+	Mode uint32 `json:"mode"`
+
+	// Number of a device
+	Device uint64 `json:"device,omitempty"`
+
+	// Equal for the hard links of one file in a backup
+	LinkKey string `json:"link_key,omitempty"`
+
+	// Target of a symlink, which need not be UTF-8
+	Target []byte `json:"target,omitempty"`
+
+	// Extended attributes
+	Xattrs map[string][]byte `json:"xattrs,omitempty"`
 }
 
 // FileChange is a file or folder that differs between two backups. Its fields are those in the newer backup,
@@ -187,4 +221,7 @@ type Snapshot struct {
 	EndedAt   time.Time `json:"ended_at"`
 	Files     int64     `json:"files"`
 	Bytes     int64     `json:"bytes"`
+
+	// Only for an import: the time at which another program has backed up its files
+	TakenAt *time.Time `json:"taken_at,omitempty"`
 }

@@ -1,8 +1,8 @@
 package backupapi
 
 import (
+	"cmp"
 	"iter"
-	"slices"
 	"strconv"
 	"time"
 
@@ -73,27 +73,17 @@ type Backup struct {
 	// Time of the last successful restore drill of the backup
 	TestedAt *time.Time `json:"restore_tested_at"`
 
+	// Why a restore drill of the backup has failed, until a later one passes
+	DrillError string `json:"drill_error,omitempty"`
+
 	// Hold that protects the backup from expiry and deletion until a set time
 	Hold *Hold `json:"hold,omitempty"`
 
+	// Only for an import: the time at which another program has backed up its files
+	TakenAt *time.Time `json:"taken_at,omitempty"`
+
 	BinFields
 	rest.Origin
-}
-
-// BackupInput starts a backup, either of a task or of a client and a source.
-type BackupInput struct {
-	// Id or name of the task
-	Task string `json:"task,omitempty"`
-
-	// Id or name of the client; use it with source, instead of task
-	Client string `json:"client,omitempty"`
-
-	Source *model.Source `json:"source,omitempty"`
-
-	// full, incremental, differential or copy; defaults to the level of the task
-	Level string `json:"level,omitempty"`
-
-	CommandInput
 }
 
 func backupTable(v *fsm.View) table.Table[fsm.Backup] { return v.Backups }
@@ -114,15 +104,16 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		Pinned:     b.Pinned,
 		Hold:       showHold(b.Hold),
 		ProvedAt:   model.TimeOrNil(b.ProvedAt),
-		TestedAt:   lastSuccessfulDrill(v, b),
 		Lost:       v.IsBackupLost(b),
 		GivenUp:    b.GivenUp && b.IsGood(),
 		Anomaly:    b.Anomaly,
 		Omissions:  showOmissions(b),
+		TakenAt:    model.TimeOrNil(b.TakenAt),
 		BinFields:  showBin(a, v, b),
 		Origin:     rest.Origin{Origin: fsm.OriginCluster},
 	}
 
+	out.TestedAt, out.DrillError = drillResults(v, b)
 	if model.ServerOfBackup(b) != "" {
 		showForeignBackup(v, b, &out)
 	} else if b.Status.Waits() && out.WaitsFor == nil {
@@ -205,16 +196,16 @@ func BackupNoun() rest.Noun[fsm.Backup, Backup] {
 				},
 			},
 			listing.Since("from", "Only backups created at or after this time", func(b *fsm.Backup) table.Time {
-				return b.CreatedAt
+				return cmp.Or(b.TakenAt, b.CreatedAt)
 			}),
 			listing.Before("to", "Only backups created before this time", func(b *fsm.Backup) table.Time {
-				return b.CreatedAt
+				return cmp.Or(b.TakenAt, b.CreatedAt)
 			}),
 		},
 		Orders: []listing.Order[fsm.Backup]{
 			listing.ByCreation(table.CreatedIndex, backupMeta),
 			listing.ByChange(backupMeta),
-			listing.ByTime("started_at", "", func(b *fsm.Backup) table.Time { return b.StartedAt }),
+			listing.ByTime("started_at", "", (*fsm.Backup).Date),
 			listing.ByTime("finished_at", "", func(b *fsm.Backup) table.Time { return b.FinishedAt }),
 			listing.ByNumber("status", func(b *fsm.Backup) int64 {
 				return rest.SeverityRank(health.RunStatuses(), b.Status)
@@ -301,69 +292,6 @@ func getBackup(c *rest.Call) (Backup, error) {
 	}
 
 	return showBackup(c.API, c.View, b), nil
-}
-
-// createBackup starts a backup of a task, or of a client and a source. If the task belongs to a
-// SEP sesam server, that server runs it.
-func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
-	if err := in.Source.Check(); err != nil {
-		return Backup{}, err
-	}
-
-	m, err := model.FindForeignTask(c.View, in.Task)
-	if err != nil {
-		return Backup{}, err
-	}
-
-	if m != nil {
-		j, err := Launch(c, m.Server, m.Name, in.Level)
-		if err != nil {
-			return Backup{}, err
-		}
-		return showBackup(c.API, c.View, model.BackupOfLaunch(c.View, j)), nil
-	}
-
-	commands, err := in.commandOptions(c)
-	if err != nil {
-		return Backup{}, err
-	}
-
-	return applyBackupCommand(c, &command.CreateBackup{
-		ID:       pki.NewID(),
-		Task:     in.Task,
-		Client:   in.Client,
-		Source:   (*fsm.Source)(in.Source),
-		Commands: commands,
-		Level:    fsm.Level(in.Level),
-	})
-}
-
-// rerunBackup repeats a backup that failed, was cancelled or ended with warnings.
-func rerunBackup(c *rest.Call) (Backup, error) {
-	b, err := rest.FindVisible(c, c.View.Backups, "backup")
-	if err != nil {
-		return Backup{}, err
-	}
-
-	if !slices.Contains([]fsm.Status{fsm.Failed, fsm.Cancelled, fsm.Warning}, b.Status) {
-		return Backup{}, fsm.Errorf(fsm.Conflict,
-			"backup %s is %s; only backups that failed, were cancelled or ended with warnings can be repeated",
-			b.ID, b.Status)
-	}
-
-	cmd := &command.CreateBackup{
-		ID:    pki.NewID(),
-		Task:  b.Task,
-		Level: b.Level,
-	}
-
-	if b.Task == "" {
-		cmd.Client = b.Client
-		cmd.Source = b.Source
-		cmd.Commands = b.Commands
-	}
-
-	return applyBackupCommand(c, cmd)
 }
 
 func cancelBackup(c *rest.Call) (Backup, error) {

@@ -35,6 +35,11 @@ func directoryParams() []rest.Param {
 			Kind:    "string",
 			Summary: "Skip the names that sort before this text, byte by byte",
 		},
+		{
+			Name:    "inodes",
+			Kind:    "boolean",
+			Summary: "Add the field inode, and the directory itself as the first entry, named with a dot; total is 0",
+		},
 	}
 }
 
@@ -55,6 +60,13 @@ func listDirectory(c *rest.Call, stored func() (backend.Stored, error)) (list re
 		if first, err = parseDirectoryCursor(next); err != nil {
 			return list, err
 		}
+	}
+
+	if d.inodes, err = c.BoolParam("inodes"); err != nil {
+		return list, err
+	}
+	if d.inodes {
+		first.total = 0
 	}
 
 	paged := c.Query.Get("limit") != ""
@@ -84,6 +96,7 @@ type directoryReader struct {
 	stored backend.Stored
 	path   string
 	limit  int
+	inodes bool
 }
 
 func (d directoryReader) pageAt(next string) (rest.List[backend.File], error) {
@@ -99,12 +112,16 @@ func (d directoryReader) page(at directoryCursor) (rest.List[backend.File], erro
 	defer cancel()
 
 	wanted := backend.FilePage{
-		From:  at.from,
-		Limit: d.limit,
-		Count: at.total < 0,
+		From:   at.from,
+		Limit:  d.limit,
+		Count:  at.total < 0,
+		Inodes: d.inodes,
 	}
 
 	found, err := d.call.Files.List(ctx, d.stored, d.path, wanted)
+	if d.inodes { // a mount must tell damage from an outage
+		err = explainDamage(d.call, d.stored, err)
+	}
 	if err != nil {
 		return rest.List[backend.File]{}, err
 	}

@@ -1,16 +1,21 @@
 package backupapi
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net/http"
+	"runtime"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"bcm/api/backend"
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/table"
 )
 
 // download is a response with stored data. It sends its status only with the first byte, so an error
@@ -24,6 +29,7 @@ type download struct {
 	status  int
 	begun   bool
 	readErr error
+	count   func(bytes int) // nil unless a mount reads
 }
 
 func newDownload(c *rest.Call, s backend.Stored) *download {
@@ -35,6 +41,9 @@ func newDownload(c *rest.Call, s backend.Stored) *download {
 	}
 }
 
+// inRanges is the form of a download whose requests share one row of the audit trail for an hour.
+const inRanges = "in ranges"
+
 // record writes the download to the audit trail, before any data is sent. Data must stay available while the
 // managers can't record anything, so then only the log has it.
 func (d *download) record(path, form string) error {
@@ -42,6 +51,10 @@ func (d *download) record(path, form string) error {
 	var err error = fsm.Errorf(fsm.Unavailable, "the managers have no leader, or run an older version")
 	if c.Cluster.Leadership().Leader != "" && c.View.Version() >= fsm.HistorySince {
 		cmd := &command.RecordDownload{ID: d.stored.Backup, Path: strings.ToValidUTF8(path, "\uFFFD"), Form: form}
+		if form == inRanges && cmd.IsRecorded(c.View, "user:"+c.User.Name, table.At(c.Now())) {
+			return nil
+		}
+
 		_, err = c.ApplyBy(c.Context(), "user:"+c.User.Name, cmd)
 	}
 
@@ -62,13 +75,38 @@ func (d *download) Write(p []byte) (int, error) {
 		return 0, d.readErr
 	}
 
+	if d.count != nil {
+		d.count(len(p))
+	}
+
 	d.begin()
+	giveWay()
 	return d.ResponseWriter.Write(p)
+}
+
+// runningDownloads counts the downloads of this process that have begun.
+var runningDownloads atomic.Int64
+
+// giveWay pauses one of many downloads while goroutines queue up for a processor. Go has no priorities, so raft's
+// heartbeats would wait in that queue until an election begins.
+func giveWay() {
+	running := runningDownloads.Load()
+	if running <= 2 {
+		return
+	}
+
+	began := time.Now()
+	runtime.Gosched()
+	if queued := time.Since(began); queued > 2*time.Millisecond {
+		time.Sleep(min(queued*time.Duration(running), time.Second))
+	}
 }
 
 func (d *download) begin() {
 	if !d.begun {
 		d.begun = true
+		runningDownloads.Add(1)
+		context.AfterFunc(d.call.Request.Context(), func() { runningDownloads.Add(-1) })
 		d.ResponseWriter.WriteHeader(d.status)
 	}
 }
@@ -81,13 +119,7 @@ func (d *download) end(err error) error {
 		return nil
 	}
 
-	if errors.Is(err, fsm.ErrDamaged) {
-		d.call.Logger.Error("a download found damaged data", "backup", d.stored.Backup, "error", err)
-		err = fsm.Errorf(fsm.Conflict, "the stored data of backup %s is damaged; to find all affected backups, run: "+
-			"bcm repository verify %s", d.stored.Backup,
-			model.RepositoryName(d.call.View, d.stored.Repository.Namespace))
-	}
-
+	err = explainDamage(d.call, d.stored, err)
 	if d.begun {
 		d.call.Logger.Warn("a download from a backup broke off", "backup", d.stored.Backup, "error", err)
 		_ = http.NewResponseController(d.ResponseWriter).Flush() // so that the client resumes at the damage
@@ -103,6 +135,17 @@ func (d *download) end(err error) error {
 	}
 
 	return err
+}
+
+// explainDamage replaces an error about damaged data by one that says what to do.
+func explainDamage(c *rest.Call, s backend.Stored, err error) error {
+	if !errors.Is(err, fsm.ErrDamaged) {
+		return err
+	}
+
+	c.Logger.Error("a download found damaged data", "backup", s.Backup, "error", err)
+	return fsm.Errorf(fsm.Conflict, "the stored data of backup %s is damaged; to find all affected backups, run: "+
+		"bcm repository verify %s", s.Backup, model.RepositoryName(c.View, s.Repository.Namespace))
 }
 
 // watchedFile tells a download of the error that ends reading early.
@@ -121,12 +164,4 @@ func (f watchedFile) Read(p []byte) (int, error) {
 		f.download.readErr = err
 	}
 	return n, err
-}
-
-func (f watchedFile) Seek(offset int64, whence int) (int64, error) {
-	at, err := f.ReadSeeker.Seek(offset, whence)
-	if err != nil {
-		f.download.readErr = err
-	}
-	return at, err
 }

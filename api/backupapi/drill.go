@@ -53,6 +53,34 @@ type DrillReport struct {
 
 	// Whether the node signed the report with a certificate issued by this cluster
 	SignatureValid bool `json:"signature_valid"`
+
+	// Only if the task has a check
+	Check *CheckReport `json:"check,omitempty"`
+}
+
+// CheckReport is the result of the script that has tested a restored backup.
+type CheckReport struct {
+	// passed, failed or could_not_run
+	Result string `json:"result"`
+
+	// SHA-256 of the script, in hex
+	ScriptHash string `json:"script_hash"`
+
+	// -1 if the script has not ended by itself
+	ExitCode int `json:"exit_code"`
+
+	// End of the script's output
+	Output string `json:"output"`
+
+	// Time that the restore of the whole backup took; 0 if it has not finished
+	RestoreSeconds float64 `json:"restore_seconds"`
+}
+
+func showCheck(c *fsm.CheckReport) *CheckReport {
+	if c == nil {
+		return nil
+	}
+	return &CheckReport{string(c.Result), c.ScriptHash, c.ExitCode, c.Output, c.RestoreTook.Seconds()}
 }
 
 func showReport(v *fsm.View, r *fsm.Report) *DrillReport {
@@ -72,6 +100,7 @@ func showReport(v *fsm.View, r *fsm.Report) *DrillReport {
 		Signature:      r.Signature,
 		Certificate:    r.Certificate,
 		SignatureValid: health.HasValidSignature(v, r),
+		Check:          showCheck(r.Check),
 	}
 }
 
@@ -109,14 +138,27 @@ func drillBackup(c *rest.Call, in *DrillInput) (Job, error) {
 	})
 }
 
-// lastSuccessfulDrill returns when a restore drill of a backup last succeeded, or nil if none did.
-func lastSuccessfulDrill(v *fsm.View, b *fsm.Backup) *time.Time {
-	var last table.Time
+// drillResults returns when a drill of a backup last succeeded, and the error of a later one. Only the
+// task's present check can refute a failed check.
+func drillResults(v *fsm.View, b *fsm.Backup) (testedAt *time.Time, failure string) {
+	var passed, checkPassed table.Time
+	var failed *fsm.Job
 	for j := range v.Jobs.By("backup", b.ID) {
-		if j.Kind == fsm.DrillJob && j.Status == fsm.Succeeded && j.Report.Proves() {
-			last = max(last, j.FinishedAt)
+		switch {
+		case j.Kind != fsm.DrillJob || j.HasUnrunCheck():
+		case j.Status == fsm.Succeeded && j.Report.Proves():
+			passed = max(passed, j.FinishedAt)
+			t, _ := v.Tasks.Get(b.Task)
+			if j.Check != nil && j.Check.Script == fsm.ValueOf(t).Drill.Script {
+				checkPassed = max(checkPassed, j.FinishedAt)
+			}
+		case j.Status == fsm.Failed && (failed == nil || j.FinishedAt > failed.FinishedAt):
+			failed = j
 		}
 	}
 
-	return model.TimeOrNil(last)
+	if failed != nil && (failed.FinishedAt > passed || failed.Check != nil && failed.FinishedAt > checkPassed) {
+		failure = failed.Error
+	}
+	return model.TimeOrNil(passed), failure
 }

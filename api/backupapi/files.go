@@ -1,6 +1,7 @@
 package backupapi
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"io"
@@ -35,16 +36,32 @@ func BackupFileArea() rest.Area {
 		Summary: "Archive format: tar.gz or zip; default: tar.gz",
 	})
 
+	mounts := &mountReads{counts: map[mountKey]*readCount{}}
+	mountParam := rest.Param{
+		Name:    "mount",
+		Kind:    "string",
+		Summary: "Id of the user's mount of this backup; the audit trail then has sums instead of each file",
+	}
+
 	return rest.Area{
 		differenceRoute(pathParams[0]),
 		rest.Get("/v1/backups/{backup}/files", fsm.BackupsRestore, "listFiles",
 			"List a directory in a backup",
 			rest.HandleLongList(listFiles), append(pathParams[:1:1], directoryParams()...)...),
 		rest.Get("/v1/backups/{backup}/files/content", fsm.BackupsRestore, "getFile",
-			"Download a file from a backup", rest.Raw(rest.BinaryType, sendFile), pathParams...).ForDownload(),
+			"Download a file from a backup",
+			rest.Raw(rest.BinaryType, func(c *rest.Call) error { return sendFile(c, mounts) }),
+			pathParams[0], mountParam).ForDownload().Streaming(),
 		rest.Get("/v1/backups/{backup}/files/archive", fsm.BackupsRestore, "getArchive",
 			"Download a file or folder from a backup as an archive",
-			rest.Raw("application/gzip, application/zip", sendArchive), archiveParams...).ForDownload(),
+			rest.Raw("application/gzip, application/zip", sendArchive), archiveParams...).ForDownload().Streaming(),
+		rest.Put("/v1/backups/{backup}/mounts/{mount}", fsm.BackupsRestore, "keepMount",
+			"Begin or renew a mount, which keeps the backup for at least an hour",
+			rest.NoContent(mounts.keep)).ForDownload(),
+		rest.Delete("/v1/backups/{backup}/mounts/{mount}", fsm.BackupsRestore, "endMount",
+			"End a mount", rest.NoContent(mounts.end)),
+		rest.Get("/v1/backups/{backup}/layout", fsm.BackupsRestore, "getLayout",
+			"Get the layout of the client's disks from a backup of /", rest.Handle(getLayout)),
 	}
 }
 
@@ -89,6 +106,26 @@ func repositoryAccess(c *rest.Call, b *fsm.Backup) (backend.Stored, error) {
 	}, nil
 }
 
+func getLayout(c *rest.Call) (list rest.List[backend.LayoutSection], err error) {
+	s, err := storedBackup(c)
+	if err != nil {
+		return list, err
+	}
+
+	ctx, cancel := context.WithTimeout(c.Context(), browseTimeout)
+	defer cancel()
+
+	list.Items, err = c.Files.Layout(ctx, s)
+	list.Total = len(list.Items)
+	if err == nil && list.Total == 0 {
+		err = fsm.Errorf(fsm.NotFound,
+			"backup %s has no layout of disks; backups of / have one since version 0.11.0, except for imports",
+			s.Backup)
+	}
+
+	return list, err
+}
+
 // queryPath returns the query parameter path, cleaned and absolute within the backup.
 func queryPath(c *rest.Call) (string, error) {
 	p := c.Query.Get("path")
@@ -112,7 +149,7 @@ func checkPathInBackup(field, p string) error {
 
 // sendFile sends a file of a backup, or the requested range of it. An interrupted download can
 // resume on any manager. If several ranges are requested, it sends the whole file.
-func sendFile(c *rest.Call) error {
+func sendFile(c *rest.Call, mounts *mountReads) error {
 	name, err := queryPath(c)
 	if err != nil {
 		return err
@@ -131,11 +168,13 @@ func sendFile(c *rest.Call) error {
 	defer content.Close()
 
 	form := ""
-	if part := c.Request.Header.Get("Range"); part != "" {
-		form = "(" + fsm.Truncate(part, 60) + ")"
+	if c.Request.Header.Get("Range") != "" {
+		form = inRanges
 	}
-	if err := response.record(name, form); err != nil {
-		return err
+	if response.count = mounts.counter(c, s.Backup, name); response.count == nil {
+		if err := response.record(name, form); err != nil {
+			return err
+		}
 	}
 
 	c.SetHeader("Content-Type", "application/octet-stream")

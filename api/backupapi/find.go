@@ -129,7 +129,7 @@ func readableBackups(c *rest.Call, client *fsm.Client, from, to table.Time, task
 	for b := range c.View.Backups.By("client", client.ID) {
 		stored := b.Snapshot != "" && b.Status != fsm.Deleted &&
 			!b.GivenUp && (b.Repository == client.Repository || !c.View.IsBackupLost(b))
-		inRange := b.StartedAt >= from && (to == 0 || b.StartedAt < to)
+		inRange := b.Date() >= from && (to == 0 || b.Date() < to)
 		ofTask := task == "" || slices.Contains(tasks, b.Task)
 		if stored && inRange && ofTask && c.Sees(b) {
 			all = append(all, b)
@@ -137,7 +137,7 @@ func readableBackups(c *rest.Call, client *fsm.Client, from, to table.Time, task
 	}
 
 	slices.SortFunc(all, func(a, b *fsm.Backup) int {
-		return cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(b.ID, a.ID))
+		return cmp.Or(cmp.Compare(b.Date(), a.Date()), cmp.Compare(b.ID, a.ID))
 	})
 
 	return all
@@ -267,7 +267,7 @@ func searchResultPage(
 
 	for _, f := range remainder[:min(len(remainder), limit)] {
 		b := backups[order[f.Backup]]
-		f.StartedAt = b.StartedAt.Time()
+		f.StartedAt = b.Date().Time()
 		if b.Task != "" {
 			f.Task = model.TaskName(c.View, b.Task)
 		}

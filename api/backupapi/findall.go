@@ -71,7 +71,7 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 		}
 	}
 
-	slices.SortFunc(remaining, func(a, b storedfiles.Client) int { return a.Compare(b.Backups[0].StartedAt, b.ID) })
+	slices.SortFunc(remaining, func(a, b storedfiles.Client) int { return a.Compare(b.Backups[0].Date(), b.ID) })
 	open := func(backups []*fsm.Backup) ([]backend.Stored, error) { return openBackups(c, backups) }
 	search := storedfiles.Search{
 		Files:       c.Files,
@@ -90,7 +90,7 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 	out.Searched = out.Clients - len(remaining) + done
 	if done < len(remaining) {
 		b := remaining[done-1]
-		out.Next = base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "%d %d %s", now, b.Backups[0].StartedAt, b.ID))
+		out.Next = base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "%d %d %s", now, b.Backups[0].Date(), b.ID))
 	}
 
 	return out, nil

@@ -136,6 +136,10 @@ func TestFindAnywhereNamesMissedClients(t *testing.T) {
 	}
 
 	env.ThreeManagers(0)
+	for i := range env.ClusterStatus.Members {
+		env.ClusterStatus.Members[i].Running = true
+	}
+
 	for i, blocked := range []bool{false, true} {
 		env.ClusterStatus.Members[i].Full = "no room"
 		env.Mentions(t, "/v1/backups/waits", "their disks are full", blocked)

@@ -337,7 +337,7 @@ func jobInPath(c *rest.Call, kind fsm.JobKind) (*fsm.Job, error) {
 		if kind == "" {
 			kind = "job"
 		}
-		return nil, fsm.Errorf(fsm.NotFound, "no %s %q", kind, id)
+		return nil, fsm.MissingObject(string(kind), id)
 	}
 
 	return j, c.MustSee(c.View.GuardsOf(j))

@@ -97,8 +97,8 @@ func showRepair(v *fsm.View, r *fsm.Repository) *Repair {
 		if p.Verified {
 			out.Text += ", but all backups outside the bin are intact"
 		} else if len(out.DamagedBackups) == 0 {
-			out.Problems = append(out.Problems, "the list of backups can't be read, so any of them may be lost for "+
-				"good when you give up; until then, new backups may fail")
+			out.Problems = append(out.Problems, "the list of backups can't be read, so new backups may fail; "+
+				"giving up rebuilds it from older lists, and then names the backups that those lack")
 		}
 	}
 
@@ -121,10 +121,13 @@ func describeWait(v *fsm.View, jobs []string) string {
 }
 
 func describeIntact(v *fsm.View, r *fsm.Repository) string {
-	for b := range v.BackupsIn(r.ID) {
-		if b.GivenUp {
-			return "nothing is damaged but the backups that were given up"
-		}
+	if len(v.GivenUpBackups(r.ID)) > 0 {
+		return "nothing is damaged but the backups that were given up"
+	}
+
+	if v.Backups.Count("bin", r.ID) > 0 {
+		return "all copies and backups are intact, but those in the bin were not checked and may lack data; " +
+			"to check one, undelete it and repair again"
 	}
 
 	return "all copies and backups are intact"

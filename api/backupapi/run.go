@@ -1,8 +1,10 @@
 package backupapi
 
 import (
+	"slices"
 	"time"
 
+	"bcm/api/backend"
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
@@ -197,17 +199,8 @@ func clockWait(a *rest.API, v *fsm.View, node string, hasReported bool) *Wait {
 
 // managersWait returns a reason if no run can start or end, although the managers may have a leader.
 func managersWait(a *rest.API) *Wait {
-	voters, full := 0, 0
-	for _, m := range a.Cluster.Status().Members {
-		if m.Voter {
-			voters++
-		}
-		if m.Voter && m.Full != "" {
-			full++
-		}
-	}
-
-	if full == 0 || 2*full < voters {
+	s := a.Cluster.Status()
+	if s.HasMajority() || !slices.ContainsFunc(s.Voters(), func(m backend.Member) bool { return m.Full != "" }) {
 		return nil
 	}
 

@@ -103,7 +103,8 @@ func storedRepository(c *rest.Call) (backend.Stored, error) {
 	if ref := c.Query.Get("storage"); ref != "" {
 		n, ok := c.View.Nodes.Find(ref)
 		if !ok || !c.View.HasDataOf(r, n.ID) {
-			return backend.Stored{}, rest.Invalid("storage", "no storage %q has a copy of repository %s", ref, r.Name)
+			return backend.Stored{}, fsm.InvalidField("storage", "no storage %q has a copy of repository %s",
+				ref, r.Name).Lacking("storage", ref)
 		}
 		storage = n.ID
 	}

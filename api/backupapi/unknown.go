@@ -1,6 +1,7 @@
 package backupapi
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -185,9 +186,13 @@ func removeRepository(c *rest.Call) (err error) {
 
 // adviseListing adds to the error about a repository that wasn't found where to look for it.
 func adviseListing(err error) error {
-	if fsm.CodeOf(err) != fsm.NotFound {
+	var cause *fsm.Error
+	if !errors.As(err, &cause) || cause.Code != fsm.NotFound {
 		return err
 	}
 
-	return fsm.Errorf(fsm.NotFound, "%v; bcm repository unknown lists the IDs of those that only storages have", err)
+	advised := *cause
+	advised.Message += "; bcm repository unknown lists the IDs of those that only storages have"
+
+	return &advised
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/machine"
 	"bcm/fsm/table"
+	"bcm/internal/dial"
 	"bcm/pki"
 )
 
@@ -57,18 +57,26 @@ type AgentClient struct {
 
 	mu         sync.Mutex
 	conns      []*managerConn
+	learned    []fsm.Peer      // the last argument of onManagers
 	lastAnswer time.Time       // time of the last answer
 	hostNames  map[string]bool // host names in the managers' certificates
 }
 
 // NewAgentClient returns an AgentClient to the managers. An entry without an id stands for any
-// manager that answers at its address. If learned is not nil, it is called whenever the cluster's
-// list of managers changes.
+// manager that answers at its address. If learned is not nil, it is called whenever the list for the
+// next start changes: the cluster's managers, after other addresses if the node depends on those.
 func NewAgentClient(identity *pki.Holder, managers []fsm.Peer, learned func([]fsm.Peer)) *AgentClient {
 	c := &AgentClient{
 		identity:   identity,
 		onManagers: learned,
+		learned:    slices.Clone(managers),
 		hostNames:  map[string]bool{},
+	}
+
+	for _, m := range managers {
+		if m.ID == "" { // the advertised addresses have failed before
+			c.Add(m)
+		}
 	}
 
 	managers = slices.Clone(managers)
@@ -96,7 +104,7 @@ func (c *AgentClient) newConn(m fsm.Peer) *managerConn {
 
 // newHTTPClient returns an HTTP client for one protocol of a manager's member port.
 func (c *AgentClient) newHTTPClient(protocol string, m fsm.Peer) *http.Client {
-	dialer := &net.Dialer{Timeout: agentDialTimeout}
+	dialer := dial.Dialer{Timeout: agentDialTimeout}
 	trust := c.identity.ClientTLS(protocol, m.ID)
 	verify := trust.VerifyConnection
 	trust.VerifyConnection = func(state tls.ConnectionState) error {
@@ -161,12 +169,18 @@ func (c *AgentClient) Orders(ctx context.Context, _ string, after uint64) (fsm.O
 	request := struct {
 		After uint64 `cbor:"after"`
 	}{after}
-	if err := c.call(ctx, agentCallTimeout+c.wait, ordersPath, request, &orders); err != nil {
+
+	var via *managerConn
+	clientFor := func(conn *managerConn) *http.Client {
+		via = conn
+		return conn.http
+	}
+	if err := c.callWith(ctx, agentCallTimeout+c.wait, ordersPath, request, &orders, clientFor); err != nil {
 		return fsm.Orders{}, err
 	}
 
 	c.formats.Store(int64(max(orders.Formats, 1))) // older managers don't send it; they have version 1
-	c.updateManagers(orders.Managers)
+	c.updateManagers(orders.Managers, via)
 	return orders, nil
 }
 
@@ -285,58 +299,4 @@ func (c *AgentClient) headers(path string) http.Header {
 	}
 
 	return h
-}
-
-// updateManagers replaces the known managers by those that the cluster has now.
-func (c *AgentClient) updateManagers(managers []fsm.Peer) {
-	if len(managers) == 0 {
-		return
-	}
-
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	known := make([]fsm.Peer, len(c.conns))
-	for i, conn := range c.conns {
-		known[i] = conn.Peer
-	}
-
-	isNew := func(m fsm.Peer) bool { return !slices.Contains(known, m) }
-	if len(known) == len(managers) && !slices.ContainsFunc(managers, isNew) {
-		return
-	}
-
-	c.conns = c.merge(managers)
-	if c.onManagers != nil {
-		c.onManagers(slices.Clone(managers))
-	}
-}
-
-// merge returns the connections to managers: existing ones in their order, then new ones.
-// Managers that are no longer listed are dropped.
-func (c *AgentClient) merge(managers []fsm.Peer) []*managerConn {
-	var conns []*managerConn
-	for _, conn := range c.conns {
-		at := slices.IndexFunc(managers, func(m fsm.Peer) bool {
-			return m.Address == conn.Address && (conn.ID == "" || conn.ID == m.ID)
-		})
-		if at < 0 {
-			conn.http.CloseIdleConnections()
-			continue
-		}
-
-		if conn.ID == "" {
-			conn = c.newConn(managers[at])
-		}
-
-		conns = append(conns, conn)
-	}
-
-	for _, m := range managers {
-		if !slices.ContainsFunc(conns, func(conn *managerConn) bool { return conn.Peer == m }) {
-			conns = append(conns, c.newConn(m))
-		}
-	}
-
-	return conns
 }

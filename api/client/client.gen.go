@@ -169,6 +169,9 @@ type Alert struct {
 	// Cause Cause of the problem; may be empty
 	Cause string `json:"cause"`
 
+	// CausedBy ID of the alert in this list that has caused this one; absent if there is none, or if that is silenced
+	CausedBy *string `json:"caused_by,omitempty"`
+
 	// Command Command for the next step; empty if there is none
 	Command string `json:"command"`
 
@@ -225,7 +228,10 @@ type AlertTypes struct {
 
 // Alerts defines model for Alerts.
 type Alerts struct {
-	// Items Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first
+	// IdleSilences Silences that last although their alerts don't exist now; absent if there are none
+	IdleSilences *[]IdleSilence `json:"idle_silences,omitempty"`
+
+	// Items Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first. Consequences follow their cause, at the place of the most harmful of them
 	Items []Alert `json:"items"`
 	Total int64   `json:"total"`
 }
@@ -394,9 +400,12 @@ type Backup struct {
 	DeletedBy *string `json:"deleted_by,omitempty"`
 
 	// Division Parts and readers; only if it is divided
-	Division   *DivisionSummary `json:"division,omitempty"`
-	Error      *string          `json:"error"`
-	FinishedAt *time.Time       `json:"finished_at"`
+	Division *DivisionSummary `json:"division,omitempty"`
+
+	// DrillError Why a restore drill of the backup has failed, until a later one passes
+	DrillError *string    `json:"drill_error,omitempty"`
+	Error      *string    `json:"error"`
+	FinishedAt *time.Time `json:"finished_at"`
 
 	// GivenUp It lacks some or all of its data, and a user has accepted that in a repair
 	GivenUp *bool `json:"given_up,omitempty"`
@@ -467,6 +476,9 @@ type Backup struct {
 	// Storages Names of the storages
 	Storages []string `json:"storages"`
 
+	// TakenAt Only for an import: the time at which another program has backed up its files
+	TakenAt *time.Time `json:"taken_at,omitempty"`
+
 	// Task Name of the task; empty for a backup without a task
 	Task string `json:"task"`
 
@@ -516,6 +528,9 @@ type BackupInput struct {
 	// Secrets Secret environment variables of the commands, by name. Values are stored encrypted and cannot be read. Omitted variables are kept; an empty value removes one
 	Secrets *map[string]string `json:"secrets,omitempty"`
 	Source  *Source            `json:"source,omitempty"`
+
+	// TakenAt Imports files that another program has backed up at this time; only without a task. If the client has a whole import of the same paths and time, that one is returned
+	TakenAt *time.Time `json:"taken_at,omitempty"`
 
 	// Task Id or name of the task
 	Task *string `json:"task,omitempty"`
@@ -1041,6 +1056,24 @@ type ChangeTotal struct {
 	Files int64 `json:"files"`
 }
 
+// CheckReport defines model for CheckReport.
+type CheckReport struct {
+	// ExitCode -1 if the script has not ended by itself
+	ExitCode int64 `json:"exit_code"`
+
+	// Output End of the script's output
+	Output string `json:"output"`
+
+	// RestoreSeconds Time that the restore of the whole backup took; 0 if it has not finished
+	RestoreSeconds float64 `json:"restore_seconds"`
+
+	// Result passed, failed or could_not_run
+	Result string `json:"result"`
+
+	// ScriptHash SHA-256 of the script, in hex
+	ScriptHash string `json:"script_hash"`
+}
+
 // Client defines model for Client.
 type Client struct {
 	Address string `json:"address"`
@@ -1105,8 +1138,11 @@ type ClientChange struct {
 	NewRepository *bool `json:"new_repository,omitempty"`
 
 	// Node Only empty: backup managers read the client's data again. Remove its own agent first
-	Node     *string `json:"node,omitempty"`
-	Parallel *int64  `json:"parallel,omitempty"`
+	Node *string `json:"node,omitempty"`
+
+	// OwnAgent true lets its backups wait until the machine is enrolled; false is the same as an empty node
+	OwnAgent *bool  `json:"own_agent,omitempty"`
+	Parallel *int64 `json:"parallel,omitempty"`
 
 	// Placement New placement; absent fields stay as they are
 	Placement *PlacementChange `json:"placement,omitempty"`
@@ -1125,6 +1161,9 @@ type ClientFile struct {
 
 	// Client Name of the client
 	Client string `json:"client"`
+
+	// Inode Only on request
+	Inode *Inode `json:"inode,omitempty"`
 
 	// Mode Permission bits in octal
 	//
@@ -1268,6 +1307,9 @@ type ClusterState struct {
 	// Digest Hash of the state at digest_index; equal on all managers of the same version
 	Digest      string `json:"digest"`
 	DigestIndex int64  `json:"digest_index"`
+
+	// ExpectedManagers Number of managers in the configuration of the answering manager, as long as fewer have joined
+	ExpectedManagers *int64 `json:"expected_managers,omitempty"`
 
 	// FailureTolerance Number of managers that may fail now without stopping the cluster
 	FailureTolerance int64 `json:"failure_tolerance"`
@@ -1560,7 +1602,10 @@ type DayStats struct {
 	Bytes     int64 `json:"bytes"`
 	Failed    int64 `json:"failed"`
 	Succeeded int64 `json:"succeeded"`
-	Warning   int64 `json:"warning"`
+
+	// Suspicious Those with warnings that are far smaller than before
+	Suspicious *int64 `json:"suspicious,omitempty"`
+	Warning    int64  `json:"warning"`
 }
 
 // Deletion defines model for Deletion.
@@ -1701,6 +1746,9 @@ type DrillReport struct {
 
 	// Certificate Certificate of the node at that time, in DER
 	Certificate []byte `json:"certificate"`
+
+	// Check Only if the task has a check
+	Check *CheckReport `json:"check,omitempty"`
 
 	// Files Number of restored files that match the repository
 	Files int64 `json:"files"`
@@ -1934,6 +1982,15 @@ type FieldError struct {
 type Figures struct {
 	Cancelled int64 `json:"cancelled"`
 
+	// CheckRestoreSeconds Mean time that their restores took, in seconds
+	CheckRestoreSeconds *float64 `json:"check_restore_seconds,omitempty"`
+
+	// ChecksNotRun Drills whose check could not run; they count neither as passed nor as failed
+	ChecksNotRun *int64 `json:"checks_not_run,omitempty"`
+
+	// ChecksPassed Passed drills that restored a whole backup and ran the task's check
+	ChecksPassed *int64 `json:"checks_passed,omitempty"`
+
 	// Deleted Backups that people or the retention have deleted
 	Deleted      int64 `json:"deleted"`
 	Downloads    int64 `json:"downloads"`
@@ -1950,6 +2007,9 @@ type Figures struct {
 	// Growth Change of the size in the period. A first size doesn't count
 	Growth int64 `json:"growth"`
 
+	// Incomplete Good backups that lack files
+	Incomplete *int64 `json:"incomplete,omitempty"`
+
 	// Manual Backups that no schedule has started
 	Manual int64 `json:"manual"`
 
@@ -1957,8 +2017,12 @@ type Figures struct {
 	Missed int64 `json:"missed"`
 
 	// NewBytes Bytes that backups have written to storage
-	NewBytes int64 `json:"new_bytes"`
-	Restores int64 `json:"restores"`
+	NewBytes       int64  `json:"new_bytes"`
+	Restores       int64  `json:"restores"`
+	RestoresFailed *int64 `json:"restores_failed,omitempty"`
+
+	// RestoresGood Those of the restores that have succeeded
+	RestoresGood *int64 `json:"restores_good,omitempty"`
 
 	// Seconds Mean duration of the backups that have stored data, in seconds
 	Seconds int64 `json:"seconds"`
@@ -1975,6 +2039,9 @@ type Figures struct {
 
 // File defines model for File.
 type File struct {
+	// Inode Only on request
+	Inode *Inode `json:"inode,omitempty"`
+
 	// Mode Permission bits in octal
 	//
 	// Examples: 0644
@@ -2012,6 +2079,9 @@ type FileChange struct {
 	// Files Number of files; 1 unless it is a folder
 	Files int64 `json:"files"`
 
+	// Inode Only on request
+	Inode *Inode `json:"inode,omitempty"`
+
 	// Mode Permission bits in octal
 	//
 	// Examples: 0644
@@ -2048,6 +2118,9 @@ type FileChange struct {
 type FileVersion struct {
 	// Backups Ids of the backups with this version, newest first
 	Backups []string `json:"backups"`
+
+	// Inode Only on request
+	Inode *Inode `json:"inode,omitempty"`
 
 	// Mode Permission bits in octal
 	//
@@ -2159,6 +2232,9 @@ type FoundAnywhere struct {
 type FoundFile struct {
 	// Backup Id of the newest backup with this version
 	Backup string `json:"backup"`
+
+	// Inode Only on request
+	Inode *Inode `json:"inode,omitempty"`
 
 	// Mode Permission bits in octal
 	//
@@ -2430,11 +2506,23 @@ type History struct {
 	// Days The oldest first
 	Days  []HistoryDay `json:"days"`
 	Total Figures      `json:"total"`
+
+	// Zone Time zone of the days
+	Zone *string `json:"zone,omitempty"`
 }
 
 // HistoryDay defines model for HistoryDay.
 type HistoryDay struct {
 	Cancelled int64 `json:"cancelled"`
+
+	// CheckRestoreSeconds Mean time that their restores took, in seconds
+	CheckRestoreSeconds *float64 `json:"check_restore_seconds,omitempty"`
+
+	// ChecksNotRun Drills whose check could not run; they count neither as passed nor as failed
+	ChecksNotRun *int64 `json:"checks_not_run,omitempty"`
+
+	// ChecksPassed Passed drills that restored a whole backup and ran the task's check
+	ChecksPassed *int64 `json:"checks_passed,omitempty"`
 
 	// Day Examples: 2026-01-31
 	Day string `json:"day"`
@@ -2455,6 +2543,9 @@ type HistoryDay struct {
 	// Growth Change of the size in the period. A first size doesn't count
 	Growth int64 `json:"growth"`
 
+	// Incomplete Good backups that lack files
+	Incomplete *int64 `json:"incomplete,omitempty"`
+
 	// Manual Backups that no schedule has started
 	Manual int64 `json:"manual"`
 
@@ -2462,8 +2553,15 @@ type HistoryDay struct {
 	Missed int64 `json:"missed"`
 
 	// NewBytes Bytes that backups have written to storage
-	NewBytes int64 `json:"new_bytes"`
-	Restores int64 `json:"restores"`
+	NewBytes       int64  `json:"new_bytes"`
+	Restores       int64  `json:"restores"`
+	RestoresFailed *int64 `json:"restores_failed,omitempty"`
+
+	// RestoresGood Those of the restores that have succeeded
+	RestoresGood *int64 `json:"restores_good,omitempty"`
+
+	// Result The worst result of its backups: failed, suspicious, missed, incomplete, good or none
+	Result *string `json:"result,omitempty"`
 
 	// Seconds Mean duration of the backups that have stored data, in seconds
 	Seconds int64 `json:"seconds"`
@@ -2492,6 +2590,17 @@ type HoldChange struct {
 	Until  *time.Time `json:"until,omitempty"`
 }
 
+// IdleSilence defines model for IdleSilence.
+type IdleSilence struct {
+	// Id ID of the alert
+	Id string `json:"id"`
+
+	// Kind Type of the alert
+	Kind    string  `json:"kind"`
+	Object  Object  `json:"object"`
+	Silence Silence `json:"silence"`
+}
+
 // Impact defines model for Impact.
 type Impact struct {
 	// Backups Ids of the backups running on the node
@@ -2506,6 +2615,9 @@ type Impact struct {
 	// Jobs Ids of the restores and other jobs running on the node
 	Jobs []string `json:"jobs"`
 
+	// NeededForMajority Whether the other managers would have no majority without it at the moment
+	NeededForMajority *bool `json:"needed_for_majority,omitempty"`
+
 	// Node Name of the node
 	Node string `json:"node"`
 
@@ -2518,11 +2630,32 @@ type Impact struct {
 	// Servers Names of the SEP sesam servers that only this node can reach
 	Servers []string `json:"servers"`
 
+	// Spare Whether it is a spare manager, which has no vote
+	Spare *bool `json:"spare,omitempty"`
+
 	// Waiting Names of clients whose backups would wait for a complete copy or for the return of the node
 	Waiting []string `json:"waiting"`
 
 	// WithoutRunner Names of clients with tasks that no other node could run now
 	WithoutRunner []string `json:"without_runner"`
+}
+
+// Inode defines model for Inode.
+type Inode struct {
+	// Device Number of a device
+	Device *int64 `json:"device,omitempty"`
+
+	// LinkKey Equal for the hard links of one file in a backup
+	LinkKey *string `json:"link_key,omitempty"`
+
+	// Mode Type and permissions as in stat(2), reduced to what the file's access lists allow
+	Mode int32 `json:"mode"`
+
+	// Target Target of a symlink, which need not be UTF-8
+	Target *[]byte `json:"target,omitempty"`
+
+	// Xattrs Extended attributes
+	Xattrs *map[string][]byte `json:"xattrs,omitempty"`
 }
 
 // Job defines model for Job.
@@ -2698,6 +2831,9 @@ type JoinToken struct {
 	// Index Index of the last change
 	Index int64 `json:"index"`
 
+	// Lasting Whether the token is valid until it is revoked; uses and expires_at then have no meaning
+	Lasting *bool `json:"lasting,omitempty"`
+
 	// Name Purpose of the token
 	Name    string `json:"name"`
 	Revoked bool   `json:"revoked"`
@@ -2715,6 +2851,9 @@ type JoinToken struct {
 
 // JoinTokenInput defines model for JoinTokenInput.
 type JoinTokenInput struct {
+	// Lasting Makes a secret: a token without ttl and uses that admits only new nodes, until it is revoked
+	Lasting *bool `json:"lasting,omitempty"`
+
 	// Name Purpose of the token
 	Name *string `json:"name,omitempty"`
 
@@ -2771,6 +2910,16 @@ type LaunchInput struct {
 
 	// Task Name of the task on the server
 	Task string `json:"task"`
+}
+
+// LayoutSection defines model for LayoutSection.
+type LayoutSection struct {
+	// Command Examples: sfdisk --dump /dev/sda
+	Command string `json:"command"`
+
+	// Error Why the command has failed
+	Error  *string `json:"error,omitempty"`
+	Output string  `json:"output"`
 }
 
 // LeaderInput defines model for LeaderInput.
@@ -2952,6 +3101,17 @@ type ListJob struct {
 // ListJoinToken defines model for ListJoinToken.
 type ListJoinToken struct {
 	Items []JoinToken `json:"items"`
+
+	// Next Cursor of the next page; absent on the last page
+	Next *string `json:"next,omitempty"`
+
+	// Total Number of items on all pages
+	Total int64 `json:"total"`
+}
+
+// ListLayoutSection defines model for ListLayoutSection.
+type ListLayoutSection struct {
+	Items []LayoutSection `json:"items"`
 
 	// Next Cursor of the next page; absent on the last page
 	Next *string `json:"next,omitempty"`
@@ -3221,6 +3381,9 @@ type MadeJoinToken struct {
 	// Index Index of the last change
 	Index int64 `json:"index"`
 
+	// Lasting Whether the token is valid until it is revoked; uses and expires_at then have no meaning
+	Lasting *bool `json:"lasting,omitempty"`
+
 	// Name Purpose of the token
 	Name    string `json:"name"`
 	Revoked bool   `json:"revoked"`
@@ -3413,6 +3576,12 @@ type Member struct {
 	// OtherCluster A manager of another cluster answers at its address
 	OtherCluster *bool `json:"other_cluster,omitempty"`
 
+	// Running It answers the other managers, even if it is not healthy
+	Running *bool `json:"running,omitempty"`
+
+	// Spare It has the state, but no vote. It takes the vote of a voter that is removed or stays down
+	Spare *bool `json:"spare,omitempty"`
+
 	// Understands Newest version of the stored formats that the program supports
 	Understands int64 `json:"understands"`
 
@@ -3603,6 +3772,8 @@ type NodeChange struct {
 
 // NodeStats defines model for NodeStats.
 type NodeStats struct {
+	// Asleep Offline agents of clients whose backups are young enough; absent if there are none
+	Asleep   *int64           `json:"asleep,omitempty"`
 	ByRole   map[string]int64 `json:"by_role"`
 	ByStatus map[string]int64 `json:"by_status"`
 
@@ -3660,6 +3831,9 @@ type ObjectChange struct {
 
 	// Approval Id of the approval for which the change waits
 	Approval *string `json:"approval,omitempty"`
+
+	// Consequences Effects of the change, such as new access for users or lost secrets
+	Consequences *[]string `json:"consequences,omitempty"`
 
 	// Deletes Backups that are deleted because a retention changes, or the time zone of its days
 	Deletes *[]Deletion   `json:"deletes,omitempty"`
@@ -3886,15 +4060,17 @@ type Provider struct {
 	Enabled    bool   `json:"enabled"`
 
 	// Error Why its users could not be confirmed the last time
-	Error       string `json:"error"`
-	GroupsClaim string `json:"groups_claim"`
-	HasSecret   bool   `json:"has_secret"`
+	Error       string    `json:"error"`
+	Factors     *[]string `json:"factors,omitempty"`
+	GroupsClaim string    `json:"groups_claim"`
+	HasSecret   bool      `json:"has_secret"`
 
-	// Held Number of users who seem to have left, but are too many to be suspended without a person
+	// Held Number of users who seem to have left, but whom only a person may suspend
 	Held int64 `json:"held"`
 
 	// Id Unique id that never changes
-	Id string `json:"id"`
+	Id      string  `json:"id"`
+	IdField *string `json:"id_field,omitempty"`
 
 	// Index Index of the last change
 	Index  int64  `json:"index"`
@@ -3933,8 +4109,14 @@ type ProviderChange struct {
 	Credential *string `json:"credential,omitempty"`
 	Enabled    *bool   `json:"enabled,omitempty"`
 
+	// Factors Values of the claims amr or acr that prove a second factor, or any to leave that to the provider; default: the standard ones
+	Factors *[]string `json:"factors,omitempty"`
+
 	// GroupsClaim Claim with the groups, or a path such as realm_access.roles; default: groups
 	GroupsClaim *string `json:"groups_claim,omitempty"`
+
+	// IdField For a directory: attribute with a user's lasting id; default: objectGUID or entryUUID
+	IdField *string `json:"id_field,omitempty"`
 
 	// Issuer For OpenID Connect: the issuer's URL
 	Issuer *string `json:"issuer,omitempty"`
@@ -3968,8 +4150,14 @@ type ProviderInput struct {
 	Credential *string `json:"credential,omitempty"`
 	Enabled    *bool   `json:"enabled,omitempty"`
 
+	// Factors Values of the claims amr or acr that prove a second factor, or any to leave that to the provider; default: the standard ones
+	Factors *[]string `json:"factors,omitempty"`
+
 	// GroupsClaim Claim with the groups, or a path such as realm_access.roles; default: groups
 	GroupsClaim *string `json:"groups_claim,omitempty"`
+
+	// IdField For a directory: attribute with a user's lasting id; default: objectGUID or entryUUID
+	IdField *string `json:"id_field,omitempty"`
 
 	// Issuer For OpenID Connect: the issuer's URL
 	Issuer *string `json:"issuer,omitempty"`
@@ -3996,6 +4184,9 @@ type ProviderSync struct {
 
 	// Error Why some users could not be confirmed; they stay as they are
 	Error string `json:"error"`
+
+	// Unconfirmed Names of these users
+	Unconfirmed *[]string `json:"unconfirmed,omitempty"`
 }
 
 // ProviderSyncInput defines model for ProviderSyncInput.
@@ -4016,13 +4207,13 @@ type ProviderTest struct {
 
 // ProviderTestInput defines model for ProviderTestInput.
 type ProviderTestInput struct {
-	// User Name of a user to look up in a directory; no password is tried
+	// User Name of a user to check; no password is tried
 	User *string `json:"user,omitempty"`
 }
 
 // ProviderUserChange defines model for ProviderUserChange.
 type ProviderUserChange struct {
-	// Action suspend, resume, update, or hold if too many users seem to have left
+	// Action suspend, resume, update, or hold if a fault may explain the answer
 	Action string `json:"action"`
 
 	// Detail The reason for a suspension, or else the new groups
@@ -4281,9 +4472,30 @@ type Report struct {
 	CompleteSince *time.Time `json:"complete_since,omitempty"`
 	CreatedAt     time.Time  `json:"created_at"`
 
+	// Filter The clients and labels that were asked for
+	Filter *string `json:"filter,omitempty"`
+
+	// Grid Address of the console, or else the id of the cluster
+	Grid *string `json:"grid,omitempty"`
+
 	// Month Examples: 2026-01
-	Month string  `json:"month"`
-	Total Figures `json:"total"`
+	Month string `json:"month"`
+
+	// Notes Sentences about the limits of the report
+	Notes *[]string `json:"notes,omitempty"`
+
+	// Problems A line for each task or client with bad news, the worst first
+	Problems *[]string `json:"problems,omitempty"`
+
+	// ServerTasks The backups of SEP sesam servers, which total doesn't count
+	ServerTasks *[]ServerTask `json:"server_tasks,omitempty"`
+
+	// Summary The month in one line
+	Summary *string `json:"summary,omitempty"`
+	Total   Figures `json:"total"`
+
+	// Zone Time zone of the days
+	Zone *string `json:"zone,omitempty"`
 }
 
 // ReportAction defines model for ReportAction.
@@ -4291,17 +4503,23 @@ type ReportAction struct {
 	At     time.Time `json:"at"`
 	Detail string    `json:"detail"`
 
-	// Kind restore, download or deletion
+	// Kind restore, download, deletion, or retention for a change of one
 	Kind string `json:"kind"`
-	User string `json:"user"`
+
+	// Result Of a restore: its status, or unknown
+	Result *string `json:"result,omitempty"`
+	User   string  `json:"user"`
 }
 
 // ReportClient defines model for ReportClient.
 type ReportClient struct {
 	// Copies Number of storages from which the newest backups could be restored
-	Copies       int64  `json:"copies"`
-	CopiesWanted int64  `json:"copies_wanted"`
-	Name         string `json:"name"`
+	Copies       int64 `json:"copies"`
+	CopiesWanted int64 `json:"copies_wanted"`
+
+	// Days For each day of the month, the worst result of its backups, as in the history
+	Days *[]string `json:"days,omitempty"`
+	Name string    `json:"name"`
 
 	// Reason Why it is not protected
 	Reason *string `json:"reason,omitempty"`
@@ -4319,6 +4537,15 @@ type ReportClient struct {
 type ReportTask struct {
 	Cancelled int64 `json:"cancelled"`
 
+	// CheckRestoreSeconds Mean time that their restores took, in seconds
+	CheckRestoreSeconds *float64 `json:"check_restore_seconds,omitempty"`
+
+	// ChecksNotRun Drills whose check could not run; they count neither as passed nor as failed
+	ChecksNotRun *int64 `json:"checks_not_run,omitempty"`
+
+	// ChecksPassed Passed drills that restored a whole backup and ran the task's check
+	ChecksPassed *int64 `json:"checks_passed,omitempty"`
+
 	// Deleted Backups that people or the retention have deleted
 	Deleted      int64 `json:"deleted"`
 	Downloads    int64 `json:"downloads"`
@@ -4326,14 +4553,21 @@ type ReportTask struct {
 	DrillsPassed int64 `json:"drills_passed"`
 
 	// Due Scheduled times whose result is known
-	Due    int64 `json:"due"`
-	Failed int64 `json:"failed"`
+	Due     int64     `json:"due"`
+	Exclude *[]string `json:"exclude,omitempty"`
+	Failed  int64     `json:"failed"`
 
 	// Good Backups that have stored data and are not suspicious
 	Good int64 `json:"good"`
 
 	// Growth Change of the size in the period. A first size doesn't count
 	Growth int64 `json:"growth"`
+
+	// Incomplete Good backups that lack files
+	Incomplete *int64 `json:"incomplete,omitempty"`
+
+	// LongestGapDays Most days in a row without a good backup, including those before the month
+	LongestGapDays int64 `json:"longest_gap_days"`
 
 	// Manual Backups that no schedule has started
 	Manual int64 `json:"manual"`
@@ -4345,10 +4579,17 @@ type ReportTask struct {
 	Name string `json:"name"`
 
 	// NewBytes Bytes that backups have written to storage
-	NewBytes  int64  `json:"new_bytes"`
-	Restores  int64  `json:"restores"`
-	Retention string `json:"retention"`
-	Schedule  string `json:"schedule"`
+	NewBytes int64 `json:"new_bytes"`
+
+	// PausedDays Days at whose end the task was disabled, or its schedule disabled or paused
+	PausedDays     int64  `json:"paused_days"`
+	Restores       int64  `json:"restores"`
+	RestoresFailed *int64 `json:"restores_failed,omitempty"`
+
+	// RestoresGood Those of the restores that have succeeded
+	RestoresGood *int64 `json:"restores_good,omitempty"`
+	Retention    string `json:"retention"`
+	Schedule     string `json:"schedule"`
 
 	// Seconds Mean duration of the backups that have stored data, in seconds
 	Seconds int64 `json:"seconds"`
@@ -4361,6 +4602,9 @@ type ReportTask struct {
 
 	// Suspicious Backups that are far smaller than before, and that nobody has accepted
 	Suspicious int64 `json:"suspicious"`
+
+	// Times Times of the schedule
+	Times *string `json:"times,omitempty"`
 
 	// Warning Good backups with warnings
 	Warning int64 `json:"warning"`
@@ -4791,6 +5035,20 @@ type ServerObject struct {
 	UpdatedAt time.Time `json:"updated_at"`
 }
 
+// ServerTask defines model for ServerTask.
+type ServerTask struct {
+	Client string `json:"client"`
+
+	// Failed Failed or cancelled backups
+	Failed int64  `json:"failed"`
+	Good   int64  `json:"good"`
+	Name   string `json:"name"`
+	Server string `json:"server"`
+
+	// Warning Good backups with warnings
+	Warning int64 `json:"warning"`
+}
+
 // SesamServer defines model for SesamServer.
 type SesamServer struct {
 	// Accounts Accounts that members of groups use on the server through the proxy
@@ -4822,6 +5080,9 @@ type SesamServer struct {
 
 	// Sni Host name that identifies the server on ports shared by several servers
 	Sni string `json:"sni"`
+
+	// UnreachableFrom Names of the managers that have tried to reach the server and can't, with the reasons
+	UnreachableFrom *map[string]string `json:"unreachable_from,omitempty"`
 
 	// User The cluster's account on the server
 	User string `json:"user"`
@@ -4866,6 +5127,9 @@ type Settings struct {
 	Console     ConsoleSettings     `json:"console"`
 	Maintenance MaintenanceSettings `json:"maintenance"`
 	Renewal     RenewalSettings     `json:"renewal"`
+
+	// Zone Time zone in which the days of the history and of reports begin
+	Zone *string `json:"zone,omitempty"`
 }
 
 // SettingsChange defines model for SettingsChange.
@@ -4876,6 +5140,11 @@ type SettingsChange struct {
 	Console     *ConsoleChange     `json:"console,omitempty"`
 	Maintenance *MaintenanceChange `json:"maintenance,omitempty"`
 	Renewal     *RenewalChange     `json:"renewal,omitempty"`
+
+	// Zone Time zone of the history and of reports. Earlier days stay as they were recorded
+	//
+	// Examples: Europe/Berlin
+	Zone *string `json:"zone,omitempty"`
 }
 
 // Silence defines model for Silence.
@@ -4891,7 +5160,7 @@ type Silence struct {
 type SilenceInput struct {
 	Reason *string `json:"reason,omitempty"`
 
-	// Until Absent until the problem is solved
+	// Until The silence lasts until then, even if the alert ends and returns. Absent until the problem is solved
 	Until *time.Time `json:"until,omitempty"`
 }
 
@@ -4942,6 +5211,9 @@ type Snapshot struct {
 	// Known Whether the cluster has this backup and it is not deleted
 	Known     bool      `json:"known"`
 	StartedAt time.Time `json:"started_at"`
+
+	// TakenAt Only for an import: the time at which another program has backed up its files
+	TakenAt *time.Time `json:"taken_at,omitempty"`
 
 	// Task Name of the task at the time of the backup
 	Task string `json:"task"`
@@ -5273,7 +5545,16 @@ type Task struct {
 
 	// Deletes Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes
 	Deletes *[]Deletion `json:"deletes,omitempty"`
-	Enabled bool        `json:"enabled"`
+
+	// DrillCheck Script for bash with which restore drills test the whole restored backup
+	DrillCheck *string `json:"drill_check,omitempty"`
+
+	// DrillNode Name of the node that runs the restore drills; absent means any backup manager
+	DrillNode *string `json:"drill_node,omitempty"`
+
+	// DrillTimeout Time limit of drill_check; absent means 30m
+	DrillTimeout *string `json:"drill_timeout,omitempty"`
+	Enabled      bool    `json:"enabled"`
 
 	// Id Unique id that never changes
 	Id string `json:"id"`
@@ -5341,10 +5622,23 @@ type TaskChange struct {
 	// CommandUser User on the backup manager that runs the commands; empty means the user of the agent
 	//
 	// Examples: postgres
-	CommandUser *string            `json:"command_user,omitempty"`
-	Enabled     *bool              `json:"enabled,omitempty"`
-	Labels      *map[string]string `json:"labels,omitempty"`
-	Level       *string            `json:"level,omitempty"`
+	CommandUser *string `json:"command_user,omitempty"`
+
+	// DrillCheck Script for bash with which restore drills test the whole restored backup, in a sandbox; empty for none
+	//
+	// Examples: test -s index.html
+	DrillCheck *string `json:"drill_check,omitempty"`
+
+	// DrillNode Id or name of the node that runs the restore drills; empty means any backup manager
+	DrillNode *string `json:"drill_node,omitempty"`
+
+	// DrillTimeout Time limit of drill_check; 30m by default
+	//
+	// Examples: 2h
+	DrillTimeout *string            `json:"drill_timeout,omitempty"`
+	Enabled      *bool              `json:"enabled,omitempty"`
+	Labels       *map[string]string `json:"labels,omitempty"`
+	Level        *string            `json:"level,omitempty"`
 
 	// MaxAge Maximum age of the newest good backup, which raises an alert when it is older; empty derives it from the schedule
 	//
@@ -5396,6 +5690,19 @@ type TaskInput struct {
 	//
 	// Examples: postgres
 	CommandUser *string `json:"command_user,omitempty"`
+
+	// DrillCheck Script for bash with which restore drills test the whole restored backup, in a sandbox; empty for none
+	//
+	// Examples: test -s index.html
+	DrillCheck *string `json:"drill_check,omitempty"`
+
+	// DrillNode Id or name of the node that runs the restore drills; empty means any backup manager
+	DrillNode *string `json:"drill_node,omitempty"`
+
+	// DrillTimeout Time limit of drill_check; 30m by default
+	//
+	// Examples: 2h
+	DrillTimeout *string `json:"drill_timeout,omitempty"`
 
 	// Enabled true by default
 	Enabled *bool              `json:"enabled,omitempty"`
@@ -5550,6 +5857,9 @@ type Upcoming struct {
 
 	// UsualSeconds Median duration of the last good backups in seconds; null if there is none
 	UsualSeconds *int64 `json:"usual_seconds"`
+
+	// Zone Time zone of the schedule
+	Zone *string `json:"zone,omitempty"`
 }
 
 // User defines model for User.
@@ -6139,7 +6449,7 @@ type ListBackupsParams struct {
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
-	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
 	// Pinned Only pinned or only unpinned backups: true, false
@@ -6319,6 +6629,9 @@ type ListFilesParams struct {
 	// Start Skip the names that sort before this text, byte by byte
 	Start *string `form:"start,omitempty" json:"start,omitempty"`
 
+	// Inodes Add the field inode, and the directory itself as the first entry, named with a dot; total is 0
+	Inodes *bool `form:"inodes,omitempty" json:"inodes,omitempty"`
+
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
 
@@ -6352,6 +6665,21 @@ type GetFileParams struct {
 	// Path Path in the backup or original path on the client; default: /
 	Path *string `form:"path,omitempty" json:"path,omitempty"`
 
+	// Mount Id of the user's mount of this backup; the audit trail then has sums instead of each file
+	Mount *string `form:"mount,omitempty" json:"mount,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// GetLayoutParams defines parameters for GetLayout.
+type GetLayoutParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
 
@@ -6375,6 +6703,36 @@ type GetBackupLogParams struct {
 
 	// Wait Longest time to wait for a state newer than index, such as 30s
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// EndMountParams defines parameters for EndMount.
+type EndMountParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// KeepMountParams defines parameters for KeepMount.
+type KeepMountParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
 }
 
 // RerunBackupParams defines parameters for RerunBackup.
@@ -6751,7 +7109,7 @@ type ListClientsParams struct {
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
-	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -7486,7 +7844,7 @@ type GetHistoryParams struct {
 	// Client Id or name of a client; may be repeated; default: all
 	Client *[]string `form:"client,omitempty" json:"client,omitempty"`
 
-	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
 	// Task Id or name of a task
@@ -7906,7 +8264,7 @@ type ListNodesParams struct {
 	// Next Continues a list: the value of next in the previous page
 	Next *string `form:"next,omitempty" json:"next,omitempty"`
 
-	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
 	// Status Observed status of the node: joining, online, degraded, offline, left
@@ -8203,7 +8561,7 @@ type ListProtectionParams struct {
 	// Status Status of the protection: unprotected, overdue, at_risk, unscheduled, new, retired, protected
 	Status *[]string `form:"status,omitempty" json:"status,omitempty"`
 
-	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -8440,10 +8798,10 @@ type GetReportParams struct {
 	// Client Id or name of a client; may be repeated; default: all
 	Client *[]string `form:"client,omitempty" json:"client,omitempty"`
 
-	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
-	// Month Such as 2026-01, in UTC; default: the last whole month
+	// Month Such as 2026-01; default: the last whole month
 	Month *string `form:"month,omitempty" json:"month,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -8461,10 +8819,10 @@ type GetReportTableParams struct {
 	// Client Id or name of a client; may be repeated; default: all
 	Client *[]string `form:"client,omitempty" json:"client,omitempty"`
 
-	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
-	// Month Such as 2026-01, in UTC; default: the last whole month
+	// Month Such as 2026-01; default: the last whole month
 	Month *string `form:"month,omitempty" json:"month,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -8482,10 +8840,10 @@ type GetReportPageParams struct {
 	// Client Id or name of a client; may be repeated; default: all
 	Client *[]string `form:"client,omitempty" json:"client,omitempty"`
 
-	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
-	// Month Such as 2026-01, in UTC; default: the last whole month
+	// Month Such as 2026-01; default: the last whole month
 	Month *string `form:"month,omitempty" json:"month,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -8515,7 +8873,7 @@ type ListRepositoriesParams struct {
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
-	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
 	// Node Id or name of the node
@@ -8700,6 +9058,9 @@ type ListSnapshotFilesParams struct {
 
 	// Start Skip the names that sort before this text, byte by byte
 	Start *string `form:"start,omitempty" json:"start,omitempty"`
+
+	// Inodes Add the field inode, and the directory itself as the first entry, named with a dot; total is 0
+	Inodes *bool `form:"inodes,omitempty" json:"inodes,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
@@ -9130,7 +9491,7 @@ type ListTasksParams struct {
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
-	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
 	// Enabled Only enabled or only disabled tasks: true, false
@@ -9268,7 +9629,7 @@ type ListUpcomingParams struct {
 	// Client Id or name of a client; may be repeated; default: all
 	Client *[]string `form:"client,omitempty" json:"client,omitempty"`
 
-	// Label KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients
+	// Label KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients
 	Label *[]string `form:"label,omitempty" json:"label,omitempty"`
 
 	// Hours How far to look ahead, at most 744; default: 24
@@ -10151,12 +10512,33 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/backups/{backup}/files/content (the `GetFile` operationId).
 	GetFile(ctx context.Context, backup string, params *GetFileParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetLayout Get the layout of the client's disks from a backup of /
+	//
+	// Needs the right backups:restore.
+	//
+	// Corresponds with GET /v1/backups/{backup}/layout (the `GetLayout` operationId).
+	GetLayout(ctx context.Context, backup string, params *GetLayoutParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetBackupLog Get the log of a backup
 	//
 	// Needs the right backups:read.
 	//
 	// Corresponds with GET /v1/backups/{backup}/log (the `GetBackupLog` operationId).
 	GetBackupLog(ctx context.Context, backup string, params *GetBackupLogParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// EndMount End a mount
+	//
+	// Needs the right backups:restore.
+	//
+	// Corresponds with DELETE /v1/backups/{backup}/mounts/{mount} (the `EndMount` operationId).
+	EndMount(ctx context.Context, backup string, mount string, params *EndMountParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// KeepMount Begin or renew a mount, which keeps the backup for at least an hour
+	//
+	// Needs the right backups:restore.
+	//
+	// Corresponds with PUT /v1/backups/{backup}/mounts/{mount} (the `KeepMount` operationId).
+	KeepMount(ctx context.Context, backup string, mount string, params *KeepMountParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RerunBackup Repeat a backup that did not succeed
 	//
@@ -10525,7 +10907,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/cluster/log (the `FollowLog` operationId).
 	FollowLog(ctx context.Context, params *FollowLogParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// RemoveMember Remove a manager from the cluster
+	// RemoveMember Take a stopped manager out of the raft group
 	//
 	// Needs the right cluster:write.
 	//
@@ -12855,6 +13237,23 @@ func (c *Raw) GetFile(ctx context.Context, backup string, params *GetFileParams,
 	return c.Client.Do(req)
 }
 
+// GetLayout Get the layout of the client's disks from a backup of /
+//
+// Needs the right backups:restore.
+//
+// Corresponds with GET /v1/backups/{backup}/layout (the `GetLayout` operationId).
+func (c *Raw) GetLayout(ctx context.Context, backup string, params *GetLayoutParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetLayoutRequest(c.Server, backup, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetBackupLog Get the log of a backup
 //
 // Needs the right backups:read.
@@ -12862,6 +13261,40 @@ func (c *Raw) GetFile(ctx context.Context, backup string, params *GetFileParams,
 // Corresponds with GET /v1/backups/{backup}/log (the `GetBackupLog` operationId).
 func (c *Raw) GetBackupLog(ctx context.Context, backup string, params *GetBackupLogParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetBackupLogRequest(c.Server, backup, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// EndMount End a mount
+//
+// Needs the right backups:restore.
+//
+// Corresponds with DELETE /v1/backups/{backup}/mounts/{mount} (the `EndMount` operationId).
+func (c *Raw) EndMount(ctx context.Context, backup string, mount string, params *EndMountParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewEndMountRequest(c.Server, backup, mount, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// KeepMount Begin or renew a mount, which keeps the backup for at least an hour
+//
+// Needs the right backups:restore.
+//
+// Corresponds with PUT /v1/backups/{backup}/mounts/{mount} (the `KeepMount` operationId).
+func (c *Raw) KeepMount(ctx context.Context, backup string, mount string, params *KeepMountParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewKeepMountRequest(c.Server, backup, mount, params)
 	if err != nil {
 		return nil, err
 	}
@@ -13709,7 +14142,7 @@ func (c *Raw) FollowLog(ctx context.Context, params *FollowLogParams, reqEditors
 	return c.Client.Do(req)
 }
 
-// RemoveMember Remove a manager from the cluster
+// RemoveMember Take a stopped manager out of the raft group
 //
 // Needs the right cluster:write.
 //
@@ -20766,6 +21199,18 @@ func NewListFilesRequest(server string, backup string, params *ListFilesParams) 
 
 		}
 
+		if params.Inodes != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "inodes", *params.Inodes, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Consistent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -20972,6 +21417,103 @@ func NewGetFileRequest(server string, backup string, params *GetFileParams) (*ht
 
 		}
 
+		if params.Mount != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "mount", *params.Mount, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetLayoutRequest constructs an http.Request for the GetLayout method
+func NewGetLayoutRequest(server string, backup string, params *GetLayoutParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "backup", backup, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/backups/%s/layout", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
 		if params.Consistent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -21114,6 +21656,218 @@ func NewGetBackupLogRequest(server string, backup string, params *GetBackupLogPa
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewEndMountRequest constructs an http.Request for the EndMount method
+func NewEndMountRequest(server string, backup string, mount string, params *EndMountParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "backup", backup, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "mount", mount, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/backups/%s/mounts/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewKeepMountRequest constructs an http.Request for the KeepMount method
+func NewKeepMountRequest(server string, backup string, mount string, params *KeepMountParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "backup", backup, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "mount", mount, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/backups/%s/mounts/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
 	}
 
 	return req, nil
@@ -35654,6 +36408,18 @@ func NewListSnapshotFilesRequest(server string, repository string, snapshot stri
 
 		}
 
+		if params.Inodes != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "inodes", *params.Inodes, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Consistent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -40777,6 +41543,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/backups/{backup}/files/content (the `GetFile` operationId).
 	GetFileWithResponse(ctx context.Context, backup string, params *GetFileParams, reqEditors ...RequestEditorFn) (*GetFileResponse, error)
 
+	// GetLayoutWithResponse Get the layout of the client's disks from a backup of /
+	//
+	// Needs the right backups:restore.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/backups/{backup}/layout (the `GetLayout` operationId).
+	GetLayoutWithResponse(ctx context.Context, backup string, params *GetLayoutParams, reqEditors ...RequestEditorFn) (*GetLayoutResponse, error)
+
 	// GetBackupLogWithResponse Get the log of a backup
 	//
 	// Needs the right backups:read.
@@ -40785,6 +41560,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/backups/{backup}/log (the `GetBackupLog` operationId).
 	GetBackupLogWithResponse(ctx context.Context, backup string, params *GetBackupLogParams, reqEditors ...RequestEditorFn) (*GetBackupLogResponse, error)
+
+	// EndMountWithResponse End a mount
+	//
+	// Needs the right backups:restore.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/backups/{backup}/mounts/{mount} (the `EndMount` operationId).
+	EndMountWithResponse(ctx context.Context, backup string, mount string, params *EndMountParams, reqEditors ...RequestEditorFn) (*EndMountResponse, error)
+
+	// KeepMountWithResponse Begin or renew a mount, which keeps the backup for at least an hour
+	//
+	// Needs the right backups:restore.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/backups/{backup}/mounts/{mount} (the `KeepMount` operationId).
+	KeepMountWithResponse(ctx context.Context, backup string, mount string, params *KeepMountParams, reqEditors ...RequestEditorFn) (*KeepMountResponse, error)
 
 	// RerunBackupWithResponse Repeat a backup that did not succeed
 	//
@@ -41207,7 +42000,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/cluster/log (the `FollowLog` operationId).
 	FollowLogWithResponse(ctx context.Context, params *FollowLogParams, reqEditors ...RequestEditorFn) (*FollowLogResponse, error)
 
-	// RemoveMemberWithResponse Remove a manager from the cluster
+	// RemoveMemberWithResponse Take a stopped manager out of the raft group
 	//
 	// Needs the right cluster:write.
 	//
@@ -44702,6 +45495,54 @@ func (r GetFileResponse) ContentType() string {
 	return ""
 }
 
+type GetLayoutResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ListLayoutSection
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetLayoutResponse) GetJSON200() *ListLayoutSection {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetLayoutResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetLayoutResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetLayoutResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetLayoutResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetLayoutResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type GetBackupLogResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -44744,6 +45585,88 @@ func (r GetBackupLogResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetBackupLogResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type EndMountResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r EndMountResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r EndMountResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r EndMountResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r EndMountResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r EndMountResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type KeepMountResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r KeepMountResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r KeepMountResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r KeepMountResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r KeepMountResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r KeepMountResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -53878,6 +54801,21 @@ func (c *ClientWithResponses) GetFileWithResponse(ctx context.Context, backup st
 	return ParseGetFileResponse(rsp)
 }
 
+// GetLayoutWithResponse Get the layout of the client's disks from a backup of /
+//
+// Needs the right backups:restore.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/backups/{backup}/layout (the `GetLayout` operationId).
+func (c *ClientWithResponses) GetLayoutWithResponse(ctx context.Context, backup string, params *GetLayoutParams, reqEditors ...RequestEditorFn) (*GetLayoutResponse, error) {
+	rsp, err := c.GetLayout(ctx, backup, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetLayoutResponse(rsp)
+}
+
 // GetBackupLogWithResponse Get the log of a backup
 //
 // Needs the right backups:read.
@@ -53891,6 +54829,36 @@ func (c *ClientWithResponses) GetBackupLogWithResponse(ctx context.Context, back
 		return nil, err
 	}
 	return ParseGetBackupLogResponse(rsp)
+}
+
+// EndMountWithResponse End a mount
+//
+// Needs the right backups:restore.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/backups/{backup}/mounts/{mount} (the `EndMount` operationId).
+func (c *ClientWithResponses) EndMountWithResponse(ctx context.Context, backup string, mount string, params *EndMountParams, reqEditors ...RequestEditorFn) (*EndMountResponse, error) {
+	rsp, err := c.EndMount(ctx, backup, mount, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseEndMountResponse(rsp)
+}
+
+// KeepMountWithResponse Begin or renew a mount, which keeps the backup for at least an hour
+//
+// Needs the right backups:restore.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/backups/{backup}/mounts/{mount} (the `KeepMount` operationId).
+func (c *ClientWithResponses) KeepMountWithResponse(ctx context.Context, backup string, mount string, params *KeepMountParams, reqEditors ...RequestEditorFn) (*KeepMountResponse, error) {
+	rsp, err := c.KeepMount(ctx, backup, mount, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseKeepMountResponse(rsp)
 }
 
 // RerunBackupWithResponse Repeat a backup that did not succeed
@@ -54596,7 +55564,7 @@ func (c *ClientWithResponses) FollowLogWithResponse(ctx context.Context, params 
 	return ParseFollowLogResponse(rsp)
 }
 
-// RemoveMemberWithResponse Remove a manager from the cluster
+// RemoveMemberWithResponse Take a stopped manager out of the raft group
 //
 // Needs the right cluster:write.
 //
@@ -58657,6 +59625,39 @@ func ParseGetFileResponse(rsp *http.Response) (*GetFileResponse, error) {
 	return response, nil
 }
 
+// ParseGetLayoutResponse parses an HTTP response from a GetLayoutWithResponse call
+func ParseGetLayoutResponse(rsp *http.Response) (*GetLayoutResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetLayoutResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ListLayoutSection
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseGetBackupLogResponse parses an HTTP response from a GetBackupLogWithResponse call
 func ParseGetBackupLogResponse(rsp *http.Response) (*GetBackupLogResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -58677,6 +59678,64 @@ func ParseGetBackupLogResponse(rsp *http.Response) (*GetBackupLogResponse, error
 			return nil, err
 		}
 		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseEndMountResponse parses an HTTP response from a EndMountWithResponse call
+func ParseEndMountResponse(rsp *http.Response) (*EndMountResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &EndMountResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 204:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseKeepMountResponse parses an HTTP response from a KeepMountWithResponse call
+func ParseKeepMountResponse(rsp *http.Response) (*KeepMountResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &KeepMountResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 204:
+		break // No content-type
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -18,12 +17,13 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/internal/dial"
 	"bcm/pki"
 )
 
 // Config configures the connection to a grid.
 type Config struct {
-	Addresses []string         // of managers, as https://host:port or host:port; one is enough
+	Addresses []string         // of managers, as https://host:port[/prefix] or host:port; one is enough
 	Token     string           // session or API token; "" for calls that need none
 	CA        []byte           // in PEM: trusted instead of the system's CAs
 	Public    bool             // trust the system's CAs, too: managers may have a public certificate
@@ -103,7 +103,7 @@ func New(c Config) (*Grid, error) {
 	r.http = &http.Client{
 		Transport: &http.Transport{
 			Proxy:                 http.ProxyFromEnvironment,
-			DialContext:           (&net.Dialer{Timeout: dialTimeout}).DialContext,
+			DialContext:           dial.Dialer{Timeout: dialTimeout}.DialContext,
 			TLSClientConfig:       trust,
 			TLSHandshakeTimeout:   dialTimeout,
 			ResponseHeaderTimeout: timeout,
@@ -114,7 +114,7 @@ func New(c Config) (*Grid, error) {
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 
-	raw, err := NewClientWithResponses(r.managers[0].String(), WithHTTPClient(r))
+	raw, err := NewClientWithResponses(r.managers[0].Scheme+"://"+r.managers[0].Host, WithHTTPClient(r))
 	if err != nil {
 		return nil, err
 	}
@@ -130,19 +130,18 @@ func parseAddress(address string) (*url.URL, error) {
 	}
 
 	u, err := url.Parse(address)
-	if err != nil || !isOrigin(u) {
+	if err != nil || !isBase(u) {
 		return nil, fmt.Errorf("%w: %q; one looks like https://host:7443", ErrNoAddress, address)
 	}
 
-	return &url.URL{Scheme: u.Scheme, Host: u.Host}, nil
+	return &url.URL{Scheme: u.Scheme, Host: u.Host, Path: strings.TrimRight(u.Path, "/")}, nil
 }
 
-// isOrigin reports whether a URL is an HTTP or HTTPS address without a path or a query.
-func isOrigin(u *url.URL) bool {
+// isBase reports whether a URL is an HTTP or HTTPS address without a query. It may have the path of
+// a reverse proxy, but none of the API.
+func isBase(u *url.URL) bool {
 	isHTTP := u.Scheme == "https" || u.Scheme == "http"
-	onlyHost := strings.Trim(u.Path, "/") == "" && u.RawQuery == ""
-
-	return isHTTP && u.Host != "" && onlyHost
+	return isHTTP && u.Host != "" && u.RawQuery == "" && !strings.Contains(u.Path+"/", "/v1/")
 }
 
 // Close closes idle connections.
@@ -294,7 +293,10 @@ func (r *sender) requestFor(req *http.Request, at int, again bool) (*http.Reques
 	try := req.Clone(req.Context())
 	try.URL.Scheme = r.managers[at].Scheme
 	try.URL.Host = r.managers[at].Host
+	try.URL.Path = r.managers[at].Path + req.URL.Path
+	try.URL.RawPath = r.managers[at].EscapedPath() + req.URL.EscapedPath()
 	try.Host = ""
+
 	if again && req.GetBody != nil {
 		body, err := req.GetBody()
 		if err != nil {

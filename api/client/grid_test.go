@@ -192,6 +192,7 @@ func TestAddresses(t *testing.T) {
 		"":                         "",
 		"https://":                 "",
 		"ftp://x":                  "",
+		"https://x/backup/":        "https://x/backup",
 		"https://x/v1":             "",
 		"https://x?y":              "",
 		"https://a b":              "",

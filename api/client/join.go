@@ -16,6 +16,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/internal/backoff"
+	"bcm/internal/dial"
 	"bcm/pki"
 )
 
@@ -130,7 +131,7 @@ func Join(
 	pauses := backoff.New(firstJoinPause, maxJoinPause)
 	for {
 		var errs []error
-		final := len(addresses) > 0
+		final, answered := len(addresses) > 0, false
 		for _, address := range addresses {
 			a, err := joinAt(ctx, token, address, csr, node)
 			if err == nil {
@@ -139,13 +140,14 @@ func Join(
 
 			errs = append(errs, fmt.Errorf("manager at %s: %w", address, err))
 			final = final && isPermanent(err)
+			answered = answered || fsm.CodeOf(err) == fsm.Unauthorized || fsm.CodeOf(err) == fsm.Conflict
 		}
 
 		err := errors.Join(errs...)
 		if len(addresses) == 0 {
 			err = fmt.Errorf("%w: no address of a manager", ErrInvalidJoinArgument)
 		}
-		if final || len(addresses) == 0 {
+		if final || answered && token.Lasting || len(addresses) == 0 { // files that stay may name dead managers
 			return Admission{}, err
 		}
 		if refused != nil {
@@ -161,7 +163,7 @@ func Join(
 
 // isPermanent reports whether the error is permanent, so that a retry at that manager is useless.
 func isPermanent(err error) bool {
-	if errors.Is(err, pki.ErrPin) {
+	if errors.Is(err, pki.ErrPin) || errors.Is(err, pki.ErrSecret) {
 		return true
 	}
 
@@ -248,10 +250,10 @@ func joinAt(ctx context.Context, token pki.Token, address string, csr []byte, n 
 	}
 
 	req.Header.Set("Content-Type", "application/json")
-	trust := pki.PinnedTLS(token.Pin, nil)
+	trust := token.ClientTLS()
 	trust.NextProtos = []string{"http/1.1"} // HTTP/2 has no advantage for a single request
 	hc := &http.Client{
-		Transport: &http.Transport{TLSClientConfig: trust, DisableKeepAlives: true},
+		Transport: &http.Transport{DialContext: dial.Context, TLSClientConfig: trust, DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error {
 			return http.ErrUseLastResponse // never send the token to another address
 		},
@@ -271,7 +273,7 @@ func joinAt(ctx context.Context, token pki.Token, address string, csr []byte, n 
 		return Admission{}, joinRefusal(resp, response)
 	}
 
-	return decodeAdmission(response, token.Pin)
+	return decodeAdmission(response, token)
 }
 
 // joinRefusal returns the error of an error response.
@@ -296,7 +298,7 @@ func joinRefusal(resp *http.Response, response []byte) error {
 
 // decodeAdmission decodes a manager's answer. It returns an error if the CA in it is not the one
 // that the token pins.
-func decodeAdmission(response []byte, pin string) (Admission, error) {
+func decodeAdmission(response []byte, token pki.Token) (Admission, error) {
 	var a joinAnswer
 	if err := json.Unmarshal(response, &a); err != nil {
 		return Admission{}, fmt.Errorf("an answer that cannot be read: %w", err)
@@ -306,7 +308,7 @@ func decodeAdmission(response []byte, pin string) (Admission, error) {
 	if err != nil {
 		return Admission{}, err
 	}
-	if actual != pin {
+	if !token.Lasting && actual != token.Pin {
 		return Admission{}, fmt.Errorf("%w: the answer has another one", pki.ErrPin)
 	}
 

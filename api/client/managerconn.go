@@ -15,7 +15,8 @@ import (
 // managerConn is the connection to one manager.
 type managerConn struct {
 	fsm.Peer
-	http *http.Client
+	http        *http.Client
+	hasAnswered bool // guarded by the mutex of the client
 }
 
 // call sends the request to one manager.

@@ -63,12 +63,21 @@ func lostNames(before, now []string) (losses []string) {
 		alias, of, _ := strings.Cut(name, " ")
 		isTypeItself := have[alias] && strings.HasPrefix(of, alias) // a former alias has become the type
 
-		if !have[name] && !isTypeItself {
+		if !have[name] && !isTypeItself && !isPromoted(name, now) {
 			losses = append(losses, "lost or changed: "+name)
 		}
 	}
 
 	return losses
+}
+
+// isPromoted reports whether a method of a view is now one of the tables that it embeds.
+func isPromoted(name string, now []string) bool {
+	method, ok := strings.CutPrefix(name, "fsm.View.")
+	own, _, isFunc := strings.Cut(name, "func(")
+	isHidden := slices.ContainsFunc(now, func(line string) bool { return strings.HasPrefix(line, own) })
+
+	return ok && isFunc && !isHidden && slices.Contains(now, "fsm.Tables."+method)
 }
 
 // surfaceReader collects exported declarations as text, one line each.

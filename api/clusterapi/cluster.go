@@ -27,6 +27,9 @@ type ClusterState struct {
 	// Number of managers that may fail now without stopping the cluster
 	FailureTolerance int `json:"failure_tolerance"`
 
+	// Number of managers in the configuration of the answering manager, as long as fewer have joined
+	ExpectedManagers int `json:"expected_managers,omitempty"`
+
 	CommitIndex  uint64 `json:"commit_index"`
 	AppliedIndex uint64 `json:"applied_index"`
 
@@ -68,7 +71,7 @@ func (ClusterArea) Operations() []rest.Route {
 		rest.Post("/v1/cluster/transfer-leadership", fsm.ClusterWrite, "transferLeadership",
 			"Transfer leadership to another manager", rest.HandleOptionalJSON(transferLeadership)),
 		rest.Delete("/v1/cluster/members/{member}", fsm.ClusterWrite, "removeMember",
-			"Remove a manager from the cluster", rest.NoContent(removeMember)),
+			"Take a stopped manager out of the raft group", rest.NoContent(removeMember)),
 		rest.Get("/v1/cluster/snapshot", fsm.ClusterWrite, "saveSnapshot",
 			"Download a snapshot of the cluster state", rest.Raw(rest.BinaryType, saveSnapshot)).Streaming(),
 		rest.Post("/v1/cluster/snapshot", fsm.ClusterWrite, "restoreSnapshot",
@@ -94,6 +97,7 @@ func clusterState(a *rest.API, v *fsm.View) ClusterState {
 		Term:             s.Term,
 		Members:          model.List(s.Members),
 		FailureTolerance: s.FailureTolerance,
+		ExpectedManagers: expectedManagers(s, v),
 		CommitIndex:      s.CommitIndex,
 		AppliedIndex:     s.AppliedIndex,
 		LastContact:      s.LastContact.Round(time.Millisecond).String(),
@@ -103,6 +107,22 @@ func clusterState(a *rest.API, v *fsm.View) ClusterState {
 		Version:          a.Version,
 		FormatVersion:    v.Version(),
 	}
+}
+
+// expectedManagers returns the planned number of managers while some have not joined, and otherwise 0. The
+// removal of a manager ends the plan, which may stay in the configuration for ever.
+func expectedManagers(s backend.Status, v *fsm.View) int {
+	if len(s.Members) >= s.Expected {
+		return 0
+	}
+
+	for c := range v.Certificates.All() {
+		if slices.Contains(c.Roles, fsm.RoleManager) && !v.Nodes.Has(c.Node) {
+			return 0
+		}
+	}
+
+	return s.Expected
 }
 
 func getCluster(c *rest.Call) (ClusterState, error) { return clusterState(c.API, c.View), nil }
@@ -126,6 +146,8 @@ func transferLeadership(c *rest.Call, in *LeaderInput) (ClusterState, error) {
 			return ClusterState{}, err
 		}
 		to = m.ID
+	} else if voters := c.Cluster.Status().Voters(); len(voters) == 1 {
+		to = heirOf(c, voters[0].ID).ID
 	}
 
 	if err := c.Cluster.TransferLeadership(c.Context(), to); err != nil {

@@ -39,6 +39,12 @@ type Impact struct {
 
 	// Whether it is the only manager with a vote. Without it, nothing can be changed and no backup starts
 	OnlyVoter bool `json:"only_voter,omitempty"`
+
+	// Whether the other managers would have no majority without it at the moment
+	NeededForMajority bool `json:"needed_for_majority,omitempty"`
+
+	// Whether it is a spare manager, which has no vote
+	Spare bool `json:"spare,omitempty"`
 }
 
 // OnlyCopies is a repository that would be lost with the node.
@@ -75,6 +81,11 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 		Backups:       []string{},
 		Jobs:          []string{},
 		Servers:       []string{},
+	}
+
+	out.NeededForMajority = isNeededForMajority(c, n.ID)
+	if m, err := findMember(c, n.ID); err == nil {
+		out.Spare = m.Spare
 	}
 
 	if b, ok := c.View.BucketOf(n.ID); ok {

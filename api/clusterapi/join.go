@@ -9,6 +9,7 @@ import (
 	"bcm/api/backend"
 	"bcm/api/openapi"
 	"bcm/api/rest"
+	"bcm/api/taskapi"
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/table"
@@ -102,7 +103,7 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 		return Joined{}, err
 	}
 
-	lost, err := managerToReplace(c, v, &in.Node)
+	lost, err := managerToReplace(c, v, &in.Node, token.Lasting)
 	if err != nil {
 		return Joined{}, err
 	}
@@ -122,12 +123,21 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 	}
 
 	n := in.Node
+
+	var enrolment *fsm.Enrolment
+	if token.Lasting && slices.Contains(n.Roles, fsm.RoleClient) {
+		if enrolment, err = taskapi.DefaultEnrolment(c, n.Name); err != nil {
+			return Joined{}, err
+		}
+	}
+
 	result, err := c.ApplyAsSystem("join", &command.JoinNode{
 		Token:       token.ID,
 		Secret:      token.Hash(),
 		Key:         key,
 		Certificate: cert,
 		Replaces:    lost,
+		Enrolment:   enrolment,
 		Node: fsm.NewNode{
 			ID:          n.ID,
 			Name:        n.Name,
@@ -191,7 +201,7 @@ func (n *JoinNode) check(token pki.Token, now time.Time) error {
 func viewWithToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
 	known := func(v *fsm.View) bool {
 		t, ok := v.Tokens.Get(token.ID)
-		return ok && t.Kind == fsm.JoinToken && pki.EqualHash(t.Hash, token.Hash())
+		return ok && t.Kind == fsm.JoinToken && t.IsLasting() == token.Lasting && pki.EqualHash(t.Hash, token.Hash())
 	}
 	if known(c.View) {
 		return c.View, nil
@@ -205,6 +215,9 @@ func viewWithToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Unavailable,
 			"the join token can't be checked, because this manager can't reach the leader; try again")
+	}
+	if !known(v) && token.Lasting {
+		return nil, fsm.Errorf(fsm.Unauthorized, "this secret is wrong; copy its file again")
 	}
 	if !known(v) {
 		return nil, fsm.Errorf(fsm.Unauthorized, "this join token is not known here; make a new one: bcm token create")
@@ -256,9 +269,9 @@ func joinResponse(c *rest.Call, serial string) (Joined, error) {
 }
 
 // managerToReplace returns the id of the lost manager whose name a new one takes over, "" if the
-// name is free. That needs a manager that is offline and no longer in the raft group; otherwise the
-// error says what to do.
-func managerToReplace(c *rest.Call, v *fsm.View, n *JoinNode) (id string, err error) {
+// name is free. That needs a manager that is offline and, unless the token is a lasting one, no longer
+// in the raft group; otherwise the error says what to do.
+func managerToReplace(c *rest.Call, v *fsm.View, n *JoinNode, lasting bool) (id string, err error) {
 	if !slices.Contains(n.Roles, fsm.RoleManager) {
 		return "", nil
 	}
@@ -272,10 +285,13 @@ func managerToReplace(c *rest.Call, v *fsm.View, n *JoinNode) (id string, err er
 		case !old.Has(fsm.RoleManager):
 			return "", fsm.Errorf(fsm.Conflict, "node %s already exists and is not a manager; join with another --name",
 				old.Name)
+		case lasting && (old.Up() || old.Status == fsm.Joining):
+			return "", fsm.Errorf(fsm.Unavailable, "manager %s exists and is still %s; this one takes its place "+
+				"when it is offline. If this is a further manager, give it another name", old.Name, old.Status)
 		case old.Up():
 			return "", fsm.Errorf(fsm.Conflict, "manager %s already exists and is %s; join with another --name",
 				old.Name, old.Status)
-		case inGroup:
+		case inGroup && !lasting:
 			return "", fsm.Errorf(fsm.Conflict,
 				"manager %s already exists and is %s; start it with its own data directory, or, if it is lost, "+
 					"remove it from the cluster and join again: bcm operator raft remove-peer %s",

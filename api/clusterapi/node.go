@@ -309,10 +309,7 @@ func removeNode(c *rest.Call) error {
 		IfIndex: index,
 		Force:   force,
 	}
-	if err := checkVoterStays(c, id); err != nil {
-		return err
-	}
-	if err := c.CheckMajority(cmd); err != nil {
+	if err := prepareRemoval(c, cmd); err != nil {
 		return err
 	}
 

@@ -24,6 +24,10 @@ func TestOnlyVoterIsNotRemoved(t *testing.T) {
 		env.ClusterStatus.Members = append(env.ClusterStatus.Members, c.other)
 
 		for _, query := range []string{"", "?force=true"} {
+			if query != "" && c.other.Name != "" && c.other.Healthy {
+				continue // this passes the vote on
+			}
+
 			got := fmt.Sprint(env.Want(t, 409, "DELETE", "/v1/nodes/manager-1"+query, "")["detail"])
 			if !strings.Contains(got, c.advice) {
 				t.Errorf("%+v: got %q, want %q in it", c.other, got, c.advice)
@@ -35,5 +39,36 @@ func TestOnlyVoterIsNotRemoved(t *testing.T) {
 				t.Errorf("%s: got only_voter=%v, want %v", name, got, want)
 			}
 		}
+	}
+}
+
+func TestRemovalOfOnlyVoterPassesVoteOn(t *testing.T) {
+	env := resttest.Upgraded(t)
+	env.Admit(t, "m2", "manager-2", fsm.RoleManager)
+	env.ClusterStatus.Members = append(env.ClusterStatus.Members, backend.Member{ID: "m2", Spare: true, Healthy: true})
+	env.ClusterStatus.Expected = 3
+	env.Mentions(t, "/v1/cluster", "expected_managers", true)
+	env.Mentions(t, "/v1/nodes/manager-2/impact", "spare", true)
+
+	env.Want(t, 412, "DELETE", "/v1/nodes/manager-1?force=true", "", "If-Match", `"999"`)
+	if env.NextLeader != "" {
+		t.Error("a refused removal moved the vote")
+	}
+
+	env.Want(t, 204, "DELETE", "/v1/nodes/manager-1?force=true", "")
+	if env.NextLeader != "m2" {
+		t.Errorf("the vote went to %q, want m2", env.NextLeader)
+	}
+	env.Mentions(t, "/v1/cluster", "expected_managers", false)
+}
+
+func TestNobodyIsToldToStopOneOfTwoVoters(t *testing.T) {
+	env := resttest.Upgraded(t)
+	env.Admit(t, "m2", "manager-2", fsm.RoleManager)
+	env.ClusterStatus.Members = append(env.ClusterStatus.Members, backend.Member{ID: "m2", Voter: true, Healthy: true})
+
+	env.Mentions(t, "/v1/nodes/manager-2/impact", "needed_for_majority", true)
+	if got := fmt.Sprint(env.Want(t, 409, "DELETE", "/v1/nodes/manager-2", "")); !strings.Contains(got, "don't stop") {
+		t.Errorf("got %s, want a warning against stopping it", got)
 	}
 }

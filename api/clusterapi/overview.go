@@ -1,10 +1,9 @@
 package clusterapi
 
 import (
-	"slices"
-
 	"bcm/api/health"
 	"bcm/api/hiding"
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/api/taskapi"
 	"bcm/fsm"
@@ -21,10 +20,21 @@ func OverviewArea() rest.Area {
 }
 
 func getStats(c *rest.Call) (health.GridStats, error) {
+	last, err := c.Metrics.Results.Read()
+	if err != nil {
+		return health.GridStats{}, err
+	}
+
 	in := health.OverviewInput{
 		View:   c.View,
 		Status: c.Cluster.Status(),
 		Now:    c.Now(),
+		Asleep: health.SleepingNodes(health.ProtectionInput{
+			View:    c.View,
+			Cluster: c.Cluster,
+			Now:     c.Now(),
+			Last:    last,
+		}),
 	}
 	if c.IsSubjectToACLs() {
 		in.Sees = c.Sees
@@ -35,7 +45,7 @@ func getStats(c *rest.Call) (health.GridStats, error) {
 
 // ListAlerts returns the current problems that the user may see.
 func ListAlerts(c *rest.Call) (health.Alerts, error) {
-	all, err := health.FindAlerts(health.AlertInput{
+	return health.FindAlerts(health.AlertInput{
 		View:    c.View,
 		Now:     c.Now(),
 		Manager: c.Name,
@@ -45,12 +55,7 @@ func ListAlerts(c *rest.Call) (health.Alerts, error) {
 		Results: c.Metrics.Results.Read,
 		Access:  c.Access,
 		Sees:    c.Sees,
-	})
 
-	all.Items = slices.DeleteFunc(all.Items, func(a health.Alert) bool {
-		return !c.Sees(hiding.Find(c.View, a.Object.Kind, a.Object.ID))
+		SeesObject: func(o model.Object) bool { return c.Sees(hiding.Find(c.View, o.Kind, o.ID)) },
 	})
-	all.Total = len(all.Items)
-
-	return all, err
 }

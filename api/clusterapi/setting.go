@@ -6,6 +6,7 @@ import (
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
+	"bcm/fsm/calendar"
 	"bcm/fsm/command"
 )
 
@@ -17,6 +18,9 @@ type Settings struct {
 	Audit       AuditSettings       `json:"audit"`
 	Bin         *BinSettings        `json:"bin,omitempty"`
 	Console     ConsoleSettings     `json:"console"`
+
+	// Time zone in which the days of the history and of reports begin
+	Zone string `json:"zone,omitempty"`
 }
 
 // MaintenanceSettings sets how often stored data is pruned and checked.
@@ -80,6 +84,9 @@ type SettingsChange struct {
 	Audit       *AuditChange       `json:"audit,omitempty"`
 	Bin         *BinSettings       `json:"bin,omitempty"`
 	Console     *ConsoleChange     `json:"console,omitempty"`
+
+	// Time zone of the history and of reports. Earlier days stay as they were recorded
+	Zone *string `json:"zone,omitempty" example:"Europe/Berlin"`
 }
 
 // MaintenanceChange changes how often stored data is pruned and checked.
@@ -142,6 +149,7 @@ func showSettings(v *fsm.View) Settings {
 		Renewal:  RenewalSettings{Percent: v.RenewalRule().Percent},
 		Audit:    AuditSettings{Keep: v.AuditRule().Keep.String()},
 		Bin:      showBinSettings(v),
+		Zone:     v.Zone().Name,
 		Console:  ConsoleSettings{model.List(v.Console().URLs), v.Console().Domain},
 	}
 }
@@ -216,6 +224,15 @@ func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 			return Settings{}, rest.Invalid("audit.keep", "%q is not a duration, such as 9600h", *in.Audit.Keep)
 		}
 		cmd.Audit = &d
+	}
+
+	if in.Zone != nil {
+		if err := model.CheckZone(*in.Zone); err != nil {
+			return Settings{}, err
+		}
+
+		rules, _ := calendar.ZoneNamed(*in.Zone)
+		cmd.Zone = fsm.NewZone(rules, c.Now())
 	}
 
 	if in.Bin != nil {

@@ -133,7 +133,7 @@ func (es *eventStream) addClusterStatus() {
 	s := es.Cluster.Status()
 	seen := fmt.Sprint(s.Leader, s.LeaderName, s.Term, s.FailureTolerance)
 	for _, m := range s.Members {
-		seen += fmt.Sprint(" ", m.ID, m.Name, m.Voter, m.Healthy)
+		seen += fmt.Sprint(" ", m.ID, m.Name, m.Voter, m.Healthy, m.Running)
 	}
 
 	if seen != es.sentMembers {

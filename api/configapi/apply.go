@@ -1,16 +1,19 @@
 package configapi
 
 import (
+	"errors"
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"bcm/api/rest"
+	"bcm/fsm"
 )
 
 // apply makes the grid match a file. Sections that the file lacks stay as they are.
 func apply(c *rest.Call, in *ApplyInput) (Plan, error) {
-	file, err := readFile(in.YAML)
+	file, err := readFile(in.YAML, in.Prune)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -37,9 +40,13 @@ func apply(c *rest.Call, in *ApplyInput) (Plan, error) {
 	}
 
 	for _, change := range removals {
-		if err := p.rehearse(change); err != nil {
-			return Plan{}, err
+		if len(p.mistakes) == 0 {
+			p.note(change, p.rehearse(change))
 		}
+	}
+
+	if len(p.mistakes) > 0 {
+		return Plan{}, p.allMistakes()
 	}
 
 	return p.finish(in.Confirmation)
@@ -69,9 +76,7 @@ func (p *planner) applySection(k *kind, entries []*entry) (removals []*plannedCh
 		change.Name, change.Line = name, e.line
 		delete(present, name)
 
-		if err := p.applyEntry(change); err != nil {
-			return nil, err
-		}
+		p.note(change, p.applyEntry(change))
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(present)) {
@@ -94,6 +99,7 @@ func (p *planner) applyEntry(change *plannedChange) error {
 		}
 	}
 
+	change.later = k.laterFields(change.entry.fields, change.before)
 	body, err := k.request(change.entry.fields, change.before)
 	if err == nil && k.complete != nil {
 		change.derived, err = k.complete(p.trial, change.entry.fields, change.before)
@@ -107,6 +113,8 @@ func (p *planner) applyEntry(change *plannedChange) error {
 		change.Action, change.step = createAction, k.step(k.create, change.Name, body)
 	case len(body) > 0:
 		change.Action, change.step = updateAction, k.step(k.update, change.Name, body)
+	case len(change.later) > 0:
+		change.Action, change.step = updateAction, k.step(k.show, change.Name, nil)
 	default:
 		return nil
 	}
@@ -130,7 +138,8 @@ func (k *kind) request(entry, before object) (object, error) {
 
 	body, present := asObject(k.form.fill(entry, base)), asObject(k.form.fill(before, nil))
 	maps.DeleteFunc(body, func(field string, value any) bool {
-		return slices.Contains(k.derived, field) || reflect.DeepEqual(value, present[field])
+		return slices.Contains(k.derived, field) || slices.Contains(k.later, field) ||
+			reflect.DeepEqual(value, present[field])
 	})
 
 	for _, field := range k.fixed {
@@ -141,4 +150,46 @@ func (k *kind) request(entry, before object) (object, error) {
 	}
 
 	return body, nil
+}
+
+// laterFields returns those of them that an entry changes.
+func (k *kind) laterFields(entry, before object) object {
+	fields, present := object{}, asObject(k.form.fill(before, nil))
+	for _, name := range k.later {
+		if entry[name] != nil && entry[name] != present[name] {
+			fields[name] = entry[name]
+		}
+	}
+
+	return fields
+}
+
+// note keeps the error of an entry, unless it only lacks an object whose own entry was refused.
+func (p *planner) note(change *plannedChange, err error) {
+	if err == nil {
+		return
+	}
+
+	refusal, ok := errors.AsType[*fsm.Error](err)
+	if !ok || !slices.Contains(p.refused, refusal.Missing) {
+		p.mistakes = append(p.mistakes, err)
+	}
+
+	p.refused = append(p.refused, fsm.ObjectRef{Noun: change.kind.noun, Name: change.Name})
+}
+
+// allMistakes returns one error with the code of the first mistake.
+func (p *planner) allMistakes() error {
+	const shown = 20
+	if len(p.mistakes) == 1 {
+		return p.mistakes[0]
+	}
+
+	var texts []string
+	for _, err := range p.mistakes[:min(len(p.mistakes), shown)] {
+		texts = append(texts, p.call.Filter().RedactError(err, p.call.RequestText()).Error())
+	}
+
+	return fsm.Errorf(fsm.CodeOf(p.mistakes[0]), "the file has %d mistakes:\n%s",
+		len(p.mistakes), strings.Join(texts, "\n"))
 }

@@ -57,6 +57,10 @@ func randomGrid(t *testing.T, seed uint64) *resttest.Env {
 		create("/v1/receivers?untested=true", `{"name":"r%d","type":"email","to":["a@example.org"],%s}`,
 			i, pick(`"report_at":"07:00"`, `"monthly_report":true`, `"hours":"08:00-18:00","weekdays":["mon"]`))
 
+		create("/v1/clients", `{"name":"pc%d"}`, i)
+		env.Want(t, 200, "PATCH", fmt.Sprint("/v1/clients/pc", i), `{"`+pick("own_agent", "retired")+`":true}`)
+		env.Want(t, 200, "PATCH", fmt.Sprint("/v1/schedules/s", i), `{"paused":`+pick("true", "false")+`}`)
+		env.Want(t, 200, "PATCH", "/v1/repositories/k0", `{"quota":`+pick("0", "5000000000")+`}`)
 		env.Want(t, 200, "PUT", fmt.Sprint("/v1/acls/clients/k", i), fmt.Sprintf(`{"groups":["g%d"]}`, i))
 	}
 
@@ -73,9 +77,11 @@ func sharing(client int, r *rand.Rand) string {
 
 func TestExportSurvivesApply(t *testing.T) {
 	for seed := range uint64(12) {
-		file, empty := export(t, randomGrid(t, seed)), resttest.Upgraded(t)
+		original := randomGrid(t, seed)
+		file, empty := export(t, original), resttest.Upgraded(t)
 
 		apply(t, empty, configapi.ApplyInput{YAML: file})
+		wantEqualGrids(t, empty, original)
 		if got := export(t, empty); got != file {
 			t.Fatalf("seed %d: got\n%s\nwant\n%s", seed, got, file)
 		}

@@ -3,12 +3,16 @@ package configapi
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/calendar"
+	"bcm/fsm/spec"
+	"bcm/fsm/table"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -37,37 +41,39 @@ func asObject(value any) object {
 type form struct {
 	name   string
 	usual  any // the default of a value
+	sample any // the same, with the type of its description
 	fields []*form
 }
 
-func mustParseForm(text string) *form {
-	var document yaml.Node
-	if err := yaml.Unmarshal([]byte(text), &document); err != nil {
-		panic(err)
-	}
-	return formOf("", document.Content[0])
-}
-
-func formOf(name string, n *yaml.Node) *form {
-	f := &form{name: name}
-	if n.Kind != yaml.MappingNode || len(n.Content) == 0 {
-		f.usual, _ = decodeAny(n) // the forms are constants
-		return f
-	}
-
-	for pair := range slices.Chunk(n.Content, 2) {
-		f.fields = append(f.fields, formOf(pair[0].Value, pair[1]))
+// formOf returns the form of a description, whose values are the defaults. It leaves out the secrets.
+func formOf(name string, described any) *form {
+	f := &form{name: name, sample: described}
+	switch value := described.(type) {
+	case spec.Whole:
+		return formOf(name, value.Fields)
+	case spec.Fields:
+		for _, field := range value {
+			if _, isSecret := field.Value.(spec.Secret); !isSecret {
+				f.fields = append(f.fields, formOf(field.Name, field.Value))
+			}
+		}
+	case time.Duration, table.Time:
+		f.usual = spec.Text(value)
+	case []string, []calendar.Rule, []fsm.Bandwidth:
+		f.usual = []any{}
+	case map[string]string:
+		f.usual = map[string]any{}
+	default:
+		f.usual, _ = asJSON(value) // a text, a number or a bool
 	}
 
 	return f
 }
 
-// decodeAny returns a value with the types of JSON.
-func decodeAny(n *yaml.Node) (value any, err error) {
-	if err := n.Decode(&value); err != nil {
-		return nil, err
-	}
-	return asJSON(value)
+// without removes a field.
+func (f *form) without(name string) *form {
+	f.fields = slices.DeleteFunc(f.fields, func(field *form) bool { return field.name == name })
+	return f
 }
 
 func asJSON(value any) (out any, err error) {
@@ -98,15 +104,11 @@ func (f *form) fill(value, base any) any {
 	return out
 }
 
-var durationFields = []string{
-	"max_runtime", "max_age", "command_timeout", "pause", "window", "jitter",
-	"prune_every", "verify_every", "drill_every", "scrub_every", "keep",
-}
-
 // normalise writes equal durations alike, and as the API takes them: 7d becomes 168h.
 func (f *form) normalise(value any) any {
 	text, ok := value.(string)
-	if !ok || !slices.Contains(durationFields, f.name) {
+	_, isDuration := f.sample.(time.Duration)
+	if !ok || !isDuration {
 		return value
 	}
 
@@ -121,7 +123,7 @@ func (f *form) normalise(value any) any {
 		return value // the route says what is wrong
 	}
 
-	return strings.Replace(strings.Replace(d.String(), "m0s", "m", 1), "h0m", "h", 1)
+	return spec.ShortDuration(d)
 }
 
 // encode returns the YAML of a filled value. Unless all is set, it leaves out the defaults, and is nil if
@@ -170,7 +172,7 @@ func withWholeNumbers(value any) any {
 // compare returns the values that differ between two filled values. path names the field that has them.
 func (f *form) compare(path string, before, after any) (changes []FieldChange) {
 	if f.fields == nil && !reflect.DeepEqual(before, after) {
-		return []FieldChange{{Field: path, Old: inOneLine(before), New: inOneLine(after)}}
+		return []FieldChange{{Field: path, Old: f.text(before), New: f.text(after)}}
 	}
 
 	for _, field := range f.fields {
@@ -181,21 +183,13 @@ func (f *form) compare(path string, before, after any) (changes []FieldChange) {
 	return changes
 }
 
-// inOneLine writes a value for people; "" stands for none.
-func inOneLine(value any) string {
-	var parts []string
-	switch value := withWholeNumbers(value).(type) {
-	case []any:
-		for _, item := range value {
-			parts = append(parts, inOneLine(item))
-		}
-	case map[string]any:
-		for _, key := range slices.Sorted(maps.Keys(value)) {
-			parts = append(parts, key+"="+inOneLine(value[key]))
-		}
-	default:
-		return fmt.Sprint(value)
+// text writes a value as the audit trail does.
+func (f *form) text(value any) string {
+	typed := reflect.New(reflect.TypeOf(f.sample))
+	data, _ := json.Marshal(value) // it came from JSON
+	if json.Unmarshal(data, typed.Interface()) != nil {
+		return fmt.Sprint(value) // such as a duration, which is a text already
 	}
 
-	return strings.Join(parts, ", ")
+	return spec.Text(typed.Elem().Interface())
 }

@@ -1,14 +1,23 @@
 package configapi_test
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"go.yaml.in/yaml/v3"
+
 	"bcm/api/configapi"
 	"bcm/api/resttest"
+	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 // handWritten has the beginning of an entry of each section, and then its optional fields. A | separates choices.
@@ -21,12 +30,12 @@ var handWritten = [][]string{
 	},
 	{
 		"schedules:\n- name: late", `cron: "@daily"|cron: 0 2 * * *`,
-		`calendar: [{weekdays: [fri, mon], at: ["02:30"]}]`,
+		`calendar: [{weekdays: [fri, mon], at: ["02:30"]}]|calendar: [mon-fri 18:00]|calendar: daily 2:30`,
 		"zone: Europe/Berlin", "window: 120m|window: 0s", "jitter: 90s", "missed: skip", "enabled: false",
 	},
 	{
 		"clients:\n- name: web\n  shares_repository_with: a",
-		"address: web.example.org", "labels: {team: shop}|labels: {env: no}", "copies: 2",
+		"address: web.example.org", "labels: [team=shop]|labels: {env: no}", "copies: 2",
 		"parallel: 2", "placement: {spread: site}|placement: {managers: {sites: [y, x]}}|" +
 			"placement: {storages: {labels: {disk: ssd}}}",
 	},
@@ -36,14 +45,16 @@ var handWritten = [][]string{
 			"source: {command: [date], name: out}|source: {command: [date], shell: true, name: out}",
 		"schedule: often", "enabled: false", "retention: {daily: 7}|retention: {last: 010}", "level: full",
 		"priority: 3", "max_runtime: 1d", "max_age: 26h|max_age: 0s",
-		"retry: {attempts: 3}|retry: {pause: 2m}|retry: {attempts: 2, pause: 60s}", "bandwidth: [{rate: 1048576}]",
+		"retry: {attempts: 3}|retry: {pause: 2m}|retry: {attempts: 2, pause: 60s}",
+		"bandwidth: [{rate: 1048576}]|bandwidth: [10MiB, 1 MB/s 8:00-18:00]",
 		"readers: auto|readers: 2|readers: 1", "max_reads: 2", "pre: [sync]", "post: [sync]", "command_timeout: 5m",
 		"command_user: nobody",
 	},
 	{"access_lists:\n- object: clients/a", "users: [admin]", "groups: [Operators, Auditors]"},
 	{
 		"receivers:\n- name: ops\n  type: email", "to: [b@example.org, a@example.org]", "severity: critical",
-		"alerts: [node_offline, backup_overdue]", "weekdays: [fri, mon]", "hours: 08:00-18:00", "report_at: 07:00",
+		"alerts: [node_offline, backup_overdue]", "weekdays: [fri, mon]|weekdays: [Mon-Fri]",
+		"hours: 08:00-18:00", "report_at: 07:00",
 		"monthly_report: true", "zone: Europe/Berlin", "enabled: false",
 	},
 }
@@ -76,6 +87,9 @@ func TestHandWrittenFileAloneDecides(t *testing.T) {
 				apply(t, fresh, reset)
 				body := resttest.JSONOf(t, in)
 				want := fresh.Ask(t, "POST", "/v1/config/apply", body)
+				preview := used.Ask(t, "POST", "/v1/config/apply",
+					resttest.JSONOf(t, configapi.ApplyInput{YAML: in.YAML, Confirmation: dryRun}))
+				before := export(t, used)
 				got := used.Ask(t, "POST", "/v1/config/apply", body)
 				if got.Code != want.Code {
 					t.Fatalf("%s\ngot %s\nwant as on a new grid %s", in.YAML, got.Body, want.Body)
@@ -85,6 +99,7 @@ func TestHandWrittenFileAloneDecides(t *testing.T) {
 				}
 
 				accepted++
+				wantPreviewed(t, preview.Body.String(), before, export(t, used))
 				if got, want := export(t, used), export(t, fresh); got != want {
 					t.Fatalf("%s\ngot\n%s\nwant as on a new grid\n%s", in.YAML, got, want)
 				}
@@ -139,6 +154,74 @@ func TestTextThatYAMLWouldDropNeedsQuotes(t *testing.T) {
 		task, _ := env.Current().Tasks.Named("mac")
 		if want := []string{text, "a!", "a!", "1"}; !slices.Equal(task.Source.Exclude, want) {
 			t.Errorf("got the excludes %q, want %q", task.Source.Exclude, want)
+		}
+	}
+}
+
+// wantPreviewed checks that the preview of an update has exactly the fields in which two exports differ.
+func wantPreviewed(t *testing.T, preview, before, after string) {
+	t.Helper()
+	var plan configapi.Plan
+	var old, now object
+	err := errors.Join(json.Unmarshal([]byte(preview), &plan),
+		yaml.Unmarshal([]byte(before), &old), yaml.Unmarshal([]byte(after), &now))
+	if err != nil || (len(plan.Changes) == 0) != (before == after) {
+		t.Fatalf("got the preview %s and %v for the step from\n%s\nto\n%s", preview, err, before, after)
+	}
+
+	for _, c := range plan.Changes {
+		entry := func(file object) object {
+			all := file[strings.ReplaceAll(c.Kind, " ", "_")+"s"].([]any)
+			i := slices.IndexFunc(all, func(o any) bool { return at(o, "name") == c.Name || at(o, "object") == c.Name })
+			return all[i].(object)
+		}
+		if c.Action != "update" {
+			continue
+		}
+
+		a, b := entry(old), entry(now)
+		for _, key := range slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b)) {
+			shown := slices.ContainsFunc(c.Fields, func(f configapi.FieldChange) bool {
+				return strings.HasPrefix(f.Field+".", key+".")
+			})
+			if shown == reflect.DeepEqual(a[key], b[key]) {
+				t.Errorf("%s goes from %v to %v, but the preview has %v", key, a[key], b[key], c.Fields)
+			}
+		}
+	}
+}
+
+func TestPreviewNamesConsequencesAndAllMistakes(t *testing.T) {
+	env := gridWithEverything(t)
+	env.Must(t, "node:n1", &command.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	env.Want(t, 200, "PATCH", "/v1/groups/Desk", `{"client_labels":{"team":"shop"}}`)
+	env.Want(t, 200, "PATCH", "/v1/clients/spare", `{"labels":{"team":"shop"}}`)
+	env.Want(t, 200, "PATCH", "/v1/users/ada", `{"groups":["Desk"],"enabled":true}`)
+	env.Want(t, 200, "PATCH", "/v1/tasks/job", `{"secrets":{"KEY":"`+secret+`"}}`)
+
+	for _, c := range []struct {
+		file  string
+		prune bool
+		want  string
+	}{
+		{"groups: [{name: Desk, rights: [data:read]}]", false, "gives ada access to the clients c1"},
+		{"groups: [{name: Desk, rights: [backups:run], clients: []}]", false, "gives ada the rights backups:run"},
+		{"groups: [{name: Desk, external: [staff]}]", false, "all members of staff"},
+		{"clients: [{name: c1, labels: [team=shop]}]", false, "gives ada access to the clients c1"},
+		{"clients: [{name: pc, own_agent: true, quota: 1GiB}]", false, "1GiB.*bcm client enroll pc"},
+		{"access_lists: []", true, "gives ada access to clients/spare"},
+		{"tasks: []", true, "without a retention.*its secret KEY is lost"},
+		{"tasks:", true, `tasks: \[\]`},
+		{
+			"clients: [{name: x, copies: 99}]\ntasks: [{name: y, client: x, source: {paths: [/a]}}]\n" +
+				"access_lists: [{object: clients/c1, users: [u, v]}]\nreceivers: [{name: z, type: webhook}]",
+			false, `(?s)3 mistakes.*line 1.*line 3.*"u", "v".*line 4`,
+		},
+	} {
+		in := configapi.ApplyInput{YAML: c.file, Prune: c.prune, Confirmation: dryRun}
+		got := fmt.Sprint(decode(t, env.Ask(t, "POST", "/v1/config/apply", resttest.JSONOf(t, in)).Body.String()))
+		if !regexp.MustCompile(c.want).MatchString(got + got) { // the keys are sorted
+			t.Errorf("%s: got %s, want %s", c.file, got, c.want)
 		}
 	}
 }

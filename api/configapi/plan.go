@@ -48,6 +48,9 @@ type ObjectChange struct {
 	// Backups that are deleted because a retention changes, or the time zone of its days
 	Deletes []rest.Deletion `json:"deletes,omitempty"`
 
+	// Effects of the change, such as new access for users or lost secrets
+	Consequences []string `json:"consequences,omitempty"`
+
 	// Why a second user must approve the change first
 	NeedsApproval string `json:"needs_approval,omitempty"`
 
@@ -80,12 +83,16 @@ type plannedChange struct {
 	entry   *entry // nil if no file asks for it
 	before  object // nil unless it is an update
 	derived object // see kind.complete
+	later   object // see kind.later
 }
 
 // planner rehearses changes, and then makes them.
 type planner struct {
 	call, trial *rest.Call
 	changes     []*plannedChange
+
+	mistakes []error
+	refused  []fsm.ObjectRef // the objects with mistakes
 }
 
 // newPlanner starts from the newest state, since an older one may lack objects.
@@ -105,7 +112,13 @@ func (p *planner) rehearse(change *plannedChange) error {
 	change.Kind = k.noun
 
 	var after object
-	err := p.trial.Invoke(change.step, &after)
+	before := p.trial.View
+	err := change.run(p.trial, &after)
+	if err == nil && len(change.later) > 0 {
+		after = nil
+		err = p.trial.Invoke(k.step(k.show, change.Name, nil), &after)
+	}
+
 	if approval := rest.PendingApproval(err); approval != nil {
 		change.NeedsApproval, change.Deletes = approval.Reason, approval.Deletes
 		if p.call.View.Approvals.Has(approval.ID) { // it was requested before
@@ -116,18 +129,31 @@ func (p *planner) rehearse(change *plannedChange) error {
 		after = object{}
 		maps.Copy(after, change.before)
 		maps.Copy(after, asObject(requested))
+		maps.Copy(after, change.later)
 	} else if err != nil {
 		return change.explain(err)
 	} else if after != nil && k.adapt != nil {
-		k.adapt(after)
+		k.adapt(p.trial.View, after)
 	}
 
 	change.describe(after)
+	change.Consequences = p.consequences(change, before, p.trial.View)
+
 	if change.Action != updateAction || len(change.Fields) > 0 {
 		p.changes = append(p.changes, change)
 	}
 
 	return nil
+}
+
+// run makes the requests of a change, and decodes the first answer.
+func (c *plannedChange) run(call *rest.Call, answer any) error {
+	err := call.Invoke(c.step, answer)
+	if len(c.later) == 0 || err != nil && rest.PendingApproval(err) == nil {
+		return err
+	}
+
+	return cmp.Or(c.kind.finish(call, c.Name, c.later), err)
 }
 
 // describe lists the fields that change.
@@ -174,7 +200,10 @@ func (c *plannedChange) explain(err error) error {
 		code = fsm.Invalid
 	}
 
-	return fsm.Errorf(code, "%s: %s", place, refusal.Message)
+	explained := fsm.Errorf(code, "%s: %s", place, refusal.Message)
+	explained.Missing, explained.Names = refusal.Missing, refusal.Names
+
+	return explained
 }
 
 // finish makes the changes, unless the request is a dry run.
@@ -214,7 +243,7 @@ func (p *planner) finish(confirmed Confirmation) (Plan, error) {
 
 func (p *planner) makeChange(change *plannedChange) error {
 	var answer struct{ Key string }
-	err := p.call.Invoke(change.step, &answer)
+	err := change.run(p.call, &answer)
 	if approval := rest.PendingApproval(err); approval != nil {
 		change.NeedsApproval, change.Approval = approval.Reason, approval.ID
 		return nil

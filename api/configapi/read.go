@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -64,7 +63,7 @@ func readDocument(text []byte) (content *yaml.Node, err error) {
 }
 
 // readFile returns the entries of the sections that a file has.
-func readFile(text string) (map[*kind][]*entry, error) {
+func readFile(text string, prune bool) (map[*kind][]*entry, error) {
 	content, err := readDocument([]byte(text))
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
@@ -82,7 +81,13 @@ func readFile(text string) (map[*kind][]*entry, error) {
 
 	file := map[*kind][]*entry{}
 	for _, k := range kinds {
-		if n := sections[k.section]; hasValue(n) {
+		n := sections[k.section]
+		if prune && k.key != "" && n != nil && !hasValue(n) {
+			return nil, mistake(keyNode(content, k.section), "the section %s is empty; write \"%[1]s: []\" to "+
+				"remove all of them, or delete the line to keep them", k.section)
+		}
+
+		if hasValue(n) {
 			if file[k], err = k.readSection(n); err != nil {
 				return nil, err
 			}
@@ -203,39 +208,4 @@ func (f *form) read(n *yaml.Node, path string, lines map[string]int) (any, error
 	}
 
 	return out, nil
-}
-
-// readValue reads a value with the type of the default, so that a name such as 2024 or a label such as "no"
-// needs no quotes.
-func (f *form) readValue(n *yaml.Node, path string) (any, error) {
-	to, wanted := any(new(any)), "a whole number"
-	switch f.usual.(type) {
-	case string:
-		to, wanted = new(string), "a single text"
-	case bool:
-		to, wanted = new(bool), "true or false"
-	case map[string]any:
-		to, wanted = new(map[string]string), "keys with values, such as {team: shop}"
-	case []any:
-		to, wanted = new([]string), "a list, such as [a, b]; if an item has brackets or a colon, put it in quotes"
-		if f.name == "calendar" || f.name == "bandwidth" {
-			to, wanted = new([]map[string]any), "a list of entries with keys; bcm export shows their form"
-		}
-	default:
-		if number, err := strconv.Atoi(n.Value); err == nil { // YAML would read 010 as 8
-			return float64(number), nil
-		}
-	}
-
-	var value any
-	err := n.Decode(to)
-	if err == nil {
-		value, err = asJSON(to)
-	}
-
-	if err != nil {
-		return nil, mistake(n, "%s must be %s", path, wanted)
-	}
-
-	return value, nil
 }

@@ -1,6 +1,7 @@
 package forwarded
 
 import (
+	"context"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -13,6 +14,11 @@ import (
 // PrefixHeader names the request header with the path below which a proxy serves the console, such
 // as /backup. Handlers behind [Trust.Handler] get it only from trusted proxies.
 const PrefixHeader = "X-Forwarded-Prefix"
+
+type byProxyKey struct{}
+
+// ByProxy reports whether a request has come from a trusted proxy.
+func ByProxy(r *http.Request) bool { return r.Context().Value(byProxyKey{}) != nil }
 
 // clientAddress returns the address from which the first proxy was reached: the last one in
 // X-Forwarded-For that does not belong to a trusted proxy. Anyone can send the addresses before it.
@@ -36,7 +42,7 @@ func (t *Trust) clientAddress(peer netip.Addr, h http.Header) netip.Addr {
 // originalRequest returns the request as the client sent it to the first proxy, without the public
 // path, and this path. peer is the proxy.
 func (t *Trust) originalRequest(r *http.Request, peer netip.Addr) (*http.Request, string, error) {
-	out := r.WithContext(r.Context())
+	out := r.WithContext(context.WithValue(r.Context(), byProxyKey{}, true))
 	out.Header = r.Header.Clone()
 	out.RemoteAddr = netip.AddrPortFrom(t.clientAddress(peer, r.Header), 0).String()
 	if host := firstValue(r.Header, "X-Forwarded-Host"); host != "" {

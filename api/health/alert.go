@@ -19,10 +19,14 @@ import (
 // Alerts is the list of current problems.
 type Alerts struct {
 	// Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among
-	// these, the most severe come first
+	// these, the most severe come first. Consequences follow their cause, at the place of the most
+	// harmful of them
 	Items []Alert `json:"items"`
 
 	Total int `json:"total"`
+
+	// Silences that last although their alerts don't exist now; absent if there are none
+	IdleSilences []IdleSilence `json:"idle_silences,omitempty"`
 }
 
 // Alert is a problem or a hint that needs attention.
@@ -70,6 +74,10 @@ type Alert struct {
 	// Set while the alert is silenced, so that no notifications are sent about it
 	Silence *Silence `json:"silence"`
 
+	// ID of the alert in this list that has caused this one; absent if there is none, or if that is silenced
+	CausedBy string `json:"caused_by,omitempty"`
+
+	causes []string
 	outage bool
 }
 
@@ -86,8 +94,12 @@ const (
 	ImpactOther  Impact = "other"
 )
 
-// impactRank returns the position of an alert's group in the list. Hints come last.
+// impactRank returns the position of an alert's group in the list. A lost majority comes first,
+// because nothing else can be mended without one. Hints come last.
 func (a *Alert) impactRank() int {
+	if a.Kind == "no_leader" {
+		return math.MinInt
+	}
 	if a.Severity == notice {
 		return math.MaxInt
 	}
@@ -105,15 +117,6 @@ type Action struct {
 
 	// Right that the request needs
 	Right string `json:"right"`
-}
-
-// Silence stops notifications about an alert.
-type Silence struct {
-	// null until the problem is solved
-	Until *time.Time `json:"until"`
-
-	By     string `json:"by"`
-	Reason string `json:"reason"`
 }
 
 const (
@@ -135,14 +138,27 @@ type AlertInput struct {
 	Results func() (LastResults, error) // of tasks
 
 	// Access and Sees say what the user may see. Alerts about other objects are left out.
-	Access fsm.AccessRights
-	Sees   func(row any) bool
+	Access     fsm.AccessRights
+	Sees       func(row any) bool
+	SeesObject func(model.Object) bool
 }
 
 // FindAlerts returns the current problems. They are computed for each request: nobody has to acknowledge
 // an alert, and it disappears once the problem is solved.
 func FindAlerts(in AlertInput) (Alerts, error) {
+	results, err := in.Results()
+	if err != nil {
+		return Alerts{}, err
+	}
+
 	a := &collector{AlertInput: in, items: []Alert{}}
+	a.asleep = SleepingNodes(ProtectionInput{
+		View:    in.View,
+		Cluster: in.Cluster,
+		Now:     in.Now,
+		Last:    results,
+	})
+
 	if a.Access.May(fsm.ClusterRead) {
 		a.checkCluster()
 		a.checkSites()
@@ -153,6 +169,7 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 		for n := range a.View.Nodes.All() {
 			a.checkNode(n)
 		}
+		a.checkNetwork()
 		a.checkBuckets()
 		a.checkBalance()
 		a.checkServerSync()
@@ -171,11 +188,7 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 
 	var last LastResults
 	if a.Access.May(fsm.BackupsRead) {
-		var err error
-		if last, err = a.Results(); err != nil {
-			return Alerts{}, err
-		}
-
+		last = results
 		a.checkClients(last)
 		a.checkTaskNodes()
 		a.checkServerTasks()
@@ -186,6 +199,12 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 
 	a.checkDamage(last)
 
+	return a.list(), nil
+}
+
+// list returns the collected alerts that the user may see, in their order.
+func (a *collector) list() Alerts {
+	a.items = slices.DeleteFunc(a.items, func(x Alert) bool { return !a.SeesObject(x.Object) })
 	for i := range a.items {
 		a.items[i].Silence = a.silenceOf(a.items[i].ID)
 	}
@@ -195,23 +214,9 @@ func FindAlerts(in AlertInput) (Alerts, error) {
 			strings.Compare(a.Kind, b.Kind), strings.Compare(a.Object.Name, b.Object.Name))
 	})
 
-	return Alerts{Items: a.items, Total: len(a.items)}, nil
-}
+	groupByCause(a.items)
 
-// silenceOf returns the silence of an alert, if somebody has silenced it.
-func (a *collector) silenceOf(id string) *Silence {
-	known, ok := a.View.KnownAlerts.Get(id)
-	if !ok || !known.IsSilenced(table.At(a.Now)) {
-		return nil
-	}
-
-	s := &Silence{By: known.Silence.By, Reason: known.Silence.Reason}
-	if known.Silence.Until != 0 {
-		until := known.Silence.Until.Time()
-		s.Until = &until
-	}
-
-	return s
+	return Alerts{Items: a.items, Total: len(a.items), IdleSilences: a.idleSilences()}
 }
 
 // problem is the content of an alert. Its texts are sentences without the full stop at the end.
@@ -226,13 +231,15 @@ type problem struct {
 	command        string // for the next step
 	related        *model.Object
 	action         *Action
-	outage         bool // the cause is a node that has been unreachable since the problem began
+	outage         bool     // the cause is a node that has been unreachable since the problem began
+	causes         []string // ids of the alerts that would explain it; the first that exists counts
 }
 
 // collector collects the current problems that the user may see.
 type collector struct {
 	AlertInput
-	items []Alert
+	asleep map[string]bool // see [SleepingNodes]
+	items  []Alert
 }
 
 // has reports whether an object has an alert of one of some kinds so far.
@@ -257,7 +264,7 @@ func (a *collector) add(p problem) {
 		Action:   p.action,
 	}
 
-	alert.outage = p.outage
+	alert.outage, alert.causes = p.outage, p.causes
 	if p.since != 0 {
 		at := p.since.Time()
 		alert.Since = &at
@@ -275,8 +282,8 @@ func (a *collector) add(p problem) {
 // sentence ends a text with a full stop.
 func sentence(text string) string {
 	text = strings.TrimRight(strings.TrimSpace(text), ".:")
-	if text == "" {
-		return ""
+	if text == "" || strings.HasSuffix(text, "?") {
+		return text
 	}
 	return text + "."
 }

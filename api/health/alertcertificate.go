@@ -22,6 +22,21 @@ const (
 	lifetimeDivisor = 4
 )
 
+// checkCertificates reports the certificates of a node that runs. Others get new ones when they return.
+func (a *collector) checkCertificates(n *fsm.Node, node model.Object) {
+	if n.Status == fsm.Offline || n.Status == fsm.Left {
+		return
+	}
+
+	if a.View.Servers.Has(n.ID) {
+		a.checkHTTPSExpiry(node, n.NotAfter)
+	} else if n.Status != fsm.Joining {
+		a.checkMemberCertificate(n, node)
+	}
+
+	a.checkHTTPSCertificate(n, node)
+}
+
 // checkMemberCertificate reports a member's certificate that has expired or was not renewed.
 func (a *collector) checkMemberCertificate(n *fsm.Node, node model.Object) {
 	p := problem{
@@ -105,7 +120,7 @@ func (a *collector) checkExpiry(p problem, expiry table.Time, warnBefore time.Du
 }
 
 // checkHTTPSCertificate reports a server or manager that could not install its next HTTPS
-// certificate, and a manager's HTTPS certificate that expires soon. [collector.checkNode] checks
+// certificate, and a manager's HTTPS certificate that expires soon. [collector.checkCertificates] checks
 // the certificates of servers.
 func (a *collector) checkHTTPSCertificate(n *fsm.Node, node model.Object) {
 	target, err := a.View.CertificateTarget(n.ID)

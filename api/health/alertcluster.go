@@ -22,55 +22,7 @@ func (a *collector) checkCluster() {
 	a.checkTime(cluster, s)
 	a.checkClocks()
 
-	explained := a.checkManagers(s.Members)
-	var voters, failed []string
-	for _, m := range s.Members {
-		if m.Voter {
-			voters = append(voters, m.Name)
-		}
-		if m.Voter && !m.Healthy {
-			failed = append(failed, m.Name)
-		}
-	}
-
-	switch {
-	case s.Leader == "":
-		a.add(problem{
-			severity: critical,
-			kind:     "no_leader",
-			impact:   ImpactAtRisk,
-			object:   cluster,
-			harm:     "No new backups start, and nothing can be changed",
-			cause:    "The managers have no leader, because most of them are down or can't reach each other",
-			nextStep: "Start the missing managers",
-			command:  "systemctl start bcm-manager",
-		})
-	case len(voters) > 1 && s.FailureTolerance == 0 && !explained:
-		since := a.firstOutage(s.Members)
-		a.add(problem{
-			severity: critical,
-			kind:     "no_failure_tolerance",
-			impact:   ImpactAtRisk,
-			object:   cluster,
-			since:    since,
-			outage:   since != 0,
-			harm:     "If one more manager fails, no new backups start and nothing can be changed",
-			cause:    whyNoTolerance(voters, failed),
-			nextStep: "Start failed managers, or add managers until at least three are running",
-			command:  "systemctl start bcm-manager",
-		})
-	case len(voters) == 1:
-		a.add(problem{
-			severity: warning,
-			kind:     "single_manager",
-			impact:   ImpactAtRisk,
-			object:   cluster,
-			harm:     "If " + voters[0] + " fails, no new backups start and nothing can be changed",
-			cause:    "It is the only manager",
-			nextStep: "Add two managers, so that one may fail",
-			command:  "bcm token create --roles cluster-manager --uses 2",
-		})
-	}
+	a.checkMajority(cluster, s, a.checkManagers(s.Members))
 }
 
 // firstOutage returns since when a voter has been away, or 0 if none is.
@@ -102,13 +54,6 @@ func (a *collector) awaySince(m backend.Member) table.Time {
 	}
 
 	return 0
-}
-
-func whyNoTolerance(voters, failed []string) string {
-	if len(failed) > 0 && len(failed) < len(voters) {
-		return joinNames(failed) + " failed"
-	}
-	return fmt.Sprintf("There are %d managers", len(voters))
 }
 
 // checkManagers reports managers with a damaged state or with a full or nearly full disk. It
@@ -150,7 +95,7 @@ func (a *collector) checkManagers(members []backend.Member) (explained bool) {
 
 		// Without a majority that can write, the state can't record the fault.
 		n, ok := a.View.Nodes.Get(m.ID)
-		if ok && m.DiskFault != "" && !n.Sick {
+		if ok && m.DiskFault != "" && m.Full == "" && !n.Sick {
 			a.reportSick(n, m.DiskFault)
 		}
 
@@ -159,8 +104,7 @@ func (a *collector) checkManagers(members []backend.Member) (explained bool) {
 		}
 
 		if m.Voter && !m.Healthy {
-			sick := m.Full != "" || m.DiskFault != ""
-			known := m.Damaged || sick || m.Clock != "" || m.OtherCluster || a.isPlannedAbsence(m.ID)
+			known := m.Damaged || m.HasDiskProblem() || m.Clock != "" || m.OtherCluster || a.isPlannedAbsence(m.ID)
 			explained = explained || known
 			unexplained = unexplained || !known
 		}

@@ -79,7 +79,7 @@ func (a *collector) checkMissingCopies(r *fsm.Repository, repository model.Objec
 			continue
 		}
 
-		p.since = since
+		p.since, p.causes = since, a.outagesOf(c.Storage, r.Primary())
 		p.nextStep = "Check that all storages of the repository are online and have free space. If they are, repair it"
 		a.adviseRepair(&p, r)
 		if c.AsOf == 0 {
@@ -113,7 +113,9 @@ func (a *collector) checkCopy(replica fsm.Replica, repository model.Object) {
 		p.harm = fmt.Sprintf("The copy of the data of %s on %s may be outdated or damaged", clients, storage)
 		p.cause = withReason(fmt.Sprintf("The last %d jobs for it failed", replica.Failures), replica.Error)
 		p.nextStep = "Fix the cause. The grid then tries again by itself"
+		p.causes = a.outagesOf(replica.Storage, r.Primary())
 		a.add(p)
+		p.causes = nil
 	}
 
 	if replica.DifferingBlobs > 0 {

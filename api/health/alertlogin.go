@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"bcm/api/model"
@@ -23,7 +24,7 @@ func (a *collector) checkProviders() {
 		if provider.Enabled && provider.Error != "" {
 			p.kind = "provider_failing"
 			p.harm = "Users of " + provider.Name + " may be unable to log in, and those who have left keep their access"
-			p.cause = withReason("The provider can't be asked", provider.Error)
+			p.cause = withReason("Not all of them can be confirmed", provider.Error)
 			p.nextStep, p.command = "See what is wrong", "bcm provider test "+name
 			a.add(p)
 		}
@@ -32,10 +33,21 @@ func (a *collector) checkProviders() {
 			p.kind = "provider_leavers"
 			p.harm = fmt.Sprintf("%s of %s may have left, but can still use their sessions and tokens",
 				fsm.Plural(provider.Held, "user"), provider.Name)
-			p.cause = "They have vanished, or lost all groups. So many at once may be a fault of the provider"
+			p.cause = "Many have vanished at once, or their refresh tokens are refused after a lost answer. " +
+				"Both may be a fault"
 			p.nextStep = fmt.Sprintf(`If they have left, suspend them with "bcm provider sync %s --force". `+
 				"See who they are", name)
 			p.command = "bcm provider sync " + name + " --dry-run"
+			a.add(p)
+		}
+
+		groups := a.View.GroupsWithFactor(provider)
+		if provider.Enabled && slices.Contains(provider.Factors, fsm.AnyFactor) && len(groups) > 0 {
+			p.kind, p.severity = "factor_unchecked", notice
+			p.harm = "Users of " + provider.Name + " may get into " + joinNames(groups) + " without a second factor"
+			p.cause = "bcm leaves that to the provider"
+			p.nextStep = "If the provider reports factors, let bcm check them"
+			p.command, p.since = "bcm provider update "+name+" --factor ''", 0
 			a.add(p)
 		}
 	}

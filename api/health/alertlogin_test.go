@@ -13,11 +13,12 @@ func loginScenes() []scene {
 	return []scene{
 		{
 			name:  "a directory shows few of its users, and then fails",
-			kinds: []string{"provider_failing", "provider_leavers"},
+			kinds: []string{"provider_failing", "provider_leavers", "factor_unchecked"},
 			do: func(t *testing.T, env *resttest.Env) {
-				settings := fsm.ProviderSettings{Issuer: "https://id.test", ClientID: "bcm"}
+				settings := fsm.ProviderSettings{Issuer: "https://id.test", ClientID: "bcm", Factors: []string{"any"}}
 				env.Must(t, "user:admin", &command.PutProvider{ID: "corp", Name: "corp", Settings: settings})
 				env.Must(t, "system:provider", &command.ReportProvider{ID: "corp", Error: "no answer", Held: 12})
+				env.Want(t, 200, "PATCH", "/v1/groups/Auditors", `{"claims":["corp=audit"],"require_factor":true}`)
 			},
 		},
 		{

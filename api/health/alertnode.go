@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"bcm/api/model"
 	"bcm/fsm"
@@ -20,6 +19,7 @@ func (a *collector) checkNode(n *fsm.Node) {
 	}
 
 	switch {
+	case a.asleep[n.ID]:
 	case n.MissingDisk != fsm.MissingDisk{}:
 		a.reportMissingDisk(n, node)
 	case n.Status == fsm.Offline: // a node that was shut down gets time for a reboot first
@@ -49,13 +49,10 @@ func (a *collector) checkNode(n *fsm.Node) {
 	a.checkBucketOwner(n, node)
 	a.checkClonedNode(n, node)
 	if s, ok := a.View.Servers.Get(n.ID); ok {
-		a.checkHTTPSExpiry(node, n.NotAfter)
 		a.checkEntrances(s, node)
-	} else if n.Status != fsm.Left && n.Status != fsm.Joining {
-		a.checkMemberCertificate(n, node)
 	}
 
-	a.checkHTTPSCertificate(n, node)
+	a.checkCertificates(n, node)
 }
 
 // reportSick reports a node that can't write to a disk.
@@ -94,6 +91,7 @@ func (a *collector) reportOffline(n *fsm.Node, node model.Object) {
 		object:   node,
 		since:    n.LastSeen,
 		outage:   true,
+		causes:   alertIDs(node.Kind, n.ID, "node_clock", "other_cluster"),
 		cause:    capitalise(n.Reason),
 		nextStep: "Start its agent",
 		command:  "systemctl start " + systemdUnit(n),
@@ -117,7 +115,7 @@ func (a *collector) explainByGossip(p *problem, n *fsm.Node) {
 	switch status := a.Cluster.Gossip(n.ID); {
 	case status == fsm.GossipAlive:
 		p.cause = cmp.Or(p.cause, "It runs and answers other nodes, but doesn't call the managers")
-		p.nextStep = "Check that it can connect to the managers, and read its log"
+		p.nextStep = "Check that it can connect to the managers, also with large packets (MTU), and read its log"
 		p.command = "journalctl -u " + systemdUnit(n)
 	case status == fsm.GossipFailed && p.cause == "":
 		p.cause = "No other node reaches it either"
@@ -145,8 +143,7 @@ func (a *collector) describeOutage(p *problem, n *fsm.Node) {
 	case len(newest) > 0:
 		p.harm = fmt.Sprintf("The newest backups of %s are only on %s, %s", joinNames(newest), n.Name, offline)
 	case n.Has(fsm.RoleManager):
-		p.harm = fmt.Sprintf("One manager fewer may fail: %s %s", n.Name, offlinePredicate)
-		p.nextStep = "Start the manager"
+		a.describeManagerOutage(p, n, offlinePredicate)
 	case a.View.Repositories.Count("storage", n.ID) > 0:
 		p.harm = fmt.Sprintf("Backups have one copy fewer: %s %s", n.Name, offlinePredicate)
 	case n.Has(fsm.RoleStorage) && !a.anyReady(fsm.RoleStorage):
@@ -162,10 +159,11 @@ func (a *collector) describeOutage(p *problem, n *fsm.Node) {
 	case n.Has(fsm.RoleBackupManager):
 		p.impact = ImpactOther
 		p.harm = fmt.Sprintf("Other nodes run the backups of %s, %s", n.Name, offline)
-	case n.Has(fsm.RoleClient): // a machine may be switched off at night; an alert tells when its backup is too old
+	case n.Has(fsm.RoleClient): // its backups are missing or too old
 		p.severity = warning
 		p.impact = ImpactOther
 		p.harm = fmt.Sprintf("New data of %s is not backed up: its agent %s", n.Name, offlinePredicate)
+		p.nextStep = "Switch the machine on and connect it. If it is on, start its agent"
 	default:
 		p.harm = n.Name + " " + offlinePredicate
 	}
@@ -173,12 +171,8 @@ func (a *collector) describeOutage(p *problem, n *fsm.Node) {
 
 // serverRemedy says what to do about a SEP sesam server that is offline.
 func serverRemedy(n *fsm.Node) (nextStep, command string) {
-	if strings.Contains(n.Reason, "another certificate") {
-		return "If the server has made itself a new certificate, as it does at a restart, trust that one",
-			"bcm node update " + shellQuote(n.Name) + " --trust"
-	}
-
-	return "Check that the server is running and connected to the network", ""
+	return "Check that the server is running and connected to the network. If it has made itself a new certificate, " +
+		"as it does at a restart, trust that one", "bcm node update " + shellQuote(n.Name) + " --trust"
 }
 
 // anyReady reports whether a node with the role can take work.
@@ -212,12 +206,8 @@ func (a *collector) strandedTasks(n *fsm.Node) (names []string) {
 			continue
 		}
 
-		mayRun := func(m *fsm.Node) bool {
-			chosen := len(t.Nodes) == 0 || slices.Contains(t.Nodes, m.ID)
-
-			return chosen && m.WhyUnfit(&client.Placement.Managers) == ""
-		}
-		if !mayRun(n) || slices.ContainsFunc(available, mayRun) {
+		allowed := func(m *fsm.Node) bool { return mayRun(m, t, client) }
+		if !allowed(n) || slices.ContainsFunc(available, allowed) {
 			continue
 		}
 

@@ -29,10 +29,16 @@ func managerScenes() []scene {
 			kinds: []string{"no_leader"},
 			do: func(_ *testing.T, env *resttest.Env) {
 				env.ThreeManagers(0)
+				env.ClusterStatus.Members[0].Healthy = true
 				env.ClusterStatus.Leader = ""
 			},
 		},
 		{name: "one of three managers is down", kinds: []string{"no_failure_tolerance"}, do: member(backend.Member{})},
+		{
+			name:  "a manager loses large packets",
+			kinds: []string{"no_failure_tolerance"},
+			do:    member(backend.Member{Running: true}),
+		},
 		{
 			name:  "there is one manager",
 			kinds: []string{"single_manager"},
@@ -381,6 +387,14 @@ func taskScenes() []scene {
 					Attempt: 1,
 					Outcome: fsm.Outcome{Status: fsm.Failed, Error: "3 of 20 files differ"},
 				})
+			},
+		},
+		{
+			name:  "an older node has skipped the check of a drill",
+			kinds: []string{"drill_check_not_run"},
+			do: func(t *testing.T, env *resttest.Env) {
+				env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"drill_check":"false"}`)
+				env.FinishDrill(t, "d1", func(*fsm.Report) {})
 			},
 		},
 		{

@@ -37,7 +37,7 @@ func (a *collector) checkOldCopies(n *fsm.Node, node model.Object, old []OldCopi
 		harm: fmt.Sprintf("%s keeps %s of repositories that are now on other storages",
 			n.Name, bytesize.Format(bytes)),
 		cause:    "The data is not deleted automatically, because " + strings.Join(reasons, ", or "),
-		nextStep: "Verify these repositories. Only if nothing is damaged, delete the old copies",
+		nextStep: "Run bcm repository repair for them. Only if all is intact, delete the old copies",
 		command:  "bcm node reclaim " + shellQuote(n.Name),
 	})
 }

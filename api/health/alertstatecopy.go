@@ -109,6 +109,10 @@ func (a *collector) checkStateCopies(cluster model.Object) {
 
 	for _, alert := range StateCopyAlerts(s, a.Now) {
 		alert.Object = cluster
+		if alert.Kind == "state_copy_failed" || !a.anyReady(fsm.RoleStorage) {
+			alert.causes = a.outagesOfRole(fsm.RoleStorage)
+		}
+
 		a.items = append(a.items, alert)
 	}
 }

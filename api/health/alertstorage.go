@@ -60,6 +60,7 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 		}
 
 		p.kind = "storage_fills_up"
+		p.causes = alertIDs(node.Kind, n.ID, "storage_nearly_full")
 		p.harm = fmt.Sprintf("%s will store no more backups in %s", n.Name, fsm.Plural(int(days), "day"))
 		p.cause = "Its " + place + " fills up at the current rate" +
 			a.describeReclaimableSpace(old) + a.describeBinOn(n) + a.describeLargestUsers(n)
@@ -73,7 +74,7 @@ func (a *collector) checkStorage(n *fsm.Node, node model.Object) {
 			p.severity = critical
 		}
 
-		p.kind = "storage_inodes_low"
+		p.kind, p.causes = "storage_inodes_low", nil
 		p.harm = n.Name + " will soon store no more backups, even if it has free space"
 		p.cause = fmt.Sprintf("%s has %d free inodes left of %d", n.Name, c.FreeFiles, c.Files)
 		p.nextStep = "Delete small files of other programs on its disk, or move the storage to a file system " +

@@ -2,7 +2,6 @@ package health
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -72,7 +71,7 @@ func (a *collector) checkClient(c *JudgedClient) {
 	p.severity = warning
 	p.kind = "client_without_task"
 	p.impact = ImpactAtRisk
-	p.since = c.Client.CreatedAt
+	p.since = max(c.Client.CreatedAt, c.BackedUpAt)
 	p.harm = c.Client.Name + " is not protected"
 	p.cause = c.Reason
 	p.nextStep = fmt.Sprintf(`If the machine is gone, run "bcm client update %s --retired". `+
@@ -137,6 +136,7 @@ func (a *collector) reportOverdue(p *JudgedTask, task model.Object) {
 		nextStep: "Check its last backups and its nodes, then run it",
 		command:  "bcm task run " + shellQuote(p.Task.Name),
 		action:   runTaskAction(p.Task),
+		causes:   a.obstaclesOf(p.Task),
 	}
 
 	for open := range a.View.Backups.By("open", p.Task.ID) { // a second run would be refused
@@ -173,6 +173,12 @@ func (a *collector) checkLastBackup(p *JudgedTask, b *fsm.Backup, task model.Obj
 		issue.nextStep = "Fix the cause, then run the task again"
 		if r := a.blockingQuota(b); r != nil {
 			a.adviseRaisingQuota(&issue, r)
+			issue.causes = alertIDs(a.View.Repositories.Name(), r.ID, "quota_full")
+		}
+
+		n, ok := a.View.Nodes.Get(a.primaryOf(b.Repository))
+		if ok && !n.Works() && n.LastSeen < b.FinishedAt { // the storage failed first
+			issue.causes = append(issue.causes, a.outagesOf(n.ID)...)
 		}
 
 		a.add(issue)
@@ -248,7 +254,7 @@ func (a *collector) checkUnreadFiles(t *fsm.Task, b *fsm.Backup, task model.Obje
 		kind:     "files_unread",
 		impact:   ImpactAtRisk,
 		object:   task,
-		since:    b.FinishedAt,
+		since:    a.incompleteSince(b),
 		related:  relatedObject(a.View.Backups.Name(), b.ID, t.Name),
 		harm:     fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(list.Missing, "path")),
 		cause:    fmt.Sprintf("The agent on %s could not read: %s", model.NodeName(a.View, b.Node), paths),
@@ -275,40 +281,6 @@ func (a *collector) failingSince(p *JudgedTask, last *fsm.Backup) table.Time {
 	}
 
 	return since
-}
-
-// checkDrills reports tasks whose last restore drill failed.
-func (a *collector) checkDrills(last LastResults) {
-	v := a.View
-	for k, j := range last.Drills {
-		t, ok := v.Tasks.Get(k.ID)
-		if ok && j.Status == fsm.Failed && a.Sees(t) {
-			again := a.backupToDrill(t, j)
-			a.add(problem{
-				severity: critical,
-				kind:     "restore_drill_failed",
-				impact:   ImpactAtRisk,
-				object:   model.ObjectOf(v.Tasks.Name(), t.ID, t.Name),
-				since:    j.FinishedAt,
-				related:  relatedObject(v.Backups.Name(), j.Backup, t.Name),
-				harm:     "The backups of task " + t.Name + " may not be restorable",
-				cause:    withReason("The restore drill at "+a.formatTime(j.FinishedAt)+" failed", j.Error),
-				nextStep: "Fix the cause, then repeat the drill",
-				command:  "bcm backup drill " + again,
-				action:   postAction("Repeat drill", fsm.BackupsRun, "/v1/backups/"+again+"/drill", nil),
-			})
-		}
-	}
-}
-
-// backupToDrill returns the backup of a failed drill, or the newest of its task if that was deleted.
-func (a *collector) backupToDrill(t *fsm.Task, drill *fsm.Job) string {
-	good := a.View.GoodBackups(t.ID)
-	if len(good) == 0 || slices.ContainsFunc(good, func(b *fsm.Backup) bool { return b.ID == drill.Backup }) {
-		return drill.Backup
-	}
-
-	return good[0].ID
 }
 
 // checkTaskNodes reports problems of tasks with the nodes that run them.
@@ -359,4 +331,17 @@ func (a *collector) checkRemovedNodes(t *fsm.Task) {
 		nextStep: "Choose another backup manager for it",
 		command:  fmt.Sprintf("bcm task update %s --node NAME", shellQuote(t.Name)),
 	})
+}
+
+// incompleteSince returns the end of the first of the backups in a row, up to last, that lack files.
+func (a *collector) incompleteSince(last *fsm.Backup) table.Time {
+	since := last.FinishedAt
+	for _, b := range a.View.GoodBackups(last.Task) {
+		if len(b.Omissions) == 0 {
+			break
+		}
+		since = min(since, b.FinishedAt)
+	}
+
+	return since
 }

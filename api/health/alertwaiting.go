@@ -31,8 +31,9 @@ func (a *collector) checkWaitingRuns() {
 		name := model.NodeName(a.View, node)
 
 		noun := "job"
-		if a.View.Backups.Has(p.Run) {
-			noun = "backup"
+		var causes []string
+		if b, ok := a.View.Backups.Get(p.Run); ok {
+			noun, causes = "backup", a.outagesOf(node, a.primaryOf(b.Repository))
 		}
 
 		a.add(problem{
@@ -45,6 +46,7 @@ func (a *collector) checkWaitingRuns() {
 			cause:    capitalise(p.Item),
 			nextStep: "Fix the cause, and the work goes on by itself. See the run that has waited longest",
 			command:  fmt.Sprintf("bcm %s show %s", noun, p.Run),
+			causes:   causes,
 		})
 	}
 }
@@ -75,10 +77,12 @@ func (a *collector) checkQueuedRuns() {
 }
 
 // reportQueued reports a run, unless it waits for its turn or for a node that has an alert of its own.
+// A backup may also wait for a client that sleeps.
 func (a *collector) reportQueued(kind string, run *table.Meta, client string, w placement.Wait) bool {
 	n, known := a.View.Nodes.Get(w.Node)
 	hasAlert := known && n.Mode != fsm.Maintenance && n.Status != fsm.Online
-	if w.Text == "" || w.InTurn || hasAlert {
+	isAwaited := a.asleep[w.Node] && kind == "restore"
+	if w.Text == "" || w.InTurn || hasAlert && !isAwaited {
 		return false
 	}
 
@@ -97,6 +101,7 @@ func (a *collector) reportQueued(kind string, run *table.Meta, client string, w 
 		cause:    "It waits: " + w.Text,
 		nextStep: "Fix the cause, and it starts by itself; or cancel it",
 		command:  fmt.Sprintf("bcm %s show %s", noun, run.ID),
+		causes:   a.outagesOf(w.Node),
 	})
 
 	return true

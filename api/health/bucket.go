@@ -37,7 +37,7 @@ func FindBucket(v *fsm.View, ref string) (*fsm.Bucket, error) {
 		}
 	}
 
-	return nil, fsm.Errorf(fsm.NotFound, "no bucket %q", ref)
+	return nil, fsm.MissingObject("bucket", ref)
 }
 
 // UniqueBucketName returns the name of a bucket, or its id if another bucket has the same name.

@@ -117,6 +117,8 @@ func showOld(v *fsm.View, u *fsm.RepositoryUsage) OldCopies {
 
 	if mayHaveLostData(v, u) {
 		out.State, out.Reason = OldCopyKept, HasLostData
+	} else if v.MayHaveGivenUpData(u.Repository, &u.CopyUsage) {
+		out.State, out.Reason = OldCopyKept, "it may have backups that were given up or are in the bin"
 	} else if isUnmerged(v, u) {
 		out.State, out.Reason = deletionWaiting, "it "+fsm.MayBeNewer
 	} else if !u.Released(v.Epoch()) {

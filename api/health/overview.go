@@ -32,6 +32,9 @@ type NodeStats struct {
 	ByStatus map[string]int `json:"by_status"`
 	ByRole   map[string]int `json:"by_role"`
 
+	// Offline agents of clients whose backups are young enough; absent if there are none
+	Asleep int `json:"asleep,omitempty"`
+
 	// Nodes by site, role and status
 	Cells []NodeCell `json:"cells"`
 }
@@ -54,6 +57,9 @@ type DayStats struct {
 	Warning   int   `json:"warning"`
 	Failed    int   `json:"failed"`
 	Bytes     int64 `json:"bytes"`
+
+	// Those with warnings that are far smaller than before
+	Suspicious int `json:"suspicious,omitempty"`
 }
 
 // ClusterStats summarises the raft group.
@@ -94,6 +100,7 @@ type OverviewInput struct {
 	View   *fsm.View
 	Status backend.Status // of the group of managers
 	Now    time.Time
+	Asleep map[string]bool    // see [SleepingNodes]
 	Sees   func(row any) bool // whether access lists let the user see a row; nil if they hide nothing
 }
 
@@ -130,6 +137,9 @@ func Overview(in OverviewInput) GridStats {
 	for n := range in.nodes() {
 		out.Nodes.Total++
 		out.Nodes.ByStatus[string(n.Status)]++
+		if n.Status == fsm.Offline && in.Asleep[n.ID] {
+			out.Nodes.Asleep++
+		}
 
 		for _, r := range n.Roles {
 			out.Nodes.ByRole[r]++
@@ -280,7 +290,7 @@ func timeline(
 	}
 
 	add := func(b *fsm.Backup, at table.Time) {
-		if at < table.At(begin) || !sees(b) {
+		if at < table.At(begin) || !sees(b) || b.IsImport() {
 			return
 		}
 
@@ -293,6 +303,10 @@ func timeline(
 			span.Warning++
 		case fsm.Failed:
 			span.Failed++
+		}
+
+		if b.Anomaly != "" {
+			day.Suspicious++
 		}
 
 		day.Bytes += b.Stats.Bytes

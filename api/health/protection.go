@@ -98,7 +98,7 @@ func JudgeProtection(in ProtectionInput) []JudgedClient {
 	e := &evaluator{
 		ProtectionInput: in,
 		now:             table.At(in.Now),
-		hasLeader:       in.Cluster.Leadership().Leader != "",
+		hasLeader:       in.Cluster.Status().HasMajority(),
 		needsProof:      v.Version() >= fsm.ProofSince, // before that, nothing could supply one
 		damage:          in.Last.Damage(v),
 		limits:          make(map[string]*ageLimit),
@@ -158,7 +158,9 @@ func (e *evaluator) evaluateClient(c *fsm.Client) JudgedClient {
 func (e *evaluator) evaluateWithoutTask(c *JudgedClient) {
 	var h history
 	for b := range e.View.Backups.By("restorable", c.Client.ID) {
-		e.consider(&h, b)
+		if !b.IsImport() || c.Client.Retired { // a machine that is gone may have only imports
+			e.consider(&h, b)
+		}
 	}
 
 	gap := Gap{Code: HasTask, Reason: "No task backs it up."}
@@ -168,7 +170,8 @@ func (e *evaluator) evaluateWithoutTask(c *JudgedClient) {
 		return
 	}
 
-	newest := " Its newest backup is from " + formatTime(b.FinishedAt) + "."
+	c.BackedUpAt = cmp.Or(b.TakenAt, b.FinishedAt)
+	newest := " Its newest backup is from " + formatTime(c.BackedUpAt) + "."
 	if gap.Reason += newest; c.Client.Retired {
 		c.worsen(Retired, "It is retired."+newest)
 	} else {
@@ -176,7 +179,7 @@ func (e *evaluator) evaluateWithoutTask(c *JudgedClient) {
 	}
 
 	count := e.countCopies(b, c.WantedCopies)
-	c.BackedUpAt, c.Copies = b.FinishedAt, count.current
+	c.Copies = count.current
 	status, reason := count.checkReachable()
 	c.record(status, Gap{Code: ReachableCopy, Reason: reason})
 }

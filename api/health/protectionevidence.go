@@ -113,7 +113,7 @@ func (e *evaluator) whyNoBackup(t *JudgedTask) (ProtectionStatus, string) {
 	}
 
 	reason := fmt.Sprintf("The first backup of %s is due by %s.", name, formatTime(t.TooOldAt))
-	for range e.View.Backups.By("restorable", t.Task.Client) {
+	if e.View.HasOwnBackup(t.Task.Client) {
 		return AtRisk, reason // the client is not new
 	}
 

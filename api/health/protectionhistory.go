@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -38,7 +39,7 @@ func (e *evaluator) historyOf(t *fsm.Task) (h history) {
 
 func (e *evaluator) consider(h *history, b *fsm.Backup) {
 	keep := func(newest **fsm.Backup) {
-		if *newest == nil || b.FinishedAt > (*newest).FinishedAt {
+		if *newest == nil || cmp.Or(b.TakenAt, b.FinishedAt) > cmp.Or((*newest).TakenAt, (*newest).FinishedAt) {
 			*newest = b
 		}
 	}
@@ -107,7 +108,7 @@ func (p *JudgedClient) newestBackupAt(in ProtectionInput) table.Time {
 			continue
 		}
 
-		newest = max(newest, b.FinishedAt)
+		newest = max(newest, cmp.Or(b.TakenAt, b.FinishedAt))
 	}
 
 	return newest

@@ -162,7 +162,7 @@ func ProtectionListing(in ProtectionInput, byID map[string]*JudgedClient) *listi
 			{
 				Name:    "label",
 				Summary: model.LabelSummary,
-				All:     true,
+				Groups:  model.GroupLabels,
 				Has:     func(c *fsm.Client, key string) bool { return model.HasLabel(c.Labels, key) },
 			},
 		},

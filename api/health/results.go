@@ -27,6 +27,7 @@ type RecentResults struct {
 	newestEnd     table.Time // end of the newest reported backup
 
 	repairedAt map[string]table.Time // end of the last repair from a copy, by repository id
+	checks     map[TaskResults]checkHistory
 }
 
 // LastResults has the last results of tasks in a state.
@@ -34,7 +35,8 @@ type LastResults struct {
 	View           *fsm.View
 	Backups        map[string]*fsm.Backup     // last finished backup that is not deleted, by task id
 	Succeeded      map[TaskResults]table.Time // end of the last successful backup
-	Drills         map[TaskResults]*fsm.Job   // last finished restore drill
+	Drills         map[TaskResults]*fsm.Job   // a failed check that still counts, or else the last drill
+	UnrunChecks    map[TaskResults]*fsm.Job   // a later one whose check could not run
 	DrillSucceeded map[TaskResults]table.Time // end of the last restore drill that succeeded
 	NewestGood     map[string]*fsm.Backup     // newest backup that can be restored, by task id
 	Verified       map[string]*fsm.Job        // last full verification with a result, by repository id
@@ -51,6 +53,7 @@ func NewRecentResults(cluster backend.Cluster, ended func(v *fsm.View, b *fsm.Ba
 		cluster:       cluster,
 		onBackupEnded: ended,
 		last:          noResults(),
+		checks:        make(map[TaskResults]checkHistory),
 		repairedAt:    make(map[string]table.Time),
 	}
 }
@@ -60,6 +63,7 @@ func noResults() LastResults {
 		Backups:        make(map[string]*fsm.Backup),
 		Succeeded:      make(map[TaskResults]table.Time),
 		Drills:         make(map[TaskResults]*fsm.Job),
+		UnrunChecks:    make(map[TaskResults]*fsm.Job),
 		DrillSucceeded: make(map[TaskResults]table.Time),
 		NewestGood:     make(map[string]*fsm.Backup),
 		Verified:       make(map[string]*fsm.Job),
@@ -81,6 +85,7 @@ func (r *RecentResults) Read() (LastResults, error) {
 	}
 	if v.Index < r.readIndex || r.readIndex < v.ReplacedAtIndex() { // a snapshot was restored
 		r.readIndex, r.last = 0, noResults()
+		clear(r.checks)
 	}
 
 	for b := range v.Backups.Since(r.readIndex) {
@@ -98,7 +103,8 @@ func (r *RecentResults) Read() (LastResults, error) {
 		View:           v,
 		Backups:        maps.Clone(r.last.Backups),
 		Succeeded:      maps.Clone(r.last.Succeeded),
-		Drills:         maps.Clone(r.last.Drills),
+		Drills:         r.decidingDrills(v),
+		UnrunChecks:    maps.Clone(r.last.UnrunChecks),
 		DrillSucceeded: maps.Clone(r.last.DrillSucceeded),
 		NewestGood:     maps.Clone(r.last.NewestGood),
 		Verified:       maps.Clone(r.last.Verified),
@@ -116,6 +122,7 @@ func (l *LastResults) dropRemoved(v *fsm.View) {
 
 	maps.DeleteFunc(l.Succeeded, func(k TaskResults, _ table.Time) bool { return gone(k) })
 	maps.DeleteFunc(l.Drills, func(k TaskResults, _ *fsm.Job) bool { return gone(k) })
+	maps.DeleteFunc(l.UnrunChecks, func(k TaskResults, _ *fsm.Job) bool { return gone(k) })
 	maps.DeleteFunc(l.DrillSucceeded, func(k TaskResults, _ table.Time) bool { return gone(k) })
 	unknown := func(task string, _ *fsm.Backup) bool {
 		_, ok := v.Tasks.Get(task)
@@ -174,23 +181,6 @@ func (r *RecentResults) recordGoodBackup(v *fsm.View, b *fsm.Backup) {
 		if rest := v.GoodBackups(b.Task); len(rest) > 0 {
 			r.last.NewestGood[b.Task] = rest[0]
 		}
-	}
-}
-
-func (r *RecentResults) recordDrill(v *fsm.View, j *fsm.Job) {
-	b, ok := v.Backups.Get(j.Backup)
-	finishedDrill := j.Kind == fsm.DrillJob && j.Status.Ended() && j.Status != fsm.Cancelled
-	if !finishedDrill || !ok || b.Task == "" {
-		return
-	}
-
-	k := TaskResults{b.Client, b.Task}
-	before := r.last.Drills[k]
-	if before == nil || before.FinishedAt <= j.FinishedAt {
-		r.last.Drills[k] = j
-	}
-	if j.Status == fsm.Succeeded && j.Report.Proves() && HasValidSignature(v, j.Report) {
-		r.last.DrillSucceeded[k] = max(r.last.DrillSucceeded[k], j.FinishedAt)
 	}
 }
 

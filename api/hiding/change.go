@@ -1,6 +1,7 @@
 package hiding
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -16,6 +17,10 @@ func (f *Filter) CheckChange(cmd fsm.Command) error {
 		return nil
 	}
 
+	return f.checkEffect(cmd)
+}
+
+func (f *Filter) checkEffect(cmd fsm.Command) error {
 	v := f.view
 	switch c := cmd.(type) {
 	case *command.UpdateNode:
@@ -44,6 +49,14 @@ func (f *Filter) CheckChange(cmd fsm.Command) error {
 		return f.checkSchedule(c.ID, c.Schedule)
 	case *command.CreateJob:
 		return f.checkJob(c)
+	}
+
+	return f.checkGivenAccess(cmd)
+}
+
+// checkGivenAccess checks the commands that may let somebody see more than their author.
+func (f *Filter) checkGivenAccess(cmd fsm.Command) error {
+	switch c := cmd.(type) {
 	case *command.CreateToken:
 		return f.checkToken(c)
 	case *command.CreateUser:
@@ -52,9 +65,34 @@ func (f *Filter) CheckChange(cmd fsm.Command) error {
 		return f.checkUser(c)
 	case *command.UpdateGroup:
 		return f.checkGroup(c)
+	case *command.PutProvider:
+		return f.checkProvider(&fsm.Provider{Name: c.Name, ProviderSettings: c.Settings})
+	case *command.UpdateCredential:
+		return f.checkCredential(c.ID)
 	}
 
-	return nil
+	return checkDeclared(cmd)
+}
+
+// checkProvider refuses to change a provider that gives a group with more access. It could then admit anybody.
+func (f *Filter) checkProvider(p *fsm.Provider) (err error) {
+	for g := range f.view.Groups.All() {
+		if len(g.MappedBy(p)) > 0 {
+			err = cmp.Or(err, f.checkGiving(g, "change the provider of"))
+		}
+	}
+
+	return err
+}
+
+func (f *Filter) checkCredential(id string) (err error) {
+	for p := range f.view.Providers.All() {
+		if p.Credential == id {
+			err = cmp.Or(err, f.checkProvider(p))
+		}
+	}
+
+	return err
 }
 
 // checkGroup refuses to open a group with more access to others, by a provider or by enabling it.

@@ -50,26 +50,9 @@ func (f *Filter) Sees(row any) bool {
 	if f.exempt {
 		return true
 	}
-	if f.isGuarded(row) {
-		return false
-	}
 
-	switch r := row.(type) {
-	case *fsm.Node:
-		return f.seesNode(r.ID)
-	case *fsm.Certificate:
-		return f.seesNode(r.Node)
-	case *fsm.Token:
-		return f.seesToken(r)
-	case *fsm.Approval:
-		return f.seesApproval(r)
-	case *fsm.Notification:
-		return f.seesNotification(r)
-	case *fsm.Event:
-		return f.seesEvent(r)
-	}
-
-	return true
+	visible, _ := f.judge(row)
+	return visible
 }
 
 // Check returns an error if the user may not see a row. The error may name a hidden object; see
@@ -122,9 +105,7 @@ func (f *Filter) SeesObject(noun, id string) bool {
 		return f.Sees(row)
 	}
 
-	others := []string{v.ACLs.Name(), v.Assignments.Name(), v.Backups.Name(), v.Jobs.Name(), v.Approvals.Name()}
-
-	return !slices.Contains(fsm.ACLNouns(), noun) && !slices.Contains(others, noun)
+	return v.TableNamed(noun) == nil || slices.Contains(openTables, noun)
 }
 
 // SeesAlert reports whether the user may see the object of the alert with an id; see

@@ -54,11 +54,11 @@ func (f *Filter) seesEvent(e *fsm.Event) bool {
 	}
 
 	switch noun, _, _ := strings.Cut(e.Action, "."); {
-	case noun == "server" || noun == "sync":
+	case noun == "server" || noun == "sync": // their texts come from SEP sesam servers
 		return !f.mentions(e.Object.Name) && !f.mentions(e.Detail)
 	case e.Result == "":
 		return true
 	}
 
-	return f.Redact(e.Detail, "") == e.Detail
+	return e.Action == "login.refuse" || slices.Contains(publicCommands, e.Action) // other refusals may name anything
 }

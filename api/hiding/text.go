@@ -3,6 +3,7 @@ package hiding
 import (
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -52,23 +53,43 @@ func (f *Filter) RedactError(err error, request string) error {
 		return err
 	}
 
-	if f.scope != nil && missingObject.MatchString(e.Message) {
+	if f.scope != nil && mayBelongToClient(e.Missing.Noun) {
 		return fsm.OutOfScope(f.user) // or a limited user could guess the names of other clients
 	}
 
 	redacted := *e // the state may own the original
-	redacted.Message = f.Redact(e.Message, request)
-	redacted.Fields = nil
+	redacted.Message = f.redactNames(e.Message, request, e.Names)
+	redacted.Fields, redacted.Names = nil, nil
 	for _, field := range e.Fields {
-		field.Message = f.Redact(field.Message, request)
+		field.Message = f.redactNames(field.Message, request, e.Names)
 		redacted.Fields = append(redacted.Fields, field)
 	}
 
 	return &redacted
 }
 
-// missingObject matches the errors for objects that don't exist, but could belong to a client.
-var missingObject = regexp.MustCompile(`^([\w.]+: )?no (client|task|schedule|repositor(y|ie)|node|storage) "`)
+// mayBelongToClient reports whether a limit hides some objects of a kind, which is given in the singular.
+func mayBelongToClient(noun string) bool {
+	return noun == "node" || noun == "storage" || noun == "repository" || slices.Contains(fsm.ACLNouns(), noun+"s")
+}
+
+// redactNames also removes the hidden names that an error carries, whatever word comes before them.
+func (f *Filter) redactNames(message, request string, names []string) string {
+	message = f.Redact(message, request)
+	for _, name := range names {
+		if !f.hidden().names[objectName{"", name}] || hasWord(strings.ToLower(request), strings.ToLower(name)) {
+			continue
+		}
+
+		for at := len(message) - len(name); at >= 0; at-- {
+			if strings.HasPrefix(message[at:], name) && beginsWord(message, at) && endsWord(message, at+len(name)) {
+				message = message[:at] + "(hidden)" + message[at+len(name):]
+			}
+		}
+	}
+
+	return message
+}
 
 // mentions reports whether a text contains the name of a hidden object as a whole word.
 func (f *Filter) mentions(text string) bool {

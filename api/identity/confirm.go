@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -12,7 +12,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command"
-	"bcm/fsm/table"
 	"bcm/internal/backoff"
 	"bcm/pki"
 )
@@ -50,16 +49,43 @@ type Options struct {
 type Change struct {
 	User *fsm.User
 	To   *command.FollowProvider
-	Held bool // too many users seem to have left, so this one stays
+	Held bool // the evidence is too weak, so the user stays
 
-	weak bool // only an absence speaks against the user
+	evidence evidence
 }
+
+// evidence says what speaks for a change.
+type evidence int
+
+const (
+	statement    evidence = iota // of the provider, or of an administrator
+	vagueRefusal                 // of a refresh token, with a code that may also mean a fault
+	absence                      // of the user, or of all their groups
+	noEvidence                   // the refused token may have been used up
+)
 
 // Round is the result of asking one provider.
 type Round struct {
 	Asked   int
 	Changes []Change
 	Err     error // the first one; it changes nothing for the users that it concerns
+
+	Unconfirmed []string // names of the users without an answer
+
+	active int // users with an answer who are not suspended
+}
+
+// Problem names the users who are not confirmed, with the first reason. It is empty if all is well.
+func (r *Round) Problem() string {
+	switch {
+	case len(r.Unconfirmed) > 0:
+		return fmt.Sprintf("no answer about %s: %v",
+			fsm.Truncate(strings.Join(r.Unconfirmed, ", "), 400), cmp.Or(r.Err, ErrNoRefresh))
+	case r.Err != nil:
+		return r.Err.Error()
+	}
+
+	return ""
 }
 
 // Run confirms all users regularly until the term of the leader ends.
@@ -126,7 +152,7 @@ func (c *Confirmer) round(ctx context.Context, provider string, o Options) (r Ro
 
 	held := 0
 	if !o.Force {
-		held = holdBack(r.Changes, v, p)
+		held = r.holdBack()
 	}
 	if o.DryRun {
 		return r
@@ -138,10 +164,7 @@ func (c *Confirmer) round(ctx context.Context, provider string, o Options) (r Ro
 		}
 	}
 
-	report := &command.ReportProvider{ID: p.ID, Held: held}
-	if r.Err != nil {
-		report.Error = fsm.Truncate(r.Err.Error(), command.MaxProviderError)
-	}
+	report := &command.ReportProvider{ID: p.ID, Held: held, Error: fsm.Truncate(r.Problem(), command.MaxProviderError)}
 	if report.Error != p.Error || report.Held != p.Held {
 		r.Err = cmp.Or(r.Err, c.apply(ctx, report))
 	}
@@ -155,104 +178,23 @@ func (c *Confirmer) apply(ctx context.Context, cmd fsm.Command) error {
 }
 
 // holdBack marks the users who have only vanished, if they are all, or more than three and a fifth. A provider
-// with wrong rights or a wrong base answers like that. It returns their number.
-func holdBack(changes []Change, v *fsm.View, p *fsm.Provider) (held int) {
-	active := 0
-	for u := range v.Users.By("provider", p.ID) {
-		if u.Suspended == nil {
-			active++
+// with wrong rights or a wrong base answers like that. It returns the number of all held users.
+func (r *Round) holdBack() (held int) {
+	weak := 0
+	for _, change := range r.Changes {
+		if change.evidence == absence || change.evidence == vagueRefusal {
+			weak++
 		}
 	}
 
-	for _, change := range changes {
-		if change.weak {
+	tooMany := weak >= r.active || weak > 3 && 5*weak > r.active
+	for i, change := range r.Changes {
+		e := change.evidence
+		if e == noEvidence || tooMany && (e == absence || e == vagueRefusal && weak > 1) {
+			r.Changes[i].Held = true
 			held++
 		}
 	}
 
-	if held < active && (held <= 3 || 5*held <= active) {
-		return 0
-	}
-
-	for i := range changes {
-		changes[i].Held = changes[i].weak
-	}
-
 	return held
-}
-
-// question asks a provider about one user. A nil person means that it says nothing about the groups.
-type question func(u *fsm.User) (p *Person, known bool, refresh []byte, err error)
-
-// ask asks for each user singly, because searches for many have size limits.
-func (c *Confirmer) ask(ctx context.Context, v *fsm.View, p *fsm.Provider) (r Round) {
-	var about question
-	if p.Type() == fsm.DirectoryProvider {
-		d, err := OpenDirectory(ctx, v, c.Key, p)
-		if err != nil {
-			return Round{Err: err}
-		}
-		defer d.Close()
-
-		about = func(u *fsm.User) (*Person, bool, []byte, error) {
-			person, err := d.BySubject(u.Subject)
-			return person, err == nil && person.Left == "", nil, err
-		}
-	} else {
-		o, err := Discover(ctx, c.Key, p)
-		if err != nil {
-			return Round{Err: err}
-		}
-
-		about = func(u *fsm.User) (*Person, bool, []byte, error) { return c.refresh(ctx, v, o, u) }
-	}
-
-	for _, u := range slices.Collect(v.Users.By("provider", p.ID)) {
-		person, known, refresh, err := about(u)
-		isDue := known && table.At(c.Now()).Sub(v.LoginOf(u.ID).ConfirmedAt) > fsm.Day
-		if isDue || refresh != nil {
-			answer := command.ProviderAnswer{Provider: p.ID, ReadAt: v.Index}
-			err = cmp.Or(err, c.apply(ctx, &command.ConfirmUser{ProviderAnswer: answer, ID: u.ID, Refresh: refresh}))
-		}
-
-		if err != nil {
-			r.Err = cmp.Or(r.Err, fmt.Errorf("user %s: %w", u.Name, err))
-		}
-		if err != nil || person == nil {
-			continue
-		}
-
-		r.Asked++
-		if to := person.Follow(v, p); to.Changes(u) {
-			weak := to.Suspend != "" && (person.Absent || person.Left == "")
-			r.Changes = append(r.Changes, Change{User: u, To: to, weak: weak})
-		}
-	}
-
-	return r
-}
-
-// refresh uses the refresh token of a user. Only a login ends a suspension, since it brings a new token.
-func (c *Confirmer) refresh(ctx context.Context, v *fsm.View, o *OIDC, u *fsm.User) (*Person, bool, []byte, error) {
-	sealed := v.LoginOf(u.ID).Refresh
-	if len(sealed) == 0 || u.Suspended != nil {
-		return nil, false, nil, nil
-	}
-
-	token, err := pki.Open(c.Key, "refresh/"+u.ID, sealed)
-	if err != nil {
-		return nil, false, nil, err
-	}
-
-	g, err := o.Refresh(ctx, u.Subject, string(token))
-
-	return g.Person, err == nil && (g.Person == nil || g.Person.Left == ""), g.SealRefresh(c.Key, u.ID), err
-}
-
-// SealRefresh returns the refresh token for the state, nil if there is none.
-func (g Grant) SealRefresh(key pki.Key, user string) []byte {
-	if g.Refresh == "" {
-		return nil
-	}
-	return pki.Seal(key, "refresh/"+user, []byte(g.Refresh))
 }

@@ -4,23 +4,22 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"net"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
 
 	"bcm/fsm"
+	"bcm/internal/dial"
 	"bcm/pki"
 )
 
 const (
-	connectTimeout = 3 * time.Second // for each server, until bcm has logged in
+	connectTimeout = 3 * time.Second // for each server: to connect, and then to log in
 	searchTimeout  = 10 * time.Second
 )
 
@@ -36,6 +35,17 @@ type Directory struct {
 
 // OpenDirectory connects to the first server of a provider that works. The connection ends with ctx.
 func OpenDirectory(ctx context.Context, v *fsm.View, key pki.Key, p *fsm.Provider) (*Directory, error) {
+	return OpenServer(ctx, v, key, p, ServersOf(v, p)...)
+}
+
+// ServersOf returns the URLs of a directory's servers.
+func ServersOf(v *fsm.View, p *fsm.Provider) []string {
+	c, _ := v.Credentials.Get(p.Credential)
+	return append([]string{fsm.ValueOf(c).Directory.URL}, p.URLs...)
+}
+
+// OpenServer is like [OpenDirectory], for some of the servers.
+func OpenServer(ctx context.Context, v *fsm.View, key pki.Key, p *fsm.Provider, urls ...string) (*Directory, error) {
 	c, ok := v.Credentials.Get(p.Credential)
 	if !ok || !c.Enabled {
 		return nil, errors.New("its credential is disabled")
@@ -50,7 +60,7 @@ func OpenDirectory(ctx context.Context, v *fsm.View, key pki.Key, p *fsm.Provide
 	}
 
 	var problems []string
-	for _, address := range append([]string{c.Directory.URL}, p.URLs...) {
+	for _, address := range urls {
 		d := &Directory{Server: address, provider: p, Directory: c.Directory}
 		err := d.connect(ctx, string(secret))
 
@@ -75,15 +85,15 @@ func (d *Directory) connect(ctx context.Context, secret string) error {
 		return err
 	}
 
-	dialing, cancel := context.WithTimeout(ctx, connectTimeout)
-	defer cancel()
-
 	secure := u.Scheme == "ldaps"
 	port := cmp.Or(u.Port(), map[bool]string{true: ldap.DefaultLdapsPort, false: ldap.DefaultLdapPort}[secure])
-	raw, err := new(net.Dialer).DialContext(dialing, "tcp", net.JoinHostPort(u.Hostname(), port))
+	raw, err := dial.Dialer{Timeout: connectTimeout}.DialContext(ctx, "tcp", net.JoinHostPort(u.Hostname(), port))
 	if err != nil {
 		return err
 	}
+
+	dialing, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
 
 	hangUp := func() { _ = raw.Close() } // the waiting call reports it
 	defer context.AfterFunc(dialing, hangUp)()
@@ -181,126 +191,4 @@ func (d *Directory) search(base string, scope int, filter string, attributes ...
 	}
 
 	return result.Entries, nil
-}
-
-// ByName finds somebody by the name with which they log in.
-func (d *Directory) ByName(name string) (*Person, error) {
-	_, attribute := d.userBase()
-	if !d.isAD() {
-		return d.find(equals(attribute, name))
-	}
-
-	name = name[strings.LastIndex(name, `\`)+1:] // DOMAIN\name
-
-	return d.find("(|" + equals(attribute, name) + equals("userPrincipalName", name) + ")")
-}
-
-// BySubject finds somebody by their lasting id.
-func (d *Directory) BySubject(subject string) (*Person, error) {
-	filter := equals("entryUUID", subject)
-	guid, err := hex.DecodeString(subject)
-	if err == nil && d.isAD() {
-		filter = equalsBytes("objectGUID", guid)
-	}
-
-	p, err := d.find(filter)
-	if err == nil {
-		p.Subject = subject
-	}
-
-	return p, err
-}
-
-func equals(attribute, value string) string {
-	return "(" + attribute + "=" + ldap.EscapeFilter(value) + ")"
-}
-
-func equalsBytes(attribute string, value []byte) string {
-	var escaped strings.Builder
-	for _, b := range value {
-		fmt.Fprintf(&escaped, `\%02x`, b)
-	}
-
-	return "(" + attribute + "=" + escaped.String() + ")"
-}
-
-func (d *Directory) find(filter string) (*Person, error) {
-	base, nameAttribute := d.userBase()
-	if d.isAD() {
-		filter = "(&(objectCategory=person)(objectClass=user)" + filter + ")"
-	}
-
-	entries, err := d.search(base, ldap.ScopeWholeSubtree, filter, nameAttribute, "entryUUID", "objectGUID",
-		"displayName", "cn", "mail", "userAccountControl", "accountExpires",
-		"pwdAccountLockedTime", "nsAccountLock", "shadowExpire")
-
-	switch {
-	case err != nil:
-		return nil, err
-	case len(entries) == 0:
-		return &Person{Left: "the directory no longer has them", Absent: true}, nil
-	case len(entries) > 1:
-		return nil, fmt.Errorf("%d entries match %s; narrow the base of the users", len(entries), filter)
-	}
-
-	e := entries[0]
-	p := &Person{
-		Subject: cmp.Or(hex.EncodeToString(e.GetEqualFoldRawAttributeValue("objectGUID")),
-			e.GetEqualFoldAttributeValue("entryUUID")),
-		Name:     e.GetEqualFoldAttributeValue(nameAttribute),
-		FullName: cmp.Or(e.GetEqualFoldAttributeValue("displayName"), e.GetEqualFoldAttributeValue("cn")),
-		Email:    e.GetEqualFoldAttributeValue("mail"),
-		Left:     whyLocked(e, time.Now()),
-		dn:       e.DN,
-	}
-	if p.Subject == "" || p.Name == "" {
-		return nil, fmt.Errorf("the account %q may not read %s, and entryUUID or objectGUID, of %s",
-			d.Manager, nameAttribute, e.DN)
-	}
-
-	p.Groups, err = d.groupsOf(p)
-
-	return p, err
-}
-
-// whyLocked returns why an account may not be used, or "". A lock after wrong passwords doesn't count, because
-// anybody can cause it.
-func whyLocked(e *ldap.Entry, now time.Time) string {
-	const (
-		accountDisabled = 2               // a bit of userAccountControl
-		lockedForGood   = "000001010000Z" // in pwdAccountLockedTime
-		windowsEpoch    = -11644473600    // 1601, in seconds since 1970
-		ticksPerSecond  = 10_000_000
-		secondsPerDay   = 86400
-	)
-
-	text := e.GetEqualFoldAttributeValue
-	number := func(attribute string) int64 {
-		n, _ := strconv.ParseInt(text(attribute), 10, 64) // 0 if the directory has no such attribute
-		return n
-	}
-
-	switch ticks, days := number("accountExpires"), number("shadowExpire"); {
-	case number("userAccountControl")&accountDisabled != 0, text("pwdAccountLockedTime") == lockedForGood,
-		strings.EqualFold(text("nsAccountLock"), "true"):
-		return "the directory has disabled the account"
-	case ticks > 0 && ticks/ticksPerSecond+windowsEpoch <= now.Unix(), days > 0 && days <= now.Unix()/secondsPerDay:
-		return "the account has expired in the directory"
-	}
-
-	return ""
-}
-
-// CheckPassword tries a password once. The connection is that of the person afterwards, so only close it.
-func (d *Directory) CheckPassword(p *Person, password string) error {
-	if password == "" { // many servers take that as an anonymous login, and succeed
-		return ErrWrongPassword
-	}
-
-	err := d.conn.Bind(p.dn, password)
-	if ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials) {
-		return ErrWrongPassword
-	}
-
-	return err
 }

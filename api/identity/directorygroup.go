@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/go-ldap/ldap/v3"
@@ -17,7 +18,9 @@ func (d *Directory) groupsOf(p *Person) ([]Group, error) {
 
 	var all []Group
 	seen := map[string]bool{}
-	conditions := []string{equals("member", p.dn), equals("uniqueMember", p.dn), equals("memberUid", p.Name)}
+	conditions := []string{
+		equals("member", p.dn), equals("uniqueMember", p.dn), equals("memberUid", cmp.Or(p.uid, p.Name)),
+	}
 
 	for len(conditions) > 0 {
 		found, err := d.findGroups(conditions)
@@ -65,51 +68,17 @@ func (d *Directory) findGroups(conditions []string) (all []Group, err error) {
 
 	for some := range slices.Chunk(conditions, perSearch) {
 		filter := "(|" + strings.Join(some, "") + ")"
-		entries, err := d.search(d.root(), ldap.ScopeWholeSubtree, filter, "cn", "sAMAccountName")
+		entries, err := d.search(d.root(), ldap.ScopeWholeSubtree, filter, "cn", "sAMAccountName", "groupType")
 		if err != nil {
 			return nil, err
 		}
 
 		for _, e := range entries {
 			name := cmp.Or(e.GetEqualFoldAttributeValue("sAMAccountName"), e.GetEqualFoldAttributeValue("cn"))
-			all = append(all, Group{Name: name, DN: e.DN})
+			kind, _ := strconv.ParseInt(e.GetEqualFoldAttributeValue("groupType"), 10, 64) // negative for security
+			all = append(all, Group{Name: name, DN: e.DN, onlyForMail: kind > 0 && d.isAD()})
 		}
 	}
 
 	return all, nil
-}
-
-// HasGroup reports whether the directory shows a group that an administrator has named.
-func (d *Directory) HasGroup(name string) (bool, error) {
-	conditions := []string{equals("cn", name), equals("sAMAccountName", name)}
-	dn, err := ldap.ParseDN(name)
-	if err == nil && len(dn.RDNs) > 0 {
-		first := dn.RDNs[0].Attributes[0]
-		conditions = []string{equals(ldap.EscapeFilter(first.Type), first.Value)}
-	}
-
-	found, err := d.findGroups(conditions)
-
-	return slices.ContainsFunc(found, func(g Group) bool { return g.is(name) }), err
-}
-
-// CheckUserBase returns an error unless the directory shows any user.
-func (d *Directory) CheckUserBase() error {
-	base, attribute := d.userBase()
-	if _, err := d.search(base, ldap.ScopeBaseObject, "(objectClass=*)", "1.1"); err != nil {
-		return err
-	}
-
-	result, err := d.conn.Search(ldap.NewSearchRequest(base, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases,
-		1, 0, false, "("+attribute+"=*)", []string{"1.1"}, nil))
-
-	switch {
-	case ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded):
-		return nil
-	case err == nil && len(result.Entries) == 0:
-		return fmt.Errorf("no entry below %q has the attribute %s, or the account %q may not read it",
-			base, attribute, d.Manager)
-	}
-
-	return err
 }

@@ -1,11 +1,10 @@
 package identity
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,12 +14,14 @@ import (
 	"golang.org/x/oauth2"
 
 	"bcm/fsm"
+	"bcm/internal/dial"
 	"bcm/pki"
 )
 
 const (
-	httpTimeout = 10 * time.Second
-	maxSkew     = 5 * time.Minute // between the clocks of the provider and a manager
+	httpTimeout      = 30 * time.Second // a late answer may have the only valid refresh token
+	discoveryTimeout = 10 * time.Second
+	maxSkew          = 5 * time.Minute // between the clocks of the provider and a manager
 )
 
 // OIDC is a provider of OpenID Connect whose endpoints are known.
@@ -29,22 +30,28 @@ type OIDC struct {
 	discovered *oidc.Provider
 	config     oauth2.Config
 	client     *http.Client
+	algorithms []string // with which it can sign
 }
 
 // Grant is the result of a login or a refresh.
 type Grant struct {
-	Person  *Person // nil after a refresh that says nothing about the groups
-	Refresh string  // "" if the provider gives no token, or the old one stays
+	Person  *Person
+	Refresh string // "" if the provider gives no token, or the old one stays
+	Failure fsm.RefreshFailure
 }
 
 // Discover asks a provider for its endpoints. Nothing is kept, so a provider that was down works again at once.
 func Discover(ctx context.Context, key pki.Key, p *fsm.Provider) (*OIDC, error) {
 	transport := &http.Transport{
+		DialContext:       dial.Context,
 		Proxy:             http.ProxyFromEnvironment,
 		TLSClientConfig:   tlsConfig(p),
 		DisableKeepAlives: true,
 	}
 	o := &OIDC{provider: p, client: &http.Client{Transport: transport, Timeout: httpTimeout}}
+
+	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
+	defer cancel()
 
 	var err error
 	if o.discovered, err = oidc.NewProvider(o.with(ctx), p.Issuer); err != nil {
@@ -55,11 +62,13 @@ func Discover(ctx context.Context, key pki.Key, p *fsm.Provider) (*OIDC, error) 
 	var offered struct {
 		Scopes      []string `json:"scopes_supported"`
 		AuthMethods []string `json:"token_endpoint_auth_methods_supported"`
+		Algorithms  []string `json:"id_token_signing_alg_values_supported"`
 	}
 	if err := o.discovered.Claims(&offered); err != nil {
 		return nil, err
 	}
 
+	o.algorithms = offered.Algorithms
 	o.config = oauth2.Config{ClientID: p.ClientID, Endpoint: o.discovered.Endpoint(), Scopes: p.Scopes}
 	if len(p.Scopes) == 0 {
 		o.config.Scopes = slices.DeleteFunc([]string{"profile", "email", "groups", oidc.ScopeOfflineAccess},
@@ -69,7 +78,7 @@ func Discover(ctx context.Context, key pki.Key, p *fsm.Provider) (*OIDC, error) 
 		o.config.Scopes = append([]string{oidc.ScopeOpenID}, o.config.Scopes...)
 	}
 
-	// The library would try both ways to send the secret, and hide the first error.
+	// The library would repeat each refused request with the secret in another place, and hide the first error.
 	o.config.Endpoint.AuthStyle = oauth2.AuthStyleInParams
 	if len(p.Sealed) == 0 {
 		return o, nil
@@ -106,20 +115,25 @@ func (o *OIDC) Begin(redirect string) (Attempt, string) {
 	options := []oauth2.AuthCodeOption{oidc.Nonce(a.Nonce), oauth2.S256ChallengeOption(a.Verifier)}
 	// The standard gives a refresh token only with consent. Entra ID doesn't need it, and would ask for an
 	// administrator each time.
-	isEntra := strings.Contains(o.provider.Issuer, ".microsoftonline.")
-	if slices.Contains(config.Scopes, oidc.ScopeOfflineAccess) && !isEntra {
+	if !strings.Contains(o.provider.Issuer, ".microsoftonline.") {
 		options = append(options, oauth2.SetAuthURLParam("prompt", "consent"))
+	}
+	if !slices.Contains(config.Scopes, oidc.ScopeOfflineAccess) {
+		options = append(options, oauth2.AccessTypeOffline) // Google has this in place of the scope
 	}
 
 	return a, config.AuthCodeURL(a.State, options...)
 }
 
+// ErrIDToken says that a provider has accepted a login, but that bcm can't use its answer.
+var ErrIDToken = errors.New("its ID token is not accepted")
+
 // Finish redeems the code of a login.
 func (o *OIDC) Finish(ctx context.Context, a Attempt, code string) (Grant, error) {
-	config := o.config
-	config.RedirectURL = a.Redirect
-
-	token, err := config.Exchange(o.with(ctx), code, oauth2.VerifierOption(a.Verifier))
+	token, err := o.asClient(func(config oauth2.Config) (*oauth2.Token, error) {
+		config.RedirectURL = a.Redirect
+		return config.Exchange(o.with(ctx), code, oauth2.VerifierOption(a.Verifier))
+	})
 	if err != nil {
 		return Grant{}, o.explain(err)
 	}
@@ -127,26 +141,59 @@ func (o *OIDC) Finish(ctx context.Context, a Attempt, code string) (Grant, error
 	id, err := o.verify(ctx, token)
 	switch {
 	case err != nil:
-		return Grant{}, err
+		return Grant{}, fmt.Errorf("%w: %w", ErrIDToken, err)
 	case id == nil || id.Nonce != a.Nonce:
 		return Grant{}, errors.New("it has sent no ID token for this login")
 	}
 
 	person, _, err := o.describe(ctx, token, id, id.Subject)
 
-	return Grant{person, token.RefreshToken}, err
+	return Grant{Person: person, Refresh: token.RefreshToken}, err
 }
 
-// Refresh asks whether a user still exists. The result has the next refresh token even with an error, because
-// the old one may be used up.
-func (o *OIDC) Refresh(ctx context.Context, subject, refresh string) (g Grant, err error) {
-	token, err := o.config.TokenSource(o.with(ctx), &oauth2.Token{RefreshToken: refresh}).Token()
-	if errorCode(err) == "invalid_grant" {
-		return Grant{Person: &Person{Subject: subject, Left: "the provider has ended their login"}}, nil
+// asClient asks for tokens. A client may be registered for another way to send its secret than the usual one.
+func (o *OIDC) asClient(ask func(oauth2.Config) (*oauth2.Token, error)) (*oauth2.Token, error) {
+	config := o.config
+	token, err := ask(config)
+	if errorCode(err) != "invalid_client" || config.Endpoint.AuthStyle == oauth2.AuthStyleInParams {
+		return token, err
 	}
-	if err != nil {
+
+	config.Endpoint.AuthStyle = oauth2.AuthStyleInParams
+	token, second := ask(config)
+	if second == nil || errorCode(second) == "invalid_grant" {
+		return token, second
+	}
+
+	return nil, err
+}
+
+func (o *OIDC) redeem(ctx context.Context, refresh string) (*oauth2.Token, error) {
+	return o.asClient(func(config oauth2.Config) (*oauth2.Token, error) {
+		return config.TokenSource(o.with(ctx), &oauth2.Token{RefreshToken: refresh}).Token()
+	})
+}
+
+const loginEnded = "the provider has ended their login"
+
+var errNoGroups = errors.New("it names their groups only at a login; " +
+	"let it send them in the userinfo, or in an ID token at each refresh")
+
+// Refresh asks whether a user still exists. The result has the next refresh token even with an error, because
+// the old one may be used up. groupsInInfo is that of the login.
+func (o *OIDC) Refresh(ctx context.Context, subject, refresh string, groupsInInfo bool) (g Grant, err error) {
+	token, err := o.redeem(ctx, refresh)
+	switch code := errorCode(err); {
+	case code == "invalid_grant":
+		return Grant{Person: &Person{Subject: subject, Left: loginEnded}, Failure: fsm.RefreshRefused}, nil
+	case isAboutToken(code):
+		return Grant{Person: &Person{Subject: subject, Left: loginEnded, Absent: true}}, nil
+	case err != nil && mayHaveBeenServed(err):
+		return Grant{Failure: fsm.RefreshUnanswered}, o.explain(err)
+	case err != nil:
 		return g, o.explain(err)
 	}
+
 	if token.RefreshToken != refresh {
 		g.Refresh = token.RefreshToken
 	}
@@ -157,34 +204,48 @@ func (o *OIDC) Refresh(ctx context.Context, subject, refresh string) (g Grant, e
 	}
 
 	person, informed, err := o.describe(ctx, token, id, subject)
-	if informed {
+	if informed || groupsInInfo {
 		g.Person = person
+	} else if err == nil {
+		err = errNoGroups
 	}
 
 	return g, err
 }
 
-// CheckClient returns an error if the provider refuses the id or the secret of bcm.
-func (o *OIDC) CheckClient(ctx context.Context) error {
-	_, err := o.config.TokenSource(o.with(ctx), &oauth2.Token{RefreshToken: "test-of-the-client"}).Token()
-	if err == nil || slices.Contains([]string{"invalid_grant", "invalid_request"}, errorCode(err)) {
-		return nil // only the token is wrong
-	}
-
-	return o.explain(err)
+// isAboutToken reports whether an error code blames neither the client nor the provider itself.
+func isAboutToken(code string) bool {
+	return !slices.Contains([]string{
+		"", "invalid_client", "unauthorized_client", "unsupported_grant_type", "invalid_scope",
+		"server_error", "temporarily_unavailable", "slow_down",
+	}, code)
 }
 
-func errorCode(err error) string {
+// mayHaveBeenServed reports whether the answer to a request may have been lost.
+func mayHaveBeenServed(err error) bool {
 	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
-		return refusal.ErrorCode
+		status := refusal.Response.StatusCode
+		return status >= http.StatusInternalServerError && status != http.StatusServiceUnavailable
 	}
-	return ""
+
+	failed, ok := errors.AsType[*net.OpError](err)
+	return !ok || failed.Op != "dial"
+}
+
+// errorCode returns the code with which a provider has refused a request, or "".
+func errorCode(err error) string {
+	refusal, ok := errors.AsType[*oauth2.RetrieveError](err)
+	if !ok || refusal.Response.StatusCode > http.StatusNotFound {
+		return ""
+	}
+
+	return refusal.ErrorCode
 }
 
 func (o *OIDC) explain(err error) error {
 	if errorCode(err) == "invalid_client" {
-		return fmt.Errorf("it refuses the client %q or its secret, which may have expired; set a new one: "+
-			"bcm provider update %s --secret", o.provider.ClientID, o.provider.Name)
+		return fmt.Errorf("it refuses the client %q or its secret, which may have expired (%s); set a new one: "+
+			"bcm provider update %s --secret", o.provider.ClientID, fsm.Truncate(err.Error(), 200), o.provider.Name)
 	}
 
 	return explainTLS(errors.New(fsm.Truncate(err.Error(), 300)))
@@ -195,6 +256,10 @@ func (o *OIDC) verify(ctx context.Context, token *oauth2.Token) (*oidc.IDToken, 
 	raw, _ := token.Extra("id_token").(string)
 	if raw == "" {
 		return nil, nil
+	}
+
+	if isSignedWithSecret(raw) {
+		return nil, errSharedKey
 	}
 
 	config := &oidc.Config{ClientID: o.provider.ClientID, SkipExpiryCheck: true}
@@ -211,89 +276,4 @@ func (o *OIDC) verify(ctx context.Context, token *oauth2.Token) (*oidc.IDToken, 
 	}
 
 	return id, nil
-}
-
-// describe reads the claims of the ID token, which may be nil, and fills gaps from the user's information.
-// informed says whether the provider has described the user at all.
-func (o *OIDC) describe(
-	ctx context.Context,
-	token *oauth2.Token,
-	id *oidc.IDToken,
-	subject string,
-) (p *Person, informed bool, err error) {
-	claims, groupsClaim := map[string]any{}, cmp.Or(o.provider.GroupsClaim, "groups")
-	nameClaim := cmp.Or(o.provider.NameField, "preferred_username")
-
-	if id != nil {
-		err := id.Claims(&claims)
-		if err != nil || id.Subject != subject {
-			return nil, false, cmp.Or(err, errors.New("it has sent the ID token of another user"))
-		}
-	}
-
-	if claimAt(claims, "_claim_names."+groupsClaim) != nil || claims["hasgroups"] == true {
-		return nil, false, errors.New("the user is in too many groups, so the provider has left them out; " +
-			"let it send only the groups that are assigned to bcm, or use application roles")
-	}
-
-	essential := claimAt(claims, groupsClaim) == nil || claimAt(claims, nameClaim) == nil
-	if o.discovered.UserInfoEndpoint() != "" && (essential || claims["name"] == nil || claims["email"] == nil) {
-		more, err := o.userInfo(ctx, token, subject)
-		if err != nil && essential {
-			return nil, false, err
-		}
-
-		maps.Copy(more, claims)
-		claims = more
-	}
-
-	text := func(name string) string {
-		value, _ := claimAt(claims, name).(string)
-		return value
-	}
-
-	p = &Person{
-		Subject:  subject,
-		Name:     cmp.Or(text(nameClaim), text("email")),
-		FullName: text("name"),
-		Email:    text("email"),
-	}
-	groups, isList := claimAt(claims, groupsClaim).([]any)
-	if !isList && text(groupsClaim) != "" {
-		groups = []any{text(groupsClaim)}
-	}
-
-	for _, g := range groups {
-		p.Groups = append(p.Groups, Group{Name: fmt.Sprint(g)})
-	}
-
-	return p, len(claims) > 0, nil
-}
-
-// userInfo returns the claims of a user; never nil.
-func (o *OIDC) userInfo(ctx context.Context, token *oauth2.Token, subject string) (map[string]any, error) {
-	claims := map[string]any{}
-	info, err := o.discovered.UserInfo(o.with(ctx), oauth2.StaticTokenSource(token))
-
-	switch {
-	case err != nil:
-		return claims, fmt.Errorf("reading the user's information: %w", o.explain(err))
-	case info.Subject != subject:
-		return claims, errors.New("it has sent the information of another user")
-	}
-
-	err = info.Claims(&claims)
-
-	return claims, err
-}
-
-// claimAt returns a claim by its name, or by a path such as realm_access.roles.
-func claimAt(claims map[string]any, name string) any {
-	first, rest, isPath := strings.Cut(name, ".")
-	below, _ := claims[first].(map[string]any)
-	if claims[name] == nil && isPath {
-		return claimAt(below, rest)
-	}
-
-	return claims[name]
 }

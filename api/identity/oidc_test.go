@@ -56,9 +56,10 @@ func TestUnusualClaims(t *testing.T) {
 		token, info object
 		claim, want string
 	}{
-		"the token comes first": {object{"groups": []string{"a"}}, object{"groups": []string{"b"}}, "", "ada [{a }]"},
-		"gaps are filled":       {nil, object{"groups": "b"}, "", "ada [{b }]"},
-		"a nested claim":        {object{"realm": object{"roles": []string{"c"}}}, nil, "realm.roles", "ada [{c }]"},
+		"the token comes first": {object{"groups": []string{"a"}}, object{"groups": []string{"b"}}, "", "ada [a]"},
+		"gaps are filled":       {nil, object{"groups": "b"}, "", "ada [b]"},
+		"a nested claim":        {object{"realm": object{"roles": []string{"c"}}}, nil, "realm.roles", "ada [c]"},
+		"roles as keys":         {object{"groups": object{"ops": object{"1": "org"}}}, nil, "", "ada [ops]"},
 		"another user":          {nil, object{"sub": "2", "groups": "b"}, "", "another user"},
 		"too many groups": {
 			object{"_claim_names": object{"groups": "src1"}, "_claim_sources": object{"src1": object{}}},
@@ -96,7 +97,7 @@ func TestUnusualClaims(t *testing.T) {
 		grant, err := o.Finish(t.Context(), identity.Attempt{Nonce: "n"}, "code")
 		got := fmt.Sprint(err)
 		if err == nil {
-			got = fmt.Sprint(grant.Person.Name, " ", grant.Person.Groups)
+			got = fmt.Sprint(grant.Person.Name, " ", grant.Person.GroupNames())
 		}
 
 		if !strings.Contains(got, c.want) {

@@ -28,13 +28,20 @@ type Person struct {
 	// Absent says that the provider has only found nothing, as it also does if bcm may not read enough.
 	Absent bool
 
-	dn string // as the directory spells it
+	// Only of OpenID Connect:
+	Methods      []string // of the login: the claims amr and acr
+	GroupsInInfo bool     // the ID token lacks the groups
+
+	// Only of directories:
+	dn, uid string
 }
 
 // Group is a group of a provider.
 type Group struct {
 	Name string
 	DN   string // only in directories
+
+	onlyForMail bool // a distribution group of Active Directory
 }
 
 // is reports whether an administrator means the group by a name. Directories ignore case, spaces between the
@@ -70,6 +77,14 @@ func (p *Person) GroupsIn(v *fsm.View, provider *fsm.Provider) (ids []string) {
 	slices.Sort(ids)
 
 	return ids
+}
+
+// GroupNames returns the names that the provider has for the person's groups.
+func (p *Person) GroupNames() (names []string) {
+	for _, g := range p.Groups {
+		names = append(names, g.Name)
+	}
+	return names
 }
 
 // Follow returns the command that makes a user like the person. It suspends one without groups.

@@ -22,8 +22,8 @@ type Filter[T any] struct {
 	AllowedValues []string // all valid values; nil if there is no fixed set
 	Index         string   // an index of the table with the same keys; "" if there is none
 
-	// All says that a row must match all values instead.
-	All bool
+	// Groups divides the values. A row must match one value of each group. It may be nil.
+	Groups func(values []string) [][]string
 	// KeyedByName is set if rows from SEP sesam servers refer to the object by its name instead of
 	// its id. If the request also filters by origin, the name then matches those rows too.
 	KeyedByName bool
@@ -110,4 +110,28 @@ func Bool[T any](name, summary string, predicate func(*T) bool) Filter[T] {
 		AllowedValues: []string{"true", "false"},
 		Has:           func(row *T, key string) bool { return strconv.FormatBool(predicate(row)) == key },
 	}
+}
+
+// condition returns the condition that a row has one of the values.
+func (f Filter[T]) condition(v *fsm.View, values []string, hasOrigin bool) (Condition[T], error) {
+	c := Condition[T]{Filter: f}
+	if f.HasInView != nil {
+		c.Has = func(row *T, key string) bool { return f.HasInView(v, row, key) }
+	}
+
+	for _, value := range values {
+		keys, err := f.keys(v, value)
+		if err != nil {
+			return c, err
+		}
+
+		c.Keys = append(c.Keys, keys...)
+		if f.KeyedByName && hasOrigin {
+			c.Keys = append(c.Keys, value)
+		}
+	}
+
+	slices.Sort(c.Keys)
+	c.Keys = slices.Compact(c.Keys)
+	return c, nil
 }

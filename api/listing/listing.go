@@ -146,30 +146,18 @@ func (l *Listing[T]) parseFilters(v *fsm.View, params url.Values, all []Conditio
 			continue
 		}
 
-		c := Condition[T]{Filter: f}
-		if f.HasInView != nil {
-			c.Has = func(row *T, key string) bool { return f.HasInView(v, row, key) }
+		groups := [][]string{values}
+		if f.Groups != nil {
+			groups = f.Groups(values)
 		}
 
-		for _, value := range values {
-			keys, err := f.keys(v, value)
+		for _, group := range groups {
+			c, err := f.condition(v, group, params.Has(OriginFilter))
 			if err != nil {
 				return nil, err
 			}
-
-			if f.All && len(c.Keys) > 0 {
-				all, c.Keys = append(all, c), nil
-			}
-
-			c.Keys = append(c.Keys, keys...)
-			if f.KeyedByName && params.Has(OriginFilter) {
-				c.Keys = append(c.Keys, value)
-			}
+			all = append(all, c)
 		}
-
-		slices.Sort(c.Keys)
-		c.Keys = slices.Compact(c.Keys)
-		all = append(all, c)
 	}
 
 	return all, nil

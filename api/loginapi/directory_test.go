@@ -246,6 +246,24 @@ func TestDirectoryCheck(t *testing.T) {
 	g.do(200, "PATCH /v1/credentials/ldap", object{"url": "ldaps://" + testenv.ReserveAddress(t)})
 	g.do(200, "PATCH /v1/providers/corp", object{"urls": []string{d.URL}})
 	g.logIn(200, "ada", password)
+	g.has(g.do(200, "POST /v1/providers/corp/test", nil), "ok:false", "connection refused")
+
+	d.Add("ou=branch,"+providers.Groups, "objectClass", "organizationalUnit")
+	d.Add("cn=ops,ou=branch,"+providers.Groups, "objectClass", "groupOfNames", "member", providers.Reader)
+	g.has(g.do(200, "POST /v1/providers/corp/test", nil), `2 groups are called "ops"`)
+}
+
+func TestEndDatesAndChangedMappings(t *testing.T) {
+	g, d := withDirectory(t, "ada", "bob")
+	g.do(200, "PATCH /v1/providers/corp", object{"id_field": "uid"})
+	g.logIn(401, `other\ada`, password)
+	sessions := []string{g.session(`CORP\ada`, password), g.session("bob", password)}
+
+	d.Set(providers.UserDN("ada"), "pwdEndTime", "20200101000000Z")
+	g.sync(object{}, "suspend ada")
+	g.do(200, "PATCH /v1/groups/Operators", object{"external": []string{"others"}})
+	g.sync(object{}, "suspend bob")
+	g.wantAccess(sessions, 401, 401)
 }
 
 func TestProvidersNeedTheRightsThatTheyGive(t *testing.T) {
@@ -311,6 +329,7 @@ func TestActiveDirectory(t *testing.T) {
 
 	g.logIn(401, "ada", "wrong")
 	g.logIn(403, "reader", password)
+	g.logIn(401, `OTHER\ada`, password)
 	g.sync(object{}, "")
 
 	dc.Tool("user", "disable", "ada")
@@ -320,4 +339,16 @@ func TestActiveDirectory(t *testing.T) {
 	if !slices.Equal(g.user("cy").Groups, []string{"operators"}) || g.Current().Users.Len() != 4 {
 		t.Errorf("got %d users, and the groups %v for cy", g.Current().Users.Len(), g.user("cy").Groups)
 	}
+
+	dc.Tool("group", "add", "mail", "--group-type=Distribution")
+	g.do(200, "PATCH /v1/groups/Auditors", object{"external": []string{"mail"}})
+	g.has(g.do(200, "POST /v1/providers/corp/test", nil), "distribution group")
+
+	// Leavers are found even if the domain is set up as a plain directory.
+	const users = "cn=users,dc=ad,dc=test"
+	g.do(200, "PATCH /v1/credentials/ad", object{"type": "LDAP", "domain": "", "user_base": users, "base": users})
+	g.do(200, "PATCH /v1/providers/corp", object{"name_field": "sAMAccountName"})
+	g.sync(object{}, "")
+	dc.Tool("user", "disable", "cy")
+	g.sync(object{}, "suspend cy")
 }

@@ -109,6 +109,7 @@ func counted[I any](h func(*rest.Call, *I) (LoggedIn, error)) func(*rest.Call, *
 	return func(c *rest.Call, in *I) (LoggedIn, error) {
 		out, err := h(c, in)
 		results := map[fsm.Code]string{"": "ok", fsm.Exhausted: "limited", fsm.Unauthorized: "refused"}
+		results[fsm.Denied] = "refused"
 		if result, ok := results[fsm.CodeOf(err)]; ok {
 			c.Metrics.CountLogin(result)
 		}
@@ -192,7 +193,7 @@ func checkPassword(c *rest.Call, name string, passwords ...string) (user *fsm.Us
 		}
 	}
 
-	if err == nil && user == nil {
+	if err == nil && user == nil || fsm.CodeOf(err) == fsm.Denied {
 		recordAttempt(c, name, false)
 	}
 
@@ -258,9 +259,10 @@ func finishLogin(c *rest.Call, in *LoginEnd) (LoggedIn, error) {
 	}
 
 	return beginSession(c, user, &command.CreateSession{
-		Method: fsm.ByBrowser,
-		Ticket: t.Index,
-		TTL:    max(confirming.ExpiresAt.Time().Sub(c.Now()), time.Millisecond), // or sessions could go on for ever
+		Method:   fsm.ByBrowser,
+		NoFactor: confirming.NoFactor,
+		Ticket:   t.Index,
+		TTL:      max(confirming.ExpiresAt.Time().Sub(c.Now()), time.Millisecond), // or sessions could go on for ever
 	})
 }
 
@@ -328,6 +330,7 @@ func beginSession(c *rest.Call, user *fsm.User, cmd *command.CreateSession) (Log
 	}
 
 	setCookie(c, rest.CookieName, token, cmd.TTL, http.SameSiteStrictMode)
+	c.NameManagers()
 
 	return LoggedIn{
 		Token:     token,

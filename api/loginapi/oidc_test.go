@@ -9,6 +9,7 @@ import (
 
 	"bcm/api/rest"
 	"bcm/api/resttest"
+	"bcm/internal/test/testenv"
 	"bcm/internal/test/testenv/providers"
 )
 
@@ -24,8 +25,13 @@ func cookieOf(rec *httptest.ResponseRecorder, name string) string {
 	return ""
 }
 
+// loginPages is a provider as a browser sees it.
+type loginPages interface {
+	LogIn(address, subject string) (callback string)
+}
+
 // visitProvider begins a login, and returns the cookie and the address with which the browser comes back.
-func (g grid) visitProvider(o *providers.OIDC, subject, next string) (cookie, callback string) {
+func (g grid) visitProvider(o loginPages, subject, next string) (cookie, callback string) {
 	g.t.Helper()
 
 	rec := g.Ask(g.t, "GET", "/v1/login/oidc/corp?next="+next, "", "Authorization", "")
@@ -47,7 +53,7 @@ func (g grid) comeBack(status int, cookie, callback string) *httptest.ResponseRe
 	return rec
 }
 
-func (g grid) logInAt(o *providers.OIDC, status int, subject string) *httptest.ResponseRecorder {
+func (g grid) logInAt(o loginPages, status int, subject string) *httptest.ResponseRecorder {
 	g.t.Helper()
 	cookie, callback := g.visitProvider(o, subject, "/")
 
@@ -70,7 +76,7 @@ func TestOpenIDConnect(t *testing.T) {
 	g.has(g.Ask(t, "GET", "/v1/login/oidc/corp", "").Body, "--console-url")
 
 	g.do(200, "PATCH /v1/settings", object{"console": object{"urls": []string{console + ":443/"}}})
-	g.do(200, "PATCH /v1/providers/corp", object{"secret": password})
+	g.do(200, "PATCH /v1/providers/corp", object{"secret": password, "factors": []string{"any"}})
 	g.do(422, "PATCH /v1/groups/Operators", object{"claims": []string{"crop=ops"}})
 	g.do(200, "PATCH /v1/groups/Operators", object{"claims": []string{"corp=ops"}, "require_factor": true})
 	if got := g.do(200, "POST /v1/providers/corp/test", nil); got["ok"] != true {
@@ -96,7 +102,7 @@ func TestOpenIDConnect(t *testing.T) {
 	o.SetUsers(users)
 	ada := cookieOf(g.logInAt(o, 303, "1"), rest.CookieName)
 	g.has(g.as(ada, 200, "GET /v1/me", nil), "name:ada", "Operators")
-	g.as(ada, 200, "GET /v1/nodes", nil) // the provider asks for factors itself
+	g.as(ada, 200, "GET /v1/nodes", nil) // the provider is trusted to ask for factors
 	token := fmt.Sprint(g.as(ada, 201, "POST /v1/api-tokens", object{"rights": []string{"data:read"}})["token"])
 
 	for _, options := range []object{{}, {"dry_run": true}, {}} { // each round needs the newest refresh token
@@ -130,4 +136,27 @@ func TestOpenIDConnect(t *testing.T) {
 	o.Stop()
 	g.logIn(200, "admin", resttest.AdminPassword)
 	g.has(g.Ask(t, "GET", "/v1/login/oidc/corp", "").Body, "The login has failed")
+}
+
+func TestLemonLDAP(t *testing.T) {
+	testenv.Long(t, "it needs a further provider")
+	t.Parallel()
+	g, d := newGrid(t), providers.StartOpenLDAP(t)
+	d.AddUsers("ada", "bob", "cy")
+	d.AddGroup("ops", providers.UserDN("ada"), providers.UserDN("bob"), providers.UserDN("cy"))
+
+	l := providers.StartLemonLDAP(t, d, console+"/v1/login/callback")
+	g.addProvider(l.URL, l.CA)
+	g.has(g.do(200, "POST /v1/providers/corp/test", nil), "ok:false", "offline_access")
+	g.do(200, "PATCH /v1/providers/corp", object{"scopes": []string{"profile", "email", "groups", "offline_access"}})
+
+	sessions := g.sessionsAt(l, "ada", "bob", "cy")
+	g.wantTestPasses()
+	g.sync(object{}, "")
+
+	d.Remove(providers.UserDN("ada"))
+	d.Set(providers.GroupDN("ops"), "member", providers.UserDN("cy"))
+	g.sync(object{"dry_run": true}, "suspend ada, suspend bob")
+	g.sync(object{}, "suspend ada, suspend bob")
+	g.wantAccess(sessions, 401, 401, 200)
 }

@@ -37,6 +37,8 @@ type Provider struct {
 	GroupsClaim string   `json:"groups_claim"`
 	NameField   string   `json:"name_field"`
 	CA          string   `json:"ca"`
+	IDField     string   `json:"id_field,omitempty"`
+	Factors     []string `json:"factors,omitempty"`
 
 	// Addresses that must be registered at a provider of OpenID Connect
 	RedirectURIs []string `json:"redirect_uris"`
@@ -50,7 +52,7 @@ type Provider struct {
 	// Why its users could not be confirmed the last time
 	Error string `json:"error"`
 
-	// Number of users who seem to have left, but are too many to be suspended without a person
+	// Number of users who seem to have left, but whom only a person may suspend
 	Held int `json:"held"`
 
 	// Since when it has an error, or holds users
@@ -89,6 +91,13 @@ type ProviderChange struct {
 
 	// Attribute or claim with the user's name; default: uid, sAMAccountName or preferred_username
 	NameField *string `json:"name_field,omitempty"`
+
+	// For a directory: attribute with a user's lasting id; default: objectGUID or entryUUID
+	IDField *string `json:"id_field,omitempty"`
+
+	// Values of the claims amr or acr that prove a second factor, or any to leave that to the provider;
+	// default: the standard ones
+	Factors *[]string `json:"factors,omitempty"`
 
 	// Certificates of the CA of its servers, in PEM; default: the authorities of the system
 	CA *string `json:"ca,omitempty"`
@@ -150,6 +159,8 @@ func showProvider(_ *rest.API, v *fsm.View, p *fsm.Provider) Provider {
 		GroupsClaim:  p.GroupsClaim,
 		NameField:    p.NameField,
 		CA:           p.CA,
+		IDField:      p.IDField,
+		Factors:      p.Factors,
 		RedirectURIs: []string{},
 		Mappings:     []Mapping{},
 		Users:        v.Users.Count("provider", p.ID),
@@ -223,6 +234,8 @@ func putProvider(c *rest.Call, cmd *command.PutProvider, in *ProviderChange) (Pr
 	fsm.SetIfGiven(&s.GroupsClaim, in.GroupsClaim)
 	fsm.SetIfGiven(&s.NameField, in.NameField)
 	fsm.SetIfGiven(&s.CA, in.CA)
+	fsm.SetIfGiven(&s.IDField, in.IDField)
+	fsm.SetIfGiven(&s.Factors, in.Factors)
 
 	if in.Enabled != nil {
 		cmd.Disabled = !*in.Enabled
@@ -236,6 +249,8 @@ func putProvider(c *rest.Call, cmd *command.PutProvider, in *ProviderChange) (Pr
 		return Provider{}, rest.Invalid("issuer", "must be a URL such as https://login.example.org/realm")
 	case s.CA != "" && len(fsm.ParseCertificates([]byte(s.CA))) == 0:
 		return Provider{}, rest.Invalid("ca", "has no certificate in PEM")
+	case !fieldName.MatchString(s.IDField):
+		return Provider{}, rest.Invalid("id_field", "%q is not the name of an attribute", s.IDField)
 	case !fieldName.MatchString(s.NameField):
 		return Provider{}, rest.Invalid("name_field", "%q is not the name of an attribute or a claim", s.NameField)
 	}

@@ -1,7 +1,6 @@
 package loginapi
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,14 +8,13 @@ import (
 
 	"bcm/api/identity"
 	"bcm/api/model"
-	"bcm/api/problem"
 	"bcm/api/rest"
 	"bcm/fsm"
 )
 
 // ProviderTestInput says what else to check.
 type ProviderTestInput struct {
-	// Name of a user to look up in a directory; no password is tried
+	// Name of a user to check; no password is tried
 	User string `json:"user,omitempty"`
 }
 
@@ -56,6 +54,7 @@ func testProvider(c *rest.Call, in *ProviderTestInput) (ProviderTest, error) {
 		t.checkDirectory(c, p, shown.Mappings, in.User)
 	} else {
 		t.checkOIDC(c, p, shown.RedirectURIs)
+		t.checkLogins(c, p, in.User)
 	}
 
 	switch flag := map[bool]string{true: "--claim " + p.Name + "=NAME", false: "--external NAME"}[p.Issuer != ""]; {
@@ -76,17 +75,16 @@ func (t *ProviderTest) checkDirectory(c *rest.Call, p *fsm.Provider, mappings []
 	}
 	defer d.Close()
 
-	t.add(nil, "%s answers over TLS, and accepts the account", d.Server)
-	t.add(d.CheckUserBase(), "the account can read users")
+	for _, server := range identity.ServersOf(c.View, p) {
+		other, err := identity.OpenServer(c.Context(), c.View, c.Key, p, server)
+		if t.add(err, "%s answers over TLS, and accepts the account", server) {
+			t.add(other.CheckUsers(), "it finds users by name and by id")
+			other.Close()
+		}
+	}
 
 	for _, m := range mappings {
-		found, err := d.HasGroup(m.From)
-		if err == nil && !found {
-			err = fmt.Errorf("the directory shows no group %q, which would give %s; check the name, "+
-				"the base of the credential, and what its account may read", m.From, m.Group)
-		}
-
-		t.add(err, "the group %q gives %s", m.From, m.Group)
+		t.add(d.CheckGroup(m.From), "the group %q gives %s", m.From, m.Group)
 	}
 
 	if user != "" {
@@ -95,21 +93,13 @@ func (t *ProviderTest) checkDirectory(c *rest.Call, p *fsm.Provider, mappings []
 }
 
 func (t *ProviderTest) checkUser(c *rest.Call, p *fsm.Provider, d *identity.Directory, name string) {
-	person, err := d.ByName(name)
-	if err == nil && person.Absent {
-		err = fmt.Errorf("the directory shows no user %q", name)
-	}
+	person, err := d.CheckUser(name)
 	if err != nil {
 		t.add(err, "")
 		return
 	}
 
-	var theirs []string
-	for _, g := range person.Groups {
-		theirs = append(theirs, g.Name)
-	}
-
-	t.add(nil, "%s has the id %s, and is in %s", person.Name, person.Subject, fsm.JoinOrNone(theirs))
+	t.add(nil, "%s has the id %s, and is in %s", person.Name, person.Subject, fsm.JoinOrNone(person.GroupNames()))
 
 	follow := person.Follow(c.View, p)
 	own, exists := c.View.UserBySubject(p.ID, person.Subject)
@@ -143,85 +133,49 @@ func (t *ProviderTest) checkOIDC(c *rest.Call, p *fsm.Provider, redirects []stri
 
 	t.add(o.CheckClient(c.Context()), "it doesn't refuse the client %q", p.ClientID)
 
-	note := ""
-	if !slices.Contains(o.Scopes(), "offline_access") {
-		note = "; without offline_access there may be no refresh tokens, and leavers would keep their sessions"
+	t.add(o.CheckSignatures(), "it can sign tokens with a public key")
+	t.add(o.CheckOfflineAccess(), "logins ask for %s", strings.Join(o.Scopes(), ", "))
+
+	if groups := strings.Join(c.View.GroupsWithFactor(p), ", "); groups != "" {
+		text := "logins into %s are refused unless it reports a second factor"
+		if slices.Contains(p.Factors, fsm.AnyFactor) {
+			text = "bcm doesn't check the second factor that %s requires; the provider must ask for it"
+		}
+
+		t.add(nil, text, groups)
 	}
-
-	t.add(nil, "logins ask for %s%s", strings.Join(o.Scopes(), ", "), note)
 }
 
-// ProviderSyncInput changes how the users of a provider are confirmed.
-type ProviderSyncInput struct {
-	// Only show what would change
-	DryRun bool `json:"dry_run,omitempty"`
-
-	// Suspend the users who seem to have left, however many they are
-	Force bool `json:"force,omitempty"`
-}
-
-// ProviderSync is the result of confirming the users of a provider.
-type ProviderSync struct {
-	// Number of users about whom the provider has answered
-	Asked int `json:"asked"`
-
-	Changes []ProviderUserChange `json:"changes"`
-
-	// Why some users could not be confirmed; they stay as they are
-	Error string `json:"error"`
-}
-
-// ProviderUserChange is a user who differs from what their provider says.
-type ProviderUserChange struct {
-	User string `json:"user"`
-
-	// suspend, resume, update, or hold if too many users seem to have left
-	Action string `json:"action"`
-
-	// The reason for a suspension, or else the new groups
-	Detail string `json:"detail"`
-}
-
-func syncProvider(c *rest.Call, in *ProviderSyncInput) (ProviderSync, error) {
-	p, err := findProvider(c)
+// checkLogins reports what earlier logins have shown, since a provider of OpenID Connect says nothing without one.
+func (t *ProviderTest) checkLogins(c *rest.Call, p *fsm.Provider, name string) {
+	users := slices.Collect(c.View.Users.By("provider", p.ID))
 	switch {
-	case err != nil:
-		return ProviderSync{}, err
-	case !p.Enabled:
-		return ProviderSync{}, fsm.Errorf(fsm.Conflict, "provider %s is disabled; enable it first", p.Name)
-	case in.Force: // it overrules a safeguard for all of the provider's users
-		for u := range c.View.Users.By("provider", p.ID) {
-			if theirs := c.View.AccessIfEnabled(u); theirs.Rank > c.Access.Rank {
-				return ProviderSync{}, fsm.Errorf(fsm.Denied, "user %s has a higher rank than you", u.Name)
-			}
+	case p.Refusal != "":
+		t.add(fmt.Errorf("the last login has failed, and counts until one succeeds: %s", p.Refusal), "")
+	case len(users) == 0:
+		t.add(nil, "nobody has logged in yet; test again afterwards, to check the groups and the refresh token")
+	}
+
+	var unchecked []string
+	for _, u := range users {
+		if len(c.View.LoginOf(u.ID).Refresh) == 0 && identity.HasTokens(c.View, u, c.Now()) {
+			unchecked = append(unchecked, u.Name)
 		}
 	}
 
-	round := c.Confirmer.Confirm(c.Context(), p.ID, identity.Options(*in))
-	if round.Err != nil && round.Asked == 0 {
-		return ProviderSync{}, fsm.Errorf(problem.BadGateway, "provider %s: %v; no user was changed", p.Name, round.Err)
+	if len(unchecked) > 0 {
+		t.add(fmt.Errorf("bcm would not notice if %s left: %w", fsm.JoinOrNone(unchecked), identity.ErrNoRefresh), "")
+	} else if p.Error != "" && len(users) > 0 {
+		t.add(fmt.Errorf("the last check for leavers has failed; repeat it with bcm provider sync: %s", p.Error), "")
 	}
 
-	out := ProviderSync{Asked: round.Asked, Changes: []ProviderUserChange{}}
-	if round.Err != nil {
-		out.Error = round.Err.Error()
+	switch u, ok := c.View.Users.Named(name); {
+	case name == "":
+	case !ok || u.Provider != p.ID:
+		t.add(fmt.Errorf("%s has not logged in yet, and the provider describes a user only then", name), "")
+	case !u.IsActive():
+		t.add(fmt.Errorf("%s is disabled or suspended; see bcm user show", name), "")
+	default:
+		t.add(nil, "%s has %s", name, fsm.JoinOrNone(model.GroupNames(c.View, u.Groups)))
 	}
-
-	for _, change := range round.Changes {
-		action := "update"
-		switch {
-		case change.Held:
-			action = "hold"
-		case change.To.Suspend != "":
-			action = "suspend"
-		case change.User.Suspended != nil:
-			action = "resume"
-		}
-
-		groups := strings.Join(model.GroupNames(c.View, change.To.Groups), ", ")
-		out.Changes = append(out.Changes,
-			ProviderUserChange{change.User.Name, action, cmp.Or(change.To.Suspend, groups)})
-	}
-
-	return out, nil
 }

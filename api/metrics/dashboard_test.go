@@ -42,6 +42,7 @@ func TestDashboard(t *testing.T) {
 	})
 
 	told := env.Ask(t, "GET", "/metrics", "").Body.String() + declared(env.API.Metrics.Registry)
+	told += " bcm_node_asleep " // exists only while a client sleeps
 	shown := 0
 	for _, p := range board.Panels {
 		for _, target := range p.Targets {

@@ -39,6 +39,7 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 	s.collectACME(put, v)
 	s.collectStateCopies(put, v)
 	s.collectNodes(put, v)
+	s.collectGossip(put, v)
 	s.collectCopies(put, v)
 	s.collectBuckets(put, v)
 	s.collectTunnels(put, newEmitter(ch, prometheus.CounterValue), v)
@@ -77,9 +78,10 @@ func (s *stateCollector) collectManagers(put emitFunc, v *fsm.View) {
 	put("bcm_raft_failure_tolerance",
 		"Number of managers that may fail now without an interruption.", float64(st.FailureTolerance))
 
-	voters := 0
+	voters, spares := 0, 0
 	for _, m := range st.Members {
 		voters += int(boolValue(m.Voter))
+		spares += int(boolValue(m.Spare))
 		put("bcm_raft_member_healthy", "1 for a manager that is reachable and up to date.",
 			boolValue(m.Healthy), "manager", m.Name)
 		put("bcm_raft_member_damaged",
@@ -99,6 +101,7 @@ func (s *stateCollector) collectManagers(put emitFunc, v *fsm.View) {
 	}
 
 	put("bcm_raft_voters", "Number of voting managers.", float64(voters))
+	put("bcm_raft_spares", "Number of spare managers, which have no vote.", float64(spares))
 	put("bcm_format_version", "Version of the stored formats that is in use.", float64(v.Version()))
 
 	for m := range v.Nodes.By("role", fsm.RoleManager) {
@@ -261,13 +264,15 @@ func (s *stateCollector) collectTasks(put emitFunc) {
 			unixSeconds(at), labels(k)...)
 	}
 
-	clients := health.JudgeProtection(health.ProtectionInput{
+	in := health.ProtectionInput{
 		View:    last.View,
 		Cluster: s.Cluster,
 		Now:     s.Now(),
 		Last:    last,
-	})
+	}
+	collectSleepers(put, in)
 
+	clients := health.JudgeProtection(in)
 	for status, n := range health.CountProtection(clients) {
 		put("bcm_clients", "Clients by the status of their protection.", float64(n), "status", string(status))
 	}
@@ -288,6 +293,24 @@ func (s *stateCollector) collectTasks(put emitFunc) {
 		put("bcm_backup_last_restore_test_timestamp_seconds",
 			"When a restore drill of a task last succeeded.", unixSeconds(at), labels(k)...)
 	}
+}
+
+// collectSleepers sends the metrics of the clients that may be away.
+func collectSleepers(put emitFunc, in health.ProtectionInput) {
+	asleep, waiting := health.SleepingNodes(in), 0
+	for id := range asleep {
+		put("bcm_node_asleep", "1 for a client's agent that is away while its backups are young enough.",
+			1, "node", model.NodeName(in.View, id))
+	}
+
+	for _, b := range in.View.Backups.Walk("waiting", false, nil) {
+		c, ok := in.View.Clients.Get(b.Client)
+		if ok && asleep[c.Node] {
+			waiting++
+		}
+	}
+
+	put("bcm_backup_queue_asleep", "Waiting backups of clients that are asleep.", float64(waiting))
 }
 
 func unixSeconds(t table.Time) float64 { return float64(t) / 1e9 }

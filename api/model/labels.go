@@ -2,13 +2,14 @@ package model
 
 import (
 	"maps"
+	"slices"
 	"strings"
 
 	"bcm/fsm"
 )
 
 // LabelSummary describes the parameter that selects objects by a label.
-const LabelSummary = "KEY=VALUE, or KEY for any value. If repeated, all must match. " +
+const LabelSummary = "KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. " +
 	"Tasks, backups and repositories also have the labels of their clients"
 
 // HasLabel reports whether some labels have one that is written as in [LabelSummary].
@@ -17,6 +18,17 @@ func HasLabel(labels map[string]string, wanted string) bool {
 	actual, ok := labels[key]
 
 	return ok && (!withValue || actual == value)
+}
+
+// GroupLabels puts the wanted values of each key together, since an object can have only one of them.
+func GroupLabels(wanted []string) [][]string {
+	byKey := map[string][]string{}
+	for _, label := range wanted {
+		key := strings.SplitAfterN(label, "=", 2)[0]
+		byKey[key] = append(byKey[key], label)
+	}
+
+	return slices.Collect(maps.Values(byKey))
 }
 
 // LabelsOfTask returns the labels of a task, and those of its client that the task doesn't set itself.

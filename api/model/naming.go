@@ -142,9 +142,22 @@ func IDsMatching[T any](t table.Table[T], q string, id, name func(*T) string) ma
 	return ids
 }
 
-// ClientsLike returns the ids of the clients whose name contains q.
+// ClientsLike returns the ids of the clients whose name contains q, or one of whose labels contains KEY=VALUE.
 func ClientsLike(v *fsm.View, q string) map[string]bool {
-	return idsLike(v, v.Clients, q)
+	ids := idsLike(v, v.Clients, q)
+	if !strings.Contains(q, "=") {
+		return ids
+	}
+
+	for c := range v.Clients.All() {
+		for key, value := range c.Labels {
+			if AnyContains(q, key+"="+value) {
+				ids[c.ID] = true
+			}
+		}
+	}
+
+	return ids
 }
 
 // TasksLike returns the ids of the tasks whose name contains q.

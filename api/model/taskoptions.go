@@ -41,6 +41,15 @@ type TaskOptions struct {
 
 	// Most operations at once on the source, for all readers together; 0 means automatic
 	MaxReads int `json:"max_reads"`
+
+	// Script for bash with which restore drills test the whole restored backup
+	DrillCheck string `json:"drill_check,omitempty"`
+
+	// Name of the node that runs the restore drills; absent means any backup manager
+	DrillNode string `json:"drill_node,omitempty"`
+
+	// Time limit of drill_check; absent means 30m
+	DrillTimeout string `json:"drill_timeout,omitempty"`
 }
 
 // Retry sets how often a failed backup is tried again.
@@ -68,7 +77,7 @@ type Bandwidth struct {
 }
 
 // ShowTaskOptions returns the options of a task's backups.
-func ShowTaskOptions(c *fsm.TaskOptions) TaskOptions {
+func ShowTaskOptions(v *fsm.View, c *fsm.TaskOptions) TaskOptions {
 	out := TaskOptions{
 		Labels:         Labels(c.Labels),
 		Priority:       c.Priority,
@@ -83,6 +92,11 @@ func ShowTaskOptions(c *fsm.TaskOptions) TaskOptions {
 		MaxAge:         FormatDuration(c.MaxAge),
 		Readers:        ShowReaders(c.Readers),
 		MaxReads:       c.MaxReads,
+		DrillCheck:     c.Drill.Script,
+		DrillTimeout:   FormatDuration(c.Drill.Timeout),
+	}
+	if c.Drill.Node != "" {
+		out.DrillNode = NodeName(v, c.Drill.Node)
 	}
 
 	for _, s := range c.Commands.Secrets {

@@ -5,6 +5,7 @@ import (
 
 	"bcm/api/clusterapi"
 	"bcm/api/health"
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -54,7 +55,7 @@ func listAlertTypes(*rest.Call) (AlertTypes, error) {
 
 // SilenceInput says how long nobody is told about an alert.
 type SilenceInput struct {
-	// Absent until the problem is solved
+	// The silence lasts until then, even if the alert ends and returns. Absent until the problem is solved
 	Until *time.Time `json:"until,omitempty"`
 
 	Reason string `json:"reason,omitempty"`
@@ -114,6 +115,8 @@ func CurrentAlerts(a *rest.API, v *fsm.View) ([]notify.Alert, error) {
 		Results: a.Metrics.Results.Read,
 		Access:  fsm.AccessRights{Rights: []fsm.Right{fsm.AllRights}},
 		Sees:    func(any) bool { return true },
+
+		SeesObject: func(model.Object) bool { return true },
 	})
 	if err != nil {
 		return nil, err
@@ -126,6 +129,7 @@ func CurrentAlerts(a *rest.API, v *fsm.View) ([]notify.Alert, error) {
 			Kind:     one.Kind,
 			Severity: fsm.Severity(one.Severity),
 			Text:     one.Text,
+			CausedBy: one.CausedBy,
 		}
 
 		alert.Outage = one.Outage()

@@ -80,6 +80,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.JoinToken.Client": "Name of the client whose own agent joins with the token; empty for other nodes",
 
+	"bcm/api/accessapi.JoinToken.Lasting": "Whether the token is valid until it is revoked; uses and expires_at then have no meaning",
+
 	"bcm/api/accessapi.JoinToken.Name": "Purpose of the token",
 
 	"bcm/api/accessapi.JoinToken.Roles": "Roles that nodes may join with",
@@ -87,6 +89,8 @@ var descriptions = map[string]string{
 	"bcm/api/accessapi.JoinToken.Used": "Number of nodes that have joined with the token",
 
 	"bcm/api/accessapi.JoinToken.Uses": "Number of nodes that may join with the token",
+
+	"bcm/api/accessapi.JoinTokenInput.Lasting": "Makes a secret: a token without ttl and uses that admits only new nodes, until it is revoked",
 
 	"bcm/api/accessapi.JoinTokenInput.Name": "Purpose of the token",
 
@@ -162,6 +166,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.ClientFile.Client": "Name of the client",
 
+	"bcm/api/backend.File.Inode": "Only on request",
+
 	"bcm/api/backend.File.Mode": "Permission bits in octal",
 
 	"bcm/api/backend.File.OriginalPath": "Path on the client; absent for the output of a command",
@@ -196,6 +202,18 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.FoundFile.Unchanged": "Number of other backups with the same version; for a directory, of other backups that contain it",
 
+	"bcm/api/backend.Inode.Device": "Number of a device",
+
+	"bcm/api/backend.Inode.LinkKey": "Equal for the hard links of one file in a backup",
+
+	"bcm/api/backend.Inode.Mode": "Type and permissions as in stat(2), reduced to what the file's access lists allow",
+
+	"bcm/api/backend.Inode.Target": "Target of a symlink, which need not be UTF-8",
+
+	"bcm/api/backend.Inode.Xattrs": "Extended attributes",
+
+	"bcm/api/backend.LayoutSection.Error": "Why the command has failed",
+
 	"bcm/api/backend.Member.Clock": "Problem with the manager's clock. Such a manager leads only if no other can",
 
 	"bcm/api/backend.Member.Damaged": "Its state differs from that of most managers. It cannot lead and does not count towards the failure tolerance",
@@ -213,6 +231,10 @@ var descriptions = map[string]string{
 	"bcm/api/backend.Member.Low": "Disk resource that is running low",
 
 	"bcm/api/backend.Member.OtherCluster": "A manager of another cluster answers at its address",
+
+	"bcm/api/backend.Member.Running": "It answers the other managers, even if it is not healthy",
+
+	"bcm/api/backend.Member.Spare": "It has the state, but no vote. It takes the vote of a voter that is removed or stays down",
 
 	"bcm/api/backend.Member.Understands": "Newest version of the stored formats that the program supports",
 
@@ -232,6 +254,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.Snapshot.Known": "Whether the cluster has this backup and it is not deleted",
 
+	"bcm/api/backend.Snapshot.TakenAt": "Only for an import: the time at which another program has backed up its files",
+
 	"bcm/api/backend.Snapshot.Task": "Name of the task at the time of the backup",
 
 	"bcm/api/backupapi.AdoptInput.Name": "Defaults to the name that it had",
@@ -239,6 +263,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Backup.Anomaly": "Reason why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup",
 
 	"bcm/api/backupapi.Backup.Client": "Name of the client",
+
+	"bcm/api/backupapi.Backup.DrillError": "Why a restore drill of the backup has failed, until a later one passes",
 
 	"bcm/api/backupapi.Backup.GivenUp": "It lacks some or all of its data, and a user has accepted that in a repair",
 
@@ -262,6 +288,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Storages": "Names of the storages",
 
+	"bcm/api/backupapi.Backup.TakenAt": "Only for an import: the time at which another program has backed up its files",
+
 	"bcm/api/backupapi.Backup.Task": "Name of the task; empty for a backup without a task",
 
 	"bcm/api/backupapi.Backup.TestedAt": "Time of the last successful restore drill of the backup",
@@ -275,6 +303,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.BackupInput.Client": "Id or name of the client; use it with source, instead of task",
 
 	"bcm/api/backupapi.BackupInput.Level": "full, incremental, differential or copy; defaults to the level of the task",
+
+	"bcm/api/backupapi.BackupInput.TakenAt": "Imports files that another program has backed up at this time; only without a task. If the client has a whole import of the same paths and time, that one is returned",
 
 	"bcm/api/backupapi.BackupInput.Task": "Id or name of the task",
 
@@ -331,6 +361,16 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Bottleneck.Text": "The cause in words",
 
 	"bcm/api/backupapi.ChangeTotal.Bytes": "Whole size of these files. Only the pieces that differ take new space",
+
+	"bcm/api/backupapi.CheckReport.ExitCode": "-1 if the script has not ended by itself",
+
+	"bcm/api/backupapi.CheckReport.Output": "End of the script's output",
+
+	"bcm/api/backupapi.CheckReport.RestoreSeconds": "Time that the restore of the whole backup took; 0 if it has not finished",
+
+	"bcm/api/backupapi.CheckReport.Result": "passed, failed or could_not_run",
+
+	"bcm/api/backupapi.CheckReport.ScriptHash": "SHA-256 of the script, in hex",
 
 	"bcm/api/backupapi.CommandInput.CommandUser": "User on the backup manager that runs the commands; empty means the user of the agent",
 
@@ -393,6 +433,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.DrillReport.Backup": "Id of the backup",
 
 	"bcm/api/backupapi.DrillReport.Certificate": "Certificate of the node at that time, in DER",
+
+	"bcm/api/backupapi.DrillReport.Check": "Only if the task has a check",
 
 	"bcm/api/backupapi.DrillReport.Files": "Number of restored files that match the repository",
 
@@ -870,6 +912,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.ClusterState.Digest": "Hash of the state at digest_index; equal on all managers of the same version",
 
+	"bcm/api/clusterapi.ClusterState.ExpectedManagers": "Number of managers in the configuration of the answering manager, as long as fewer have joined",
+
 	"bcm/api/clusterapi.ClusterState.FailureTolerance": "Number of managers that may fail now without stopping the cluster",
 
 	"bcm/api/clusterapi.ClusterState.FormatVersion": "Version of the stored formats in use; it rises once all managers support a newer one",
@@ -916,6 +960,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Impact.Jobs": "Ids of the restores and other jobs running on the node",
 
+	"bcm/api/clusterapi.Impact.NeededForMajority": "Whether the other managers would have no majority without it at the moment",
+
 	"bcm/api/clusterapi.Impact.Node": "Name of the node",
 
 	"bcm/api/clusterapi.Impact.OnlyCopies": "Repositories whose only complete copy is on this node",
@@ -923,6 +969,8 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.Impact.OnlyVoter": "Whether it is the only manager with a vote. Without it, nothing can be changed and no backup starts",
 
 	"bcm/api/clusterapi.Impact.Servers": "Names of the SEP sesam servers that only this node can reach",
+
+	"bcm/api/clusterapi.Impact.Spare": "Whether it is a spare manager, which has no vote",
 
 	"bcm/api/clusterapi.Impact.Waiting": "Names of clients whose backups would wait for a complete copy or for the return of the node",
 
@@ -1074,6 +1122,10 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.ServerInput.Via": "Id or name of the node through which the server is reached; default any manager",
 
+	"bcm/api/clusterapi.Settings.Zone": "Time zone in which the days of the history and of reports begin",
+
+	"bcm/api/clusterapi.SettingsChange.Zone": "Time zone of the history and of reports. Earlier days stay as they were recorded",
+
 	"bcm/api/clusterapi.StateCopies.CopyError": "Reason why the last copy failed or did not reach all storages",
 
 	"bcm/api/clusterapi.StateCopies.CopyWanted": "Whether a requested copy has not been attempted yet",
@@ -1158,6 +1210,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/configapi.ObjectChange.Approval": "Id of the approval for which the change waits",
 
+	"bcm/api/configapi.ObjectChange.Consequences": "Effects of the change, such as new access for users or lost secrets",
+
 	"bcm/api/configapi.ObjectChange.Deletes": "Backups that are deleted because a retention changes, or the time zone of its days",
 
 	"bcm/api/configapi.ObjectChange.Key": "Key that signs the messages to a new webhook; only shown once",
@@ -1184,6 +1238,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.Alert.Cause": "Cause of the problem; may be empty",
 
+	"bcm/api/health.Alert.CausedBy": "ID of the alert in this list that has caused this one; absent if there is none, or if that is silenced",
+
 	"bcm/api/health.Alert.Command": "Command for the next step; empty if there is none",
 
 	"bcm/api/health.Alert.Harm": "Consequence of the problem, in one sentence",
@@ -1208,7 +1264,9 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.Alert.Text": "Harm, cause and next step in one text",
 
-	"bcm/api/health.Alerts.Items": "Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first",
+	"bcm/api/health.Alerts.IdleSilences": "Silences that last although their alerts don't exist now; absent if there are none",
+
+	"bcm/api/health.Alerts.Items": "Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first. Consequences follow their cause, at the place of the most harmful of them",
 
 	"bcm/api/health.BackupFailure.At": "End of the backup",
 
@@ -1296,6 +1354,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.CopyInBucket.Name": "Name of the bucket with its prefix",
 
+	"bcm/api/health.DayStats.Suspicious": "Those with warnings that are far smaller than before",
+
 	"bcm/api/health.FullScrub.Bytes": "Bytes to download",
 
 	"bcm/api/health.FullScrub.Cost": "Cost of the download; absent if the storage has no prices",
@@ -1306,9 +1366,15 @@ var descriptions = map[string]string{
 
 	"bcm/api/health.Gap.Task": "Name of the task; absent if the gap concerns the whole client",
 
+	"bcm/api/health.IdleSilence.ID": "ID of the alert",
+
+	"bcm/api/health.IdleSilence.Kind": "Type of the alert",
+
 	"bcm/api/health.Money.Currency": "Currency of the prices; empty if the configuration names none",
 
 	"bcm/api/health.NodeCell.Status": "Status of the nodes; draining for online nodes that are being drained",
+
+	"bcm/api/health.NodeStats.Asleep": "Offline agents of clients whose backups are young enough; absent if there are none",
 
 	"bcm/api/health.NodeStats.Cells": "Nodes by site, role and status",
 
@@ -1434,7 +1500,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/loginapi.Provider.Error": "Why its users could not be confirmed the last time",
 
-	"bcm/api/loginapi.Provider.Held": "Number of users who seem to have left, but are too many to be suspended without a person",
+	"bcm/api/loginapi.Provider.Held": "Number of users who seem to have left, but whom only a person may suspend",
 
 	"bcm/api/loginapi.Provider.Mappings": "Which of its groups give which groups of the cluster",
 
@@ -1452,7 +1518,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/loginapi.ProviderChange.Credential": "For a directory: id or name of its credential",
 
+	"bcm/api/loginapi.ProviderChange.Factors": "Values of the claims amr or acr that prove a second factor, or any to leave that to the provider; default: the standard ones",
+
 	"bcm/api/loginapi.ProviderChange.GroupsClaim": "Claim with the groups, or a path such as realm_access.roles; default: groups",
+
+	"bcm/api/loginapi.ProviderChange.IDField": "For a directory: attribute with a user's lasting id; default: objectGUID or entryUUID",
 
 	"bcm/api/loginapi.ProviderChange.Issuer": "For OpenID Connect: the issuer's URL",
 
@@ -1468,13 +1538,15 @@ var descriptions = map[string]string{
 
 	"bcm/api/loginapi.ProviderSync.Error": "Why some users could not be confirmed; they stay as they are",
 
+	"bcm/api/loginapi.ProviderSync.Unconfirmed": "Names of these users",
+
 	"bcm/api/loginapi.ProviderSyncInput.DryRun": "Only show what would change",
 
 	"bcm/api/loginapi.ProviderSyncInput.Force": "Suspend the users who seem to have left, however many they are",
 
-	"bcm/api/loginapi.ProviderTestInput.User": "Name of a user to look up in a directory; no password is tried",
+	"bcm/api/loginapi.ProviderTestInput.User": "Name of a user to check; no password is tried",
 
-	"bcm/api/loginapi.ProviderUserChange.Action": "suspend, resume, update, or hold if too many users seem to have left",
+	"bcm/api/loginapi.ProviderUserChange.Action": "suspend, resume, update, or hold if a fault may explain the answer",
 
 	"bcm/api/loginapi.ProviderUserChange.Detail": "The reason for a suspension, or else the new groups",
 
@@ -1626,6 +1698,12 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.TaskOptions.CommandUser": "User that runs the commands; empty means the user of the agent",
 
+	"bcm/api/model.TaskOptions.DrillCheck": "Script for bash with which restore drills test the whole restored backup",
+
+	"bcm/api/model.TaskOptions.DrillNode": "Name of the node that runs the restore drills; absent means any backup manager",
+
+	"bcm/api/model.TaskOptions.DrillTimeout": "Time limit of drill_check; absent means 30m",
+
 	"bcm/api/model.TaskOptions.MaxAge": "Maximum age of the newest good backup. An older one raises an alert. Empty derives it from the schedule",
 
 	"bcm/api/model.TaskOptions.MaxReads": "Most operations at once on the source, for all readers together; 0 means automatic",
@@ -1724,7 +1802,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/notificationapi.ReceiverRule.Zone": "Time zone of these times, and of those in messages",
 
-	"bcm/api/notificationapi.SilenceInput.Until": "Absent until the problem is solved",
+	"bcm/api/notificationapi.SilenceInput.Until": "The silence lasts until then, even if the alert ends and returns. Absent until the problem is solved",
 
 	"bcm/api/problem.Problem.Code": "Type of the error; programs should compare only this field",
 
@@ -1748,6 +1826,12 @@ var descriptions = map[string]string{
 
 	"bcm/api/proxy.Way.Way": "Type of the route: passthrough, port, sni or data",
 
+	"bcm/api/reportapi.Figures.CheckRestoreSeconds": "Mean time that their restores took, in seconds",
+
+	"bcm/api/reportapi.Figures.ChecksNotRun": "Drills whose check could not run; they count neither as passed nor as failed",
+
+	"bcm/api/reportapi.Figures.ChecksPassed": "Passed drills that restored a whole backup and ran the task's check",
+
 	"bcm/api/reportapi.Figures.Deleted": "Backups that people or the retention have deleted",
 
 	"bcm/api/reportapi.Figures.Due": "Scheduled times whose result is known",
@@ -1756,11 +1840,15 @@ var descriptions = map[string]string{
 
 	"bcm/api/reportapi.Figures.Growth": "Change of the size in the period. A first size doesn't count",
 
+	"bcm/api/reportapi.Figures.Incomplete": "Good backups that lack files",
+
 	"bcm/api/reportapi.Figures.Manual": "Backups that no schedule has started",
 
 	"bcm/api/reportapi.Figures.Missed": "Scheduled times without a backup",
 
 	"bcm/api/reportapi.Figures.NewBytes": "Bytes that backups have written to storage",
+
+	"bcm/api/reportapi.Figures.RestoresGood": "Those of the restores that have succeeded",
 
 	"bcm/api/reportapi.Figures.Seconds": "Mean duration of the backups that have stored data, in seconds",
 
@@ -1774,15 +1862,37 @@ var descriptions = map[string]string{
 
 	"bcm/api/reportapi.History.Days": "The oldest first",
 
+	"bcm/api/reportapi.History.Zone": "Time zone of the days",
+
+	"bcm/api/reportapi.HistoryDay.Result": "The worst result of its backups: failed, suspicious, missed, incomplete, good or none",
+
 	"bcm/api/reportapi.Report.Actions": "The restores, downloads and deletions by people, the oldest first. Absent without the right events:read",
 
 	"bcm/api/reportapi.Report.ActionsSince": "Time of the oldest entry in the audit trail, if older ones of the month were dropped",
 
 	"bcm/api/reportapi.Report.CompleteSince": "Time of the upgrade with which the history began, if the month lacks some figures for that reason",
 
-	"bcm/api/reportapi.ReportAction.Kind": "restore, download or deletion",
+	"bcm/api/reportapi.Report.Filter": "The clients and labels that were asked for",
+
+	"bcm/api/reportapi.Report.Grid": "Address of the console, or else the id of the cluster",
+
+	"bcm/api/reportapi.Report.Notes": "Sentences about the limits of the report",
+
+	"bcm/api/reportapi.Report.Problems": "A line for each task or client with bad news, the worst first",
+
+	"bcm/api/reportapi.Report.ServerTasks": "The backups of SEP sesam servers, which total doesn't count",
+
+	"bcm/api/reportapi.Report.Summary": "The month in one line",
+
+	"bcm/api/reportapi.Report.Zone": "Time zone of the days",
+
+	"bcm/api/reportapi.ReportAction.Kind": "restore, download, deletion, or retention for a change of one",
+
+	"bcm/api/reportapi.ReportAction.Result": "Of a restore: its status, or unknown",
 
 	"bcm/api/reportapi.ReportClient.Copies": "Number of storages from which the newest backups could be restored",
+
+	"bcm/api/reportapi.ReportClient.Days": "For each day of the month, the worst result of its backups, as in the history",
 
 	"bcm/api/reportapi.ReportClient.Reason": "Why it is not protected",
 
@@ -1790,9 +1900,19 @@ var descriptions = map[string]string{
 
 	"bcm/api/reportapi.ReportClient.Storages": "The storages of its repository, each with its site and its lock",
 
+	"bcm/api/reportapi.ReportTask.LongestGap": "Most days in a row without a good backup, including those before the month",
+
 	"bcm/api/reportapi.ReportTask.Name": "Empty for work without a task",
 
+	"bcm/api/reportapi.ReportTask.PausedDays": "Days at whose end the task was disabled, or its schedule disabled or paused",
+
 	"bcm/api/reportapi.ReportTask.Source": "Paths or name of the output of a command; empty if the task was removed",
+
+	"bcm/api/reportapi.ReportTask.Times": "Times of the schedule",
+
+	"bcm/api/reportapi.ServerTask.Failed": "Failed or cancelled backups",
+
+	"bcm/api/reportapi.ServerTask.Warning": "Good backups with warnings",
 
 	"bcm/api/reportapi.Upcoming.At": "Next start, including the task's part of the schedule's jitter",
 
@@ -1801,6 +1921,8 @@ var descriptions = map[string]string{
 	"bcm/api/reportapi.Upcoming.Runs": "Number of starts in the period",
 
 	"bcm/api/reportapi.Upcoming.UsualSeconds": "Median duration of the last good backups in seconds; null if there is none",
+
+	"bcm/api/reportapi.Upcoming.Zone": "Time zone of the schedule",
 
 	"bcm/api/rest.Approval.Action": "The requested action, such as task.update",
 
@@ -1944,6 +2066,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SesamServer.SNI": "Host name that identifies the server on ports shared by several servers",
 
+	"bcm/api/sesamapi.SesamServer.UnreachableFrom": "Names of the managers that have tried to reach the server and can't, with the reasons",
+
 	"bcm/api/sesamapi.SesamServer.User": "The cluster's account on the server",
 
 	"bcm/api/sesamapi.SesamServer.Via": "Name of the node through which the server is reached; empty for any manager",
@@ -2041,6 +2165,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.ClientChange.NewRepository": "Send new backups to a new repository. The present one stays readable, and keeps its backups",
 
 	"bcm/api/taskapi.ClientChange.Node": "Only empty: backup managers read the client's data again. Remove its own agent first",
+
+	"bcm/api/taskapi.ClientChange.OwnAgent": "true lets its backups wait until the machine is enrolled; false is the same as an empty node",
 
 	"bcm/api/taskapi.ClientChange.Placement": "New placement; absent fields stay as they are",
 
@@ -2171,6 +2297,12 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.TaskOptionsInput.Bandwidth": "Bandwidth limits; if several apply at the same time, the lowest one counts",
 
 	"bcm/api/taskapi.TaskOptionsInput.CommandTimeout": "Timeout of each of the commands pre and post; 10m by default",
+
+	"bcm/api/taskapi.TaskOptionsInput.DrillCheck": "Script for bash with which restore drills test the whole restored backup, in a sandbox; empty for none",
+
+	"bcm/api/taskapi.TaskOptionsInput.DrillNode": "Id or name of the node that runs the restore drills; empty means any backup manager",
+
+	"bcm/api/taskapi.TaskOptionsInput.DrillTimeout": "Time limit of drill_check; 30m by default",
 
 	"bcm/api/taskapi.TaskOptionsInput.MaxAge": "Maximum age of the newest good backup, which raises an alert when it is older; empty derives it from the schedule",
 

@@ -57,7 +57,7 @@ func (p *Proxy) destination(v *fsm.View, name string) (*destination, error) {
 
 	n, ok := v.Nodes.Find(name)
 	if !ok {
-		return nil, fsm.Errorf(fsm.NotFound, "no node %q", name)
+		return nil, fsm.MissingObject("node", name)
 	}
 
 	s, ok := v.Servers.Get(n.ID)

@@ -1,4 +1,4 @@
-// Package proxy forwards clients' traffic to SEP sesam servers, in three ways:
+// Package proxy forwards clients' traffic to SEP sesam servers. It has three ways:
 //
 //   - [Proxy.Prepare] serves users of the cluster. They act on the server under
 //     the cluster's account there, or under the account of their group.

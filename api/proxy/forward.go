@@ -1,26 +1,49 @@
 package proxy
 
 import (
+	"encoding/hex"
 	"net/http"
 	"net/http/httputil"
 
+	"bcm/api/forwarded"
 	"bcm/api/problem"
 	"bcm/fsm"
+	"bcm/pki"
 )
 
 // ForwardedHeader names the manager that forwarded a request. A request is forwarded only once.
 const ForwardedHeader = "Bcm-Forwarded-By"
 
-// Leader is the manager that leads the cluster.
-type Leader struct {
+// clientHeader has the address of the client of a forwarded request, for limits and logs. It is
+// sealed with the cluster's key, so that only managers can set it.
+const clientHeader = "Bcm-Forwarded-For"
+
+// WithClient returns a request that another manager has forwarded with the address of its client.
+// It returns other requests unchanged.
+func (p *Proxy) WithClient(r *http.Request) *http.Request {
+	sealed, err := hex.DecodeString(r.Header.Get(clientHeader))
+	if err != nil || len(sealed) == 0 {
+		return r
+	}
+
+	if address, err := pki.Open(p.Key, clientHeader, sealed); err == nil {
+		r = r.WithContext(r.Context())
+		r.RemoteAddr = string(address)
+	}
+
+	return r
+}
+
+// Manager is another manager, usually the leader.
+type Manager struct {
 	Name      string
 	Address   string // host:port of its API
 	Transport http.RoundTripper
 }
 
-// Forward sends a request to the leader, and its answer back to the client. The leader's header
+// Forward sends a request to a manager, and its answer back to the client. That manager's header
 // replaces what has been set in the header of w.
-func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Leader) {
+func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Manager) {
 	out, r, body := startStreaming(w, r)
 	defer body.release()
 	(&httputil.ReverseProxy{
@@ -30,6 +53,10 @@ func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Leader) {
 			r.Out.URL.RawQuery = r.In.URL.RawQuery
 			r.Out.Host = r.In.Host
 			r.Out.Header.Set(ForwardedHeader, p.Name)
+			r.Out.Header.Del(forwarded.PrefixHeader) // this manager adds the path to the answer
+
+			client := pki.SealRepeatably(p.Key, clientHeader, []byte(r.In.RemoteAddr))
+			r.Out.Header.Set(clientHeader, hex.EncodeToString(client))
 		},
 		Transport: to.Transport,
 		ModifyResponse: func(*http.Response) error {
@@ -37,8 +64,8 @@ func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Leader) {
 			return nil
 		},
 		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, err error) {
-			p.Log.Warn("leader did not answer a forwarded request", "leader", to.Name, "error", err)
-			problem.Write(p.Log, out, fsm.Errorf(fsm.Unavailable, "the leader %s does not answer; ask again", to.Name))
+			p.Log.Warn("a manager did not answer a forwarded request", "manager", to.Name, "error", err)
+			problem.Write(p.Log, out, fsm.Errorf(fsm.Unavailable, "manager %s does not answer; ask again", to.Name))
 		},
 		BufferPool: p.buffers,
 		ErrorLog:   p.debugLog,

@@ -47,8 +47,8 @@ type Servers interface {
 	Dial(ctx context.Context, to fsm.ServerAccess, address string) (net.Conn, error)
 }
 
-// Redirect sends a client to the leader. It returns false and does nothing when this manager
-// is the leader.
+// Redirect sends a client, or its request, to the leader. It returns false and does nothing when
+// this manager is the leader.
 type Redirect func(w http.ResponseWriter, r *http.Request) (bool, error)
 
 // Proxy forwards traffic to SEP sesam servers. It is safe for concurrent use.

@@ -5,10 +5,12 @@ import (
 	_ "embed"
 	"fmt"
 	"html/template"
+	"slices"
 	"strings"
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/calendar"
 	"bcm/internal/bytesize"
 	"bcm/internal/notify"
 	"bcm/internal/spreadsheet"
@@ -21,9 +23,18 @@ var page = template.Must(template.New("report").Funcs(template.FuncMap{
 	"size":  bytesize.Format,
 	"count": fsm.FormatCount,
 	"join":  strings.Join,
-	"words": func(status string) string { return strings.ReplaceAll(status, "_", " ") },
-	"time":  func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04") },
+	"words": inWords,
+	"time":  timeIn,
 }).Parse(pageText))
+
+func timeIn(zone string, t time.Time) string {
+	rules, err := calendar.ZoneNamed(zone)
+	if err != nil {
+		return t.UTC().Format("2006-01-02 15:04 UTC")
+	}
+
+	return t.In(rules).Format("2006-01-02 15:04")
+}
 
 // htmlFile returns the report as one page without scripts or further files.
 func htmlFile(r *Report) (notify.File, error) {
@@ -37,7 +48,9 @@ func htmlFile(r *Report) (notify.File, error) {
 func csvFile(r *Report) (notify.File, error) {
 	rows := [][]string{strings.Fields(`month client task source schedule retention protection copies copies_wanted
 		storages due manual good warning suspicious failed cancelled missed seconds new_bytes size growth
-		drills_passed drills_failed restores downloads deleted`)}
+		drills_passed drills_failed restores downloads deleted
+		longest_gap_days paused_days incomplete restores_good restores_failed server
+		checks_passed checks_not_run check_restore_seconds`)}
 
 	for _, c := range r.Clients {
 		if len(c.Tasks) == 0 {
@@ -51,6 +64,8 @@ func csvFile(r *Report) (notify.File, error) {
 				strings.Join(c.Storages, ", "), t.Due, t.Manual, t.Good, t.Warning, t.Suspicious, t.Failed,
 				t.Cancelled, t.Missed, t.Seconds, t.NewBytes, t.Size, t.Growth,
 				t.DrillsPassed, t.DrillsFailed, t.Restores, t.Downloads, t.Deleted,
+				t.LongestGap, t.PausedDays, t.Incomplete, t.RestoresGood, t.RestoresFailed, "",
+				t.ChecksPassed, t.ChecksNotRun, t.CheckRestoreSeconds,
 			} {
 				row = append(row, fmt.Sprint(cell))
 			}
@@ -59,7 +74,19 @@ func csvFile(r *Report) (notify.File, error) {
 		}
 	}
 
-	out := bytes.NewBufferString("\uFEFF") // without this mark, Excel doesn't read UTF-8
+	for _, t := range r.ServerTasks {
+		row := make([]string, len(rows[0]))
+		for title, cell := range map[string]any{
+			"month": r.Month, "client": t.Client, "task": t.Name, "server": t.Server,
+			"good": t.Good, "warning": t.Warning, "failed": t.Failed,
+		} {
+			row[slices.Index(rows[0], title)] = fmt.Sprint(cell)
+		}
+
+		rows = append(rows, row)
+	}
+
+	out := new(bytes.Buffer)
 	err := spreadsheet.Write(out, rows)
 
 	return notify.File{Name: "bcm-report-" + r.Month + ".csv", Type: "text/csv", Data: out.Bytes()}, err

@@ -7,6 +7,7 @@ import (
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
+	"bcm/fsm/table"
 )
 
 // Figures adds up what has happened in a period.
@@ -22,6 +23,9 @@ type Figures struct {
 
 	// Good backups with warnings
 	Warning int64 `json:"warning"`
+
+	// Good backups that lack files
+	Incomplete int64 `json:"incomplete,omitempty"`
 
 	// Backups that are far smaller than before, and that nobody has accepted
 	Suspicious int64 `json:"suspicious"`
@@ -49,16 +53,27 @@ type Figures struct {
 	Restores     int64 `json:"restores"`
 	Downloads    int64 `json:"downloads"`
 
+	// Passed drills that restored a whole backup and ran the task's check
+	ChecksPassed int64 `json:"checks_passed,omitempty"`
+
+	// Mean time that their restores took, in seconds
+	CheckRestoreSeconds float64 `json:"check_restore_seconds,omitempty"`
+
+	// Drills whose check could not run; they count neither as passed nor as failed
+	ChecksNotRun int64 `json:"checks_not_run,omitempty"`
+
+	// Those of the restores that have succeeded
+	RestoresGood int64 `json:"restores_good,omitempty"`
+
+	RestoresFailed int64 `json:"restores_failed,omitempty"`
+
 	// Backups that people or the retention have deleted
 	Deleted int64 `json:"deleted"`
 }
 
-// HasProblems reports whether a backup or a drill did not end well.
-func (f Figures) HasProblems() bool { return f.Failed+f.Missed+f.Suspicious+f.DrillsFailed > 0 }
-
 func (f Figures) summary() string {
-	return fmt.Sprintf("%s, %d suspicious, %d failed, %d missed",
-		fsm.Plural(f.Good, "good backup"), f.Suspicious, f.Failed, f.Missed)
+	return fmt.Sprintf("%s (%d incomplete), %d suspicious, %d failed, %d missed",
+		fsm.Plural(f.Good, "good backup"), f.Incomplete, f.Suspicious, f.Failed, f.Missed)
 }
 
 // period has the sums of some days. Bytes is the size at its end.
@@ -70,6 +85,24 @@ type period struct {
 func (p *period) add(other period) {
 	p.Add(other.DayFigures)
 	p.growth += other.growth
+}
+
+// result names the worst that has happened to a backup.
+func (p *period) result() string {
+	switch {
+	case p.Failed > 0:
+		return "failed"
+	case p.Suspicious > 0:
+		return "suspicious"
+	case p.Missed > 0:
+		return "missed"
+	case p.Incomplete > 0:
+		return "incomplete"
+	case p.Good() > 0:
+		return "good"
+	}
+
+	return "none"
 }
 
 // sumDays adds up consecutive days.
@@ -101,6 +134,14 @@ func (p *period) show() Figures {
 		Restores:     p.Restores,
 		Downloads:    p.Downloads,
 		Deleted:      p.Deleted,
+
+		Incomplete:     p.Incomplete,
+		RestoresGood:   p.RestoresGood,
+		RestoresFailed: p.RestoresFailed,
+
+		ChecksPassed:        p.ChecksPassed,
+		CheckRestoreSeconds: float64(p.CheckRestoreMillis/max(1, p.ChecksPassed)) / 1000,
+		ChecksNotRun:        p.ChecksNotRun,
 	}
 }
 
@@ -160,8 +201,11 @@ func (s *subject) days(v *fsm.View, from time.Time, count int) []period {
 	return out
 }
 
-// History has the figures of consecutive days, in UTC.
+// History has the figures of consecutive days.
 type History struct {
+	// Time zone of the days
+	Zone string `json:"zone,omitempty"`
+
 	// The oldest first
 	Days []HistoryDay `json:"days"`
 
@@ -175,6 +219,9 @@ type History struct {
 // HistoryDay has the figures of one day.
 type HistoryDay struct {
 	Day string `json:"day" example:"2026-01-31"`
+
+	// The worst result of its backups: failed, suspicious, missed, incomplete, good or none
+	Result string `json:"result,omitempty"`
 
 	Figures
 }
@@ -190,7 +237,8 @@ func getHistory(c *rest.Call) (out History, _ error) {
 		return out, err
 	}
 
-	from := c.Now().UTC().Truncate(fsm.Day).AddDate(0, 0, 1-count)
+	out.Zone = c.View.Zone().Name
+	from := c.View.Zone().Local(table.At(c.Now())).Truncate(fsm.Day).AddDate(0, 0, 1-count)
 	days := make([]period, count)
 	for _, s := range subjectsOf(c.View, wanted) {
 		for i, day := range s.days(c.View, from, count) {
@@ -202,7 +250,8 @@ func getHistory(c *rest.Call) (out History, _ error) {
 	}
 
 	for i, day := range days {
-		out.Days = append(out.Days, HistoryDay{from.AddDate(0, 0, i).Format(time.DateOnly), day.show()})
+		date := from.AddDate(0, 0, i).Format(time.DateOnly)
+		out.Days = append(out.Days, HistoryDay{date, day.result(), day.show()})
 	}
 
 	total := sumDays(days)

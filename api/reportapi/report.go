@@ -12,6 +12,7 @@ import (
 	"bcm/api/rest"
 	"bcm/api/taskapi"
 	"bcm/fsm"
+	"bcm/fsm/spec"
 	"bcm/fsm/table"
 )
 
@@ -20,6 +21,27 @@ import (
 type Report struct {
 	Month     string    `json:"month" example:"2026-01"`
 	CreatedAt time.Time `json:"created_at"`
+
+	// Address of the console, or else the id of the cluster
+	Grid string `json:"grid,omitempty"`
+
+	// Time zone of the days
+	Zone string `json:"zone,omitempty"`
+
+	// The clients and labels that were asked for
+	Filter string `json:"filter,omitempty"`
+
+	// The month in one line
+	Summary string `json:"summary,omitempty"`
+
+	// A line for each task or client with bad news, the worst first
+	Problems []string `json:"problems,omitempty"`
+
+	// Sentences about the limits of the report
+	Notes []string `json:"notes,omitempty"`
+
+	// The backups of SEP sesam servers, which total doesn't count
+	ServerTasks []ServerTask `json:"server_tasks,omitempty"`
 
 	// Time of the upgrade with which the history began, if the month lacks some figures for that reason
 	CompleteSince *time.Time `json:"complete_since,omitempty"`
@@ -51,6 +73,9 @@ type ReportClient struct {
 	// The storages of its repository, each with its site and its lock
 	Storages []string `json:"storages"`
 
+	// For each day of the month, the worst result of its backups, as in the history
+	Days []string `json:"days,omitempty"`
+
 	Total Figures      `json:"total"`
 	Tasks []ReportTask `json:"tasks"`
 }
@@ -66,25 +91,22 @@ type ReportTask struct {
 	Schedule  string `json:"schedule"`
 	Retention string `json:"retention"`
 
+	// Times of the schedule
+	Times string `json:"times,omitempty"`
+
+	Exclude []string `json:"exclude,omitempty"`
+
+	// Most days in a row without a good backup, including those before the month
+	LongestGap int `json:"longest_gap_days"`
+
+	// Days at whose end the task was disabled, or its schedule disabled or paused
+	PausedDays int `json:"paused_days"`
+
 	Figures
 }
 
 // Title returns the name of the task for people.
 func (t ReportTask) Title() string { return cmp.Or(t.Name, "(no task)") }
-
-// ReportAction is an entry of the audit trail.
-type ReportAction struct {
-	At   time.Time `json:"at"`
-	User string    `json:"user"`
-
-	// restore, download or deletion
-	Kind string `json:"kind"`
-
-	Detail string `json:"detail"`
-}
-
-// actionKinds has the kinds by the actions of the audit trail. Of the jobs, only restores mention a client.
-var actionKinds = map[string]string{"job.create": "restore", "backup.download": "download", "backup.delete": "deletion"}
 
 func buildReport(a *rest.API, s selection, start time.Time, withActions bool) (Report, error) {
 	v := s.view
@@ -103,14 +125,16 @@ func buildReport(a *rest.API, s selection, start time.Time, withActions bool) (R
 		judged[c.Client.ID] = &c
 	}
 
-	end := start.AddDate(0, 1, 0)
+	m := month{start, v.Zone(), table.At(a.Now())}
+	s.month = start
 	report := Report{Month: start.Format(fsm.MonthLayout), CreatedAt: a.Now().UTC(), Clients: []ReportClient{}}
 	report.CompleteSince = completeSince(v, start)
 
 	var total period
-	sums := s.sumsByClient(start, end)
+	sums := s.sumsByClient(m)
 	for id, tasks := range sums {
 		client, sum := describeClient(v, id, judged[id], tasks)
+		client.Days = m.results(tasks)
 		total.add(sum)
 		report.Clients = append(report.Clients, client)
 	}
@@ -120,8 +144,11 @@ func buildReport(a *rest.API, s selection, start time.Time, withActions bool) (R
 	})
 
 	report.Total = total.show()
+	report.ServerTasks = s.serverTasks(m)
+	report.summarise(v, m)
+
 	if withActions {
-		report.addActions(s, start, end, func(client string) bool { return sums[client] != nil })
+		report.addActions(s, m, func(client string) bool { return sums[client] != nil })
 	}
 
 	return report, nil
@@ -133,46 +160,19 @@ func (r *Report) omitSettings() {
 		c := &r.Clients[i]
 		c.Storages = []string{}
 		for j, t := range c.Tasks {
-			c.Tasks[j] = ReportTask{Name: t.Name, Figures: t.Figures}
+			c.Tasks[j] = ReportTask{
+				Name:       t.Name,
+				LongestGap: t.LongestGap,
+				PausedDays: t.PausedDays,
+				Figures:    t.Figures,
+			}
 		}
 	}
-}
-
-// sumsByClient returns the figures by the ids of clients and of their tasks. It has all that existed in the
-// month, even without any backup.
-func (s selection) sumsByClient(start, end time.Time) map[string]map[string]period {
-	v, sums := s.view, map[string]map[string]period{}
-	tasksOf := func(client string) map[string]period {
-		if sums[client] == nil {
-			sums[client] = map[string]period{}
-		}
-		return sums[client]
-	}
-
-	for c := range v.Clients.All() {
-		if c.CreatedAt < table.At(end) && s.has(c.ID, c.ID) {
-			tasksOf(c.ID)
-		}
-	}
-
-	for t := range v.Tasks.All() {
-		if t.CreatedAt < table.At(end) && s.has(t.Client, t.ID) {
-			tasksOf(t.Client)[t.ID] = period{}
-		}
-	}
-
-	for id, one := range subjectsOf(v, func(client, id string) bool { return client != "" && s.has(client, id) }) {
-		if sum := sumDays(one.days(v, start, int(end.Sub(start)/fsm.Day))); sum != (period{}) {
-			tasksOf(one.client)[id] = sum
-		}
-	}
-
-	return sums
 }
 
 // describeClient returns the part of a client. judged is nil if it was removed.
 func describeClient(
-	v *fsm.View, id string, judged *health.JudgedClient, tasks map[string]period,
+	v *fsm.View, id string, judged *health.JudgedClient, tasks map[string]taskMonth,
 ) (out ReportClient, sum period) {
 	out = ReportClient{Name: model.ClientName(v, id), Status: "removed", Storages: []string{}}
 	if judged != nil {
@@ -188,7 +188,8 @@ func describeClient(
 			row.Name = ""
 		}
 
-		sum.add(figures)
+		row.LongestGap, row.PausedDays = figures.longestGap, figures.paused
+		sum.add(figures.period)
 		out.Tasks = append(out.Tasks, row)
 	}
 
@@ -235,6 +236,7 @@ func describeTask(v *fsm.View, id string) ReportTask {
 		out.Source = t.Source.Name + ", from a command"
 	}
 
+	out.Exclude = t.Source.Exclude
 	s, ok := v.Schedules.Get(t.Schedule)
 	switch {
 	case !t.Enabled:
@@ -243,30 +245,11 @@ func describeTask(v *fsm.View, id string) ReportTask {
 		out.Schedule = "none"
 	default:
 		out.Schedule = s.Name
+		out.Times = cmp.Or(s.Cron, spec.Text(s.Calendar)) + " in " + s.Zone
+		if v.StoppedUntil(t) > v.At.Time().Unix() {
+			out.Times += ", paused"
+		}
 	}
 
 	return out
-}
-
-// addActions lists what people have done with the backups of some clients.
-func (r *Report) addActions(s selection, start, end time.Time, hasClient func(id string) bool) {
-	actions := []ReportAction{}
-	for e := range s.view.Events.By("trail", string(fsm.PeopleTrail)) {
-		at := e.CreatedAt.Time()
-		if at.Before(start) || !at.Before(end) || actionKinds[e.Action] == "" || e.Result != "" {
-			continue
-		}
-
-		isAbout := func(o fsm.ObjectRef) bool { return o.Noun == s.view.Clients.Name() && hasClient(o.ID) }
-		if slices.ContainsFunc(e.Mentions, isAbout) && s.sees(e) {
-			_, user := fsm.SplitAuthor(e.By)
-			actions = append(actions, ReportAction{at, user, actionKinds[e.Action], e.Detail})
-		}
-	}
-
-	r.Actions = &actions
-	people, _ := s.view.AuditReach()
-	if people.Index > 0 && people.Since.Time().After(start) {
-		r.ActionsSince = model.TimeOrNil(people.Since)
-	}
 }

@@ -2,13 +2,16 @@ package reportapi_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"bcm/api/reportapi"
 	"bcm/api/resttest"
 	"bcm/fsm"
+	"bcm/fsm/command"
 )
 
 func get[T any](t *testing.T, env *resttest.Env, path string) (out T) {
@@ -72,5 +75,67 @@ func TestBadSelections(t *testing.T) {
 		"/v1/history?storage=backup-1", "/v1/history?storage=storage-1&client=c1",
 	} {
 		env.Want(t, 422, "GET", path, "")
+	}
+}
+
+func TestReportTellsTheBadNewsFirst(t *testing.T) {
+	env := resttest.Golden(t)
+	path := "/v1/report" + thisMonth(env)
+	env.Want(t, 200, "PATCH", "/v1/clients/c1", `{"labels":{"team":"shop"}}`)
+	env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":"nightly","retention":{"daily":99}}`)
+	env.Must(t, "node:"+jobNode(env, "j1"), &command.FinishJob{
+		ID:      "j1",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no space"},
+	})
+
+	until := env.Clock().Add(5 * fsm.Day).Format(time.RFC3339)
+	env.Want(t, 200, "PATCH", "/v1/schedules/nightly", `{"paused":true,"paused_until":"`+until+`"}`)
+	env.Tick(10 * fsm.Day)
+	env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"enabled":false}`)
+	env.Tick(2 * fsm.Day)
+	env.Want(t, 200, "PATCH", "/v1/tasks/files", `{"enabled":true}`)
+	env.Tick(30 * fsm.Day)
+	env.Want(t, 200, "PATCH", "/v1/clients/c1", `{"labels":{"team":"data"}}`)
+
+	got := get[reportapi.Report](t, env, path+"&label=team=shop")
+	for _, want := range []string{
+		"files of c1: 30 days without a good backup, 7 paused days",
+		"1 failed restore", "retention task files", "failed}",
+	} {
+		if text := fmt.Sprint(got.Problems, *got.Actions); !strings.Contains(text, want) {
+			t.Errorf("got %s, want %q in it", text, want)
+		}
+	}
+
+	if other := get[reportapi.Report](t, env, path+"&label=team=data"); len(other.Clients) > 0 {
+		t.Errorf("got %v for a label from after the month", other.Clients)
+	}
+}
+
+func jobNode(env *resttest.Env, id string) string {
+	j, _ := env.Current().Jobs.Get(id)
+	return j.Node
+}
+
+func TestRangesShareARowAndDaysFollowTheZone(t *testing.T) {
+	env := resttest.Golden(t)
+	env.Want(t, 200, "PATCH", "/v1/settings", `{"zone":"America/Los_Angeles"}`)
+	env.Tick(time.Date(2026, 7, 15, 6, 30, 0, 0, time.UTC).Sub(env.Clock())) // 23:30 there
+	people := env.Current().CountEvents(fsm.PeopleTrail)
+
+	for range 2 {
+		for i := range 3 {
+			env.Ask(t, "GET", "/v1/backups/b1/files/content?path=/a.txt", "", "Range", fmt.Sprintf("bytes=%d-", i))
+		}
+		env.Tick(time.Hour)
+	}
+
+	days := get[reportapi.History](t, env, "/v1/history?days=2").Days
+	if days[0].Day != "2026-07-14" || days[0].Downloads != 1 || days[1].Downloads != 1 {
+		t.Errorf("got %+v, want one download on 14 July and one on the next day", days)
+	}
+	if got := env.Current().CountEvents(fsm.PeopleTrail); got != people {
+		t.Errorf("got %d rows of people, want still %d", got, people)
 	}
 }

@@ -3,8 +3,10 @@ package reportapi
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"bcm/api/model"
@@ -21,7 +23,7 @@ func Area() rest.Area {
 		{Name: "client", Kind: "array", Summary: "Id or name of a client; may be repeated; default: all"},
 		{Name: "label", Kind: "array", Summary: model.LabelSummary},
 	}
-	month := append(slices.Clone(selection), text("month", "Such as 2026-01, in UTC; default: the last whole month"))
+	month := append(slices.Clone(selection), text("month", "Such as 2026-01; default: the last whole month"))
 
 	return rest.Area{
 		rest.Get("/v1/history", fsm.BackupsRead, "getHistory",
@@ -47,6 +49,7 @@ type selection struct {
 	view           *fsm.View
 	clients, tasks []string // ids; none means all
 	labels         []string
+	month          time.Time // whose labels count; zero for the present ones
 	sees           func(row any) bool
 }
 
@@ -82,13 +85,27 @@ func (s selection) has(client, task string) bool {
 		return false
 	}
 
-	for _, label := range s.labels {
-		if !model.HasLabel(model.LabelsOfTask(s.view, client, task), label) {
+	hasLabel := func(label string) bool { return model.HasLabel(s.labelsOf(client, task), label) }
+	for _, alternatives := range model.GroupLabels(s.labels) {
+		if !slices.ContainsFunc(alternatives, hasLabel) {
 			return false
 		}
 	}
 
 	return s.sees(&fsm.Task{Meta: table.Meta{ID: task}, Client: client})
+}
+
+func (s selection) labelsOf(client, task string) map[string]string {
+	if s.month.IsZero() {
+		return model.LabelsOfTask(s.view, client, task)
+	}
+
+	c, _ := s.view.Clients.Get(client)
+	t, _ := s.view.Tasks.Get(task)
+	labels := model.Labels(maps.Clone(s.view.LabelsIn(s.month, client, fsm.ValueOf(c).Labels)))
+	maps.Copy(labels, s.view.LabelsIn(s.month, task, fsm.ValueOf(t).Labels))
+
+	return labels
 }
 
 // numberParam returns a parameter from 1 to limit.
@@ -107,7 +124,7 @@ func numberParam(c *rest.Call, name string, usual, limit int) (int, error) {
 }
 
 func getReport(c *rest.Call) (Report, error) {
-	now := c.Now().UTC()
+	now := c.View.Zone().Local(table.At(c.Now()))
 	start := time.Date(now.Year(), now.Month()-1, 1, 0, 0, 0, 0, time.UTC)
 	if text := c.Query.Get("month"); text != "" {
 		var err error
@@ -124,6 +141,10 @@ func getReport(c *rest.Call) (Report, error) {
 	}
 
 	report, err := buildReport(c.API, s, start, c.Access.May(fsm.EventsRead))
+	report.Filter = strings.Join(slices.Concat(c.Query["client"], s.labels), ", ")
+	if c.Filter().HidesAnything() {
+		report.Notes = append(report.Notes, "It has only what user "+c.User.Name+" may see.")
+	}
 	if !c.Access.May(fsm.DataRead) {
 		report.omitSettings()
 	}
@@ -164,15 +185,7 @@ func ForReceivers(a *rest.API, v *fsm.View, month string) (out notify.MonthlyRep
 		return out, err
 	}
 
-	out.Summary = report.Total.summary()
-	for _, client := range report.Clients {
-		for _, t := range client.Tasks {
-			if t.HasProblems() {
-				out.Problems = append(out.Problems, fmt.Sprintf("%s of %s: %s", t.Title(), client.Name, t.summary()))
-			}
-		}
-	}
-
+	out.Summary, out.Problems = report.Summary, report.Problems
 	page, err := htmlFile(&report)
 	sheet, failure := csvFile(&report)
 	out.Files = []notify.File{page, sheet}

@@ -21,6 +21,9 @@ type Upcoming struct {
 	// Next start, including the task's part of the schedule's jitter
 	At time.Time `json:"at"`
 
+	// Time zone of the schedule
+	Zone string `json:"zone,omitempty"`
+
 	Task     string `json:"task"`
 	Client   string `json:"client"`
 	Schedule string `json:"schedule"`
@@ -58,6 +61,7 @@ func listUpcoming(c *rest.Call) (out rest.List[Upcoming], _ error) {
 			out.Items = append(out.Items, Upcoming{
 				ID:           t.ID,
 				At:           at.UTC(),
+				Zone:         s.Zone,
 				Task:         t.Name,
 				Client:       model.ClientName(v, t.Client),
 				Schedule:     s.Name,

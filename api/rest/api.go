@@ -190,6 +190,11 @@ func CheckRouteRights(table []Route) error {
 // Handler serves the HTTPS port: the API, health, metrics and the console.
 func (a *API) Handler() http.Handler {
 	h := withDrain(func(w http.ResponseWriter, r *http.Request) {
+		r = a.SesamProxy.WithClient(r)
+		if a.relay(w, r) {
+			return
+		}
+
 		if strings.HasPrefix(r.URL.Path, proxy.Root) {
 			a.SesamProxy.ServeHTTP(w, r)
 			return

@@ -156,7 +156,7 @@ func (c *Call) IfMatch() (uint64, error) {
 func Find[T any](t table.Table[T], noun, ref string) (*T, error) {
 	row, ok := t.Find(ref)
 	if !ok {
-		return nil, fsm.Errorf(fsm.NotFound, "no %s %q", noun, ref)
+		return nil, fsm.MissingObject(noun, ref)
 	}
 	return row, nil
 }

@@ -14,7 +14,7 @@ func (e unknownObjectError) Unwrap() error { return e.error }
 
 // Unknown returns the error for a field or parameter that names an object which doesn't exist.
 func Unknown(field, noun, ref string) error {
-	return unknownObjectError{Invalid(field, "no %s %q", noun, ref)}
+	return unknownObjectError{fsm.UnknownField(field, noun, ref)}
 }
 
 // runHandler calls a handler. If it refuses a change because an object is missing, this manager may

@@ -67,7 +67,7 @@ func ByLabel[T any](labels func(v *fsm.View, row *T) map[string]string) listing.
 	return listing.Filter[T]{
 		Name:      "label",
 		Summary:   model.LabelSummary,
-		All:       true,
+		Groups:    model.GroupLabels,
 		HasInView: func(v *fsm.View, row *T, key string) bool { return model.HasLabel(labels(v, row), key) },
 	}
 }

@@ -53,7 +53,7 @@ func (i CertificateIssuer) complete(v *fsm.View, cmd *command.InstallKeyPair) er
 
 	old, ok := v.Certificates.Find(cmd.RenewedID)
 	if !ok {
-		return fsm.Errorf(fsm.NotFound, "no certificate %q", cmd.RenewedID)
+		return fsm.MissingObject("certificate", cmd.RenewedID)
 	}
 
 	return i.Next(v, &cmd.Certificate, old)

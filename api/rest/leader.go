@@ -30,18 +30,27 @@ func (a *API) initSesamProxy() (err error) {
 // Proxy returns the proxy to SEP sesam servers.
 func (a *API) Proxy() *proxy.Proxy { return a.SesamProxy }
 
-// redirectToLeader redirects a client to the leader, unless this manager is the leader.
+// redirectToLeader redirects a client to the leader, unless this manager is the leader. If the
+// client may not reach the leader, its request is forwarded.
 func (a *API) redirectToLeader(w http.ResponseWriter, r *http.Request) (bool, error) {
 	status := a.Cluster.Leadership()
-	if status.IsLeader {
+	switch {
+	case status.IsLeader:
 		return false, nil
+	case status.LeaderAPI == "" || r.Header.Get(proxy.ForwardedHeader) != "":
+		return true, ErrNoLeader
+	case a.Managers == nil || !a.isIndirect(r):
+		return true, redirect(w, r, status)
 	}
-	return true, redirect(w, r, status)
+
+	a.forward(w, r, status)
+	return true, nil
 }
 
 // OnLeader calls handle if this manager is the leader. Otherwise it redirects the client to the
 // leader. Requests of the console are forwarded instead: browsers don't send its cookie to another
-// host. So are those of [Route.LeaderOnly], because the API's clients follow no redirects.
+// host. So are those of [Route.LeaderOnly], because the API's clients follow no redirects, and those
+// that have come through a load balancer or NAT.
 func (c *Call) OnLeader(handle func() error) error {
 	status := c.Cluster.Leadership()
 	switch {
@@ -52,11 +61,11 @@ func (c *Call) OnLeader(handle func() error) error {
 			return err // this error says whether managers are missing
 		}
 		return ErrNoLeader
-	case c.Managers == nil, !usesCookie(c.Request) && !c.Route.leaderOnly:
+	case c.Managers == nil, !usesCookie(c.Request) && !c.Route.leaderOnly && !c.isIndirect(c.Request):
 		return redirect(c.Writer, c.Request, status)
 	}
 
-	c.forward(status)
+	c.forward(c.Writer, c.Request, status)
 	return nil
 }
 
@@ -80,11 +89,11 @@ func redirect(w http.ResponseWriter, r *http.Request, l backend.Leadership) erro
 func usesCookie(r *http.Request) bool { return r.Header.Get("Authorization") == "" }
 
 // forward lets the leader answer the request.
-func (c *Call) forward(status backend.Leadership) {
-	c.SesamProxy.Forward(c.Writer, c.Request, proxy.Leader{
+func (a *API) forward(w http.ResponseWriter, r *http.Request, status backend.Leadership) {
+	a.SesamProxy.Forward(w, r, proxy.Manager{
 		Name:      status.LeaderName,
 		Address:   status.LeaderAPI,
-		Transport: c.Managers(status.Leader),
+		Transport: a.Managers(status.Leader),
 	})
 }
 
@@ -93,7 +102,7 @@ func (c *Call) forward(status backend.Leadership) {
 func (c *Call) handleRedirectParam() bool {
 	wanted, err := c.BoolParam("redirect")
 	status := c.Cluster.Leadership()
-	if err == nil && (!wanted || status.IsLeader) {
+	if err == nil && (!wanted || status.IsLeader || c.isIndirect(c.Request)) {
 		return false
 	}
 	if err == nil {

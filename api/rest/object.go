@@ -81,7 +81,7 @@ func Cast[To, From ~string](p *From) *To {
 }
 
 // Origin says where an object comes from. Lists also show objects that were found on SEP sesam
-// servers; see package foreign.
+// servers.
 type Origin struct {
 	// cluster, or the name of the SEP sesam server that has the object
 	Origin string `json:"origin"`

@@ -138,10 +138,10 @@ func (r Route) LeaderOnly() Route {
 	return r
 }
 
-// ForDownload marks a route that sends the content of backups, which needs [fsm.BackupsDownload].
+// ForDownload marks a route for reading the content of backups, which needs [fsm.BackupsDownload].
 func (r Route) ForDownload() Route {
 	r.purpose = fsm.BackupsDownload
-	return r.Streaming()
+	return r
 }
 
 // Streaming marks a route whose request or answer is not JSON, and may be large or take long.

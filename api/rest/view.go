@@ -18,6 +18,12 @@ func (c *Call) loadView() error {
 		return err
 	}
 
+	isIndirect := c.isIndirect(c.Request)
+	if isIndirect && c.User != nil && c.Cluster.Leadership().Leader != "" {
+		// A load balancer may have sent the last change to another manager. Without the leader, any state will do.
+		_, _ = c.LatestView(LookupTimeout)
+	}
+
 	ctx, cancel := context.WithTimeout(c.Context(), CallTimeout)
 	defer cancel()
 
@@ -43,6 +49,9 @@ func (c *Call) loadView() error {
 	h.Set(lastContactHeader, status.LastContact.Round(time.Millisecond).String())
 	c.setIndexHeader()
 
+	if isIndirect {
+		h.Set(fsm.IndirectHeader, "true")
+	}
 	if trust := c.View.WantedTrust(); trust.Roots != "" {
 		h.Set(fsm.RootsHeader, trust.Roots)
 	}

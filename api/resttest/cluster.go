@@ -24,6 +24,7 @@ type SoloCluster struct {
 	progress      map[string]fsm.Progress
 	changed       chan struct{}
 	Refuse        error // error of the following changes
+	NextLeader    string
 	Removed       string
 	Restored      []byte
 	Wait          time.Duration       // until the next login attempt is allowed
@@ -169,8 +170,11 @@ func (s *SoloCluster) Status() backend.Status {
 	return status
 }
 
-// TransferLeadership does nothing.
-func (s *SoloCluster) TransferLeadership(context.Context, string) error { return nil }
+// TransferLeadership records the manager in NextLeader.
+func (s *SoloCluster) TransferLeadership(_ context.Context, to string) error {
+	s.NextLeader = to
+	return nil
+}
 
 // RemoveMember records the member in Removed.
 func (s *SoloCluster) RemoveMember(_ context.Context, id string) error {

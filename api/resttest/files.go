@@ -249,3 +249,8 @@ func (FakeFiles) History(_ context.Context, in []backend.Stored, path string) ([
 
 	return []backend.FileVersion{v}, nil
 }
+
+// Layout describes one disk.
+func (FakeFiles) Layout(context.Context, backend.Stored) ([]backend.LayoutSection, error) {
+	return []backend.LayoutSection{{Command: "sfdisk --dump /dev/sda", Output: "label: gpt\n"}}, nil
+}

@@ -2,6 +2,7 @@ package sesamapi
 
 import (
 	"slices"
+	"strings"
 
 	"bcm/api/listing"
 	"bcm/api/model"
@@ -210,7 +211,14 @@ func sealCredentialSecret(c *rest.Call, id, secret string) ([]byte, error) {
 	return c.Seal("credential/"+id, secret), nil
 }
 
+// errUserInURL comes before the command, whose refusal would put a password into the audit trail.
+var errUserInURL = rest.Invalid("url", "must be of the form ldaps://host:port, without a user")
+
 func createCredential(c *rest.Call, in *CredentialInput) (Credential, error) {
+	if strings.Contains(in.URL, "@") {
+		return Credential{}, errUserInURL
+	}
+
 	id := pki.NewID()
 	sealed, err := sealCredentialSecret(c, id, in.Secret)
 	if err != nil {
@@ -236,6 +244,10 @@ func createCredential(c *rest.Call, in *CredentialInput) (Credential, error) {
 }
 
 func updateCredential(c *rest.Call, in *CredentialChange) (Credential, error) {
+	if strings.Contains(fsm.ValueOf(in.URL), "@") {
+		return Credential{}, errUserInURL
+	}
+
 	id, index, err := rest.ChangeTarget(c, c.View.Credentials, "credential", credentialID)
 	if err != nil {
 		return Credential{}, err

@@ -25,6 +25,9 @@ type SesamServer struct {
 	// Name of the node that currently monitors the server
 	Carrier string `json:"carrier"`
 
+	// Names of the managers that have tried to reach the server and can't, with the reasons
+	UnreachableFrom map[string]string `json:"unreachable_from,omitempty"`
+
 	// Policy for changes made on the server itself: repair, report or adopt
 	DriftPolicy string `json:"drift_policy"`
 
@@ -77,6 +80,13 @@ func ShowServer(v *fsm.View, id string) (*string, *SesamServer) {
 	}
 	if s.Monitor != "" {
 		out.Carrier = model.NodeName(v, s.Monitor)
+	}
+
+	out.UnreachableFrom = make(map[string]string)
+	for _, r := range s.FailedRoutes {
+		if m, ok := v.Nodes.Get(r.Manager); ok {
+			out.UnreachableFrom[m.Name] = r.Error
+		}
 	}
 
 	return &mode, out

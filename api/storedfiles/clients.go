@@ -27,7 +27,7 @@ type Client struct {
 // Compare orders clients for a search, those with newer backups first. The other client is given by
 // the start of its newest backup and by its id.
 func (c Client) Compare(at table.Time, id string) int {
-	return cmp.Or(cmp.Compare(at, c.Backups[0].StartedAt), cmp.Compare(c.ID, id))
+	return cmp.Or(cmp.Compare(at, c.Backups[0].Date()), cmp.Compare(c.ID, id))
 }
 
 // Search searches the backups of many clients for a file name, a part of them at a time.
@@ -119,7 +119,7 @@ func (s *Search) add(c Client, r result, limit int) {
 	}
 
 	for _, f := range r.Found {
-		f.StartedAt = byID[f.Backup].StartedAt.Time()
+		f.StartedAt = byID[f.Backup].Date().Time()
 		if task := byID[f.Backup].Task; task != "" {
 			f.Task = model.TaskName(s.View, task)
 		}

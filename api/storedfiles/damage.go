@@ -37,11 +37,6 @@ func (f *Files) noteDamage(s backend.Stored, err error) error {
 // Read implements [io.Reader].
 func (o *openFile) Read(p []byte) (int, error) {
 	n, err := o.ReadSeekCloser.Read(p)
-	return n, o.noteDamage(err)
-}
-
-// Seek implements [io.Seeker]. It reads the data at the new position.
-func (o *openFile) Seek(offset int64, whence int) (int64, error) {
-	at, err := o.ReadSeekCloser.Seek(offset, whence)
-	return at, o.noteDamage(err)
+	o.ctx.stopWatching() // opening may not have asked the storage
+	return n, o.noteDamage(o.ctx.withCause(err))
 }

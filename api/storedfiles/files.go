@@ -50,6 +50,14 @@ func (f *Files) Snapshots(ctx context.Context, s backend.Stored) ([]backend.Snap
 	return all, r.withCause(err)
 }
 
+// Layout implements [backend.Files].
+func (f *Files) Layout(ctx context.Context, s backend.Stored) ([]backend.LayoutSection, error) {
+	r := f.beginRead(ctx, s)
+	defer r.end()
+	all, err := f.files.Layout(r, s)
+	return all, f.noteDamage(s, r.withCause(err))
+}
+
 // Compare implements [backend.Files].
 func (f *Files) Compare(
 	ctx context.Context, older, newer backend.Stored, path string, visit func(backend.FileChange),
@@ -101,7 +109,6 @@ func (f *Files) Open(ctx context.Context, s backend.Stored, path string) (io.Rea
 		return nil, file, f.noteDamage(s, r.withCause(err))
 	}
 
-	r.stopWatching()
 	return &openFile{content, r, func(err error) error { return f.noteDamage(s, err) }}, file, nil
 }
 

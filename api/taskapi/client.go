@@ -100,6 +100,9 @@ type ClientChange struct {
 
 	// Say that the machine is gone, or take that back. A retired client keeps its backups, and has no tasks
 	Retired *bool `json:"retired,omitempty"`
+
+	// true lets its backups wait until the machine is enrolled; false is the same as an empty node
+	OwnAgent *bool `json:"own_agent,omitempty"`
 }
 
 func clientTable(v *fsm.View) table.Table[fsm.Client] { return v.Clients }
@@ -268,16 +271,17 @@ func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
 	}
 
 	cmd := &command.UpdateClient{
-		ID:        id,
-		IfIndex:   index,
-		Detach:    in.Node != nil,
-		Name:      in.Name,
-		Address:   in.Address,
-		Labels:    in.Labels,
-		Copies:    in.Copies,
-		Placement: in.Placement.ToStored(),
-		Parallel:  in.Parallel,
-		Retired:   in.Retired,
+		ID:         id,
+		IfIndex:    index,
+		Detach:     in.Node != nil || in.OwnAgent != nil && !*in.OwnAgent,
+		AwaitAgent: fsm.ValueOf(in.OwnAgent),
+		Name:       in.Name,
+		Address:    in.Address,
+		Labels:     in.Labels,
+		Copies:     in.Copies,
+		Placement:  in.Placement.ToStored(),
+		Parallel:   in.Parallel,
+		Retired:    in.Retired,
 	}
 	if cmd.Stripes, err = storedStripes(in.Stripes); err != nil {
 		return Client{}, err

@@ -76,3 +76,14 @@ func agentName(c *rest.Call, wanted, client string) string {
 
 	return client
 }
+
+// DefaultEnrolment returns the enrolment of a new client with the default task.
+func DefaultEnrolment(c *rest.Call, name string) (*fsm.Enrolment, error) {
+	client, err := newClient(c, &ClientInput{Name: name})
+	if err != nil {
+		return nil, err
+	}
+
+	e := &fsm.Enrolment{New: client}
+	return e, new(model.EnrolmentInput).AddTask(e, name, c.View.Version())
+}

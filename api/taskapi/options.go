@@ -46,6 +46,15 @@ type TaskOptionsInput struct {
 	// Most operations at once on the source, for all readers together; 0 (default) means automatic
 	MaxReads *int `json:"max_reads,omitempty"`
 
+	// Script for bash with which restore drills test the whole restored backup, in a sandbox; empty for none
+	DrillCheck *string `json:"drill_check,omitempty" example:"test -s index.html"`
+
+	// Id or name of the node that runs the restore drills; empty means any backup manager
+	DrillNode *string `json:"drill_node,omitempty"`
+
+	// Time limit of drill_check; 30m by default
+	DrillTimeout *string `json:"drill_timeout,omitempty" example:"2h"`
+
 	backupapi.CommandInput
 }
 
@@ -61,6 +70,10 @@ func (in *TaskOptionsInput) optionsChange(c *rest.Call) (out fsm.TaskOptionsChan
 	out.Pre = in.Pre
 	out.Post = in.Post
 	out.MaxReads = in.MaxReads
+	out.DrillCheck, out.DrillNode = in.DrillCheck, in.DrillNode
+	if out.DrillTimeout, err = optionalDuration("drill_timeout", in.DrillTimeout); err != nil {
+		return out, err
+	}
 	if out.MaxRuntime, err = optionalDuration("max_runtime", in.MaxRuntime); err != nil {
 		return out, err
 	}

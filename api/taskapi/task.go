@@ -93,7 +93,7 @@ func showTask(_ *rest.API, v *fsm.View, t *fsm.Task) Task {
 		Retention:   model.Retention(t.Retention),
 		Enabled:     t.Enabled,
 		Nodes:       model.TaskNodeNames(v, t),
-		TaskOptions: model.ShowTaskOptions(&t.TaskOptions),
+		TaskOptions: model.ShowTaskOptions(v, &t.TaskOptions),
 		Origin:      rest.OriginOf(v, t.ID),
 	}
 	if t.Schedule != "" {

@@ -71,7 +71,7 @@ func New(t *testing.T, options ...func(*Cluster)) *Cluster {
 	t.Helper()
 	c := &Cluster{
 		ID:            pki.NewID(),
-		Net:           newNet(1),
+		Net:           NewNet(1),
 		t:             t,
 		key:           pki.NewSecret(),
 		gossipKey:     pki.NewSecret(),

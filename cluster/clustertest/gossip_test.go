@@ -26,8 +26,11 @@ import (
 type gossiper struct {
 	id, host string
 	stop     func()
+	moved    atomic.Bool                      // to movedHost
 	access   atomic.Pointer[fsm.GossipAccess] // from its last orders
 }
+
+const movedHost = "10.9.1.1"
 
 // addGossiper starts a storage on a host of its own.
 func addGossiper(t *testing.T, c *Cluster, number int) *gossiper {
@@ -43,6 +46,16 @@ func addGossiper(t *testing.T, c *Cluster, number int) *gossiper {
 	cfg := gossip.Config{ID: g.id, Cluster: c.ID, Bind: address}
 	cfg.Network = c.Net.ForHost(g.host)
 	agent := gossip.NewAgent(cfg, hclog.NewNullLogger())
+	agent.Reopen = c.Net.ForHost(movedHost)
+	agent.Reopen.Listen = func(string) (net.Listener, error) { return c.Net.listen(movedHost + ":7449") }
+	agent.Reopen.ListenPacket = func(string) (net.PacketConn, error) { return c.Net.listenPacket(movedHost + ":7449") }
+	agent.Address = func() string {
+		if g.moved.Load() {
+			return movedHost + ":7449"
+		}
+		return address
+	}
+
 	manager := c.Members[number%len(c.Members)]
 
 	ctx, cancel := context.WithCancel(context.Background())
@@ -305,5 +318,19 @@ func TestForgedGossipMakesNoNodeOffline(t *testing.T) {
 		killed.kill(c)
 		killed.await(t, c, fsm.GossipFailed, 10*time.Second)
 		watchOnline(t, c, all[:len(all)-1], 10*time.Second)
+	})
+}
+
+func TestGossipFollowsNewAddress(t *testing.T) {
+	Run(t, 3, func(t *testing.T, c *Cluster) {
+		g := addGossipers(t, c, 1)[0]
+		c.Net.Crash(g.host)
+		g.moved.Store(true)
+
+		time.Sleep(time.Minute)
+		for range 20 {
+			g.await(t, c, fsm.GossipAlive, 0)
+			time.Sleep(time.Second)
+		}
 	})
 }

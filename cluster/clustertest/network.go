@@ -30,7 +30,8 @@ type Net struct {
 	lastPort  int
 }
 
-func newNet(seed uint64) *Net {
+// NewNet returns a network without hosts.
+func NewNet(seed uint64) *Net {
 	return &Net{
 		listeners: map[string]*listener{},
 		packets:   map[string]*packetConn{},

@@ -1,8 +1,12 @@
 package clustertest
 
 import (
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"bcm/internal/test/testenv"
 )
 
 func addNonvoter(c *Cluster) *Member {
@@ -73,6 +77,38 @@ func TestShrinkToOneVoter(t *testing.T) {
 						awaitMembers(c, left)
 					}
 				})
+			})
+		}
+	}
+}
+
+// One of the two is cut off at each write during the move, and then killed.
+func TestInterruptedMoveOfOnlyVote(t *testing.T) {
+	for victim := range testenv.Size(1, 2) {
+		for step, reached := int32(1), true; reached; step++ {
+			Run(t, 1, func(t *testing.T, c *Cluster) {
+				old, next := c.Leader(), addNonvoter(c)
+				var accesses atomic.Int32
+				for _, m := range c.Members {
+					m.SetFault(func(op string) error {
+						if strings.HasPrefix(op, "write") && accesses.Add(1) == step {
+							c.Net.Cut(old.Host, next.Host)
+							c.Net.Cut(next.Host, old.Host)
+						}
+						return nil
+					})
+				}
+
+				_ = old.TransferLeadership(t.Context(), next.ID)
+				reached = accesses.Swap(step) >= step
+				c.Members[victim].Restart()
+				c.Heal()
+				c.Settle()
+
+				c.Await("the move", func() bool { return next.TransferLeadership(t.Context(), next.ID) == nil })
+				old.Kill()
+				remove(t, c, old)
+				awaitMembers(c, 1)
 			})
 		}
 	}

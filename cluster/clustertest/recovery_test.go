@@ -119,11 +119,16 @@ func TestInterruptedRecovery(t *testing.T) {
 			t.Run(name+", "+store, func(t *testing.T) {
 				Run(t, 3, func(t *testing.T, c *Cluster) {
 					client(t, c, "before")
+					left := c.Members[1]
+					c.Await("it has the change, which needed only a majority", func() bool {
+						_, ok := left.State.Now().Clients.Find("before")
+						return ok
+					})
+
 					for _, m := range c.Members {
 						m.Kill()
 					}
 
-					left := c.Members[1]
 					interrupt(t, left)
 					left.Start()
 					c.Await("it leads", func() bool { return c.Leader() == left })

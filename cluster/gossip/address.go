@@ -2,11 +2,14 @@ package gossip
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
+	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -14,6 +17,7 @@ import (
 
 	"bcm/cluster/transport"
 	"bcm/fsm"
+	"bcm/internal/dial"
 )
 
 // Gossip announces IP addresses, not names. Debian and Ubuntu map the name of a host to 127.0.1.1
@@ -46,12 +50,55 @@ func resolveAdvertised(want string, listening net.Addr) (net.IP, int, error) {
 		return ip, port, nil
 	}
 
-	ips, err := net.DefaultResolver.LookupIP(context.Background(), "ip", host)
+	ips, err := lookupIP(context.Background(), host)
 	if err != nil {
 		return nil, 0, err
 	}
 
 	return preferRoutable(ips), port, nil
+}
+
+func lookupIP(ctx context.Context, host string) (ips []net.IP, err error) {
+	found, err := dial.Lookup(ctx, host)
+	for _, ip := range found {
+		ips = append(ips, ip.AsSlice())
+	}
+
+	return ips, err
+}
+
+// joinSeeds is like [memberlist.Memberlist.Join] for seeds of the form [id/]host[:port]. It looks up
+// their names itself, because memberlist would wait for a dead name server.
+func joinSeeds(ctx context.Context, ring *memberlist.Memberlist, seeds []string) error {
+	found, errs := make([][]string, len(seeds)), make([]error, len(seeds))
+
+	var lookups sync.WaitGroup
+	for i, seed := range seeds {
+		lookups.Go(func() { found[i], errs[i] = resolveSeed(ctx, seed) })
+	}
+	lookups.Wait()
+
+	joined, err := ring.Join(slices.Concat(found...))
+	if joined > 0 {
+		return nil
+	}
+
+	return errors.Join(append(errs, err)...)
+}
+
+func resolveSeed(ctx context.Context, seed string) (resolved []string, err error) {
+	id, address := path.Split(seed)
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		host = strings.Trim(address, "[]")
+	}
+
+	ips, err := lookupIP(ctx, host)
+	for _, ip := range ips {
+		resolved = append(resolved, id+strings.TrimSuffix(net.JoinHostPort(ip.String(), port), ":"))
+	}
+
+	return resolved, err
 }
 
 // preferRoutable returns the first address that other hosts can reach, or else the first one.
@@ -63,7 +110,7 @@ func preferRoutable(ips []net.IP) net.IP {
 type peerAddresses struct {
 	currentView func() *fsm.View
 	published   func(id string) string // returns an address in a member's metadata
-	lookup      func(ctx context.Context, network, host string) ([]net.IP, error)
+	lookup      func(ctx context.Context, host string) ([]net.IP, error)
 
 	mu    sync.Mutex
 	cache map[string]lookupResult // by host name
@@ -79,7 +126,7 @@ func newPeerAddresses(currentView func() *fsm.View) *peerAddresses {
 	return &peerAddresses{
 		currentView: currentView,
 		published:   func(string) string { return "" },
-		lookup:      net.DefaultResolver.LookupIP,
+		lookup:      lookupIP,
 		cache:       make(map[string]lookupResult),
 	}
 }
@@ -130,7 +177,7 @@ func (p *peerAddresses) resolve(host string) net.IP {
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
 
-	if ips, err := p.lookup(ctx, "ip", host); err == nil {
+	if ips, err := p.lookup(ctx, host); err == nil {
 		last.ip = preferRoutable(ips)
 	}
 

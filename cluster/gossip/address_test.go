@@ -48,7 +48,7 @@ func TestPeerWithLoopbackAddress(t *testing.T) {
 
 		peers := newPeerAddresses(c.State.Now)
 		peers.published = func(id string) string { return map[string]string{"new": "m1.example.org:7444"}[id] }
-		peers.lookup = func(_ context.Context, _, host string) ([]net.IP, error) {
+		peers.lookup = func(_ context.Context, host string) ([]net.IP, error) {
 			if host != "m1.example.org" || answer == "" {
 				return nil, errors.New("no such host")
 			}

@@ -52,6 +52,7 @@ func discover(
 	c.Name = "seeker-" + pki.NewID() // members keep unknown ids out of their ring
 	c.Label, c.SecretKey = clusterID, key
 	c.BindPort = 0
+	c.AdvertiseAddr = "127.0.0.1" // nobody calls back, and memberlist fails on hosts without a private address
 	c.EnableCompression = false
 	c.TCPTimeout = 3 * time.Second
 	c.Logger = log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
@@ -79,12 +80,14 @@ func joinUntilFound(
 	tick := time.NewTicker(discoverEvery)
 	defer tick.Stop()
 	for {
-		_, err := ring.Join(seeds)
+		err := joinSeeds(ctx, ring, seeds)
 		if found := managersIn(metas, address); len(found) > 0 {
 			return found, nil
 		}
 
-		log.Warn("no manager found by gossip yet; trying again", "seeds", seeds, "error", err)
+		log.Warn("no manager found by gossip yet; trying again", "seeds", seeds, "error", err,
+			"remedy", "check the addresses and the key, which changes when a node is removed; "+
+				"save the present one with: bcm operator gossip keys")
 		select {
 		case <-tick.C:
 		case <-ctx.Done():

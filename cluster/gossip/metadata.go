@@ -112,3 +112,6 @@ func (m *metadataStore) NotifyLeave(n *memberlist.Node) {
 	m.mu.Unlock()
 	m.onChange()
 }
+
+// APIAddress returns the address of the API that a member has published, or "".
+func (g *Ring) APIAddress(id string) string { return g.metas.get(id).API }

@@ -45,6 +45,7 @@ type Ring struct {
 	delegate *delegate
 	metas    *metadataStore
 	statuses *statuses
+	reader   *memberlist.Config
 	managers func() []fsm.Peer
 	seeds    []string
 	log      hclog.Logger
@@ -115,11 +116,11 @@ func New(cfg Config, m Metadata, log hclog.Logger) (*Ring, error) {
 	c.Transport = net
 	c.Delegate = own
 	c.Events = g.metas
-	c.Merge = statuses
 	c.Alive = own
 	c.Conflict = own
 	c.Logger = log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Trace}) // it warns of each lost packet
 	c.LogOutput = nil
+	g.reader = readerConfig(*c, net, statuses)
 
 	if g.ring, err = memberlist.Create(c); err != nil {
 		return nil, errors.Join(fmt.Errorf("gossip: %w", err), net.Shutdown())
@@ -135,7 +136,7 @@ func (g *Ring) Run(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		if missing := g.addressesToJoin(); len(missing) > 0 {
-			if _, err := g.ring.Join(missing); err != nil {
+			if err := joinSeeds(ctx, g.ring, missing); err != nil {
 				g.log.Debug("cannot reach some members by gossip", "error", err)
 			}
 		}

@@ -2,7 +2,9 @@ package gossip
 
 import (
 	"context"
+	"errors"
 	"maps"
+	"net"
 	"sync"
 	"time"
 
@@ -12,7 +14,8 @@ import (
 )
 
 // memberlist has no event for a suspicion, and doesn't tell a member that has left from one that has
-// failed. It shows these states only to a member that joins. So a manager joins itself to read them.
+// failed. It shows these states only to a member that joins. So a manager has a reader: a second
+// memberlist without a network, which asks to join and never gets in.
 
 const readEvery = time.Second
 
@@ -54,7 +57,6 @@ type statuses struct {
 	readNow chan struct{} // has room for one signal
 
 	mu      sync.Mutex
-	reading bool // the list of a member that joins is this member's own
 	changed bool // by the last list
 	byID    map[string]Observation
 }
@@ -63,16 +65,33 @@ func newStatuses() *statuses {
 	return &statuses{readNow: make(chan struct{}, 1), byID: make(map[string]Observation)}
 }
 
-// NotifyMerge implements [memberlist.MergeDelegate].
+var errOnlyReading = errors.New("the reader joins no ring")
+
+// readerWire lets the reader dial its member, and receive nothing.
+type readerWire struct{ *wire }
+
+func (readerWire) PacketCh() <-chan *memberlist.Packet { return nil }
+func (readerWire) StreamCh() <-chan net.Conn           { return nil }
+func (readerWire) Shutdown() error                     { return nil }
+
+// readerConfig returns the configuration of a member's reader. The ring refuses it, because it has no metadata.
+func readerConfig(member memberlist.Config, w *wire, s *statuses) *memberlist.Config {
+	c := &member
+	c.Name += "-reader"
+	c.Transport, c.Merge = readerWire{w}, s
+	c.Delegate, c.Events = nil, nil
+	c.Alive, c.Conflict = nil, nil
+	c.ProbeInterval, c.GossipInterval = 0, 0
+	c.PushPullInterval = 0
+
+	return c
+}
+
+// NotifyMerge implements [memberlist.MergeDelegate] for the reader.
 func (s *statuses) NotifyMerge(members []*memberlist.Node) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if !s.reading {
-		return nil
-	}
-
-	s.reading = false
 	for _, m := range members {
 		if status := statusOfState[m.State]; status != s.byID[m.Name].Status {
 			s.byID[m.Name] = s.byID[m.Name].then(status, time.Now())
@@ -80,13 +99,13 @@ func (s *statuses) NotifyMerge(members []*memberlist.Node) error {
 		}
 	}
 
-	return nil
+	return errOnlyReading
 }
 
 // read calls joinSelf, forgets nodes that the grid doesn't have, and reports whether a status has changed.
 func (s *statuses) read(v *fsm.View, joinSelf func()) (changed bool) {
 	s.mu.Lock()
-	s.reading, s.changed = true, false
+	s.changed = false
 	s.mu.Unlock()
 
 	joinSelf()
@@ -94,7 +113,6 @@ func (s *statuses) read(v *fsm.View, joinSelf func()) (changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.reading = false
 	maps.DeleteFunc(s.byID, func(id string, _ Observation) bool {
 		_, known := v.Nodes.Get(id)
 		return !known
@@ -113,11 +131,18 @@ func (s *statuses) readSoon() {
 // Watch keeps the results of [Ring.Status] up to date until ctx ends, and calls onChange after each
 // change. Only managers call it.
 func (g *Ring) Watch(ctx context.Context, onChange func()) {
+	reader, err := memberlist.Create(g.reader)
+	if err != nil {
+		g.log.Error("cannot read the states of gossip", "error", err)
+		return
+	}
+	defer func() { _ = reader.Shutdown() }()
+
 	tick := time.NewTicker(readEvery)
 	defer tick.Stop()
 
 	self := []string{g.delegate.id + "/" + g.Address()}
-	joinSelf := func() { _, _ = g.ring.Join(self) } // fails only while the ring is closed
+	joinSelf := func() { _, _ = reader.Join(self) } // always ends with errOnlyReading
 
 	for {
 		if g.statuses.read(g.delegate.currentView(), joinSelf) {

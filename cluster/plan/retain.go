@@ -52,7 +52,7 @@ var retainPlan = objectPlan{
 			kept := fsm.ApplyRetention(t.Retention, v.GoodBackups(t.ID), zoneOf(v, t), table.At(now))
 			for _, k := range slices.Backward(kept) {
 				b := k.Backup
-				if !k.Keep && !inUse(v, b) {
+				if !k.Keep && !inUse(v, b) && len(b.LiveMounts(table.At(now))) == 0 {
 					cmds = append(cmds, &command.DeleteBackup{
 						ID:      b.ID,
 						IfIndex: b.Index,

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -17,14 +16,28 @@ import (
 // the differences that were observed. A difference is drift if the cluster has changed nothing
 // there; the server's policy says how to handle it.
 func Sync(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	s := syncPass{v: v, now: now}
+	return SyncFrom("")(v, now)
+}
+
+// SyncFrom is like [Sync], but prefers the leader, which has that id, to the other managers.
+func SyncFrom(leader string) Func {
+	return func(v *fsm.View, now time.Time) ([]fsm.Command, time.Time) {
+		s := syncPass{v: v, now: now, leader: leader}
+		return s.run()
+	}
+}
+
+func (s *syncPass) run() (cmds []fsm.Command, next time.Time) {
+	v := s.v
 	if v.Servers.Len() == 0 {
 		return nil, time.Time{}
 	}
 
 	s.expirePasswords()
 	for server := range v.Servers.All() {
-		s.assignMonitor(server)
+		if s.assignMonitor(server) {
+			continue // the next pass knows the new node
+		}
 		if server.ReadAt != 0 && server.Reachable() && s.isDue(server.ReadAt.Add(fsm.MaxUnread)) {
 			s.cmds = append(s.cmds, &command.MarkUnread{ID: server.ID, ReadAt: server.ReadAt})
 		}
@@ -43,10 +56,11 @@ func Sync(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 
 // syncPass decides about all servers of one view.
 type syncPass struct {
-	v    *fsm.View
-	now  time.Time
-	cmds []fsm.Command
-	next time.Time
+	v      *fsm.View
+	now    time.Time
+	leader string
+	cmds   []fsm.Command
+	next   time.Time
 }
 
 // isDue reports whether a time has come.
@@ -68,53 +82,6 @@ func (s *syncPass) expirePasswords() {
 	}
 }
 
-// assignMonitor assigns a server to a node that can reach it: the one through which it is
-// connected, or else a manager. The node does not change while it is up.
-func (s *syncPass) assignMonitor(server *fsm.SesamServer) {
-	to := s.monitorFor(server)
-	if to != server.Monitor {
-		s.cmds = append(s.cmds, &command.AssignMonitor{
-			ID:   server.ID,
-			From: server.Monitor,
-			To:   to,
-		})
-	}
-}
-
-// monitorFor returns the node that should monitor a server, or "" if none can.
-func (s *syncPass) monitorFor(server *fsm.SesamServer) string {
-	if server.Via != "" {
-		return readyMonitor(s.v, server.Via)
-	}
-	if id := readyMonitor(s.v, server.Monitor); id != "" {
-		return id
-	}
-
-	var all []string
-	for m := range s.v.Nodes.By("role", fsm.RoleManager) {
-		if id := readyMonitor(s.v, m.ID); id != "" {
-			all = append(all, id)
-		}
-	}
-
-	if len(all) == 0 {
-		return ""
-	}
-
-	return slices.MaxFunc(all, func(a, b string) int { // distributes servers over the managers
-		return cmp.Compare(hash(fsm.DeriveID(server.ID, a)), hash(fsm.DeriveID(server.ID, b)))
-	})
-}
-
-// readyMonitor returns id if that node is up and can connect to servers, or else "".
-func readyMonitor(v *fsm.View, id string) string {
-	n, ok := v.Nodes.Get(id)
-	if ok && n.Works() && n.Mode != fsm.Maintenance && n.CanActAs(fsm.RoleSesam) {
-		return id
-	}
-	return ""
-}
-
 // assignJobs gives waiting orders of a server to the node that monitors it.
 func (s *syncPass) assignJobs(server *fsm.SesamServer) {
 	s.assignJobsInIndex("sync", server)
@@ -124,7 +91,6 @@ func (s *syncPass) assignJobs(server *fsm.SesamServer) {
 // assignJobsInIndex assigns the waiting jobs of a server that an index of the jobs lists.
 func (s *syncPass) assignJobsInIndex(index string, server *fsm.SesamServer) {
 	for j := range s.v.Jobs.By(index, server.ID) {
-		// assignMonitor finds another node in the same pass
 		if !j.Status.Waits() || readyMonitor(s.v, server.Monitor) == "" {
 			continue
 		}

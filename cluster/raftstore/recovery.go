@@ -146,7 +146,7 @@ func (s *Survivor) Recover(r machine.Recovery) (*fsm.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := writeSingleMember(s.store.Snapshots(), v, term, s.Member.ID); err != nil {
+	if err := writeFirstSnapshot(s.store.Snapshots(), v, term); err != nil {
 		return nil, err
 	}
 
@@ -168,9 +168,9 @@ func (s *Survivor) Recover(r machine.Recovery) (*fsm.View, error) {
 	return v, s.Member.Save(s.dir)
 }
 
-// CreateRecovered is like [Create], for the only manager of a recovered cluster. The state
-// must contain the manager.
-func CreateRecovered(dir string, m Metadata, v *fsm.View, log hclog.Logger) error {
+// CreateFromState is like [Create], for a manager of a recovered or newly founded cluster. All
+// managers in the state must start from it.
+func CreateFromState(dir string, m Metadata, v *fsm.View, log hclog.Logger) error {
 	if err := CheckNew(dir); err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func CreateRecovered(dir string, m Metadata, v *fsm.View, log hclog.Logger) erro
 	if err != nil {
 		return err
 	}
-	if err := writeSingleMember(snaps, v, 1, m.ID); err != nil {
+	if err := writeFirstSnapshot(snaps, v, 1); err != nil {
 		return err
 	}
 
@@ -187,16 +187,19 @@ func CreateRecovered(dir string, m Metadata, v *fsm.View, log hclog.Logger) erro
 	return Create(dir, m)
 }
 
-// writeSingleMember writes a snapshot for a raft group with one member.
-func writeSingleMember(snaps raft.SnapshotStore, v *fsm.View, term uint64, id string) error {
-	alone := raft.Configuration{Servers: []raft.Server{{
-		Suffrage: raft.Voter,
-		ID:       raft.ServerID(id),
-		Address:  raft.ServerAddress(id),
-	}}}
+// writeFirstSnapshot writes a snapshot for a raft group in which all managers of the state vote.
+func writeFirstSnapshot(snaps raft.SnapshotStore, v *fsm.View, term uint64) error {
+	var group raft.Configuration
+	for m := range v.Nodes.By("role", fsm.RoleManager) {
+		group.Servers = append(group.Servers, raft.Server{
+			Suffrage: raft.Voter,
+			ID:       raft.ServerID(m.ID),
+			Address:  raft.ServerAddress(m.ID),
+		})
+	}
 
-	_, names := raft.NewInmemTransport(raft.ServerAddress(id)) // only encodes addresses; opens no connection
-	sink, err := snaps.Create(raft.SnapshotVersionMax, v.Index, term, alone, v.Index, names)
+	_, names := raft.NewInmemTransport("") // only encodes addresses; opens no connection
+	sink, err := snaps.Create(raft.SnapshotVersionMax, v.Index, term, group, v.Index, names)
 	if err != nil {
 		return err
 	}

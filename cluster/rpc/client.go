@@ -3,7 +3,6 @@ package rpc
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 	"bcm/cluster/transport"
 	"bcm/fsm"
 	"bcm/fsm/table"
+	"bcm/internal/dial"
 	"bcm/pki"
 )
 
@@ -59,11 +59,9 @@ func NewClient(p *transport.Port, conns int) *Client {
 // NewLocalClient returns a client with which a program on a manager's host calls that manager, at
 // the address of its members' port. self is the manager's own identity.
 func NewLocalClient(self *pki.Holder, address string) *Client {
-	dialer := tls.Dialer{Config: self.ClientTLS(transport.ALPNRPC, self.Identity().ID)}
-
 	return &Client{&http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			conn, err := dialer.DialContext(ctx, "tcp", address)
+			conn, err := dial.TLS(ctx, address, self.ClientTLS(transport.ALPNRPC, self.Identity().ID))
 			if err != nil {
 				return nil, &dialError{err}
 			}

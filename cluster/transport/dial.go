@@ -8,6 +8,7 @@ import (
 	"net"
 	"time"
 
+	"bcm/internal/dial"
 	"bcm/pki"
 )
 
@@ -125,8 +126,7 @@ func (p *Port) Identify(ctx context.Context, addr string) (id string, err error)
 // IsManagerAt reports whether the manager with an id runs at an address. It only performs the TLS
 // handshake and sends no request.
 func IsManagerAt(ctx context.Context, self *pki.Holder, id, addr string) bool {
-	var d net.Dialer
-	raw, err := d.DialContext(ctx, "tcp", addr)
+	raw, err := dial.Context(ctx, "tcp", addr)
 	if err != nil {
 		return false
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"net"
+
+	"bcm/internal/dial"
 )
 
 // Network opens listeners and connections. The zero value uses the network of the operating
@@ -32,8 +34,7 @@ func (n Network) OrSystem() Network {
 
 	if n.Dial == nil {
 		n.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
-			var d net.Dialer
-			return d.DialContext(ctx, "tcp", addr)
+			return dial.Context(ctx, "tcp", addr)
 		}
 	}
 

@@ -20,10 +20,10 @@ const examples = `  bcm dev                                  try a whole grid on
 var helpGroups = []struct{ title, commands string }{
 	{"See how things stand:", "status alert protection history upcoming report audit"},
 	{"Back up and restore:", "client task schedule backup job drill repository bucket assignment"},
-	{"People and rights:", "login logout whoami user group acl approval token session factor provider"},
+	{"People and rights:", "login logout whoami user group acl approval token session factor provider credential"},
 	{"Operate the grid:", "export apply settings node cert operator receiver notification mail-server"},
-	{"SEP sesam servers:", "sync credential"},
-	{"Run a node:", "dev manager agent"},
+	{"SEP sesam servers:", "sync"},
+	{"Run a node:", "dev secrets manager agent"},
 }
 
 // arrangeHelp groups the commands of the root, and adds examples.

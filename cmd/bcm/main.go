@@ -13,15 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"bcm/api"
-	"bcm/cluster"
 	"bcm/cmd/bcm/cli"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/cmd/bcm/dev"
-	"bcm/cmd/bcm/recovery"
-	"bcm/cmd/bcm/service"
 	"bcm/fsm"
+	"bcm/internal/dial"
 )
 
 // version is set by the linker: the number in the file VERSION and the commit, as in
@@ -32,9 +28,10 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	cmd, err := newRoot().ExecuteContextC(ctx)
 	stop()
+	dial.Flush()
 
 	if err != nil && !errors.Is(err, context.Canceled) { // a signal needs no message
-		usage.ReportError(service.ErrorWriter(os.Stderr), cmd, os.Args, err)
+		usage.ReportError(errorOutput(), cmd, os.Args, err)
 	}
 
 	os.Exit(exitCode(err))
@@ -50,10 +47,8 @@ func newRoot() *cobra.Command {
 
 	usage.RequireSubcommand(root)
 
-	manager := newManager()
-	manager.AddCommand(recovery.NewPasswordsCommand())
-
-	root.AddCommand(manager, newAgent(), dev.NewCommand(), newOpenAPI(), newVersion(), newManPageCommand())
+	root.AddCommand(nodeCommands()...)
+	root.AddCommand(newVersion(), newManPageCommand())
 	root.AddCommand(cli.Commands(command.New())...)
 	root.SetHelpCommand(newHelp())
 	root.InitDefaultCompletionCmd()
@@ -102,35 +97,4 @@ func currentBuild() buildInfo {
 		Platform:     runtime.GOOS + "/" + runtime.GOARCH,
 		NewestFormat: fsm.Version,
 	}
-}
-
-// newOpenAPI returns the command that prints the API's OpenAPI document, from which clients
-// can be generated.
-func newOpenAPI() *cobra.Command {
-	return &cobra.Command{
-		Use:    "openapi",
-		Short:  "Print the OpenAPI document",
-		Hidden: true,
-		Args:   usage.Args(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			doc, err := api.Document()
-			if err != nil {
-				return err
-			}
-
-			_, err = cmd.OutOrStdout().Write(doc)
-			return err
-		},
-	}
-}
-
-// exitRemoved is the exit code of a manager that was removed from its grid. The systemd
-// unit does not restart it.
-const exitRemoved = 4
-
-func exitCode(err error) int {
-	if errors.Is(err, cluster.ErrRemoved) {
-		return exitRemoved
-	}
-	return usage.ExitCode(err)
 }

@@ -5,7 +5,7 @@
 // not rely on it.
 //
 // The program imports nothing of bcm but its own packages, so that both sides can't share the same
-// misunderstanding of the API. Package resource has the endpoints, api the handling of requests,
+// misunderstanding of the API. Package sesamsim has the endpoints, api the handling of requests,
 // access the logins and permissions, and table the stored data. This package reads the command
 // line, serves the port and provides the control endpoint. Its tests send requests to whole
 // servers.

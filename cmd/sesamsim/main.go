@@ -38,7 +38,7 @@ as far as it is publicly documented, over http and https on one port.
 
 When it is ready, it writes one line of JSON to stdout with its URL, the name and password of
 its superuser, and its process id. Stop it with Ctrl-C or SIGTERM. GET /sep/api/ lists the
-supported calls. See docs/sesamsim.md for faults, certificates and undocumented details.`
+supported calls. See docs/contributing/sesamsim.md for faults, certificates and undocumented details.`
 
 const examples = `  sesamsim --demo --data-dir /tmp/sesam
   curl -k -u Administrator:sesam https://127.0.0.1:11401/sep/api/v2/clients

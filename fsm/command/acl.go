@@ -38,7 +38,7 @@ func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
 	for _, ref := range c.Users {
 		u, ok := tx.Users.Find(ref)
 		if !ok {
-			return "", fsm.InvalidField("users", "no user %q", ref)
+			return "", fsm.UnknownField("users", "user", ref)
 		}
 		a.UserIDs = append(a.UserIDs, u.ID)
 	}
@@ -46,7 +46,7 @@ func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
 	for _, ref := range c.Groups {
 		g, ok := tx.Groups.Find(ref)
 		if !ok {
-			return "", fsm.InvalidField("groups", "no group %q", ref)
+			return "", fsm.UnknownField("groups", "group", ref)
 		}
 		a.GroupIDs = append(a.GroupIDs, g.ID)
 	}

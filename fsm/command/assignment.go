@@ -145,7 +145,7 @@ func (c *AssignServer) Apply(tx *fsm.Tx) (string, error) {
 	if c.Server != "" {
 		n, found := tx.Nodes.Find(c.Server)
 		if !found {
-			return "", fsm.InvalidField("server", "no node %q", c.Server)
+			return "", fsm.UnknownField("server", "node", c.Server)
 		}
 		if _, ok := tx.Servers.Get(n.ID); !ok {
 			return "", fsm.InvalidField("server", "node %s is not a SEP sesam server that was added to the grid",

@@ -23,6 +23,7 @@ type CreateBackup struct {
 	Commands *fsm.CommandOptions `cbor:"commands,omitempty" since:"2"` // without a task
 	Level    fsm.Level           `cbor:"level,omitempty"`
 	Slot     table.Time          `cbor:"slot,omitempty"`
+	TakenAt  table.Time          `cbor:"taken_at,omitempty" since:"14"` // of an import
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.
@@ -33,7 +34,7 @@ func (c *CreateBackup) AuditObject() (noun, ref string) {
 	return fsm.TaskSchema.Name, c.Task
 }
 
-// Apply also drops a few rows of old backups and jobs.
+// Apply also drops a few rows of old backups and jobs. For a repeated import, it returns the earlier one.
 func (c *CreateBackup) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Backups, "backup", c.ID); err != nil {
 		return "", err
@@ -67,12 +68,16 @@ func (c *CreateBackup) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	tx.Object = fsm.ObjectRef{
-		Noun: "backups",
-		ID:   b.ID,
-		Name: client.Name,
+	if err := c.markImport(tx, b); err != nil {
+		return "", err
+	}
+	if earlier := sameImport(tx, b); earlier != nil {
+		tx.SetObject("backups", earlier.ID, client.Name)
+		tx.Detail = "imported before"
+		return earlier.ID, nil
 	}
 
+	tx.SetObject("backups", b.ID, client.Name)
 	fsm.Put(tx, tx.Backups, b)
 	dropOldRuns(tx)
 	return b.ID, nil
@@ -126,7 +131,7 @@ func (c *CreateBackup) fromTask(tx *fsm.Tx, b *fsm.Backup) error {
 func (c *CreateBackup) fromSource(tx *fsm.Tx, b *fsm.Backup) error {
 	client, ok := tx.Clients.Find(c.Client)
 	if !ok {
-		return fsm.InvalidField("client", "no client %q", c.Client)
+		return fsm.UnknownField("client", "client", c.Client)
 	}
 	if c.Source == nil {
 		return fsm.InvalidField("source", "a backup needs a task, or a client and a source")

@@ -18,7 +18,7 @@ type DeleteBackup struct {
 	Job     string `cbor:"job"` // id of the job that removes the snapshot
 }
 
-// Apply refuses a backup that has not ended, is protected, or is in use by a job.
+// Apply refuses a backup that has not ended, is protected, or is in use by a job or a mount.
 func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *fsm.Backup) error {
 		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
@@ -32,6 +32,10 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 		if why := b.ProtectionReason(tx.SureTime()); why != "" {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s: it cannot be deleted", b.ID, why)
+		}
+
+		if err := checkNotMounted(tx, b); err != nil {
+			return err
 		}
 
 		for j := range tx.Jobs.By("backup", b.ID) {

@@ -41,7 +41,7 @@ func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 	if c.SharedRepository != "" {
 		r, ok := tx.Repositories.Find(c.SharedRepository)
 		if !ok {
-			return "", fsm.InvalidField("repository", "no repository %q", c.SharedRepository)
+			return "", fsm.UnknownField("repository", "repository", c.SharedRepository)
 		}
 		if err := tx.CheckAccess(tx.GuardsOfAllData(r.ID)...); err != nil {
 			return "", err
@@ -112,6 +112,9 @@ type UpdateClient struct {
 
 	Retired fsm.Opt[bool] `cbor:"retired,omitempty" since:"10"`
 	Stripes fsm.Opt[int]  `cbor:"stripes,omitempty" since:"14"`
+
+	// AwaitAgent lets the backups wait for an agent on the machine, unless it has one.
+	AwaitAgent bool `cbor:"await_agent,omitempty" since:"14"`
 }
 
 // NewName returns the new name, "" when the name stays.
@@ -149,6 +152,13 @@ func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
 		n.Node = ""
 	}
 
+	if c.AwaitAgent {
+		if tx.Clients.Count("repository", n.Repository) > 1 {
+			return "", fsm.InvalidField("own_agent", "needs a repository that no other client shares")
+		}
+		n.Node = cmp.Or(n.Node, fsm.AwaitedAgent)
+	}
+
 	if err := checkClient(tx, &n); err != nil {
 		return "", err
 	}
@@ -160,6 +170,8 @@ func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Clients, &n)
+	tx.RecordLabels(old.ID, &old.Meta, old.Labels, n.Labels)
+
 	return n.ID, nil
 }
 

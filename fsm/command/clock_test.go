@@ -102,6 +102,8 @@ func TestTimeComesBack(t *testing.T) {
 			env.MustApply("user:root", &command.ConfirmTime{Time: env.Now})
 		}
 		backUpAs(env, "z", "y")
+		silence := &command.SilenceAlert{Alert: "a", Until: env.Now.Add(time.Hour)}
+		env.MustApply("user:root", silence)
 		env.MustApply("user:root", apiToken("new"))
 
 		env.Now = env.Now.Add(-fsmtest.Year)
@@ -130,6 +132,9 @@ func TestTimeComesBack(t *testing.T) {
 		}
 		if was, _ := before.Backups.Get(held); *env.Backup(held).Hold != *was.Hold {
 			t.Errorf("the hold was changed to %+v", env.Backup(held).Hold)
+		}
+		if a, _ := v.KnownAlerts.Get("a"); a.Silence.Until != silence.Until {
+			t.Errorf("the end of a silence was changed to %s", a.Silence.Until)
 		}
 		if token, _ := v.Tokens.Get("new"); token.ExpiresAt.Sub(env.Now).Round(time.Hour) != 30*24*time.Hour {
 			t.Errorf("a token for 30 days expires at %s", token.ExpiresAt)

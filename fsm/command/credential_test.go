@@ -263,6 +263,22 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 		t.Errorf("adopted: got %v, want ops %q and new %q", external, []string{"BACKUP"}, []string{"RESTORE"})
 	}
 
+	// With a directory as provider, an external group gives rights in the grid, so a person must decide.
+	env.Upgrade()
+	env.MustApply("user:root",
+		&command.CreateCredential{ID: "dir", Name: "dir", Directory: fsm.Directory{Type: "LDAP", URL: "ldaps://a"}},
+		&command.PutProvider{ID: "dir", Name: "dir", Settings: fsm.ProviderSettings{Credential: "dir"}})
+	operators := fsm.Facts{Enabled: true, Groups: []string{"OPERATOR"}}
+	env.MustApply("node:m1", &command.ObserveObjects{
+		Server:  "v1",
+		Kind:    fsm.ServerExternal,
+		Objects: []fsm.Observed{{Name: "ops", Remote: "1", Facts: operators}, {Name: "all", Facts: operators}},
+	})
+	env.MustApply("plan:sync", &command.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
+	if g, _ := env.View().Groups.Get("operators"); len(g.External) > 0 {
+		t.Errorf("got the operators %q from a server", g.External)
+	}
+
 	other := fsmtest.WithServer(t)
 	other.MustApply("node:m1", &command.ObserveObjects{
 		Server:  "v1",

@@ -15,13 +15,8 @@ func checkEnrolment(tx *fsm.Tx, e *fsm.Enrolment) error {
 		}
 	}
 
-	for n := range tx.Nodes.By("role", fsm.RoleBackupManager) {
-		if n.Understands < 5 { // see fillPruneOrder in package dispatch
-			return fsm.Errorf(fsm.Conflict,
-				"backup manager %s runs version %s, which can't protect the backups of clients "+
-					"with an agent of their own; update it first",
-				n.Name, n.Version)
-		}
+	if err := checkBackupManagers(tx); err != nil {
+		return err
 	}
 
 	if e.New == nil {
@@ -40,6 +35,20 @@ func checkEnrolment(tx *fsm.Tx, e *fsm.Enrolment) error {
 	}
 
 	tx.Rollback()
+	return nil
+}
+
+// checkBackupManagers returns an error if one of them is too old for clients with an agent of their own.
+func checkBackupManagers(tx *fsm.Tx) error {
+	for n := range tx.Nodes.By("role", fsm.RoleBackupManager) {
+		if n.Understands < 5 { // see fillPruneOrder in package dispatch
+			return fsm.Errorf(fsm.Conflict,
+				"backup manager %s runs version %s, which can't protect the backups of clients "+
+					"with an agent of their own; update it first",
+				n.Name, n.Version)
+		}
+	}
+
 	return nil
 }
 

@@ -171,6 +171,11 @@ func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
 		overruleDrift(tx, fsm.ServerGroup, g.Name)
 	}
 
+	remapped := !slices.Equal(old.External, g.External) || !slices.Equal(old.Claims, g.Claims)
+	if remapped && tx.Version() >= fsm.EvidenceSince {
+		dropUnmappedMembers(tx, &g)
+	}
+
 	return g.ID, nil
 }
 

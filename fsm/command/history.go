@@ -49,27 +49,9 @@ func (c *MissSlots) Apply(tx *fsm.Tx) (string, error) {
 	return t.ID, nil
 }
 
-// RecordDownload records that a user reads data of a backup. It changes no row but the history.
-type RecordDownload struct {
-	ID   string `cbor:"id"` // of the backup
-	Path string `cbor:"path"`
-	Form string `cbor:"form,omitempty"` // such as "as zip"; "" for a whole single file
-}
-
-// Apply implements [fsm.Command].
-func (c *RecordDownload) Apply(tx *fsm.Tx) (string, error) {
-	b, ok := tx.Backups.Get(c.ID)
-	if !ok {
-		return "", fsm.MissingObject("backup", c.ID)
-	}
-	if err := tx.CheckAccess(tx.GuardsOf(b)...); err != nil {
-		return "", err
-	}
-
-	tx.SetObject(tx.Backups.Name(), b.ID, fsm.NameOf(tx.Tombstones, tx.Clients, b.Client))
-	recordUse(tx, b, strings.TrimSpace(c.Path+" "+c.Form), func(d *fsm.DayFigures) { d.Downloads++ })
-
-	return b.ID, nil
+func describeUse(t *fsm.Tables, b *fsm.Backup, what string) string {
+	return fmt.Sprintf("backup of %s from %s: %s", fsm.NameOf(t.Tombstones, t.Clients, b.Client),
+		cmp.Or(b.TakenAt, b.FinishedAt), what)
 }
 
 // recordUse records what somebody does with a backup, in the audit row and in the history. Reports find such
@@ -79,8 +61,7 @@ func recordUse(tx *fsm.Tx, b *fsm.Backup, what string, count func(*fsm.DayFigure
 		return
 	}
 
-	client := fsm.NameOf(tx.Tombstones, tx.Clients, b.Client)
-	tx.Detail = fmt.Sprintf("backup of %s from %s: %s", client, b.FinishedAt, what)
+	tx.Detail = describeUse(tx.Tables, b, what)
 	tx.Mentions = []fsm.ObjectRef{{Noun: tx.Clients.Name(), ID: b.Client}}
 	tx.RecordDay(b.Client, b.Task, tx.At, count)
 }
@@ -122,14 +103,56 @@ func recordRestore(tx *fsm.Tx, j *fsm.Job) {
 // recordDrill counts a restore drill that has just ended.
 func recordDrill(tx *fsm.Tx, old, j *fsm.Job) {
 	b, ok := tx.Backups.Get(j.Backup)
-	if !ok || j.Kind != fsm.DrillJob || old.Status.Ended() {
+	if !ok || j.Kind != fsm.DrillJob || old.Status.Ended() || b.IsImport() {
 		return
 	}
 
 	switch {
+	case j.HasUnrunCheck():
+		tx.RecordDay(b.Client, b.Task, tx.At, func(d *fsm.DayFigures) { d.ChecksNotRun++ })
 	case j.Status == fsm.Failed:
 		tx.RecordDay(b.Client, b.Task, tx.At, func(d *fsm.DayFigures) { d.DrillsFailed++ })
 	case j.Status.Ended() && j.Report.Proves():
-		tx.RecordDay(b.Client, b.Task, tx.At, func(d *fsm.DayFigures) { d.DrillsPassed++ })
+		tx.RecordDay(b.Client, b.Task, tx.At, func(d *fsm.DayFigures) {
+			d.DrillsPassed++
+			if check := j.Report.Check; check != nil {
+				d.ChecksPassed++
+				d.CheckRestoreMillis += check.RestoreTook.Milliseconds()
+			}
+		})
+	}
+}
+
+// recordRestoreResult counts a restore that has just ended, on the day on which [recordRestore] has counted it.
+func recordRestoreResult(tx *fsm.Tx, old, j *fsm.Job) {
+	if j.Kind != fsm.RestoreJob || j.Restore.DryRun || old.Status.Ended() || tx.Version() < fsm.PausesSince {
+		return
+	}
+
+	count := func(d *fsm.DayFigures) {
+		if j.Status == fsm.Failed {
+			d.RestoresFailed++
+		} else if hasSucceeded(j) {
+			d.RestoresGood++
+		}
+	}
+	if b, ok := tx.Backups.Get(j.Backup); ok {
+		tx.RecordDay(b.Client, b.Task, j.CreatedAt, count)
+		return
+	}
+
+	for c := range tx.Clients.By("repository", j.Repository) {
+		tx.RecordDay(c.ID, "", j.CreatedAt, count)
+		break
+	}
+}
+
+// recordTaskChange records the parts of a change that reports need.
+func recordTaskChange(tx *fsm.Tx, old, t *fsm.Task) {
+	tx.RecordStop(t, tx.StoppedUntil(old))
+	tx.RecordLabels(t.Client, &old.Meta, old.Labels, t.Labels)
+
+	if old.Retention != t.Retention && tx.Version() >= fsm.PausesSince {
+		tx.Mentions = append(tx.Mentions, fsm.ObjectRef{Noun: tx.Clients.Name(), ID: t.Client}) // see [recordUse]
 	}
 }

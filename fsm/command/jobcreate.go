@@ -218,7 +218,7 @@ func (c *CreateJob) setPlacement(tx *fsm.Tx, j *fsm.Job) error {
 	if c.Storage != "" {
 		n, ok := tx.Nodes.Find(c.Storage)
 		if !ok || !n.Has(fsm.RoleStorage) {
-			return fsm.InvalidField("storage", "no storage %q", c.Storage)
+			return fsm.UnknownField("storage", "storage", c.Storage)
 		}
 		j.Storage = n.ID
 	}

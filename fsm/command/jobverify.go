@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm"
@@ -9,7 +10,7 @@ import (
 // drillHandler creates and ends jobs of the kind [fsm.DrillJob].
 type drillHandler struct{ baseHandler }
 
-// prepare sets how many files the drill restores; the default comes from the settings.
+// prepare adds the defaults of the settings, and the check and the node of the task.
 func (drillHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 	j.Files = c.Files
 	if j.Files == 0 {
@@ -19,14 +20,35 @@ func (drillHandler) prepare(tx *fsm.Tx, c *CreateJob, j *fsm.Job) error {
 		return fsm.InvalidField("files", "must lie between 1 and %d", fsm.MaxDrillFiles)
 	}
 
+	b, _ := tx.Backups.Get(j.Backup)
+	t, ok := tx.Tasks.Get(b.Task)
+	if !ok {
+		return nil
+	}
+	if t.Drill.Script != "" {
+		j.Check = &fsm.DrillCheck{Script: t.Drill.Script, Timeout: cmp.Or(t.Drill.Timeout, fsm.DefaultCheckTimeout)}
+		j.Checked = &fsm.CheckedBackup{Task: t.ID, StartedAt: b.StartedAt}
+	}
+
+	n, ok := tx.Nodes.Get(t.Drill.Node)
+	if ok && j.RequestedNode == "" && checkJobNode(tx.Tables, j.Kind, j.Repository, n) == nil {
+		j.RequestedNode = n.ID
+	}
+
 	return nil
 }
 
 // record stores the report if it belongs to the job and is not too large.
-func (drillHandler) record(_ *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
+func (drillHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	r := o.Report
 	if r != nil && r.Job == j.ID && r.Node == j.Node && len(r.Certificate)+len(r.Signature) <= fsm.MaxProofBytes {
 		j.Report = r
+	}
+
+	if j.Check != nil && hasSucceeded(j) && fsm.ValueOf(j.Report).Check == nil {
+		j.SetError("the check could not run: node " + tx.NodeName(j.Node) + " doesn't know checks; update it")
+		j.Status, j.Cause = fsm.Failed, fsm.CauseCheckNotRun
+		tx.Detail = string(j.Status)
 	}
 }
 
@@ -55,6 +77,14 @@ func (verifyHandler) record(tx *fsm.Tx, j *fsm.Job, o *fsm.Outcome) {
 	}
 	if tx.Version() >= fsm.ProofSince && !readsOldCopy(tx, j) {
 		recordProofs(tx, j, o.DamagedSnapshots)
+	}
+
+	for _, old := range tx.GivenUpBackups(j.Repository) {
+		if slices.Contains(o.Healed, old.Snapshot) && j.AssignedAt >= old.DamagedAt {
+			b := *old
+			b.GivenUp, b.ProvedAt = false, j.AssignedAt
+			fsm.Put(tx, tx.Backups, &b)
+		}
 	}
 }
 

@@ -127,7 +127,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[DeleteBackup]("backup.delete", 1, fsm.BackupsDelete, "plan"),
 	fsm.DefineCommand[UndeleteBackups]("backup.undelete", fsm.BinSince, fsm.DataWrite, ""),
 	fsm.DefineCommand[EmptyBin]("backup.empty-bin", fsm.BinSince, fsm.BackupsDelete, "plan"),
-	fsm.DefineCommand[RecordDownload]("backup.download", fsm.HistorySince, fsm.BackupsRestore, ""),
+	fsm.DefineCommand[RecordDownload]("backup.download", fsm.HistorySince, fsm.BackupsRestore, "system"),
 	fsm.DefineCommand[CreateJob]("job.create", 1, fsm.SelfRight, "plan"),
 	fsm.DefineCommand[AssignJob]("job.assign", 1, "", "plan"),
 	fsm.DefineCommand[StartJob]("job.start", 1, "", "node"),

@@ -79,7 +79,7 @@ func resolveClients(tx *fsm.Tx, set *fsm.ClientSet, refs []string) error {
 		case len(onServers) > 0 || slices.Contains(set.OnServers, ref):
 			names = append(names, ref)
 		default:
-			return fsm.InvalidField("clients", "no client %q", ref)
+			return fsm.UnknownField("clients", "client", ref)
 		}
 	}
 

@@ -40,6 +40,12 @@ func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 	n.Reason, n.Fault = c.Reason, c.Fault
 	n.Sick = c.Sick
 	n.LastSeen = max(c.LastSeen, old.LastSeen)
+
+	dropsOut := old.Up() && c.To == fsm.Offline && n.Mode != fsm.Maintenance && !n.Has(fsm.RoleClient)
+	if dropsOut && tx.Version() >= fsm.DropOutsSince {
+		n.DropOuts = n.DropOuts.Add(tx.At)
+	}
+
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = fmt.Sprintf("%s → %s", c.From, c.To)
 

@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/subtle"
 	"fmt"
 	"slices"
@@ -30,6 +31,9 @@ type JoinNode struct {
 	Certificate fsm.Certificate `cbor:"certificate"`
 	// Replaces is the id of a lost manager whose name the new one takes over.
 	Replaces string `cbor:"replaces,omitempty" since:"2"`
+
+	// Enrolment creates the client of an agent that joins with a lasting token.
+	Enrolment *fsm.Enrolment `cbor:"enrols,omitempty" since:"14"`
 }
 
 // NewName returns the name of the new node.
@@ -38,6 +42,9 @@ func (c *JoinNode) NewName() string { return c.Node.Name }
 // Apply checks the token and its roles, and carries out the token's enrolment if it has one.
 func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 	t, err := findJoinToken(tx.Tables, c.Token, c.Secret)
+	if err == nil && t.IsLasting() {
+		err = c.checkStillAdmits(tx, t)
+	}
 	if err != nil {
 		return "", err
 	}
@@ -48,32 +55,14 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 		}
 	}
 
-	if t.Revoked || t.ExpiresAt <= tx.At {
-		return "", fsm.Errorf(fsm.Unauthorized,
-			"join token %s has expired or was revoked; make a new one: bcm token create",
-			t.ID)
+	if err := checkJoinLimits(t, tx.At); err != nil {
+		return "", err
 	}
-
-	if t.Used >= t.Uses {
-		return "", fsm.Errorf(fsm.Unauthorized,
-			"join token %s has been used %d times, which is its limit; make a new one: bcm token create",
-			t.ID, t.Uses)
-	}
-
 	if err := fsm.CheckRoles(c.Node.Roles, t.Roles); err != nil {
 		return "", fsm.Errorf(fsm.Denied, "join token %s: %v", t.ID, err)
 	}
-	if err := c.replaceLostManager(tx); err != nil {
+	if err := c.makeRoom(tx, t); err != nil {
 		return "", err
-	}
-	if err := c.replaceLostStorage(tx); err != nil {
-		return "", err
-	}
-
-	if t.Enrolment != nil {
-		if err := removeFormerAgent(tx, t.Enrolment, c.Node.ID); err != nil {
-			return "", err
-		}
 	}
 
 	c.Certificate.Token, c.Certificate.Key = t.ID, c.Key
@@ -81,8 +70,8 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	if t.Enrolment != nil {
-		if err := applyEnrolment(tx, t.Enrolment, c.Node.ID); err != nil {
+	if e := cmp.Or(t.Enrolment, c.Enrolment); e != nil {
+		if err := applyEnrolment(tx, e, c.Node.ID); err != nil {
 			return "", err
 		}
 	}
@@ -93,6 +82,49 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 	tx.Detail = fmt.Sprintf("roles %v by token %s", c.Node.Roles, t.ID)
 
 	return c.Certificate.ID, nil
+}
+
+// checkJoinLimits returns an error if a join token has ended or is used up.
+func checkJoinLimits(t *fsm.Token, now table.Time) error {
+	if t.IsLasting() {
+		return nil
+	}
+
+	if t.Revoked || t.ExpiresAt <= now {
+		return fsm.Errorf(fsm.Unauthorized,
+			"join token %s has expired or was revoked; make a new one: bcm token create",
+			t.ID)
+	}
+
+	if t.Used >= t.Uses {
+		return fsm.Errorf(fsm.Unauthorized,
+			"join token %s has been used %d times, which is its limit; make a new one: bcm token create",
+			t.ID, t.Uses)
+	}
+
+	return nil
+}
+
+// makeRoom removes the lost node whose place the token lets the new one take.
+func (c *JoinNode) makeRoom(tx *fsm.Tx, t *fsm.Token) error {
+	if err := c.replaceLostManager(tx); err != nil {
+		return err
+	}
+
+	if t.IsLasting() {
+		err := c.checkNewcomer(tx)
+		if err != nil || c.Enrolment == nil {
+			return err
+		}
+		return checkBackupManagers(tx)
+	}
+
+	err := c.replaceLostStorage(tx)
+	if err != nil || t.Enrolment == nil {
+		return err
+	}
+
+	return removeFormerAgent(tx, t.Enrolment, c.Node.ID)
 }
 
 // replaceLostManager removes the lost manager whose name the new one has. It returns an error when

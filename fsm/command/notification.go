@@ -12,6 +12,8 @@ import (
 type QueueNotifications struct {
 	Items []fsm.NewNotification `cbor:"items,omitempty"`
 	Ended []string              `cbor:"ended,omitempty"` // ids of alerts whose problem is solved
+
+	Waiting []string `cbor:"waiting,omitempty" since:"14"` // ids of alerts that a new leader has found
 }
 
 // Apply implements [fsm.Command].
@@ -21,6 +23,10 @@ func (c *QueueNotifications) Apply(tx *fsm.Tx) (string, error) {
 		if err := queueNotification(tx, &c.Items[i]); err != nil {
 			return "", err
 		}
+	}
+
+	for _, id := range c.Waiting {
+		fsm.Put(tx, tx.KnownAlerts, new(knownAlert(tx, id)))
 	}
 
 	if len(c.Ended) > 0 {
@@ -88,11 +94,17 @@ func knownAlert(tx *fsm.Tx, id string) fsm.KnownAlert {
 // addID returns a sorted list with one more id.
 func addID(ids []string, id string) []string { return table.SortedSet(append(slices.Clone(ids), id)) }
 
-// endAlerts forgets alerts, and withdraws queued notifications that are only about alerts that
-// have ended.
+// endAlerts forgets alerts except for silences with a later end. It withdraws queued notifications that
+// are only about alerts that have ended.
 func endAlerts(tx *fsm.Tx, ids []string) {
 	for _, id := range ids {
-		fsm.Drop(tx, tx.KnownAlerts, id)
+		a := knownAlert(tx, id)
+		if tx.Version() >= fsm.QuietSince && a.IsSilencedBeyond(tx.SureTime()) {
+			a.QueuedFor, a.DeliveredTo = nil, nil
+			fsm.Put(tx, tx.KnownAlerts, &a)
+		} else {
+			fsm.Drop(tx, tx.KnownAlerts, id)
+		}
 	}
 
 	for _, old := range slices.Collect(tx.Notifications.By("status", string(fsm.NotificationQueued))) {

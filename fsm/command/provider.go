@@ -40,6 +40,8 @@ func (c *PutProvider) Apply(tx *fsm.Tx) (string, error) {
 	case old.Issuer != p.Issuer && tx.Users.Count("provider", p.ID) > 0:
 		return "", fsm.Errorf(fsm.Conflict, "the users of provider %s belong to its issuer; add another provider, "+
 			"and link them to it: bcm user update USER --provider NAME --subject ID", old.Name)
+	case old.IDField != p.IDField && tx.Users.Count("provider", p.ID) > 0:
+		return "", fsm.InvalidField("id_field", "can't be changed while the provider has users, who are known by it")
 	default:
 		p.Controls, p.ProviderStatus = old.Controls, old.ProviderStatus
 	}
@@ -72,11 +74,13 @@ func checkProvider(tx *fsm.Tx, p *fsm.Provider) error {
 		return fsm.InvalidField("credential", "give either the credential of a directory, or an issuer")
 	case !isDirectory && len(p.URLs) > 0:
 		return fsm.InvalidField("urls", "are only for directories")
+	case !isDirectory && p.IDField != "":
+		return fsm.InvalidField("id_field", "is only for directories")
 	case !isDirectory && p.ClientID == "":
 		return fsm.InvalidField("client_id", "is needed; register bcm at the provider to get one")
 	case !isDirectory:
 		return nil
-	case p.ClientID != "" || len(p.Sealed) > 0 || p.Scopes != nil || p.GroupsClaim != "":
+	case p.ClientID != "" || len(p.Sealed) > 0 || p.Scopes != nil || p.GroupsClaim != "" || len(p.Factors) > 0:
 		return fsm.InvalidField("client_id", "a directory has no client, secret, scopes or claims of its own")
 	}
 
@@ -164,6 +168,8 @@ type ReportProvider struct {
 	ID    string `cbor:"id"`
 	Error string `cbor:"error,omitempty"`
 	Held  int    `cbor:"held,omitempty"`
+
+	Refusal fsm.Opt[string] `cbor:"refusal,omitempty" since:"14"` // of a login; is recorded instead of the rest
 }
 
 // MaxProviderError bounds the error of a provider.
@@ -177,6 +183,13 @@ func (c *ReportProvider) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	p := *old
+	if c.Refusal != nil {
+		p.Refusal = fsm.Truncate(*c.Refusal, MaxProviderError)
+		fsm.Put(tx, tx.Providers, &p)
+
+		return p.ID, nil
+	}
+
 	p.ProviderStatus = fsm.ProviderStatus{Error: fsm.Truncate(c.Error, MaxProviderError), Held: c.Held}
 	if p.Error != "" || p.Held > 0 {
 		p.TroubleFrom = cmp.Or(old.TroubleFrom, tx.At)

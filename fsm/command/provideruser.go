@@ -144,6 +144,9 @@ type ConfirmUser struct {
 	ID      string `cbor:"id"`
 	AtLogin bool   `cbor:"at_login,omitempty"`
 	Refresh []byte `cbor:"refresh,omitempty"` // a new refresh token, sealed
+
+	GroupsInInfo bool               `cbor:"groups_in_info,omitempty" since:"14"`
+	Failure      fsm.RefreshFailure `cbor:"failure,omitempty" since:"14"` // is recorded instead of a confirmation
 }
 
 // Apply accepts a new refresh token even if the provider has changed, because the old one is used up.
@@ -160,14 +163,50 @@ func (c *ConfirmUser) Apply(tx *fsm.Tx) (string, error) {
 			return "", err
 		}
 		l.LoginIndex, l.Refresh = tx.Index, c.Refresh
-	case len(c.Refresh) > 0 && l.LoginIndex <= c.ReadAt:
-		l.Refresh = c.Refresh
+		l.GroupsInInfo, l.RefreshFailure = c.GroupsInInfo, ""
+	case l.LoginIndex <= c.ReadAt:
+		if l.RefreshFailure = c.Failure; len(c.Refresh) > 0 {
+			l.Refresh = c.Refresh
+		}
 	}
 
-	l.ConfirmedAt = tx.At
+	if c.Failure == "" {
+		l.ConfirmedAt = tx.At
+	}
 	fsm.Put(tx, tx.Logins, &l)
 
 	return u.ID, nil
+}
+
+// checkProviderUser returns an error if the provider doesn't vouch for the use of a token.
+func checkProviderUser(v *fsm.View, u *fsm.User, t *fsm.Token, now table.Time) error {
+	p, ok := v.Providers.Get(u.Provider)
+	switch confirmed := v.LoginOf(u.ID).ConfirmedAt; {
+	case !ok || !p.Enabled:
+		return fsm.Errorf(fsm.Unauthorized, "the provider of user %s is disabled", u.Name)
+	case now.Sub(confirmed) > fsm.MaxUnconfirmed:
+		return fsm.Errorf(fsm.Unauthorized, "the provider of user %s has not confirmed them since %s; "+
+			"their tokens work again after their next login", u.Name, confirmed)
+	case t.NoFactor && v.NeedsFactor(u):
+		return fsm.Errorf(fsm.Unauthorized, "a group of user %s now requires a second factor; log in with one", u.Name)
+	}
+
+	return nil
+}
+
+// dropUnmappedMembers takes a group from the users whose provider no longer gives it to anybody.
+func dropUnmappedMembers(tx *fsm.Tx, g *fsm.Group) {
+	for _, old := range slices.Collect(tx.Users.By("group", g.ID)) {
+		p, ok := tx.Providers.Get(old.Provider)
+		if !ok || len(g.MappedBy(p)) > 0 {
+			continue
+		}
+
+		u := *old
+		u.Groups = slices.DeleteFunc(slices.Clone(u.Groups), func(id string) bool { return id == g.ID })
+		fsm.Put(tx, tx.Users, &u)
+		endSessions(tx, u.ID, "")
+	}
 }
 
 // Link hands an account to a provider, or takes it back.
@@ -183,7 +222,7 @@ func (c *Link) apply(tx *fsm.Tx, u *fsm.User) error {
 	case c.Provider == u.Provider && c.Subject == u.Subject:
 		return nil
 	case c.Provider != "" && !tx.Providers.Has(c.Provider):
-		return fsm.InvalidField("provider", "no provider %q", c.Provider)
+		return fsm.UnknownField("provider", "provider", c.Provider)
 	case (c.Provider == "") != (c.Subject == "") || len(c.Subject) > maxUserText:
 		return fsm.InvalidField("subject", "give a provider, and the id that the user has there")
 	case taken:
@@ -201,7 +240,7 @@ func (c *Link) apply(tx *fsm.Tx, u *fsm.User) error {
 	l := tx.LoginOf(u.ID)
 	l.ConfirmedAt = tx.At
 	l.LoginIndex = tx.Index
-	l.Refresh = nil
+	l.Refresh, l.RefreshFailure = nil, ""
 	fsm.Put(tx, tx.Logins, &l)
 
 	return nil

@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"bcm/fsm"
 )
@@ -125,7 +126,7 @@ func (p *repairRun) verify(step fsm.RepairStep) {
 
 func (p *repairRun) search() {
 	switch {
-	case !p.Verified:
+	case !p.Verified, p.hasUnverified():
 		p.fetch(fsm.RepairSearch)
 	case p.tx.LossesOf(p.repository).Blobs > 0:
 		p.salvage() // the prune also forgets the lost blobs that nothing needs
@@ -134,11 +135,24 @@ func (p *repairRun) search() {
 	}
 }
 
-// salvage starts a prune that only mends. No storage reports the blobs of a volume that is gone.
+// hasUnverified reports whether backups may lack data whose loss no storage reports any more.
+func (p *repairRun) hasUnverified() bool {
+	isInDoubt := func(b *fsm.Backup) bool { return b.GivenUp || b.IsUnchecked() }
+
+	return slices.ContainsFunc(slices.Collect(p.tx.BackupsIn(p.repository.ID)), isInDoubt) ||
+		slices.ContainsFunc(p.volumes(), p.tx.BinMayLackData)
+}
+
+// mayMend reports whether a prune may run, and may find blobs missing. No storage reports those of a lost volume.
+func (p *repairRun) mayMend() bool {
+	mayLackBlobs := p.tx.LossesOf(p.repository).Blobs > 0 || len(p.repository.Volumes) > 0 || p.hasUnverified()
+	return mayLackBlobs && fsm.WhyNoPrune(p.tx.Tables, p.repository) == ""
+}
+
+// salvage starts a prune that only mends.
 func (p *repairRun) salvage() {
 	p.Step = fsm.RepairSalvage
-	mayLackBlobs := p.tx.LossesOf(p.repository).Blobs > 0 || len(p.repository.Volumes) > 0
-	if mayLackBlobs && fsm.WhyNoPrune(p.tx.Tables, p.repository) == "" {
+	if p.mayMend() {
 		p.start(CreateJob{Kind: fsm.PruneJob, Repair: true}, p.repository)
 	}
 }
@@ -170,8 +184,8 @@ func (p *repairRun) end() {
 	p.Intact = p.Verified && p.Losses == "" && len(p.Skipped) == 0
 
 	if !p.Verified && p.Losses == "" && len(p.Skipped) == 0 {
-		p.Failures = withNotes(p.Failures, "if the repository stays unreadable, give its clients a new one: "+
-			"bcm client update CLIENT --new-repository")
+		p.Failures = withNotes(p.Failures, "run a backup, which stores a lost key file again; if the repository "+
+			"stays unreadable, give its clients a new one: bcm client update CLIENT --new-repository")
 	}
 
 	for _, c := range p.tx.Copies(p.volumes()...) {
@@ -228,7 +242,7 @@ func (p *repairRun) giveUp() error {
 		}
 	}
 
-	if losses.Blobs > 0 {
+	if losses.Blobs > 0 || p.mayMend() {
 		p.start(CreateJob{Kind: fsm.PruneJob, Repair: true, GiveUp: true}, p.repository)
 	}
 	if len(p.Skipped) > 0 {

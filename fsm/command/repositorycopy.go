@@ -279,6 +279,11 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s may have data that repository %s has lost; "+
 				"fetch it first: bcm repository repair %s", storage, r.Name, r.Name)
 		}
+		if tx.MayHaveGivenUpData(r.ID, u) {
+			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s may have backups that were given up or "+
+				"are in the bin; fetch them with bcm repository repair %s, or delete them for good first",
+				storage, r.Name)
+		}
 		if u.Old && tx.IsUnmerged(r, u) && u.MergeError == "" {
 			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s %s; keep it online until repository %s has them",
 				storage, fsm.MayBeNewer, r.Name)

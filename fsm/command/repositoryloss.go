@@ -149,7 +149,7 @@ func expectsDamage(tx *fsm.Tx, j *fsm.Job) bool {
 	r, isRepository := tx.Repositories.Get(j.Repository)
 	b, isBackup := tx.Backups.Get(j.Backup)
 
-	return isRepository && r.Repair.IsRunning() && slices.Contains(r.Repair.Jobs, j.ID) || isBackup && b.GivenUp
+	return isRepository && r.Repair.HasJob(j.ID) || isBackup && b.GivenUp
 }
 
 // recordLostBlobs records a new number of blobs that a storage has lost, so that they are repaired

@@ -111,10 +111,12 @@ func endRotation(tx *fsm.Tx, r *fsm.Rotation, kept, dropped fsm.Root) {
 }
 
 // putAuthority sets the roots that nodes trust, and the one that signs. Join tokens name the roots, so those
-// for other roots can't work any more.
+// for other roots can't work any more. Lasting ones name a key of their own.
 func putAuthority(tx *fsm.Tx, r *fsm.Rotation, bundle []byte, signer fsm.Root) {
 	if !slices.Equal(bundle, tx.Setting(fsm.CACertificate)) {
-		revokeTokens(tx, tx.Tokens.By("kind", string(fsm.JoinToken)), isUsable)
+		revokeTokens(tx, tx.Tokens.By("kind", string(fsm.JoinToken)), func(t *fsm.Token) bool {
+			return isUsable(t) && !t.IsLasting()
+		})
 	}
 
 	putSetting(tx, fsm.CACertificate, bundle)

@@ -108,6 +108,8 @@ func (c *UpdateSchedule) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Schedules, &s)
+	tx.RecordStops(old)
+
 	moved := s.Cron != old.Cron || s.BothDays != old.BothDays || s.Zone != old.Zone || c.Calendar != nil
 	enabled := s.Enabled && !old.Enabled
 	resumed := old.PausedAt(tx.At) && !s.PausedAt(tx.At)

@@ -115,7 +115,7 @@ func checkServer(tx *fsm.Tx, s *fsm.SesamServer, via string) error {
 			via, fsm.RoleSesam)
 	}
 
-	s.Via = n.ID
+	s.Via, s.FailedRoutes = n.ID, nil
 	return nil
 }
 
@@ -159,6 +159,9 @@ func (c *AssignMonitor) Apply(tx *fsm.Tx) (string, error) {
 	if c.To == "" {
 		s.Error = "no node that could reach it is online"
 		setServerStatus(tx, node, fsm.Offline, s.Error)
+	} else if tx.FailsOver(&s) {
+		s.ReadAt = tx.At // each manager gets the whole of MaxUnread
+		markOfflineIfAllFailed(tx, node, &s)
 	}
 
 	fsm.Put(tx, tx.Servers, &s)
@@ -166,26 +169,34 @@ func (c *AssignMonitor) Apply(tx *fsm.Tx) (string, error) {
 }
 
 // ObserveServer reports the state of a server. The node that monitors it sends it when the
-// state has changed.
+// state has changed, and so does a manager that has failed to reach it.
 type ObserveServer struct {
 	ID                  string            `cbor:"id"`
 	Release             string            `cbor:"release,omitempty"`
 	MissingCapabilities map[string]string `cbor:"lacks,omitempty"`
 	Error               string            `cbor:"error,omitempty"` // why it could not be read
+
+	// NoRoute says that the node did not get through to the server, which another manager may.
+	NoRoute bool `cbor:"no_route,omitempty" since:"14"`
 }
 
 // Apply implements [fsm.Command].
 func (c *ObserveServer) Apply(tx *fsm.Tx) (string, error) {
+	if c.applyToRoute(tx) {
+		return c.ID, nil
+	}
+
 	node, old, err := findMonitoredServer(tx, c.ID)
 	if err != nil {
 		return "", err
 	}
 
 	s := *old
+	setRoute(tx, &s, s.Monitor, "")
 	s.Error, s.ReadAt = fsm.Truncate(c.Error, fsm.MaxMessage), 0
 	if c.Error == "" {
 		s.MissingCapabilities = maps.Clone(c.MissingCapabilities)
-		if old.Error != "" {
+		if old.Error != "" || len(old.FailedRoutes) > 0 {
 			s.Sync.RetryAt = 0 // the server is back, so there is no reason to wait
 		}
 
@@ -210,6 +221,25 @@ func (c *ObserveServer) Apply(tx *fsm.Tx) (string, error) {
 	setServerStatus(tx, &n, status, s.Error)
 	fsm.Put(tx, tx.Servers, &s)
 	return s.ID, nil
+}
+
+// applyToRoute applies a report that tells only about one manager's route, and returns false for others.
+func (c *ObserveServer) applyToRoute(tx *fsm.Tx) bool {
+	node, s, err := findServer(tx, c.ID)
+	if err != nil || !tx.FailsOver(s) {
+		return false
+	}
+
+	switch by := tx.AuthorNode(); {
+	case c.NoRoute && (by == s.Monitor || s.FailsFrom(by)):
+		putRoute(tx, node, *s, by, c.Error)
+	case by != s.Monitor && s.FailsFrom(by):
+		putRoute(tx, node, *s, by, "")
+	default:
+		return false
+	}
+
+	return true
 }
 
 // setServerStatus records the status of a server in its node. A monitoring node does not report

@@ -66,7 +66,7 @@ func setAccounts(tx *fsm.Tx, s *fsm.SesamServer, all []fsm.GroupAccount) error {
 	for _, a := range all {
 		g, ok := tx.Groups.Find(a.Group)
 		if !ok {
-			return fsm.InvalidField("accounts", "no group %q", a.Group)
+			return fsm.UnknownField("accounts", "group", a.Group)
 		}
 
 		a.Group, a.PasswordIndex = g.ID, tx.Index

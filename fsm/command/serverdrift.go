@@ -92,7 +92,7 @@ func takeOver(tx *fsm.Tx, s *fsm.SesamServer, owed ...fsm.Step) error {
 			}
 
 			needsPerson := m.DisabledByCluster && tx.AuthorUser() == nil
-			if needsPerson || escalatesPrivileges(tx, &fsm.User{}, &m.Facts) {
+			if needsPerson || escalatesPrivileges(tx, m.Kind, &fsm.User{}, &m.Facts) {
 				continue
 			}
 
@@ -169,16 +169,42 @@ func importUser(tx *fsm.Tx, m *fsm.RemoteObject, origin string) error {
 	return nil
 }
 
-// escalatesPrivileges reports whether following a server would give a user rights to manage users
-// or groups without a person's decision. Otherwise, the administrator of one server could soon
-// manage all servers.
-func escalatesPrivileges(tx *fsm.Tx, old *fsm.User, onServer *fsm.Facts) bool {
-	before := tx.Access(old)
-	after := tx.AccessIfEnabled(&fsm.User{Groups: groupIDsByServerName(tx.Tables, onServer.Groups)})
+// escalatesPrivileges reports whether following a server needs a person's decision: it would give rights to somebody
+// who can log in to the grid, or let a user manage users or groups, and so all servers.
+func escalatesPrivileges(tx *fsm.Tx, kind fsm.RemoteKind, old *fsm.User, onServer *fsm.Facts) bool {
+	if tx.AuthorUser() != nil {
+		return false
+	}
+
+	groups := groupIDsByServerName(tx.Tables, onServer.Groups)
+	if tx.Version() >= fsm.EvidenceSince && canLogIn(tx, kind, old) {
+		// Leaving a group may end a denial in an access list, or the need for a second factor.
+		return onServer.Enabled && !old.Enabled || len(groups) > 0 && !slices.Equal(groups, groupsOnServers(tx, old))
+	}
+
+	before, after := tx.Access(old), tx.AccessIfEnabled(&fsm.User{Groups: groups})
 	managesUsers := onServer.Enabled && (after.May(fsm.UsersWrite) || after.May(fsm.GroupsWrite))
 
-	return tx.AuthorUser() == nil && managesUsers &&
-		slices.ContainsFunc(after.Rights, func(r fsm.Right) bool { return !before.May(r) })
+	return managesUsers && slices.ContainsFunc(after.Rights, func(r fsm.Right) bool { return !before.May(r) })
+}
+
+// canLogIn reports whether a user, or the members of an external group, can use the grid's API.
+func canLogIn(tx *fsm.Tx, kind fsm.RemoteKind, u *fsm.User) bool {
+	if kind != fsm.ServerExternal {
+		return u.ID != "" && (u.Password != fsm.NoPassword || tx.Tokens.Count("user", u.ID) > 0)
+	}
+
+	return slices.ContainsFunc(slices.Collect(tx.Providers.All()), func(p *fsm.Provider) bool {
+		return p.Type() == fsm.DirectoryProvider
+	})
+}
+
+// groupsOnServers returns the ids of those groups of a user that have a counterpart on servers.
+func groupsOnServers(tx *fsm.Tx, u *fsm.User) []string {
+	return table.SortedSet(slices.DeleteFunc(slices.Clone(u.Groups), func(id string) bool {
+		g, ok := tx.Groups.Get(id)
+		return !ok || g.ServerName() == ""
+	}))
 }
 
 // groupIDsByServerName returns the ids of the groups that have those names on servers. It skips
@@ -196,7 +222,7 @@ func groupIDsByServerName(t *fsm.Tables, names []string) []string {
 
 // AdoptDrift takes over what was changed on a server: new users, groups and external
 // groups, and changes to existing ones. The rest is left to a person. No user is removed
-// because one server lacks them, and no server can give anyone the right to manage users.
+// because one server lacks them, and no server can give anyone rights in the grid.
 type AdoptDrift struct {
 	ID       string `cbor:"id"`
 	Revision uint64 `cbor:"revision"`       // that the plan saw
@@ -244,7 +270,7 @@ func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 func adoptChange(tx *fsm.Tx, step *fsm.Step, from string) {
 	if step.Kind == fsm.ServerExternal {
 		given := groupIDsByServerName(tx.Tables, sesamsync.ExternalGroups(tx.Tables)[step.Name])
-		if !escalatesPrivileges(tx, &fsm.User{Groups: given, Enabled: true}, step.Was) {
+		if !escalatesPrivileges(tx, step.Kind, &fsm.User{Groups: given, Enabled: true}, step.Was) {
 			// a change that is refused remains a difference
 			_ = setExternalGroup(tx, step.Name, groupIDsByServerName(tx.Tables, step.Was.Groups))
 		}
@@ -253,7 +279,7 @@ func adoptChange(tx *fsm.Tx, step *fsm.Step, from string) {
 	}
 
 	old, ok := tx.Users.Get(step.User)
-	if ok && !escalatesPrivileges(tx, old, step.Was) && copyFromServer(tx, old, step.Was) == nil {
+	if ok && !escalatesPrivileges(tx, step.Kind, old, step.Was) && copyFromServer(tx, old, step.Was) == nil {
 		tx.AddAuditRow(fsm.ObjectRef{
 			Noun: fsm.UserSchema.Name,
 			ID:   old.ID,

@@ -51,6 +51,11 @@ func (c *MarkUnread) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "server %s was reported meanwhile", node.Name)
 	}
 
+	if tx.FailsOver(old) {
+		putRoute(tx, node, *old, old.Monitor, "it was not read for more than "+fsm.MaxUnread.String())
+		return old.ID, nil
+	}
+
 	s := *old
 	s.Error = "node " + tx.NodeName(s.Monitor) + " has not read it for more than " + fsm.MaxUnread.String()
 	setServerStatus(tx, node, fsm.Offline, s.Error)

@@ -20,6 +20,8 @@ type CreateSession struct {
 	Checked uint64          `cbor:"checked,omitempty" since:"11"` // index of the state in which the user was checked
 	Ticket  uint64          `cbor:"ticket,omitempty" since:"11"`  // index of the ticket that the login redeems
 	Proof   *FactorProof    `cbor:"proof,omitempty" since:"11"`
+
+	NoFactor bool `cbor:"no_factor,omitempty" since:"14"`
 }
 
 // Apply implements [fsm.Command].
@@ -49,6 +51,7 @@ func (c *CreateSession) Apply(tx *fsm.Tx) (string, error) {
 		Hash:      c.Hash,
 		User:      u.ID,
 		ExpiresAt: tx.At.Add(c.TTL),
+		NoFactor:  c.NoFactor,
 	}
 	if c.Method != "" {
 		t.From, t.Method = c.From, c.Method

@@ -33,7 +33,7 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 		if tx.Version() >= fsm.LoginsSince {
 			return "", fsm.Errorf(fsm.Denied, "setting %s has a command of its own", c.Name)
 		}
-	case fsm.BinSetting, fsm.BalanceSetting, fsm.GivenUpMovesSetting:
+	case fsm.BinSetting, fsm.BalanceSetting, fsm.GivenUpMovesSetting, fsm.ZoneSetting:
 		if tx.Version() >= fsm.BinSince {
 			return "", fsm.Errorf(fsm.Denied, "setting %s has a command of its own", c.Name)
 		}
@@ -61,6 +61,7 @@ type ChangeSettings struct {
 	Audit fsm.Opt[time.Duration] `cbor:"audit,omitempty" since:"2"`
 
 	Bin         *fsm.BinRule  `cbor:"bin,omitempty" since:"14"`
+	Zone        *fsm.Zone     `cbor:"zone,omitempty" since:"14"`
 	AutoBalance fsm.Opt[bool] `cbor:"auto_balance,omitempty" since:"14"`
 
 	Console      *fsm.Console `cbor:"console,omitempty" since:"11"`
@@ -69,6 +70,10 @@ type ChangeSettings struct {
 
 // Apply implements [fsm.Command].
 func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
+	if c.Zone != nil {
+		tx.SetZone(*c.Zone)
+	}
+
 	m := tx.Maintenance()
 	if c.Maintenance != (fsm.MaintenanceChange{}) {
 		if err := c.Maintenance.Apply(&m); err != nil {

@@ -127,6 +127,9 @@ func (c *ReplaceState) Apply(tx *fsm.Tx) (string, error) {
 	tx.Object = fsm.ObjectRef{}
 	tx.SetClusterObject()
 	tx.Detail = "state of index " + strconv.FormatUint(snapshot.Index, 10)
+	if tx.Version() >= fsm.EvidenceSince {
+		tx.Detail += "; the audit rows since " + snapshot.At.String() + " are lost"
+	}
 
 	return tx.Object.ID, nil
 }
@@ -159,6 +162,11 @@ func replaceState(tx *fsm.Tx, v *fsm.View) error {
 	})
 
 	keepRepositories(tx, previous)
+	keepLastingTokens(tx, previous)
+
+	if previous.Version() >= fsm.EvidenceSince {
+		revocations{tx, previous, v.Epoch() == previous.Epoch()}.keep()
+	}
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 
 	"bcm/fsm"
@@ -18,7 +19,7 @@ func checkTask(tx *fsm.Tx, t *fsm.Task) error {
 
 	client, ok := tx.Clients.Find(t.Client)
 	if !ok {
-		return fsm.InvalidField("client", "no client %q", t.Client)
+		return fsm.UnknownField("client", "client", t.Client)
 	}
 
 	t.Client = client.ID
@@ -34,7 +35,7 @@ func checkTask(tx *fsm.Tx, t *fsm.Task) error {
 	if t.Schedule != "" {
 		s, ok := tx.Schedules.Find(t.Schedule)
 		if !ok {
-			return fsm.InvalidField("schedule", "no schedule %q", t.Schedule)
+			return fsm.UnknownField("schedule", "schedule", t.Schedule)
 		}
 		t.Schedule = s.ID
 	}
@@ -52,7 +53,23 @@ func checkTask(tx *fsm.Tx, t *fsm.Task) error {
 		return err
 	}
 
-	return t.Retention.Check()
+	return cmp.Or(t.Retention.Check(), resolveDrillNode(tx, t, client))
+}
+
+// resolveDrillNode finds a new node for drills. An unchanged one stays, even if it was removed.
+func resolveDrillNode(tx *fsm.Tx, t *fsm.Task, client *fsm.Client) error {
+	old, ok := tx.Tasks.Get(t.ID)
+	if t.Drill.Node == "" || ok && old.Drill.Node == t.Drill.Node {
+		return nil
+	}
+
+	n, ok := tx.Nodes.Find(t.Drill.Node)
+	if !ok || !n.Has(fsm.RoleBackupManager) && n.ID != client.Node {
+		return fsm.InvalidField("drill_node", "%q is neither a backup manager nor the client's agent", t.Drill.Node)
+	}
+
+	t.Drill.Node = n.ID
+	return nil
 }
 
 // backupManagers resolves the nodes on which a task may run.
@@ -108,6 +125,8 @@ func (c *CreateTask) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Tasks, t)
+	tx.RecordStop(t, fsm.NotStopped)
+
 	return t.ID, nil
 }
 
@@ -169,6 +188,8 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Tasks, &t)
+	recordTaskChange(tx, old, &t)
+
 	return t.ID, nil
 }
 

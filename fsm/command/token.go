@@ -23,9 +23,12 @@ func Authenticate(v *fsm.View, hash []byte, now table.Time) (*fsm.Token, *fsm.Us
 			return nil, nil, fsm.Errorf(fsm.Unauthorized, "user %s is disabled", u.Name)
 		case u.Suspended != nil:
 			return nil, nil, fsm.Errorf(fsm.Unauthorized, "user %s is suspended: %s", u.Name, u.Suspended.Reason)
-		case u.Provider != "" && now.Sub(v.LoginOf(u.ID).ConfirmedAt) > fsm.MaxUnconfirmed:
-			return nil, nil, fsm.Errorf(fsm.Unauthorized, "the provider of user %s has not confirmed them since %s; "+
-				"their tokens work again after their next login", u.Name, v.LoginOf(u.ID).ConfirmedAt)
+		case u.Provider != "":
+			if err := checkProviderUser(v, u, t, now); err != nil {
+				return nil, nil, err
+			}
+
+			return t, u, nil
 		default:
 			return t, u, nil
 		}
@@ -47,6 +50,8 @@ type CreateToken struct {
 
 	// needed for the role backup-client, and only for that
 	Enrolment *fsm.Enrolment `cbor:"enrols,omitempty" since:"5"`
+
+	ProofKey []byte `cbor:"proof_key,omitempty" since:"14"` // makes a join token a lasting one
 
 	// Only of API tokens:
 	Rights []fsm.Right `cbor:"rights,omitempty" since:"11"`
@@ -103,6 +108,7 @@ func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
 		t.Roles = table.SortedSet(c.Roles)
 		t.Uses = c.Uses
 		t.Enrolment = c.Enrolment
+		t.ProofKey = c.ProofKey
 	case fsm.APIToken:
 		if err := c.bindUser(tx, t); err != nil {
 			return "", err
@@ -149,7 +155,11 @@ func checkHash(tx *fsm.Tx, hash []byte) error {
 // checkJoin validates a join token. A token for managers gives access to the secrets of the
 // cluster, so it needs the right to change the cluster itself.
 func (c *CreateToken) checkJoin(tx *fsm.Tx) error {
-	if err := fsm.CheckRoles(c.Roles, fsm.Roles()); err != nil {
+	roles, lasting := c.Roles, len(c.ProofKey) > 0
+	if lasting && len(roles) > 1 { // it may admit both clients and other agents
+		roles = slices.DeleteFunc(slices.Clone(roles), func(r string) bool { return r == fsm.RoleClient })
+	}
+	if err := fsm.CheckRoles(roles, fsm.Roles()); err != nil {
 		return err
 	}
 
@@ -160,6 +170,9 @@ func (c *CreateToken) checkJoin(tx *fsm.Tx) error {
 		}
 	}
 
+	if lasting {
+		return c.checkLasting(tx)
+	}
 	if c.TTL < time.Minute || c.TTL > fsm.MaxJoinTTL {
 		return fsm.InvalidField("ttl", "must lie between 1m and %v", fsm.MaxJoinTTL)
 	}
@@ -249,7 +262,9 @@ func (c *RevokeToken) Apply(tx *fsm.Tx) (string, error) {
 }
 
 // isUsable reports whether a token may still let somebody in.
-func isUsable(t *fsm.Token) bool { return !t.Revoked && (t.Kind != fsm.JoinToken || t.Used < t.Uses) }
+func isUsable(t *fsm.Token) bool {
+	return !t.Revoked && (t.Kind != fsm.JoinToken || t.IsLasting() || t.Used < t.Uses)
+}
 
 // revokeTokens revokes some of the tokens.
 func revokeTokens(tx *fsm.Tx, tokens iter.Seq[*fsm.Token], chosen func(*fsm.Token) bool) {

@@ -75,7 +75,7 @@ func groupIDs(tx *fsm.Tx, refs []string) ([]string, error) {
 	for _, ref := range refs {
 		g, ok := tx.Groups.Find(ref)
 		if !ok {
-			return nil, fsm.InvalidField("groups", "no group %q", ref)
+			return nil, fsm.UnknownField("groups", "group", ref)
 		}
 		ids = append(ids, g.ID)
 	}
@@ -307,22 +307,20 @@ func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 		}
 	}
 
-	fsm.Drop(tx, tx.Users, u.ID)
-	removeFromACLs(tx, u.ID)
-	fsm.Drop(tx, tx.Passwords, u.ID)
-	fsm.Drop(tx, tx.Logins, u.ID)
-	revokeJoinTokens(tx, u.ID)
-
-	var tokenIDs []string
-	for t := range tx.Tokens.By("user", u.ID) {
-		tokenIDs = append(tokenIDs, t.ID)
-	}
-
-	for _, id := range tokenIDs {
-		fsm.Drop(tx, tx.Tokens, id)
-	}
-
+	dropUser(tx, u.ID)
 	return u.ID, nil
+}
+
+func dropUser(tx *fsm.Tx, id string) {
+	fsm.Drop(tx, tx.Users, id)
+	removeFromACLs(tx, id)
+	fsm.Drop(tx, tx.Passwords, id)
+	fsm.Drop(tx, tx.Logins, id)
+	revokeJoinTokens(tx, id)
+
+	for _, t := range slices.Collect(tx.Tokens.By("user", id)) {
+		fsm.Drop(tx, tx.Tokens, t.ID)
+	}
 }
 
 // queuePassword keeps a user's new password for all servers that can have the user.

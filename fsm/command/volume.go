@@ -69,7 +69,7 @@ func checkVolumeStorages(t *fsm.Tables, r *fsm.Repository, storages []string) er
 	for _, id := range storages {
 		n, ok := t.Nodes.Get(id)
 		if !ok || !n.Has(fsm.RoleStorage) {
-			return fsm.InvalidField("storage", "no storage %q", t.NodeName(id))
+			return fsm.UnknownField("storage", "storage", t.NodeName(id))
 		}
 
 		for client := range t.Clients.By("repository", r.ID) {

@@ -21,7 +21,7 @@ func NodesWithChangedOrders(old, v *fsm.View) (nodes map[string]bool, all bool) 
 		markDivisions(view, nodes)
 	}
 
-	if v.Epoch() != old.Epoch() {
+	if v.Epoch() != old.Epoch() || v.Version() != old.Version() {
 		return nil, true
 	}
 
@@ -104,7 +104,7 @@ func markChangedNodes(old, v *fsm.View, nodes map[string]bool) (storageChanged, 
 		id := cmp.Or(after, before).ID
 		nodes[id] = true
 		if s, ok := v.Servers.Get(id); ok {
-			nodes[s.Monitor] = true
+			markWatchers(s, nodes)
 		}
 
 		storageChanged = storageChanged || eitherHas(before, after, fsm.RoleStorage)
@@ -119,6 +119,7 @@ func markChangedNodes(old, v *fsm.View, nodes map[string]bool) (storageChanged, 
 func sameInOrders(a, b *fsm.Node) bool {
 	return a.Name == b.Name &&
 		a.Addresses == b.Addresses &&
+		(a.Mode == b.Mode || !a.Has(fsm.RoleSesam)) &&
 		a.Understands == b.Understands &&
 		slices.Equal(a.Roles, b.Roles)
 }
@@ -134,12 +135,20 @@ func markMonitors(old, v *fsm.View, nodes map[string]bool) bool {
 	return everyChange(old.Servers, v.Servers, func(before, after *fsm.SesamServer) bool {
 		for _, s := range []*fsm.SesamServer{before, after} {
 			if s != nil {
-				nodes[s.Monitor] = true
+				markWatchers(s, nodes)
 			}
 		}
 
 		return true
 	})
+}
+
+// markWatchers adds the nodes whose orders have a server.
+func markWatchers(s *fsm.SesamServer, nodes map[string]bool) {
+	nodes[s.Monitor] = true
+	for _, r := range s.FailedRoutes {
+		nodes[r.Manager] = true
+	}
 }
 
 // markBackupNodes adds the nodes that run changed backups. It returns false when the changes are

@@ -83,7 +83,12 @@ func fillCopyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	}
 }
 
-func fillDrillOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) { o.Backup, o.Files = j.Backup, j.Files }
+func fillDrillOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
+	o.Backup, o.Files = j.Backup, j.Files
+	if n, _ := v.Nodes.Get(j.Node); fsm.ValueOf(n).Understands >= fsm.MountsSince {
+		o.Check = j.Check
+	}
+}
 
 func fillRestoreOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	o.Restore = &j.Restore
@@ -106,9 +111,14 @@ func fillScrubOrder(_ *fsm.View, j *fsm.Job, o *fsm.Order) { o.GiveUp, o.Full = 
 func fillVerifyOrder(v *fsm.View, j *fsm.Job, o *fsm.Order) {
 	o.Percent, o.Expected = j.Percent, expectedSnapshots(v, j)
 	o.Binned = binnedSnapshots(v, j)
-	for b := range v.BackupsIn(j.Repository) {
-		if b.GivenUp && j.Backup == "" {
+
+	r, ok := v.Repositories.Get(j.Repository)
+	if ok && j.Backup == "" {
+		for _, b := range v.GivenUpBackups(r.ID) {
 			o.Binned = append(o.Binned, b.Snapshot)
+			if r.Repair.HasJob(j.ID) {
+				o.GivenUp = append(o.GivenUp, b.Snapshot)
+			}
 		}
 	}
 

@@ -89,11 +89,18 @@ func Ownership(v *fsm.View, storage string) *fsm.BucketOwnership {
 	return nil
 }
 
-// monitoredServers returns the servers that a node monitors.
+// monitoredServers returns the servers that a node monitors, and those that it keeps trying to reach.
 func monitoredServers(v *fsm.View, node string) (all []fsm.ServerAccess) {
 	for s := range v.Servers.By("carrier", node) {
 		all = append(all, ServerAccess(v, s))
 	}
+
+	for s := range v.Servers.By("failed", node) {
+		if s.Monitor != node && s.Monitor != "" {
+			all = append(all, ServerAccess(v, s))
+		}
+	}
+
 	return all
 }
 
@@ -110,6 +117,16 @@ func ServerAccess(v *fsm.View, s *fsm.SesamServer) fsm.ServerAccess {
 	}
 	if n, ok := v.Nodes.Get(s.ID); ok {
 		a.Name = n.Name
+		if n.Mode != fsm.Maintenance {
+			a.Mode = s.Mode
+		}
+	}
+
+	if v.FailsOver(s) {
+		a.Monitor = s.Monitor
+		for _, r := range s.FailedRoutes {
+			a.FailsFrom = append(a.FailsFrom, r.Manager)
+		}
 	}
 
 	return a
@@ -125,6 +142,7 @@ func BackupOrder(v *fsm.View, b *fsm.Backup) fsm.Order {
 		Fence:    b.Fence,
 		Cancel:   b.Cancel,
 		Source:   b.Source,
+		TakenAt:  b.TakenAt,
 		Commands: b.Commands.Access(),
 		Repository: withVolumes(
 			v,
@@ -142,6 +160,7 @@ func BackupOrder(v *fsm.View, b *fsm.Backup) fsm.Order {
 	if t, ok := v.Tasks.Get(b.Task); ok {
 		taskOptions := t.TaskOptions
 		taskOptions.Commands = fsm.CommandOptions{} // the order has a field of its own for them
+		taskOptions.Drill = fsm.DrillCheck{}
 		o.Task = t.Name
 		o.Source = &t.Source
 		o.Conduct = &taskOptions

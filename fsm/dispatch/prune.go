@@ -93,6 +93,7 @@ func (h taskHistory) with(b *fsm.Backup, now table.Time) taskHistory {
 // describeForPrune returns what a prune has to know about a backup.
 func describeForPrune(v *fsm.View, b *fsm.Backup, history taskHistory, now table.Time) fsm.KnownBackup {
 	known := fsm.KnownBackup{ID: b.ID, State: fsm.EndedBackup, GivenUp: b.GivenUp}
+	known.Unchecked = b.IsUnchecked()
 	client, hasClient := v.Clients.Get(b.Client)
 	task, hasTask := v.Tasks.Get(b.Task)
 	stillTried := b.FinishedAt > history.lastResult && now.Sub(history.lastRun) < KeepResumable

@@ -1,259 +1,140 @@
 package machine
 
 import (
-	"fmt"
-	"maps"
-	"slices"
+	"cmp"
 	"strings"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
+	"bcm/fsm/spec"
 	"bcm/fsm/table"
 )
-
-// The audit row of a user's change names the old and the new values. They come from the lists in this file,
-// which have the names of the API and no secrets.
 
 // maxValueBytes bounds each value in an audit row.
 const maxValueBytes = 200
 
-// setting is a value that people can change.
-type setting struct {
-	name  string
-	value any
-}
-
-// watchChanges notes the settings of a command's object. The result adds those that differ by then to the
-// audit row.
+// watchChanges notes the settings of the object of a user's command. The result adds those that differ by then to
+// the audit row.
 func watchChanges(tx *fsm.Tx, cmd fsm.Command) (describe func()) {
-	if tx.AuthorUser() == nil || tx.Version() < fsm.HistorySince {
+	switch version := tx.Version(); {
+	case tx.AuthorUser() == nil || version < fsm.HistorySince:
 		return func() {}
+	case version < spec.Since:
+		return watchLegacyChanges(tx, cmd)
 	}
 
-	read := settingsReader(tx, cmd)
-	before := texts(read())
+	before := settingsOf(tx, cmd)
 
 	return func() {
-		var changes []string
-		after := read()
-		for i, text := range texts(after) {
-			if i < len(before) && text != before[i] {
-				old, now := fsm.Truncate(before[i], maxValueBytes), fsm.Truncate(text, maxValueBytes)
-				changes = append(changes, fmt.Sprintf("%s: %s → %s", after[i].name, old, now))
-			}
+		var texts []string
+		for _, c := range spec.Compare(before, settingsOf(tx, cmd)) {
+			old, now := shorten(c.Old, c.New)
+			texts = append(texts, c.Field+": "+old+" → "+now)
 		}
 
-		if len(changes) > 0 {
-			tx.Detail = strings.TrimSuffix(strings.Join(changes, "; ")+"; "+tx.Detail, "; ")
+		if len(texts) > 0 {
+			tx.Detail = strings.TrimSuffix(strings.Join(texts, "; ")+"; "+tx.Detail, "; ")
 		}
 	}
 }
 
-// settingsReader returns a function that lists the present settings of a command's object.
-func settingsReader(tx *fsm.Tx, cmd fsm.Command) func() []setting {
+// shorten bounds two values. Long ones lose their common beginning, so that the difference stays visible.
+func shorten(old, now string) (string, string) {
+	common := 0
+	for i := 0; i < min(len(old), len(now)) && old[i] == now[i]; i++ {
+		if old[i] == ' ' {
+			common = i
+		}
+	}
+
+	if common > maxValueBytes/2 {
+		old, now = "…"+old[common:], "…"+now[common:]
+	}
+
+	return fsm.Truncate(cmp.Or(old, "none"), maxValueBytes), fsm.Truncate(cmp.Or(now, "none"), maxValueBytes)
+}
+
+// settingsOf returns the present settings of a command's object. It hides the audit row with the objects that
+// they name.
+func settingsOf(tx *fsm.Tx, cmd fsm.Command) spec.Fields {
 	switch c := cmd.(type) {
+	case *command.CreateTask:
+		return settingsOf(tx, &command.UpdateTask{ID: c.ID})
+	case *command.CreateGroup:
+		return settingsOf(tx, &command.UpdateGroup{ID: c.ID})
+	case *command.CreateClient:
+		return describeRow(tx, tx.Clients, c.ID, spec.Client)
+	case *command.CreateUser:
+		return describeRow(tx, tx.Users, c.ID, spec.User)
+	case *command.CreateCredential:
+		return describeRow(tx, tx.Credentials, c.ID, spec.Credential)
+	case *command.CreateToken:
+		return describeRow(tx, tx.Tokens, c.ID, spec.Token)
 	case *command.UpdateTask:
-		return rowReader(tx, tx.Tasks, c.ID, taskSettings)
-	case *command.UpdateClient:
-		return rowReader(tx, tx.Clients, c.ID, clientSettings)
-	case *command.UpdateSchedule:
-		return rowReader(tx, tx.Schedules, c.ID, scheduleSettings)
-	case *command.UpdateRepository:
-		return rowReader(tx, tx.Repositories, c.ID, repositorySettings)
-	case *command.UpdateNode:
-		return rowReader(tx, tx.Nodes, c.ID, nodeSettings)
-	case *command.UpdateUser:
-		return rowReader(tx, tx.Users, c.ID, userSettings)
+		if t, ok := tx.Tasks.Get(c.ID); ok {
+			mentionedName(tx, tx.Schedules, t.Schedule)
+		}
+		return describeRow(tx, tx.Tasks, c.ID, spec.Task)
 	case *command.UpdateGroup:
-		return rowReader(tx, tx.Groups, c.ID, groupSettings)
-	case *command.PutProvider:
-		return rowReader(tx, tx.Providers, c.ID, providerSettings)
-	case *command.PutReceiver:
-		return rowReader(tx, tx.Receivers, c.ID, receiverSettings)
+		if g, _ := tx.Groups.Get(c.ID); fsm.ValueOf(g).Limit.Clients != nil {
+			tx.Mentions = fsm.AnyOf(tx.Clients.Name())
+		}
+		return describeRow(tx, tx.Groups, c.ID, spec.Group)
+	}
+
+	return plainSettingsOf(tx, cmd)
+}
+
+// plainSettingsOf is for the changes of objects whose settings name nothing that may be hidden.
+func plainSettingsOf(tx *fsm.Tx, cmd fsm.Command) spec.Fields {
+	switch c := cmd.(type) {
+	case *command.UpdateClient:
+		return describeRow(tx, tx.Clients, c.ID, spec.Client)
+	case *command.UpdateSchedule:
+		return describeRow(tx, tx.Schedules, c.ID, spec.Schedule)
+	case *command.UpdateRepository:
+		return describeRow(tx, tx.Repositories, c.ID, spec.Repository)
 	case *command.ProtectBackup:
-		return rowReader(tx, tx.Backups, c.ID, func(tx *fsm.Tx, b *fsm.Backup) []setting {
-			return []setting{{"protection", b.ProtectionReason(tx.At)}}
-		})
+		return describeRow(tx, tx.Backups, c.ID, spec.Backup)
+	case *command.UpdateNode:
+		return describeRow(tx, tx.Nodes, c.ID, spec.Node)
+	case *command.UpdateServer:
+		return describeRow(tx, tx.Nodes, c.ID, spec.Node)
+	case *command.UpdateUser:
+		return describeRow(tx, tx.Users, c.ID, spec.User)
+	case *command.PutProvider:
+		return describeRow(tx, tx.Providers, c.ID, spec.Provider)
+	case *command.UpdateCredential:
+		return describeRow(tx, tx.Credentials, c.ID, spec.Credential)
+	case *command.PutReceiver:
+		return describeRow(tx, tx.Receivers, c.ID, spec.Receiver)
 	case *command.PutACL:
-		return func() []setting { return accessSettings(tx, c.Noun, c.Object) }
+		return describeAccess(tx, c.Noun, c.Object)
 	case *command.RemoveACL:
-		return func() []setting { return accessSettings(tx, c.Noun, c.Object) }
+		return describeAccess(tx, c.Noun, c.Object)
+	case *command.AssignServer:
+		return spec.Assignment(tx.Tables, c.Client)
+	case *command.SetMailServer:
+		return spec.MailServer(tx.Tables)
+	case *command.ChangeStateCopies:
+		return spec.StateCopies(tx.Tables)
 	case *command.ChangeSettings:
-		return func() []setting { return clusterSettings(tx) }
+		return spec.Settings(tx.Tables)
 	}
 
-	return func() []setting { return nil }
+	return nil
 }
 
-func rowReader[T any](tx *fsm.Tx, t table.Table[T], id string, list func(*fsm.Tx, *T) []setting) func() []setting {
-	return func() []setting {
-		if row, ok := t.Get(id); ok {
-			return list(tx, row)
-		}
-		return nil
+func describeRow[T any](tx *fsm.Tx, t table.Table[T], id string, of func(*fsm.Tables, *T) spec.Fields) spec.Fields {
+	if row, ok := t.Get(id); ok {
+		return of(tx.Tables, row)
 	}
+	return of(tx.Tables, new(T)) // so that a new object differs in all that is set
 }
 
-func texts(settings []setting) (all []string) {
-	for _, s := range settings {
-		text := fmt.Sprintf("%+v", s.value)
-		switch value := s.value.(type) {
-		case []string:
-			text = strings.Join(value, ", ")
-		case map[string]string:
-			var pairs []string
-			for _, key := range slices.Sorted(maps.Keys(value)) {
-				pairs = append(pairs, key+"="+value[key])
-			}
-			text = strings.Join(pairs, ", ")
-		}
-
-		if text == "" || text == "[]" {
-			text = "none"
-		}
-		all = append(all, text)
-	}
-
-	return all
-}
-
-func namesOf[T any](tx *fsm.Tx, t table.Table[T], ids ...string) (names []string) {
-	for _, id := range ids {
-		names = append(names, fsm.NameOf(tx.Tombstones, t, id))
-	}
-	return names
-}
-
-// mentionedName returns the name of an object that an access list may hide, and hides the audit row with it.
-func mentionedName[T any](tx *fsm.Tx, t table.Table[T], id string) []string {
-	o := fsm.ObjectRef{Noun: t.Name(), ID: id}
-	_, restricted := tx.ACL(o)
-	if restricted && !slices.Contains(tx.Mentions, o) {
-		tx.Mentions = append(tx.Mentions, o)
-	}
-
-	return namesOf(tx, t, id)
-}
-
-func taskSettings(tx *fsm.Tx, t *fsm.Task) []setting {
-	var secrets []string
-	for _, s := range t.Commands.Secrets {
-		secrets = append(secrets, s.Name)
-	}
-
-	s := &t.Source
-	return []setting{
-		{"name", t.Name}, {"retention", t.Retention}, {"enabled", t.Enabled},
-		{"schedule", mentionedName(tx, tx.Schedules, t.Schedule)},
-		{"paths", s.Paths}, {"as", s.As}, {"exclude", s.Exclude},
-		{"one_file_system", s.OneFileSystem}, {"exclude_snapshots", s.ExcludeSnapshots},
-		{"command", strings.Join(s.Command, " ")}, {"file", s.Name}, {"shell", s.Shell},
-		{"level", t.Level}, {"nodes", namesOf(tx, tx.Nodes, t.Nodes...)}, {"labels", t.Labels},
-		{"priority", t.Priority}, {"max_runtime", t.MaxRuntime}, {"max_age", t.MaxAge},
-		{"retry", t.Retry}, {"bandwidth", t.Bandwidth}, {"readers", t.Readers}, {"max_reads", t.MaxReads},
-		{"pre", strings.Join(t.Pre, " ")}, {"post", strings.Join(t.Post, " ")},
-		{"command_timeout", t.HookLimit}, {"command_user", t.Commands.User}, {"secrets", secrets},
-	}
-}
-
-func clientSettings(_ *fsm.Tx, c *fsm.Client) []setting {
-	p := &c.Placement
-	return []setting{
-		{"name", c.Name}, {"address", c.Address}, {"labels", c.Labels}, {"retired", c.Retired},
-		{"copies", c.WantedCopies()}, {"parallel", c.Parallel}, {"stripes", max(c.Stripes, 1)}, {"spread", p.Spread},
-		{"manager sites", p.Managers.Sites}, {"manager labels", p.Managers.Labels},
-		{"storage sites", p.Storages.Sites}, {"storage labels", p.Storages.Labels},
-	}
-}
-
-func scheduleSettings(_ *fsm.Tx, s *fsm.Schedule) []setting {
-	return []setting{
-		{"name", s.Name}, {"cron", s.Cron}, {"calendar", s.Calendar}, {"zone", s.Zone},
-		{"window", s.Window}, {"jitter", s.Jitter}, {"missed", s.Missed},
-		{"enabled", s.Enabled}, {"paused", s.Paused}, {"paused_until", s.PausedUntil},
-	}
-}
-
-func repositorySettings(_ *fsm.Tx, r *fsm.Repository) []setting {
-	return []setting{{"name", r.Name}, {"quota", r.Quota}, {"auto_extend", !r.NoAutoExtend}}
-}
-
-func nodeSettings(_ *fsm.Tx, n *fsm.Node) []setting {
-	return []setting{
-		{"name", n.Name}, {"mode", n.Mode}, {"roles", n.Roles},
-		{"site", n.Site}, {"labels", n.Labels}, {"parallel", n.Parallel},
-	}
-}
-
-func userSettings(tx *fsm.Tx, u *fsm.User) []setting {
-	return []setting{
-		{"name", u.Name}, {"full_name", u.FullName}, {"email", u.Email},
-		{"groups", namesOf(tx, tx.Groups, u.Groups...)}, {"enabled", u.Enabled},
-		{"provider", namesOf(tx, tx.Providers, u.Provider)}, {"subject", u.Subject},
-	}
-}
-
-func providerSettings(tx *fsm.Tx, p *fsm.Provider) []setting {
-	return []setting{
-		{"enabled", p.Enabled}, {"credential", namesOf(tx, tx.Credentials, p.Credential)}, {"urls", p.URLs},
-		{"issuer", p.Issuer}, {"client_id", p.ClientID}, {"scopes", p.Scopes},
-		{"name_field", p.NameField}, {"groups_claim", p.GroupsClaim},
-		{"ca", fmt.Sprintf("%.4x", table.Digest([]byte(p.CA)))},
-	}
-}
-
-func groupSettings(tx *fsm.Tx, g *fsm.Group) []setting {
-	clients, labels := []string{"all"}, map[string]string(nil)
-	if set := g.Limit.Clients; set != nil {
-		clients, labels = append(namesOf(tx, tx.Clients, set.IDs...), set.OnServers...), set.Labels
-		tx.Mentions = []fsm.ObjectRef{{Noun: tx.Clients.Name()}} // only for those who see all clients
-	}
-
-	return []setting{
-		{"name", g.Name}, {"rights", g.Rights}, {"rank", g.Rank},
-		{"external", g.External}, {"description", g.Description}, {"claims", g.Claims},
-		{"clients", clients}, {"client_labels", labels}, {"download", !g.Limit.NoDownload},
-		{"require_factor", g.RequireFactor},
-	}
-}
-
-func receiverSettings(_ *fsm.Tx, r *fsm.Receiver) []setting {
-	return []setting{
-		{"name", r.Name}, {"enabled", r.Enabled}, {"to", r.To}, {"url", r.RedactedURL},
-		{"severity", r.Rule.Severity}, {"alerts", r.Rule.Alerts}, {"weekdays", r.Rule.Days},
-		{"hours", timeOfDay(r.Rule.From) + "-" + timeOfDay(r.Rule.To)}, {"report_at", timeOfDay(r.Rule.Report)},
-		{"monthly_report", r.Rule.Monthly}, {"zone", r.Rule.Zone},
-	}
-}
-
-func timeOfDay(minute int) string {
-	if minute < 0 {
-		return ""
-	}
-	return fmt.Sprintf("%02d:%02d", minute/60, minute%60)
-}
-
-func accessSettings(tx *fsm.Tx, noun, ref string) []setting {
+func describeAccess(tx *fsm.Tx, noun, ref string) spec.Fields {
 	o, _ := tx.NamedObject(noun, ref) // the command refuses an unknown object
-	list, ok := tx.ACL(o)
-	if !ok {
-		return []setting{{"users", "all"}, {"groups", "all"}}
-	}
+	list, _ := tx.ACL(o)
 
-	return []setting{
-		{"users", namesOf(tx, tx.Users, list.UserIDs...)}, {"groups", namesOf(tx, tx.Groups, list.GroupIDs...)},
-	}
-}
-
-func clusterSettings(tx *fsm.Tx) []setting {
-	m := tx.Maintenance()
-	return []setting{
-		{"approval required", tx.ApprovalRule().Required}, {"audit keep", tx.AuditRule().Keep},
-		{"renewal percent", tx.RenewalRule().Percent}, {"auto_extend", !m.NoAutoExtend},
-		{"auto_balance", tx.BalanceRule().Automatic},
-		{"prune_every", m.PruneEvery}, {"scrub_every", m.ScrubEvery},
-		{"verify_every", m.VerifyEvery}, {"verify_percent", m.VerifyPercent},
-		{"drill_every", m.DrillEvery}, {"drill_files", m.DrillFiles},
-		{"console urls", tx.Console().URLs}, {"bin keep", tx.BinRule().Keep},
-	}
+	return spec.AccessList(tx.Tables, list)
 }

@@ -2,6 +2,7 @@ package machine_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -59,7 +60,7 @@ func TestDisabledGroupGivesNothing(t *testing.T) {
 		},
 	} {
 		env.MustApply("user:root", switchGroup(c.group, c.enabled))
-		if e := env.LastEvent(); e.Detail != c.detail {
+		if e := env.LastEvent(); !strings.HasSuffix(e.Detail, c.detail) {
 			t.Errorf("%+v: the audit row says %q", c, e.Detail)
 		}
 

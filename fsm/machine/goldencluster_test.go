@@ -76,5 +76,6 @@ func init() {
 		env.MustApply("node:m1", &command.ObserveServer{ID: "v-read"}, &command.ConfirmRead{ID: "v-read"})
 		s, _ := env.View().Servers.Get("v-read")
 		env.MustApply("plan:sync", &command.MarkUnread{ID: "v-read", ReadAt: s.ReadAt})
+		env.MustApply("node:m1", &command.ObserveServer{ID: "v-read", Error: "no answer", NoRoute: true})
 	})
 }

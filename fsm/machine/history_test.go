@@ -151,7 +151,7 @@ func TestAuditRowsSayWhatHappened(t *testing.T) {
 		{&command.UpdateClient{ID: "c-diary", Copies: new(2)}, "copies: 1 → 2"},
 		{&command.UpdateUser{ID: "u-bu", Groups: &[]string{fsm.Auditors}}, "groups: Backup users → Auditors"},
 		{&command.PutACL{Noun: "clients", Object: "pc-ben", Users: []string{"op"}}, "users: all → op"},
-		{&command.ChangeSettings{RenewalPercent: new(50)}, "renewal percent: 10 → 50"},
+		{&command.ChangeSettings{RenewalPercent: new(50)}, "renewal.percent: 10 → 50"},
 		{&command.RecordDownload{ID: "diarya", Path: "/home/report.ods"}, "/home/report.ods"},
 		{restore, "restore to /srv/r on name-b1 of /home, only ben"},
 	} {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/spec"
 	"bcm/fsm/table"
 )
 
@@ -13,6 +14,10 @@ const (
 )
 
 func storeAnswer(tx *fsm.Tx, key string, sum []byte, result fsm.Result, refused *fsm.Error) {
+	if refused != nil && tx.Version() < spec.Since {
+		refused = &fsm.Error{Code: refused.Code, Message: refused.Message, Fields: refused.Fields}
+	}
+
 	tx.Requests.Set(&fsm.StoredAnswer{
 		Meta: table.Meta{
 			ID:        key,

@@ -24,3 +24,9 @@ func indexKinds[K comparable](key func(fsm.CommandKind) K) map[K]fsm.CommandKind
 	}
 	return m
 }
+
+// AllKinds returns all commands.
+func AllKinds() []fsm.CommandKind { return slices.Clone(kinds) }
+
+// NameOfCommand returns the name of a command's kind.
+func NameOfCommand(cmd fsm.Command) string { return kindsByType[reflect.TypeOf(cmd)].Name }

@@ -28,6 +28,10 @@ func agentVerdict(client *fsm.Client, n *fsm.Node) Verdict {
 
 // agentWait returns why a client's own agent has not started a run yet. No other node can.
 func agentWait(v *fsm.View, client *fsm.Client, r *fsm.Run) Wait {
+	if client.Node == fsm.AwaitedAgent {
+		return waitf("%s has no agent yet; enrol the machine: bcm client enroll %[1]s", client.Name)
+	}
+
 	n, ok := v.Nodes.Get(client.Node)
 	if !ok {
 		return waitf("the agent of %s was removed; enrol the machine again: bcm client enroll %s",

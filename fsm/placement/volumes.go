@@ -111,7 +111,7 @@ func (c *Chooser) PlannedVolume(r *fsm.Repository, primary string) ([]string, er
 
 	n, ok := c.v.Nodes.Find(primary)
 	if !ok || !n.Has(fsm.RoleStorage) {
-		return nil, fsm.InvalidField("storage", "no storage %q", primary)
+		return nil, fsm.UnknownField("storage", "storage", primary)
 	}
 	if why := n.WhyUnready(fsm.RoleStorage); why != "" {
 		return nil, fsm.Errorf(fsm.Conflict, "storage %s can't take a new volume: %s", n.Name, why)

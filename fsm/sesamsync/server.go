@@ -2,8 +2,10 @@ package sesamsync
 
 import "bcm/fsm"
 
-// IsGateway reports whether a server is reached only through the node.
-func IsGateway(v *fsm.View, node string) bool { return len(ReachedThrough(v.Tables, node)) > 0 }
+// IsGateway reports whether a server may be reached through the node.
+func IsGateway(v *fsm.View, node string) bool {
+	return v.Servers.Count("carrier", node) > 0 || len(ReachedThrough(v.Tables, node)) > 0
+}
 
 // ReachedThrough returns the servers that are reached only through the node.
 func ReachedThrough(t *fsm.Tables, node string) (all []*fsm.SesamServer) {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"bcm/agent"
@@ -21,6 +22,13 @@ import (
 // interrupted creation resumes with the same identity.
 const creationFile = "founding.cbor"
 
+// A founder keeps the first state of its cluster for founders that come late. The file has the second name until
+// all other files of the manager are written.
+const (
+	CharterFile    = "charter.json"
+	NewCharterFile = "charter.new.json"
+)
+
 // FirstAdmin is the name of the first administrator of every cluster.
 const FirstAdmin = "admin"
 
@@ -28,51 +36,14 @@ const FirstAdmin = "admin"
 // and addresses for its certificate, and password is that of the first administrator. The
 // cluster exists once its first log entry, from [PendingCreation], is committed.
 func CreateCluster(dir string, id *agent.Identity, self fsm.NewNode, hosts []string, password string) error {
-	clusterID := pki.NewID()
-	now := time.Now()
-	ca, err := pki.NewCA(clusterID, now)
-	if err != nil {
-		return err
-	}
-
 	csr, err := id.SigningRequest()
 	if err != nil {
 		return err
 	}
 
-	cert, err := ca.Sign(csr, pki.Identity{
-		Cluster: clusterID,
-		Kind:    pki.Manager,
-		ID:      id.ID(),
-		Roles:   self.Roles,
-	}, hosts, now, pki.ManagerLifetime)
+	first, s, err := NewCluster(self, csr, hosts, pki.HashPassword(password))
 	if err != nil {
 		return err
-	}
-
-	row, err := agentapi.CertificateRow(cert, id.ID(), self.Roles)
-	if err != nil {
-		return err
-	}
-
-	s := newSecrets()
-	key, err := s.Key()
-	if err != nil {
-		return err
-	}
-
-	first := command.InitCluster{
-		Cluster:       clusterID,
-		CACertificate: ca.CertPEM(),
-		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),
-		Admin: command.CreateUser{
-			ID:       pki.NewID(),
-			Name:     FirstAdmin,
-			Groups:   []string{fsm.Superusers},
-			Password: pki.HashPassword(password),
-		},
-		Manager:     self,
-		Certificate: row,
 	}
 
 	data, err := table.Encode(first)
@@ -81,7 +52,7 @@ func CreateCluster(dir string, id *agent.Identity, self fsm.NewNode, hosts []str
 	}
 
 	err = errors.Join(
-		id.Accept(clusterID, cert, ca.CertPEM(), nil),
+		id.Accept(first.Cluster, first.Certificate.PEM, first.CACertificate, nil),
 		s.Save(dir),
 		agent.WriteFile(filepath.Join(dir, creationFile), data, 0o600),
 	)
@@ -91,10 +62,61 @@ func CreateCluster(dir string, id *agent.Identity, self fsm.NewNode, hosts []str
 
 	// The member's metadata comes last, because it marks the directory as that of a member.
 	return raftstore.Create(dir, raftstore.Metadata{
-		Cluster: clusterID,
+		Cluster: first.Cluster,
 		ID:      id.ID(),
 		Name:    id.Name(),
 	})
+}
+
+// NewCluster returns the first command and the secrets of a new cluster. hash is that of the first
+// administrator's password.
+func NewCluster(self fsm.NewNode, csr []byte, hosts []string, hash string) (*command.InitCluster, Secrets, error) {
+	clusterID := pki.NewID()
+	now := time.Now()
+	ca, err := pki.NewCA(clusterID, now)
+	if err != nil {
+		return nil, Secrets{}, err
+	}
+
+	requested, err := pki.RequestedHosts(csr)
+	if err != nil {
+		return nil, Secrets{}, err
+	}
+
+	cert, err := ca.Sign(csr, pki.Identity{
+		Cluster: clusterID,
+		Kind:    pki.Manager,
+		ID:      self.ID,
+		Roles:   self.Roles,
+	}, slices.Concat(hosts, requested), now, pki.ManagerLifetime)
+	if err != nil {
+		return nil, Secrets{}, err
+	}
+
+	row, err := agentapi.CertificateRow(cert, self.ID, self.Roles)
+	if err != nil {
+		return nil, Secrets{}, err
+	}
+
+	s := newSecrets()
+	key, err := s.Key()
+	if err != nil {
+		return nil, Secrets{}, err
+	}
+
+	return &command.InitCluster{
+		Cluster:       clusterID,
+		CACertificate: ca.CertPEM(),
+		CAKey:         pki.Seal(key, "setting/"+fsm.CAKey, ca.KeyPEM()),
+		Admin: command.CreateUser{
+			ID:       pki.NewID(),
+			Name:     FirstAdmin,
+			Groups:   []string{fsm.Superusers},
+			Password: hash,
+		},
+		Manager:     self,
+		Certificate: row,
+	}, s, nil
 }
 
 // PendingCreation returns the first log entry of a cluster whose creation is incomplete,

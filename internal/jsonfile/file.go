@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 )
 
 // ErrNewer is wrapped when a newer version of bcm wrote a file.
@@ -91,6 +92,22 @@ func (f File[T]) Write(v T) error {
 // Replace replaces the file at path durably and atomically: readers find either the old or the new
 // content, also after a crash.
 func Replace(path string, data []byte, mode os.FileMode) error {
+	return writeWhole(path, data, mode, os.Rename)
+}
+
+// Create is like [Replace], but fails with [fs.ErrExist] if the file exists.
+func Create(path string, data []byte, mode os.FileMode) error {
+	return writeWhole(path, data, mode, func(temporary, path string) error {
+		// The empty file claims the name. A link would do that in one step, but USB sticks have no links.
+		f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
+		if err != nil {
+			return err
+		}
+		return errors.Join(f.Close(), os.Rename(temporary, path))
+	})
+}
+
+func writeWhole(path string, data []byte, mode os.FileMode, rename func(temporary, path string) error) error {
 	dir := filepath.Dir(path)
 	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+"-*")
 	if err != nil {
@@ -100,7 +117,7 @@ func Replace(path string, data []byte, mode os.FileMode) error {
 	_, err = f.Write(data)
 	err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close())
 	if err == nil {
-		err = os.Rename(f.Name(), path)
+		err = rename(f.Name(), path)
 	}
 
 	if err != nil {
@@ -108,6 +125,10 @@ func Replace(path string, data []byte, mode os.FileMode) error {
 			err = errors.Join(err, removeErr)
 		}
 		return err
+	}
+
+	if runtime.GOOS == "windows" { // it can't flush a folder
+		return nil
 	}
 
 	d, err := os.Open(dir)

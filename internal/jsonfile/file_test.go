@@ -103,3 +103,16 @@ func put(t *testing.T, path, text string) {
 		t.Fatal(err)
 	}
 }
+
+func TestCreateKeepsAnExistingFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "secret")
+	if err := Create(path, []byte("first"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	err := Create(path, []byte("second"), 0o600)
+	got, _ := os.ReadFile(path)
+	if !errors.Is(err, os.ErrExist) || string(got) != "first" {
+		t.Errorf("got %v and %q, want an error and the first text", err, got)
+	}
+}

@@ -8,6 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// BackupType is the type of a mounted backup.
+const BackupType = "fuse.bcm"
+
 // Mount is a mounted file system.
 type Mount struct {
 	Device uint64

@@ -67,7 +67,7 @@ func CheckAlertTypes(names, stored []string) error {
 	return nil
 }
 
-// all has the types of alerts, sorted by name. A test compares it with docs/alerts.md.
+// all has the types of alerts, sorted by name. A test compares it with docs/reference/alerts.md.
 var all = []AlertType{
 	{"acme_failing", Other, "The ACME authority issues no certificate", "Check https.acme and the DNS records"},
 	{"approval_pending", Other, "A change waits for a second user", "Grant or deny it"},
@@ -106,13 +106,15 @@ var all = []AlertType{
 	{"copy_unmerged", Other, "The primary storage can't fetch the backups of another copy", "Repair the repository"},
 	{"copy_untrimmed", Other, "A copy has data that the primary storage lacks", "Repair the repository"},
 	{"data_moved", Other, "A restored state expects data on the wrong storage", "Start the storage that has it"},
+	{"drill_check_not_run", Other, "The check of a drill could not run", "Fix the cause and repeat the drill"},
 	{"entrance_closed", Other, "A port for SEP sesam clients is closed", "Free the port or change the entrance"},
+	{"factor_unchecked", Other, "Second factors are left to a provider", "Let bcm check them"},
 	{"files_unread", Other, "A backup could not read some files", "Give the agent access"},
 	{"manager_disk_full", Space, "The disk of a manager is full", "Free or add space"},
 	{"manager_disk_low", Space, "The disk of a manager is nearly full", "Free or add space"},
 	{"managers_at_one_site", Other, "The loss of one site would leave no majority", "Spread them over three sites"},
 	{"no_failure_tolerance", Other, "No further manager may fail", "Start or add managers"},
-	{"no_leader", Other, "The managers have no leader", "Start the missing managers"},
+	{"no_leader", Other, "The managers have no majority", "Start the missing managers"},
 	{"no_state_copies", Other, "The cluster's state is not copied to storages", "Set a passphrase"},
 	{"node_clock", Other, "A node's clock is wrong", "Set it"},
 	{"node_copied", Other, "A node runs twice", "Stop the copy"},
@@ -136,7 +138,7 @@ var all = []AlertType{
 	{"restore_drill_failed", Other, "A restore drill failed", "Fix the cause and repeat the drill"},
 	{"run_queued", Other, "A backup or restore can't start for an hour", "Fix what it waits for"},
 	{"run_stalled", Other, "A run has made no progress for ten minutes", "Fix what it waits for"},
-	{"single_manager", Other, "There is only one manager", "Add two managers"},
+	{"single_manager", Other, "Only one manager has a vote", "Run three managers"},
 	{"source_missing", Other, "A path of a task does not exist", "Restore it or remove it from the task"},
 	{"state_copy_failed", Other, "Some storages lack the newest state", "Check the storages and copy the state"},
 	{"state_copy_overdue", Other, "The state was not copied in time", "Check the storages and copy the state"},

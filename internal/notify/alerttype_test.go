@@ -8,7 +8,7 @@ import (
 )
 
 func TestManualListsAllTypes(t *testing.T) {
-	page, err := os.ReadFile("../../docs/alerts.md")
+	page, err := os.ReadFile("../../docs/reference/alerts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -19,7 +19,7 @@ func TestManualListsAllTypes(t *testing.T) {
 	}
 
 	if _, got, _ := strings.Cut(string(page), "| remedy |\n| --- | --- | --- |\n"); got != want.String() {
-		t.Errorf("docs/alerts.md has the rows\n%s\nwant\n%s", got, want.String())
+		t.Errorf("docs/reference/alerts.md has the rows\n%s\nwant\n%s", got, want.String())
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"bcm/fsm"
@@ -19,103 +20,7 @@ type Alert struct {
 	Text     string
 	Since    table.Time // 0 if unknown
 	Outage   bool       // the alert is about an offline node, which may just be rebooting
-}
-
-// alertTracker remembers when each alert appeared, and when each known alert disappeared. A new
-// leader begins with an empty one, which only delays notifications.
-type alertTracker struct {
-	timing               Timing
-	began                time.Time // time of the first update
-	firstSeen, goneSince map[string]time.Time
-	lastDue              map[string]time.Time // when each queued notification was last due
-}
-
-// update compares the current alerts with the known ones. It returns the alerts that have
-// existed for long enough, and the ids of known ones whose problem is solved.
-func (w *alertTracker) update(v *fsm.View, alerts []Alert, now time.Time) (stable []Alert, ended []string) {
-	if w.began.IsZero() {
-		w.began = now
-	}
-
-	seen := make(map[string]time.Time, len(alerts))
-	for _, a := range mergeByID(alerts) {
-		since, ok := w.firstSeen[a.ID]
-		if !ok {
-			since = now
-		}
-
-		seen[a.ID] = since
-		if w.isStable(&a, since, now) {
-			stable = append(stable, a)
-		}
-	}
-
-	gone := make(map[string]time.Time)
-	for known := range v.KnownAlerts.All() {
-		if _, exists := seen[known.ID]; exists {
-			continue
-		}
-
-		since, ok := w.goneSince[known.ID]
-		if !ok {
-			since = now
-		}
-
-		gone[known.ID] = since
-		if now.Sub(since) >= w.timing.Delay {
-			ended = append(ended, known.ID)
-		}
-	}
-
-	w.firstSeen, w.goneSince = seen, gone
-	return stable, ended
-}
-
-// isStable reports whether an alert that was first seen at some time has existed for long enough.
-func (w *alertTracker) isStable(a *Alert, seen, now time.Time) bool {
-	if !a.Outage || a.Since == 0 || !w.timing.allowsReboots() {
-		return now.Sub(seen) >= w.timing.Delay
-	}
-
-	// Nodes need a moment to find a new leader.
-	return now.Sub(a.Since.Time()) >= w.timing.outageDelay() && now.Sub(w.began) >= w.timing.Delay
-}
-
-// mergeByID joins alerts with the same id, such as those about two copies of one repository. The
-// state refuses a notification that names an id twice.
-func mergeByID(alerts []Alert) (all []Alert) {
-	position := make(map[string]int, len(alerts))
-	for _, a := range alerts {
-		if i, ok := position[a.ID]; ok {
-			all[i].Text += "\n  " + a.Text
-			continue
-		}
-
-		position[a.ID] = len(all)
-		all = append(all, a)
-	}
-
-	return all
-}
-
-// dueNotifications returns the notifications to deliver now, by receiver.
-func (w *alertTracker) dueNotifications(v *fsm.View, now time.Time) map[string][]*fsm.Notification {
-	due := make(map[string][]*fsm.Notification)
-	tried := make(map[string]time.Time)
-
-	for one := range v.Notifications.By("status", string(fsm.NotificationQueued)) {
-		tried[one.ID] = cmp.Or(w.lastDue[one.ID], now)
-		overdue := now.Sub(tried[one.ID]) >= w.timing.MaxRetryPause
-
-		if overdue || one.RetryAt <= table.At(now) {
-			due[one.Receiver] = append(due[one.Receiver], one)
-			tried[one.ID] = now
-		}
-	}
-
-	w.lastDue = tried
-
-	return due
+	CausedBy string     // id of the alert that explains it, if any
 }
 
 // maxChangeSize bounds the size of a change of the state, in bytes. The log refuses more than 2
@@ -213,6 +118,7 @@ func sizeOf(alerts ...fsm.NotifiedAlert) (size int) {
 
 // unsentAlerts returns the alerts that a receiver should be told about.
 func unsentAlerts(v *fsm.View, r *fsm.Receiver, stable []Alert, now time.Time) (unsent []fsm.NotifiedAlert) {
+	told := sync.OnceValue(func() map[string]fsm.Severity { return toldSeverities(v, r) })
 	for _, a := range stable {
 		known, ok := v.KnownAlerts.Get(a.ID)
 		suppressed := ok && (known.IsSilenced(table.At(now)) || slices.Contains(known.QueuedFor, r.ID))
@@ -220,15 +126,48 @@ func unsentAlerts(v *fsm.View, r *fsm.Receiver, stable []Alert, now time.Time) (
 			continue
 		}
 
+		// A later consequence is news only if it is worse than its cause, or if the receiver asks for its type.
+		if a.CausedBy != "" && len(r.Rule.Alerts) == 0 {
+			cause, knowsCause := told()[a.CausedBy]
+			if knowsCause && cause.Rank() <= a.Severity.Rank() {
+				continue
+			}
+		}
+
+		if v.Version() < fsm.QuietSince {
+			a.CausedBy = "" // the state can't store it yet
+		}
+
 		unsent = append(unsent, fsm.NotifiedAlert{
 			ID:       a.ID,
 			Severity: a.Severity,
 			Text:     a.Text,
 			Since:    a.Since,
+			CausedBy: a.CausedBy,
 		})
 	}
 
 	return unsent
+}
+
+// toldSeverities returns the severities with which a receiver was told about the known alerts. They may
+// have become worse since.
+func toldSeverities(v *fsm.View, r *fsm.Receiver) map[string]fsm.Severity {
+	told := make(map[string]fsm.Severity)
+	for _, n := range v.Notifications.Walk(table.CreatedIndex, false, nil) {
+		if n.Receiver != r.ID || n.Type != fsm.AlertNotification || n.Status == fsm.NotificationFailed {
+			continue
+		}
+
+		for _, a := range n.Alerts {
+			known, ok := v.KnownAlerts.Get(a.ID)
+			if ok && slices.Contains(known.QueuedFor, r.ID) {
+				told[a.ID] = a.Severity
+			}
+		}
+	}
+
+	return told
 }
 
 // resolvedAlerts returns the ended alerts that a receiver has been notified of, with the texts
@@ -266,6 +205,11 @@ func resolvedAlerts(v *fsm.View, r *fsm.Receiver, ended []string) (solved []fsm.
 			solved = append(solved, a)
 		}
 	}
+
+	slices.SortStableFunc(solved, func(a, b fsm.NotifiedAlert) int { // each cause before its consequences
+		return cmp.Or(cmp.Compare(cmp.Or(a.CausedBy, a.ID), cmp.Or(b.CausedBy, b.ID)),
+			cmp.Compare(a.CausedBy, b.CausedBy))
+	})
 
 	return solved
 }

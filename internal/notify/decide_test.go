@@ -23,6 +23,7 @@ func leading(t *testing.T, rule fsm.ReceiverRule, test func(t *testing.T, g *gri
 		g := newGrid(t)
 		g.receiver("ops", rule)
 		defer g.lead()()
+		time.Sleep(healTime + 15*time.Second) // the start is over, and checks never coincide with steps
 
 		test(t, g)
 	})

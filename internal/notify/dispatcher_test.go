@@ -51,7 +51,7 @@ func TestRefusedAddressesAreRetriedAlone(t *testing.T) {
 		}
 
 		end := g.lead()
-		g.show([]Alert{problem("node_offline", "s1", fsm.SeverityCritical)})
+		g.show([]Alert{problem("backup_failed", "s1", fsm.SeverityCritical)})
 		g.expect(time.Hour, "ada@x alert")
 		end()
 
@@ -85,6 +85,7 @@ func TestSlowReceiverDelaysNoOthers(t *testing.T) {
 		}
 		defer g.lead()()
 
+		g.expect(healTime)
 		g.show([]Alert{problem("backup_failed", "t1", fsm.SeverityCritical)})
 		g.expect(time.Minute, "fast alert")
 
@@ -105,7 +106,7 @@ func TestWebhookAsksForPause(t *testing.T) {
 		}
 		defer g.lead()()
 
-		g.show([]Alert{problem("node_offline", "s1", fsm.SeverityCritical)})
+		g.show([]Alert{problem("backup_failed", "s1", fsm.SeverityCritical)})
 		g.expect(20*time.Minute, "hook alert")
 		g.expect(2*time.Minute, "hook alert")
 	})

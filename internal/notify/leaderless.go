@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,8 +17,9 @@ import (
 // Quorum is the group of managers as one of them sees it.
 type Quorum struct {
 	Manager    string // name of this manager
-	HasLeader  bool
-	IsReporter bool // of the managers that reach each other, this one sends the alert
+	HasLeader  bool   // and a majority that can store its changes
+	Missing    string // names the missing managers, with their problems
+	IsReporter bool   // of the managers that reach each other, this one sends the alert
 }
 
 // leaderlessRetryPause is the initial pause of a delivery without a leader. Each failure doubles
@@ -67,7 +69,7 @@ func (n *Notifier) WatchLeader(ctx context.Context, quorum func() Quorum) {
 
 		end := make(chan struct{})
 		solved = end
-		alert := leaderlessAlert(v, q.Manager, time.Now().Add(-waited))
+		alert := leaderlessAlert(v, q, time.Now().Add(-waited))
 		for r := range v.Receivers.All() {
 			if r.Enabled && matchesRule(&r.Rule, &alert) {
 				running.Go(func() { n.notifyDirectly(ctx, v, r, alert, end) })
@@ -78,15 +80,16 @@ func (n *Notifier) WatchLeader(ctx context.Context, quorum func() Quorum) {
 
 // leaderlessAlert returns the alert of a manager that has no leader. It can't know whether the
 // others are down or only out of its reach.
-func leaderlessAlert(v *fsm.View, manager string, since time.Time) Alert {
-	const text = "%s has had no leader since %s. Unless only this manager is cut off, no new backups start " +
-		"and no other alerts are sent. Check the network, and start the missing managers: systemctl start bcm-manager"
+func leaderlessAlert(v *fsm.View, q Quorum, since time.Time) Alert {
+	const text = "%s has seen no majority of the managers since %s: %s. Unless only this manager is cut off, " +
+		"no new backups start and no other alerts are sent. Check the network and the disks, " +
+		"and start the missing managers: systemctl start bcm-manager"
 
 	return Alert{
 		ID:       fsm.AlertID("no_leader", "cluster", string(v.Setting(fsm.ClusterID))),
 		Kind:     "no_leader",
 		Severity: fsm.SeverityCritical,
-		Text:     fmt.Sprintf(text, manager, since.UTC().Format(timeLayout)),
+		Text:     fmt.Sprintf(text, q.Manager, since.UTC().Format(timeLayout), cmp.Or(q.Missing, "there is no leader")),
 		Since:    table.At(since),
 	}
 }

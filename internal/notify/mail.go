@@ -240,7 +240,8 @@ func (s *MailServer) compose(to []string, m Message) (*mail.Msg, error) {
 	msg.SetBodyString(mail.TypeTextPlain, m.Text)
 
 	for _, f := range m.Files {
-		msg.AttachReadSeeker(f.Name, bytes.NewReader(f.Data), mail.WithFileContentType(mail.ContentType(f.Type)))
+		msg.AttachReadSeeker(f.Name, bytes.NewReader(f.Data),
+			mail.WithFileContentType(mail.ContentType(f.Type+"; charset=utf-8")))
 	}
 
 	return msg, msg.AddAlternativeHTMLTemplate(mailTemplate, mailContentOf(m))

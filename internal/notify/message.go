@@ -126,23 +126,63 @@ const maxSummary = 120
 // summary returns the first sentence of the first alert, which states the problem, and how many
 // more there are.
 func summary(alerts []fsm.NotifiedAlert) string {
-	first, _, _ := strings.Cut(alerts[0].Text, ". ")
-	first, _, _ = strings.Cut(first, "\n")
+	first := firstSentence(alerts[0].Text)
 	if runes := []rune(first); len(runes) > maxSummary {
 		first = string(runes[:maxSummary-1]) + "…"
 	}
-	if more := len(alerts) - 1; more > 0 {
+	if more := len(alerts) - 1; more > countConsequences(alerts) {
 		first += fmt.Sprintf(" (and %d more)", more)
+	} else if more > 0 {
+		first += " (with " + fsm.Plural(more, "consequence") + ")"
 	}
 
 	return first
 }
 
-// formatAlertList returns the alerts as a list.
+// maxConsequences is the number of consequences that a text lists under one cause. More would push other
+// causes out of a short message.
+const maxConsequences = 10
+
+// formatAlertList returns the alerts as a list, with consequences under their cause.
 func formatAlertList(alerts []fsm.NotifiedAlert) string {
 	var b strings.Builder
-	for _, a := range alerts {
-		fmt.Fprintf(&b, "- %s: %s\n", a.Severity, a.Text)
+	for len(alerts) > 0 {
+		fmt.Fprintf(&b, "- %s: %s\n", alerts[0].Severity, alerts[0].Text)
+		n := countConsequences(alerts)
+		if n > 0 {
+			b.WriteString("  Consequences:\n")
+		}
+
+		for _, a := range alerts[1 : 1+min(n, maxConsequences)] {
+			fmt.Fprintf(&b, "  - %s: %s\n", a.Severity, firstSentence(a.Text)) // the cause has the next step
+		}
+
+		if n > maxConsequences {
+			fmt.Fprintf(&b, "  - and %d more; see bcm alert list\n", n-maxConsequences)
+		}
+
+		alerts = alerts[1+n:]
 	}
+
 	return b.String()
+}
+
+// countConsequences returns how many alerts follow the first one as its consequences.
+func countConsequences(alerts []fsm.NotifiedAlert) (n int) {
+	for _, a := range alerts[1:] {
+		if a.CausedBy == "" || a.CausedBy != alerts[0].ID {
+			break
+		}
+
+		n++
+	}
+
+	return n
+}
+
+func firstSentence(text string) string {
+	first, _, _ := strings.Cut(text, ". ")
+	first, _, _ = strings.Cut(first, "\n")
+
+	return first
 }

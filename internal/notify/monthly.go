@@ -14,7 +14,7 @@ import (
 // MonthlyReport is the report of a month.
 type MonthlyReport struct {
 	Summary  string   // in one line
-	Problems []string // a line for each task with failed or missed backups
+	Problems []string // a line for each task or client with bad news
 	Files    []File   // with the whole report
 }
 
@@ -30,13 +30,14 @@ const monthlyDelay = 6 * time.Hour
 
 // dueMonthlyReports returns the changes that queue the reports of the last month.
 func (n *Notifier) dueMonthlyReports(v *fsm.View, now time.Time) (changes []*command.QueueNotifications, _ error) {
-	year, month, _ := now.UTC().Add(-monthlyDelay).Date()
+	zone := v.Zone()
+	year, month, _ := zone.Local(table.At(now)).Add(-monthlyDelay).Date()
 	end := time.Date(year, month, 1, 0, 0, 0, 0, time.UTC)
 	name := end.AddDate(0, -1, 0).Format(fsm.MonthLayout)
 	report := sync.OnceValues(func() (MonthlyReport, error) { return n.cfg.Monthly(v, name) })
 
 	for r := range v.Receivers.All() {
-		if !r.Enabled || !r.Rule.Monthly || r.MonthlyAt >= table.At(end.Add(monthlyDelay)) {
+		if !r.Enabled || !r.Rule.Monthly || !zone.Local(r.MonthlyAt).Before(end.Add(monthlyDelay)) {
 			continue
 		}
 

@@ -25,7 +25,7 @@ type UnsealFunc = func(sealed []byte, sealContext string) (string, error)
 // Config contains the dependencies of a [Notifier]. All fields are required.
 type Config struct {
 	Cluster Cluster
-	Alerts  func(v *fsm.View) ([]Alert, error) // the current alerts, the most severe first
+	Alerts  func(v *fsm.View) ([]Alert, error) // the current alerts, each cause before its consequences
 	// Protection returns how well the clients are protected, for the daily report.
 	Protection func(v *fsm.View) (Protection, error)
 	// Monthly returns the report of a month such as 2026-01.
@@ -38,10 +38,13 @@ type Config struct {
 }
 
 // Notifier queues and delivers notifications while its manager leads.
-type Notifier struct{ cfg Config }
+type Notifier struct {
+	cfg     Config
+	started time.Time
+}
 
 // New returns a notifier.
-func New(cfg Config) *Notifier { return &Notifier{cfg} }
+func New(cfg Config) *Notifier { return &Notifier{cfg, time.Now()} }
 
 const (
 	// actor is the author of all changes.
@@ -55,7 +58,7 @@ func (n *Notifier) Run(term context.Context) error {
 	tick := time.NewTicker(n.cfg.Timing.CheckEvery)
 	defer tick.Stop()
 
-	w := &alertTracker{timing: n.cfg.Timing}
+	w := &alertTracker{timing: n.cfg.Timing, started: n.started}
 	d := &dispatcher{
 		cfg:    n.cfg,
 		busy:   make(map[string]bool),
@@ -99,6 +102,9 @@ func (n *Notifier) runOnce(ctx context.Context, w *alertTracker, d *dispatcher) 
 	stable, ended := w.update(v, alerts, now)
 	ended = slices.DeleteFunc(ended, func(id string) bool { return isBeingDelivered(v, id, busy) })
 	changes := n.planNotifications(v, stable, ended, now)
+	if ids := w.waiting(v, alerts, now); len(ids) > 0 {
+		changes = append(changes, &command.QueueNotifications{Waiting: ids})
+	}
 
 	reports, err := n.dueReports(v, alerts, now)
 	if err != nil {

@@ -184,6 +184,7 @@ func TestNotifications(t *testing.T) {
 		g.receiver("ops", always)
 		defer g.lead()()
 
+		time.Sleep(2 * healTime)
 		g.show([]Alert{problem("node_offline", "s1", fsm.SeverityCritical)})
 		time.Sleep(15 * time.Second)
 		g.show(nil)

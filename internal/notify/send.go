@@ -6,13 +6,13 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"syscall"
 	"time"
 
 	"bcm/fsm"
+	"bcm/internal/dial"
 	"bcm/internal/dialcheck"
 )
 
@@ -85,8 +85,8 @@ func withoutURL(err error) error {
 }
 
 // dialer returns a dialer that refuses the addresses that [checkAddress] forbids.
-func dialer() *net.Dialer {
-	return &net.Dialer{Timeout: 10 * time.Second, Control: checkAddress}
+func dialer() dial.Dialer {
+	return dial.Dialer{Control: checkAddress, Unverified: true}
 }
 
 // httpClient returns a client for webhooks and chat services; trust may be nil. It follows no

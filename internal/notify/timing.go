@@ -44,3 +44,15 @@ func (t Timing) outageDelay() time.Duration {
 
 	return max(t.Delay, rebootTime)
 }
+
+// healTime is how long an alert may take to end by itself after a start, or after the end of its cause.
+const healTime = 5 * time.Minute
+
+// healTime returns 0 if the operator has asked for quicker messages than usual.
+func (t Timing) healTime() time.Duration {
+	if !t.allowsReboots() {
+		return 0
+	}
+
+	return healTime
+}

@@ -36,6 +36,7 @@ type webhookAlert struct {
 	Severity fsm.Severity `json:"severity"`
 	Text     string       `json:"text"`
 	Since    *time.Time   `json:"since"`
+	CausedBy string       `json:"caused_by,omitempty"`
 }
 
 // NewKey returns a new key that signs messages to a webhook.
@@ -59,6 +60,7 @@ func sendWebhook(ctx context.Context, url, key string, m Message) error {
 			ID:       a.ID,
 			Severity: a.Severity,
 			Text:     a.Text,
+			CausedBy: a.CausedBy,
 		}
 
 		if a.Since != 0 {

@@ -2,19 +2,23 @@ package sparse
 
 import (
 	"bytes"
-	"errors"
+	"io"
 	"slices"
-
-	"golang.org/x/sys/unix"
 )
 
 // holeSize is the number of zeros that are written as a hole.
 const holeSize = 32 << 10
 
+// File is the part of [os.File] that a [Writer] needs.
+type File interface {
+	io.WriterAt
+	Truncate(size int64) error
+}
+
 // Writer writes an empty file from its start. It only finds holes within one call of Write, so give it
 // blocks of 32 KiB or a multiple.
 type Writer struct {
-	FD int
+	File File
 
 	size int64
 	end  int64 // of the last data
@@ -24,7 +28,7 @@ type Writer struct {
 func (w *Writer) Write(p []byte) (n int, err error) {
 	for piece := range slices.Chunk(p, holeSize) {
 		if !isHole(piece) {
-			if err := writeAt(w.FD, piece, w.size); err != nil {
+			if _, err := w.File.WriteAt(piece, w.size); err != nil {
 				return n, err
 			}
 			w.end = w.size + int64(len(piece))
@@ -42,25 +46,9 @@ func (w *Writer) Finish() error {
 	if w.end == w.size {
 		return nil
 	}
-	return unix.Ftruncate(w.FD, w.size)
+	return w.File.Truncate(w.size)
 }
 
 func isHole(b []byte) bool {
 	return len(b) == holeSize && b[0] == 0 && bytes.Equal(b[:len(b)-1], b[1:])
-}
-
-func writeAt(fd int, piece []byte, at int64) error {
-	for len(piece) > 0 {
-		n, err := unix.Pwrite(fd, piece, at)
-		if errors.Is(err, unix.EINTR) {
-			continue
-		}
-		if err != nil {
-			return err
-		}
-
-		piece, at = piece[n:], at+int64(n)
-	}
-
-	return nil
 }

@@ -22,9 +22,9 @@ func TestZerosBecomeHoles(t *testing.T) {
 	defer f.Close()
 
 	var st unix.Stat_t
-	w := Writer{FD: int(f.Fd())}
+	w := Writer{File: Descriptor(f.Fd())}
 	_, err = w.Write(want)
-	if err := errors.Join(err, w.Finish(), unix.Fstat(w.FD, &st)); err != nil {
+	if err := errors.Join(err, w.Finish(), unix.Fstat(int(f.Fd()), &st)); err != nil {
 		t.Fatal(err)
 	}
 

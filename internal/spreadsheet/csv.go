@@ -1,7 +1,8 @@
 package spreadsheet
 
 import (
-	"encoding/csv"
+	"bufio"
+	"fmt"
 	"io"
 	"strconv"
 	"strings"
@@ -9,20 +10,22 @@ import (
 
 // Write writes rows as CSV. A text that a spreadsheet would run as a formula gets an apostrophe in front.
 func Write(w io.Writer, rows [][]string) error {
-	out := csv.NewWriter(w)
+	out := bufio.NewWriter(w)
+	fmt.Fprint(out, "\uFEFF") // without this mark, Excel doesn't read UTF-8
+
 	for _, row := range rows {
 		cells := make([]string, len(row))
 		for i, text := range row {
-			cells[i] = asText(text)
+			// encoding/csv doesn't quote semicolons and tabs, at which some spreadsheets split.
+			if cells[i] = asText(text); strings.ContainsAny(text, "\",;\t\r\n") {
+				cells[i] = `"` + strings.ReplaceAll(cells[i], `"`, `""`) + `"`
+			}
 		}
 
-		if err := out.Write(cells); err != nil {
-			return err
-		}
+		fmt.Fprintln(out, strings.Join(cells, ","))
 	}
 
-	out.Flush()
-	return out.Error()
+	return out.Flush()
 }
 
 func asText(cell string) string {

@@ -12,8 +12,17 @@ import (
 )
 
 // WriteObjects writes JSON objects as CSV, with a column for each field. The fields of nested objects get names
-// such as stats.bytes.
-func WriteObjects(w io.Writer, objects []json.RawMessage) error {
+// such as stats.bytes. Without objects, the fields of T make the header.
+func WriteObjects[T any](w io.Writer, objects []json.RawMessage) error {
+	count := len(objects)
+	if count == 0 {
+		empty, err := json.Marshal(new(T))
+		if err != nil {
+			return err
+		}
+		objects = []json.RawMessage{empty}
+	}
+
 	cells, known := make([]map[string]string, len(objects)), map[string]string{}
 	for i, data := range objects {
 		decoder := json.NewDecoder(bytes.NewReader(data))
@@ -29,16 +38,12 @@ func WriteObjects(w io.Writer, objects []json.RawMessage) error {
 		maps.Copy(known, cells[i])
 	}
 
-	if len(objects) == 0 {
-		return nil
-	}
-
 	titles := slices.SortedFunc(maps.Keys(known), func(a, b string) int {
 		return cmp.Or(slices.Index(leading, b)-slices.Index(leading, a), strings.Compare(a, b))
 	})
 
 	rows := [][]string{titles}
-	for _, row := range cells {
+	for _, row := range cells[:count] {
 		values := make([]string, len(titles))
 		for i, title := range titles {
 			values[i] = row[title]

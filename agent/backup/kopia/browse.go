@@ -3,19 +3,20 @@ package kopia
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"io"
 	"path"
+	"slices"
+	"syscall"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/snapshot"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/manifests"
-	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
-	"bcm/agent/storage/blob"
+	"bcm/agent/backup/layout"
+	"bcm/internal/filename"
 )
 
 // List returns a page of a directory of a snapshot.
@@ -23,29 +24,59 @@ func (e *Engine) List(
 	ctx context.Context,
 	r backup.Repo,
 	id backup.SnapshotID,
-	path string,
+	at string,
 	page backup.Page,
 ) (backup.Listing, error) {
 	var found backup.Listing
-	err := e.withRepository(ctx, r, modeCached, func(ctx context.Context, h *handle) error {
-		m, err := manifests.LoadComplete(ctx, h.rep, id)
+	err := e.browse(ctx, r, func(ctx context.Context, h *handle) error {
+		dir, err := h.locate(ctx, id, at)
 		if err != nil {
 			return err
 		}
 
-		dir, _, err := manifests.Locate(ctx, h.rep, m, path)
-		if err != nil {
+		found, err = readPage(ctx, h.rep, dir.Entry, page, func(entry *tree.Entry) {
+			h.entries.Add(pathKey{id, path.Join(dir.inside, entry.Name)}, dir.child(entry))
+		})
+		if err != nil || !page.Inodes || page.From != "" {
 			return err
 		}
+		if path.Clean(dir.inside) == "/" {
+			if dir.Entry, err = tree.RootWithAttributes(ctx, h.rep, dir.manifest); err != nil {
+				return err
+			}
+		}
 
-		found, err = readPage(ctx, h.rep, dir, page)
-		return err
+		self := toEntry(dir.Entry)
+		self.Name, self.Inode = ".", toInode(dir.Entry, "")
+		found.Entries = slices.Insert(found.Entries, 0, self)
+		return nil
 	})
 
 	return found, err
 }
 
-func readPage(ctx context.Context, rep repo.Repository, dir *tree.Entry, page backup.Page) (backup.Listing, error) {
+// Stat describes a path of a snapshot.
+func (e *Engine) Stat(ctx context.Context, r backup.Repo, id backup.SnapshotID, at string) (backup.Entry, error) {
+	found, err := e.locate(ctx, r, id, at)
+	if err != nil {
+		return backup.Entry{}, err
+	}
+	return toEntry(found.Entry), nil
+}
+
+// Layout returns the description of the client's disks, if the snapshot has one.
+func (e *Engine) Layout(ctx context.Context, r backup.Repo, id backup.SnapshotID) ([]layout.Section, error) {
+	root, err := e.locate(ctx, r, id, "/")
+	if err != nil {
+		return nil, err
+	}
+	return manifests.Layout(root.manifest)
+}
+
+// readPage calls remember for the entries of a page with inodes, since a mount is about to open them.
+func readPage(
+	ctx context.Context, rep repo.Repository, dir *tree.Entry, page backup.Page, remember func(*tree.Entry),
+) (backup.Listing, error) {
 	var found backup.Listing
 	entries, err := tree.Open(ctx, rep, dir)
 	if err == nil && page.Count {
@@ -73,6 +104,11 @@ func readPage(ctx context.Context, rep repo.Repository, dir *tree.Entry, page ba
 			}
 		}
 
+		if page.Inodes {
+			b.Inode = toInode(entry, b.Link)
+			remember(entry)
+		}
+
 		found.Entries = append(found.Entries, b)
 	}
 
@@ -82,29 +118,18 @@ func readPage(ctx context.Context, rep repo.Repository, dir *tree.Entry, page ba
 // Origins returns the original paths of a path in a snapshot and of everything below it. The output
 // of a command has none.
 func (e *Engine) Origins(ctx context.Context, r backup.Repo, id backup.SnapshotID, at string) (backup.Origins, error) {
-	var found backup.Origins
+	found, err := e.locate(ctx, r, id, at)
+	if err != nil {
+		return nil, err
+	}
 
-	err := e.withRepository(ctx, r, modeCached, func(ctx context.Context, h *handle) error {
-		m, err := manifests.LoadComplete(ctx, h.rep, id)
-		if err != nil {
-			return err
-		}
+	all := sourceOrigins(found.manifest)
+	if origin := all.Of(found.inside); origin.Original != "" {
+		origin.Path = at // it may be the path on the client
+		return backup.Origins{origin}, nil
+	}
 
-		_, inside, err := manifests.Locate(ctx, h.rep, m, at)
-		if err != nil {
-			return err
-		}
-
-		found = sourceOrigins(m)
-		if origin := found.Of(inside); origin.Original != "" {
-			origin.Path = at // it may be the path on the client
-			found = backup.Origins{origin}
-		}
-
-		return nil
-	})
-
-	return found, err
+	return all, nil
 }
 
 // sourceOrigins returns the path that each path of the source has in a snapshot.
@@ -119,7 +144,7 @@ func sourceOrigins(m *snapshot.Manifest) backup.Origins {
 
 		original := path.Clean(paths[i])
 		all = append(all, backup.Origin{
-			Path:     "/" + tree.StoredName(name),
+			Path:     "/" + filename.Stored(name),
 			Original: original,
 			Source:   original,
 		})
@@ -146,59 +171,20 @@ func toEntry(e *tree.Entry) backup.Entry {
 	return b
 }
 
-// Open opens a file of a snapshot for reading.
-func (e *Engine) Open(
-	ctx context.Context,
-	r backup.Repo,
-	id backup.SnapshotID,
-	path string,
-) (io.ReadSeekCloser, error) {
-	op, inner, end := provider.Start(ctx, r, 0)
-	inner = withLogger(blob.WithRemains(inner, true), e.opt.Log)
-	h, err := e.acquire(inner, r, modeCached)
-	if err != nil {
-		end()
-		return nil, err
+func toInode(e *tree.Entry, link string) *backup.Inode {
+	kind := cmp.Or(e.Attributes.SpecialType, syscall.S_IFREG)
+	switch e.Type {
+	case snapshot.EntryTypeDirectory:
+		kind = syscall.S_IFDIR
+	case snapshot.EntryTypeSymlink:
+		kind = syscall.S_IFLNK
 	}
 
-	release := func() {
-		e.release(h)
-		end()
+	return &backup.Inode{
+		Mode:    kind | e.Attributes.ModeWithoutACLs(attributes.SystemMode(e.Mode())),
+		Device:  e.Attributes.Device,
+		LinkKey: e.LinkIdentity(),
+		Target:  []byte(link),
+		Xattrs:  e.Attributes.Xattrs,
 	}
-
-	entry, err := findFile(inner, h, id, path)
-	if err != nil {
-		release()
-		return nil, cmp.Or(op.Err(), err)
-	}
-
-	files := tree.NewFileReader(inner, h.rep)
-	content := files.Open(inner, entry.ObjectID)
-	return openFile{io.NewSectionReader(content, 0, entry.FileSize), func() error {
-		defer release()
-		defer files.Close()
-
-		return content.Close()
-	}}, nil
 }
-
-func findFile(ctx context.Context, h *handle, id backup.SnapshotID, path string) (*tree.Entry, error) {
-	m, err := manifests.LoadComplete(ctx, h.rep, id)
-	if err != nil {
-		return nil, err
-	}
-
-	entry, _, err := manifests.Locate(ctx, h.rep, m, path)
-	if err == nil && entry.Type != snapshot.EntryTypeFile {
-		err = fmt.Errorf("%w: %s is not a file", backup.ErrNotFound, path)
-	}
-	return entry, err
-}
-
-// openFile is an open file of a snapshot. It keeps the repository open.
-type openFile struct {
-	io.ReadSeeker
-	close func() error
-}
-
-func (f openFile) Close() error { return f.close() }

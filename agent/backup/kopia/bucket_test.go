@@ -58,7 +58,7 @@ func TestBackupsAndPruneOnFaultyBucket(t *testing.T) {
 	writeRandomFiles(t, keep, 20, 110_000)
 	gone, kept := w.backup(useless), w.backup(keep)
 
-	_, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, gone.ID)
+	_, err := w.engine.Forget(t.Context(), w.repo, gone.ID)
 	noError(t, err)
 
 	for range 2 {

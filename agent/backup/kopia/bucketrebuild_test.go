@@ -46,7 +46,7 @@ func testDeletedBlobsComeBack(t *testing.T, seed uint64) {
 
 	useless, keep := t.TempDir(), t.TempDir()
 	writeRandomFiles(t, useless, 20, 120_000)
-	_, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, w.backup(useless).ID)
+	_, err := w.engine.Forget(t.Context(), w.repo, w.backup(useless).ID)
 	noError(t, err)
 
 	var kept backup.Snapshot

@@ -112,14 +112,14 @@ func (d *database) serve(ready string, words ...string) {
 // recipe returns the script from the manual that uses a program.
 func recipe(t *testing.T, program string) string {
 	t.Helper()
-	manual, err := os.ReadFile("../../../docs/backups.md")
+	manual, err := os.ReadFile("../../../docs/tasks/recipes.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	found := regexp.MustCompile(`--shell '(` + program + `[^']*)'`).FindSubmatch(manual)
 	if found == nil {
-		t.Fatalf("docs/backups.md has no recipe with %s", program)
+		t.Fatalf("docs/tasks/recipes.md has no recipe with %s", program)
 	}
 
 	return string(found[1])
@@ -245,14 +245,14 @@ func TestMariaDB(t *testing.T) {
 // grant returns the GRANT statement from the manual for the user of the backup.
 func grant(t *testing.T) string {
 	t.Helper()
-	manual, err := os.ReadFile("../../../docs/backups.md")
+	manual, err := os.ReadFile("../../../docs/tasks/recipes.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	found := regexp.MustCompile(`GRANT [^;]* TO backup@localhost`).Find(manual)
 	if found == nil {
-		t.Fatal("docs/backups.md has no GRANT for the user of the backup")
+		t.Fatal("docs/tasks/recipes.md has no GRANT for the user of the backup")
 	}
 
 	return string(found)

@@ -145,7 +145,7 @@ func TestDividedVerification(t *testing.T) {
 	t.Run("a snapshot is deleted meanwhile", func(t *testing.T) {
 		var once sync.Once
 		read := func(ctx context.Context, node string, p backup.Part) (backup.PartResult, error) {
-			once.Do(func() { _, _ = g.engine.Forget(ctx, g.repo, fsm.Retention{}, second.ID) })
+			once.Do(func() { _, _ = g.engine.Forget(ctx, g.repo, second.ID) })
 			return g.verifyPart(all)(ctx, node, p)
 		}
 

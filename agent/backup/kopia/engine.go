@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"sync"
 	"time"
 
@@ -35,6 +36,9 @@ type Options struct {
 	// number of entries above which a backup keeps those of a directory in temporary files, and number of
 	// files that restores and verifications sort by their packs at once; default 20,000
 	HugeFolder int
+
+	// how long listings and reads of single files go on without asking the storage for new indexes; default 0
+	IndexLifetime time.Duration
 
 	Division divide.Tuning // thresholds of divided backups
 
@@ -87,7 +91,8 @@ func (o Options) withDefaults() Options {
 
 // Engine implements [backup.Engine] with kopia.
 type Engine struct {
-	opt Options
+	opt     Options
+	opening chan struct{} // semaphore of [Engine.awaitTurnToOpen]
 
 	mu            sync.Mutex
 	open          map[handleKey]*handle
@@ -105,6 +110,7 @@ var _ backup.Engine = (*Engine)(nil)
 func New(opt Options) *Engine {
 	e := &Engine{
 		opt:           opt.withDefaults(),
+		opening:       make(chan struct{}, runtime.GOMAXPROCS(0)),
 		open:          map[handleKey]*handle{},
 		usedCacheDirs: map[string]bool{},
 	}

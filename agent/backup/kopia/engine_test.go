@@ -376,7 +376,7 @@ func TestAsOf(t *testing.T) {
 	writeFiles(t, dir, map[string]string{"f": "encrypted!"})
 	second := w.backup(dir)
 
-	if _, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, first.ID); err != nil {
+	if _, err := w.engine.Forget(t.Context(), w.repo, first.ID); err != nil {
 		t.Fatal(err)
 	}
 	all := w.list(backup.Filter{})

@@ -8,11 +8,15 @@ import (
 	"bcm/internal/panics"
 )
 
+// maxMounted is how many repositories may stay open between the reads of mounts.
+const maxMounted = 32
+
 // longestUnused returns the handle that has been unused for longest, or nil if all are in use.
 func (e *Engine) longestUnused() *handle {
 	var oldest *handle
 	for _, h := range e.open {
-		if h.users == 0 && (oldest == nil || h.lastUsed.Before(oldest.lastUsed)) {
+		isRead := time.Since(h.lastRead) < e.opt.IndexLifetime && len(e.open) <= maxMounted
+		if h.users == 0 && !isRead && (oldest == nil || h.lastUsed.Before(oldest.lastUsed)) {
 			oldest = h
 		}
 	}
@@ -39,7 +43,7 @@ func (e *Engine) evictSurplus() (evicted []*handle) {
 // startIdleTimer starts the timer that closes unused repositories. The caller holds the engine's
 // lock.
 func (e *Engine) startIdleTimer() {
-	if e.idleTimer == nil && e.longestUnused() != nil {
+	if e.idleTimer == nil && len(e.open) > 0 {
 		e.idleTimer = time.AfterFunc(e.opt.IdleTimeout, e.closeIdle)
 	}
 }

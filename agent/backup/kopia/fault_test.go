@@ -364,26 +364,26 @@ func TestForget(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	forget := func(keep fsm.Retention, ids ...backup.SnapshotID) int {
+	forget := func(ids ...backup.SnapshotID) int {
 		t.Helper()
-		gone, err := w.engine.Forget(t.Context(), w.repo, keep, ids...)
+		gone, err := w.engine.Forget(t.Context(), w.repo, ids...)
 		if err != nil {
 			t.Error(err)
 		}
 
 		return len(gone)
 	}
-	if n := forget(fsm.Retention{}, ids[0], "ffffffffffffffffffffffffffffffff"); n != 1 {
+	if n := forget(ids[0], "ffffffffffffffffffffffffffffffff"); n != 1 {
 		t.Errorf("by id: %d", n)
 	}
-	if n := forget(fsm.Retention{}, ids[0]); n != 0 {
+	if n := forget(ids[0]); n != 0 {
 		t.Errorf("again: %d", n)
 	}
-	if n := forget(fsm.Retention{}); n != 0 {
-		t.Errorf("an empty retention deleted %d", n)
+	if n := forget(); n != 0 {
+		t.Errorf("an empty list deleted %d", n)
 	}
-	if n := forget(fsm.Retention{Last: 2}, ids[1]); n != 3 {
-		t.Errorf("keep 2 of 5: %d", n)
+	if n := forget(ids[1:4]...); n != 3 {
+		t.Errorf("3 of 5: %d", n)
 	}
 
 	// Other nodes see the result, too.
@@ -394,7 +394,7 @@ func TestForget(t *testing.T) {
 	wantEqual(t, "all[1].ID", all[1].ID, ids[5])
 	wantEqual(t, "all[2].ID", all[2].ID, other.ID)
 
-	_, err = node.engine.Forget(t.Context(), node.repo, fsm.Retention{}, ids[4])
+	_, err = node.engine.Forget(t.Context(), node.repo, ids[4])
 	want(t, "a node with read access", err, backup.ErrForbidden)
 	w.verify()
 }

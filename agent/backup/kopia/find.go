@@ -16,6 +16,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // maxCachedEntries limits how many entries a search keeps in memory.
@@ -61,7 +62,7 @@ func (e *Engine) Find(ctx context.Context, r backup.Repo, q backup.Query) (backu
 func matcher(wanted string) (func(string) bool, error) {
 	match, err := backup.MatchName(wanted)
 	return func(stored string) bool {
-		name, err := tree.DiskName(stored)
+		name, err := filename.OnDisk(stored)
 		return err == nil && match(name)
 	}, err
 }

@@ -15,9 +15,9 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
-	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
+	"bcm/internal/filename"
 	"bcm/internal/test/testenv"
 )
 
@@ -138,7 +138,7 @@ func TestRandomTreesOnSeveralDisks(t *testing.T) {
 			for range 3 {
 				path := pickOne(f, slices.Concat(f.files, f.dirs[1:]))
 				if _, err := os.Lstat(path); err == nil {
-					only := []string{tree.StoredName(strings.TrimPrefix(path, f.root)), "one/0-2"}
+					only := []string{filename.Stored(strings.TrimPrefix(path, f.root)), "one/0-2"}
 					w.restoreTo(snap.ID, "/", backup.Target{Dir: to, Only: only})
 				}
 			}

@@ -245,7 +245,7 @@ func TestRememberedKeyAloneIsNoRepository(t *testing.T) {
 
 	_, err := w.engine.Prune(t.Context(), w.repo, &lease{}, nil)
 	want(t, "prune", err, backup.ErrNoRepository)
-	_, err = w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, first.ID)
+	_, err = w.engine.Forget(t.Context(), w.repo, first.ID)
 	want(t, "forget", err, backup.ErrNoRepository)
 	_, err = w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{}, nil)
 	want(t, "verify", err, backup.ErrNoRepository)

@@ -53,7 +53,7 @@ func TestBackupDuringPrune(t *testing.T) {
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 20, 120_000)
 	gone := w.backup(dir)
-	if _, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, gone.ID); err != nil {
+	if _, err := w.engine.Forget(t.Context(), w.repo, gone.ID); err != nil {
 		t.Fatal(err)
 	}
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 
 	"github.com/kopia/kopia/fs"
@@ -44,16 +45,22 @@ func (e *Engine) mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp
 			return err
 		}
 
+		// The data of such a backup may be back, while the storage has forgotten that anything was lost.
+		retry := slices.ContainsFunc(known, func(b fsm.KnownBackup) bool { return b.GivenUp || b.Unchecked })
+		revive := func(ctx context.Context, w repo.DirectRepositoryWriter) error {
+			return reviveManifests(ctx, w, retry)
+		}
+
 		type step = func(context.Context, repo.DirectRepositoryWriter) error
 		steps := []step{
-			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return rebuildIndex(ctx, h, w) },
+			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return rebuildIndex(ctx, h, w, retry) },
 			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return salvage(ctx, w, copies) },
-			reviveManifests,
+			revive,
 			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return forgetIndexes(ctx, h, w, known) },
 			func(ctx context.Context, w repo.DirectRepositoryWriter) error { return forgetLost(ctx, h, w) },
 		}
 		if giveUp {
-			steps = []step{reviveManifests, func(ctx context.Context, w repo.DirectRepositoryWriter) error {
+			steps = []step{revive, func(ctx context.Context, w repo.DirectRepositoryWriter) error {
 				return dropLostManifests(ctx, w, copies)
 			}}
 		}
@@ -70,9 +77,9 @@ func (e *Engine) mend(ctx context.Context, r backup.Repo, l backup.Lease, giveUp
 }
 
 // rebuildIndex replaces lost indexes. Their packs now look unused, and each ends with a list of its contents.
-func rebuildIndex(ctx context.Context, h *handle, w repo.DirectRepositoryWriter) error {
+func rebuildIndex(ctx context.Context, h *handle, w repo.DirectRepositoryWriter, always bool) error {
 	lost, err := h.store.LostBlobs(ctx, indexPrefixes...)
-	if err != nil || len(lost) == 0 {
+	if err != nil || len(lost) == 0 && !always {
 		return err
 	}
 
@@ -139,10 +146,10 @@ func unusedPacks(ctx context.Context, w repo.DirectRepositoryWriter) (all []kopi
 
 // reviveManifests brings back the deleted lists of snapshots if a list is lost, since kopia may have merged them
 // into that one. A prune forgets the snapshots of deleted backups again.
-func reviveManifests(ctx context.Context, w repo.DirectRepositoryWriter) error {
+func reviveManifests(ctx context.Context, w repo.DirectRepositoryWriter, always bool) error {
 	options := content.IterateOptions{Range: index.PrefixRange(manifest.ContentPrefix)}
 	lost, err := lostPacks(ctx, w, options, nil)
-	if err != nil || len(lost) == 0 {
+	if err != nil || len(lost) == 0 && !always {
 		return err
 	}
 

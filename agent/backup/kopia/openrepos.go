@@ -77,12 +77,18 @@ type handle struct {
 	dir           string      // directory of all its files; protected by the engine's lock
 	broken        atomic.Bool // kopia reported a fatal error: it must not be used again
 
+	refreshedAt atomic.Pointer[time.Time] // nil after a failed read
+	browseCache
+
 	// Protected by the engine's lock.
 	users    int
 	lastUsed time.Time
+	lastRead time.Time // of a single file
 }
 
-func newHandle(key handleKey) *handle { return &handle{key: key, openLock: make(chan struct{}, 1)} }
+func newHandle(key handleKey) *handle {
+	return &handle{key: key, openLock: make(chan struct{}, 1), browseCache: newBrowseCache()}
+}
 
 // acquireWithKey is like [Engine.acquire], for one key file.
 func (e *Engine) acquireWithKey(ctx context.Context, r backup.Repo, mode mode, keyFile []byte) (*handle, error) {
@@ -98,13 +104,14 @@ func (e *Engine) acquireWithKey(ctx context.Context, r backup.Repo, mode mode, k
 func (e *Engine) acquireOnce(ctx context.Context, r backup.Repo, mode mode, keyFile []byte) (*handle, error) {
 	h := e.addUser(keyOf(r, mode, keyFile))
 	var err error
-	isCurrent := false
+	isCurrent := e.mayReuseIndexes(ctx, h)
 
 	select {
 	case h.openLock <- struct{}{}:
 		if h.rep == nil {
 			err = e.openRepository(ctx, h, r, mode, keyFile)
 			isCurrent = mode != modeSalvage
+			h.refreshedAt.Store(new(time.Now()))
 		}
 		<-h.openLock
 	case <-ctx.Done(): // another call is opening it, which can take long
@@ -133,9 +140,11 @@ func (h *handle) refresh(ctx context.Context, mode mode) error {
 	for {
 		err := h.rep.Refresh(ctx)
 		if err == nil {
+			h.refreshedAt.Store(new(time.Now()))
 			return nil
 		}
 
+		h.refreshedAt.Store(nil)
 		index := foreignIndex(err)
 		if mode != modeSalvage || index == "" || !h.store.Hide(index) {
 			return errors.Join(provider.OperationOf(ctx).Err(), provider.ClassifyRead(err))
@@ -179,8 +188,28 @@ func (e *Engine) release(h *handle) {
 	e.closeHandles(evicted)
 }
 
+// awaitTurnToOpen limits how many keys are derived at once, because twenty would delay a manager's heartbeats until
+// an election begins. A turn ends by itself, so that a hanging storage doesn't hold up the others.
+func (e *Engine) awaitTurnToOpen(ctx context.Context) (end func()) {
+	select {
+	case e.opening <- struct{}{}:
+	case <-ctx.Done():
+		return func() {}
+	}
+
+	release := func() { <-e.opening }
+	timer := time.AfterFunc(2*time.Second, release)
+	return func() {
+		if timer.Stop() {
+			release()
+		}
+	}
+}
+
 // openRepository opens the repository of a handle.
 func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, mode mode, keyFile []byte) error {
+	defer e.awaitTurnToOpen(ctx)()
+
 	st, err := provider.NewNamespace(r, e.opt.Storage, e.opt.PackCacheMiB)
 	if err != nil {
 		return err

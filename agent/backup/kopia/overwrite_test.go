@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -181,24 +180,33 @@ func TestHardLinkedSymlinksBeside(t *testing.T) {
 func TestContinueRestore(t *testing.T) {
 	t.Parallel()
 
-	w := newRepository(t, Options{})
+	w := newRepository(t, Options{restoreBatch: 1})
 	dir, target := t.TempDir(), filepath.Join(t.TempDir(), "t")
 	writeRandomFiles(t, dir, 300, 20_000)
 	snap := w.backup(dir)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 
-	var packs atomic.Int32
-	w.Wrap(func(next http.Handler) http.Handler { // the restore is cancelled after some of the six packs
+	lastPack := "" // it is read last, and never arrives
+	for _, pack := range w.packs() {
+		lastPack = max(lastPack, filepath.Base(pack))
+	}
+
+	w.Wrap(func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-			if strings.HasPrefix(r.URL.Path, "/v1/"+ns+"/p") && packs.Add(1) == 4 {
-				cancel()
+			if strings.HasSuffix(r.URL.Path, lastPack) {
+				<-ctx.Done()
 			}
 			next.ServeHTTP(rw, r)
 		})
 	})
 
-	_, err := w.engine.Restore(ctx, w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: fsm.Always}, nil)
+	_, err := w.engine.Restore(ctx, w.repo, snap.ID, "/", backup.Target{Dir: target, Overwrite: fsm.Always},
+		func(e backup.Event) {
+			if e.Files > 0 {
+				cancel()
+			}
+		})
 	want(t, "cut", err, backup.ErrCanceled)
 	cut := 0
 	for path := range listTree(t, target) {

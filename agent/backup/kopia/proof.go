@@ -15,7 +15,6 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/storage/blob"
-	"bcm/fsm"
 )
 
 // evidence is what a backup has seen of the storage. The backup checks each file against the index
@@ -166,7 +165,7 @@ func (b *backupRun) prove(ctx context.Context, h *handle) error {
 	}
 
 	// Delete the new snapshot: the cluster won't record it, and it would fail each verification.
-	if _, err := e.Forget(ctx, r, fsm.Retention{}, id); err != nil {
+	if _, err := e.Forget(ctx, r, id); err != nil {
 		e.opt.Log.Warn("can't delete a damaged snapshot", "snapshot", id, "error", err)
 	}
 

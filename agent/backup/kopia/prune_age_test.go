@@ -12,7 +12,6 @@ import (
 	"bcm/agent/storage"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
-	"bcm/fsm"
 )
 
 // clock is the clock of the storage and the engine.
@@ -33,7 +32,7 @@ func aged(t *testing.T, c *clock) (w *testEnv, keep string) {
 	writeRandomFiles(t, keep, 20, 10_000)
 	w.backup(keep)
 
-	if _, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, gone.ID); err != nil {
+	if _, err := w.engine.Forget(t.Context(), w.repo, gone.ID); err != nil {
 		t.Fatal(err)
 	}
 

@@ -122,7 +122,7 @@ func TestForgetIgnoresTheClockOfTheWriter(t *testing.T) {
 	ahead := w.withoutCache()
 	ahead.engine = newEngine(t, Options{now: func() time.Time { return time.Now().Add(2 * time.Hour) }})
 
-	_, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, ahead.backupOfRun("run", t.TempDir()).ID)
+	_, err := w.engine.Forget(t.Context(), w.repo, ahead.backupOfRun("run", t.TempDir()).ID)
 	left := w.withoutCache().runsWithSnapshots()
 	if err != nil || len(left) > 0 {
 		t.Errorf("got the snapshots of %q, %v, want none", left, err)

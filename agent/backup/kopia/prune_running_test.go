@@ -59,7 +59,7 @@ func (p *prunedEnv) pruneDaily(known ...fsm.KnownBackup) {
 
 func (p *prunedEnv) forget(id backup.SnapshotID) {
 	p.t.Helper()
-	_, err := p.engine.Forget(p.t.Context(), p.repo, fsm.Retention{}, id)
+	_, err := p.engine.Forget(p.t.Context(), p.repo, id)
 	noError(p.t, err)
 }
 

@@ -47,7 +47,7 @@ func garbage(t *testing.T, size int) (w *testEnv, keep string) {
 	writeRandomFiles(t, keep, 20, 10_000)
 	w.backup(keep)
 
-	if _, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, gone.ID); err != nil {
+	if _, err := w.engine.Forget(t.Context(), w.repo, gone.ID); err != nil {
 		t.Fatal(err)
 	}
 

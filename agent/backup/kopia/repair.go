@@ -15,6 +15,7 @@ import (
 
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/storage/blob"
+	"bcm/fsm"
 )
 
 // repairWriter is a repository writer that stores data from lost packs again. kopia wouldn't do
@@ -197,9 +198,8 @@ func (b *backupRun) reportRepairs() {
 	n := b.repairWriter.repairedCount.Load()
 	b.engine.opt.Log.Warn("stored data again that the storage has lost", "run", b.opt.Run, "contents", n)
 	b.warnings.Add("repository", fmt.Sprintf(
-		"healed: the storage has lost packs (%d); the data that this backup needs from them (%d "+
-			"contents) was stored again",
-		len(b.repairWriter.lostPackIDs), n))
+		"healed: the storage has lost packs (%d); the data that this backup needs from them (%s) was stored again",
+		len(b.repairWriter.lostPackIDs), fsm.Plural(n, "chunk")))
 }
 
 // lostPacks returns the packs in the index that are missing in the storage or truncated. It

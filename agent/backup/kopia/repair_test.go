@@ -194,7 +194,7 @@ func TestHealingWithoutSource(t *testing.T) {
 		if len(w.missed()) == 0 || len(w.Store.Lost(ns)) == 0 {
 			t.Error("the storage forgot lost data that a backup needs")
 		}
-		if _, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, gone); err != nil {
+		if _, err := w.engine.Forget(t.Context(), w.repo, gone); err != nil {
 			t.Fatal(err)
 		}
 

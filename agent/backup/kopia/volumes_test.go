@@ -89,7 +89,7 @@ func TestVolumesTakeOnlyNewDataPacks(t *testing.T) {
 	c.advance(2 * time.Second)
 
 	gone := []backup.SnapshotID{snapshots[0].ID, snapshots[1].ID, again.ID}
-	if _, err := w.engine.Forget(t.Context(), w.repo, fsm.Retention{}, gone...); err != nil {
+	if _, err := w.engine.Forget(t.Context(), w.repo, gone...); err != nil {
 		t.Fatal(err)
 	}
 

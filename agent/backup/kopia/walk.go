@@ -13,6 +13,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // walkAhead is the number of entries that a walk knows before it visits them.
@@ -73,7 +74,7 @@ func (w *walker) walk(ctx context.Context, e *tree.Entry, rel string) error {
 			return err
 		}
 
-		name, err := tree.DiskName(child.Name)
+		name, err := filename.OnDisk(child.Name)
 		if err != nil {
 			return fmt.Errorf("%w: %q: %w", backup.ErrCorrupt, path.Join(rel, child.Name), err)
 		}

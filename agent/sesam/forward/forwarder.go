@@ -42,7 +42,7 @@ const (
 )
 
 // NewForwarder returns a Forwarder for the manager with the id self. It connects through another
-// node to servers that only that node can reach.
+// node to servers that this manager can't reach.
 func NewForwarder(self string, tunnels TunnelDialer) *Forwarder {
 	return &Forwarder{
 		managerID: self,
@@ -73,14 +73,16 @@ func (c *Forwarder) poolFor(access fsm.ServerAccess) *serverPool {
 
 	id := poolKey{access.ID, access.Account}
 	l := c.pools[id]
-	if l == nil || !rest.SameAccess(l.Access, access) {
+	if l == nil || !rest.SameAccess(l.Access, access) || !sameRoutes(l.Access, access) {
 		if l != nil {
 			l.transport.shutdown()
 			go l.logout()
 		}
 
 		dialServer := func(ctx context.Context, _, address string) (net.Conn, error) {
-			return c.Dial(ctx, access, address)
+			return c.dial(ctx, access, address, func(ctx context.Context) (net.Conn, error) {
+				return rest.DialChecked(ctx, address, l.closeIdle)
+			})
 		}
 		t := rest.Transport(access.Fingerprint)
 
@@ -99,22 +101,6 @@ func (c *Forwarder) poolFor(access fsm.ServerAccess) *serverPool {
 	}
 
 	return l
-}
-
-// Dial connects to host:port. If the server is reached through another node, the host must be
-// the one in the server's registration.
-func (c *Forwarder) Dial(ctx context.Context, access fsm.ServerAccess, address string) (net.Conn, error) {
-	if access.Via == "" || access.Via == c.managerID {
-		return rest.Dial(ctx, "tcp", address)
-	}
-
-	host, port, err := rest.SplitAddress(address)
-	own, _, ownErr := rest.SplitAddress(rest.HostPort(access))
-	if err != nil || ownErr != nil || host != own {
-		return nil, fmt.Errorf("%s is not on the host of the server: %w", address, errors.Join(err, ownErr))
-	}
-
-	return c.tunnels.Dial(ctx, access.Via, access.ID, port)
 }
 
 // ignoreWriteErrors is a connection that hides write errors. A server may respond to a large
@@ -150,6 +136,12 @@ type serverPool struct {
 	*rest.Client
 	transport *directTransport
 	inUse     sync.RWMutex // read-locked by requests in progress
+}
+
+// closeIdle closes the connections that no request uses.
+func (l *serverPool) closeIdle() {
+	l.HTTP.CloseIdleConnections()
+	l.transport.closeIdle()
 }
 
 // logout logs out after the pool was replaced and its requests have ended.

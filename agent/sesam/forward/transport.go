@@ -141,11 +141,18 @@ func (s *directTransport) prune() {
 
 // shutdown closes idle connections, and all others once they become idle.
 func (s *directTransport) shutdown() {
+	s.mu.Lock()
+	s.closed = true
+	s.mu.Unlock()
+
+	s.closeIdle()
+}
+
+func (s *directTransport) closeIdle() {
 	s.CloseIdleConnections()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.closed = true
 	for _, w := range s.idle {
 		w.discard()
 	}

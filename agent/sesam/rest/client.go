@@ -52,8 +52,11 @@ func NewClient(
 ) *Client {
 	c := &Client{Access: access, loginLock: make(chan struct{}, 1)}
 	t := newTransport(c.trusts)
-	if dial != nil {
-		t.DialContext = dial
+	t.DialContext = dial
+	if dial == nil {
+		t.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) {
+			return DialChecked(ctx, address, t.CloseIdleConnections)
+		}
 	}
 
 	c.HTTP = &http.Client{

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/internal/dial"
 	"bcm/internal/dialcheck"
 	"bcm/pki"
 )
@@ -50,7 +51,7 @@ func Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	named, err := netip.ParseAddr(host)
 	isLoopback := err == nil && named.Unmap().IsLoopback()
 	local := host == "localhost" || isLoopback
-	d := net.Dialer{
+	d := dial.Dialer{
 		Timeout: dialTimeout,
 		Control: func(_, to string, _ syscall.RawConn) error { return checkAddress(to, local) },
 	}
@@ -103,14 +104,14 @@ func Probe(ctx context.Context, address string) (Certificate, error) {
 		return Certificate{}, fmt.Errorf("%q is not of the form https://host:port", address)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
-	defer cancel()
-
 	conn, err := Dial(ctx, "tcp", u.Host)
 	if err != nil {
 		return Certificate{}, unreachableError(err)
 	}
 	defer conn.Close()
+
+	ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
+	defer cancel()
 
 	secure := tls.Client(conn, &tls.Config{
 		MinVersion:         tls.VersionTLS12,

@@ -16,7 +16,9 @@ import (
 
 // unlisted are the words of usage lines that name nothing the cluster can list: new names,
 // files, and the like.
-var unlisted = []string{"NAME", "FILE", "PATH", "KIND", "TYPE", "HOST:PORT", "RIGHT", "OBJECT", "SNAPSHOT", "BACKUPS"}
+var unlisted = []string{
+	"NAME", "FILE", "DIR", "PATH", "KIND", "TYPE", "HOST:PORT", "RIGHT", "OBJECT", "SNAPSHOT", "BACKUPS",
+}
 
 // Every argument that names an object is completed. If this fails for a new command, its
 // usage line has a word that the table in command/complete.go lacks.

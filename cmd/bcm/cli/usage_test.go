@@ -117,7 +117,7 @@ var wrongUsage = []struct{ args, wantText string }{
 	{args: "login a b", wantText: `does not take "b"`},
 	{args: "node list --addr http://x", wantText: `manager "http://x": only https is supported`},
 	{
-		args:     "node list --addr https://x/y",
+		args:     "node list --addr https://x/v1",
 		wantText: "is not an address; write it as https://host:7443",
 	},
 }

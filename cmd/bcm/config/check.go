@@ -113,10 +113,10 @@ func (c Config) checkHost(manager bool) (notes []string, err error) {
 	id, idErr := datadir.Identity(c.DataDir)
 	hasJoined := id != nil && id.Cluster() != ""
 	isNew := errors.Is(err, raftstore.ErrNoMember) && idErr == nil && !hasJoined
-	if isNew && len(c.Join) == 0 && c.BootstrapExpect == 0 {
+	if isNew && len(c.Join) == 0 && len(c.Founders) == 0 && c.BootstrapExpect == 0 {
 		needs := "--roles and --join with a join token"
 		if manager {
-			needs = "--join, or --bootstrap-expect for the first manager"
+			needs = "--founders, --join, or --bootstrap-expect for the first manager"
 		}
 		return []string{c.DataDir + " has no cluster yet: the first start needs " + needs}, nil
 	}
@@ -147,7 +147,13 @@ func (c Config) memberNotes(cert *x509.Certificate, manager bool) (notes []strin
 			"the clock is behind, or a manager's was ahead. If the clock is right, the start replaces the certificate",
 			now.UTC().Format(time.RFC3339), cert.NotBefore.Format(time.RFC3339)))
 	}
-	if manager && c.BootstrapExpect > 0 {
+	if c.JoinFile != "" {
+		if _, err := ReadJoinFile(c.JoinFile); err != nil {
+			notes = append(notes, fmt.Sprintf("this node has joined, but could not do so again: join_file: %v", err))
+		}
+	}
+
+	if manager && c.BootstrapExpect > 0 && len(c.Join) == 0 {
 		notes = append(notes, "remove bootstrap_expect: if the data directory is ever lost, "+
 			"it makes this manager create a second cluster")
 	}

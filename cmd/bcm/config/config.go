@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net"
 	"os"
 	"reflect"
 	"strings"
@@ -33,6 +32,8 @@ type Config struct {
 	LogJSON  bool   `yaml:"log_json"`
 
 	Join              []string `yaml:"join"`             // join tokens and addresses of managers, in any order
+	JoinFile          string   `yaml:"join_file"`        // has a token for Join, and may have addresses
+	Founders          []string `yaml:"founders"`         // managers that create the cluster together
 	Seeds             []string `yaml:"seeds"`            // current addresses of managers, needed if all have changed
 	BootstrapExpect   int      `yaml:"bootstrap_expect"` // number of managers planned for the new cluster
 	AdminPasswordFile string   `yaml:"admin_password_file"`
@@ -107,6 +108,8 @@ type Backup struct {
 	// RestoreFolders are the only folders into which users without the right data:write may
 	// restore, apart from the origin. If it is empty, only the system folders are excluded.
 	RestoreFolders []string `yaml:"restore_folders"`
+	// DrillChecks lets restore drills restore whole backups here, and run the checks of their tasks.
+	DrillChecks bool `yaml:"drill_checks"`
 }
 
 // Sesam describes the SEP sesam server on the same host, whose HTTPS certificates
@@ -141,7 +144,7 @@ func Default() Config {
 		DataDir:  cmp.Or(os.Getenv("BCM_DATA_DIR"), "/var/lib/bcm"),
 		LogLevel: "info",
 		Listen: Addresses{
-			API:     ":7443",
+			API:     ":" + apiPort,
 			Member:  ":" + MemberPort,
 			Gossip:  managerGossipAddress,
 			Storage: ":7446",
@@ -174,18 +177,10 @@ func Default() Config {
 // MemberPort is the default port of managers for other nodes.
 const MemberPort = "7444"
 
-// SeedAddresses returns the configured seeds, with the default port where they have none.
-func (c Config) SeedAddresses() []string {
-	var addrs []string
-	for _, seed := range c.Seeds {
-		if _, _, err := net.SplitHostPort(seed); err != nil {
-			seed = net.JoinHostPort(trimBrackets(seed), MemberPort)
-		}
-		addrs = append(addrs, seed)
-	}
+const apiPort = "7443"
 
-	return addrs
-}
+// SeedAddresses returns the configured seeds, with the default port where they have none.
+func (c Config) SeedAddresses() []string { return withPort(c.Seeds, MemberPort) }
 
 // trimBrackets removes the brackets around an IPv6 address.
 func trimBrackets(host string) string { return strings.TrimSuffix(strings.TrimPrefix(host, "["), "]") }

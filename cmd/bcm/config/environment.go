@@ -11,9 +11,19 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// readEnvironment applies the variables that replace the defaults of timeouts and pauses, and
+// readEnvironment applies the variables that replace the defaults of settings, and
 // calls onKey with the key of each. They also reach managers without a file, as in "bcm dev".
 func (c *Config) readEnvironment(onKey func(key string)) error {
+	if c.Founders = splitList(os.Getenv("BCM_FOUNDERS")); c.Founders != nil {
+		onKey("founders")
+	}
+	if c.JoinFile = strings.TrimSpace(os.Getenv("BCM_JOIN_FILE")); c.JoinFile != "" {
+		onKey("join_file")
+	}
+	if os.Getenv("BCM_JOIN") != "" {
+		onKey("join") // see completeJoin
+	}
+
 	fields := map[string]*time.Duration{
 		"node_timeout":               &c.NodeTimeout,
 		"notifications.check_every":  &c.Notifications.CheckEvery,

@@ -25,7 +25,9 @@ func bindFlags(f *pflag.FlagSet, c *Config, manager bool) {
 	f.StringVar(&c.Name, "name", c.Name, "name of the node (default: the host name)")
 	f.StringVar(&c.LogLevel, "log-level", c.LogLevel, "trace, debug, info, warn or error")
 	f.BoolVar(&c.LogJSON, "log-json", c.LogJSON, "write the log as JSON")
-	f.StringSliceVar(&c.Join, "join", c.Join, "join tokens and addresses (host:7443) of managers, in any order")
+	f.StringSliceVar(&c.Join, "join", c.Join,
+		"a join token or secret, and addresses (host:7443) of managers, in any order (BCM_JOIN)")
+	f.StringVar(&c.JoinFile, "join-file", c.JoinFile, "file with a join token or secret (BCM_JOIN_FILE)")
 	f.StringSliceVar(&c.Seeds, "seed", c.Seeds,
 		"present address of a manager (host:7444), if nodes can't find the managers after a change of addresses")
 	f.StringVar(&c.AdvertiseHost, "advertise-host", c.AdvertiseHost,
@@ -34,6 +36,8 @@ func bindFlags(f *pflag.FlagSet, c *Config, manager bool) {
 	f.StringToStringVar(&c.Labels, "label", c.Labels, "labels of the node, as key=value")
 
 	if manager {
+		f.StringSliceVar(&c.Founders, "founders", c.Founders,
+			"managers that create the cluster together, with a secret from bcm secrets create (BCM_FOUNDERS)")
 		f.IntVar(&c.BootstrapExpect, "bootstrap-expect", c.BootstrapExpect,
 			"create a cluster, planned for this number of managers")
 		f.StringVar(&c.AdminPasswordFile, "admin-password-file", c.AdminPasswordFile,
@@ -52,7 +56,7 @@ func bindFlags(f *pflag.FlagSet, c *Config, manager bool) {
 		return
 	}
 
-	f.StringSliceVar(&c.Roles, "roles", c.Roles, "roles of the node: "+strings.Join(agentRoles(), ", "))
+	f.StringSliceVar(&c.Roles, "roles", c.Roles, "roles of the node: "+strings.Join(AgentRoles(), ", "))
 	f.IntVar(&c.Slots, "slots", c.Slots, "maximum number of concurrent backups")
 	f.StringVar(&c.Listen.Storage, "listen-storage", c.Listen.Storage,
 		"address for the blob service of a storage (mTLS)")
@@ -102,7 +106,8 @@ func Load(cmd *cobra.Command, manager bool) (Config, error) {
 		errs = append(errs, err)
 	}
 
-	if err := errors.Join(append(errs, c.validate())...); err != nil {
+	c.Gossip.Seeds = withPort(c.Gossip.Seeds, managerGossipPort)
+	if err := errors.Join(append(errs, c.completeJoin(), c.validate())...); err != nil {
 		return c, usage.Errorf("%v", err)
 	}
 

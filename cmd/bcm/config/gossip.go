@@ -5,7 +5,8 @@ import "net"
 // An agent has a port of its own for gossip, so that it never takes a port of a manager on its host.
 // The example of a manager uses 7448 for clients of SEP sesam servers.
 const (
-	managerGossipAddress = ":7445"
+	managerGossipPort    = "7445"
+	managerGossipAddress = ":" + managerGossipPort
 	agentGossipPort      = "7449"
 )
 

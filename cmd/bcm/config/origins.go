@@ -14,7 +14,6 @@ import (
 
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/internal/textfile"
-	"bcm/pki"
 )
 
 // settingOrigin is a setting with its origin: default, file, environment or flag.
@@ -52,6 +51,8 @@ func settingOrigins(cmd *cobra.Command, c Config) ([]settingOrigin, error) {
 	}
 
 	cmd.Flags().Visit(func(f *pflag.Flag) { from[settingForFlag(f.Name)] = "flag" })
+	from["join"] = cmp.Or(from["join"], from["join_file"])
+
 	var all []settingOrigin
 	flatten("", reflect.ValueOf(c), func(key string, value any) {
 		if c.Storage.Bucket.Enabled() || !strings.HasPrefix(key, "storage.bucket.") {
@@ -95,7 +96,7 @@ func flatten(path string, v reflect.Value, emit func(key string, value any)) {
 		case []string:
 			shown := []string{}
 			for _, word := range value {
-				if strings.HasPrefix(strings.TrimSpace(word), pki.TokenPrefix) {
+				if isToken(word) {
 					word = "(join token, hidden)"
 				}
 				shown = append(shown, word)

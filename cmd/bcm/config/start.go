@@ -30,7 +30,8 @@ func (c Config) CheckStart(manager bool) error {
 	}
 	if token != nil && token.Manager != manager {
 		return usage.Errorf("--join: this token is for the other kind of node: " +
-			"bcm manager needs one for the role cluster-manager, bcm agent one for other roles")
+			"bcm manager needs one for the role cluster-manager, bcm agent one for other roles " +
+			"(manager.secret and agent.secret)")
 	}
 
 	_, err = raftstore.Load(c.DataDir)
@@ -74,8 +75,9 @@ func checkSecrets(c Config, id *agent.Identity) error {
 		return err
 	}
 
-	if len(c.Join) > 0 && id != nil && id.Cluster() != "" {
-		return nil // an interrupted join, which can continue
+	_, err := os.Stat(filepath.Join(c.DataDir, datadir.NewCharterFile))
+	if err == nil || len(c.Join) > 0 && id != nil && id.Cluster() != "" {
+		return nil // an interrupted founding or join, which can continue
 	}
 
 	return fmt.Errorf(
@@ -92,7 +94,7 @@ func checkMember(c Config, id *agent.Identity, token *pki.Token, addresses []str
 			c.DataDir, kind, id.Name(), kind)
 	}
 
-	if token != nil && !id.Knows(*token) && clusterOfToken(*token, addresses) != id.Cluster() {
+	if token != nil && !token.Lasting && !id.Knows(*token) && clusterOfToken(*token, addresses) != id.Cluster() {
 		return fmt.Errorf(
 			"%s belongs to cluster %s, but the join token is for another cluster: "+
 				"to stay in this cluster, start without --join; to join the other one, stop the node, "+
@@ -127,10 +129,20 @@ func checkAuthorityDates(identity *pki.Holder, now time.Time) error {
 
 func checkNewManager(c Config, token *pki.Token, addresses []string) error {
 	switch {
+	case len(c.Founders) > 0:
+		return c.checkFounders(token)
 	case len(c.Join) == 0 && c.BootstrapExpect == 0:
 		return usage.Errorf(
-			"%s has no cluster yet: create one with --bootstrap-expect N, or join one with --join TOKEN,ADDRESS",
+			"%s has no cluster yet: create one with --founders or --bootstrap-expect N, "+
+				"or join one with --join TOKEN,ADDRESS",
 			c.DataDir)
+	case len(c.Join) == 0 && len(c.Seeds)+len(c.Gossip.Seeds) > 0:
+		return usage.Errorf("bootstrap_expect with seeds would create a cluster of its own on each manager. " +
+			"For equal files, replace both by founders and a secret: bcm secrets create --help. " +
+			"If this is the first manager, remove seeds")
+	case token != nil && token.Lasting && (len(addresses) == 0 || c.BootstrapExpect > 0):
+		return usage.Errorf("founders: name the managers that create the cluster, as in [manager-1, manager-2, " +
+			"manager-3]; to join a running one, give its addresses in join, without bootstrap_expect")
 	case len(c.Join) > 0 && token == nil:
 		return usage.Errorf("--join: this manager has not joined yet and needs a join token; " +
 			"create one with: bcm token create --roles cluster-manager")
@@ -191,15 +203,15 @@ func checkNewNode(c Config, token *pki.Token, addresses []string) error {
 	return nil
 }
 
-// agentRoles returns the roles that an agent can have.
-func agentRoles() []string {
+// AgentRoles returns the roles that an agent can have.
+func AgentRoles() []string {
 	return slices.DeleteFunc(fsm.Roles(), func(r string) bool { return r == fsm.RoleManager })
 }
 
 // CheckRoles returns an error for roles that an agent can't have.
 func CheckRoles(roles []string) error {
 	for _, r := range roles {
-		if known := agentRoles(); !slices.Contains(known, r) {
+		if known := AgentRoles(); !slices.Contains(known, r) {
 			return usage.Errorf("--roles: %q is not one of %s", r, strings.Join(known, ", "))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"time"
 
+	"bcm/internal/dial"
 	"bcm/pki"
 )
 
@@ -15,7 +16,7 @@ func clusterOfToken(token pki.Token, addresses []string) string {
 
 	for _, address := range addresses {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
-		conn, err := (&tls.Dialer{Config: pki.PinnedTLS(token.Pin, nil)}).DialContext(ctx, "tcp", address)
+		conn, err := dial.TLS(ctx, address, pki.PinnedTLS(token.Pin, nil))
 		cancel()
 
 		secure, ok := conn.(*tls.Conn)

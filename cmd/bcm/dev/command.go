@@ -139,7 +139,7 @@ func run(ctx context.Context, o options) (err error) {
 	if err := g.start(starting); err != nil {
 		return fmt.Errorf("starting the grid: %w; see the logs of the nodes in %s/*/log", err, dir)
 	}
-	if err := g.writeDevFile(); err != nil {
+	if err := poll(ctx, startTimeout, func(context.Context) error { return g.writeDevFile() }); err != nil {
 		return err
 	}
 

@@ -90,6 +90,7 @@ func (g *localGrid) registerSesam(ctx context.Context) error {
 			"password":    s.Password,
 			"fingerprint": shown.Fingerprint,
 			"passthrough": true,
+			"labels":      map[string]string{"simulated": "yes"}, // the console says so
 		}
 
 		var node struct{ ID string }

@@ -193,6 +193,8 @@ func printNextSteps(w io.Writer, dir string, out recoveredManager) {
 			"later, bcm token create --roles cluster-manager prints a new command:\n\n    bcm manager --join %s,%s\n\n",
 		out.JoinToken, at.API)
 
+	printAccessToCheck(w, out.State)
+
 	if len(out.Removed) > 0 {
 		fmt.Fprintf(w,
 			"Removed from the cluster: %s. To use one of them again, empty its data directory and let it join.\n",

@@ -258,7 +258,7 @@ func (s rebuildSource) write(
 		return out, err
 	}
 
-	return out, raftstore.CreateRecovered(dir, raftstore.Metadata{
+	return out, raftstore.CreateFromState(dir, raftstore.Metadata{
 		Cluster: ca.Cluster(),
 		ID:      old.ID,
 		Name:    old.Name,

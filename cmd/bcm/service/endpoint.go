@@ -2,7 +2,6 @@ package service
 
 import (
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -93,10 +92,7 @@ func (s Endpoints) Addresses() fsm.Addresses {
 // CertificateHosts returns the names and addresses for the certificate of a manager: those of
 // the host, the node's name, and the advertised ones.
 func (s Endpoints) CertificateHosts(name string) []string {
-	hosts := []string{"localhost", "127.0.0.1", "::1", name}
-	if host, err := os.Hostname(); err == nil {
-		hosts = append(hosts, host)
-	}
+	hosts := append(ownHostNames(), "localhost", "127.0.0.1", "::1", name)
 
 	for _, e := range []Endpoint{s.API, s.Member} {
 		hosts = append(hosts, AdvertisedHost(e.Advertise))

@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 	"math"
+	"os"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -13,13 +14,19 @@ import (
 type garbageLimit struct {
 	minLimit int64
 	divisor  uint64 // garbage may reach the live heap divided by this
+
+	// The bounds of GOGC. Within them, it aims at usualGarbage.
+	minPercent, maxPercent int
 }
+
+// usualGarbage keeps a small heap from being collected many times a second, and buffers from doubling a larger one.
+const usualGarbage = 64 << 20
 
 // The garbage limits of managers and agents. Agents have a lower limit, because they share their
 // host with other programs.
 var (
-	managerGarbage = garbageLimit{1 << 30, 2}
-	agentGarbage   = garbageLimit{160 << 20, 5}
+	managerGarbage = garbageLimit{1 << 30, 2, 50, 400}
+	agentGarbage   = garbageLimit{160 << 20, 5, 100, 100}
 )
 
 // LimitManagerGarbage adjusts the memory limit of a manager's process until ctx ends.
@@ -39,11 +46,18 @@ func limitGarbage(ctx context.Context, allowed garbageLimit) {
 
 	inUse := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	var last int64
+	lastPercent := 100
 	for {
 		metrics.Read(inUse)
 		if limit := allowed.memoryLimit(inUse[0].Value.Uint64()); limit != last {
 			debug.SetMemoryLimit(limit)
 			last = limit
+		}
+
+		percent := allowed.percent(inUse[0].Value.Uint64())
+		if percent != lastPercent && os.Getenv("GOGC") == "" {
+			debug.SetGCPercent(percent)
+			lastPercent = percent
 		}
 
 		select {
@@ -52,6 +66,12 @@ func limitGarbage(ctx context.Context, allowed garbageLimit) {
 			return
 		}
 	}
+}
+
+// percent returns the value of GOGC for a live heap of inUse bytes.
+func (g garbageLimit) percent(inUse uint64) int {
+	const step = 50
+	return min(max(int(100*usualGarbage/max(inUse, 1))/step*step, g.minPercent), g.maxPercent)
 }
 
 // memoryLimit returns the memory limit for a live heap of inUse bytes. It changes in steps, because

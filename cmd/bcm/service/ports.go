@@ -114,6 +114,35 @@ func (p *Ports) Network() transport.Network {
 	}
 }
 
+// Lend returns a network that hands out copies of a manager's ports. The ports stay open when those are closed.
+func (p *Ports) Lend() transport.Network {
+	listeners := map[string]net.Listener{
+		p.Endpoints.API.Listen:    p.API,
+		p.Endpoints.Member.Listen: p.Member,
+		p.Endpoints.Gossip.Listen: p.Gossip,
+	}
+
+	return transport.Network{
+		Listen:       func(addr string) (net.Listener, error) { return copySocket(listeners[addr], net.FileListener) },
+		ListenPacket: func(string) (net.PacketConn, error) { return copySocket(p.gossipUDP, net.FilePacketConn) },
+	}
+}
+
+func copySocket[T any](socket T, open func(*os.File) (T, error)) (none T, err error) {
+	s, ok := any(socket).(interface{ File() (*os.File, error) })
+	if !ok {
+		return none, fmt.Errorf("a port of type %T can't be copied", socket)
+	}
+
+	file, err := s.File()
+	if err != nil {
+		return none, err
+	}
+	defer file.Close()
+
+	return open(file)
+}
+
 // Close closes the ports that their components have not closed.
 func (p *Ports) Close() {
 	for _, l := range []net.Listener{p.API, p.Member, p.Gossip, p.Storage, p.Metrics, p.Sesam} {

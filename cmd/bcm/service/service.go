@@ -12,6 +12,7 @@ import (
 
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
+	"bcm/internal/dial"
 )
 
 const checkHelp = `With --check, it prints its configuration and the origin of each value, looks for mistakes,
@@ -49,6 +50,7 @@ func Command(
 
 			log := NewLog(c, os.Stderr)
 			excludeMemoryFromDumps(log)
+			dial.Remember(c.DataDir, log.Named("dial"))
 			return runService(cmd, c, manager, log, func() error { return withRemedy(c, run(cmd, c, log)) })
 		},
 	}

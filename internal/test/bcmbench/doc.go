@@ -1,4 +1,4 @@
-// Bcmbench measures the figures of docs/benchmarks.md and prints them beside their goals. Each
+// Command bcmbench measures the figures of docs/reference/benchmarks.md and prints them beside their goals. Each
 // of its parts starts a grid on the loopback interface, in a temporary directory, and stops it at
 // the end. A missed goal isn't an error.
 //

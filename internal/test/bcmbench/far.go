@@ -39,16 +39,9 @@ type farSite struct {
 // farPart returns a part for an image or small files, on a disk or in a bucket.
 func farPart(isImage, inBucket bool) func(*bench, context.Context) error {
 	return func(b *bench, ctx context.Context) error {
-		t, treeErr := b.newFarTree(isImage)
-		g, err := b.startLinkedGrid(ctx, 1, 0)
-		if err := cmp.Or(treeErr, err); err != nil {
+		s, err := b.newFarSite(ctx, isImage)
+		if err != nil {
 			return err
-		}
-
-		s := &farSite{linkedGrid: g, bench: b, tree: t}
-		s.bcm = &bcmContender{grid: g.backupGrid, folder: t.dir}
-		if binary := b.findRival(ctx, "restic"); binary != "" {
-			s.restic = &rival.Restic{Setup: rival.Setup{Binary: binary, Tree: t.dir, Dir: t.dir + "-restic"}}
 		}
 
 		start := s.startDisks
@@ -63,6 +56,22 @@ func farPart(isImage, inBucket bool) func(*bench, context.Context) error {
 
 		return nil
 	}
+}
+
+func (b *bench) newFarSite(ctx context.Context, isImage bool) (*farSite, error) {
+	t, treeErr := b.newFarTree(isImage)
+	g, err := b.startLinkedGrid(ctx, 1, 0)
+	if err := cmp.Or(treeErr, err); err != nil {
+		return nil, err
+	}
+
+	s := &farSite{linkedGrid: g, bench: b, tree: t}
+	s.bcm = &bcmContender{grid: g.backupGrid, folder: t.dir}
+	if binary := b.findRival(ctx, "restic"); binary != "" {
+		s.restic = &rival.Restic{Setup: rival.Setup{Binary: binary, Tree: t.dir, Dir: t.dir + "-restic"}}
+	}
+
+	return s, nil
 }
 
 // newFarTree returns random data: one image, or files of about 16 KiB in folders of a hundred.

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -31,6 +32,7 @@ type load struct {
 	system   system
 	clients  int
 	follower bool                          // send to a member that isn't the leader
+	ordinary bool                          // send through an [http.Client]
 	request  func(client, call int) string // as it goes over the connection
 
 	// The results, with one value for each round.
@@ -101,6 +103,10 @@ func (l *load) connect(ctx context.Context) ([]*connection, error) {
 			return err
 		}
 
+		if l.ordinary {
+			conns[i].useClient()
+		}
+
 		// A manager soon closes a connection without a request, and connecting all clients can take long.
 		_, err = conns[i].roundTrip(l.request(i, -1), process.CallTimeout)
 		return err
@@ -137,6 +143,37 @@ func (l *load) send(conns []*connection, end time.Time) ([]float64, []error) {
 type connection struct {
 	net.Conn
 	reader *bufio.Reader
+	client *http.Client // see useClient
+}
+
+// useClient lets Go's ordinary client send the requests over the connection.
+func (c *connection) useClient() {
+	c.client = &http.Client{Transport: &http.Transport{
+		DialContext: func(context.Context, string, string) (net.Conn, error) { return c.Conn, nil },
+	}}
+}
+
+func (c *connection) send(request string) (*http.Response, error) {
+	if c.client == nil {
+		if _, err := io.WriteString(c.Conn, request); err != nil {
+			return nil, err
+		}
+		return http.ReadResponse(c.reader, nil)
+	}
+
+	c.reader.Reset(strings.NewReader(request))
+	r, err := http.ReadRequest(c.reader)
+	if err != nil {
+		return nil, err
+	}
+
+	r.RequestURI, r.Host = "", c.RemoteAddr().String()
+	r.URL.Scheme, r.URL.Host = "http", r.Host // the connection has TLS already
+	if r.ContentLength > 0 {                  // the client sends a body in memory together with the header
+		r.Body = io.NopCloser(strings.NewReader(request[len(request)-int(r.ContentLength):]))
+	}
+
+	return c.client.Do(r)
 }
 
 // dial connects to a host, with TLS unless trust is nil.
@@ -151,7 +188,7 @@ func dial(ctx context.Context, host string, trust *tls.Config) (*connection, err
 		return nil, err
 	}
 
-	return &connection{conn, bufio.NewReader(conn)}, nil
+	return &connection{Conn: conn, reader: bufio.NewReader(conn)}, nil
 }
 
 // roundTrip sends a request, reads the complete response and returns the size of its body.
@@ -159,11 +196,7 @@ func (c *connection) roundTrip(request string, limit time.Duration) (int64, erro
 	if err := c.SetDeadline(time.Now().Add(limit)); err != nil {
 		return 0, err
 	}
-	if _, err := io.WriteString(c.Conn, request); err != nil {
-		return 0, err
-	}
-
-	resp, err := http.ReadResponse(c.reader, nil)
+	resp, err := c.send(request)
 	if err != nil {
 		return 0, err
 	}

@@ -46,6 +46,8 @@ var parts = []part{
 	{"far-image", farPart(true, false)},
 	{"far-bucket", farPart(true, true)},
 	{"far-files", farPart(false, false)},
+	{"mount", (*bench).measureMount},
+	{"mounts", (*bench).measureManyMounts},
 	{"nas-readers", readersOf(evenFolders, 0)},
 	{"nas-small", readersOf(smallFolders, 0)},
 	{"nas-deep", readersOf(deepFolders, 0)},

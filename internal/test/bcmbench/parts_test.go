@@ -66,6 +66,14 @@ var tinyParts = map[string]struct {
 		want:      []string{"first backup, bcm on S3", "verify, bcm on S3", "requests"},
 		wantRival: map[string]string{"restic": "time, bcm / restic on S3", "kopia": "time, bcm / kopia on S3"},
 	},
+	"mount": {
+		want: []string{"in order, 40ms", "random 4 KiB, 0s"},
+		long: "it reads over a far link",
+	},
+	"mounts": {
+		want: []string{"memory of the manager for 2 mounts"},
+		long: "it mounts many backups",
+	},
 	"dumps": {
 		want:      []string{"shop.sql, first backup", "stored after the change"},
 		wantRival: map[string]string{"restic": "the same in restic"},
@@ -229,7 +237,7 @@ func TestInvalidFlags(t *testing.T) {
 }
 
 func TestTheManualNamesExactlyTheParts(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/benchmarks.md")
+	manual, err := os.ReadFile("../../../docs/reference/benchmarks.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -164,6 +164,7 @@ func (c *comparison) prepare(g *benchgrid.Grid, secure, plain *rival.Etcd) []*lo
 	c.own = &load{
 		name:     c.name,
 		system:   g,
+		ordinary: true,
 		clients:  c.clients,
 		follower: c.follower,
 		request:  c.request,
@@ -180,6 +181,7 @@ func (c *comparison) prepare(g *benchgrid.Grid, secure, plain *rival.Etcd) []*lo
 	c.etcd = &load{
 		name:     c.name + ", " + name,
 		system:   e,
+		ordinary: true,
 		clients:  c.clients,
 		follower: c.follower,
 		request:  func(client, call int) string { return c.etcdRequest(e, client, call) },

@@ -136,7 +136,7 @@ func (s *lostSite) recoverAndRestore(section string) {
 func TestRecoveryFromABucketAsInTheManual(t *testing.T) {
 	t.Parallel() // mostly waits
 
-	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "recovery.md", func(h *manualEnv) {
+	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "tasks/recovery.md", func(h *manualEnv) {
 		h.runSection("Set the passphrase")
 		h.runSection("Rehearse a recovery")
 	})
@@ -164,7 +164,7 @@ func TestRecoveryWithAReadOnlyStorage(t *testing.T) {
 	testenv.Long(t, "each use of the passphrase takes seconds, on purpose")
 	t.Parallel() // mostly waits
 
-	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "recovery.md", func(h *manualEnv) {
+	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "tasks/recovery.md", func(h *manualEnv) {
 		h.runSection("Set the passphrase")
 		h.runSection("Rehearse a recovery")
 	})
@@ -192,7 +192,7 @@ func TestRecoveryFromABucketAndAKitAsInTheManual(t *testing.T) {
 }
 
 func testRecoveryWithAKit(t *testing.T, server *s3server.Server) {
-	s := newLostSite(t, server, "recovery.md", func(h *manualEnv) {
+	s := newLostSite(t, server, "tasks/recovery.md", func(h *manualEnv) {
 		h.mustRun("operator", "recovery-kit", "--passphrase-file", filepath.Join(h.dir, "passphrase"),
 			filepath.Join(h.dir, "bcm.kit"))
 	})
@@ -260,7 +260,7 @@ func TestReadingABucketWithoutBcmAsInTheManual(t *testing.T) {
 	kopia, err := rival.BuildKopia(t.Context(), binary(t))
 	check(t, err)
 
-	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "without-bcm.md", func(h *manualEnv) {
+	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "tasks/without-bcm.md", func(h *manualEnv) {
 		h.mustRun("operator", "state-copies", "set", "--passphrase-file", filepath.Join(h.dir, "passphrase"))
 		h.mustRun("operator", "state-copies", "copy")
 	})

@@ -133,6 +133,73 @@ func TestStorageIsInstalledAnewOnItsDisk(t *testing.T) {
 	}
 }
 
+func TestOldDiskHealsBackupsThatWereGivenUp(t *testing.T) {
+	g, one, source := newDiskGrid(t)
+	backup := g.waitFor(g.backup("web"), "succeeded")
+	g.newDiskStorage("two")
+
+	one.process.stop(syscall.SIGKILL)
+	check(t, os.RemoveAll(one.dataDir))
+	g.awaitOutput("", "node remove one --force --yes")
+	g.waitFor(g.backup("web"), "succeeded", "warning")
+	g.mustRun("repository", "repair", "web", "--yes")
+	g.awaitOutput("Status +given up", "backup show "+backup.ID)
+
+	one.start()
+	g.awaitAlertText("old_copies_kept", "given up")
+	g.wantOutput(false, "node reclaim one --yes", "bcm repository repair web")
+	g.wantOutput(true, "repository repair web", "all copies and backups are intact")
+	g.restoreEqual(backup, source)
+	g.wantOutput(true, "node reclaim one --yes", "will delete")
+}
+
+func TestOldDiskHealsAListThatWasGivenUp(t *testing.T) {
+	for _, steps := range []string{
+		"give-up return repair", "give-up delete return repair undelete",
+		"delete give-up return repair undelete", "delete give-up return undelete repair",
+	} {
+		t.Run(steps, func(t *testing.T) { healFromOldSecondary(t, steps) })
+	}
+}
+
+func healFromOldSecondary(t *testing.T, steps string) {
+	testenv.Long(t, "a further grid")
+
+	g, one, source := newDiskGrid(t)
+	backup := g.waitFor(g.backup("web"), "succeeded")
+	two := g.newDiskStorage("two")
+	g.mustRun("client", "update", "web", "--copies", "2")
+	g.awaitCopies("web", "one", "two")
+
+	two.process.stop(syscall.SIGKILL)
+	check(t, os.RemoveAll(two.dataDir))
+	for _, file := range diskPlace(filepath.Join(one.disk, "blobs")).files(t, g.repositoryID("web"), "q*") {
+		check(t, os.Remove(file))
+	}
+
+	g.awaitOutput("", "node remove two --force --yes")
+	g.mustRun("client", "update", "web", "--copies", "1")
+
+	for step := range strings.FieldsSeq(steps) {
+		switch step {
+		case "give-up":
+			g.awaitOutput("giving up|given up|in the bin", "repository repair web --yes")
+		case "delete":
+			g.mustRun("backup", "remove", backup.ID, "--yes")
+		case "undelete":
+			g.mustRun("backup", "undelete", backup.ID)
+		case "return":
+			two.start()
+			g.awaitAlertText("old_copies_kept", "given up")
+		case "repair":
+			g.wantOutput(false, "node reclaim two --yes", "bcm repository repair web")
+			g.wantOutput(true, "repository repair web", "intact")
+		}
+	}
+
+	g.restoreEqual(backup, source)
+}
+
 func TestOldCopyRepairsItsRepository(t *testing.T) {
 	testenv.Long(t, "a further grid")
 

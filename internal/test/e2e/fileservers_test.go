@@ -171,7 +171,7 @@ func (g *testGrid) succeeds(path string, readers int) shownRun {
 
 // mountScript mounts a share at /mnt/nas with the line of the manual, and writable at /mnt/writable.
 func mountScript(t *testing.T, server fileServer) string {
-	manual, err := os.ReadFile("../../docs/large-sources.md")
+	manual, err := os.ReadFile("../../../docs/tasks/large-sources.md")
 	check(t, err)
 
 	line := regexp.MustCompile(`\| ` + server.kind + " \\| `(.*? /mnt/nas .*?)`").FindSubmatch(manual)

@@ -21,7 +21,7 @@ func TestRecoveryKitAsInTheManual(t *testing.T) {
 	testenv.Long(t, "each use of the passphrase takes seconds, on purpose")
 	t.Parallel() // mostly waits
 
-	h := newManualEnv(t, "recovery.md", fewManagers)
+	h := newManualEnv(t, "tasks/recovery.md", fewManagers)
 	source := t.TempDir()
 	bcmtest.WriteFile(t, filepath.Join(source, "notes"), "what must not be lost\n")
 	backup := strings.TrimPrefix(h.backup(h.newTask(source)), "/v1/backups/")

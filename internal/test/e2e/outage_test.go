@@ -137,13 +137,12 @@ func (o *outageEnv) noAlerts() error {
 	return nil
 }
 
-// wantHarms waits for the messages about all far nodes, which went away at some time.
+// wantHarms waits for the messages about the far nodes, which went away at some time. The client may sleep.
 func (o *outageEnv) wantHarms(since time.Time) {
 	o.awaitTexts(since,
 		"critical: The only copy for web is on vault",
 		"critical: No backups run, because no backup manager is available: worker",
 		"critical: One manager fewer may fail: chief",
-		"warning: New data of web is not backed up",
 	)
 
 	if out, _ := o.run("protection", "list"); !strings.Contains(out, "unprotected") { //nolint:errcheck // 3 is right
@@ -206,7 +205,7 @@ var outages = map[string]func(o *outageEnv, began time.Time){
 	"lost_majority": func(o *outageEnv, began time.Time) {
 		o.endAll(syscall.SIGKILL)
 		o.first.stop(syscall.SIGKILL)
-		o.awaitTexts(began, "critical: spare has had no leader")
+		o.awaitTexts(began, "critical: spare has seen no majority")
 	},
 	"maintenance": func(o *outageEnv, began time.Time) {
 		for name := range o.args {

@@ -50,7 +50,7 @@ func testPrometheus(t *testing.T, g *testGrid, source string) {
 		}
 	}
 
-	rules, err := os.ReadFile("../../deploy/prometheus/alerts.yml")
+	rules, err := os.ReadFile("../../../deploy/prometheus/alerts.yml")
 	check(t, err)
 	names := regexp.MustCompile(`\bbcm_[a-z_]+`).FindAllString(string(rules), -1)
 	slices.Sort(names)
@@ -106,10 +106,10 @@ func startPrometheus(t *testing.T, g *testGrid, program string) *scraper {
 // configure writes the files of deploy/ with the addresses of this cluster.
 func configure(t *testing.T, g *testGrid, dir string) {
 	t.Helper()
-	rules, err := os.ReadFile("../../deploy/prometheus/alerts.yml")
+	rules, err := os.ReadFile("../../../deploy/prometheus/alerts.yml")
 	check(t, err)
 	check(t, os.WriteFile(filepath.Join(dir, "alerts.yml"), rules, 0o600))
-	config, err := os.ReadFile("../../deploy/prometheus/prometheus.yml")
+	config, err := os.ReadFile("../../../deploy/prometheus/prometheus.yml")
 	check(t, err)
 	text := strings.NewReplacer("/etc/prometheus", dir, "_interval: 15s", "_interval: 1s").Replace(string(config))
 	example := regexp.MustCompile(`( +- [a-z0-9-]+\.example\.org:\d+\n)+`)

@@ -38,27 +38,50 @@ type kitchen struct {
 	exports         string // precedes each script
 }
 
-func newKitchen(t *testing.T, g *testGrid, recipe, program string) *kitchen {
-	if _, err := exec.LookPath(program); err != nil {
-		t.Skipf("SKIPPED: %s was not found; install %s", program, recipe)
-	}
-
-	manual, err := os.ReadFile("../../docs/backups.md")
+// scriptsOf returns the scripts on a page of tasks, from a heading on.
+func scriptsOf(t *testing.T, page, heading string) (scripts []string) {
+	manual, err := os.ReadFile("../../../docs/tasks/" + page)
 	check(t, err)
-	_, section, _ := strings.Cut(string(manual), "\n### "+recipe+"\n")
-	scripts := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, 2)
-	if len(scripts) < 2 {
-		t.Fatalf("the manual has no recipe for %s", recipe)
+
+	_, section, _ := strings.Cut(string(manual), "\n## "+heading+"\n")
+	for _, match := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
+		scripts = append(scripts, match[1])
+	}
+	if scripts == nil {
+		t.Fatalf("%s has no script for %s", page, heading)
 	}
 
+	return scripts
+}
+
+func needPrograms(t *testing.T, programs ...string) {
+	t.Helper()
+	if os.Geteuid() != 0 {
+		t.Skip("SKIPPED: it needs root")
+	}
+
+	for _, program := range programs {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skipf("SKIPPED: %s was not found", program)
+		}
+	}
+}
+
+func newKitchen(t *testing.T, g *testGrid, recipe, program string) *kitchen {
+	k, scripts := emptyKitchen(t, g, program), scriptsOf(t, "recipes.md", recipe)
+	k.backUp = strings.ReplaceAll(scripts[0], "/srv/app", k.dir+"/app")
+	k.restore = strings.ReplaceAll(scripts[1], "/srv/app", k.dir+"/app")
+	return k
+}
+
+func emptyKitchen(t *testing.T, g *testGrid, programs ...string) *kitchen {
+	needPrograms(t, programs...)
 	dir, err := os.MkdirTemp("", "bcm-recipe") // other users can't access t.TempDir
 	check(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	check(t, os.Chmod(dir, 0o777))
 
 	k := &kitchen{testGrid: g.within(t), dir: dir}
-	k.backUp = strings.ReplaceAll(scripts[0][1], "/srv/app", dir+"/app")
-	k.restore = strings.ReplaceAll(scripts[1][1], "/srv/app", dir+"/app")
 	k.exports = "PATH=" + filepath.Dir(g.bin) + ":$PATH:/usr/sbin:$(ls -d /usr/lib/postgresql/*/bin | tail -1)\n"
 
 	return k
@@ -71,12 +94,14 @@ func (k *kitchen) shell(script string) *exec.Cmd {
 }
 
 // must runs a script and checks that its output has a text.
-func (k *kitchen) must(script, want string) {
+func (k *kitchen) must(script, want string) string {
 	k.t.Helper()
 	out, err := output(k.shell(script))
 	if err != nil || !strings.Contains(out, want) {
 		k.t.Fatalf("%s\ngot %v, want success and %q:\n%s", script, err, want, out)
 	}
+
+	return strings.TrimSpace(out)
 }
 
 // serve starts a server, and waits until a script succeeds.

@@ -67,7 +67,7 @@ func newManualEnv(t *testing.T, page, managers string) *manualEnv {
 
 func newManualEnvOn(t *testing.T, g *testGrid, page string) *manualEnv {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join("..", "..", "docs", page))
+	data, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", page))
 	check(t, err)
 	h := &manualEnv{testGrid: g, page: string(data), dir: t.TempDir()}
 	check(t, os.WriteFile(filepath.Join(h.dir, "sudo"), []byte(sudoCommand), 0o700))
@@ -287,7 +287,7 @@ func (h *manualEnv) restored(backup, source string) {
 func TestRecoveryAsInTheManual(t *testing.T) {
 	t.Parallel() // mostly waits
 
-	h := newManualEnv(t, "recovery.md", "--managers=3")
+	h := newManualEnv(t, "tasks/recovery.md", "--managers=3")
 	source := t.TempDir()
 	bcmtest.WriteFile(t, filepath.Join(source, "notes"), "what must not be lost\n")
 	backup := strings.TrimPrefix(h.backup(h.newTask(source)), "/v1/backups/")

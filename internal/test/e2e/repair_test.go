@@ -127,6 +127,9 @@ func TestRepair(t *testing.T) {
 
 		g.restoreEqual(g.waitFor(g.backup(c.name), "succeeded", "warning"), c.source)
 		c.awaitEqualCopies(g)
+
+		g.wantOutput(true, "repository repair "+c.name, "all copies and backups are intact")
+		g.restoreEqual(c.backup, c.source)
 	})
 }
 

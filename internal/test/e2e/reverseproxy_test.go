@@ -30,7 +30,7 @@ import (
 func TestReverseProxiesAsInTheManual(t *testing.T) {
 	t.Parallel()
 
-	page, err := os.ReadFile("../../docs/network.md")
+	page, err := os.ReadFile("../../../docs/reference/network.md")
 	check(t, err)
 	example := func(language string) string {
 		found := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindSubmatch(page)
@@ -333,7 +333,7 @@ func (p *proxiedBrowser) browser() {
 	if _, err := exec.LookPath("chromium"); err != nil {
 		p.Skip("SKIPPED: chromium was not found; install it to run this test")
 	}
-	if _, err := os.Stat("../../ui/node_modules/playwright-core"); err != nil {
+	if _, err := os.Stat("../../../ui/node_modules/playwright-core"); err != nil {
 		p.Skip("SKIPPED: the console's packages are missing; run npm ci in ui")
 	}
 
@@ -343,7 +343,7 @@ func (p *proxiedBrowser) browser() {
 
 	cmd := exec.CommandContext(p.monitor.ctx, "node", "e2e/below.mjs",
 		"https://"+address.RemoteAddr().String()+"/backup")
-	cmd.Dir = "../../ui"
+	cmd.Dir = "../../../ui"
 	cmd.Env = append(os.Environ(), "BCM_PASSWORD="+p.password)
 	if out, err := output(cmd); err != nil {
 		p.Errorf("the console in Chromium: %v\n%s", err, excerpt(out))

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/pquerna/otp/totp"
 
+	"bcm/cmd/bcm/bcmtest"
 	"bcm/internal/datadir"
 	"bcm/internal/test/testenv"
 	"bcm/pki"
@@ -189,6 +191,35 @@ func TestAbortedRotationAndMissedOne(t *testing.T) {
 	g.rotate("switch")
 	g.rotate("finish", "--force")
 	g.eventually("the managers show only the new root", func() error { return g.showRoots(1) })
+	start()
+}
+
+func TestNewTokenBringsANodeBackToAStateBeforeARotation(t *testing.T) {
+	testenv.Long(t, "takes a rotation and a recovery")
+	t.Parallel() // mostly waits
+	h, dir := newManualEnv(t, "tasks/recovery.md", "--managers=1"), filepath.Join(t.TempDir(), "data")
+	start := func() (stop func(syscall.Signal)) {
+		join := h.token(1, "backup-manager") + "," + strings.TrimPrefix(h.addresses(), "https://")
+		stop = h.agent("--name", "survivor", "--data-dir", dir, "--roles", "backup-manager", "--join", join)
+		h.statusOf("survivor", "online")
+
+		return stop
+	}
+
+	stop := start()
+	h.runSection("Save a snapshot")
+	for _, step := range []string{"rotate", "switch", "finish"} {
+		h.rotate(step)
+	}
+
+	stop(syscall.SIGKILL)
+	pid := strconv.Itoa(h.member("manager-1").PID)
+	bcmtest.WriteFile(t, filepath.Join(h.host("manager-1"), "service.pid"), pid)
+	h.lose("manager-1")
+	h.runSection("Recover from a snapshot")
+
+	h.http = h.client()
+	h.statusOf("survivor", "offline")
 	start()
 }
 

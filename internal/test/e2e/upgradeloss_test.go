@@ -100,7 +100,7 @@ func (u *upgradeEnv) ranOnce(runs []string) {
 // that need root.
 func (u *upgradeEnv) followManual() {
 	u.t.Helper()
-	text, err := os.ReadFile("../../docs/upgrading.md")
+	text, err := os.ReadFile("../../../docs/tasks/upgrading.md")
 	check(u.t, err)
 	ran, shell := 0, false
 	for line := range strings.Lines(string(text)) {

@@ -20,7 +20,7 @@ func TestReadingWithoutBcmAsInTheManual(t *testing.T) {
 	kopia, err := rival.BuildKopia(t.Context(), binary(t))
 	check(t, err)
 
-	h := newManualEnvOn(t, newTestGrid(t, "--managers=1", "--storages=2", "--demo=false"), "without-bcm.md")
+	h := newManualEnvOn(t, newTestGrid(t, "--managers=1", "--storages=2", "--demo=false"), "tasks/without-bcm.md")
 	source := newImage(t, 50, 1)
 	bcmtest.WriteFile(t, filepath.Join(source, "notes"), "the first version\n")
 	bcmtest.WriteFile(t, filepath.Join(source, "folder", "large"), strings.Repeat("0123456789", 1<<20))

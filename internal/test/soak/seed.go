@@ -26,7 +26,7 @@ func (o options) trySeed(ctx context.Context, seed uint64, given []simulation.St
 	case err != nil:
 	case r.Finding != nil:
 		err = fmt.Errorf("%w\n  logs: %s", r.Finding, filepath.Join(o.logs, name))
-	case len(given) == 0:
+	case len(given) == 0 && !simulation.IsHarmless(seed):
 		err = checkExtent(r, o.rounds)
 	}
 

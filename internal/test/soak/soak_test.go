@@ -23,7 +23,7 @@ func soak(t *testing.T, args ...string) string {
 		t.Skip("needs root, the command ip, and amd64")
 	}
 
-	args = append(args, "-shrink", "0", "-parallel", "1", "-logs", "../../.stamps/soak/"+t.Name())
+	args = append(args, "-shrink", "0", "-parallel", "1", "-logs", "../../../.stamps/soak/"+t.Name())
 	out, err := exec.Command(testenv.SimulationProgram(t, "soak"), args...).CombinedOutput()
 	if t.Logf("%s", out); err != nil {
 		t.Error(err)
@@ -50,6 +50,7 @@ func TestFindings(t *testing.T) {
 		"an emptied primary":     "older-state:1 move:1 move:2 wait:1 days:1 older-state:1 heal:0",
 		"a bucket that refuses":  "bucket-full:818 repair:3076 bucket:3849 look:4800 heal:0",
 		"a copy and a clock":     "move:5116 add-client:7138 clock:2313 look:7739",
+		"no majority of disks":   "shut-down:3272 disk-full:1202 look:1952",
 		"a jump on a full disk":  "disk-full:3373 time-server:9417 heal:0",
 	} {
 		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
@@ -105,6 +106,8 @@ func TestRetentionBinAndRestores(t *testing.T) {
 		"suspicious backups":   "path-gone:4 retention:4 shrink:1 days:4 accept:1 advice:1 look:0 heal:0",
 		"the bin":              "delete:1 change:1 days:7 undelete:1 empty-bin:4 days:8 undelete:3 heal:0 free:0",
 		"the bin and prunes":   "bin-prunes:1 free:0",
+		"the only backup":      "empty-bin:3887 look:9595",
+		"mounts and imports":   "mount:1 import:1 days:3 mount:2 import:2 look:0 heal:0",
 		"killed restores":      "kill-restore:1 kill-restore:0 kill-restore:4 attributes:1 heal:0",
 	} {
 		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
@@ -115,6 +118,16 @@ func TestRetentionBinAndRestores(t *testing.T) {
 func TestLeaversAndRecoveriesDuringARotation(t *testing.T) {
 	testenv.Long(t, "needs a grid")
 	soak(t, "-steps", "backup:1 leaver:1 "+strings.Repeat("rotate-ca:3 recover:1 recover:2 ", 3)+"leaver:2 heal:0")
+}
+
+// Each step fails if it leaves an alert, or sends other messages than it should.
+func TestHarmlessEvents(t *testing.T) {
+	t.Run("weekends", func(t *testing.T) { soak(t, "-steps", "laptop-sleeps:1 laptop-weekend:1 all-off:1") })
+	t.Run("changes", func(t *testing.T) {
+		testenv.Long(t, "each event waits for messages")
+		soak(t, "-steps", "rolling-restart:1 reboots:1 leader-cable:1 five-managers:1 retire-storage:1 "+
+			"retire-server:1 renumber:1 move-manager:1")
+	})
 }
 
 func TestShrink(t *testing.T) {

@@ -5,30 +5,20 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"os"
-	"slices"
 	"strings"
 	"testing"
-	"unicode/utf8"
 )
 
-// Limits that keep one thought on a line. golangci-lint limits statements and complexity.
+// Limits that keep one thought on a line. golangci-lint limits columns, statements and complexity.
 const (
-	maxColumns        = 120 // a tab counts as four
-	maxFieldsOnLine   = 3   // a literal with more has one field on each line
-	maxAssignedValues = 2   // a longer list hides swapped values
+	maxFieldsOnLine   = 3 // a literal with more has one field on each line
+	maxAssignedValues = 2 // a longer list hides swapped values
 )
 
 // TestLines is the linter for the rules that golangci-lint doesn't have.
 func TestLines(t *testing.T) {
 	for _, path := range sources(t) {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		fset, file := parse(t, path)
-		for _, finding := range slices.Concat(wideLines(path, string(text)), denseLines(fset, file)) {
+		for _, finding := range denseLines(parse(t, path)) {
 			t.Error(finding)
 		}
 	}
@@ -55,18 +45,6 @@ func TestDenseLinesAreFound(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", statement, got, want)
 		}
 	}
-}
-
-func wideLines(path, text string) (findings []string) {
-	for i, line := range strings.Split(text, "\n") {
-		columns := utf8.RuneCountInString(line) + 3*strings.Count(line, "\t")
-		if columns > maxColumns {
-			findings = append(findings,
-				fmt.Sprintf("%s:%d has %d columns; at most %d are allowed", path, i+1, columns, maxColumns))
-		}
-	}
-
-	return findings
 }
 
 func denseLines(fset *token.FileSet, file *ast.File) (findings []string) {

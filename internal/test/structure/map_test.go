@@ -11,7 +11,7 @@ import (
 
 var update = flag.Bool("update", false, "write the map of packages")
 
-const mapFile = "../../docs/packages.md"
+const mapFile = "../../../docs/contributing/packages.md"
 
 const mapIntroduction = `# Map of packages
 

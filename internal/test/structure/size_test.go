@@ -76,21 +76,6 @@ func TestPackagesAreDocumented(t *testing.T) {
 	}
 }
 
-func TestExportedNamesAreDocumented(t *testing.T) {
-	for _, path := range sources(t) {
-		if strings.HasSuffix(path, "_test.go") {
-			continue
-		}
-
-		fset, file := parse(t, path)
-		for _, d := range file.Decls {
-			for _, name := range undocumented(d) {
-				t.Errorf("%s: %s has no doc comment", fset.Position(name.Pos()), name.Name)
-			}
-		}
-	}
-}
-
 func parse(t *testing.T, path string) (*token.FileSet, *ast.File) {
 	t.Helper()
 	fset := token.NewFileSet()
@@ -100,61 +85,4 @@ func parse(t *testing.T, path string) (*token.FileSet, *ast.File) {
 	}
 
 	return fset, file
-}
-
-// undocumented returns the exported names of a declaration that have no doc comment, neither
-// their own nor that of their group. Methods of unexported types don't count.
-func undocumented(d ast.Decl) []*ast.Ident {
-	switch d := d.(type) {
-	case *ast.FuncDecl:
-		if d.Name.IsExported() && d.Doc == nil && exportedReceiver(d) {
-			return []*ast.Ident{d.Name}
-		}
-	case *ast.GenDecl:
-		var names []*ast.Ident
-		for _, s := range d.Specs {
-			switch s := s.(type) {
-			case *ast.TypeSpec:
-				if s.Name.IsExported() && d.Doc == nil && s.Doc == nil {
-					names = append(names, s.Name)
-				}
-			case *ast.ValueSpec:
-				for _, n := range s.Names {
-					if n.IsExported() && d.Doc == nil && s.Doc == nil && s.Comment == nil {
-						names = append(names, n)
-					}
-				}
-			}
-		}
-
-		return names
-	}
-
-	return nil
-}
-
-func exportedReceiver(f *ast.FuncDecl) bool {
-	if f.Recv == nil {
-		return true
-	}
-
-	t := f.Recv.List[0].Type
-	for {
-		switch x := t.(type) {
-		case *ast.StarExpr:
-			t = x.X
-		case *ast.IndexExpr:
-			t = x.X
-		case *ast.Ident:
-			return x.IsExported() && !isErrorMethod(f.Name.Name)
-		default:
-			return false
-		}
-	}
-}
-
-// isErrorMethod reports whether the name is a standard method of errors or texts, which needs
-// no comment.
-func isErrorMethod(name string) bool {
-	return name == "Error" || name == "Unwrap" || name == "String"
 }

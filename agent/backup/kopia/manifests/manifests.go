@@ -3,10 +3,12 @@ package manifests
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/manifest"
@@ -14,6 +16,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/layout"
 	"bcm/agent/storage/blob"
 	"bcm/fsm"
 )
@@ -26,16 +29,33 @@ const (
 	tagTask    = "bcm-task"
 	tagSource  = "bcm-source" // the paths, as JSON
 	TagMoved   = "bcm-moved"  // set if moved files may be missing
+	tagTaken   = "bcm-taken"  // of an import, in RFC 3339
+	tagLayout  = "bcm-layout" // as JSON
 )
 
 // Tags returns the tags that identify the task, the run and the attempt of a backup.
 func Tags(o backup.BackupOptions) map[string]string {
-	return map[string]string{
+	tags := map[string]string{
 		TagRun:     o.Run,
 		TagAttempt: strconv.Itoa(int(o.Attempt)),
 		tagFence:   blob.Fence(o.Fence).String(),
 		tagTask:    o.Task,
 	}
+	if !o.Taken.IsZero() {
+		tags[tagTaken] = o.Taken.UTC().Format(time.RFC3339Nano)
+	}
+	if o.Layout != nil {
+		encoded, _ := json.Marshal(o.Layout) // it has only texts
+		tags[tagLayout] = string(encoded)
+	}
+
+	return tags
+}
+
+// Layout returns the description of the client's disks, if the snapshot has one.
+func Layout(m *snapshot.Manifest) (all []layout.Section, err error) {
+	err = json.Unmarshal([]byte(cmp.Or(m.Tags[tagLayout], "null")), &all)
+	return all, err
 }
 
 // Fence returns the fence of the attempt that made a snapshot, or the zero value if it is
@@ -63,6 +83,9 @@ func Describe(m *snapshot.Manifest) backup.Snapshot {
 		Ended:      m.EndTime.ToTime(),
 		Incomplete: m.IncompleteReason != "",
 		NewFiles:   int64(m.Stats.NonCachedFiles),
+	}
+	if taken, err := time.Parse(time.RFC3339, m.Tags[tagTaken]); err == nil {
+		s.Taken = &taken
 	}
 	if m.RootEntry == nil || m.RootEntry.DirSummary == nil {
 		return s
@@ -130,7 +153,8 @@ func LoadComplete(ctx context.Context, rep repo.Repository, id backup.SnapshotID
 
 	incomplete := err == nil && m.IncompleteReason != ""
 	if incomplete || errors.Is(err, snapshot.ErrSnapshotNotFound) {
-		return nil, fsm.WithCause(fsm.CauseDamage, fmt.Errorf("%w: snapshot %s", backup.ErrNotFound, id))
+		return nil, fsm.WithCause(fsm.CauseDamage,
+			fmt.Errorf("%w: snapshot %s is missing in the repository", backup.ErrNotFound, id))
 	}
 	if err != nil {
 		return nil, err

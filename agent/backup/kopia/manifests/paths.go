@@ -16,6 +16,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // SetSourcePaths stores the source paths in the tags of a snapshot.
@@ -53,7 +54,7 @@ func CandidatePaths(m *snapshot.Manifest, at string) []string {
 			name = "" // the source is the root itself
 		}
 
-		all = append(all, path.Join("/", tree.StoredName(name), rest))
+		all = append(all, path.Join("/", filename.Stored(name), rest))
 	}
 
 	// Where sources overlap, the inner one has the files, and the outer one only a link to them.

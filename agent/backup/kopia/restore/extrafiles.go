@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // namesPerRead is how many names of a directory on disk are read at once.
@@ -29,7 +30,7 @@ func (r *restorer) findExtraFiles(dir pendingDir, children iter.Seq2[*tree.Selec
 
 	child, err, more := next()
 	for name, listErr := range remover.Find(dir.rel) {
-		stored := tree.StoredName(name)
+		stored := filename.Stored(name)
 		for more && err == nil && child.Entry.Name < stored {
 			child, err, more = next()
 		}
@@ -81,7 +82,7 @@ func (r *restorer) sortedNames(dir *os.File) iter.Seq2[string, error] {
 			var names []string
 			names, err = dir.Readdirnames(namesPerRead)
 			for i := 0; i < len(names) && err == nil; i++ {
-				err = sorter.Add(tree.StoredName(names[i]))
+				err = sorter.Add(filename.Stored(names[i]))
 			}
 		}
 
@@ -92,7 +93,7 @@ func (r *restorer) sortedNames(dir *os.File) iter.Seq2[string, error] {
 
 		for name, err := range sorter.All() {
 			if err == nil {
-				name, err = tree.DiskName(name)
+				name, err = filename.OnDisk(name)
 			}
 			if !yield(name, err) || err != nil {
 				return

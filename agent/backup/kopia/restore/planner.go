@@ -13,6 +13,7 @@ import (
 	"bcm/agent/backup/kopia/cut"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // plannedPart is a part of a divided restore, as the coordinator knows it.
@@ -145,7 +146,7 @@ func (r *restorer) walkRange(ctx context.Context, dir *tree.Selection, out *targ
 			return err
 		}
 
-		name, err := tree.DiskName(child.Entry.Name)
+		name, err := filename.OnDisk(child.Entry.Name)
 		if err != nil {
 			return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
 		}

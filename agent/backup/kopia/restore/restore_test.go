@@ -7,7 +7,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/spill"
-	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 func TestUnsafeNamesAreRefused(t *testing.T) {
@@ -16,11 +16,11 @@ func TestUnsafeNamesAreRefused(t *testing.T) {
 		want           error
 	}{
 		{stored: "b", before: "a"},
-		{stored: tree.StoredName("\xff")},
-		{stored: "b", before: "b", want: tree.ErrName},
-		{stored: "..", want: tree.ErrName},
-		{stored: "a/b", want: tree.ErrName},
-		{stored: "\U0010FE61", want: tree.ErrName}, // a second spelling of "a"
+		{stored: filename.Stored("\xff")},
+		{stored: "b", before: "b", want: filename.ErrInvalid},
+		{stored: "..", want: filename.ErrInvalid},
+		{stored: "a/b", want: filename.ErrInvalid},
+		{stored: "\U0010FE61", want: filename.ErrInvalid}, // a second spelling of "a"
 	}
 
 	for _, test := range tests {

@@ -17,6 +17,7 @@ import (
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
+	"bcm/internal/filename"
 )
 
 var errNoOrigin = errors.New("the backup doesn't contain the original path; specify a directory to restore to")
@@ -73,7 +74,7 @@ func destinationsByOrigin(
 			return nil, err
 		}
 
-		name, err := tree.DiskName(p.Entry.Name)
+		name, err := filename.OnDisk(p.Entry.Name)
 		i := slices.Index(names, name)
 		if err != nil || i < 0 {
 			return nil, fmt.Errorf("%w: %q: %w", backup.ErrTarget, p.Entry.Name, errNoOrigin)

@@ -12,6 +12,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // walkAll creates the directories and queues their content. The caller must close r.targets.
@@ -67,7 +68,7 @@ func (r *restorer) enqueueSingle(ctx context.Context, dest destination, out *tar
 	name := dest.name
 	if name == "" {
 		var err error
-		if name, err = tree.DiskName(dest.selection.Entry.Name); err != nil {
+		if name, err = filename.OnDisk(dest.selection.Entry.Name); err != nil {
 			return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
 		}
 	}
@@ -174,14 +175,14 @@ func (r *restorer) walkChildren(
 
 // checkedName returns the name on disk of an entry. last is the name of the entry before it.
 func checkedName(stored, last string) (string, error) {
-	name, err := tree.DiskName(stored)
+	name, err := filename.OnDisk(stored)
 	switch {
 	case err != nil:
 		return "", err
-	case tree.StoredName(name) != stored: // another entry may have the same name on disk
-		return "", tree.ErrName
+	case filename.Stored(name) != stored: // another entry may have the same name on disk
+		return "", filename.ErrInvalid
 	case stored == last:
-		return "", fmt.Errorf("%w: the name occurs twice in one directory", tree.ErrName)
+		return "", fmt.Errorf("%w: the name occurs twice in one directory", filename.ErrInvalid)
 	}
 
 	return name, nil

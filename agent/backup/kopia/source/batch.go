@@ -13,6 +13,7 @@ import (
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/spill"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // batchesAtOnce is how many batches of a directory are read at once. With several, the last files of one
@@ -150,7 +151,7 @@ func (*batchDir) Child(context.Context, string) (fs.Entry, error) { return nil, 
 func (d *batchDir) Iterate(context.Context) (fs.DirectoryIterator, error) {
 	onDisk := make([]string, len(d.names))
 	for i, name := range d.names {
-		onDisk[i], _ = tree.DiskName(name) // it came from the disk
+		onDisk[i], _ = filename.OnDisk(name) // it came from the disk
 	}
 
 	return failingIterator{d.parent.loader.entries(onDisk)}, nil

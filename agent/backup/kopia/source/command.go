@@ -15,8 +15,8 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
+	"bcm/internal/filename"
 )
 
 // openCommand returns a source with one file: what a command writes to its standard output.
@@ -24,7 +24,7 @@ func openCommand(s fsm.Source, runner backup.Runner) (*Source, error) {
 	if len(s.Paths) > 0 || s.Name == "" {
 		return nil, fmt.Errorf("%w: a command needs a name for its output, and no paths", backup.ErrSource)
 	}
-	if _, err := tree.DiskName(s.Name); err != nil {
+	if _, err := filename.OnDisk(s.Name); err != nil {
 		return nil, fmt.Errorf("%w: %q isn't a valid file name", backup.ErrSource, s.Name)
 	}
 	if s.Shell && len(s.Command) != 1 {
@@ -34,7 +34,7 @@ func openCommand(s fsm.Source, runner backup.Runner) (*Source, error) {
 	now, r := time.Now(), &reader{limits: newReadLimits(0, 0, false)}
 	stream := &streamNode{
 		node: node{
-			name:     tree.StoredName(s.Name),
+			name:     filename.Stored(s.Name),
 			mode:     0o600,
 			modified: now,
 		},
@@ -174,21 +174,24 @@ func (c *command) wait() error {
 	if err != nil && c.op.Stopping() {
 		c.result = fmt.Errorf("%w: command %s: %w", backup.ErrCanceled, c.cmd.Name, err)
 	} else if err != nil {
-		text := strings.TrimSpace(c.stderr.String())
-		if text != "" {
-			text = ": " + text
-		}
+		text := c.stderr.Explain(fmt.Sprintf("command %s: %v", c.cmd.Name, err))
 		if c.longestPause >= notablePause {
 			text += fmt.Sprintf("; its output was not read for %v, because the upload was slow: "+
 				"raise the time limits of the program and its server", c.longestPause.Round(time.Second))
 		}
 
-		c.result = fmt.Errorf("%w: command %s: %w%s", backup.ErrSource, c.cmd.Name, err, text)
+		c.result = commandError(text)
 		c.op.Fail(c.result)
 	}
 
 	return c.result
 }
+
+// commandError is a [backup.ErrSource] whose text begins with the command's own words.
+type commandError string
+
+func (e commandError) Error() string { return string(e) }
+func (commandError) Unwrap() error   { return backup.ErrSource }
 
 // reportLeftover names the processes that still had the output open when reading it ended.
 func (c *command) reportLeftover() {

@@ -10,8 +10,8 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/exclude"
 	"bcm/agent/backup/kopia/attributes"
-	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
+	"bcm/internal/filename"
 )
 
 // maxLinks is how many links in a row the kernel follows.
@@ -33,14 +33,14 @@ func (s *Source) plannedCoverage(given fsm.Source, roots []exclude.Root) attribu
 	}
 
 	for _, t := range s.sourcePaths {
-		name := tree.StoredName(t.name)
+		name := filename.Stored(t.name)
 		if s.singleDir {
 			name = "."
 		}
 
 		c.Origins[name] = t.origin
 		for _, rel := range t.nested {
-			stored := path.Join(name, tree.StoredName(rel))
+			stored := path.Join(name, filename.Stored(rel))
 			c.Nested = append(c.Nested, stored)
 
 			isAboutPath := func(w backup.Warning) bool { return path.Clean(w.Path) == path.Join(t.path, rel) }
@@ -201,7 +201,7 @@ func (s *Scope) LeftOut(at string, dir bool) bool {
 		top, rel, _ = strings.Cut(at, "/")
 	}
 
-	root, ok := s.coverage.Origins[tree.StoredName(top)]
+	root, ok := s.coverage.Origins[filename.Stored(top)]
 	if !ok || containsPath(s.coverage.Skipped, ".") || containsPath(s.coverage.Skipped, top) {
 		return true
 	}
@@ -210,7 +210,7 @@ func (s *Scope) LeftOut(at string, dir bool) bool {
 		switch at := path.Join(top, rel); {
 		case containsPath(s.coverage.Skipped, at):
 			return true
-		case slices.Contains(s.coverage.Nested, tree.StoredName(at)):
+		case slices.Contains(s.coverage.Nested, filename.Stored(at)):
 			return false
 		case s.excludes.Excludes(root, rel, dir):
 			return true
@@ -224,6 +224,6 @@ func (s *Scope) LeftOut(at string, dir bool) bool {
 
 // containsPath reports whether a path on disk is in a sorted list of stored paths.
 func containsPath(sorted []string, at string) bool {
-	_, found := slices.BinarySearch(sorted, tree.StoredName(at))
+	_, found := slices.BinarySearch(sorted, filename.Stored(at))
 	return found
 }

@@ -27,7 +27,8 @@ const liveLogAge = 10 * time.Minute
 // warnOfDatabase warns if an entry of a source path belongs to a database that is in use, unless it is
 // read from a snapshot.
 func (n *diskNode) warnOfDatabase(from *sourcePath) {
-	const advice = "so the copy may be damaged: back up a dump or a snapshot, as in the recipe for %s (docs/backups.md)"
+	const advice = "so the copy may be damaged: back up a dump or a snapshot, " +
+		"as in the recipe for %s (docs/tasks/recipes.md)"
 
 	server, isServer := servers[n.diskName]
 	file, isLog := strings.CutSuffix(n.diskName, "-wal")
@@ -46,7 +47,7 @@ func (n *diskNode) warnOfDatabase(from *sourcePath) {
 // withoutLog is the warning for an SQLite database whose log is not empty and not in the backup. The age
 // of the log doesn't matter: commits can stay in it for as long as the database is open.
 const withoutLog = "the newest changes of this database may be in its file -wal, which the backup leaves out: " +
-	"back up a dump, as in the recipe for SQLite (docs/backups.md)"
+	"back up a dump, as in the recipe for SQLite (docs/tasks/recipes.md)"
 
 // warnOfDatabasePath warns of a database that is itself a path of the source.
 func (n *diskNode) warnOfDatabasePath(from *sourcePath) {

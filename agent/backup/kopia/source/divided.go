@@ -9,6 +9,7 @@ import (
 
 	"bcm/agent/backup/exclude"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // In a divided backup, several nodes read the same source. Each part stores a range of its paths. The
@@ -122,7 +123,7 @@ func (d *dirNode) namesInPart(names []string) []string {
 	}
 
 	wants := d.reader.Divided.Wants(d.rel)
-	return slices.DeleteFunc(names, func(name string) bool { return wants != nil && !wants(tree.StoredName(name)) })
+	return slices.DeleteFunc(names, func(name string) bool { return wants != nil && !wants(filename.Stored(name)) })
 }
 
 // finishedEntries returns the entries that other parts have finished, or nil if there are none.

@@ -15,7 +15,7 @@ import (
 
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // These types present the source to kopia. The documentation of the engine says why they
@@ -115,7 +115,7 @@ func (s *reader) nodeAt(in *dirNode, fd *os.File, diskName, name string) diskNod
 		parent:   in,
 		fd:       fd,
 		diskName: diskName,
-		node:     node{name: tree.StoredName(name)},
+		node:     node{name: filename.Stored(name)},
 	}
 
 	if in != nil {
@@ -227,7 +227,7 @@ type unreadableNode struct {
 }
 
 func newUnreadableNode(name string) *unreadableNode {
-	return &unreadableNode{node: node{name: tree.StoredName(name)}}
+	return &unreadableNode{node: node{name: filename.Stored(name)}}
 }
 
 func (b *unreadableNode) ErrorInfo() error { return b.err }

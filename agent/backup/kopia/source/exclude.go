@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"bcm/agent/folders"
+	"bcm/internal/filename"
 )
 
 // skipReason says why the content of a directory is left out. It completes the sentence "It is
@@ -23,6 +24,7 @@ const (
 	snapshotCopy    skipReason = "a snapshot"
 	readOnlyImage   skipReason = "a read-only image"
 	containerMount  skipReason = "the mount of a container"
+	backupMount     skipReason = "a mounted backup"
 	nestedSubvolume skipReason = "a subvolume of its own, which the snapshot doesn't contain"
 )
 
@@ -74,6 +76,24 @@ func (s *reader) skipContent(d *dirNode, names []string) bool {
 	d.onlyForNestedPaths = d.sourcePath.includesBelow(d.relToSource)
 
 	return !d.onlyForNestedPaths
+}
+
+// skipBackupMount reports whether an entry of a directory is a mounted backup that no source path leads into.
+func (s *reader) skipBackupMount(in *dirNode, name string) bool {
+	rel := path.Join(in.relToSource, name)
+	if in.sourcePath.includes(rel) || in.sourcePath.includesBelow(rel) || !isBackupMount(in.opened, name) {
+		return false
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.skipped = append(s.skipped, SkippedFolder{
+		Path:   path.Join(in.rel, filename.Stored(name)),
+		Origin: path.Join(in.origin(), name),
+		Reason: string(backupMount),
+	})
+	return true
 }
 
 // whyLeftOut returns the reason to leave out the content of an open directory, or "".

@@ -1,11 +1,17 @@
 package source
 
 import (
+	"fmt"
+	"os"
+	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"bcm/internal/mounttable"
 )
 
 const zfsMagic = 0x2fc12fc1
@@ -103,4 +109,21 @@ func isBtrfsSnapshot(fd int) bool {
 	var none [16]byte
 
 	return info.flags&subvolumeReadOnly != 0 && info.parent != none && info.received == none
+}
+
+// isBackupMount reports whether "bcm backup mount" covers a name in a directory. It doesn't touch the mount, which
+// may be dead or belong to another user.
+func isBackupMount(dir *os.File, name string) bool {
+	parent, err := os.Readlink(fmt.Sprint("/proc/self/fd/", dir.Fd()))
+	mounts, _ := mounttable.Read() // without the table, it is backed up
+
+	// A later mount at the same place, or above it, hides an earlier one.
+	point := path.Join(parent, name)
+	for _, m := range slices.Backward(mounts) {
+		if strings.HasPrefix(point+"/", m.Point+"/") {
+			return err == nil && m.Type == mounttable.BackupType && m.Point == point
+		}
+	}
+
+	return false
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kopia/kopia/snapshot"
 
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // finishedEntry is a file or a whole directory that a part of a divided backup has stored already. It poses
@@ -82,7 +83,7 @@ func (f *finishedEntries) Take(names []string) (finished []fs.Entry, rest []stri
 	}
 
 	for _, name := range names {
-		if e, ok := f.loaded.LoadAndDelete(tree.StoredName(name)); ok {
+		if e, ok := f.loaded.LoadAndDelete(filename.Stored(name)); ok {
 			finished = append(finished, e.(fs.Entry))
 		} else {
 			rest = append(rest, name)

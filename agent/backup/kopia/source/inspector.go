@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 	"bcm/internal/mounttable"
 	"bcm/internal/panics"
 )
@@ -74,7 +75,7 @@ func (s *Source) newInspector() *Inspector {
 
 	for _, t := range s.sourcePaths {
 		ins.Paths = append(ins.Paths, OpenPath{
-			Name:     tree.StoredName(t.name),
+			Name:     filename.Stored(t.name),
 			Path:     t.path,
 			Dir:      int(t.fd.Fd()),
 			DiskName: t.diskName,
@@ -211,7 +212,7 @@ func (ins *Inspector) readNames(dir *os.File, folder string, found func(string, 
 		release()
 
 		for _, e := range entries {
-			name := tree.StoredName(e.Name())
+			name := filename.Stored(e.Name())
 			if !ins.LeftOut(path.Join(folder, name), e.IsDir()) && !found(name, e.IsDir()) {
 				return
 			}
@@ -258,7 +259,7 @@ func (ins *Inspector) pathsOf(mounts []mounttable.Mount) (paths []string) {
 		for _, m := range mounts {
 			rel, ok := strings.CutPrefix(m.Point, strings.TrimSuffix(resolved, "/")+"/")
 			if ok && rel != "" {
-				paths = append(paths, path.Join(t.Name, tree.StoredName(rel)))
+				paths = append(paths, path.Join(t.Name, filename.Stored(rel)))
 			}
 		}
 	}

@@ -78,6 +78,12 @@ func (it *dirIterator) Next(ctx context.Context) (fs.Entry, error) {
 func (d *dirNode) entry(name string, st *unix.Stat_t, err error) fs.Entry {
 	d.recheckUnreadable(maxUnreadable)
 
+	mayBeMount := errors.Is(err, unix.EACCES) || errors.Is(err, unix.ENOTCONN) ||
+		err == nil && st.Mode&unix.S_IFMT == unix.S_IFDIR && st.Dev != d.stat.Dev
+	if mayBeMount && d.reader.skipBackupMount(d, name) {
+		return nil
+	}
+
 	n := d.reader.nodeAt(d, d.opened, name, name)
 	if err != nil {
 		e := newUnreadableNode(name)

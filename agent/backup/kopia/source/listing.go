@@ -11,7 +11,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/spill"
-	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // spillBytesPerEntry scales the memory for sorting with [Options.HugeFolder].
@@ -42,7 +42,7 @@ func (d *dirNode) listEntries(ctx context.Context, first []string, readMore name
 	if d.previous.HasHuge() || loader.finished != nil {
 		stored := make([]string, len(names))
 		for i, name := range names {
-			stored[i] = tree.StoredName(name)
+			stored[i] = filename.Stored(name)
 		}
 
 		slices.Sort(stored)
@@ -91,7 +91,7 @@ func (d *dirNode) addToSorter(ctx context.Context, names []string, sorter *spill
 	}
 
 	for _, name := range names {
-		if err := sorter.Add(tree.StoredName(name)); err != nil {
+		if err := sorter.Add(filename.Stored(name)); err != nil {
 			provider.OperationOf(ctx).Fail(err) // kopia would only skip the directory
 			return err
 		}

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // If a file is moved during a backup from a directory that hasn't been read yet to one that
@@ -185,7 +185,7 @@ func (s *reader) topFolders() []string {
 
 	var all []string
 	for _, t := range s.source.sourcePaths {
-		all = append(all, tree.StoredName(t.name))
+		all = append(all, filename.Stored(t.name))
 	}
 
 	return all
@@ -196,7 +196,7 @@ func (s *reader) locateOnDisk(rel string) (fd int, inside string) {
 	paths := s.source.sourcePaths
 	if !s.source.singleDir {
 		name, rest, _ := strings.Cut(rel, "/")
-		i := slices.IndexFunc(paths, func(t sourcePath) bool { return tree.StoredName(t.name) == name })
+		i := slices.IndexFunc(paths, func(t sourcePath) bool { return filename.Stored(t.name) == name })
 		if i < 0 {
 			return -1, ""
 		}
@@ -206,7 +206,7 @@ func (s *reader) locateOnDisk(rel string) (fd int, inside string) {
 
 	parts := strings.Split(rel, "/")
 	for i, part := range parts {
-		if name, err := tree.DiskName(part); err == nil {
+		if name, err := filename.OnDisk(part); err == nil {
 			parts[i] = name
 		}
 	}

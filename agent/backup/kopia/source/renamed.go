@@ -9,6 +9,7 @@ import (
 	"github.com/kopia/kopia/snapshot"
 
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // A renamed folder has no earlier version under its name. It borrows those of the folders that have
@@ -44,7 +45,7 @@ func (all previousVersions) subfolders() (found vanishedFolders) {
 // dropListed removes the folders that still exist.
 func (v *vanishedFolders) dropListed(diskNames []string) {
 	for i := 0; i < len(diskNames) && len(v.byName) > 0; i++ {
-		delete(v.byName, tree.StoredName(diskNames[i]))
+		delete(v.byName, filename.Stored(diskNames[i]))
 	}
 }
 

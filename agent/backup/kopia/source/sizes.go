@@ -18,6 +18,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
+	"bcm/internal/filename"
 	"bcm/internal/mounttable"
 )
 
@@ -89,7 +90,7 @@ func (m measurer) locate(at string) (stored string, ok bool) {
 			if !m.source.singleDir {
 				rel = path.Join(t.name, rel)
 			}
-			stored, longest = tree.StoredName(rel), len(t.path)
+			stored, longest = filename.Stored(rel), len(t.path)
 		}
 	}
 

@@ -120,7 +120,7 @@ const writeBackEvery = 32 << 20
 
 // copySparse copies a file and creates holes for blocks of zeros.
 func copySparse(fd int, content io.Reader, buf []byte, onWrite func(int64)) (size int64, _ error) {
-	out := sparse.Writer{FD: fd}
+	out := sparse.Writer{File: sparse.Descriptor(fd)}
 	for {
 		n, err := io.ReadFull(content, buf)
 		if _, err := out.Write(buf[:n]); err != nil {

@@ -30,6 +30,9 @@ type File struct {
 	ahead  []*readahead.Piece           // of that chunk and the following ones; nil for those that kopia reads
 	queue  *readahead.Queue             // its own, if it has one
 
+	list  *ChunkList  // if set, chunks has only a part of it
+	pages []chunkPage // that follow those chunks
+
 	chunk    io.ReadSeekCloser // nil between two chunks
 	position int64
 	err      error
@@ -38,7 +41,7 @@ type File struct {
 func (f *File) load() (err error) {
 	list, isLarge := f.id.IndexObjectID()
 	switch {
-	case f.chunks != nil:
+	case f.chunks != nil || f.list != nil:
 	case isLarge:
 		f.chunks, err = f.reader.Chunks(f.ctx, list)
 	default:
@@ -46,6 +49,18 @@ func (f *File) load() (err error) {
 	}
 
 	return err
+}
+
+// hasMore reports whether more than n chunks are still to be opened.
+func (f *File) hasMore(n int) bool {
+	if f.next+n >= len(f.chunks) && len(f.pages) > 0 && f.err == nil {
+		more, err := f.list.read(f.pages[0])
+		f.fail(err)
+		f.chunks, f.next = append(f.chunks[f.next:], more...), 0
+		f.pages = f.pages[1:]
+	}
+
+	return f.next+n < len(f.chunks)
 }
 
 // expectNext adds one more chunk to a queue.
@@ -70,7 +85,7 @@ func (f *File) nextPiece() (piece *readahead.Piece) {
 		f.queue = readahead.NewQueue(f.ctx, f.reader.source, growth)
 	}
 
-	for f.queue != nil && f.next+len(f.ahead) < len(f.chunks) && (len(f.ahead) == 0 || f.queue.WantsMore()) {
+	for f.queue != nil && f.hasMore(len(f.ahead)) && (len(f.ahead) == 0 || f.queue.WantsMore()) {
 		f.expectNext(f.queue)
 	}
 	if len(f.ahead) > 0 {
@@ -82,7 +97,8 @@ func (f *File) nextPiece() (piece *readahead.Piece) {
 
 // openNext opens the next chunk at the position of the file.
 func (f *File) openNext() (err error) {
-	wanted, piece := f.chunks[f.next], f.nextPiece()
+	wanted := f.chunks[f.next]
+	piece := f.nextPiece()
 	defer piece.Skip()
 	f.next++
 
@@ -110,7 +126,7 @@ func (f *File) openNext() (err error) {
 func (f *File) hasChunk() bool {
 	if f.err == nil && f.chunk == nil {
 		f.fail(f.load())
-		if f.err == nil && f.next < len(f.chunks) {
+		if f.err == nil && f.hasMore(0) {
 			f.fail(f.openNext())
 		}
 	}
@@ -162,6 +178,12 @@ func (f *File) discardChunk() (int64, error) {
 func (f *File) ReadAt(p []byte, offset int64) (int, error) {
 	if offset != f.position {
 		f.fail(errors.Join(f.stop(), f.load()))
+		if f.list != nil {
+			f.chunks, f.next = nil, 0
+			f.pages = f.list.pagesFrom(offset)
+			f.hasMore(0)
+		}
+
 		f.position = offset
 		f.next = max(sort.Search(len(f.chunks), func(i int) bool { return f.chunks[i].Start > offset })-1, 0)
 	}

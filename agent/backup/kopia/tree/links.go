@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"slices"
 )
@@ -81,6 +82,15 @@ func joinAcrossDeviceChange(entries []*Entry, groups [][]int) (joined [][]int) {
 
 	slices.SortFunc(joined, slices.Compare)
 	return joined
+}
+
+// LinkIdentity returns a text that only names of the same file share, or "" for a file with one name. Unlike
+// [GroupLinks], it separates names that were cut into different chunks.
+func (e *Entry) LinkIdentity() string {
+	if e.Attributes.LinkKey == "" {
+		return ""
+	}
+	return fmt.Sprintf("%.16x", sha256.Sum256([]byte(e.Attributes.LinkKey+" "+e.fingerprint())))
 }
 
 // fingerprint returns everything that the names of a file have in common after a restore.

@@ -1,14 +1,17 @@
 package tree
 
-import "testing"
+import (
+	"bcm/internal/filename"
+	"testing"
+)
 
 func FuzzNames(f *testing.F) {
 	f.Add("plain")
 	f.Add("caf\xe9")
 	f.Add("\U0010FEE9\xff")
 	f.Fuzz(func(t *testing.T, name string) {
-		stored := StoredName(name)
-		back, err := DiskName(stored)
+		stored := filename.Stored(name)
+		back, err := filename.OnDisk(stored)
 		if err == nil && back != name {
 			t.Errorf("%q becomes %q and then %q", name, stored, back)
 		}

@@ -70,9 +70,13 @@ type contentBuffer struct {
 // buffer is a buffer to which kopia can write.
 type buffer struct{ bytes.Buffer }
 
-// newBuffer returns a buffer with room for size bytes. Growing a buffer later would first fill the
-// new bytes with zeros.
-func newBuffer(size int) buffer { return buffer{*bytes.NewBuffer(make([]byte, 0, size))} }
+// reserve empties the buffer, and makes room for a content. Growing it would first fill the new bytes with zeros.
+func (b *buffer) reserve(size uint32) {
+	if need := int(size) + bytes.MinRead; b.Cap() < need {
+		b.Buffer = *bytes.NewBuffer(make([]byte, 0, max(need, min(2*b.Cap(), MaxChunkSize+bufferOverhead))))
+	}
+	b.Reset()
+}
 
 // Length returns the number of bytes.
 func (b *buffer) Length() int { return b.Len() }
@@ -96,8 +100,7 @@ func (p *packReader) open(ctx context.Context, id content.ID, ahead *readahead.P
 	}
 
 	c := p.getBuffer(info.OriginalLength >= LargeFileSize)
-	c.encrypted.Reset()
-	c.encrypted.Grow(int(info.PackedLength) + bytes.MinRead)
+	c.encrypted.reserve(info.PackedLength)
 	if ahead != nil && ahead.Range == rangeOf(info) {
 		sealed := c.encrypted.AvailableBuffer()[:ahead.Length]
 		if ahead.Read(ctx, sealed) == nil && c.unpack(info, sealed) == nil {
@@ -128,9 +131,9 @@ func (p *packReader) getBuffer(large bool) *contentBuffer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	unused, capacity := &p.small, LargeFileSize+bufferOverhead
+	unused := &p.small
 	if large {
-		unused, capacity = &p.large, MaxChunkSize+bufferOverhead
+		unused = &p.large
 	}
 
 	if n := len(*unused); n > 0 {
@@ -139,13 +142,7 @@ func (p *packReader) getBuffer(large bool) *contentBuffer {
 		return c
 	}
 
-	return &contentBuffer{
-		packs:     p,
-		freeList:  unused,
-		keyHash:   hmac.New(sha256.New, p.secret),
-		encrypted: newBuffer(capacity),
-		plain:     newBuffer(capacity),
-	}
+	return &contentBuffer{packs: p, freeList: unused, keyHash: hmac.New(sha256.New, p.secret)}
 }
 
 // Close implements [io.Closer].
@@ -209,8 +206,7 @@ const headerSize = 4
 
 // decompress decompresses a content.
 func (c *contentBuffer) decompress(info content.Info, from []byte) ([]byte, error) {
-	c.plain.Reset()
-	c.plain.Grow(int(info.OriginalLength) + bytes.MinRead)
+	c.plain.reserve(info.OriginalLength)
 
 	switch info.CompressionHeaderID {
 	case compression.HeaderZstdDefault, compression.HeaderZstdFastest,

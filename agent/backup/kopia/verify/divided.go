@@ -13,8 +13,8 @@ import (
 	"github.com/kopia/kopia/snapshot"
 
 	"bcm/agent/backup"
-	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
+	"bcm/internal/filename"
 	"bcm/internal/panics"
 )
 
@@ -192,7 +192,7 @@ func (c *coordinator) readHere(ctx context.Context, s partSpec) error {
 	}
 
 	// A directory with an invalid name in it is readable, and checkStructure finds the name itself.
-	maps.DeleteFunc(v.damaged, func(_ object.ID, err error) bool { return errors.Is(err, tree.ErrName) })
+	maps.DeleteFunc(v.damaged, func(_ object.ID, err error) bool { return errors.Is(err, filename.ErrInvalid) })
 	maps.Copy(c.damage, v.damaged)
 
 	c.req.Meter.AddDone(done.files, done.bytes)

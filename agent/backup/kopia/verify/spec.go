@@ -10,7 +10,7 @@ import (
 	"github.com/kopia/kopia/snapshot"
 
 	"bcm/agent/backup/kopia/cut"
-	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 )
 
 // A verification is cut in one tree for all tasks. The first name of each path stands for a client and task,
@@ -54,7 +54,7 @@ func (s partSpec) filter(snapshots []*snapshot.Manifest) []*snapshot.Manifest {
 const escapedSlash = ".\xff"
 
 // rootPath returns the path of a snapshot's root, which is the same for all snapshots of a task.
-func rootPath(m *snapshot.Manifest) string { return pathOf(tree.StoredName(m.Source.String())) }
+func rootPath(m *snapshot.Manifest) string { return pathOf(filename.Stored(m.Source.String())) }
 
 // pathOf joins names to a path.
 func pathOf(names ...string) string {

@@ -19,6 +19,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/internal/filename"
 	"bcm/internal/panics"
 )
 
@@ -213,7 +214,7 @@ func (v *verification) walk(ctx context.Context, item verifyItem) {
 			return
 		}
 
-		if _, err := tree.DiskName(entry.Name); err != nil {
+		if _, err := filename.OnDisk(entry.Name); err != nil {
 			v.recordDamage(ctx, item, fmt.Errorf("%w: %q", err, entry.Name))
 			continue
 		}

@@ -80,7 +80,7 @@ func TestCheckNamesMissingRightsOfAmazon(t *testing.T) {
 func TestPolicyOfTheManualIsEnough(t *testing.T) {
 	t.Parallel()
 
-	manual, err := os.ReadFile("../../../../docs/buckets.md")
+	manual, err := os.ReadFile("../../../../docs/tasks/buckets.md")
 	if err != nil {
 		t.Fatal(err)
 	}

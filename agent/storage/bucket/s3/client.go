@@ -14,6 +14,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"bcm/fsm"
+	"bcm/internal/dial"
 )
 
 // Client makes requests to one prefix of a bucket. It is safe for concurrent use.
@@ -106,6 +107,7 @@ func newTransport(authorities []byte) (*http.Transport, error) {
 	protocols.SetHTTP1(true)
 
 	return &http.Transport{
+		DialContext:           dial.Context,
 		Proxy:                 http.ProxyFromEnvironment,
 		TLSClientConfig:       settings,
 		Protocols:             protocols,

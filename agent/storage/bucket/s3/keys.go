@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"bcm/internal/dial"
 )
 
 // Keys sign requests.
@@ -66,6 +68,7 @@ func (k *keyring) get(refused *Keys) (Keys, error) {
 func MachineRole() KeySource {
 	role := credentials.NewIAM(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"))
 	client := &http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{
+		DialContext: dial.Context,
 		Proxy: func(r *http.Request) (*url.URL, error) {
 			if r.URL.Scheme != "https" { // the machine's own service, which no proxy can reach
 				return nil, nil

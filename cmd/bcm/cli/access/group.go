@@ -137,7 +137,8 @@ func (g *groupFlags) flags(cmd *cobra.Command) {
 		"LDAP or AD group whose members get this one, also on SEP sesam servers; may be repeated; '' for none")
 	f.StringArrayVar(&g.claims, "claim", nil,
 		"PROVIDER=GROUP of OpenID Connect whose members get this one; may be repeated; '' for none")
-	f.BoolVar(&g.requireFactor, "require-factor", false, "members need a second factor to log in")
+	f.BoolVar(&g.requireFactor, "require-factor", false,
+		"members need a second factor to log in; a provider of OpenID Connect must report it")
 	g.limit.flags(cmd)
 	f.IntVar(&g.rank, "rank", 0, "0 to 100; users can't manage users of a higher rank")
 

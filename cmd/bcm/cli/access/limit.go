@@ -35,6 +35,13 @@ func (l *limitFlags) change(cmd *cobra.Command) (client.GroupChange, error) {
 		if !ok {
 			return client.GroupChange{}, usage.Errorf("--client-label %q: write it as name=value", label)
 		}
+
+		earlier, repeated := labels[name]
+		if repeated && earlier != value {
+			return client.GroupChange{}, usage.Errorf("--client-label: all labels must match, and no client has "+
+				"two values for %q; make a group or token for each value", name)
+		}
+
 		labels[name] = value
 	}
 

@@ -37,7 +37,7 @@ func providers(a *command.App) *cobra.Command {
 		}),
 		command.Act(a, command.Action{
 			Use:     "disable PROVIDER",
-			Short:   "Refuse the logins of a provider, and end their sessions",
+			Short:   "Refuse the logins and API tokens of a provider's users, and end their sessions",
 			Request: command.SendByRef(command.API.UpdateProvider, client.ProviderChange{Enabled: new(false)}),
 			Done:    "disabled",
 		}),
@@ -91,7 +91,8 @@ func providerFields(a *command.App, p client.Provider) []format.Field {
 		{"Credential", p.Credential}, {"Further servers", strings.Join(p.Urls, "\n")},
 		{"Issuer", p.Issuer}, {"Client ID", p.ClientId}, {"Scopes", strings.Join(p.Scopes, " ")},
 		{"Redirect URIs", strings.Join(p.RedirectUris, "\n")},
-		{"Groups claim", p.GroupsClaim}, {"Name from", p.NameField},
+		{"Groups claim", p.GroupsClaim}, {"Name from", p.NameField}, {"ID from", format.Value(p.IdField)},
+		{"Second factors", strings.Join(format.Value(p.Factors), ", ")},
 		{"Groups", cmp.Or(mappingsText(p), "none, so nobody can log in")},
 		{"Users", format.Count(p.Users)}, {"Changed", a.Time(p.UpdatedAt)},
 	})
@@ -99,9 +100,9 @@ func providerFields(a *command.App, p client.Provider) []format.Field {
 
 // providerFlags are the flags of "provider add" and "provider update".
 type providerFlags struct {
-	credential, issuer, clientID, groupsClaim, nameField, caFile, secretFile string
-	urls, scopes                                                             []string
-	askSecret                                                                bool
+	credential, issuer, clientID, groupsClaim, nameField, idField, caFile, secretFile string
+	urls, scopes, factors                                                             []string
+	askSecret                                                                         bool
 }
 
 func (p *providerFlags) flags(cmd *cobra.Command) {
@@ -115,6 +116,9 @@ func (p *providerFlags) flags(cmd *cobra.Command) {
 	f.StringSliceVar(&p.scopes, "scope", nil, "scope to ask for, instead of the usual ones; may be repeated")
 	f.StringVar(&p.groupsClaim, "groups-claim", "", "claim with the groups (default: groups)")
 	f.StringVar(&p.nameField, "name-field", "", "attribute or claim with a user's name, if not the usual one")
+	f.StringVar(&p.idField, "id-field", "", "attribute with a user's lasting id, if not objectGUID or entryUUID")
+	f.StringSliceVar(&p.factors, "factor", nil,
+		`value of the claim amr or acr that proves a second factor, instead of the usual ones; "any" checks nothing`)
 	f.StringVar(&p.caFile, "provider-ca", "", "file with the CA of the provider's servers")
 }
 
@@ -127,6 +131,8 @@ func (p *providerFlags) body(a *command.App, cmd *cobra.Command) (client.Provide
 		Scopes:      command.GivenList(cmd, "scope", p.scopes),
 		GroupsClaim: command.Given(cmd, "groups-claim", p.groupsClaim),
 		NameField:   command.Given(cmd, "name-field", p.nameField),
+		IdField:     command.Given(cmd, "id-field", p.idField),
+		Factors:     command.GivenList(cmd, "factor", p.factors),
 		Ca:          command.Given(cmd, "provider-ca", ""),
 	}
 

@@ -43,7 +43,7 @@ The exit code is 3 if something is wrong.`,
 		},
 	}
 
-	cmd.Flags().StringVar(&user, "user", "", "also look up this user in a directory")
+	cmd.Flags().StringVar(&user, "user", "", "also check this user")
 	command.FlagNoun(cmd, "user", "account")
 	command.JSONFlag(cmd, &asJSON)
 
@@ -143,7 +143,7 @@ held until you use --force. The exit code is 3 if users are held, or could not b
 			case err == nil && s.Error != "":
 				return usage.Unmetf("not all users are confirmed: %s", s.Error)
 			case err == nil && slices.ContainsFunc(s.Changes, isHeld):
-				return usage.Unmetf("so many leavers may be a fault of the provider; if they have left, use --force")
+				return usage.Unmetf("a fault may explain the answers about held users; if they have left, use --force")
 			}
 
 			return err

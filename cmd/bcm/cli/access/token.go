@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,6 +96,9 @@ func (t token) purposeText() string {
 }
 
 func (t token) usesText() string {
+	if format.Value(t.Lasting) {
+		return fmt.Sprint(t.Used)
+	}
 	if t.Uses == 0 {
 		return ""
 	}
@@ -120,7 +124,7 @@ func tokenCreate(a *command.App) *cobra.Command {
 	var roles, rights []string
 	var limit limitFlags
 	var uses int
-	var api bool
+	var api, lasting bool
 
 	cmd := &cobra.Command{
 		Use:   "create --roles ROLES",
@@ -133,6 +137,7 @@ installed service. With --api it is an API token, which gives a program the righ
 pass it in BCM_TOKEN or an Authorization header. Everybody can create a token for themselves
 that has fewer rights or clients.`,
 		Example: `  bcm token create --roles backup-manager,backup-storage --uses 10 --ttl 1h
+  bcm token create --roles backup-storage --lasting --quiet > agent.secret
   bcm token create --api --name nightly-report --ttl 90d
   bcm token create --api --right backups:run,backups:read --client web-1`,
 		Args: usage.Args(),
@@ -165,18 +170,25 @@ that has fewer rights or clients.`,
 				}, &r)
 			}
 
-			return createJoinToken(a, cmd, client.JoinTokenInput{
+			body := client.JoinTokenInput{
 				Name:  command.Given(cmd, "name", name),
 				Roles: roles,
 				Ttl:   cmp.Or(lifetime, new(time.Hour.String())),
 				Uses:  new(int64(uses)),
-			}, &r)
+			}
+			if lasting {
+				body.Lasting = &lasting
+				body.Ttl, body.Uses = lifetime, command.Given(cmd, "uses", int64(uses))
+			}
+
+			return createJoinToken(a, cmd, body, &r)
 		},
 	}
 
 	f := cmd.Flags()
 	f.StringSliceVar(&roles, "roles", nil, "roles for the nodes that join")
 	f.IntVar(&uses, "uses", 1, "number of nodes that may join")
+	f.BoolVar(&lasting, "lasting", false, "create a secret, which admits any number of new nodes until it is revoked")
 	f.StringVar(&ttl, "ttl", "1h", "how long the token is valid; with --api, unlimited by default")
 	f.StringVar(&name, "name", "", "name that describes the purpose")
 	f.StringVar(&user, "user", "", "user whose rights the token has, with --api (default: you)")
@@ -208,8 +220,12 @@ func createJoinToken(a *command.App, cmd *cobra.Command, body client.JoinTokenIn
 		return printToken(cmd, r, data, m.Token)
 	}
 
-	fmt.Fprintf(cmd.ErrOrStderr(), "valid for %s until %s; run this on the new host:\n",
-		format.Plural(*body.Uses, "node"), a.Time(m.ExpiresAt))
+	valid := "until it is revoked"
+	if body.Lasting == nil {
+		valid = fmt.Sprintf("for %s until %s", format.Plural(*body.Uses, "node"), a.Time(m.ExpiresAt))
+	}
+
+	fmt.Fprintf(cmd.ErrOrStderr(), "valid %s; run this on the new host:\n", valid)
 	fmt.Fprintln(cmd.OutOrStdout(), format.Line(cmp.Or(m.Command, m.Token)))
 
 	if m.ServiceCommand != "" {
@@ -221,7 +237,7 @@ func createJoinToken(a *command.App, cmd *cobra.Command, body client.JoinTokenIn
 }
 
 func createAPIToken(a *command.App, cmd *cobra.Command, body client.APITokenInput, r *command.Output) error {
-	for _, flag := range []string{"roles", "uses"} {
+	for _, flag := range []string{"roles", "uses", "lasting"} {
 		if cmd.Flags().Changed(flag) {
 			return usage.Errorf("%s: --%s is for join tokens; leave out --api", cmd.CommandPath(), flag)
 		}
@@ -259,6 +275,21 @@ func printToken(cmd *cobra.Command, r *command.Output, data []byte, token string
 	return nil
 }
 
+// revokeAnyToken revokes a join token, or else an API token.
+func revokeAnyToken(ctx context.Context, api command.API, id string, edit ...command.Editor) (command.Response, error) {
+	res, err := api.RevokeJoinToken(ctx, id, nil, edit...)
+	if !slices.Contains([]fsm.Code{fsm.NotFound, fsm.Denied}, fsm.CodeOf(err)) {
+		return res, err
+	}
+
+	res, second := api.RevokeAPIToken(ctx, id, nil, edit...)
+	if fsm.CodeOf(second) == fsm.NotFound {
+		return nil, err
+	}
+
+	return res, second
+}
+
 func tokenRevoke(a *command.App) *cobra.Command {
 	var api bool
 	cmd := command.Remove(a, command.Removal{
@@ -267,7 +298,7 @@ func tokenRevoke(a *command.App) *cobra.Command {
 		Short:    "Revoke a token; nodes that joined with it stay",
 		Question: "revoke token %s",
 		Done:     "revoked",
-		Request:  byKind(&api, command.ByRef(command.API.RevokeAPIToken), command.ByRef(command.API.RevokeJoinToken)),
+		Request:  byKind(&api, command.ByRef(command.API.RevokeAPIToken), revokeAnyToken),
 	})
 
 	apiFlag(cmd, &api)

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/mount"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
 )
@@ -51,6 +53,7 @@ func backups(a *command.App) *cobra.Command {
 		backupRerun(a), backupRestore(a),
 		backupDownload(a), backupFiles(a), backupDiff(a), backupFind(a), backupHistory(a),
 		backupVerify(a), backupDrill(a), backupUndelete(a), backupEmptyBin(a),
+		mount.Command(a), backupLayout(a),
 		explainCommand(a, "backup", command.ByRef(command.API.GetBackupDivision)),
 		command.Remove(a, command.Removal{
 			Noun:     "backup",
@@ -141,7 +144,12 @@ func backupColumns(a *command.App) []format.Column[client.Backup] {
 			IsStatus: true,
 		},
 		{Title: "node", Cell: func(b client.Backup) string { return b.Node }},
-		{Title: "started", Cell: func(b client.Backup) string { return a.Ago(startTime(b)) }},
+		{Title: "started", Cell: func(b client.Backup) string {
+			if b.TakenAt != nil {
+				return b.TakenAt.UTC().Format(time.DateOnly) + " (imported)"
+			}
+			return a.Ago(startTime(b))
+		}},
 		{
 			Title:      "duration",
 			Cell:       func(b client.Backup) string { return durationText(b, a.Now()) },
@@ -213,13 +221,8 @@ func durationText(b client.Backup, now time.Time) string {
 	return format.Elapsed(now.Sub(*b.StartedAt))
 }
 
-// startTime returns when a backup started, or when it was queued if it hasn't.
-func startTime(b client.Backup) time.Time {
-	if b.StartedAt != nil {
-		return *b.StartedAt
-	}
-	return b.CreatedAt
-}
+// startTime returns the date of an import, the start of a backup, or else when it was queued.
+func startTime(b client.Backup) time.Time { return *cmp.Or(b.TakenAt, b.StartedAt, &b.CreatedAt) }
 
 func backupFields(a *command.App, b client.Backup) []format.Field {
 	attempt := ""
@@ -250,20 +253,25 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		errorText = ""
 	}
 
+	status, proved := b.Status, a.Time(format.Value(b.ProvedAt))
 	lost := ""
 	if format.Value(b.Lost) {
 		lost = "no storage has its data any more, so it can't be restored; run a new backup, then delete this one"
 	} else if format.Value(b.GivenUp) {
-		lost = "some or all of its data, which was given up; a restore gets what is left"
+		lost = "some or all of its data, which was given up; a restore gets what is left, if anything"
+	}
+	if lost != "" {
+		status, proved = backupState(b), ""
 	}
 
 	return []format.Field{
 		{"ID", b.Id},
-		{"Status", b.Status},
+		{"Status", status},
 		{"Lost", lost},
 		{"In the bin", binText(a, b)},
 		{"Task", b.Task},
 		{"Client", b.Client},
+		{"Imported, taken", a.Time(format.Value(b.TakenAt))},
 		{"Level", b.Level},
 		{"Node", b.Node},
 		{"Storages", strings.Join(b.Storages, ", ")},
@@ -275,8 +283,9 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		{"Unusual", anomalyText(b)},
 		{"Lacks", omissionsText(b)},
 		{"Protected", protectionText(a, b)},
-		{"Proved", a.Time(format.Value(b.ProvedAt))},
+		{"Proved", proved},
 		{"Restore tested", a.Time(format.Value(b.RestoreTestedAt))},
+		{"Failed drill", format.Value(b.DrillError)},
 		{"Processed", processed},
 		{"Warnings", warnings},
 		{"Error", errorText},

@@ -186,6 +186,9 @@ func problemText(a *command.App, b client.Backup) string {
 	if b.BinUntil != nil {
 		return "in the bin " + binText(a, b)
 	}
+	if b.DrillError != nil {
+		return "drill: " + *b.DrillError
+	}
 
 	return format.Value(b.Error)
 }

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -60,7 +61,19 @@ func drillColumns(a *command.App) []format.Column[client.Job] {
 			AlignRight: true,
 		},
 		{Title: "signature", Cell: func(j client.Job) string { return signatureStatus(j.Report) }},
+		{Title: "check", Cell: checkResult},
 	}
+}
+
+func checkResult(j client.Job) string {
+	return strings.ReplaceAll(format.Value(format.Value(j.Report).Check).Result, "_", " ")
+}
+
+func restoreTime(c *client.CheckReport) string {
+	if c.RestoreSeconds == 0 {
+		return ""
+	}
+	return format.Elapsed(time.Duration(c.RestoreSeconds * float64(time.Second)))
 }
 
 // signatureStatus reports whether the node's signature of a drill report is valid.
@@ -94,6 +107,16 @@ func drillFields(a *command.App, j client.Job) []format.Field {
 		return fields
 	}
 
+	if c := r.Check; c != nil {
+		fields = append(fields, []format.Field{
+			{"Check", checkResult(j)},
+			{"Script's SHA-256", c.ScriptHash},
+			{"Exit code", format.NonZero(max(c.ExitCode, 0), format.Count)},
+			{"Output", strings.TrimSpace(c.Output)},
+			{"Whole restore took", restoreTime(c)},
+		}...)
+	}
+
 	took := time.Duration(r.Seconds * float64(time.Second))
 	return append(fields,
 		format.Field{
@@ -117,7 +140,8 @@ func backupDrill(a *command.App) *cobra.Command {
 		Use:   "drill BACKUP",
 		Short: "Run a restore drill: restore a sample of a backup and compare it",
 		Long: `Restore a sample of a backup to a temporary directory of a backup manager, compare it
-with the repository, and keep a report that the node signs.`,
+with the repository, and keep a report that the node signs. If the task has a --drill-check,
+the drill also restores the whole backup and runs that.`,
 		Args:        usage.Args("BACKUP"),
 		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -127,6 +151,9 @@ with the repository, and keep a report that the node signs.`,
 			}
 
 			done := func(j command.Run) string {
+				if c := j.Report.Check; c != nil {
+					return fmt.Sprintf("backup %s was restored in %s, and passed its check", args[0], restoreTime(c))
+				}
 				return fmt.Sprintf("a sample of backup %s was restored: %s", args[0], j.Summary())
 			}
 

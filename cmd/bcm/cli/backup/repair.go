@@ -120,11 +120,9 @@ func (p *repair) report(cmd *cobra.Command) error {
 	switch {
 	case err != nil || result.Status == "intact":
 		return err
-	case result.MayGiveUp && len(result.DamagedBackups) == 0:
-		return usage.Unmetf("nothing was given up; to accept the loss, add --yes")
 	case result.MayGiveUp:
 		return usage.Unmetf("nothing was given up; run new backups, which may store the missing data again, " +
-			"then repair again. To accept the loss, add --yes")
+			"then repair again. If they fail, or to accept the loss, add --yes")
 	}
 
 	return usage.Unmetf("repository %s is not known to be intact; solve the problems, then repair it again", name)

@@ -74,7 +74,7 @@ mounted at the same path; "bcm job explain" shows which of them took part.`,
 
 	f := cmd.Flags()
 	f.StringVar(&w.node, "node", "",
-		"backup manager to restore on; with --origin, defaults to the node that reads the client now")
+		"backup manager or client to restore on; with --origin, defaults to the node that reads the client now")
 	f.StringVar(&w.target, "target", "", "absolute path of the directory to restore to")
 	f.BoolVar(&w.toOrigin, "origin", false, "restore to the original location instead of --target")
 	f.StringArrayVar(&w.paths, "path", nil,

@@ -3,6 +3,7 @@ package backup
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,7 +19,7 @@ func RunCommand(a *command.App, use, short string) *cobra.Command {
 	var r command.Output
 	var source SourceFlags
 	var commands CommandFlags
-	var clientName, level string
+	var clientName, level, taken string
 	var wait, complete bool
 	acceptsSource := strings.Contains(use, "[")
 
@@ -33,6 +34,10 @@ func RunCommand(a *command.App, use, short string) *cobra.Command {
 			}
 
 			var err error
+			if body.TakenAt, err = parseTaken(cmd, taken); err != nil {
+				return err
+			}
+
 			body.Level = command.Given(cmd, "level", level)
 			if body.CommandUser, body.Secrets, err = commands.Values(a, cmd); err != nil {
 				return err
@@ -45,6 +50,8 @@ func RunCommand(a *command.App, use, short string) *cobra.Command {
 	if acceptsSource {
 		cmd.Example = "  bcm backup run web-data --wait\n  bcm backup run --client web-1 --path /srv/data"
 		cmd.Flags().StringVar(&clientName, "client", "", "client to back up, for a backup without a task")
+		cmd.Flags().StringVar(&taken, "taken", "",
+			"import files that another program has backed up at this time, such as 2024-01-31T02:00:00+01:00")
 		source.Flags(cmd)
 		commands.Flags(cmd)
 	}
@@ -56,6 +63,15 @@ func RunCommand(a *command.App, use, short string) *cobra.Command {
 	r.Flags(cmd)
 
 	return cmd
+}
+
+// parseTaken demands a zone, because the date of an import can't be corrected.
+func parseTaken(cmd *cobra.Command, text string) (*time.Time, error) {
+	at, err := time.Parse(time.RFC3339, strings.Replace(strings.TrimSpace(text), " ", "T", 1))
+	if err != nil && cmd.Flags().Changed("taken") {
+		return nil, usage.Errorf("--taken %q: write a time with its zone, such as 2024-01-31T02:00:00+01:00", text)
+	}
+	return command.Given(cmd, "taken", at), nil
 }
 
 func completeFlag(cmd *cobra.Command, complete *bool) {
@@ -101,6 +117,10 @@ func runBackup(a *command.App, cmd *cobra.Command, body backupRequest, wait, com
 		g.API.CreateBackup(cmd.Context(), nil, body.BackupInput, body.nested.Add))
 	if err != nil {
 		return err
+	}
+	if body.TakenAt != nil && (queued.Status == fsm.Succeeded || queued.Status == fsm.Warning) {
+		return r.Write(cmd, data, "backup %s has these paths from that time already; nothing was added or "+
+			"compared. To replace it, remove it first", queued.ID)
 	}
 	if !wait {
 		return r.Write(cmd, data, "backup %s is %s; watch it with: bcm backup watch %s",

@@ -20,28 +20,21 @@ func alerts(a *command.App) *cobra.Command {
 		alertSilence(a), alertUnsilence(a))
 }
 
+// alertPage is the list of alerts with raw rows.
+type alertPage struct {
+	command.Page
+	IdleSilences []client.IdleSilence `json:"idle_silences"`
+}
+
 // alertList returns "alert list", which exits with 3 while there is a warning or a critical
 // alert, so that scripts can test for it. Notices don't count. It has no filters and no
 // limit because the API always returns all alerts.
 func alertList(a *command.App) *cobra.Command {
 	l := command.Listing[client.Alert]{
-		Noun:    "alerts",
-		Columns: alertColumns,
-		ID:      func(w client.Alert) string { return w.Object.Id },
-		CheckState: func(all []client.Alert) error {
-			problems := 0
-			for _, w := range all {
-				if w.Severity != "notice" {
-					problems++
-				}
-			}
-
-			if problems == 0 {
-				return nil
-			}
-
-			return usage.Unmetf("%s", format.Plural(problems, "alert"))
-		},
+		Noun:       "alerts",
+		Columns:    alertColumns,
+		ID:         func(w client.Alert) string { return w.Object.Id },
+		CheckState: command.CheckAlerts,
 	}
 
 	var o command.Output
@@ -54,12 +47,19 @@ func alertList(a *command.App) *cobra.Command {
 				return err
 			}
 
-			all, _, err := command.Decode[command.Page](a.API(cmd).ListAlerts(cmd.Context(), nil))
+			all, _, err := command.Decode[alertPage](a.API(cmd).ListAlerts(cmd.Context(), nil))
 			if err != nil {
 				return err
 			}
 
-			return l.Print(a, cmd, o, all)
+			err = l.Print(a, cmd, o, all.Page)
+			for _, s := range all.IdleSilences {
+				cmd.PrintErrf("%s of %s has ended, and stays silenced until %s\n",
+					format.Line(s.Kind), format.Line(alertObject(client.Alert{Object: s.Object})),
+					a.Time(format.Value(s.Silence.Until)))
+			}
+
+			return err
 		},
 	}
 
@@ -75,12 +75,16 @@ func alertObject(w client.Alert) string {
 	return strings.TrimSuffix(w.Object.Kind+"/"+w.Object.Name, "/")
 }
 
-// alertID returns the id of a current alert, given its type and its object: as the list shows it,
+// alertID returns the id of a current or silenced alert, given its type and its object: as the list shows it,
 // or by name or id.
 func alertID(a *command.App, cmd *cobra.Command, kind, object string) (string, error) {
 	page, _, err := command.Decode[client.Alerts](a.API(cmd).ListAlerts(cmd.Context(), nil))
 	if err != nil {
 		return "", err
+	}
+
+	for _, s := range format.Value(page.IdleSilences) {
+		page.Items = append(page.Items, client.Alert{Id: s.Id, Kind: s.Kind, Object: s.Object})
 	}
 
 	for _, w := range page.Items {
@@ -187,6 +191,17 @@ func alertColumns(a *command.App) []format.Column[client.Alert] {
 				return a.Ago(*w.Since)
 			},
 		},
-		{Title: "text", Cell: func(w client.Alert) string { return w.Text }},
+		{
+			Title: "text",
+			Cell: func(w client.Alert) string {
+				if w.Silence != nil {
+					return "(silenced) " + w.Text
+				}
+				if w.CausedBy != nil {
+					return "↳ " + w.Harm // the cause above it has the next step
+				}
+				return w.Text
+			},
+		},
 	}
 }

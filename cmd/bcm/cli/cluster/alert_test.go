@@ -82,3 +82,22 @@ func TestSilenceAlerts(t *testing.T) {
 		t.Errorf("got %+v, want exit code 2", got)
 	}
 }
+
+func TestConsequencesAndIdleSilences(t *testing.T) {
+	w := clitest.New(t).On("GET /v1/alerts", 200, `{"items":[
+		{"id":"a1","severity":"warning","kind":"node_offline","text":"Off."},
+		{"id":"a2","severity":"critical","kind":"backup_overdue","harm":"Late.","caused_by":"a1"}],
+		"idle_silences":[{"id":"a3","kind":"node_clock","object":{"kind":"nodes","name":"web"},
+		"silence":{"until":"2026-03-09T12:00:00Z"}}]}`).On("DELETE /v1/alerts/a3/silence", 204, "")
+
+	got := w.Run("alert", "list")
+	for _, want := range []string{"↳ Late.", "1 alert with 1 consequence", "node_clock of nodes/web has ended"} {
+		if got.Code != 3 || !strings.Contains(got.Out+got.Err, want) {
+			t.Errorf("got %+v, want exit code 3 and %q", got, want)
+		}
+	}
+
+	if got := w.Run("alert", "unsilence", "node_clock", "web"); got.Code != 0 {
+		t.Errorf("got %+v, want exit code 0", got)
+	}
+}

@@ -110,7 +110,8 @@ func (b *balancing) await(cmd *cobra.Command) error {
 		return err
 	}
 	if n := b.GivenUp - givenUp; n > 0 {
-		return usage.Unmetf("%s did not finish; bcm audit list says why", format.Plural(n, "move"))
+		return usage.Unmetf("%s did not finish; see why with: bcm audit list --action repository.move",
+			format.Plural(n, "move"))
 	}
 
 	return b.output.Write(cmd, b.data, "all moves are done; the old copies are deleted after storage.keep_deleted")

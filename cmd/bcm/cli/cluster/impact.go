@@ -22,9 +22,14 @@ func nodeImpact(a *command.App) *cobra.Command {
 
 func impactFields(_ *command.App, i client.Impact) []format.Field {
 	vote := ""
-	if format.Value(i.OnlyVoter) {
+	switch {
+	case format.Value(i.OnlyVoter):
 		vote = "stops without this node, the only manager with a vote\n" +
 			"to pass the vote on: bcm operator raft transfer-leadership MANAGER"
+	case format.Value(i.NeededForMajority):
+		vote = "stops without this node, because the other managers are no majority"
+	case format.Value(i.Spare):
+		vote = "goes on without this node, a spare manager"
 	}
 
 	return []format.Field{

@@ -106,6 +106,9 @@ func peerColumns(c client.ClusterState) []format.Column[client.Member] {
 				if m.Name == c.Leader || m.Id == c.Leader {
 					return "leader"
 				}
+				if format.Value(m.Spare) {
+					return "spare"
+				}
 				return "follower"
 			},
 		},
@@ -153,12 +156,13 @@ func peerColumns(c client.ClusterState) []format.Column[client.Member] {
 
 func raftRemove(a *command.App) *cobra.Command {
 	return command.Remove(a, command.Removal{
-		Noun:     "manager",
-		Use:      "remove-peer",
-		Done:     "no longer a member",
-		Short:    "Remove a manager from the raft group for good",
-		Question: "remove manager %s from the raft group for good; it can't rejoin under the same ID",
-		Request:  command.ByRef(command.API.RemoveMember),
+		Noun:  "manager",
+		Use:   "remove-peer",
+		Done:  "no longer a member",
+		Short: "Take a stopped manager out of the raft group, until it starts again",
+		Question: "take manager %s out of the raft group; it rejoins if it starts again " +
+			"(bcm node remove is for good)",
+		Request: command.ByRef(command.API.RemoveMember),
 	})
 }
 
@@ -167,7 +171,10 @@ func raftTransfer(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "transfer-leadership [MANAGER]",
 		Short: "Transfer the leadership to another manager",
-		Args:  usage.Args("[MANAGER]"),
+		Long: `Transfer the leadership to another manager. With fewer than three voters, the manager that
+you name also gets the only vote, and the other one becomes a spare that you can stop or remove.
+If that is interrupted, start both managers and repeat the command.`,
+		Args: usage.Args("[MANAGER]"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var body client.LeaderInput
 			if len(args) == 1 {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -25,17 +26,22 @@ const stableChecks = 7
 func raftWait(a *command.App) *cobra.Command {
 	var asJSON bool
 	var timeout time.Duration
+	var managers int
 
 	cmd := &cobra.Command{
 		Use:   "wait",
 		Short: "Wait until all managers are healthy, so that the next one can be restarted",
-		Long: `Wait until the cluster has a leader, and all managers have been healthy voters for three
-seconds. Use it between the restarts or upgrades of managers.
+		Long: `Wait until the cluster has a leader, and all managers have been healthy voters or spares for
+three seconds. Use it after an installation, and between the restarts or upgrades of managers.
+In a new cluster, it also waits for as many managers as the answering one's configuration expects.
 
 If the time runs out, it names the managers that are not ready, and exits with 3.`,
 		Example: "  ssh manager-1 systemctl restart bcm-manager && bcm operator raft wait",
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if managers < 1 && cmd.Flags().Changed("managers") {
+				return usage.Errorf("--managers %d: give a number of at least 1", managers)
+			}
 			if timeout <= 0 {
 				return usage.Errorf("--timeout %v: give a time such as 90s or 10m", timeout)
 			}
@@ -45,7 +51,7 @@ If the time runs out, it names the managers that are not ready, and exits with 3
 				return err
 			}
 
-			w := &healthWatch{grid: g, progress: cmd.ErrOrStderr()}
+			w := &healthWatch{grid: g, progress: cmd.ErrOrStderr(), managers: managers}
 			if err := w.wait(cmd.Context(), a, timeout); err != nil {
 				return err
 			}
@@ -62,6 +68,7 @@ If the time runs out, it names the managers that are not ready, and exits with 3
 	}
 
 	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Minute, "how long to wait at most")
+	cmd.Flags().IntVar(&managers, "managers", 0, "wait for at least this many managers, instead of the expected number")
 	command.JSONFlag(cmd, &asJSON)
 
 	return cmd
@@ -71,6 +78,7 @@ If the time runs out, it names the managers that are not ready, and exits with 3
 type healthWatch struct {
 	grid     *command.Grid
 	progress io.Writer
+	managers int // to wait for; 0 for as many as the cluster expects
 
 	state         client.ClusterState // the last answer
 	stateJSON     json.RawMessage
@@ -110,7 +118,7 @@ func (w *healthWatch) check(ctx context.Context) (done bool, err error) {
 	}
 
 	w.state, w.stateJSON = state, data
-	w.report(format.Line(obstacles(state)))
+	w.report(format.Line(obstacles(state, w.managers)))
 
 	return w.healthyChecks >= stableChecks, nil
 }
@@ -131,11 +139,16 @@ func (w *healthWatch) report(obstacle string) {
 }
 
 // obstacles returns why no manager should be stopped now, or "" if all are ready.
-func obstacles(c client.ClusterState) string {
+func obstacles(c client.ClusterState, managers int) string {
 	var all []string
 
 	if c.Leader == "" {
 		all = append(all, "there is no leader")
+	}
+
+	if want := cmp.Or(managers, int(format.Value(c.ExpectedManagers))); len(c.Members) < want {
+		all = append(all, fmt.Sprintf("the cluster has %d of %d expected managers (see --managers)",
+			len(c.Members), want))
 	}
 
 	for _, m := range c.Members {
@@ -146,9 +159,11 @@ func obstacles(c client.ClusterState) string {
 			all = append(all, m.Name+" can't work: "+*m.DiskFault)
 		case format.Value(m.Full) != "":
 			all = append(all, "the disk of "+m.Name+" is full")
+		case format.Value(m.Clock) != "":
+			all = append(all, m.Name+" has a wrong clock")
 		case !m.Healthy:
 			all = append(all, m.Name+" is down or catching up")
-		case !m.Voter:
+		case !m.Voter && !format.Value(m.Spare):
 			all = append(all, m.Name+" is not a voter yet")
 		}
 	}

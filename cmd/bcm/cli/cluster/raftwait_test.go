@@ -37,6 +37,8 @@ func TestRaftWait(t *testing.T) {
 		"one of five":      {[]string{down, down, five}, 9, "waiting: manager-1 is down or catching up\nall"},
 		"stopped just now": {slices.Concat(slices.Repeat([]string{five}, 4), []string{down, five}), 12, "is down"},
 		"a non-voter":      {[]string{changed(`"voter":true`, `"voter":false`), five}, 8, "not a voter yet"},
+		"a spare":          {[]string{changed(`"voter":true`, `"spare":true`)}, 7, "all managers are healthy"},
+		"too few":          {[]string{changed(`{`, `{"expected_managers":7,`), five}, 8, "5 of 7 expected"},
 		"no leader":        {[]string{changed(`"leader":"manager-1"`, `"leader":""`), five}, 8, "no leader"},
 		"an election":      {[]string{five, five, changed(`"term":3`, `"term":4`)}, 9, "2 managers"},
 	} {
@@ -72,6 +74,16 @@ func TestRaftWaitGivesUp(t *testing.T) {
 		got := w.Run("operator", "raft", "wait", "--timeout", c.timeout)
 		if got.Code != c.want || got.Out != "" {
 			t.Errorf("%s: got %+v, want exit code %d and no output", name, got, c.want)
+		}
+	}
+}
+
+func TestRaftWaitForNumberOfManagers(t *testing.T) {
+	three := strings.Replace(healthyManagers(3), `{`, `{"expected_managers":5,`, 1)
+	for managers, want := range map[string]int{"3": 0, "0": usage.ExitUsage, "-1": usage.ExitUsage} {
+		got := clitest.New(t).On("GET /v1/cluster", 200, three).Run("operator", "raft", "wait", "--managers", managers)
+		if got.Code != want {
+			t.Errorf("--managers %s: got %+v, want exit code %d", managers, got, want)
 		}
 	}
 }

@@ -44,6 +44,9 @@ func settingFields(_ *command.App, s client.Settings) []format.Field {
 		{"Audit trail of users", retentionText(s.Audit.Keep)},
 	}
 
+	if s.Zone != nil {
+		fields = append(fields, format.Field{"Time zone", *s.Zone})
+	}
 	if s.Bin != nil {
 		fields = append(fields, format.Field{"Deleted backups", binText(s.Bin.Keep)})
 	}
@@ -106,10 +109,10 @@ func intervalText(text string) string {
 
 // settingFlags are the flags of "settings set".
 type settingFlags struct {
-	prune, verify, drill, scrub, auditKeep, binKeep string
-	verifyPercent, drillFiles, renewPercent         int
-	approval, autoExtend, autoBalance, force, json  bool
-	consoleURLs                                     []string
+	prune, verify, drill, scrub, auditKeep, binKeep, zone string
+	verifyPercent, drillFiles, renewPercent               int
+	approval, autoExtend, autoBalance, force, json        bool
+	consoleURLs                                           []string
 }
 
 func settingsSet(a *command.App) *cobra.Command {
@@ -144,6 +147,7 @@ func settingsSet(a *command.App) *cobra.Command {
 			body := client.SettingsChange{
 				Maintenance: command.Optional(maintenance),
 				Audit:       command.Optional(audit),
+				Zone:        command.Given(cmd, "zone", s.zone),
 				Bin:         command.Given(cmd, "bin-keep", client.BinSettings{Keep: format.Value(binKeep)}),
 				Approval:    command.Given(cmd, "approval-required", client.ApprovalChange{Required: &s.approval}),
 				Console: command.Given(cmd, "console-url",
@@ -207,6 +211,7 @@ func (s *settingFlags) define(cmd *cobra.Command) {
 	f.IntVar(&s.renewPercent, "renew-percent", 0,
 		"maximum percentage of SEP sesam servers whose certificates are renewed at the same time")
 	f.StringVar(&s.auditKeep, "audit-keep", "", "how long the audit trail keeps the actions of users, such as 400d")
+	f.StringVar(&s.zone, "zone", "", "time zone of the days in the history and in reports, such as Europe/Berlin")
 	f.StringVar(&s.binKeep, "bin-keep", "", "how long backups can be undeleted, such as 3d; for later deletions")
 	f.StringSliceVar(&s.consoleURLs, "console-url", nil,
 		"address at which people open the console, for providers and passkeys; may be repeated")

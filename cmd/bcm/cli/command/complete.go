@@ -171,7 +171,7 @@ func (a *App) suggestArgument(
 
 	word := strings.Trim(words[i], "[].")
 	switch {
-	case word == "FILE":
+	case word == "FILE" || word == "DIR":
 		return nil, cobra.ShellCompDirectiveDefault
 	case strings.Contains(word, "|"):
 		return strings.Split(word, "|"), cobra.ShellCompDirectiveNoFileComp

@@ -69,7 +69,7 @@ func Replace(path string, from io.Reader, check func(f *os.File) error) (n int64
 		return 0, errors.Join(err, f.Close())
 	}
 
-	out := &sparse.Writer{FD: int(f.Fd())}
+	out := &sparse.Writer{File: f}
 	blocks := bufio.NewWriterSize(out, 256<<10)
 
 	n, err = io.Copy(blocks, from)

@@ -58,7 +58,7 @@ func OriginFilter(field **[]string) Filter {
 }
 
 // LabelHelp describes a flag that selects by labels.
-const LabelHelp = "filter by label: name=value, or name for any value; if repeated, all must match"
+const LabelHelp = "filter by label: name=value, or name for any value; each name must have one of its given values"
 
 // LabelFilter filters by labels.
 func LabelFilter(field **[]string) Filter { return TextFilter(field, "label", LabelHelp) }

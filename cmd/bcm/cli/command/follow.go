@@ -33,6 +33,7 @@ type Run struct {
 	Lacks      string           `json:"backup_lacks"` // only of restores
 
 	Division *client.DivisionSummary `json:"division"` // nil unless the run is divided
+	Report   client.DrillReport      `json:"report"`   // only of drills
 }
 
 // Watched describes a backup or job to wait for.

@@ -16,6 +16,7 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
 	"bcm/internal/backoff"
+	"bcm/internal/dial"
 	"bcm/internal/textfile"
 )
 
@@ -29,7 +30,7 @@ type Grid struct {
 	sender   client.HttpRequestDoer // of managers: tries one after the other
 	target   target
 	onRoots  func(ctx context.Context, roots string) // gets [fsm.RootsHeader]; may be nil
-	roots    atomic.Pointer[string]                  // its last value
+	header   atomic.Pointer[http.Header]             // of the latest answer
 	stale    atomic.Pointer[staleState]              // set once a manager without a leader has answered
 }
 
@@ -74,7 +75,7 @@ func newAPI(send doer) API { return &client.Raw{Server: "/", Client: send} }
 // newGrid returns a client for a grid. It pauses this long between attempts.
 func newGrid(t target, pause time.Duration) (*Grid, error) {
 	c := client.Config{
-		Addresses: t.addrs,
+		Addresses: slices.Concat(t.addrs, t.others),
 		Token:     t.token,
 		CA:        t.ca,
 		Public:    t.trustSystemCAs,
@@ -127,6 +128,12 @@ func (g *Grid) Manager(ctx context.Context, ref string) (*Grid, error) {
 	}
 
 	t := g.target
+	if g.isIndirect() {
+		t.manager = n.Name
+		return newGrid(t, g.RetryPause)
+	}
+
+	t.others = nil
 	if t.addrs, err = parseAddresses(n.Address); err != nil {
 		return nil, err
 	}
@@ -142,6 +149,22 @@ func (g *Grid) Node(ctx context.Context, ref string) (n client.Node, data []byte
 	return Decode[client.Node](g.API.GetNode(ctx, ref, nil))
 }
 
+// noteResponse keeps what the headers say about the grid.
+func (g *Grid) noteResponse(req *http.Request, res Response) {
+	g.header.Store(&res.Header)
+	res.Request = req // without the path of a reverse proxy, so that a download can ask again
+
+	s := staleStateOf(res.Header)
+	if s != nil && req.Method == http.MethodGet {
+		g.stale.Store(s)
+	}
+
+	roots := res.Header.Get(fsm.RootsHeader)
+	if roots != "" && g.onRoots != nil {
+		g.onRoots(req.Context(), roots)
+	}
+}
+
 // longestElection is the longest Retry-After that an election explains. A longer one means
 // that the majority is lost, so retrying does not help.
 const longestElection = 10 * time.Second
@@ -152,21 +175,18 @@ func (g *Grid) send(req *http.Request) (Response, error) {
 	ctx := req.Context()
 	isStream := req.Body != nil && req.GetBody == nil
 	req.URL.RawQuery = req.URL.Query().Encode() // sorts the parameters
+	if g.target.manager != "" {
+		req.Header.Set(fsm.ServeByHeader, g.target.manager)
+	}
+
+	if isStream && len(g.target.others) > 0 { // it can be sent only once, so find a manager that runs
+		_ = g.managers.Ask(ctx, http.MethodGet, "/livez", nil, nil)
+	}
 
 	for waited := time.Duration(0); ; waited += g.RetryPause {
 		res, err := g.sender.Do(req.Clone(ctx)) // the sender gives each copy a new request ID
 		if err == nil {
-			s := staleStateOf(res.Header)
-			if s != nil && req.Method == http.MethodGet {
-				g.stale.Store(s)
-			}
-
-			roots := res.Header.Get(fsm.RootsHeader)
-			if roots != "" && g.onRoots != nil {
-				g.roots.Store(&roots)
-				g.onRoots(ctx, roots)
-			}
-
+			g.noteResponse(req, res)
 			return res, nil
 		}
 
@@ -177,7 +197,8 @@ func (g *Grid) send(req *http.Request) (Response, error) {
 
 		unavailable := fsm.CodeOf(err) == fsm.Unavailable && !errors.Is(err, ctx.Err())
 		mayRetry := !isStream && waited < g.RetryFor
-		if !unavailable || !mayRetry {
+		moved := waited == 0 && refusal == nil && dial.Moved(ctx) && isBeforeRequest(err)
+		if !(unavailable || moved) || !mayRetry {
 			return nil, g.networkError(ctx, err)
 		}
 

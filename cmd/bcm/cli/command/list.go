@@ -300,7 +300,7 @@ func (l Listing[T]) printRows(a *App, cmd *cobra.Command, o Output, p Page, rows
 	}
 
 	if o.CSV {
-		return spreadsheet.WriteObjects(out, p.Items)
+		return spreadsheet.WriteObjects[T](out, p.Items)
 	}
 
 	if o.Quiet {

@@ -2,9 +2,12 @@ package command
 
 import (
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"net"
 	"net/url"
+	"slices"
 
 	"bcm/api/client"
 	"bcm/fsm"
@@ -73,6 +76,15 @@ func urlErrors(err error) []*url.Error {
 	}
 
 	return found
+}
+
+// isBeforeRequest reports whether each attempt has failed before it could send its request.
+func isBeforeRequest(err error) bool {
+	return !slices.ContainsFunc(urlErrors(err), func(e *url.Error) bool {
+		op, ok := errors.AsType[*net.OpError](e)
+		connected := !ok || op.Op != "dial"
+		return connected && !errors.As(e, new(*tls.CertificateVerificationError))
+	})
 }
 
 // certificateHint suggests a remedy for certificate errors.

@@ -93,6 +93,10 @@ func printChanges(w io.Writer, changes []client.ObjectChange) {
 			fmt.Fprintln(w, "    "+format.Line(f.Field+": "+value))
 		}
 
+		for _, consequence := range format.Value(c.Consequences) {
+			fmt.Fprintln(w, "    ! "+format.Line(consequence))
+		}
+
 		if c.NeedsApproval != nil {
 			fmt.Fprintln(w, "    needs the approval of another user: "+format.Line(*c.NeedsApproval))
 		}

@@ -8,16 +8,21 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"bcm/api/client"
 	"bcm/fsm"
+	"bcm/internal/dial"
 )
 
 // session is what bcm login stores for later commands, in a file that only its owner can
 // read.
 type session struct {
 	Addr      []string  `json:"addr"`
+	Others    []string  `json:"others,omitempty"` // further managers
 	User      string    `json:"user"`
 	Token     string    `json:"token"`
 	CA        string    `json:"ca,omitempty"` // PEM; "" for the system's certificate authorities
@@ -35,13 +40,16 @@ func (a *App) sessionFile() string {
 }
 
 // loadSession reads the session, and returns an empty one if there is none. It rejects a
-// file that others can read, because they may know the token.
+// file that others can read, because they may know the token. It also loads the addresses
+// that host names had in earlier commands.
 func (a *App) loadSession() (session, error) {
 	var s session
 	path := a.sessionFile()
 	if path == "" {
 		return s, nil
 	}
+
+	dial.Remember(filepath.Dir(path), hclog.NewNullLogger())
 
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -50,7 +58,7 @@ func (a *App) loadSession() (session, error) {
 	if err != nil {
 		return s, fmt.Errorf("reading the session: %w", err)
 	}
-	if info.Mode().Perm()&0o077 != 0 {
+	if info.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" { // there, the user's profile protects it
 		return s, fmt.Errorf("%s is readable by other users (mode %v); remove it and log in again: bcm login",
 			path, info.Mode().Perm())
 	}
@@ -110,13 +118,16 @@ func (a *App) deleteSession() error {
 func (a *App) StoreSession(ctx context.Context, g *Grid, in client.LoggedIn) error {
 	err := a.saveSession(session{
 		Addr:      g.target.addrs,
+		Others:    g.otherManagers(ctx),
 		User:      in.User.Name,
 		Token:     in.Token,
 		CA:        string(g.target.ca),
 		ExpiresAt: in.ExpiresAt,
 	})
-	if err == nil && g.roots.Load() != nil {
-		a.followRoots(ctx, g, *g.roots.Load())
+
+	roots := g.lastHeader().Get(fsm.RootsHeader)
+	if err == nil && roots != "" {
+		a.followRoots(ctx, g, roots)
 	}
 
 	return err
@@ -130,9 +141,10 @@ func (a *App) LogOut(ctx context.Context) (bool, error) {
 	}
 
 	g, err := newGrid(target{
-		addrs: stored.Addr,
-		token: stored.Token,
-		ca:    []byte(stored.CA),
+		addrs:  stored.Addr,
+		others: stored.Others,
+		token:  stored.Token,
+		ca:     []byte(stored.CA),
 	}, a.PollInterval)
 	if err != nil {
 		return true, err

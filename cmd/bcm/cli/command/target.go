@@ -20,6 +20,8 @@ import (
 // target is the grid to connect to, and the credentials.
 type target struct {
 	addrs          []string // URLs of managers
+	others         []string // tried after addrs: the managers that a login has named
+	manager        string   // name of the one that must answer; "" for any
 	isDefault      bool     // no address was given, so addrs is localAddr
 	token          string
 	ca             []byte // PEM; nil for the system's certificate authorities
@@ -49,10 +51,10 @@ func (a *App) target() (target, error) {
 
 	t.token = cmp.Or(a.token, a.Env("BCM_TOKEN"))
 	if len(t.addrs) == 0 {
-		t.addrs = stored.Addr
+		t.addrs, t.others = stored.Addr, stored.Others
 	}
 
-	if isSubset(t.addrs, stored.Addr) {
+	if isSubset(t.addrs, slices.Concat(stored.Addr, stored.Others)) {
 		t.token = cmp.Or(t.token, stored.Token)
 		// since login, a manager may have got a certificate of a public authority
 		t.ca, t.trustSystemCAs = []byte(stored.CA), true
@@ -149,6 +151,11 @@ func isSubset(addrs, stored []string) bool {
 	return true
 }
 
+// validPath accepts the path of a reverse proxy in a full URL, but no path of the API.
+func validPath(path string, bare bool) bool {
+	return path == "" || !bare && !strings.Contains(path+"/", "/v1/")
+}
+
 // parseAddress returns the URL of a manager. It accepts a URL, host and port, or just a host,
 // for which it adds the API's default port.
 func parseAddress(addr string) (string, error) {
@@ -163,7 +170,7 @@ func parseAddress(addr string) (string, error) {
 		return "", usage.Errorf("manager %q is not an address: %v", addr, err)
 	case u.Scheme != "https":
 		return "", usage.Errorf("manager %q: only https is supported", addr)
-	case u.Hostname() == "" || u.Path != "" || u.RawQuery != "" || u.User != nil:
+	case u.Hostname() == "" || !validPath(u.Path, bare) || u.RawQuery != "" || u.User != nil:
 		return "", usage.Errorf("manager %q is not an address; write it as https://host:7443", addr)
 	}
 

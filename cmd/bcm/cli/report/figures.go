@@ -30,6 +30,7 @@ func figureColumns(title string) []format.Column[row] {
 		{Title: title, Cell: func(r row) string { return r.title }},
 		number("due", format.Count, func(r row) int64 { return r.Due }),
 		number("good", format.Count, func(r row) int64 { return r.Good }),
+		number("incomplete", format.Count, func(r row) int64 { return format.Value(r.Incomplete) }),
 		number("suspicious", format.Count, func(r row) int64 { return r.Suspicious }),
 		number("failed", format.Count, func(r row) int64 { return r.Failed }),
 		number("missed", format.Count, func(r row) int64 { return r.Missed }),

@@ -21,7 +21,8 @@ func history(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history",
 		Short: "Show the results, durations and growth of each day",
-		Long:  "Show the results, durations and growth of each day, in UTC. The duration is the mean of the backups.",
+		Long: "Show the results, durations and growth of each day, in the grid's time zone.\n" +
+			"The duration is the mean of the backups.",
 		Example: `  bcm history --client web-1
   bcm history --storage storage-1 --days 365 --csv`,
 		Args: usage.Args(),
@@ -70,7 +71,7 @@ func printHistory(a *command.App, cmd *cobra.Command, data []byte, asCSV bool) e
 
 	defer warnIfIncomplete(cmd, h.CompleteSince)
 	if asCSV {
-		return spreadsheet.WriteObjects(cmd.OutOrStdout(), h.Days)
+		return spreadsheet.WriteObjects[client.HistoryDay](cmd.OutOrStdout(), h.Days)
 	}
 
 	var rows []row

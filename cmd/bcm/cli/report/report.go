@@ -56,7 +56,7 @@ func report(a *command.App) *cobra.Command {
 	}
 
 	s.flags(cmd)
-	cmd.Flags().StringVar(&month, "month", "", "such as 2026-01, in UTC (default: the last whole month)")
+	cmd.Flags().StringVar(&month, "month", "", "such as 2026-01 (default: the last whole month)")
 	cmd.Flags().BoolVar(&asHTML, "html", false, "print one page with all details, ready to be printed")
 	command.JSONFlag(cmd, &asJSON)
 	command.CSVFlag(cmd, &asCSV)
@@ -69,6 +69,12 @@ func printReport(a *command.App, cmd *cobra.Command, data []byte) error {
 	if err := command.Unmarshal(data, &r); err != nil {
 		return err
 	}
+
+	fmt.Fprintln(cmd.OutOrStdout(), format.Line(r.Month+": "+format.Value(r.Summary)))
+	for _, problem := range format.Value(r.Problems) {
+		fmt.Fprintln(cmd.OutOrStdout(), "  "+format.Line(problem))
+	}
+	fmt.Fprintln(cmd.OutOrStdout())
 
 	var rows []row
 	for _, c := range r.Clients {
@@ -83,6 +89,9 @@ func printReport(a *command.App, cmd *cobra.Command, data []byte) error {
 	fmt.Fprintf(cmd.OutOrStdout(), "\n%s passed and %d failed; %s, %s, %s. For details, add --html.\n",
 		format.Plural(t.DrillsPassed, "drill"), t.DrillsFailed, format.Plural(t.Restores, "restore"),
 		format.Plural(t.Downloads, "download"), format.Plural(t.Deleted, "deleted backup"))
+	for _, note := range format.Value(r.Notes) {
+		fmt.Fprintln(cmd.OutOrStdout(), format.Line(note))
+	}
 	warnIfIncomplete(cmd, r.CompleteSince)
 
 	return nil

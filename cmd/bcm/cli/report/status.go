@@ -32,7 +32,7 @@ func status(a *command.App) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Show the whole grid on one screen; exits with 3 if there are alerts other than notices",
+		Short: "Show the whole grid on one screen; exits with 3 if it has problems",
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var s gridStatus
@@ -81,14 +81,36 @@ func (s gridStatus) print(a *command.App, cmd *cobra.Command, asJSON bool) (err 
 	if asJSON {
 		err = format.JSON(cmd.OutOrStdout(), s)
 	} else {
-		err = format.Fields(cmd.OutOrStdout(), append(s.fields(a), format.Field{"Problems", problemsText(problems)}))
+		err = format.Fields(cmd.OutOrStdout(), append(s.fields(a), format.Field{"Problems", s.verdict(problems)}))
 	}
 
-	if err != nil || len(problems) == 0 {
-		return err
+	return cmp.Or(err, command.CheckAlerts(problems), s.checkClients())
+}
+
+// checkClients returns an error if a client is not protected. Alerts give a new one a day.
+func (s gridStatus) checkClients() error {
+	counts := format.Value(s.Protection).ByStatus
+	if n := counts["unprotected"] + counts["at_risk"]; n > 0 {
+		return usage.Unmetf("%s unprotected or at risk; see bcm protection list", format.Plural(n, "client"))
 	}
 
-	return usage.Unmetf("%s", format.Plural(len(problems), "alert"))
+	return nil
+}
+
+// verdict lists the problems. It says "none" only if it has seen the alerts and the clients.
+func (s gridStatus) verdict(problems []client.Alert) string {
+	unscheduled := format.Value(s.Protection).ByStatus["unscheduled"]
+
+	switch err := s.checkClients(); {
+	case len(problems) == 0 && err != nil:
+		return err.Error()
+	case len(problems) == 0 && unscheduled > 0:
+		return format.Plural(unscheduled, "client") + " without a running schedule; see bcm protection list"
+	case len(problems) == 0 && (s.Alerts == nil || s.Protection == nil):
+		return "not known, since you may not read the alerts or the protection of clients"
+	}
+
+	return problemsText(problems)
 }
 
 func (s gridStatus) fields(a *command.App) (all []format.Field) {
@@ -97,7 +119,7 @@ func (s gridStatus) fields(a *command.App) (all []format.Field) {
 		all = []format.Field{
 			{"Managers", fmt.Sprintf("%d, led by %s; %d may fail",
 				st.Cluster.Managers, cmp.Or(st.Cluster.Leader, "none"), st.Cluster.FailureTolerance)},
-			{"Nodes", countsText(st.Nodes.ByStatus)},
+			{"Nodes", nodesText(st.Nodes)},
 			{"Storage", format.Size(st.Storage.Used) + " used, " + format.Size(st.Storage.Free) + " free"},
 			{"Backups now", fmt.Sprintf("%d running, %d queued", st.Backups.Running, st.Backups.Queued)},
 			{"Last 24 hours", fmt.Sprintf("%d succeeded, %d with warnings, %d failed",
@@ -113,6 +135,15 @@ func (s gridStatus) fields(a *command.App) (all []format.Field) {
 	}
 
 	return all
+}
+
+// nodesText counts the nodes by status, and clients that may be away as asleep.
+func nodesText(nodes client.NodeStats) string {
+	counts := map[string]int64{"asleep": format.Value(nodes.Asleep)}
+	maps.Copy(counts, nodes.ByStatus)
+	counts["offline"] -= counts["asleep"]
+
+	return countsText(counts)
 }
 
 // countsText lists numbers by status, the largest first.
@@ -136,13 +167,39 @@ func upcomingText(a *command.App, all []client.Upcoming) string {
 	return fmt.Sprintf("%s, first %s %s", format.Plural(len(all), "task"), all[0].Task, a.Ago(all[0].At))
 }
 
+// problemsText lists the first causes, each with its most harmful consequence.
 func problemsText(alerts []client.Alert) string {
-	var lines []string
-	for _, alert := range alerts[:min(len(alerts), shownAlerts)] {
-		lines = append(lines, format.Line(alert.Severity+": "+alert.Harm), "  "+format.Line(alert.Cause))
+	byCause := make(map[string][]client.Alert)
+	for _, alert := range alerts {
+		cause := format.Value(alert.CausedBy)
+		byCause[cause] = append(byCause[cause], alert)
 	}
-	if len(alerts) > shownAlerts {
-		lines = append(lines, fmt.Sprintf("%d more; see bcm alert list", len(alerts)-shownAlerts))
+
+	causes := byCause[""]
+	delete(byCause, "")
+
+	var lines []string
+	for _, alert := range causes[:min(len(causes), shownAlerts)] {
+		if alert.Silence != nil {
+			alert.Severity += ", silenced"
+		}
+
+		lines = append(lines, format.Line(alert.Severity+": "+alert.Harm))
+		if alert.Cause != "" {
+			lines = append(lines, "  "+format.Line(alert.Cause))
+		}
+
+		consequences := byCause[alert.Id]
+		if len(consequences) > 0 {
+			lines = append(lines, "  ↳ "+format.Line(consequences[0].Severity+": "+consequences[0].Harm))
+		}
+		if len(consequences) > 1 {
+			lines = append(lines, fmt.Sprintf("  ↳ and %d more", len(consequences)-1))
+		}
+	}
+
+	if len(causes) > shownAlerts {
+		lines = append(lines, fmt.Sprintf("%d more; see bcm alert list", len(causes)-shownAlerts))
 	}
 
 	return cmp.Or(strings.Join(lines, "\n"), "none")

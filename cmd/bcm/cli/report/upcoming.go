@@ -51,7 +51,7 @@ func upcoming(a *command.App) *cobra.Command {
 
 func upcomingColumns(a *command.App) []format.Column[client.Upcoming] {
 	return []format.Column[client.Upcoming]{
-		{Title: "start", Cell: func(u client.Upcoming) string { return a.Time(u.At) }},
+		{Title: "start", Cell: func(u client.Upcoming) string { return startText(a, u) }},
 		{Title: "task", Cell: func(u client.Upcoming) string { return u.Task }},
 		{Title: "client", Cell: func(u client.Upcoming) string { return u.Client }},
 		{Title: "schedule", Cell: func(u client.Upcoming) string { return u.Schedule }},
@@ -65,4 +65,14 @@ func usualDuration(u client.Upcoming) string {
 		return ""
 	}
 	return format.Elapsed(time.Duration(*u.UsualSeconds) * time.Second)
+}
+
+// startText writes a start in the time zone of its schedule.
+func startText(a *command.App, u client.Upcoming) string {
+	zone, err := time.LoadLocation(format.Value(u.Zone))
+	if err != nil {
+		return a.Time(u.At)
+	}
+
+	return u.At.In(zone).Format(time.RFC3339) + " (" + a.Ago(u.At) + ")"
 }

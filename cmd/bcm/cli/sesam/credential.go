@@ -14,7 +14,7 @@ import (
 
 func credentials(a *command.App) *cobra.Command {
 	var filter client.ListCredentialsParams
-	return usage.Group("credential", "Manage the LDAP and AD credentials of SEP sesam servers",
+	return usage.Group("credential", "Manage the LDAP and AD credentials for logins and SEP sesam servers",
 		command.List(a, command.Listing[client.Credential]{
 			Noun:    "credentials",
 			Request: command.Query(command.API.ListCredentials, &filter),

@@ -158,6 +158,11 @@ func ServerFields(n client.Node) []format.Field {
 		{"Pass-through", format.YesNo(s.Passthrough)},
 	}
 
+	failed := format.Value(s.UnreachableFrom)
+	for _, manager := range slices.Sorted(maps.Keys(failed)) {
+		fields = append(fields, format.Field{"Fails from " + manager, failed[manager]})
+	}
+
 	for _, w := range s.Ways {
 		fields = append(fields, format.Field{accessPathTitle(w, s.Entrances), accessPathText(w)})
 	}

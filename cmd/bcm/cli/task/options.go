@@ -3,7 +3,6 @@ package task
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -14,7 +13,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
-	"bcm/fsm"
+	"bcm/fsm/spec"
 )
 
 // taskOptionFlags are the flags for the options of a task.
@@ -25,6 +24,7 @@ type taskOptionFlags struct {
 	maxRuntime, retryPause, commandTimeout, maxAge string
 	maxReads                                       string
 	readers                                        backup.ReadersFlag
+	drillCheck, drillNode, drillTimeout            string
 }
 
 func (c *taskOptionFlags) flags(cmd *cobra.Command) {
@@ -52,6 +52,11 @@ func (c *taskOptionFlags) flags(cmd *cobra.Command) {
 	f.StringVar(&c.maxReads, "max-reads", "",
 		"most operations at once on the source, for all readers together; auto adapts to the file system (default)")
 	command.FlagValues(cmd, "max-reads", []string{"auto"})
+	f.StringVar(&c.drillCheck, "drill-check", "",
+		`bash commands with which restore drills test the whole restored backup, in a sandbox; "" for none`)
+	f.StringVar(&c.drillNode, "drill-node", "", `node that runs the restore drills; "" for any backup manager`)
+	f.StringVar(&c.drillTimeout, "drill-timeout", "", "time limit of --drill-check (default 30m)")
+	command.FlagNoun(cmd, "drill-node", "backup manager")
 }
 
 // body adds the values of the flags.
@@ -71,15 +76,22 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body *taskBody) error {
 
 	body.Retry = command.Given(cmd, "retry",
 		client.Retry{Attempts: c.maxAttempts, Pause: command.Optional(c.retryPause)})
-	limits, err := parseLimits(c.bandwidthLimits)
+	limits, err := spec.ParseLimits(c.bandwidthLimits)
 	if err != nil {
-		return err
+		return usage.Errorf("--limit %v", err)
 	}
 
 	body.nested.Bandwidth = command.Given(cmd, "limit", limits)
 	body.Pre = command.Given(cmd, "pre", commandArguments(c.pre))
 	body.Post = command.Given(cmd, "post", commandArguments(c.post))
 	body.CommandTimeout = command.Given(cmd, "command-timeout", c.commandTimeout)
+	body.DrillCheck = command.Given(cmd, "drill-check", c.drillCheck)
+	if body.DrillCheck != nil && c.drillCheck == "" {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: --drill-check is empty, so drills will only restore a sample")
+	}
+
+	body.DrillNode = command.Given(cmd, "drill-node", c.drillNode)
+	body.DrillTimeout = command.Given(cmd, "drill-timeout", c.drillTimeout)
 
 	if c.maxAge != "" {
 		age, err := usage.Duration(c.maxAge)
@@ -100,6 +112,27 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body *taskBody) error {
 	body.Readers, err = c.readers.Value(cmd)
 
 	return err
+}
+
+// optionFields returns the lines of "task show" about the options.
+func optionFields(t client.Task) []format.Field {
+	return []format.Field{
+		{"Labels", format.Labels(t.Labels)},
+		{"Priority", format.NonZero(int64(t.Priority), format.Count)},
+		{"Maximum runtime", t.MaxRuntime},
+		{"Maximum age", t.MaxAge},
+		{"Retries", retryText(t.Retry)},
+		{"Bandwidth", bandwidthText(format.Value(&t.Bandwidth))},
+		{"Readers", backup.ReadersText(t.Readers)},
+		{"Reads at once", format.AtMost(t.MaxReads)},
+		{"Command before", strings.Join(t.Pre, " ")},
+		{"Command after", strings.Join(t.Post, " ")},
+		{"Commands run as", t.CommandUser},
+		{"Secrets", strings.Join(t.Secrets, " ")},
+		{"Drill check", format.Value(t.DrillCheck)},
+		{"Drill node", format.Value(t.DrillNode)},
+		{"Drill timeout", format.Value(t.DrillTimeout)},
+	}
 }
 
 // parseMaxReads parses the value of --max-reads. The API takes 0 for auto.
@@ -124,55 +157,7 @@ func commandArguments(words []string) []string {
 	return words
 }
 
-// parseLimits parses bandwidth limits: a rate, optionally hours, optionally their time zone.
-func parseLimits(texts []string) ([]fsm.Bandwidth, error) {
-	limits := []fsm.Bandwidth{}
-	for _, text := range texts {
-		words := strings.Fields(spacedUnit.ReplaceAllString(normalizeLists(text), "$1$2"))
-		if len(words) == 0 {
-			continue
-		}
-
-		rate, err := usage.Size("limit", strings.TrimSuffix(words[0], "/s"))
-		if err != nil {
-			return nil, err
-		}
-
-		limit := fsm.Bandwidth{Rate: rate}
-		if len(words) > 1 {
-			var ok bool
-			limit.From, limit.To, ok = strings.Cut(words[1], "-")
-			if !ok || len(words) > 3 {
-				return nil, usage.Errorf("--limit %q: write it as '10MiB' or '10MiB 08:00-18:00 Europe/Berlin'", text)
-			}
-		}
-
-		if len(words) == 3 {
-			limit.Zone = words[2]
-		}
-
-		limit.From, limit.To = normalizeHours(limit.From, limit.To)
-		limits = append(limits, limit)
-	}
-
-	return limits, nil
-}
-
-// spacedUnit matches a number at the start of a text, a space, and the first letter of a unit.
-var spacedUnit = regexp.MustCompile(`^\s*([\d.]+)\s+([A-Za-z])`)
-
-// normalizeHours returns the hours of a limit as the API expects them. They are empty for the whole
-// day.
-func normalizeHours(from, to string) (string, string) {
-	from, to = timeOfDay(from), timeOfDay(to)
-	if from == startOfDay && to == endOfDay {
-		return "", ""
-	}
-
-	return strings.Replace(from, endOfDay, startOfDay, 1), strings.Replace(to, endOfDay, startOfDay, 1)
-}
-
-// bandwidthText formats limits so that parseLimits can parse them.
+// bandwidthText formats limits as --limit takes them.
 func bandwidthText(limits []client.Bandwidth) string {
 	texts := make([]string, 0, len(limits))
 	for _, l := range limits {

@@ -11,6 +11,8 @@ import (
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/fsm/calendar"
+	"bcm/fsm/spec"
 )
 
 func schedules(a *command.App) *cobra.Command {
@@ -74,7 +76,12 @@ func scheduleState(s client.Schedule) string {
 func scheduleText(s client.Schedule, separator string) string {
 	texts := make([]string, 0, len(s.Calendar))
 	for _, r := range s.Calendar {
-		texts = append(texts, ruleText(r))
+		texts = append(texts, spec.RuleText(calendar.Rule{
+			Weekdays: format.Value(r.Weekdays),
+			Nth:      int(format.Value(r.Nth)),
+			Day:      int(format.Value(r.Day)),
+			At:       r.At,
+		}))
 	}
 	return cmp.Or(s.Cron, strings.Join(texts, separator))
 }
@@ -154,9 +161,9 @@ func (s *scheduleFlags) body(cmd *cobra.Command) (scheduleBody, error) {
 
 	body.Cron = command.Given(cmd, "cron", s.cron)
 	if len(s.calendarRules) > 0 {
-		rules, err := parseRules(s.calendarRules)
+		rules, err := spec.ParseRules(s.calendarRules)
 		if err != nil {
-			return body, err
+			return body, usage.Errorf("--on %v", err)
 		}
 		body.nested.Calendar = &rules
 	}

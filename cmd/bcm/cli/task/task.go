@@ -77,7 +77,7 @@ func taskColumns(a *command.App) []format.Column[client.Task] {
 }
 
 func taskFields(a *command.App, t client.Task) []format.Field {
-	return []format.Field{
+	return slices.Concat([]format.Field{
 		{"Name", t.Name},
 		{"ID", t.Id},
 		{"Client", t.Client},
@@ -86,24 +86,13 @@ func taskFields(a *command.App, t client.Task) []format.Field {
 		{"Level", t.Level},
 		{"Retention", defaultUnlessRemote(t.SeenAt, retentionText(t.Retention))},
 		{"Schedule", format.Value(t.Schedule)},
-		{"Labels", format.Labels(t.Labels)},
-		{"Priority", format.NonZero(int64(t.Priority), format.Count)},
-		{"Maximum runtime", t.MaxRuntime},
-		{"Maximum age", t.MaxAge},
-		{"Retries", retryText(t.Retry)},
-		{"Bandwidth", bandwidthText(format.Value(&t.Bandwidth))},
-		{"Readers", backup.ReadersText(t.Readers)},
-		{"Reads at once", format.AtMost(t.MaxReads)},
-		{"Command before", strings.Join(t.Pre, " ")},
-		{"Command after", strings.Join(t.Post, " ")},
-		{"Commands run as", t.CommandUser},
-		{"Secrets", strings.Join(t.Secrets, " ")},
+	}, optionFields(t), []format.Field{
 		{"State", format.Enabled(t.Enabled)},
 		{"Backup managers", cmp.Or(strings.Join(t.Nodes, ", "), defaultUnlessRemote(t.SeenAt, "any backup manager"))},
 		{"Origin", format.Origin(t.Origin, t.Stale)},
 		{"Added", a.Time(t.CreatedAt)},
 		{"Changed", a.Time(t.UpdatedAt)},
-	}
+	})
 }
 
 // retentionText formats a retention, such as "7 daily, 4 weekly".
@@ -206,6 +195,9 @@ func (b taskBody) input(name, clientName string, enabled bool) client.TaskInput 
 		CommandUser:    b.CommandUser,
 		Secrets:        b.Secrets,
 		MaxAge:         b.MaxAge,
+		DrillCheck:     b.DrillCheck,
+		DrillNode:      b.DrillNode,
+		DrillTimeout:   b.DrillTimeout,
 		MaxReads:       b.MaxReads,
 		Readers:        b.Readers,
 	}

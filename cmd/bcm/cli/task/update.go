@@ -1,13 +1,16 @@
 package task
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
+	"slices"
 	"sync"
 
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
+	"bcm/cmd/bcm/cli/backup"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
@@ -25,6 +28,7 @@ type presentTask struct {
 type updateFlags struct {
 	taskFlags
 	where, addedLabels, removedLabels []string
+	addedExcludes                     []string
 	plan                              command.PlanFlags
 	output                            command.Output
 }
@@ -35,7 +39,7 @@ func taskUpdate(a *command.App) *cobra.Command {
 		Use:   "update [TASK]",
 		Short: "Change a task, or all tasks with a label",
 		Long: `Change a task. Everything that you don't name stays as it is. --path, --as, --exclude and --label
-each replace their whole list; --as "" and --exclude "" empty it.
+each replace their whole list; --as "" and --exclude "" empty it. --add-exclude and --add-label add to it.
 
 A task without retention numbers keeps all backups, so its first --keep flag may delete many.
 --dry-run says how many.
@@ -68,6 +72,7 @@ changes and asks first. If one is refused, none is made.`,
 	f.StringSliceVar(&u.where, "where", nil, "change all tasks with this label: name=value or name; may be repeated")
 	f.StringSliceVar(&u.addedLabels, "add-label", nil, "set a label as name=value, and keep the others")
 	f.StringSliceVar(&u.removedLabels, "remove-label", nil, "remove the label with this name; may be repeated")
+	f.StringArrayVar(&u.addedExcludes, "add-exclude", nil, "also leave out this pattern, and keep the others")
 	u.plan.Add(cmd)
 	u.output.Flags(cmd)
 
@@ -154,13 +159,14 @@ func (u *updateFlags) change(a *command.App, cmd *cobra.Command, read func() (pr
 	changesSource := u.source.IsSet(cmd) && !u.source.ReplacesSource()
 
 	var present presentTask
-	if changesLabels || changesSource || u.givenRetention(cmd) != nil {
+	if changesLabels || changesSource || len(u.addedExcludes) > 0 || u.givenRetention(cmd) != nil {
 		var err error
 		if present, err = read(); err != nil {
 			return taskBody{}, err
 		}
 	}
 
+	before := present.Source
 	if !changesSource {
 		present.Source = fsm.Source{}
 	}
@@ -168,6 +174,10 @@ func (u *updateFlags) change(a *command.App, cmd *cobra.Command, read func() (pr
 	body, err := u.body(a, cmd, present.Source)
 	if err != nil {
 		return body, err
+	}
+
+	if len(u.addedExcludes) > 0 {
+		body.nested.Source = u.withAddedExcludes(cmd, *cmp.Or(body.nested.Source, &before))
 	}
 
 	body.Name = command.Given(cmd, "name", u.name)
@@ -182,6 +192,19 @@ func (u *updateFlags) change(a *command.App, cmd *cobra.Command, read func() (pr
 	}
 
 	return body, command.CheckChange(cmd, body)
+}
+
+// withAddedExcludes leaves the source of a command as it is.
+func (u *updateFlags) withAddedExcludes(cmd *cobra.Command, old fsm.Source) *fsm.Source {
+	s := old
+	for _, pattern := range u.addedExcludes {
+		if len(s.Paths) > 0 && !slices.Contains(s.Exclude, pattern) {
+			s.Exclude = append(s.Exclude, pattern)
+		}
+	}
+
+	backup.WarnAboutExcludes(cmd, old, s)
+	return &s
 }
 
 // changedRetention returns a retention with the numbers that the flags give.

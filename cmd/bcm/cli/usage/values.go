@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"bcm/internal/bytesize"
 )
 
 // PastTime is like [Time], and returns RFC 3339.
@@ -52,33 +54,14 @@ func Duration(text string) (time.Duration, error) {
 	return time.ParseDuration(text)
 }
 
-// Size parses a size in bytes, with an optional unit (10GiB, 500MB).
+// Size parses the value of a flag with [bytesize.Parse].
 func Size(flag, text string) (int64, error) {
-	units := []struct {
-		suffix string
-		bytes  float64
-	}{
-		{"kib", 1 << 10}, {"mib", 1 << 20}, {"gib", 1 << 30}, {"tib", 1 << 40}, {"pib", 1 << 50},
-		{"kb", 1e3}, {"mb", 1e6}, {"gb", 1e9}, {"tb", 1e12}, {"pb", 1e15},
-		{"k", 1 << 10}, {"m", 1 << 20}, {"g", 1 << 30}, {"t", 1 << 40}, {"p", 1 << 50}, {"b", 1}, {"", 1},
+	n, err := bytesize.Parse(text)
+	if err != nil {
+		return 0, Errorf("--%s %v", flag, err)
 	}
 
-	number := strings.ToLower(strings.TrimSpace(text))
-	for _, u := range units {
-		rest, ok := strings.CutSuffix(number, u.suffix)
-		if !ok {
-			continue
-		}
-
-		n, err := strconv.ParseFloat(strings.TrimSpace(rest), 64)
-		if err != nil || !(n >= 0 && n*u.bytes < 1<<62) {
-			break
-		}
-
-		return int64(n * u.bytes), nil
-	}
-
-	return 0, Errorf("--%s %q: write a size as 500MB or 10GiB", flag, text)
+	return n, nil
 }
 
 // Pairs parses name=value pairs, such as labels.

@@ -41,6 +41,7 @@ type Grid struct {
 	dir   string
 	dev   *process.Process
 	token string
+	ca    string       // file
 	api   *client.Grid // connects to any manager that answers
 }
 
@@ -132,7 +133,7 @@ func (g *Grid) findManagers(info devFile) error {
 		return err
 	}
 
-	g.token = info.Admin.Token
+	g.token, g.ca = info.Admin.Token, info.CA
 	g.TLSConfig = &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13}
 	if !g.TLSConfig.RootCAs.AppendCertsFromPEM(pem) {
 		return fmt.Errorf("%s contains no certificate", info.CA)
@@ -250,6 +251,11 @@ func (m *Manager) Call(ctx context.Context, method, path string, in, out any) er
 // Call sends a request to any manager that answers.
 func (g *Grid) Call(ctx context.Context, method, path string, in, out any) error {
 	return g.api.Ask(ctx, method, path, in, out)
+}
+
+// Command returns a command line of bcm that talks to the first manager.
+func (g *Grid) Command(args ...string) []string {
+	return append([]string{g.bcm, "--addr", g.Managers[0].Host, "--cacert", g.ca, "--token", g.token}, args...)
 }
 
 // Leader waits until a manager reports itself as the leader. In a grid with several managers, it

@@ -83,6 +83,14 @@ func (r *Restic) Dump(ctx context.Context, path string) (Cost, error) {
 	return r.run(ctx, "dump", "latest", path)
 }
 
+// MountCommand returns the command line that mounts the repository.
+func (r *Restic) MountCommand(dir string) []string {
+	return []string{
+		"env", "RESTIC_PASSWORD=measured",
+		r.Binary, "--no-lock", "--repo", r.repository, "--cache-dir", filepath.Join(r.Dir, "cache"), "mount", dir,
+	}
+}
+
 // Verify reads all data in the repository.
 func (r *Restic) Verify(ctx context.Context) (Cost, error) {
 	return r.run(ctx, "check", "--read-data")

@@ -27,10 +27,13 @@ type shownRun struct {
 	StartedAt               time.Time             `json:"started_at"`
 	BinUntil                time.Time             `json:"bin_until"`
 	FinishedAt              time.Time             `json:"finished_at"`
+	TakenAt                 time.Time             `json:"taken_at"`
 	DamagedBackups          []string              `json:"damaged_backups"`
 }
 
 func (r shownRun) good() bool { return r.Status == "succeeded" || r.Status == "warning" }
+
+func (r shownRun) isImport() bool { return !r.TakenAt.IsZero() }
 
 func (r shownRun) ended() bool {
 	return !slices.Contains([]string{"queued", "assigned", "running", "interrupted"}, r.Status)

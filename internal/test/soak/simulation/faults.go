@@ -20,6 +20,10 @@ type fault struct {
 	inState  bool           // it is a setting, which comes back with an older state
 	repair   func() error   // nil if only the grid can repair it
 	since    time.Time
+
+	step   string           // name of the step that has caused it
+	client string           // if it concerns a single one
+	link   []*world.Machine // the ends of a link that is cut
 }
 
 // cause causes a fault.
@@ -83,6 +87,8 @@ func (c cause) strike(s *Simulation, r *rand.Rand) error {
 	}
 
 	f, err := c(s, r)
+	f.step = s.step
+	*s.past[len(s.past)-1] = f
 	if err != nil || f.repair == nil {
 		return err
 	}
@@ -210,6 +216,7 @@ func onShare(do func(dir string) (func() error, error)) cause {
 	return func(s *Simulation, r *rand.Rand) (f fault, err error) {
 		src := s.pickSource(r)
 		s.note("of %s", src.task)
+		f.client = src.client
 		f.repair, err = do(src.shared)
 
 		return f, err
@@ -234,6 +241,7 @@ func hangOneMount(s *Simulation, r *rand.Rand) (f fault, err error) {
 	works := err == nil && !s.isDamaged(firstName(task.Client)) && backUp() == nil
 
 	m := s.pickMachine(r, world.BackupManager)
+	f.client = firstName(task.Client)
 	f.repair, err = m.HangMount(s.sources[firstName(task.Name)].shared)
 	if err != nil || !works {
 		return f, err
@@ -277,6 +285,7 @@ func unmountStorage(s *Simulation, r *rand.Rand) (fault, error) {
 func cutLink(s *Simulation, r *rand.Rand) (f fault, err error) {
 	a, b := s.pickMachine(r), s.pickMachine(r)
 	f.splits = a.Role == world.Manager && b.Role == world.Manager
+	f.link = []*world.Machine{a, b}
 	f.repair, err = s.world.Cut(a, b)
 
 	return f, err
@@ -357,5 +366,5 @@ func fillQuota(s *Simulation, r *rand.Rand) (fault, error) {
 	set := func(bytes int) error { return s.patch("repositories/"+repository.ID, object{"quota": bytes}) }
 	_ = set(300_000) // a request that failed may have arrived
 
-	return fault{inState: true, repair: func() error { return set(0) }}, nil
+	return fault{client: firstName(repository.Name), inState: true, repair: func() error { return set(0) }}, nil
 }

@@ -104,10 +104,10 @@ func (s *Simulation) managers() (addresses []string) {
 	return addresses
 }
 
-// machines returns the machines with some roles, or all, except for those of the judge and of SEP sesam.
+// machines returns the machines with some roles, or all, except for the judge, the laptop and SEP sesam.
 func (s *Simulation) machines(roles ...world.Role) []*world.Machine {
 	return slices.DeleteFunc(slices.Clone(s.world.Machines), func(m *world.Machine) bool {
-		return m == s.judge || m == s.server || len(roles) > 0 && !slices.Contains(roles, m.Role)
+		return m == s.judge || m == s.server || m == s.laptop || len(roles) > 0 && !slices.Contains(roles, m.Role)
 	})
 }
 
@@ -119,11 +119,15 @@ func (s *Simulation) join(m *world.Machine) error {
 		return err
 	}
 
+	return s.joinWith(m, out.Token)
+}
+
+func (s *Simulation) joinWith(m *world.Machine, token string) error {
 	others := slices.DeleteFunc(s.managers(), func(address string) bool { return address == m.Address+":7443" })
 	defer m.Start()
 
 	return m.Configure(fmt.Sprintf("join: [%s, %s]\nlabels: {machine: %s, judge: %q, bucket: %q}",
-		out.Token, strings.Join(others, ", "), m.Name, fmt.Sprint(m == s.judge), fmt.Sprint(m.InBucket)))
+		token, strings.Join(others, ", "), m.Name, fmt.Sprint(m == s.judge), fmt.Sprint(m.InBucket)))
 }
 
 // replace lets an empty machine join in place of a node that was removed.

@@ -32,7 +32,7 @@ func judgeStatus(s *Simulation, _ *rand.Rand) error {
 		time.Sleep(reportTime)
 	}
 
-	return errors.Join(s.judgeWaiting(before), s.judgeAlerts(), s.judgeProtection(), s.judgeServer())
+	return errors.Join(s.judgeWaiting(before), s.judgeAlerts(), s.judgeProtection(), s.judgeServer(), s.judgeQuiet())
 }
 
 // judgeWaiting checks that each run that has not moved says what it waits for.
@@ -138,7 +138,8 @@ func judgeHealing(s *Simulation, r *rand.Rand) error {
 		return err
 	}
 
-	s.damage = nil
+	s.oldDamage = append(s.oldDamage, s.damage...)
+	s.damage, s.healed = nil, len(s.past)
 	err := errors.Join(s.undeleteOldest(), s.judgeCopies(), s.judgeBackups(), s.judgeServer(), s.judgeHistory())
 	if err != nil {
 		return err
@@ -208,6 +209,17 @@ func (s *Simulation) heal() (err error) {
 // lastingAlerts stay in a healthy grid.
 var lastingAlerts = []string{"ca_rotating", "no_state_copies", "state_went_back"}
 
+func (s *Simulation) checkNoAlerts() error {
+	alerts, err := s.alerts()
+	for _, a := range alerts {
+		if !slices.Contains(lastingAlerts, a.Kind) {
+			return fmt.Errorf("the alert %s stays: %s", a.Kind, a.Text)
+		}
+	}
+
+	return err
+}
+
 func (s *Simulation) checkHealth() error {
 	failed := s.backUpAll()
 	if failed != nil {
@@ -215,21 +227,18 @@ func (s *Simulation) checkHealth() error {
 	}
 
 	return errors.Join(s.observe(), await(leaverTime, s.checkLeavers), await(30*time.Second, func() error {
-		alerts, err := s.alerts()
-		for _, a := range alerts {
-			if !slices.Contains(lastingAlerts, a.Kind) {
-				return fmt.Errorf("the alert %s stays: %s", a.Kind, a.Text)
-			}
+		if err := s.checkNoAlerts(); err != nil {
+			return err
 		}
 
-		clients, failure := list[shownProtection](s, "protection")
+		clients, err := list[shownProtection](s, "protection")
 		for _, c := range clients {
 			if c.Status != "protected" {
 				return fmt.Errorf("%s is %s: %s", c.Client, c.Status, c.Reason)
 			}
 		}
 
-		return errors.Join(err, failure, s.checkMoves())
+		return errors.Join(err, s.checkMoves())
 	}))
 }
 

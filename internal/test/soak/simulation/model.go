@@ -76,7 +76,7 @@ func (s *Simulation) observe() error {
 	}
 
 	shown, slots := map[string]shownRun{}, map[[2]string]string{}
-	for _, r := range all {
+	for _, r := range slices.DeleteFunc(all, shownRun.isImport) {
 		shown[r.ID] = r
 		if err := s.record(r); err != nil {
 			return err

@@ -51,7 +51,7 @@ func removeSecondPath(s *Simulation, r *rand.Rand) (fault, error) {
 	move := func(from, to string) error { return errors.Join(os.Rename(from, to), src.addVersion()) }
 	here, away := src.path(secondPath), filepath.Join(src.direct, secondPath)
 
-	return fault{repair: func() error { return move(away, here) }}, move(here, away)
+	return fault{client: src.client, repair: func() error { return move(away, here) }}, move(here, away)
 }
 
 // acceptBackup accepts one of the last backups that are suspicious or have left something out.

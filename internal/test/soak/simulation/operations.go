@@ -26,6 +26,8 @@ var operations = map[string]action{
 	"move":         moveClient,
 	"hold":         hold,
 	"pin":          pin,
+	"mount":        mount,
+	"import":       importTwice,
 	"delete":       deleteBackup,
 	"undelete":     undelete,
 	"empty-bin":    emptyBin,

@@ -50,6 +50,10 @@ func actionOf(name string) action {
 		return cause.strike
 	}
 
+	if event, ok := harmlessEvents[name]; ok {
+		return event
+	}
+
 	return operations[name]
 }
 
@@ -68,6 +72,9 @@ var lasting = []string{"hold", "extend", "add-client"}
 // than all kinds at once. After each round, all faults end and the grid must heal.
 func Plan(seed uint64, rounds int) (steps []Step) {
 	r := rand.New(rand.NewPCG(seed, 0))
+	if IsHarmless(seed) {
+		return harmlessPlan(r, rounds)
+	}
 
 	var urn []string
 	for _, step := range routine {
@@ -92,6 +99,20 @@ func Plan(seed uint64, rounds int) (steps []Step) {
 	}
 
 	return append(steps, Step{Name: "free"})
+}
+
+// IsHarmless reports whether a seed has harmless events instead of faults.
+func IsHarmless(seed uint64) bool { return seed%16 == 0 }
+
+const eventsPerRound = 4
+
+func harmlessPlan(r *rand.Rand, rounds int) (steps []Step) {
+	events := slices.Sorted(maps.Keys(harmlessEvents))
+	for range rounds * eventsPerRound {
+		steps = append(steps, Step{"backup", r.Uint64N(10_000)}, Step{pick(r, events), r.Uint64N(10_000)})
+	}
+
+	return steps
 }
 
 // someNames chooses by a rank that doesn't depend on the other names, so that a new operation or fault

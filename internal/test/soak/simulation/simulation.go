@@ -43,6 +43,15 @@ type Simulation struct {
 	fingerprint [sha256.Size]byte
 	passwords   map[string]string // of the users, as far as they are known
 
+	step      string    // name of the current step
+	past      []*fault  // all faults and operations so far
+	healed    int       // how many of them the grid has healed from
+	oldDamage []*damage // from before the grid last healed
+
+	receiver *world.Receiver // nil until a step needs it
+	laptop   *world.Machine  // likewise
+	added    int             // machines that have joined later
+
 	result Result
 
 	provider *world.Provider // nil until a step needs it
@@ -52,13 +61,14 @@ type Simulation struct {
 // Promise is what users can rely on.
 type Promise string
 
-// The promises. docs/testing.md explains them.
+// The promises. docs/contributing/testing.md explains them.
 const (
 	Kept   Promise = "kept"
 	True   Promise = "true"
 	Spoken Promise = "spoken"
 	Healed Promise = "healed"
 	Freed  Promise = "freed"
+	Quiet  Promise = "quiet"
 )
 
 // Finding is a broken promise.
@@ -116,6 +126,9 @@ func Run(w *world.World, steps []Step, log io.Writer) (Result, error) {
 
 func (s *Simulation) take(step Step) *Finding {
 	s.note("== %s", FormatSteps([]Step{step}))
+	s.step = step.Name
+	s.past = append(s.past, &fault{step: step.Name})
+
 	err := actionOf(step.Name)(s, rand.New(rand.NewPCG(step.Seed, 1)))
 
 	switch {

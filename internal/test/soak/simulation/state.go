@@ -15,6 +15,7 @@ import (
 type savedState struct {
 	kit        bool // it is a recovery kit, and not a snapshot
 	hasServer  bool
+	healed     int
 	backups    map[*backup]backup
 	faults     []*fault
 	retentions map[*source][]retention
@@ -63,6 +64,7 @@ func (s *Simulation) saveState(kit bool) error {
 	saved := &savedState{
 		kit:        kit,
 		hasServer:  len(servers) > 0,
+		healed:     s.healed,
 		backups:    map[*backup]backup{},
 		faults:     slices.Clone(s.faults),
 		retentions: map[*source][]retention{},
@@ -89,7 +91,7 @@ func (s *Simulation) saveState(kit bool) error {
 
 // goBack tells the model that the saved state is in effect again.
 func (s *Simulation) goBack() {
-	s.wentBack = true
+	s.wentBack, s.healed = true, s.state.healed
 
 	running := map[*source]bool{}
 	for _, b := range s.backups {

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -24,6 +25,7 @@ const (
 	Manager       Role = "cluster-manager"
 	BackupManager Role = "backup-manager"
 	Storage       Role = "backup-storage"
+	Client        Role = "backup-client"
 	SesamServer   Role = "sesam-server"
 )
 
@@ -59,11 +61,17 @@ func (w *World) Add(name string, role Role, inBucket bool) (*Machine, error) {
 	return m, err
 }
 
+// Remove switches a machine off for good.
+func (w *World) Remove(m *Machine) {
+	m.ShutDown()
+	w.Machines = slices.DeleteFunc(w.Machines, func(other *Machine) bool { return other == m })
+}
+
 func (w *World) newMachine(name string, role Role, inBucket bool) (*Machine, error) {
 	w.addresses++
 	m := &Machine{
 		Name:       name,
-		Address:    fmt.Sprint("10.0.1.", w.addresses),
+		Address:    fmt.Sprint(w.subnet(), w.addresses),
 		Role:       role,
 		InBucket:   inBucket,
 		DataDir:    filepath.Join(w.Root, name, "data"),
@@ -99,6 +107,8 @@ func (m *Machine) Configure(more string) error {
 	switch m.Role {
 	case Manager:
 		text += managerSettings
+	case Client:
+		text += "roles: [backup-client]\n"
 	case BackupManager:
 		text += "roles: [backup-manager]\nslots: 3\n"
 	case Storage:

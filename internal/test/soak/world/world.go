@@ -27,9 +27,10 @@ type World struct {
 	Bucket   memorys3.Server
 	Clock    *shiftclock.Driver
 
-	program   string
-	logs      string
-	addresses int // that machines have got
+	program    string
+	logs       string
+	addresses  int // that machines have got
+	renumbered int // how often they have changed
 }
 
 // Isolate gives a command the namespaces that [New] needs.

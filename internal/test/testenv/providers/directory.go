@@ -139,7 +139,7 @@ func StartDomainController(t testing.TB) *DomainController {
 	t.Helper()
 	_, err := os.Stat("/usr/share/samba/setup")
 	if err != nil || os.Geteuid() != 0 {
-		t.Skip("a domain controller needs root and samba-ad-provision; see docs/testing.md")
+		t.Skip("a domain controller needs root and samba-ad-provision; see docs/contributing/testing.md")
 	}
 
 	host := fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), 1+rand.IntN(254), 1+rand.IntN(254))

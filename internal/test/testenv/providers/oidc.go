@@ -56,14 +56,23 @@ func (o *OIDC) SetUsers(users map[string]Claims) {
 func (o *OIDC) LogIn(address, subject string) string {
 	o.t.Helper()
 
+	login := url.Values{"prompt": {"login"}, "login": {subject}}
+
+	return o.browse(address, nil, login, url.Values{"prompt": {"consent"}})
+}
+
+// browse sends one form after the other, or opens the page for nil, until the provider sends the browser back.
+func (s *Server) browse(address string, forms ...url.Values) string {
+	s.t.Helper()
+
 	jar, err := cookiejar.New(nil)
-	check(o.t, err)
+	check(s.t, err)
 
 	browser := &http.Client{
 		Jar:       jar,
-		Transport: &http.Transport{TLSClientConfig: o.TLS(), DisableKeepAlives: true},
+		Transport: &http.Transport{TLSClientConfig: s.TLS(), DisableKeepAlives: true},
 		CheckRedirect: func(next *http.Request, _ []*http.Request) error {
-			if !strings.HasPrefix(next.URL.String(), o.URL) {
+			if !strings.HasPrefix(next.URL.String(), s.URL) {
 				return http.ErrUseLastResponse
 			}
 			return nil
@@ -71,17 +80,17 @@ func (o *OIDC) LogIn(address, subject string) string {
 	}
 
 	var page []byte
-	for _, form := range []url.Values{nil, {"prompt": {"login"}, "login": {subject}}, {"prompt": {"consent"}}} {
+	for _, form := range forms {
 		method := map[bool]string{true: http.MethodGet, false: http.MethodPost}[form == nil]
-		request, err := http.NewRequestWithContext(o.t.Context(), method, address, strings.NewReader(form.Encode()))
-		check(o.t, err)
+		request, err := http.NewRequestWithContext(s.t.Context(), method, address, strings.NewReader(form.Encode()))
+		check(s.t, err)
 		request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 
 		answer, err := browser.Do(request)
-		check(o.t, err)
+		check(s.t, err)
 
 		page, _ = io.ReadAll(answer.Body) // only for the message
-		check(o.t, answer.Body.Close())
+		check(s.t, answer.Body.Close())
 
 		if back := answer.Header.Get("Location"); back != "" {
 			return back
@@ -90,7 +99,7 @@ func (o *OIDC) LogIn(address, subject string) string {
 		address = answer.Request.URL.String()
 	}
 
-	o.t.Fatalf("the provider doesn't send the browser back: %s", page)
+	s.t.Fatalf("the provider doesn't send the browser back: %s", page)
 
 	return ""
 }

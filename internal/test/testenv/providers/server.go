@@ -73,7 +73,7 @@ func program(t testing.TB, name string) string {
 		}
 	}
 
-	t.Skip(name + " is not installed; see docs/testing.md")
+	t.Skip(name + " is not installed; see docs/contributing/testing.md")
 
 	return ""
 }
@@ -110,7 +110,11 @@ func (s *Server) start(address, name string, args ...string) {
 		_, _ = input.Close(), cmd.Process.Kill() // it may have ended
 		<-ended
 	})
-	s.t.Cleanup(s.stop)
+	s.t.Cleanup(func() {
+		if s.stop(); s.t.Failed() {
+			s.t.Logf("%s has logged:\n%s", name, &log)
+		}
+	})
 
 	for tick := time.Tick(20 * time.Millisecond); ; {
 		if conn, err := new(net.Dialer).DialContext(s.t.Context(), "tcp", address); err == nil {

@@ -1,4 +1,4 @@
-// Runner runs the tests for "make test", "make test-heavy" and "make test-all". Its argument is the
+// Command runner runs the tests for "make test", "make test-heavy" and "make test-all". Its argument is the
 // name of that target. It shows which tests are running, prints each failure when it happens, and
 // ends with the slowest tests and the count.
 //

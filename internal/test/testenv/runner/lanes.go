@@ -39,6 +39,7 @@ var allRacePackages = []string{
 	"./cluster/...",
 	"./cmd/bcm",
 	"./cmd/bcm/cli/...",
+	"./cmd/bcm/daemon",
 	"./cmd/bcm/dev",
 	"./cmd/bcm/recovery",
 	"./cmd/bcm/service",
@@ -105,7 +106,8 @@ func fullPlan() plan {
 }
 
 // simulations matches the tests with simulated grids. These never wait, so they crowd out all other processes.
-const simulations = "^Test(Seeds|Findings|TroubleWithShares|RetentionBin.*|LeaversAndRec.*)$"
+const simulations = "^Test(Seeds|Findings|HarmlessEvents|DamagedCopies|BalanceAndStripes|" +
+	"TroubleWithShares|RetentionBin.*|LeaversAndRec.*)$"
 
 // soloTests need the machine to themselves in "make test-all".
 var soloTests = []struct{ name, dir, pattern string }{
@@ -116,6 +118,7 @@ var soloTests = []struct{ name, dir, pattern string }{
 	{"recovery with a passphrase", "./internal/test/e2e", "^TestRecovery(.*KitAsInTheManual|WithAReadOnlyStorage)$"},
 	// The kernels of its guests spin while they wait for a busy processor.
 	{"real file servers", "./internal/test/e2e", "^TestRealFileServers$"},
+	{"a whole machine", "./internal/test/e2e", "^TestWholeMachine$"},
 }
 
 // goTest returns a suite of Go tests. "make check" runs go vet.

@@ -21,7 +21,7 @@ func TestOnlyQuickGridsAreSkipped(t *testing.T) {
 
 	var got []string
 	for _, name := range packages {
-		files, _ := filepath.Glob(filepath.Join("../../..", strings.TrimPrefix(name, "bcm"), "*_test.go"))
+		files, _ := filepath.Glob(filepath.Join("../../../..", strings.TrimPrefix(name, "bcm"), "*_test.go"))
 		for _, file := range files {
 			text, err := os.ReadFile(file)
 			if err != nil {

@@ -1,0 +1,76 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"bcm/fsm"
+)
+
+// verify verifies one snapshot, or all if the order names none.
+func (r linkedRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+	division, endParts := r.divide(ctx, o)
+	defer endParts()
+
+	opt := r.verifyOptions(o)
+	opt.Division = division
+	opt.Expected, opt.Skipped = snapshotIDs(o.Expected), snapshotIDs(o.Binned)
+	report, err := r.engine.Verify(ctx, repo, opt, ev)
+	if errors.Is(err, ErrNoRepository) || errors.Is(err, ErrNoKey) {
+		report.Damaged = opt.Expected
+	}
+
+	var hit []string
+	for _, id := range report.Damaged {
+		hit = append(hit, string(id))
+	}
+
+	out := fsm.Outcome{
+		Stats: fsm.Stats{
+			Files:    report.Files,
+			Bytes:    report.ReadBytes,
+			Warnings: report.ProblemCount,
+		},
+		Warnings:         warningTexts(report.Problems),
+		DamagedSnapshots: hit,
+		Healed:           r.findHealed(ctx, repo, o, ev),
+	}
+
+	r.attachWarnings(&out, report.Problems)
+	return out, err
+}
+
+// findHealed returns the given-up snapshots that are whole again. Two passes sort out the damaged ones, the first
+// without reading files. Only a pass that reads everything and succeeds is evidence.
+func (r *Role) findHealed(ctx context.Context, repo Repo, o fsm.Order, ev Events) []string {
+	left := slices.Clone(o.GivenUp)
+	others := slices.DeleteFunc(slices.Concat(o.Expected, o.Binned), func(id string) bool {
+		return slices.Contains(left, id)
+	})
+	opt := VerifyOptions{Skipped: snapshotIDs(others)}
+
+	for _, percent := range []float64{0, 100, 100} {
+		if len(left) == 0 {
+			break
+		}
+
+		opt.Percent, opt.Expected = percent, snapshotIDs(left)
+		report, err := r.engine.Verify(ctx, repo, opt, ev)
+		if err == nil && percent == 100 {
+			return left
+		}
+
+		opt.Skipped = append(opt.Skipped, report.Damaged...)
+		left = slices.DeleteFunc(left, func(id string) bool { return slices.Contains(report.Damaged, SnapshotID(id)) })
+	}
+
+	return nil
+}
+
+func snapshotIDs(texts []string) (ids []SnapshotID) {
+	for _, id := range texts {
+		ids = append(ids, SnapshotID(id))
+	}
+	return ids
+}

@@ -1,0 +1,110 @@
+package backupapi
+
+import (
+	"slices"
+	"time"
+
+	"bcm/api/model"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/fsm/table"
+	"bcm/pki"
+)
+
+// BackupInput starts a backup, either of a task or of a client and a source.
+type BackupInput struct {
+	// Id or name of the task
+	Task string `json:"task,omitempty"`
+
+	// Id or name of the client; use it with source, instead of task
+	Client string `json:"client,omitempty"`
+
+	Source *model.Source `json:"source,omitempty"`
+
+	// full, incremental, differential or copy; defaults to the level of the task
+	Level string `json:"level,omitempty"`
+
+	// Imports files that another program has backed up at this time; only without a task. If the client has a
+	// whole import of the same paths and time, that one is returned
+	TakenAt *time.Time `json:"taken_at,omitempty"`
+
+	CommandInput
+}
+
+// createBackup starts a backup of a task, or of a client and a source. If the task belongs to a
+// SEP sesam server, that server runs it.
+func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
+	if err := in.Source.Check(); err != nil {
+		return Backup{}, err
+	}
+
+	m, err := model.FindForeignTask(c.View, in.Task)
+	if err != nil {
+		return Backup{}, err
+	}
+
+	if m != nil && in.TakenAt == nil {
+		j, err := Launch(c, m.Server, m.Name, in.Level)
+		if err != nil {
+			return Backup{}, err
+		}
+		return showBackup(c.API, c.View, model.BackupOfLaunch(c.View, j)), nil
+	}
+
+	commands, err := in.commandOptions(c)
+	if err != nil {
+		return Backup{}, err
+	}
+
+	var taken table.Time
+	if in.TakenAt != nil {
+		taken = table.At(*in.TakenAt)
+		if in.TakenAt.Unix() <= 0 || in.TakenAt.Year() > c.Now().Year()+1 {
+			return Backup{}, rest.Invalid("taken_at", "must lie between 1970 and now")
+		}
+	}
+
+	return applyBackupCommand(c, &command.CreateBackup{
+		ID:       pki.NewID(),
+		Task:     in.Task,
+		Client:   in.Client,
+		Source:   (*fsm.Source)(in.Source),
+		Commands: commands,
+		Level:    fsm.Level(in.Level),
+		TakenAt:  taken,
+	})
+}
+
+// rerunBackup repeats a backup that failed, was cancelled or ended with warnings.
+func rerunBackup(c *rest.Call) (Backup, error) {
+	b, err := rest.FindVisible(c, c.View.Backups, "backup")
+	if err != nil {
+		return Backup{}, err
+	}
+
+	if !slices.Contains([]fsm.Status{fsm.Failed, fsm.Cancelled, fsm.Warning}, b.Status) {
+		return Backup{}, fsm.Errorf(fsm.Conflict,
+			"backup %s is %s; only backups that failed, were cancelled or ended with warnings can be repeated",
+			b.ID, b.Status)
+	}
+
+	if b.IsImport() {
+		return Backup{}, fsm.Errorf(fsm.Conflict,
+			"backup %s is an import, and its folder may have other files now; import it again", b.ID)
+	}
+
+	cmd := &command.CreateBackup{
+		ID:    pki.NewID(),
+		Task:  b.Task,
+		Level: b.Level,
+	}
+
+	if b.Task == "" {
+		cmd.Client = b.Client
+		cmd.Source = b.Source
+		cmd.Commands = b.Commands
+	}
+
+	return applyBackupCommand(c, cmd)
+}

@@ -1,0 +1,63 @@
+package health
+
+import (
+	"slices"
+
+	"bcm/api/model"
+	"bcm/fsm"
+)
+
+// checkDrills reports tasks whose last restore drill failed, or could not run its check.
+func (a *collector) checkDrills(last LastResults) {
+	for k, j := range last.Drills {
+		t, ok := a.View.Tasks.Get(k.ID)
+		if ok && j.Status == fsm.Failed && a.Sees(t) {
+			a.add(a.failedDrill(t, j))
+		}
+	}
+
+	for k, j := range last.UnrunChecks {
+		t, ok := a.View.Tasks.Get(k.ID)
+		if ok && t.Drill.Script != "" && a.Sees(t) {
+			p := a.failedDrill(t, j)
+			p.severity, p.impact = warning, ImpactOther
+			p.kind, p.harm = "drill_check_not_run", "The backups of task "+t.Name+" are not tested"
+			a.add(p)
+		}
+	}
+}
+
+func (a *collector) failedDrill(t *fsm.Task, j *fsm.Job) problem {
+	nextStep, again := "Fix the cause, then repeat the drill", a.backupToDrill(t, j)
+	if j.Check != nil {
+		again = t.Name // its newest backup, since a bad dump can't be mended
+	}
+	if j.Check != nil && !j.HasUnrunCheck() {
+		nextStep = "Fix the cause or the check, and make a new backup. Then drill that one"
+	}
+
+	return problem{
+		severity: critical,
+		kind:     "restore_drill_failed",
+		impact:   ImpactAtRisk,
+		object:   model.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name),
+		since:    j.FinishedAt,
+		related:  relatedObject(a.View.Backups.Name(), j.Backup, t.Name),
+		harm:     "The backups of task " + t.Name + " may not be restorable",
+		cause:    withReason("The restore drill at "+a.formatTime(j.FinishedAt)+" failed", j.Error),
+		nextStep: nextStep,
+		command:  "bcm backup drill " + again,
+		action:   postAction("Repeat drill", fsm.BackupsRun, "/v1/backups/"+again+"/drill", nil),
+	}
+}
+
+// backupToDrill returns the backup of a failed drill, or the newest of the task if that one was deleted.
+func (a *collector) backupToDrill(t *fsm.Task, drill *fsm.Job) string {
+	good := a.View.GoodBackups(t.ID)
+	exists := slices.ContainsFunc(good, func(b *fsm.Backup) bool { return b.ID == drill.Backup })
+	if len(good) == 0 || exists {
+		return drill.Backup
+	}
+
+	return good[0].ID
+}

@@ -1,0 +1,143 @@
+package reportapi
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/api/model"
+	"bcm/fsm"
+)
+
+// ServerTask has the results of a task of a SEP sesam server.
+type ServerTask struct {
+	Server string `json:"server"`
+	Client string `json:"client"`
+	Name   string `json:"name"`
+	Good   int64  `json:"good"`
+
+	// Good backups with warnings
+	Warning int64 `json:"warning"`
+
+	// Failed or cancelled backups
+	Failed int64 `json:"failed"`
+}
+
+// serverTasks counts the results that the cluster knows. A filter selects them by the names of their clients.
+func (s selection) serverTasks(m month) []ServerTask {
+	sums := map[ServerTask]ServerTask{}
+	for b := range model.ForeignBackups(s.view) {
+		own, ok := s.view.Clients.Find(b.Client)
+		selected := len(s.clients)+len(s.labels) == 0 || ok && s.has(own.ID, own.ID)
+		if !selected || !b.Status.Ended() || !m.has(cmp.Or(b.StartedAt, b.CreatedAt)) || !s.sees(b) {
+			continue
+		}
+
+		key := ServerTask{Server: model.NodeName(s.view, b.Node), Client: b.Client, Name: b.Task}
+		if ok {
+			key.Client = own.Name
+		}
+		if t, ok := s.view.Tasks.Get(b.Task); ok {
+			key.Name = t.Name
+		}
+
+		sum := cmp.Or(sums[key], key)
+		switch b.Status {
+		case fsm.Succeeded:
+			sum.Good++
+		case fsm.Warning:
+			sum.Good, sum.Warning = sum.Good+1, sum.Warning+1
+		default:
+			sum.Failed++
+		}
+
+		sums[key] = sum
+	}
+
+	return slices.SortedFunc(maps.Values(sums), func(a, b ServerTask) int {
+		return cmp.Or(cmp.Compare(a.Server, b.Server), cmp.Compare(a.Client, b.Client), cmp.Compare(a.Name, b.Name))
+	})
+}
+
+// badNews lists what went wrong with a task, or returns "".
+func (t ReportTask) badNews() string {
+	var parts []string
+	for _, count := range []struct {
+		n    int64
+		what string
+	}{
+		{int64(t.PausedDays), "paused day"}, {t.Failed, "failed backup"}, {t.Missed, "missed backup"},
+		{t.Cancelled, "cancelled backup"}, {t.Suspicious, "suspicious backup"}, {t.Incomplete, "incomplete backup"},
+		{t.RestoresFailed, "failed restore"}, {t.DrillsFailed, "failed drill"},
+	} {
+		if count.n > 0 {
+			parts = append(parts, fsm.Plural(count.n, count.what))
+		}
+	}
+
+	if n := t.Warning - t.Incomplete; n > 0 {
+		parts = append(parts, fsm.Plural(n, "backup")+" with warnings")
+	}
+
+	if t.ChecksNotRun > 0 {
+		parts = append(parts, fsm.Plural(t.ChecksNotRun, "check")+" that could not run")
+	}
+
+	const week = 7
+	if t.LongestGap >= week || t.LongestGap > 0 && (len(parts) > 0 || t.Good == 0) {
+		parts = slices.Insert(parts, 0, fsm.Plural(t.LongestGap, "day")+" without a good backup")
+	}
+
+	return strings.Join(parts, ", ")
+}
+
+// summarise writes the beginning of a report whose figures are complete.
+func (r *Report) summarise(v *fsm.View, m month) {
+	r.Grid, r.Zone = cmp.Or(cmp.Or(v.Console().URLs...), string(v.Setting(fsm.ClusterID))), v.Zone().Name
+
+	harm := map[string]int{}
+	for _, c := range r.Clients {
+		if !slices.Contains([]string{"protected", "retired", "removed"}, c.Status) {
+			harm[fmt.Sprintf("%s is %s today: %s", c.Name, inWords(c.Status), c.Reason)] = math.MaxInt
+		}
+
+		for _, t := range c.Tasks {
+			if news := t.badNews(); news != "" {
+				harm[fmt.Sprintf("%s of %s: %s", t.Title(), c.Name, news)] = t.LongestGap
+			}
+		}
+	}
+
+	for _, t := range r.ServerTasks {
+		if t.Failed > 0 {
+			failed := fsm.Plural(t.Failed, "failed backup")
+			harm[fmt.Sprintf("%s of %s on %s: %s", t.Name, t.Client, t.Server, failed)] = 0
+		}
+	}
+
+	r.Problems = slices.SortedFunc(maps.Keys(harm), func(a, b string) int {
+		return cmp.Or(cmp.Compare(harm[b], harm[a]), cmp.Compare(a, b))
+	})
+	r.Summary = fsm.Plural(len(r.Problems), "problem") + "; " + r.Total.summary()
+	if len(r.Clients)+len(r.ServerTasks) == 0 {
+		r.Summary = "No data: no such client existed in this month"
+	}
+
+	r.Notes = []string{"The report doesn't cover machines without a client, or data that no task backs up."}
+	epoch, _ := v.Settings.Get(fsm.RecoveryEpoch)
+	if v.Epoch() > 0 && m.dayOf(epoch.UpdatedAt) >= 0 {
+		r.Notes = append(r.Notes, "An older state was restored on "+m.zone.Local(epoch.UpdatedAt).Format(time.DateOnly)+
+			". All that happened between that state and its restore is missing.")
+	}
+
+	if v.Servers.Len() > 0 {
+		r.Notes = append(r.Notes, "SEP sesam servers are not in the totals. "+
+			"The cluster knows only the newest 500 results of each, and not the backups that they have missed.")
+	}
+}
+
+func inWords(status string) string { return strings.ReplaceAll(status, "_", " ") }

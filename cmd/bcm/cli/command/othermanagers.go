@@ -1,0 +1,69 @@
+package command
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"bcm/fsm"
+)
+
+// tryTimeout limits how long a login tries the other managers.
+const tryTimeout = 2 * time.Second
+
+// lastHeader returns the header of the latest answer.
+func (g *Grid) lastHeader() http.Header {
+	if h := g.header.Load(); h != nil {
+		return *h
+	}
+	return nil
+}
+
+// isIndirect reports whether a load balancer or NAT is in the way to the managers.
+func (g *Grid) isIndirect() bool { return g.lastHeader().Get(fsm.IndirectHeader) != "" }
+
+// WithOtherManagers returns a client that also tries the managers that the latest answer has named.
+func (g *Grid) WithOtherManagers(ctx context.Context) (*Grid, error) {
+	t := g.target
+	t.others = slices.Compact(slices.Sorted(slices.Values(append(g.otherManagers(ctx), t.others...))))
+	return newGrid(t, g.RetryPause)
+}
+
+// otherManagers returns the addresses that the latest answer has named, if they are of use on this host.
+func (g *Grid) otherManagers(ctx context.Context) []string {
+	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	defer cancel()
+
+	addrs, _ := parseAddresses(strings.Join(g.lastHeader().Values(fsm.ManagersHeader), ",")) // they are optional
+
+	var trying sync.WaitGroup
+	for i, addr := range addrs {
+		trying.Go(func() {
+			if slices.Contains(g.target.addrs, addr) || !g.mayReach(ctx, addr) {
+				addrs[i] = ""
+			}
+		})
+	}
+	trying.Wait()
+
+	return slices.DeleteFunc(addrs, func(addr string) bool { return addr == "" })
+}
+
+// mayReach reports whether a manager answers with a trusted certificate, or seems to be only down.
+func (g *Grid) mayReach(ctx context.Context, addr string) bool {
+	t := g.target
+	t.addrs, t.others = []string{addr}, nil
+	t.token = ""
+
+	other, err := newGrid(t, g.RetryPause)
+	if err != nil {
+		return false
+	}
+	defer other.managers.Close()
+
+	err = other.managers.Ask(ctx, http.MethodGet, "/livez", nil, nil)
+	return err == nil || !g.isIndirect() && certificateHint(err) == ""
+}

@@ -1,0 +1,96 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/cobra"
+
+	"bcm/agent"
+	"bcm/cmd/bcm/cli/usage"
+	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/service"
+	"bcm/internal/datadir"
+	"bcm/internal/dial"
+)
+
+const (
+	agentService = "bcm-agent"
+	// agentServiceConfig is the configuration with which the packages start the service.
+	agentServiceConfig = "/etc/bcm/agent.yaml"
+)
+
+// hasAgentService reports whether systemd runs on this host and the agent's service is installed.
+func hasAgentService() bool {
+	for _, path := range []string{"/run/systemd/system", agentServiceConfig} {
+		if _, err := os.Stat(path); err != nil {
+			return false
+		}
+	}
+
+	_, err := exec.LookPath("systemctl")
+	return err == nil
+}
+
+// joinAsService lets the installed service run the node. It joins the cluster itself, so that
+// people see the reason if that fails. Without such a service, it runs the node.
+func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error {
+	if !hasAgentService() {
+		log.Info("the service " + agentService + " is not installed on this host; running in the foreground")
+		return runAgent(cmd.Context(), c, log)
+	}
+
+	if os.Geteuid() != 0 {
+		return usage.Errorf("--service: only root can start services; run the command with sudo")
+	}
+	if err := cmd.Flags().Set("config", agentServiceConfig); err != nil {
+		return err
+	}
+
+	c, err := config.Load(cmd, false)
+	if err != nil {
+		return err
+	}
+
+	dial.Remember(c.DataDir, log.Named("dial"))
+
+	name := ""
+	err = withNode(cmd.Context(), c, log, func(n *node, _ *service.Ports) error {
+		if name = n.identity.Name(); n.hasNewToken() {
+			return alreadyJoinedError(name, c.DataDir)
+		}
+		return n.endpoints.Save(c.DataDir)
+	})
+
+	if errors.Is(err, agent.ErrLocked) {
+		id, identityErr := datadir.Identity(c.DataDir)
+		if identityErr == nil && id != nil {
+			return alreadyJoinedError(id.Name(), c.DataDir)
+		}
+	}
+
+	if err != nil {
+		return err
+	}
+
+	start := exec.CommandContext(cmd.Context(), "systemctl", "enable", "--now", agentService)
+	start.Stdout = cmd.OutOrStdout()
+	start.Stderr = cmd.ErrOrStderr()
+	if err := start.Run(); err != nil {
+		return fmt.Errorf("node %s has joined, but its service does not start: %w; see: journalctl -u %s",
+			name, err, agentService)
+	}
+
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "node %s has joined; the service %s runs it\n", name, agentService)
+	return err
+}
+
+// alreadyJoinedError returns the error for a host that has an agent already.
+func alreadyJoinedError(name, dir string) error {
+	return fmt.Errorf(
+		"this host is node %s of the grid already, and the join token was not used; to join as another node, "+
+			"run bcm node remove %s, stop the service %s, and empty %s", name, name, agentService, dir)
+}

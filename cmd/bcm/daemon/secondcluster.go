@@ -1,0 +1,71 @@
+package daemon
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strings"
+	"time"
+
+	"bcm/cmd/bcm/founding"
+	"bcm/cmd/bcm/service"
+)
+
+// listenBeforeCreation is how long a manager waits for calls before it creates a cluster. Managers
+// call a missing one four times a second; agents call less often.
+const listenBeforeCreation = time.Second
+
+// checkNoGridCalls returns an error if nodes of an existing grid call the members' port. They know a
+// manager at this address, so the data directory was lost or is not mounted.
+func (m *manager) checkNoGridCalls(ctx context.Context) error {
+	listener, ok := m.ports.Member.(*net.TCPListener)
+	if !ok || strings.HasSuffix(m.cfg.Listen.Member, ":0") { // nobody knows a port that was just chosen
+		return nil
+	}
+
+	caller, err := awaitGridCall(ctx, listener, time.Now().Add(listenBeforeCreation))
+	if err != nil || caller == "" {
+		return err
+	}
+
+	return service.Permanent(fmt.Errorf("%s has no cluster, but a node at %s calls a manager at this address, "+
+		"so no second cluster is created. If the directory's disk is not mounted, mount it. "+
+		"If it is lost, remove bootstrap_expect and replace this manager: bcm node remove NAME, and join with "+
+		"a new token; without other managers, see bcm manager recover --help. "+
+		"To create a new cluster, stop the nodes of the old one first", m.cfg.DataDir, caller))
+}
+
+// awaitGridCall returns the host of the first caller that asks for a protocol of the members' port,
+// or "" if none does until the deadline.
+func awaitGridCall(ctx context.Context, listener *net.TCPListener, deadline time.Time) (caller string, err error) {
+	if err := listener.SetDeadline(deadline); err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, listener.SetDeadline(time.Time{})) }()
+
+	readHello := &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		caller = founding.GridCaller(hello)
+		return nil, errors.New("this manager has no cluster")
+	}}
+
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+
+	for caller == "" {
+		conn, err := listener.Accept()
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			break
+		}
+		if err != nil {
+			return "", err
+		}
+
+		_ = tls.Server(conn, readHello).HandshakeContext(ctx) // always fails
+		conn.Close()
+	}
+
+	return caller, nil
+}

@@ -1,0 +1,197 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sync/errgroup"
+
+	"bcm/agent"
+	"bcm/agent/sim"
+	"bcm/api/client"
+	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/service"
+	"bcm/fsm"
+	"bcm/fsm/command"
+	"bcm/internal/datadir"
+	"bcm/pki"
+)
+
+// maxConcurrentJoins is how many simulated nodes join at the same time.
+const maxConcurrentJoins = 16
+
+// simulatedStorageAddress is the address of simulated storages. Nothing connects to it.
+const simulatedStorageAddress = "simulated.invalid:7446"
+
+// runSimulated runs n simulated nodes in one process, each with its own identity and
+// journal. They are assigned the roles in turn.
+func runSimulated(ctx context.Context, c config.Config, n int, behaviour sim.Config, log hclog.Logger) error {
+	if len(c.Roles) == 0 {
+		c.Roles = []string{fsm.RoleBackupManager, fsm.RoleStorage}
+	}
+	if err := config.CheckRoles(c.Roles); err != nil {
+		return err
+	}
+
+	lock, err := agent.LockDir(c.DataDir)
+	if err != nil {
+		return err
+	}
+	defer lock.Unlock()
+
+	nodes, err := joinSimulated(ctx, c, n, behaviour, log)
+	if err != nil {
+		return err
+	}
+
+	log.Info("simulating", "nodes", n)
+	service.Ready(log)
+	var group errgroup.Group
+	for _, s := range nodes {
+		group.Go(func() error { return s.run(ctx) })
+	}
+
+	return group.Wait()
+}
+
+// simulatedNode is one simulated node.
+type simulatedNode struct {
+	cfg       config.Config
+	behaviour sim.Config
+	log       hclog.Logger
+	identity  *agent.Identity
+	storage   *sim.Storage // nil unless the node is a storage
+}
+
+// joinSimulated lets all nodes join, a few at a time.
+func joinSimulated(
+	ctx context.Context,
+	c config.Config,
+	n int,
+	behaviour sim.Config,
+	log hclog.Logger,
+) ([]*simulatedNode, error) {
+	nodes := make([]*simulatedNode, n)
+	group, joining := errgroup.WithContext(ctx)
+	group.SetLimit(maxConcurrentJoins)
+
+	for i := range n {
+		nodeConfig := c
+		nodeConfig.Name = fmt.Sprintf("%s-%04d", c.Name, i+1)
+		nodeConfig.DataDir = filepath.Join(c.DataDir, nodeConfig.Name)
+		nodeConfig.Roles = []string{c.Roles[i%len(c.Roles)]}
+		nodeConfig.Join = joinArguments(c.Join, i)
+
+		s := &simulatedNode{
+			cfg:       nodeConfig,
+			behaviour: behaviour,
+			log:       log.Named(nodeConfig.Name),
+		}
+
+		s.log.SetLevel(hclog.Warn) // a thousand nodes would log too much
+		nodes[i] = s
+		group.Go(func() error { return s.ensureJoined(joining) })
+	}
+
+	return nodes, group.Wait()
+}
+
+// joinArguments returns the values of --join for simulated node i. The agents of clients need a
+// token each; other nodes share one.
+func joinArguments(words []string, i int) []string {
+	isToken := func(word string) bool { return strings.HasPrefix(word, pki.TokenPrefix) }
+	var tokens []string
+	for _, word := range words {
+		if isToken(word) {
+			tokens = append(tokens, word)
+		}
+	}
+
+	if len(tokens) < 2 {
+		return words
+	}
+
+	return append(slices.DeleteFunc(slices.Clone(words), isToken), tokens[i%len(tokens)])
+}
+
+func (s *simulatedNode) ensureJoined(ctx context.Context) (err error) {
+	if s.identity, err = datadir.OpenIdentity(s.cfg.DataDir, s.cfg.Name); err != nil {
+		return err
+	}
+
+	err = s.identity.CheckUsable(time.Now())
+	if errors.Is(err, agent.ErrExpired) {
+		return nil // it renews its certificate first
+	}
+	if !errors.Is(err, pki.ErrNoIdentity) {
+		return err
+	}
+
+	self := describeNode(s.cfg, service.Endpoints{}, s.identity, s.cfg.Roles)
+	self.Addresses = s.addresses()
+	_, err = joinGrid(ctx, s.cfg.Join, s.identity, self, nil, nil, s.log)
+
+	return err
+}
+
+func (s *simulatedNode) addresses() fsm.Addresses {
+	if s.cfg.Roles[0] == fsm.RoleStorage {
+		return fsm.Addresses{Storage: simulatedStorageAddress}
+	}
+	return fsm.Addresses{}
+}
+
+func (s *simulatedNode) run(ctx context.Context) error {
+	managers := client.NewAgentClient(s.identity.Holder, s.identity.Managers(), nil)
+	managers.SetWait(pollTimeout(s.cfg.Roles))
+	var roles []agent.Role
+	if s.cfg.Roles[0] == fsm.RoleStorage {
+		s.storage = sim.NewStorage(s.behaviour)
+		roles = append(roles, s.storage)
+	} else {
+		roles = append(roles, sim.NewBackup(s.cfg.Roles[0], s.behaviour))
+	}
+
+	a, err := agent.New(agent.Config{
+		Node:     s.identity.ID(),
+		Dir:      filepath.Join(s.cfg.DataDir, "agent"),
+		Cluster:  managers,
+		Roles:    roles,
+		Log:      s.log,
+		Facts:    s.nodeReport,
+		Identity: s.identity,
+		Leave:    true,
+		RetryMax: pollTimeout(s.cfg.Roles),
+	})
+	if err != nil {
+		return err
+	}
+
+	var group errgroup.Group
+	group.Go(func() error { return a.Run(ctx) })
+	group.Go(func() error { return s.identity.RunRenewal(ctx, managers, managers.Refresh, s.log) })
+
+	return group.Wait()
+}
+
+func (s *simulatedNode) nodeReport() command.ReportNode {
+	f := command.ReportNode{
+		ID:          s.identity.ID(),
+		Addresses:   s.addresses(),
+		Version:     Version,
+		Understands: fsm.Version,
+		Slots:       s.cfg.Slots,
+		Trust:       s.identity.Trust(),
+	}
+	if s.storage != nil {
+		f.Capacity = s.storage.Usage()
+	}
+
+	return f
+}

@@ -1,0 +1,105 @@
+package command
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/table"
+)
+
+// RecordDownload records that a user reads data of a backup.
+type RecordDownload struct {
+	ID   string `cbor:"id"` // of the backup
+	Path string `cbor:"path"`
+	Form string `cbor:"form,omitempty"` // such as "as zip"; "" for a whole single file
+
+	Mount   string `cbor:"mount,omitempty" since:"14"`   // id of a mount that begins or goes on
+	Unmount bool   `cbor:"unmount,omitempty" since:"14"` // it ends instead
+	Counted bool   `cbor:"counted,omitempty" since:"14"` // the history has this download already
+}
+
+// Apply implements [fsm.Command].
+func (c *RecordDownload) Apply(tx *fsm.Tx) (string, error) {
+	b, ok := tx.Backups.Get(c.ID)
+	if !ok {
+		return "", fsm.MissingObject("backup", c.ID)
+	}
+	if err := tx.CheckAccess(tx.GuardsOf(b)...); err != nil {
+		return "", err
+	}
+
+	tx.SetObject(tx.Backups.Name(), b.ID, fsm.NameOf(tx.Tombstones, tx.Clients, b.Client))
+	if c.Mount != "" {
+		if err := c.changeMounts(tx, *b); err != nil {
+			return "", err
+		}
+	}
+
+	recordUse(tx, b, c.what(), func(d *fsm.DayFigures) {
+		if !c.Counted {
+			d.Downloads++
+		}
+	})
+
+	return b.ID, nil
+}
+
+func (c *RecordDownload) changeMounts(tx *fsm.Tx, b fsm.Backup) error {
+	const maxMounts = 256
+	isThis := func(m fsm.Mount) bool { return m.ID == c.Mount && m.By == tx.By }
+	b.Mounts = slices.DeleteFunc(b.LiveMounts(tx.SureTime()), isThis)
+
+	switch {
+	case c.Unmount:
+	case !b.IsGood():
+		return fsm.Errorf(fsm.Conflict, "backup %s is %s and has no stored files%s", b.ID, b.Status, b.BinAdvice())
+	case fsm.CheckName(c.Mount) != nil:
+		return fsm.InvalidField("mount", "must be a short text of letters and digits")
+	case len(b.Mounts) >= maxMounts:
+		return fsm.Errorf(fsm.Conflict, "backup %s has %d mounts already; end one first", b.ID, maxMounts)
+	default:
+		b.Mounts = append(b.Mounts, fsm.Mount{ID: c.Mount, By: tx.By, RenewedAt: tx.At})
+	}
+
+	fsm.Put(tx, tx.Backups, &b)
+	return nil
+}
+
+// IsRecorded reports whether one of the newest rows about the backup says the same, and is younger than an hour.
+func (c *RecordDownload) IsRecorded(v *fsm.View, by string, now table.Time) bool {
+	b, ok := v.Backups.Get(c.ID)
+	if !ok {
+		return false
+	}
+
+	left, detail := 1000, fsm.Truncate(describeUse(v.Tables, b, c.what()), fsm.MaxEventDetail)
+	for _, e := range v.Events.Walk("object", true, &table.Position{Key: c.ID, ID: table.LastID}) {
+		left--
+		if left < 0 || e.Object.ID != c.ID || now.Sub(e.CreatedAt).Abs() >= time.Hour {
+			break
+		}
+		if e.Action == fsm.DownloadAction && e.By == by && e.Detail == detail {
+			return true
+		}
+	}
+
+	return false
+}
+
+func (c *RecordDownload) what() string { return strings.TrimSpace(c.Path + " " + c.Form) }
+
+// checkNotMounted ignores the mounts of users who were removed or disabled.
+func checkNotMounted(tx *fsm.Tx, b *fsm.Backup) error {
+	for _, m := range b.LiveMounts(tx.SureTime()) {
+		_, name := fsm.SplitAuthor(m.By)
+		if u, _ := tx.Users.Find(name); fsm.ValueOf(u).Enabled {
+			return fsm.Errorf(fsm.Conflict, "backup %s is mounted by %s; unmount it first. "+
+				"A mount that was killed or has lost its token counts until %s",
+				b.ID, name, m.RenewedAt.Add(fsm.MountLease))
+		}
+	}
+
+	return nil
+}
