@@ -15,12 +15,14 @@ data_dir: /var/lib/bcm-agent
 
 # What the node does: backup-manager reads files and runs backups, backup-storage stores them,
 # sesam-server connects a SEP sesam server on this host. To let this host back itself up, run the
-# command that bcm client enroll prints; it needs no line here.
+# command that bcm client enroll prints; it needs no line here. With a secret, set backup-client instead.
 #roles: [backup-manager, backup-storage]
 
-# The grid to join at the first start: a join token (bcm token create) and addresses of
-# managers, in any order. Later starts don't need it.
+# The grid to join at the first start: a secret (bcm secrets create) or a join token (bcm token create),
+# and addresses of managers, in any order. Later starts don't need it. BCM_JOIN adds to this list.
 #join: [TOKEN, manager-1.example.org:7443]
+# File with the secret or token, if that is not in join. Variable: BCM_JOIN_FILE.
+#join_file: /etc/bcm/agent.secret
 
 # Site and labels of the node. After it has joined, change them with
 # bcm node update NAME --site SITE --label NAME=VALUE
@@ -107,6 +109,7 @@ listen:
 #backup:
   #recheck: 1 # percentage of unchanged files that each backup reads again anyway
   #restore_folders: [/srv/restore] # the only targets for users without the right data:write
+  #drill_checks: false # true lets restore drills run the checks of tasks here; needs bubblewrap
 
 # For an agent on the host of a SEP sesam server: it can install HTTPS certificates for that
 # server. Add the server with this node as its via.

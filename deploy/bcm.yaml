@@ -14,15 +14,22 @@ data_dir: /var/lib/bcm
 # Name of the manager. Default: the host name.
 #name: manager-1
 
-# The grid to join at the first start: a join token (bcm token create) and addresses of
-# managers, in any order. Later starts don't need it.
+# The managers that create the cluster together: 1, 3, 5, 7 or 9 hosts, each with the port of its API if that
+# differs. All managers can have the same lines, and keep them. Variable: BCM_FOUNDERS.
+#founders: [manager-1.example.org, manager-2.example.org, manager-3.example.org]
+# File with the managers' secret (bcm secrets create), or with a join token. Variable: BCM_JOIN_FILE.
+#join_file: /etc/bcm/manager.secret
+
+# The secret or a join token (bcm token create) itself, and addresses of running managers, in any
+# order. Only a manager with an empty data directory needs them. BCM_JOIN adds to this list.
 #join: [TOKEN, manager-1.example.org:7443]
 
-# Creates a cluster that is planned for this many managers. Set it on the first manager only.
+# In place of founders: creates a cluster alone, planned for this many managers. Set it on the first manager only.
 # Remove it after the first start: with an empty data directory, it would create a second cluster.
 #bootstrap_expect: 3
-# File with the password of the first administrator. Without it, a password is generated and
-# written to the log. It only counts when the cluster is created; replace a forgotten password
+# File with the password of the first administrator. Without it, founders take the one from bcm secrets create,
+# and bootstrap_expect writes a new one to the log.
+# It only counts when the cluster is created; replace a forgotten password
 # with bcm manager reset-password.
 #admin_password_file: /etc/bcm/admin-password
 

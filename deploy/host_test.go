@@ -223,3 +223,15 @@ func (h *host) mustRun(commands string, env ...string) string {
 
 	return out
 }
+
+// await repeats a command until it succeeds.
+func (h *host) await(command string) {
+	h.t.Helper()
+	h.mustRun("for i in $(seq 180); do if (" + command + ") 2>/dev/null; then exit; fi; sleep 1; done\n" + command)
+}
+
+// awaitOnline waits until that many nodes are online. Somebody must have logged in on the host.
+func (h *host) awaitOnline(nodes int) {
+	h.t.Helper()
+	h.await(fmt.Sprintf("[ $(bcm node list | grep -c online) = %d ]", nodes))
+}

@@ -50,107 +50,44 @@ func buildEnv() []string {
 }
 
 var (
-	blocks    = regexp.MustCompile("(?s)```sh\n# on ([^\n]*)\n(.*?)```")
 	password  = regexp.MustCompile(`password +(\S+)`)
 	joinToken = regexp.MustCompile(`\bbcm1-\S+`)
 )
 
-// manual runs the commands of the page on installations word for word. Like a reader, it types the
-// password that the first manager has printed, and puts the last token in place of TOKEN.
-type manual struct {
-	t               *testing.T
-	hosts           map[string]*host
-	password, token string
-	output          string // of the last block
-}
-
-// run runs a block on all hosts that its first line names.
-func (m *manual) run(on, commands string) {
-	m.t.Helper()
-	names := strings.Split(on, " and ")
-	if on == "every host" {
-		names = names[:0]
-		for name := range m.hosts {
-			names = append(names, name)
-		}
-	}
-
-	typed := ""
-	if strings.Contains(commands, "bcm login") {
-		typed = m.password + "\n"
-	}
-
-	commands = strings.ReplaceAll(commands, "TOKEN", m.token)
-	var group sync.WaitGroup
-	outputs := make([]string, len(names))
-	errs := make([]error, len(names))
-	for i, name := range names {
-		h := m.hosts[name]
-		if h == nil {
-			m.t.Fatalf("the page has a block for the unknown host %q", name)
-		}
-		group.Go(func() { outputs[i], errs[i] = h.run(commands, typed) })
-	}
-
-	group.Wait()
-	for i, err := range errs {
-		if err != nil {
-			m.t.Fatalf("on %s: %v\n%s", names[i], err, outputs[i])
-		}
-	}
-
-	m.output = outputs[0]
-	if found := password.FindStringSubmatch(m.output); found != nil {
-		m.password = found[1]
-	}
-	if found := joinToken.FindString(m.output); found != "" {
-		m.token = found
-	}
-}
-
-// The manual leads from bare hosts to three managers, two storages and a restored backup. After
-// that, packages are upgraded and removed.
+// The manual leads from bare hosts to three managers, two storages and a restored backup, in three
+// commands on each. After that, packages are upgraded and removed.
 func TestManual(t *testing.T) {
-	testenv.Long(t, "it builds the package and installs it on 16 hosts")
+	testenv.Long(t, "it builds the package and installs it on 17 hosts")
 
-	page, err := os.ReadFile("../docs/install.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	names := []string{"manager-1", "manager-2", "manager-3", "storage-1", "storage-2", "backup-1"}
+	var machines []string
 	for i := range clients {
-		names = append(names, fmt.Sprintf("web-%d", i+1))
+		machines = append(machines, fmt.Sprintf("web-%d", i+1))
 	}
 
-	m := &manual{t: t, hosts: newHosts(t, names...)}
+	m := newManual(t, machines...)
 	built := buildPackage(t)
 	for _, h := range m.hosts {
 		h.copy(built, "/root/"+filepath.Base(built))
 	}
 
-	all := blocks.FindAllStringSubmatch(string(page), -1)
-	if len(all) < 8 {
-		t.Fatalf("the page has only %d blocks of commands for a host", len(all))
+	m.follow("Install the program", "Make the secrets")
+	for name, secret := range gridSecrets {
+		m.hosts[name].copy(m.workstation.path("/root/secrets/"+secret), "/root/"+secret)
 	}
 
-	equal := false
-	for _, b := range all {
-		m.run(b[1], b[2])
-		equal = equal || strings.HasSuffix(strings.TrimSpace(m.output), "equal")
+	m.follow("Storages", "Managers", "A backup manager") // the page allows any order
+	for name := range gridSecrets {
+		if m.typed[name] != 3 {
+			t.Errorf("%s takes %d commands, want 3", name, m.typed[name])
+		}
 	}
 
-	if !equal {
-		t.Error("the restored files differ")
-	}
-	if nodes := m.hosts["manager-1"].mustRun("bcm node list"); strings.Count(nodes, "online") != 6 {
-		t.Errorf("not all nodes are online:\n%s", nodes)
-	}
+	m.logIn()
+	m.follow("A first backup", "Machines that back themselves up")
 
-	user := m.hosts["storage-1"].mustRun("ps -o user= -p $(cat /run/services/bcm-agent.pid)")
-	if strings.TrimSpace(user) != "bcm" {
-		t.Errorf("a storage runs as %s", user)
-	}
+	m.hosts["manager-1"].copy(m.workstation.path("/root/secrets/admin-password"), "/root/password")
+	m.hosts["manager-1"].mustRun(
+		"bcm login admin --addr https://manager-1:7443 --cacert /var/lib/bcm/identity/ca.pem --password-file password")
 
 	t.Run("clients", func(t *testing.T) { testClients(t, m.hosts) })
 	t.Run("mail", func(t *testing.T) { testMail(t, m.hosts) })

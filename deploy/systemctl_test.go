@@ -112,15 +112,21 @@ func systemctl(args []string) error {
 			err = s.stop()
 		case verb == "restart":
 			err = errors.Join(s.stop(), s.start())
+		case verb == "is-enabled":
+			_, err = os.Stat(s.enabledFile())
 		case verb == "show":
+			fmt.Println("LoadState=loaded\nActiveState=" + s.state())
 			fmt.Println("ExecStart=" + s.settings["ExecStart"])
-		case verb == "is-active" && s.process() == 0:
-			fmt.Println("inactive")
-			os.Exit(3)
 		case verb == "is-active":
-			fmt.Println("active")
+			if fmt.Println(s.state()); s.process() == 0 {
+				os.Exit(3)
+			}
 		case verb != "enable" && verb != "disable":
 			err = fmt.Errorf("unknown command %s", verb)
+		}
+
+		if err == nil && verb == "enable" {
+			err = os.WriteFile(s.enabledFile(), nil, 0o600)
 		}
 
 		if err != nil {
@@ -129,6 +135,15 @@ func systemctl(args []string) error {
 	}
 
 	return nil
+}
+
+func (s service) enabledFile() string { return "/run/" + s.name + ".enabled" }
+
+func (s service) state() string {
+	if s.process() == 0 {
+		return "inactive"
+	}
+	return "active"
 }
 
 // process returns the ID of the running process, or 0.

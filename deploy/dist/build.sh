@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the files of a release for Linux: build.sh FORMAT..., with the formats deb, rpm, archive,
-# image and sbom. make dist calls it with these variables: VERSION and LDFLAGS of the program,
+# Builds the files of a release: build.sh FORMAT..., with the formats deb, rpm, archive,
+# image, sbom and clients. make dist calls it with these variables: VERSION and LDFLAGS of the program,
 # OUT for the directory to write, ARCHES for the architectures, and TOOLS for the directory with
 # the tools of deploy/dist/go.mod.
 set -euo pipefail
@@ -60,6 +60,13 @@ for arch in $ARCHES; do
 		"$TOOLS/cyclonedx-gomod" bin -json -std -licenses -version "$VERSION" -output "$OUT/bcm-$version-linux-$arch.cdx.json" "$path" 2>"$work/sbom.log" ||
 		{ cat "$work/sbom.log" >&2; exit 1; }
 done
+if [[ $formats == *" clients "* ]]; then
+	for name in darwin-amd64 darwin-arm64 windows-amd64.exe; do
+		system=${name%.exe}
+		CGO_ENABLED=0 GOOS=${system%-*} GOARCH=${system#*-} \
+			go build -trimpath -buildvcs=false -ldflags "$LDFLAGS" -o "$OUT/bcm-$version-$name" ./cmd/bcm
+	done
+fi
 if [[ $formats == *" image "* ]]; then
 	"$TOOLS/ociimage" -version "$VERSION" -out "$work/image" "${images[@]}"
 	tar -C "$work/image" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -cf "$OUT/bcm-$version-oci.tar" .

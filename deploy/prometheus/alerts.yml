@@ -95,7 +95,7 @@ groups:
   - name: bcm-nodes
     rules:
       - alert: BcmNodeOffline
-        expr: max without (instance, job) (bcm_node_up{mode!="maintenance"}) == 0 unless on () max(bcm_raft_has_leader) == 0
+        expr: max without (instance, job) (bcm_node_up{mode!="maintenance"}) == 0 unless on (node) bcm_node_asleep unless on () max(bcm_raft_has_leader) == 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -142,6 +142,7 @@ groups:
             bcm_certificate_not_after_timestamp_seconds - time()
             >= (bcm_certificate_not_after_timestamp_seconds - bcm_certificate_not_before_timestamp_seconds) / 4
           )
+          unless on (node) max by (node) (bcm_node_up) == 0
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -156,7 +157,7 @@ groups:
           description: "They keep the old certificate, or use their own. {{ $value }} attempts in a row have failed. bcm alert list shows why."
 
       - alert: BcmServerCertificateFails
-        expr: max without (instance, job) (bcm_certificate_install_failures) > 0
+        expr: max without (instance, job) (bcm_certificate_install_failures) > 0 unless on (node) max by (node) (bcm_node_up) == 0
         labels: {severity: warning}
         annotations:
           summary: "the new HTTPS certificate of {{ $labels.node }} could not be installed"
@@ -203,7 +204,7 @@ groups:
           description: "bcm backup list --status failed --from 1h lists them, bcm backup show tells why."
 
       - alert: BcmQueueStands
-        expr: max(bcm_backup_queue_length) > 0 and max(bcm_backups{status="running"}) == 0
+        expr: max(bcm_backup_queue_length) - (max(bcm_backup_queue_asleep) or vector(0)) > 0 and max(bcm_backups{status="running"}) == 0
         for: 15m
         labels: {severity: warning}
         annotations:

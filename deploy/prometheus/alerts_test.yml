@@ -272,6 +272,21 @@ tests:
               summary: "2 backups are waiting and none is running"
               description: "No backup manager accepts them: all are offline or draining, or the tasks may only run on others."
 
+  - name: a laptop sleeps, and a server is off
+    interval: 1m
+    input_series:
+      - {series: 'bcm_node_up{instance="m1",job="bcm-manager",node="laptop",mode="active"}', values: "0x30"}
+      - {series: 'bcm_node_asleep{instance="m1",job="bcm-manager",node="laptop"}', values: "1x30"}
+      - {series: 'bcm_backup_queue_length{instance="m1",job="bcm-manager"}', values: "1x30"}
+      - {series: 'bcm_backup_queue_asleep{instance="m1",job="bcm-manager"}', values: "1x30"}
+      - {series: 'bcm_backups{instance="m1",job="bcm-manager",status="running"}', values: "0x30"}
+      - {series: 'bcm_node_up{instance="m1",job="bcm-manager",node="v1",mode="maintenance"}', values: "0x30"}
+      - {series: 'bcm_certificate_not_after_timestamp_seconds{instance="m1",job="bcm-manager",node="v1",kind="https"}', values: "1x30"}
+    alert_rule_test:
+      - {alertname: BcmNodeOffline, eval_time: 25m, exp_alerts: []}
+      - {alertname: BcmQueueStands, eval_time: 25m, exp_alerts: []}
+      - {alertname: BcmServerCertificateEnds, eval_time: 25m, exp_alerts: []}
+
   - name: doors
     interval: 1m
     input_series:
