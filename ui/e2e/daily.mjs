@@ -53,6 +53,21 @@ async function changes(report, window, grid, name, source) {
     await window.accessible()
     await window.picture('client-history')
   })
+  await report.check('a bar of the chart leads to the backups of its day', async () => {
+    const bar = page.locator('.history-chart .recharts-bar .recharts-rectangle').last()
+    await bar.hover()
+    await page.locator('.mantine-ChartTooltip-tooltip').waitFor()
+    await bar.click()
+    await page.waitForURL(/backups.*from=/)
+  })
+  await report.check('the page of a client starts a backup, and leads to the files of the newest one', async () => {
+    await window.go(`/clients/${name}`)
+    await page.getByRole('link', { name: 'Restore…' }).click()
+    await page.getByText('videos').first().waitFor()
+    await page.goBack()
+    await page.getByRole('link', { name: 'Back up now…' }).click()
+    await page.getByRole('dialog').getByText(`${source} on ${name}`).waitFor()
+  })
 }
 
 async function manyTasks(report, window, grid, name) {
@@ -101,6 +116,8 @@ async function manyTasks(report, window, grid, name) {
   })
   await report.check('the overview lists the next 24 hours', async () => {
     await window.go('/')
+    await page.getByRole('link', { name: /^manager-.: leader/ }).waitFor()
+    await page.getByRole('list', { name: 'First steps' }).getByRole('link', { name: 'Set the passphrase' }).waitFor()
     await page
       .getByText(/^usually /)
       .first()
@@ -109,7 +126,7 @@ async function manyTasks(report, window, grid, name) {
   })
 }
 
-/** The two longest daily jobs, from the overview. Each has three clicks; the rest is typing. */
+/** The longest daily jobs, from the overview. */
 async function fewClicks(report, window, grid, name, source) {
   const { page } = window
   const dialog = page.getByRole('dialog')
@@ -129,6 +146,48 @@ async function fewClicks(report, window, grid, name, source) {
     await window.picture('restore-file')
     await dialog.getByRole('button', { name: 'Restore', exact: true }).click()
     await until('the file is back', () => existsSync(file))
+  })
+  await report.check('the mouse reschedules the tasks with a label in five clicks', async () => {
+    await grid.ask('POST', '/v1/schedules', { name: `a-${name}`, cron: '@every 9h' })
+    await window.go('/')
+    await navigation.getByRole('link', { name: 'Tasks' }).click()
+    await window
+      .row(`${name}-a`)
+      .getByRole('button', { name: `team=${name}` })
+      .click()
+    await page.getByRole('button', { name: 'Change these 4…' }).click()
+    await dialog.getByRole('button', { name: `a-${name}` }).click()
+    await dialog.getByRole('button', { name: 'Change 4 tasks' }).click()
+    await page.getByText('4 tasks changed.').waitFor()
+  })
+  await report.check('two clients get a help desk in five clicks, and a label', async () => {
+    await grid.ask('POST', '/v1/clients', { name: `${name}-2`, labels: { team: `${name}-2` } })
+    const selectBoth = async () => {
+      await navigation.getByRole('link', { name: 'Clients' }).click()
+      for (const client of [name, `${name}-2`]) await page.getByLabel(`Select ${client}`, { exact: true }).click()
+    }
+
+    await window.go('/')
+    await selectBoth()
+    await page.getByRole('button', { name: 'Create a help desk…' }).click()
+    await dialog.getByRole('button', { name: 'Create', exact: true }).click()
+    await page.getByText('Group Help desk created.').waitFor()
+    const group = await grid.ask('GET', '/v1/groups/Help desk')
+    expect(group.clients.length === 2 && !group.all_clients && !group.download, JSON.stringify(group))
+    await grid.ask('DELETE', `/v1/groups/${group.id}`)
+
+    await selectBoth()
+    await page.getByRole('button', { name: 'Label…' }).click()
+    await dialog.getByLabel('Add labels').fill('floor=2')
+    await dialog.getByRole('button', { name: 'Save' }).click()
+    await page.getByText('2 clients changed.').waitFor()
+    const { total } = await grid.ask('GET', `/v1/clients?label=floor=2&label=team=${name}&label=team=${name}-2`)
+    expect(total === 2, `${total} clients have the new label, and one of the old ones`)
+    await grid.ask('DELETE', `/v1/clients/${name}-2`)
+
+    await window.go('/tasks')
+    await window.search(`team=${name}`)
+    await window.count(4)
   })
   await report.check('many tasks move to another schedule in three clicks', async () => {
     const late = `late-${name}`
@@ -155,7 +214,11 @@ async function proof(report, window, name) {
 
   await report.check('the report has the figures of a month, and a page to print', async () => {
     await window.go(`/report?month=${new Date().toISOString().slice(0, 7)}`)
-    await page.getByRole('cell', { name }).waitFor()
+    await page
+      .getByRole('listitem')
+      .filter({ hasText: name })
+      .getByRole('img', { name: /days? good/ })
+      .waitFor()
     await window.accessible()
     await window.picture('report-month')
 

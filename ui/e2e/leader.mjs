@@ -75,7 +75,7 @@ export async function leader(report, browser, grid) {
   await report.check('problems are listed first, also on the overview', async () => {
     await until('its row is first', async () => (await window.rows())[0].includes(lost.name))
     await page.getByRole('link', { name: 'Overview' }).first().click()
-    await page.getByText(`One manager fewer may fail: ${lost.name}`).first().waitFor()
+    await page.locator('.attention li', { hasText: lost.name }).getByText('consequence').first().waitFor()
     await window.accessible()
     await window.picture('overview-leader-lost')
   })

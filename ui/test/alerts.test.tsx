@@ -3,6 +3,7 @@ import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AlertsPage } from '../src/features/alerts/AlertsPage'
+import { attention } from '../src/features/overview/attention'
 import { drawer, openPage } from './pages'
 
 const failed = {
@@ -43,4 +44,22 @@ it('carries out the next step of an alert, and silences it', async () => {
 it('says that the problem of an old link is solved', async () => {
   await openPage('/alerts', AlertsPage, '/alerts?alert=gone', { 'GET /v1/alerts': { items: [], total: 0 } })
   expect((await drawer()).textContent).toContain('This problem is solved.')
+})
+
+const offline = { ...failed, id: 'node_offline:nodes:n1', severity: 'warning', harm: 'web-1 is off.' }
+const group = [offline, { ...failed, caused_by: offline.id }]
+
+it('lists consequences under their cause', async () => {
+  await openPage('/alerts', AlertsPage, `/alerts?alert=${offline.id}`, { 'GET /v1/alerts': { items: group, total: 2 } })
+  expect(within(await drawer()).getByLabelText('Consequences').textContent).toContain(failed.harm)
+  expect(attention({ alerts: group, failed: [] })).toMatchObject([{ title: offline.harm, severity: 'bad' }])
+})
+
+it('ends a silence that has outlasted its alert', async () => {
+  const idle = { ...failed, silence: { by: 'ada', until: '2030-01-01T00:00:00Z', reason: '' } }
+  const page = await openPage('/alerts', AlertsPage, '/alerts', {
+    'GET /v1/alerts': { items: [], total: 0, idle_silences: [idle] },
+  })
+  await userEvent.click(await screen.findByRole('button', { name: 'End silence' }))
+  expect(page.asked.map(({ what }) => what)).toContain(`DELETE /v1/alerts/${failed.id}/silence`)
 })

@@ -10,7 +10,7 @@ it.each(pages)('$title links to a section of the manual that exists', async ({ m
 
 it.each([
   ['backups.md#tasks', '/manual/backups#tasks'],
-  ['docs/install.md', '/manual/install'],
+  ['docs/start/install.md', '/manual/install'],
   ['../CHANGELOG.md', '/manual/changelog'],
   ['#history', '/manual/daily#history'],
   ['https://kopia.io', 'https://kopia.io'],

@@ -6,7 +6,7 @@ import { repeatable } from '../src/components/runs/run'
 import { keptText } from '../src/features/backups/Protection'
 import { certificateBody } from '../src/features/certificates/draft'
 import { certificateState } from '../src/features/certificates/state'
-import { formatText, lagText, problemText, toleranceText } from '../src/features/cluster/texts'
+import { formatText, lagText, memberState, problemText, toleranceText } from '../src/features/cluster/texts'
 import { allRights, exists, hasRight, rightsText, toggleRight } from '../src/features/groups/rights'
 import { changeOf, draftOf } from '../src/features/settings/draft'
 import { tokenState } from '../src/features/tokens/state'
@@ -183,4 +183,16 @@ describe('backup', () => {
       false,
     ])
   })
+})
+
+it('tells spares, managers that run and a lost majority apart', () => {
+  expect(memberState({ healthy: true, spare: true }, false)).toBe('spare')
+  expect(memberState({ healthy: false, running: true }, false)).toBe('unhealthy')
+  expect(memberState({ healthy: false, spare: true }, false)).toBe('away')
+  const members = [
+    { voter: true, name: 'm1', healthy: true },
+    { voter: true, name: 'm2', healthy: false },
+    { voter: true, name: 'm3', full: 'no space' },
+  ] as Member[]
+  expect(toleranceText({ leader: 'm1', failure_tolerance: 0, members }).text).toContain('without m2 and m3')
 })

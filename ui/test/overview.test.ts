@@ -31,14 +31,14 @@ describe('attention list', () => {
     expect(titles({ alerts: [], failed: [] })).toEqual([])
   })
 
-  it('shows harm and next step of alerts in the order of the server, and hints last', () => {
+  it('shows harm and next step of alerts by their severity', () => {
     const alerts = [
       alert('notice', 'no_state_copies', '', 'A hint.'),
       alert('warning', 'copy_behind', 'r', 'Data is at risk.'),
       alert('critical', 'sync_failing', 's', 'Users may be outdated.'),
     ]
-    expect(titles({ alerts })).toEqual(['warn Data is at risk.', 'bad Users may be outdated.', 'info A hint.'])
-    expect(attention({ ...nothing, alerts })[0]).toMatchObject({
+    expect(titles({ alerts })).toEqual(['bad Users may be outdated.', 'warn Data is at risk.', 'info A hint.'])
+    expect(attention({ ...nothing, alerts })[1]).toMatchObject({
       note: 'Start its agent.',
       to: { page: 'alerts', search: { alert: 'copy_behind:nodes:r' } },
     })
@@ -140,8 +140,8 @@ it('lists a client that needs attention once: by its alert, or else by itself', 
   const alerts = [alert('warning', 'backup_overdue', 'a-files', 'a is overdue', 'tasks')]
 
   expect(attention({ alerts, clients, failed: undefined }).map(({ title }) => title)).toEqual([
-    'a is overdue',
     'b: not protected',
+    'a is overdue',
   ])
 })
 

@@ -12,9 +12,9 @@ import {
 } from '../src/features/tasks/draft'
 import { replacesLatest } from '../src/features/tasks/hooks'
 import { keptText } from '../src/features/tasks/RetentionPreview'
-import { retentionDraft, retentionOf, retentionText } from '../src/features/tasks/retention'
 import { plural, pluralOf } from '../src/text/format'
 import { changedFields, labelLines, labelsOf, lines } from '../src/text/lines'
+import { retentionDraft, retentionOf, retentionText } from '../src/text/retention'
 import { sourceText } from '../src/text/source'
 
 const task = {

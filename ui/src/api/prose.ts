@@ -7,6 +7,7 @@ const proseFields = new Set([
   'cause',
   'copy_error',
   'detail',
+  'drill_error',
   'error',
   'harm',
   'message',

@@ -660,6 +660,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/backups/{backup}/layout": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the layout of the client's disks from a backup of /
+         * @description Needs the right backups:restore.
+         */
+        get: operations["getLayout"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/backups/{backup}/log": {
         parameters: {
             query?: never;
@@ -675,6 +695,30 @@ export interface paths {
         put?: never;
         post?: never;
         delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/backups/{backup}/mounts/{mount}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Begin or renew a mount, which keeps the backup for at least an hour
+         * @description Needs the right backups:restore.
+         */
+        put: operations["keepMount"];
+        post?: never;
+        /**
+         * End a mount
+         * @description Needs the right backups:restore.
+         */
+        delete: operations["endMount"];
         options?: never;
         head?: never;
         patch?: never;
@@ -1316,7 +1360,7 @@ export interface paths {
         put?: never;
         post?: never;
         /**
-         * Remove a manager from the cluster
+         * Take a stopped manager out of the raft group
          * @description Needs the right cluster:write.
          */
         delete: operations["removeMember"];
@@ -3682,6 +3726,8 @@ export interface components {
             action: components["schemas"]["Action"] | null;
             /** @description Cause of the problem; may be empty */
             cause: string;
+            /** @description ID of the alert in this list that has caused this one; absent if there is none, or if that is silenced */
+            caused_by?: string;
             /** @description Command for the next step; empty if there is none */
             command: string;
             /** @description Consequence of the problem, in one sentence */
@@ -3725,7 +3771,9 @@ export interface components {
             total: number;
         };
         Alerts: {
-            /** @description Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first */
+            /** @description Silences that last although their alerts don't exist now; absent if there are none */
+            idle_silences?: components["schemas"]["IdleSilence"][];
+            /** @description Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first. Consequences follow their cause, at the place of the most harmful of them */
             items: components["schemas"]["Alert"][];
             /** Format: int64 */
             total: number;
@@ -3869,6 +3917,8 @@ export interface components {
             deleted_by?: string;
             /** @description Parts and readers; only if it is divided */
             division?: components["schemas"]["DivisionSummary"];
+            /** @description Why a restore drill of the backup has failed, until a later one passes */
+            drill_error?: string;
             error: string | null;
             /** Format: date-time */
             finished_at: string | null;
@@ -3939,6 +3989,11 @@ export interface components {
             status: string;
             /** @description Names of the storages */
             storages: string[];
+            /**
+             * Format: date-time
+             * @description Only for an import: the time at which another program has backed up its files
+             */
+            taken_at?: string;
             /** @description Name of the task; empty for a backup without a task */
             task: string;
             /**
@@ -3984,6 +4039,11 @@ export interface components {
                 [key: string]: string;
             };
             source?: components["schemas"]["Source"];
+            /**
+             * Format: date-time
+             * @description Imports files that another program has backed up at this time; only without a task. If the client has a whole import of the same paths and time, that one is returned
+             */
+            taken_at?: string;
             /** @description Id or name of the task */
             task?: string;
         };
@@ -4488,6 +4548,24 @@ export interface components {
             /** Format: int64 */
             files: number;
         };
+        CheckReport: {
+            /**
+             * Format: int64
+             * @description -1 if the script has not ended by itself
+             */
+            exit_code: number;
+            /** @description End of the script's output */
+            output: string;
+            /**
+             * Format: double
+             * @description Time that the restore of the whole backup took; 0 if it has not finished
+             */
+            restore_seconds: number;
+            /** @description passed, failed or could_not_run */
+            result: string;
+            /** @description SHA-256 of the script, in hex */
+            script_hash: string;
+        };
         Client: {
             address: string;
             /**
@@ -4557,6 +4635,8 @@ export interface components {
             new_repository?: boolean;
             /** @description Only empty: backup managers read the client's data again. Remove its own agent first */
             node?: string;
+            /** @description true lets its backups wait until the machine is enrolled; false is the same as an empty node */
+            own_agent?: boolean;
             /** Format: int64 */
             parallel?: number;
             /** @description New placement; absent fields stay as they are */
@@ -4574,6 +4654,8 @@ export interface components {
             backup: string;
             /** @description Name of the client */
             client: string;
+            /** @description Only on request */
+            inode?: components["schemas"]["Inode"];
             /**
              * @description Permission bits in octal
              * @example 0644
@@ -4735,6 +4817,11 @@ export interface components {
             digest: string;
             /** Format: int64 */
             digest_index: number;
+            /**
+             * Format: int64
+             * @description Number of managers in the configuration of the answering manager, as long as fewer have joined
+             */
+            expected_managers?: number;
             /**
              * Format: int64
              * @description Number of managers that may fail now without stopping the cluster
@@ -5013,6 +5100,11 @@ export interface components {
             failed: number;
             /** Format: int64 */
             succeeded: number;
+            /**
+             * Format: int64
+             * @description Those with warnings that are far smaller than before
+             */
+            suspicious?: number;
             /** Format: int64 */
             warning: number;
         };
@@ -5156,6 +5248,8 @@ export interface components {
             bytes: number;
             /** @description Certificate of the node at that time, in DER */
             certificate: string;
+            /** @description Only if the task has a check */
+            check?: components["schemas"]["CheckReport"];
             /**
              * Format: int64
              * @description Number of restored files that match the repository
@@ -5352,6 +5446,21 @@ export interface components {
             /** Format: int64 */
             cancelled: number;
             /**
+             * Format: double
+             * @description Mean time that their restores took, in seconds
+             */
+            check_restore_seconds?: number;
+            /**
+             * Format: int64
+             * @description Drills whose check could not run; they count neither as passed nor as failed
+             */
+            checks_not_run?: number;
+            /**
+             * Format: int64
+             * @description Passed drills that restored a whole backup and ran the task's check
+             */
+            checks_passed?: number;
+            /**
              * Format: int64
              * @description Backups that people or the retention have deleted
              */
@@ -5381,6 +5490,11 @@ export interface components {
             growth: number;
             /**
              * Format: int64
+             * @description Good backups that lack files
+             */
+            incomplete?: number;
+            /**
+             * Format: int64
              * @description Backups that no schedule has started
              */
             manual: number;
@@ -5396,6 +5510,13 @@ export interface components {
             new_bytes: number;
             /** Format: int64 */
             restores: number;
+            /** Format: int64 */
+            restores_failed?: number;
+            /**
+             * Format: int64
+             * @description Those of the restores that have succeeded
+             */
+            restores_good?: number;
             /**
              * Format: int64
              * @description Mean duration of the backups that have stored data, in seconds
@@ -5418,6 +5539,8 @@ export interface components {
             warning: number;
         };
         File: {
+            /** @description Only on request */
+            inode?: components["schemas"]["Inode"];
             /**
              * @description Permission bits in octal
              * @example 0644
@@ -5452,6 +5575,8 @@ export interface components {
              * @description Number of files; 1 unless it is a folder
              */
             files: number;
+            /** @description Only on request */
+            inode?: components["schemas"]["Inode"];
             /**
              * @description Permission bits in octal
              * @example 0644
@@ -5486,6 +5611,8 @@ export interface components {
         FileVersion: {
             /** @description Ids of the backups with this version, newest first */
             backups: string[];
+            /** @description Only on request */
+            inode?: components["schemas"]["Inode"];
             /**
              * @description Permission bits in octal
              * @example 0644
@@ -5584,6 +5711,8 @@ export interface components {
         FoundFile: {
             /** @description Id of the newest backup with this version */
             backup: string;
+            /** @description Only on request */
+            inode?: components["schemas"]["Inode"];
             /**
              * @description Permission bits in octal
              * @example 0644
@@ -5829,10 +5958,27 @@ export interface components {
             /** @description The oldest first */
             days: components["schemas"]["HistoryDay"][];
             total: components["schemas"]["Figures"];
+            /** @description Time zone of the days */
+            zone?: string;
         };
         HistoryDay: {
             /** Format: int64 */
             cancelled: number;
+            /**
+             * Format: double
+             * @description Mean time that their restores took, in seconds
+             */
+            check_restore_seconds?: number;
+            /**
+             * Format: int64
+             * @description Drills whose check could not run; they count neither as passed nor as failed
+             */
+            checks_not_run?: number;
+            /**
+             * Format: int64
+             * @description Passed drills that restored a whole backup and ran the task's check
+             */
+            checks_passed?: number;
             /** @example 2026-01-31 */
             day: string;
             /**
@@ -5865,6 +6011,11 @@ export interface components {
             growth: number;
             /**
              * Format: int64
+             * @description Good backups that lack files
+             */
+            incomplete?: number;
+            /**
+             * Format: int64
              * @description Backups that no schedule has started
              */
             manual: number;
@@ -5880,6 +6031,15 @@ export interface components {
             new_bytes: number;
             /** Format: int64 */
             restores: number;
+            /** Format: int64 */
+            restores_failed?: number;
+            /**
+             * Format: int64
+             * @description Those of the restores that have succeeded
+             */
+            restores_good?: number;
+            /** @description The worst result of its backups: failed, suspicious, missed, incomplete, good or none */
+            result?: string;
             /**
              * Format: int64
              * @description Mean duration of the backups that have stored data, in seconds
@@ -5913,6 +6073,14 @@ export interface components {
             /** Format: date-time */
             until?: string;
         };
+        IdleSilence: {
+            /** @description ID of the alert */
+            id: string;
+            /** @description Type of the alert */
+            kind: string;
+            object: components["schemas"]["Object"];
+            silence: components["schemas"]["Silence"];
+        };
         Impact: {
             /** @description Ids of the backups running on the node */
             backups: string[];
@@ -5922,6 +6090,8 @@ export interface components {
             clients: string[];
             /** @description Ids of the restores and other jobs running on the node */
             jobs: string[];
+            /** @description Whether the other managers would have no majority without it at the moment */
+            needed_for_majority?: boolean;
             /** @description Name of the node */
             node: string;
             /** @description Repositories whose only complete copy is on this node */
@@ -5930,10 +6100,32 @@ export interface components {
             only_voter?: boolean;
             /** @description Names of the SEP sesam servers that only this node can reach */
             servers: string[];
+            /** @description Whether it is a spare manager, which has no vote */
+            spare?: boolean;
             /** @description Names of clients whose backups would wait for a complete copy or for the return of the node */
             waiting: string[];
             /** @description Names of clients with tasks that no other node could run now */
             without_runner: string[];
+        };
+        Inode: {
+            /**
+             * Format: int64
+             * @description Number of a device
+             */
+            device?: number;
+            /** @description Equal for the hard links of one file in a backup */
+            link_key?: string;
+            /**
+             * Format: int32
+             * @description Type and permissions as in stat(2), reduced to what the file's access lists allow
+             */
+            mode: number;
+            /** @description Target of a symlink, which need not be UTF-8 */
+            target?: string;
+            /** @description Extended attributes */
+            xattrs?: {
+                [key: string]: string;
+            };
         };
         Job: {
             /**
@@ -6091,6 +6283,8 @@ export interface components {
              * @description Index of the last change
              */
             index: number;
+            /** @description Whether the token is valid until it is revoked; uses and expires_at then have no meaning */
+            lasting?: boolean;
             /** @description Purpose of the token */
             name: string;
             revoked: boolean;
@@ -6110,6 +6304,8 @@ export interface components {
             uses: number;
         };
         JoinTokenInput: {
+            /** @description Makes a secret: a token without ttl and uses that admits only new nodes, until it is revoked */
+            lasting?: boolean;
             /** @description Purpose of the token */
             name?: string;
             /** @description Roles that nodes may join with */
@@ -6158,6 +6354,13 @@ export interface components {
             level?: string;
             /** @description Name of the task on the server */
             task: string;
+        };
+        LayoutSection: {
+            /** @example sfdisk --dump /dev/sda */
+            command: string;
+            /** @description Why the command has failed */
+            error?: string;
+            output: string;
         };
         LeaderInput: {
             /** @description Id or name of a manager; by default the cluster chooses */
@@ -6318,6 +6521,16 @@ export interface components {
         };
         ListJoinToken: {
             items: components["schemas"]["JoinToken"][];
+            /** @description Cursor of the next page; absent on the last page */
+            next?: string;
+            /**
+             * Format: int64
+             * @description Number of items on all pages
+             */
+            total: number;
+        };
+        ListLayoutSection: {
+            items: components["schemas"]["LayoutSection"][];
             /** @description Cursor of the next page; absent on the last page */
             next?: string;
             /**
@@ -6557,6 +6770,8 @@ export interface components {
              * @description Index of the last change
              */
             index: number;
+            /** @description Whether the token is valid until it is revoked; uses and expires_at then have no meaning */
+            lasting?: boolean;
             /** @description Purpose of the token */
             name: string;
             revoked: boolean;
@@ -6725,6 +6940,10 @@ export interface components {
             name: string;
             /** @description A manager of another cluster answers at its address */
             other_cluster?: boolean;
+            /** @description It answers the other managers, even if it is not healthy */
+            running?: boolean;
+            /** @description It has the state, but no vote. It takes the vote of a voter that is removed or stays down */
+            spare?: boolean;
             /**
              * Format: int64
              * @description Newest version of the stored formats that the program supports
@@ -6889,6 +7108,11 @@ export interface components {
             via?: string;
         };
         NodeStats: {
+            /**
+             * Format: int64
+             * @description Offline agents of clients whose backups are young enough; absent if there are none
+             */
+            asleep?: number;
             by_role: {
                 [key: string]: number;
             };
@@ -6948,6 +7172,8 @@ export interface components {
             action: string;
             /** @description Id of the approval for which the change waits */
             approval?: string;
+            /** @description Effects of the change, such as new access for users or lost secrets */
+            consequences?: string[];
             /** @description Backups that are deleted because a retention changes, or the time zone of its days */
             deletes?: components["schemas"]["Deletion"][];
             fields: components["schemas"]["FieldChange"][];
@@ -7151,15 +7377,17 @@ export interface components {
             enabled: boolean;
             /** @description Why its users could not be confirmed the last time */
             error: string;
+            factors?: string[];
             groups_claim: string;
             has_secret: boolean;
             /**
              * Format: int64
-             * @description Number of users who seem to have left, but are too many to be suspended without a person
+             * @description Number of users who seem to have left, but whom only a person may suspend
              */
             held: number;
             /** @description Unique id that never changes */
             id: string;
+            id_field?: string;
             /**
              * Format: int64
              * @description Index of the last change
@@ -7197,8 +7425,12 @@ export interface components {
             /** @description For a directory: id or name of its credential */
             credential?: string;
             enabled?: boolean;
+            /** @description Values of the claims amr or acr that prove a second factor, or any to leave that to the provider; default: the standard ones */
+            factors?: string[];
             /** @description Claim with the groups, or a path such as realm_access.roles; default: groups */
             groups_claim?: string;
+            /** @description For a directory: attribute with a user's lasting id; default: objectGUID or entryUUID */
+            id_field?: string;
             /** @description For OpenID Connect: the issuer's URL */
             issuer?: string;
             /** @description Attribute or claim with the user's name; default: uid, sAMAccountName or preferred_username */
@@ -7221,8 +7453,12 @@ export interface components {
             /** @description For a directory: id or name of its credential */
             credential?: string;
             enabled?: boolean;
+            /** @description Values of the claims amr or acr that prove a second factor, or any to leave that to the provider; default: the standard ones */
+            factors?: string[];
             /** @description Claim with the groups, or a path such as realm_access.roles; default: groups */
             groups_claim?: string;
+            /** @description For a directory: attribute with a user's lasting id; default: objectGUID or entryUUID */
+            id_field?: string;
             /** @description For OpenID Connect: the issuer's URL */
             issuer?: string;
             name: string;
@@ -7244,6 +7480,8 @@ export interface components {
             changes: components["schemas"]["ProviderUserChange"][];
             /** @description Why some users could not be confirmed; they stay as they are */
             error: string;
+            /** @description Names of these users */
+            unconfirmed?: string[];
         };
         ProviderSyncInput: {
             /** @description Only show what would change */
@@ -7257,11 +7495,11 @@ export interface components {
             ok: boolean;
         };
         ProviderTestInput: {
-            /** @description Name of a user to look up in a directory; no password is tried */
+            /** @description Name of a user to check; no password is tried */
             user?: string;
         };
         ProviderUserChange: {
-            /** @description suspend, resume, update, or hold if too many users seem to have left */
+            /** @description suspend, resume, update, or hold if a fault may explain the answer */
             action: string;
             /** @description The reason for a suspension, or else the new groups */
             detail: string;
@@ -7478,16 +7716,32 @@ export interface components {
             complete_since?: string;
             /** Format: date-time */
             created_at: string;
+            /** @description The clients and labels that were asked for */
+            filter?: string;
+            /** @description Address of the console, or else the id of the cluster */
+            grid?: string;
             /** @example 2026-01 */
             month: string;
+            /** @description Sentences about the limits of the report */
+            notes?: string[];
+            /** @description A line for each task or client with bad news, the worst first */
+            problems?: string[];
+            /** @description The backups of SEP sesam servers, which total doesn't count */
+            server_tasks?: components["schemas"]["ServerTask"][];
+            /** @description The month in one line */
+            summary?: string;
             total: components["schemas"]["Figures"];
+            /** @description Time zone of the days */
+            zone?: string;
         };
         ReportAction: {
             /** Format: date-time */
             at: string;
             detail: string;
-            /** @description restore, download or deletion */
+            /** @description restore, download, deletion, or retention for a change of one */
             kind: string;
+            /** @description Of a restore: its status, or unknown */
+            result?: string;
             user: string;
         };
         ReportClient: {
@@ -7498,6 +7752,8 @@ export interface components {
             copies: number;
             /** Format: int64 */
             copies_wanted: number;
+            /** @description For each day of the month, the worst result of its backups, as in the history */
+            days?: string[];
             name: string;
             /** @description Why it is not protected */
             reason?: string;
@@ -7511,6 +7767,21 @@ export interface components {
         ReportTask: {
             /** Format: int64 */
             cancelled: number;
+            /**
+             * Format: double
+             * @description Mean time that their restores took, in seconds
+             */
+            check_restore_seconds?: number;
+            /**
+             * Format: int64
+             * @description Drills whose check could not run; they count neither as passed nor as failed
+             */
+            checks_not_run?: number;
+            /**
+             * Format: int64
+             * @description Passed drills that restored a whole backup and ran the task's check
+             */
+            checks_passed?: number;
             /**
              * Format: int64
              * @description Backups that people or the retention have deleted
@@ -7527,6 +7798,7 @@ export interface components {
              * @description Scheduled times whose result is known
              */
             due: number;
+            exclude?: string[];
             /** Format: int64 */
             failed: number;
             /**
@@ -7539,6 +7811,16 @@ export interface components {
              * @description Change of the size in the period. A first size doesn't count
              */
             growth: number;
+            /**
+             * Format: int64
+             * @description Good backups that lack files
+             */
+            incomplete?: number;
+            /**
+             * Format: int64
+             * @description Most days in a row without a good backup, including those before the month
+             */
+            longest_gap_days: number;
             /**
              * Format: int64
              * @description Backups that no schedule has started
@@ -7556,8 +7838,20 @@ export interface components {
              * @description Bytes that backups have written to storage
              */
             new_bytes: number;
+            /**
+             * Format: int64
+             * @description Days at whose end the task was disabled, or its schedule disabled or paused
+             */
+            paused_days: number;
             /** Format: int64 */
             restores: number;
+            /** Format: int64 */
+            restores_failed?: number;
+            /**
+             * Format: int64
+             * @description Those of the restores that have succeeded
+             */
+            restores_good?: number;
             retention: string;
             schedule: string;
             /**
@@ -7577,6 +7871,8 @@ export interface components {
              * @description Backups that are far smaller than before, and that nobody has accepted
              */
             suspicious: number;
+            /** @description Times of the schedule */
+            times?: string;
             /**
              * Format: int64
              * @description Good backups with warnings
@@ -7968,6 +8264,23 @@ export interface components {
             /** Format: date-time */
             updated_at: string;
         };
+        ServerTask: {
+            client: string;
+            /**
+             * Format: int64
+             * @description Failed or cancelled backups
+             */
+            failed: number;
+            /** Format: int64 */
+            good: number;
+            name: string;
+            server: string;
+            /**
+             * Format: int64
+             * @description Good backups with warnings
+             */
+            warning: number;
+        };
         SesamServer: {
             /** @description Accounts that members of groups use on the server through the proxy */
             accounts: components["schemas"]["GroupAccount"][];
@@ -7991,6 +8304,10 @@ export interface components {
             passthrough: boolean;
             /** @description Host name that identifies the server on ports shared by several servers */
             sni: string;
+            /** @description Names of the managers that have tried to reach the server and can't, with the reasons */
+            unreachable_from?: {
+                [key: string]: string;
+            };
             /** @description The cluster's account on the server */
             user: string;
             /** @description Name of the node through which the server is reached; empty for any manager */
@@ -8031,6 +8348,8 @@ export interface components {
             console: components["schemas"]["ConsoleSettings"];
             maintenance: components["schemas"]["MaintenanceSettings"];
             renewal: components["schemas"]["RenewalSettings"];
+            /** @description Time zone in which the days of the history and of reports begin */
+            zone?: string;
         };
         SettingsChange: {
             approval?: components["schemas"]["ApprovalChange"];
@@ -8039,6 +8358,11 @@ export interface components {
             console?: components["schemas"]["ConsoleChange"];
             maintenance?: components["schemas"]["MaintenanceChange"];
             renewal?: components["schemas"]["RenewalChange"];
+            /**
+             * @description Time zone of the history and of reports. Earlier days stay as they were recorded
+             * @example Europe/Berlin
+             */
+            zone?: string;
         };
         Silence: {
             by: string;
@@ -8053,7 +8377,7 @@ export interface components {
             reason?: string;
             /**
              * Format: date-time
-             * @description Absent until the problem is solved
+             * @description The silence lasts until then, even if the alert ends and returns. Absent until the problem is solved
              */
             until?: string;
         };
@@ -8108,6 +8432,11 @@ export interface components {
             known: boolean;
             /** Format: date-time */
             started_at: string;
+            /**
+             * Format: date-time
+             * @description Only for an import: the time at which another program has backed up its files
+             */
+            taken_at?: string;
             /** @description Name of the task at the time of the backup */
             task: string;
         };
@@ -8427,6 +8756,12 @@ export interface components {
             created_at: string;
             /** @description Only in the answer to a change of the retention or of the time zone of its days: the backups that it deletes */
             deletes?: components["schemas"]["Deletion"][];
+            /** @description Script for bash with which restore drills test the whole restored backup */
+            drill_check?: string;
+            /** @description Name of the node that runs the restore drills; absent means any backup manager */
+            drill_node?: string;
+            /** @description Time limit of drill_check; absent means 30m */
+            drill_timeout?: string;
             enabled: boolean;
             /** @description Unique id that never changes */
             id: string;
@@ -8492,6 +8827,18 @@ export interface components {
              * @example postgres
              */
             command_user?: string;
+            /**
+             * @description Script for bash with which restore drills test the whole restored backup, in a sandbox; empty for none
+             * @example test -s index.html
+             */
+            drill_check?: string;
+            /** @description Id or name of the node that runs the restore drills; empty means any backup manager */
+            drill_node?: string;
+            /**
+             * @description Time limit of drill_check; 30m by default
+             * @example 2h
+             */
+            drill_timeout?: string;
             enabled?: boolean;
             labels?: {
                 [key: string]: string;
@@ -8546,6 +8893,18 @@ export interface components {
              * @example postgres
              */
             command_user?: string;
+            /**
+             * @description Script for bash with which restore drills test the whole restored backup, in a sandbox; empty for none
+             * @example test -s index.html
+             */
+            drill_check?: string;
+            /** @description Id or name of the node that runs the restore drills; empty means any backup manager */
+            drill_node?: string;
+            /**
+             * @description Time limit of drill_check; 30m by default
+             * @example 2h
+             */
+            drill_timeout?: string;
             /** @description true by default */
             enabled?: boolean;
             labels?: {
@@ -8708,6 +9067,8 @@ export interface components {
              * @description Median duration of the last good backups in seconds; null if there is none
              */
             usual_seconds: number | null;
+            /** @description Time zone of the schedule */
+            zone?: string;
         };
         User: {
             /**
@@ -9939,7 +10300,7 @@ export interface operations {
                 node?: string[];
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
-                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
                 /** @description Only pinned or only unpinned backups: true, false */
                 pinned?: string[];
@@ -10397,6 +10758,8 @@ export interface operations {
                 next?: string;
                 /** @description Skip the names that sort before this text, byte by byte */
                 start?: string;
+                /** @description Add the field inode, and the directory itself as the first entry, named with a dot; total is 0 */
+                inodes?: boolean;
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
                 /** @description With wait: respond when the state is newer than this index */
@@ -10482,6 +10845,8 @@ export interface operations {
             query?: {
                 /** @description Path in the backup or original path on the client; default: / */
                 path?: string;
+                /** @description Id of the user's mount of this backup; the audit trail then has sums instead of each file */
+                mount?: string;
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
                 /** @description With wait: respond when the state is newer than this index */
@@ -10505,6 +10870,45 @@ export interface operations {
                 };
                 content: {
                     "application/octet-stream": string;
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getLayout: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path: {
+                /** @description Id or name */
+                backup: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ListLayoutSection"];
                 };
             };
             /** @description Error */
@@ -10547,6 +10951,90 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["Lines"];
                 };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    keepMount: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                backup: string;
+                /** @description Id or name */
+                mount: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    endMount: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                backup: string;
+                /** @description Id or name */
+                mount: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
             /** @description Error */
             default: {
@@ -11513,7 +12001,7 @@ export interface operations {
                 repository?: string[];
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
-                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
@@ -13328,7 +13816,7 @@ export interface operations {
             query?: {
                 /** @description Id or name of a client; may be repeated; default: all */
                 client?: string[];
-                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
                 /** @description Id or name of a task */
                 task?: string;
@@ -14456,7 +14944,7 @@ export interface operations {
                 limit?: number;
                 /** @description Continues a list: the value of next in the previous page */
                 next?: string;
-                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
                 /** @description Observed status of the node: joining, online, degraded, offline, left */
                 status?: string[];
@@ -15144,7 +15632,7 @@ export interface operations {
                 next?: string;
                 /** @description Status of the protection: unprotected, overdue, at_risk, unscheduled, new, retired, protected */
                 status?: string[];
-                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
@@ -15748,9 +16236,9 @@ export interface operations {
             query?: {
                 /** @description Id or name of a client; may be repeated; default: all */
                 client?: string[];
-                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
-                /** @description Such as 2026-01, in UTC; default: the last whole month */
+                /** @description Such as 2026-01; default: the last whole month */
                 month?: string;
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
@@ -15790,9 +16278,9 @@ export interface operations {
             query?: {
                 /** @description Id or name of a client; may be repeated; default: all */
                 client?: string[];
-                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
-                /** @description Such as 2026-01, in UTC; default: the last whole month */
+                /** @description Such as 2026-01; default: the last whole month */
                 month?: string;
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
@@ -15832,9 +16320,9 @@ export interface operations {
             query?: {
                 /** @description Id or name of a client; may be repeated; default: all */
                 client?: string[];
-                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
-                /** @description Such as 2026-01, in UTC; default: the last whole month */
+                /** @description Such as 2026-01; default: the last whole month */
                 month?: string;
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
@@ -15882,7 +16370,7 @@ export interface operations {
                 next?: string;
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
-                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
                 /** @description Id or name of the node */
                 node?: string[];
@@ -16387,6 +16875,8 @@ export interface operations {
                 next?: string;
                 /** @description Skip the names that sort before this text, byte by byte */
                 start?: string;
+                /** @description Add the field inode, and the directory itself as the first entry, named with a dot; total is 0 */
+                inodes?: boolean;
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
                 /** @description With wait: respond when the state is newer than this index */
@@ -17448,7 +17938,7 @@ export interface operations {
                 next?: string;
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
-                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
                 /** @description Only enabled or only disabled tasks: true, false */
                 enabled?: string[];
@@ -17804,7 +18294,7 @@ export interface operations {
             query?: {
                 /** @description Id or name of a client; may be repeated; default: all */
                 client?: string[];
-                /** @description KEY=VALUE, or KEY for any value. If repeated, all must match. Tasks, backups and repositories also have the labels of their clients */
+                /** @description KEY=VALUE, or KEY for any value. If repeated, each key must have one of its values. Tasks, backups and repositories also have the labels of their clients */
                 label?: string[];
                 /** @description How far to look ahead, at most 744; default: 24 */
                 hours?: number;

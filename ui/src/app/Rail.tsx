@@ -57,10 +57,12 @@ export function Rail({ onGo }: { onGo?: () => void }) {
   )
 }
 
-/** Number of alerts that are not silenced, in the colour of the most severe. */
+/** Number of causes that are not silenced, in the colour of the most severe alert. */
 function AlertCount() {
   const items = (useAlerts().data?.items ?? []).filter((alert) => alert.severity !== 'notice' && !alert.silence)
   if (items.length === 0) return null
   const worst = items.some((alert) => alert.severity === 'critical') ? 'red' : 'amber'
-  return <span className={`rail-alerts tone-${worst}`}>{shortCount(items.length)}</span>
+  return (
+    <span className={`rail-alerts tone-${worst}`}>{shortCount(items.filter((alert) => !alert.caused_by).length)}</span>
+  )
 }

@@ -142,7 +142,7 @@ const entries = [
   {
     section: 'Restore',
     to: '/find',
-    manual: 'backups#restore',
+    manual: 'restores',
     title: 'Find a file',
     icon: IconFind,
     right: 'backups:restore',
@@ -152,7 +152,7 @@ const entries = [
   {
     section: 'Restore',
     to: '/restores',
-    manual: 'backups#restore',
+    manual: 'restores',
     title: 'Restores',
     icon: IconRestores,
     right: 'backups:read',
@@ -162,7 +162,7 @@ const entries = [
   {
     within: '/restores',
     to: '/drills',
-    manual: 'backups#maintenance',
+    manual: 'drills#restore-drills',
     title: 'Restore drills',
     icon: IconDrills,
     right: 'backups:read',
@@ -172,7 +172,7 @@ const entries = [
   {
     within: '/restores',
     to: '/verifications',
-    manual: 'backups#maintenance',
+    manual: 'drills',
     title: 'Verifications',
     icon: IconDrills,
     right: 'backups:read',

@@ -19,7 +19,7 @@ function textOf(value: unknown): string {
 /** Quotes a cell. A text that a spreadsheet would run as a formula gets an apostrophe in front. */
 function cell(value: unknown): string {
   const text = typeof value === 'number' ? String(value) : textOf(value).replace(/^(?=\s*[=+\-@])/, "'")
-  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+  return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }
 
 /** Returns objects as CSV, with a column for each field. Nested fields get names such as stats.bytes. */

@@ -38,3 +38,9 @@ export function labelTexts({ labels }: Labelled): string[] {
 export function labelLines(labels: Record<string, string> | undefined): string {
   return labelTexts({ labels }).join('\n')
 }
+
+/** Adds the labels in some lines, and removes those whose names are in others. */
+export function changedLabels(labels: Record<string, string>, added: string, removed: string): Record<string, string> {
+  const kept = Object.entries(labels).filter(([name]) => !lines(removed).includes(name))
+  return { ...Object.fromEntries(kept), ...labelsOf(added) }
+}

@@ -357,7 +357,8 @@ const routes = [
   ['POST', /^\/v1\/logout$/, () => undefined],
   ['GET', /^\/v1\/alerts$/, alerts],
   ['GET', /^\/v1\/history$/, () => ({})], // the mock has no past, so the console shows no chart
-  ['GET', /^\/v1\/upcoming$/, () => ({ items: [], total: 0 })],
+  ['GET', /^\/v1\/(?:upcoming|receivers)$/, () => ({ items: [], total: 0 })],
+  ['GET', /^\/v1\/cluster\/state-copies$/, () => ({ status: 'off' })],
   ['GET', /^\/v1\/protection$/, (_, { query }) => protection(query)],
   ['GET', /^\/v1\/stats$/, () => stats(w)],
   ['GET', /^\/v1\/cluster$/, () => cluster()],

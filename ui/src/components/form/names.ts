@@ -107,6 +107,12 @@ export function useServerNames(): Choice[] {
   return choices(useNodesOf('sesam-server').data?.items.filter((node) => node.server))
 }
 
+/** Returns the names of the servers that "bcm dev" simulates. */
+export function useSimulatedServers(): string[] {
+  const servers = useNodesOf('sesam-server').data?.items ?? []
+  return servers.filter(({ labels }) => labels?.simulated).map(({ name }) => name)
+}
+
 export function useNodeNames(): Choice[] {
   return choices(useBackupManagers().data?.items)
 }

@@ -8,8 +8,14 @@ const dayFormat = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'sho
 /** More bars would be narrower than the gaps between them. */
 const maxBars = 100
 
+interface Props {
+  days: HistoryDay[]
+  measure: Measure
+  onDay?: (day: string) => void
+}
+
 /** The chart of a history. The library is large, so this module is loaded on demand. */
-export default function HistoryChart({ days, measure }: { days: HistoryDay[]; measure: Measure }) {
+export default function HistoryChart({ days, measure, onDay }: Props) {
   const { series, format } = measures[measure]
   const chart = {
     h: '100%',
@@ -26,6 +32,18 @@ export default function HistoryChart({ days, measure }: { days: HistoryDay[]; me
     yAxisProps: { allowDecimals: false, width: 72 },
   }
 
-  if (days.length <= maxBars) return <BarChart {...chart} barChartProps={{ barCategoryGap: '15%' }} />
+  const onClick = ({ activeLabel }: { activeLabel?: unknown }) => {
+    const clicked = days[chart.data.findIndex(({ day }) => day === activeLabel)]
+    if (clicked) onDay?.(clicked.day)
+  }
+
+  if (days.length <= maxBars)
+    return (
+      <BarChart
+        {...chart}
+        barProps={{ cursor: onDay && 'pointer' }}
+        barChartProps={{ barCategoryGap: '15%', onClick }}
+      />
+    )
   return <AreaChart {...chart} curveType="step" withDots={false} withGradient={false} fillOpacity={1} strokeWidth={0} />
 }

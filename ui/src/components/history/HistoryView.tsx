@@ -1,5 +1,6 @@
 import { SegmentedControl } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
+import { useNavigate } from '@tanstack/react-router'
 import { lazy, Suspense, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
@@ -34,6 +35,10 @@ export function HistoryView({ of }: Props) {
     refetchInterval: 60_000,
   })
 
+  const navigate = useNavigate()
+  const showBackups = (day: string) =>
+    void navigate({ to: '/backups', search: { from: day, to: day, client: of?.client?.[0], task: of?.task } })
+
   if (error) return <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />
   if (!data?.days) return null
 
@@ -51,10 +56,12 @@ export function HistoryView({ of }: Props) {
       </div>
       <div className="history-chart" aria-hidden="true">
         <Suspense>
-          <HistoryChart days={data.days} measure={measure} />
+          <HistoryChart days={data.days} measure={measure} onDay={of?.storage ? undefined : showBackups} />
         </Suspense>
       </div>
-      <p className="cell-muted">{summaryOf(measure, data.total)} Days are in UTC.</p>
+      <p className="cell-muted">
+        {summaryOf(measure, data.total)} Days are in {data.zone ?? 'UTC'}. SEP sesam servers are not counted.
+      </p>
     </div>
   )
 }

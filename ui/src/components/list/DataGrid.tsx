@@ -5,6 +5,7 @@ import { count, plural, pluralOf } from '../../text/format'
 import { useDelayed, useNarrow } from '../hooks'
 import { Empty } from '../page/Empty'
 import { ErrorPanel } from '../page/ErrorPanel'
+import { notifyError } from '../page/notify'
 import { saveCsv } from '../page/saveFile'
 import { checkboxWidth, fitColumns, useWidth } from './fitColumns'
 import { GridHead, nextSort, SortSelect } from './GridHead'
@@ -33,6 +34,8 @@ interface Props<T extends { id: string }> {
   /** Renders a row on narrow screens. */
   card: (row: T) => ReactNode
   nameOf: (row: T) => string
+  /** Returns the rows for "Save as CSV", if they differ from those of the list. */
+  csvRows?: (rows: T[]) => Promise<object[]>
   sort: string
   onSort: (sort: string) => void
   /** Ids of the selected rows, for lists with bulk actions. */
@@ -80,6 +83,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
     count: rows,
     getScrollElement: () => scroller.current,
     estimateSize: () => height,
+    measureElement: (row) => Math.max(height, row.getBoundingClientRect().height), // a long cause needs more
     overscan: 8,
     scrollPaddingStart: narrow ? 0 : 36,
   })
@@ -159,7 +163,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
           hidden={narrow}
           selectable={selectable}
         />
-        <div className="grid-body" role="rowgroup" style={{ height: rows * height }}>
+        <div className="grid-body" role="rowgroup" style={{ height: virtual.getTotalSize() }}>
           {items.map((item) => (
             <GridRow
               key={item.key}
@@ -167,6 +171,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
               row={list.rows[item.index]}
               index={item.index}
               top={item.start}
+              measure={virtual.measureElement}
               height={height}
               columns={columns}
               card={narrow ? props.card : undefined}
@@ -220,7 +225,17 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
                 Select all
               </button>
             )}
-            <button type="button" className="link-button" onClick={() => withAllRows(saveCsv)}>
+            <button
+              type="button"
+              className="link-button"
+              onClick={() =>
+                withAllRows((rows) =>
+                  props.csvRows
+                    ? void props.csvRows(rows).then(saveCsv, (thrown) => notifyError('The list was not saved', thrown))
+                    : saveCsv(rows),
+                )
+              }
+            >
               Save as CSV
             </button>
           </span>

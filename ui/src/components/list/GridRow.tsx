@@ -6,7 +6,9 @@ interface Props<T> {
   row: T | undefined
   index: number
   top: number
+  /** The least height. */
   height: number
+  measure: (row: Element | null) => void
   columns: Column<T>[]
   card: ((row: T) => ReactNode) | undefined
   nameOf: (row: T) => string
@@ -36,10 +38,14 @@ function classes(props: RowFlags): string {
 /** One row of a list: cells, a card on narrow screens, or a placeholder while loading. */
 function Row<T extends { id: string }>(props: Props<T>) {
   const { row, columns, card } = props
-  const positionStyle = { height: props.height, transform: `translateY(${props.top}px)` }
+  const position = {
+    ref: props.measure,
+    'data-index': props.index,
+    style: { minHeight: props.height, transform: `translateY(${props.top}px)` },
+  }
   if (!row) {
     return (
-      <div role="row" id={props.id} aria-rowindex={props.index + 2} className="grid-row" style={positionStyle}>
+      <div role="row" id={props.id} aria-rowindex={props.index + 2} className="grid-row" {...position}>
         {props.selectable && <span role="gridcell" />}
         {columns.map((column) => (
           <span key={column.id} role="gridcell" className="skeleton" aria-label="Loading" />
@@ -55,7 +61,7 @@ function Row<T extends { id: string }>(props: Props<T>) {
       aria-rowindex={props.index + 2}
       aria-selected={props.selectable && !props.readOnly ? props.selected : undefined}
       className={`${classes(props)}${card ? ' grid-card' : ''}${props.selectable ? '' : ' is-plain'}`}
-      style={positionStyle}
+      {...position}
       onClick={() => props.onOpen(row)}
     >
       {props.selectable && (

@@ -1,31 +1,62 @@
 import { type Labelled, labelTexts } from '../../text/lines'
 import { useClients, useTasks } from '../form/names'
+import { freeListField, Search } from '../page/search'
+import { useSearchState } from '../page/useSearchState'
 import type { Column } from './DataGrid'
 import { Filter } from './FilterBar'
 
 export const labelColumn: Column<Labelled> = {
   id: 'labels',
   title: 'Labels',
-  width: 'minmax(90px, 0.9fr)',
-  cell: (row) => <span className="cell-muted">{labelTexts(row).join(', ') || '–'}</span>,
+  width: 'minmax(150px, 1.3fr)',
+  cell: (row) => <Labels texts={labelTexts(row)} />,
 }
 
-/** What gives a backup or a repository its labels. */
-interface Owners {
+const labelSearch = new Search({ label: freeListField() })
+
+/** A click on a label filters the list. The keyboard has the filter bar for that. */
+function Labels({ texts }: { texts: string[] }) {
+  const [, setSearch] = useSearchState(labelSearch)
+  if (texts.length === 0) return <span className="cell-muted">–</span>
+
+  return (
+    <span className="cell-labels" title={texts.join(', ')}>
+      {texts.map((text) => (
+        <button
+          key={text}
+          type="button"
+          className="link-button"
+          tabIndex={-1}
+          onClick={(event) => {
+            event.stopPropagation()
+            setSearch({ label: [text] })
+          }}
+        >
+          {text}
+        </button>
+      ))}
+    </span>
+  )
+}
+
+/** What gives a task, a backup or a repository its labels. */
+interface Owners extends Partial<Labelled> {
   client?: string
   clients?: string[]
   task?: string
 }
 
-function OwnersLabels({ client = '', clients = [client], task }: Owners) {
+function OwnersLabels({ client = '', clients = [client], task, labels: own }: Owners) {
   const ofClients = useClients('all').data?.items.filter(({ name }) => clients.includes(name)) ?? []
   const ofTask = useTasks().data?.items.find(({ name }) => name === task)
-  return labelColumn.cell({ labels: Object.assign({}, ...ofClients.map(({ labels }) => labels), ofTask?.labels) })
+  return labelColumn.cell({ labels: Object.assign({}, ...ofClients.map(({ labels }) => labels), ofTask?.labels, own) })
 }
 
 export const ownersLabelColumn: Column<Owners> = {
   ...labelColumn,
-  cell: ({ client, clients, task }) => <OwnersLabels client={client} clients={clients} task={task} />,
+  cell: ({ client, clients, task, labels }) => (
+    <OwnersLabels client={client} clients={clients} task={task} labels={labels} />
+  ),
 }
 
 interface FilterProps {
@@ -40,7 +71,7 @@ export function LabelFilter(props: FilterProps) {
   )
 }
 
-/** Filters by the labels that some rows have. A row must have all that are chosen. */
+/** Filters by the labels that some rows have. A row needs one of the chosen values for each name. */
 export function LabelFilterOf({ rows, values, onChange }: FilterProps & { rows: Labelled[] }) {
   const choices = [...new Set(rows.flatMap(labelTexts))].sort().map((value) => ({ value, label: value }))
   if (choices.length + values.length === 0) return null

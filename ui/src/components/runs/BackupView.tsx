@@ -27,13 +27,18 @@ export function Result({ backup }: { backup: Backup }) {
   }
   if (isActive(backup.status)) return <span className="cell-muted">{waitText(backup) ?? '–'}</span>
   if (backup.bin_until) return <span className="cell-muted">In the bin until {dateTime(backup.bin_until)}</span>
+  if (backup.drill_error) return <span className="cell-error">Drill: {backup.drill_error}</span>
   if (backup.error)
-    return <span className={backup.status === 'warning' ? 'cell-caution' : 'cell-error'}>{backup.error}</span>
+    return (
+      <span className={backup.status === 'warning' ? 'cell-caution' : 'cell-error'} title={backup.error}>
+        {backup.error}
+      </span>
+    )
   if (backup.stats.bytes === undefined || backup.status === 'deleted') return <span className="cell-muted">–</span>
   return (
     <span className="cell-number">
       {bytes(backup.stats.bytes)}
-      {!isRemote(backup) && `, ${plural(backup.stats.files ?? 0, 'file')}`}
+      {!isRemote(backup) && `, ${plural(backup.stats.files ?? 0, 'file')}, ${bytes(backup.stats.new_bytes ?? 0)} new`}
     </span>
   )
 }

@@ -111,15 +111,17 @@ function pathsText(change: NonNullable<Job['changes']>[number]): string {
 
 /** The signed report of a restore drill. */
 function Report({ report }: { report: DrillReport }) {
+  const isGood = report.signature_valid && report.mismatches === 0 && (report.check?.result ?? 'passed') === 'passed'
   return (
     <section className="report" aria-label="Signed report">
-      <p className={`may-answer tone-${report.signature_valid && report.mismatches === 0 ? 'green' : 'red'}`}>
+      <p className={`may-answer tone-${isGood ? 'green' : 'red'}`}>
         {report.signature_valid
           ? `Signed by ${report.node} with a certificate of this cluster.`
           : 'Invalid signature: the author of this report can’t be verified.'}
       </p>
       <Details
         rows={[
+          ...checkFacts(report),
           ['Restored', `${count(report.files)} files, ${bytes(report.bytes)}, in ${report.seconds.toFixed(1)} s`],
           ['Mismatches', count(report.mismatches)],
           ['Completed', dateTime(report.at)],
@@ -130,6 +132,20 @@ function Report({ report }: { report: DrillReport }) {
       />
     </section>
   )
+}
+
+function checkFacts({ check }: DrillReport): [string, ReactNode][] {
+  if (!check) return []
+  return [
+    ['Check', check.result.replaceAll('_', ' ')],
+    ['Whole restore', check.restore_seconds ? `${check.restore_seconds.toFixed(1)} s` : '–'],
+    [
+      'Output',
+      <code key="output" style={{ whiteSpace: 'pre-wrap' }}>
+        {check.output || '–'}
+      </code>,
+    ],
+  ]
 }
 
 function JobDuration({ job }: { job: Job }) {

@@ -1,5 +1,5 @@
 import type { Backup, Progress } from '../../api/types'
-import { bytes, dateTime, duration, span } from '../../text/format'
+import { bytes, dateAndMinute, dateTime, duration, span } from '../../text/format'
 
 /** Whether a run is waiting or in progress. */
 export function isActive(status: string): boolean {
@@ -57,6 +57,12 @@ export function runDuration(backup: Pick<Backup, 'started_at' | 'finished_at' | 
 }
 
 /** Returns the title of a backup. */
-export function titleOf(backup: Pick<Backup, 'task' | 'client'>): string {
-  return backup.task || `${backup.client} (no task)`
+export function titleOf(backup: Pick<Backup, 'task' | 'client' | 'taken_at'>): string {
+  return backup.task || `${backup.client} (${backup.taken_at ? 'imported' : 'no task'})`
+}
+
+/** Returns the date by which people know a backup. */
+export function dateOf(backup: Pick<Backup, 'taken_at' | 'started_at' | 'created_at'>): string {
+  const at = Date.parse(backup.taken_at ?? backup.started_at ?? backup.created_at)
+  return Number.isNaN(at) ? '–' : dateAndMinute(at)
 }

@@ -1,6 +1,6 @@
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
-import { useServerNames } from '../form/names'
+import { useServerNames, useSimulatedServers } from '../form/names'
 import { Filter } from '../list/FilterBar'
 import { Ago } from '../page/Ago'
 import { Code } from '../page/Details'
@@ -34,6 +34,13 @@ export function OriginMark({ row, prefix = 'on ' }: { row: Origin; prefix?: stri
       {row.stale && <Stale />}
     </>
   )
+}
+
+/** Says which data of the demo is made up, on all servers or on one. */
+export function SimulationNote({ server }: { server?: string }) {
+  const names = useSimulatedServers().filter((name) => !server || name === server)
+  if (names.length === 0) return null
+  return <p className="cell-muted">Simulated, with made-up clients and backups: {names.join(', ')}.</p>
 }
 
 /** Shows in how many other places a user or group of this name exists. */

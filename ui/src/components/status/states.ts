@@ -146,6 +146,8 @@ export const memberStates = {
   away: state('Unreachable', 'red', 'square'),
   leader: state('Leader', 'green', 'circle'),
   follower: state('Follower', 'green', 'circle'),
+  spare: state('Spare', 'green', 'ring'),
+  unhealthy: state('Unhealthy', 'red', 'square'),
 } satisfies Record<string, StateLook>
 
 export const certificateStates = {

@@ -1,9 +1,6 @@
 import { Button } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
-import { useDisabledReason } from '../../api/session'
+import { useAlerts, useDisabledReason } from '../../api/session'
 import type { Alert } from '../../api/types'
 import { alertKind, pageOf, stepLabel, targetOf } from '../../components/alerts/alerts'
 import { Remedy } from '../../components/alerts/Remedy'
@@ -12,11 +9,11 @@ import { Drawer } from '../../components/dialog/Dialog'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Code } from '../../components/page/Details'
-import { notifyError, notifySuccess } from '../../components/page/notify'
 import { StateBadge } from '../../components/status/StateBadge'
 import { alertStates, lookOf } from '../../components/status/states'
-import { dateTime } from '../../text/format'
+import { count } from '../../text/format'
 import { SilenceDialog } from './SilenceDialog'
+import { ActiveSilence } from './Silences'
 
 interface Props {
   /** The alert, or undefined if the drawer is closed. */
@@ -41,7 +38,25 @@ export function AlertDrawer({ alert, solved, onClose }: Props) {
   )
 }
 
+const maxLinks = 10
+
+function Links({ title, alerts }: { title: string; alerts: Alert[] }) {
+  if (alerts.length === 0) return null
+  return (
+    <section className="alert-next" aria-label={title}>
+      <h3>{title}</h3>
+      {alerts.slice(0, maxLinks).map((alert) => (
+        <TargetLink key={alert.id + alert.text} to={{ page: 'alerts', search: { alert: alert.id } }}>
+          {alert.harm}
+        </TargetLink>
+      ))}
+      {alerts.length > maxLinks && <p>and {count(alerts.length - maxLinks)} more</p>}
+    </section>
+  )
+}
+
 function Body({ alert }: { alert: Alert }) {
+  const all = useAlerts().data?.items ?? []
   return (
     <div className="alert-details">
       <p className="alert-state">
@@ -54,6 +69,7 @@ function Body({ alert }: { alert: Alert }) {
       </p>
       <p className="alert-harm">{alert.harm}</p>
       {alert.cause && <p>{alert.cause}</p>}
+      <Links title="Caused by" alerts={all.filter((other) => other.id === alert.caused_by)} />
       <section className="alert-next" aria-label="Next step">
         <h3>Next step</h3>
         <p>{alert.next_step}</p>
@@ -70,35 +86,19 @@ function Body({ alert }: { alert: Alert }) {
           {alert.related && <TargetLink to={pageOf(alert.related)}>Show backup</TargetLink>}
         </div>
       </section>
+      <Links title="Consequences" alerts={all.filter((other) => other.caused_by === alert.id)} />
       <Silence alert={alert} />
     </div>
   )
 }
 
 function Silence({ alert }: { alert: Alert }) {
-  const queries = useQueryClient()
   const [open, setOpen] = useState(false)
   const reason = useDisabledReason('backups:run')
-  const endSilence = async () => {
-    try {
-      await unwrap(api.DELETE('/v1/alerts/{alert}/silence', { params: { path: { alert: alert.id } } }))
-      await queries.invalidateQueries({ queryKey: keys.all('alerts') })
-      notifySuccess('Notifications about this alert are sent again.')
-    } catch (thrown) {
-      notifyError('The silence was not ended', thrown)
-    }
-  }
   if (alert.silence) {
-    const { by, until, reason: why } = alert.silence
     return (
       <section className="alert-silence">
-        <p>
-          Silenced by {by} {until ? `until ${dateTime(until)}` : 'until the problem is solved'}
-          {why && `: ${why}`}
-        </p>
-        <Action onClick={() => void endSilence()} disabledReason={reason}>
-          End silence
-        </Action>
+        <ActiveSilence id={alert.id} silence={alert.silence} />
       </section>
     )
   }

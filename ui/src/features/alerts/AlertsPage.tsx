@@ -17,6 +17,7 @@ import { alertStates, lookOf } from '../../components/status/states'
 import { capitalise, count, plural } from '../../text/format'
 import { AlertDrawer } from './AlertDrawer'
 import { fixedList } from './fixedList'
+import { IdleSilences } from './Silences'
 import { alertSearch, severities } from './search'
 import './alerts.css'
 
@@ -43,7 +44,7 @@ const columns: Column<Alert>[] = [
     title: 'Problem',
     width: 'minmax(260px, 8fr)',
     cell: (alert) => (
-      <span title={alert.text} className="alert-problem">
+      <span title={alert.text} className={alert.caused_by ? 'alert-problem alert-consequence' : 'alert-problem'}>
         <span className={alert.silence ? 'cell-muted' : undefined}>
           {alert.silence && <Silenced />} {alert.harm}
         </span>
@@ -73,7 +74,9 @@ const columns: Column<Alert>[] = [
     essential: true,
     width: 'minmax(180px, 1.4fr)',
     cell: (alert) =>
-      alert.action ? (
+      alert.caused_by ? (
+        <span className="cell-muted">Solve its cause.</span>
+      ) : alert.action ? (
         <AlertRemedy alert={alert} />
       ) : (
         <span className="cell-muted" title={alert.next_step}>
@@ -86,7 +89,7 @@ const columns: Column<Alert>[] = [
 function Card({ alert }: { alert: Alert }) {
   return (
     <>
-      <span className="card-name">{alert.harm}</span>
+      <span className={alert.caused_by ? 'card-name alert-consequence' : 'card-name'}>{alert.harm}</span>
       <span>
         <Severity alert={alert} />
       </span>
@@ -101,7 +104,15 @@ function summary(alerts: Alert[]): string {
 
   const silenced = alerts.filter((alert) => alert.silence).length
   const note = silenced > 0 ? ` (${count(silenced)} silenced)` : ''
-  return `${plural(alerts.length, 'alert')}${note}, the most harmful first`
+  const caused = alerts.filter((alert) => alert.caused_by).length
+  const consequences = caused > 0 ? ` with ${plural(caused, 'consequence')}` : ''
+  return `${plural(alerts.length - caused, 'alert')}${consequences}${note}, the most harmful first`
+}
+
+/** Lets a consequence stand alone if a filter hides its cause. */
+function detachFromHidden(alerts: Alert[]): Alert[] {
+  const shown = new Set(alerts.map((alert) => alert.id))
+  return alerts.map((a) => (a.caused_by && !shown.has(a.caused_by) ? { ...a, caused_by: undefined } : a))
 }
 
 const emptyFilters = { q: '', severity: [], kind: [] }
@@ -114,11 +125,14 @@ export function AlertsPage() {
   const all = alerts.data?.items
   const rows = useMemo(
     () =>
-      all?.filter(
-        (a) =>
-          matchesFilter(severity, a.severity) &&
-          matchesFilter(kind, a.kind) &&
-          hasText(q, a.text, a.object.name, a.kind),
+      all &&
+      detachFromHidden(
+        all.filter(
+          (a) =>
+            matchesFilter(severity, a.severity) &&
+            matchesFilter(kind, a.kind) &&
+            hasText(q, a.text, a.object.name, a.kind),
+        ),
       ),
     [all, q, severity, kind],
   )
@@ -181,6 +195,7 @@ export function AlertsPage() {
           empty={<Empty title="No alerts">Problems that need attention appear here.</Empty>}
         />
       </div>
+      <IdleSilences />
       <AlertDrawer
         alert={opened}
         solved={search.alert !== '' && all !== undefined && !opened}

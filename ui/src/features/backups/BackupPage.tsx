@@ -17,6 +17,7 @@ import { PendingPage } from '../../components/page/PendingPage'
 import { RunBadge } from '../../components/runs/BackupView'
 import { partsText } from '../../components/runs/readers'
 import {
+  dateOf,
   fraction,
   isActive,
   isStored,
@@ -57,7 +58,7 @@ function BackupDetails({ backup }: { backup: Backup }) {
   const hasFiles = useRight('backups:restore') && !remote && isStored(backup.status) && !backup.lost
   return (
     <Page
-      title={titleOf(backup)}
+      title={`${titleOf(backup)}, ${dateOf(backup)}`}
       note={
         <>
           <Link to="/backups">Backups</Link> / <code>{backup.id}</code>

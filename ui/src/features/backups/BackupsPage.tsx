@@ -18,7 +18,7 @@ import { Page } from '../../components/page/Page'
 import { noTaskSelected } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { isActive, titleOf } from '../../components/runs/run'
-import { OriginFilter } from '../../components/sesam/OriginView'
+import { OriginFilter, SimulationNote } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { lookOf, runStates } from '../../components/status/states'
 import { dayRange } from '../../text/days'
@@ -115,6 +115,7 @@ export function BackupsPage() {
       }
       fullHeight
     >
+      <SimulationNote />
       <div className="card card-fills">
         <FilterBar
           hint="Task, client, node or ID"

@@ -77,8 +77,9 @@ function useDestinations(backup: string) {
     disabled: status === 'offline' || status === 'left',
     home: name === defaultNode,
   }))
-  const agent = clientAgent ? [{ value: clientAgent, disabled: false, home: true }] : []
-  return [...agent, ...managers]
+  // A user who may not list nodes can still restore on the one that made the backup.
+  const unlisted = clientAgent || (managers.length === 0 && node)
+  return unlisted ? [{ value: unlisted, disabled: false, home: true }, ...managers] : managers
 }
 
 const maxListedPaths = 8

@@ -2,9 +2,8 @@ import type { Backup } from '../../api/types'
 import { useNow } from '../../components/hooks'
 import type { Column } from '../../components/list/DataGrid'
 import { ownersLabelColumn } from '../../components/list/labels'
-import { Ago } from '../../components/page/Ago'
 import { Result, RunBadge } from '../../components/runs/BackupView'
-import { progressText, runDuration, titleOf, waitText } from '../../components/runs/run'
+import { dateOf, progressText, runDuration, titleOf, waitText } from '../../components/runs/run'
 import { OriginMark } from '../../components/sesam/OriginView'
 import { bytes } from '../../text/format'
 
@@ -17,7 +16,7 @@ export const backupColumns: Column<Backup>[] = [
   {
     id: 'task',
     title: 'Task',
-    width: 'minmax(130px, 1.2fr)',
+    width: 'minmax(130px, 2fr)',
     sort: 'task',
     cell: (backup) => (
       <span className="cell-name">
@@ -39,7 +38,7 @@ export const backupColumns: Column<Backup>[] = [
   {
     id: 'client',
     title: 'Client',
-    width: 'minmax(90px, 0.9fr)',
+    width: 'minmax(120px, 1.2fr)',
     sort: 'client',
     cell: (backup) => backup.client || <span className="cell-muted">–</span>,
   },
@@ -54,13 +53,9 @@ export const backupColumns: Column<Backup>[] = [
     id: 'started',
     title: 'Started',
     essential: true,
-    width: '96px',
+    width: '128px',
     sort: 'created_at',
-    cell: (backup) => (
-      <span className="cell-muted cell-number">
-        <Ago at={backup.started_at ?? backup.created_at} />
-      </span>
-    ),
+    cell: (backup) => <span className="cell-muted cell-number">{dateOf(backup)}</span>,
   },
   {
     id: 'took',
@@ -89,9 +84,7 @@ export function BackupCard({ backup }: { backup: Backup }) {
           : (waitText(backup) ?? backup.error) || `${backup.client}, ${bytes(backup.stats.bytes)}`}{' '}
         <OriginMark row={backup} />
       </span>
-      <span className="card-side">
-        <Ago at={backup.started_at ?? backup.created_at} />
-      </span>
+      <span className="card-side">{dateOf(backup)}</span>
     </>
   )
 }

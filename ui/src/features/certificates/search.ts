@@ -6,7 +6,7 @@ export const certificateSearch = new Search({
   node: freeListField(),
   kind: choiceField(['any', 'member', 'https'], 'any'),
   show: choiceField(['valid', 'revoked', 'all'], 'valid'),
-  sort: sortField(['not_after', 'node', 'created_at'], 'not_after'),
+  sort: sortField(['not_after', 'node', 'created_at'], '-created_at'),
   /** The certificate whose drawer is open. */
   certificate: textField(),
   /** newObject while the form for a new one is open. */

@@ -5,6 +5,7 @@ import { useDisabledReason, useRight } from '../../api/session'
 import type { Client } from '../../api/types'
 import { AccessList } from '../../components/access/AccessList'
 import { NextStep, problemText, useProtectionOf } from '../../components/alerts/protection'
+import { ClientDays, DayLegend } from '../../components/history/DayStrip'
 import { HistoryView } from '../../components/history/HistoryView'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
@@ -20,7 +21,7 @@ import { bytes } from '../../text/format'
 import { labelTexts } from '../../text/lines'
 import { AddMachine } from './AddMachine'
 import { ClientFormDrawer } from './ClientForm'
-import { BackupsCard, TasksCard } from './ClientWork'
+import { BackUpButton, BackupsCard, RestoreButton, TasksCard } from './ClientWork'
 import { useClient, useOpenClient, useProtectionUpdates } from './hooks'
 import { NewRepository } from './NewRepository'
 import { RemoveClients } from './RemoveClients'
@@ -53,6 +54,8 @@ export function ClientPage() {
 
 function Actions({ client }: { client: Client }) {
   const cannotWrite = useDisabledReason('data:write')
+  const canRun = useRight('backups:run')
+  const canRestore = useRight('backups:restore')
   const cannotInstallAgent = useDisabledReason('tokens:write')
   const [open, setOpen] = useState<'edit' | 'agent' | 'remove'>()
   const navigate = useNavigate()
@@ -64,10 +67,16 @@ function Actions({ client }: { client: Client }) {
 
   return (
     <>
-      <Action variant="subtle" color="danger" onClick={() => setOpen('remove')} disabledReason={cannotWrite}>
-        Remove…
-      </Action>
-      <NewRepository client={client} />
+      {canRun && <BackUpButton client={client} />}
+      {canRestore && <RestoreButton client={client} />}
+      {canRestore && (
+        <Button
+          variant="default"
+          renderRoot={(props) => <Link to="/find" search={{ client: client.name }} {...props} />}
+        >
+          Find a file
+        </Button>
+      )}
       {!client.node && (
         <Action onClick={() => setOpen('agent')} disabledReason={cannotInstallAgent}>
           Install agent…
@@ -76,11 +85,10 @@ function Actions({ client }: { client: Client }) {
       <Action onClick={() => setOpen('edit')} disabledReason={cannotWrite}>
         Edit
       </Action>
-      {useRight('backups:restore') && (
-        <Button renderRoot={(props) => <Link to="/find" search={{ client: client.name }} {...props} />}>
-          Find a file
-        </Button>
-      )}
+      <NewRepository client={client} />
+      <Action variant="subtle" color="danger" onClick={() => setOpen('remove')} disabledReason={cannotWrite}>
+        Remove…
+      </Action>
       <ClientFormDrawer client={open === 'edit' ? client.id : ''} onClose={close} />
       <AddMachine machine={open === 'agent' ? client.name : ''} onClose={close} />
       <RemoveClients
@@ -110,6 +118,14 @@ function Cards({ client }: { client: Client }) {
           )}
         </div>
         <div>
+          {seesBackups && (
+            <Card title="Last 30 days">
+              <div className="history">
+                <ClientDays id={client.id} />
+                <DayLegend />
+              </div>
+            </Card>
+          )}
           <Card title="Details">
             <Details rows={facts(client, used)} />
           </Card>

@@ -1,3 +1,4 @@
+import { Button } from '@mantine/core'
 import { type UseQueryResult, useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
@@ -6,14 +7,14 @@ import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useRight } from '../../api/session'
 import type { Client, Page } from '../../api/types'
-import { Ago } from '../../components/page/Ago'
 import { Card } from '../../components/page/Card'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { newObject } from '../../components/page/search'
 import { Result, RunBadge } from '../../components/runs/BackupView'
-import { titleOf } from '../../components/runs/run'
+import { dateOf, titleOf } from '../../components/runs/run'
 import { isRemote, refOf } from '../../components/sesam/origin'
-import { count } from '../../text/format'
+import { count, timeOfDay } from '../../text/format'
+import { retentionText } from '../../text/retention'
 import { sourceText } from '../../text/source'
 
 /** Returns the filter of a list for what belongs to a client, and not to its namesakes on SEP sesam servers. */
@@ -21,14 +22,53 @@ function filterOf(client: Client) {
   return { client: [isRemote(client) ? client.name : client.id], origin: [client.origin] }
 }
 
-/** Lists the tasks of a client. */
-export function TasksCard({ client }: { client: Client }) {
-  const canCreate = useRight('data:write') && !isRemote(client)
+function useTasksOf(client: Client) {
   const query = { ...filterOf(client), sort: 'name', limit: 50 }
-  const tasks = useQuery({
+  return useQuery({
     queryKey: keys.top('tasks', query),
     queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query } })),
   })
+}
+
+function useBackupsOf(client: Client, status?: string[]) {
+  const query = { ...filterOf(client), status, sort: '-created_at', limit: 5 }
+  return useQuery({
+    queryKey: keys.top('backups', query),
+    queryFn: () => unwrap(api.GET('/v1/backups', { params: { query } })),
+  })
+}
+
+/** Leads to the dialog that runs a task of the client. */
+export function BackUpButton({ client }: { client: Client }) {
+  const task = useTasksOf(client).data?.items[0]
+  if (!task) return null
+
+  const search = { run: task.id, client: client.name }
+  return <Button renderRoot={(props) => <Link to="/backups" search={search} {...props} />}>Back up now…</Button>
+}
+
+/** Leads to the files of the client's newest backup. */
+export function RestoreButton({ client }: { client: Client }) {
+  const id = useBackupsOf(client, ['succeeded', 'warning']).data?.items.find(({ lost }) => !lost)?.id
+  if (!id) return null
+
+  return <Button renderRoot={(props) => <Link to="/backups/$id/browse" params={{ id }} {...props} />}>Restore…</Button>
+}
+
+/** Lists the tasks of a client. */
+export function TasksCard({ client }: { client: Client }) {
+  const canCreate = useRight('data:write') && !isRemote(client)
+  const tasks = useTasksOf(client)
+  const query = { client: [client.name] }
+  const upcoming = useQuery({
+    queryKey: keys.top('upcoming', query),
+    queryFn: () => unwrap(api.GET('/v1/upcoming', { params: { query } })),
+    enabled: !isRemote(client),
+  }).data?.items
+  const nextText = (name: string) => {
+    const at = upcoming?.find(({ task }) => task === name)?.at
+    return at ? `, next at ${timeOfDay(at).slice(0, 5)}` : ''
+  }
   const create = (
     <Link to="/tasks" search={{ edit: newObject, of: client.name }}>
       Create task
@@ -43,8 +83,14 @@ export function TasksCard({ client }: { client: Client }) {
             <Link to="/tasks" search={{ task: refOf(task) }} className="plain-link">
               {task.name}
             </Link>
-            <span className="cell-muted">{task.enabled ? task.schedule || 'manual' : 'disabled'}</span>
-            <span className="cell-mono">{sourceText(task.source)}</span>
+            <span className="cell-muted">
+              {task.enabled ? task.schedule || 'manual' : 'disabled'}
+              {nextText(task.name)}
+            </span>
+            <span>
+              <span className="cell-mono">{sourceText(task.source)}</span>
+              {!isRemote(task) && <p className="cell-muted">Keeps {retentionText(task.retention)}</p>}
+            </span>
           </>
         )}
       </Rows>
@@ -54,11 +100,7 @@ export function TasksCard({ client }: { client: Client }) {
 
 /** Lists the newest backups of a client. */
 export function BackupsCard({ client }: { client: Client }) {
-  const query = { ...filterOf(client), sort: '-created_at', limit: 5 }
-  const backups = useQuery({
-    queryKey: keys.top('backups', query),
-    queryFn: () => unwrap(api.GET('/v1/backups', { params: { query } })),
-  })
+  const backups = useBackupsOf(client)
   const all = (
     <Link to="/backups" search={{ client: client.name, origin: client.origin }}>
       Show all
@@ -72,9 +114,9 @@ export function BackupsCard({ client }: { client: Client }) {
           <>
             <span>
               <Link to="/backups/$id" params={{ id: backup.id }} className="plain-link">
-                {titleOf(backup)}
+                {dateOf(backup)}
               </Link>{' '}
-              <Ago at={backup.created_at} />
+              <span className="cell-muted">{titleOf(backup)}</span>
             </span>
             <RunBadge backup={backup} />
             <Result backup={backup} />

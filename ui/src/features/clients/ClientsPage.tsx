@@ -1,3 +1,4 @@
+import { useNavigate } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 import { useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
@@ -20,7 +21,9 @@ import { lookOf, protectionStates } from '../../components/status/states'
 import { AddMachine } from './AddMachine'
 import { ClientFormDrawer } from './ClientForm'
 import { ClientCard, clientColumns } from './columns'
+import { csvRows } from './csv'
 import { useOpenClient, useProtectionUpdates } from './hooks'
+import { LabelClients } from './LabelClients'
 import { type ClientRow, listingFor } from './listing'
 import { RemoveClients } from './RemoveClients'
 import { clientSearch, statuses } from './search'
@@ -44,6 +47,10 @@ export function ClientsPage() {
   useProtectionUpdates()
   const [selected, setSelected] = useState(noSelection)
   const [clientsToRemove, setClientsToRemove] = useState<ClientRow[]>([])
+  const [clientsToLabel, setClientsToLabel] = useState<string[]>([])
+  const chosen = list.rows.filter((client) => selected.has(client.id))
+  const navigate = useNavigate()
+  const cannotAddGroup = useDisabledReason('groups:write')
   const cannotWrite = useDisabledReason('data:write')
   const cannotAddMachine = useDisabledReason('tokens:write')
   const liveText = useLiveText()
@@ -58,7 +65,7 @@ export function ClientsPage() {
   return (
     <Page
       title="Clients"
-      note={`Machines and data sources, and how well they are protected · ${liveText}`}
+      note={`Add a machine that backs itself up, or create a client for a share that the grid reads · ${liveText}`}
       actions={
         <>
           <Action onClick={openCreateForm} disabledReason={cannotWrite}>
@@ -78,7 +85,7 @@ export function ClientsPage() {
     >
       <div className="card card-fills">
         <FilterBar
-          hint="Name, address or ID"
+          hint="Name, address, label or ID"
           text={q}
           onText={(text) => setSearch({ q: text })}
           filtered={filtered}
@@ -106,6 +113,7 @@ export function ClientsPage() {
           <OriginFilter values={origin} onChange={(change) => setSearch({ ...change, ...withoutProtection })} />
         </FilterBar>
         <DataGrid
+          csvRows={csvRows}
           noun="client"
           list={list}
           columns={clientColumns}
@@ -131,17 +139,25 @@ export function ClientsPage() {
           }
         />
         <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
+          <BulkAction onClick={() => setClientsToLabel(chosen.map(({ id }) => id))} disabledReason={cannotWrite}>
+            Label…
+          </BulkAction>
           <BulkAction
-            danger
-            onClick={() => setClientsToRemove(list.rows.filter((client) => selected.has(client.id)))}
-            disabledReason={cannotWrite}
+            onClick={() =>
+              void navigate({ to: '/groups', search: { edit: newObject, desk: chosen.map(({ name }) => name) } })
+            }
+            disabledReason={cannotAddGroup}
           >
+            Create a help desk…
+          </BulkAction>
+          <BulkAction danger onClick={() => setClientsToRemove(chosen)} disabledReason={cannotWrite}>
             Remove
           </BulkAction>
         </BulkBar>
       </div>
       <ClientFormDrawer client={search.edit} onClose={closeForm} />
       <AddMachine machine={search.machine} onClose={closeForm} />
+      <LabelClients clients={clientsToLabel} onClose={() => setClientsToLabel([])} />
       <RemoveClients
         clients={clientsToRemove}
         onClose={() => setClientsToRemove([])}

@@ -21,7 +21,7 @@ import { lookOf, memberStates } from '../../components/status/states'
 import { count, plural } from '../../text/format'
 import { Authority } from './Authority'
 import { TopologyCard } from './TopologyCard'
-import { formatText, lagText, problemText, toleranceText } from './texts'
+import { formatText, lagText, memberState, problemText, toleranceText } from './texts'
 import './cluster.css'
 
 /** Shows the managers and their state, with actions to change the leader and the members. */
@@ -147,6 +147,7 @@ interface MembersProps {
 }
 
 function Members({ cluster, disabledReason, onLead, onRemove }: MembersProps) {
+  const voters = cluster.members.filter((member) => member.voter).length
   return (
     <div className="members-box" tabIndex={0} role="region" aria-label="Managers">
       <table className="members">
@@ -181,9 +182,7 @@ function Members({ cluster, disabledReason, onLead, onRemove }: MembersProps) {
                     </span>
                   </th>
                   <td>
-                    <StateBadge
-                      look={lookOf(memberStates, isLeader ? 'leader' : member.healthy ? 'follower' : 'away')}
-                    />
+                    <StateBadge look={lookOf(memberStates, memberState(member, isLeader))} />
                     {problemText(member) && <span className="card-note">{problemText(member)}</span>}
                   </td>
                   <td>{member.voter ? 'yes' : 'no'}</td>
@@ -198,8 +197,8 @@ function Members({ cluster, disabledReason, onLead, onRemove }: MembersProps) {
                         disabledReason ??
                         (isLeader
                           ? 'Already the leader.'
-                          : !member.voter
-                            ? 'Non-voters can’t become leader.'
+                          : !member.voter && voters > 1
+                            ? 'It has no vote. A spare gets one when a voter is removed or stays down.'
                             : undefined)
                       }
                     >
@@ -241,6 +240,7 @@ function TransferDialog({ to, onClose }: { to: Member | 'any' | undefined; onClo
       onConfirm={confirm}
     >
       <p>Changes are delayed for a moment. Running jobs continue.</p>
+      {to && to !== 'any' && !to.voter && <p>It also gets the only vote, and the present leader becomes a spare.</p>}
     </ConfirmTyped>
   )
 }
@@ -263,7 +263,7 @@ function Remove({ member, onClose }: { member: Member | undefined; onClose: () =
       onConfirm={confirm}
     >
       <p>
-        This manager stops. To return, it must join again with an empty directory.{' '}
+        The manager must be stopped, and rejoins if it starts again. To remove it for good, remove its node.{' '}
         {member?.voter && 'With one voter fewer, the cluster may tolerate fewer failures.'}
       </p>
     </ConfirmTyped>

@@ -1,6 +1,13 @@
 import type { Cluster, Member } from '../../api/types'
 import { count, plural } from '../../text/format'
 
+/** Returns the key of a manager's state. */
+export function memberState(member: Pick<Member, 'healthy' | 'running' | 'spare'>, isLeader: boolean) {
+  if (isLeader) return 'leader'
+  if (!member.healthy) return member.running ? 'unhealthy' : 'away'
+  return member.spare ? 'spare' : 'follower'
+}
+
 /** Describes how many log entries a manager is missing. */
 export function lagText(
   cluster: Pick<Cluster, 'commit_index'>,
@@ -26,6 +33,14 @@ export function toleranceText(cluster: Pick<Cluster, 'leader' | 'failure_toleran
   if (!cluster.leader)
     return { tone: 'red', text: 'The managers have no leader, so no changes are possible. Running backups continue.' }
   const voters = cluster.members.filter((member) => member.voter).length
+  const unable = cluster.members.filter(
+    (member) => member.voter && (member.disk_fault || member.full || (member.healthy === false && !member.running)),
+  )
+  if (unable.length > 0 && 2 * unable.length >= voters)
+    return {
+      tone: 'red',
+      text: `There is no majority without ${unable.map(({ name }) => name).join(' and ')}. No changes are possible.`,
+    }
   if (voters === 1)
     return {
       tone: 'amber',

@@ -17,15 +17,17 @@ import { Matrix } from './Matrix'
 interface Props {
   /** The group to edit, or "new". The dialog is open while this is set. */
   group: Group | 'new' | undefined
+  /** Makes a new group the help desk of these clients. */
+  desk?: string[]
   onClose: () => void
 }
 
 /** Dialog to create or edit a group. */
-export function GroupForm({ group, onClose }: Props) {
+export function GroupForm({ group, desk = [], onClose }: Props) {
   const title = group === 'new' ? 'Create group' : `Edit ${group?.name ?? ''}`
   return (
     <Modal opened={group !== undefined} onClose={onClose} title={title} size={560}>
-      {group && <Body group={group === 'new' ? undefined : group} onClose={onClose} />}
+      {group && <Body group={group === 'new' ? undefined : group} desk={desk} onClose={onClose} />}
     </Modal>
   )
 }
@@ -86,9 +88,18 @@ function groupEdit(id: string): Edit<Draft, Group, Group> {
 
 const fieldTexts = { external: { label: 'External groups' } }
 
-function Body({ group, onClose }: { group: Group | undefined; onClose: () => void }) {
+function helpDesk(clients: string[]): Partial<Draft> {
+  if (clients.length === 0) return {}
+  const rights = ['backups:read', 'backups:restore', 'data:read']
+  return { name: 'Help desk', rank: 30, rights, all_clients: false, clients, download: false }
+}
+
+function Body({ group, desk, onClose }: { group: Group | undefined; desk: string[]; onClose: () => void }) {
   const queries = useQueryClient()
-  const form = useDraft(`groups/${group?.id ?? 'new'}`, () => draftOf(group))
+  const form = useDraft(`groups/${group?.id ?? 'new'}${desk.join()}`, () => ({
+    ...draftOf(group),
+    ...helpDesk(group ? [] : desk),
+  }))
   const { name, description, rank, rights, external } = form.values
   const isPredefined = group?.predefined === true
   const { busy, problem, send } = useSend()
@@ -172,6 +183,7 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
       <Checkbox
         size="xs"
         label="Members need a second factor"
+        description="A provider of OpenID Connect must confirm one at each login."
         checked={form.values.require_factor}
         onChange={(e) => form.set({ require_factor: e.currentTarget.checked })}
       />

@@ -205,8 +205,11 @@ export function GroupsPage() {
         }}
       />
       <GroupForm
+        desk={search.desk}
         group={search.edit === newObject ? 'new' : editing}
-        onClose={() => (search.edit === newObject ? setSearch({ edit: '' }, { push: true }) : setEditing(undefined))}
+        onClose={() =>
+          search.edit === newObject ? setSearch({ edit: '', desk: [] }, { push: true }) : setEditing(undefined)
+        }
       />
       <RemoveDialog
         noun="groups"

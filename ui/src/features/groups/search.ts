@@ -10,4 +10,6 @@ export const groupSearch = new Search({
   group: textField(),
   /** newObject while the form for a new one is open. */
   edit: textField(),
+  /** The clients for which the new group is a help desk. */
+  desk: freeListField(),
 })

@@ -3,7 +3,7 @@ import { gfmHeadingId } from 'marked-gfm-heading-id'
 import { publicPath } from '../../api/base'
 
 /** The pages of the manual, as they were when this version was built. */
-const sources = import.meta.glob<string>(['../../../../docs/*.md', '../../../../{README,CHANGELOG}.md'], {
+const sources = import.meta.glob<string>(['../../../../docs/**/*.md', '../../../../{README,CHANGELOG}.md'], {
   query: '?raw',
   import: 'default',
 })

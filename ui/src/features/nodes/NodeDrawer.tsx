@@ -14,6 +14,7 @@ import { roleList } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { SimulationNote } from '../../components/sesam/OriginView'
 import { fullPercent, SpaceMeter, spaceText } from '../../components/status/SpaceMeter'
 import { bytes, capitalise, dateTime, plural } from '../../text/format'
 import { labelTexts } from '../../text/lines'
@@ -85,6 +86,7 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
       {node.server && <ServerActions node={node} server={node.server} />}
       {node.server?.error && node.server.error !== node.reason && <p className="drawer-reason">{node.server.error}</p>}
       {node.reason && <p className="drawer-reason">{node.reason}</p>}
+      <SimulationNote server={node.name} />
       {node.drained && <p className="drawer-note">Drained: nothing depends on this node any more.</p>}
       <Details rows={facts(node)} />
       {node.server && <Entrances server={node.server} />}

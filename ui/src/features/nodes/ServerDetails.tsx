@@ -81,6 +81,10 @@ export function serverFacts(node: Node, server: SesamServer): [string, ReactNode
       ? [['Sync', <SyncStatus key="step" node={node.name} />] as [string, ReactNode]]
       : []),
     ['Monitored by', server.carrier || 'no node yet'],
+    ...Object.entries(server.unreachable_from ?? {}).map(([manager, why]): [string, ReactNode] => [
+      `Fails from ${manager}`,
+      why,
+    ]),
     ['Connected through', server.via || 'any manager'],
     ['Account', server.user],
     ['Drift policy', policyText(server.drift_policy)],

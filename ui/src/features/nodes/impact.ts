@@ -15,6 +15,8 @@ export function consequences(impact: Impact): Consequence[] {
     names.length > 0 && found.push({ severity, text, names })
   if (impact.only_voter)
     found.push({ severity: 'bad', text: 'The cluster stops: this is the only manager with a vote', names: [] })
+  else if (impact.needed_for_majority)
+    found.push({ severity: 'bad', text: 'The cluster stops: the other managers are no majority', names: [] })
   const only = [...new Set(impact.only_copies.flatMap((copy) => copy.clients))]
   const clients = plural(only.length, 'client')
   if (impact.bucket) add('warn', only, `The data of ${clients} waits in bucket ${impact.bucket} for another storage`)

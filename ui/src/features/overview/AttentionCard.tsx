@@ -34,7 +34,15 @@ export function useSilencedCount(): number {
   return useAlerts().data?.items.filter((alert) => alert.silence).length ?? 0
 }
 
-const shown = 8
+/** Says why the overview may lack problems, or returns "" if it has seen the alerts and the clients. */
+export function useDoubt(): string {
+  const sources = [useAlerts(), useProtection()]
+  if (sources.some((source) => source.isError)) return 'Problems are not known: the manager did not answer.'
+  if (sources.some((source) => source.isLoading)) return 'Looking for problems…'
+  return sources.some((source) => !source.data) ? 'The protection of clients is not known to you.' : ''
+}
+
+const shown = 5
 
 const icons = { bad: IconError, warn: IconAlert, info: IconInfo }
 const tones = { bad: 'red', warn: 'amber', info: 'blue' }
@@ -43,6 +51,7 @@ const names = { bad: 'Critical', warn: 'Warning', info: 'Notice' }
 /** Lists the most harmful problems. */
 export function AttentionCard({ items }: { items: AttentionItem[] }) {
   const silenced = useSilencedCount()
+  const doubt = useDoubt()
   const [all, setAll] = useState(false)
   return (
     <section className="card card-pad">
@@ -50,7 +59,8 @@ export function AttentionCard({ items }: { items: AttentionItem[] }) {
         <h2>Needs attention</h2>
         {silenced > 0 && <Link to="/alerts">{plural(silenced, 'silenced alert')}</Link>}
       </div>
-      {items.length === 0 && (
+      {doubt && <p className="cell-muted">{doubt}</p>}
+      {items.length === 0 && !doubt && (
         <p className="attention-none">
           <IconCheck size={17} aria-hidden="true" /> {silenced > 0 ? 'No other problems.' : 'No problems.'}
         </p>

@@ -4,12 +4,15 @@ import { useCluster, useDisabledReason, useRight, useStats } from '../../api/ses
 import { HistoryView } from '../../components/history/HistoryView'
 import { IconPlus } from '../../components/icons'
 import { Action } from '../../components/page/Action'
+import { Card } from '../../components/page/Card'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
 import { noTaskSelected } from '../../components/page/search'
 import { count, plural } from '../../text/format'
-import { AttentionCard, useAttention, useSilencedCount } from './AttentionCard'
+import { AttentionCard, useAttention, useDoubt, useSilencedCount } from './AttentionCard'
 import { CapacityCard } from './CapacityCard'
+import { FirstSteps } from './FirstSteps'
+import { GridCard } from './GridCard'
 import { ProtectionCard } from './ProtectionCard'
 import { RunningCard } from './RunningCard'
 import { Tiles } from './Tiles'
@@ -22,48 +25,53 @@ export function OverviewPage() {
   const cluster = useCluster()
   const attention = useAttention()
   const silenced = useSilencedCount()
+  const doubt = useDoubt()
   const navigate = useNavigate()
   const seesBackups = useRight('backups:read')
   const seesTasks = useRight('data:read')
+  const seesNodes = useRight('nodes:read')
+  const isEmpty = stats.data?.clients === 0
   const cannotRun = useDisabledReason('backups:run')
-  const note = stats.data
-    ? `${plural(stats.data.nodes.total, 'node')}. ${problemsText(attention.length, silenced)}`
-    : ''
+  const verdict = (attention.length === 0 && doubt) || problemsText(attention.length, silenced)
+  const note = stats.data ? `${plural(stats.data.nodes.total, 'node')}. ${verdict}` : ''
   return (
     <Page
       title="Overview"
       note={note}
       actions={
-        <Action
-          variant="filled"
-          leftSection={<IconPlus size={16} />}
-          onClick={() => void navigate({ to: '/backups', search: { run: noTaskSelected } })}
-          disabledReason={cannotRun}
-        >
-          Run backup
-        </Action>
+        !isEmpty && (
+          <Action
+            variant="filled"
+            leftSection={<IconPlus size={16} />}
+            onClick={() => void navigate({ to: '/backups', search: { run: noTaskSelected } })}
+            disabledReason={cannotRun}
+          >
+            Run backup
+          </Action>
+        )
       }
     >
       {stats.error && <ErrorPanel problem={asProblem(stats.error)} onRetry={() => void stats.refetch()} />}
-      <div className="overview overview-first">
-        <AttentionCard items={attention} />
-        <ProtectionCard />
-      </div>
-      <div className="overview overview-first">
-        {seesBackups && (
-          <section className="card card-pad">
-            <div className="card-head">
-              <h2>History</h2>
-            </div>
-            <HistoryView />
-          </section>
-        )}
-        {seesTasks && <UpcomingCard />}
-      </div>
+      <FirstSteps />
       <Tiles stats={stats.data} cluster={cluster.data} />
-      <div className="overview overview-first">
-        <RunningCard running={stats.data?.backups.running ?? 0} />
-        <CapacityCard stats={stats.data} />
+      <div className="overview">
+        <div>
+          <AttentionCard items={attention} />
+          {seesBackups && !isEmpty && (
+            <Card title="History">
+              <HistoryView />
+            </Card>
+          )}
+        </div>
+        <div>
+          <ProtectionCard />
+          <RunningCard running={stats.data?.backups.running ?? 0} />
+          {seesTasks && !isEmpty && <UpcomingCard />}
+        </div>
+        <div>
+          {seesNodes && <GridCard />}
+          <CapacityCard stats={stats.data} />
+        </div>
       </div>
     </Page>
   )

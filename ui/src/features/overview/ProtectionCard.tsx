@@ -1,6 +1,7 @@
 import { Link } from '@tanstack/react-router'
 import { asProblem } from '../../api/problem'
 import { useProtection, useServerClientsText } from '../../components/alerts/protection'
+import { ClientDays } from '../../components/history/DayStrip'
 import { IconCheck } from '../../components/icons'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { StateMark } from '../../components/status/StateBadge'
@@ -44,6 +45,17 @@ export function ProtectionCard() {
             ))}
         </ul>
       )}
+      {data?.items
+        .filter(({ status }) => !isFine(status))
+        .slice(0, 3)
+        .map(({ id, client }) => (
+          <div key={id}>
+            <Link to="/clients/$client" params={{ client }} className="plain-link">
+              {client}
+            </Link>
+            <ClientDays id={id} />
+          </div>
+        ))}
       {serverClients && <p className="cell-muted">{serverClients}</p>}
     </section>
   )

@@ -14,19 +14,20 @@ export function RunningCard({ running }: { running: number }) {
     queryKey: keys.top('backups', query),
     queryFn: () => unwrap(api.GET('/v1/backups', { params: { query } })),
   }).data?.items.filter((backup) => backup.status === 'running')
+  if (!items?.length) return null
+
   return (
     <section className="card card-pad">
       <div className="card-head">
         <h2>Running backups</h2>
-        {items && running > items.length && (
+        {running > items.length && (
           <span>
             {items.length} of {count(running)}
           </span>
         )}
       </div>
-      {items?.length === 0 && <p className="cell-muted">No backups are running.</p>}
       <ul className="runs">
-        {items?.map((backup) => (
+        {items.map((backup) => (
           <li key={backup.id}>
             <span className="run-head">
               <Link to="/backups/$id" params={{ id: backup.id }}>

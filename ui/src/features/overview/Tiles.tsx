@@ -1,4 +1,3 @@
-import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import type { Cluster, Stats } from '../../api/types'
 import type { Target } from '../../components/alerts/alerts'
@@ -61,16 +60,19 @@ const loadingTile = { figure: '–', of: '', note: '\u00a0', meter: <Meter label
 
 function NodesTile({ stats }: Pick<Props, 'stats'>) {
   if (!stats) return <Tile title="Nodes online" {...loadingTile} />
-  const { total, by_status } = stats.nodes
+  const { total, by_status, asleep = 0 } = stats.nodes
   const countWithStatus = (status: string) => by_status[status] ?? 0
+  const offline = countWithStatus('offline') - asleep
   const parts: Part[] = [
     { key: 'online', count: countWithStatus('online'), tone: 'green' },
     { key: 'joining', count: countWithStatus('joining'), tone: 'blue' },
     { key: 'degraded', count: countWithStatus('degraded'), tone: 'amber' },
-    { key: 'offline', count: countWithStatus('offline'), tone: 'red' },
+    { key: 'offline', count: offline, tone: 'red' },
+    { key: 'asleep', count: asleep, tone: 'grey' },
   ]
   const problemTexts = [
-    countWithStatus('offline') > 0 && `${count(countWithStatus('offline'))} offline`,
+    offline > 0 && `${count(offline)} offline`,
+    asleep > 0 && `${count(asleep)} asleep`,
     countWithStatus('degraded') > 0 && `${count(countWithStatus('degraded'))} degraded`,
     countWithStatus('unknown') > 0 && `${count(countWithStatus('unknown'))} unknown without a leader`,
   ].filter(Boolean)
@@ -92,15 +94,17 @@ function NodesTile({ stats }: Pick<Props, 'stats'>) {
 
 function SuccessTile({ stats }: Pick<Props, 'stats'>) {
   if (!stats) return <Tile title="Backup success, 24 h" {...loadingTile} />
-  const { succeeded, warning, failed } = stats.backups.last_24h
+  const { succeeded, warning, failed, suspicious = 0 } = stats.backups.last_24h
   const all = succeeded + warning + failed
-  const words = [failed > 0 && `${count(failed)} failed`, warning > 0 && `${count(warning)} with warnings`].filter(
-    Boolean,
-  )
+  const words = [
+    failed > 0 && `${count(failed)} failed`,
+    suspicious > 0 && `${count(suspicious)} suspicious`,
+    warning > suspicious && `${count(warning - suspicious)} with warnings`,
+  ].filter(Boolean)
   return (
     <Tile
       title="Backup success, 24 h"
-      figure={all === 0 ? '–' : successRate(succeeded + warning, all)}
+      figure={all === 0 ? '–' : successRate(succeeded + warning - suspicious, all)}
       of={`of ${count(all)}`}
       note={words.join(', ') || (all === 0 ? 'No backups completed yet' : 'None failed')}
       meter={
@@ -169,14 +173,14 @@ function ManagersTile({ cluster }: Pick<Props, 'cluster'>) {
   if (!cluster) return <Tile title="Manager cluster" {...loadingTile} />
   const voters = cluster.members.filter((member) => member.voter)
   const healthy = voters.filter((member) => member.healthy)
+  const spares = cluster.members.filter((member) => member.spare && member.healthy).length
   const toleratedFailures = Math.max(0, cluster.failure_tolerance)
-  const leader = cluster.leader ? `Leader ${cluster.leader}` : 'No leader'
   return (
     <Tile
       title="Manager cluster"
       figure={count(healthy.length)}
-      of={`of ${count(voters.length)} healthy`}
-      note={`${leader}, tolerates ${plural(toleratedFailures, 'failure')}`}
+      of={`of ${count(voters.length)} healthy${spares > 0 ? `, ${plural(spares, 'spare')}` : ''}`}
+      note={cluster.leader ? `Tolerates ${plural(toleratedFailures, 'failure')}` : 'No leader'}
       meter={
         <Meter
           segments
@@ -187,14 +191,5 @@ function ManagersTile({ cluster }: Pick<Props, 'cluster'>) {
         />
       }
     />
-  )
-}
-
-/** Links to the list behind a figure. */
-export function MoreLink({ to, children }: { to: '/nodes' | '/backups'; children: ReactNode }) {
-  return (
-    <Link to={to} className="more">
-      {children}
-    </Link>
   )
 }

@@ -7,7 +7,7 @@ import { keys } from '../../api/queries'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { count, duration, timeOfDay } from '../../text/format'
 
-const shownAtFirst = 8
+const shownAtFirst = 5
 
 /** The tasks that start in the next 24 hours, in their order. */
 export function UpcomingCard() {

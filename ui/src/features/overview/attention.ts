@@ -32,16 +32,16 @@ const severities: Record<string, AttentionItem['severity']> = { critical: 'bad',
 const maxSeparate = 4
 
 /**
- * Combines alerts, clients that no alert is about, and failed backups. Alerts keep the order of the
- * server, the most harmful first. Hints come last. Silenced alerts are left out.
+ * Combines alerts, clients that no alert is about, and failed backups. They are sorted by severity,
+ * and then keep the order of the server. Silenced alerts are left out.
  */
 export function attention({ alerts = [], failed, clients = [] }: AttentionInput): AttentionItem[] {
   const found = [
-    ...alertItems(alerts.filter((alert) => !alert.silence)),
+    ...alertItems(foldConsequences(alerts.filter((alert) => !alert.silence))),
     ...clientItems(clients, alerts),
     ...failedBackupItems(failed),
   ]
-  return [...found.filter((item) => item.severity !== 'info'), ...found.filter((item) => item.severity === 'info')]
+  return Object.values(severities).flatMap((severity) => found.filter((item) => item.severity === severity))
 }
 
 function clientItems(clients: ClientProtection[], alerts: Alert[]): AttentionItem[] {
@@ -64,12 +64,30 @@ function clientItems(clients: ClientProtection[], alerts: Alert[]): AttentionIte
     })
 }
 
+/** Returns only the causes. Each counts its consequences, and is critical if one of them is. */
+function foldConsequences(alerts: Alert[]): Alert[] {
+  const caused = alerts.filter((alert) => alert.caused_by)
+  return alerts
+    .filter((alert) => !alert.caused_by)
+    .map((alert) => {
+      const own = caused.filter((other) => other.caused_by === alert.id)
+      if (own.length === 0) return alert
+      return {
+        ...alert,
+        severity: own.some((other) => other.severity === 'critical') ? 'critical' : alert.severity,
+        cause: `${alert.cause || alert.next_step} (${plural(own.length, 'consequence')})`,
+      }
+    })
+}
+
 function alertItems(alerts: Alert[]): AttentionItem[] {
   const kinds = new Map<string, Alert[]>()
   for (const alert of alerts) kinds.set(alert.kind, [...(kinds.get(alert.kind) ?? []), alert])
   return [...kinds.values()].flatMap((group) => {
     const [first] = group
-    const severity = severities[first!.severity] ?? 'warn'
+    const severity = group.some((alert) => alert.severity === 'critical')
+      ? 'bad'
+      : (severities[first!.severity] ?? 'warn')
     if (group.length > maxSeparate) {
       const names = group.slice(0, 3).map((alert) => alert.object.name)
       const title = `${alertKind(first!.kind)}: ${plural(group.length, 'alert')}`

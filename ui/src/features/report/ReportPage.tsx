@@ -1,10 +1,11 @@
 import { Button, Select } from '@mantine/core'
-import { keepPreviousData, useQuery } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
+import { useEffect, useState } from 'react'
 import { publicPath } from '../../api/base'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
-import type { Figures, Report } from '../../api/types'
+import type { Report } from '../../api/types'
 import { useClientNames } from '../../components/form/names'
 import { Filter } from '../../components/list/FilterBar'
 import { LabelFilter } from '../../components/list/labels'
@@ -12,9 +13,8 @@ import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
 import { formatQuery } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
-import { StateBadge } from '../../components/status/StateBadge'
-import { lookOf, protectionStates } from '../../components/status/states'
-import { bytes, count, dateTime } from '../../text/format'
+import { dateTime } from '../../text/format'
+import { ClientMonths } from './ClientMonths'
 import { reportSearch } from './search'
 
 const monthFormat = new Intl.DateTimeFormat('en-GB', { month: 'long', year: 'numeric', timeZone: 'UTC' })
@@ -35,8 +35,13 @@ export function ReportPage() {
   const { data, error, refetch } = useQuery({
     queryKey: keys.top('report', query),
     queryFn: () => unwrap(api.GET('/v1/report', { params: { query } })),
-    placeholderData: keepPreviousData,
   })
+  const isNewGrid = !month && data?.total.due === 0 && data.total.manual === 0
+  const thisMonth = months[0]!.value
+  useEffect(() => {
+    if (isNewGrid) setSearch({ month: thisMonth })
+  }, [isNewGrid, thisMonth, setSearch])
+
   const address = (form: string) => publicPath(`/v1/report/${form}`) + formatQuery(query)
 
   return (
@@ -72,7 +77,8 @@ export function ReportPage() {
           <LabelFilter values={label} onChange={setSearch} />
         </div>
         {error && <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />}
-        {data && !error && <Clients report={data} />}
+        {data && !error && data.clients.length > 0 && <Summary report={data} />}
+        {data && !error && <ClientMonths report={data} />}
       </div>
       {data?.complete_since && (
         <p className="cell-muted">
@@ -83,59 +89,31 @@ export function ReportPage() {
   )
 }
 
-const columns: [string, (figures: Figures) => string][] = [
-  ['Due', (f) => count(f.due)],
-  ['Good', (f) => count(f.good)],
-  ['Suspicious', (f) => count(f.suspicious)],
-  ['Failed', (f) => count(f.failed)],
-  ['Missed', (f) => count(f.missed)],
-  ['Drills passed', (f) => `${count(f.drills_passed)} of ${count(f.drills_passed + f.drills_failed)}`],
-  ['Restores', (f) => count(f.restores)],
-  ['Downloads', (f) => count(f.downloads)],
-  ['Deleted', (f) => count(f.deleted)],
-  ['Size', (f) => bytes(f.size)],
-]
+const shownAtFirst = 5
 
-function Clients({ report }: { report: Report }) {
-  const cells = (figures: Figures) =>
-    columns.map(([title, text]) => (
-      <td key={title} className="is-number">
-        {text(figures)}
-      </td>
-    ))
-
-  if (report.clients.length === 0) return <p className="card-pad cell-muted">No client existed in this month.</p>
-
+function Summary({ report }: { report: Report }) {
+  const [all, setAll] = useState(false)
+  const more = all ? 0 : (report.problems?.length ?? 0) - shownAtFirst
   return (
-    <div className="table-scroll is-whole" role="region" aria-label="Clients" tabIndex={0}>
-      <table className="plain-table">
-        <thead>
-          <tr>
-            <th>Client</th>
-            <th>Protection now</th>
-            {columns.map(([title]) => (
-              <th key={title} className="is-number">
-                {title}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {report.clients.map(({ name, status, reason, total }, index) => (
-            <tr key={index}>
-              <td>{name}</td>
-              <td>
-                <StateBadge look={lookOf(protectionStates, status)} title={reason} />
-              </td>
-              {cells(total)}
-            </tr>
+    <section className="card-pad">
+      <div className="card-head">
+        <h2>{report.summary}</h2>
+      </div>
+      {report.problems && (
+        <ul>
+          {report.problems.slice(0, all ? undefined : shownAtFirst).map((problem) => (
+            <li key={problem}>{problem}</li>
           ))}
-          <tr className="is-total">
-            <td colSpan={2}>Total</td>
-            {cells(report.total)}
-          </tr>
-        </tbody>
-      </table>
-    </div>
+          {more > 0 && (
+            <li>
+              <button type="button" className="link-button" onClick={() => setAll(true)}>
+                {more} more
+              </button>
+            </li>
+          )}
+        </ul>
+      )}
+      <p className="cell-muted">{report.notes?.join(' ')}</p>
+    </section>
   )
 }

@@ -57,6 +57,7 @@ const fieldTexts = {
   auto_balance: { label: 'Move data to even out the storages' },
   auto_extend: { label: 'Continue repositories on another storage' },
   console_urls: { label: 'Addresses' },
+  zone: { label: 'Time zone' },
   bin_keep: { label: 'Keep deleted backups for' },
   audit_keep: { label: 'Keep entries for' },
 }
@@ -156,6 +157,17 @@ function Form({ settings }: { settings: Settings }) {
         />
       </fieldset>
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>
+        <legend>Reports</legend>
+        <TextInput
+          label="Time zone"
+          description="Days begin at midnight in this zone, for example Europe/Berlin."
+          inputWrapperOrder={['label', 'input', 'description', 'error']}
+          value={draft.zone}
+          onChange={(event) => set({ zone: event.currentTarget.value })}
+          error={problem?.fields.zone}
+        />
+      </fieldset>
+      <fieldset className="form-section" disabled={cannotWrite !== undefined}>
         <legend>Console</legend>
         <Textarea
           label="Addresses"
@@ -173,7 +185,7 @@ function Form({ settings }: { settings: Settings }) {
         busy={busy}
         disabled={cannotWrite !== undefined || Object.keys(body).length === 0}
         problem={problem}
-        fields={['audit', 'bin', 'console']}
+        fields={['audit', 'bin', 'console', 'zone']}
         draft={form}
         texts={fieldTexts}
         onCancel={form.restart}

@@ -18,9 +18,10 @@ export interface SettingsDraft {
   audit_keep: string
   bin_keep: string
   console_urls: string
+  zone: string
 }
 
-export function draftOf({ maintenance: m, approval, audit, bin, console: place }: Settings): SettingsDraft {
+export function draftOf({ maintenance: m, approval, audit, bin, console: place, zone }: Settings): SettingsDraft {
   return {
     prune_every: shortDuration(m.prune_every),
     verify_every: shortDuration(m.verify_every),
@@ -34,6 +35,7 @@ export function draftOf({ maintenance: m, approval, audit, bin, console: place }
     audit_keep: shortDuration(audit.keep),
     bin_keep: shortDuration(bin?.keep ?? ''),
     console_urls: place?.urls.join('\n') ?? '',
+    zone: zone ?? 'UTC',
   }
 }
 
@@ -50,6 +52,7 @@ export function changeOf(before: SettingsDraft, draft: SettingsDraft) {
     ...(draft.required !== before.required && { approval: { required: draft.required } }),
     ...(draft.audit_keep !== before.audit_keep && { audit: { keep: apiDuration(draft.audit_keep) } }),
     ...(draft.bin_keep !== before.bin_keep && { bin: { keep: apiDuration(draft.bin_keep) } }),
+    ...(draft.zone !== before.zone && { zone: draft.zone.trim() }),
     ...(draft.console_urls !== before.console_urls && { console: { urls: lines(draft.console_urls) } }),
   }
 }

@@ -1,4 +1,4 @@
-import { Select, TextInput } from '@mantine/core'
+import { Button, Group, Select, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
@@ -12,8 +12,8 @@ import { useScheduleNames } from '../../components/form/names'
 import { useSend } from '../../components/form/useSend'
 import { notifyDeletions, notifySuccess } from '../../components/page/notify'
 import { capitalise, count, plural } from '../../text/format'
+import { rules } from '../../text/retention'
 import { type BulkDraft, bulkChange, changeText, deletionsOf, emptyBulkDraft, submitText, warningText } from './bulk'
-import { rules } from './retention'
 import { Lines } from './TaskOptions'
 
 interface Props {
@@ -32,12 +32,14 @@ export function BulkDialog({ tasks, onClose }: Props) {
 }
 
 const noSchedule = '(none)'
+const maxShortcuts = 12
 const typingPause = 300
 
 function Form({ tasks, onClose }: Props) {
   const queries = useQueryClient()
   const [draft, setDraft] = useState(emptyBulkDraft)
   const set = (change: Partial<BulkDraft>) => setDraft({ ...draft, ...change })
+  const schedules = useScheduleNames()
   const { busy, problem, send } = useSend()
 
   const [settled] = useDebouncedValue(draft, typingPause)
@@ -71,7 +73,7 @@ function Form({ tasks, onClose }: Props) {
       <Select
         label="Schedule"
         placeholder="Unchanged"
-        data={[...useScheduleNames(), { value: noSchedule, label: 'Manual runs only' }]}
+        data={[...schedules, { value: noSchedule, label: 'Manual runs only' }]}
         value={draft.schedule === '' ? noSchedule : draft.schedule}
         onChange={(value) => set({ schedule: value === noSchedule ? '' : value })}
         searchable
@@ -79,6 +81,13 @@ function Form({ tasks, onClose }: Props) {
         openOnFocus={false}
         data-autofocus
       />
+      <Group gap={6}>
+        {schedules.slice(0, maxShortcuts).map(({ value }) => (
+          <Button key={value} size="compact-sm" variant="default" onClick={() => set({ schedule: value })}>
+            {value}
+          </Button>
+        ))}
+      </Group>
       <fieldset className="bulk-retention">
         <legend>Backups to keep; empty fields stay as they are. A task that gets a number no longer keeps all.</legend>
         {rules.map((rule) => (

@@ -18,11 +18,11 @@ import { isRemote } from '../../components/sesam/origin'
 import { durationText } from '../../text/durations'
 import { bytes, count, zoneName } from '../../text/format'
 import { labelTexts } from '../../text/lines'
+import { retentionText } from '../../text/retention'
 import { sourceText } from '../../text/source'
 import { LastResult, NextRun, SwitchBadge } from './columns'
 import { useRun, useSetEnabled } from './hooks'
 import { KeptList } from './RetentionPreview'
-import { retentionText } from './retention'
 
 interface Props {
   /** Name or id; "" when the drawer is closed. */
@@ -183,6 +183,11 @@ function facts(task: Task): [string, ReactNode][] {
   if (task.max_reads > 0) rows.push(['Reads at once', `at most ${count(task.max_reads)}`])
   if (task.pre.length > 0) rows.push(['Pre-backup command', <code key="pre">{task.pre.join(' ')}</code>])
   if (task.post.length > 0) rows.push(['Post-backup command', <code key="post">{task.post.join(' ')}</code>])
+  if (task.pre.length + task.post.length > 0) rows.push(['Time limit of each', durationText(task.command_timeout)])
+  if (task.command_user) rows.push(['Commands run as', task.command_user])
+  if (task.drill_check) rows.push(['Check of drills', <code key="check">{task.drill_check}</code>])
+  if (task.drill_node) rows.push(['Drills run on', task.drill_node])
+  if (task.drill_timeout) rows.push(['Time limit of the check', durationText(task.drill_timeout)])
   if (labelTexts(task).length > 0) rows.push(['Labels', labelTexts(task).join(', ')])
   rows.push(['Task ID', <Code key="id">{task.id}</Code>])
   return rows

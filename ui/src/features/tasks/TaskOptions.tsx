@@ -4,9 +4,9 @@ import { useNodeNames, useScheduleNames, useSchedules } from '../../components/f
 import { NextRuns, PreviewRuns } from '../../components/runs/NextRuns'
 import { ReadersInput } from '../../components/runs/ReadersInput'
 import { capitalise } from '../../text/format'
+import { retentionOf, rules } from '../../text/retention'
 import { hasTimedLimits, nightly } from './draft'
 import { KeptList } from './RetentionPreview'
-import { retentionOf, rules } from './retention'
 import type { SectionProps } from './TaskForm'
 
 /** Everything about a task that has a sensible default. */
@@ -162,6 +162,10 @@ export const advancedFields = [
   'pre',
   'post',
   'command_user',
+  'command_timeout',
+  'drill_check',
+  'drill_node',
+  'drill_timeout',
 ]
 
 function ReadingFields({ draft, set, errors }: SectionProps) {
@@ -189,7 +193,7 @@ function ReadingFields({ draft, set, errors }: SectionProps) {
 function AdvancedSection({ draft, set, errors, task }: SectionProps) {
   const nodes = useNodeNames()
   const entry = (
-    key: 'priority' | 'attempts' | 'pause' | 'max_runtime' | 'max_age' | 'rate',
+    key: 'priority' | 'attempts' | 'pause' | 'max_runtime' | 'max_age' | 'rate' | 'command_timeout' | 'drill_timeout',
     label: string,
     placeholder: string,
     error?: string,
@@ -248,6 +252,7 @@ function AdvancedSection({ draft, set, errors, task }: SectionProps) {
         onChange={(post) => set({ post })}
         error={errors.post}
       />
+      {entry('command_timeout', 'Time limit of each command', '10m', errors.command_timeout)}
       <TextInput
         label="Run commands as"
         description="A user on the backup manager, such as postgres."
@@ -263,6 +268,24 @@ function AdvancedSection({ draft, set, errors, task }: SectionProps) {
           Secrets available to the commands: {task.secrets!.join(', ')}. Use “bcm task update --secret” to change them.
         </p>
       )}
+      <Lines
+        label="Check of drills"
+        note="Commands that test the whole restored backup in a sandbox, such as: check-sqlite app.db"
+        value={draft.drill_check}
+        onChange={(drill_check) => set({ drill_check })}
+        error={errors.drill_check}
+      />
+      <div className="form-row">
+        <Select
+          label="Drills run on"
+          placeholder="Any backup manager"
+          data={[...new Set([draft.drill_node, ...nodes.map((n) => n.value)])].filter(Boolean)}
+          value={draft.drill_node || null}
+          onChange={(value) => set({ drill_node: value ?? '' })}
+          error={errors.drill_node}
+        />
+        {entry('drill_timeout', 'Time limit of the check', '30m', errors.drill_timeout)}
+      </div>
     </Fold>
   )
 }

@@ -74,6 +74,7 @@ export function TasksPage() {
   const clear = () => setSearch({ q: '', enabled: [], client: [], schedule: [], label: [], origin: [] })
   const chosen = list.rows.filter((task) => selected.has(task.id))
   const changeable = ownedByCluster(chosen)
+  const found = ownedByCluster(list.rows)
   const selectFailed = (failed: string[]) => setSelected(new Set(failed))
   const openCreateForm = () => setSearch({ edit: newObject, task: '' }, { push: true })
 
@@ -82,20 +83,27 @@ export function TasksPage() {
       title="Tasks"
       note={`What to back up, when and for how long · ${liveText}`}
       actions={
-        <Action
-          variant="filled"
-          leftSection={<IconPlus size={16} />}
-          onClick={openCreateForm}
-          disabledReason={cannotWrite}
-        >
-          Create task
-        </Action>
+        <>
+          {filtered && found.length > 1 && list.rows.length === list.total && (
+            <Action onClick={() => setChanging(found)} disabledReason={cannotWrite}>
+              Change these {found.length}…
+            </Action>
+          )}
+          <Action
+            variant="filled"
+            leftSection={<IconPlus size={16} />}
+            onClick={openCreateForm}
+            disabledReason={cannotWrite}
+          >
+            Create task
+          </Action>
+        </>
       }
       fullHeight
     >
       <div className="card card-fills">
         <FilterBar
-          hint="Name, client or ID"
+          hint="Name, client, label or ID"
           text={q}
           onText={(text) => setSearch({ q: text })}
           filtered={filtered}

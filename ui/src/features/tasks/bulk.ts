@@ -1,8 +1,8 @@
 import type { Schemas, Task } from '../../api/types'
 import { deletedBackups } from '../../text/deletions'
 import { plural } from '../../text/format'
-import { labelsOf, lines } from '../../text/lines'
-import { type RuleName, retentionDraft, rules } from './retention'
+import { changedLabels, lines } from '../../text/lines'
+import { type RuleName, retentionDraft, rules } from '../../text/retention'
 
 /** The form that changes many tasks. Empty fields change nothing. */
 export interface BulkDraft {
@@ -30,10 +30,8 @@ export function bulkChange(draft: BulkDraft, task: Task): Schemas['TaskChange'] 
   for (const rule of rules.filter((rule) => /^\d+$/.test(draft.retention[rule])))
     change.retention = { ...task.retention, ...change.retention, [rule]: Number(draft.retention[rule]) }
 
-  if (draft.addLabels.trim() || draft.removeLabels.trim()) {
-    const kept = Object.entries(task.labels).filter(([name]) => !lines(draft.removeLabels).includes(name))
-    change.labels = { ...Object.fromEntries(kept), ...labelsOf(draft.addLabels) }
-  }
+  if (draft.addLabels.trim() || draft.removeLabels.trim())
+    change.labels = changedLabels(task.labels, draft.addLabels, draft.removeLabels)
 
   if (draft.addExcludes.trim() && task.source.paths?.length)
     change.source = {

@@ -2,15 +2,15 @@ import { Link } from '@tanstack/react-router'
 import type { Task } from '../../api/types'
 import { IconTasks } from '../../components/icons'
 import type { Column } from '../../components/list/DataGrid'
-import { labelColumn } from '../../components/list/labels'
+import { ownersLabelColumn } from '../../components/list/labels'
 import { Ago } from '../../components/page/Ago'
 import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { backupLook, switchStates } from '../../components/status/states'
+import { retentionText } from '../../text/retention'
 import { sourceText } from '../../text/source'
 import { useLastBackup, useNextRun } from './hooks'
-import { retentionText } from './retention'
 
 const emptyCell = <span className="cell-muted">–</span>
 
@@ -63,8 +63,8 @@ export const taskColumns: Column<Task>[] = [
   { id: 'enabled', title: 'State', width: '96px', sort: 'enabled', cell: (task) => <SwitchBadge task={task} /> },
   { id: 'last', title: 'Last result', essential: true, width: '200px', cell: (task) => <LastResult task={task} /> },
   { id: 'next', title: 'Next run', essential: true, width: '92px', cell: (task) => <NextRun task={task} /> },
-  { id: 'client', title: 'Client', width: 'minmax(90px, 0.8fr)', sort: 'client', cell: (task) => task.client },
-  labelColumn,
+  { id: 'client', title: 'Client', width: 'minmax(130px, 1fr)', sort: 'client', cell: (task) => task.client },
+  ownersLabelColumn,
   {
     id: 'source',
     title: 'Source',

@@ -1,9 +1,10 @@
 import type { ScheduleInput, Task, TaskInput } from '../../api/types'
+import type { FieldTexts } from '../../components/form/ConflictQuestion'
 import { readersDraft, readersOf, readersProblem } from '../../components/runs/readers'
 import { apiDuration, shortDuration } from '../../text/durations'
 import { limitOf, limitProblem, limitText, mebibyte, zone } from '../../text/format'
 import { changedFields, labelLines, labelsOf, lines } from '../../text/lines'
-import { type RuleName, retentionDraft, retentionOf } from './retention'
+import { type RuleName, retentionDraft, retentionOf } from '../../text/retention'
 
 /** The form fields of a task. */
 export interface Draft {
@@ -43,6 +44,10 @@ export interface Draft {
   pre: string
   post: string
   command_user: string
+  command_timeout: string
+  drill_check: string
+  drill_node: string
+  drill_timeout: string
   /** Whether the first backup starts when the task is created. */
   run: boolean
 }
@@ -78,6 +83,10 @@ export const emptyDraft: Draft = {
   pre: '',
   post: '',
   command_user: '',
+  command_timeout: '',
+  drill_check: '',
+  drill_node: '',
+  drill_timeout: '',
   run: true,
 }
 
@@ -113,6 +122,10 @@ export function draftOf(task: Task): Draft {
     pre: task.pre.join('\n'),
     post: task.post.join('\n'),
     command_user: task.command_user ?? '',
+    command_timeout: shortDuration(task.command_timeout ?? ''),
+    drill_check: task.drill_check ?? '',
+    drill_node: task.drill_node ?? '',
+    drill_timeout: shortDuration(task.drill_timeout ?? ''),
     run: false,
   }
 }
@@ -164,6 +177,10 @@ export function inputOf(draft: Draft): TaskInput {
     pre: lines(draft.pre),
     post: lines(draft.post),
     command_user: draft.command_user.trim(),
+    command_timeout: apiDuration(draft.command_timeout),
+    drill_check: draft.drill_check.trim(),
+    drill_node: draft.drill_node,
+    drill_timeout: apiDuration(draft.drill_timeout),
   }
 }
 
@@ -215,4 +232,25 @@ export function fieldProblems(draft: Draft): Partial<Record<keyof Draft, string>
 /** Returns the paths that should exist now. A snapshot that a command creates only exists during a backup. */
 export function pathsExpectedNow(draft: Draft): string {
   return draft.as.trim() && draft.pre.trim() ? draft.as : draft.paths
+}
+
+/** The names of the fields in the question about a conflict. */
+export const fieldTexts: FieldTexts = {
+  kind: { label: 'Source', show: (kind: string) => (kind === 'paths' ? 'files and folders' : 'output of a command') },
+  as: { label: 'Original location' },
+  file: { label: 'File name' },
+  'retention.last': { label: 'Latest' },
+  nodes: { label: 'Runs on' },
+  pause: { label: 'Retry delay' },
+  max_runtime: { label: 'Maximum runtime' },
+  max_age: { label: 'Maximum backup age' },
+  rate: { label: 'Bandwidth (MiB/s)' },
+  max_reads: { label: 'Reads at once' },
+  pre: { label: 'Pre-backup command' },
+  post: { label: 'Post-backup command' },
+  command_timeout: { label: 'Time limit of each command' },
+  command_user: { label: 'Run commands as' },
+  drill_check: { label: 'Check of drills' },
+  drill_node: { label: 'Drills run on' },
+  drill_timeout: { label: 'Time limit of the check' },
 }

@@ -1,6 +1,5 @@
 import { api, unwrap } from '../../api/client'
 import type { Task } from '../../api/types'
-import type { FieldTexts } from '../../components/form/ConflictQuestion'
 import type { Edit } from '../../components/form/edit'
 import { changeOf, type Draft, draftOf, hasTimedLimits } from './draft'
 
@@ -20,20 +19,4 @@ export function taskEdit(id: string): Edit<Draft, Task, Task> {
       return unwrap(api.PATCH('/v1/tasks/{task}', { params, body, headers })) as Promise<Task>
     },
   }
-}
-
-export const fieldTexts: FieldTexts = {
-  kind: { label: 'Source', show: (kind: string) => (kind === 'paths' ? 'files and folders' : 'output of a command') },
-  as: { label: 'Original location' },
-  file: { label: 'File name' },
-  'retention.last': { label: 'Latest' },
-  nodes: { label: 'Runs on' },
-  pause: { label: 'Retry delay' },
-  max_runtime: { label: 'Maximum runtime' },
-  max_age: { label: 'Maximum backup age' },
-  rate: { label: 'Bandwidth (MiB/s)' },
-  max_reads: { label: 'Reads at once' },
-  pre: { label: 'Pre-backup command' },
-  post: { label: 'Post-backup command' },
-  command_user: { label: 'Run commands as' },
 }

@@ -24,6 +24,7 @@ import { dateTime, plural } from '../../text/format'
 import { CreateToken } from './CreateToken'
 import { apiColumns, joinColumns, TokenBadge, TokenCard, tokenName } from './columns'
 import { tokenSearch } from './search'
+import { expiryOf, usesText } from './state'
 
 type Kind = 'join' | 'api'
 type Token = JoinToken | APIToken
@@ -220,10 +221,10 @@ function TokenDrawer({
               ...('roles' in token
                 ? ([
                     ['Roles', roleList(token.roles)],
-                    ['Used', `${token.used} of ${token.uses}`],
+                    ['Used', usesText(token)],
                   ] as [string, string][])
                 : ([['User', token.user]] as [string, string][])),
-              ['Expires', token.expires_at ? dateTime(token.expires_at) : 'never'],
+              ['Expires', token.expires_at && expiryOf(token) ? dateTime(token.expires_at) : 'never'],
               ['Created', dateTime(token.created_at)],
               ['Token ID', <Code key="id">{token.id}</Code>],
             ]}

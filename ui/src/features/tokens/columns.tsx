@@ -5,7 +5,7 @@ import { roleList } from '../../components/nodes/roles'
 import { Ago } from '../../components/page/Ago'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, tokenStates } from '../../components/status/states'
-import { tokenState } from './state'
+import { expiryOf, tokenState, usesText } from './state'
 
 export function TokenBadge({ token }: { token: APIToken | JoinToken }) {
   const now = useNow()
@@ -41,7 +41,7 @@ const times = <T extends APIToken | JoinToken>(): Column<T>[] => [
     sort: 'expires_at',
     cell: (token) => (
       <span className="cell-number">
-        <Expiry at={token.expires_at} />
+        <Expiry at={expiryOf(token)} />
       </span>
     ),
   },
@@ -72,11 +72,7 @@ export const joinColumns: Column<JoinToken>[] = [
     id: 'used',
     title: 'Used',
     width: '80px',
-    cell: (token) => (
-      <span className="cell-number">
-        {token.used} of {token.uses}
-      </span>
-    ),
+    cell: (token) => <span className="cell-number">{usesText(token)}</span>,
   },
   ...times<JoinToken>(),
 ]
@@ -97,10 +93,10 @@ export function TokenCard({ token }: { token: APIToken | JoinToken }) {
         <TokenBadge token={token} />
       </span>
       <span className="card-note">
-        {'roles' in token ? `${roleList(token.roles)}, used ${token.used} of ${token.uses}` : `for ${token.user}`}
+        {'roles' in token ? `${roleList(token.roles)}, used ${usesText(token)}` : `for ${token.user}`}
       </span>
       <span className="card-side">
-        <Expiry at={token.expires_at} />
+        <Expiry at={expiryOf(token)} />
       </span>
     </>
   )

@@ -1,4 +1,4 @@
-import type { Retention } from '../../api/types'
+import type { Retention } from '../api/types'
 
 /** Retention rules, from the shortest period to the longest. */
 export const rules = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const
