@@ -50,7 +50,7 @@ export async function backups(report, window, grid) {
         .waitFor({ timeout: 3000 })
         .catch(() => {}) // it may already have finished
       await window.picture('backup-running')
-      await page.locator('.badge', { hasText: 'Succeeded' }).waitFor({ timeout: 90_000 })
+      await page.locator('.backup .card-head .badge', { hasText: 'Succeeded' }).waitFor({ timeout: 90_000 })
       await page.getByText('2,001', { exact: true }).waitFor()
       expect(await page.evaluate(() => window.untouched === true), 'the page was reloaded')
       await window.accessible()
