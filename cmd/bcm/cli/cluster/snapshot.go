@@ -191,7 +191,8 @@ func snapshotRestore(a *command.App) *cobra.Command {
 
 			fmt.Fprintf(cmd.OutOrStdout(), "the cluster now has the state of %s\n", a.Time(v.At.Time()))
 			fmt.Fprintln(cmd.ErrOrStderr(), "Later audit rows are lost, and you may have to log in again.\n"+
-				"Check all that has come back: users, groups and providers are disabled,\n"+
+				"Access that has ended since stays ended, and backups keep their protection.\n"+
+				"Check what was removed and is back: such users, groups and providers are disabled,\n"+
 				"nodes and receivers work again, and clients have their old access lists.")
 
 			return nil
