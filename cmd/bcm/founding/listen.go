@@ -97,11 +97,11 @@ func (w *waiter) checkHello(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	return nil, nil
 }
 
-// hear records that a node of an existing cluster is alive.
+// hear records that an earlier cluster exists. Later silence changes nothing, since its nodes may only be rebooting.
 func (w *waiter) hear(address string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.heard, w.heardAt = address, time.Now()
+	w.heard = address
 }
 
 // noteCaller lets the next round ask a host, since it may be a manager that the file doesn't name.
@@ -129,9 +129,10 @@ func (w *waiter) status() (status, string) {
 	switch {
 	case w.Identity.Cluster() != "":
 		s.Obstacle = "its data directory has files of an earlier cluster; to found a new one, empty it"
-	case time.Since(w.heardAt) < 2*listenFirst:
-		s.Obstacle = "it hears a node of an earlier cluster at " + w.heard + ", so no new one is founded. " +
-			"Mount the managers' disks, or see bcm manager recover --help; for a new cluster, stop the old nodes"
+	case w.heard != "":
+		s.Obstacle = "it has heard a node of an earlier cluster at " + w.heard + ", so no new one is founded. " +
+			"Mount the managers' disks, or see bcm manager recover --help; " +
+			"for a new cluster, stop the old nodes and restart the founders"
 	case time.Since(w.started) < listenFirst:
 		s.Obstacle = fmt.Sprintf("it listens for other clusters during its first %v", listenFirst)
 	default:

@@ -61,9 +61,8 @@ type waiter struct {
 
 	mu      sync.Mutex
 	agreed  []string
-	reason  string // why it waits
-	heard   string // address of the last node of an existing cluster
-	heardAt time.Time
+	reason  string   // why it waits
+	heard   string   // address of the last node of an existing cluster
 	callers []string // addresses to ask in the next round
 }
 

@@ -148,7 +148,13 @@ func TestEarlierClusterIsHeard(t *testing.T) {
 			s.t.Error("got a second cluster")
 		}
 
+		s.hosts[3].stop()
+		if s.pass(5 * time.Minute); s.clusters() > 1 {
+			s.t.Error("got a second cluster while the last manager was rebooting")
+		}
+
 		s.hosts[3].empty()
+		s.each((*host).stop)
 		s.awaitCluster()
 	})
 }
