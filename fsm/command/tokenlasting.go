@@ -53,6 +53,9 @@ func (c *JoinNode) checkNewcomer(tx *fsm.Tx) error {
 		case isTaken(tx.Clients, ref) && !slices.Contains(n.Roles, fsm.RoleManager):
 			return fsm.Errorf(fsm.Conflict, "client %s exists already, and a secret can't take its name; "+
 				"join with another --name, or with a join token from bcm client enroll or bcm token create", ref)
+		case isBeingEnrolled(tx, ref):
+			return fsm.Errorf(fsm.Conflict, "client %s is being enrolled, and a secret can't take its name; "+
+				"join with another --name, or with the command that bcm client enroll has printed", ref)
 		case isTaken(tx.Nodes, ref):
 			return &fsm.Error{
 				Code:    fsm.Conflict,
@@ -63,6 +66,18 @@ func (c *JoinNode) checkNewcomer(tx *fsm.Tx) error {
 	}
 
 	return nil
+}
+
+// isBeingEnrolled reports whether a valid join token would create a client with that name.
+func isBeingEnrolled(tx *fsm.Tx, name string) bool {
+	for t := range tx.Tokens.By("kind", string(fsm.JoinToken)) {
+		client := fsm.ValueOf(t.Enrolment).New
+		if client != nil && strings.EqualFold(client.Name, name) && checkJoinLimits(t, tx.At) == nil {
+			return true
+		}
+	}
+
+	return false
 }
 
 // isTaken reports whether a row has that id, or that name in any case.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/command"
@@ -58,6 +59,16 @@ func TestSecretAdmitsOnlyNewNodes(t *testing.T) {
 		LastSeen: env.Now,
 	})
 
+	env.MustApply("user:root", &command.CreateToken{
+		ID:        "enrol",
+		Kind:      fsm.JoinToken,
+		Hash:      []byte("enrol"),
+		Roles:     []string{fsm.RoleClient},
+		Uses:      1,
+		TTL:       time.Hour,
+		Enrolment: joinBySecret("enrol", "till", "till", fsm.RoleClient).Enrolment,
+	})
+
 	for _, c := range []struct {
 		join *command.JoinNode
 		want string
@@ -70,6 +81,7 @@ func TestSecretAdmitsOnlyNewNodes(t *testing.T) {
 		{joinBySecret("a", "new", "kiosk", fsm.RoleStorage), "client kiosk exists"},
 		{joinBySecret("a", "n1", "new", fsm.RoleStorage), "has joined before"},
 		{joinBySecret("a", "n2", "new", fsm.RoleStorage), "has joined before"},
+		{joinBySecret("a", "new", "Till", fsm.RoleClient), "client Till is being enrolled"},
 		{manager, "has lost a part of its files"},
 	} {
 		if _, err := env.Try("system:join", c.join); !strings.Contains(fmt.Sprint(err), c.want) {
