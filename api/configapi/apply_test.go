@@ -152,6 +152,22 @@ func TestOnlyPruneRemoves(t *testing.T) {
 	}
 }
 
+func TestPartialExportRemovesNothing(t *testing.T) {
+	env := resttest.Upgraded(t)
+	apply(t, env, configapi.ApplyInput{YAML: goodStart})
+	env.Want(t, 201, "POST", "/v1/users", `{"name":"eve","password":"correct horse battery","groups":["Operators"]}`)
+	env.Want(t, 200, "PUT", "/v1/acls/clients/web", `{"groups":["Auditors"]}`)
+	eve, _ := env.Current().Users.Named("eve")
+
+	file := env.Ask(t, "GET", "/v1/config", "", "Authorization", "Bearer "+env.SpeaksFor(t, eve.ID)).Body.String()
+	apply(t, env, configapi.ApplyInput{YAML: file, Confirmation: dryRun})
+
+	refusal := env.Ask(t, "POST", "/v1/config/apply", resttest.JSONOf(t, configapi.ApplyInput{YAML: file, Prune: true}))
+	if !strings.Contains(refusal.Body.String(), "hidden from the user") {
+		t.Errorf("got %d %s for\n%s", refusal.Code, refusal.Body, file)
+	}
+}
+
 func TestOutdatedPreviewIsRefused(t *testing.T) {
 	env := resttest.Upgraded(t)
 	in := configapi.ApplyInput{YAML: goodStart, Confirmation: dryRun}

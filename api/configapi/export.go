@@ -13,9 +13,16 @@ import (
 
 const yamlType = "application/yaml"
 
+// partialKey marks an export from which objects may be hidden. Their absence must not remove them.
+const partialKey = "partial"
+
 // export sends the file. It leaves out the sections that the user may not read.
 func export(c *rest.Call) error {
 	var file bytes.Buffer
+	if c.Filter().HidesAnything() {
+		fmt.Fprintf(&file, "%s: true # this file has only what user %s may see\n\n", partialKey, c.User.Name)
+	}
+
 	for _, k := range kinds {
 		section, err := k.encodeSection(c)
 		if fsm.CodeOf(err) == fsm.Denied {

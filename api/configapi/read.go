@@ -74,9 +74,14 @@ func readFile(text string, prune bool) (map[*kind][]*entry, error) {
 		names = append(names, k.section)
 	}
 
-	sections, err := readKeys(content, names)
+	sections, err := readKeys(content, append(names, partialKey))
 	if err != nil {
 		return nil, err
+	}
+
+	if n := sections[partialKey]; prune && hasValue(n) && n.Value != "false" {
+		return nil, mistake(n, "some objects were hidden from the user who has exported this file, "+
+			"so --prune would remove them; leave out --prune, or delete this line if the file is complete")
 	}
 
 	file := map[*kind][]*entry{}
