@@ -181,8 +181,9 @@ func (c *ConfirmUser) Apply(tx *fsm.Tx) (string, error) {
 // checkProviderUser returns an error if the provider doesn't vouch for the use of a token.
 func checkProviderUser(v *fsm.View, u *fsm.User, t *fsm.Token, now table.Time) error {
 	p, ok := v.Providers.Get(u.Provider)
+	account, isDirectory := v.Credentials.Get(fsm.ValueOf(p).Credential)
 	switch confirmed := v.LoginOf(u.ID).ConfirmedAt; {
-	case !ok || !p.Enabled:
+	case !ok || !p.Enabled || isDirectory && !account.Enabled:
 		return fsm.Errorf(fsm.Unauthorized, "the provider of user %s is disabled", u.Name)
 	case now.Sub(confirmed) > fsm.MaxUnconfirmed:
 		return fsm.Errorf(fsm.Unauthorized, "the provider of user %s has not confirmed them since %s; "+

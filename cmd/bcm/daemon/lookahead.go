@@ -22,6 +22,10 @@ func lookUpAhead(v *fsm.View) {
 		}
 	}
 
+	for r := range v.Receivers.All() {
+		urls = append(urls, r.RedactedURL)
+	}
+
 	for _, text := range urls {
 		if u, err := url.Parse(text); err == nil {
 			dial.Prepare(u.Hostname())

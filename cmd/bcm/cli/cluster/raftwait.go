@@ -152,7 +152,7 @@ func obstacles(c client.ClusterState, managers int) string {
 	}
 
 	for _, m := range c.Members {
-		switch {
+		switch m.Name = cmp.Or(m.Name, "a removed manager"); {
 		case format.Value(m.Damaged):
 			all = append(all, m.Name+" has a damaged state")
 		case format.Value(m.DiskFault) != "":
