@@ -82,12 +82,13 @@ func TestMaxRuntimeWithoutManagers(t *testing.T) {
 
 func TestReasonOfFailedHook(t *testing.T) {
 	for text, want := range map[string]string{
-		`echo "ERROR: File exists" >&2; echo "Create a readonly snapshot"`: "ERROR: File exists",
-		`echo "ERROR: File exists"; echo "Create a readonly snapshot"`:     "ERROR: File exists",
-		`echo locked >&2; echo "3 checked, 0 failed"`:                      "locked",
-		`exec >&2; echo "missing operand"; echo "Try 'cp --help'"`:         "missing operand",
-		`echo "disk is full"; echo "WARNING: cannot set locale" >&2`:       "disk is full",
-		`exec >&2; echo "Job failed"; echo "cleaning up"`:                  "Job failed",
+		`echo "ERROR: File exists" >&2; echo "Create a readonly snapshot"`:       "ERROR: File exists",
+		`echo "ERROR: File exists"; echo "Create a readonly snapshot"`:           "ERROR: File exists",
+		`echo locked >&2; echo "3 checked, 0 failed"`:                            "locked",
+		`exec >&2; echo "missing operand"; echo "Try 'cp --help'"`:               "missing operand",
+		`echo "disk is full"; echo "WARNING: cannot set locale" >&2`:             "disk is full",
+		`exec >&2; echo "a: Cannot open"; echo "failure due to previous errors"`: "a: Cannot open",
+		`exec >&2; echo "Job failed"; echo "cleaning up"`:                        "Job failed",
 	} {
 		_, err := runScripted(t.Context(), fsm.TaskOptions{Pre: script(text+"; exit 1", "")}, nil)
 		if err == nil || !strings.HasPrefix(err.Error(), want+" (the command") {

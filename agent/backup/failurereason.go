@@ -12,7 +12,7 @@ var (
 		`unable|denied|refused|invalid|insufficient|not found|no such|no space|already exists|does not exist)\b`)
 	// harmlessLine matches lines that may have such words without describing an error.
 	harmlessLine = regexp.MustCompile(`(?i)^\W*(warning|info|notice|note|hint|debug|see|try)\b|` +
-		`\b(0|no|without) (error|fail)|(error|failed)[:=] ?0\b`)
+		`\b(0|no|without) (error|fail)|(error|failed)[:=] ?0\b|previous errors`)
 )
 
 // Explain begins the description of a failure with its likely cause in the output, since lists show only the start.

@@ -26,11 +26,11 @@ type Bottleneck struct {
 	Percent map[string]int `json:"percent"`
 }
 
-// bottleneckOf returns nil if a backup is too short to tell, has not ended, or is from an older agent.
+// bottleneckOf returns nil if a backup is too short to tell, has not ended, has failed, or is from an older agent.
 func bottleneckOf(v *fsm.View, b *fsm.Backup) *Bottleneck {
 	t := b.Times
 	total := t.Source + t.CPU + t.Limit + t.Storage
-	if total < minWatched {
+	if total < minWatched || b.Status == fsm.Failed {
 		return nil
 	}
 

@@ -101,7 +101,7 @@ func (r *Report) summarise(v *fsm.View, m month) {
 
 	harm := map[string]int{}
 	for _, c := range r.Clients {
-		if !slices.Contains([]string{"protected", "retired", "removed"}, c.Status) {
+		if !slices.Contains([]string{"protected", "new", "retired", "removed"}, c.Status) {
 			harm[fmt.Sprintf("%s is %s today: %s", c.Name, inWords(c.Status), c.Reason)] = math.MaxInt
 		}
 

@@ -49,7 +49,8 @@ describe('attention list', () => {
     const [item, ...more] = attention({ ...nothing, alerts })
     expect(item).toMatchObject({
       title: 'Node offline: 44 alerts',
-      note: 'n0, n1, n2 and 41 more',
+      note: 'n0: Start its agent. (43 more)',
+      combines: 44,
       to: { page: 'alerts', search: { kind: 'node_offline' } },
     })
     expect(more).toEqual([])

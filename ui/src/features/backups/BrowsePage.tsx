@@ -13,7 +13,7 @@ import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
-import { titleOf } from '../../components/runs/run'
+import { dateOf, titleOf } from '../../components/runs/run'
 import { bytes, count, dateTime } from '../../text/format'
 import { breadcrumbs, joinPath } from '../../text/paths'
 import { entriesPerPage, useFolder } from './folder'
@@ -50,6 +50,7 @@ export function BrowsePage() {
     if (!next.delete(name)) next.add(name)
     setSelected(next)
   }
+  const restore = () => setRestoring(selected.size > 0 ? [...selected].map((name) => joinPath(at, name)) : [at])
   const showLoading = useDelayed(folder.isPending, 150)
   return (
     <Page
@@ -58,7 +59,7 @@ export function BrowsePage() {
         <>
           <Link to="/backups">Backups</Link> /{' '}
           <Link to="/backups/$id" params={{ id }}>
-            {backup ? titleOf(backup) : id}
+            {backup ? `${titleOf(backup)}, ${dateOf(backup)}` : id}
           </Link>
         </>
       }
@@ -76,8 +77,8 @@ export function BrowsePage() {
               Download as tar.gz
             </Button>
           )}
-          <Action variant="filled" onClick={() => setRestoring([at])} disabledReason={cannotRestore}>
-            Restore folder
+          <Action variant="filled" onClick={restore} disabledReason={cannotRestore}>
+            {selected.size > 0 ? `Restore ${count(selected.size)} selected` : 'Restore folder'}
           </Action>
         </>
       }
@@ -135,10 +136,7 @@ export function BrowsePage() {
           </p>
         )}
         <BulkBar selected={selected.size} onClear={() => setSelected(new Set())}>
-          <BulkAction
-            onClick={() => setRestoring([...selected].map((name) => joinPath(at, name)))}
-            disabledReason={cannotRestore}
-          >
+          <BulkAction onClick={restore} disabledReason={cannotRestore}>
             Restore
           </BulkAction>
         </BulkBar>

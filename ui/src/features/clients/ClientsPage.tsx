@@ -15,7 +15,7 @@ import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
 import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
-import { OriginFilter } from '../../components/sesam/OriginView'
+import { OriginFilter, SimulationNote } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
 import { lookOf, protectionStates } from '../../components/status/states'
 import { AddMachine } from './AddMachine'
@@ -83,6 +83,7 @@ export function ClientsPage() {
       }
       fullHeight
     >
+      <SimulationNote />
       <div className="card card-fills">
         <FilterBar
           hint="Name, address, label or ID"

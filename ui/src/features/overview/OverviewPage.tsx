@@ -10,6 +10,7 @@ import { Page } from '../../components/page/Page'
 import { noTaskSelected } from '../../components/page/search'
 import { count, plural } from '../../text/format'
 import { AttentionCard, useAttention, useDoubt, useSilencedCount } from './AttentionCard'
+import { countProblems } from './attention'
 import { CapacityCard } from './CapacityCard'
 import { FirstSteps } from './FirstSteps'
 import { GridCard } from './GridCard'
@@ -32,7 +33,8 @@ export function OverviewPage() {
   const seesNodes = useRight('nodes:read')
   const isEmpty = stats.data?.clients === 0
   const cannotRun = useDisabledReason('backups:run')
-  const verdict = (attention.length === 0 && doubt) || problemsText(attention.length, silenced)
+  const problems = countProblems(attention)
+  const verdict = (problems === 0 && doubt) || problemsText(problems, silenced)
   const note = stats.data ? `${plural(stats.data.nodes.total, 'node')}. ${verdict}` : ''
   return (
     <Page

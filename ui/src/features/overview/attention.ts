@@ -9,6 +9,8 @@ export interface AttentionItem {
   severity: 'bad' | 'warn' | 'info'
   title: string
   note: string
+  /** The number of problems that it combines, if there are several. */
+  combines?: number
   /** Start of the problem, if known. */
   at?: string | null
   to: Target
@@ -42,6 +44,11 @@ export function attention({ alerts = [], failed, clients = [] }: AttentionInput)
     ...failedBackupItems(failed),
   ]
   return Object.values(severities).flatMap((severity) => found.filter((item) => item.severity === severity))
+}
+
+/** Counts the problems as the badge of the alerts does: a notice is none. */
+export function countProblems(items: AttentionItem[]): number {
+  return items.reduce((sum, { severity, combines = 1 }) => sum + (severity === 'info' ? 0 : combines), 0)
 }
 
 function clientItems(clients: ClientProtection[], alerts: Alert[]): AttentionItem[] {
@@ -89,14 +96,14 @@ function alertItems(alerts: Alert[]): AttentionItem[] {
       ? 'bad'
       : (severities[first!.severity] ?? 'warn')
     if (group.length > maxSeparate) {
-      const names = group.slice(0, 3).map((alert) => alert.object.name)
       const title = `${alertKind(first!.kind)}: ${plural(group.length, 'alert')}`
       return [
         {
           key: first!.kind,
           severity,
           title,
-          note: `${names.join(', ')} and ${group.length - names.length} more`,
+          note: `${first!.object.name}: ${first!.cause || first!.next_step} (${group.length - 1} more)`,
+          combines: group.length,
           to: { page: 'alerts', search: { kind: first!.kind } },
         } as AttentionItem,
       ]
@@ -127,6 +134,7 @@ function failedBackupItems(failed: Backup[] = []): AttentionItem[] {
         severity: 'warn',
         title: `${plural(items.length, 'backup')} without a task failed in the last 24 hours`,
         note: causes.size === 1 && cause ? `Cause: ${cause}` : 'Several causes',
+        combines: items.length,
         at: items[0]!.finished_at,
         to: { page: 'backups', search: { status: 'failed' } },
       },

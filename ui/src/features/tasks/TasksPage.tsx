@@ -16,7 +16,7 @@ import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
 import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
-import { OriginFilter } from '../../components/sesam/OriginView'
+import { OriginFilter, SimulationNote } from '../../components/sesam/OriginView'
 import { ownedByCluster, refOf } from '../../components/sesam/origin'
 import { labelTexts } from '../../text/lines'
 import { BulkDialog } from './BulkDialog'
@@ -101,6 +101,7 @@ export function TasksPage() {
       }
       fullHeight
     >
+      <SimulationNote />
       <div className="card card-fills">
         <FilterBar
           hint="Name, client, label or ID"
